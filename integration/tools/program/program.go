@@ -1,0 +1,68 @@
+// Package program builds and watches the real program, for tests that examine it from
+// outside.
+package program
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+)
+
+// Build builds the program in a folder, with optional flags for go build, and returns
+// the path of the binary. The working folder must be in this module, or in one that requires it.
+func Build(folder string, flags ...string) (binary string, err error) {
+	binary = filepath.Join(folder, "outrider")
+	here, err := exec.Command("go", "list", "-f", "{{.Dir}}", "outrider/integration/tools/program").Output()
+	if err != nil {
+		return "", fmt.Errorf("find the sources of the sidecar: %w", err)
+	}
+	// Debug information takes long to link, and git refuses to describe another user's checkout.
+	build := exec.Command("go", slices.Concat([]string{"build", "-ldflags=-w", "-buildvcs=false", "-o", binary}, flags, []string{"outrider/sidecar"})...)
+	build.Dir = string(bytes.TrimSpace(here))
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if slices.Contains(flags, "-race") {
+		build.Env = append(os.Environ(), "CGO_ENABLED=1")
+	}
+	if text, err := build.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("build the sidecar: %w\n%s", err, text)
+	}
+	return binary, nil
+}
+
+// Main builds the program, with optional flags for go build, sets *binary to its path, runs
+// the tests and returns their exit code.
+func Main(m *testing.M, binary *string, flags ...string) int {
+	folder, err := os.MkdirTemp("", "outrider")
+	if err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(folder)
+	if *binary, err = Build(folder, flags...); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	return m.Run()
+}
+
+// Log collects the output of a process and can be read while that runs.
+type Log struct {
+	mu  sync.Mutex
+	buf bytes.Buffer
+}
+
+func (l *Log) Write(p []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.buf.Write(p)
+}
+
+func (l *Log) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.buf.String()
+}
