@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/sirupsen/logrus"
 )
 
 // addressTimeout limits how long the names of peers are looked up before the address to
@@ -54,6 +56,27 @@ func (m *Mesh) advertised(ctx context.Context) (netip.AddrPort, error) {
 		return a, fmt.Errorf("gossip: %w: bound to %s, and no interface has an address that peers could reach", ErrAdvertise, o.Bind)
 	}
 	return netip.AddrPortFrom(own, a.Port()), nil
+}
+
+// minUnanswered is the number of unanswered pings from which packet loss is no likely cause. A lone
+// peer may be given up after as few.
+const minUnanswered = 2
+
+// Unreached reports whether peers were pinged, and no packet has ever arrived at the announced address,
+// where they answer. Unless that address was configured, they must have proved alive over TCP.
+func (m *Mesh) Unreached() bool {
+	return !m.reached.Load() && (m.OnlyTCP() >= minUnanswered || m.options.Advertise.IsValid() && m.journal.unanswered.Load() >= minUnanswered)
+}
+
+// checkAdvertised warns if no packet arrives at the announced address.
+func (m *Mesh) checkAdvertised() {
+	if !m.Unreached() {
+		return
+	}
+	m.unreached.Do(func() {
+		m.log.WithFields(logrus.Fields{"address": m.address, "listen": m.options.Bind}).Warn(
+			"gossip: no packets from peers arrive at the address that this sidecar announces; correct gossip.advertise, or open the port for UDP")
+	})
 }
 
 // peerAddresses looks up the addresses of all entries to join, for addressTimeout at most.

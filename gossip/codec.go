@@ -33,8 +33,8 @@ const (
 var (
 	errMalformed      = errors.New("malformed message")
 	errOversized      = errors.New("oversized message")
-	errUnknownVersion = errors.New("unknown version of the protocol")
-	errUnknownType    = errors.New("unknown type of message")
+	errUnknownVersion = errors.New("unknown protocol version")
+	errUnknownType    = errors.New("unknown message type")
 )
 
 // message is a decoded packet or stream. ask is nil unless the message has the type
@@ -42,6 +42,7 @@ var (
 type message struct {
 	claims []Claim
 	ask    *ask
+	left   []string // IDs of peers, see [farewell]
 }
 
 type ask struct {
@@ -63,8 +64,7 @@ func decode(b []byte) (message, error) {
 	}
 	switch body := b[headerSize:]; b[1] {
 	case typeClaims:
-		claims, err := decodeClaims(body)
-		return message{claims: claims}, err
+		return decodeClaims(body)
 	case typeAsk:
 		a, err := decodeAsk(body)
 		return message{ask: a}, err
@@ -72,22 +72,24 @@ func decode(b []byte) (message, error) {
 	return message{}, fmt.Errorf("%w: %d", errUnknownType, b[1])
 }
 
-func decodeClaims(b []byte) ([]Claim, error) {
-	var claims []Claim
+func decodeClaims(b []byte) (message, error) {
+	var m message
 	for len(b) > 0 {
 		c, rest, ok := decodeClaim(b)
 		if !ok {
-			return nil, fmt.Errorf("%w: claim %d", errMalformed, len(claims)+1)
+			return message{}, fmt.Errorf("%w: claim %d", errMalformed, len(m.claims)+1)
 		}
-		if len(claims) == maxClaims {
-			return nil, fmt.Errorf("%w: more than %d claims", errOversized, maxClaims)
+		if len(m.claims) == maxClaims {
+			return message{}, fmt.Errorf("%w: more than %d claims", errOversized, maxClaims)
 		}
 		if c.State.known() {
-			claims = append(claims, c)
+			m.claims = append(m.claims, c)
+		} else if c.State == farewell {
+			m.left = append(m.left, c.Key)
 		}
 		b = rest
 	}
-	return claims, nil
+	return m, nil
 }
 
 func decodeClaim(b []byte) (c Claim, rest []byte, ok bool) {

@@ -38,6 +38,9 @@ func (d *delegate) NotifyMsg(b []byte) {
 		return
 	}
 	m.merge(message.claims)
+	for _, id := range message.left {
+		m.noteFarewell(id)
+	}
 	if message.ask != nil {
 		m.noteAsk(*message.ask)
 	}
@@ -64,6 +67,7 @@ func (d *delegate) MergeRemoteState(b []byte, _ bool) { d.NotifyMsg(b) }
 // each.
 func (d *delegate) AckPayload() []byte {
 	m := (*Mesh)(d)
+	m.reached.Store(true)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	b := binary.BigEndian.AppendUint64(nil, m.store.digest(time.Now()))
@@ -74,6 +78,7 @@ func (d *delegate) AckPayload() []byte {
 // later versions.
 func (d *delegate) NotifyPingComplete(node *memberlist.Node, _ time.Duration, payload []byte) {
 	m := (*Mesh)(d)
+	m.reached.Store(true)
 	if len(payload) < 16 {
 		m.journal.reject(Malformed, fmt.Sprintf("digests of %d bytes from %s", len(payload), node.Name))
 		return
@@ -81,6 +86,7 @@ func (d *delegate) NotifyPingComplete(node *memberlist.Node, _ time.Duration, pa
 	claims, members := binary.BigEndian.Uint64(payload), binary.BigEndian.Uint64(payload[8:])
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.refuteFarewell(node, time.Now())
 	if claims != 0 && claims != m.store.digest(time.Now()) {
 		m.toAsk[node.Name] = true
 		signal(m.repairs)
@@ -113,8 +119,10 @@ func (d *delegate) NotifyUpdate(node *memberlist.Node) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	before, after := m.peers.put(*node, time.Now())
-	m.replaceObserver(before, after)
+	if _, left := m.departed[node.Name]; !left {
+		m.replaceObserver(m.peers.put(*node, time.Now()))
+		signal(m.contested)
+	}
 }
 
 // NotifyLeave removes a peer that left or died. memberlist does not say which: node.State is
@@ -123,10 +131,14 @@ func (d *delegate) NotifyLeave(node *memberlist.Node) {
 	m := (*Mesh)(d)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	before, after := m.peers.remove(node.Name)
-	m.replaceObserver(before, after)
-	delete(m.toAsk, node.Name)
-	delete(m.asked, node.Name)
+	m.removePeer(node.Name)
+	delete(m.departed, node.Name)
+}
+
+func (m *Mesh) removePeer(id string) {
+	m.replaceObserver(m.peers.remove(id))
+	delete(m.toAsk, id)
+	delete(m.asked, id)
 }
 
 // replaceObserver replaces one observer of a peer by another; 0 means none.

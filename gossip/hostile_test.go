@@ -8,6 +8,8 @@ import (
 
 	"github.com/hashicorp/memberlist"
 	"pgregory.net/rapid"
+
+	"outrider/integration/tools/poll"
 )
 
 func key(b byte) []byte { return bytes.Repeat([]byte{b}, 32) }
@@ -41,7 +43,7 @@ func TestWhoHasAnotherKeyOrNoneOrAnotherLabelStaysOutside(t *testing.T) {
 				outside.Keys = [][]byte{test.key}
 			}
 			knock(t, outside, a)
-			eventually(t, "it is counted", func() bool { return a.Rejected()[test.reason] > 0 })
+			poll.Until(t, "it is counted", func() bool { return a.Rejected()[test.reason] > 0 })
 			if peers := a.Peers(); len(peers) != 0 {
 				t.Errorf("it got in: %+v", peers)
 			}
@@ -50,6 +52,7 @@ func TestWhoHasAnotherKeyOrNoneOrAnotherLabelStaysOutside(t *testing.T) {
 }
 
 func TestKeysAreRotatedWithoutLosingAnybody(t *testing.T) {
+	t.Parallel()
 	oldKey, newKey := key(1), key(2)
 	var nodes []*node
 	for _, name := range []string{"a", "b", "c"} {
@@ -69,7 +72,7 @@ func TestKeysAreRotatedWithoutLosingAnybody(t *testing.T) {
 			claim := fmt.Sprintf("step %d.%d", i, j)
 			publish(t, n, claim, Down)
 			for _, other := range nodes {
-				eventually(t, claim+" is heard", func() bool { return other == n || other.hears(claim, Down) })
+				poll.Until(t, claim+" is heard", func() bool { return other == n || other.hears(claim, Down) })
 			}
 		}
 	}
@@ -184,10 +187,11 @@ func raw(t *testing.T, from, to *node, message []byte) {
 }
 
 func TestWhatAMemberSendsAmissIsCountedAndChangesNothing(t *testing.T) {
+	t.Parallel()
 	nodes := mesh(t, newNetwork(), "a", "b")
 	a, b := nodes[0], nodes[1]
 	publish(t, b, "k", Down)
-	eventually(t, "the claim is heard", func() bool { return a.hears("k", Down) })
+	poll.Until(t, "the claim is heard", func() bool { return a.hears("k", Down) })
 	good := encodeClaims([]Claim{{Observer: b.Observer(), Seq: 9, Key: "x", State: Down}})
 	messages := map[Reason][]byte{
 		Malformed:       good[:len(good)-1],
@@ -200,7 +204,7 @@ func TestWhatAMemberSendsAmissIsCountedAndChangesNothing(t *testing.T) {
 	}
 	for reason, message := range messages {
 		raw(t, b, a, message)
-		eventually(t, string(reason)+" is counted", func() bool { return a.Rejected()[reason] > 0 })
+		poll.Until(t, string(reason)+" is counted", func() bool { return a.Rejected()[reason] > 0 })
 	}
 	if claims := a.Claims(); len(claims) != 1 || claims[0].Key != "k" {
 		t.Errorf("a holds %+v; want the claim of before alone", claims)
@@ -215,28 +219,29 @@ func TestAFloodByOneMemberLeavesTheOthersClaims(t *testing.T) {
 	}, "a", "b", "c")
 	a, b, c := nodes[0], nodes[1], nodes[2]
 	publish(t, c, "of c", Down)
-	eventually(t, "the claim of c is heard", func() bool { return a.hears("of c", Down) })
+	poll.Until(t, "the claim of c is heard", func() bool { return a.hears("of c", Down) })
 	for i := range 5 * maxPerObserver {
 		publish(t, b, fmt.Sprintf("flood %04d", i), Down)
 	}
 	last := fmt.Sprintf("flood %04d", 5*maxPerObserver-1)
-	eventually(t, "the last of the flood is heard", func() bool { return a.hears(last, Down) })
-	eventually(t, "no more is held than one may claim", func() bool { return len(a.Claims()) <= maxPerObserver+1 })
+	poll.Until(t, "the last of the flood is heard", func() bool { return a.hears(last, Down) })
+	poll.Until(t, "no more is held than one may claim", func() bool { return len(a.Claims()) <= maxPerObserver+1 })
 	if !a.hears("of c", Down) {
 		t.Error("the claim of c is gone")
 	}
 }
 
 func TestWhoseNameIsUsedByAnotherGoesOnUnderANewOne(t *testing.T) {
+	t.Parallel()
 	nodes := mesh(t, newNetwork(), "a", "b", "c")
 	a, b, c := nodes[0], nodes[1], nodes[2]
 	publish(t, a, "k", Down)
-	eventually(t, "the claim is heard", func() bool { return c.hears("k", Down) })
+	poll.Until(t, "the claim is heard", func() bool { return c.hears("k", Down) })
 	before := a.Observer()
 	forgery := encodeClaims([]Claim{{Observer: before, Seq: 500, Key: "forged", State: Down}})
 	raw(t, b, c, forgery)
-	eventually(t, "a hears of it by c, and changes its name", func() bool { return a.Observer() != before })
-	eventually(t, "c follows and drops what is forged", func() bool {
+	poll.Until(t, "a hears of it by c, and changes its name", func() bool { return a.Observer() != before })
+	poll.Until(t, "c follows and drops what is forged", func() bool {
 		_, renamed := c.holds(register{a.Observer(), "k"})
 		return renamed && !c.hears("forged", Down) && c.heard() == 1
 	})

@@ -92,7 +92,7 @@ func splitJoin(entry string, otherwise uint16) (host string, port uint16, err er
 		host, text, err = entry, strconv.Itoa(int(otherwise)), nil
 	}
 	if err != nil || host == "" {
-		return "", 0, fmt.Errorf("gossip: join %q: want host:port, host or an address", entry)
+		return "", 0, fmt.Errorf("gossip: join %q: expected host:port, a host name or an IP address", entry)
 	}
 	n, err := strconv.ParseUint(text, 10, 16)
 	if err != nil {
@@ -148,9 +148,9 @@ func (m *Mesh) logFault(ctx context.Context, s *seed, fault string) {
 	}
 	s.fault = fault
 	if log := m.log.WithField("host", s.host); fault != "" {
-		log.WithField("error", fault).Warn("gossip: a name to join does not resolve; trying again")
+		log.WithField("error", fault).Warn("gossip: a name in gossip.join cannot be resolved; retrying")
 	} else {
-		log.Info("gossip: a name to join resolves again")
+		log.Info("gossip: a name in gossip.join resolves again")
 	}
 }
 

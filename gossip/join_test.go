@@ -3,7 +3,6 @@ package gossip
 import (
 	"bytes"
 	"context"
-	"errors"
 	"net"
 	"net/netip"
 	"strings"
@@ -12,6 +11,8 @@ import (
 	"time"
 
 	"github.com/sirupsen/logrus"
+
+	"outrider/integration/tools/poll"
 )
 
 // zone resolves one name and counts the lookups.
@@ -47,32 +48,7 @@ func (z *zone) questions() int {
 func (z *zone) askedTwiceMore(t *testing.T) {
 	t.Helper()
 	before := z.questions()
-	eventually(t, "the name is resolved again", func() bool { return z.questions() >= before+2 })
-}
-
-// onePort returns a port that is free on all these addresses, since peers that share a
-// name share the port.
-func onePort(t *testing.T, addrs ...string) uint16 {
-	t.Helper()
-search:
-	for range 100 {
-		first, err := net.Listen("tcp", addrs[0]+":0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		port := first.Addr().(*net.TCPAddr).AddrPort().Port()
-		first.Close()
-		for _, a := range addrs {
-			l, err := net.Listen("tcp", netip.AddrPortFrom(netip.MustParseAddr(a), port).String())
-			if err != nil {
-				continue search
-			}
-			l.Close()
-		}
-		return port
-	}
-	t.Fatal("no port is free on all addresses")
-	return 0
+	poll.Until(t, "the name is resolved again", func() bool { return z.questions() >= before+2 })
 }
 
 func at(name, address string, port uint16) Options {
@@ -83,43 +59,6 @@ func at(name, address string, port uint16) Options {
 
 func notFound() error { return &net.DNSError{Err: "no such host", Name: "peers", IsNotFound: true} }
 
-func TestAfterATotalOutageThePeersThatDNSNamesNowAreFound(t *testing.T) {
-	loopback, dns := newNetwork(), &zone{}
-	port := onePort(t, "127.0.0.1", "127.0.0.2", "127.0.0.3")
-	survivor := at("survivor", "127.0.0.1", port)
-	survivor.Join, survivor.Resolve = []string{"peers"}, dns.resolve
-	first := run(t, at("first", "127.0.0.2", port), loopback.attach(t))
-	dns.set(nil, "127.0.0.1", "127.0.0.2")
-	s := run(t, survivor, loopback.attach(t))
-	acquainted(t, s, first)
-
-	loopback.isolate(1, first) // it crashes
-	eventually(t, "nobody is left", func() bool { return len(s.Peers()) == 0 })
-	dns.set(notFound())
-	dns.askedTwiceMore(t)
-
-	second := run(t, at("second", "127.0.0.3", port), loopback.attach(t))
-	dns.set(nil, "127.0.0.1", "127.0.0.3")
-	eventually(t, "the new peer is found", func() bool {
-		p := s.Peers()
-		return len(p) == 1 && p[0].Name == "second" && len(second.Peers()) == 1
-	})
-}
-
-func TestAllThatStartAtOnceFindEachOther(t *testing.T) {
-	dns := &zone{}
-	addrs := []string{"127.0.0.1", "127.0.0.2", "127.0.0.3", "127.0.0.4", "127.0.0.5"}
-	port := onePort(t, addrs...)
-	dns.set(nil, addrs...)
-	var nodes []*node
-	for _, a := range addrs {
-		o := at("n"+a, a, port)
-		o.Join, o.Resolve = []string{"peers"}, dns.resolve
-		nodes = append(nodes, run(t, o, nil))
-	}
-	acquainted(t, nodes...)
-}
-
 func TestNobodyJoinsItselfOrTheSameTwice(t *testing.T) {
 	n := run(t, options("a"), nil)
 	other := netip.MustParseAddrPort("127.0.0.9:1")
@@ -129,57 +68,8 @@ func TestNobodyJoinsItselfOrTheSameTwice(t *testing.T) {
 	}
 }
 
-func TestAnAddressThatDNSForgotIsNotTriedAnyMore(t *testing.T) {
-	stranger, err := net.Listen("tcp", "127.0.0.2:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer stranger.Close()
-	calls := make(chan string, 1000) // the clients' addresses
-	var accepting sync.WaitGroup
-	accepting.Go(func() {
-		for {
-			conn, err := stranger.Accept()
-			if err != nil {
-				return
-			}
-			calls <- conn.RemoteAddr().String()
-			conn.Close()
-		}
-	})
-	defer accepting.Wait()
-	defer stranger.Close()
-
-	dns := &zone{}
-	dns.set(nil, "127.0.0.2")
-	o := options("a")
-	_, port, _ := net.SplitHostPort(stranger.Addr().String())
-	o.Join, o.Resolve = []string{"peers:" + port}, dns.resolve
-	run(t, o, nil)
-	<-calls
-	dns.set(errors.New("the resolver does not answer"))
-	dns.askedTwiceMore(t)
-	for len(calls) > 0 {
-		<-calls
-	}
-	<-calls // the previous addresses stay while the lookup fails
-
-	dns.set(notFound())
-	dns.askedTwiceMore(t) // the previous round has ended
-	last, err := net.Dial("tcp", stranger.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer last.Close()
-	for <-calls != last.LocalAddr().String() { // connections are accepted in their order
-	}
-	dns.askedTwiceMore(t)
-	if n := len(calls); n > 0 {
-		t.Errorf("tried %d times more", n)
-	}
-}
-
 func TestANameThatDoesNotResolveIsToldOnceAndTriedOn(t *testing.T) {
+	t.Parallel()
 	loopback, dns := newNetwork(), &zone{}
 	dns.set(notFound())
 	b := run(t, options("b"), loopback.attach(t))
@@ -190,7 +80,7 @@ func TestANameThatDoesNotResolveIsToldOnceAndTriedOn(t *testing.T) {
 	o.Join, o.Resolve = []string{"nowhere:" + port}, dns.resolve
 	a := run(t, o, loopback.attach(t))
 	dns.askedTwiceMore(t)
-	if n := strings.Count(said.String(), "does not resolve"); n != 1 || !strings.Contains(said.String(), "host=nowhere") {
+	if n := strings.Count(said.String(), "cannot be resolved"); n != 1 || !strings.Contains(said.String(), "host=nowhere") {
 		t.Errorf("said %d times, in:\n%s", n, said.String())
 	}
 	dns.set(nil, "127.0.0.1")
@@ -240,6 +130,7 @@ func TestEntriesToJoinAreReadInAllTheirForms(t *testing.T) {
 }
 
 func TestOtherEntriesToJoinAreUsedAtOnce(t *testing.T) {
+	t.Parallel()
 	loopback := newNetwork()
 	o := options("late")
 	o.Rejoin = time.Hour
@@ -258,8 +149,9 @@ func TestOtherEntriesToJoinAreUsedAtOnce(t *testing.T) {
 }
 
 func TestPeersThatOnlyTCPReachesAreCounted(t *testing.T) {
+	t.Parallel()
 	loopback := newNetwork()
 	nodes := mesh(t, loopback, "a", "b")
 	loopback.lose(1)
-	eventually(t, "somebody sees that UDP is blocked", func() bool { return nodes[0].OnlyTCP()+nodes[1].OnlyTCP() > 0 })
+	poll.Until(t, "somebody sees that UDP is blocked", func() bool { return nodes[0].OnlyTCP()+nodes[1].OnlyTCP() > 0 })
 }

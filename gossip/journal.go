@@ -4,6 +4,7 @@ import (
 	"maps"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -14,7 +15,8 @@ import (
 // It is also the io.Writer for memberlist's log, which is the only place where
 // memberlist reports packets that it rejected.
 type journal struct {
-	log logrus.FieldLogger
+	log        logrus.FieldLogger
+	unanswered atomic.Uint64 // pings over UDP
 
 	mu      sync.Mutex // guards the fields below
 	counts  map[Reason]uint64
@@ -41,7 +43,7 @@ func (j *journal) reject(r Reason, detail string) {
 	}
 	report.Do(func() {
 		j.log.WithFields(logrus.Fields{"reason": r, "count": count, "detail": detail}).
-			Log(level, "gossip: rejected input from the network; further cases are only counted for a minute")
+			Log(level, "gossip: rejected input from the network; for the next minute, further cases are counted but not logged")
 	})
 }
 
@@ -60,6 +62,9 @@ func (j *journal) Write(line []byte) (int, error) {
 		j.mu.Lock()
 		j.tcp++
 		j.mu.Unlock()
+	}
+	if strings.HasPrefix(text, "Failed UDP ping") {
+		j.unanswered.Add(1)
 	}
 	if r := reasonOf(text); r != "" {
 		j.reject(r, text)

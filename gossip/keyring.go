@@ -33,7 +33,7 @@ func newKeyring(keys [][]byte) (*memberlist.Keyring, error) {
 // moved to the end before they are removed, and new ones are added after that.
 func replaceKeys(ring *memberlist.Keyring, keys [][]byte) error {
 	if len(keys) == 0 {
-		return errors.New("gossip: no secret is left: encryption cannot be switched off while running")
+		return errors.New("gossip: no secret is left: encryption cannot be disabled while running")
 	}
 	if err := validateKeys(keys); err != nil {
 		return err

@@ -11,10 +11,12 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/memberlist"
 	"github.com/sirupsen/logrus"
+	"golang.org/x/time/rate"
 )
 
 const (
@@ -33,17 +35,22 @@ type Mesh struct {
 	tune    func(*memberlist.Config) // changes the configuration in tests; may be nil
 	tick    time.Duration            // see tickInterval
 
-	started  chan struct{} // closed when address and list are set
-	address  netip.AddrPort
-	list     *memberlist.Memberlist
-	leave    chan struct{} // closed by Leave
-	over     chan struct{} // closed when Run returned
-	leaving  sync.Once
-	rejoin   chan struct{} // capacity 1, as all below: there are other entries to join
-	announce chan struct{} // there is work for announceChanges,
-	fresh    chan struct{} // spread,
-	changed  chan struct{} // deliver,
-	repairs  chan struct{} // repair
+	started   chan struct{} // closed when address and list are set
+	address   netip.AddrPort
+	list      *memberlist.Memberlist
+	leave     chan struct{} // closed by Leave
+	over      chan struct{} // closed when Run returned
+	leaving   sync.Once
+	rejoin    chan struct{} // capacity 1, as all below: there are other entries to join
+	announce  chan struct{} // there is work for announceChanges,
+	fresh     chan struct{} // spread,
+	changed   chan struct{} // deliver,
+	repairs   chan struct{} // repair,
+	contested chan struct{} // resolveConflicts
+
+	reached   atomic.Bool    // a peer's packet has arrived at the announced address
+	unreached rate.Sometimes // limits the warning that none has
+	conflicts rate.Sometimes // limits the warning of two sidecars with one address
 
 	mu     sync.Mutex // never held while calling into memberlist, which calls back with locks of its own
 	store  *store
@@ -54,6 +61,10 @@ type Mesh struct {
 	toPush map[register]bool // new here and not pushed yet
 	toAsk  map[string]bool   // IDs of peers whose claims differ from ours
 	asked  map[string]uint64 // IDs of peers that requested our claims, with their digests
+
+	departed  map[string]time.Time // by ID: the farewells of peers that memberlist still takes for alive
+	farewells [][]byte             // packets to pass on
+
 	// memberMismatches counts pings in a row whose peer reported other members than this
 	// sidecar knows; syncPeer is the ID of the peer to exchange members with.
 	memberMismatches int
@@ -95,6 +106,11 @@ func New(o Options) (*Mesh, error) {
 		toAsk:    map[string]bool{},
 		asked:    map[string]uint64{},
 		rng:      o.Rand,
+
+		departed:  map[string]time.Time{},
+		unreached: rate.Sometimes{Interval: 10 * time.Minute},
+		conflicts: rate.Sometimes{Interval: time.Minute},
+		contested: make(chan struct{}, 1),
 	}
 	return m, nil
 }
@@ -117,7 +133,7 @@ func (m *Mesh) Run(ctx context.Context) error {
 	}
 	ctx, stop := context.WithCancel(ctx)
 	var tasks sync.WaitGroup
-	for _, task := range []func(context.Context){m.spread, m.deliver, m.repair, m.announceChanges, m.join} {
+	for _, task := range []func(context.Context){m.spread, m.deliver, m.repair, m.announceChanges, m.join, m.resolveConflicts} {
 		tasks.Go(func() { task(ctx) })
 	}
 	select {
@@ -128,7 +144,7 @@ func (m *Mesh) Run(ctx context.Context) error {
 	m.leaveMembers() // before the wait: a join under way may take seconds
 	tasks.Wait()
 	if err := m.list.Shutdown(); err != nil {
-		m.log.WithError(err).Warn("gossip: shut down")
+		m.log.WithError(err).Warn("gossip: shutdown failed")
 	}
 	return nil
 }
@@ -165,8 +181,9 @@ func (m *Mesh) start(ctx context.Context) error {
 // leaveMembers announces the departure. memberlist panics if that happens after Shutdown.
 func (m *Mesh) leaveMembers() {
 	if err := m.list.Leave(leaveTimeout); err != nil {
-		m.log.WithError(err).Info("gossip: peers may take some seconds to notice that this sidecar left")
+		m.log.WithError(err).Debug("gossip: leave")
 	}
+	m.sayFarewell() // last, so that it does not overtake a claim that this sidecar drains
 }
 
 // Leave ends Run and waits until it has returned.
@@ -210,7 +227,7 @@ func (m *Mesh) running() bool {
 // that know an older one keep it until it expires.
 func (m *Mesh) Publish(key string, state State) error {
 	if len(key) == 0 || len(key) > MaxKey {
-		return fmt.Errorf("gossip: publish %q: a key has 1 to %d bytes", key, MaxKey)
+		return fmt.Errorf("gossip: publish %q: a key must have 1 to %d bytes", key, MaxKey)
 	}
 	if !state.known() {
 		return fmt.Errorf("gossip: publish %q: unknown %v", key, state)
@@ -240,7 +257,7 @@ func (m *Mesh) Announce(i Info) error {
 // place, then in first place, then alone.
 func (m *Mesh) SetKeys(keys [][]byte) error {
 	if m.keys == nil {
-		return errors.New("gossip: started without a secret: encryption cannot be switched on while running")
+		return errors.New("gossip: started without a secret: encryption cannot be enabled while running")
 	}
 	return replaceKeys(m.keys, keys)
 }

@@ -11,20 +11,23 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"outrider/integration/tools/poll"
 )
 
 func TestAClaimReachesAllAndIsTakenBack(t *testing.T) {
+	t.Parallel()
 	nodes := mesh(t, newNetwork(), "a", "b", "c", "d", "e")
 	publish(t, nodes[1], "10.0.0.7:80", Down)
 	for i, n := range nodes {
 		if i != 1 {
-			eventually(t, "down is heard", func() bool { return n.hears("10.0.0.7:80", Down) })
+			poll.Until(t, "down is heard", func() bool { return n.hears("10.0.0.7:80", Down) })
 		}
 	}
 	publish(t, nodes[1], "10.0.0.7:80", Up)
 	for i, n := range nodes {
 		if i != 1 {
-			eventually(t, "up is heard", func() bool { return n.hears("10.0.0.7:80", Up) })
+			poll.Until(t, "up is heard", func() bool { return n.hears("10.0.0.7:80", Up) })
 		}
 	}
 	if n := nodes[1].heard(); n != 0 {
@@ -33,6 +36,7 @@ func TestAClaimReachesAllAndIsTakenBack(t *testing.T) {
 }
 
 func TestABurstArrivesWholeThoughAQuarterOfThePacketsIsLost(t *testing.T) {
+	t.Parallel()
 	loopback := newNetwork()
 	nodes := mesh(t, loopback, "a", "b", "c", "d", "e")
 	loopback.lose(0.25)
@@ -41,14 +45,15 @@ func TestABurstArrivesWholeThoughAQuarterOfThePacketsIsLost(t *testing.T) {
 		publish(t, nodes[0], fmt.Sprintf("backend %03d", i), Down)
 	}
 	for _, n := range nodes[1:] {
-		eventually(t, "all is heard", func() bool { return n.heard() == burst })
+		poll.Until(t, "all is heard", func() bool { return n.heard() == burst })
 	}
 }
 
 func TestTheReceiverIsToldWhoClaims(t *testing.T) {
+	t.Parallel()
 	nodes := steadyMesh(t, "a", "b")
 	publish(t, nodes[0], "k", Draining)
-	eventually(t, "the claim is heard", func() bool { return nodes[1].hears("k", Draining) })
+	poll.Until(t, "the claim is heard", func() bool { return nodes[1].hears("k", Draining) })
 	got := nodes[1].Peers()[0]
 	if got.Name != "a" || got.ID != nodes[0].ID() || got.Observer != nodes[0].Observer() || got.Address != nodes[0].Address() {
 		t.Errorf("b sees %+v; want a as it is", got)
@@ -59,6 +64,7 @@ func TestTheReceiverIsToldWhoClaims(t *testing.T) {
 }
 
 func TestWhatWasPublishedBeforeTheStartIsHeard(t *testing.T) {
+	t.Parallel()
 	nodes := mesh(t, newNetwork(), "a")
 	late, err := New(options("late"))
 	if err != nil {
@@ -73,10 +79,11 @@ func TestWhatWasPublishedBeforeTheStartIsHeard(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer func() { stop(); <-late.over }()
 	go late.Run(ctx)
-	eventually(t, "the claim is heard", func() bool { return nodes[0].hears("k", Down) })
+	poll.Until(t, "the claim is heard", func() bool { return nodes[0].hears("k", Down) })
 }
 
 func TestWhatIsSeenFirstIsPushedAtOnceAndRelayed(t *testing.T) {
+	t.Parallel()
 	loopback := newNetwork()
 	nodes := tunedMesh(t, func(conf *memberlist.Config) {
 		loopback.attach(t)(conf)
@@ -85,10 +92,11 @@ func TestWhatIsSeenFirstIsPushedAtOnceAndRelayed(t *testing.T) {
 	}, "a", "b", "c")
 	loopback.cut(nodes[0], nodes[2])
 	publish(t, nodes[0], "k", Down)
-	eventually(t, "c hears by b", func() bool { return nodes[2].hears("k", Down) })
+	poll.Until(t, "c hears by b", func() bool { return nodes[2].hears("k", Down) })
 }
 
 func TestACutOffSidecarCatchesUpByDigest(t *testing.T) {
+	t.Parallel()
 	for _, claims := range []int{1, 200} { // as a packet, and as a stream
 		t.Run(fmt.Sprint(claims), func(t *testing.T) { catchUp(t, claims) })
 	}
@@ -104,9 +112,9 @@ func catchUp(t *testing.T, claims int) {
 	for i := range claims {
 		publish(t, nodes[0], fmt.Sprintf("backend %03d", i), Down)
 	}
-	eventually(t, "b hears", func() bool { return nodes[1].heard() == claims })
+	poll.Until(t, "b hears", func() bool { return nodes[1].heard() == claims })
 	for _, n := range nodes[:2] {
-		eventually(t, "nobody passes it on any more", func() bool {
+		poll.Until(t, "nobody passes it on any more", func() bool {
 			n.Mesh.mu.Lock()
 			defer n.Mesh.mu.Unlock()
 			return len(n.queue.waiting) == 0 && len(n.toPush) == 0
@@ -116,10 +124,11 @@ func catchUp(t *testing.T, claims int) {
 		t.Fatal("the cut does not hold")
 	}
 	loopback.isolate(0, nodes[2])
-	eventually(t, "c catches up", func() bool { return nodes[2].heard() == claims })
+	poll.Until(t, "c catches up", func() bool { return nodes[2].heard() == claims })
 }
 
 func TestWhoMissedThatSomebodyJoinedLearnsItByDigest(t *testing.T) {
+	t.Parallel()
 	loopback := newNetwork()
 	patient := func(conf *memberlist.Config) {
 		loopback.attach(t)(conf)
@@ -130,9 +139,9 @@ func TestWhoMissedThatSomebodyJoinedLearnsItByDigest(t *testing.T) {
 	o := options("c")
 	o.Join = []string{nodes[0].Address().String()}
 	c := run(t, o, patient)
-	eventually(t, "c knows both", func() bool { return len(c.Peers()) == 2 })
+	poll.Until(t, "c knows both", func() bool { return len(c.Peers()) == 2 })
 	before := loopback.keptBack()
-	eventually(t, "all that is told of c is lost on b", func() bool { return loopback.keptBack() > before+100 })
+	poll.Until(t, "all that is told of c is lost on b", func() bool { return loopback.keptBack() > before+100 })
 	loopback.isolate(0, nodes[1])
 	acquainted(t, nodes[0], nodes[1], c)
 }
@@ -150,42 +159,45 @@ func age(n *node, by time.Duration) {
 }
 
 func TestAClaimInForceIsRepeatedBeforeItExpires(t *testing.T) {
+	t.Parallel()
 	nodes := mesh(t, newNetwork(), "a", "b")
 	publish(t, nodes[0], "k", Down)
-	eventually(t, "it is heard", func() bool { return nodes[1].hears("k", Down) })
+	poll.Until(t, "it is heard", func() bool { return nodes[1].hears("k", Down) })
 	age(nodes[0], repeatAge)
-	eventually(t, "it is heard again", func() bool {
+	poll.Until(t, "it is heard again", func() bool {
 		c, _ := nodes[1].holds(register{nodes[0].Observer(), "k"})
 		return c.Seq == 2
 	})
 }
 
 func TestAClaimThatIsNotRepeatedIsWithdrawn(t *testing.T) {
+	t.Parallel()
 	nodes := mesh(t, newNetwork(), "a", "b")
 	publish(t, nodes[0], "k", Down)
-	eventually(t, "down is heard", func() bool { return nodes[1].hears("k", Down) })
+	poll.Until(t, "down is heard", func() bool { return nodes[1].hears("k", Down) })
 	publish(t, nodes[0], "k", Up)
-	eventually(t, "up is heard", func() bool { return nodes[1].hears("k", Up) })
+	poll.Until(t, "up is heard", func() bool { return nodes[1].hears("k", Up) })
 	for _, n := range nodes { // Up is not repeated
 		age(n, TTL)
 	}
-	eventually(t, "it is withdrawn", func() bool { return nodes[1].heard() == 0 })
+	poll.Until(t, "it is withdrawn", func() bool { return nodes[1].heard() == 0 })
 }
 
 func TestAClaimTakenBackDuringACutDoesNotReturnAfterIt(t *testing.T) {
+	t.Parallel()
 	loopback := newNetwork()
 	nodes := mesh(t, loopback, "a", "b", "c", "d")
 	here, there := nodes[:2], nodes[2:]
 	publish(t, there[0], "k", Down)
 	for _, n := range here {
-		eventually(t, "down is heard", func() bool { return n.hears("k", Down) })
+		poll.Until(t, "down is heard", func() bool { return n.hears("k", Down) })
 	}
 	loopback.isolate(1, there...)
 	for _, n := range here {
-		eventually(t, "who is gone has no say", func() bool { return len(n.Peers()) == 1 && n.heard() == 0 })
+		poll.Until(t, "who is gone has no say", func() bool { return len(n.Peers()) == 1 && n.heard() == 0 })
 	}
 	publish(t, there[0], "k", Up)
-	eventually(t, "up is heard on its side", func() bool { return there[1].hears("k", Up) })
+	poll.Until(t, "up is heard on its side", func() bool { return there[1].hears("k", Up) })
 	for _, n := range here {
 		n.mu.Lock()
 		n.received = nil
@@ -194,7 +206,7 @@ func TestAClaimTakenBackDuringACutDoesNotReturnAfterIt(t *testing.T) {
 	loopback.isolate(0, there...)
 	acquainted(t, nodes...)
 	for _, n := range here {
-		eventually(t, "up is heard", func() bool { return n.hears("k", Up) })
+		poll.Until(t, "up is heard", func() bool { return n.hears("k", Up) })
 		n.mu.Lock()
 		if slices.ContainsFunc(n.received, func(c Claim) bool { return c.State == Down }) {
 			t.Errorf("%s was told the old claim again", n.options.Name)
@@ -204,6 +216,7 @@ func TestAClaimTakenBackDuringACutDoesNotReturnAfterIt(t *testing.T) {
 }
 
 func TestWhoLeavesIsGoneAtOnceAndItsClaimsAreWithdrawn(t *testing.T) {
+	t.Parallel()
 	loopback := newNetwork()
 	nodes := tunedMesh(t, func(conf *memberlist.Config) {
 		loopback.attach(t)(conf)
@@ -211,7 +224,7 @@ func TestWhoLeavesIsGoneAtOnceAndItsClaimsAreWithdrawn(t *testing.T) {
 	}, "a", "b", "c")
 	publish(t, nodes[2], "k", Down)
 	for _, n := range nodes[:2] {
-		eventually(t, "down is heard", func() bool { return n.hears("k", Down) })
+		poll.Until(t, "down is heard", func() bool { return n.hears("k", Down) })
 	}
 	if err := nodes[2].Leave(t.Context()); err != nil {
 		t.Fatal(err)
@@ -220,7 +233,7 @@ func TestWhoLeavesIsGoneAtOnceAndItsClaimsAreWithdrawn(t *testing.T) {
 		t.Errorf("Run: %v", err)
 	}
 	for _, n := range nodes[:2] {
-		eventually(t, "c is gone, and so is its claim", func() bool { return len(n.Peers()) == 1 && n.heard() == 0 })
+		poll.Until(t, "c is gone, and so is its claim", func() bool { return len(n.Peers()) == 1 && n.heard() == 0 })
 	}
 	if err := nodes[2].Leave(t.Context()); err != nil {
 		t.Errorf("Leave for a second time: %v", err)
@@ -228,6 +241,7 @@ func TestWhoLeavesIsGoneAtOnceAndItsClaimsAreWithdrawn(t *testing.T) {
 }
 
 func TestWhatASidecarAnnouncesIsSeenByAll(t *testing.T) {
+	t.Parallel()
 	nodes := steadyMesh(t, "a", "b", "c")
 	since := nodes[1].Peers()
 	want := Info{Version: "1.2.3", Script: "abc", Config: "def", Draining: true}
@@ -235,7 +249,7 @@ func TestWhatASidecarAnnouncesIsSeenByAll(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, n := range nodes[1:] {
-		eventually(t, "all is seen", func() bool {
+		poll.Until(t, "all is seen", func() bool {
 			return slices.ContainsFunc(n.Peers(), func(p Peer) bool { return p.Name == "a" && p.Info == want })
 		})
 	}
@@ -250,6 +264,7 @@ func TestWhatASidecarAnnouncesIsSeenByAll(t *testing.T) {
 }
 
 func TestTwoOfTheSameNameAreTwoPeers(t *testing.T) {
+	t.Parallel()
 	nodes := steadyMesh(t, "twin", "twin", "other")
 	if got := nodes[2].names(); !slices.Equal(got, []string{"twin", "twin"}) {
 		t.Errorf("other sees %v", got)
@@ -305,31 +320,28 @@ func TestWhatCannotBePublishedIsRefused(t *testing.T) {
 }
 
 func TestWhatAPushLostIsToldWithoutMemberlistsTicks(t *testing.T) {
+	t.Parallel()
 	loopback := newNetwork()
 	nodes := tunedMesh(t, func(conf *memberlist.Config) {
 		loopback.attach(t)(conf)
 		conf.GossipInterval, conf.ProbeInterval, conf.PushPullInterval = time.Hour, time.Hour, 0
 	}, "a", "b")
 	attempt := 0
-	eventually(t, "b hears what was published while it was cut off", func() bool {
+	poll.Until(t, "b hears what was published while it was cut off", func() bool {
 		attempt++
 		before := loopback.keptBack()
 		loopback.isolate(1, nodes[1])
 		publish(t, nodes[0], fmt.Sprint("k", attempt), Down)
-		eventually(t, "the push is lost", func() bool { return loopback.keptBack() > before })
+		poll.Until(t, "the push is lost", func() bool { return loopback.keptBack() > before })
 		loopback.isolate(0, nodes[1])
-		for deadline := time.Now().Add(time.Second); time.Now().Before(deadline); time.Sleep(2 * time.Millisecond) {
-			if nodes[1].hears(fmt.Sprint("k", attempt), Down) {
-				return true
-			}
-		}
-		return false
+		return poll.Within(time.Second, func() bool { return nodes[1].hears(fmt.Sprint("k", attempt), Down) })
 	})
 }
 
 // All sidecars of a project restart at once: no peer is left that knows that the former
 // processes are dead, and memberlist takes long to detect it.
 func TestAProcessEndsTheMembershipAndClaimsOfTheFormerOneAtItsAddress(t *testing.T) {
+	t.Parallel()
 	loopback := newNetwork()
 	var sockets []*link
 	slow := func(conf *memberlist.Config) {
@@ -343,7 +355,7 @@ func TestAProcessEndsTheMembershipAndClaimsOfTheFormerOneAtItsAddress(t *testing
 		t.Fatal(err)
 	}
 	for _, n := range others {
-		eventually(t, n.options.Name+" hears of the drain", func() bool { return n.hears("app", Draining) })
+		poll.Until(t, n.options.Name+" hears of the drain", func() bool { return n.hears("app", Draining) })
 	}
 	if err := sockets[0].Shutdown(); err != nil { // it is killed
 		t.Fatal(err)
@@ -352,7 +364,7 @@ func TestAProcessEndsTheMembershipAndClaimsOfTheFormerOneAtItsAddress(t *testing
 	o.Bind, o.Join = former.Address(), []string{others[0].Address().String()}
 	successor := run(t, o, slow)
 	for _, n := range append(others, successor) {
-		eventually(t, n.options.Name+" knows two peers, none of them dead, and no drain", func() bool {
+		poll.Until(t, n.options.Name+" knows two peers, none of them dead, and no drain", func() bool {
 			known := slices.ContainsFunc(n.Peers(), func(p Peer) bool { return p.ID == former.ID() })
 			return !known && len(n.Peers()) == 2 && !n.hears("app", Draining)
 		})

@@ -17,6 +17,8 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/sirupsen/logrus"
 	"go.uber.org/goleak"
+
+	"outrider/integration/tools/poll"
 )
 
 // A probe under way outlives memberlist's Shutdown by up to its interval, times 8
@@ -267,16 +269,7 @@ func tunedMesh(t *testing.T, tune func(*memberlist.Config), names ...string) []*
 func acquainted(t *testing.T, nodes ...*node) {
 	t.Helper()
 	for _, n := range nodes {
-		eventually(t, n.options.Name+" knows all others", func() bool { return len(n.Peers()) == len(nodes)-1 })
-	}
-}
-
-func eventually(t *testing.T, what string, is func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); !is(); time.Sleep(2 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within 30 s: %s", what)
-		}
+		poll.Until(t, n.options.Name+" knows all others", func() bool { return len(n.Peers()) == len(nodes)-1 })
 	}
 }
 

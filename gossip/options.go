@@ -64,7 +64,7 @@ func (o *Options) validate() error {
 		return errors.New("gossip: no address to bind to")
 	}
 	if len(o.Label) > maxLabel {
-		return fmt.Errorf("gossip: the label has %d bytes, at most %d are allowed", len(o.Label), maxLabel)
+		return fmt.Errorf("gossip: the label has %d bytes; the limit is %d", len(o.Label), maxLabel)
 	}
 	for _, entry := range o.Join {
 		if _, _, err := splitJoin(entry, o.Bind.Port()); err != nil {

@@ -21,9 +21,9 @@ type Info struct {
 const MaxInfo = 64
 
 func (i Info) validate() error {
-	for name, s := range map[string]string{"version": i.Version, "script's hash": i.Script, "config's hash": i.Config, "address in front": i.Fronts} {
+	for name, s := range map[string]string{"version": i.Version, "script hash": i.Script, "configuration hash": i.Config, "app address": i.Fronts} {
 		if len(s) > MaxInfo {
-			return fmt.Errorf("gossip: the %s has %d bytes, at most %d can be sent to peers", name, len(s), MaxInfo)
+			return fmt.Errorf("gossip: the %s has %d bytes; at most %d can be sent to peers", name, len(s), MaxInfo)
 		}
 	}
 	return nil
@@ -47,11 +47,17 @@ type Peer struct {
 //
 // Bytes after that belong to later versions and are ignored. The start is optional: early
 // versions do not send it.
-const flagDraining = 1
+const (
+	flagsAt      = 9
+	flagDraining = 1
+	flagFarewell = 2 // its departure will be announced by a [farewell]
+)
+
+func saysFarewell(meta []byte) bool { return len(meta) > flagsAt && meta[flagsAt]&flagFarewell != 0 }
 
 func encodeMeta(o Observer, started time.Time, i Info) []byte {
 	b := binary.BigEndian.AppendUint64([]byte{wireVersion}, uint64(o))
-	var flags byte
+	flags := byte(flagFarewell)
 	if i.Draining {
 		flags |= flagDraining
 	}
@@ -66,7 +72,7 @@ func decodeMeta(b []byte) (o Observer, started time.Time, i Info, ok bool) {
 	if len(b) < 10 || b[0] != wireVersion {
 		return 0, started, Info{}, false
 	}
-	o, i.Draining = Observer(binary.BigEndian.Uint64(b[1:])), b[9]&flagDraining != 0
+	o, i.Draining = Observer(binary.BigEndian.Uint64(b[1:])), b[flagsAt]&flagDraining != 0
 	b = b[10:]
 	for _, s := range []*string{&i.Version, &i.Script, &i.Config, &i.Fronts} {
 		if *s, b, ok = cutString(b); !ok {

@@ -22,6 +22,10 @@ type peers struct {
 	ids      []string                   // of nodes, sorted
 	sum      uint64                     // of the fingerprints of ids
 	replaced map[string]memberlist.Node // by ID: members whose address belongs to another process now
+	changes  *membershipLog
+
+	toPing    map[string]memberlist.Node // by ID: replaced, but perhaps alive
+	misplaced map[string]bool            // IDs of members at whose address another process answers
 }
 
 type member struct {
@@ -30,7 +34,10 @@ type member struct {
 }
 
 func newPeers(self Peer) *peers {
-	return &peers{self: self, nodes: map[string]*member{}, replaced: map[string]memberlist.Node{}}
+	return &peers{
+		self: self, nodes: map[string]*member{}, replaced: map[string]memberlist.Node{}, changes: newMembershipLog(),
+		toPing: map[string]memberlist.Node{}, misplaced: map[string]bool{},
+	}
 }
 
 // put adds or updates a member, and returns the observer that it replaces and its current
@@ -41,13 +48,13 @@ func (p *peers) put(node memberlist.Node, now time.Time) (before, after Observer
 		p.replaced[node.Name] = node
 		return p.drop(node.Name), 0
 	}
-	if other, ok := p.at(peer.Address); ok && other.ID != peer.ID {
+	if other, ok := p.at(peer.Address); ok && other.ID != peer.ID && !p.misplaced[peer.ID] && !p.misplaced[other.ID] {
 		if other.replaces(peer) {
-			p.replaced[node.Name] = node
+			p.replaced[node.Name], p.toPing[node.Name] = node, node
 			return p.drop(node.Name), 0
 		}
 		if peer.replaces(other) {
-			p.replaced[other.ID] = p.nodes[other.ID].node
+			p.replaced[other.ID], p.toPing[other.ID] = p.nodes[other.ID].node, p.nodes[other.ID].node
 			before = p.drop(other.ID)
 		}
 	}
@@ -58,6 +65,7 @@ func (p *peers) put(node memberlist.Node, now time.Time) (before, after Observer
 		i, _ := slices.BinarySearch(p.ids, node.Name)
 		p.ids = slices.Insert(p.ids, i, node.Name)
 		p.sum += fingerprintOf(node.Name)
+		p.changes.added(peer)
 	}
 	p.nodes[node.Name] = &member{Peer: peer, node: node}
 	return before, peer.Observer
@@ -100,6 +108,7 @@ func (p *peers) locate(address netip.AddrPort) []Observer {
 // after is its observer.
 func (p *peers) remove(id string) (before, after Observer) {
 	delete(p.replaced, id)
+	delete(p.misplaced, id)
 	old := p.nodes[id]
 	if old == nil {
 		return 0, 0
@@ -124,6 +133,7 @@ func (p *peers) drop(id string) Observer {
 	i, _ := slices.BinarySearch(p.ids, id)
 	p.ids = slices.Delete(p.ids, i, i+1)
 	p.sum -= fingerprintOf(id)
+	p.changes.removed(old, time.Now())
 	return old.Observer
 }
 

@@ -44,7 +44,7 @@ func (m *Mesh) syncMembers() {
 		return
 	}
 	if _, err := m.list.Join([]string{peer.Address.String()}); err != nil {
-		m.log.WithError(err).WithField("peer", peer.ID).Debug("gossip: exchange members")
+		m.log.WithError(err).WithField("peer", peer.ID).Debug("gossip: cannot exchange member lists")
 	}
 }
 
@@ -96,6 +96,6 @@ func (m *Mesh) answer(to *memberlist.Node, theirs uint64) {
 		return
 	}
 	if err := m.list.SendReliable(to, encodeClaims(claims)); err != nil {
-		m.log.WithError(err).WithField("peer", to.Name).Debug("gossip: answer with all claims")
+		m.log.WithError(err).WithField("peer", to.Name).Debug("gossip: cannot send all claims")
 	}
 }

@@ -35,6 +35,8 @@ func (m *Mesh) spread(ctx context.Context) {
 			return
 		case <-upkeep.C:
 			m.upkeep()
+			m.logMembership()
+			m.checkAdvertised()
 		case <-m.fresh:
 			m.push()
 		case <-ticked:
@@ -84,7 +86,7 @@ func (m *Mesh) push() {
 func (m *Mesh) toPushNow() ([][]byte, []memberlist.Node) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if len(m.toPush) == 0 {
+	if len(m.toPush) == 0 && len(m.farewells) == 0 {
 		return nil, nil
 	}
 	now := time.Now()
@@ -95,14 +97,16 @@ func (m *Mesh) toPushNow() ([][]byte, []memberlist.Node) {
 		}
 	}
 	clear(m.toPush)
-	return encodePackets(claims, packetSize), m.peers.some(fanout, m.rng)
+	packets := append(encodePackets(claims, packetSize), m.farewells...)
+	m.farewells = nil
+	return packets, m.peers.some(fanout, m.rng)
 }
 
 // send sends one packet. Errors are only logged: the network may lose packets anyway,
 // and repair makes up for it.
 func (m *Mesh) send(to *memberlist.Node, packet []byte) {
 	if err := m.list.SendBestEffort(to, packet); err != nil {
-		m.log.WithError(err).WithField("peer", to.Name).Debug("gossip: send a packet")
+		m.log.WithError(err).WithField("peer", to.Name).Debug("gossip: cannot send a packet")
 	}
 }
 
@@ -168,7 +172,7 @@ func (m *Mesh) announceChanges(ctx context.Context) {
 		case <-m.announce:
 		}
 		if err := m.list.UpdateNode(leaveTimeout); err != nil {
-			m.log.WithError(err).Debug("gossip: peers hear later what changed here")
+			m.log.WithError(err).Debug("gossip: the metadata update to peers is delayed")
 		}
 	}
 }

@@ -1,0 +1,53 @@
+package gossip
+
+import (
+	"time"
+
+	"github.com/hashicorp/memberlist"
+)
+
+// farewell is the state of a claim by which a sidecar announces its departure; the key is its ID.
+// Versions that do not know the state skip the claim, whereas a new type of message would be
+// logged as rejected.
+const farewell State = 128
+
+// farewellLinger is the time after its farewell in which a sidecar may still answer pings.
+const farewellLinger = 10 * time.Second
+
+func encodeFarewell(id string) []byte {
+	return encodeClaims([]Claim{{State: farewell, Seq: 1, Key: id}})
+}
+
+// sayFarewell tells each peer that this sidecar has left. memberlist tells only a few, which may be
+// leaving too, and its queue loses messages in a burst.
+func (m *Mesh) sayFarewell() {
+	m.mu.Lock()
+	to := m.peers.some(m.peers.count(), m.rng)
+	m.mu.Unlock()
+	for i := range to {
+		m.send(&to[i], encodeFarewell(m.id))
+	}
+}
+
+// noteFarewell removes a peer that has left. If that is news, it is passed on like a claim.
+func (m *Mesh) noteFarewell(id string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if _, replaced := m.peers.replaced[id]; replaced || m.peers.nodes[id] != nil {
+		m.removePeer(id)
+		m.departed[id] = time.Now()
+	}
+	if m.peers.changes.left(id) {
+		m.farewells = append(m.farewells, encodeFarewell(id))
+		signal(m.fresh)
+	}
+}
+
+// refuteFarewell restores a peer that answers long after a farewell, which was therefore forged.
+// The caller holds mu.
+func (m *Mesh) refuteFarewell(node *memberlist.Node, now time.Time) {
+	if at, ok := m.departed[node.Name]; ok && now.Sub(at) > farewellLinger {
+		delete(m.departed, node.Name)
+		m.replaceObserver(m.peers.put(*node, now))
+	}
+}
