@@ -167,3 +167,28 @@ func BenchmarkRouteByTheModelInABody(b *testing.B) {
 		}
 	}
 }
+
+// BenchmarkDecisions measures each form of a decision, in a translated script and in the engine.
+func BenchmarkDecisions(b *testing.B) {
+	for _, form := range [][2]string{
+		{"name", `req.method === 'GET' && req.path.startsWith('/x') ? 'one' : 'two'`},
+		{"list", `['one', 'two']`},
+		{"weights", `{ one: 9, two: 1 }`},
+		{"forward", `{ cluster: 'one', rule: 'r', path: '/new', requestHeaders: { 'X-A': req.url }, limit: { rate: '9/s' }, mirror: 'two' }`},
+		{"reactions", `{ cluster: 'one', on: { 429: 'two', 503: null, '5xx': { cluster: 'three' } } }`},
+		{"respond", `{ respond: { status: 404, headers: { 'X-A': 'b' }, body: 'none' } }`},
+	} {
+		s, r := load(b, "function route(req) { return "+form[1]+" }", func(o *Options) { o.OnCall = func(*Inputs, Decision) {} }), get("/x")
+		for _, way := range []string{"translated", "engine"} {
+			b.Run(form[0]+"/"+way, func(b *testing.B) {
+				b.ReportAllocs()
+				for b.Loop() {
+					if d := s.Route(r); d.Err != nil {
+						b.Fatal(d.Err)
+					}
+				}
+			})
+			s.plain = nil
+		}
+	}
+}

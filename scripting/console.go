@@ -10,6 +10,9 @@ import (
 	"github.com/dop251/goja"
 	"github.com/sirupsen/logrus"
 	"golang.org/x/time/rate"
+
+	"outrider/scripting/internal/chars"
+	"outrider/scripting/internal/jsvalue"
 )
 
 // Limits for console output, per script.
@@ -29,23 +32,14 @@ type console struct {
 
 func (rt *runtime) installConsole() {
 	c := &console{rt: rt, counts: make(map[string]int), timers: make(map[string]time.Time)}
-	object := rt.js.NewObject()
+	object := rt.JS.NewObject()
 	for name, method := range c.methods() {
-		must(object.Set(name, rt.function(name, func(call goja.FunctionCall) goja.Value {
+		jsvalue.Must(object.Set(name, rt.Function(name, func(call goja.FunctionCall) goja.Value {
 			method(call.Arguments)
 			return goja.Undefined()
 		})))
 	}
-	must(rt.js.GlobalObject().DefineDataProperty("console", object, goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_FALSE))
-}
-
-// consoleNames returns the names of the console's methods.
-func consoleNames() []string {
-	var names []string
-	for name := range (&console{}).methods() {
-		names = append(names, name)
-	}
-	return names
+	jsvalue.Must(rt.JS.GlobalObject().DefineDataProperty("console", object, goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_FALSE))
 }
 
 func (c *console) methods() map[string]func([]goja.Value) {
@@ -79,12 +73,12 @@ func (c *console) assert(values []goja.Value) {
 // trace logs the values and the call stack.
 func (c *console) trace(values []goja.Value) {
 	var stack strings.Builder
-	for _, frame := range c.rt.js.CaptureCallStack(0, nil) {
-		if at := c.rt.script.source.find([]goja.StackFrame{frame}); at.line > 0 {
+	for _, frame := range c.rt.JS.CaptureCallStack(0, nil) {
+		if at := c.rt.script.source.Innermost([]goja.StackFrame{frame}); at.Line > 0 {
 			stack.WriteString(" at " + frame.FuncName() + " (" + at.String() + ")")
 		}
 	}
-	c.print(logrus.InfoLevel, "Trace: ", append(values, c.rt.text(strings.TrimSpace(stack.String()))))
+	c.print(logrus.InfoLevel, "Trace: ", append(values, c.rt.Text(strings.TrimSpace(stack.String()))))
 }
 
 // maxLabels limits the stored labels of count and time.
@@ -92,10 +86,13 @@ const maxLabels = 100
 
 func (c *console) count(values []goja.Value) {
 	label := c.label(values)
+	if !c.rt.lines.addNew(consoleEntry{countEntry, label}) {
+		return
+	}
 	if len(c.counts) < maxLabels || c.counts[label] > 0 {
 		c.counts[label]++
 	}
-	c.print(logrus.InfoLevel, label+": "+strconv.Itoa(c.counts[label]), nil)
+	c.printMeasured(label, strconv.Itoa(c.counts[label]))
 }
 
 func (c *console) time(values []goja.Value) {
@@ -108,8 +105,8 @@ func (c *console) time(values []goja.Value) {
 // cannot read.
 func (c *console) elapsed(values []goja.Value) (label string) {
 	label = c.label(values)
-	if started, ok := c.timers[label]; ok {
-		c.print(logrus.InfoLevel, label+": "+time.Since(started).String(), nil)
+	if started, ok := c.timers[label]; ok && c.rt.lines.addNew(consoleEntry{timerEntry, label}) {
+		c.printMeasured(label, time.Since(started).String())
 	}
 	return label
 }
@@ -118,21 +115,57 @@ func (c *console) label(values []goja.Value) string {
 	if len(values) == 0 || goja.IsUndefined(values[0]) {
 		return "default"
 	}
-	return truncate(c.rt.show(values[0]), maxName)
+	return chars.ShortName(c.rt.show(values[0]))
 }
 
-// print formats the values and writes them to the log, within the rate limit.
+// print formats the values and writes them to the log, within the rate limit, unless an earlier run
+// for the request has done so. A first run does not format the lines that it drops.
 func (c *console) print(level logrus.Level, prefix string, values []goja.Value) {
-	script := c.rt.script
-	allowed, dropped := script.console.allow()
-	if !allowed {
+	history, message := &c.rt.lines, ""
+	if len(history.expected) > 0 {
+		if message = consoleMessage(prefix + c.rt.format(values)); history.repeats(consoleEntry{textEntry, message}) {
+			return
+		}
+	}
+	if !c.allow() {
 		return
 	}
-	log := script.log
-	if dropped > 0 {
+	if message == "" {
+		message = consoleMessage(prefix + c.rt.format(values))
+	}
+	history.add(consoleEntry{textEntry, message})
+	c.write(level, message)
+}
+
+// printMeasured writes the value of a counter or a timer, within the rate limit.
+func (c *console) printMeasured(label, value string) {
+	if c.allow() {
+		c.write(logrus.InfoLevel, consoleMessage(label+": "+value))
+	}
+}
+
+func consoleMessage(text string) string {
+	return "script says: " + chars.Truncate(chars.OneLine(text), consoleLine)
+}
+
+// allow reports whether a line may be written, and counts it as dropped otherwise.
+func (c *console) allow() bool {
+	limit := c.rt.script.console
+	if limit.rate.Allow() {
+		return true
+	}
+	if c.rt.lines.addNew(consoleEntry{kind: droppedEntry}) {
+		limit.dropped.Add(1)
+	}
+	return false
+}
+
+// write logs a message with the number of lines that were dropped since the last one.
+func (c *console) write(level logrus.Level, message string) {
+	log := c.rt.script.log
+	if dropped := c.rt.script.console.dropped.Swap(0); dropped > 0 {
 		log = log.WithField("dropped", dropped)
 	}
-	message := "script says: " + truncate(oneLine(prefix+c.rt.format(values)), consoleLine)
 	switch level {
 	case logrus.DebugLevel:
 		log.Debug(message)
@@ -200,10 +233,10 @@ func (rt *runtime) fillOne(kind byte, value goja.Value) string {
 		if kind == 'i' {
 			number = math.Trunc(number)
 		}
-		return rt.js.ToValue(number).String()
+		return rt.JS.ToValue(number).String()
 	case 'j':
 		text := "[Circular]"
-		_ = rt.js.Try(func() { text = rt.jsonStringify(goja.FunctionCall{Arguments: []goja.Value{value}}).String() })
+		_ = rt.JS.Try(func() { text = rt.jsonStringify(goja.FunctionCall{Arguments: []goja.Value{value}}).String() })
 		return text
 	}
 	return rt.inspect(value)
@@ -230,11 +263,10 @@ func newConsoleLimit(unlimited bool) *consoleLimit {
 	return &consoleLimit{rate: rate.NewLimiter(consoleRate, consoleBurst)}
 }
 
-// allow reports whether a line may be written, and how many were dropped since the last one.
-func (l *consoleLimit) allow() (allowed bool, dropped int64) {
-	if !l.rate.Allow() {
-		l.dropped.Add(1)
-		return false, 0
+// warnAtCaller logs a warning once for each position in the script.
+func (rt *runtime) warnAtCaller(message string) {
+	at := rt.script.where(rt.JS.CaptureCallStack(0, nil))
+	if rt.script.throttle.First("warning at " + at) {
+		rt.script.log.Warn(at + ": " + message)
 	}
-	return true, l.dropped.Swap(0)
 }

@@ -78,7 +78,7 @@ func heapOf(b *testing.B, runtimes int, data string) float64 {
 	for i := range s.pool.slots {
 		rt := s.pool.slots[i].Load()
 		rt.ticket.begin()
-		rt.call(get("/"), CallOptions{})
+		rt.call(get("/"), new(pendingCall))
 		s.release(rt)
 	}
 	return liveHeap() - before

@@ -1,12 +1,8 @@
 package scripting
 
 import (
-	"reflect"
-	"strings"
 	"syscall"
 	"time"
-
-	"github.com/dop251/goja/ast"
 )
 
 // A call can take several times its timeout if it has to wait for a processor, as on a busy
@@ -39,25 +35,4 @@ func (s *Script) hasExecuted(last *observation, limit, age time.Duration) bool {
 	}
 	used := s.watchdog.processTime() - last.processTime
 	return age >= longest || used/time.Duration(max(s.watchdog.longCalls, 1)) >= limit
-}
-
-// needsStrictTimeout reports whether a script uses regular expressions in ways that the engine
-// leaves to regexp2, whose own limit must not pass before the call is interrupted: see
-// limitRegexps.
-func needsStrictTimeout(tree *ast.Program) (strict bool) {
-	literals, splits := false, false
-	walk(reflect.ValueOf(tree.Body), func(node any) bool {
-		switch node := node.(type) {
-		case *ast.RegExpLiteral:
-			literals = true
-			strict = strict || strings.ContainsAny(node.Flags, "gy")
-		case *ast.Identifier:
-			strict = strict || node.Name == "RegExp"
-		case *ast.DotExpression:
-			splits = splits || node.Identifier.Name == "split"
-			strict = strict || node.Identifier.Name == "matchAll"
-		}
-		return !strict
-	})
-	return strict || literals && splits
 }

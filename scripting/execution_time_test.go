@@ -4,6 +4,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"outrider/scripting/internal/srcfile"
 )
 
 func TestTheTimeoutOfACallIsThatOfItsExecution(t *testing.T) {
@@ -69,13 +71,13 @@ func TestOnlyExpressionsWithALimitOfTheirOwnNeedAStrictTimeout(t *testing.T) {
 		`[...req.path.matchAll('x')]`:            true,
 		`/a/.test('a') && req.path.split(/a|b/)`: true,
 	} {
-		source, err := newSource(Source{Name: "route.js", Code: []byte(route(code + "; return 'one';"))})
+		source, err := srcfile.New(Source{Name: "route.js", Code: []byte(route(code + "; return 'one';"))})
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, found, err := source.compile(false, false)
-		if err != nil || found.strictTimeout != want {
-			t.Errorf("%s: %v (%v)", code, found.strictTimeout, err)
+		found, err := compile(source, false, false)
+		if err != nil || found.StrictTimeout != want {
+			t.Errorf("%s: %v (%v)", code, found.StrictTimeout, err)
 		}
 	}
 }

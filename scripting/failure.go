@@ -7,6 +7,10 @@ import (
 	"strings"
 
 	"github.com/dop251/goja"
+
+	"outrider/scripting/internal/builtin"
+	"outrider/scripting/internal/chars"
+	"outrider/scripting/internal/jsvalue"
 )
 
 const maxMessage = 500 // maximum length of an exception's message, in bytes
@@ -28,7 +32,7 @@ func (rt *runtime) failure(x any) Decision {
 func (rt *runtime) describe(x any) (message string, stack []goja.StackFrame) {
 	switch x := x.(type) {
 	case *goja.StackOverflowError:
-		return fmt.Sprintf("RangeError: Maximum call stack size exceeded: calls nest at most %d deep", maxCallStack), x.Stack()
+		return fmt.Sprintf("RangeError: Maximum call stack size exceeded: the limit is %d nested calls", maxCallStack), x.Stack()
 	case *goja.InterruptedError:
 		return "ran past its deadline", x.Stack()
 	case *goja.Exception:
@@ -61,11 +65,11 @@ func (rt *runtime) render(v goja.Value) (message string) {
 	case nil:
 		return "threw undefined"
 	case *goja.Object:
-		return truncate(explain(oneLine(rt.renderThrown(v))), maxMessage)
+		return chars.Truncate(explain(chars.OneLine(rt.renderThrown(v))), maxMessage)
 	case goja.String:
-		return truncate("threw "+fmt.Sprintf("%q", truncate(v.String(), maxMessage)), maxMessage)
+		return chars.Truncate("threw "+fmt.Sprintf("%q", chars.Truncate(v.String(), maxMessage)), maxMessage)
 	}
-	return truncate("threw "+v.String(), maxMessage)
+	return chars.Truncate("threw "+v.String(), maxMessage)
 }
 
 // renderThrown formats errors by their message, and other objects by their properties.
@@ -74,7 +78,7 @@ func (rt *runtime) renderThrown(o *goja.Object) string {
 	if text == "threw [object Object]" {
 		return "threw " + rt.inspect(o)
 	}
-	if cause := o.Get("cause"); o.ClassName() == "Error" && !isNothing(cause) {
+	if cause := o.Get("cause"); o.ClassName() == "Error" && !jsvalue.IsNothing(cause) {
 		text += "; cause: " + rt.show(cause)
 	}
 	return text
@@ -83,15 +87,15 @@ func (rt *runtime) renderThrown(o *goja.Object) string {
 // explain adds a solution to messages of the engine.
 func explain(message string) string {
 	if name, ok := strings.CutPrefix(message, "TypeError: Object has no member '"); ok {
-		return "TypeError: " + strings.TrimSuffix(name, "'") + " is not a function: the object does not have it"
+		return "TypeError: " + strings.TrimSuffix(name, "'") + " is not a function: the object has no such method"
 	}
 	if strings.HasPrefix(message, "TypeError: Value is not an object: undefined") {
 		return "TypeError: undefined is not a function or an object"
 	}
 	if strings.HasSuffix(message, "on a dynamic array") {
-		return "TypeError: " + dataReadOnly
+		return "TypeError: " + builtin.DataReadOnly
 	}
-	return explainReference(message)
+	return builtin.ExplainReference(message)
 }
 
 // renderObject formats errors like Error.prototype.toString and other objects like
@@ -114,30 +118,10 @@ func textOf(v goja.Value) string {
 	return v.String()
 }
 
-func oneLine(s string) string {
-	return strings.Map(func(c rune) rune {
-		if c < ' ' || c == 0x7f {
-			return ' '
-		}
-		return c
-	}, s)
-}
-
 // where returns the position of the innermost stack frame in the author's code, or the
 // script's name.
-func (s *Script) where(stack []goja.StackFrame) string { return s.source.place(s.source.find(stack)) }
-
-// find returns the position of the innermost stack frame in this source.
-func (s *source) find(stack []goja.StackFrame) position {
-	for i := range stack {
-		if stack[i].SrcName() != s.name {
-			continue
-		}
-		if at := s.mapped(stack[i].Position()); at.line > 0 {
-			return at
-		}
-	}
-	return position{}
+func (s *Script) where(stack []goja.StackFrame) string {
+	return s.source.Place(s.source.Innermost(stack))
 }
 
 // loadError converts a panic or error of the engine during loading into a LoadError.
@@ -146,8 +130,8 @@ func (rt *runtime) loadError(x any) error {
 	if reached, ok := x.(*goja.InterruptedError); ok {
 		message = fmt.Sprintf("the top level of the script ran past its deadline of %v", rt.script.options.Timeout)
 		if reached.Value() == any(errMemory) {
-			message = "the top level of the script takes too much memory: " + memoryAllowed
+			message = "the top level of the script uses too much memory: " + memoryAllowed
 		}
 	}
-	return rt.script.source.errorAt(rt.script.source.find(stack), message)
+	return rt.script.source.ErrorAt(rt.script.source.Innermost(stack), message)
 }

@@ -11,9 +11,9 @@ func TestFaultsAreReadAndDescribed(t *testing.T) {
 		"{ rate: 1000, cut: 0 }":       "1000 bytes/s, cut after 0 bytes",
 		"{ reset: true, hang: false }": "reset",
 		"{ delay: -1 }":                "fault.delay: ",
-		"{ rate: 0 }":                  "fault.rate is the number 0, it takes a number of bytes",
+		"{ rate: 0 }":                  "fault.rate is the number 0; expected a number of bytes",
 		"{ cut: '1' }":                 "fault.cut is the string",
-		"{ hang: 1 }":                  "fault.hang is the number 1, it takes true or false",
+		"{ hang: 1 }":                  "fault.hang is the number 1; expected true or false",
 		"{ latency: 1 }":               `fault has the unknown key "latency"`,
 		"'slow'":                       "fault is the string",
 	} {
@@ -29,6 +29,15 @@ func TestFaultsAreReadAndDescribed(t *testing.T) {
 			if !strings.Contains(got, want) {
 				t.Errorf("%s, %s: %s, want %s", target, fault, got, want)
 			}
+		}
+	}
+}
+
+func TestAnObjectOrSymbolAsAByteCountIsABadReturn(t *testing.T) {
+	for _, count := range []string{"ctx.env", "Symbol()"} {
+		d := load(t, "function route(req, ctx) { return { cluster: 'one', fault: { cut: "+count+" } } }").Route(get("/"))
+		if d.Outcome != BadReturn || !strings.Contains(d.Err.Error(), "expected a number of bytes") {
+			t.Errorf("%s: %+v", count, d)
 		}
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"outrider/scripting/internal/builtin"
 )
 
 func TestTheLongestPrefixWins(t *testing.T) {
@@ -22,10 +24,10 @@ func TestTheLongestPrefixWins(t *testing.T) {
 				want = i
 			}
 		}
-		p := newPrefixes(all)
-		got := p.longest(text)
-		if got < 0 != (want < 0) || got >= 0 && p.sorted[got] != all[want] {
-			t.Fatalf("%q of %q: got %d", text, p.sorted, got)
+		p := builtin.NewPrefixes(all)
+		got := p.Longest(text)
+		if got < 0 != (want < 0) || got >= 0 && p.Sorted[got] != all[want] {
+			t.Fatalf("%q of %q: got %d", text, p.Sorted, got)
 		}
 	})
 }
@@ -46,24 +48,24 @@ func TestGlobalFunctionsRejectInvalidArguments(t *testing.T) {
 		"new PrefixMap()":                      "PrefixMap takes an object such as { '/api/': 'api' }, not undefined",
 		"new PrefixMap(['/'])":                 "not an array",
 		"new PrefixMap({}).get(3)":             "PrefixMap.get takes a string, not the number 3",
-		"cookie('a b', 'x')":                   `the string "a b" is no valid cookie name`,
-		"cookie('', 'x')":                      "is no valid cookie name",
-		"cookie('a')":                          "the value is undefined, it takes a string",
-		"cookie('a', 'x y')":                   "the character ' ', which is not allowed in cookies: use encodeURIComponent",
-		"cookie('a', 'x;y')":                   "the character ';'",
-		`cookie('a', 'x\r\ny')`:                `the character '\r'`,
-		"cookie('a', 'ä')":                     "the character 'ä'",
+		"cookie('a b', 'x')":                   `the string "a b" is not a valid cookie name`,
+		"cookie('', 'x')":                      "is not a valid cookie name",
+		"cookie('a')":                          "the value is undefined; expected a string",
+		"cookie('a', 'x y')":                   "contains ' ', which is not allowed in cookies: use encodeURIComponent",
+		"cookie('a', 'x;y')":                   "contains ';'",
+		`cookie('a', 'x\r\ny')`:                `contains '\r'`,
+		"cookie('a', 'ä')":                     "contains 'ä'",
 		"cookie('a', 'x', 3)":                  "the options are the number 3",
 		"cookie('a', 'x', {maxage: 3})":        `there is no option "maxage"; did you mean "maxAge"?`,
 		"cookie('a', 'x', {maxAge: '3'})":      "maxAge is the string",
 		"cookie('a', 'x', {maxAge: 1.5})":      "a whole number of seconds",
-		"cookie('a', 'x', {path: 'a'})":        "it takes a path such as",
-		"cookie('a', 'x', {path: '/;b'})":      "it takes a path such as",
-		"cookie('a', 'x', {sameSite: 'lax'})":  "it takes 'Lax', 'Strict' or 'None'",
+		"cookie('a', 'x', {path: 'a'})":        "expected a path such as",
+		"cookie('a', 'x', {path: '/;b'})":      "expected a path such as",
+		"cookie('a', 'x', {sameSite: 'lax'})":  "expected 'Lax', 'Strict' or 'None'",
 		"cookie('a', 'x', {sameSite: 'None'})": "needs secure: true",
 		"cookie('a', 'x', {maxAge: 1/0})":      "a whole number of seconds",
 		"cookie('a', 'x', {sameSite: {}})":     "sameSite is an object",
-		"cookie('a', 'x'.repeat(4096))":        "the cookie has 4105 bytes, of which browsers take at most 4096",
+		"cookie('a', 'x'.repeat(4096))":        "the cookie is 4105 bytes; browsers accept at most 4096",
 	} {
 		d := load(t, route(code+"; return 'one';")).Route(get("/"))
 		if d.Outcome != Exception || !strings.Contains(d.Err.Error(), says) {
@@ -125,7 +127,7 @@ func TestDataIsFrozen(t *testing.T) {
 	if d := s.Route(get("/")); d.Cluster != "three" {
 		t.Errorf("%+v", d)
 	}
-	if d := load(t, route("return ctx.data.x;")).Route(get("/")); d.Outcome != Exception || !strings.Contains(d.Err.Error(), "name a JSON file in script.data") {
+	if d := load(t, route("return ctx.data.x;")).Route(get("/")); d.Outcome != Exception || !strings.Contains(d.Err.Error(), "set script.data to a JSON file") {
 		t.Errorf("%+v", d)
 	}
 }
@@ -147,19 +149,30 @@ func TestAByteOrderMarkBeforeDataIsIgnored(t *testing.T) {
 
 func TestInvalidDataIsRejectedWithItsPosition(t *testing.T) {
 	for text, says := range map[string]string{
-		"":                  "data.json:1:1: this is not JSON",
-		"{\n  \"a\": 1,\n}": "data.json:3:1: this is not JSON",
+		"":                  "data.json:1:1: invalid JSON",
+		"{\n  \"a\": 1,\n}": "data.json:3:1: invalid JSON",
 		"{\"a\": tru}":      "data.json:1:",
-		"[1, 2":             "this is not JSON",
+		"[1, 2":             "invalid JSON",
 		"{\n \"\xff\"}":     "data.json:2:3: the data is not UTF-8",
-		"{} {}":             "data.json:1:4: this is not JSON: invalid character '{' after top-level value",
-		strings.Repeat("[", 200) + strings.Repeat("]", 200): "nests more than 100 deep",
-		"\"" + strings.Repeat("x", MaxData) + "\"":          "the most is 4194304",
+		"{} {}":             "data.json:1:4: invalid JSON: invalid character '{' after top-level value",
+		strings.Repeat("[", 200) + strings.Repeat("]", 200): "nested more than 100 levels deep",
+		"\"" + strings.Repeat("x", MaxData) + "\"":          "the limit is 4194304",
 	} {
 		_, err := tryLoad(t, "function route() {}", withData(text))
 		if err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%.20q: %v does not say %s", text, err, says)
 		}
+	}
+}
+
+func TestEnvironmentVariablesAreListedByName(t *testing.T) {
+	env := make(map[string]string)
+	for letter := 'A'; letter <= 'Z'; letter++ {
+		env[string(letter)] = ""
+	}
+	s := load(t, "function route(req, ctx) { return { cluster: 'one', rule: Object.keys(ctx.env).join('') }; }", func(o *Options) { o.Env = env })
+	if d := s.Route(get("/")); d.Rule != "ABCDEFGHIJKLMNOPQRSTUVWXYZ" {
+		t.Errorf("%+v", d)
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 )
 
 // A heap limits the memory that scripts use. A script can extend a string by + again
-// and again, which no guard sees; within a second it could use all memory, and Go ends
+// and again, which no limit of a built-in function sees; within a second it could use all memory, and Go ends
 // a process that gets none. So the watchdog reads the size of the heap while a call
 // runs, and interrupts a call during which it has grown out of proportion. Another call
 // may have caused the growth, but calls that end before the next tick, as nearly all
@@ -31,9 +31,9 @@ const (
 	memoryShare   = 4                                    // a call may use 1/memoryShare of the process's memory limit
 )
 
-const memoryAllowed = "the most is 128 MiB, or a quarter of the sidecar's memory limit"
+const memoryAllowed = "the limit is 128 MiB, or a quarter of the sidecar's memory limit"
 
-var errMemory = errors.New("the call takes too much memory: " + memoryAllowed)
+var errMemory = errors.New("the call uses too much memory: " + memoryAllowed)
 
 func (h *heap) init() {
 	h.growth = maxHeapGrowth

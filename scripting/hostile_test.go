@@ -10,7 +10,7 @@ import (
 )
 
 // Each expression asks one built-in function for more than the limit. Without its
-// guard, the function would take memory or time that no interrupt limits.
+// limit, the function would take memory or time that no interrupt limits.
 func TestBuiltInFunctionsRejectUnboundedWork(t *testing.T) {
 	for _, expression := range []string{
 		"'x'.repeat(1e9)", "'x'.repeat(2 ** 21)", "'xy'.repeat(6e5)", "'x'.repeat({valueOf() { return 1e9; }})",
@@ -62,7 +62,7 @@ func TestScriptsCannotCreateCodeOrBigInts(t *testing.T) {
 	}
 }
 
-func TestGuardsDoNotChangeOrdinaryCalls(t *testing.T) {
+func TestLimitsOfBuiltInsDoNotChangeOrdinaryCalls(t *testing.T) {
 	for expression, want := range map[string]string{
 		"'ab'.repeat(3)": `"ababab"`, "'ab'.repeat()": `""`, "'5'.padStart(3, '0')": `"005"`, "'5'.padEnd(3)": `"5  "`,
 		"'a'.concat('b', 1, null)": `"ab1null"`, "'a-b-c'.replace('-', '+')": `"a+b-c"`, "'a-b-c'.replaceAll('-', '+')": `"a+b+c"`,
@@ -155,7 +155,7 @@ func TestACallThatAllocatesWithoutEndIsInterrupted(t *testing.T) {
 		s := load(t, "function route(req) { if (req.path === '/') { "+body+" } return 'one'; }", oneWorker, func(o *Options) {
 			o.Patient, o.processTime = true, func() time.Duration { return 0 }
 		})
-		if d := s.Route(get("/")); d.Outcome != Exception || !strings.Contains(d.Err.Error(), "the call takes too much memory: the most is 128 MiB") {
+		if d := s.Route(get("/")); d.Outcome != Exception || !strings.Contains(d.Err.Error(), "the call uses too much memory: the limit is 128 MiB") {
 			t.Errorf("%s: %v %v", body, d.Outcome, d.Err)
 		}
 		if d := s.routeSoon(get("/next")); d.Cluster != "one" {
@@ -187,7 +187,7 @@ func TestRuntimesAreReplacedWhenTheLiveHeapHasGrown(t *testing.T) {
 				call()
 			}
 			if !slices.Equal(s.runtimes(), before) {
-				t.Error("runtimes are replaced although the heap has not grown")
+				t.Error("replacing the script's runtimes although the heap has not grown")
 			}
 			kept := make([]byte, 64<<20)
 			goruntime.GC()
@@ -200,7 +200,7 @@ func TestRuntimesAreReplacedWhenTheLiveHeapHasGrown(t *testing.T) {
 					t.Errorf("worker %d of %d is not a new one", i, workers)
 				}
 			}
-			if n := strings.Count(s.messages(), "runtimes are replaced"); n != 1 {
+			if n := strings.Count(s.messages(), "replacing the script's runtimes"); n != 1 {
 				t.Errorf("logged %d times", n)
 			}
 			s.Close()

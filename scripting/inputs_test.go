@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"outrider/scripting/internal/input"
 )
 
 // reads returns the inputs and the decision of one call.
@@ -31,10 +33,10 @@ func TestInputsContainExactlyWhatTheCallRead(t *testing.T) {
 	if string(got.ID) != "id-1" || got.Has != ReadPath || got.Path != "/one/x" || got.Host != "" || got.Seed != 0 {
 		t.Errorf("read %+v", got)
 	}
-	if want := []NamedValue{{"X-Beta", "1", true}, {"x-absent", "", false}}; !slices.Equal(got.Headers, want) {
+	if want := []NamedValue{{Name: "X-Beta", Value: "1", Present: true}, {Name: "x-absent", Value: "", Present: false}}; !slices.Equal(got.Headers, want) {
 		t.Errorf("headers %v, want %v", got.Headers, want)
 	}
-	if want := []NamedValue{{"u", "alice", true}, {"none", "", false}}; !slices.Equal(got.Cookies, want) {
+	if want := []NamedValue{{Name: "u", Value: "alice", Present: true}, {Name: "none", Value: "", Present: false}}; !slices.Equal(got.Cookies, want) {
 		t.Errorf("cookies %v, want %v", got.Cookies, want)
 	}
 	if want := []ClusterHealth{{Name: "two", Healthy: 2, Total: 2, Known: true}, {Name: "one", Healthy: 2, Total: 2, Known: true}}; !slices.Equal(got.Clusters, want) {
@@ -123,7 +125,7 @@ func TestInputsAreCompleteHoweverManyTheCallReads(t *testing.T) {
 	if got.Has&ReadCookieNames == 0 || len(got.CookieNames) != 0 {
 		t.Errorf("names of cookies: %v, want an empty list", got.CookieNames)
 	}
-	if got.Has&ReadClusterNames == 0 || len(got.ClusterNames) != 3 || len(got.Clusters) > 2*maxAbsent {
+	if got.Has&ReadClusterNames == 0 || len(got.ClusterNames) != 3 || len(got.Clusters) > 2*input.MaxAbsent {
 		t.Errorf("%d clusters and the names %v are recorded", len(got.Clusters), got.ClusterNames)
 	}
 }
@@ -163,4 +165,19 @@ func TestRandomUUIDsAreInputs(t *testing.T) {
 	if a.Respond.Body != b.Respond.Body || a.Respond.Body == d.Respond.Body {
 		t.Errorf("with the same seed: %q and %q", a.Respond.Body, b.Respond.Body)
 	}
+}
+
+func TestTranslatedScriptsRecordAllNamesAfterTooManyAbsentOnes(t *testing.T) {
+	var got Inputs
+	var names []string
+	for i := range 2 * input.MaxAbsent {
+		names = append(names, fmt.Sprintf("'n%d'", i))
+	}
+	code := "function route(req) { return [" + strings.Join(names, ",") + "].some(n => req.headers.has(n) || req.cookies.has(n)) ? 'two' : 'one' }"
+	bothWays(t, code, func(t *testing.T, s *loadedScript) {
+		s.Route(get("/").with("Cookie", "a=1"))
+		if s.NeedsEngine() != "" || fmt.Sprint(got.HeaderNames, got.CookieNames) != "[cookie] [a]" || len(got.Headers) != input.MaxAbsent {
+			t.Errorf("%s %+v", s.NeedsEngine(), got)
+		}
+	}, func(o *Options) { o.OnCall = func(n *Inputs, _ Decision) { got = *n } })
 }

@@ -9,6 +9,9 @@ import (
 	"strings"
 
 	"github.com/dop251/goja"
+
+	"outrider/scripting/internal/chars"
+	"outrider/scripting/internal/jsvalue"
 )
 
 // Limits on formatted values. The depth and the number of elements are those of Node.
@@ -29,7 +32,7 @@ type inspector struct {
 // inspect formats a value. It never throws: an object that does is shown by its class.
 func (rt *runtime) inspect(value goja.Value) string {
 	in := &inspector{rt: rt}
-	if thrown := rt.js.Try(func() { in.write(value) }); thrown != nil {
+	if thrown := rt.JS.Try(func() { in.write(value) }); thrown != nil {
 		if object, ok := value.(*goja.Object); ok {
 			return "[object " + object.ClassName() + "]"
 		}
@@ -62,7 +65,7 @@ func symbolName(s *goja.Symbol) string { return "Symbol(" + s.String() + ")" }
 // quoteText quotes a string with the first of ' " ` that it does not contain.
 func quoteText(s string) string {
 	if len(s) > inspectText {
-		s = truncate(s, inspectText)
+		s = chars.Truncate(s, inspectText)
 	}
 	quote := "'"
 	for _, q := range []string{"'", `"`, "`"} {
@@ -98,7 +101,7 @@ func (in *inspector) object(o *goja.Object) {
 
 // isContainer reports whether an object has elements that are hidden below the maximum depth.
 func isContainer(o *goja.Object) bool {
-	switch classOf(o) {
+	switch jsvalue.ClassOf(o) {
 	case "Map", "Set":
 		return true
 	case "Object", "Array", "TypedArray":
@@ -134,7 +137,7 @@ func isHostObject(o *goja.Object) bool {
 }
 
 func (in *inspector) body(o *goja.Object, name string) {
-	switch classOf(o) {
+	switch jsvalue.ClassOf(o) {
 	case "Function", "AsyncFunction", "GeneratorFunction":
 		in.prefixed(o, functionName(o), nil)
 	case "Promise":
@@ -168,33 +171,12 @@ func (in *inspector) body(o *goja.Object, name string) {
 
 // call calls the engine's own method, whatever the script did to the object.
 func (in *inspector) call(class, method string, this goja.Value, args ...goja.Value) goja.Value {
-	f, _ := goja.AssertFunction(in.rt.prototype(class).Get(method))
-	return mustValue(f(this, args...))
-}
-
-// classOf returns the internal class of an object, which the script cannot change.
-func classOf(o *goja.Object) string {
-	if class := o.ClassName(); class != "Object" {
-		return class
-	}
-	if _, ok := goja.AssertFunction(o); ok {
-		return "AsyncFunction"
-	}
-	switch t := o.ExportType(); {
-	case t == reflect.TypeFor[*goja.Promise]():
-		return "Promise"
-	case t == reflect.TypeFor[[][2]any]():
-		return "Map"
-	case t == reflect.TypeFor[[]any]():
-		return "Set"
-	case t != nil && t.Kind() == reflect.Slice:
-		return "TypedArray"
-	}
-	return "Object"
+	f, _ := goja.AssertFunction(in.rt.Prototype(class).Get(method))
+	return jsvalue.MustValue(f(this, args...))
 }
 
 func functionName(o *goja.Object) string {
-	text, kind := o.String(), classOf(o)
+	text, kind := o.String(), jsvalue.ClassOf(o)
 	if name, ok := o.Get("name").(goja.String); ok && name.Length() > 0 {
 		if strings.HasPrefix(text, "class") {
 			return "[class " + name.String() + "]"
@@ -230,15 +212,13 @@ func (in *inspector) error(o *goja.Object) {
 // prefixed writes a text, followed by the object's own properties if it has any.
 func (in *inspector) prefixed(o *goja.Object, text string, without []string) {
 	in.b.WriteString(text)
-	keys := slices.DeleteFunc(o.Keys(), func(key string) bool { return slices.Contains(without, key) || isIndex(key) })
+	keys := slices.DeleteFunc(o.Keys(), func(key string) bool { return slices.Contains(without, key) || chars.IsDigits(key) })
 	if len(keys) > 0 {
 		in.b.WriteString(" { ")
 		in.properties(o, keys, true)
 		in.b.WriteString(" }")
 	}
 }
-
-func isIndex(key string) bool { return key != "" && strings.Trim(key, "0123456789") == "" }
 
 func (in *inspector) plain(o *goja.Object, name string) {
 	prefix := name + " "
@@ -266,7 +246,7 @@ func (in *inspector) plain(o *goja.Object, name string) {
 
 // properties writes `name: value, ...`.
 func (in *inspector) properties(o *goja.Object, keys []string, first bool) {
-	descriptor := in.rt.descriptor
+	descriptor := in.rt.Descriptor
 	for _, key := range keys {
 		if in.b.Len() > inspectText {
 			in.b.WriteString(", ...")
@@ -281,7 +261,7 @@ func (in *inspector) properties(o *goja.Object, keys []string, first bool) {
 			in.write(o.Get(key))
 			continue
 		}
-		d, ok := descriptor(goja.FunctionCall{Arguments: []goja.Value{o, in.rt.text(key)}}).(*goja.Object)
+		d, ok := descriptor(goja.FunctionCall{Arguments: []goja.Value{o, in.rt.Text(key)}}).(*goja.Object)
 		if !ok {
 			in.b.WriteString("undefined")
 			continue
@@ -300,7 +280,7 @@ func (in *inspector) properties(o *goja.Object, keys []string, first bool) {
 
 // property writes the value of a property, without running its getter.
 func (in *inspector) property(descriptor *goja.Object) {
-	get, set := !isNothing(descriptor.Get("get")), !isNothing(descriptor.Get("set"))
+	get, set := !jsvalue.IsNothing(descriptor.Get("get")), !jsvalue.IsNothing(descriptor.Get("set"))
 	switch {
 	case in.rt.getters[descriptor.Get("get")]:
 		in.ownGetter(descriptor.Get("get"))
@@ -329,7 +309,7 @@ func (in *inspector) ownGetter(get goja.Value) {
 var plainKey = regexp.MustCompile(`^[A-Za-z_$][A-Za-z0-9_$]*$`)
 
 func propertyKey(key string) string {
-	if plainKey.MatchString(key) || isIndex(key) {
+	if plainKey.MatchString(key) || chars.IsDigits(key) {
 		return key
 	}
 	return quoteText(key)
@@ -338,7 +318,7 @@ func propertyKey(key string) string {
 // list writes an array or a typed array.
 func (in *inspector) list(o *goja.Object, prefix string) {
 	length := int(o.Get("length").ToInteger())
-	named := slices.DeleteFunc(o.Keys(), isIndex)
+	named := slices.DeleteFunc(o.Keys(), chars.IsDigits)
 	if length == 0 && len(named) == 0 {
 		in.b.WriteString(prefix + "[]")
 		return
@@ -379,8 +359,8 @@ func (in *inspector) collection(o *goja.Object, name string) {
 	}
 	in.b.WriteString(name + "(" + size + ") { ")
 	written := 0
-	class := classOf(o)
-	in.call(class, "forEach", o, in.rt.function("", func(call goja.FunctionCall) goja.Value {
+	class := jsvalue.ClassOf(o)
+	in.call(class, "forEach", o, in.rt.Function("", func(call goja.FunctionCall) goja.Value {
 		if written++; written > inspectElements || in.b.Len() > inspectText {
 			return goja.Undefined()
 		}

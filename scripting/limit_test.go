@@ -8,13 +8,13 @@ import (
 func TestInvalidLimitsFail(t *testing.T) {
 	for limit, want := range map[string]string{
 		"'10/s'":                        "limit is the string",
-		"{ rate: 10 }":                  "limit.rate is the number 10; it takes a text such as '10/s'",
+		"{ rate: 10 }":                  "limit.rate is the number 10; expected a string such as '10/s'",
 		"{ key: 'a' }":                  "limit.rate is undefined",
 		"{ rate: '10/week' }":           `limit.rate is the string "10/week"`,
 		"{ rate: '0/s' }":               "limit.rate is",
 		"{ rate: '10/s', burst: 0 }":    "limit.burst is the number 0",
 		"{ rate: '10/s', burst: 1.5 }":  "limit.burst is 1.5",
-		"{ rate: '10/s', key: 7 }":      "limit.key is the number 7",
+		"{ rate: '10/s', key: true }":   "limit.key is the boolean true; expected a string or a number",
 		"{ rate: '10/s', fleet: 'no' }": "limit.fleet is the string",
 		"{ rate: '10/s', keys: 'a' }":   `limit has the unknown key "keys"; did you mean "key"?`,
 	} {
@@ -36,11 +36,21 @@ func TestInvalidLimitsAreReportedAtLoad(t *testing.T) {
 		logged += e.Message + "\n"
 	}
 	for _, want := range []string{
-		"route.js:2:66: every request for which this is returned fails: limit.rate is the number 10", "route.js:3:66: every request for which this is returned fails: limit.rate is the string '10/week'",
-		`route.js:3:77: every request for which this is returned fails: limit has the unknown key "kee"; did you mean "key"?`, "route.js:4:35: every request for which this is returned fails: limit.rate is undefined",
+		"route.js:2:66: returning this fails the request: limit.rate is the number 10", "route.js:3:66: returning this fails the request: limit.rate is the string '10/week'",
+		`route.js:3:77: returning this fails the request: limit has the unknown key "kee"; did you mean "key"?`, "route.js:4:35: returning this fails the request: limit.rate is undefined",
 	} {
 		if !strings.Contains(logged, want) {
 			t.Errorf("the log lacks %s:\n%s", want, logged)
 		}
+	}
+}
+
+func TestANumberIsTheSameKeyAsItsText(t *testing.T) {
+	for key, want := range map[string]string{"42": "42", "'42'": "42", "0": "0", "-0": "0", "1.5": "1.5", "1e21": "1e+21", "NaN": "", "null": ""} {
+		bothWays(t, "function route() { const key = "+key+"; return { cluster: 'one', hashKey: key, limit: { key, rate: '1/s' } } }", func(t *testing.T, s *loadedScript) {
+			if d := s.Route(get("/")); d.Limit == nil || d.Limit.Key != want || d.HashKey != want {
+				t.Errorf("%s: %s", key, wholeOf(d))
+			}
+		})
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"outrider/scripting/internal/srcfile"
 )
 
 func TestALoadErrorShowsTheLine(t *testing.T) {
@@ -22,14 +24,14 @@ func TestLoadErrorsHaveAPosition(t *testing.T) {
 	for code, says := range map[string]string{
 		"":                                "route.js: the script defines no route",
 		"const x = 1;":                    "route.js: the script defines no route",
-		"function Route() {}":             "did you mean to call `Route` route?",
+		"function Route() {}":             "should `Route` be named route?",
 		"\n let route = 3;":               "route.js:2:6: route is the number 3, not a function",
 		"const route = {route() {}};":     "route.js:1:7: route is an object, not a function",
 		"const route = 'one';":            `route.js:1:7: route is the string "one", not a function`,
-		"\nasync function route() {}":     "route.js:2:1: route may not be async",
-		"const route = async () => 'one'": "route.js:1:15: route may not be async",
-		"const f = async () => 'one'; const route = f;": "route may not be async",
-		"function* route() {}":                          "route.js:1:1: route may not be a generator",
+		"\nasync function route() {}":     "route.js:2:1: route cannot be async",
+		"const route = async () => 'one'": "route.js:1:15: route cannot be async",
+		"const f = async () => 'one'; const route = f;": "route cannot be async",
+		"function* route() {}":                          "route.js:1:1: route cannot be a generator",
 		"class route {}":                                "route.js",
 		"const route = new Proxy(() => 'one', {});":     "route must be a plain function",
 		"const big = 10n;\nfunction route() {}":         "route.js:1:13: SyntaxError: BigInt is not available",
@@ -42,10 +44,10 @@ func TestLoadErrorsHaveAPosition(t *testing.T) {
 		"throw new Error('no config');":                 "route.js:1:7: Error: no config",
 		"nowhere();":                                    "route.js:1:8: ReferenceError: nowhere is not defined",
 		"const x = process.env;":                        "ReferenceError: process is not defined; process is not available in a routing script: use ctx.env",
-		"function f() { f() } f();":                     "RangeError: Maximum call stack size exceeded: calls nest at most 256 deep",
+		"function f() { f() } f();":                     "RangeError: Maximum call stack size exceeded: the limit is 256 nested calls",
 		"let x = '\xff';":                               "route.js: the script is not UTF-8 text: invalid byte 0xff at offset 9",
 		"\uFEFFlet x = '\xc3(';":                        "invalid byte 0xc3 at offset 12",
-		"//" + strings.Repeat(" ", MaxSource):           "the most is 1048576",
+		"//" + strings.Repeat(" ", MaxSource):           "the limit is 1048576",
 	} {
 		_, err := tryLoad(t, code)
 		if _, ok := errors.AsType[*LoadError](err); !ok || !strings.Contains(err.Error(), says) {
@@ -80,9 +82,9 @@ func TestInvalidOptionsAreRejected(t *testing.T) {
 	for says, change := range map[string]func(*Options){
 		`on_error names the cluster "oen", which does not exist; did you mean "one"?`: func(o *Options) { o.OnError = "oen" },
 		`default_cluster names the cluster "four"`:                                    func(o *Options) { o.DefaultCluster = "four" },
-		"are required":    func(o *Options) { o.Log = nil },
-		"too short":       func(o *Options) { o.Timeout = time.Microsecond },
-		"takes a restart": func(o *Options) { o.Timeout = time.Hour },
+		"are required":       func(o *Options) { o.Log = nil },
+		"too short":          func(o *Options) { o.Timeout = time.Microsecond },
+		"requires a restart": func(o *Options) { o.Timeout = time.Hour },
 	} {
 		if _, err := tryLoad(t, "function route() {}", change); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%v, want %s", err, says)
@@ -141,14 +143,14 @@ func TestDeepNestingIsRejectedBeforeParsing(t *testing.T) {
 
 func TestNestingJustBelowTheLimitIsAccepted(t *testing.T) {
 	for name, code := range map[string]string{
-		"brackets":  "let x = " + strings.Repeat("[", maxBrackets-2) + strings.Repeat("]", maxBrackets-2),
-		"blocks":    strings.Repeat("{", maxBrackets-2) + strings.Repeat("}", maxBrackets-2),
-		"unary":     "let x = " + strings.Repeat("!", maxChain-10) + "1",
-		"plus":      "let x = 1" + strings.Repeat("+1", maxChain-10),
-		"members":   "let f = () => a" + strings.Repeat(".b", maxChain-10),
-		"ternaries": "let x = 1" + strings.Repeat("?1:1", maxChain/2-10),
-		"else ifs":  strings.Repeat("if(1){}else ", maxChain/6) + "{}",
-		"arrows":    "let x = " + strings.Repeat("a=>", maxChain/2-10) + "1",
+		"brackets":  "let x = " + strings.Repeat("[", srcfile.MaxBrackets-2) + strings.Repeat("]", srcfile.MaxBrackets-2),
+		"blocks":    strings.Repeat("{", srcfile.MaxBrackets-2) + strings.Repeat("}", srcfile.MaxBrackets-2),
+		"unary":     "let x = " + strings.Repeat("!", srcfile.MaxChain-10) + "1",
+		"plus":      "let x = 1" + strings.Repeat("+1", srcfile.MaxChain-10),
+		"members":   "let f = () => a" + strings.Repeat(".b", srcfile.MaxChain-10),
+		"ternaries": "let x = 1" + strings.Repeat("?1:1", srcfile.MaxChain/2-10),
+		"else ifs":  strings.Repeat("if(1){}else ", srcfile.MaxChain/6) + "{}",
+		"arrows":    "let x = " + strings.Repeat("a=>", srcfile.MaxChain/2-10) + "1",
 	} {
 		_, err := tryLoad(t, code+";\nfunction route() { return 'one'; }", func(o *Options) { o.Workers = 1 })
 		if err != nil && strings.Contains(err.Error(), "nested too deeply") {
@@ -157,22 +159,18 @@ func TestNestingJustBelowTheLimitIsAccepted(t *testing.T) {
 	}
 }
 
-func TestLongHandWrittenScriptsAreNotTooDeep(t *testing.T) {
-	var code strings.Builder
-	code.WriteString("const table = {\n")
-	for range 5000 {
-		code.WriteString("  '/a/b': { cluster: 'one', weight: 1 + 2 },\n")
+func FuzzParser(f *testing.F) {
+	for _, seed := range []string{"function route() { return `a${1}` }", "a/b/c", "/[/]/", "'", "`${`", "//x\n/*", "}}}}", "x = a\n/re/.test()"} {
+		f.Add(seed)
 	}
-	code.WriteString("}\n")
-	for range 5000 {
-		code.WriteString("table['x' + 1].weight = [1, 2].map(x => x * 2)[0] // no semicolon's\n")
-	}
-	code.WriteString("function route(req) {\n")
-	for range 3000 {
-		code.WriteString("  if (req.path.startsWith('/x/') && /^[(]['\"`]\\/$/.test(req.path)) return `o${'n'}e`\n  else if (req.ip === '') return 'two'\n")
-	}
-	code.WriteString("}\n")
-	if at, deep := findDeepNesting(code.String()); deep {
-		t.Errorf("too deep at %d: %.80s", at, code.String()[at:])
-	}
+	f.Fuzz(func(_ *testing.T, code string) {
+		s, err := srcfile.New(Source{Name: "fuzz.js", Code: []byte(code)})
+		if err != nil {
+			_ = err.Error()
+			return
+		}
+		if _, err := compile(s, true, false); err != nil {
+			_ = err.Error()
+		}
+	})
 }

@@ -12,9 +12,9 @@ func TestAMirrorIsTheNameOfAnotherCluster(t *testing.T) {
 		"{ cluster: 'one', mirror: 'one' }":                                 "one ",
 		"{ cluster: { one: 0, two: 1 }, mirror: 'two' }":                    "two ",
 		"{ cluster: 'one', mirror: 'tow' }":                                 `there is no cluster "tow"; did you mean "two"? (mirror)`,
-		"{ cluster: 'one', mirror: '' }":                                    `mirror is the string "", it takes the name of a cluster`,
-		"{ cluster: 'one', mirror: ['two'] }":                               "mirror is an array, it takes the name of a cluster",
-		"{ respond: { status: 200 }, mirror: 'two' }":                       "with respond and mirror, which goes with a cluster",
+		"{ cluster: 'one', mirror: '' }":                                    `mirror is the string ""; expected a cluster name`,
+		"{ cluster: 'one', mirror: ['two'] }":                               "mirror is an array; expected a cluster name",
+		"{ respond: { status: 200 }, mirror: 'two' }":                       "with respond and mirror, which requires a cluster",
 		"{ one: 0, mirror: 1 }":                                             `there is no cluster "mirror"`, // weights, as before there was a mirror
 		"{ cluster: 'one', mirror: 'two', on: { 429: 'two', 500: 'one' } }": "one two",
 	} {
@@ -51,9 +51,9 @@ func TestInvalidMirrorsAreReportedAtLoad(t *testing.T) {
 		logged += e.Message + "\n"
 	}
 	for _, want := range []string{
-		"route.js:2:59: every request for which this is returned fails: mirror is the number 5, it takes the name of a cluster",
-		`route.js:3:81: route returns "tow", which is no cluster; did you mean "two"?`,
-		"route.js:4:36: every request for which this is returned fails: mirror is a list",
+		"route.js:2:59: returning this fails the request: mirror is the number 5; expected a cluster name",
+		`route.js:3:81: route returns "tow", which is not a cluster; did you mean "two"?`,
+		"route.js:4:36: returning this fails the request: mirror is a list",
 	} {
 		if !strings.Contains(logged, want) {
 			t.Errorf("the log lacks %s:\n%s", want, logged)

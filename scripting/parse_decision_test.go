@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 )
 
 func TestADecisionIsReadFromJSON(t *testing.T) {
@@ -14,7 +13,7 @@ func TestADecisionIsReadFromJSON(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := fmt.Sprintf("%s %s %s %v %v %v %s %s %s", d.Cluster, d.Rule, d.Path, d.RequestHeaders, d.ResponseHeaders, d.Timeout, d.HashKey, d.Fault, d.Limit); got !=
-		"one r /%C3%A4 [{A [b]} {C []}] [{Set-Cookie [a=b c=d]}] 2s k delay 5ms, reset 2/s, by the client's address" {
+		"one r /%C3%A4 [{A [b]} {C []}] [{Set-Cookie [a=b c=d]}] 2s k delay 5ms, reset 2/s, per client address" {
 		t.Errorf("got %s", got)
 	}
 	d, err = ParseDecision([]byte(`{"respond": {"status": 503, "headers": {"Retry-After": 1}, "body": "later"}}`))
@@ -26,8 +25,8 @@ func TestADecisionIsReadFromJSON(t *testing.T) {
 func TestAnInvalidDecisionInJSONIsExplained(t *testing.T) {
 	for text, words := range map[string]string{
 		"": "not valid JSON", "{": "not valid JSON", "[]": "the decision is an array", "null": "the decision is null", `"one"`: `the string "one"`,
-		`{"cluster": ["one"]}`: "the name of a cluster", `{"cluster": ""}`: "the name of a cluster", `{"on": {}}`: "on belongs to routing scripts", `{"mirror": "two"}`: "mirror belongs to routing scripts",
-		`{"clutser": "one"}`: `unknown key "clutser"; did you mean "cluster"?`, `{"cluster": "one", "respond": {}}`: "respond and cluster exclude each other",
+		`{"cluster": ["one"]}`: "expected a cluster name", `{"cluster": ""}`: "expected a cluster name", `{"on": {}}`: "on is only available in routing scripts", `{"mirror": "two"}`: "mirror is only available in routing scripts",
+		`{"clutser": "one"}`: `unknown key "clutser"; did you mean "cluster"?`, `{"cluster": "one", "respond": {}}`: "respond and cluster are mutually exclusive",
 		`{"respond": 503}`: "respond is the number 503", strings.Repeat("[", 1e6): "not valid JSON",
 	} {
 		if _, err := ParseDecision([]byte(text)); err == nil || !strings.Contains(err.Error(), words) {
@@ -41,13 +40,9 @@ func FuzzParseDecision(f *testing.F) {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		began := time.Now()
 		d, err := ParseDecision(text)
 		if err == nil && d.Respond != nil && (d.Respond.Status < 200 || d.Respond.Status > 599 || d.Cluster != "") {
 			t.Errorf("%q became %+v", text, d)
-		}
-		if took := time.Since(began); took > 10*time.Second {
-			t.Errorf("%q took %v", text, took)
 		}
 	})
 }

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"outrider/scripting/internal/input"
 )
 
 // A scriptWriter writes random scripts in the subset that is translated to Go functions. It
@@ -40,7 +42,7 @@ func (w *scriptWriter) text() string {
 	}
 	return w.choose(
 		func() string {
-			return w.one("'one'", "'/one/'", "'one'", "'a'", w.one("''", "'a'", "'ü'"), "'x-stage'", "'beta'", "req.path", "req.path", "req.method", "req.host", "req.cleanPath", "req.ip", "req.url", "ctx.env.ZONE", "ctx.data.name")
+			return w.one("'one'", "'/one/'", "'one'", "'a'", w.one("''", "'a'", "'ü'"), "'x-stage'", "'beta'", "req.path", "req.path", "req.method", "req.host", "req.cleanPath", "req.ip", "req.url", "req.origin", "ctx.env.ZONE", "ctx.data.name")
 		},
 		func() string {
 			return "(" + w.one("req.headers.get", "req.cookies.get", "req.query.get") + "(" + w.one("'x-stage'", "'a'", "'cookie'", w.text()) + ")" + w.one(" ?? ''", " || 'none'", " ?? 'b'", " || 'one'", w.one("", " ?? req.path")) + ")"
@@ -127,9 +129,9 @@ func (w *scriptWriter) target() string {
 		func() string {
 			extras := []string{
 				"mirror: " + w.one("'two'", "'one'", "null", "'nowhere'", "5", "''"),
-				"limit: { rate: " + w.one("'10/s'", "'5/min'", w.one("10", "'x'")) + ", key: " + w.one("req.headers.get('x-a')", "null", w.text()) + w.one("", ", burst: 5", ", fleet: true", w.one(", burst: 0", ", fleet: 1", ", more: 1")) + " }",
+				"limit: { rate: " + w.one("'10/s'", "'5/min'", w.one("10", "'x'")) + ", key: " + w.one("req.headers.get('x-a')", "null", w.text(), w.number()) + w.one("", ", burst: 5", ", fleet: true", w.one(", burst: 0", ", fleet: 1", ", more: 1")) + " }",
 				"rule: " + w.text(), "hashKey: " + w.text(), "timeout: " + w.one("'2s'", "1500", "'100ms'", w.one("'x'", "0")), "path: " + w.one("'/x'", "'/a?b'", "'/%41'", "'/ü'", w.one("'x'", w.text())),
-				"headers: { 'x-a': " + w.one(w.text(), w.number(), "null") + " }", "responseHeaders: { 'set-cookie': cookie('a', " + w.text() + ") }",
+				"requestHeaders: " + w.one("PLANS", "SEEN", "TABLE"), "requestHeaders: { 'x-a': " + w.one(w.text(), w.number(), "null") + " }", "responseHeaders: { 'set-cookie': cookie('a', " + w.text() + ") }",
 				"respond: { status: " + w.one("404", "200", "503", w.one("99", w.number())) + ", body: " + w.text() + " }",
 			}
 			if w.depth < 5 { // of one another, up to a depth that is refused
@@ -252,7 +254,7 @@ func compareWithEngine(t *testing.T, w *scriptWriter, code string, requests int)
 		if got != want {
 			t.Fatalf("%s\n%+v:\nGo functions %s\nthe engine   %s", code, r, got, want)
 		}
-		if _, ok, _ := plain.plain.route(r, CallOptions{Seed: seed, Clusters: health}); ok {
+		if _, ok, _ := plain.plain.Route(r, &input.State{CallOptions: CallOptions{Seed: seed, Clusters: health}}); ok {
 			decided++
 		}
 	}

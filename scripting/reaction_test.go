@@ -36,13 +36,13 @@ func TestInvalidReactionsFail(t *testing.T) {
 	for on, want := range map[string]string{
 		"'two'":                             "on is the string \"two\"",
 		"{ 99: 'two' }":                     `on has the key "99"`,
-		"{ '6xx': 'two' }":                  `on has the key "6xx"; it takes a status such as 429, a class such as '5xx', or error`,
+		"{ '6xx': 'two' }":                  `on has the key "6xx"; expected a status such as 429, a class such as '5xx', or error`,
 		"{ '0429': 'two' }":                 `on has the key "0429"`,
 		"{ 429: 42 }":                       "route returned the number 42 (under on: 429)",
 		"{ 429: 'nobody' }":                 `there is no cluster "nobody" (under on: 429)`,
 		"{ 429: { cluster: 'two', x: 1 } }": `the unknown key "x"`,
-		"(() => { const d = { cluster: 'one' }; d.on = { error: d }; return d.on; })()": "on is nested too deeply: at most 3 decisions can follow one another (under on: error)",
-		"Object.fromEntries(Array.from({ length: 30 }, (_, i) => [400 + i, 'two']))":    "on has 30 decisions, the most is 20",
+		"(() => { const d = { cluster: 'one' }; d.on = { error: d }; return d.on; })()": "on is nested too deeply: at most 3 decisions can be chained (under on: error)",
+		"Object.fromEntries(Array.from({ length: 30 }, (_, i) => [400 + i, 'two']))":    "on has 30 decisions; the limit is 20",
 	} {
 		s := load(t, "function route() { return { cluster: 'one', on: "+on+" }; }")
 		if d := s.Route(get("/")); !d.Outcome.Failed() || d.Err == nil || !strings.Contains(d.Err.Error(), want) {
@@ -66,12 +66,31 @@ func TestInvalidReactionsAreReportedAtLoad(t *testing.T) {
 		logged += e.Message + "\n"
 	}
 	for _, want := range []string{
-		`route.js:2:57: every request for which this is returned fails: on has the key "42"`, `route.js:2:68: every request for which this is returned fails: on has the key "oops"`,
-		`route.js:3:62: route returns "nobody", which is no cluster`, `route.js:3:121: every request for which this is returned fails: respond has no key "code"`,
-		`route.js:4:119: every request for which this is returned fails: on is nested too deeply`,
+		`route.js:2:57: returning this fails the request: on has the key "42"`, `route.js:2:68: returning this fails the request: on has the key "oops"`,
+		`route.js:3:62: route returns "nobody", which is not a cluster`, `route.js:3:121: returning this fails the request: respond has no key "code"`,
+		`route.js:4:119: returning this fails the request: on is nested too deeply`,
 	} {
 		if !strings.Contains(logged, want) {
 			t.Errorf("the log lacks %s:\n%s", want, logged)
 		}
 	}
+}
+
+func TestNullExemptsAStatusFromItsClass(t *testing.T) {
+	bothWays(t, `function route(req) {
+  return { cluster: 'one', on: { 504: null, 502: undefined, error: null, '5xx': req.query.get('spare') } };
+}`, func(t *testing.T, s *loadedScript) {
+		d := s.Route(get("/?spare=two"))
+		for status, want := range map[int]bool{504: false, 502: true, 500: true, 0: false} {
+			if _, got := d.React(status); got != want {
+				t.Errorf("a reaction to %d: %v, want %v", status, got, want)
+			}
+		}
+		if got, want := d.Reactions(), "504: keep the response, 5xx: two"; got != want {
+			t.Errorf("%s, want %s", got, want)
+		}
+		if d := s.Route(get("/")); d.On != nil {
+			t.Errorf("the body would be kept for %s", d.Reactions())
+		}
+	})
 }

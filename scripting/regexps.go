@@ -37,7 +37,7 @@ func limitRegexps(timeout time.Duration) error {
 		regexp2.DefaultMatchTimeout = regexpLimit.timeout + regexpSlack
 	})
 	if timeout > regexpLimit.timeout {
-		return fmt.Errorf("load script: a timeout of %v takes a restart, since this process began with %v", timeout, regexpLimit.timeout)
+		return fmt.Errorf("load script: a timeout of %v requires a restart, because this process started with %v", timeout, regexpLimit.timeout)
 	}
 	return nil
 }

@@ -4,6 +4,9 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"outrider/scripting/internal/builtin"
+	"outrider/scripting/internal/chars"
 )
 
 // show returns a route that responds with the value of an expression as JSON.
@@ -115,7 +118,7 @@ func TestRequestKeptForALaterCallThrows(t *testing.T) {
 		s.Route(get("/"))
 		for range 3 {
 			d := s.Route(get("/"))
-			if d.Outcome != Exception || !strings.Contains(d.Err.Error(), "this request is over") {
+			if d.Outcome != Exception || !strings.Contains(d.Err.Error(), "this request has ended") {
 				t.Errorf("%s: %v %v", kept, d.Outcome, d.Err)
 			}
 		}
@@ -153,7 +156,7 @@ func TestContextHasClustersHashAndNow(t *testing.T) {
 	s := load(t, show(`[ctx.clusters.one, Object.keys(ctx.clusters), 'two' in ctx.clusters, typeof ctx.clusters.nope,
 		typeof ctx.clusters.constructor, ctx.hash('alice'), ctx.now === Date.now(), ctx.now === +new Date(), ctx.now > 1.7e12]`))
 	s.testClusters.set("one", 1)
-	want := `[{"name":"one","healthy":1,"total":2},["one","two","three"],true,"undefined","undefined",` + jsonOf(t, hash("alice")) + `,true,true,true]`
+	want := `[{"name":"one","healthy":1,"total":2},["one","two","three"],true,"undefined","undefined",` + jsonOf(t, chars.Hash("alice")) + `,true,true,true]`
 	if got := s.eval(t, get("/")); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -180,7 +183,7 @@ func TestTimeStandsStillDuringACall(t *testing.T) {
 }
 
 func TestUnavailableGlobalsNameAnAlternative(t *testing.T) {
-	for name, instead := range unavailable {
+	for name, instead := range builtin.Unavailable {
 		d := load(t, route("return "+name+";")).Route(get("/"))
 		if d.Outcome != Exception || !strings.Contains(d.Err.Error(), name+" is not available in a routing script: "+instead) {
 			t.Errorf("%s: %v %v", name, d.Outcome, d.Err)

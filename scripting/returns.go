@@ -1,13 +1,17 @@
 package scripting
 
 import (
-	"reflect"
+	"cmp"
+	"slices"
 	"strconv"
 
 	"github.com/dop251/goja"
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/file"
 	"github.com/dop251/goja/unistring"
+
+	"outrider/scripting/internal/jsvalue"
+	"outrider/scripting/internal/srcfile"
 )
 
 // returnHook is the native function that each return statement calls first, if
@@ -17,12 +21,12 @@ const returnHook = "__outrider_passing"
 // instrumentReturns makes each return statement of a program report its number first:
 // `return x` becomes `return hook(n), x`. It returns the positions of the statements,
 // by number.
-func (s *source) instrumentReturns(tree *ast.Program) (returnPositions []position) {
+func instrumentReturns(s *srcfile.File, tree *ast.Program) (returnPositions []srcfile.Position) {
 	number := func(at file.Idx, value ast.Expression) ast.Expression {
-		returnPositions = append(returnPositions, s.at(at))
+		returnPositions = append(returnPositions, s.At(at))
 		return &ast.SequenceExpression{Sequence: []ast.Expression{callReturnHook(at, len(returnPositions)-1), value}}
 	}
-	walk(reflect.ValueOf(tree.Body), func(node any) bool {
+	srcfile.Walk(tree.Body, func(node any) bool {
 		switch node := node.(type) {
 		case *ast.ReturnStatement:
 			if node.Argument != nil {
@@ -49,13 +53,38 @@ func (rt *runtime) installReturnHook() {
 	if rt.script.returnPositions == nil {
 		return
 	}
-	pass := rt.function(returnHook, func(call goja.FunctionCall) goja.Value {
-		depth := len(rt.js.CaptureCallStack(maxCallStack, nil))
+	pass := rt.Function(returnHook, func(call goja.FunctionCall) goja.Value {
+		depth := len(rt.JS.CaptureCallStack(maxCallStack, nil))
 		number := call.Argument(0).ToInteger()
-		if n := rt.inputs; n != nil && (n.Place == "" || depth <= n.depth) && number >= 0 && number < int64(len(rt.script.returnPositions)) {
-			n.Place, n.depth = rt.script.source.place(rt.script.returnPositions[number]), depth
+		if n := rt.Inputs; n != nil && (n.Place == "" || depth <= rt.placeDepth) && number >= 0 && number < int64(len(rt.script.returnPositions)) {
+			n.Place, rt.placeDepth = rt.script.source.Place(rt.script.returnPositions[number]), depth
 		}
 		return goja.Undefined()
 	})
-	must(rt.js.GlobalObject().DefineDataProperty(returnHook, pass, goja.FLAG_FALSE, goja.FLAG_FALSE, goja.FLAG_FALSE))
+	jsvalue.Must(rt.JS.GlobalObject().DefineDataProperty(returnHook, pass, goja.FLAG_FALSE, goja.FLAG_FALSE, goja.FLAG_FALSE))
+}
+
+func (rt *runtime) isTraced() bool { return rt.Inputs != nil && rt.Inputs.Trace != nil }
+
+// traceChoices notes the parts of a returned value that its decision d no longer shows.
+func (rt *runtime) traceChoices(prefix string, returned goja.Value, d *Decision) {
+	object, ok := returned.(*goja.Object)
+	if !ok || d.Respond != nil {
+		return
+	}
+	choices := &rt.Inputs.Trace.Choices
+	if target, ok := cmp.Or(object.Get("cluster"), returned).(*goja.Object); ok {
+		*choices = append(*choices, [2]string{prefix + "choice", rt.inspect(target)})
+	}
+	on, ok := object.Get("on").(*goja.Object)
+	if !ok {
+		return
+	}
+	for _, key := range on.Keys() {
+		if i := slices.IndexFunc(d.On, func(r Reaction) bool { return r.Response.String() == key }); i >= 0 {
+			rt.traceChoices(prefix+"on."+key+".", on.Get(key), &d.On[i].Decision)
+		} else if goja.IsNull(on.Get(key)) {
+			*choices = append(*choices, [2]string{prefix + "on." + key, "keep the response"})
+		}
+	}
 }

@@ -1,8 +1,6 @@
 package scripting
 
-import (
-	"testing"
-)
+import "testing"
 
 func TestInputsContainThePositionOfTheReturnStatement(t *testing.T) {
 	const code = `

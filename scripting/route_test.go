@@ -107,45 +107,45 @@ func TestInvalidReturnValuesAreBadReturns(t *testing.T) {
 		"return {one: 1, two: '2'};":                                             `unknown key "one"`,
 		"return {cluster: {}};":                                                  "the target is an object",
 		"return {cluster: true};":                                                "the target is the boolean true",
-		"return {cluster: 'one', path: 'x'};":                                    "begins with a slash",
-		"return {cluster: 'one', path: ''};":                                     "begins with a slash",
-		"return {cluster: 'one', path: '/a b'};":                                 "the character ' ' at 2",
-		`return {cluster: 'one', path: '/a\r\nb'};`:                              `the character '\r' at 2`,
-		"return {cluster: 'one', path: '/a#b'};":                                 "the character '#' at 2",
+		"return {cluster: 'one', path: 'x'};":                                    "must begin with a slash",
+		"return {cluster: 'one', path: ''};":                                     "must begin with a slash",
+		"return {cluster: 'one', path: '/a b'};":                                 "contains ' ' at index 2",
+		`return {cluster: 'one', path: '/a\r\nb'};`:                              `contains '\r' at index 2`,
+		"return {cluster: 'one', path: '/a#b'};":                                 "contains '#' at index 2",
 		"return {cluster: 'one', path: 3};":                                      "path is the number 3",
 		"return {cluster: 'one', path: '/' + 'x'.repeat(20000)};":                "longer than 16384 bytes",
-		"return {cluster: 'one', hashKey: 3};":                                   "hashKey is the number 3",
+		"return {cluster: 'one', hashKey: true};":                                "hashKey is the boolean true",
 		"return {cluster: 'one', timeout: 0};":                                   "timeout is the number 0",
 		"return {cluster: 'one', timeout: -1};":                                  "timeout is the number -1",
 		"return {cluster: 'one', timeout: 'soon'};":                              `timeout is the string "soon"`,
 		"return {cluster: 'one', timeout: '25h'};":                               "up to 24h",
 		"return {cluster: 'one', timeout: 1e300};":                               "up to 24h",
 		"return {cluster: 'one', requestHeaders: 'x'};":                          `requestHeaders is the string "x"`,
-		"return {cluster: 'one', requestHeaders: {a: NaN}};":                     `the number NaN for "a", it takes a string, a number, or null`,
+		"return {cluster: 'one', requestHeaders: {a: NaN}};":                     `the number NaN for "a"; expected a string, a number, or null`,
 		"return {cluster: 'one', requestHeaders: {a: ['x']}};":                   `an array for "a"`,
-		"return {cluster: 'one', requestHeaders: {'a b': 'x'}};":                 "no header can have",
+		"return {cluster: 'one', requestHeaders: {'a b': 'x'}};":                 "not a valid header name",
 		`return {cluster: 'one', requestHeaders: {a: 'x\r\nb: y'}};`:             "control character",
-		"return {cluster: 'one', requestHeaders: {Connection: 'close'}};":        "belongs to the connection",
-		"return {cluster: 'one', requestHeaders: {'Content-Length': null}};":     "belongs to the connection",
-		"return {cluster: 'one', requestHeaders: {'transfer-encoding': 'x'}};":   "belongs to the connection",
-		"return {cluster: 'one', requestHeaders: {Upgrade: 'h2c'}};":             "belongs to the connection",
-		"return {cluster: 'one', requestHeaders: {'Proxy-Authorization': 'x'}};": "belongs to the connection",
+		"return {cluster: 'one', requestHeaders: {Connection: 'close'}};":        "connection-specific",
+		"return {cluster: 'one', requestHeaders: {'Content-Length': null}};":     "connection-specific",
+		"return {cluster: 'one', requestHeaders: {'transfer-encoding': 'x'}};":   "connection-specific",
+		"return {cluster: 'one', requestHeaders: {Upgrade: 'h2c'}};":             "connection-specific",
+		"return {cluster: 'one', requestHeaders: {'Proxy-Authorization': 'x'}};": "connection-specific",
 		"return {cluster: 'one', requestHeaders: {Host: null}};":                 "removes Host",
-		"return {cluster: 'one', requestHeaders: {Host: 'a b'}};":                "no host",
+		"return {cluster: 'one', requestHeaders: {Host: 'a b'}};":                "not a valid host",
 		"return {cluster: 'one', requestHeaders: {Via: null}};":                  "changes Via",
 		"return {cluster: 'one', requestHeaders: {'X-Outrider-Via': null}};":     "changes X-Outrider-Via",
 		"return {cluster: 'one', requestHeaders: {a: 'x'.repeat(20000)}};":       "20001 bytes",
-		"return {cluster: 'one', responseHeaders: {a: []}};":                     "a list of 0 values",
+		"return {cluster: 'one', responseHeaders: {a: []}};":                     "has 0 values",
 		"return {cluster: 'one', responseHeaders: {a: ['x', {}]}};":              "an object in the list",
-		"return {cluster: 'one', responseHeaders: {TE: 'x'}};":                   "belongs to the connection",
+		"return {cluster: 'one', responseHeaders: {TE: 'x'}};":                   "connection-specific",
 		"return {respond: {status: 200}, path: '/x'};":                           "with respond and path",
 		"return {clutser: 'one'};":                                               `did you mean "cluster"?`,
 		"return {cluster: 'one', rule: 3};":                                      "rule is the number 3",
-		"return [];":                                                             "list of 0",
-		"return ['one', 2];":                                                     "the number 2 in place 1",
-		"return ['one', ''];":                                                    "in place 1",
-		"return Array(3);":                                                       "undefined in place 0",
-		"return Array(2000).fill('one');":                                        "list of 2000",
+		"return [];":                                                             "returned 0 clusters",
+		"return ['one', 2];":                                                     "the number 2 at index 1",
+		"return ['one', ''];":                                                    "at index 1",
+		"return Array(3);":                                                       "undefined at index 0",
+		"return Array(2000).fill('one');":                                        "returned 2000 clusters",
 		"return new String('one');":                                              "a string",
 		"return () => 'one';":                                                    "a function",
 		"return new Date();":                                                     "a date",
@@ -164,16 +164,16 @@ func TestInvalidReturnValuesAreBadReturns(t *testing.T) {
 		"return {respond: {status: 200, text: ''}};":                             `unknown key "text"`,
 		"return {respond: {status: 200, headers: 'x'}};":                         "respond.headers",
 		"return {respond: {status: 200, headers: {a: true}}};":                   `the boolean true for "a"`,
-		"return {respond: {status: 200, headers: {'a b': ''}}};":                 "no header can have",
-		"return {respond: {status: 200, headers: {'': ''}}};":                    "no header can have",
-		"return {respond: {status: 200, headers: {'ä': ''}}};":                   "no header can have",
+		"return {respond: {status: 200, headers: {'a b': ''}}};":                 "not a valid header name",
+		"return {respond: {status: 200, headers: {'': ''}}};":                    "not a valid header name",
+		"return {respond: {status: 200, headers: {'ä': ''}}};":                   "not a valid header name",
 		`return {respond: {status: 200, headers: {a: 'x\r\nb: y'}}};`:            "control character",
 		`return {respond: {status: 200, headers: {a: 'x\nb'}}};`:                 "control character",
 		`return {respond: {status: 200, headers: {a: 'x\0'}}};`:                  "control character",
-		"return {respond: {status: 200, headers: {'Content-Length': '3'}}};":     "belongs to the connection",
-		"return {respond: {status: 200, headers: {'transfer-encoding': ''}}};":   "belongs to the connection",
-		"return {respond: {status: 200, headers: {Connection: 'close'}}};":       "belongs to the connection",
-		"return {respond: {status: 200, headers: {'Proxy-Authenticate': 'x'}}};": "belongs to the connection",
+		"return {respond: {status: 200, headers: {'Content-Length': '3'}}};":     "connection-specific",
+		"return {respond: {status: 200, headers: {'transfer-encoding': ''}}};":   "connection-specific",
+		"return {respond: {status: 200, headers: {Connection: 'close'}}};":       "connection-specific",
+		"return {respond: {status: 200, headers: {'Proxy-Authenticate': 'x'}}};": "connection-specific",
 	} {
 		d := load(t, route(body), onErrorTwo).Route(get("/"))
 		if d.Outcome != BadReturn || d.Cluster != "two" || d.Respond != nil {
@@ -244,19 +244,19 @@ func TestUnknownClustersAndKeysInReturnStatementsAreLoggedAtLoad(t *testing.T) {
 }
 async function later() { return 'one'; }`)
 	for _, want := range []string{
-		`route.js:8:51: every request for which this is returned fails: the unknown key "headers": write requestHeaders for the backend, responseHeaders for the client`,
-		`route.js:9:61: every request for which this is returned fails: the unknown key "requestheaders"; did you mean "requestHeaders"?`,
-		`route.js:3:33: route returns "tow", which is no cluster; did you mean "two"?`,
-		`route.js:4:41: route returns "thre", which is no cluster; did you mean "three"?`,
-		`route.js:5:53: route returns "nix", which is no cluster`,
-		`route.js:6:44: route returns "tow", which is no cluster; did you mean "two"?`,
-		`route.js:7:55: route returns "thre", which is no cluster; did you mean "three"?`,
-		`route.js:10:46: every request for which this is returned fails: respond.body takes a string: write JSON.stringify(...)`,
-		`route.js:10:56: every request for which this is returned fails: respond has no key "code"; there are status, headers, body`,
-		`route.js:11:33: every request for which this is returned fails: this is a Promise, and route must return its decision at once`,
-		`route.js:12:33: every request for which this is returned fails: this is a Promise`,
-		`route.js:13:35: every request for which this is returned fails: the unknown key "status": write { respond: { status, headers, body } }`,
-		`route.js:13:48: every request for which this is returned fails: the unknown key "text"`,
+		`route.js:8:51: returning this fails the request: the unknown key "headers": write requestHeaders for the backend, responseHeaders for the client`,
+		`route.js:9:61: returning this fails the request: the unknown key "requestheaders"; did you mean "requestHeaders"?`,
+		`route.js:3:33: route returns "tow", which is not a cluster; did you mean "two"?`,
+		`route.js:4:41: route returns "thre", which is not a cluster; did you mean "three"?`,
+		`route.js:5:53: route returns "nix", which is not a cluster`,
+		`route.js:6:44: route returns "tow", which is not a cluster; did you mean "two"?`,
+		`route.js:7:55: route returns "thre", which is not a cluster; did you mean "three"?`,
+		`route.js:10:46: returning this fails the request: respond.body takes a string: write JSON.stringify(...)`,
+		`route.js:10:56: returning this fails the request: respond has no key "code"; expected one of status, headers, body`,
+		`route.js:11:33: returning this fails the request: this is a Promise, but route must return its decision synchronously`,
+		`route.js:12:33: returning this fails the request: this is a Promise`,
+		`route.js:13:35: returning this fails the request: the unknown key "status": write { respond: { status, headers, body } }`,
+		`route.js:13:48: returning this fails the request: the unknown key "text"`,
 	} {
 		if !strings.Contains(s.messages(), want) {
 			t.Errorf("missing %q in\n%s", want, s.messages())
@@ -337,7 +337,7 @@ function route(req) {
 		}
 	}
 	rt := s.acquire()
-	if _, err := rt.js.RunProgram(rt.script.empty); err != nil { // would run what is left in the queue
+	if _, err := rt.JS.RunProgram(rt.script.empty); err != nil { // would run what is left in the queue
 		t.Error(err)
 	}
 	s.release(rt)
@@ -385,7 +385,7 @@ func TestConsoleFormatsValuesLikeNode(t *testing.T) {
 }
 
 func TestNoConsoleMethodFailsARequest(t *testing.T) {
-	for _, name := range consoleNames() {
+	for name := range new(console).methods() {
 		for _, values := range []string{"", "'x', {a: 1}", "Symbol('x')", "new Proxy({}, {get() { throw 1 }})"} {
 			if d := load(t, route("console."+name+"("+values+"); return 'one';"), oneWorker).Route(get("/")); d.Outcome != OK {
 				t.Errorf("console.%s(%s): %v", name, values, d.Err)

@@ -87,7 +87,7 @@
   const only = (what, options, known) => {
     if (options === null || typeof options !== 'object') throw new TypeError(`${what} takes an object of options`);
     for (const key of Object.keys(options)) {
-      if (!known.includes(key)) throw new TypeError(`${what} has no option ${JSON.stringify(key)}; it has ${known.join(', ')}`);
+      if (!known.includes(key)) throw new TypeError(`${what} has no option ${JSON.stringify(key)}; expected one of ${known.join(', ')}`);
     }
   };
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"outrider/scripting/internal/builtin"
 	"outrider/scripts"
 )
 
@@ -32,7 +33,7 @@ func TestTheGuideListsUnavailableGlobals(t *testing.T) {
 		t.Fatal(err)
 	}
 	unlisted := []string{"setImmediate", "clearTimeout", "clearInterval", "BigInt64Array", "BigUint64Array"} // siblings of listed ones
-	for name := range unavailable {
+	for name := range builtin.Unavailable {
 		if !strings.Contains(string(guide), "`"+name+"`") && !slices.Contains(unlisted, name) {
 			t.Errorf("the guide does not list %s as unavailable", name)
 		}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"outrider/scripting/internal/chars"
 )
 
 // shares routes n requests and counts the selected clusters.
@@ -62,7 +64,7 @@ func TestAHashKeyAlwaysGetsTheSameClusterOfASplit(t *testing.T) {
 	}
 	s.testClusters.set("two", 0) // those of one stay
 	for i := range 200 {
-		if d := s.Route(get(fmt.Sprintf("/%d", i))); d.Cluster != "one" || d.Outcome == OK != (hash(fmt.Sprintf("/%d", i)) < 0.5) {
+		if d := s.Route(get(fmt.Sprintf("/%d", i))); d.Cluster != "one" || d.Outcome == OK != (chars.Hash(fmt.Sprintf("/%d", i)) < 0.5) {
 			t.Fatalf("%d: %+v", i, d)
 		}
 	}
@@ -105,5 +107,19 @@ func TestATimeoutIsMillisecondsOrADuration(t *testing.T) {
 		if d := load(t, route("return {cluster: 'one', timeout: "+text+"};")).Route(get("/")); d.Timeout != want || d.Outcome != OK {
 			t.Errorf("%s: %+v", text, d)
 		}
+	}
+}
+
+func TestAClusterNamedLikeAnOptionCanHaveAWeight(t *testing.T) {
+	for _, name := range []string{"on", "limit", "fault", "mirror"} {
+		bothWays(t, "function route() { return { one: 0, "+name+": 50 } }", func(t *testing.T, s *loadedScript) {
+			if len(s.UnknownClusters()) != 1 {
+				t.Errorf("the missing cluster %s was not reported at load", name)
+			}
+			s.testClusters.set(name, 1)
+			if d := s.Route(get("/")); d.Cluster != name {
+				t.Errorf("%s: %v", name, d.Err)
+			}
+		})
 	}
 }

@@ -78,7 +78,7 @@ func TestAScriptCannotAskForEver(t *testing.T) {
 	s := load(t, `function route(req) { for (const c of 'abcdefghij') req.token(c); return 'one'; }`, func(o *Options) {
 		o.Tokens = strings.Split("abcdefghij", "")
 	})
-	if d := s.Route(get("/")); d.Outcome != Exception || !strings.Contains(d.Err.Error(), "route asks for more than 7 inputs") {
+	if d := s.Route(get("/")); d.Outcome != Exception || !strings.Contains(d.Err.Error(), "route waits for more than 7 inputs") {
 		t.Errorf("%+v", d)
 	}
 }

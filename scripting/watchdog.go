@@ -5,6 +5,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"outrider/scripting/internal/srcfile"
 )
 
 const (
@@ -137,7 +139,7 @@ func (s *Script) recycleAll() {
 		}
 	}
 	if _, due := s.throttle.Due("worn"); due {
-		s.log.Info("the sidecar's memory has grown: the script's runtimes are replaced, and what they kept in variables is lost")
+		s.log.Info("the sidecar's memory use has grown; replacing the script's runtimes, which resets their variables")
 	}
 }
 
@@ -186,7 +188,7 @@ func (s *Script) enforceLimits(last *observation, now time.Time) {
 			why = errMemory
 		}
 		if why != nil && last.rt.ticket.move(last.state, interrupted) {
-			last.rt.js.Interrupt(why)
+			last.rt.JS.Interrupt(why)
 			last.state, last.since, last.processTime = with(last.state, interrupted), now, s.watchdog.processTime()
 		}
 	case interrupted:
@@ -202,11 +204,11 @@ func (s *Script) abandon(rt *runtime, state uint64) {
 	total := s.stuck.Add(1)
 	s.stuckNow.Add(1)
 	if _, due := s.throttle.Due("stuck"); due {
-		s.log.WithField("stuck", total).Warn("a call of the script is in a built-in function that cannot be interrupted; its runtime is replaced")
+		s.log.WithField("stuck", total).Warn("a script call is stuck in a built-in function that cannot be interrupted; replacing its runtime")
 	}
 	if isBuild(state) {
 		s.pool.slots[rt.slot].Store(nil)
-		s.built(rt, s.source.errorAt(position{}, "the top level of the script is in a built-in function that does not end"))
+		s.built(rt, s.source.ErrorAt(srcfile.Position{}, "the top level of the script is stuck in a built-in function"))
 		return
 	}
 	s.replace(rt)

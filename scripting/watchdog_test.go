@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"outrider/scripting/internal/chars"
 )
 
 // A blockedRequest blocks when its headers are read, until it is released. The engine
@@ -394,7 +396,7 @@ func TestStuckTopLevelCodeDoesNotBlockLoading(t *testing.T) {
 	before := goleak.IgnoreCurrent()
 	_, err := tryLoad(t, `const found = /^(?=(a+)+b)/.test('a'.repeat(60)); function route() {}`,
 		shortDeadline, oneWorker, mayBacktrack)
-	if err == nil || !strings.HasPrefix(err.Error(), "route.js: the top level of the script is in a built-in function that does not end") {
+	if err == nil || !strings.HasPrefix(err.Error(), "route.js: the top level of the script is stuck in a built-in function") {
 		t.Errorf("%v", err)
 	}
 	for goleak.Find(before, regexpClock) != nil { // until the expression reaches its own limit
@@ -413,7 +415,7 @@ func TestManyRequestsAtOnce(t *testing.T) {
 				if d.Outcome == Busy {
 					continue
 				}
-				if d.Outcome != OK || d.Rule != path+path || (d.Cluster == "one") != (hash(path) < 0.5) {
+				if d.Outcome != OK || d.Rule != path+path || (d.Cluster == "one") != (chars.Hash(path) < 0.5) {
 					t.Errorf("%s: %+v", path, d)
 					return
 				}

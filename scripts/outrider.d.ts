@@ -1,6 +1,6 @@
 // Types of Outrider's routing scripts, for editors and type checkers. `outrider types`
 // writes this file beside a script; with the jsconfig.json of `outrider init` an
-// editor finds it by itself. Completion in JavaScript and TypeScript alike:
+// editor finds it automatically. For completion in JavaScript or TypeScript, write:
 //
 //     export default defineRoute((req, ctx) => { ... });
 //
@@ -14,42 +14,44 @@ export {};
 
 declare global {
   namespace Outrider {
-    /** Decides where a request goes. It must answer at once: it may not be async. */
+    /** Decides where a request goes. It must return synchronously: it cannot be async. */
     type Route = (req: Request, ctx: Context) => Decision;
 
-    /** The request. Read-only, valid until route returns. A property costs only when it is read. */
+    /** The request. Read-only, valid until route returns. Properties are computed only when they are read. */
     interface Request {
       /** As sent: "GET". */
       readonly method: string;
       /** As received: no query, still percent-encoded. This is what is forwarded. */
       readonly path: string;
       /**
-       * For decisions that protect something: escapes of unreserved characters decoded,
+       * For access checks: escapes of unreserved characters decoded,
        * slashes merged, dot segments resolved.
        */
       readonly cleanPath: string;
-      /** scheme://host/path?query */
+      /** scheme://host/path?query, without the port */
       readonly url: string;
+      /** scheme://host:port, with the port of the Host header unless it is the default. For redirects. */
+      readonly origin: string;
       /** Without the port, lower case. */
       readonly host: string;
       readonly scheme: 'http' | 'https';
-      /** The client's address, or "unix" on a Unix socket. X-Forwarded-For counts as far as the hops are in trusted_proxies. */
+      /** The client's address, or "unix" on a Unix socket. X-Forwarded-For is followed through the hops in trusted_proxies. */
       readonly ip: string;
       /** The request id: the client's X-Request-Id if it is usable, else a new one. */
       readonly id: string;
-      /** The name of the listener it came in by. */
+      /** The name of the listener that accepted the request. */
       readonly listener: string;
-      /** How the client's connection is encrypted; null: it is not. */
+      /** The TLS details of the client's connection; null for cleartext. */
       readonly tls: {
         readonly version: '1.2' | '1.3';
-        /** That the client asked for (SNI); may be empty. */
+        /** The name that the client requested (SNI); may be empty. */
         readonly serverName: string;
-        /** Of the client's certificate, which was verified: "CN=web,O=shop". Empty: it came without one. */
+        /** The subject of the verified client certificate: "CN=web,O=shop". Empty if the client sent none. */
         readonly subject: string;
-        /** That the certificate is for: DNS names and URIs. */
+        /** The DNS names and URIs in the client certificate. */
         readonly names: readonly string[];
       } | null;
-      /** Names in any case; repeated headers joined by ", ". */
+      /** Names are case-insensitive; repeated headers joined by ", ". */
       readonly headers: Lookup;
       /** Decoded as URLSearchParams does. */
       readonly query: Lookup & {
@@ -60,7 +62,7 @@ declare global {
       readonly cookies: Lookup;
       /** The request body as JSON, whatever its Content-Type; undefined if it is neither an object nor a list. */
       readonly json: any;
-      /** The fields of a form, as it was sent by a browser; undefined for another body. Files have their name and size. */
+      /** The fields of a submitted form; undefined for any other body. Files appear as their name and size. */
       readonly form: { readonly [name: string]: string | undefined } | undefined;
       /**
        * The claims of the request's bearer token, or null unless signature, issuer, audience and time are
@@ -69,7 +71,7 @@ declare global {
       token(name: string): { readonly [claim: string]: any } | null;
     }
 
-    /** Names and values. The methods take precedence: get('get') returns a value with the name of a method. */
+    /** Names and values. The methods take precedence: to read a value named like a method, use get('get'). */
     type Lookup = {
       /** The first value, or null if there is none. */
       get(name: string): string | null;
@@ -83,17 +85,17 @@ declare global {
       /** The clusters and the health of their backends, which do not change during a call. */
       readonly clusters: { readonly [name: string]: Cluster };
       /**
-       * The response of another cluster to a request of the script, at most two for each request. If no
-       * backend has responded, the status is that which a client would get: 502, 503 or 504.
+       * Sends a subrequest to a cluster and returns its response; at most two per request. If no
+       * backend responds, the status is the one that a client would get: 502, 503 or 504.
        */
-      ask(cluster: string, question?: { method?: string; path?: string; headers?: { readonly [name: string]: string | number | null | undefined } }): Reply;
-      /** Maps a text evenly to [0,1): the same on every sidecar, platform and version. */
+      ask(cluster: string, question?: { method?: string; path?: string; headers?: { readonly [name: string]: string | number | null | undefined } | ReadonlyMap<string, string | number | null | undefined> }): Reply;
+      /** Maps a string uniformly to [0,1): the same on every sidecar, platform and version. */
       hash(text: string): number;
-      /** The JSON of the file script.data, frozen. */
+      /** The parsed JSON of the script.data file, frozen. Reading it throws if there is none. */
       readonly data: any;
       /** The environment variables that script.env lists; undefined for one that is not set. */
       readonly env: { readonly [name: string]: string };
-      /** Milliseconds since 1970; stands still during a call, as Date.now() does. */
+      /** Milliseconds since 1970; constant during a call, like Date.now(). */
       readonly now: number;
     }
 
@@ -107,12 +109,12 @@ declare global {
 
     interface Cluster {
       readonly name: string;
-      /** Backends that take requests. */
+      /** The number of backends that accept requests. */
       readonly healthy: number;
       readonly total: number;
-      /** The share of requests without a response or with a status from 500, 0 to 1, over the last 30 s; 0 below 20 requests. */
+      /** The share of requests without a response or with a status of 500 or higher, 0 to 1, over the last 30 s; 0 below 20 requests. */
       readonly errors: number;
-      /** Seconds until half of the responses had begun, over the last 30 s; 0 below 20 requests. */
+      /** The median time to the start of a response, in seconds, over the last 30 s; 0 below 20 requests. */
       readonly latency: number;
       /** Requests in progress. */
       readonly inFlight: number;
@@ -136,63 +138,64 @@ declare global {
     /** The request goes to a cluster. */
     interface Forward {
       cluster: Target;
-      /** Why: for the log, and the label of a metric. At most 64 bytes. */
+      /** The reason for the decision, used in the log and as a metric label. At most 64 bytes. */
       rule?: string;
       /** Set on the request to the backend, or removed (null). */
-      requestHeaders?: { readonly [name: string]: string | number | null };
+      requestHeaders?: { readonly [name: string]: string | number | null } | ReadonlyMap<string, string | number | null>;
       /** Set on the response to the client, or removed (null). Set-Cookie is added to what the backend sets. */
-      responseHeaders?: { readonly [name: string]: string | number | readonly (string | number)[] | null };
-      /** Asked of the backend in the place of req.path. The query is kept, unless this brings its own. */
+      responseHeaders?: { readonly [name: string]: string | number | readonly (string | number)[] | null } | ReadonlyMap<string, string | number | readonly (string | number)[] | null>;
+      /** Sent to the backend instead of req.path. The query is kept, unless this path has its own. */
       path?: string;
-      /** The same key goes to the same backend while that one is usable, and to the same side of weights. */
-      hashKey?: string | null;
-      /** For the response to begin: milliseconds, or a duration such as "2s". It may only shorten the cluster's. */
+      /** The same key goes to the same backend while that one is usable, and to the same cluster of a weighted target. */
+      hashKey?: string | number | null;
+      /** The time limit for the response to begin: milliseconds, or a duration such as "2s". It can only shorten the cluster's timeout. */
       timeout?: number | string;
       fault?: Fault;
       /** The cluster that gets a copy of the request. Its response is compared by status and discarded. */
       mirror?: string | null;
-      /** How many requests may go there. Further ones get 429. */
+      /** A rate limit; requests above it get 429. */
       limit?: Limit;
       /**
-       * Another decision, by the status of the response: exactly (429), by class ('5xx'), or where no backend
-       * has responded after all retries (error). The request is sent again, a POST as well, as far as its
-       * body is at most script.body. At most three decisions can follow one another.
+       * Another decision, by the status of the response: exactly (429), by class ('5xx'), or when no backend
+       * has responded after all retries (error). The request is sent again, even a POST, provided that its
+       * body fits in script.body. At most three decisions can be chained. null keeps the
+       * response, even if its class has a decision.
        */
       on?: { readonly [status: number]: Decision; readonly '2xx'?: Decision; readonly '3xx'?: Decision; readonly '4xx'?: Decision; readonly '5xx'?: Decision; readonly error?: Decision };
       respond?: undefined;
     }
 
     interface Limit {
-      /** Each key has a limit of its own. Without a value: the client's address. */
-      key?: string | null;
+      /** Each key has its own limit. Default: the client's address. */
+      key?: string | number | null;
       rate: `${number}/${'s' | 'min' | 'h' | 'day'}`;
-      /** Requests that may come at once; default: the number in rate. */
+      /** How many requests may arrive at once; default: the number in rate. */
       burst?: number;
-      /** The rate is that of all sidecars together: each allows its part. */
+      /** The rate applies across all sidecars: each allows its share. */
       fleet?: boolean;
     }
 
-    /** A failure for a test of the client. It never counts against a backend. */
+    /** An injected fault, for testing the client. It never counts against a backend. */
     interface Fault {
-      /** Before the response: milliseconds, or a duration such as "2s". */
+      /** The delay before the response: milliseconds, or a duration such as "2s". */
       delay?: number | string;
-      /** Up to this much more, at random. */
+      /** An additional random delay of up to this much. */
       jitter?: number | string;
       /** Bytes of the response body per second. */
       rate?: number;
       /** Bytes of the response body after which the connection breaks. */
       cut?: number;
-      /** The connection is reset instead of a response. */
+      /** Resets the connection instead of responding. */
       reset?: boolean;
-      /** There is never a response. */
+      /** Never responds. */
       hang?: boolean;
     }
 
-    /** The sidecar answers by itself. */
+    /** The sidecar responds without a backend. */
     interface Answer {
       respond: Respond;
       fault?: Fault;
-      /** Why: for the log, and the label of a metric. At most 64 bytes. */
+      /** The reason for the decision, used in the log and as a metric label. At most 64 bytes. */
       rule?: string;
       cluster?: undefined;
     }
@@ -200,22 +203,22 @@ declare global {
     interface Respond {
       /** 200 to 599; default 200. */
       status?: number;
-      headers?: { [name: string]: string | number };
+      headers?: { [name: string]: string | number } | ReadonlyMap<string, string | number>;
       /** At most 64 KiB. */
       body?: string;
     }
   }
 
-  /** Is the route that it is given; tells editors its types. */
+  /** Returns its argument; it exists to give editors the types. */
   function defineRoute(route: Outrider.Route): Outrider.Route;
 
-  /** Finds the value of the longest prefix, among thousands as fast as among a few. Make it once, outside of route. */
+  /** Finds the value of the longest prefix, as fast with thousands of prefixes as with a few. Create it once, outside route. */
   class PrefixMap<T> {
     constructor(table: { readonly [prefix: string]: T });
     get(path: string): T | undefined;
   }
 
-  /** The value of a Set-Cookie header. Without options the cookie is for all paths and ends with the browser's session. */
+  /** The value of a Set-Cookie header. Without options the cookie applies to all paths and expires with the browser session. */
   function cookie(
     name: string,
     value: string,
@@ -254,7 +257,7 @@ declare global {
   }
   var console: Console;
 
-  // Where a project includes the types of browsers, those apply to the following names.
+  // If a project includes the DOM types, those apply to the following names.
 
   function atob(data: string): string;
   function btoa(data: string): string;

@@ -45,7 +45,8 @@ export function request(line, options = {}) {
     cookies: lookupOf('cookies', parseCookies(headers.get('cookie') || '')),
   };
   const claims = frozen(options.token || {});
-  // Copies of req leave out the body and the method.
+  // Copies of req leave out the origin, the body and the method.
+  Object.defineProperty(properties, 'origin', { value: originOf(scheme, host) });
   Object.defineProperty(properties, 'token', { value: (name) => (Object.hasOwn(claims, name) ? claims[name] : null) });
   Object.defineProperty(properties, 'json', { value: typeof options.json === 'object' && options.json !== null ? frozen(JSON.parse(JSON.stringify(options.json))) : undefined });
   Object.defineProperty(properties, 'form', { value: frozen(options.form) });
@@ -94,13 +95,13 @@ export class PrefixMap {
 /** Returns the value of a Set-Cookie header. */
 export function cookie(name, value, options) {
   const bad = (why) => refuse(`cookie: ${why}`);
-  if (typeof name !== 'string' || !/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(name)) bad(`${name} is no valid cookie name`);
+  if (typeof name !== 'string' || !/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(name)) bad(`${name} is not a valid cookie name`);
   if (typeof value !== 'string') bad('the value takes a string');
   if (/[^\x21\x23-\x2b\x2d-\x3a\x3c-\x5b\x5d-\x7e]/.test(value)) bad('the value has a character that is not allowed in cookies: use encodeURIComponent');
   const { path = '/', maxAge, sameSite, secure, httpOnly } = withoutNull(options);
   only('cookie', options || {}, ['maxAge', 'path', 'sameSite', 'secure', 'httpOnly']);
-  if (typeof path !== 'string' || !/^\/[\x21\x23-\x3a\x3c-\x5b\x5d-\x7e]*$/.test(path)) bad("path takes a path such as '/'");
-  if (maxAge !== undefined && !Number.isInteger(maxAge)) bad('maxAge takes a whole number of seconds');
+  if (typeof path !== 'string' || !/^\/[\x21\x23-\x3a\x3c-\x5b\x5d-\x7e]*$/.test(path)) bad("path must be a path such as '/'");
+  if (maxAge !== undefined && !Number.isInteger(maxAge)) bad('maxAge must be a whole number of seconds');
   if (sameSite !== undefined && !['Lax', 'Strict', 'None'].includes(sameSite)) bad("sameSite takes 'Lax', 'Strict' or 'None'");
   if (sameSite === 'None' && !secure) bad("sameSite 'None' needs secure: true, or browsers drop the cookie");
   const parts = [`${name}=${value}`, `Path=${path}`];
@@ -109,7 +110,7 @@ export function cookie(name, value, options) {
   if (secure) parts.push('Secure');
   if (httpOnly) parts.push('HttpOnly');
   const whole = parts.join('; ');
-  if (whole.length - 1 > 4096) bad('browsers take at most 4096 bytes');
+  if (whole.length - 1 > 4096) bad('browsers accept at most 4096 bytes');
   return whole;
 }
 
@@ -135,7 +136,7 @@ function hash(text) {
 
 function parseLine(line) {
   const [, method, target] = /^([!#$%&'*+.^_`|~0-9A-Za-z-]+) ([\x21\x22\x24-\x7e]+)$/.exec(line) || [];
-  if (!target) throw new TypeError(`a request is a method and a path, such as GET /one/, not ${JSON.stringify(line)}`);
+  if (!target) throw new TypeError(`a request must be a method and a path, such as GET /one/, not ${JSON.stringify(line)}`);
   const [, scheme = 'http', authority = '', rest] = /^(?:(https?):\/\/([^/?]*))?(.*)$/i.exec(target);
   const local = authority && !rest.startsWith('/') ? `/${rest}` : rest;
   if (!local.startsWith('/') && local !== '*') throw new TypeError(`the path ${JSON.stringify(target)} does not begin with a slash`);
@@ -151,6 +152,12 @@ function parseLine(line) {
 
 function fieldsOf(headers) {
   return Object.entries(headers).flatMap(([name, values]) => [].concat(values).map((value) => [name.toLowerCase(), String(value)]));
+}
+
+function originOf(scheme, authority) {
+  const port = Number(/:(\d+)$/.exec(authority)?.[1]);
+  const shown = port <= 65535 && port !== (scheme === 'https' ? 443 : 80);
+  return `${scheme}://${withoutPort(authority)}${shown ? `:${port}` : ''}`;
 }
 
 function withoutPort(authority) {
@@ -239,7 +246,7 @@ function clustersOf(clusters, down, load) {
     made[name] = loaded({ name, healthy: down.includes(name) ? 0 : Math.max(0, total - out.size), total }, load[name]);
   }
   const unknown = down.find((what) => made[what.split('/')[0]] === undefined);
-  if (unknown) throw new TypeError(`context: ${JSON.stringify(unknown)} is down, but is none of the clusters; name them: context({ clusters: { one: 2 } })`);
+  if (unknown) throw new TypeError(`context: ${JSON.stringify(unknown)} is down, but is not one of the clusters; name them: context({ clusters: { one: 2 } })`);
   return Object.freeze(made);
 }
 
@@ -265,5 +272,5 @@ function withoutNull(options) {
 
 function only(what, options, known) {
   const wrong = Object.keys(options).find((key) => !known.includes(key));
-  if (wrong) throw new TypeError(`${what} has no option ${JSON.stringify(wrong)}; it has ${known.join(', ')}`);
+  if (wrong) throw new TypeError(`${what} has no option ${JSON.stringify(wrong)}; expected one of ${known.join(', ')}`);
 }

@@ -96,15 +96,15 @@ func readFile(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("%s: there is no such file: %w", path, fs.ErrNotExist)
+		return nil, fmt.Errorf("%s: no such file: %w", path, fs.ErrNotExist)
 	case err != nil:
 		return nil, err
 	case info.IsDir():
-		return nil, fmt.Errorf("%s is a directory: name the script's file in it", path)
+		return nil, fmt.Errorf("%s is a directory; specify the script file", path)
 	case !info.Mode().IsRegular():
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	case info.Size() > scripting.MaxSource:
-		return nil, fmt.Errorf("%s has %d bytes, the most is %d", path, info.Size(), scripting.MaxSource)
+		return nil, fmt.Errorf("%s is %d bytes; the limit is %d", path, info.Size(), scripting.MaxSource)
 	}
 	return os.ReadFile(path)
 }
@@ -118,6 +118,7 @@ type build struct {
 	source      scripting.Source
 	mu          sync.Mutex // guards files and the fields below: esbuild reads many files at once
 	fileError   error      // error in a file that was read
+	empty       []string   // names of the author's files without content
 	packages    []string   // paths of package.json that have been checked
 }
 
@@ -193,6 +194,9 @@ func (b *build) esbuild(text string) (found bool, err error) {
 	}
 	if len(result.Errors) > 0 {
 		return false, b.loadError(&result.Errors[0])
+	}
+	if err := b.checkImports(result.Warnings); err != nil {
+		return false, err
 	}
 	for _, file := range result.OutputFiles {
 		if strings.HasSuffix(file.Path, ".map") {

@@ -190,23 +190,23 @@ func TestBuildErrorsNameTheAuthorsFile(t *testing.T) {
 		{[][2]string{{"route.ts", "export default () => {\n  const x: = 3;\n}"}}, "route.ts:2:12: SyntaxError: Unexpected \"=\"\n    const x: = 3;\n             ^"},
 		{[][2]string{{"route.ts", useLib}, lib("\n/* ü */ export let = 3;")}, "lib/lib.ts:2:"},
 		{[][2]string{{"route.ts", "import { g } from './lib/lib';\nexport default () => g();"}, lib("export const f = 1;")}, `route.ts:1:10: SyntaxError: No matching export in "lib/lib.ts" for import "g"`},
-		{[][2]string{{"route.ts", "import x from './none';\nexport default () => x;"}}, `route.ts:1:15: there is no "./none" to import: a path begins with ./`},
-		{[][2]string{{"route.ts", "import x from 'none';\nexport default () => x;"}}, `there is no "none" to import: a path begins with ./, and packages are in node_modules`},
-		{[][2]string{{"route.ts", "import x from 'fs';\nexport default () => x;"}}, `"fs" is a module of Node, which is not available`},
+		{[][2]string{{"route.ts", "import x from './none';\nexport default () => x;"}}, `route.ts:1:15: cannot find "./none" to import: a relative path must begin with ./`},
+		{[][2]string{{"route.ts", "import x from 'none';\nexport default () => x;"}}, `cannot find "none" to import: a relative path must begin with ./, and packages must be in node_modules`},
+		{[][2]string{{"route.ts", "import x from 'fs';\nexport default () => x;"}}, `"fs" is a Node module, which is not available`},
 		{[][2]string{{"route.ts", "import x from 'node:fs';\nexport default () => x;"}}, `route.ts:1:15: SyntaxError: "node:fs" cannot be imported`},
 		{[][2]string{{"route.ts", "import x from 'https://example.com/x.js';\nexport default () => x;"}}, `"https://example.com/x.js" cannot be imported`},
 		{[][2]string{{"route.ts", "import x from './x.txt';\nexport default () => x;"}, {"x.txt", "hello"}}, "x.txt is not a script"},
 		{[][2]string{{"route.ts", "const x = 1;"}}, "route.ts: the script exports no route"},
 		{[][2]string{{"route.ts", "export const x = 1;"}}, "route.ts: the script exports no route"},
-		{[][2]string{{"route.ts", "export const rout = () => 'one';"}}, "did you mean to call `rout` route?"},
+		{[][2]string{{"route.ts", "export const rout = () => 'one';"}}, "should `rout` be named route?"},
 		{[][2]string{{"route.ts", "export const route = () => 'one';\nexport default () => 'two';"}}, "exports two routes"},
 		{[][2]string{{"route.js", "function route() { return 'one'; }\nfunction route() { return 'two'; }"}}, "route.js:2:10: the script defines route twice: keep one"},
-		{[][2]string{{"route.ts", "export default async () => 'one';"}}, "route.ts:1:16: route may not be async"},
-		{[][2]string{{"route.ts", "export default defineRoute(async () => 'one');"}}, "route.ts:1:28: route may not be async"},
-		{[][2]string{{"route.ts", "const route = async () => 'one';\nexport default { route };"}}, "route.ts:1:15: route may not be async"},
+		{[][2]string{{"route.ts", "export default async () => 'one';"}}, "route.ts:1:16: route cannot be async"},
+		{[][2]string{{"route.ts", "export default defineRoute(async () => 'one');"}}, "route.ts:1:28: route cannot be async"},
+		{[][2]string{{"route.ts", "const route = async () => 'one';\nexport default { route };"}}, "route.ts:1:15: route cannot be async"},
 		{[][2]string{{"route.ts", "export default 3;"}}, "is the number 3, not a function"},
 		{[][2]string{{"route.ts", "await 3;\nexport default () => 'one';"}}, "await"},
-		{[][2]string{{"route.ts", "export default () => /\\p{L}/u.test('x') ? 'one' : 'two';"}}, `route.ts:1:22: \p{...} does not work in this engine`},
+		{[][2]string{{"route.ts", "export default () => /\\p{L}/u.test('x') ? 'one' : 'two';"}}, `route.ts:1:22: \p{...} is not supported by this engine`},
 		{[][2]string{{"route.js", "function route() { return /a(?=b)/.test('x') ? 'one' : 'two'; }"}}, "route.js:1:27: this regular expression needs backtracking (lookahead or lookbehind)"},
 		{[][2]string{{"route.js", "const r = new RegExp('(a)\\\\1');\nfunction route() { return 'one'; }"}}, "route.js:1:22: this regular expression needs backtracking (a back-reference)"},
 		{[][2]string{{"route.ts", useLib}, lib("export const f = () => 1n;")}, "BigInt is not available"},
@@ -214,15 +214,40 @@ func TestBuildErrorsNameTheAuthorsFile(t *testing.T) {
 		{[][2]string{{"route.ts", useLib}, lib("boom();\nexport const f = 1;")}, "lib/lib.ts:1:1: ReferenceError: boom is not defined"},
 		{[][2]string{{"route.ts", useLib}, lib("export const f = " + strings.Repeat("[", 5000))}, "lib/lib.ts:1:1017: SyntaxError: the code is nested too deeply here"},
 		{[][2]string{{"route.ts", useLib}, lib("export const f = '\xff';")}, "lib/lib.ts: the script is not UTF-8 text: invalid byte 0xff"},
-		{[][2]string{{"route.ts", useLib}, lib("//" + strings.Repeat("x", scripting.MaxSource))}, "the most is 1048576"},
-		{[][2]string{{"route.ts", useLib + "\nexport const more = '" + half + "';"}, lib("export const f = '" + half + "';")}, "bytes with all that it imports, the most is 1048576: move tables to script.data"},
-		{[][2]string{{"route.js", "//" + strings.Repeat("x", 10<<20)}}, "has 10485762 bytes, the most is 1048576"},
+		{[][2]string{{"route.ts", useLib}, lib("//" + strings.Repeat("x", scripting.MaxSource))}, "the limit is 1048576"},
+		{[][2]string{{"route.ts", useLib + "\nexport const more = '" + half + "';"}, lib("export const f = '" + half + "';")}, "bytes including its imports; the limit is 1048576: move tables to script.data"},
+		{[][2]string{{"route.js", "//" + strings.Repeat("x", 10<<20)}}, "is 10485762 bytes; the limit is 1048576"},
 	} {
 		entry := files(t, c.files...)
 		_, _, err := load(t, entry)
 		if err == nil || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%.60q: %v\nwant %s", c.files[0][1], err, c.says)
 		}
+	}
+}
+
+// A save that is interrupted leaves an empty file. Its rules must not turn into undefined.
+func TestAnImportFromAFileWithoutExportsIsRefused(t *testing.T) {
+	for _, c := range []struct{ imports, use, lib, says string }{
+		{"{ denied }", "denied", "", `No matching export in "lib.js" for import "denied"`},
+		{"{ denied }", "denied", "// the rules\n", `route.js:1:10: there is no "denied" to import: lib.js exports nothing`},
+		{"rules", "rules.denied", " \n", `No matching export in "lib.js" for import "default"`},
+		{"* as rules", "rules.denied", "", `route.js:2:40: there is no "denied" to import: lib.js exports nothing`},
+	} {
+		script := "import " + c.imports + " from './lib.js';\nexport default (r) => r.path === " + c.use + " ? 'one' : 'two';"
+		_, _, err := load(t, files(t, [2]string{"route.js", script}, [2]string{"lib.js", c.lib}))
+		if err == nil || !strings.Contains(err.Error(), c.says) {
+			t.Errorf("import %s from %q: %v\nwant %s", c.imports, c.lib, err, c.says)
+		}
+	}
+}
+
+func TestEmptyFilesAndOptionalExportsAreAccepted(t *testing.T) {
+	_, _, err := load(t, files(t,
+		[2]string{"route.js", "import './empty.js';\nimport stub from 'stub';\nimport * as lib from './lib.js';\nexport default () => stub.to ?? lib.optional ?? lib.to;"},
+		[2]string{"empty.js", ""}, [2]string{"node_modules/stub/index.js", ""}, [2]string{"lib.js", "export const to = 'one';"}))
+	if err != nil {
+		t.Error(err)
 	}
 }
 
@@ -272,10 +297,10 @@ func TestQuestionableCodeCausesWarnings(t *testing.T) {
 	for text, says := range map[string]string{
 		"let count = 0;\nfunction route() { count++; return 'one'; }":                                  "route.js:2:20: `count` outlives the request",
 		"let seen = {};\nfunction route(req) { seen = {}; return 'one'; }":                             "route.js:2:23: `seen` outlives the request",
-		"function route(req) {\n  if (req.path === '/') return 'one';\n}":                              "route.js:1:10: there is a way through route without a return",
-		"export default (req) => { switch (req.path) { case '/': return 'one'; } }":                    "without a return",
-		"function route(req) { return 'won'; }":                                                        `route returns "won", which is no cluster`,
-		"export default defineRoute((req) => req.path ? 'one' : 'tow');":                               `route returns "tow", which is no cluster; did you mean "two"?`,
+		"function route(req) {\n  if (req.path === '/') return 'one';\n}":                              "route.js:1:10: not all code paths in route return a value",
+		"export default (req) => { switch (req.path) { case '/': return 'one'; } }":                    "not all code paths",
+		"function route(req) { return 'won'; }":                                                        `route returns "won", which is not a cluster`,
+		"export default defineRoute((req) => req.path ? 'one' : 'tow');":                               `route returns "tow", which is not a cluster; did you mean "two"?`,
 		"let x = 1;\nfunction route() { let x = 0; x++; return 'one'; }":                               "",
 		"const x = {};\nfunction route() { x.y = 1; return 'one'; }":                                   "",
 		"function route(req) { if (req.path) { return 'one'; } else { throw 'x'; } }":                  "",
@@ -304,7 +329,7 @@ func TestFilesOutsideTheDirectoryAreNotRead(t *testing.T) {
 		"by a link":           linked(t, outside),
 	} {
 		_, _, err := load(t, entry)
-		if err == nil || !strings.Contains(err.Error(), "lies outside the script's directory") && !strings.Contains(err.Error(), "there is no ") {
+		if err == nil || !strings.Contains(err.Error(), "is outside the script's directory") && !strings.Contains(err.Error(), "cannot find ") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -369,7 +394,7 @@ func TestTheScriptMayBeASymbolicLink(t *testing.T) {
 
 func TestOnlyRegularFilesAreAccepted(t *testing.T) {
 	dir := t.TempDir()
-	if _, err := bundle.Build(dir, bundle.Options{}); err == nil || !strings.Contains(err.Error(), "is a directory: name the script's file in it") {
+	if _, err := bundle.Build(dir, bundle.Options{}); err == nil || !strings.Contains(err.Error(), "is a directory; specify the script file") {
 		t.Errorf("%v", err)
 	}
 	b, err := bundle.Build(filepath.Join(dir, "none.js"), bundle.Options{})

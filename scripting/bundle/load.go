@@ -1,6 +1,7 @@
 package bundle
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -29,7 +30,7 @@ func (b *build) setUp(p api.PluginBuild, text string) {
 		if a.Kind == api.ResolveEntryPoint { // a Windows drive letter
 			return api.OnResolveResult{}, nil
 		}
-		return api.OnResolveResult{}, fmt.Errorf("%q cannot be imported: a script imports files that lie beside it, nothing from a network and no modules of Node", a.Path)
+		return api.OnResolveResult{}, fmt.Errorf("%q cannot be imported: a script can import only local files, not URLs or Node modules", a.Path)
 	})
 	p.OnResolve(api.OnResolveOptions{Filter: `.*`}, func(a api.OnResolveArgs) (api.OnResolveResult, error) {
 		return api.OnResolveResult{}, b.checkPackages(a.ResolveDir, a.Path)
@@ -56,14 +57,17 @@ func (b *build) load(path, entry string) (string, error) {
 		return entry, nil
 	}
 	if !b.mayRead(path) {
-		return "", fmt.Errorf("%s lies outside the script's directory: move it there, or list its directory in script.allow.imports", path)
+		return "", fmt.Errorf("%s is outside the script's directory: move it there, or list its directory in script.allow.imports", path)
 	}
 	if _, known := loaders[filepath.Ext(path)]; !known {
-		return "", fmt.Errorf("%s is not a script: JavaScript, TypeScript and JSON can be imported", filepath.Base(path))
+		return "", fmt.Errorf("%s is not a script: only JavaScript, TypeScript and JSON can be imported", filepath.Base(path))
 	}
 	content, err := readFile(path)
 	if err != nil {
 		return "", err
+	}
+	if name := b.displayName(path); len(bytes.TrimSpace(content)) == 0 && filepath.Ext(path) != ".json" && !isInPackage(name) {
+		return b.emptyModule(name), nil
 	}
 	return b.check(path, content)
 }
@@ -149,7 +153,7 @@ func (b *build) displayName(path string) string {
 }
 
 // loadError converts a message of esbuild.
-func (b *build) loadError(m *api.Message) error {
+func (b *build) loadError(m *api.Message) *scripting.LoadError {
 	e := &scripting.LoadError{File: b.name, Message: explainMessage(m.Text)}
 	at := m.Location
 	if name, ok := unresolvedImport(m.Text); ok && at != nil {
@@ -192,13 +196,13 @@ func explainMessage(text string) string {
 		return "the script defines no route: write `export default defineRoute((req, ctx) => { ... })`, or `function route(req, ctx) { ... }`"
 	case missing:
 		if nodeBuiltins[strings.SplitN(name, "/", 2)[0]] {
-			return fmt.Sprintf("%q is a module of Node, which is not available: a script has no I/O and no access to the process", name)
+			return fmt.Sprintf("%q is a Node module, which is not available: a script has no I/O and no access to the process", name)
 		}
-		return fmt.Sprintf("there is no %q to import: a path begins with ./, and packages are in node_modules beside the script", name)
+		return fmt.Sprintf("cannot find %q to import: a relative path must begin with ./, and packages must be in node_modules next to the script", name)
 	case strings.Contains(text, "is not supported") || strings.Contains(text, "not yet supported") || strings.Contains(text, "is currently not supported"):
-		return text + "; the engine of routing scripts does not support it"
+		return text + "; the routing script engine does not support it"
 	case strings.HasPrefix(text, "Top-level await"):
-		return "route must return its decision at once: there is nothing to await"
+		return "route must return its decision synchronously; there is nothing to await"
 	}
 	return "SyntaxError: " + text
 }

@@ -106,7 +106,7 @@ func record(s *scripting.Script, r scripting.Request, seed uint64, health plainC
 	decision := s.RouteWith(r, scripting.CallOptions{Now: time.Unix(1, 0), Seed: seed, Clusters: health, OnCall: func(n *scripting.Inputs, _ scripting.Decision) {
 		inputs := reflect.ValueOf(n).Elem()
 		for i := range inputs.NumField() {
-			if name := inputs.Type().Field(i).Name; inputs.Field(i).CanInterface() && name != "Place" {
+			if name := inputs.Type().Field(i).Name; inputs.Field(i).CanInterface() && name != "Place" && name != "Trace" { // both come from TraceReturns
 				value, err := json.Marshal(inputs.Field(i).Interface()) // the addresses of pointers differ
 				if err != nil {
 					read += " " + err.Error()

@@ -55,7 +55,7 @@ test('an answer', () => expect(route(request('GET /', ann), context({ ask: { two
 func TestTablesNameKnownTokensAndClusters(t *testing.T) {
 	for table, want := range map[string]string{
 		"- { request: GET /, token: { usr: {} }, expect: one }":          `the configuration has no token "usr"; did you mean "user"?`,
-		"- { request: GET /, token: { user: ann }, expect: one }":        "expected the claims of the token here, such as { sub: ann }, not a text",
+		"- { request: GET /, token: { user: ann }, expect: one }":        "expected the claims of the token here, such as { sub: ann }, not text",
 		"- { request: GET /, ask: { tow: 200 }, expect: one }":           `ask: there is no cluster "tow"; did you mean "two"?`,
 		"- { request: GET /, ask: { two: 20 }, expect: one }":            `"20" is not a status`,
 		"- { request: GET /, ask: { two: { code: 200 } }, expect: one }": `ask has no key "code"`,

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"net/url"
 	"os"
 	"reflect"
 	"regexp"
@@ -18,37 +19,45 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"outrider/scripting"
+	"outrider/scripting/record"
 )
 
 // Append adds a case to the end of a table without changing the existing content,
 // including comments. A missing file is created. Append writes nothing if the result
 // could not be read back correctly: for a table in brackets, or one that has errors.
 func Append(file string, row Row) error {
-	before, err := os.ReadFile(file)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	addition, err := addition(file, before, row)
+	text, after, err := addition(file, row)
 	if err != nil {
 		return err
 	}
+	if !after.rows[len(after.rows)-1].same(&row) {
+		return fmt.Errorf("%s: the case cannot be added: it would not read back as written", file)
+	}
+	return appendText(file, text)
+}
+
+func appendText(file, text string) error {
 	f, err := os.OpenFile(file, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(addition)
+	_, err = f.WriteString(text)
 	return errors.Join(err, f.Close())
 }
 
-// addition returns the text to append to the table.
-func addition(file string, before []byte, row Row) ([]byte, error) {
+// addition returns the text to append to a table, and the table with it.
+func addition(file string, row Row) (string, *table, error) {
+	before, err := os.ReadFile(file)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return "", nil, err
+	}
 	t := readTable(file, before)
 	if err := t.err(); err != nil {
-		return nil, fmt.Errorf("a case can only be added to a table without errors:\n%w", err)
+		return "", nil, fmt.Errorf("a case can only be added to a table without errors:\n%w", err)
 	}
 	indent, err := t.indent(before)
 	if err != nil {
-		return nil, err
+		return "", nil, err
 	}
 	var b strings.Builder
 	if len(before) > 0 && before[len(before)-1] != '\n' {
@@ -61,12 +70,12 @@ func addition(file string, before []byte, row Row) ([]byte, error) {
 	}
 	after := readTable(file, append(bytes.Clone(before), text...))
 	if err := after.err(); err != nil {
-		return nil, fmt.Errorf("the case cannot be added:\n%w", err)
+		return "", nil, fmt.Errorf("the case cannot be added:\n%w", err)
 	}
-	if len(after.rows) != len(t.rows)+1 || !after.rows[len(t.rows)].same(&row) {
-		return nil, fmt.Errorf("%s: the case cannot be added after the end of this file", file)
+	if len(after.rows) != len(t.rows)+1 {
+		return "", nil, fmt.Errorf("%s: the case cannot be added after the end of this file", file)
 	}
-	return []byte(text), nil
+	return text, after, nil
 }
 
 // indent returns the indentation of the dashes in a table.
@@ -98,15 +107,7 @@ func (row *Row) write(b *strings.Builder, indent string) {
 	w.first = true
 	w.text("name", row.Name)
 	w.text("request", row.Spec.Line)
-	w.headers("headers", fieldsOf(row.Spec.Headers))
-	w.text("host", row.Spec.Host)
-	w.text("ip", row.Spec.IP)
-	w.text("id", row.Spec.ID)
-	w.text("listener", row.Spec.Listener)
-	w.text("subject", row.Spec.Subject)
-	if row.Spec.Body != "" {
-		w.line("json", row.Spec.Body)
-	}
+	row.Spec.write(w)
 	w.byName("token", row.Spec.Tokens)
 	w.list("down", row.Down)
 	w.load(row.Load)
@@ -125,6 +126,28 @@ func (row *Row) write(b *strings.Builder, indent string) {
 		w.line("seed", strconv.FormatUint(row.Seed, 10))
 	}
 	row.Expect.write(w)
+}
+
+func (s *RequestSpec) write(w *writer) {
+	headers := s.Headers
+	isForm := len(headers) > 0 && headers[len(headers)-1] == formHeader() && !json.Valid([]byte(s.Body))
+	if isForm {
+		headers = headers[:len(headers)-1]
+	}
+	w.headers("headers", fieldsOf(headers))
+	for _, k := range s.texts() {
+		w.text(k.name, *k.text)
+	}
+	if isForm {
+		values, _ := url.ParseQuery(s.Body) // the row is checked when it is read back
+		form := make(map[string]string)
+		for name := range values {
+			form[name] = values.Get(name)
+		}
+		w.variables("form", form)
+	} else if s.Body != "" {
+		w.line("json", s.Body)
+	}
 }
 
 // formatTime formats a time as a date, or as milliseconds if it has fractions of a
@@ -156,10 +179,9 @@ func (e *Expectation) write(w *writer) {
 	}
 	w.headers("requestHeaders", e.RequestHeaders)
 	w.headers("responseHeaders", e.ResponseHeaders)
-	w.optional("path", e.Path)
-	w.optional("hashKey", e.HashKey)
-	w.optional("fault", e.Fault)
-	w.optional("mirror", e.Mirror)
+	for _, k := range e.texts() {
+		w.optional(k.name, *k.text)
+	}
 	if e.Timeout != nil {
 		w.line("timeout", e.Timeout.String())
 	}
@@ -183,11 +205,18 @@ func (a *ExpectedResponse) write(w *writer) {
 func fieldsOf(headers []Header) []HeaderEdit {
 	var edits []HeaderEdit
 	for _, h := range headers {
-		if n := len(edits); n > 0 && edits[n-1].Name == h.Name {
-			edits[n-1].Values = append(edits[n-1].Values, h.Value)
-			continue
-		}
-		edits = append(edits, HeaderEdit{h.Name, []string{h.Value}})
+		edits = appendEdit(edits, record.Effect{Name: h.Name, Text: h.Value})
+	}
+	return edits
+}
+
+// appendEdit adds a value to the last edit, or to a new one if it is of another header.
+func appendEdit(edits []HeaderEdit, e record.Effect) []HeaderEdit {
+	if len(edits) == 0 || edits[len(edits)-1].Name != e.Name {
+		edits = append(edits, HeaderEdit{Name: e.Name})
+	}
+	if last := &edits[len(edits)-1]; !e.Removed {
+		last.Values = append(last.Values, e.Text)
 	}
 	return edits
 }

@@ -80,7 +80,7 @@ func TestAppendRejectsTablesThatItCannotExtend(t *testing.T) {
 	for before, says := range map[string]string{
 		"[{ request: GET /, expect: one }]":        "the table is in brackets",
 		"- { requst: GET / }\n":                    "without errors",
-		"a: b\n":                                   "a table is a list of cases",
+		"a: b\n":                                   "a table must be a list of cases",
 		"- { request: GET /, expect: one }\n---\n": "",
 	} {
 		file := write(t, "route.test.yaml", before)

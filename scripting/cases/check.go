@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"outrider/scripting"
+	"outrider/scripting/record"
 )
 
 // A Failure is one difference between a decision and the expectation.
@@ -34,14 +35,13 @@ func (e *Expectation) check(d scripting.Decision) []Failure {
 	}
 	c.edits("requestHeaders", e.RequestHeaders, d.RequestHeaders)
 	c.edits("responseHeaders", e.ResponseHeaders, d.ResponseHeaders)
-	c.text("path", e.Path, d.Path)
-	c.text("hashKey", e.HashKey, d.HashKey)
-	fault := ""
-	if d.Fault != nil {
-		fault = d.Fault.String()
+	got := make(map[string]string)
+	for _, effect := range record.Effects(d) {
+		got[effect.Key] = effect.Text
 	}
-	c.text("fault", e.Fault, fault)
-	c.text("mirror", e.Mirror, d.Mirror)
+	for _, k := range e.texts() {
+		c.text(k.name, *k.text, got[k.name])
+	}
 	if e.Limit != nil {
 		c.limit(e.Limit, d.Limit)
 	}
@@ -68,7 +68,7 @@ func (c *checks) text(what string, expected *string, got string) {
 // edits checks that each expected edit is present.
 func (c *checks) edits(what string, expected []HeaderEdit, got []scripting.HeaderEdit) {
 	for _, want := range expected {
-		shown := "left alone"
+		shown := "unchanged"
 		i := slices.IndexFunc(got, func(e scripting.HeaderEdit) bool { return strings.EqualFold(e.Name, want.Name) })
 		if i >= 0 {
 			shown = valuesOf(got[i].Values, "removed")
@@ -103,7 +103,7 @@ func (c *checks) response(a *ExpectedResponse, d scripting.Decision) {
 			}
 		}
 		if !slices.Equal(want.Values, got) {
-			c.add("respond.headers."+want.Name, valuesOf(want.Values, "not there"), valuesOf(got, "not there"))
+			c.add("respond.headers."+want.Name, valuesOf(want.Values, "absent"), valuesOf(got, "absent"))
 		}
 	}
 	c.text("respond.body", a.Body, d.Respond.Body)
@@ -183,7 +183,7 @@ func compare(fresh, used scripting.Decision) []Failure {
 	if was == is {
 		return nil
 	}
-	return []Failure{{"used runtime", was, is + " after the previous cases: a variable outside of route keeps state of them"}}
+	return []Failure{{"used runtime", was, is + " after the previous cases: a variable outside route keeps state between calls"}}
 }
 
 // describe formats a complete decision on one line.
@@ -195,46 +195,14 @@ func describe(d scripting.Decision) string {
 	if d.Rule != "" {
 		words = append(words, "rule "+d.Rule)
 	}
-	words = append(words, forwardOf(d)...)
-	if d.Respond != nil {
-		for _, f := range d.Respond.Header {
-			words = append(words, fmt.Sprintf("%s: %s", f[0], f[1]))
+	effects := record.Effects(d)
+	slices.SortStableFunc(effects, func(a, b record.Effect) int { return strings.Compare(a.What(), b.What()) })
+	for _, e := range effects {
+		text := strconv.Quote(e.Text)
+		if e.Removed {
+			text = "removed"
 		}
-		words = append(words, strconv.Quote(d.Respond.Body))
+		words = append(words, e.What()+" "+text)
 	}
 	return strings.Join(words, ", ")
-}
-
-// forwardOf describes the changes that a decision makes to the request and its
-// response.
-func forwardOf(d scripting.Decision) []string {
-	var words []string
-	for what, edits := range map[string][]scripting.HeaderEdit{"request": d.RequestHeaders, "response": d.ResponseHeaders} {
-		for _, e := range edits {
-			words = append(words, fmt.Sprintf("%s header %s %s", what, e.Name, valuesOf(e.Values, "removed")))
-		}
-	}
-	slices.Sort(words)
-	if d.Path != "" {
-		words = append(words, "path "+d.Path)
-	}
-	if d.HashKey != "" {
-		words = append(words, "hashKey "+d.HashKey)
-	}
-	if d.Fault != nil {
-		words = append(words, "fault "+d.Fault.String())
-	}
-	if d.Mirror != "" {
-		words = append(words, "mirror "+d.Mirror)
-	}
-	if d.Limit != nil {
-		words = append(words, "limit "+d.Limit.String()+" "+d.Limit.Key)
-	}
-	if d.On != nil {
-		words = append(words, "on "+d.Reactions())
-	}
-	if d.Timeout != 0 {
-		words = append(words, "timeout "+d.Timeout.String())
-	}
-	return words
 }

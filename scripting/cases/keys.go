@@ -26,17 +26,28 @@ type value struct {
 	schema schema
 }
 
+// A textKey is a key whose value is a single text. Tables read, write and record all of them alike.
+type textKey[T string | *string] struct {
+	name string
+	text *T
+	doc  string
+}
+
+func keysOf[T string | *string](texts []textKey[T], read func(*T) value) []key {
+	var keys []key
+	for _, k := range texts {
+		keys = append(keys, key{name: k.name, value: read(k.text), doc: k.doc})
+	}
+	return keys
+}
+
 func rowKeys(r *Row) []key {
-	return []key{
+	return slices.Concat([]key{
 		{name: "name", value: textValue(&r.Name), doc: "The name of the case. Default: the request."},
 		{name: "request", required: true, value: textValue(&r.Spec.Line),
-			doc: "Method and path with query, such as GET /x?y=1; or an absolute URL, which says scheme and host."},
+			doc: "Method and path with query, such as GET /x?y=1; or an absolute URL, which also sets the scheme and host."},
 		{name: "headers", value: fields(&r.Spec.Headers), doc: "Header fields of the request; a list for repeated ones."},
-		{name: "host", value: textValue(&r.Spec.Host), doc: "The host that the request is for. Default: localhost."},
-		{name: "ip", value: textValue(&r.Spec.IP), doc: "The client's address. Default: 127.0.0.1."},
-		{name: "id", value: textValue(&r.Spec.ID), doc: "The request's id. Default: test."},
-		{name: "listener", value: textValue(&r.Spec.Listener), doc: "The name of the listener that accepted the connection. Default: main."},
-		{name: "subject", value: textValue(&r.Spec.Subject), doc: "The subject of the client's certificate, such as CN=web; the request has an https URL. Default: none."},
+	}, keysOf(r.Spec.texts(), textValue), []key{
 		{name: "json", value: jsonBody(&r.Spec), doc: "The request body, as JSON or in the notation of this file."},
 		{name: "form", value: formBody(&r.Spec), doc: "The request body, as the fields of a form."},
 		{name: "token", value: claims(&r.Spec.Tokens), doc: "The claims of valid bearer tokens, by their names in the configuration: { user: { sub: ann } }. Default: none is valid."},
@@ -44,29 +55,26 @@ func rowKeys(r *Row) []key {
 		{name: "data", value: jsonValue(&r.Data), doc: "ctx.data. Default: what script.data holds."},
 		{name: "env", value: variables(&r.Env), doc: "ctx.env. Default: the variables named in script.env."},
 		{name: "load", value: load(&r.Load), doc: "The load of clusters: { canary: { errors: 0.05, latency: 0.2, inFlight: 3 } }. Default: 0."},
-		{name: "answer", value: answers(&r.Answers), doc: "What the clusters respond, in the order in which they are asked: a status, or error for no response. The decision that follows from it is compared. Default: 200."},
-		{name: "ask", value: replies(&r.Replies), doc: "What clusters respond to ctx.ask: a status, or { status, headers, json }. Default: 200."},
-		{name: "now", value: timeValue(&r.Now), doc: "ctx.now and the time of Date: as 2026-01-31T12:00:00Z, or in milliseconds since 1970. Default: the present."},
-		{name: "seed", value: seed(&r.Seed), doc: "The seed of Math.random: a number from 1. Default: 1."},
+		{name: "answer", value: answers(&r.Answers), doc: "The clusters' responses, in the order in which they are tried: a status, or error for no response. The resulting decision is compared. Default: 200."},
+		{name: "ask", value: replies(&r.Replies), doc: "The clusters' responses to ctx.ask: a status, or { status, headers, json }. Default: 200."},
+		{name: "now", value: timeValue(&r.Now), doc: "ctx.now and the time of Date: as 2026-01-31T12:00:00Z, or in milliseconds since 1970. Default: the current time."},
+		{name: "seed", value: seed(&r.Seed), doc: "The seed for Math.random: a positive integer. Default: 1."},
 		{name: "expect", required: true, value: expectation(&r.Expect), doc: "The expected decision: a cluster, or a section."},
-	}
+	})
 }
 
 func expectKeys(e *Expectation) []key {
-	return []key{
+	return slices.Concat([]key{
 		{name: "cluster", value: anyOf(&e.Cluster), doc: "Where the request goes: a cluster, or a list for any of them; null: to none."},
-		{name: "rule", value: optionalText(&e.Rule), doc: "The rule that the script gave."},
+		{name: "rule", value: optionalText(&e.Rule), doc: "The rule that the script returned."},
 		{name: "respond", value: response(&e.Respond), doc: "The script's own response: a status, or a section."},
-		{name: "requestHeaders", value: edits(&e.RequestHeaders), doc: "Changes to headers of the request; null: removed."},
-		{name: "responseHeaders", value: edits(&e.ResponseHeaders), doc: "Changes to headers of the response; null: removed."},
-		{name: "path", value: optionalText(&e.Path), doc: "The path that is sent instead; empty: as received."},
-		{name: "hashKey", value: optionalText(&e.HashKey), doc: "The key that picks the backend; empty: none."},
+		{name: "requestHeaders", value: edits(&e.RequestHeaders), doc: "Changes to the request headers; null: removed."},
+		{name: "responseHeaders", value: edits(&e.ResponseHeaders), doc: "Changes to the response headers; null: removed."},
+	}, keysOf(e.texts(), optionalText), []key{
 		{name: "timeout", value: durationValue(&e.Timeout), doc: "The timeout of the request: as 2s, or in milliseconds; null: the cluster's."},
-		{name: "fault", value: optionalText(&e.Fault), doc: "The failure that is caused for a test, as in explain: delay 2s; null: none."},
-		{name: "mirror", value: optionalText(&e.Mirror), doc: "The cluster that gets a copy of the request; null: none."},
 		{name: "limit", value: limit(&e.Limit), doc: "The rate of the limit, or a section; null: none."},
 		{name: "outcome", value: outcome(&e.Outcome), doc: "The outcome of the call. Without it, a script that fails never passes."},
-	}
+	})
 }
 
 func loadKeys(l *scripting.ClusterLoad) []key {
@@ -85,7 +93,7 @@ func loadKeys(l *scripting.ClusterLoad) []key {
 func replyKeys(r *reply) []key {
 	return []key{
 		{name: "status", value: status(&r.status), doc: "200 to 599. Default: 200."},
-		{name: "headers", value: variables(&r.headers), doc: "Headers of the response."},
+		{name: "headers", value: variables(&r.headers), doc: "Response headers."},
 		{name: "json", value: jsonValue(&r.json), doc: "The body."},
 	}
 }
@@ -100,7 +108,7 @@ func limitKeys(l *ExpectedLimit) []key {
 func responseKeys(a *ExpectedResponse) []key {
 	return []key{
 		{name: "status", value: status(&a.Status), doc: "200 to 599."},
-		{name: "headers", value: edits(&a.Headers), doc: "Headers of the response; null: not present."},
+		{name: "headers", value: edits(&a.Headers), doc: "Response headers; null: not present."},
 		{name: "body", value: optionalText(&a.Body), doc: "The whole body."},
 	}
 }
@@ -142,5 +150,5 @@ func hint(name string, keys []key) string {
 			return fmt.Sprintf("; %s belongs under expect", name)
 		}
 	}
-	return "; it has " + strings.Join(names, ", ")
+	return "; valid keys are " + strings.Join(names, ", ")
 }

@@ -17,6 +17,8 @@ type Report struct {
 	Reached []string `json:"reached"` // clusters that were selected by a case
 	Never   []string `json:"never"`   // clusters that no case selected
 	Files   []string `json:"-"`       // all files that were read
+
+	Skipped []ForeignTest `json:"-"` // set by the caller that chose the files
 }
 
 // A Result is the result of one case.
@@ -69,6 +71,9 @@ func count(n int, noun string) string {
 // WriteText writes the failures and a summary.
 func (r *Report) WriteText(w io.Writer) error {
 	var b strings.Builder
+	for _, f := range r.Skipped {
+		fmt.Fprintf(&b, "note: %s\n", f)
+	}
 	for _, c := range r.Cases {
 		if c.Failures != nil {
 			c.write(&b)

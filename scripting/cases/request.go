@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/net/http/httpguts"
+
 	"outrider/scripting"
 )
 
@@ -34,6 +36,17 @@ type RequestSpec struct {
 	Subject  string   // of the client's certificate, if any
 	Body     string
 	Tokens   map[string]string // claims of valid tokens as JSON, by the name of req.token
+}
+
+// texts returns the keys that set one property of the request.
+func (s *RequestSpec) texts() []textKey[string] {
+	return []textKey[string]{
+		{"host", &s.Host, "The host that the request is for. Default: localhost."},
+		{"ip", &s.IP, "The client's address. Default: 127.0.0.1."},
+		{"id", &s.ID, "The request's id. Default: test."},
+		{"listener", &s.Listener, "The name of the listener that accepted the connection. Default: main."},
+		{"subject", &s.Subject, "The subject of the client's certificate, such as CN=web; the request has an https URL. Default: none."},
+	}
 }
 
 // A Request is a request that was created from a specification. It implements
@@ -85,11 +98,11 @@ func (r *Request) parseLine(line string) error {
 	method, target, ok := strings.Cut(line, " ")
 	switch {
 	case !ok || method == "" || strings.Contains(method, "/"):
-		return fmt.Errorf("a request is a method and a path, such as GET /one/, not %q", line)
-	case strings.ContainsFunc(method, func(c rune) bool { return !isToken(c) }):
+		return fmt.Errorf("a request must be a method and a path, such as GET /one/, not %q", line)
+	case !httpguts.ValidHeaderFieldName(method): // both are tokens
 		return fmt.Errorf("%q is not a valid method", method)
 	case strings.HasSuffix(target, " HTTP/1.1"):
-		return errors.New("leave HTTP/1.1 out: a request is a method and a path, such as GET /one/")
+		return errors.New("leave HTTP/1.1 out: a request must be a method and a path, such as GET /one/")
 	case strings.ContainsFunc(target, func(c rune) bool { return c <= ' ' || c >= 0x7f || c == '#' }):
 		return fmt.Errorf("the path %q contains characters that are not allowed in a request; percent-encode them", target)
 	}
@@ -119,19 +132,13 @@ func (r *Request) setHost() {
 }
 
 func checkField(f Header) error {
-	if f.Name == "" || strings.ContainsFunc(f.Name, func(c rune) bool { return !isToken(c) }) {
+	if !httpguts.ValidHeaderFieldName(f.Name) {
 		return fmt.Errorf("%q is not a valid header name", f.Name)
 	}
-	if strings.ContainsFunc(f.Value, func(c rune) bool { return c < ' ' && c != '\t' || c == 0x7f }) {
+	if !httpguts.ValidHeaderFieldValue(f.Value) {
 		return fmt.Errorf("the header %s has a control character, which is not allowed in a request", f.Name)
 	}
 	return nil
-}
-
-// isToken reports whether c is allowed in methods and field names (RFC 9110 section
-// 5.6.2).
-func isToken(c rune) bool {
-	return c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || strings.ContainsRune("!#$%&'*+-.^_`|~", c)
 }
 
 // Method implements [scripting.Request].

@@ -84,7 +84,7 @@ func (r *runner) file(ctx context.Context, file string) error {
 	case ".js", ".mjs", ".ts", ".mts":
 		return r.script(ctx, file)
 	}
-	return fmt.Errorf("%s: tests are in files that end in .yaml (a table), .js or .ts", file)
+	return fmt.Errorf("%s: test files must end in .yaml (a table), .js or .ts", file)
 }
 
 func (r *runner) table(ctx context.Context, file string) error {
@@ -92,14 +92,17 @@ func (r *runner) table(ctx context.Context, file string) error {
 	if err != nil {
 		return err
 	}
-	t := readTable(file, content)
+	return r.rows(ctx, readTable(file, content))
+}
+
+func (r *runner) rows(ctx context.Context, t *table) error {
 	t.checkDown(r.subject.Clusters)
 	t.checkTokens(r.subject.Options.Tokens)
 	if err := t.err(); err != nil {
 		return err
 	}
 	if len(t.rows) == 0 {
-		return fmt.Errorf("%s contains no case; begin with: - { request: GET /, expect: %s }", file, anyName(r.subject.Clusters))
+		return fmt.Errorf("%s contains no cases; start with: - { request: GET /, expect: %s }", t.name, anyName(r.subject.Clusters))
 	}
 	for i := range t.rows {
 		if err := context.Cause(ctx); err != nil {
@@ -123,7 +126,7 @@ func anyName(clusters []Cluster) string {
 func readTableFile(file string) ([]byte, error) {
 	info, err := os.Stat(file)
 	if err == nil && info.Mode().IsRegular() && info.Size() > MaxTable {
-		err = fmt.Errorf("%s has %d bytes, the most is %d; split it into several files", file, info.Size(), MaxTable)
+		err = fmt.Errorf("%s is %d bytes; the limit is %d; split it into several files", file, info.Size(), MaxTable)
 	}
 	if err != nil {
 		return nil, err
@@ -135,7 +138,7 @@ func readTableFile(file string) ([]byte, error) {
 	defer func() { _ = opened.Close() }()
 	text, err := io.ReadAll(io.LimitReader(opened, MaxTable+1))
 	if err == nil && len(text) > MaxTable { // a device, or it has just grown
-		err = fmt.Errorf("%s has more than %d bytes, which is the most; is it the right file?", file, MaxTable)
+		err = fmt.Errorf("%s exceeds the limit of %d bytes; is it the right file?", file, MaxTable)
 	}
 	return text, err
 }
@@ -253,7 +256,7 @@ func ParseReplies(texts map[string]string) (map[string]string, error) {
 			err = decoder.Decode(&reply)
 		}
 		if err != nil || reply.Status < 200 || reply.Status > 599 {
-			return nil, fmt.Errorf("%q is no response of cluster %s; write a status such as 403, or {\"status\":200,\"json\":{\"user\":\"ann\"}}", text, cluster)
+			return nil, fmt.Errorf("%q is not a valid response for cluster %s; write a status such as 403, or {\"status\":200,\"json\":{\"user\":\"ann\"}}", text, cluster)
 		}
 		header := make(http.Header)
 		for name, value := range reply.Headers {

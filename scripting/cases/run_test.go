@@ -76,8 +76,8 @@ func TestAFailureShowsTheExpectedAndTheActualDecision(t *testing.T) {
 		{"{ request: GET /, expect: { respond: 404 } }", "respond\n    expected a response 404\n    got      two\n"},
 		{"{ request: GET /teapot, expect: { respond: 404 } }", "respond.status\n    expected 404\n    got      418\n"},
 		{"{ request: GET /teapot, expect: { respond: { headers: { x-kind: pot } } } }", "respond.headers.x-kind\n    expected \"pot\"\n    got      \"teapot\"\n"},
-		{"{ request: GET /teapot, expect: { respond: { headers: { x-kind: null } } } }", "expected not there\n    got      \"teapot\"\n"},
-		{"{ request: GET /teapot, expect: { respond: { headers: { other: x } } } }", "expected \"x\"\n    got      not there\n"},
+		{"{ request: GET /teapot, expect: { respond: { headers: { x-kind: null } } } }", "expected absent\n    got      \"teapot\"\n"},
+		{"{ request: GET /teapot, expect: { respond: { headers: { other: x } } } }", "expected \"x\"\n    got      absent\n"},
 		{"{ request: GET /teapot, expect: { respond: { body: short } } }", "respond.body\n    expected \"short\"\n    got      \"short and stout\"\n"},
 		{"{ request: GET /, expect: { outcome: fallback } }", "outcome\n    expected fallback\n    got      ok\n"},
 		{"{ request: GET /throw, expect: two }", "outcome\n    expected a script that does not fail\n    got      exception: route.js:6:36: Error: on purpose\n"},
@@ -194,8 +194,8 @@ func TestAnEndedContextEndsTheRun(t *testing.T) {
 
 func TestFilesThatAreNotTablesAreRejected(t *testing.T) {
 	for name, c := range map[string]struct{ content, says string }{
-		"a.txt":  {"", "tests are in files that end in .yaml (a table), .js or .ts"},
-		"a.yaml": {"", "contains no case; begin with: - { request: GET /, expect: one }"},
+		"a.txt":  {"", "test files must end in .yaml (a table), .js or .ts"},
+		"a.yaml": {"", "contains no cases; start with: - { request: GET /, expect: one }"},
 		"b.yaml": {"# nothing yet\n", "contains no case"},
 		"c.yaml": {"[]", "contains no case"},
 	} {
@@ -267,7 +267,7 @@ func TestChangesToTheRequestAreCompared(t *testing.T) {
 		"{ requestHeaders: { X-Stage: test } }":    "requestHeaders.X-Stage\n    expected \"test\"\n    got      \"production\"\n",
 		"{ requestHeaders: { X-Stage: null } }":    "expected removed\n    got      \"production\"\n",
 		"{ requestHeaders: { X-Gone: x } }":        "expected \"x\"\n    got      removed\n",
-		"{ requestHeaders: { X-Other: null } }":    "expected removed\n    got      left alone\n",
+		"{ requestHeaders: { X-Other: null } }":    "expected removed\n    got      unchanged\n",
 		"{ responseHeaders: { Set-Cookie: c=d } }": "expected \"c=d\"\n    got      \"a=b; Path=/\" and \"c=d\"\n",
 		"{ path: /x }":      "path\n    expected \"/x\"\n    got      \"/v2/x\"\n",
 		"{ path: null }":    "path\n    expected \"\"\n",
@@ -333,7 +333,7 @@ func TestAFileWithoutEndIsNotReadToItsEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := cases.Run(t.Context(), []string{file}, subject("function route() { return 'one'; }"))
-	if err == nil || !strings.Contains(err.Error(), "has more than 1048576 bytes") {
+	if err == nil || !strings.Contains(err.Error(), "exceeds the limit of 1048576 bytes") {
 		t.Errorf("%v", err)
 	}
 }

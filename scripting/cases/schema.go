@@ -16,7 +16,7 @@ func Schema() []byte {
 	s := schema{
 		"$schema":     "https://json-schema.org/draft/2020-12/schema",
 		"title":       "route.test.yaml",
-		"description": "Test cases for a routing script of Outrider.",
+		"description": "Test cases for an Outrider routing script.",
 		"type":        []string{"array", "null"},
 		"items":       sectionSchema(rowKeys(new(Row))),
 	}

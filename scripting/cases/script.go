@@ -37,7 +37,7 @@ func (r *runner) script(ctx context.Context, file string) error {
 	case err != nil:
 		return err
 	case len(r.report.Cases) == before:
-		return fmt.Errorf("%s contains no test; begin with: test('a name', () => expect(route(request('GET /'))).toBe('%s'))", file, anyName(r.subject.Clusters))
+		return fmt.Errorf("%s contains no tests; start with: test('a name', () => expect(route(request('GET /'))).toBe('%s'))", file, anyName(r.subject.Clusters))
 	}
 	return nil
 }

@@ -53,7 +53,7 @@ test('throws', () => {
   expect(() => route(request('GET /throw'))).toThrow('on purpose');
   expect(() => route(request('GET /throw'))).toThrow(/purpose$/);
   expect(() => route(request('GET /'))).not.toThrow();
-  expect(() => request('GET')).toThrow('a request is a method and a path');
+  expect(() => request('GET')).toThrow('a request must be a method and a path');
   expect(() => request('GET /', { header: {} })).toThrow('request has no option "header"');
   expect(() => context({ down: 'on' })).toThrow('did you mean "one"');
 });
@@ -177,7 +177,7 @@ func TestATestFileThatCannotBeLoadedIsAnErrorWithItsPosition(t *testing.T) {
 		"test('x', () => {":       "route.test.js:1:18: SyntaxError",
 		"\n  nowhere();":          "route.test.js:2:10: ReferenceError: nowhere is not defined",
 		"test('x');":              "test takes a name and a function",
-		"const a = 1;":            "contains no test; begin with: test(",
+		"const a = 1;":            "contains no tests; start with: test(",
 		"for (;;) {}":             "ran past its deadline",
 		strings.Repeat("[", 5000): "nested too deeply",
 		"/* \xff */":              "not UTF-8",

@@ -50,6 +50,16 @@ type Expectation struct {
 	Outcome         string
 }
 
+// texts returns the keys that are compared with the text of the effect of the same name.
+func (e *Expectation) texts() []textKey[*string] {
+	return []textKey[*string]{
+		{"path", &e.Path, "The path that is sent instead; empty: as received."},
+		{"hashKey", &e.HashKey, "The key that picks the backend; empty: none."},
+		{"fault", &e.Fault, "The injected fault, as explain shows it: delay 2s; null: none."},
+		{"mirror", &e.Mirror, "The cluster that gets a copy of the request; null: none."},
+	}
+}
+
 // An ExpectedLimit describes the limit that the script should set. Unset fields are not compared.
 type ExpectedLimit struct {
 	Rate *string // such as "10/s"; "" means no limit
@@ -91,7 +101,7 @@ func readTable(name string, content []byte) *table {
 	}
 	list, ok := body.(*ast.SequenceNode)
 	if !ok {
-		t.add(body, "a table is a list of cases, this is %s; begin each case with: - request: GET /", kindOf(body))
+		t.add(body, "a table must be a list of cases, not %s; begin each case with: - request: GET /", kindOf(body))
 		return t
 	}
 	for _, item := range list.Values {
@@ -99,7 +109,7 @@ func readTable(name string, content []byte) *table {
 			t.rows = append(t.rows, t.row(m))
 			continue
 		}
-		t.add(item, "a case is a section, such as { request: GET /, expect: one }, not %s", kindOf(item))
+		t.add(item, "a case must be a section, such as { request: GET /, expect: one }, not %s", kindOf(item))
 	}
 	return t
 }

@@ -20,7 +20,7 @@ import (
 func (t *text) text(n ast.Node) (string, bool) {
 	s, ok := scalar(n)
 	if !ok {
-		t.add(n, "expected a text here, not %s", kindOf(n))
+		t.add(n, "expected text here, not %s", kindOf(n))
 	}
 	return s, ok
 }
@@ -118,7 +118,7 @@ func positive(into *float64) value {
 		}
 		number, err := strconv.ParseFloat(s, 64)
 		if err != nil || !(number >= 0 && number < 1e9) {
-			t.add(n, "%q is not a number from 0", s)
+			t.add(n, "%q is not a non-negative number", s)
 		}
 		*into = number
 	}}
@@ -203,6 +203,9 @@ func jsonBody(into *RequestSpec) value {
 	}}
 }
 
+// formHeader returns the field that the key form adds.
+func formHeader() Header { return Header{"Content-Type", "application/x-www-form-urlencoded"} }
+
 func formBody(into *RequestSpec) value {
 	return value{schema: mapOf(textSchema()), read: func(t *text, n ast.Node) {
 		fields := make(url.Values)
@@ -211,7 +214,7 @@ func formBody(into *RequestSpec) value {
 			fields.Set(name, field)
 		})
 		into.Body = fields.Encode()
-		into.Headers = append(into.Headers, Header{"Content-Type", "application/x-www-form-urlencoded"})
+		into.Headers = append(into.Headers, formHeader())
 	}}
 }
 
@@ -265,7 +268,7 @@ func seed(into *uint64) value {
 		}
 		number, err := strconv.ParseUint(s, 10, 64)
 		if err != nil || number == 0 {
-			t.add(n, "%q is not a seed; write a whole number from 1", s)
+			t.add(n, "%q is not a seed; write a positive integer", s)
 		}
 		*into = number
 	}}
@@ -327,7 +330,7 @@ func outcome(into *string) value {
 		if slices.Contains(outcomes(), s) {
 			return
 		}
-		t.add(n, "there is no outcome %q%s; they are %s", s, spelling.DidYouMean(s, outcomes()), strings.Join(outcomes(), ", "))
+		t.add(n, "there is no outcome %q%s; the outcomes are %s", s, spelling.DidYouMean(s, outcomes()), strings.Join(outcomes(), ", "))
 	}}
 }
 

@@ -39,7 +39,7 @@ func newText(name string, content []byte) *text {
 // error.
 func (t *text) parse(content []byte) ast.Node {
 	if len(content) > MaxTable {
-		t.addErrorAt(1, 1, "the file has %d bytes, the most is %d; split it into several files", len(content), MaxTable)
+		t.addErrorAt(1, 1, "the file is %d bytes; the limit is %d; split it into several files", len(content), MaxTable)
 		return nil
 	}
 	body, problem := yamltext.Parse(strings.TrimPrefix(string(content), "\ufeff"), format())
@@ -101,11 +101,11 @@ func kindOf(n ast.Node) string {
 	case *ast.IntegerNode, *ast.FloatNode:
 		return "a number"
 	case *ast.NanNode, *ast.InfinityNode:
-		return "a number that JSON does not have"
+		return "a number that JSON cannot represent"
 	case *ast.BoolNode:
 		return "true or false"
 	}
-	return "a text"
+	return "text"
 }
 
 // appendJSON writes a value as JSON with the keys in file order, because a script can
@@ -172,7 +172,7 @@ func (t *text) appendArray(b *bytes.Buffer, s *ast.SequenceNode) bool {
 func (t *text) appendValue(b *bytes.Buffer, n ast.Node, value any) bool {
 	encoded, err := json.Marshal(value)
 	if err != nil {
-		t.add(n, "JSON has no such value")
+		t.add(n, "JSON cannot represent this value")
 		return false
 	}
 	b.Write(encoded)
@@ -186,6 +186,6 @@ func (t *text) key(pair *ast.MappingValueNode) (string, bool) {
 			return name, true
 		}
 	}
-	t.add(pair.Key, "a key is a plain word")
+	t.add(pair.Key, "a key must be a plain word")
 	return "", false
 }

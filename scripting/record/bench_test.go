@@ -43,3 +43,15 @@ type named struct {
 }
 
 func (n *named) AppendID(to []byte) []byte { return append(to, n.id...) }
+
+// BenchmarkCredential measures recording a decision that repeats a credential of the request.
+func BenchmarkCredential(b *testing.B) {
+	const credential = "Bearer made-up-0123456789"
+	ring := record.NewRing(1000)
+	n := &scripting.Inputs{Has: scripting.ReadPath, Path: "/some/page", Headers: []scripting.NamedValue{{Name: "authorization", Value: credential, Present: true}}}
+	d := scripting.Decision{Cluster: "one", Limit: &scripting.Limit{Key: credential, Rate: "1/s"}}
+	b.ReportAllocs()
+	for b.Loop() {
+		ring.Add("v1", n, d)
+	}
+}

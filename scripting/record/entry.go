@@ -23,54 +23,30 @@ type Entry struct {
 	Read     Read      `json:"read"`
 	Clusters []Health  `json:"clusters,omitempty"` // clusters whose health was read
 	Decision Decision  `json:"decision"`
+	Effects  []Effect  `json:"effects,omitempty"` // missing in dumps of older versions
 
 	ClusterNames []string `json:"cluster_names,omitzero"` // of all clusters, if the script listed them
+
+	UID uint64 `json:"-"` // see scripting.Origin; it has no meaning outside the process
 }
 
-// Read holds the properties of the request that the script read. Others are nil or not
-// listed.
-type Read struct {
-	Method      *string        `json:"method,omitempty"`
-	Path        *string        `json:"path,omitempty"`
-	Query       *string        `json:"query,omitempty"`
-	QueryHidden bool           `json:"query_hidden,omitempty"` // some values are hashes
-	Host        *string        `json:"host,omitempty"`
-	Scheme      *string        `json:"scheme,omitempty"`
-	IP          *string        `json:"ip,omitempty"`
-	Listener    *string        `json:"listener,omitempty"`
-	TLS         *scripting.TLS `json:"tls,omitempty"`
-	Cleartext   bool           `json:"cleartext,omitempty"` // req.tls was read and null
-	Now         bool           `json:"now,omitempty"`       // whether the time was read
-	JSON        *string        `json:"json,omitempty"`      // the parts of req.json that were read; "" if it was undefined
-	Form        *string        `json:"form,omitempty"`      // the same of req.form
-	Tokens      []Token        `json:"tokens,omitempty"`    // results of req.token
-	Asked       []Asked        `json:"asked,omitempty"`     // with ctx.ask
-	Headers     []Field        `json:"headers,omitempty"`
-	Cookies     []Field        `json:"cookies,omitempty"`
-	HeaderNames []string       `json:"header_names,omitzero"` // of all headers
-	CookieNames []string       `json:"cookie_names,omitzero"` // of all cookies
-}
-
-// Token is a recorded result of req.token.
-type Token struct {
-	Name   string `json:"name"`
-	Claims string `json:"claims,omitempty"` // those that the script read, as JSON; "": the token was not valid
-}
-
-// Asked is a recorded question to another cluster.
-type Asked struct {
-	Cluster string `json:"cluster"`
-	Method  string `json:"method"`
-	Path    string `json:"path"`   // hashes in place of credentials in the query
-	Answer  string `json:"answer"` // what the script read of it, as JSON
-}
-
-// Field is a header or a cookie that was read.
-type Field struct {
-	Name   string `json:"name"` // header names are lower case
-	Value  string `json:"value"`
-	Absent bool   `json:"absent,omitempty"` // the request did not have it
-	Hidden bool   `json:"hidden,omitempty"` // Value is a hash
+// Entry returns the record of a call, without credentials. It leaves n unchanged.
+func (m *Masker) Entry(version string, n *scripting.Inputs, d scripting.Decision) Entry {
+	var own scripting.Inputs
+	copyInputs(&own, n)
+	m.inputs(&own)
+	d = m.Decision(d)
+	e := Entry{
+		ID: string(n.ID), UID: n.Origin.UID, At: n.Now, Version: version, Seed: n.Seed, Read: readOf(&own),
+		ClusterNames: listed(n, scripting.ReadClusterNames, n.ClusterNames), Decision: DecisionOf(d), Effects: Effects(d),
+	}
+	for _, uuid := range n.UUIDs { // may have become a session cookie
+		e.UUIDs = append(e.UUIDs, m.Text(uuid))
+	}
+	for _, c := range own.Clusters {
+		e.Clusters = append(e.Clusters, Health{Name: c.Name, Healthy: c.Healthy, Total: c.Total, Missing: !c.Known, Load: (*Load)(c.Load)})
+	}
+	return e
 }
 
 // Health is the health of a cluster during the call.
@@ -87,51 +63,6 @@ type Load struct {
 	Errors   float64 `json:"errors"`
 	Latency  float64 `json:"latency"` // in seconds
 	InFlight int     `json:"in_flight"`
-}
-
-// Decision is the recorded part of a [scripting.Decision].
-type Decision struct {
-	Outcome string `json:"outcome"` // "ok", "exception": see [scripting.Outcome]
-	Cluster string `json:"cluster,omitempty"`
-	Status  int    `json:"status,omitempty"` // of a response that the script generated
-	Rule    string `json:"rule,omitempty"`
-	Error   string `json:"error,omitempty"`
-	Limit   string `json:"limit,omitempty"`
-	Fault   string `json:"fault,omitempty"` // caused for a test
-	Mirror  string `json:"mirror,omitempty"`
-	On      string `json:"on,omitempty"` // decisions by the response: "429: two, error: respond 503"
-}
-
-// DecisionOf returns the part of a decision that is recorded.
-func DecisionOf(d scripting.Decision) Decision {
-	decided := Decision{Outcome: d.Outcome.String(), Cluster: d.Cluster, Rule: d.Rule, Mirror: d.Mirror}
-	if d.Respond != nil {
-		decided.Status = d.Respond.Status
-	}
-	if d.Err != nil {
-		decided.Error = d.Err.Error()
-	}
-	if d.Fault != nil {
-		decided.Fault = d.Fault.String()
-	}
-	if d.Limit != nil {
-		decided.Limit = d.Limit.String()
-	}
-	if d.On != nil {
-		decided.On = d.Reactions()
-	}
-	return decided
-}
-
-// Target describes the destination of the request: a cluster, or "respond 404".
-func (d Decision) Target() string {
-	switch {
-	case d.Status != 0:
-		return fmt.Sprintf("respond %d", d.Status)
-	case d.Cluster != "":
-		return d.Cluster
-	}
-	return d.Outcome
 }
 
 // Write writes entries as a dump with one JSON object per line.
@@ -169,7 +100,7 @@ func Parse(from io.Reader) ([]Entry, error) {
 			err = errNoOutcome
 		}
 		if err != nil {
-			return nil, fmt.Errorf("line %d is no recorded decision: %w; a dump is what `outrider replay --save` writes", number, err)
+			return nil, fmt.Errorf("line %d is not a recorded decision: %w; expected a file written by `outrider replay --save`", number, err)
 		}
 		entries = append(entries, e)
 	}

@@ -122,10 +122,10 @@ func (m *Moves) String() string {
 		separator = ","
 	}
 	if m.Random > 0 {
-		fmt.Fprintf(&text, "; for %s chance decides: %s", thousands(m.Random), m.Chances())
+		fmt.Fprintf(&text, "; %s routed at random: %s", thousands(m.Random), m.Chances())
 	}
 	if m.Unknown > 0 {
-		fmt.Fprintf(&text, "; of %s it is not known: they were recorded without what it reads", thousands(m.Unknown))
+		fmt.Fprintf(&text, "; %s unknown: the record lacks inputs that the script reads", thousands(m.Unknown))
 	}
 	return text.String()
 }

@@ -170,6 +170,23 @@ func TestInputsThatTheRecordLacksAreListed(t *testing.T) {
 	}
 }
 
+func TestQuestionsThatDifferOnlyInHeadersAreReplayedInOrder(t *testing.T) {
+	ring := record.NewRing(1)
+	s := load(t, `function route(req, ctx) {
+  const may = (role) => ctx.ask('three', { path: '/may', headers: { Role: role } }).status === 200;
+  return !may('admin') && may('user') ? 'two' : 'one';
+}`, ring, allHealthy())
+	s.RouteWith(testRequest{path: "/"}, scripting.CallOptions{Answer: func(q scripting.Question) string {
+		return scripting.NewAnswer(map[string]int{"admin": 403, "user": 200}[q.Headers[0][1]], nil, nil)
+	}})
+	e := ring.Entries()[0]
+	for range 2 {
+		if again := e.Replay(s, allHealthy()); again.Decision.Cluster != "two" || again.Unknown != nil {
+			t.Errorf("replayed as %+v", again)
+		}
+	}
+}
+
 func TestAWeightedRouteHasExpectedShares(t *testing.T) {
 	ring := record.NewRing(1000)
 	old := load(t, `function route(req) { return 'one'; }`, ring, allHealthy())
@@ -184,7 +201,7 @@ func TestAWeightedRouteHasExpectedShares(t *testing.T) {
 	if one := moves.Expected["one"]; moves.Random != 1000 || moves.Unknown != 0 || one < 880 || one > 920 || math.Round(one+moves.Expected["two"]) != 1000 {
 		t.Errorf("%+v", moves)
 	}
-	if text := moves.String(); !strings.Contains(text, "for 1,000 chance decides: ") {
+	if text := moves.String(); !strings.Contains(text, "; 1,000 routed at random: ") {
 		t.Error(text)
 	}
 }
@@ -197,7 +214,7 @@ func TestCredentialsAreStoredAsHashes(t *testing.T) {
 	  req.cookies.sid; req.cookies.uid; req.query.get('access_token'); req.url;
 	  return req.cookies.canary === 'on' ? 'one' : 'two';
 	}`, ring, allHealthy())
-	r := testRequest{method: "GET", path: "/", query: "a=b&access_token=" + secret, header: [][2]string{
+	r := testRequest{method: "GET", path: "/", query: "a=b&access_token=" + secret + "&p%77d=" + secret + "&c=d&sig=" + secret, header: [][2]string{
 		{"Authorization", "Bearer " + secret}, {"X-Api-Key", secret}, {"X-Csrf-Token", secret}, {"Set-Cookie", secret},
 		{"Cookie", "sid=abc; uid=" + secret + "; canary=on"},
 	}}
@@ -213,7 +230,7 @@ func TestCredentialsAreStoredAsHashes(t *testing.T) {
 			t.Errorf("%s is in the dump: %s", leak, dump.String())
 		}
 	}
-	for _, kept := range []string{`"name":"canary","value":"on"`, "a=b&access_token=hash:", `"name":"uid","value":"hash:`} {
+	for _, kept := range []string{`"name":"canary","value":"on"`, "a=b&access_token=hash:", "&c=d&sig=hash:", `"name":"uid","value":"hash:`} {
 		if !strings.Contains(dump.String(), kept) {
 			t.Errorf("%s is not in the dump: %s", kept, dump.String())
 		}
@@ -351,7 +368,7 @@ func TestMovesAreListedMostFrequentFirst(t *testing.T) {
 	for _, e := range ring.Entries()[:3] {
 		moves.AddReplay(&e, e.Replay(other, allHealthy()))
 	}
-	if want := "of the last 3 requests none moves; of 3 it is not known: they were recorded without what it reads"; moves.String() != want {
+	if want := "of the last 3 requests none moves; 3 unknown: the record lacks inputs that the script reads"; moves.String() != want {
 		t.Errorf("%s\nwant %s", moves.String(), want)
 	}
 }
@@ -359,7 +376,7 @@ func TestMovesAreListedMostFrequentFirst(t *testing.T) {
 func TestAnInvalidDumpIsRejectedWithItsLine(t *testing.T) {
 	for _, line := range []string{`{"id":"b"}`, `{"id":1}`, `[]`, `what`} {
 		_, err := record.Parse(strings.NewReader(`{"id":"a","decision":{"outcome":"ok"}}` + "\n\n" + line + "\n"))
-		if err == nil || !strings.Contains(err.Error(), "line 3 is no recorded decision") {
+		if err == nil || !strings.Contains(err.Error(), "line 3 is not a recorded decision") {
 			t.Errorf("%s: %v", line, err)
 		}
 	}

@@ -21,14 +21,17 @@ type Replay struct {
 	// Place is the position of the return statement, with
 	// [scripting.Options.TraceReturns].
 	Place string
+	Trace *scripting.Trace // with the same option; else nil
 }
 
 // Replay runs a script for a recorded request with the recorded time, random numbers
 // and cluster health. For clusters without recorded health it uses the current one.
 func (e *Entry) Replay(s *scripting.Script, now scripting.Clusters) Replay {
-	replayed := e.replay(s, now, e.Seed)
+	replayed, hashed := e.replay(s, now, e.Seed)
 	if len(replayed.Unknown) == 1 && replayed.Unknown[0] == randomNumber {
 		replayed.Unknown, replayed.Shares = nil, e.shares(s, now)
+	} else if d := replayed.Decision; replayed.Unknown == nil && d.Error == "" && d.Target() != e.Decision.Target() {
+		replayed.Unknown = hashed // the hashes may be the cause
 	}
 	return replayed
 }
@@ -46,56 +49,63 @@ func (e *Entry) shares(s *scripting.Script, now scripting.Clusters) map[string]f
 	_, _ = seeds.Write([]byte(e.ID))
 	for range draws {
 		_, _ = seeds.Write([]byte{1})
-		replayed := e.replay(s, now, seeds.Sum64()|1) // 0 stands for none
+		replayed, _ := e.replay(s, now, seeds.Sum64()|1) // 0 stands for none
 		shares[replayed.Decision.Target()] += 1.0 / draws
 	}
 	return shares
 }
 
-func (e *Entry) replay(s *scripting.Script, now scripting.Clusters, seed uint64) Replay {
-	var replayed Replay
+// replay also returns the inputs with hashes that the script has read.
+func (e *Entry) replay(s *scripting.Script, now scripting.Clusters, seed uint64) (replayed Replay, hashed []string) {
 	d := s.RouteWith(request{e}, scripting.CallOptions{
-		Now: e.At, Seed: seed, UUIDs: e.UUIDs, Clusters: recordedClusters{e, now}, Answer: e.answer,
+		Now: e.At, Seed: seed, UUIDs: e.UUIDs, Clusters: recordedClusters{e, now}, Answer: e.answers(),
 		OnCall: func(n *scripting.Inputs, _ scripting.Decision) {
-			replayed.Unknown, replayed.Place = e.unknown(n), n.Place
+			replayed.Unknown, replayed.Place, replayed.Trace = e.unknown(n), n.Place, n.Trace
+			for _, input := range (&Entry{Read: readOf(n)}).Inputs() {
+				if input.Hidden {
+					hashed = append(hashed, input.What)
+				}
+			}
 		},
 	})
 	replayed.Decision = DecisionOf(d)
-	return replayed
+	return replayed, hashed
 }
 
-// answer returns the recorded answer to a question; "" if it was not asked.
-func (e *Entry) answer(q scripting.Question) string {
-	for _, a := range e.Read.Asked {
-		if a.Cluster == q.Cluster && a.Method == q.Method && a.Path == q.Path {
-			return a.Answer
+// answers returns a function that gives the recorded answer to a question, or "" if it was not asked.
+// Headers are not recorded, so questions that differ only in them get their answers in order.
+func (e *Entry) answers() func(scripting.Question) string {
+	unused := slices.Clone(e.Read.Asked)
+	return func(q scripting.Question) string {
+		for i, a := range unused {
+			if a.Cluster == q.Cluster && a.Method == q.Method && a.Path == q.Path {
+				unused = slices.Delete(unused, i, i+1)
+				return a.Answer
+			}
 		}
+		return ""
 	}
-	return ""
 }
 
 // unknown returns the inputs that a call read and that the entry lacks.
 func (e *Entry) unknown(n *scripting.Inputs) []string {
 	var all []string
+	for _, p := range properties {
+		value, isBody := *p.recorded(&e.Read), p.bit&(scripting.ReadJSON|scripting.ReadForm) != 0
+		if n.Has&p.bit != 0 && (value == nil || !isBody && Hidden(*value) || isBody && n.BodyMissing || p.bit == scripting.ReadQuery && e.Read.QueryHidden) {
+			all = append(all, p.name)
+		}
+	}
 	for _, p := range []struct {
-		bit     scripting.Properties
-		name    string
-		valueOf bool
+		bit   scripting.Properties
+		name  string
+		known bool
 	}{
-		{scripting.ReadMethod, "req.method", e.Read.Method != nil},
-		{scripting.ReadPath, "req.path", e.Read.Path != nil},
-		{scripting.ReadQuery, "req.query", e.Read.Query != nil && !e.Read.QueryHidden},
-		{scripting.ReadHost, "req.host", e.Read.Host != nil},
-		{scripting.ReadScheme, "req.scheme", e.Read.Scheme != nil},
-		{scripting.ReadIP, "req.ip", e.Read.IP != nil},
-		{scripting.ReadListener, "req.listener", e.Read.Listener != nil},
-		{scripting.ReadJSON, "req.json", e.Read.JSON != nil && !n.BodyMissing},
-		{scripting.ReadForm, "req.form", e.Read.Form != nil && !n.BodyMissing},
 		{scripting.ReadTLS, "req.tls", e.Read.TLS != nil || e.Read.Cleartext},
 		{scripting.ReadHeaderNames, "the names of req.headers", e.Read.HeaderNames != nil},
 		{scripting.ReadCookieNames, "the names of req.cookies", e.Read.CookieNames != nil},
 	} {
-		if n.Has&p.bit != 0 && !p.valueOf {
+		if n.Has&p.bit != 0 && !p.known {
 			all = append(all, p.name)
 		}
 	}
@@ -119,7 +129,7 @@ func (e *Entry) unknown(n *scripting.Inputs) []string {
 	if n.Seed != 0 && e.Seed == 0 {
 		all = append(all, randomNumber)
 	}
-	if len(n.UUIDs) > len(e.UUIDs) {
+	if len(n.UUIDs) > len(e.UUIDs) || slices.ContainsFunc(n.UUIDs, Hidden) {
 		all = append(all, "crypto.randomUUID")
 	}
 	return all
@@ -146,72 +156,6 @@ func find(fields []Field, name string) (Field, bool) {
 	}
 	return fields[i], true
 }
-
-// A request is the request of an entry. It implements [scripting.Request]. Properties
-// that were not recorded are empty.
-type request struct{ *Entry }
-
-func valueOf(value *string) string {
-	if value == nil {
-		return ""
-	}
-	return *value
-}
-
-func (r request) Method() string   { return valueOf(r.Read.Method) }
-func (r request) Path() string     { return valueOf(r.Read.Path) }
-func (r request) RawQuery() string { return valueOf(r.Read.Query) }
-func (r request) Host() string     { return valueOf(r.Read.Host) }
-func (r request) Scheme() string   { return valueOf(r.Read.Scheme) }
-func (r request) IP() string       { return valueOf(r.Read.IP) }
-func (r request) ID() string       { return r.Entry.ID }
-func (r request) Listener() string { return valueOf(r.Read.Listener) }
-
-func (r request) TLS() *scripting.TLS { return r.Read.TLS }
-
-// RecordedBody implements [scripting.RecordedBody].
-func (r request) RecordedBody(form bool) (text string, known bool) {
-	part := r.Read.JSON
-	if form {
-		part = r.Read.Form
-	}
-	return valueOf(part), part != nil
-}
-
-// Claims implements [scripting.TokenHolder].
-func (r request) Claims(token string) (claims string, known bool) {
-	for _, t := range r.Read.Tokens {
-		if t.Name == token {
-			return t.Claims, true
-		}
-	}
-	return "", false
-}
-
-// Header implements scripting.Request. The Cookie field is composed of the recorded
-// cookies.
-func (r request) Header(name string) (string, bool) {
-	if f, ok := find(r.Read.Headers, name); ok {
-		return f.Value, !f.Absent
-	}
-	if !strings.EqualFold(name, "cookie") {
-		return "", false
-	}
-	var pairs []string
-	for _, c := range r.Read.Cookies {
-		if !c.Absent {
-			pairs = append(pairs, c.Name+"="+c.Value)
-		}
-	}
-	for _, name := range r.Read.CookieNames {
-		if _, ok := find(r.Read.Cookies, name); !ok {
-			pairs = append(pairs, name+"=")
-		}
-	}
-	return strings.Join(pairs, "; "), pairs != nil
-}
-
-func (r request) HeaderNames() []string { return r.Read.HeaderNames }
 
 // recordedClusters provide the recorded health, and the current health for other
 // clusters.

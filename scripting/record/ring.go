@@ -1,14 +1,14 @@
 // Package record keeps the last decisions of a script with all inputs, and repeats
 // them: with another version, at another time, on another machine.
 //
-// It stores only the inputs that a script has read, and only a hash of values that look
+// It stores only the inputs that a script has read, and shows only a hash of values that look
 // like credentials. The documentation of scripts explains the effect on replays.
 package record
 
 import (
+	"errors"
 	"iter"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -17,12 +17,16 @@ import (
 
 // A Ring is a ring buffer of recent decisions. Its methods are safe for concurrent use.
 type Ring struct {
-	redactor redactor
-	next     atomic.Uint64
-	bytes    atomic.Int64  // size of all records
-	dropped  atomic.Uint64 // number of the last decision that was dropped because of the budget
-	slots    []slot
+	key     *hashKey
+	next    atomic.Uint64
+	bytes   atomic.Int64  // size of all records
+	dropped atomic.Uint64 // number of the last decision that was dropped because of the budget
+	slots   []slot
+	checks  *Ring // decisions on health checks, which would displace all others; nil in that Ring itself
 }
+
+// maxChecks limits the decisions on health checks that a Ring keeps besides its size.
+const maxChecks = 100
 
 // The records of a Ring may take Budget bytes, plus BudgetPerDecision for each decision that it has
 // room for. Beyond that, the oldest are dropped: a few large requests must not fill the memory.
@@ -35,46 +39,71 @@ func (r *Ring) budget() int64 { return Budget + BudgetPerDecision*int64(len(r.sl
 
 // A slot holds one decision. Its memory is reused by the next one.
 type slot struct {
-	mu       sync.Mutex
-	serial   uint64 // counts from 1; 0 for an empty slot
+	mu     sync.Mutex
+	serial uint64 // counts from 1; 0 for an empty slot
+	bytes  int64  // part of Ring.bytes
+	call
+}
+
+// A call holds what a script has read and returned. The credentials that the request names are
+// hashed before it is stored. Others are hashed when it is read, which costs requests nothing.
+type call struct {
 	version  string
+	secrets  Secrets
 	reading  scripting.Inputs
-	decision Decision
-	bytes    int64 // part of Ring.bytes
+	decision scripting.Decision
 }
 
 // NewRing creates a ring buffer for size decisions, at least one.
 func NewRing(size int) *Ring {
-	return &Ring{redactor: newRedactor(), slots: make([]slot, max(size, 1))}
+	key, size := newHashKey(), max(size, 1)
+	return &Ring{key: key, slots: make([]slot, size), checks: &Ring{key: key, slots: make([]slot, min(size, maxChecks))}}
 }
 
 // Add stores a decision of a script version.
 func (r *Ring) Add(version string, n *scripting.Inputs, d scripting.Decision) {
+	r.AddWith(version, nil, n, d)
+}
+
+// AddWith stores a decision of a script version that knows secrets. What d refers to must not
+// change afterwards.
+func (r *Ring) AddWith(version string, secrets Secrets, n *scripting.Inputs, d scripting.Decision) {
+	if n.Origin.HealthCheck {
+		r = r.checks
+	}
 	serial := r.next.Add(1)
-	if r.store(serial, version, n, d) > r.budget() {
+	if r.store(serial, version, secrets, n, &d) > r.budget() {
 		r.dropOldest(serial)
 	}
 }
 
 // store fills the slot of a decision, and returns the size of all records.
-func (r *Ring) store(serial uint64, version string, n *scripting.Inputs, d scripting.Decision) int64 {
+func (r *Ring) store(serial uint64, version string, secrets Secrets, n *scripting.Inputs, d *scripting.Decision) int64 {
 	s := r.slot(serial)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.serial > serial { // a later decision has already taken the slot
 		return 0
 	}
-	s.serial, s.version = serial, version
-	s.decision = DecisionOf(d)
-	old := s.reading
-	s.reading = *n
-	s.reading.ID = append(old.ID[:0], n.ID...)
-	s.reading.Headers = refill(old.Headers, n.Headers)
-	s.reading.Cookies = refill(old.Cookies, n.Cookies)
-	s.reading.Clusters = refill(old.Clusters, n.Clusters)
-	s.reading.Tokens, s.reading.Asked = refill(old.Tokens, n.Tokens), refill(old.Asked, n.Asked)
-	r.redact(&s.reading)
+	s.serial, s.version, s.secrets, s.decision = serial, version, secrets, *d
+	if d.Err != nil {
+		s.decision.Err = errors.New(d.Err.Error()) // the original may keep a runtime alive
+	}
+	copyInputs(&s.reading, n)
+	m := Masker{key: r.key}
+	if m.inputs(&s.reading); len(m.secrets) > 0 {
+		m.secrets = append(m.secrets, secrets...) // a secret with a hash inside would not be found later
+		replaceTexts(&s.decision, m.repeated)
+	}
 	return r.bytes.Add(s.resize())
+}
+
+// copyInputs copies inputs, whose lists the next call will overwrite, to the memory of old ones.
+func copyInputs(to, n *scripting.Inputs) {
+	id, headers, cookies := append(to.ID[:0], n.ID...), refill(to.Headers, n.Headers), refill(to.Cookies, n.Cookies)
+	clusters, tokens, asked := refill(to.Clusters, n.Clusters), refill(to.Tokens, n.Tokens), refill(to.Asked, n.Asked)
+	*to = *n
+	to.ID, to.Headers, to.Cookies, to.Clusters, to.Tokens, to.Asked = id, headers, cookies, clusters, tokens, asked
 }
 
 // refill copies values to the memory of old ones, and releases what those referred to.
@@ -110,16 +139,23 @@ func (r *Ring) dropOldest(last uint64) {
 
 // clear empties the slot, and keeps the memory that the next decision can use.
 func (s *slot) clear() {
-	n := s.reading
-	s.serial, s.version, s.decision = 0, "", Decision{}
-	s.reading = scripting.Inputs{ID: n.ID[:0], Headers: refill(n.Headers, nil), Cookies: refill(n.Cookies, nil), Clusters: refill(n.Clusters, nil), Tokens: refill(n.Tokens, nil), Asked: refill(n.Asked, nil)}
+	s.serial, s.call = 0, call{reading: s.reading}
+	copyInputs(&s.reading, new(scripting.Inputs))
 }
 
 // resize calculates the size of the record, and returns the difference to the previous one.
 func (s *slot) resize() int64 {
 	n, before := &s.reading, s.bytes
-	size := len(n.ID) + len(n.Method) + len(n.Path) + len(n.RawQuery) + len(n.Host) + len(n.Scheme) + len(n.IP) + len(n.Listener) + len(n.JSON) + len(n.Form) +
-		len(s.decision.Error) + len(s.decision.Rule) + len(s.decision.On)
+	size := len(n.ID)
+	replaceTexts(&s.decision, func(name, text string) string {
+		size += len(name) + len(text)
+		return text
+	})
+	for i := range properties {
+		if p := &properties[i]; n.Has&p.bit != 0 {
+			size += len(*p.read(n))
+		}
+	}
 	for _, fields := range [][]scripting.NamedValue{n.Headers, n.Cookies} {
 		for i := range fields {
 			size += len(fields[i].Name) + len(fields[i].Value)
@@ -145,34 +181,19 @@ func (s *slot) resize() int64 {
 	return s.bytes - before
 }
 
-func (r *Ring) redact(n *scripting.Inputs) {
-	for i := range n.Headers {
-		n.Headers[i].Value = r.redactor.header(n.Headers[i].Name, n.Headers[i].Value)
-	}
-	for i := range n.Cookies {
-		n.Cookies[i].Value = r.redactor.cookie(n.Cookies[i].Name, n.Cookies[i].Value)
-	}
-	n.RawQuery = r.redactor.query(n.RawQuery)
-	for i := range n.Tokens {
-		n.Tokens[i].Claims = r.redactor.body(n.Tokens[i].Claims)
-	}
-	for i := range n.Asked {
-		asked := &n.Asked[i]
-		if path, query, found := strings.Cut(asked.Path, "?"); found {
-			asked.Path = path + "?" + *display(r.redactor.query(query))
-		}
-		asked.Answer = r.redactor.body(asked.Answer)
-	}
-	n.JSON, n.Form = r.redactor.body(n.JSON), r.redactor.body(n.Form)
-}
-
 // Size returns the capacity.
 func (r *Ring) Size() int { return len(r.slots) }
 
 // Resized returns a ring buffer of another size with the most recent decisions. They
 // are moved: decisions added to the old one afterwards are lost.
 func (r *Ring) Resized(size int) *Ring {
-	next := &Ring{redactor: r.redactor, slots: make([]slot, max(size, 1))}
+	next := r.resized(size)
+	next.checks = r.checks.resized(min(size, maxChecks))
+	return next
+}
+
+func (r *Ring) resized(size int) *Ring {
+	next := &Ring{key: r.key, slots: make([]slot, max(size, 1))}
 	last := r.next.Load()
 	next.next.Store(last)
 	for i := range r.slots {
@@ -190,9 +211,9 @@ func (r *Ring) moveFrom(from *slot, last uint64) {
 		return
 	}
 	to := r.slot(from.serial)
-	to.serial, to.version, to.reading, to.decision = from.serial, from.version, from.reading, from.decision
+	to.serial, to.call = from.serial, from.call
 	r.bytes.Add(to.resize())
-	from.serial, from.reading = 0, scripting.Inputs{}
+	from.serial, from.call = 0, call{}
 }
 
 // Entries returns the decisions, oldest first.
@@ -201,6 +222,24 @@ func (r *Ring) Entries() []Entry { return slices.Collect(r.All()) }
 // All iterates over the decisions, oldest first. It copies one at a time, and skips those that are
 // overwritten in the meantime.
 func (r *Ring) All() iter.Seq[Entry] {
+	return func(yield func(Entry) bool) {
+		checks := slices.Collect(r.checks.own())
+		for e := range r.own() {
+			for ; len(checks) > 0 && checks[0].At.Before(e.At); checks = checks[1:] {
+				if !yield(checks[0]) {
+					return
+				}
+			}
+			if !yield(e) {
+				return
+			}
+		}
+		slices.Values(checks)(yield)
+	}
+}
+
+// own is All without r.checks.
+func (r *Ring) own() iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		last := r.next.Load()
 		for serial := last - min(last, uint64(len(r.slots))) + 1; serial <= last; serial++ {
@@ -214,81 +253,46 @@ func (r *Ring) All() iter.Seq[Entry] {
 func (r *Ring) entry(serial uint64) (Entry, bool) {
 	s := r.slot(serial)
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.serial != serial {
+	c, found := call{version: s.version, secrets: s.secrets, decision: s.decision}, s.serial == serial
+	copyInputs(&c.reading, &s.reading)
+	s.mu.Unlock()
+	if !found || serial == 0 {
 		return Entry{}, false
 	}
-	return s.entry(), true
+	return r.key.masker(c.secrets).Entry(c.version, &c.reading, c.decision), true
 }
 
 // Find returns the last decision for the request with this id.
 func (r *Ring) Find(id string) (Entry, bool) {
-	var found Entry
-	last := uint64(0)
+	all := r.FindAll(id)
+	if len(all) == 0 {
+		return Entry{}, false
+	}
+	return all[len(all)-1], true
+}
+
+// FindAll returns the decisions for all requests with this id, oldest first.
+func (r *Ring) FindAll(id string) []Entry {
+	all := append(r.withID(id), r.checks.withID(id)...)
+	slices.SortStableFunc(all, func(a, b Entry) int { return a.At.Compare(b.At) })
+	return all
+}
+
+func (r *Ring) withID(id string) (all []Entry) {
+	var serials []uint64
 	for i := range r.slots {
 		s := &r.slots[i]
 		s.mu.Lock()
-		if s.serial > last && string(s.reading.ID) == id {
-			last, found = s.serial, s.entry()
+		if s.serial != 0 && string(s.reading.ID) == id {
+			serials = append(serials, s.serial)
 		}
 		s.mu.Unlock()
 	}
-	return found, last > 0
-}
-
-// entry returns a copy that shares no memory with the slot.
-func (s *slot) entry() Entry {
-	n := &s.reading
-	e := Entry{ID: string(n.ID), At: n.Now, Version: s.version, Seed: n.Seed, UUIDs: slices.Clone(n.UUIDs), Decision: s.decision}
-	for _, p := range []struct {
-		bit  scripting.Properties
-		from string
-		to   **string
-	}{
-		{scripting.ReadMethod, n.Method, &e.Read.Method}, {scripting.ReadPath, n.Path, &e.Read.Path},
-		{scripting.ReadHost, n.Host, &e.Read.Host}, {scripting.ReadScheme, n.Scheme, &e.Read.Scheme},
-		{scripting.ReadIP, n.IP, &e.Read.IP}, {scripting.ReadListener, n.Listener, &e.Read.Listener},
-		{scripting.ReadJSON, n.JSON, &e.Read.JSON}, {scripting.ReadForm, n.Form, &e.Read.Form},
-	} {
-		if n.Has&p.bit != 0 {
-			*p.to = &p.from
+	slices.Sort(serials)
+	for _, serial := range serials {
+		if e, ok := r.entry(serial); ok {
+			all = append(all, e)
 		}
 	}
-	if n.Has&scripting.ReadQuery != 0 {
-		e.Read.Query, e.Read.QueryHidden = display(n.RawQuery), strings.Contains(n.RawQuery, hashMark)
-	}
-	if n.Has&scripting.ReadTLS != 0 {
-		e.Read.TLS, e.Read.Cleartext = n.TLS, n.TLS == nil
-	}
-	e.Read.Now = n.Has&scripting.ReadNow != 0
-	for _, t := range n.Tokens {
-		e.Read.Tokens = append(e.Read.Tokens, Token{t.Name, t.Claims})
-	}
-	for _, a := range n.Asked {
-		e.Read.Asked = append(e.Read.Asked, Asked{a.Cluster, a.Method, a.Path, a.Answer})
-	}
-	e.Read.Headers, e.Read.Cookies = fieldsOf(n.Headers), fieldsOf(n.Cookies)
-	if n.Has&scripting.ReadHeaderNames != 0 {
-		e.Read.HeaderNames = append([]string{}, n.HeaderNames...)
-	}
-	if n.Has&scripting.ReadCookieNames != 0 {
-		e.Read.CookieNames = append([]string{}, n.CookieNames...)
-	}
-	if n.Has&scripting.ReadClusterNames != 0 {
-		e.ClusterNames = append([]string{}, n.ClusterNames...)
-	}
-	for _, c := range n.Clusters {
-		e.Clusters = append(e.Clusters, Health{Name: c.Name, Healthy: c.Healthy, Total: c.Total, Missing: !c.Known, Load: (*Load)(c.Load)})
-	}
-	return e
-}
-
-func fieldsOf(values []scripting.NamedValue) []Field {
-	var fields []Field
-	for _, v := range values {
-		fields = append(fields, Field{
-			Name: strings.ToLower(v.Name), Absent: !v.Present, Hidden: isHashed(v.Value), Value: *display(v.Value),
-		})
-	}
-	return fields
+	return all
 }

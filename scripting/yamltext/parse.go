@@ -83,12 +83,12 @@ func checkEncoding(text string) *Problem {
 func (f *Format) check(tokens token.Tokens) *Problem {
 	if len(tokens) > f.Tokens {
 		at := tokens[f.Tokens].Position
-		return problemAt(at.Line, at.Column, "this file is too long for a %s: it has more than %d words and signs before this; %s", f.Name, f.Tokens, f.Longer)
+		return problemAt(at.Line, at.Column, "this file is too long for a %s: it has more than %d tokens before this point; %s", f.Name, f.Tokens, f.Longer)
 	}
 	var nesting nesting
 	for _, t := range tokens {
 		if nesting.add(t) > f.Depth {
-			return problemAt(t.Position.Line, t.Position.Column, "nested too deeply: the most is %d levels", f.Depth)
+			return problemAt(t.Position.Line, t.Position.Column, "nested too deeply: the limit is %d levels", f.Depth)
 		}
 	}
 	return nil
@@ -160,7 +160,7 @@ func syntaxHint(line string) string {
 	blank := line[:len(line)-len(strings.TrimLeft(line, " \t"))]
 	switch {
 	case strings.Contains(blank, "\t"):
-		return "; a tab cannot indent in YAML: use spaces"
+		return "; YAML does not allow tabs for indentation: use spaces"
 	case strings.Contains(line, "${"):
 		return `; inside { } and [ ] write "${...}" with quotes`
 	case strings.Count(line, "{") != strings.Count(line, "}"), strings.Count(line, "[") != strings.Count(line, "]"):

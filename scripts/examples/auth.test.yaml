@@ -4,3 +4,4 @@
 - { request: GET /admin/, token: { user: { sub: ann } }, ask: { two: 200 }, expect: one }
 - { request: GET /login/../admin/, token: { user: { sub: bob } }, ask: { two: 403 }, expect: { respond: 403 } }
 - { request: GET /admin/, token: { user: { sub: ann } }, ask: { two: 502 }, expect: { respond: 503 } }
+- { name: an encoded slash, request: GET /login/..%2fadmin/x, expect: { respond: 400 } }

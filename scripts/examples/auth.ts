@@ -2,6 +2,7 @@
 // an authorization service about everything below /admin/. The apps need neither: they read the user from
 // a header that no client can set.
 export default defineRoute((req, ctx) => {
+  if (/%2F|%5C|\\/.test(req.cleanPath)) return { rule: 'ambiguous path', respond: { status: 400 } };
   if (req.cleanPath.startsWith('/login/')) return { cluster: 'two', rule: 'login', requestHeaders: { 'X-User': null } };
   const user = req.token('user');
   if (!user) return { respond: { status: 401, headers: { 'WWW-Authenticate': 'Bearer' } }, rule: 'no valid token' };

@@ -4,3 +4,4 @@
 - { request: GET /%61dmin/users, expect: { respond: 403 } }
 - { request: GET /admin/users, ip: 10.0.0.5, expect: one }
 - { request: GET /administration, expect: one }
+- { name: an encoded slash, request: GET /login/..%2fadmin/x, expect: { respond: 400 } }

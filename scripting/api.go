@@ -1,0 +1,167 @@
+package scripting
+
+import (
+	"net/http"
+
+	"outrider/scripting/internal/access"
+	"outrider/scripting/internal/decision"
+	"outrider/scripting/internal/input"
+	"outrider/scripting/internal/lint"
+	"outrider/scripting/internal/srcfile"
+)
+
+// What a script returns.
+type (
+	// Decision tells the proxy what to do with one request.
+	Decision = decision.Decision
+	// Outcome classifies a decision.
+	Outcome = decision.Outcome
+	// Respond is a response that the script generates.
+	Respond = decision.Respond
+	// HeaderEdit replaces or removes a header.
+	HeaderEdit = decision.HeaderEdit
+	// Fault is a failure that the proxy causes for a test.
+	Fault = decision.Fault
+	// Limit limits the rate of the requests with one key.
+	Limit = decision.Limit
+	// Reaction is a decision that replaces another one after a certain response.
+	Reaction = decision.Reaction
+	// ResponseClass is a status, or a class of them.
+	ResponseClass = decision.ResponseClass
+)
+
+// Outcomes of a call.
+const (
+	OK             = decision.OK
+	Default        = decision.Default
+	NoRoute        = decision.NoRoute
+	Fallback       = decision.Fallback
+	Responded      = decision.Responded
+	UnknownCluster = decision.UnknownCluster
+	BadReturn      = decision.BadReturn
+	Exception      = decision.Exception
+	Timeout        = decision.Timeout
+	Busy           = decision.Busy
+)
+
+// Limits on returned values.
+const (
+	MaxBody      = decision.MaxBody
+	MaxRule      = decision.MaxRule
+	MaxList      = decision.MaxList
+	MaxEdit      = decision.MaxEdit
+	MaxReactions = decision.MaxReactions
+)
+
+// NoResponse means that no backend has responded, after all retries.
+const NoResponse = decision.NoResponse
+
+// ParseDecision reads a decision from a JSON object, see [decision.Parse].
+func ParseDecision(text []byte) (Decision, error) { return decision.Parse(text) }
+
+// What a script reads.
+type (
+	// Request gives a script access to a request.
+	Request = input.Request
+	// Preparer is a [Request] that has to know when its call may take long.
+	Preparer = input.Preparer
+	// Waiter is a [Request] that has to know when a call waits for an input.
+	Waiter = input.Waiter
+	// BodyReader is a [Request] that can read its body.
+	BodyReader = input.BodyReader
+	// MemoryLimiter is a [Request] whose parsed body counts against a memory limit.
+	MemoryLimiter = input.MemoryLimiter
+	// RecordedBody is a [Request] of which only the recorded parts of the body are known.
+	RecordedBody = input.RecordedBody
+	// TokenHolder is a [Request] whose tokens were verified before.
+	TokenHolder = input.TokenHolder
+	// TLS describes the client's TLS connection.
+	TLS = input.TLS
+	// Clusters reports the current health of the clusters.
+	Clusters = input.Clusters
+	// LoadReader is a [Clusters] that also knows their load.
+	LoadReader = input.LoadReader
+	// ClusterLoad describes the recent requests to a cluster.
+	ClusterLoad = input.ClusterLoad
+	// Question is a request that a script sends with ctx.ask.
+	Question = input.Question
+	// Answered is a question with its answer.
+	Answered = input.Answered
+	// CallOptions override the time, randomness and cluster health for one call.
+	CallOptions = input.CallOptions
+)
+
+// MaxQuestions limits the questions for one request.
+const MaxQuestions = input.MaxQuestions
+
+// NewAnswer returns the answer to a question as JSON, see [input.NewAnswer].
+func NewAnswer(status int, header http.Header, body []byte) string {
+	return input.NewAnswer(status, header, body)
+}
+
+// WithLoad returns clusters with the given load, by name.
+func WithLoad(c Clusters, load map[string]ClusterLoad) Clusters { return input.WithLoad(c, load) }
+
+// The record of a call.
+type (
+	// Inputs are everything that one call has read.
+	Inputs = input.Inputs
+	// A Trace holds further details of a call, see [Options.TraceReturns].
+	Trace = input.Trace
+	// Properties is a set of request properties with a single value.
+	Properties = input.Properties
+	// NamedValue is a header or a cookie that was read.
+	NamedValue = input.NamedValue
+	// ClusterHealth is the health of a cluster during a call.
+	ClusterHealth = input.ClusterHealth
+	// ReadToken is the result of a call of req.token.
+	ReadToken = input.ReadToken
+	// AskedQuestion is a question that a call has asked.
+	AskedQuestion = input.AskedQuestion
+)
+
+// Properties of a request.
+const (
+	ReadMethod       = input.ReadMethod
+	ReadPath         = input.ReadPath
+	ReadQuery        = input.ReadQuery
+	ReadHost         = input.ReadHost
+	ReadScheme       = input.ReadScheme
+	ReadIP           = input.ReadIP
+	ReadID           = input.ReadID
+	ReadListener     = input.ReadListener
+	ReadHeaderNames  = input.ReadHeaderNames
+	ReadCookieNames  = input.ReadCookieNames
+	ReadTLS          = input.ReadTLS
+	ReadNow          = input.ReadNow
+	ReadClusterNames = input.ReadClusterNames
+	ReadJSON         = input.ReadJSON
+	ReadForm         = input.ReadForm
+)
+
+// Source is the text of a script.
+type Source = srcfile.Source
+
+// LoadError describes an error in a script that prevents loading it.
+type LoadError = srcfile.LoadError
+
+// Access says whether a script decides who may pass.
+type Access = access.Access
+
+// MaxSource is the maximum size of a script, in bytes.
+const MaxSource = srcfile.MaxSource
+
+// Exports is the global variable for the exports of a bundled module.
+const Exports = lint.Exports
+
+// CheckText checks a file's text before any parser reads it, see [srcfile.CheckText].
+func CheckText(name string, text []byte) (string, error) { return srcfile.CheckText(name, text) }
+
+// CheckSyntax returns nil if the engine accepts code as a script, and a [*LoadError] otherwise.
+func CheckSyntax(name string, code []byte) error { return srcfile.CheckSyntax(name, code) }
+
+// An Origin says which request a call has decided on. A [Request] may return it from a method Origin.
+type Origin = input.Origin
+
+// OriginOf returns the origin of a request; the zero value if it has none.
+func OriginOf(r Request) Origin { return input.OriginOf(r) }

@@ -1,0 +1,86 @@
+package scripting
+
+import (
+	"bytes"
+	"compress/gzip"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// splitBody is a request whose body arrives in packets of one size.
+type splitBody struct {
+	*req
+
+	body   string
+	packet int
+}
+
+func (splitBody) MaxBody() int64 { return 8 << 10 }
+
+func (s splitBody) ReadBody(more func([]byte) bool) (body []byte, complete bool, refused *Respond) {
+	for len(body) < len(s.body) && (body == nil || more(body)) {
+		body = append(body, s.body[len(body):min(len(s.body), len(body)+s.packet)]...)
+	}
+	return body, len(body) == len(s.body), nil
+}
+
+func gzipped(text string) string {
+	var b bytes.Buffer
+	w := gzip.NewWriter(&b)
+	w.Write([]byte(text))
+	w.Close()
+	return b.String()
+}
+
+func TestPacketBoundariesDoNotChangeWhatABodyIs(t *testing.T) {
+	s := load(t, "function route(req) { return { respond: { body: typeof req.json } }; }")
+	large := strings.Repeat("x", 20<<10)
+	for _, c := range []struct{ body, encoding, want string }{
+		{"a=1", "", "undefined"},
+		{"7", "", "undefined"},
+		{"\n", "", "undefined"},
+		{"\xEF", "", "undefined"},
+		{"\x89PNG" + large, "", "undefined"},
+		{"\xFF\xD8\xFF" + large, "", "undefined"},
+		{"\x00\x00\x00 ftyp" + large, "", "undefined"},
+		{"\uFEFF\r\n<html>" + large, "", "undefined"},
+		{strings.Repeat(" ", 5000) + "text", "", "undefined"},
+		{gzipped(large), "gzip", "undefined"},
+		{gzipped(""), "gzip", "undefined"},
+		{"{}", "", "object"},
+		{"\uFEFF []", "", "object"},
+		{"\x00 \x00[\x00]", "", "object"},
+		{" \x00[\x00]\x00", "", "object"},
+		{gzipped("{}"), "gzip", "object"},
+		{"{", "", "400"},
+		{"\x00\x00\x00{\x00\x00\x00}", "", "400"},
+		{"\xFF\xFE\x00\x00[\x00\x00\x00]\x00\x00\x00", "", "400"},
+		{"\x00\x00\x00{\x00\na gRPC message", "", "undefined"},
+		{"not gzip at all", "gzip", "400"},
+		{`["` + large + `"]`, "", "413"},
+		{strings.Repeat(" ", 20<<10) + "{}", "", "413"},
+		{gzipped(`["` + large + `"]`), "gzip", "413"},
+		{"x", "br", "415"},
+	} {
+		for _, packet := range []int{1, 2, 3, 1000, 1 << 20} {
+			for _, length := range []string{"", strconv.Itoa(len(c.body))} {
+				head := get("/").with("content-encoding", c.encoding).with("content-length", length)
+				got := s.Route(splitBody{head, c.body, packet}).Respond
+				if got.Body != c.want && strconv.Itoa(got.Status) != c.want {
+					t.Errorf("%.20q in packets of %d, length %q: %+v, want %s", c.body, packet, length, got, c.want)
+				}
+			}
+		}
+	}
+}
+
+func TestAFormWithAnAmbiguousContentTypeIsRefused(t *testing.T) {
+	s := load(t, "function route(req) { return req.form?.op ? 'two' : 'one'; }")
+	const urlencodedForm, multipartForm = "application/x-www-form-urlencoded", "multipart/form-data"
+	for _, contentType := range []string{"text/plain, " + urlencodedForm, urlencodedForm + "; charset=a; charset=b", multipartForm + "; boundary=a; boundary=b"} {
+		if d := s.Route(splitBody{get("/").with("content-type", contentType), "op=del", 100}); d.Respond == nil || d.Respond.Status != 400 {
+			t.Errorf("%s: %+v", contentType, d)
+		}
+	}
+}

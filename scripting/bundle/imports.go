@@ -1,0 +1,75 @@
+package bundle
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/evanw/esbuild/pkg/api"
+
+	"outrider/scripting"
+)
+
+// An Import is a module that a file imports or requires.
+type Import struct {
+	Name    string // as written
+	Path    string // absolute, for a relative Name; it may lack the extension
+	Builtin bool   // only another runtime provides it: "fs", "node:test", "bun:test", a URL
+}
+
+// ListImports returns the imports of a file and of the files that it imports by a relative path, sorted
+// by name. The modules need not exist. A file that cannot be read or parsed has none; [Build] says why.
+func ListImports(entry string) []Import {
+	path, err := filepath.Abs(entry)
+	if err != nil {
+		return nil
+	}
+	b := &build{entry: path, name: filepath.Base(path)}
+	code, err := readFile(path)
+	if err != nil || b.allowDirs(nil) != nil {
+		return nil
+	}
+	text, err := scripting.CheckText(b.name, code)
+	if err != nil {
+		return nil
+	}
+	return b.scan(text)
+}
+
+// scan collects the imports that esbuild resolves. It accepts syntax that the engine does not, such as
+// top-level await.
+func (b *build) scan(text string) []Import {
+	var imports []Import
+	collect := func(a api.OnResolveArgs) (api.OnResolveResult, error) {
+		if a.Kind == api.ResolveEntryPoint {
+			return api.OnResolveResult{}, nil
+		}
+		found := b.describeImport(a.Path, a.ResolveDir)
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		imports = append(imports, found)
+		return api.OnResolveResult{External: found.Path == ""}, nil
+	}
+	api.Build(api.BuildOptions{
+		EntryPoints: []string{b.entry}, AbsWorkingDir: filepath.Dir(b.entry), Bundle: true,
+		Platform: api.PlatformNeutral, LogLevel: api.LogLevelSilent, TsconfigRaw: "{}",
+		Plugins: []api.Plugin{{Name: "outrider", Setup: func(p api.PluginBuild) {
+			p.OnResolve(api.OnResolveOptions{Filter: `.*`}, collect)
+			b.setUp(p, text)
+		}}},
+	})
+	slices.SortFunc(imports, func(a, b Import) int { return strings.Compare(a.Name, b.Name) })
+	return imports
+}
+
+func (b *build) describeImport(name, from string) Import {
+	if strings.HasPrefix(name, ".") {
+		return Import{Name: name, Path: filepath.Join(from, name)}
+	}
+	if module, _, _ := strings.Cut(name, "/"); nodeBuiltins[module] {
+		_, err := os.Stat(filepath.Join(filepath.Dir(b.entry), "node_modules", module)) // a polyfill
+		return Import{Name: name, Builtin: err != nil}
+	}
+	return Import{Name: name, Builtin: strings.Contains(name, ":")}
+}

@@ -1,0 +1,106 @@
+package builtin
+
+import (
+	"github.com/dop251/goja"
+
+	"outrider/scripting/internal/chars"
+	"outrider/scripting/internal/jsvalue"
+)
+
+// ctx.data consists of values that all runtimes share. A runtime makes an object for a list or a
+// record when a script first reads it, and keeps it. These objects behave like frozen ones.
+
+// A dataObject is an object of ctx.data. It implements goja.DynamicObject.
+type dataObject struct {
+	realm  *Realm
+	record *jsvalue.Object
+	made   []*goja.Object // for the values that are lists or records; nil until one is read
+}
+
+// A dataList is an array of ctx.data. It implements goja.DynamicArray.
+type dataList struct {
+	realm *Realm
+	list  *jsvalue.List
+	made  []*goja.Object
+}
+
+// DataValue returns the engine's value for a part of the data.
+func (r *Realm) DataValue(v *jsvalue.Value) goja.Value {
+	switch ref := v.Ref.(type) {
+	case *jsvalue.Object:
+		return r.JS.NewDynamicObject(&dataObject{realm: r, record: ref})
+	case *jsvalue.List:
+		return r.JS.NewDynamicArray(&dataList{realm: r, list: ref})
+	case goja.Value:
+		return ref
+	}
+	return goja.Undefined()
+}
+
+// child returns the engine's value of values[i], and keeps objects in made.
+func (r *Realm) child(values []jsvalue.Value, i int, made *[]*goja.Object) goja.Value {
+	v := &values[i]
+	if v.Kind != jsvalue.KindObject && v.Kind != jsvalue.KindList {
+		return v.Ref.(goja.Value)
+	}
+	if *made == nil {
+		*made = make([]*goja.Object, len(values))
+	}
+	if (*made)[i] == nil {
+		(*made)[i] = r.DataValue(v).(*goja.Object)
+	}
+	return (*made)[i]
+}
+
+func (d *dataObject) Get(key string) goja.Value {
+	if i, ok := d.record.Find(key); ok {
+		return d.realm.child(d.record.Values, i, &d.made)
+	}
+	return nil
+}
+
+func (d *dataObject) Has(key string) bool {
+	_, ok := d.record.Find(key)
+	return ok
+}
+
+func (d *dataObject) Keys() []string { return d.record.ListKeys() }
+
+func (d *dataObject) Set(key string, _ goja.Value) bool {
+	if d.record.IsTracked() {
+		d.realm.Throw("req is read-only: cannot set %s", chars.ShortName(key))
+	}
+	return d.realm.refuseWrite("set", key)
+}
+func (d *dataObject) Delete(key string) bool {
+	return !d.Has(key) || d.realm.refuseWrite("delete", key)
+}
+
+func (d *dataList) Len() int { return len(d.list.Items) }
+
+func (d *dataList) Get(i int) goja.Value {
+	if i < 0 || i >= len(d.list.Items) {
+		return nil
+	}
+	return d.realm.child(d.list.Items, i, &d.made)
+}
+
+func (d *dataList) Set(int, goja.Value) bool { return d.realm.refuseWrite("change", "a list") }
+func (d *dataList) SetLen(int) bool          { return d.realm.refuseWrite("change", "a list") }
+
+// DataReadOnly is the message for a change to ctx.data.
+const DataReadOnly = "ctx.data is read-only: change a copy, as in structuredClone(ctx.data)"
+
+func (r *Realm) refuseWrite(verb, what string) bool {
+	r.Throw("cannot %s %s: "+DataReadOnly, verb, chars.ShortName(what))
+	return false
+}
+
+func isData(value goja.Value) bool {
+	object, ok := value.(*goja.Object)
+	if !ok {
+		return false
+	}
+	t := object.ExportType()
+	return t == dataObjectType || t == dataListType
+}

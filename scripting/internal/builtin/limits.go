@@ -1,0 +1,324 @@
+package builtin
+
+import (
+	"math"
+	"strconv"
+
+	"github.com/dop251/goja"
+
+	"outrider/scripting/internal/chars"
+	"outrider/scripting/internal/jsvalue"
+)
+
+// Limits for single calls of built-in functions. An interrupt does not stop a built-in
+// function, so each call must be limited in time and memory.
+const (
+	maxText       = 1 << 20   // characters of a created string, bytes of a buffer or of JSON text
+	maxElements   = 1_000_000 // elements that a built-in function iterates over
+	maxArgs       = 65_536    // arguments for apply
+	maxReplaced   = 1 << 24   // length of a string times length of its replacement
+	maxNodes      = 100_000   // values written by JSON.stringify
+	maxPattern    = 1 << 16   // characters of a regular expression created at run time
+	uncheckedJoin = 64        // elements that join accepts without checking their sizes
+)
+
+// installLimits wraps the built-in functions that could use unlimited time or memory. It runs
+// before the script, so the script has no access to the originals.
+func (r *Realm) installLimits() {
+	r.limitStrings()
+	r.limitArrays()
+	r.limitApply()
+	r.limitBuffers()
+	r.limitJSON()
+	r.limitRegExps()
+}
+
+// before makes a method of an object run a check first, which may throw, or convert arguments in place.
+func (r *Realm) before(object *goja.Object, name string, check func(goja.FunctionCall)) {
+	r.wrap(object, name, func(original jsvalue.Native) jsvalue.Native {
+		return func(call goja.FunctionCall) goja.Value {
+			check(call)
+			return original(call)
+		}
+	})
+}
+
+// checkSize throws a RangeError if size exceeds maximum.
+func (r *Realm) checkSize(size, maximum float64, what string) {
+	if size <= maximum {
+		return
+	}
+	r.throwRange(what + " would be too large: the limit in a routing script is " + strconv.Itoa(int(maximum)))
+}
+
+// limitStrings limits the strings that methods of String create. Arguments are
+// converted once, so that the checked value is the one that is used.
+func (r *Realm) limitStrings() {
+	proto := r.Prototype("String")
+	r.limitString(proto, "repeat", func(text goja.String, args []goja.Value) float64 {
+		args[0] = args[0].ToNumber()
+		return float64(text.Length()) * args[0].ToFloat()
+	})
+	pad := func(_ goja.String, args []goja.Value) float64 {
+		args[0] = args[0].ToNumber()
+		return args[0].ToFloat()
+	}
+	r.limitString(proto, "padStart", pad)
+	r.limitString(proto, "padEnd", pad)
+	r.limitString(proto, "concat", func(text goja.String, args []goja.Value) float64 {
+		size := text.Length()
+		for i := range args {
+			args[i] = r.asText(args[i])
+			size += args[i].(goja.String).Length()
+		}
+		return float64(size)
+	})
+	replace := func(text goja.String, args []goja.Value) float64 {
+		if len(args) < 2 || jsvalue.IsFunction(args[1]) {
+			return 0 // functions can be interrupted
+		}
+		args[1] = r.asText(args[1])
+		return float64(text.Length()) * float64(args[1].(goja.String).Length()) / (maxReplaced / maxText)
+	}
+	r.limitString(proto, "replace", replace)
+	r.limitString(proto, "replaceAll", replace)
+}
+
+func (r *Realm) limitString(proto *goja.Object, name string, size func(text goja.String, args []goja.Value) float64) {
+	r.wrap(proto, name, func(original jsvalue.Native) jsvalue.Native {
+		return func(call goja.FunctionCall) goja.Value {
+			if jsvalue.IsNothing(call.This) || len(call.Arguments) == 0 {
+				return original(call)
+			}
+			call.This = r.asText(call.This)
+			r.checkSize(size(call.This.(goja.String), call.Arguments), maxText, name+"()")
+			return original(call)
+		}
+	})
+}
+
+// loopingArrayMethods iterate over an array, or an array-like object, without running
+// code of the script for each index.
+func loopingArrayMethods() []string {
+	return []string{
+		"concat", "copyWithin", "entries", "every", "fill", "filter", "find", "findIndex", "findLast", "findLastIndex",
+		"flat", "flatMap", "forEach", "includes", "indexOf", "join", "keys", "lastIndexOf", "map", "reduce", "reduceRight",
+		"reverse", "shift", "slice", "some", "sort", "splice", "toLocaleString", "toReversed", "toSorted", "toSpliced",
+		"toString", "unshift", "values", "with",
+	}
+}
+
+func (r *Realm) limitArrays() {
+	proto := r.Prototype("Array")
+	for _, name := range loopingArrayMethods() {
+		r.before(proto, name, func(call goja.FunctionCall) {
+			r.checkSize(lengthOf(call.This), maxElements, "the array of "+name+"()")
+		})
+	}
+	r.limitConcat(proto)
+	r.limitJoin(proto)
+	jsvalue.Must(proto.DefineDataPropertySymbol(goja.SymIterator, proto.Get("values"), goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_FALSE))
+	r.before(r.Global("Array"), "from", func(call goja.FunctionCall) {
+		r.checkSize(lengthOf(call.Argument(0)), maxElements, "the array of Array.from()")
+	})
+}
+
+// lengthOf returns the length of an array or array-like object, and 0 for other values.
+func lengthOf(v goja.Value) float64 {
+	object, ok := v.(*goja.Object)
+	if !ok {
+		return 0
+	}
+	length := object.Get("length")
+	if length == nil || goja.IsUndefined(length) {
+		return 0
+	}
+	size := length.ToFloat()
+	if math.IsNaN(size) {
+		return 0
+	}
+	return size
+}
+
+func (r *Realm) limitConcat(proto *goja.Object) {
+	r.before(proto, "concat", func(call goja.FunctionCall) {
+		size := 0.0
+		for _, argument := range call.Arguments {
+			size += lengthOf(argument)
+		}
+		r.checkSize(size, maxElements, "the array of concat()")
+	})
+}
+
+func (r *Realm) limitJoin(proto *goja.Object) {
+	r.before(proto, "join", func(call goja.FunctionCall) {
+		if length := lengthOf(call.This); length > uncheckedJoin {
+			r.checkJoin(call.This.(*goja.Object), int(length), call.Argument(0))
+		}
+	})
+}
+
+func (r *Realm) checkJoin(list *goja.Object, length int, separator goja.Value) {
+	size := float64(length)
+	if !goja.IsUndefined(separator) {
+		size *= float64(r.asText(separator).Length())
+	}
+	r.checkSize(size, maxText, "the text of join()")
+	for i := range length {
+		if text, ok := list.Get(strconv.Itoa(i)).(goja.String); ok {
+			size += float64(text.Length())
+		}
+	}
+	r.checkSize(size, maxText, "the text of join()")
+}
+
+// limitApply limits argument lists that are created from array-like objects.
+func (r *Realm) limitApply() {
+	limit := func(object *goja.Object, name string, list int) {
+		r.before(object, name, func(call goja.FunctionCall) {
+			r.checkSize(lengthOf(call.Argument(list)), maxArgs, "the argument list of "+name+"()")
+		})
+	}
+	limit(r.Prototype("Function"), "apply", 1)
+	limit(r.Global("Reflect"), "apply", 2)
+	limit(r.Global("Reflect"), "construct", 1)
+}
+
+// limitBuffers limits the size of buffers and typed arrays.
+func (r *Realm) limitBuffers() {
+	for _, name := range []string{
+		"ArrayBuffer", "Int8Array", "Uint8Array", "Uint8ClampedArray", "Int16Array", "Uint16Array",
+		"Int32Array", "Uint32Array", "Float32Array", "Float64Array",
+	} {
+		r.limitConstructor(name, func(args []goja.Value) {
+			r.checkSize(sizeOf(args[0]), maxElements, "the "+name)
+		})
+	}
+}
+
+// limitConstructor checks the arguments before a constructor runs, also if it is
+// reached through an object's constructor property. Calls without arguments are not
+// checked.
+func (r *Realm) limitConstructor(name string, check func(args []goja.Value)) {
+	target := r.Global(name)
+	call := target.Export().(jsvalue.Native)
+	construct, _ := goja.AssertConstructor(target)
+	hasInstance := r.Prototype("Function").GetSymbol(goja.SymHasInstance).Export().(jsvalue.Native)
+	var limited *goja.Object
+	instanceOf := r.Function("[Symbol.hasInstance]", func(call goja.FunctionCall) goja.Value {
+		if call.This == limited { // the engine's instanceof does not see through a proxy
+			call.This = target
+		}
+		return hasInstance(call)
+	})
+	limited = r.JS.ToValue(r.JS.NewProxy(target, &goja.ProxyTrapConfig{
+		Construct: func(_ *goja.Object, args []goja.Value, newTarget *goja.Object) *goja.Object {
+			if len(args) > 0 {
+				check(args)
+			}
+			if newTarget == limited {
+				newTarget = target
+			}
+			made, err := construct(newTarget, args...)
+			if err != nil {
+				panic(err)
+			}
+			return made
+		},
+		GetSym: func(_ *goja.Object, symbol *goja.Symbol, _ goja.Value) goja.Value {
+			switch symbol {
+			case goja.SymHasInstance:
+				return instanceOf
+			case goja.SymSpecies:
+				return limited
+			}
+			return target.GetSymbol(symbol)
+		},
+		Apply: func(_ *goja.Object, this goja.Value, args []goja.Value) goja.Value {
+			if len(args) > 0 {
+				check(args)
+			}
+			return call(goja.FunctionCall{This: this, Arguments: args})
+		},
+	})).(*goja.Object)
+	r.redefine(r.JS.GlobalObject(), name, limited)
+	r.redefine(target.Get("prototype").(*goja.Object), "constructor", limited)
+}
+
+// sizeOf returns the size that the argument of a buffer's constructor requests.
+func sizeOf(v goja.Value) float64 {
+	if _, ok := v.(*goja.Object); ok {
+		return lengthOf(v)
+	}
+	return v.ToFloat()
+}
+
+func (r *Realm) limitJSON() {
+	r.before(r.Global("JSON"), "parse", func(call goja.FunctionCall) {
+		if len(call.Arguments) > 0 {
+			text := r.asText(call.Arguments[0])
+			call.Arguments[0] = text
+			r.checkSize(float64(text.Length()), maxText, "the text of JSON.parse()")
+			r.checkSize(float64(chars.JSONDepth(text.String())), chars.MaxNesting, "the nesting of JSON.parse()")
+		}
+	})
+	r.before(r.Global("JSON"), "stringify", func(call goja.FunctionCall) {
+		w := stringifySize{realm: r}
+		w.add(call.Argument(0), 0)
+	})
+}
+
+// A stringifySize measures the value for JSON.stringify before the call: a value that
+// contains another one twice, nested twenty times, has a million leaves.
+type stringifySize struct {
+	realm *Realm
+	nodes int
+	text  int
+}
+
+func (w *stringifySize) add(value goja.Value, depth int) {
+	w.nodes++
+	w.realm.checkSize(float64(w.nodes), maxNodes, "the number of values in JSON.stringify()")
+	if text, ok := value.(goja.String); ok {
+		w.text += text.Length()
+		w.realm.checkSize(float64(w.text), maxText, "the text of JSON.stringify()")
+		return
+	}
+	object, ok := value.(*goja.Object)
+	if !ok {
+		return
+	}
+	w.realm.checkSize(float64(depth), chars.MaxNesting, "the nesting of JSON.stringify()")
+	if object.ClassName() == "Array" {
+		w.realm.checkSize(lengthOf(object), maxNodes, "the array in JSON.stringify()")
+	}
+	for _, key := range object.Keys() {
+		w.text += len(key)
+		w.add(object.Get(key), depth+1)
+	}
+}
+
+// limitRegExps limits regular expressions that are created at run time; package srcfile
+// checks literals.
+func (r *Realm) limitRegExps() {
+	check := func(args []goja.Value) {
+		if object, ok := args[0].(*goja.Object); ok && object.ClassName() == "RegExp" {
+			return
+		}
+		if goja.IsUndefined(args[0]) {
+			return
+		}
+		text := r.asText(args[0])
+		args[0] = text
+		r.checkSize(float64(text.Length()), maxPattern, "the regular expression")
+		r.checkSize(float64(chars.RegexpDepth(text.String())), chars.MaxNesting, "the nesting of the regular expression")
+	}
+	r.limitConstructor("RegExp", check)
+	for _, name := range []string{"match", "matchAll", "search"} {
+		r.before(r.Prototype("String"), name, func(call goja.FunctionCall) {
+			if pattern, ok := call.Argument(0).(goja.String); ok {
+				check([]goja.Value{pattern})
+			}
+		})
+	}
+}

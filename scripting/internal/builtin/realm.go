@@ -1,0 +1,172 @@
+// Package builtin provides the globals of a script, except console: the web APIs, Intl, PrefixMap and
+// cookie, and the objects of ctx.data. It limits the built-in functions that an interrupt cannot stop.
+package builtin
+
+import (
+	"sync"
+	"time"
+
+	"github.com/dop251/goja"
+
+	"outrider/scripting/internal/jsvalue"
+	"outrider/scripting/intl"
+)
+
+// A Realm is a JavaScript engine with the globals of routing scripts. One goroutine at a time may use it.
+type Realm struct {
+	JS         *goja.Runtime
+	Descriptor jsvalue.Native // Object.getOwnPropertyDescriptor, whatever the script does to it
+
+	host            Host
+	objectFreeze    jsvalue.Native // Object.freeze
+	web             *goja.Object   // what web.js defines; nil until it is used
+	rangeError      *goja.Object   // the constructor
+	jsTrue, jsFalse goja.Value
+}
+
+// A Host provides what depends on the script or on the current call. Its functions run on the
+// goroutine that uses the realm.
+type Host struct {
+	Cache  *Cache
+	Clock  func() time.Time
+	Random func() float64
+	UUID   func() string
+	Warn   func(message string) // logs at the position that the script has reached
+}
+
+// A Cache holds what the realms of one script compute on first use. It is safe for concurrent use.
+type Cache struct {
+	web, modern func() *goja.Program
+	zones       intl.ZoneCache
+}
+
+// NewCache returns an empty cache.
+func NewCache() *Cache {
+	compile := func(name, code string) func() *goja.Program {
+		return sync.OnceValue(func() *goja.Program { return goja.MustCompile(name, code, true) })
+	}
+	return &Cache{web: compile("web.js", webJS), modern: compile("modern.js", modernJS)}
+}
+
+// Init creates the engine and its globals. The realm must not be copied afterwards.
+func (r *Realm) Init(host Host) {
+	r.JS, r.host = goja.New(), host
+	r.JS.SetTimeSource(host.Clock)
+	r.JS.SetRandSource(host.Random)
+	r.objectFreeze = r.GlobalMethod("Object", "freeze")
+	r.Descriptor = r.GlobalMethod("Object", "getOwnPropertyDescriptor")
+	r.rangeError = r.Global("RangeError")
+	r.jsTrue, r.jsFalse = r.JS.ToValue(true), r.JS.ToValue(false)
+
+	r.installLimits()
+	r.removeCodeMakers()
+	r.removeBigInts()
+	r.removeCodeGlobals()
+	r.installStartsWith()
+	r.installIncludes()
+	r.freezeData()
+	r.installWeb()
+	r.installIntl()
+	r.installModern()
+	r.installGlobals()
+}
+
+// Global returns a global object, such as Object. It panics if the script has replaced it by a primitive.
+func (r *Realm) Global(name string) *goja.Object {
+	return r.JS.GlobalObject().Get(name).(*goja.Object)
+}
+
+// Prototype returns the prototype of a global constructor.
+func (r *Realm) Prototype(constructor string) *goja.Object {
+	return r.Global(constructor).Get("prototype").(*goja.Object)
+}
+
+// GlobalMethod returns a method of a global object. It is called before the script can
+// change it.
+func (r *Realm) GlobalMethod(object, name string) jsvalue.Native {
+	return r.JS.GlobalObject().Get(object).(*goja.Object).Get(name).Export().(jsvalue.Native)
+}
+
+// Text creates a JavaScript string.
+func (r *Realm) Text(s string) goja.Value { return r.JS.ToValue(s) }
+
+func (r *Realm) boolean(b bool) goja.Value {
+	if b {
+		return r.jsTrue
+	}
+	return r.jsFalse
+}
+
+func (r *Realm) asText(v goja.Value) goja.String {
+	if text, ok := v.(goja.String); ok {
+		return text
+	}
+	if text, ok := v.ToString().(goja.String); ok {
+		return text
+	}
+	return r.Text(v.String()).(goja.String) // ToString leaves numbers as they are
+}
+
+// Function creates a native function with a name.
+func (r *Realm) Function(name string, f func(goja.FunctionCall) goja.Value) *goja.Object {
+	object := r.JS.ToValue(f).(*goja.Object)
+	jsvalue.Must(object.DefineDataProperty("name", r.Text(name), goja.FLAG_FALSE, goja.FLAG_TRUE, goja.FLAG_FALSE))
+	return object
+}
+
+// Define adds a read-only property.
+func (r *Realm) Define(object *goja.Object, name string, value goja.Value) {
+	jsvalue.Must(object.DefineDataProperty(name, value, goja.FLAG_FALSE, goja.FLAG_FALSE, goja.FLAG_TRUE))
+}
+
+// Freeze makes an object immutable. Assignments to misspelt properties then throw
+// instead of passing silently.
+func (r *Realm) Freeze(object *goja.Object) *goja.Object {
+	r.objectFreeze(goja.FunctionCall{This: goja.Undefined(), Arguments: []goja.Value{object}})
+	return object
+}
+
+// wrap replaces a method of an object by a function that around creates from the
+// original.
+func (r *Realm) wrap(object *goja.Object, name string, around func(original jsvalue.Native) jsvalue.Native) {
+	original := object.Get(name).Export().(jsvalue.Native)
+	r.redefine(object, name, r.Function(name, around(original)))
+}
+
+func (r *Realm) redefine(object *goja.Object, name string, value goja.Value) {
+	jsvalue.Must(object.DefineDataProperty(name, value, goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_FALSE))
+}
+
+// method adds a function that enumerations and console.log do not show.
+func (r *Realm) method(object *goja.Object, name string, f jsvalue.Native) {
+	r.redefine(object, name, r.Function(name, f))
+}
+
+// defineLazily adds a property whose value is computed on first use.
+func (r *Realm) defineLazily(object *goja.Object, name string, value func() goja.Value) {
+	getter := r.Function(name, func(goja.FunctionCall) goja.Value {
+		v := value()
+		r.redefine(object, name, v)
+		return v
+	})
+	setter := r.Function(name, func(call goja.FunctionCall) goja.Value {
+		target, ok := call.This.(*goja.Object)
+		if !ok {
+			target = object
+		}
+		r.redefine(target, name, call.Argument(0))
+		return goja.Undefined()
+	})
+	jsvalue.Must(object.DefineAccessorProperty(name, getter, setter, goja.FLAG_TRUE, goja.FLAG_FALSE))
+}
+
+// Throw throws a TypeError in the script.
+func (r *Realm) Throw(format string, args ...any) {
+	panic(r.JS.NewTypeError(append([]any{format}, args...)...))
+}
+
+func (r *Realm) throwRange(message string) {
+	thrown, err := r.JS.New(r.rangeError, r.Text(message))
+	jsvalue.Must(err)
+	panic(thrown)
+}

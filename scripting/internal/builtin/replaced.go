@@ -1,0 +1,44 @@
+package builtin
+
+import (
+	"strings"
+
+	"github.com/dop251/goja"
+
+	"outrider/scripting/internal/chars"
+	"outrider/scripting/internal/jsvalue"
+)
+
+// installStartsWith replaces String.prototype.startsWith, which most routing rules use,
+// by a version that compares bytes. The engine's own compares single UTF-16 units
+// through two interfaces and allocates for its argument. It is still used unless the
+// only argument is an ASCII string.
+func (r *Realm) installStartsWith() {
+	r.wrap(r.Prototype("String"), "startsWith", func(original jsvalue.Native) jsvalue.Native {
+		return func(call goja.FunctionCall) goja.Value {
+			if len(call.Arguments) == 1 {
+				text, isText := call.This.(goja.String)
+				prefix, isPrefix := call.Arguments[0].(goja.String)
+				if isText && isPrefix && chars.IsASCII(prefix.String()) {
+					return r.boolean(strings.HasPrefix(text.String(), prefix.String()))
+				}
+			}
+			return original(call)
+		}
+	})
+}
+
+// installIncludes corrects Array.prototype.includes, which in the engine never finds an element -0.
+// It has to compare by SameValueZero, and for a zero that is what indexOf does.
+func (r *Realm) installIncludes() {
+	proto := r.Prototype("Array")
+	indexOf := proto.Get("indexOf").Export().(jsvalue.Native)
+	r.wrap(proto, "includes", func(original jsvalue.Native) jsvalue.Native {
+		return func(call goja.FunctionCall) goja.Value {
+			if wanted := call.Argument(0); goja.IsNumber(wanted) && wanted.ToFloat() == 0 {
+				return r.boolean(indexOf(call).ToInteger() >= 0)
+			}
+			return original(call)
+		}
+	})
+}

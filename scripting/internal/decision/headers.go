@@ -1,0 +1,145 @@
+package decision
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"golang.org/x/net/http/httpguts"
+
+	"outrider/scripting/internal/chars"
+	"outrider/scripting/internal/jsvalue"
+)
+
+// ReadEdits reads an object of headers to set, or to remove (null).
+func ReadEdits(key string, v jsvalue.Value, lists bool) ([]HeaderEdit, error) {
+	if v.IsNothing() {
+		return nil, nil
+	}
+	table, err := readHeaderTable(v, "an object such as { 'X-Name': 'value', 'X-Gone': null }")
+	if err != nil {
+		return nil, fmt.Errorf("%s %w", key, err)
+	}
+	var edits []HeaderEdit
+	size := 0
+	for i, name := range table.Keys {
+		edit, err := readEdit(name, table.At(i), lists)
+		if err != nil {
+			return nil, fmt.Errorf("%s %w", key, err)
+		}
+		size += len(name)
+		for _, text := range edit.Values {
+			size += len(text)
+		}
+		edits = append(edits, edit)
+	}
+	if size > MaxEdit {
+		return nil, fmt.Errorf("%s is %d bytes; the limit is %d", key, size, MaxEdit)
+	}
+	return edits, nil
+}
+
+// readHeaderTable lists the headers in an object or a Map. An error continues a sentence that begins with
+// the name of the property; takes describes a valid value for it.
+func readHeaderTable(v jsvalue.Value, takes string) (table jsvalue.Members, err error) {
+	switch v.Class() {
+	case "Object":
+		table, _ = v.Members()
+	case "Map":
+		if table, err = v.Entries(MaxList); len(table.Keys) > MaxList {
+			err = fmt.Errorf("has more than %d headers", MaxList)
+		}
+	default:
+		err = fmt.Errorf("is %s; expected %s", v.Describe(), takes)
+	}
+	return table, err
+}
+
+func readEdit(name string, v jsvalue.Value, lists bool) (HeaderEdit, error) {
+	edit := HeaderEdit{Name: name}
+	var err error
+	if !v.IsNothing() {
+		if edit.Values, err = readValues(name, v, lists); err != nil {
+			return edit, err
+		}
+	}
+	return edit, checkEdit(edit)
+}
+
+// checkEdit rejects header edits that scripts may not make.
+func checkEdit(edit HeaderEdit) error {
+	name := edit.Name
+	if edit.Values == nil && strings.EqualFold(name, "host") {
+		return errors.New("removes Host, which every request needs")
+	}
+	for _, v := range append(edit.Values, "") {
+		if err := checkHeader(name, v); err != nil {
+			return err
+		}
+	}
+	if strings.EqualFold(name, "via") || strings.EqualFold(name, "x-outrider-via") {
+		return fmt.Errorf("changes %s, which is used to detect loops", name)
+	}
+	if strings.EqualFold(name, "host") && strings.Trim(edit.Values[0], hostCharacters) != "" {
+		return fmt.Errorf("sets Host to %q, which is not a valid host", chars.ShortName(edit.Values[0]))
+	}
+	return nil
+}
+
+// hostCharacters are allowed in a Host field: a name or an address, and a port.
+const hostCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:[]"
+
+func readValues(name string, v jsvalue.Value, lists bool) ([]string, error) {
+	if text, ok := headerValue(v); ok {
+		return []string{text}, nil
+	}
+	length, ok := v.Length()
+	if !ok || !lists {
+		takes := "a string, a number, or null"
+		if lists {
+			takes = "a string, a number, a list of them, or null"
+		}
+		return nil, fmt.Errorf("has %s for %q; expected %s", v.Describe(), chars.ShortName(name), takes)
+	}
+	if length == 0 || length > MaxList {
+		return nil, fmt.Errorf("has %d values for %q; a list must have 1 to %d", length, chars.ShortName(name), MaxList)
+	}
+	values := make([]string, 0, length)
+	for i := range length {
+		text, ok := headerValue(v.Item(i))
+		if !ok {
+			return nil, fmt.Errorf("has %s in the list for %q; expected strings and numbers", v.Item(i).Describe(), chars.ShortName(name))
+		}
+		values = append(values, text)
+	}
+	return values, nil
+}
+
+// headerValue returns a string or a finite number as the value of a header.
+func headerValue(v jsvalue.Value) (string, bool) {
+	if v.Kind == jsvalue.KindNumber && !v.IsNaN() && !math.IsInf(v.Number, 0) {
+		return v.Format(), true
+	}
+	return v.Text, v.Kind == jsvalue.KindText
+}
+
+// checkHeader rejects fields that would break the message (RFC 9110 sections 5.1, 5.5),
+// frame it, or belong to the connection (section 7.6.1).
+func checkHeader(name, value string) error {
+	if !httpguts.ValidHeaderFieldName(name) {
+		return fmt.Errorf("has the name %q, which is not a valid header name", chars.ShortName(name))
+	}
+	if !httpguts.ValidHeaderFieldValue(value) {
+		return fmt.Errorf("has a control character in the value of %q", chars.ShortName(name))
+	}
+	lower := strings.ToLower(name)
+	if slices.Contains(connectionHeaders, lower) || strings.HasPrefix(lower, "proxy-") {
+		return fmt.Errorf("sets %q, a connection-specific header that scripts cannot set", name)
+	}
+	return nil
+}
+
+//nolint:gochecknoglobals // immutable table
+var connectionHeaders = []string{"content-length", "transfer-encoding", "connection", "upgrade", "te", "trailer", "expect", "keep-alive", "http2-settings"}

@@ -1,0 +1,83 @@
+package decision
+
+import (
+	"fmt"
+	"net/http"
+
+	"outrider/scripting/internal/chars"
+	"outrider/scripting/internal/jsvalue"
+	"outrider/scripting/spelling"
+)
+
+// RespondKeys are the keys of respond.
+//
+//nolint:gochecknoglobals // immutable table
+var RespondKeys = []string{"status", "headers", "body"}
+
+func (d *Decision) readRespond(v jsvalue.Value) (err error) {
+	if v.Class() != "Object" {
+		return fmt.Errorf("respond is %s; expected { status, headers, body }", v.Describe())
+	}
+	object, _ := v.Members()
+	if key, found := object.UnknownKey(RespondKeys); found {
+		return fmt.Errorf("respond has the unknown key %q%s", chars.ShortName(key), spelling.DidYouMean(key, RespondKeys))
+	}
+	d.Respond, d.Outcome = new(Respond), Responded
+	if d.Respond.Status, err = readStatus(object.Get("status")); err != nil {
+		return err
+	}
+	if d.Respond.Header, err = readHeader(object.Get("headers")); err != nil {
+		return err
+	}
+	d.Respond.Body, err = readBody(object.Get("body"))
+	return err
+}
+
+func readStatus(v jsvalue.Value) (int, error) {
+	if v.Kind == jsvalue.KindUndefined {
+		return http.StatusOK, nil
+	}
+	if v.Kind != jsvalue.KindNumber {
+		return 0, fmt.Errorf("respond.status is %s; expected a number from 200 to 599", v.Describe())
+	}
+	status := v.Number
+	if status != float64(int(status)) || status < 200 || status > 599 {
+		return 0, fmt.Errorf("respond.status is %v; expected a whole number from 200 to 599", status)
+	}
+	return int(status), nil
+}
+
+func readBody(v jsvalue.Value) (string, error) {
+	if v.IsNothing() {
+		return "", nil
+	}
+	if v.Kind != jsvalue.KindText {
+		return "", fmt.Errorf("respond.body is %s; expected a string (use JSON.stringify)", v.Describe())
+	}
+	if len(v.Text) > MaxBody {
+		return "", fmt.Errorf("respond.body is %d bytes; the limit is %d", len(v.Text), MaxBody)
+	}
+	return v.Text, nil
+}
+
+func readHeader(v jsvalue.Value) ([][2]string, error) {
+	if v.IsNothing() {
+		return nil, nil
+	}
+	table, err := readHeaderTable(v, "an object of strings")
+	if err != nil {
+		return nil, fmt.Errorf("respond.headers %w", err)
+	}
+	var header [][2]string
+	for i, name := range table.Keys {
+		text, ok := headerValue(table.At(i))
+		if !ok {
+			return nil, fmt.Errorf("respond.headers has %s for %q; expected a string or a number", table.At(i).Describe(), chars.ShortName(name))
+		}
+		if err := checkHeader(name, text); err != nil {
+			return nil, fmt.Errorf("respond.headers %w", err)
+		}
+		header = append(header, [2]string{name, text})
+	}
+	return header, nil
+}

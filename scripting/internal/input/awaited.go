@@ -1,0 +1,57 @@
+package input
+
+import "outrider/scripting/internal/decision"
+
+// Awaited holds the inputs of one request for which calls have ended, because they were not there yet.
+// nil has none.
+type Awaited struct {
+	requestBody
+
+	tokens  []*awaitedToken
+	answers []*awaitedAnswer
+	health  []ClusterHealth // that earlier runs have seen
+}
+
+// Wanted is the panic value by which a call ends that reads an input which is not there yet. No
+// script can catch it. The call begins anew when the input is there.
+type Wanted interface {
+	// Await adds the input, while no runtime is in use. It returns the response to a request that cannot
+	// be decided.
+	Await(to *Awaited, r Request, from Sources) *decision.Respond
+}
+
+// Sources provide the inputs that do not come from the request. Both functions may block, or be nil.
+type Sources struct {
+	Ask         func(Request, Question) (answer string, refused *decision.Respond)
+	VerifyToken func(name, authorization string) (claims string)
+}
+
+// AwaitAll reads the body and the tokens of a request in advance, for a call that cannot run again.
+func AwaitAll(r Request, tokens []string, from Sources) (all *Awaited, refused *decision.Respond) {
+	all = new(Awaited)
+	parts := []Wanted{wantedBody(PropJSON), wantedBody(PropForm)}
+	for _, name := range tokens {
+		parts = append(parts, wantedToken(name))
+	}
+	for _, part := range parts {
+		if refused := part.Await(all, r, from); refused != nil {
+			return nil, refused
+		}
+	}
+	return all, nil
+}
+
+// A Waiter is a [Request] that has to know when a call waits for an input.
+type Waiter interface {
+	// Wait calls f, which may block. refused is the response to a request that cannot go on.
+	Wait(f func()) (refused *decision.Respond)
+}
+
+// wait calls f for a request.
+func wait(r Request, f func()) (refused *decision.Respond) {
+	if w, ok := r.(Waiter); ok {
+		return w.Wait(f)
+	}
+	f()
+	return nil
+}

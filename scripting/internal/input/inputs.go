@@ -1,0 +1,187 @@
+package input
+
+import (
+	"slices"
+	"time"
+)
+
+// Inputs are everything that one call has read, and so everything that its decision
+// depends on: the same script with the same inputs makes the same decision.
+type Inputs struct {
+	ID  []byte    // request id, even if the script did not read it
+	Now time.Time // start of the call
+	// Seed is the seed of Math.random; 0 if it was not called.
+	Seed uint64
+
+	UUIDs []string // results of crypto.randomUUID
+
+	Origin Origin // which the script cannot read
+
+	Has      Properties // which of the following properties were read
+	Method   string
+	Path     string
+	RawQuery string
+	Host     string
+	Scheme   string
+	IP       string
+	Listener string
+	TLS      *TLS
+
+	// JSON and Form are the parts of the body that were read, as JSON, see [RecordedBody];
+	// empty if the property was undefined. BodyMissing tells that a recorded body lacks what
+	// was read.
+	JSON, Form  string
+	BodyMissing bool
+
+	Tokens []ReadToken     // results of req.token
+	Asked  []AskedQuestion // with ctx.ask
+
+	Headers  []NamedValue // with names as the script spelled them
+	Cookies  []NamedValue
+	Clusters []ClusterHealth
+
+	HeaderNames, CookieNames, ClusterNames []string // set if the script listed all names
+
+	// Place is the position of the return statement, file:line:column; only with
+	// scripting.Options.TraceReturns.
+	Place string
+	Trace *Trace // with the same option; else nil
+}
+
+// An Origin says which request a call has decided on. It is zero for a hypothetical request.
+type Origin struct {
+	UID         uint64 // distinguishes requests with the same id
+	HealthCheck bool
+}
+
+// OriginOf returns the origin of a request that has the method Origin, else the zero value.
+func OriginOf(r Request) Origin {
+	if known, ok := r.(interface{ Origin() Origin }); ok {
+		return known.Origin()
+	}
+	return Origin{}
+}
+
+// A Trace holds the details of a call that are too costly to record for each request.
+type Trace struct {
+	Env     []string    // names of the variables that were read of ctx.env
+	Choices [][2]string // keys and texts of what the decision has resolved: lists, weights, null under on
+}
+
+// Properties is a set of request properties with a single value.
+type Properties uint16
+
+// Properties of a request.
+const (
+	ReadMethod Properties = 1 << iota
+	ReadPath
+	ReadQuery
+	ReadHost
+	ReadScheme
+	ReadIP
+	ReadID
+	ReadListener
+	ReadHeaderNames
+	ReadCookieNames
+	ReadTLS
+	ReadNow // the time, which is always recorded
+	ReadClusterNames
+	ReadJSON // the body, whose content is not recorded
+	ReadForm
+)
+
+// A NamedValue is a header or a cookie that was read. It may be absent from the request.
+type NamedValue struct {
+	Name, Value string
+	Present     bool
+}
+
+// A Property identifies a property of req.
+type Property uint8
+
+// Properties of req. Those before PropTLS are strings; those before PropOrigin are enumerable.
+const (
+	PropMethod Property = iota
+	PropPath
+	PropCleanPath
+	PropURL
+	PropHost
+	PropScheme
+	PropIP
+	PropID
+	PropListener
+	PropTLS
+	PropHeaders
+	PropQuery
+	PropCookies
+	PropOrigin
+	PropJSON
+	PropForm
+	PropertyCount
+)
+
+// PropertyNames are the names of the properties in scripts.
+//
+//nolint:gochecknoglobals // immutable table
+var PropertyNames = [...]string{
+	PropMethod: "method", PropPath: "path", PropCleanPath: "cleanPath", PropURL: "url", PropHost: "host",
+	PropScheme: "scheme", PropIP: "ip", PropID: "id", PropListener: "listener", PropTLS: "tls",
+	PropHeaders: "headers", PropQuery: "query", PropCookies: "cookies", PropOrigin: "origin", PropJSON: "json", PropForm: "form",
+}
+
+// PropertyOf returns the property with a name, or PropertyCount if there is none.
+func PropertyOf(name string) Property {
+	if i := slices.Index(PropertyNames[:], name); i >= 0 {
+		return Property(i)
+	}
+	return PropertyCount
+}
+
+// Read returns a property that is a string of the request, and records it in n unless that is nil. For
+// req.query it returns the raw query.
+func (p Property) Read(r Request, n *Inputs) string {
+	switch p {
+	case PropMethod:
+		return recordInput(n, ReadMethod, r.Method())
+	case PropPath:
+		return recordInput(n, ReadPath, r.Path())
+	case PropQuery:
+		return recordInput(n, ReadQuery, r.RawQuery())
+	case PropHost:
+		return recordInput(n, ReadHost, r.Host())
+	case PropScheme:
+		return recordInput(n, ReadScheme, r.Scheme())
+	case PropIP:
+		return recordInput(n, ReadIP, r.IP())
+	case PropID:
+		return recordInput(n, ReadID, r.ID())
+	case PropListener:
+		return recordInput(n, ReadListener, r.Listener())
+	}
+	panic("req." + PropertyNames[p] + " is not a string of the request")
+}
+
+// recordInput records the value of a property, if inputs are recorded, and returns it.
+func recordInput(n *Inputs, p Properties, value string) string {
+	if n == nil || n.Has&p != 0 {
+		return value
+	}
+	n.Has |= p
+	switch p {
+	case ReadMethod:
+		n.Method = value
+	case ReadPath:
+		n.Path = value
+	case ReadQuery:
+		n.RawQuery = value
+	case ReadHost:
+		n.Host = value
+	case ReadScheme:
+		n.Scheme = value
+	case ReadIP:
+		n.IP = value
+	case ReadListener:
+		n.Listener = value
+	}
+	return value
+}

@@ -1,0 +1,153 @@
+package jsvalue
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/dop251/goja"
+)
+
+// Class returns the class of an object, as ClassOf does; "" for primitive values, and for objects of a
+// translated script that only the engine can read.
+func (v Value) Class() string {
+	switch v.Kind {
+	case KindObject:
+		return "Object"
+	case KindList:
+		return "Array"
+	case KindMap:
+		return v.Text
+	}
+	if object, ok := v.Ref.(*goja.Object); ok {
+		return ClassOf(object)
+	}
+	return ""
+}
+
+// Describe names a value for an error message. It leaves values that a translated script has computed
+// to the engine.
+func (v Value) Describe() string {
+	if v.Kind == KindObject || v.Kind == KindList {
+		return "an " + strings.ToLower(v.Class())
+	}
+	original, ok := v.Ref.(goja.Value)
+	if !ok && v.Kind != KindUndefined {
+		LeaveToEngine()
+	}
+	return Describe(original)
+}
+
+// IsBoolean reports whether a value is true, false, or a Boolean object.
+func (v Value) IsBoolean() bool { return v.Kind == KindBoolean || v.Class() == "Boolean" }
+
+// Length returns the length of an array, and false for other values.
+func (v Value) Length() (int, bool) {
+	if l, ok := v.Ref.(*List); ok {
+		return len(l.Items), true
+	}
+	if array, ok := v.Ref.(*goja.Object); ok && array.ClassName() == "Array" {
+		return int(array.Get("length").ToInteger()), true
+	}
+	return 0, false
+}
+
+// Item returns an element of an array. i is less than its length.
+func (v Value) Item(i int) Value {
+	if l, ok := v.Ref.(*List); ok {
+		return l.Items[i]
+	}
+	return FromEngine(v.Ref.(*goja.Object).Get(strconv.Itoa(i)))
+}
+
+// Members are the properties of an object, or the entries of a Map.
+type Members struct {
+	Keys   []string
+	values []Value
+	object *goja.Object // has the values instead, if it is set
+}
+
+// Members lists the properties of an object, and returns false for other values. It leaves an object
+// of the request to the engine, which records that its keys were listed.
+func (v Value) Members() (Members, bool) {
+	if v.Kind == KindObject {
+		r := v.Ref.(*Object)
+		if r.reads != nil {
+			LeaveToEngine()
+		}
+		return Members{Keys: r.Keys, values: r.Values}, true
+	}
+	if object, ok := v.Ref.(*goja.Object); ok && object.ClassName() == "Object" {
+		return Members{Keys: object.Keys(), object: object}, true
+	}
+	return Members{}, false
+}
+
+// Get returns the value of a key, or undefined.
+func (m *Members) Get(key string) Value {
+	if m.object != nil {
+		return FromEngine(m.object.Get(key))
+	}
+	if i := slices.Index(m.Keys, key); i >= 0 {
+		return m.values[i]
+	}
+	return Value{}
+}
+
+// At returns the value of the key at a position.
+func (m *Members) At(i int) Value {
+	if m.object != nil {
+		return m.Get(m.Keys[i])
+	}
+	return m.values[i]
+}
+
+// UnknownKey returns the first key that is not a known one, and false if there is none.
+func (m *Members) UnknownKey(known []string) (string, bool) {
+	for _, key := range m.Keys {
+		if !slices.Contains(known, key) {
+			return key, true
+		}
+	}
+	return "", false
+}
+
+// Entries lists a Map of headers, and may stop after more than most of them. An error continues a
+// sentence that begins with the name of the Map.
+func (v Value) Entries(most int) (m Members, err error) {
+	if r, ok := v.Ref.(*Object); ok {
+		return Members{Keys: r.Keys, values: r.Values}, nil
+	}
+	entries := callMethod(v.Ref.(*goja.Object), "entries") // Export would copy the values, however large
+	for len(m.Keys) <= most {
+		step := callMethod(entries, "next")
+		if step == nil {
+			return m, errors.New("is a Map whose entries() was replaced; write an object")
+		}
+		entry, more := step.Get("value").(*goja.Object)
+		if !more {
+			break
+		}
+		name, ok := entry.Get("0").(goja.String)
+		if !ok {
+			return m, fmt.Errorf("has %s as a name; header names are strings", Describe(entry.Get("0")))
+		}
+		m.Keys, m.values = append(m.Keys, name.String()), append(m.values, FromEngine(entry.Get("1")))
+	}
+	return m, nil
+}
+
+// callMethod returns the object that a method returns; nil if there is no such method or object.
+func callMethod(this *goja.Object, name string) (result *goja.Object) {
+	if this == nil {
+		return nil
+	}
+	if method := this.Get(name); IsFunction(method) {
+		if call, ok := method.Export().(Native); ok {
+			result, _ = call(goja.FunctionCall{This: this}).(*goja.Object)
+		}
+	}
+	return result
+}

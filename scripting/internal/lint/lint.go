@@ -1,0 +1,98 @@
+// Package lint finds the route function in the syntax tree of a script, and the mistakes that show without
+// a request.
+package lint
+
+import (
+	"math/big"
+
+	"github.com/dop251/goja/ast"
+	"github.com/dop251/goja/file"
+
+	"outrider/scripting/internal/srcfile"
+)
+
+// Findings are the results of inspecting the syntax tree that do not prevent loading.
+type Findings struct {
+	Route         srcfile.Position // of the declaration of route; zero if there is none
+	Literals      []Literal        // cluster names in return statements, and unknown keys of decisions
+	Warnings      []Warning
+	Body          []ast.Statement // of the module or the script
+	Bundled       bool            // body is that of a bundle's modules
+	RouteFunction ast.Expression
+	StrictTimeout bool // see needsStrictTimeout
+	ReadsBody     bool // the code has a property with the name json or form
+}
+
+// A Warning describes code that runs but may not do what its author expects.
+type Warning struct {
+	At      srcfile.Position
+	Message string
+	Certain bool // every request fails
+}
+
+// Check rejects code that can be parsed but not used: BigInt literals, and an async or
+// generator route.
+func Check(s *srcfile.File, tree *ast.Program, backtracking bool) (*Findings, error) {
+	if at, found := findBigInt(tree.Body); found {
+		return nil, s.ErrorAtOffset(int(at)-1, "SyntaxError: BigInt is not available in a routing script")
+	}
+	if err := checkRegexps(s, tree, backtracking); err != nil {
+		return nil, err
+	}
+	if at, again := findDuplicateRoute(tree.Body); again {
+		return nil, s.ErrorAtOffset(int(at)-1, "the script defines route twice: keep one")
+	}
+	route, declared := findDeclaration(tree.Body, "route")
+	if body, ok := moduleOf(tree); declared == 0 && ok {
+		route, declared = exportedRoute(body)
+	}
+	if srcfile.FunctionOf(route).Generator {
+		return nil, s.ErrorAtOffset(int(route.Idx0())-1, "route cannot be a generator: write `function route(req, ctx)`")
+	}
+	if srcfile.FunctionOf(route).Async {
+		return nil, s.ErrorAtOffset(int(route.Idx0())-1, "route cannot be async: it must return its decision synchronously")
+	}
+	found := &Findings{Body: tree.Body, RouteFunction: route, StrictTimeout: backtracking || needsStrictTimeout(tree), ReadsBody: namesBody(tree)}
+	if body, ok := moduleOf(tree); ok {
+		found.Body, found.Bundled = body, len(tree.Body) == 1
+	}
+	if declared > 0 {
+		found.Route = s.At(declared)
+	}
+	literals := literalCollector{body: found.Body}
+	literals.collectLiterals(srcfile.FunctionOf(route).Body)
+	found.Literals = literals.found
+	found.Warnings = findWarnings(s, found.Body, route)
+	return found, nil
+}
+
+// namesBody reports whether code mentions json or form, in any way by which req.json and req.form can
+// be read.
+func namesBody(tree *ast.Program) (found bool) {
+	srcfile.Walk(tree.Body, func(node any) bool {
+		name := ""
+		switch node := node.(type) {
+		case *ast.Identifier:
+			name = node.Name.String()
+		case *ast.StringLiteral:
+			name = node.Value.String()
+		case *ast.DotExpression:
+			name = node.Identifier.Name.String()
+		}
+		found = found || name == "json" || name == "form"
+		return !found
+	})
+	return found
+}
+
+func findBigInt(tree []ast.Statement) (at file.Idx, found bool) {
+	srcfile.Walk(tree, func(node any) bool {
+		number, ok := node.(*ast.NumberLiteral)
+		if ok && !found {
+			_, found = number.Value.(*big.Int)
+			at = number.Idx
+		}
+		return !found
+	})
+	return at, found
+}

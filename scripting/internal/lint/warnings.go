@@ -1,0 +1,151 @@
+package lint
+
+import (
+	"slices"
+
+	"github.com/dop251/goja/ast"
+	"github.com/dop251/goja/token"
+
+	"outrider/scripting/internal/srcfile"
+)
+
+// findWarnings finds code that runs but may not do what its author expects: writes to variables
+// that outlive the request, and paths through route without a return.
+func findWarnings(s *srcfile.File, body []ast.Statement, route ast.Expression) []Warning {
+	warnings := findOuterWrites(s, body)
+	if block, ok := srcfile.FunctionOf(route).Body.(*ast.BlockStatement); ok && !alwaysReturns(block) {
+		at := route.Idx0()
+		if f, ok := route.(*ast.FunctionLiteral); ok && f.Name != nil {
+			at = f.Name.Idx
+		}
+		warnings = append(warnings, Warning{At: s.At(at), Message: "not all code paths in route return a value, so default_cluster applies; write `return null` if that is intended"})
+	}
+	return slices.DeleteFunc(warnings, func(w Warning) bool { return w.At.Line == 0 })
+}
+
+// findOuterWrites finds assignments to top-level variables within functions.
+func findOuterWrites(s *srcfile.File, body []ast.Statement) []Warning {
+	outer := topLevelVariables(body)
+	if len(outer) == 0 {
+		return nil
+	}
+	var found []Warning
+	for _, statement := range body {
+		srcfile.Walk(statement, func(node any) bool {
+			switch node.(type) {
+			case *ast.FunctionLiteral, *ast.ArrowFunctionLiteral:
+				found = append(found, findWrites(s, node, outer)...)
+				return false
+			}
+			return true
+		})
+	}
+	return found
+}
+
+// topLevelVariables returns the names of the variables that a list of statements
+// declares.
+func topLevelVariables(body []ast.Statement) map[string]bool {
+	names := make(map[string]bool)
+	for _, statement := range body {
+		if lexical, ok := statement.(*ast.LexicalDeclaration); ok && lexical.Token == token.CONST {
+			continue
+		}
+		for _, b := range srcfile.DeclaredBy(statement) {
+			if id, ok := b.Target.(*ast.Identifier); ok {
+				names[id.Name.String()] = true
+			}
+		}
+	}
+	return names
+}
+
+// findWrites finds assignments to outer variables that are not shadowed within the
+// function.
+func findWrites(s *srcfile.File, function any, outer map[string]bool) []Warning {
+	own := make(map[string]bool)
+	var writes []*ast.Identifier
+	srcfile.Walk(function, func(node any) bool {
+		switch node := node.(type) {
+		case *ast.Binding:
+			if id, ok := node.Target.(*ast.Identifier); ok {
+				own[id.Name.String()] = true
+			}
+		case *ast.AssignExpression:
+			if id, ok := node.Left.(*ast.Identifier); ok {
+				writes = append(writes, id)
+			}
+		case *ast.UnaryExpression:
+			if id, ok := node.Operand.(*ast.Identifier); ok && (node.Operator == token.INCREMENT || node.Operator == token.DECREMENT) {
+				writes = append(writes, id)
+			}
+		}
+		return true
+	})
+	var found []Warning
+	for _, id := range writes {
+		if name := id.Name.String(); outer[name] && !own[name] {
+			found = append(found, Warning{At: s.At(id.Idx),
+				Message: "`" + name + "` outlives the request: each runtime has its own copy, and a reload resets it, so do not use it as a counter"})
+		}
+	}
+	return found
+}
+
+// alwaysReturns reports whether execution never continues after a statement. It returns
+// false for statements that it does not know.
+func alwaysReturns(statement ast.Statement) bool {
+	switch st := statement.(type) {
+	case *ast.ReturnStatement, *ast.ThrowStatement:
+		return true
+	case *ast.BlockStatement:
+		return st != nil && slices.ContainsFunc(st.List, alwaysReturns)
+	case *ast.IfStatement:
+		return st.Alternate != nil && alwaysReturns(st.Consequent) && alwaysReturns(st.Alternate)
+	case *ast.TryStatement:
+		if st.Finally != nil && alwaysReturns(st.Finally) {
+			return true
+		}
+		return alwaysReturns(st.Body) && (st.Catch == nil || alwaysReturns(st.Catch.Body))
+	case *ast.SwitchStatement:
+		return switchAlwaysReturns(st)
+	case *ast.LabelledStatement:
+		return alwaysReturns(st.Statement)
+	case *ast.WhileStatement:
+		return isTrue(st.Test) && !hasBreak(st.Body)
+	case *ast.ForStatement:
+		return st.Test == nil && !hasBreak(st.Body)
+	}
+	return false
+}
+
+func isTrue(e ast.Expression) bool {
+	b, ok := e.(*ast.BooleanLiteral)
+	return ok && b.Value
+}
+
+// switchAlwaysReturns reports whether a switch has a default, no case with a break, and
+// a last case that always returns.
+func switchAlwaysReturns(st *ast.SwitchStatement) bool {
+	if st.Default < 0 || len(st.Body) == 0 {
+		return false
+	}
+	for _, c := range st.Body {
+		if slices.ContainsFunc(c.Consequent, hasBreak) {
+			return false
+		}
+	}
+	return slices.ContainsFunc(st.Body[len(st.Body)-1].Consequent, alwaysReturns)
+}
+
+// hasBreak reports whether a statement contains a break, including one of an inner
+// loop.
+func hasBreak(statement ast.Statement) (found bool) {
+	srcfile.Walk(statement, func(node any) bool {
+		if branch, ok := node.(*ast.BranchStatement); ok && branch.Token == token.BREAK {
+			found = true
+		}
+		return !found
+	})
+	return found
+}

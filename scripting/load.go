@@ -1,0 +1,245 @@
+package scripting
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dop251/goja"
+	"github.com/dop251/goja/ast"
+	"github.com/sirupsen/logrus"
+
+	"outrider/scripting/internal/access"
+	"outrider/scripting/internal/builtin"
+	"outrider/scripting/internal/input"
+	"outrider/scripting/internal/jsvalue"
+	"outrider/scripting/internal/lint"
+	"outrider/scripting/internal/plain"
+	"outrider/scripting/internal/srcfile"
+	"outrider/scripting/spelling"
+	"outrider/scripting/throttle"
+)
+
+// Load checks and compiles a script and creates its runtimes; each executes the
+// top-level code once. An error in the script is a [*LoadError]. The caller closes the
+// script when it is no longer used.
+func Load(src Source, opts Options) (*Script, error) {
+	opts, err := opts.complete()
+	if err != nil {
+		return nil, err
+	}
+	if err := limitRegexps(opts.Timeout); err != nil {
+		return nil, err
+	}
+	data, err := parseData(opts.DataName, opts.Data)
+	if err != nil {
+		return nil, err
+	}
+	code, err := srcfile.New(src)
+	if err != nil {
+		return nil, err
+	}
+	checked, err := compile(code, opts.Backtracking, opts.TraceReturns)
+	if err != nil {
+		return nil, err
+	}
+	s := &Script{
+		source:          code,
+		version:         code.Version(),
+		program:         checked.program,
+		routePosition:   checked.Route,
+		returnPositions: checked.returnPositions,
+		readsBody:       checked.ReadsBody,
+		empty:           goja.MustCompile("", "", true),
+		cache:           builtin.NewCache(),
+		data:            data,
+		options:         opts,
+		throttle:        throttle.New(time.Minute),
+		console:         newConsoleLimit(opts.UnlimitedConsole),
+	}
+	if opts.Version != "" {
+		s.version = opts.Version
+	}
+	if s.access = access.Scan(code, checked.Body, data, opts.Env); s.access.Guard != "" && opts.OnErrorImplied {
+		s.options.OnError = ""
+	}
+	if opts.Mask != nil {
+		s.prepareMasking(checked.Body)
+	}
+	s.log = opts.Log.WithFields(logrus.Fields{"script": code.Name, "version": s.version})
+	s.pool.init(opts.Workers, opts.MaxRuntimes)
+	s.watchdog.init(opts, len(s.pool.slots), checked.StrictTimeout)
+	if err := s.buildPermanent(); err != nil {
+		s.Close()
+		return nil, err
+	}
+	if err := s.warn(checked.Findings); err != nil {
+		s.Close()
+		return nil, err
+	}
+	if opts.TraceReturns {
+		s.needsEngine = "return statements are traced"
+	} else {
+		s.plain, s.needsEngine = plain.Translate(code, checked.Findings, plain.Options{
+			Log: s.log, Clusters: opts.Clusters, DefaultCluster: opts.DefaultCluster,
+			Tokens: opts.Tokens, Data: data, Env: opts.Env, OnCall: opts.OnCall, Masking: s.masking,
+		})
+	}
+	return s, nil
+}
+
+func (s *Script) prepareMasking(body []ast.Statement) {
+	s.masking = &input.Masking{Mask: s.options.Mask, Literals: make(map[string]bool)}
+	srcfile.Walk(body, func(node any) bool {
+		if literal, ok := node.(*ast.StringLiteral); ok {
+			s.masking.Literals[literal.Value.String()] = true
+		}
+		return true
+	})
+	if s.options.OnCall == nil {
+		s.options.OnCall = func(*Inputs, Decision) {} // makes the engine, where all errors arise, collect inputs
+	}
+}
+
+// A compiled is a checked script whose program can run in many runtimes.
+type compiled struct {
+	*lint.Findings
+	program         *goja.Program
+	returnPositions []srcfile.Position // of return statements, if they are traced
+}
+
+// compile parses, checks and compiles the source in strict mode, like a module.
+func compile(code *srcfile.File, backtracking, traceReturns bool) (c compiled, err error) {
+	tree, err := code.Parse()
+	if err != nil {
+		return c, err
+	}
+	if c.Findings, err = lint.Check(code, tree, backtracking); err != nil {
+		return c, err
+	}
+	if traceReturns {
+		c.returnPositions = instrumentReturns(code, tree)
+	}
+	c.program, err = code.Compile(tree)
+	return c, err
+}
+
+// warn logs the findings. It returns an error for code that fails every request, if
+// RejectFailing is set.
+func (s *Script) warn(found *lint.Findings) error {
+	s.warnOfUnknownLiterals(found.Literals)
+	for _, w := range append(found.Warnings, s.findFailures(found)...) {
+		if w.Certain && s.options.RejectFailing {
+			return s.source.ErrorAt(w.At, "every request fails here: "+w.Message)
+		}
+		if w.Certain {
+			w.Message = "every request fails here: " + w.Message
+		}
+		s.log.Warnf("%s: %s", s.source.Place(w.At), w.Message)
+	}
+	return nil
+}
+
+// warnOfUnknownLiterals warns of returned cluster names that do not exist, and of
+// unknown keys. They are not errors: clusters change with the configuration, and the
+// return statement may never be reached.
+func (s *Script) warnOfUnknownLiterals(literals []lint.Literal) {
+	for _, l := range literals {
+		if l.Mistake != "" {
+			s.log.Warnf("%s: returning this fails the request: %s", s.source.At(l.At), l.Mistake)
+			continue
+		}
+		if _, _, ok := s.options.Configured.Health(l.Name); !ok {
+			message := fmt.Sprintf("%s: route returns %q, which is not a cluster%s", s.source.At(l.At), l.Name, spelling.DidYouMean(l.Name, s.options.Configured.Names()))
+			s.unknownClusters = append(s.unknownClusters, message)
+			s.log.Warn(message)
+		}
+	}
+}
+
+// lint.FindFailures finds nothing if the script has replaced a global object that the check reads, such as
+// console, by another value.
+func (s *Script) findFailures(found *lint.Findings) (warnings []lint.Warning) {
+	rt := s.acquire()
+	if rt == nil {
+		return nil
+	}
+	defer func() {
+		if recover() != nil {
+			warnings, rt.broken = nil, true
+		}
+		s.release(rt)
+	}()
+	return lint.FindFailures(s.source, found.Body, found.RouteFunction, lint.Environment{
+		Realm: &rt.Realm, Clusters: s.options.Configured, Tokens: s.options.Tokens, Throttle: s.throttle,
+	})
+}
+
+const noRouteHelp = "write `export default defineRoute((req, ctx) => { ... })`, or `function route(req, ctx) { ... }`"
+
+// lookUpRoute returns the value of route after the top-level code has run: a global
+// variable, or an export of the module.
+func (s *Script) lookUpRoute(rt *runtime) (goja.Value, error) {
+	exports, isModule := rt.JS.Get(Exports).(*goja.Object)
+	if !isModule {
+		value := rt.JS.Get("route")
+		if value == nil || goja.IsUndefined(value) {
+			return nil, s.source.ErrorAt(srcfile.Position{}, "the script defines no route: "+noRouteHelp+didYouMeanRoute(rt.JS.GlobalObject().Keys()))
+		}
+		return value, nil
+	}
+	route, byDefault := exports.Get("route"), exports.Get("default")
+	if object, ok := byDefault.(*goja.Object); ok && object.ClassName() == "Object" {
+		byDefault = object.Get("route")
+	}
+	switch {
+	case jsvalue.IsNothing(route) && isFetchHandler(exports.Get("default")):
+		return nil, s.source.ErrorAt(s.routePosition, "this is a Cloudflare Workers handler; a routing script returns a cluster name instead of a response: "+noRouteHelp)
+	case jsvalue.IsNothing(route) && jsvalue.IsNothing(byDefault):
+		return nil, s.source.ErrorAt(srcfile.Position{}, "the script exports no route: "+noRouteHelp+didYouMeanRoute(exports.Keys()))
+	case !jsvalue.IsNothing(route) && !jsvalue.IsNothing(byDefault) && !route.SameAs(byDefault):
+		return nil, s.source.ErrorAt(s.routePosition, "the script exports two routes, `route` and the default: keep one")
+	case jsvalue.IsNothing(route):
+		return byDefault, nil
+	}
+	return route, nil
+}
+
+// isFetchHandler reports whether a value is an object with a method fetch.
+func isFetchHandler(value goja.Value) bool {
+	object, ok := value.(*goja.Object)
+	return ok && object.ClassName() == "Object" && object.Get("route") == nil && jsvalue.IsFunction(object.Get("fetch"))
+}
+
+// findRoute returns the script's route function after the top-level code has run.
+func (s *Script) findRoute(rt *runtime) (jsvalue.Native, error) {
+	value, err := s.lookUpRoute(rt)
+	if err != nil {
+		return nil, err
+	}
+	at := s.routePosition
+	object, ok := value.(*goja.Object)
+	if ok {
+		if tag := object.GetSymbol(goja.SymToStringTag); tag != nil && strings.HasSuffix(tag.String(), "Function") {
+			return nil, s.source.ErrorAt(at, fmt.Sprintf("route cannot be async or a generator (its type is %s)", tag))
+		}
+	}
+	if !ok || object.ClassName() != "Function" {
+		return nil, s.source.ErrorAt(at, fmt.Sprintf("route is %s, not a function: %s", jsvalue.Describe(value), noRouteHelp))
+	}
+	function, ok := object.Export().(jsvalue.Native)
+	if !ok {
+		return nil, s.source.ErrorAt(at, "route must be a plain function, not a proxy or a class")
+	}
+	return function, nil
+}
+
+// didYouMeanRoute suggests to rename a function whose name is similar to route.
+func didYouMeanRoute(names []string) string {
+	for _, name := range names {
+		if spelling.DidYouMean(name, []string{"route"}) != "" {
+			return fmt.Sprintf("; should `%s` be named route?", name)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,102 @@
+package scripting
+
+import (
+	"errors"
+	"fmt"
+	goruntime "runtime"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"outrider/scripting/spelling"
+)
+
+// Options configure a script.
+type Options struct {
+	Log              logrus.FieldLogger // receives console output and warnings; required
+	Clusters         Clusters           // required
+	Timeout          time.Duration      // of one call, and of the top-level code; 0 means 100 ms
+	OnError          string             // "fail", "" (the same), or the cluster for requests whose call failed
+	DefaultCluster   string             // for calls that return nothing; "" responds with 404
+	Workers          int                // number of permanent runtimes; 0 means one per processor, at most 4
+	MaxRuntimes      int                // including those created on demand; 0 means as many as fit into the memory limit
+	UnlimitedConsole bool               // disables the console's rate limit, for tests
+	Version          string             // version in log messages; "" means a hash of the source
+	Data             []byte             // JSON for ctx.data; nil if there is none
+	DataName         string             // file name of Data, for error messages
+	Env              map[string]string  // ctx.env
+	Backtracking     bool               // allows regular expressions that need backtracking
+	Tokens           []string           // names for req.token
+
+	// Configured are the clusters that Load checks names against; nil means Clusters. During a
+	// reload, Clusters still has those that are being removed.
+	Configured Clusters
+
+	// OnErrorImplied is set if OnError is a default and not the user's choice. It does not apply to
+	// a guard then; see [Access].
+	OnErrorImplied bool
+
+	// VerifyToken returns the claims of the token in an Authorization field as JSON, or "" if it is not
+	// valid for this name. It may block. Without it, no token is valid.
+	VerifyToken func(name, authorization string) (claims string)
+
+	// Ask sends a question of ctx.ask for a request, and returns the answer, see [Answered]. It may block.
+	// refused is the response to a request that cannot go on. Without it, no answer is known.
+	Ask func(Request, Question) (answer string, refused *Respond)
+
+	// RejectFailing makes Load return an error for code that fails every request. Otherwise
+	// it is logged as a warning, so that a sidecar can still start.
+	RejectFailing bool
+
+	// TraceReturns records in [Inputs.Place] which return statement was executed, and
+	// [Inputs.Trace]. It slows calls down; explain uses it.
+	TraceReturns bool
+
+	// OnCall, if set, is called after each call with its inputs and its decision, on
+	// the goroutine of Route. The inputs are valid until it returns.
+	OnCall func(*Inputs, Decision)
+
+	// Mask, if set, hides the credentials in a decision that has an error or a computed rule. It is
+	// called after OnCall and may change the inputs. Without OnCall, translated scripts do not call it.
+	Mask func(*Inputs, Decision) Decision
+
+	// Patient is set if no request waits for calls. On a busy machine they can take longer then.
+	Patient bool
+
+	processTime func() time.Duration // CPU time of the process; tests replace it
+}
+
+const defaultTimeout = 100 * time.Millisecond
+
+func (o Options) complete() (Options, error) {
+	if o.Log == nil || o.Clusters == nil {
+		return o, errors.New("load script: Options.Log and Options.Clusters are required")
+	}
+	if o.Configured == nil {
+		o.Configured = o.Clusters
+	}
+	if o.Timeout == 0 {
+		o.Timeout = defaultTimeout
+	}
+	if o.Timeout < time.Millisecond {
+		return o, fmt.Errorf("load script: a timeout of %v is too short; the minimum is 1ms", o.Timeout)
+	}
+	if o.Workers <= 0 {
+		o.Workers = min(goruntime.GOMAXPROCS(0), permanentRuntimes)
+	}
+	if o.MaxRuntimes <= 0 {
+		o.MaxRuntimes = maxRuntimes(len(o.Data))
+	}
+	if o.processTime == nil {
+		o.processTime = processTime
+	}
+	if o.OnError == "fail" {
+		o.OnError = ""
+	}
+	for role, name := range map[string]string{"on_error": o.OnError, "default_cluster": o.DefaultCluster} {
+		if _, _, ok := o.Clusters.Health(name); name != "" && !ok {
+			return o, fmt.Errorf("load script: %s names the cluster %q, which does not exist%s", role, name, spelling.DidYouMean(name, o.Clusters.Names()))
+		}
+	}
+	return o, nil
+}

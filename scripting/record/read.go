@@ -1,0 +1,232 @@
+package record
+
+import (
+	"encoding/json"
+	"slices"
+	"strconv"
+	"strings"
+
+	"outrider/scripting"
+)
+
+// Read holds the properties of the request that the script read. Others are nil or not
+// listed.
+type Read struct {
+	Method      *string        `json:"method,omitempty"`
+	Path        *string        `json:"path,omitempty"`
+	Query       *string        `json:"query,omitempty"`
+	QueryHidden bool           `json:"query_hidden,omitempty"` // some values are hashes
+	Host        *string        `json:"host,omitempty"`
+	Scheme      *string        `json:"scheme,omitempty"`
+	IP          *string        `json:"ip,omitempty"`
+	Listener    *string        `json:"listener,omitempty"`
+	TLS         *scripting.TLS `json:"tls,omitempty"`
+	Cleartext   bool           `json:"cleartext,omitempty"` // req.tls was read and null
+	ID          bool           `json:"id,omitempty"`        // whether req.id was read
+	Now         bool           `json:"now,omitempty"`       // whether the time was read
+	JSON        *string        `json:"json,omitempty"`      // the parts of req.json that were read; "" if it was undefined
+	Form        *string        `json:"form,omitempty"`      // the same of req.form
+	Tokens      []Token        `json:"tokens,omitempty"`    // results of req.token
+	Asked       []Asked        `json:"asked,omitempty"`     // with ctx.ask
+	Headers     []Field        `json:"headers,omitempty"`
+	Cookies     []Field        `json:"cookies,omitempty"`
+	HeaderNames []string       `json:"header_names,omitzero"` // of all headers
+	CookieNames []string       `json:"cookie_names,omitzero"` // of all cookies
+}
+
+// Token is a recorded result of req.token.
+type Token struct {
+	Name   string `json:"name"`
+	Claims string `json:"claims,omitempty"` // those that the script read, as JSON; "": the token was not valid
+}
+
+// Asked is a recorded question to another cluster.
+type Asked struct {
+	Cluster string `json:"cluster"`
+	Method  string `json:"method"`
+	Path    string `json:"path"`   // hashes in place of credentials in the query
+	Answer  string `json:"answer"` // what the script read of it, as JSON
+}
+
+// Field is a header or a cookie that was read.
+type Field struct {
+	Name   string `json:"name"` // header names are lower case
+	Value  string `json:"value"`
+	Absent bool   `json:"absent,omitempty"` // the request did not have it
+	Hidden bool   `json:"hidden,omitempty"` // Value is a hash, or contains one
+}
+
+// properties lists the inputs that are a single text.
+//
+//nolint:gochecknoglobals // immutable table
+var properties = []struct {
+	name     string
+	bit      scripting.Properties
+	read     func(*scripting.Inputs) *string
+	recorded func(*Read) **string
+}{
+	{"req.method", scripting.ReadMethod, func(n *scripting.Inputs) *string { return &n.Method }, func(r *Read) **string { return &r.Method }},
+	{"req.path", scripting.ReadPath, func(n *scripting.Inputs) *string { return &n.Path }, func(r *Read) **string { return &r.Path }},
+	{"req.query", scripting.ReadQuery, func(n *scripting.Inputs) *string { return &n.RawQuery }, func(r *Read) **string { return &r.Query }},
+	{"req.host", scripting.ReadHost, func(n *scripting.Inputs) *string { return &n.Host }, func(r *Read) **string { return &r.Host }},
+	{"req.scheme", scripting.ReadScheme, func(n *scripting.Inputs) *string { return &n.Scheme }, func(r *Read) **string { return &r.Scheme }},
+	{"req.ip", scripting.ReadIP, func(n *scripting.Inputs) *string { return &n.IP }, func(r *Read) **string { return &r.IP }},
+	{"req.listener", scripting.ReadListener, func(n *scripting.Inputs) *string { return &n.Listener }, func(r *Read) **string { return &r.Listener }},
+	{"req.json", scripting.ReadJSON, func(n *scripting.Inputs) *string { return &n.JSON }, func(r *Read) **string { return &r.JSON }},
+	{"req.form", scripting.ReadForm, func(n *scripting.Inputs) *string { return &n.Form }, func(r *Read) **string { return &r.Form }},
+}
+
+func readOf(n *scripting.Inputs) Read {
+	r := Read{
+		ID: n.Has&scripting.ReadID != 0, Now: n.Has&scripting.ReadNow != 0, QueryHidden: Hidden(n.RawQuery),
+		TLS: n.TLS, Cleartext: n.Has&scripting.ReadTLS != 0 && n.TLS == nil,
+		HeaderNames: listed(n, scripting.ReadHeaderNames, n.HeaderNames), CookieNames: listed(n, scripting.ReadCookieNames, n.CookieNames),
+	}
+	for _, p := range properties {
+		if n.Has&p.bit != 0 {
+			*p.recorded(&r) = new(*p.read(n))
+		}
+	}
+	for _, t := range n.Tokens {
+		r.Tokens = append(r.Tokens, Token{t.Name, t.Claims})
+	}
+	for _, a := range n.Asked {
+		r.Asked = append(r.Asked, Asked{a.Cluster, a.Method, a.Path, a.Answer})
+	}
+	for _, h := range n.Headers {
+		r.Headers = withField(r.Headers, strings.ToLower(h.Name), h)
+	}
+	for _, c := range n.Cookies {
+		r.Cookies = withField(r.Cookies, c.Name, c)
+	}
+	return r
+}
+
+// withField adds a header or a cookie, unless it was read before.
+func withField(fields []Field, name string, v scripting.NamedValue) []Field {
+	if slices.ContainsFunc(fields, func(f Field) bool { return f.Name == name }) {
+		return fields
+	}
+	return append(fields, Field{Name: name, Value: v.Value, Absent: !v.Present, Hidden: Hidden(v.Value)})
+}
+
+// listed returns a copy of names, which is nil only if the call did not list them.
+func listed(n *scripting.Inputs, bit scripting.Properties, names []string) []string {
+	if n.Has&bit == 0 {
+		return nil
+	}
+	return append([]string{}, names...)
+}
+
+// An Input is one thing that a script has read.
+type Input struct {
+	What   string // as in the script: req.path, req.headers['x-beta']
+	Value  string
+	Absent bool // the request did not have it
+	Hidden bool // Value is a hash, or contains one
+}
+
+// Inputs returns everything that the call has read, except for [Entry.Clusters].
+func (e *Entry) Inputs() []Input {
+	var all []Input
+	add := func(read bool, what, value string, absent bool) {
+		if read {
+			all = append(all, Input{what, value, absent, Hidden(value)})
+		}
+	}
+	r := &e.Read
+	for _, p := range properties {
+		add(*p.recorded(r) != nil, p.name, valueOf(*p.recorded(r)), false)
+	}
+	for _, t := range r.Tokens {
+		add(true, "req.token('"+t.Name+"')", t.Claims, t.Claims == "")
+	}
+	for _, a := range r.Asked {
+		add(true, "ctx.ask('"+a.Cluster+"') "+a.Method+" "+a.Path, a.Answer, false)
+	}
+	for _, f := range r.Headers {
+		add(true, "req.headers['"+f.Name+"']", f.Value, f.Absent)
+	}
+	for _, f := range r.Cookies {
+		add(true, "req.cookies['"+f.Name+"']", f.Value, f.Absent)
+	}
+	tls, _ := json.Marshal(r.TLS) // cannot fail for strings
+	add(r.TLS != nil || r.Cleartext, "req.tls", string(tls), r.Cleartext)
+	add(r.ID, "req.id", e.ID, false)
+	add(r.HeaderNames != nil, "the names of req.headers", strings.Join(r.HeaderNames, ", "), len(r.HeaderNames) == 0)
+	add(r.CookieNames != nil, "the names of req.cookies", strings.Join(r.CookieNames, ", "), len(r.CookieNames) == 0)
+	add(e.ClusterNames != nil, "the names of ctx.clusters", strings.Join(e.ClusterNames, ", "), false)
+	add(r.Now, "ctx.now", e.At.UTC().Format("2006-01-02T15:04:05.000Z"), false)
+	add(e.Seed != 0, randomNumber, "seed "+strconv.FormatUint(e.Seed, 10), false)
+	add(len(e.UUIDs) > 0, "crypto.randomUUID", strings.Join(e.UUIDs, ", "), false)
+	return all
+}
+
+// Request returns the request as far as it was recorded.
+func (e *Entry) Request() scripting.Request { return request{e} }
+
+// A request is the request of an entry. It implements [scripting.Request]. Properties
+// that were not recorded are empty.
+type request struct{ *Entry }
+
+func valueOf(value *string) string {
+	if value == nil {
+		return ""
+	}
+	return *value
+}
+
+func (r request) Method() string   { return valueOf(r.Read.Method) }
+func (r request) Path() string     { return valueOf(r.Read.Path) }
+func (r request) RawQuery() string { return valueOf(r.Read.Query) }
+func (r request) Host() string     { return valueOf(r.Read.Host) }
+func (r request) Scheme() string   { return valueOf(r.Read.Scheme) }
+func (r request) IP() string       { return valueOf(r.Read.IP) }
+func (r request) ID() string       { return r.Entry.ID }
+func (r request) Listener() string { return valueOf(r.Read.Listener) }
+
+func (r request) TLS() *scripting.TLS { return r.Read.TLS }
+
+// RecordedBody implements [scripting.RecordedBody].
+func (r request) RecordedBody(form bool) (text string, known bool) {
+	part := r.Read.JSON
+	if form {
+		part = r.Read.Form
+	}
+	return valueOf(part), part != nil
+}
+
+// Claims implements [scripting.TokenHolder].
+func (r request) Claims(token string) (claims string, known bool) {
+	for _, t := range r.Read.Tokens {
+		if t.Name == token {
+			return t.Claims, true
+		}
+	}
+	return "", false
+}
+
+// Header implements scripting.Request. The Cookie field is composed of the recorded
+// cookies.
+func (r request) Header(name string) (string, bool) {
+	if f, ok := find(r.Read.Headers, name); ok {
+		return f.Value, !f.Absent
+	}
+	if !strings.EqualFold(name, "cookie") {
+		return "", false
+	}
+	var pairs []string
+	for _, c := range r.Read.Cookies {
+		if !c.Absent {
+			pairs = append(pairs, c.Name+"="+c.Value)
+		}
+	}
+	for _, name := range r.Read.CookieNames {
+		if _, ok := find(r.Read.Cookies, name); !ok {
+			pairs = append(pairs, name+"=")
+		}
+	}
+	return strings.Join(pairs, "; "), pairs != nil
+}
+
+func (r request) HeaderNames() []string { return r.Read.HeaderNames }

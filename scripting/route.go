@@ -1,0 +1,148 @@
+package scripting
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dop251/goja"
+
+	"outrider/scripting/internal/chars"
+	"outrider/scripting/internal/decision"
+	"outrider/scripting/internal/input"
+	"outrider/scripting/internal/jsvalue"
+)
+
+// Route runs the script for r and returns its decision. It runs on the caller's
+// goroutine and takes at most the timeout to acquire a runtime, then at most
+// [LongestCall], with one exception: a long-running built-in function of the engine cannot
+// be interrupted, and Route returns only after it. The runtime has been replaced by then,
+// and r is not used after the deadline, so a caller that must continue may do so on
+// another goroutine and ignore the late decision.
+func (s *Script) Route(r Request) Decision { return s.route(r, new(pendingCall)) }
+
+// RouteWith is Route with the time, randomness or cluster health of another moment.
+func (s *Script) RouteWith(r Request, m CallOptions) Decision {
+	return s.route(r, &pendingCall{State: input.State{CallOptions: m}})
+}
+
+// RouteOnce is RouteWith in a runtime that is discarded afterwards. If a script is
+// called only this way, each call gets a runtime without state from earlier calls.
+func (s *Script) RouteOnce(r Request, m CallOptions) Decision {
+	return s.route(r, &pendingCall{State: input.State{CallOptions: m}, once: true})
+}
+
+// maxRuns limits how often route runs for one request.
+const maxRuns = 8
+
+// route runs the script. A call that reads an input which is not there yet ends, and runs again when it
+// is: meanwhile others can use the runtime.
+func (s *Script) route(r Request, c *pendingCall) Decision {
+	for runs := 1; ; runs++ {
+		d, wanted := s.routeNow(r, c)
+		if wanted == nil {
+			return d
+		}
+		if runs == maxRuns {
+			return s.fail(Exception, fmt.Errorf("%s: route waits for more than %d inputs in sequence", s.source.Name, maxRuns-1))
+		}
+		if refused := wanted.Await(c.Awaited, r, s.sources()); refused != nil {
+			return Decision{Respond: refused, Outcome: Responded, Rule: "request body"}
+		}
+	}
+}
+
+func (s *Script) sources() input.Sources {
+	return input.Sources{Ask: s.options.Ask, VerifyToken: s.options.VerifyToken}
+}
+
+// routeNow runs the script with what is there of the request. If it wants an input, it has prepared c
+// for the next run.
+func (s *Script) routeNow(r Request, c *pendingCall) (d Decision, wanted input.Wanted) {
+	if s.plain != nil {
+		if d, ok, wanted := s.plain.Route(r, &c.State); ok || wanted != nil {
+			return d, wanted
+		}
+	}
+	if p, ok := r.(Preparer); ok {
+		p.BeforeLongCall()
+	}
+	rt := s.acquire()
+	if rt == nil {
+		return s.fail(Busy, fmt.Errorf("%s: too many concurrent calls: no runtime was free within %v", s.source.Name, s.options.Timeout)), nil
+	}
+	s.watch()
+	limit := s.regexpLimitOfCall()
+	d, wanted = rt.call(r, c)
+	return s.finish(rt, d, c.once, limit), wanted
+}
+
+// finish releases the runtime after a call, and returns the decision, unless the deadline or the limit
+// of regular expressions has passed.
+func (s *Script) finish(rt *runtime, d Decision, once bool, limit time.Time) Decision {
+	expired := hasPassed(limit)
+	once = once || expired
+	if (once && s.retireAfterCall(rt) || !once && s.release(rt)) && !expired {
+		return d
+	}
+	if d.Outcome == Timeout || errors.Is(d.Err, errMemory) { // says where in the script
+		return d
+	}
+	return s.fail(Timeout, s.deadlineError("route", ""))
+}
+
+func (s *Script) deadlineError(what, where string) error {
+	if where == "" {
+		where = s.source.Name
+	}
+	return fmt.Errorf("%s: %s ran past its deadline of %v", where, what, s.options.Timeout)
+}
+
+// fail returns the decision that on_error prescribes for a failed call.
+func (s *Script) fail(outcome Outcome, err error) Decision {
+	return Decision{Cluster: s.options.OnError, Outcome: outcome, Err: err}
+}
+
+// decide converts the return value of route into a decision. Getters and proxies of the
+// script may run.
+func (rt *runtime) decide(returned goja.Value) (d Decision) {
+	err := decision.Read(&d, jsvalue.FromEngine(returned), rt)
+	if err == nil {
+		if rt.isTraced() {
+			rt.traceChoices("", returned, &d)
+		}
+		return d
+	}
+	outcome := BadReturn
+	if errors.Is(err, input.ErrNoCluster) {
+		outcome = UnknownCluster
+	}
+	failed := rt.script.fail(outcome, fmt.Errorf("%s: %w", rt.script.source.Name, err))
+	failed.Rule, failed.Fault = d.Rule, d.Fault
+	return failed
+}
+
+// Usable implements [decision.Call].
+func (rt *runtime) Usable(cluster string) (bool, error) {
+	if healthy, _, ok := rt.healthOf(cluster); ok {
+		return healthy > 0, nil
+	}
+	rt.unknown = chars.ShortName(cluster)
+	return false, input.NoCluster(cluster, rt.script.options.Clusters)
+}
+
+// warnOfUnknown logs each unknown name once per minute.
+func (s *Script) warnOfUnknown(cluster string, err error) {
+	if _, due := s.throttle.Due("cluster " + cluster); !due {
+		return
+	}
+	if !strings.Contains(err.Error(), strconv.Quote(cluster)) { // it was masked
+		cluster = "hidden"
+	}
+	s.log.WithField("cluster", cluster).Warn(err)
+}
+
+// DefaultCluster implements [decision.Call].
+func (rt *runtime) DefaultCluster() string { return rt.script.options.DefaultCluster }
