@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"math/rand/v2"
+	"sync/atomic"
 	"time"
 
 	"outrider/scripting"
@@ -14,19 +15,17 @@ type Answer struct {
 	Script, Version string
 	Decision        scripting.Decision
 	Shown           scripting.Decision // Decision with hashes in place of credentials
-	Said            []string           // console output
+	Said            []string           // console output, with the same hashes
 	Took            time.Duration      // duration of the first call in a new runtime
 	Place           string             // file:line:column of the return statement; empty if there is none or its source is unknown
-	Read            record.Entry       // the inputs that the script read; hashes in place of credentials
+	Trace           *scripting.Trace   // nil if the call did not end
+	Read            record.Entry       // what the script read and returned; hashes in place of credentials
 }
 
 // Ask runs a script on one request, in runtimes of its own, so that nothing is counted or
 // recorded. The script runs twice with the same inputs, the second time to find the return
 // statement.
 func Ask(s cases.Subject, r scripting.Request, m scripting.CallOptions) (*Answer, error) {
-	if m.Now.IsZero() {
-		m.Now = time.Now()
-	}
 	if m.Seed == 0 {
 		m.Seed = rand.Uint64() | 1
 	}
@@ -37,9 +36,7 @@ func Ask(s cases.Subject, r scripting.Request, m scripting.CallOptions) (*Answer
 	}
 	defer bench.Close()
 	a.Version = bench.Version()
-	began := time.Now()
-	a.Decision, a.Said = bench.Route(r, m)
-	a.Took = time.Since(began)
+	a.route(bench, r, m, s.Options.Env)
 
 	s.Options.TraceReturns = true
 	placing, err := cases.NewHarness(s)
@@ -47,17 +44,33 @@ func Ask(s cases.Subject, r scripting.Request, m scripting.CallOptions) (*Answer
 		return nil, err
 	}
 	defer placing.Close()
-	ring := record.NewRing(1)
-	m.OnCall = func(n *scripting.Inputs, d scripting.Decision) {
-		a.Place = n.Place
-		ring.Add(a.Version, n, d)
-	}
+	m.Now, m.OnCall = a.Read.At, func(n *scripting.Inputs, _ scripting.Decision) { a.Place, a.Trace = n.Place, n.Trace }
 	placing.Route(r, m)
-	if entries := ring.Entries(); len(entries) > 0 {
-		a.Read = entries[0]
-	}
-	a.Shown = ring.Redact(a.Decision, s.Options.Env)
 	return a, nil
+}
+
+// route runs the script, and fills in what it has read, returned and printed.
+func (a *Answer) route(bench *cases.Harness, r scripting.Request, m scripting.CallOptions, env map[string]string) {
+	type report struct {
+		at     time.Time
+		entry  record.Entry
+		masker *record.Masker // knows the credentials that the call has read
+	}
+	var reported atomic.Pointer[report] // a call that was abandoned reports late or never
+	m.OnCall = func(n *scripting.Inputs, d scripting.Decision) {
+		at, masker := time.Now(), record.NewMasker(env)
+		reported.Store(&report{at, masker.Entry(a.Version, n, d), masker})
+	}
+	began := time.Now()
+	if a.Decision, a.Said = bench.Route(r, m); reported.Load() == nil {
+		m.OnCall(new(scripting.Inputs), a.Decision)
+	}
+	call := reported.Load()
+	a.Took, a.Read, a.Shown = call.at.Sub(began), call.entry, call.masker.Decision(a.Decision)
+	a.Read.Decision, a.Read.Effects = record.DecisionOf(a.Shown), record.Effects(a.Shown)
+	for i, line := range a.Said {
+		a.Said[i] = call.masker.Text(line)
+	}
 }
 
 // Ask runs the active version on a hypothetical request with the current state of the
@@ -71,24 +84,31 @@ func (v *Versions) Ask(r scripting.Request, replies map[string]string) (*Answer,
 
 // Place returns where the script returned a recorded decision, as file:line:column. It is
 // empty if the version is no longer retained or now decides otherwise.
-func (v *Versions) Place(e *record.Entry) string {
+func (v *Versions) Place(e *record.Entry) string { return v.Retrace(e).Place }
+
+// Retrace repeats a recorded decision with [scripting.Options.TraceReturns]. The result is empty
+// in the same cases as that of Place.
+func (v *Versions) Retrace(e *record.Entry) record.Replay {
 	v.changing.Lock()
 	from := v.history.last(func(r *retained) bool { return r.hash == e.Version })
 	v.changing.Unlock()
 	if from == nil {
-		return ""
+		return record.Replay{}
 	}
 	options := v.routing.Load().active.settings.scripting(&from.snapshot)
 	options.Log, options.Clusters, options.Workers = new(logCapture).logger(), v.options.Clusters, 1
 	options.TraceReturns, options.Patient = true, true
 	script, err := scripting.Load(from.snapshot.source(), options)
 	if err != nil {
-		return ""
+		return record.Replay{}
 	}
 	defer script.Close()
 	again := e.Replay(script, v.options.Clusters)
-	if again.Decision != e.Decision {
-		return ""
+	if record.Hidden(e.Decision.Rule + e.Decision.Error) { // their hashes cannot be repeated
+		again.Decision.Rule, again.Decision.Error = e.Decision.Rule, e.Decision.Error
 	}
-	return again.Place
+	if again.Decision != e.Decision {
+		return record.Replay{}
+	}
+	return again
 }

@@ -18,7 +18,7 @@ type ban struct {
 }
 
 func (b *ban) Error() string {
-	return fmt.Sprintf("version %s was taken back (%s): it stays out until its code changes, or until `outrider reload`", b.Hash, b.Why)
+	return fmt.Sprintf("version %s was rolled back (%s): it stays inactive until its code changes, or until `outrider reload`", b.Hash, b.Why)
 }
 
 func (b *ban) applies(to identity) bool {

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -27,7 +28,7 @@ func pollInterval(files int) time.Duration { return pollEvery + time.Duration(fi
 func (v *Versions) Run(ctx context.Context) {
 	w, err := watch.New()
 	if err != nil {
-		v.log.WithError(err).Warn("file system events are not available: a changed script is noticed a little later")
+		v.log.WithError(err).Warn("file system notifications are unavailable; script changes take a little longer to be noticed")
 	}
 	defer w.Close()
 	var beside sync.WaitGroup
@@ -71,7 +72,7 @@ func (v *Versions) activateFiles() {
 	})
 	if err != nil {
 		active := v.routing.Load().active
-		v.log.WithField("script", active.name()).Errorf("script refused, %s stays: %v", active.hash, err)
+		v.log.WithField("script", active.name()).Errorf("script refused, keeping %s: %v", active.hash, err)
 		return
 	}
 	candidate.Activate()
@@ -127,6 +128,7 @@ func (v *Versions) prepare(s Settings, build builder) (*Candidate, error) {
 	c := &Candidate{versions: v, build: build, settings: s}
 	if err := c.make(); err != nil {
 		v.report(err)
+		v.noteRefusal(s, err)
 		return nil, err
 	}
 	return c, nil
@@ -191,7 +193,7 @@ func (c *Candidate) Activate() {
 	v.keepDecisions(c.settings.Record)
 	active := v.routing.Load().active
 	if c.fault != nil {
-		v.log.WithField("script", active.name()).Errorf("script refused, %s stays: %v", active.hash, c.fault)
+		v.log.WithField("script", active.name()).Errorf("script refused, keeping %s: %v", active.hash, c.fault)
 	}
 	switch {
 	case c.next == nil:
@@ -201,7 +203,7 @@ func (c *Candidate) Activate() {
 		v.renew(c.next)
 		v.report(c.fault)
 	default:
-		v.wasRolledBack = false
+		v.wasRolledBack, v.refusal = false, nil
 		v.install(c.next)
 		v.report(c.fault)
 		v.saveState()
@@ -213,7 +215,9 @@ func (c *Candidate) Activate() {
 // details returns the rest of the log line, in parentheses.
 func (c *Candidate) details() string {
 	var all []string
-	if n := c.next.tests; n > 0 {
+	if n := c.next.tests; n == 1 {
+		all = append(all, "1 test")
+	} else if n > 1 {
 		all = append(all, fmt.Sprintf("%d tests", n))
 	}
 	if c.compared.Compared > 0 {
@@ -231,71 +235,57 @@ func (v *Versions) renew(next *version) {
 	now := *v.routing.Load()
 	next.retained = now.active.retained
 	now.active = next
-	if now.fallback != nil {
-		now.fallback = v.withSettings(now.fallback)
+	next.guard = next.isGuard()
+	now.fallbacks = slices.Clone(now.fallbacks)
+	for i, fallback := range now.fallbacks {
+		now.fallbacks[i] = v.withSettings(fallback)
 	}
 	v.use(&now)
 }
 
 // install makes another version the active one. It is on probation, unless it is trusted or
-// there is no good version to fall back to.
+// there is no earlier version to compare it with.
 func (v *Versions) install(next *version) {
-	now := v.routing.Load()
-	if good := now.fallback; good != nil && good != next && good.hash == next.hash { // an edit was reverted
-		next.retained = good.retained
-	}
 	to := &routing{active: next, since: time.Now()}
+	if known := v.history.reverted(next.hash); known != nil && known != next.retained {
+		next.retained = known
+	}
+	if next.saved.IsZero() {
+		next.saved = to.since
+	}
+	next.retained.since, next.guard = to.since, next.isGuard()
 	if next.standing != trusted {
-		to.fallback = v.fallbackFor(next)
+		to.fallbacks = v.loadFallbacks(next.retained)
 	}
-	if to.fallback == nil {
+	if len(v.history) == 0 || to.fallbacks == nil && !next.guard {
 		next.standing = trusted
-		v.history = v.history.add(next.retained)
-	} else {
-		to.probation = newProbation(next.settings.Probation, to.since, to.fallback.calls.baseline())
-		v.history = v.history.add(next.retained, to.fallback.retained)
 	}
-	next.retained.since = to.since
+	if next.standing != trusted {
+		to.probation = newProbation(next.settings.Probation, to.since, to.reference().calls.baseline())
+	}
+	v.history = v.history.add(next.retained, append(v.fallbacksFor(next.retained), v.history.good())...)
 	v.bans = v.bans.lift(next.snapshot.identity())
 	v.use(to)
 }
 
-// fallbackFor returns the last good version other than next; nil if there is none.
-func (v *Versions) fallbackFor(next *version) *version {
-	now := v.routing.Load()
-	for _, s := range []*version{now.active, now.fallback} {
-		if s != nil && s.standing == trusted && s.hash != next.hash && !s.quarantined.Load() {
-			return s
-		}
-	}
-	r := v.history.last(func(r *retained) bool {
-		return r.standing == trusted && r.hash != next.hash && (now.active == nil || r != now.active.retained)
-	})
-	if r == nil {
-		return nil
-	}
-	good, err := v.loadRetained(v.settings, r)
-	if err != nil {
-		v.log.WithFields(logrus.Fields{"script": r.snapshot.Name, "version": r.hash}).
-			Errorf("the last good version no longer loads, and cannot decide when the new one fails: %v", err)
-		return nil
-	}
-	return good
-}
-
 // use makes requests use other versions, and closes those that are no longer used.
-func (v *Versions) use(next *routing) {
-	old := v.routing.Swap(next)
-	for _, s := range []*version{old.active, old.fallback} {
-		if s != nil && !next.uses(s) {
+func (v *Versions) use(next *routing) { v.discard(v.routing.Swap(next).versions()...) }
+
+// discard closes versions, except those in use.
+func (v *Versions) discard(all ...*version) {
+	used := v.routing.Load().versions()
+	for _, s := range all {
+		if !slices.Contains(used, s) {
 			v.retire(s)
 		}
 	}
 }
 
-func (v *Versions) retire(old *version) {
-	if old != nil {
-		v.tasks.Go(old.script.Close)
+func (v *Versions) retire(all ...*version) {
+	for _, old := range all {
+		if old != nil {
+			v.tasks.Go(old.script.Close)
+		}
 	}
 }
 

@@ -39,7 +39,7 @@ func (v *Versions) compare(next *scripting.Script) comparison {
 			continue
 		}
 		c.failures.add(e, replayed.Decision)
-		if good := now.good(); good != nil && failsClient(e.Replay(good.script, clusters).Decision) {
+		if failsClient(e.Replay(now.reference().script, clusters).Decision) {
 			continue
 		}
 		c.failing++
@@ -54,7 +54,7 @@ func (v *Versions) compare(next *scripting.Script) comparison {
 func (c *comparison) fault(name string, s Settings) error {
 	switch {
 	case c.failing >= minFailing && 2*c.failing > c.Compared:
-		return fmt.Errorf("%s: %d of the last %d requests would fail, such as with: %s", name, c.failing, c.Compared, c.example)
+		return fmt.Errorf("%s: %d of the last %d requests would fail, for example: %s", name, c.failing, c.Compared, c.example)
 	case c.Share() > s.MaxMoved:
 		return fmt.Errorf("%s: %s; script.max_moved is %g%%", name, c.String(), 100*s.MaxMoved)
 	}

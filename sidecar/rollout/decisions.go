@@ -22,9 +22,9 @@ func (v *Versions) keepDecisions(n int) {
 }
 
 // note records a decision.
-func (v *Versions) note(hash string, n *scripting.Inputs, d scripting.Decision) {
+func (v *Versions) note(hash string, secrets record.Secrets, n *scripting.Inputs, d scripting.Decision) {
 	if ring := v.records.Load(); ring != nil {
-		ring.Add(hash, n, d)
+		ring.AddWith(hash, secrets, n, d)
 	}
 }
 
@@ -50,4 +50,23 @@ func (v *Versions) Decision(id string) (record.Entry, bool) {
 		return ring.Find(id)
 	}
 	return record.Entry{}, false
+}
+
+// DecisionsOn returns the recorded decisions on all requests with this id, the oldest first. v may be nil.
+func (v *Versions) DecisionsOn(id string) []record.Entry {
+	if v == nil {
+		return nil
+	}
+	if ring := v.records.Load(); ring != nil {
+		return ring.FindAll(id)
+	}
+	return nil
+}
+
+// Mask returns a text, such as a path, with hashes in place of the secrets of ctx.env. v may be nil.
+func (v *Versions) Mask(text string) string {
+	if v == nil {
+		return text
+	}
+	return v.routing.Load().active.mask(text)
 }

@@ -82,7 +82,7 @@ func (v *Versions) Try(text []byte) Verdict {
 }
 
 // ErrChanged is returned by Save if the file has changed since the edited text was read.
-var ErrChanged = errors.New("the script's file has changed since it was opened: open it again")
+var ErrChanged = errors.New("the script file has changed since it was opened; open it again")
 
 // Save writes the script's file and activates the result. base is the hash of the text that
 // was edited.
@@ -102,7 +102,7 @@ func (v *Versions) Save(text []byte, base string) error {
 	v.changing.Unlock()
 	candidate, err := v.Prepare(settings)
 	if err != nil {
-		return fmt.Errorf("saved but refused, %s stays: %w", v.routing.Load().active.hash, err)
+		return fmt.Errorf("saved but refused, keeping %s: %w", v.routing.Load().active.hash, err)
 	}
 	candidate.Activate()
 	return nil

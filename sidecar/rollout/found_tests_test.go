@@ -26,7 +26,7 @@ func TestTestsNextToTheScriptRefuseAChange(t *testing.T) {
 	tests, option := besides(t)
 	s := open(t, always("two"), option).watched()
 	s.write(always("one"))
-	s.await("it is refused", func() bool { return s.log.count("stays: 1 of 1 test failed") == 1 })
+	s.await("it is refused", func() bool { return s.log.count("keeping "+s.Status().Version+": 1 of 1 test failed") == 1 })
 	if got := s.decides("/"); got != "two" {
 		t.Errorf("it decides %s", got)
 	}
@@ -63,4 +63,15 @@ func TestAnEmptyListTurnsTheTestsNextToTheScriptOff(t *testing.T) {
 	s := open(t, always("two"), option, func(with *setup) { with.settings.Tests = []string{} }).watched()
 	s.write(always("one"))
 	s.awaitDecision("one")
+}
+
+func TestTestsForAnotherRunnerDoNotRefuseAChange(t *testing.T) {
+	table, option := besides(t)
+	must(t, os.WriteFile(strings.TrimSuffix(table, ".yaml")+".js", []byte("import test from 'node:test';\ntest('x', () => {});\n"), 0o600))
+	s := open(t, always("two"), option).watched()
+	s.write(always("one"))
+	s.await("the table still refuses it", func() bool { return s.log.count("keeping "+s.Status().Version+": 1 of 1 test failed") == 1 })
+	must(t, os.WriteFile(table, []byte("- { request: GET /, expect: one }\n"), 0o600))
+	s.awaitDecision("one")
+	s.await("the log names the file", func() bool { return s.log.count(`route.test.js imports "node:test"`) > 0 })
 }

@@ -105,7 +105,7 @@ func TestAVersionUnderWhichMostRequestsWouldFailIsRefusedWithTheirNumber(t *test
 	}
 	s.write("function route(req) { return req.path === '/1' ? 'one' : req.no.thing; }")
 	s.await("it is refused", func() bool {
-		return s.log.count("7 of the last 10 requests would fail, such as with: route.js:1:") == 1
+		return s.log.count("7 of the last 10 requests would fail, for example: route.js:1:") == 1
 	})
 	if got := s.decides("/0"); got != "two" {
 		t.Errorf("it decides %s", got)
@@ -231,7 +231,7 @@ func TestOnlyNewCodeOrAnOperatorLiftsABan(t *testing.T) {
 	must(t, s.Rollback(""))
 
 	write(`{ "to": "two", "more": 1 }`)
-	s.await("the new data is refused", func() bool { return s.log.count("script refused, "+good+" stays") == 1 })
+	s.await("the new data is refused", func() bool { return s.log.count("script refused, keeping "+good) == 1 })
 	settings := with.settings
 	settings.Timeout *= 2
 	candidate, err := s.Prepare(settings)

@@ -13,6 +13,7 @@ import (
 	"github.com/sirupsen/logrus"
 	"go.uber.org/goleak"
 
+	"outrider/integration/tools/poll"
 	"outrider/scripting"
 	"outrider/sidecar/rollout"
 )
@@ -169,10 +170,8 @@ func name(d rollout.Decision) string {
 
 func (s *site) await(what string, is func() bool) {
 	s.t.Helper()
-	for deadline := time.Now().Add(patience); !is(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			s.t.Fatalf("not in time: %s\n%s", what, s.log)
-		}
+	if !poll.Within(patience, is) {
+		s.t.Fatalf("not in time: %s\n%s", what, s.log)
 	}
 }
 

@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -29,16 +30,24 @@ type retained struct {
 	snapshot snapshot
 	hash     string
 	calls    *callCounts
+	saved    time.Time // when the files last made it a new version
 
 	// guarded by Versions.changing
 	since    time.Time // last activation
 	standing standing
 	why      string // it was rolled back
+	guard    bool   // when it was last loaded; see scripting.Access
 }
 
 // failedOnProbation reports whether the version failed before it was trusted.
 func (r *retained) failedOnProbation() bool {
 	return r.standing == unproven && r.calls.failed() > 0
+}
+
+// hasWorked reports whether the version has decided requests, has never failed, and was not rolled
+// back.
+func (r *retained) hasWorked() bool {
+	return r.standing != rolledBack && r.calls.total() > r.calls[scripting.Busy].Load() && r.calls.failed() == 0
 }
 
 // callCounts counts the decisions of a version by outcome.
@@ -106,13 +115,42 @@ func (h history) size() (n int) {
 	return n
 }
 
+// active returns the version that was activated last, or nil.
+func (h history) active() *retained { return h.last(func(*retained) bool { return true }) }
+
+// good returns the last good version, or nil.
+func (h history) good() *retained {
+	return h.last(func(r *retained) bool { return r.standing == trusted })
+}
+
+// reverted returns the version to which an edit goes back, if that keeps its standing: the last good
+// one, or an unproven one that has worked. Otherwise it returns nil.
+func (h history) reverted(hash string) *retained {
+	return h.last(func(r *retained) bool {
+		return r.hash == hash && (r == h.good() || r.standing == unproven && r.hasWorked())
+	})
+}
+
 // previous returns the version that was active before the current one, or nil. It skips
-// versions that were rolled back or that failed on probation.
+// versions that were rolled back or that failed on probation, but no guard in favour of a version
+// without a check.
 func (h history) previous() *retained {
 	if len(h) == 0 {
 		return nil
 	}
-	return h[:len(h)-1].last(func(r *retained) bool { return r.standing != rolledBack && !r.failedOnProbation() })
+	var guard *retained
+	for _, r := range slices.Backward(h[:len(h)-1]) {
+		switch {
+		case r.standing == rolledBack:
+		case !r.failedOnProbation() && r.guard:
+			return r
+		case !r.failedOnProbation():
+			return cmp.Or(guard, r)
+		case r.guard:
+			guard = cmp.Or(guard, r)
+		}
+	}
+	return guard
 }
 
 func (h history) last(matches func(*retained) bool) *retained {
@@ -139,9 +177,9 @@ func (h history) find(name string) (*retained, error) {
 	case 1:
 		return found[0], nil
 	case 0:
-		return nil, fmt.Errorf("version %q is not retained; there are %s", name, h.names(""))
+		return nil, fmt.Errorf("version %q is not retained; available versions: %s", name, h.names(""))
 	}
-	return nil, fmt.Errorf("version %q is ambiguous; there are %s", name, h.names(""))
+	return nil, fmt.Errorf("version %q is ambiguous; available versions: %s", name, h.names(""))
 }
 
 // names lists the versions except the active one.

@@ -9,10 +9,10 @@ import (
 	"outrider/scripting"
 )
 
-// ProbationRules define when a new version is trusted, and when it is taken back. The fields
+// ProbationRules define when a new version is trusted, and when it is rolled back. The fields
 // are those of script.rollback.
 type ProbationRules struct {
-	ErrorRate float64       // share of failed calls above which a version is taken back, 0 to 1
+	ErrorRate float64       // share of failed calls above which a version is rolled back, 0 to 1
 	MinErrors int           // failed calls, from at least two clients, that are necessary for that
 	Window    time.Duration // minimum duration of probation
 }
@@ -20,7 +20,7 @@ type ProbationRules struct {
 const (
 	probationCalls = 1000 // calls after which probation may end
 	minTimeouts    = 3    // calls past the deadline that take a version back, whatever their clients
-	worse          = 2    // a version is taken back only if its error rate is this many times that of the version before
+	worse          = 2    // a version is rolled back only if its error rate is this many times that of the version before
 )
 
 // A probation counts the calls of a new version and judges them.
@@ -61,7 +61,7 @@ func newProbation(rules ProbationRules, began time.Time, before float64) *probat
 }
 
 // observe counts a call. The client and the request are given as hashes. It reports whether
-// the version must be taken back.
+// the version must be rolled back.
 func (t *probation) observe(client, input uint64, d scripting.Decision) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -87,7 +87,7 @@ func (t *probation) observe(client, input uint64, d scripting.Decision) bool {
 // script runtime was free.
 func isVersionsFault(o scripting.Outcome) bool { return o.Failed() && o != scripting.Busy }
 
-// exceedsLimits reports whether the version must be taken back. Failures of a single client do
+// exceedsLimits reports whether the version must be rolled back. Failures of a single client do
 // not count, whatever their number, because its requests may be at fault. If all requests come
 // from one address, as behind some load balancers, failures of two different requests are
 // necessary.
@@ -107,7 +107,7 @@ func (t *probation) keepTimedOut(r *requestCopy) {
 	t.lateRequest = r
 }
 
-// timedOut returns a request on which a call timed out; nil if the version must be taken back
+// timedOut returns a request on which a call timed out; nil if the version must be rolled back
 // even without its timeouts.
 func (t *probation) timedOut() *requestCopy {
 	t.mu.Lock()
@@ -134,6 +134,16 @@ func (t *probation) extend(now time.Time) {
 	t.cleanSince, t.cleanCalls = now, 0
 }
 
+// extendIfFailing is called after a failure that no other version may cover. Clients can cause
+// some at any time, so only a share above the limit keeps the version on probation.
+func (t *probation) extendIfFailing(now time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if float64(t.errors) >= t.rules.ErrorRate*float64(t.calls) {
+		t.cleanSince, t.cleanCalls = now, 0
+	}
+}
+
 // isOver reports whether the version has passed its probation.
 func (t *probation) isOver(now time.Time) bool {
 	t.mu.Lock()
@@ -141,7 +151,7 @@ func (t *probation) isOver(now time.Time) bool {
 	return t.cleanCalls >= probationCalls && now.Sub(t.cleanSince) >= t.rules.Window
 }
 
-// hasFailed reports whether the version must be taken back.
+// hasFailed reports whether the version must be rolled back.
 func (t *probation) hasFailed() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

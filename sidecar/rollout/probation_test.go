@@ -76,7 +76,7 @@ func TestWhenAVersionIsTakenBack(t *testing.T) {
 				}
 			}
 			if got != c.want {
-				t.Errorf("taken back: %v, want %v: %v", got, c.want, trial.reason())
+				t.Errorf("rolled back: %v, want %v: %v", got, c.want, trial.reason())
 			}
 		})
 	}

@@ -12,9 +12,9 @@ import (
 )
 
 var (
-	errStuck      = fmt.Errorf("more than %d of its calls are in built-ins that do not end", maxStuck)
+	errStuck      = fmt.Errorf("more than %d of its calls are stuck in built-in functions", maxStuck)
 	errByHand     = errors.New("by hand")
-	errNoPrevious = errors.New("there is no version before this one that worked")
+	errNoPrevious = errors.New("there is no earlier version that worked")
 )
 
 // judge takes the active version back if it fails too often or if its calls do not end, and
@@ -25,22 +25,23 @@ func (v *Versions) judge() {
 	now := v.routing.Load()
 	switch stuck := now.active.recentlyStuck(); {
 	case stuck > maxStuck:
-		if good := v.fallbackFor(now.active); good != nil {
-			v.rollBack(good, errStuck)
+		if earlier := v.replacementFor(now.active.retained); earlier != nil {
+			v.rollBack(earlier, errStuck)
 		} else {
 			v.quarantine(now.active)
 		}
 	case stuck == 0 && now.active.quarantined.Load():
 		v.endQuarantine(now.active)
 	case now.probation == nil:
-	case now.probation.hasFailed() && now.confirmsFailure():
-		v.rollBack(now.fallback, now.probation.reason())
+	case now.probation.hasFailed() && len(now.usableFallbacks()) > 0 && now.confirmsFailure():
+		v.rollBack(now.fallbacks[0], now.probation.reason())
 	case now.probation.isOver(time.Now()):
 		now.active.standing = trusted
 		v.use(&routing{active: now.active, since: now.since})
 		v.report(v.fault)
 		v.saveState()
 	}
+	v.saveProgress()
 }
 
 // confirmCalls is the number of calls that must time out again to confirm timeouts.
@@ -55,7 +56,7 @@ func (r *routing) confirmsFailure() bool {
 		return true
 	}
 	for range confirmCalls {
-		d := r.active.routeWithin(timedOut)
+		d := r.active.routeAside(*timedOut, nil)
 		if errors.Is(d.Err, errNoReturn) {
 			break // each further call could occupy another core
 		}
@@ -73,13 +74,13 @@ func (v *Versions) quarantine(active *version) {
 	}
 	v.report(errStuck)
 	v.log.WithFields(logrus.Fields{"script": active.name(), "version": active.hash}).
-		Errorf("script %s is not asked any more, script.on_error decides until the files change, or for a minute after its calls have ended: %v", active.hash, errStuck)
+		Errorf("script %s is disabled; script.on_error applies until the files change, or until a minute after its calls have returned: %v", active.hash, errStuck)
 }
 
 func (v *Versions) endQuarantine(active *version) {
 	active.quarantined.Store(false)
 	v.report(nil)
-	v.log.WithFields(logrus.Fields{"script": active.name(), "version": active.hash}).Infof("script %s is asked again: its calls have ended", active.hash)
+	v.log.WithFields(logrus.Fields{"script": active.name(), "version": active.hash}).Infof("script %s is enabled again: its calls have returned", active.hash)
 }
 
 // Rollback activates a version of the history. Without a name it is the one that was active
@@ -109,12 +110,12 @@ func (v *Versions) rollbackTarget(name string) (*retained, error) {
 	if name != "" {
 		to, err := v.history.find(name)
 		if err == nil && to.hash == active.hash {
-			return nil, fmt.Errorf("version %s is active already", to.hash)
+			return nil, fmt.Errorf("version %s is already active", to.hash)
 		}
 		return to, err
 	}
 	if v.wasRolledBack {
-		return nil, fmt.Errorf("the script was rolled back already, and %s is active; for another version write `outrider rollback VERSION`, with one of %s", active.hash, v.history.names(active.hash))
+		return nil, fmt.Errorf("the script was already rolled back, and %s is active; for another version, run `outrider rollback VERSION`, with one of %s", active.hash, v.history.names(active.hash))
 	}
 	to := v.history.previous()
 	if to == nil {
@@ -127,14 +128,14 @@ func (v *Versions) rollbackTarget(name string) (*retained, error) {
 func (v *Versions) rollBack(next *version, why error) {
 	bad := v.routing.Load().active
 	bad.standing, bad.why = rolledBack, why.Error()
-	v.install(next)
+	v.install(v.withSettings(next))
 	v.bans = v.bans.add(bad.retained, next.retained)
 	v.rollbacks.Add(1)
 	v.wasRolledBack = true
 	v.reportRollback()
 	v.saveState()
 	v.log.WithFields(logrus.Fields{"script": bad.name(), "version": next.hash, "undo": "outrider rollback " + bad.hash}).
-		Errorf("script %s taken back, %s is active again: %v", bad.hash, next.hash, why)
+		Errorf("script %s rolled back, %s is active again: %v", bad.hash, next.hash, why)
 }
 
 // undoRollback activates a version that was rolled back. It is on probation again.
@@ -149,7 +150,7 @@ func (v *Versions) undoRollback(next *version) {
 	v.reportRollback()
 	v.saveState()
 	v.log.WithFields(logrus.Fields{"script": next.name(), "version": next.hash, "undo": "outrider rollback " + old.hash}).
-		Warnf("script %s is active again, by hand: its rollback was undone", next.hash)
+		Warnf("script %s is active again: its rollback was undone manually", next.hash)
 }
 
 // reportRollback updates Status after another version than the one in the files was

@@ -47,7 +47,7 @@ func TestAVersionThatFailsForSeveralClientsIsTakenBack(t *testing.T) {
 		}
 	}
 	s.await("the version before is back", func() bool { return s.Status().Version == before })
-	if s.log.count("taken back, "+before+" is active again: 5 of ") != 1 {
+	if s.log.count("rolled back, "+before+" is active again: 5 of ") != 1 {
 		t.Error("it is not told")
 	}
 
@@ -56,7 +56,7 @@ func TestAVersionThatFailsForSeveralClientsIsTakenBack(t *testing.T) {
 	if got := s.Status().Version; got != before {
 		t.Errorf("it is taken up again: %s", got)
 	}
-	if fault := s.Status().Fault; fault == nil || !strings.Contains(fault.Error(), "was taken back (5 of ") || !strings.Contains(fault.Error(), "until its code changes") {
+	if fault := s.Status().Fault; fault == nil || !strings.Contains(fault.Error(), "was rolled back (5 of ") || !strings.Contains(fault.Error(), "until its code changes") {
 		t.Errorf("the status tells %v", fault)
 	}
 	s.write(strings.Replace(brokenForSome, "req.nothing.here", "'two'", 1))
@@ -75,8 +75,8 @@ func TestOneClientAloneDoesNotCauseARollback(t *testing.T) {
 	again := always("one") + " // a change that is seen proves that the rule has been asked"
 	s.write(again)
 	s.awaitDecision("one")
-	if n := s.log.count("taken back"); n != 0 {
-		t.Errorf("it was taken back:\n%s", s.log)
+	if n := s.log.count("rolled back"); n != 0 {
+		t.Errorf("it was rolled back:\n%s", s.log)
 	}
 }
 
@@ -155,7 +155,7 @@ func TestAVersionThatWasTakenBackDoesNotKeepOtherSettingsOut(t *testing.T) {
 	if d := s.Route(from(1, "/some/x")); d.Version != good || d.Cluster != "one" {
 		t.Errorf("%+v, and on_error says one", d)
 	}
-	if fault := s.Status().Fault; fault == nil || s.log.count("script refused, "+good+" stays") != 1 {
+	if fault := s.Status().Fault; fault == nil || s.log.count("script refused, keeping "+good) != 1 {
 		t.Errorf("that the files hold another version is not told: %v\n%s", fault, s.log)
 	}
 	s.reload(func(with *rollout.Settings) { with.OnError = "one" })
@@ -198,7 +198,7 @@ func TestAVersionWhoseCallsDoNotEndIsNotAskedAnyMore(t *testing.T) {
 	}
 	s.await("it is told", func() bool {
 		s.Route(from(1, "/some")) // on a busy machine, some find no runtime
-		return s.log.count("is not asked any more") == 1
+		return s.log.count("is disabled") == 1
 	})
 	if d := s.Route(from(1, "/")); d.Outcome != scripting.Busy || d.Cluster != "one" {
 		t.Errorf("it is asked still: %+v", d)

@@ -1,7 +1,6 @@
 package rollout
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
@@ -13,19 +12,20 @@ type routing struct {
 	active    *version
 	since     time.Time  // when active became active
 	probation *probation // nil if the active version is trusted
-	fallback  *version   // a good version that decides when the active one fails on probation; nil if there is none
+	fallbacks []*version // may decide when the active version fails on probation; see usableFallbacks
 }
 
-// good returns the version that is known to be good; nil if there is none.
-func (r *routing) good() *version {
-	if r.probation == nil {
-		return r.active
+// versions returns the active version and its fallbacks.
+func (r *routing) versions() []*version {
+	if r.active == nil {
+		return nil
 	}
-	return r.fallback
+	return append([]*version{r.active}, r.fallbacks...)
 }
 
-// uses reports whether a version may be called.
-func (r *routing) uses(v *version) bool { return v == r.active || v == r.fallback }
+// reference returns the most proven version. A new one is not blamed for the failures that it
+// shares with it.
+func (r *routing) reference() *version { return r.versions()[len(r.fallbacks)] }
 
 // A Decision is the decision of a version on one request.
 type Decision struct {
@@ -46,7 +46,7 @@ type Covered struct {
 	Err     error
 }
 
-// Route decides with the active version. If that fails on probation, the last good version
+// Route decides with the active version. If that fails on probation, a fallback
 // decides. The caller has to call Count. A request that may be taken away after Limit has a
 // method InTime, which claims it and reports whether it is still valid.
 func (v *Versions) Route(r scripting.Request) Decision {
@@ -60,51 +60,75 @@ func (v *Versions) Route(r scripting.Request) Decision {
 	} else {
 		d = now.active.decided(now.active.route(r))
 	}
-	if d.Covered == nil || d.Covered.Outcome != scripting.Timeout { // after a timeout r may no longer be valid
-		v.shadow.offer(r, &d.Decision)
-	}
+	v.shadow.offer(r, &d.Decision)
 	return d
 }
 
+// A pinner is a request that keeps a value from Route for Overdue, which may come after a rollback.
+type pinner interface {
+	Pin(any)
+	Pinned() any
+}
+
 func (v *Versions) routeOnProbation(now *routing, r scripting.Request) Decision {
+	if p, ok := r.(pinner); ok {
+		p.Pin(now)
+	}
 	client, input := clientOf(r), inputOf(r) // after a timeout r may no longer be valid
 	d := now.active.route(r)
-	if now.probation.observe(client, input, d) {
+	decided := now.active.decided(d)
+	if !d.Outcome.Failed() {
+		now.probation.observe(client, input, d)
+		return decided
+	}
+	replaceable := len(now.usableFallbacks()) > 0
+	if claim(r) { // else Overdue has decided
+		decided = now.cover(d, r)
+		if replaceable && decided.Covered == nil && now.active.isGuard() {
+			return decided // the fallbacks fail too: a rollback would only bring their rules back
+		}
+	}
+	if now.probation.observe(client, input, d) && replaceable {
 		v.requestJudgement()
 	}
-	if now.fallback == nil || !d.Outcome.Failed() {
-		return now.active.decided(d)
-	}
-	if late, ok := r.(interface{ InTime() bool }); ok && !late.InTime() {
-		return now.active.decided(d) // Overdue has decided
-	}
-	readBodyFor(now.fallback, r)
-	again := copyRequest(r)
-	again.patience = &patience{original: r}
-	if d.Outcome == scripting.Timeout {
-		now.probation.keepTimedOut(&again)
-	}
-	return now.cover(d, now.fallback.routeWithin(&again))
+	return decided
 }
 
-// readBodyFor reads the request body if a version may need it, which decides on a copy.
-func readBodyFor(v *version, r scripting.Request) {
-	if reader, ok := r.(scripting.BodyReader); ok && v.script.ReadsBody() {
-		_, _, _ = reader.ReadBody(func(part []byte) bool { return int64(len(part)) < reader.MaxBody() })
-	}
+// claim reports whether a request is still valid after a call. If so, it stays valid.
+func claim(r scripting.Request) bool {
+	late, ok := r.(interface{ InTime() bool })
+	return !ok || late.InTime()
 }
 
-// cover returns the decision of the fallback in place of a failure, unless it failed as well.
-func (r *routing) cover(failure, d scripting.Decision) Decision {
-	if d.Outcome.Failed() {
-		return r.active.decided(failure)
+// cover returns the decision of a fallback in place of a failure on probation, unless all of them
+// fail as well.
+func (r *routing) cover(failure scripting.Decision, request scripting.Request) Decision {
+	fallbacks := r.usableFallbacks()
+	if len(fallbacks) == 0 && isVersionsFault(failure.Outcome) {
+		r.probation.extendIfFailing(time.Now())
 	}
+	if len(fallbacks) > 0 && failure.Outcome == scripting.Timeout {
+		r.probation.keepTimedOut(new(copyRequest(request)))
+	}
+	for _, fallback := range fallbacks {
+		d := fallback.routeAside(copyRequest(request), request)
+		if !d.Outcome.Failed() {
+			return r.covered(failure, fallback.decided(d))
+		}
+		if fallback.isGuard() && d.Cluster == "" { // the faulty save may have lost the check
+			failure.Cluster = ""
+		}
+	}
+	return r.active.decided(failure)
+}
+
+// covered adds the failure of the active version to the decision of a fallback.
+func (r *routing) covered(failure scripting.Decision, d Decision) Decision {
 	if isVersionsFault(failure.Outcome) {
 		r.probation.extend(time.Now())
 	}
-	decided := r.fallback.decided(d)
-	decided.Covered = &Covered{r.active.hash, r.active, failure.Outcome, failure.Err}
-	return decided
+	d.Covered = &Covered{r.active.hash, r.active, failure.Outcome, failure.Err}
+	return d
 }
 
 // returnGrace is the time after its deadline that a script may need to stop.
@@ -122,41 +146,15 @@ func (s *version) limit() time.Duration {
 // the fallback decides on r, which must be valid until Overdue returns.
 func (v *Versions) Overdue(r scripting.Request) Decision {
 	now := v.routing.Load()
-	err := fmt.Errorf("%s: route did not return within %v", now.active.name(), v.Limit())
+	if p, ok := r.(pinner); ok && p.Pinned() != nil {
+		now = p.Pinned().(*routing)
+	}
+	err := fmt.Errorf("%s: route did not return within %v", now.active.name(), now.active.limit())
 	failure := now.active.fail(scripting.Timeout, err)
-	if now.fallback == nil {
+	if now.probation == nil {
 		return now.active.decided(failure)
 	}
-	again := copyRequest(r)
-	now.probation.keepTimedOut(&again)
-	return now.cover(failure, now.fallback.routeWithin(&again))
-}
-
-var (
-	errNoReturn   = errors.New("the version did not return in time")
-	errUnanswered = errors.New("the version asks another cluster (ctx.ask), for which there is no time left")
-)
-
-// routeWithin decides on a goroutine of its own, so that the caller can go on after the limit.
-func (s *version) routeWithin(r *requestCopy) scripting.Decision {
-	decided := make(chan scripting.Decision, 1)
-	go func() { decided <- s.route(r) }()
-	timer := time.NewTimer(s.limit())
-	defer timer.Stop()
-	for {
-		select {
-		case d := <-decided:
-			if r.unanswered {
-				return s.fail(scripting.Exception, errUnanswered)
-			}
-			return d
-		case <-timer.C:
-			if r.patience.end() {
-				return s.fail(scripting.Timeout, errNoReturn)
-			}
-			timer.Reset(s.limit())
-		}
-	}
+	return now.cover(failure, r)
 }
 
 // Count counts the decision that was used. It must be called once per request.

@@ -1,12 +1,10 @@
 package rollout
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -26,6 +24,7 @@ type Shadowing struct {
 
 const (
 	shadowQueue       = 256         // requests that may wait for the shadow; others are dropped
+	shadowBodies      = 4 << 20     // bytes of their bodies at which the queue is full
 	shadowLogInterval = time.Minute // how often changed results are logged
 )
 
@@ -37,6 +36,7 @@ type shadow struct {
 	options Options
 	on      atomic.Pointer[shadowScript] // nil for none
 	queue   chan shadowJob
+	queued  atomic.Int64 // bytes of the bodies in queue
 	counts  ShadowCounts
 
 	mu     sync.Mutex // guards the fields below
@@ -51,6 +51,7 @@ type ShadowCounts struct{ Same, Moved, Failed, Dropped atomic.Uint64 }
 type shadowScript struct {
 	script *scripting.Script
 	sample float64
+	mask   func(string) string
 }
 
 // A shadowJob is a sampled request with the decision that was used.
@@ -82,18 +83,33 @@ func (s *shadow) want(settings Settings) {
 // offer queues a request for the shadow script if it is part of the sample.
 func (s *shadow) offer(r scripting.Request, d *scripting.Decision) {
 	on := s.on.Load()
-	if on == nil || d.Outcome == scripting.Timeout || rand.Float64() >= on.sample {
+	if on == nil || d.Outcome == scripting.Timeout || rand.Float64() >= on.sample || !claim(r) {
 		return
 	}
 	if len(s.queue) == cap(s.queue) { // avoids a useless copy
 		s.counts.Dropped.Add(1)
 		return
 	}
-	select {
-	case s.queue <- shadowJob{copyRequest(r), record.DecisionOf(*d)}:
-	default:
-		s.counts.Dropped.Add(1)
+	request := copyRequest(r)
+	if !on.script.ReadsBody() {
+		request.body = nil
 	}
+	size := int64(len(request.body))
+	if s.queued.Add(size)-size > shadowBodies {
+		s.drop(size)
+		return
+	}
+	select {
+	case s.queue <- shadowJob{request, record.DecisionOf(*d)}:
+	default:
+		s.drop(size)
+	}
+}
+
+// drop counts a request for which the queue has no room.
+func (s *shadow) drop(bodySize int64) {
+	s.queued.Add(-bodySize)
+	s.counts.Dropped.Add(1)
 }
 
 // run processes the queue and reloads the changed script until ctx is done.
@@ -109,6 +125,7 @@ func (s *shadow) run(ctx context.Context) {
 		select {
 		case one := <-s.queue:
 			s.ask(one)
+			s.queued.Add(-int64(len(one.request.body)))
 		case <-look.C:
 			w.look()
 		case <-tell.C:
@@ -126,13 +143,13 @@ func (s *shadow) ask(one shadowJob) {
 		return
 	}
 	d := on.script.Route(&one.request)
-	if one.request.unread || one.request.unanswered { // the decision may depend on an input that the active version did not need
+	if one.request.incomplete { // the decision may depend on an input that the active version did not need
 		s.counts.Dropped.Add(1)
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	moved := s.state.Moves.Add(one.decided, record.DecisionOf(d), one.request.method+" "+one.request.path)
+	moved := s.state.Moves.Add(one.decided, record.DecisionOf(d), one.request.method+" "+on.mask(one.request.path))
 	switch {
 	case d.Outcome.Failed():
 		s.state.Failed++
@@ -204,7 +221,7 @@ func (w *shadowFiles) look() {
 		next, state.Fault = s.load(wanted, from)
 	}
 	if state.Fault != nil {
-		s.log.Errorf("shadow script refused, no shadow runs: %v", state.Fault)
+		s.log.Errorf("shadow script refused, shadowing is off: %v", state.Fault)
 	} else {
 		state.Version = from.hash()
 		s.log.Infof("shadow script %s, version %s, runs on %g%% of the requests", from.Name, state.Version, 100*next.sample)
@@ -215,12 +232,12 @@ func (w *shadowFiles) look() {
 func (s *shadow) load(wanted Settings, from snapshot) (*shadowScript, error) {
 	options := wanted.scripting(&from)
 	options.Log, options.Clusters, options.Workers = s.log.WithField("shadow", true), s.options.Clusters, 1
-	options.VerifyToken, options.Ask = s.options.VerifyToken, s.options.ask
+	options.VerifyToken, options.Ask, options.Mask = s.options.VerifyToken, s.options.ask, record.Mask(wanted.Env)
 	script, err := scripting.Load(from.source(), options)
 	if err != nil {
 		return nil, err
 	}
-	return &shadowScript{script, wanted.Shadow.Sample}, nil
+	return &shadowScript{script, wanted.Shadow.Sample, record.MaskText(wanted.Env)}, nil
 }
 
 // log logs the results if they have changed.
@@ -238,70 +255,3 @@ func failures(n int) string {
 	}
 	return fmt.Sprintf("; it failed on %d", n)
 }
-
-// requestCopy is a copy of a request that may outlive it.
-type requestCopy struct {
-	method, path, query, host, scheme, ip, id, listener string
-	tls                                                 *scripting.TLS
-	names, values                                       []string
-
-	body   []byte
-	most   int64 // largest body
-	unread bool  // a script has asked for a body that was not read
-
-	answered   []scripting.Answered // by ctx.ask
-	unanswered bool                 // a script has asked something else
-	patience   *patience            // nil if the original request does not wait for the call
-}
-
-func copyRequest(r scripting.Request) requestCopy {
-	c := requestCopy{
-		method: r.Method(), path: r.Path(), query: r.RawQuery(), host: r.Host(), scheme: r.Scheme(),
-		ip: r.IP(), id: r.ID(), listener: r.Listener(), tls: r.TLS(), names: r.HeaderNames(),
-	}
-	for _, name := range c.names {
-		value, _ := r.Header(name)
-		c.values = append(c.values, value)
-	}
-	if from, ok := r.(interface{ EarlyBody() []byte }); ok {
-		c.body = bytes.Clone(from.EarlyBody())
-	}
-	if from, ok := r.(scripting.BodyReader); ok {
-		c.most = from.MaxBody()
-	}
-	if from, ok := r.(Informed); ok {
-		c.answered = from.Answered()
-	}
-	return c
-}
-
-// MaxBody implements scripting.BodyReader.
-func (c *requestCopy) MaxBody() int64 { return c.most }
-
-// ReadBody implements scripting.BodyReader. Only a body that the active script has read is known.
-func (c *requestCopy) ReadBody(func(part []byte) bool) (body []byte, complete bool, refused *scripting.Respond) {
-	c.unread = c.body == nil
-	return c.body, c.body != nil, nil
-}
-
-func (c *requestCopy) Method() string   { return c.method }
-func (c *requestCopy) Path() string     { return c.path }
-func (c *requestCopy) RawQuery() string { return c.query }
-func (c *requestCopy) Host() string     { return c.host }
-func (c *requestCopy) Scheme() string   { return c.scheme }
-func (c *requestCopy) IP() string       { return c.ip }
-func (c *requestCopy) ID() string       { return c.id }
-func (c *requestCopy) Listener() string { return c.listener }
-
-func (c *requestCopy) TLS() *scripting.TLS { return c.tls }
-
-func (c *requestCopy) Header(name string) (string, bool) {
-	for i, n := range c.names {
-		if strings.EqualFold(n, name) {
-			return c.values[i], true
-		}
-	}
-	return "", false
-}
-
-func (c *requestCopy) HeaderNames() []string { return c.names }

@@ -59,7 +59,7 @@ func TestAShadowRunsAndDecidesNothing(t *testing.T) {
 	}
 	must(t, os.WriteFile(file, []byte("function route( {"), 0o600))
 	s.await("it is told", func() bool {
-		return s.log.count("shadow script refused, no shadow runs: next.js:1:18: SyntaxError") == 1
+		return s.log.count("shadow script refused, shadowing is off: next.js:1:18: SyntaxError") == 1
 	})
 	if got := s.decides("/"); got != "one" {
 		t.Errorf("it decides %s", got)

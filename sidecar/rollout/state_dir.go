@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -20,6 +21,7 @@ type state struct {
 
 	Active     string         `json:"active,omitempty"` // the active version
 	RolledBack bool           `json:"rolled_back,omitempty"`
+	Refusal    *refusal       `json:"refused_save,omitempty"`
 	Bans       bans           `json:"bans,omitempty"`
 	Versions   []savedVersion `json:"versions,omitempty"` // the history
 }
@@ -28,6 +30,8 @@ type state struct {
 type savedVersion struct {
 	Hash     string            `json:"version"`
 	Since    time.Time         `json:"since"`
+	Saved    time.Time         `json:"saved,omitzero"`
+	Guard    bool              `json:"guard,omitempty"`
 	State    standing          `json:"state"`
 	Why      string            `json:"why,omitempty"`
 	Outcomes map[string]uint64 `json:"outcomes,omitempty"`
@@ -66,12 +70,13 @@ func (s *state) history() history {
 		}
 		if from != nil {
 			r := &retained{snapshot: *from, hash: from.hash(), calls: new(callCounts), since: one.Since, standing: one.State, why: one.Why}
+			r.saved, r.guard = cmp.Or(one.Saved, one.Since), one.Guard
 			r.calls.set(one.Outcomes)
 			all = append(all, r)
 		}
 	}
 	if s.Good != nil && !slices.ContainsFunc(all, func(r *retained) bool { return r.hash == s.Good.hash() }) {
-		all = append(all, &retained{snapshot: *s.Good, hash: s.Good.hash(), calls: new(callCounts), since: s.Good.Kept, standing: trusted})
+		all = append(all, &retained{snapshot: *s.Good, hash: s.Good.hash(), calls: new(callCounts), since: s.Good.Kept, saved: s.Good.Kept, standing: trusted})
 	}
 	return all
 }
@@ -83,21 +88,19 @@ func (s *state) bans() bans {
 	return slices.DeleteFunc(s.Bans, func(b *ban) bool { return b == nil })
 }
 
-// restorable returns the versions to start with if the files contain none that works: the
-// one that was active, unless it failed, and the last good one.
-func (h history) restorable(saved state) []*retained {
-	var all []*retained
-	for _, r := range h {
-		if r.hash == saved.Active && r.standing != rolledBack && !r.failedOnProbation() {
-			all = append(all, r)
-		}
+// progress summarises the calls of an unproven version.
+type progress struct{ worked, failed bool }
+
+func (r *retained) progress() progress {
+	return progress{r.standing == unproven && r.hasWorked(), r.failedOnProbation()}
+}
+
+// saveProgress saves the state if the calls of the active version have changed whether it is a
+// fallback after a restart.
+func (v *Versions) saveProgress() {
+	if v.routing.Load().active.progress() != v.savedProgress {
+		v.saveState()
 	}
-	for _, r := range h {
-		if saved.Good != nil && r.hash == saved.Good.hash() && !slices.Contains(all, r) {
-			all = append(all, r)
-		}
-	}
-	return all
 }
 
 // saveState writes the history to state_dir.
@@ -106,19 +109,19 @@ func (v *Versions) saveState() {
 		return
 	}
 	now := v.routing.Load()
-	s := state{Active: now.active.hash, RolledBack: v.wasRolledBack, Bans: v.bans}
-	good := now.active.snapshot
-	if now.fallback != nil {
-		good = now.fallback.snapshot
+	s := state{Active: now.active.hash, RolledBack: v.wasRolledBack, Bans: v.bans, Refusal: v.refusal}
+	v.savedProgress = now.active.progress()
+	good := v.history.good()
+	if good != nil {
+		s.Good = new(good.snapshot)
+		s.Good.Kept = time.Now()
 	}
-	good.Kept = time.Now()
-	s.Good = &good
 	if n := len(v.bans); n > 0 {
 		s.Refused = v.bans[n-1]
 	}
 	for _, r := range v.history {
-		one := savedVersion{Hash: r.hash, Since: r.since, State: r.standing, Why: r.why, Outcomes: r.calls.byOutcome()}
-		if r.hash != good.hash() {
+		one := savedVersion{Hash: r.hash, Since: r.since, Saved: r.saved, Guard: r.guard, State: r.standing, Why: r.why, Outcomes: r.calls.byOutcome()}
+		if r != good {
 			one.Snapshot = &r.snapshot
 		}
 		s.Versions = append(s.Versions, one)

@@ -1,8 +1,11 @@
 package rollout
 
 import (
+	"cmp"
 	"slices"
 	"time"
+
+	"outrider/scripting"
 )
 
 // Status describes the versions.
@@ -12,10 +15,13 @@ type Status struct {
 	Since       time.Time
 	Previous    string // the version that a rollback would activate; "" if there is none
 	OnProbation bool
-	Fallback    string // the version that decides when the active one fails on probation; else ""
-	Rollbacks   uint64 // versions taken back since the start
-	Fault       error  // why the version in the files is not active
-	NeedsEngine string // what keeps the active version from running as Go functions; else ""
+	Fallback    string           // the version that decides when the active one fails on probation; else ""
+	Fallbacks   []string         // Fallback, and the version that decides when that fails too
+	Access      scripting.Access // of the active version
+	OnError     string           // what applies to it: "fail" or a cluster
+	Rollbacks   uint64           // versions rolled back since the start
+	Fault       error            // why the version in the files is not active
+	NeedsEngine string           // what keeps the active version from running as Go functions; else ""
 	Outcomes    map[string]uint64
 	Versions    []VersionStatus // retained ones, the active one first, then the latest
 	Shadow      ShadowStatus
@@ -65,11 +71,11 @@ func (v *Versions) Status() Status {
 	s := Status{
 		File: now.active.settings.File, Version: now.active.hash, Since: now.since, Previous: reported.previous,
 		OnProbation: now.probation != nil, Rollbacks: v.rollbacks.Load(), Fault: reported.fault,
-		NeedsEngine: now.active.script.NeedsEngine(),
-		Outcomes:    now.active.calls.byOutcome(), Shadow: v.shadow.status(),
+		NeedsEngine: now.active.script.NeedsEngine(), Access: now.active.script.Access(), OnError: cmp.Or(now.active.script.OnError(), "fail"),
+		Outcomes: now.active.calls.byOutcome(), Shadow: v.shadow.status(),
 	}
-	if now.fallback != nil {
-		s.Fallback = now.fallback.hash
+	for _, fallback := range now.usableFallbacks() {
+		s.Fallback, s.Fallbacks = cmp.Or(s.Fallback, fallback.hash), append(s.Fallbacks, fallback.hash)
 	}
 	for _, one := range reported.versions {
 		status := one.VersionStatus

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"outrider/scripting/cases"
+	"outrider/scripting/record"
 )
 
 // testsLimit is the maximum duration of a version's tests.
@@ -21,22 +22,35 @@ func (v *Versions) test(s Settings, from *snapshot) (int, error) {
 		if now.active == nil || now.active.hash == from.hash() {
 			return 0, nil
 		}
-		files = cases.FindTests(s.File)
+		files = v.findTests(s.File)
 	}
 	return runTests(context.Background(), files, s, from)
+}
+
+// findTests returns the test files next to a script, and logs those that are for another runner.
+func (v *Versions) findTests(script string) []string {
+	own, foreign := cases.FindOwnTests(script)
+	for _, f := range foreign {
+		if f.NeedsRunner {
+			v.log.Info(f.String())
+		} else {
+			v.log.Warn(f.String()) // its author may expect it to guard changes
+		}
+	}
+	return own
 }
 
 func runTests(ctx context.Context, files []string, s Settings, from *snapshot) (int, error) {
 	if len(files) == 0 {
 		return 0, nil
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, testsLimit, fmt.Errorf("%s: the tests take longer than %v", files[0], testsLimit))
+	ctx, cancel := context.WithTimeoutCause(ctx, testsLimit, fmt.Errorf("%s: the tests took longer than %v", files[0], testsLimit))
 	defer cancel()
 	report, err := cases.Run(ctx, files, from.subject(s))
 	if err != nil {
 		return 0, err
 	}
-	return len(report.Cases), report.Err()
+	return len(report.Cases), record.NewMasker(s.Env).Err(report.Err())
 }
 
 // checkFoundTests runs the tests next to the script that is active at the start, and warns
@@ -46,9 +60,9 @@ func (v *Versions) checkFoundTests(ctx context.Context) {
 	if active.settings.Tests != nil {
 		return
 	}
-	files := cases.FindTests(active.settings.File)
+	files := v.findTests(active.settings.File)
 	if _, err := runTests(ctx, files, active.settings, &active.snapshot); err != nil && ctx.Err() == nil {
 		v.log.WithField("script", active.name()).
-			Warnf("the tests in %s fail; the script runs all the same, but changes are refused until they pass (`script.tests: []` turns them off): %v", files[0], err)
+			Warnf("the tests in %s fail; the script runs anyway, but changes are refused until they pass (`script.tests: []` turns them off): %v", files[0], err)
 	}
 }

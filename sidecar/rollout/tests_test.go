@@ -25,7 +25,7 @@ func TestAVersionBecomesActiveOnlyIfItsTestsPass(t *testing.T) {
 	s := open(t, always("two"), tested(t)).watched()
 	s.write(always("one"))
 	s.await("it is refused", func() bool {
-		return s.log.count("script refused, "+s.Status().Version+" stays: 2 of 2 tests failed") == 1
+		return s.log.count("script refused, keeping "+s.Status().Version+": 2 of 2 tests failed") == 1
 	})
 	if got := s.decides("/"); got != "two" {
 		t.Errorf("it decides %s", got)
@@ -59,7 +59,7 @@ func TestAVersionThatMovesTooManyRequestsIsRefused(t *testing.T) {
 		s.decides("/")
 	}
 	s.write(`function route(req) { return req.ip ? 'two' : 'one'; }`)
-	s.await("what it would move is not known", func() bool { return s.log.count("of 4 it is not known") == 1 })
+	s.await("what it would move is not known", func() bool { return s.log.count("; 4 unknown") == 1 })
 	s.awaitDecision("two")
 	for range 100 {
 		s.decides("/")

@@ -11,6 +11,7 @@ import (
 	"outrider/scripting"
 	"outrider/scripting/bundle"
 	"outrider/scripting/cases"
+	"outrider/scripting/record"
 	"outrider/sidecar/watch"
 )
 
@@ -20,6 +21,7 @@ type version struct {
 
 	script   *scripting.Script
 	settings Settings
+	mask     func(string) string
 	tests    int // number of tests passed
 
 	quarantined atomic.Bool // not called, because too many calls did not end
@@ -64,6 +66,8 @@ func (from *snapshot) subject(s Settings) cases.Subject {
 
 func (s *version) name() string { return s.snapshot.Name }
 
+func (s *version) isGuard() bool { return s.script.Access().Guard != "" }
+
 func (s *version) route(r scripting.Request) scripting.Decision {
 	if s.quarantined.Load() {
 		return s.fail(scripting.Busy, ErrQuarantined)
@@ -76,15 +80,11 @@ func (s *version) decided(d scripting.Decision) Decision {
 }
 
 // ErrQuarantined is the error of decisions by a version that is no longer called.
-var ErrQuarantined = errors.New("the script is not asked any more: too many of its calls did not end")
+var ErrQuarantined = errors.New("the script is disabled: too many of its calls are stuck")
 
 // fail returns the decision for a call that failed outside the script, according to on_error.
 func (s *version) fail(o scripting.Outcome, err error) scripting.Decision {
-	d := scripting.Decision{Outcome: o, Err: err}
-	if s.settings.OnError != "fail" {
-		d.Cluster = s.settings.OnError
-	}
-	return d
+	return scripting.Decision{Cluster: s.script.OnError(), Outcome: o, Err: err}
 }
 
 // build creates a version from the files and runs its tests. The caller holds changing.
@@ -171,22 +171,28 @@ func (v *Versions) loadRetained(s Settings, r *retained) (*version, error) {
 
 func (v *Versions) loadVersion(s Settings, r *retained, rejectFailing bool) (*version, error) {
 	options := s.scripting(&r.snapshot)
-	options.RejectFailing = rejectFailing
+	options.RejectFailing, options.Mask = rejectFailing, record.Mask(s.Env)
 	options.Log, options.Clusters, options.VerifyToken, options.Ask = v.log, v.options.Clusters, v.options.VerifyToken, v.options.ask
+	if s.Clusters != nil {
+		options.Configured = cases.NewSimulatedClusters(s.Clusters)
+	}
 	if s.Record > 0 {
-		options.OnCall = func(n *scripting.Inputs, d scripting.Decision) { v.note(r.hash, n, d) }
+		secrets := record.SecretsOf(s.Env)
+		options.OnCall = func(n *scripting.Inputs, d scripting.Decision) { v.note(r.hash, secrets, n, d) }
 	}
 	script, err := scripting.Load(r.snapshot.source(), options)
 	if err != nil {
 		return nil, err
 	}
-	return &version{retained: r, script: script, settings: s}, nil
+	loaded := &version{retained: r, script: script, settings: s, mask: record.MaskText(s.Env)}
+	r.guard = loaded.isGuard()
+	return loaded, nil
 }
 
 // scripting returns the settings for package scripting.
 func (s Settings) scripting(from *snapshot) scripting.Options {
 	return scripting.Options{
-		Timeout: s.Timeout, OnError: s.OnError, DefaultCluster: s.DefaultCluster,
+		Timeout: s.Timeout, OnError: s.OnError, OnErrorImplied: s.OnErrorImplied, DefaultCluster: s.DefaultCluster,
 		Version: from.hash(), Data: from.Data, DataName: filepath.Base(s.Data), Env: s.Env, Backtracking: s.Backtracking, Tokens: s.Tokens,
 	}
 }

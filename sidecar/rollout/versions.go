@@ -3,7 +3,8 @@
 // working version stays active in every case.
 //
 // A version is one state of all files: script, imports, data and tests. A new version is on
-// probation at first. If it fails on a request during that time, the version before decides.
+// probation at first. If it fails on a request during that time, a version that
+// has worked decides; fallback.go has the rules.
 package rollout
 
 import (
@@ -46,9 +47,10 @@ type Settings struct {
 	Env            map[string]string // ctx.env
 	Tokens         []string          // names for req.token
 	Tests          []string          // paths of the test tables that a version must pass; nil: those next to the script
-	Clusters       []cases.Cluster   // as configured, for the tests
+	Clusters       []cases.Cluster   // as configured, for the tests and the checks at load
 	Timeout        time.Duration
 	OnError        string // "fail" or a cluster
+	OnErrorImplied bool   // see scripting.Options
 	DefaultCluster string // "" for none
 	Probation      ProbationRules
 	Shadow         Shadowing
@@ -66,13 +68,15 @@ type Versions struct {
 	tasks     sync.WaitGroup              // versions that are being closed
 	records   atomic.Pointer[record.Ring] // nil if none are kept
 	shadow    *shadow
-	rollbacks atomic.Uint64 // versions taken back
+	rollbacks atomic.Uint64 // versions rolled back
 
 	changing      sync.Mutex // serialises changes; guards the fields below
 	settings      Settings
 	history       history
 	bans          bans
+	refusal       *refusal // nil if no save was refused since the last one that became active
 	wasRolledBack bool     // since a version from the files became active
+	savedProgress progress // of the active version, as in state_dir
 	fault         error    // why the version in the files is not active; nil if it is
 	files         []string // read by the last build
 	contents      watch.Contents
@@ -95,16 +99,16 @@ func New(o Options, s Settings) (*Versions, error) {
 	if err != nil {
 		v.log.Error(err.Error())
 	}
-	v.history, v.bans, v.wasRolledBack = saved.history(), saved.bans(), saved.RolledBack
+	v.history, v.bans, v.wasRolledBack, v.refusal = saved.history(), saved.bans(), saved.RolledBack, saved.Refusal
 	first, fault := v.build(s)
 	v.bans.complete(v.inFiles, saved.Good)
-	if fault != nil {
-		if first, err = v.restore(saved, fault); err != nil {
-			return nil, err
-		}
+	if fault == nil {
+		first, fault = v.unlessRefused(first)
+	} else if first, err = v.restore(fault); err != nil {
+		return nil, err
 	}
-	if good := saved.Good; good != nil && good.hash() == first.hash {
-		first.standing = trusted
+	if before := v.history.active(); before != nil && before.hash == first.hash && before.standing != rolledBack {
+		before.snapshot, first.retained = first.snapshot, before // a restart is no save
 	}
 	v.install(first)
 	v.report(fault)
@@ -115,25 +119,28 @@ func New(o Options, s Settings) (*Versions, error) {
 
 // restore returns the last version that worked, from state_dir, or the reason why the files
 // failed.
-func (v *Versions) restore(saved state, why error) (*version, error) {
-	var failed error
-	for _, r := range v.history.restorable(saved) {
-		old, err := v.loadRetained(v.settings, r)
-		if err == nil {
-			v.log.Errorf("script refused, the last good version %s of %s is active: %v", old.hash, r.since.Format(time.DateTime), why)
-			return old, nil
+func (v *Versions) restore(why error) (*version, error) {
+	last := v.history.active()
+	if last == nil {
+		return nil, why
+	}
+	old, err := v.loadRetained(v.settings, last)
+	if err != nil || last.failedOnProbation() {
+		if earlier := v.replacementFor(last); earlier != nil {
+			v.retire(old)
+			old, err = earlier, nil
 		}
-		failed = err
 	}
-	if failed != nil {
-		return nil, errors.Join(why, fmt.Errorf("state_dir: the last good version no longer loads: %w", failed))
+	if err != nil {
+		return nil, errors.Join(why, fmt.Errorf("state_dir: the last good version no longer loads: %w", err))
 	}
-	return nil, why
+	v.log.Errorf("script refused, the last good version %s of %s is active: %v", old.hash, old.since.Format(time.DateTime), why)
+	return old, nil
 }
 
 func (v *Versions) warnOfMount() {
 	if watch.IsMount(v.settings.File) {
-		v.log.WithField("script", v.settings.File).Warn("the script is mounted as a single file, so that changes by an editor may not be visible here; mount its directory instead")
+		v.log.WithField("script", v.settings.File).Warn("the script is mounted as a single file, so edits may not be visible here; mount its directory instead")
 	}
 }
 
@@ -156,7 +163,8 @@ func (v *Versions) Close() {
 	v.changing.Lock()
 	defer v.changing.Unlock()
 	now := v.routing.Load()
-	v.retire(now.fallback)
+	v.saveProgress()
+	v.retire(now.fallbacks...)
 	v.retire(now.active)
 	v.tasks.Wait()
 }

@@ -101,12 +101,12 @@ func TestChangedDataMakesAVersionAndBrokenDataDoesNot(t *testing.T) {
 	s.awaitDecision("one")
 	before := s.Status().Version
 	must(t, os.WriteFile(data, []byte("{\n  \"to\": two\n}"), 0o600))
-	s.await("the fault has its place", func() bool { return s.log.count("stays: data.json:2:") == 1 })
+	s.await("the fault has its place", func() bool { return s.log.count("keeping "+s.Status().Version+": data.json:2:") == 1 })
 	if got := s.decides("/"); got != "one" || s.Status().Version != before {
 		t.Errorf("it decides %s, by version %s, before %s", got, s.Status().Version, before)
 	}
 	must(t, os.Truncate(data, 1<<40)) // more than this machine's memory
-	s.await("the size is refused", func() bool { return s.log.count("data.json has 1099511627776 bytes, the most is 4194304") == 1 })
+	s.await("the size is refused", func() bool { return s.log.count("data.json is 1099511627776 bytes; the limit is 4194304") == 1 })
 	must(t, os.WriteFile(data, []byte(`{"to": "two"}`), 0o600))
 	s.awaitDecision("two")
 	if s.Status().Version == before {
@@ -122,9 +122,11 @@ func TestAnImportedFileIsWatchedToo(t *testing.T) {
 	s := open(t, "", func(with *setup) { with.settings.File = filepath.Join(dir, "route.ts") }).watched()
 	s.awaitDecision("one")
 	must(t, os.WriteFile(lib, []byte("export const cluster: = 'two';"), 0o600))
-	s.await("the fault names the imported file", func() bool { return s.log.count("stays: lib.ts:1:23: SyntaxError") == 1 })
+	s.await("the fault names the imported file", func() bool { return s.log.count("keeping "+s.Status().Version+": lib.ts:1:23: SyntaxError") == 1 })
 	must(t, os.Remove(lib))
-	s.await("a missing file is told", func() bool { return s.log.count(`stays: route.ts:1:25: there is no "./lib" to import`) == 1 })
+	s.await("a missing file is told", func() bool {
+		return s.log.count("keeping "+s.Status().Version+`: route.ts:1:25: cannot find "./lib" to import`) == 1
+	})
 	must(t, os.WriteFile(lib, []byte("export const cluster: string = 'two';"), 0o600))
 	s.awaitDecision("two")
 }

@@ -97,7 +97,7 @@ func TestALargeFileIsNeverReadCompletely(t *testing.T) {
 			t.Errorf("%s: %d bytes were allocated, and the error is %v", name, n, err)
 		}
 	}
-	if _, err := watch.ReadFile(file, 1000); !strings.HasSuffix(err.Error(), "has 1073741824 bytes, the most is 1000") {
+	if _, err := watch.ReadFile(file, 1000); !strings.HasSuffix(err.Error(), "is 1073741824 bytes; the limit is 1000") {
 		t.Error(err)
 	}
 }

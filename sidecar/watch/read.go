@@ -24,7 +24,7 @@ func (tooLarge) Is(target error) bool { return target == ErrTooLarge }
 // ReadFile is os.ReadFile for files up to a limit. It never reads more than one byte beyond it.
 func ReadFile(path string, limit int64) ([]byte, error) {
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && info.Size() > limit {
-		return nil, tooLarge(fmt.Sprintf("%s has %d bytes, the most is %d", path, info.Size(), limit))
+		return nil, tooLarge(fmt.Sprintf("%s is %d bytes; the limit is %d", path, info.Size(), limit))
 	}
 	file, err := os.Open(path)
 	if err != nil {
@@ -33,7 +33,7 @@ func ReadFile(path string, limit int64) ([]byte, error) {
 	defer func() { _ = file.Close() }()
 	content, err := io.ReadAll(io.LimitReader(file, limit+1))
 	if err == nil && int64(len(content)) > limit { // a device, or it has just grown
-		return nil, tooLarge(fmt.Sprintf("%s has more than %d bytes, which is the most", path, limit))
+		return nil, tooLarge(fmt.Sprintf("%s exceeds the limit of %d bytes", path, limit))
 	}
 	return content, err
 }

@@ -1,0 +1,64 @@
+package rollout
+
+import (
+	"errors"
+	"time"
+
+	"outrider/scripting"
+)
+
+var errNoReturn = errors.New("the version did not return in time")
+
+// routeAside decides on a copy of a request on another goroutine, so that the caller can go on if
+// the call is stuck. Meanwhile the caller gets the inputs that the script asks for from r, as if the
+// version were the only one. Without r, the script has only the inputs in the copy.
+func (s *version) routeAside(c requestCopy, r scripting.Request) scripting.Decision {
+	o := &original{work: make(chan func(scripting.Request)), gone: make(chan struct{})}
+	defer close(o.gone)
+	if r != nil {
+		c.original = o
+		prepareForAnotherVersion(r)
+	}
+	decided := make(chan scripting.Decision, 1)
+	go func() { decided <- s.route(&c) }()
+	timer := time.NewTimer(s.limit())
+	defer timer.Stop()
+	for {
+		select {
+		case d := <-decided:
+			return d
+		case work := <-o.work:
+			work(r)
+			timer.Reset(s.limit())
+		case <-timer.C:
+			return s.fail(scripting.Timeout, errNoReturn)
+		}
+	}
+}
+
+func prepareForAnotherVersion(r scripting.Request) {
+	if p, ok := r.(scripting.Preparer); ok {
+		p.BeforeLongCall()
+	}
+	if m, ok := r.(interface{ ReleaseParsed() }); ok {
+		m.ReleaseParsed()
+	}
+}
+
+// An original is a request that waits in routeAside. Only its own goroutine may use the request.
+type original struct {
+	work chan func(scripting.Request)
+	gone chan struct{} // closed when it no longer waits
+}
+
+// do runs work on the request's goroutine and waits for it. It reports false if the request is gone.
+func (o *original) do(work func(scripting.Request)) bool {
+	done := make(chan struct{})
+	select {
+	case o.work <- func(r scripting.Request) { defer close(done); work(r) }:
+		<-done
+		return true
+	case <-o.gone:
+		return false
+	}
+}

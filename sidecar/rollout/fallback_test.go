@@ -1,0 +1,224 @@
+package rollout_test
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"outrider/sidecar/rollout"
+)
+
+// save activates a script and returns its version.
+func (s *site) save(script string, change ...func(*rollout.Settings)) string {
+	s.t.Helper()
+	s.write(script)
+	s.reload(func(with *rollout.Settings) {
+		with.Record = 0 // recorded failures would make it refuse broken scripts
+		for _, do := range change {
+			do(with)
+		}
+	})
+	return s.Status().Version
+}
+
+// serve decides and counts a request of client number i.
+func (s *site) serve(i int, path string) rollout.Decision {
+	d := s.Route(from(i, path))
+	s.Count(&d)
+	return d
+}
+
+// failOften makes the active version fail often enough for a rollback, and has it judged.
+func (s *site) failOften() {
+	for i := range 5 {
+		s.serve(i, "/some/thing")
+	}
+	s.Judge()
+}
+
+func (s *site) expectVersions(active string, fallbacks ...string) {
+	s.t.Helper()
+	if now := s.Status(); now.Version != active || !slices.Equal(now.Fallbacks, fallbacks) {
+		s.t.Errorf("%s is active with the fallbacks %v, want %s with %v", now.Version, now.Fallbacks, active, fallbacks)
+	}
+}
+
+// guard returns a guard that fails on the paths with a prefix.
+func guard(failsOn string) string {
+	return fmt.Sprintf(`function route(req) {
+  if (req.path.startsWith(%q)) throw new Error('malformed');
+  return req.path === '/' ? 'two' : { respond: { status: 401 } };
+}`, failsOn)
+}
+
+func windowIsOver(with *rollout.Settings) { with.Probation.Window = 0 }
+
+func TestTheLastVersionThatWorkedDecidesBeforeTheGoodOne(t *testing.T) {
+	s := open(t, always("one"))
+	good := s.Status().Version
+	worked := s.save("function route(req) { return req.path === '/some/rare' ? 7 : 'two'; }")
+	s.serve(1, "/")
+	s.save(always("one") + "// decides no request")
+	for i := range 12 { // more than the history holds
+		s.expectVersions(s.save(brokenSave(i)), worked, good)
+		for path, want := range map[string]string{"/some/thing": worked, "/some/rare": good} {
+			if d := s.serve(1, path); d.Version != want {
+				t.Fatalf("after save %d, %s decides on %s, want %s", i, d.Version, path, want)
+			}
+		}
+	}
+	s.failOften()
+	s.expectVersions(worked, good)
+}
+
+func TestARestartKeepsTheOrderOfFallbacks(t *testing.T) {
+	keeps := keepsIn(t)
+	s := open(t, always("one"), keeps)
+	good, worked := s.Status().Version, s.save(always("two"))
+	s.serve(1, "/")
+	s.Close()
+
+	s = open(t, brokenForSome, keeps)
+	s.expectVersions(s.Status().Version, worked, good)
+	s.serve(1, "/some/thing")
+	s.Close()
+	open(t, "function route( {", keeps).expectVersions(worked, good)
+}
+
+func TestAVersionWithoutACheckNeverTakesThePlaceOfAGuard(t *testing.T) {
+	keeps := keepsIn(t)
+	s := open(t, always("one"), keeps)
+	unguarded, guarded := s.Status().Version, s.save(guard("/some/"))
+	if d := s.serve(1, "/some/thing"); d.Cluster != "" || s.Overdue(from(1, "/")).Cluster != "" {
+		t.Errorf("the request passes: %+v", d)
+	}
+	s.failOften()
+	s.expectVersions(guarded)
+	open(t, "function route( {", keeps).expectVersions(guarded)
+	must(t, s.Rollback(""))
+	s.expectVersions(unguarded)
+}
+
+func TestAGuardWithoutAFallbackHasToEarnItsStanding(t *testing.T) {
+	for failEvery, good := range map[int]bool{10: false, 500: true} {
+		s := open(t, always("one"))
+		s.save(guard("/some/"), windowIsOver)
+		for i := range 2000 {
+			if s.serve(i, "/"); i%failEvery == 0 {
+				s.serve(i, "/some/thing")
+			}
+		}
+		s.Judge()
+		if now := s.Status(); now.OnProbation == good {
+			t.Errorf("with a failure in %d calls it is %s", failEvery, now.Versions[0].State)
+		}
+	}
+}
+
+func TestAGuardTakesThePlaceOfAnotherOnlyWithinTheWindow(t *testing.T) {
+	s := open(t, guard("/none/"))
+	old := s.Status().Version
+	s.save(guard("/some/"))
+	if d := s.serve(1, "/some/thing"); d.Version != old {
+		t.Errorf("within the window: %+v", d)
+	}
+	s.failOften()
+	s.expectVersions(old)
+
+	edited := s.save(guard("/some"))
+	s.reload(windowIsOver)
+	if d := s.serve(1, "/some/thing"); !d.Outcome.Failed() {
+		t.Errorf("after the window: %+v", d)
+	}
+	s.failOften()
+	s.expectVersions(edited)
+}
+
+func TestARestartDoesNotOpenTheWindowAgain(t *testing.T) {
+	keeps := keepsIn(t)
+	s := open(t, guard("/none/"), keeps)
+	edited := s.save(guard("/some/"))
+	s.Backdate(time.Hour)
+	s.serve(1, "/some/thing")
+	s.Close()
+	open(t, guard("/some/"), keeps).expectVersions(edited)
+}
+
+func TestARequestOnWhichAFallbackGuardFailsDoesNotPass(t *testing.T) {
+	byDefault := func(with *rollout.Settings) { with.OnError, with.OnErrorImplied = "one", true }
+	s := open(t, always("one"))
+	s.save(guard("/some/"), byDefault)
+	s.serve(1, "/")
+	s.save(brokenForSome, byDefault)
+	if d := s.serve(1, "/some/thing"); d.Cluster != "" {
+		t.Errorf("the request passes: %+v", d)
+	}
+}
+
+// pinned is a request that keeps a value from Route for Overdue.
+type pinned struct {
+	get
+
+	value any
+}
+
+func (p *pinned) Pin(value any) { p.value = value }
+func (p *pinned) Pinned() any   { return p.value }
+
+func TestACallThatIsStuckDuringARollbackIsCovered(t *testing.T) {
+	s := open(t, always("one"))
+	stuck, request := s.save(always("two")), new(pinned)
+	s.Route(request)
+	must(t, s.Rollback(""))
+	if d := s.Overdue(request); name(d) != "one" || d.Covered == nil || d.Covered.Version != stuck {
+		t.Errorf("%+v", d)
+	}
+}
+
+func TestOneFailureDoesNotLetALaterSaveSkipAGuard(t *testing.T) {
+	for first, age := range map[string]time.Duration{always("one"): 0, guard("/none/"): time.Hour} {
+		s := open(t, first)
+		guarded := s.save(guard("/malformed"))
+		s.Backdate(age)
+		s.serve(1, "/malformed")
+		s.expectVersions(s.save(brokenForSome), guarded)
+		if got := s.Status().Previous; age == 0 && got != guarded {
+			t.Errorf("a rollback by hand would activate %s, which has no check", got)
+		}
+		s.failOften()
+		s.expectVersions(guarded)
+	}
+}
+
+func TestBrokenSavesOfAGuardKeepItsFallback(t *testing.T) {
+	s := open(t, guard("/none/"))
+	good := s.Status().Version
+	for i := range 12 {
+		s.expectVersions(s.save(fmt.Sprintf("%s // %d", guard("/some/"), i)), good)
+		s.serve(1, "/some/thing")
+	}
+}
+
+func TestFailuresThatBothGuardsShareCauseNoRollback(t *testing.T) {
+	s := open(t, guard("/some/"))
+	old, edited := s.Status().Version, s.save(guard("/some"))
+	s.failOften()
+	s.expectVersions(edited, old)
+}
+
+func TestARestartDoesNotActivateARefusedSave(t *testing.T) {
+	tests, tested := besides(t)
+	keeps := keepsIn(t)
+	s := open(t, always("two"), tested, keeps).watched()
+	s.write(always("one"))
+	s.await("it is refused", func() bool { return s.log.count("script refused") > 0 })
+	if again := open(t, "", tested, keeps); again.decides("/") != "two" || again.Status().Fault == nil {
+		t.Errorf("after a restart: %+v", again.Status())
+	}
+	must(t, os.Remove(tests))
+	if got := open(t, "", tested, keeps).decides("/"); got != "one" {
+		t.Errorf("without the tests it decides %s", got)
+	}
+}

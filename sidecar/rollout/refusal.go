@@ -1,0 +1,51 @@
+package rollout
+
+import (
+	"errors"
+	"fmt"
+
+	"outrider/scripting/cases"
+	"outrider/sidecar/watch"
+)
+
+// A refusal is the last save that did not become active. It is part of the files in state_dir: at a
+// start there are no recorded requests, and tests next to the script only warn, so the save would pass.
+type refusal struct {
+	Of  string `json:"of"` // see fingerprint
+	Why string `json:"why"`
+}
+
+func (r *refusal) Error() string {
+	return fmt.Sprintf("this version was refused before the restart, and `outrider reload` checks it again: %s", r.Why)
+}
+
+// noteRefusal saves why the version in the files was refused. The caller holds changing.
+func (v *Versions) noteRefusal(s Settings, why error) {
+	if _, banned := errors.AsType[*ban](why); !banned && v.options.StateDir != "" && v.inFiles.version != "" {
+		v.refusal = &refusal{fingerprint(v.inFiles.version, s), why.Error()}
+		v.saveState()
+	}
+}
+
+// unlessRefused returns the version to start with: first, or the last one that worked and the reason.
+func (v *Versions) unlessRefused(first *version) (start *version, fault error) {
+	if v.refusal == nil || v.refusal.Of != fingerprint(first.hash, v.settings) {
+		return first, nil
+	}
+	old, _ := v.restore(v.refusal)
+	if old == nil {
+		return first, nil
+	}
+	v.retire(first)
+	return old, v.refusal
+}
+
+// fingerprint identifies a version together with the settings and the tests that judge it.
+func fingerprint(version string, s Settings) string {
+	parts := [][]byte{fmt.Append(nil, version, s)}
+	for _, file := range cases.FindTests(s.File) {
+		text, _ := watch.ReadFile(file, cases.MaxTable) // one that cannot be read counts as empty
+		parts = append(parts, text)
+	}
+	return hashOf(parts...)
+}

@@ -1,0 +1,149 @@
+package rollout
+
+import (
+	"net/http"
+	"strings"
+
+	"outrider/scripting"
+)
+
+// requestCopy is a copy of a request that may outlive it.
+type requestCopy struct {
+	method, path, query, host, scheme, ip, id, listener string
+	tls                                                 *scripting.TLS
+	origin                                              scripting.Origin
+	names, values                                       []string
+
+	body     []byte               // nil unless a version has read all of it; never modified
+	most     int64                // largest body
+	answered []scripting.Answered // by ctx.ask
+
+	original   *original // gets further inputs; nil if the request does not wait for the decision
+	incomplete bool      // the script needed an input that the copy cannot get, so its decision is void
+}
+
+// Informed is a request that knows the answers which a version has got by ctx.ask.
+type Informed interface{ Answered() []scripting.Answered }
+
+func copyRequest(r scripting.Request) requestCopy {
+	c := requestCopy{
+		method: r.Method(), path: r.Path(), query: r.RawQuery(), host: r.Host(), scheme: r.Scheme(),
+		ip: r.IP(), id: r.ID(), listener: r.Listener(), tls: r.TLS(), names: r.HeaderNames(), origin: scripting.OriginOf(r),
+	}
+	for _, name := range c.names {
+		value, _ := r.Header(name)
+		c.values = append(c.values, value)
+	}
+	if from, ok := r.(interface{ EarlyBody() []byte }); ok {
+		c.body = from.EarlyBody()
+	}
+	if from, ok := r.(scripting.BodyReader); ok {
+		c.most = from.MaxBody()
+	}
+	if from, ok := r.(Informed); ok {
+		c.answered = from.Answered()
+	}
+	return c
+}
+
+// MaxBody implements scripting.BodyReader.
+func (c *requestCopy) MaxBody() int64 { return c.most }
+
+// ReadBody implements scripting.BodyReader.
+func (c *requestCopy) ReadBody(more func(part []byte) bool) (body []byte, complete bool, refused *scripting.Respond) {
+	if c.body != nil {
+		return c.body, true, nil
+	}
+	refused = c.fetch(func(r scripting.Request) (refused *scripting.Respond) {
+		if reader, ok := r.(scripting.BodyReader); ok {
+			body, complete, refused = reader.ReadBody(more)
+		}
+		return refused
+	})
+	return body, complete, refused
+}
+
+// Wait implements scripting.Waiter.
+func (c *requestCopy) Wait(f func()) *scripting.Respond {
+	if c.original == nil {
+		f()
+		return nil
+	}
+	return c.fetch(func(r scripting.Request) *scripting.Respond {
+		if waiter, ok := r.(scripting.Waiter); ok {
+			return waiter.Wait(f)
+		}
+		f()
+		return nil
+	})
+}
+
+// ReserveParsed implements scripting.MemoryLimiter. Copies without an original are not counted:
+// they are decided one at a time.
+func (c *requestCopy) ReserveParsed(bytes int64) *scripting.Respond {
+	if c.original == nil {
+		return nil
+	}
+	return c.fetch(func(r scripting.Request) *scripting.Respond {
+		if limiter, ok := r.(scripting.MemoryLimiter); ok {
+			return limiter.ReserveParsed(bytes)
+		}
+		return nil
+	})
+}
+
+// ask implements scripting.Options.Ask. A question that another version has sent for the request,
+// with the same headers, is not sent again.
+func (o *Options) ask(r scripting.Request, q scripting.Question) (answer string, refused *scripting.Respond) {
+	if o.Ask == nil {
+		return "", nil
+	}
+	c, ok := r.(*requestCopy)
+	if !ok {
+		return o.Ask(r, q)
+	}
+	for _, known := range c.answered {
+		if known.Equal(&q) {
+			return known.Answer, nil
+		}
+	}
+	refused = c.fetch(func(r scripting.Request) (refused *scripting.Respond) {
+		answer, refused = o.Ask(r, q)
+		return refused
+	})
+	return answer, refused
+}
+
+// fetch gets an input from the original request. If that is gone, it returns a refusal, which ends
+// the call and reaches no client.
+func (c *requestCopy) fetch(input func(scripting.Request) *scripting.Respond) (refused *scripting.Respond) {
+	if c.original != nil && c.original.do(func(r scripting.Request) { refused = input(r) }) {
+		return refused
+	}
+	c.incomplete = true
+	return &scripting.Respond{Status: http.StatusServiceUnavailable}
+}
+
+func (c *requestCopy) Method() string   { return c.method }
+func (c *requestCopy) Path() string     { return c.path }
+func (c *requestCopy) RawQuery() string { return c.query }
+func (c *requestCopy) Host() string     { return c.host }
+func (c *requestCopy) Scheme() string   { return c.scheme }
+func (c *requestCopy) IP() string       { return c.ip }
+func (c *requestCopy) ID() string       { return c.id }
+func (c *requestCopy) Listener() string { return c.listener }
+
+func (c *requestCopy) TLS() *scripting.TLS { return c.tls }
+
+func (c *requestCopy) Origin() scripting.Origin { return c.origin }
+
+func (c *requestCopy) Header(name string) (string, bool) {
+	for i, n := range c.names {
+		if strings.EqualFold(n, name) {
+			return c.values[i], true
+		}
+	}
+	return "", false
+}
+
+func (c *requestCopy) HeaderNames() []string { return c.names }
