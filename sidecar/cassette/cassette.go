@@ -5,8 +5,8 @@ package cassette
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -31,11 +31,14 @@ type Options struct {
 	Mode   Mode
 	Match  []string // parts of a request that must be equal: method, path, query, body, header:NAME
 	Redact []string // more names of credentials; "!NAME" is none
+	Ignore []string // names of values that are not compared, and paths with * for such segments
 	Pauses bool     // keep the recorded pauses between the events of an event stream
 	// Origin is the scheme and the host in the recorded URLs, such as https://api.example.com.
 	Origin string
 	// Reason says why the mode is Play although the configuration has another one. Optional.
 	Reason string
+	// Secrets may be shared with other cassettes, so that each replaces what one has found. Optional.
+	Secrets *Secrets
 	// Warn receives a problem with the file while the cassette is in use. Optional.
 	Warn func(error)
 }
@@ -47,25 +50,30 @@ type Cassette struct {
 
 	writing sync.Mutex // serialises writes of the file
 
-	mu       sync.Mutex // guards the fields below
-	file     version
-	damaged  error    // why that version cannot be read; nil if it can
-	around   []member // other members of the log, such as its pages
-	saved    []*entry // in the file
-	pending  []*entry // recorded, and not yet in the file
-	replaced map[*entry]bool
-	renewed  map[string]bool // keys that were recorded again in mode Record
-	series   map[string][]*entry
-	turns    map[string]int // answers given for each key
-	fault    string         // the last problem given to Warn
-	next     time.Time      // when the file may be written again
-	later    *time.Timer    // writes it then; nil if nothing waits for that
+	mu        sync.Mutex // guards the fields below
+	file      version
+	damaged   error    // why that version cannot be read; nil if it can
+	saved     document // the content of that version
+	pending   []*entry // recorded, and not yet in the file
+	unsaved   error    // why the last write has failed; nil if it has not
+	replacing bool     // the file is being replaced by this cassette
+	replaced  map[*entry]bool
+	index     *index
+	progress  progress
+	warned    map[string]bool // see warnOnce
+	used      time.Time       // of the last request
+	fault     string          // the last problem given to Warn
+	next      time.Time       // when the file may be written again
+	later     *time.Timer     // writes it then; nil if nothing waits for that
 }
 
 // Open reads the file. It need not exist, but it must be a HAR file if it does. The user of a
 // Cassette calls Flush at the end.
 func Open(o Options) (*Cassette, error) {
-	c := &Cassette{options: o, rules: newRules(o), replaced: map[*entry]bool{}, renewed: map[string]bool{}, turns: map[string]int{}}
+	c := &Cassette{options: o, rules: newRules(o), replaced: map[*entry]bool{}, progress: newProgress(), warned: map[string]bool{}}
+	if o.Secrets != nil {
+		o.Secrets.addNames(o.Redact)
+	}
 	if c.options.Warn == nil {
 		c.options.Warn = func(error) {}
 	}
@@ -85,13 +93,45 @@ func (c *Cassette) Mode() Mode { return c.options.Mode }
 func (c *Cassette) Len() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return len(c.saved) + len(c.pending)
+	return len(c.saved.entries) + len(c.pending)
 }
 
-// Field is a header field.
-type Field struct {
-	Name  string `json:"name"`
-	Value string `json:"value"`
+// Unplayable returns an error that names the entries that cannot be played; nil if there are none.
+func (c *Cassette) Unplayable() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return unplayable(c.options.File, c.saved.entries)
+}
+
+// Unsaved returns the number of recorded requests that could not be written, and the reason. They
+// are lost unless a later Flush succeeds.
+func (c *Cassette) Unsaved() (int, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.unsaved == nil {
+		return 0, nil
+	}
+	return len(c.pending), c.unsaved
+}
+
+// Rewind gives identical requests their first response again. Those that were just recorded count as
+// known from now on.
+func (c *Cassette) Rewind() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	clear(c.progress.recent)
+	clear(c.progress.answered)
+}
+
+// Follow continues where another cassette has stopped, if that has the same file and mode. before
+// may be nil. It must be called before c is used.
+func (c *Cassette) Follow(before *Cassette) {
+	if before == nil || before.File() != c.File() || before.Mode() != c.Mode() {
+		return
+	}
+	before.mu.Lock()
+	defer before.mu.Unlock()
+	c.progress, c.used = before.progress.clone(), before.used
 }
 
 // Request is a request to the service.
@@ -111,6 +151,8 @@ type Response struct {
 	Trailer []Field
 	Chunked bool    // the service sent no Content-Length
 	Events  []Event // parts of the body, if it is an event stream
+
+	Truncated bool // the service has broken off the body
 }
 
 // Event is a part of an event stream.
@@ -119,107 +161,41 @@ type Event struct {
 	Pause time.Duration // time between the event before and this one
 }
 
-// UnknownError reports a request that was not recorded.
-type UnknownError struct{ text string }
-
-func (e *UnknownError) Error() string { return e.text }
-
-// Find returns the response to a request; nil if the request is to be forwarded and recorded. The
-// error is an [*UnknownError].
-func (c *Cassette) Find(r *Request) (*Response, error) {
-	asked := c.rules.question(r)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.refresh()
-	if c.options.Mode != Record {
-		if e := c.answer(asked); e != nil {
-			return e.response, nil
-		}
-	}
-	if c.options.Mode != Play {
-		return nil, nil
-	}
-	return nil, c.unknown(asked)
-}
-
-// answer returns the answer to a request: identical ones get the recorded responses in their order,
-// then the last one. It returns nil if the request is not known. The caller holds mu.
-func (c *Cassette) answer(asked *question) *entry {
-	key, known := c.find(asked)
-	if !known {
-		return nil
-	}
-	all := c.series[key]
-	turn := min(c.turns[key], len(all)-1)
-	c.turns[key] = turn + 1
-	return all[turn]
-}
-
-// find returns the key of the recorded requests that a request equals. Replaced credentials equal
-// everything. The caller holds mu.
-func (c *Cassette) find(asked *question) (key string, known bool) {
-	if key = asked.key(); c.series[key] != nil {
-		return key, true
-	}
-	for _, e := range c.known() {
-		if e.masked && equalMasked(e.key, key) {
-			return e.key, true
-		}
-	}
-	return "", false
-}
-
 // known returns all entries. The caller holds mu.
 func (c *Cassette) known() []*entry {
-	all := slices.Concat(c.saved, c.pending)
+	all := slices.Concat(c.saved.entries, c.pending)
 	return slices.DeleteFunc(all, func(e *entry) bool { return c.replaced[e] })
 }
 
-// arrange sorts the entries into series. The caller holds mu.
+// arrange indexes the entries again. The caller holds mu.
 func (c *Cassette) arrange() {
-	c.series = map[string][]*entry{}
-	for _, e := range c.known() {
-		c.series[e.key] = append(c.series[e.key], e)
-	}
-}
-
-// unknown returns the error that names the closest recorded request. The caller holds mu.
-func (c *Cassette) unknown(asked *question) error {
-	text := fmt.Sprintf("%s is not in the cassette %s", asked.line(), c.options.File)
-	var closest *entry
-	best := -1.0
-	for _, e := range c.known() {
-		if score := e.question.similarity(asked); score > best {
-			closest, best = e, score
-		}
-	}
-	switch {
-	case closest != nil:
-		text += fmt.Sprintf("; the closest recorded request is %s: %s", closest.question.line(), asked.difference(closest.question))
-	case c.file == version{}:
-		text += ", which does not exist"
-	default:
-		text += ", which is empty"
-	}
-	if c.options.Reason != "" {
-		text += "; " + c.options.Reason
-	}
-	return &UnknownError{text}
+	c.index = newIndex(c.known())
+	c.rules.vault.Issue(slices.Collect(maps.Keys(c.index.issued)))
 }
 
 // add adds a recorded exchange, and writes the file now or soon.
-func (c *Cassette) add(e *entry) error {
+func (c *Cassette) add(e *entry, l *lookup) error {
 	c.mu.Lock()
 	if c.options.Mode == Record {
-		c.replace(e)
+		equal, _ := c.index.find(l)
+		c.replace(equal)
+		c.replace(e.key)
 	}
+	c.checkSeries(e)
+	if c.options.Mode == Record && c.recordedBeforeRewind(e, l) {
+		c.mu.Unlock()
+		return nil
+	}
+	c.progress.add(e)
+	c.rules.vault.Issue(e.issues)
+	c.used = time.Now()
 	at := len(c.pending)
 	for at > 0 && c.pending[at-1].started.After(e.started) {
 		at--
 	}
 	c.pending = slices.Insert(c.pending, at, e)
 	if at == len(c.pending)-1 {
-		c.series[e.key] = append(c.series[e.key], e)
+		c.index.add(e)
 	} else {
 		c.arrange()
 	}
@@ -234,16 +210,27 @@ func (c *Cassette) add(e *entry) error {
 	return c.Flush()
 }
 
-// replace drops the entries of earlier runs that a new one replaces. The caller holds mu.
-func (c *Cassette) replace(by *entry) {
-	key, known := c.find(by.question)
-	if !known || c.renewed[by.key] {
-		c.renewed[by.key] = true
+// replace drops the entries of earlier runs that have a key. The caller holds mu.
+func (c *Cassette) replace(key string) {
+	earlier := only(c.index.series[key], func(e *entry) bool { return !c.progress.recorded[e.digest] })
+	if key == "" || len(earlier) == 0 || len(earlier) < len(c.index.series[key]) { // the rest is from another sidecar
 		return
 	}
-	c.renewed[by.key] = true
-	for _, e := range c.series[key] {
+	for _, e := range earlier {
 		c.replaced[e] = true
 	}
 	c.arrange()
+}
+
+// recordedBeforeRewind reports whether an earlier test has recorded the entry that will be played in
+// place of e, and counts that as answered. The caller holds mu.
+func (c *Cassette) recordedBeforeRewind(e *entry, l *lookup) bool {
+	first := c.progress.advance(only(c.index.series[e.key], func(other *entry) bool {
+		return c.progress.recorded[other.digest] && slices.Equal(other.traits, e.traits) && other.cached == e.cached &&
+			other.authorized == e.authorized && shared(l.login(), other.credentials) == len(l.login())
+	}))
+	if first != nil && first.answer != e.answer {
+		c.warnOnce(e, "got a different response than before the rewind, and only the earlier one is kept; give each test its own ids, or restart the sidecar to record again")
+	}
+	return first != nil
 }

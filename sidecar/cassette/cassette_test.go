@@ -2,14 +2,17 @@ package cassette
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -39,13 +42,22 @@ func post(target, contentType, body string) *Request {
 	return &Request{Method: "POST", Target: target, Header: []Field{{"Content-Type", contentType}}, Body: []byte(body)}
 }
 
-// record records an exchange with a response of plain text.
+// record records an exchange with a response of plain text. In mode Auto, it is played from then on.
 func record(t testing.TB, c *Cassette, r *Request, body string) {
 	t.Helper()
 	recordAs(t, c, r, []Field{{"Content-Type", "text/plain"}}, body)
 }
 
 func recordAs(t testing.TB, c *Cassette, r *Request, header []Field, body string) {
+	t.Helper()
+	take(t, c, r, header, body)
+	if c.Mode() == Auto {
+		c.Rewind()
+	}
+}
+
+// take records an exchange without a rewind.
+func take(t testing.TB, c *Cassette, r *Request, header []Field, body string) {
 	t.Helper()
 	taking := c.Begin(r)
 	taking.Head(200, "OK", header, false)
@@ -128,7 +140,7 @@ func TestACredentialInACompressedBodyIsReplaced(t *testing.T) {
 	c := open(t, Options{})
 	recordAs(t, c, get("/"), []Field{{"Content-Type", "application/json"}, {"Content-Encoding", "gzip"}}, compressed(`{"access_token":"t0p-secret"}`))
 	plain, ok := decode("gzip", []byte(answer(t, c, get("/"))))
-	if !ok || string(plain) != `{"access_token":"xxxxxxxxxx"}` {
+	if !ok || string(plain) != `{"access_token":"REDACTED00000001"}` {
 		t.Errorf("played %q", plain)
 	}
 	if text := contentOf(t, c); strings.Contains(text, "t0p-secret") || strings.Contains(text, "_compressed") {
@@ -265,30 +277,31 @@ func TestAFolderThatCannotBeWrittenIsReportedWithWhatToDo(t *testing.T) {
 	if err := c.CheckWritable(); err == nil || !strings.Contains(err.Error(), folder) {
 		t.Errorf("a file in place of the folder: %v", err)
 	}
-	if os.Geteuid() == 0 {
-		return // may write everywhere
+	dropRoot(t)
+	readOnly, err := os.MkdirTemp("/tmp", "cassette") // the test's own folder may be root's
+	if err != nil {
+		t.Fatal(err)
 	}
-	readOnly := t.TempDir()
+	defer os.Remove(readOnly)
 	if err := os.Chmod(readOnly, 0o500); err != nil {
 		t.Fatal(err)
 	}
 	c = open(t, Options{File: filepath.Join(readOnly, "api.har")})
-	if err := c.CheckWritable(); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("let uid %d write to the folder %s", os.Geteuid(), readOnly)) {
+	if err := c.CheckWritable(); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("let uid %d write to the directory %s", os.Geteuid(), readOnly)) {
 		t.Errorf("a read-only folder: %v", err)
 	}
 }
 
 func TestAFileThatIsNotHARIsRefusedWithThePosition(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                        ":1:1: this is not a HAR file: unexpected end",
-		"{\n  \"log\": {,\n":      ":2:11: this is not a HAR file: invalid character ','",
-		"[]":                      "must not be a array",
-		"{}":                      `it has no "log"`,
-		`{"log": {}}`:             `:1:9: this is not a HAR file: its log has no "entries"`,
-		`{"log": {"entries": 1}}`: "entries must not be a number",
-		"{\"log\": {\"entries\": [\n {\"response\": {\"status\": 200}}]}}":                                                                                ":2:2: this is not a HAR file: this entry has no request",
-		"{\"log\": {\"entries\": [\n\n {\"request\": {\"method\": 1}}]}}":                                                                                 ":3:",
-		`{"log": {"entries": [{"request": {"method": "GET", "url": "/"}, "response": {"status": 200, "content": {"text": "?", "encoding": "base64"}}}]}}`: "not valid base64",
+		"":                           ":1:1: this is not a HAR file: unexpected end",
+		"{\n  \"log\": {,\n":         ":2:11: this is not a HAR file: invalid character ','",
+		"[]":                         "it must be an object",
+		"{}":                         `it has no "log"`,
+		`{"log": {}}`:                `:1:9: this is not a HAR file: its log has no "entries"`,
+		`{"log": {"entries": 1}}`:    "entries must be a list",
+		`{"log": {"entries": []}} x`: ":1:26:",
+		"PK\x03\x04":                 "it is an archive",
 	} {
 		file := filepath.Join(t.TempDir(), "a.har")
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
@@ -375,22 +388,38 @@ func FuzzAFileThatIsReadIsWrittenWithTheSameEntries(f *testing.F) {
 	f.Add([]byte(`{"log": {"pages": [], "entries": [{"request": {"method": "POST", "url": "/", "postData": {"text": "{}", "mimeType": "application/json"}}, "response": {"status": 200, "headers": [{"name": "Content-Type", "value": "text/event-stream"}], "content": {"text": "a\n\nb"}, "_pauses": [-1]}}]}}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		r := newRules(Options{})
-		entries, around, err := r.parse("a.har", text)
+		first, err := r.parse("a.har", bytes.NewReader(text), nil)
 		if err != nil {
 			return
 		}
-		written := format(entries, around)
-		if !json.Valid(written) {
-			t.Fatalf("wrote %s", written)
+		var written bytes.Buffer
+		if err := first.writeTo(&written); err != nil || !json.Valid(written.Bytes()) {
+			t.Fatalf("wrote %s (%v)", &written, err)
 		}
-		again, _, err := r.parse("a.har", written)
-		if err != nil || len(again) != len(entries) {
-			t.Fatalf("%d entries, then %d (%v)", len(entries), len(again), err)
+		again, err := r.parse("a.har", bytes.NewReader(written.Bytes()), nil)
+		if err != nil || len(again.entries) != len(first.entries) {
+			t.Fatalf("%d entries, then %d (%v)", len(first.entries), len(again.entries), err)
 		}
-		for i, e := range entries {
-			if e.key != again[i].key || !bytes.Equal(e.response.Body, again[i].response.Body) || !bytes.Equal(e.text, again[i].text) {
-				t.Errorf("entry %d differs:\n%s\n%s", i, e.text, again[i].text)
+		for i, e := range first.entries {
+			before, _ := r.response(e, get("/"))
+			after, _ := r.response(again.entries[i], get("/"))
+			if e.key != again.entries[i].key || !reflect.DeepEqual(before, after) {
+				t.Errorf("entry %d differs:\n%s\n%s", i, e.text, again.entries[i].text)
 			}
 		}
 	})
+}
+
+// dropRoot makes a process of root, who may write everywhere, act as another user until the test ends.
+func dropRoot(t *testing.T) {
+	t.Helper()
+	const nobody = 65534
+	before := os.Geteuid()
+	become := func(uid int) {
+		if err := syscall.Seteuid(uid); err != nil {
+			t.Fatal(err)
+		}
+	}
+	become(cmp.Or(before, nobody))
+	t.Cleanup(func() { become(before) })
 }

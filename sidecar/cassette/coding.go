@@ -6,16 +6,75 @@ import (
 	"compress/gzip"
 	"compress/zlib"
 	"io"
+	"slices"
+	"strconv"
 	"strings"
 )
+
+// Accepts reports whether the value of Accept-Encoding allows a content coding (RFC 9110, 12.5.3).
+// An empty one allows none: clients that send no such field rarely decode anything.
+func Accepts(acceptEncoding, coding string) bool {
+	canonical := func(name string) string { return strings.TrimPrefix(strings.ToLower(strings.TrimSpace(name)), "x-") }
+	others := false
+	for item := range strings.SplitSeq(acceptEncoding, ",") {
+		name, parameter, _ := strings.Cut(item, ";")
+		_, weight, _ := strings.Cut(parameter, "=")
+		q, err := strconv.ParseFloat(strings.TrimSpace(weight), 64)
+		switch allowed := err != nil || q > 0; canonical(name) {
+		case canonical(coding):
+			return allowed
+		case "*":
+			others = allowed
+		}
+	}
+	return others
+}
+
+// compression returns the part of Content-Encoding that changes the body, in lower case. It leaves out
+// the labels that services and object stores put there, and that clients ignore.
+func compression(contentEncoding string) string {
+	codings := strings.Fields(strings.ToLower(strings.ReplaceAll(contentEncoding, ",", " ")))
+	return strings.Join(slices.DeleteFunc(codings, func(coding string) bool {
+		return slices.Contains([]string{"identity", "none", "binary", "utf-8", "utf8", "aws-chunked"}, coding)
+	}), ", ")
+}
+
+// plainBody returns the body without its content coding. It returns false as decode does.
+func (r *Request) plainBody() (plain []byte, ok bool) {
+	body := r.Body
+	if size := valueOf(r.Header, "X-Amz-Decoded-Content-Length"); size != "" {
+		if joined, ok := joinAWSChunks(body); ok && strconv.Itoa(len(joined)) == size {
+			body = joined
+		}
+	}
+	return decode(valueOf(r.Header, "Content-Encoding"), body)
+}
+
+// joinAWSChunks returns the content of a streaming upload to S3, without the signatures of its chunks,
+// which differ in each run. It returns false for another body.
+func joinAWSChunks(body []byte) (joined []byte, ok bool) {
+	const lineEnd = "\r\n"
+	for {
+		line, rest, _ := bytes.Cut(body, []byte(lineEnd))
+		digits, _, _ := bytes.Cut(line, []byte(";"))
+		size, err := strconv.ParseUint(string(digits), 16, 31)
+		switch {
+		case err != nil, int(size) > len(rest):
+			return nil, false
+		case size == 0:
+			return joined, true
+		}
+		joined, body = append(joined, rest[:size]...), bytes.TrimPrefix(rest[size:], []byte(lineEnd))
+	}
+}
 
 // decode returns a body without its content coding. It returns false if the coding is not known,
 // the body is damaged, or it is larger than MaxBody.
 func decode(coding string, body []byte) (plain []byte, ok bool) {
 	var from io.Reader
 	var err error
-	switch strings.ToLower(strings.TrimSpace(coding)) {
-	case "", "identity":
+	switch compression(coding) {
+	case "":
 		return body, true
 	case "gzip", "x-gzip":
 		from, err = gzip.NewReader(bytes.NewReader(body))
@@ -40,8 +99,8 @@ func decode(coding string, body []byte) (plain []byte, ok bool) {
 func encode(coding string, plain []byte) (body []byte, ok bool) {
 	var coded bytes.Buffer
 	var to io.WriteCloser
-	switch strings.ToLower(strings.TrimSpace(coding)) {
-	case "", "identity":
+	switch compression(coding) {
+	case "":
 		return plain, true
 	case "gzip", "x-gzip":
 		to = gzip.NewWriter(&coded)

@@ -1,6 +1,7 @@
 package cassette
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -39,13 +40,45 @@ func shorten(s string) string {
 	return s[:cut] + "..."
 }
 
+// maxCompared limits the bytes of entries that are parsed to find the closest request.
+const maxCompared = 4 << 20
+
+// closest returns the recorded request that is most like one that is unknown; nil if there is none.
+// It reorders the entries.
+func (r *rules) closest(entries []*entry, asked *question) (closest *question) {
+	scores := make(map[*entry]float64, len(entries))
+	for _, e := range entries {
+		scores[e] = e.summary.similarity(asked)
+	}
+	slices.SortStableFunc(entries, func(a, b *entry) int { return cmp.Compare(scores[b], scores[a]) })
+	best, parsed := -1.0, 0
+	for _, e := range entries {
+		s, _ := r.load(e) // the request may be readable all the same
+		request, err := s.request()
+		if err != nil {
+			continue
+		}
+		q := r.question(request, r.names)
+		if score := q.similarity(asked); score > best {
+			closest, best = q, score
+		}
+		if parsed += len(e.text); parsed > maxCompared {
+			break
+		}
+	}
+	return closest
+}
+
 // similarity rates how close two requests are. The path counts most.
 func (q *question) similarity(to *question) float64 {
 	score := 8 * similarPath(q.path, to.path)
 	if q.method == to.method {
 		score += 2
 	}
-	if join(q.query) == join(to.query) {
+	if slices.Equal(q.headers, to.headers) {
+		score += 2
+	}
+	if slices.Equal(q.query, to.query) {
 		score++
 	}
 	if q.body == to.body {

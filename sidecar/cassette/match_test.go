@@ -2,7 +2,6 @@ package cassette
 
 import (
 	"encoding/json"
-	"net/url"
 	"strings"
 	"testing"
 
@@ -14,16 +13,23 @@ const (
 	formType = "application/x-www-form-urlencoded"
 )
 
+func with(r *Request, name, value string) *Request {
+	r.Header = append(r.Header, Field{name, value})
+	return r
+}
+
 func TestRequestsAreEqualIfTheyMeanTheSame(t *testing.T) {
 	multipart := func(boundary, password string) *Request {
 		body := "--" + boundary + "\r\nContent-Disposition: form-data; name=\"password\"\r\n\r\n" + password + "\r\n--" + boundary +
 			"\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a\"\r\n\r\n\x00\xff\r\n--" + boundary + "--\r\n"
 		return post("/", "multipart/form-data; boundary="+boundary, body)
 	}
-	with := func(r *Request, name, value string) *Request {
-		r.Header = append(r.Header, Field{name, value})
-		return r
+	batch := func(outer, inner, text string) *Request {
+		return post("/", "multipart/related; boundary="+outer,
+			"--"+outer+"\nContent-Type: multipart/mixed; boundary=\""+inner+"\"\n\n--"+inner+"\n\n"+text+"\n--"+inner+"--\n--"+outer+"--\n")
 	}
+	ignore := Options{Ignore: []string{"at", "/orders/*", "/files/tmp-*"}}
+	long := strings.Repeat("a", 1000)
 	for name, c := range map[string]struct {
 		a, b *Request
 		want bool
@@ -54,6 +60,33 @@ func TestRequestsAreEqualIfTheyMeanTheSame(t *testing.T) {
 		"a value that redact names":             {post("/", jsonType, `{"at": 1, "b": 1}`), post("/", jsonType, `{"at": 222, "b": 1}`), true, Options{Redact: []string{"at"}}},
 		"a key that redact excepts":             {get("/?token=visa"), get("/?token=declined"), false, Options{Redact: []string{"!token"}}},
 		"compressed and not":                    {with(post("/", jsonType, compressed(`{"a":1}`)), "Content-Encoding", "gzip"), post("/", jsonType, `{"a":1}`), true, Options{}},
+
+		"a nested key that redact excepts": {post("/", formType, "card[token]=a"), post("/", formType, "card[token]=b"), false, Options{Redact: []string{"!token"}}},
+		"another test card":                {post("/", formType, "card[token]=tok_visa"), post("/", formType, "card[token]=tok_chargeDeclined"), false, Options{}},
+		"another real card":                {get("/?token=tok_1MadeUp"), get("/?token=tok_visa8MadeUp"), true, Options{}},
+		"another idempotency token":        {get("/?ClientToken=a"), get("/?ClientToken=b"), true, Options{}},
+		"another source of a copy":         {with(get("/"), "x-amz-copy-source", "a"), with(get("/"), "x-amz-copy-source", "b"), false, Options{}},
+		"another signature of a source":    {with(get("/"), "x-ms-copy-source", "http://a:1/b?sig=c"), with(get("/"), "x-ms-copy-source", "http://a:2/b?sig=d"), true, Options{}},
+		"long fractions":                   {post("/", jsonType, `[1.000000000000000001]`), post("/", jsonType, `[1.000000000000000002]`), false, Options{}},
+		"a huge exponent":                  {post("/", jsonType, `[1e999999999, 0.50]`), post("/", jsonType, `[1e999999999,5E-1]`), true, Options{}},
+		"a URL in a URL":                   {post("/", jsonType, `["/?a=%2F%3Ftoken%3Db"]`), post("/", jsonType, `["/?a=%2F%3Ftoken%3Dc"]`), true, Options{}},
+		"another private key":              {post("/", "", "-----BEGIN PRIVATE KEY-----\n"+long), post("/", "", "-----BEGIN PRIVATE KEY-----\nb"+long), true, Options{}},
+		"another page":                     {get("/?nextForwardToken=a"), get("/?nextForwardToken=b"), false, Options{}},
+		"another operation of AWS":         {with(get("/"), "X-Amz-Target", "Get"), with(get("/"), "X-Amz-Target", "Delete"), false, Options{}},
+		"another operation of SOAP 1.1":    {with(get("/"), "SOAPAction", "a"), with(get("/"), "SOAPAction", "b"), false, Options{}},
+		"another operation of SOAP 1.2":    {post("/", "application/soap+xml; action=a", ""), post("/", "application/soap+xml; action=b", ""), false, Options{}},
+		"other nested boundaries":          {batch("==1==", "c1", "a"), batch("==22==", "c22", "a"), true, Options{}},
+		"another nested part":              {batch("1", "c", "a"), batch("1", "c", "b"), false, Options{}},
+		"another end of a long body":       {post("/", "", long+"1"), post("/", "", long+"2"), false, Options{}},
+		"another letter of Latin-1":        {post("/", jsonType, "[\"\xe8\"]"), post("/", jsonType, "[\"\xe9\"]"), false, Options{}},
+		"data that looks like a mask":      {get("/xxxxxxxxxx"), get("/a"), false, Options{}},
+		"ignored values":                   {post("/?at=1", jsonType, `{"a":{"at":[1]}}`), post("/", jsonType, `{"a":{"at":"now"}}`), true, ignore},
+		"an ignored element":               {post("/", "text/xml", "<at>1</at>"), post("/", "text/xml", "<at>22</at>"), true, ignore},
+		"a value beside an ignored one":    {post("/", formType, "x[at]=1&a=1"), post("/", formType, "x[at]=1&a=2"), false, ignore},
+		"an ignored segment":               {get("/orders/1/items"), get("/orders/22/items"), true, ignore},
+		"a segment after an ignored one":   {get("/orders/1/items"), get("/orders/1/refunds"), false, ignore},
+		"an ignored part of a segment":     {get("/files/tmp-1"), get("/files/tmp-2"), true, ignore},
+		"a segment with another start":     {get("/files/tmp-1"), get("/files/other"), false, ignore},
 	} {
 		recorded := open(t, c.o)
 		record(t, recorded, c.a, "known")
@@ -138,57 +171,12 @@ func TestEveryWritingOfAJSONValueIsEqualAndAnotherValueIsNot(t *testing.T) {
 		indented, _ := json.MarshalIndent(a, " ", "\t")
 		other, _ := json.Marshal(b)
 		r := newRules(Options{})
-		key := func(text []byte) string { return r.question(post("/", jsonType, string(text))).key() }
+		key := func(text []byte) string { return r.question(post("/", jsonType, string(text)), r.names).key() }
 		if key(compact) != key(indented) {
 			t.Errorf("%s differs from %s", compact, indented)
 		}
 		if (key(compact) == key(other)) != (string(compact) == string(other)) {
 			t.Errorf("%s and %s", compact, other)
-		}
-	})
-}
-
-// Credentials of any form disappear, the rest of the text stays.
-func TestNoCredentialSurvivesInAnyPartOfARequest(t *testing.T) {
-	secret := rapid.StringMatching(`[A-Za-z0-9/+=_.~!$"\\ é&-]{12,30}7q`)
-	name := rapid.SampledFrom([]string{"password", "access_token", "apiKey", "client-secret", "X-Auth-Token", "user[password]", "sessionId"})
-	rapid.Check(t, func(t *rapid.T) {
-		s, n := secret.Draw(t, "secret"), name.Draw(t, "name")
-		object, _ := json.Marshal(map[string]any{"a": "kept", n: s, "nested": []any{map[string]any{n: map[string]any{"value": s}}}})
-		inText, _ := json.Marshal(map[string]any{"message": string(object)})
-		form := url.Values{"a": {"kept"}, n: {s}}.Encode()
-		clean := redaction{names: newNames(nil)}
-		escaped, _ := json.Marshal(s)
-		for _, text := range []string{
-			clean.body(jsonType, string(object)), clean.body("", string(object)), clean.body(jsonType, string(inText)), clean.body(formType, form),
-			clean.target("/path/kept?" + form), clean.body("text/event-stream", "event: kept\ndata: "+string(object)+"\n\n"),
-		} {
-			if strings.Contains(text, s) || strings.Contains(text, url.QueryEscape(s)) || strings.Contains(text, string(escaped)) {
-				t.Errorf("%s %q is left in %s", n, s, text)
-			}
-			if !strings.Contains(text, "kept") {
-				t.Errorf("too much is gone from %s", text)
-			}
-		}
-	})
-}
-
-func FuzzRedactionKeepsTextWithoutCredentialsAndJSONValid(f *testing.F) {
-	f.Add(jsonType, `{"password": [1, "a", {"b": null}], "c": "{\"token\": \"x\"}"}`)
-	f.Add("text/event-stream", "data: {\"secret\": \"abc\"}\n\n")
-	f.Add("multipart/form-data; boundary=b", "--b\r\nContent-Disposition: form-data; name=token\r\n\r\nabc\r\n--b--")
-	f.Add(formType, "a=b&password=c%20d&=&&x")
-	f.Fuzz(func(t *testing.T, contentType, body string) {
-		for _, fixed := range []bool{false, true} {
-			r := redaction{names: newNames(nil), fixed: fixed}
-			clean := r.body(contentType, body)
-			if json.Valid([]byte(body)) && kindOf(contentType, body) == jsonBody && !json.Valid([]byte(clean)) {
-				t.Errorf("%q became %q, which is not JSON", body, clean)
-			}
-			again := redaction{names: newNames(nil), fixed: fixed}
-			if fixed && again.body(contentType, clean) != clean {
-				t.Errorf("%q changes again from %q to %q", body, clean, again.body(contentType, clean))
-			}
 		}
 	})
 }

@@ -6,13 +6,17 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
+
+	"outrider/sidecar/cassette/internal/redact"
 )
 
 // Recording is one exchange with the service while it is recorded.
 type Recording struct {
 	cassette *Cassette
 	request  Request
+	lookup   func() *lookup // of the request
 	response Response
 	arrivals []arrival
 	started  time.Time
@@ -21,7 +25,7 @@ type Recording struct {
 
 // Begin starts to record an exchange. The request must not change until End.
 func (c *Cassette) Begin(r *Request) *Recording {
-	return &Recording{cassette: c, request: *r, started: time.Now()}
+	return &Recording{cassette: c, request: *r, lookup: sync.OnceValue(func() *lookup { return c.rules.newLookup(r) }), started: time.Now()}
 }
 
 // Head adds the head of the response. chunked says that the body has no declared length.
@@ -56,8 +60,11 @@ func (r *Recording) End(trailer []Field) error {
 	if err != nil {
 		return err
 	}
-	return r.cassette.add(e)
+	return r.cassette.add(e, r.lookup())
 }
+
+// Truncate notes that the service has broken off the response. It is played like that.
+func (r *Recording) Truncate() { r.response.Truncated = true }
 
 // entry returns the exchange without credentials.
 func (r *Recording) entry() (*entry, error) {
@@ -67,34 +74,78 @@ func (r *Recording) entry() (*entry, error) {
 	if !ok {
 		return nil, r.refusal("response", coding)
 	}
-	asked, ok := decode(valueOf(q.Header, "Content-Encoding"), q.Body)
-	if !ok {
+	if _, ok := q.plainBody(); !ok {
 		return nil, r.refusal("request", valueOf(q.Header, "Content-Encoding"))
 	}
-	clean := redaction{names: r.cassette.rules.names}
-	target := clean.target(q.Target)
-	requestHeader, responseHeader, trailer := clean.fields(q.Header), clean.fields(a.Header), clean.fields(a.Trailer)
-	requestBody := clean.body(valueOf(q.Header, "Content-Type"), string(asked))
-	responseBody := clean.body(valueOf(a.Header, "Content-Type"), string(plain))
-	clean.finish([]*string{&target, &requestBody, &responseBody}, requestHeader, responseHeader, trailer)
-
+	request, response := r.redacted(plain)
 	h := harEntry{
 		Started: r.started.UTC().Format("2006-01-02T15:04:05.000Z"), Time: time.Since(r.started).Milliseconds(),
 		Timings:  harTimings{Wait: r.answered.Sub(r.started).Milliseconds(), Receive: time.Since(r.answered).Milliseconds()},
-		Request:  newRequest(q.Method, r.cassette.options.Origin+target, requestHeader, requestBody),
-		Response: r.newResponse(responseHeader, responseBody),
+		Request:  newRequest(q.Method, r.cassette.options.Origin+request.Target, request.Header, string(request.Body)),
+		Response: r.newResponse(response.Header, string(response.Body)),
+		Version:  formatVersion,
 	}
-	h.Response.Trailer = trailer
-	if coding != "" && responseBody == string(plain) && len(a.Body) > 0 {
+	h.Response.Trailer = packFields(response.Trailer)
+	if compression(coding) != "" && bytes.Equal(response.Body, plain) && len(a.Body) > 0 {
 		h.Response.Content.Compressed = base64.StdEncoding.EncodeToString(a.Body)
 	}
 	var text bytes.Buffer
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
+	encoder.SetIndent(entryMargin, indent)
 	if err := encoder.Encode(h); err != nil {
 		return nil, err
 	}
-	return r.cassette.rules.parseEntry(&document{r.cassette.options.File, text.Bytes()}, 0, bytes.TrimSpace(text.Bytes()))
+	e := r.cassette.rules.newEntry(bytes.TrimSpace(text.Bytes()), true)
+	e.started = r.started
+	return e, nil
+}
+
+// redacted returns the exchange with placeholders. plain is the decoded body of the response. All
+// credentials are learned first, because one may occur before the place that names it.
+func (r *Recording) redacted(plain []byte) (*Request, *Response) {
+	names, vault := r.cassette.rules.names, r.cassette.rules.vault
+	sent, received := r.lookup().request, r.response
+	received.Body = plain
+	var found redact.Masked
+	received.filtered(names.Inspect(&found))
+	vault.Learn(&r.lookup().credentials)
+	vault.Learn(&found)
+
+	request := sent.filtered(vault.Replace(names, redact.ForRequest))
+	if !bytes.Equal(request.Body, sent.Body) { // a checksum would let a password be guessed
+		request.Header = withoutChecksums(request.Header)
+	}
+	response := received.filtered(vault.Replace(names, redact.ForResponse))
+	if !bytes.Equal(response.Body, plain) {
+		response.Header, response.Trailer = withoutChecksums(response.Header), withoutChecksums(response.Trailer)
+		if hasChecksumETag(response.Header, r.response.Body) {
+			response.Header = without(response.Header, "ETag")
+		}
+	}
+	return request, response
+}
+
+// filtered returns a copy of a request with a decoded body, after a filter.
+func (r *Request) filtered(f redact.Filter) *Request {
+	return &Request{Method: r.Method, Target: f.Target(r.Target), Header: filterFields(f, r.Header), Body: filterBody(f, r.Header, r.Body)}
+}
+
+// filtered returns the fields and the decoded body of a response after a filter.
+func (r *Response) filtered(f redact.Filter) *Response {
+	return &Response{Header: filterFields(f, r.Header), Body: filterBody(f, r.Header, r.Body), Trailer: filterFields(f, r.Trailer)}
+}
+
+func filterFields(f redact.Filter, fields []Field) []Field {
+	clean := make([]Field, len(fields))
+	for i, field := range fields {
+		clean[i] = Field{field.Name, f.Field(field.Name, field.Value)}
+	}
+	return clean
+}
+
+func filterBody(f redact.Filter, header []Field, body []byte) []byte {
+	return []byte(f.Body(valueOf(header, "Content-Type"), string(body)))
 }
 
 // refusal returns the error for a body in which credentials cannot be found.
@@ -105,7 +156,7 @@ func (r *Recording) refusal(which, coding string) error {
 func newRequest(method, address string, header []Field, body string) harRequest {
 	_, query, _ := strings.Cut(address, "?")
 	h := harRequest{
-		Method: method, URL: address, HTTPVersion: "HTTP/1.1", Cookies: []Field{}, Headers: header, Query: []Field{}, HeadersSize: -1, BodySize: len(body),
+		Method: method, URL: address, HTTPVersion: "HTTP/1.1", Cookies: []Field{}, Headers: packFields(header), Query: []Field{}, HeadersSize: -1, BodySize: len(body),
 	}
 	for _, p := range pairs(query) {
 		h.Query = append(h.Query, Field{p[0], p[1]})
@@ -120,12 +171,12 @@ func newRequest(method, address string, header []Field, body string) harRequest 
 func (r *Recording) newResponse(header []Field, body string) harResponse {
 	a := &r.response
 	h := harResponse{
-		Status: a.Status, StatusText: a.Reason, HTTPVersion: "HTTP/1.1", Cookies: []Field{}, Headers: header,
-		RedirectURL: valueOf(header, "Location"), HeadersSize: -1, BodySize: len(a.Body),
+		Status: a.Status, StatusText: a.Reason, HTTPVersion: "HTTP/1.1", Cookies: []Field{}, Headers: packFields(header),
+		RedirectURL: valueOf(header, "Location"), HeadersSize: -1, BodySize: len(a.Body), Truncated: a.Truncated,
 		Content: content{Size: len(body), MimeType: valueOf(header, "Content-Type")},
 	}
 	if a.Chunked {
-		h.Headers = append(h.Headers, Field{"Transfer-Encoding", "chunked"})
+		h.Headers = append(h.Headers, harField{Field: Field{"Transfer-Encoding", "chunked"}})
 	}
 	h.Content.Text, h.Content.Encoding = pack([]byte(body))
 	if r.IsEventStream() {

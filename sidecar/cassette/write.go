@@ -1,9 +1,7 @@
 package cassette
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -42,10 +40,12 @@ func (c *Cassette) look() version {
 // refresh reads the file again if it has changed: it was edited, or another sidecar has added to
 // it. The caller holds mu.
 func (c *Cassette) refresh() {
-	if c.look() == c.file {
+	if c.replacing || c.look() == c.file {
 		return
 	}
 	if err := c.read(); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		c.warn(fmt.Errorf("%w; the previous contents stay in use", err))
+	} else if err := unplayable(c.options.File, c.saved.entries); err != nil {
 		c.warn(err)
 	}
 }
@@ -62,36 +62,35 @@ func (c *Cassette) warn(err error) {
 // caller holds mu, or is Open.
 func (c *Cassette) read() error {
 	now := c.look()
-	data, err := os.ReadFile(c.options.File)
+	file, err := os.Open(c.options.File)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("the cassette cannot be read: %w", err)
+		return cannotRead(err)
 	}
-	var entries []*entry
-	var around []member
+	var content document
 	if err == nil {
-		if entries, around, err = c.rules.parse(c.options.File, data); err != nil {
+		defer file.Close()
+		if content, err = c.rules.parse(c.options.File, file, c.saved.entries); err != nil {
 			c.file, c.damaged = now, err
 			return err
 		}
 	}
 	c.file, c.damaged, c.fault = now, nil, ""
-	c.setSaved(entries, around)
+	c.setSaved(content)
 	return err
 }
 
 // setSaved replaces the entries of the file. The caller holds mu, or is Open.
-func (c *Cassette) setSaved(entries []*entry, around []member) {
-	dropped := map[string]bool{}
+func (c *Cassette) setSaved(content document) {
+	dropped := map[digest]bool{}
 	for e := range c.replaced {
-		dropped[string(e.text)] = true
+		dropped[e.digest] = true
 	}
-	clear(c.replaced)
-	for _, e := range entries {
-		if dropped[string(e.text)] {
+	for _, e := range content.entries {
+		if dropped[e.digest] {
 			c.replaced[e] = true
 		}
 	}
-	c.saved, c.around = entries, around
+	c.saved = content
 	c.arrange()
 }
 
@@ -128,12 +127,14 @@ func (c *Cassette) Flush() error {
 	if saved {
 		return nil
 	}
-	defer func() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.next = time.Now().Add(min(pauseShare*time.Since(began), maxPause))
-	}()
-	return c.write()
+	err := c.write()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.unsaved, c.next = err, time.Now().Add(min(pauseShare*time.Since(began), maxPause))
+	if err != nil {
+		return fmt.Errorf("the request was not recorded in %s: %w", c.options.File, err)
+	}
+	return nil
 }
 
 // write writes the file. The caller holds c.writing.
@@ -154,20 +155,21 @@ func (c *Cassette) write() error {
 	}
 	if err = cmp.Or(c.damaged, err); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		c.mu.Unlock()
-		return c.cannotWrite(fmt.Errorf("%w; new requests are kept in memory until that is repaired", err))
+		return c.cannotWrite(fmt.Errorf("%w; new requests are kept in memory until this is fixed", err))
 	}
 	written, dropped := slices.Clone(c.pending), maps.Clone(c.replaced)
-	all := c.known()
-	slices.SortStableFunc(all, func(a, b *entry) int { return cmp.Compare(a.key, b.key) })
-	text := format(all, c.around)
+	content := c.saved
+	content.entries, c.replacing = c.known(), true
 	c.mu.Unlock()
 
-	if err := replaceFile(c.options.File, text); err != nil {
-		return c.cannotWrite(err)
-	}
+	slices.SortStableFunc(content.entries, func(a, b *entry) int { return cmp.Compare(a.key, b.key) })
+	err = replaceFile(c.options.File, &content)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.file, c.saved = c.look(), all
+	if c.replacing = false; err != nil {
+		return c.cannotWrite(err)
+	}
+	c.file, c.saved = c.look(), content
 	c.pending = slices.DeleteFunc(c.pending, func(e *entry) bool { return slices.Contains(written, e) })
 	maps.DeleteFunc(c.replaced, func(e *entry, _ bool) bool { return dropped[e] })
 	c.arrange()
@@ -176,12 +178,12 @@ func (c *Cassette) write() error {
 
 // cannotWrite returns the error for a file that cannot be written, with what to do.
 func (c *Cassette) cannotWrite(err error) error {
-	return fmt.Errorf("the request was not recorded in %s: %w%s", c.options.File, reason(err), remedy(err, filepath.Dir(c.options.File)))
+	return fmt.Errorf("%w%s", reason(err), remedy(err, filepath.Dir(c.options.File)))
 }
 
 // reason returns an error without the name of a temporary file.
 func reason(err error) error {
-	if failed, ok := errors.AsType[*fs.PathError](err); ok && (errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS)) {
+	if failed, ok := errors.AsType[*fs.PathError](err); ok && (errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) || errors.Is(err, syscall.ENOSPC)) {
 		return failed.Err
 	}
 	return err
@@ -190,17 +192,19 @@ func reason(err error) error {
 func remedy(err error, folder string) string {
 	switch {
 	case errors.Is(err, syscall.EROFS):
-		return fmt.Sprintf("; mount the folder %s without :ro, or use mode: play", folder)
+		return fmt.Sprintf("; mount the directory %s without :ro, or use mode: play", folder)
 	case errors.Is(err, fs.ErrPermission):
-		return fmt.Sprintf("; let uid %d write to the folder %s, or use mode: play", os.Geteuid(), folder)
+		return fmt.Sprintf("; let uid %d write to the directory %s, or use mode: play", os.Geteuid(), folder)
+	case errors.Is(err, syscall.ENOSPC):
+		return "; free up disk space for the directory " + folder
 	case errors.Is(err, syscall.EBUSY):
-		return "; mount the folder of the cassette into the container, not the file alone"
+		return "; mount the cassette's directory in the container, not just the file"
 	}
 	return ""
 }
 
 // replaceFile writes a file next to the old one and renames it, so that no reader sees a part.
-func replaceFile(path string, text []byte) error {
+func replaceFile(path string, content *document) error {
 	mode := fs.FileMode(0o644)
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
@@ -212,8 +216,7 @@ func replaceFile(path string, text []byte) error {
 	if err != nil {
 		return err
 	}
-	_, err = next.Write(text)
-	err = errors.Join(err, next.Chmod(mode), next.Close())
+	err = errors.Join(content.writeTo(next), next.Chmod(mode), next.Close())
 	if err == nil {
 		err = os.Rename(next.Name(), path)
 	}
@@ -228,7 +231,7 @@ const (
 	lockRetry   = 5 * time.Millisecond
 )
 
-var errLocked = errors.New("another program has locked the folder for 10 s")
+var errLocked = errors.New("another process has held the lock on the directory for 10 s")
 
 // lock locks a folder against other sidecars and returns the function that unlocks it.
 func lock(folder string) (unlock func(), err error) {
@@ -246,41 +249,6 @@ func lock(folder string) (unlock func(), err error) {
 			return nil, errLocked
 		}
 	}
-}
-
-// format returns the text of a HAR file.
-func format(entries []*entry, around []member) []byte {
-	var text bytes.Buffer
-	text.WriteString("{\n  \"log\": {\n    \"version\": \"1.2\",\n    \"creator\": {\n      \"name\": \"Outrider\",\n      \"version\": \"1\"\n    },\n")
-	for _, m := range around {
-		text.WriteString("    " + quoteJSON(m.name) + ": ")
-		text.Write(formatted(m.text, "    "))
-		text.WriteString(",\n")
-	}
-	text.WriteString("    \"entries\": [")
-	for i, e := range entries {
-		if i > 0 {
-			text.WriteByte(',')
-		}
-		text.WriteString("\n      ")
-		text.Write(e.text)
-	}
-	if len(entries) > 0 {
-		text.WriteString("\n    ")
-	}
-	text.WriteString("]\n  }\n}\n")
-	return text.Bytes()
-}
-
-// otherMembers returns the members of a log that format does not write itself.
-func otherMembers(log map[string]json.RawMessage) (others []member) {
-	for name, text := range log {
-		if name != "version" && name != "creator" && name != "entries" {
-			others = append(others, member{name, text})
-		}
-	}
-	slices.SortFunc(others, func(a, b member) int { return cmp.Compare(a.name, b.name) })
-	return others
 }
 
 // CheckWritable returns an error if requests cannot be recorded because of the folder's permissions.

@@ -1,0 +1,83 @@
+package cassette
+
+import (
+	"crypto/md5"
+	"encoding/hex"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+
+	"outrider/sidecar/cassette/internal/redact"
+)
+
+// Field is a header field.
+type Field struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
+}
+
+func valueOf(fields []Field, name string) string {
+	var values []string
+	for _, f := range fields {
+		if strings.EqualFold(f.Name, name) {
+			values = append(values, f.Value)
+		}
+	}
+	return strings.Join(values, ", ")
+}
+
+// without removes the fields with these names, in place.
+func without(fields []Field, names ...string) []Field {
+	return slices.DeleteFunc(fields, func(f Field) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(f.Name, name) })
+	})
+}
+
+var checksumName = regexp.MustCompile(`(?i)(?:^|-)(?:digest|checksum|md5|crc(?:32|64)\w*|sha(?:1|256|512)|goog-hash)$`)
+
+// withoutChecksums removes the checksums of a body that has changed, in place.
+func withoutChecksums(fields []Field) []Field {
+	return slices.DeleteFunc(fields, func(f Field) bool { return checksumName.MatchString(f.Name) })
+}
+
+// hasChecksumETag reports whether the ETag is the MD5 of the body, which clients of S3 verify.
+func hasChecksumETag(header []Field, body []byte) bool {
+	sum := md5.Sum(body)
+	return strings.EqualFold(strings.Trim(valueOf(header, "ETag"), `"`), hex.EncodeToString(sum[:]))
+}
+
+func isRead(method string) bool { return method == http.MethodGet || method == http.MethodHead }
+
+// Validators returns the names of the fields by which a request allows a 304. The same fields on a
+// write are conditions, and are not returned.
+func (r *Request) Validators() (names []string) {
+	for _, name := range []string{"If-None-Match", "If-Modified-Since"} {
+		if isRead(r.Method) && valueOf(r.Header, name) != "" {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func (r *Request) revalidates() bool { return len(r.Validators()) > 0 }
+
+// cachedVersion returns the values of the validators as one text.
+func (r *Request) cachedVersion() string {
+	var values []string
+	for _, name := range r.Validators() {
+		values = append(values, valueOf(r.Header, name))
+	}
+	return strings.Join(values, partEnd)
+}
+
+// Signs reports whether a signature of the request covers a field. Signatures list their fields
+// (AWS, Google, RFC 9421 and its drafts), except for the shared keys of Azure, which cover all conditions.
+func (r *Request) Signs(name string) bool {
+	name = strings.ToLower(name)
+	_, query, _ := strings.Cut(r.Target, "?")
+	lists := strings.ToLower(strings.Join([]string{
+		valueOf(r.Header, "Authorization"), valueOf(r.Header, "Signature"), valueOf(r.Header, "Signature-Input"), redact.Unescape(query),
+	}, " "))
+	return strings.Contains(lists, name) || strings.HasPrefix(lists, "sharedkey ") && strings.HasPrefix(name, "if-")
+}

@@ -1,0 +1,192 @@
+package redact
+
+import (
+	"cmp"
+	"encoding/base64"
+	"html"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"unicode"
+)
+
+// Lengths of secrets, in bytes.
+const (
+	shortest     = 6  // a shorter one is replaced only where it has the name of a credential
+	unmistakable = 16 // a shorter one may be part of another word by chance
+)
+
+// Vault remembers secret values and the numbers of their placeholders, in memory only. The zero
+// value is empty. All methods may be called from any goroutine.
+type Vault struct {
+	mu        sync.RWMutex   // guards the fields below
+	numbers   map[string]int // by value
+	last      int            // the highest number in use
+	issued    map[int]bool   // the numbers that clients get from responses
+	spellings map[string]spelling
+	lengths   map[string][]int // of the spellings, ascending, by their first bytes
+	begins    [256]bool        // first bytes of the spellings
+	size      int              // of all spellings
+}
+
+// spelling is one way to write a secret.
+type spelling struct {
+	value   string
+	inWords bool // it is replaced inside longer words, too
+}
+
+// Add makes a value secret wherever it occurs, also in the usual encodings.
+func (v *Vault) Add(value string) { v.add(value, true) }
+
+func (v *Vault) add(value string, inWords bool) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if known := v.spellings[value]; len(value) < shortest || known.value == value && (known.inWords || !inWords) {
+		return
+	}
+	if v.spellings == nil {
+		v.spellings, v.lengths = map[string]spelling{}, map[string][]int{}
+	}
+	value = strings.Clone(value) // it may be part of a large body
+	for _, s := range spellingsOf(value) {
+		if _, known := v.spellings[s]; known && s != value {
+			continue
+		}
+		v.spellings[s], v.begins[s[0]], v.size = spelling{value, inWords}, true, v.size+len(s)
+		if at, found := slices.BinarySearch(v.lengths[s[:shortest]], len(s)); !found {
+			v.lengths[s[:shortest]] = slices.Insert(v.lengths[s[:shortest]], at, len(s))
+		}
+	}
+}
+
+func spellingsOf(value string) []string {
+	return []string{
+		value, url.QueryEscape(value), html.EscapeString(value),
+		strings.ReplaceAll(value, "+", " "), strings.ReplaceAll(value, " ", "+"), // a query that was not escaped
+		escapeJSON(value), strings.ReplaceAll(escapeJSON(value), "/", `\/`),
+		base64.StdEncoding.EncodeToString([]byte(value)), base64.RawURLEncoding.EncodeToString([]byte(value)),
+	}
+}
+
+// Size returns about how many bytes the values take.
+func (v *Vault) Size() int {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	return v.size
+}
+
+// Learn adds those values that are so unusual that they mean the same credential everywhere.
+func (v *Vault) Learn(found *Masked) {
+	for _, value := range found.Values {
+		hasDigit := strings.ContainsFunc(value, unicode.IsDigit)
+		isName := !hasDigit && (Names{}).role(value) == credential // such as access_token
+		unusual := len(value) >= unmistakable || hasDigit && strings.ContainsFunc(value, unicode.IsLetter)
+		if unusual && !isName && !hasMark(value) && !IsVersion1(value) {
+			v.add(value, len(value) >= unmistakable)
+		}
+	}
+}
+
+// Reserve keeps new placeholders from getting this number or a lower one.
+func (v *Vault) Reserve(number int) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.last = max(v.last, number)
+}
+
+// Issue notes that clients get these placeholders from a response.
+func (v *Vault) Issue(numbers []int) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.issued == nil {
+		v.issued = map[int]bool{}
+	}
+	for _, number := range numbers {
+		v.issued[number] = true
+	}
+}
+
+// Issued returns those of the numbers that Issue has got.
+func (v *Vault) Issued(numbers []int) []int {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	return slices.DeleteFunc(slices.Clone(numbers), func(number int) bool { return !v.issued[number] })
+}
+
+// number returns the number of a value. One that has none gets the next if assign is set, else 0.
+func (v *Vault) number(value string, assign bool) int {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.numbers[value] == 0 && assign {
+		if v.numbers == nil {
+			v.numbers = map[string]int{}
+		}
+		v.last++
+		v.numbers[strings.Clone(value)] = v.last
+	}
+	return v.numbers[value]
+}
+
+// replaceAll replaces the secrets in a text. by gets each value, and how it is written there.
+func (v *Vault) replaceAll(text string, by func(value, written string) string) string {
+	const encodings = 3 // a URL in a URL in a URL
+	all := v.find(text, encodings)
+	slices.SortStableFunc(all, func(a, b occurrence) int { return cmp.Or(a.start-b.start, b.end-a.end) })
+	edited := splice{text: text}
+	for _, o := range all {
+		if o.start >= edited.done {
+			edited.replace(o.start, o.end, by(o.value, text[o.start:o.end]))
+		}
+	}
+	return edited.String()
+}
+
+// occurrence is a secret and its place in a text.
+type occurrence struct {
+	value      string
+	start, end int
+}
+
+// find returns the secrets in a text that is percent-encoded up to so many times; they may overlap.
+// It decodes the text, because libraries disagree about which characters to encode.
+func (v *Vault) find(text string, encodings int) (all []occurrence) {
+	for value, start, end := v.next(text, 0); value != ""; value, start, end = v.next(text, end) {
+		all = append(all, occurrence{value, start, end})
+	}
+	if encodings == 0 || v.Size() == 0 {
+		return all
+	}
+	if decoded := decodePercent(text); decoded.text != text {
+		for _, o := range v.find(decoded.text, encodings-1) {
+			all = append(all, occurrence{o.value, decoded.origin(o.start), decoded.origin(o.end)})
+		}
+	}
+	return all
+}
+
+// next returns the first secret in a text from a position on, and its place; "" if there is none.
+func (v *Vault) next(text string, from int) (value string, start, end int) {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	for start = from; v.size > 0 && start+shortest <= len(text); start++ {
+		if !v.begins[text[start]] {
+			continue
+		}
+		for _, length := range slices.Backward(v.lengths[text[start:start+shortest]]) {
+			end = min(start+length, len(text))
+			if s, known := v.spellings[text[start:end]]; known && (s.inWords || isWord(text, start, end)) {
+				return s.value, start, end
+			}
+		}
+	}
+	return "", 0, 0
+}
+
+// isWord reports whether a part of a text is not inside a longer word. An escape such as %20 or \n
+// does not belong to the word after it.
+func isWord(text string, start, end int) bool {
+	inWord := func(at int) bool { return 0 <= at && at < len(text) && isAlphanumeric(rune(text[at])) }
+	afterEscape := start >= 3 && text[start-3] == '%' || start >= 2 && text[start-2] == '\\'
+	return (!inWord(start-1) || afterEscape) && !inWord(end)
+}

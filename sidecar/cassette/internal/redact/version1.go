@@ -1,0 +1,31 @@
+package redact
+
+import "strings"
+
+// Version 1 of the format has replaced each character of a credential by x, or by 1 in a number.
+// From this length on, a run of x stands for a credential wherever it occurs.
+const version1Mask = "xxxxxxxx"
+
+// Version1 returns the names by which version 1 has replaced values. They have fewer exceptions.
+func (n Names) Version1() Names {
+	n.version1 = true
+	return n
+}
+
+// IsVersion1 reports whether the value of a credential is a placeholder of version 1.
+func IsVersion1(value string) bool {
+	return value != "" && (strings.Trim(value, "x") == "" || strings.Trim(value, "1") == "")
+}
+
+// SplitVersion1 returns the texts around the placeholders of version 1, and the length of each
+// placeholder.
+func SplitVersion1(text string) (around []string, lengths []int) {
+	for {
+		before, after, found := strings.Cut(text, version1Mask)
+		if around = append(around, before); !found {
+			return around, lengths
+		}
+		text = strings.TrimLeft(after, "x")
+		lengths = append(lengths, len(version1Mask)+len(after)-len(text))
+	}
+}
