@@ -12,4 +12,4 @@ func (s *Silent) Unwrap() error { return s.Err }
 func (s *Silent) Cause() string { return Of(s.Err, 0) + "; it may not speak HTTP: " + NotHTTP }
 
 // NotHTTP tells how to reach the usual application servers that do not speak HTTP.
-const NotHTTP = "PHP-FPM (FastCGI) needs a web server in front of it, uWSGI the option --http-socket in place of --socket"
+const NotHTTP = "PHP-FPM (FastCGI) needs a web server in front of it, and uWSGI needs --http-socket instead of --socket"

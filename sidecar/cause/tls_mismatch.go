@@ -11,14 +11,14 @@ import (
 //
 //nolint:gochecknoglobals // immutable
 var mismatches = []struct{ text, reason string }{
-	{"tls: protocol version not supported", "no TLS version in common: lower tls.min_version of the cluster"},
-	{"tls: server selected unsupported protocol version", "no TLS version in common: lower tls.min_version of the cluster"},
-	{"tls: insufficient security level", "no TLS cipher in common: set tls.legacy_ciphers of the cluster, or update the backend"},
-	{"tls: server chose an unconfigured cipher suite", "no TLS cipher in common: set tls.legacy_ciphers of the cluster, or update the backend"},
-	{"tls: handshake failure", "no TLS cipher in common, or the backend requires a certificate: set tls.legacy_ciphers or tls.client_cert of the cluster"},
-	{"tls: no renegotiation", "the backend renegotiates, as for a client certificate: set tls.legacy of the cluster"},
-	{"tls: certificate required", "the backend requires a certificate: set tls.client_cert of the cluster"},
-	{"tls: client offered only unsupported versions", "no TLS version in common: lower tls.min_version of the listener, or update the client"},
+	{"tls: protocol version not supported", "no TLS version in common: lower the cluster's tls.min_version"},
+	{"tls: server selected unsupported protocol version", "no TLS version in common: lower the cluster's tls.min_version"},
+	{"tls: insufficient security level", "no TLS cipher in common: set the cluster's tls.legacy_ciphers, or update the backend"},
+	{"tls: server chose an unconfigured cipher suite", "no TLS cipher in common: set the cluster's tls.legacy_ciphers, or update the backend"},
+	{"tls: handshake failure", "no TLS cipher in common, or the backend requires a certificate: set the cluster's tls.legacy_ciphers or tls.client_cert"},
+	{"tls: no renegotiation", "the backend requests renegotiation, perhaps for a client certificate: set the cluster's tls.legacy"},
+	{"tls: certificate required", "the backend requires a certificate: set the cluster's tls.client_cert"},
+	{"tls: client offered only unsupported versions", "no TLS version in common: lower the listener's tls.min_version, or update the client"},
 	{"tls: no cipher suite supported by both client and server", "no TLS cipher in common: update the client"},
 }
 

@@ -1,17 +1,12 @@
 package cause_test
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
-	"math/big"
 	"net"
 	"strings"
 	"testing"
-	"time"
 
+	"outrider/integration/tools/testcert"
 	"outrider/sidecar/cause"
 )
 
@@ -22,15 +17,15 @@ func TestTLSSettingsThatDoNotMatchNameTheSettingToChange(t *testing.T) {
 		client, server     *tls.Config
 		asClient, asServer string
 	}{
-		"an old server":    {&tls.Config{}, &tls.Config{MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}, "tls.min_version of the cluster", "tls.min_version of the listener"},
-		"an old client":    {&tls.Config{MaxVersion: tls.VersionTLS12}, &tls.Config{MinVersion: tls.VersionTLS13}, "tls.min_version of the cluster", "tls.min_version of the listener"},
+		"an old server":    {&tls.Config{}, &tls.Config{MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}, "the cluster's tls.min_version", "the listener's tls.min_version"},
+		"an old client":    {&tls.Config{MaxVersion: tls.VersionTLS12}, &tls.Config{MinVersion: tls.VersionTLS13}, "the cluster's tls.min_version", "the listener's tls.min_version"},
 		"no cipher":        {&tls.Config{}, &tls.Config{MaxVersion: tls.VersionTLS12, CipherSuites: old}, "tls.legacy_ciphers", "no TLS cipher in common"},
 		"no certificate":   {&tls.Config{}, &tls.Config{ClientAuth: tls.RequireAnyClientCert}, "tls.client_cert", ""},
 		"nothing is amiss": {&tls.Config{}, &tls.Config{}, "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.client.InsecureSkipVerify = true
-			c.server.Certificates = []tls.Certificate{selfSigned(t)}
+			c.server.Certificates = []tls.Certificate{testcert.New(testcert.Options{}).TLS}
 			near, far := pair(t)
 			ended := make(chan error, 1)
 			go func() { ended <- tls.Server(far, c.server).Handshake() }()
@@ -74,18 +69,4 @@ func pair(t *testing.T) (near, far net.Conn) {
 	}
 	t.Cleanup(func() { _, _ = near.Close(), far.Close() })
 	return near, far
-}
-
-func selfSigned(t *testing.T) tls.Certificate {
-	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotAfter: time.Now().Add(time.Hour)}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }

@@ -2,22 +2,18 @@ package credential_test
 
 import (
 	"bytes"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/x509"
 	"encoding/asn1"
 	"encoding/pem"
-	"math/big"
 	"strings"
 	"testing"
-	"time"
 
+	"outrider/integration/tools/testcert"
 	"outrider/sidecar/credential"
 )
 
 func TestAnUnusableCAFileIsReportedWithTheReason(t *testing.T) {
-	good := authority(t)
+	good := testcert.New(testcert.Options{}).CertPEM
 	der, _ := pem.Decode(good)
 	typed := func(kind string, headers map[string]string) []byte {
 		return pem.EncodeToMemory(&pem.Block{Type: kind, Headers: headers, Bytes: der.Bytes})
@@ -58,30 +54,19 @@ func TestAnUnusableCAFileIsReportedWithTheReason(t *testing.T) {
 
 func joined(parts ...string) []byte { return []byte(strings.Join(parts, "")) }
 
-func authority(t *testing.T) []byte {
-	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(5), NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
-}
-
-// withNegativeSerial changes the serial number 5, which crypto/x509 issues as asked, to -5,
-// which it refuses to issue. The signature is not checked when a certificate is parsed.
+// withNegativeSerial sets the sign bit of the serial number, which crypto/x509 refuses to issue.
+// The signature is not checked when a certificate is parsed.
 func withNegativeSerial(t *testing.T, der []byte) []byte {
 	t.Helper()
-	five, minus, err := []byte(nil), []byte(nil), error(nil)
-	if five, err = asn1.Marshal(5); err == nil {
-		minus, err = asn1.Marshal(-5)
+	cert, err := x509.ParseCertificate(der)
+	if err != nil {
+		t.Fatal(err)
 	}
-	if err != nil || !bytes.Contains(der, five) {
-		t.Fatal("no serial number", err)
+	positive, err := asn1.Marshal(cert.SerialNumber)
+	if err != nil {
+		t.Fatal(err)
 	}
-	return bytes.Replace(der, five, minus, 1)
+	negative := bytes.Clone(positive)
+	negative[2] = 0x80 // after the tag and the length
+	return bytes.Replace(der, positive, negative, 1)
 }

@@ -131,7 +131,7 @@ func (k *keySource) read(ctx context.Context) ([]byte, error) {
 	}
 	defer func() { _ = response.Body.Close() }()
 	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s responded %s", k.options.Keys, response.Status)
+		return nil, fmt.Errorf("%s responded with %s", k.options.Keys, response.Status)
 	}
 	return readLimited(response.Body)
 }
@@ -139,7 +139,7 @@ func (k *keySource) read(ctx context.Context) ([]byte, error) {
 func readLimited(from io.Reader) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(from, maxKeySet+1))
 	if err == nil && len(text) > maxKeySet {
-		err = fmt.Errorf("the key set has more than %d bytes", maxKeySet)
+		err = fmt.Errorf("the key set is larger than %d bytes", maxKeySet)
 	}
 	return text, err
 }
@@ -151,7 +151,7 @@ func parseKeys(text []byte) ([]jose.JSONWebKey, error) {
 		Keys []json.RawMessage `json:"keys"`
 	}
 	if err := json.Unmarshal(text, &set); err != nil {
-		return nil, fmt.Errorf("this is no JSON Web Key Set: %w", err)
+		return nil, fmt.Errorf("not a JSON Web Key Set: %w", err)
 	}
 	var keys []jose.JSONWebKey
 	for _, one := range set.Keys {
@@ -161,7 +161,7 @@ func parseKeys(text []byte) ([]jose.JSONWebKey, error) {
 		}
 	}
 	if len(keys) == 0 {
-		return nil, errors.New("the JSON Web Key Set has no public key for signatures")
+		return nil, errors.New("the JSON Web Key Set has no public signing key")
 	}
 	return keys, nil
 }

@@ -105,6 +105,7 @@ func claimed(changes map[string]any) map[string]any {
 }
 
 func TestOnlyValidTokensHaveClaims(t *testing.T) {
+	t.Parallel()
 	known, stranger := newIssuer(t, "a"), newIssuer(t, "a")
 	v := newVerifier(t, inFile(t, set(t, known)))
 	good := known.sign(claimed(nil))
@@ -151,6 +152,7 @@ func TestOnlyValidTokensHaveClaims(t *testing.T) {
 
 // The test vectors of the library are signed by other keys, expired, encrypted, or broken.
 func TestNoTestVectorOfTheLibraryIsValid(t *testing.T) {
+	t.Parallel()
 	folder, err := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", "{{.Dir}}", "github.com/go-jose/go-jose/v4").Output()
 	if err != nil {
 		t.Fatal(err)
@@ -251,6 +253,7 @@ func TestRotatedKeysAreFetchedOnceForAThousandClients(t *testing.T) {
 }
 
 func TestWhileTheKeysCannotBeFetchedTheOldOnesStay(t *testing.T) {
+	t.Parallel()
 	known := newIssuer(t, "1")
 	server := newKeyServer(t, set(t, known))
 	v := newVerifier(t, server.URL)
@@ -288,10 +291,10 @@ func TestBrokenKeySetsAreErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]string{
-		"":             "this is no JSON Web Key Set",
-		"[]":           "this is no JSON Web Key Set",
-		`{"keys":[]}`:  "has no public key for signatures",
-		string(secret): "has no public key for signatures",
+		"":             "not a JSON Web Key Set",
+		"[]":           "not a JSON Web Key Set",
+		`{"keys":[]}`:  "has no public signing key",
+		string(secret): "has no public signing key",
 	} {
 		if _, err := jwt.New(jwt.Options{Issuer: "x", Keys: inFile(t, []byte(text))}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40s: %v, want %s", text, err, want)

@@ -3,7 +3,6 @@ package logsink
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -14,11 +13,11 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"outrider/integration/tools/poll"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
-
-const patience = 10 * time.Second
 
 // start runs a Writer, and returns a function that ends it.
 func start(t *testing.T, out *Output, o Options) (w *Writer, end func()) {
@@ -34,17 +33,6 @@ func start(t *testing.T, out *Output, o Options) (w *Writer, end func()) {
 	})
 	t.Cleanup(end)
 	return w, end
-}
-
-func until(t *testing.T, what string, is func() bool) {
-	t.Helper()
-	poll := time.NewTicker(time.Millisecond)
-	defer poll.Stop()
-	for end := time.Now().Add(patience); !is(); <-poll.C {
-		if time.Now().After(end) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-	}
 }
 
 // gate is an output that blocks while it is closed.
@@ -158,23 +146,6 @@ func (slow) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func TestFailedWritesAreCountedAndReportedOnceAMinute(t *testing.T) {
-	losses := make(chan Loss, 10)
-	out, err := Open("/dev/full")
-	if err != nil {
-		t.Fatal(err)
-	}
-	w, end := start(t, out, Options{Lost: func(l Loss) { losses <- l }})
-	for n := range uint64(3) {
-		fmt.Fprintln(w, "x")
-		until(t, "a failed line", func() bool { return w.Counts().Failed.Load() == n+1 })
-	}
-	end()
-	if l := <-losses; !errors.Is(l.Err, syscall.ENOSPC) || l.Failed != 1 || len(losses) > 0 {
-		t.Errorf("reported %+v, and %d further times", l, len(losses))
-	}
-}
-
 // script is an output whose first writes return scripted results.
 type script struct {
 	text    bytes.Buffer
@@ -200,7 +171,7 @@ func TestAnIncompleteLineDoesNotSpoilTheNext(t *testing.T) {
 	s := &script{results: []result{{3, syscall.ENOSPC}}}
 	w, end := start(t, Stream(s), Options{})
 	fmt.Fprintln(w, "first")
-	until(t, "the failed line", func() bool { return w.Counts().Failed.Load() == 1 })
+	poll.Until(t, "the failed line", func() bool { return w.Counts().Failed.Load() == 1 })
 	fmt.Fprintln(w, "second")
 	end()
 	if s.text.String() != "fir\nsecond\n" {

@@ -17,14 +17,14 @@ func parseV1(b []byte) (h Header, size int, err error) {
 	line, _, whole := bytes.Cut(b[:min(len(b), maxSizeV1)], []byte("\r\n"))
 	switch {
 	case !whole && len(b) >= maxSizeV1:
-		return h, 0, syntaxError("a PROXY protocol header of version 1 is longer than 107 bytes")
+		return h, 0, syntaxError("the PROXY protocol v1 header is longer than 107 bytes")
 	case !whole:
 		return h, 0, nil
 	}
 	size = len(line) + len("\r\n")
 	h, err = parseLine(line[len(prefixV1):])
 	if err != nil {
-		return Header{}, 0, fmt.Errorf("a PROXY protocol header of version 1: %w", err)
+		return Header{}, 0, fmt.Errorf("invalid PROXY protocol v1 header: %w", err)
 	}
 	return h, size, nil
 }
@@ -41,16 +41,16 @@ func parseLine(line []byte) (h Header, err error) {
 	case "TCP6":
 		fits = netip.Addr.Is6
 	default:
-		return h, syntaxError(fmt.Sprintf("%q is neither TCP4, TCP6 nor UNKNOWN", truncate(words[0])))
+		return h, syntaxError(fmt.Sprintf("%q is not TCP4, TCP6 or UNKNOWN", truncate(words[0])))
 	}
 	if len(words) != 5 {
-		return h, syntaxError(fmt.Sprintf("it has %d words instead of two addresses and two ports", len(words)-1))
+		return h, syntaxError(fmt.Sprintf("it has %d fields instead of two addresses and two ports", len(words)-1))
 	}
 	if h.Source, err = parseAddrPort(words[1], words[3], fits); err != nil {
-		return h, fmt.Errorf("its source: %w", err)
+		return h, fmt.Errorf("source: %w", err)
 	}
 	if h.Destination, err = parseAddrPort(words[2], words[4], fits); err != nil {
-		return h, fmt.Errorf("its destination: %w", err)
+		return h, fmt.Errorf("destination: %w", err)
 	}
 	return h, nil
 }

@@ -41,13 +41,13 @@ func parseV2(b []byte) (h Header, size int, err error) {
 	layout, known := layouts[kind]
 	switch {
 	case command != localV2 && command != proxyV2:
-		return h, 0, errorV2("version and command are 0x%02x", command)
+		return h, 0, errorV2("unsupported version and command 0x%02x", command)
 	case command == proxyV2 && !known: // LOCAL has no addresses to read, so any family will do
-		return h, 0, errorV2("the family is 0x%02x", kind)
+		return h, 0, errorV2("unsupported address family 0x%02x", kind)
 	case command == proxyV2 && length < layout.size:
 		return h, 0, errorV2("%d bytes are too few for the addresses of family 0x%02x", length, kind)
 	case headerSizeV2+length > MaxSize:
-		return h, 0, errorV2("%d bytes are more than the %d that are read", headerSizeV2+length, MaxSize)
+		return h, 0, errorV2("it is %d bytes long; the limit is %d", headerSizeV2+length, MaxSize)
 	}
 	size = headerSizeV2 + length
 	if len(b) < size {
@@ -60,7 +60,7 @@ func parseV2(b []byte) (h Header, size int, err error) {
 }
 
 func errorV2(format string, args ...any) error {
-	return syntaxError("a PROXY protocol header of version 2: " + fmt.Sprintf(format, args...))
+	return syntaxError("invalid PROXY protocol v2 header: " + fmt.Sprintf(format, args...))
 }
 
 // readAddresses reads two addresses, then two ports.

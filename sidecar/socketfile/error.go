@@ -27,13 +27,13 @@ func explain(path string, err error) *Error {
 	case errors.Is(err, errNoSocket):
 		e.Remedy = "remove it, or choose another path"
 	case errors.Is(err, syscall.EADDRINUSE):
-		e.Reason = "another process listens on this socket"
+		e.Reason = "another process is listening on this socket"
 		e.Remedy = "stop that process, or choose another path"
 	case errors.Is(err, fs.ErrNotExist):
 		e.Reason = "the directory " + dir + " does not exist"
 		e.Remedy = "create it for the user of this process, or choose another path"
 	case errors.Is(err, fs.ErrPermission):
-		e.Remedy = fmt.Sprintf("allow uid %d, as which this process runs, to create and replace files in %s, or choose another path", os.Geteuid(), dir)
+		e.Remedy = fmt.Sprintf("allow this process (uid %d) to create and replace files in %s, or choose another path", os.Geteuid(), dir)
 	}
 	return e
 }

@@ -102,7 +102,7 @@ func (l *Listener) ownsFile() bool {
 	return err == nil && l.created != nil && os.SameFile(now, l.created)
 }
 
-var errNoSocket = errors.New("there is a file that is not a socket")
+var errNoSocket = errors.New("the path exists and is not a socket")
 
 // removeStale removes a socket on which no process listens any more.
 func removeStale(path string) error {

@@ -80,9 +80,9 @@ func TestWhatIsInUseOrNoSocketIsNotReplaced(t *testing.T) {
 		t.Fatal(err)
 	}
 	for path, says := range map[string]string{
-		used:                            "another process listens on this socket; stop that process",
-		file:                            "there is a file that is not a socket; remove it",
-		link:                            "there is a file that is not a socket; remove it",
+		used:                            "another process is listening on this socket; stop that process",
+		file:                            "the path exists and is not a socket; remove it",
+		link:                            "the path exists and is not a socket; remove it",
 		filepath.Join(dir, "none", "s"): "the directory " + filepath.Join(dir, "none") + " does not exist; create it",
 	} {
 		_, err := socketfile.Listen(path, mode)

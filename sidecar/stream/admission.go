@@ -31,6 +31,7 @@ type admission struct {
 
 	active, waiting atomic.Int64
 	idle            atomic.Int64 // reserved by ReserveIdle
+	promised        atomic.Int64 // by Promise
 
 	mu    sync.Mutex // guards queue
 	queue []queued   // oldest first
@@ -90,6 +91,26 @@ func (l *Loop) Release(bytes int64) {
 		l.admission.admitQueued()
 	}
 }
+
+// promisedShare is the part of the memory limit that peers may be promised, an eighth. That stays
+// below Overcommitted even if they all send at once.
+const promisedShare = 8
+
+// Promise allows a peer to send up to this many more bytes ahead, and returns how many. With those that it
+// holds, it gets at most a third of what others have left, and none while memory is short.
+// They count as lent buffers when they
+// arrive. The promise lasts until Withdraw.
+func (l *Loop) Promise(held, bytes int64) int64 {
+	a := &l.admission
+	if bound := a.bytes.Load(); bound != 0 {
+		bytes = max(0, min(bytes, (bound/promisedShare-a.promised.Load()+held)/3-held, bound-a.used()))
+	}
+	a.promised.Add(bytes)
+	return bytes
+}
+
+// Withdraw ends a promise.
+func (l *Loop) Withdraw(bytes int64) { l.admission.promised.Add(-bytes) }
 
 // start serves c on a goroutine of its own, now or when it is admitted.
 func (a *admission) start(c *Conn) {

@@ -1,3 +1,5 @@
+//go:build !portable
+
 package stream_test
 
 import (
@@ -5,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/poll"
 	"outrider/sidecar/stream"
 )
 
@@ -63,12 +66,12 @@ func startBlocked(t *testing.T, n int, waitFor time.Duration) (*stream.Loop, *bl
 func TestRequestsBeyondTheMemoryLimitWaitAndAreServedLater(t *testing.T) {
 	const n = 5 * minActive
 	l, m, _ := startBlocked(t, n, time.Hour)
-	until(t, "all to have begun or to wait", func() bool { return int(m.running.Load())+l.Waiting() == n })
+	poll.Until(t, "all to have begun or to wait", func() bool { return int(m.running.Load())+l.Waiting() == n })
 	if most := m.most.Load(); most != minActive {
 		t.Errorf("%d calls went on at once, want %d", most, minActive)
 	}
 	close(m.letGo)
-	until(t, "all to be served", func() bool { return m.served.Load() == n && l.Busy() == 0 })
+	poll.Until(t, "all to be served", func() bool { return m.served.Load() == n && l.Busy() == 0 })
 	if most := m.most.Load(); most > minActive || l.Waiting() != 0 || m.late.Load() != 0 {
 		t.Errorf("%d at once, %d still wait, %d late", most, l.Waiting(), m.late.Load())
 	}
@@ -77,12 +80,12 @@ func TestRequestsBeyondTheMemoryLimitWaitAndAreServedLater(t *testing.T) {
 func TestARequestThatWaitsTooLongForMemoryIsMarked(t *testing.T) {
 	const n = 3 * minActive
 	l, m, _ := startBlocked(t, n, brief)
-	until(t, "those that wait to be turned away", func() bool { return m.late.Load() == n-minActive })
+	poll.Until(t, "those that wait to be turned away", func() bool { return m.late.Load() == n-minActive })
 	if l.Waiting() != 0 || m.running.Load() != minActive {
 		t.Errorf("%d wait and %d go on", l.Waiting(), m.running.Load())
 	}
 	close(m.letGo)
-	until(t, "the others to be served", func() bool { return m.served.Load() == minActive && l.Busy() == 0 })
+	poll.Until(t, "the others to be served", func() bool { return m.served.Load() == minActive && l.Busy() == 0 })
 }
 
 func TestWithoutAMemoryLimitNoRequestWaits(t *testing.T) {
@@ -94,17 +97,17 @@ func TestWithoutAMemoryLimitNoRequestWaits(t *testing.T) {
 		l.Start(c, m.handler(c))
 		f.send("x")
 	}
-	until(t, "all to go on", func() bool { return m.running.Load() == n })
+	poll.Until(t, "all to go on", func() bool { return m.running.Load() == n })
 	close(m.letGo)
-	until(t, "all to be served", func() bool { return m.served.Load() == n && l.Busy() == 0 })
+	poll.Until(t, "all to be served", func() bool { return m.served.Load() == n && l.Busy() == 0 })
 }
 
 func TestStopAllAdmitsAllWaitingRequests(t *testing.T) {
 	const n = 3 * minActive
 	l, m, _ := startBlocked(t, n, time.Hour)
-	until(t, "all to have begun or to wait", func() bool { return int(m.running.Load())+l.Waiting() == n })
+	poll.Until(t, "all to have begun or to wait", func() bool { return int(m.running.Load())+l.Waiting() == n })
 	l.StopAll()
-	until(t, "all to have begun", func() bool { return l.Waiting() == 0 && m.running.Load() == n })
+	poll.Until(t, "all to have begun", func() bool { return l.Waiting() == 0 && m.running.Load() == n })
 	close(m.letGo)
-	until(t, "the end of all tasks", func() bool { return l.Busy() == 0 })
+	poll.Until(t, "the end of all tasks", func() bool { return l.Busy() == 0 })
 }

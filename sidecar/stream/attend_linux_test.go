@@ -1,8 +1,11 @@
+//go:build !portable
+
 package stream_test
 
 import (
 	"testing"
 
+	"outrider/integration/tools/poll"
 	"outrider/sidecar/stream"
 )
 
@@ -46,7 +49,7 @@ func TestARequestServedAloneKeepsNoOtherWaiting(t *testing.T) {
 			l.Start(other, echo)
 			for slowClient.send("s"); !<-alone; slowClient.send("s") { // the first events of new connections may come together
 				slowClient.expect("a")
-				until(t, "an idle loop", func() bool { return l.Busy() == 0 })
+				poll.Until(t, "an idle loop", func() bool { return l.Busy() == 0 })
 				l.Trust()
 			}
 			for range 3 {

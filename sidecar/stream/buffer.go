@@ -69,3 +69,12 @@ func (b *Buffer) Release() {
 		b.home.Put(b)
 	}
 }
+
+// Abandon is Release for a buffer that another goroutine may still read: it no longer counts as
+// lent, and is never lent again.
+func (b *Buffer) Abandon() {
+	if b != nil {
+		b.home = nil
+		b.Release()
+	}
+}

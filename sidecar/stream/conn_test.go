@@ -196,6 +196,7 @@ func TestCloseWriteLeavesReadingOpen(t *testing.T) {
 }
 
 func TestAReadThatWaitsTooLongTimesOut(t *testing.T) {
+	t.Parallel()
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
 		c, f := pair(t, l)
 		c.SetReadLimit(brief)

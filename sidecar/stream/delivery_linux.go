@@ -1,3 +1,5 @@
+//go:build !portable
+
 package stream
 
 import (
@@ -27,6 +29,8 @@ func deliveryOf(fd int) Delivery {
 	case err != nil || info.Unacked == 0:
 		return Delivered
 	case info.Retransmits == 0:
+		return InDelivery
+	case info.Bytes_acked <= 1: // only the SYN: a server with a full accept queue drops data until it has room
 		return InDelivery
 	}
 	return Undeliverable

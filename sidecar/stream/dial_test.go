@@ -1,20 +1,16 @@
 package stream_test
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"io"
-	"math/big"
 	"net"
 	"net/netip"
 	"syscall"
 	"testing"
 	"time"
 
+	"outrider/integration/tools/testcert"
 	"outrider/sidecar/cause"
 	"outrider/sidecar/netaddr"
 	"outrider/sidecar/stream"
@@ -51,6 +47,7 @@ func TestADialThatIsNotAnsweredTimesOut(t *testing.T) {
 }
 
 func TestAWaitForADialEndsWhenItsClientIsLost(t *testing.T) {
+	t.Parallel()
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
 		for name, pair := range map[string]func(*testing.T, *stream.Loop) (*stream.Conn, far){"a client of the loop": pair, "a client with a net.Conn": netPair} {
 			t.Run(name, func(t *testing.T) {
@@ -67,9 +64,10 @@ func TestAWaitForADialEndsWhenItsClientIsLost(t *testing.T) {
 }
 
 func TestADialContinuesAfterAWait(t *testing.T) {
+	t.Parallel()
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
 		served, _ := pair(t, l)
-		dialing := l.Dial(stream.Target{Addr: fullBacklog(t)}, 5*brief)
+		dialing := l.Dial(stream.Target{Addr: fullBacklog(t)}, 40*brief)
 		if _, err := dialing.Wait(0, served); err != stream.ErrTimeout || dialing.Connected() { //nolint:errorlint // never wrapped
 			t.Errorf("got %v (connected: %v), want %v", err, dialing.Connected(), stream.ErrTimeout)
 		}
@@ -132,26 +130,8 @@ func fullBacklog(t *testing.T) netaddr.Addr {
 // certified returns the TLS configurations of a server on 127.0.0.1 and of its client.
 func certified(t *testing.T) (server, client *tls.Config) {
 	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), NotAfter: time.Now().Add(time.Hour),
-		IPAddresses: []net.IP{{127, 0, 0, 1}},
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	cert, err := x509.ParseCertificate(der)
-	if err != nil {
-		t.Fatal(err)
-	}
-	roots := x509.NewCertPool()
-	roots.AddCert(cert)
-	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}},
-		&tls.Config{RootCAs: roots, ServerName: "127.0.0.1"}
+	made := testcert.New(testcert.Options{Name: "127.0.0.1"})
+	return &tls.Config{Certificates: []tls.Certificate{made.TLS}}, &tls.Config{RootCAs: made.Pool(), ServerName: "127.0.0.1"}
 }
 
 // secure returns a TLS connection that l has dialled, and its other end.
@@ -184,6 +164,7 @@ func secure(t *testing.T, l *stream.Loop) (*stream.Conn, *tls.Conn) {
 }
 
 func TestTLSCarriesBytesAndEnds(t *testing.T) {
+	t.Parallel()
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
 		c, nc := secure(t, l)
 		for range 10 {

@@ -15,4 +15,6 @@
 // and an idle upstream connection that the backend closes leaves its pool at once. TLS
 // handshakes, TLS to backends, and all connections on other systems use a [net.Conn]
 // (net.go). A [Virtual] is a connection inside another one, or in memory.
+//
+// The build tag portable selects the code of other systems on Linux, so that it can be tested there.
 package stream

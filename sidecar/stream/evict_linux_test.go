@@ -1,8 +1,11 @@
+//go:build !portable
+
 package stream_test
 
 import (
 	"testing"
 
+	"outrider/integration/tools/poll"
 	"outrider/sidecar/stream"
 )
 
@@ -21,7 +24,7 @@ func TestEvictFindsFewIdleConnectionsAmongManyBusyOnes(t *testing.T) {
 		c, _ := pair(t, l)
 		l.Start(c, echoing(c, 100))
 	}
-	until(t, "all to go on", func() bool { return m.running.Load() == busy })
+	poll.Until(t, "all to go on", func() bool { return m.running.Load() == busy })
 	found := 0
 	for range idle * (busy/100 + 1) { // each call looks at 128 connections at least
 		if l.Evict(0) {

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/poll"
 	"outrider/sidecar/stream"
 )
 
@@ -11,7 +12,7 @@ import (
 func pass(t *testing.T, l *stream.Loop) {
 	t.Helper()
 	since := l.Now()
-	until(t, "a tick", func() bool { return l.Now() > since })
+	poll.Until(t, "a tick", func() bool { return l.Now() > since })
 }
 
 // leave closes the clients, and waits until the loop has no connection left.
@@ -20,7 +21,7 @@ func leave(t *testing.T, l *stream.Loop, all ...far) {
 	for _, f := range all {
 		f.fin()
 	}
-	until(t, "no connection to be left", func() bool { return l.Open() == 0 })
+	poll.Until(t, "no connection to be left", func() bool { return l.Open() == 0 })
 }
 
 func TestTheLongestIdleConnectionIsEvicted(t *testing.T) {
@@ -38,7 +39,7 @@ func TestTheLongestIdleConnectionIsEvicted(t *testing.T) {
 		all[0].expect("x")
 		for _, i := range []int{1, 2, 0} {
 			pass(t, l)
-			until(t, "an eviction", func() bool { return l.Evict(0) })
+			poll.Until(t, "an eviction", func() bool { return l.Evict(0) })
 			all[i].expectEnd()
 			handlers[i].expectGone(t)
 		}
@@ -63,14 +64,14 @@ func TestAPartialRequestDoesNotRestartTheIdleTime(t *testing.T) {
 		}
 		l.Start(c, h)
 		half.send("GET /")
-		until(t, "the beginning", func() bool { return h.calls.Load() == 1 })
+		poll.Until(t, "the beginning", func() bool { return h.calls.Load() == 1 })
 		pass(t, l)
 		other, idle := pair(t, l)
 		l.Start(other, echoing(other, 100))
 		pass(t, l)
 		half.send("abc")
-		until(t, "more of it", func() bool { return h.calls.Load() == 2 && l.Busy() < 3 })
-		until(t, "an eviction", func() bool { return l.Evict(0) })
+		poll.Until(t, "more of it", func() bool { return h.calls.Load() == 2 && l.Busy() < 3 })
+		poll.Until(t, "an eviction", func() bool { return l.Evict(0) })
 		half.expectEnd()
 		idle.send("x")
 		idle.expect("x")
@@ -96,7 +97,7 @@ func TestBusyAndNewConnectionsAreNotEvicted(t *testing.T) {
 		h.serve = func() stream.Next { <-letGo; return echo() }
 		l.Start(c, h)
 		f.send("y")
-		until(t, "the call", func() bool { return h.calls.Load() == 1 })
+		poll.Until(t, "the call", func() bool { return h.calls.Load() == 1 })
 		if l.Evict(0) {
 			t.Error("one was evicted that is served")
 		}

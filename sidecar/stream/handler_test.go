@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/poll"
 	"outrider/sidecar/stream"
 )
 
@@ -45,7 +46,7 @@ func echoing(c *stream.Conn, atMost int) *handler {
 
 func (h *handler) expectGone(t *testing.T) {
 	t.Helper()
-	until(t, "the end", func() bool { return h.gone.Load() > 0 })
+	poll.Until(t, "the end", func() bool { return h.gone.Load() > 0 })
 	if n := h.gone.Load(); n != 1 {
 		t.Errorf("Gone was called %d times", n)
 	}
@@ -98,7 +99,7 @@ func TestGoneIsNotCalledAfterDone(t *testing.T) {
 		l.Start(c, h)
 		f.send("x")
 		f.fin()
-		until(t, "the end of all tasks", func() bool { return h.calls.Load() == 1 && l.Busy() == 0 })
+		poll.Until(t, "the end of all tasks", func() bool { return h.calls.Load() == 1 && l.Busy() == 0 })
 		if h.gone.Load() != 0 || l.Open() != 0 {
 			t.Errorf("Gone was called %d times, %d open", h.gone.Load(), l.Open())
 		}
@@ -106,6 +107,7 @@ func TestGoneIsNotCalledAfterDone(t *testing.T) {
 }
 
 func TestAnIdleClientTimesOut(t *testing.T) {
+	t.Parallel()
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
 		c, f := pair(t, l)
 		h := echoing(c, 100)
@@ -126,7 +128,7 @@ func TestAnIdleClientTimesOut(t *testing.T) {
 			f.send("x")
 			f.expect("x")
 			since := l.Now()
-			until(t, "a little", func() bool { return l.Now() > since+brief/2 })
+			poll.Until(t, "a little", func() bool { return l.Now() > since+brief/2 })
 		}
 		f.expectEnd()
 		h.expectGone(t)
@@ -177,7 +179,7 @@ func TestStopIdleEndsTheIdleAndLetsTheBusyFinish(t *testing.T) {
 		}
 		l.Start(busy, busyHandler)
 		busyFar.send("slow")
-		until(t, "the call", func() bool { return busyHandler.calls.Load() == 1 })
+		poll.Until(t, "the call", func() bool { return busyHandler.calls.Load() == 1 })
 
 		l.StopIdle()
 		freshFar.expectEnd()
@@ -249,7 +251,7 @@ func TestTheEndOfRunEndsEveryConnection(t *testing.T) {
 				}
 				late.Close()
 			}
-			until(t, "the end of all tasks", func() bool { return l.Busy() == 0 && l.Open() == 0 })
+			poll.Until(t, "the end of all tasks", func() bool { return l.Busy() == 0 && l.Open() == 0 })
 		})
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"outrider/integration/tools/poll"
 	"outrider/sidecar/stream"
 )
 
@@ -22,7 +23,7 @@ func TestMain(m *testing.M) {
 
 // patience limits the wait for what must happen; brief is a limit that has to expire.
 const (
-	patience = 10 * time.Second
+	patience = poll.Timeout
 	brief    = 50 * time.Millisecond
 )
 
@@ -42,23 +43,12 @@ func running(t *testing.T, l *stream.Loop) *stream.Loop {
 	t.Cleanup(func() {
 		stop()
 		run.Wait()
-		until(t, "the end of all tasks", func() bool { return l.Busy() == 0 })
+		poll.Until(t, "the end of all tasks", func() bool { return l.Busy() == 0 })
 		if n := l.Open(); n != 0 {
 			t.Errorf("%d connections were left open", n)
 		}
 	})
 	return l
-}
-
-func until(t testing.TB, what string, reached func() bool) {
-	t.Helper()
-	look := time.NewTicker(time.Millisecond)
-	defer look.Stop()
-	for end := time.Now().Add(patience); !reached(); <-look.C {
-		if time.Now().After(end) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-	}
 }
 
 func listen(t testing.TB) net.Listener {

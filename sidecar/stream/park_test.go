@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/poll"
 	"outrider/sidecar/netaddr"
 	"outrider/sidecar/stream"
 )
@@ -68,27 +69,6 @@ var hurts = map[string]func(far){
 	"speaks":   func(f far) { f.send("unasked") },
 }
 
-func TestAParkedConnectionThatEndsOrReceivesDataLeavesThePoolAtOnce(t *testing.T) {
-	for name, hurt := range hurts {
-		t.Run(name, func(t *testing.T) {
-			l := running(t, stream.NewLoop())
-			c, f := upstream(t, l)
-			var g gone
-			if !c.Park(g.tell) {
-				t.Fatal("an idle connection was not parked")
-			}
-			hurt(f)
-			until(t, "the end", func() bool { return l.Open() == 0 })
-			if c.Unpark() {
-				t.Error("it came back")
-			}
-			if n := g.n.Load(); n != 1 {
-				t.Errorf("Gone was called %d times", n)
-			}
-		})
-	}
-}
-
 // A parked net.Conn reports nothing; Unpark checks it.
 func TestUnparkRefusesANetConnThatEndedOrReceivedData(t *testing.T) {
 	for name, hurt := range hurts {
@@ -99,7 +79,7 @@ func TestUnparkRefusesANetConnThatEndedOrReceivedData(t *testing.T) {
 				t.Fatal("an idle connection was not parked")
 			}
 			hurt(f)
-			until(t, "the end", func() bool { return !c.Unpark() })
+			poll.Until(t, "the end", func() bool { return !c.Unpark() })
 			if n := g.n.Load(); n != 1 {
 				t.Errorf("Gone was called %d times", n)
 			}
@@ -172,7 +152,7 @@ func TestAConnectionIsEitherGoneOrTaken(t *testing.T) {
 				}
 				c.Close()
 			}
-			until(t, "its end", func() bool { return l.Open() == 0 })
+			poll.Until(t, "its end", func() bool { return l.Open() == 0 })
 			if n := g.n.Load(); (n == 1) == taken {
 				t.Fatalf("taken is %t, and gone %d times", taken, n)
 			}

@@ -1,3 +1,5 @@
+//go:build !portable
+
 package stream
 
 import (
@@ -36,10 +38,13 @@ func (s *secure) read(p []byte) (int, error) {
 // watchFor and unwatch also notice the alert by which a TLS client ends its data without a FIN:
 // they read ahead, since the input may hold it already.
 func (t *polled) watchFor(waiting *Conn) {
-	if t.secure != nil && !t.secure.drained {
+	t.signals.watchFor(waiting) // first, so that input is either read here or wakes waiting
+	if t.secure != nil && (!t.secure.drained || t.flags.Load()&readable != 0) {
 		t.readAhead()
+		if t.ended() {
+			waiting.transport.wakeRead()
+		}
 	}
-	t.signals.watchFor(waiting)
 }
 
 func (t *polled) unwatch() error {

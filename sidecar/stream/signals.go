@@ -30,8 +30,8 @@ func (s *signals) awaitReadable(by int64, other *Conn) error {
 		s.readToken = make(chan struct{}, 1)
 	}
 	s.readBy.Store(by)
-	s.watch.arm(&s.Conn, other)
 	s.flags.Or(readWaits)
+	s.watch.arm(&s.Conn, other) // after readWaits is set, so that every later event of other wakes this wait
 	if s.flags.Load()&readable != 0 || s.interrupted(by) != nil || other != nil && other.transport.ended() {
 		if s.flags.And(^readWaits)&readWaits == 0 {
 			<-s.readToken // another goroutine has cleared the flag

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/poll"
 	"outrider/sidecar/netaddr"
 	"outrider/sidecar/stream"
 )
@@ -32,9 +33,9 @@ func TestNothingIsLostUnderStress(t *testing.T) {
 		clients.Go(func() { r.disturb(rand.New(rand.NewPCG(seed, 1<<32))) })
 		clients.Wait()
 		l.StopIdle()
-		until(t, "the end of all clients", func() bool { return r.open.Load() == 0 })
+		poll.Until(t, "the end of all clients", func() bool { return r.open.Load() == 0 })
 		r.drain()
-		until(t, "the end of all connections", func() bool { return l.Open() == 0 })
+		poll.Until(t, "the end of all connections", func() bool { return l.Open() == 0 })
 		t.Logf("%d answers, %d refused, %d taken from the pool, %d gone from it", r.answers.Load(), r.refused.Load(), r.taken.Load(), r.gone.Load())
 		if r.answers.Load() == 0 || r.taken.Load() == 0 || number > few && r.gone.Load() == 0 {
 			t.Error("the stress was none")

@@ -1,3 +1,5 @@
+//go:build !portable
+
 package stream_test
 
 import (
@@ -12,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"outrider/integration/tools/poll"
 	"outrider/sidecar/stream"
 )
 
@@ -119,7 +122,7 @@ func TestADirectWaitEndsForEveryReason(t *testing.T) {
 			expectError(t, read, stream.ErrStopped)
 		},
 		"nothing happens": func(t *testing.T, l *stream.Loop, _ far) {
-			until(t, "the end of direct waits", func() bool { return !l.WaitsDirectly() })
+			poll.Until(t, "the end of direct waits", func() bool { return !l.WaitsDirectly() })
 		},
 		"the loop ends": func(*testing.T, *stream.Loop, far) {},
 	} {
@@ -184,7 +187,7 @@ func TestADirectWaitContinuesWhileNoDescriptorIsFree(t *testing.T) {
 		_ = unix.Close(fd)
 	}
 	unlimit()
-	until(t, "the end of direct waits", func() bool { return !l.WaitsDirectly() })
+	poll.Until(t, "the end of direct waits", func() bool { return !l.WaitsDirectly() })
 }
 
 func TestALoopThatFindsTooFewDescriptorsKeepsNone(t *testing.T) {
@@ -221,7 +224,7 @@ func TestADirectWaitContinuesWhileTheRuntimeCannotWatchTheEpoll(t *testing.T) {
 	outermost := nested[len(nested)-1]
 	expectStuck(t, l, client, func() { _ = l.Contain(outermost) })
 	_ = outermost.Close()
-	until(t, "the end of direct waits", func() bool { return !l.WaitsDirectly() })
+	poll.Until(t, "the end of direct waits", func() bool { return !l.WaitsDirectly() })
 	client.send("a")
 	client.expect("a")
 }
@@ -260,7 +263,7 @@ func duplicate() (int, error) { return unix.FcntlInt(0, unix.F_DUPFD_CLOEXEC, 0)
 // prevent sees to.
 func expectStuck(t *testing.T, l *stream.Loop, client far, prevent func()) {
 	t.Helper()
-	until(t, "an attempt to return", func() bool {
+	poll.Until(t, "an attempt to return", func() bool {
 		ping(t, l, client)
 		prevent()
 		return l.CannotReturn()

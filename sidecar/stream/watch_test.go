@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"outrider/integration/tools/poll"
 	"outrider/sidecar/stream"
 )
 
@@ -85,7 +86,7 @@ func TestReadAheadIsLimited(t *testing.T) {
 	overPairs(t, func(t *testing.T, l *stream.Loop, client, upstream *stream.Conn, user, server far) {
 		waiting := begin(func() error { return upstream.Fill(1, client) })
 		sent := begin(func() error { _, err := user.Write(make([]byte, 16<<20)); return err })
-		until(t, "the watch to read ahead, or to need nothing of the kind", func() bool { return l.Busy() == 0 })
+		poll.Until(t, "the watch to read ahead, or to need nothing of the kind", func() bool { return l.Busy() == 0 })
 		server.send("answer")
 		expectError(t, waiting, nil)
 		if n := len(client.Bytes()); n > 2*stream.LargeBuffer {
@@ -97,6 +98,7 @@ func TestReadAheadIsLimited(t *testing.T) {
 }
 
 func TestAWatchEndsWithTheWait(t *testing.T) {
+	t.Parallel()
 	overPairs(t, func(t *testing.T, l *stream.Loop, client, upstream *stream.Conn, user, server far) {
 		for i := range 6 {
 			waiting := begin(func() error { return upstream.Fill(1, client) })
@@ -126,12 +128,13 @@ func TestAWatchEndsWithTheWait(t *testing.T) {
 func untilWatched(t *testing.T, l *stream.Loop) {
 	t.Helper()
 	since := l.Now()
-	until(t, "some ticks", func() bool { return l.Busy() > 0 || l.Now() > since+5*stream.Tick })
+	poll.Until(t, "some ticks", func() bool { return l.Busy() > 0 || l.Now() > since+5*stream.Tick })
 }
 
 // A watch belongs to one wait: the next one may be for another client, and the connection
 // that was watched may be closed.
 func TestAWatchDoesNotOutliveItsWait(t *testing.T) {
+	t.Parallel()
 	overPairs(t, func(t *testing.T, l *stream.Loop, client, upstream *stream.Conn, user, server far) {
 		waiting := begin(func() error { return upstream.Fill(1, client) })
 		untilWatched(t, l)
@@ -150,6 +153,7 @@ func TestAWatchDoesNotOutliveItsWait(t *testing.T) {
 }
 
 func TestStopEndsAWaitThatWatches(t *testing.T) {
+	t.Parallel()
 	overPairs(t, func(t *testing.T, l *stream.Loop, client, upstream *stream.Conn, user, _ far) {
 		waiting := begin(func() error { return upstream.Fill(1, client) })
 		untilWatched(t, l)
