@@ -21,5 +21,8 @@ type Counters struct {
 	Failures  atomic.Uint64 // requests that failed for the client because of this backend
 	Retried   atomic.Uint64 // requests that failed here and were retried
 
+	ServerErrors atomic.Uint64 // responses with status 500 or higher, or with a gRPC server error
+	Unanswered   atomic.Uint64 // requests that the client or their own deadline ended before the response
+
 	_ [cacheLine]byte
 }

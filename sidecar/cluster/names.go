@@ -67,32 +67,29 @@ type endpoint struct {
 	path  string // of a Unix domain socket
 }
 
-// srvPrefix marks the name of SRV records in a configuration.
-const srvPrefix = "srv:"
-
 func parseEndpoint(n Name, family Family) (endpoint, error) {
 	e := endpoint{Name: n}
-	if path, ok := strings.CutPrefix(n.Address, netaddr.UnixPrefix); ok {
+	if path, ok := netaddr.CutPrefix(n.Address, netaddr.UnixPrefix); ok {
 		e.path = path
 		return e, nil
 	}
-	if srv, ok := strings.CutPrefix(n.Address, srvPrefix); ok {
+	if srv, ok := netaddr.CutPrefix(n.Address, netaddr.SRVPrefix); ok {
 		if srv == "" || strings.Contains(srv, ":") {
-			return e, fmt.Errorf("backend %q: want %sNAME, without a port", n.Address, srvPrefix)
+			return e, fmt.Errorf("backend %q: expected %sNAME, without a port", n.Address, netaddr.SRVPrefix)
 		}
 		e.srv = strings.ToLower(srv)
 		return e, nil
 	}
 	name, service, err := net.SplitHostPort(n.Address)
 	if err != nil {
-		return e, fmt.Errorf("backend %q: want host:port: %w", n.Address, err)
+		return e, fmt.Errorf("backend %q: expected host:port: %w", n.Address, err)
 	}
 	port, err := strconv.ParseUint(service, 10, 16)
 	if err != nil || port == 0 {
 		return e, fmt.Errorf("backend %q: the port must be a number from 1 to 65535", n.Address)
 	}
 	if name == "" {
-		return e, fmt.Errorf("backend %q: want a host before the port", n.Address)
+		return e, fmt.Errorf("backend %q: expected a host before the port", n.Address)
 	}
 	e.port = uint16(port)
 	if addr, err := netip.ParseAddr(name); err == nil {

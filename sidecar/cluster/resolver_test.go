@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/poll"
 	"outrider/sidecar/netaddr"
 
 	"go.uber.org/goleak"
@@ -111,15 +112,8 @@ func (r *resolving) want(t *testing.T, addrs ...string) {
 
 func eventually(t *testing.T, done func() bool, complaint func() string) {
 	t.Helper()
-	deadline := time.After(10 * time.Second)
-	tick := time.NewTicker(2 * time.Millisecond)
-	defer tick.Stop()
-	for !done() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatal(complaint())
-		}
+	if !poll.Within(poll.Timeout, done) {
+		t.Fatal(complaint())
 	}
 }
 

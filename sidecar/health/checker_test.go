@@ -3,14 +3,9 @@ package health
 import (
 	"bufio"
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	crand "crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"crypto/x509/pkix"
 	"io"
-	"math/big"
 	"net"
 	"net/http"
 	"net/netip"
@@ -19,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/testcert"
 	"outrider/sidecar/cause"
 	"outrider/sidecar/netaddr"
 )
@@ -197,7 +193,7 @@ func TestTLSCheck(t *testing.T) {
 		{"silence", nil, silent(t).addr(), short, "timeout"},
 		{"nobody", nil, nobody(t), ample, "refused"},
 		{"hangs up", nil, leaving.addr(), ample, "closed without a full response"},
-		{"no common version", &tls.Config{MaxVersion: tls.VersionTLS12, RootCAs: pool, ServerName: "app.test"}, encrypted(t, good).addr(), ample, "no TLS version in common: lower tls.min_version of the cluster"},
+		{"no common version", &tls.Config{MaxVersion: tls.VersionTLS12, RootCAs: pool, ServerName: "app.test"}, encrypted(t, good).addr(), ample, "no TLS version in common: lower the cluster's tls.min_version"},
 	} {
 		examine(t, c.name, TLS{Config: c.config}, c.addr, c.timeout, c.want)
 	}
@@ -276,7 +272,7 @@ func TestHTTPCheck(t *testing.T) {
 		{"endless body", HTTP{BodyMatch: "ready"}, endless.addr(), ample, `body does not contain "ready" in its first 64 KiB`},
 		{"endless body that nobody asked for", HTTP{}, endless.addr(), ample, ""},
 		{"body cut off", HTTP{BodyMatch: "ready"}, answering(t, "HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\nrea").addr(), ample, "closed without a full response"},
-		{"endless head", HTTP{}, answering(t, "HTTP/1.1 200 OK\r\nA: "+strings.Repeat("x", 100<<10)).addr(), ample, "response head too long: the most is 64 KiB"},
+		{"endless head", HTTP{}, answering(t, "HTTP/1.1 200 OK\r\nA: "+strings.Repeat("x", 100<<10)).addr(), ample, "response head too long: the limit is 64 KiB"},
 		{"no HTTP", HTTP{}, answering(t, "220 mail ready\r\n\r\n").addr(), ample, "no HTTP response"},
 		{"nothing", HTTP{}, answering(t, "").addr(), ample, "closed without a full response; it may not speak HTTP: " + cause.NotHTTP},
 		{"silence", HTTP{}, silent(t).addr(), short, "timeout"},
@@ -314,7 +310,7 @@ func TestHTTPCheckSendsTheConfiguredRequest(t *testing.T) {
 		t.Errorf("asked %s of %q as %q", r.RequestURI, r.Host, r.UserAgent())
 	}
 
-	examine(t, "check", HTTP{Path: "/%zz"}, s.addr(), ample, `the check's own request: parse "http://`+s.addr().String()+`/%zz": invalid URL escape "%zz"`)
+	examine(t, "check", HTTP{Path: "/%zz"}, s.addr(), ample, `invalid check request: parse "http://`+s.addr().String()+`/%zz": invalid URL escape "%zz"`)
 }
 
 func TestHTTPCheckOverTLS(t *testing.T) {
@@ -398,35 +394,11 @@ func encrypted(t *testing.T, c tls.Certificate) *server {
 // ends after lasts, or lies in the future when that is 0.
 func certificate(t *testing.T, lasts time.Duration, host string) (tls.Certificate, *x509.CertPool) {
 	t.Helper()
-	private, err := ecdsa.GenerateKey(elliptic.P256(), crand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1),
-		Subject:      pkix.Name{CommonName: host},
-		NotBefore:    time.Now().Add(-2 * time.Hour),
-		NotAfter:     time.Now().Add(lasts),
-		IsCA:         true, BasicConstraintsValid: true,
-	}
+	o := testcert.Options{Name: host, NotAfter: time.Now().Add(lasts)}
 	if lasts == 0 {
-		template.NotBefore = time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)
-		template.NotAfter = template.NotBefore.AddDate(1, 0, 0)
+		o.NotBefore = time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)
+		o.NotAfter = o.NotBefore.AddDate(1, 0, 0)
 	}
-	if ip := net.ParseIP(host); ip != nil {
-		template.IPAddresses = []net.IP{ip}
-	} else {
-		template.DNSNames = []string{host}
-	}
-	der, err := x509.CreateCertificate(crand.Reader, template, template, private.Public(), private)
-	if err != nil {
-		t.Fatal(err)
-	}
-	parsed, err := x509.ParseCertificate(der)
-	if err != nil {
-		t.Fatal(err)
-	}
-	pool := x509.NewCertPool()
-	pool.AddCert(parsed)
-	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: private}, pool
+	made := testcert.New(o)
+	return made.TLS, made.Pool()
 }

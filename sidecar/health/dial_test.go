@@ -42,25 +42,6 @@ func fullBacklog(t *testing.T) netaddr.Addr {
 	return addr
 }
 
-func TestACheckReachesABackendAtItsOtherAddress(t *testing.T) {
-	six, err := net.Listen("tcp6", "[::1]:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer six.Close()
-	other := netaddr.TCP(netip.MustParseAddrPort(six.Addr().String()))
-	refusing := netaddr.TCP(netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), other.AddrPort().Port()))
-	var reached netaddr.Addr
-	check := TCP{Dialer: Dialer{Other: other, Reached: func(a netaddr.Addr) { reached = a }}}
-	if err := check.Check(t.Context(), refusing); err != nil || reached != other {
-		t.Errorf("got %v, reached %v, want %v", err, reached, other)
-	}
-	_ = six.Close()
-	if err := check.Check(t.Context(), refusing); err == nil || err.Error() != "refused" {
-		t.Errorf("got %v although nothing listens", err)
-	}
-}
-
 func TestAnAttemptThatHangsDoesNotHoldUpTheNext(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

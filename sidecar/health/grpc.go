@@ -109,7 +109,7 @@ func judgeGRPC(response *http.Response) error {
 func isServing(body []byte) (bool, error) {
 	const prefix, statusField, serving = 5, 1, 1
 	if len(body) < prefix || body[0] != 0 || int(binary.BigEndian.Uint32(body[1:])) != len(body)-prefix {
-		return false, errors.New("not one uncompressed message")
+		return false, errors.New("expected exactly one uncompressed message")
 	}
 	status := uint64(0)
 	for rest := body[prefix:]; len(rest) > 0; {

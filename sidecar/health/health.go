@@ -73,6 +73,8 @@ func (c Change) String() string {
 		return c.Name + " suspect: " + c.Reason
 	case cluster.Draining:
 		return c.Name + " draining: " + c.Reason
+	case cluster.Pending:
+		return c.Name + " failed its first check: " + c.Reason
 	case cluster.Trial:
 		return fmt.Sprintf("%s on trial after %s", c.Name, rounded(c.After))
 	}

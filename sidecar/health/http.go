@@ -78,7 +78,7 @@ func (c HTTP) protocols() []string {
 func (c HTTP) exchange(ctx context.Context, conn net.Conn, addr netaddr.Addr) error {
 	request, err := c.request(addr)
 	if err != nil {
-		return failure{reason: "the check's own request: " + err.Error(), err: err}
+		return failure{reason: "invalid check request: " + err.Error(), err: err}
 	}
 	if c.HTTP2 {
 		response, err := overHTTP2(ctx, conn, request)
@@ -138,7 +138,7 @@ func head(conn net.Conn, request *http.Request) (*http.Response, error) {
 		response, err := http.ReadResponse(reader, request)
 		switch {
 		case err != nil && limited.N == 0:
-			return nil, failure{reason: "response head too long: the most is 64 KiB", err: err}
+			return nil, failure{reason: "response head too long: the limit is 64 KiB", err: err}
 		case err != nil && limited.N == maxHead && !cause.Timeout(err):
 			return nil, &cause.Silent{Err: err}
 		case err != nil && !isTransport(err):

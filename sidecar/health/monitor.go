@@ -26,6 +26,9 @@ type Target struct {
 
 	// Pending makes a new target wait for its first successful check.
 	Pending bool
+	// Untried makes a target pending if a check fails before the first has succeeded. It suits targets
+	// that start together: with Pending, the first to pass would get the requests of all.
+	Untried bool
 
 	// Successes returns how many requests have succeeded so far, for Passive.Majority; nil
 	// means none.

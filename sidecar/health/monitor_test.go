@@ -494,6 +494,26 @@ func TestWithoutChecksFailuresAreForgottenInTime(t *testing.T) {
 	})
 }
 
+func TestAnUntriedTargetIsPendingOnlyIfItsFirstCheckFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		unwell := failure{reason: "status 503"}
+		loading, good := &farEnd{err: unwell}, &farEnd{}
+		one, other := target(1, loading), target(2, good)
+		one.Untried, other.Untried, one.Fall, other.Fall = true, true, 100, 100
+		m := monitor(t, one, other)
+		awaitChecked(m.Monitor)
+		if s := m.Snapshot(); s[0].State != cluster.Pending || s[1].State != cluster.Up {
+			t.Errorf("after the first round they are %v and %v", s[0].State, s[1].State)
+		}
+		loading.become(nil)
+		good.become(unwell)
+		time.Sleep(5 * time.Second)
+		if s := m.Snapshot(); s[0].State != cluster.Up || s[1].State != cluster.Up {
+			t.Errorf("after both have passed once they are %v and %v", s[0].State, s[1].State)
+		}
+	})
+}
+
 func TestAPendingTargetIsUpAfterItsFirstSuccessfulCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		loading := &farEnd{err: failure{reason: "status 503"}}

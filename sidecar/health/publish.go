@@ -36,9 +36,9 @@ func muteReasonFor(h Membership, failing, of int, agreed bool) string {
 	case h.Score >= unhealthyScore:
 		return "this sidecar responds to its peers too late"
 	case h.Peak >= 2 && 2*h.Peers < h.Peak:
-		return "most peers are gone at once"
+		return "most peers disappeared at once"
 	case failing >= minMassFailure && 2*failing > of && !agreed:
-		return "many backends fail at once, and no peer agrees"
+		return "many backends failed at once, and no peer agrees"
 	}
 	return ""
 }

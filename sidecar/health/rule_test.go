@@ -108,7 +108,7 @@ func (l *peered) down(i int, observer uint64) { l.Receive(claim(i, observer, clu
 // One story for each part of the rule, each in its own synctest bubble.
 func TestTheRuleOfSharedHealth(t *testing.T) {
 	for name, story := range map[string]func(*testing.T){
-		"R1: a first failure counts once and is checked again within 100 ms": func(t *testing.T) {
+		"local evidence: a first failure counts once and is checked again within 100 ms": func(t *testing.T) {
 			b := &farEnd{}
 			l := among(t, 2, shared(1, b))
 			b.become(refused())
@@ -120,7 +120,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			}
 			l.want(t, "app-1:8080 out: 2x refused")
 		},
-		"R1: a local error is no evidence and is not published": func(t *testing.T) {
+		"local evidence: a local error is no evidence and is not published": func(t *testing.T) {
 			b := &farEnd{}
 			l := among(t, 2, shared(1, b))
 			b.become(syscall.EMFILE)
@@ -128,13 +128,13 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			l.want(t)
 			l.wantPublished(t)
 		},
-		"R1: a failed connection is evidence and is published as such": func(t *testing.T) {
+		"local evidence: a failed connection is evidence and is published as such": func(t *testing.T) {
 			b := &farEnd{}
 			l := among(t, 2, shared(1, b))
 			l.Observe(key(1), Evidence{Source: FromTraffic, Kind: ConnectFailure, Reason: "refused"})
 			l.wantPublished(t, "10.0.0.1 down by traffic", "10.0.0.1 up by traffic")
 		},
-		"R2: a claim makes a suspect and starts one check at once": func(t *testing.T) {
+		"a claim of down: a claim makes a suspect and starts one check at once": func(t *testing.T) {
 			b := &farEnd{takes: 10 * time.Millisecond}
 			l := among(t, 100, shared(1, b))
 			before, at := len(b.begun()), time.Now()
@@ -148,11 +148,11 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				t.Errorf("%d checks, the first after %v", len(checks), checks[0].Sub(at))
 			}
 			l.want(t, "app-1:8080 suspect: web-2 says down", l.logged()[1])
-			if !strings.Contains(l.logged()[1], "back after") || !strings.Contains(l.logged()[1], "our own check succeeded") {
+			if !strings.Contains(l.logged()[1], "back after") || !strings.Contains(l.logged()[1], "the local check passed") {
 				t.Errorf("reported %q", l.logged())
 			}
 		},
-		"R2: a claim counts as one failure next to at least one of our own": func(t *testing.T) {
+		"a claim of down: a claim counts as one failure next to at least one of our own": func(t *testing.T) {
 			for fall, want := range map[int]string{1: "out: refused", 2: "out: refused, and web-2 says down", 3: "out: 2x refused, and web-2 says down"} {
 				b := &farEnd{}
 				sharedOne := shared(1, b)
@@ -164,7 +164,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				l.want(t, "app-1:8080 suspect: web-2 says down", "app-1:8080 "+want)
 			}
 		},
-		"R2: many claims count as one failure": func(t *testing.T) {
+		"a claim of down: many claims count as one failure": func(t *testing.T) {
 			b := &farEnd{}
 			sharedOne := shared(1, b)
 			sharedOne.Fall, sharedOne.Interval = 4, time.Hour
@@ -178,7 +178,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				t.Errorf("it is %v after two own failures of four", l.state(1))
 			}
 		},
-		"R2: a check that began before the claim does not answer it": func(t *testing.T) {
+		"a claim of down: a check that began before the claim does not answer it": func(t *testing.T) {
 			b := &farEnd{takes: 100 * time.Millisecond}
 			l := among(t, 0, shared(1, b))
 			eventuallyChecking(b)
@@ -192,7 +192,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				t.Errorf("it is %v after a check of its own", l.state(1))
 			}
 		},
-		"R3: claims that our check refutes are ignored for 1, 2, 4 ... 30 s": func(t *testing.T) {
+		"ending a suspicion: claims that our check refutes are ignored for 1, 2, 4 ... 30 s": func(t *testing.T) {
 			b := &farEnd{}
 			l := among(t, 2, shared(1, b))
 			for _, ignoreFor := range []time.Duration{1, 2, 4, 8, 16, 30, 30} {
@@ -224,7 +224,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				t.Errorf("after a calm time ignoring claims for %v", left)
 			}
 		},
-		"R3: claims of a peer that was right count at once again": func(t *testing.T) {
+		"ending a suspicion: claims of a peer that was right count at once again": func(t *testing.T) {
 			b := &farEnd{}
 			l := among(t, 2, shared(1, b))
 			l.down(1, 2)
@@ -242,7 +242,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				t.Error("claims of a peer that was right are ignored")
 			}
 		},
-		"R3: a check that could not be made ends the suspicion": func(t *testing.T) {
+		"ending a suspicion: a check that could not be made ends the suspicion": func(t *testing.T) {
 			b := &farEnd{err: syscall.EMFILE}
 			l := among(t, 2, shared(1, b))
 			l.down(1, 2)
@@ -251,7 +251,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				t.Errorf("it is %v while no check can be made here", l.state(1))
 			}
 		},
-		"R3: a withdrawn claim ends the suspicion": func(t *testing.T) {
+		"ending a suspicion: a withdrawn claim ends the suspicion": func(t *testing.T) {
 			b := &farEnd{takes: 500 * time.Millisecond}
 			l := among(t, 2, shared(1, b))
 			l.down(1, 2)
@@ -268,7 +268,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				t.Error("it is still contested")
 			}
 		},
-		"R4: a claim of up starts a check, which restores the backend": func(t *testing.T) {
+		"recovery: a claim of up starts a check, which restores the backend": func(t *testing.T) {
 			b := &farEnd{}
 			seldom := shared(1, b)
 			seldom.Interval = time.Hour
@@ -288,7 +288,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				t.Error("nobody looked")
 			}
 		},
-		"R4: repeated claims of up cause one check a second": func(t *testing.T) {
+		"recovery: repeated claims of up cause one check a second": func(t *testing.T) {
 			b := &farEnd{}
 			seldom := shared(1, b)
 			seldom.Interval = time.Hour
@@ -305,7 +305,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				t.Errorf("%d checks in ten seconds", checks)
 			}
 		},
-		"R5: with no backend left, the cluster decides": func(t *testing.T) {
+		"no usable backend: with no backend left, the cluster decides": func(t *testing.T) {
 			for try, want := range map[bool]bool{false: false, true: true} {
 				b := &farEnd{}
 				o := &observed{cluster: clusterOf(1, try), current: map[Key]*episode{}, episodes: map[Key][]episode{}}
@@ -328,7 +328,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				running.Wait()
 			}
 		},
-		"R6: many failures that no peer confirms are not published": func(t *testing.T) {
+		"a possibly isolated sidecar: many failures that no peer confirms are not published": func(t *testing.T) {
 			b := &farEnd{}
 			l := among(t, 2, shared(1, b), shared(2, b), shared(3, b), shared(4, b))
 			b.become(refused())
@@ -343,7 +343,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				t.Errorf("silent because %q", l.MuteReason())
 			}
 		},
-		"R6: many failures that a peer confirms are published": func(t *testing.T) {
+		"a possibly isolated sidecar: many failures that a peer confirms are published": func(t *testing.T) {
 			b := &farEnd{}
 			l := among(t, 2, shared(1, b), shared(2, b), shared(3, b), shared(4, b))
 			b.become(refused())
@@ -355,8 +355,8 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				t.Errorf("reported %q", l.outgoing)
 			}
 		},
-		"R6: a sidecar with bad contact to its peers publishes nothing": func(t *testing.T) {
-			for why, h := range map[string]Membership{"too late": {Peers: 2, Peak: 2, Score: unhealthyScore}, "gone at once": {Peers: 1, Peak: 5}} {
+		"a possibly isolated sidecar: a sidecar with bad contact to its peers publishes nothing": func(t *testing.T) {
+			for why, h := range map[string]Membership{"too late": {Peers: 2, Peak: 2, Score: unhealthyScore}, "disappeared at once": {Peers: 1, Peak: 5}} {
 				b := &farEnd{}
 				l := among(t, 2, shared(1, b), shared(2, &farEnd{}))
 				l.setMembership(h)
@@ -368,7 +368,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				}
 			}
 		},
-		"R7: down is published after the first failure, up after Rise successes": func(t *testing.T) {
+		"publishing: down is published after the first failure, up after Rise successes": func(t *testing.T) {
 			b := &farEnd{}
 			slow := shared(1, b)
 			slow.Fall, slow.Rise = 5, 3
@@ -391,7 +391,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			l.wantPublished(t, "10.0.0.1 down by tcp", "10.0.0.1 up by tcp")
 		},
-		"R7: three claims need no fourth": func(t *testing.T) {
+		"publishing: three claims need no fourth": func(t *testing.T) {
 			b := &farEnd{}
 			l := among(t, 9, shared(1, b))
 			b.become(refused())
@@ -407,7 +407,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			l.wantPublished(t, "10.0.0.1 down by tcp")
 		},
-		"R7: a claim is confirmed after a delay, by about three peers": func(t *testing.T) {
+		"publishing: a claim is confirmed after a delay, by about three peers": func(t *testing.T) {
 			const peers = 200
 			b := &farEnd{}
 			l := among(t, peers, shared(1, b))
@@ -422,7 +422,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			time.Sleep(maxConfirmDelay)
 			l.wantPublished(t, "10.0.0.1 down by tcp")
 		},
-		"R7: a flapping backend is published at most once a second": func(t *testing.T) {
+		"publishing: a flapping backend is published at most once a second": func(t *testing.T) {
 			b := &farEnd{}
 			fast := shared(1, b)
 			fast.Interval, fast.Jitter = 100*time.Millisecond, 0
@@ -449,7 +449,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				t.Errorf("published %d times in 20 s", countDown)
 			}
 		},
-		"R7: two clusters with the same backend publish one claim": func(t *testing.T) {
+		"publishing: two clusters with the same backend publish one claim": func(t *testing.T) {
 			b := &farEnd{}
 			checkAfter := shared(1, b)
 			checkAfter.Cluster = "two"
@@ -462,7 +462,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			time.Sleep(10 * time.Second)
 			l.wantPublished(t, "10.0.0.1 down by tcp", "10.0.0.1 up by tcp")
 		},
-		"R7: the claim about a removed backend is withdrawn": func(t *testing.T) {
+		"publishing: the claim about a removed backend is withdrawn": func(t *testing.T) {
 			b := &farEnd{}
 			l := among(t, 2, shared(1, b), shared(2, &farEnd{}))
 			b.become(refused())
@@ -470,7 +470,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			l.Set([]Target{shared(2, &farEnd{})})
 			l.wantPublished(t, "10.0.0.1 down by tcp", "10.0.0.1 up by tcp")
 		},
-		"R9: a claim by another kind of check only starts a check": func(t *testing.T) {
+		"matching claims to checks: a claim by another kind of check only starts a check": func(t *testing.T) {
 			b := &farEnd{}
 			seldom := shared(1, b)
 			seldom.Interval = time.Hour
@@ -491,7 +491,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				t.Error("the claim counted as evidence")
 			}
 		},
-		"R9: claims of other kinds cause a check a second": func(t *testing.T) {
+		"matching claims to checks: claims of other kinds cause a check a second": func(t *testing.T) {
 			b := &farEnd{}
 			seldom := shared(1, b)
 			seldom.Interval = time.Hour
@@ -505,14 +505,14 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				t.Errorf("%d checks in ten seconds", checks)
 			}
 		},
-		"R9: a claim by requests counts for every kind of check": func(t *testing.T) {
+		"matching claims to checks: a claim by requests counts for every kind of check": func(t *testing.T) {
 			l := among(t, 2, shared(1, &farEnd{takes: time.Millisecond}))
 			l.Receive(claim(1, 2, cluster.Down, ByTraffic))
 			if l.state(1) != cluster.Suspect {
 				t.Errorf("it is %v", l.state(1))
 			}
 		},
-		"R9: another server name or scope is another endpoint": func(t *testing.T) {
+		"matching claims to checks: another server name or scope is another endpoint": func(t *testing.T) {
 			secure := shared(1, &farEnd{takes: time.Millisecond})
 			secure.Subject.ServerName, secure.Subject.Scope = "one.example", "east"
 			l := among(t, 2, secure)
@@ -525,7 +525,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				}
 			}
 		},
-		"R9: without checks, claims are ignored and none are published": func(t *testing.T) {
+		"matching claims to checks: without checks, claims are ignored and none are published": func(t *testing.T) {
 			off := target(1, nil)
 			off.Subject = Subject{Endpoint: Endpoint{Addr: off.Addr.AddrPort()}, Kind: ByTCP}
 			l := among(t, 2, off)
@@ -538,7 +538,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			l.wantPublished(t)
 			l.want(t, "app-1:8080 out: 2x refused")
 		},
-		"R10: the owner drains a backend and ends that": func(t *testing.T) {
+		"draining: the owner drains a backend and ends that": func(t *testing.T) {
 			l := among(t, 2, shared(1, &farEnd{}), shared(2, &farEnd{}))
 			own := claim(1, 2, cluster.Draining, ByOwner)
 			own.From = key(1).Addr.AddrPort().Addr()
@@ -556,7 +556,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				t.Errorf("it is %v when the claim is void", l.state(1))
 			}
 		},
-		"R10: only the owner can drain a backend": func(t *testing.T) {
+		"draining: only the owner can drain a backend": func(t *testing.T) {
 			l := among(t, 2, shared(1, &farEnd{}), shared(2, &farEnd{}))
 			for _, from := range []netip.Addr{{}, key(2).Addr.AddrPort().Addr(), netip.MustParseAddr("127.0.0.1")} {
 				c := claim(1, 2, cluster.Draining, ByOwner)
@@ -570,7 +570,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				}
 			}
 		},
-		"R10: at most half of a cluster drains, the first ones first": func(t *testing.T) {
+		"draining: at most half of a cluster drains, the first ones first": func(t *testing.T) {
 			l := among(t, 5, shared(1, &farEnd{}), shared(2, &farEnd{}), shared(3, &farEnd{}), shared(4, &farEnd{}), shared(5, &farEnd{}))
 			for i := 5; i >= 1; i-- {
 				c := claim(i, uint64(i), cluster.Draining, ByOwner)
@@ -588,7 +588,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				t.Error("the only one of a cluster is drained")
 			}
 		},
-		"R10: a draining backend that fails is down": func(t *testing.T) {
+		"draining: a draining backend that fails is down": func(t *testing.T) {
 			b := &farEnd{}
 			l := among(t, 2, shared(1, b), shared(2, &farEnd{}))
 			b.become(refused())

@@ -79,7 +79,7 @@ func (s Subject) Key() string {
 	return string(append(b, s.Scope...))
 }
 
-var errSubject = errors.New("not the key of a claim about health")
+var errSubject = errors.New("not a health claim key")
 
 // ParseSubject decodes a key that Key returned.
 func ParseSubject(key string) (Subject, error) {

@@ -186,6 +186,7 @@ func (w *watch) checked(err error, now time.Time, random float64) {
 		w.local = cause.Of(err, 0)
 	default:
 		w.stopped = true
+		w.pending = w.pending || w.target.Untried && !w.answered
 		w.take(Evidence{Source: FromCheck, Kind: kindOf(err), Reason: w.reason(err)}, now)
 	}
 	w.answerSuspicion(err == nil || w.local != "", now)
@@ -403,9 +404,9 @@ func (w *watch) why(to cluster.State, received []Claim) string {
 	case to == cluster.Suspect:
 		return firstOf(received, cluster.Down, "%s says down")
 	case to == cluster.Up && w.suspicion.refuted:
-		return "our own check succeeded"
+		return "the local check passed"
 	case to == cluster.Up:
-		return "no peer says down any more"
+		return "no peer says down any longer"
 	case w.passive.stage == ejected && !w.streak.Down:
 		return w.passive.reason
 	case to == cluster.Down && !w.streak.Down:

@@ -16,7 +16,7 @@ const entryOverhead = 32
 
 // ErrBlock is the error of a field block that breaks the format. The tables of both sides may
 // differ after it, so the connection has to end.
-var ErrBlock = errors.New("a field block breaks the format of HPACK")
+var ErrBlock = errors.New("a field block is not valid HPACK")
 
 // Field is a decoded field.
 type Field struct {

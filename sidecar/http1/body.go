@@ -9,6 +9,8 @@ type Body struct {
 	extra int64 // see noteOverhead
 	lines lines // of the trailer section
 
+	trailerLimit int // bytes of the trailer section
+
 	lenient bool // see StartLenient
 	// Deviations holds what was accepted in a lenient body although it breaks the grammar.
 	Deviations Deviations
@@ -30,7 +32,7 @@ const (
 
 // Start begins a body with this framing.
 func (b *Body) Start(f Framing) {
-	*b = Body{kind: f.Kind, Trailer: b.Trailer[:0]}
+	*b = Body{kind: f.Kind, trailerLimit: maxTrailer, Trailer: b.Trailer[:0]}
 	switch {
 	case f.Kind == Chunked:
 		b.state = atSize
@@ -40,6 +42,10 @@ func (b *Body) Start(f Framing) {
 		b.state, b.left = inData, f.Length
 	}
 }
+
+// AllowTrailer raises the limit for the trailer section of the body that was started, in bytes.
+// Next may then need as many at once.
+func (b *Body) AllowTrailer(bytes int) { b.trailerLimit = max(maxTrailer, bytes) }
 
 // Done reports whether the whole body was read.
 func (b *Body) Done() bool { return b.state == ended }

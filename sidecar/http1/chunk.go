@@ -95,15 +95,15 @@ func (b *Body) dataEnd(buf []byte) (int, error) {
 
 // trailer reads the whole trailer section at the start of buf, or nothing.
 func (b *Body) trailer(buf []byte) (int, error) {
-	buf = buf[:min(len(buf), maxTrailer)]
+	buf = buf[:min(len(buf), b.trailerLimit)]
 	if b.lines.stalled(buf) {
-		return 0, b.lines.stop(buf, maxTrailer, nil, ErrTrailerTooLong)
+		return 0, b.lines.stop(buf, b.trailerLimit, nil, ErrTrailerTooLong)
 	}
 	for {
 		f, next, err := scanField(buf, b.lines.at)
 		switch {
 		case err != nil, next == 0:
-			return 0, b.lines.stop(buf, maxTrailer, err, ErrTrailerTooLong)
+			return 0, b.lines.stop(buf, b.trailerLimit, err, ErrTrailerTooLong)
 		case f.Name.Len() == 0:
 			b.state = ended
 			return next, nil

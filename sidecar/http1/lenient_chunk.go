@@ -67,12 +67,12 @@ func blankEnd(b []byte, i int) int {
 
 // lenientTrailer continues a trailer section in which trailer has found a fault.
 func (b *Body) lenientTrailer(buf []byte) (int, error) {
-	buf = buf[:min(len(buf), maxTrailer)]
+	buf = buf[:min(len(buf), b.trailerLimit)]
 	for {
 		at := b.lines.at
 		lf := bytes.IndexByte(buf[at:], '\n')
 		if lf < 0 {
-			return 0, b.lines.stop(buf, maxTrailer, nil, ErrTrailerTooLong)
+			return 0, b.lines.stop(buf, b.trailerLimit, nil, ErrTrailerTooLong)
 		}
 		b.lines.at = at + lf + 1
 		line := bytes.TrimRight(buf[at:at+lf], "\r")

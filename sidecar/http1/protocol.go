@@ -25,12 +25,12 @@ var (
 // meaning.
 var (
 	ErrTLSResponse = otherProtocol(0, "TLS",
-		"it answers in TLS: give the cluster `tls`, or the address of a port that speaks cleartext HTTP")
-	ErrHTTP2Response   = otherProtocol(0, "HTTP/2", "it answers in HTTP/2, without being asked to")
+		"it responds with TLS: give the cluster `tls`, or the address of a port that speaks cleartext HTTP")
+	ErrHTTP2Response   = otherProtocol(0, "HTTP/2", "it responds with HTTP/2, which was not negotiated")
 	ErrSSHResponse     = otherProtocol(0, "SSH", "it is an SSH server")
 	ErrMailResponse    = otherProtocol(0, "SMTP or FTP", "it greets like an SMTP or FTP server")
-	ErrRedisResponse   = otherProtocol(0, "Redis", "it answers like a Redis server")
-	ErrFastCGIResponse = otherProtocol(0, "FastCGI", "it answers in FastCGI, as PHP-FPM does: put a web server in front of it")
+	ErrRedisResponse   = otherProtocol(0, "Redis", "it responds like a Redis server")
+	ErrFastCGIResponse = otherProtocol(0, "FastCGI", "it responds with FastCGI, as PHP-FPM does: put a web server in front of it")
 	ErrHTTP09Response  = otherProtocol(0, "HTTP/0.9", "it sends a page without a head, as in HTTP/0.9")
 )
 

@@ -65,7 +65,7 @@ func (s *Session) continueBlock(f frame, payload []byte) error {
 		}
 	}
 	if len(b.bytes)+len(payload) > s.maxBlock() {
-		return fatal(enhanceYourCalm, "the fields of a message are too large")
+		return fatal(enhanceYourCalm, "the field section is too large")
 	}
 	b.bytes = append(b.bytes, payload...)
 	if !f.has(endHeaders) {
@@ -83,7 +83,7 @@ func (s *Session) readBlock(id uint32, fields []byte, ends bool) error {
 	isRequest := st == nil && !s.client && id%2 == 1 && id > s.lastID
 	isLate := st == nil || st.received || st.reset != nil
 	isResponse := !isLate && s.client && !st.answered
-	toHead := isResponse && st.toHead
+	response := responseReader{toHead: isResponse && st.toHead, wantsTrailer: isResponse && st.wantsTrailer, declared: -1}
 	known, idle := s.isForgiven(id) || !isLate, s.isIdle(id)
 	s.mu.Unlock()
 	switch {
@@ -96,7 +96,7 @@ func (s *Session) readBlock(id uint32, fields []byte, ends bool) error {
 	case isLate:
 		return s.skipBlock(fields)
 	case isResponse:
-		return s.readResponse(id, fields, ends, toHead)
+		return s.readResponse(id, fields, ends, &response)
 	}
 	return s.readTrailer(id, fields, ends)
 }
@@ -117,7 +117,7 @@ func (s *Session) skipBlock(fields []byte) error {
 // an answer. Somewhat too many are refused by the parser.
 func (s *Session) tooManyFields(n int) error {
 	if n > 10*s.host.HeadLimits().Fields {
-		return fatal(enhanceYourCalm, "the fields of a message are too many")
+		return fatal(enhanceYourCalm, "the message has too many fields")
 	}
 	return nil
 }
@@ -146,6 +146,11 @@ func (s *Session) readTrailer(id uint32, fields []byte, ends bool) error {
 	defer s.mu.Unlock()
 	st := s.find(id)
 	if st == nil || st.received || st.reset != nil {
+		return nil
+	}
+	if t.full && s.client {
+		s.resetStream(id, cancelled)
+		st.lose(&ProtocolError{http1.ErrTrailerTooLong})
 		return nil
 	}
 	if !valid || t.full {
@@ -191,6 +196,18 @@ func (t *text) addString(s string) {
 		return
 	}
 	t.used += copy(t.buffer.B[t.used:], s)
+}
+
+// insert adds b at a position.
+func (t *text) insert(at int, b []byte) {
+	if len(b) == 0 {
+		return
+	}
+	if t.add(b); !t.full {
+		rest := t.bytes()[at:]
+		copy(rest[len(b):], rest)
+		copy(rest, b)
+	}
 }
 
 func (t *text) bytes() []byte { return t.buffer.B[:t.used] }

@@ -1,7 +1,7 @@
 package http2
 
 import (
-	"io"
+	"cmp"
 	"time"
 
 	"outrider/sidecar/hpack"
@@ -20,7 +20,7 @@ type Options struct {
 // from then on.
 func NewClient(conn *stream.Conn, o Options) *Session {
 	s := newSession(conn, &backend{conn, o}, true)
-	s.scheme = hpack.SchemeHTTP
+	s.scheme, s.greeting = hpack.SchemeHTTP, make(chan struct{})
 	if o.Secure {
 		s.scheme = hpack.SchemeHTTPS
 	}
@@ -42,7 +42,7 @@ func (b *backend) HeadLimits() http1.Limits { return b.options.Limits }
 
 func (b *backend) HeadTimeout() time.Duration { return frameTimeout }
 
-// frameTimeout is how long a backend may take for a frame that has begun.
+// frameTimeout limits the time that a backend takes to finish a frame.
 const frameTimeout = 30 * time.Second
 
 func (b *backend) IdleTimeout() time.Duration { return b.options.Idle }
@@ -53,12 +53,15 @@ func (*backend) Refused() {}
 
 func (b *backend) Close(error) { b.conn.Close() }
 
+// lastStreamID leaves room for the streams that are prepared and have no id yet.
+const lastStreamID = maxWindow - 1<<20
+
 // Open prepares a stream for a request. The backend notices it when the request is written. It
 // reports whether others were opened before; ok is false if the session takes no request now.
 func (s *Session) Open(st *Stream) (reused, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.leaving || s.retired || s.ended != nil || len(s.open)+s.pending >= s.peerMax || s.lastID > maxWindow-4 {
+	if s.leaving || s.retired || s.ended != nil || len(s.open)+s.pending >= s.peerMax || s.lastID > lastStreamID {
 		return false, false
 	}
 	reused = s.opened
@@ -75,6 +78,64 @@ func (s *Session) Greeted() bool {
 	return s.reader.settled
 }
 
+// Greeting returns a channel that is closed when the backend's SETTINGS have arrived, or the session
+// has ended.
+func (s *Session) Greeting() <-chan struct{} { return s.greeting }
+
+// endGreeting is called before either of these is noted. The caller holds mu.
+func (s *Session) endGreeting() {
+	if s.client && !s.reader.settled && s.ended == nil {
+		close(s.greeting)
+	}
+}
+
+// StreamLimit returns the number of streams that the backend accepts at a time.
+func (s *Session) StreamLimit() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.peerMax
+}
+
+// distantFrom is the round trip from which waiting for WINDOW_UPDATE slows an upload down.
+const distantFrom = 5 * time.Millisecond
+
+// DistantWindow returns how many bytes of a request body a distant backend takes in a round trip; 0 if
+// it is near.
+func (s *Session) DistantWindow() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.roundTrip < distantFrom {
+		return 0
+	}
+	return s.peerWindow
+}
+
+// stalledAfter is the time beyond a round trip for which a backend may leave the window of the
+// connection closed.
+const stalledAfter = 100 * time.Millisecond
+
+// Stalled reports whether the backend takes no data on any stream, as when one upload that it does not
+// read has filled the window of the connection.
+func (s *Session) Stalled() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.window <= 0 && s.loop.Now()-s.filledAt > s.roundTrip+stalledAfter
+}
+
+// objection returns why a request must not begin although Open has accepted it; nil if it may. No
+// stream may follow a GOAWAY (RFC 9113, 6.8). The caller holds mu.
+func (s *Session) objection() error {
+	switch {
+	case !s.reader.settled:
+		return nil
+	case s.peerLeft != nil:
+		return s.peerLeft
+	case len(s.open) >= s.peerMax:
+		return errStreamLimit
+	}
+	return s.ended
+}
+
 // Ended reports whether the session takes no request any more.
 func (s *Session) Ended() bool {
 	s.mu.Lock()
@@ -86,10 +147,10 @@ func (s *Session) Ended() bool {
 func (s *Session) Refusal() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.ended != nil {
+	if s.ended != nil && s.peerLeft == nil {
 		return s.ended
 	}
-	return errUnusable
+	return &RefusedError{cmp.Or(s.peerLeft, errUnusable)}
 }
 
 // Retire closes the session as soon as no stream is open. Nothing can be opened any more.
@@ -97,7 +158,7 @@ func (s *Session) Retire() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.retired = true
-	if len(s.open)+s.pending == 0 {
+	if len(s.open)+s.pending == 0 && s.ended == nil {
 		s.conn.Expire()
 	}
 }
@@ -111,15 +172,15 @@ func (s *Session) Close() {
 }
 
 // readResponse passes the head of a response on, or that of an interim one.
-func (s *Session) readResponse(id uint32, fields []byte, ends, toHead bool) error {
-	a := responseReader{text: newText(s.loop.Buffers(), s.host.HeadLimits().Head)}
+func (s *Session) readResponse(id uint32, fields []byte, ends bool, a *responseReader) error {
+	a.text = newText(s.loop.Buffers(), s.host.HeadLimits().Head)
 	defer func() { a.text.release() }()
 	if err := a.read(&s.reader.decoder, fields); err != nil {
 		return fatal(compressionError, err.Error())
 	}
 	interim := a.status < 200
 	if !interim {
-		a.endHead(ends, toHead)
+		a.endHead(ends)
 	}
 	a.text.addString("\r\n")
 	s.mu.Lock()
@@ -138,9 +199,9 @@ func (s *Session) readResponse(id uint32, fields []byte, ends, toHead bool) erro
 	if interim {
 		return nil
 	}
-	st.answered, st.chunked = true, a.chunked
-	if ends {
-		st.received, st.end = true, io.EOF
+	st.answered, st.chunked, st.declared, st.length = true, a.chunked, a.declared, a.declared
+	if st.declined = a.status >= 400; ends {
+		st.endInput(nil)
 	}
 	return nil
 }

@@ -60,7 +60,7 @@ func (s *Session) receiveFrame(f frame, data int) error {
 		return fatal(protocolError, "DATA for a stream that was never opened")
 	}
 	if r.window -= f.length; r.window < 0 {
-		return fatal(flowControlError, "more DATA than the window of the connection allows")
+		return fatal(flowControlError, "more DATA than the connection window allows")
 	}
 	r.credit += f.length
 	if r.credit >= connectionWindow/2 {
@@ -70,18 +70,18 @@ func (s *Session) receiveFrame(f frame, data int) error {
 	}
 	switch st := s.find(f.stream); {
 	case st == nil || st.reset != nil:
-		if s.isForgiven(f.stream) {
+		if s.client || s.isForgiven(f.stream) {
 			return nil // sent before the peer knew that the stream has ended
 		}
 		s.resetStream(f.stream, streamClosed)
 		return s.countReset()
 	case st.received:
 		return s.refuseFrame(f.stream, streamClosed)
-	case st.credit+st.unread+f.length > streamWindow:
+	case !st.inflow.allows(f.length):
 		return s.refuseFrame(f.stream, flowControlError)
 	default:
-		st.unread += data
-		st.credit += f.length - data // nobody reads the padding
+		st.inflow.unread += data
+		st.inflow.credit += f.length - data // nobody reads the padding
 	}
 	return nil
 }
@@ -105,6 +105,9 @@ func (s *Session) receive(d data, b []byte, last bool) {
 		return
 	}
 	if s.loop.Overcommitted() && len(b) > 0 {
+		if s.client {
+			st.lose(errNoMemory) // the backend is not to blame
+		}
 		st.refuse(enhanceYourCalm)
 		s.host.Refused()
 		return

@@ -3,6 +3,7 @@ package http2
 import (
 	"errors"
 	"fmt"
+	"syscall"
 )
 
 // RefusedError means that the backend has not processed a request, so that it can be sent again
@@ -21,21 +22,50 @@ func (e *ProtocolError) Error() string { return e.Err.Error() }
 func (e *ProtocolError) Unwrap() error { return e.Err }
 
 // ErrHTTP1 means that a backend does not speak HTTP/2.
-var ErrHTTP1 = errors.New("it answers in HTTP/1.1: set `protocol: h1`")
+var ErrHTTP1 = errors.New("it responds with HTTP/1.1: set `protocol: h1`")
 
 var (
 	errStreamEnded = errors.New("the stream has ended")
-	errGoAway      = errors.New("the backend is closing the connection (GOAWAY)")
-	errUnusable    = errors.New("the backend takes no request on a new connection")
+	errStreamLimit = errors.New("the backend has lowered its stream limit")
+	errUnusable    = errors.New("the backend accepts no requests on a new connection")
+	errNoMemory    = fmt.Errorf("limits.buffers is exceeded: %w", syscall.ENOMEM)
 	errClosed      = errors.New("the connection was closed")
-	errSilent      = errors.New("the client does not answer a PING")
+	errSilent      = errors.New("the client did not acknowledge a PING")
 	errText        = errors.New("internal error: the text of a message is incomplete")
 )
 
 // resetError means that the peer has reset a stream.
 type resetError struct{ code code }
 
-func (e resetError) Error() string { return fmt.Sprintf("the stream was reset with code %d", e.code) }
+func (e resetError) Error() string { return fmt.Sprintf("the stream was reset with %v", e.code) }
+
+// ResetCode returns the name of the code with which a stream was reset, such as CANCEL (RFC 9113, 7);
+// "" if err has another cause.
+func ResetCode(err error) string {
+	if reset, ok := errors.AsType[resetError](err); ok {
+		return reset.code.String()
+	}
+	return ""
+}
+
+// goAwayError means that a backend has announced the end of the connection.
+type goAwayError struct{ code code }
+
+func (e goAwayError) Error() string {
+	return fmt.Sprintf("the backend is closing the connection (GOAWAY with %v)", e.code)
+}
+
+// Rejected reports whether a backend has ended a stream or its connection because it does not accept
+// what it got over HTTP/2. nginx does that to a large field, which over HTTP/1.1 gets a response.
+func Rejected(err error) bool {
+	reset, _ := errors.AsType[resetError](err)
+	goAway, _ := errors.AsType[goAwayError](err)
+	switch max(reset.code, goAway.code) {
+	case protocolError, frameSizeError, compressionError, enhanceYourCalm, http11Required:
+		return true
+	}
+	return false
+}
 
 // fatalError is an error of the peer that ends the connection.
 type fatalError struct {

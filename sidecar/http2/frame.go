@@ -1,6 +1,9 @@
 package http2
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"fmt"
+)
 
 // frameType is the type of a frame (RFC 9113, 6).
 type frameType uint8
@@ -73,7 +76,20 @@ const (
 	compressionError
 	connectError
 	enhanceYourCalm
+	inadequateSecurity
+	http11Required
 )
+
+func (c code) String() string {
+	names := [...]string{
+		"NO_ERROR", "PROTOCOL_ERROR", "INTERNAL_ERROR", "FLOW_CONTROL_ERROR", "SETTINGS_TIMEOUT", "STREAM_CLOSED", "FRAME_SIZE_ERROR",
+		"REFUSED_STREAM", "CANCEL", "COMPRESSION_ERROR", "CONNECT_ERROR", "ENHANCE_YOUR_CALM", "INADEQUATE_SECURITY", "HTTP_1_1_REQUIRED",
+	}
+	if c >= code(len(names)) {
+		return fmt.Sprintf("code %d", uint32(c))
+	}
+	return names[c]
+}
 
 // Settings (RFC 9113, 6.5.2; RFC 8441, 3).
 const (

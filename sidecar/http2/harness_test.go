@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/poll"
 	"outrider/sidecar/http1"
 	"outrider/sidecar/http2"
 	"outrider/sidecar/netaddr"
@@ -19,7 +20,7 @@ import (
 )
 
 // patience limits the time that a test waits for an expected event.
-const patience = 20 * time.Second
+const patience = poll.Timeout
 
 func limits() http1.Limits { return http1.Limits{Head: 16 << 10, Fields: 100} }
 
@@ -32,7 +33,7 @@ func newLoop(t testing.TB) *stream.Loop {
 	running.Go(func() { l.Run(ctx) })
 	t.Cleanup(func() {
 		l.StopAll()
-		until(t, "the exchanges to end", func() bool { return l.Busy() == 0 && l.Open() == 0 })
+		poll.Until(t, "the exchanges to end", func() bool { return l.Busy() == 0 && l.Open() == 0 })
 		cancel()
 		running.Wait()
 		if n := l.Buffers().Lent(); n != 0 {
@@ -40,15 +41,6 @@ func newLoop(t testing.TB) *stream.Loop {
 		}
 	})
 	return l
-}
-
-func until(t testing.TB, what string, holds func() bool) {
-	t.Helper()
-	for end := time.Now().Add(patience); !holds(); time.Sleep(time.Millisecond) { // the step of a poll
-		if time.Now().After(end) {
-			t.Fatalf("no sign of %s", what)
-		}
-	}
 }
 
 // server speaks HTTP/2 and returns the body of each request.

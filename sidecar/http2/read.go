@@ -2,6 +2,7 @@ package http2
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"time"
 
@@ -21,10 +22,9 @@ type reader struct {
 	frameDue time.Duration // when an incomplete frame has to be complete, on the loop's clock; 0: there is none
 	window   int           // bytes that the peer may still send on all streams
 	credit   int           // bytes to be given back to that window
-	heardAt  time.Duration // when the last bytes arrived, on the loop's clock
-	askedAt  time.Duration // when the last PING was sent
+	pingedAt uint64        // bytes of DATA that we had sent when the last PING arrived
 
-	useless, abrupt budget // frames without an effect; streams that the peer has reset
+	useless, abrupt, cheap budget // see their limits
 }
 
 // budget limits how often something may happen: burst times at once, and perSecond in the long run.
@@ -46,6 +46,7 @@ func (b *budget) spend(now time.Duration, burst, perSecond int) bool {
 const (
 	uselessBurst, uselessRate = 10_000, 10_000 // frames that change nothing, such as PING and empty DATA
 	abruptBurst, abruptRate   = 1_000, 100     // streams that the client resets, each of which may cost a connection to a backend
+	cheapBurst, cheapRate     = 20_000, 5_000  // those that cost none, see Stream.ExpectCancel
 )
 
 // waste counts a frame that has no effect.
@@ -53,7 +54,7 @@ func (s *Session) waste() error {
 	if s.reader.useless.spend(s.loop.Now(), uselessBurst, uselessRate) {
 		return nil
 	}
-	return fatal(enhanceYourCalm, "too many frames without an effect")
+	return fatal(enhanceYourCalm, "too many frames that have no effect")
 }
 
 // maxBatch is the number of frames after which the streams that they have opened are started,
@@ -63,7 +64,6 @@ const maxBatch = 256
 // readFrames handles the frames that have arrived. It reports whether there are more.
 func (s *Session) readFrames() (more bool, err error) {
 	r := &s.reader
-	r.heardAt = s.loop.Now()
 	more = true
 	for frames := 0; more; frames++ {
 		if frames == maxBatch {
@@ -122,7 +122,7 @@ func (s *Session) readPreface(b []byte) (int, error) {
 	case s.client:
 		return 0, nil
 	case string(b[:n]) != preface[:n]:
-		return 0, fatal(protocolError, "the connection does not begin with the preface of HTTP/2")
+		return 0, fatal(protocolError, "the connection does not begin with the HTTP/2 preface")
 	case n < len(preface):
 		return 0, nil
 	}
@@ -143,9 +143,9 @@ func (s *Session) check(f frame) error {
 	case !r.settled && f.kind != settingsFrame:
 		return fatal(protocolError, "the first frame is not SETTINGS")
 	case f.stream == 0 && (f.kind <= resetFrame || f.kind == pushPromiseFrame):
-		return fatal(protocolError, "a frame lacks its stream")
+		return fatal(protocolError, "a stream-level frame has stream ID 0")
 	case f.stream != 0 && (f.kind == settingsFrame || f.kind == pingFrame || f.kind == goAwayFrame):
-		return fatal(protocolError, "a frame of the connection names a stream")
+		return fatal(protocolError, "a connection-level frame has a stream ID")
 	}
 	return nil
 }
@@ -198,15 +198,19 @@ func (s *Session) refuseFrame(id uint32, code code) error {
 
 // countReset counts a stream that ended because of the peer.
 func (s *Session) countReset() error {
-	if s.client || s.reader.abrupt.spend(s.loop.Now(), abruptBurst, abruptRate) {
+	return s.spendReset(&s.reader.abrupt, max(abruptBurst, s.maxStreams), abruptRate)
+}
+
+func (s *Session) spendReset(from *budget, burst, perSecond int) error {
+	if s.client || from.spend(s.loop.Now(), burst, perSecond) {
 		return nil
 	}
-	return fatal(enhanceYourCalm, "too many streams are reset")
+	return fatal(enhanceYourCalm, "too many stream resets")
 }
 
 func (s *Session) readReset(f frame, payload []byte) error {
 	if len(payload) != 4 {
-		return fatal(frameSizeError, "RST_STREAM has a wrong size")
+		return fatal(frameSizeError, "RST_STREAM has an invalid length")
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -222,6 +226,9 @@ func (s *Session) readReset(f frame, payload []byte) error {
 	if complete {
 		return nil // grpc-go resets each call that ends before the client has sent everything
 	}
+	if st.cancelExpected() {
+		return s.spendReset(&s.reader.cheap, cheapBurst, cheapRate)
+	}
 	return s.countReset()
 }
 
@@ -232,14 +239,15 @@ func (s *Session) isIdle(id uint32) bool {
 }
 
 func (s *Session) readSettings(f frame, payload []byte) error {
-	switch {
-	case f.has(ack) && len(payload) > 0, len(payload)%6 != 0:
-		return fatal(frameSizeError, "SETTINGS has a wrong size")
-	case f.has(ack):
-		return nil
+	if f.has(ack) && len(payload) > 0 || len(payload)%6 != 0 {
+		return fatal(frameSizeError, "SETTINGS has an invalid length")
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if f.has(ack) {
+		s.roundTrip = cmp.Or(s.roundTrip, time.Since(s.greetedAt))
+		return nil
+	}
 	for ; len(payload) > 0; payload = payload[6:] {
 		if err := s.set(binary.BigEndian.Uint16(payload), int(binary.BigEndian.Uint32(payload[2:]))); err != nil {
 			return err
@@ -248,6 +256,7 @@ func (s *Session) readSettings(f frame, payload []byte) error {
 	s.out.frame(settingsFrame, ack, 0)
 	s.signalBlocked()
 	if !s.reader.settled {
+		s.endGreeting()
 		s.reader.settled = true
 		return nil
 	}
@@ -292,17 +301,22 @@ const maxPongs = 4000
 
 func (s *Session) readPing(f frame, payload []byte) error {
 	if len(payload) != 8 {
-		return fatal(frameSizeError, "PING has a wrong size")
-	}
-	if f.has(ack) {
-		return nil
+		return fatal(frameSizeError, "PING has an invalid length")
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if f.has(ack) {
+		s.alive.pong(payload)
+		return nil
+	}
 	if s.pongs++; s.pongs > maxPongs {
-		return fatal(enhanceYourCalm, "the client sends PING and reads no answer")
+		return fatal(enhanceYourCalm, "the client sends PINGs without reading the acknowledgements")
 	}
 	s.out.frame(pingFrame, ack, 0, payload...)
+	if s.reader.pingedAt != s.alive.sent { // gRPC measures the bandwidth with a PING whenever data arrives
+		s.reader.pingedAt = s.alive.sent
+		return nil
+	}
 	return s.waste()
 }
 
@@ -310,7 +324,7 @@ func (s *Session) readPing(f frame, payload []byte) error {
 // A client may say that it opens none.
 func (s *Session) readGoAway(payload []byte) error {
 	if len(payload) < 8 {
-		return fatal(frameSizeError, "GOAWAY has a wrong size")
+		return fatal(frameSizeError, "GOAWAY has an invalid length")
 	}
 	if !s.client {
 		return s.waste()
@@ -319,9 +333,10 @@ func (s *Session) readGoAway(payload []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.leaving, s.retired = true, true
+	s.peerLeft = goAwayError{code(binary.BigEndian.Uint32(payload[4:]))}
 	for _, st := range s.open {
-		if st.id > last {
-			st.lose(&RefusedError{errGoAway})
+		if st.id > last && !st.answered {
+			st.lose(&RefusedError{s.peerLeft})
 		}
 	}
 	return nil
@@ -329,7 +344,7 @@ func (s *Session) readGoAway(payload []byte) error {
 
 func (s *Session) readWindowUpdate(f frame, payload []byte) error {
 	if len(payload) != 4 {
-		return fatal(frameSizeError, "WINDOW_UPDATE has a wrong size")
+		return fatal(frameSizeError, "WINDOW_UPDATE has an invalid length")
 	}
 	more := int(binary.BigEndian.Uint32(payload) & maxWindow)
 	s.mu.Lock()

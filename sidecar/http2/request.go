@@ -11,11 +11,16 @@ import (
 	"outrider/sidecar/http1"
 )
 
+// maxScratch limits the memory that a connection keeps for reading its next request, in bytes.
+const maxScratch = 8 << 10
+
 // readRequest opens a stream for the request that a field block describes.
 func (s *Session) readRequest(id uint32, fields []byte, ends bool) error {
 	q := requestReader{text: newText(s.loop.Buffers(), s.host.HeadLimits().Head), pseudo: s.reader.pseudo[:0], length: -1}
 	err := q.read(&s.reader.decoder, fields)
-	s.reader.pseudo = q.pseudo[:0]
+	if cap(q.pseudo) <= maxScratch {
+		s.reader.pseudo = q.pseudo[:0]
+	}
 	if err != nil {
 		err = fatal(compressionError, err.Error())
 	} else {
@@ -57,7 +62,7 @@ func (s *Session) refusal(q *requestReader) (code, error) {
 	switch {
 	case q.malformed:
 		return protocolError, s.countReset()
-	case len(s.open) >= maxStreams && (len(s.open) >= maxUnfinished || s.active() >= maxStreams):
+	case len(s.open) >= s.maxStreams && (len(s.open) >= 2*s.maxStreams || s.active() >= s.maxStreams):
 		return refusedStream, nil
 	case s.loop.Overcommitted():
 		s.host.Refused()
@@ -83,6 +88,9 @@ type requestReader struct {
 	text                                      text
 	pseudo                                    []byte // the values below
 	method, path, scheme, authority, protocol span
+
+	cookieEnd int  // in text, of the value of the first Cookie field; 0 if there is none
+	cookies   span // in pseudo: the values of the others, each after a separator
 
 	fields      int
 	begun       bool // the request line was written
@@ -209,13 +217,34 @@ func (q *requestReader) readField(f *hpack.Field) {
 		return
 	case http1.Trailer:
 		q.announces = true
+	case http1.Cookie:
+		q.readCookie(f)
+		return
 	}
 	q.text.add(f.Line)
+}
+
+// readCookie joins the Cookie fields, of which browsers send one for each cookie (RFC 9113, 8.2.3).
+// They count as one field.
+func (q *requestReader) readCookie(f *hpack.Field) {
+	switch value := bytes.Trim(f.Value(), " \t"); {
+	case len(value) == 0 || q.cookies.end-q.cookies.start > q.text.limit:
+	case q.cookieEnd == 0:
+		q.text.addString("cookie: ")
+		q.text.add(value)
+		q.cookieEnd, q.cookies = q.text.used, span{len(q.pseudo), len(q.pseudo), true}
+		q.text.addString("\r\n")
+	default:
+		q.pseudo = append(append(q.pseudo, "; "...), value...)
+		q.cookies.end = len(q.pseudo)
+		q.fields--
+	}
 }
 
 // end writes the fields that frame the body, and the end of the head. ends means that no data
 // follows.
 func (q *requestReader) end(ends bool) {
+	q.text.insert(q.cookieEnd, q.cookies.of(q.pseudo))
 	switch {
 	case q.opensTunnel:
 		q.malformed = q.malformed || q.length >= 0

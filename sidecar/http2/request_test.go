@@ -76,8 +76,14 @@ func expectFields(t *rapid.T, head []byte, parsed *http1.Request, sent [][2]stri
 		}
 	}
 	for _, f := range sent {
-		if !strings.HasPrefix(f[0], ":") && f[0] != "host" && f[0] != "content-length" {
-			want = append(want, f[0]+": "+strings.Trim(f[1], " \t"))
+		value := strings.Trim(f[1], " \t")
+		cookie := slices.IndexFunc(want, func(line string) bool { return strings.HasPrefix(line, "cookie: ") })
+		switch {
+		case strings.HasPrefix(f[0], ":"), f[0] == "host", f[0] == "content-length", f[0] == "cookie" && value == "":
+		case f[0] == "cookie" && cookie >= 0:
+			want[cookie] += "; " + value
+		default:
+			want = append(want, f[0]+": "+value)
 		}
 	}
 	if !slices.Equal(got, want) {

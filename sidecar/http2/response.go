@@ -3,6 +3,7 @@ package http2
 import (
 	"bytes"
 	"errors"
+	"net/http"
 	"strconv"
 
 	"outrider/sidecar/hpack"
@@ -11,6 +12,10 @@ import (
 
 // responseReader translates the fields of a response into a head of HTTP/1.1.
 type responseReader struct {
+	toHead       bool  // the request is a HEAD: a length that is missing is not 0
+	wantsTrailer bool  // see Stream.WantTrailer
+	declared     int64 // the length that was left out for that; -1 if none was
+
 	text      text
 	status    int
 	malformed string // the rule that is broken; empty if none is
@@ -48,23 +53,25 @@ func (a *responseReader) readStatus(f *hpack.Field) {
 	value := f.Value()
 	n, err := strconv.ParseUint(string(value), 10, 16)
 	if string(f.Line[:f.Name]) != ":status" || a.status != 0 || err != nil || len(value) != 3 || n < 100 {
-		a.malformed = "the pseudo-fields are not one valid :status"
+		a.malformed = "the pseudo-header fields must be exactly one valid :status"
 		return
 	}
 	a.status = int(n)
 	a.text.addString("HTTP/1.1 ")
 	a.text.add(value)
-	a.text.addString(" \r\n")
+	a.text.addString(" ")
+	a.text.addString(http.StatusText(a.status))
+	a.text.addString("\r\n")
 }
 
 func (a *responseReader) readField(f *hpack.Field) {
 	switch f.ID {
-	case http1.Connection, http1.KeepAlive, http1.ProxyConnection, http1.TransferEncoding, http1.Upgrade:
-		a.malformed = "field " + string(f.Line[:f.Name]) + " belongs to a connection of HTTP/1.1 (RFC 9113, 8.2.2)"
+	case http1.TransferEncoding: // Connection and Keep-Alive are forbidden too, but common: the proxy drops them
+		a.malformed = "field " + string(f.Line[:f.Name]) + " is connection-specific (RFC 9113, 8.2.2)"
 		return
 	case http1.ContentLength:
 		if a.hasLength && !bytes.Equal(a.length, f.Value()) {
-			a.malformed = "two values of content-length differ"
+			a.malformed = "two content-length values differ"
 		}
 		a.length, a.hasLength = append(a.length[:0], f.Value()...), true
 		return
@@ -78,17 +85,22 @@ func (a *responseReader) readField(f *hpack.Field) {
 	a.text.add(f.Line)
 }
 
-// endHead writes the fields that frame the body. ends means that no data follows, and toHead that
-// the response answers a HEAD request: a length that is missing there is not 0.
-func (a *responseReader) endHead(ends, toHead bool) {
+// endHead writes the fields that frame the body. ends means that no data follows.
+func (a *responseReader) endHead(ends bool) {
+	hasBody := http1.BodyAllowed(a.status, a.toHead)
+	if a.wantsTrailer && a.hasLength && hasBody && !ends && !a.trails {
+		if n, err := strconv.ParseUint(string(a.length), 10, 62); err == nil {
+			a.trails, a.declared = true, int64(n)
+		}
+	}
 	switch {
 	case a.hasLength && (ends || !a.trails):
 		a.text.addString("Content-Length: ")
 		a.text.add(a.length)
 		a.text.addString("\r\n")
-	case ends && http1.BodyAllowed(a.status, toHead):
+	case ends && hasBody:
 		a.text.addString("Content-Length: 0\r\n")
-	case !ends && http1.BodyAllowed(a.status, toHead): // a length would leave no place for the trailer
+	case !ends && hasBody: // a length would leave no place for the trailer
 		a.text.addString("Transfer-Encoding: chunked\r\n")
 		a.chunked = true
 	}

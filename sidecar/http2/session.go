@@ -1,6 +1,7 @@
 package http2
 
 import (
+	"cmp"
 	"sync"
 	"time"
 
@@ -9,45 +10,47 @@ import (
 	"outrider/sidecar/stream"
 )
 
-// Limits and windows of a session.
-const (
-	maxStreams    = 100 // of a client at a time
-	maxUnfinished = 2 * maxStreams
-
-	streamWindow     = 128 << 10 // bytes that a peer may send ahead on a stream
-	connectionWindow = 1 << 20   // and on all of them
-
-	assumedStreams = 100 // that a backend accepts until its SETTINGS arrive
-)
+// DefaultStreams is the number of streams at a time that a client may open, and that a backend is
+// assumed to accept until its SETTINGS arrive.
+const DefaultStreams = 100
 
 // Session is a connection of HTTP/2: with a client, or with a backend. It is the handler of its
 // connection.
 type Session struct {
-	conn   *stream.Conn
-	loop   *stream.Loop
-	host   Host
-	client bool // we are the client
-	scheme int  // of our requests, as an index for hpack.AppendIndexed
+	conn       *stream.Conn
+	loop       *stream.Loop
+	host       Host
+	client     bool          // we are the client
+	scheme     int           // of our requests, as an index for hpack.AppendIndexed
+	maxStreams int           // that the client may open at a time
+	greeting   chan struct{} // see Greeting; nil with a client
 
 	reader reader // belongs to the task that serves the connection
 
-	mu       sync.Mutex // guards the fields below
-	out      output
-	pongs    int    // answers to PING in out
-	writing  output // belongs to the task that has set flushing
-	flushing bool
-	encoder  *hpack.Encoder // lent while the session is in use
-	tableMax int            // what the peer allows for the encoder's table
+	mu        sync.Mutex // guards the fields below
+	out       output
+	pongs     int    // answers to PING in out
+	writing   output // belongs to the task that has set flushing
+	flushing  bool
+	dataLimit time.Duration  // write limit of the stream that has last sent data
+	encoder   *hpack.Encoder // lent while the session is in use
+	tableMax  int            // what the peer allows for the encoder's table
 
 	open       []*Stream
-	lastID     uint32 // highest id of a stream
-	pending    int    // streams to a backend without a head so far
-	opened     bool   // there was a stream to the backend
-	peerMax    int    // streams that the backend accepts at a time
-	window     int    // bytes that we may send on all streams
-	peerWindow int    // initial window of a stream
+	lastID     uint32        // highest id of a stream
+	pending    int           // streams to a backend without a head so far
+	opened     bool          // there was a stream to the backend
+	peerMax    int           // streams that the backend accepts at a time
+	window     int           // bytes that we may send on all streams
+	filledAt   time.Duration // when that last became 0, on the loop's clock
+	peerWindow int           // initial window of a stream
+
+	alive     liveness
+	greetedAt time.Time     // when our SETTINGS were queued
+	roundTrip time.Duration // from then to their acknowledgement; 0 before it
 
 	leaving  bool          // we have announced that we take no further streams, or the peer has
+	peerLeft error         // the GOAWAY of a backend; nil if it has sent none
 	retired  bool          // close as soon as no stream is open
 	ended    error         // the connection is closed, or will be; the reason
 	closing  bool          // the task that writes has to close the connection
@@ -77,7 +80,7 @@ type Host interface {
 func newSession(conn *stream.Conn, host Host, client bool) *Session {
 	s := &Session{
 		conn: conn, loop: conn.Loop(), host: host, client: client,
-		tableMax: 4096, peerMax: assumedStreams, window: 1<<16 - 1, peerWindow: 1<<16 - 1, idleFrom: conn.Loop().Now(),
+		tableMax: 4096, peerMax: DefaultStreams, window: 1<<16 - 1, peerWindow: 1<<16 - 1, idleFrom: conn.Loop().Now(),
 	}
 	buffers := s.loop.Buffers()
 	s.out.buffers, s.writing.buffers = buffers, buffers
@@ -89,8 +92,14 @@ func newSession(conn *stream.Conn, host Host, client bool) *Session {
 // NewServer returns the session of a client that speaks HTTP/2 on conn. The handler of conn has
 // to pass its calls on.
 func NewServer(conn *stream.Conn, host Host) *Session {
+	return NewServerFor(conn, host, DefaultStreams)
+}
+
+// NewServerFor is NewServer for a client that may open this many streams at a time.
+func NewServerFor(conn *stream.Conn, host Host, streams int) *Session {
 	s := newSession(conn, host, false)
-	settings := appendSetting(nil, maxConcurrentStreams, maxStreams)
+	s.maxStreams = streams
+	settings := appendSetting(nil, maxConcurrentStreams, uint32(streams))
 	settings = appendSetting(settings, initialWindowSize, streamWindow)
 	settings = appendSetting(settings, enableConnectProtocol, 1)
 	s.greet("", settings)
@@ -100,6 +109,7 @@ func NewServer(conn *stream.Conn, host Host) *Session {
 // greet queues the first frames.
 func (s *Session) greet(preface string, settings []byte) {
 	settings = appendSetting(settings, maxHeaderListSize, uint32(s.maxBlock()))
+	s.greetedAt = time.Now()
 	s.out.commit(append(s.out.room(len(preface)), preface...))
 	s.out.frame(settingsFrame, 0, 0, settings...)
 	s.updateWindow(0, connectionWindow-(1<<16-1))
@@ -116,6 +126,7 @@ func (s *Session) Serve() stream.Next {
 	}
 	s.startStreams()
 	s.mu.Lock()
+	s.alive.heard(s.loop.Now())
 	s.flushNow()
 	if len(s.conn.Bytes()) > 0 && !more {
 		return stream.More
@@ -151,11 +162,6 @@ const (
 	// restAfter is the time without streams after which a session gives its encoder back.
 	restAfter = time.Second
 
-	// pingAfter is the time without a frame after which a client with open streams gets a PING,
-	// and pingTimeout the time that it has to answer. (Backends often forbid a PING.)
-	pingAfter   = 30 * time.Second
-	pingTimeout = 15 * time.Second
-
 	// leaveAfter is the time from the announcement that a connection ends until it is closed, if
 	// it is idle: a client may have sent a request before it knew.
 	leaveAfter = 250 * time.Millisecond
@@ -171,7 +177,7 @@ func (s *Session) Idle() time.Duration {
 	switch {
 	case s.ended != nil:
 		return 0
-	case len(s.open)+s.pending > 0:
+	case s.inUse():
 		return min(pingTimeout, s.host.IdleTimeout())
 	case s.encoder != nil:
 		return min(restAfter, s.idleLeft())
@@ -197,7 +203,7 @@ func (s *Session) Gone() {}
 // Interrupted implements stream.Multiplexer.
 func (s *Session) Interrupted(err error) stream.Next {
 	s.mu.Lock()
-	inUse := len(s.open)+s.pending > 0
+	inUse := s.inUse()
 	switch {
 	case s.ended != nil, !isOwn(err):
 		s.mu.Unlock()
@@ -228,20 +234,6 @@ func (s *Session) Interrupted(err error) stream.Next {
 // isOwn reports whether we have ended a wait, and not the connection.
 func isOwn(err error) bool {
 	return err == stream.ErrTimeout || err == stream.ErrStopped || err == stream.ErrEvicted //nolint:errorlint // never wrapped
-}
-
-// isDead reports whether a client has not answered a PING in time, and sends one if it is time.
-func (s *Session) isDead() bool {
-	now, r := s.loop.Now(), &s.reader
-	switch {
-	case s.client:
-	case r.askedAt > r.heardAt:
-		return now-r.askedAt >= pingTimeout
-	case now-r.heardAt >= pingAfter:
-		r.askedAt = now
-		s.out.frame(pingFrame, 0, 0, make([]byte, 8)...)
-	}
-	return false
 }
 
 // rest gives back what an idle session does not need.
@@ -311,7 +303,8 @@ func (s *Session) abandon(why error) {
 		why = errClosed // for a stream, those end a single wait
 	}
 	if s.ended == nil {
-		s.ended = why
+		s.endGreeting()
+		s.ended = cmp.Or(s.peerLeft, why)
 	}
 	for _, st := range s.open {
 		st.lose(s.ended)

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"golang.org/x/net/http2"
+
+	"outrider/integration/tools/poll"
 )
 
 func randomBody(r *rand.Rand) []byte {
@@ -39,7 +41,7 @@ func TestManyStreamsShareAConnectionAndItsWindows(t *testing.T) {
 		t.Errorf("%d connections were closed", n)
 	}
 	session.Retire()
-	until(t, "the end of the connection", func() bool { return s.closed.Load() == 1 })
+	poll.Until(t, "the end of the connection", func() bool { return s.closed.Load() == 1 })
 }
 
 // Some exchanges end before their response, in all states, next to others that have to be right.
@@ -93,7 +95,7 @@ func TestTheServerSurvivesRandomFrames(t *testing.T) {
 	if err := expectEcho(connect(t, l, s.addr), sent); err != nil {
 		t.Error(err)
 	}
-	until(t, "the end of all connections", func() bool { return s.closed.Load() == 300 })
+	poll.Until(t, "the end of all connections", func() bool { return s.closed.Load() == 300 })
 }
 
 // FuzzServer sends any bytes after the preface.
@@ -107,6 +109,6 @@ func FuzzServer(f *testing.F) {
 		}
 		_, _ = nc.Write(append([]byte(http2.ClientPreface), frames...))
 		_ = nc.Close()
-		until(t, "the end of the connection", func() bool { return s.closed.Load() == 1 })
+		poll.Until(t, "the end of the connection", func() bool { return s.closed.Load() == 1 })
 	})
 }

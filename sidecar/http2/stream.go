@@ -2,6 +2,8 @@ package http2
 
 import (
 	"io"
+	"sync/atomic"
+	"time"
 
 	"outrider/sidecar/stream"
 )
@@ -14,21 +16,25 @@ type Stream struct {
 	session *Session
 
 	// Guarded by the session's mu:
-	id       uint32 // 0 until the head of a request to a backend is sent
-	slot     int    // in Session.open
-	window   int    // bytes that we may send
-	blocked  bool   // Send waits for the window or the output
-	toHead   bool   // the request to a backend is a HEAD
-	sent     bool   // our last frame is queued
-	received bool   // the peer has sent its last frame
-	answered bool   // the final response of a backend has begun
-	reset    error  // why the stream has ended early
-	in       input
-	end      error // after in; nil while more may come
-	chunked  bool  // the body has no length, and is fed as chunks
-	length   int64 // bytes that are missing of a declared length; -1 if none is declared
-	unread   int   // bytes of DATA that count against the window
-	credit   int   // of these, those that were read and not yet given back
+	id           uint32 // 0 until the head of a request to a backend is sent
+	slot         int    // in Session.open
+	window       int    // bytes that we may send
+	blocked      bool   // Send waits for the window or the output
+	toHead       bool   // the request to a backend is a HEAD
+	sent         bool   // our last frame is queued
+	received     bool   // the peer has sent its last frame
+	declined     bool   // the final response of a backend has a status from 400
+	answered     bool   // the final response of a backend has begun
+	reset        error  // why the stream has ended early
+	in           input
+	end          error // after in; nil while more may come
+	chunked      bool  // the body has no length, and is fed as chunks
+	length       int64 // bytes that are missing of a declared length; -1 if none is declared
+	wantsTrailer bool  // see WantTrailer; set before the request is written
+	declared     int64 // Content-Length of a response that is chunked because of that; else -1
+	inflow       receiveWindow
+
+	cancelFrom atomic.Int64 // see ExpectCancel; on the loop's clock, in nanoseconds; 0 if none is expected
 
 	writer writer // belongs to the task that writes
 }
@@ -40,10 +46,34 @@ func (st *Stream) Init(h stream.Handler) { st.Virtual.Init(st, h) }
 func (st *Stream) open(s *Session, head *stream.Buffer, n int) {
 	st.session, st.in.buffers = s, s.loop.Buffers()
 	st.id, st.window, st.blocked, st.sent, st.received, st.answered = 0, 0, false, false, false, false
-	st.reset, st.end, st.chunked, st.length, st.unread, st.credit = nil, nil, false, -1, 0, 0
+	st.reset, st.end, st.chunked, st.length = nil, nil, false, -1
+	st.wantsTrailer, st.declared, st.declined = false, -1, false
 	st.writer.reset()
+	if st.cancelFrom.Load() != 0 {
+		st.cancelFrom.Store(0)
+	}
 	st.Open(s.conn, head, n)
 }
+
+// ExpectCancel says that after this time a reset by the client is routine, and closes no connection to
+// a backend. Clients end subscriptions like this, and calls at their deadline, so such resets have a
+// much larger budget.
+func (st *Stream) ExpectCancel(after time.Duration) {
+	st.cancelFrom.Store(int64(max(1, st.session.loop.Now()+after)))
+}
+
+func (st *Stream) cancelExpected() bool {
+	from := time.Duration(st.cancelFrom.Load())
+	return from != 0 && from <= max(1, st.session.loop.Now())
+}
+
+// WantTrailer makes the body of the response chunked even if it has a Content-Length, since in HTTP/2
+// an unannounced trailer section may follow any body. It is called before the request is written.
+func (st *Stream) WantTrailer() { st.wantsTrailer = true }
+
+// TakeLength gives the response to a client the Content-Length that WantTrailer has removed from a
+// backend's, whose head was read.
+func (st *Stream) TakeLength(from *Stream) { st.writer.length = from.declared }
 
 // enter adds the stream to those that are open. The caller holds mu.
 func (s *Session) enter(st *Stream, id uint32) {
@@ -78,6 +108,9 @@ func (st *Stream) endInput(trailer []byte) {
 	switch {
 	case st.length > 0 && st.sent: // curl ends its body early when it has the response
 		st.received, st.end = true, io.ErrUnexpectedEOF
+		if s := st.session; !s.client { // and 7.88 notices the end of the stream only with another frame
+			s.out.frame(pingFrame, 0, 0, s.alive.ping(s.loop.Now())...)
+		}
 		st.SignalReadable()
 		return
 	case st.length > 0:
@@ -88,6 +121,9 @@ func (st *Stream) endInput(trailer []byte) {
 	}
 	st.received, st.end = true, io.EOF
 	st.SignalReadable()
+	if st.blocked {
+		st.SignalWritable() // see sendPiece
+	}
 }
 
 // refuse resets the stream because the peer has broken a rule. The caller holds the session's mu.
@@ -106,7 +142,7 @@ func (st *Stream) resetByPeer(code code) {
 	case st.session.client && st.received:
 		st.sent = true // what is sent now is dropped
 		st.SignalWritable()
-	case st.session.client && code == refusedStream:
+	case st.session.client && (code == refusedStream || code == http11Required):
 		st.lose(&RefusedError{resetError{code}})
 	default:
 		st.lose(resetError{code})
@@ -138,14 +174,11 @@ func (st *Stream) Receive(p []byte) (int, error) {
 		s.mu.Unlock()
 		return 0, err
 	}
-	read := min(n, st.unread) // the text may be longer than the data
-	st.unread -= read
-	if st.credit += read; st.credit < streamWindow/2 || st.received {
+	if st.received || st.reset != nil || !st.inflow.read(n) {
 		s.mu.Unlock()
 		return n, nil
 	}
-	s.updateWindow(st.id, st.credit)
-	st.credit = 0
+	s.updateWindow(st.id, st.inflow.update(s.loop, s.roundTrip, time.Now()))
 	s.flush(controlWriteLimit, false, true)
 	return n, nil
 }
@@ -169,6 +202,7 @@ func (st *Stream) End() {
 	s := st.session
 	s.mu.Lock()
 	st.in.release()
+	st.inflow.release(s.loop)
 	if st.id == 0 {
 		s.pending--
 		s.vacate()
@@ -177,6 +211,9 @@ func (st *Stream) End() {
 	}
 	if st.reset == nil && (!st.sent || !st.received) {
 		s.resetStream(st.id, st.closeCode())
+	}
+	if s.client && !st.received && s.alive.silentFor(silentAfter, s.loop.Now()) {
+		s.retired = true
 	}
 	last := s.open[len(s.open)-1]
 	s.open[st.slot], last.slot = last, st.slot

@@ -2,17 +2,22 @@ package http2
 
 import (
 	"encoding/binary"
+	"errors"
 	"runtime"
+	"syscall"
 	"time"
 )
 
-// controlWriteLimit is how long a peer may take nothing of frames that belong to no stream.
+// controlWriteLimit limits the wait for a peer to read frames that belong to no stream.
 const controlWriteLimit = 30 * time.Second
 
 // flush writes the output, unless another task does. The caller holds mu, which flush releases.
-// limit is how long the peer may take nothing. With yield, other streams first get a chance to
+// limit bounds the wait for the peer to read. With yield, other streams first get a chance to
 // add their frames. A task with more to do than this writes once, and leaves further output to a
 // task of its own.
+//
+// A write that times out ends all streams. So a request with little time left does not wait for
+// a backend: it ends at its deadline, and the connection serves the others.
 func (s *Session) flush(limit time.Duration, yield, hasMore bool) {
 	if s.flushing || s.out.size == 0 {
 		s.mu.Unlock()
@@ -24,7 +29,11 @@ func (s *Session) flush(limit time.Duration, yield, hasMore bool) {
 		runtime.Gosched()
 		s.mu.Lock()
 	}
-	s.conn.SetWriteLimit(limit)
+	if s.client && limit < controlWriteLimit {
+		s.writeNow()
+		return
+	}
+	s.conn.SetWriteLimit(max(limit, s.dataLimit))
 	s.write(hasMore)
 }
 
@@ -35,10 +44,17 @@ func (s *Session) flushNow() {
 		return
 	}
 	s.flushing = true
+	s.writeNow()
+}
+
+// writeNow writes what needs no waiting, and leaves the rest to a task of its own. The caller has
+// set flushing and holds mu, which writeNow releases.
+func (s *Session) writeNow() {
 	s.takeOutput()
 	s.mu.Unlock()
 	done, err := s.writing.write(s.conn, true)
 	s.mu.Lock()
+	s.signalBlocked()
 	if err == nil && (!done || s.out.size > 0) {
 		s.writeInBackground()
 		return
@@ -58,7 +74,7 @@ func (s *Session) writeInBackground() {
 	s.mu.Unlock()
 	s.loop.Go(func() {
 		s.mu.Lock()
-		s.conn.SetWriteLimit(controlWriteLimit)
+		s.conn.SetWriteLimit(max(controlWriteLimit, s.dataLimit))
 		s.write(false)
 	})
 }
@@ -87,6 +103,10 @@ func (s *Session) write(once bool) {
 // reads the connection is woken to close it.
 func (s *Session) written(err error) {
 	s.flushing = false
+	if err != nil && s.closedByBackend(err) {
+		s.out.release()
+		err = nil
+	}
 	if err != nil {
 		s.out.release()
 		s.abandon(err)
@@ -103,6 +123,13 @@ func (s *Session) written(err error) {
 	case err != nil:
 		s.conn.Stop()
 	}
+}
+
+// closedByBackend reports whether a write has failed because a backend has closed the connection.
+// The task that reads ends such a session, since the unread input may have responses, a GOAWAY that
+// says which requests can be sent again, or show that the backend speaks HTTP/1.1.
+func (s *Session) closedByBackend(err error) bool {
+	return s.client && (errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET))
 }
 
 // signalBlocked lets streams continue that wait for the connection's window or for the output to

@@ -2,6 +2,7 @@ package http2
 
 import (
 	"bytes"
+	"strconv"
 
 	"outrider/sidecar/hpack"
 	"outrider/sidecar/http1"
@@ -12,15 +13,18 @@ type writer struct {
 	inBody   bool // the head of the final message was sent
 	tunnel   bool // the client has opened a WebSocket (RFC 8441)
 	body     http1.Body
-	data     int  // bytes of data at the beginning of the text
-	skip     int  // bytes of framing after them
-	last     bool // the data is the last of the body
+	data     int      // bytes of data at the beginning of the text
+	skip     int      // bytes of framing after them
+	last     bool     // the data is the last of the body
+	length   int64    // to announce for a chunked response; -1 for none
+	digits   [20]byte // for its text
 	response http1.Response
 	request  http1.Request
 }
 
 func (w *writer) reset() {
 	w.inBody, w.tunnel, w.data, w.skip, w.last = false, false, 0, 0, false
+	w.length = -1
 	w.response.Reset()
 	w.request.Reset()
 }
@@ -80,9 +84,14 @@ func (st *Stream) sendPiece(p []byte) (used int, err error) {
 	switch {
 	case st.reset != nil:
 		return 0, st.reset
+	case st.id == 0 && s.objection() != nil:
+		st.lose(&RefusedError{s.objection()})
+		return 0, st.reset
 	case s.ended != nil:
 		return 0, s.ended
 	case st.sent:
+		return 0, errStreamEnded
+	case st.declined && st.received && min(st.window, s.window) <= 0: // Node neither reads nor resets the rest
 		return 0, errStreamEnded
 	case !w.inBody && s.client:
 		return st.sendRequest(p)
@@ -142,7 +151,11 @@ func (st *Stream) sendData(p []byte) (used int) {
 	b := f.append(s.out.room(frameHeader + n))
 	s.out.commit(append(b, p[:n]...))
 	st.window -= n
-	s.window -= n
+	if s.window -= n; s.window == 0 {
+		s.filledAt = s.loop.Now()
+	}
+	s.alive.sent += uint64(n)
+	s.dataLimit = st.WriteLimit()
 	if w.data -= n; w.data == 0 {
 		n += w.skip
 		w.skip = 0
@@ -162,14 +175,15 @@ func (st *Stream) sendResponse(p []byte) (used int, err error) {
 	opened := w.tunnel && r.Status == 101
 	w.tunnel = opened
 	w.inBody = opened || !r.Interim()
-	w.body.StartLenient(r.Body()) // the backend's trailer section may be long
+	w.body.StartLenient(r.Body())
+	w.body.AllowTrailer(ownLimits.Head)
 	flags := uint8(endHeaders)
 	if w.inBody && !opened && w.body.Done() {
 		flags |= endStream
 		st.sent = true
 	}
 	encoder := s.borrowEncoder()
-	b := s.newBlock(st.id, flags, r.Size+8*len(r.Fields))
+	b := s.newBlock(st.id, flags, r.Size+8*len(r.Fields)+len(w.digits))
 	b = encoder.Begin(b)
 	if opened {
 		b = hpack.AppendStatus(b, 200)
@@ -187,6 +201,9 @@ func (st *Stream) sendResponse(p []byte) (used int, err error) {
 		default:
 			b = encoder.AppendField(b, name, f.Value.Of(source))
 		}
+	}
+	if w.length >= 0 && r.Body().Kind == http1.Chunked {
+		b = encoder.AppendField(b, []byte("content-length"), strconv.AppendInt(w.digits[:0], w.length, 10))
 	}
 	s.commitBlock(b)
 	used = r.Size
@@ -218,6 +235,7 @@ func (st *Stream) sendRequest(p []byte) (used int, err error) {
 	w, s := &st.writer, st.session
 	r := &w.request
 	s.pending--
+	s.alive.ask(s.loop.Now())
 	if s.lastID == 0 {
 		s.enter(st, 1)
 	} else {

@@ -324,7 +324,7 @@ func containsAll(all, some []string) bool {
 }
 
 // comesAlike sends a response over HTTP/2, to the client and from the backend, and
-// expects the same head as over HTTP/1.1, or a 502 if HTTP/2 forbids one of its fields.
+// expects the same head as over HTTP/1.1, or a 502 for a Transfer-Encoding.
 func comesAlike(t *testing.T, response, head string) {
 	t.Helper()
 	wanted := essence(fieldPairs(fieldsOf(head)))
@@ -346,7 +346,7 @@ func comesAlike(t *testing.T, response, head string) {
 	}
 	addr, _ := listening(t, m)
 	got := newSidecar(t, at(addr), speaking(cluster.HTTP2), retries(0)).exchange(t, get(""))
-	if m.forbidden() {
+	if slices.Contains(m.fields, "transfer-encoding") {
 		if got.StatusCode != 502 || !strings.Contains(got.Header.Get("Proxy-Status"), "http_protocol_error") {
 			t.Errorf("from HTTP/2 it is answered %s %v", got.Status, got.Header)
 		}

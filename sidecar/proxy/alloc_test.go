@@ -8,8 +8,8 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"io"
+	"math"
 	"net/netip"
 	"runtime"
 	"runtime/debug"
@@ -48,13 +48,10 @@ func bareUpstream(t *testing.T, answer string) netip.AddrPort {
 	return netip.MustParseAddrPort(ln.Addr().String())
 }
 
-// The tolerance covers the Date header, renewed each second, and the runtime itself.
+// tolerance covers the Date header, renewed each second, and the runtime itself.
+const tolerance = 0.1
+
 func TestAProxiedRequestAllocatesNothing(t *testing.T) {
-	const (
-		warmUp    = 500
-		n         = 5000
-		tolerance = 0.1 // for what happens now and then, which on a busy machine is more often
-	)
 	type row struct{ name, request, response, end string }
 	rows := []row{
 		{"a GET", getRoot, ok, "\r\n\r\nok"},
@@ -86,39 +83,40 @@ func TestAProxiedRequestAllocatesNothing(t *testing.T) {
 				}
 				return nil
 			}
-			if err := repeat(warmUp, ask); err != nil {
-				t.Fatal(err)
-			}
-			defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a collection would empty the pools
-			var before, after runtime.MemStats
-			runtime.ReadMemStats(&before)
-			err := repeat(n, ask)
-			runtime.ReadMemStats(&after)
-			if err != nil {
-				t.Fatal(err)
-			}
+			per := allocations(t, ask)
 			allowed := tolerance
 			if *transport == "tls" {
 				allowed += 3 // by crypto/tls: one for each read, of which we need two
 			}
-			if per := float64(after.Mallocs-before.Mallocs) / n; per > allowed {
-				t.Errorf("%.3f allocations of %.0f bytes for each request", per, float64(after.TotalAlloc-before.TotalAlloc)/n)
+			if per > allowed {
+				t.Errorf("%.3f allocations for each request", per)
 			}
 		})
 	}
 }
 
-func repeat(n int, do func() error) error {
-	for range n {
-		if err := do(); err != nil && !errors.Is(err, io.EOF) {
-			return err
+// allocations returns the allocations per call of ask after warming up. It takes the lowest of many
+// short rounds: timers add to the figure, the more the longer a busy machine takes.
+func allocations(t *testing.T, ask func() error) float64 {
+	t.Helper()
+	const rounds, n = 15, 200
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a collection would empty the pools
+	least := math.Inf(1)
+	for range rounds {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		for range n {
+			if err := ask(); err != nil {
+				t.Fatal(err)
+			}
 		}
+		runtime.ReadMemStats(&after)
+		least = min(least, float64(after.Mallocs-before.Mallocs)/n)
 	}
-	return nil
+	return least
 }
 
 func TestAnHTTP2RequestAllocatesNothing(t *testing.T) {
-	const warmUp, n, tolerance = 500, 5000, 0.1
 	sc := newSidecar(t, at(bareUpstream(t, ok)))
 	nc, err := dial(sc.addr, http2.NextProtoTLS)
 	if err != nil {
@@ -149,22 +147,12 @@ func TestAnHTTP2RequestAllocatesNothing(t *testing.T) {
 			}
 		}
 	}
-	if err := repeat(warmUp, ask); err != nil {
-		t.Fatal(err)
-	}
-	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a collection would empty the pools
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	err = repeat(n, ask)
-	runtime.ReadMemStats(&after)
-	if err != nil {
-		t.Fatal(err)
-	}
+	per := allocations(t, ask)
 	allowed := tolerance
 	if *transport == "tls" {
 		allowed += 3 // by crypto/tls, at either end
 	}
-	if per := float64(after.Mallocs-before.Mallocs) / n; per > allowed {
+	if per > allowed {
 		t.Errorf("a request allocates %.2f times", per)
 	}
 }

@@ -37,7 +37,7 @@ func (r *Request) ask(to *cluster.Cluster, q Question) []byte {
 	if !s.reserveShare(&s.asking, askCost, limits.Memory/askShare) {
 		return s.faultResponse(&Fault{
 			Status: http.StatusServiceUnavailable, Type: "proxy_internal_response", RetryAfter: true,
-			Detail: fmt.Sprintf("too many questions of the script wait for responses, this one for cluster %s (limits.buffers)", to.Name()),
+			Detail: fmt.Sprintf("too many subrequests are waiting for responses; this one was for cluster %s (limits.buffers)", to.Name()),
 		})
 	}
 	defer s.releaseShare(&s.asking, askCost)
@@ -96,7 +96,12 @@ func (r *Request) appendQuestion(dst []byte, q *Question) []byte {
 }
 
 // Memo returns the value that the Router has set for the request; nil if there is none.
-func (r *Request) Memo() any { return r.memo }
+func (r *Request) Memo() any {
+	if memo := r.memo.Load(); memo != nil {
+		return *memo
+	}
+	return nil
+}
 
 // SetMemo replaces the Memo.
-func (r *Request) SetMemo(memo any) { r.memo = memo }
+func (r *Request) SetMemo(memo any) { r.memo.Store(&memo) }

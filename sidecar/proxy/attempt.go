@@ -3,6 +3,7 @@ package proxy
 import (
 	"errors"
 	"io"
+	"net/http"
 	"time"
 
 	"outrider/sidecar/cause"
@@ -24,13 +25,15 @@ type upstream struct {
 	conn        *stream.Conn
 	backend     *cluster.Backend
 	pool        *pool
-	stream      *http2.Stream  // set if conn is an HTTP/2 stream
-	session     *http2.Session // the connection that carries it
-	proxyHeader string         // PROXY protocol header sent first on the connection; empty if none
-	generation  uint32         // see pool
+	stream      *http2.Stream   // set if conn is an HTTP/2 stream
+	session     session         // the connection that carries it
+	pending     *pendingSession // that this attempt connects for other requests, too; may be nil
+	proxyHeader string          // PROXY protocol header sent first on the connection; empty if none
+	generation  uint32          // see pool
 	reused      bool
 	dedicated   bool // only this client connection may use it
 	responded   bool // the response has started
+	reusable    bool // nothing of the exchange is left on its session
 	delivered   bool // the backend has acknowledged the request
 
 	framingInDoubt bool // another parser could find another end of the response
@@ -46,15 +49,21 @@ type forwarding struct {
 	isCopy       bool               // see Mirror; it does not wait for a backend
 	staleBackend *cluster.Backend   // its pooled connection had ended; it may be tried again on a new one
 	retries      int                // earlier attempts that count for the limit of the policy
+	resends      int                // earlier attempts that do not, see resend
+	rejected     bool               // a backend has not accepted the request over HTTP/2
 	heldSince    time.Duration      // when the request began to wait for a backend, on the server's clock
+	cutOff       bool               // a backend had got the request, and failed
+	sawRestart   bool               // after that, the request has waited for the app to start again
 	holdEnd      time.Duration      // when it stops waiting because the client has closed its sending side; 0 if it has not
 	holdPause    time.Duration      // until it looks for a backend again; 0 if it never had to wait
 	up           upstream
-	replay       []byte // bytes for the backend: the request head and, while replayable, all of the body so far
-	replayable   bool   // replay holds everything that was taken from the client
-	sentHead     int    // size of the head in replay for the previous decision; 0 for the first one
-	reserved     int64  // part of the memory limit that replay takes
-	requestSent  bool   // the whole request was written to the backend; owned by the upload while that runs
+	replay       []byte     // bytes for the backend: the request head and, while replayable, all of the body so far
+	lent         lentReplay // the memory of replay, if it is borrowed
+	replayable   bool       // replay holds everything that was taken from the client
+	sentHead     int        // size of the head in replay for the previous decision; 0 for the first one
+	reserved     int64      // part of the memory limit that replay takes
+	requestSent  bool       // the whole request was written to the backend; owned by the upload while that runs
+	waitEnded    func(bool) // see Settings.OnWait; nil unless a wait is reported
 	upload       upload
 	session      stickySession
 	tape         tape // empty if the cluster has no cassette
@@ -65,7 +74,7 @@ type forwarding struct {
 }
 
 func (x *forwarding) reset() {
-	x.releaseReserved()
+	x.dropReplay()
 	x.routed.reset()
 	x.tried.Reset()
 	x.triedBefore, x.isCopy = nil, false
@@ -75,6 +84,8 @@ func (x *forwarding) reset() {
 	x.up, x.staleBackend, x.retries, x.session, x.tape = upstream{}, nil, 0, stickySession{}, tape{}
 	x.replayable, x.requestSent, x.sentContinue, x.sentHead = false, false, false, 0
 	x.heldSince, x.holdEnd, x.holdPause = 0, 0, 0
+	x.cutOff, x.sawRestart = false, false
+	x.resends, x.rejected = 0, false
 }
 
 // releaseReserved returns the memory that reserve has taken.
@@ -137,7 +148,7 @@ func (x *forwarding) forward() error {
 		b = x.hold(c)
 	}
 	if b == nil {
-		return noBackendFault(c, &x.tried)
+		return x.playFallback(noBackendFault(c, &x.tried))
 	}
 	if x.settings.ServerTiming {
 		x.steps.picked = x.server.clock()
@@ -149,9 +160,13 @@ func (x *forwarding) forward() error {
 		if f.reason == noFailure {
 			return nil
 		}
-		if b, fresh, err = x.afterFailure(b, f, err); b == nil {
-			return err
+		if b, fresh, err = x.afterFailure(b, f, err); b != nil {
+			continue
 		}
+		if f.unreachable() {
+			return x.playFallback(err)
+		}
+		return err
 	}
 }
 
@@ -235,31 +250,33 @@ func (x *forwarding) attempt(b *cluster.Backend, fresh bool) (failure, error) {
 		if err == stream.ErrLost { //nolint:errorlint // never wrapped
 			return failure{reason: clientFailed}, clientGone(err)
 		}
+		if f := (failure{reason: connectFailure, unprocessed: true, replayable: true, mayResend: true}); refusedStream(err) && x.mayResend(f) {
+			return f, connectFailed(b.ClusterName(), err)
+		}
 		return x.connectError(b, err)
 	}
 	x.up.dedicated = x.up.dedicated || authenticatesConnection(&x.req.Head, x.head, "authorization")
 	x.reach(summary.Waiting)
-	x.up.conn.SetWriteLimit(x.capTimeout(x.policy.StreamIdle))
-	// A backend that stops reading the request may have sent a response already, so a
-	// failed write is no error yet.
-	written := x.up.conn.Write(x.replay) == nil
-	x.requestSent = written && x.body.Done()
-	if written && !x.body.Done() {
-		x.upload.start()
-	}
+	x.up.conn.SetWriteLimit(x.capTimeout(x.policy.StreamIdle) + x.decision.Inject.longestDelay())
+	x.expectDeadline()
+	x.sendRequest()
 	received, err := x.awaitHead()
+	x.endWait(err == nil && x.resp.Status < http.StatusInternalServerError)
 	if err == nil {
+		x.tape.reached = true
 		x.recordStatus(b)
 		x.up.dedicated = x.up.dedicated || authenticatesConnection(&x.resp.Head, x.responseHead(), "www-authenticate")
 		if x.policy.RetryUnavailable && x.isUnavailable() {
 			return x.unavailableFailure(), errUnavailable
 		}
+		x.forgetBody()
 		return failure{}, nil
 	}
 	if !x.up.delivered {
 		x.checkDelivery() // also if the client has given up
 	}
-	guessed := x.policy.Protocol == cluster.ByRequest && x.up.session != nil && !x.up.session.Greeted()
+	guessed := x.guessedHTTP2(x.up.session.Session)
+	x.up.reusable = refusedStream(err)
 	x.dropUpstream()
 	failed := failure{
 		phase:       awaitingResponse + phase(min(received, 1)),
@@ -269,14 +286,38 @@ func (x *forwarding) attempt(b *cluster.Backend, fresh bool) (failure, error) {
 		replayable:  x.replayable,
 		unprocessed: refusedStream(err),
 		guessed:     guessed,
+		rejected:    http2.Rejected(err),
 	}
+	failed.mayResend = x.mayResend(failed)
 	failed.reason, err = x.classify(b, failed.phase, err)
+	stale := failed.reused && failed.reason == closedEarly && received == 0
+	x.tape.reached = x.tape.reached || !failed.unprocessed && !stale
 	x.server.reportFailure(b, failed, err)
-	if failed.reason == closedEarly {
+	if failed.reason == closedEarly && !failed.unprocessed && !failed.rejected {
 		x.up.pool.noteLost(x.server.loop.Now())
 		x.warnOfSilence(b, err)
 	}
 	return failed, err
+}
+
+// sendRequest writes x.replay, and starts the upload of what remains. A long body that was kept is
+// left to the upload as well: the backend may not read on until its response is read.
+func (x *forwarding) sendRequest() {
+	if x.reserved > 0 && len(x.replay) > maxReplay {
+		x.requestSent = false
+		x.upload.start(x.replay)
+		return
+	}
+	if !x.up.reused && x.up.stream == nil {
+		x.awaitShortBody()
+	}
+	// A backend that stops reading the request may have sent a response already, so a
+	// failed write is no error yet.
+	written := x.up.conn.Write(x.replay) == nil
+	x.requestSent = written && x.body.Done()
+	if written && !x.body.Done() {
+		x.upload.start(nil)
+	}
 }
 
 // recordStatus records the status of a response: it may count as a failure, and a
@@ -285,6 +326,9 @@ func (x *forwarding) recordStatus(b *cluster.Backend) {
 	failed := x.policy.FailureStatuses.Has(x.resp.Status)
 	x.up.responded = true
 	b.ResponseStarted(!failed)
+	if x.resp.Status >= http.StatusInternalServerError {
+		b.Counters().ServerErrors.Add(1)
+	}
 	onSuccess := x.server.options.OnSuccess
 	switch {
 	case failed:
@@ -297,8 +341,8 @@ func (x *forwarding) recordStatus(b *cluster.Backend) {
 // warnOfSilence logs that a backend may not speak HTTP: a new connection has ended without a
 // response, and the backend has never sent one.
 func (x *forwarding) warnOfSilence(b *cluster.Backend, err error) {
-	if !x.up.reused && x.up.session == nil && b.Counters().Successes.Load() == 0 {
-		x.server.warn("a backend closes connections without a response", b, &cause.Silent{Err: err})
+	if !x.up.reused && x.up.session.Session == nil && b.Counters().Successes.Load() == 0 {
+		x.server.warn("a backend is closing connections without responding", b, &cause.Silent{Err: err})
 	}
 }
 
@@ -320,18 +364,17 @@ func (x *forwarding) connect(b *cluster.Backend, fresh bool) (err error) {
 			return nil
 		}
 	}
-	viaHTTP2 := x.mayUseHTTP2()
-	if !fresh && viaHTTP2 {
-		if s, ok := p.openStream(x); ok {
-			x.up.generation = s.generation
-			return nil
-		}
-	}
-	if !fresh && (!viaHTTP2 || x.policy.Protocol == cluster.Negotiated) {
+	switch t := x.transportTo(&p.protocols); {
+	case fresh:
+	case !t.mayBeHTTP2(), x.policy.Protocol == cluster.Negotiated && p.protocols.lacksHTTP2.Load():
 		if c, ok := p.take(x.conn, x.policy, x.up.proxyHeader, !x.repeatable()); ok {
 			x.up.conn, x.up.generation, x.up.reused = c.conn, c.generation, true
 			return nil
 		}
+	case t == sharedSession:
+		return x.connectShared(b)
+	case p.sessions.takeIdle(x):
+		return nil
 	}
 	return x.dial(b)
 }
@@ -341,8 +384,10 @@ func (r *Request) repeatable() bool { return r.req.Idempotent(r.head) && r.body.
 
 // connectError returns the failure of an attempt that got no connection, and reports it.
 func (x *routed) connectError(b *cluster.Backend, err error) (failure, error) {
-	failed := failure{reason: connectReason(err), phase: connecting}
+	failed := failure{reason: connectReason(err), phase: connecting, guessed: errors.As(err, new(guessError))}
 	switch {
+	case failed.guessed && errors.Is(err, http2.ErrHTTP1):
+		return failure{reason: otherProtocol, phase: awaitingResponse, guessed: true}, grpcOverHTTP1(b.ClusterName())
 	case failed.reason == connectTimeout && x.timedOut():
 		return failure{reason: requestTimeout, phase: connecting}, requestDeadlineExceeded(x.timeout)
 	case failed.reason == localError && !isHandshake(err):
@@ -379,7 +424,7 @@ func (x *forwarding) dropUpstream() {
 
 var (
 	errTooManyInterim     = errors.New("more than 1,000 interim responses")
-	errUnrequestedUpgrade = errors.New("101 for a protocol that was not asked for")
+	errUnrequestedUpgrade = errors.New("101 for a protocol that was not requested")
 	errEarlyUpgrade       = errors.New("101 before the end of the request body")
 )
 
@@ -436,6 +481,9 @@ func (x *routed) classify(b *cluster.Backend, p phase, err error) (reason, error
 // bodyTruncated returns the fault of a response body that ended too early, and reports the
 // failure.
 func (x *forwarding) bodyTruncated(err error) *Fault {
+	if x.timedOut() && x.isGRPC() && http2.ResetCode(err) == "CANCEL" { // the backend enforces grpc-timeout
+		return requestDeadlineExceeded(x.timeout)
+	}
 	b := x.up.backend
 	f := failure{reason: truncated, phase: sendingBody}
 	switch {

@@ -1,24 +1,28 @@
 package proxy
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/sirupsen/logrus"
 
 	"outrider/sidecar/cassette"
 	"outrider/sidecar/http1"
+	"outrider/sidecar/stream"
 	"outrider/sidecar/summary"
 )
 
-// tape is the part of an exchange that concerns the cassette of its cluster. At most one field is
-// set.
+// tape is the part of an exchange that concerns the cassette of its cluster.
 type tape struct {
 	found     *cassette.Response  // answers the request in place of a backend
-	recording *cassette.Recording // of the exchange with the backend
+	recording *cassette.Recording // of the exchange with the backend; nil if found is set
+	reached   bool                // an attempt may have reached the service
 }
 
 // consultCassette looks the request up in the cassette of its cluster. A request that is not
@@ -35,20 +39,25 @@ func (x *forwarding) consultCassette(c *cassette.Cassette) error {
 	case !whole && c.Mode() == cassette.Play:
 		return notRecorded(fmt.Sprintf("the request body is larger than %d bytes (script.body), so it cannot be in the cassette %s", x.settings.Limits.Body, c.File()))
 	case !whole:
+		if err := c.CheckForwardable(x.recordedRequest(body)); err != nil {
+			return notRecorded(err.Error())
+		}
 		x.warnNotRecorded(c, fmt.Errorf("the request was not recorded in %s: its body is larger than %d bytes (script.body)", c.File(), x.settings.Limits.Body))
 		return nil
 	}
 	request := x.recordedRequest(body)
 	found, err := c.Find(request)
-	switch {
-	case err != nil:
+	switch _, unknown := errors.AsType[*cassette.UnknownError](err); {
+	case unknown:
 		return notRecorded(err.Error())
+	case err != nil:
+		return unplayable(err)
 	case found != nil:
 		x.tape.found = found
 		return nil
 	}
 	x.tape.recording = c.Begin(request)
-	x.askForWholeResponse()
+	x.askForWholeResponse(request)
 	return nil
 }
 
@@ -130,18 +139,18 @@ func isTracing(name string) bool {
 }
 
 // askForWholeResponse changes the request so that its response can be recorded: with a content
-// coding in which credentials can be found, and not just a 304 for this client.
-func (x *forwarding) askForWholeResponse() {
+// coding in which credentials can be found, and not just a 304 for this client. Signed fields stay.
+func (x *forwarding) askForWholeResponse(request *cassette.Request) {
 	edits := slices.Clip(x.decision.RequestHeaders)
-	for _, name := range []string{"If-None-Match", "If-Modified-Since"} {
-		if _, sent := x.Header(name); sent {
+	for _, name := range request.Validators() {
+		if _, sent := x.Header(name); sent && !request.Signs(name) {
 			edits = append(edits, HeaderEdit{Name: name})
 		}
 	}
 	const acceptEncoding = "Accept-Encoding"
-	if codings, sent := x.Header(acceptEncoding); sent && !edited(edits, acceptEncoding) {
+	if codings, sent := x.Header(acceptEncoding); sent && !edited(edits, acceptEncoding) && !request.Signs(acceptEncoding) {
 		coding := "identity"
-		if accept, _ := x.Header("Accept"); strings.Contains(codings, "gzip") && !strings.Contains(accept, "event-stream") {
+		if accept, _ := x.Header("Accept"); cassette.Accepts(codings, "gzip") && !strings.Contains(accept, "event-stream") {
 			coding = "gzip"
 		}
 		edits = append(edits, HeaderEdit{Name: acceptEncoding, Values: []string{coding}})
@@ -161,9 +170,76 @@ func (x *forwarding) play() error {
 		_, err = x.awaitHead()
 	}
 	if err != nil {
-		return &Fault{Status: http.StatusBadGateway, Type: "proxy_internal_error", Err: err, Detail: "the cassette " + c.File() + " has a response that cannot be sent: " + err.Error()}
+		return unplayable(fmt.Errorf("the cassette %s has a response that cannot be sent: %w", c.File(), err))
 	}
 	return nil
+}
+
+// unplayable returns the fault of a request whose recorded response cannot be sent.
+func unplayable(err error) *Fault {
+	return &Fault{Status: http.StatusBadGateway, Type: "proxy_internal_error", Err: err, Detail: err.Error()}
+}
+
+// hasFallback reports whether the cassette answers if no backend can be reached.
+func (t *tape) hasFallback() bool {
+	return t.recording != nil && !t.reached && t.recording.HasFallback()
+}
+
+// playFallback answers a request that has reached no backend from the cassette, if that has just
+// recorded it. Otherwise it returns unreachable.
+func (x *forwarding) playFallback(unreachable error) error {
+	if x.tape.recording == nil || x.tape.reached || x.tried.Full() {
+		return unreachable
+	}
+	found := x.tape.recording.Fallback()
+	if found == nil {
+		return unreachable
+	}
+	x.tape, x.summary.Note = tape{found: found}, "the service is unreachable, so the response came from the cassette"
+	return x.play()
+}
+
+// aheadWait limits the wait for a response that is recorded before it is forwarded. It may have no end.
+const aheadWait = 2 * time.Second
+
+// recordAhead records a response that the client may never get in full, and leaves it in the buffer of
+// its connection. One that is slow, long or invalid is left to forwardResponse.
+func (x *exchange) recordAhead() {
+	if x.tape.recording == nil || x.isEventStream() {
+		return
+	}
+	x.startResponseBody()
+	var body, last []byte
+	up, end := x.up.conn, x.server.clock()+aheadWait
+	for at := x.resp.Size; !x.respBody.Done(); {
+		last = up.Bytes()[at:]
+		data, n, err := x.respBody.Next(last)
+		body, at = append(body, data...), at+n
+		if err == nil && n == 0 {
+			err = x.readAhead(end)
+		}
+		if whole := errors.Is(err, io.EOF) && x.respBody.Close(); err != nil && !whole || at > cassette.MaxBody {
+			return
+		}
+	}
+	x.recordBody(body, last)
+}
+
+// readAhead waits for more of the response, until end on the server's clock.
+func (x *exchange) readAhead(end time.Duration) error {
+	if x.up.conn.FillNow(stream.BodyBuffer) {
+		return nil
+	}
+	left := end - x.server.clock()
+	if left < time.Millisecond {
+		return stream.ErrTimeout
+	}
+	x.up.conn.SetReadLimit(left)
+	err := x.up.conn.Fill(stream.BodyBuffer, nil)
+	if errors.Is(err, stream.ErrStopped) && x.upload.running {
+		return x.upload.finished()
+	}
+	return err
 }
 
 // recordHead adds the response head to the recording.
@@ -207,12 +283,20 @@ func (x *exchange) endRecording(buf []byte) {
 	x.tape.recording = nil
 }
 
-// interruptRecording handles a response that has ended early. If the client has left an event
-// stream, which may have no end, the events so far are recorded.
-func (x *exchange) interruptRecording(err error) {
-	if fault, ok := err.(*Fault); ok && fault.endedBy() == summary.ByClient && x.tape.recording.IsEventStream() { //nolint:errorlint // never wrapped
+// interruptRecording handles an exchange that ends before it is recorded. Of an event stream, which
+// may have no end, the events so far are recorded if the client or the service has ended it.
+func (x *exchange) interruptRecording(by summary.Party, why string) {
+	switch r := x.tape.recording; {
+	case r == nil:
+	case r.IsEventStream() && by != summary.ByProxy:
+		if by == summary.ByBackend {
+			r.Truncate()
+		}
 		x.respBody.Trailer = nil
 		x.endRecording(nil)
+	case x.tape.reached:
+		c := x.policy.Cassette
+		x.warnNotRecorded(c, fmt.Errorf("the request was not recorded in %s: its response is incomplete: %s", c.File(), why))
 	}
 	x.tape.recording = nil
 }
@@ -220,7 +304,7 @@ func (x *exchange) interruptRecording(err error) {
 // warnNotRecorded reports that the response has passed without being recorded.
 func (x *forwarding) warnNotRecorded(c *cassette.Cassette, err error) {
 	x.summary.Note = err.Error()
-	x.server.warnings.Warn("cassette "+c.File(), logrus.Fields{"cluster": x.decision.Cluster.Name(), "path": x.Path(), "reason": err.Error()},
+	x.server.warnings.Warn("cassette "+c.File(), logrus.Fields{"cluster": x.decision.Cluster.Name(), "path": x.ShownPath(), "reason": err.Error()},
 		"a request was not recorded")
 }
 
@@ -231,7 +315,6 @@ func appendRecordedHead(dst []byte, r *cassette.Response, toHead bool) (head []b
 	declared := int64(-1)
 	for _, f := range r.Header {
 		switch id := http1.Identify([]byte(f.Name)); {
-		case strings.HasPrefix(f.Name, ":"): // browsers record the pseudo-fields of HTTP/2
 		case id == http1.ContentLength:
 			declared, _ = strconv.ParseInt(f.Value, 10, 64)
 		case dropsResponseField(id, false):
@@ -247,7 +330,7 @@ func appendRecordedHead(dst []byte, r *cassette.Response, toHead bool) (head []b
 		if declared >= 0 {
 			framing = http1.Framing{Declared: true, Length: declared}
 		}
-	case r.Chunked || len(r.Trailer) > 0:
+	case r.Chunked || r.Truncated || len(r.Trailer) > 0:
 		framing.Kind = http1.Chunked
 	default:
 		framing = http1.Framing{Kind: http1.Length, Length: int64(len(r.Body))}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -135,7 +136,7 @@ func bodyAfter(c *client, head string) string {
 	}
 }
 
-func TestTheServiceIsNotAskedAgain(t *testing.T) {
+func TestTheServiceIsNotAskedAgainAfterARewind(t *testing.T) {
 	u := service(t, func(r *received) string { return "HTTP/1.1 200 OK\r\n" + lengthOf(r.URL.Path+r.body) })
 	s := newSidecar(t, to(u), recordedIn(t, har(t), cassette.Auto))
 	c := dialRaw(t, s.addr)
@@ -143,6 +144,7 @@ func TestTheServiceIsNotAskedAgain(t *testing.T) {
 		if got := c.send("POST /x HTTP/1.1\r\nHost: a\r\n" + body).response(); got.body != "/xhello" {
 			t.Errorf("got %q", got.body)
 		}
+		s.cluster.Policy().Cassette.Rewind()
 	}
 	c.send("POST /x HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n").response()
 	c.send("GET /x HTTP/1.0\r\n\r\n").response()
@@ -163,7 +165,36 @@ func TestAClientThatMayUseACacheGetsTheWholeResponseForTheCassette(t *testing.T)
 	}
 }
 
+func TestRecordingKeepsTheConditionOfAWriteAndTheRefusalOfGzip(t *testing.T) {
+	u := service(t, func(*received) string { return ok })
+	s := newSidecar(t, to(u), recordedIn(t, har(t), cassette.Auto))
+	s.exchange(t, "PUT / HTTP/1.1\r\nHost: a\r\nIf-None-Match: *\r\nAccept-Encoding: br, gzip;q=0\r\n"+lengthOf("a"))
+	if h := u.requests()[0].Header; h.Get("If-None-Match") != "*" || h.Get("Accept-Encoding") != "identity" {
+		t.Errorf("the service got %v", h)
+	}
+}
+
+func TestRepeatsAreForwardedUntilTheServiceIsUnreachable(t *testing.T) {
+	var calls atomic.Int32
+	u := service(t, func(*received) string { return "HTTP/1.1 200 OK\r\n" + lengthOf(fmt.Sprint(calls.Add(1))) })
+	shared := recordedIn(t, har(t), cassette.Auto)
+	reachable := newSidecar(t, to(u), shared)
+	refused := newSidecar(t, at(refusing(t)), shared)
+	withoutBackends := newSidecar(t, shared, func(s *setup) { s.policy.Hold = time.Hour })
+	var got []string
+	for _, s := range []*sidecar{reachable, reachable, refused, withoutBackends, reachable} {
+		got = append(got, s.exchange(t, "POST / HTTP/1.1\r\nHost: a\r\n"+lengthOf("a")).body)
+	}
+	if fmt.Sprint(got) != "[1 2 2 2 3]" {
+		t.Error(got)
+	}
+	if got := refused.exchange(t, get("")); got.StatusCode != 502 {
+		t.Errorf("an unknown request got %s", got.Status)
+	}
+}
+
 func TestEventsArriveOneByOneAsTheyWereRecorded(t *testing.T) {
+	t.Parallel()
 	const pause = 150 * time.Millisecond
 	more := make(chan struct{})
 	u := newUpstream(t, func(c *far) {
@@ -217,8 +248,11 @@ func TestATruncatedResponseIsNotRecorded(t *testing.T) {
 		c.write("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf")
 	})
 	file := har(t)
-	s := newSidecar(t, to(u), recordedIn(t, file, cassette.Auto))
-	s.exchange(t, get(""))
+	n := new(notes)
+	newSidecar(t, to(u), recordedIn(t, file, cassette.Auto), n.option).exchange(t, get(""))
+	if note := n.await(t, 0); !strings.Contains(note, "its response is incomplete") {
+		t.Errorf("the note is %q", note)
+	}
 	if text, err := os.ReadFile(file); err == nil {
 		t.Errorf("recorded %s", text)
 	}
@@ -341,8 +375,90 @@ func TestACassetteCanAnswerAfterAnotherCluster(t *testing.T) {
 		if got := s.exchange(t, "POST / HTTP/1.1\r\nHost: a\r\n"+body); got.body != "got abc" {
 			t.Errorf("%s %q", got.Status, got.body)
 		}
+		s.cluster.Policy().Cassette.Rewind()
 	}
 	if n := len(u.requests()); n != 1 {
 		t.Errorf("the service got %d requests, want 1", n)
+	}
+}
+
+func TestAResponseIsRecordedAlthoughItsClientDoesNotGetIt(t *testing.T) {
+	body := strings.Repeat("paid ", 8<<10)
+	for _, framed := range []string{lengthOf(body), "\r\n" + body, fmt.Sprintf("Transfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n0\r\nA: b\r\n\r\n", len(body), body)} {
+		u := newUpstream(t, func(c *far) {
+			c.request()
+			c.write("HTTP/1.1 201 Created\r\n" + framed)
+		})
+		for name, d := range map[string]proxy.Decision{
+			"delay":    {Inject: &proxy.Injection{Delay: time.Hour, Cut: -1}},
+			"cut":      {Inject: &proxy.Injection{Cut: 1}},
+			"reaction": {React: func(int) *proxy.Decision { return &proxy.Decision{Respond: &proxy.Respond{Status: 500}} }},
+		} {
+			file := har(t)
+			s := newSidecar(t, to(u), recordedIn(t, file, cassette.Auto))
+			d.Cluster = s.cluster
+			s.reroute(decided{d})
+			c := dialRaw(t, s.addr).send(get(""))
+			until(t, name+": the recording", func() bool { _, err := os.Stat(file); return err == nil })
+			c.reset()
+			if got := newSidecar(t, recordedIn(t, file, cassette.Play)).exchange(t, get("")); got.body != body {
+				t.Errorf("%s: played %.50q", name, got.body)
+			}
+		}
+		s := newSidecar(t, to(u), recordedIn(t, har(t), cassette.Auto))
+		s.reroute(decided{proxy.Decision{Cluster: s.cluster, Inject: &proxy.Injection{Delay: time.Millisecond, Cut: -1}}})
+		if got := s.exchange(t, get("")); got.body != body || got.err != nil {
+			t.Errorf("a client that waits got %.50q, %v", got.body, got.err)
+		}
+	}
+}
+
+func TestABrokenEventStreamIsPlayedBroken(t *testing.T) {
+	u := newUpstream(t, func(c *far) {
+		c.request()
+		c.write("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n9\r\ndata: 1\n\n\r\n")
+	})
+	file := har(t)
+	for _, mode := range []cassette.Mode{cassette.Auto, cassette.Play} {
+		if got := newSidecar(t, to(u), recordedIn(t, file, mode)).exchange(t, get("")); got.body != "data: 1\n\n" || got.err == nil {
+			t.Errorf("%s: %q, %v", mode, got.body, got.err)
+		}
+	}
+}
+
+func TestRecordingKeepsSignedFields(t *testing.T) {
+	u := service(t, func(r *received) string {
+		return "HTTP/1.1 200 OK\r\n" + lengthOf(r.Header.Get("If-None-Match")+" "+r.Header.Get("Accept-Encoding"))
+	})
+	s := newSidecar(t, to(u), recordedIn(t, har(t), cassette.Record))
+	for signed, want := range map[string]string{
+		" HTTP/1.1\r\nAuthorization: AWS4-HMAC-SHA256 SignedHeaders=host;if-none-match, Signature=a": "a identity",
+		" HTTP/1.1\r\nAuthorization: SharedKey a:b":                                                  "a identity",
+		" HTTP/1.1\r\nSignature-Input: s=(\"accept-encoding\")":                                      " br",
+		"?X-Amz-SignedHeaders=accept-encoding%3Bif-none-match HTTP/1.1":                              "a br",
+	} {
+		if got := s.exchange(t, "GET /"+signed+"\r\nHost: a\r\nIf-None-Match: a\r\nAccept-Encoding: br\r\n\r\n"); got.body != want {
+			t.Errorf("%q: the service got %q, want %q", signed, got.body, want)
+		}
+	}
+}
+
+func TestALongRequestWithAPlaceholderIsRefused(t *testing.T) {
+	s := newSidecar(t, at(refusing(t)), recordedIn(t, har(t), cassette.Auto))
+	got := s.exchange(t, "POST / HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer REDACTED00000001\r\nContent-Length: 9999999\r\n\r\n")
+	if !strings.Contains(got.body, "it carries a placeholder") {
+		t.Error(got.body)
+	}
+}
+
+func TestTheCassetteDoesNotAnswerARequestThatHasReachedTheService(t *testing.T) {
+	shared := recordedIn(t, har(t), cassette.Auto)
+	newSidecar(t, to(service(t, func(*received) string { return ok })), shared).exchange(t, get(""))
+	crashing := newUpstream(t, func(c *far) { c.request() })
+	s := newSidecar(t, to(crashing), at(refusing(t)), shared)
+	for range 4 { // either backend may be the first
+		if got := s.exchange(t, get("")); got.StatusCode == 200 {
+			t.Error("the failure is hidden")
+		}
 	}
 }

@@ -174,6 +174,10 @@ func (c *client) contain(x *exchange) {
 	if p := recover(); p != nil {
 		c.server.panicked(p)
 		x.dropUpstream()
+		x.endWait(false)
+		if x.capture != nil {
+			x.capture.Abandon()
+		}
 		c.server.active.Add(-1)
 		c.conn.Abort()
 		c.Gone()

@@ -2,14 +2,13 @@ package proxy
 
 import (
 	"cmp"
-	"crypto/tls"
 	"errors"
 	"fmt"
+	"syscall"
 	"time"
 
 	"outrider/sidecar/cause"
 	"outrider/sidecar/cluster"
-	"outrider/sidecar/http2"
 	"outrider/sidecar/netaddr"
 	"outrider/sidecar/stream"
 )
@@ -31,6 +30,9 @@ const (
 func (x *forwarding) dial(b *cluster.Backend) error {
 	first := x.newDialing(b)
 	if x.waitFor(first, secondDialAfter) == stream.ErrTimeout && !x.timedOut() { //nolint:errorlint // never wrapped
+		if !first.attempt.Connected() {
+			x.up.pending.finish(nil) // the waiting requests may find another backend, too
+		}
 		if second := x.secondDialing(first); second != nil {
 			return x.dialBoth(first, second)
 		}
@@ -100,15 +102,15 @@ func (x *forwarding) finishDial(d *dialing) error {
 	if d.err != nil {
 		return d.err
 	}
+	s, err := d.newSession()
+	switch {
+	case err != nil:
+		return err
+	case s.Session != nil:
+		return x.openFirstStream(s)
+	}
 	x.up.conn = d.conn
-	if !x.mayUseHTTP2() {
-		return nil
-	}
-	err := x.finishConnect()
-	if err != nil {
-		x.up.conn = nil // it is closed, or belongs to a session
-	}
-	return err
+	return nil
 }
 
 // dialing is an attempt to connect to a backend. It does not depend on the request, which may
@@ -119,7 +121,8 @@ type dialing struct {
 	pool       *pool
 	policy     *cluster.Policy
 	generation uint32 // see pool
-	http2      bool   // the connection may use HTTP/2
+	transport  transport
+	noHTTP1    bool // the backend has not agreed to HTTP/1.1 alone
 
 	target    stream.Target
 	attempt   *stream.Dialing // to the target
@@ -134,9 +137,9 @@ type dialing struct {
 func (x *forwarding) newDialing(b *cluster.Backend) *dialing {
 	p := x.server.pools.get(b)
 	d := &dialing{
-		server: x.server, backend: b, pool: p, policy: x.policy, generation: p.generation.Load(), http2: x.mayUseHTTP2(),
-		target: stream.Target{Preface: x.up.proxyHeader, TLS: x.tlsConfig()},
+		server: x.server, backend: b, pool: p, policy: x.policy, generation: p.generation.Load(), transport: x.transportTo(&p.protocols),
 	}
+	d.target = stream.Target{Preface: x.up.proxyHeader, TLS: d.transport.tlsConfig(d.policy)}
 	d.target.Addr, d.second = b.DialAddrs()
 	d.attempt = d.server.loop.Dial(d.target, d.policy.Connect)
 	return d
@@ -147,6 +150,8 @@ func (d *dialing) wait(patience time.Duration, client *stream.Conn) error {
 	for d.conn == nil && d.err == nil {
 		conn, err := d.attempt.Wait(patience, client)
 		switch {
+		case d.transport == preferHTTP1 && d.mayLackHTTP1(conn, err):
+			d.offerBoth(conn)
 		case err == nil:
 			d.conn = conn
 			d.backend.Prefer(d.target.Addr)
@@ -159,6 +164,27 @@ func (d *dialing) wait(patience time.Duration, client *stream.Conn) error {
 	return nil
 }
 
+// mayLackHTTP1 reports whether the result of offering HTTP/1.1 alone leaves in doubt that the backend
+// speaks it. Servers of HTTP/2 end such a handshake, or complete it without a protocol.
+func (d *dialing) mayLackHTTP1(conn *stream.Conn, err error) bool {
+	switch {
+	case d.pool.protocols.lacksHTTP2.Load():
+		return false
+	case err != nil:
+		return isHandshake(err) && !cause.Timeout(err)
+	}
+	return negotiated(conn) != alpnHTTP1
+}
+
+// offerBoth connects again, and lets the backend choose. unusable may be nil.
+func (d *dialing) offerBoth(unusable *stream.Conn) {
+	if unusable != nil {
+		unusable.Close()
+	}
+	d.transport, d.target.TLS, d.noHTTP1 = ownSession, d.policy.TLS, true
+	d.attempt = d.server.loop.Dial(d.target, d.policy.Connect)
+}
+
 // mayContinue handles a failed attempt. It reports whether another one may help, and
 // otherwise sets d.err.
 func (d *dialing) mayContinue(err error) bool {
@@ -166,7 +192,7 @@ func (d *dialing) mayContinue(err error) bool {
 	case cause.Refused(err) && d.second.IsValid():
 		d.target.Addr, d.second, d.refusal = d.second, netaddr.Addr{}, err
 		return true
-	case cause.Timeout(err) && d.refusal != nil:
+	case d.refusal != nil && (cause.Timeout(err) || errors.Is(err, syscall.EADDRNOTAVAIL) || errors.Is(err, syscall.EAFNOSUPPORT)): // a host without IPv6
 		d.err = d.refusal // that address is certain to be closed, whatever the other one is
 	case cause.Timeout(err):
 		if d.second.IsValid() {
@@ -200,17 +226,11 @@ func (d *dialing) settle() {
 		d.server.reportFailure(d.backend, failure{reason: connectReason(d.err), phase: connecting}, d.err)
 		return
 	}
-	var (
-		s   *http2.Session
-		err error
-	)
-	if d.http2 {
-		s, err = d.server.newSession(d.conn, d.policy)
-	}
+	s, err := d.newSession()
 	switch {
 	case err != nil:
-	case s != nil:
-		d.pool.addSession(session{s, d.policy.TLS, d.generation})
+	case s.Session != nil:
+		d.pool.sessions.put(s)
 	default:
 		d.pool.put(idleConn{d.conn, d.policy.TLS, d.target.Preface, d.generation, d.server.loop.Now()}, d.policy)
 	}
@@ -230,28 +250,4 @@ func (e *timeoutError) Unwrap() error { return e.err }
 // Cause describes the error for package cause.
 func (e *timeoutError) Cause() string {
 	return fmt.Sprintf("timeout after %v (%s)", e.limit, e.key)
-}
-
-// mayUseHTTP2 reports whether the request may be sent over HTTP/2, which has no upgrades.
-func (x *routed) mayUseHTTP2() bool {
-	switch x.policy.Protocol {
-	case cluster.HTTP2:
-		return true
-	case cluster.Negotiated:
-		return len(x.upgrade) == 0 && !authenticatesConnection(&x.req.Head, x.head, "authorization")
-	case cluster.ByRequest:
-		return x.isGRPC()
-	}
-	return false
-}
-
-// tlsConfig returns the TLS configuration for a new connection to the backend; nil means
-// cleartext.
-func (x *routed) tlsConfig() *tls.Config {
-	if x.policy.Protocol != cluster.Negotiated || x.mayUseHTTP2() {
-		return x.policy.TLS
-	}
-	own := x.policy.TLS.Clone()
-	own.NextProtos = []string{"http/1.1"}
-	return own
 }

@@ -58,6 +58,7 @@ func connectWithin(limit time.Duration) option {
 }
 
 func TestARequestUsesTheBackendThatAcceptsFirst(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, answers(ok))
 	silent, _ := fullQueue(t, answers(ok))
 	var told failures
@@ -88,6 +89,7 @@ func TestARequestUsesTheBackendThatAcceptsFirst(t *testing.T) {
 }
 
 func TestALateConnectionIsKeptForTheNextRequest(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, answers(ok))
 	silent, wake := fullQueue(t, answers(strings.Replace(ok, "Date", "X-Late: yes\r\nDate", 1)))
 	var loop *stream.Loop
@@ -100,7 +102,7 @@ func TestALateConnectionIsKeptForTheNextRequest(t *testing.T) {
 	before := loop.Open()
 	wake()
 	waiting := 0 // tasks of idle client connections, of which the poller needs none
-	if *transport == "net" {
+	if !polled() {
 		waiting = s.Clients()
 	}
 	until(t, "the late connection", func() bool { return loop.Busy() == waiting })
@@ -119,6 +121,7 @@ func TestALateConnectionIsKeptForTheNextRequest(t *testing.T) {
 }
 
 func TestARequestThatBelongsToOneBackendWaitsForIt(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, answers(ok))
 	silent, _ := fullQueue(t, answers(ok))
 	s := newSidecar(t, to(silent, app), connectWithin(700*time.Millisecond), byKey(cluster.KeySource{Header: "X-Key"}))
@@ -142,6 +145,7 @@ func TestARequestThatBelongsToOneBackendWaitsForIt(t *testing.T) {
 }
 
 func TestAClientThatIsLostEndsTheWaitForTwoConnections(t *testing.T) {
+	t.Parallel()
 	first, _ := fullQueue(t, answers(ok))
 	second, _ := fullQueue(t, answers(ok))
 	var told failures

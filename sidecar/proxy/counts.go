@@ -19,8 +19,8 @@ type Counts struct {
 }
 
 // RetryCount is the number of retries for one reason: "connect" (no connection), "stale" (a
-// pooled connection had ended), "cut" (a new connection ended before the response) or
-// "unavailable" (the gRPC status).
+// pooled connection had ended), "cut" (a new connection ended before the response),
+// "unavailable" (the gRPC status) or "refused" (an HTTP/2 backend has not accepted the stream).
 type RetryCount struct {
 	Reason string
 	Count  uint64
@@ -46,13 +46,15 @@ type counts struct {
 }
 
 //nolint:gochecknoglobals // immutable
-var retryReasons = [...]string{"connect", "stale", "cut", "unavailable"}
+var retryReasons = [...]string{"connect", "stale", "cut", "unavailable", "refused"}
 
 // retried counts a failure that leads to a retry.
 func (c *counts) retried(f failure) {
 	switch {
 	case f.reason == unavailable:
 		c.retries[3].Add(1)
+	case f.resendable():
+		c.retries[4].Add(1)
 	case f.phase == connecting:
 		c.retries[0].Add(1)
 	case f.reused:

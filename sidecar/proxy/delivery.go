@@ -16,7 +16,7 @@ const (
 	maxUndeliverable = 4
 )
 
-var errUndeliverable = errors.New("the backend acknowledges nothing on this connection")
+var errUndeliverable = errors.New("the backend has stopped acknowledging data on this connection")
 
 // checkDelivery asks the kernel whether the request has arrived. If it seems to be lost, the
 // other connections to the backend are probably dead, too, and further requests use new ones.

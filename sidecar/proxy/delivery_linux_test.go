@@ -1,3 +1,5 @@
+//go:build integration && !portable
+
 package proxy_test
 
 import (
@@ -43,7 +45,7 @@ func newFirewall(t *testing.T, p cluster.Protocol) *firewall {
 	return f
 }
 
-// forget drops every packet of the present connections.
+// forget drops every packet of the present connections. Some kernels let only root attach the filter.
 func (f *firewall) forget(t *testing.T) {
 	t.Helper()
 	f.mu.Lock()

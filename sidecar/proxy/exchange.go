@@ -54,8 +54,12 @@ func (x *exchange) run() bool {
 		x.report()
 		return true
 	}
+	if x.settings.Capture != nil {
+		x.beginCapture()
+	}
 	x.reach(summary.Routing)
 	if !x.route() {
+		x.headBuf.Abandon() // the other task may still be copying the head
 		return false
 	}
 	return x.handleDecision()
@@ -66,12 +70,18 @@ func (x *exchange) handleDecision() bool {
 	if err := x.carryOutDecision(); err != nil {
 		x.fail(err)
 	}
+	if x.capture != nil {
+		x.captureRest()
+	}
 	x.report()
 	return true
 }
 
 func (x *exchange) carryOutDecision() error {
 	for again := true; again; {
+		if x.capture != nil {
+			x.captureDecision()
+		}
 		if i := x.decision.Inject; i != nil {
 			if err := x.inject(i); err != nil {
 				return err
@@ -82,6 +92,8 @@ func (x *exchange) carryOutDecision() error {
 			return d.Fault
 		case d.Respond != nil:
 			return x.respond(d.Respond)
+		case x.early.err != nil:
+			return x.early.err
 		}
 		if d := &x.decision; d.RequestHeaders != nil || d.ResponseHeaders != nil || d.Path != "" {
 			if err := checkDecision(d); err != nil {
@@ -89,6 +101,9 @@ func (x *exchange) carryOutDecision() error {
 			}
 		}
 		err := x.forwardMetered()
+		if x.decision.Inject != nil {
+			err = x.holdResponse(err)
+		}
 		again = x.decision.React != nil && x.react(err)
 		if err != nil && !again {
 			return err
@@ -103,6 +118,7 @@ func (x *exchange) forwardAnswer() error {
 	isTunnel := x.resp.Status == 101
 	kind := x.resp.Body().Kind
 	if isTunnel || kind != http1.Length && kind != http1.None && x.isEventStream() {
+		x.summary.Stream = true
 		x.server.streams.Add(1)
 		defer x.server.streams.Add(-1)
 	}

@@ -55,6 +55,8 @@ type failure struct {
 	// the policy does for this reason.
 	unprocessed   bool
 	guessed       bool // the request needs HTTP/2, and nothing has shown that the backend speaks it
+	rejected      bool // the backend has not accepted a request over HTTP/2, which any client can cause
+	mayResend     bool // see forwarding.mayResend
 	noRetriesLeft bool // the policy allows no further attempt
 	overBudget    bool // the cluster's retry budget is used up
 }
@@ -76,6 +78,7 @@ const (
 	forwardAnyway                 // the client gets the backend's response
 	abortConnection               // close the client connection, so that the client notices the missing end
 	endExchange                   // no other attempt helps: the error is the client's
+	resend                        // send it again, also to the same backend, whatever the limits of retries
 )
 
 // handling is the only place that decides what a failure means. A request that may have
@@ -83,7 +86,7 @@ const (
 func (f failure) handling() handling {
 	rule := reasonRules[f.reason]
 	h := handling{status: rule.status, counts: rule.counts}
-	if f.reason == closedEarly && f.reused || f.guessed {
+	if f.reason == closedEarly && f.reused || f.guessed || f.rejected {
 		h.counts = NoFailure // the backend may have been closing an idle connection, or not understand us
 	}
 	switch {
@@ -91,6 +94,8 @@ func (f failure) handling() handling {
 		h.action = endExchange
 	case f.phase == sendingBody:
 		h.action = abortConnection
+	case f.resendable():
+		h.action, h.counts = resend, NoFailure
 	case f.repeatable() && f.reused && f.phase == awaitingResponse && f.reason != unavailable:
 		h.action = retryFresh
 	case f.repeatable():
@@ -99,6 +104,11 @@ func (f failure) handling() handling {
 		h.action = forwardAnyway
 	}
 	return h
+}
+
+// unreachable reports whether the backend has accepted no connection.
+func (f failure) unreachable() bool {
+	return f.reason == connectionRefused || f.reason == connectFailure || f.reason == connectTimeout
 }
 
 // repeatable reports whether another attempt may help and does no harm.
@@ -113,6 +123,13 @@ func (f failure) repeatable() bool {
 	}
 	safe := f.unprocessed || f.idempotent && f.reason != unavailable
 	return f.phase == awaitingResponse && safe && f.replayable
+}
+
+// resendable reports whether HTTP/2 itself has turned the request away, so that sending it again
+// does no harm and is no retry.
+func (f failure) resendable() bool {
+	harmless := f.unprocessed || f.rejected && f.idempotent
+	return f.mayResend && harmless && f.replayable && !f.dedicated && (f.reason == closedEarly || f.reason == connectFailure)
 }
 
 // reasonRules holds the part of the handling that depends on the reason alone. After a

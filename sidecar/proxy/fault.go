@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -14,6 +15,7 @@ import (
 	"outrider/sidecar/cause"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
+	"outrider/sidecar/http2"
 )
 
 // Fault describes why a request got no response from a backend.
@@ -66,7 +68,7 @@ func requestTooSlow(limit time.Duration, key string) *Fault {
 func loopDetected(via string) *Fault {
 	return &Fault{
 		Status: http.StatusLoopDetected, Type: "proxy_loop_detected",
-		Detail: "this request has passed " + via + " before: a cluster leads back to this sidecar",
+		Detail: "this request has already passed through " + via + ": a cluster leads back to this sidecar",
 	}
 }
 
@@ -132,11 +134,20 @@ func noResponseInTime(name string, err error) *Fault {
 func notDelivered(name string, err error) *Fault {
 	return &Fault{
 		Status: closedEarly.status(), Type: "connection_terminated", Err: err,
-		Detail: fmt.Sprintf("the connection to a backend of cluster %s is dead: the backend acknowledges nothing", name),
+		Detail: fmt.Sprintf("the connection to a backend of cluster %s is dead: the backend has stopped acknowledging data", name),
 	}
 }
 
 func responseCut(name string, err error) *Fault {
+	if broken, ok := errors.AsType[*http2.ProtocolError](err); ok {
+		return badResponse(name, broken)
+	}
+	if code := http2.ResetCode(err); code != "" {
+		return &Fault{
+			Status: truncated.status(), Type: "http_response_incomplete", Err: err,
+			Detail: fmt.Sprintf("a backend of cluster %s reset the stream with %s", name, code),
+		}
+	}
 	if reason := cause.Mismatch(err); reason != "" { // the backend has renegotiated
 		return &Fault{
 			Status: truncated.status(), Type: "tls_protocol_error", Err: err,
@@ -153,7 +164,7 @@ func responseCut(name string, err error) *Fault {
 func responseStalled(name string, err error) *Fault {
 	return &Fault{
 		Status: truncated.status(), Type: "http_response_incomplete", Err: err,
-		Detail: fmt.Sprintf("a backend of cluster %s does not continue its response: %s", name, cause.Of(err, 0)),
+		Detail: fmt.Sprintf("a backend of cluster %s stalled during its response: %s", name, cause.Of(err, 0)),
 	}
 }
 
@@ -179,6 +190,7 @@ func (x *exchange) fail(err error) {
 		x.server.options.Log.WithError(err).Error("unexpected error while proxying a request")
 	}
 	x.summary.Err, x.summary.ErrorType, x.summary.By = fault, fault.Type, fault.endedBy()
+	x.interruptRecording(x.summary.By, fault.Detail)
 	switch {
 	case fault.ResetClient, x.responseStarted && x.respFrame.Kind == http1.UntilClose:
 		x.ending = reset
@@ -212,16 +224,19 @@ func (x *exchange) respondFault(f *Fault) {
 
 // discardBody skips the part of the request body that has arrived, and reports whether
 // that was all of it.
-func (r *Request) discardBody() bool {
+func (r *Request) discardBody() bool { return r.discardArrived() == nil && r.body.Done() }
+
+// discardArrived skips the part of the request body that has arrived. It fails if that is malformed.
+func (r *Request) discardArrived() error {
 	for !r.body.Done() {
-		_, n, err := r.body.Next(r.conn.Bytes())
+		_, n, err := r.nextBody()
 		if err != nil || n == 0 {
-			return false
+			return err
 		}
 		r.conn.Advance(n)
 		r.summary.Received += int64(n)
 	}
-	return true
+	return nil
 }
 
 // faultResponse returns an error response for a client whose request was not read. It closes the
@@ -243,15 +258,7 @@ func (s *Server) appendFaultFor(dst []byte, f *Fault, x *forwarding, persistent 
 	dst = append(dst, "Proxy-Status: "+x.settings.Name+"; error="+f.Type+"; details="...)
 	dst = appendQuoted(dst, f.Detail)
 	dst = append(dst, "\r\n"...)
-	for _, h := range f.Header {
-		dst = append(append(append(append(dst, h[0]...), ": "...), h[1]...), "\r\n"...)
-	}
-	if f.RetryAfter {
-		dst = append(dst, "Retry-After: 1\r\n"...)
-	}
-	if f.Status == 405 {
-		dst = append(dst, "Allow: "+allowedMethods+"\r\n"...)
-	}
+	dst = appendFaultFields(dst, f.fields(), x.decision.ResponseHeaders)
 	dst = x.appendDebugHeaders(dst)
 	dst = http1.AppendFraming(dst, http1.Framing{Kind: http1.Length, Length: int64(len(body))})
 	dst = append(x.appendConnection(dst, persistent), "\r\n"...)
@@ -259,6 +266,18 @@ func (s *Server) appendFaultFor(dst []byte, f *Fault, x *forwarding, persistent 
 		return dst
 	}
 	return append(dst, body...)
+}
+
+// fields returns the fields that the response has because of this fault.
+func (f *Fault) fields() [][2]string {
+	fields := slices.Clip(f.Header)
+	if f.RetryAfter {
+		fields = append(fields, [2]string{"Retry-After", "1"})
+	}
+	if f.Status == http.StatusMethodNotAllowed {
+		fields = append(fields, [2]string{"Allow", allowedMethods})
+	}
+	return fields
 }
 
 // allowedMethods lists the supported standard methods; TRACE and CONNECT are refused.

@@ -54,12 +54,12 @@ func TestAClientOfAnotherProtocolGetsAnExplanationAndIsLogged(t *testing.T) {
 func TestABackendOfAnotherProtocolIsNamed(t *testing.T) {
 	const settings = "\x00\x00\x12\x04\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x64"
 	for name, row := range map[string]struct{ hello, reason string }{
-		"a TLS alert":     {"\x15\x03\x01\x00\x02\x02\x46", "it answers in TLS: give the cluster `tls`"},
-		"a TLS handshake": {"\x16\x03\x03\x00\x7a\x02\x00", "it answers in TLS: give the cluster `tls`"},
-		"HTTP/2":          {settings, "it answers in HTTP/2"},
+		"a TLS alert":     {"\x15\x03\x01\x00\x02\x02\x46", "it responds with TLS: give the cluster `tls`"},
+		"a TLS handshake": {"\x16\x03\x03\x00\x7a\x02\x00", "it responds with TLS: give the cluster `tls`"},
+		"HTTP/2":          {settings, "it responds with HTTP/2"},
 		"SSH":             {"SSH-2.0-OpenSSH_9.2\r\n", "it is an SSH server"},
 		"SMTP":            {"220 mail.example ESMTP\r\n", "it greets like an SMTP or FTP server"},
-		"Redis":           {"-ERR unknown command 'GET'\r\n", "it answers like a Redis server"},
+		"Redis":           {"-ERR unknown command 'GET'\r\n", "it responds like a Redis server"},
 		"HTTP/0.9":        {"<html>hello</html>\n", "it sends a page without a head"},
 		"garbage":         {"\x01\x02\x03", "this is not an HTTP/1 message"},
 	} {

@@ -58,6 +58,25 @@ func (f *framer) requests() iter.Seq[uint32] {
 
 func (f *framer) reset(stream uint32, code http2.ErrCode) { _ = f.WriteRSTStream(stream, code) }
 
+// allow lets the peer send so many bytes on each stream.
+func (f *framer) allow(window uint32) {
+	_ = f.WriteSettings(http2.Setting{ID: http2.SettingInitialWindowSize, Val: window})
+	_ = f.WriteWindowUpdate(0, 1<<30)
+}
+
+// readData reads until so many bytes of data have arrived, or the connection has ended.
+func (f *framer) readData(size int) {
+	for size > 0 {
+		frame, err := f.ReadFrame()
+		if err != nil {
+			return
+		}
+		if data, ok := frame.(*http2.DataFrame); ok {
+			size -= len(data.Data())
+		}
+	}
+}
+
 // tell reports what arrives on a stream: data, and the names of other frames.
 func (f *framer) tell(stream uint32, said chan<- string) {
 	for {

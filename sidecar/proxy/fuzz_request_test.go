@@ -224,7 +224,7 @@ func quiet(s *setup) { s.options.Log.(*logrus.Logger).SetOutput(io.Discard) }
 func over(t *testing.T, test func(t *testing.T)) {
 	before := *transport
 	defer func() { *transport = before }()
-	for _, *transport = range []string{"poller", "net"} {
+	for _, *transport = range cleartextTransports {
 		t.Run(*transport, test)
 	}
 }

@@ -7,17 +7,21 @@ import (
 	"strings"
 
 	"outrider/sidecar/http1"
+	"outrider/sidecar/http2"
+	"outrider/sidecar/summary"
 )
 
 // gRPC status codes (https://grpc.github.io/grpc/core/md_doc_statuscodes.html).
 const (
-	grpcUnknown          = 2
-	grpcDeadlineExceeded = 4
-	grpcPermissionDenied = 7
-	grpcUnimplemented    = 12
-	grpcInternal         = 13
-	grpcUnavailable      = 14
-	grpcUnauthenticated  = 16
+	grpcCancelled         = 1
+	grpcUnknown           = 2
+	grpcDeadlineExceeded  = 4
+	grpcPermissionDenied  = 7
+	grpcResourceExhausted = 8
+	grpcUnimplemented     = 12
+	grpcInternal          = 13
+	grpcUnavailable       = 14
+	grpcUnauthenticated   = 16
 )
 
 // grpcStatus maps the HTTP status to a gRPC code. It follows
@@ -27,6 +31,9 @@ const (
 func (f *Fault) grpcStatus() int {
 	if f.DeadlineExceeded {
 		return grpcDeadlineExceeded
+	}
+	if code := http2.ResetCode(f.Err); code != "" && f.Status == http.StatusBadGateway {
+		return grpcStatusOfReset(code)
 	}
 	switch f.Status {
 	case http.StatusBadRequest, http.StatusInternalServerError, http.StatusLoopDetected:
@@ -45,6 +52,22 @@ func (f *Fault) grpcStatus() int {
 	return grpcUnknown
 }
 
+// grpcStatusOfReset returns the status that a client would derive from the backend's RST_STREAM
+// (https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md, "Errors").
+func grpcStatusOfReset(code string) int {
+	switch code {
+	case "REFUSED_STREAM":
+		return grpcUnavailable
+	case "CANCEL":
+		return grpcCancelled
+	case "ENHANCE_YOUR_CALM":
+		return grpcResourceExhausted
+	case "INADEQUATE_SECURITY":
+		return grpcPermissionDenied
+	}
+	return grpcInternal
+}
+
 // appendGRPCFault appends an error response for a gRPC client as a trailers-only
 // response, since gRPC clients ignore the body.
 func (s *Server) appendGRPCFault(dst []byte, f *Fault, x *forwarding, stays bool) []byte {
@@ -54,6 +77,7 @@ func (s *Server) appendGRPCFault(dst []byte, f *Fault, x *forwarding, stays bool
 	dst = f.appendGRPCStatus(dst)
 	dst = append(dst, "Proxy-Status: "+x.settings.Name+"; error="+f.Type+"; details="...)
 	dst = append(appendQuoted(dst, f.Detail), "\r\n"...)
+	dst = appendFaultFields(dst, nil, x.decision.ResponseHeaders)
 	dst = x.appendDebugHeaders(dst)
 	dst = http1.AppendFraming(dst, http1.Framing{Kind: http1.None, Declared: true})
 	return append(x.appendConnection(dst, stays), "\r\n"...)
@@ -104,7 +128,8 @@ func (f *Fault) appendGRPCStatus(dst []byte) []byte {
 }
 
 // noteGRPCStatus adds the status of a gRPC call to the summary. fields are those of the response's
-// trailer section, or of its head if nothing follows it, and buf has their text.
+// trailer section, or of its head if nothing follows it, and buf has their text. A server error
+// counts for the backend as a response with status 500 does.
 func (x *exchange) noteGRPCStatus(fields []http1.Field, buf []byte) {
 	if len(fields) == 0 || !x.isGRPC() {
 		return
@@ -113,6 +138,9 @@ func (x *exchange) noteGRPCStatus(fields []http1.Field, buf []byte) {
 		if equalFold(f.Name.Of(buf), "grpc-status") {
 			x.summary.GRPC = grpcCode(string(f.Value.Of(buf)))
 		}
+	}
+	if b := x.up.backend; b != nil && x.resp.Status < http.StatusInternalServerError && summary.IsGRPCServerError(x.summary.GRPC) {
+		b.Counters().ServerErrors.Add(1)
 	}
 }
 

@@ -182,6 +182,7 @@ func TestACallWithoutAResponseMessageGetsNoMetadataOfHTTP1(t *testing.T) {
 }
 
 func TestGRPCDeadlineAndCancellationReachTheBackend(t *testing.T) {
+	t.Parallel()
 	began, over := make(chan struct{}, 2), make(chan error, 2)
 	app := newGRPCServer(t, func(stream grpc.ServerStream) error {
 		began <- struct{}{}
@@ -486,13 +487,16 @@ func TestGRPCCallsUseHTTP2WhereOtherRequestsUseHTTP1(t *testing.T) {
 
 // Otherwise a client could take backends out of rotation by calls that they do not understand.
 func TestABackendWithoutHTTP2IsNotBlamedForGRPCCalls(t *testing.T) {
+	const refusal = "HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n"
 	for name, row := range map[string]struct {
-		play script
-		code codes.Code
+		play    script
+		timeout time.Duration
+		calls   int // the end of the connection races with opening the stream and writing to it
+		code    codes.Code
 	}{
-		"it answers in HTTP/1.1":      {func(c *far) { _, _ = io.WriteString(c.nc, "HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n") }, codes.Unimplemented},
-		"it closes the connection":    {func(*far) {}, codes.Unavailable},
-		"it waits for the rest of it": {func(c *far) { _, _ = io.Copy(io.Discard, c.nc) }, codes.Unavailable},
+		"it responds with HTTP/1.1":   {func(c *far) { c.write(refusal) }, patience, 200, codes.Unimplemented},
+		"it closes the connection":    {func(*far) {}, patience, 200, codes.Unavailable},
+		"it waits for the rest of it": {func(c *far) { _, _ = io.Copy(io.Discard, c.nc) }, 50 * time.Millisecond, 1, codes.Unavailable},
 	} {
 		t.Run(name, func(t *testing.T) {
 			told := new(failures)
@@ -500,13 +504,15 @@ func TestABackendWithoutHTTP2IsNotBlamedForGRPCCalls(t *testing.T) {
 				_, _ = io.ReadFull(c.nc, make([]byte, len(http2.ClientPreface)))
 				row.play(c)
 			})), speaking(cluster.ByRequest), told.option(),
-				policy(func(p *cluster.Policy) { p.Response = 50 * time.Millisecond }))
-			_, err := askGRPC(within(t), t, dialGRPC(t, sc.addr), "x")
-			if got := status.Code(err); got != row.code {
-				t.Errorf("got %v", err)
+				policy(func(p *cluster.Policy) { p.Response = row.timeout }))
+			conn := dialGRPC(t, sc.addr)
+			for range row.calls {
+				if _, err := askGRPC(within(t), t, conn, "x"); status.Code(err) != row.code {
+					t.Errorf("got %v", err)
+				}
 			}
-			if n := told.distinct(); n > 0 {
-				t.Error("the call counts as a failure of the backend")
+			if errs := told.all(); len(errs) > 0 {
+				t.Errorf("calls count as failures of the backend: %v", errs)
 			}
 		})
 	}

@@ -41,6 +41,7 @@ func TestACallMayBeSilentBeforeItsFirstMessage(t *testing.T) {
 }
 
 func TestASilentCallEndsWithoutBlameWhenNeitherSideSends(t *testing.T) {
+	t.Parallel()
 	silent := newGRPCServer(t, func(stream grpc.ServerStream) error {
 		<-stream.Context().Done()
 		return nil
@@ -57,6 +58,7 @@ func TestASilentCallEndsWithoutBlameWhenNeitherSideSends(t *testing.T) {
 }
 
 func TestACallEndsAtTheTimeoutThatItsClientAnnounces(t *testing.T) {
+	t.Parallel()
 	silent := frames(t, func(f *framer) {
 		for range f.requests() { // the backend itself knows no timeouts
 		}

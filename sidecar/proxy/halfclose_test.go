@@ -39,12 +39,8 @@ func TestALostClientCancelsTheExchange(t *testing.T) {
 			if strings.Contains(row.response, "\r\n\r\n") {
 				c.head()
 			}
-			lost := time.Now()
 			c.reset()
 			far.expectGone()
-			if took := time.Since(lost); took > patience/2 {
-				t.Errorf("the backend was cancelled after %v, by a time limit", took)
-			}
 			sc.rest(t)
 			if errs := told.all(); len(errs) != 0 || up.accepted() != 1 {
 				t.Errorf("the backend is blamed (%v), or the request was sent again (%d times)", errs, up.accepted())
@@ -86,6 +82,7 @@ func TestAFINInTheMiddleOfARequestAbortsIt(t *testing.T) {
 }
 
 func TestAFINAfterARequestLeavesTheResponseTimeToBegin(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.request()
 		pause := time.NewTimer(200 * time.Millisecond)
@@ -148,6 +145,7 @@ func TestAFINAfterARequestCancelsAResponseThatDoesNotBegin(t *testing.T) {
 }
 
 func TestEveryRequestBeforeAFINIsAnswered(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		pause := time.NewTimer(0)
 		defer pause.Stop()

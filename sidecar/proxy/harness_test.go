@@ -21,13 +21,18 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/netaddr"
 	"outrider/sidecar/proxy"
 )
 
 // patience limits the time that a test waits for an expected event.
-const patience = 10 * time.Second
+const patience = poll.Timeout
+
+// never is a timeout of the sidecar that cannot expire before the test gives up.
+const never = time.Hour
 
 // setup holds the options of a sidecar under test.
 type setup struct {
@@ -126,7 +131,7 @@ func usualSettings() proxy.Settings {
 		Name: "sidecar-under-test",
 		Limits: proxy.Limits{
 			Connections: 1000, Head: 64 << 10, Fields: 128, ResponseHead: 256 << 10, ResponseFields: 1000,
-			HeadTimeout: patience, ClientIdle: patience, HalfClose: time.Second, HalfClosePause: patience, Body: 1 << 20,
+			HeadTimeout: never, ClientIdle: never, HalfClose: time.Second, HalfClosePause: never, Body: 1 << 20,
 		},
 	}
 }
@@ -137,7 +142,7 @@ func newSetup(options []option) setup {
 		options:  proxy.Options{Log: logrus.New(), Loop: newLoop()},
 		settings: usualSettings(),
 		policy: cluster.Policy{
-			Connect: patience, Response: patience, StreamIdle: patience, UpstreamIdle: patience, Retries: 1,
+			Connect: never, Response: never, StreamIdle: never, UpstreamIdle: never, Retries: 1,
 		},
 		shutdown: 100 * time.Millisecond,
 	}
@@ -159,7 +164,7 @@ func newCluster(name string, policy cluster.Policy, backends ...netip.AddrPort) 
 
 func listen(t testing.TB) net.Listener {
 	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	ln, err := net.Listen("tcp", program.FreeAddress(t)) // reserved: no other test gets it after Close
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -516,17 +521,7 @@ func isGone(err error) bool {
 		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
 
-// until polls until is reports true.
-func until(t testing.TB, what string, is func() bool) {
-	t.Helper()
-	poll := time.NewTicker(time.Millisecond)
-	defer poll.Stop()
-	for end := time.Now().Add(patience); !is(); <-poll.C {
-		if time.Now().After(end) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-	}
-}
+var until = poll.Until
 
 // lengthOf returns the Content-Length field for a body.
 func lengthOf(body string) string {

@@ -31,7 +31,7 @@ func checkEdits(edits []HeaderEdit) error {
 		case !http1.IsToken(name):
 			return fmt.Errorf("field name %q is not a token", name)
 		case http1.HopByHop(name) || strings.EqualFold(name, "Via"), strings.EqualFold(name, "X-Outrider-Via"):
-			return fmt.Errorf("field %s belongs to the connection", name)
+			return fmt.Errorf("field %s is connection-specific", name)
 		}
 		for _, value := range edits[i].Values {
 			if !http1.IsValue(value) {
@@ -49,7 +49,7 @@ func checkTarget(path string) error {
 	}
 	for i := range len(path) {
 		if c := path[i]; c <= ' ' || c >= 0x7f || c == '#' {
-			return fmt.Errorf("path has the character %q", c)
+			return fmt.Errorf("path contains the character %q", c)
 		}
 	}
 	if path[0] != '/' {
@@ -73,7 +73,7 @@ func editedValue(edits []HeaderEdit, name string) string {
 // edits are added to the received fields, unless they remove the field.
 func replaced(edits []HeaderEdit, name []byte) bool {
 	for i := range edits {
-		if equalFold(name, edits[i].Name) {
+		if sameField(name, edits[i].Name) {
 			return edits[i].Values == nil || !equalFold(name, setCookie)
 		}
 	}
@@ -81,3 +81,48 @@ func replaced(edits []HeaderEdit, name []byte) bool {
 }
 
 const setCookie = "Set-Cookie"
+
+// sameField reports whether two field names differ only in case, or by underscores in place of
+// hyphens. CGI and WSGI servers give an app both under one name (RFC 3875, 4.1.18).
+func sameField(received []byte, name string) bool {
+	if len(received) != len(name) {
+		return false
+	}
+	isSeparator := func(c byte) bool { return c == '-' || c == '_' }
+	for i, c := range received {
+		if lower(c) != lower(name[i]) && (!isSeparator(c) || !isSeparator(name[i])) {
+			return false
+		}
+	}
+	return true
+}
+
+// appendFaultFields appends the fields of a response that the proxy generates in place of a
+// backend's, and the router's edits: without its CORS fields a page cannot read the status. Edits
+// that describe the backend's content are left out, so that no cache keeps the error.
+func appendFaultFields(dst []byte, fields [][2]string, edits []HeaderEdit) []byte {
+	if checkEdits(edits) != nil {
+		edits = nil
+	}
+	for _, field := range fields {
+		if !edited(edits, field[0]) {
+			dst = append(dst, field[0]+": "+field[1]+"\r\n"...)
+		}
+	}
+	for i := range edits {
+		if !describesContent(edits[i]) {
+			dst = appendEdits(dst, edits[i:i+1])
+		}
+	}
+	return dst
+}
+
+func describesContent(edit HeaderEdit) bool {
+	switch strings.ToLower(edit.Name) {
+	case "cache-control", "cdn-cache-control", "surrogate-control":
+		return strings.Contains(strings.ToLower(strings.Join(edit.Values, ",")), "max") // max-age, s-maxage
+	case "content-type", "content-encoding", "content-disposition", "etag", "last-modified", "expires", "date", "grpc-status", "grpc-message":
+		return true
+	}
+	return false
+}

@@ -26,6 +26,7 @@ func (x *forwarding) hold(c *cluster.Cluster) *cluster.Backend {
 	}
 	x.server.held.Add(1)
 	defer x.server.held.Add(-1)
+	defer x.endWait(false)
 	for !x.timedOut() {
 		left := x.holdLeft(c)
 		if left <= 0 || x.conn.Halted() {
@@ -33,7 +34,9 @@ func (x *forwarding) hold(c *cluster.Cluster) *cluster.Backend {
 		}
 		if p := c.Pause(); p != nil && p.Wake != nil {
 			p.Wake()
+			x.sawRestart = x.cutOff
 		}
+		x.reportHold()
 		again := time.NewTimer(min(left, x.holdPause))
 		x.server.loop.Cover()
 		select {
@@ -45,6 +48,7 @@ func (x *forwarding) hold(c *cluster.Cluster) *cluster.Backend {
 		x.holdPause = min(2*x.holdPause, maxHoldPause)
 		x.forgetTried()
 		if b := x.pick(c); b != nil {
+			x.endWait(true)
 			return b
 		}
 	}
@@ -54,7 +58,7 @@ func (x *forwarding) hold(c *cluster.Cluster) *cluster.Backend {
 // holdLimit returns how long a request waits for a backend of c.
 func (x *forwarding) holdLimit(c *cluster.Cluster) time.Duration {
 	switch p := c.Pause(); {
-	case x.isCopy:
+	case x.isCopy, x.tape.hasFallback():
 		return 0
 	case p != nil:
 		return p.Hold
@@ -90,8 +94,14 @@ func (s *Server) spread() {
 }
 
 // mayHold reports whether a request whose attempt has failed may wait for a backend: it would
-// be sent again if there was another one.
+// be sent again if there was another one. A request that two instances of the app have cut off
+// probably crashes it, and waits for no third.
 func (x *forwarding) mayHold(f failure) bool {
+	if f.phase != connecting && !f.unprocessed {
+		if x.cutOff = true; x.sawRestart {
+			return false
+		}
+	}
 	f.noRetriesLeft, f.overBudget = false, false
 	return x.holdLimit(x.decision.Cluster) > 0 && f.reason != localError && f.repeatable() && !x.timedOut()
 }

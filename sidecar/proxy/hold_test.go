@@ -32,6 +32,7 @@ func TestARequestWaitsForABackendThatIsDown(t *testing.T) {
 }
 
 func TestAWaitingRequestEndsWithItsTimeOrItsClient(t *testing.T) {
+	t.Parallel()
 	sc := newSidecar(t, holds(50*time.Millisecond))
 	expectFault(t, sc.ask(t, getRoot), http.StatusServiceUnavailable, "destination_unavailable")
 

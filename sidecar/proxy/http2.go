@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"slices"
@@ -31,7 +32,7 @@ func (s *Server) beginHTTP2(c *client) bool {
 		c.Gone()
 		return false
 	}
-	c.session = http2.NewServer(c.conn, c)
+	c.session = http2.NewServerFor(c.conn, c, cmp.Or(s.settings.Load().Limits.Streams, http2.DefaultStreams))
 	s.sessionsMu.Lock()
 	s.sessions[c] = true
 	s.sessionsMu.Unlock()
@@ -93,7 +94,7 @@ func (c *client) Close(why error) {
 	c.server.sessionsMu.Unlock()
 	if broken, ok := errors.AsType[*http2.ProtocolError](why); ok {
 		c.server.clientWarnings.Warn("http2 "+c.ip, logrus.Fields{"client": c.ip, "listener": c.listener.Settings().Name, "reason": broken.Error()},
-			"a client breaks the rules of HTTP/2; its connection is closed")
+			"HTTP/2 protocol error from a client; closing its connection")
 		c.server.linger(c.conn, false)
 	} else {
 		c.conn.Close()

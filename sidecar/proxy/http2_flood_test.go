@@ -16,7 +16,7 @@ import (
 	"outrider/sidecar/proxy"
 )
 
-// floodFrames is how many frames a flood has, if it gets so far.
+// floodFrames is the number of frames in a flood that is not cut off.
 const floodFrames = 4000
 
 // dialFrames is a client that speaks HTTP/2 frame by frame, and listens to nothing.
@@ -151,6 +151,7 @@ func TestAMalformedRequestOfHTTP2GoesNowhere(t *testing.T) {
 }
 
 func TestStreamsBeyondTheMemoryLimitWaitAndThenGet503(t *testing.T) {
+	t.Parallel()
 	stuck := make(chan struct{})
 	up := newUpstream(t, func(c *far) {
 		for r := c.request(); r != nil; r = c.request() {
@@ -169,10 +170,10 @@ func TestStreamsBeyondTheMemoryLimitWaitAndThenGet503(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	ask2(t, client, newRequest2(t, "GET", "http://"+sc.addr+"/first", nil)) // the connection is there
-	full := make(chan struct{})
-	var once sync.Once
+	var full atomic.Bool
+	queued := func() bool { return loop.Waiting() > 0 || full.Load() }
 	var streams sync.WaitGroup
-	for range 90 {
+	for i := 1; !queued(); i++ { // one by one: a burst could go far beyond the limit, and be refused
 		streams.Go(func() {
 			response, err := client.Do(newRequest2(t, "GET", "http://"+sc.addr+"/stuck", nil).WithContext(ctx))
 			if err != nil {
@@ -180,11 +181,12 @@ func TestStreamsBeyondTheMemoryLimitWaitAndThenGet503(t *testing.T) {
 			}
 			defer response.Body.Close()
 			if body, _ := io.ReadAll(response.Body); response.StatusCode == 503 && response.Header.Get("Retry-After") == "1" && strings.Contains(string(body), "limits.buffers") {
-				once.Do(func() { close(full) })
+				full.Store(true)
 			}
 		})
+		until(t, "the stream to arrive or wait", func() bool { return len(up.requests()) > i || queued() })
 	}
-	<-full
+	until(t, "a 503", full.Load)
 	cancel()
 	streams.Wait()
 	until(t, "the streams to be over", func() bool { return sc.Active() == 0 })

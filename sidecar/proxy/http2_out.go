@@ -2,30 +2,88 @@ package proxy
 
 import (
 	"errors"
+	"time"
 
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/http2"
 	"outrider/sidecar/stream"
 )
 
-// finishConnect opens the first stream of a new connection to a backend that uses HTTP/2. It
-// leaves other connections unchanged.
-func (x *forwarding) finishConnect() error {
-	s, err := x.server.newSession(x.up.conn, x.policy)
-	if s == nil || err != nil {
-		return err
+// connectShared opens a stream on a shared session with b. A burst of requests connects only as
+// many sessions as it needs. A request whose place another one takes waits again, for the connect
+// timeout in all.
+func (x *forwarding) connectShared(b *cluster.Backend) error {
+	var until time.Time
+	for {
+		pending, own := x.up.pool.sessions.share(x)
+		if pending == nil {
+			return nil
+		}
+		if own {
+			x.up.pending = pending
+			break
+		}
+		if until.IsZero() {
+			until = time.Now().Add(x.capTimeout(x.policy.Connect))
+		}
+		if !x.awaitSession(pending, until) {
+			break
+		}
 	}
-	x.up.pool.addSession(session{s, x.policy.TLS, x.up.generation})
+	if x.timedOut() {
+		x.up.pending.finish(nil)
+		return stream.ErrTimeout
+	}
+	err := x.dial(b)
+	x.up.pending.finish(x.up.session.Session)
+	return err
+}
+
+// awaitSession waits for a session that another request connects. It reports false if that fails.
+func (x *routed) awaitSession(p *pendingSession, until time.Time) bool {
+	x.server.loop.Cover()
+	timeout := time.NewTimer(time.Until(until))
+	defer timeout.Stop()
+	await := func(event <-chan struct{}) bool {
+		select {
+		case <-event:
+			return true
+		case <-timeout.C:
+			return false
+		}
+	}
+	return await(p.dialed) && p.session != nil && await(p.session.Greeting()) && p.session.Greeted()
+}
+
+// openFirstStream opens the stream for which a session was connected.
+func (x *forwarding) openFirstStream(s session) error {
 	if !x.openStream(s) {
+		s.Retire()
+		if x.guessedHTTP2(s.Session) {
+			return guessError{s.Refusal()}
+		}
 		return s.Refusal()
 	}
-	x.up.reused = false
+	if s.shared {
+		x.up.pool.sessions.put(s)
+	}
 	return nil
 }
 
+// guessedHTTP2 reports whether the request alone is the reason to speak HTTP/2 on s, and the
+// backend has not shown that it understands it. s may be nil.
+func (x *routed) guessedHTTP2(s *http2.Session) bool {
+	return x.policy.Protocol == cluster.ByRequest && s != nil && !s.Greeted()
+}
+
+// guessError is the reason why such a session has ended before its first stream was opened.
+type guessError struct{ error }
+
+func (e guessError) Unwrap() error { return e.error }
+
 // openStream makes a new stream of s the connection of the current attempt. It reports false if
 // the session takes no request.
-func (x *forwarding) openStream(s *http2.Session) bool {
+func (x *forwarding) openStream(s session) bool {
 	st, _ := x.server.upstreamStreams.Get().(*http2.Stream)
 	if st == nil {
 		st = new(http2.Stream)
@@ -36,31 +94,51 @@ func (x *forwarding) openStream(s *http2.Session) bool {
 		x.server.upstreamStreams.Put(st)
 		return false
 	}
+	if x.client.stream != nil {
+		st.WantTrailer()
+	}
 	x.up.conn, x.up.stream, x.up.session, x.up.reused = &st.Conn, st, s, reused
+	x.up.generation = s.generation
 	return true
 }
 
-// close closes the connection. A stream of HTTP/2 can be used again.
+// close closes the connection, or the stream of HTTP/2. A session that the request had to itself
+// returns to the pool if it is reusable.
 func (u *upstream) close(s *Server) {
 	u.conn.Close()
 	if u.stream != nil {
 		s.upstreamStreams.Put(u.stream)
+		switch {
+		case u.session.shared:
+		case u.reusable:
+			u.pool.protocols.distantWindow.Store(int64(u.session.DistantWindow()))
+			u.pool.sessions.put(u.session)
+		default:
+			u.session.Retire()
+		}
 	}
 	u.conn, u.stream = nil, nil
 }
 
-// newSession starts HTTP/2 on a new connection; nil if it uses HTTP/1.1.
-func (s *Server) newSession(conn *stream.Conn, policy *cluster.Policy) (*http2.Session, error) {
-	state, encrypted := conn.TLSState()
-	switch {
-	case encrypted && state.NegotiatedProtocol == "h2":
-	case policy.Protocol == cluster.Negotiated:
-		return nil, nil
-	case encrypted:
-		conn.Close()
-		return nil, &stream.HandshakeError{Err: errNoHTTP2}
+// newSession starts HTTP/2 on the new connection. The result is empty if it uses HTTP/1.1.
+func (d *dialing) newSession() (session, error) {
+	if !d.transport.mayBeHTTP2() {
+		return session{}, nil
 	}
-	return http2.NewClient(conn, http2.Options{Secure: encrypted, Idle: policy.UpstreamIdle, Limits: s.settings.Load().Limits.responseHead()}), nil
+	encrypted := d.target.TLS != nil
+	lacksHTTP2 := encrypted && negotiated(d.conn) != alpnHTTP2
+	d.pool.protocols.lacksHTTP2.Store(lacksHTTP2)
+	switch {
+	case lacksHTTP2 && d.policy.Protocol == cluster.Negotiated:
+		return session{}, nil
+	case lacksHTTP2:
+		d.conn.Close()
+		return session{}, &stream.HandshakeError{Err: errNoHTTP2}
+	case d.noHTTP1:
+		d.pool.protocols.noHTTP1Until.Store(int64(d.server.loop.Now() + noHTTP1For))
+	}
+	options := http2.Options{Secure: encrypted, Idle: d.policy.UpstreamIdle, Limits: d.server.settings.Load().Limits.responseHead()}
+	return session{http2.NewClient(d.conn, options), d.policy.TLS, d.generation, d.transport == sharedSession}, nil
 }
 
 var errNoHTTP2 = errors.New("the backend does not offer HTTP/2 (ALPN): set `protocol: auto`")
@@ -69,4 +147,21 @@ var errNoHTTP2 = errors.New("the backend does not offer HTTP/2 (ALPN): set `prot
 func refusedStream(err error) bool {
 	_, refused := errors.AsType[*http2.RefusedError](err)
 	return refused
+}
+
+// joinStreams tells the client's stream what the text of the response does not say about the
+// backend's.
+func (x *forwarding) joinStreams() {
+	x.client.stream.TakeLength(x.up.stream)
+	if x.up.session.shared {
+		x.client.stream.ExpectCancel(0)
+	}
+}
+
+// expectDeadline spares a client that resets its calls at their deadline, which it reaches just before
+// we do. Otherwise a slow backend would cost the client its connection, with all other calls on it.
+func (x *forwarding) expectDeadline() {
+	if x.deadline > 0 && x.up.session.shared && x.client.stream != nil {
+		x.client.stream.ExpectCancel(x.deadline - x.server.clock() - x.timeout/2)
+	}
 }

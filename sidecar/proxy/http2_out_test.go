@@ -217,7 +217,7 @@ func TestABackendOfHTTP1IsNamedWhereHTTP2WasExpected(t *testing.T) {
 		_ = c.awaitClose()
 	})
 	sc := newSidecar(t, to(up), speaking(cluster.HTTP2))
-	if got := sc.ask(t, getRoot); got.StatusCode != 502 || !strings.Contains(got.body, "it answers in HTTP/1.1: set `protocol: h1`") {
+	if got := sc.ask(t, getRoot); got.StatusCode != 502 || !strings.Contains(got.body, "it responds with HTTP/1.1: set `protocol: h1`") {
 		t.Errorf("got %s %q", got.Status, got.body)
 	}
 }

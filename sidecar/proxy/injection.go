@@ -14,7 +14,7 @@ import (
 
 // Injection is a failure that the router wants for a test. It never counts against a backend.
 type Injection struct {
-	Delay  time.Duration // before the response
+	Delay  time.Duration // for which the response is held; the request is forwarded at once
 	Jitter time.Duration // up to this much more, at random
 	Rate   int64         // bytes of the response body per second; 0: no limit
 	Cut    int64         // bytes of the response body after which the connection breaks; -1: never
@@ -37,16 +37,16 @@ func (c *injectionCounts) all() map[string]uint64 {
 	return map[string]uint64{"delay": c.delay.Load(), "rate": c.rate.Load(), "cut": c.cut.Load(), "reset": c.reset.Load(), "hang": c.hang.Load()}
 }
 
-// inject delays the request, or ends it without a response.
+// inject delays a request that is not forwarded, or ends it without a response.
 func (x *exchange) inject(i *Injection) error {
 	x.summary.Note = "injected by " + i.by() + ": " + i.Text
 	x.summary.Effects |= summary.Injected
 	counts := &x.server.counts.injections
-	if delay := i.Delay + time.Duration(rand.Float64()*float64(i.Jitter)); delay > 0 {
-		counts.delay.Add(1)
-		if err := x.pause(delay); err != nil {
-			return err
-		}
+	if x.forwards() {
+		return nil // see holdResponse
+	}
+	if err := x.delay(i); err != nil {
+		return err
 	}
 	switch {
 	case i.Hang:
@@ -64,6 +64,46 @@ func (x *exchange) inject(i *Injection) error {
 	return nil
 }
 
+// forwards reports whether the decision, which has an injection, sends the request to a cluster.
+func (x *exchange) forwards() bool {
+	d := &x.decision
+	return d.Fault == nil && d.Respond == nil && !d.Inject.Hang && !d.Inject.Reset
+}
+
+// holdResponse delays the result of forward: a response, or err. It returns err, or why the client
+// waits no longer.
+func (x *exchange) holdResponse(err error) error {
+	if _, ofBackend := x.result(err); err != nil && !ofBackend {
+		return err
+	}
+	if err != nil {
+		return cmp.Or(x.delay(x.decision.Inject), err)
+	}
+	x.recordAhead()
+	if err = x.delay(x.decision.Inject); err != nil && x.decision.Mirror != nil {
+		x.upload.stop()
+		x.mirror(x.decision.Mirror)
+	}
+	return err
+}
+
+// longestDelay returns for how long a backend may be unable to read, because its response is held. i may be nil.
+func (i *Injection) longestDelay() time.Duration {
+	if i == nil {
+		return 0
+	}
+	return i.Delay + i.Jitter
+}
+
+func (x *exchange) delay(i *Injection) error {
+	delay := i.Delay + time.Duration(rand.Float64()*float64(i.Jitter))
+	if delay == 0 {
+		return nil
+	}
+	x.server.counts.injections.delay.Add(1)
+	return x.pause(delay)
+}
+
 // ended returns the fault of a request that gets no response, or not all of it.
 func (i *Injection) ended(what string) *Fault {
 	return &Fault{Type: "proxy_internal_error", Detail: i.by() + " has injected " + what, CloseClient: true}
@@ -73,31 +113,64 @@ func (i *Injection) by() string { return cmp.Or(i.By, "the script") }
 
 // pause waits, unless the client is lost or the server stops.
 func (x *exchange) pause(d time.Duration) error {
+	x.reportPause(d)
+	defer x.endWait(false)
 	for end := x.server.clock() + d; ; {
 		left := end - x.server.clock()
-		if left <= 0 {
+		switch {
+		case left <= 0:
 			return nil
+		case x.halfClosed && left > x.settings.Limits.HalfClose: // it waits no longer for a response
+			return clientGone(io.EOF)
 		}
-		if !x.body.Done() || x.halfClosed || len(x.conn.Bytes()) >= stream.SmallBuffer { // the client cannot be watched
-			x.server.loop.Cover()
-			time.Sleep(min(left, shapingTick))
-			if x.conn.Halted() {
-				return clientGone(stream.ErrStopped)
-			}
-			continue
+		if err := x.followBody(); err != nil {
+			return err
 		}
-		x.conn.SetReadLimit(left)
-		switch err := x.conn.Fill(stream.SmallBuffer, nil); {
+		switch err := x.watchClient(left); {
 		case err == nil, err == stream.ErrTimeout: //nolint:errorlint // never wrapped
 		case errors.Is(err, io.EOF):
 			x.halfClosed = true
-			if x.server.clock()+x.settings.Limits.HalfClose < end { // it waits no longer for a response
-				return clientGone(err)
-			}
 		default:
 			return clientGone(err)
 		}
 	}
+}
+
+// followBody keeps the request body moving during a pause, because the client's FIN waits behind it.
+// The error is a fault of the client.
+func (x *exchange) followBody() error {
+	switch {
+	case x.upload.running && x.up.conn.Halted(): // its task has ended
+		return x.upload.finished()
+	case x.upload.running:
+		x.upload.idle.touch() // the client may wait for the response before it sends more
+	case x.discards():
+		return invalidBody(x.discardArrived())
+	}
+	return nil
+}
+
+// discards reports whether a part of the body is still to come that no backend will get.
+func (x *exchange) discards() bool { return !x.forwards() && x.early.err == nil && !x.body.Done() }
+
+// watchClient waits for at most limit. It returns io.EOF when the client has sent its FIN.
+func (x *exchange) watchClient(limit time.Duration) error {
+	isStream := x.client.stream != nil // its input ends with the request, although the client stays
+	if !x.upload.running && !x.halfClosed && (x.discards() || !isStream && len(x.conn.Bytes()) < stream.SmallBuffer) {
+		x.conn.SetReadLimit(limit)
+		return x.conn.Fill(stream.SmallBuffer, nil)
+	}
+	x.server.loop.Cover()
+	time.Sleep(min(limit, shapingTick))
+	switch {
+	case x.conn.Halted():
+		return stream.ErrStopped
+	case !x.conn.Ended():
+		return nil
+	case isStream:
+		return stream.ErrLost
+	}
+	return io.EOF
 }
 
 // forwardShaped forwards a piece of the response body as the injection says.

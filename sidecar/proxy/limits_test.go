@@ -185,14 +185,14 @@ func TestAnErrorNamesTheLimitThatWasExceeded(t *testing.T) {
 		c.write("HTTP/1.1 200 OK\r\n" + strings.Repeat("X: x\r\n", 30) + "\r\n")
 	})
 	sc := newSidecar(t, to(up), limited(func(l *proxy.Limits) {
-		l.Head, l.Fields, l.ResponseFields, l.HeadTimeout = 1<<10, 10, 20, 50*time.Millisecond
+		l.Head, l.Fields, l.ResponseFields, l.HeadTimeout = 1<<10, 10, 20, 500*time.Millisecond
 	}))
 	const begin = "GET / HTTP/1.1\r\nHost: a\r\n"
 	for sent, want := range map[string]string{
 		"GET /" + strings.Repeat("a", 1<<10):       "(limits.head: 1024 bytes)",
 		begin + "X: " + strings.Repeat("a", 1<<10): "(limits.head: 1024 bytes)",
 		begin + strings.Repeat("X: x\r\n", 10):     "(limits.fields: 10)",
-		begin:                                      "timeout after 50ms (limits.head_timeout)",
+		begin:                                      "timeout after 500ms (limits.head_timeout)",
 		getRoot:                                    "(limits.response_fields: 20)",
 	} {
 		if got := dialRaw(t, sc.addr).send(sent).response(); !strings.Contains(got.body, want) {
@@ -215,7 +215,7 @@ func TestAResponseThatDoesNotContinueIsReportedWithItsLimit(t *testing.T) {
 		}
 	})
 	dialRaw(t, sc.addr).send(getRoot)
-	if got := <-details; !strings.HasSuffix(got, "does not continue its response: timeout after 50ms (timeouts.stream_idle)") {
+	if got := <-details; !strings.HasSuffix(got, "stalled during its response: timeout after 50ms (timeouts.stream_idle)") {
 		t.Error(got)
 	}
 }

@@ -42,14 +42,16 @@ func (s *Server) linger(c *stream.Conn, uploading bool) {
 // skipBody discards the rest of a request body whose response is complete. A client that
 // has sent its whole body may reuse the connection, so closing it could lose the next
 // request. It reports false if the rest does not arrive in time.
-func (r *Request) skipBody() bool {
+func (r *Request) skipBody() bool { return r.skipBodyWith(newPatience(r.conn, true)) }
+
+func (r *Request) skipBodyWith(p patience) bool {
 	s, c := r.server, r.conn
 	defer s.lingering.Add(-1)
 	if s.lingering.Add(1) > maxLingering {
 		return false
 	}
-	for p := newPatience(c, true); !r.body.Done(); {
-		_, n, err := r.body.Next(c.Bytes())
+	for !r.body.Done() {
+		_, n, err := r.nextBody()
 		if err != nil {
 			return false
 		}

@@ -26,6 +26,7 @@ type Mirror struct {
 type Copied struct {
 	Result       CopyResult
 	ID           string // of the request
+	UID          uint64 // see Request.UID
 	Method, Path string
 	Status       int   // that the client got
 	Mirrored     int   // that the mirror responded; 0 for none
@@ -79,6 +80,7 @@ func (x *exchange) forwardMirrored() error {
 	}
 	err := x.forwardResponse()
 	if !arrived {
+		x.upload.stop() // it still runs if the response broke off
 		x.mirror(x.decision.Mirror)
 	}
 	return err
@@ -86,7 +88,7 @@ func (x *exchange) forwardMirrored() error {
 
 // mirror sends a copy of the request in a task of its own, unless too many others are in progress.
 func (x *exchange) mirror(to *Mirror) {
-	done := Copied{Result: NotCopied, ID: string(x.requestID()), Method: x.Method(), Path: x.Path(), Status: x.resp.Status}
+	done := Copied{Result: NotCopied, ID: string(x.requestID()), UID: x.UID(), Method: x.Method(), Path: x.ShownPath(), Status: x.resp.Status}
 	if !x.replayable || !x.requestSent || len(x.upgrade) > 0 || to.Cluster == x.decision.Cluster {
 		to.OnDone(done)
 		return

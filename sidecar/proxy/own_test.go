@@ -46,7 +46,7 @@ func TestEveryAnswerOfOurOwnHasAProxyStatus(t *testing.T) {
 		anything = "GET / HTTP/1.1\r\nHost: a\r\n"
 	)
 	alone := func(*testing.T) []option {
-		return []option{limited(func(l *proxy.Limits) { l.HeadTimeout, l.Head, l.Fields = 100*time.Millisecond, 4<<10, 20 })}
+		return []option{limited(func(l *proxy.Limits) { l.HeadTimeout, l.Head, l.Fields = 500*time.Millisecond, 4<<10, 20 })}
 	}
 	for name, row := range map[string]struct {
 		sidecar func(*testing.T) []option

@@ -48,7 +48,7 @@ func newPlayback(r *cassette.Response, toHead bool) (*playback, error) {
 	if len(body) > 0 {
 		*last = appendBody(*last, body, kind)
 	}
-	if !chunked {
+	if !chunked || r.Truncated {
 		return p, nil
 	}
 	*last = append(*last, "0\r\n"...)
@@ -91,7 +91,9 @@ func (p *playback) Receive(to []byte) (int, error) {
 	return n, nil
 }
 
-var errPlayback = errors.New("a recorded response takes no request")
+var errRecordedBreak = errors.New("the service aborted this response when it was recorded")
+
+var errPlayback = errors.New("cannot write a request to a recorded response")
 
 // Send implements stream.Carrier.
 func (*playback) Send([]byte) (int, error) { return 0, errPlayback }

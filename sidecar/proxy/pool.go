@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"outrider/sidecar/cluster"
-	"outrider/sidecar/http2"
 	"outrider/sidecar/stream"
 )
 
@@ -53,15 +52,17 @@ type pool struct {
 	keepsIdle  atomic.Bool   // a connection of this generation has stayed open for minIdle
 	avoidUntil atomic.Int64  // until then the backend may be stopping, on the loop's clock in nanoseconds
 
+	sessions  sessionPool
+	protocols protocols
+
 	deviations atomic.Uint32 // http1.Deviations that were logged for this backend
 
-	mu       sync.Mutex // guards the fields below
-	idle     []idleConn
-	sessions []session
-	maxAge   time.Duration // as of the last put
-	lastEnd  time.Duration // when the backend closed an idle connection, on the loop's clock
-	lastUse  time.Duration // when that connection had become idle
-	closed   bool
+	mu      sync.Mutex // guards the fields below
+	idle    []idleConn
+	maxAge  time.Duration // as of the last put
+	lastEnd time.Duration // when the backend closed an idle connection, on the loop's clock
+	lastUse time.Duration // when that connection had become idle
+	closed  bool
 }
 
 type idleConn struct {
@@ -70,14 +71,6 @@ type idleConn struct {
 	proxyHeader string        // PROXY protocol header sent first; the connection serves only clients with the same one
 	generation  uint32        // of the pool when it was made
 	idleSince   time.Duration // on the loop's clock
-}
-
-// session is an HTTP/2 connection. It accepts further requests while others are active, so
-// it is never idle in the sense of this pool.
-type session struct {
-	*http2.Session
-	tls        *tls.Config
-	generation uint32 // of the pool when it was made
 }
 
 func newPool(onStopping func()) *pool {
@@ -119,37 +112,6 @@ func (p *pool) take(client *stream.Conn, policy *cluster.Policy, proxyHeader str
 			c.conn.Close()
 		}
 	}
-}
-
-// openStream opens a stream for x on an HTTP/2 connection that was made with the policy's TLS
-// configuration. It reports false if there is none.
-func (p *pool) openStream(x *forwarding) (s session, ok bool) {
-	policy := x.policy
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.sessions = slices.DeleteFunc(p.sessions, func(s session) bool {
-		if s.tls != policy.TLS {
-			s.Retire()
-		}
-		return s.tls != policy.TLS || s.Ended()
-	})
-	for _, s := range p.sessions {
-		if x.openStream(s.Session) {
-			return s, true
-		}
-	}
-	return session{}, false
-}
-
-// addSession keeps an HTTP/2 connection for further requests.
-func (p *pool) addSession(s session) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.closed {
-		s.Retire() // closes once its current stream has ended
-		return
-	}
-	p.sessions = append(p.sessions, s)
 }
 
 func (p *pool) pop(proxyHeader string, once bool, now time.Duration) (c idleConn, ok bool) {
@@ -230,19 +192,13 @@ func (p *pool) noteEnd(c idleConn, now time.Duration) {
 // replace makes further requests use new connections instead of those up to a generation.
 func (p *pool) replace(generation uint32) {
 	p.generation.CompareAndSwap(generation, generation+1)
+	p.sessions.retire(func(s session) bool { return s.generation <= generation })
 	p.mu.Lock()
 	var idle []idleConn
 	p.idle = slices.DeleteFunc(p.idle, func(c idleConn) bool {
 		old := c.generation <= generation
 		if old {
 			idle = append(idle, c)
-		}
-		return old
-	})
-	p.sessions = slices.DeleteFunc(p.sessions, func(s session) bool {
-		old := s.generation <= generation
-		if old {
-			s.Retire()
 		}
 		return old
 	})
@@ -266,21 +222,19 @@ func (p *pool) expire(now time.Duration) {
 	}
 	old := slices.Clone(p.idle[:n])
 	p.idle = slices.Delete(p.idle, 0, n)
-	p.sessions = slices.DeleteFunc(p.sessions, func(s session) bool { return s.Ended() })
 	p.mu.Unlock()
+	p.sessions.retire(session.Ended)
 	closeAll(old)
 }
 
 // close closes the idle connections, and later each one that is returned.
 func (p *pool) close() {
 	p.mu.Lock()
-	idle, sessions := p.idle, p.sessions
-	p.idle, p.sessions, p.closed = nil, nil, true
+	idle := p.idle
+	p.idle, p.closed = nil, true
 	p.mu.Unlock()
 	closeAll(idle)
-	for _, s := range sessions {
-		s.Retire()
-	}
+	p.sessions.close()
 }
 
 func closeAll(idle []idleConn) {

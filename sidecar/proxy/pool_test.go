@@ -223,6 +223,7 @@ func untilSteady(t testing.TB, n *atomic.Int64) {
 const capacityProbe = 16 << 20
 
 func TestAConnectionIsClosedWhenItWasIdleForLong(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, answers(ok))
 	sc := newSidecar(t, to(up), policy(func(p *cluster.Policy) { p.UpstreamIdle = 100 * time.Millisecond }))
 	expectOK(t, sc.ask(t, getRoot))

@@ -72,7 +72,7 @@ func (c *client) acceptProxyHeader(header *proxyproto.Header) stream.Next {
 func (c *client) reject(reason string) stream.Next {
 	c.server.counts.proxyProtocolRefused.Add(1)
 	c.server.clientWarnings.Warn("proxy_protocol "+c.ip, logrus.Fields{"client": c.ip, "listener": c.listener.Settings().Name, "reason": reason},
-		"a connection to a listener with proxy_protocol is refused")
+		"a connection to a listener with proxy_protocol was refused")
 	c.conn.Close()
 	c.Gone()
 	return stream.Done

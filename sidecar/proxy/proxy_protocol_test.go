@@ -9,6 +9,7 @@ import (
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/proxy"
 	"outrider/sidecar/proxyproto"
+	"outrider/sidecar/stream"
 	"outrider/sidecar/summary"
 )
 
@@ -26,6 +27,7 @@ const (
 )
 
 func TestTheClientsAddressComesFromTheProxyProtocolHeader(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct{ header, ip string }{
 		"1":           {proxyHeader1, "192.0.2.1"},
 		"1 of IPv6":   {"PROXY TCP6 2001:db8::1 ::1 1 2\r\n", "2001:db8::1"},
@@ -34,6 +36,7 @@ func TestTheClientsAddressComesFromTheProxyProtocolHeader(t *testing.T) {
 		"2, local":    {local, "127.0.0.1"},
 		"2, datagram": {strings.Replace(proxyHeader2, "\x21\x11", "\x21\x12", 1), "127.0.0.1"},
 	} {
+		var loop *stream.Loop
 		for pace, send := range map[string]func(*client, string){
 			"at once": func(c *client, s string) { c.send(s) },
 			"in two":  func(c *client, s string) { c.send(s[:len(row.header)]).send(s[len(row.header):]) },
@@ -44,13 +47,16 @@ func TestTheClientsAddressComesFromTheProxyProtocolHeader(t *testing.T) {
 			},
 			"after a moment": func(c *client, s string) {
 				c.send(s[:9])
-				<-time.After(150 * time.Millisecond) // longer than a task waits before it returns the connection to the poller
+				// On the loop's own clock: a task returns the connection to the poller before that.
+				sent := loop.Now()
+				until(c.t, "the loop to give up waiting", func() bool { return loop.Now() > sent+150*time.Millisecond })
 				c.send(s[9:])
 			},
 		} {
 			t.Run(name+" "+pace, func(t *testing.T) {
 				app, seen := newUpstream(t, answers(ok)), make(chan string, 2)
 				s := newSidecar(t, to(app), expectsProxyHeader, trusting, func(s *setup) {
+					loop = s.options.Loop
 					s.settings.OnDone = func(r *proxy.Request, s *summary.Request) { seen <- s.Client + " " + r.IP() }
 				})
 				c := dialRaw(t, s.addr)
@@ -83,6 +89,7 @@ func TestTrustDependsOnTheAddressInTheProxyProtocolHeader(t *testing.T) {
 }
 
 func TestConnectionsWithoutAProxyProtocolHeaderAreRefusedAndLoggedOnce(t *testing.T) {
+	t.Parallel()
 	short := func(s *setup) { s.settings.Limits.HeadTimeout = 100 * time.Millisecond }
 	for name, row := range map[string]struct {
 		says    string

@@ -32,8 +32,10 @@ func (x *exchange) react(err error) bool {
 	x.server.counts.reactions.add(status, true)
 	if err == nil {
 		x.recordFailed(x.up.backend, fmt.Errorf("%w, for which the router has another decision", statusError(status)))
+		x.recordAhead()
 		x.discardResponse()
 	}
+	x.interruptRecording(summary.ByProxy, "the router has made another decision")
 	x.beginAgain()
 	left := x.decision.Cluster
 	x.summary.Left = left.Name()
@@ -92,7 +94,7 @@ func (x *exchange) beginAgain() {
 	x.resp.Reset()
 	x.forgetTried()
 	x.up, x.staleBackend, x.retries, x.deadline, x.timeout, x.session = upstream{}, nil, 0, 0, 0, stickySession{}
-	x.tape = tape{}
+	x.tape, x.resends, x.rejected = tape{}, 0, false
 	x.requestSent, x.summary.Phase = false, summary.Connecting
 	x.sentHead = bytes.Index(x.replay, []byte("\r\n\r\n")) + len("\r\n\r\n")
 }
@@ -108,67 +110,6 @@ func (x *forwarding) replaceHead() {
 	x.out = x.appendRequestHead(x.out[:0])
 	x.replay = slices.Replace(x.replay, 0, x.sentHead, x.out...)
 	x.out = x.out[:0]
-}
-
-// keepsBody reports whether the decision needs the request body after the response.
-func (x *forwarding) keepsBody() bool { return x.decision.React != nil || x.decision.Mirror != nil }
-
-// savesBody reports whether the rest of the request body is kept, however long a retry may be,
-// because another decision or a copy may follow.
-func (x *forwarding) savesBody() bool {
-	return x.keepsBody() && x.replayable && int64(len(x.replay))+x.body.Left() <= x.longestReplay()
-}
-
-// longestReplay returns the limit for x.replay: a body of Limits.Body bytes in small chunks, and a
-// head.
-func (x *forwarding) longestReplay() int64 {
-	return x.settings.Limits.Body + int64(len(x.head)) + maxReplay
-}
-
-// reserve makes room for n more bytes in x.replay. It reports false if the request gets too long to
-// be sent again.
-func (x *forwarding) reserve(n int) bool {
-	size := int64(len(x.replay) + n)
-	switch {
-	case size <= max(maxReplay, x.reserved):
-		return true
-	case !x.keepsBody() || size > x.longestReplay():
-		return false
-	}
-	size = min(2*size, x.longestReplay())
-	if !x.server.reserveBody(size-x.reserved, x.settings.Limits.Memory/keptShare) {
-		return false
-	}
-	x.reserved = size
-	x.replay = append(make([]byte, 0, size), x.replay...)
-	return true
-}
-
-// keptShare is the part of the memory limit that kept bodies may take, a quarter: slow requests
-// with large bodies must not keep others waiting.
-const keptShare = 4
-
-// reserveBody takes bytes from the memory limit for kept bodies, of which all together may take
-// most.
-func (s *Server) reserveBody(bytes, most int64) bool {
-	return s.reserveShare(&s.keptBodies, bytes, most)
-}
-
-// reserveShare takes bytes from the memory limit for something that may take most of it in total, which
-// taken counts. It reports false if they do not fit. There is no limit if most is 0.
-func (s *Server) reserveShare(taken *atomic.Int64, bytes, most int64) bool {
-	if taken.Add(bytes) <= most || most == 0 {
-		if s.loop.Reserve(bytes) {
-			return true
-		}
-	}
-	taken.Add(-bytes)
-	return false
-}
-
-func (s *Server) releaseShare(taken *atomic.Int64, bytes int64) {
-	taken.Add(-bytes)
-	s.loop.Release(bytes)
 }
 
 // resultName describes a response, or that there was none.

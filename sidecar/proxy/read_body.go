@@ -15,16 +15,23 @@ type readBody struct {
 	content  []byte
 	end      []byte // the last chunk with its trailers, if the body is chunked and complete
 	reserved int64  // part of the memory limit that content takes
+	err      error  // why reading failed; the body cannot be forwarded then
 }
 
 // ReadBody reads the request body until it is complete, or until more returns false for the part
-// that has arrived. The rest follows when the request is forwarded. Only Route may call it. It blocks while
-// the client sends, which does not count for Router.Limit.
+// that has arrived. The rest follows when the request is forwarded. Only Route and Overdue may call it.
+// It blocks while the client sends, which does not count for Router.Limit.
 func (r *Request) ReadBody(more func(part []byte) bool) (body []byte, complete bool, err error) {
+	if r.early.err != nil {
+		return nil, false, r.early.err
+	}
 	if r.body.Done() || len(r.early.content) > 0 && !more(r.early.content) {
 		return r.early.content, r.body.Done(), nil
 	}
-	err = r.Wait(func() error { return r.readEarly(more) })
+	err = r.Wait(func() error {
+		r.early.err = r.readEarly(more)
+		return r.early.err
+	})
 	return r.early.content, r.body.Done(), err
 }
 
@@ -32,14 +39,14 @@ func (r *Request) ReadBody(more func(part []byte) bool) (body []byte, complete b
 // Route has to end after an error.
 func (r *Request) Wait(f func() error) error {
 	began, limited := r.server.clock(), r.ticket.slot != nil
-	if limited && !r.inTime() {
+	if !r.inTime() {
 		return stream.ErrStopped
 	}
 	r.BeforeLongCall()
 	err := f()
 	r.waited += r.server.clock() - began
 	if limited && !r.renewTicket() {
-		return &Fault{Status: http.StatusServiceUnavailable, Type: "proxy_internal_error", Detail: "too many calls of the router are stuck", RetryAfter: true}
+		return &Fault{Status: http.StatusServiceUnavailable, Type: "proxy_internal_error", Detail: "too many router calls are stuck", RetryAfter: true}
 	}
 	return err
 }
@@ -66,22 +73,23 @@ func (r *Request) MaxBody() int64 { return r.settings.Limits.Body }
 func (r *Request) readEarly(more func(part []byte) bool) error {
 	r.conn.SetReadLimit(r.settings.Limits.HeadTimeout)
 	for !r.body.Done() {
-		data, n, err := r.body.Next(r.conn.Bytes())
+		data, n, err := r.nextBody()
 		if err != nil {
 			return invalidBody(err)
 		}
-		if err := r.keepEarly(data, more); err != nil {
-			return err
-		}
+		kept := r.keepEarly(data)
 		if r.body.Done() && r.req.Body().Kind == http1.Chunked {
-			announced := r.announcedTrailers()
-			r.early.end = appendLastChunk(nil, r.body.Trailer, func(name []byte) bool { return listContains(announced, name) }, r.conn.Bytes())
+			r.early.end = r.appendRequestEnd(nil)
 		}
 		r.conn.Advance(n)
 		r.summary.Received += int64(n)
 		switch {
+		case !kept:
+			return outOfBuffers()
 		case len(data) > 0 && !more(r.early.content):
 			return nil
+		case int64(len(r.early.content)) > r.MaxBody():
+			return bodyTooLarge(r.MaxBody())
 		case n > 0:
 			continue
 		}
@@ -96,23 +104,26 @@ func (r *Request) readEarly(more func(part []byte) bool) error {
 	return nil
 }
 
-// keepEarly appends a piece of the body. A body that is too large is refused, unless more says that
-// nothing more is needed of it.
-func (r *Request) keepEarly(data []byte, more func([]byte) bool) error {
+// keepEarly appends a piece of the body. It reports false if that exceeds the memory limit.
+func (r *Request) keepEarly(data []byte) bool {
 	size := int64(len(r.early.content) + len(data))
 	if size > r.early.reserved {
 		grown := max(2*size, stream.SmallBuffer)
+		if framing := r.req.Body(); framing.Kind == http1.Length {
+			grown = min(grown, framing.Length)
+		}
 		if !r.server.reserveBody(grown-r.early.reserved, r.settings.Limits.Memory/keptShare) {
-			return &Fault{Status: http.StatusServiceUnavailable, Type: "proxy_internal_response", Detail: tooMany, RetryAfter: true}
+			return false
 		}
 		r.early.reserved = grown
 		r.early.content = append(make([]byte, 0, grown), r.early.content...)
 	}
 	r.early.content = append(r.early.content, data...)
-	if declared := r.req.Body().Length; max(size, declared) > r.settings.Limits.Body && more(r.early.content) {
-		return bodyTooLarge(r.settings.Limits.Body)
-	}
-	return nil
+	return true
+}
+
+func outOfBuffers() *Fault {
+	return &Fault{Status: http.StatusServiceUnavailable, Type: "proxy_internal_response", Detail: tooMany, RetryAfter: true}
 }
 
 // invite sends a 100 Continue to a client that waits for one.
@@ -135,7 +146,7 @@ func invalidBody(err error) error {
 func bodyTooLarge(limit int64) *Fault {
 	return &Fault{
 		Status: http.StatusRequestEntityTooLarge, Type: "http_request_error", CloseClient: true,
-		Detail: fmt.Sprintf("the script needs the request body, which is larger than %d bytes (script.body)", limit),
+		Detail: fmt.Sprintf("the request body is larger than %d bytes (script.body)", limit),
 	}
 }
 
@@ -151,6 +162,6 @@ func (x *forwarding) appendEarly() {
 	if len(x.early.content) > 0 {
 		x.replay = appendBody(x.replay, x.early.content, x.req.Body().Kind)
 	}
-	x.replay = append(x.replay, x.early.end...)
+	x.replay = x.appendUnedited(x.replay, x.early.end)
 	x.reserved, x.early = x.early.reserved, readBody{}
 }

@@ -14,7 +14,7 @@ import (
 
 // errHeadUnfinished means that the rest of a head is slow to arrive. The exchange is
 // released meanwhile; the next one parses the head from its start.
-var errHeadUnfinished = errors.New("the head of the request is incomplete")
+var errHeadUnfinished = errors.New("the request head is incomplete")
 
 // errHTTP2 means that the client speaks HTTP/2 with prior knowledge (RFC 9113, 3.3).
 var errHTTP2 = errors.New("the client speaks HTTP/2")

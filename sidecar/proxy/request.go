@@ -2,12 +2,14 @@ package proxy
 
 import (
 	"bytes"
+	"encoding/binary"
 	"math/rand/v2"
 	"net/netip"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"outrider/sidecar/http1"
@@ -43,15 +45,17 @@ type Request struct {
 	abandoned bool      // the watchdog took the exchange away from its Route call
 	watched   *exchange // that the ticket is for
 	early     readBody
-	waited    time.Duration // by the router, for inputs
-	memo      any           // of the router
+	waited    time.Duration       // by the router, for inputs
+	parsed    int64               // see ReserveParsed
+	memo      atomic.Pointer[any] // of the router, which may still run when the watchdog copies it
 
 	halfClosed bool // the client has sent its FIN
 
 	summary summary.Request // every step adds to it; complete after summarise
 	started time.Duration   // on the server's clock; set only if the request is observed
 	steps   steps
-	span    Span // nil if the request is not traced
+	span    Span    // nil if the request is not traced
+	capture Capture // nil without Settings.Capture
 }
 
 // reset returns borrowed buffers.
@@ -61,8 +65,10 @@ func (r *Request) reset() {
 	r.req.Reset()
 	r.client, r.conn, r.head, r.headBuf, r.upgrade = nil, nil, nil, nil, nil
 	r.settings, r.listener, r.trusted, r.halfClosed = nil, nil, false, false
-	r.hops, r.span, r.steps, r.waited = hops{}, nil, steps{}, 0
-	r.memo = nil
+	r.hops, r.span, r.capture, r.steps, r.waited = hops{}, nil, nil, steps{}, 0
+	if r.memo.Load() != nil {
+		r.memo.Store(nil)
+	}
 	failed := r.summary.Failed
 	clear(failed)
 	r.summary = summary.Request{Failed: failed[:0]}
@@ -193,6 +199,13 @@ func (r *Request) ID() string { return string(r.requestID()) }
 
 // AppendID appends the request id, without allocating a string.
 func (r *Request) AppendID(to []byte) []byte { return append(to, r.requestID()...) }
+
+// UID returns a random number that distinguishes the request from others with the same id. It derives
+// from the generated id, which every request has.
+func (r *Request) UID() uint64 {
+	const odd = 0x9e3779b97f4a7c15 // spreads the first half over all bits
+	return binary.LittleEndian.Uint64(r.id[:8])*odd + binary.LittleEndian.Uint64(r.id[8:])
+}
 
 // Listener returns the name of the listener that accepted the connection.
 func (r *Request) Listener() string { return r.listener.Name }
@@ -344,9 +357,10 @@ func (r *Request) acceptsTrailers() bool {
 // (https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md). gRPC-Web, which
 // works over HTTP/1.1, does not count.
 func (r *Request) isGRPC() bool {
-	if r.client == nil || r.client.stream == nil {
-		return false
-	}
+	return r.client != nil && r.client.stream != nil && r.hasGRPCType()
+}
+
+func (r *Request) hasGRPCType() bool {
 	for _, f := range r.req.Fields {
 		if f.ID == http1.Other && equalFold(f.Name.Of(r.head), "content-type") {
 			rest, is := bytes.CutPrefix(f.Value.Of(r.head), []byte("application/grpc"))

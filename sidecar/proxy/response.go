@@ -20,6 +20,9 @@ const clientWriteLimit = 30 * time.Second
 // forwardResponse sends the response to the client: head, body, trailers.
 func (x *exchange) forwardResponse() error {
 	framing := x.resp.Body()
+	if x.client.stream != nil && x.up.stream != nil {
+		x.joinStreams()
+	}
 	x.respFrame = x.clientFraming(framing)
 	persistent := x.keepsClient()
 	x.out = x.appendResponseHead(x.out[:0], x.respFrame)
@@ -36,17 +39,11 @@ func (x *exchange) forwardResponse() error {
 		x.trailerNames = appendAnnounced(x.trailerNames, &x.resp.Head, x.responseHead())
 		x.hopByHopNames = appendNominated(x.hopByHopNames, &x.resp.Head, x.responseHead())
 	}
-	x.respBody.StartLenient(framing)
-	if x.tape.recording != nil {
-		x.recordHead(framing)
-	}
+	x.startResponseBody()
 	x.up.conn.Advance(x.resp.Size)
 	x.up.conn.SetReadLimit(x.policy.StreamIdle)
 	x.conn.SetWriteLimit(x.policy.StreamIdle)
 	if err := x.forwardBody(); err != nil {
-		if x.tape.recording != nil {
-			x.interruptRecording(err)
-		}
 		return err
 	}
 	uploaded := x.finishUpload()
@@ -58,6 +55,16 @@ func (x *exchange) forwardResponse() error {
 		x.ending = x.closeMode()
 	}
 	return nil
+}
+
+// startResponseBody prepares to read the body after the response head.
+func (x *exchange) startResponseBody() {
+	framing := x.resp.Body()
+	x.respBody.StartLenient(framing)
+	x.respBody.AllowTrailer(x.settings.Limits.responseHead().Head)
+	if x.tape.recording != nil {
+		x.recordHead(framing)
+	}
 }
 
 // closeMode returns how to close a connection after its last response. If the client has
@@ -268,6 +275,8 @@ func (x *exchange) bodyReadResult(err error) error {
 			x.endChunks(nil)
 		}
 		return nil
+	case x.tape.found != nil:
+		return unplayable(errRecordedBreak)
 	}
 	return x.bodyTruncated(err)
 }
@@ -293,6 +302,7 @@ func (x *forwarding) releaseUpstream(uploaded bool) {
 		return
 	}
 	up.backend.Release(up.responded)
+	up.reusable = true
 	if up.stream != nil || !uploaded || !x.resp.Persistent() || len(up.conn.Bytes()) > 0 || x.respUntilClose() || x.resp.ForbiddenBody() || up.framingInDoubt {
 		up.close(x.server)
 		return
@@ -342,7 +352,7 @@ func (x *forwarding) appendRespond(dst []byte, r *Respond, persistent bool) ([]b
 	dst = x.appendStatusLine(dst, r.Status, reasonPhrase(r.Status))
 	for _, f := range r.Header {
 		if http1.HopByHop(f[0]) {
-			return dst, fmt.Errorf("field %s belongs to the connection, not to the response", f[0])
+			return dst, fmt.Errorf("field %s is connection-specific and cannot be set on a response", f[0])
 		}
 		var err error
 		if dst, err = http1.AppendField(dst, f[0], f[1]); err != nil {

@@ -73,18 +73,19 @@ func (x *forwarding) readMore() error {
 // fillHead waits for more of the response head.
 func (x *forwarding) fillHead() error {
 	limit := x.headLimit()
-	for undeliverable := 0; !x.up.delivered && limit > deliveryInterval; limit -= deliveryInterval {
+	for undeliverable := 0; (!x.up.delivered || x.mayReportWait()) && limit > deliveryInterval; limit -= deliveryInterval {
 		x.up.conn.SetReadLimit(deliveryInterval)
 		err := x.up.conn.Fill(stream.BodyBuffer, x.clientToWatch())
 		if err != stream.ErrTimeout { //nolint:errorlint // never wrapped
 			return err
 		}
+		x.reportBackendWait()
 		if x.checkDelivery() != stream.Undeliverable {
 			undeliverable = 0
 			continue
 		}
 		if undeliverable++; undeliverable == maxUndeliverable {
-			if x.up.session != nil {
+			if x.up.stream != nil {
 				x.up.session.Close()
 			}
 			return errUndeliverable
@@ -132,9 +133,10 @@ func (x *forwarding) waitsForContinue() bool {
 }
 
 // clientToWatch returns the client connection if its loss should end a wait for the
-// backend; nil while an upload reads from it.
+// backend; nil while an upload reads from it. A stream of HTTP/2 is watched even then, since its
+// reset overtakes the data that the backend does not take.
 func (x *forwarding) clientToWatch() *stream.Conn {
-	if x.halfClosed || x.upload.running {
+	if x.halfClosed || x.upload.running && x.client.stream == nil {
 		return nil
 	}
 	return x.waitingClient()

@@ -17,6 +17,13 @@ import (
 // with a reserved place, and whether that needs a new connection. nil ends the exchange:
 // with err, or with the response of b if err is nil.
 func (x *forwarding) afterFailure(b *cluster.Backend, f failure, cause error) (next *cluster.Backend, fresh bool, err error) {
+	if f.handling().action == resend {
+		if next, fresh = x.resend(b, f); next != nil {
+			x.beginRetry(b, f, cause)
+			return next, fresh, nil
+		}
+		f.mayResend = false
+	}
 	f.noRetriesLeft = x.retries >= x.policy.Retries || x.timedOut()
 	next, fresh = x.nextBackend(b, f.handling().action)
 	switch {
@@ -94,6 +101,9 @@ func (x *forwarding) lastFailure(b *cluster.Backend, f failure, err error) error
 	case forwardAnyway:
 		return nil
 	case endExchange:
+		if x.requestSent {
+			b.Counters().Unanswered.Add(1)
+		}
 		return err
 	}
 	x.recordFailed(b, err)
@@ -103,8 +113,8 @@ func (x *forwarding) lastFailure(b *cluster.Backend, f failure, err error) error
 		return err
 	}
 	x.server.warnings.Warn("retry budget "+b.ClusterName(), logrus.Fields{"cluster": b.ClusterName(), "backend": b.String(), logrus.ErrorKey: err},
-		"the retry budget of a cluster is used up: failures go to the clients")
-	fault.Detail += "; the retry budget of cluster " + b.ClusterName() + " is used up"
+		"a cluster's retry budget is exhausted; failures are passed on to clients")
+	fault.Detail += "; the retry budget of cluster " + b.ClusterName() + " is exhausted"
 	return fault
 }
 

@@ -134,6 +134,7 @@ func once(end func(c *far)) script {
 }
 
 func TestAConnectionThatWentStaleIsReplacedWhereThatDoesNoHarm(t *testing.T) {
+	t.Parallel()
 	ends := map[string]func(*far){
 		"FIN": func(c *far) { c.close() },
 		"RST": func(c *far) { c.reset() },
@@ -296,6 +297,7 @@ func TestAStreamedBodyThatIsStillWholeIsSentAgain(t *testing.T) {
 }
 
 func TestASilentBackendIsAGatewayTimeoutAndEvidence(t *testing.T) {
+	t.Parallel()
 	told := new(failures)
 	up := newUpstream(t, func(c *far) { _ = c.awaitClose() })
 	sc := newSidecar(t, to(up), retries(3), told.option(), policy(func(p *cluster.Policy) { p.Response = 100 * time.Millisecond }))

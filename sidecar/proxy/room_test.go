@@ -9,6 +9,7 @@ import (
 
 // The smallest memory limit still admits 16 requests.
 func TestRequestsBeyondTheMemoryWaitAndThenGetA503(t *testing.T) {
+	t.Parallel()
 	letGo := make(chan struct{})
 	u := newUpstream(t, func(c *far) {
 		for c.request() != nil {

@@ -50,7 +50,7 @@ func (x *exchange) route() bool {
 	}
 	t, ok := x.server.watchdog.issue(x, x.server.loop.Now()+limit)
 	if !ok {
-		x.decision = router.Overdue(&x.Request)
+		x.decision = x.callOverdue(router)
 		return true
 	}
 	x.ticket, x.watched = t, x
@@ -74,6 +74,7 @@ func (r *Request) inTime() bool {
 
 func (r *Request) callRouter(router Router) (d Decision) {
 	defer func() {
+		r.ReleaseParsed()
 		if p := recover(); p != nil {
 			r.server.panics.Add(1)
 			r.server.options.Log.WithFields(logrus.Fields{"panic": p, "stack": string(debug.Stack())}).
@@ -83,6 +84,11 @@ func (r *Request) callRouter(router Router) (d Decision) {
 		}
 	}()
 	return router.Route(r)
+}
+
+func (r *Request) callOverdue(router Router) Decision {
+	defer r.ReleaseParsed()
+	return router.Overdue(r)
 }
 
 // resumeWithoutRouter continues the exchange in a new task while the router still blocks
@@ -109,11 +115,11 @@ func (x *routed) copyFrom(stuck *exchange) {
 		panic(fmt.Sprintf("cannot parse a request head a second time: %v", err))
 	}
 	x.body, x.req.ExpectContinue = stuck.body, stuck.req.ExpectContinue
-	x.memo = stuck.memo
-	x.early.content, x.early.end = stuck.early.content, stuck.early.end
-	x.id, x.hops = stuck.id, stuck.hops
+	x.memo.Store(stuck.memo.Load())
+	x.early = stuck.early // with its part of the memory limit: the stuck exchange is never reset
+	x.id, x.hops, x.capture = stuck.id, stuck.hops, stuck.capture
 	x.span, x.summary.TraceID = stuck.span, stuck.summary.TraceID
-	x.decision = stuck.router.Overdue(&x.Request)
+	x.decision = x.callOverdue(stuck.router)
 }
 
 // Router decides where requests go.
@@ -126,7 +132,8 @@ type Router interface {
 	// means that Route never blocks and needs no watchdog.
 	Limit() time.Duration
 	// Overdue returns the decision for a request whose Route has exceeded the limit. The
-	// request is valid until Overdue returns, which must not take much longer than Limit.
+	// request is valid until Overdue returns, which may wait for inputs as Route does, and
+	// must limit its own time.
 	Overdue(*Request) Decision
 }
 
@@ -147,7 +154,7 @@ type Decision struct {
 
 	// The fields below apply only with a Cluster.
 	RequestHeaders  []HeaderEdit // for the request to the backend, applied after the proxy's own changes
-	ResponseHeaders []HeaderEdit // for the response to the client
+	ResponseHeaders []HeaderEdit // for the response to the client, also that of a fault
 	Path            string       // request target for the backend: "/x", or "/x?y=1" to replace the query too; empty: as received
 	HashKey         string       // requests with the same key go to the same backend; empty: the balancer decides
 
@@ -159,7 +166,8 @@ type Decision struct {
 	React func(status int) *Decision
 }
 
-// HeaderEdit replaces all fields of that name; nil Values removes them. On a response,
+// HeaderEdit replaces all fields of that name, also with underscores in place of its hyphens;
+// nil Values removes them. On a response,
 // Set-Cookie is added to the backend's own. Names and values are valid for a message. A
 // router cannot change framing and hop-by-hop fields or Via, nor remove Host.
 type HeaderEdit = struct {

@@ -30,6 +30,6 @@ func (x *routed) endSelfCall() {
 func endlessCalls(name string) *Fault {
 	return &Fault{
 		Status: http.StatusLoopDetected, Type: "proxy_loop_detected",
-		Detail: fmt.Sprintf("the app calls itself: %d of its requests to cluster %s are in progress, and each seems to cause another one; the script should send them elsewhere", maxSelfCalls, name),
+		Detail: fmt.Sprintf("the app is calling itself: %d of its requests to cluster %s are in progress, and each seems to cause another one; the script should send them elsewhere", maxSelfCalls, name),
 	}
 }

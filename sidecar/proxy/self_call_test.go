@@ -64,7 +64,7 @@ func TestAnAppThatCallsItselfWithoutEndIsStopped(t *testing.T) {
 	for range 2 { // the second time shows that finished calls do not count
 		app.requests.Store(0)
 		a := s.ask(t, "GET /endless HTTP/1.1\r\nHost: x\r\n\r\n")
-		if a.StatusCode != http.StatusLoopDetected || !strings.Contains(a.body, "the app calls itself") {
+		if a.StatusCode != http.StatusLoopDetected || !strings.Contains(a.body, "the app is calling itself") {
 			t.Errorf("%s: %s", a.Status, a.body)
 		}
 		if n := app.requests.Load(); n != 64 {

@@ -68,11 +68,13 @@ type Server struct {
 	held       atomic.Int64 // requests that wait for a backend
 	selfCalls  atomic.Int64 // active requests that return to the program that sent them
 	draining   atomic.Bool
-	keptBodies atomic.Int64 // bytes of request bodies that are kept for another decision
-	lateDials  atomic.Int64 // attempts to connect that no request waits for
-	copies     atomic.Int64 // copies of requests that are being sent, see Mirror
-	copyBytes  atomic.Int64 // that these take of the memory limit
-	asking     atomic.Int64 // the same for questions of routers, see Request.Ask
+	keptBodies atomic.Int64  // bytes of request bodies that are kept for another decision
+	lateDials  atomic.Int64  // attempts to connect that no request waits for
+	copies     atomic.Int64  // copies of requests that are being sent, see Mirror
+	copyBytes  atomic.Int64  // that these take of the memory limit
+	asking     atomic.Int64  // the same for questions of routers, see Request.Ask
+	replays    [64]sync.Pool // buffers for kept bodies, by the binary logarithm of their size
+	parsed     parsedMemory
 	panics     atomic.Uint64
 	counts     counts
 }
@@ -132,6 +134,9 @@ func (s *Server) Held() int { return int(s.held.Load()) }
 
 // Active returns the number of active exchanges, including tunnels.
 func (s *Server) Active() int { return int(s.active.Load()) }
+
+// Buffered returns the bytes that buffers and reservations take of the memory limit.
+func (s *Server) Buffered() int64 { return s.loop.Buffers().Lent() }
 
 // Serve accepts connections from ln and routes their requests by l, until StopAccepting or
 // Close. It takes ownership of ln.

@@ -34,6 +34,16 @@ type Settings struct {
 	// OnDone is called after each exchange, on its task, and must not block. The request and
 	// its summary are valid until it returns. Without OnDone and Trace nothing is measured.
 	OnDone func(*Request, *summary.Request)
+	// OnWait is called when a request has waited for a second, and returns the function that is called
+	// when the wait ends; it has succeeded if a backend responded with a status below 500, or became
+	// usable. Neither may block. Optional.
+	OnWait func(summary.Wait) (ended func(succeeded bool))
+	// CheckPaths are the paths of health checks, see Request.IsHealthCheck.
+	CheckPaths []string
+	// Hide returns a path, a query with its "?", or both, without secrets, for summaries and logs. Optional.
+	Hide func(target string) string
+	// Capture is called for each valid request before it is routed, and must not block; optional.
+	Capture func(*Request) Capture
 	// Steps measures the duration of each step for OnDone and Trace.
 	Steps bool
 
@@ -62,6 +72,7 @@ type Limits struct {
 	ClientIdle     time.Duration // between two exchanges
 	HalfClose      time.Duration // from the client's FIN to the start of the response
 	HalfClosePause time.Duration // of a response that has begun, after the client's FIN
+	Streams        int           // at a time on a new HTTP/2 connection of a client; 0: 100
 	Body           int64         // bytes of a request body that are kept for another decision, see Decision.React
 }
 
@@ -97,7 +108,8 @@ func withLimit(err error, l http1.Limits, keys string) error {
 func (s *Server) Set(settings *Settings) {
 	s.loop.LimitMemory(settings.Limits.Memory, settings.Limits.HeadTimeout)
 	silent := *settings
-	silent.OnDone, silent.Trace, silent.MayExplain, silent.Steps, silent.ServerTiming = nil, nil, nil, false, false
+	silent.OnDone, silent.Capture, silent.Trace, silent.MayExplain, silent.Steps, silent.ServerTiming = nil, nil, nil, nil, false, false
+	silent.OnWait = nil
 	s.silent.Store(&silent)
 	s.settings.Store(settings)
 }

@@ -25,6 +25,7 @@ func shutDown(t *testing.T, sc *sidecar, grace time.Duration) (over <-chan struc
 }
 
 func TestShutdownClosesIdleConnectionsAtOnce(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, answers(ok))
 	sc := newSidecar(t, to(up))
 	fresh, used := dialRaw(t, sc.addr), dialRaw(t, sc.addr)
@@ -43,6 +44,7 @@ func TestShutdownClosesIdleConnectionsAtOnce(t *testing.T) {
 }
 
 func TestShutdownLetsExchangesEnd(t *testing.T) {
+	t.Parallel()
 	answer := make(chan struct{})
 	up := newWaiting(t, answer)
 	sc := newSidecar(t, to(up))
@@ -84,6 +86,7 @@ func TestDrainAsksClientsToLeaveAndLetsThemComeBack(t *testing.T) {
 // The client may be sending its next request when the shutdown begins. A busy machine may
 // delay it for too long, so there are several attempts.
 func TestShutdownAnswersWhatWasOnItsWay(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, answers(ok))
 	for range 10 {
 		sc := newSidecar(t, to(up))
@@ -113,6 +116,7 @@ func TestShutdownAnswersWhatWasOnItsWay(t *testing.T) {
 }
 
 func TestShutdownLetsABodyEnd(t *testing.T) {
+	t.Parallel()
 	rest := make(chan struct{})
 	up := newUpstream(t, func(c *far) {
 		c.request()
@@ -202,6 +206,7 @@ func TestShutdownCutsOffWhatTakesTooLong(t *testing.T) {
 }
 
 func TestShutdownDoesNotWaitForAStuckRoute(t *testing.T) {
+	t.Parallel()
 	router, option := newSticky(t, 20*time.Millisecond)
 	sc := newSidecar(t, option)
 	c := dialRaw(t, sc.addr)

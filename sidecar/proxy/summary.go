@@ -64,11 +64,31 @@ func (r *Request) summariseHead() {
 	h.Method, h.Host = r.req.Method.Of(r.head), r.req.Authority.Of(r.head)
 	h.Query, h.HasQuery = r.req.Query.Of(r.head), r.req.HasQuery
 	if len(r.head) > 0 {
-		h.Path, h.ID = r.path(), r.requestID()
+		h.Path, h.ID, h.UID, h.HealthCheck = r.path(), r.requestID(), r.UID(), r.IsHealthCheck()
+	}
+	if r.settings.Hide != nil {
+		r.hideSecrets(h)
 	}
 	if r.span == nil {
 		h.TraceID = traceID(r.otherField(traceParent))
 	}
+}
+
+func (r *Request) hideSecrets(h *summary.Head) {
+	if shown := r.shown(string(h.Path)); shown != string(h.Path) {
+		h.Path, h.SecretPath = []byte(shown), string(h.Path)
+	}
+	h.Query = []byte(r.shown("?" + string(h.Query))[1:])
+}
+
+// ShownPath returns the path for logs and reports; see Settings.Hide.
+func (r *Request) ShownPath() string { return r.shown(r.Path()) }
+
+func (r *Request) shown(target string) string {
+	if r.settings.Hide == nil {
+		return target
+	}
+	return r.settings.Hide(target)
 }
 
 // protocol returns the client's protocol.

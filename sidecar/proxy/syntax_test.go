@@ -244,8 +244,9 @@ func TestAmbiguousPathsAreRefusedIfConfigured(t *testing.T) {
 }
 
 func TestASlowHeadIsAnsweredWith408AndTheEnd(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, answers(ok))
-	s := newSidecar(t, to(app), func(s *setup) { s.settings.Limits.HeadTimeout = 50 * time.Millisecond })
+	s := newSidecar(t, to(app), func(s *setup) { s.settings.Limits.HeadTimeout = 500 * time.Millisecond })
 	for name, part := range map[string]string{
 		"a byte":                  "G",
 		"a line":                  "GET / HTTP/1.1\r\n",
@@ -267,7 +268,7 @@ func TestASlowHeadIsAnsweredWith408AndTheEnd(t *testing.T) {
 
 // Bytes that keep arriving do not extend the timeout.
 func TestADrippingHeadIsSlow(t *testing.T) {
-	s := newSidecar(t, func(s *setup) { s.settings.Limits.HeadTimeout = 100 * time.Millisecond })
+	s := newSidecar(t, func(s *setup) { s.settings.Limits.HeadTimeout = 500 * time.Millisecond })
 	c := dialRaw(t, s.addr).send("GET / HTTP/1.1\r\nHost: a\r\nX: ")
 	stop := make(chan struct{})
 	dripped := make(chan struct{})
@@ -296,7 +297,7 @@ func TestADrippingHeadIsSlow(t *testing.T) {
 // of a slow request.
 func TestAnEmptyLineIsNotARequest(t *testing.T) {
 	app := newUpstream(t, answers(ok))
-	s := newSidecar(t, to(app), func(s *setup) { s.settings.Limits.HeadTimeout = 50 * time.Millisecond })
+	s := newSidecar(t, to(app), func(s *setup) { s.settings.Limits.HeadTimeout = 500 * time.Millisecond })
 	c := dialRaw(t, s.addr).send(post("Content-Length: 5\r\n", "hello") + "\r\n")
 	if got := c.response(); got.body != "ok" {
 		t.Errorf("got %s", got.Status)
@@ -321,7 +322,7 @@ func TestOurOwnResponsesNameTheSidecarAndTheReason(t *testing.T) {
 		},
 		"a loop": {
 			request: "GET / HTTP/1.1\r\nHost: a\r\nVia: 1.1 sidecar-under-test\r\n\r\n", status: "508 Loop Detected",
-			proxyStatus: `sidecar-under-test; error=proxy_loop_detected; details="this request has passed sidecar-under-test before: a cluster leads back to this sidecar"`,
+			proxyStatus: `sidecar-under-test; error=proxy_loop_detected; details="this request has already passed through sidecar-under-test: a cluster leads back to this sidecar"`,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -100,7 +100,7 @@ func (x *forwarding) beginAttemptSpan(b *cluster.Backend) {
 		a.Scheme = "https"
 	}
 	if parts := bytes.SplitN(x.replay, []byte(" "), 3); len(parts) == 3 { // the request line
-		a.Target = string(parts[1])
+		a.Target = x.shown(string(parts[1]))
 	}
 	name := x.span.BeginAttempt(a)
 	const field = "\r\n" + traceParent + ": "

@@ -1,14 +1,41 @@
 package proxy
 
-import "outrider/sidecar/http1"
+import (
+	"bytes"
+
+	"outrider/sidecar/http1"
+)
 
 // passesTrailer reports whether a trailer field of the response is sent to the client.
-// HTTP/2 needs no announcement of trailers.
+// HTTP/2 needs no announcement of trailers, and the metadata of gRPC may have any name.
 func (x *exchange) passesTrailer(name []byte) bool {
-	if x.client.stream != nil {
-		return !listContains(x.hopByHopNames, name)
+	switch {
+	case x.client.stream == nil:
+		return http1.AllowedInTrailer(name) && listContains(x.trailerNames, name)
+	case listContains(x.hopByHopNames, name):
+		return false
 	}
-	return listContains(x.trailerNames, name)
+	return http1.AllowedInTrailer(name) || x.isGRPC() && !http1.HopByHop(string(name))
+}
+
+// appendRequestEnd appends the last chunk of the request body, which was just read, with the trailer
+// fields for the backend.
+func (r *Request) appendRequestEnd(dst []byte) []byte {
+	announced := r.announcedTrailers()
+	return appendLastChunk(dst, r.body.Trailer, func(name []byte) bool {
+		return http1.AllowedInTrailer(name) && (r.client.stream != nil || r.client.inMemory || listContains(announced, name))
+	}, r.conn.Bytes())
+}
+
+// appendUnedited appends the result of appendRequestEnd without the fields that the router sets or
+// removes: some backends merge trailers into the head. end may begin where dst ends.
+func (x *routed) appendUnedited(dst, end []byte) []byte {
+	for line := range bytes.Lines(end) {
+		if name, _, _ := bytes.Cut(line, []byte(":")); !replaced(x.decision.RequestHeaders, name) {
+			dst = append(dst, line...)
+		}
+	}
+	return dst
 }
 
 // appendNominated appends the values of the Connection fields of a head, each followed
@@ -23,13 +50,12 @@ func appendNominated(dst []byte, h *http1.Head, buf []byte) []byte {
 }
 
 // appendLastChunk appends the last chunk and the trailer section. Of the trailer
-// fields, whose text is in buf, it appends those that passes accepts and that are
-// allowed there.
+// fields, whose text is in buf, it appends those that passes accepts.
 func appendLastChunk(dst []byte, trailer []http1.Field, passes func(name []byte) bool, buf []byte) []byte {
 	dst = append(dst, "0\r\n"...)
 	for _, f := range trailer {
 		name := f.Name.Of(buf)
-		if f.ID != http1.Other || !http1.AllowedInTrailer(name) || !passes(name) {
+		if !passes(name) {
 			continue
 		}
 		dst = append(dst, name...)

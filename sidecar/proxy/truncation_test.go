@@ -16,6 +16,7 @@ import (
 var cuts = map[string]func(*raw){"FIN": (*raw).fin, "RST": (*raw).reset}
 
 func TestACutResponseIsCutForTheClient(t *testing.T) {
+	t.Parallel()
 	const (
 		length  = "HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhello"
 		chunked = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n"
@@ -373,7 +374,7 @@ func TestATrailerSectionWithoutAnEndEndsBothSides(t *testing.T) {
 	t.Run("of a response", func(t *testing.T) {
 		app := newUpstream(t, func(c *far) {
 			c.request()
-			c.write("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n0\r\nA: " + strings.Repeat("a", 40_000))
+			c.write("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n0\r\nA: " + strings.Repeat("a", 300_000))
 			c.awaitClose()
 		})
 		s := newSidecar(t, to(app))

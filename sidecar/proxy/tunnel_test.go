@@ -298,6 +298,7 @@ func TestAnIdleTunnelIsClosed(t *testing.T) {
 
 // The memory limit has no room for a buffer for each tunnel.
 func TestASilentTunnelHoldsNoBuffers(t *testing.T) {
+	t.Parallel()
 	const tunnels, each = 20, 30 << 10
 	up := newUpstream(t, func(c *far) {
 		if head := c.readUntil("\r\n\r\n"); !strings.Contains(head, "Upgrade") {
@@ -326,6 +327,7 @@ func TestASilentTunnelHoldsNoBuffers(t *testing.T) {
 }
 
 func TestATunnelThatIsUsedInOneDirectionIsNotIdle(t *testing.T) {
+	t.Parallel()
 	_, c, _ := tunnelled(t, func(c *far) {
 		pace := time.NewTicker(20 * time.Millisecond)
 		defer pace.Stop()

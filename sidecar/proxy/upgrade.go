@@ -64,7 +64,7 @@ func (x *forwarding) checkUpgrade() error {
 	switch {
 	case x.upload.fault != nil:
 		return x.upload.fault
-	case !x.body.Done():
+	case !x.requestSent:
 		return errEarlyUpgrade
 	}
 	return nil

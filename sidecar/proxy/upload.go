@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,7 +18,9 @@ type upload struct {
 	x         *forwarding
 	running   bool
 	task      sync.WaitGroup
+	kept      []byte // start of the request that is still to be written
 	buf       []byte
+	needless  atomic.Bool // the body will not be sent again
 	started   atomic.Bool // a part of the body has arrived
 	forgotten atomic.Bool // the body is too long to be sent again
 	writing   atomic.Bool // it waits for the backend
@@ -41,6 +44,23 @@ func (x *forwarding) takeBuffered() error {
 	return nil
 }
 
+// awaitShortBody waits a moment for a short body that the client sends apart from its head, so that
+// the request is the only packet of a new connection.
+//
+// A server whose accept queue is full falls back to SYN cookies, and answers a second
+// packet with a reset if it has dropped the first.
+func (x *forwarding) awaitShortBody() {
+	if left := x.body.Left(); left == 0 || left < x.req.Body().Length || left > stream.BodyBuffer || x.req.ExpectContinue {
+		return
+	}
+	x.conn.SetReadLimit(shortBodyWait)
+	if len(x.conn.Bytes()) > 0 || x.conn.Fill(stream.BodyBuffer, nil) == nil { // the upload reports errors
+		_ = x.takeBuffered() // a body with a length has no syntax
+	}
+}
+
+const shortBodyWait = 100 * time.Millisecond
+
 // fillBuffered reads more of the body without waiting. It reports false if nothing has
 // arrived, the body is too long for a retry, or splicing is cheaper.
 func (x *forwarding) fillBuffered() bool {
@@ -49,19 +69,18 @@ func (x *forwarding) fillBuffered() bool {
 
 // takeBody appends a piece of the request body to dst, framed for the backend, and reports
 // whether there was one.
-func (r *Request) takeBody(dst *[]byte) (bool, error) {
-	data, n, err := r.body.Next(r.conn.Bytes())
+func (x *routed) takeBody(dst *[]byte) (bool, error) {
+	data, n, err := x.nextBody()
 	if len(data) > 0 {
-		*dst = appendBody(*dst, data, r.req.Body().Kind)
+		*dst = appendBody(*dst, data, x.req.Body().Kind)
 	}
-	if err == nil && r.body.Done() && r.req.Body().Kind == http1.Chunked {
-		announced := r.announcedTrailers()
-		*dst = appendLastChunk(*dst, r.body.Trailer, func(name []byte) bool {
-			return r.client.stream != nil || r.client.inMemory || listContains(announced, name)
-		}, r.conn.Bytes())
+	if err == nil && x.body.Done() && x.req.Body().Kind == http1.Chunked {
+		start := len(*dst)
+		*dst = x.appendRequestEnd(*dst)
+		*dst = x.appendUnedited((*dst)[:start], (*dst)[start:])
 	}
-	r.conn.Advance(n)
-	r.summary.Received += int64(n)
+	x.conn.Advance(n)
+	x.summary.Received += int64(n)
 	if err == nil {
 		return n > 0, nil
 	}
@@ -87,9 +106,11 @@ func appendBody(dst, data []byte, kind http1.Kind) []byte {
 	return append(dst, "\r\n"...)
 }
 
-func (u *upload) start() {
-	u.running, u.fault = true, nil
-	u.started.Store(false)
+// start starts the task. It first writes kept, a head with a part of the body, unless that is nil.
+func (u *upload) start(kept []byte) {
+	u.running, u.fault, u.kept = true, nil, kept
+	u.started.Store(kept != nil)
+	u.needless.Store(false)
 	u.forgotten.Store(!u.x.replayable)
 	u.idle.start(u.x.server.loop, u.x.policy.StreamIdle)
 	u.x.conn.SetReadLimit(u.x.policy.StreamIdle)
@@ -108,6 +129,9 @@ func (u *upload) run() {
 // response.
 func (u *upload) forward() error {
 	x := u.x
+	if !u.writeKept() {
+		return nil
+	}
 	for !x.body.Done() {
 		u.buf = u.buf[:0]
 		err := u.takeArrived()
@@ -128,10 +152,7 @@ func (u *upload) forward() error {
 		}
 		u.received()
 		u.keepForReplay()
-		u.writing.Store(true)
-		err = x.up.conn.Write(u.buf)
-		u.writing.Store(false)
-		if err != nil {
+		if !u.write(u.buf) {
 			return nil
 		}
 	}
@@ -139,9 +160,33 @@ func (u *upload) forward() error {
 	return nil
 }
 
+// writeKept writes u.kept in pieces, so that a slow backend does not look idle. It reports whether
+// the backend has accepted all of it.
+func (u *upload) writeKept() bool {
+	kept := u.kept
+	u.kept = nil
+	if kept != nil && u.x.up.stream != nil { // a stream takes no part of a head or of a chunk's size
+		return u.write(kept)
+	}
+	for piece := range slices.Chunk(kept, stream.LargeBuffer) {
+		if !u.write(piece) {
+			return false
+		}
+		u.idle.touch()
+	}
+	return true
+}
+
+// write writes p to the backend, and reports whether it has accepted all of it.
+func (u *upload) write(p []byte) bool {
+	u.writing.Store(true)
+	defer u.writing.Store(false)
+	return u.x.up.conn.Write(p) == nil
+}
+
 // pipeForUpload returns a pipe for the rest of the body, unless it has to be kept.
 func (x *forwarding) pipeForUpload() *stream.Pipe {
-	if x.savesBody() {
+	if x.savesBody() || x.capture != nil && x.req.Body().Length-x.body.Left() <= MaxCaptured {
 		return nil
 	}
 	return x.pipeFor(&x.body, x.conn, x.up.conn)
@@ -227,6 +272,7 @@ func (u *upload) complete() {
 		silent := u.idle.limit - u.idle.left()
 		if silent >= lingerTime || silent >= lingerSilent && u.writing.Load() {
 			u.stop()
+			<-ended // the next upload reuses u.task
 			return
 		}
 	}
@@ -251,11 +297,10 @@ func (u *upload) clientFault(err error) error {
 // retry.
 func (u *upload) keepForReplay() {
 	x := u.x
-	if x.replayable = x.replayable && x.reserve(len(u.buf)); x.replayable {
+	if x.replayable = x.replayable && !u.needless.Load() && x.reserve(len(u.buf)); x.replayable {
 		x.replay = append(x.replay, u.buf...)
-	} else if !u.forgotten.Swap(true) && x.reserved > 0 {
-		x.replay = nil
-		x.releaseReserved()
+	} else if !u.forgotten.Swap(true) {
+		x.dropReplay()
 	}
 }
 
@@ -283,6 +328,9 @@ func (u *upload) finished() error {
 	u.x.server.loop.Cover()
 	u.task.Wait()
 	u.running = false
+	if u.needless.Load() {
+		u.x.dropReplay()
+	}
 	if u.fault != nil {
 		return u.fault
 	}

@@ -279,6 +279,7 @@ func TestTheRestOfARefusedUploadIsDiscardedWhereTheBackendHasClosed(t *testing.T
 // A watch sends its request body only at its end, and a call with streams both ways may be
 // silent in one of them for long: either direction keeps the exchange alive.
 func TestAnExchangeIsInUseWhileEitherSideSends(t *testing.T) {
+	t.Parallel()
 	const idle, pieces = 1500 * time.Millisecond, 30 // ten of them in the idle time
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("watch\r\n")
@@ -350,6 +351,7 @@ func TestAClientThatWasAnsweredEarlySendsTheRestAndAsksAgain(t *testing.T) {
 const expecting = "PUT / HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nContent-Length: 5\r\n\r\n"
 
 func TestAnExpectationIsPassedOn(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		for i := range 2 {
 			if head := c.readUntil("\r\n\r\n"); !strings.Contains(head, "\r\nExpect: 100-continue\r\n") {
@@ -413,6 +415,7 @@ func TestABackendThatNeitherAnswersNorAsksForTheBodyIsTimedOut(t *testing.T) {
 }
 
 func TestTheTimeForAResponseBeginsWhenTheRequestIsSent(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, answers(ok))
 	sc := newSidecar(t, to(up), policy(func(p *cluster.Policy) { p.Response = 100 * time.Millisecond }))
 	c := dialRaw(t, sc.addr).send("PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 20\r\n\r\n")
@@ -440,6 +443,7 @@ func TestAnUploadThatStopsIsTimedOut(t *testing.T) {
 }
 
 func TestABackendThatStopsReadingIsTimedOut(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")
 		<-c.gone

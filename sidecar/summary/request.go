@@ -29,6 +29,7 @@ type Request struct {
 	Effects   Effects
 	Left      string // cluster whose response the router replaced by another decision; usually empty
 	Answered  bool   // the client got a complete response about Err
+	Stream    bool   // the response is a tunnel or an event stream, so Total is not a response time
 
 	By    Party // side that ended the request early
 	Phase Phase // in which it ended
@@ -48,12 +49,17 @@ type Head struct {
 
 	Method   []byte // empty: no valid head was received
 	Host     []byte // with the port if the client sent one
-	Path     []byte // as received
+	Path     []byte // as received, except for the secrets of cassettes
 	Query    []byte // after the '?', which was present if HasQuery
 	HasQuery bool
 
+	SecretPath string // the path as received if Path hides a part of it; it is compared, and never shown
+
 	ID      []byte // request id
 	TraceID []byte // of the request's span, or as received; may be empty
+
+	UID         uint64 // distinguishes requests with the same id; 0 without a valid head
+	HealthCheck bool   // it is probably a health check
 }
 
 // Times are the durations of a request and of its steps. Those of steps that were not reached or

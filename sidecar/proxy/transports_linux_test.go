@@ -1,0 +1,5 @@
+//go:build !portable
+
+package proxy_test
+
+var cleartextTransports = []string{"poller", "net"}
