@@ -47,7 +47,7 @@ func checkListenAddress(s string) error {
 		return fmt.Errorf("%q is not an address; write one such as \":6188\" or \"127.0.0.1:6188\"", s)
 	}
 	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
-		return fmt.Errorf("%q: the port is a number from 0 to 65535, not %q", s, port)
+		return fmt.Errorf("%q: the port must be a number from 0 to 65535, not %q", s, port)
 	}
 	if host == "" {
 		return nil
@@ -64,7 +64,7 @@ func parseHostPort(s string) (string, uint16, error) {
 	}
 	n, err := strconv.ParseUint(port, 10, 16)
 	if err != nil || n == 0 {
-		return "", 0, fmt.Errorf("%q: the port is a number from 1 to 65535, not %q", s, port)
+		return "", 0, fmt.Errorf("%q: the port must be a number from 1 to 65535, not %q", s, port)
 	}
 	if host == "" {
 		return "", 0, fmt.Errorf("%q has no host; write %q", s, "localhost"+s)

@@ -1,11 +1,14 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
-	"net"
-	"strconv"
+	"slices"
 	"strings"
+	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // Process configures the command that runs the app.
@@ -15,6 +18,8 @@ type Process struct {
 	Start   time.Duration // the longest time until the app is ready
 	Restart Restart
 	Checks  []string // paths of health checks, which neither start the app nor keep it running
+
+	StopSignal syscall.Signal // asks the app to stop
 }
 
 // Restart says what happens after the app has ended by itself.
@@ -46,20 +51,35 @@ func (a app) section() section {
 	p := &a.into.process
 	return section{example: `; write app: 127.0.0.1:8080, or app: { command: ["node", "app.js"] }`, keys: []key{
 		{name: "address", value: a.address(),
-			doc: "The address of the app. With a command, its port is passed to the app as PORT. Default with a command: a free port from 3000 on."},
+			doc: "The address of the app. With a command, the app receives the port as PORT. `auto` is the first free port from 3000 up with a command, where it is the default, and port 3000 without one."},
 		{name: "command", value: list[string]{into: &p.Command, kind: "list of the program and its arguments", item: func(s *string) value {
 			return anyText(s, "program or argument")
-		}}, doc: "The command that runs the app; no shell is involved. The sidecar starts it, and ends with the app's exit code when it ends. `outrider run -- node app.js` sets this key. Empty: the app is started by something else."},
+		}}, doc: "The command that runs the app; no shell is involved. The sidecar starts the app and exits when it does, with the same exit code. `outrider run -- node app.js` sets this key. `${PORT}` expands to the app's port. Empty: the sidecar does not start the app."},
 		{name: "idle", value: duration(&p.Idle, 0, 7*24*time.Hour), def: "0",
-			doc: "The time without requests, open streams and WebSockets after which the app is stopped. The next request starts it. 0: the app always runs."},
+			doc: "Stops the app after this long without requests, open streams or WebSockets. The next request starts it. 0: the app always runs."},
 		{name: "start", value: duration(&p.Start, 100*time.Millisecond, time.Hour), def: "60s",
-			doc: "How long the app may take until it accepts connections and passes its health check. Requests wait for the same time."},
+			doc: "How long the app has to accept connections and pass its health check. Requests wait for up to this long."},
 		{name: "restart", value: choice(&p.Restart, []Restart{RestartNever, RestartAlways}), def: "never",
-			doc: "What happens when the app ends by itself: `never` ends the sidecar with the app's exit code, or with `idle` leaves the app asleep until the next request. `always` starts it again. Pauses between failed starts grow from 250ms to 30s."},
+			doc: "What happens when the app exits on its own. With `never`, the sidecar exits with the app's exit code or, if `idle` is set, leaves the app asleep until the next request. `always` restarts it. Failed starts back off from 250ms to 30s."},
+		{name: "stop_signal", value: stopSignal(&p.StopSignal), def: "SIGTERM",
+			doc: "The signal that asks the app and its descendants to stop. nginx stops gracefully on SIGQUIT."},
 		{name: "checks", value: list[string]{into: &p.Checks, kind: "list of paths", item: func(s *string) value {
 			return text(s, "path", "a path such as /healthz", `^/`, checkPath)
-		}}, doc: "Paths of health checks. They neither start the app nor keep it running: while it is stopped, the sidecar answers them as the app did last. The checks of sidecars, Kubernetes and common load balancers are recognised without this list."},
+		}}, doc: "Paths of health checks. They do not keep the app running: while it is stopped, the sidecar repeats the app's last response, and starts the app only if that response was a failure. The checks of sidecars, Kubernetes and common load balancers are recognised without this list."},
 	}}
+}
+
+// stopSignal reads the name of a signal.
+func stopSignal(into *syscall.Signal) value {
+	names := []string{"SIGTERM", "SIGINT", "SIGQUIT", "SIGHUP", "SIGUSR1", "SIGUSR2", "SIGWINCH"}
+	list := strings.Join(names, ", ")
+	return scalar[syscall.Signal]{into: into, kind: list, want: "a signal such as SIGQUIT", accepts: []scalarType{textual},
+		form: schema{"type": "string", "enum": names}, parse: func(s string) (syscall.Signal, error) {
+			if !slices.Contains(names, s) {
+				return 0, fmt.Errorf("%q is not a stop signal; write one of %s", s, list)
+			}
+			return unix.SignalNum(s), nil
+		}}
 }
 
 // anyText reads a scalar of any type as text, such as the 80 in ["--port", 80].
@@ -80,8 +100,16 @@ func (a app) child(segment string, written *node) (key, bool) {
 
 func (a app) names(written *node) []string { return a.section().names(written) }
 
-// checkOwnApp is like checkApp, and accepts :port.
-func checkOwnApp(s string) error { return checkApp(ownAddress(s)) }
+// autoAddress lets the sidecar choose the port of the app.
+const autoAddress = "auto"
+
+// checkOwnApp is like checkApp, and accepts :port and auto.
+func checkOwnApp(s string) error {
+	if s == autoAddress {
+		return nil
+	}
+	return checkApp(ownAddress(s))
+}
 
 // ownAddress completes :port, which means a port of this host. Apps listen on its IPv4 or its IPv6
 // address, and localhost stands for both.
@@ -112,9 +140,10 @@ func (n *node) isSection() bool { return n != nil && n.kind == kindMapping }
 
 // useCommand makes the command the one of the app.
 func (n *node) useCommand(command []string) {
-	list := &node{kind: kindList}
+	at := position{source: "-- COMMAND"}
+	list := &node{kind: kindList, at: at}
 	for _, word := range command {
-		list.items = append(list.items, &node{kind: kindScalar, scalar: textual, text: word})
+		list.items = append(list.items, &node{kind: kindScalar, scalar: textual, text: word, at: at})
 	}
 	n.appSection().set("command", list)
 }
@@ -129,19 +158,14 @@ func (u *validator) process() {
 	}
 	c.Process = &c.process
 	if c.Process.Command[0] == "" {
-		u.r.fault("app.command", "the name of the program is empty")
+		u.r.fault("app.command", "the program name is empty")
 	}
 	port, given := u.containerPort()
-	if c.App == "" && !u.r.isWritten("app.address") {
-		free, err := u.freePort(port)
-		if err != nil {
-			u.r.fault("app.address", "no free port was found for the app (%v); write address: \":3000\"", err)
-			return
-		}
-		c.App = "localhost:" + strconv.Itoa(int(free))
-		u.r.recordSetting("app.address", c.App, c.App) // commands that ask for the settings need it
+	if c.App == autoAddress || c.App == "" && !u.r.isWritten("app.address") {
+		u.chooseAddress(u.choosePort)
 	}
-	if given && !u.r.isWritten("listen") {
+	u.insertPort()
+	if given {
 		u.listenOn(port)
 	}
 }
@@ -149,58 +173,18 @@ func (u *validator) process() {
 // withoutCommand notes settings that have no effect. They are no faults: the command may be an
 // argument of `outrider run`, which other commands do not know.
 func (u *validator) withoutCommand() {
-	for _, key := range []string{"idle", "start", "restart", "checks"} {
+	for _, key := range []string{"idle", "start", "restart", "stop_signal", "checks"} {
 		if !u.r.isWritten("app." + key) {
 			continue
 		}
-		u.note("app."+key, "no effect without a command, since only an app that the sidecar has started can be stopped and started: write command: [\"node\", \"app.js\"], or `outrider run -- node app.js`")
-		if u.c.App == "" {
-			u.c.App = "localhost:" + strconv.Itoa(firstAppPort)
-		}
-		return
+		u.note("app."+key, "no effect without a command, because the sidecar can only stop and restart an app that it started; write command: [\"node\", \"app.js\"], or `outrider run -- node app.js`")
+		u.c.App = cmp.Or(u.c.App, autoAddress)
+		break
+	}
+	if u.c.App == autoAddress {
+		u.chooseAddress(nil)
 	}
 }
-
-// containerPort returns the port that the platform expects requests on (Cloud Run, Heroku and
-// others set PORT).
-func (u *validator) containerPort() (port uint16, given bool) {
-	text, _ := u.lookup("PORT")
-	n, err := strconv.ParseUint(text, 10, 16)
-	return uint16(n), err == nil && n > 0
-}
-
-// listenOn adds a listener for the port of the platform.
-func (u *validator) listenOn(port uint16) {
-	c := u.c
-	if _, own, _ := net.SplitHostPort(c.App); own == strconv.Itoa(int(port)) {
-		u.notes = append(u.notes, fmt.Sprintf("PORT=%d is the port of the app: requests to it do not pass the sidecar; give the app another address to change that", port))
-		return
-	}
-	address := ":" + strconv.Itoa(int(port))
-	for _, s := range u.sockets() {
-		if collide(s.address, address) {
-			return
-		}
-	}
-	c.Listen = append(c.Listen, Listener{Name: "port", Address: address, Mode: defaultSocketMode, Forwarded: ForwardedAppend})
-}
-
-func (u *validator) freePort(avoid uint16) (uint16, error) {
-	if u.choosePort == nil {
-		return firstAppPort, nil // for a command that runs nothing, such as validate
-	}
-	taken := []uint16{avoid}
-	for _, s := range u.sockets() {
-		if _, port, err := net.SplitHostPort(s.address); err == nil {
-			n, _ := strconv.ParseUint(port, 10, 16)
-			taken = append(taken, uint16(n))
-		}
-	}
-	return u.choosePort(taken)
-}
-
-// firstAppPort is the port of an app without a configured address, if it is free.
-const firstAppPort = 3000
 
 // Requests for an app that the sidecar runs wait while it restarts, and the sidecar leaves it some
 // time to end: drain and grace together stay below the 10 s of `docker stop`.

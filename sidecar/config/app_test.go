@@ -125,3 +125,33 @@ func TestAPortAloneIsOneOfThisHost(t *testing.T) {
 		t.Errorf("%+v, %v", c, err)
 	}
 }
+
+func TestPORTInTheCommandIsThePortOfTheApp(t *testing.T) {
+	for word, want := range map[string]string{
+		"${PORT}": "3001", "${PORT:-80}": "3001", "-p ${PORT} -v": "-p 3001 -v", "$PORT": "3001", "--bind=:$PORT": "--bind=:3001",
+		"$PORTAL": "$PORTAL", "envsubst $PORT": "envsubst $PORT", "echo $${PORT}": "echo ${PORT}",
+	} {
+		c, err := loadText(`{ listen: ":${PORT}", app: { command: [x, "`+word+`"] } }`, "PORT=3000")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := c.Process.Command[1]; got != want || c.Listen[0].Address != ":3000" || len(c.Warnings) > 0 {
+			t.Errorf("%q became %q, want %q; listener %s, warnings %q", word, got, want, c.Listen[0].Address, c.Warnings)
+		}
+	}
+}
+
+func TestAPORTThatCannotWorkCausesAWarning(t *testing.T) {
+	for text, want := range map[string]string{
+		"{ app: { command: [x] }, listen: ':7000' }": "PORT=8080 is not used",
+		"app: { command: [x, --port=8080] }":         "write '$PORT' in single quotes",
+	} {
+		c, err := loadText(text, "PORT=8080")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], want) {
+			t.Errorf("%s: %q", text, c.Warnings)
+		}
+	}
+}

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"net/url"
 	"strings"
+
+	"outrider/sidecar/netaddr"
 )
 
 const (
@@ -32,7 +34,7 @@ func (b backend) read(r *reader, path string, n *node) {
 func (b backend) section() section {
 	return section{keys: []key{
 		{name: "address", value: b.address(), doc: "host:port, http(s)://host[:port], unix:/path/of/socket, or srv:name for hosts and ports from SRV records. Required."},
-		{name: "weight", value: number(&b.into.Weight, 1, maxWeight), def: "1", doc: "Its share of the requests, relative to the weights of the others."},
+		{name: "weight", value: number(&b.into.Weight, 1, maxWeight), def: "1", doc: "The backend's share of the requests, relative to the other weights."},
 	}}
 }
 
@@ -53,7 +55,7 @@ func (b backend) schema() schema {
 func (b backend) describe() string { return "backend" }
 
 func parseBackend(s string) (Backend, error) {
-	if name, ok := strings.CutPrefix(s, SRVPrefix); ok {
+	if name, ok := netaddr.CutPrefix(s, SRVPrefix); ok {
 		return parseSRV(name, s)
 	}
 	if isSocket(s) {
@@ -70,7 +72,7 @@ func parseBackend(s string) (Backend, error) {
 func parseSRV(name, written string) (Backend, error) {
 	host, err := parseHost(name)
 	if _, notName := netip.ParseAddr(host); err != nil || notName == nil {
-		return Backend{}, fmt.Errorf("%q: write srv: and the name of SRV records, such as srv:orders.service.consul; they contain the ports", written)
+		return Backend{}, fmt.Errorf("%q: write srv:NAME without a port, such as srv:orders.service.consul; the SRV records supply the ports", written)
 	}
 	return Backend{Host: host, Raw: written}, nil
 }
@@ -83,7 +85,7 @@ func parseBackendURL(s string) (Backend, error) {
 	port, known := map[string]string{"http": "80", "https": "443"}[u.Scheme]
 	switch {
 	case !known:
-		return Backend{}, fmt.Errorf("%q: a backend is http:// or https://, not %s://", s, u.Scheme)
+		return Backend{}, fmt.Errorf("%q: the scheme must be http:// or https://, not %s://", s, u.Scheme)
 	case u.User != nil || u.RawQuery != "" || u.Fragment != "" || u.Path != "" && u.Path != "/":
 		return Backend{}, fmt.Errorf("%q: write only scheme, host and port; the path of a request is forwarded unchanged", u.Redacted())
 	case u.Port() != "":

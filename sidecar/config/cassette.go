@@ -14,6 +14,11 @@ type Cassette struct {
 	Match  []string // parts of a request that must be equal; nil = method, path, query and body
 	Redact []string // names of further credentials; "!NAME" is none
 	Speed  CassetteSpeed
+
+	// The fingerprint of a configuration is made from its JSON, and is shared with peers.
+	Ignore    []string `json:",omitempty"` // names of values that are not compared, and paths with *
+	RedactEnv []string `json:",omitempty"` // names of environment variables
+	Secrets   []string `json:"-"`          // their values
 }
 
 // CassetteMode selects the requests that are answered from the cassette, and those that are recorded.
@@ -41,15 +46,21 @@ func (c *Cassette) Plays() bool { return c.File != "" && c.Mode == CassettePlay 
 func cassetteKeys(c *Cassette) section {
 	return section{example: "; write cassette: { file: cassettes/NAME.har }", keys: []key{
 		{name: "file", value: text(&c.File, "path", "a path such as cassettes/stripe.har", "", checkNotEmpty),
-			doc: "The HAR file, relative to this file. It is created with the first recorded request; its folder must be writable then. Required."},
+			doc: "The HAR file, relative to this file. It is created when the first request is recorded, so its directory must be writable. Required."},
 		{name: "mode", value: choice(&c.Mode, []CassetteMode{CassetteAuto, CassettePlay, CassetteRecord}), def: "auto",
 			doc: "`auto` answers known requests from the file, and forwards and records others. `play` answers 504 to unknown requests, and needs no backends. `record` forwards and records all requests. If the environment variable CI is `true`, `auto` means `play`."},
 		{name: "match", value: list[string]{into: &c.Match, kind: "list of parts", item: func(s *string) value {
 			return text(s, "part", "method, path, query, body or header:NAME", cassettePartPattern, checkCassettePart)
-		}}, doc: "The parts of a request that must be equal to those of a recorded one: `method`, `path`, `query`, `body` and `header:NAME`. JSON is compared as JSON, credentials are ignored. Default: the first four."},
+		}}, doc: "The parts of a request that must match the recording: `method`, `path`, `query`, `body` and `header:NAME`. JSON is compared as JSON, credentials are ignored. Default: the first four."},
+		{name: "ignore", value: list[string]{into: &c.Ignore, kind: "list of names", item: func(s *string) value {
+			return text(s, "name", "the name of a parameter or JSON key, or a path such as /orders/*", "", checkIgnored)
+		}}, doc: "Values that are recorded as they are, but not compared: names of parameters, form fields, JSON keys and XML elements, and the start of a path with `*` for such a segment, as in `/orders/*`."},
 		{name: "redact", value: list[string]{into: &c.Redact, kind: "list of names", item: func(s *string) value {
 			return text(s, "name", "the name of a header field, cookie, parameter or JSON key", "", checkNotEmpty)
-		}}, doc: "Names of further header fields, cookies, parameters and JSON keys whose values are replaced before anything is written. `!name` keeps a value that would be replaced."},
+		}}, doc: "Names of additional header fields, cookies, parameters and JSON keys whose values are replaced before anything is written. `!name` keeps a value that would be replaced."},
+		{name: "redact_env", value: list[string]{into: &c.RedactEnv, kind: "list of variables", item: func(s *string) value {
+			return text(s, "name", "the name of an environment variable", variablePattern, checkVariable)
+		}}, doc: "Environment variables of the sidecar whose values are replaced wherever they occur."},
 		{name: "speed", value: choice(&c.Speed, []CassetteSpeed{CassetteFull, CassetteRecorded}), def: "full",
 			doc: "The pauses between the events of a recorded event stream: none, or as `recorded`."},
 	}}
@@ -70,6 +81,15 @@ func checkCassettePart(s string) error {
 	return fmt.Errorf("%q is not a part of a request; write method, path, query, body or header:NAME", s)
 }
 
+func checkIgnored(s string) error {
+	isPath := strings.HasPrefix(s, "/")
+	twoStars := slices.ContainsFunc(strings.Split(s, "/"), func(segment string) bool { return strings.Count(segment, "*") > 1 })
+	if isPath != strings.Contains(s, "*") || twoStars || strings.Contains(s, "?") {
+		return fmt.Errorf("%q would ignore nothing; write a name such as timestamp, or a path with one * for each segment that differs, such as /orders/*", s)
+	}
+	return checkNotEmpty(s)
+}
+
 // cassette checks the cassette of a cluster, and decides what `auto` means.
 func (u *validator) cassette(path string, c *Cluster) {
 	t, path := &c.Cassette, path+".cassette"
@@ -85,7 +105,7 @@ func (u *validator) cassette(path string, c *Cluster) {
 			break
 		}
 		if other.Cassette.File == t.File {
-			u.r.fault(path+".file", "cluster %s uses this file; write another one, because requests are recorded without their cluster", other.Name)
+			u.r.fault(path+".file", "cluster %s already uses this file; give each cluster its own, because recordings do not name their cluster", other.Name)
 		}
 	}
 	if ci, _ := u.lookup("CI"); t.Mode == CassetteAuto && (strings.EqualFold(ci, "true") || ci == "1") {
@@ -94,5 +114,19 @@ func (u *validator) cassette(path string, c *Cluster) {
 	}
 	if t.Plays() {
 		c.Check.Type = CheckOff
+	}
+	u.cassetteSecrets(path+".redact_env", t)
+}
+
+// cassetteSecrets reads the variables of redact_env. Without one, a recording could contain its value.
+func (u *validator) cassetteSecrets(path string, c *Cassette) {
+	const shortest = 6 // a shorter value occurs by chance
+	for _, name := range c.RedactEnv {
+		switch value, _ := u.lookup(name); {
+		case len(strings.TrimSpace(value)) >= shortest:
+			c.Secrets = append(c.Secrets, strings.TrimSpace(value))
+		case !c.Plays():
+			u.r.fault(path, "%s is not set or has fewer than %d characters, so it cannot be kept out of recordings; set it for the sidecar, or use mode: play", name, shortest)
+		}
 	}
 }

@@ -37,13 +37,30 @@ func TestACassetteThatCannotWorkIsRefused(t *testing.T) {
 		"a: { cassette: { file: a.har } }":                                                                               "a cluster needs a backend",
 		"a: { backends: [\"a:1\"], cassette: { mode: play } }":                                                           "the file is missing; write cassette: { file: cassettes/a.har }",
 		"a: { backends: [\"a:1\"], cassette: a.har }":                                                                    "write cassette: { file: cassettes/NAME.har }",
-		"a: { backends: [\"a:1\"], cassette: { file: a.har, mode: replay } }":                                            `"replay" is none of auto, play, record`,
+		"a: { backends: [\"a:1\"], cassette: { file: a.har, mode: replay } }":                                            `"replay" is not one of auto, play, record`,
 		"a: { backends: [\"a:1\"], cassette: { file: a.har, match: [url] } }":                                            `"url" is not a part of a request`,
 		"a: { backends: [\"a:1\"], cassette: { file: a.har, match: [\"header:a b\"] } }":                                 "a b",
-		"a: { backends: [\"a:1\"], cassette: { file: a.har } }, b: { backends: [\"b:1\"], cassette: { file: ./a.har } }": "cluster a uses this file",
+		"a: { backends: [\"a:1\"], cassette: { file: a.har } }, b: { backends: [\"b:1\"], cassette: { file: ./a.har } }": "cluster a already uses this file",
 	} {
 		if _, err := loadText("clusters: { " + text + " }"); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s\n%v\nwant %q", text, err, says)
+		}
+	}
+}
+
+func TestIgnoreTakesNamesAndPathsWithAStar(t *testing.T) {
+	for item, want := range map[string]bool{"at": true, "/a/*/b-*": true, "/orders": false, "orders/*": false, "/a/**": false, "/*?a": false, "": false} {
+		if _, err := loadText(`clusters: { a: { cassette: { file: a.har, mode: play, ignore: ["` + item + `"] } } }`); (err == nil) != want {
+			t.Errorf("%q: %v", item, err)
+		}
+	}
+}
+
+func TestOnlyRecordingNeedsTheSecretVariables(t *testing.T) {
+	const text = `clusters: { a: { backends: ["a:1"], cassette: { file: a.har, redact_env: [KEY] } } }`
+	for env, want := range map[string]bool{"KEY=long enough": true, "CI=true": true, "KEY=short": false, "OTHER=long enough": false} {
+		if _, err := loadText(text, env); (err == nil) != want {
+			t.Errorf("%s: %v", env, err)
 		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"golang.org/x/net/http/httpguts"
+
 	"outrider/scripting/spelling"
 )
 
@@ -23,7 +25,7 @@ func statusRanges(into *[]StatusRange) value {
 
 func parseStatusRanges(s string) ([]StatusRange, error) {
 	if !statusForm.MatchString(s) {
-		return nil, fmt.Errorf("%q are not status codes; write codes and ranges such as 200-399 or 200,204,300-399", s)
+		return nil, fmt.Errorf("%q is not a list of status codes; write codes and ranges such as 200-399 or 200,204,300-399", s)
 	}
 	var ranges []StatusRange
 	for part := range strings.SplitSeq(s, ",") {
@@ -36,9 +38,9 @@ func parseStatusRanges(s string) ([]StatusRange, error) {
 		r.High, _ = strconv.Atoi(high)
 		switch {
 		case r.Low > r.High:
-			return nil, fmt.Errorf("%q: %s is above %s; did you mean %s-%s?", s, low, high, high, low)
+			return nil, fmt.Errorf("%q: %s is greater than %s; did you mean %s-%s?", s, low, high, high, low)
 		case r.High > 599:
-			return nil, fmt.Errorf("%q: a status is 100 to 599", s)
+			return nil, fmt.Errorf("%q: a status code must be from 100 to 599", s)
 		}
 		ranges = append(ranges, r)
 	}
@@ -48,10 +50,7 @@ func parseStatusRanges(s string) ([]StatusRange, error) {
 // headers reads a mapping of header field names to values.
 type headers struct{ into *[]Header }
 
-var (
-	tokenForm = regexp.MustCompile("^[!#$%&'*+.^_`|~0-9A-Za-z-]+$") // RFC 9110 section 5.6.2
-	valueForm = regexp.MustCompile(`^[\t\x20-\x7e\x{80}-\x{10ffff}]*$`)
-)
+var valueForm = regexp.MustCompile(`^[\t\x20-\x7e\x{80}-\x{10ffff}]*$`)
 
 func (h headers) read(r *reader, path string, n *node) {
 	*h.into = nil
@@ -85,14 +84,14 @@ func (h headers) item(header *Header) value {
 }
 
 func headerNameFault(name string) string {
-	if !tokenForm.MatchString(name) {
-		return fmt.Sprintf("%q is not the name of a header field", name)
+	if !httpguts.ValidHeaderFieldName(name) {
+		return fmt.Sprintf("%q is not a valid header name", name)
 	}
 	switch strings.ToLower(name) {
 	case "host":
 		return "write it as check.host"
 	case "connection", "content-length", "transfer-encoding", "upgrade", "te", "trailer", "expect", "keep-alive":
-		return "this header field belongs to the connection and cannot be set; remove it"
+		return "this is a connection-specific header field and cannot be set; remove it"
 	}
 	return ""
 }

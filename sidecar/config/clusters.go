@@ -19,7 +19,7 @@ func (c clusters) read(r *reader, path string, n *node) {
 			r.faults.add(e.at, at, "%v", err)
 		}
 		if e.key == OnErrorFail {
-			r.faults.add(e.at, at, "a cluster cannot be called %q, because script.on_error gives that word another meaning", e.key)
+			r.faults.add(e.at, at, "a cluster cannot be called %q, because script.on_error reserves that word", e.key)
 		}
 		one := Cluster{Name: e.key}
 		cluster(&one).read(r, at, e.value)

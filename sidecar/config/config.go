@@ -97,6 +97,8 @@ type Script struct {
 	OnError string        // OnErrorFail or the name of a cluster; never ""
 	Tests   []string      // paths of test tables that the script must pass; nil: those next to the script, empty: none
 
+	OnErrorImplied bool // OnError was taken from default_cluster, and does not apply to a script that checks access
+
 	Data      string            // path of the file for ctx.data; "" = none
 	Env       []string          // names of the variables for ctx.env
 	EnvValues map[string]string // values of those variables in Env that are set; nil if there are none
@@ -172,7 +174,7 @@ type Backend struct {
 }
 
 // SRVPrefix marks a backend whose hosts and ports are in SRV records.
-const SRVPrefix = "srv:"
+const SRVPrefix = netaddr.SRVPrefix
 
 // Address returns host:port, with brackets around an IPv6 address, srv:name or unix:path.
 func (b Backend) Address() string {
@@ -384,6 +386,7 @@ type Limits struct {
 	Head           int64         // maximum size of a request head in bytes
 	Fields         int           // maximum number of header fields in a request
 	ResponseHead   int64         // maximum size of a response head in bytes; at least Head applies
+	Streams        int           // maximum number of concurrent requests on one HTTP/2 connection of a client
 	ResponseFields int           // maximum number of header fields in a response; at least Fields applies
 	HeadTimeout    time.Duration // from the first byte of a request head to its end
 	ClientIdle     time.Duration // between two requests

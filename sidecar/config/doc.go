@@ -32,7 +32,8 @@
 //   - default_cluster is never chosen arbitrarily, because a wrong service might accept the
 //     request. It defaults to the only cluster, or with the built-in rule (no script) to
 //     `two` if that exists.
-//   - script.on_error defaults to default_cluster if that is set explicitly, else to fail.
+//   - script.on_error defaults to default_cluster if that is set explicitly and the script is no
+//     guard, else to fail.
 //   - app becomes the cluster `app`. A section clusters.app can add settings and omit the
 //     backends; backends that differ from app are a fault.
 //   - An https:// backend enables tls. tls.server_name defaults to the host of the backends
@@ -49,9 +50,8 @@
 //     configuration. insecure together with a secret is a fault, because it would allow
 //     plaintext if the secret were missing later. A secret file that other users can read is
 //     only a note: for a mounted file, the sidecar often cannot choose mode and owner.
-//   - An admin listener that other hosts can reach needs a token_file.
 //
 // All keys are defined in one table (keys.go), which is used to read the file, to suggest
-// corrections for misspelt keys, and to generate the JSON Schema and REFERENCE.md. Many
+// corrections for misspelt keys, and to generate the JSON Schema and the reference. Many
 // have the names that HAProxy or Envoy use: look there before you name a new one.
 package config

@@ -102,10 +102,10 @@ func (o *overlay) environment(env *environment) (notes []string) {
 		o.variable(name, env.values[name])
 	}
 	if len(services) > 0 {
-		notes = append(notes, fmt.Sprintf("ignored: %s (set by Kubernetes for a service called outrider; enableServiceLinks: false in the pod leaves them out)", strings.Join(services, ", ")))
+		notes = append(notes, fmt.Sprintf("ignored: %s (set by Kubernetes for a service called outrider; enableServiceLinks: false in the pod spec removes them)", strings.Join(services, ", ")))
 	}
 	if len(compose) > 0 {
-		notes = append(notes, fmt.Sprintf("ignored: %s (for docker-compose.yml; keys of the configuration have names such as OUTRIDER_ADMIN__LISTEN)", strings.Join(compose, ", ")))
+		notes = append(notes, fmt.Sprintf("ignored: %s (for docker-compose.yml; configuration variables look like OUTRIDER_ADMIN__LISTEN)", strings.Join(compose, ", ")))
 	}
 	return notes
 }
@@ -167,14 +167,14 @@ func suggestVariable(segments []string, at int, names []string) string {
 		return fmt.Sprintf("; did you mean %s?", variableFor(append([]string{"clusters", strings.TrimPrefix(segments[0], "cluster_")}, segments[1:]...)))
 	}
 	if meant := splitLevels(root(new(Config)), strings.Join(segments, "_")); meant != nil {
-		return fmt.Sprintf("; two underscores go one level down: did you mean %s?", variableFor(meant))
+		return fmt.Sprintf("; nested keys are separated by two underscores: did you mean %s?", variableFor(meant))
 	}
 	if near := spelling.Nearest(segments[at], names); near != "" {
 		meant := slices.Clone(segments)
 		meant[at] = near
 		return fmt.Sprintf("; did you mean %s?", variableFor(meant))
 	}
-	return "; REFERENCE.md lists the keys, and OUTRIDER_A__B sets a.b"
+	return "; docs/reference/configuration.md in the manual lists the keys, and OUTRIDER_A__B sets a.b"
 }
 
 func variableFor(segments []string) string {
@@ -231,7 +231,7 @@ func (o *overlay) short(name, value string) {
 		return
 	}
 	if meant := splitClusterLevels(segment); meant != nil && o.root.get("clusters").get(known.name) == nil {
-		o.r.faults.add(at, "", "did you mean %s? (A cluster of this name is set by %s.)",
+		o.r.faults.add(at, "", "did you mean %s? (To define a cluster with this name, set %s.)",
 			variableFor(append([]string{"clusters"}, meant...)), variableFor([]string{"clusters", segment, "backends"}))
 		return
 	}

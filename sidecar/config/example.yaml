@@ -5,12 +5,13 @@
 #name: web-1                        # default: the host name
 #app: 127.0.0.1:8080                # the app next to this sidecar; it becomes the cluster `app`; or:
 #app:
-#  command: [node, app.js]          # the sidecar starts and stops it, and ends with its exit code
+#  command: [node, app.js]          # the sidecar starts and stops it, and exits with its exit code
 #  address: ":3000"                 # the app gets this port as PORT; default: a free port
 #  idle: 0                          # 5m: stop it after that time without requests; the next one starts it
-#  start: 60s                       # until it accepts connections
+#  start: 60s                       # time limit for the app to accept connections
 #  restart: never                   # never | always
-#  checks: [/healthz]               # health checks neither start the app nor keep it running
+#  stop_signal: SIGTERM             # nginx: SIGQUIT
+#  checks: [/healthz]               # health checks do not keep the app running
 
 listen: ":6188"                     # address for requests; or a list:
 #listen:
@@ -19,7 +20,7 @@ listen: ":6188"                     # address for requests; or a list:
 #    forwarded: append              # X-Forwarded-*: append (for trusted clients, else replace) | replace | off
 #  - name: fixed
 #    address: ":6187"
-#    cluster: two                   # all requests go here without asking the script
+#    cluster: two                   # all requests go here without running the script
 #  - name: secure
 #    address: ":6443"
 #    tls:                           # files are reloaded when they change
@@ -32,7 +33,7 @@ listen: ":6188"                     # address for requests; or a list:
 #    proxy_protocol: false          # true: expects a PROXY protocol header from trusted_proxies
 #    from_app: false                # true: only the app next to this sidecar connects here
 #  - name: local
-#    address: unix:/run/outrider/http.sock   # relative paths count from this file
+#    address: unix:/run/outrider/http.sock   # relative paths start at this file
 #    mode: "0660"                   # clients need write permission
 
 #default_cluster: two               # for requests on which the script makes no decision
@@ -43,8 +44,8 @@ script:
   #tests: scripts/route.test.yaml   # cases that the script must pass
   #data: scripts/data.json          # ctx.data; reloaded when it changes
   #env: [STAGE]                     # ctx.env
-  timeout: 100ms                    # for one call
-  #on_error: fail                   # fail (500) | a cluster; default: default_cluster if set, else fail
+  timeout: 100ms                    # time limit for one call
+  #on_error: fail                   # fail (500) | a cluster; default: default_cluster, but fail for access checks
   rollback:                         # a new version is rolled back if more of its calls fail
     error_rate: 1%                  # and more than twice the rate of the previous version
     min_errors: 5                   # from more than one client
@@ -57,9 +58,9 @@ script:
   body: 1MiB                        # the largest body that the script can read, or send to another cluster
   shadow:                           # a script that is evaluated for comparison only
     #file: scripts/next.js
-    sample: 10%                     # of the requests
+    sample: 10%                     # share of the requests
 
-#tokens:                            # bearer tokens whose claims scripts read by req.token('user')
+#tokens:                            # bearer tokens whose claims scripts read with req.token('user')
 #  user:
 #    issuer: https://id.example.com
 #    audience: https://api.example.com   # or a list; []: any
@@ -83,33 +84,35 @@ clusters:
       #expect: PONG                 # tcp: what the response must contain
     timeouts:
       connect: 4s
-      #response: 60s                # until the response head; set, it also applies to gRPC calls
+      #response: 60s                # until the response head; if set, it also applies to gRPC calls
       stream_idle: 5m               # longest pause within a body
       upstream_idle: 4s             # keep it below the keep-alive timeout of the backends
     passive:                        # failed requests take a backend out of rotation; or: off
       #failures: 5                  # within the window
       window: 10s
       for: 10s                      # then one trial request at a time; each failure doubles the time
-      max_out: 50%                  # of the cluster at the same time
+      max_out: 50%                  # share of the cluster that can be out at the same time
       on: [connect, timeout, reset] # and status codes, such as 503 or 502-504
-    sticky: { header: "", cookie: "" } # names a session that a backend creates: Mcp-Session-Id, or a cookie
+    sticky: { header: "", cookie: "" } # the header or cookie with the session id, such as Mcp-Session-Id
     slow_start: 0s                  # time over which the share of a recovered backend grows
     #max_in_flight: 1000            # concurrent requests per backend; if all are full: 503; default: no limit
-    #max_waiting: 1000              # those of them that wait for a response to start; default: no limit
+    #max_waiting: 1000              # requests per backend waiting for a response to start; default: no limit
     retries: 2                      # on other backends, if the request was not processed
     retry_on: []                    # responses to retry as well: unavailable (gRPC status 14)
     host: pass                      # pass | a name; with tls the default is tls.server_name
-    on_all_down: fail               # no usable backend: fail (503) | try
+    on_all_down: fail               # no usable backend: fail (503) | try | a time to wait, such as 10s
     protocol: auto                  # auto | h1 | h2 (TLS) | h2c (cleartext); gRPC needs HTTP/2
-    upgrades: safe                  # any: also h2c, and with a body, as Docker clients use them
+    upgrades: safe                  # any: also h2c and upgrades with a body, which Docker clients need
     send_proxy: off                 # off | v1 | v2: PROXY protocol header for connections to backends
     tls: false                      # true | a section, as below
     #cassette:                      # records a third-party service in a file, and answers from it
     #  file: cassettes/NAME.har     # relative to this file
     #  mode: auto                   # auto (records unknown requests) | play (refuses them) | record
-    #  match: [method, path, query, body]   # what must be equal; or header:NAME
-    #  redact: []                   # names of further credentials; "!NAME" keeps a value
-    #  speed: full                  # recorded: with the pauses between events
+    #  match: [method, path, query, body]   # what must match; or header:NAME
+    #  ignore: []                   # names of values that differ in each run, or paths such as /orders/*
+    #  redact: []                   # names of additional credentials; "!NAME" keeps a value
+    #  redact_env: []               # environment variables whose values are secret
+    #  speed: full                  # recorded: keep the pauses between events
   two:
     backends: ["127.0.0.1:8003", "127.0.0.1:8004"]
     #balance: hash                  # always the same backend for the same key
@@ -148,10 +151,11 @@ clusters:
 
 trusted_proxies: []                 # clients whose X-Forwarded-For is trusted: CIDRs, addresses, private, peers, unix
 ambiguous_paths: pass               # refuse: 400 for dot segments, //, encoded slash, dot or backslash
-via: false                          # true: add a Via header to requests; nginx does not compress responses then
+via: false                          # true: add a Via header to requests; nginx then stops compressing responses
 
 limits:
   connections: 20000                # concurrent clients; beyond it, new ones replace idle ones or get 503
+  streams: 100                      # concurrent requests on one HTTP/2 client connection
   backlog: 4096                     # length of the accept queue; the system may allow less
   buffers: auto                     # memory for all active requests; auto = a quarter of the available memory
   head: 64KiB
@@ -167,7 +171,7 @@ status:
 
 admin:
   listen: "127.0.0.1:6189"          # "" = off
-  token_file: ""                    # required if listen is not a loopback address
+  token_file: ""                    # "" = a generated token, which commands on this host find
   hosts: []                         # additional accepted Host header fields
   edit: false                       # true: the dashboard can save the script
   overrides: false                  # true: `outrider override` can change decisions for a test

@@ -52,14 +52,14 @@ limits: { head: 64KB, head_timeout: 10, clusters: 1 }
 		`outrider.yaml:6:23: clusters.one.backends[1]: a:1 is listed twice; remove one, or give it a weight`,
 		`outrider.yaml:6:30: clusters.one.backends[2]: "b" has no port; write "b:8080"`,
 		`outrider.yaml:7:14: clusters.one.retries: expected a whole number from 0 to 10, not text`,
-		`outrider.yaml:8:20: clusters.one.check.type: "exec" is not in this version; it may be tcp, tls, http, grpc, off`,
-		`outrider.yaml:8:34: clusters.one.check.jitter: 60% is out of range; it may be 0% to 50%`,
-		`outrider.yaml:8:47: clusters.one.check.status: "400-200": 400 is above 200; did you mean 200-400?`,
-		`outrider.yaml:9:14: clusters.one.balance: "hashed" is none of round_robin, least_requests, random_two, hash; did you mean "hash"?`,
+		`outrider.yaml:8:20: clusters.one.check.type: "exec" is not supported in this version; it must be one of tcp, tls, http, grpc, off`,
+		`outrider.yaml:8:34: clusters.one.check.jitter: 60% is out of range; it must be from 0% to 50%`,
+		`outrider.yaml:8:47: clusters.one.check.status: "400-200": 400 is greater than 200; did you mean 200-400?`,
+		`outrider.yaml:9:14: clusters.one.balance: "hashed" is not one of round_robin, least_requests, random_two, hash; did you mean "hash"?`,
 		`outrider.yaml:10:5: clusters.one.interval: unknown key; did you mean "clusters.one.resolve.interval"?`,
 		`outrider.yaml:12:17: limits.head: "64KB" has an unknown unit (B, KiB, MiB or GiB); did you mean "64KiB"?`,
 		`outrider.yaml:12:37: limits.head_timeout: "10" has no unit; write 10s or 10ms`,
-		`outrider.yaml:12:41: limits.clusters: unknown key; clusters belongs to the top level of the file`,
+		`outrider.yaml:12:41: limits.clusters: unknown key; clusters belongs at the top level of the file`,
 	)
 }
 
@@ -70,7 +70,7 @@ func TestAProtocolFitsItsCluster(t *testing.T) {
 		"check: { type: grpc }":                              "",
 		"protocol: h1, check: { type: grpc }":                `clusters.one.check.type: gRPC needs HTTP/2, and the cluster speaks HTTP/1.1; write protocol: h2c, or h2 with tls`,
 		"check: { service: a.B }":                            `clusters.one.check.service: only checks of type grpc use this key`,
-		"check: { service: \"a b\" }":                        `"a b" is not the name of a service`,
+		"check: { service: \"a b\" }":                        `"a b" is not a valid service name`,
 		"protocol: h2c, check: { type: grpc, service: a.B }": "",
 		"protocol: h2c, send_proxy: v2":                      "clusters.one.send_proxy: an HTTP/2 connection carries requests of many clients",
 		"protocol: h2c, upgrades: any":                       "clusters.one.upgrades: an HTTP/2 connection cannot be upgraded",
@@ -90,8 +90,8 @@ func TestAProtocolFitsItsCluster(t *testing.T) {
 
 func TestInvalidYAMLIsReportedWithItsPosition(t *testing.T) {
 	for _, row := range []struct{ name, yaml, want string }{
-		{"tab", "clusters:\n\tone: 1\n", "outrider.yaml:2:1: not YAML: found character '\t' that cannot start any token; a tab cannot indent in YAML: use spaces"},
-		{"duplicate", "dev: true\ndev: false\n" + clusterOne(""), `outrider.yaml:2:1: the key "dev" appears twice (first in line 1); remove one of them`},
+		{"tab", "clusters:\n\tone: 1\n", "outrider.yaml:2:1: not YAML: found character '\t' that cannot start any token; YAML does not allow tabs for indentation: use spaces"},
+		{"duplicate", "dev: true\ndev: false\n" + clusterOne(""), `outrider.yaml:2:1: the key "dev" appears twice (first on line 1); remove one of them`},
 		{"two documents", clusterOne("---\n" + clusterOne("")), "outrider.yaml:5:1: a second document begins here; a file can contain only one configuration: remove the line ---"},
 		{"tag", "name: !!str x\n" + clusterOne(""), "outrider.yaml:1:7: tags and complex keys are not supported; write a plain value"},
 		{"alias", "name: *x\n" + clusterOne(""), "outrider.yaml:1:7: *x: there is no anchor &x before this alias"},
@@ -101,9 +101,9 @@ func TestInvalidYAMLIsReportedWithItsPosition(t *testing.T) {
 		{"NUL", "name: a\x00b\n", "outrider.yaml:1:8: control character 0x00; remove it, or write it as an escape in double quotes"},
 		{"variable in braces", "script: { timeout: ${T} }\n", "outrider.yaml:1:21: not YAML: ',' or '}' must be specified; inside { } and [ ] write \"${...}\" with quotes"},
 		{"unset variable", "name: ${NOPE}\n" + clusterOne(""), "outrider.yaml:1:7: ${NOPE} is not set in the environment; set it, or write ${NOPE:-default}"},
-		{"unclosed variable", "name: ${NOPE\n" + clusterOne(""), "outrider.yaml:1:7: ${NOPE is not closed; write ${NAME}, or $$ for a dollar"},
+		{"unclosed variable", "name: ${NOPE\n" + clusterOne(""), "outrider.yaml:1:7: ${NOPE is not closed; write ${NAME}, or $$ for a literal $"},
 		{"null", "name:\n" + clusterOne(""), "outrider.yaml:1:6: name: no value; write a name such as web-1, or remove the key"},
-		{"deep", "name: " + strings.Repeat("[", 500) + "\n", "outrider.yaml:1:39: nested too deeply: the most is 32 levels"},
+		{"deep", "name: " + strings.Repeat("[", 500) + "\n", "outrider.yaml:1:39: nested too deeply: the limit is 32 levels"},
 		{"merge of text", "log: { <<: x }\n" + clusterOne(""), "outrider.yaml:1:12: <<: takes a section or a list of sections, such as *name"},
 	} {
 		t.Run(row.name, func(t *testing.T) { refused(t, row.yaml, row.want) })
@@ -126,7 +126,7 @@ func TestAFileThatIsTooLargeOrTooBusyIsRefused(t *testing.T) {
 		t.Error(err)
 	}
 	_, err = loadText(strings.Repeat("k: 1\n", 1<<17))
-	if err == nil || !strings.Contains(err.Error(), "too long for a configuration: it has more than 40000 words") {
+	if err == nil || !strings.Contains(err.Error(), "too long for a configuration: it has more than 40000 tokens") {
 		t.Error(err)
 	}
 	bomb := "a0: &a0 [x, x]\n"
@@ -134,7 +134,7 @@ func TestAFileThatIsTooLargeOrTooBusyIsRefused(t *testing.T) {
 		bomb += fmt.Sprintf("a%d: &a%d [*a%d, *a%d, *a%d]\n", i+1, i+1, i, i, i)
 	}
 	_, err = loadText(bomb)
-	if err == nil || !strings.Contains(err.Error(), "aliases that expand endlessly") {
+	if err == nil || !strings.Contains(err.Error(), "aliases expand endlessly") {
 		t.Error(err)
 	}
 }
@@ -144,11 +144,11 @@ func TestCrossReferencesAreChecked(t *testing.T) {
 		{"listener's cluster", clusterOne("listen: [{ address: \":1\", cluster: on }]\n"),
 			`outrider.yaml:4:27: listen[0].cluster: there is no cluster "on"; the clusters are one; did you mean "one"?`},
 		{"on_error", clusterOne("script: { on_error: two }\n"), `outrider.yaml:4:11: script.on_error: there is no cluster "two"; the clusters are one`},
-		{"same port", clusterOne("listen: \":6190\"\n"), `outrider.yaml:4:1: listen: :6190 is taken by status.listen (:6190); choose another port`},
+		{"same port", clusterOne("listen: \":6190\"\n"), `outrider.yaml:4:1: listen: :6190 is already used by status.listen (:6190); choose another port`},
 		{"same address", clusterOne("listen: [{ address: \":81\" }, { name: b, address: \"127.0.0.1:81\" }]\n"),
-			`outrider.yaml:4:41: listen[1].address: 127.0.0.1:81 is taken by listen[0].address (:81); choose another port`},
+			`outrider.yaml:4:41: listen[1].address: 127.0.0.1:81 is already used by listen[0].address (:81); choose another port`},
 		{"same address, the wide one last", clusterOne("listen: [{ address: \"127.0.0.1:81\" }, { name: b, address: \":81\" }]\n"),
-			`outrider.yaml:4:50: listen[1].address: :81 is taken by listen[0].address (127.0.0.1:81); choose another port`},
+			`outrider.yaml:4:50: listen[1].address: :81 is already used by listen[0].address (127.0.0.1:81); choose another port`},
 		{"a header that nobody may send", "listen: [{ address: \":1\", proxy_protocol: true }]\n" + clusterOne(""),
 			`outrider.yaml:1:27: listen[0].proxy_protocol: no client is trusted to send the PROXY header, so every connection would be closed; set trusted_proxies to the addresses of the load balancer`},
 		{"a key that nobody goes by", clusterOne("    hash_key: header:X-User\n"),
@@ -177,7 +177,7 @@ func TestCrossReferencesAreChecked(t *testing.T) {
 		{"authority without certificate", clusterOne("    tls: { ca: outrider.yaml }\n"),
 			`outrider.yaml:4:12: clusters.one.tls.ca: outrider.yaml contains no certificate in PEM format (-----BEGIN CERTIFICATE-----)`},
 		{"reserved name", "clusters: { fail: { backends: [\"a:1\"] } }\n",
-			`outrider.yaml:1:13: clusters.fail: a cluster cannot be called "fail", because script.on_error gives that word another meaning`},
+			`outrider.yaml:1:13: clusters.fail: a cluster cannot be called "fail", because script.on_error reserves that word`},
 		{"TypeScript", clusterOne("script: { file: x.tsx }\n"),
 			`outrider.yaml:4:17: script.file: "x.tsx": a routing script cannot contain JSX; name it .ts or .js`},
 		{"script in short", clusterOne("script: x.js\n"),
@@ -190,13 +190,13 @@ func TestCrossReferencesAreChecked(t *testing.T) {
 func TestInvalidValuesAreRefusedWithACorrection(t *testing.T) {
 	backends := func(s string) string { return "clusters: { one: { backends: [" + s + "] } }\n" }
 	for _, row := range []struct{ yaml, want string }{
-		{clusterOne("    hash_key: ip\n"), `"ip" is none of client, header:NAME, cookie:NAME`},
-		{clusterOne("    hash_key: \"header:\"\n"), `"" is not the name of a header; write one such as header:user`},
-		{clusterOne("    hash_key: \"cookie:a b\"\n"), `"a b" is not the name of a cookie; write one such as cookie:user`},
-		{backends(`"ftp://a"`), `a backend is http:// or https://, not ftp://`},
+		{clusterOne("    hash_key: ip\n"), `"ip" is not one of client, header:NAME, cookie:NAME`},
+		{clusterOne("    hash_key: \"header:\"\n"), `"" is not a valid header name; write one such as header:user`},
+		{clusterOne("    hash_key: \"cookie:a b\"\n"), `"a b" is not a valid cookie name; write one such as cookie:user`},
+		{backends(`"ftp://a"`), `the scheme must be http:// or https://, not ftp://`},
 		{backends(`"http://a/x"`), `write only scheme, host and port`},
 		{backends(`"http://user:secret@a"`), `"http://user:xxxxx@a": write only scheme, host and port`},
-		{backends(`"a:0"`), `the port is a number from 1 to 65535, not "0"`},
+		{backends(`"a:0"`), `the port must be a number from 1 to 65535, not "0"`},
 		{backends(`"a:65536"`), `not "65536"`},
 		{backends(`"256.1.1.1:80"`), `"256.1.1.1" is neither an IP address nor a host name`},
 		{backends(`"::1"`), `"::1" has no port; write "[::1]:8080"`},
@@ -207,38 +207,38 @@ func TestInvalidValuesAreRefusedWithACorrection(t *testing.T) {
 		{backends(`{ address: "a:1", wieght: 2 }`), `did you mean "weight"?`},
 		{clusterOne("    backends: a:1\n"), `appears twice`},
 		{"clusters: { one: { backends: \"a:1\" } }\n", `expected a list of backends; write ["a:1"]`},
-		{"clusters: { One: { backends: [\"a:1\"] } }\n", `"One" is not a cluster's name`},
+		{"clusters: { One: { backends: [\"a:1\"] } }\n", `"One" is not a valid cluster name`},
 		{clusterOne("    retries: \"2\"\n"), `expected a whole number from 0 to 10, not text; write 2 without quotes`},
 		{clusterOne("    check: off\n"), `write check: { type: off }`},
 		{clusterOne("    check: { interval: -1s }\n"), `"-1s" is not a duration`},
-		{clusterOne("    check: { interval: 1ms }\n"), `1ms is out of range; it may be 10ms to 1h`},
-		{clusterOne("    check: { type: htp }\n"), `"htp" is none of tcp, tls, http, grpc, off; did you mean "http"?`},
-		{clusterOne("    check: { type: http, status: 600 }\n"), `"600": a status is 100 to 599`},
-		{clusterOne("    check: { type: http, path: x }\n"), `"x" is not a path; it begins with /`},
+		{clusterOne("    check: { interval: 1ms }\n"), `1ms is out of range; it must be from 10ms to 1h`},
+		{clusterOne("    check: { type: htp }\n"), `"htp" is not one of tcp, tls, http, grpc, off; did you mean "http"?`},
+		{clusterOne("    check: { type: http, status: 600 }\n"), `"600": a status code must be from 100 to 599`},
+		{clusterOne("    check: { type: http, path: x }\n"), `"x" is not a path; it must begin with /`},
 		{clusterOne("    check: { type: http, headers: { Host: x } }\n"), `write it as check.host`},
 		{clusterOne("    check: { type: http, headers: { A: \"x\\r\\nB: y\" } }\n"), `is not a valid header field value`},
 		{clusterOne("    check: { type: http, headers: { A: x, a: y } }\n"), `this header field is set twice`},
-		{clusterOne("    slow_start: 2h\n"), `outrider.yaml:4:17: clusters.one.slow_start: 2h is out of range; it may be 0 to 1h`},
+		{clusterOne("    slow_start: 2h\n"), `outrider.yaml:4:17: clusters.one.slow_start: 2h is out of range; it must be from 0 to 1h`},
 		{clusterOne("    slow_start: [1s]\n"), `expected a duration such as 500ms or 2s, not a list`},
 		{clusterOne("    max_in_flight: 0\n"), `outrider.yaml:4:20: clusters.one.max_in_flight: "0" is not a whole number from 1 to 1000000`},
 		{clusterOne("    max_in_flight: many\n"), `expected a whole number from 1 to 1000000, not text`},
 		{"app: { command: node app.js }\n", `app.command: expected a list of the program and its arguments; write ["node app.js"]`},
-		{"app: { command: [node], restart: sometimes }\n", `app.restart: "sometimes" is none of never, always`},
+		{"app: { command: [node], restart: sometimes }\n", `app.restart: "sometimes" is not one of never, always`},
 		{"app: { command: [node], checks: [healthz] }\n", `app.checks[0]: "healthz" is not a path`},
 		{"app: { comand: [node] }\n", `app.comand: unknown key; did you mean "command"?`},
-		{clusterOne("    passive: maybe\n"), `outrider.yaml:4:14: clusters.one.passive: "maybe" is neither on, off nor a section; write { failures: 5 }`},
+		{clusterOne("    passive: maybe\n"), `outrider.yaml:4:14: clusters.one.passive: "maybe" is not on, off or a section; write { failures: 5 }`},
 		{clusterOne("    passive: [connect]\n"), `expected a section, not a list; write passive: { failures: 5 }`},
 		{clusterOne("    passive: { fail: 3 }\n"), `clusters.one.passive.fail: unknown key; did you mean "failures"?`},
 		{clusterOne("    passive: { failures: 0 }\n"), `"0" is not a whole number from 1 to 10000`},
-		{clusterOne("    passive: { window: 1ms }\n"), `1ms is out of range; it may be 100ms to 1h`},
-		{clusterOne("    passive: { for: 2h }\n"), `2h is out of range; it may be 10ms to 1h`},
-		{clusterOne("    passive: { max_out: 101% }\n"), `101% is out of range; it may be 0% to 100%`},
+		{clusterOne("    passive: { window: 1ms }\n"), `1ms is out of range; it must be from 100ms to 1h`},
+		{clusterOne("    passive: { for: 2h }\n"), `2h is out of range; it must be from 10ms to 1h`},
+		{clusterOne("    passive: { max_out: 101% }\n"), `101% is out of range; it must be from 0% to 100%`},
 		{clusterOne("    passive: { max_out: half }\n"), `"half" is not a percentage; write one such as 10%`},
 		{clusterOne("    passive: { on: { a: b } }\n"), `expected a list of failures, not a section`},
-		{clusterOne("    passive: { on: [reset, conect] }\n"), `outrider.yaml:4:28: clusters.one.passive.on[1]: "conect" is none of connect, timeout, reset, or status codes such as 503 or 502-504; did you mean "connect"?`},
-		{clusterOne("    passive: { on: [99] }\n"), `"99" is none of connect, timeout, reset, or status codes`},
-		{clusterOne("    passive: { on: [600] }\n"), `"600": a status is 100 to 599`},
-		{clusterOne("    passive: { on: [504-502] }\n"), `504 is above 502; did you mean 502-504?`},
+		{clusterOne("    passive: { on: [reset, conect] }\n"), `outrider.yaml:4:28: clusters.one.passive.on[1]: "conect" is not one of connect, timeout, reset, or status codes such as 503 or 502-504; did you mean "connect"?`},
+		{clusterOne("    passive: { on: [99] }\n"), `"99" is not one of connect, timeout, reset, or status codes`},
+		{clusterOne("    passive: { on: [600] }\n"), `"600": a status code must be from 100 to 599`},
+		{clusterOne("    passive: { on: [504-502] }\n"), `504 is greater than 502; did you mean 502-504?`},
 		{clusterOne("    tls: yes\n"), `not text; write true`},
 		{clusterOne("dev: \"true\"\n"), `not text; write true without quotes`},
 		{clusterOne("name: 12\n"), `write "12" with the quotes`},

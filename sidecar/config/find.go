@@ -42,7 +42,7 @@ func (r *reader) find(flag string, env *environment) *configFile {
 			continue
 		}
 		if other := strings.TrimSuffix(path, ".yaml") + ".yml"; other != path && r.files.exists(other) {
-			r.warnings = append(r.warnings, fmt.Sprintf("%s is not used, because %s exists as well: remove one of them", other, path))
+			r.warnings = append(r.warnings, fmt.Sprintf("%s is ignored because %s also exists; remove one of them", other, path))
 		}
 		return r.checked(f, err, position{source: path})
 	}
@@ -134,7 +134,7 @@ func (f Files) explain(path string, err error) error {
 	return fmt.Errorf("%s cannot be read: %w", path, err)
 }
 
-func isFolder(path string) error { return fmt.Errorf("%s is a folder, not a file", path) }
+func isFolder(path string) error { return fmt.Errorf("%s is a directory, not a file", path) }
 
 func (f Files) stat(path string) (fs.FileInfo, error) {
 	if f.Stat != nil {

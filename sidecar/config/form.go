@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"golang.org/x/net/http/httpguts"
 )
 
 const (
@@ -24,18 +26,18 @@ var (
 
 func checkName(s string) error {
 	if !nameForm.MatchString(s) {
-		return fmt.Errorf("%q is not a name; use up to 63 letters, digits, '-', '_' and '.'", s)
+		return fmt.Errorf("%q is not a valid name; use up to 63 letters, digits, '-', '_' and '.'", s)
 	}
 	return nil
 }
 
 func clusterName(into *string) value {
-	return text(into, "cluster", "a cluster's name", clusterPattern, checkClusterName)
+	return text(into, "cluster", "a cluster name", clusterPattern, checkClusterName)
 }
 
 func checkClusterName(s string) error {
 	if !clusterForm.MatchString(s) {
-		return fmt.Errorf("%q is not a cluster's name; use up to 63 lower-case letters, digits, '-' and '_', a letter or digit first", s)
+		return fmt.Errorf("%q is not a valid cluster name; use up to 63 lower-case letters, digits, '-' and '_', starting with a letter or digit", s)
 	}
 	return nil
 }
@@ -78,7 +80,7 @@ func checkHostField(s string) error {
 	if h, port, err := net.SplitHostPort(s); err == nil {
 		host = h
 		if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
-			return fmt.Errorf("%q: the port is a number from 1 to 65535, not %q", s, port)
+			return fmt.Errorf("%q: the port must be a number from 1 to 65535, not %q", s, port)
 		}
 	}
 	_, err := parseHost(strings.Trim(host, "[]"))
@@ -104,7 +106,7 @@ func checkServerName(s string) error {
 // checkPath accepts the path and query of a request line (RFC 9112 section 3.2.1).
 func checkPath(s string) error {
 	if !strings.HasPrefix(s, "/") {
-		return fmt.Errorf("%q is not a path; it begins with /", s)
+		return fmt.Errorf("%q is not a path; it must begin with /", s)
 	}
 	for _, r := range s {
 		if r <= ' ' || r >= 0x7f || r == '#' {
@@ -118,7 +120,7 @@ func checkPath(s string) error {
 func checkService(s string) error {
 	for _, r := range s {
 		if r != '.' && r != '_' && (r < '0' || r > '9') && (r < 'A' || r > 'Z') && (r < 'a' || r > 'z') {
-			return fmt.Errorf("%q is not the name of a service; write one such as shop.v1.Cart", s)
+			return fmt.Errorf("%q is not a valid service name; write one such as shop.v1.Cart", s)
 		}
 	}
 	return nil
@@ -126,7 +128,7 @@ func checkService(s string) error {
 
 func checkVariable(s string) error {
 	if !variableForm.MatchString(s) {
-		return fmt.Errorf("%q is not the name of an environment variable; write one such as STAGE", s)
+		return fmt.Errorf("%q is not a valid environment variable name; write one such as STAGE", s)
 	}
 	return nil
 }
@@ -135,8 +137,8 @@ func checkVariable(s string) error {
 const fieldPattern = "^[!#$%&'*+.^_`|~0-9A-Za-z-]*$"
 
 func checkFieldName(s string) error {
-	if s != "" && !tokenForm.MatchString(s) {
-		return fmt.Errorf("%q is not the name of a header field or a cookie; write one such as Mcp-Session-Id", s)
+	if s != "" && !httpguts.ValidHeaderFieldName(s) {
+		return fmt.Errorf("%q is not a valid header or cookie name; write one such as Mcp-Session-Id", s)
 	}
 	return nil
 }

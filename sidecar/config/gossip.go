@@ -59,7 +59,7 @@ func endpoint(into *netip.AddrPort, kind, want string, parse func(string) (netip
 // so an omitted host means all IPv4 addresses, unlike [::].
 func parseGossipListen(s string) (netip.AddrPort, error) {
 	if s == "" {
-		return netip.AddrPort{}, errors.New("empty; write an address such as \":6191\"; without the section gossip there are no peers and no socket")
+		return netip.AddrPort{}, errors.New("empty; write an address such as \":6191\"; to turn gossip off, remove the gossip section")
 	}
 	if err := checkListenAddress(s); err != nil {
 		return netip.AddrPort{}, err
@@ -143,7 +143,7 @@ func splitPeer(s string) (host string, port uint16, err error) {
 	}
 	n, err := strconv.ParseUint(digits, 10, 16)
 	if err != nil || n == 0 {
-		return "", 0, fmt.Errorf("%q: the port is a number from 1 to 65535, not %q", s, digits)
+		return "", 0, fmt.Errorf("%q: the port must be a number from 1 to 65535, not %q", s, digits)
 	}
 	return host, uint16(n), nil
 }
@@ -177,7 +177,7 @@ const (
 
 func checkLabel(s string) error {
 	if len(s) > maxLabel {
-		return fmt.Errorf("%d bytes; a label has at most %d", len(s), maxLabel)
+		return fmt.Errorf("the label is %d bytes long; the limit is %d", len(s), maxLabel)
 	}
 	if strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return fmt.Errorf("%q contains an unprintable character", s)

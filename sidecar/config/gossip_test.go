@@ -100,9 +100,9 @@ func TestAddressesThatPeersCannotUseAreRefused(t *testing.T) {
 		{`advertise: "[::]:1"`, `is the unspecified address`},
 		{`advertise: "224.0.0.1"`, `"224.0.0.1" is a multicast address`},
 		{`advertise: web-1`, `"web-1" is not an IP address; peers need an address, not a name`},
-		{`advertise: "10.0.0.1:0"`, `the port is a number from 1 to 65535, not "0"`},
+		{`advertise: "10.0.0.1:0"`, `the port must be a number from 1 to 65535, not "0"`},
 		{`join: a`, `gossip.join: expected a list of peers; write ["a"]`},
-		{`join: [a, "b:x"]`, `outrider.yaml:4:21: gossip.join[1]: "b:x": the port is a number from 1 to 65535, not "x"`},
+		{`join: [a, "b:x"]`, `outrider.yaml:4:21: gossip.join[1]: "b:x": the port must be a number from 1 to 65535, not "x"`},
 		{`join: [""]`, `gossip.join[0]: empty; write host or host:port`},
 		{`join: ["http://a"]`, `without a scheme or a path`},
 		{`join: ["a b"]`, `"a b" is not a host name`},
@@ -111,9 +111,9 @@ func TestAddressesThatPeersCannotUseAreRefused(t *testing.T) {
 		{`join: ["0.0.0.0:1"]`, `is the unspecified address`},
 		{`join: ["ff02::1"]`, `is a multicast address`},
 		{`join: ["fe80::1%eth0"]`, `contains the name of a local interface`},
-		{`label: "` + strings.Repeat("é", 33) + `"`, `gossip.label: 66 bytes; a label has at most 64`},
+		{`label: "` + strings.Repeat("é", 33) + `"`, `gossip.label: the label is 66 bytes long; the limit is 64`},
 		{`label: "a\nb"`, `contains an unprintable character`},
-		{`scope: "a b"`, `gossip.scope: "a b" is not a name`},
+		{`scope: "a b"`, `gossip.scope: "a b" is not a valid name`},
 		{`insecure: yes`, `write true`},
 	} {
 		_, err := loadText(clusterOne("gossip: { " + row.keys + " }\n"))
@@ -157,9 +157,9 @@ func TestASecretAndTheWordInsecureContradictEachOther(t *testing.T) {
 
 func TestGossipNeedsAPortOfItsOwn(t *testing.T) {
 	refused(t, clusterOne("gossip: { insecure: true, listen: \":6190\" }\n"),
-		"outrider.yaml:4:27: gossip.listen: 0.0.0.0:6190 is taken by status.listen (:6190); choose another port")
+		"outrider.yaml:4:27: gossip.listen: 0.0.0.0:6190 is already used by status.listen (:6190); choose another port")
 	refused(t, clusterOne("gossip: { insecure: true }\nadmin: { listen: \"127.0.0.1:6191\" }\n"),
-		"outrider.yaml:5:10: admin.listen: 127.0.0.1:6191 is taken by gossip.listen (0.0.0.0:6191); choose another port")
+		"outrider.yaml:5:10: admin.listen: 127.0.0.1:6191 is already used by gossip.listen (0.0.0.0:6191); choose another port")
 }
 
 func TestTrustingPeersNeedsGossip(t *testing.T) {
@@ -174,7 +174,7 @@ func TestTrustingPeersNeedsGossip(t *testing.T) {
 	refused(t, clusterOne("trusted_proxies:\n  - 10.0.0.0/8\n  - peers\n"),
 		`outrider.yaml:6:5: trusted_proxies: "peers" needs gossip, because without it there are no peers; write gossip: { join: [...] }, or remove "peers"`)
 	refused(t, clusterOne("trusted_proxies: [peer]\n"),
-		`outrider.yaml:4:19: trusted_proxies[0]: "peer" is neither a network, an address nor a known word; write one such as 10.0.0.0/8, 192.0.2.1, private, peers or unix; did you mean "peers"?`)
+		`outrider.yaml:4:19: trusted_proxies[0]: "peer" is not a network, an address or a keyword; write one such as 10.0.0.0/8, 192.0.2.1, private, peers or unix; did you mean "peers"?`)
 }
 
 func withSecret(text string) disk {
@@ -287,7 +287,7 @@ func TestASecretSetTwiceIsRefused(t *testing.T) {
 }
 
 func TestASecretInTheFileItselfIsRefusedAndNotShown(t *testing.T) {
-	const want = "gossip.secret: a secret must not be in this file; put it into a separate file and write secret_file: PATH, or set OUTRIDER_GOSSIP__SECRET"
+	const want = "gossip.secret: a secret must not be in this file; put it in a separate file and write secret_file: PATH, or set OUTRIDER_GOSSIP__SECRET"
 	for _, yaml := range []string{
 		"gossip: { secret: " + someKey + ", labl: x }\n",
 		"gossip: { 'secret' : [" + someKey + "], labl: x }\n",

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"golang.org/x/net/http/httpguts"
+
 	"outrider/scripting/spelling"
 )
 
@@ -20,7 +22,7 @@ func hashKey(into *HashKey) value {
 
 func parseHashKey(s string) (HashKey, error) {
 	kind, name, named := strings.Cut(s, ":")
-	valid := tokenForm.MatchString(name)
+	valid := httpguts.ValidHeaderFieldName(name)
 	switch {
 	case s == hashKeyClient:
 		return HashKey{}, nil
@@ -29,9 +31,9 @@ func parseHashKey(s string) (HashKey, error) {
 	case kind == "cookie" && valid:
 		return HashKey{Cookie: name}, nil
 	case named && (kind == "header" || kind == "cookie"):
-		return HashKey{}, fmt.Errorf("%q is not the name of a %s; write one such as %s:user", name, kind, kind)
+		return HashKey{}, fmt.Errorf("%q is not a valid %s name; write one such as %s:user", name, kind, kind)
 	}
-	return HashKey{}, fmt.Errorf("%q is none of client, header:NAME, cookie:NAME%s", s, spelling.DidYouMean(s, []string{hashKeyClient}))
+	return HashKey{}, fmt.Errorf("%q is not one of client, header:NAME, cookie:NAME%s", s, spelling.DidYouMean(s, []string{hashKeyClient}))
 }
 
 // String returns the key in the notation of the file.

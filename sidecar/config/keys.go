@@ -3,13 +3,13 @@ package config
 import "time"
 
 // root returns the table of all keys, bound to the Config that it fills. Parsing, hints, the JSON
-// Schema and REFERENCE.md are all based on it.
+// Schema and docs/reference/configuration.md are all based on it.
 func root(c *Config) section {
 	return section{keys: []key{
 		{name: "name", value: text(&c.Name, "name", "a name such as web-1", namePattern, checkName),
 			doc: "The name of this sidecar. Default: the host name."},
 		{name: "app", value: app{into: c},
-			doc: "The address of the app next to this sidecar, or its Unix socket (unix:/run/app.sock); it becomes the cluster `app`. As a section also the command that runs the app. Empty: none."},
+			doc: "The address of the app next to this sidecar, or its Unix socket (unix:/run/app.sock); it becomes the cluster `app`. As a section, it can also give the command that runs the app. Empty: none."},
 		{name: "listen", value: listeners{into: &c.Listen}, def: ":6188",
 			doc: "Where requests are accepted: one address, or a list of listeners."},
 		{name: "default_cluster", value: clusterName(&c.DefaultCluster),
@@ -18,7 +18,7 @@ func root(c *Config) section {
 			doc: "A directory for this sidecar alone. It keeps the last working script, which is used at the next start if the current files contain none. Empty: nothing is kept."},
 		{name: "script", value: script(&c.Script), doc: "The routing script."},
 		{name: "clusters", value: clusters{into: &c.Clusters}, doc: "Named groups of backends."},
-		{name: "tokens", value: tokens{into: &c.Tokens}, doc: "Bearer tokens whose claims scripts read by `req.token(name)`. [How it works](../../scripts/README.md#bearer-tokens)."},
+		{name: "tokens", value: tokens{into: &c.Tokens}, doc: "Bearer tokens whose claims scripts read with `req.token(name)`. [How it works](../guides/access.md#bearer-tokens)."},
 		{name: "gossip", value: gossip{into: &c.Gossip},
 			doc: "Sharing of backend health between sidecars. Without this section there are no peers and no socket; even an empty section switches gossip on."},
 		{name: "trusted_proxies", value: networks{into: &c.TrustedProxies, peers: &c.TrustPeers, unix: &c.TrustUnix},
@@ -42,11 +42,11 @@ func script(s *Script) section {
 		{name: "file", value: text(&s.File, "path", "a path such as scripts/route.js", "", checkScriptName),
 			doc: "The JavaScript or TypeScript file that defines route(req); it may import others. Empty: the built-in rule, which sends /one/ to `one` and everything else to `two`."},
 		{name: "timeout", value: duration(&s.Timeout, time.Millisecond, 10*time.Second), def: "100ms",
-			doc: "The time for which one call may execute; after it, on_error applies. While the processors are busy with other work, the call may take up to three times as long, unless the script uses regular expressions with the flags g or y."},
-		{name: "on_error", value: text(&s.OnError, "fail or a cluster", "fail or a cluster's name", clusterPattern, checkClusterName),
-			doc: "What happens when the script fails: `fail` answers 500, the name of a cluster sends the request there. Default: default_cluster if it is set, else `fail`."},
+			doc: "The execution time limit for one call; if it is exceeded, on_error applies. While the processors are busy with other work, the call may take up to three times as long, unless the script uses regular expressions with the flags g or y."},
+		{name: "on_error", value: text(&s.OnError, "fail or a cluster", "fail or a cluster name", clusterPattern, checkClusterName),
+			doc: "What happens when the script fails: `fail` answers 500, the name of a cluster sends the request there. Default: `fail` for a guard, which is a script that checks access; for others default_cluster if it is set, else `fail`."},
 		{name: "tests", value: paths(&s.Tests, "a path such as scripts/route.test.yaml"),
-			doc: "Tests that the script must pass in `outrider test` and `outrider validate`: tables of cases (.yaml) or JavaScript (.js), as one path or a list. The sidecar does not start or activate a version that fails them. Default: those next to the script, such as route.test.yaml; they can refuse a changed script, but not the start. []: none."},
+			doc: "Tests that the script must pass in `outrider test` and `outrider validate`: tables of cases (.yaml) or JavaScript (.js), as one path or a list. The sidecar does not start or activate a version that fails them. Default: those next to the script, such as route.test.yaml; these can block a changed script, but not startup. []: none."},
 		{name: "data", value: text(&s.Data, "path", "a path such as scripts/data.json", "", checkNotEmpty),
 			doc: "A JSON file that scripts read as ctx.data; reloaded when it changes. Empty: none."},
 		{name: "env", value: list[string]{into: &s.Env, kind: "list of variables", item: func(s *string) value {
@@ -55,13 +55,13 @@ func script(s *Script) section {
 		{name: "max_moved", value: percent(&s.MaxMoved, 100), def: "100%",
 			doc: "A new version is rejected if it would send more than this share of the recorded requests to another cluster."},
 		{name: "rollback", value: rollback(&s.Rollback),
-			doc: "When a new version is rolled back automatically. It is on probation for at least its first 1,000 calls; during that time the previous version decides the requests on which the new one fails."},
+			doc: "When a new version is rolled back automatically. It is on probation for at least its first 1,000 calls; during that time the last version that worked decides the requests on which the new one fails."},
 		{name: "shadow", value: shadow(&s.Shadow),
-			doc: "A script that is evaluated next to the active one without routing any requests. The log and /status show where it would send them."},
+			doc: "A script that is evaluated alongside the active one without routing any requests. The log and /status show where it would send them."},
 		{name: "record", value: number(&s.Record, 0, 1_000_000), def: "1000",
 			doc: "How many recent decisions are kept, with the data that the script read, for `explain` and to show the effect of a new version. 0 keeps none."},
 		{name: "body", value: size(&s.Body, 1<<10, 64<<20), def: "1MiB",
-			doc: "The largest request body that a script can read (a larger one gets 413), and that is kept so that another cluster can get the request if the decision has `on`. It counts in limits.buffers. Other requests keep nothing."},
+			doc: "The largest request body that a script can read; a larger one gets 413. Also the largest body that is buffered for resending, if the decision has `on` or in case an HTTP/2 backend refuses the request. It counts towards limits.buffers. Other bodies are not buffered."},
 		{name: "allow", value: allow(&s.Allow), doc: "Lifts restrictions on scripts."},
 	}}
 }
@@ -91,7 +91,7 @@ func rollback(r *Rollback) section {
 		{name: "min_errors", value: number(&r.MinErrors, 1, 1_000_000), def: "5",
 			doc: "The minimum number of failed calls, from more than one client, for a rollback; three timeouts are also enough."},
 		{name: "window", value: duration(&r.Window, time.Second, 24*time.Hour), def: "30s",
-			doc: "The minimum time that a version is on probation."},
+			doc: "The minimum time that a version is on probation. For a guard, also how long after the save an earlier guard may stand in for it or replace it."},
 	}}
 }
 
@@ -101,11 +101,11 @@ func cluster(c *Cluster) section {
 			doc: "The servers: host:port, http(s)://host[:port], unix:/path/of/socket (relative to this file), srv:name for hosts and ports from SRV records, or { address, weight }. Required, except for `app`."},
 		{name: "resolve", value: resolve(&c.Resolve), doc: "How host names of backends are resolved."},
 		{name: "balance", value: choice(&c.Balance, []Balance{BalanceRoundRobin, BalanceLeastRequests, BalanceRandomTwo, BalanceHash}), def: "round_robin",
-			doc: "The load balancing algorithm; all respect weights. `round_robin` takes backends in turn, `least_requests` prefers one with fewer active requests to the next in turn, `random_two` takes the one with fewer active requests out of two random ones, `hash` always takes the same backend for the same `hash_key`. [How to choose](../cluster/README.md)."},
+			doc: "The load balancing algorithm; all respect weights. `round_robin` takes backends in turn, `least_requests` prefers one with fewer active requests to the next in turn, `random_two` takes the one with fewer active requests out of two random ones, `hash` always takes the same backend for the same `hash_key`. [How to choose](../guides/backends.md#load-balancing)."},
 		{name: "hash_key", value: hashKey(&c.HashKey), def: "client",
 			doc: "With `balance: hash`, the part of a request that selects the backend: the `client`'s address, `header:NAME` or `cookie:NAME`. Requests without it are distributed by round robin. The `hashKey` of a script takes precedence."},
 		{name: "sticky", value: sticky(&c.Sticky),
-			doc: "Sends the requests of a session to the backend that created it. [How it works](../cluster/README.md)."},
+			doc: "Sends the requests of a session to the backend that created it. [How it works](../guides/backends.md#sticky-sessions)."},
 		{name: "slow_start", value: duration(&c.SlowStart, 0, time.Hour), def: "0",
 			doc: "The time over which the share of a new or recovered backend grows from 5% to its full value."},
 		{name: "check", value: check(&c.Check), doc: "Health checks of the backends. A backend that DNS or a reload adds gets requests after its first successful check, unless no other backend is usable."},
@@ -123,26 +123,26 @@ func cluster(c *Cluster) section {
 		{name: "max_waiting", value: number(&c.Waiting, 1, 1_000_000),
 			doc: "The maximum number of requests to one backend that wait for a response to start; open streams do not count. A full backend is skipped; if all are full, the client gets 503. Default: no limit."},
 		{name: "on_all_down", value: onAllDown(&c.OnAllDown), def: "fail",
-			doc: "What happens when no backend is usable: `fail` answers 503, `try` sends the request anyway. With a duration such as `10s` the request waits for a backend, and gets the 503 after that time. So does a request whose backend refuses the connection or ends it, if no other one is left and it may be repeated: clients do not notice when a single backend restarts."},
+			doc: "What happens when no backend is usable: `fail` answers 503, `try` sends the request anyway. With a duration such as `10s` the request waits for a backend, and gets the 503 after that time. So does a request whose backend refuses or closes the connection, if no other backend is left and the request is safe to retry, so clients do not notice when a single backend restarts."},
 		{name: "protocol", value: choice(&c.Protocol, []Protocol{ProtocolAuto, ProtocolH1, ProtocolH2, ProtocolH2C}), def: "auto",
-			doc: "The HTTP version for connections to backends: HTTP/1.1 (`h1`), HTTP/2 over TLS (`h2`) or in cleartext (`h2c`); gRPC needs HTTP/2. `auto` negotiates the version in the TLS handshake; without TLS, gRPC calls use HTTP/2, and all other requests HTTP/1.1."},
+			doc: "The HTTP version for connections to backends: HTTP/1.1 (`h1`), HTTP/2 over TLS (`h2`) or in cleartext (`h2c`); gRPC needs HTTP/2. `auto` negotiates the version in the TLS handshake; without TLS, gRPC calls use HTTP/2, and all other requests HTTP/1.1. With `auto` only gRPC calls share a connection; with `h2` and `h2c` all requests do, and can affect each other."},
 		{name: "upgrades", value: choice(&c.Upgrades, []Upgrades{UpgradesSafe, UpgradesAny}), def: "safe",
-			doc: "Which upgrades of a connection are forwarded. `safe`: to WebSocket and any other protocol except `h2c`, if the request has no body. `any`: all, as `docker exec` and `docker build` need them. After an upgrade to `h2c`, the client's further requests reach the backend without script, limits and access log."},
+			doc: "Which protocol upgrades are forwarded. `safe`: to WebSocket and any other protocol except `h2c`, if the request has no body. `any`: all, as `docker exec` and `docker build` need them. After an upgrade to `h2c`, the client's later requests bypass the script, the limits and the access log."},
 		{name: "send_proxy", value: choice(&c.SendProxy, []SendProxy{SendProxyOff, SendProxyV1, SendProxyV2}), def: "off",
 			doc: "Starts each connection to a backend with a PROXY protocol header of this version, `v1` or `v2`, which contains the address of the client. Such a connection is used for one client connection only. Health checks send a header without a client address."},
 		{name: "tls", value: clusterTLS{into: &c.TLS},
 			doc: "TLS to the backends: `true`, `false`, or a section. Default: on for https:// backends, else off."},
 		{name: "cassette", value: cassetteKeys(&c.Cassette),
-			doc: "Records the responses of a third-party service in a file, and answers from it, so that tests need no network. [How to use it](../../integration/TESTING.md)."},
+			doc: "Records the responses of a third-party service in a file, and answers from it, so that tests need no network. [How to use it](../guides/cassettes.md)."},
 	}}
 }
 
 func sticky(s *Sticky) section {
 	return section{example: "; write sticky: { header: Mcp-Session-Id }, or { cookie: NAME }", keys: []key{
 		{name: "header", value: text(&s.Header, "name", "a name such as Mcp-Session-Id", fieldPattern, checkFieldName),
-			doc: "The header field by which backends name their sessions, in responses and requests. Empty: none."},
+			doc: "The header field that carries the session id, in responses and requests. Empty: none."},
 		{name: "cookie", value: text(&s.Cookie, "name", "a name such as JSESSIONID", fieldPattern, checkFieldName),
-			doc: "The cookie by which backends name their sessions. Empty: none."},
+			doc: "The cookie that carries the session id. Empty: none."},
 	}}
 }
 
@@ -208,10 +208,10 @@ func timeouts(t *Timeouts) section {
 	return section{example: "; write timeouts: { response: 30s }", keys: []key{
 		// The kernel repeats a lost SYN after 1 and after 3 seconds.
 		{name: "connect", value: duration(&t.Connect, time.Millisecond, 5*time.Minute), def: "4s",
-			doc: "For connecting, including the TLS handshake. After half a second without a TCP connection, the request also tries another backend and uses the first connection, unless it belongs to one backend."},
+			doc: "The time limit for connecting, including the TLS handshake. After half a second without a TCP connection, the request also tries another backend and uses whichever connects first, unless it is tied to one backend."},
 		// Long polls often take 30 seconds.
 		{name: "response", value: duration(&t.Response, time.Millisecond, 24*time.Hour), def: "60s",
-			doc: "From the end of the request to the head of the response. The default does not apply to gRPC calls, which may be silent before their first message: they end at their own timeout (grpc-timeout), or when neither side has sent anything for stream_idle."},
+			doc: "The time limit from the end of the request to the response head. The default does not apply to gRPC calls, which may be silent before their first message: they end at their own timeout (grpc-timeout), or when neither side has sent anything for stream_idle."},
 		{name: "stream_idle", value: duration(&t.StreamIdle, time.Millisecond, 168*time.Hour), def: "5m",
 			doc: "The longest time in which neither side sends anything, within a body, a gRPC call or a tunnel."},
 		{name: "upstream_idle", value: duration(&t.UpstreamIdle, time.Millisecond, time.Hour), def: "4s",
@@ -236,7 +236,7 @@ func tlsKeys(t *TLS) section {
 		{name: "legacy_ciphers", value: boolValue(&t.LegacyCiphers), def: "false",
 			doc: "Also offers old cipher suites that are considered insecure, for backends that support no others."},
 		{name: "legacy", value: boolValue(&t.Legacy), def: "false",
-			doc: "For old devices and servers: TLS 1.0 to 1.2, the ciphers of legacy_ciphers (among them RSA key exchange), and one renegotiation per connection, by which a server such as Apache asks for the client certificate only for some paths. HTTP/1.1 only."},
+			doc: "For old devices and servers: TLS 1.0 to 1.2, the ciphers of legacy_ciphers (among them RSA key exchange), and one renegotiation per connection, which servers such as Apache use to request a client certificate for some paths only. HTTP/1.1 only."},
 	}}
 }
 
@@ -270,17 +270,19 @@ func peer(into *string) value {
 func limits(l *Limits) section {
 	return section{keys: []key{
 		{name: "connections", value: number(&l.Connections, 1, 10_000_000), def: "20000",
-			doc: "The maximum number of concurrent client connections. Beyond it, a new connection replaces the one that has gone longest without a complete request, if that is at least a second; otherwise the new one gets 503. The same happens when file descriptors run out, but without the 503."},
+			doc: "The maximum number of concurrent client connections. Beyond it, a new connection replaces the one that has gone longest without a complete request, if that is at least a second; otherwise the new one gets 503. The same happens when file descriptors run out, but without the 503. With app.command, the default is at most 128 for each MiB of the sidecar's share of the memory."},
+		{name: "streams", value: number(&l.Streams, 1, 4096), def: "100",
+			doc: "The maximum number of concurrent requests on one HTTP/2 client connection; beyond it, the client queues requests or opens another connection. A change applies to new connections."},
 		{name: "backlog", value: number(&l.Backlog, 1, 1<<20), def: "4096",
 			doc: "The length of a listener's accept queue; the system may allow less (Linux: net.core.somaxconn)."},
 		{name: "buffers", value: sizeOrAuto(&l.Buffers, 1<<20, 1<<40), def: "auto",
-			doc: "The maximum memory for all active requests. Beyond it, new requests wait for up to head_timeout and then get 503. auto: a quarter of the container's memory limit, or of the machine's memory."},
+			doc: "The maximum memory for all active requests. Beyond it, new requests wait for up to head_timeout and then get 503. auto: a quarter of the container's memory limit, or of the machine's memory. With app.command, the limit is the sidecar's share of it."},
 		{name: "head", value: size(&l.Head, 1<<10, 16<<20), def: "64KiB",
 			doc: "The maximum size of a request head; larger ones get 431."},
 		{name: "fields", value: number(&l.Fields, 1, 10_000), def: "128",
 			doc: "The maximum number of header fields in a request; more get 431."},
 		{name: "response_head", value: size(&l.ResponseHead, 1<<10, 16<<20), def: "256KiB",
-			doc: "The maximum size of a response head from a backend; a larger one becomes a 502. If head is larger, that applies to responses, too."},
+			doc: "The maximum size of a response head from a backend, and of its trailers; a larger one becomes a 502. If head is larger, that applies to responses, too."},
 		{name: "response_fields", value: number(&l.ResponseFields, 1, 10_000), def: "1000",
 			doc: "The maximum number of header fields in a response from a backend; more become a 502. If fields is larger, that applies to responses, too."},
 		{name: "head_timeout", value: duration(&l.HeadTimeout, time.Millisecond, time.Hour), def: "10s",
@@ -307,14 +309,14 @@ func admin(a *Admin) section {
 	return section{example: `; write admin: { listen: "127.0.0.1:6189" }`, keys: []key{
 		{name: "listen", value: optionalAddress(&a.Listen), def: defaultAdminListen, doc: "The address; empty: off."},
 		{name: "token_file", value: text(&a.TokenFile, "path", "a path", "", nil),
-			doc: "A file with the token that requests must send. Empty: the sidecar generates a token at each start, which commands on the same host find."},
+			doc: "A file with the token that requests must send. Empty: the sidecar generates a token at each start, and commands on the same host find it automatically."},
 		{name: "hosts", value: list[string]{into: &a.Hosts, kind: "list of hosts", item: func(s *string) value {
 			return text(s, "host", "a host name", "", checkHostField)
 		}}, doc: "Additional accepted Host header fields, besides the listener's own address and localhost."},
 		{name: "edit", value: boolValue(&a.Edit), def: "false",
 			doc: "Allows saving the script from the dashboard, with the token. The new version becomes active like any other edit."},
 		{name: "overrides", value: boolValue(&a.Overrides), def: "false",
-			doc: "Allows temporary decisions that precede the script (`outrider override`), with the token. For tests and development; `dev: true` allows them too."},
+			doc: "Allows temporary decisions that take precedence over the script (`outrider override`), with the token, and keeps the headers and bodies of recorded requests in memory for assertions. For tests and development; `dev: true` allows them too."},
 		{name: "pprof", value: boolValue(&a.Pprof), def: "false",
 			doc: "Serves Go's profiles under /debug/pprof/, with the token."},
 	}}
@@ -347,6 +349,6 @@ func shutdown(s *Shutdown) section {
 			doc: "How long the sidecar keeps accepting requests while it reports not ready; `auto` is 2s when app is set, else 0."},
 		// Without an app there is no drain, and this is below Docker's stop timeout of 10 s.
 		{name: "grace", value: duration(&s.Grace, 0, time.Hour), def: "8s",
-			doc: "The time limit for active requests after the drain."},
+			doc: "The time limit for active requests after the drain, and for the app to stop. Default with app.command: 7s."},
 	}}
 }

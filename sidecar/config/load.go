@@ -15,8 +15,8 @@ type Source struct {
 	Flags    []Flag   // other flags that set a key
 	Hostname string   // default for name
 	Command  []string // runs the app; nil = app.command decides
-	// FreePort returns a port for the app that is none of the given ones. Nil: the first port that
-	// apps get.
+	// FreePort returns a port for the app that is none of the given ones. Nil: the first such port,
+	// free or not.
 	FreePort func(taken []uint16) (uint16, error)
 
 	Files Files

@@ -38,7 +38,7 @@ func TestDefaultsAreThoseOfTheDocumentation(t *testing.T) {
 			SendProxy: SendProxyOff,
 		}},
 		AmbiguousPaths: AmbiguousPathsPass,
-		Limits: Limits{Connections: 20000, Backlog: 4096, Head: 64 << 10, Fields: 128, ResponseHead: 256 << 10, ResponseFields: 1000, HeadTimeout: 10 * time.Second,
+		Limits: Limits{Connections: 20000, Streams: 100, Backlog: 4096, Head: 64 << 10, Fields: 128, ResponseHead: 256 << 10, ResponseFields: 1000, HeadTimeout: 10 * time.Second,
 			ClientIdle: 75 * time.Second, HalfClose: time.Second},
 		Status:   Status{Listen: ":6190"},
 		Admin:    Admin{Listen: "127.0.0.1:6189"},
@@ -173,7 +173,7 @@ func TestUnknownVariablesAreFaultsWithAHint(t *testing.T) {
 		{"OUTRIDER_LOG_LEVEL=debug", "did you mean OUTRIDER_LOG__LEVEL?"},
 		{"OUTRIDER_CLUSTERS__ONE__CHEK__TYPE=tcp", "did you mean OUTRIDER_CLUSTERS__ONE__CHECK__TYPE?"},
 		{"OUTRIDER_LISTEN__0__ADDRESS=:1", "listen has no keys of its own; set OUTRIDER_LISTEN"},
-		{"OUTRIDER_XYZ=1", "OUTRIDER_XYZ: unknown variable; REFERENCE.md lists the keys"},
+		{"OUTRIDER_XYZ=1", "OUTRIDER_XYZ: unknown variable; docs/reference/configuration.md in the manual lists the keys"},
 		{"OUTRIDER_LIMITS=9", "OUTRIDER_LIMITS: this is a section; set its keys, such as OUTRIDER_LIMITS__CONNECTIONS, or write it as { ... }"},
 		{"OUTRIDER_LIMITS={ connections: x }", `OUTRIDER_LIMITS: limits.connections: expected a whole number from 1 to 10000000, not text`},
 		{"OUTRIDER_CLUSTERS__ONE__RETRIES=x", `OUTRIDER_CLUSTERS__ONE__RETRIES: clusters.one.retries: "x" is not a whole number from 0 to 10`},
@@ -462,7 +462,7 @@ func TestDataAndEnvironmentOfTheScriptAreFound(t *testing.T) {
 	}
 	for more, fault := range map[string]string{
 		"data: none.json": "script.data: conf/none.json: no such file",
-		"env: [A-B]":      `script.env[0]: "A-B" is not the name of an environment variable`,
+		"env: [A-B]":      `script.env[0]: "A-B" is not a valid environment variable name`,
 	} {
 		if _, err := load(more); err == nil || !strings.Contains(err.Error(), fault) {
 			t.Errorf("%s: %v", more, err)

@@ -62,7 +62,7 @@ func parseNetwork(s string) ([]netip.Prefix, error) {
 	}
 	prefix, err := netip.ParsePrefix(s)
 	if err != nil {
-		return nil, fmt.Errorf("%q is neither a network, an address nor a known word; write one such as 10.0.0.0/8, 192.0.2.1, private, peers or unix%s", s, spelling.DidYouMean(s, []string{"private", peersWord, unixWord}))
+		return nil, fmt.Errorf("%q is not a network, an address or a keyword; write one such as 10.0.0.0/8, 192.0.2.1, private, peers or unix%s", s, spelling.DidYouMean(s, []string{"private", peersWord, unixWord}))
 	}
 	if prefix != prefix.Masked() {
 		return nil, fmt.Errorf("%q has bits set after the prefix; did you mean %q?", s, prefix.Masked())

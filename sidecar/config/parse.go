@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -32,6 +33,7 @@ type yamlText struct {
 	lookup   func(string) (string, bool)
 	faults   *faults
 	anchors  map[string]ast.Node
+	keys     []string // that lead to the node which is being built
 	nodes    int
 	tooLarge bool // maxNodes was exceeded and reported
 }
@@ -76,7 +78,7 @@ func (y *yamlText) build(n ast.Node, depth int) *node {
 	y.nodes++
 	if y.nodes > maxNodes || depth > maxDepth {
 		if !y.tooLarge {
-			y.add(n, "nested too deeply, or aliases that expand endlessly: the most is %d levels and %d values", maxDepth, maxNodes)
+			y.add(n, "nested too deeply, or aliases expand endlessly; the limit is %d levels and %d values", maxDepth, maxNodes)
 		}
 		y.tooLarge = true
 		y.nodes = maxNodes
@@ -130,11 +132,13 @@ func (y *yamlText) entry(out *node, first map[string]position, pair *ast.Mapping
 	name := fmt.Sprint(key.GetToken().Value)
 	at := y.start(pair.Key)
 	if before, again := first[name]; again {
-		y.faults.add(at, "", "the key %q appears twice (first in line %d); remove one of them", name, before.line)
+		y.faults.add(at, "", "the key %q appears twice (first on line %d); remove one of them", name, before.line)
 		return
 	}
 	first[name] = at
+	y.keys = append(y.keys, name)
 	out.entries = append(out.entries, entry{key: name, at: at, value: y.build(pair.Value, depth+1)})
+	y.keys = y.keys[:len(y.keys)-1]
 }
 
 // merge adds the entries of a merge key (`<<:`) that the mapping does not have; the first of
@@ -208,7 +212,7 @@ func (y *yamlText) substituted(n *node) *node {
 	if n.scalar != textual || !strings.Contains(n.text, "$") || y.lookup == nil {
 		return n
 	}
-	text, variables, err := substitute(n.text, y.lookup)
+	text, variables, err := substitute(n.text, y.variable)
 	if err != nil {
 		y.faults.add(n.at, "", "%v", err)
 		return broken(n.at)
@@ -218,6 +222,14 @@ func (y *yamlText) substituted(n *node) *node {
 		n.scalar = untyped
 	}
 	return n
+}
+
+// variable returns the value of an environment variable. In app.command, PORT is that of the app.
+func (y *yamlText) variable(name string) (string, bool) {
+	if name == "PORT" && slices.Equal(y.keys, []string{"app", "command"}) {
+		return portMark, true
+	}
+	return y.lookup(name)
 }
 
 // start returns the position of the first character of a node.

@@ -53,7 +53,7 @@ func (p passive) read(r *reader, path string, n *node) {
 			return
 		case "on", "true":
 		default:
-			r.faults.add(n.at, path, "%q is neither on, off nor a section; write { failures: 5 }", word)
+			r.faults.add(n.at, path, "%q is not on, off or a section; write { failures: 5 }", word)
 			return
 		}
 		n = &node{kind: kindMapping, at: n.at}
@@ -114,6 +114,6 @@ func passiveWord(into *string) value {
 				_, err := parseStatusRanges(s)
 				return s, err
 			}
-			return "", fmt.Errorf("%q is none of %s%s", s, want, spelling.DidYouMean(s, words))
+			return "", fmt.Errorf("%q is not one of %s%s", s, want, spelling.DidYouMean(s, words))
 		}}
 }

@@ -1,11 +1,18 @@
 package config
 
-// pathList reads paths as a list, or as text separated by commas.
+// pathList reads paths or other texts as a list, or as text separated by commas.
 type pathList struct{ list[string] }
 
 func paths(into *[]string, want string) value {
 	return pathList{list[string]{into: into, kind: "path, or list of paths", item: func(s *string) value {
 		return text(s, "path", want, "", checkNotEmpty)
+	}}}
+}
+
+// texts is like paths, for values that name no files.
+func texts(into *[]string, want string) value {
+	return pathList{list[string]{into: into, kind: "string, or list of strings", item: func(s *string) value {
+		return text(s, "text", want, "", checkNotEmpty)
 	}}}
 }
 

@@ -42,7 +42,7 @@ func drawnCluster(t *rapid.T, name string) (Cluster, map[string]any) {
 		Protocol:  rapid.SampledFrom([]Protocol{ProtocolH1, ProtocolAuto, ProtocolH2C}).Draw(t, "protocol"),
 		Cassette: Cassette{
 			File: name + ".har", Mode: rapid.SampledFrom([]CassetteMode{CassetteAuto, CassetteRecord}).Draw(t, "cassette"),
-			Match: []string{"path", "header:X-A"}, Redact: []string{"!a"}, Speed: rapid.SampledFrom([]CassetteSpeed{CassetteFull, CassetteRecorded}).Draw(t, "speed"),
+			Match: []string{"path", "header:X-A"}, Ignore: []string{"/a/*"}, Redact: []string{"!a"}, Speed: rapid.SampledFrom([]CassetteSpeed{CassetteFull, CassetteRecorded}).Draw(t, "speed"),
 		},
 	}
 	if c.Protocol != ProtocolH2C && c.Check.Type == CheckGRPC {
@@ -71,7 +71,7 @@ func drawnCluster(t *rapid.T, name string) (Cluster, map[string]any) {
 		"on_all_down": string(c.OnAllDown),
 		"upgrades":    string(c.Upgrades),
 		"cassette": map[string]any{
-			"file": c.Cassette.File, "mode": string(c.Cassette.Mode), "match": []any{"path", "header:X-A"}, "redact": []any{"!a"}, "speed": string(c.Cassette.Speed),
+			"file": c.Cassette.File, "mode": string(c.Cassette.Mode), "match": []any{"path", "header:X-A"}, "ignore": []any{"/a/*"}, "redact": []any{"!a"}, "speed": string(c.Cassette.Speed),
 		},
 		"send_proxy": string(c.SendProxy),
 		"protocol":   string(c.Protocol),
@@ -149,6 +149,7 @@ func drawn(t *rapid.T) (*Config, map[string]any) {
 		AmbiguousPaths: rapid.SampledFrom([]AmbiguousPaths{AmbiguousPathsPass, AmbiguousPathsRefuse}).Draw(t, "paths"),
 		Limits: Limits{Connections: rapid.IntRange(1, 1000).Draw(t, "connections"), Backlog: rapid.IntRange(1, 1000).Draw(t, "backlog"), Head: int64(rapid.IntRange(1024, 1<<20).Draw(t, "head")), Fields: rapid.IntRange(1, 1000).Draw(t, "fields"),
 			ResponseHead: int64(rapid.IntRange(1024, 1<<20).Draw(t, "response head")), ResponseFields: rapid.IntRange(1, 1000).Draw(t, "response fields"),
+			Streams:     rapid.IntRange(1, 4096).Draw(t, "streams"),
 			HeadTimeout: milliseconds(1, 9999).Draw(t, "head timeout"), ClientIdle: milliseconds(1, 9999).Draw(t, "client idle"), HalfClose: milliseconds(0, 9999).Draw(t, "half close")},
 		Status: Status{Listen: rapid.SampledFrom([]string{"", ":6190", "[::1]:1"}).Draw(t, "status")},
 		Admin:  Admin{Listen: rapid.SampledFrom([]string{"", "localhost:7", "[::1]:8"}).Draw(t, "admin"), Hosts: []string{"admin.example"}},
@@ -178,7 +179,7 @@ func drawn(t *rapid.T) (*Config, map[string]any) {
 		"clusters":        clusterDocs,
 		"trusted_proxies": trusted,
 		"limits": map[string]any{"connections": c.Limits.Connections, "backlog": c.Limits.Backlog, "head": formatSize(c.Limits.Head), "fields": c.Limits.Fields,
-			"response_head": formatSize(c.Limits.ResponseHead), "response_fields": c.Limits.ResponseFields,
+			"response_head": formatSize(c.Limits.ResponseHead), "response_fields": c.Limits.ResponseFields, "streams": c.Limits.Streams,
 			"head_timeout": c.Limits.HeadTimeout.String(), "client_idle": c.Limits.ClientIdle.String(), "half_close": c.Limits.HalfClose.String()},
 		"status": map[string]any{"listen": c.Status.Listen},
 		"admin":  map[string]any{"listen": c.Admin.Listen, "hosts": []any{"admin.example"}},

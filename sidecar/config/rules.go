@@ -145,7 +145,7 @@ func (u *validator) collision(a, b socket) {
 	if isSocket(a.address) {
 		what = "path"
 	}
-	u.r.fault(a.path, "%s is taken by %s (%s); choose another %s", a.address, b.path, b.address, what)
+	u.r.fault(a.path, "%s is already used by %s (%s); choose another %s", a.address, b.path, b.address, what)
 }
 
 // knownCluster reports a reference to a cluster that does not exist.
@@ -169,7 +169,7 @@ func (u *validator) cluster(c *Cluster) {
 		u.r.fault(path+".check.type", "gRPC needs HTTP/2, and the cluster speaks HTTP/1.1; write protocol: h2c, or h2 with tls")
 	}
 	if c.Sticky.Header != "" && c.Sticky.Cookie != "" {
-		u.r.fault(path+".sticky", "a session has a header or a cookie, not both; remove one")
+		u.r.fault(path+".sticky", "a session is identified by a header or a cookie, not both; remove one")
 	}
 	if c.Balance != BalanceHash && u.r.isWritten(path+".hash_key") {
 		u.r.fault(path+".hash_key", "hash_key needs balance: hash; add that, or remove this key")
@@ -357,7 +357,7 @@ func (u *validator) script() {
 	u.scriptData(s)
 	switch {
 	case s.OnError == "" && u.c.DefaultCluster != "":
-		s.OnError = u.c.DefaultCluster
+		s.OnError, s.OnErrorImplied = u.c.DefaultCluster, true
 	case s.OnError == "":
 		s.OnError = OnErrorFail
 	case s.OnError != OnErrorFail:
@@ -464,7 +464,7 @@ func (u *validator) token(path string) error {
 		return err
 	}
 	if len(bytes.TrimSpace(token)) == 0 {
-		return errors.New(path + " is empty; write a token into it")
+		return errors.New(path + " is empty; write a token to it")
 	}
 	return nil
 }

@@ -117,7 +117,7 @@ func secret(into *Secret) value {
 func (r *reader) rejectSecret(root *node) {
 	section := root.get("gossip")
 	if n := section.get("secret"); n != nil {
-		r.faults.add(section.where("secret"), "gossip.secret", "a secret must not be in this file; put it into a separate file and write secret_file: PATH, or set %s", secretVariable)
+		r.faults.add(section.where("secret"), "gossip.secret", "a secret must not be in this file; put it in a separate file and write secret_file: PATH, or set %s", secretVariable)
 		section.set("secret", broken(n.at))
 	}
 }

@@ -57,7 +57,7 @@ func (s section) hint(path, name string) string {
 		}
 	}
 	if root(new(Config)).has(name) && path != "" {
-		return fmt.Sprintf("; %s belongs to the top level of the file", name)
+		return fmt.Sprintf("; %s belongs at the top level of the file", name)
 	}
 	return ""
 }

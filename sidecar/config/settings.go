@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -14,6 +15,11 @@ type Setting struct {
 
 // Settings returns all keys that have a value, in the order of the documentation.
 func (c *Config) Settings() []Setting { return c.settings }
+
+// IsSet reports whether the file, a variable or a flag sets a key.
+func (c *Config) IsSet(key string) bool {
+	return slices.ContainsFunc(c.settings, func(s Setting) bool { return s.Key == key && s.Place != "" })
+}
 
 // recordSetting records the value that was read for the key at path.
 func (r *reader) recordSetting(path, text string, parsed any) {

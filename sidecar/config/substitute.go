@@ -26,7 +26,7 @@ func substitute(s string, lookup func(string) (string, bool)) (string, int, erro
 		case strings.HasPrefix(rest, "{"):
 			inner, after, closed := strings.Cut(rest[1:], "}")
 			if !closed {
-				return "", 0, fmt.Errorf("${%s is not closed; write ${NAME}, or $$ for a dollar", inner)
+				return "", 0, fmt.Errorf("${%s is not closed; write ${NAME}, or $$ for a literal $", inner)
 			}
 			value, err := expand(inner, lookup)
 			if err != nil {
@@ -46,7 +46,7 @@ func substitute(s string, lookup func(string) (string, bool)) (string, int, erro
 func expand(inner string, lookup func(string) (string, bool)) (string, error) {
 	name, fallback, hasFallback := strings.Cut(inner, ":-")
 	if !variableName.MatchString(name) {
-		return "", fmt.Errorf("${%s} is not a variable; write ${NAME} or ${NAME:-default}, or $$ for a dollar", inner)
+		return "", fmt.Errorf("${%s} is not a variable; write ${NAME} or ${NAME:-default}, or $$ for a literal $", inner)
 	}
 	if strings.Contains(fallback, "${") {
 		return "", fmt.Errorf("${%s}: a default cannot contain another variable", inner)

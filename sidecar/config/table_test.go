@@ -18,7 +18,7 @@ import (
 	"outrider/sidecar/credential"
 )
 
-var update = flag.Bool("update", false, "write REFERENCE.md anew")
+var update = flag.Bool("update", false, "regenerate docs/reference/configuration.md")
 
 // walk visits every key of the table with its path; lists and named sections are visited once.
 func walk(s section, path string, visit func(path string, k key)) {
@@ -196,7 +196,7 @@ func documentPaths(v any, path string, found map[string]bool) {
 }
 
 func TestReferenceIsUpToDate(t *testing.T) {
-	const file = "REFERENCE.md"
+	const file = "../../docs/reference/configuration.md"
 	want := reference()
 	if *update {
 		if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
@@ -209,7 +209,7 @@ func TestReferenceIsUpToDate(t *testing.T) {
 	}
 }
 
-// reference returns the content of REFERENCE.md.
+// reference returns the content of the page.
 func reference() string {
 	var b strings.Builder
 	b.WriteString(referenceHead)
@@ -244,10 +244,12 @@ func referenceSection(b *strings.Builder, s section, path string) {
 	}
 }
 
-const referenceHead = `# outrider.yaml: all keys
+const referenceHead = `# Configuration
 
-Generated from the table in ` + "`keys.go`" + ` by ` + "`go test ./sidecar/config -run Reference -update`" + `.
-[example.yaml](example.yaml) is a complete file, ` + "`outrider schema`" + ` prints the JSON Schema for editors.
+<!-- Generated from sidecar/config/keys.go by: go test ./sidecar/config -run Reference -update -->
+
+All keys of ` + "`outrider.yaml`. `outrider init`" + ` writes a complete example, and ` + "`outrider schema`" + ` prints the JSON Schema for editors.
+Most changes apply when the file is saved; [a few need a restart](../guides/reload.md#keys-that-need-a-restart).
 
 Command line flags override environment variables, which override the file, which overrides the defaults.
 The file is the first of: the argument of ` + "`-c`" + `, ` + "`OUTRIDER_CONFIG`" + `, ` + "`./outrider.yaml`" + `, ` + "`/etc/outrider/outrider.yaml`" + ` (or ` + "`.yml`" + `).

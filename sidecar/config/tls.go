@@ -73,7 +73,7 @@ func (t listenerTLS) describe() string { return "section" }
 func listenerTLSKeys(t *ListenerTLS) section {
 	return section{example: "; write tls: { certificates: [{ cert: tls.crt, key: tls.key }] }", keys: []key{
 		{name: "certificates", value: list[credential.Pair]{into: &t.Certificates, kind: "list of certificates", item: func(p *credential.Pair) value { return pairKeys(p) }},
-			doc: "The certificates of this listener. A client gets the first one for the name that it asks for (SNI), else the first in the list. Required."},
+			doc: "The certificates of this listener. A client gets the first one that matches the requested name (SNI), or else the first in the list. Required."},
 		{name: "min_version", value: choice(&t.MinVersion, []TLSVersion{TLS12, TLS13}), def: "1.2",
 			doc: "The oldest accepted version of TLS."},
 		{name: "client_ca", value: text(&t.ClientCA, "path", "a path", "", checkNotEmpty),

@@ -1,17 +1,12 @@
 package config
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/pem"
-	"math/big"
 	"strings"
 	"testing"
 	"testing/fstest"
 	"time"
+
+	"outrider/integration/tools/testcert"
 )
 
 // pemPair contains a certificate and its private key in PEM form.
@@ -20,26 +15,8 @@ type pemPair struct{ cert, key []byte }
 // newPair creates a self-signed certificate that is valid until the given time.
 func newPair(t testing.TB, name string, until time.Time) pemPair {
 	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name}, DNSNames: []string{name},
-		NotBefore: time.Now().Add(-2 * time.Hour), NotAfter: until, IsCA: true, BasicConstraintsValid: true,
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	raw, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return pemPair{
-		cert: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
-		key:  pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: raw}),
-	}
+	made := testcert.New(testcert.Options{Name: name, NotAfter: until})
+	return pemPair{cert: made.CertPEM, key: made.KeyPEM}
 }
 
 func TestBadCertificatesOfAListenerAreRefusedByFileAndReason(t *testing.T) {
@@ -60,7 +37,7 @@ func TestBadCertificatesOfAListenerAreRefusedByFileAndReason(t *testing.T) {
 		{`{ certificates: [{ cert: good.crt }] }`, "key is missing; a certificate needs its private key, and a key its certificate"},
 		{`{ certificates: [] }`, "listen[0].tls.certificates: an empty list"},
 		{`{ min_version: "1.2" }`, "listen[0].tls: a certificate is missing"},
-		{`{ min_version: "1.1", certificates: [{ cert: good.crt, key: good.key }] }`, `"1.1" is none of 1.2, 1.3`},
+		{`{ min_version: "1.1", certificates: [{ cert: good.crt, key: good.key }] }`, `"1.1" is not one of 1.2, 1.3`},
 		{`{ certificates: [{ cert: good.crt, key: good.key }], client_ca: empty }`, "listen[0].tls.client_ca: empty contains no certificate"},
 		{`{ certificates: [{ cert: good.crt, key: good.key }], client_auth: optional }`, "client certificates cannot be verified without client_ca"},
 		{`true`, "expected a section"},

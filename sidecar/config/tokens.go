@@ -27,11 +27,11 @@ func isWebURL(keys string) bool {
 func tokenKeys(t *Token) section {
 	return section{example: "; write { issuer, audience, keys }", keys: []key{
 		{name: "issuer", value: text(&t.Issuer, "text", "text such as https://id.example.com", "", checkNotEmpty),
-			doc: "The claim `iss` of valid tokens, exactly. Required."},
-		{name: "audience", value: paths(&t.Audience, "a name such as https://api.example.com"),
-			doc: "For whom the tokens are: one of these texts is in the claim `aud`. Required; []: any audience, for issuers that name none."},
+			doc: "The exact value of the `iss` claim in valid tokens. Required."},
+		{name: "audience", value: texts(&t.Audience, "a name such as https://api.example.com"),
+			doc: "The accepted audiences: a token's `aud` claim must contain one of them. Required; [] accepts any audience, for issuers that set none."},
 		{name: "keys", value: text(&t.Keys, "URL or path", "a URL, or a path such as keys.json", "", checkKeys),
-			doc: "The public keys of the issuer (JSON Web Key Set): the URL that it publishes as `jwks_uri`, or a file. They are read again every 5 minutes (a file every 10 s), and when a token names an unknown key. Required."},
+			doc: "The public keys of the issuer (JSON Web Key Set): the URL that it publishes as `jwks_uri`, or a file. They are refreshed every 5 minutes (a file every 10 s), and when a token names an unknown key. Required."},
 	}}
 }
 
@@ -66,7 +66,7 @@ func (t tokens) read(r *reader, path string, n *node) {
 		at := join(path, e.key)
 		r.written[at] = e.at
 		if !tokenName.MatchString(e.key) {
-			r.faults.add(e.at, at, "%q is not a name for tokens; write one such as user, with letters, digits, - and _", e.key)
+			r.faults.add(e.at, at, "%q is not a valid token name; write one such as user, with letters, digits, - and _", e.key)
 		}
 		one := Token{Name: e.key}
 		tokenKeys(&one).read(r, at, e.value)
@@ -110,7 +110,7 @@ func (u *validator) tokens() {
 		switch {
 		case t.Keys == "" || isWebURL(t.Keys) && strings.HasPrefix(t.Keys, "https:"):
 		case isWebURL(t.Keys):
-			u.note(join(path, "keys"), "the keys come over http: whoever can change them on their way can make valid tokens; write https if the issuer has it")
+			u.note(join(path, "keys"), "the keys are fetched over http, so anyone who can alter them in transit can forge tokens; use https if the issuer supports it")
 		default:
 			t.Keys = u.r.locate(join(path, "keys"), t.Keys, u.found)
 			if err := u.r.files.check(t.Keys); err != nil {

@@ -25,7 +25,10 @@ func parseSocket(s string) (path string, err error) {
 }
 
 // isSocket reports whether an address is that of a Unix domain socket.
-func isSocket(address string) bool { return strings.HasPrefix(address, netaddr.UnixPrefix) }
+func isSocket(address string) bool {
+	_, found := netaddr.CutPrefix(address, netaddr.UnixPrefix)
+	return found
+}
 
 // backendSockets resolves the paths of the backends' sockets.
 func (u *validator) backendSockets() {
@@ -78,10 +81,7 @@ func (u *validator) listenerSocket(key string, l Listener) {
 
 // Socket returns the path of a listener on a Unix socket, and "" for one on a TCP port.
 func (l Listener) Socket() string {
-	path, found := strings.CutPrefix(l.Address, netaddr.UnixPrefix)
-	if !found {
-		return ""
-	}
+	path, _ := netaddr.CutPrefix(l.Address, netaddr.UnixPrefix)
 	return path
 }
 
@@ -115,8 +115,11 @@ func (u *validator) socketPath(key, path string) string {
 	if !strings.HasPrefix(path, "@") {
 		path = filepath.Clean(u.r.locate(key, path, u.found))
 	}
+	if isPort(path) {
+		path = "./" + path // unix:8080 would be a host and its port
+	}
 	if limit := maxSocketPath(); len(path) > limit {
-		u.r.fault(key, "the path of this socket has %d bytes, and the operating system allows %d; write a shorter one, or a symbolic link to its directory: %s", len(path), limit, path)
+		u.r.fault(key, "the socket path is %d bytes long, but the operating system allows only %d; use a shorter path, or a symbolic link to its directory: %s", len(path), limit, path)
 	}
 	return path
 }

@@ -51,13 +51,13 @@ func TestAListenerCanBeAUnixSocket(t *testing.T) {
 func TestAListenerOnAUnixSocketThatCannotWorkIsRefused(t *testing.T) {
 	for text, says := range map[string]string{
 		`listen: "unix:"`: "has no path",
-		"listen: unix:/run/" + strings.Repeat("x", 103):                          "the path of this socket has 108 bytes",
+		"listen: unix:/run/" + strings.Repeat("x", 103):                          "the socket path is 108 bytes long",
 		"status: { listen: unix:/s }":                                            "only `listen` and backends can be Unix sockets",
 		`listen: [{ address: ":80", mode: "0660" }]`:                             "only a Unix socket has a mode",
 		`listen: [{ address: "unix:@a", mode: "0660" }]`:                         "a name in the abstract namespace has no file",
 		`listen: [{ address: "unix:/a", mode: "0440" }]`:                         "needs write permission",
 		`listen: [{ address: "unix:/a", mode: "0999" }]`:                         "is not a mode",
-		`listen: [{ address: "unix:/a" }, { name: b, address: "unix:/b/../a" }]`: "unix:/a is taken by listen[0].address (unix:/a); choose another path",
+		`listen: [{ address: "unix:/a" }, { name: b, address: "unix:/b/../a" }]`: "unix:/a is already used by listen[0].address (unix:/a); choose another path",
 		`listen: [{ address: "unix:/a", proxy_protocol: true }]`:                 "write trusted_proxies: [unix]",
 		"app: unix:/a\nlisten: unix:/a":                                          "this sidecar's own listener",
 	} {
@@ -71,7 +71,7 @@ func TestASocketThatCannotWorkIsRefused(t *testing.T) {
 	long := "/run/" + strings.Repeat("x", 103)
 	for backend, says := range map[string]string{
 		`["unix:"]`:                            `"unix:" has no path; write unix:/run/app.sock`,
-		`["unix:` + long + `"]`:                "the path of this socket has 108 bytes, and the operating system allows",
+		`["unix:` + long + `"]`:                "the socket path is 108 bytes long, but the operating system allows",
 		`["unix:/a", "unix:/b/../a"]`:          "unix:/a is listed twice",
 		`["unix:/a"], tls: true`:               "a Unix socket has no host name; write tls: { server_name: ... }",
 		`["unix:/a"], tls: { server_name: b }`: "",

@@ -211,7 +211,7 @@ func onAllDown(into *OnAllDown) value {
 				return OnAllDown(s), nil
 			}
 			if s == "" || s[0] < '0' || s[0] > '9' {
-				return "", fmt.Errorf("%q is neither fail nor try nor a duration such as 10s%s", s, spelling.DidYouMean(s, words))
+				return "", fmt.Errorf("%q is not fail, try or a duration such as 10s%s", s, spelling.DidYouMean(s, words))
 			}
 			_, err := parseDuration(s, low, high)
 			return OnAllDown(s), err
@@ -230,7 +230,7 @@ func parseDuration(s string, low, high time.Duration) (time.Duration, error) {
 		return 0, fmt.Errorf("%q is not a duration; write one such as 500ms, 2s or 1m30s", s)
 	}
 	if d < low || d > high {
-		return 0, fmt.Errorf("%s is out of range; it may be %s to %s", s, formatDuration(low), formatDuration(high))
+		return 0, fmt.Errorf("%s is out of range; it must be from %s to %s", s, formatDuration(low), formatDuration(high))
 	}
 	return d, nil
 }
@@ -261,7 +261,7 @@ func size(into *int64, low, high int64) value {
 				return 0, err
 			}
 			if n < low || n > high {
-				return 0, fmt.Errorf("%s is out of range; it may be %s to %s", s, formatSize(low), formatSize(high))
+				return 0, fmt.Errorf("%s is out of range; it must be from %s to %s", s, formatSize(low), formatSize(high))
 			}
 			return n, nil
 		}}
@@ -330,7 +330,7 @@ func percent(into *float64, high float64) value {
 			}
 			n, err := strconv.ParseFloat(strings.TrimSuffix(s, "%"), 64)
 			if err != nil || n > high {
-				return 0, fmt.Errorf("%s is out of range; it may be 0%% to %g%%", s, high)
+				return 0, fmt.Errorf("%s is out of range; it must be from 0%% to %g%%", s, high)
 			}
 			return n / 100, nil
 		}}
@@ -350,9 +350,9 @@ func choice[T ~string](into *T, options []T, later ...T) value {
 			case slices.Contains(options, T(s)):
 				return T(s), nil
 			case slices.Contains(later, T(s)):
-				return "", fmt.Errorf("%q is not in this version; it may be %s", s, listed)
+				return "", fmt.Errorf("%q is not supported in this version; it must be one of %s", s, listed)
 			}
-			return "", fmt.Errorf("%q is none of %s%s", s, listed, spelling.DidYouMean(s, names))
+			return "", fmt.Errorf("%q is not one of %s%s", s, listed, spelling.DidYouMean(s, names))
 		}}
 }
 

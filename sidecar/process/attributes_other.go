@@ -5,3 +5,7 @@ package process
 import "syscall"
 
 func attributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
+
+func becomeSubreaper() {}
+
+func blockJobControl() (restore func()) { return func() {} }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"syscall"
 	"time"
 )
@@ -12,41 +11,10 @@ import (
 // instance is one run of the command.
 type instance struct {
 	pid   int
+	tree  *tree
 	began time.Time
 	ended chan struct{} // closed when exit is set
 	exit  *Exit
-}
-
-// Exit describes how a command has ended.
-type Exit struct {
-	Status int            // exit status; 0 if a signal ended it
-	Signal syscall.Signal // that ended it; 0 if none did
-	// LeftBehind reports that processes which the command had started were still running: it has
-	// probably gone into the background.
-	LeftBehind bool
-}
-
-// signalBase is added to the number of a signal to form an exit code, as shells do.
-const signalBase = 128
-
-// Code returns the exit code that a shell would report.
-func (e *Exit) Code() int {
-	if e.Signal != 0 {
-		return signalBase + int(e.Signal)
-	}
-	return e.Status
-}
-
-// isCrash reports whether the command has neither ended in good order nor been asked to end.
-func (e *Exit) isCrash() bool {
-	return e.Code() != 0 && e.Signal != syscall.SIGTERM && e.Signal != syscall.SIGINT
-}
-
-func (e *Exit) String() string {
-	if e.Signal != 0 {
-		return fmt.Sprintf("was ended by signal %d (%v)", int(e.Signal), e.Signal)
-	}
-	return fmt.Sprintf("has ended with exit code %d", e.Status)
 }
 
 // outcome describes a finished instance.
@@ -66,7 +34,7 @@ func (p *Process) runOnce() outcome {
 	}
 	i, err := p.launch()
 	if err != nil {
-		return outcome{err: fmt.Errorf("the command cannot be started: %w", err)}
+		return outcome{err: err}
 	}
 	p.report(Change{State: Starting, PID: i.pid})
 	err = p.awaitReady(i)
@@ -75,7 +43,7 @@ func (p *Process) runOnce() outcome {
 		p.report(Change{State: Running, PID: i.pid, After: time.Since(i.began)})
 		slept = p.awaitEnd(i)
 	}
-	p.end(i, slept || err != nil)
+	p.end(i)
 	p.mu.Lock()
 	p.current = nil
 	p.mu.Unlock()
@@ -89,59 +57,66 @@ func (p *Process) launch() (*instance, error) {
 	i := &instance{began: time.Now(), ended: make(chan struct{})}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if err := i.start(p.path, p.options.Command, p.options.Env); err != nil {
-		return nil, err
+	if err := i.start(p.path, &p.options); errors.Is(err, syscall.ENOENT) {
+		return nil, &NotFoundError{p.options.Command[0], missingInterpreter(p.path)}
+	} else if err != nil {
+		return nil, fmt.Errorf("the command %q cannot be executed: %w", p.options.Command[0], err)
 	}
 	p.current = i
 	return i, nil
 }
 
-const (
-	probePause = 10 * time.Millisecond // between two questions whether the command is ready
-	latePause  = time.Second           // the same after Options.Start
-	probeLimit = 5 * time.Second       // for one answer
-)
+// pollPause returns the time until the next look at a state that has lasted since the given time. A
+// tenth of it delays the result little, and spares a slow command most of the looks.
+func pollPause(since time.Time) time.Duration {
+	return min(max(time.Since(since)/10, 10*time.Millisecond), time.Second)
+}
 
 var errStopped = errors.New("stopped while it was starting")
 
 // awaitReady waits until the command is ready. The error says why it is not.
 func (p *Process) awaitReady(i *instance) error {
-	limited, cancel := context.WithTimeout(context.Background(), p.options.Start)
-	defer cancel()
-	look := time.NewTicker(probePause)
-	defer look.Stop()
-	for late := limited.Done(); ; {
-		notReady := p.probe()
-		select {
-		case <-i.ended:
+	for late := time.After(p.options.Start); ; {
+		notReady := p.probe(i)
+		switch {
+		case isClosed(i.ended):
 			return fmt.Errorf("it %v before it was ready", i.exit)
-		case <-p.stop:
+		case isClosed(p.stop):
 			return errStopped
-		default:
-		}
-		if notReady == nil {
+		case notReady == nil:
 			return nil
 		}
 		select {
-		case <-look.C:
+		case <-time.After(pollPause(i.began)):
 		case <-i.ended:
 		case <-p.stop:
 		case <-late:
-			late = nil
 			err := fmt.Errorf("not ready after %v: %w", p.options.Start, notReady)
 			if p.options.Restart || p.options.OnDemand {
 				return err
 			}
 			p.report(Change{State: Starting, PID: i.pid, After: time.Since(i.began), Err: err})
-			look.Reset(latePause)
 		}
 	}
 }
 
-func (p *Process) probe() error {
-	ctx, cancel := context.WithTimeout(context.Background(), probeLimit)
+// minProbeLimit lets Options.Ready give its own reason even if Options.Start is short.
+const minProbeLimit = 5 * time.Second
+
+// probe calls Options.Ready, and cancels the call when the command ends or is to be stopped.
+func (p *Process) probe(i *instance) error {
+	ctx, cancel := context.WithTimeout(context.Background(), max(p.options.Start, minProbeLimit))
 	defer cancel()
-	return p.options.Ready(ctx)
+	result := make(chan error)
+	go func() { result <- p.options.Ready(ctx) }()
+	select {
+	case err := <-result:
+		return err
+	case <-i.ended:
+	case <-p.stop:
+	}
+	cancel()
+	return <-result
 }
 
 // awaitEnd waits until the command has ended or is to be stopped. It reports whether it is to
@@ -159,37 +134,53 @@ func (p *Process) awaitEnd(i *instance) (slept bool) {
 	}
 }
 
-// end stops what still runs of an instance, and returns when it has ended.
-func (p *Process) end(i *instance, limited bool) {
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	if limited {
-		ctx, cancel = context.WithTimeout(ctx, p.options.Stop)
-		defer cancel()
-	}
-	select {
-	case <-i.ended:
-		i.exit.LeftBehind = i.clear()
+// end stops what still runs of an instance, and returns when it has ended. Each process is asked
+// once: many take a second signal as the order to abort.
+func (p *Process) end(i *instance) {
+	byItself := isClosed(i.ended)
+	if byItself && !i.tree.alive() {
 		return
-	default:
 	}
 	p.report(Change{State: Stopping, PID: i.pid, After: time.Since(i.began)})
-	i.signal(syscall.SIGTERM)
-	for stop := p.stop; ; {
+	interrupted := byItself && i.exit.Interrupted
+	if !interrupted && p.options.Terminal.Interrupted() { // Ctrl-C has reached only the sidecar
+		i.tree.signalGroup(syscall.SIGINT)
+		interrupted = true
+	}
+	if interrupted {
+		i.tree.signalUninterrupted(p.options.StopSignal)
+	} else {
+		i.tree.signal(p.options.StopSignal)
+	}
+	inTime := p.awaitTree(i)
+	if !inTime {
+		i.tree.kill()
+	}
+	<-i.ended
+	i.exit.Interrupted = i.exit.Interrupted || interrupted
+	i.exit.Killed, i.exit.LeftBehind = !inTime, byItself && !interrupted
+}
+
+// awaitTree waits until the command and its descendants have ended, and reports false if their time
+// is over first.
+func (p *Process) awaitTree(i *instance) bool {
+	began, limit := time.Now(), time.After(p.options.Stop)
+	var look <-chan time.Time
+	for ended := i.ended; ; {
 		select {
-		case <-i.ended:
-			i.clear()
-			return
-		case <-ctx.Done():
-			i.signal(os.Kill)
-			<-i.ended
-			i.clear()
-			return
-		case <-stop:
-			stop = nil
-			p.mu.Lock()
-			ctx = p.kill // ends later, or earlier
-			p.mu.Unlock()
+		case <-ended:
+			ended, look = nil, time.After(0)
+		case <-look:
+			if !i.tree.alive() {
+				return true
+			}
+			look = time.After(pollPause(began))
+		case <-limit:
+			if !isClosed(p.stop) { // else the caller of Stop decides
+				return isClosed(i.ended) && !i.tree.alive()
+			}
+		case <-p.kill:
+			return isClosed(i.ended) && !i.tree.alive()
 		}
 	}
 }

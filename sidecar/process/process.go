@@ -4,12 +4,14 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -21,7 +23,7 @@ const (
 	Asleep   State = iota // not running; Wake starts it
 	Starting              // running, not ready yet
 	Running               // ready
-	Stopping              // has got SIGTERM
+	Stopping              // has got the stop signal
 	Failed                // not running; it is started again after a pause
 	Ended                 // not running, and not started again
 )
@@ -36,7 +38,7 @@ type Options struct {
 	Env     []string
 
 	// Ready returns nil if the command is ready. Run calls it again and again while the command
-	// starts.
+	// starts, with growing pauses.
 	Ready func(context.Context) error
 	// Occupied returns an error if the command could not start now, such as one about a port that
 	// another process uses. Optional.
@@ -44,10 +46,13 @@ type Options struct {
 	// Start limits the time until the command is ready. Without Restart and OnDemand, a command that
 	// takes longer goes on: it may be a job that never accepts connections.
 	Start time.Duration
-	Stop  time.Duration // from SIGTERM to SIGKILL when the command is put to sleep or replaced
+	Stop  time.Duration // from the stop signal to SIGKILL when the command is put to sleep or replaced
+
+	StopSignal syscall.Signal // 0: SIGTERM
+	Terminal   *Terminal      // nil: the command is never in the foreground of one
 
 	Restart  bool // start the command again after it has ended by itself
-	OnDemand bool // start the command only after Wake, also after it has ended by itself
+	OnDemand bool // start the command only after Wake, also after it has ended by itself; failed starts are retried
 
 	// OnChange receives every change of state before it takes effect, one call at a time: requests
 	// are held back before the command stops, and released when it is ready.
@@ -70,24 +75,27 @@ type Process struct {
 	path    string
 	wake    chan struct{} // buffers one signal
 	sleep   chan struct{} // likewise
+	kill    chan struct{} // likewise
 	stop    chan struct{} // closed by Stop
 	done    chan struct{} // closed when Run returns
 
-	mu      sync.Mutex // guards the fields below
-	stopped bool
-	kill    context.Context // given to Stop
-	current *instance       // nil if nothing runs
+	stopOnce sync.Once
+
+	mu      sync.Mutex // guards current
+	current *instance  // nil if nothing runs
 }
 
 // New returns a Process, and an error if the program does not exist. It starts nothing.
 func New(o Options) (*Process, error) {
 	path, err := exec.LookPath(o.Command[0])
-	if err != nil {
+	if err != nil && !errors.Is(err, exec.ErrDot) { // shells accept relative directories in PATH
 		return nil, notFound(o.Command[0], err)
 	}
+	o.StopSignal = cmp.Or(o.StopSignal, syscall.SIGTERM)
 	return &Process{
 		options: o, path: path,
-		wake: make(chan struct{}, 1), sleep: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
+		wake: make(chan struct{}, 1), sleep: make(chan struct{}, 1), kill: make(chan struct{}, 1),
+		stop: make(chan struct{}), done: make(chan struct{}),
 	}, nil
 }
 
@@ -100,9 +108,9 @@ type NotFoundError struct {
 func (e *NotFoundError) Error() string {
 	switch {
 	case errors.Is(e.Err, exec.ErrNotFound):
-		return fmt.Sprintf("the command %q does not exist in any directory of PATH", e.Command)
+		return fmt.Sprintf("the command %q was not found in PATH", e.Command)
 	case errors.Is(e.Err, os.ErrPermission):
-		return fmt.Sprintf("the command %q cannot be executed: it is a directory, or lacks the permission (chmod +x)", e.Command)
+		return fmt.Sprintf("the command %q cannot be executed: it is a directory or is not executable (chmod +x)", e.Command)
 	}
 	return fmt.Sprintf("the command %q cannot be executed: %v", e.Command, e.Err)
 }
@@ -129,25 +137,42 @@ func notify(c chan struct{}) {
 	}
 }
 
-// Stop sends SIGTERM to the command and everything that it has started, and SIGKILL when ctx is
-// done. It returns when they have ended.
+// Stop sends the stop signal once to the command and everything that it has started, and SIGKILL
+// when ctx is done. It returns when they have ended.
 func (p *Process) Stop(ctx context.Context) {
-	p.mu.Lock()
-	if !p.stopped {
-		p.stopped, p.kill = true, ctx
-		close(p.stop)
-	}
-	p.mu.Unlock()
+	p.stopOnce.Do(func() { close(p.stop) })
+	defer context.AfterFunc(ctx, func() { notify(p.kill) })()
 	<-p.done
 }
 
-// Forward sends a signal to the command, if it runs.
+// Forward sends a signal to the command, if it runs, and not to the processes that it has started.
 func (p *Process) Forward(s os.Signal) {
+	if i := p.running(); i != nil && !isClosed(i.ended) {
+		i.tree.signalRoot(s)
+	}
+}
+
+// Kill ends the command and everything that it has started at once, and prevents further starts.
+func (p *Process) Kill() {
+	p.stopOnce.Do(func() { close(p.stop) })
+	if i := p.running(); i != nil {
+		i.tree.kill()
+		<-i.ended // the terminal is back
+	}
+}
+
+// Listeners returns the TCP addresses on which the command and its descendants listen, on Linux.
+func (p *Process) Listeners() []string {
+	if i := p.running(); i != nil {
+		return i.tree.listeners()
+	}
+	return nil
+}
+
+func (p *Process) running() *instance {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.current != nil {
-		p.current.signal(s)
-	}
+	return p.current
 }
 
 // Pauses between a failure and the next start. They double while the command fails.
@@ -175,7 +200,7 @@ func (p *Process) Run() *Exit {
 			last = outcome.exit
 		}
 		switch {
-		case p.isStopping():
+		case isClosed(p.stop), outcome.exit != nil && outcome.exit.Interrupted:
 			p.report(Change{State: Ended, Exit: outcome.exit, After: outcome.lasted})
 			return last
 		case outcome.slept:
@@ -201,7 +226,7 @@ func (p *Process) Run() *Exit {
 		if !p.wait(pause) {
 			return last
 		}
-		if asleep = !p.options.Restart; asleep {
+		if asleep = !p.options.Restart && outcome.err == nil; asleep {
 			p.report(Change{State: Asleep})
 		}
 	}
@@ -217,9 +242,9 @@ func drain(c chan struct{}) {
 
 func (p *Process) report(c Change) { p.options.OnChange(c) }
 
-func (p *Process) isStopping() bool {
+func isClosed(c <-chan struct{}) bool {
 	select {
-	case <-p.stop:
+	case <-c:
 		return true
 	default:
 		return false

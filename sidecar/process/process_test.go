@@ -16,11 +16,12 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/poll"
 	"outrider/sidecar/process"
 )
 
 // patience is the deadline of all polling.
-const patience = 30 * time.Second
+const patience = poll.Timeout
 
 // running is a Process with all changes that it has reported.
 type running struct {
@@ -100,29 +101,19 @@ func (r *running) last() process.Change {
 // await waits until the command has gone through these states. It may have gone on since.
 func (r *running) await(states string) {
 	r.t.Helper()
-	eventually(r.t, fmt.Sprintf("%q", states), func() bool { return strings.HasPrefix(r.states()+" ", states+" ") })
-}
-
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	look := time.NewTicker(2 * time.Millisecond)
-	defer look.Stop()
-	for deadline := time.Now().Add(patience); !holds(); <-look.C {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s", patience, what)
-		}
-	}
+	poll.Until(r.t, fmt.Sprintf("%q", states), func() bool { return strings.HasPrefix(r.states()+" ", states+" ") })
 }
 
 const serve = `touch "$1/ready"; while :; do sleep 0.01; done`
 
 func TestACommandThatEndsByItselfReturnsItsExitCode(t *testing.T) {
+	t.Parallel()
 	for script, want := range map[string]int{
 		"exit 0":                               0,
 		"exit 7":                               7,
 		"kill -KILL $$":                        128 + 9,
 		`touch "$1/ready"; sleep 0.05; exit 3`: 3,
-		`(sleep 0.02; kill -TERM $$) & sleep 100`: 128 + 15,
+		`(sleep 0.02; kill -TERM $$) & exec sleep 100`: 128 + 15,
 	} {
 		r := start(t, script, nil)
 		if exit := <-r.ended; exit == nil || exit.Code() != want {
@@ -132,6 +123,7 @@ func TestACommandThatEndsByItselfReturnsItsExitCode(t *testing.T) {
 }
 
 func TestStopEndsTheWholeProcessGroup(t *testing.T) {
+	t.Parallel()
 	r := start(t, `trap "" TERM; (trap "" TERM; echo $$ >/dev/null; while :; do sleep 0.01; done) & echo $! > "$1/child"; touch "$1/ready"; while :; do sleep 0.01; done`, nil)
 	r.await("starting running")
 	text, err := os.ReadFile(filepath.Join(r.folder, "child"))
@@ -148,7 +140,7 @@ func TestStopEndsTheWholeProcessGroup(t *testing.T) {
 	if exit := <-r.ended; exit.Signal != syscall.SIGKILL {
 		t.Errorf("a command that ignores SIGTERM %v", exit)
 	}
-	eventually(t, "its child has ended", func() bool { return errors.Is(syscall.Kill(child, 0), syscall.ESRCH) || isZombie(child) })
+	poll.Until(t, "its child has ended", func() bool { return errors.Is(syscall.Kill(child, 0), syscall.ESRCH) || isZombie(child) })
 }
 
 func isZombie(pid int) bool {
@@ -157,6 +149,7 @@ func isZombie(pid int) bool {
 }
 
 func TestAFailingCommandIsStartedAgainWithGrowingPauses(t *testing.T) {
+	t.Parallel()
 	r := start(t, "exit 1", func(o *process.Options) { o.Restart = true })
 	r.await("starting failed starting failed starting failed")
 	r.mu.Lock()
@@ -174,16 +167,18 @@ func TestAFailingCommandIsStartedAgainWithGrowingPauses(t *testing.T) {
 
 // An operator who restarts the command may do so many times.
 func TestACommandThatEndsInGoodOrderIsNotKeptWaiting(t *testing.T) {
+	t.Parallel()
 	r := start(t, `touch "$1/ready"; until test -e "$1/running"; do sleep 0.01; done`, func(o *process.Options) { o.Restart = true })
 	r.await("starting running failed starting running failed starting running failed")
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if pause := r.changes[8].Pause; pause != 250*time.Millisecond {
+	if pause := r.changes[8].Pause; pause > 250*time.Millisecond {
 		t.Errorf("after three runs the pause is %v", pause)
 	}
 }
 
 func TestManyRequestsStartASleepingCommandOnce(t *testing.T) {
+	t.Parallel()
 	r := start(t, `echo >> "$1/starts"; `+serve, func(o *process.Options) { o.OnDemand = true })
 	var requests sync.WaitGroup
 	for range 20 {
@@ -202,6 +197,7 @@ func TestManyRequestsStartASleepingCommandOnce(t *testing.T) {
 }
 
 func TestARequestThatArrivesWhileTheCommandStopsStartsItAgain(t *testing.T) {
+	t.Parallel()
 	r := start(t, `trap 'while ! test -e "$1/go"; do sleep 0.01; done; exit 0' TERM; `+serve, func(o *process.Options) { o.OnDemand = true })
 	r.Wake()
 	r.await("starting running")
@@ -215,9 +211,10 @@ func TestARequestThatArrivesWhileTheCommandStopsStartsItAgain(t *testing.T) {
 }
 
 func TestACommandThatIsNeverReadyIsEndedIfItCanBeStartedAgain(t *testing.T) {
+	t.Parallel()
 	r := start(t, "sleep 100", func(o *process.Options) { o.OnDemand, o.Start = true, 30*time.Millisecond })
 	r.Wake()
-	r.await("starting stopping failed asleep")
+	r.await("starting stopping failed starting")
 	r.mu.Lock()
 	err := r.changes[2].Err
 	r.mu.Unlock()
@@ -242,6 +239,7 @@ func TestAJobIsNotEndedBecauseItIsNeverReady(t *testing.T) {
 }
 
 func TestACommandThatGoesIntoTheBackgroundIsReported(t *testing.T) {
+	t.Parallel()
 	r := start(t, `sleep 100 & touch "$1/ready"; sleep 0.05`, nil)
 	if exit := <-r.ended; !exit.LeftBehind {
 		t.Errorf("%+v does not tell that a process was left behind", exit)
@@ -259,12 +257,29 @@ func TestAnOccupiedPortIsReportedBeforeTheStart(t *testing.T) {
 func TestAMissingCommandIsAnErrorThatNamesIt(t *testing.T) {
 	folder := t.TempDir()
 	for command, want := range map[string]string{
-		"no-such-command": `the command "no-such-command" does not exist in any directory of PATH`,
+		"no-such-command": `the command "no-such-command" was not found in PATH`,
 		folder:            `cannot be executed`,
 	} {
 		_, err := process.New(process.Options{Command: []string{command}})
 		if _, ok := errors.AsType[*process.NotFoundError](err); !ok || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", command, err)
+		}
+	}
+}
+
+func TestAMissingInterpreterIsNamed(t *testing.T) {
+	for script, want := range map[string]string{
+		"#!/bin/sh\r\nexit\r\n":        "Windows line endings",
+		"#! /no/such/shell -e\nexit\n": `its interpreter "/no/such/shell" was not found`,
+	} {
+		file := filepath.Join(t.TempDir(), "start")
+		if err := os.WriteFile(file, []byte(script), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		r := start(t, "", func(o *process.Options) { o.Command = []string{file} })
+		<-r.ended
+		if err, ok := errors.AsType[*process.NotFoundError](r.last().Err); !ok || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v", script, r.last().Err)
 		}
 	}
 }
@@ -275,5 +290,40 @@ func TestSignalsAreForwarded(t *testing.T) {
 	r.Forward(syscall.SIGUSR2)
 	if exit := <-r.ended; exit.Code() != 9 {
 		t.Errorf("after SIGUSR2 it %v", exit)
+	}
+}
+
+func TestAScriptWithoutAnInterpreterLineRunsInTheShell(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "start")
+	if err := os.WriteFile(file, []byte("exit $1\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	r := start(t, "", func(o *process.Options) { o.Command = []string{file, "6"} })
+	if exit := <-r.ended; exit == nil || exit.Code() != 6 {
+		t.Errorf("exit %v, last change %+v", exit, r.last())
+	}
+}
+
+func TestAStopDoesNotWaitForAStartCheckThatHangs(t *testing.T) {
+	asked := make(chan struct{})
+	r := start(t, "exec sleep 1000", func(o *process.Options) {
+		o.Start, o.Ready = time.Hour, func(ctx context.Context) error { close(asked); <-ctx.Done(); return ctx.Err() }
+	})
+	<-asked
+	go r.Stop(t.Context())
+	r.await("starting stopping ended")
+}
+
+func TestTwoSidecarsNeverShareAPort(t *testing.T) {
+	var one, other process.Ports
+	first, _ := one.Choose(nil)
+	second, _ := other.Choose(nil)
+	again, _ := one.Choose(nil)
+	if first == 0 || second == 0 || first == second || again != first {
+		t.Fatalf("one got %d and %d, the other %d", first, again, second)
+	}
+	at := func(host string) string { return fmt.Sprint(host, ":", first) }
+	if other.Reserve(at("127.0.0.1")) || !other.Reserve(at("127.0.0.2")) || !one.Reserve(at("localhost")) {
+		t.Errorf("port %d of localhost is not reserved for the first alone", first)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"outrider/integration/tools/poll"
 	"outrider/sidecar/process"
 )
 
@@ -51,12 +52,9 @@ func beFirst() {
 		panic(err)
 	}
 	exit := p.Run()
-	look := time.NewTicker(time.Millisecond)
-	for end := time.Now().Add(patience); children() != ""; <-look.C {
-		if time.Now().After(end) {
-			fmt.Println("left:", children())
-			return
-		}
+	if !poll.Within(patience, func() bool { return children() == "" }) {
+		fmt.Println("left:", children())
+		return
 	}
 	fmt.Printf("exit code %d, no children\n", exit.Code())
 }
