@@ -115,17 +115,7 @@ func (l *AccessLog) ShouldLog(r *summary.Request) bool {
 // gRPC status that means the same, or was not completed, which includes responses that the sidecar
 // sent in place of a backend.
 func failed(r *summary.Request) bool {
-	return r.Status >= 500 || r.By != summary.Completed || r.GRPC != "" && isServerError(r.GRPC)
-}
-
-// isServerError reports whether a gRPC status is an error of the server
-// (https://opentelemetry.io/docs/specs/semconv/rpc/grpc/).
-func isServerError(status string) bool {
-	switch status {
-	case "2", "4", "12", "13", "14", "15": // UNKNOWN, DEADLINE_EXCEEDED, UNIMPLEMENTED, INTERNAL, UNAVAILABLE, DATA_LOSS
-		return true
-	}
-	return false
+	return r.Status >= 500 || r.By != summary.Completed || summary.IsGRPCServerError(r.GRPC)
 }
 
 // Write logs a finished request. It does not block.
@@ -177,5 +167,5 @@ func (l *AccessLog) reportLoss(loss logsink.Loss) {
 	if loss.Err != nil {
 		entry = entry.WithError(loss.Err)
 	}
-	entry.Warn("the access log loses lines; requests are not affected")
+	entry.Warn("the access log is dropping lines; requests are not affected")
 }

@@ -17,12 +17,11 @@ import (
 	logtest "github.com/sirupsen/logrus/hooks/test"
 	"go.uber.org/goleak"
 
+	"outrider/integration/tools/poll"
 	"outrider/sidecar/summary"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
-
-const patience = 10 * time.Second
 
 // running is an AccessLog with its running writer.
 type running struct {
@@ -52,17 +51,6 @@ func run(t *testing.T, o AccessOptions) *running {
 	return l
 }
 
-func until(t *testing.T, what string, is func() bool) {
-	t.Helper()
-	poll := time.NewTicker(time.Millisecond)
-	defer poll.Stop()
-	for end := time.Now().Add(patience); !is(); <-poll.C {
-		if time.Now().After(end) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-	}
-}
-
 func good() *summary.Request {
 	return &summary.Request{Head: summary.Head{Client: "10.0.0.9"}, Status: 200}
 }
@@ -75,7 +63,7 @@ func TestLinesAreWrittenSoonAndAllOfThemAtTheEnd(t *testing.T) {
 	l := run(t, AccessOptions{All: true, Sample: 1, File: path})
 	l.Write(good())
 	read := func() string { text, _ := os.ReadFile(path); return string(text) }
-	until(t, "the first line", func() bool { return strings.Count(read(), "\n") == 2 })
+	poll.Until(t, "the first line", func() bool { return strings.Count(read(), "\n") == 2 })
 	const more = 3000
 	for range more {
 		l.Write(good())
@@ -114,8 +102,13 @@ func TestLostLinesAreReportedInTheProgramLog(t *testing.T) {
 	}
 	defer func() { _, _ = r.Close(), w.Close() }()
 	l := run(t, AccessOptions{Stdout: w, File: "-", All: true, Sample: 1})
-	until(t, "lost lines", func() bool { l.Write(full()); return l.Counts().Dropped.Load() > 0 })
-	until(t, "a warning", func() bool { return len(l.warnings.AllEntries()) > 0 })
+	poll.Until(t, "lost lines", func() bool {
+		for range 1000 {
+			l.Write(full())
+		}
+		return l.Counts().Dropped.Load() > 0
+	})
+	poll.Until(t, "a warning", func() bool { return len(l.warnings.AllEntries()) > 0 })
 	if e := l.warnings.LastEntry(); e.Level != logrus.WarnLevel || !strings.Contains(e.Message, "access log") || e.Data["too_fast"] == uint64(0) || e.Data["file"] != "-" {
 		t.Errorf("warned %v %v", e.Message, e.Data)
 	}

@@ -4,8 +4,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
+
+	"outrider/integration/tools/poll"
 )
 
 func textOf(t *testing.T, file string) string {
@@ -33,68 +34,13 @@ func TestOtherOptionsAreInForceWhenTheyAreApplied(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.Write(good())
-	until(t, "the line in the first file", func() bool { return textOf(t, first) != "" })
+	poll.Until(t, "the line in the first file", func() bool { return textOf(t, first) != "" })
 	if apply(); !l.ShouldLog(good()) {
 		t.Error("options that were applied are not in force")
 	}
 	l.Write(good())
-	until(t, "the line in the second file", func() bool { return strings.Contains(textOf(t, second), `" 200 `) })
+	poll.Until(t, "the line in the second file", func() bool { return strings.Contains(textOf(t, second), `" 200 `) })
 	if _, _, err := l.Prepare(AccessOptions{File: folder}); err == nil || !strings.Contains(err.Error(), "log.access.file cannot be opened for writing") {
 		t.Errorf("a folder as file: %v", err)
 	}
-}
-
-// A log rotation moves the file away and waits until nothing writes to it.
-func TestRotationLosesNoLineAndLetsTheOldFileGo(t *testing.T) {
-	folder := t.TempDir()
-	file := filepath.Join(folder, "access.log")
-	l := run(t, AccessOptions{All: true, Sample: 1, File: file})
-	var writers sync.WaitGroup
-	const each, rotations = 2000, 20
-	for range 4 {
-		writers.Go(func() {
-			for range each {
-				for n := l.Counts().Dropped.Load(); ; n = l.Counts().Dropped.Load() {
-					if l.Write(good()); l.Counts().Dropped.Load() == n {
-						break
-					}
-				}
-			}
-		})
-	}
-	for i := range rotations {
-		if err := os.Rename(file, filepath.Join(folder, strings.Repeat("x", i+1))); err != nil {
-			t.Fatal(err)
-		}
-		if err := l.Reopen(); err != nil {
-			t.Fatal(err)
-		}
-		until(t, "a new file", func() bool { _, err := os.Stat(file); return err == nil })
-	}
-	writers.Wait()
-	until(t, "the old file to be let go", func() bool { return !isOpen(rotations) })
-	l.end()
-	all, err := filepath.Glob(filepath.Join(folder, "*"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var lines int
-	for _, one := range all {
-		lines += strings.Count(textOf(t, one), "\n")
-	}
-	if want := int(l.Counts().Written.Load()); lines != want || lines < 4*each || len(all) != rotations+1 {
-		t.Errorf("%d files hold %d lines, want %d", len(all), lines, want)
-	}
-}
-
-// isOpen reports whether this process still has the moved file open, on systems that show this.
-func isOpen(moved int) bool {
-	descriptors, _ := filepath.Glob("/proc/self/fd/*")
-	for _, d := range descriptors {
-		target, err := os.Readlink(d)
-		if err == nil && strings.HasPrefix(target, os.TempDir()) && strings.Trim(filepath.Base(target), "x") == "" && len(filepath.Base(target)) <= moved {
-			return true
-		}
-	}
-	return false
 }

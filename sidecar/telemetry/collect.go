@@ -127,14 +127,14 @@ func describe(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("outrider_"+name, help, labels, nil)
 }
 
-// Descriptions of all metrics; README.md documents them.
+// Descriptions of all metrics; docs/reference/telemetry.md documents them.
 //
 //nolint:gochecknoglobals // immutable
 var (
 	requests = describe("requests_total",
 		"Requests by cluster and status code sent to the client; code 0: none was sent, cluster \"\": none was selected.", "cluster", "code")
 	grpcCalls = describe("grpc_calls_total",
-		"gRPC calls by cluster and the gRPC status that the client got; other: not among those of gRPC.", "cluster", "status")
+		"gRPC calls by cluster and the gRPC status sent to the client; other: a non-standard status.", "cluster", "status")
 	durations = describe("request_duration_seconds",
 		"Time from the first byte of a request to the end of its response.", "cluster")
 	received    = describe("request_bytes_total", "Bytes received from clients, in heads and bodies.", "cluster")
@@ -143,7 +143,7 @@ var (
 		"Requests that ended early, by the party that ended them and the phase, as in the access log.", "end")
 
 	active   = describe("requests_active", "Active requests and tunnels.")
-	held     = describe("requests_waiting_for_backend", "Active requests that wait because no backend is usable (on_all_down).")
+	held     = describe("requests_waiting_for_backend", "Active requests that are waiting because no backend is usable (on_all_down).")
 	clients  = describe("client_connections", "Open client connections.")
 	accepted = describe("client_connections_accepted_total", "Accepted client connections.")
 	refused  = describe("client_connections_refused_total", "Client connections refused because of limits.connections.")
@@ -157,7 +157,7 @@ var (
 	tries    = describe("upstream_tries_total", "Attempts to send a request to the backend, including retries.", "cluster", "backend")
 	failures = describe("upstream_failures_total", "Requests that failed for the client because of the backend.", "cluster", "backend")
 	retried  = describe("upstream_retried_total", "Failed attempts on the backend that were retried.", "cluster", "backend")
-	inFlight = describe("upstream_in_flight", "Requests sent to the backend that are not finished.", "cluster", "backend")
+	inFlight = describe("upstream_in_flight", "Requests in flight to the backend.", "cluster", "backend")
 	retries  = describe("retries_total", "Retries by the reason of the preceding failure.", "reason")
 
 	reactions = describe("script_reactions_total",
@@ -169,24 +169,24 @@ var (
 		"Copies of requests (mirror) by result: same or different status, failed, dropped because the mirror is slow, or skipped.", "cluster", "result")
 
 	tokens = describe("script_tokens_total",
-		"Bearer tokens that the script has asked for, by result: valid, absent, or why it is not valid.", "token", "result")
-	keyFetches = describe("token_key_fetches_total", "Attempts to read the keys of an issuer of tokens, by result: done or failed.", "token", "result")
+		"Bearer tokens checked for the script, by result: valid, absent, or the reason for rejection.", "token", "result")
+	keyFetches = describe("token_key_fetches_total", "Attempts to fetch a token issuer's keys, by result: done or failed.", "token", "result")
 
-	asked = describe("script_questions_total", "Questions of the script to a cluster (ctx.ask), by result: answered, or failed with a status from 500.", "cluster", "result")
+	asked = describe("script_questions_total", "Subrequests from the script to a cluster (ctx.ask), by result: answered, or failed (status 500 or higher).", "cluster", "result")
 
 	sessions = describe("session_requests_total",
-		"Requests of sessions (sticky) by result: kept on the backend that created them, or lost because it is gone.", "cluster", "result")
+		"Requests in sticky sessions, by result: kept on the session's backend, or lost because that backend is gone.", "cluster", "result")
 
-	injected  = describe("script_faults_total", "Failures that the script or an override has caused for tests (fault), by kind; rate: limited parts of a body.", "kind")
-	overrides = describe("overrides_active", "Temporary decisions that precede the script (outrider override).")
+	injected  = describe("script_faults_total", "Faults injected by the script or an override, by kind; rate counts the throttled parts of a body.", "kind")
+	overrides = describe("overrides_active", "Temporary decisions that take precedence over the script (outrider override).")
 
 	exhausted = describe("retry_budget_exhausted_total",
 		"Failures without a retry because the retry budget of the cluster was exhausted.", "cluster")
 
 	healthy = describe("backend_healthy",
-		"Whether the backend is healthy (1) or not (0), by source: check (own checks and connection attempts), passive (failed requests), verdict (the result that decides on its use).", "cluster", "backend", "source")
+		"Whether the backend is healthy (1) or not (0), by source: check (local checks and connection attempts), passive (failed requests), verdict (the combined result, which decides whether it is used).", "cluster", "backend", "source")
 	backends   = describe("cluster_backends", "Backends of the cluster by state.", "cluster", "state")
-	appState   = describe("app_state", "State of the app that the sidecar runs: 1 for the present one.", "state")
+	appState   = describe("app_state", "State of the app that the sidecar runs: 1 for the current state.", "state")
 	appStarts  = describe("app_starts_total", "Starts of the app that the sidecar runs, by result: ready, or failed.", "result")
 	appStart   = describe("app_start_duration_seconds", "Duration of the last successful start of the app, until it was ready.")
 	lateChecks = describe("health_checks_late_total", "Health checks that began late, because the sidecar had too few file descriptors or too little CPU time.")
@@ -200,9 +200,9 @@ var (
 	rollbacks   = describe("script_rollbacks_total", "Script rollbacks, automatic and manual.")
 	reloadOK    = describe("config_last_reload_successful", "Whether the last reload succeeded (1) or was refused (0).")
 	buildInfo   = describe("build_info", "Version of the program and of Go.", "version", "goversion")
-	accessLines = describe("access_log_lines_total", "Written lines of the access log.")
-	accessLost  = describe("access_log_lines_lost_total", "Lost lines of the access log, by reason.", "reason")
-	logLost     = describe("log_lines_lost_total", "Lost lines of the program log, by reason.", "reason")
+	accessLines = describe("access_log_lines_total", "Access log lines written.")
+	accessLost  = describe("access_log_lines_lost_total", "Access log lines dropped, by reason.", "reason")
+	logLost     = describe("log_lines_lost_total", "Program log lines dropped, by reason.", "reason")
 )
 
 // Describe implements prometheus.Collector.

@@ -15,8 +15,8 @@ var (
 	members    = describe("gossip_members", "Live peers, by whether they are draining.", "state")
 	scripts    = describe("gossip_script_versions", "Number of different script versions among this sidecar and its peers.")
 	rejected   = describe("gossip_rejected_total", "Rejected messages and claims from the network, by reason.", "reason")
-	onlyTCP    = describe("gossip_tcp_pings_total", "Pings of peers that succeeded only over TCP, because UDP is blocked.")
-	downClaims = describe("gossip_down_claims", "Current claims of peers that a backend is down.")
+	onlyTCP    = describe("gossip_tcp_pings_total", "Pings to peers that succeeded only over TCP, because UDP is blocked.")
+	downClaims = describe("gossip_down_claims", "Current claims by peers that a backend is down.")
 )
 
 func (c collection) peers(p *Peers) {

@@ -72,6 +72,8 @@ func nativeIndex(n int64) int {
 
 func nanos(seconds float64) int64 { return int64(math.Floor(seconds * 1e9)) }
 
+func (s *scale) buckets() int { return len(s.upper) + 1 }
+
 // bucket returns the index of the bucket for a duration.
 func (s *scale) bucket(d time.Duration) int {
 	n := max(int64(d), 0)
@@ -88,9 +90,12 @@ type histogram struct {
 	sum    atomic.Int64
 }
 
-func (h *histogram) observe(s *scale, d time.Duration) {
-	h.counts[s.bucket(d)].Add(1)
+// observe counts a duration, and returns its bucket.
+func (h *histogram) observe(s *scale, d time.Duration) int {
+	bucket := s.bucket(d)
+	h.counts[bucket].Add(1)
 	h.sum.Add(int64(d))
+	return bucket
 }
 
 // metric returns the current values as a metric with native and classic buckets.

@@ -1,6 +1,8 @@
 package telemetry
 
 import (
+	"iter"
+	"slices"
 	"sync"
 	"time"
 )
@@ -9,9 +11,10 @@ import (
 const HistorySeconds = 240
 
 // Second contains the statistics of a cluster for one second. The quantiles apply to the time
-// from the first byte of a request to the end of its response; 0: there was no request.
+// from the first byte of a request to the end of its response, without tunnels and event streams;
+// 0: there was no request.
 type Second struct {
-	Requests, Failed uint64 // Failed: responses with status 500 or higher
+	Requests, Failed uint64 // Failed: responses with status 500 or higher, gRPC server errors and truncated responses
 	Unanswered       uint64 // requests without a response, mostly because the client gave up
 	P50, P95, P99    time.Duration
 	Effects          EffectTotals
@@ -23,6 +26,7 @@ type History struct {
 	mu     sync.Mutex // guards the fields below
 	serial uint64     // number of the last second; the first is 1
 	of     map[string]*clusterHistory
+	scale  *scale
 }
 
 // clusterHistory contains the history of one cluster.
@@ -31,8 +35,8 @@ type clusterHistory struct {
 	requests, failed uint64 // totals at the end of the last second
 	unanswered       uint64
 	effects          EffectTotals
-	counts           []uint64
-	seconds          [HistorySeconds]Second // indexed by number modulo HistorySeconds
+	latencies        map[string]*latencyWindow // by backend address, as in latencies
+	seconds          [HistorySeconds]Second    // indexed by number modulo HistorySeconds
 }
 
 // NewHistory returns an empty History.
@@ -43,6 +47,7 @@ func (h *History) Tick(m *Metrics) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.serial++
+	h.scale = m.scale
 	_, clusters := m.names()
 	for name := range h.of {
 		if clusters[name] == nil {
@@ -52,16 +57,16 @@ func (h *History) Tick(m *Metrics) {
 	for name, s := range clusters {
 		p := h.of[name]
 		if p == nil {
-			p = &clusterHistory{born: h.serial, counts: make([]uint64, len(s.durations.counts))}
+			p = &clusterHistory{born: h.serial, latencies: make(map[string]*latencyWindow)}
 			h.of[name] = p
 		}
-		p.seconds[h.serial%HistorySeconds] = p.second(m.scale, s)
+		p.seconds[h.serial%HistorySeconds] = p.second(m.scale, s, h.serial)
 	}
 }
 
 // second returns the statistics since the previous call.
-func (p *clusterHistory) second(on *scale, s *series) Second {
-	var requests, failed uint64
+func (p *clusterHistory) second(on *scale, s *series, serial uint64) Second {
+	requests, failed := uint64(0), s.hidden.Load()
 	for i := range s.codes {
 		n := s.codes[i].Load()
 		requests += n
@@ -73,11 +78,8 @@ func (p *clusterHistory) second(on *scale, s *series) Second {
 		Requests: since(&p.requests, requests), Failed: since(&p.failed, failed), Unanswered: since(&p.unanswered, s.codes[noCode].Load()),
 		Effects: p.effects.since(&s.effects),
 	}
-	came, all := make([]uint64, len(p.counts)), uint64(0)
-	for i := range s.durations.counts {
-		came[i] = since(&p.counts[i], s.durations.counts[i].Load())
-		all += came[i]
-	}
+	came := p.collectLatencies(&s.latencies, on, serial)
+	all := sum(came)
 	if all > 0 {
 		one.P50, one.P95, one.P99 = on.quantile(came, all, .5), on.quantile(came, all, .95), on.quantile(came, all, .99)
 	}
@@ -120,13 +122,48 @@ func (h *History) Since(serial uint64) (seconds map[string][]Second, last uint64
 	defer h.mu.Unlock()
 	seconds = make(map[string][]Second, len(h.of))
 	for name, p := range h.of {
-		first := max(serial+1, p.born)
-		if h.serial >= HistorySeconds {
-			first = max(first, h.serial-HistorySeconds+1)
-		}
-		for i := first; i <= h.serial; i++ {
-			seconds[name] = append(seconds[name], p.seconds[i%HistorySeconds])
+		if known := slices.Collect(p.between(serial, h.serial)); known != nil {
+			seconds[name] = known
 		}
 	}
 	return seconds, h.serial
+}
+
+// between iterates over the seconds after the one with the given number, up to last.
+func (p *clusterHistory) between(after, last uint64) iter.Seq[Second] {
+	return func(yield func(Second) bool) {
+		first := max(after+1, p.born, last-min(last, HistorySeconds)+1)
+		for i := first; i <= last && yield(p.seconds[i%HistorySeconds]); i++ {
+		}
+	}
+}
+
+// A Window contains the statistics of a cluster for the whole history.
+type Window struct {
+	Seconds  []Second           // oldest first
+	Latency  Latency            // of the merged histograms of its backends, and of requests without one
+	Backends map[string]Latency // by address; only those with requests
+}
+
+// Window returns the statistics of a cluster; the zero value if it has had no requests.
+func (h *History) Window(cluster string) (w Window) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	p := h.of[cluster]
+	if p == nil || p.requests == 0 {
+		return w
+	}
+	w.Seconds = slices.AppendSeq(make([]Second, 0, HistorySeconds), p.between(0, h.serial))
+	w.Backends = make(map[string]Latency, len(p.latencies))
+	merged := make([]uint64, h.scale.buckets())
+	for address, one := range p.latencies {
+		for i, n := range one.counts {
+			merged[i] += n
+		}
+		if latency := h.scale.latency(one.counts); address != "" && latency.Requests > 0 {
+			w.Backends[address] = latency
+		}
+	}
+	w.Latency = h.scale.latency(merged)
+	return w
 }

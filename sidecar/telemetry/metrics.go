@@ -39,7 +39,9 @@ type series struct {
 	_         [cacheLine]byte
 	codes     [firstCode + codes]atomic.Uint64 // by status, see codeIndex
 	grpc      [grpcCodes + 1]atomic.Uint64     // gRPC calls by status; the last one counts unknown ones
+	hidden    atomic.Uint64                    // requests that failed with a status below 500
 	durations histogram
+	latencies latencies
 	received  atomic.Uint64 // bytes
 	sent      atomic.Uint64
 	effects   effectCounts
@@ -86,7 +88,7 @@ func NewMetrics(state func() State) *Metrics {
 	return m
 }
 
-func (m *Metrics) newCounts() []atomic.Uint64 { return make([]atomic.Uint64, len(m.scale.upper)+1) }
+func (m *Metrics) newCounts() []atomic.Uint64 { return make([]atomic.Uint64, m.scale.buckets()) }
 
 // SetClusters sets the existing clusters. It removes the counters of all others, so that their
 // number stays bounded.
@@ -115,7 +117,13 @@ func (m *Metrics) Count(r *summary.Request) {
 	if r.GRPC != "" {
 		countGRPC(s, r.GRPC)
 	}
-	s.durations.observe(m.scale, r.Total)
+	if r.FailedDespiteStatus() {
+		s.hidden.Add(1)
+	}
+	bucket := s.durations.observe(m.scale, r.Total)
+	if !r.Stream {
+		s.latencies.of(r.Backend.Address, m.scale)[bucket].Add(1)
+	}
 	s.received.Add(uint64(r.Received))
 	s.sent.Add(uint64(r.Sent))
 	if r.Effects != 0 || r.Left != "" {

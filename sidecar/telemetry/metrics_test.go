@@ -90,7 +90,7 @@ func TestGRPCCallsAreCountedByTheirStatus(t *testing.T) {
 		m.Count(&summary.Request{Cluster: "one", Status: 200, GRPC: status})
 	}
 	expectMetrics(t, m, `
-		# HELP outrider_grpc_calls_total gRPC calls by cluster and the gRPC status that the client got; other: not among those of gRPC.
+		# HELP outrider_grpc_calls_total gRPC calls by cluster and the gRPC status sent to the client; other: a non-standard status.
 		# TYPE outrider_grpc_calls_total counter
 		outrider_grpc_calls_total{cluster="one",status="0"} 2
 		outrider_grpc_calls_total{cluster="one",status="14"} 1
@@ -111,10 +111,10 @@ func TestPeersAreCounted(t *testing.T) {
 		# HELP outrider_gossip_script_versions Number of different script versions among this sidecar and its peers.
 		# TYPE outrider_gossip_script_versions gauge
 		outrider_gossip_script_versions 2
-		# HELP outrider_gossip_tcp_pings_total Pings of peers that succeeded only over TCP, because UDP is blocked.
+		# HELP outrider_gossip_tcp_pings_total Pings to peers that succeeded only over TCP, because UDP is blocked.
 		# TYPE outrider_gossip_tcp_pings_total counter
 		outrider_gossip_tcp_pings_total 4
-		# HELP outrider_gossip_down_claims Current claims of peers that a backend is down.
+		# HELP outrider_gossip_down_claims Current claims by peers that a backend is down.
 		# TYPE outrider_gossip_down_claims gauge
 		outrider_gossip_down_claims 5
 	`, "outrider_gossip_members", "outrider_gossip_rejected_total", "outrider_gossip_script_versions", "outrider_gossip_tcp_pings_total", "outrider_gossip_down_claims")
@@ -122,7 +122,7 @@ func TestPeersAreCounted(t *testing.T) {
 
 func TestTheStateIsExported(t *testing.T) {
 	expectMetrics(t, newTestMetrics(), `
-		# HELP outrider_backend_healthy Whether the backend is healthy (1) or not (0), by source: check (own checks and connection attempts), passive (failed requests), verdict (the result that decides on its use).
+		# HELP outrider_backend_healthy Whether the backend is healthy (1) or not (0), by source: check (local checks and connection attempts), passive (failed requests), verdict (the combined result, which decides whether it is used).
 		# TYPE outrider_backend_healthy gauge
 		outrider_backend_healthy{backend="10.0.0.7:80",cluster="one",source="check"} 1
 		outrider_backend_healthy{backend="10.0.0.7:80",cluster="one",source="passive"} 1

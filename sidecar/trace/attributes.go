@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"go.opentelemetry.io/otel/attribute"
+
+	"outrider/scripting/secret"
 )
 
 const methodsVariable = "OTEL_INSTRUMENTATION_HTTP_KNOWN_METHODS"
@@ -57,17 +59,10 @@ func stringAttributes(pairs ...string) (all []attribute.KeyValue) {
 	return all
 }
 
-// isSecret reports whether a query parameter contains a signature or a credential. The first two
-// lines are those of the semantic conventions.
+// isSecret reports whether a query parameter contains a signature or a credential. That includes
+// all that the semantic conventions list.
 func isSecret(parameter string) bool {
-	switch parameter {
-	case "X-Amz-Signature", "X-Amz-Credential", "X-Amz-Security-Token", "AWSAccessKeyId",
-		"Signature", "sig", "X-Goog-Signature",
-		"X-Goog-Credential", "signature", "credential", "access_token", "refresh_token", "id_token", "auth_token", "token", "jwt",
-		"client_secret", "secret", "password", "passwd", "pwd", "api_key", "api-key", "apikey", "apiKey", "access_key", "session", "session_id":
-		return true
-	}
-	return false
+	return parameter == "session" || secret.Names{}.Field(parameter)
 }
 
 // redactQuery replaces signatures and credentials in the query of a URL.

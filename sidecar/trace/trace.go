@@ -77,7 +77,7 @@ type reportingExporter struct {
 // ExportSpans implements the SDK's SpanExporter.
 func (w *reportingExporter) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) error {
 	if err := w.SpanExporter.ExportSpans(ctx, spans); err != nil && w.warn != nil {
-		w.warn(fmt.Errorf("%d spans are lost: %w", len(spans), err))
+		w.warn(fmt.Errorf("%d spans were dropped: %w", len(spans), err))
 	}
 	return nil // the error was reported
 }
