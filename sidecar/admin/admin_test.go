@@ -13,7 +13,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/sirupsen/logrus"
 	"github.com/sirupsen/logrus/hooks/test"
@@ -231,17 +230,5 @@ func wantField(t *testing.T, response *http.Response, name, want string) {
 	t.Helper()
 	if got := response.Header.Get(name); got != want {
 		t.Errorf("%s: %q, want %q", name, got, want)
-	}
-}
-
-// within polls until done returns true.
-func within(t *testing.T, limit time.Duration, done func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(limit)
-	for !done() {
-		if time.Now().After(deadline) {
-			t.Fatalf("still waiting after %s", limit)
-		}
-		time.Sleep(time.Millisecond)
 	}
 }

@@ -10,6 +10,8 @@ import (
 // Options configure a [Handler].
 type Options struct {
 	Sidecar Sidecar
+	// Rewind rewinds the cassettes of clusters, or all without any. It is called concurrently. Optional.
+	Rewind func(clusters ...string) (RewindStatus, error)
 
 	Token string   // for write requests; empty rejects all of them
 	Hosts []string // names, or name:port, that are accepted as Host in addition to localhost
@@ -60,6 +62,9 @@ func Handler(o Options) http.Handler {
 	}
 	a.routes = append(a.routes, a.overrideRoutes()...)
 	a.routes = append(a.routes, dashboardRoutes()...)
+	if o.Rewind != nil {
+		a.routes = append(a.routes, rewindRoute(o.Rewind))
+	}
 	if o.Pprof {
 		a.routes = append(a.routes, pprofRoutes()...)
 	}

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/sirupsen/logrus/hooks/test"
+
+	"outrider/integration/tools/poll"
 )
 
 const post = http.MethodPost
@@ -218,7 +220,7 @@ func TestTooManyInvalidTokensAreRefusedButTheValidOneIsAccepted(t *testing.T) {
 	wrong := ask{header: [][2]string{bearerOf("wrong")}}
 
 	seen := 0
-	within(t, 20*time.Second, func() bool {
+	poll.Until(t, "wrong tokens are throttled", func() bool {
 		response, body := wrong.to(t, address)
 		if response.StatusCode == http.StatusTooManyRequests {
 			wantRefusal(t, response, body, 429, "too many wrong tokens")

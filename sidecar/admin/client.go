@@ -218,9 +218,9 @@ var ErrNotRunning = errors.New("is outrider running, and is admin.listen the sam
 func unreachable(address string, err error) error {
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return fmt.Errorf("nothing listens on %s: %w", address, ErrNotRunning)
+		return fmt.Errorf("nothing is listening on %s: %w", address, ErrNotRunning)
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
-		return fmt.Errorf("%s does not respond in time: %w", address, err)
+		return fmt.Errorf("%s did not respond in time: %w", address, err)
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET):
 		return fmt.Errorf("%s closed the connection before the end of its response: is it the admin listener, or is outrider stopping?", address)
 	}
@@ -235,10 +235,10 @@ func responseError(address string, response *http.Response, text []byte) error {
 	if response.StatusCode == http.StatusUnprocessableEntity {
 		return errors.New("refused: " + refused.Text)
 	}
-	return fmt.Errorf("%s responds: %s", address, refused.Text)
+	return fmt.Errorf("%s responded: %s", address, refused.Text)
 }
 
 func notOutrider(address string, response *http.Response) error {
-	return fmt.Errorf("%s responds with %q, but not as outrider's admin listener does: is admin.listen the same in this configuration?",
+	return fmt.Errorf("%s responded with %q, and does not seem to be outrider's admin listener: is admin.listen the same in this configuration?",
 		address, response.Status)
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"outrider/integration/tools/program"
 )
 
 func TestTheClientReadsTheStatusThatTheSidecarGave(t *testing.T) {
@@ -92,7 +94,7 @@ func TestTheClientReachesAListenerOnAllInterfaces(t *testing.T) {
 func TestTheClientSaysWhatWentWrong(t *testing.T) {
 	sidecar := &far{reload: func(context.Context) error { return errors.New("outrider.yaml:3:1: unknown key") }}
 	api := serveAPI(t, sidecar)
-	closed := freeAddress(t)
+	closed := program.FreeAddress(t)
 
 	for _, row := range []struct {
 		name string
@@ -100,25 +102,25 @@ func TestTheClientSaysWhatWentWrong(t *testing.T) {
 		want string
 	}{
 		{"nothing listens", Client{Address: closed}.Reload,
-			"nothing listens on " + closed + ": is outrider running, and is admin.listen the same in this configuration?"},
-		{"no token", Client{Address: api}.Reload, api + " responds: POST /reload needs the admin token"},
-		{"a wrong token", Client{Address: api, Token: "x"}.Reload, api + " responds: this is not the admin token of this sidecar"},
+			"nothing is listening on " + closed + ": is outrider running, and is admin.listen the same in this configuration?"},
+		{"no token", Client{Address: api}.Reload, api + " responded: POST /reload needs the admin token"},
+		{"a wrong token", Client{Address: api, Token: "x"}.Reload, api + " responded: this is not the admin token of this sidecar"},
 		{"a token that cannot be sent", Client{Address: api, Token: "x\n"}.Reload, "request to " + api + ": "},
 		{"refused", Client{Address: api, Token: token}.Reload, "refused: outrider.yaml:3:1: unknown key"},
 		{"off", Client{}.Reload, "the admin listener is off: set admin.listen"},
 		{"no address", Client{Address: "6189"}.Reload, `"6189" is not an address: write host:port`},
 		{"the status listener", Client{Address: serve(t, StatusHandler(sidecar, http.NotFoundHandler()))}.Reload, `there is no endpoint "/reload"`},
-		{"another server", Client{Address: serve(t, http.NotFoundHandler())}.Reload, "but not as outrider's admin listener does"},
-		{"another server that is glad", Client{Address: serve(t, answering("<h1>hello</h1>"))}.Reload, "but not as outrider's admin listener does"},
+		{"another server", Client{Address: serve(t, http.NotFoundHandler())}.Reload, "and does not seem to be outrider's admin listener"},
+		{"another server that is glad", Client{Address: serve(t, answering("<h1>hello</h1>"))}.Reload, "and does not seem to be outrider's admin listener"},
 		{"a redirect", Client{Address: serve(t, http.RedirectHandler("http://"+api+"/reload", http.StatusTemporaryRedirect)), Token: token}.Reload,
-			`responds with "307 Temporary Redirect", but not as outrider`},
+			`responded with "307 Temporary Redirect", and does not seem to be outrider`},
 		{"a closed door", Client{Address: listenOnce(t, closeUnanswered)}.Reload, "closed the connection before the end of its response"},
 		{"half an answer", Client{Address: listenOnce(t, answerHalf)}.Reload, "closed the connection before the end of its response"},
 		{"silence", func(ctx context.Context) error {
 			soon, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
 			defer cancel()
 			return Client{Address: listenOnce(t, func(net.Conn) {})}.Reload(soon)
-		}, "does not respond in time: context deadline exceeded"},
+		}, "did not respond in time: context deadline exceeded"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			if err := row.ask(t.Context()); err == nil || !strings.Contains(err.Error(), row.want) {
@@ -126,15 +128,6 @@ func TestTheClientSaysWhatWentWrong(t *testing.T) {
 			}
 		})
 	}
-}
-
-func freeAddress(t *testing.T) string {
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer ln.Close()
-	return ln.Addr().String()
 }
 
 func answering(text string) http.Handler {

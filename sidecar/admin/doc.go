@@ -17,16 +17,19 @@
 //	GET  /requests         *  a [RequestsStatus] of the recorded requests that the parameters select:
 //	                       cluster, method, path (* stands for any text), status (503, 5xx or failed), id,
 //	                       since (5s, or a time). With count=3 it waits until three match, at most for
-//	                       timeout=2s, and responds with 404 if more or fewer do; count=3+ allows more
+//	                       timeout=2s, and responds with 404 if more or fewer do; count=3+ allows more.
+//	                       422: the record cannot tell. Where overrides are allowed, header.NAME,
+//	                       query.NAME, json.NAME and form.NAME select as well
 //	DELETE /requests       forgets them, and the failures
-//	GET  /failures         *  a [FailuresStatus]: the failed requests of the last four minutes, by reason
+//	GET  /failures         *  a [FailuresStatus]: the failed requests of the last four minutes, by reason,
+//	                       and overdue requests
 //	GET  /overrides        *  an [OverridesStatus]
 //	POST /overrides        takes an [Override], returns an [OverrideStatus] with its id; only with
 //	                       admin.overrides or dev in the configuration
 //	DELETE /overrides/ID   ends one, DELETE /overrides all; returns an [OverridesStatus] of the ended ones
 //	GET  /script           *  a [ScriptText]
 //	GET  /decisions        *  recorded decisions as JSON lines; ?id= selects one request
-//	GET  /explain?id=      *  an [Explanation] of a recorded request
+//	GET  /explain?id=      *  an [Explanation] of the recorded requests with this id
 //	POST /explain          takes an [ExplainRequest], returns an [Explanation]
 //	POST /script/validate  takes a [Draft], returns a [DraftReport]
 //	POST /script           takes a [Draft], saves and activates it; only with [Options].Edit
@@ -34,6 +37,7 @@
 //	POST /rollback         activates the previous script, or ?version=V, returns {"script": [ScriptStatus]}
 //	POST /drain, /undrain  asks the peers to send no new requests to the app, or withdraws
 //	                       that; returns a [DrainStatus]
+//	POST /cassettes/rewind rewinds all cassettes, or that of ?cluster=NAME; returns a [RewindStatus]
 //	POST /invite           an [Invitation], with a one-time code
 //	POST /session          takes a [SessionRequest], signs in a browser
 //	GET  /debug/pprof/     *  Go's profiles; only with [Options].Pprof

@@ -35,6 +35,7 @@ type Explanation struct {
 	Place    string          `json:"place,omitempty"`    // position of the return statement: file:line:column
 	Respond  *ScriptResponse `json:"respond,omitempty"`
 	Forward  *Forward        `json:"forward,omitempty"` // changes to the request and the response
+	Other    [][2]string     `json:"other,omitempty"`   // further parts of the decision, as names and values: ["on.429.path", "/v2"]
 	Error    string          `json:"error,omitempty"`   // why the script failed
 	Console  []string        `json:"console,omitempty"`
 	Read     []ReadValue     `json:"read,omitempty"` // request data that the script read; credentials are hashed
@@ -45,6 +46,9 @@ type Explanation struct {
 	Took     time.Duration `json:"took_ns,omitempty"`     // duration of the first call in a new runtime; later calls are faster
 	Deadline time.Duration `json:"deadline_ns,omitempty"` // time limit for a call (script.timeout)
 	Backends []Candidate   `json:"backends,omitempty"`
+
+	Further []Explanation `json:"further,omitempty"` // the other requests with this id, oldest first, with the same keys; the top level is the one that ended last
+	Omitted int           `json:"omitted,omitempty"` // older requests with this id beyond the 100 that are explained
 }
 
 // A ReadValue is a part of the request that the script read.
@@ -105,6 +109,7 @@ type Candidate struct {
 
 // An Exchange describes the outcome of a recorded request.
 type Exchange struct {
+	Serial    uint64    `json:"serial"` // of the request, as in `outrider requests`
 	Status    int       `json:"status"` // sent to the client; 0: none
 	Backend   string    `json:"backend,omitempty"`
 	End       string    `json:"end"` // the party that ended the request, and the phase

@@ -19,10 +19,12 @@ type Historian interface {
 type FailuresStatus struct {
 	Failures []FailureStatus `json:"failures"`
 	Window   Seconds         `json:"window_seconds"` // time for which failures are kept
+
+	Overdue []WaitingRequest `json:"overdue"` // a few requests of each cluster that have been waiting far longer than usual
 }
 
 // FailureStatus describes failed requests with the same cluster, status and reason. Requests fail if
-// the response has status 500 or higher, is incomplete or missing.
+// the response has a server error (HTTP or gRPC), is incomplete or missing.
 type FailureStatus struct {
 	Cluster  string          `json:"cluster"` // empty: none was selected
 	Status   int             `json:"status"`  // sent to the client; 0: none
@@ -68,7 +70,11 @@ func (a *api) failures(w http.ResponseWriter, _ *http.Request) {
 	for i := range all {
 		all[i].Backends, all[i].Samples, all[i].Common = orEmpty(all[i].Backends), orEmpty(all[i].Samples), orEmpty(all[i].Common)
 	}
-	writeJSON(w, http.StatusOK, FailuresStatus{Failures: orEmpty(all), Window: FailureWindow})
+	var overdue []WaitingRequest
+	if waits, ok := a.sidecar.(WaitLister); ok {
+		overdue = waits.Overdue()
+	}
+	writeJSON(w, http.StatusOK, FailuresStatus{Failures: orEmpty(all), Window: FailureWindow, Overdue: orEmpty(overdue)})
 }
 
 // FailureWindow is the time for which failures are kept. It is that of the traffic history, so that

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -40,34 +39,7 @@ type Override struct {
 	Decision json.RawMessage // object with the other keys; nil: there are none
 }
 
-// OverrideMatch selects requests. An empty field matches all.
-type OverrideMatch struct {
-	Cluster string            `json:"cluster,omitempty"` // that the script has selected
-	Method  string            `json:"method,omitempty"`
-	Path    string            `json:"path,omitempty"`    // pattern: * stands for any text
-	Headers map[string]string `json:"headers,omitempty"` // values by name; "*": any value
-}
-
-// String describes the requests, such as "POST /pay/*, cluster orders, header x-test: 7".
-func (m *OverrideMatch) String() string {
-	var words []string
-	if line := strings.TrimSpace(m.Method + " " + m.Path); line != "" {
-		words = append(words, line)
-	}
-	if m.Cluster != "" {
-		words = append(words, "cluster "+m.Cluster)
-	}
-	for name, value := range m.Headers {
-		words = append(words, "header "+name+": "+value)
-	}
-	if words == nil {
-		return "every request"
-	}
-	slices.Sort(words[len(words)-len(m.Headers):])
-	return strings.Join(words, ", ")
-}
-
-// OverrideStatus describes an override. GET /status has no values of headers in Match.
+// OverrideStatus describes an override. GET /status has no values of headers or fields in Match.
 type OverrideStatus struct {
 	ID     int           `json:"id"`
 	Name   string        `json:"name"` // "override 3, 1 of 2 left", as in logs
@@ -142,7 +114,10 @@ func (o *Override) MarshalJSON() ([]byte, error) {
 	return json.Marshal(all)
 }
 
-const overridesPath = "/overrides"
+const (
+	overridesPath  = "/overrides"
+	allowOverrides = "write `admin: { overrides: true }`, or `dev: true`, into the configuration"
+)
 
 func (a *api) overrideRoutes() routes {
 	return routes{
@@ -159,7 +134,7 @@ func (a *api) overrides(w http.ResponseWriter, _ *http.Request) {
 
 func (a *api) addOverride(w http.ResponseWriter, r *http.Request) {
 	if !a.sidecar.MayOverride() {
-		newError(http.StatusForbidden, "overrides are off: write `admin: { overrides: true }`, or `dev: true`, into the configuration").write(w)
+		newError(http.StatusForbidden, "overrides are off: %s", allowOverrides).write(w)
 		return
 	}
 	var o Override

@@ -3,6 +3,8 @@ package admin
 import (
 	"errors"
 	"fmt"
+	"net/url"
+	"regexp"
 	"strings"
 )
 
@@ -28,6 +30,23 @@ func MatchPath(pattern, path string) bool {
 		}
 		path, rest = path[i+len(part):], next
 	}
+}
+
+// MatchSentPath reports whether a path matches a pattern as it was sent, or without its percent-encoding.
+func MatchSentPath(pattern, sent string) bool {
+	plain, err := url.PathUnescape(sent)
+	return MatchPath(pattern, sent) || err == nil && MatchPath(pattern, plain)
+}
+
+// foreignWildcard matches the wildcards of regular expressions and route templates.
+var foreignWildcard = regexp.MustCompile(`(\.|\\[dw]|\[[^]]+\])[*+]|\{[^/}]*\}|\B:\w+`)
+
+// asPathPattern returns the pattern that one such as /pay/.* or /pay/{id} probably means.
+func asPathPattern(pattern string) string {
+	if !strings.ContainsAny(pattern, "*+{:") {
+		return pattern
+	}
+	return foreignWildcard.ReplaceAllLiteralString(pattern, "*")
 }
 
 // CheckPathPattern returns an error if no path can match a pattern.

@@ -13,6 +13,8 @@ type PeersStatus struct {
 	Score    int               `json:"score"`    // health score of this sidecar's own gossip: 0 is healthy, 8 is the worst
 	OnlyTCP  uint64            `json:"only_tcp"` // pings that succeeded only over TCP, because UDP is blocked
 	Rejected map[string]uint64 `json:"rejected"` // rejected messages and claims from the network, by reason
+
+	Unreached bool `json:"unreached,omitempty"` // no packet of a peer has arrived at the announced address
 }
 
 // PeerStatus describes one sidecar.

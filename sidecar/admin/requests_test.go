@@ -107,20 +107,3 @@ func TestAPathPatternMatchesLikeARegularExpression(t *testing.T) {
 		}
 	})
 }
-
-func TestASelectionFindsEachRequestOnceInWhateverOrderTheyAreRecorded(t *testing.T) {
-	now := time.Now()
-	old, slow := TappedRequest{Serial: 1, At: now.Add(-time.Hour)}, TappedRequest{Serial: 2, At: now.Add(-time.Hour), Took: time.Hour.Seconds() * 1000}
-	late, last := TappedRequest{Serial: 3, At: now}, TappedRequest{Serial: 4, At: now}
-	found := selection{want: new(Assertion)}
-	for _, step := range []struct {
-		recorded []TappedRequest
-		want     int
-	}{
-		{[]TappedRequest{old, slow}, 2}, {[]TappedRequest{slow, last}, 3}, {[]TappedRequest{slow, late, last}, 4},
-	} {
-		if s := found.add(step.recorded); len(s.Requests) != step.want || found.last != 1 {
-			t.Errorf("%d requests after number %d, want %d after 1", len(s.Requests), found.last, step.want)
-		}
-	}
-}

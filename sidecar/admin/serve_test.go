@@ -18,6 +18,8 @@ import (
 
 	"github.com/sirupsen/logrus"
 	"github.com/sirupsen/logrus/hooks/test"
+
+	"outrider/integration/tools/poll"
 )
 
 func TestServeEndsWithItsContextAndClosesTheListener(t *testing.T) {
@@ -92,7 +94,7 @@ func TestAnActiveRequestIsCompletedBeforeTheServerEnds(t *testing.T) {
 
 	<-began
 	cancel()
-	within(t, 20*time.Second, func() bool {
+	poll.Until(t, "the listener is closed", func() bool {
 		conn, err := net.Dial("tcp", client.Address)
 		if err == nil {
 			conn.Close()

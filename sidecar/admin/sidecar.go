@@ -50,8 +50,8 @@ type Sidecar interface {
 	// fails for an invalid request.
 	Explain(ExplainRequest) (*Explanation, error)
 
-	// ExplainRecorded returns what happened to the request with the given id. It fails if there
-	// is no record of it.
+	// ExplainRecorded returns what happened to the requests with the given id. It fails if there
+	// is no record of any.
 	ExplainRecorded(id string) (*Explanation, error)
 
 	// Drain asks the peers to send no new requests to this sidecar's app; Undrain withdraws that

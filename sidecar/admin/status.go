@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Status is the response to GET /status. New keys may be added, and every key except `app`,
-// `since`, `directory` and `overrides` is always present. Lists are never null; `script` is null if
+// Status is the response to GET /status. New keys may be added, and every key without omitempty or
+// omitzero is always present. Lists are never null; `script` is null if
 // the built-in rule is active. Times are in RFC 3339 format.
 type Status struct {
 	Name      string           `json:"name"`
@@ -24,6 +24,12 @@ type Status struct {
 	Active    int              `json:"active"`  // active requests
 
 	Overrides []OverrideStatus `json:"overrides,omitempty"` // temporary decisions that precede the script
+
+	Unsaved []UnsavedStatus `json:"unsaved_recordings,omitempty"` // lost at the end, unless their cassette can be written by then
+
+	Problems      []ProblemStatus `json:"problems,omitempty"`       // requests that fail or are overdue, the worst first
+	InjectedWaits []InjectedWait  `json:"injected_waits,omitempty"` // requests that a fault for a test holds; they are no problem
+	Unrouted      *RecentStatus   `json:"unrouted,omitempty"`       // requests without a cluster in the last four minutes
 }
 
 // ListenerStatus describes a listener for requests.
@@ -51,6 +57,7 @@ type ClusterStatus struct {
 	Total    int             `json:"total"`
 	Backends []BackendStatus `json:"backends"`
 	Cassette string          `json:"cassette,omitempty"` // the file that answers requests, and its mode: "cassettes/stripe.har (play)"
+	Recent   *RecentStatus   `json:"recent,omitempty"`   // the last four minutes, if there were requests
 }
 
 // BackendStatus contains the verdict on a backend and its counters since the start of the
@@ -65,6 +72,11 @@ type BackendStatus struct {
 	Failures uint64    `json:"failures"`       // requests that failed for the client because of this backend
 	Retried  uint64    `json:"retried"`        // failed attempts that were retried
 	InFlight int64     `json:"in_flight"`
+
+	ServerErrors uint64        `json:"server_errors"`     // responses with status 500 or higher or a gRPC server error, which `failures` does not include
+	Unanswered   uint64        `json:"unanswered"`        // requests that the client or their own deadline ended before the response; likewise
+	Overdue      int           `json:"overdue,omitempty"` // requests that have been waiting for it far longer than usual
+	Recent       *RecentStatus `json:"recent,omitempty"`  // the last four minutes, if there were requests
 }
 
 // ScriptStatus describes the active routing script.
@@ -73,10 +85,14 @@ type ScriptStatus struct {
 	Version   string            `json:"version"`   // short hash of all its files
 	Decisions map[string]uint64 `json:"decisions"` // decisions of this version by outcome: "ok", "default", "exception"
 
-	Since       time.Time `json:"since,omitzero"`     // time of activation
-	Previous    string    `json:"previous"`           // version that a rollback would activate; empty: none
-	OnProbation bool      `json:"on_probation"`       // another version decides when this one fails
-	Fallback    string    `json:"fallback,omitempty"` // that version; empty: none
+	Since       time.Time `json:"since,omitzero"`      // time of activation
+	Previous    string    `json:"previous"`            // version that a rollback would activate; empty: none
+	OnProbation bool      `json:"on_probation"`        // this version does not count as good yet
+	Fallback    string    `json:"fallback,omitempty"`  // version that decides when this one fails; empty: none
+	Fallbacks   []string  `json:"fallbacks,omitempty"` // that version, and the one that decides when it fails too
+
+	Guard   string `json:"guard,omitempty"`    // why the script counts as an access check; empty: it does not
+	OnError string `json:"on_error,omitempty"` // what applies when no version can decide: fail or a cluster
 
 	Versions []VersionStatus `json:"versions,omitempty"` // those that can be activated again, the active one first
 
@@ -94,7 +110,7 @@ type VersionStatus struct {
 	State     string    `json:"state"`      // good, unproven (on probation, or replaced before its end), failed (on probation) or rolled back
 	Reason    string    `json:"reason"`     // why it was rolled back
 	Calls     uint64    `json:"calls"`      // decisions, including failed ones
-	Failed    uint64    `json:"failed"`     // of these, failures; on probation clients did not notice them
+	Failed    uint64    `json:"failed"`     // of these, failures; also those where a fallback decided
 	ErrorRate float64   `json:"error_rate"` // failed / calls; 0 without calls
 }
 

@@ -55,7 +55,9 @@ func TestStatusIsTheJSONThatIsDocumented(t *testing.T) {
           "requests": 12,
           "failures": 0,
           "retried": 0,
-          "in_flight": 1
+          "in_flight": 1,
+          "server_errors": 0,
+          "unanswered": 0
         },
         {
           "name": "app-b:8080",
@@ -66,7 +68,9 @@ func TestStatusIsTheJSONThatIsDocumented(t *testing.T) {
           "requests": 5,
           "failures": 1,
           "retried": 3,
-          "in_flight": 0
+          "in_flight": 0,
+          "server_errors": 0,
+          "unanswered": 0
         }
       ]
     },

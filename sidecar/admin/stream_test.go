@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 )
 
 // listening is a client of an event stream.
@@ -98,15 +97,14 @@ func TestStreamsEndWithTheServerAndDoNotDelayIt(t *testing.T) {
 	l := listen(t, ln.Addr().String(), "/events")
 	l.next(new(Snapshot))
 
-	began := time.Now()
 	cancel()
 	if err := <-ended; err != nil {
 		t.Errorf("Serve: %v", err)
 	}
-	if took := time.Since(began); took >= shutdownGrace {
-		t.Errorf("the server took %v to end, as if nobody had told the stream", took)
-	}
 	for l.next(new(Snapshot)) {
+	}
+	if err := l.lines.Err(); err != nil {
+		t.Errorf("the stream was cut off instead of ending by itself: %v", err)
 	}
 }
 

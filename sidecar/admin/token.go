@@ -42,11 +42,11 @@ func ReadToken(path string) (string, error) {
 
 	text, err := io.ReadAll(io.LimitReader(file, maxTokenFile+1))
 	if err != nil {
-		return "", fmt.Errorf("read the token file: %w", err)
+		return "", fmt.Errorf("cannot read the token file: %w", err)
 	}
 	token := strings.TrimSpace(string(text))
 	if len(text) > maxTokenFile || !tokenForm.MatchString(token) {
-		return "", fmt.Errorf("%s contains no valid token: write one line of letters, digits and -._~+/ into it", path)
+		return "", fmt.Errorf("%s contains no valid token: it must be one line of letters, digits and -._~+/", path)
 	}
 	return token, nil
 }
@@ -59,7 +59,7 @@ func WriteToken(path, token string) error {
 		return notRegular(path, info)
 	}
 	if err := replace(path, token+"\n"); err != nil {
-		return fmt.Errorf("write the token file %s: %w", path, err)
+		return fmt.Errorf("cannot write the token file %s: %w", path, err)
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 // TrafficStatus is the response to GET /traffic. New keys may be added; lists are never null.
 type TrafficStatus struct {
 	Clusters []ClusterTraffic `json:"clusters"` // in the order of the configuration
-	Backends []BackendTraffic `json:"backends"` // backends with responses among the recorded requests
+	Backends []BackendTraffic `json:"backends"` // backends with requests in the last four minutes
 	Last     uint64           `json:"last"`     // number of the last second in all lists
 
 	Unrouted []SecondStatus    `json:"unrouted"` // requests without a cluster, which the sidecar answers itself
@@ -18,7 +18,7 @@ type TrafficStatus struct {
 }
 
 // BackendAttempts contains the number of attempts to send requests to a backend, and how many of them
-// failed, for each of the last seconds, oldest first.
+// failed because of the connection or a timeout, for each of the last seconds, oldest first.
 type BackendAttempts struct {
 	Cluster string      `json:"cluster"`
 	Address string      `json:"address"`
@@ -35,7 +35,7 @@ type ClusterTraffic struct {
 // from the first byte of the request to the end of the response; 0: there was no request.
 type SecondStatus struct {
 	Requests uint64  `json:"requests"`
-	Failed   uint64  `json:"failed"` // responses with status 500 or higher
+	Failed   uint64  `json:"failed"` // responses with status 500 or higher, gRPC server errors and truncated responses
 	P50      float64 `json:"p50_ms"`
 	P95      float64 `json:"p95_ms"`
 	P99      float64 `json:"p99_ms"`
@@ -48,7 +48,7 @@ type SecondStatus struct {
 	Replayed   uint32 `json:"replayed,omitempty"`   // answered by a cassette
 }
 
-// BackendTraffic contains response times of a backend, from the recorded requests of the last four minutes.
+// BackendTraffic contains response times of a backend in the last four minutes, as in [RecentStatus].
 type BackendTraffic struct {
 	Cluster  string  `json:"cluster"`
 	Address  string  `json:"address"`
@@ -98,15 +98,13 @@ type TappedRequest struct {
 	Connect   float64     `json:"connect_ms,omitempty"`    // from the decision to the connection that was used
 	FirstByte float64     `json:"first_byte_ms,omitempty"` // from the start to the head of the response
 	Reason    string      `json:"reason,omitempty"`        // explains the status
-}
 
-func (t *TappedRequest) end() time.Time {
-	return t.At.Add(time.Duration(t.Took * float64(time.Millisecond)))
+	FailedDespiteStatus bool `json:"failed_despite_status,omitempty"` // by a gRPC server error, or a response that the backend truncated
 }
 
 // Matches reports whether the filter selects a request.
 func (f *Filter) Matches(t *TappedRequest) bool {
-	if f.Cluster != "" && f.Cluster != t.Cluster || f.Status != "" && !isStatus(f.Status, t.Status) {
+	if f.Cluster != "" && f.Cluster != t.Cluster || f.Status != "" && !t.hasStatus(f.Status) {
 		return false
 	}
 	if f.Method != "" && f.Method != t.Method || f.Path != "" && !MatchPath(f.Path, t.Path) || f.ID != "" && f.ID != t.ID || t.At.Before(f.Since) {
@@ -122,6 +120,11 @@ func (f *Filter) Matches(t *TappedRequest) bool {
 		}
 	}
 	return true
+}
+
+// hasStatus reports whether the request matches the status of a filter.
+func (t *TappedRequest) hasStatus(want string) bool {
+	return isStatus(want, t.Status) || want == "failed" && t.FailedDespiteStatus
 }
 
 // isStatus reports whether a status matches a pattern: "5xx" matches 500 to 599.

@@ -71,7 +71,7 @@ func (a *App) newAdminListeners(c *config.Config, now *listeners, to *observers)
 		}
 		if d.handler == nil || d.token.Text != token.Text || !reflect.DeepEqual(d.admin, c.Admin) {
 			d.handler = admin.Handler(admin.Options{
-				Sidecar: a, Token: token.Text, LocalToken: token.Local, Hosts: c.Admin.Hosts, Loopback: isLoopback(c.Admin.Listen), Log: a.log,
+				Sidecar: a, Rewind: a.Rewind, Token: token.Text, LocalToken: token.Local, Hosts: c.Admin.Hosts, Loopback: isLoopback(c.Admin.Listen), Log: a.log,
 				Edit: c.Admin.Edit, Pprof: c.Admin.Pprof, Sessions: d.sessions,
 			})
 		}
@@ -129,7 +129,7 @@ func (e *listeners) publishTokens(log logrus.FieldLogger) {
 			continue
 		}
 		if err := d.token.Publish(); err != nil {
-			log.WithError(err).Warn("commands that need the admin token, such as outrider reload, cannot find it: set admin.token_file, or TMPDIR to a writable folder")
+			log.WithError(err).Warn("commands that need the admin token, such as outrider reload, cannot find it: set admin.token_file, or TMPDIR to a writable directory")
 		}
 	}
 }

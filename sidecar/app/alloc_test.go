@@ -113,12 +113,12 @@ func TestTheDefaultScriptOnlyAllocatesThePath(t *testing.T) {
 }
 
 // allocations returns the allocations of a sidecar per request after warming up. It takes the
-// lowest of three rounds, because other goroutines can only add to the figure.
+// lowest of many short rounds: timers add to the figure, the more the longer a busy machine takes.
 func allocations(t *testing.T, configuration string) float64 {
 	t.Helper()
 	const (
 		warmUp = 6000 // fills each slot of the recent requests and the access log
-		n      = 5000
+		n      = 200
 	)
 	backend := bareBackend(t)
 	s := start(t, configuration+fmt.Sprintf("clusters:\n  one: { backends: [%q], check: { type: off } }\n  two: { backends: [%[1]q], check: { type: off } }\n", backend))
@@ -128,7 +128,7 @@ func allocations(t *testing.T, configuration string) float64 {
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a collection would empty the pools
 	least := math.Inf(1)
-	for range 3 {
+	for range 30 {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		for range n {

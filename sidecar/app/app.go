@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"math/rand/v2"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -15,16 +14,21 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"outrider/gossip"
+	"outrider/sidecar/app/internal/history"
+	"outrider/sidecar/app/internal/override"
+	"outrider/sidecar/app/internal/peering"
+	"outrider/sidecar/app/internal/routing"
+	"outrider/sidecar/app/internal/supervisor"
+	"outrider/sidecar/app/internal/upstream"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/config"
 	"outrider/sidecar/health"
 	"outrider/sidecar/logsink"
+	"outrider/sidecar/process"
 	"outrider/sidecar/proxy"
-	"outrider/sidecar/ratelimit"
 	"outrider/sidecar/summary"
 	"outrider/sidecar/telemetry"
 	"outrider/sidecar/trace"
-	"outrider/sidecar/warning"
 )
 
 // Options are the dependencies of a sidecar.
@@ -44,6 +48,9 @@ type Options struct {
 	Memory int64
 	// Environment is that of the process. The app gets it, without the sidecar's own variables.
 	Environment []string
+	// Terminal is shared with the app, and Ports reserves its address. Both are optional.
+	Terminal *process.Terminal
+	Ports    *process.Ports
 	// OnDone is called after each request; see proxy.Settings. Optional.
 	OnDone func(*proxy.Request, *summary.Request)
 	// Requests receives a line for each request while its level is debug. Optional.
@@ -83,14 +90,14 @@ const (
 // App is one sidecar.
 type App struct {
 	options      Options
-	checking     bool // for CheckScript, which starts nothing
 	log          logrus.FieldLogger
-	warnings     *warning.Log
 	proxy        *proxy.Server
-	monitor      *health.Monitor
-	peers        *peers  // nil without gossip
-	own          *ownApp // nil unless the sidecar runs the app
-	process      uint32  // distinguishes processes of the same name
+	clusters     *upstream.Registry
+	routes       *routing.Routes
+	overrides    *override.Set
+	peers        *peering.Peers         // nil without gossip
+	own          *supervisor.Supervisor // nil unless the sidecar runs the app
+	process      uint32                 // distinguishes processes of the same name
 	started      time.Time
 	ready        atomic.Bool
 	shuttingDown atomic.Bool
@@ -98,22 +105,12 @@ type App struct {
 	stages   sync.Mutex // serialises OnStage; guards stopping
 	stopping bool
 
-	clusters        atomic.Pointer[clusters]
-	pendingClusters atomic.Pointer[clusters] // during a reload; else nil
-	members         sync.Mutex               // serialises changes of cluster members
-	lookups         cluster.Lookups          // of all clusters
-	listeners       atomic.Pointer[listeners]
-	incidents       incidents
-	observers       atomic.Pointer[observers]
-	decisions       decisions
-	limits          rateLimits
-	overrides       overrides
-	copies          recentCopies
-	tokens          atomic.Pointer[tokens]
-	healthHistory   healthHistory
-	history         *telemetry.History
-	attempts        attemptHistory
-	changes         changeLog
+	listeners atomic.Pointer[listeners]
+	observers atomic.Pointer[observers]
+	history   *telemetry.History
+	attempts  history.Attempts
+	changes   history.Changes
+	waits     history.Waits
 
 	active atomic.Pointer[active]
 	tasks  sync.WaitGroup // all goroutines that Run started
@@ -127,7 +124,7 @@ type App struct {
 type active struct {
 	config      *config.Config
 	fingerprint string // of the configuration, for peers to compare
-	route       *route
+	route       *routing.Route
 	loaded      time.Time
 	reloadError error // nil if the last reload succeeded
 }
@@ -146,41 +143,42 @@ func New(c *config.Config, o Options) (*App, error) {
 	if err := o.Sockets.check(c); err != nil {
 		return nil, err
 	}
-	a := &App{options: o, log: o.Log, warnings: warning.New(o.Log), process: newProcess(), history: telemetry.NewHistory(), lookups: cluster.NewLookups()}
+	a := &App{options: o, log: o.Log, process: newProcess(), history: telemetry.NewHistory()}
 	peers, err := a.newPeers(c)
 	if err != nil {
 		return nil, err
 	}
 	a.peers = peers
-	a.limits.buckets = ratelimit.NewTable()
-	a.monitor = a.newMonitor()
-	if a.own, err = a.newOwnApp(c); err != nil {
+	if a.own, err = a.newSupervisor(c); err != nil {
 		return nil, err
 	}
+	if a.clusters, err = a.newClusters(c); err != nil {
+		return nil, err
+	}
+	a.routes = routing.New(routing.Options{
+		Log: a.log, Go: a.tasks.Go, Clusters: a.clusters, Fleet: a.peers.Fleet,
+		Metrics: func() *telemetry.Metrics { return a.observers.Load().metrics },
+	})
+	a.overrides = override.New(override.Options{Log: a.log, Go: a.tasks.Go, Clusters: a.clusters, Limits: &a.routes.Limits, Allowed: a.MayOverride})
 	a.accessLog = a.newAccessLog(c)
 	to := a.newObservers(c, a.accessLog, new(observers))
 	to.setClusters(c.ClusterNames())
 	a.observers.Store(to)
-	a.proxy = proxy.New(proxy.Options{Log: o.Log, OnFailure: a.backendFailed, OnSuccess: a.backendAnswered, OnStopping: a.backendStopping}, a.proxySettings(c, to))
-	cs, err := a.newClusters(c, nil)
-	if err != nil {
-		return nil, err
-	}
-	a.clusters.Store(cs)
+	a.proxy = proxy.New(proxy.Options{Log: o.Log, OnFailure: a.clusters.BackendFailed, OnSuccess: a.clusters.BackendAnswered, OnStopping: a.clusters.BackendStopping}, a.proxySettings(c, to))
 	if a.own != nil {
-		a.own.apply(cs.byName[appCluster])
+		a.own.Hold()
 	}
 	e, err := a.newListeners(c, new(listeners), to)
 	if err != nil {
 		return nil, err
 	}
 	a.listeners.Store(e)
-	ts, err := a.newTokens(c, nil)
+	ts, err := a.routes.NewTokens(c)
 	if err != nil {
 		return nil, err
 	}
-	a.useTokens(ts)
-	r, err := a.newRoute(c, cs)
+	a.routes.UseTokens(ts)
+	r, err := a.routes.NewRoute(c, a.clusters.Current())
 	if err != nil {
 		return nil, err
 	}
@@ -188,28 +186,31 @@ func New(c *config.Config, o Options) (*App, error) {
 	return a, nil
 }
 
-func newActive(c *config.Config, r *route) *active {
+func newActive(c *config.Config, r *routing.Route) *active {
 	return &active{config: c, fingerprint: fingerprintOf(c), route: r, loaded: time.Now()}
 }
 
-func (a *App) newMonitor() *health.Monitor {
-	o := health.Options{
-		OnChange: a.healthChanged, OnLocalError: a.logSkippedCheck, OnLate: a.logLateCheck, OnFailure: a.checkFailed,
-		Rand: newRand(), Sockets: maxOpenFiles() / checkShare,
-	}
+// checkShare is the part of the file descriptors that health checks may use: a quarter.
+const checkShare = 4
+
+func (a *App) newClusters(c *config.Config) (*upstream.Registry, error) {
+	o := health.Options{OnChange: a.options.OnChange, Sockets: maxOpenFiles() / checkShare}
 	if a.peers != nil {
-		o.Publish, o.Membership, o.LocalPeers = a.peers.publish, a.peers.membership, a.peers.config.ShareLoopback
+		o.Publish, o.Membership, o.LocalPeers = a.peers.Publish, a.peers.Membership, c.Gossip.ShareLoopback
 	}
-	return health.New(o)
+	return upstream.New(c, upstream.Options{
+		Log: a.log, Go: a.tasks.Go, Health: o, Subject: a.peers.Subject, AppRunning: a.own.Running,
+		Forget: func(b *cluster.Backend) { a.proxy.Forget(b) },
+	})
 }
 
 // Run serves until ctx is done, or until the app that it runs has ended by itself, and then stops
-// gracefully. It returns an error if the sidecar could not start, and an [*ExitError] if the app
-// has failed.
+// gracefully. It returns an error if the sidecar could not start or has lost recorded requests, and
+// an [*ExitError] if the app has failed.
 func (a *App) Run(ctx context.Context) error {
 	a.started = time.Now()
 	if err := a.open(); err != nil {
-		a.active.Load().route.close()
+		a.active.Load().route.Close()
 		return err
 	}
 	// The tasks outlive ctx, because requests in progress need them.
@@ -217,40 +218,38 @@ func (a *App) Run(ctx context.Context) error {
 	a.start(running)
 	a.logStart()
 	a.setStage(Serving)
-	reason, result := error(nil), error(nil)
+	reason := ErrAppEnded
 	select {
 	case <-ctx.Done():
 		reason = context.Cause(ctx)
-	case <-a.own.over():
-		reason, result = ErrAppEnded, a.own.result()
+	case <-a.own.Over():
 	}
 	a.setStage(Stopping)
 	a.drain(reason)
-	a.peers.close()
+	a.peers.Close()
 	stop()
 	a.awaitTasks()
-	return result
+	return errors.Join(a.own.Result(ctx.Err() != nil), a.clusters.CloseCassettes())
 }
 
 func (a *App) start(ctx context.Context) {
 	a.reloading.Lock()
 	defer a.reloading.Unlock()
-	a.ctx, a.overrides.ctx = ctx, ctx
+	a.ctx = ctx
+	a.overrides.Start(ctx)
 	a.tasks.Go(func() { a.proxy.Run(ctx) })
-	a.tasks.Go(func() { a.monitor.Run(ctx) })
-	a.tokens.Load().start(a)
-	a.active.Load().route.run(a)
+	a.tasks.Go(func() { a.clusters.Monitor.Run(ctx) })
+	a.routes.FetchKeys(ctx)
+	a.active.Load().route.Run(ctx)
 	a.tasks.Go(func() { a.tick(ctx) })
 	a.tasks.Go(func() { a.watchCredentials(ctx) })
 	if a.accessLog != nil {
 		a.runAccessLog(a.accessLog)
 	}
-	cs := a.clusters.Load()
-	cs.start(a)
-	cs.awaitMembers()
-	a.startListeners(a.listeners.Load(), a.active.Load().route, cs)
+	a.clusters.Start(ctx)
+	a.startListeners(a.listeners.Load(), a.active.Load().route, a.clusters.Current())
 	if a.own != nil {
-		a.tasks.Go(func() { a.own.run(ctx) })
+		a.tasks.Go(func() { a.own.Run(ctx) })
 	}
 }
 
@@ -261,11 +260,8 @@ func (a *App) awaitTasks() {
 	a.ctx = nil
 	a.reloading.Unlock()
 	a.tasks.Wait()
-	for _, u := range a.clusters.Load().byName {
-		a.flushCassette(u)
-	}
 	a.closeAccessLog()
-	a.active.Load().route.close()
+	a.active.Load().route.Close()
 }
 
 // open opens all listeners, or none.
@@ -276,7 +272,7 @@ func (a *App) open() error {
 		_, err = a.openListeners(e, e, a.active.Load().config.Limits.Backlog)
 	}
 	if err == nil {
-		err = a.peers.open()
+		err = a.peers.Open(a.clusters.Monitor)
 	}
 	if err == nil {
 		e.publishTokens(a.log)
@@ -285,7 +281,7 @@ func (a *App) open() error {
 		}
 	}
 	if err != nil {
-		a.peers.close()
+		a.peers.Close()
 		e.close()
 		a.closeAccessLog()
 	}
@@ -312,7 +308,7 @@ func (a *App) drain(reason error) {
 	shutdown := a.active.Load().config.Shutdown
 	a.shuttingDown.Store(true)
 	if a.peers != nil {
-		_ = a.peers.drain() // fails without an `app`, when there is nothing to announce
+		_ = a.peers.Drain() // fails without an `app`, when there is nothing to announce
 	}
 	a.log.WithFields(logrus.Fields{"reason": reason.Error(), "drain": shutdown.Drain.String(), "grace": shutdown.Grace.String()}).Info("stopping")
 	a.proxy.Drain()
@@ -322,7 +318,7 @@ func (a *App) drain(reason error) {
 	ctx, cancel := context.WithTimeout(context.Background(), shutdown.Grace)
 	defer cancel()
 	a.stopAccepting()
-	a.own.stop(ctx, shutdown.Grace)
+	a.own.Stop(ctx, shutdown.Grace)
 	a.proxy.Shutdown(ctx)
 	a.log.WithFields(logrus.Fields{"reason": reason.Error(), "after": time.Since(a.started).Round(time.Millisecond).String()}).Info("stopped")
 }
@@ -382,4 +378,27 @@ func (a *App) setStage(s Stage) {
 	a.options.OnStage(s)
 }
 
-func newRand() *rand.Rand { return rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())) }
+// tick runs periodic work, such as slow start, once per second.
+func (a *App) tick(ctx context.Context) {
+	each := time.NewTicker(time.Second)
+	defer each.Stop()
+	for {
+		select {
+		case <-each.C:
+			for _, u := range a.clusters.Current().ByName {
+				u.Tick()
+			}
+			a.peers.Tick()
+			a.overrides.Expire()
+			a.waits.Tick(a.observers.Load().recent, time.Now())
+			if m := a.observers.Load().metrics; m != nil {
+				a.attempts.Tick(a.clusters.Current().Backends()) // first, so that it has every second that history has
+				a.history.Tick(m)
+				now := a.active.Load()
+				a.changes.Look(history.State{Started: a.started, Loaded: now.loaded, ReloadError: now.reloadError, Script: now.route.Versions(), App: a.own.Status()})
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}

@@ -13,6 +13,7 @@ import (
 )
 
 func TestTheBacklogLimitsConnectionsThatWaitForAccept(t *testing.T) {
+	t.Parallel()
 	for _, row := range []struct {
 		backlog  string
 		attempts int

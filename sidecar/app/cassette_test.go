@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"outrider/sidecar/admin"
@@ -54,6 +55,7 @@ func (s *sidecar) call(t *testing.T, client *http.Client, method, target, body s
 }
 
 func TestACassetteContainsNoneOfTheKnownSecrets(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "cassettes", "stripe.har")
 	s := start(t, cassetteOf(theService(t), file, ", redact: [customer]"))
 	secrets := []string{"c00kie-of-the-service", "t0ken-of-the-service"}
@@ -89,6 +91,7 @@ func TestACassetteContainsNoneOfTheKnownSecrets(t *testing.T) {
 }
 
 func TestWithoutTheServiceKnownRequestsAreAnsweredAndOthersRefused(t *testing.T) {
+	t.Parallel()
 	service := theService(t)
 	file := filepath.Join(t.TempDir(), "stripe.har")
 	recording := start(t, cassetteOf(service, file, ""))
@@ -101,7 +104,7 @@ func TestWithoutTheServiceKnownRequestsAreAnsweredAndOthersRefused(t *testing.T)
 	overHTTP2 := &http.Client{Transport: &http.Transport{Protocols: cleartext}}
 	defer overHTTP2.CloseIdleConnections()
 	for name, client := range map[string]*http.Client{"HTTP/1.1": s.client, "HTTP/2": overHTTP2} {
-		if status, text := s.call(t, client, http.MethodPost, "/charges", "{}", "X-Request-Id", name); status != http.StatusOK || text != strings.ReplaceAll(recorded, "t0ken-of-the-service", "xxxxxxxxxxxxxxxxxxxx") {
+		if status, text := s.call(t, client, http.MethodPost, "/charges", "{}", "X-Request-Id", name); status != http.StatusOK || text != strings.ReplaceAll(recorded, "t0ken-of-the-service", "REDACTED00000002xxxx") {
 			t.Errorf("%s: %d %s, recorded %s", name, status, text, recorded)
 		}
 		if status, text := s.call(t, client, http.MethodPost, "/charges", `{"a": 1}`); status != http.StatusGatewayTimeout || !strings.Contains(text, "a is 1, not recorded") {
@@ -122,6 +125,7 @@ func TestWithoutTheServiceKnownRequestsAreAnsweredAndOthersRefused(t *testing.T)
 }
 
 func TestAFileThatIsNotHARIsNotLoaded(t *testing.T) {
+	t.Parallel()
 	service := theService(t)
 	file := filepath.Join(t.TempDir(), "stripe.har")
 	s := start(t, cassetteOf(service, file, ""))
@@ -144,6 +148,7 @@ func TestAFileThatIsNotHARIsNotLoaded(t *testing.T) {
 }
 
 func TestAReloadKeepsTheCassette(t *testing.T) {
+	t.Parallel()
 	service := theService(t)
 	file := filepath.Join(t.TempDir(), "stripe.har")
 	s := start(t, cassetteOf(service, file, ""))
@@ -157,5 +162,78 @@ func TestAReloadKeepsTheCassette(t *testing.T) {
 	}
 	if status, _ := s.call(t, s.client, http.MethodGet, "/b", ""); status != http.StatusGatewayTimeout {
 		t.Errorf("unknown: %d", status)
+	}
+}
+
+func TestRecordingsThatCannotBeWrittenOutlastAReload(t *testing.T) {
+	t.Parallel()
+	service := theService(t)
+	file := filepath.Join(t.TempDir(), "stripe.har")
+	s := start(t, cassetteOf(service, file, ""))
+	writeFile(t, file, "damaged")
+	s.call(t, s.client, http.MethodGet, "/kept", "")
+	s.write(cassetteOf(service, file+"2", ""))
+	if err := s.Reload(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if u := s.Status().Unsaved; len(u) != 1 || u[0].File != file || u[0].Requests != 1 {
+		t.Errorf("unsaved: %+v", u)
+	}
+	writeFile(t, file, `{"log": {"entries": []}}`)
+	s.end()
+	if text, err := os.ReadFile(file); !strings.Contains(string(text), "/kept") {
+		t.Errorf("the repaired file contains %s (%v)", text, err)
+	}
+}
+
+func TestAReloadWithOtherRulesDoesNotRewind(t *testing.T) {
+	t.Parallel()
+	for _, mode := range []string{"auto", "record"} {
+		var calls atomic.Int32
+		service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/next" {
+				fmt.Fprint(w, calls.Add(1))
+			}
+		}))
+		t.Cleanup(service.Close)
+		file := filepath.Join(t.TempDir(), "stripe.har")
+		s := start(t, cassetteOf(service, file, ""))
+		var got []string
+		for _, settings := range []string{mode, mode + ", ignore: [a]", "play, ignore: [a]", "play, ignore: [a, b]"} {
+			s.write(cassetteOf(service, file, ", mode: "+settings))
+			if err := s.Reload(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			got = append(got, s.get("/next?a=1").body)
+		}
+		if fmt.Sprint(got) != "[1 2 1 2]" {
+			t.Errorf("%s: %v", mode, got)
+		}
+	}
+}
+
+func TestReportsHideTheSecretsOfACassetteAndAssertionsCompareThem(t *testing.T) {
+	t.Parallel()
+	folder, listeners := t.TempDir(), new(status)
+	access := filepath.Join(folder, "access.log")
+	running := start(t, cassetteOf(theService(t), filepath.Join(folder, "a.har"), ", mode: play, redact: [ssn]")+
+		fmt.Sprintf("\nadmin: { listen: '127.0.0.1:0', overrides: true }\nlog: { access: { mode: all, file: %q } }\n", access), listeners.option)
+	running.awaitReady()
+	s := tested{running, admin.Client{Address: listeners.addresses[1], Token: "open-sesame"}}
+	s.send("/bot/s3cret-1?api_key=s3cret-1&ssn=s3cret-2&page=2", "application/json", `{"ssn": {"last": "12"}, "db": "pg://a:b@c"}`)
+	s.expect(map[string]string{
+		"count=1&path=/bot/s3cret-1&json.ssn.last=12": passes,
+		"count=0&path=/bot/s3cret-1":                  "expected: 0",
+		"count=1&json.ssn.last=x":                     `POST /bot/REDACTED [json ssn.last is "REDACTED"`,
+		"count=1&json.db=x":                           "pg://a:REDACTED@c",
+	})
+	requests, _ := s.Requests(0)
+	failures, _ := s.Failures()
+	s.end()
+	logged, _ := os.ReadFile(access)
+	for _, report := range []string{fmt.Sprint(requests), fmt.Sprint(failures), string(logged)} {
+		if strings.Contains(report, "s3cret") || !strings.Contains(report, "page=2") {
+			t.Error(report)
+		}
 	}
 }

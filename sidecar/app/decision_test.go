@@ -53,7 +53,7 @@ func manyForms(t *testing.T, more string) *sidecar {
 	writeFile(t, data, `{ "go": "two" }`)
 	configuration := twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), quick)
 	configuration += "  three: { backends: " + list(newBackends(t, "three-a", "three-b", "three-c")...) + ", " + quick + " }\n"
-	configuration += "  gone: { backends: [\"127.0.0.9:1\"], " + quick + " }\n"
+	configuration += "  gone: { backends: [\"127.0.0.1:1\"], " + quick + " }\n"
 	s := start(t, configuration+fmt.Sprintf("script: { file: %q, data: %q, timeout: 10s%s }\n", file, data, more))
 	s.awaitReady()
 	eventually(t, "the cluster without backends is known to have none", func() bool {
@@ -68,6 +68,7 @@ func manyForms(t *testing.T, more string) *sidecar {
 }
 
 func TestEveryFormOfADecisionIsCarriedOut(t *testing.T) {
+	t.Parallel()
 	s := manyForms(t, ", env: [STAGE, UNSET]")
 	for _, c := range []struct {
 		path   string
@@ -131,6 +132,7 @@ func echo(t *testing.T) (address string) {
 }
 
 func TestAScriptEditsHeadersAndPath(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "route.js")
 	writeFile(t, file, everyForm)
 	s := start(t, fmt.Sprintf("script: { file: %q, timeout: 10s }\nclusters:\n  one: { backends: [%q] }\n  two: { backends: [%q] }\n", file, echo(t), echo(t)))
@@ -159,6 +161,7 @@ func TestAScriptEditsHeadersAndPath(t *testing.T) {
 }
 
 func TestAScriptsTimeoutShortensTheClusters(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "route.js")
 	writeFile(t, file, everyForm)
 	over := make(chan struct{})
@@ -172,6 +175,7 @@ func TestAScriptsTimeoutShortensTheClusters(t *testing.T) {
 }
 
 func TestARuleIsAMetricAndAFieldOfTheAccessLog(t *testing.T) {
+	t.Parallel()
 	log := filepath.Join(t.TempDir(), "access.log")
 	page := new(status)
 	file := filepath.Join(t.TempDir(), "route.js")

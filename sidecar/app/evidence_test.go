@@ -14,6 +14,7 @@ import (
 )
 
 func TestFailedDialsTakeABackendOutBeforeItsNextCheck(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a", "one-b")
 	s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    %s\n", list(one...), seldom))
 	s.awaitReady()
@@ -34,6 +35,7 @@ func TestFailedDialsTakeABackendOutBeforeItsNextCheck(t *testing.T) {
 }
 
 func TestResponseTimeoutsCountAgainstTheBackend(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	s := start(t, fmt.Sprintf(`clusters:
   one:
@@ -62,6 +64,7 @@ func hang(b *backend) {
 }
 
 func TestAClientThatDisconnectsDoesNotCountAgainstTheBackend(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: tcp, interval: 1h, fall: 1 }\n", list(one...)))
 	s.awaitReady()
@@ -89,6 +92,7 @@ func TestAClientThatDisconnectsDoesNotCountAgainstTheBackend(t *testing.T) {
 }
 
 func TestOneLineForAWholeIncident(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a", "one-b")
 	s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: tcp, interval: 50ms, fall: 3 }\n    passive: off\n", list(one...)))
 	s.awaitReady()
@@ -127,6 +131,7 @@ func TestOneLineForAWholeIncident(t *testing.T) {
 }
 
 func TestABackendWithoutChecksIsTriedAgain(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a", "one-b")
 	s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: off }\n", list(one...)))
 	s.awaitReady()
@@ -149,6 +154,7 @@ func TestADeadBackendsChecksGoOn(t *testing.T) {
 }
 
 func TestASidecarIsReadyWhenAllBackendsAreDown(t *testing.T) {
+	t.Parallel()
 	one, two := newBackends(t, "one-a"), newBackends(t, "two-a")
 	one[0].die()
 	hang(two[0])

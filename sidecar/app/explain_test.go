@@ -37,6 +37,7 @@ func (s *sidecar) ask(path string, fields ...[2]string) answer {
 const explain = "X-Outrider-Explain"
 
 func TestARequestWithTheTokenGetsDebugHeaders(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a", "one-b")
 	seen := make(chan http.Header, 16)
 	for _, b := range one {
@@ -71,6 +72,7 @@ func TestARequestWithTheTokenGetsDebugHeaders(t *testing.T) {
 }
 
 func TestInDevelopmentEveryResponseHasItsTimings(t *testing.T) {
+	t.Parallel()
 	s := start(t, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), quick)+"dev: true\n")
 	s.awaitReady()
 	a := s.ask("/one/", [2]string{explain, "1"})
@@ -84,6 +86,7 @@ func TestInDevelopmentEveryResponseHasItsTimings(t *testing.T) {
 }
 
 func TestARecordedRequestIsExplainedAttemptByAttempt(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a", "one-b")
 	s := start(t, twoClusters(one, newBackends(t, "two-a"), seldom)+"trusted_proxies: [private]\n")
 	s.awaitReady()
@@ -162,6 +165,7 @@ func TestAHypotheticalRequestIsExplainedWithEachCandidateBackend(t *testing.T) {
 
 // A name may have several addresses, so the explanation has to say which one was used.
 func TestABackendThatIsConfiguredByNameIsExplainedWithItsAddress(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")[0]
 	name := "localhost" + one.addr[strings.LastIndexByte(one.addr, ':'):]
 	s := start(t, fmt.Sprintf("clusters: { one: { backends: [%q] } }\ntrusted_proxies: [private]\n", name))

@@ -28,6 +28,7 @@ func (s *sidecar) askFor(tenant, path string) {
 }
 
 func TestFailuresAreGroupedByReasonWithWhatTheyHaveInCommon(t *testing.T) {
+	t.Parallel()
 	one, two := newBackend(t, "one"), newBackend(t, "two")
 	two.does(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) })
 	s := startScript(t, failsForOneTenant, twoClusters([]*backend{one}, []*backend{two}, seldom)+"admin: { listen: '127.0.0.1:0' }\n")
@@ -67,6 +68,7 @@ func TestWithoutARecordFailuresAreUnknown(t *testing.T) {
 }
 
 func TestChangesNameBackendsScriptsAndReloads(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a", "one-b")
 	configuration := twoClusters(one, newBackends(t, "two"), "check: { type: tcp, interval: 50ms }") + "admin: { listen: '127.0.0.1:0' }\n"
 	s := startScript(t, "function route() { return 'one'; }", configuration)
@@ -82,7 +84,7 @@ func TestChangesNameBackendsScriptsAndReloads(t *testing.T) {
 			return false
 		})
 	}
-	await("sidecar", "ok", "the sidecar has started")
+	await("sidecar", "ok", "the sidecar started")
 	await("script", "ok", "of the script is active")
 	one[0].die()
 	await("backend", "bad", one[0].addr+" out: ")
@@ -94,7 +96,7 @@ func TestChangesNameBackendsScriptsAndReloads(t *testing.T) {
 	if err := s.Reload(t.Context()); err == nil {
 		t.Fatal("nonsense is accepted")
 	}
-	await("config", "bad", "a reload was refused: ")
+	await("config", "bad", "a reload was rejected: ")
 	all := s.Changes()
 	for i := range all[1:] {
 		if all[i+1].At.After(all[i].At) {

@@ -22,6 +22,7 @@ function route(req) {
 `
 
 func TestAScriptCausesFailuresForTests(t *testing.T) {
+	t.Parallel()
 	one := newBackend(t, "one-a")
 	one.does(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, strings.Repeat("x", 300)) })
 	page, log := new(status), filepath.Join(t.TempDir(), "access.log")
@@ -67,6 +68,7 @@ func TestAScriptCausesFailuresForTests(t *testing.T) {
 }
 
 func TestARequestThatHangsEndsWithItsClient(t *testing.T) {
+	t.Parallel()
 	s := startScript(t, faulty, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), seldom))
 	w := dial(t, s)
 	if _, err := io.WriteString(w.conn, "GET /hang HTTP/1.1\r\nHost: a\r\n\r\n"); err != nil {

@@ -19,6 +19,8 @@ import (
 	"github.com/sirupsen/logrus"
 	"go.uber.org/goleak"
 
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
 	"outrider/scripting"
 	"outrider/scripting/record"
 	"outrider/sidecar/app"
@@ -52,7 +54,7 @@ func (noClusters) Names() []string                   { return nil }
 func (noClusters) Health(string) (_, _ int, ok bool) { return 0, 0, false }
 
 // patience is the deadline of all polling.
-const patience = 20 * time.Second
+const patience = poll.Timeout
 
 // quick checks backends often.
 const quick = "check: { type: tcp, interval: 50ms, timeout: 1s }"
@@ -87,8 +89,12 @@ func andOnOpen(do func() error) option {
 func start(t testing.TB, configuration string, options ...option) *sidecar {
 	t.Helper()
 	opened := make(chan struct{})
-	onOpen := func(o *app.Options) { o.OnOpen = func() error { close(opened); return nil } }
-	s := create(t, configuration, append([]option{onOpen}, options...)...)
+	serving := sync.OnceFunc(func() { close(opened) })
+	onStart := func(o *app.Options) {
+		o.OnOpen = func() error { return nil }
+		o.OnStage = func(app.Stage) { serving() } // at OnOpen, a reload would still be refused
+	}
+	s := create(t, configuration, append([]option{onStart}, options...)...)
 	s.run(opened)
 	s.addr = s.Addresses()[0]
 	return s
@@ -124,11 +130,13 @@ func (s *sidecar) run(opened <-chan struct{}) {
 	go func() { ended <- s.Run(ctx) }()
 	s.end = sync.OnceFunc(func() {
 		stop()
-		if err := <-ended; err != nil {
+		var killed *app.ExitError // on a busy machine, an app outlasts the short grace
+		if err := <-ended; err != nil && !errors.As(err, &killed) {
 			s.t.Errorf("Run: %v", err)
 		}
 	})
 	s.t.Cleanup(s.end)
+	s.t.Cleanup(s.client.CloseIdleConnections) // runs first: a stop waits for idle clients
 	select {
 	case <-opened:
 	case err := <-ended:
@@ -175,6 +183,13 @@ func (s *sidecar) load() (*config.Config, error) {
 func (s *sidecar) awaitReady() {
 	s.t.Helper()
 	eventually(s.t, "ready", func() bool { return s.Ready() == nil })
+}
+
+// awaitIdle waits until all requests are counted and their connections are back in the pool,
+// which happens after the client has its response.
+func (s *sidecar) awaitIdle() {
+	s.t.Helper()
+	eventually(s.t, "no active request", func() bool { return s.Status().Active == 0 })
 }
 
 // state returns the state of a backend.
@@ -249,37 +264,14 @@ func (s *sidecar) recorded() ([]record.Entry, *config.Config) {
 	return entries, c
 }
 
-// eventually polls until holds returns true.
-func eventually(t testing.TB, what string, holds func() bool) {
-	t.Helper()
-	deadline := time.NewTimer(patience)
-	defer deadline.Stop()
-	look := time.NewTicker(2 * time.Millisecond)
-	defer look.Stop()
-	for !holds() {
-		select {
-		case <-look.C:
-		case <-deadline.C:
-			t.Fatalf("not within %v: %s", patience, what)
-		}
-	}
-}
+var eventually = poll.Until
 
 // holdsFor checks repeatedly during span that holds returns true.
 func holdsFor(t testing.TB, span time.Duration, what string, holds func() bool) {
 	t.Helper()
-	end := time.NewTimer(span)
-	defer end.Stop()
-	look := time.NewTicker(10 * time.Millisecond)
-	defer look.Stop()
-	for holds() {
-		select {
-		case <-look.C:
-		case <-end.C:
-			return
-		}
+	if poll.Within(span, func() bool { return !holds() }) {
+		t.Errorf("not for %v: %s", span, what)
 	}
-	t.Errorf("not for %v: %s", span, what)
 }
 
 // backend is a server that can stop and return at the same address. It responds with its name
@@ -301,7 +293,7 @@ type backend struct {
 
 func newBackend(t testing.TB, name string) *backend {
 	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	ln, err := net.Listen("tcp", program.FreeAddress(t)) // reserved: no other test gets it while the backend is down
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,12 +14,14 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"outrider/integration/tools/program"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
 )
 
 func TestAGracefulStopFinishesRequestsInProgress(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	arrived, goOn := make(chan struct{}), make(chan struct{})
 	one[0].does(func(w http.ResponseWriter, _ *http.Request) {
@@ -62,6 +64,7 @@ func TestAGracefulStopFinishesRequestsInProgress(t *testing.T) {
 }
 
 func TestADrainingSidecarStillServesWhileUnready(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    %s\nshutdown: { drain: 1m, grace: 1s }\n", list(one...), seldom))
 	s.awaitReady()
@@ -152,6 +155,7 @@ func TestAClusterThatAReloadBringsHasItsBackendsAtOnce(t *testing.T) {
 }
 
 func TestFiveSidecarsInOneProcess(t *testing.T) {
+	t.Parallel()
 	var sidecars []*sidecar
 	for i := range 5 {
 		one, two := newBackends(t, fmt.Sprintf("one-%d", i)), newBackends(t, fmt.Sprintf("two-%d", i))
@@ -180,6 +184,7 @@ func TestFiveSidecarsInOneProcess(t *testing.T) {
 
 // Sidecars with the same name are often chained; only a request that returns is a loop.
 func TestOneSidecarBehindAnotherIsNoLoopButTwoInACircleAre(t *testing.T) {
+	t.Parallel()
 	far := newBackends(t, "far")
 	near := start(t, fmt.Sprintf("name: same\nclusters:\n  one:\n    backends: %s\n    check: { type: off }\n", list(far...)))
 	front := start(t, fmt.Sprintf("name: same\nclusters:\n  one:\n    backends: [%q]\n    check: { type: off }\n", near.addr))
@@ -280,19 +285,15 @@ func TestStatusAndAdminListeners(t *testing.T) {
 // freeAddresses returns addresses with unused ports.
 func freeAddresses(t *testing.T, n int) []string {
 	t.Helper()
-	var addresses []string
-	for range n {
-		ln, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer func() { _ = ln.Close() }()
-		addresses = append(addresses, ln.Addr().String())
+	all := make([]string, n)
+	for i := range all {
+		all[i] = program.FreeAddress(t)
 	}
-	return addresses
+	return all
 }
 
 func TestAListenerWithAFixedClusterSkipsTheScript(t *testing.T) {
+	t.Parallel()
 	one, two := newBackends(t, "one-a"), newBackends(t, "two-a")
 	s := start(t, "listen: [{ name: fixed, address: '127.0.0.1:0', cluster: one }]\n"+twoClusters(one, two, quick))
 	if a := s.get("/anything"); a.body != "one-a" {
@@ -301,6 +302,7 @@ func TestAListenerWithAFixedClusterSkipsTheScript(t *testing.T) {
 }
 
 func TestRequestsAreLoggedAtDebugWithTheBackendChosen(t *testing.T) {
+	t.Parallel()
 	book := newLogbook(t)
 	book.logger.SetLevel(logrus.DebugLevel)
 	one := newBackends(t, "one-a")

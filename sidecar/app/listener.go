@@ -9,6 +9,8 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"outrider/sidecar/app/internal/routing"
+	"outrider/sidecar/app/internal/upstream"
 	"outrider/sidecar/config"
 	"outrider/sidecar/credential"
 	"outrider/sidecar/netaddr"
@@ -62,20 +64,20 @@ func (e *listeners) listenerAt(address string, next *listeners) *listener {
 }
 
 // listenerSettings returns the settings that the proxy applies to a listener's listener.
-func (a *App) listenerSettings(l *listener, r *route, cs *clusters) proxy.ListenerSettings {
-	t := proxy.ListenerSettings{Name: l.Name, Forwarded: forwarded(l.Forwarded), Router: r.router, ProxyProtocol: l.ProxyProtocol}
+func (a *App) listenerSettings(l *listener, r *routing.Route, cs *upstream.Set) proxy.ListenerSettings {
+	t := proxy.ListenerSettings{Name: l.Name, Forwarded: forwarded(l.Forwarded), Router: r.Router, ProxyProtocol: l.ProxyProtocol}
 	if l.credentials != nil {
 		t.TLS = l.credentials.Current
 	}
-	if own := cs.byName[appCluster]; l.FromApp && own != nil {
+	if own := cs.ByName[upstream.AppCluster]; l.FromApp && own != nil {
 		t.Caller = own.Cluster
 	}
 	if l.Cluster != "" {
-		t.Router = proxy.Fixed{Cluster: cs.byName[l.Cluster].Cluster}
+		t.Router = proxy.Fixed{Cluster: cs.ByName[l.Cluster].Cluster}
 	}
-	t.Router = overriding{t.Router, a}
-	if a.own != nil && a.own.idle != nil {
-		t.Router = idleRouter{t.Router, a.own.idle}
+	t.Router = a.overrides.Router(t.Router)
+	if a.own.Sleeps() {
+		t.Router = a.own.Router(t.Router)
 	}
 	return t
 }
@@ -123,7 +125,7 @@ func (a *App) openListener(l *listener, backlog int) (net.Listener, error) {
 		return nil, fmt.Errorf("listener %s cannot use %s: %w", l.Name, l.Address, err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("listener %s cannot use %s: %w; choose another address in `listen` or by --listen, or stop the process that uses it", l.Name, l.Address, err)
+		return nil, fmt.Errorf("listener %s cannot use %s: %w; choose another address in `listen` or with --listen, or stop the process that uses it", l.Name, l.Address, err)
 	}
 	if err := setBacklog(ln, backlog); err != nil {
 		return nil, errors.Join(fmt.Errorf("listener %s: limits.backlog: %w", l.Name, err), ln.Close())
@@ -223,7 +225,7 @@ func (e *listeners) logNew(before *listeners, log logrus.FieldLogger) {
 }
 
 // startListeners starts the listeners that are not served yet, and updates the others.
-func (a *App) startListeners(e *listeners, r *route, cs *clusters) {
+func (a *App) startListeners(e *listeners, r *routing.Route, cs *upstream.Set) {
 	for _, l := range e.requests {
 		if l.proxy != nil {
 			l.proxy.Set(a.listenerSettings(l, r, cs))

@@ -4,7 +4,7 @@ import (
 	"bufio"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -14,27 +14,22 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/testcert"
 )
 
 // issue writes a certificate and its key to files.
 func (a *authority) issue(dir, name string, until time.Time) (cert, key string) {
 	a.t.Helper()
-	pair := a.certificate(name, until)
-	raw, err := x509.MarshalPKCS8PrivateKey(pair.PrivateKey)
-	if err != nil {
-		a.t.Fatal(err)
-	}
+	made := testcert.New(testcert.Options{Name: name, NotAfter: until, Issuer: a.cert})
 	cert, key = filepath.Join(dir, name+".crt"), filepath.Join(dir, name+".key")
-	writeFile(a.t, key, string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: raw})))
-	writeFile(a.t, cert, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: pair.Certificate[0]})))
+	writeFile(a.t, key, string(made.KeyPEM))
+	writeFile(a.t, cert, string(made.CertPEM))
 	return cert, key
 }
 
-func (a *authority) pool() *x509.CertPool {
-	pool := x509.NewCertPool()
-	pool.AddCert(a.cert)
-	return pool
-}
+func (a *authority) pool() *x509.CertPool { return a.cert.Pool() }
 
 // shake completes a TLS handshake with a listener.
 func shake(addr string, c *tls.Config) (*tls.Conn, error) {
@@ -122,6 +117,7 @@ clusters: { one: { backends: %s, %s } }
 
 // Kubernetes mounts a Secret as links into a directory behind a link, and replaces that link.
 func TestACertificateIsSwappedWithoutARestart(t *testing.T) {
+	t.Parallel()
 	one := newBackend(t, "one-a")
 	ca, dir := newAuthority(t), t.TempDir()
 	publish := func(version, name string, until time.Time) {
@@ -265,6 +261,7 @@ var hello = append([]byte("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03"), make(
 
 // The client pauses for half a second, which is longer than a stop waits for idle connections.
 func TestAStopWaitsForAHandshakeThatHasBegun(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	ca, dir := newAuthority(t), t.TempDir()
 	cert, key := ca.issue(dir, "shop.test", time.Now().Add(time.Hour))
@@ -299,6 +296,7 @@ func TestAStopWaitsForAHandshakeThatHasBegun(t *testing.T) {
 }
 
 func TestAHandshakeThatDoesNotEndIsCut(t *testing.T) {
+	t.Parallel()
 	one := newBackend(t, "one-a")
 	cert, key := newAuthority(t).issue(t.TempDir(), "shop.test", time.Now().Add(time.Hour))
 	s := start(t, fmt.Sprintf(`
@@ -310,13 +308,12 @@ clusters: { one: { backends: %s, %s } }
 		"nothing is said": func(net.Conn) error { return nil },
 		"half a hello":    func(c net.Conn) error { _, err := c.Write(hello[:100]); return err },
 		"it drips": func(c net.Conn) error {
-			for i := range hello {
-				if _, err := c.Write(hello[i : i+1]); err != nil {
-					return nil // the connection was closed before the handshake was complete
-				}
-				time.Sleep(10 * time.Millisecond) // until the sidecar has accepted the connection
+			// A record of 16 KiB, byte by byte, lasts longer than the test waits.
+			_, err := c.Write([]byte("\x16\x03\x01\x40\x00"))
+			if err == nil && !poll.Within(patience, func() bool { _, err := c.Write([]byte{0}); return err != nil }) {
+				return errors.New("the sidecar waits for as long as bytes arrive")
 			}
-			return fmt.Errorf("all of the hello was waited for")
+			return nil
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

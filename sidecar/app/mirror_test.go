@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
-	"time"
 
 	"outrider/sidecar/admin"
 )
@@ -146,7 +146,7 @@ func TestAMirrorThatHangsCostsOnlyItsCopies(t *testing.T) {
 	two, release := newBackend(t, "two"), make(chan struct{})
 	defer close(release)
 	two.does(func(http.ResponseWriter, *http.Request) { <-release })
-	s := startScript(t, mirrored, twoClusters(newBackends(t, "one"), []*backend{two}, seldom))
+	s := startScript(t, mirrored, twoClusters(newBackends(t, "one"), []*backend{two}, seldom+"\n    timeouts: { response: 1h }"))
 	const requests, size = 400, 200 << 10
 	var before, after runtime.MemStats
 	runtime.GC()
@@ -162,15 +162,14 @@ func TestAMirrorThatHangsCostsOnlyItsCopies(t *testing.T) {
 	if grown := int64(after.HeapInuse) - int64(before.HeapInuse); grown > 128*2*size+16<<20 {
 		t.Errorf("memory grew by %d MiB", grown>>20)
 	}
-	began := time.Now()
-	s.end()
-	if took := time.Since(began); took > patience {
-		t.Errorf("the end of the sidecar took %v", took)
-	}
+	var ended atomic.Bool
+	go func() { s.end(); ended.Store(true) }()
+	eventually(t, "the sidecar ends while the mirror hangs", ended.Load)
 }
 
 // The mirror shares a backend with the cluster, which must not get a request twice.
 func TestACopyNeverGoesToTheBackendOfTheRequest(t *testing.T) {
+	t.Parallel()
 	shared, own := newBackend(t, "shared"), newBackend(t, "own")
 	hold := "on_all_down: 10s"
 	s := startScript(t, mirrored, twoClusters([]*backend{shared}, []*backend{shared, own}, hold))

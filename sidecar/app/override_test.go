@@ -118,6 +118,7 @@ func TestTheNumberOfRequestsIsExactUnderConcurrency(t *testing.T) {
 }
 
 func TestAnOverrideAppliesToTheNextRequestOnAnOpenConnection(t *testing.T) {
+	t.Parallel()
 	s := startLab(t, "")
 	for name, client := range map[string]*http.Client{"HTTP/1.1": s.client, "HTTP/2": overHTTP2(t)} {
 		for _, want := range []int{200, 503, 200} {
@@ -194,6 +195,7 @@ func TestTheScriptReactsToTheStatusOfAnOverriddenCluster(t *testing.T) {
 }
 
 func TestAnOverrideBreaksConnections(t *testing.T) {
+	t.Parallel()
 	s := startLab(t, "")
 	s.override(`{"match": {"path": "/pay/*"}, "fault": {"reset": true}}`)
 	if _, err := s.with(s.client, "/pay/1", "X-A", "b"); !errors.Is(err, syscall.ECONNRESET) {
@@ -209,6 +211,7 @@ func TestAnOverrideBreaksConnections(t *testing.T) {
 }
 
 func TestALimitOfAnOverrideRefusesFurtherRequests(t *testing.T) {
+	t.Parallel()
 	s := startLab(t, "")
 	s.override(`{"match": {"cluster": "one"}, "limit": {"rate": "1/h"}, "responseHeaders": {"X-Test": "7"}}`)
 	if a := s.get("/"); a.status != 200 || a.header.Get("X-Test") != "7" {
@@ -220,6 +223,7 @@ func TestALimitOfAnOverrideRefusesFurtherRequests(t *testing.T) {
 }
 
 func TestRequestsToAnotherAddressShareConnectionsUntilTheOverrideEnds(t *testing.T) {
+	t.Parallel()
 	s := startLab(t, "")
 	laptop := newBackend(t, "laptop")
 	_, port, _ := strings.Cut(laptop.addr, ":")
@@ -286,9 +290,10 @@ func TestEveryReportNamesTheOverride(t *testing.T) {
 }
 
 func TestAnOverrideThatMatchedNothingIsReportedWhenItEnds(t *testing.T) {
+	t.Parallel()
 	s := startLab(t, "")
 	s.override(`{"match": {"cluster": "one"}, "respond": {"status": 503}, "for": "1ms"}`)
-	l := s.log.await(t, "an override has ended without a request that matched")
+	l := s.log.await(t, "an override has ended without matching any request")
 	if l.fields["override"] != 1 || l.fields["match"] != "cluster one" || l.fields["reason"] != "its time is over" {
 		t.Errorf("%v", l.fields)
 	}
@@ -304,6 +309,7 @@ func TestAnOverrideThatMatchedNothingIsReportedWhenItEnds(t *testing.T) {
 }
 
 func TestAReloadThatForbidsOverridesEndsThem(t *testing.T) {
+	t.Parallel()
 	s := startLab(t, "")
 	s.override(`{"respond": {"status": 503}}`)
 	s.write(strings.Replace(s.text(), "dev: true", "dev: false", 1))
@@ -319,6 +325,7 @@ func TestAReloadThatForbidsOverridesEndsThem(t *testing.T) {
 }
 
 func TestAListenerWithAFixedClusterHasOverridesToo(t *testing.T) {
+	t.Parallel()
 	s := start(t, "listen: [{ name: main, address: '127.0.0.1:0', cluster: two }]\nadmin: { listen: '', overrides: true }\n"+twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), seldom))
 	s.override(`{"match": {"cluster": "two"}, "respond": {"status": 503}, "times": 1}`)
 	if first, second := s.get("/").status, s.get("/").status; first != 503 || second != 200 {
@@ -344,19 +351,19 @@ func TestInvalidOverridesAreExplained(t *testing.T) {
 		`{"match": {"cluster": "noe"}}`:        `there is no cluster "noe"; did you mean "one"?`,
 		`{"cluster": "other"}`:                 `there is no cluster "other"; there are one, two`,
 		`{"match": {"path": "pay"}}`:           "does not begin with a slash",
-		`{"match": {"headers": {"a b": "c"}}}`: "is not the name of a header field",
+		`{"match": {"headers": {"a b": "c"}}}`: "is not a valid header name",
 		`{"status": 503}`:                      "write { respond: { status, headers, body } }",
-		`{"respond": {"status": 99}}`:          "it takes a whole number from 200 to 599",
-		`{"respond": {}, "path": "/"}`:         "respond and path exclude each other",
-		`{"respond": {}, "to": "a:1"}`:         "respond and to exclude each other",
+		`{"respond": {"status": 99}}`:          "expected a whole number from 200 to 599",
+		`{"respond": {}, "path": "/"}`:         "respond and path are mutually exclusive",
+		`{"respond": {}, "to": "a:1"}`:         "respond and to are mutually exclusive",
 		`{"fault": {"delay": "soon"}}`:         "fault.delay",
 		`{"requestHeaders": {"Host": null}}`:   "removes Host",
-		`{"on": {"503": "two"}}`:               "on belongs to routing scripts",
+		`{"on": {"503": "two"}}`:               "on is only available in routing scripts",
 		`{"to": "laptop"}`:                     "write host:port",
 		`{"to": "http://laptop:1"}`:            "without TLS",
-		`{"to": "no-such-name.invalid:1"}`:     "the address of no-such-name.invalid:1 is unknown",
+		`{"to": "no-such-name.invalid:1"}`:     "cannot resolve no-such-name.invalid:1",
 		`{"respond": {}, "times": -1}`:         "times is -1",
-		`{"respond": {}, "for": "48h"}`:        "the most is 24h0m0s",
+		`{"respond": {}, "for": "48h"}`:        "the limit is 24h0m0s",
 	} {
 		if _, err := s.tryOverride(text); err == nil || !strings.Contains(err.Error(), words) {
 			t.Errorf("%s: %v, want %q", text, err, words)
@@ -368,12 +375,13 @@ func TestInvalidOverridesAreExplained(t *testing.T) {
 	for range 1000 {
 		s.override(`{"match": {"path": "/never"}, "respond": {}}`)
 	}
-	if _, err := s.tryOverride(`{"respond": {}}`); err == nil || !strings.Contains(err.Error(), "already 1000 overrides") {
+	if _, err := s.tryOverride(`{"respond": {}}`); err == nil || !strings.Contains(err.Error(), "limit of 1000 overrides") {
 		t.Errorf("one more: %v", err)
 	}
 }
 
 func TestClearedRequestsAreForgotten(t *testing.T) {
+	t.Parallel()
 	s := startLab(t, "")
 	count := func() int {
 		all, err := s.Requests(0)

@@ -20,6 +20,8 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
 	"outrider/sidecar/health"
@@ -46,11 +48,8 @@ func beApp() {
 		os.Exit(code)
 	})
 	mux.HandleFunc("/wait", func(w http.ResponseWriter, r *http.Request) {
-		for look := time.NewTicker(5 * time.Millisecond); ; <-look.C {
-			if _, err := os.Stat(r.FormValue("for")); err == nil {
-				fmt.Fprint(w, "done")
-				return
-			}
+		if poll.Within(patience, func() bool { _, err := os.Stat(r.FormValue("for")); return err == nil }) {
+			fmt.Fprint(w, "done")
 		}
 	})
 	mux.HandleFunc("/events", func(w http.ResponseWriter, r *http.Request) {
@@ -73,7 +72,7 @@ func beApp() {
 		<-term
 		close(stopping)
 		_ = server.Shutdown(context.Background())
-		os.Exit(0)
+		syscall.Exit(0) // with the race detector, os.Exit waits for a second
 	}()
 	if err := server.ListenAndServe(); !errors.Is(err, http.ErrServerClosed) {
 		panic(err)
@@ -84,12 +83,7 @@ func beApp() {
 // withApp returns a configuration whose app is this test binary.
 func withApp(t *testing.T, more string) string {
 	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, port, _ := net.SplitHostPort(ln.Addr().String())
-	_ = ln.Close()
+	_, port, _ := net.SplitHostPort(program.FreeAddress(t))
 	return fmt.Sprintf("app: { address: ':%s', command: [%q, %s], %s }\n", port, os.Args[0], asApp, more)
 }
 
@@ -105,6 +99,7 @@ func (s *sidecar) awaitApp(state string) {
 }
 
 func TestRequestsWaitWhileTheAppStarts(t *testing.T) {
+	t.Parallel()
 	s := start(t, withApp(t, ""))
 	if a := s.get("/"); a.status != http.StatusOK {
 		t.Errorf("the first request got %+v", a)
@@ -116,11 +111,13 @@ func TestRequestsWaitWhileTheAppStarts(t *testing.T) {
 }
 
 func TestTwentyRequestsStartASleepingAppOnce(t *testing.T) {
+	t.Parallel()
 	s := start(t, withApp(t, "idle: 1h"))
-	s.awaitReady() // without the app
-	if state, _ := s.appState(); state != "asleep" {
-		t.Fatalf("before the first request the app is %s", state)
+	s.awaitReady()
+	if err := syscall.Kill(s.Status().App.PID, syscall.SIGTERM); err != nil {
+		t.Fatal(err)
 	}
+	s.awaitApp("asleep")
 	var clients sync.WaitGroup
 	for range 20 {
 		clients.Go(func() {
@@ -130,13 +127,15 @@ func TestTwentyRequestsStartASleepingAppOnce(t *testing.T) {
 		})
 	}
 	clients.Wait()
-	if _, starts := s.appState(); starts != 1 {
-		t.Errorf("%d starts", starts)
+	if _, starts := s.appState(); starts != 2 {
+		t.Errorf("%d starts, want one at boot and one for the requests", starts)
 	}
 }
 
 func TestHealthChecksNeitherWakeTheAppNorKeepItAwake(t *testing.T) {
+	t.Parallel()
 	s := start(t, withApp(t, "idle: 300ms, checks: [/healthz]"))
+	s.get("/healthz")
 	var checks atomic.Int64
 	ctx, stop := context.WithCancel(t.Context())
 	var peers sync.WaitGroup
@@ -154,13 +153,11 @@ func TestHealthChecksNeitherWakeTheAppNorKeepItAwake(t *testing.T) {
 			}
 		})
 	}
-	eventually(t, "checks", func() bool { return checks.Load() > 20 })
-	if state, starts := s.appState(); state != "asleep" || starts != 0 {
-		t.Fatalf("checks have started the app: %s, %d starts", state, starts)
-	}
 	s.get("/")
-	s.awaitApp("running")
 	s.awaitApp("asleep")
+	_, before := s.appState()
+	checks.Store(0)
+	eventually(t, "checks", func() bool { return checks.Load() > 20 })
 	if a := s.get("/healthz"); a.status != http.StatusAccepted || a.body != "fine" || a.header.Get("Content-Type") != "text/fine" {
 		t.Errorf("while the app sleeps, a check gets %+v, not the app's last answer", a)
 	}
@@ -168,8 +165,8 @@ func TestHealthChecksNeitherWakeTheAppNorKeepItAwake(t *testing.T) {
 	if err := check.Check(ctx, mustParse(t, s.addr)); err != nil {
 		t.Errorf("a check by gRPC: %v", err)
 	}
-	if _, starts := s.appState(); starts != 1 {
-		t.Errorf("%d starts", starts)
+	if _, starts := s.appState(); starts != before {
+		t.Errorf("%d starts, %d before the checks", starts, before)
 	}
 }
 
@@ -184,24 +181,25 @@ func mustParse(t *testing.T, address string) netaddr.Addr {
 
 // A health check whose response leads to another cluster must not hide a request to the app.
 func TestARequestKeepsTheAppAwakeWhateverBecameOfAHealthCheck(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one")
 	s := startScript(t, `function route(req) { return { cluster: 'app', on: { 202: 'one' } }; }`,
 		withApp(t, "idle: 100ms, checks: [/healthz]")+fmt.Sprintf("clusters: { one: { backends: %s, %s } }\n", list(one...), seldom))
-	s.get("/")
-	s.awaitApp("running")
-	if a := s.get("/healthz"); a.body != "one" {
-		t.Fatalf("the check got %+v", a)
-	}
 	stream, err := s.client.Get("http://" + s.addr + "/events")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = stream.Body.Close() }()
+	s.awaitApp("running")
+	if a := s.get("/healthz"); a.body != "one" {
+		t.Fatalf("the check got %+v", a)
+	}
 	_, before := s.appState()
 	holdsFor(t, 500*time.Millisecond, "the app runs", func() bool { state, starts := s.appState(); return state == "running" && starts == before })
 }
 
 func TestAnOpenStreamKeepsTheAppAwake(t *testing.T) {
+	t.Parallel()
 	s := start(t, withApp(t, "idle: 100ms"))
 	stream, err := s.client.Get("http://" + s.addr + "/events")
 	if err != nil {
@@ -235,8 +233,9 @@ func startEnding(t *testing.T, configuration string) *ending {
 	s := &ending{sidecar: create(t, configuration, onOpen), ended: make(chan error, 1)}
 	ctx, stop := context.WithCancel(context.Background())
 	s.stop = stop
-	go func() { s.ended <- s.Run(ctx) }()
-	t.Cleanup(stop)
+	var running sync.WaitGroup
+	running.Go(func() { s.ended <- s.Run(ctx) })
+	t.Cleanup(func() { stop(); running.Wait() })
 	<-opened
 	s.addr = s.Addresses()[0]
 	return s
@@ -289,41 +288,56 @@ func TestNoRequestFailsWhileTheAppRestarts(t *testing.T) {
 	var clients sync.WaitGroup
 	defer clients.Wait()
 	defer stop()
-	var served atomic.Int64
-	for range 4 {
+	var served [4]atomic.Int64
+	for client := range served {
 		clients.Go(func() {
 			for ctx.Err() == nil {
 				if a, err := s.try("/"); err != nil || a.status != http.StatusOK {
 					t.Errorf("%+v %v", a, err)
 				}
-				served.Add(1)
+				served[client].Add(1)
 			}
 		})
 	}
 	for i, end := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL, syscall.SIGTERM} {
-		before := served.Load()
 		if err := syscall.Kill(s.Status().App.PID, end); err != nil {
 			t.Fatal(err)
 		}
 		eventually(t, "another start", func() bool { state, starts := s.appState(); return state == "running" && starts == uint64(i+2) })
-		eventually(t, "requests", func() bool { return served.Load() > before+20 })
+		for client := range served {
+			before := served[client].Load()
+			eventually(t, "requests", func() bool { return served[client].Load() > before+5 })
+		}
+	}
+}
+
+func TestARequestThatCrashesTheAppDoesNotTakeItDownForOthers(t *testing.T) {
+	t.Parallel()
+	s := start(t, withApp(t, "restart: always"))
+	if a := s.get("/exit?code=1"); a.status != http.StatusBadGateway {
+		t.Errorf("it got %+v", a)
+	}
+	if a := s.get("/"); a.status != http.StatusOK {
+		t.Errorf("the next request got %+v", a)
 	}
 }
 
 func TestAnAppThatCannotStartIsReportedToItsClients(t *testing.T) {
-	s := start(t, "app: { address: ':1', command: [sh, -c, 'exit 4'], idle: 1h }\n")
+	t.Parallel()
+	s := startEnding(t, "app: { address: ':1', command: [sh, -c, 'exit 4'], idle: 1h }\n")
 	a := s.get("/")
-	if a.status != http.StatusServiceUnavailable || !strings.Contains(a.body, "it has ended with exit code 4 before it was ready") {
+	if a.status != http.StatusServiceUnavailable || !strings.Contains(a.body, "it exited with code 4 before it was ready") {
 		t.Errorf("%+v", a)
 	}
 }
 
 func TestAnAppThatIgnoresItsPortIsReported(t *testing.T) {
-	s := start(t, "app: { address: ':1', command: [sleep, '100'], start: 100ms }\n")
+	t.Parallel()
+	s := startEnding(t, "app: { address: ':1', command: [sleep, '100'], start: 100ms }\n")
 	const reason = "the app is not ready after 100ms: localhost:1: refused"
 	eventually(t, "a response with the reason", func() bool { return strings.Contains(s.get("/").body, reason) })
 	e, err := s.Explain(admin.ExplainRequest{Method: "GET", URL: "/"})
-	if err != nil || e.Then != "answered 503: "+reason {
+	if err != nil || e.Then != "answered with 503: "+reason {
 		t.Errorf("%+v, %v", e, err)
 	}
 }

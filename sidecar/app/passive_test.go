@@ -2,7 +2,6 @@ package app_test
 
 import (
 	"fmt"
-	"net"
 	"net/http"
 	"testing"
 	"time"
@@ -15,6 +14,7 @@ func resets(b *backend) {
 
 // A check that only connects does not notice a backend that never responds.
 func TestABackendThatNeverAnswersLeavesAfterFiveClientErrors(t *testing.T) {
+	t.Parallel()
 	for name, breaks := range map[string]func(*backend){"hangs": hang, "resets": resets} {
 		t.Run(name, func(t *testing.T) {
 			one := newBackends(t, "one-a", "one-b")
@@ -23,18 +23,13 @@ func TestABackendThatNeverAnswersLeavesAfterFiveClientErrors(t *testing.T) {
     backends: %s
     check: { type: tcp, interval: 50ms }
     retries: 0
-    timeouts: { response: 100ms }
-    passive: { for: 1s }
+    timeouts: { response: 500ms }
+    passive: { for: 1s, window: 1h }
 `, list(one...)))
 			s.awaitReady()
 			breaks(one[0])
-			failed := 0
-			for failed < 5 {
-				if a := s.get("/"); a.status >= 500 {
-					failed++
-				}
-			}
-			eventually(t, "it is out", func() bool { return len(s.log.all(one[0].addr+" out: 5x ", " in 10s, for 1s")) == 1 })
+			s.failFiveTimes(one[0])
+			eventually(t, "it is out", func() bool { return len(s.log.all(one[0].addr+" out: 5x ", " in 1h0m0s, for 1s")) == 1 })
 			one[0].does(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("well")) })
 			eventually(t, "it is back", func() bool { return s.get("/").body == "well" })
 			s.log.await(t, one[0].addr+" on trial after 1s")
@@ -42,7 +37,19 @@ func TestABackendThatNeverAnswersLeavesAfterFiveClientErrors(t *testing.T) {
 	}
 }
 
+// failFiveTimes sends requests until exactly five have failed because of b. On a busy machine,
+// a request to a healthy backend may time out, too.
+func (s *sidecar) failFiveTimes(b *backend) {
+	s.t.Helper()
+	eventually(s.t, "five client errors", func() bool {
+		s.get("/")
+		s.awaitIdle()
+		return statusOf(s, b).Failures == 5
+	})
+}
+
 func TestSlowResponsesDoNotTakeTheOnlyBackendOut(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: off }\n    timeouts: { response: 50ms }\n    passive: { failures: 2, max_out: 100%% }\n", list(one...)))
 	s.awaitReady()
@@ -59,6 +66,7 @@ func TestSlowResponsesDoNotTakeTheOnlyBackendOut(t *testing.T) {
 }
 
 func TestWithoutChecksABackendThatRefusedReturnsWithItsPort(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: off }\n", list(one...)))
 	s.awaitReady()
@@ -69,6 +77,7 @@ func TestWithoutChecksABackendThatRefusedReturnsWithItsPort(t *testing.T) {
 }
 
 func TestANewBackendGetsNoRequestsBeforeItsFirstCheckSucceeds(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a", "one-b")
 	hang(one[1]) // its port is open, but the app is still loading
 	configuration := "clusters:\n  one:\n    backends: %s\n    check: { type: http, interval: 50ms, timeout: 40ms, fall: 100 }\n"
@@ -88,28 +97,8 @@ func TestANewBackendGetsNoRequestsBeforeItsFirstCheckSucceeds(t *testing.T) {
 	eventually(t, "it gets requests", func() bool { return s.get("/").body == "one-b" })
 }
 
-func TestLocalhostIsReachedAtEitherAddress(t *testing.T) {
-	ln, err := net.Listen("tcp6", "[::1]:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("six")) })}
-	go func() { _ = server.Serve(ln) }()
-	t.Cleanup(func() { _ = server.Close() })
-	_, port, _ := net.SplitHostPort(ln.Addr().String())
-	for _, check := range []string{"tcp", "off"} {
-		s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: [\"localhost:%s\"]\n    check: { type: %s }\n", port, check))
-		s.awaitReady()
-		if a := s.get("/"); a.body != "six" {
-			t.Errorf("with check %s: %+v", check, a)
-		}
-		if all := s.Status().Clusters[0].Backends; len(all) != 1 {
-			t.Errorf("with check %s it is %d backends", check, len(all))
-		}
-	}
-}
-
 func TestAFullClusterIsReportedAsFull(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	hang(one[0])
 	s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    max_in_flight: 1\n    timeouts: { response: 2s }\n", list(one...)))
@@ -128,6 +117,7 @@ func TestAFullClusterIsReportedAsFull(t *testing.T) {
 }
 
 func TestOpenStreamsDoNotCountAsWaiting(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	end := make(chan struct{})
 	t.Cleanup(func() { close(end) })

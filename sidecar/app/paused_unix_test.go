@@ -62,29 +62,22 @@ func process(t *testing.T) (p *os.Process, addr string) {
 // The kernel accepts connections for a stopped process, so a check that only connects
 // succeeds.
 func TestAStoppedProcessLeavesAfterFiveClientErrorsAndComesBack(t *testing.T) {
+	t.Parallel()
 	p, addr := process(t)
 	other := newBackends(t, "other")[0]
 	s := start(t, fmt.Sprintf(`clusters:
   one:
     backends: [%q, %q]
     check: { type: tcp, interval: 50ms }
-    timeouts: { response: 100ms }
-    passive: { for: 500ms }
+    timeouts: { response: 500ms }
+    passive: { for: 500ms, window: 1h }
 `, addr, other.addr))
 	s.awaitReady()
 	if err := p.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
-	failed := 0
-	eventually(t, "it is out", func() bool {
-		if a := s.get("/"); a.status >= 500 {
-			failed++
-		}
-		return len(s.log.all(addr+" out: 5x timeout")) == 1
-	})
-	if failed > 5 {
-		t.Errorf("%d client errors before it was out", failed)
-	}
+	s.failFiveTimes(&backend{name: "the process", addr: addr})
+	s.log.await(t, addr+" out: 5x timeout")
 	if err := p.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}

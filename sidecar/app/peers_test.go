@@ -69,6 +69,7 @@ func (s *sidecar) healthOf(b *backend) admin.BackendHealth {
 }
 
 func TestAllSidecarsAvoidABackendThatOneOfThemFindsDown(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a", "one-b")
 	all := startPeers(t, same(fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    %s\n", list(one...), seldom)), "web-1", "web-2", "web-3")
 	one[0].die()
@@ -85,7 +86,7 @@ func TestAllSidecarsAvoidABackendThatOneOfThemFindsDown(t *testing.T) {
 		t.Errorf("%d requests of the others had to find out by themselves", n)
 	}
 	why := all[1].healthOf(one[0]).Why
-	if !strings.Contains(why, "web-1 says down") || !strings.HasPrefix(why, one[0].addr+" down: own ") {
+	if !strings.Contains(why, "web-1 says down") || !strings.HasPrefix(why, one[0].addr+" down: failing here (") {
 		t.Errorf("web-2 says: %s", why)
 	}
 	one[0].revive()
@@ -100,6 +101,7 @@ func TestAllSidecarsAvoidABackendThatOneOfThemFindsDown(t *testing.T) {
 // Each sidecar's checks get the response meant for it: the backend can be reached from one
 // side of a partition only.
 func TestASidecarThatReachesABackendUsesItWhateverPeersClaim(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a", "one-b")
 	one[0].does(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("From") == "web-1" {
@@ -176,6 +178,7 @@ func TestAPeerThatClaimsEverythingIsDownRemovesNoBackend(t *testing.T) {
 }
 
 func TestADrainedAppGetsNoNewRequestsWhileOthersAreThere(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a", "one-b")
 	owner := start(t, fmt.Sprintf("name: owner\napp: %q\nclusters:\n  one:\n    backends: %s\n    %s\n", one[0].addr, list(one...), quick)+gossiping())
 	s := start(t, fmt.Sprintf("name: other\nclusters:\n  one:\n    backends: %s\n    %s\n", list(one...), quick)+gossiping(owner.Peers().Self.Address))
@@ -249,6 +252,7 @@ func key(fill byte) string {
 }
 
 func TestTheSecretIsRotatedByEditingItsFile(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	secret := filepath.Join(t.TempDir(), "secret")
 	writeFile(t, secret, key('a'))
@@ -260,6 +264,12 @@ func TestTheSecretIsRotatedByEditingItsFile(t *testing.T) {
 	all := []*sidecar{first, start(t, with("web-2", first.Peers().Self.Address))}
 	acquainted(t, all...)
 	for _, keys := range []string{key('a') + "\n" + key('b'), key('b') + "\n" + key('a'), key('b')} {
+		// Not after the last step, which may overtake a packet with the old key.
+		for _, s := range all {
+			if rejected := s.Peers().Rejected; len(rejected) > 0 {
+				t.Errorf("rejected meanwhile: %v", rejected)
+			}
+		}
 		writeFile(t, secret, keys)
 		for _, s := range all {
 			if err := s.Reload(t.Context()); err != nil {
@@ -272,11 +282,6 @@ func TestTheSecretIsRotatedByEditingItsFile(t *testing.T) {
 	}
 	late := start(t, with("web-3", first.Peers().Self.Address))
 	acquainted(t, append(all, late)...)
-	for _, s := range all {
-		if rejected := s.Peers().Rejected; len(rejected) > 0 {
-			t.Errorf("rejected meanwhile: %v", rejected)
-		}
-	}
 	writeFile(t, secret, "c2hvcnQ=")
 	if err := first.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), "16, 24 or 32") {
 		t.Errorf("a short secret: %v", err)
@@ -287,6 +292,7 @@ func TestTheSecretIsRotatedByEditingItsFile(t *testing.T) {
 }
 
 func TestPeersShowWhichSidecarsRunAnotherScript(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	scripts := map[string]string{}
 	for _, name := range []string{"web-1", "web-2"} {
@@ -308,6 +314,7 @@ func TestPeersShowWhichSidecarsRunAnotherScript(t *testing.T) {
 }
 
 func TestOtherPeersAreJoinedByAReload(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	clusters := fmt.Sprintf("clusters:\n  one: { backends: %s }\n", list(one...))
 	a, b := start(t, "name: a\n"+clusters+gossiping()), start(t, "name: b\n"+clusters+gossiping())
@@ -323,6 +330,7 @@ func TestOtherPeersAreJoinedByAReload(t *testing.T) {
 }
 
 func TestForwardedFieldsOfPeersAreBelievedWhenAsked(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	one[0].does(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, r.Header.Get("X-Forwarded-For"))
@@ -350,6 +358,7 @@ func TestForwardedFieldsOfPeersAreBelievedWhenAsked(t *testing.T) {
 }
 
 func TestPeersWithTheSameNameAreDistinguished(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a", "one-b")
 	clusters := fmt.Sprintf("name: web\nclusters:\n  one:\n    backends: %s\n    %s\n", list(one...), quick)
 	first := start(t, clusters+gossiping())

@@ -143,6 +143,7 @@ clusters:
 }
 
 func TestTheProxyProtocolComesAndGoesByAReload(t *testing.T) {
+	t.Parallel()
 	one := newBackend(t, "one-a")
 	one.does(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, r.Header.Get("X-Forwarded-For")) })
 	const configuration = `
@@ -171,7 +172,7 @@ clusters: { one: { backends: %s, %s } }
 	if a, err := s.try("/"); err == nil {
 		t.Errorf("not introduced: %+v", a)
 	}
-	if told := s.log.await(t, "a connection to a listener with proxy_protocol is refused"); told.fields["client"] != "127.0.0.1" {
+	if told := s.log.await(t, "a connection to a listener with proxy_protocol was refused"); told.fields["client"] != "127.0.0.1" {
 		t.Errorf("told %v", told.fields)
 	}
 	page.awaitLines(t, "outrider_proxy_protocol_refused_total 1")

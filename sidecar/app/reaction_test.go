@@ -61,6 +61,7 @@ func TestNoClientNoticesAProviderThatRefusesRequests(t *testing.T) {
 }
 
 func TestARecordedRequestTellsOfAnotherDecision(t *testing.T) {
+	t.Parallel()
 	one, two := newBackend(t, "one-a"), newBackend(t, "two-a")
 	one.does(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(429) })
 	s := startScript(t, twoProviders, twoClusters([]*backend{one}, []*backend{two}, seldom))

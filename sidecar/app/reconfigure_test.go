@@ -226,6 +226,7 @@ func TestAReloadMovesAndChangesTheAdminListeners(t *testing.T) {
 }
 
 func TestAReloadChangesTheLogs(t *testing.T) {
+	t.Parallel()
 	folder, book := t.TempDir(), newLogbook(t)
 	clusters := twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), quick)
 	s := start(t, "log: { access: { mode: off } }\n"+clusters, func(o *app.Options) {
@@ -354,7 +355,7 @@ func TestFiveHundredReloadsOfEverythingFailNoRequestAndLeakNothing(t *testing.T)
 		s.client.CloseIdleConnections()
 		eventually(t, "no client", func() bool { return s.Status().Clients == 0 })
 		eventually(t, "nothing runs for scripts", func() bool { return goroutinesIn("outrider/scripting.") == 0 })
-		return openFiles(), runtime.NumGoroutine(), liveHeap()
+		return openFiles(t), runtime.NumGoroutine(), liveHeap()
 	}
 	warm := load(t, s, "/one/", &sent)
 	eventually(t, "some requests", func() bool { return sent.Load() > 100 })
@@ -394,9 +395,12 @@ func TestFiveHundredReloadsOfEverythingFailNoRequestAndLeakNothing(t *testing.T)
 	}
 }
 
-// openFiles returns the number of open descriptors of this process; 0 where the system does
-// not say.
-func openFiles() int {
-	all, _ := os.ReadDir("/proc/self/fd")
+// openFiles returns the number of open descriptors of this process.
+func openFiles(t *testing.T) int {
+	t.Helper()
+	all, err := filepath.Glob("/dev/fd/*")
+	if len(all) == 0 {
+		t.Fatalf("/dev/fd lists no descriptors: %v", err)
+	}
 	return len(all)
 }

@@ -9,6 +9,9 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"outrider/sidecar/app/internal/peering"
+	"outrider/sidecar/app/internal/routing"
+	"outrider/sidecar/app/internal/upstream"
 	"outrider/sidecar/config"
 	"outrider/sidecar/telemetry"
 )
@@ -39,7 +42,7 @@ func (a *App) reload(retryScript bool) error {
 	}
 	if err != nil {
 		a.setReloadError(err)
-		a.log.WithError(err).Error("reload refused: the running configuration stays")
+		a.log.WithError(err).Error("reload refused; keeping the running configuration")
 		return err
 	}
 	a.log.WithFields(logrus.Fields{"clusters": len(c.Clusters), "file": c.File}).Info("reloaded")
@@ -55,46 +58,20 @@ func (a *App) activate(c *config.Config, retryScript bool) error {
 	if err := needsRestart(a.active.Load().config, c); err != nil {
 		return err
 	}
-	before := a.clusters.Load()
-	next, err := a.newClusters(c, before)
+	before := a.clusters.Current()
+	next, err := a.clusters.Prepare(c)
 	if err != nil {
 		return err
 	}
 	r := &reload{app: a, config: c, before: before, next: next, retryScript: retryScript}
-	a.pendingClusters.Store(r.next)
-	defer a.pendingClusters.Store(nil)
+	a.clusters.SetPending(r.next)
+	defer a.clusters.SetPending(nil)
 	if err := r.prepare(); err != nil {
 		r.prepared.undo()
 		return err
 	}
 	r.apply()
 	return nil
-}
-
-func (a *App) refreshChecks() {
-	a.members.Lock()
-	defer a.members.Unlock()
-	a.monitor.Set(a.targets())
-}
-
-// updatePolicy applies the new policy to a cluster that existed before the reload.
-func (a *App) updatePolicy(u, before *managedCluster) {
-	if before == nil {
-		return
-	}
-	u.SetPolicy(u.policy())
-}
-
-// sameTLS reports whether connections made with a can be used with b. Certificate pools are
-// compared by content, since each load creates new ones.
-func sameTLS(a, b *config.TLS) bool {
-	if a == nil || b == nil {
-		return a == b
-	}
-	first, second := *a, *b
-	first.Roots, second.Roots = nil, nil
-	sameRoots := a.Roots == b.Roots || a.Roots != nil && b.Roots != nil && a.Roots.Equal(b.Roots)
-	return first == second && sameRoots
 }
 
 // setReloadError records why the last reload was refused; nil if it succeeded.
@@ -112,11 +89,11 @@ func needsRestart(old, c *config.Config) error {
 	}{
 		{"name", old.Name != c.Name && c.Gossip != nil}, // part of the identity that peers know
 		{"state_dir", old.StateDir != c.StateDir},
-		{"gossip", !sameNetwork(old.Gossip, c.Gossip)},
+		{"gossip", !peering.SameNetwork(old.Gossip, c.Gossip)},
 		{"app", (old.Process != nil || c.Process != nil) && (old.App != c.App || !reflect.DeepEqual(old.Process, c.Process))}, // its process runs
 	} {
 		if part.changed {
-			return fmt.Errorf("`%s` has changed: that needs a restart", part.key)
+			return fmt.Errorf("`%s` has changed, which requires a restart", part.key)
 		}
 	}
 	return nil
@@ -126,25 +103,25 @@ func needsRestart(old, c *config.Config) error {
 func (a *App) Rollback(version string) error {
 	a.reloading.Lock()
 	defer a.reloading.Unlock()
-	script := a.active.Load().route.script
+	script := a.active.Load().route.Versions()
 	if script == nil {
 		return errors.New("there is no script: the built-in rule routes requests")
 	}
-	return script.versions.Rollback(version)
+	return script.Rollback(version)
 }
 
 // reload changes the running configuration in two phases: prepare and apply.
 type reload struct {
 	app          *App
 	config       *config.Config
-	before, next *clusters
+	before, next *upstream.Set
 	retryScript  bool // also if it was rolled back
 
 	prepared  changes
 	access    *telemetry.AccessLog // nil if off
 	observers *observers
 	listeners *listeners
-	newRoute  func() *route
+	newRoute  func(context.Context) *routing.Route
 }
 
 // prepare runs all steps that can fail, without affecting requests. After an error the caller
@@ -208,16 +185,19 @@ func (r *reload) prepareListeners() error {
 }
 
 func (r *reload) prepareTokens() error {
-	next, err := r.app.newTokens(r.config, *r.app.tokens.Load())
+	next, err := r.app.routes.NewTokens(r.config)
 	if err != nil {
 		return err
 	}
-	r.prepared.add(func() { r.app.useTokens(next) }, func() {})
+	r.prepared.add(func() {
+		r.app.routes.UseTokens(next)
+		r.app.routes.FetchKeys(r.app.ctx)
+	}, func() {})
 	return nil
 }
 
 func (r *reload) prepareRoute() error {
-	activate, drop, err := r.app.prepareRoute(r.config, r.next, r.retryScript)
+	activate, drop, err := r.app.routes.PrepareRoute(r.app.active.Load().route, r.config, r.next, r.retryScript)
 	if err != nil {
 		return err
 	}
@@ -227,42 +207,36 @@ func (r *reload) prepareRoute() error {
 }
 
 // reconfigurePeers must be the last step, because it cannot be undone.
-func (r *reload) reconfigurePeers() error { return r.app.peers.reconfigure(r.config.Gossip) }
+func (r *reload) reconfigurePeers() error { return r.app.peers.Reconfigure(r.config.Gossip) }
 
 // apply activates the prepared configuration. New clusters are added before the script can
 // route to them, and old ones removed afterwards.
 func (r *reload) apply() {
 	a := r.app
 	r.prepared.apply()
-	r.next.keepRemoved(r.before)
-	a.clusters.Store(r.next)
-	for _, name := range r.next.names {
-		a.updatePolicy(r.next.byName[name], r.before.byName[name])
-	}
-	r.observers.setClusters(slices.Concat(r.next.names, r.before.names))
-	r.next.start(a)
-	r.next.awaitMembers()
+	a.clusters.Use(r.next)
+	r.observers.setClusters(slices.Concat(r.next.Names, r.before.Names))
+	a.clusters.Start(a.ctx)
 
 	if a.options.SetLog != nil && a.active.Load().config.Log != r.config.Log {
 		a.options.SetLog(r.config.Log)
 	}
 	r.observers.requests = logRequests(a.options.Requests)
+	r.observers.recent.Follow(a.observers.Load().recent)
 	a.observers.Store(r.observers)
 	a.proxy.Set(a.proxySettings(r.config, r.observers))
-	route := r.newRoute()
+	route := r.newRoute(a.ctx)
 	old := a.active.Swap(newActive(r.config, route))
 	r.swapListeners(route)
-	if old.route.script != route.script {
-		a.tasks.Go(old.route.close)
+	if old.route.Versions() != route.Versions() {
+		a.tasks.Go(old.route.Close)
 	}
-	a.refreshChecks()
-	if !mayOverride(r.config) {
-		a.endOverrides("the configuration no longer allows overrides", func(*override) bool { return true })
-	}
+	a.clusters.RefreshChecks()
+	a.overrides.EndForbidden()
 	r.removeClusters()
 }
 
-func (r *reload) swapListeners(to *route) {
+func (r *reload) swapListeners(to *routing.Route) {
 	a := r.app
 	now := a.listeners.Swap(r.listeners)
 	a.startListeners(r.listeners, to, r.next)
@@ -277,14 +251,14 @@ func (r *reload) swapListeners(to *route) {
 // removeClusters stops removed clusters after the requests that were routed to them have
 // ended.
 func (r *reload) removeClusters() {
-	a, left := r.app, r.next.removed
+	a, left := r.app, r.next.Removed
 	if len(left) == 0 {
 		return
 	}
 	ctx := a.ctx
 	a.tasks.Go(func() {
-		a.removeClusters(ctx, left)
-		a.observers.Load().setClusters(a.clusters.Load().names)
+		a.clusters.Retire(ctx, left)
+		a.observers.Load().setClusters(a.clusters.Current().Names)
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 )
 
 func TestAReloadKeepsWhatStays(t *testing.T) {
+	t.Parallel()
 	one, two := newBackends(t, "one-a", "one-b"), newBackends(t, "two-a")
 	s := start(t, twoClusters(one, two, seldom))
 	s.awaitReady()
@@ -52,9 +53,10 @@ func TestAReloadKeepsWhatStays(t *testing.T) {
 }
 
 func TestAReloadChangesTheBalanceAndNothingElse(t *testing.T) {
+	t.Parallel()
 	apps := newBackends(t, "a", "b", "c")
 	balanced := func(balance string) string {
-		return fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    %s\n    %s\n", list(apps...), seldom, balance)
+		return fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    timeouts: { upstream_idle: 1h }\n    %s\n    %s\n", list(apps...), seldom, balance)
 	}
 	s := start(t, balanced("balance: round_robin"))
 	s.awaitReady()
@@ -63,6 +65,7 @@ func TestAReloadChangesTheBalanceAndNothingElse(t *testing.T) {
 	for range 10 {
 		s.get("/")
 	}
+	s.awaitIdle()
 	connections := []int{apps[0].connections(), apps[1].connections()}
 	for _, balance := range []string{"least_requests", "random_two", "hash\n    hash_key: header:X-User", "round_robin"} {
 		before := statusOf(s, apps[0]).Requests + statusOf(s, apps[1]).Requests
@@ -73,6 +76,7 @@ func TestAReloadChangesTheBalanceAndNothingElse(t *testing.T) {
 		homes := make(map[string]bool)
 		for range 40 {
 			homes[s.getAs("ann").body] = true
+			s.awaitIdle()
 		}
 		if one := len(homes) == 1; one != strings.HasPrefix(balance, "hash") {
 			t.Errorf("%s: ann's requests went to %v", balance, homes)
@@ -168,6 +172,7 @@ func TestAReloadAddsAndRemovesClustersAndBackends(t *testing.T) {
 }
 
 func TestAReloadReplacesTheScriptToo(t *testing.T) {
+	t.Parallel()
 	s, file := scripted(t, `function route() { return 'one'; }`, "")
 	if a := s.get("/"); a.body != "one-a" {
 		t.Fatalf("got %+v", a)
@@ -269,6 +274,7 @@ func wrongScript(t *testing.T) string {
 }
 
 func TestAReloadRefusesByNameWhatNeedsARestart(t *testing.T) {
+	t.Parallel()
 	one, two := newBackends(t, "one-a"), newBackends(t, "two-a")
 	gossip := "gossip: { listen: '127.0.0.1:0' }\n"
 	s := start(t, gossip+twoClusters(one, two, seldom))

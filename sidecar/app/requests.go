@@ -1,10 +1,10 @@
 package app
 
 import (
-	"time"
-
 	"github.com/sirupsen/logrus"
 
+	"outrider/sidecar/app/internal/history"
+	"outrider/sidecar/app/internal/supervisor"
 	"outrider/sidecar/config"
 	"outrider/sidecar/proxy"
 	"outrider/sidecar/summary"
@@ -16,21 +16,21 @@ type observer = func(*proxy.Request, *summary.Request)
 
 // observers receive each finished request. A reload replaces them as a whole.
 type observers struct {
-	metrics  *telemetry.Metrics   // nil if no listener serves them
-	access   *telemetry.AccessLog // nil if off
-	recent   *recentRequests      // nil if script.record is 0
-	onDone   observer             // Options.OnDone
-	requests observer             // the debug log; nil at other levels
-	idle     *idleApp             // nil unless the app is stopped when idle
+	metrics  *telemetry.Metrics     // nil if no listener serves them
+	access   *telemetry.AccessLog   // nil if off
+	recent   *history.Requests      // nil if script.record is 0
+	onDone   observer               // Options.OnDone
+	requests observer               // the debug log; nil at other levels
+	idle     *supervisor.Supervisor // nil unless the app is stopped when idle
 }
 
 // newObservers creates the observers of a configuration. It reuses the metrics and the recent
 // requests of before.
 func (a *App) newObservers(c *config.Config, access *telemetry.AccessLog, before *observers) *observers {
 	to := &observers{access: access, onDone: a.options.OnDone, requests: logRequests(a.options.Requests)}
-	to.recent = before.recent.resized(c.Script.Record)
-	if a.own != nil {
-		to.idle = a.own.idle
+	to.recent = before.recent.Resized(c.Script.Record)
+	if a.own.Sleeps() {
+		to.idle = a.own
 	}
 	if c.Status.Listen == "" && c.Admin.Listen == "" {
 		return to
@@ -105,6 +105,35 @@ func (to *observers) setClusters(clusters []string) {
 	}
 }
 
+// capture returns proxy.Settings.Capture. Only a sidecar for tests pays for it.
+func (to *observers) capture(c *config.Config) func(*proxy.Request) proxy.Capture {
+	if to.recent == nil || !mayOverride(c) {
+		return nil
+	}
+	return to.recent.Capture
+}
+
+// onWait returns proxy.Settings.OnWait. Only the admin listener shows waits.
+func (a *App) onWait(c *config.Config) func(summary.Wait) func(bool) {
+	if c.Admin.Listen == "" {
+		return nil
+	}
+	return a.waits.Begin
+}
+
+// checkPaths returns the paths at which health checks probably arrive: the customary ones, and those
+// that the configuration names. HAProxy, Caddy and Docker send no User-Agent that identifies a check.
+func checkPaths(c *config.Config) []string {
+	paths := []string{"/health", "/healthz", "/healthcheck", "/livez", "/readyz", "/actuator/health"}
+	if c.Process != nil {
+		paths = append(paths, c.Process.Checks...)
+	}
+	if own := c.Cluster("app"); own != nil && own.Check.Path != "" && own.Check.Path != "/" {
+		paths = append(paths, own.Check.Path)
+	}
+	return paths
+}
+
 // callback returns the function that the proxy calls for each finished request. It is nil, and
 // nothing is measured, if there are no observers.
 func (to *observers) callback() observer {
@@ -117,25 +146,9 @@ func (to *observers) callback() observer {
 	return to.onDone
 }
 
-// startDecision returns the start time of a routing decision; zero if its duration is not
-// measured.
-func (to *observers) startDecision() (at time.Time) {
-	if to.metrics != nil {
-		at = time.Now()
-	}
-	return at
-}
-
-// countDecision records the duration of a routing decision.
-func (to *observers) countDecision(began time.Time) {
-	if to.metrics != nil {
-		to.metrics.CountRouting(time.Since(began))
-	}
-}
-
 func (to *observers) observe(r *proxy.Request, s *summary.Request) {
 	if to.idle != nil {
-		to.idle.observe(r)
+		to.idle.Observe(r)
 	}
 	if to.metrics != nil {
 		to.metrics.Count(s)
@@ -144,7 +157,7 @@ func (to *observers) observe(r *proxy.Request, s *summary.Request) {
 		to.access.Write(s)
 	}
 	if to.recent != nil {
-		to.recent.add(s)
+		to.recent.Add(s, r.Capture())
 	}
 	if to.onDone != nil {
 		to.onDone(r, s)
@@ -162,57 +175,25 @@ func (a *App) state() telemetry.State {
 		Clients: a.proxy.Clients(), Active: a.proxy.Active(), Held: a.proxy.Held(),
 		Accepted: counts.Accepted, Refused: counts.Refused, Evicted: counts.Evicted, Panics: counts.Panics,
 		TLSFailures: counts.TLSFailures, ProxyProtocolRefused: counts.ProxyProtocolRefused, Certificates: a.certificates(),
-		Retries: make(map[string]uint64), Decisions: a.decisions.all(now.route.script != nil),
-		ReloadOK: now.fault() == nil, Backends: a.backendStates(), LateChecks: a.monitor.Late(),
-		Exhausted: make(map[string]uint64), Log: a.options.LogCounts, App: a.own.metrics(),
+		Retries: make(map[string]uint64), ReloadOK: now.fault() == nil,
+		Log: a.options.LogCounts, App: a.own.Metrics(),
 	}
-	for name, u := range a.clusters.Load().byName {
-		s.Exhausted[name] = u.RetriesRefused()
-		s.Mirrored = append(s.Mirrored, u.mirror.counts())
-		if answered, failed := u.asked.answered.Load(), u.asked.failed.Load(); answered+failed > 0 {
-			s.Asked = append(s.Asked, telemetry.Asked{Cluster: name, Answered: answered, Failed: failed})
-		}
-		if u.Policy().Session.Exists() {
-			s.Sessions = append(s.Sessions, telemetry.Sessions{Cluster: name, Kept: u.Sessions.Kept.Load(), Lost: u.Sessions.Lost.Load()})
-		}
-	}
+	a.clusters.AddMetrics(&s)
 	for _, r := range counts.Retries {
 		s.Retries[r.Reason] = r.Count
 	}
-	s.Limited = map[string]uint64{"passed": a.limits.passed.Load(), "refused": a.limits.refused.Load()}
-	s.Injected, s.Overrides = counts.Injections, len(a.overrides.all())
+	s.Injected, s.Overrides = counts.Injections, a.overrides.Len()
 	for _, r := range counts.Reactions {
 		s.Reactions = append(s.Reactions, telemetry.Reaction(r))
 	}
-	s.Tokens = a.tokenCounts()
-	if script := now.route.script; script != nil {
-		now := script.versions.Status()
-		s.Script, s.LoadOK, s.Rollbacks = now.Version, now.Fault == nil, now.Rollbacks
-		s.Shadow = shadowCounts(script.versions.ShadowCounts())
-	}
+	a.routes.AddMetrics(&s, now.route)
 	if a.peers != nil {
-		s.Peers = a.peers.counts()
+		s.Peers = a.peers.Counts()
 	}
 	if access := a.observers.Load().access; access != nil {
 		s.Access = access.Counts()
 	}
 	return s
-}
-
-func (a *App) backendStates() []telemetry.Backend {
-	var all []telemetry.Backend
-	known := a.health()
-	cs := a.clusters.Load()
-	for _, name := range cs.names {
-		for _, b := range cs.byName[name].Backends() {
-			n, seen := b.Counters(), known[keyOf(b)]
-			all = append(all, telemetry.Backend{
-				Cluster: name, Address: b.Address(), State: b.State().String(), Checks: !seen.Streak.Down, Passive: seen.Until.IsZero(),
-				Tries: n.Requests.Load(), Failures: n.Failures.Load(), Retried: n.Retried.Load(), InFlight: n.InFlight.Load(),
-			})
-		}
-	}
-	return all
 }
 
 // logRequests returns a function that logs each request at debug level, above all with its
@@ -223,8 +204,8 @@ func logRequests(log *logrus.Logger) observer {
 	}
 	return func(r *proxy.Request, s *summary.Request) {
 		fields := logrus.Fields{
-			"client": r.IP(), "method": r.Method(), "path": r.Path(),
-			"status": s.Status, "ms": millis(s.Total),
+			"client": r.IP(), "method": r.Method(), "path": r.ShownPath(),
+			"status": s.Status, "ms": history.Millis(s.Total),
 		}
 		if s.Cluster != "" {
 			fields["cluster"] = s.Cluster
@@ -247,3 +228,6 @@ func logRequests(log *logrus.Logger) observer {
 		log.WithFields(fields).Debug("request")
 	}
 }
+
+// Buffered returns the bytes that buffers, kept bodies and connections take of limits.buffers.
+func (a *App) Buffered() int64 { return a.proxy.Buffered() }

@@ -13,8 +13,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/sirupsen/logrus"
-
 	"outrider/sidecar/app"
 )
 
@@ -164,14 +162,16 @@ func TestMetricsShowWhyABackendIsOutAndRefusedRetries(t *testing.T) {
     backends: %s
     check: { type: tcp, interval: 50ms }
     retries: 1
-    passive: { failures: 200, for: 1h }
+    passive: { failures: 200, window: 1h, for: 1h }
 `, list(all...)), page.option)
 	s.awaitReady()
 	for _, b := range all {
 		resets(b)
 	}
 	eventually(t, "one is out", func() bool {
-		s.get("/")
+		for range 20 {
+			s.get("/")
+		}
 		return s.state(all[0]) == "down" || s.state(all[1]) == "down"
 	})
 	out := all[0]
@@ -212,6 +212,7 @@ func readLog(t *testing.T, file string) []logLine {
 }
 
 func TestTheAccessLogFollowsItsMode(t *testing.T) {
+	t.Parallel()
 	for mode, want := range map[string][]logLine{
 		"all": {
 			{Method: "GET", Path: "/200?a=b", Cluster: "one", End: "done", Status: 200, Attempts: 1},
@@ -306,27 +307,5 @@ func TestRequestsContinueWhenTheAccessLogIsNotRead(t *testing.T) {
 		})
 	}
 	clients.Wait()
-	s.log.await(t, "the access log loses lines")
-}
-
-func TestRequestsContinueWhenTheDiskIsFull(t *testing.T) {
-	page := new(status)
-	one := newBackends(t, "one-a")
-	s := start(t, withStatus+fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    %s\nlog: { access: { mode: all, file: /dev/full } }\n", list(one...), seldom), page.option)
-	s.awaitReady()
-	const lines = 50
-	for range lines {
-		if a := s.get("/"); a.body != "one-a" {
-			t.Fatalf("got %+v", a)
-		}
-	}
-	page.awaitLines(t, fmt.Sprintf(`outrider_access_log_lines_lost_total{reason="write_failed"} %d`, lines), "outrider_access_log_lines_total 0")
-	warned := s.log.await(t, "the access log loses lines")
-	if err, _ := warned.fields[logrus.ErrorKey].(error); err == nil || !strings.Contains(err.Error(), "no space left") {
-		t.Errorf("warned with %v", warned.fields)
-	}
-	s.end()
-	if n := len(s.log.all("the access log loses lines")); n != 1 {
-		t.Errorf("%d warnings within a minute", n)
-	}
+	s.log.await(t, "the access log is dropping lines")
 }

@@ -67,7 +67,7 @@ func TestTheProxyFallsBackToTheVersionBefore(t *testing.T) {
 	if a := s.get("/bad"); a.status != 200 || a.body != "one-a" {
 		t.Errorf("a client saw the fault: %+v", a)
 	}
-	told := s.log.await(t, "the version before decided it")
+	told := s.log.await(t, "the previous version routed it")
 	if told.fields["decided_by"] != before {
 		t.Errorf("the log tells %v", told.fields)
 	}

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/program"
 	"outrider/sidecar/admin"
 )
 
@@ -92,7 +93,7 @@ func TestWhatAScriptReturnsIsWhatHappens(t *testing.T) {
 	if a := w.get("/respond"); a.header.Get("X-Kind") != "teapot" {
 		t.Errorf("the script's header is missing: %v", a.header)
 	}
-	thrown := s.log.all("the routing script failed a request")
+	thrown := s.log.all("the routing script failed on a request")
 	if len(thrown) == 0 {
 		t.Fatal("nothing is logged of what failed")
 	}
@@ -124,7 +125,7 @@ func TestAListFallsBackToTheFirstClusterWithABackend(t *testing.T) {
 	if a := s.get("/"); a.body != "one-a" {
 		t.Fatalf("got %+v", a)
 	}
-	s.write(strings.Replace(s.text(), "127.0.0.1:", "127.0.0.9:", 1)) // nothing listens there
+	s.write(strings.Replace(s.text(), s.Status().Clusters[0].Backends[0].Address, program.FreeAddress(t), 1)) // nothing listens there
 	if err := s.Reload(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -135,6 +136,7 @@ func TestAListFallsBackToTheFirstClusterWithABackend(t *testing.T) {
 }
 
 func TestNothingGoesToTheDefaultCluster(t *testing.T) {
+	t.Parallel()
 	s, _ := scripted(t, `function route() {}`, "default_cluster: one\n")
 	if a := s.get("/"); a.body != "one-a" {
 		t.Errorf("got %+v", a)
@@ -158,7 +160,7 @@ func TestAFailedScriptGoesToTheClusterOfOnError(t *testing.T) {
 const stuck = `
 function route(req) {
   if (req.path !== '/stuck') return 'two';
-  new Array(900000).fill('all the same').sort();
+  new Array(1500).fill(new Array(1000).fill(0.1)).sort();
   return 'one';
 }
 `
@@ -173,7 +175,7 @@ func TestAScriptInAnUninterruptibleCallIsAnsweredToo(t *testing.T) {
 				t.Errorf("got %+v", a)
 			}
 			s.log.await(t, "cannot be interrupted")
-			told := s.log.await(t, "the routing script failed a request")
+			told := s.log.await(t, "the routing script failed on a request")
 			if cause := fmt.Sprint(told.fields["cause"]); !strings.Contains(cause, "route did not return within") {
 				t.Errorf("the answer waited for the call: %s", cause)
 			}
@@ -204,7 +206,7 @@ func TestAnEditedScriptIsActiveSoonAndNoRequestFails(t *testing.T) {
 	s.log.await(t, "script "+edited+" active in")
 
 	writeFile(t, file, "function route() {\n  return 'one' + ;\n}")
-	refused := s.log.await(t, "script refused, "+edited+" stays: route.js:2:18: SyntaxError")
+	refused := s.log.await(t, "script refused, keeping "+edited+": route.js:2:18: SyntaxError")
 	if !strings.Contains(refused.message, "return 'one' + ;") {
 		t.Errorf("the offending line is not shown: %s", refused.message)
 	}
@@ -221,6 +223,7 @@ func TestAnEditedScriptIsActiveSoonAndNoRequestFails(t *testing.T) {
 	writeFile(t, file, `function route() { return 'one'; }`)
 	eventually(t, "the next edit decides", func() bool { return s.get("/").body == "one-a" })
 	stop()
+	eventually(t, "the second edit is logged", func() bool { return len(s.log.all(" active in ")) >= 2 })
 	if n := len(s.log.all("script refused")); n != 1 {
 		t.Errorf("the broken edit was told %d times, want once", n)
 	}
@@ -230,6 +233,7 @@ func TestAnEditedScriptIsActiveSoonAndNoRequestFails(t *testing.T) {
 }
 
 func TestAnEditRightAfterTheStartIsNotMissed(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "route.js")
 	writeFile(t, file, `function route() { return 'one'; }`)
 	edit := func() error {

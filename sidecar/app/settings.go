@@ -17,10 +17,14 @@ func (a *App) proxySettings(c *config.Config, to *observers) *proxy.Settings {
 		Via:                  c.Via,
 		Limits:               proxyLimits(c, a.options.Memory),
 		Trusted:              c.TrustedProxies,
-		AlsoTrusts:           a.peerTrust(c),
+		AlsoTrusts:           a.peers.Trust(c),
 		TrustsUnix:           c.TrustUnix,
 		RefuseAmbiguousPaths: c.AmbiguousPaths == config.AmbiguousPathsRefuse,
 		OnDone:               to.callback(),
+		OnWait:               a.onWait(c),
+		CheckPaths:           checkPaths(c),
+		Capture:              to.capture(c),
+		Hide:                 a.hidesSecrets(c),
 		Steps:                to.access != nil || a.options.Tracer != nil || c.Dev,
 		ServerTiming:         c.Dev,
 		Trace:                tracing(a.options.Tracer),
@@ -76,10 +80,17 @@ func proxyLimits(c *config.Config, memory int64) proxy.Limits {
 	if buffers == 0 {
 		buffers = memory / 4
 	}
+	if c.Process != nil && memory > 0 && !c.IsSet("limits.connections") {
+		l.Connections = int(min(int64(l.Connections), memory/connectionMemory))
+	}
 	return proxy.Limits{
 		Memory:      buffers,
 		Connections: l.Connections, Head: int(l.Head), Fields: l.Fields,
-		ResponseHead: int(l.ResponseHead), ResponseFields: l.ResponseFields,
+		ResponseHead: int(l.ResponseHead), ResponseFields: l.ResponseFields, Streams: l.Streams,
 		HeadTimeout: l.HeadTimeout, ClientIdle: l.ClientIdle, HalfClose: l.HalfClose, HalfClosePause: halfClosePause, Body: c.Script.Body,
 	}
 }
+
+// connectionMemory is the memory to allow for each client connection beside an app. The kernel's part
+// counts against the container's limit, too.
+const connectionMemory = 8 << 10

@@ -6,7 +6,6 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"outrider/sidecar/cluster"
 	"outrider/sidecar/config"
 	"outrider/sidecar/credential"
 	"outrider/sidecar/telemetry"
@@ -25,43 +24,6 @@ func serverCredentials(t *config.ListenerTLS) (*credential.Reloader, error) {
 		ClientCA: t.ClientCA, Optional: t.ClientAuth == config.ClientAuthOptional,
 		Protocols: []string{"h2", "http/1.1"},
 	})
-}
-
-// clientCredentials loads the TLS settings for connections to a cluster's backends; nil for
-// cleartext.
-func clientCredentials(t *config.TLS, p cluster.Protocol) (*credential.Reloader, error) {
-	if t == nil {
-		return nil, nil
-	}
-	return credential.NewReloader(t.Credentials(alpnProtocols(p)...))
-}
-
-// alpnProtocols returns the protocols to offer by ALPN in TLS handshakes.
-func alpnProtocols(p cluster.Protocol) []string {
-	switch p {
-	case cluster.HTTP1:
-		return []string{"http/1.1"}
-	case cluster.HTTP2:
-		return []string{"h2"}
-	}
-	return []string{"h2", "http/1.1"}
-}
-
-// protocol returns the protocol for a cluster's backends.
-func protocol(c config.Cluster) cluster.Protocol {
-	switch {
-	case c.SendProxy != config.SendProxyOff:
-		return cluster.HTTP1 // a PROXY header describes one client, so its connection cannot be shared
-	case c.TLS != nil && c.TLS.Legacy:
-		return cluster.HTTP1 // HTTP/2 forbids renegotiation and old ciphers (RFC 9113, 9.2)
-	case c.Protocol == config.ProtocolH2, c.Protocol == config.ProtocolH2C:
-		return cluster.HTTP2
-	case c.Protocol == config.ProtocolAuto && c.TLS != nil:
-		return cluster.Negotiated
-	case c.Protocol == config.ProtocolAuto:
-		return cluster.ByRequest
-	}
-	return cluster.HTTP1
 }
 
 // watchCredentials applies changed certificates, keys and authorities until ctx is done.
@@ -85,16 +47,16 @@ func (a *App) lookAtCredentials() {
 		a.checkCredentials(l.credentials, logrus.Fields{"listener": l.Name})
 	}
 	changed := false
-	for name, u := range a.clusters.Load().byName {
-		if a.checkCredentials(u.credentials, logrus.Fields{"cluster": name}) {
+	for name, u := range a.clusters.Current().ByName {
+		if a.checkCredentials(u.Credentials, logrus.Fields{"cluster": name}) {
 			next := *u.Policy()
-			next.TLS = u.credentials.Current()
+			next.TLS = u.Credentials.Current()
 			u.SetPolicy(&next)
 			changed = true
 		}
 	}
 	if changed {
-		a.refreshChecks()
+		a.clusters.RefreshChecks()
 	}
 }
 
@@ -106,7 +68,7 @@ func (a *App) checkCredentials(k *credential.Reloader, whose logrus.Fields) bool
 	changed, err := k.Refresh()
 	switch {
 	case err != nil:
-		a.log.WithFields(whose).WithError(err).Error("new certificates are invalid: the old ones stay in use")
+		a.log.WithFields(whose).WithError(err).Error("the new certificates are invalid; keeping the old ones")
 	case changed:
 		a.log.WithFields(whose).WithField("not_after", firstExpiry(k).UTC().Format(time.RFC3339)).Info("new certificates are in use")
 	}
@@ -140,10 +102,10 @@ func (a *App) certificates() []telemetry.Certificate {
 			add("listener", l.Name, l.credentials, l.TLS.Certificates...)
 		}
 	}
-	cs := a.clusters.Load()
-	for _, name := range cs.names {
-		if u := cs.byName[name]; u.config.TLS != nil {
-			add("cluster", name, u.credentials, u.config.TLS.Client)
+	cs := a.clusters.Current()
+	for _, name := range cs.Names {
+		if u := cs.ByName[name]; u.Config.TLS != nil {
+			add("cluster", name, u.Credentials, u.Config.TLS.Client)
 		}
 	}
 	return all

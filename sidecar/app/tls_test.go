@@ -1,17 +1,10 @@
 package app_test
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/pem"
 	"fmt"
 	"io"
 	"log"
-	"math/big"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -20,58 +13,27 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"outrider/integration/tools/testcert"
 )
 
 // authority signs the certificates of a test.
 type authority struct {
 	t    testing.TB
-	key  *ecdsa.PrivateKey
-	cert *x509.Certificate
+	cert *testcert.Certificate
 	file string // its certificate in PEM format
 }
 
 func newAuthority(t testing.TB) *authority {
 	t.Helper()
-	a := &authority{t: t, key: newKey(t), file: filepath.Join(t.TempDir(), "ca.pem")}
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "test authority"},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, &a.key.PublicKey, a.key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if a.cert, err = x509.ParseCertificate(der); err != nil {
-		t.Fatal(err)
-	}
-	writeFile(t, a.file, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})))
+	a := &authority{t: t, cert: testcert.New(testcert.Options{Name: "authority.test"}), file: filepath.Join(t.TempDir(), "ca.pem")}
+	writeFile(t, a.file, string(a.cert.CertPEM))
 	return a
-}
-
-func newKey(t testing.TB) *ecdsa.PrivateKey {
-	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return key
 }
 
 // certificate issues a certificate for name.
 func (a *authority) certificate(name string, until time.Time) tls.Certificate {
-	a.t.Helper()
-	key := newKey(a.t)
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: name}, DNSNames: []string{name},
-		NotBefore: time.Now().Add(-2 * time.Hour), NotAfter: until,
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, &key.PublicKey, a.key)
-	if err != nil {
-		a.t.Fatal(err)
-	}
-	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
+	return testcert.New(testcert.Options{Name: name, NotAfter: until, Issuer: a.cert}).TLS
 }
 
 // secure is a TLS backend that counts handshakes and connections.
@@ -106,6 +68,7 @@ func newSecure(t testing.TB, cert tls.Certificate, settings ...func(*tls.Config)
 }
 
 func TestTLSUpstreamVerifiesTheBackend(t *testing.T) {
+	t.Parallel()
 	ours, theirs := newAuthority(t), newAuthority(t)
 	later, earlier := time.Now().Add(time.Hour), time.Now().Add(-time.Hour)
 	for name, c := range map[string]struct {
@@ -171,6 +134,7 @@ func TestChecksOverTLSDoTheHandshake(t *testing.T) {
 
 // A backend with other TLS settings is healthy: every backend of the cluster would fail.
 func TestTLSSettingsThatDoNotMatchAreReportedAndEjectNoBackend(t *testing.T) {
+	t.Parallel()
 	ours := newAuthority(t)
 	cert := ours.certificate("backend.test", time.Now().Add(time.Hour))
 	for name, c := range map[string]struct {
@@ -186,7 +150,7 @@ func TestTLSSettingsThatDoNotMatchAreReportedAndEjectNoBackend(t *testing.T) {
 			c.MinVersion, c.MaxVersion, c.CipherSuites = tls.VersionTLS10, tls.VersionTLS10, []uint16{tls.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA}
 		}, "tls.min_version", ", legacy: true"},
 	} {
-		for _, check := range []string{"{ type: off }", "{ type: tls, interval: 50ms, fall: 1 }", "{ type: http, interval: 50ms, fall: 1 }"} {
+		for _, check := range []string{"{ type: off }", "{ type: tls, interval: 50ms, timeout: 30s, fall: 1 }", "{ type: http, interval: 50ms, timeout: 30s, fall: 1 }"} {
 			t.Run(name+", check "+check, func(t *testing.T) {
 				far := newSecure(t, cert, c.backend)
 				text := "clusters:\n  web:\n    backends: [%q]\n    check: %s\n    passive: { failures: 1 }\n    tls: { server_name: backend.test, ca: %q%s }\n"
@@ -219,6 +183,7 @@ func TestTLSSettingsThatDoNotMatchAreReportedAndEjectNoBackend(t *testing.T) {
 // A reload reads the authority's file again. If the content is equal, connections stay in use;
 // with another authority they must not.
 func TestAReloadKeepsTLSConnectionsUnlessTLSChanges(t *testing.T) {
+	t.Parallel()
 	ours, theirs := newAuthority(t), newAuthority(t)
 	far := newSecure(t, ours.certificate("backend.test", time.Now().Add(time.Hour)))
 	text := "clusters:\n  web:\n    backends: [%q]\n    check: { type: off }\n    tls: { server_name: backend.test, ca: %q }\n"
@@ -242,6 +207,7 @@ func TestAReloadKeepsTLSConnectionsUnlessTLSChanges(t *testing.T) {
 }
 
 func TestBackendsThatAskForACertificateGetOne(t *testing.T) {
+	t.Parallel()
 	backends, sidecars, dir := newAuthority(t), newAuthority(t), t.TempDir()
 	cert, key := sidecars.issue(dir, "sidecar.test", time.Now().Add(time.Hour))
 	far := newSecure(t, backends.certificate("backend.test", time.Now().Add(time.Hour)), func(c *tls.Config) {
@@ -265,6 +231,7 @@ func TestBackendsThatAskForACertificateGetOne(t *testing.T) {
 
 // Changed files apply without a reload, and connections made with the old ones are not reused.
 func TestAnAuthorityIsSwappedWithoutARestart(t *testing.T) {
+	t.Parallel()
 	ours, theirs := newAuthority(t), newAuthority(t)
 	far := newSecure(t, ours.certificate("backend.test", time.Now().Add(time.Hour)))
 	pinned := filepath.Join(t.TempDir(), "pinned.pem")

@@ -217,6 +217,7 @@ func TestRequestsThatAreNotSampledStillHaveATraceID(t *testing.T) {
 }
 
 func TestTraceHeadersPassThroughWithoutTracing(t *testing.T) {
+	t.Parallel()
 	far := newBackend(t, "far")
 	seen := make(chan http.Header, 1)
 	far.does(func(_ http.ResponseWriter, r *http.Request) { seen <- r.Header })
@@ -245,7 +246,7 @@ func TestAMissingCollectorDelaysNoRequest(t *testing.T) {
 	s.end()
 	flush()
 	if told.Load() == 0 {
-		t.Error("nobody is told that spans are lost")
+		t.Error("nobody is told that spans were dropped")
 	}
 }
 

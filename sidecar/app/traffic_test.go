@@ -9,6 +9,7 @@ import (
 )
 
 func TestTheTapShowsTheRequestsThatHaveEnded(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	one[0].does(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/bad") {
@@ -50,29 +51,33 @@ func TestTheTapShowsTheRequestsThatHaveEnded(t *testing.T) {
 func TestTheTapShowsTheLastOfTooMany(t *testing.T) {
 	s := start(t, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), seldom)+"admin: { listen: '127.0.0.1:0' }\n")
 	s.awaitReady()
-	for range 203 {
-		s.ask("/one/")
+	// Another process may still send requests to this port, which it has used before. They are recorded too.
+	own := &admin.Filter{Path: "/one/" + t.Name()}
+	for i := range 203 {
+		if a := s.ask(own.Path); a.status != http.StatusOK {
+			t.Fatalf("request %d: %+v", i, a)
+		}
 	}
-	eventually(t, "the last to be accounted for", func() bool { return s.Tap(0, &admin.Filter{}).Missed == 3 }) // the client may have its response earlier
-	got := s.Tap(0, &admin.Filter{})
-	if len(got.Requests) != 200 || got.Missed != 3 || got.Requests[199].Serial != got.Last {
-		t.Errorf("it shows %d, missed %d, up to %d", len(got.Requests), got.Missed, got.Last)
+	s.awaitIdle()
+	got := s.Tap(0, own)
+	if len(got.Requests) != 200 || got.Missed != 3 || got.Requests[199].Serial > got.Last {
+		t.Errorf("it shows %d, missed %d, up to %d; failed: %+v", len(got.Requests), got.Missed, got.Last, s.Tap(0, &admin.Filter{Status: "failed"}).Requests)
 	}
 }
 
 func TestTheTapIsOffWhereNothingIsRecorded(t *testing.T) {
+	t.Parallel()
 	s := start(t, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), seldom)+"script: { record: 0 }\nadmin: { listen: '127.0.0.1:0' }\n")
 	s.awaitReady()
 	s.ask("/one/")
 	if got := s.Tap(0, &admin.Filter{}); !got.Off || len(got.Requests) != 0 {
 		t.Errorf("it shows %+v", got)
 	}
-	if got := s.Traffic(0).Backends; len(got) != 0 {
-		t.Errorf("and of the backends' times %+v", got)
-	}
+	eventually(t, "response times, which do not depend on the record", func() bool { return len(s.Traffic(0).Backends) == 1 })
 }
 
 func TestTrafficIsCountedPerSecondAndPerBackend(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	s := start(t, twoClusters(one, newBackends(t, "two-a"), seldom)+"admin: { listen: '127.0.0.1:0' }\n") // and no status listener
 	s.awaitReady()

@@ -9,6 +9,7 @@ import (
 )
 
 func TestPathsUnderOneGoToClusterOneAndEverythingElseToTwo(t *testing.T) {
+	t.Parallel()
 	one, two := newBackends(t, "one-a", "one-b"), newBackends(t, "two-a", "two-b")
 	s := start(t, twoClusters(one, two, quick))
 	s.awaitReady()
@@ -72,6 +73,7 @@ func load(t *testing.T, s *sidecar, path string, sent *atomic.Int64) (stop func(
 }
 
 func TestAClusterWithoutBackendsAnswers503AndRecovers(t *testing.T) {
+	t.Parallel()
 	one, two := newBackends(t, "one-a", "one-b"), newBackends(t, "two-a")
 	s := start(t, twoClusters(one, two, quick))
 	s.awaitReady()
@@ -97,6 +99,7 @@ func TestAClusterWithoutBackendsAnswers503AndRecovers(t *testing.T) {
 }
 
 func TestOnAllDownTrySendsRequestsToBackendsThatAreDown(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: http, path: /, status: 204, interval: 50ms }\n    on_all_down: try\n", list(one...)))
 	s.awaitState(one[0], "down")

@@ -36,6 +36,7 @@ func newForwardedTeller(t *testing.T) *backend {
 }
 
 func TestAClientOnAUnixSocketHasNoAddressToForward(t *testing.T) {
+	t.Parallel()
 	for trusted, want := range map[string]string{
 		"[]":             `[] []`,
 		"[unix]":         `["192.0.2.1, 192.0.2.2"] ["for=192.0.2.1"]`,
@@ -78,6 +79,7 @@ func TestAUnixSocketTakesTheClientFromThePROXYHeader(t *testing.T) {
 }
 
 func TestAReloadAddsAndRemovesListenersOnUnixSockets(t *testing.T) {
+	t.Parallel()
 	b := newBackend(t, "one-a")
 	dir := t.TempDir()
 	first, second := filepath.Join(dir, "first:80"), filepath.Join(dir, "second")
@@ -139,6 +141,7 @@ func TestPeersDoNotLearnTheAddressOfAUnixSocket(t *testing.T) {
 }
 
 func TestAnInheritedUnixSocketStaysOpen(t *testing.T) {
+	t.Parallel()
 	path := filepath.Join(t.TempDir(), "o.sock")
 	ln, err := net.ListenUnix("unix", &net.UnixAddr{Name: path, Net: "unix"})
 	if err != nil {

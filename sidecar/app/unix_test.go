@@ -22,6 +22,7 @@ func newUnixApp(t *testing.T, path string) {
 }
 
 func TestABackendOnAUnixSocketIsCheckedAndServesRequests(t *testing.T) {
+	t.Parallel()
 	for _, check := range []string{"tcp", "http"} {
 		t.Run(check, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "app.sock")

@@ -62,7 +62,7 @@ func (t target) ask(ctx context.Context, query func(context.Context, *admin.Clie
 	return err
 }
 
-var errAdminOff = errors.New("the sidecar cannot be asked: admin.listen is off")
+var errAdminOff = errors.New("cannot contact the sidecar: admin.listen is off")
 
 // target finds the running sidecar.
 func (s *source) target() (target, error) {
@@ -104,18 +104,21 @@ func parseAdminAddress(text string) (string, error) {
 func (s *source) askOnce(cmd *cobra.Command, query func(context.Context, *admin.Client) error) error {
 	err := s.ask(cmd.Context(), query)
 	if err == nil {
-		s.reportProblems(cmd.ErrOrStderr())
+		s.reportProblems(cmd.Context(), cmd.ErrOrStderr())
 	}
 	return err
 }
 
 // reportProblems prints the errors in the configuration, if there is one. The running sidecar
 // is not affected by them before it restarts.
-func (s *source) reportProblems(out io.Writer) {
+func (s *source) reportProblems(ctx context.Context, out io.Writer) {
 	files := s.given()
 	files.Flags = nil
 	if s.admin != "" || !config.FindAdmin(files).Found {
 		return
+	}
+	if s.adopt(ctx); config.FindAdmin(files).File == "" {
+		s.adoptFrom(s.runningConfig(ctx))
 	}
 	if _, err := s.load(); err != nil {
 		fmt.Fprintf(out, "\nnote: the files have errors; the running sidecar keeps its last valid configuration:\n%v\n", err)
@@ -176,7 +179,7 @@ func listSidecars(all []runningSidecar) string {
 	var text strings.Builder
 	for i, r := range all {
 		if i == 0 {
-			text.WriteString("\nthese sidecars run here:")
+			text.WriteString("\nsidecars running on this host:")
 		}
 		fmt.Fprintf(&text, "\n  --admin %s  %s", r.address, r.name)
 		if r.file != "" {

@@ -26,19 +26,25 @@ import (
 const notFoundCode = 127
 
 // Run runs one command and returns the exit code: 0, or 1 if the command failed. `run` with an app
-// that has ended by itself returns the app's exit code.
+// returns the app's exit code.
 func Run(args []string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the program at once
 	err := execute(ctx, args)
-	if ended, ok := errors.AsType[*app.ExitError](err); ok {
-		return ended.Code // it is in the log
+	if _, logged := errors.AsType[*app.ExitError](err); err != nil && !logged {
+		printError(err)
 	}
+	return exitCode(err)
+}
+
+func exitCode(err error) int {
 	if err == nil {
 		return 0
 	}
-	printError(err)
+	if ended, ok := errors.AsType[*app.ExitError](err); ok {
+		return ended.Code
+	}
 	if _, ok := errors.AsType[*process.NotFoundError](err); ok {
 		return notFoundCode
 	}
@@ -134,11 +140,14 @@ func fileHint(cmd *cobra.Command, argument string) string {
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "outrider",
-		Short: "A sidecar proxy that asks your JavaScript where each request goes",
+		Short: "A sidecar proxy that routes requests with your JavaScript",
 		Long: `Outrider runs next to an app. It proxies HTTP to clusters of backends, checks
-their health, and asks your routing script to which cluster a request belongs.
+their health, and runs your routing script to pick a cluster for each request.
 
-Begin with:  outrider demo`,
+To get started, run: outrider demo
+
+The manual begins at docs/README.md, in the source and in share/doc/outrider of an
+installation, such as /usr/share/doc/outrider.`,
 		Version:       versionLine(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -151,7 +160,7 @@ Begin with:  outrider demo`,
 		runCommand(), demoCommand(), holdCommand(),
 		validateCommand(), testCommand(), explainCommand(), replayCommand(),
 		statusCommand(), dashboardCommand(), peersCommand(), healthCommand(), healthcheckCommand(), doctorCommand(),
-		overrideCommand(), overridesCommand(), requestsCommand(), tokenCommand(),
+		overrideCommand(), overridesCommand(), requestsCommand(), rewindCommand(), tokenCommand(),
 		reloadCommand(), rollbackCommand(), drainCommand(), undrainCommand(),
 		initCommand(), copyCommand(), keygenCommand(), typesCommand(), schemaCommand(), manCommand(), versionCommand(),
 	)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -13,14 +12,15 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/goccy/go-yaml"
 	"github.com/google/jsonschema-go/jsonschema"
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
 )
 
 func TestMain(m *testing.M) {
@@ -47,55 +47,29 @@ func TestCommands(t *testing.T) {
 }
 
 // patience bounds the wait for an expected event.
-const patience = 20 * time.Second
+const patience = poll.Timeout
 
 func eventually(ts *testscript.TestScript, what string, holds func() bool) {
-	deadline := time.NewTimer(patience)
-	defer deadline.Stop()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for !holds() {
-		select {
-		case <-tick.C:
-		case <-deadline.C:
-			ts.Fatalf("not within %v: %s", patience, what)
-		}
+	if !poll.Within(patience, holds) {
+		ts.Fatalf("not within %v: %s", patience, what)
 	}
 }
 
-// ports NAME...: sets each variable to a free port, below the range from which the system
-// assigns ports.
+// ports NAME...: sets each variable to a free port.
 func ports(ts *testscript.TestScript, _ bool, names []string) {
 	for _, name := range names {
-		eventually(ts, "a free port", func() bool {
-			port := strconv.Itoa(20_000 + rand.IntN(10_000))
-			if _, taken := usedPorts.LoadOrStore(port, true); taken {
-				return false
-			}
-			ln, err := net.Listen("tcp", ":"+port)
-			if err != nil {
-				return false
-			}
-			ts.Setenv(name, port)
-			return ln.Close() == nil
-		})
+		address, release, err := program.Reserve()
+		ts.Check(err)
+		ts.Defer(release)
+		ts.Setenv(name, strconv.Itoa(int(address.Port())))
 	}
 }
-
-// usedPorts are the ports of all scripts, which run in parallel.
-var usedPorts sync.Map
 
 // backend PORT TEXT: answers every request with the text until the script ends.
 func backend(ts *testscript.TestScript, _ bool, args []string) {
 	port, text := args[0], args[1]
-	var ln net.Listener
-	// A program that another script starts has a copy of all descriptors for a moment, such as the one
-	// by which `ports` has found this port.
-	eventually(ts, "port "+port, func() (free bool) {
-		var err error
-		ln, err = net.Listen("tcp", "127.0.0.1:"+port)
-		return err == nil
-	})
+	ln, err := net.Listen("tcp", "127.0.0.1:"+port)
+	ts.Check(err)
 	server := &http.Server{ReadHeaderTimeout: patience, Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, text)
 	})}

@@ -71,7 +71,7 @@ func writeOverride(ctx context.Context, out io.Writer, a composeOptions) error {
 	form, writeFile := "beside", func() (*compose.Override, error) { return compose.Make(file, text, targets, o) }
 	if len(a.command) > 0 {
 		if len(targets) > 1 {
-			return errors.New("a command belongs to one service; write a second override file for the other (--output)")
+			return errors.New("a command can apply to only one service; write a second override file for the other (--output)")
 		}
 		form, writeFile = "inside", func() (*compose.Override, error) { return compose.Inside(file, text, targets[0], o) }
 	}
@@ -120,7 +120,7 @@ func (a composeOptions) composeFile() (string, error) {
 			return name, nil
 		}
 	}
-	return "", fmt.Errorf("there is no compose file here (%s): name it with -f", strings.Join(composeFiles(), ", "))
+	return "", fmt.Errorf("no compose file found (%s); specify one with -f", strings.Join(composeFiles(), ", "))
 }
 
 // overrideOf returns the name of the override file that belongs to a compose file.
@@ -146,9 +146,9 @@ func (a composeOptions) checkOutput(output string) error {
 		case err != nil:
 			return err
 		case path == output:
-			return fmt.Errorf("%s exists already: --force overwrites it, --output FILE writes another file, to be given to compose with -f", path)
+			return fmt.Errorf("%s already exists; overwrite it with --force, or write another file with --output FILE and pass it to compose with -f", path)
 		default:
-			return fmt.Errorf("%s exists already, and compose reads only one such file: --output FILE writes another, to be given to compose with -f", path)
+			return fmt.Errorf("%s already exists, and compose reads only one override file; write another with --output FILE and pass it to compose with -f", path)
 		}
 	}
 	return nil
@@ -218,7 +218,7 @@ func (a composeOptions) printNextSteps(out io.Writer, command, file, output stri
 	fmt.Fprintf(out, "  %s up -d\nthen:\n", attached)
 	for i, t := range targets {
 		if override.URLs[i] != "" {
-			fmt.Fprintf(out, "  curl %s/      leads through the sidecar to %s\n", override.URLs[i], t.Service)
+			fmt.Fprintf(out, "  curl %s/      goes through the sidecar to %s\n", override.URLs[i], t.Service)
 		}
 		container, program := t.Sidecar(), "/outrider"
 		if len(a.command) > 0 {

@@ -12,10 +12,10 @@ import (
 func copyCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "copy FOLDER",
-		Short: "Copy this program into a folder, for the container of an app",
-		Long: `Copy this program to FOLDER/outrider. The image of Outrider has no shell and no cp:
-with this command, a container of it can put the program into a volume that the
-container of an app shares, which then runs ` + "`/FOLDER/outrider run -- COMMAND`" + `.`,
+		Short: "Copy this binary to a directory, for use in an app's container",
+		Long: `Copy this binary to FOLDER/outrider. The Outrider image has no shell and no cp, so
+use this command to put the binary in a volume shared with the app's container,
+which then runs ` + "`/FOLDER/outrider run -- COMMAND`" + `.`,
 		Example: "  outrider copy /shared",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -34,22 +34,23 @@ It finds:
   peers whose port refuses TCP or UDP
 
 It sends each backend one HEAD request, and waits for as long as the sidecar would keep
-an idle connection. A running sidecar is asked whether UDP to its peers is dropped, and,
-if there is no configuration file, for the flags that it was started with.
+an idle connection. A running sidecar is asked whether UDP to its peers is dropped, and
+for the flags and the app that it was started with.
 
-Exit code 1 if a problem was found. A note may be intended.`,
+Exit code 1 if a problem was found. Notes describe things that may be intentional.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			from.adopt(cmd.Context())
 			c, places, err := config.LoadPlaces(from.given())
-			if err != nil && config.FindAdmin(from.given()).File == "" && from.adoptFlags(cmd.Context()) {
+			if err != nil && config.FindAdmin(from.given()).File == "" && from.adoptFrom(from.runningConfig(cmd.Context())) != nil {
 				c, places, err = config.LoadPlaces(from.given())
 			}
 			if err != nil {
 				return fmt.Errorf("the configuration is not usable:\n%w", err)
 			}
-			p := doctor.Checkup{Config: c, Places: places, MaxWait: patience, Running: isRunning(cmd.Context(), c)}
+			p := doctor.Checkup{Config: c, Places: places, MaxWait: patience, Running: from.isRunning(cmd.Context(), c)}
 			if p.Running && c.Gossip != nil {
-				if p.OnlyTCP, err = from.onlyTCP(cmd.Context()); err != nil {
+				if err := from.askAboutPings(cmd.Context(), &p); err != nil {
 					fmt.Fprintf(cmd.OutOrStdout(), "note: the running sidecar could not be asked whether UDP reaches its peers: %v\n", err)
 				}
 			}
@@ -61,48 +62,25 @@ Exit code 1 if a problem was found. A note may be intended.`,
 	return cmd
 }
 
-// adoptFlags takes the flags that were not given from the running sidecar. It reports whether that
-// has any.
-func (s *source) adoptFlags(ctx context.Context) (adopted bool) {
-	var running admin.ConfigText
-	if s.ask(ctx, func(ctx context.Context, sidecar *admin.Client) (err error) {
-		running, err = sidecar.Config(ctx)
-		return err
-	}) != nil {
-		return false
+// isRunning reports whether a sidecar answers at the configured status.listen, or without one, at
+// its admin listener.
+func (s *source) isRunning(ctx context.Context, c *config.Config) bool {
+	if c.Status.Listen == "" {
+		return s.runningConfig(ctx).Settings != nil
 	}
-	for _, setting := range running.Settings {
-		key := setting.Key
-		if key == "app.address" { // of an app that the sidecar runs
-			key = "app"
-		} else if !strings.HasPrefix(setting.Place, "--") {
-			continue
-		}
-		for flag, value := range s.flags {
-			if keyOf(flag) == key && *value == "" {
-				*value, adopted = setting.Value, true
-			}
-		}
-	}
-	return adopted
-}
-
-// isRunning reports whether a sidecar answers at the configured status.listen.
-func isRunning(ctx context.Context, c *config.Config) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	err := checkReady(ctx, c.Status.Listen)
 	return err == nil || errors.Is(err, errNotReady)
 }
 
-// onlyTCP asks the running sidecar how many pings were answered over TCP only.
-func (s *source) onlyTCP(ctx context.Context) (pings uint64, err error) {
-	err = s.ask(ctx, func(ctx context.Context, running *admin.Client) error {
+// askAboutPings asks the running sidecar what became of its pings to peers.
+func (s *source) askAboutPings(ctx context.Context, p *doctor.Checkup) error {
+	return s.ask(ctx, func(ctx context.Context, running *admin.Client) error {
 		peers, err := running.Peers(ctx)
-		pings = peers.OnlyTCP
+		p.OnlyTCP, p.Unreached = peers.OnlyTCP, peers.Unreached
 		return err
 	})
-	return pings, err
 }
 
 func printFindings(out io.Writer, findings []doctor.Finding) error {
@@ -123,10 +101,10 @@ func printFindings(out io.Writer, findings []doctor.Finding) error {
 	}
 	switch wrong {
 	case 0:
-		fmt.Fprintln(out, "nothing wrong was found")
+		fmt.Fprintln(out, "no problems found")
 		return nil
 	case 1:
-		return errors.New("1 thing is wrong")
+		return errors.New("1 problem found")
 	}
-	return fmt.Errorf("%d things are wrong", wrong)
+	return fmt.Errorf("%d problems found", wrong)
 }

@@ -15,11 +15,11 @@ func drainCommand() *cobra.Command {
 	var wait time.Duration
 	cmd := &cobra.Command{
 		Use:   "drain",
-		Short: "Ask the peers to send no new requests to this sidecar's app",
+		Short: "Ask the peers to stop sending new requests to this sidecar's app",
 		Long: `The peers stop sending new requests to the app's address within a moment, unless no
-other backend is left. ` + "`outrider undrain`" + ` ends the drain; so does the end of the
-sidecar. With --wait the command returns that much later, so that requests in
-progress can finish before the app is stopped.`,
+other backend is left. ` + "`outrider undrain`" + ` ends the drain, and so does stopping
+the sidecar. With --wait, the command waits that long before it returns, so that
+requests in progress can finish before the app is stopped.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return from.askOnce(cmd, func(ctx context.Context, running *admin.Client) error {
@@ -27,7 +27,7 @@ progress can finish before the app is stopped.`,
 				if err != nil {
 					return err
 				}
-				fmt.Fprintf(cmd.OutOrStdout(), "draining: %d peers were told\n", s.Peers)
+				fmt.Fprintf(cmd.OutOrStdout(), "draining: %d peers notified\n", s.Peers)
 				return pause(cmd.Context(), wait)
 			})
 		},
@@ -59,7 +59,7 @@ func undrainCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				fmt.Fprintf(cmd.OutOrStdout(), "no longer draining: %d peers were told\n", s.Peers)
+				fmt.Fprintf(cmd.OutOrStdout(), "no longer draining: %d peers notified\n", s.Peers)
 				return nil
 			})
 		},

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,17 +34,19 @@ func explainCommand() *cobra.Command {
 	var x explain
 	cmd := &cobra.Command{
 		Use:   "explain [METHOD] URL | REQUEST-ID",
-		Short: "Explain what would happen to a request, or what has happened",
+		Short: "Explain what would happen to a request, or what happened to one",
 		Long: `With a URL (a path, or absolute) and its method (default GET), ask the running sidecar what would
 happen to such a request now: the script's decision, the line that made it and what
 the script read for it, and each backend of the cluster with its state and the
-reason. No request is sent. If no sidecar runs, or with --offline, the files are
+reason. No request is sent. If no sidecar is running, or with --offline, the files are
 used; every backend counts as usable then, unless --down names it.
 
 With the id of a past request (X-Request-Id; the access log has it), show what
 happened to it: the decision, what the script read for it, each attempt on a
-backend, and the state of the backends at that time. The sidecar keeps the last
-script.record requests, with hashes in place of credentials.`,
+backend, and the state of the backends at that time. If several requests have that
+id, because an app passes it on, each is shown. The sidecar keeps the last
+script.record requests, with hashes in place of credentials; successful health
+checks do not count toward that limit.`,
 		Example: `  outrider explain /one/x
   outrider explain POST https://shop.example/cart -H 'X-Beta: 1' --down canary --down one/10.0.0.7:80
   outrider explain 5f3a91c0d2b47e68`,
@@ -53,11 +56,11 @@ script.record requests, with hashes in place of credentials.`,
 	x.from.registerWithAdmin(cmd)
 	cmd.Flags().StringArrayVarP(&x.headers, "header", "H", nil, "a request header, 'Name: value'; may be repeated")
 	cmd.Flags().StringVarP(&x.q.Spec.Body, "data", "d", "", "the request body, for scripts that read req.json or req.form")
-	cmd.Flags().StringArrayVar(&x.replies, "ask", nil, "what a cluster responds to ctx.ask, since nothing is sent: auth=403, or 'auth={\"status\":200,\"json\":{...}}' (default 200); may be repeated")
+	cmd.Flags().StringArrayVar(&x.replies, "ask", nil, "the response of a cluster to ctx.ask, since nothing is sent: auth=403, or 'auth={\"status\":200,\"json\":{...}}' (default 200); may be repeated")
 	cmd.Flags().StringArrayVar(&x.q.Down, "down", nil, "a cluster that is down, or one backend, cluster/host:port; may be repeated; implies --offline")
 	cmd.Flags().StringVar(&x.q.Spec.IP, "ip", "", "the client's address (default 127.0.0.1)")
-	cmd.Flags().StringVar(&x.q.Spec.Listener, "listener", "", "the listener that receives the request (default: the first that asks the script)")
-	cmd.Flags().BoolVar(&x.offline, "offline", false, "use the files even if a sidecar runs")
+	cmd.Flags().StringVar(&x.q.Spec.Listener, "listener", "", "the listener that receives the request (default: the first that uses the script)")
+	cmd.Flags().BoolVar(&x.offline, "offline", false, "use the files even if a sidecar is running")
 	cmd.Flags().BoolVar(&x.asJSON, "json", false, "print JSON")
 	return cmd
 }
@@ -76,10 +79,10 @@ func (x *explain) run(cmd *cobra.Command, args []string) error {
 	case x.asJSON:
 		err = printJSON(cmd.OutOrStdout(), e)
 	default:
-		err = printExplanation(cmd.OutOrStdout(), e)
+		err = printExplanations(cmd.OutOrStdout(), e)
 	}
 	if x.asked {
-		x.from.reportProblems(cmd.ErrOrStderr())
+		x.from.reportProblems(cmd.Context(), cmd.ErrOrStderr())
 	}
 	return err
 }
@@ -97,6 +100,7 @@ func (x *explain) explanation(cmd *cobra.Command, args []string) (*admin.Explana
 	}
 	x.q.Spec.Line = args[0] + " " + args[1]
 	if x.offline || x.q.Down != nil {
+		x.from.adopt(cmd.Context())
 		return x.explainFiles()
 	}
 	e, asked := x.askRunning(cmd, args)
@@ -104,9 +108,9 @@ func (x *explain) explanation(cmd *cobra.Command, args []string) (*admin.Explana
 		return e, asked
 	}
 	if e, err = x.explainFiles(); err != nil {
-		return nil, fmt.Errorf("%w\n(the running sidecar could not be asked instead: %w)", err, asked)
+		return nil, fmt.Errorf("%w\n(contacting the running sidecar failed too: %w)", err, asked)
 	}
-	e.Asked += "; no sidecar runs with them"
+	e.Asked += "; no sidecar is running with them"
 	return e, nil
 }
 
@@ -163,7 +167,7 @@ func parseHeaders(lines []string) ([]cases.Header, error) {
 	for _, line := range lines {
 		name, value, ok := strings.Cut(line, ":")
 		if !ok {
-			return nil, fmt.Errorf("%q is not a header; write it as 'Name: value'", line)
+			return nil, fmt.Errorf("%q is not a header; use 'Name: value'", line)
 		}
 		fields = append(fields, cases.Header{Name: name, Value: strings.TrimSpace(value)})
 	}
@@ -176,11 +180,32 @@ func splitReplies(arguments []string) (map[string]string, error) {
 	for _, argument := range arguments {
 		cluster, reply, ok := strings.Cut(argument, "=")
 		if !ok {
-			return nil, fmt.Errorf("--ask %q names no response; write it as CLUSTER=STATUS, such as auth=403", argument)
+			return nil, fmt.Errorf("--ask %q has no response; use CLUSTER=STATUS, such as auth=403", argument)
 		}
 		replies[cluster] = reply
 	}
 	return replies, nil
+}
+
+// printExplanations prints e and the further requests with its id, in the order in which they began.
+func printExplanations(out io.Writer, e *admin.Explanation) error {
+	if len(e.Further) == 0 {
+		return printExplanation(out, e)
+	}
+	all := append(slices.Clone(e.Further), *e)
+	slices.SortStableFunc(all, func(a, b admin.Explanation) int { return a.At.Compare(b.At) })
+	fmt.Fprintf(out, "%d requests have the id %s", len(all)+e.Omitted, terminal.Printable(e.ID))
+	if e.Omitted > 0 {
+		fmt.Fprintf(out, "; these are the last %d", len(all))
+	}
+	fmt.Fprintln(out)
+	for i := range all {
+		fmt.Fprintln(out)
+		if err := printExplanation(out, &all[i]); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func printExplanation(out io.Writer, e *admin.Explanation) error {
@@ -200,7 +225,7 @@ func printExplanation(out io.Writer, e *admin.Explanation) error {
 	if e.Then != "" {
 		line("then", "%s", e.Then)
 	}
-	if e.Respond != nil && e.Exchange == nil {
+	if e.Respond != nil && (e.Exchange == nil || e.Respond.Body != "" || e.Respond.Headers != nil) {
 		for _, h := range e.Respond.Headers {
 			line("", "%s: %s", h[0], h[1])
 		}
@@ -224,14 +249,11 @@ func printDecision(line func(name, format string, args ...any), e *admin.Explana
 		line("script", "%s, version %s", e.Script, e.Version)
 	}
 	line("outcome", "%s", e.Outcome)
-	for _, p := range [][2]string{{"error", e.Error}, {"cluster", e.Cluster}, {"rule", e.Rule}, {"on", e.On}, {"override", e.Override}, {"at", e.Place}} {
-		if p[1] != "" {
-			line(p[0], "%s", p[1])
-		}
-	}
+	printSet(line, [][2]string{{"error", e.Error}, {"cluster", e.Cluster}, {"rule", e.Rule}, {"on", e.On}, {"override", e.Override}, {"at", e.Place}})
 	if e.Forward != nil {
 		printForward(line, e.Forward)
 	}
+	printSet(line, e.Other)
 	for _, said := range e.Console {
 		line("console", "%s", said)
 	}
@@ -298,20 +320,15 @@ func printForward(line func(name, format string, args ...any), f *admin.Forward)
 			}
 		}
 	}
-	if f.Path != "" {
-		line("path", "%s", f.Path)
-	}
-	if f.Timeout != "" {
-		line("timeout", "%s", f.Timeout)
-	}
-	if f.Fault != "" {
-		line("fault", "%s", f.Fault)
-	}
-	if f.Mirror != "" {
-		line("mirror", "%s", f.Mirror)
-	}
-	if f.Limit != "" {
-		line("limit", "%s", f.Limit)
+	printSet(line, [][2]string{{"path", f.Path}, {"hashKey", f.HashKey}, {"timeout", f.Timeout}, {"fault", f.Fault}, {"mirror", f.Mirror}, {"limit", f.Limit}})
+}
+
+// printSet prints the names and values whose value is not empty.
+func printSet(line func(name, format string, args ...any), pairs [][2]string) {
+	for _, p := range pairs {
+		if p[1] != "" {
+			line(p[0], "%s", p[1])
+		}
 	}
 }
 

@@ -21,7 +21,7 @@ const pollInterval = 2 * time.Second
 func followFiles(ctx context.Context, from *source, a *app.App, log logrus.FieldLogger) {
 	w, err := watch.New()
 	if err != nil {
-		log.WithError(err).Warn("the system does not report file changes: a changed configuration is noticed up to two seconds later")
+		log.WithError(err).Warn("file system notifications are unavailable; configuration changes may take up to two seconds to be noticed")
 	}
 	defer w.Close()
 	var contents watch.Contents

@@ -31,12 +31,16 @@ func printHealth(out io.Writer, s admin.HealthStatus, colours palette) error {
 		counts.add(b.Cluster, b.Name)
 	}
 	for _, b := range s.Backends {
-		cells := []string{b.Cluster, counts.label(b.Cluster, b.Name, b.Address), b.State, ownState(b.Own)}
+		state := shownState(b.Cluster, b.State, s.App)
+		cells := []string{b.Cluster, counts.label(b.Cluster, b.Name, b.Address), state, ownState(b.Own)}
+		if state != b.State {
+			cells[3], b.Why = "-", "not checked: the app is not running"
+		}
 		for _, peer := range s.Peers {
 			cells = append(cells, peerClaim(b, peer))
 		}
 		t.row(append(cells, b.Why)...)
-		t.paintLast(2, func(text string) string { return colours.state(text, b.State) })
+		t.paintLast(2, func(text string) string { return colours.state(text, state) })
 		for i, cell := range cells[3:] {
 			t.paintLast(3+i, func(text string) string { return colours.state(text, cell) })
 		}
@@ -45,7 +49,7 @@ func printHealth(out io.Writer, s admin.HealthStatus, colours palette) error {
 		return err
 	}
 	if s.Silence != "" {
-		_, err := fmt.Fprintf(out, "%s shares no health with its peers: %s\n", s.Self, s.Silence)
+		_, err := fmt.Fprintf(out, "%s is not sharing health with its peers: %s\n", s.Self, s.Silence)
 		return err
 	}
 	return nil

@@ -22,11 +22,11 @@ func healthcheckCommand() *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:   "healthcheck",
-		Short: "Ask the sidecar on this machine whether it is ready",
-		Long: `Ask the sidecar that runs here with the same configuration whether it is ready:
+		Short: "Check whether the local sidecar is ready",
+		Long: `Check whether the local sidecar that uses this configuration is ready:
 exit code 0 if it is, 1 otherwise. Meant for the HEALTHCHECK of an image that has
-no shell. It asks the status listener (status.listen) and ignores other errors in
-the configuration: the sidecar may be healthy although its files were broken later.
+no shell. It queries the status listener (status.listen) and ignores other errors in
+the configuration, because the files may have been broken after the sidecar started.
 A sidecar that has lost its network (see outrider doctor) is not healthy.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -56,7 +56,7 @@ var errNotReady = errors.New("not ready")
 
 func checkReady(ctx context.Context, listen string) error {
 	if listen == "" {
-		return fmt.Errorf("the sidecar cannot be asked: status.listen is off")
+		return fmt.Errorf("cannot contact the sidecar: status.listen is off")
 	}
 	address, err := onThisMachine(listen)
 	if err != nil {
@@ -69,9 +69,9 @@ func checkReady(ctx context.Context, listen string) error {
 	response, err := new(http.Transport).RoundTrip(request) // ignores HTTP_PROXY
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return fmt.Errorf("nothing listens on %s: is outrider running, and is status.listen the same in this configuration?", address)
+		return fmt.Errorf("nothing is listening on %s: is outrider running, and is status.listen the same in this configuration?", address)
 	case err != nil:
-		return fmt.Errorf("the sidecar does not answer on %s: %w", address, err)
+		return fmt.Errorf("the sidecar is not responding on %s: %w", address, err)
 	}
 	defer func() { _ = response.Body.Close() }()
 	body, _ := io.ReadAll(io.LimitReader(response.Body, 4096))

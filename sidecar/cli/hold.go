@@ -14,9 +14,9 @@ func holdCommand() *cobra.Command {
 		Short: "Own the network that app and sidecar share, and do nothing else",
 		Long: `Wait for SIGTERM or Ctrl-C, then exit with 0 at once. When the container that owns
 a shared network restarts, the containers that joined it lose their network for
-good. So let a container own it that never has to restart: app and sidecar join it
+good. Give the network to a container that never restarts: app and sidecar join it
 (in compose: network_mode: "service:NAME"), and each can be restarted alone. As
-process 1 of a container it also reaps orphaned processes.`,
+PID 1 of a container it also reaps orphaned processes.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			fmt.Fprintln(cmd.OutOrStdout(), "holding until SIGTERM")

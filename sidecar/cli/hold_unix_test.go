@@ -10,7 +10,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
-	"time"
+
+	"outrider/integration/tools/poll"
 )
 
 func TestHoldExitsWithZeroOnSignals(t *testing.T) {
@@ -69,14 +70,6 @@ func TestHoldReapsOrphans(t *testing.T) {
 	if line, err := output.ReadString('\n'); err != nil {
 		t.Fatalf("it says %q, %v", line, err)
 	}
-	_, _ = theirs.Close(), ours.Close() // the child ends
-	deadline := time.Now().Add(patience)
-	look := time.NewTicker(time.Millisecond)
-	defer look.Stop()
-	for syscall.Kill(child, 0) == nil { // a zombie can still be found
-		if time.Now().After(deadline) {
-			t.Fatal("the child that ended is still there")
-		}
-		<-look.C
-	}
+	_, _ = theirs.Close(), ours.Close()                                                        // the child ends
+	poll.Until(t, "the child is reaped", func() bool { return syscall.Kill(child, 0) != nil }) // a zombie can still be found
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bytes"
 	"embed"
 	"errors"
 	"fmt"
@@ -21,10 +20,10 @@ func initCommand() *cobra.Command {
 	var a composeOptions
 	cmd := &cobra.Command{
 		Use:   "init [FOLDER] | init --compose SERVICE:PORT [-- COMMAND...]",
-		Short: "Write a configuration and a routing script to start from",
-		Long: `Write outrider.yaml with every key and its default, and scripts/ with a routing
-script, its tests, the types for editors, and a guide. Files that exist are left as
-they are, unless --force is given.
+		Short: "Write a starter configuration and routing script",
+		Long: `Write a short outrider.yaml, outrider.example.yaml with every key and its default,
+and scripts/ with a routing script, its tests, the types for editors, and a guide.
+Existing files are not changed unless --force is given.
 
 With --compose, add a sidecar to a service of your compose file instead: write an
 override file, which compose reads automatically, and a folder outrider/SERVICE with
@@ -44,7 +43,7 @@ the port in the variable PORT.`,
 				a.command, args = args[dash:], args[:dash]
 			}
 			if len(args) > 1 {
-				return fmt.Errorf("%q: one folder is enough", args[1])
+				return fmt.Errorf("%q: only one folder can be given", args[1])
 			}
 			if len(a.targets) > 0 {
 				if len(args) > 0 {
@@ -54,10 +53,10 @@ the port in the variable PORT.`,
 				return writeOverride(cmd.Context(), cmd.OutOrStdout(), a)
 			}
 			if len(a.command) > 0 {
-				return errors.New("a command needs the service that it belongs to: --compose SERVICE:PORT -- COMMAND")
+				return errors.New("a command requires its service: --compose SERVICE:PORT -- COMMAND")
 			}
 			if a.file != "" || a.output != "" || a.legacy || a.current {
-				return errors.New("-f, --output, --compose-v1 and --compose-v2 belong to --compose SERVICE:PORT")
+				return errors.New("-f, --output, --compose-v1 and --compose-v2 require --compose SERVICE:PORT")
 			}
 			folder := "."
 			if len(args) > 0 {
@@ -66,7 +65,7 @@ the port in the variable PORT.`,
 			return writeStarter(cmd.OutOrStdout(), folder, force)
 		},
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "overwrite files that exist; with --compose, the override file alone")
+	cmd.Flags().BoolVar(&force, "force", false, "overwrite existing files; with --compose, only the override file")
 	cmd.Flags().StringArrayVar(&a.targets, "compose", nil, "add a sidecar to this SERVICE:PORT of a compose file; may be repeated")
 	cmd.Flags().StringVarP(&a.file, "file", "f", "", "the compose file (default: the one that compose would use)")
 	cmd.Flags().StringVarP(&a.output, "output", "o", "", "the override file (default: the one that compose reads automatically)")
@@ -88,11 +87,10 @@ func writeStarter(out io.Writer, folder string, force bool) error {
 	if folder != "." {
 		fmt.Fprintf(out, "  cd %s\n", folder)
 	}
-	fmt.Fprint(out, `  edit outrider.yaml        write your backends under clusters; those in the file are examples
-  edit scripts/route.js     decides where each request goes; route.test.yaml holds its tests
-  outrider test             try it, or: outrider explain GET /one/x
-  outrider validate
-  outrider run
+	fmt.Fprint(out, `  outrider run -- node app.js   or the command of your app; it is served on port 6188
+  edit outrider.yaml            add other backends under clusters
+  edit scripts/route.js         decides where each request goes; route.test.yaml holds its tests
+  outrider test                 try it, or: outrider explain GET /
 `)
 	return nil
 }
@@ -115,8 +113,7 @@ type starterFile struct {
 	content []byte
 }
 
-// starter holds a routing script like the built-in rule, ready to be edited, with its
-// tests.
+// starter holds a configuration and a routing script with its tests, ready to be edited.
 //
 //go:embed starter
 var starter embed.FS
@@ -126,7 +123,11 @@ func starterFiles() ([]starterFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	files := []starterFile{{"outrider.yaml", starterConfig()}}
+	short, err := starter.ReadFile("starter/outrider.yaml")
+	if err != nil {
+		return nil, err
+	}
+	files := []starterFile{{"outrider.yaml", short}, {"outrider.example.yaml", config.Example()}}
 	for _, name := range []string{"route.js", "route.test.yaml", "jsconfig.json"} {
 		content, err := starter.ReadFile("starter/" + name)
 		if err != nil {
@@ -135,12 +136,6 @@ func starterFiles() ([]starterFile, error) {
 		files = append(files, starterFile{"scripts/" + name, content})
 	}
 	return append(files, starterFile{"scripts/outrider.d.ts", scripts.Types}, starterFile{"scripts/README.md", guide}), nil
-}
-
-// starterConfig returns the example configuration with script.file set to the script
-// written with it.
-func starterConfig() []byte {
-	return bytes.Replace(config.Example(), []byte("  #file: scripts/route.js "), []byte("  file: scripts/route.js  "), 1)
 }
 
 func write(path string, content []byte, force bool) (told string, err error) {
@@ -153,7 +148,7 @@ func write(path string, content []byte, force bool) (told string, err error) {
 	}
 	f, err := os.OpenFile(path, flags, 0o644)
 	if errors.Is(err, fs.ErrExist) {
-		return path + " exists already: left as it is", nil
+		return path + " already exists; not changed", nil
 	}
 	if err != nil {
 		return "", err

@@ -19,12 +19,12 @@ import (
 	"outrider/sidecar/admin"
 )
 
-var update = flag.Bool("update", false, "regenerate sidecar/cli/JSON.md")
+var update = flag.Bool("update", false, "regenerate docs/reference/json.md")
 
-// JSON.md is generated from the types. Programs rely on its keys, so -update refuses to
+// The page is generated from the types. Programs rely on its keys, so -update refuses to
 // remove one.
 func TestTheKeysOfJSONAreDocumentedAndOnlyEverAdded(t *testing.T) {
-	const page = "JSON.md"
+	const page = "../../docs/reference/json.md"
 	before, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
@@ -55,12 +55,12 @@ func keyIn(line string) (key string, ok bool) {
 func jsonPage(t *testing.T) string {
 	t.Helper()
 	fields := &keys{meaning: meanings(t, filepath.Join("..", "admin"), ".", filepath.Join("..", "..", "scripting", "cases"))}
-	fields.WriteString(`# Output of --json
+	fields.WriteString(`# JSON output
 
-One JSON object on standard output, for programs. ` + "`status`, `health`, `peers`, `explain`, `overrides` and `requests`" + ` print the response of the admin listener
-([its API](../admin/doc.go)). **Keys are only ever added**, and keep their type. Times are RFC 3339. An empty list is ` + "`[]`" + `, unless it may be left out.
+<!-- Generated from the types by: go test ./sidecar/cli -run JSON -update -->
 
-Generated from the types by ` + "`go test ./sidecar/cli -run JSON -update`" + `.
+With ` + "`--json`" + `, a command prints one JSON object on standard output. ` + "`status`, `health`, `peers`, `explain`, `overrides` and `requests`" + ` print the response of the
+[admin API](admin-api.md). **Keys are only ever added**, and keep their type. Times are RFC 3339. An empty list is ` + "`[]`" + `, unless it may be left out.
 
 | command | key | type | meaning |
 |---|---|---|---|
@@ -101,7 +101,7 @@ func (k *keys) add(command, prefix string, of reflect.Type) {
 			meaning = strings.TrimLeft(meaning+"; may be left out", "; ")
 		}
 		fmt.Fprintf(k, "| `%s` | `%s` | %s | %s |\n", command, prefix+name, kind, strings.ReplaceAll(meaning, "|", `\|`))
-		if inner != nil {
+		if inner != nil && inner != of { // a type that contains itself has the same keys again
 			k.add(command, prefix+name+suffix+".", inner)
 		}
 	}

@@ -19,12 +19,12 @@ func keygenCommand() *cobra.Command {
 	var ifAbsent string
 	cmd := &cobra.Command{
 		Use:   "keygen",
-		Short: "Make a key for gossip.secret_file",
+		Short: "Generate a key for gossip.secret_file",
 		Long: `Print a new key for sidecars to share: 32 random bytes in base64.
 
 With --if-absent the key is written to FILE, with mode 0600. If FILE exists, it is
 checked and left as it is. Several processes that start at once end up with one key.
-To change the key without losing a peer, give every sidecar a file with the old key
+To rotate the key without losing a peer, give every sidecar a file with the old key
 first and the new one below it, then with the new one first, then with the new one
 alone.`,
 		Args: cobra.NoArgs,
@@ -50,7 +50,7 @@ func newKey() string {
 // ensureKey writes a new key to the file at path, unless the file exists.
 func ensureKey(out io.Writer, path string) error {
 	if path == "" {
-		return errors.New("--if-absent needs the name of a file")
+		return errors.New("--if-absent needs a file name")
 	}
 	err := writeKey(path, newKey()+"\n")
 	if errors.Is(err, fs.ErrExist) {
@@ -66,9 +66,9 @@ func ensureKey(out io.Writer, path string) error {
 func checkKeys(out io.Writer, path string) error {
 	keys, err := config.ReadKeys(path)
 	if err != nil {
-		return fmt.Errorf("%s exists already, but is not usable: remove or correct it: %w", path, err)
+		return fmt.Errorf("%s already exists but is not usable; remove or fix it: %w", path, err)
 	}
-	_, err = fmt.Fprintf(out, "%s exists already, with %s: left as it is\n", path, count(len(keys), "key"))
+	_, err = fmt.Fprintf(out, "%s already exists, with %s; left unchanged\n", path, count(len(keys), "key"))
 	return err
 }
 
@@ -81,7 +81,7 @@ func writeKey(path, text string) (err error) {
 	}
 	folder := filepath.Dir(path)
 	if err := os.MkdirAll(folder, 0o700); err != nil {
-		return fmt.Errorf("create the folder of the key: %w", err)
+		return fmt.Errorf("create the key's directory: %w", err)
 	}
 	file, err := os.CreateTemp(folder, "."+filepath.Base(path)+"-*") // with mode 0600
 	if err != nil {

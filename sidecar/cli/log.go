@@ -39,7 +39,7 @@ func (l *programLog) reportLoss(loss logsink.Loss) {
 	if loss.Err != nil {
 		entry = entry.WithError(loss.Err)
 	}
-	entry.Warn("lines of this log were lost; requests are not affected")
+	entry.Warn("log lines were dropped; requests are not affected")
 }
 
 // setLog applies the configured level and format to the log.

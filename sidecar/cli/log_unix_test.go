@@ -4,7 +4,6 @@ package cli
 
 import (
 	"fmt"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -14,6 +13,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
 )
 
 // stalledReader returns a full pipe that nothing reads, such as that of a stalled log collector.
@@ -33,21 +35,11 @@ func stalledReader(t *testing.T) *os.File {
 	return w
 }
 
-// free returns a free loopback address.
-func free(t *testing.T) string {
-	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer ln.Close()
-	return ln.Addr().String()
-}
-
 func TestStalledLogsDelayNeitherRequestsNorReloadsNorTheEnd(t *testing.T) {
+	t.Parallel()
 	backend := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer backend.Close()
-	folder, address, status := t.TempDir(), free(t), free(t)
+	folder, address, status := t.TempDir(), program.FreeAddress(t), program.FreeAddress(t)
 	write := func(name, text string) {
 		t.Helper()
 		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
@@ -79,15 +71,7 @@ func TestStalledLogsDelayNeitherRequestsNorReloadsNorTheEnd(t *testing.T) {
 		defer response.Body.Close()
 		return response.StatusCode == http.StatusOK
 	}
-	within := func(what string, holds func() bool) {
-		t.Helper()
-		for end := time.Now().Add(patience); !holds(); time.Sleep(10 * time.Millisecond) {
-			if time.Now().After(end) {
-				t.Fatalf("not within %v: %s", patience, what)
-			}
-		}
-	}
-	within("it serves", func() bool { return ok("http://" + address) })
+	poll.Until(t, "it serves", func() bool { return ok("http://" + address) })
 	for i := range 50 {
 		if !ok("http://" + address) {
 			t.Fatalf("request %d has failed", i)
@@ -97,7 +81,7 @@ func TestStalledLogsDelayNeitherRequestsNorReloadsNorTheEnd(t *testing.T) {
 	if err := sidecar.Process.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	within("the reload", func() bool {
+	poll.Until(t, "the reload", func() bool {
 		response, err := client.Get("http://" + status + "/metrics")
 		if err != nil {
 			return false

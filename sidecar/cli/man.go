@@ -39,6 +39,7 @@ func manPage(root *cobra.Command) string {
 	}
 	page.WriteString(".SH EXIT STATUS\n0, or 1 if the command failed.\n")
 	fmt.Fprintf(&page, ".SH FILES\n.TP\n.I outrider.yaml\n%s\n", roff("The configuration. `outrider schema` describes all keys, and `outrider init` writes an example."))
+	page.WriteString(".TP\n.I share/doc/outrider/docs/README.md\nThe manual: a tutorial, guides and the reference. It is below /usr or /usr/local.\n")
 	return page.String()
 }
 

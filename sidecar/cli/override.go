@@ -21,7 +21,7 @@ type overrideArgs struct {
 	from source
 
 	method, path string // which requests
-	headers      []string
+	content      contentArgs
 
 	respond responseArgs
 	fault   faultArgs
@@ -58,9 +58,9 @@ func overrideCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "override [CLUSTER]",
 		Short: "Change the next requests for a test: fail, delay or redirect them",
-		Long: `Add a temporary decision that precedes the script. It applies to the requests that
-match all of CLUSTER (as the script decides), --method, --path and --header, from the
-next one on. It ends after --times requests, after --for, on --clear, or when the
+		Long: `Add a temporary decision that overrides the script. It applies to new requests that
+match all of CLUSTER (as the script decides), --method, --path, --header, --query,
+--json-field and --form-field. It ends after --times requests, after --for, on --clear, or when the
 sidecar restarts. If several match a request, the newest one applies.
 
 The running sidecar needs ` + "`admin: { overrides: true }`" + `, or ` + "`dev: true`" + `.`,
@@ -77,20 +77,20 @@ The running sidecar needs ` + "`admin: { overrides: true }`" + `, or ` + "`dev: 
 	f := cmd.Flags()
 	f.StringVar(&x.method, "method", "", "only requests with this method")
 	f.StringVar(&x.path, "path", "", "only requests with this path; * stands for any text")
-	f.StringArrayVarP(&x.headers, "header", "H", nil, "only requests with this header, `NAME=VALUE`, or NAME for any value; may be repeated")
+	x.content.register(cmd)
 	f.IntVar(&x.respond.status, "status", 0, "respond with this status, without a backend")
 	f.StringVar(&x.respond.body, "body", "", "the body of that response")
-	f.DurationVar(&x.fault.delay, "delay", 0, "delay the response")
-	f.DurationVar(&x.fault.jitter, "jitter", 0, "delay it by up to this much more, at random")
+	f.DurationVar(&x.fault.delay, "delay", 0, "hold the response for this long; the backend gets the request at once")
+	f.DurationVar(&x.fault.jitter, "jitter", 0, "add a random delay of up to this much")
 	f.Int64Var(&x.fault.rate, "rate", 0, "send this many bytes of the response body per second")
 	f.Int64Var(&x.fault.cut, "cut", -1, "close the connection after this many bytes of the response body")
-	f.BoolVar(&x.fault.reset, "reset", false, "reset the connection instead of a response")
+	f.BoolVar(&x.fault.reset, "reset", false, "reset the connection instead of responding")
 	f.BoolVar(&x.fault.hang, "hang", false, "never respond")
 	f.StringVar(&x.forward.to, "to", "", "send the requests to another `HOST:PORT` or cluster")
 	f.StringVar(&x.forward.rewrite, "rewrite", "", "send them with this path")
 	f.StringArrayVar(&x.forward.request, "set-header", nil, "set a request header, `NAME=VALUE`, or remove it, NAME; may be repeated")
 	f.StringArrayVar(&x.forward.response, "set-response-header", nil, "the same for the response; with --status only NAME=VALUE")
-	f.StringVar(&x.forward.limit, "limit", "", "respond with 429 to more requests than this `RATE`, such as 10/s")
+	f.StringVar(&x.forward.limit, "limit", "", "respond with 429 to requests above this `RATE`, such as 10/s")
 	f.IntVar(&x.times, "times", 0, "end after this many requests")
 	f.DurationVar(&x.span, "for", 0, "end after this time (default 10m)")
 	f.BoolVar(&x.clear, "clear", false, "end all overrides, or only the one with the given ID")
@@ -124,17 +124,12 @@ func (x *overrideArgs) run(cmd *cobra.Command, args []string) error {
 
 // override converts the flags.
 func (x *overrideArgs) override(cluster string) (*admin.Override, error) {
-	o := &admin.Override{Match: admin.OverrideMatch{Cluster: cluster, Method: x.method, Path: x.path}, Times: x.times, For: x.span}
-	for _, field := range x.headers {
-		name, value, given := cutField(field)
-		if !given {
-			value = "*"
-		}
-		if o.Match.Headers == nil {
-			o.Match.Headers = make(map[string]string)
-		}
-		o.Match.Headers[name] = value
+	m, err := x.content.match()
+	if err != nil {
+		return nil, err
 	}
+	m.Cluster, m.Method, m.Path = cluster, x.method, x.path
+	o := &admin.Override{Match: m, Times: x.times, For: x.span}
 	decision := make(map[string]any)
 	if fault := x.fault.keys(); len(fault) > 0 {
 		decision["fault"] = fault
@@ -144,9 +139,8 @@ func (x *overrideArgs) override(cluster string) (*admin.Override, error) {
 		return nil, err
 	}
 	if len(decision) == 0 && o.To == "" {
-		return nil, errors.New("this override has no effect: add --status, --delay, --reset, --hang, --to or another one of `outrider override --help`")
+		return nil, errors.New("this override has no effect: add --status, --delay, --reset, --hang, --to or another effect listed by `outrider override --help`")
 	}
-	var err error
 	o.Decision, err = json.Marshal(decision)
 	return o, err
 }
@@ -216,7 +210,7 @@ func (f *forwardArgs) addTo(decision map[string]any, o *admin.Override) {
 func (r *responseArgs) addTo(decision map[string]any) error {
 	if r.status == 0 {
 		if r.body != "" {
-			return errors.New("--body needs --status: a response of a backend keeps its body")
+			return errors.New("--body needs --status: the body of a backend's response cannot be replaced")
 		}
 		return nil
 	}

@@ -17,9 +17,9 @@ import (
 func peersCommand() *cobra.Command {
 	return view{
 		use:   "peers",
-		short: "Show the peers, and whether version and configuration differ",
-		long: `Show the sidecars that this one gossips with. What differs from this sidecar's own
-version, script or configuration has an asterisk.`,
+		short: "Show the peers and any differences in version or configuration",
+		long: `Show the sidecars that this one gossips with. An asterisk marks a version, script
+or configuration that differs from this sidecar's.`,
 		ask:   func(ctx context.Context, running *admin.Client) (any, error) { return running.Peers(ctx) },
 		print: func(out io.Writer, v any, p palette) error { return printPeers(out, v.(admin.PeersStatus), p) },
 	}.command()
@@ -27,7 +27,7 @@ version, script or configuration has an asterisk.`,
 
 func printPeers(out io.Writer, s admin.PeersStatus, colours palette) error {
 	if !s.Enabled {
-		_, err := fmt.Fprintln(out, "no gossip: this sidecar has no peers (write the section gossip)")
+		_, err := fmt.Fprintln(out, "no gossip: this sidecar has no peers (add a gossip section to the configuration)")
 		return err
 	}
 	t := new(table)
@@ -65,11 +65,14 @@ func marked(p admin.PeerStatus, part, value string) string {
 // printNetworkProblems prints what is wrong with the network between the peers.
 func printNetworkProblems(out io.Writer, s admin.PeersStatus) error {
 	var problems []string
-	if s.Score > 0 {
-		problems = append(problems, fmt.Sprintf("this sidecar is slow to answer its peers (health score %d of 8)", s.Score))
+	switch {
+	case s.Unreached:
+		problems = append(problems, "no packets from peers arrive at the address that this sidecar announces: correct gossip.advertise, or open the port for UDP")
+	case s.Score > 0: // memberlist cannot tell which side is at fault
+		problems = append(problems, fmt.Sprintf("pings go unanswered (health score %d of 8): a peer is down or announces a wrong address, or this sidecar is overloaded", s.Score))
 	}
 	if s.OnlyTCP > 0 {
-		problems = append(problems, fmt.Sprintf("%d pings were answered over TCP only: something blocks UDP, so health changes arrive seconds later", s.OnlyTCP))
+		problems = append(problems, fmt.Sprintf("%d pings were answered over TCP only: something is blocking UDP, so health changes arrive seconds late", s.OnlyTCP))
 	}
 	if len(s.Rejected) > 0 {
 		var reasons []string

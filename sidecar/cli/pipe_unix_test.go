@@ -3,23 +3,17 @@
 package cli
 
 import (
-	"context"
-	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"syscall"
 	"testing"
-	"time"
+
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
 )
 
 func TestTheSidecarContinuesWithoutAReaderOfItsOutput(t *testing.T) {
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	status := ln.Addr().String()
-	_ = ln.Close()
+	status := program.FreeAddress(t)
 	reader, writer, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -53,17 +47,5 @@ func TestTheSidecarContinuesWithoutAReaderOfItsOutput(t *testing.T) {
 
 func awaitReady(t *testing.T, status string) {
 	t.Helper()
-	deadline := time.Now().Add(patience)
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		err := checkReady(context.Background(), status)
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatal(fmt.Errorf("not ready within %v: %w", patience, err))
-		}
-		<-tick.C
-	}
+	poll.UntilNil(t, func() error { return checkReady(t.Context(), status) })
 }

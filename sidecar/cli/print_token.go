@@ -27,7 +27,7 @@ It is the content of admin.token_file, or the token that the sidecar has generat
 					return err
 				}
 				if running.Token == "" {
-					return errors.New("this sidecar has no token that can be found: set admin.token_file")
+					return errors.New("cannot find this sidecar's token; set admin.token_file")
 				}
 				_, err := fmt.Fprintln(cmd.OutOrStdout(), running.Token)
 				return err

@@ -36,7 +36,7 @@ func replayCommand() *cobra.Command {
 		Use:   "replay",
 		Short: "Show which recorded requests another script would send elsewhere",
 		Long: `Run the routing script (--script, else the configured one) on the last requests of a
-running sidecar, with the time, random numbers and backend health of that moment,
+running sidecar, with the recorded time, random numbers and backend health,
 and show which requests would go to another cluster.
 
 A record holds what the script read at the time, with hashes in place of credentials.
@@ -48,8 +48,8 @@ If the new script reads something else, its decision on that request is unknown.
 		RunE: func(cmd *cobra.Command, _ []string) error { return r.run(cmd) },
 	}
 	r.from.registerWithAdmin(cmd)
-	cmd.Flags().StringVar(&r.dump, "from", "", "read a file that --save has written, instead of asking the running sidecar")
-	cmd.Flags().StringVar(&r.save, "save", "", "only write the recorded decisions to a file, one JSON object on each line")
+	cmd.Flags().StringVar(&r.dump, "from", "", "read a file written by --save instead of querying the running sidecar")
+	cmd.Flags().StringVar(&r.save, "save", "", "only write the recorded decisions to a file, one JSON object per line")
 	cmd.Flags().BoolVar(&r.strict, "strict", false, "exit code 1 if a request would go to another cluster")
 	cmd.Flags().BoolVar(&r.asJSON, "json", false, "print JSON")
 	return cmd
@@ -63,7 +63,7 @@ func (r *replay) run(cmd *cobra.Command) error {
 	}
 	entries, err := record.Parse(bytes.NewReader(lines))
 	if err != nil {
-		return fmt.Errorf("%s: %w", cmp.Or(r.dump, "the sidecar's answer"), err)
+		return fmt.Errorf("%s: %w", cmp.Or(r.dump, "the sidecar's response"), err)
 	}
 	if r.save != "" {
 		if err := os.WriteFile(r.save, lines, 0o600); err != nil {
@@ -77,7 +77,7 @@ func (r *replay) run(cmd *cobra.Command) error {
 		return err
 	}
 	if c.Script.File == "" {
-		return errors.New("there is no script: write script.file in the configuration, or give --script")
+		return errors.New("there is no script: set script.file in the configuration, or pass --script")
 	}
 	again, err := app.ReplayDecisions(c, c.Script.File, entries)
 	if err != nil {
@@ -87,7 +87,7 @@ func (r *replay) run(cmd *cobra.Command) error {
 		return err
 	}
 	if r.dump == "" {
-		r.from.reportProblems(cmd.ErrOrStderr())
+		r.from.reportProblems(cmd.Context(), cmd.ErrOrStderr())
 	}
 	if n := again.Moves.Moved; n > 0 && r.strict {
 		return fmt.Errorf("%s would go to another cluster", count(n, "request"))
@@ -98,6 +98,7 @@ func (r *replay) run(cmd *cobra.Command) error {
 // config returns the configuration that the script runs with: the local one, or if that is not
 // usable or --admin names a sidecar, the active one of the running sidecar.
 func (r *replay) config(ctx context.Context) (*config.Config, error) {
+	r.from.adopt(ctx)
 	c, err := r.from.config()
 	if r.dump != "" || err == nil && r.from.admin == "" {
 		return c, err
@@ -138,10 +139,10 @@ func recorded(ctx context.Context, from *source, id string) (*record.Entry, erro
 	}
 	entries, err := record.Parse(bytes.NewReader(lines))
 	if err != nil {
-		return nil, fmt.Errorf("the answer of the sidecar: %w", err)
+		return nil, fmt.Errorf("the sidecar's response: %w", err)
 	}
 	if len(entries) != 1 {
-		return nil, fmt.Errorf("the sidecar answers %s for one request", count(len(entries), "decision"))
+		return nil, fmt.Errorf("the sidecar returned %s for one request", count(len(entries), "decision"))
 	}
 	return &entries[0], nil
 }
@@ -151,10 +152,10 @@ func (r *replay) print(out io.Writer, again *app.Replay) error {
 		return printJSON(out, replayReport(again))
 	}
 	m := &again.Moves
-	fmt.Fprintf(out, "%s made again by %s, version %s: %d elsewhere\n", count(m.Compared, "decision"), again.Script, again.Version, m.Moved)
+	fmt.Fprintf(out, "%s replayed with %s, version %s: %d routed differently\n", count(m.Compared, "decision"), again.Script, again.Version, m.Moved)
 	if m.Moved > 0 {
 		t := new(table)
-		t.row("FROM", "TO", "REQUESTS", "SUCH AS")
+		t.row("FROM", "TO", "REQUESTS", "EXAMPLES")
 		for _, move := range m.MostFrequent() {
 			t.row(move.From, move.To, fmt.Sprint(m.By[move]), strings.Join(m.Samples[move], ", "))
 		}
@@ -163,10 +164,10 @@ func (r *replay) print(out io.Writer, again *app.Replay) error {
 		}
 	}
 	if m.Random > 0 {
-		fmt.Fprintf(out, "for %s chance decides; expected: %s\n", count(m.Random, "request"), terminal.Printable(m.Chances()))
+		fmt.Fprintf(out, "%s routed at random; expected: %s\n", count(m.Random, "request"), terminal.Printable(m.Chances()))
 	}
 	if m.Unknown > 0 {
-		fmt.Fprintf(out, "for %d requests the decision is not known, because the record lacks\n", m.Unknown)
+		fmt.Fprintf(out, "the decision is unknown for %d requests, because the record lacks\n", m.Unknown)
 		for _, what := range slices.Sorted(maps.Keys(m.Missing)) {
 			fmt.Fprintf(out, "  %s (%d)\n", terminal.Printable(what), m.Missing[what])
 		}

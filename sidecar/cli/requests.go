@@ -7,36 +7,50 @@ import (
 	"io"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"outrider/sidecar/admin"
+	"outrider/sidecar/cli/terminal"
 )
 
 func requestsCommand() *cobra.Command {
 	var from source
+	var content contentArgs
 	var forget, asJSON bool
 	values := make(map[string]*string)
 	cmd := &cobra.Command{
 		Use:   "requests",
-		Short: "List the last requests, or check that a test has caused them",
+		Short: "List the last requests, or assert that a test made them",
 		Long: `List the recorded requests (script.record) that match all flags, oldest first.
 
-With --count, wait until that many match, at most for --timeout. The exit code is 1 if
+With --count, wait up to --timeout until that many match. The exit code is 1 if
 fewer or more do; what the sidecar has seen is printed then. --count 0 checks for the
-whole --timeout that none matches.`,
+whole --timeout that none matches, not even one in progress. It is also an error if
+the record cannot tell, for example after it has overflowed.
+
+Headers, queries and bodies can be compared only where overrides are allowed.`,
 		Example: `  outrider requests --cluster orders --path '/charge*' --since 5s
   outrider requests --path '/charge*' --status 2xx --count 3 --timeout 2s
+  outrider requests --cluster payments --json-field amount=500 --count 1
   outrider requests --clear`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if forget {
 				return from.askOnce(cmd, func(ctx context.Context, running *admin.Client) error { return running.ClearRequests(ctx) })
 			}
+			m, err := content.match()
+			if err != nil {
+				return err
+			}
 			query := make(url.Values)
+			for _, c := range m.Conditions() {
+				query.Set(string(c.Part)+"."+c.Name, c.Value)
+			}
 			for name, value := range values {
-				if *value != "" {
+				if cmd.Flags().Changed(name) {
 					query.Set(name, *value)
 				}
 			}
@@ -44,13 +58,14 @@ whole --timeout that none matches.`,
 		},
 	}
 	from.registerWithAdmin(cmd)
+	content.register(cmd)
 	for name, usage := range map[string]string{
 		"cluster": "only requests to this cluster",
 		"method":  "only requests with this method",
 		"path":    "only requests with this path; * stands for any text",
 		"status":  "only responses with this status, such as 503 or 5xx",
 		"id":      "only the request with this X-Request-Id",
-		"since":   "only requests that began in this time, such as 5s, or after a time such as 2026-01-31T12:00:00Z",
+		"since":   "only requests that began within this duration, such as 5s, or after a time such as 2026-01-31T12:00:00Z",
 		"count":   "expect this `NUMBER` of requests; 3+ means three or more",
 		"timeout": "how long to wait for them (default 2s)",
 	} {
@@ -58,6 +73,7 @@ whole --timeout that none matches.`,
 	}
 	cmd.Flags().BoolVar(&forget, "clear", false, "forget the recorded requests, for example before a test")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	cmd.MarkFlagsMutuallyExclusive("clear", "count")
 	return cmd
 }
 
@@ -86,6 +102,15 @@ func printRequests(out io.Writer, s *admin.RequestsStatus) error {
 		fmt.Fprintln(out, "no recorded request matches")
 	} else if err := tabulate(out, s.Requests); err != nil {
 		return err
+	}
+	for _, r := range s.InProgress {
+		fmt.Fprintln(out, terminal.Printable("in progress: "+r.Request+" ("+r.ID+")"))
+	}
+	if s.Incomplete != "" {
+		fmt.Fprintln(out, terminal.Printable(s.Incomplete))
+	}
+	if c := s.Closest; c != nil {
+		fmt.Fprintln(out, terminal.Printable("the closest is "+c.Request+" ("+c.ID+"): "+strings.Join(c.Differences, "; ")))
 	}
 	if len(s.Others) == 0 {
 		return nil

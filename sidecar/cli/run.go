@@ -4,9 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/signal"
 	"sync"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -30,10 +28,11 @@ requests in progress finish (shutdown.grace), and exits with 0.
 
 With a command, as in ` + "`outrider run -- node app.js`" + `, the sidecar also runs the
 app: it starts it with PORT set to the port to listen on, sends requests to it
-when it is ready, passes signals on, and exits with its exit code when it ends.
-The section app of the configuration has more: stop it when idle, restart it.
+when it is ready, gives it the terminal, passes signals on, and exits with its exit
+code when it ends. An argument '$PORT' stands for the app's port.
+The app section of the configuration can also stop it when idle, or restart it.
 
-SIGHUP reads configuration and script again, and reopens the access log's file
+SIGHUP reloads the configuration and the script, and reopens the access log
 after a rotation; SIGUSR1 only reopens the file.`,
 		SuggestFor: []string{"start", "serve", "server", "up"},
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -50,11 +49,15 @@ after a rotation; SIGUSR1 only reopens the file.`,
 	return cmd
 }
 
-func run(ctx context.Context, from *source) error {
+func run(ctx context.Context, from *source) (err error) {
+	ports := new(process.Ports)
+	from.freePort = ports.Choose
 	c, err := from.config()
 	if err != nil {
 		return err
 	}
+	signals := notifySignals(c.Process)
+	defer func() { signals.terminal.Close(exitCode(err)) }()
 	surviveClosedPipes()
 	stdout, stderr := standardStreams()
 	log := newLog(stderr, c.Log)
@@ -65,7 +68,7 @@ func run(ctx context.Context, from *source) error {
 	}
 	tracer := openTracer(ctx, c.Name, log)
 	defer tracer.Close()
-	memory := setMemoryLimit(log)
+	memory := setMemoryLimit(log, c.Process != nil)
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
 	ctx, stop := context.WithCancel(ctx)
@@ -74,8 +77,8 @@ func run(ctx context.Context, from *source) error {
 	defer end()
 	var a *app.App
 	a, err = app.New(c, app.Options{
-		OnDone: followRequests(ctx, c, &tasks),
-		Log:    log, SetLog: func(c config.Log) { setLog(log.Logger, c) }, Requests: log.Logger, LogCounts: log.lines.Counts(), Version: version(), Load: from.load, Token: new(adminToken).load,
+		OnDone: followRequests(ctx, c, &tasks), Terminal: signals.terminal, Ports: ports,
+		Log: log, SetLog: func(c config.Log) { setLog(log.Logger, c) }, Requests: log.Logger, LogCounts: log.lines.Counts(), Version: version(), Load: from.load, Token: new(adminToken).load,
 		Tracer: tracer, Sockets: sockets, OnStage: func(s app.Stage) { notifySystemd(s, log) }, Memory: memory, Environment: os.Environ(), Stdout: stdout, StdoutIsTerminal: terminal.Is(os.Stdout),
 		OnOpen: func() error {
 			showDashboard(a)
@@ -86,18 +89,13 @@ func run(ctx context.Context, from *source) error {
 	if err != nil {
 		return err
 	}
-	if os.Getpid() == 1 {
+	if os.Getpid() == 1 || c.Process != nil {
 		process.CollectAll()
 		tasks.Go(func() { process.ReapOrphans(alive) })
 	}
-	if c.Process != nil {
-		tasks.Go(func() { forwardSignals(alive, a) })
-	}
-	control := notifyControl() // before READY=1: until then these signals end the process
-	tasks.Go(func() { control.handle(ctx, a) })
 	tasks.Go(func() { followFiles(ctx, from, a, log) })
 	tasks.Go(func() { new(scavenger).run(ctx) })
-	return a.Run(ctx)
+	return signals.run(ctx, a)
 }
 
 // followRequests returns a function that prints each request, as the demo does; nil unless standard
@@ -125,37 +123,5 @@ func showDashboard(a *app.App) {
 		out, end := writeInBackground(os.Stdout, logsink.Options{}) // a terminal stopped by Ctrl-S must not delay the start
 		defer end()
 		fmt.Fprintf(out, "dashboard  %s\n           (for one browser, within an hour; another: `outrider dashboard`)\n", link)
-	}
-}
-
-// controlSignals receives the signals that control a running sidecar.
-type controlSignals struct {
-	reload chan os.Signal // SIGHUP
-	reopen chan os.Signal // SIGUSR1, where the system has it
-}
-
-// notifyControl starts to receive the control signals.
-func notifyControl() controlSignals {
-	s := controlSignals{make(chan os.Signal, 1), make(chan os.Signal, 1)}
-	signal.Notify(s.reload, syscall.SIGHUP)
-	notifyReopen(s.reopen)
-	return s
-}
-
-// handle reloads and reopens log files as the signals ask, until ctx is done. The app logs
-// its own errors.
-func (s controlSignals) handle(ctx context.Context, a *app.App) {
-	defer signal.Stop(s.reload)
-	defer signal.Stop(s.reopen)
-	for {
-		select {
-		case <-s.reload:
-			_ = a.ReopenLogs() // first: a refresh can take long, and logrotate does not wait
-			_ = a.Refresh(ctx)
-		case <-s.reopen:
-			_ = a.ReopenLogs()
-		case <-ctx.Done():
-			return
-		}
 	}
 }

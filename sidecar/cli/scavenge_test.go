@@ -31,6 +31,7 @@ func TestMemoryIsReturnedAfterLoad(t *testing.T) {
 }
 
 func TestTheFootprintIsThatOfThisProcess(t *testing.T) {
+	t.Parallel()
 	before := currentFootprint()
 	kept := make([]byte, 64<<20)
 	for i := range kept {

@@ -11,7 +11,7 @@ func schemaCommand() *cobra.Command {
 	var tests bool
 	cmd := &cobra.Command{
 		Use:   "schema",
-		Short: "Print the JSON Schema of configuration or test tables",
+		Short: "Print the JSON Schema for the configuration or for test tables",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			text := config.Schema()

@@ -4,11 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"os"
 	"os/exec"
-	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 
@@ -26,14 +23,14 @@ type source struct {
 	admin string             // --admin: address of the running sidecar's admin listener
 	read  atomic.Pointer[watch.Reads]
 
-	command []string // runs the app; nil if the configuration decides
-	port    uint16   // of an app without a configured address; 0 until it is chosen
+	command  []string                             // runs the app; nil if the configuration decides
+	freePort func(taken []uint16) (uint16, error) // see config.Source
 }
 
 // keyFlags returns the usage of each flag that sets a configuration key, by that key.
 func keyFlags() map[string]string {
 	return map[string]string{
-		"listen":          "address for requests, like :6188",
+		"listen":          "address to listen on, such as :6188",
 		"app":             "host:port of the app next to this sidecar",
 		"default-cluster": "cluster for requests that the script does not decide on",
 		"script.file":     "the routing script",
@@ -106,30 +103,7 @@ func (s *source) load() (*config.Config, error) {
 	defer s.read.Store(read)
 	given := s.given()
 	given.Files.ReadFile, given.Files.Check = read.ReadFile, read.Check
-	given.Command, given.FreePort = s.command, s.appPort
 	return config.Load(given)
-}
-
-// appPorts is the number of ports that are tried for the app.
-const appPorts = 1000
-
-// appPort returns a port for the app, the same one for every load. The ports that the system gives
-// to outgoing connections are avoided: one of those could be in use whenever the app starts.
-func (s *source) appPort(taken []uint16) (uint16, error) {
-	for port := uint16(3000); s.port == 0; port++ {
-		if slices.Contains(taken, port) {
-			continue
-		}
-		probe, err := net.Listen("tcp", net.JoinHostPort("", strconv.Itoa(int(port))))
-		if err == nil {
-			s.port = port
-			return port, probe.Close()
-		}
-		if port == 3000+appPorts {
-			return 0, err
-		}
-	}
-	return s.port, nil
 }
 
 // lastRead returns the files that the last load read or looked for.
@@ -142,7 +116,7 @@ func (s *source) given() config.Source {
 	if err != nil {
 		hostname = "outrider"
 	}
-	src := config.Source{File: s.file, Env: os.Environ(), Hostname: hostname}
+	src := config.Source{File: s.file, Env: os.Environ(), Hostname: hostname, Command: s.command, FreePort: s.freePort}
 	for key, value := range s.flags {
 		if *value != "" {
 			src.Flags = append(src.Flags, config.Flag{Name: "--" + flagName(key), Key: keyOf(key), Value: *value})

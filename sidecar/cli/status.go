@@ -19,7 +19,7 @@ import (
 func statusCommand() *cobra.Command {
 	return view{
 		use:   "status",
-		short: "Show clusters, backends and script of a running sidecar",
+		short: "Show the problems, clusters, backends and script of a running sidecar",
 		ask:   func(ctx context.Context, running *admin.Client) (any, error) { return running.Status(ctx) },
 		print: func(out io.Writer, v any, p palette) error { return printStatus(out, v.(admin.Status), p) },
 	}.command()
@@ -29,7 +29,7 @@ func rollbackCommand() *cobra.Command {
 	var from source
 	cmd := &cobra.Command{
 		Use:   "rollback [VERSION]",
-		Short: "Activate an earlier version of the script again",
+		Short: "Roll back to an earlier version of the script",
 		Long: `Activate the version of the script that was active before, or VERSION, one of those that
 ` + "`outrider status`" + ` lists. The replaced version stays inactive until its code changes or until
 ` + "`outrider reload`" + `; new data, tests and restarts do not activate it.
@@ -68,8 +68,8 @@ func reloadCommand() *cobra.Command {
 	var from source
 	cmd := &cobra.Command{
 		Use:   "reload",
-		Short: "Make a running sidecar read configuration and script again",
-		Long: "Exit code 1 if the sidecar refuses them; it then continues with what it has. A script that was\n" +
+		Short: "Reload the configuration and the script of a running sidecar",
+		Long: "Exit code 1 if the sidecar rejects them; it then keeps its current configuration. A script that was\n" +
 			"rolled back gets another chance.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -80,7 +80,7 @@ func reloadCommand() *cobra.Command {
 				fmt.Fprintln(cmd.OutOrStdout(), "reloaded")
 				now, err := running.Status(ctx)
 				if err == nil && now.Config.LastReloadError != "" {
-					return errors.New("the script stays as it was: " + now.Config.LastReloadError)
+					return errors.New("the script was not changed: " + now.Config.LastReloadError)
 				}
 				return err
 			})
@@ -96,12 +96,12 @@ func printShadow(out io.Writer, s *admin.ShadowStatus) {
 	case s == nil:
 		return
 	case s.Fault != "":
-		fmt.Fprintf(out, "shadow %s  refused: %s\n", s.File, s.Fault)
+		fmt.Fprintf(out, "shadow %s  rejected: %s\n", s.File, s.Fault)
 		return
 	}
-	fmt.Fprintf(out, "shadow %s  version %s  asked %d  failed %d\n", s.File, s.Version, s.Asked, s.Failed)
+	fmt.Fprintf(out, "shadow %s  version %s  evaluated %d  failed %d\n", s.File, s.Version, s.Asked, s.Failed)
 	for _, m := range s.Moves {
-		fmt.Fprintf(out, "  %s -> %s  %d  such as %s\n", m.From, m.To, m.Requests, terminal.Printable(strings.Join(m.Samples, ", ")))
+		fmt.Fprintf(out, "  %s -> %s  %d  for example %s\n", m.From, m.To, m.Requests, terminal.Printable(strings.Join(m.Samples, ", ")))
 	}
 }
 
@@ -114,7 +114,7 @@ func printMirrors(out io.Writer, all []admin.MirrorStatus) {
 			if d.Mirrored == 0 {
 				mirrored = "no response"
 			}
-			fmt.Fprintf(out, "  %d -> %s  %d  such as %s\n", d.Status, mirrored, d.Requests, terminal.Printable(strings.Join(d.Samples, ", ")))
+			fmt.Fprintf(out, "  %d -> %s  %d  for example %s\n", d.Status, mirrored, d.Requests, terminal.Printable(strings.Join(d.Samples, ", ")))
 		}
 	}
 }
@@ -123,7 +123,23 @@ func probationNote(s *admin.ScriptStatus) string {
 	if !s.OnProbation {
 		return ""
 	}
-	return "  on probation, " + s.Fallback + " decides when it fails"
+	if s.Fallback == "" {
+		return "  on probation, without a fallback"
+	}
+	note := "  on probation, falls back to " + s.Fallback
+	if len(s.Fallbacks) > 1 {
+		note += ", then to " + s.Fallbacks[1]
+	}
+	return note
+}
+
+func printOnError(out io.Writer, s *admin.ScriptStatus) {
+	switch {
+	case s.Guard != "":
+		fmt.Fprintf(out, "  a guard (%s); on_error: %s\n", terminal.Printable(s.Guard), s.OnError)
+	case s.OnError != "": // older sidecars do not report it
+		fmt.Fprintf(out, "  not a guard; on_error: %s\n", s.OnError)
+	}
 }
 
 // printVersions prints the versions that can be activated again, if there are several.
@@ -149,9 +165,11 @@ func printVersions(out io.Writer, s *admin.ScriptStatus) error {
 
 func printStatus(out io.Writer, s admin.Status, colours palette) error {
 	fmt.Fprintf(out, "%s  up %s  clients %d  active %d\n", s.Name, time.Duration(s.Uptime).Round(time.Second), s.Clients, s.Active)
+	printProblems(out, &s, colours)
 	printApp(out, s.App, colours)
 	if s.Script != nil {
 		fmt.Fprintf(out, "script %s  version %s%s\n", s.Script.File, s.Script.Version, probationNote(s.Script))
+		printOnError(out, s.Script)
 		if s.Script.NeedsEngine != "" {
 			fmt.Fprintf(out, "  runs in the JavaScript engine because of %s\n", s.Script.NeedsEngine)
 		}
@@ -160,6 +178,9 @@ func printStatus(out io.Writer, s admin.Status, colours palette) error {
 	}
 	if fault := s.Config.LastReloadError; fault != "" {
 		fmt.Fprintf(out, "the files differ from the active configuration: %s\n", fault)
+	}
+	for _, u := range s.Unsaved {
+		fmt.Fprintf(out, "cassette %s  unsaved requests %d: %s\n", terminal.Printable(u.File), u.Requests, terminal.Printable(u.Reason))
 	}
 	for _, o := range s.Overrides {
 		fmt.Fprintln(out, terminal.Printable(describeOverride(&o)))
@@ -181,10 +202,57 @@ func printStatus(out io.Writer, s admin.Status, colours palette) error {
 			t.row(c.Name, "cassette "+terminal.Printable(c.Cassette), "", "", "", "", "")
 		}
 		for _, b := range c.Backends {
-			t.row(c.Name, counts.label(c.Name, b.Name, b.Address), b.State, fmt.Sprint(b.Requests), fmt.Sprint(b.Failures), fmt.Sprint(b.Retried), reasonOf(b))
-			t.paintLast(2, func(text string) string { return colours.state(text, b.State) })
+			state := shownState(c.Name, b.State, s.App)
+			t.row(c.Name, counts.label(c.Name, b.Name, b.Address), state, fmt.Sprint(b.Requests), fmt.Sprint(b.Failures+b.ServerErrors+b.Unanswered), fmt.Sprint(b.Retried), reasonOf(b))
+			t.paintLast(2, func(text string) string { return colours.state(text, state) })
 		}
 	}
+	if err := t.write(out); err != nil {
+		return err
+	}
+	return printRecent(out, &s, counts)
+}
+
+// printProblems prints the requests that fail or are overdue, and those that are held on purpose.
+func printProblems(out io.Writer, s *admin.Status, colours palette) {
+	for _, p := range s.Problems {
+		fmt.Fprintf(out, "%s since %s, %s\n", colours.state("problem:", p.State), p.Since.Local().Format(time.TimeOnly), terminal.Printable(p.Text))
+		for _, detail := range p.Details {
+			fmt.Fprintf(out, "  %s\n", terminal.Printable(detail))
+		}
+	}
+	for _, w := range s.InjectedWaits {
+		requests := live.Count(w.Requests, "request", "requests")
+		if w.Cluster != "" {
+			requests += " to " + w.Cluster
+		}
+		fmt.Fprintf(out, "held on purpose: %s (%s)\n", requests, terminal.Printable(w.Cause))
+	}
+}
+
+// printRecent prints the statistics of the clusters and backends that have had requests lately.
+func printRecent(out io.Writer, s *admin.Status, counts nameCounts) error {
+	t := new(table)
+	t.row("LAST 4 MINUTES", "REQUESTS", "FAILED", "P50", "P99")
+	row := func(name string, r *admin.RecentStatus) {
+		if r != nil {
+			t.row(name, fmt.Sprint(r.Requests), fmt.Sprint(r.Failed), admin.FormatMillis(r.P50), admin.FormatMillis(r.P99))
+		}
+	}
+	for _, c := range s.Clusters {
+		if c.Recent == nil {
+			continue
+		}
+		row("cluster "+c.Name, c.Recent)
+		for _, b := range c.Backends {
+			row("  "+counts.label(c.Name, b.Name, b.Address), b.Recent)
+		}
+	}
+	row("no cluster", s.Unrouted)
+	if len(t.rows) == 1 {
+		return nil
+	}
+	fmt.Fprintln(out)
 	return t.write(out)
 }
 
@@ -198,10 +266,10 @@ func printApp(out io.Writer, a *admin.AppStatus, colours palette) {
 		fmt.Fprintf(out, "  pid %d", a.PID)
 	}
 	if a.Starts > 0 {
-		fmt.Fprintf(out, "  %s, the last in %s", live.Count(a.Starts, "start", "starts"), time.Duration(a.StartSeconds).Round(time.Millisecond))
+		fmt.Fprintf(out, "  %s, the last took %s", live.Count(a.Starts, "start", "starts"), time.Duration(a.StartSeconds).Round(time.Millisecond))
 	}
 	if a.FailedStarts > 0 {
-		fmt.Fprintf(out, "  %d starts failed", a.FailedStarts)
+		fmt.Fprintf(out, "  %s", live.Count(a.FailedStarts, "failed start", "failed starts"))
 	}
 	if a.Reason != "" {
 		fmt.Fprintf(out, ": %s", terminal.Printable(a.Reason))
@@ -209,12 +277,34 @@ func printApp(out io.Writer, a *admin.AppStatus, colours palette) {
 	fmt.Fprintln(out)
 }
 
-// reasonOf returns why a backend has its state. That of one that is up is its last failure.
-func reasonOf(b admin.BackendStatus) string {
-	if b.State == "up" && b.Reason != "" {
-		return "last failure: " + b.Reason
+// shownState returns the state of a backend. An app that does not run is not checked and remains up, so
+// that requests wait for it; its backend is shown in the state of the app.
+func shownState(cluster, state string, app *admin.AppStatus) string {
+	if cluster == "app" && state == "up" && app != nil && app.State != "running" {
+		return app.State
 	}
-	return b.Reason
+	return state
+}
+
+// reasonOf returns why a backend has its state. For one that is up, it returns what has gone wrong.
+func reasonOf(b admin.BackendStatus) string {
+	if b.State != "up" {
+		return b.Reason
+	}
+	var parts []string
+	if b.Overdue > 0 {
+		parts = append(parts, live.Count(b.Overdue, "request is", "requests are")+" overdue")
+	}
+	if b.ServerErrors > 0 {
+		parts = append(parts, live.Count(b.ServerErrors, "response", "responses")+" with a server error")
+	}
+	if b.Unanswered > 0 {
+		parts = append(parts, live.Count(b.Unanswered, "request", "requests")+" abandoned before the response")
+	}
+	if b.Reason != "" {
+		parts = append(parts, "last failure: "+b.Reason)
+	}
+	return strings.Join(parts, "; ")
 }
 
 // nameCounts counts the backends of each name, by cluster and name: a name that resolves

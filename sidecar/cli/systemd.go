@@ -20,7 +20,7 @@ func passedSockets() (app.Sockets, error) {
 	sockets := make(app.Sockets)
 	for _, file := range activation.Files(true) {
 		if sockets[file.Name()] != nil {
-			return nil, fmt.Errorf("systemd passed two sockets named %q: a listener has one; change one FileDescriptorName=", file.Name())
+			return nil, fmt.Errorf("systemd passed two sockets named %q, but a listener can have only one; change one FileDescriptorName=", file.Name())
 		}
 		sockets[file.Name()] = file
 	}
@@ -51,7 +51,7 @@ func notifySystemd(s app.Stage, log logrus.FieldLogger) {
 func feedWatchdog(ctx context.Context, a *app.App, log logrus.FieldLogger) {
 	limit, err := daemon.SdWatchdogEnabled(false)
 	if err != nil {
-		log.WithError(err).Warn("the watchdog of systemd gets no messages")
+		log.WithError(err).Warn("systemd watchdog notifications are disabled")
 	}
 	if err != nil || limit <= 0 {
 		return
@@ -61,7 +61,7 @@ func feedWatchdog(ctx context.Context, a *app.App, log logrus.FieldLogger) {
 	for {
 		_ = a.Status() // does not return if the sidecar hangs
 		if _, err := daemon.SdNotify(false, daemon.SdNotifyWatchdog); err != nil {
-			log.WithError(err).Warn("the watchdog of systemd could not be reached")
+			log.WithError(err).Warn("the systemd watchdog could not be notified")
 		}
 		select {
 		case <-ticker.C:

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -10,33 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"outrider/integration/tools/program"
 )
 
-// openTerminal opens a pseudoterminal: screen reads what is written to user.
-func openTerminal(t *testing.T) (screen, user *os.File) {
-	t.Helper()
-	screen, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = screen.Close() })
-	number, err := unix.IoctlGetInt(int(screen.Fd()), unix.TIOCGPTN)
-	if err == nil {
-		err = unix.IoctlSetPointerInt(int(screen.Fd()), unix.TIOCSPTLCK, 0)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	if user, err = os.OpenFile(fmt.Sprint("/dev/pts/", number), os.O_RDWR|unix.O_NOCTTY, 0); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = user.Close() })
-	return screen, user
-}
-
 func TestColoursAreOnlyForTerminalsWithoutNO_COLOR(t *testing.T) {
-	_, user := openTerminal(t)
+	_, user := program.OpenTerminal(t)
 	file, err := os.Create(filepath.Join(t.TempDir(), "out"))
 	if err != nil {
 		t.Fatal(err)
@@ -61,7 +38,7 @@ func TestColoursAreOnlyForTerminalsWithoutNO_COLOR(t *testing.T) {
 }
 
 func TestWatchingClearsTheScreenOnlyOnATerminal(t *testing.T) {
-	screen, user := openTerminal(t)
+	screen, user := program.OpenTerminal(t)
 	once := func(out io.Writer) {
 		ctx, stop := context.WithCancel(t.Context())
 		_ = watching{interval: time.Second}.run(ctx, out, func(context.Context, io.Writer) error { stop(); return nil })

@@ -33,7 +33,7 @@ func testCommand() *cobra.Command {
 	var t testRun
 	cmd := &cobra.Command{
 		Use:   "test [FILE...]",
-		Short: "Test the routing script by tables of cases, or in JavaScript",
+		Short: "Test the routing script with YAML tables or JavaScript",
 		Long: `Run the script on sample requests and compare its decisions with those that a table
 (.yaml) or tests in JavaScript (.js) expect. Clusters, deadline and on_error come
 from the configuration. Nothing is started; each case says which backends are down.
@@ -42,6 +42,7 @@ Without FILE: the files in script.tests, else those next to the script that have
 name, route.test.yaml and route.test.js for route.js. Exit code 1 if a test fails.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			t.files = args
+			t.from.adopt(cmd.Context())
 			if t.record != "" {
 				return t.addRecorded(cmd.Context(), cmd.OutOrStdout())
 			}
@@ -72,13 +73,17 @@ func (t *testRun) addRecorded(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	row, omitted := app.RowOf(e)
-	if err := cases.Append(file, row); err != nil {
+	subject, err := app.Subject(c)
+	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "%s: added the request %s\n", file, e.ID)
-	for _, what := range omitted {
-		fmt.Fprintf(out, "  without %s: only a hash was recorded; write a value of your own\n", what)
+	notes, err := cases.AppendRecorded(ctx, file, *e, subject)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(out, "%s: added request %s\n", file, e.ID)
+	for _, note := range notes {
+		fmt.Fprintf(out, "  %s\n", note)
 	}
 	return nil
 }
@@ -87,7 +92,7 @@ func (t *testRun) addRecorded(ctx context.Context, out io.Writer) error {
 // default one next to the script.
 func (t *testRun) table(c *config.Config) (string, error) {
 	if c.Script.File == "" {
-		return "", errors.New("there is no script to test: write script.file in the configuration, or give --script")
+		return "", errors.New("there is no script to test: set script.file in the configuration, or pass --script")
 	}
 	for _, file := range slices.Concat(t.files, c.Script.Tests, cases.TestNames(c.Script.File)) {
 		if ext := filepath.Ext(file); ext == ".yaml" || ext == ".yml" {
@@ -154,7 +159,7 @@ func (t *testRun) run(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	files, err := t.filesFor(c)
+	files, skipped, err := t.filesFor(c)
 	if err != nil {
 		return err
 	}
@@ -166,25 +171,41 @@ func (t *testRun) run(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	t.read = report.Files
+	t.read, report.Skipped = report.Files, skipped
 	return t.print(out, report)
 }
 
-func (t *testRun) filesFor(c *config.Config) ([]string, error) {
-	if c.Script.File == "" {
-		return nil, errors.New("there is no script to test: write script.file in the configuration, or give --script")
+func (t *testRun) filesFor(c *config.Config) (files []string, skipped []cases.ForeignTest, err error) {
+	switch {
+	case c.Script.File == "":
+		return nil, nil, errors.New("there is no script to test: set script.file in the configuration, or pass --script")
+	case len(t.files) > 0:
+		return t.files, nil, nil
+	case len(c.Script.Tests) > 0:
+		return c.Script.Tests, nil, nil
 	}
-	if len(t.files) > 0 {
-		return t.files, nil
+	return runnableTests(c.Script.File)
+}
+
+// runnableTests returns the test files next to a script, except those that only another runner can run.
+func runnableTests(script string) (files []string, skipped []cases.ForeignTest, err error) {
+	files, foreign := cases.FindOwnTests(script)
+	for _, f := range foreign {
+		if f.NeedsRunner {
+			skipped = append(skipped, f)
+		} else {
+			files = append(files, f.File)
+		}
 	}
-	if len(c.Script.Tests) > 0 {
-		return c.Script.Tests, nil
+	if len(files) > 0 {
+		return files, skipped, nil
 	}
-	if beside := cases.FindTests(c.Script.File); len(beside) > 0 {
-		return beside, nil
+	stem := strings.TrimSuffix(script, filepath.Ext(script))
+	err = fmt.Errorf("there are no tests: write %s.test.yaml, such as\n  - { request: GET /one/, expect: one }", stem)
+	for _, f := range skipped {
+		err = fmt.Errorf("%w\n%s", err, f)
 	}
-	stem := strings.TrimSuffix(c.Script.File, filepath.Ext(c.Script.File))
-	return nil, fmt.Errorf("there are no tests: write %s.test.yaml, such as\n  - { request: GET /one/, expect: one }", stem)
+	return nil, nil, err
 }
 
 func (t *testRun) print(out io.Writer, report *cases.Report) error {

@@ -14,6 +14,7 @@ import (
 // Every change of script, tests or configuration starts a run, whether the new content is
 // valid or not, and however it is saved.
 func TestWatchRunsTheTestsAtEveryChange(t *testing.T) {
+	t.Parallel()
 	folder := t.TempDir()
 	save := func(name, content string) {
 		t.Helper()

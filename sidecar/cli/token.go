@@ -46,7 +46,7 @@ func publishToken(listen, token string) error {
 	}
 	dir := ownTokenDir()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("folder for the admin token: %w", err)
+		return fmt.Errorf("directory for the admin token: %w", err)
 	}
 	return admin.WriteToken(filepath.Join(dir, tokenFile(port)), token)
 }
@@ -103,7 +103,7 @@ func publishedAddresses() []string {
 func publishedToken(address string) (string, error) {
 	_, port, err := net.SplitHostPort(address)
 	if err != nil || !isLocal(address) {
-		return "", fmt.Errorf("no token for the admin listener %s: write admin.token_file into the configuration", address)
+		return "", fmt.Errorf("no token for the admin listener %s: set admin.token_file in the configuration", address)
 	}
 	paths := processTokenFiles(port)
 	for _, dir := range tokenDirs() {
@@ -135,7 +135,7 @@ func configuredToken(path string) (string, error) {
 	}
 	token := strings.TrimSpace(string(text))
 	if !tokenForm.MatchString(token) {
-		return "", fmt.Errorf("admin.token_file: %s does not hold a token: write one line of letters, digits and -._~+/ into it", path)
+		return "", fmt.Errorf("admin.token_file: %s does not contain a token; it must be one line of letters, digits and -._~+/", path)
 	}
 	return token, nil
 }

@@ -18,7 +18,7 @@ func openTracer(ctx context.Context, name string, log logrus.FieldLogger) *trace
 	tracer, err := trace.Open(context.WithoutCancel(ctx), trace.Options{
 		Name: name, Version: version(), Env: os.Getenv,
 		Warn: func(err error) {
-			often.Do(func() { log.WithError(err).Warn("spans do not reach the collector; requests are not affected") })
+			often.Do(func() { log.WithError(err).Warn("spans are not reaching the collector; requests are not affected") })
 		},
 		Report: func(err error) {
 			log.WithError(err).Warn("tracing: the OpenTelemetry SDK reports a problem; check the OTEL_* variables")

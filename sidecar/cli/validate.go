@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/sirupsen/logrus"
 	"github.com/spf13/cobra"
@@ -23,6 +24,9 @@ func validateCommand() *cobra.Command {
 			if err := from.useFile(cmd, args); err != nil {
 				return err
 			}
+			if adopted := from.adopt(cmd.Context()); adopted != nil {
+				fmt.Fprintf(cmd.OutOrStdout(), "note: taken from the running sidecar that uses this file: %s\n", strings.Join(adopted, ", "))
+			}
 			c, err := from.config()
 			if err != nil {
 				return err
@@ -38,7 +42,8 @@ func validate(ctx context.Context, out io.Writer, c *config.Config) error {
 	log := logrus.New()
 	log.SetOutput(out)
 	log.SetFormatter(plainFormatter{})
-	if err := app.CheckCassettes(c); err != nil {
+	warnings, err := app.InspectCassettes(c)
+	if err != nil {
 		return err
 	}
 	if err := app.CheckScript(c, log); err != nil {
@@ -59,11 +64,14 @@ func validate(ctx context.Context, out io.Writer, c *config.Config) error {
 			return err
 		}
 	}
-	for _, warning := range c.Warnings {
+	for _, warning := range append(warnings, c.Warnings...) {
 		fmt.Fprintf(out, "warning: %s\n", warning)
 	}
 	for _, note := range c.Notes {
 		fmt.Fprintf(out, "note: %s\n", note)
+	}
+	for _, skipped := range tested.Skipped {
+		fmt.Fprintf(out, "note: %s\n", skipped)
 	}
 	file := c.File
 	if file == "" {

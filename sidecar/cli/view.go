@@ -48,15 +48,15 @@ func (v view) command() *cobra.Command {
 			}
 			err := show(cmd.Context(), cmd.OutOrStdout())
 			if err == nil {
-				from.reportProblems(cmd.ErrOrStderr())
+				from.reportProblems(cmd.Context(), cmd.ErrOrStderr())
 			}
 			return err
 		},
 	}
 	from.registerWithAdmin(cmd)
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	cmd.Flags().BoolVarP(&every.on, "watch", "w", false, "refresh the output, until Ctrl-C")
-	cmd.Flags().DurationVar(&every.interval, "interval", time.Second, "time between two refreshes with --watch")
+	cmd.Flags().BoolVarP(&every.on, "watch", "w", false, "refresh the output until Ctrl-C")
+	cmd.Flags().DurationVar(&every.interval, "interval", time.Second, "refresh interval for --watch")
 	return cmd
 }
 
@@ -76,7 +76,7 @@ type watching struct {
 // before. An error is shown in its place, because the sidecar may come back.
 func (w watching) run(ctx context.Context, out io.Writer, show func(context.Context, io.Writer) error) error {
 	if w.interval < 100*time.Millisecond {
-		return fmt.Errorf("--interval %s is too short: 100ms is the least", w.interval)
+		return fmt.Errorf("--interval %s is too short; the minimum is 100ms", w.interval)
 	}
 	file, _ := out.(*os.File)
 	erase := ""
@@ -126,9 +126,9 @@ func (p palette) state(text, state string) string {
 	switch state {
 	case "up", "running":
 		return p.paint("32", text)
-	case "down", "failed", "ended":
+	case "down", "failed", "ended", "bad":
 		return p.paint("31", text)
-	case "suspect", "trial", "draining", "pending", "starting", "stopping":
+	case "suspect", "trial", "draining", "pending", "starting", "stopping", "warn":
 		return p.paint("33", text)
 	}
 	return text

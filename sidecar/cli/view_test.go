@@ -45,7 +45,7 @@ func TestColumnsAreAlignedWhateverTheirColours(t *testing.T) {
 	want := `CLUSTER  BACKEND      VERDICT  web-1  web-2  web-3  WHY
 one      app-a:8080   suspect  up     down   .      so
 two      localhost:1  down     down   -      -      thus
-web-1 shares no health with its peers: most peers are gone at once
+web-1 is not sharing health with its peers: most peers are gone at once
 `
 	if plain.String() != want {
 		t.Errorf("got\n%swant\n%s", plain.String(), want)
@@ -73,6 +73,33 @@ func TestBackendsThatShareANameAreToldApartByTheirAddress(t *testing.T) {
 	for _, shown := range []string{status.String(), matrix.String()} {
 		if strings.Contains(shown, "10.0.0.3") || strings.Count(shown, "app-d:80 (10.0.0.4:80)") != 1 || strings.Count(shown, "app-d:80 (10.0.0.5:80)") != 1 {
 			t.Errorf("shown are\n%s", shown)
+		}
+	}
+}
+
+func TestUnansweredPingsAreNotBlamedOnThisSidecarAlone(t *testing.T) {
+	for want, s := range map[string]admin.PeersStatus{
+		"a peer is down or announces a wrong address": {Score: 2},
+		"correct gossip.advertise":                    {Score: 2, Unreached: true},
+	} {
+		var out strings.Builder
+		if err := printNetworkProblems(&out, s); err != nil || !strings.Contains(out.String(), want) {
+			t.Errorf("%+v is shown as %q, want %q: %v", s, out.String(), want, err)
+		}
+	}
+}
+
+func TestTheBackendOfAnAppThatIsNotRunningIsNotShownAsUp(t *testing.T) {
+	for state, wantUp := range map[string]bool{"starting": false, "asleep": false, "failed": false, "running": true} {
+		app := &admin.AppStatus{State: state}
+		status := admin.Status{App: app, Clusters: []admin.ClusterStatus{{Name: "app", Backends: []admin.BackendStatus{{Name: "localhost:3000", State: "up"}}}}}
+		health := admin.HealthStatus{App: app, Backends: []admin.BackendHealth{{Cluster: "app", Name: "localhost:3000", State: "up", Own: admin.OwnEvidence{Well: true}}}}
+		var out strings.Builder
+		if err := errors.Join(printStatus(&out, status, palette{}), printHealth(&out, health, palette{})); err != nil {
+			t.Fatal(err)
+		}
+		if _, tables, _ := strings.Cut(out.String(), "CLUSTER"); strings.Contains(tables, " up") != wantUp {
+			t.Errorf("an app that is %s is shown as\n%s", state, &out)
 		}
 	}
 }

@@ -4,7 +4,7 @@ import { chart, spark } from './chart.js';
 import { el, keyed, mark, say } from './dom.js';
 import { count, millis, plural, rate, since, span } from './format.js';
 import { longTable } from './rows.js';
-import { attemptsOf, failedOf, state, totals, worstFirst } from './state.js';
+import { attemptsOf, failedOf, latencyOf, overdueOf, state, totals, worstFirst } from './state.js';
 
 const FEW = 12; // up to this many backends keep the order of the configuration
 
@@ -39,11 +39,15 @@ export function card(cluster) {
     mark(turns, 'data-state', !name ? null : usable === 0 ? 'bad' : usable < total ? 'warn' : 'ok');
     const seconds = state.series.get(name) ?? [];
     const sum = totals([name]);
+    const { p50, p99 } = latencyOf(name);
     requests.update(seconds.map((one) => [one.requests, failedOf(one)]), [sum.rate, (sum.rate * failedOf(sum)) / (sum.requests || 1)]);
-    times.update(seconds.map((one) => [one.p99_ms, one.p50_ms]), [sum.p99, sum.p50]);
+    times.update(seconds.map((one) => [one.p99_ms, one.p50_ms]), [p99, p50]);
     keyed(effects, effectsOf(now, sum), (one) => one.key, ({ title }) => {
       const text = el('span', { class: 'pill', title });
-      return { node: el('li', null, text), update: (one) => say(text, one.text) };
+      return { node: el('li', null, text), update(one) {
+        say(text, one.text);
+        mark(text, 'data-state', one.state);
+      } };
     });
     const own = name === 'app' ? state.snapshot.status.app : null;
     app.hidden = !own;
@@ -62,12 +66,16 @@ export function card(cluster) {
 
 // effectsOf returns what happened to requests besides their way to a backend. Most clusters have
 // none of it.
-function effectsOf({ cassette }, sum) {
+function effectsOf({ name, cassette }, sum) {
+  const overdue = overdueOf(name);
+  const held = (state.snapshot.status.injected_waits ?? []).filter((one) => one.cluster === name);
   return [
+    { key: 'overdue', n: overdue?.requests, state: overdue?.state, text: `${count(overdue?.requests)} overdue`, title: 'requests that have been waiting far longer than usual' },
+    ...held.map(({ cause, requests }) => ({ key: cause, n: requests, text: `${count(requests)} held on purpose (${cause})`, title: 'a fault for a test holds these requests' })),
     { key: 'cassette', n: cassette ? 1 : 0, text: `cassette ${cassette}`, title: 'a file that answers requests, or that records responses' },
     { key: 'replayed', n: sum.replayed, text: `${count(sum.replayed)} answered by the cassette` },
-    { key: 'limited', n: sum.limited, text: `${count(sum.limited)} over a limit`, title: 'refused with status 429, because of a limit in the script' },
-    { key: 'left', n: sum.left, text: `${count(sum.left)} fell back`, title: 'after their response, the script had another decision (on)' },
+    { key: 'limited', n: sum.limited, text: `${count(sum.limited)} over a limit`, title: 'rejected with status 429 because of a limit in the script' },
+    { key: 'left', n: sum.left, text: `${count(sum.left)} fell back`, title: 'the script replaced the response of this cluster (on)' },
     { key: 'injected', n: sum.injected, text: `${count(sum.injected)} with a fault`, title: 'a fault for a test, from the script or an override' },
     { key: 'mirrored', n: sum.mirrored, text: `${count(sum.mirrored)} mirrored`, title: 'another cluster got a copy; the script page has the results' },
   ].filter((one) => one.n > 0);
@@ -75,7 +83,9 @@ function effectsOf({ cassette }, sum) {
 
 // describeApp describes the app that the sidecar runs.
 function describeApp({ state: now, since: start, starts, failed_starts: failed, start_seconds: took, reason }) {
-  return [`The app is ${now}, for ${since(start, Date.parse(state.snapshot.at))}`, plural(starts, 'start', 'starts') + (failed ? `, ${count(failed)} failed` : ''),
+  const time = since(start, Date.parse(state.snapshot.at));
+  const what = now === 'failed' || now === 'ended' ? `The app ${now} ${time} ago` : `The app has been ${now} for ${time}`;
+  return [what, plural(starts, 'start', 'starts') + (failed ? `, ${count(failed)} failed` : ''),
     starts ? `the last one took ${span(took)}` : '', reason].filter(Boolean).join('; ');
 }
 
@@ -84,6 +94,12 @@ function sharesOf(backends) {
   const shares = new Map();
   for (const one of worstFirst(backends)) shares.set(one.state, (shares.get(one.state) ?? 0) + 1);
   return [...shares].map(([state, backends]) => ({ state, backends }));
+}
+
+// noteOn says why a backend is not up, or that it keeps requests waiting although it is.
+function noteOn({ state: now, since: start, reason, overdue }) {
+  if (now === 'up') return overdue ? `${plural(overdue, 'request is', 'requests are')} overdue` : '';
+  return `${now}${start ? ` for ${since(start, Date.parse(state.snapshot.at))}` : ''}${reason ? `: ${reason}` : ''}`;
 }
 
 function backendRow(cluster, backend) {
@@ -102,15 +118,16 @@ function backendRow(cluster, backend) {
     mark(dot, 'title', now.state);
     say(name, now.name);
     mark(name, 'title', now.name === now.address ? now.name : `${now.name}, ${now.address}`);
-    say(note, now.state === 'up' ? '' : `${now.state}${now.since ? ` for ${since(now.since, Date.parse(state.snapshot.at))}` : ''}${now.reason ? `: ${now.reason}` : ''}`);
+    say(note, noteOn(now));
     mark(note, 'title', note.textContent);
     line.update(known.rates);
     say(cells.rate, rate(known.rate));
-    say(cells.p50, millis(known.p50));
-    say(cells.p99, millis(known.p99));
+    say(cells.p50, millis(now.recent?.p50_ms));
+    say(cells.p99, millis(now.recent?.p99_ms));
     say(cells.open, count(now.in_flight));
-    say(cells.failed, count(known.failed));
-    mark(cells.failed, 'data-state', known.failed ? 'bad' : null);
+    mark(cells.open, 'data-state', now.overdue ? 'bad' : null);
+    say(cells.failed, count(now.recent?.failed));
+    mark(cells.failed, 'data-state', now.recent?.failed ? 'bad' : null);
   }
   return { node, update };
 }

@@ -1,20 +1,30 @@
-// A dialog that explains one request.
+// A dialog that explains a request, and the others with its id.
 
 import { get } from './api.js';
 import { el, say } from './dom.js';
-import { clock, endOf, millis, statusOf } from './format.js';
+import { clock, endOf, millis, plural, statusOf } from './format.js';
 import { overrideForm } from './overrides.js';
 
 const part = (name, ...content) => el('div', null, el('h3', null, name), ...content);
 const list = (rows) => el('dl', null, ...rows.filter(([, value]) => value !== '' && value != null).flatMap(([name, value]) => [el('dt', null, name), el('dd', null, String(value))]));
 
+// effects returns a row for everything that a decision sets besides its cluster and its rule.
+function effects({ forward = {}, respond = {}, other = [] }) {
+  const edit = (key, { name, values }) => [key, values ? `${name}: ${values.join(', ')}` : `without ${name}`];
+  return [
+    ['respond', respond.status], ...(respond.headers ?? []).map((field) => ['respond.headers', field.join(': ')]), ['respond.body', respond.body],
+    ...Object.entries(forward).flatMap(([key, value]) => (Array.isArray(value) ? value.map((one) => edit(key, one)) : [[key, value]])),
+    ...other,
+  ];
+}
+
 function decision(e) {
-  return part('Decision', list([['cluster', e.cluster ?? '–'], ['rule', e.rule], ['override', e.override], ['on', e.on], ['limit', e.forward?.limit], ['fault', e.forward?.fault],
-    ['mirror', e.forward?.mirror], ['position', e.place], ['outcome', e.outcome], ['script', e.version], ['error', e.error]]));
+  return part('Decision', list([['cluster', e.cluster ?? '–'], ['rule', e.rule], ['override', e.override], ['on', e.on], ...effects(e),
+    ['position', e.place], ['outcome', e.outcome], ['script', e.version], ['error', e.error]]));
 }
 
 function attempts(all) {
-  return part('Attempts', el('ol', null, ...all.map((a) => el('li', null, `${a.backend} ${a.failure ? `failed: ${a.failure}` : 'succeeded'}`, el('span', { class: 'muted' }, ` after ${millis(a.after_ms)}`)))));
+  return part('Attempts', el('ol', null, ...all.map((a) => el('li', null, `${a.backend} ${a.failure ? `failed: ${a.failure}` : 'responded'}`, el('span', { class: 'muted' }, ` after ${millis(a.after_ms)}`)))));
 }
 
 function outcome(e, x) {
@@ -26,11 +36,39 @@ function backends(all) {
   return part('Backends at that time', el('ul', { class: 'plain' }, ...all.map((b) => el('li', null, el('i', { class: 'dot', 'data-state': b.state }), el('b', null, b.address), ` ${b.state}`, el('small', { class: 'muted' }, b.why ?? '')))));
 }
 
+function parts(e) {
+  const x = e.exchange;
+  return [
+    el('p', { class: 'lead' }, e.then),
+    decision(e),
+    e.read?.length && part('What the script read', list(e.read.map((r) => [r.what, r.absent ? 'absent' : `${r.value}${r.hidden ? ' (a hash)' : ''}`]))),
+    e.saw?.some((c) => c.load) && part('Load of the clusters', list(e.saw.map((c) => [c.cluster, c.load]))),
+    x?.attempts?.length && attempts(x.attempts),
+    x && outcome(e, x),
+    e.backends?.length && backends(e.backends),
+  ].filter(Boolean);
+}
+
+// selected returns the explanation of the request that the user has chosen, or undefined if it is no longer
+// recorded. A sample of a failure has no serial number, but the time of its end.
+function selected(all, { serial, method, path, at }) {
+  if (serial) return all.find((e) => e.exchange?.serial === serial);
+  const distance = (e) => Math.abs(Date.parse(e.at) + e.exchange.ms - Date.parse(at));
+  return all.filter((e) => e.exchange && e.request === `${method} ${path}`).toSorted((a, b) => distance(a) - distance(b))[0];
+}
+
+function others(all, omitted = 0) {
+  const one = (e) => el('details', null, el('summary', null, `${clock(e.at)} `, el('b', null, e.request), ` ${e.then}`), el('div', { class: 'explained' }, ...parts(e)));
+  const node = part(`${plural(all.length + omitted, 'other request has', 'other requests have')} this id${omitted ? `; these are the last ${all.length}` : ''}`, ...all.map(one));
+  node.className = 'others';
+  return node;
+}
+
 // explanation creates the dialog. open(request) shows what is recorded about a request.
 export function explanation() {
   const title = el('h2', { class: 'mono' });
   const body = el('div', { class: 'explained' });
-  const dialog = el('dialog', { 'aria-label': 'one request explained' },
+  const dialog = el('dialog', { 'aria-label': 'explanation of a request' },
     el('header', null, title, el('button', { type: 'button', class: 'close', 'aria-label': 'close', onclick: () => dialog.close() }, '×')), body);
   dialog.addEventListener('click', (event) => event.target === dialog && dialog.close());
 
@@ -45,15 +83,12 @@ export function explanation() {
       body.replaceChildren(el('p', { class: 'notice' }, refused.message));
       return;
     }
-    const x = e.exchange ?? {};
+    const all = [e, ...(e.further ?? [])].toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at));
+    const chosen = selected(all, one);
+    const rest = all.filter((other) => other !== chosen);
     body.replaceChildren(
-      el('p', { class: 'lead' }, e.then),
-      decision(e),
-      ...(e.read?.length ? [part('What the script read', list(e.read.map((r) => [r.what, r.absent ? 'absent' : `${r.value}${r.hidden ? ' (a hash)' : ''}`])))] : []),
-      ...(e.saw?.some((c) => c.load) ? [part('Load of the clusters', list(e.saw.map((c) => [c.cluster, c.load])))] : []),
-      ...(x.attempts?.length ? [attempts(x.attempts)] : []),
-      outcome(e, x),
-      ...(e.backends?.length ? [backends(e.backends)] : []),
+      ...(chosen ? parts(chosen) : [el('p', { class: 'notice' }, 'The result of this request is no longer recorded.')]),
+      ...(rest.length ? [others(rest, e.omitted)] : []),
       part('Override requests like this one', overrideForm(one)),
     );
   }

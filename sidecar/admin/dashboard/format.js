@@ -16,9 +16,9 @@ export function millis(ms) {
 }
 
 export function share(part, all) {
-  if (!all || !part) return '0 %';
+  if (!all || !part) return '0%';
   const percent = (100 * part) / all;
-  return (percent < 0.1 ? '< 0.1' : percent < 10 ? percent.toFixed(1) : Math.round(percent)) + ' %';
+  return (percent < 0.1 ? '< 0.1' : percent < 10 ? percent.toFixed(1) : Math.round(percent)) + '%';
 }
 
 export const count = (n) => (n ?? 0).toLocaleString('en');
@@ -50,7 +50,7 @@ export function endOf(end) {
 }
 
 // statusOf describes the response that a client got: a text and a state.
-export function statusOf({ status, end }) {
+export function statusOf({ status, end, failed_despite_status: failed }) {
   if (status === 0) return end?.startsWith('client/') ? { text: 'gave up', state: 'warn' } : { text: 'none', state: 'bad' };
-  return { text: String(status), state: status >= 500 ? 'bad' : status >= 400 ? 'warn' : 'ok' };
+  return { text: String(status), state: status >= 500 || failed ? 'bad' : status >= 400 ? 'warn' : 'ok' };
 }

@@ -70,7 +70,7 @@ function reason() {
       say(glyph, glyphs[now.state]);
       mark(glyph, 'data-state', now.state);
       const columns = [{ key: 'own' }, ...now.claims.map(({ peer }) => ({ peer }))];
-      const all = [`${now.cluster}: ${now.name} is ${now.state}, for ${span(now.for_seconds)}`, ...columns.map((one) => says(now, one).lines.filter(Boolean).join('; ')), ...remarks(now)];
+      const all = [`${now.cluster}: ${now.name} has been ${now.state} for ${span(now.for_seconds)}`, ...columns.map((one) => says(now, one).lines.filter(Boolean).join('; ')), ...remarks(now)];
       while (lines.childElementCount < all.length) lines.append(el('p'));
       while (lines.childElementCount > all.length) lines.lastChild.remove();
       all.forEach((line, i) => say(lines.children[i], line));
@@ -79,7 +79,7 @@ function reason() {
 }
 
 function remarks(backend) {
-  return [backend.contested && 'Contested: a peer reports it as down, but the check of this sidecar succeeds.', backend.claimed && 'This sidecar reports it to its peers as down.'].filter(Boolean);
+  return [backend.contested && 'Contested: a peer reports it as down, but this sidecar\'s check passes.', backend.claimed && 'This sidecar reports it to its peers as down.'].filter(Boolean);
 }
 
 function row(backend, columns) {
@@ -122,7 +122,7 @@ function cell() {
 // says returns the state of a backend in the given column, and the reasons.
 function says(backend, column) {
   if (column.key === 'verdict') {
-    const lines = [`${backend.name} is ${backend.state}, for ${span(backend.for_seconds)}`, backend.why, ...remarks(backend)];
+    const lines = [`${backend.name} has been ${backend.state} for ${span(backend.for_seconds)}`, backend.why, ...remarks(backend)];
     if (!backend.shared) lines.push('Its address is only valid on this host, so peers exchange no claims about it.');
     return { state: backend.state, word: backend.state, lines };
   }

@@ -10,14 +10,15 @@ let off = ''; // why there are no failures
 // refreshFailures gets the failures again. They contain data from clients, so that takes a session.
 export async function refreshFailures() {
   if (!isLetIn()) {
-    state.failures = null;
+    Object.assign(state, { failures: null, overdue: [] });
     return;
   }
   try {
-    state.failures = (await get('/failures')).failures;
+    const { failures, overdue } = await get('/failures');
+    Object.assign(state, { failures, overdue });
     off = '';
   } catch (refused) {
-    state.failures = null;
+    Object.assign(state, { failures: null, overdue: [] });
     off = refused.status === 422 ? refused.message : '';
     if (refused.status === 401) lookAgain();
   }
@@ -34,7 +35,7 @@ export function failureList(explain) {
       const all = state.failures ?? [];
       none.hidden = all.length > 0;
       mark(node, 'data-quiet', all.length === 0);
-      say(none, state.failures ? `None in the ${windowName(covered())}.` : off || (isLetIn() ? 'loading …' : 'They contain data from clients, so you need to sign in: open the link that “outrider dashboard” prints.'));
+      say(none, state.failures ? `None in the ${windowName(covered())}.` : off || (isLetIn() ? 'loading …' : 'Failures contain data from clients, so you need to sign in: open the link that “outrider dashboard” prints.'));
       keyed(rows, all.slice(0, 12), (one) => `${one.cluster} ${one.status} ${one.first}`, (one) => failureRow(one, explain));
     },
   };
@@ -52,7 +53,7 @@ function failureRow(first, explain) {
     update(now) {
       const { text, state: how } = statusOf(now);
       say(status, text);
-      mark(status, 'data-state', how);
+      mark(status, 'data-state', how === 'ok' ? 'bad' : how); // a failure can have status 200
       say(where, `${count(now.requests)} × ${now.cluster || 'no cluster'}`);
       say(last, now.requests > 1 ? `${clock(now.first)} to ${clock(now.last)}` : clock(now.last));
       say(reason, now.reason + (now.backends.length ? ` (${now.backends.join(', ')})` : ''));

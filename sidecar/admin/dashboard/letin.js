@@ -7,7 +7,7 @@ const waiting = new Set();
 
 // letIn creates a form for the token. After a successful sign-in, then is called for every form.
 export function letIn(why, then) {
-  const token = el('input', { type: 'password', autocomplete: 'off', 'aria-label': 'admin token', placeholder: 'or paste the admin token' });
+  const token = el('input', { type: 'password', autocomplete: 'off', 'aria-label': 'admin token', placeholder: 'Or paste the admin token' });
   const refused = el('p', { class: 'bad', role: 'alert' });
   const form = el('form', null, token, el('button', null, 'Sign in'));
   waiting.add(then);
@@ -22,5 +22,5 @@ export function letIn(why, then) {
       say(refused, error.message);
     }
   });
-  return el('div', { class: 'card letin' }, el('p', null, why), el('p', null, 'Open the link that ', el('code', null, 'outrider dashboard'), ' prints,'), form, refused);
+  return el('div', { class: 'card letin' }, el('p', null, why), el('p', null, 'Open the link that ', el('code', null, 'outrider dashboard'), ' prints.'), form, refused);
 }

@@ -11,7 +11,7 @@ import { peers } from './peers.js';
 import { problemList } from './problems.js';
 import { requests } from './requests.js';
 import { script } from './script.js';
-import { state, take } from './state.js';
+import { lacksFailures, state, take } from './state.js';
 import { hideTip } from './tip.js';
 import { traffic } from './traffic.js';
 
@@ -88,7 +88,8 @@ function listen() {
     live('live', 'live');
     $('refused').hidden = true;
     tell(state.snapshot);
-    if (state.snapshot.traffic.last % 2 === 0 || !state.failures) refreshFailures();
+    if (lacksFailures()) refreshFailures().then(() => tell(state.snapshot));
+    else if (state.snapshot.traffic.last % 2 === 0 || !state.failures) refreshFailures();
   };
   events.onerror = async () => {
     live('lost', 'reconnecting');
@@ -97,7 +98,7 @@ function listen() {
     if (refused?.status === 401) return lockedOut();
     if (refused) live('lost', 'no data');
     $('refused').hidden = !refused;
-    say($('refused'), refused && `This page gets no data: ${refused.message}. It tries again every few seconds.`);
+    say($('refused'), refused && `This page is not receiving data: ${refused.message}. It retries every few seconds.`);
     setTimeout(() => stream === events && listen(), 2000);
   };
 }

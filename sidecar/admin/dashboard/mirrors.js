@@ -59,7 +59,7 @@ function mirror({ cluster }) {
   return {
     node: el('div', null, el('h3', null, cluster), told, table),
     update(now) {
-      const parts = [[now.same, 'the same status'], [now.different, 'another status'], [now.failed, 'no response'], [now.dropped, 'not sent, because the mirror is slow or memory is short'], [now.skipped, 'not sent, because of the body or for lack of another backend']];
+      const parts = [[now.same, 'the same status'], [now.different, 'another status'], [now.failed, 'no response'], [now.dropped, 'not sent because the mirror is slow or memory is low'], [now.skipped, 'not sent because the body was too large or no other backend was available']];
       say(told, `Since the start: ${parts.filter(([n]) => n > 0).map(([n, what]) => `${count(n)} with ${what}`.replace('with not', 'not')).join(', ')}.`);
       table.hidden = now.differences.length === 0;
       keyed(rows, now.differences, (one) => `${one.status} ${one.mirrored}`, (one) => row([one.status, one.mirrored || 'none']));

@@ -5,8 +5,9 @@ import { el, keyed, say } from './dom.js';
 import { span } from './format.js';
 import { state } from './state.js';
 
-function requestsOf({ method = '', path = '', cluster, headers = {} }) {
-  const words = [`${method} ${path}`.trim(), cluster && `cluster ${cluster}`, ...Object.keys(headers).map((name) => `header ${name}`)];
+function requestsOf({ method = '', path = '', cluster, headers, query, json, form }) {
+  const fields = Object.entries({ header: headers, query, json, form }).flatMap(([part, values]) => Object.keys(values ?? {}).map((name) => `${part} ${name}`));
+  const words = [`${method} ${path}`.trim(), cluster && `cluster ${cluster}`, ...fields];
   return words.filter(Boolean).join(', ') || 'every request';
 }
 
@@ -54,7 +55,7 @@ const effects = [
 // overrideForm creates a form that adds an override for requests like the given one.
 export function overrideForm({ method, path, cluster }) {
   if (!state.snapshot?.may_override) {
-    return el('p', { class: 'muted' }, 'Overrides are off: write ', el('code', null, 'admin: { overrides: true }'), ' into the configuration.');
+    return el('p', { class: 'muted' }, 'Overrides are off: add ', el('code', null, 'admin: { overrides: true }'), ' to the configuration.');
   }
   const effect = el('select', { 'aria-label': 'effect' }, ...effects.map(([text], i) => el('option', { value: i }, text)));
   const times = el('select', { 'aria-label': 'number of requests' },

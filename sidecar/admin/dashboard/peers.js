@@ -7,7 +7,7 @@ const columns = [['alive', 'uptime'], ['version', 'version'], ['script', 'script
 const mono = new Set(['script', 'config', 'fronts']);
 
 export function peers() {
-  const none = el('p', { class: 'notice', hidden: true }, 'There are no peers, because the configuration has no section gossip.');
+  const none = el('p', { class: 'notice', hidden: true }, 'There are no peers, because the configuration has no gossip section.');
   const facts = el('p', { class: 'muted facts' });
   const rows = el('tbody');
   const table = el('div', { class: 'card flush' }, el('div', { class: 'scroll tall' }, el('table', { class: 'peers' },

@@ -2,8 +2,8 @@
 // one is in the title of the tab.
 
 import { el, keyed, mark, say } from './dom.js';
-import { clock, count, plural, share } from './format.js';
-import { state, timeOf, trouble } from './state.js';
+import { clock, count, plural } from './format.js';
+import { state, WINDOW } from './state.js';
 
 const SHOWN = 5;
 const NAMED = 3; // backends that a sentence names
@@ -23,15 +23,22 @@ function causeOf(cluster) {
   return [main.reason, common && `All of them have ${common}`];
 }
 
-function failing(name) {
-  const found = trouble(name);
-  if (!found) return null;
-  const { failed, requests } = found;
-  const since = found.whole ? 'For more than 4 minutes' : `Since ${clock(timeOf(found.ago))}`;
-  const what = name ? `${share(failed, requests)} of the requests to ${name} have failed (${count(failed)}).` : `${plural(failed, 'request has', 'requests have')} failed before a cluster was selected.`;
+// examplesOf names some of the overdue requests of a cluster.
+function examplesOf(cluster) {
+  const all = state.overdue.filter((one) => one.cluster === cluster);
+  return all.length ? [`Waiting longest: ${all.map((one) => `${one.method} ${one.path}`).join(', ')}`] : [];
+}
+
+// reported converts a problem that the sidecar has found among the requests. `outrider status` shows the same.
+function reported({ kind, state: how, cluster, since, requests, text, details }, now) {
+  const common = { key: `${kind} ${cluster}`, state: how, weight: requests };
+  if (kind === 'waiting') {
+    return { ...common, title: `${cluster} is ${how === 'bad' ? 'not responding' : 'slow'}`, text: `Since ${clock(since)}, ${text}.`, details: [...details, ...examplesOf(cluster)] };
+  }
+  const whole = now - Date.parse(since) > (WINDOW - 2) * 1000;
   return {
-    key: `failing ${name}`, state: failed >= requests / 100 ? 'bad' : 'warn', weight: failed, title: name ? `${name} fails` : 'requests fail',
-    text: `${since}, ${what}`, details: causeOf(name), link: ['Failed requests', requestsOf(name), `Failed requests ${name ? `to ${name}` : 'without a cluster'}`],
+    ...common, title: cluster ? `${cluster} is failing` : 'requests are failing', text: `${whole ? 'For more than 4 minutes' : `Since ${clock(since)}`}, ${text}.`,
+    details: [...details, ...causeOf(cluster)], link: ['Failed requests', requestsOf(cluster), `Failed requests ${cluster ? `to ${cluster}` : 'without a cluster'}`],
   };
 }
 
@@ -65,24 +72,24 @@ function contested({ backends: all }, now) {
   }
   return [...by].map(([peer, names]) => ({
     key: `contested ${peer}`, state: 'warn', weight: 0, title: `${peer} disagrees`,
-    text: `${peer} reports ${list(names)} as down, but the checks of this sidecar succeed.`,
-    details: [`The requests of this sidecar still go there. Look for the reason at ${peer}: its checks, its network, or its configuration.`], link: ['Health', '#health'],
+    text: `${peer} reports ${list(names)} as down, but this sidecar's checks pass.`,
+    details: [`This sidecar still sends requests there. Check the health checks, the network and the configuration of ${peer}.`], link: ['Health', '#health'],
   }));
 }
 
 function others({ config, app, script }) {
   const all = [];
   if (app && (app.state === 'failed' || app.state === 'ended')) {
-    all.push({ key: 'app', state: 'bad', title: 'the app does not run', text: 'The app does not run.', details: [app.reason] });
+    all.push({ key: 'app', state: 'bad', title: 'the app is not running', text: 'The app is not running.', details: [app.reason] });
   }
   if (config.last_reload_error) {
-    all.push({ key: 'reload', state: 'warn', title: 'files not active', text: 'What the files contain is not active.', details: [config.last_reload_error] });
+    all.push({ key: 'reload', state: 'warn', title: 'reload failed', text: 'The latest changes to the files were not applied.', details: [config.last_reload_error] });
   }
   const [active] = script?.versions ?? [];
   if (script?.on_probation && script.fallback && active?.failed) {
     all.push({
-      key: 'probation', state: 'warn', title: 'new script fails', link: ['Script', '#script'], details: [],
-      text: `The new version ${script.version} of the script has failed ${plural(active.failed, 'request', 'requests')}, for which version ${script.fallback} decided.`,
+      key: 'probation', state: 'warn', title: 'the new script is failing', link: ['Script', '#script'], details: [],
+      text: `Version ${script.version} of the script has failed on ${plural(active.failed, 'request', 'requests')}; version ${script.fallback} was used instead.`,
     });
   }
   return all.map((one) => ({ weight: 0, ...one }));
@@ -90,8 +97,8 @@ function others({ config, app, script }) {
 
 // find returns all problems of a snapshot, the worst first.
 function find({ status, health, at }) {
-  const names = status.clusters.map((one) => one.name);
-  return [...['', ...names].map(failing), ...status.clusters.map(backends), ...contested(health, Date.parse(at)), ...others(status)]
+  const now = Date.parse(at);
+  return [...(status.problems ?? []).map((one) => reported(one, now)), ...status.clusters.map(backends), ...contested(health, now), ...others(status)]
     .filter(Boolean).toSorted((a, b) => (a.state === b.state ? b.weight - a.weight : a.state === 'bad' ? -1 : 1));
 }
 

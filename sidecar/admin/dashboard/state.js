@@ -2,13 +2,14 @@
 // about now cover the same time, WINDOW.
 
 export const WINDOW = 240; // seconds, as the sidecar keeps them
-const QUIET = 20; // seconds without a failure after which a trouble is over
 
 export const state = {
   snapshot: null,
   series: new Map(), // cluster -> seconds, oldest first; '' is for requests without a cluster
-  backends: new Map(), // cluster and address -> { seconds: [[attempts, failed]], p50, p99 }
+  backends: new Map(), // cluster and address -> [attempts, failed] for each second
+  recent: new Map(), // cluster -> its percentiles, which the sidecar computes from histograms
   failures: null, // groups of failed requests, see GET /failures; null: not known
+  overdue: [], // some requests that have been waiting far longer than usual, from the same endpoint
 };
 
 export const backendKey = (cluster, address) => `${cluster} ${address}`;
@@ -29,17 +30,17 @@ export function take(snapshot, fresh) {
   const series = new Map();
   for (const { cluster, seconds } of [...traffic.clusters, { cluster: '', seconds: traffic.unrouted }]) series.set(cluster, append(state.series.get(cluster), seconds));
 
-  const times = new Map(traffic.backends.map((one) => [backendKey(one.cluster, one.address), one]));
   const attempts = new Map(traffic.attempts.map((one) => [backendKey(one.cluster, one.address), one.seconds]));
   const idle = Array(ticks).fill([0, 0]);
   const backends = new Map();
   for (const cluster of status.clusters) {
     for (const { address } of cluster.backends) {
       const key = backendKey(cluster.name, address);
-      backends.set(key, { seconds: append(state.backends.get(key)?.seconds, attempts.get(key) ?? idle), p50: times.get(key)?.p50_ms, p99: times.get(key)?.p99_ms });
+      backends.set(key, append(state.backends.get(key), attempts.get(key) ?? idle));
     }
   }
-  Object.assign(state, { series, backends, snapshot });
+  const recent = new Map([['', status.unrouted], ...status.clusters.map((one) => [one.name, one.recent])]);
+  Object.assign(state, { series, backends, recent, snapshot });
 }
 
 // covered returns the number of seconds that the figures cover: less than WINDOW after a start.
@@ -50,44 +51,34 @@ export const timeOf = (ago) => new Date(Date.parse(state.snapshot.at) - ago * 10
 
 export const failedOf = (second) => second.failed + (second.unanswered ?? 0);
 
+// lacksFailures reports whether the list of failures is empty, although requests have just failed.
+export const lacksFailures = () => state.failures?.length === 0 && [...state.series.values()].some((seconds) => seconds.length && failedOf(seconds.at(-1)) > 0);
+
 const counted = ['requests', 'failed', 'unanswered', 'limited', 'left', 'injected', 'mirrored', 'replayed'];
 
-// totals returns the figures of some clusters. p50 and p99 are the means of the quantiles of each
-// second, weighted by its requests.
+// totals returns the counts of some clusters.
 export function totals(names) {
-  const sum = { p50: 0, p99: 0, ...Object.fromEntries(counted.map((one) => [one, 0])) };
+  const sum = Object.fromEntries(counted.map((one) => [one, 0]));
   for (const name of names) {
     for (const second of state.series.get(name) ?? []) {
       for (const one of counted) sum[one] += second[one] ?? 0;
-      sum.p50 += second.p50_ms * second.requests;
-      sum.p99 += second.p99_ms * second.requests;
     }
   }
-  sum.p50 /= sum.requests || 1;
-  sum.p99 /= sum.requests || 1;
   sum.rate = sum.requests / (covered() || 1);
   return sum;
 }
 
-// attemptsOf returns the figures of a backend.
+// latencyOf returns the percentiles of a cluster in milliseconds; 0 if nothing was measured.
+export const latencyOf = (name) => ({ p50: state.recent.get(name)?.p50_ms ?? 0, p99: state.recent.get(name)?.p99_ms ?? 0 });
+
+// attemptsOf returns the attempts on a backend in each second, and their mean.
 export function attemptsOf(cluster, address) {
-  const known = state.backends.get(backendKey(cluster, address));
-  const seconds = known?.seconds ?? [];
-  const tried = seconds.reduce((sum, [n]) => sum + n, 0);
-  return { rates: seconds.map(([n]) => n), rate: tried / (covered() || 1), failed: seconds.reduce((sum, [, n]) => sum + n, 0), p50: known?.p50, p99: known?.p99 };
+  const rates = (state.backends.get(backendKey(cluster, address)) ?? []).map(([n]) => n);
+  return { rates, rate: rates.reduce((sum, n) => sum + n, 0) / (covered() || 1) };
 }
 
-// trouble returns the failures of a cluster that have not ended yet, from the first one on; null if
-// there are none worth an alarm.
-export function trouble(name) {
-  const seconds = state.series.get(name) ?? [];
-  let first = seconds.length;
-  for (let i = seconds.length - 1; i >= 0 && first - i <= QUIET; i--) if (failedOf(seconds[i]) > 0) first = i;
-  const since = seconds.slice(first);
-  const sum = (value) => since.reduce((all, one) => all + value(one), 0);
-  const requests = sum((one) => one.requests);
-  const left = sum((one) => one.unanswered ?? 0);
-  const failed = sum((one) => one.failed) + (left > requests / 20 ? left : 0); // some clients always leave
-  if (failed < 3 || failed < requests / 1000) return null;
-  return { ago: seconds.length - first, whole: first < 2 && seconds.length === WINDOW, requests, failed };
-}
+// problemsOf returns the problems that the sidecar reports for the requests to a cluster.
+export const problemsOf = (name) => (state.snapshot.status.problems ?? []).filter((one) => one.cluster === name);
+
+// overdueOf returns the problem of a cluster whose requests wait far longer than usual, or undefined.
+export const overdueOf = (name) => problemsOf(name).find((one) => one.kind === 'waiting');

@@ -8,7 +8,7 @@ import { explanation } from './explain.js';
 import { count, millis, plural, rate, share, windowName } from './format.js';
 import { changeList, failureList } from './lately.js';
 import { longTable } from './rows.js';
-import { covered, failedOf, state, totals, trouble } from './state.js';
+import { covered, failedOf, latencyOf, overdueOf, problemsOf, state, totals } from './state.js';
 
 const FEW = 6; // clusters that are shown as cards
 
@@ -54,17 +54,22 @@ function figures(all, status) {
   say(all.rate.note, plural(sum.requests, 'request', 'requests'));
   say(all.errors.value, share(failedOf(sum), sum.requests));
   mark(all.errors.node, 'data-state', failedOf(sum) ? 'bad' : null);
-  say(all.errors.note, failedOf(sum) ? `${count(sum.failed)} with status 5xx, ${count(sum.unanswered)} without a response` : 'status 5xx, or no response');
-  const slowest = names.map((name) => ({ name, ...totals([name]) })).reduce((a, b) => (b.p99 > a.p99 ? b : a));
+  say(all.errors.note, failedOf(sum) ? `${count(sum.failed)} with a server error, ${count(sum.unanswered)} without a response` : 'server errors, or no response');
+  const slowest = names.map((name) => ({ name, ...latencyOf(name) })).reduce((a, b) => (b.p99 > a.p99 ? b : a));
   say(all.slow.value, millis(slowest.p99));
-  say(all.slow.note, slowest.requests ? `${slowest.name || 'no cluster'}, p50 ${millis(slowest.p50)}` : 'no requests');
+  say(all.slow.note, slowest.p99 ? `${slowest.name || 'no cluster'}, p50 ${millis(slowest.p50)}` : 'no requests');
   const usable = status.clusters.reduce((sum, one) => sum + one.usable, 0);
   const total = status.clusters.reduce((sum, one) => sum + one.total, 0);
   say(all.backends.value, `${count(usable)} / ${count(total)}`);
   mark(all.backends.node, 'data-state', usable < total ? 'warn' : null);
   say(all.backends.note, status.clusters.length === 1 ? 'in 1 cluster' : `in ${count(status.clusters.length)} clusters`);
   say(all.open.value, count(status.active));
-  say(all.open.note, status.clients === 1 ? '1 client connection' : `${count(status.clients)} client connections`);
+  const waiting = names.map(overdueOf).filter(Boolean);
+  const requestsOf = (groups) => groups.reduce((n, one) => n + one.requests, 0);
+  const held = status.injected_waits ?? [];
+  mark(all.open.node, 'data-state', waiting.some((one) => one.state === 'bad') ? 'bad' : waiting.length ? 'warn' : null);
+  say(all.open.note, [waiting.length && `${count(requestsOf(waiting))} overdue`, held.length && `${count(requestsOf(held))} held on purpose`,
+    plural(status.clients, 'client connection', 'client connections')].filter(Boolean).join(', '));
 }
 
 // unrouted returns an entry for the requests without a cluster, if there were any.
@@ -76,7 +81,7 @@ function summary(cluster) {
   const seconds = state.series.get(cluster.name) ?? [];
   const { name, usable, total } = cluster;
   const errors = seconds.reduce((sum, one) => sum + failedOf(one), 0);
-  return { ...cluster, seconds, errors, rank: name && usable === 0 ? 0 : trouble(name) ? 1 : usable < total ? 2 : errors > 0 ? 3 : 4 };
+  return { ...cluster, seconds, errors, rank: name && usable === 0 ? 0 : problemsOf(name).length ? 1 : usable < total ? 2 : errors > 0 ? 3 : 4 };
 }
 
 // clusterList creates the list of clusters, with a filter, and the card of the selected one.
@@ -149,7 +154,7 @@ function clusterRow(cluster, choose) {
     say(cells.rate, rate(sum.rate));
     say(cells.errors, count(now.errors));
     mark(cells.errors, 'data-state', now.errors ? 'bad' : null);
-    say(cells.p99, millis(sum.p99));
+    say(cells.p99, millis(latencyOf(name).p99));
   }
   return { node, update };
 }

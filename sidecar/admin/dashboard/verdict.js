@@ -10,7 +10,7 @@ const samplesOf = (samples) => el('ul', { class: 'plain mono samples' }, ...samp
 // report returns the parts of the report on a draft. go leads to a position in the editor, and next
 // is the way to activate the draft, or null.
 export function report(verdict, remarks, go, next) {
-  const lead = verdict.ok ? `Valid: it would become version ${verdict.version}${verdict.tests ? `, and passes ${plural(verdict.tests, 'test', 'tests')}` : ''}.` : 'Invalid: it would be refused.';
+  const lead = verdict.ok ? `Valid: it would become version ${verdict.version}${verdict.tests ? `, and passes ${plural(verdict.tests, 'test', 'tests')}` : ''}.` : 'Invalid: it would be rejected.';
   return [
     el('p', { class: 'lead', 'data-state': verdict.ok ? 'ok' : 'bad' }, lead),
     el('ul', { class: 'plain remarks' }, ...remarks.map((one) => el('li', { 'data-state': one.state },

@@ -36,7 +36,8 @@ export function activeVersion() {
         return { node: line, update: ({ text }) => say(line, text) };
       });
       probation.hidden = !now.on_probation;
-      say(probation, now.on_probation ? `On probation: if it fails, version ${now.previous} decides.` : '');
+      const fallback = now.fallback ? `version ${now.fallback}` : 'no other version';
+      say(probation, now.on_probation ? `On probation: if it fails, ${fallback} decides.` : '');
       back.update(now);
       const all = Object.entries(now.decisions).sort((a, b) => b[1] - a[1]);
       const sum = all.reduce((total, [, n]) => total + n, 0);

@@ -17,7 +17,7 @@ func Inside(file string, text []byte, t Target, o Options) (*Override, error) {
 		return nil, project.errorAt(t.Service, "network_mode", "it has no network: there is nothing to proxy")
 	}
 	if _, taken := project.services[program]; taken {
-		return nil, project.errorAt(program, "", "a service of this name exists already: rename it, because the program of the sidecar comes from one with this name")
+		return nil, project.errorAt(program, "", "a service with this name already exists; rename it, because the service that provides the sidecar binary needs the name")
 	}
 	admin := AdminPort(0)
 	made := plan{Target: t, admin: admin}
@@ -39,7 +39,7 @@ const insideLayout = `# %[1]s runs its app through an Outrider sidecar in the sa
 # file after the compose file next to it. To detach, delete it and run: %[2]s up -d --remove-orphans
 
 services:
-  # Copies the program into a volume, so that the image of %[1]s stays as it is. Alternatively, put
+  # Copies the binary into a volume, so that the %[1]s image needs no change. Alternatively, put
   # COPY --from=outrider /outrider /outrider into its Dockerfile.
   %[4]s:
     image: ${OUTRIDER_IMAGE:-outrider}
@@ -51,7 +51,7 @@ services:
   %[1]s:
     # The sidecar listens on %[3]d. The app gets another port as PORT and has to listen there.
     entrypoint: [/outrider/outrider]
-    command: [run, -c, /etc/outrider/outrider.yaml] # which has the command of the app
+    command: [run, -c, /etc/outrider/outrider.yaml] # the app's command is in this file
     volumes:
       - "%[4]s:/outrider:ro"
       - "%[5]s/%[1]s:/etc/outrider:ro"

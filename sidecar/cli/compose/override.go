@@ -44,9 +44,9 @@ func ParseTarget(s string) (Target, error) {
 	n, err := strconv.ParseUint(port, 10, 16)
 	switch {
 	case err != nil || n == 0:
-		return Target{}, fmt.Errorf("%q: the port is a number from 1 to 65535, the one that the app listens on in its container", s)
+		return Target{}, fmt.Errorf("%q: the port must be a number from 1 to 65535; use the one that the app listens on in its container", s)
 	case firstOwn <= n && n <= lastOwn:
-		return Target{}, fmt.Errorf("%q: the sidecar itself uses the ports %d to %d; make the app listen on another one", s, firstOwn, lastOwn)
+		return Target{}, fmt.Errorf("%q: the sidecar itself uses ports %d to %d; make the app listen on another one", s, firstOwn, lastOwn)
 	}
 	return Target{service, int(n)}, nil
 }
@@ -108,7 +108,7 @@ func Make(file string, text []byte, targets []Target, o Options) (*Override, err
 	var errs []error
 	for i, t := range targets {
 		if slices.ContainsFunc(targets[:i], func(other Target) bool { return other.Service == t.Service }) {
-			errs = append(errs, fmt.Errorf("%s is named twice: one sidecar serves one port", t.Service))
+			errs = append(errs, fmt.Errorf("%s is listed twice; a sidecar serves only one port", t.Service))
 			continue
 		}
 		p, err := project.plan(t, o)

@@ -115,14 +115,14 @@ func TestWithoutAPossibleHolderTheSidecarJoins(t *testing.T) {
 		{"    links: [\"orders:db\"]\n", "links with aliases", false},
 		{"    sysctls: [net.core.somaxconn=9]\n", "sysctls", false},
 		{"    sysctls: { net.core.somaxconn: 9 }\n", "sysctls", false},
-		{"  probe: { image: p, network_mode: \"service:shop\" }\n", "probe joined the network of shop already", false},
+		{"  probe: { image: p, network_mode: \"service:shop\" }\n", "probe already shares the network of shop", false},
 	} {
 		services, result := override(t, shop(c.keys), Options{Legacy: c.legacy}, Target{"shop", 3000})
 		text := string(result.Text)
 		if result.Forms["shop"] != Joined || services["shop-outrider"]["network_mode"] != "service:shop" || services["shop-network"] != nil {
 			t.Errorf("%s: not joined:\n%s", c.keys, text)
 		}
-		if !strings.Contains(text, c.why) || !strings.Contains(text, "The limit: ") || strings.Contains(text, "!reset") {
+		if !strings.Contains(text, c.why) || !strings.Contains(text, "Limitation: ") || strings.Contains(text, "!reset") {
 			t.Errorf("%s: the file does not say %q and the limit:\n%s", c.keys, c.why, text)
 		}
 		if got := sprint(services["shop"]["ports"]); got != "[127.0.0.1:6187:6187 127.0.0.1:6189:6189]" {
@@ -140,15 +140,15 @@ func TestSeveralSidecarsJoinAtPortsOfTheirOwn(t *testing.T) {
 
 func TestProblemsAreReportedWithTheirLine(t *testing.T) {
 	for _, c := range []struct{ compose, want string }{
-		{shop("    network_mode: host\n"), "compose.yaml:5: shop: it uses the network of the host"},
+		{shop("    network_mode: host\n"), "compose.yaml:5: shop: it uses the host network"},
 		{shop("    network_mode: none\n"), "compose.yaml:5: shop: it has no network"},
 		{shop("    network_mode: \"service:orders\"\n"), "compose.yaml:5: shop: it shares the network of orders: attach the sidecar to that (--compose orders:3000)"},
 		{shop("    network_mode: \"container:x\"\n"), "compose.yaml:5: shop: it shares the network of the container x"},
 		{shop("    deploy: { replicas: 3 }\n"), "compose.yaml:5: shop: it has 3 containers"},
 		{shop("    deploy: { mode: global }\n"), "compose.yaml:5: shop: it has global containers"},
 		{shop("    scale: 2\n"), "compose.yaml:5: shop: it has 2 containers"},
-		{shop("    networks: 7\n"), "compose.yaml:5: shop: want a list or a mapping of networks"},
-		{shop("  shop-outrider: { image: x }\n"), "compose.yaml:5: shop-outrider: a service of this name exists already"},
+		{shop("    networks: 7\n"), "compose.yaml:5: shop: expected a list or a mapping of networks"},
+		{shop("  shop-outrider: { image: x }\n"), "compose.yaml:5: shop-outrider: a service with this name already exists"},
 		{"services: { orders: { image: x }, shpo: { image: y } }", `compose.yaml has no service "shop": its services are orders, shpo`},
 		{"shop: { image: x }", "compose.yaml has no services"},
 		{"", "compose.yaml has no services"},
@@ -164,7 +164,7 @@ func TestProblemsAreReportedWithTheirLine(t *testing.T) {
 
 func TestAllProblemsAreReportedAtOnce(t *testing.T) {
 	_, err := Make("compose.yaml", []byte(shop("    scale: 2\n")), []Target{{"shop", 1}, {"none", 1}, {"shop", 2}}, Options{})
-	for _, want := range []string{"2 containers", `no service "none"`, "shop is named twice"} {
+	for _, want := range []string{"2 containers", `no service "none"`, "shop is listed twice"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v does not contain %q", err, want)
 		}
@@ -177,7 +177,7 @@ func TestATargetIsAServiceAndAPort(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"shop": "is not SERVICE:PORT", ":3000": "is not SERVICE:PORT", "shop:http": "a number from 1 to 65535", "shop:0": "a number from 1",
-		"shop:65536": "a number from 1", "shop:80:80": "a number from 1", "shop:6188": "the sidecar itself uses the ports 6187 to 6191",
+		"shop:65536": "a number from 1", "shop:80:80": "a number from 1", "shop:6188": "the sidecar itself uses ports 6187 to 6191",
 	} {
 		if _, err := ParseTarget(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", text, err, want)

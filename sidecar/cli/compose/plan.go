@@ -76,13 +76,13 @@ func (p *project) checkAttachable(t Target, s service) error {
 	mode, _ := s["network_mode"].(string)
 	switch kind, owner, _ := strings.Cut(mode, ":"); {
 	case mode == "host":
-		return p.errorAt(t.Service, "network_mode", "it uses the network of the host: run the sidecar as a program on the host, or as a service with the same line")
+		return p.errorAt(t.Service, "network_mode", "it uses the host network; run the sidecar directly on the host, or as a service with the same network_mode")
 	case mode == "none":
 		return p.errorAt(t.Service, "network_mode", "it has no network: there is nothing to proxy")
 	case kind == "service":
 		return p.errorAt(t.Service, "network_mode", "it shares the network of %s: attach the sidecar to that (--compose %s:%d)", owner, owner, t.Port)
 	case kind == "container":
-		return p.errorAt(t.Service, "network_mode", "it shares the network of the container %s, which is not in this file: write a service for the sidecar with the same line", owner)
+		return p.errorAt(t.Service, "network_mode", "it shares the network of the container %s, which is not in this file: add a service for the sidecar with the same network_mode", owner)
 	}
 	for _, key := range []string{"scale", "deploy"} {
 		if n := replicas(s, key); n != "" && n != "1" {
@@ -91,7 +91,7 @@ func (p *project) checkAttachable(t Target, s service) error {
 	}
 	for _, name := range []string{t.Sidecar(), t.Holder()} {
 		if _, taken := p.services[name]; taken {
-			return p.errorAt(name, "", "a service of this name exists already: rename it, because the sidecar of %s needs the name", t.Service)
+			return p.errorAt(name, "", "a service with this name already exists; rename it, because the sidecar of %s needs the name", t.Service)
 		}
 	}
 	return nil
@@ -124,11 +124,11 @@ func (p *project) whyJoined(name string, s service) string {
 	case mode != "":
 		return fmt.Sprintf("%s has network_mode: %s, which a network of this project cannot replace", name, mode)
 	case len(joiners) > 0:
-		return strings.Join(joiners, ", ") + " joined the network of " + name + " already"
+		return strings.Join(joiners, ", ") + " already shares the network of " + name
 	case s["external_links"] != nil || hasAliases(s["links"]):
 		return name + " has links with aliases, which a network does not provide"
 	case tunesNetwork(s["sysctls"]):
-		return name + " sets sysctls of its network"
+		return name + " sets network sysctls"
 	}
 	return ""
 }
@@ -189,7 +189,7 @@ func (p *project) networks(name string, s service) (yaml.MapSlice, error) {
 		}
 		return networks, nil
 	}
-	return nil, p.errorAt(name, "networks", "want a list or a mapping of networks")
+	return nil, p.errorAt(name, "networks", "expected a list or a mapping of networks")
 }
 
 func withAliases(settings yaml.MapSlice, names []any) yaml.MapSlice {
@@ -225,7 +225,7 @@ func (m *plan) movePorts(s service) {
 	}
 	m.moved = append(m.moved, yaml.MapItem{Key: "ports", Value: ports})
 	if !led {
-		m.notes = append(m.notes, fmt.Sprintf("no published port of %s leads to %d, so none goes through the sidecar. To send one through it, publish it as HOSTPORT:%d", m.Service, m.Port, In))
+		m.notes = append(m.notes, fmt.Sprintf("no published port of %s maps to %d, so none goes through the sidecar. To route one through it, publish it as HOSTPORT:%d", m.Service, m.Port, In))
 	}
 }
 

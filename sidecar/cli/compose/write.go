@@ -80,7 +80,7 @@ services:
 {{ else }}
   # The sidecar joins the network of {{ .Service }}, since
   # {{ .Why }}.
-  # The limit: when the container of {{ .Service }} restarts, it gets a new network, and the
+  # Limitation: when the container of {{ .Service }} restarts, it gets a new network, and the
   # sidecar keeps the old one with nothing but lo. "outrider healthcheck" then fails; to
   # repair it: {{ $.Command }} up -d --no-deps --force-recreate {{ .Sidecar }}
   {{ .Service }}:
@@ -96,7 +96,7 @@ services:
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
-    stop_grace_period: 12s # shutdown.drain and shutdown.grace, and a little
+    stop_grace_period: 12s # shutdown.drain plus shutdown.grace, with a margin
     restart: unless-stopped{{ .Profiles }}
 {{ end -}}
 `

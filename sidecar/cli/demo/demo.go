@@ -126,7 +126,7 @@ func findScript(folder string) (script, error) {
 		found, err = findStarter(temporary)
 	}
 	if err != nil {
-		return script{}, fmt.Errorf("write a script to edit: %w; in a temporary folder: %w; start the demo in a folder that you may write to", elsewhere, err)
+		return script{}, fmt.Errorf("write a script to edit: %w; in a temporary folder: %w; start the demo in a writable directory", elsewhere, err)
 	}
 	found.elsewhere = elsewhere
 	return found, nil

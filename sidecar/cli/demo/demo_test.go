@@ -13,10 +13,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
 
+	"outrider/integration/tools/poll"
 	"outrider/scripts"
 	"outrider/sidecar/app"
 	"outrider/sidecar/cli/demo"
@@ -25,7 +25,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-const patience = 20 * time.Second
+const patience = poll.Timeout
 
 // show is a running demo.
 type show struct {
@@ -74,7 +74,7 @@ func begin(t *testing.T, folder string, ports demo.Ports) *show {
 		http.DefaultClient.CloseIdleConnections()
 	})
 	t.Cleanup(s.end)
-	s.awaits("what changes.")
+	s.awaits("changes appear below.")
 	s.port = make(map[string]int)
 	for _, m := range regexp.MustCompile(`curl localhost:(\d+)/(\w+)`).FindAllStringSubmatch(s.screen.String(), -1) {
 		var port int
@@ -118,16 +118,8 @@ func (s *show) backend(first, rest string) string {
 
 func (s *show) eventually(what string, holds func() bool) {
 	s.t.Helper()
-	deadline := time.NewTimer(patience)
-	defer deadline.Stop()
-	look := time.NewTicker(5 * time.Millisecond)
-	defer look.Stop()
-	for !holds() {
-		select {
-		case <-look.C:
-		case <-deadline.C:
-			s.t.Fatalf("not within %v: %s. The screen shows:\n%s", patience, what, s.screen.String())
-		}
+	if !poll.Within(patience, holds) {
+		s.t.Fatalf("not within %v: %s. The screen shows:\n%s", patience, what, s.screen.String())
 	}
 }
 
@@ -173,8 +165,9 @@ func TestTheDemoShowsItAll(t *testing.T) {
 	if told := s.get("kill", "/one-a"); told != "one-a: dead\n" {
 		t.Errorf("kill says %q", told)
 	}
+	s.awaits(`health one-a out: .*refused`) // a check that the kill has cut off has another reason
 	for _, sidecar := range []string{"demo-1", "demo-2", "demo-3"} {
-		s.awaits(sidecar + ` health one-a (out: .*refused.*|suspect: demo-\d says down), (after )?\d+\.\d ms( after demo-\d)? \(\d of 2 usable`)
+		s.awaits(sidecar + ` health one-a (out: .*|suspect: demo-\d says down), (after )?\d+\.\d ms( after demo-\d)? \(\d of 2 usable`)
 		s.awaits(sidecar + ` health one-a out: .*\(1 of 2 usable`)
 	}
 	for range 4 {
@@ -212,9 +205,9 @@ func TestEditingTheScriptChangesTheRouting(t *testing.T) {
 	s.eventually("the clusters have changed places", func() bool { return strings.HasPrefix(s.backend("one", "/"), "two-") })
 	s.awaits(`script [0-9a-f]{7} active in`)
 	write(t, file, "function route() { return 'one' + ; }")
-	s.awaits(`script refused, [0-9a-f]{7} stays: route\.js:1:35: SyntaxError`)
+	s.awaits(`script refused, keeping [0-9a-f]{7}: route\.js:1:35: SyntaxError`)
 	write(t, file, "function route() { return 'three'; }")
-	s.awaits(`route returns "three", which is no cluster`)
+	s.awaits(`route returns "three", which is not a cluster`)
 }
 
 func TestAScriptThatIsThereIsUsed(t *testing.T) {
@@ -251,7 +244,7 @@ func TestABusyPortIsReplacedAndReported(t *testing.T) {
 	defer func() { _ = taken.Close() }()
 	port := taken.Addr().(*net.TCPAddr).Port
 	s := begin(t, t.TempDir(), demo.Ports{Requests: [3]int{port}, Backends: [4]int{port}})
-	s.awaits(fmt.Sprintf(`port %d is in use: taking %d instead`, port, s.port["one"]))
+	s.awaits(fmt.Sprintf(`port %d is in use; using %d instead`, port, s.port["one"]))
 	if name := s.backend("one", "/"); !strings.HasPrefix(name, "one-") {
 		t.Errorf("%s answered", name)
 	}
@@ -272,7 +265,7 @@ func TestWithoutAWritableFolderItFails(t *testing.T) {
 	nowhere := filepath.Join(t.TempDir(), "nowhere")
 	t.Setenv("TMPDIR", nowhere)
 	err := demo.Run(t.Context(), demo.Options{Out: io.Discard, Host: "127.0.0.1", Folder: nowhere})
-	if err == nil || !strings.Contains(err.Error(), "start the demo in a folder that you may write to") {
+	if err == nil || !strings.Contains(err.Error(), "start the demo in a writable directory") {
 		t.Errorf("it says %v", err)
 	}
 }

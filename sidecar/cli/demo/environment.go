@@ -88,7 +88,7 @@ func (e *environment) reserve(into **port, host string, number int) error {
 	}
 	*into = reserved
 	if reserved.busy != 0 {
-		fmt.Fprintf(e.out, "port %d is in use: taking %d instead\n", reserved.busy, reserved.number())
+		fmt.Fprintf(e.out, "port %d is in use; using %d instead\n", reserved.busy, reserved.number())
 	}
 	return nil
 }
@@ -197,30 +197,30 @@ func (e *environment) printIntroduction(script script, token string) {
 
 	admin := func(path string) string { return url(first.admin, path) }
 	if !first.admin.net.Addr().(*net.TCPAddr).IP.IsLoopback() { // other hosts, and that of a container, need the token
-		fmt.Fprintf(out, "\n  From outside of this container, port %d needs the token:\n    TOKEN='Authorization: Bearer %s'\n", first.admin.number(), token)
+		fmt.Fprintf(out, "\n  From outside this container, port %d needs the token:\n    TOKEN='Authorization: Bearer %s'\n", first.admin.number(), token)
 		admin = func(path string) string {
 			return fmt.Sprintf(`curl -H "$TOKEN" localhost:%d%-7s`, first.admin.number(), path) // as long as /status
 		}
 	}
 
-	fmt.Fprint(out, "\n  Outrider demo: three sidecars that gossip, before two clusters of backends.\n",
+	fmt.Fprint(out, "\n  Outrider demo: three gossiping sidecars in front of two clusters of backends.\n",
 		"\n  In another terminal, send it requests:\n",
 		row(url(first.requests, "/one/hello"), "goes to cluster one"),
-		row(url(first.requests, "/two/hello"), "all else goes to cluster two"),
+		row(url(first.requests, "/two/hello"), "the rest goes to cluster two"),
 		row("", fmt.Sprintf("the other sidecars: %d, %d", e.sidecars[1].requests.number(), e.sidecars[2].requests.number())),
 		"\n  Change the rule:\n",
 		row("edit "+script.path, decides),
-		row("", "a saved change is active at once"),
+		row("", "changes take effect when you save"),
 		"\n  Break something:\n",
 		row(url(e.control, "/kill/one-a"), "one-a stops, and no request fails"),
-		row(url(e.control, "/slow/two-a"), "two-a takes 2 s for a response"),
+		row(url(e.control, "/slow/two-a"), "two-a takes 2 s to respond"),
 		row(url(e.control, "/revive/one-a"), "one-a works again"),
 		"\n  Look inside:\n",
 		"    ", out.Paint(live.Bold, first.app.Dashboard()), "\n", row("", "the dashboard, for one browser"),
 		row(url(first.status, "/readyz"), "is it ready?"),
 		row(url(first.status, "/metrics"), "counters, for Prometheus"),
 		row(admin("/status"), "its state, as JSON"),
-		row(admin("/health"), "what each sidecar says of a backend"),
+		row(admin("/health"), "each sidecar's view of the backends"),
 		row(admin("/peers"), "the peers"),
-		"\n  Ctrl-C ends it. Below: each request with its backend, and what changes.\n\n")
+		"\n  Press Ctrl-C to stop. Requests, their backends and state changes appear below.\n\n")
 }

@@ -1,7 +1,7 @@
-// Where each request goes: the name of a cluster, 'one' or 'two'. Save a change and
-// it is active within a second; the demo's terminal tells.
+// Returns the cluster for each request: 'one' or 'two'. A saved change is active
+// within a second, and the demo's terminal shows it.
 //
-// Try this, too:
+// Things to try:
 //   if (req.path === '/teapot') return { respond: { status: 418, body: 'short and stout' } };
 //   if (req.headers.get('x-beta')) return 'one';
 //   return ctx.clusters.one.healthy > 1 ? 'one' : 'two';

@@ -20,6 +20,9 @@ const lookupTime = 5 * time.Second
 func (p Checkup) backends(ctx context.Context, lookup Lookup) []Finding {
 	var checks []func(context.Context) []Finding
 	for _, c := range p.Config.Clusters {
+		if own := p.Config.Process; c.Name == "app" && own != nil && (!p.Running || own.Idle > 0) {
+			continue // the sidecar starts it
+		}
 		for i, b := range c.Backends {
 			key := fmt.Sprintf("clusters.%s.backends[%d]", c.Name, i)
 			checks = append(checks, func(ctx context.Context) []Finding { return p.backend(ctx, lookup, c, b, key) })

@@ -40,6 +40,8 @@ type Checkup struct {
 	// OnlyTCP counts the pings to peers that were answered over TCP and not over UDP, as
 	// the running sidecar reports.
 	OnlyTCP uint64
+	// Unreached is set if no packet of a peer has arrived at the address that it announces.
+	Unreached bool
 	// MaxWait bounds the wait for one response or one idle connection.
 	MaxWait time.Duration
 }

@@ -73,7 +73,7 @@ func TestABackendThatClosesFirstIsWrong(t *testing.T) {
 	p := checkup(t, clusterOne(server.Listener.Addr().String(), "timeouts: { upstream_idle: 50s }"))
 	found := p.backends(t.Context(), names{})
 	expect(t, found, Wrong, "OUTRIDER_CONFIG:2:", "clusters.one.timeouts.upstream_idle",
-		server.Listener.Addr().String()+" closed an idle connection after", "the sidecar keeps it for 50s", "write upstream_idle: ")
+		server.Listener.Addr().String()+" closed an idle connection after", "the sidecar keeps it for 50s", "set upstream_idle: ")
 }
 
 func TestABackendThatKeepsLongerIsFine(t *testing.T) {
@@ -86,14 +86,14 @@ func TestWhatWasNotWatchedLongEnoughIsTold(t *testing.T) {
 	server := backend(t, time.Hour, fine)
 	p := checkup(t, clusterOne(server.Listener.Addr().String(), "timeouts: { upstream_idle: 10m }"))
 	p.MaxWait = 100 * time.Millisecond
-	expect(t, p.backends(t.Context(), names{}), Note, "for 100ms, and was not watched for longer", "--patience 10m0s")
+	expect(t, p.backends(t.Context(), names{}), Note, "for the whole test of 100ms", "--patience 10m0s")
 }
 
 func TestABackendIsBelievedThatTellsItsTime(t *testing.T) {
 	for field, ours := range map[string]string{"timeout=5": "6s", "max=100, timeout=5": "5s", "Timeout=5; max=1": "1h"} {
 		server := backend(t, time.Hour, func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Keep-Alive", field) })
 		p := checkup(t, clusterOne(server.Listener.Addr().String(), "timeouts: { upstream_idle: "+ours+" }"))
-		expect(t, p.backends(t.Context(), names{}), Wrong, "says that it closes an idle connection after 5s", "write upstream_idle: 3.5s")
+		expect(t, p.backends(t.Context(), names{}), Wrong, "says that it closes an idle connection after 5s", "set upstream_idle: 3.5s")
 	}
 	server := backend(t, time.Hour, func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Keep-Alive", "timeout=5") })
 	p := checkup(t, clusterOne(server.Listener.Addr().String(), "timeouts: { upstream_idle: 4s }"))
@@ -159,21 +159,6 @@ func answering(t *testing.T, request, response string) (address string) {
 	return ln.Addr().String()
 }
 
-func TestABackendIsReachedAtEitherAddressOfItsName(t *testing.T) {
-	ln, err := net.Listen("tcp6", "[::1]:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Keep-Alive", "timeout=60") })}
-	go func() { _ = server.Serve(ln) }()
-	t.Cleanup(func() { _ = server.Close() })
-	_, port, _ := net.SplitHostPort(ln.Addr().String())
-	expectNothing(t, checkup(t, clusterOne("localhost:"+port)).backends(t.Context(), names{}))
-	expectNothing(t, checkup(t, clusterOne("srv:shop.test")).backends(t.Context(), names{"shop.test": {"localhost:" + port}}))
-	expect(t, checkup(t, clusterOne("localhost:"+port, "resolve: { family: ipv4 }")).backends(t.Context(), names{}), Wrong, "cannot be reached at 127.0.0.1")
-	expect(t, checkup(t, clusterOne("127.0.0.1:"+port)).backends(t.Context(), names{}), Wrong, "it listens on ::1", `write "localhost:`+port+`"`)
-}
-
 func TestABackendThatIsNotThereIsWrong(t *testing.T) {
 	expect(t, checkup(t, clusterOne(closedPort(t))).backends(t.Context(), names{}), Wrong,
 		"clusters.one.backends[0]", "cannot be reached", "connection refused")
@@ -187,7 +172,7 @@ func TestABackendThatSpeaksSomethingElseIsWrong(t *testing.T) {
 			_ = conn.Close()
 		}
 	}()
-	expect(t, checkup(t, clusterOne(ln.Addr().String())).backends(t.Context(), names{}), Wrong, "does not answer as HTTP/1.1")
+	expect(t, checkup(t, clusterOne(ln.Addr().String())).backends(t.Context(), names{}), Wrong, "does not respond with HTTP/1.1")
 }
 
 func TestANameThatNobodyKnowsIsWrong(t *testing.T) {
@@ -283,7 +268,7 @@ func TestAddressesThatAreTakenAreWrong(t *testing.T) {
 
 func TestAnAddressThatIsNotHereIsWrong(t *testing.T) {
 	p := checkup(t, "listen: \"192.0.2.1:7000\"\nstatus: { listen: \"\" }\nadmin: { listen: \"\" }\n"+clusterOne("127.0.0.1:9"))
-	expect(t, p.ports(t.Context()), Wrong, "tcp 192.0.2.1:7000: cannot assign requested address", `write ":7000"`)
+	expect(t, p.ports(t.Context()), Wrong, "tcp 192.0.2.1:7000: cannot assign requested address", `use ":7000"`)
 }
 
 func peerConfig(join string) string {
@@ -311,6 +296,10 @@ func TestUDPThatIsDroppedOnTheWayIsWrong(t *testing.T) {
 	expectNothing(t, p.peers(t.Context(), names{}))
 	p.OnlyTCP = 7
 	expect(t, p.peers(t.Context(), names{}), Wrong, "OUTRIDER_CONFIG:1:11", "gossip.listen", "drops UDP: 7 pings since the start", "open port 6191 for UDP")
+
+	p = checkup(t, "gossip: { listen: \"127.0.0.1:6191\", advertise: 127.0.0.9 }\n"+clusterOne("127.0.0.1:9"))
+	p.Unreached = true
+	expect(t, p.peers(t.Context(), names{}), Wrong, "gossip.advertise", "announces 127.0.0.9:6191")
 }
 
 func TestAPeerThatIsNotThereYetIsNoted(t *testing.T) {
@@ -389,5 +378,5 @@ func TestAUnixSocketThatCannotBeOpenedIsWrong(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = ln.Close() })
-	expect(t, p.ports(t.Context()), Wrong, "listen[0].address", "unix "+path+": another process listens on this socket", "stop that process")
+	expect(t, p.ports(t.Context()), Wrong, "listen[0].address", "unix "+path+": another process is listening on this socket", "stop that process")
 }

@@ -40,9 +40,9 @@ func (p Checkup) greet(conn net.Conn, key string, address netaddr.Addr) []Findin
 	case isSettings(start):
 		return nil
 	case strings.HasPrefix(start, "HTTP/1."):
-		return []Finding{p.wrong(key, fmt.Sprintf("%s speaks HTTP/1.1, and the cluster HTTP/2", address), "write protocol: h1 in the cluster, or correct the port")}
+		return []Finding{p.wrong(key, fmt.Sprintf("%s speaks HTTP/1.1, but the cluster uses HTTP/2", address), "set protocol: h1 in the cluster, or correct the port")}
 	}
-	return []Finding{p.wrong(key, fmt.Sprintf("%s does not answer as HTTP/2", address), "correct the port; for a backend that speaks HTTP/1.1 write protocol: h1")}
+	return []Finding{p.wrong(key, fmt.Sprintf("%s does not respond with HTTP/2", address), "correct the port; for an HTTP/1.1 backend, set protocol: h1")}
 }
 
 // speaksHTTP2 reports whether the backend speaks HTTP/2 on a connection on which the sidecar would

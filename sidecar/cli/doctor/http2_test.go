@@ -38,8 +38,8 @@ func TestABackendThatSpeaksHTTP2IsFineWhereTheSidecarDoesToo(t *testing.T) {
 
 func TestTheProtocolOfABackendIsNamedWhereTheClusterHasAnother(t *testing.T) {
 	plain := http2Backend(t, false).Listener.Addr().String()
-	expect(t, checkup(t, clusterOne(plain)).backends(t.Context(), names{}), Note, "all requests but gRPC calls will fail", "write protocol: h2c")
-	expect(t, checkup(t, clusterOne(plain, "protocol: h1")).backends(t.Context(), names{}), Wrong, "speaks only HTTP/2", "write protocol: h2c")
+	expect(t, checkup(t, clusterOne(plain)).backends(t.Context(), names{}), Note, "all requests but gRPC calls will fail", "set protocol: h2c")
+	expect(t, checkup(t, clusterOne(plain, "protocol: h1")).backends(t.Context(), names{}), Wrong, "speaks only HTTP/2", "set protocol: h2c")
 	old := backend(t, time.Hour, fine).Listener.Addr().String()
-	expect(t, checkup(t, clusterOne(old, "protocol: h2c")).backends(t.Context(), names{}), Wrong, "speaks HTTP/1.1", "write protocol: h1")
+	expect(t, checkup(t, clusterOne(old, "protocol: h2c")).backends(t.Context(), names{}), Wrong, "speaks HTTP/1.1", "set protocol: h1")
 }

@@ -42,7 +42,7 @@ func (p Checkup) keepAlive(ctx context.Context, c config.Cluster, b config.Backe
 	idle := "clusters." + c.Name + ".timeouts.upstream_idle"
 	if response.Close {
 		return []Finding{p.note(key, fmt.Sprintf("%s closes the connection after each response: every request needs a new connection", address),
-			"turn keep-alive on there, unless this is intended")}
+			"enable keep-alive on the backend, unless this is intended")}
 	}
 	if theirs, said := announced(response); said {
 		return p.compare(idle, address, theirs, ours, "says that it closes")
@@ -53,28 +53,28 @@ func (p Checkup) keepAlive(ctx context.Context, c config.Cluster, b config.Backe
 		return p.compare(idle, address, theirs, ours, "closed")
 	}
 	if wait < ours {
-		return []Finding{p.note(idle, fmt.Sprintf("%s kept an idle connection for %v, and was not watched for longer", address, wait),
-			fmt.Sprintf("to watch it for all of upstream_idle: --patience %v", ours))}
+		return []Finding{p.note(idle, fmt.Sprintf("%s kept an idle connection open for the whole test of %v", address, wait),
+			fmt.Sprintf("to test the full upstream_idle time: --patience %v", ours))}
 	}
 	return nil
 }
 
-// unreachable returns the finding for a backend that accepts no connection.
+// unreachable returns the finding for a backend that does not accept connections.
 func (p Checkup) unreachable(ctx context.Context, key string, b config.Backend, address netaddr.Addr, err error) Finding {
 	if b.Socket == "" {
 		remedy := "start it, or correct host and port; on another machine, check networks and firewalls in between"
 		port := strconv.Itoa(int(b.Port))
 		other := map[string]string{"127.0.0.1": "::1", "::1": "127.0.0.1"}[b.Host]
 		if other != "" && accepts(ctx, net.JoinHostPort(other, port)) {
-			remedy = fmt.Sprintf("it listens on %s: write \"localhost:%s\", which stands for both addresses", other, port)
+			remedy = fmt.Sprintf("it listens on %s: use \"localhost:%s\", which covers both addresses", other, port)
 		}
 		return p.wrong(key, fmt.Sprintf("%s cannot be reached at %s: %s", b.Address(), address, reason(err)), remedy)
 	}
 	remedy := "start the server, or correct the path; in containers, both need the directory of the socket as a shared volume"
 	if errors.Is(err, fs.ErrPermission) {
-		remedy = "give the user of the sidecar write permission for the socket, as by a common group, and access to its directory"
+		remedy = "give the sidecar's user write permission for the socket, for example through a shared group, and access to its directory"
 	}
-	return p.wrong(key, fmt.Sprintf("%s accepts no connection: %s", address, reason(err)), remedy)
+	return p.wrong(key, fmt.Sprintf("%s does not accept connections: %s", address, reason(err)), remedy)
 }
 
 // accepts reports whether a server accepts connections on this address.
@@ -89,23 +89,23 @@ func accepts(ctx context.Context, address string) bool {
 
 // notHTTP returns the finding for a backend without a response that HTTP/1.1 allows.
 func (p Checkup) notHTTP(ctx context.Context, c config.Cluster, key string, address netaddr.Addr, err error) Finding {
-	const tls = "correct the port; for TLS write https://, or tls: true in the cluster"
+	const tls = "correct the port; for TLS, use https:// or set tls: true in the cluster"
 	closed := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 	switch {
 	case !errors.Is(err, os.ErrDeadlineExceeded) && speaksHTTP2(ctx, c, address):
 		if c.TLS == nil && c.TakesGRPC() {
 			return p.note(key, fmt.Sprintf("%s speaks only HTTP/2, as gRPC servers do: all requests but gRPC calls will fail", address),
-				"for other requests over HTTP/2, write protocol: h2c in the cluster")
+				"for other requests over HTTP/2, set protocol: h2c in the cluster")
 		}
-		return p.wrong(key, fmt.Sprintf("%s speaks only HTTP/2, as gRPC servers do, and the cluster HTTP/1.1", address), "write protocol: h2c in the cluster")
+		return p.wrong(key, fmt.Sprintf("%s speaks only HTTP/2, as gRPC servers do, but the cluster uses HTTP/1.1", address), "set protocol: h2c in the cluster")
 	case closed && speaksFastCGI(ctx, c, address):
 		return p.wrong(key, fmt.Sprintf("%s speaks FastCGI, as PHP-FPM does, not HTTP", address),
-			"put a web server in front of it, such as nginx or Caddy, and write the address of that")
+			"put a web server in front of it, such as nginx or Caddy, and use that server's address")
 	case closed:
 		return p.wrong(key, fmt.Sprintf("%s closes the connection without a response: it may not speak HTTP", address),
 			"start uWSGI with --http-socket in place of --socket; "+tls)
 	}
-	return p.wrong(key, fmt.Sprintf("%s does not answer as HTTP/1.1: %s", address, reason(err)), tls)
+	return p.wrong(key, fmt.Sprintf("%s does not respond with HTTP/1.1: %s", address, reason(err)), tls)
 }
 
 // speaksFastCGI reports whether the backend answers FCGI_GET_VALUES, which asks for nothing here
@@ -140,7 +140,7 @@ func (p Checkup) compare(key string, address netaddr.Addr, theirs, ours time.Dur
 	}
 	return []Finding{p.wrong(key,
 		fmt.Sprintf("%s %s an idle connection after %v, and the sidecar keeps it for %v: requests are sent on closed connections", address, does, theirs.Round(10*time.Millisecond), ours),
-		fmt.Sprintf("write upstream_idle: %v, or make the backend keep connections longer than %v", below(theirs), ours))}
+		fmt.Sprintf("set upstream_idle: %v, or make the backend keep connections longer than %v", below(theirs), ours))}
 }
 
 // shortest is the least idle timeout for which a lower upstream_idle is useful.

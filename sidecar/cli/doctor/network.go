@@ -8,7 +8,7 @@ import (
 )
 
 // errNoNetwork names the symptom and its usual cause.
-var errNoNetwork = errors.New("no network but lo: a container that joins the network of another one loses it when the other one restarts")
+var errNoNetwork = errors.New("no network interface except lo: a container that joins another container's network loses it when that container restarts")
 
 const noNetworkRemedy = "restart this container now; then let a container that never restarts own the network (command: [hold]), and join app and sidecar to it (network_mode: \"service:...\")"
 

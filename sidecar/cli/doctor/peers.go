@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,7 +20,12 @@ func (p Checkup) peers(ctx context.Context, lookup Lookup) []Finding {
 		return nil
 	}
 	var found []Finding
-	if p.OnlyTCP > 0 {
+	if a := p.Config.Gossip.Advertise; p.Unreached && a.IsValid() {
+		announced := netip.AddrPortFrom(a.Addr(), cmp.Or(a.Port(), p.Config.Gossip.Listen.Port()))
+		found = append(found, p.wrong("gossip.advertise",
+			fmt.Sprintf("this sidecar announces %s, but no UDP packet from a peer has arrived there", announced),
+			"set it to the address and port at which peers reach gossip.listen; if they are right, open the port for UDP too, in both directions"))
+	} else if p.OnlyTCP > 0 {
 		found = append(found, p.wrong("gossip.listen",
 			fmt.Sprintf("a firewall or network between this sidecar and a peer passes TCP and drops UDP: %d pings since the start", p.OnlyTCP),
 			fmt.Sprintf("open port %d for UDP too, in both directions: in firewalls, security groups and network policies", p.Config.Gossip.Listen.Port())))

@@ -80,13 +80,13 @@ func (s socket) remedy(err error) string {
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
 		flag := map[string]string{"tcp": "t", "udp": "u"}[s.network]
-		return fmt.Sprintf("choose another port, or end the program that uses it (to find it: ss -l%snp 'sport = :%s')", flag, port)
+		return fmt.Sprintf("choose another port, or stop the program that uses it (to find it: ss -l%snp 'sport = :%s')", flag, port)
 	case errors.Is(err, fs.ErrPermission):
 		return "choose a port above 1023, or allow this one (sysctl net.ipv4.ip_unprivileged_port_start, or the capability NET_BIND_SERVICE)"
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
-		return fmt.Sprintf("no interface here has this address: write \":%s\" to listen on all", port)
+		return fmt.Sprintf("no interface here has this address: use \":%s\" to listen on all interfaces", port)
 	}
-	return "write another address"
+	return "use another address"
 }
 
 // reason returns the innermost cause, without the words that outer errors repeat.

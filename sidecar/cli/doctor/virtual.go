@@ -21,14 +21,14 @@ func virtualOwner(ctx context.Context, lookup Lookup, host string, address netip
 	if names, err := lookup.LookupAddr(ctx, address.String()); err == nil {
 		if i := slices.IndexFunc(names, isService); i >= 0 {
 			return &owner{"the Kubernetes Service " + strings.TrimSuffix(names[i], "."),
-				"make the Service headless (clusterIP: None), or write the name of one that is and selects the same pods"}
+				"make the Service headless (clusterIP: None), or use a headless Service that selects the same pods"}
 		}
 	}
 	// Docker Swarm resolves tasks.NAME to the containers of a service, and NAME to its
 	// virtual address.
 	tasks, err := lookup.LookupHost(ctx, "tasks."+host)
 	if err == nil && len(tasks) > 0 && !slices.Contains(tasks, address.String()) {
-		return &owner{"a swarm service", "write tasks." + host + ", or give the service endpoint_mode: dnsrr"}
+		return &owner{"a swarm service", "use tasks." + host + ", or give the service endpoint_mode: dnsrr"}
 	}
 	return nil
 }

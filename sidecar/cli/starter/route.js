@@ -5,5 +5,7 @@
  * file to route.ts, also in outrider.yaml.
  */
 export default defineRoute((req, ctx) => {
-  return req.path.startsWith('/one/') ? 'one' : 'two';
+  // With a cluster `api` in outrider.yaml:
+  // if (req.path.startsWith('/api/')) return 'api';
+  return 'app';
 });

@@ -1,4 +1,4 @@
 # Sample requests with the cluster that route.js must choose; `outrider test` runs them.
 # "Testing a script" in README.md next to this file documents the format.
-- { request: GET /one/x, expect: one }
-- { name: everything else goes to two, request: GET /, expect: two }
+- { name: the app serves the home page, request: GET /, expect: app }
+#- { request: GET /api/orders, expect: api }

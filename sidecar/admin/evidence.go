@@ -1,0 +1,52 @@
+package admin
+
+import (
+	"time"
+
+	"outrider/sidecar/internal/match"
+)
+
+// Witness is a [Recorder] that also knows what its record lacks. Without it, assertions judge only
+// the finished requests.
+type Witness interface {
+	// Evidence returns what is known of the requests after a serial number. It fails if recording is off.
+	Evidence(after uint64) (Evidence, error)
+}
+
+// Evidence holds the requests by which an assertion is judged.
+type Evidence struct {
+	Finished   []SeenRequest // oldest first
+	InProgress []SeenRequest // oldest first
+	Last       uint64        // serial number of the last finished request
+
+	Cleared time.Time // when the record was last cleared; zero if never
+	Lost    time.Time // requests that began before may be missing; zero if none is
+	// LostChecks has an entry for each kind of successful health check, if some are missing. They have
+	// no id and no content, and began before At.
+	LostChecks []SeenRequest
+
+	Clusters []string       // of the configuration; nil if they are not known
+	Unlisted map[string]int // requests in progress that InProgress lacks, by cluster; "": it is not known
+}
+
+// SeenRequest is a request with the parts that are compared but never listed.
+type SeenRequest struct {
+	TappedRequest
+
+	Clusters []string       // of all decisions on it; nil before the first
+	SentPath string         // with the secrets that Path hides; empty if it is the same
+	PathCut  bool           // Path may be only a beginning
+	Content  *match.Content // nil if it was not kept
+}
+
+func evidenceOf(r Recorder, after uint64) (Evidence, error) {
+	if w, ok := r.(Witness); ok {
+		return w.Evidence(after)
+	}
+	all, err := r.Requests(after)
+	e := Evidence{Last: after}
+	for _, one := range all {
+		e.Finished, e.Last = append(e.Finished, SeenRequest{TappedRequest: one}), one.Serial
+	}
+	return e, err
+}

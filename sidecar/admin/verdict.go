@@ -1,0 +1,133 @@
+package admin
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// A tally collects the evidence for one assertion while it waits.
+type tally struct {
+	want    *assertion
+	status  RequestsStatus
+	last    uint64    // serial number of the last request that was compared
+	cleared time.Time // as at the first look
+	nearest int       // distance of status.Closest
+	doubt   error     // why more finished requests may match than status has; else nil
+
+	// Of the requests in progress at the last look:
+	certain  int // those that match however they end
+	unlisted int // those of which too little is known
+}
+
+var (
+	errOverflow = errors.New("the record has lost requests that may match: clear it before each test, give since, or raise script.record")
+	errCleared  = errors.New("the record was cleared meanwhile; tests that run at the same time need since or a header of their own instead")
+)
+
+// add compares the requests of one look at the record.
+func (t *tally) add(e *Evidence) {
+	switch {
+	case !e.Cleared.Equal(t.cleared):
+		t.doubt = errCleared
+	case e.Lost.After(t.want.Since):
+		t.doubt = errOverflow
+	}
+	for _, r := range e.LostChecks {
+		if r.ID = t.want.ID; t.covers(&r) && t.want.compare(&r, true).differences == nil {
+			t.doubt = cmp.Or(t.doubt, errOverflow)
+		}
+	}
+	t.last = e.Last
+	for i := range e.Finished {
+		if r := &e.Finished[i]; t.covers(r) {
+			t.addFinished(r)
+		}
+	}
+	t.status.InProgress, t.certain, t.unlisted = nil, 0, 0
+	for i := range e.InProgress {
+		if r := &e.InProgress[i]; t.covers(r) {
+			t.addInProgress(r)
+		}
+	}
+	for cluster, n := range e.Unlisted {
+		if cluster == "" || t.want.Cluster == "" || cluster == t.want.Cluster {
+			t.unlisted += n
+		}
+	}
+}
+
+func (t *tally) covers(r *SeenRequest) bool {
+	return !r.At.Before(t.want.Since) && !r.At.Before(t.cleared)
+}
+
+func (t *tally) addFinished(r *SeenRequest) {
+	s := &t.status
+	switch c := t.want.compare(r, true); {
+	case c.differences != nil:
+		s.Others = append(s.Others[max(0, len(s.Others)+1-maxOthers):], r.TappedRequest)
+		if s.Closest == nil || c.distance <= t.nearest {
+			s.Closest, t.nearest = &ClosestRequest{r.ID, r.Method + " " + r.Path, c.differences}, c.distance
+		}
+	case c.doubt != nil:
+		t.doubt = cmp.Or(t.doubt, fmt.Errorf("%s %s (%s) may match, but %w", r.Method, r.Path, r.ID, c.doubt))
+	default:
+		s.Requests = append(s.Requests, r.TappedRequest)
+	}
+}
+
+func (t *tally) addInProgress(r *SeenRequest) {
+	c := t.want.compare(r, false)
+	if c.differences != nil {
+		return
+	}
+	t.status.InProgress = append(t.status.InProgress, PendingRequest{r.ID, r.Method + " " + r.Path, r.At})
+	if c.doubt == nil {
+		t.certain++
+	}
+}
+
+// verdict returns the response, or nil if waiting can change it. over tells that the time is over.
+// The error says why the evidence allows no verdict.
+func (t *tally) verdict(over bool) (*RequestsStatus, error) {
+	want, found := t.want, len(t.status.Requests)
+	switch {
+	case want.Count == "", want.orMore && found >= want.count:
+		return t.passed(), nil
+	case !want.orMore && found+t.certain > want.count:
+		return t.failed(), nil
+	case t.doubt != nil && (over || !want.orMore):
+		return nil, t.doubt
+	case want.count == 0 && !over:
+		return nil, nil
+	case want.count == 0 && t.unlisted > 0:
+		return nil, fmt.Errorf("requests in progress may match (%d); to tell them apart, %s", t.unlisted, allowOverrides)
+	case found == want.count && t.status.InProgress == nil:
+		return t.passed(), nil
+	case over:
+		return t.failed(), nil
+	}
+	return nil, nil
+}
+
+func (t *tally) passed() *RequestsStatus {
+	s := &RequestsStatus{Requests: orEmpty(t.status.Requests), InProgress: t.status.InProgress}
+	if t.doubt != nil {
+		s.Incomplete = t.doubt.Error()
+	}
+	return s
+}
+
+func (t *tally) failed() *RequestsStatus {
+	s := t.passed()
+	s.Others = t.status.Others
+	s.Error = fmt.Sprintf("requests that match, within %s: %d, expected: %s", t.want.Timeout, len(s.Requests), t.want.Count)
+	if n := len(s.InProgress); n > 0 {
+		s.Error += fmt.Sprintf("; still in progress: %d", n)
+	}
+	if len(s.Requests) < t.want.count {
+		s.Closest = t.status.Closest
+	}
+	return s
+}

@@ -1,0 +1,140 @@
+package app
+
+import (
+	"cmp"
+	"errors"
+	"time"
+
+	"outrider/sidecar/admin"
+	"outrider/sidecar/app/internal/history"
+	"outrider/sidecar/telemetry"
+)
+
+var errNotRecorded = errors.New("no requests are recorded: script.record is 0")
+
+// Requests implements admin.Sidecar.
+func (a *App) Requests(after uint64) ([]admin.TappedRequest, error) {
+	t := a.observers.Load().recent
+	if t == nil {
+		return nil, errNotRecorded
+	}
+	all, _ := t.After(after, new(admin.Filter))
+	return a.maskPaths(all), nil
+}
+
+// mask hides the secrets of the script in a path or a value. Doing so when it is listed costs requests nothing.
+func (a *App) mask(text string) string { return a.active.Load().route.Versions().Mask(text) }
+
+func (a *App) maskPaths(all []admin.TappedRequest) []admin.TappedRequest {
+	for i := range all {
+		all[i].Path = a.mask(all[i].Path)
+	}
+	return all
+}
+
+// Evidence implements admin.Witness.
+func (a *App) Evidence(after uint64) (admin.Evidence, error) {
+	t := a.observers.Load().recent
+	if t == nil {
+		return admin.Evidence{}, errNotRecorded
+	}
+	unlisted := a.uncaptured() // first, so that a request that ends now is not missed
+	e := t.Evidence(after)
+	e.Clusters, e.Unlisted = append([]string{}, a.clusters.Current().Names...), unlisted
+	hide := func(name, value string) string { return a.mask(a.clusters.Secrets().HideValue(name, value)) }
+	for _, list := range [][]admin.SeenRequest{e.Finished, e.InProgress} {
+		for i := range list {
+			r := &list[i]
+			r.Path, r.SentPath = a.mask(r.Path), cmp.Or(r.SentPath, r.Path)
+			if r.Content != nil {
+				r.Content.Hide = hide
+			}
+		}
+	}
+	return e, nil
+}
+
+// uncaptured counts the requests in progress by cluster, unless they are captured. Those that are at no
+// backend have the key "".
+func (a *App) uncaptured() map[string]int {
+	if a.MayOverride() {
+		return nil
+	}
+	counts := map[string]int{"": a.proxy.Active()}
+	for _, b := range a.clusters.Current().Backends() {
+		n := int(b.Counters().InFlight.Load())
+		counts[b.ClusterName()] += n
+		counts[""] = max(0, counts[""]-n)
+	}
+	return counts
+}
+
+// ClearRequests implements admin.Sidecar.
+func (a *App) ClearRequests() {
+	if t := a.observers.Load().recent; t != nil {
+		t.Clear()
+	}
+}
+
+// Traffic implements admin.Sidecar.
+func (a *App) Traffic(after uint64) admin.TrafficStatus {
+	seconds, last := a.history.Since(after)
+	names := a.clusters.Current().Names
+	s := admin.TrafficStatus{
+		Clusters: []admin.ClusterTraffic{}, Backends: history.Latencies(a.history, names), Last: last,
+		Unrouted: secondsOf(seconds[""]), Attempts: a.attempts.Between(after, last),
+	}
+	for _, name := range names {
+		s.Clusters = append(s.Clusters, admin.ClusterTraffic{Cluster: name, Seconds: secondsOf(seconds[name])})
+	}
+	return s
+}
+
+func secondsOf(seconds []telemetry.Second) []admin.SecondStatus {
+	all := []admin.SecondStatus{}
+	for _, one := range seconds {
+		all = append(all, admin.SecondStatus{
+			Requests: one.Requests, Failed: one.Failed, P50: history.Millis(one.P50), P95: history.Millis(one.P95), P99: history.Millis(one.P99), Unanswered: one.Unanswered,
+			Limited: one.Effects.Limited, Left: one.Effects.Left, Injected: one.Effects.Injected, Mirrored: one.Effects.Mirrored, Replayed: one.Effects.Replayed,
+		})
+	}
+	return all
+}
+
+// Tap implements admin.Sidecar.
+func (a *App) Tap(after uint64, f *admin.Filter) admin.TapStatus {
+	t := a.observers.Load().recent
+	if t == nil {
+		return admin.TapStatus{Last: after, Off: true}
+	}
+	s := t.Tap(after, f)
+	s.Requests = a.maskPaths(s.Requests)
+	return s
+}
+
+// Failures implements admin.Historian.
+func (a *App) Failures() ([]admin.FailureStatus, error) {
+	t := a.observers.Load().recent
+	if t == nil {
+		return nil, errNotRecorded
+	}
+	all := t.Failures(a.active.Load().route.Versions())
+	for _, failure := range all {
+		for i, sample := range failure.Samples {
+			failure.Samples[i].Path = a.mask(sample.Path)
+		}
+	}
+	return all, nil
+}
+
+// Overdue implements admin.WaitLister.
+func (a *App) Overdue() []admin.WaitingRequest {
+	all := history.OldestOverdue(a.waits.All(time.Now()))
+	for i := range all {
+		all[i].Path = a.mask(all[i].Path)
+	}
+	return all
+}
+
+// Changes implements admin.Historian.
+func (a *App) Changes() []admin.ChangeStatus { return a.changes.With(&a.clusters.History) }

@@ -1,0 +1,243 @@
+// Package explain owns the answer to why a request goes where it goes: for a configuration, for a
+// running sidecar, and for recorded decisions.
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"outrider/scripting"
+	"outrider/scripting/cases"
+	"outrider/scripting/record"
+	"outrider/scripting/spelling"
+	"outrider/sidecar/admin"
+	"outrider/sidecar/app/internal/routing"
+	"outrider/sidecar/app/internal/upstream"
+	"outrider/sidecar/cluster"
+	"outrider/sidecar/config"
+	"outrider/sidecar/netaddr"
+	"outrider/sidecar/rollout"
+)
+
+// A Question is a hypothetical request, and what is down when it arrives.
+type Question struct {
+	Spec cases.RequestSpec
+	Down []string // CLUSTER or CLUSTER/HOST:PORT
+
+	Replies map[string]string // what clusters respond to ctx.ask, see cases.ParseReplies
+}
+
+// Offline returns the decision that a sidecar with this configuration would make. It starts
+// nothing and connects to no backend.
+func Offline(c *config.Config, q Question) (*admin.Explanation, error) {
+	fleet := cases.NewSimulatedClusters(routing.ClustersOf(c))
+	for _, what := range q.Down {
+		if err := fleet.TakeDown(what); err != nil {
+			return nil, err
+		}
+	}
+	replies, err := cases.ParseReplies(q.Replies)
+	if err != nil {
+		return nil, err
+	}
+	e := &explanation{config: c, Explanation: admin.Explanation{Asked: "the files"}}
+	err = e.decide(q.Spec, func(request *cases.Request) (*rollout.Answer, error) {
+		s, err := rollout.Subject(routing.ScriptSettings(c))
+		if err != nil {
+			return nil, err
+		}
+		return rollout.Ask(s, request, scripting.CallOptions{Clusters: fleet, Answer: cases.Answers(replies)})
+	})
+	if err != nil {
+		return nil, err
+	}
+	if cl := c.Cluster(e.Cluster); cl != nil {
+		e.Backends = configuredBackends(cl, fleet)
+		if e.isKeyed() {
+			e.Forward.Backend = pickKeyed(cl, e.Forward.HashKey, fleet)
+		}
+	}
+	e.conclude()
+	return &e.Explanation, nil
+}
+
+// explanation builds an admin.Explanation.
+type explanation struct {
+	admin.Explanation
+
+	config   *config.Config
+	shownKey string // Forward.HashKey with a hash in place of a credential
+}
+
+// decide fills in the decision of the listener, the built-in rule or the script, whichever
+// applies. It calls ask to run the script.
+func (e *explanation) decide(sketch cases.RequestSpec, ask func(*cases.Request) (*rollout.Answer, error)) error {
+	listener, err := listenerOf(e.config, sketch.Listener)
+	if err != nil {
+		return err
+	}
+	sketch.Listener = listener.Name
+	request, err := cases.NewRequest(sketch)
+	if err != nil {
+		return err
+	}
+	e.Request = request.Method() + " " + record.NewMasker(e.config.Script.EnvValues).Text(request.URL())
+	switch {
+	case listener.Cluster != "":
+		e.Cluster, e.Outcome, e.Rule = listener.Cluster, scripting.OK.String(), "listener "+listener.Name+" sends everything to "+listener.Cluster
+	case e.config.Script.File == "":
+		e.setBuiltinDecision(request.Path())
+	default:
+		asked, err := ask(request)
+		if err != nil {
+			return err
+		}
+		e.setDecision(asked)
+	}
+	return nil
+}
+
+// listenerOf returns the listener of this name; without a name, the first one that uses the
+// script.
+func listenerOf(c *config.Config, name string) (config.Listener, error) {
+	i := slices.IndexFunc(c.Listen, func(l config.Listener) bool { return l.Name == name || name == "" && l.Cluster == "" })
+	if i < 0 && name == "" {
+		i = 0
+	}
+	if i < 0 {
+		var names []string
+		for _, l := range c.Listen {
+			names = append(names, l.Name)
+		}
+		return config.Listener{}, fmt.Errorf("there is no listener %q%s; the listeners are %s", name, spelling.DidYouMean(name, names), strings.Join(names, ", "))
+	}
+	return c.Listen[i], nil
+}
+
+// setBuiltinDecision applies the built-in rule.
+func (e *explanation) setBuiltinDecision(path string) {
+	e.Cluster, e.Rule, e.Outcome = "two", "the built-in rule", scripting.OK.String()
+	if strings.HasPrefix(path, "/one/") {
+		e.Cluster = "one"
+	}
+	if e.config.Cluster(e.Cluster) == nil {
+		e.Cluster, e.Outcome = e.config.DefaultCluster, scripting.Default.String()
+	}
+	if e.Cluster == "" {
+		e.Outcome = scripting.NoRoute.String()
+	}
+}
+
+// setDecision fills in the decision of the script.
+func (e *explanation) setDecision(asked *rollout.Answer) {
+	e.Script, e.Took, e.Deadline, e.Console, e.Place = asked.Script, asked.Took, e.config.Script.Timeout, asked.Said, asked.Place
+	if e.setCall(&asked.Read); e.isKeyed() {
+		e.Forward.HashKey, e.shownKey = asked.Decision.HashKey, e.Forward.HashKey // the original selects the backend
+	}
+	e.setTrace(asked.Trace)
+	for i := range e.Read {
+		if strings.HasPrefix(e.Read[i].What, "ctx.ask(") {
+			e.Read[i].Value += "  (assumed: nothing is sent)"
+		}
+	}
+}
+
+func (e *explanation) isKeyed() bool { return e.Forward != nil && e.Forward.HashKey != "" }
+
+// configuredBackends returns the backends of a cluster as configured.
+func configuredBackends(c *config.Cluster, fleet *cases.SimulatedClusters) []admin.Candidate {
+	var all []admin.Candidate
+	for _, b := range c.Backends {
+		all = append(all, admin.Candidate{Address: b.Address(), Weight: b.Weight, Usable: !fleet.IsDown(c.Name, b.Address())})
+	}
+	return all
+}
+
+// conclude describes the outcome of the decision.
+func (e *explanation) conclude() {
+	if e.isKeyed() {
+		e.Forward.HashKey = e.shownKey
+	}
+	if e.Respond != nil {
+		e.Then = fmt.Sprintf("answered by the script with %d", e.Respond.Status)
+		return
+	}
+	c := e.config.Cluster(e.Cluster)
+	if c == nil {
+		e.Then = cmp.Or(map[string]string{scripting.NoRoute.String(): "answered with 404: no cluster, and no default_cluster"}[e.Outcome],
+			"answered with 500 (script.on_error: fail)")
+		return
+	}
+	if c.Cassette.File != "" {
+		e.Then = upstream.DescribeCassette(&c.Cassette)
+		return
+	}
+	usable := 0
+	for _, b := range e.Backends {
+		if b.Usable {
+			usable++
+		}
+	}
+	switch {
+	case usable > 0 && e.isKeyed():
+		e.Then = "sent to " + cmp.Or(e.Forward.Backend, "the backend that the key selects once its name is resolved") + ", by the key " + strconv.Quote(e.Forward.HashKey)
+	case usable > 0:
+		e.Then = balancedBy(c, usable, len(e.Backends))
+		if c.Sticky != (config.Sticky{}) {
+			e.Then += "; a session stays on the backend that created it (sticky)"
+		}
+	case c.OnAllDown == config.OnAllDownTry:
+		e.Then = "sent to a backend that is down, because none is usable (on_all_down: try)"
+	case c.OnAllDown.Hold() > 0:
+		e.Then = fmt.Sprintf("waits up to %s for a backend, because none is usable, and is then answered with 503 (on_all_down: %[1]s)", c.OnAllDown)
+	default:
+		e.Then = "answered with 503, because no backend is usable (on_all_down: fail)"
+	}
+}
+
+// balancedBy describes how the cluster selects one of its usable backends.
+func balancedBy(c *config.Cluster, usable, total int) string {
+	of := fmt.Sprintf("%d of %d backends", usable, total)
+	switch c.Balance {
+	case config.BalanceLeastRequests:
+		return of + " are used in turn, by weight, unless another one is less busy (balance: least_requests)"
+	case config.BalanceRandomTwo:
+		return "sent to the less busy of two random picks, by weight, among " + of + " (balance: random_two)"
+	case config.BalanceHash:
+		return fmt.Sprintf("%s are usable; the same key always selects the same one (balance: hash, hash_key: %s)", of, c.HashKey)
+	case config.BalanceRoundRobin:
+	}
+	return of + " are used in turn, by weight (balance: round_robin)"
+}
+
+// pickKeyed returns the backend that a sidecar selects for this key, or "" if that depends on
+// a DNS name: the selection uses resolved addresses.
+func pickKeyed(c *config.Cluster, key string, fleet *cases.SimulatedClusters) string {
+	made := cluster.New(c.Name, new(cluster.Policy), upstream.NewRand())
+	var members []cluster.Member
+	for _, b := range c.Backends {
+		at := netaddr.Unix(b.Socket)
+		if b.Socket == "" {
+			addr, err := netip.ParseAddr(b.Host)
+			if err != nil {
+				return ""
+			}
+			at = netaddr.TCP(netip.AddrPortFrom(addr, b.Port))
+		}
+		members = append(members, cluster.Member{Name: b.Address(), Addr: at, Weight: b.Weight})
+	}
+	made.SetMembers(members)
+	for _, m := range members {
+		if fleet.IsDown(c.Name, m.Name) {
+			made.SetState(m.Addr, cluster.Down)
+		}
+	}
+	if b := made.PickKeyed(cluster.KeyOf(key), nil); b != nil {
+		return b.Name()
+	}
+	return ""
+}

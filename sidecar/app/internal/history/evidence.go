@@ -1,0 +1,78 @@
+package history
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"outrider/sidecar/admin"
+	"outrider/sidecar/internal/match"
+	"outrider/sidecar/summary"
+)
+
+// A boundary is where the record begins for assertions.
+type boundary struct {
+	serial  uint64    // of the last request before it
+	cleared time.Time // requests that began earlier do not count
+	lost    time.Time // requests that began earlier may be missing
+}
+
+// Follow makes t the successor of another ring, whose requests are lost. Either may be nil. It must be
+// called before t gets a request.
+func (t *Requests) Follow(before *Requests) {
+	if t == nil || t == before {
+		return
+	}
+	if before != nil {
+		t.last = before.view().last
+	}
+	t.start = boundary{serial: t.last, lost: time.Now()}
+}
+
+// Evidence returns the requests after a serial number, or all for 0, and those in progress. A captured
+// request is in exactly one of the lists.
+func (t *Requests) Evidence(after uint64) admin.Evidence {
+	v, inProgress := t.viewWithCaptures()
+	e := admin.Evidence{Last: v.last, Cleared: v.start.cleared, Lost: v.start.lost, InProgress: inProgress}
+	lost, checksLost := v.visit(after, func(f *requestRecord) { e.Finished = append(e.Finished, t.seen(f)) })
+	if !lost.IsZero() {
+		e.Lost = lost
+	}
+	if !checksLost.IsZero() {
+		for _, k := range v.checkKinds {
+			e.LostChecks = append(e.LostChecks, k.seen(checksLost))
+		}
+	}
+	slices.SortFunc(e.InProgress, func(a, b admin.SeenRequest) int { return a.At.Compare(b.At) })
+	slices.SortFunc(e.Finished, func(a, b admin.SeenRequest) int { return cmp.Compare(a.Serial, b.Serial) })
+	return e
+}
+
+// viewWithCaptures returns the snapshot, and the requests that are in progress at the same moment.
+func (t *Requests) viewWithCaptures() (v snapshot, inProgress []admin.SeenRequest) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.captures.mu.Lock()
+	defer t.captures.mu.Unlock()
+	for c := range t.captures.open {
+		inProgress = append(inProgress, c.seen())
+	}
+	return t.snapshot, inProgress
+}
+
+// seen returns a recorded request. The caller holds its lock.
+func (t *Requests) seen(f *requestRecord) admin.SeenRequest {
+	s := admin.SeenRequest{TappedRequest: f.tapped(), Clusters: []string{f.Left, f.Cluster}, SentPath: f.SecretPath}
+	s.PathCut = max(len(f.Path), len(f.SecretPath)) == maxRecordedPath
+	if f.Phase < summary.Routing { // its head was refused
+		s.Clusters = nil
+		s.Content = &match.Content{Header: func(string) (string, bool) { return "", false }}
+	}
+	if f.capture != nil {
+		t.captures.mu.Lock()
+		defer t.captures.mu.Unlock()
+		captured := f.capture.seen()
+		s.At, s.Clusters, s.Content = captured.At, captured.Clusters, captured.Content
+	}
+	return s
+}

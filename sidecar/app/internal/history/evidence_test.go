@@ -1,0 +1,56 @@
+package history
+
+import (
+	"sync"
+	"testing"
+
+	"outrider/sidecar/internal/match"
+	"outrider/sidecar/proxy"
+	"outrider/sidecar/summary"
+)
+
+func (t *Requests) beginForTest() *capture {
+	return t.captures.begin(&capture{content: match.Content{Cut: errBodyUnread}}, fieldCost)
+}
+
+func TestARequestIsAlwaysEitherInProgressOrFinished(t *testing.T) {
+	const requests = 2000
+	ring := (*Requests)(nil).Resized(requests)
+	var ending sync.WaitGroup
+	defer ending.Wait()
+	begun := make(chan struct{})
+	for range requests {
+		c := ring.beginForTest()
+		ending.Go(func() {
+			<-begun
+			c.Body([]byte("a"), true)
+			ring.Add(&summary.Request{Status: 200}, c)
+		})
+	}
+	close(begun)
+	for finished, last := 0, uint64(0); finished < requests; {
+		e := ring.Evidence(last)
+		if finished, last = finished+len(e.Finished), e.Last; finished+len(e.InProgress) != requests || !e.Lost.IsZero() {
+			t.Fatalf("%d finished, %d in progress, lost until %v", finished, len(e.InProgress), e.Lost)
+		}
+	}
+}
+
+func TestContentIsLimitedAndLeavesWithItsRequest(t *testing.T) {
+	body := make([]byte, 2*proxy.MaxCaptured)
+	for _, size := range []int{3, 600} {
+		ring := (*Requests)(nil).Resized(size)
+		for range 600 {
+			c := ring.beginForTest()
+			c.Body(body, true)
+			ring.Add(&summary.Request{Status: 200}, c)
+		}
+		all := ring.Evidence(0).Finished
+		if ring.captures.size > min(maxContents, size*len(body)) || (all[0].Content == nil) != (size == 600) || all[size-1].Content == nil {
+			t.Errorf("a record of %d keeps %d bytes of %d requests", size, ring.captures.size, ring.captures.kept.Len())
+		}
+		if ring.Clear(); ring.captures.size != 0 {
+			t.Errorf("%d bytes are left after Clear", ring.captures.size)
+		}
+	}
+}

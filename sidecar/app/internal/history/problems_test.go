@@ -1,0 +1,57 @@
+package history
+
+import (
+	"slices"
+	"testing"
+
+	"outrider/sidecar/admin"
+	"outrider/sidecar/telemetry"
+)
+
+func TestOnlyBackendsThatStandOutAreCulprits(t *testing.T) {
+	for name, row := range map[string]struct {
+		all  []suspect
+		want []string
+	}{
+		"the only backend":       {[]suspect{{"a", 100, 10}}, []string{"a"}},
+		"one of three":           {[]suspect{{"a", 100, 0}, {"b", 100, 100}, {"c", 100, 0}}, []string{"b"}},
+		"one, and some noise":    {[]suspect{{"a", 100, 2}, {"b", 100, 60}, {"c", 100, 1}}, []string{"b"}},
+		"two of three":           {[]suspect{{"a", 100, 40}, {"b", 100, 0}, {"c", 100, 50}}, []string{"c", "a"}},
+		"all alike":              {[]suspect{{"a", 100, 30}, {"b", 100, 33}, {"c", 100, 29}}, nil},
+		"the one with most load": {[]suspect{{"a", 1000, 100}, {"b", 50, 5}}, nil},
+		"too many to name":       {[]suspect{{"a", 9, 9}, {"b", 9, 9}, {"c", 9, 9}, {"d", 9, 9}, {"e", 9, 0}}, nil},
+	} {
+		var got []string
+		culprits, _ := splitCulprits(row.all)
+		for _, s := range culprits {
+			got = append(got, s.name)
+		}
+		if !slices.Equal(got, row.want) {
+			t.Errorf("%s: the culprits are %v, want %v", name, got, row.want)
+		}
+	}
+}
+
+func TestFailuresAreAProblemUntilAQuietPeriodHasPassed(t *testing.T) {
+	failing, quiet := telemetry.Second{Requests: 10, Failed: 5}, make([]telemetry.Second, quietSeconds)
+	for name, row := range map[string]struct {
+		seconds []telemetry.Second
+		want    string
+	}{
+		"now":                 {[]telemetry.Second{{Requests: 90}, failing}, "50% of the requests to one have failed (5)"},
+		"a moment ago":        {append([]telemetry.Second{failing}, quiet[1:]...), "50% of the requests to one have failed (5)"},
+		"over":                {append([]telemetry.Second{failing}, quiet...), ""},
+		"too few":             {[]telemetry.Second{{Requests: 2, Failed: 2}}, ""},
+		"a few clients leave": {[]telemetry.Second{{Requests: 1000, Unanswered: 20}}, ""},
+		"many clients leave":  {[]telemetry.Second{{Requests: 100, Unanswered: 8}}, "8.0% of the requests to one have failed (8)"},
+	} {
+		r := report{cluster: &admin.ClusterStatus{Name: "one"}, window: telemetry.Window{Seconds: row.seconds}}
+		got := ""
+		if p := r.failingProblem(); p != nil {
+			got = p.Text
+		}
+		if got != row.want {
+			t.Errorf("%s: the problem is %q, want %q", name, got, row.want)
+		}
+	}
+}

@@ -1,0 +1,187 @@
+// Package history owns what a sidecar remembers of the recent past: requests, failures, attempts, and
+// changes of health, script and configuration.
+package history
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"outrider/sidecar/admin"
+	"outrider/sidecar/proxy"
+	"outrider/sidecar/summary"
+)
+
+// Requests keeps the last requests, for explain, assertions and the dashboard. Successful health checks
+// are kept apart, so that they displace only each other. Adding a request allocates nothing unless it
+// failed.
+type Requests struct {
+	failures *recentFailures
+	captures captures
+
+	mu sync.Mutex // guards the snapshot; taken before the lock of a slot, and that before captures.mu
+	snapshot
+}
+
+// A snapshot is the extent of the record at one moment. Every request up to last is in one of its rings,
+// or was overwritten.
+type snapshot struct {
+	last             uint64 // serial number of the last request; the first is 1
+	start            boundary
+	ordinary, checks ring
+	checkKinds       []checkKind // only appended to
+}
+
+// Finished is a summary that stays valid.
+type Finished struct {
+	summary.Request           // without host and query
+	Serial          uint64    // position in the order in which requests have ended
+	at              time.Time // end of the request
+}
+
+// maxRecordedPath limits the length of recorded paths, in bytes.
+const maxRecordedPath = 512
+
+func cutPath(path string) string { return strings.Clone(path[:min(len(path), maxRecordedPath)]) }
+
+// Resized returns a ring for size requests: t itself if it has that size, nil for 0.
+func (t *Requests) Resized(size int) *Requests {
+	switch {
+	case size == 0:
+		return nil
+	case t != nil && len(t.ordinary.slots) == size:
+		return t
+	}
+	next := &Requests{failures: new(recentFailures)}
+	next.ordinary.slots, next.checks.slots = make([]requestRecord, size), make([]requestRecord, min(size, maxChecks))
+	if t != nil {
+		next.failures = t.failures
+	}
+	return next
+}
+
+// Add records a finished request. captured is the result of Capture, or nil.
+func (t *Requests) Add(s *summary.Request, captured proxy.Capture) {
+	now := time.Now()
+	if failed(s) {
+		t.failures.add(s, now)
+	}
+	c, _ := captured.(*capture)
+	f := t.claim(s, c)
+	defer f.mu.Unlock()
+	f.capture.Abandon()
+	f.capture = c
+	f.keep(s, now)
+}
+
+// claim numbers a request and returns its slot, locked. In the same step c, which may be nil, is no
+// longer in progress.
+func (t *Requests) claim(s *summary.Request, c *capture) *requestRecord {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if c != nil {
+		t.captures.mu.Lock()
+		delete(t.captures.open, c)
+		t.captures.mu.Unlock()
+	}
+	t.last++
+	return t.ringFor(s).claim(t.last)
+}
+
+// view returns the current snapshot.
+func (t *Requests) view() snapshot {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.snapshot
+}
+
+// visit calls see for the records after a serial number, in no particular order. See ring.visit.
+func (v *snapshot) visit(after uint64, see func(*requestRecord)) (lost, checksLost time.Time) {
+	after = max(after, v.start.serial)
+	return v.ordinary.visit(after, see), v.checks.visit(after, see)
+}
+
+// keep copies a summary, reusing the memory of the one before.
+func (f *Finished) keep(s *summary.Request, at time.Time) {
+	before := f.Request
+	f.Request, f.at = *s, at
+	f.Head = summary.Head{
+		Method: append(before.Method[:0], s.Method...), Path: append(before.Path[:0], s.Path[:min(len(s.Path), maxRecordedPath)]...),
+		ID: append(before.ID[:0], s.ID...), TraceID: append(before.TraceID[:0], s.TraceID...), SecretPath: cutPath(s.SecretPath), UID: s.UID,
+	}
+	f.Failed = append(before.Failed[:0], s.Failed...)
+}
+
+// Find returns the requests with this id, in no particular order. t may be nil.
+func (t *Requests) Find(id string) (all []Finished) {
+	if t == nil {
+		return nil
+	}
+	v := t.view()
+	v.visit(0, func(f *requestRecord) {
+		if string(f.ID) == id {
+			found := Finished{Serial: f.Serial}
+			found.keep(&f.Request, f.at)
+			all = append(all, found)
+		}
+	})
+	return all
+}
+
+// Began returns the start of the request.
+func (f *Finished) Began() time.Time { return f.at.Add(-f.Total) }
+
+// AllAttempts returns the failed attempts, and the one that got the response.
+func (f *Finished) AllAttempts() (all []admin.Attempt) {
+	for _, failed := range f.Failed {
+		all = append(all, newAttempt(failed.Backend, failed.After))
+		all[len(all)-1].Failure = failed.Err.Error()
+	}
+	if f.Backend.Name != "" && f.Err == nil {
+		all = append(all, newAttempt(f.Backend, f.Total))
+	}
+	return all
+}
+
+func newAttempt(on summary.Backend, after time.Duration) admin.Attempt {
+	return admin.Attempt{Backend: on.Name, Resolved: Resolved(on.Name, on.Address), After: Millis(after)}
+}
+
+// After returns the requests with a higher serial number that match the filter, oldest first, and the
+// number of the last request. It has no gaps, so a caller that continues there misses none.
+func (t *Requests) After(serial uint64, filter *admin.Filter) (all []admin.TappedRequest, last uint64) {
+	v := t.view()
+	v.visit(serial, func(f *requestRecord) {
+		if one := f.tapped(); filter.Matches(&one) {
+			all = append(all, one)
+		}
+	})
+	slices.SortFunc(all, func(a, b admin.TappedRequest) int { return cmp.Compare(a.Serial, b.Serial) })
+	return all, v.last
+}
+
+// Clear forgets all requests.
+func (t *Requests) Clear() {
+	t.failures.clear()
+	t.mu.Lock()
+	before := t.snapshot
+	t.start, t.checkKinds = boundary{serial: t.last, cleared: time.Now()}, nil
+	t.mu.Unlock()
+	before.visit(0, func(f *requestRecord) {
+		f.capture.Abandon()
+		f.capture, f.Finished = nil, Finished{}
+	})
+}
+
+// Resolved returns the address of a backend, or "" if its name is the address.
+func Resolved(name, address string) string {
+	if name == address {
+		return ""
+	}
+	return address
+}
+
+// Millis converts to milliseconds with microsecond precision.
+func Millis(d time.Duration) float64 { return float64(d.Microseconds()) / 1e3 }

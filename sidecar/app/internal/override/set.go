@@ -1,0 +1,234 @@
+// Package override owns the temporary decisions that precede the script, for tests and development.
+// They exist only in memory.
+package override
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"outrider/scripting"
+	"outrider/sidecar/admin"
+	"outrider/sidecar/app/internal/routing"
+	"outrider/sidecar/app/internal/upstream"
+	"outrider/sidecar/internal/match"
+)
+
+const (
+	defaultOverrideTime = 10 * time.Minute
+	longestOverrideTime = 24 * time.Hour
+	maxOverrides        = 1000
+)
+
+// Options are the dependencies of a Set.
+type Options struct {
+	Log      logrus.FieldLogger
+	Go       func(task func()) // starts a task that the sidecar waits for
+	Clusters *upstream.Registry
+	Limits   *routing.Limits
+	Allowed  func() bool // reports whether the configuration allows overrides
+}
+
+// A Set holds the active overrides.
+type Set struct {
+	options Options
+	active  atomic.Pointer[[]*override] // the newest first; nil if there are none
+	ctx     context.Context             // of the tasks
+
+	mu   sync.Mutex // serialises changes; guards last
+	last int        // id of the newest override
+}
+
+// New returns an empty Set.
+func New(o Options) *Set { return &Set{options: o} }
+
+// Start sets the context of the tasks. It must be called before Add.
+func (s *Set) Start(ctx context.Context) { s.ctx = ctx }
+
+// Len returns the number of overrides.
+func (s *Set) Len() int { return len(s.all()) }
+
+// override is one temporary decision.
+type override struct {
+	id          int
+	match       admin.OverrideMatch
+	inHead      []match.Condition
+	inBody      []match.Condition
+	decision    scripting.Decision
+	destination *destination // nil: the backends of the cluster
+	effect      string
+	times       int64 // requests after which it ends; 0: any number
+	until       time.Time
+
+	claimed atomic.Int64 // requests that are or will be changed
+	used    atomic.Int64 // requests that were changed
+	warned  atomic.Bool  // of a body that could not be compared
+}
+
+// all returns the active overrides, the newest first.
+func (s *Set) all() []*override {
+	if all := s.active.Load(); all != nil {
+		return *all
+	}
+	return nil
+}
+
+// replace sets the active overrides. The caller holds s.mu.
+func (s *Set) replace(all []*override) {
+	if len(all) == 0 {
+		s.active.Store(nil)
+		return
+	}
+	s.active.Store(&all)
+}
+
+// add activates an override and gives it its id.
+func (s *Set) add(o *override) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all := s.all()
+	if len(all) >= maxOverrides {
+		return fmt.Errorf("the limit of %d overrides is reached; remove some, or all with `outrider override --clear`", maxOverrides)
+	}
+	s.last++
+	o.id = s.last
+	s.replace(append([]*override{o}, all...))
+	return nil
+}
+
+// remove ends the overrides for which ends returns true, and returns them in the order of their ids.
+func (s *Set) remove(ends func(*override) bool) (ended []*override) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var stay []*override
+	for _, o := range s.all() {
+		if ends(o) {
+			ended = append(ended, o)
+		} else {
+			stay = append(stay, o)
+		}
+	}
+	if ended != nil {
+		s.replace(stay)
+	}
+	slices.Reverse(ended)
+	return ended
+}
+
+// name returns "override 3", and how many requests are left if their number is limited.
+func (o *override) name(left int64) string {
+	if o.times == 0 {
+		return fmt.Sprintf("override %d", o.id)
+	}
+	return fmt.Sprintf("override %d, %d of %d left", o.id, left, o.times)
+}
+
+func (o *override) status() admin.OverrideStatus {
+	used := o.used.Load()
+	return admin.OverrideStatus{
+		ID: o.id, Name: o.name(o.times - used), Match: o.match, Effect: o.effect, Used: int(used), Times: int(o.times), Until: o.until,
+	}
+}
+
+// Status returns the active overrides, the oldest first.
+func (s *Set) Status() []admin.OverrideStatus {
+	var all []admin.OverrideStatus
+	for _, o := range slices.Backward(s.all()) {
+		if time.Now().Before(o.until) {
+			all = append(all, o.status())
+		}
+	}
+	return all
+}
+
+// PublicStatus returns the active overrides without the values that requests must have, which may be
+// credentials.
+func (s *Set) PublicStatus() []admin.OverrideStatus {
+	all := s.Status()
+	for i := range all {
+		all[i].Match = all[i].Match.WithoutValues()
+	}
+	return all
+}
+
+// Add checks and activates an override.
+func (s *Set) Add(ctx context.Context, wanted *admin.Override) (admin.OverrideStatus, error) {
+	o, err := newOverride(wanted, s.options.Clusters.Current().Names)
+	if err != nil {
+		return admin.OverrideStatus{}, err
+	}
+	if wanted.To != "" {
+		if o.destination, err = s.newDestination(ctx, wanted.To); err != nil {
+			return admin.OverrideStatus{}, err
+		}
+	}
+	if err := s.add(o); err != nil {
+		o.destination.close()
+		return admin.OverrideStatus{}, err
+	}
+	if !s.options.Allowed() { // a reload has forbidden it meanwhile
+		s.end("the configuration no longer allows overrides", func(one *override) bool { return one == o })
+		return admin.OverrideStatus{}, errors.New("the configuration no longer allows overrides")
+	}
+	s.options.Log.WithFields(o.fields()).Info("an override was added")
+	return o.status(), nil
+}
+
+// Remove ends the override with this id, or all for 0, and returns them.
+func (s *Set) Remove(id int) ([]admin.OverrideStatus, error) {
+	s.mu.Lock()
+	last := s.last
+	s.mu.Unlock()
+	if id > last {
+		return nil, fmt.Errorf("there was never an override %d: the last one is %d", id, last)
+	}
+	var all []admin.OverrideStatus
+	for _, o := range s.end("removed", func(o *override) bool { return id == 0 || o.id == id }) {
+		all = append(all, o.status())
+	}
+	return all, nil
+}
+
+// EndForbidden ends all overrides unless the configuration allows them.
+func (s *Set) EndForbidden() {
+	if !s.options.Allowed() {
+		s.end("the configuration no longer allows overrides", func(*override) bool { return true })
+	}
+}
+
+// Expire ends the overrides whose time is over. Requests ignore them before.
+func (s *Set) Expire() {
+	if s.active.Load() == nil {
+		return
+	}
+	now := time.Now()
+	s.end("its time is over", func(o *override) bool { return !now.Before(o.until) })
+}
+
+// end ends the overrides for which ends returns true, returns them, and reports those that
+// have matched nothing: a test that relied on one has tested something else.
+func (s *Set) end(reason string, ends func(*override) bool) []*override {
+	ended := s.remove(ends)
+	for _, o := range ended {
+		o.destination.close()
+		entry := s.options.Log.WithFields(o.fields()).WithFields(logrus.Fields{"reason": reason, "used": o.used.Load()})
+		if o.used.Load() == 0 {
+			entry.Warn("an override has ended without matching any request")
+			continue
+		}
+		entry.Info("an override has ended")
+	}
+	return ended
+}
+
+// fields returns the override without the values that requests must have.
+func (o *override) fields() logrus.Fields {
+	public := o.match.WithoutValues()
+	return logrus.Fields{"override": o.id, "match": public.String(), "effect": o.effect}
+}

@@ -1,0 +1,144 @@
+package peering
+
+import (
+	"errors"
+	"net/netip"
+	"slices"
+	"time"
+
+	"outrider/gossip"
+	"outrider/sidecar/cluster"
+	"outrider/sidecar/health"
+)
+
+// Drain asks the peers to send no new requests to the app.
+func (p *Peers) Drain() error {
+	ours := p.appSubjects()
+	if len(ours) == 0 {
+		return errors.New("there is nothing to drain: set `app` to the address of the app next to this sidecar")
+	}
+	p.mu.Lock()
+	p.drained = ours
+	p.mu.Unlock()
+	for _, s := range ours {
+		p.Publish(s, cluster.Draining)
+	}
+	p.announce()
+	p.options.Log.WithField("peers", p.mesh.Size()).Info("draining: the peers are asked to send no new requests to this sidecar's app")
+	return nil
+}
+
+// Undrain withdraws Drain.
+func (p *Peers) Undrain() {
+	p.mu.Lock()
+	ours := p.drained
+	p.drained = nil
+	p.mu.Unlock()
+	for _, s := range ours {
+		p.Publish(s, cluster.Up)
+	}
+	p.announce()
+	if ours != nil {
+		p.options.Log.Info("no longer draining: the peers may send requests to this sidecar's app again")
+	}
+}
+
+// Draining reports whether Drain is in effect.
+func (p *Peers) Draining() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.drained != nil
+}
+
+// appSubjects returns the addresses by which peers reach the app: its own port, and the
+// listeners that forward to it.
+func (p *Peers) appSubjects() []health.Subject {
+	var all []health.Subject
+	for _, at := range p.appAddresses() {
+		if health.Shareable(at.Addr(), p.config.ShareLoopback) {
+			all = append(all, health.Subject{Endpoint: health.Endpoint{Addr: at, Scope: p.config.Scope}, Kind: health.ByOwner})
+		}
+	}
+	return all
+}
+
+func (p *Peers) appAddresses() []netip.AddrPort {
+	var all []netip.AddrPort
+	ip := p.mesh.Address().Addr()
+	for _, address := range p.options.AppAddresses() { // a Unix socket has no port
+		if at, ok := portOn(ip, address); ok && !slices.Contains(all, at) {
+			all = append(all, at)
+		}
+	}
+	return all
+}
+
+// lastingDrain is the drain of a peer that has left. It stays in effect for a while, because
+// the app usually stops shortly after its sidecar.
+type lastingDrain struct {
+	observer uint64
+	from     netip.Addr
+	until    time.Time
+}
+
+const maxLastingDrains = 256
+
+// keepDrain reports whether a withdrawn claim is a drain that stays in effect for a while.
+func (p *Peers) keepDrain(observer uint64, s health.Subject) bool {
+	if s.Kind != health.ByOwner {
+		return false
+	}
+	c, ok := p.monitor.ClaimFrom(observer, s)
+	until := c.Made.Add(gossip.TTL)
+	if !ok || c.State != cluster.Draining || !time.Now().Before(until) {
+		return false
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if _, again := p.lastingDrains[s]; again || len(p.lastingDrains) >= maxLastingDrains {
+		return false
+	}
+	p.lastingDrains[s] = lastingDrain{observer, c.From, until}
+	return true
+}
+
+// Tick ends the drains of peers that left long ago or have returned, and announces what has
+// changed here.
+func (p *Peers) Tick() {
+	if p == nil {
+		return
+	}
+	for s, d := range p.expiredDrains() {
+		p.monitor.Forget(d.observer, s)
+	}
+	p.Membership()
+	p.announce()
+}
+
+func (p *Peers) expiredDrains() map[health.Subject]lastingDrain {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.lastingDrains) == 0 {
+		return nil
+	}
+	over := make(map[health.Subject]lastingDrain)
+	back := p.servingPeers()
+	for s, d := range p.lastingDrains {
+		if !time.Now().Before(d.until) || back[d.from] {
+			over[s] = d
+			delete(p.lastingDrains, s)
+		}
+	}
+	return over
+}
+
+// servingPeers returns the addresses of peers that are not draining.
+func (p *Peers) servingPeers() map[netip.Addr]bool {
+	all := make(map[netip.Addr]bool)
+	for _, peer := range p.mesh.Peers() {
+		if !peer.Info.Draining {
+			all[peer.Address.Addr()] = true
+		}
+	}
+	return all
+}

@@ -1,0 +1,90 @@
+package peering
+
+import (
+	"slices"
+	"time"
+
+	"outrider/gossip"
+	"outrider/sidecar/admin"
+	"outrider/sidecar/telemetry"
+)
+
+// Status returns the peers and this sidecar, which has the given name and start time.
+func (p *Peers) Status(name string, started time.Time) admin.PeersStatus {
+	s := admin.PeersStatus{Peers: []admin.PeerStatus{}, Rejected: map[string]uint64{}}
+	if p == nil {
+		return s
+	}
+	mesh := p.mesh
+	s.Enabled, s.Score, s.OnlyTCP, s.Unreached = true, mesh.HealthScore(), mesh.OnlyTCP(), mesh.Unreached()
+	own := p.info()
+	s.Self = peerStatus(gossip.Peer{
+		Name: name, ID: mesh.ID(), Address: mesh.Address(), Info: own, Since: started,
+	}, own)
+	for _, peer := range mesh.Peers() {
+		s.Peers = append(s.Peers, peerStatus(peer, own))
+	}
+	for reason, n := range mesh.Rejected() {
+		s.Rejected[string(reason)] = n
+	}
+	return s
+}
+
+func peerStatus(p gossip.Peer, own gossip.Info) admin.PeerStatus {
+	s := admin.PeerStatus{
+		Name: p.Name, ID: p.ID, Address: p.Address.String(), Since: p.Since, Version: p.Info.Version, Script: p.Info.Script,
+		Config: p.Info.Config, Fronts: p.Info.Fronts, Draining: p.Info.Draining, Drift: []string{},
+	}
+	for _, part := range []struct{ name, theirs, ours string }{
+		{"version", p.Info.Version, own.Version}, {"script", p.Info.Script, own.Script}, {"config", p.Info.Config, own.Config},
+	} {
+		if part.theirs != part.ours {
+			s.Drift = append(s.Drift, part.name)
+		}
+	}
+	return s
+}
+
+// Counts returns the metrics of the peers.
+func (p *Peers) Counts() *telemetry.Peers {
+	c := &telemetry.Peers{Rejected: make(map[string]uint64), OnlyTCP: p.mesh.OnlyTCP()}
+	scripts := map[string]bool{p.info().Script: true}
+	for _, peer := range p.mesh.Peers() {
+		scripts[peer.Info.Script] = true
+		if peer.Info.Draining {
+			c.Draining++
+		} else {
+			c.Serving++
+		}
+	}
+	c.Scripts = len(scripts)
+	for reason, n := range p.mesh.Rejected() {
+		c.Rejected[string(reason)] = n
+	}
+	for _, claim := range p.mesh.Claims() {
+		if claim.State == gossip.Down && claim.Observer != p.mesh.Observer() {
+			c.Claims++
+		}
+	}
+	return c
+}
+
+// Fleet returns the number of live sidecars, including this one.
+func (p *Peers) Fleet() int {
+	if p == nil {
+		return 1
+	}
+	return p.mesh.Size() + 1
+}
+
+// Names returns the sorted names of the peers.
+func (p *Peers) Names() []string {
+	names := []string{}
+	if p != nil {
+		for _, peer := range p.mesh.Peers() {
+			names = append(names, p.mesh.Called(peer))
+		}
+	}
+	slices.Sort(names)
+	return names
+}

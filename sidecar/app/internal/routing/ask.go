@@ -1,0 +1,48 @@
+package routing
+
+import (
+	"bufio"
+	"bytes"
+	"io"
+	"net/http"
+
+	"outrider/scripting"
+	"outrider/sidecar/proxy"
+)
+
+// ask implements scripting.Options.Ask. The request remembers the answer for other versions of the script.
+func (rs *Routes) ask(r scripting.Request, q scripting.Question) (answer string, refused *scripting.Respond) {
+	request, ok := r.(scriptRequest)
+	to := rs.options.Clusters.Current().Find(q.Cluster)
+	if !ok || to == nil {
+		return "", nil
+	}
+	raw, err := request.Request.Ask(to.Cluster, proxy.Question{Method: q.Method, Target: q.Path, Header: q.Headers})
+	if err != nil {
+		return "", refusal(err)
+	}
+	status, answer := readAnswer(raw, q.Method)
+	to.CountQuestion(status < http.StatusInternalServerError)
+	memo := request.memo()
+	memo.answered = append(memo.answered, scripting.Answered{Question: q, Answer: answer})
+	request.SetMemo(memo)
+	return answer, nil
+}
+
+// readAnswer converts a response to the value of ctx.ask. One that is not complete counts as none.
+func readAnswer(raw []byte, method string) (status int, answer string) {
+	response, err := http.ReadResponse(bufio.NewReader(bytes.NewReader(raw)), &http.Request{Method: method})
+	if err != nil {
+		return noAnswer()
+	}
+	defer func() { _ = response.Body.Close() }()
+	body, err := io.ReadAll(response.Body)
+	if err != nil {
+		return noAnswer()
+	}
+	return response.StatusCode, scripting.NewAnswer(response.StatusCode, response.Header, body)
+}
+
+func noAnswer() (status int, answer string) {
+	return http.StatusBadGateway, scripting.NewAnswer(http.StatusBadGateway, nil, nil)
+}

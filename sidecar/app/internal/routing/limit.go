@@ -1,0 +1,65 @@
+package routing
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"outrider/scripting"
+	"outrider/sidecar/proxy"
+	"outrider/sidecar/ratelimit"
+)
+
+// Limits applies the limits that decisions of the script contain. The buckets survive reloads
+// and new versions of the script.
+type Limits struct {
+	buckets         *ratelimit.Table
+	fleet           func() int // returns the number of sidecars
+	passed, refused atomic.Uint64
+}
+
+// Check returns the fault of a request that exceeds its limit; nil if it may pass. Decisions with
+// the same rule, rate and burst share their buckets.
+func (r *Limits) Check(request *proxy.Request, d *scripting.Decision) *proxy.Fault {
+	l := d.Limit
+	key := "key " + l.Key
+	if l.Key == "" {
+		key = "address " + request.IP() // a client cannot write this as a key
+	}
+	limit := ratelimit.Limit{Interval: l.Period / time.Duration(l.Count), Burst: l.Burst}
+	if l.Fleet {
+		limit = limit.Share(r.fleet())
+	}
+	wait := r.buckets.Take(fmt.Sprintf("%q %s %d %s", d.Rule, l.Rate, l.Burst, key), limit, time.Now())
+	if wait == 0 {
+		r.passed.Add(1)
+		return nil
+	}
+	r.refused.Add(1)
+	return limitExceeded(cmp.Or(d.MaskedRule, d.Rule), l, wait)
+}
+
+// limitExceeded returns the response to a request beyond a limit. Its fields are those of
+// draft-ietf-httpapi-ratelimit-headers.
+func limitExceeded(rule string, l *scripting.Limit, wait time.Duration) *proxy.Fault {
+	name := strconv.Quote(strings.Map(func(c rune) rune { // a string of a structured field has only ASCII
+		if c > '~' {
+			return '?'
+		}
+		return c
+	}, cmp.Or(rule, "default")))
+	seconds := strconv.Itoa(int((wait + time.Second - 1) / time.Second))
+	return &proxy.Fault{
+		Status: http.StatusTooManyRequests, Type: "http_request_denied",
+		Detail: "rate limit of " + l.Rate + " exceeded; retry in " + seconds + " s",
+		Header: [][2]string{
+			{"Retry-After", seconds},
+			{"RateLimit-Policy", fmt.Sprintf("%s;q=%d;w=%d", name, l.Count, int(l.Period.Seconds()))},
+			{"RateLimit", name + ";r=0;t=" + seconds},
+		},
+	}
+}

@@ -1,0 +1,75 @@
+package routing
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+
+	"outrider/scripting"
+	"outrider/sidecar/proxy"
+)
+
+// scriptRequest adapts a request for scripts.
+type scriptRequest struct{ *proxy.Request }
+
+// TLS implements scripting.Request.
+func (s scriptRequest) TLS() *scripting.TLS { return (*scripting.TLS)(s.Request.TLS()) }
+
+// Origin identifies the request in the record of decisions.
+func (s scriptRequest) Origin() scripting.Origin {
+	return scripting.Origin{UID: s.UID(), HealthCheck: s.IsHealthCheck()}
+}
+
+// Wait implements scripting.Waiter.
+func (s scriptRequest) Wait(f func()) *scripting.Respond {
+	return refusal(s.Request.Wait(func() error { f(); return nil }))
+}
+
+// ReadBody implements scripting.BodyReader.
+func (s scriptRequest) ReadBody(more func(part []byte) bool) (body []byte, complete bool, refused *scripting.Respond) {
+	body, complete, err := s.Request.ReadBody(more)
+	if err != nil {
+		return nil, false, refusal(err)
+	}
+	return body, complete, nil
+}
+
+// ReserveParsed implements scripting.MemoryLimiter.
+func (s scriptRequest) ReserveParsed(bytes int64) *scripting.Respond {
+	return refusal(s.Request.ReserveParsed(bytes))
+}
+
+// refusal returns the response to a request whose inputs are not available; nil if err is.
+func refusal(err error) *scripting.Respond {
+	if err == nil {
+		return nil
+	}
+	refused := &scripting.Respond{Status: http.StatusBadRequest, Body: "outrider: " + err.Error() + "\n"}
+	if fault, ok := errors.AsType[*proxy.Fault](err); ok && fault.Status != 0 {
+		refused.Status, refused.Body = fault.Status, fmt.Sprintf("outrider: %d %s\n", fault.Status, fault.Detail)
+		if fault.RetryAfter {
+			refused.Header = [][2]string{{"Retry-After", "1"}}
+		}
+	}
+	return refused
+}
+
+// A scriptMemo is what a request keeps from one version of the script to the next.
+type scriptMemo struct {
+	answered []scripting.Answered
+	pinned   any
+}
+
+func (s scriptRequest) memo() scriptMemo {
+	memo, _ := s.Memo().(scriptMemo)
+	return memo
+}
+
+// Answered implements rollout.Informed.
+func (s scriptRequest) Answered() []scripting.Answered { return s.memo().answered }
+
+// Pin keeps a value for package rollout, before the first version runs.
+func (s scriptRequest) Pin(value any) { s.SetMemo(scriptMemo{pinned: value}) }
+
+// Pinned returns the value of Pin, or nil.
+func (s scriptRequest) Pinned() any { return s.memo().pinned }

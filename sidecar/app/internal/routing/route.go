@@ -1,0 +1,209 @@
+// Package routing owns the decision on a request: it connects the script or the built-in rule to the
+// proxy, with the tokens, questions and rate limits that scripts use.
+package routing
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"outrider/sidecar/app/internal/upstream"
+	"outrider/sidecar/config"
+	"outrider/sidecar/proxy"
+	"outrider/sidecar/ratelimit"
+	"outrider/sidecar/rollout"
+	"outrider/sidecar/telemetry"
+	"outrider/sidecar/warning"
+)
+
+// Options are the dependencies of Routes.
+type Options struct {
+	Log      logrus.FieldLogger
+	Go       func(task func()) // starts a task that the sidecar waits for
+	Clusters *upstream.Registry
+	Fleet    func() int                // returns the number of live sidecars
+	Metrics  func() *telemetry.Metrics // returns nil if decisions are not timed
+
+	checking bool // nothing is started
+}
+
+// Routes creates the route of each configuration, and holds what outlasts a reload.
+type Routes struct {
+	Limits Limits
+
+	options   Options
+	warnings  *warning.Log
+	decisions decisions
+	tokens    atomic.Pointer[Tokens]
+}
+
+// New returns Routes without tokens.
+func New(o Options) *Routes {
+	rs := &Routes{options: o, warnings: warning.New(o.Log), Limits: Limits{buckets: ratelimit.NewTable(), fleet: o.Fleet}}
+	rs.tokens.Store(new(Tokens))
+	return rs
+}
+
+// Route selects the cluster of requests whose listener has no fixed cluster, by the user's
+// script or by the built-in rule.
+type Route struct {
+	Router proxy.Router
+	script *scriptRouter // nil for the built-in rule
+}
+
+// NewRoute creates the route of a configuration.
+func (rs *Routes) NewRoute(c *config.Config, cs *upstream.Set) (*Route, error) {
+	if c.Script.File == "" {
+		return &Route{Router: builtinRule(c, cs)}, nil
+	}
+	s, err := rs.newScript(c)
+	if err != nil {
+		return nil, err
+	}
+	return &Route{Router: s, script: s}, nil
+}
+
+// PrepareRoute prepares the route of a new configuration. The caller must call either activate
+// or drop; neither can fail.
+func (rs *Routes) PrepareRoute(now *Route, c *config.Config, cs *upstream.Set, retryScript bool) (activate func(context.Context) *Route, drop func(), err error) {
+	if now.script == nil || c.Script.File == "" {
+		next, err := rs.NewRoute(c, cs)
+		if err != nil {
+			return nil, nil, err
+		}
+		return func(ctx context.Context) *Route {
+			next.Run(ctx)
+			return next
+		}, next.Close, nil
+	}
+	prepare := now.script.versions.Prepare
+	if retryScript {
+		prepare = now.script.versions.Retry
+	}
+	candidate, err := prepare(ScriptSettings(c))
+	if err != nil {
+		return nil, nil, err
+	}
+	return func(context.Context) *Route {
+		candidate.Activate()
+		return now
+	}, candidate.Drop, nil
+}
+
+// Versions returns the versions of the script; nil for the built-in rule.
+func (r *Route) Versions() *rollout.Versions {
+	if r.script == nil {
+		return nil
+	}
+	return r.script.versions
+}
+
+// Run starts to watch the files of the script.
+func (r *Route) Run(ctx context.Context) {
+	if r.script != nil {
+		r.script.run(ctx)
+	}
+}
+
+// Close stops the script.
+func (r *Route) Close() {
+	if r.script != nil {
+		r.script.close()
+	}
+}
+
+// builtin is the rule used without a script: paths below /one/ go to cluster one, all others
+// to two. scripts/default.js is the same rule in JavaScript.
+type builtin struct{ one, other proxy.Decision }
+
+func builtinRule(c *config.Config, cs *upstream.Set) builtin {
+	to := func(name string) proxy.Decision {
+		if cs.ByName[name] == nil {
+			name = c.DefaultCluster
+		}
+		if u := cs.ByName[name]; u != nil {
+			return proxy.Decision{Cluster: u.Cluster}
+		}
+		return proxy.Decision{Fault: noRoute()}
+	}
+	return builtin{one: to("one"), other: to("two")}
+}
+
+// Route implements proxy.Router.
+func (b builtin) Route(r *proxy.Request) proxy.Decision {
+	if r.HasPathPrefix("/one/") {
+		return b.one
+	}
+	return b.other
+}
+
+// Limit implements proxy.Router.
+func (builtin) Limit() time.Duration { return 0 }
+
+// Overdue implements proxy.Router.
+func (b builtin) Overdue(*proxy.Request) proxy.Decision { return b.other }
+
+func noRoute() *proxy.Fault {
+	return &proxy.Fault{
+		Status: http.StatusNotFound, Type: "http_request_denied",
+		Detail: "no cluster for this request: the route selected none, and default_cluster is not set",
+	}
+}
+
+// CheckScript reports whether the script of a configuration loads and returns only clusters
+// that exist.
+func CheckScript(c *config.Config, log logrus.FieldLogger) error {
+	registry, err := upstream.New(c, upstream.Options{Log: log, Checking: true})
+	if err != nil {
+		return err
+	}
+	rs := New(Options{Log: log, Clusters: registry, checking: true})
+	if _, err := rs.NewTokens(c); err != nil {
+		return err
+	}
+	alone := *c
+	alone.StateDir = ""             // belongs to the running sidecar
+	alone.Script.Tests = []string{} // TestScript runs them
+	r, err := rs.NewRoute(&alone, registry.Current())
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	if r.script == nil {
+		return nil
+	}
+	if unknown := r.script.versions.UnknownClusters(); len(unknown) > 0 {
+		return errors.New(strings.Join(unknown, "\n"))
+	}
+	status := r.script.versions.Status()
+	describeOnError(log, &status, c.Script.OnErrorImplied)
+	if part := status.NeedsEngine; part != "" {
+		log.Info("the script runs in the JavaScript engine, which costs a few microseconds per request, because of " + part)
+	}
+	return nil
+}
+
+// describeOnError logs what happens to a request on which the script fails, and warns if it may
+// pass an access check by that.
+func describeOnError(log logrus.FieldLogger, s *rollout.Status, implied bool) {
+	switch guard, fails := s.Access.Guard, s.OnError == config.OnErrorFail; {
+	case guard != "" && fails:
+		log.Infof("the script is a guard (%s); a request on which it fails gets 500", guard)
+	case guard != "":
+		log.Warnf("the script is a guard (%s), but a request on which it fails goes to %s unchecked, and clients can make a script fail; set script.on_error to fail", guard, s.OnError)
+	case fails:
+		log.Info("the script is not a guard; a request on which it fails gets 500")
+	case implied && s.Access.MayRefuse != "":
+		log.Infof("the script is not a guard; a request on which it fails goes to %s (default_cluster). %s: if that keeps clients out, set script.on_error to fail, otherwise to %[1]s", s.OnError, s.Access.MayRefuse)
+	default:
+		log.Infof("the script is not a guard; a request on which it fails goes to %s", s.OnError)
+	}
+}
+
+// ErrNoScript is the error of operations that need a script.
+var ErrNoScript = errors.New("there is no script: the built-in rule routes requests; set script.file to use one")

@@ -1,0 +1,201 @@
+package routing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"outrider/scripting"
+	"outrider/sidecar/config"
+	"outrider/sidecar/proxy"
+	"outrider/sidecar/rollout"
+)
+
+// scriptRouter routes requests by the active version of the user's script.
+type scriptRouter struct {
+	routes   *Routes
+	versions *rollout.Versions
+	stop     context.CancelFunc // nil before run
+	stopped  chan struct{}
+}
+
+// decisions counts routing decisions by outcome.
+type decisions [scripting.Busy + 1]atomic.Uint64
+
+// all returns the counts by outcome name. With a script it includes zeros, so that monitoring
+// sees the first failure as an increase.
+func (d *decisions) all(script bool) map[string]uint64 {
+	all := make(map[string]uint64)
+	for i := range d {
+		if n := d[i].Load(); n > 0 || script {
+			all[scripting.Outcome(i).String()] = n
+		}
+	}
+	return all
+}
+
+func (rs *Routes) newScript(c *config.Config) (*scriptRouter, error) {
+	versions, err := rollout.New(rollout.Options{Log: rs.options.Log, Clusters: clusterView{rs.options.Clusters}, StateDir: c.StateDir, Check: rs.options.checking, VerifyToken: rs.verifyToken, Ask: rs.ask}, ScriptSettings(c))
+	if err != nil {
+		return nil, err
+	}
+	return &scriptRouter{routes: rs, versions: versions, stopped: make(chan struct{})}, nil
+}
+
+// ScriptSettings returns the settings of the script in a configuration.
+func ScriptSettings(c *config.Config) rollout.Settings {
+	return rollout.Settings{
+		File: c.Script.File, Imports: c.Script.Allow.Imports, Backtracking: c.Script.Allow.Backtracking, Data: c.Script.Data, Env: c.Script.EnvValues, Tokens: tokenNames(c), Tests: c.Script.Tests, Clusters: ClustersOf(c),
+		Timeout: c.Script.Timeout, OnError: c.Script.OnError, OnErrorImplied: c.Script.OnErrorImplied, DefaultCluster: c.DefaultCluster,
+		Probation: rollout.ProbationRules(c.Script.Rollback), MaxMoved: c.Script.MaxMoved, Record: c.Script.Record, Shadow: rollout.Shadowing(c.Script.Shadow),
+	}
+}
+
+// run watches the script's files until close.
+func (r *scriptRouter) run(ctx context.Context) {
+	ctx, r.stop = context.WithCancel(ctx)
+	r.routes.options.Go(func() {
+		defer close(r.stopped)
+		r.versions.Run(ctx)
+	})
+}
+
+func (r *scriptRouter) close() {
+	if r.stop != nil {
+		r.stop()
+		<-r.stopped
+	}
+	r.versions.Close()
+}
+
+// Route implements proxy.Router.
+func (r *scriptRouter) Route(request *proxy.Request) proxy.Decision {
+	var began time.Time
+	metrics := r.routes.options.Metrics()
+	if metrics != nil {
+		began = time.Now().Add(-request.Waited()) // an override may have waited for the body
+	}
+	d := r.versions.Route(scriptRequest{request})
+	if !request.InTime() {
+		return proxy.Decision{} // the proxy used and counted Overdue instead
+	}
+	if metrics != nil {
+		metrics.CountRouting(time.Since(began) - request.Waited())
+	}
+	return r.decision(request, d)
+}
+
+// Limit implements proxy.Router.
+func (r *scriptRouter) Limit() time.Duration { return r.versions.Limit() }
+
+// Overdue implements proxy.Router.
+func (r *scriptRouter) Overdue(request *proxy.Request) proxy.Decision {
+	if m := r.routes.options.Metrics(); m != nil {
+		m.CountRouting(r.versions.Limit())
+	}
+	return r.decision(request, r.versions.Overdue(scriptRequest{request}))
+}
+
+// decision counts the decision of a version, and converts it.
+func (r *scriptRouter) decision(request *proxy.Request, d rollout.Decision) proxy.Decision {
+	r.versions.Count(&d)
+	r.routes.decisions[d.Outcome].Add(1)
+	if d.Covered != nil {
+		r.logCovered(d)
+	}
+	if d.Outcome.Failed() && d.Outcome != scripting.UnknownCluster { // package scripting logs those by cluster name
+		r.routes.warnings.Warn("script "+d.Outcome.String(), logrus.Fields{
+			"version": d.Version, "outcome": d.Outcome.String(), "cause": d.Err,
+		}, "the routing script failed on a request")
+	}
+	return r.proxyDecision(request, &d.Decision, d.Version)
+}
+
+// proxyDecision converts a decision of the script.
+func (r *scriptRouter) proxyDecision(request *proxy.Request, d *scripting.Decision, version string) proxy.Decision {
+	decision := proxy.Decision{
+		Version: version, Rule: cmp.Or(d.MaskedRule, d.Rule),
+		RequestHeaders: d.RequestHeaders, ResponseHeaders: d.ResponseHeaders,
+		Path: d.Path, HashKey: d.HashKey, Timeout: d.Timeout,
+	}
+	if d.Outcome != scripting.OK {
+		decision.Outcome = d.Outcome.String()
+	}
+	if d.Fault != nil {
+		decision.Inject = Injection(d.Fault, "")
+	}
+	if d.On != nil {
+		decision.React = r.reactions(request, *d, version)
+	}
+	switch u := r.routes.options.Clusters.Current().Find(d.Cluster); {
+	case d.Respond != nil:
+		decision.Respond = ResponseOf(d.Respond)
+	case u != nil:
+		decision.Cluster = u.Cluster
+		if to := r.routes.options.Clusters.Current().Find(d.Mirror); to != nil {
+			decision.Mirror = to.Mirror()
+		}
+		if d.Limit != nil {
+			decision.Fault = r.routes.Limits.Check(request, d)
+		}
+	case d.Outcome == scripting.NoRoute:
+		decision.Fault = noRoute()
+	default:
+		decision.Fault = scriptFailed(d.Outcome, d.Err)
+	}
+	return decision
+}
+
+// Injection converts a failure for a test. by names who wants it; empty: the script.
+func Injection(f *scripting.Fault, by string) *proxy.Injection {
+	return &proxy.Injection{Delay: f.Delay, Jitter: f.Jitter, Rate: f.Rate, Cut: f.Cut, Reset: f.Reset, Hang: f.Hang, Text: f.String(), By: by}
+}
+
+// reactions returns the function that finds the decision after a response, see
+// proxy.Decision.React.
+func (r *scriptRouter) reactions(request *proxy.Request, d scripting.Decision, version string) func(status int) *proxy.Decision {
+	return func(status int) *proxy.Decision {
+		next, ok := d.React(status)
+		if !ok {
+			return nil
+		}
+		decision := r.proxyDecision(request, &next, version)
+		if decision.Cluster == nil && decision.Respond == nil { // a reload has removed the cluster
+			return nil
+		}
+		return &decision
+	}
+}
+
+// logCovered logs a failure of the version on probation that no client saw.
+func (r *scriptRouter) logCovered(d rollout.Decision) {
+	r.routes.warnings.Warn("spared "+d.Covered.Version, logrus.Fields{
+		"version": d.Covered.Version, "decided_by": d.Version, "outcome": d.Covered.Outcome.String(), "cause": d.Covered.Err,
+	}, "the routing script on probation failed on a request; the previous version routed it")
+}
+
+func scriptFailed(o scripting.Outcome, err error) *proxy.Fault {
+	if o == scripting.Busy && !errors.Is(err, rollout.ErrQuarantined) {
+		return &proxy.Fault{
+			Status: http.StatusServiceUnavailable, Type: "proxy_internal_error", Err: err,
+			Detail: "the routing script is busy (script.on_error: fail)",
+		}
+	}
+	return &proxy.Fault{
+		Status: http.StatusInternalServerError, Type: "proxy_internal_error", Err: err,
+		Detail: "the routing script failed (script.on_error: fail)",
+	}
+}
+
+// ResponseOf converts the response of a script; nil stays nil.
+func ResponseOf(r *scripting.Respond) *proxy.Respond {
+	if r == nil {
+		return nil
+	}
+	return &proxy.Respond{Status: r.Status, Header: r.Header, Body: r.Body}
+}

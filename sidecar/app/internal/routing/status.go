@@ -1,0 +1,119 @@
+package routing
+
+import (
+	"errors"
+	"regexp"
+	"strconv"
+
+	"outrider/scripting"
+	"outrider/scripting/record"
+	"outrider/sidecar/admin"
+	"outrider/sidecar/rollout"
+	"outrider/sidecar/telemetry"
+)
+
+// ScriptStatus returns the state of the versions of a script.
+func ScriptStatus(script *rollout.Versions) *admin.ScriptStatus {
+	s := script.Status()
+	status := &admin.ScriptStatus{
+		File: s.File, Version: s.Version, Since: s.Since, Previous: s.Previous, OnProbation: s.OnProbation, Fallback: s.Fallback, Decisions: s.Outcomes,
+		NeedsEngine: s.NeedsEngine, Fallbacks: s.Fallbacks, Guard: s.Access.Guard, OnError: s.OnError,
+	}
+	for _, one := range s.Versions {
+		status.Versions = append(status.Versions, versionStatus(one))
+	}
+	if s.Shadow.File != "" {
+		status.Shadow = shadowStatus(&s.Shadow)
+	}
+	return status
+}
+
+func versionStatus(v rollout.VersionStatus) admin.VersionStatus {
+	s := admin.VersionStatus{Version: v.Version, Since: v.Since, State: v.State, Reason: v.Why, Calls: v.Calls, Failed: v.Failed}
+	if v.Calls > 0 {
+		s.ErrorRate = float64(v.Failed) / float64(v.Calls)
+	}
+	return s
+}
+
+func shadowStatus(s *rollout.ShadowStatus) *admin.ShadowStatus {
+	status := &admin.ShadowStatus{File: s.File, Version: s.Version, Asked: s.Moves.Compared, Failed: s.Failed, Moves: movesOf(&s.Moves)}
+	if s.Fault != nil {
+		status.Fault = s.Fault.Error()
+	}
+	return status
+}
+
+// AddMetrics fills in the metrics of routing; r is the active route.
+func (rs *Routes) AddMetrics(s *telemetry.State, r *Route) {
+	s.Decisions = rs.decisions.all(r.script != nil)
+	s.Limited = map[string]uint64{"passed": rs.Limits.passed.Load(), "refused": rs.Limits.refused.Load()}
+	s.Tokens = rs.tokenCounts()
+	if script := r.script; script != nil {
+		now := script.versions.Status()
+		s.Script, s.LoadOK, s.Rollbacks = now.Version, now.Fault == nil, now.Rollbacks
+		s.Shadow = shadowCounts(script.versions.ShadowCounts())
+	}
+}
+
+// shadowCounts returns the results of the shadow script; nil if it never ran.
+func shadowCounts(c *rollout.ShadowCounts) map[string]uint64 {
+	counts := map[string]uint64{"same": c.Same.Load(), "moved": c.Moved.Load(), "failed": c.Failed.Load(), "dropped": c.Dropped.Load()}
+	for _, n := range counts {
+		if n > 0 {
+			return counts
+		}
+	}
+	return nil
+}
+
+// DraftReport converts the verdict on a draft of the script.
+func DraftReport(v rollout.Verdict) admin.DraftReport {
+	r := admin.DraftReport{
+		OK: v.Fault == nil, Version: v.Version, Active: v.Active, Tests: v.Tests,
+		Compared: v.Moves.Compared, Moved: v.Moves.Moved, Unknown: v.Moves.Unknown, Moves: movesOf(&v.Moves),
+		Failing: v.Failures.Requests, Broken: v.Failures.New,
+	}
+	for _, one := range v.Failures.Reasons {
+		r.Failures = append(r.Failures, admin.ScriptFailure(one))
+	}
+	if v.Version != "" {
+		r.Summary = v.Moves.String()
+	}
+	if v.Fault != nil {
+		r.Faults = append(r.Faults, remarkOf(v.Fault))
+	}
+	for _, warning := range v.Warnings {
+		r.Warnings = append(r.Warnings, parseRemark(warning))
+	}
+	return r
+}
+
+func remarkOf(err error) admin.Diagnostic {
+	if at, ok := errors.AsType[*scripting.LoadError](err); ok {
+		return admin.Diagnostic{File: at.File, Line: at.Line, Column: at.Column, Message: at.Message}
+	}
+	return parseRemark(err.Error())
+}
+
+var placeForm = regexp.MustCompile(`(?s)^([^\s:]+):(\d+):(\d+): (.*)$`)
+
+// parseRemark splits "file:line:column: message".
+func parseRemark(text string) admin.Diagnostic {
+	parts := placeForm.FindStringSubmatch(text)
+	if parts == nil {
+		return admin.Diagnostic{Message: text}
+	}
+	line, _ := strconv.Atoi(parts[2]) // the pattern allows digits only
+	column, _ := strconv.Atoi(parts[3])
+	return admin.Diagnostic{File: parts[1], Line: line, Column: column, Message: parts[4]}
+}
+
+// movesOf returns the moves for display, the most frequent first.
+func movesOf(m *record.Moves) []admin.MoveStatus {
+	moves := []admin.MoveStatus{}
+	for _, move := range m.MostFrequent() {
+		moves = append(moves, admin.MoveStatus{From: move.From, To: move.To, Requests: m.By[move], Samples: m.Samples[move]})
+	}
+	return moves
+}

@@ -1,0 +1,113 @@
+package supervisor
+
+import (
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"outrider/sidecar/admin"
+	"outrider/sidecar/process"
+	"outrider/sidecar/telemetry"
+)
+
+// log reports a change of the app's state.
+func (s *Supervisor) log(c process.Change) {
+	log := s.options.Log.WithField("address", s.address)
+	if c.PID != 0 {
+		log = log.WithField("pid", c.PID)
+	}
+	if c.After > 0 {
+		log = log.WithField("after", c.After.Round(time.Millisecond).String())
+	}
+	if c.Exit != nil {
+		log = log.WithField("exit_code", c.Exit.Code())
+		if c.Exit.Killed {
+			log.Warn("the app or one of its child processes did not stop in time and was killed; see shutdown.grace and app.stop_signal")
+		}
+		if c.Exit.LeftBehind {
+			log.Warn("the app exited and left child processes running; if it runs as a daemon, configure it to stay in the foreground")
+		}
+	}
+	switch c.State {
+	case process.Starting:
+		if c.Err != nil {
+			log.WithError(c.Err).Warn("the app is not ready, and requests for it get 503; if it does not listen on the port in PORT, set app.address to its port")
+			return
+		}
+		log.Info("the app is starting; it must listen on this address")
+	case process.Running:
+		log.Info("the app is ready")
+	case process.Stopping:
+		log.Info("stopping the app")
+	case process.Asleep:
+		if c.Exit != nil {
+			log.Info("the app is asleep; the next request starts it")
+		}
+	case process.Failed:
+		log = log.WithField("next_start_in", c.Pause.String())
+		if c.Err != nil {
+			log.WithError(c.Err).Error("the app could not be started")
+			return
+		}
+		log.Warn("the app exited and will be restarted")
+	case process.Ended:
+		s.logEnd(log, c)
+	}
+}
+
+func (s *Supervisor) logEnd(log *logrus.Entry, c process.Change) {
+	switch {
+	case c.Exit == nil && c.Err != nil:
+		log.WithError(c.Err).Error("the app could not be started")
+	case c.Exit != nil && c.Exit.Code() != 0 && !c.Exit.Interrupted && !s.options.ShuttingDown():
+		log.Error("the app exited with an error")
+	default:
+		log.Info("the app exited")
+	}
+}
+
+// failureOf returns a sentence about an app that does not run.
+func failureOf(c process.Change) string {
+	if c.Err != nil {
+		return "the app could not be started: " + reasonOf(c)
+	}
+	return "the app " + reasonOf(c)
+}
+
+func reasonOf(c process.Change) string {
+	switch {
+	case c.Err != nil:
+		return c.Err.Error()
+	case c.Exit != nil:
+		return c.Exit.String()
+	}
+	return "exited"
+}
+
+// Status returns nil without a command.
+func (s *Supervisor) Status() *admin.AppStatus {
+	if s == nil {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	status := &admin.AppStatus{
+		State: s.last.State.String(), Since: s.since, PID: s.last.PID, Starts: s.counts.ready, FailedStarts: s.counts.failed,
+		StartSeconds: admin.Seconds(s.counts.duration),
+	}
+	if s.last.Err != nil || s.last.Exit != nil {
+		status.Reason = reasonOf(s.last)
+	} else if s.other.confirmed != "" {
+		status.Reason = s.misplaced()
+	}
+	return status
+}
+
+// Metrics returns nil without a command.
+func (s *Supervisor) Metrics() *telemetry.OwnApp {
+	now := s.Status()
+	if now == nil {
+		return nil
+	}
+	return &telemetry.OwnApp{State: now.State, Starts: now.Starts, FailedStarts: now.FailedStarts, Start: time.Duration(now.StartSeconds)}
+}

@@ -1,0 +1,99 @@
+package supervisor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"outrider/sidecar/cause"
+	"outrider/sidecar/netaddr"
+)
+
+// check reports whether the app accepts connections and passes its health check.
+func (s *Supervisor) check(ctx context.Context) error {
+	backends := s.options.Cluster().Backends()
+	if len(backends) == 0 {
+		return fmt.Errorf("%s cannot be resolved", s.address)
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.options.CheckTimeout())
+	defer cancel()
+	err := s.options.Checker(backends[0]).Check(ctx, backends[0].Addr())
+	if err == nil {
+		return nil
+	}
+	if cause.Refused(err) || errors.Is(err, fs.ErrNotExist) {
+		if other := s.lookElsewhere(); other != "" {
+			return fmt.Errorf("%s: %w; the app listens on %s instead", s.address, err, other)
+		}
+	}
+	return fmt.Errorf("%s: %w", s.address, err)
+}
+
+// otherListeners holds the addresses of a starting app that does not listen on its own.
+type otherListeners struct {
+	looked    time.Time
+	seen      string // at the last look
+	confirmed string // at two looks in a row, so the app's own address is not among them
+}
+
+// lookElsewhere returns where the app listens instead of its address, and logs a change. Requests
+// keep waiting: a debugger's port opens before that of the server.
+func (s *Supervisor) lookElsewhere() string {
+	s.mu.Lock()
+	other := s.other
+	s.mu.Unlock()
+	if time.Since(other.looked) < time.Second {
+		return other.confirmed
+	}
+	now := strings.Join(s.command.Listeners(), ", ")
+	if now == other.seen && now != other.confirmed {
+		if other.confirmed = now; now != "" {
+			s.options.Log.WithFields(logrus.Fields{"address": s.address, "listens_on": now}).
+				Warn("the app listens on an unexpected address; make it listen on the port in PORT, or set its address with --app or app.address")
+		}
+	}
+	s.mu.Lock()
+	s.other = otherListeners{looked: time.Now(), seen: now, confirmed: other.confirmed}
+	s.mu.Unlock()
+	s.Hold()
+	return other.confirmed
+}
+
+// misplaced describes an app that listens elsewhere. The caller holds mu.
+func (s *Supervisor) misplaced() string {
+	return fmt.Sprintf("it listens on %s instead of %s", s.other.confirmed, s.address)
+}
+
+func (s *Supervisor) connect(ctx context.Context) error {
+	conn, err := s.dial(ctx)
+	if err != nil {
+		return err
+	}
+	return conn.Close()
+}
+
+func (s *Supervisor) dial(ctx context.Context) (net.Conn, error) {
+	if path, isUnix := netaddr.CutPrefix(s.address, netaddr.UnixPrefix); isUnix {
+		return new(net.Dialer).DialContext(ctx, "unix", path)
+	}
+	return new(net.Dialer).DialContext(ctx, "tcp", s.address)
+}
+
+// occupied returns an error if another process uses the app's address.
+func (s *Supervisor) occupied() error {
+	if !s.options.Ports.Reserve(s.address) {
+		return fmt.Errorf("another sidecar uses %s for its app; change app.address, or remove it to get a free port", s.address)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	if s.connect(ctx) != nil {
+		return nil
+	}
+	return fmt.Errorf("another process already listens on %s; stop it, or change app.address", s.address)
+}

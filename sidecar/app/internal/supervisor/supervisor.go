@@ -1,0 +1,284 @@
+// Package supervisor owns the app that a sidecar runs: it starts and stops it, holds its requests
+// back while it is not ready, and puts it to sleep when it is idle.
+package supervisor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"outrider/sidecar/cluster"
+	"outrider/sidecar/config"
+	"outrider/sidecar/health"
+	"outrider/sidecar/process"
+)
+
+// Options are the dependencies of a Supervisor. Its functions may be called from any goroutine.
+type Options struct {
+	Log          logrus.FieldLogger
+	Environment  []string                              // of the sidecar
+	Cluster      func() *cluster.Cluster               // returns the app's cluster
+	Checker      func(*cluster.Backend) health.Checker // returns the check that a ready app passes
+	CheckTimeout func() time.Duration
+	Terminal     *process.Terminal // optional
+	Ports        *process.Ports    // optional
+	Ordinary     func() bool       // reports whether ordinary requests are in progress
+	ShuttingDown func() bool
+	OnChange     func() // called after the app's state has changed
+}
+
+// Supervisor runs the app next to this sidecar, and holds its requests back while it does not run.
+type Supervisor struct {
+	options Options
+	config  config.Process
+	address string // host:port, or "unix:" and a path
+	command *process.Process
+	idle    *idleApp      // nil if the app always runs
+	ended   chan struct{} // closed when the app has ended for good
+
+	mu      sync.Mutex // guards the fields below
+	last    process.Change
+	since   time.Time
+	exit    *process.Exit // of the last instance; nil if it still runs, or there was none
+	counts  startCounts
+	unready error // see Ready
+	other   otherListeners
+	closed  bool // the app will not be started again
+}
+
+// startCounts count the starts of the app.
+type startCounts struct {
+	ready, failed uint64
+	duration      time.Duration // of the last start that succeeded
+}
+
+// New returns nil if the configuration has no command.
+func New(c *config.Config, options Options) (*Supervisor, error) {
+	if c.Process == nil {
+		return nil, nil
+	}
+	s := &Supervisor{options: options, config: *c.Process, address: c.App, ended: make(chan struct{}), since: time.Now(), unready: errStarting}
+	if c.Process.Idle > 0 {
+		s.idle = newIdleApp(s)
+	}
+	command, err := process.New(process.Options{
+		Command: c.Process.Command, Env: appEnvironment(options.Environment, c.App),
+		Ready: s.check, Occupied: s.occupied, Start: c.Process.Start, Stop: c.Shutdown.Grace,
+		StopSignal: c.Process.StopSignal, Terminal: options.Terminal,
+		Restart: c.Process.Restart == config.RestartAlways, OnDemand: c.Process.Idle > 0, OnChange: s.changed,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("app.command: %w", err)
+	}
+	s.command = command
+	s.last.State = process.Starting
+	return s, nil
+}
+
+// appEnvironment returns the environment for the app: that of the sidecar without its own settings,
+// which may be secret, and without what a supervisor has told this process.
+func appEnvironment(environment []string, address string) []string {
+	own := []string{"PORT", "NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES"}
+	env := slices.DeleteFunc(slices.Clone(environment), func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return strings.HasPrefix(name, "OUTRIDER_") || slices.Contains(own, name)
+	})
+	if _, port, err := net.SplitHostPort(address); err == nil { // a Unix socket has none
+		env = append(env, "PORT="+port)
+	}
+	return env
+}
+
+// Run runs the app until it has ended for good. It may not return before ctx is done.
+func (s *Supervisor) Run(ctx context.Context) {
+	var tasks sync.WaitGroup
+	defer tasks.Wait()
+	if s.idle != nil {
+		tasks.Go(func() { s.idle.run(ctx) })
+	}
+	s.command.Wake() // an app that may sleep also has to show that it can start
+	s.command.Run()
+	close(s.ended)
+}
+
+// Running reports whether the app is ready. Without a command it is not known here, and assumed.
+func (s *Supervisor) Running() bool { return s == nil || s.state() == process.Running }
+
+var errStarting = errors.New("the app is starting")
+
+// Ready returns an error before the first good start of the app, and while its starts fail.
+func (s *Supervisor) Ready() error {
+	if s == nil {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.unready
+}
+
+func (s *Supervisor) state() process.State {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.last.State
+}
+
+// changed applies a change of the app's state: to the cluster first, so that no request reaches an
+// app that stops.
+func (s *Supervisor) changed(c process.Change) {
+	s.record(c)
+	if c.State == process.Starting && s.idle != nil {
+		s.idle.doze(false)
+	}
+	if c.State == process.Running {
+		for _, b := range s.options.Cluster().Backends() {
+			s.options.Cluster().SetState(b.Addr(), cluster.Up)
+		}
+	}
+	s.Hold()
+	s.options.OnChange()
+	s.log(c)
+}
+
+func (s *Supervisor) record(c process.Change) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.last.State != c.State {
+		s.since, s.other = time.Now(), otherListeners{looked: time.Now()}
+	}
+	switch {
+	case c.State == process.Running:
+		s.counts.ready++
+		s.counts.duration = c.After
+	case c.State == process.Failed && c.Err != nil:
+		s.counts.failed++
+	}
+	switch {
+	case c.State == process.Running, c.State == process.Asleep:
+		s.unready = nil
+	case c.Err != nil, c.Pause > shortPause:
+		s.unready = errors.New(failureOf(c))
+	}
+	if c.Exit != nil || c.State == process.Starting {
+		s.exit = c.Exit
+	}
+	s.last = c
+}
+
+// shortPause is the longest pause between two starts for which requests wait.
+const shortPause = 2 * time.Second
+
+// Hold holds requests back unless the app is ready.
+func (s *Supervisor) Hold() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c := s.last
+	p := &cluster.Pause{Hold: s.config.Start, Wake: s.command.Wake}
+	switch c.State {
+	case process.Running:
+		p = nil
+	case process.Asleep:
+		p.Reason = "the app is asleep"
+	case process.Starting:
+		p.Reason = "the app is starting"
+		if s.other.confirmed != "" {
+			p.Reason += "; " + s.misplaced()
+		}
+		if c.Err != nil {
+			p.Hold, p.Reason = 0, fmt.Sprintf("the app is %v", c.Err)
+		}
+	case process.Stopping:
+		p.Reason = "the app is stopping"
+	case process.Failed:
+		p.Reason = failureOf(c)
+		if c.Pause > shortPause {
+			p.Hold = 0
+		}
+	case process.Ended:
+		p.Hold, p.Reason = 0, failureOf(c)
+	}
+	if p != nil && s.closed {
+		p.Hold = 0
+	}
+	s.options.Cluster().SetPause(p)
+}
+
+// Over returns a channel that is closed when the app has ended for good; nil without a command.
+func (s *Supervisor) Over() <-chan struct{} {
+	if s == nil {
+		return nil
+	}
+	return s.ended
+}
+
+// ExitError is returned by Result if the app has failed or was interrupted.
+type ExitError struct{ Code int }
+
+func (e *ExitError) Error() string { return fmt.Sprintf("the app exited with code %d", e.Code) }
+
+// Result returns the result of the sidecar after Stop. Only an app that had been ready may die of a
+// requested stop without an error: a job that does has not finished.
+func (s *Supervisor) Result(requested bool) error {
+	if s == nil {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case s.last.State == process.Asleep:
+	case s.exit != nil && s.counts.ready > 0 && (requested && s.exit.By(s.config.StopSignal) || s.exit.Interrupted && s.exit.By(syscall.SIGINT)):
+		if s.exit.Killed { // only a wrapper has stopped in time
+			return &ExitError{(&process.Exit{Signal: syscall.SIGKILL}).Code()}
+		}
+	case s.exit != nil && s.exit.Code() != 0:
+		return &ExitError{s.exit.Code()}
+	case s.exit == nil && s.last.Err != nil:
+		return fmt.Errorf("the app: %w", s.last.Err)
+	}
+	return nil
+}
+
+// Stop stops the app when its last ordinary request has ended, and after half of the grace period
+// at the latest. ctx is done when that is over.
+func (s *Supervisor) Stop(ctx context.Context, grace time.Duration) {
+	if s == nil {
+		return
+	}
+	latest, cancel := context.WithTimeout(ctx, grace/2)
+	defer cancel()
+	look := time.NewTicker(5 * time.Millisecond)
+	defer look.Stop()
+	for s.options.Ordinary() && latest.Err() == nil {
+		select {
+		case <-look.C:
+		case <-latest.Done():
+		}
+	}
+	s.mu.Lock()
+	s.closed = true
+	s.mu.Unlock()
+	s.Hold()
+	s.command.Stop(ctx)
+}
+
+// Kill ends the app and its descendants at once, if there is one, and returns when they have ended.
+func (s *Supervisor) Kill() {
+	if s != nil {
+		s.command.Kill()
+	}
+}
+
+// Forward sends a signal to the app, if there is one.
+func (s *Supervisor) Forward(signal os.Signal) {
+	if s != nil {
+		s.command.Forward(signal)
+	}
+}

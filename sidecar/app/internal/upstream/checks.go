@@ -1,0 +1,161 @@
+package upstream
+
+import (
+	"crypto/tls"
+	"net/http"
+
+	"outrider/sidecar/cluster"
+	"outrider/sidecar/config"
+	"outrider/sidecar/health"
+	"outrider/sidecar/proxyproto"
+)
+
+// RefreshChecks replaces the health check targets of all clusters.
+func (r *Registry) RefreshChecks() {
+	r.members.Lock()
+	defer r.members.Unlock()
+	r.Monitor.Set(r.targets())
+}
+
+// UpdateChecks replaces the health check targets of a cluster.
+func (r *Registry) UpdateChecks(name string) {
+	r.members.Lock()
+	defer r.members.Unlock()
+	r.Monitor.SetCluster(name, r.targetsOf(r.Current().ByName[name]))
+}
+
+// targets returns the health check targets of all clusters.
+func (r *Registry) targets() []health.Target {
+	var all []health.Target
+	cs := r.Current()
+	for _, name := range cs.Names {
+		all = append(all, r.targetsOf(cs.ByName[name])...)
+	}
+	return all
+}
+
+// targetsOf returns the health check targets of a cluster.
+func (r *Registry) targetsOf(u *Cluster) []health.Target {
+	var all []health.Target
+	if u.Config.Name == AppCluster && !r.options.AppRunning() {
+		return nil // its end says nothing about its health
+	}
+	for _, b := range u.Backends() {
+		all = append(all, health.Target{
+			Key:      keyOf(b),
+			Name:     b.String(),
+			Checker:  u.checker(b),
+			Interval: u.Config.Check.Interval,
+			Timeout:  u.Config.Check.Timeout,
+			Jitter:   u.Config.Check.Jitter,
+			Rise:     u.Config.Check.Rise,
+			Fall:     u.Config.Check.Fall,
+			Connect:  u.connector(b),
+			Pending:  b.State() == cluster.Pending,
+			Untried:  u.Total() > 1,
+			Passive:  passive(u.Config.Passive),
+			Subject:  r.options.Subject(u.Config, b.Addr().AddrPort()),
+
+			Successes: b.Counters().Successes.Load,
+		})
+	}
+	return all
+}
+
+func keyOf(b *cluster.Backend) health.Key {
+	return health.Key{Cluster: b.ClusterName(), Addr: b.Addr()}
+}
+
+func passive(p config.Passive) health.Passive {
+	h := health.Passive{Failures: p.Failures, Majority: p.Majority, Window: p.Window, For: p.For, MaxOut: p.MaxOut}
+	for word, kind := range map[string]health.Kind{
+		config.PassiveTimeout: health.ResponseTimeout, config.PassiveReset: health.ConnectionReset,
+	} {
+		if p.Counts(word) {
+			h.On |= health.KindsOf(kind)
+		}
+	}
+	if p.Counts(config.PassiveConnect) {
+		h.On |= health.KindsOf(health.ConnectRefused, health.ConnectFailure)
+	}
+	if len(p.Statuses()) > 0 {
+		h.On |= health.KindsOf(health.FailureStatus)
+	}
+	return h
+}
+
+func (u *Cluster) checker(b *cluster.Backend) health.Checker {
+	c := u.Config
+	var secure *tls.Config
+	if u.Credentials != nil {
+		secure = u.Credentials.Current()
+	}
+	preface, dialer := u.preface(), dialerOf(b)
+	switch c.Check.Type {
+	case config.CheckTCP:
+		return health.TCP{Send: c.Check.Send, Expect: c.Check.Expect, Preface: preface, Dialer: dialer}
+	case config.CheckTLS:
+		return health.TLS{Config: secure, Preface: preface, Dialer: dialer}
+	case config.CheckHTTP:
+		h := httpChecker(c, b, secure)
+		h.Preface, h.Dialer = preface, dialer
+		return h
+	case config.CheckGRPC:
+		return health.GRPC{Service: c.Check.Service, Host: c.Host, TLS: secure, Dialer: dialer}
+	}
+	return nil
+}
+
+// Readiness returns the health check of a backend or, if there is none, a check that only connects.
+func (u *Cluster) Readiness(b *cluster.Backend) health.Checker {
+	if checker := u.checker(b); checker != nil {
+		return checker
+	}
+	return u.connector(b)
+}
+
+// preface returns what checks send first on a connection.
+func (u *Cluster) preface() string {
+	return string(u.Config.SendProxy.Version().Append(nil, proxyproto.Header{}))
+}
+
+// connector returns a check that only tries to connect, as requests do.
+func (u *Cluster) connector(b *cluster.Backend) health.Checker {
+	if u.Credentials != nil {
+		return health.TLS{Config: u.Credentials.Current(), Preface: u.preface(), Dialer: dialerOf(b)}
+	}
+	return health.TCP{Preface: u.preface(), Dialer: dialerOf(b)}
+}
+
+// dialerOf lets checks find the address at which a backend with two addresses can be reached;
+// requests then use it first.
+func dialerOf(b *cluster.Backend) health.Dialer {
+	first, second := b.DialAddrs()
+	if !second.IsValid() {
+		return health.Dialer{}
+	}
+	if second == b.Addr() {
+		second = first
+	}
+	return health.Dialer{Other: second, Reached: b.Prefer}
+}
+
+func httpChecker(c config.Cluster, b *cluster.Backend, secure *tls.Config) health.HTTP {
+	h := health.HTTP{
+		Path: c.Check.Path, Host: c.Check.Host, Header: make(http.Header), BodyMatch: c.Check.Body, TLS: secure,
+		HTTP2: protocol(c) == cluster.HTTP2,
+	}
+	if h.Host == "" {
+		h.Host = c.Host
+	}
+	if h.Host == "" && secure == nil && b.Addr().Path() == "" {
+		h.Host = b.Name()
+	}
+	for _, f := range c.Check.Headers {
+		h.Header.Add(f.Name, f.Value)
+	}
+	for _, s := range c.Check.Status {
+		h.StatusRanges = append(h.StatusRanges, health.StatusRange{From: s.Low, To: s.High})
+	}
+	return h
+}

@@ -1,0 +1,172 @@
+package upstream
+
+import (
+	"sync"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"outrider/sidecar/cause"
+	"outrider/sidecar/cluster"
+	"outrider/sidecar/health"
+	"outrider/sidecar/proxy"
+)
+
+// incidentGap is the maximum time between two failures of one incident, while the backend
+// stays in rotation.
+const incidentGap = 10 * time.Second
+
+// incidents count the failed and retried requests of backends in trouble, so that one log line
+// can report them.
+type incidents struct {
+	mu   sync.Mutex // guards open
+	open map[*cluster.Backend]*incident
+}
+
+type incident struct {
+	failures, retried uint64 // the backend's counters when the incident began
+	last              time.Time
+	out               bool
+}
+
+// begin records a failure. The first one starts an incident.
+func (is *incidents) begin(b *cluster.Backend) {
+	is.mu.Lock()
+	defer is.mu.Unlock()
+	i := is.open[b]
+	if i == nil || !i.out && time.Since(i.last) > incidentGap {
+		i = newIncident(b)
+		if is.open == nil {
+			is.open = make(map[*cluster.Backend]*incident)
+		}
+		is.open[b] = i
+	}
+	i.last = time.Now()
+}
+
+func newIncident(b *cluster.Backend) *incident {
+	return &incident{failures: b.Counters().Failures.Load(), retried: b.Counters().Retried.Load()}
+}
+
+// cost returns the failed and retried requests of the incident so far. It ends the incident
+// unless the backend is out of rotation.
+func (is *incidents) cost(b *cluster.Backend, out bool) (failures, retried uint64) {
+	is.mu.Lock()
+	defer is.mu.Unlock()
+	i := is.open[b]
+	if i == nil {
+		i = newIncident(b)
+	}
+	i.out = out
+	if is.open == nil {
+		is.open = make(map[*cluster.Backend]*incident)
+	}
+	is.open[b] = i
+	if !out {
+		delete(is.open, b)
+	}
+	return b.Counters().Failures.Load() - i.failures, b.Counters().Retried.Load() - i.retried
+}
+
+func (is *incidents) forget(b *cluster.Backend) {
+	is.mu.Lock()
+	defer is.mu.Unlock()
+	delete(is.open, b)
+}
+
+// BackendFailed reports a failed attempt to the health monitor. Failures that may mean a
+// changed address also resolve the backend's name again.
+func (r *Registry) BackendFailed(b *cluster.Backend, f proxy.Failure) {
+	r.incidents.begin(b)
+	r.Monitor.Observe(keyOf(b), health.Evidence{
+		Source: health.FromTraffic,
+		Kind:   kindOf(f.Kind),
+		Reason: cause.Of(f.Err, 0),
+	})
+	if f.Kind == proxy.RefusedConnect || f.Kind == proxy.FailedConnect || f.Kind == proxy.FailedTimeout {
+		r.Current().resolveAgain(b)
+	}
+}
+
+// BackendAnswered reports the response of a backend on trial to the health monitor.
+func (r *Registry) BackendAnswered(b *cluster.Backend) {
+	r.Monitor.Observe(keyOf(b), health.Evidence{OK: true, Source: health.FromTraffic})
+}
+
+// BackendStopping has the health monitor check a backend that seems to be stopping.
+func (r *Registry) BackendStopping(b *cluster.Backend) { r.Monitor.CheckNow(keyOf(b)) }
+
+func kindOf(k proxy.FailureKind) health.Kind {
+	switch k {
+	case proxy.RefusedConnect:
+		return health.ConnectRefused
+	case proxy.FailedTimeout:
+		return health.ResponseTimeout
+	case proxy.FailedReset:
+		return health.ConnectionReset
+	case proxy.FailedStatus:
+		return health.FailureStatus
+	}
+	return health.ConnectFailure
+}
+
+// healthChanged applies a change to the rotation; nothing else does. The monitor calls it for
+// one change at a time.
+func (r *Registry) healthChanged(c health.Change) {
+	u := r.Current().ByName[c.Cluster]
+	if u == nil {
+		return
+	}
+	r.History.Add(c)
+	u.SetState(c.Addr, c.To)
+	if u.Usable() == 0 {
+		u.resolver.Hurry()
+	}
+	b := backendAt(u.Cluster, c)
+	if b == nil {
+		return
+	}
+	failures, retried := r.incidents.cost(b, c.To == cluster.Down || c.To == cluster.Trial)
+	entry := r.options.Log.WithFields(logrus.Fields{
+		"cluster": c.Cluster, "backend": b.String(), "client_errors": failures, "retried": retried,
+		"usable": u.Usable(), "total": u.Total(),
+	})
+	if c.To == cluster.Down {
+		entry.Warn(c.String())
+	} else {
+		entry.Info(c.String())
+	}
+	if r.options.Health.OnChange != nil {
+		r.options.Health.OnChange(c)
+	}
+}
+
+func backendAt(c *cluster.Cluster, change health.Change) *cluster.Backend {
+	for _, b := range c.Backends() {
+		if b.Addr() == change.Addr {
+			return b
+		}
+	}
+	return nil
+}
+
+// checkFailed reports a failed check to the resolver: the backend's name may no longer exist.
+func (r *Registry) checkFailed(key health.Key) {
+	if u := r.Current().ByName[key.Cluster]; u != nil {
+		u.resolver.CheckFailed(key.Addr)
+	}
+}
+
+// logLateCheck reports that checks run later than their interval says.
+func (r *Registry) logLateCheck(d health.Delay) {
+	entry := r.options.Log.WithFields(logrus.Fields{"backend": d.Name, "interval": d.Interval.String(), "late": d.By.Round(time.Millisecond).String()})
+	if d.Sockets > 0 {
+		entry.WithField("limit", d.Sockets).Warn("health checks are running late: too many are waiting for unresponsive backends; raise the open file limit (LimitNOFILE, ulimit -n), a quarter of which is available to checks")
+		return
+	}
+	entry.Warn("health checks are running late: the sidecar is not getting enough CPU time")
+}
+
+func (r *Registry) logSkippedCheck(reason string) {
+	r.options.Log.WithField("reason", reason).Warn("a health check could not run because of a local problem; it does not count against the backend")
+}

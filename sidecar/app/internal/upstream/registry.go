@@ -1,0 +1,262 @@
+// Package upstream owns the configured clusters: their members, policies, health checks, mirrors and
+// cassettes.
+package upstream
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"outrider/sidecar/app/internal/history"
+	"outrider/sidecar/cassette"
+	"outrider/sidecar/cluster"
+	"outrider/sidecar/config"
+	"outrider/sidecar/credential"
+	"outrider/sidecar/health"
+)
+
+// Options are the dependencies of a Registry. One that is never started needs only Log.
+type Options struct {
+	Log        logrus.FieldLogger
+	Go         func(task func())                                   // starts a task that the sidecar waits for
+	Checking   bool                                                // cassettes are not opened
+	Health     health.Options                                      // of the monitor; OnChange is optional, and the other callbacks are replaced
+	Forget     func(*cluster.Backend)                              // closes the connections to a backend that has left
+	Subject    func(config.Cluster, netip.AddrPort) health.Subject // returns a backend's identity among peers
+	AppRunning func() bool
+}
+
+// A Registry holds the clusters across reloads, and keeps their members and health up to date.
+type Registry struct {
+	Monitor *health.Monitor
+	History history.Health
+	Lookups cluster.Lookups // of all clusters
+
+	options   Options
+	current   atomic.Pointer[Set]
+	pending   atomic.Pointer[Set] // during a reload; else nil
+	members   sync.Mutex          // serialises changes of cluster members
+	incidents incidents
+	copies    recentCopies
+	cassettes cassettes
+}
+
+// New creates the clusters of a configuration.
+func New(c *config.Config, o Options) (*Registry, error) {
+	r := &Registry{options: o, Lookups: cluster.NewLookups()}
+	h := o.Health
+	h.OnChange, h.OnLocalError, h.OnLate, h.OnFailure, h.Rand = r.healthChanged, r.logSkippedCheck, r.logLateCheck, r.checkFailed, NewRand()
+	r.Monitor = health.New(h)
+	first, err := r.Prepare(c)
+	r.current.Store(first)
+	return r, err
+}
+
+// Current returns the clusters in use.
+func (r *Registry) Current() *Set { return r.current.Load() }
+
+// Pending returns the clusters that a reload is preparing, or nil.
+func (r *Registry) Pending() *Set { return r.pending.Load() }
+
+// SetPending sets the result of Pending.
+func (r *Registry) SetPending(next *Set) { r.pending.Store(next) }
+
+// Use replaces the clusters. Those that next no longer has keep working until Retire.
+func (r *Registry) Use(next *Set) {
+	before := r.Current()
+	next.Removed = maps.Clone(before.ByName)
+	maps.DeleteFunc(next.Removed, func(name string, _ *Cluster) bool { return next.ByName[name] != nil })
+	r.current.Store(next)
+	for name, u := range next.ByName {
+		if before.ByName[name] != nil {
+			u.SetPolicy(u.policy())
+		}
+	}
+}
+
+// AppCluster is the cluster that the key `app` creates.
+const AppCluster = "app"
+
+// Set contains the clusters of one configuration, by name. A cluster that exists before and
+// after a reload stays the same object.
+type Set struct {
+	ByName  map[string]*Cluster
+	Names   []string            // in the order of the configuration
+	Removed map[string]*Cluster // by the last reload
+}
+
+// Find returns the cluster of this name, or nil. It also finds a cluster that the last reload
+// removed, because a routing decision may be older than the reload.
+func (cs *Set) Find(name string) *Cluster {
+	if u := cs.ByName[name]; u != nil {
+		return u
+	}
+	return cs.Removed[name]
+}
+
+// Backends returns the backends of all clusters, in the order of the configuration.
+func (cs *Set) Backends() (all []*cluster.Backend) {
+	for _, name := range cs.Names {
+		all = append(all, cs.ByName[name].Backends()...)
+	}
+	return all
+}
+
+// Cluster is a cluster with its configuration and its name resolver.
+type Cluster struct {
+	*cluster.Cluster
+	Config      config.Cluster
+	Credentials *credential.Reloader // nil for cleartext
+	mirror      *mirror
+	asked       *askedCounts
+	resolver    *cluster.Resolver
+	stop        context.CancelFunc // stops the resolver; nil before start
+	cassette    *cassette.Cassette // nil if there is none
+}
+
+// Prepare creates the clusters of c. It reuses the current ones that have the same name.
+func (r *Registry) Prepare(c *config.Config) (*Set, error) {
+	before := r.Current()
+	next := &Set{ByName: make(map[string]*Cluster), Names: c.ClusterNames()}
+	for _, cc := range c.Clusters {
+		var u *Cluster
+		if before != nil && before.ByName[cc.Name] != nil {
+			u = new(*before.ByName[cc.Name])
+		} else {
+			u = new(Cluster)
+		}
+		if !sameTLS(u.Config.TLS, cc.TLS) || protocol(u.Config) != protocol(cc) {
+			secure, err := clientCredentials(cc.TLS, protocol(cc))
+			if err != nil {
+				return nil, fmt.Errorf("cluster %s: %w", cc.Name, err)
+			}
+			u.Credentials = secure
+		}
+		before := u.Config
+		u.Config = cc
+		if !r.options.Checking {
+			if err := r.openCassette(u, before); err != nil {
+				return nil, fmt.Errorf("cluster %s: %w", cc.Name, err)
+			}
+		}
+		if u.Cluster == nil {
+			r.startCluster(u)
+		}
+		next.ByName[cc.Name] = u
+	}
+	return next, nil
+}
+
+func (r *Registry) startCluster(u *Cluster) {
+	c := u.Config
+	u.Cluster = cluster.New(c.Name, u.policy(), NewRand())
+	u.mirror, u.asked = newMirror(u, &r.copies), new(askedCounts)
+	u.resolver = cluster.NewResolver(cluster.ResolverOptions{
+		Lookup:    net.DefaultResolver,
+		Strict:    &net.Resolver{PreferGo: true, StrictErrors: true},
+		Lookups:   r.Lookups,
+		Usable:    func() bool { return u.Usable() > 0 },
+		OnMembers: func(members []cluster.Member) { r.setMembers(u.Cluster, members) },
+		OnError:   func(host string, err error) { r.logResolution(c.Name, host, err) },
+	})
+}
+
+// Start applies the configuration to the resolvers, and starts those that do not run yet. It
+// returns when the names are resolved, or after resolveWait.
+func (r *Registry) Start(ctx context.Context) {
+	cs := r.Current()
+	for _, name := range cs.Names {
+		u := cs.ByName[name]
+		if err := u.resolver.Set(names(u.Config)); err != nil {
+			r.options.Log.WithFields(logrus.Fields{"cluster": name, logrus.ErrorKey: err}).Error("the backends of a cluster cannot be resolved")
+		}
+		if u.stop != nil {
+			continue
+		}
+		ctx, stop := context.WithCancel(ctx)
+		u.stop = stop
+		r.options.Go(func() { u.resolver.Run(ctx) })
+	}
+	cs.awaitMembers()
+}
+
+// resolveWait limits how long a start or reload waits for DNS.
+const resolveWait = time.Second
+
+// awaitMembers waits until the names of all clusters are resolved, so that the first requests
+// find backends.
+func (cs *Set) awaitMembers() {
+	enough := time.NewTimer(resolveWait)
+	defer enough.Stop()
+	for _, name := range cs.Names {
+		select {
+		case <-cs.ByName[name].resolver.Settled():
+		case <-enough.C:
+			return
+		}
+	}
+}
+
+// setMembers replaces the members of a cluster.
+func (r *Registry) setMembers(c *cluster.Cluster, members []cluster.Member) {
+	r.members.Lock()
+	defer r.members.Unlock()
+	r.Forget(c.SetMembers(members))
+	var targets []health.Target
+	if u := r.Current().ByName[c.Name()]; u != nil {
+		targets = r.targetsOf(u)
+	}
+	r.Monitor.SetCluster(c.Name(), targets)
+}
+
+func (r *Registry) logResolution(name, host string, err error) {
+	entry := r.options.Log.WithFields(logrus.Fields{"cluster": name, "host": host})
+	if err != nil {
+		entry.WithError(err).Warn("a backend's name cannot be resolved; its last addresses stay in use")
+		return
+	}
+	entry.Info("a backend's name can be resolved again")
+}
+
+// resolveAgain resolves the backend's name now, ahead of schedule.
+func (cs *Set) resolveAgain(b *cluster.Backend) {
+	if u := cs.ByName[b.ClusterName()]; u != nil {
+		u.resolver.ConnectionFailed(b.Addr())
+	}
+}
+
+// RemovalDelay is the time for which a removed cluster keeps working, for requests that were
+// routed before the reload.
+const RemovalDelay = time.Second
+
+// Retire stops removed clusters after RemovalDelay, or when ctx is done.
+func (r *Registry) Retire(ctx context.Context, left map[string]*Cluster) {
+	select {
+	case <-time.After(RemovalDelay):
+	case <-ctx.Done():
+	}
+	for _, u := range left {
+		u.stop()
+		r.retireCassette(u)
+		r.setMembers(u.Cluster, nil)
+	}
+}
+
+// Forget releases what is known about backends that are no longer used.
+func (r *Registry) Forget(left []*cluster.Backend) {
+	for _, b := range left {
+		r.options.Forget(b)
+		r.incidents.forget(b)
+	}
+}
+
+// NewRand returns a generator with a random seed.
+func NewRand() *rand.Rand { return rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())) }

@@ -1,0 +1,186 @@
+package upstream
+
+import (
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"outrider/sidecar/admin"
+	"outrider/sidecar/cluster"
+	"outrider/sidecar/health"
+	"outrider/sidecar/telemetry"
+)
+
+// FirstRoundOver reports whether all names have been looked up and all backends have been
+// checked once, with any result.
+func (r *Registry) FirstRoundOver() bool {
+	cs := r.Current()
+	for _, name := range cs.Names {
+		select {
+		case <-cs.ByName[name].resolver.FirstRound():
+		default:
+			return false
+		}
+	}
+	return r.Monitor.Checked()
+}
+
+// MirrorStatus returns the results of the clusters that got copies of requests. mask hides secrets in samples.
+func (r *Registry) MirrorStatus(mask func(string) string) (all []admin.MirrorStatus) {
+	cs := r.Current()
+	for _, name := range cs.Names {
+		if s := cs.ByName[name].mirror.status(mask); s != nil {
+			all = append(all, *s)
+		}
+	}
+	return all
+}
+
+// Status returns the clusters with their backends.
+func (r *Registry) Status() []admin.ClusterStatus {
+	known := r.health()
+	var all []admin.ClusterStatus
+	cs := r.Current()
+	for _, name := range cs.Names {
+		u := cs.ByName[name]
+		c := admin.ClusterStatus{Name: name, Usable: u.Usable(), Total: u.Total(), Cassette: u.cassetteStatus()}
+		for _, b := range u.Backends() {
+			c.Backends = append(c.Backends, backendStatus(b, known[keyOf(b)]))
+		}
+		all = append(all, c)
+	}
+	return all
+}
+
+// health returns the state of the health monitor for each backend.
+func (r *Registry) health() map[health.Key]health.Status {
+	known := make(map[health.Key]health.Status)
+	for _, h := range r.Monitor.Snapshot() {
+		known[h.Key] = h
+	}
+	return known
+}
+
+func backendStatus(b *cluster.Backend, h health.Status) admin.BackendStatus {
+	n := b.Counters()
+	if !h.Until.IsZero() {
+		h.Reason += fmt.Sprintf(", next trial request in %v", time.Until(h.Until).Round(time.Second))
+	}
+	return admin.BackendStatus{
+		Name: b.Name(), Address: b.Addr().String(), State: b.State().String(), Since: h.Since, Reason: h.Reason,
+		Requests: n.Requests.Load(), Failures: n.Failures.Load(), Retried: n.Retried.Load(), InFlight: n.InFlight.Load(),
+		ServerErrors: n.ServerErrors.Load(), Unanswered: n.Unanswered.Load(),
+	}
+}
+
+// Health returns the verdict on each backend, and its evidence.
+func (r *Registry) Health() []admin.BackendHealth {
+	all, known, now := []admin.BackendHealth{}, r.health(), time.Now()
+	for _, b := range r.Current().Backends() {
+		all = append(all, backendHealth(b, known[keyOf(b)], now))
+	}
+	return all
+}
+
+func backendHealth(b *cluster.Backend, h health.Status, now time.Time) admin.BackendHealth {
+	s := admin.BackendHealth{
+		Cluster: b.ClusterName(), Name: b.Name(), Address: b.Address(), State: b.State().String(), For: admin.Seconds(now.Sub(h.Since)),
+		Shared: h.Endpoint != health.Endpoint{}, Claims: []admin.ClaimStatus{}, Claimed: h.Claimed, Contested: h.Contested,
+		DeafFor: admin.Seconds(max(h.IgnoreUntil.Sub(now), 0)),
+		Own: admin.OwnEvidence{
+			Well: h.Streak.Bad == 0 && !h.Streak.Down, Bad: h.Streak.Bad, Reason: h.Reason, Source: h.Source.String(), Age: admin.Seconds(-time.Second),
+		},
+	}
+	if !h.LastCheck.IsZero() {
+		s.Own.Age = admin.Seconds(now.Sub(h.LastCheck))
+	}
+	for _, c := range h.Claims {
+		s.Claims = append(s.Claims, admin.ClaimStatus{Peer: c.Peer, State: c.State.String(), Kind: c.Kind.String(), Age: admin.Seconds(now.Sub(c.Made))})
+	}
+	s.Why = why(s)
+	return s
+}
+
+// why summarises the verdict on a backend and its evidence: "10.0.0.7:80 down: failing here
+// (refused), last checked 1.2 s ago; api-2 says down (0.4 s ago); contested".
+func why(s admin.BackendHealth) string {
+	parts := []string{own(s.Own)}
+	for _, c := range s.Claims {
+		parts = append(parts, fmt.Sprintf("%s says %s (%s ago)", c.Peer, c.State, ago(c.Age)))
+	}
+	if s.Contested {
+		parts = append(parts, "contested")
+	}
+	if s.DeafFor > 0 && s.Contested {
+		parts = append(parts, fmt.Sprintf("ignoring peer claims for %s", ago(s.DeafFor)))
+	}
+	return fmt.Sprintf("%s %s: %s", s.Address, s.State, strings.Join(parts, "; "))
+}
+
+// own describes this sidecar's evidence. A failure may come from a check or from a request.
+func own(o admin.OwnEvidence) string {
+	result := "no failures here"
+	switch {
+	case !o.Well && o.Bad > 1:
+		result = fmt.Sprintf("failing here (%d x %s)", o.Bad, o.Reason)
+	case !o.Well:
+		result = fmt.Sprintf("failing here (%s)", o.Reason)
+	}
+	if o.Age < 0 {
+		return result + ", not checked"
+	}
+	return fmt.Sprintf("%s, last checked %s ago", result, ago(o.Age))
+}
+
+// ago formats a duration: 0.4 s, 12 s.
+func ago(d admin.Seconds) string {
+	seconds := time.Duration(d).Seconds()
+	if seconds < 10 {
+		return fmt.Sprintf("%.1f s", seconds)
+	}
+	return time.Duration(d).Round(time.Second).String()
+}
+
+// AddMetrics fills in the metrics of clusters and backends.
+func (r *Registry) AddMetrics(s *telemetry.State) {
+	s.Backends, s.LateChecks, s.Exhausted = r.backendStates(), r.Monitor.Late(), make(map[string]uint64)
+	for name, u := range r.Current().ByName {
+		s.Exhausted[name] = u.RetriesRefused()
+		s.Mirrored = append(s.Mirrored, u.mirror.counts())
+		if answered, failed := u.asked.answered.Load(), u.asked.failed.Load(); answered+failed > 0 {
+			s.Asked = append(s.Asked, telemetry.Asked{Cluster: name, Answered: answered, Failed: failed})
+		}
+		if u.Policy().Session.Exists() {
+			s.Sessions = append(s.Sessions, telemetry.Sessions{Cluster: name, Kept: u.Sessions.Kept.Load(), Lost: u.Sessions.Lost.Load()})
+		}
+	}
+}
+
+func (r *Registry) backendStates() []telemetry.Backend {
+	var all []telemetry.Backend
+	known := r.health()
+	cs := r.Current()
+	for _, name := range cs.Names {
+		for _, b := range cs.ByName[name].Backends() {
+			n, seen := b.Counters(), known[keyOf(b)]
+			all = append(all, telemetry.Backend{
+				Cluster: name, Address: b.Address(), State: b.State().String(), Checks: !seen.Streak.Down, Passive: seen.Until.IsZero(),
+				Tries: n.Requests.Load(), Failures: n.Failures.Load(), Retried: n.Retried.Load(), InFlight: n.InFlight.Load(),
+			})
+		}
+	}
+	return all
+}
+
+// askedCounts count the questions of scripts to a cluster.
+type askedCounts struct{ answered, failed atomic.Uint64 }
+
+// CountQuestion counts a question of the script to the cluster.
+func (u *Cluster) CountQuestion(answered bool) {
+	if answered {
+		u.asked.answered.Add(1)
+	} else {
+		u.asked.failed.Add(1)
+	}
+}

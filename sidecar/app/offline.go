@@ -1,0 +1,45 @@
+package app
+
+import (
+	"context"
+
+	"github.com/sirupsen/logrus"
+
+	"outrider/scripting/cases"
+	"outrider/sidecar/app/internal/routing"
+	"outrider/sidecar/config"
+	"outrider/sidecar/rollout"
+)
+
+// CheckScript reports whether the script of a configuration loads and returns only clusters
+// that exist.
+func CheckScript(c *config.Config, log logrus.FieldLogger) error { return routing.CheckScript(c, log) }
+
+// Subject returns the script of a configuration for tests, with the clusters, the timeout and
+// the error policy of production.
+func Subject(c *config.Config) (cases.Subject, error) {
+	return rollout.Subject(routing.ScriptSettings(c))
+}
+
+// TestScript runs the tests that script.tests names, or else those next to the script. Without
+// any the report is empty.
+func TestScript(ctx context.Context, c *config.Config) (*cases.Report, error) {
+	files := c.Script.Tests
+	var skipped []cases.ForeignTest
+	if files == nil && c.Script.File != "" {
+		files, skipped = cases.FindOwnTests(c.Script.File)
+	}
+	if len(files) == 0 {
+		return &cases.Report{Skipped: skipped}, nil
+	}
+	s, err := Subject(c)
+	if err != nil {
+		return nil, err
+	}
+	report, err := cases.Run(ctx, files, s)
+	if err != nil {
+		return nil, err
+	}
+	report.Skipped = skipped
+	return report, nil
+}

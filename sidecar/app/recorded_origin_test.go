@@ -1,0 +1,22 @@
+package app_test
+
+import (
+	"testing"
+
+	"outrider/scripting/cases"
+	"outrider/scripting/record"
+	"outrider/sidecar/app"
+)
+
+func TestARecordedCaseKeepsThePortOfItsHost(t *testing.T) {
+	for _, scheme := range []string{"http", "https"} {
+		row, _ := app.RowOf(&record.Entry{Read: record.Read{Scheme: &scheme, Host: new("shop"), Headers: []record.Field{{Name: "host", Value: "Shop:8443"}}}})
+		r, err := cases.NewRequest(row.Spec)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, want := r.URL(), scheme+"://Shop:8443/"; got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
