@@ -32,7 +32,7 @@ linters:
               desc: only scripting runs JavaScript
         memberlist:
           list-mode: lax
-          files: ["!**/gossip/**", "!**/integration/spread/**"]
+          files: ["!**/gossip/**", "!**/integration/measure/spread/**"]
           deny:
             - pkg: github.com/hashicorp/memberlist
               desc: only gossip talks to peers
@@ -103,7 +103,7 @@ linters:
       - path: _test\.go$
         linters: [depguard]
         text: "import 'log'"
-      - path: ^integration/(app|balance|bench|chart/plot|command|comments|scale|soak|spread|program|release|compose/poison)/
+      - path: ^integration/(app|measure|release|tools/(command|comments|program)|test/compose/poison)/
         linters: [forbidigo, depguard]
         text: "only the command line touches|import 'log'"
 

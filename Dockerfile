@@ -43,7 +43,7 @@ CMD ["run"]
 ARG VERSION=
 ARG REVISION=
 LABEL org.opencontainers.image.title="Outrider" \
-      org.opencontainers.image.description="A sidecar proxy that asks your JavaScript where each request goes" \
+      org.opencontainers.image.description="A sidecar proxy that routes requests with your JavaScript" \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}"

@@ -1,91 +1,132 @@
-# The Go command runs every tool at a pinned version. integration/bench/setup.sh
-# installs the programs that `make bench` needs from the system (nginx, HAProxy, wrk),
-# or names them.
+# The Go command runs every Go tool at a pinned version. Only `make setup` installs other tools.
 
 GOLANGCI_LINT = go run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 PACKAGES      = ./...
-OUTSIDE       = -e /integration/backends -e /integration/wire -e /integration/scale -e /integration/scripts -e /integration/doctor -e /integration/prometheus -e /integration/release -e /integration/module
 FUZZTIME     ?= 60s
+TOOLS         = tests bench
 
-.PHONY: build install dist module demo test test-unit race alloc scripts kubernetes attach dashboard http2 chart doctor release prometheus base-image compose faults backends wire fuzz lint soak scale balance bench spread fmt
+# Servers and network tools are in sbin, which an ordinary user's PATH may lack.
+export PATH := $(PATH):/usr/local/sbin:/usr/sbin:/sbin
+
+# -count=1, because the test cache does not see changes of a program that a test builds.
+TEST = CGO_ENABLED=0 go test -count=1
+RACE = CGO_ENABLED=1 go test -count=1 -race
+# Tests that need more than Go, or a machine to themselves, have the build tag integration.
+SUITE = $(TEST) -tags integration
+# Most tests wait for sockets and timers, so more of them run at once than there are cores.
+PARALLEL = -p 6 -parallel 8
+# The slowest packages start first.
+FIRST = $(if $(filter ./...,$(PACKAGES)),./sidecar/proxy ./sidecar/app ./scripting ./sidecar/rollout)
+
+SUITES = race portable alloc network scripts systemd tools kubernetes attach dashboard http2 chart doctor release prometheus compose backends wire
+
+.PHONY: build help install dist module demo setup test test-unit test-all $(SUITES) base-image faults fuzz lint soak scale balance bench spread fmt
 
 build: ## the command, as ./outrider
 	CGO_ENABLED=0 go build -trimpath -o outrider ./sidecar
 
-install: build ## the program with manual page, shell completion and systemd units; PREFIX, DESTDIR
+help: ## this list
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-11s %s\n", $$1, $$2 }' Makefile
+
+install: build ## the program with its manual, shell completion and systemd units; PREFIX, DESTDIR
 	PREFIX="$(PREFIX)" DESTDIR="$(DESTDIR)" integration/release/install.sh ./outrider
 
 dist: ## archives, packages, module lists and checksums in dist/; VERSION, PLATFORMS
 	integration/release/dist.sh
 
 module: ## set the module path to the place of publication: MODULE=example.org/team/outrider
-	@go run ./integration/module "$(MODULE)"
+	@go run ./integration/tools/module "$(MODULE)"
 
 demo: ## backends, sidecars and a script to edit, in one process
 	go run ./sidecar demo
 
-test: ## all tests, with the race detector
-	@integration/needs.sh apache2 cc chromium curl docker docker-compose $(if $(IPTABLES_IMAGE),,iptables) ip node promtool rpm slowhttptest tsc
-	$(MAKE) race alloc scripts kubernetes attach dashboard http2 chart doctor release prometheus compose backends wire
+setup: ## install the tools of test-all and bench from Debian's packages, as root; TOOLS=tests or bench
+	@integration/setup.sh $(TOOLS)
 
-test-unit: ## all tests that need only Go, without the race detector: faster
-	CGO_ENABLED=0 go test $$(go list $(PACKAGES) | grep -v $(OUTSIDE))
+test: ## the tests that need only Go, as any user; PACKAGES
+	$(TEST) $(PARALLEL) $(FIRST) $(PACKAGES)
+	@echo "make test-all (as root, after make setup) adds: $(SUITES)"
 
-race:
-	CGO_ENABLED=1 go test -race -timeout 15m $$(go list $(PACKAGES) | grep -v $(OUTSIDE))
+test-unit: test ## another name for test
 
-scripts: ## the types and helpers for script authors, in Node
-	CGO_ENABLED=0 go test ./integration/scripts
+test-all: ## every suite, and the tests of make test with the race detector; as root
+	@integration/needs.sh root tests dockerd
+	$(MAKE) -j1 --keep-going $(SUITES)
+
+race: ## the tests of make test, with the race detector; PACKAGES
+	@integration/needs.sh cc
+	$(RACE) -timeout 20m -p 3 -parallel 4 $(FIRST) $(PACKAGES)
+
+portable: ## the proxy with the network code that macOS gets
+	$(TEST) $(PARALLEL) -tags portable ./sidecar/proxy ./sidecar/stream ./sidecar/http2 ./sidecar/health
+
+network: ## backends on ::1, and connections that lose all packets; as root
+	@integration/needs.sh root cc
+	$(RACE) -tags integration -run 'OverIPv6|DeadConnection' ./sidecar/app ./sidecar/cli/doctor ./sidecar/health ./sidecar/proxy
+
+scripts: ## the types and helpers for script authors, in Node; harmful scripts
+	@integration/needs.sh node tsc
+	$(SUITE) ./integration/test/scripts
+
+systemd: ## the unit files, with systemd-analyze
+	@integration/needs.sh systemd-analyze
+	$(SUITE) ./integration/test/systemd
+
+tools: ## the programs behind make bench and make dist
+	@integration/needs.sh cc git taskset
+	$(SUITE) ./integration/measure/bench ./integration/release/build
 
 kubernetes: ## the manifests against the API's types and the program; a separate module
-	cd integration/kubernetes && CGO_ENABLED=0 go test -count=1 ./...
+	cd integration/test/kubernetes && $(TEST) ./...
 
 attach: ## the output of init --compose, read by compose; a separate module
-	cd integration/attach && CGO_ENABLED=0 go test -count=1 ./...
+	@integration/needs.sh compose
+	cd integration/test/attach && $(TEST) ./...
 
 dashboard: ## the dashboard in a real browser, with screenshots; a separate module
 	@integration/needs.sh chromium
-	cd integration/dashboard && CGO_ENABLED=0 go test -count=1 ./...
+	cd integration/test/dashboard && $(TEST) ./...
 
 http2: ## the program against h2spec; a separate module
-	cd integration/http2 && CGO_ENABLED=0 go test -count=1 ./...
+	cd integration/test/http2 && $(TEST) ./...
 
 chart: ## the charts of the benchmarks; a separate module
-	cd integration/chart/plot && CGO_ENABLED=0 go test -count=1 ./...
+	cd integration/measure/chart/plot && $(TEST) ./...
 
 doctor: ## the program in network namespaces and behind mounts; as root
-	CGO_ENABLED=0 go test -count=1 ./integration/doctor
+	@integration/needs.sh root ip unshare
+	$(SUITE) ./integration/test/doctor
 
 release: ## every way to install: packages on a copy of this Debian system, go install; as root
-	@integration/needs.sh curl ip rpm
-	CGO_ENABLED=0 go test -count=1 -timeout 20m ./integration/release ./integration/module
+	@integration/needs.sh root curl git ip rpm unshare
+	$(SUITE) -timeout 20m ./integration/release ./integration/tools/module
 
 prometheus: ## alert rules and metrics, with promtool
 	@integration/needs.sh promtool
-	CGO_ENABLED=0 go test -count=1 ./integration/prometheus
+	$(SUITE) ./integration/test/prometheus
 
 # Built before the tests, whose time limit does not include it. If it fails, they say why.
-base-image:
-	@integration/needs.sh docker compose $(if $(IPTABLES_IMAGE),,iptables)
+base-image: ## the image with Go from which make compose builds
+	@integration/needs.sh docker dockerd compose ip iptables node python3
 	@test -n "$$GO_IMAGE" || integration/image.sh >/dev/null 2>&1 || true
 
 compose: base-image ## docker-compose.yml, with injected faults in real containers
-	CGO_ENABLED=0 go test -v -count=1 -tags integration -timeout 20m ./integration/compose
+	$(SUITE) -v -timeout 20m ./integration/test/compose
 
-faults: base-image ## the same, and write the results to integration/FAULTS.md
-	FAULTS_REPORT=1 CGO_ENABLED=0 go test -v -count=1 -tags integration -timeout 25m ./integration/compose
+faults: base-image ## the same, and write the results to docs/faults.md
+	FAULTS_REPORT=1 $(SUITE) -v -timeout 25m ./integration/test/compose
 
-# -count=1, because the test cache does not see changes of the program that is started.
 backends: ## real servers as backends
 	@integration/needs.sh apache2
-	CGO_ENABLED=0 go test -count=1 ./integration/backends
+	$(SUITE) ./integration/test/backends
 
 wire: ## the program under attack; run nothing else meanwhile
-	CGO_ENABLED=0 go test -count=1 -timeout 10m ./integration/wire
+	@integration/needs.sh docker dockerd slowhttptest
+	$(SUITE) -timeout 10m ./integration/test/wire
 
 alloc: ## allocations per request, and growth of the work with its size, without the race detector, which adds some
-	CGO_ENABLED=0 go test -run 'Allocat|Visits|WorkFor' ./sidecar/app ./sidecar/proxy ./sidecar/health
-	CGO_ENABLED=0 go test ./integration/scale
+	$(TEST) -run 'Allocat|Visits|WorkFor' ./sidecar/app ./sidecar/proxy ./sidecar/health
+	$(SUITE) ./integration/measure/scale
 
 fuzz: ## each fuzz target for FUZZTIME
 	@set -e; for package in $$(go list $(PACKAGES)); do \
@@ -95,31 +136,32 @@ fuzz: ## each fuzz target for FUZZTIME
 		done; \
 	done
 
-lint:
-	go run ./integration/comments
+lint: ## go vet for each platform, and the linters
+	go run ./integration/tools/comments
 	go vet -tags integration $(PACKAGES)
 	GOOS=darwin go vet $(PACKAGES)
 	GOOS=darwin go build -o /dev/null ./sidecar
 	GOARCH=arm64 go vet $(PACKAGES)
 	GOARCH=arm64 go build -o /dev/null ./sidecar
 	$(GOLANGCI_LINT) run --timeout 10m $(PACKAGES)
-	@set -e; for module in kubernetes attach dashboard http2 chart/plot; do (cd integration/$$module && go vet ./... && $(GOLANGCI_LINT) run --timeout 10m ./...); done
+	@set -e; for module in test/kubernetes test/attach test/dashboard test/http2 measure/chart/plot; do (cd integration/$$module && go vet ./... && $(GOLANGCI_LINT) run --timeout 10m ./...); done
 
-soak: ## all features at once under load for ten minutes, with the race detector
-	go run ./integration/soak -for 10m
+soak: ## all features under load, then in random combinations; ten minutes each, with the race detector
+	go run ./integration/measure/soak -for 10m
+	$(RACE) -timeout 20m ./integration/test/combined -for 10m
 
 scale: ## CPU time and memory at 1, 10 and 100 times the usual size
-	go run ./integration/scale
+	go run ./integration/measure/scale
 
 spread: ## how fast sidecars stop using a dead backend, and the cost of gossip
-	go run ./integration/spread -into gossip/README.md
+	go run ./integration/measure/spread -into docs/measurements.md
 
 balance: ## latencies with one slow backend, for each balancing policy
-	go run ./integration/balance -into sidecar/cluster/README.md
+	go run ./integration/measure/balance -into docs/measurements.md
 
 bench: ## against nginx, HAProxy, Caddy, a net/http proxy and a bare relay
-	integration/bench/setup.sh
-	go run ./integration/bench
+	@integration/needs.sh bench
+	go run ./integration/measure/bench
 
-fmt:
+fmt: ## format the Go files
 	gofmt -w $$(git ls-files '*.go')

@@ -10,7 +10,7 @@
 #   docker compose --profile single up --detach single && curl localhost:6488/
 #
 # An edit of scripts/default.js is active within a second. More to try, and how to add
-# a sidecar to your own app: integration/deploy/compose/README.md.
+# a sidecar to your own app: docs/guides/compose.md.
 #
 # A pair is three containers that share one network. The holder owns it, with its
 # ports and names, and does nothing else, so that app and sidecar can each be restarted

@@ -43,8 +43,8 @@ tar -C "$(go env GOROOT)/.." -c --exclude=testdata --exclude='*_test.go' --exclu
 	tar -C "$root/usr/local" -x
 
 # The modules that this machine has are not fetched again.
-GOMODCACHE="$root/modules" GOFLAGS=-modcacherw \
-	GOPROXY="file://$(go env GOMODCACHE)/cache/download,$(go env GOPROXY)" GONOSUMDB='*' go mod download
+proxies="file://$(go env GOMODCACHE)/cache/download,$(go env GOPROXY)"
+GOMODCACHE="$root/modules" GOFLAGS=-modcacherw GOPROXY=$proxies GONOSUMDB='*' go mod download
 
 # Compiled once here, and not in every build.
 go list -deps -f '{{if not .Module}}{{.ImportPath}}{{else if not .Module.Main}}{{.ImportPath}}{{end}}' ./sidecar |

@@ -17,15 +17,37 @@ func allowed() map[string][]string {
 	return map[string][]string{
 		"outrider/sidecar":          {"outrider/sidecar/cli"},
 		"outrider/sidecar/outrider": {"outrider/sidecar/cli"}, // the same program, with its name for go install
-		"outrider/sidecar/cli": {"outrider/sidecar/app", "outrider/sidecar/process", "outrider/sidecar/proxy", "outrider/sidecar/summary", "outrider/sidecar/admin", "outrider/sidecar/config", "outrider/sidecar/logsink", "outrider/sidecar/trace", "outrider/sidecar/watch",
+		"outrider/sidecar/cli": {"outrider/sidecar/internal/match", "outrider/sidecar/app", "outrider/sidecar/process", "outrider/sidecar/proxy", "outrider/sidecar/summary", "outrider/sidecar/admin", "outrider/sidecar/config", "outrider/sidecar/logsink", "outrider/sidecar/trace", "outrider/sidecar/watch",
 			"outrider/sidecar/cli/compose", "outrider/sidecar/cli/demo", "outrider/sidecar/cli/live", "outrider/sidecar/cli/doctor", "outrider/sidecar/cli/terminal",
 			"outrider/scripts", "outrider/scripting", "outrider/scripting/cases", "outrider/scripting/record", "outrider/scripting/spelling"},
-		"outrider/sidecar/app": {"outrider/sidecar/admin", "outrider/sidecar/cassette", "outrider/sidecar/cause", "outrider/sidecar/cluster", "outrider/sidecar/config", "outrider/sidecar/credential",
-			"outrider/sidecar/health", "outrider/sidecar/jwt", "outrider/sidecar/logsink", "outrider/sidecar/netaddr", "outrider/sidecar/process", "outrider/sidecar/proxy", "outrider/sidecar/proxyproto", "outrider/sidecar/ratelimit", "outrider/sidecar/socketfile", "outrider/sidecar/stream", "outrider/sidecar/summary", "outrider/sidecar/telemetry", "outrider/sidecar/trace", "outrider/sidecar/warning",
-			"outrider/sidecar/rollout", "outrider/scripting", "outrider/scripting/cases", "outrider/scripting/record", "outrider/scripting/spelling",
-			"outrider/gossip"}, // joins it with health, which do not know each other
+
+		"outrider/sidecar/app": {"outrider/sidecar/process", "outrider/gossip", "outrider/scripting/cases", "outrider/scripting/record", "outrider/sidecar/admin", "outrider/sidecar/app/internal/explain",
+			"outrider/sidecar/app/internal/history", "outrider/sidecar/app/internal/override", "outrider/sidecar/app/internal/peering", "outrider/sidecar/app/internal/routing", "outrider/sidecar/app/internal/supervisor",
+			"outrider/sidecar/app/internal/upstream", "outrider/sidecar/cluster", "outrider/sidecar/config", "outrider/sidecar/credential", "outrider/sidecar/health",
+			"outrider/sidecar/logsink", "outrider/sidecar/netaddr", "outrider/sidecar/proxy", "outrider/sidecar/rollout", "outrider/sidecar/socketfile",
+			"outrider/sidecar/stream", "outrider/sidecar/summary", "outrider/sidecar/telemetry", "outrider/sidecar/trace"},
+		"outrider/sidecar/internal/match":   {"outrider/scripting/secret", "outrider/sidecar/internal/charset"},
+		"outrider/sidecar/internal/charset": {},
+		"outrider/sidecar/app/internal/history": {"outrider/sidecar/internal/match", "outrider/sidecar/proxy", "outrider/scripting/record", "outrider/sidecar/admin", "outrider/sidecar/cluster", "outrider/sidecar/health", "outrider/sidecar/process",
+			"outrider/sidecar/rollout", "outrider/sidecar/summary", "outrider/sidecar/telemetry"},
+		"outrider/sidecar/app/internal/upstream": {"outrider/sidecar/admin", "outrider/sidecar/app/internal/history", "outrider/sidecar/cassette", "outrider/sidecar/cause", "outrider/sidecar/cluster",
+			"outrider/sidecar/config", "outrider/sidecar/credential", "outrider/sidecar/health", "outrider/sidecar/proxy", "outrider/sidecar/proxyproto",
+			"outrider/sidecar/telemetry"},
+		"outrider/sidecar/app/internal/peering": {"outrider/gossip", "outrider/sidecar/admin", "outrider/sidecar/cluster", "outrider/sidecar/config", "outrider/sidecar/health",
+			"outrider/sidecar/telemetry"}, // joins gossip and health, which do not know each other
+		"outrider/sidecar/app/internal/routing": {"outrider/scripting", "outrider/scripting/cases", "outrider/scripting/record", "outrider/sidecar/admin", "outrider/sidecar/app/internal/upstream",
+			"outrider/sidecar/config", "outrider/sidecar/jwt", "outrider/sidecar/proxy", "outrider/sidecar/ratelimit", "outrider/sidecar/rollout",
+			"outrider/sidecar/telemetry", "outrider/sidecar/warning"},
+		"outrider/sidecar/app/internal/override": {"outrider/sidecar/internal/match", "outrider/scripting", "outrider/scripting/cases", "outrider/scripting/record", "outrider/sidecar/admin", "outrider/sidecar/app/internal/routing",
+			"outrider/sidecar/app/internal/upstream", "outrider/sidecar/cluster", "outrider/sidecar/proxy"},
+		"outrider/sidecar/app/internal/explain": {"outrider/scripting", "outrider/scripting/cases", "outrider/scripting/record", "outrider/scripting/spelling", "outrider/sidecar/admin",
+			"outrider/sidecar/app/internal/history", "outrider/sidecar/app/internal/override", "outrider/sidecar/app/internal/routing", "outrider/sidecar/app/internal/upstream", "outrider/sidecar/cluster",
+			"outrider/sidecar/config", "outrider/sidecar/netaddr", "outrider/sidecar/rollout"},
+
+		"outrider/sidecar/app/internal/supervisor": {"outrider/sidecar/cause", "outrider/sidecar/admin", "outrider/sidecar/cluster", "outrider/sidecar/config", "outrider/sidecar/health", "outrider/sidecar/netaddr", "outrider/sidecar/process", "outrider/sidecar/proxy", "outrider/sidecar/telemetry"},
+
 		"outrider/sidecar/rollout":      {"outrider/scripting", "outrider/scripting/bundle", "outrider/scripting/cases", "outrider/scripting/record", "outrider/sidecar/watch"}, // a version has to meet its cases
-		"outrider/scripting/record":     {"outrider/scripting"},
+		"outrider/scripting/record":     {"outrider/scripting", "outrider/scripting/secret"},
 		"outrider/scripting/bundle":     {"outrider/scripting", "github.com/evanw/esbuild"},
 		"outrider/sidecar/cli/terminal": {},
 		"outrider/sidecar/cli/live":     {"outrider/sidecar/cli/terminal", "outrider/sidecar/proxy", "outrider/sidecar/summary"},
@@ -34,9 +56,9 @@ func allowed() map[string][]string {
 			"outrider/sidecar/netaddr", "outrider/sidecar/proxyproto", "outrider/sidecar/stream", "outrider/sidecar/summary", "outrider/sidecar/warning"},
 		"outrider/sidecar/http2":       {"outrider/sidecar/hpack", "outrider/sidecar/http1", "outrider/sidecar/stream"}, // carries the text of the one over connections of the other
 		"outrider/sidecar/hpack":       {"outrider/sidecar/http1"},                                                      // a decoded field is a line of HTTP/1.1
-		"outrider/sidecar/admin":       {},
+		"outrider/sidecar/admin":       {"outrider/sidecar/internal/match", "outrider/scripting/spelling"},
 		"outrider/sidecar/cli/compose": {"outrider/scripting/yamltext"},
-		"outrider/sidecar/cassette":    {},
+		"outrider/sidecar/cassette":    {"outrider/sidecar/cassette/internal/redact", "outrider/sidecar/http1", "outrider/sidecar/internal/charset"},
 		"outrider/sidecar/cluster":     {"outrider/sidecar/cassette", "outrider/sidecar/netaddr", "outrider/sidecar/proxyproto"}, // a policy says in which version backends are told, and what answers in their place
 		"outrider/sidecar/config": {"outrider/sidecar/netaddr", "outrider/sidecar/credential", // a certificate is judged by who will use it
 			"outrider/sidecar/proxyproto",                                                               // which names the versions
@@ -55,45 +77,63 @@ func allowed() map[string][]string {
 		"outrider/sidecar/stream":     {"outrider/sidecar/netaddr"},
 		"outrider/sidecar/summary":    {}, // the proxy fills it in, telemetry and trace read it
 		"outrider/sidecar/telemetry":  {"outrider/sidecar/logsink", "outrider/sidecar/summary", "github.com/prometheus/client_golang"},
-		"outrider/sidecar/logsink":    {},                                                       // the program log and the access log write through it
-		"outrider/sidecar/trace":      {"outrider/sidecar/summary", "go.opentelemetry.io/otel"}, // apart from telemetry, which needs none of it
+		"outrider/sidecar/logsink":    {},                                                                                    // the program log and the access log write through it
+		"outrider/sidecar/trace":      {"outrider/scripting/secret", "outrider/sidecar/summary", "go.opentelemetry.io/otel"}, // apart from telemetry, which needs none of it
 		"outrider/sidecar/warning":    {"outrider/scripting/throttle"},
 		"outrider/sidecar/watch":      {},
-		"outrider/scripting":          {"outrider/scripting/intl", "outrider/scripting/spelling", "outrider/scripting/throttle", "github.com/dop251/goja"},
 		"outrider/scripting/intl":     {},
 		"outrider/scripting/excerpt":  {},
 		"outrider/scripting/spelling": {},
 		"outrider/scripting/throttle": {},
-		"outrider/scripting/cases":    {"outrider/scripting", "outrider/scripting/excerpt", "outrider/scripting/spelling", "outrider/scripting/bundle", "outrider/scripting/yamltext"}, // tests what production runs, by what production runs
+		"outrider/scripting/cases":    {"outrider/scripting", "outrider/scripting/excerpt", "outrider/scripting/spelling", "outrider/scripting/bundle", "outrider/scripting/record", "outrider/scripting/yamltext"}, // tests what production runs, by what production runs
 		"outrider/scripting/yamltext": {},
+		"outrider/scripting/secret":   {},
 		"outrider/scripts":            {},
 		"outrider/gossip":             {"github.com/hashicorp/memberlist"},
 
-		"outrider/integration/program":       {},
-		"outrider/integration/command":       {},
-		"outrider/integration/comments":      {},
-		"outrider/integration/chart":         {},
-		"outrider/integration/module":        {"outrider/integration/command"},
-		"outrider/integration/release/build": {},
-		"outrider/integration/release":       {},
-		"outrider/integration/soak":          {"outrider/integration/command", "outrider/integration/program"},
-		"outrider/integration/scale":         {"outrider/integration/command", "outrider/integration/program", "outrider/gossip"}, // real peers
-		"outrider/integration/wire":          {"outrider/integration/program"},
-		"outrider/integration/backends":      {"outrider/integration/program"},
-		"outrider/integration/doctor":        {"outrider/integration/program"},
-		"outrider/integration/scripts":       {"outrider/integration/program"},
-		"outrider/integration/systemd":       {"outrider/integration/program"},
-		"outrider/integration/spread": {"outrider/integration/command", "outrider/integration/chart", "outrider/gossip", "outrider/sidecar/app", "outrider/sidecar/cluster", "outrider/sidecar/config", "outrider/sidecar/health",
+		"outrider/scripting":                   {"outrider/scripting/internal/access", "outrider/scripting/internal/builtin", "outrider/scripting/internal/chars", "outrider/scripting/internal/decision", "outrider/scripting/internal/input", "outrider/scripting/internal/jsvalue", "outrider/scripting/internal/lint", "outrider/scripting/internal/plain", "outrider/scripting/internal/srcfile", "outrider/scripting/spelling", "outrider/scripting/throttle", "github.com/dop251/goja"},
+		"outrider/scripting/internal/access":   {"outrider/scripting/internal/input", "outrider/scripting/internal/jsvalue", "outrider/scripting/internal/srcfile", "github.com/dop251/goja"},
+		"outrider/scripting/internal/builtin":  {"outrider/scripting/internal/chars", "outrider/scripting/internal/jsvalue", "outrider/scripting/intl", "outrider/scripting/spelling", "github.com/dop251/goja"},
+		"outrider/scripting/internal/chars":    {},
+		"outrider/scripting/internal/decision": {"outrider/scripting/internal/chars", "outrider/scripting/internal/jsvalue", "outrider/scripting/spelling"},
+		"outrider/scripting/internal/input":    {"outrider/scripting/internal/chars", "outrider/scripting/internal/decision", "outrider/scripting/internal/jsvalue", "outrider/scripting/spelling", "github.com/dop251/goja"},
+		"outrider/scripting/internal/jsvalue":  {"outrider/scripting/internal/chars", "github.com/dop251/goja"},
+		"outrider/scripting/internal/lint":     {"outrider/scripting/internal/builtin", "outrider/scripting/internal/decision", "outrider/scripting/internal/input", "outrider/scripting/internal/srcfile", "outrider/scripting/intl", "outrider/scripting/spelling", "outrider/scripting/throttle", "github.com/dop251/goja"},
+		"outrider/scripting/internal/plain":    {"outrider/scripting/internal/builtin", "outrider/scripting/internal/chars", "outrider/scripting/internal/decision", "outrider/scripting/internal/input", "outrider/scripting/internal/jsvalue", "outrider/scripting/internal/lint", "outrider/scripting/internal/srcfile", "github.com/dop251/goja"},
+		"outrider/scripting/internal/srcfile":  {"outrider/scripting/internal/chars", "github.com/dop251/goja"},
+
+		"outrider/integration/tools/program":  {},
+		"outrider/integration/test/e2e":       {},
+		"outrider/integration/test/manual":    {},
+		"outrider/integration/tools/poll":     {},
+		"outrider/integration/tools/testcert": {},
+		"outrider/integration/tools/command":  {},
+		"outrider/integration/tools/comments": {},
+		"outrider/integration/measure/chart":  {},
+		"outrider/integration/tools/module":   {"outrider/integration/tools/command"},
+		"outrider/integration/release/build":  {},
+		"outrider/integration/release":        {},
+		"outrider/integration/measure/soak":   {"outrider/integration/tools/command", "outrider/integration/tools/program", "outrider/integration/tools/testcert"},
+		"outrider/integration/measure/scale":  {"outrider/integration/tools/command", "outrider/integration/tools/program", "outrider/gossip"}, // real peers
+		"outrider/integration/test/wire":      {"outrider/integration/tools/program"},
+		"outrider/integration/test/backends":  {"outrider/integration/tools/program"},
+		"outrider/integration/test/doctor":    {"outrider/integration/tools/program"},
+		"outrider/integration/test/scripts":   {"outrider/integration/tools/program"},
+		"outrider/integration/test/systemd":   {"outrider/integration/tools/program"},
+		"outrider/integration/measure/spread": {"outrider/integration/tools/command", "outrider/integration/measure/chart", "outrider/gossip", "outrider/sidecar/app", "outrider/sidecar/cluster", "outrider/sidecar/config", "outrider/sidecar/health",
 			"github.com/hashicorp/memberlist"}, // whole sidecars on a network of its own
-		"outrider/integration/balance":            {"outrider/integration/command", "outrider/sidecar/app", "outrider/sidecar/config"}, // a whole sidecar
-		"outrider/integration/bench":              {"outrider/integration/command", "outrider/integration/chart"},
-		"outrider/integration/compose/poison":     {"outrider/gossip", "outrider/sidecar/health"}, // a peer that lies
-		"outrider/integration/app":                {},
-		"outrider/integration/compose":            {},
-		"outrider/integration/prometheus":         {"outrider/integration/program"},
-		"outrider/integration/bench/reverseproxy": {},
-		"outrider/integration/bench/shake":        {},
-		"outrider/integration/bench/unary":        {},
+		"outrider/integration/test/combined":              {},
+		"outrider/integration/measure/balance":            {"outrider/integration/tools/command", "outrider/sidecar/app", "outrider/sidecar/config"}, // a whole sidecar
+		"outrider/integration/measure/bench":              {"outrider/integration/tools/command", "outrider/integration/measure/chart", "outrider/integration/tools/testcert"},
+		"outrider/integration/test/compose/poison":        {"outrider/gossip", "outrider/sidecar/health"}, // a peer that lies
+		"outrider/integration/app":                        {},
+		"outrider/integration/test/compose":               {},
+		"outrider/integration/test/prometheus":            {"outrider/integration/tools/program"},
+		"outrider/integration/measure/bench/reverseproxy": {},
+		"outrider/integration/measure/bench/shake":        {},
+		"outrider/integration/measure/bench/unary":        {},
+
+		"outrider/sidecar/cassette/internal/redact": {"outrider/scripting/secret", "outrider/sidecar/internal/charset"},
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-const limitsPage = "sidecar/LIMITS.md"
+const limitsPage = "docs/reference/limits.md"
 
 // quoted finds the parts of a cell that are set as code.
 var quoted = regexp.MustCompile("`([^`]+)`")
@@ -31,7 +31,7 @@ func TestTheProgramPrintsTheMessagesThatThePageOfLimitsQuotes(t *testing.T) {
 
 func TestThePageOfLimitsHasTheDefaultsOfTheReference(t *testing.T) {
 	defaults := make(map[string]string)
-	for section := range strings.SplitSeq(read(t, "sidecar/config/REFERENCE.md"), "\n## ") {
+	for section := range strings.SplitSeq(read(t, "docs/reference/configuration.md"), "\n## ") {
 		name, table, _ := strings.Cut(section, "\n")
 		name = strings.TrimPrefix(name+".", "clusters.<name>.")
 		for _, key := range regexp.MustCompile("(?m)^\\| `(\\w+)` \\| .*? \\| (`.*?`) \\|").FindAllStringSubmatch(table, -1) {

@@ -12,23 +12,25 @@ import (
 // root is the top folder of the repository.
 const root = ".."
 
-// SECURITY.md names the tests that show what it claims.
+// threatModel names the tests that show what it claims.
+const threatModel = "docs/reference/security.md"
+
 func TestEveryTestThatTheThreatModelNamesExists(t *testing.T) {
 	there := testsOf(t, root)
-	named := regexp.MustCompile("`((?:Test|Fuzz)[A-Za-z0-9_]+)`").FindAllStringSubmatch(read(t, "SECURITY.md"), -1)
+	named := regexp.MustCompile("`((?:Test|Fuzz)[A-Za-z0-9_]+)`").FindAllStringSubmatch(read(t, threatModel), -1)
 	if len(named) < 100 {
 		t.Errorf("%d tests are named: is this the page?", len(named))
 	}
 	for _, name := range named {
 		if !there[name[1]] {
-			t.Errorf("SECURITY.md: there is no %s any more: name the test that shows it now, or take the claim back", name[1])
+			t.Errorf("%s: %s no longer exists; name the test that shows the claim now, or remove the claim", threatModel, name[1])
 		}
 	}
 }
 
 func TestEveryClaimOfTheThreatModelNamesATest(t *testing.T) {
 	shown := false // by the table that we are in
-	for line := range strings.Lines(read(t, "SECURITY.md")) {
+	for line := range strings.Lines(read(t, threatModel)) {
 		cells := strings.Split(strings.Trim(line, "| \n"), " | ")
 		switch last := cells[len(cells)-1]; {
 		case !strings.HasPrefix(line, "|"):
@@ -36,14 +38,14 @@ func TestEveryClaimOfTheThreatModelNamesATest(t *testing.T) {
 		case last == "test":
 			shown = true
 		case shown && !strings.HasPrefix(line, "|---") && !strings.Contains(last, "`Test") && !strings.Contains(last, "`Fuzz"):
-			t.Errorf("SECURITY.md: no test shows %q", cells[0])
+			t.Errorf("%s: no test shows %q", threatModel, cells[0])
 		}
 	}
 }
 
 func TestTheThreatModelTellsWhatEachLimitProtects(t *testing.T) {
-	page := read(t, "SECURITY.md")
-	_, limits, _ := strings.Cut(read(t, "sidecar/config/REFERENCE.md"), "\n## limits\n")
+	page := read(t, threatModel)
+	_, limits, _ := strings.Cut(read(t, "docs/reference/configuration.md"), "\n## limits\n")
 	limits, _, _ = strings.Cut(limits, "\n## ")
 	keys := regexp.MustCompile("(?m)^\\| `([a-z_]+)` \\|").FindAllStringSubmatch(limits, -1)
 	if len(keys) == 0 {
@@ -51,7 +53,7 @@ func TestTheThreatModelTellsWhatEachLimitProtects(t *testing.T) {
 	}
 	for _, key := range keys {
 		if !strings.Contains(page, "`limits."+key[1]+"`") {
-			t.Errorf("SECURITY.md does not say what limits.%s protects", key[1])
+			t.Errorf("%s does not say what limits.%s protects", threatModel, key[1])
 		}
 	}
 }

@@ -1,5 +1,5 @@
 # A shop that pays with a third-party service, and tests that need neither that service
-# nor a library: ../TESTING.md.
+# nor a library: ../../docs/guides/app-tests.md.
 #
 #   docker compose up --build --detach
 #   node --test node/       python3 -m unittest discover python/       go test ./go

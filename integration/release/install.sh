@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs the program $1 below $DESTDIR$PREFIX, with its manual page, completion for shells, and
+# Installs the program $1 below $DESTDIR$PREFIX, with its manual, completion for shells, and
 # for Linux the systemd units. $2 is the same version of the program for this machine, if $1 is for
 # another one.
 set -eu
@@ -7,7 +7,8 @@ program=$1
 here=${2:-$1}
 prefix=${PREFIX:-/usr/local}
 root=${DESTDIR:-}$prefix
-units=$(dirname "$0")/../deploy/systemd
+source=$(dirname "$0")/../..
+units=$source/integration/deploy/systemd
 
 # put MODE FILE writes its input to FILE.
 put() {
@@ -24,6 +25,10 @@ mkdir -p "$root/bin" 2>/dev/null || true
 }
 put 755 "$root/bin/outrider" <"$program"
 "$here" man | put 644 "$root/share/man/man1/outrider.1"
+# The paths stay as in the source, so that links work.
+(cd "$source" && find docs scripts/examples -type f ! -name '.*') | while read -r file; do
+	put 644 "$root/share/doc/outrider/$file" <"$source/$file"
+done
 "$here" completion bash | put 644 "$root/share/bash-completion/completions/outrider"
 "$here" completion zsh | put 644 "$root/share/zsh/site-functions/_outrider"
 "$here" completion fish | put 644 "$root/share/fish/vendor_completions.d/outrider.fish"

@@ -6,7 +6,7 @@ version: ${VERSION}
 section: net
 maintainer: ${MAINTAINER}
 description: |
-  A sidecar proxy that asks your JavaScript where each request goes.
+  A sidecar proxy that routes requests with your JavaScript.
   It runs next to an app, checks the health of the backends, and shares it with its peers.
 license: Apache-2.0
 contents:

@@ -1,4 +1,4 @@
-//go:build linux
+//go:build linux && integration
 
 package release_test
 
@@ -37,6 +37,9 @@ func TestAReleaseCanBeInstalledInEveryWay(t *testing.T) {
 		run(t, "tar", "-xzf", name+".tar.gz", "-C", prefix, "--strip-components=1")
 		if version := run(t, filepath.Join(prefix, "bin", "outrider"), "version"); !strings.HasPrefix(version, want) {
 			t.Errorf("it says %q, want %q", version, want)
+		}
+		if _, err := os.Stat(filepath.Join(prefix, "share", "doc", "outrider", "docs", "README.md")); err != nil {
+			t.Errorf("the manual is missing: %v", err)
 		}
 		unit, err := os.ReadFile(filepath.Join(prefix, "lib", "systemd", "system", "outrider.service"))
 		if err != nil || !strings.Contains(string(unit), "ExecStart=/usr/local/bin/outrider run") {

@@ -37,7 +37,10 @@ func build(file string) error {
 		commit = head(".git")
 	}
 	flags := fmt.Sprintf("-s -w -buildid= -X %srelease=%s -X %scommit=%s", variables, os.Getenv("VERSION"), variables, commit[:min(7, len(commit))])
-	compile := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags", flags, "-o", file, "./sidecar")
+	// grpcnotrace leaves out the debug pages of the gRPC library, which nothing serves. esbuild runs
+	// only when a script is loaded, and is 0.8 MB smaller without inlining.
+	compile := exec.Command("go", "build", "-tags", "grpcnotrace", "-gcflags", "github.com/evanw/esbuild/...=-l",
+		"-trimpath", "-buildvcs=false", "-ldflags", flags, "-o", file, "./sidecar")
 	compile.Env = append(os.Environ(), "CGO_ENABLED=0")
 	for from, to := range map[string]string{"TARGETOS": "GOOS", "TARGETARCH": "GOARCH"} {
 		if value := os.Getenv(from); value != "" {

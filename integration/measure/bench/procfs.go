@@ -1,0 +1,124 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"syscall"
+	"time"
+
+	"github.com/prometheus/procfs"
+)
+
+// clockTick is the unit of utime and stime in /proc/PID/stat: USER_HZ is 100 wherever Go runs on Linux.
+const clockTick = 10 * time.Millisecond
+
+// usage is the CPU time, user and system, that a set of processes has used so far.
+type usage struct {
+	clock   time.Duration         // of all threads, also of those that ended; in clock ticks
+	threads map[int]time.Duration // of each thread that lives, by its id; in nanoseconds
+}
+
+// since returns what was used after an earlier reading of the same processes. The threads tell it exactly,
+// unless the kernel has no figures for them, or one ended in between and took its figure with it: then the
+// clock answers.
+func (after usage) since(before usage) time.Duration {
+	if len(after.threads) == 0 {
+		return after.clock - before.clock
+	}
+	for id := range before.threads {
+		if _, lives := after.threads[id]; !lives {
+			return after.clock - before.clock
+		}
+	}
+	var used time.Duration
+	for id, now := range after.threads {
+		used += now - before.threads[id]
+	}
+	return used
+}
+
+// usageOf reads the CPU time of the processes.
+func usageOf(processes procfs.Procs) (usage, error) {
+	sum := usage{threads: make(map[int]time.Duration)}
+	for _, p := range processes {
+		stat, err := p.Stat()
+		if err != nil {
+			return usage{}, fmt.Errorf("read process %d: %w", p.PID, err)
+		}
+		sum.clock += time.Duration(stat.UTime+stat.STime) * clockTick
+		threads, err := procfs.AllThreads(p.PID)
+		if err != nil {
+			return usage{}, fmt.Errorf("read the threads of process %d: %w", p.PID, err)
+		}
+		for _, thread := range threads {
+			if used, err := thread.Schedstat(); err == nil {
+				sum.threads[thread.PID] = time.Duration(used.RunningNanoseconds)
+			} else if !gone(err) {
+				return usage{}, fmt.Errorf("read the CPU time of thread %d: %w", thread.PID, err)
+			}
+		}
+	}
+	return sum, nil
+}
+
+// treeOf returns a process, followed by all its descendants.
+func treeOf(pid int) (procfs.Procs, error) {
+	root, err := procfs.NewProc(pid)
+	if err != nil {
+		return nil, fmt.Errorf("read process %d: %w", pid, err)
+	}
+	all, err := procfs.AllProcs()
+	if err != nil {
+		return nil, fmt.Errorf("list processes: %w", err)
+	}
+	children := make(map[int]procfs.Procs)
+	for _, p := range all {
+		if stat, err := p.Stat(); err == nil { // others end meanwhile
+			children[stat.PPID] = append(children[stat.PPID], p)
+		}
+	}
+	tree := procfs.Procs{root}
+	for i := 0; i < len(tree); i++ {
+		tree = append(tree, children[tree[i].PID]...)
+	}
+	return tree, nil
+}
+
+// memoryOf returns the bytes of memory that the processes hold; a page that two of them share counts twice.
+func memoryOf(processes procfs.Procs) (int64, error) {
+	var sum int64
+	for _, p := range processes {
+		status, err := p.NewStatus()
+		if err == nil && status.VmRSS == 0 {
+			err = errors.New("it has ended")
+		}
+		if err != nil {
+			return 0, fmt.Errorf("read the memory of process %d: %w", p.PID, err)
+		}
+		sum += int64(status.VmRSS)
+	}
+	return sum, nil
+}
+
+// allowedCores returns the ids of the cores that this program may run on.
+func allowedCores() ([]int, error) {
+	self, err := procfs.Self()
+	if err != nil {
+		return nil, fmt.Errorf("read the allowed cores: %w", err)
+	}
+	status, err := self.NewStatus()
+	if err != nil {
+		return nil, fmt.Errorf("read the allowed cores: %w", err)
+	}
+	var cores []int
+	for _, core := range status.CpusAllowedList {
+		cores = append(cores, int(core))
+	}
+	return cores, nil
+}
+
+// gone reports whether a thread has ended, or the kernel has no such file.
+func gone(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESRCH)
+}

@@ -1,0 +1,64 @@
+#!/bin/sh
+# Installs the missing tools from Debian's packages, as root. Arguments: tools and groups of
+# tools.sh. No service is started, and the servers that tests run themselves are disabled at boot.
+set -eu
+. "$(dirname "$0")/tools.sh"
+
+guard=/usr/sbin/policy-rc.d
+
+say() { echo "setup: $*" >&2; }
+
+# invoke-rc.d and deb-systemd-invoke ask policy-rc.d before they start a service; 101 forbids it.
+# An existing guard is used when it forbids starting, and moved aside when not.
+forbid_starting() {
+	if [ -x "$guard" ]; then
+		"$guard" nginx start >/dev/null 2>&1 || [ $? -ne 101 ] || return 0
+	fi
+	if [ -e "$guard" ]; then
+		mv "$guard" "$guard.before-setup"
+	fi
+	trap allow_starting EXIT
+	trap 'exit 130' INT
+	trap 'exit 143' TERM
+	printf '#!/bin/sh\nexit 101\n' >"$guard"
+	chmod 755 "$guard"
+}
+
+allow_starting() {
+	rm -f "$guard"
+	if [ -e "$guard.before-setup" ]; then
+		mv "$guard.before-setup" "$guard"
+	fi
+}
+
+keep_from_boot() {
+	command -v update-rc.d >/dev/null || return 0
+	for service in "$@"; do
+		if [ -e "/etc/init.d/$service" ]; then
+			update-rc.d "$service" disable >/dev/null 2>&1 || say "could not disable $service: it may start at the next boot"
+		fi
+	done
+}
+
+# shellcheck disable=SC2046 # a list of words
+packages=$(packages_of $(missing "$@"))
+if [ -z "$packages" ]; then
+	say "all tools are installed"
+	exit 0
+fi
+if ! command -v apt-get >/dev/null; then
+	say "this system has no apt-get; install its equivalents of these Debian packages:$packages"
+	exit 1
+fi
+if [ "$(id -u)" -ne 0 ]; then
+	say "run this as root, to install:$packages"
+	exit 1
+fi
+
+say "installing$packages"
+forbid_starting
+apt-get update -qq
+# shellcheck disable=SC2086 # a list of words
+DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $packages >/dev/null
+# shellcheck disable=SC2086
+keep_from_boot $packages

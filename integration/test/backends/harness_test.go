@@ -1,0 +1,117 @@
+//go:build integration
+
+package backends_test
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"testing"
+	"time"
+
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
+	"outrider/integration/tools/testcert"
+)
+
+var binary string
+
+func TestMain(m *testing.M) { os.Exit(program.Main(m, &binary)) }
+
+// patience bounds every wait.
+const patience = 40 * time.Second
+
+// start runs a program until the end of the test.
+func start(t *testing.T, name string, arguments ...string) *program.Log {
+	t.Helper()
+	if _, err := exec.LookPath(name); err != nil {
+		t.Fatalf("%v: install it (Debian), or run the rest with make test-unit", err)
+	}
+	log := new(program.Log)
+	command := exec.Command(name, arguments...)
+	command.Stdout, command.Stderr, command.Dir = log, log, t.TempDir()
+	if err := command.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = command.Process.Signal(syscall.SIGTERM)
+		end := time.AfterFunc(patience, func() { _ = command.Process.Kill() })
+		defer end.Stop()
+		_ = command.Wait()
+		if t.Failed() {
+			t.Logf("%s:\n%s", name, log)
+		}
+	})
+	return log
+}
+
+// sidecar is the program with one cluster.
+type sidecar struct {
+	t    *testing.T
+	addr string
+	log  *program.Log
+}
+
+// newSidecar starts the program with the cluster, written as YAML in braces.
+func newSidecar(t *testing.T, cluster string) *sidecar {
+	t.Helper()
+	addr, status := program.FreeAddress(t), program.FreeAddress(t)
+	file := filepath.Join(t.TempDir(), "outrider.yaml")
+	text := fmt.Sprintf("listen: %q\nstatus: { listen: %q }\nadmin: { listen: \"\" }\nclusters:\n  app: %s\n", addr, status, cluster)
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s := &sidecar{t, addr, start(t, binary, "run", "-c", file)}
+	poll.Until(t, "the sidecar is ready", func() bool {
+		resp, err := http.Get("http://" + status + "/readyz")
+		if err != nil {
+			return false
+		}
+		defer resp.Body.Close()
+		return resp.StatusCode == http.StatusOK
+	})
+	return s
+}
+
+// get returns status and body of the response.
+func (s *sidecar) get(path string) (status int, body string) {
+	s.t.Helper()
+	client := http.Client{Timeout: patience}
+	resp, err := client.Get("http://" + s.addr + path)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	text, err := io.ReadAll(resp.Body)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return resp.StatusCode, string(text)
+}
+
+// accepts waits until a server accepts connections.
+func accepts(t *testing.T, network, address string) {
+	t.Helper()
+	poll.Until(t, address+" accepts connections", func() bool {
+		conn, err := net.Dial(network, address)
+		if err != nil {
+			return false
+		}
+		return conn.Close() == nil
+	})
+}
+
+// certificate writes a self-signed certificate and its key into one file.
+func certificate(t *testing.T, name string) (file string) {
+	t.Helper()
+	file = filepath.Join(t.TempDir(), name+".pem")
+	if err := os.WriteFile(file, testcert.New(testcert.Options{Name: name}).PEM(), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}

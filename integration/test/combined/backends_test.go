@@ -1,0 +1,64 @@
+package combined
+
+import (
+	"context"
+	"crypto/tls"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"sync/atomic"
+	"testing"
+
+	"outrider/integration/tools/program"
+)
+
+var clusters = []string{"web", "unreliable", "taped", "spare", "archive", "mirror", "staging", "default", "auth"}
+
+// backends are the servers of all clusters.
+type backends struct {
+	addresses   map[string][]string // by cluster
+	connections atomic.Int64        // that are open
+}
+
+func startBackends(t *testing.T, p protocol, traffic *traffic) *backends {
+	b := &backends{addresses: map[string][]string{"unreliable": {program.FreeAddress(t)}}} // refuses connections
+	for _, name := range append([]string{"web", "unreliable"}, clusters...) {              // a second backend, for retries
+		var handler http.Handler = backend{name, traffic}
+		if name == "auth" {
+			handler = http.HandlerFunc(serveAuthorization)
+		}
+		b.addresses[name] = append(b.addresses[name], b.serve(t, p, handler))
+	}
+	return b
+}
+
+// connKey is the context key for the connection of a request.
+type connKey struct{}
+
+func (b *backends) serve(t *testing.T, p protocol, handler http.Handler) (address string) {
+	ln, err := net.Listen("tcp4", "127.0.0.1:0")
+	must(t, err)
+	server := &http.Server{
+		Handler: handler, Protocols: p.forNetHTTP(), ErrorLog: log.New(io.Discard, "", 0), ConnState: b.count,
+		HTTP2:       &http.HTTP2Config{MaxConcurrentStreams: p.streams},
+		ConnContext: func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) },
+	}
+	t.Cleanup(func() { server.Close() })
+	if p.tls {
+		server.TLSConfig = &tls.Config{Certificates: []tls.Certificate{certificate.TLS}}
+		go server.ServeTLS(ln, "", "")
+	} else {
+		go server.Serve(ln)
+	}
+	return ln.Addr().String()
+}
+
+func (b *backends) count(_ net.Conn, state http.ConnState) {
+	switch state {
+	case http.StateNew:
+		b.connections.Add(1)
+	case http.StateClosed:
+		b.connections.Add(-1)
+	}
+}

@@ -1,0 +1,78 @@
+package combined
+
+import (
+	"net"
+	"net/http"
+	"time"
+
+	"outrider/integration/tools/poll"
+)
+
+// A client is one connection to the sidecar. It never repeats a request.
+type client interface {
+	// send carries out an exchange, and reports whether the connection must still be usable.
+	send(*exchange) bool
+	close()
+}
+
+// A clientPlan says how a request is sent.
+type clientPlan struct {
+	protocol   protocol
+	pipelined  bool // the next request does not wait for the response
+	method     string
+	header     http.Header
+	format     *format
+	wireSplits []int // offsets of pauses on the connection, also within heads, frames and TLS records
+	leaves     departure
+	times      int // that it is sent, one after the other
+}
+
+// A departure says when a client leaves.
+type departure int
+
+const (
+	stays departure = iota
+	duringUpload
+	afterUpload
+	afterArrival
+	duringDownload
+)
+
+func (r *request) dropsConnection() bool { return r.leaves != stays && (r.resets || !r.protocol.http2) }
+
+// awaitDeparture is called after the upload, and reports whether the client leaves without waiting
+// for its response.
+func (x *exchange) awaitDeparture(responded <-chan struct{}) bool {
+	if x.leaves == afterArrival {
+		select {
+		case <-x.hanging.happened:
+			return true
+		case <-responded:
+		}
+	}
+	return x.leaves == duringUpload || x.leaves == afterUpload
+}
+
+func dial(address string, plan *clientPlan, pause func()) (client, error) {
+	tcp, err := net.DialTimeout("tcp4", address, poll.Timeout)
+	if err != nil {
+		return nil, err
+	}
+	tcp.SetDeadline(time.Now().Add(poll.Timeout))
+	w := &wire{tcp, splitWriter{to: tcp, splits: plan.wireSplits, pause: pause}}
+	if plan.protocol.http2 {
+		return newHTTP2Client(w, plan.protocol)
+	}
+	return newHTTP1Client(w, plan.protocol), nil
+}
+
+// wire is the TCP connection of a client.
+type wire struct {
+	net.Conn
+	out splitWriter
+}
+
+func (w *wire) Write(p []byte) (int, error) { return w.out.Write(p) }
+
+// close resets the connection, so that long runs do not use up the ports with TIME_WAIT.
+func (w *wire) close() { disconnect(w.Conn, true) }

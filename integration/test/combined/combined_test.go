@@ -1,0 +1,66 @@
+package combined
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"time"
+)
+
+var (
+	onlySeed = flag.Uint64("seed", 0, "run only the scenario of this seed")
+	duration = flag.Duration("for", 0, "run scenarios with fresh seeds for this long")
+)
+
+// fixedSeeds is the number of scenarios without flags.
+const fixedSeeds = 40
+
+// Scenarios run one at a time, because sockets and goroutines are counted for the whole process.
+func TestFeaturesInCombination(t *testing.T) {
+	covered := newCoverage()
+	run := func(seed uint64) {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { runScenario(t, newScenario(seed), covered) })
+	}
+	switch {
+	case *onlySeed != 0:
+		run(*onlySeed)
+	case *duration > 0:
+		for end := time.Now().Add(*duration); time.Now().Before(end) && !t.Failed(); {
+			run(1 + rand.Uint64N(1e12))
+		}
+	default:
+		for seed := uint64(1); seed <= fixedSeeds && !t.Failed(); seed++ {
+			run(seed)
+		}
+		if !t.Failed() && covered.scenarios == fixedSeeds { // -run may select fewer
+			covered.check(t)
+		}
+	}
+	t.Log(covered)
+}
+
+func runScenario(t *testing.T, s *scenario, covered *coverage) {
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("%v\nto repeat it: go test -race ./integration/test/combined -seed %d -count 20 -failfast", s, s.seed)
+		}
+	})
+	checkLeaksAtEnd(t)
+	traffic := &traffic{t: t}
+	backends := startBackends(t, s.backendProtocol, traffic)
+	sidecar := startSidecar(t, s, backends, &logHook{traffic: traffic})
+
+	traffic.run(s, sidecar)
+
+	defer func() { // also after a leak, which a violation may explain
+		for _, x := range traffic.all() {
+			checkInvariants(t, x)
+		}
+	}()
+	sidecar.awaitIdle()
+	sidecar.checkEvidence()
+	covered.add(s, traffic.all(), sidecar.Status().Script)
+	sidecar.stop()
+	sidecar.awaitReleased(backends)
+}

@@ -1,0 +1,58 @@
+package combined
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+)
+
+// configuration returns the configuration file. No time limit is within reach of a busy machine,
+// except half_close, which concerns only clients that leave. No request may reach the default cluster.
+func (s *setup) configuration(b *backends) string {
+	var text strings.Builder
+	fmt.Fprintf(&text, `
+listen:
+  - { name: cleartext, address: "127.0.0.1:0" }
+  - { name: tls, address: "127.0.0.1:0", tls: { certificates: [{ cert: cert.pem, key: key.pem }] } }
+status: { listen: "" }
+admin: { listen: "", overrides: true }
+limits: { head_timeout: 1h, client_idle: 1h, half_close: 10ms }
+tokens: { user: { issuer: id, audience: shop, keys: keys.json } }
+default_cluster: default
+script: { body: %dB, rollback: { window: 1h }, shadow: { sample: 100%% } }
+clusters:
+`, s.bodyLimit)
+	cassettes := map[string]string{"taped": s.cassetteMode, "archive": "auto"}
+	for _, name := range clusters {
+		fmt.Fprintf(&text, `  %s:
+    backends: ["%s"]
+    check: { type: "off", fall: 100 }
+    passive: "off"
+    timeouts: { connect: 5m, response: 1h, stream_idle: 1h, upstream_idle: 1h }
+    %s
+`, name, strings.Join(b.addresses[name], `", "`), s.backendProtocol.clusterSetting())
+		if mode, ok := cassettes[name]; ok {
+			fmt.Fprintf(&text, "    cassette: { file: %s.har, mode: %s }\n", name, mode)
+		}
+	}
+	return text.String()
+}
+
+const emptyCassette = `{ "log": { "version": "1.2", "entries": [] } }`
+
+// environment returns settings such as "limits.buffers: 2MiB" as variables, which override the file.
+// The last value of a key counts.
+func environment(settings []string) (variables []string) {
+	values := map[string]string{}
+	for _, setting := range settings {
+		key, value, _ := strings.Cut(setting, ": ")
+		values[key] = value
+	}
+	for key, value := range values {
+		variables = append(variables, "OUTRIDER_"+strings.ToUpper(strings.ReplaceAll(key, ".", "__"))+"="+value)
+	}
+	return variables
+}
+
+func (v version) scriptTimeout() time.Duration { return cmp.Or(v.timeout, 10*time.Second) }

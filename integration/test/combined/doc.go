@@ -1,0 +1,35 @@
+// Package combined tests features in combination, on a whole sidecar in the test's process and
+// with real sockets.
+//
+// A seed determines a scenario: the setup of one sidecar, and requests that it serves concurrently.
+// Each is made by drawing one choice from every dimension of a table. Bystanders send plain requests
+// meanwhile. Whatever is drawn, these invariants hold:
+//
+//   - A backend gets exactly the client's bytes, or a visibly broken request.
+//   - A client gets exactly the backend's bytes, or a visibly broken response.
+//   - A POST arrives at most once, unless the script asks for more.
+//   - A request that the guard refuses never arrives.
+//   - An undisturbed request, such as a bystander's, ends as the script has decided.
+//   - Assertions see exactly the client's bytes, or know that they lack some.
+//   - Afterwards no request, buffer, socket or goroutine is left.
+//
+// # Running it
+//
+//	go test -race ./integration/test/combined                       # fixed seeds
+//	go test -race ./integration/test/combined -timeout 0 -for 10m   # fresh seeds
+//	go test -race ./integration/test/combined -seed 17 -count 20    # one scenario
+//
+// A seed does not determine the order of concurrent events, so a failure may need several runs.
+//
+// # Adding a feature
+//
+// Add one row to setupDimensions if the feature belongs to the whole sidecar, or to
+// requestDimensions if it differs between requests. A row has a name, a weight, and a function that
+// switches the feature on and says how that changes the result:
+//
+//	{"timeout", 1, func(r *request) { r.effect("timeout: 20"); r.disturbed = true }},
+//
+// Rows of one dimension exclude each other; a feature that combines with all of them is a new
+// dimension. If the feature promises something new, add a row to invariants as well. The test fails
+// if the fixed seeds never draw a row.
+package combined

@@ -1,0 +1,62 @@
+package combined
+
+import (
+	"crypto/ed25519"
+	"encoding/base64"
+	"fmt"
+	"net/http"
+	"strings"
+)
+
+// A guard is the access check at the top of a script. It accepts only validToken, and throws for
+// a request without credentials, as a careless one does. The zero value checks nothing.
+type guard struct {
+	code               string
+	statusForHugeToken int
+	// wrongSubrequest gets the opposite response from the authorization service. The guard of
+	// another version must not be given that response.
+	wrongSubrequest string
+}
+
+const (
+	readCredentials = "const credentials = req.headers.get('authorization').trim(); "
+	refuse          = " return { respond: { status: 403 } };"
+)
+
+var (
+	headerGuard = guard{code: readCredentials + "if (credentials !== '" + validToken + "')" + refuse, statusForHugeToken: http.StatusForbidden}
+	tokenGuard  = guard{code: readCredentials + "if (!credentials || req.token('user')?.sub !== 'ann')" + refuse, statusForHugeToken: http.StatusForbidden}
+	askingGuard = guard{
+		code: readCredentials + "const verdict = ctx.ask('auth', { headers: { Authorization: credentials } }).status; " +
+			"if (verdict >= 500) return { respond: { status: 503 } }; if (verdict !== 200)" + refuse,
+		statusForHugeToken: http.StatusInternalServerError,
+		wrongSubrequest:    fmt.Sprintf("ctx.ask('auth', { headers: { Authorization: req.headers.get('authorization') === %q ? 'none' : %[1]q } }); ", validToken),
+	}
+)
+
+// serveAuthorization is the service that askingGuard asks.
+func serveAuthorization(w http.ResponseWriter, r *http.Request) {
+	if r.Header.Get("Authorization") != validToken {
+		w.WriteHeader(http.StatusUnauthorized)
+	}
+}
+
+var (
+	issuerKey  = newKey("i")
+	issuerKeys = fmt.Sprintf(`{"keys":[{"kty":"OKP","crv":"Ed25519","kid":"1","x":%q}]}`, encode(issuerKey.Public().(ed25519.PublicKey)))
+
+	validToken  = signToken(issuerKey)
+	forgedToken = signToken(newKey("f"))
+	hugeToken   = "Bearer " + strings.Repeat("a", 17_000)
+)
+
+func newKey(letter string) ed25519.PrivateKey {
+	return ed25519.NewKeyFromSeed([]byte(strings.Repeat(letter, ed25519.SeedSize)))
+}
+
+func signToken(key ed25519.PrivateKey) string {
+	text := encode([]byte(`{"alg":"EdDSA","kid":"1"}`)) + "." + encode([]byte(`{"iss":"id","aud":"shop","sub":"ann","exp":4102444800}`))
+	return "Bearer " + text + "." + encode(ed25519.Sign(key, []byte(text)))
+}
+
+func encode(b []byte) string { return base64.RawURLEncoding.EncodeToString(b) }

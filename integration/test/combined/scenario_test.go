@@ -1,0 +1,57 @@
+package combined
+
+import (
+	"fmt"
+	"strings"
+)
+
+const requestsPerScenario = 16
+
+// A scenario is everything that a seed determines.
+type scenario struct {
+	setup
+	seed     uint64
+	requests []*request
+}
+
+// A setup describes a sidecar and its backends.
+type setup struct {
+	drawn labels
+
+	guard    guard
+	prologue string    // first statements of the script
+	versions []version // the sidecar starts with the first one; the others are saved in this order
+	shadow   *version  // nil: none
+
+	bodyLimit       int // script.body
+	backendProtocol protocol
+	cassetteMode    string
+	settings        []string // further keys of the configuration, such as "limits.buffers: 2MiB"
+
+	disturbed bool // all requests are, see expectation
+}
+
+func (s *setup) set(settings ...string) { s.settings = append(s.settings, settings...) }
+
+func newScenario(seed uint64) *scenario {
+	s := &scenario{seed: seed}
+	s.drawn = draw(fmt.Sprint(seed), setupDimensions, &s.setup)
+	for i := range requestsPerScenario {
+		r := newRequest(&s.setup, fmt.Sprintf("r%d", i))
+		key := fmt.Sprint(seed, r.name)
+		r.random = newRand(key)
+		r.drawn = draw(key, requestDimensions, r)
+		s.requests = append(s.requests, r)
+	}
+	return s
+}
+
+func (s *scenario) String() string {
+	var text strings.Builder
+	fmt.Fprintf(&text, "seed %d: %v\n", s.seed, s.drawn)
+	for _, r := range s.requests {
+		fmt.Fprintln(&text, r)
+	}
+	fmt.Fprintf(&text, "the last version of the script:\n%s", s.script(s.versions[len(s.versions)-1]))
+	return text.String()
+}

@@ -1,0 +1,99 @@
+package combined
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// A scriptPlan says what the script does with a request.
+type scriptPlan struct {
+	input     string // expression whose value backend and client get in inputHeader
+	bug       bugPosition
+	responds  bool
+	cluster   string
+	selection string   // expression that selects the cluster; empty: its name
+	effects   []string // further keys of the decision
+	reacts    bool     // one of them is `on`
+	override  string   // keys of an override for the request, in JSON; empty: none
+}
+
+// A bugPosition says where a request meets the bug of a faulty version.
+type bugPosition int
+
+const (
+	beforeGuard bugPosition = iota + 1
+	afterInput
+	afterOwnInput // after it has read the body, which other versions may not need
+)
+
+// A version is one state of the script. The zero value works.
+type version struct {
+	bug       string        // statements that fail
+	unguarded bool          // it lacks the guard
+	obsolete  bool          // it decides differently, and must never do so once it is replaced
+	used      bool          // it decides a request before the next version is saved
+	underLoad bool          // it is saved while requests are in progress
+	timeout   time.Duration // 0: the longest possible
+}
+
+// Bugs that show only at run time.
+const (
+	throws          = "if (req.headers.get('x-absent').includes('a')) return 'spare';"
+	returnsNonsense = "return req.path.length;"
+	loops           = "while (req.method) {}"
+	stalls          = "console.log('" + stallPrefix + "' + req.headers.get('" + exchangeHeader + "')); " + throws // see logHook
+)
+
+const (
+	inputHeader = "X-Input"
+	noInput     = "nothing"
+	reportInput = "requestHeaders: { '" + inputHeader + "': input }, responseHeaders: { '" + inputHeader + "': input }"
+)
+
+// script returns the code of a version, with a branch for each request.
+func (s *scenario) script(v version) string {
+	lines := []string{"function route(req, ctx) {", s.prologue}
+	for _, r := range s.requests {
+		if r.bug == beforeGuard && v.bug != "" {
+			lines = append(lines, r.branch(v.bug))
+		}
+	}
+	if !v.unguarded {
+		lines = append(lines, s.guard.code)
+	}
+	if v.obsolete {
+		lines = append(lines, "if (req.method) return 'default';")
+	}
+	for _, r := range s.requests {
+		lines = append(lines, r.branch(r.statements(v)))
+	}
+	return strings.Join(append(lines, newBystander(&s.setup).statements(v)), "\n  ") + "\n}\n"
+}
+
+func (r *request) branch(statements string) string {
+	return fmt.Sprintf("if (req.path === %q) { %s }", r.path(), statements)
+}
+
+func (p *scriptPlan) statements(v version) string {
+	bug := ""
+	switch {
+	case v.bug == "":
+	case p.bug == afterInput:
+		bug = v.bug
+	case p.bug == afterOwnInput:
+		bug = "if (req.json?.absent) return 'spare'; " + v.bug
+	}
+	return fmt.Sprintf("const input = (%s) ?? %q; %s return %s;", p.input, noInput, bug, p.decision())
+}
+
+func (p *scriptPlan) decision() string {
+	if p.responds {
+		return fmt.Sprintf("{ respond: { status: %d, body: input } }", http.StatusAccepted)
+	}
+	keys := []string{"cluster: " + cmp.Or(p.selection, strconv.Quote(p.cluster)), reportInput}
+	return "{ " + strings.Join(append(keys, p.effects...), ", ") + " }"
+}

@@ -1,0 +1,76 @@
+package combined
+
+import "time"
+
+// setupDimensions are drawn once for each sidecar. A row may depend on the dimensions above it.
+var setupDimensions = []dimension[setup]{
+	{"guard", []choice[setup]{
+		{"none", 1, nil},
+		{"header", 1, func(s *setup) { s.guard = headerGuard }},
+		{"req.token", 1, func(s *setup) { s.guard = tokenGuard }},
+		{"ctx.ask", 2, func(s *setup) { s.guard = askingGuard }},
+	}},
+	{"engine", []choice[setup]{
+		{"translated if possible", 1, nil},
+		{"goja", 1, func(s *setup) { s.prologue = "for (let i = 0; i < 1; i++) {}" }},
+	}},
+	{"rollback", []choice[setup]{
+		{"default", 2, nil},
+		{"early", 1, func(s *setup) { s.set("script.rollback.min_errors: 2") }},
+		{"never", 2, func(s *setup) { s.set(noRollback) }},
+	}},
+	{"version", []choice[setup]{
+		{"good", 2, func(s *setup) { s.versions = []version{{}} }},
+		{"on probation", 2, func(s *setup) { s.versions = []version{{}, {}} }},
+		{"adds the guard", 2, func(s *setup) { s.versions = []version{{unguarded: true}, {}} }},
+		{"throws", 3, func(s *setup) { s.versions = []version{{}, {bug: throws}} }},
+		{"throws, saved under load", 2, func(s *setup) { s.versions = []version{{}, {bug: throws, underLoad: true}} }},
+		{"throws after its own subrequest", 2, func(s *setup) { s.versions = []version{{}, {bug: s.guard.wrongSubrequest + throws}} }},
+		{"second faulty save", 2, func(s *setup) { s.versions = []version{{}, {bug: throws}, {bug: returnsNonsense}} }},
+		{"throws after a correction", 2, func(s *setup) { s.versions = []version{{obsolete: true}, {used: true}, {bug: throws}} }},
+		{"loops", 2, func(s *setup) { s.saveSlowVersion(loops) }},
+		{"stalls", 2, func(s *setup) { s.saveSlowVersion(stalls) }},
+	}},
+	{"shadow", []choice[setup]{
+		{"none", 3, nil},
+		{"the same", 1, func(s *setup) { s.shadow = &version{} }},
+		{"without the guard", 1, func(s *setup) { s.shadow = &version{unguarded: true} }},
+		{"throws", 1, func(s *setup) { s.shadow = &version{bug: s.guard.wrongSubrequest + throws} }},
+	}},
+	{"script.body", []choice[setup]{
+		{"1 KiB", 2, func(s *setup) { s.bodyLimit = 1 << 10 }},
+		{"20 kB", 3, func(s *setup) { s.bodyLimit = 20_000 }},
+		{"100 kB", 4, func(s *setup) { s.bodyLimit = 100_000 }},
+		{"1 MiB", 1, func(s *setup) { s.bodyLimit = 1 << 20 }},
+	}},
+	{"limits.buffers", []choice[setup]{
+		{"ample", 9, func(s *setup) { s.set("limits.buffers: 1GiB") }},
+		{"scarce", 1, func(s *setup) { s.set("limits.buffers: 2MiB"); s.disturbed = true }},
+	}},
+	{"backend protocol", []choice[setup]{
+		{"HTTP/1.1", 4, nil},
+		{"HTTP/1.1 over TLS", 1, func(s *setup) { s.backendProtocol = protocol{tls: true} }},
+		{"HTTP/2", 2, func(s *setup) { s.backendProtocol = protocol{http2: true} }},
+		{"HTTP/2 with one stream", 1, func(s *setup) { s.backendProtocol = protocol{http2: true, streams: 1} }},
+		{"both versions over TLS", 1, func(s *setup) { s.backendProtocol = protocol{http2: true, tls: true, alsoHTTP1: true} }},
+		{"HTTP/2 over TLS", 1, func(s *setup) { s.backendProtocol = protocol{http2: true, tls: true} }},
+	}},
+	{"cassette mode", []choice[setup]{
+		{"auto", 4, func(s *setup) { s.cassetteMode = "auto" }},
+		{"record", 1, func(s *setup) { s.cassetteMode = "record" }},
+		{"play", 1, func(s *setup) { s.cassetteMode = "play" }},
+	}},
+	{"access log", []choice[setup]{
+		{"off", 1, func(s *setup) { s.set("log.access.mode: off") }},
+		{"all", 1, func(s *setup) { s.set("log.access.mode: all") }},
+	}},
+}
+
+const noRollback = "script.rollback.error_rate: 100%"
+
+// saveSlowVersion saves a bug together with a short timeout. The fallback keeps its long one, which a
+// busy machine does not reach.
+func (s *setup) saveSlowVersion(bug string) {
+	s.versions = []version{{}, {bug: bug, timeout: 50 * time.Millisecond}}
+	s.set(noRollback)
+}

@@ -1,0 +1,176 @@
+package combined
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/sirupsen/logrus"
+
+	"outrider/integration/tools/poll"
+	"outrider/sidecar/admin"
+	"outrider/sidecar/app"
+	"outrider/sidecar/config"
+)
+
+// sidecar is the running sidecar of a scenario. Only the test's goroutine changes it.
+type sidecar struct {
+	*app.App
+	t        *testing.T
+	scenario *scenario
+	dir      string
+	settings []string
+	saves    int
+	stop     func() // returns when the sidecar has ended
+}
+
+// startSidecar returns a sidecar that is ready, with the first version of the script.
+func startSidecar(t *testing.T, scenario *scenario, b *backends, hook logrus.Hook) *sidecar {
+	s := &sidecar{t: t, scenario: scenario, dir: t.TempDir(), settings: slices.Clone(scenario.settings)}
+	s.writeFiles(b)
+	s.run(hook)
+	poll.Until(t, "the sidecar is ready", func() bool { return s.Ready() == nil })
+	if scenario.shadow != nil {
+		poll.Until(t, "the shadow script runs", func() bool {
+			shadow := s.Status().Script.Shadow
+			return shadow != nil && shadow.Version != ""
+		})
+	}
+	for _, r := range scenario.requests {
+		if r.override != "" {
+			s.addOverride(r)
+		}
+	}
+	return s
+}
+
+func (s *sidecar) writeFiles(b *backends) {
+	s.write("outrider.yaml", s.scenario.configuration(b))
+	s.write("keys.json", issuerKeys)
+	s.write("taped.har", emptyCassette)
+	s.write("cert.pem", string(certificate.CertPEM))
+	s.write("key.pem", string(certificate.KeyPEM))
+	s.writeVersion(s.scenario.versions[0])
+	if v := s.scenario.shadow; v != nil {
+		s.settings = append(s.settings, "script.shadow.file: "+s.write("shadow.js", s.scenario.script(*v)))
+	}
+}
+
+// write replaces a file atomically and returns its path.
+func (s *sidecar) write(name, text string) string {
+	path := filepath.Join(s.dir, name)
+	must(s.t, os.WriteFile(path+".new", []byte(text), 0o600))
+	must(s.t, os.Rename(path+".new", path))
+	return path
+}
+
+// writeVersion uses another file for another timeout, so that the file watcher cannot activate the
+// code before its timeout applies.
+func (s *sidecar) writeVersion(v version) {
+	s.saves++
+	code := fmt.Sprintf("%sconst save = %d;\n", s.scenario.script(v), s.saves)
+	file := s.write(fmt.Sprintf("route-%v.js", v.scriptTimeout()), code)
+	s.settings = append(s.settings, "script.file: "+file, "script.timeout: "+v.scriptTimeout().String())
+}
+
+func (s *sidecar) run(hook logrus.Hook) {
+	c, err := s.load()
+	must(s.t, err)
+	log := logrus.New()
+	log.SetOutput(s.t.Output())
+	log.AddHook(hook)
+	opened := make(chan struct{})
+	s.App, err = app.New(c, app.Options{Log: log, Load: s.load, OnOpen: func() error { close(opened); return nil }})
+	must(s.t, err)
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan error, 1)
+	go func() { ended <- s.Run(ctx) }()
+	select {
+	case <-opened:
+	case err := <-ended:
+		s.t.Fatalf("the sidecar does not start: %v", err)
+	}
+	s.stop = sync.OnceFunc(func() {
+		cancel()
+		if err := <-ended; err != nil {
+			s.t.Errorf("the sidecar has failed: %v", err)
+		}
+	})
+	s.t.Cleanup(s.stop)
+}
+
+func (s *sidecar) load() (*config.Config, error) {
+	return config.Load(config.Source{File: filepath.Join(s.dir, "outrider.yaml"), Hostname: "combined", Env: environment(s.settings)})
+}
+
+// addOverride selects the request by its cluster as well, so that the script still decides first, and
+// by its query and body.
+func (s *sidecar) addOverride(r *request) {
+	var o admin.Override
+	must(s.t, json.Unmarshal(fmt.Appendf(nil, `{ "match": { "cluster": %q, "path": %q }, %s }`, r.cluster, r.path(), r.override), &o))
+	name := admin.Values{"name": r.name}
+	o.Match.Query = name
+	switch {
+	case r.exceedsBodyLimit() || !r.format.holdsName(r.name, len(r.upload.body)):
+	case r.format == jsonFormat:
+		o.Match.JSON = name
+	case r.format == formFormat:
+		o.Match.Form = name
+	}
+	_, err := s.AddOverride(s.t.Context(), &o)
+	must(s.t, err)
+}
+
+// checkEvidence compares what assertions see of an idle sidecar with what the clients have sent.
+func (s *sidecar) checkEvidence() {
+	e, err := s.Evidence(0)
+	must(s.t, err)
+	for _, seen := range e.InProgress {
+		s.t.Errorf("assertions take %s for a request in progress", seen.Path)
+	}
+	for _, seen := range e.Finished {
+		i := slices.IndexFunc(s.scenario.requests, func(r *request) bool { return r.path() == seen.Path })
+		if i < 0 || seen.Clusters == nil || seen.Content == nil {
+			continue
+		}
+		kept := received{body: seen.Content.Body, err: seen.Content.Cut}
+		if err := kept.compare(s.scenario.requests[i].upload.body); err != nil {
+			s.t.Errorf("assertions see another body of %s: %v", seen.Path, err)
+		}
+	}
+}
+
+// save activates another version of the script.
+func (s *sidecar) save(v version) {
+	s.writeVersion(v)
+	// Under load the sidecar may find the bug with the recorded requests, and refuse the version.
+	if err := s.Reload(s.t.Context()); !v.underLoad {
+		must(s.t, err)
+	}
+}
+
+// rewind may be called from any goroutine.
+func (s *sidecar) rewind() {
+	if _, err := s.Rewind(); err != nil {
+		s.t.Errorf("rewind: %v", err)
+	}
+}
+
+func (s *sidecar) address(p protocol) string {
+	if p.tls {
+		return s.Addresses()[1]
+	}
+	return s.Addresses()[0]
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

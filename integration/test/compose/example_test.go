@@ -1,0 +1,133 @@
+//go:build integration
+
+package compose_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// example is a running copy of the project in integration/examples.
+type example struct {
+	t       *testing.T
+	project string
+	folder  string
+	env     []string
+}
+
+// openExample starts the project without its recorded responses.
+func openExample(t *testing.T) *example {
+	t.Helper()
+	e := &example{t: t, project: fmt.Sprintf("%s%d-%d", marked, os.Getpid(), bench.projects.Add(1)), folder: filepath.Join(t.TempDir(), "examples")}
+	if err := os.CopyFS(e.folder, os.DirFS(filepath.Join(bench.top, "integration/examples"))); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Remove(e.cassette()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		t.Fatal(err)
+	}
+	e.env = []string{
+		fmt.Sprintf("SHOP_IMAGE=%s%d:shop", marked, os.Getpid()), fmt.Sprintf("PAYMENTS_IMAGE=%s%d:payments", marked, os.Getpid()),
+		fmt.Sprintf("SIDECAR_USER=%d:%d", os.Getuid(), os.Getgid()), "SHOP_PORT=0", "ADMIN_PORT=0", "CI=",
+	}
+	t.Cleanup(func() {
+		if t.Failed() {
+			text, _ := e.try(nil, "logs", "--tail", "30")
+			t.Log(text)
+		}
+		e.compose(nil, "down", "--volumes", "--timeout", "1")
+	})
+	e.compose(nil, "build", "shop", "payments")
+	e.compose(nil, "up", "--detach", "--no-build")
+	return e
+}
+
+func (e *example) cassette() string {
+	return filepath.Join(e.folder, "outrider/cassettes/payments.har")
+}
+
+func (e *example) try(env []string, arguments ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), composeTimeout)
+	defer cancel()
+	command := bench.command(ctx, append(e.env, env...), append([]string{"-p", e.project, "-f", filepath.Join(e.folder, "compose.yaml")}, arguments...)...)
+	text, err := command.CombinedOutput()
+	return string(text), err
+}
+
+func (e *example) compose(env []string, arguments ...string) {
+	e.t.Helper()
+	if text, err := e.try(env, arguments...); err != nil {
+		e.t.Fatalf("%s: %v\n%s", strings.Join(arguments, " "), err, text)
+	}
+}
+
+// container returns the id of a service's container.
+func (e *example) container(service string) string {
+	e.t.Helper()
+	id, err := try("docker", "ps", "--all", "--quiet", "--filter", "label=com.docker.compose.project="+e.project, "--filter", "label=com.docker.compose.service="+service)
+	if err != nil || strings.TrimSpace(id) == "" {
+		e.t.Fatalf("%s has no container: %v", service, err)
+	}
+	return strings.TrimSpace(id)
+}
+
+func (e *example) published(port string) string {
+	e.t.Helper()
+	at, err := try("docker", "port", e.container("sidecar"), port+"/tcp")
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	return "http://" + strings.TrimSpace(strings.SplitN(at, "\n", 2)[0])
+}
+
+// test runs the project's tests in each language.
+func (e *example) test(when string) {
+	e.t.Helper()
+	shop, sidecar := e.published("8080"), e.published("6189")
+	eventually(e.t, "the shop answers", func() bool { return ask(shop+"/").status == 404 })
+	for _, words := range [][]string{
+		{"go", "test", "-count=1", "-v", "./go"},
+		{"node", "--test", "node/shop.test.mjs"},
+		{"python3", "-m", "unittest", "discover", "python"},
+	} {
+		command := exec.Command(words[0], words[1:]...)
+		command.Dir = e.folder
+		command.Env = append(os.Environ(), "SHOP_URL="+shop, "OUTRIDER_URL="+sidecar)
+		if text, err := command.CombinedOutput(); err != nil {
+			e.t.Errorf("%s, %s: %v\n%s", when, strings.Join(words, " "), err, text)
+		}
+	}
+}
+
+// The project of integration/examples, as a team would use it.
+func TestAProjectPassesItsTestsWithoutItsThirdParty(t *testing.T) {
+	e := openExample(t)
+	e.test("with the payments service")
+	if text, err := try("docker", "exec", e.container("sidecar"), "/outrider", "rewind"); err != nil {
+		t.Fatalf("rewind: %v\n%s", err, text)
+	}
+	recorded, err := os.ReadFile(e.cassette())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if strings.Contains(string(recorded), "example0key1of2the3shop") || !strings.Contains(string(recorded), "card_declined") {
+		t.Errorf("the cassette contains the key, or no declined card:\n%s", recorded)
+	}
+
+	if _, err := try("docker", "rm", "--force", e.container("payments")); err != nil {
+		t.Fatal(err)
+	}
+	e.test("without it")
+
+	e.compose([]string{"CI=true"}, "up", "--detach", "--no-build", "--no-deps", "--force-recreate", "sidecar", "shop")
+	e.test("in CI")
+	if text, err := try("docker", "exec", e.container("sidecar"), "/outrider", "status"); err != nil || !strings.Contains(text, "payments.har (play)") {
+		t.Errorf("the variable CI does not reach the sidecar: %v\n%s", err, text)
+	}
+}

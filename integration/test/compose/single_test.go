@@ -1,0 +1,98 @@
+//go:build integration
+
+package compose_test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"outrider/integration/tools/poll"
+)
+
+// single is an image like that of a user: the program of the sidecar beside an app.
+const single = `FROM %s
+COPY --from=%s /outrider /outrider
+ENTRYPOINT ["/outrider", "run", "--", "/app"]
+`
+
+// runSingle starts a container of such an image, and removes it at the end of the test.
+func runSingle(t *testing.T, arguments ...string) (id string) {
+	t.Helper()
+	folder := t.TempDir()
+	if err := os.WriteFile(filepath.Join(folder, "Dockerfile"), fmt.Appendf(nil, single, bench.app, bench.outrider), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	built, err := try("docker", "build", "--quiet", folder)
+	if err != nil {
+		t.Fatal(err)
+	}
+	image := strings.TrimSpace(built[strings.LastIndex(strings.TrimSpace(built), "\n")+1:])
+	t.Cleanup(func() { _, _ = try("docker", "rmi", "--force", image) })
+	options := []string{"run", "--detach", "--publish", "127.0.0.1:0:6188", "--env", "OUTRIDER_APP=:8080", "--env", "TMPDIR=/dev/shm"}
+	for i, word := range arguments {
+		if word == "--" {
+			options, arguments = append(options, arguments[:i]...), arguments[i+1:]
+			break
+		}
+	}
+	text, err := try("docker", append(append(options, image), arguments...)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	id = strings.TrimSpace(text)
+	t.Cleanup(func() { _, _ = try("docker", "rm", "--force", id) })
+	return id
+}
+
+func TestAppAndSidecarShareOneContainer(t *testing.T) {
+	id := runSingle(t, "--env", "OUTRIDER_APP__IDLE=1s", "--", "-name", "single")
+	published, err := try("docker", "port", id, "6188/tcp")
+	if err != nil {
+		t.Fatal(err)
+	}
+	url := "http://" + strings.TrimSpace(strings.SplitN(published, "\n", 2)[0]) + "/"
+	status := func() string {
+		text, _ := try("docker", "exec", id, "/outrider", "status")
+		return text
+	}
+	poll.Until(t, "the sidecar runs, and the app sleeps", func() bool { return strings.Contains(status(), "app asleep") })
+	for range 2 {
+		if a := ask(url); !a.fine() || a.app != "single" {
+			t.Fatalf("the app does not wake up: %+v", a)
+		}
+		poll.Until(t, "the app sleeps again", func() bool { return strings.Contains(status(), "app asleep") })
+	}
+	if text, err := try("docker", "stop", id); err != nil {
+		t.Errorf("%v %s", err, text)
+	}
+	if code := inspectInt(t, id, "{{.State.ExitCode}}"); code != 0 {
+		t.Errorf("after docker stop the exit code is %d", code)
+	}
+}
+
+func TestBesideItsAppTheSidecarPlansWithAShareOfTheMemory(t *testing.T) {
+	id := runSingle(t, "--memory", "256m", "--")
+	poll.Until(t, "a goal of 85 % of 32 MiB in the log", func() bool {
+		log, _ := exec.Command("docker", "logs", id).CombinedOutput()
+		return strings.Contains(string(log), `"goal":28521240`)
+	})
+}
+
+// A test runner or a job ends its container, with its own exit code.
+func TestTheContainerEndsWithTheExitCodeOfTheApp(t *testing.T) {
+	id := runSingle(t, "--", "-no-such-flag")
+	code, err := try("docker", "wait", id)
+	if err != nil || strings.TrimSpace(code) != "2" {
+		t.Errorf("exit code %s %v", code, err)
+	}
+}
+
+func TestTheComposeFileHasAnAppInOneContainer(t *testing.T) {
+	s := newShop(t)
+	s.compose("--profile", "single", "up", "--detach", "--no-build", "single")
+	poll.Until(t, "the app answers", func() bool { a := ask(s.url("single", requests, "/")); return a.fine() && a.app == "single" })
+}

@@ -1,0 +1,191 @@
+package dashboard_test
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/browser"
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/log"
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/runtime"
+	"github.com/chromedp/cdproto/storage"
+	"github.com/chromedp/chromedp"
+
+	"outrider/integration/tools/poll"
+)
+
+// patience limits how long a test waits for an expected event; the machine may be busy.
+const patience = 30 * time.Second
+
+// page is a page in a separate browser that is not signed in.
+type page struct {
+	t   *testing.T
+	ctx context.Context
+
+	mu    sync.Mutex // guards the fields below
+	wrong []string   // errors that the browser reported
+	asked []string   // requested addresses
+}
+
+// open starts a browser and opens an address.
+func open(t *testing.T, address string) *page {
+	t.Helper()
+	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(chromium(t)), chromedp.Flag("disable-gpu", true),
+		chromedp.Flag("enable-blink-features", "ComputedAccessibilityInfo")) // for computedName
+	if os.Geteuid() == 0 {
+		options = append(options, chromedp.NoSandbox) // root cannot use the sandbox
+	}
+	ctx, stop := chromedp.NewExecAllocator(context.Background(), options...)
+	t.Cleanup(stop)
+	ctx, cancel := chromedp.NewContext(ctx, chromedp.WithErrorf(func(string, ...any) {})) // chromedp reports events that it does not know
+	t.Cleanup(cancel)
+	ctx, late := context.WithTimeout(ctx, 3*time.Minute)
+	t.Cleanup(late)
+	p := &page{t: t, ctx: ctx}
+	chromedp.ListenTarget(ctx, p.hear)
+	p.do(emulation.SetFocusEmulationEnabled(true), chromedp.Navigate(address)) // as if the window were in the foreground
+	return p
+}
+
+// hear records the errors and requests of the browser.
+func (p *page) hear(event any) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch e := event.(type) {
+	case *runtime.EventConsoleAPICalled:
+		if e.Type == runtime.APITypeError || e.Type == runtime.APITypeWarning {
+			p.wrong = append(p.wrong, fmt.Sprintf("console: %s %s", e.Type, e.Args[0].Value))
+		}
+	case *runtime.EventExceptionThrown:
+		p.wrong = append(p.wrong, "exception: "+e.ExceptionDetails.Text+" "+e.ExceptionDetails.Exception.Description)
+	case *log.EventEntryAdded:
+		if e.Entry.Level == log.LevelError || e.Entry.Level == log.LevelWarning {
+			p.wrong = append(p.wrong, "log: "+e.Entry.Text+" "+e.Entry.URL)
+		}
+	case *network.EventRequestWillBeSent:
+		p.asked = append(p.asked, e.Request.URL)
+	}
+}
+
+// wantQuiet checks that the browser reported no errors and connected only to the sidecar.
+func (p *page) wantQuiet(address string) {
+	p.t.Helper()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, wrong := range p.wrong {
+		p.t.Errorf("the browser says %s", wrong)
+	}
+	for _, asked := range p.asked {
+		if u, err := url.Parse(asked); err != nil || u.Host != address {
+			p.t.Errorf("the page asked for %s", asked)
+		}
+	}
+}
+
+func (p *page) do(actions ...chromedp.Action) {
+	p.t.Helper()
+	if err := chromedp.Run(p.ctx, actions...); err != nil {
+		p.t.Fatalf("%v\nthe browser says %q", err, p.wrong)
+	}
+}
+
+// eval returns the value of a JavaScript expression.
+func eval[T any](p *page, expression string, options ...chromedp.EvaluateOption) (value T) {
+	p.t.Helper()
+	p.do(chromedp.Evaluate(expression, &value, options...))
+	return value
+}
+
+// awaitPromise makes eval wait for the result of a promise.
+func awaitPromise(p *runtime.EvaluateParams) *runtime.EvaluateParams { return p.WithAwaitPromise(true) }
+
+// await waits until a JavaScript expression is true.
+func (p *page) await(expression string) {
+	p.t.Helper()
+	if !poll.Within(patience, func() bool { return eval[bool](p, `!!(`+expression+`)`) }) {
+		p.t.Fatalf("it does not come to %s; the page says\n%s\nthe browser %q", expression, eval[string](p, `document.body.innerText`), p.wrong)
+	}
+}
+
+// awaitText waits until an element that matches the selector contains the text.
+func (p *page) awaitText(selector, text string) {
+	p.t.Helper()
+	p.await(fmt.Sprintf(`[...document.querySelectorAll(%q)].some((one) => one.textContent.includes(%q))`, selector, text))
+}
+
+func (p *page) view(name string) {
+	p.t.Helper()
+	p.do(chromedp.Evaluate(fmt.Sprintf(`location.hash = %q`, name), nil))
+	p.await(fmt.Sprintf(`document.querySelector('nav a[aria-current]')?.hash === '#%s'`, name))
+}
+
+// size sets the width of the window, and light or dark mode.
+func (p *page) size(width int64, scheme string) {
+	p.t.Helper()
+	height := map[bool]int64{true: 780, false: 900}[width < 600]
+	p.do(chromedp.EmulateViewport(width, height),
+		emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}))
+}
+
+// shoot saves a screenshot.
+func (p *page) shoot(name string) {
+	p.t.Helper()
+	var picture []byte
+	p.do(chromedp.CaptureScreenshot(&picture))
+	if err := os.MkdirAll("screenshots", 0o755); err != nil {
+		p.t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join("screenshots", name+".png"), picture, 0o644); err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+// wantFits checks that the page needs no horizontal scrolling.
+func (p *page) wantFits(what string) {
+	p.t.Helper()
+	if over := eval[int](p, `document.documentElement.scrollWidth - document.documentElement.clientWidth`); over > 0 {
+		p.t.Errorf("%s is %d pixels wider than the window", what, over)
+	}
+}
+
+// cookies returns all cookies of the browser.
+func (p *page) cookies() (all []*network.Cookie) {
+	p.t.Helper()
+	p.do(chromedp.ActionFunc(func(ctx context.Context) (err error) {
+		all, err = storage.GetCookies().Do(ctx)
+		return err
+	}))
+	return all
+}
+
+// mayCopy allows the page to use the clipboard.
+func (p *page) mayCopy(address string) {
+	p.t.Helper()
+	p.do(browser.GrantPermissions([]browser.PermissionType{browser.PermissionTypeClipboardReadWrite, browser.PermissionTypeClipboardSanitizedWrite}).WithOrigin("http://" + address))
+}
+
+// replace sets the text of the script editor, as typing does.
+func (p *page) replace(text string) {
+	p.t.Helper()
+	p.do(chromedp.Evaluate(fmt.Sprintf(`{
+		const area = document.querySelector('.editor textarea');
+		area.value = %q;
+		area.dispatchEvent(new Event('input', { bubbles: true }));
+	}`, text), nil))
+}
+
+func (p *page) click(button string) {
+	p.t.Helper()
+	p.await(fmt.Sprintf(`[...document.querySelectorAll('main button')].some((one) => one.textContent === %q && !one.disabled && !one.hidden)`, button))
+	p.do(chromedp.Click(fmt.Sprintf(`//main//button[.=%q]`, button)))
+}
+
+func lines(text ...string) string { return strings.Join(text, "\n") + "\n" }

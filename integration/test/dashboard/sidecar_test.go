@@ -1,0 +1,240 @@
+package dashboard_test
+
+import (
+	"bytes"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
+)
+
+var binary string // path of the real program
+
+func TestMain(m *testing.M) { os.Exit(run(m)) }
+
+func run(m *testing.M) int {
+	if os.Getenv(isApp) != "" {
+		return serveApp()
+	}
+	return program.Main(m, &binary)
+}
+
+// isApp makes this program the app of a sidecar.
+const isApp = "DASHBOARD_TEST_APP"
+
+func serveApp() int {
+	fmt.Fprintln(os.Stderr, http.ListenAndServe("127.0.0.1:"+os.Getenv("PORT"), http.NotFoundHandler()))
+	return 1
+}
+
+func chromium(t *testing.T) string {
+	t.Helper()
+	path, err := exec.LookPath("chromium")
+	if err != nil {
+		t.Fatalf("%v: make setup installs it", err)
+	}
+	return path
+}
+
+// backend is an app that can be stopped and restarted.
+type backend struct {
+	t       *testing.T
+	address string
+	server  *http.Server
+	broken  atomic.Bool // every response has status 500
+}
+
+func newBackend(t *testing.T) *backend {
+	t.Helper()
+	b := &backend{t: t, address: program.FreeAddress(t)}
+	b.begin()
+	t.Cleanup(b.end)
+	return b
+}
+
+func (b *backend) begin() {
+	b.t.Helper()
+	ln, err := net.Listen("tcp", b.address)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	b.address = ln.Addr().String()
+	b.server = &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case strings.HasSuffix(r.URL.Path, "/bad"), b.broken.Load():
+			w.WriteHeader(http.StatusInternalServerError)
+		case strings.HasSuffix(r.URL.Path, "/hang"):
+			<-r.Context().Done()
+		}
+	})}
+	go b.server.Serve(ln)
+}
+
+func (b *backend) end() { b.server.Close() }
+
+func newBackends(t *testing.T, n int) (all []*backend, list string) {
+	t.Helper()
+	var addresses []string
+	for range n {
+		b := newBackend(t)
+		all, addresses = append(all, b), append(addresses, fmt.Sprintf("%q", b.address))
+	}
+	return all, "[" + strings.Join(addresses, ", ") + "]"
+}
+
+// quick shortens health checks.
+const quick = "check: { type: tcp, interval: 500ms, timeout: 500ms }"
+
+// sidecar is a running instance of the real program.
+type sidecar struct {
+	t              *testing.T
+	folder, script string
+	address, admin string
+	listen         string // address of the admin listener
+	gossip         string
+	appFails       bool // so the exit code is not 0
+	told           program.Log
+}
+
+// start runs a sidecar. In the configuration, ADMIN and GOSSIP are replaced by addresses.
+func start(t *testing.T, name, configuration, script string, prepare ...func(*sidecar)) *sidecar {
+	t.Helper()
+	if script != "" && !strings.Contains(configuration, "\nscript:") {
+		configuration += "script: { file: route.js }\n"
+	}
+	if !strings.Contains(configuration, "\nadmin:") {
+		configuration += "\nadmin: { listen: ADMIN }\n"
+	}
+	s := &sidecar{t: t, folder: t.TempDir(), address: program.FreeAddress(t), admin: program.FreeAddress(t), gossip: program.FreeAddress(t)}
+	s.script, s.listen = filepath.Join(s.folder, "route.js"), s.admin
+	for _, do := range prepare {
+		do(s)
+	}
+	s.write(script)
+	addresses := strings.NewReplacer("ADMIN", fmt.Sprintf("%q", s.listen), "GOSSIP", fmt.Sprintf("%q", s.gossip))
+	s.put("outrider.yaml", fmt.Sprintf("name: %s\nlisten: %q\nstatus: { listen: '' }\nshutdown: { grace: 1s }\n", name, s.address)+addresses.Replace(configuration))
+	s.run()
+	return s
+}
+
+// run starts the program and waits until it serves.
+func (s *sidecar) run() {
+	s.t.Helper()
+	command := s.command("run")
+	command.Stdout, command.Stderr = &s.told, &s.told
+	if err := command.Start(); err != nil {
+		s.t.Fatal(err)
+	}
+	ended := make(chan error, 1)
+	go func() { ended <- command.Wait() }()
+	s.t.Cleanup(func() {
+		_ = command.Process.Signal(syscall.SIGTERM)
+		if err := <-ended; (err != nil) != s.appFails {
+			s.t.Errorf("the sidecar: %v", err)
+		}
+		if s.t.Failed() {
+			s.t.Logf("the sidecar said\n%s", s.told.String())
+		}
+	})
+	poll.Until(s.t, "the sidecar serves or ends", func() bool { return len(ended) > 0 || strings.Contains(s.told.String(), "serving admin") })
+	if len(ended) > 0 {
+		s.t.Fatal("the sidecar has ended")
+	}
+}
+
+// command returns a command of the program that runs in the folder of the sidecar.
+func (s *sidecar) command(args ...string) *exec.Cmd {
+	command := exec.Command(binary, args...)
+	command.Dir = s.folder
+	command.Env = append(os.Environ(), "XDG_RUNTIME_DIR="+s.folder)
+	return command
+}
+
+func (s *sidecar) write(script string) { s.put("route.js", script) }
+
+func (s *sidecar) put(name, text string) {
+	s.t.Helper()
+	if err := os.WriteFile(filepath.Join(s.folder, name), []byte(text), 0o600); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// offLoopback binds the admin listener to an address that other hosts could reach.
+func offLoopback(s *sidecar) {
+	s.listen = s.admin[strings.LastIndex(s.admin, ":"):]
+	s.put("token", "a-token\n")
+}
+
+// link returns a link to the dashboard.
+func (s *sidecar) link() string {
+	s.t.Helper()
+	told, err := s.command("dashboard").CombinedOutput()
+	if err != nil {
+		s.t.Fatalf("outrider dashboard: %v\n%s", err, told)
+	}
+	return strings.TrimSpace(string(told))
+}
+
+// token returns the token of the sidecar, which only its user can read.
+func (s *sidecar) token() string {
+	s.t.Helper()
+	found, err := filepath.Glob(filepath.Join(s.folder, "outrider", "admin-*.token"))
+	if err != nil || len(found) != 1 {
+		s.t.Fatalf("tokens %q: %v", found, err)
+	}
+	text, err := os.ReadFile(found[0])
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return strings.TrimSpace(string(text))
+}
+
+// ask sends a request with the path exactly as given, and waits for the response.
+func (s *sidecar) ask(path string, fields ...string) {
+	s.t.Helper()
+	conn, err := net.Dial("tcp", s.address)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(patience))
+	fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: shop\r\nConnection: close\r\n%s\r\n", path, strings.Join(append(fields, ""), "\r\n"))
+	var answer bytes.Buffer
+	if _, err := answer.ReadFrom(conn); err != nil || !strings.HasPrefix(answer.String(), "HTTP/1.1 ") {
+		s.t.Fatalf("%s is answered %q: %v", path, answer.String(), err)
+	}
+}
+
+// askOn sends requests until the test ends.
+func (s *sidecar) askOn(paths ...string) {
+	done := make(chan struct{})
+	var sending sync.WaitGroup
+	sending.Go(func() {
+		for i := 0; ; i++ {
+			select {
+			case <-done:
+				return
+			case <-time.After(20 * time.Millisecond):
+				response, err := http.Get("http://" + s.address + paths[i%len(paths)])
+				if err == nil {
+					response.Body.Close()
+				}
+			}
+		}
+	})
+	s.t.Cleanup(func() {
+		close(done)
+		sending.Wait()
+	})
+}

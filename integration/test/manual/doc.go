@@ -1,0 +1,14 @@
+// Package manual tests the documentation against the repository and the built program.
+//
+// Every link, anchor and named source path in a Markdown file must exist, and every `outrider`
+// command line must parse.
+//
+// A block of YAML, JavaScript or JSON names its file: in a comment on its first line, or for JSON
+// after the language. The files of a page accumulate in one folder, and `outrider validate` must
+// accept that folder at the end of each section that adds one. A new route.js removes the tests of
+// the previous one.
+//
+// scripts/README.md, which `outrider init` writes, is generated from the manual:
+//
+//	go test ./integration/test/manual -run ScriptAuthors -update
+package manual

@@ -1,0 +1,99 @@
+package manual_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"outrider/integration/tools/testcert"
+)
+
+var fileComment = regexp.MustCompile(`^(?:#|//) ([\w.]+\.\w+)\n`)
+
+// file returns the name of the file that a block shows; "" if it names none.
+func (b block) file() string {
+	if name := fileComment.FindStringSubmatch(b.text); name != nil {
+		return name[1]
+	}
+	_, name, _ := strings.Cut(b.info, " ")
+	return name
+}
+
+func TestExamplesAreValidAndPassTheirTests(t *testing.T) {
+	for _, p := range pages(t) {
+		t.Run(p.path, func(t *testing.T) {
+			t.Parallel()
+			folder := folderWithKeys(t)
+			for _, s := range p.sections {
+				if writeExamples(t, folder, s) {
+					t.Logf("section %q", s.heading)
+					run(t, folder, nil, binary, "validate")
+				}
+			}
+		})
+	}
+}
+
+// writeExamples writes the files of a section, and reports whether Outrider reads one of them.
+func writeExamples(t *testing.T, folder string, s section) (changed bool) {
+	t.Helper()
+	for _, b := range s.blocks {
+		if !slices.Contains([]string{"yaml", "js", "ts", "json"}, b.language()) {
+			continue
+		}
+		name := b.file()
+		if name == "" {
+			t.Fatalf("section %q: this example does not name its file:\n%s", s.heading, b.text)
+		}
+		if name == "route.js" {
+			removeTests(t, folder)
+		}
+		write(t, filepath.Join(folder, name), []byte(b.text))
+		changed = changed || name == "outrider.yaml" || strings.HasPrefix(name, "route.")
+	}
+	return changed
+}
+
+func removeTests(t *testing.T, folder string) {
+	t.Helper()
+	for _, name := range []string{"route.test.yaml", "route.test.js"} {
+		if err := os.RemoveAll(filepath.Join(folder, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// folderWithKeys returns a folder with the secrets that examples refer to.
+func folderWithKeys(t *testing.T) string {
+	t.Helper()
+	folder, certificate := t.TempDir(), testcert.New(testcert.Options{})
+	write(t, filepath.Join(folder, "tls.crt"), certificate.CertPEM)
+	write(t, filepath.Join(folder, "tls.key"), certificate.KeyPEM)
+	write(t, filepath.Join(folder, "ca.crt"), certificate.CertPEM)
+	write(t, filepath.Join(folder, "gossip.key"), []byte(strings.Repeat("k", 43)+"=\n"))
+	return folder
+}
+
+func write(t *testing.T, path string, content []byte) {
+	t.Helper()
+	if err := os.WriteFile(path, content, 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// run runs a command that must succeed, with additional variables, and returns its output.
+func run(t *testing.T, folder string, variables []string, name string, arguments ...string) string {
+	t.Helper()
+	command := exec.CommandContext(t.Context(), name, arguments...)
+	command.Dir = folder
+	command.Env = append(os.Environ(), variables...)
+	output, err := command.CombinedOutput()
+	if err != nil {
+		t.Errorf("%s %s: %v\n%s", filepath.Base(name), strings.Join(arguments, " "), err, output)
+	}
+	return string(output)
+}

@@ -1,0 +1,100 @@
+package manual_test
+
+import (
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var linkTarget = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+
+// link leads to a file of the repository.
+type link struct{ path, anchor string }
+
+// links returns the links of a page, except those to the web.
+func (p page) links() (all []link) {
+	for _, target := range p.find(linkTarget) {
+		if !strings.Contains(target, "://") {
+			all = append(all, resolve(p.path, target))
+		}
+	}
+	return all
+}
+
+func resolve(from, target string) link {
+	file, anchor, _ := strings.Cut(target, "#")
+	if file == "" {
+		return link{from, anchor}
+	}
+	return link{path.Join(path.Dir(from), file), anchor}
+}
+
+// anchorOf returns the anchor that GitHub gives a heading.
+func anchorOf(heading string) string {
+	return strings.ReplaceAll(regexp.MustCompile(`[^\w -]`).ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(filepath.Join(root, path))
+	return err == nil
+}
+
+func TestLinksLeadToFilesAndHeadings(t *testing.T) {
+	all := pages(t)
+	anchors := make(map[link]bool)
+	for _, p := range all {
+		for _, s := range p.sections {
+			anchors[link{p.path, anchorOf(s.heading)}] = true
+		}
+	}
+	for _, p := range all {
+		for _, to := range p.links() {
+			if !exists(to.path) {
+				t.Errorf("%s links to %s, which does not exist", p.path, to.path)
+			} else if to.anchor != "" && !anchors[to] {
+				t.Errorf("%s links to %s, which has no heading #%s", p.path, to.path, to.anchor)
+			}
+		}
+	}
+}
+
+func TestNamedSourcePathsExist(t *testing.T) {
+	sourcePath := regexp.MustCompile("`((?:docs|sidecar|scripting|gossip|integration)/[\\w./-]+|\\w+/[\\w/]+\\.go)`")
+	for _, p := range pages(t) {
+		for _, named := range p.find(sourcePath) {
+			if !exists(named) && !exists("sidecar/"+named) && !exists(path.Join(path.Dir(p.path), named)) {
+				t.Errorf("%s names %s, which does not exist", p.path, named)
+			}
+		}
+	}
+}
+
+func TestTheIndexLinksToEveryPageOfTheManual(t *testing.T) {
+	const index = "docs/README.md"
+	listed := page{index, parse(read(t, index))}.links()
+	for _, p := range pages(t) {
+		if strings.HasPrefix(p.path, "docs/") && p.path != index && !slices.Contains(listed, link{path: p.path}) {
+			t.Errorf("%s does not link to %s", index, p.path)
+		}
+	}
+}
+
+func TestLinksOfTheManualWorkWhereItIsInstalled(t *testing.T) {
+	t.Parallel()
+	prefix := t.TempDir()
+	run(t, root, []string{"PREFIX=" + prefix, "DESTDIR="}, "sh", "integration/release/install.sh", binary)
+	for _, p := range pages(t) {
+		if !strings.HasPrefix(p.path, "docs/") {
+			continue
+		}
+		for _, to := range append(p.links(), link{path: p.path}) {
+			if _, err := os.Stat(filepath.Join(prefix, "share/doc/outrider", to.path)); err != nil {
+				t.Errorf("%s needs %s, which is not installed; name it by its path instead of a link", p.path, to.path)
+			}
+		}
+	}
+}

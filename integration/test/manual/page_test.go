@@ -1,0 +1,110 @@
+package manual_test
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"outrider/integration/tools/program"
+)
+
+// root is the top folder of the repository.
+const root = "../../.."
+
+var binary string
+
+func TestMain(m *testing.M) { os.Exit(program.Main(m, &binary)) }
+
+// page is a Markdown file.
+type page struct {
+	path     string // from the root, with slashes
+	sections []section
+}
+
+// section is the text from one heading to the next.
+type section struct {
+	heading string
+	prose   string // without the blocks
+	blocks  []block
+}
+
+// block is a fenced block of code.
+type block struct {
+	info string // the text after the opening fence
+	text string
+}
+
+func (b block) language() string {
+	language, _, _ := strings.Cut(b.info, " ")
+	return language
+}
+
+var (
+	headingLine = regexp.MustCompile(`^#+ (.*)`)
+	codeSpan    = regexp.MustCompile("`([^`]+)`")
+)
+
+// pages returns all Markdown files of the repository.
+func pages(t *testing.T) (all []page) {
+	t.Helper()
+	err := fs.WalkDir(os.DirFS(root), ".", func(path string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && (path == "dist" || entry.Name() == "node_modules" || path != "." && entry.Name()[0] == '.'):
+			return fs.SkipDir
+		case strings.HasSuffix(path, ".md"):
+			all = append(all, page{path, parse(read(t, path))})
+		}
+		return nil
+	})
+	if err != nil || len(all) == 0 {
+		t.Fatalf("found %d pages: %v", len(all), err)
+	}
+	return all
+}
+
+func parse(text string) []section {
+	sections := []section{{}}
+	fenced := false
+	for line := range strings.Lines(text) {
+		last := &sections[len(sections)-1]
+		info, fence := strings.CutPrefix(line, "```")
+		switch {
+		case fence:
+			if fenced = !fenced; fenced {
+				last.blocks = append(last.blocks, block{info: strings.TrimSpace(info)})
+			}
+		case fenced:
+			last.blocks[len(last.blocks)-1].text += line
+		case headingLine.MatchString(line):
+			sections = append(sections, section{heading: headingLine.FindStringSubmatch(line)[1]})
+		default:
+			last.prose += line
+		}
+	}
+	return sections
+}
+
+// find returns the first group of all matches in the page, outside of blocks.
+func (p page) find(pattern *regexp.Regexp) (all []string) {
+	for _, s := range p.sections {
+		for _, match := range pattern.FindAllStringSubmatch(s.prose, -1) {
+			all = append(all, match[1])
+		}
+	}
+	return all
+}
+
+// read returns a file of the repository.
+func read(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(root, path))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}

@@ -1,0 +1,165 @@
+//go:build integration
+
+package prometheus_test
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
+	"outrider/integration/tools/testcert"
+)
+
+// rules is the file with the alert rules that users copy.
+const rules = "../../deploy/prometheus/alerts.yaml"
+
+// promtool runs Prometheus' promtool.
+func promtool(t *testing.T, in io.Reader, args ...string) (told string, err error) {
+	t.Helper()
+	command := exec.CommandContext(t.Context(), "promtool", args...)
+	command.Stdin = in
+	text, err := command.CombinedOutput()
+	return string(text), err
+}
+
+func read(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func TestEachAlertFiresWhenItShouldAndNotBefore(t *testing.T) {
+	for _, args := range [][]string{{"check", "rules", rules}, {"test", "rules", "alerts_test.yaml"}} {
+		if told, err := promtool(t, nil, args...); err != nil {
+			t.Errorf("promtool %s: %v\n%s", strings.Join(args, " "), err, told)
+		}
+	}
+	tests, guide := read(t, "alerts_test.yaml"), read(t, "../../../docs/guides/monitoring.md")
+	for _, alert := range regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(read(t, rules), -1) {
+		fires := regexp.MustCompile(`alertname: ` + alert[1] + `\n\s+exp_alerts:\n\s+- exp_labels`)
+		if !fires.MatchString(tests) {
+			t.Errorf("no test makes %s fire", alert[1])
+		}
+		if !strings.Contains(guide, "`"+alert[1]+"`") {
+			t.Errorf("docs/guides/monitoring.md does not list %s", alert[1])
+		}
+	}
+}
+
+func TestPrometheusTakesTheMetricsOfASidecar(t *testing.T) {
+	page := metricsOf(t)
+	if told, err := promtool(t, strings.NewReader(page), "check", "metrics"); err != nil || told != "" {
+		t.Errorf("promtool check metrics: %v\n%s", err, told)
+	}
+	for _, name := range regexp.MustCompile(`outrider_\w+`).FindAllString(read(t, rules), -1) {
+		if !strings.Contains(page, "\n"+name) {
+			t.Errorf("the alerts go by %s, which a sidecar does not tell", name)
+		}
+	}
+	documented := read(t, "../../../docs/reference/telemetry.md")
+	for _, kind := range regexp.MustCompile(`# TYPE (outrider_\w+)`).FindAllStringSubmatch(page, -1) {
+		if !isDocumented(documented, kind[1]) {
+			t.Errorf("docs/reference/telemetry.md does not list %s", kind[1])
+		}
+	}
+}
+
+// isDocumented reports whether the table contains a metric, either by its full name or as a
+// suffix after a related one.
+func isDocumented(text, name string) bool {
+	if strings.Contains(text, "`"+name) {
+		return true
+	}
+	for end := range strings.SplitSeq(text, "`_") {
+		end, _, _ = strings.Cut(end, "`")
+		end, _, _ = strings.Cut(end, "{")
+		if strings.HasSuffix(name, "_"+end) {
+			return true
+		}
+	}
+	return false
+}
+
+// metricsOf returns the metrics of a sidecar with a failing script, unreachable backends, a
+// certificate and gossip.
+func metricsOf(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	binary, err := program.Build(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	requests, status := program.FreeAddress(t), program.FreeAddress(t)
+	write(t, filepath.Join(dir, "route.js"), "function route(req) { if (req.path === '/x') throw new Error('x'); return { cluster: 'one', rule: 'all' }; }")
+	write(t, filepath.Join(dir, "outrider.yaml"), fmt.Sprintf(`
+listen: [{ address: %q }, { name: secure, address: "127.0.0.1:0", tls: { certificates: [{ cert: own.crt, key: own.key }] } }]
+script: { file: route.js, shadow: { file: route.js, sample: 100%% } }
+clusters: { one: { backends: [%q] } }
+gossip: { listen: "127.0.0.1:0" }
+status: { listen: %q }
+admin: { listen: "" }
+log: { access: { mode: all, file: access.log } }
+`, requests, program.FreeAddress(t), status))
+	certify(t, filepath.Join(dir, "own.crt"), filepath.Join(dir, "own.key"))
+	ctx, stop := context.WithCancel(t.Context())
+	var log bytes.Buffer
+	sidecar := exec.CommandContext(ctx, binary, "run")
+	sidecar.Dir, sidecar.Stderr, sidecar.Env = dir, &log, []string{"XDG_RUNTIME_DIR=" + dir}
+	if err := sidecar.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer func() {
+		stop()
+		_ = sidecar.Wait() // it was killed
+	}()
+	for _, path := range []string{"/", "/x"} {
+		get(t, "http://"+requests+path)
+	}
+	return get(t, "http://"+status+"/metrics")
+}
+
+// certify writes a self-signed certificate and its key.
+func certify(t *testing.T, cert, key string) {
+	t.Helper()
+	made := testcert.New(testcert.Options{})
+	write(t, cert, string(made.CertPEM))
+	write(t, key, string(made.KeyPEM))
+}
+
+// get repeats a request until there is a response.
+func get(t *testing.T, url string) string {
+	t.Helper()
+	client := &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
+	var response *http.Response
+	poll.UntilNil(t, func() (err error) {
+		response, err = client.Get(url)
+		return err
+	})
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(body)
+}
+
+func write(t *testing.T, path, text string) {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}

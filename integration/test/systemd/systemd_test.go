@@ -1,0 +1,263 @@
+//go:build linux
+
+package systemd_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
+)
+
+var binary string
+
+func TestMain(m *testing.M) { os.Exit(program.Main(m, &binary)) }
+
+const patience = 30 * time.Second
+
+// activator does the work of systemd: it keeps a socket open, and starts the program with
+// it repeatedly.
+type activator struct {
+	t      *testing.T
+	folder string
+	socket *os.File
+	addr   string
+	name   string // of the socket
+	notify *net.UnixConn
+	log    program.Log
+	main   *exec.Cmd
+	env    []string // in addition to that of systemd
+}
+
+func newActivator(t *testing.T, name string) *activator {
+	t.Helper()
+	a := &activator{t: t, folder: t.TempDir(), name: name}
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ln.Close()
+	a.addr = ln.Addr().String()
+	if a.socket, err = ln.(*net.TCPListener).File(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = a.socket.Close() })
+	a.notify, err = net.ListenUnixgram("unixgram", &net.UnixAddr{Net: "unixgram", Name: filepath.Join(a.folder, "notify")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = a.notify.Close() })
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Log(a.log.String())
+		}
+	})
+	return a
+}
+
+func (a *activator) configure(backend string) {
+	a.t.Helper()
+	text := fmt.Sprintf("status: { listen: '' }\nadmin: { listen: '' }\nclusters:\n  one:\n    backends: [%q]\n    check: { type: off }\nshutdown: { grace: 20s }\n", backend)
+	if err := os.WriteFile(filepath.Join(a.folder, "outrider.yaml"), []byte(text), 0o600); err != nil {
+		a.t.Fatal(err)
+	}
+}
+
+// start starts the program. The shell knows its process id, which LISTEN_PID must be.
+func (a *activator) start() {
+	a.t.Helper()
+	a.main = exec.Command("/bin/sh", "-c", `LISTEN_PID=$$ exec "$0" run`, binary)
+	a.main.Dir, a.main.ExtraFiles = a.folder, []*os.File{a.socket}
+	a.main.Stdout, a.main.Stderr = &a.log, &a.log
+	a.main.Env = []string{"LISTEN_FDS=1", "LISTEN_FDNAMES=" + a.name, "NOTIFY_SOCKET=" + filepath.Join(a.folder, "notify"), "XDG_RUNTIME_DIR=" + a.folder}
+	a.main.Env = append(a.main.Env, a.env...)
+	if err := a.main.Start(); err != nil {
+		a.t.Fatal(err)
+	}
+	main := a.main
+	a.t.Cleanup(func() { _ = main.Process.Kill() })
+}
+
+// stop ends the program, which must exit with 0.
+func (a *activator) stop() {
+	a.t.Helper()
+	a.signal(syscall.SIGTERM)
+	if err := a.main.Wait(); err != nil {
+		a.t.Fatalf("it ends with %v", err)
+	}
+}
+
+func (a *activator) signal(s os.Signal) {
+	a.t.Helper()
+	if err := a.main.Process.Signal(s); err != nil {
+		a.t.Fatal(err)
+	}
+}
+
+// expect waits for the next notification, which must match the pattern.
+func (a *activator) expect(pattern string) {
+	a.t.Helper()
+	if message := a.next(); !regexp.MustCompile("(?s)^(?:" + pattern + ")$").MatchString(message) {
+		a.t.Fatalf("notified %q, want %s", message, pattern)
+	}
+}
+
+// next waits for the next notification.
+func (a *activator) next() string {
+	a.t.Helper()
+	message := make([]byte, 4096)
+	_ = a.notify.SetReadDeadline(time.Now().Add(patience))
+	n, err := a.notify.Read(message)
+	if err != nil {
+		a.t.Fatal(err)
+	}
+	return string(message[:n])
+}
+
+func TestARestartBehindASocketThatStaysOpenFailsNoRequest(t *testing.T) {
+	var served atomic.Int64
+	far := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		served.Add(1)
+		_, _ = io.WriteString(w, "far")
+	}))
+	defer far.Close()
+	a := newActivator(t, "main")
+	a.configure(far.Listener.Addr().String())
+	a.start()
+	a.expect("READY=1")
+	var clients sync.WaitGroup
+	defer clients.Wait()
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	for range 4 {
+		clients.Go(func() { press(ctx, t, a.addr) })
+	}
+	for range 10 {
+		before := served.Load()
+		poll.Until(t, "requests are served", func() bool { return t.Failed() || served.Load() > before+20 })
+		a.stop()
+		a.expect("STOPPING=1")
+		a.start()
+		a.expect("READY=1")
+	}
+	stop()
+	clients.Wait()
+	t.Logf("%d requests", served.Load())
+	a.stop()
+}
+
+// press sends requests without a pause. Every other one must not be retried, and every
+// fourth has its own connection.
+func press(ctx context.Context, t *testing.T, address string) {
+	transport := new(http.Transport)
+	defer transport.CloseIdleConnections()
+	client := &http.Client{Timeout: patience, Transport: transport}
+	for n := 0; ctx.Err() == nil && !t.Failed(); n++ {
+		request, err := http.NewRequest([]string{http.MethodGet, http.MethodPost}[n%2], "http://"+address+"/", bytes.NewReader([]byte("body")[:n%2*4]))
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		request.Close = n%4 == 3
+		if err := send(client, request); err != nil {
+			t.Errorf("request %d: %v", n, err)
+		}
+	}
+}
+
+func send(client *http.Client, request *http.Request) error {
+	response, err := client.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	if err == nil && response.StatusCode != http.StatusOK {
+		err = errors.New(response.Status + ": " + string(text))
+	}
+	return err
+}
+
+func TestAReloadIsNotified(t *testing.T) {
+	a := newActivator(t, "main")
+	a.configure("127.0.0.1:1")
+	a.start()
+	a.expect("READY=1")
+	a.signal(syscall.SIGHUP)
+	a.expect(`RELOADING=1\nMONOTONIC_USEC=\d+\n?`)
+	a.expect("READY=1")
+	a.stop()
+	a.expect("STOPPING=1")
+}
+
+func TestTheWatchdogGetsMessagesUntilTheLastRequestEnds(t *testing.T) {
+	arrived, release := make(chan bool), make(chan bool)
+	far := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		close(arrived)
+		<-release
+	}))
+	defer far.Close()
+	finish := sync.OnceFunc(func() { close(release) })
+	defer finish()
+	a := newActivator(t, "main")
+	a.configure(far.Listener.Addr().String())
+	a.env = []string{"WATCHDOG_USEC=200000"}
+	a.start()
+	for range 4 {
+		a.expect("READY=1|WATCHDOG=1")
+	}
+	var client sync.WaitGroup
+	client.Go(func() {
+		response, err := http.Get("http://" + a.addr)
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		_ = response.Body.Close()
+	})
+	<-arrived
+	a.signal(syscall.SIGTERM)
+	for stopping, messages := false, 0; messages < 3; {
+		switch a.next() {
+		case "STOPPING=1":
+			stopping = true
+		case "WATCHDOG=1":
+			if stopping {
+				messages++
+			}
+		}
+	}
+	finish()
+	client.Wait()
+	if err := a.main.Wait(); err != nil {
+		t.Errorf("it ends with %v", err)
+	}
+}
+
+func TestASocketWithoutAListenerIsRefused(t *testing.T) {
+	a := newActivator(t, "web")
+	a.configure("127.0.0.1:1")
+	a.start()
+	err := a.main.Wait()
+	log := strings.ReplaceAll(a.log.String(), `\"`, `"`)
+	if err == nil || !strings.Contains(log, `no listener uses the inherited socket "web": set FileDescriptorName= to `) {
+		t.Errorf("it ends with %v, and logs %s", err, log)
+	}
+}

@@ -1,0 +1,286 @@
+//go:build linux && integration
+
+package wire_test
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
+)
+
+var binary string
+
+func TestMain(m *testing.M) { os.Exit(program.Main(m, &binary)) }
+
+// sidecar is the real program in front of a backend that runs in the test.
+type sidecar struct {
+	t      *testing.T
+	addr   string
+	status string // the address of its metrics
+	pid    int
+	log    fmt.Stringer
+}
+
+// setup contains the differences between the sidecars of the tests.
+type setup struct {
+	limits string // YAML, inside limits: {}
+	files  int    // RLIMIT_NOFILE; 0: the machine's
+}
+
+func start(t *testing.T, backend string, s setup) *sidecar {
+	t.Helper()
+	log := new(program.Log)
+	sc := &sidecar{t: t, addr: program.FreeAddress(t), status: program.FreeAddress(t), log: log}
+	file := filepath.Join(t.TempDir(), "outrider.yaml")
+	if err := os.WriteFile(file, sc.config(backend, s.limits), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	command := exec.Command(binary, "run", "-c", file)
+	if s.files > 0 {
+		command = exec.Command("sh", "-c", fmt.Sprintf("ulimit -n %d; exec %s run -c %s", s.files, binary, file))
+	}
+	command.Stdout, command.Stderr = log, log
+	if err := command.Start(); err != nil {
+		t.Fatal(err)
+	}
+	sc.pid = command.Process.Pid
+	t.Cleanup(func() {
+		_ = command.Process.Signal(syscall.SIGTERM)
+		end := time.AfterFunc(20*time.Second, func() { _ = command.Process.Kill() })
+		defer end.Stop()
+		if err := command.Wait(); err != nil {
+			t.Errorf("the sidecar ended with %v:\n%s", err, sc.log)
+		}
+		if strings.Contains(sc.log.String(), "panic") {
+			t.Errorf("the sidecar panicked:\n%s", sc.log)
+		}
+	})
+	poll.Until(t, "the sidecar to serve", func() bool { return sc.get("/") == nil })
+	return sc
+}
+
+func (sc *sidecar) config(backend, limits string) []byte {
+	return fmt.Appendf(nil, `
+listen: %q
+status: { listen: %q }
+admin: { listen: "" }
+limits: { %s }
+log: { access: { mode: "off" } }
+clusters:
+  two: { backends: [%q], check: { type: off } }
+`, sc.addr, sc.status, limits, backend)
+}
+
+// get sends one request over a new connection.
+func (sc *sidecar) get(path string) error {
+	resp, err := fetch("http://" + sc.addr + path)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return fmt.Errorf("got %s", resp.Status)
+	}
+	return nil
+}
+
+func fetch(url string) (*http.Response, error) {
+	client := http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
+	return client.Get(url)
+}
+
+// rss returns the resident memory of the process in MiB.
+func (sc *sidecar) rss() int {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", sc.pid))
+	if err != nil {
+		sc.t.Fatal(err)
+	}
+	for line := range strings.Lines(string(text)) {
+		if rest, found := strings.CutPrefix(line, "VmRSS:"); found {
+			n, _ := strconv.Atoi(strings.Fields(rest)[0])
+			return n >> 10
+		}
+	}
+	sc.t.Fatal("no VmRSS")
+	return 0
+}
+
+// metric returns the value of a metric.
+func (sc *sidecar) metric(name string) float64 {
+	resp, err := http.Get("http://" + sc.status + "/metrics")
+	if err != nil {
+		sc.t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	for lines := bufio.NewScanner(resp.Body); lines.Scan(); {
+		if rest, found := strings.CutPrefix(lines.Text(), name+" "); found {
+			value, err := strconv.ParseFloat(rest, 64)
+			if err != nil {
+				sc.t.Fatal(err)
+			}
+			return value
+		}
+	}
+	sc.t.Fatalf("no metric %s", name)
+	return 0
+}
+
+// files returns the number of open descriptors.
+func (sc *sidecar) files() int {
+	entries, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", sc.pid))
+	if err != nil {
+		sc.t.Fatal(err)
+	}
+	return len(entries)
+}
+
+// others is a well-behaved client beside an attack: it sends requests continuously, and
+// every response counts.
+type others struct {
+	t      *testing.T
+	stop   func() // and waits for that
+	count  atomic.Int64
+	failed error
+	worst  time.Duration
+	peak   int // MiB
+}
+
+// enough is the number of responses to others that make a result meaningful.
+const enough = 50
+
+func (sc *sidecar) others() *others {
+	stop, done := make(chan struct{}), make(chan struct{})
+	o := &others{t: sc.t, stop: sync.OnceFunc(func() {
+		close(stop)
+		<-done
+	})}
+	sc.t.Cleanup(o.stop) // an attack that fails ends the test
+	go func() {
+		defer close(done)
+		for {
+			select {
+			case <-stop:
+				return
+			default:
+			}
+			began := time.Now()
+			if err := sc.get("/"); err != nil && o.failed == nil {
+				o.failed = err
+			}
+			o.count.Add(1)
+			o.worst = max(o.worst, time.Since(began))
+			o.peak = max(o.peak, sc.rss())
+		}
+	}()
+	return o
+}
+
+// meanwhile waits for enough further responses.
+func (o *others) meanwhile() {
+	o.t.Helper()
+	from := o.count.Load()
+	poll.Until(o.t, "the others to be answered", func() bool { return o.count.Load() >= from+enough })
+}
+
+// tooFew reports whether the attack must continue until there are enough responses.
+func (o *others) tooFew() bool { return o.count.Load() < enough }
+
+// end stops the client, and checks that all its requests succeeded.
+func (o *others) end() {
+	o.t.Helper()
+	o.stop()
+	if o.failed != nil || o.tooFew() {
+		o.t.Errorf("the others: %d requests, %v", o.count.Load(), o.failed)
+	}
+}
+
+// holding contains the system resources of a sidecar.
+type holding struct{ files, goroutines, rss int }
+
+func (sc *sidecar) goroutines() int { return int(sc.metric("go_goroutines")) }
+
+func (sc *sidecar) holds() holding {
+	return holding{sc.files(), sc.goroutines(), sc.rss()}
+}
+
+// What may be kept after an attack: idle connections to the backend, pipes for the
+// next long bodies, idle workers (and the goroutines of a look at them), and memory
+// for them and the next crowd.
+const (
+	keptFiles      = 8
+	keptGoroutines = 256 + 16
+	keptMemory     = 16 // MiB
+)
+
+// returnTo waits until the sidecar has released what it has taken since then.
+func (sc *sidecar) returnTo(t *testing.T, then holding) {
+	t.Helper()
+	poll.Until(t, "the goroutines to end", func() bool { return sc.goroutines() <= then.goroutines+keptGoroutines })
+	poll.Until(t, "the descriptors to return", func() bool { return sc.files() <= then.files+keptFiles })
+	poll.Until(t, "the memory to return", func() bool { return sc.rss() <= then.rss+keptMemory })
+	after := sc.rss()
+	if err := sc.get("/"); err != nil {
+		t.Errorf("afterwards: %v", err)
+	}
+	t.Logf("%d MiB before, %d after", then.rss, after)
+}
+
+// attacked runs an attack, and checks that others are served meanwhile and that all
+// resources are released.
+func attacked(t *testing.T, sc *sidecar, attack func(*others)) *others {
+	t.Helper()
+	before := sc.holds()
+	o := sc.others()
+	attack(o)
+	o.end()
+	sc.returnTo(t, before)
+	t.Logf("| %s | %d | %d ms | %d / %d / %d |", t.Name(), o.count.Load(), o.worst.Milliseconds(), before.rss, o.peak, sc.rss())
+	return o
+}
+
+// dial connects from one of several source addresses, so that ports do not run out.
+func dial(t *testing.T, addr string, i int) net.Conn {
+	t.Helper()
+	return dialBy(t, addr, i, nil)
+}
+
+// modest is the size of each client's receive buffer in bytes, when many clients do not
+// read: larger ones would use up the machine's memory for TCP.
+const modest = 64 << 10
+
+func dialModestly(t *testing.T, addr string, i int) net.Conn {
+	t.Helper()
+	return dialBy(t, addr, i, func(_, _ string, raw syscall.RawConn) error {
+		var failed error
+		err := raw.Control(func(fd uintptr) {
+			failed = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUF, modest)
+		})
+		return errors.Join(err, failed)
+	})
+}
+
+func dialBy(t *testing.T, addr string, i int, control func(network, address string, raw syscall.RawConn) error) net.Conn {
+	t.Helper()
+	from := &net.TCPAddr{IP: net.IPv4(127, 0, 1, byte(1+i%8))}
+	c, err := (&net.Dialer{LocalAddr: from, Timeout: 20 * time.Second, Control: control}).Dial("tcp", addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { c.Close() })
+	return c
+}

@@ -1,0 +1,53 @@
+# shellcheck shell=sh
+# The tools that tests and benchmarks need besides Go. Read by needs.sh and setup.sh.
+
+# Servers and network tools are in sbin, which an ordinary user's PATH may lack.
+PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
+
+# expand prints its arguments, with the groups `tests` and `bench` replaced by their tools.
+expand() {
+	for name in "$@"; do
+		case $name in
+		tests) echo apache2 cc chromium compose curl docker git ip iptables node promtool python3 rpm slowhttptest systemd-analyze taskset tsc unshare ;;
+		bench) echo caddy cc h2load haproxy nginx njs taskset wrk ;;
+		*) echo "$name" ;;
+		esac
+	done
+}
+
+is_installed() {
+	case $1 in
+	compose) docker compose version || command -v docker-compose ;;
+	iptables) [ -n "${IPTABLES_IMAGE:-}" ] || command -v iptables ;;
+	njs) [ -e /usr/lib/nginx/modules/ngx_http_js_module.so ] ;;
+	*) command -v "$1" ;;
+	esac >/dev/null 2>&1
+}
+
+# missing prints those of the named tools and groups that are not installed, each after a space.
+missing() {
+	for tool in $(expand "$@"); do
+		is_installed "$tool" || printf ' %s' "$tool"
+	done
+}
+
+# packages_of prints the Debian packages of the named tools, each after a space.
+packages_of() {
+	for tool in "$@"; do
+		case $tool in
+		cc) package="gcc libc6-dev" ;;
+		compose) package=docker-compose ;;
+		docker) package="docker.io apparmor ca-certificates" ;;
+		h2load) package=nghttp2-client ;;
+		ip) package=iproute2 ;;
+		njs) package=libnginx-mod-http-js ;;
+		node) package=nodejs ;;
+		promtool) package=prometheus ;;
+		systemd-analyze) package=systemd ;;
+		taskset | unshare) package=util-linux ;;
+		tsc) package=node-typescript ;;
+		*) package=$tool ;;
+		esac
+		printf ' %s' "$package"
+	done
+}
