@@ -48,7 +48,6 @@ func many(t *testing.T, sc *sidecar, n int, say string) []net.Conn {
 func TestTenThousandSlowHeadsTakeLittleMemoryAndGet408(t *testing.T) {
 	const clients = 10_000 // and as many descriptors here
 	sc := start(t, backend(t, ok), setup{limits: "head_timeout: 8s"})
-	idle := sc.rss()
 	o := attacked(t, sc, func(o *others) {
 		all := many(t, sc, clients, halfHead)
 		o.meanwhile()
@@ -61,9 +60,7 @@ func TestTenThousandSlowHeadsTakeLittleMemoryAndGet408(t *testing.T) {
 			c.Close()
 		}
 	})
-	if grown := o.peak - idle; grown > 60 {
-		t.Errorf("%d slow heads took %d MiB", clients, grown)
-	}
+	o.sawGrowthOfAtMost(60)
 }
 
 func TestClientsThatNeverReadTakeBoundedMemory(t *testing.T) {
@@ -79,7 +76,6 @@ func TestClientsThatNeverReadTakeBoundedMemory(t *testing.T) {
 			}
 		}
 	}), setup{})
-	idle := sc.rss()
 	o := attacked(t, sc, func(o *others) {
 		all := many(t, sc, clients, "GET /large HTTP/1.1\r\nHost: a\r\n\r\n")
 		poll.Until(t, "the backends", func() bool { return sc.files() >= 2*clients })
@@ -88,9 +84,7 @@ func TestClientsThatNeverReadTakeBoundedMemory(t *testing.T) {
 			c.Close()
 		}
 	})
-	if grown := o.peak - idle; grown > 60 {
-		t.Errorf("%d of them took %d MiB", clients, grown)
-	}
+	o.sawGrowthOfAtMost(60)
 }
 
 func TestAHundredThousandPipelinedRequestsPerConnectionAreAnsweredInTurn(t *testing.T) {
@@ -109,9 +103,7 @@ func TestAHundredThousandPipelinedRequestsPerConnectionAreAnsweredInTurn(t *test
 		}
 		all.Wait()
 	})
-	if o.peak > 80 {
-		t.Errorf("it took %d MiB", o.peak)
-	}
+	o.sawGrowthOfAtMost(40)
 }
 
 // pipeline sends n requests without waiting for the responses, and then reads these.
@@ -152,9 +144,7 @@ func TestAFloodOfFieldsIsRefused(t *testing.T) {
 			c.Close()
 		}
 	})
-	if o.peak > 80 {
-		t.Errorf("it took %d MiB", o.peak)
-	}
+	o.sawGrowthOfAtMost(40)
 }
 
 func TestAStormOfResetsLeavesNothingBehind(t *testing.T) {

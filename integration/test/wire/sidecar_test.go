@@ -104,19 +104,20 @@ func fetch(url string) (*http.Response, error) {
 	return client.Get(url)
 }
 
-// rss returns the resident memory of the process in MiB.
+// rss returns the private resident memory of the process in MiB. The pages of the executable do
+// not count: their number depends on its size and on the kernel's page cache, not on the load.
 func (sc *sidecar) rss() int {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", sc.pid))
 	if err != nil {
 		sc.t.Fatal(err)
 	}
 	for line := range strings.Lines(string(text)) {
-		if rest, found := strings.CutPrefix(line, "VmRSS:"); found {
+		if rest, found := strings.CutPrefix(line, "RssAnon:"); found {
 			n, _ := strconv.Atoi(strings.Fields(rest)[0])
 			return n >> 10
 		}
 	}
-	sc.t.Fatal("no VmRSS")
+	sc.t.Fatal("no RssAnon")
 	return 0
 }
 
@@ -157,7 +158,8 @@ type others struct {
 	count  atomic.Int64
 	failed error
 	worst  time.Duration
-	peak   int // MiB
+	idle   int // the sidecar's memory before the attack, in MiB
+	peak   int // and its maximum since
 }
 
 // enough is the number of responses to others that make a result meaningful.
@@ -165,7 +167,7 @@ const enough = 50
 
 func (sc *sidecar) others() *others {
 	stop, done := make(chan struct{}), make(chan struct{})
-	o := &others{t: sc.t, stop: sync.OnceFunc(func() {
+	o := &others{t: sc.t, idle: sc.rss(), stop: sync.OnceFunc(func() {
 		close(stop)
 		<-done
 	})}
@@ -206,6 +208,14 @@ func (o *others) end() {
 	o.stop()
 	if o.failed != nil || o.tooFew() {
 		o.t.Errorf("the others: %d requests, %v", o.count.Load(), o.failed)
+	}
+}
+
+// sawGrowthOfAtMost checks how much memory the sidecar took during the attack, in MiB.
+func (o *others) sawGrowthOfAtMost(limit int) {
+	o.t.Helper()
+	if grown := o.peak - o.idle; grown > limit {
+		o.t.Errorf("the memory grew by %d MiB, want at most %d", grown, limit)
 	}
 }
 

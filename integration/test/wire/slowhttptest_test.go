@@ -42,9 +42,9 @@ func TestTheAttacksOfSlowhttptestAreWithstood(t *testing.T) {
 					}
 				}
 			})
-			if o.peak > 80 {
-				t.Errorf("it took %d MiB", o.peak)
-			}
+			// Slow bodies take about 80 KiB each, with the collector's headroom. Holding each
+			// response whole would take 256 KiB.
+			o.sawGrowthOfAtMost(connections * 160 >> 10)
 		})
 	}
 }

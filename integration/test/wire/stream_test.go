@@ -59,7 +59,6 @@ func fresh(t *testing.T) *http.Client {
 // bounded runs an attack and checks the memory.
 func bounded(t *testing.T, sc *sidecar, attack func(c *http.Client)) {
 	t.Helper()
-	idle := sc.rss()
 	o := attacked(t, sc, func(o *others) {
 		c := fresh(t)
 		for first := true; first || o.tooFew(); first = false {
@@ -67,9 +66,7 @@ func bounded(t *testing.T, sc *sidecar, attack func(c *http.Client)) {
 		}
 		c.CloseIdleConnections()
 	})
-	if grown := o.peak - idle; grown > most {
-		t.Errorf("it took %d MiB", grown)
-	}
+	o.sawGrowthOfAtMost(most)
 }
 
 func echo(w http.ResponseWriter, r *http.Request) {
