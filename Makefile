@@ -113,7 +113,7 @@ base-image: ## the image with Go from which make compose builds
 compose: base-image ## docker-compose.yml, with injected faults in real containers
 	$(SUITE) -v -timeout 20m ./integration/test/compose
 
-faults: base-image ## the same, and write the results to docs/faults.md
+faults: base-image ## the same on a quiet machine: check reaction times, and write docs/faults.md
 	FAULTS_REPORT=1 $(SUITE) -v -timeout 25m ./integration/test/compose
 
 backends: ## real servers as backends

@@ -198,9 +198,7 @@ func pausedBackend(t *testing.T, s *shop) {
 	meanwhile := l.stop()
 	meanwhile.expectFine(t, 300)
 	answers = append(answers, meanwhile...)
-	if back > mended {
-		t.Errorf("it is back after %v, want %v at most", back, mended)
-	}
+	expectWithin(t, mended, back, "the backend is used again")
 	report(t, "a backend is paused: it accepts connections, but does not respond; one client per sidecar, response timeout 1 s", answers, e.account(answers), away, back)
 }
 
@@ -334,7 +332,7 @@ func TestSidecarsThatRestAreToldOfADeadBackend(t *testing.T) {
 		t.Fatal(err)
 	}
 	seldom := strings.Replace(string(text), `backends: ["app-a:8080", "app-b:8080"]`, `backends: ["app-a:8080", "app-b:8080"]
-    check: { interval: 20s }`, 1)
+    check: { interval: 1h }`, 1)
 	s := newShop(t)
 	s.folder = t.TempDir()
 	place(t, s.folder, "outrider.yaml", seldom)
@@ -348,12 +346,11 @@ func TestSidecarsThatRestAreToldOfADeadBackend(t *testing.T) {
 	killed := time.Now()
 	var away time.Duration
 	for _, pair := range pairs {
-		if away = s.awaitState(pair, "app-b:8080", "down").Sub(killed); away > turnAwayTogether {
-			t.Errorf("sidecar-%s turned away after %v, want %v at most", pair, away, turnAwayTogether)
-		}
+		away = s.awaitState(pair, "app-b:8080", "down").Sub(killed)
 	}
+	expectWithin(t, turnAwayTogether, away, "the backend is out of rotation")
 	s.expectState("app-b:8080", "down")
 	answers := l.stop()
 	answers.expectFine(t, 100)
-	report(t, "a backend is killed; only one sidecar has requests, health checks every 20 s", answers, e.account(answers), away, 0)
+	report(t, "a backend is killed; only one sidecar has requests, health checks are rare", answers, e.account(answers), away, 0)
 }

@@ -32,6 +32,18 @@ var findings struct {
 	all []finding
 }
 
+// measuring reports whether `make faults` runs the tests, which needs a quiet machine.
+func measuring() bool { return os.Getenv("FAULTS_REPORT") != "" }
+
+// expectWithin checks a reaction time against its goal, in a measurement only: in an ordinary
+// run the time depends on the machine's load.
+func expectWithin(t *testing.T, goal, took time.Duration, what string) {
+	t.Helper()
+	if measuring() && took > goal {
+		t.Errorf("%s after %v, want at most %v", what, took, goal)
+	}
+}
+
 // report adds the result of a fault.
 func report(t *testing.T, fault string, answers record, said account, away, back time.Duration) {
 	t.Helper()
@@ -43,10 +55,9 @@ func report(t *testing.T, fault string, answers record, said account, away, back
 	findings.all = append(findings.all, f)
 }
 
-// writeReport writes docs/faults.md if FAULTS_REPORT is set, as `make faults`
-// does.
+// writeReport writes docs/faults.md after a measurement.
 func writeReport() error {
-	if os.Getenv("FAULTS_REPORT") == "" || len(findings.all) == 0 {
+	if !measuring() || len(findings.all) == 0 {
 		return nil
 	}
 	var text strings.Builder

@@ -33,11 +33,8 @@ func TestAScaledAppHasAShareForEachOfItsContainers(t *testing.T) {
 	answers := l.stop()
 	answers.expectFine(t, 700)
 	report(t, "an app is scaled from one container to three, and back", answers, e.account(answers), down.Sub(shrunk), up.Sub(grown))
-	for what, took := range map[string]time.Duration{"come": up.Sub(grown), "gone": down.Sub(shrunk)} {
-		if most := resolveInterval + time.Second; took > most {
-			t.Errorf("they have %s for all sidecars after %v, want %v at most", what, took, most)
-		}
-	}
+	expectWithin(t, resolveInterval+time.Second, up.Sub(grown), "all sidecars use the new containers")
+	expectWithin(t, resolveInterval+time.Second, down.Sub(shrunk), "all sidecars have dropped the removed containers")
 	answers.since(up).until(shrinking).expectBackends(t, 4)
 	answers.since(down).expectBackends(t, 2)
 }

@@ -46,9 +46,7 @@ func (s *shop) awaitWhole(started time.Time) time.Duration {
 		return true
 	})
 	took := time.Since(started)
-	if took > whole {
-		s.t.Errorf("the gossip is whole again after %v, want %v at most", took, whole)
-	}
+	expectWithin(s.t, whole, took, "all sidecars know each other")
 	return took
 }
 
@@ -85,9 +83,7 @@ func TestASidecarThatStopsHasItsAppSparedAndFailsNoRequestOfOthers(t *testing.T)
 	for _, pair := range []string{"a", "c"} {
 		away = s.awaitState(pair, "app-b:8080", "draining").Sub(stopping)
 	}
-	if away > turnAwayTogether {
-		t.Errorf("its app is spared after %v, want %v at most", away, turnAwayTogether)
-	}
+	expectWithin(t, turnAwayTogether, away, "the peers avoid its app")
 	spared := time.Now()
 	s.expectState("app-b:8080", "draining", "a", "c")
 	<-stopped
@@ -258,7 +254,9 @@ func TestContainersThatSwapAddressesGetNoRequestsOfEachOtherForLong(t *testing.T
 	}
 	swapped := time.Now()
 	s.eventually("app-b has its share again", func() bool { return len(l.soFar().since(swapped).from("app-b")) > 20 })
-	l.awaitMore(s, 700) // seven seconds
+	l.awaitMore(s, 700) // at least seven seconds, which is more than resolveInterval
+	resolved := time.Now()
+	l.awaitMore(s, 200)
 	answers := l.stop()
 	var last time.Time
 	for _, a := range answers.from("app-d") {
@@ -266,10 +264,8 @@ func TestContainersThatSwapAddressesGetNoRequestsOfEachOtherForLong(t *testing.T
 			last = a.sent
 		}
 	}
-	if !last.IsZero() && last.Sub(swapped) > resolveInterval+time.Second {
-		t.Errorf("the wrong app was asked for another %v, want %v at most", last.Sub(swapped), resolveInterval)
-	}
-	answers.since(swapped.Add(resolveInterval+time.Second)).expectShares(t, 40, "app-a", "app-b")
+	expectWithin(t, resolveInterval+time.Second, last.Sub(swapped), "the wrong app got its last request")
+	answers.since(resolved).expectShares(t, 40, "app-a", "app-b")
 	for _, a := range answers.failed() {
 		if a.status != http.StatusGatewayTimeout && a.status != http.StatusBadGateway {
 			t.Error(a)

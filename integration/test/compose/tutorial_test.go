@@ -49,22 +49,20 @@ func deadBackend(t *testing.T, s *shop, how string, turnAway time.Duration) {
 	s.docker("kill", "app-b")
 	killed := time.Now() // by then
 	for _, pair := range pairs {
-		if took := s.awaitState(pair, "app-b:8080", "down").Sub(killed); took > turnAway {
-			t.Errorf("sidecar-%s turned away after %v, want %v at most", pair, took, turnAway)
-		}
+		s.awaitState(pair, "app-b:8080", "down")
 	}
 	gone := time.Now()
+	expectWithin(t, turnAway, gone.Sub(killed), "the backend is out of rotation")
 	s.expectState("app-b:8080", "down")
 	l.awaitMore(s, 300)
 
 	started := time.Now()
 	s.docker("start", "app-b")
 	for _, pair := range pairs {
-		if took := s.awaitState(pair, "app-b:8080", "up").Sub(started); took > comeBack {
-			t.Errorf("sidecar-%s turned back after %v, want %v at most", pair, took, comeBack)
-		}
+		s.awaitState(pair, "app-b:8080", "up")
 	}
 	back := time.Now()
+	expectWithin(t, comeBack, back.Sub(started), "the backend is used again")
 	s.expectState("app-b:8080", "up")
 	l.awaitMore(s, 300)
 
