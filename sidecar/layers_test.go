@@ -133,6 +133,7 @@ func allowed() map[string][]string {
 		"outrider/integration/measure/bench/shake":        {},
 		"outrider/integration/measure/bench/unary":        {},
 
+		"outrider/integration/tools/scripttest":     {"outrider/scripting"},
 		"outrider/sidecar/cassette/internal/redact": {"outrider/scripting/secret", "outrider/sidecar/internal/charset"},
 	}
 }

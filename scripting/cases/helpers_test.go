@@ -9,6 +9,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"outrider/integration/tools/scripttest"
 	"outrider/scripting"
 	"outrider/scripting/cases"
 )
@@ -18,6 +19,7 @@ import (
 const deadline = 2 * time.Second
 
 func TestMain(m *testing.M) {
+	scripttest.AllowLongTimeouts()
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/dlclark/regexp2/v2.runClock"))
 }
 

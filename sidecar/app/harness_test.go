@@ -21,14 +21,12 @@ import (
 
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
-	"outrider/scripting"
+	"outrider/integration/tools/scripttest"
 	"outrider/scripting/record"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
 )
 
-// TestMain loads a script with a long timeout, because the first script of a process sets the
-// maximum for all and test machines may be busy.
 func TestMain(m *testing.M) {
 	if os.Getenv(asBackend) != "" {
 		beBackend()
@@ -38,20 +36,9 @@ func TestMain(m *testing.M) {
 		beApp()
 		return
 	}
-	s, err := scripting.Load(scripting.Source{Code: []byte("function route() {}")}, scripting.Options{
-		Log: logrus.New(), Clusters: noClusters{}, Timeout: 10 * time.Second,
-	})
-	if err != nil {
-		panic(err)
-	}
-	s.Close()
+	scripttest.AllowLongTimeouts()
 	goleak.VerifyTestMain(m)
 }
-
-type noClusters struct{}
-
-func (noClusters) Names() []string                   { return nil }
-func (noClusters) Health(string) (_, _ int, ok bool) { return 0, 0, false }
 
 // patience is the deadline of all polling.
 const patience = poll.Timeout

@@ -14,20 +14,13 @@ import (
 	"go.uber.org/goleak"
 
 	"outrider/integration/tools/poll"
+	"outrider/integration/tools/scripttest"
 	"outrider/scripting"
 	"outrider/sidecar/rollout"
 )
 
-// TestMain loads a script with a long timeout, because the first script of a process sets the
-// maximum for all and test machines may be busy.
 func TestMain(m *testing.M) {
-	s, err := scripting.Load(scripting.Source{Code: []byte("function route() {}")}, scripting.Options{
-		Log: logrus.New(), Clusters: oneAndTwo{}, Timeout: 10 * time.Second,
-	})
-	if err != nil {
-		panic(err)
-	}
-	s.Close()
+	scripttest.AllowLongTimeouts()
 	goleak.VerifyTestMain(m)
 }
 
