@@ -51,7 +51,8 @@ func (x *forwarding) readMore() error {
 	if x.timedOut() {
 		return stream.ErrTimeout
 	}
-	err := x.fillHead()
+	limit := x.headLimit()
+	err := x.fillHead(limit)
 	switch {
 	case err == stream.ErrTimeout && x.timedOut(): //nolint:errorlint // never wrapped
 		return err
@@ -66,13 +67,14 @@ func (x *forwarding) readMore() error {
 		return clientGone(err)
 	case err == stream.ErrTimeout && x.uploading(): //nolint:errorlint // never wrapped
 		return nil
+	case err == stream.ErrTimeout && limit < x.responseLimit(): //nolint:errorlint // never wrapped
+		return nil // the wait was for the request's deadline, and ended early because the loop's clock was late
 	}
 	return err
 }
 
-// fillHead waits for more of the response head.
-func (x *forwarding) fillHead() error {
-	limit := x.headLimit()
+// fillHead waits at most limit for more of the response head.
+func (x *forwarding) fillHead(limit time.Duration) error {
 	for undeliverable := 0; (!x.up.delivered || x.mayReportWait()) && limit > deliveryInterval; limit -= deliveryInterval {
 		x.up.conn.SetReadLimit(deliveryInterval)
 		err := x.up.conn.Fill(stream.BodyBuffer, x.clientToWatch())
