@@ -23,8 +23,9 @@ type Config struct {
 	App            string   // host:port of the app next to this sidecar; "" = none
 	Process        *Process // runs the app; nil = something else does
 	Listen         []Listener
-	DefaultCluster string // cluster for requests that the script leaves undecided; "" = none, they get 404
-	StateDir       string // directory that keeps the last working script; "" = none
+	Outbound       *Outbound `json:",omitempty"` // nil = no forward proxy
+	DefaultCluster string    // cluster for requests that the script leaves undecided; "" = none, they get 404
+	StateDir       string    // directory that keeps the last working script; "" = none
 	Script         Script
 	Clusters       []Cluster // in the order of the file, then app, then those from the environment
 	Tokens         []Token   // in the order of the file
@@ -78,6 +79,8 @@ type Listener struct {
 	ProxyProtocol bool
 	// FromApp marks the listener for the requests that the app next to this sidecar sends.
 	FromApp bool
+	// TCP forwards whole connections to Cluster, without reading them as HTTP.
+	TCP bool
 }
 
 // Forwarded selects how a listener treats X-Forwarded-For and the related header fields.
@@ -156,6 +159,7 @@ type Cluster struct {
 	SendProxy SendProxy
 	TLS       *TLS // nil = cleartext
 	Cassette  Cassette
+	Intercept bool `json:",omitempty"` // end the TLS of tunnels to this cluster; never without Config.Outbound
 }
 
 // RetryOn is a failure after which the operator allows a retry.
@@ -248,6 +252,8 @@ type Check struct {
 	Body    string        // http: text that the body must contain; "" = any body
 
 	Service string // grpc: name of the service; "" = the server as a whole
+
+	ByDefault bool `json:"-"` // the configuration has no check for the cluster
 }
 
 // CheckType selects the kind of health check.
@@ -286,7 +292,8 @@ type Timeouts struct {
 	StreamIdle   time.Duration // between two reads of a body or a tunnel
 	UpstreamIdle time.Duration // how long an unused connection stays in the pool
 
-	ResponseByDefault bool // Response is not set in the configuration
+	ResponseByDefault   bool // Response is not set in the configuration
+	StreamIdleByDefault bool `json:"-"` // likewise
 }
 
 // OnAllDown selects what happens when a cluster has no usable backend: one of the values below,

@@ -35,6 +35,18 @@ listen: ":6188"                     # address for requests; or a list:
 #  - name: local
 #    address: unix:/run/outrider/http.sock   # relative paths start at this file
 #    mode: "0660"                   # clients need write permission
+#  - name: db
+#    address: "127.0.0.1:5432"
+#    protocol: tcp                  # http | tcp: forwards whole connections to the cluster
+#    cluster: two
+
+#outbound:                          # a forward proxy for the app's own calls; or: on
+#  listen: "127.0.0.1:6186"         # beyond loopback it needs allow and clients
+#  allow: ["*.github.com"]          # hosts besides the clusters; []: none; default: all
+#  clients: [127.0.0.1]             # networks that may connect
+#  script: false                    # true: the script is asked first
+#  http: true                       # false: the app gets no http_proxy, only https_proxy
+#  ca_file: ca/bundle.pem           # the certificates that the app must trust; default: a temporary file
 
 #default_cluster: two               # for requests on which the script makes no decision
 #state_dir: /var/lib/outrider       # keeps the last working script for the next start
@@ -85,7 +97,7 @@ clusters:
     timeouts:
       connect: 4s
       #response: 60s                # until the response head; if set, it also applies to gRPC calls
-      stream_idle: 5m               # longest pause within a body
+      #stream_idle: 5m              # longest pause within a body; if set, also in TCP connections
       upstream_idle: 4s             # keep it below the keep-alive timeout of the backends
     passive:                        # failed requests take a backend out of rotation; or: off
       #failures: 5                  # within the window
@@ -113,6 +125,7 @@ clusters:
     #  redact: []                   # names of additional credentials; "!NAME" keeps a value
     #  redact_env: []               # environment variables whose values are secret
     #  speed: full                  # recorded: keep the pauses between events
+    #intercept: false               # true: with outbound, read the app's HTTPS calls; default: true with a cassette
   two:
     backends: ["127.0.0.1:8003", "127.0.0.1:8004"]
     #balance: hash                  # always the same backend for the same key

@@ -12,6 +12,8 @@ func root(c *Config) section {
 			doc: "The address of the app next to this sidecar, or its Unix socket (unix:/run/app.sock); it becomes the cluster `app`. As a section, it can also give the command that runs the app. Empty: none."},
 		{name: "listen", value: listeners{into: &c.Listen}, def: ":6188",
 			doc: "Where requests are accepted: one address, or a list of listeners."},
+		{name: "outbound", value: outbound{into: &c.Outbound}, def: "off",
+			doc: "A forward proxy for the app's own calls, which clients find through http_proxy and https_proxy: `on` for the defaults, `off`, or a section. [How to use it](../guides/outbound.md)."},
 		{name: "default_cluster", value: clusterName(&c.DefaultCluster),
 			doc: "The cluster for requests on which the script makes no decision. Default: the only cluster if there is just one (not `app` with a listener that has from_app); `two` with the built-in rule; else none (404)."},
 		{name: "state_dir", value: text(&c.StateDir, "path", "a path", "", nil),
@@ -134,6 +136,8 @@ func cluster(c *Cluster) section {
 			doc: "TLS to the backends: `true`, `false`, or a section. Default: on for https:// backends, else off."},
 		{name: "cassette", value: cassetteKeys(&c.Cassette),
 			doc: "Records the responses of a third-party service in a file, and answers from it, so that tests need no network. [How to use it](../guides/cassettes.md)."},
+		{name: "intercept", value: boolValue(&c.Intercept),
+			doc: "With `outbound`: ends the TLS of the app's calls to this cluster with a certificate of the sidecar's own authority, so that they can be routed, recorded and overridden like other requests. Default: `true` with a cassette, else `false`."},
 	}}
 }
 

@@ -42,6 +42,8 @@ func listenerKeys(l *Listener) section {
 		{name: "mode", value: socketMode(&l.Mode), def: formatMode(defaultSocketMode),
 			doc: "The permissions of a Unix socket, in octal. Clients need write permission; the default allows the user and the group of the sidecar to connect."},
 		{name: "cluster", value: clusterName(&l.Cluster), doc: "Sends all requests to this cluster without running the script."},
+		{name: "protocol", value: listenerProtocol(&l.TCP), def: "http",
+			doc: "`tcp` forwards whole connections to `cluster` without reading them, for databases and other protocols."},
 		{name: "forwarded", value: choice(&l.Forwarded, []Forwarded{ForwardedAppend, ForwardedReplace, ForwardedOff}), def: "append",
 			doc: "How forwarding headers such as X-Forwarded-For are set: `append` keeps and extends those of trusted_proxies and replaces others, `replace` replaces all, `off` passes all unchanged."},
 		{name: "tls", value: listenerTLS{into: &l.TLS},

@@ -25,9 +25,9 @@ func TestDefaultsAreThoseOfTheDocumentation(t *testing.T) {
 			Backends: []Backend{{Host: "a", Port: 1, Weight: 1, Raw: "a:1"}},
 			Resolve:  Resolve{Interval: 5 * time.Second, Family: FamilyAuto},
 			Balance:  BalanceRoundRobin,
-			Check: Check{Type: CheckTCP, Interval: time.Second, Timeout: time.Second, Rise: 1, Fall: 2, Jitter: 0.1,
+			Check: Check{ByDefault: true, Type: CheckTCP, Interval: time.Second, Timeout: time.Second, Rise: 1, Fall: 2, Jitter: 0.1,
 				Path: "/", Status: []StatusRange{{200, 399}}},
-			Timeouts: Timeouts{Connect: 4 * time.Second, Response: 60 * time.Second, StreamIdle: 5 * time.Minute, UpstreamIdle: 4 * time.Second, ResponseByDefault: true},
+			Timeouts: Timeouts{Connect: 4 * time.Second, Response: 60 * time.Second, StreamIdle: 5 * time.Minute, UpstreamIdle: 4 * time.Second, ResponseByDefault: true, StreamIdleByDefault: true},
 			Passive: Passive{Failures: 5, Majority: true, Window: 10 * time.Second, For: 10 * time.Second, MaxOut: 0.5,
 				On: []string{PassiveConnect, PassiveTimeout, PassiveReset}},
 

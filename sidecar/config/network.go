@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"net/netip"
+	"strings"
 
 	"outrider/scripting/spelling"
 )
@@ -36,23 +37,25 @@ func (l networks) read(r *reader, path string, n *node) {
 			continue
 		}
 		var prefixes []netip.Prefix
-		l.item(&prefixes).read(r, at, item)
+		network(&prefixes, peersWord, unixWord).read(r, at, item)
 		*l.into = append(*l.into, prefixes...)
 	}
 }
 
-func (l networks) item(into *[]netip.Prefix) value {
+// network reads a CIDR, an address or the word private. Error messages also offer the other words,
+// which the caller has handled.
+func network(into *[]netip.Prefix, others ...string) value {
 	return scalar[[]netip.Prefix]{into: into, kind: "network", want: "a network such as 10.0.0.0/8", accepts: []scalarType{textual},
-		form: schema{"type": "string"}, parse: parseNetwork}
+		form: schema{"type": "string"}, parse: func(s string) ([]netip.Prefix, error) { return parseNetwork(s, others...) }}
 }
 
 func (l networks) schema() schema {
-	return schema{"anyOf": []schema{{"type": "array", "items": l.item(nil).schema()}, variable()}}
+	return schema{"anyOf": []schema{{"type": "array", "items": network(nil).schema()}, variable()}}
 }
 
 func (l networks) describe() string { return networksKind }
 
-func parseNetwork(s string) ([]netip.Prefix, error) {
+func parseNetwork(s string, others ...string) ([]netip.Prefix, error) {
 	if s == "private" {
 		return privateNetworks(), nil
 	}
@@ -62,7 +65,10 @@ func parseNetwork(s string) ([]netip.Prefix, error) {
 	}
 	prefix, err := netip.ParsePrefix(s)
 	if err != nil {
-		return nil, fmt.Errorf("%q is not a network, an address or a keyword; write one such as 10.0.0.0/8, 192.0.2.1, private, peers or unix%s", s, spelling.DidYouMean(s, []string{"private", peersWord, unixWord}))
+		words := append([]string{"private"}, others...)
+		examples := append([]string{"10.0.0.0/8", "192.0.2.1"}, words...)
+		last := len(examples) - 1
+		return nil, fmt.Errorf("%q is not a network, an address or a keyword; write one such as %s or %s%s", s, strings.Join(examples[:last], ", "), examples[last], spelling.DidYouMean(s, words))
 	}
 	if prefix != prefix.Masked() {
 		return nil, fmt.Errorf("%q has bits set after the prefix; did you mean %q?", s, prefix.Masked())

@@ -46,28 +46,16 @@ type passive struct{ into *Passive }
 
 func (p passive) read(r *reader, path string, n *node) {
 	*p.into = Passive{}
-	if n.kind == kindScalar {
-		word := n.text
-		switch word {
-		case "off", "false":
-			return
-		case "on", "true":
-		default:
-			r.faults.add(n.at, path, "%q is not on, off or a section; write { failures: 5 }", word)
-			return
-		}
-		n = &node{kind: kindMapping, at: n.at}
+	if n = switchedOn(r, path, n, "{ failures: 5 }"); n != nil {
+		p.section().read(r, path, n)
 	}
-	p.section().read(r, path, n)
 }
 
 func (p passive) section() section { return passiveKeys(p.into) }
 
-func (p passive) schema() schema {
-	return schema{"anyOf": []schema{{"enum": []any{"on", "off", true, false}}, p.section().schema(), variable()}}
-}
+func (p passive) schema() schema { return switchSchema(p.section()) }
 
-func (p passive) describe() string { return "on, off or section" }
+func (p passive) describe() string { return switchKind }
 
 func (p passive) child(segment string, written *node) (key, bool) {
 	return p.section().child(segment, written)

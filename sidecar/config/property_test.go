@@ -28,7 +28,7 @@ func drawnCluster(t *rapid.T, name string) (Cluster, map[string]any) {
 		Resolve:   Resolve{milliseconds(100, 9999).Draw(t, "interval"), rapid.SampledFrom([]Family{FamilyAuto, FamilyIPv4, FamilyIPv6}).Draw(t, "family")},
 		Balance:   rapid.SampledFrom([]Balance{BalanceRoundRobin, BalanceLeastRequests, BalanceRandomTwo, BalanceHash}).Draw(t, "balance"),
 		Check:     drawnCheck(t),
-		Timeouts:  Timeouts{milliseconds(1, 9999).Draw(t, "connect"), milliseconds(1, 9999).Draw(t, "response"), milliseconds(1, 9999).Draw(t, "stream"), milliseconds(1, 9999).Draw(t, "idle"), false},
+		Timeouts:  Timeouts{milliseconds(1, 9999).Draw(t, "connect"), milliseconds(1, 9999).Draw(t, "response"), milliseconds(1, 9999).Draw(t, "stream"), milliseconds(1, 9999).Draw(t, "idle"), false, false},
 		Passive:   anyPassive(t),
 		SlowStart: milliseconds(0, 9999).Draw(t, "slow start"),
 		InFlight:  rapid.IntRange(1, 9999).Draw(t, "in flight"),

@@ -37,6 +37,7 @@ func (u *validator) validate() {
 		u.cluster(&u.c.Clusters[i])
 	}
 	u.script()
+	u.outbound()
 	u.tokens()
 	u.defaultCluster()
 	u.gossip()
@@ -105,6 +106,9 @@ func (u *validator) sockets() []socket {
 		sockets = append(sockets, socket{u.listenerKey(i), l.Address})
 	}
 	sockets = append(sockets, socket{"status.listen", u.c.Status.Listen}, socket{"admin.listen", u.c.Admin.Listen})
+	if o := u.c.Outbound; o != nil {
+		sockets = append(sockets, socket{"outbound.listen", o.Listen})
+	}
 	if g := u.c.Gossip; g != nil {
 		sockets = append(sockets, socket{"gossip.listen", g.Listen.String()})
 	}
@@ -126,6 +130,9 @@ func (u *validator) listeners() {
 			u.r.fault(fmt.Sprintf("listen[%d].name", i), "two listeners are called %q; give each its own name", l.Name)
 		}
 		u.knownCluster(fmt.Sprintf("listen[%d].cluster", i), l.Cluster)
+		if l.TCP {
+			u.tcpListener(i, l)
+		}
 		if l.TLS != nil {
 			u.listenerTLS(fmt.Sprintf("listen[%d].tls", i), l.TLS)
 		}
@@ -164,6 +171,8 @@ func (u *validator) cluster(c *Cluster) {
 	u.clusterTLS(path, c)
 	u.check(path+".check", &c.Check)
 	c.Timeouts.ResponseByDefault = !u.r.isWritten(path + ".timeouts.response")
+	c.Timeouts.StreamIdleByDefault = !u.r.isWritten(path + ".timeouts.stream_idle")
+	c.Check.ByDefault = !u.r.isWritten(path + ".check")
 	c.Passive.Majority = c.Passive.Failures > 0 && !u.r.isWritten(path+".passive.failures")
 	if c.Check.Type == CheckGRPC && !c.TakesGRPC() {
 		u.r.fault(path+".check.type", "gRPC needs HTTP/2, and the cluster speaks HTTP/1.1; write protocol: h2c, or h2 with tls")
@@ -191,7 +200,7 @@ func (u *validator) backends(path string, c *Cluster) {
 			u.r.fault(at, "%s is listed twice; remove one, or give it a weight", address)
 		}
 		listed[address] = true
-		for _, l := range u.c.Listen {
+		for _, l := range u.c.Listeners() {
 			if b.Host != "" && connectsTo(b.Host, b.Port, l.Address) || b.Socket != "" && address == l.Address {
 				u.r.fault(at, "%s is this sidecar's own listener %q (%s), so requests would loop; write the address of the server, or change the listener", b.Address(), l.Name, l.Address)
 			}

@@ -43,6 +43,8 @@ func inside(v value) (section, string, bool) {
 		return v.section(), "", true
 	case passive:
 		return v.section(), "", true
+	case outbound:
+		return v.section(), "", true
 	case clusterTLS:
 		return v.section(), "", true
 	case gossip:
@@ -148,6 +150,7 @@ clusters:
 `)
 	bare = valid(t, bare, err)
 	c.TrustedProxies, c.Admin.Hosts = nil, nil // [] and nil are equivalent
+	bare.Cluster("one").Check.ByDefault = false
 	if got, want := fmt.Sprintf("%+v", c), fmt.Sprintf("%+v", bare); got != want {
 		t.Errorf("the example changes a default:\n%s\n%s", got, want)
 	}
