@@ -3,6 +3,7 @@ package proxy
 import (
 	"errors"
 	"net/http"
+	"time"
 
 	"outrider/sidecar/http1"
 	"outrider/sidecar/stream"
@@ -21,7 +22,8 @@ type exchange struct {
 	trailerNames    []byte // trailer fields announced by the response head
 	hopByHopNames   []byte // trailer fields that the response's Connection header keeps on this hop
 	ending          ending
-	shaped          int64 // bytes of the response body, if the router limits it
+	shaped          int64         // bytes of the response body, if the router limits it
+	tunnelIdle      time.Duration // see becomeTunnel
 }
 
 // ending says what happens to the client connection after the exchange.
@@ -36,6 +38,7 @@ const (
 	noRequest                    // close: the connection ended without a request
 	moreHead                     // return the connection to the poller until more of the request head arrives
 	toHTTP2                      // hand the connection to the HTTP/2 server
+	toTunnel                     // hand the exchange to a tunnel, which finishes it
 )
 
 // run proxies one request. It reports false when another task has taken over the exchange;
@@ -115,15 +118,13 @@ func (x *exchange) carryOutDecision() error {
 
 // forwardAnswer forwards the response to the client, and what follows an upgrade.
 func (x *exchange) forwardAnswer() error {
-	isTunnel := x.resp.Status == 101
-	kind := x.resp.Body().Kind
-	if isTunnel || kind != http1.Length && kind != http1.None && x.isEventStream() {
+	if x.resp.Status == http.StatusSwitchingProtocols {
+		return x.tunnel()
+	}
+	if kind := x.resp.Body().Kind; kind != http1.Length && kind != http1.None && x.isEventStream() {
 		x.summary.Stream = true
 		x.server.streams.Add(1)
 		defer x.server.streams.Add(-1)
-	}
-	if isTunnel {
-		return x.tunnel()
 	}
 	if x.decision.Mirror != nil {
 		return x.forwardMirrored()
@@ -150,7 +151,7 @@ var errNoRequest = errors.New("the client has no further request")
 
 // report completes the summary of the request, and passes it to the span and to Settings.OnDone.
 func (x *exchange) report() {
-	if x.ending == noRequest || !x.settings.observed() {
+	if x.ending == noRequest || x.ending == toTunnel || !x.settings.observed() {
 		return
 	}
 	x.summarise()
@@ -180,6 +181,10 @@ func (s *Server) begin(c *client) *exchange {
 
 // finish releases the exchange and does with the client connection what x.ending says.
 func (s *Server) finish(x *exchange) stream.Next {
+	if x.ending == toTunnel {
+		x.startTunnel()
+		return stream.Done
+	}
 	c, end, uploading := x.client, x.ending, !x.body.Done()
 	x.release()
 	s.active.Add(-1)

@@ -1,8 +1,11 @@
 package proxy
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 	"io"
+	"math"
 	"sync/atomic"
 	"time"
 
@@ -11,103 +14,207 @@ import (
 	"outrider/sidecar/summary"
 )
 
-// tunnel forwards the 101 response, then copies bytes in both directions until both have
-// ended. Each direction can end on its own.
+// tunnel copies bytes in both directions between a client and its upstream connection: after an
+// upgrade, after CONNECT, and for a TCP listener. Each direction can end on its own. While no bytes
+// move, a tunnel has neither a task nor a buffer.
+type tunnel struct {
+	idleTimer
+	x                *exchange // the last direction to end finishes it
+	upward, downward direction
+	open             atomic.Int32 // directions that have not ended
+	broken           atomic.Bool  // a direction has ended with an error
+	// failed is the connection that broke first; nil if the proxy has ended the tunnel.
+	failed atomic.Pointer[stream.Conn]
+}
+
+// direction is the handler of one connection of a tunnel, whose input it writes to the other one.
+type direction struct {
+	*tunnel
+	from, to *stream.Conn
+	passed   *int64 // bytes, in the summary
+}
+
+const (
+	// noIdleLimit stands for a limit of 0. It leaves room to add the time of a clock.
+	noIdleLimit = time.Duration(math.MaxInt64 / 4)
+	// halfOpenCheck is the interval at which a half-closed tunnel checks the connection that it no
+	// longer reads.
+	halfOpenCheck = 30 * time.Second
+	// bulkPatience is the time for which a direction keeps its pipe without input.
+	bulkPatience = 20 * time.Millisecond
+)
+
+// tunnel forwards the 101 response, and continues as a tunnel.
 func (x *exchange) tunnel() error {
-	up := x.up.conn
 	x.out = x.appendResponseHead(x.out[:0], http1.Framing{})
 	x.out = append(x.out, "Connection: Upgrade\r\nUpgrade: "...)
 	x.out = append(x.out, x.upgrade...)
 	x.out = append(x.out, "\r\n\r\n"...)
 	x.summary.Phase, x.summary.Status = summary.Tunnelling, x.resp.Status
 	x.responseStarted = true
-	up.Advance(x.resp.Size)
+	x.up.conn.Advance(x.resp.Size)
 	if err := x.flush(); err != nil {
 		return err
 	}
-	var t tunnel
-	t.start(x.server.loop, x.policy.StreamIdle)
-	upward := make(chan error, 1)
-	x.server.loop.Go(func() {
-		upward <- x.server.contained(func() error { return t.forward(x.conn, up, &x.summary.Received) })
-	})
-	err := t.forward(up, x.conn, &x.summary.Sent)
-	x.server.loop.Cover()
-	err = errors.Join(err, <-upward)
-	x.ending = closeNow
-	if err != nil {
-		x.ending, x.summary.By = reset, t.failedParty(x.conn)
-		up.Abort()
-	}
-	x.dropUpstream()
+	x.becomeTunnel(x.policy.StreamIdle)
 	return nil
 }
 
-// tunnel copies both directions of an upgraded connection. It ends when no byte has passed
-// in either direction for the idle time.
-type tunnel struct {
-	idleTimer
-	// failed is the connection that broke first; nil if the tunnel was idle for too long.
-	failed atomic.Pointer[stream.Conn]
+// becomeTunnel makes the exchange continue, once its steps have returned, as a tunnel between x.conn
+// and x.up.conn, neither of which is an HTTP/2 stream. Unused bytes of both are forwarded first. The
+// tunnel ends when no byte has passed for the idle time; 0 means never. It then drops the upstream
+// connection and reports the exchange.
+func (x *exchange) becomeTunnel(idle time.Duration) {
+	x.summary.Phase, x.summary.Stream = summary.Tunnelling, true
+	x.ending, x.tunnelIdle = toTunnel, cmp.Or(idle, noIdleLimit)
 }
 
-// bufferGrace is the time for which an idle direction keeps its buffer.
-const bufferGrace = time.Second
+// startTunnel hands the exchange and its connections over to a tunnel.
+func (x *exchange) startTunnel() {
+	x.shrink()
+	client, up := x.conn, x.up.conn
+	t := &tunnel{x: x}
+	t.upward = direction{tunnel: t, from: client, to: up, passed: &x.summary.Received}
+	t.downward = direction{tunnel: t, from: up, to: client, passed: &x.summary.Sent}
+	t.open.Store(2)
+	t.start(x.server.loop, x.tunnelIdle)
+	client.SetWriteLimit(t.limit)
+	up.SetWriteLimit(t.limit)
+	x.server.streams.Add(1)
+	up.TakeOver(&t.downward)
+	client.TakeOver(&t.upward)
+}
 
-// forward copies bytes from one connection to the other, and counts them, until from sends
-// its FIN, which is passed on. An error ends both directions, except that bytes sent
-// before a connection broke are still delivered: after a failed write the other direction
-// reads to the end by itself.
-func (t *tunnel) forward(from, to *stream.Conn, passed *int64) error {
-	to.SetWriteLimit(t.limit)
-	size, patience := stream.BodyBuffer, bufferGrace
-	for {
-		if b := from.Bytes(); len(b) > 0 {
-			t.touch()
-			if err := to.Write(b); err != nil {
-				return t.writeFailed(from, to, err)
-			}
-			*passed += int64(len(b))
-			from.Advance(len(b))
-			size, patience = stream.BodyBuffer, bufferGrace
-		}
-		from.SetReadLimit(min(patience, t.left()))
-		switch err := from.Fill(size, nil); {
-		case err == nil:
-		case errors.Is(err, stream.ErrTimeout) && t.left() > 0:
-			from.ReleaseBuffer()
-			size, patience = stream.TinyBuffer, t.limit
-		default:
-			return t.readFailed(from, to, err)
-		}
+// shrink gives up the memory that the exchange does not need for its report.
+func (x *exchange) shrink() {
+	x.head, x.upgrade = bytes.Clone(x.head), nil
+	x.headBuf.Release()
+	x.dropReplay()
+	x.headBuf, x.replay, x.out = nil, nil, nil
+}
+
+// Serve implements stream.Handler.
+func (d *direction) Serve() stream.Next { return d.next(d.x.server.contained(d.forward)) }
+
+// Idle implements stream.Handler.
+func (d *direction) Idle() time.Duration {
+	if d.open.Load() == 1 {
+		return min(d.left(), halfOpenCheck)
 	}
+	return d.left()
 }
 
-// writeFailed ends one direction. If to is broken, the other direction continues: to may
-// have sent more bytes before.
-func (t *tunnel) writeFailed(from, to *stream.Conn, err error) error {
-	if !t.noteFailed(to, err) {
-		stop(from, to)
-	}
-	return err
-}
+// Gone implements stream.Handler. The loop calls Interrupted instead.
+func (*direction) Gone() {}
 
-// readFailed handles the end of from: a FIN ends one direction, an error both.
-func (t *tunnel) readFailed(from, to *stream.Conn, err error) error {
+// Interrupted implements stream.Multiplexer.
+func (d *direction) Interrupted(err error) stream.Next {
 	switch {
-	case errors.Is(err, io.EOF) && t.failed.Load() == from:
-		return io.ErrUnexpectedEOF // the failed write has consumed the reset
-	case errors.Is(err, io.EOF):
-		return to.CloseWrite()
+	case !errors.Is(err, stream.ErrTimeout) || d.left() <= 0:
+		return d.next(d.readFailed(err))
+	case d.open.Load() == 1 && d.limit-d.left() >= halfOpenCheck && d.to.Lost():
+		return d.next(io.EOF) // the peer had closed both directions
 	}
-	t.noteFailed(from, err)
-	stop(from, to)
+	return stream.Keep
+}
+
+// forward writes the bytes that have arrived. An error ends the direction; io.EOF is its clean end.
+func (d *direction) forward() error {
+	if len(d.from.Bytes()) >= stream.SmallBuffer {
+		d.from.FillNow(stream.BodyBuffer)
+	}
+	isBulk := len(d.from.Bytes()) >= stream.BodyBuffer
+	if err := d.flush(); err != nil || !isBulk {
+		return err
+	}
+	return d.forwardBulk()
+}
+
+// flush writes the buffer of the source.
+func (d *direction) flush() error {
+	b := d.from.Bytes()
+	if err := d.write(b); err != nil {
+		return err
+	}
+	d.from.Advance(len(b))
+	return nil
+}
+
+func (d *direction) write(b []byte) error {
+	d.touch()
+	return d.wrote(len(b), d.to.Write(b))
+}
+
+// wrote handles the result of a write. If the target is broken, the other direction continues: the
+// target may have sent more bytes before.
+func (d *direction) wrote(n int, err error) error {
+	switch {
+	case err == nil:
+		*d.passed += int64(n)
+	case !d.noteFailed(d.to, err):
+		d.stop()
+	}
 	return err
 }
 
-func stop(from, to *stream.Conn) {
-	from.Stop()
-	to.Stop()
+// forwardBulk forwards input for as long as it comes in large pieces, through a pipe if possible.
+func (d *direction) forwardBulk() error {
+	pipe := d.loop.LendPipe(d.from, d.to)
+	if pipe != nil {
+		d.from.ReleaseBuffer()
+		defer pipe.Release()
+	}
+	d.from.SetReadLimit(bulkPatience)
+	for {
+		if n, err := d.forwardPiece(pipe); err != nil || n < stream.SmallBuffer {
+			return err
+		}
+	}
+}
+
+// forwardPiece waits for input, forwards it and returns its size; 0 if none came in time. pipe may
+// be nil.
+func (d *direction) forwardPiece(pipe *stream.Pipe) (n int, err error) {
+	if pipe != nil {
+		n, err = d.from.FillPipe(pipe, math.MaxInt64, nil)
+	} else {
+		err = d.from.Fill(stream.BodyBuffer, nil)
+		n = len(d.from.Bytes())
+	}
+	switch {
+	case errors.Is(err, stream.ErrTimeout):
+		return 0, nil
+	case err != nil:
+		return 0, d.readFailed(err)
+	case pipe == nil:
+		return n, d.flush()
+	}
+	d.touch()
+	return n, d.wrote(n, d.to.WritePipe(pipe))
+}
+
+// readFailed handles the end of the source: a FIN is passed on and ends one direction, an error ends
+// both. It returns io.EOF for a clean end.
+func (d *direction) readFailed(err error) error {
+	switch {
+	case !errors.Is(err, io.EOF):
+		return d.abort(d.from, err)
+	case d.failed.Load() == d.from:
+		return io.ErrUnexpectedEOF // the failed write has consumed the reset
+	}
+	return cmp.Or(d.to.CloseWrite(), io.EOF)
+}
+
+// abort ends both directions because of an error of c, which it returns.
+func (d *direction) abort(c *stream.Conn, err error) error {
+	d.noteFailed(c, err)
+	d.stop()
+	return err
+}
+
+func (d *direction) stop() {
+	d.from.Stop()
+	d.to.Stop()
 }
 
 // noteFailed records the first connection that broke, and reports whether the error means
@@ -120,11 +227,45 @@ func (t *tunnel) noteFailed(c *stream.Conn, err error) bool {
 	return true
 }
 
-func (t *tunnel) failedParty(client *stream.Conn) summary.Party {
+// next ends the direction if there is an error, and the tunnel with its last direction.
+func (d *direction) next(err error) stream.Next {
+	if err == nil {
+		return stream.Keep
+	}
+	if err != io.EOF { //nolint:errorlint // never wrapped
+		d.broken.Store(true)
+	}
+	if _, panicked := errors.AsType[*Fault](err); panicked {
+		d.stop()
+	}
+	d.from.Advance(len(d.from.Bytes()))
+	d.from.ReleaseBuffer()
+	if d.open.Add(-1) == 0 {
+		d.x.client.carryOut(d.x, d.finish)
+	} else {
+		d.to.Expire() // its time to wait changes
+	}
+	return stream.Done
+}
+
+// finish is the last step of the exchange.
+func (t *tunnel) finish(x *exchange) bool {
+	x.server.streams.Add(-1)
+	x.ending = closeNow
+	if t.broken.Load() {
+		x.ending, x.summary.By = reset, t.failedParty()
+		x.up.conn.Abort()
+	}
+	x.dropUpstream()
+	x.report()
+	return true
+}
+
+func (t *tunnel) failedParty() summary.Party {
 	switch t.failed.Load() {
 	case nil:
 		return summary.ByProxy
-	case client:
+	case t.upward.from:
 		return summary.ByClient
 	}
 	return summary.ByBackend

@@ -1,0 +1,17 @@
+package stream
+
+// TakeOver serves c with h from now on, beginning with the bytes that were read and not used. The
+// caller owns c and gives it up; a handler then returns Done. The connection is never idle in
+// the sense of Evict and StopIdle. It must not be a Virtual.
+func (c *Conn) TakeOver(h Multiplexer) {
+	c.loop.mu.Lock()
+	c.handler = h
+	c.loop.mu.Unlock()
+	c.wantsMore = false
+	c.Multiplex()
+	c.BeginUse()
+	c.Resume(func() Next { return Keep })
+}
+
+// Lost reports whether the connection is known to be broken in both directions.
+func (c *Conn) Lost() bool { return c.transport.lost() }
