@@ -97,7 +97,8 @@ type App struct {
 	overrides    *override.Set
 	peers        *peering.Peers         // nil without gossip
 	own          *supervisor.Supervisor // nil unless the sidecar runs the app
-	process      uint32                 // distinguishes processes of the same name
+	interception interception
+	process      uint32 // distinguishes processes of the same name
 	started      time.Time
 	ready        atomic.Bool
 	shuttingDown atomic.Bool
@@ -209,6 +210,7 @@ func (a *App) newClusters(c *config.Config) (*upstream.Registry, error) {
 // an [*ExitError] if the app has failed.
 func (a *App) Run(ctx context.Context) error {
 	a.started = time.Now()
+	defer a.interception.close()
 	if err := a.open(); err != nil {
 		a.active.Load().route.Close()
 		return err
@@ -271,6 +273,9 @@ func (a *App) open() error {
 	if err == nil {
 		_, err = a.openListeners(e, e, a.active.Load().config.Limits.Backlog)
 	}
+	if err == nil { // after the listeners: a second sidecar must not replace the bundle of the first
+		err = a.openInterception(a.active.Load().config)
+	}
 	if err == nil {
 		err = a.peers.Open(a.clusters.Monitor)
 	}
@@ -297,6 +302,7 @@ func (a *App) logNotes(c *config.Config) {
 	for _, warning := range c.Warnings {
 		a.log.Warn(warning)
 	}
+	a.logBypassedClusters(c)
 	for _, note := range c.Notes {
 		a.log.Info(note)
 	}

@@ -22,7 +22,7 @@ type ExitError = supervisor.ExitError
 func (a *App) newSupervisor(c *config.Config) (*supervisor.Supervisor, error) {
 	own := func() *upstream.Cluster { return a.clusters.Current().ByName[upstream.AppCluster] }
 	return supervisor.New(c, supervisor.Options{
-		Log: a.log, Environment: a.options.Environment, ShuttingDown: a.shuttingDown.Load,
+		Log: a.log, Environment: a.options.Environment, Variables: a.outboundVariables, ShuttingDown: a.shuttingDown.Load,
 		Terminal: a.options.Terminal, Ports: a.options.Ports,
 		CheckTimeout: func() time.Duration { return own().Config.Check.Timeout },
 		Cluster:      func() *cluster.Cluster { return own().Cluster },

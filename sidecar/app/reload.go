@@ -58,6 +58,9 @@ func (a *App) activate(c *config.Config, retryScript bool) error {
 	if err := needsRestart(a.active.Load().config, c); err != nil {
 		return err
 	}
+	if err := a.outboundNeedsRestart(a.active.Load().config, c); err != nil {
+		return err
+	}
 	before := a.clusters.Current()
 	next, err := a.clusters.Prepare(c)
 	if err != nil {

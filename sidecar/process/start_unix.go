@@ -15,15 +15,19 @@ const shell = "/bin/sh"
 
 // start starts the command in a process group of its own, with the standard streams of this process.
 func (i *instance) start(path string, o *Options) error {
+	env := o.Env
+	if o.MoreEnv != nil {
+		env = slices.Concat(env, o.MoreEnv())
+	}
 	started := make(chan error)
 	go func() {
 		// The command gets SIGKILL when this thread ends (see attributes), so the thread waits.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		i.tree = newTree()
-		c, err := o.Terminal.start(newCommand(path, o.Command, o.Env))
+		c, err := o.Terminal.start(newCommand(path, o.Command, env))
 		if errors.Is(err, syscall.ENOEXEC) { // a script without #!, as in execvp(3)
-			c, err = o.Terminal.start(newCommand(shell, slices.Concat([]string{shell, path}, o.Command[1:]), o.Env))
+			c, err = o.Terminal.start(newCommand(shell, slices.Concat([]string{shell, path}, o.Command[1:]), env))
 		}
 		if err != nil {
 			started <- err

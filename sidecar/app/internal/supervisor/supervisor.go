@@ -26,6 +26,7 @@ import (
 type Options struct {
 	Log          logrus.FieldLogger
 	Environment  []string                              // of the sidecar
+	Variables    func() []string                       // returns further variables for the app; optional
 	Cluster      func() *cluster.Cluster               // returns the app's cluster
 	Checker      func(*cluster.Backend) health.Checker // returns the check that a ready app passes
 	CheckTimeout func() time.Duration
@@ -71,7 +72,7 @@ func New(c *config.Config, options Options) (*Supervisor, error) {
 		s.idle = newIdleApp(s)
 	}
 	command, err := process.New(process.Options{
-		Command: c.Process.Command, Env: appEnvironment(options.Environment, c.App),
+		Command: c.Process.Command, Env: appEnvironment(options.Environment, c.App), MoreEnv: options.Variables,
 		Ready: s.check, Occupied: s.occupied, Start: c.Process.Start, Stop: c.Shutdown.Grace,
 		StopSignal: c.Process.StopSignal, Terminal: options.Terminal,
 		Restart: c.Process.Restart == config.RestartAlways, OnDemand: c.Process.Idle > 0, OnChange: s.changed,

@@ -1,0 +1,121 @@
+package app
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"outrider/sidecar/config"
+	"outrider/sidecar/internal/appenv"
+	"outrider/sidecar/internal/authority"
+)
+
+// interception is what the sidecar needs to end the TLS of the app's calls. It does not change while
+// the sidecar serves.
+type interception struct {
+	authority *authority.Authority // nil if the first configuration needed none
+	bundle    string               // absolute path of the certificates that the app trusts; "" if there is no file
+	temporary bool                 // the sidecar removes the bundle when it ends
+	atStart   bool                 // the first configuration intercepts a cluster, so an app that the sidecar runs gets the bundle
+}
+
+// certificateFor returns the certificate for an intercepted host. It may be called from any goroutine.
+func (a *App) certificateFor(host string) (*tls.Certificate, error) {
+	if a.interception.authority == nil {
+		return nil, errors.New("there is no certificate authority, because no cluster was intercepted at the start")
+	}
+	return a.interception.authority.Certificate(host)
+}
+
+// needsAuthority is also true for ca_file alone, so that an app never finds the file missing, and a
+// reload can add the first intercepted cluster.
+func needsAuthority(c *config.Config) bool {
+	return c.Intercepts() || caFile(c) != ""
+}
+
+func caFile(c *config.Config) string {
+	if c.Outbound == nil {
+		return ""
+	}
+	return c.Outbound.CAFile
+}
+
+// openInterception creates the certificate authority and writes the bundle, if c needs them.
+func (a *App) openInterception(c *config.Config) error {
+	if !needsAuthority(c) {
+		return nil
+	}
+	a.interception.atStart = c.Intercepts()
+	warnings, err := a.interception.open(c, a.options.Environment)
+	for _, warning := range warnings {
+		a.log.Warn(warning)
+	}
+	return err
+}
+
+// PrepareBundle creates the certificate authority in state_dir and writes outbound.ca_file, as the sidecar
+// does at its start, for an app that starts before it.
+func PrepareBundle(c *config.Config, environment []string) (warnings []string, err error) {
+	switch {
+	case c.Process != nil:
+		return nil, errors.New("the sidecar runs the app (app.command), and writes the bundle itself before that starts")
+	case c.StateDir == "" || caFile(c) == "":
+		return nil, errors.New("set both state_dir, which keeps the key for the sidecar, and outbound.ca_file, which the app reads")
+	}
+	return new(interception).open(c, environment)
+}
+
+func (i *interception) open(c *config.Config, environment []string) (warnings []string, err error) {
+	if c.Process != nil || c.StateDir == "" {
+		i.authority, err = authority.New()
+	} else if i.authority, err = authority.Open(c.StateDir); err != nil {
+		err = fmt.Errorf("state_dir: %w", err)
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case c.Process == nil && caFile(c) == "":
+		return []string{"the app cannot trust the certificates for intercepted clusters: set outbound.ca_file and state_dir, or start it with `outrider run -- COMMAND`"}, nil
+	case c.Process == nil && c.StateDir == "":
+		warnings = append(warnings, "without state_dir, each start of the sidecar creates a new certificate authority, which a running app does not trust")
+	}
+	others, err := i.writeBundle(caFile(c), append([]string{authority.SystemRoots()}, appenv.TrustedFiles(environment)...))
+	if others == 0 {
+		warnings = append(warnings, "this system has no root certificates, so the app will trust only intercepted clusters; install ca-certificates, or set SSL_CERT_FILE")
+	}
+	return warnings, err
+}
+
+// writeBundle writes the authority's certificate and those of the trusted files to path, or to a
+// temporary file if path is empty. It returns the number of the latter certificates.
+func (i *interception) writeBundle(path string, trusted []string) (int, error) {
+	// An earlier bundle may contain an authority that is gone.
+	bundle, others := i.authority.Bundle(slices.DeleteFunc(trusted, func(file string) bool { return isSameFile(file, path) }))
+	var err error
+	if path == "" {
+		path, err = bundle.WriteTemporary(os.TempDir(), "/dev/shm") // the second is writable in a read-only container
+		i.temporary = err == nil
+	} else {
+		err = bundle.Write(path)
+	}
+	if err != nil {
+		return others, fmt.Errorf("the certificates for the app cannot be written: %w; set outbound.ca_file to a path in a writable directory", err)
+	}
+	i.bundle, err = filepath.Abs(path)
+	return others, err
+}
+
+func isSameFile(a, b string) bool {
+	first, errA := os.Stat(a)
+	second, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(first, second)
+}
+
+func (i *interception) close() {
+	if i.temporary {
+		_ = os.Remove(i.bundle) // nothing secret is left if this fails
+	}
+}
