@@ -31,9 +31,15 @@ func (c counts) since(earlier counts) counts {
 	return counts{one: c.one - earlier.one, two: c.two - earlier.two}
 }
 
-// startBackend runs it; each request ends with its emptyLines-th empty line. With a directory, it
-// listens on Unix domain sockets there.
-func startBackend(path string, bodyBytes, emptyLines int, directory string, cores []int) (*backend, error) {
+// behavior says how the backend serves.
+type behavior struct {
+	bodyBytes  int
+	emptyLines int           // each request ends with so many
+	delay      time.Duration // of each answer, in whole milliseconds
+	directory  string        // for Unix domain sockets; empty: it listens on loopback
+}
+
+func startBackend(path string, how behavior, cores []int) (*backend, error) {
 	stdin, ask, err := os.Pipe()
 	if err != nil {
 		return nil, fmt.Errorf("start the backend: %w", err)
@@ -46,10 +52,10 @@ func startBackend(path string, bodyBytes, emptyLines int, directory string, core
 	}
 	defer stdout.Close()
 
-	b := &backend{bodyBytes: bodyBytes, ask: ask, tell: tell, answers: bufio.NewReader(tell)}
-	arguments := []string{strconv.Itoa(bodyBytes), strconv.Itoa(emptyLines)}
-	if directory != "" {
-		arguments = append(arguments, directory)
+	b := &backend{bodyBytes: how.bodyBytes, ask: ask, tell: tell, answers: bufio.NewReader(tell)}
+	arguments := []string{strconv.Itoa(how.bodyBytes), strconv.Itoa(how.emptyLines), strconv.Itoa(int(how.delay.Milliseconds()))}
+	if how.directory != "" {
+		arguments = append(arguments, how.directory)
 	}
 	b.process, err = start(launch{
 		name: "backend", path: path, arguments: arguments, cores: cores,
@@ -64,8 +70,8 @@ func startBackend(path string, bodyBytes, emptyLines int, directory string, core
 		b.close()
 		return nil, err
 	}
-	if directory != "" {
-		b.one, b.two = "unix:"+filepath.Join(directory, "one"), "unix:"+filepath.Join(directory, "two")
+	if how.directory != "" {
+		b.one, b.two = "unix:"+filepath.Join(how.directory, "one"), "unix:"+filepath.Join(how.directory, "two")
 	}
 	return b, nil
 }

@@ -79,7 +79,28 @@ func TestBackendAnswersAnUploadAtTheEmptyLineThatEndsItsBody(t *testing.T) {
 	}
 }
 
+func TestBackendDelaysAnswersAndForgetsClientsThatLeaveMeanwhile(t *testing.T) {
+	const request, delay = "GET / HTTP/1.1\r\nHost: b\r\n\r\n", 50 * time.Millisecond
+	b := runBackendWith(t, behavior{bodyBytes: bodyBytes, emptyLines: 1, delay: delay})
+	leaving, _ := dial(t, b.one)
+	write(t, leaving, request)
+	leaving.Close()
+	c, r := dial(t, b.one)
+	for range 2 {
+		sent := time.Now()
+		write(t, c, request)
+		if got := readBody(t, r); got != b.body("one") || time.Since(sent) < delay {
+			t.Fatalf("answered %q after %v", got, time.Since(sent))
+		}
+	}
+}
+
 func runBackend(t *testing.T, emptyLines int) *backend {
+	t.Helper()
+	return runBackendWith(t, behavior{bodyBytes: bodyBytes, emptyLines: emptyLines})
+}
+
+func runBackendWith(t *testing.T, how behavior) *backend {
 	t.Helper()
 	shop, err := newWorkshop(t.Context(), t.TempDir())
 	if err != nil {
@@ -93,7 +114,7 @@ func runBackend(t *testing.T, emptyLines int) *backend {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b, err := startBackend(program, bodyBytes, emptyLines, "", cores)
+	b, err := startBackend(program, how, cores)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,7 +23,7 @@ const (
 	slack = 30 * time.Second
 )
 
-// bench measures contenders in turns, one at a time.
+// bench measures contenders.
 type bench struct {
 	options
 	dir      string // for configurations, logs and programs
@@ -58,6 +58,16 @@ type measurement struct {
 	p999     time.Duration // 0: not known
 	resident int64         // bytes, right after the load
 	busy     float64       // share of its cores' time that it used
+
+	millicores float64       // milliseconds of CPU time per second
+	wakeups    float64       // per second, of all threads
+	private    int64         // bytes that no file backs, right after the load
+	added50    time.Duration // to p50, compared with the same load sent straight to the backend
+	added99    time.Duration
+
+	burdens int           // long computations beside the load
+	slowest time.Duration // of the requests beside them
+	first   time.Duration // the slowest request beside the first long computation
 
 	connections   int     // that rested; 0: not asked
 	perConnection float64 // bytes that one of them adds
@@ -117,7 +127,10 @@ func prepare(ctx context.Context, o options, dir string, progress io.Writer) (*b
 func (b *bench) on(ctx context.Context, s scenario) (*bench, error) {
 	stage := *b
 	stage.scenario = s
-	stage.layout = divide(b.machine.cores, s.workers)
+	if s.unpinned {
+		stage.workers = len(b.machine.cores)
+	}
+	stage.layout = divide(b.machine.cores, stage.workers)
 	for _, c := range s.contenders {
 		e := entry{contender: c}
 		var err error
@@ -145,7 +158,7 @@ func (b *bench) needed() []string {
 	return names
 }
 
-// run measures every contender once per round: A B C, A B C, ...
+// run starts the backend, and measures every contender once per round.
 func (b *bench) run(ctx context.Context) (results, error) {
 	program := b.backendProgram
 	if b.calls {
@@ -156,11 +169,16 @@ func (b *bench) run(ctx context.Context) (results, error) {
 		return nil, err
 	}
 	defer os.RemoveAll(directory)
-	if b.backend, err = startBackend(program, b.bodyBytes, b.emptyLines(), directory, b.layout.load); err != nil {
+	how := behavior{bodyBytes: b.bodyBytes, emptyLines: b.emptyLines(), delay: b.delay, directory: directory}
+	if b.backend, err = startBackend(program, how, b.layout.load); err != nil {
 		return nil, err
 	}
 	defer b.backend.close()
+	return b.conduct(b, ctx)
+}
 
+// takeTurns runs one contender at a time, started afresh in each round: A B C, A B C, ...
+func (b *bench) takeTurns(ctx context.Context) (results, error) {
 	all := make(results, len(b.entries))
 	for round := range b.rounds {
 		if b.before != nil {
@@ -177,11 +195,16 @@ func (b *bench) run(ctx context.Context) (results, error) {
 			if err != nil {
 				return nil, fmt.Errorf("%s, round %d: %w", e.name, round+1, err)
 			}
-			b.say("%s  round %d/%d  %-18s "+b.view.format+" %s", b.scenario.name, round+1, b.rounds, e.name, b.view.figure(m), b.view.title)
-			all[i] = append(all[i], m)
+			b.note(all, i, m)
 		}
 	}
 	return all, nil
+}
+
+// note adds a measurement to the results of the i-th entry, and shows it as progress.
+func (b *bench) note(all results, i int, m measurement) {
+	all[i] = append(all[i], m)
+	b.say("%s  round %d/%d  %-22s "+b.view.format+" %s", b.scenario.name, len(all[i]), b.rounds, b.entries[i].name, b.view.figure(m), b.view.title)
 }
 
 // socketDirectory creates a directory for the backends' Unix domain sockets that nginx's workers can
@@ -199,7 +222,7 @@ func (b *bench) socketDirectory() (string, error) {
 
 // turn starts the contender afresh, checks it, warms it up, does what it is started for and ends it.
 func (b *bench) turn(ctx context.Context, e entry, do func(*proxy) error) (err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, b.duration+warmup+slack, errors.New("it took too long"))
+	ctx, cancel := limit(ctx, b.duration+warmup)
 	defer cancel()
 	p, err := b.start(e)
 	if err != nil {
@@ -238,25 +261,39 @@ func (b *bench) start(e entry) (*proxy, error) {
 		Listen: listen, ListenStreams: streams, One: b.backend.one, Two: b.backend.two,
 		Workers: b.workers, Connections: max(64, 8*b.connections), Clients: b.clients,
 		Unbuffered: b.unbuffered, Upgrades: b.upgrades, Streams: b.streams, Calls: b.calls, variant: e.variant,
-		Dir: filepath.Join(b.dir, e.name+".d"), User: workerUser(),
+		Dir: filepath.Join(b.dir, e.name+".d"), User: workerUser(), Everyday: b.everyday,
 	}
 	if b.encrypted {
 		s.TLS = &b.certificate
 	}
+	if e.Status || b.everyday {
+		if s.Metrics, err = freeAddress(); err != nil {
+			return nil, err
+		}
+	}
 	if e.script != "" {
 		s.Script = filepath.Join(b.shop.root, e.script)
+	}
+	if b.furnish != nil {
+		if err := b.furnish(&s); err != nil {
+			return nil, err
+		}
 	}
 	if err := e.configure(&s); err != nil {
 		return nil, err
 	}
+	env := []string{"XDG_CONFIG_HOME=" + s.Dir, "XDG_RUNTIME_DIR=" + s.Dir} // for Caddy's configuration and Outrider's admin token
+	if !b.unpinned {
+		env = append(env, fmt.Sprintf("GOMAXPROCS=%d", b.workers))
+	}
 	p, err := start(launch{
 		name: e.name, path: e.path, arguments: e.arguments(s), cores: b.layout.proxy,
-		log: filepath.Join(s.Dir, "log"), env: []string{fmt.Sprintf("GOMAXPROCS=%d", b.workers), "XDG_CONFIG_HOME=" + s.Dir}, // Caddy saves its configuration there
+		log: filepath.Join(s.Dir, "log"), env: env,
 	})
 	if err != nil {
 		return nil, err
 	}
-	return &proxy{process: p, address: listen, streams: streams}, nil
+	return &proxy{process: p, address: listen, streams: streams, site: s}, nil
 }
 
 // saturate asks as fast as answers come.

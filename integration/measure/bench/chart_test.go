@@ -8,7 +8,7 @@ import (
 )
 
 func TestTheChartHasTheMedianOfEachContender(t *testing.T) {
-	stage := &bench{scenario: scenarios()[0], entries: []entry{{contender: outrider()}, {contender: nginx()}}}
+	stage := &bench{scenario: named(t, "c32"), entries: []entry{{contender: outrider()}, {contender: nginx()}}}
 	f := finding{stage: stage, all: results{{{cpu: 16}, {cpu: 90}, {cpu: 17}}, {{cpu: 20}}}}
 	want := []chart.Bar{{Title: "Outrider", Value: 17, Highlighted: true}, {Title: "nginx", Value: 20}}
 	if got := f.chart().Bars; !slices.Equal(got, want) {

@@ -22,6 +22,7 @@ type contender struct {
 	config  string // a template in configs; empty when the arguments say everything
 	script  string // what takes its decision, below the module's root; empty: its configuration does
 	floor   bool   // carries bytes to backend one and decides nothing
+	earlier string // the name of the contender that is its earlier build; empty: none
 	variant
 	arguments func(s site) []string
 }
@@ -33,6 +34,8 @@ type variant struct {
 	Log      string // the section log
 	Record   string // how many decisions are kept, with what became of the requests; empty: the usual
 	Status   bool   // the listener for probes and metrics is on
+	Gossip   string // host:port for gossip; empty: off
+	Join     string // host:port of a peer; empty: none
 }
 
 // site contains the values for a contender's configuration template.
@@ -53,19 +56,21 @@ type site struct {
 	Streams       bool         // clients speak HTTP/2
 	Calls         bool         // backends speak it, in cleartext
 	User          string       // whom nginx's workers run as; empty: the user that starts it
+	Everyday      bool         // HAProxy checks health as Outrider does, and Outrider has all its usual listeners
+	Metrics       string       // host:port for probes and metrics; empty: off
 	variant
 }
 
 // contenders returns everything that can be measured, in the order of the table.
 func contenders() []contender {
 	plain := []contender{outrider(), nginx(), haproxy(), caddy(), reverseProxy(), relay()}
-	scripted := []contender{
-		withScript(outrider(), "outrider+script", "Outrider, default script", "scripts/default.js"),
+	deciding := []contender{
+		scripted(),
 		withScript(nginx(), "nginx+njs", "nginx + njs", "integration/measure/bench/configs/nginx.js"),
 		withScript(haproxy(), "haproxy+lua", "HAProxy + Lua", "integration/measure/bench/configs/haproxy.lua"),
 	}
 	return []contender{
-		plain[0], scripted[0], plain[1], scripted[1], plain[2], scripted[2], plain[3], plain[4], plain[5],
+		plain[0], deciding[0], plain[1], deciding[1], plain[2], deciding[2], plain[3], plain[4], plain[5],
 	}
 }
 
@@ -75,6 +80,11 @@ func outrider() contender {
 		program:   program{name: "outrider", pkg: "outrider/sidecar", version: []string{"version"}},
 		arguments: func(s site) []string { return []string{"run", "-c", s.Config} },
 	}
+}
+
+// scripted returns Outrider with the default script in a file.
+func scripted() contender {
+	return withScript(outrider(), "outrider+script", "Outrider, default script", "scripts/default.js")
 }
 
 func nginx() contender {
@@ -126,6 +136,23 @@ func relay() contender {
 func withScript(c contender, name, title, script string) contender {
 	c.name, c.title, c.script = name, title, script
 	return c
+}
+
+// withEarlier returns the contenders with an earlier build, the program in file, after each Outrider.
+func withEarlier(all []contender, file string) []contender {
+	var with []contender
+	for _, c := range all {
+		if c.program.name != outrider().program.name {
+			with = append(with, c)
+			continue
+		}
+		old := c
+		old.name, old.title = c.name+"-before", c.title+", before"
+		old.program = program{name: "before", file: file, version: c.program.version}
+		c.earlier = old.name
+		with = append(with, c, old)
+	}
+	return with
 }
 
 // variants returns Outriders that differ from the first by one feature.

@@ -1,6 +1,6 @@
 // Command bench measures what a proxied request costs: Outrider, plain and with the default script, beside
-// nginx, HAProxy and Go's own reverse proxy, each alone on its core while it is measured. It prints a
-// Markdown table. docs/measurements.md says how to read the figures, and what is fair about them.
+// nginx, HAProxy and Go's own reverse proxy, under everyday load and under full load. It prints
+// Markdown tables. docs/measurements.md says how to read the figures, and what is fair about them.
 //
 //	go run ./integration/measure/bench -rounds 5 -contenders nginx,haproxy
 package main

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 type options struct {
 	rounds    int
 	duration  time.Duration // of one measurement; wrk takes whole seconds
+	quick     bool          // contenders get no time to settle
 	scenarios []scenario
 	out       string // file; empty: none
 	chart     string // file; empty: none
@@ -20,24 +22,24 @@ type options struct {
 
 func parseOptions(arguments []string, messages io.Writer) (options, error) {
 	var o options
-	var scenarioList, names string
-	var quick bool
+	var scenarioList, names, before string
 	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
 	flags.SetOutput(messages)
 	flags.IntVar(&o.rounds, "rounds", 3, "how often each contender is measured")
 	flags.DurationVar(&o.duration, "duration", 2*time.Second, "length of one measurement, whole seconds")
-	flags.BoolVar(&quick, "quick", false, "one round of one second each")
+	flags.BoolVar(&o.quick, "quick", false, "one round of one second each, after a short warm-up")
 	flags.StringVar(&scenarioList, "scenario", strings.Join(scenarioNames(scenarios()), ","), "what to measure, in this order")
 	flags.StringVar(&names, "contenders", "", "whom to measure; default: all that the scenario has")
+	flags.StringVar(&before, "before", "", "also measure the earlier build of Outrider in this `file`, in the same rounds")
 	flags.StringVar(&o.out, "out", "", "also write the tables to this `file`")
-	flags.StringVar(&o.chart, "chart", "", "draw the first scenario into this `file`, as SVG")
+	flags.StringVar(&o.chart, "chart", "", "draw the first scenario that is run into this `file`, as SVG")
 	if err := flags.Parse(arguments); err != nil {
 		return o, err
 	}
 	if flags.NArg() > 0 {
 		return o, fmt.Errorf("%q is not a flag; bench takes flags only", flags.Arg(0))
 	}
-	if quick {
+	if o.quick {
 		o.rounds, o.duration = 1, time.Second
 	}
 	var err error
@@ -46,6 +48,15 @@ func parseOptions(arguments []string, messages io.Writer) (options, error) {
 	}
 	if err := o.only(names); err != nil {
 		return o, err
+	}
+	if before != "" {
+		file, err := filepath.Abs(before)
+		if err != nil {
+			return o, fmt.Errorf("-before: %w", err)
+		}
+		for i := range o.scenarios {
+			o.scenarios[i].contenders = withEarlier(o.scenarios[i].contenders, file)
+		}
 	}
 	return o, o.validate()
 }

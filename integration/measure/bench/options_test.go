@@ -17,8 +17,8 @@ func TestEveryScenarioRunsWithAllItHasUnlessSomeAreNamed(t *testing.T) {
 	if got, want := scenarioNames(all.scenarios), scenarioNames(scenarios()); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	if got := namesOf(all.scenarios[0].contenders); !slices.Equal(got, namesOf(contenders())) {
-		t.Errorf("the first one has %v", got)
+	if got := namesOf(named(t, "c32").contenders); !slices.Equal(got, namesOf(contenders())) {
+		t.Errorf("c32 has %v", got)
 	}
 	some, err := parseOptions([]string{"-scenario", "c4,c32", "-contenders", "haproxy,nginx", "-quick"}, io.Discard)
 	if err != nil {
@@ -42,7 +42,7 @@ func TestOptionsThatMakeNoSenseAreRefusedByName(t *testing.T) {
 		{"-rounds 0", "-rounds"},
 		{"-duration 1500ms", "-duration"},
 		{"-duration 0s", "-duration"},
-		{"-scenario c33", `"c33" is not known; there are c32`},
+		{"-scenario c33", `"c33" is not known; there are rest`},
 		{"-scenario features -contenders nginx", "features has none of them"},
 		{"nginx", `"nginx" is not a flag`},
 	} {

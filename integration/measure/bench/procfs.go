@@ -17,6 +17,16 @@ const clockTick = 10 * time.Millisecond
 type usage struct {
 	clock   time.Duration         // of all threads, also of those that ended; in clock ticks
 	threads map[int]time.Duration // of each thread that lives, by its id; in nanoseconds
+	sleeps  map[int]uint64        // how often each of them has blocked: its voluntary context switches
+}
+
+// wakeupsSince returns how often the threads that live have blocked, and so were woken, after an earlier reading.
+func (after usage) wakeupsSince(before usage) uint64 {
+	var sum uint64
+	for id, now := range after.sleeps {
+		sum += now - before.sleeps[id]
+	}
+	return sum
 }
 
 // since returns what was used after an earlier reading of the same processes. The threads tell it exactly,
@@ -40,7 +50,7 @@ func (after usage) since(before usage) time.Duration {
 
 // usageOf reads the CPU time of the processes.
 func usageOf(processes procfs.Procs) (usage, error) {
-	sum := usage{threads: make(map[int]time.Duration)}
+	sum := usage{threads: make(map[int]time.Duration), sleeps: make(map[int]uint64)}
 	for _, p := range processes {
 		stat, err := p.Stat()
 		if err != nil {
@@ -56,6 +66,11 @@ func usageOf(processes procfs.Procs) (usage, error) {
 				sum.threads[thread.PID] = time.Duration(used.RunningNanoseconds)
 			} else if !gone(err) {
 				return usage{}, fmt.Errorf("read the CPU time of thread %d: %w", thread.PID, err)
+			}
+			if status, err := thread.NewStatus(); err == nil {
+				sum.sleeps[thread.PID] = status.VoluntaryCtxtSwitches
+			} else if !gone(err) {
+				return usage{}, fmt.Errorf("read the context switches of thread %d: %w", thread.PID, err)
 			}
 		}
 	}
@@ -87,6 +102,16 @@ func treeOf(pid int) (procfs.Procs, error) {
 
 // memoryOf returns the bytes of memory that the processes hold; a page that two of them share counts twice.
 func memoryOf(processes procfs.Procs) (int64, error) {
+	return sumOf(processes, func(s procfs.ProcStatus) uint64 { return s.VmRSS })
+}
+
+// privateMemoryOf returns the part of memoryOf that no file backs. The pages of an executable are shared by
+// all its processes, and the kernel can drop them.
+func privateMemoryOf(processes procfs.Procs) (int64, error) {
+	return sumOf(processes, func(s procfs.ProcStatus) uint64 { return s.RssAnon })
+}
+
+func sumOf(processes procfs.Procs, bytes func(procfs.ProcStatus) uint64) (int64, error) {
 	var sum int64
 	for _, p := range processes {
 		status, err := p.NewStatus()
@@ -96,7 +121,7 @@ func memoryOf(processes procfs.Procs) (int64, error) {
 		if err != nil {
 			return 0, fmt.Errorf("read the memory of process %d: %w", p.PID, err)
 		}
-		sum += int64(status.VmRSS)
+		sum += int64(bytes(status))
 	}
 	return sum, nil
 }

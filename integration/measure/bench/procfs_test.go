@@ -26,3 +26,11 @@ func TestUsageFallsBackToTheClockWithoutSchedstat(t *testing.T) {
 		t.Errorf("got %d, want the clock's 40", got)
 	}
 }
+
+func TestWakeupsAreThoseOfOldAndNewThreads(t *testing.T) {
+	before := usage{sleeps: map[int]uint64{1: 10, 2: 30}}
+	after := usage{sleeps: map[int]uint64{1: 15, 3: 8}}
+	if got := after.wakeupsSince(before); got != 13 {
+		t.Errorf("got %d, want 5 of the old thread and 8 of the new one", got)
+	}
+}

@@ -17,6 +17,7 @@ type proxy struct {
 	*process
 	address string // host:port
 	streams string // the same for HTTP/2
+	site    site
 }
 
 // freeAddress returns a free loopback address. Another program could take it before the

@@ -17,6 +17,7 @@ type finding struct {
 func (b *bench) report(findings []finding) string {
 	var page strings.Builder
 	b.preface(&page, findings, time.Now())
+	page.WriteString(overview(findings))
 	for _, f := range findings {
 		fmt.Fprintf(&page, "\n## %s\n\n%s.\n\n", f.stage.title, f.stage.conditions())
 		page.WriteString(table(f.stage.view, f.stage.entries, f.all))
@@ -45,6 +46,12 @@ func (b *bench) conditions() string {
 	if b.layout.shared() {
 		cores = fmt.Sprintf("proxy, backend and load share cores %s", listOf(b.layout.proxy))
 	}
+	if b.unpinned {
+		cores += ", GOMAXPROCS unset"
+	}
+	if b.everyday {
+		return fmt.Sprintf("Random arrivals: %d a second, answers: %d bytes after %v; %s", b.rate, b.bodyBytes, b.delay, cores)
+	}
 	traffic := fmt.Sprintf("answers: %d bytes", b.bodyBytes)
 	switch {
 	case b.upgrades:
@@ -66,6 +73,10 @@ func table(v view, entries []entry, all results) string {
 			bases = append(bases, i)
 		}
 	}
+	compared := slices.ContainsFunc(entries, func(e entry) bool { return e.earlier != "" })
+	if compared {
+		head = append(head, "x before")
+	}
 	for _, c := range v.columns {
 		head = append(head, c.title)
 	}
@@ -77,8 +88,12 @@ func table(v view, entries []entry, all results) string {
 		figures := each(all[i], v.figure)
 		row := []string{e.title, fmt.Sprintf(v.format, spreadOf(figures).median)}
 		for _, base := range bases {
-			s := spreadOf(ratios(figures, each(all[base], v.figure)))
-			row = append(row, fmt.Sprintf("%.2f (%.2f to %.2f)", s.median, s.min, s.max))
+			row = append(row, v.multiple(all[i], all[base]))
+		}
+		if base := indexOf(entries, e.earlier); base >= 0 {
+			row = append(row, v.multiple(all[i], all[base]))
+		} else if compared {
+			row = append(row, "")
 		}
 		for _, c := range v.columns {
 			row = append(row, c.format(spreadOf(each(all[i], c.figure)).median))
@@ -86,6 +101,12 @@ func table(v view, entries []entry, all results) string {
 		writeRow(&t, row)
 	}
 	return t.String()
+}
+
+// multiple formats the figure as a multiple of the baseline's in the same round.
+func (v view) multiple(rounds, baseline []measurement) string {
+	s := spreadOf(ratios(each(rounds, v.figure), each(baseline, v.figure)))
+	return fmt.Sprintf("%.2f (%.2f to %.2f)", s.median, s.min, s.max)
 }
 
 func each(rounds []measurement, figure func(measurement) float64) []float64 {

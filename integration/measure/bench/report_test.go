@@ -46,7 +46,7 @@ func TestTableComparesOnlyWithThoseMeasured(t *testing.T) {
 func TestReportSaysWhereAndHowItWasMeasured(t *testing.T) {
 	b := &bench{
 		options:  options{rounds: 3, duration: 4 * time.Second},
-		scenario: scenarios()[0],
+		scenario: named(t, "c32"),
 		machine:  machine{cpu: "Some CPU", cores: []int{0, 1}, kernel: "6.1.0"},
 		layout:   divide([]int{0, 1}, 1), wrkVersion: "wrk 4.1.0",
 		entries: []entry{{contender: contender{name: "nginx", title: "nginx", program: program{name: "nginx"}}, version: "nginx/1.22.1"}},
@@ -60,6 +60,15 @@ func TestReportSaysWhereAndHowItWasMeasured(t *testing.T) {
 			t.Errorf("it lacks %q:\n%s", part, page)
 		}
 	}
+}
+
+func named(t *testing.T, name string) scenario {
+	t.Helper()
+	chosen, err := chooseScenarios(scenarios(), name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return chosen[0]
 }
 
 func TestProxyAndLoadShareCoresOnlyWhenThereAreTooFew(t *testing.T) {

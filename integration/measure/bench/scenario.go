@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // scenario is one kind of load, and what is read off each contender under it.
@@ -23,11 +24,18 @@ type scenario struct {
 	streams     bool   // clients speak HTTP/2
 	calls       bool   // backends speak HTTP/2, in cleartext
 	sockets     bool   // backends listen on Unix domain sockets
+	unpinned    bool   // every program has all cores, and GOMAXPROCS is unset
+	everyday    bool   // see site.Everyday
 
-	perConnection int // requests at a time on each connection of HTTP/2; connections is their sum
+	rate          int           // requests per second that arrive at random, under everyday load
+	delay         time.Duration // of each answer of the backend
+	peers         int           // of each Outrider, by gossip
+	perConnection int           // requests at a time on each connection of HTTP/2; connections is their sum
 
 	contenders []contender
-	before     func(*bench, context.Context) error // of each round; nil: nothing
+	conduct    func(*bench, context.Context) (results, error) // all rounds
+	furnish    func(*site) error                              // completes a contender's site before it starts; nil: nothing
+	before     func(*bench, context.Context) error            // of each round; nil: nothing
 	measure    func(*bench, context.Context, *proxy) (measurement, error)
 	view       view
 }
@@ -40,10 +48,11 @@ const (
 	idleConnections = 20_000
 )
 
-// scenarios are all that can be run, in the order of the report. The first is the one that figures are quoted from.
+// scenarios are all that can be run, in the order of the report.
 func scenarios() []scenario {
 	all := []scenario{
 		{name: "c32", title: "32 connections, small answers", contenders: contenders()},
+		{name: "c32free", title: "32 connections, small answers, nothing pinned", unpinned: true, contenders: withoutFloor(central())},
 		{name: "c1", title: "One connection", connections: 1},
 		{name: "alone", title: "One request at a time", connections: 1, workers: 2},
 		{name: "c4", title: "4 connections", connections: 4},
@@ -72,6 +81,7 @@ func scenarios() []scenario {
 		{name: "fresh", title: "A new connection for each request", fresh: true, contenders: withoutFloor(central())},
 	}
 	all = slices.Insert(all, len(all)-2, multiplexed()...)
+	all = slices.Concat(everyday(), beside(), all)
 	for i := range all {
 		all[i].fill()
 	}
@@ -94,6 +104,9 @@ func (s *scenario) fill() {
 	}
 	if s.contenders == nil {
 		s.contenders = central()
+	}
+	if s.conduct == nil {
+		s.conduct = (*bench).takeTurns
 	}
 	if s.measure == nil {
 		s.measure = (*bench).saturate

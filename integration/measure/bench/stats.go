@@ -1,6 +1,9 @@
 package main
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // spread is the middle of some figures and how far they reach.
 type spread struct {
@@ -27,4 +30,15 @@ func ratios(figures, baseline []float64) []float64 {
 		divided[round] = figure / baseline[round]
 	}
 	return divided
+}
+
+// latencies are the times that requests took, sorted.
+type latencies []time.Duration
+
+// at returns the time within which that share of the requests ended; 0 if there were none.
+func (l latencies) at(share float64) time.Duration {
+	if len(l) == 0 {
+		return 0
+	}
+	return l[min(len(l)-1, int(share*float64(len(l))))]
 }

@@ -67,20 +67,19 @@ func parseH2load(text, log string) (load, error) {
 	if err != nil {
 		return l, err
 	}
-	at := func(share float64) time.Duration { return times[min(len(times)-1, int(share*float64(len(times))))] }
-	l.p50, l.p99, l.p999 = at(0.5), at(0.99), at(0.999)
+	l.p50, l.p99, l.p999 = times.at(0.5), times.at(0.99), times.at(0.999)
 	return l, nil
 }
 
 // readTimes returns the sorted times of all requests. Each line has the start, the status and the
 // microseconds of one.
-func readTimes(log string) ([]time.Duration, error) {
+func readTimes(log string) (latencies, error) {
 	file, err := os.Open(log)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	var times []time.Duration
+	var times latencies
 	for lines := bufio.NewScanner(file); lines.Scan(); {
 		if fields := strings.Fields(lines.Text()); len(fields) == 3 {
 			if took, err := strconv.Atoi(fields[2]); err == nil {

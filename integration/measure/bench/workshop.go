@@ -21,11 +21,12 @@ type program struct {
 	name    string
 	pkg     string   // import path of a Go program of this module
 	source  string   // of a C program, below this folder
+	file    string   // of a program that is built already
 	version []string // arguments that make it print its version; nil: the compiler's version tells it
 }
 
 // system says whether it must have been installed.
-func (p program) system() bool { return p.pkg == "" && p.source == "" }
+func (p program) system() bool { return p.pkg == "" && p.source == "" && p.file == "" }
 
 // workshop finds the programs of the system and builds those of this module into dir.
 type workshop struct {
@@ -65,6 +66,9 @@ func (w workshop) have(ctx context.Context, p program) (path, version string, er
 func (w workshop) path(ctx context.Context, p program) (string, error) {
 	if p.system() {
 		return find(p.name)
+	}
+	if p.file != "" {
+		return find(p.file)
 	}
 	to := filepath.Join(w.dir, p.name)
 	if _, err := os.Stat(to); err == nil {

@@ -1,13 +1,15 @@
 /*
  * The backends behind every proxy that is measured: two HTTP/1.1 servers in one thread, "one" and "two".
  *
- *   backend BODY_BYTES EMPTY_LINES [DIRECTORY]
+ *   backend BODY_BYTES EMPTY_LINES DELAY_MS [DIRECTORY]
  *
  * Each answers every request with 200 and a body of BODY_BYTES that begins with its name, so that a client
  * can tell which of them answered. At the start it prints the ports it took on 127.0.0.1:
  *
  *   one 34567
  *   two 34568
+ *
+ * Each answer is held for DELAY_MS, like that of an app. Pipelined requests share the delay of the first.
  *
  * With a DIRECTORY, they listen on the Unix domain sockets "one" and "two" in it, and the ports are 0.
  *
@@ -27,13 +29,17 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <signal.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/epoll.h>
+#include <sys/prctl.h>
+#include <sys/queue.h>
 #include <sys/socket.h>
+#include <time.h>
 #include <unistd.h>
 
 enum { EVENTS = 256, READ_BYTES = 64 * 1024, BATCH_BYTES = 64 * 1024, BACKLOG = 4096 };
@@ -62,16 +68,28 @@ struct connection {
 	int tunnel;                /* it speaks WebSocket */
 	size_t held;               /* bytes of frame that have come */
 	unsigned char frame[MASKED];
+	unsigned long long delayed; /* answers that wait until due */
+	int64_t due;
+	TAILQ_ENTRY(connection) queue;
 };
 
 static int epoll;
 static unsigned empty_lines; /* that a request has */
+static int64_t delay;        /* nanoseconds */
+static TAILQ_HEAD(, connection) waiting = TAILQ_HEAD_INITIALIZER(waiting); /* with delayed answers, the earliest first */
 static char input[READ_BYTES + 1];
 
 static void die(const char *what)
 {
 	perror(what);
 	exit(1);
+}
+
+static int64_t nanoseconds(void)
+{
+	struct timespec now;
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return now.tv_sec * INT64_C(1000000000) + now.tv_nsec;
 }
 
 static void watch(int fd, unsigned events, void *what)
@@ -153,6 +171,8 @@ static void accept_all(struct server *server)
 
 static void drop(struct connection *connection)
 {
+	if (connection->delayed > 0)
+		TAILQ_REMOVE(&waiting, connection, queue);
 	close(connection->fd);
 	free(connection);
 }
@@ -242,12 +262,56 @@ static int echo(struct connection *connection, const char *bytes, size_t length)
 	return 0;
 }
 
-/* While answers are owed nothing more is read, so a client that does not read holds up only itself. */
-static void serve(struct connection *connection)
+/* Sends so many more answers, and watches the connection for room while some are owed. */
+static void answer(struct connection *connection, unsigned long long answers)
 {
 	int was_behind = connection->unsent > 0;
 
-	if (!was_behind) {
+	connection->unsent += answers * connection->server->answer_bytes;
+	if (send_owed(connection) < 0) {
+		drop(connection);
+		return;
+	}
+	int is_behind = connection->unsent > 0;
+	if (is_behind != was_behind) {
+		struct epoll_event event = {.events = is_behind ? EPOLLOUT : EPOLLIN, .data.ptr = connection};
+		if (epoll_ctl(epoll, EPOLL_CTL_MOD, connection->fd, &event) < 0)
+			die("backend: epoll_ctl");
+	}
+}
+
+static void answer_later(struct connection *connection, unsigned long long answers)
+{
+	if (connection->delayed == 0) {
+		connection->due = nanoseconds() + delay;
+		TAILQ_INSERT_TAIL(&waiting, connection, queue);
+	}
+	connection->delayed += answers;
+}
+
+/* Sends the delayed answers that are due. Returns the nanoseconds until the next one, or 0 if there is none. */
+static int64_t answer_due(void)
+{
+	struct connection *first;
+
+	while ((first = TAILQ_FIRST(&waiting))) {
+		int64_t left = first->due - nanoseconds();
+		if (left > 0)
+			return left;
+		unsigned long long answers = first->delayed;
+		first->delayed = 0;
+		TAILQ_REMOVE(&waiting, first, queue);
+		answer(first, answers);
+	}
+	return 0;
+}
+
+/* While answers are owed nothing more is read, so a client that does not read holds up only itself. */
+static void serve(struct connection *connection)
+{
+	unsigned long long requests = 0;
+
+	if (connection->unsent == 0) {
 		ssize_t length = read(connection->fd, input, READ_BYTES);
 		if (length < 0 && errno == EAGAIN)
 			return;
@@ -260,20 +324,13 @@ static void serve(struct connection *connection)
 			drop(connection);
 		if (upgraded < 0 || connection->tunnel)
 			return;
-		unsigned long long requests = count_requests(connection, input, (size_t)length);
+		requests = count_requests(connection, input, (size_t)length);
 		connection->server->requests += requests;
-		connection->unsent = requests * connection->server->answer_bytes;
 	}
-	if (send_owed(connection) < 0) {
-		drop(connection);
-		return;
-	}
-	int is_behind = connection->unsent > 0;
-	if (is_behind != was_behind) {
-		struct epoll_event event = {.events = is_behind ? EPOLLOUT : EPOLLIN, .data.ptr = connection};
-		if (epoll_ctl(epoll, EPOLL_CTL_MOD, connection->fd, &event) < 0)
-			die("backend: epoll_ctl");
-	}
+	if (delay > 0 && requests > 0)
+		answer_later(connection, requests);
+	else
+		answer(connection, requests);
 }
 
 static void report(const struct server *one, const struct server *two)
@@ -295,13 +352,15 @@ int main(int count, char **arguments)
 	enum kind control = CONTROL;
 	struct epoll_event events[EVENTS];
 
-	int complete = count == 3 || count == 4;
+	int complete = count == 4 || count == 5;
 	long body_bytes = complete ? atol(arguments[1]) : 0;
 	empty_lines = complete ? (unsigned)atoi(arguments[2]) : 0;
 	if (body_bytes < 3 || empty_lines < 1) {
-		fprintf(stderr, "usage: backend BODY_BYTES EMPTY_LINES [DIRECTORY] (3 or more: the body begins with the backend's name)\n");
+		fprintf(stderr, "usage: backend BODY_BYTES EMPTY_LINES DELAY_MS [DIRECTORY] (3 or more: the body begins with the backend's name)\n");
 		return 2;
 	}
+	delay = atol(arguments[3]) * INT64_C(1000000);
+	prctl(PR_SET_TIMERSLACK, 1UL);
 	signal(SIGPIPE, SIG_IGN);
 	epoll = epoll_create1(EPOLL_CLOEXEC);
 	if (epoll < 0)
@@ -309,9 +368,9 @@ int main(int count, char **arguments)
 	prepare_answers(&one, (size_t)body_bytes);
 	prepare_answers(&two, (size_t)body_bytes);
 	watch(STDIN_FILENO, EPOLLIN, &control);
-	if (count == 4) {
-		listen_on_path(&one, arguments[3]);
-		listen_on_path(&two, arguments[3]);
+	if (count == 5) {
+		listen_on_path(&one, arguments[4]);
+		listen_on_path(&two, arguments[4]);
 	} else {
 		listen_on_loopback(&one);
 		listen_on_loopback(&two);
@@ -319,9 +378,11 @@ int main(int count, char **arguments)
 	fflush(stdout);
 
 	for (;;) {
-		int ready = epoll_wait(epoll, events, EVENTS, -1);
+		int64_t left = answer_due();
+		struct timespec time = {.tv_sec = left / 1000000000, .tv_nsec = left % 1000000000};
+		int ready = epoll_pwait2(epoll, events, EVENTS, left > 0 ? &time : NULL, NULL);
 		if (ready < 0 && errno != EINTR)
-			die("backend: epoll_wait");
+			die("backend: epoll_pwait2");
 		for (int i = 0; i < ready; i++) {
 			enum kind *what = events[i].data.ptr;
 			switch (*what) {

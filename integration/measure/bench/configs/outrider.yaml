@@ -1,5 +1,5 @@
 # Outrider as it comes: health checks, timeouts and retries have their defaults. The listeners that no
-# client of the benchmark asks are off.
+# client of the benchmark asks are off, except under everyday load.
 listen: [{ address: "{{.Listen}}"{{with .Listener}}, {{.}}{{end}}{{with .TLS}}, tls: { certificates: [{ cert: "{{.Cert}}", key: "{{.Key}}" }] }{{end}} }]
 default_cluster: two
 clusters:
@@ -8,8 +8,11 @@ clusters:
 {{- with .Script}}
 script: { file: "{{.}}" }
 {{- end}}
-admin: { listen: "" }
-status: { listen: "{{if .Status}}127.0.0.1:0{{end}}" }
+admin: { listen: "{{if .Everyday}}127.0.0.1:0{{end}}" }
+status: { listen: "{{.Metrics}}" }
+{{- with .Gossip}}
+gossip: { listen: "{{.}}", advertise: "{{.}}", share_loopback: true{{with $.Join}}, join: ["{{.}}"]{{end}} }
+{{- end}}
 {{- with .Record}}
 script: { record: {{.}} }
 {{- end}}

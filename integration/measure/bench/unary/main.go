@@ -2,9 +2,9 @@
 // HTTP/2: two servers in one process. It responds to gRPC calls with a message of the
 // same length, and to other requests with the body that the benchmark expects.
 //
-// unary body-bytes empty-lines
+// unary body-bytes empty-lines delay-ms
 //
-// The second argument is ignored.
+// The second argument is ignored, and the third delays only unary calls.
 package main
 
 import (
@@ -17,6 +17,7 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"time"
 )
 
 func main() {
@@ -27,10 +28,14 @@ func main() {
 }
 
 func run(arguments []string, in io.Reader, out io.Writer) error {
-	if len(arguments) != 2 {
-		return fmt.Errorf("%d arguments, want body-bytes empty-lines", len(arguments))
+	if len(arguments) != 3 {
+		return fmt.Errorf("%d arguments, want body-bytes empty-lines delay-ms", len(arguments))
 	}
 	size, err := strconv.Atoi(arguments[0])
+	if err != nil {
+		return err
+	}
+	delay, err := time.ParseDuration(arguments[2] + "ms")
 	if err != nil {
 		return err
 	}
@@ -45,7 +50,7 @@ func run(arguments []string, in io.Reader, out io.Writer) error {
 		if _, err := fmt.Fprintf(out, "%s %d\n", name, ln.Addr().(*net.TCPAddr).Port); err != nil {
 			return err
 		}
-		server := newServer(name+strings.Repeat(".", max(0, size-len(name))), &counted[i])
+		server := newServer(name+strings.Repeat(".", max(0, size-len(name))), delay, &counted[i])
 		go func() { failed <- server.Serve(ln) }()
 	}
 	go func() {
@@ -61,7 +66,7 @@ func run(arguments []string, in io.Reader, out io.Writer) error {
 	return <-failed
 }
 
-func newServer(body string, counted *atomic.Int64) *http.Server {
+func newServer(body string, delay time.Duration, counted *atomic.Int64) *http.Server {
 	protocols := new(http.Protocols)
 	protocols.SetUnencryptedHTTP2(true)
 	return &http.Server{Protocols: protocols, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -79,6 +84,7 @@ func newServer(body string, counted *atomic.Int64) *http.Server {
 		if err != nil {
 			return
 		}
+		time.Sleep(delay)
 		w.Header().Set("Content-Type", "application/grpc")
 		_, _ = w.Write(message)
 		w.Header().Set(http.TrailerPrefix+"Grpc-Status", "0")

@@ -14,7 +14,7 @@ func TestCallsAreAnsweredAndEverythingIsCounted(t *testing.T) {
 	asks, ask := io.Pipe()
 	tells, tell := io.Pipe()
 	ended := make(chan error, 1)
-	go func() { ended <- run([]string{"8", "1"}, asks, tell) }()
+	go func() { ended <- run([]string{"8", "1", "1"}, asks, tell) }()
 	told := bufio.NewReader(tells)
 	var one, two int
 	for _, server := range []struct {

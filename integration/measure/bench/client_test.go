@@ -1,0 +1,66 @@
+package main
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+func TestArrivalsAreAsUnevenAsAPoissonProcess(t *testing.T) {
+	due := arrivals(2000, 50*time.Second)
+	if len(due) != 100_000 || !slices.IsSorted(due) || due[len(due)-1] >= 50*time.Second {
+		t.Fatalf("%d arrivals until %v", len(due), due[len(due)-1])
+	}
+	long := 0
+	for i := 1; i < len(due); i++ {
+		if due[i]-due[i-1] > time.Second/2000 {
+			long++
+		}
+	}
+	if long < 35_000 || long > 38_500 { // 1/e of them, give or take ten standard deviations
+		t.Errorf("%d gaps exceed the mean, want about 36,800", long)
+	}
+}
+
+func TestClientDoesNotWaitForResponsesBeforeItSendsMore(t *testing.T) {
+	const requests = 10
+	var arrived atomic.Int64
+	all := make(chan struct{})
+	c := clientFor(t, func(w http.ResponseWriter, r *http.Request) {
+		if arrived.Add(1) == requests {
+			close(all)
+		}
+		select {
+		case <-all:
+			io.WriteString(w, "one")
+		case <-r.Context().Done():
+		}
+	})
+	ctx, cancel := limit(t.Context(), 0)
+	defer cancel()
+	took, err := c.arrive(ctx, 10*requests, time.Second/10)
+	if err != nil || len(took) != requests || took.at(0) <= 0 || !slices.IsSorted(took) {
+		t.Errorf("got %v, %v", took, err)
+	}
+}
+
+func TestClientEndsAtAResponseFromTheWrongBackend(t *testing.T) {
+	c := clientFor(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "two") })
+	if _, err := c.arrive(t.Context(), 100, time.Minute); err == nil || !strings.Contains(err.Error(), `"two"`) {
+		t.Errorf("got %v, want the wrong body", err)
+	}
+}
+
+func clientFor(t *testing.T, handler http.HandlerFunc) *client {
+	server := httptest.NewServer(handler)
+	t.Cleanup(server.Close)
+	b := &bench{backend: &backend{bodyBytes: len("one")}}
+	c := b.newClient(server.URL, false)
+	t.Cleanup(c.close)
+	return c
+}

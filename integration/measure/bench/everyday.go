@@ -1,0 +1,208 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	// appDelay is the time that the backend takes under everyday load.
+	appDelay = 20 * time.Millisecond
+
+	// Up to sparseRate requests a second, contenders hardly ever run at the same moment. They are then
+	// measured at once, and sparseStretch times as long, since so little happens in a second.
+	sparseRate    = 20
+	sparseStretch = 3
+)
+
+// everyday returns the scenarios of a sidecar that is mostly idle, sees all cores, and waits for its app.
+func everyday() []scenario {
+	all := []scenario{
+		{name: "rest", title: "Idle, one connection open"},
+		{name: "r20", title: "20 requests a second", rate: 20},
+		{name: "r300", title: "300 requests a second", rate: 300},
+		{name: "r2000", title: "2,000 requests a second", rate: 2000, connections: 64},
+		{name: "restgossip", title: "Idle, three gossip peers", peers: 3},
+		{name: "r300gossip", title: "300 a second, three gossip peers", rate: 300, peers: 3},
+		{name: "r300tls", title: "300 a second, TLS", rate: 300, encrypted: true},
+		{name: "r300h2", title: "300 a second, HTTP/2 in cleartext", rate: 300, streams: true},
+		{name: "r300grpc", title: "300 a second, unary gRPC over TLS", rate: 300, streams: true, encrypted: true, calls: true},
+	}
+	for i := range all {
+		s := &all[i]
+		s.everyday, s.unpinned, s.delay = true, true, appDelay
+		s.contenders = []contender{scripted(), nginx(), haproxy()}
+		s.conduct, s.view = (*bench).spendDay, everydayView(s.rate)
+	}
+	return all
+}
+
+// spendDay measures all rounds with the same processes.
+func (b *bench) spendDay(ctx context.Context) (results, error) {
+	all := make(results, len(b.entries))
+	direct := b.directClient()
+	defer direct.close()
+	return all, b.lineUp(ctx, func(runners []runner) error {
+		for round := range b.rounds {
+			measured, err := b.everydayRound(ctx, runners, direct)
+			if err != nil {
+				return fmt.Errorf("round %d: %w", round+1, err)
+			}
+			for i, m := range measured {
+				b.note(all, i, m)
+			}
+		}
+		return nil
+	})
+}
+
+// everydayRound measures each runner once, and the same load without a proxy for the added latency.
+func (b *bench) everydayRound(ctx context.Context, runners []runner, direct *client) ([]measurement, error) {
+	schedule, d := inTurns, b.duration
+	if b.rate <= sparseRate {
+		schedule, d = atOnce, sparseStretch*b.duration
+	}
+	loads := len(runners) + 1
+	ctx, cancel := limit(ctx, time.Duration(loads)*d)
+	defer cancel()
+	if b.rate == 0 {
+		if err := keepOpen(ctx, runners); err != nil {
+			return nil, err
+		}
+	}
+	before, err := b.backend.settled(ctx)
+	if err != nil {
+		return nil, err
+	}
+	measured := make([]measurement, len(runners))
+	var base latencies
+	err = schedule(loads, func(i int) (err error) {
+		if i == len(runners) {
+			base, err = direct.arrive(ctx, b.rate, d)
+		} else if measured[i], err = runners[i].observe(ctx, b.rate, d); err != nil {
+			err = fmt.Errorf("%s: %w", runners[i].name, err)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	after, err := b.backend.settled(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if got, sent := after.since(before), loads*len(base); got != (counts{one: sent}) {
+		return nil, fmt.Errorf("sent %d requests for one, the backends counted %d for one and %d for two", sent, got.one, got.two)
+	}
+	for i := range measured {
+		m := &measured[i]
+		m.added50, m.added99 = m.p50-base.at(0.5), m.p99-base.at(0.99)
+	}
+	return measured, nil
+}
+
+// keepOpen sends one request to each runner, so that its client has a connection that will not time out,
+// and waits until the work for that request is over.
+func keepOpen(ctx context.Context, runners []runner) error {
+	for _, r := range runners {
+		if err := r.client.ask(ctx); err != nil {
+			return fmt.Errorf("%s: %w", r.name, err)
+		}
+	}
+	return pause(ctx, warmup)
+}
+
+// observe reads the runner's clocks before and after d of random arrivals.
+func (r runner) observe(ctx context.Context, rate int, d time.Duration) (measurement, error) {
+	processes, err := treeOf(r.pid())
+	if err != nil {
+		return measurement{}, err
+	}
+	before, err := usageOf(processes)
+	if err != nil {
+		return measurement{}, err
+	}
+	began := time.Now()
+	took, err := r.client.arrive(ctx, rate, d)
+	if err != nil {
+		return measurement{}, err
+	}
+	seconds := time.Since(began).Seconds()
+	after, err := usageOf(processes)
+	if err != nil {
+		return measurement{}, err
+	}
+	private, err := privateMemoryOf(processes)
+	cpu := after.since(before).Seconds()
+	return measurement{
+		millicores: 1e3 * cpu / seconds, cpu: 1e6 * cpu / float64(max(1, len(took))),
+		wakeups: float64(after.wakeupsSince(before)) / seconds,
+		p50:     took.at(0.5), p99: took.at(0.99), private: private,
+	}, err
+}
+
+func everydayView(rate int) view {
+	v := view{
+		title: "CPU ms/s", figure: func(m measurement) float64 { return m.millicores }, format: "%.2f",
+		baselines: []string{"haproxy", "nginx"},
+		columns:   []column{{"wake-ups/s", wakeupsOf, whole}, {"private MiB", privateOf, mebibytes}},
+	}
+	if rate == 0 {
+		v.baselines = v.baselines[:1] // nginx checks no health, and uses no CPU time at all
+		return v
+	}
+	v.columns = slices.Insert(v.columns, 1,
+		column{"CPU us/request", cpuOf, whole},
+		column{"added to p50", addedOf, microseconds},
+		column{"added to p99", func(m measurement) float64 { return float64(m.added99) }, microseconds},
+	)
+	return v
+}
+
+func wakeupsOf(m measurement) float64 { return m.wakeups }
+func privateOf(m measurement) float64 { return float64(m.private) }
+func addedOf(m measurement) float64   { return float64(m.added50) }
+
+// overview returns one table with a line for each everyday scenario; "" if none has run with both Outrider
+// and HAProxy.
+func overview(findings []finding) string {
+	var t strings.Builder
+	for _, f := range findings {
+		entries, v := f.stage.entries, f.stage.view
+		ours, base := indexOf(entries, scripted().name), indexOf(entries, haproxy().name)
+		if f.stage.delay != appDelay || ours < 0 || base < 0 {
+			continue
+		}
+		if t.Len() == 0 {
+			var titles []string
+			for _, e := range entries {
+				titles = append(titles, e.title)
+			}
+			fmt.Fprintf(&t, "\n## Everyday load\n\nEach cell has %s.\n\n", strings.Join(titles, " / "))
+			writeRow(&t, []string{"load", "Outrider's CPU x HAProxy", v.title, "wake-ups/s", "added to p50, us", "private MiB"})
+			t.WriteString("|---|--:|--:|--:|--:|--:|\n")
+		}
+		added := ""
+		if f.stage.rate > 0 {
+			added = f.medians(addedOf, func(ns float64) string { return whole(ns / 1e3) })
+		}
+		writeRow(&t, []string{
+			fmt.Sprintf("%s (`%s`)", f.stage.title, f.stage.name), v.multiple(f.all[ours], f.all[base]),
+			f.medians(v.figure, func(ms float64) string { return fmt.Sprintf("%.1f", ms) }),
+			f.medians(wakeupsOf, whole), added, f.medians(privateOf, mebibytes),
+		})
+	}
+	return t.String()
+}
+
+// medians formats a figure of all contenders as one cell.
+func (f finding) medians(figure func(measurement) float64, format func(float64) string) string {
+	var cells []string
+	for _, rounds := range f.all {
+		cells = append(cells, format(spreadOf(each(rounds, figure)).median))
+	}
+	return strings.Join(cells, " / ")
+}
