@@ -79,8 +79,7 @@ func (c Client) Health(ctx context.Context) (HealthStatus, error) {
 	return s, err
 }
 
-// Drain makes the sidecar ask its peers to send no new requests to its app; with undo it
-// withdraws that request.
+// Drain makes the sidecar move clients and peers away from its app; with undo it ends that.
 func (c Client) Drain(ctx context.Context, undo bool) (DrainStatus, error) {
 	path := "/drain"
 	if undo {

@@ -35,7 +35,7 @@
 //	POST /script           takes a [Draft], saves and activates it; only with [Options].Edit
 //	POST /reload           loads the current files, returns {"config": [ConfigStatus]}
 //	POST /rollback         activates the previous script, or ?version=V, returns {"script": [ScriptStatus]}
-//	POST /drain, /undrain  asks the peers to send no new requests to the app, or withdraws
+//	POST /drain, /undrain  moves clients and peers away from the app, or ends
 //	                       that; returns a [DrainStatus]
 //	POST /cassettes/rewind rewinds all cassettes, or that of ?cluster=NAME; returns a [RewindStatus]
 //	POST /invite           an [Invitation], with a one-time code

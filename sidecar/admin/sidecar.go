@@ -54,8 +54,7 @@ type Sidecar interface {
 	// is no record of any.
 	ExplainRecorded(id string) (*Explanation, error)
 
-	// Drain asks the peers to send no new requests to this sidecar's app; Undrain withdraws that
-	// request.
+	// Drain moves clients and peers away from this sidecar's app; Undrain ends that.
 	Drain() error
 	Undrain() error
 

@@ -15,6 +15,7 @@ type Status struct {
 	Version   string           `json:"version"` // version of the program
 	Uptime    Seconds          `json:"uptime_seconds"`
 	Ready     bool             `json:"ready"`
+	Draining  bool             `json:"draining,omitempty"` // clients and peers are moved away from the app
 	Listeners []ListenerStatus `json:"listeners"`
 	Clusters  []ClusterStatus  `json:"clusters"`
 	Script    *ScriptStatus    `json:"script"`

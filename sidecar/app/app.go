@@ -106,6 +106,8 @@ type App struct {
 	stages   sync.Mutex // serialises OnStage; guards stopping
 	stopping bool
 
+	draining sync.Mutex // serialises Drain and Undrain
+
 	listeners atomic.Pointer[listeners]
 	observers atomic.Pointer[observers]
 	history   *telemetry.History
@@ -313,9 +315,7 @@ func (a *App) logNotes(c *config.Config) {
 func (a *App) drain(reason error) {
 	shutdown := a.active.Load().config.Shutdown
 	a.shuttingDown.Store(true)
-	if a.peers != nil {
-		_ = a.peers.Drain() // fails without an `app`, when there is nothing to announce
-	}
+	a.peers.Drain()
 	a.log.WithFields(logrus.Fields{"reason": reason.Error(), "drain": shutdown.Drain.String(), "grace": shutdown.Grace.String()}).Info("stopping")
 	a.proxy.Drain()
 	if !errors.Is(reason, ErrAppEnded) {

@@ -71,6 +71,8 @@ func (a *App) listenerSettings(l *listener, r *routing.Route, cs *upstream.Set) 
 	}
 	if own := cs.ByName[upstream.AppCluster]; l.FromApp && own != nil {
 		t.Caller = own.Cluster
+	} else if own != nil {
+		t.App, t.OnlyApp = own.Cluster, l.Cluster == upstream.AppCluster
 	}
 	if l.Cluster != "" {
 		t.Router = proxy.Fixed{Cluster: cs.ByName[l.Cluster].Cluster}

@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"path/filepath"
 	"slices"
 
@@ -43,29 +42,10 @@ func (a *App) appAddresses() []string {
 
 // Peers implements admin.Sidecar.
 func (a *App) Peers() admin.PeersStatus {
-	return a.peers.Status(a.active.Load().config.Name, a.started)
+	s := a.peers.Status(a.active.Load().config.Name, a.started)
+	s.Self.Draining = a.Draining()
+	return s
 }
-
-// Drain asks the peers to send no new requests to this sidecar's app while they have other
-// backends.
-func (a *App) Drain() error {
-	if a.peers == nil {
-		return errors.New("there are no peers to notify: gossip is not configured")
-	}
-	return a.peers.Drain()
-}
-
-// Undrain withdraws Drain.
-func (a *App) Undrain() error {
-	if a.peers == nil {
-		return errors.New("there are no peers to notify: gossip is not configured")
-	}
-	a.peers.Undrain()
-	return nil
-}
-
-// Draining reports whether Drain is in effect.
-func (a *App) Draining() bool { return a.peers != nil && a.peers.Draining() }
 
 // fingerprintOf returns a short hash of the configuration. It leaves out settings that
 // normally differ between sidecars, so that sidecars which should behave alike have the same

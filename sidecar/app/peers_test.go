@@ -214,17 +214,6 @@ func TestADrainedAppGetsNoNewRequestsWhileOthersAreThere(t *testing.T) {
 	s.awaitState(one[0], "up")
 }
 
-func TestDrainingNeedsPeersAndAnApp(t *testing.T) {
-	one := newBackends(t, "one-a")
-	clusters := fmt.Sprintf("clusters:\n  one: { backends: %s }\n", list(one...))
-	if err := start(t, clusters).Drain(); err == nil || !strings.Contains(err.Error(), "gossip") {
-		t.Errorf("without gossip: %v", err)
-	}
-	if err := start(t, clusters+gossiping()).Drain(); err == nil || !strings.Contains(err.Error(), "`app`") {
-		t.Errorf("without an app: %v", err)
-	}
-}
-
 func TestAGossipPortInUseIsNamed(t *testing.T) {
 	taken, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {

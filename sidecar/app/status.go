@@ -34,14 +34,15 @@ func (a *App) Ready() error {
 func (a *App) Status() admin.Status {
 	now := a.active.Load()
 	s := admin.Status{
-		Name:    now.config.Name,
-		Version: a.options.Version,
-		Uptime:  admin.Seconds(time.Since(a.started)),
-		Ready:   a.Ready() == nil,
-		Config:  admin.ConfigStatus{File: now.config.File, LoadedAt: now.loaded},
-		Clients: a.proxy.Clients(),
-		Active:  a.proxy.Active(),
-		Unsaved: a.clusters.Unsaved(),
+		Name:     now.config.Name,
+		Version:  a.options.Version,
+		Uptime:   admin.Seconds(time.Since(a.started)),
+		Ready:    a.Ready() == nil,
+		Draining: a.Draining(),
+		Config:   admin.ConfigStatus{File: now.config.File, LoadedAt: now.loaded},
+		Clients:  a.proxy.Clients(),
+		Active:   a.proxy.Active(),
+		Unsaved:  a.clusters.Unsaved(),
 	}
 	s.Config.Directory, _ = os.Getwd() // "" if it was deleted
 	if fault := now.fault(); fault != nil {

@@ -15,11 +15,13 @@ func drainCommand() *cobra.Command {
 	var wait time.Duration
 	cmd := &cobra.Command{
 		Use:   "drain",
-		Short: "Ask the peers to stop sending new requests to this sidecar's app",
-		Long: `The peers stop sending new requests to the app's address within a moment, unless no
-other backend is left. ` + "`outrider undrain`" + ` ends the drain, and so does stopping
-the sidecar. With --wait, the command waits that long before it returns, so that
-requests in progress can finish before the app is stopped.`,
+		Short: "Move clients and peers away from this sidecar's app",
+		Long: `Clients of the app are asked to close their connections, and after two seconds idle ones
+are closed. With gossip, the peers stop sending new requests to the app's address, unless no
+other backend is left. Requests that still arrive are served.
+
+` + "`outrider undrain`" + ` ends the drain, and so does stopping the sidecar. With --wait, the
+command waits that long before it returns; give it 3s or more before the app is stopped.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return from.askOnce(cmd, func(ctx context.Context, running *admin.Client) error {
@@ -27,7 +29,7 @@ requests in progress can finish before the app is stopped.`,
 				if err != nil {
 					return err
 				}
-				fmt.Fprintf(cmd.OutOrStdout(), "draining: %d peers notified\n", s.Peers)
+				fmt.Fprintf(cmd.OutOrStdout(), "draining: %d peers notified\nthe app's clients are asked to close their connections\n", s.Peers)
 				return pause(cmd.Context(), wait)
 			})
 		},

@@ -165,6 +165,9 @@ func printVersions(out io.Writer, s *admin.ScriptStatus) error {
 
 func printStatus(out io.Writer, s admin.Status, colours palette) error {
 	fmt.Fprintf(out, "%s  up %s  clients %d  active %d\n", s.Name, time.Duration(s.Uptime).Round(time.Second), s.Clients, s.Active)
+	if s.Draining {
+		fmt.Fprintln(out, "draining: clients and peers are moved away from the app, until `outrider undrain`")
+	}
 	printProblems(out, &s, colours)
 	printApp(out, s.App, colours)
 	if s.Script != nil {

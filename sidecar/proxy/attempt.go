@@ -110,6 +110,9 @@ func (x *forwarding) forward() error {
 			return err
 		}
 	}
+	if x.listener.App == c {
+		x.client.noteAppRequest()
+	}
 	x.startTimeout()
 	if x.span != nil {
 		x.editTrace()

@@ -35,11 +35,13 @@ type client struct {
 	reserved          int64          // bytes of limits.buffers held for the lifetime of the connection
 	dedicated         *dedicatedConn // idle upstream connections that only this client may use
 	headDue           time.Duration  // when the current request head must be complete, on the loop's clock; 0 if none has begun
+	drain             drainState
 }
 
 func (s *Server) newClient(conn *stream.Conn, l *Listener) *client {
 	c := &client{server: s, listener: l, conn: conn}
 	c.setAddr(conn.Remote().Addr())
+	c.noteAccepted()
 	if l.isUnix {
 		c.ip = unixClient
 	}
@@ -81,6 +83,7 @@ func (c *client) scheme() string {
 
 // Idle implements stream.Handler: it returns how long the connection may stay idle.
 func (c *client) Idle() time.Duration {
+	c.noteWaiting()
 	if c.session != nil {
 		return c.session.Idle()
 	}

@@ -21,7 +21,8 @@ const sessionMemory = 8 << 10
 // clientStream is a stream of an HTTP/2 client, and the client that its exchange sees.
 type clientStream struct {
 	http2.Stream
-	client client
+	client  client
+	carrier *client // the connection
 }
 
 // beginHTTP2 makes c serve HTTP/2 from now on. It reports false if there is no memory, and closes
@@ -77,6 +78,7 @@ func (c *client) NewStream() *http2.Stream {
 		st = new(clientStream)
 		st.Init(&st.client)
 	}
+	st.carrier = c
 	st.client = client{
 		server: c.server, listener: c.listener, conn: &st.Conn, addr: c.addr, ip: c.ip, proxyInfo: c.proxyInfo, tls: c.tls,
 		settings: c.settings, trusted: c.trusted, stream: st,

@@ -33,6 +33,10 @@ type ListenerSettings struct {
 	// Caller is the cluster of the program that sends all requests to this listener; nil if it
 	// has many clients. Requests of a program to itself are limited, see selfCalls.
 	Caller *cluster.Cluster
+	// App is the cluster of the app; nil if DrainApp does not apply to this listener. It applies to the
+	// connections that have carried a request to App, and with OnlyApp to all.
+	App     *cluster.Cluster
+	OnlyApp bool
 }
 
 // NewListener returns a listener with the given settings.

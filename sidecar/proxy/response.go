@@ -108,7 +108,7 @@ func (x *exchange) keepsClient() bool {
 // client that has sent its FIN may have sent more requests before it.
 func (r *Request) canKeepAlive() bool {
 	more := !r.halfClosed || len(r.conn.Bytes()) > 0
-	return more && r.req.Persistent() && !r.server.draining.Load() && !r.client.listener.closed.Load()
+	return more && r.req.Persistent() && !r.server.draining.Load() && !r.client.listener.closed.Load() && !r.client.isDrained()
 }
 
 // forwardBody copies the response body to the client. It writes everything that has

@@ -68,12 +68,13 @@ type Server struct {
 	held       atomic.Int64 // requests that wait for a backend
 	selfCalls  atomic.Int64 // active requests that return to the program that sent them
 	draining   atomic.Bool
-	keptBodies atomic.Int64  // bytes of request bodies that are kept for another decision
-	lateDials  atomic.Int64  // attempts to connect that no request waits for
-	copies     atomic.Int64  // copies of requests that are being sent, see Mirror
-	copyBytes  atomic.Int64  // that these take of the memory limit
-	asking     atomic.Int64  // the same for questions of routers, see Request.Ask
-	replays    [64]sync.Pool // buffers for kept bodies, by the binary logarithm of their size
+	appDrain   atomic.Pointer[appDrain] // nil if there is none
+	keptBodies atomic.Int64             // bytes of request bodies that are kept for another decision
+	lateDials  atomic.Int64             // attempts to connect that no request waits for
+	copies     atomic.Int64             // copies of requests that are being sent, see Mirror
+	copyBytes  atomic.Int64             // that these take of the memory limit
+	asking     atomic.Int64             // the same for questions of routers, see Request.Ask
+	replays    [64]sync.Pool            // buffers for kept bodies, by the binary logarithm of their size
 	parsed     parsedMemory
 	panics     atomic.Uint64
 	counts     counts

@@ -1,7 +1,6 @@
 package peering
 
 import (
-	"errors"
 	"net/netip"
 	"slices"
 	"time"
@@ -11,11 +10,15 @@ import (
 	"outrider/sidecar/health"
 )
 
-// Drain asks the peers to send no new requests to the app.
-func (p *Peers) Drain() error {
+// Drain asks the peers to send no new requests to the app. It does nothing if no address of the app is
+// of use to them.
+func (p *Peers) Drain() {
+	if p == nil {
+		return
+	}
 	ours := p.appSubjects()
 	if len(ours) == 0 {
-		return errors.New("there is nothing to drain: set `app` to the address of the app next to this sidecar")
+		return
 	}
 	p.mu.Lock()
 	p.drained = ours
@@ -25,11 +28,13 @@ func (p *Peers) Drain() error {
 	}
 	p.announce()
 	p.options.Log.WithField("peers", p.mesh.Size()).Info("draining: the peers are asked to send no new requests to this sidecar's app")
-	return nil
 }
 
 // Undrain withdraws Drain.
 func (p *Peers) Undrain() {
+	if p == nil {
+		return
+	}
 	p.mu.Lock()
 	ours := p.drained
 	p.drained = nil
@@ -45,6 +50,9 @@ func (p *Peers) Undrain() {
 
 // Draining reports whether Drain is in effect.
 func (p *Peers) Draining() bool {
+	if p == nil {
+		return false
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.drained != nil
