@@ -36,8 +36,9 @@ type Status struct {
 // ListenerStatus describes a listener for requests.
 type ListenerStatus struct {
 	Name    string `json:"name"`
-	Address string `json:"address"` // bound address, "127.0.0.1:6188"
-	Cluster string `json:"cluster"` // fixed cluster for all requests; empty: the script decides
+	Address string `json:"address"`       // bound address, "127.0.0.1:6188"
+	Cluster string `json:"cluster"`       // fixed cluster for all requests; empty: the script decides
+	TCP     bool   `json:"tcp,omitempty"` // it forwards connections, not requests
 }
 
 // AppStatus describes the app that the sidecar runs.

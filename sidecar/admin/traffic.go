@@ -100,6 +100,7 @@ type TappedRequest struct {
 	Reason    string      `json:"reason,omitempty"`        // explains the status
 
 	FailedDespiteStatus bool `json:"failed_despite_status,omitempty"` // by a gRPC server error, or a response that the backend truncated
+	TCP                 bool `json:"tcp,omitempty"`                   // a connection of a TCP listener, whose name is the path; it has no status
 }
 
 // Matches reports whether the filter selects a request.
@@ -124,6 +125,9 @@ func (f *Filter) Matches(t *TappedRequest) bool {
 
 // hasStatus reports whether the request matches the status of a filter.
 func (t *TappedRequest) hasStatus(want string) bool {
+	if t.TCP {
+		return want == "failed" && t.End != "done"
+	}
 	return isStatus(want, t.Status) || want == "failed" && t.FailedDespiteStatus
 }
 

@@ -162,12 +162,18 @@ func New(c *config.Config, o Options) (*App, error) {
 		Log: a.log, Go: a.tasks.Go, Clusters: a.clusters, Fleet: a.peers.Fleet,
 		Metrics: func() *telemetry.Metrics { return a.observers.Load().metrics },
 	})
-	a.overrides = override.New(override.Options{Log: a.log, Go: a.tasks.Go, Clusters: a.clusters, Limits: &a.routes.Limits, Allowed: a.MayOverride})
+	a.overrides = override.New(override.Options{
+		Log: a.log, Go: a.tasks.Go, Clusters: a.clusters, Limits: &a.routes.Limits, Allowed: a.MayOverride,
+		OnChange: func() { a.proxy.ReviewTunnels() },
+	})
 	a.accessLog = a.newAccessLog(c)
 	to := a.newObservers(c, a.accessLog, new(observers))
 	to.setClusters(c.ClusterNames())
 	a.observers.Store(to)
-	a.proxy = proxy.New(proxy.Options{Log: o.Log, OnFailure: a.clusters.BackendFailed, OnSuccess: a.clusters.BackendAnswered, OnStopping: a.clusters.BackendStopping}, a.proxySettings(c, to))
+	a.proxy = proxy.New(proxy.Options{
+		Log: o.Log, Inject: a.overrides.Inject,
+		OnFailure: a.clusters.BackendFailed, OnSuccess: a.clusters.BackendAnswered, OnStopping: a.clusters.BackendStopping,
+	}, a.proxySettings(c, to))
 	if a.own != nil {
 		a.own.Hold()
 	}

@@ -37,12 +37,12 @@ type listeners struct {
 func (a *App) newListeners(c *config.Config, now *listeners, to *observers) (*listeners, error) {
 	next := new(listeners)
 	for _, l := range c.Listen {
-		secure, err := serverCredentials(l.TLS)
+		secure, err := serverCredentials(&l)
 		if err != nil {
 			return nil, fmt.Errorf("listener %s: %w", l.Name, err)
 		}
 		made := &listener{Listener: l, credentials: secure}
-		if old := now.listenerAt(l.Address, next); old != nil && (old.credentials == nil) == (secure == nil) {
+		if old := now.listenerAt(l.Address, next); old != nil && (old.credentials == nil) == (secure == nil) && old.TCP == l.TCP {
 			made.proxy, made.net = old.proxy, old.net
 		}
 		next.requests = append(next.requests, made)
@@ -65,7 +65,7 @@ func (e *listeners) listenerAt(address string, next *listeners) *listener {
 
 // listenerSettings returns the settings that the proxy applies to a listener's listener.
 func (a *App) listenerSettings(l *listener, r *routing.Route, cs *upstream.Set) proxy.ListenerSettings {
-	t := proxy.ListenerSettings{Name: l.Name, Forwarded: forwarded(l.Forwarded), Router: r.Router, ProxyProtocol: l.ProxyProtocol}
+	t := proxy.ListenerSettings{Name: l.Name, Forwarded: forwarded(l.Forwarded), Router: r.Router, ProxyProtocol: l.ProxyProtocol, TCP: l.TCP}
 	if l.credentials != nil {
 		t.TLS = l.credentials.Current
 	}
@@ -78,7 +78,7 @@ func (a *App) listenerSettings(l *listener, r *routing.Route, cs *upstream.Set) 
 		t.Router = proxy.Fixed{Cluster: cs.ByName[l.Cluster].Cluster}
 	}
 	t.Router = a.overrides.Router(t.Router)
-	if a.own.Sleeps() {
+	if a.own.Sleeps() && !l.TCP {
 		t.Router = a.own.Router(t.Router)
 	}
 	return t

@@ -49,7 +49,7 @@ func (a *App) Status() admin.Status {
 		s.Config.LastReloadError = fault.Error()
 	}
 	for _, l := range a.listeners.Load().requests {
-		s.Listeners = append(s.Listeners, admin.ListenerStatus{Name: l.Name, Address: addressOf(l.net), Cluster: l.Cluster})
+		s.Listeners = append(s.Listeners, admin.ListenerStatus{Name: l.Name, Address: addressOf(l.net), Cluster: l.Cluster, TCP: l.TCP})
 	}
 	if now.route.Versions() != nil {
 		s.Script = routing.ScriptStatus(now.route.Versions())

@@ -15,14 +15,19 @@ import (
 const credentialInterval = time.Second
 
 // serverCredentials loads the certificates of a listener; nil for cleartext.
-func serverCredentials(t *config.ListenerTLS) (*credential.Reloader, error) {
+func serverCredentials(l *config.Listener) (*credential.Reloader, error) {
+	t := l.TLS
 	if t == nil {
 		return nil, nil
+	}
+	protocols := []string{"h2", "http/1.1"}
+	if l.TCP {
+		protocols = nil
 	}
 	return credential.NewReloader(credential.Server{
 		Pairs: t.Certificates, MinVersion: t.MinVersion.Number(),
 		ClientCA: t.ClientCA, Optional: t.ClientAuth == config.ClientAuthOptional,
-		Protocols: []string{"h2", "http/1.1"},
+		Protocols: protocols,
 	})
 }
 

@@ -129,8 +129,12 @@ func tabulate(out io.Writer, requests []admin.TappedRequest) error {
 	return t.write(out)
 }
 
-// statusText returns the HTTP status of a request, and the gRPC status of a call that failed.
+// statusText returns the HTTP status of a request, and the gRPC status of a call that failed. For a
+// connection of a TCP listener it returns how that ended.
 func statusText(r *admin.TappedRequest) string {
+	if r.TCP {
+		return r.End
+	}
 	if r.GRPC == "" || r.GRPC == "0" {
 		return strconv.Itoa(r.Status)
 	}

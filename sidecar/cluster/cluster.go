@@ -27,6 +27,9 @@ type Policy struct {
 	// ResponseByDefault tells that Response is the default, which does not apply to gRPC
 	// calls.
 	ResponseByDefault bool
+	// StreamIdleByDefault tells that StreamIdle is the default, which applies to no tunnel but an
+	// upgrade.
+	StreamIdleByDefault bool
 
 	Retries          int           // attempts after the first one, within the retry budget
 	RetryUnavailable bool          // retry gRPC calls that end with UNAVAILABLE

@@ -24,5 +24,7 @@ type Counters struct {
 	ServerErrors atomic.Uint64 // responses with status 500 or higher, or with a gRPC server error
 	Unanswered   atomic.Uint64 // requests that the client or their own deadline ended before the response
 
+	TCPSent, TCPReceived atomic.Uint64 // bytes to and from the backend, on connections of TCP listeners
+
 	_ [cacheLine]byte
 }

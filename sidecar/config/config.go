@@ -160,6 +160,7 @@ type Cluster struct {
 	TLS       *TLS // nil = cleartext
 	Cassette  Cassette
 	Intercept bool `json:",omitempty"` // end the TLS of tunnels to this cluster; never without Config.Outbound
+	OnlyTCP   bool `json:"-"`          // TCP listeners use it, and no listener sends it requests by default
 }
 
 // RetryOn is a failure after which the operator allows a retry.
@@ -254,6 +255,7 @@ type Check struct {
 	Service string // grpc: name of the service; "" = the server as a whole
 
 	ByDefault bool `json:"-"` // the configuration has no check for the cluster
+	IfSeveral bool `json:"-"` // it applies only while the cluster has several addresses
 }
 
 // CheckType selects the kind of health check.

@@ -40,6 +40,7 @@ func (u *validator) validate() {
 	u.outbound()
 	u.tokens()
 	u.defaultCluster()
+	u.tcpClusters()
 	u.gossip()
 	u.admin()
 	u.ownDefaults()
@@ -431,7 +432,7 @@ func (u *validator) defaultCluster() {
 	switch {
 	case c.DefaultCluster != "":
 		u.knownCluster("default_cluster", c.DefaultCluster)
-	case len(c.Clusters) == 1 && !u.wouldReturn(c.Clusters[0]):
+	case len(c.Clusters) == 1 && !u.wouldReturn(c.Clusters[0]) && !u.mayLackHTTP(c.Clusters[0].Name):
 		c.DefaultCluster = c.Clusters[0].Name
 	case c.Script.File == "" && c.Cluster(builtinTwo) != nil:
 		c.DefaultCluster = builtinTwo

@@ -1,6 +1,9 @@
 package config
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // listenerProtocol reads http or tcp.
 func listenerProtocol(isTCP *bool) value {
@@ -24,4 +27,26 @@ func (u *validator) tcpListener(i int, l Listener) {
 	if c := u.c.Cluster(l.Cluster); c != nil && c.Cassette.File != "" {
 		u.r.fault(path+".cluster", "cluster %s has a cassette, which records only HTTP; remove the cassette, or protocol: tcp", c.Name)
 	}
+}
+
+// tcpClusters marks the clusters that only TCP listeners use. Such a cluster is checked by default
+// only if there is a backend to choose, or peers to tell: servers log connections that send nothing,
+// and MySQL blocks their host.
+func (u *validator) tcpClusters() {
+	for i := range u.c.Clusters {
+		c := &u.c.Clusters[i]
+		isDefault := u.usesBuiltinRule() && (c.Name == u.c.DefaultCluster || c.Name == "app")
+		c.OnlyTCP = u.hasListener(c.Name, true) && !u.hasListener(c.Name, false) && !isDefault
+		c.Check.IfSeveral = c.OnlyTCP && c.Check.ByDefault && (c.Name != "app" || u.c.Gossip == nil)
+	}
+}
+
+// hasListener reports whether a listener of TCP, or else one of HTTP, names the cluster.
+func (u *validator) hasListener(cluster string, isTCP bool) bool {
+	return slices.ContainsFunc(u.c.Listen, func(l Listener) bool { return l.Cluster == cluster && l.TCP == isTCP })
+}
+
+// mayLackHTTP reports whether a cluster must not get requests unless the configuration says so.
+func (u *validator) mayLackHTTP(cluster string) bool {
+	return cluster != "app" && u.hasListener(cluster, true) && !u.hasListener(cluster, false)
 }

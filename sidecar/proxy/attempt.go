@@ -30,6 +30,7 @@ type upstream struct {
 	pending     *pendingSession // that this attempt connects for other requests, too; may be nil
 	proxyHeader string          // PROXY protocol header sent first on the connection; empty if none
 	generation  uint32          // see pool
+	opaque      bool            // it is for a tunnel, and carries no HTTP of ours
 	reused      bool
 	dedicated   bool // only this client connection may use it
 	responded   bool // the response has started

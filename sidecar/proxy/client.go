@@ -152,7 +152,7 @@ func (c *client) Serve() stream.Next {
 		return c.session.Serve()
 	}
 	if c.conn.AdmissionTimedOut() {
-		c.server.overloaded(c.conn)
+		c.server.overloaded(c)
 		c.Gone()
 		return stream.Done
 	}

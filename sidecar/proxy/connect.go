@@ -229,6 +229,8 @@ func (d *dialing) settle() {
 	s, err := d.newSession()
 	switch {
 	case err != nil:
+	case d.transport == opaque:
+		d.conn.Close()
 	case s.Session != nil:
 		d.pool.sessions.put(s)
 	default:

@@ -40,6 +40,7 @@ type setup struct {
 	settings  proxy.Settings
 	forwarded proxy.Forwarded
 	awaits    bool // expects PROXY protocol headers
+	tcp       bool // the listener forwards connections
 	policy    cluster.Policy
 	router    proxy.Router // nil: all requests go to one cluster of the backends, called "app"
 	backends  []netip.AddrPort
@@ -75,7 +76,7 @@ func newSidecar(t testing.TB, options ...option) *sidecar {
 	if s.router == nil {
 		s.router = proxy.Fixed{Cluster: app}
 	}
-	sc := &sidecar{Server: proxy.New(s.options, &s.settings), listener: proxy.NewListener(proxy.ListenerSettings{Name: "test", Forwarded: s.forwarded, ProxyProtocol: s.awaits, Router: s.router}), cluster: app}
+	sc := &sidecar{Server: proxy.New(s.options, &s.settings), listener: proxy.NewListener(proxy.ListenerSettings{Name: "test", Forwarded: s.forwarded, ProxyProtocol: s.awaits, Router: s.router, TCP: s.tcp}), cluster: app}
 	ln := listen(t)
 	sc.addr = ln.Addr().String()
 	if *transport == "tls" && !s.awaits { // the PROXY protocol header comes before TLS

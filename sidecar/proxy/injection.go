@@ -22,6 +22,7 @@ type Injection struct {
 	Hang   bool          // never respond
 	Text   string        // describes it
 	By     string        // who wants it, for messages; empty: the script
+	Until  time.Time     // when a tunnel asks Options.Inject about it again; zero: never
 }
 
 // longestHang ends a request that gets no response although its client waits.
@@ -39,9 +40,7 @@ func (c *injectionCounts) all() map[string]uint64 {
 
 // inject delays a request that is not forwarded, or ends it without a response.
 func (x *exchange) inject(i *Injection) error {
-	x.summary.Note = "injected by " + i.by() + ": " + i.Text
-	x.summary.Effects |= summary.Injected
-	counts := &x.server.counts.injections
+	x.noteInjection(i)
 	if x.forwards() {
 		return nil // see holdResponse
 	}
@@ -50,18 +49,28 @@ func (x *exchange) inject(i *Injection) error {
 	}
 	switch {
 	case i.Hang:
-		counts.hang.Add(1)
+		x.server.counts.injections.hang.Add(1)
 		if err := x.pause(longestHang); err != nil {
 			return err
 		}
 		return i.ended("no response")
 	case i.Reset:
-		counts.reset.Add(1)
-		fault := i.ended("a reset connection")
-		fault.ResetClient = true
-		return fault
+		return x.injectReset(i)
 	}
 	return nil
+}
+
+func (x *exchange) noteInjection(i *Injection) {
+	x.summary.Note = "injected by " + i.by() + ": " + i.Text
+	x.summary.Effects |= summary.Injected
+}
+
+// injectReset counts a reset, and returns its fault.
+func (x *exchange) injectReset(i *Injection) *Fault {
+	x.server.counts.injections.reset.Add(1)
+	fault := i.ended("a reset connection")
+	fault.ResetClient = true
+	return fault
 }
 
 // forwards reports whether the decision, which has an injection, sends the request to a cluster.
@@ -95,8 +104,20 @@ func (i *Injection) longestDelay() time.Duration {
 	return i.Delay + i.Jitter
 }
 
+func (i *Injection) randomDelay() time.Duration {
+	return i.Delay + time.Duration(rand.Float64()*float64(i.Jitter))
+}
+
+// perTick returns how many of these bytes may be written at once.
+func (i *Injection) perTick(size int) int {
+	if i.Rate == 0 {
+		return size
+	}
+	return int(min(int64(size), max(i.Rate/int64(time.Second/shapingTick), 1)))
+}
+
 func (x *exchange) delay(i *Injection) error {
-	delay := i.Delay + time.Duration(rand.Float64()*float64(i.Jitter))
+	delay := i.randomDelay()
 	if delay == 0 {
 		return nil
 	}
@@ -200,10 +221,7 @@ func (x *exchange) shape(data []byte, passed *int64, write func([]byte) error) e
 	}
 	*passed += int64(len(data))
 	for len(data) > 0 {
-		n := len(data)
-		if i.Rate > 0 {
-			n = min(n, int(max(i.Rate*int64(shapingTick)/int64(time.Second), 1)))
-		}
+		n := i.perTick(len(data))
 		if err := write(data[:n]); err != nil {
 			return err
 		}

@@ -37,6 +37,9 @@ type ListenerSettings struct {
 	// connections that have carried a request to App, and with OnlyApp to all.
 	App     *cluster.Cluster
 	OnlyApp bool
+	// TCP forwards each connection as it is, to the cluster that Router chooses without a limit
+	// of time. A serving listener cannot change it.
+	TCP bool
 }
 
 // NewListener returns a listener with the given settings.
@@ -87,6 +90,8 @@ func (l *Listener) listen(loop *stream.Loop, ln net.Listener) (stream.Listener, 
 // usesTLS reports whether connections begin with a TLS handshake. This does not change
 // while the listener serves.
 func (l *Listener) usesTLS() bool { return l.settings.Load().TLS != nil }
+
+func (l *Listener) isTCP() bool { return l.settings.Load().TCP }
 
 // Close closes a listener. New connections are refused, running requests finish, and
 // connections close as soon as they are idle.

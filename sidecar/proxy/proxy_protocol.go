@@ -52,19 +52,23 @@ func (c *client) readProxyHeader() stream.Next {
 	}
 }
 
-// acceptProxyHeader applies a PROXY protocol header to the client and starts TLS or
-// HTTP.
+// acceptProxyHeader applies a PROXY protocol header to the client and starts TLS, TCP
+// or HTTP.
 func (c *client) acceptProxyHeader(header *proxyproto.Header) stream.Next {
 	c.awaitsProxyHeader, c.headDue = false, 0
 	if header.Source.IsValid() {
 		c.proxyInfo = header
 		c.setAddr(header.Source.Addr())
 	}
-	if c.listener.usesTLS() {
+	switch {
+	case c.listener.usesTLS():
 		c.server.loop.Go(func() { c.server.serveTLS(c) })
-		return stream.Done
+	case c.listener.isTCP():
+		c.start()
+	default:
+		return stream.Keep
 	}
-	return stream.Keep
+	return stream.Done
 }
 
 // reject closes a connection without a valid PROXY protocol header from a trusted

@@ -34,17 +34,21 @@ type Options struct {
 	// OnStopping is called when a backend closes idle connections in a way that means that it
 	// is stopping. Optional.
 	OnStopping func(b *cluster.Backend)
+	// Inject updates Inject and Override of the decision on a tunnel that is no upgrade: when it
+	// opens, in ReviewTunnels, and once Injection.Until has passed. It must not block. Optional.
+	Inject func(*Request, *Decision)
 }
 
 // Server is the proxy: any number of listeners that share the upstream connection pools.
 type Server struct {
-	options   Options
-	settings  atomic.Pointer[Settings]
-	silent    atomic.Pointer[Settings] // the same without everything that reports on requests
-	loop      *stream.Loop
-	pools     pools
-	watchdog  *watchdog
-	exchanges sync.Pool
+	options    Options
+	settings   atomic.Pointer[Settings]
+	silent     atomic.Pointer[Settings] // the same without everything that reports on requests
+	loop       *stream.Loop
+	pools      pools
+	injectable injectable
+	watchdog   *watchdog
+	exchanges  sync.Pool
 
 	clientStreams, upstreamStreams sync.Pool
 	warnings                       *warning.Log
@@ -182,7 +186,7 @@ func (s *Server) accept(conn *stream.Conn, l *Listener) {
 	case l.usesTLS():
 		s.loop.Go(func() { s.serveTLS(s.newClient(conn, l)) })
 	default:
-		s.loop.Start(conn, s.newClient(conn, l))
+		s.newClient(conn, l).start()
 	}
 	if l.closed.Load() { // Close may have looked for idle connections just before this one was
 		s.endIdle(l)
@@ -213,23 +217,30 @@ func (s *Server) reject(conn *stream.Conn, l *Listener) {
 		Detail: "too many connections (limits.connections)",
 	}
 	s.warnings.Warn("limits.connections", logrus.Fields{"limit": s.settings.Load().Limits.Connections}, fault.Detail)
-	if l.usesTLS() {
+	switch {
+	case l.usesTLS():
 		s.rejectTLS(conn)
-		return
+	case l.isTCP():
+		conn.Abort()
+	default:
+		s.rejectWith(conn, fault)
 	}
-	s.rejectWith(conn, fault)
 }
 
 const tooMany = "too many concurrent requests (limits.buffers)"
 
 // overloaded refuses a request for which no buffer is available.
-func (s *Server) overloaded(conn *stream.Conn) {
+func (s *Server) overloaded(c *client) {
 	fault := &Fault{
 		Status: http.StatusServiceUnavailable, Type: "proxy_internal_response", RetryAfter: true,
 		Detail: tooMany,
 	}
 	s.warnOutOfMemory()
-	s.rejectWith(conn, fault)
+	if c.listener.isTCP() { // it has waited with its PROXY protocol header
+		c.conn.Abort()
+		return
+	}
+	s.rejectWith(c.conn, fault)
 }
 
 // rejectWith sends an error response without reading the request, and closes the

@@ -94,6 +94,8 @@ func (r *Request) shown(target string) string {
 // protocol returns the client's protocol.
 func (r *Request) protocol() string {
 	switch {
+	case r.summary.TCP:
+		return "TCP"
 	case r.client.stream != nil:
 		return "HTTP/2"
 	case r.req.Minor == 0:

@@ -57,7 +57,7 @@ func (s *Server) serveTLS(c *client) {
 	conn, state, err := c.conn.Handshake(s.settings.Load().Limits.HeadTimeout, c.listener.settings.Load().TLS())
 	c.conn, c.tls = conn, newTLS(state)
 	if err == nil && (state.NegotiatedProtocol != "h2" || s.beginHTTP2(c)) {
-		s.loop.Start(c.conn, c)
+		c.start()
 	}
 	s.handshakes.Add(-1)
 	if err != nil {
@@ -83,7 +83,7 @@ func (s *Server) endFailedHandshake(c *client, err error) {
 	s.counts.tlsFailures.Add(1)
 	fields := logrus.Fields{"client": c.ip, "listener": c.listener.Settings().Name}
 	if broken, ok := errors.AsType[tls.RecordHeaderError](err); ok && broken.Conn != nil {
-		if looksLikeText(broken.RecordHeader) {
+		if looksLikeText(broken.RecordHeader) && !c.listener.isTCP() {
 			s.answerCleartext(broken.Conn)
 		}
 		s.clientWarnings.Warn("cleartext "+c.ip, fields, "a client speaks cleartext to a listener that speaks TLS")

@@ -103,6 +103,9 @@ func (x *forwarding) beginAttemptSpan(b *cluster.Backend) {
 		a.Target = x.shown(string(parts[1]))
 	}
 	name := x.span.BeginAttempt(a)
+	if x.up.opaque {
+		return
+	}
 	const field = "\r\n" + traceParent + ": "
 	head := x.replay[:bytes.Index(x.replay, []byte("\r\n\r\n"))+2]
 	if at := bytes.LastIndex(head, []byte(field)); at >= 0 && !x.routerTraces {

@@ -18,12 +18,16 @@ const (
 	preferHTTP1             // ownSession if the backend does not offer HTTP/1.1
 	ownSession              // HTTP/2 without other requests, or HTTP/1.1 if the backend chooses it
 	sharedSession           // HTTP/2 beside other requests
+	opaque                  // a connection of its own, without a protocol
 )
 
 // transportTo chooses the transport of the request. Requests on one session share its fate: a backend
 // closes it because of one of them, or stops reading it. So they share one only if the user has asked
 // for HTTP/2, or if they are gRPC calls, whose servers are built for that.
 func (x *forwarding) transportTo(backend *protocols) transport {
+	if x.up.opaque {
+		return opaque
+	}
 	protocol := x.policy.Protocol
 	if protocol == cluster.HTTP2 {
 		return sharedSession
@@ -67,6 +71,11 @@ func (x *forwarding) suitsHTTP2(backend *protocols) bool {
 
 // tlsConfig returns the TLS configuration for a new connection; nil means cleartext.
 func (t transport) tlsConfig(policy *cluster.Policy) *tls.Config {
+	if t == opaque && policy.TLS != nil {
+		own := policy.TLS.Clone()
+		own.NextProtos = nil
+		return own
+	}
 	if policy.Protocol != cluster.Negotiated || t.mayBeHTTP2() {
 		return policy.TLS
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"math"
+	"net/http"
 	"sync/atomic"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 // move, a tunnel has neither a task nor a buffer.
 type tunnel struct {
 	idleTimer
+	tunnelInjection
 	x                *exchange // the last direction to end finishes it
 	upward, downward direction
 	open             atomic.Int32 // directions that have not ended
@@ -31,7 +33,8 @@ type tunnel struct {
 type direction struct {
 	*tunnel
 	from, to *stream.Conn
-	passed   *int64 // bytes, in the summary
+	passed   *int64         // bytes, in the summary
+	counter  *atomic.Uint64 // of the backend, if the tunnel is that of a TCP listener; else nil
 }
 
 const (
@@ -80,6 +83,15 @@ func (x *exchange) startTunnel() {
 	t.start(x.server.loop, x.tunnelIdle)
 	client.SetWriteLimit(t.limit)
 	up.SetWriteLimit(t.limit)
+	if x.summary.TCP {
+		counters := x.up.backend.Counters()
+		t.upward.counter, t.downward.counter = &counters.TCPSent, &counters.TCPReceived
+	}
+	if x.summary.Status != http.StatusSwitchingProtocols {
+		client.KeepAlive()
+		up.KeepAlive()
+		t.beginInjections()
+	}
 	x.server.streams.Add(1)
 	up.TakeOver(&t.downward)
 	client.TakeOver(&t.upward)
@@ -110,6 +122,8 @@ func (*direction) Gone() {}
 // Interrupted implements stream.Multiplexer.
 func (d *direction) Interrupted(err error) stream.Next {
 	switch {
+	case errors.Is(err, io.EOF) && d.isInjected():
+		return d.next(d.forwardInjected(err))
 	case !errors.Is(err, stream.ErrTimeout) || d.left() <= 0:
 		return d.next(d.readFailed(err))
 	case d.open.Load() == 1 && d.limit-d.left() >= halfOpenCheck && d.to.Lost():
@@ -120,6 +134,9 @@ func (d *direction) Interrupted(err error) stream.Next {
 
 // forward writes the bytes that have arrived. An error ends the direction; io.EOF is its clean end.
 func (d *direction) forward() error {
+	if d.isInjected() {
+		return d.forwardInjected(nil)
+	}
 	if len(d.from.Bytes()) >= stream.SmallBuffer {
 		d.from.FillNow(stream.BodyBuffer)
 	}
@@ -151,6 +168,9 @@ func (d *direction) wrote(n int, err error) error {
 	switch {
 	case err == nil:
 		*d.passed += int64(n)
+		if d.counter != nil {
+			d.counter.Add(uint64(n))
+		}
 	case !d.noteFailed(d.to, err):
 		d.stop()
 	}
@@ -165,11 +185,12 @@ func (d *direction) forwardBulk() error {
 		defer pipe.Release()
 	}
 	d.from.SetReadLimit(bulkPatience)
-	for {
+	for !d.isInjected() {
 		if n, err := d.forwardPiece(pipe); err != nil || n < stream.SmallBuffer {
 			return err
 		}
 	}
+	return nil
 }
 
 // forwardPiece waits for input, forwards it and returns its size; 0 if none came in time. pipe may
@@ -212,9 +233,9 @@ func (d *direction) abort(c *stream.Conn, err error) error {
 	return err
 }
 
-func (d *direction) stop() {
-	d.from.Stop()
-	d.to.Stop()
+func (t *tunnel) stop() {
+	t.upward.from.Stop()
+	t.upward.to.Stop()
 }
 
 // noteFailed records the first connection that broke, and reports whether the error means
@@ -252,8 +273,16 @@ func (d *direction) next(err error) stream.Next {
 func (t *tunnel) finish(x *exchange) bool {
 	x.server.streams.Add(-1)
 	x.ending = closeNow
-	if t.broken.Load() {
+	switch fault := t.endInjections(); {
+	case fault != nil:
+		x.summary.Err, x.summary.ErrorType, x.summary.By = fault, fault.Type, summary.ByProxy
+		if fault.ResetClient {
+			x.ending = reset
+		}
+	case t.broken.Load():
 		x.ending, x.summary.By = reset, t.failedParty()
+	}
+	if x.ending == reset {
 		x.up.conn.Abort()
 	}
 	x.dropUpstream()

@@ -21,7 +21,7 @@ const (
 	Connecting              // choosing a backend and connecting to it
 	Waiting                 // for the head of the response
 	Answering               // sending a response to the client
-	Tunnelling              // after an upgrade
+	Tunnelling              // after an upgrade or CONNECT, or on a TCP listener
 	Phases                  // their number
 )
 

@@ -30,6 +30,7 @@ type Request struct {
 	Left      string // cluster whose response the router replaced by another decision; usually empty
 	Answered  bool   // the client got a complete response about Err
 	Stream    bool   // the response is a tunnel or an event stream, so Total is not a response time
+	TCP       bool   // it is a connection of a TCP listener: Method is TCP, Path the listener's name, and Status 0
 
 	By    Party // side that ended the request early
 	Phase Phase // in which it ended

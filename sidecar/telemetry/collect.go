@@ -118,6 +118,8 @@ type Backend struct {
 	Failures uint64 // requests that failed for the client because of this backend
 	Retried  uint64 // failed attempts that were retried
 	InFlight int64
+
+	TCPSent, TCPReceived uint64 // bytes, on connections of TCP listeners
 }
 
 // states returns the possible states of a backend.
@@ -211,7 +213,7 @@ func (*Metrics) Describe(to chan<- *prometheus.Desc) {
 		requests, grpcCalls, durations, received, sent, interrupted, active, held, clients, accepted, refused, evicted, panics, tlsFailures, proxyProtocolRefused, notAfter, tries, failures, retried,
 		inFlight, retries, reactions, limited, mirrored, sessions, injected, overrides, exhausted, healthy, backends, lateChecks, decisions, shadowed, rules, scriptInfo,
 		appState, appStarts, appStart,
-		tokens, keyFetches, asked,
+		tokens, keyFetches, asked, tcpConnections, tcpBytes,
 		routing, loadOK, rollbacks, reloadOK, buildInfo, accessLines, accessLost, logLost,
 		members, scripts, rejected, onlyTCP, downClaims,
 	} {
@@ -302,6 +304,7 @@ func (c collection) cluster(scale *scale, name string, s *series) {
 	c.to <- s.durations.metric(scale, durations, name)
 	c.count(received, s.received.Load(), name)
 	c.count(sent, s.sent.Load(), name)
+	c.tcpConnections(name, &s.tcp)
 }
 
 func (c collection) process(s *State) {
@@ -365,6 +368,7 @@ func (c collection) backends(clusters []string, all []Backend) {
 		c.count(failures, b.Failures, b.Cluster, b.Address)
 		c.count(retried, b.Retried, b.Cluster, b.Address)
 		c.gauge(inFlight, float64(b.InFlight), b.Cluster, b.Address)
+		c.tcpBytes(&b)
 		c.boolean(healthy, b.Checks, b.Cluster, b.Address, "check")
 		c.boolean(healthy, b.Passive, b.Cluster, b.Address, "passive")
 		c.boolean(healthy, b.State != "down", b.Cluster, b.Address, "verdict")

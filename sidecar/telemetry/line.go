@@ -18,12 +18,7 @@ func appendJSON(dst []byte, r *summary.Request, now time.Time) []byte {
 	dst = now.UTC().AppendFormat(dst, "2006-01-02T15:04:05.000Z")
 	dst = append(dst, `","client":`...)
 	dst = appendQuoted(dst, r.Client, jsonEscape)
-	dst = appendMember(dst, "method", r.Method)
-	dst = appendMember(dst, "host", r.Host)
-	if len(r.Path) > 0 {
-		dst = append(dst, `,"path":"`...)
-		dst = append(appendTarget(dst, r, jsonEscape), '"')
-	}
+	dst = appendSubject(dst, r)
 	if len(r.Method) > 0 {
 		dst = append(append(append(dst, `,"proto":"`...), r.Protocol...), '"')
 	}
@@ -55,6 +50,20 @@ func appendJSON(dst []byte, r *summary.Request, now time.Time) []byte {
 	return append(dst, "}\n"...)
 }
 
+// appendSubject appends the members that say what the client has asked for.
+func appendSubject(dst []byte, r *summary.Request) []byte {
+	if r.TCP {
+		return appendMember(dst, "listener", r.Path)
+	}
+	dst = appendMember(dst, "method", r.Method)
+	dst = appendMember(dst, "host", r.Host)
+	if len(r.Path) > 0 {
+		dst = append(dst, `,"path":"`...)
+		dst = append(appendTarget(dst, r, jsonEscape), '"')
+	}
+	return dst
+}
+
 // appendText appends the request as a line in Apache's combined log format, followed by
 // additional fields.
 func appendText(dst []byte, r *summary.Request, now time.Time) []byte {
@@ -63,6 +72,8 @@ func appendText(dst []byte, r *summary.Request, now time.Time) []byte {
 	if len(r.Method) > 0 {
 		dst = appendEscaped(dst, r.Method, textEscape)
 		dst = appendTarget(append(dst, ' '), r, textEscape)
+	}
+	if len(r.Method) > 0 && !r.TCP {
 		dst = append(append(dst, ' '), r.Protocol...)
 	}
 	dst = strconv.AppendInt(append(dst, `" `...), int64(r.Status), 10)

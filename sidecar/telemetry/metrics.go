@@ -45,6 +45,7 @@ type series struct {
 	received  atomic.Uint64 // bytes
 	sent      atomic.Uint64
 	effects   effectCounts
+	tcp       tcpCounts
 	_         [cacheLine]byte
 }
 
@@ -113,6 +114,10 @@ func (m *Metrics) Count(r *summary.Request) {
 	if s == nil {
 		s = &m.unrouted
 	}
+	if r.TCP {
+		s.tcp.count(r)
+		return
+	}
 	s.codes[codeIndex(r.Status)].Add(1)
 	if r.GRPC != "" {
 		countGRPC(s, r.GRPC)
@@ -130,7 +135,7 @@ func (m *Metrics) Count(r *summary.Request) {
 		m.countEffects(s, r)
 	}
 	if r.By != summary.Completed {
-		m.interrupt(r.End())
+		increment(&m.interrupted, r.End())
 	}
 	if r.Rule != "" {
 		m.rule(r.Rule)
@@ -166,10 +171,11 @@ func (m *Metrics) rule(name string) {
 	n.(*atomic.Uint64).Add(1)
 }
 
-func (m *Metrics) interrupt(end string) {
-	n, ok := m.interrupted.Load(end)
+// increment adds 1 to a counter in a map, which it creates if necessary.
+func increment(counters *sync.Map, key string) {
+	n, ok := counters.Load(key)
 	if !ok {
-		n, _ = m.interrupted.LoadOrStore(end, new(atomic.Uint64))
+		n, _ = counters.LoadOrStore(key, new(atomic.Uint64))
 	}
 	n.(*atomic.Uint64).Add(1)
 }

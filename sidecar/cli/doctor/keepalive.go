@@ -30,6 +30,9 @@ func (p Checkup) keepAlive(ctx context.Context, c config.Cluster, b config.Backe
 		return []Finding{p.unreachable(ctx, key, b, address, err)}
 	}
 	defer func() { _ = conn.Close() }()
+	if c.OnlyTCP {
+		return nil
+	}
 	if usesHTTP2(c, conn) {
 		return p.greet(conn, key, address)
 	}

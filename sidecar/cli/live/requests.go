@@ -116,7 +116,7 @@ func (t *Requests) line(sidecar string, r *proxy.Request, s *summary.Request) st
 	from := time.Now().Format(Clock) + " " + sidecar
 	before := fmt.Sprintf("%s%-4s %-20s %-18s ", from, short(r.Method()), short(r.Path()), target)
 	after := fmt.Sprintf(" %6.1f ms", float64(s.Total.Microseconds())/1000)
-	line := before + t.status(s.Status) + after
+	line := before + t.status(s) + after
 	notes := t.notes(s)
 	switch {
 	case notes == "":
@@ -142,8 +142,11 @@ func (t *Requests) notes(s *summary.Request) string {
 	return strings.Join(notes, "  ")
 }
 
-func (t *Requests) status(status int) string {
+func (t *Requests) status(s *summary.Request) string {
+	status := s.Status
 	switch {
+	case s.TCP && s.Err == nil:
+		return t.console.Paint(Green, "---")
 	case status == 0:
 		return t.console.Paint(Yellow, "---") // the client has gone
 	case status >= http.StatusInternalServerError:

@@ -47,6 +47,9 @@ type failureGroup struct {
 
 // failed reports whether the client got no complete response, or one with a server error.
 func failed(s *summary.Request) bool {
+	if s.TCP {
+		return s.Err != nil
+	}
 	return s.Status == 0 || s.Status >= http.StatusInternalServerError || s.FailedDespiteStatus() || s.Err != nil && s.Status < http.StatusBadRequest
 }
 

@@ -12,6 +12,7 @@ import (
 	"outrider/scripting"
 	"outrider/scripting/record"
 	"outrider/sidecar/admin"
+	"outrider/sidecar/app/internal/routing"
 )
 
 // newOverride checks and converts an override. It has no id and no destination yet.
@@ -43,6 +44,10 @@ func newOverride(wanted *admin.Override, clusters []string) (*override, error) {
 		if o.decision, err = scripting.ParseDecision(wanted.Decision); err != nil {
 			return nil, err
 		}
+	}
+	if o.redirects = wanted.To != ""; o.decision.Fault != nil {
+		o.injection = routing.Injection(o.decision.Fault, "")
+		o.injection.Until = o.until
 	}
 	if err := admin.CheckCluster(o.decision.Cluster, clusters); err != nil {
 		return nil, err

@@ -41,6 +41,9 @@ func (r overriding) Overdue(request *proxy.Request) proxy.Decision {
 // override returns the decision on a request, changed by the newest override that matches. It calls
 // route at most once, and not at all if an override needs no other decision.
 func (s *Set) override(request *proxy.Request, route func(*proxy.Request) proxy.Decision) proxy.Decision {
+	if request.IsTCP() {
+		return s.overrideTCP(request, route(request))
+	}
 	var d proxy.Decision
 	routed, now := false, time.Now()
 	for _, o := range s.all() {
@@ -117,17 +120,22 @@ func (o *override) claim() bool {
 	}
 }
 
-// apply changes a decision. Parts that the override does not have stay.
-func (s *Set) apply(request subject, o *override, d proxy.Decision) proxy.Decision {
+// use counts a claimed request, and returns the name of the override for its reports.
+func (s *Set) use(o *override) string {
 	used := o.used.Add(1)
 	if used == o.times {
 		s.end("it was used as often as wanted", func(one *override) bool { return one == o })
 	}
-	d.Override = strings.TrimPrefix(d.Override+"; "+o.name(o.times-used), "; ")
+	return o.name(o.times - used)
+}
+
+// apply changes a decision. Parts that the override does not have stay.
+func (s *Set) apply(request subject, o *override, d proxy.Decision) proxy.Decision {
+	d.Override = strings.TrimPrefix(d.Override+"; "+s.use(o), "; ")
 	s.watchReactions(request, &d)
 	change := &o.decision
-	if change.Fault != nil {
-		d.Inject = routing.Injection(change.Fault, "override "+strconv.Itoa(o.id))
+	if o.injection != nil {
+		d.Inject = o.injection
 	}
 	if change.Respond != nil {
 		return o.respond(d)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"outrider/sidecar/app/internal/routing"
 	"outrider/sidecar/app/internal/upstream"
 	"outrider/sidecar/internal/match"
+	"outrider/sidecar/proxy"
 )
 
 const (
@@ -33,6 +35,7 @@ type Options struct {
 	Clusters *upstream.Registry
 	Limits   *routing.Limits
 	Allowed  func() bool // reports whether the configuration allows overrides
+	OnChange func()      // is called when Inject may have another result for an open tunnel
 }
 
 // A Set holds the active overrides.
@@ -41,8 +44,9 @@ type Set struct {
 	active  atomic.Pointer[[]*override] // the newest first; nil if there are none
 	ctx     context.Context             // of the tasks
 
-	mu   sync.Mutex // serialises changes; guards last
-	last int        // id of the newest override
+	mu      sync.Mutex  // serialises changes; guards the fields below
+	last    int         // id of the newest override
+	counted []*override // those with times that tunnels have used; their faults last until they are revoked
 }
 
 // New returns an empty Set.
@@ -61,7 +65,9 @@ type override struct {
 	inHead      []match.Condition
 	inBody      []match.Condition
 	decision    scripting.Decision
-	destination *destination // nil: the backends of the cluster
+	destination *destination     // nil: the backends of the cluster
+	redirects   bool             // it has a destination
+	injection   *proxy.Injection // nil if it has no fault
 	effect      string
 	times       int64 // requests after which it ends; 0: any number
 	until       time.Time
@@ -98,6 +104,9 @@ func (s *Set) add(o *override) error {
 	}
 	s.last++
 	o.id = s.last
+	if o.injection != nil {
+		o.injection.By = "override " + strconv.Itoa(o.id)
+	}
 	s.replace(append([]*override{o}, all...))
 	return nil
 }
@@ -160,6 +169,9 @@ func (s *Set) PublicStatus() []admin.OverrideStatus {
 // Add checks and activates an override.
 func (s *Set) Add(ctx context.Context, wanted *admin.Override) (admin.OverrideStatus, error) {
 	o, err := newOverride(wanted, s.options.Clusters.Current().Names)
+	if err == nil {
+		err = s.checkForTCP(o)
+	}
 	if err != nil {
 		return admin.OverrideStatus{}, err
 	}
@@ -173,10 +185,13 @@ func (s *Set) Add(ctx context.Context, wanted *admin.Override) (admin.OverrideSt
 		return admin.OverrideStatus{}, err
 	}
 	if !s.options.Allowed() { // a reload has forbidden it meanwhile
-		s.end("the configuration no longer allows overrides", func(one *override) bool { return one == o })
+		s.revoke("the configuration no longer allows overrides", func(one *override) bool { return one == o })
 		return admin.OverrideStatus{}, errors.New("the configuration no longer allows overrides")
 	}
 	s.options.Log.WithFields(o.fields()).Info("an override was added")
+	if o.injection != nil {
+		s.options.OnChange()
+	}
 	return o.status(), nil
 }
 
@@ -189,7 +204,7 @@ func (s *Set) Remove(id int) ([]admin.OverrideStatus, error) {
 		return nil, fmt.Errorf("there was never an override %d: the last one is %d", id, last)
 	}
 	var all []admin.OverrideStatus
-	for _, o := range s.end("removed", func(o *override) bool { return id == 0 || o.id == id }) {
+	for _, o := range s.revoke("removed", func(o *override) bool { return id == 0 || o.id == id }) {
 		all = append(all, o.status())
 	}
 	return all, nil
@@ -198,7 +213,7 @@ func (s *Set) Remove(id int) ([]admin.OverrideStatus, error) {
 // EndForbidden ends all overrides unless the configuration allows them.
 func (s *Set) EndForbidden() {
 	if !s.options.Allowed() {
-		s.end("the configuration no longer allows overrides", func(*override) bool { return true })
+		s.revoke("the configuration no longer allows overrides", func(*override) bool { return true })
 	}
 }
 
@@ -208,7 +223,7 @@ func (s *Set) Expire() {
 		return
 	}
 	now := time.Now()
-	s.end("its time is over", func(o *override) bool { return !now.Before(o.until) })
+	s.revoke("its time is over", func(o *override) bool { return !now.Before(o.until) })
 }
 
 // end ends the overrides for which ends returns true, returns them, and reports those that

@@ -86,6 +86,9 @@ func passive(p config.Passive) health.Passive {
 
 func (u *Cluster) checker(b *cluster.Backend) health.Checker {
 	c := u.Config
+	if c.Check.IfSeveral && u.Total() < 2 {
+		return nil
+	}
 	var secure *tls.Config
 	if u.Credentials != nil {
 		secure = u.Credentials.Current()

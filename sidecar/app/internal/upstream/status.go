@@ -167,6 +167,7 @@ func (r *Registry) backendStates() []telemetry.Backend {
 			all = append(all, telemetry.Backend{
 				Cluster: name, Address: b.Address(), State: b.State().String(), Checks: !seen.Streak.Down, Passive: seen.Until.IsZero(),
 				Tries: n.Requests.Load(), Failures: n.Failures.Load(), Retried: n.Retried.Load(), InFlight: n.InFlight.Load(),
+				TCPSent: n.TCPSent.Load(), TCPReceived: n.TCPReceived.Load(),
 			})
 		}
 	}

@@ -1,0 +1,122 @@
+package override
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"outrider/sidecar/proxy"
+)
+
+// Inject sets the injection of an open tunnel, see proxy.Options. That of the newest override that
+// matches applies. A tunnel counts once for each, and keeps the fault of one that it has used up.
+func (s *Set) Inject(tunnel *proxy.Request, d *proxy.Decision) {
+	if d.Inject == nil && s.active.Load() == nil {
+		return
+	}
+	now := time.Now()
+	current := s.injecting(d.Inject, now)
+	for _, o := range s.all() {
+		if current != nil && o.id <= current.id {
+			break
+		}
+		if o.injection != nil && o.selectsTunnel(s, tunnel, d, now) && s.claimForTunnel(o) {
+			d.Inject, d.Override = o.injection, s.use(o)
+			return
+		}
+	}
+	if current == nil {
+		d.Inject = nil
+	}
+}
+
+// injecting returns the override of an injection; nil if it has ended.
+func (s *Set) injecting(i *proxy.Injection, now time.Time) *override {
+	if i == nil || !now.Before(i.Until) {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, all := range [...][]*override{s.all(), s.counted} {
+		if at := slices.IndexFunc(all, func(o *override) bool { return o.injection == i }); at >= 0 {
+			return all[at]
+		}
+	}
+	return nil
+}
+
+// overrideTCP returns the decision on a new connection of a TCP listener, changed by the newest
+// override that matches.
+func (s *Set) overrideTCP(connection *proxy.Request, d proxy.Decision) proxy.Decision {
+	now := time.Now()
+	for _, o := range s.all() {
+		if o.selectsTunnel(s, connection, &d, now) && s.claimForTunnel(o) {
+			return s.apply(subject{Request: connection}, o, d)
+		}
+	}
+	return d
+}
+
+// selectsTunnel reports whether an override applies to a tunnel. It has to name the destination:
+// one for every request must not also delay each query of that request.
+func (o *override) selectsTunnel(s *Set, tunnel *proxy.Request, d *proxy.Decision, now time.Time) bool {
+	return now.Before(o.until) && o.match.Cluster != "" && o.needsHTTP() == "" && o.matchesHead(tunnel) && o.appliesTo(s, d)
+}
+
+// needsHTTP returns the part of an override that means nothing for a tunnel; "" if there is none.
+func (o *override) needsHTTP() string {
+	m, d := &o.match, &o.decision
+	switch {
+	case m.Method != "" || m.Path != "" || o.inHead != nil || o.inBody != nil:
+		return "a condition on requests"
+	case d.Respond != nil:
+		return "a response"
+	case d.Limit != nil:
+		return "a limit"
+	case o.injection == nil && d.Cluster == "" && !o.redirects:
+		return o.effect
+	}
+	return ""
+}
+
+// checkForTCP refuses an override that could never apply, because its cluster gets no requests.
+func (s *Set) checkForTCP(o *override) error {
+	u := s.options.Clusters.Current().Find(o.match.Cluster)
+	if part := o.needsHTTP(); u != nil && u.Config.OnlyTCP && part != "" {
+		return fmt.Errorf("cluster %s gets only the connections of TCP listeners, to which %s cannot apply; use delay, jitter, rate, cut, reset, hang or to",
+			o.match.Cluster, part)
+	}
+	return nil
+}
+
+// claimForTunnel is claim for a tunnel, whose fault lasts beyond the last use of the override.
+func (s *Set) claimForTunnel(o *override) bool {
+	if !o.claim() {
+		return false
+	}
+	if o.times == 0 {
+		return true
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := time.Now()
+	s.counted = slices.DeleteFunc(s.counted, func(one *override) bool { return one == o || !now.Before(one.until) })
+	if slices.Contains(s.all(), o) { // it may have been removed meanwhile
+		s.counted = append(s.counted, o)
+	}
+	return true
+}
+
+// revoke is end, and also ends the faults of these overrides on open tunnels.
+func (s *Set) revoke(reason string, ends func(*override) bool) []*override {
+	ended := s.end(reason, ends)
+	s.mu.Lock()
+	before := len(s.counted)
+	s.counted = slices.DeleteFunc(s.counted, ends)
+	changed := ended != nil || len(s.counted) < before
+	s.mu.Unlock()
+	if changed {
+		s.options.OnChange()
+	}
+	return ended
+}

@@ -1,0 +1,232 @@
+package app_test
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"outrider/sidecar/admin"
+)
+
+// tcpTo returns a configuration with the TCP listener pg for the cluster db.
+func tcpTo(also string, backends ...*backend) string {
+	return fmt.Sprintf("dev: true\nlisten: [{ name: pg, address: '127.0.0.1:0', protocol: tcp, cluster: db }]\nclusters:\n  db:\n    backends: %s\n    %s\n",
+		list(backends...), also)
+}
+
+// session is a connection through a TCP listener. It speaks HTTP only because the backends do.
+type session struct {
+	net.Conn
+	t  *testing.T
+	in *bufio.Reader
+}
+
+func openSession(t *testing.T, addr string) *session {
+	t.Helper()
+	conn, err := net.Dial("tcp", addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = conn.Close() })
+	_ = conn.SetDeadline(time.Now().Add(patience))
+	return &session{conn, t, bufio.NewReader(conn)}
+}
+
+const sessionQuery = "GET / HTTP/1.1\r\nHost: db\r\n\r\n"
+
+func (s *session) send() { _, _ = io.WriteString(s, sessionQuery) }
+
+// answer returns the name of the backend; "" if the connection has ended.
+func (s *session) answer() string {
+	s.t.Helper()
+	response, err := http.ReadResponse(s.in, nil)
+	if os.IsTimeout(err) {
+		s.t.Fatal(err)
+	}
+	if err != nil {
+		return ""
+	}
+	defer response.Body.Close()
+	name, _ := io.ReadAll(response.Body)
+	return string(name)
+}
+
+func (s *session) expect(backend string) *session {
+	s.t.Helper()
+	s.send()
+	if got := s.answer(); got != backend {
+		s.t.Fatalf("backend %q has answered, want %q", got, backend)
+	}
+	return s
+}
+
+func TestAClusterOfTCPListenersIsCheckedOnlyIfItHasSeveralBackendsOrAsksForIt(t *testing.T) {
+	for name, row := range map[string]struct {
+		backends int
+		also     string
+		checked  bool
+	}{
+		"one backend":  {1, "", false},
+		"two backends": {2, "", true},
+		"asks for it":  {1, "check: { type: tcp }", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			backends := newBackends(t, "a", "b")[:row.backends]
+			start(t, tcpTo(row.also, backends...)).awaitReady()
+			if row.checked {
+				eventually(t, "a check arrives", func() bool { return backends[0].connections() > 0 })
+				return
+			}
+			holdsFor(t, 200*time.Millisecond, "no check arrives", func() bool { return backends[0].connections() == 0 })
+		})
+	}
+}
+
+func TestNewTCPConnectionsAvoidABackendThatIsDown(t *testing.T) {
+	backends := newBackends(t, "a", "b")
+	s := start(t, tcpTo(quick, backends...))
+	s.awaitReady()
+	backends[0].die()
+	s.awaitState(backends[0], "down")
+	for range 3 {
+		openSession(t, s.addr).expect("b")
+	}
+	backends[0].revive()
+	eventually(t, "a gets connections again", func() bool {
+		c := openSession(t, s.addr)
+		defer c.Close()
+		c.send()
+		return c.answer() == "a"
+	})
+}
+
+func TestATCPConnectionWaitsForAnUncheckedBackendThatRestarts(t *testing.T) {
+	b := newBackend(t, "a")
+	s := start(t, tcpTo("on_all_down: 1m", b))
+	b.die()
+	c := openSession(t, s.addr)
+	s.awaitState(b, "down")
+	b.revive()
+	c.expect("a")
+	openSession(t, s.addr).expect("a")
+	s.awaitState(b, "up")
+}
+
+func TestAReloadLeavesOpenTCPConnectionsAlone(t *testing.T) {
+	backends := newBackends(t, "a", "b")
+	s := start(t, tcpTo("", backends[0]))
+	open := openSession(t, s.addr).expect("a")
+	s.write(tcpTo("", backends[1]))
+	if err := s.Reload(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	openSession(t, s.addr).expect("b")
+	s.write("clusters: { other: { backends: " + list(backends[1]) + " } }")
+	if err := s.Reload(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	open.expect("a")
+	if s.addr = s.Addresses()[0]; s.get("/").body != "b" {
+		t.Error("the new listener does not serve requests")
+	}
+}
+
+func TestAnHTTPListenerDoesNotUseADatabaseByDefault(t *testing.T) {
+	b := newBackend(t, "a")
+	s := start(t, strings.Replace(tcpTo("", b), "listen: [", "listen: [{ name: web, address: '127.0.0.1:0' }, ", 1))
+	if got := s.get("/"); got.status != http.StatusNotFound || b.connections() != 0 {
+		t.Errorf("got %+v, and the database has had %d connections", got, b.connections())
+	}
+}
+
+func TestOnlyAnOverrideThatNamesItsClusterAppliesToATCPConnection(t *testing.T) {
+	s := start(t, tcpTo("", newBackend(t, "a")))
+	open := openSession(t, s.addr).expect("a")
+	s.override(`{"fault": {"reset": true}}`)
+	openSession(t, s.addr).expect("a").Close()
+	open.expect("a")
+	s.override(`{"match": {"cluster": "db"}, "fault": {"reset": true}}`)
+	open.expect("")
+}
+
+func TestAnOverrideThatNeedsRequestsIsRefusedForAClusterOfTCPListeners(t *testing.T) {
+	s := start(t, tcpTo("", newBackend(t, "a")))
+	for text, want := range map[string]string{
+		`{"match": {"cluster": "db"}, "respond": {"status": 503}}`:           "a response cannot apply",
+		`{"match": {"cluster": "db", "path": "/"}, "fault": {"hang": true}}`: "a condition on requests cannot apply",
+		`{"match": {"cluster": "db"}, "timeout": "1s"}`:                      "timeout 1s cannot apply",
+	} {
+		if _, err := s.tryOverride(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestAUsedUpOverrideStaysOnItsTCPConnectionUntilItIsCleared(t *testing.T) {
+	b := newBackend(t, "a")
+	s := start(t, tcpTo("", b))
+	hit := openSession(t, s.addr).expect("a")
+	s.override(`{"match": {"cluster": "db"}, "times": 1, "fault": {"hang": true}}`)
+	hit.send()
+	spared := openSession(t, s.addr).expect("a")
+	s.override(`{"match": {"path": "/other"}, "fault": {"hang": true}}`) // makes the sidecar look at all again
+	spared.expect("a")
+	holdsFor(t, 300*time.Millisecond, "the query is held", func() bool { return b.served.Load() == 3 })
+	if _, err := s.RemoveOverrides(0); err != nil {
+		t.Fatal(err)
+	}
+	if got := hit.answer(); got != "a" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestAnOverrideSendsNewTCPConnectionsElsewhere(t *testing.T) {
+	backends := newBackends(t, "a", "b")
+	s := start(t, tcpTo("", backends[0]))
+	open := openSession(t, s.addr).expect("a")
+	s.override(fmt.Sprintf(`{"match": {"cluster": "db"}, "to": %q}`, backends[1].addr))
+	openSession(t, s.addr).expect("b")
+	open.expect("a")
+}
+
+func TestATCPConnectionIsReportedApartFromRequests(t *testing.T) {
+	b, log := newBackend(t, "a"), filepath.Join(t.TempDir(), "access.log")
+	var page status
+	s := start(t, tcpTo("", b)+withStatus+fmt.Sprintf("log: { format: json, access: { mode: all, file: %q } }\n", log), page.option)
+	c := openSession(t, s.addr).expect("a")
+	page.awaitLines(t, fmt.Sprintf(`outrider_tcp_bytes_total{backend=%q,cluster="db",direction="to_backend"} %d`, b.addr, len(sessionQuery)))
+	c.Close()
+	page.awaitLines(t, `outrider_tcp_connections_total{cluster="db",end="done"} 1`)
+	if strings.Contains(page.scrape(t), "outrider_requests_total{") {
+		t.Error("the connection counts as a request")
+	}
+	s.awaitIdle()
+	recorded, err := s.Requests(0)
+	if err != nil || len(recorded) != 1 || !recorded[0].TCP || recorded[0].Path != "pg" || (&admin.Filter{Status: "failed"}).Matches(&recorded[0]) {
+		t.Errorf("the record has %+v (%v)", recorded, err)
+	}
+	if !s.Status().Listeners[0].TCP {
+		t.Error("the status does not show the listener's protocol")
+	}
+	s.end()
+	var line map[string]any
+	text, _ := os.ReadFile(log)
+	if err := json.Unmarshal(text, &line); err != nil {
+		t.Fatalf("%s: %v", text, err)
+	}
+	for key, want := range map[string]any{
+		"listener": "pg", "proto": "TCP", "method": nil, "path": nil, "cluster": "db", "backend": b.addr, "end": "done", "bytes_in": float64(len(sessionQuery)),
+	} {
+		if line[key] != want {
+			t.Errorf("%s is %v, want %v: %s", key, line[key], want, text)
+		}
+	}
+}

@@ -1,0 +1,135 @@
+package proxy
+
+import (
+	"errors"
+	"time"
+
+	"outrider/sidecar/cluster"
+	"outrider/sidecar/http1"
+	"outrider/sidecar/stream"
+	"outrider/sidecar/summary"
+)
+
+// tcpMemory is the memory that is accounted for a connection of a TCP listener, in bytes: its
+// exchange, its tunnel and both sockets.
+const tcpMemory = 3 << 10
+
+// start begins to serve a connection after its PROXY protocol header and TLS handshake, if it has them.
+func (c *client) start() {
+	if c.listener.isTCP() {
+		c.server.loop.Go(c.serveTCP) // at once, because the server may speak first
+		return
+	}
+	c.server.loop.Start(c.conn, c)
+}
+
+// serveTCP forwards a connection of a TCP listener. It is one exchange.
+func (c *client) serveTCP() {
+	if !c.reserve(tcpMemory) {
+		c.server.counts.refused.Add(1)
+		c.conn.Abort()
+		c.Gone()
+		return
+	}
+	c.carryOut(c.server.begin(c), (*exchange).runTCP)
+}
+
+// runTCP is run for a connection of a TCP listener.
+func (x *exchange) runTCP() bool {
+	x.describeTCP()
+	x.decision = x.callRouter(x.listener.Router)
+	if err := x.forwardTCP(); err != nil {
+		if fault, ok := errors.AsType[*Fault](err); ok {
+			fault.ResetClient = true // the client would not understand a response
+		}
+		x.fail(err)
+	}
+	x.report()
+	return true
+}
+
+// describeTCP gives the exchange a head for routers and reports: the method is TCP, and the
+// listener's name is the target.
+func (r *Request) describeTCP() {
+	const method = "TCP"
+	r.summary.TCP = true
+	r.head = []byte(method + r.listener.Name)
+	r.req.Method = http1.Span{End: uint32(len(method))}
+	r.req.Path = http1.Span{Start: uint32(len(method)), End: uint32(len(r.head))}
+	r.body.Start(http1.Framing{})
+	r.makeID()
+}
+
+// IsTCP reports whether this is a connection of a TCP listener, and not a request.
+func (r *Request) IsTCP() bool { return r.summary.TCP }
+
+func (x *exchange) forwardTCP() error {
+	x.summary.Phase = summary.Connecting
+	if fault := x.decision.Fault; fault != nil {
+		return fault
+	}
+	if err := x.injectBeforeConnect(); err != nil {
+		return err
+	}
+	x.policy = x.decision.Cluster.Policy()
+	if err := x.connectTunnel(); err != nil {
+		return err
+	}
+	x.becomeTunnel(tunnelIdle(x.policy))
+	return nil
+}
+
+// tunnelIdle returns the idle limit of a tunnel that is no upgrade; 0 unless one is configured,
+// since the connections of a database pool are silent for hours.
+func tunnelIdle(p *cluster.Policy) time.Duration {
+	if p.StreamIdleByDefault {
+		return 0
+	}
+	return p.StreamIdle
+}
+
+// connectTunnel makes a new connection to a backend of the decision's cluster, as x.policy says, and
+// leaves it in x.up. It is forward without a request: the connection counts as the response.
+func (x *forwarding) connectTunnel() error {
+	x.reach(summary.Connecting)
+	c := x.decision.Cluster
+	b := x.pick(c)
+	if b == nil {
+		b = x.hold(c)
+	}
+	if b == nil {
+		return noBackendFault(c, &x.tried)
+	}
+	for {
+		x.tried.Add(b)
+		f, err := x.attemptTunnel(b)
+		if f.reason == noFailure {
+			x.reach(summary.Tunnelling)
+			return nil
+		}
+		if b, _, err = x.afterFailure(x.up.backend, f, err); b == nil {
+			return err
+		}
+	}
+}
+
+// attemptTunnel connects to b, on which the caller has reserved a place.
+func (x *forwarding) attemptTunnel(b *cluster.Backend) (failure, error) {
+	x.up = upstream{backend: b, opaque: true, proxyHeader: x.client.proxyHeader(x.policy.SendProxy)}
+	x.beginAttempt(b)
+	err := x.dial(b)
+	b = x.up.backend // another one if it has accepted the connection first
+	if err != nil {
+		b.Release(false)
+		if err == stream.ErrLost { //nolint:errorlint // never wrapped
+			return failure{reason: clientFailed}, clientGone(err)
+		}
+		return x.connectError(b, err)
+	}
+	x.up.responded = true
+	b.ResponseStarted(true)
+	if onSuccess := x.server.options.OnSuccess; onSuccess != nil && b.State() == cluster.Trial {
+		onSuccess(b)
+	}
+	return failure{}, nil
+}
