@@ -72,6 +72,8 @@ type Options struct {
 	OnStage func(Stage)
 	// Transport carries gossip packets; nil: UDP and TCP.
 	Transport gossip.Transport
+	// Lookup resolves the names of the clusters' backends; nil: the system's resolver.
+	Lookup cluster.Lookup
 	// OnOpen is called by Run when all listeners are open and before they are served; an error
 	// ends Run. Addresses may be called from then on. Optional.
 	OnOpen func() error
@@ -173,6 +175,7 @@ func New(c *config.Config, o Options) (*App, error) {
 	a.proxy = proxy.New(proxy.Options{
 		Log: o.Log, Inject: a.overrides.Inject,
 		OnFailure: a.clusters.BackendFailed, OnSuccess: a.clusters.BackendAnswered, OnStopping: a.clusters.BackendStopping,
+		OnNoBackend: a.clusters.FindBackend,
 	}, a.proxySettings(c, to))
 	if a.own != nil {
 		a.own.Hold()
@@ -208,7 +211,7 @@ func (a *App) newClusters(c *config.Config) (*upstream.Registry, error) {
 		o.Publish, o.Membership, o.LocalPeers = a.peers.Publish, a.peers.Membership, c.Gossip.ShareLoopback
 	}
 	return upstream.New(c, upstream.Options{
-		Log: a.log, Go: a.tasks.Go, Health: o, Subject: a.peers.Subject, AppRunning: a.own.Running,
+		Log: a.log, Go: a.tasks.Go, Health: o, Subject: a.peers.Subject, AppRunning: a.own.Running, Lookup: a.options.Lookup,
 		Forget: func(b *cluster.Backend) { a.proxy.Forget(b) },
 	})
 }

@@ -257,6 +257,9 @@ func (c *Cluster) Usable() int { return c.rotation.Load().usable }
 // Total returns the number of backends.
 func (c *Cluster) Total() int { return len(c.rotation.Load().members) }
 
+// Has reports whether b is still a member.
+func (c *Cluster) Has(b *Backend) bool { return slices.Contains(c.rotation.Load().members, b) }
+
 // Backends returns a copy of the list of backends, in the order of SetMembers.
 func (c *Cluster) Backends() []*Backend {
 	return slices.Clone(c.rotation.Load().members)

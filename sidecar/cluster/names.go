@@ -67,6 +67,8 @@ type endpoint struct {
 	path  string // of a Unix domain socket
 }
 
+func (e endpoint) needsLookup() bool { return e.host != "" || e.srv != "" }
+
 func parseEndpoint(n Name, family Family) (endpoint, error) {
 	e := endpoint{Name: n}
 	if path, ok := netaddr.CutPrefix(n.Address, netaddr.UnixPrefix); ok {

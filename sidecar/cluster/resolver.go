@@ -27,7 +27,7 @@ type Lookups chan struct{}
 func NewLookups() Lookups { return make(Lookups, maxLookups) }
 
 // ResolverOptions holds what a Resolver needs. Run calls the functions one at a time, and
-// they must not block for long.
+// they must not block for long; any goroutine may call Usable.
 type ResolverOptions struct {
 	Lookup    Lookup
 	Strict    Lookup                       // confirms that a name does not exist, by failing if any server does; may be nil
@@ -57,11 +57,13 @@ type Resolver struct {
 	results    chan result
 	firstRound chan struct{}
 
-	mu      sync.Mutex
-	wanted  *resolution           // from the last Set, until Run adopts it
-	settled chan struct{}         // closed when the names of the last Set are resolved; nil if they are
-	failed  map[netaddr.Addr]bool // members that failed; true if their names are to be looked up now
-	hurried bool                  // all names are to be looked up now
+	mu       sync.Mutex
+	wanted   *resolution           // from the last Set, until Run adopts it
+	settled  chan struct{}         // closed when the names of the last Set are resolved; nil if they are
+	failed   map[netaddr.Addr]bool // members that failed; true if their names are to be looked up now
+	hurried  bool                  // all names are to be looked up now
+	hasNames bool                  // the last Set has names to look up
+	outage   *outage               // the last one; nil if there was none
 
 	// Only Run uses the fields below.
 	resolution
@@ -134,7 +136,7 @@ func (r *Resolver) Set(names Names) error {
 		return err
 	}
 	r.signal(func() {
-		r.wanted = wanted
+		r.wanted, r.hasNames = wanted, slices.ContainsFunc(wanted.endpoints, endpoint.needsLookup)
 		if r.settled == nil {
 			r.settled = make(chan struct{})
 		}
@@ -192,6 +194,10 @@ func (r *Resolver) signal(change func()) {
 	r.mu.Lock()
 	change()
 	r.mu.Unlock()
+	r.wakeUp()
+}
+
+func (r *Resolver) wakeUp() {
 	select {
 	case r.wake <- struct{}{}:
 	default:
@@ -210,6 +216,7 @@ func (r *Resolver) Run(ctx context.Context) {
 	alarm := time.NewTimer(0)
 	defer alarm.Stop()
 	for {
+		r.serveOutage()
 		for _, rec := range r.begin(time.Now()) {
 			confirm := r.needsConfirmation(rec)
 			lookups.Go(func() {
@@ -444,6 +451,9 @@ func (r *Resolver) publish() {
 	}
 	if !slices.Equal(members, r.published) {
 		r.published = members
+		if len(members) > 0 {
+			r.EndOutage()
+		}
 		r.onMembers(slices.Clone(members))
 	}
 	if complete {

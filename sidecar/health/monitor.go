@@ -89,6 +89,7 @@ type Monitor struct {
 	outgoing    []claimUpdate   // waiting to be published
 	muteReason  string          // why the last failure was not published; empty if it was
 	changes     []Change        // waiting for OnChange
+	answered    []chan struct{} // to be closed after those, see demand
 	local       string          // waiting for OnLocalError
 	localErrors rate.Sometimes
 	late        uint64 // checks that began late
@@ -210,6 +211,8 @@ func (m *Monitor) replace(g *group, targets []Target, now time.Time) {
 
 // remove ends the work for a target.
 func (m *Monitor) remove(w *watch) {
+	m.answer(&w.demand.running)
+	m.answer(&w.demand.next)
 	m.retract(w)
 	m.unindex(w)
 	m.recount(w, tally{})

@@ -89,7 +89,7 @@ func (m *Monitor) nextWake(now time.Time) (wait time.Duration, ok bool) {
 // notify wakes Run up if there is work for it before its alarm.
 func (m *Monitor) notify() {
 	switch {
-	case len(m.changes) > 0, len(m.outgoing) > 0, m.local != "", m.delay != nil, len(m.stranded) > 0, m.sockets.haveNext():
+	case len(m.changes) > 0, len(m.answered) > 0, len(m.outgoing) > 0, m.local != "", m.delay != nil, len(m.stranded) > 0, m.sockets.haveNext():
 	case len(m.schedule) > 0 && (m.alarm.IsZero() || m.schedule[0].wake.Before(m.alarm)):
 	default:
 		return
@@ -177,6 +177,8 @@ func (m *Monitor) note(w *watch, err error) {
 	default:
 		w.checked(err, now, m.rng.Float64())
 	}
+	m.answer(&w.demand.running)
+	m.serveDemand(w, now)
 	m.settle(w, "", now)
 	if w.local != "" {
 		m.localErrors.Do(func() { m.local = w.local })
@@ -218,6 +220,11 @@ func (m *Monitor) deliver() {
 		if more {
 			next = m.changes[0]
 			m.changes = m.changes[1:]
+		} else {
+			for _, waiting := range m.answered {
+				close(waiting)
+			}
+			m.answered = nil
 		}
 		m.mu.Unlock()
 

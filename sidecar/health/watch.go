@@ -33,8 +33,10 @@ type watch struct {
 	passive   ejection
 	suspicion suspicion
 	peers     claimSummary
-	pending   bool    // new, and no check has succeeded yet
-	answered  bool    // a check has succeeded
+	pending   bool // new, and no check has succeeded yet
+	answered  bool // a check has succeeded
+	refused   bool // a connection was refused since the last success
+	demand    demand
 	bad       reasons // of the current failures in a row
 	ratio     ratio   // of failed requests to successful ones
 
@@ -142,6 +144,7 @@ func (w *watch) nextEvent(now time.Time) time.Time {
 func (w *watch) begin(now time.Time) {
 	w.checking, w.started, w.due, w.checkAfter = true, now, time.Time{}, time.Time{}
 	w.reconnecting = w.target.Checker == nil
+	w.demand = demand{running: w.demand.next}
 }
 
 // needsConnection reports whether the target is out until a connection succeeds.
@@ -159,7 +162,7 @@ func (w *watch) reconnected(err error, now time.Time) {
 		w.due = later(w.started.Add(reconnectInterval), now)
 	default:
 		w.streak = Streak{Rise: w.streak.Rise, Fall: w.streak.Fall}
-		w.bad, w.failing = nil, time.Time{}
+		w.bad, w.failing, w.refused = nil, time.Time{}, false
 		if w.passive.refused {
 			w.passive.cancel()
 		}
@@ -366,6 +369,7 @@ func (w *watch) take(ev Evidence, now time.Time) {
 			w.bad = w.bad.add(ev.Reason)
 		}
 	}
+	w.refused = !ev.OK && (w.refused || ev.Kind == ConnectRefused)
 	w.streak = w.streak.Next(ev.OK)
 }
 

@@ -57,6 +57,7 @@ type forwarding struct {
 	sawRestart   bool               // after that, the request has waited for the app to start again
 	holdEnd      time.Duration      // when it stops waiting because the client has closed its sending side; 0 if it has not
 	holdPause    time.Duration      // until it looks for a backend again; 0 if it never had to wait
+	searched     bool               // see awaitRecovery
 	up           upstream
 	replay       []byte     // bytes for the backend: the request head and, while replayable, all of the body so far
 	lent         lentReplay // the memory of replay, if it is borrowed
@@ -85,7 +86,7 @@ func (x *forwarding) reset() {
 	x.up, x.staleBackend, x.retries, x.session, x.tape = upstream{}, nil, 0, stickySession{}, tape{}
 	x.replayable, x.requestSent, x.sentContinue, x.sentHead = false, false, false, 0
 	x.heldSince, x.holdEnd, x.holdPause = 0, 0, 0
-	x.cutOff, x.sawRestart = false, false
+	x.cutOff, x.sawRestart, x.searched = false, false, false
 	x.resends, x.rejected = 0, false
 }
 
@@ -148,6 +149,9 @@ func (x *forwarding) forward() error {
 		return grpcOverHTTP1(c.Name())
 	}
 	b := x.pick(c)
+	if b == nil {
+		b = x.awaitRecovery(c)
+	}
 	if b == nil {
 		b = x.hold(c)
 	}

@@ -24,6 +24,12 @@ func (x *forwarding) afterFailure(b *cluster.Backend, f failure, cause error) (n
 		}
 		f.mayResend = false
 	}
+	if f.unreachable() && !x.timedOut() {
+		if next = x.replacementFor(b); next != nil {
+			x.beginRetry(b, f, cause)
+			return next, false, nil
+		}
+	}
 	f.noRetriesLeft = x.retries >= x.policy.Retries || x.timedOut()
 	next, fresh = x.nextBackend(b, f.handling().action)
 	switch {

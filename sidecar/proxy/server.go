@@ -37,6 +37,10 @@ type Options struct {
 	// Inject updates Inject and Override of the decision on a tunnel that is no upgrade: when it
 	// opens, in ReviewTunnels, and once Injection.Until has passed. It must not block. Optional.
 	Inject func(*Request, *Decision)
+	// OnNoBackend is called for a request that no backend of c can take, apart from those it has tried.
+	// It may start searches for one, and returns a channel for each, which is closed when c has its
+	// result. It must not block. Optional.
+	OnNoBackend func(c *cluster.Cluster, tried *cluster.Tried) []<-chan struct{}
 }
 
 // Server is the proxy: any number of listeners that share the upstream connection pools.

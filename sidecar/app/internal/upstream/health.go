@@ -118,6 +118,9 @@ func (r *Registry) healthChanged(c health.Change) {
 		return
 	}
 	r.History.Add(c)
+	if c.To == cluster.Up {
+		u.resolver.EndOutage()
+	}
 	u.SetState(c.Addr, c.To)
 	if u.Usable() == 0 {
 		u.resolver.Hurry()

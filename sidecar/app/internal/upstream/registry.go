@@ -32,6 +32,7 @@ type Options struct {
 	Forget     func(*cluster.Backend)                              // closes the connections to a backend that has left
 	Subject    func(config.Cluster, netip.AddrPort) health.Subject // returns a backend's identity among peers
 	AppRunning func() bool
+	Lookup     cluster.Lookup // nil: the system's resolver
 }
 
 // A Registry holds the clusters across reloads, and keeps their members and health up to date.
@@ -120,6 +121,8 @@ type Cluster struct {
 	resolver    *cluster.Resolver
 	stop        context.CancelFunc // stops the resolver; nil before start
 	cassette    *cassette.Cassette // nil if there is none
+
+	startedByOthers bool // it is the app next to this sidecar, which does not run it
 }
 
 // Prepare creates the clusters of c. It reuses the current ones that have the same name.
@@ -141,7 +144,7 @@ func (r *Registry) Prepare(c *config.Config) (*Set, error) {
 			u.Credentials = secure
 		}
 		before := u.Config
-		u.Config = cc
+		u.Config, u.startedByOthers = cc, cc.Name == AppCluster && c.App != "" && c.Process == nil
 		if !r.options.Checking {
 			if err := r.openCassette(u, before); err != nil {
 				return nil, fmt.Errorf("cluster %s: %w", cc.Name, err)
@@ -159,9 +162,13 @@ func (r *Registry) startCluster(u *Cluster) {
 	c := u.Config
 	u.Cluster = cluster.New(c.Name, u.policy(), NewRand())
 	u.mirror, u.asked = newMirror(u, &r.copies), new(askedCounts)
+	lookup, strict := r.options.Lookup, cluster.Lookup(nil)
+	if lookup == nil {
+		lookup, strict = net.DefaultResolver, &net.Resolver{PreferGo: true, StrictErrors: true}
+	}
 	u.resolver = cluster.NewResolver(cluster.ResolverOptions{
-		Lookup:    net.DefaultResolver,
-		Strict:    &net.Resolver{PreferGo: true, StrictErrors: true},
+		Lookup:    lookup,
+		Strict:    strict,
 		Lookups:   r.Lookups,
 		Usable:    func() bool { return u.Usable() > 0 },
 		OnMembers: func(members []cluster.Member) { r.setMembers(u.Cluster, members) },

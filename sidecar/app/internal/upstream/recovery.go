@@ -1,0 +1,27 @@
+package upstream
+
+import "outrider/sidecar/cluster"
+
+// FindBackend looks for a backend of c that has begun to work since the last check or lookup, for a
+// request that has none. It returns a channel for each search, which is closed when c has the result.
+func (r *Registry) FindBackend(c *cluster.Cluster, tried *cluster.Tried) (searches []<-chan struct{}) {
+	u := r.Current().ByName[c.Name()]
+	if u == nil || u.Cluster != c {
+		return nil
+	}
+	if done := u.resolver.LookUpForOutage(); done != nil {
+		searches = append(searches, done)
+	}
+	if !u.startedByOthers {
+		return searches
+	}
+	for _, b := range c.Backends() {
+		if tried.Has(b) {
+			continue
+		}
+		if done := r.Monitor.CheckStarting(keyOf(b)); done != nil {
+			searches = append(searches, done)
+		}
+	}
+	return searches
+}

@@ -1,0 +1,205 @@
+package app_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"outrider/sidecar/app"
+	"outrider/sidecar/cluster"
+)
+
+// postsSucceed sends POSTs at the same time, and fails the test unless the backend of this name serves
+// them. It reports false if a busy machine has used up the time that a request waits.
+func (s *sidecar) postsSucceed(n int, name string) bool {
+	var clients sync.WaitGroup
+	var late atomic.Bool
+	for range n {
+		clients.Go(func() {
+			request, _ := http.NewRequest(http.MethodPost, "http://"+s.addr, strings.NewReader("x"))
+			began := time.Now()
+			switch a, err := s.do(request); {
+			case err == nil && a.body == name:
+			case err == nil && time.Since(began) >= cluster.OutageWait/2:
+				late.Store(true)
+			default:
+				s.t.Errorf("%d %q, %v; want a response of %s", a.status, a.body, err, name)
+			}
+		})
+	}
+	clients.Wait()
+	return !late.Load()
+}
+
+func TestAnAppThatListensGetsTheFirstRequests(t *testing.T) {
+	t.Parallel()
+	for _, settings := range []string{
+		seldom, "check: { type: http, path: /, interval: 1h }", "check: { type: 'off' }", seldom + ", passive: { failures: 1 }",
+	} {
+		t.Run(settings, func(t *testing.T) {
+			t.Parallel()
+			own := newBackend(t, "app")
+			own.die()
+			s := start(t, fmt.Sprintf("app: %q\nclusters: { app: { %s } }\n", own.addr, settings))
+			s.awaitReady() // without the app: it may start only after that
+			for range 3 {  // a start, and restarts
+				eventually(t, "the first requests are served", func() bool {
+					own.die()
+					eventually(t, "the app is out", func() bool { return s.get("/").status == http.StatusServiceUnavailable })
+					own.revive()
+					return s.postsSucceed(8, "app")
+				})
+			}
+		})
+	}
+}
+
+func TestAnAppThatWarmsUpGetsRequestsOnceItsCheckWouldPass(t *testing.T) {
+	t.Parallel()
+	own := newBackend(t, "app")
+	var warm atomic.Bool
+	own.does(func(w http.ResponseWriter, r *http.Request) {
+		if !warm.Load() && r.URL.Path == "/healthz" {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+		_, _ = io.WriteString(w, "app")
+	})
+	own.die()
+	s := start(t, fmt.Sprintf("app: %q\nclusters: { app: { check: { type: http, path: /healthz, interval: 1h } } }\n", own.addr))
+	s.awaitState(own, "down")
+	own.revive()
+	eventually(t, "a check has reached the app", func() bool {
+		if a := s.get("/"); a.status != http.StatusServiceUnavailable {
+			t.Fatalf("an app that fails its check got a request: %d", a.status)
+		}
+		return own.served.Load() > 1
+	})
+	warm.Store(true)
+	eventually(t, "the app gets requests", func() bool { return s.postsSucceed(8, "app") })
+}
+
+// headless is the DNS of a headless Service.
+type headless struct {
+	port    uint16
+	addrs   atomic.Pointer[[]netip.Addr]
+	lookups atomic.Int64
+}
+
+func (h *headless) names(pods ...*backend) {
+	var addrs []netip.Addr
+	for _, b := range pods {
+		addrs = append(addrs, netip.MustParseAddrPort(b.addr).Addr())
+	}
+	h.addrs.Store(&addrs)
+}
+
+func (h *headless) LookupNetIP(_ context.Context, network, _ string) ([]netip.Addr, error) {
+	if network != "ip4" {
+		return nil, nil
+	}
+	h.lookups.Add(1)
+	return *h.addrs.Load(), nil
+}
+
+func (h *headless) LookupSRV(context.Context, string, string, string) (string, []*net.SRV, error) {
+	var targets []*net.SRV
+	for _, addr := range *h.addrs.Load() {
+		targets = append(targets, &net.SRV{Target: addr.String() + ".pods.test.", Port: h.port})
+	}
+	return "", targets, nil
+}
+
+// startCaller returns a sidecar that knows one pod, and a function that starts another one on the same
+// port. In settings, PORT stands for that port.
+func startCaller(t *testing.T, settings string) (s *sidecar, dns *headless, first *backend, next func() *backend) {
+	t.Helper()
+	first = newBackend(t, "first")
+	last := netip.MustParseAddrPort(first.addr)
+	dns = &headless{port: last.Port()}
+	dns.names(first)
+	settings = strings.ReplaceAll(settings, "PORT", fmt.Sprint(last.Port()))
+	s = start(t, fmt.Sprintf("clusters: { orders: { resolve: { interval: 1h }, %s } }\n", settings), func(o *app.Options) { o.Lookup = dns })
+	s.awaitReady()
+	return s, dns, first, func() *backend {
+		last = netip.AddrPortFrom(last.Addr().Next(), last.Port())
+		b := &backend{t: t, name: last.String(), addr: last.String()}
+		b.does(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Connection", "close") // a POST on a connection that is closing would be lost
+			_, _ = io.WriteString(w, b.name)
+		})
+		b.revive()
+		t.Cleanup(b.die)
+		return b
+	}
+}
+
+func TestReplacingTheOnlyAddressOfANameLosesNoRequest(t *testing.T) {
+	t.Parallel()
+	const named = "backends: ['orders.test:PORT'], "
+	for _, c := range []struct {
+		name, settings string
+		lingers        bool // DNS still names the old address
+	}{
+		{"with checks", named + seldom, false},
+		{"without checks", named + "check: { type: 'off' }", false},
+		{"without retries", named + seldom + ", retries: 0", false},
+		{"trying backends that are down", named + seldom + ", on_all_down: try", false},
+		{"SRV", "backends: ['srv:orders.test'], " + seldom, false},
+		{"beside the old address", named + "check: { type: tcp, interval: 1h, fall: 100 }, passive: 'off'", true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			s, dns, old, next := startCaller(t, c.settings)
+			clients := 100 // more than the retry budget allows
+			if c.lingers {
+				clients = 1
+			}
+			for range 3 {
+				eventually(t, "the requests reach the new address", func() bool {
+					successor := next()
+					if dns.names(successor); c.lingers {
+						dns.names(old, successor)
+					}
+					old.die()
+					old = successor
+					served := s.postsSucceed(clients, successor.name)
+					s.awaitState(successor, "up")
+					return served
+				})
+			}
+		})
+	}
+}
+
+func TestAnOutageCostsOneLookupAndTheNextOutageAnother(t *testing.T) {
+	t.Parallel()
+	s, dns, old, next := startCaller(t, "backends: ['orders.test:PORT'], "+seldom)
+	began, before := time.Now(), dns.lookups.Load()
+	old.die()
+	for range 100 {
+		if a := s.get("/"); a.status < http.StatusBadGateway {
+			t.Fatalf("status %d without a backend", a.status)
+		}
+	}
+	if n, regular := dns.lookups.Load()-before, int64(time.Since(began)/time.Second)+1; n > 1+regular {
+		t.Errorf("%d lookups in %v", n, time.Since(began))
+	}
+
+	old.revive()
+	eventually(t, "a replacement after the outage loses nothing", func() bool {
+		s.awaitState(old, "up")
+		successor := next()
+		dns.names(successor)
+		old.die()
+		old = successor
+		return s.postsSucceed(1, successor.name)
+	})
+}
