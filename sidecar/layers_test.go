@@ -54,7 +54,7 @@ func allowed() map[string][]string {
 		"outrider/sidecar/cli/terminal": {},
 		"outrider/sidecar/cli/live":     {"outrider/sidecar/cli/terminal", "outrider/sidecar/proxy", "outrider/sidecar/summary"},
 		"outrider/sidecar/cli/demo":     {"outrider/sidecar/cli/live", "outrider/sidecar/app", "outrider/sidecar/config"},
-		"outrider/sidecar/proxy": {"outrider/sidecar/cassette", "outrider/sidecar/cause", "outrider/sidecar/cluster", "outrider/sidecar/http1", "outrider/sidecar/http2",
+		"outrider/sidecar/proxy": {"outrider/sidecar/cassette", "outrider/sidecar/internal/alarm", "outrider/sidecar/cause", "outrider/sidecar/cluster", "outrider/sidecar/http1", "outrider/sidecar/http2",
 			"outrider/sidecar/netaddr", "outrider/sidecar/proxyproto", "outrider/sidecar/stream", "outrider/sidecar/summary", "outrider/sidecar/warning"},
 		"outrider/sidecar/http2":       {"outrider/sidecar/hpack", "outrider/sidecar/http1", "outrider/sidecar/stream"}, // carries the text of the one over connections of the other
 		"outrider/sidecar/hpack":       {"outrider/sidecar/http1"},                                                      // a decoded field is a line of HTTP/1.1
@@ -65,33 +65,34 @@ func allowed() map[string][]string {
 		"outrider/sidecar/config": {"outrider/sidecar/netaddr", "outrider/sidecar/credential", // a certificate is judged by who will use it
 			"outrider/sidecar/proxyproto",                                                               // which names the versions
 			"outrider/scripting/yamltext", "outrider/scripting/excerpt", "outrider/scripting/spelling"}, // reads YAML and reports errors as test tables do
-		"outrider/sidecar/credential": {},
-		"outrider/sidecar/cli/doctor": {"outrider/sidecar/config", "outrider/sidecar/netaddr", "outrider/sidecar/proxyproto", "outrider/sidecar/socketfile", "outrider/sidecar/watch"},
-		"outrider/sidecar/process":    {}, // commands and signals, nothing about requests
-		"outrider/sidecar/proxyproto": {},
-		"outrider/sidecar/health":     {"outrider/sidecar/cause", "outrider/sidecar/cluster", "outrider/sidecar/netaddr"}, // decides the state of a cluster's backends
-		"outrider/sidecar/netaddr":    {},                                                                                 // cluster, health and stream mean the same address
-		"outrider/sidecar/ratelimit":  {},
-		"outrider/sidecar/jwt":        {"github.com/go-jose/go-jose"},
-		"outrider/sidecar/socketfile": {},
-		"outrider/sidecar/cause":      {},
-		"outrider/sidecar/http1":      {},
-		"outrider/sidecar/stream":     {"outrider/sidecar/netaddr"},
-		"outrider/sidecar/summary":    {}, // the proxy fills it in, telemetry and trace read it
-		"outrider/sidecar/telemetry":  {"outrider/sidecar/logsink", "outrider/sidecar/summary", "github.com/prometheus/client_golang"},
-		"outrider/sidecar/logsink":    {},                                                                                    // the program log and the access log write through it
-		"outrider/sidecar/trace":      {"outrider/scripting/secret", "outrider/sidecar/summary", "go.opentelemetry.io/otel"}, // apart from telemetry, which needs none of it
-		"outrider/sidecar/warning":    {"outrider/scripting/throttle"},
-		"outrider/sidecar/watch":      {},
-		"outrider/scripting/intl":     {},
-		"outrider/scripting/excerpt":  {},
-		"outrider/scripting/spelling": {},
-		"outrider/scripting/throttle": {},
-		"outrider/scripting/cases":    {"outrider/scripting", "outrider/scripting/excerpt", "outrider/scripting/spelling", "outrider/scripting/bundle", "outrider/scripting/record", "outrider/scripting/yamltext"}, // tests what production runs, by what production runs
-		"outrider/scripting/yamltext": {},
-		"outrider/scripting/secret":   {},
-		"outrider/scripts":            {},
-		"outrider/gossip":             {"github.com/hashicorp/memberlist"},
+		"outrider/sidecar/credential":     {},
+		"outrider/sidecar/cli/doctor":     {"outrider/sidecar/config", "outrider/sidecar/netaddr", "outrider/sidecar/proxyproto", "outrider/sidecar/socketfile", "outrider/sidecar/watch"},
+		"outrider/sidecar/process":        {}, // commands and signals, nothing about requests
+		"outrider/sidecar/proxyproto":     {},
+		"outrider/sidecar/health":         {"outrider/sidecar/cause", "outrider/sidecar/cluster", "outrider/sidecar/netaddr"}, // decides the state of a cluster's backends
+		"outrider/sidecar/netaddr":        {},                                                                                 // cluster, health and stream mean the same address
+		"outrider/sidecar/ratelimit":      {},
+		"outrider/sidecar/jwt":            {"github.com/go-jose/go-jose"},
+		"outrider/sidecar/socketfile":     {},
+		"outrider/sidecar/cause":          {},
+		"outrider/sidecar/http1":          {},
+		"outrider/sidecar/stream":         {"outrider/sidecar/internal/alarm", "outrider/sidecar/netaddr"},
+		"outrider/sidecar/internal/alarm": {},
+		"outrider/sidecar/summary":        {}, // the proxy fills it in, telemetry and trace read it
+		"outrider/sidecar/telemetry":      {"outrider/sidecar/logsink", "outrider/sidecar/summary", "github.com/prometheus/client_golang"},
+		"outrider/sidecar/logsink":        {},                                                                                    // the program log and the access log write through it
+		"outrider/sidecar/trace":          {"outrider/scripting/secret", "outrider/sidecar/summary", "go.opentelemetry.io/otel"}, // apart from telemetry, which needs none of it
+		"outrider/sidecar/warning":        {"outrider/scripting/throttle"},
+		"outrider/sidecar/watch":          {},
+		"outrider/scripting/intl":         {},
+		"outrider/scripting/excerpt":      {},
+		"outrider/scripting/spelling":     {},
+		"outrider/scripting/throttle":     {},
+		"outrider/scripting/cases":        {"outrider/scripting", "outrider/scripting/excerpt", "outrider/scripting/spelling", "outrider/scripting/bundle", "outrider/scripting/record", "outrider/scripting/yamltext"}, // tests what production runs, by what production runs
+		"outrider/scripting/yamltext":     {},
+		"outrider/scripting/secret":       {},
+		"outrider/scripts":                {},
+		"outrider/gossip":                 {"github.com/hashicorp/memberlist"},
 
 		"outrider/scripting":                   {"outrider/scripting/internal/access", "outrider/scripting/internal/builtin", "outrider/scripting/internal/chars", "outrider/scripting/internal/decision", "outrider/scripting/internal/input", "outrider/scripting/internal/jsvalue", "outrider/scripting/internal/lint", "outrider/scripting/internal/plain", "outrider/scripting/internal/srcfile", "outrider/scripting/spelling", "outrider/scripting/throttle", "github.com/dop251/goja"},
 		"outrider/scripting/internal/access":   {"outrider/scripting/internal/input", "outrider/scripting/internal/jsvalue", "outrider/scripting/internal/srcfile", "github.com/dop251/goja"},

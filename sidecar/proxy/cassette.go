@@ -31,7 +31,6 @@ func (x *forwarding) consultCassette(c *cassette.Cassette) error {
 	if err := x.checkRecordable(c); err != nil {
 		return err
 	}
-	x.server.loop.Cover() // the file may be read now, and written after the response
 	body, whole, err := x.wholeBody()
 	switch {
 	case err != nil:

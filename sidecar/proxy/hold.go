@@ -38,7 +38,6 @@ func (x *forwarding) hold(c *cluster.Cluster) *cluster.Backend {
 		}
 		x.reportHold()
 		again := time.NewTimer(min(left, x.holdPause))
-		x.server.loop.Cover()
 		select {
 		case <-c.Changed():
 			again.Stop()

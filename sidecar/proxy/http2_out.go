@@ -41,7 +41,6 @@ func (x *forwarding) connectShared(b *cluster.Backend) error {
 
 // awaitSession waits for a session that another request connects. It reports false if that fails.
 func (x *routed) awaitSession(p *pendingSession, until time.Time) bool {
-	x.server.loop.Cover()
 	timeout := time.NewTimer(time.Until(until))
 	defer timeout.Stop()
 	await := func(event <-chan struct{}) bool {

@@ -181,7 +181,6 @@ func (x *exchange) watchClient(limit time.Duration) error {
 		x.conn.SetReadLimit(limit)
 		return x.conn.Fill(stream.SmallBuffer, nil)
 	}
-	x.server.loop.Cover()
 	time.Sleep(min(limit, shapingTick))
 	switch {
 	case x.conn.Halted():
@@ -227,7 +226,6 @@ func (x *exchange) shape(data []byte, passed *int64, write func([]byte) error) e
 		}
 		if data = data[n:]; i.Rate > 0 {
 			x.server.counts.injections.rate.Add(1)
-			x.server.loop.Cover()
 			time.Sleep(time.Duration(n) * time.Second / time.Duration(i.Rate))
 			if x.conn.Halted() {
 				return clientGone(stream.ErrStopped)

@@ -42,7 +42,6 @@ func (r *Request) Wait(f func() error) error {
 	if !r.inTime() {
 		return stream.ErrStopped
 	}
-	r.BeforeLongCall()
 	err := f()
 	r.waited += r.server.clock() - began
 	if limited && !r.renewTicket() {

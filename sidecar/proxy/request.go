@@ -97,7 +97,7 @@ func (r *Request) InTime() bool { return r.inTime() }
 
 // BeforeLongCall has to be called before Route computes for long: other connections are served
 // meanwhile.
-func (r *Request) BeforeLongCall() { r.server.loop.Cover() }
+func (r *Request) BeforeLongCall() {}
 
 // Method returns the method as received.
 func (r *Request) Method() string {

@@ -30,7 +30,6 @@ func (x *forwarding) resend(b *cluster.Backend, f failure) (next *cluster.Backen
 	x.resends++
 	x.rejected = x.rejected || f.rejected
 	if fresh = x.resends > quickResends; fresh {
-		x.server.loop.Cover()
 		time.Sleep(x.capTimeout(resendPause << (2 * (x.resends - quickResends - 1))))
 	}
 	c := x.decision.Cluster

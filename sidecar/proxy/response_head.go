@@ -51,8 +51,7 @@ func (x *forwarding) readMore() error {
 	if x.timedOut() {
 		return stream.ErrTimeout
 	}
-	limit := x.headLimit()
-	err := x.fillHead(limit)
+	err := x.fillHead(x.headLimit())
 	switch {
 	case err == stream.ErrTimeout && x.timedOut(): //nolint:errorlint // never wrapped
 		return err
@@ -67,8 +66,6 @@ func (x *forwarding) readMore() error {
 		return clientGone(err)
 	case err == stream.ErrTimeout && x.uploading(): //nolint:errorlint // never wrapped
 		return nil
-	case err == stream.ErrTimeout && limit < x.responseLimit(): //nolint:errorlint // never wrapped
-		return nil // the wait was for the request's deadline, and ended early because the loop's clock was late
 	}
 	return err
 }

@@ -48,7 +48,7 @@ func (x *exchange) route() bool {
 		x.decision = x.callRouter(router)
 		return true
 	}
-	t, ok := x.server.watchdog.issue(x, x.server.loop.Now()+limit)
+	t, ok := x.server.watchdog.issue(x, limit)
 	if !ok {
 		x.decision = x.callOverdue(router)
 		return true

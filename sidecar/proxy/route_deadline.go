@@ -5,6 +5,8 @@ import (
 	"runtime"
 	"sync/atomic"
 	"time"
+
+	"outrider/sidecar/internal/alarm"
 )
 
 // watchdog limits the time of Route calls. Each call holds a one-shot ticket: either the
@@ -15,12 +17,11 @@ import (
 // the exchange. At most maxStuck tasks can be stuck like this; while they are, further
 // requests are routed by Router.Overdue.
 type watchdog struct {
-	slots   []slot
-	blocks  atomic.Int32 // of slots in use; grows with the number of simultaneous calls
-	stuck   atomic.Int32 // calls whose exchange was taken and that have not returned
-	serial  atomic.Uint32
-	running atomic.Bool   // run checks the slots every watchdogTick
-	wake    chan struct{} // starts run again after a pause
+	slots  []slot
+	blocks atomic.Int32 // of slots in use; grows with the number of simultaneous calls
+	stuck  atomic.Int32 // calls whose exchange was taken and that have not returned
+	serial atomic.Uint32
+	alarm  *alarm.Alarm
 }
 
 type slot struct {
@@ -42,7 +43,6 @@ const (
 	watchdogBlock = 64
 	watchdogSlots = 64 * watchdogBlock
 	maxStuck      = 64
-	watchdogTick  = 10 * time.Millisecond
 )
 
 type ticket struct {
@@ -51,14 +51,14 @@ type ticket struct {
 }
 
 func newWatchdog() *watchdog {
-	g := &watchdog{slots: make([]slot, watchdogSlots), wake: make(chan struct{}, 1)}
+	g := &watchdog{slots: make([]slot, watchdogSlots), alarm: alarm.New()}
 	g.blocks.Store(1)
 	return g
 }
 
-// issue returns a ticket for x that is valid until deadline. It reports false if too many
+// issue returns a ticket for x that is valid for the given time. It reports false if too many
 // calls are stuck.
-func (g *watchdog) issue(x *exchange, deadline time.Duration) (ticket, bool) {
+func (g *watchdog) issue(x *exchange, limit time.Duration) (ticket, bool) {
 	if g.stuck.Load() >= maxStuck {
 		return ticket{}, false
 	}
@@ -67,11 +67,10 @@ func (g *watchdog) issue(x *exchange, deadline time.Duration) (ticket, bool) {
 		return ticket{}, false
 	}
 	s.x = x
-	t := ticket{s, uint64(deadline.Milliseconds())<<slotBits | slotOut}
+	deadline := g.alarm.Now() + limit.Milliseconds() + 1 // Now has dropped a part of a millisecond
+	t := ticket{s, uint64(deadline)<<slotBits | slotOut}
 	s.state.Store(t.state)
-	if !g.running.Load() && g.running.CompareAndSwap(false, true) {
-		g.wake <- struct{}{}
-	}
+	g.alarm.Advance(deadline)
 	return t, true
 }
 
@@ -110,52 +109,33 @@ func (g *watchdog) redeem(t ticket) bool {
 // renewTicket issues another ticket for a Route call that has redeemed its ticket to wait. It
 // reports false if too many calls are stuck.
 func (r *Request) renewTicket() (ok bool) {
-	r.ticket, ok = r.server.watchdog.issue(r.watched, r.server.loop.Now()+r.listener.Router.Limit())
+	r.ticket, ok = r.server.watchdog.issue(r.watched, r.listener.Router.Limit())
 	return ok
 }
 
-// run takes expired tickets until ctx is done. It pauses after a second without tickets:
-// waking it for every ticket would cost more than many Route calls.
-func (g *watchdog) run(ctx context.Context, now func() time.Duration) {
-	ticker := time.NewTicker(watchdogTick)
-	defer ticker.Stop()
-	seen, quiet := g.serial.Load(), 0
-	for {
-		select {
-		case <-ticker.C:
-		case <-g.wake:
-			ticker.Reset(watchdogTick)
-		case <-ctx.Done():
-			return
-		}
-		busy := g.takeOverdue(now(), (*exchange).resumeWithoutRouter)
-		if serial := g.serial.Load(); busy || serial != seen {
-			seen, quiet = serial, 0
-			continue
-		}
-		if quiet++; quiet < 100 {
-			continue
-		}
-		g.running.Store(false)
-		if g.serial.Load() == seen || !g.running.CompareAndSwap(false, true) {
-			ticker.Stop()
-		}
-		quiet = 0
+// run takes expired tickets until ctx is done. It sleeps until the earliest deadline, also if that
+// ticket has been redeemed: resetting the timer would cost more than many Route calls.
+func (g *watchdog) run(ctx context.Context) {
+	for g.alarm.Wait(ctx) {
+		g.alarm.Advance(g.takeOverdue(g.alarm.Now(), (*exchange).resumeWithoutRouter))
 	}
 }
 
 // takeOverdue takes the expired tickets and passes their exchanges to handleDecision. It
-// reports whether any ticket was out.
-func (g *watchdog) takeOverdue(now time.Duration, handleDecision func(*exchange)) (busy bool) {
+// returns the earliest deadline of the others; alarm.Never if there are none.
+func (g *watchdog) takeOverdue(now int64, handleDecision func(*exchange)) (next int64) {
+	next = alarm.Never
 	for i := range g.blocks.Load() * watchdogBlock {
 		s := &g.slots[i]
 		word := s.state.Load()
-		if word == slotFree || word == slotTaken {
+		if word < slotOut {
 			continue
 		}
-		busy = true
-		due := time.Duration(word>>slotBits) * time.Millisecond
-		if word == slotOwned || due > now || !s.state.CompareAndSwap(word, slotOwned) {
+		if due := int64(word >> slotBits); due > now {
+			next = min(next, due)
+			continue
+		}
+		if !s.state.CompareAndSwap(word, slotOwned) {
 			continue
 		}
 		x := s.x
@@ -164,5 +144,5 @@ func (g *watchdog) takeOverdue(now time.Duration, handleDecision func(*exchange)
 		s.state.Store(slotTaken)
 		handleDecision(x)
 	}
-	return busy
+	return next
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"outrider/sidecar/internal/alarm"
 )
 
 // handed counts how a test's exchanges left their tickets.
@@ -38,7 +40,7 @@ func TestEachTicketIsWonExactlyOnce(t *testing.T) {
 		for range 2 { // two that take: more than the guard ever has
 			watching.Go(func() {
 				for {
-					g.takeOverdue(time.Duration(now.Load()), func(x *exchange) { counts.taken[numbers[x]].Add(1) })
+					g.takeOverdue(time.Duration(now.Load()).Milliseconds(), func(x *exchange) { counts.taken[numbers[x]].Add(1) })
 					select {
 					case <-over:
 						return
@@ -80,7 +82,7 @@ func TestEachTicketIsWonExactlyOnce(t *testing.T) {
 		if n := refused.Load(); n > 0 {
 			rt.Errorf("%d tickets were refused to %d tasks", n, tasks)
 		}
-		if g.takeOverdue(time.Hour, func(*exchange) {}) {
+		if g.takeOverdue(0, func(*exchange) {}) != alarm.Never {
 			rt.Errorf("a slot is not free again")
 		}
 	})
@@ -90,14 +92,14 @@ func TestAStuckRouteKeepsItsSlotUntilItReturns(t *testing.T) {
 	g := newWatchdog()
 	tickets := make([]ticket, watchdogSlots)
 	for i := range tickets {
-		issued, ok := g.issue(new(exchange), time.Duration(i)*time.Millisecond)
+		issued, ok := g.issue(new(exchange), time.Duration(i)*time.Hour)
 		if !ok {
 			t.Fatalf("no ticket for exchange %d", i)
 		}
 		tickets[i] = issued
 	}
 	taken := 0
-	g.takeOverdue(9*time.Millisecond, func(*exchange) { taken++ })
+	g.takeOverdue(10*time.Hour.Milliseconds(), func(*exchange) { taken++ })
 	if taken != 10 {
 		t.Errorf("%d tickets were overdue, want 10", taken)
 	}
@@ -115,15 +117,19 @@ func TestAStuckRouteKeepsItsSlotUntilItReturns(t *testing.T) {
 	}
 }
 
-func TestTheGuardSleepsBesideRoutesThatAreStuckForEver(t *testing.T) {
+func TestTheWatchdogSleepsBesideRoutesThatAreStuckForEver(t *testing.T) {
 	g := newWatchdog()
-	if _, ok := g.issue(new(exchange), 0); !ok {
+	if _, ok := g.issue(new(exchange), time.Minute); !ok {
 		t.Fatal("no ticket")
 	}
-	if !g.takeOverdue(time.Second, func(*exchange) {}) {
-		t.Error("a ticket was out, and the guard did not see it")
+	due := g.takeOverdue(0, func(*exchange) { t.Error("taken early") })
+	if due == alarm.Never {
+		t.Fatal("a ticket is out, and the watchdog would sleep for ever")
 	}
-	if g.takeOverdue(time.Hour, func(*exchange) { t.Error("taken twice") }) {
-		t.Error("the watchdog keeps running for a ticket that it has taken")
+	taken := 0
+	for range 2 {
+		if g.takeOverdue(due, func(*exchange) { taken++ }) != alarm.Never || taken != 1 {
+			t.Errorf("the watchdog keeps running for a ticket that it has taken %d times", taken)
+		}
 	}
 }

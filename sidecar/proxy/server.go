@@ -12,6 +12,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"outrider/sidecar/cluster"
+	"outrider/sidecar/internal/alarm"
 	"outrider/sidecar/stream"
 	"outrider/sidecar/warning"
 )
@@ -107,19 +108,12 @@ func New(o Options, settings *Settings) *Server {
 func (s *Server) Run(ctx context.Context) {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { s.loop.Run(ctx) })
-	tasks.Go(func() { s.watchdog.run(ctx, s.loop.Now) })
-	ticker := time.NewTicker(time.Second)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ticker.C:
-			s.refreshDate()
-			s.pools.expire(s.loop.Now())
-		case <-ctx.Done():
-			tasks.Wait()
-			return
-		}
-	}
+	tasks.Go(func() { s.watchdog.run(ctx) })
+	alarm.Every(ctx, time.Second, func() {
+		s.refreshDate()
+		s.pools.expire(s.loop.Now())
+	})
+	tasks.Wait()
 }
 
 // clock returns the time since the server was created: monotonic, and cheaper than

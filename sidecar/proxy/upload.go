@@ -260,7 +260,6 @@ func (u *upload) complete() {
 		close(ended)
 	})
 	u.idle.touch()
-	u.x.server.loop.Cover()
 	ticker := time.NewTicker(lingerSilent)
 	defer ticker.Stop()
 	for {
@@ -313,7 +312,6 @@ func (u *upload) stop() {
 	if u.x.up.conn != nil {
 		u.x.up.conn.Stop()
 	}
-	u.x.server.loop.Cover()
 	u.task.Wait()
 	u.x.conn.Continue()
 	if u.x.up.conn != nil {
@@ -325,7 +323,6 @@ func (u *upload) stop() {
 // finished handles the end of the upload task while the exchange waits for the response.
 // The error is a fault of the client.
 func (u *upload) finished() error {
-	u.x.server.loop.Cover()
 	u.task.Wait()
 	u.running = false
 	if u.needless.Load() {

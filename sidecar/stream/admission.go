@@ -4,6 +4,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"outrider/sidecar/internal/alarm"
 )
 
 // requestCost estimates the memory, in bytes, that one running handler takes besides lent
@@ -156,11 +158,12 @@ func (a *admission) immediate() bool {
 
 // enqueue puts a connection at the end of the queue.
 func (a *admission) enqueue(w queued) {
-	w.since = a.loop.now.Load()
+	w.since = a.loop.alarm.Now()
 	a.mu.Lock()
 	a.queue = append(a.queue, w)
 	a.waiting.Add(1)
 	a.mu.Unlock()
+	a.loop.alarm.Advance(nextTick(w.since))
 	a.admitQueued() // the last running handler may have returned meanwhile
 }
 
@@ -216,22 +219,24 @@ func (a *admission) dequeue() queued {
 }
 
 // sweep serves connections that have waited for too long, so that their handlers can
-// reject the requests.
-func (a *admission) sweep(now int64) {
+// reject the requests. It returns the time of the next sweep, which is the next tick while
+// connections wait: nothing announces that a handler has returned a buffer.
+func (a *admission) sweep(now int64) int64 {
 	if a.waiting.Load() == 0 {
-		return
+		return alarm.Never
 	}
 	a.admitQueued()
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for range maxTimeoutsPerTick {
 		if len(a.queue) == 0 || now-a.queue[0].since < a.maxWait.Load() {
-			return
+			break
 		}
 		w := a.dequeue()
 		w.conn.admissionTimedOut = true
 		a.run(w)
 	}
+	return nextTick(now)
 }
 
 // admitAll serves everything in the queue when the loop stops.

@@ -171,7 +171,7 @@ func occupied() int64 {
 	return int64(m.HeapAlloc + m.StackInuse)
 }
 
-// BenchmarkSweep measures one tick's check of the deadlines of 20,000 idle connections.
+// BenchmarkSweep measures one check of the deadlines of 20,000 idle connections.
 func BenchmarkSweep(b *testing.B) {
 	l := NewNetLoop()
 	near, far := net.Pipe()

@@ -47,9 +47,6 @@ type transport interface {
 	watchFor(waiting *Conn)
 	unwatch() error
 	signalsClose() bool
-	// source returns the connection whose events in the poller wake this one: itself, or the one
-	// that carries it; nil if there is none.
-	source() *Conn
 	// idle gives the connection up until it has input or ends; a new goroutine then
 	// continues with it. If idle returns false, the caller keeps the connection and
 	// continues.
@@ -110,7 +107,13 @@ func (c *Conn) SetReadLimit(d time.Duration) { c.readLimit = millis(d) }
 // steps of Tick.
 func (c *Conn) SetWriteLimit(d time.Duration) { c.writeLimit = millis(d) }
 
-func millis(d time.Duration) int64 { return max(0, int64(d/time.Millisecond)) }
+// millis converts a limit to milliseconds. It rounds up, so that no wait ends early.
+func millis(d time.Duration) int64 {
+	if d <= 0 {
+		return 0
+	}
+	return int64((d-1)/time.Millisecond) + 1
+}
 
 // Remote returns the peer's address, or the zero value if it has none.
 func (c *Conn) Remote() netip.AddrPort { return c.transport.remote() }
@@ -272,22 +275,6 @@ func (c *Conn) Ended() bool { return c.transport.ended() || c.transport.lost() }
 
 // Halted reports whether the connection is stopped.
 func (c *Conn) Halted() bool { return c.halted() }
-
-// deadline returns the time on the loop's clock at which a wait of limit milliseconds that
-// begins now is over. It adds a tick, by which the clock may be late.
-func (c *Conn) deadline(limit int64) int64 { return c.loop.now.Load() + limit + tickMillis }
-
-// interrupted returns ErrStopped or ErrTimeout if that should end a wait with this
-// deadline, and nil otherwise.
-func (c *Conn) interrupted(by int64) error {
-	switch {
-	case c.halted():
-		return ErrStopped
-	case c.loop.now.Load() >= by:
-		return ErrTimeout
-	}
-	return nil
-}
 
 // Delivery says what has become of the bytes that were written to a connection.
 type Delivery uint8

@@ -154,10 +154,9 @@ func (d *Dialing) Wait(patience time.Duration, client *Conn) (*Conn, error) {
 const clientCheckInterval = 50 * time.Millisecond
 
 func (d *Dialing) waitNet(patience time.Duration, client *Conn) (*Conn, error) {
-	d.loop.Cover()
 	check := time.NewTicker(clientCheckInterval)
 	defer check.Stop()
-	for until := d.loop.Now() + patience + Tick; ; {
+	for until := d.loop.Now() + patience; ; {
 		select {
 		case r := <-d.result:
 			return r.conn, r.err

@@ -6,8 +6,9 @@
 // that blocks. Three things end a wait: input, the deadline, or the loss of another
 // connection that the wait watches (the client's, while the upstream has not responded).
 //
-// Deadlines are coarse: each connection has a field that one goroutine of the loop checks
-// every [Tick]. Setting a deadline costs an atomic store and no timer.
+// Deadlines are coarse, in steps of [Tick]: each connection has a field, and one goroutine of
+// the loop sleeps until the earliest. Setting a deadline moves its timer only if it is earlier
+// than all others.
 //
 // There are two transports over sockets. Those of clients, and cleartext connections to
 // backends, are descriptors in the loop's own epoll instance on Linux (poll_linux.go): an

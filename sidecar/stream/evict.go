@@ -31,7 +31,7 @@ func (l *Loop) Evict(atLeast time.Duration) bool {
 // connections.
 func (l *Loop) longestIdle(atLeast time.Duration) *Conn {
 	var longest *Conn
-	since := l.now.Load() - millis(atLeast)
+	since := l.alarm.Now() - millis(atLeast)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for looks := 0; looks < len(l.conns) && looks < evictMaxScan && (looks < evictSample || longest == nil); looks++ {
@@ -64,6 +64,6 @@ func (l *Loop) EndIdle(which func(Handler) bool) {
 // arrived since.
 func (c *Conn) beginIdle() {
 	if !c.wantsMore && c.idleSince.Load() != inUse {
-		c.idleSince.Store(c.loop.now.Load())
+		c.idleSince.Store(c.loop.alarm.Now())
 	}
 }

@@ -69,7 +69,7 @@ func (r *readAhead) Read(p []byte) (int, error) {
 
 func (t *netConn) handshake(secure *tls.Conn, by int64) (tls.ConnectionState, error) {
 	t.idle()
-	t.readBy.Store(by)
+	t.setDeadline(&t.readBy, by)
 	t.reading.begin()
 	err := t.readInterrupted(by)
 	if err == nil {

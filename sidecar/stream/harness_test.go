@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"net"
-	"runtime"
 	"sync"
 	"testing"
 	"time"
@@ -16,8 +15,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	// With a single processor, no test would see a direct wait: it ends when another goroutine continues.
-	runtime.GOMAXPROCS(max(2, runtime.GOMAXPROCS(0)))
 	goleak.VerifyTestMain(m)
 }
 

@@ -6,21 +6,17 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"outrider/sidecar/internal/alarm"
 )
-
-// Tick is the interval at which deadlines are checked: a wait may last this much longer
-// than its limit.
-const Tick = 20 * time.Millisecond
-
-const tickMillis = int64(Tick / time.Millisecond)
 
 // Loop owns connections: it accepts and dials them, and ends their waits.
 type Loop struct {
 	buffers   Buffers
 	pipes     pipes
 	admission admission
-	now       atomic.Int64 // milliseconds since start, as of the last tick or batch of events
-	start     time.Time
+	alarm     *alarm.Alarm // the loop's clock, and the timer of the next sweep
+	sweptAt   atomic.Int64 // time of the last sweep
 	poller    *poller
 	workers   workers
 
@@ -32,17 +28,8 @@ type Loop struct {
 
 	mu      sync.Mutex // guards the fields below, every Conn.slot, and the writing of every Conn.handler
 	conns   []*Conn
-	swept   int           // conns[swept:] were checked in this round
-	evictAt int           // index that Evict looked at last
-	wake    chan struct{} // wakes Run when there are connections again
+	evictAt int // index that Evict looked at last
 }
-
-// A sweep checks a quarter of the connections (1/sweepPart), and at least sweepLeast. With
-// very many connections a wait may therefore last some ticks longer.
-const (
-	sweepPart  = 4
-	sweepLeast = 1024
-)
 
 // NewLoop returns a loop. Its connections make no progress before Run is called.
 func NewLoop() *Loop {
@@ -54,7 +41,7 @@ func NewLoop() *Loop {
 // NewNetLoop returns a loop that uses only net.Conn, as every loop does on systems other
 // than Linux.
 func NewNetLoop() *Loop {
-	l := &Loop{start: time.Now(), wake: make(chan struct{}, 1)}
+	l := &Loop{alarm: alarm.New()}
 	l.admission.loop = l
 	l.life, l.end = context.WithCancel(context.Background())
 	return l
@@ -63,77 +50,29 @@ func NewNetLoop() *Loop {
 // Buffers returns the buffers of the loop's connections.
 func (l *Loop) Buffers() *Buffers { return &l.buffers }
 
-// Now returns the time since the loop was created, as of the last tick or batch of events.
-func (l *Loop) Now() time.Duration { return time.Duration(l.now.Load()) * time.Millisecond }
+// Now returns the time since the loop was created, in whole milliseconds.
+func (l *Loop) Now() time.Duration { return time.Duration(l.alarm.Now()) * time.Millisecond }
+
+// Cover does nothing.
+//
+// Deprecated: a handler that computes or waits keeps no other connection waiting.
+func (*Loop) Cover() {}
 
 // Run serves the loop until ctx is done. It then stops all connections, as StopAll does,
 // since no deadline would end their waits any more. It does not wait for running handlers,
-// one of which may be stuck; see Busy. It sleeps while there are no connections.
+// one of which may be stuck; see Busy. It sleeps until the earliest deadline.
 func (l *Loop) Run(ctx context.Context) {
 	if l.poller != nil {
-		go l.poller.run() // it does not count in Busy, but a handler that it serves does
-		go l.poller.run()
+		var polling sync.WaitGroup
+		polling.Go(l.poller.run)
+		defer polling.Wait()
 		defer l.poller.close()
 	}
 	defer l.workers.close()
 	defer l.pipes.close()
 	defer l.StopAll()
-	ticker := time.NewTicker(Tick)
-	defer ticker.Stop()
-	for {
-		next := ticker.C
-		if !l.sweep(time.Since(l.start).Milliseconds()) {
-			ticker.Stop()
-			next = nil
-		}
-		select {
-		case <-next:
-		case <-l.wake:
-			ticker.Reset(Tick)
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
-// sweep ends the waits whose deadline has passed at now, in milliseconds since start. It
-// reports whether there are connections.
-//
-// It goes from the end of the list to the beginning, because remove fills a gap with the
-// last connection: that one is checked twice rather than never.
-func (l *Loop) sweep(now int64) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.now.Store(now)
-	if l.swept = min(l.swept, len(l.conns)); l.swept == 0 {
-		l.swept = len(l.conns)
-	}
-	from := max(0, l.swept-max(sweepLeast, len(l.conns)/sweepPart))
-	for _, c := range l.conns[from:l.swept] {
-		c.tick(now)
-	}
-	l.swept = from
-	l.admission.sweep(now)
-	l.poller.tick(now)
-	return len(l.conns) > 0
-}
-
-// tick checks the deadlines of one connection.
-func (c *Conn) tick(now int64) {
-	if by := c.readBy.Load(); by != 0 && now >= by {
-		c.transport.wakeRead()
-	}
-	if by := c.writeBy.Load(); by != 0 && now >= by {
-		c.transport.wakeWrite()
-	}
-	c.watch.tick(c)
-}
-
-// updateClock sets the loop's clock. Without it, deadlines that are computed after a late
-// tick, as on a busy machine, would be too early.
-func (l *Loop) updateClock() {
-	if now := time.Since(l.start).Milliseconds(); now > l.now.Load() {
-		l.now.Store(now)
+	for l.alarm.Wait(ctx) {
+		l.alarm.Advance(l.sweep(l.alarm.Now()))
 	}
 }
 
@@ -159,13 +98,7 @@ func (l *Loop) enlist(c *Conn) {
 // append adds a connection. The caller holds mu.
 func (l *Loop) append(c *Conn) {
 	c.slot = int32(len(l.conns))
-	if l.conns = append(l.conns, c); len(l.conns) == 1 {
-		l.now.Store(time.Since(l.start).Milliseconds())
-		select {
-		case l.wake <- struct{}{}:
-		default:
-		}
-	}
+	l.conns = append(l.conns, c)
 }
 
 // remove reports false if the connection was removed before.
@@ -201,7 +134,7 @@ func (l *Loop) StopIdle() {
 
 // Idle returns the number of connections that have been idle for less than the given time.
 func (l *Loop) Idle(less time.Duration) int {
-	n, since := 0, l.now.Load()-millis(less)
+	n, since := 0, l.alarm.Now()-millis(less)
 	l.each(func(c *Conn) {
 		if idle := c.idleSince.Load(); c.owner.Load() == ownerIdle && idle != inUse && idle > since {
 			n++

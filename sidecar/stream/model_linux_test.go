@@ -214,7 +214,7 @@ func (m *model) ends(rt *rapid.T) {
 }
 
 func (m *model) collect() {
-	m.pending = append(m.pending, m.loop.poller.collect(m.loop.poller.fd)...)
+	m.pending = append(m.pending, m.loop.poller.collect()...)
 }
 
 func (m *model) deliver() {
@@ -241,7 +241,7 @@ func (m *model) spurious(rt *rapid.T) {
 func (m *model) time(rt *rapid.T) {
 	ticks := rapid.IntRange(1, 4).Draw(rt, "ticks")
 	time.Sleep(time.Duration(ticks) * Tick)
-	m.loop.sweep(time.Since(m.loop.start).Milliseconds())
+	m.loop.sweep(m.loop.alarm.Now())
 }
 
 func (m *model) stops(rt *rapid.T) {
@@ -426,9 +426,9 @@ func (m *model) settle() {
 		m.deliver()
 		synctest.Wait()
 	}
-	m.loop.sweep(time.Since(m.loop.start).Milliseconds())
+	m.loop.sweep(m.loop.alarm.Now())
 	m.check()
-	over := m.loop.now.Load() >= m.limit
+	over := m.loop.alarm.Now() >= m.limit
 	ready := len(m.unread) > 0 || m.finished
 	switch {
 	case m.holder == reading && (ready || over || m.stopped || m.watches && m.client.finished),

@@ -23,7 +23,7 @@ func (c *Conn) BeginUse() { c.idleSince.Store(inUse) }
 
 // EndUse reverts BeginUse. Any goroutine may call it.
 func (c *Conn) EndUse() {
-	c.idleSince.Store(c.loop.now.Load())
+	c.idleSince.Store(c.loop.alarm.Now())
 	if c.loop.stopping.Load() && c.owner.CompareAndSwap(ownerIdle, ownerClosing) {
 		c.transport.wakeRead()
 	}

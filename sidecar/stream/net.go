@@ -104,7 +104,7 @@ func (t *netConn) readNow(p []byte) (int, error) {
 
 // tryRead reads once. seen is what the watch on other reports.
 func (t *netConn) tryRead(p []byte, other *Conn, by int64) (n int, seen, err error) {
-	t.readBy.Store(by)
+	t.setDeadline(&t.readBy, by)
 	t.reading.begin()
 	t.watch.arm(&t.Conn, other)
 	// An interruption before the call began could not wake it.
@@ -152,7 +152,7 @@ func (t *netConn) write(p []byte) error {
 func (*netConn) writeNow([]byte) (int, error) { return 0, nil }
 
 func (t *netConn) tryWrite(p []byte, by int64) (int, error) {
-	t.writeBy.Store(by)
+	t.setDeadline(&t.writeBy, by)
 	t.writing.begin()
 	defer func() {
 		t.writing.end(t.raw.SetWriteDeadline)
@@ -279,8 +279,6 @@ func (t *netConn) abort() {
 	}
 	_ = t.raw.Close() // without a TLS close_notify alert, which would mean a clean end
 }
-
-func (*netConn) source() *Conn { return nil }
 
 func (t *netConn) remote() netip.AddrPort { return addrPort(t.raw.RemoteAddr()) }
 

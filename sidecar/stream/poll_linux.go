@@ -12,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"outrider/sidecar/netaddr"
 
@@ -34,8 +35,7 @@ import (
 //     directions. Never cleared.
 //   - readWaits, writeWaits: a task waits for a token in readToken or writeToken. Whoever
 //     clears the flag sends the token: the poller, a deadline, Stop, or the watched
-//     connection. A task that finds a reason not to wait clears the flag itself; if
-//     another goroutine has cleared it before, the task takes the token.
+//     connection. A task that finds a reason not to wait wakes itself in the same way.
 //
 // Wake-ups without a reason are harmless: the task checks and waits again. When a deadline
 // passes, the task reads once more before it gives up, because on a busy machine the event
@@ -57,6 +57,7 @@ import (
 // dropped. An event that arrives while its connection is being closed finds neither a
 // waiting task nor a connection without an owner, and changes only flags that no one reads
 // any more. Only the owner closes a connection.
+
 // polled is the transport over a descriptor in the poller.
 type polled struct {
 	signals
@@ -67,56 +68,77 @@ type polled struct {
 	peer       netip.AddrPort
 }
 
-// poller waits for all descriptors at once (see attendance and wait).
+// poller waits for all descriptors at once. Its epoll is registered in that of the Go runtime, so
+// it blocks no thread.
 type poller struct {
-	attendance
-	wait
-	processors func() int // GOMAXPROCS; tests set it
 	loop       *Loop
-	fd         int // an epoll
+	fd         int      // an epoll
+	file       *os.File // owns fd
+	raw        syscall.RawConn
 	generation atomic.Uint32
 
 	mu     sync.RWMutex // guards closed and the length of byFD
 	byFD   []atomic.Pointer[polled]
 	closed bool
 
-	batch [256]unix.EpollEvent // used by the attendant only
+	batch [256]unix.EpollEvent // used by run only
 }
 
+// newPoller returns nil if the system refuses; the loop uses net.Conn then.
 func newPoller(l *Loop) *poller {
 	fd, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
 	if err != nil {
-		return nil // the loop uses net.Conn instead
-	}
-	p := &poller{loop: l, fd: fd}
-	if err = p.prepareWaits(fd); err == nil {
-		p.bell, err = newBell(fd)
-	}
-	if err != nil {
-		p.endWaits()
 		return nil
 	}
-	p.byFD = make([]atomic.Pointer[polled], max(256, p.bell+1, p.outer.fd+1)) // they have events, too
-	p.processors = func() int { return runtime.GOMAXPROCS(0) }
-	p.parallel.Store(p.processors() > 1)
-	p.relief, p.over = make(chan struct{}, 1), make(chan struct{})
-	p.cover() // for the first run
+	_ = unix.SetNonblock(fd, true) // NewFile registers only such descriptors
+	p := &poller{loop: l, fd: fd, file: os.NewFile(uintptr(fd), "epoll"), byFD: make([]atomic.Pointer[polled], 256)}
+	// NewFile hides that the kernel has refused the registration. Only a registered file can have a deadline.
+	p.raw, err = p.file.SyscallConn()
+	if err != nil || p.file.SetReadDeadline(time.Time{}) != nil {
+		_ = p.file.Close()
+		return nil
+	}
 	return p
 }
 
+// run delivers events until close.
+func (p *poller) run() {
+	_ = p.raw.Read(func(uintptr) bool {
+		p.deliverAll()
+		return false
+	})
+}
+
+// deliverAll delivers all pending events. A batch that was not full was the last one; a later event
+// makes the epoll readable for the Go runtime, also if it comes before the wait.
+func (p *poller) deliverAll() {
+	for n := len(p.batch); n == len(p.batch); {
+		events := p.collect()
+		for i := range events {
+			p.pass(&events[i])
+		}
+		n = len(events)
+	}
+}
+
 // collect returns the next batch of pending events.
-func (p *poller) collect(fd int) []unix.EpollEvent { return p.batch[:epollWait(fd, p.batch[:], 0)] }
+func (p *poller) collect() []unix.EpollEvent { return p.batch[:pendingEvents(p.fd, p.batch[:])] }
+
+// pass delivers an event, and starts a task for its connection if that was idle.
+func (p *poller) pass(e *unix.EpollEvent) {
+	if idle := p.deliver(e); idle != nil {
+		p.loop.admission.start(idle)
+	}
+}
 
 // close ends run. After it the epoll's descriptor number may be reused, so closed prevents
-// any further registration. endWaits waits for the delivery of events and therefore must not
+// any further registration. Closing the file waits for the delivery of events and therefore must not
 // hold the lock.
 func (p *poller) close() {
 	p.mu.Lock()
 	p.closed = true
-	closeFD(p.bell)
 	p.mu.Unlock()
-	close(p.over)
-	p.endWaits()
+	_ = p.file.Close()
 }
 
 // deliver tells a connection about an event. It returns the connection if it was idle: the caller
@@ -414,9 +436,6 @@ func (t *polled) tryRaw(v storage) (int, error) {
 	for t.flags.And(^readable)&readable != 0 {
 		n, errno := v.read(t.fd)
 		more := v.mayHaveMore(n)
-		if more {
-			t.loop.Cover() // reading and writing this much may go on for long without a wait
-		}
 		if more || errno != syscall.EAGAIN && n == 0 || t.flags.Load()&(finished|broken) != 0 {
 			t.flags.Or(readable) // no new edge will report what is left
 		}
@@ -517,7 +536,7 @@ func (t *polled) writeRawNow(p []byte) (int, error) {
 
 func (t *polled) idle() bool {
 	if t.readBy.Load() == 0 { // it was not woken without input
-		t.readBy.Store(t.deadline(t.readLimit))
+		t.setDeadline(&t.readBy, t.deadline(t.readLimit))
 		t.beginIdle()
 	}
 	if t.secure != nil && !t.secure.drained && !t.drain() {
@@ -600,8 +619,6 @@ func (t *polled) abort() {
 	_ = unix.SetsockoptLinger(t.fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1})
 	t.closeRaw()
 }
-
-func (t *polled) source() *Conn { return &t.Conn }
 
 func (t *polled) remote() netip.AddrPort { return t.peer }
 

@@ -17,17 +17,6 @@ func (*poller) run() {}
 
 func (*poller) close() {}
 
-func (*poller) tick(int64) {}
-
-func (*poller) rouse(*signals) {}
-
-// Cover does nothing: the Go runtime reports the events of all connections.
-func (*Loop) Cover() {}
-
-func (*Loop) awaitToken(s *signals, _ *Conn) { <-s.readToken }
-
-func (*Loop) sleep(token chan struct{}) { <-token }
-
 func (*poller) dial(netaddr.Addr) (*Conn, error) { return nil, net.ErrClosed }
 
 func (*poller) awaitConnected(*Conn, int64, *Conn) error { return net.ErrClosed }

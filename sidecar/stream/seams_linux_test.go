@@ -5,10 +5,8 @@ package stream
 import (
 	"errors"
 	"io"
-	"math"
 	"math/rand/v2"
 	"net/netip"
-	"os"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -44,87 +42,6 @@ func handDriven(t *testing.T) (*polled, int) {
 
 func (t *polled) happen(events uint32) {
 	t.loop.poller.pass(&unix.EpollEvent{Events: events, Fd: int32(t.fd), Pad: int32(t.generation)})
-}
-
-// AssumeProcessors makes the loop do as it does with this number of processors. Call it before Run.
-func (l *Loop) AssumeProcessors(n int) {
-	l.poller.processors = func() int { return n }
-	l.poller.parallel.Store(n > 1)
-}
-
-// WatchesEpollWith reports whether the loop's epoll watches another one that watches a descriptor.
-func (l *Loop) WatchesEpollWith(fd int) bool {
-	l.poller.mu.RLock()
-	defer l.poller.mu.RUnlock()
-	return contains(l.poller.fd, l.poller.outer.fd) && contains(l.poller.outer.fd, fd)
-}
-
-// CountAllAsShort makes the loop take every wait for a short one. Call it before Run.
-func (l *Loop) CountAllAsShort() { l.poller.shortWait = math.MaxInt64 }
-
-// WaitsDirectly reports whether the attendant waits without the Go runtime.
-func (l *Loop) WaitsDirectly() bool {
-	l.poller.mu.RLock()
-	defer l.poller.mu.RUnlock()
-	return l.poller.registered == nil
-}
-
-// CannotReturn reports whether the usual waits could not begin again.
-func (l *Loop) CannotReturn() bool { return l.poller.stuck.Load() }
-
-// Contain registers another epoll in that of the loop.
-func (l *Loop) Contain(epoll *os.File) error {
-	event := unix.EpollEvent{Events: unix.EPOLLIN | unix.EPOLLET&0xffffffff, Fd: int32(epoll.Fd())}
-	return unix.EpollCtl(l.poller.fd, unix.EPOLL_CTL_ADD, int(epoll.Fd()), &event)
-}
-
-// Trust makes the loop forget that a connection has kept others waiting.
-func (l *Loop) Trust() { l.poller.quietFrom.Store(0) }
-
-// IsAlone reports whether the connection is served alone.
-func (c *Conn) IsAlone() bool { return c.loop.poller.alone.Load() == c }
-
-// pass delivers an event as the attendant does.
-func (p *poller) pass(e *unix.EpollEvent) {
-	if idle := p.deliver(e); idle != nil {
-		p.loop.admission.start(idle)
-	}
-}
-
-// On a busy machine a tick can be a second late, and input is served before it.
-func TestAWaitThatBeginsBeforeALateTickLastsItsTime(t *testing.T) {
-	p, far := handDriven(t)
-	l := p.loop
-	l.start = l.start.Add(-time.Second) // the last tick was a second ago
-	if _, err := unix.Write(far, []byte("x")); err != nil {
-		t.Fatal(err)
-	}
-	l.poller.deliverAll(uintptr(l.poller.fd))
-	if p.flags.Load()&readable == 0 {
-		t.Fatal("what has come was not attended to")
-	}
-	by := p.deadline(500)
-	l.sweep(1000)
-	if err := p.interrupted(by); err != nil {
-		t.Errorf("a wait of 500 ms has ended at once: %v", err)
-	}
-}
-
-// The bell wakes an attendant that waits for a read. Its descriptor may have any number.
-func TestTheBellRingsWhereManyFilesAreOpen(t *testing.T) {
-	for fd := 0; fd < 256; {
-		var err error
-		if fd, err = unix.FcntlInt(0, unix.F_DUPFD_CLOEXEC, 0); err != nil {
-			t.Fatal(err)
-		}
-		defer closeFD(fd)
-	}
-	p := NewLoop().poller
-	ringBell(p.bell)
-	if events := p.collect(p.fd); len(events) != 1 || p.deliverBatch(events) {
-		t.Errorf("%d events, or a connection to serve", len(events))
-	}
-	p.close()
 }
 
 // An event between the attempt and the wait must not be missed.

@@ -2,6 +2,8 @@ package stream
 
 import (
 	"net"
+	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -124,7 +126,7 @@ func TestAReadOutlivesWakeUpsButNotItsLimit(t *testing.T) {
 	})
 }
 
-// The loop starts the watch of a wait that it saw at the tick before, and not that of a
+// The loop starts the watch of a wait that has lasted for a tick, and not that of a
 // later wait, which may watch another connection.
 func TestTheLoopStartsTheWatchOfALongWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -134,15 +136,16 @@ func TestTheLoopStartsTheWatchOfALongWait(t *testing.T) {
 		second, farSecond := piped(t, l)
 		w := &waiting.watch
 		w.arm(waiting, first)
-		w.tick(waiting)
+		<-time.After(2 * Tick)
 		if err := w.disarm(first); err != nil {
 			t.Error(err)
 		}
 		w.arm(waiting, second)
-		if w.tick(waiting); l.Busy() != 0 {
+		due := l.sweep(l.alarm.Now())
+		if l.Busy() != 0 {
 			t.Error("a watch was opened for a wait that has just begun")
 		}
-		if w.tick(waiting); l.Busy() != 1 {
+		if l.sweep(due); l.Busy() != 1 {
 			t.Errorf("%d tasks, want one that watches", l.Busy())
 		}
 		_ = farSecond.Close()
@@ -156,38 +159,94 @@ func TestTheLoopStartsTheWatchOfALongWait(t *testing.T) {
 	})
 }
 
-// Each connection is checked within two rounds, however long the list is and whatever
-// leaves it meanwhile.
-func TestTheSweepChecksEveryConnection(t *testing.T) {
+// leaver is a transport that counts its wake-ups. At each, another connection leaves the loop.
+type leaver struct {
+	transport
+	woken int
+	leave func()
+}
+
+func (v *leaver) wakeRead() {
+	v.woken++
+	v.leave()
+}
+
+func TestTheSweepChecksEveryConnectionWhileOthersLeave(t *testing.T) {
 	l := NewNetLoop()
-	near, far := net.Pipe()
-	defer near.Close()
-	defer far.Close()
-	const n = 3 * sweepPart * sweepLeast
-	all := make([]*Conn, n)
+	all := make([]*Conn, 12*sweepBatch)
+	leaving := make(chan struct{}, 2*len(all))
 	for i := range all {
-		all[i] = l.AdoptNet(near)
+		all[i] = &Conn{loop: l, transport: &leaver{leave: func() { leaving <- struct{}{} }}}
+		all[i].readBy.Store(1)
+		l.add(all[i])
 	}
-	for round := range 3 {
-		for _, c := range all {
-			c.watch.lastState = 0
-			c.watch.state.Store(watchStep) // a sweep records the state
+	left := len(all) / 2
+	var removing sync.WaitGroup
+	removing.Go(func() {
+		for _, c := range all[:left] {
+			<-leaving
+			l.remove(c)
 		}
-		for range 2 * (sweepPart + 1) {
-			l.sweep(0)
-			for range 100 {
-				l.remove(all[0])
-				all = all[1:]
+	})
+	l.sweep(1)
+	removing.Wait()
+	for i, c := range all[left:] {
+		if c.transport.(*leaver).woken == 0 {
+			t.Fatalf("connection %d was missed", left+i)
+		}
+	}
+}
+
+// sweeps runs a loop until the test ends, and returns a function that lists the times of its sweeps
+// up to a time.
+func sweeps(t *testing.T, l *Loop) (until func(time.Duration) []time.Duration) {
+	t.Helper()
+	go l.Run(t.Context())
+	var seen []time.Duration
+	return func(end time.Duration) []time.Duration {
+		for l.Now() < end {
+			<-time.After(Tick)
+			synctest.Wait()
+			if at := time.Duration(l.sweptAt.Load()) * time.Millisecond; at > 0 && !slices.Contains(seen, at) {
+				seen = append(seen, at)
 			}
 		}
-		for _, c := range all {
-			if c.watch.lastState == 0 {
-				t.Fatalf("in round %d, a connection was missed", round)
-			}
+		return seen
+	}
+}
+
+func TestTheLoopSleepsUntilTheEarliestDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := NewNetLoop()
+		until := sweeps(t, l)
+		for _, limit := range []time.Duration{30 * time.Second, 5 * time.Second} {
+			c, _ := piped(t, l)
+			c.SetReadLimit(limit)
+			go func() {
+				if err := c.Fill(1, nil); err != ErrTimeout || l.Now() != limit+Tick { //nolint:errorlint // never wrapped
+					t.Errorf("a wait of %v ended after %v with %v", limit, l.Now(), err)
+				}
+			}()
 		}
-	}
-	for _, c := range all {
-		l.remove(c)
-		l.sweep(0)
-	}
+		want := []time.Duration{5*time.Second + Tick, 5*time.Second + 2*Tick, 30*time.Second + Tick, 30*time.Second + 2*Tick}
+		if got := until(time.Minute); !slices.Equal(got, want) {
+			t.Errorf("sweeps at %v, want %v", got, want)
+		}
+	})
+}
+
+// A task that was held up, as on a busy machine, begins its wait long after the last event.
+func TestAWaitThatBeginsAfterAPauseLastsItsTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := NewNetLoop()
+		go l.Run(t.Context())
+		c, _ := piped(t, l)
+		<-time.After(time.Minute + time.Millisecond)
+		began := time.Now()
+		c.SetReadLimit(time.Second)
+		err := c.Fill(1, nil)
+		if took := time.Since(began); err != ErrTimeout || took < time.Second || took > time.Second+Tick { //nolint:errorlint // never wrapped
+			t.Errorf("a wait of a second ended after %v with %v", took, err)
+		}
+	})
 }

@@ -29,16 +29,13 @@ func (s *signals) awaitReadable(by int64, other *Conn) error {
 	if s.readToken == nil {
 		s.readToken = make(chan struct{}, 1)
 	}
-	s.readBy.Store(by)
+	s.setDeadline(&s.readBy, by)
 	s.flags.Or(readWaits)
 	s.watch.arm(&s.Conn, other) // after readWaits is set, so that every later event of other wakes this wait
 	if s.flags.Load()&readable != 0 || s.interrupted(by) != nil || other != nil && other.transport.ended() {
-		if s.flags.And(^readWaits)&readWaits == 0 {
-			<-s.readToken // another goroutine has cleared the flag
-		}
-	} else {
-		s.loop.awaitToken(s, other)
+		s.wakeReader() // unless another goroutine has
 	}
+	<-s.readToken
 	seen := s.watch.disarm(other)
 	s.readBy.Store(0)
 	switch {
@@ -54,15 +51,12 @@ func (s *signals) awaitWritable(by int64) error {
 	if s.writeToken == nil {
 		s.writeToken = make(chan struct{}, 1)
 	}
-	s.writeBy.Store(by)
+	s.setDeadline(&s.writeBy, by)
 	s.flags.Or(writeWaits)
 	if s.flags.Load()&writable != 0 || s.interrupted(by) != nil {
-		if s.flags.And(^writeWaits)&writeWaits == 0 {
-			<-s.writeToken
-		}
-	} else {
-		s.loop.sleep(s.writeToken)
+		s.wakeWrite()
 	}
+	<-s.writeToken
 	s.writeBy.Store(0)
 	if s.flags.Load()&writable != 0 {
 		return nil
@@ -76,7 +70,6 @@ func (s *signals) wakeReader() bool {
 		return false
 	}
 	s.readToken <- struct{}{}
-	s.loop.poller.rouse(s)
 	return true
 }
 

@@ -23,7 +23,7 @@ import (
 func TestNothingIsLostUnderStress(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
-	const few = 2 // so that some requests are alone
+	const few = 2 // so that the loop is idle now and then
 	test := func(t *testing.T, l *stream.Loop, number uint64) {
 		r := newRelay(t, l, seed)
 		var clients sync.WaitGroup

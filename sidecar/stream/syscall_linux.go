@@ -11,7 +11,7 @@ import (
 )
 
 // The system calls below do not block: the descriptors are non-blocking, and epoll is
-// called with a timeout of zero, but for some direct waits. So they can do without the runtime's bookkeeping for
+// called with a timeout of zero. So they can do without the runtime's bookkeeping for
 // blocking calls, which costs more than the calls: it would keep the runtime's monitor
 // thread awake, which then runs every 20 us.
 
@@ -54,9 +54,10 @@ func peekFD(fd int) syscall.Errno {
 	return errno
 }
 
-// epollWait waits for at most limit milliseconds. It uses epoll_pwait, because arm64 has no epoll_wait.
-func epollWait(fd int, events []unix.EpollEvent, limit int) int {
-	n, _, errno := syscall.RawSyscall6(unix.SYS_EPOLL_PWAIT, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(events))), uintptr(len(events)), uintptr(limit), 0, 0)
+// pendingEvents returns the number of events that it has stored, without waiting. It uses epoll_pwait,
+// because arm64 has no epoll_wait.
+func pendingEvents(fd int, events []unix.EpollEvent) int {
+	n, _, errno := syscall.RawSyscall6(unix.SYS_EPOLL_PWAIT, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(events))), uintptr(len(events)), 0, 0, 0)
 	if errno != 0 {
 		return 0
 	}
@@ -67,12 +68,6 @@ func epollWait(fd int, events []unix.EpollEvent, limit int) int {
 func epollAdd(epoll, fd int, event *unix.EpollEvent) syscall.Errno {
 	_, _, errno := syscall.RawSyscall6(unix.SYS_EPOLL_CTL, uintptr(epoll), unix.EPOLL_CTL_ADD, uintptr(fd), uintptr(unsafe.Pointer(event)), 0, 0)
 	return errno
-}
-
-// ringBell makes an eventfd readable again.
-func ringBell(fd int) {
-	one := uint64(1)
-	_, _, _ = syscall.RawSyscall(unix.SYS_WRITE, uintptr(fd), uintptr(unsafe.Pointer(&one)), unsafe.Sizeof(one))
 }
 
 // acceptFD accepts a connection and returns its peer's address.

@@ -167,13 +167,6 @@ func (v *Virtual) close() { v.carrier.End() }
 
 func (v *Virtual) abort() { v.carrier.End() }
 
-func (v *Virtual) source() *Conn {
-	if v.below == nil {
-		return nil
-	}
-	return v.below.transport.source()
-}
-
 func (v *Virtual) remote() netip.AddrPort {
 	if v.below == nil {
 		return netip.AddrPort{}

@@ -3,21 +3,22 @@ package stream
 import (
 	"runtime"
 	"sync/atomic"
+
+	"outrider/sidecar/internal/alarm"
 )
 
 // watch notices that another connection ends while this one waits, for transports that are
 // not notified of the peer's close. That takes a background read, and most waits are over
-// before it pays off. So the loop starts it only for waits that have lasted from one tick
-// to the next.
+// before it pays off. So the loop starts it only for waits that have lasted for a Tick.
 //
 // The state goes off -> armed -> (starting -> running) -> off; the bits above it count the
 // waits. Only the waiting goroutine arms and disarms. Only the loop starts the background
 // read, by compare-and-swap, so that it cannot start one for a later wait than the one
-// that it saw at the last tick.
+// whose time it has read.
 type watch struct {
-	state     atomic.Uint32
-	lastState uint32 // the state at the last tick; used by the loop only
-	other     *Conn  // the loop reads it only in the state watchStarting
+	state atomic.Uint32
+	due   atomic.Int64 // when the background read starts; stored before the state
+	other *Conn        // the loop reads it only in the state watchStarting
 }
 
 const (
@@ -35,7 +36,10 @@ func (w *watch) arm(waiting, other *Conn) {
 		other.transport.watchFor(waiting)
 	default:
 		w.other = other
+		due := waiting.deadline(tickMillis)
+		w.due.Store(due)
 		w.state.Store(w.state.Load() - watchOff + watchStep + watchArmed)
+		waiting.loop.alarm.Advance(due)
 	}
 }
 
@@ -60,15 +64,19 @@ func (w *watch) disarm(other *Conn) (seen error) {
 	return seen
 }
 
-// tick is called by the loop only.
-func (w *watch) tick(waiting *Conn) {
-	state, before := w.state.Load(), w.lastState
-	w.lastState = state
-	if state%watchStep != watchArmed || state != before {
-		return
+// sweep starts the background read if it is due at now. Otherwise it returns when it will be;
+// alarm.Never if the watch is not armed. Only the loop calls it.
+func (w *watch) sweep(waiting *Conn, now int64) int64 {
+	state := w.state.Load()
+	if state%watchStep != watchArmed {
+		return alarm.Never
+	}
+	if due := w.due.Load(); due > now {
+		return due
 	}
 	if w.state.CompareAndSwap(state, state-watchArmed+watchStarting) {
 		w.other.transport.watchFor(waiting)
 		w.state.Store(state - watchArmed + watchRunning)
 	}
+	return alarm.Never
 }
