@@ -60,6 +60,10 @@ type Options struct {
 	// called after OnCall and may change the inputs. Without OnCall, translated scripts do not call it.
 	Mask func(*Inputs, Decision) Decision
 
+	// BeforeLongWork, if set, is called before a script is loaded and before each call that needs the
+	// engine. Neither has begun to count its time. It may block briefly.
+	BeforeLongWork func()
+
 	// Patient is set if no request waits for calls. On a busy machine they can take longer then.
 	Patient bool
 
@@ -72,6 +76,10 @@ func (o Options) complete() (Options, error) {
 	if o.Log == nil || o.Clusters == nil {
 		return o, errors.New("load script: Options.Log and Options.Clusters are required")
 	}
+	if o.BeforeLongWork == nil {
+		o.BeforeLongWork = func() {}
+	}
+	o.BeforeLongWork() // first, since it may change the number of processors
 	if o.Configured == nil {
 		o.Configured = o.Clusters
 	}

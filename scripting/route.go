@@ -69,6 +69,7 @@ func (s *Script) routeNow(r Request, c *pendingCall) (d Decision, wanted input.W
 	if p, ok := r.(Preparer); ok {
 		p.BeforeLongCall()
 	}
+	s.options.BeforeLongWork()
 	rt := s.acquire()
 	if rt == nil {
 		return s.fail(Busy, fmt.Errorf("%s: too many concurrent calls: no runtime was free within %v", s.source.Name, s.options.Timeout)), nil

@@ -2,8 +2,10 @@ package scripting
 
 import (
 	"errors"
+	"math"
 	"slices"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"outrider/scripting/internal/srcfile"
@@ -11,16 +13,15 @@ import (
 
 const (
 	longestTick = 5 * time.Millisecond
-	stuckGrace  = 60 * time.Millisecond // from interrupting a call to abandoning its runtime
-	idleTicks   = 20                    // ticks without a call after which the watchdog stops
-	idleSpare   = 10 * time.Second      // after which an unused spare is dropped
+	stuckGrace  = 60 * time.Millisecond  // from interrupting a call to abandoning its runtime
+	restAfter   = 100 * time.Millisecond // without a call, after which all spares are dropped
+	idleSpare   = 10 * time.Second       // after which an unused spare is dropped
 )
 
-// A watchdog interrupts calls of one script that exceed the timeout. It is one
-// goroutine that inspects all runtimes at each tick. It starts with a call and stops
-// after a while without calls, so an unused script costs nothing. For a call, the
-// watchdog costs one atomic load, neither a clock reading nor a timer, which would take
-// half as long as a short script.
+// A watchdog interrupts calls of one script that exceed the timeout. A call arms it, and it then
+// inspects all runtimes at each tick for as long as one is busy, so a script costs nothing between
+// calls. While it is armed, it costs a call one atomic load, neither a clock reading nor a timer,
+// which would take half as long as a short script.
 type watchdog struct {
 	timeout time.Duration
 	strict  bool // the timeout is not extended on a busy machine
@@ -29,9 +30,12 @@ type watchdog struct {
 	processTime func() time.Duration
 	longCalls   int // number of calls that had used half of the timeout, at the last tick
 
-	active    atomic.Bool
+	active    atomic.Bool // armed; the fields below belong to whoever has set it, and then to the tick
+	timer     *time.Timer // of the next tick; nil before the first
+	rest      *time.Timer // arms it again to drop spares; nil before the first spare
+	lastCall  time.Time   // when a tick last saw a call
 	heap      heap
-	observed  []observation // by slot; observed and recycling belong to the goroutine that set active
+	observed  []observation // by slot
 	recycling []*runtime    // runtimes to replace
 }
 
@@ -55,40 +59,58 @@ func (w *watchdog) init(o Options, slots int, strict bool) {
 	w.observed = make([]observation, slots)
 }
 
-// watch starts the watchdog if it is not running. It is called after the call has
-// begun.
+// watch arms the watchdog. It is called after the call has begun.
 func (s *Script) watch() {
 	if !s.watchdog.active.Load() && s.watchdog.active.CompareAndSwap(false, true) {
 		s.taskGroup.add()
-		go s.runWatchdog()
+		schedule(&s.watchdog.timer, s.watchdog.tick, s.tick)
+		wakeMonitor()
 	}
 }
 
-func (s *Script) runWatchdog() {
-	defer s.taskGroup.done()
-	ticker := time.NewTicker(s.watchdog.tick)
-	defer ticker.Stop()
-	for quiet := 0; ; quiet++ {
-		<-ticker.C // the ticker's own time may be late, which would make calls look older than they are
-		busy, called := s.checkRuntimes(time.Now())
-		if busy || called {
-			quiet = 0
-		}
-		if !busy && (quiet >= idleTicks || s.closed.Load()) && s.stopIfIdle() {
-			return
-		}
+// schedule calls f after a time, by a timer that it creates at the first use.
+func schedule(timer **time.Timer, after time.Duration, f func()) {
+	if *timer == nil {
+		*timer = time.AfterFunc(math.MaxInt64, f)
 	}
+	(*timer).Reset(after)
 }
 
-// stopIfIdle marks the watchdog as stopped, so that the next call starts it again. It
-// returns false, and the watchdog continues, if a call has begun in the meantime: that
-// call may have seen the watchdog running.
-func (s *Script) stopIfIdle() bool {
-	s.dropSpares(func(observation) bool { return true })
-	s.watchdog.active.Store(false)
-	for i := range s.pool.slots {
+// wakeMonitor makes a system call that the Go runtime tracks. The thread that preempts goroutines
+// sleeps until such a call, or until the earliest timer that it knew of. Without it, a script that
+// keeps the only processor would keep the watchdog from running.
+func wakeMonitor() { _, _ = syscall.Write(-1, nil) }
+
+// tick inspects the runtimes, and disarms the watchdog if they have nothing to do.
+func (s *Script) tick() {
+	w, now := &s.watchdog, time.Now()
+	busy, called := s.checkRuntimes(now)
+	if busy || called {
+		w.lastCall = now
+	}
+	if busy || !s.disarm(now) {
+		w.timer.Reset(w.tick)
+		return
+	}
+	s.taskGroup.done()
+}
+
+// disarm leaves the next tick to the next call. It returns false, and the watchdog continues, if
+// a call has begun in the meantime: that call may have seen the watchdog armed.
+func (s *Script) disarm(now time.Time) bool {
+	w := &s.watchdog
+	switch {
+	case s.closed.Load() || now.Sub(w.lastCall) >= restAfter:
+		s.dropSpares(func(observation) bool { return true })
+	case len(w.recycling) > 0:
+		return false
+	case s.pool.count() > s.pool.permanent:
+		schedule(&w.rest, restAfter, s.watch)
+	}
+	w.active.Store(false)
+	for i := range s.pool.highest.Load() {
 		if rt := s.pool.slots[i].Load(); rt != nil && phaseOf(rt.ticket.state.Load()) != idle {
-			return !s.watchdog.active.CompareAndSwap(false, true)
+			return !w.active.CompareAndSwap(false, true)
 		}
 	}
 	return true
@@ -98,7 +120,7 @@ func (s *Script) stopIfIdle() bool {
 // one has started since the last tick.
 func (s *Script) checkRuntimes(now time.Time) (busy, called bool) {
 	longCalls := 0
-	for i := range s.pool.slots {
+	for i := range s.pool.highest.Load() {
 		rt := s.pool.slots[i].Load()
 		if rt == nil {
 			s.watchdog.observed[i] = observation{}
@@ -216,7 +238,7 @@ func (s *Script) abandon(rt *runtime, state uint64) {
 
 // dropSpares retires the idle spares for which match returns true.
 func (s *Script) dropSpares(match func(observation) bool) {
-	for i := s.pool.permanent; i < len(s.pool.slots); i++ {
+	for i := s.pool.permanent; i < int(s.pool.highest.Load()); i++ {
 		last := s.watchdog.observed[i]
 		if last.rt == nil || phaseOf(last.state) != idle || !match(last) {
 			continue

@@ -17,11 +17,11 @@ func allowed() map[string][]string {
 	return map[string][]string{
 		"outrider/sidecar":          {"outrider/sidecar/cli"},
 		"outrider/sidecar/outrider": {"outrider/sidecar/cli"}, // the same program, with its name for go install
-		"outrider/sidecar/cli": {"outrider/sidecar/internal/match", "outrider/sidecar/app", "outrider/sidecar/process", "outrider/sidecar/proxy", "outrider/sidecar/summary", "outrider/sidecar/admin", "outrider/sidecar/config", "outrider/sidecar/logsink", "outrider/sidecar/trace", "outrider/sidecar/watch",
+		"outrider/sidecar/cli": {"outrider/sidecar/internal/alarm", "outrider/sidecar/internal/procs", "outrider/sidecar/internal/match", "outrider/sidecar/app", "outrider/sidecar/process", "outrider/sidecar/proxy", "outrider/sidecar/summary", "outrider/sidecar/admin", "outrider/sidecar/config", "outrider/sidecar/logsink", "outrider/sidecar/trace", "outrider/sidecar/watch",
 			"outrider/sidecar/cli/compose", "outrider/sidecar/cli/demo", "outrider/sidecar/cli/live", "outrider/sidecar/cli/doctor", "outrider/sidecar/cli/terminal",
 			"outrider/scripts", "outrider/scripting", "outrider/scripting/cases", "outrider/scripting/record", "outrider/scripting/spelling"},
 
-		"outrider/sidecar/app": {"outrider/sidecar/internal/appenv", "outrider/sidecar/internal/authority", "outrider/sidecar/process", "outrider/gossip", "outrider/scripting/cases", "outrider/scripting/record", "outrider/sidecar/admin", "outrider/sidecar/app/internal/explain",
+		"outrider/sidecar/app": {"outrider/sidecar/internal/alarm", "outrider/sidecar/internal/procs", "outrider/sidecar/internal/appenv", "outrider/sidecar/internal/authority", "outrider/sidecar/process", "outrider/gossip", "outrider/scripting/cases", "outrider/scripting/record", "outrider/sidecar/admin", "outrider/sidecar/app/internal/explain",
 			"outrider/sidecar/app/internal/history", "outrider/sidecar/app/internal/override", "outrider/sidecar/app/internal/peering", "outrider/sidecar/app/internal/routing", "outrider/sidecar/app/internal/supervisor",
 			"outrider/sidecar/app/internal/upstream", "outrider/sidecar/cluster", "outrider/sidecar/config", "outrider/sidecar/credential", "outrider/sidecar/health",
 			"outrider/sidecar/logsink", "outrider/sidecar/netaddr", "outrider/sidecar/proxy", "outrider/sidecar/rollout", "outrider/sidecar/socketfile",
@@ -48,13 +48,13 @@ func allowed() map[string][]string {
 
 		"outrider/sidecar/app/internal/supervisor": {"outrider/sidecar/cause", "outrider/sidecar/admin", "outrider/sidecar/cluster", "outrider/sidecar/config", "outrider/sidecar/health", "outrider/sidecar/netaddr", "outrider/sidecar/process", "outrider/sidecar/proxy", "outrider/sidecar/telemetry"},
 
-		"outrider/sidecar/rollout":      {"outrider/scripting", "outrider/scripting/bundle", "outrider/scripting/cases", "outrider/scripting/record", "outrider/sidecar/watch"}, // a version has to meet its cases
+		"outrider/sidecar/rollout":      {"outrider/sidecar/internal/alarm", "outrider/scripting", "outrider/scripting/bundle", "outrider/scripting/cases", "outrider/scripting/record", "outrider/sidecar/watch"}, // a version has to meet its cases
 		"outrider/scripting/record":     {"outrider/scripting", "outrider/scripting/secret"},
 		"outrider/scripting/bundle":     {"outrider/scripting", "github.com/evanw/esbuild"},
 		"outrider/sidecar/cli/terminal": {},
 		"outrider/sidecar/cli/live":     {"outrider/sidecar/cli/terminal", "outrider/sidecar/proxy", "outrider/sidecar/summary"},
 		"outrider/sidecar/cli/demo":     {"outrider/sidecar/cli/live", "outrider/sidecar/app", "outrider/sidecar/config"},
-		"outrider/sidecar/proxy": {"outrider/sidecar/cassette", "outrider/sidecar/internal/alarm", "outrider/sidecar/cause", "outrider/sidecar/cluster", "outrider/sidecar/http1", "outrider/sidecar/http2",
+		"outrider/sidecar/proxy": {"outrider/sidecar/internal/procs", "outrider/sidecar/cassette", "outrider/sidecar/internal/alarm", "outrider/sidecar/cause", "outrider/sidecar/cluster", "outrider/sidecar/http1", "outrider/sidecar/http2",
 			"outrider/sidecar/netaddr", "outrider/sidecar/proxyproto", "outrider/sidecar/stream", "outrider/sidecar/summary", "outrider/sidecar/warning"},
 		"outrider/sidecar/http2":       {"outrider/sidecar/hpack", "outrider/sidecar/http1", "outrider/sidecar/stream"}, // carries the text of the one over connections of the other
 		"outrider/sidecar/hpack":       {"outrider/sidecar/http1"},                                                      // a decoded field is a line of HTTP/1.1
@@ -76,14 +76,15 @@ func allowed() map[string][]string {
 		"outrider/sidecar/socketfile":     {},
 		"outrider/sidecar/cause":          {},
 		"outrider/sidecar/http1":          {},
-		"outrider/sidecar/stream":         {"outrider/sidecar/internal/alarm", "outrider/sidecar/netaddr"},
+		"outrider/sidecar/stream":         {"outrider/sidecar/internal/procs", "outrider/sidecar/internal/alarm", "outrider/sidecar/netaddr"},
+		"outrider/sidecar/internal/procs": {"outrider/sidecar/internal/alarm"},
 		"outrider/sidecar/internal/alarm": {},
 		"outrider/sidecar/summary":        {}, // the proxy fills it in, telemetry and trace read it
 		"outrider/sidecar/telemetry":      {"outrider/sidecar/logsink", "outrider/sidecar/summary", "github.com/prometheus/client_golang"},
 		"outrider/sidecar/logsink":        {},                                                                                    // the program log and the access log write through it
 		"outrider/sidecar/trace":          {"outrider/scripting/secret", "outrider/sidecar/summary", "go.opentelemetry.io/otel"}, // apart from telemetry, which needs none of it
 		"outrider/sidecar/warning":        {"outrider/scripting/throttle"},
-		"outrider/sidecar/watch":          {},
+		"outrider/sidecar/watch":          {"outrider/sidecar/internal/alarm"},
 		"outrider/scripting/intl":         {},
 		"outrider/scripting/excerpt":      {},
 		"outrider/scripting/spelling":     {},

@@ -70,10 +70,10 @@ func (a *App) newAdminListeners(c *config.Config, now *listeners, to *observers)
 			d.sessions = admin.NewSessions()
 		}
 		if d.handler == nil || d.token.Text != token.Text || !reflect.DeepEqual(d.admin, c.Admin) {
-			d.handler = admin.Handler(admin.Options{
+			d.handler = a.withAllProcessors(admin.Handler(admin.Options{
 				Sidecar: a, Rewind: a.Rewind, Token: token.Text, LocalToken: token.Local, Hosts: c.Admin.Hosts, Loopback: isLoopback(c.Admin.Listen), Log: a.log,
 				Edit: c.Admin.Edit, Pprof: c.Admin.Pprof, Sessions: d.sessions,
-			})
+			}))
 		}
 		if d.lock == nil || d.token.Text != token.Text {
 			d.lock = admin.NewTokenVerifier(token.Text)
@@ -152,4 +152,15 @@ func (a *App) Dashboard() string {
 func isLoopback(address string) bool {
 	host, _, err := net.SplitHostPort(address)
 	return err == nil && config.IsLoopback(host)
+}
+
+// withAllProcessors prepares for the requests to the admin listener that may build or run a script.
+// Those that only look, as an open dashboard does all the time, leave the processors as they are.
+func (a *App) withAllProcessors(h http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodGet {
+			a.options.Processors.Raise()
+		}
+		h.ServeHTTP(w, r)
+	})
 }

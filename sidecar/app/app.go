@@ -23,6 +23,8 @@ import (
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/config"
 	"outrider/sidecar/health"
+	"outrider/sidecar/internal/alarm"
+	"outrider/sidecar/internal/procs"
 	"outrider/sidecar/logsink"
 	"outrider/sidecar/process"
 	"outrider/sidecar/proxy"
@@ -46,6 +48,8 @@ type Options struct {
 	// Memory is the available memory in bytes; 0 if unknown. Unless limits.buffers is set, it
 	// bounds the memory for requests.
 	Memory int64
+	// Processors adapts the number of processors to the work; the caller runs it. Optional.
+	Processors *procs.Governor
 	// Environment is that of the process. The app gets it, without the sidecar's own variables.
 	Environment []string
 	// Terminal is shared with the app, and Ports reserves its address. Both are optional.
@@ -161,7 +165,7 @@ func New(c *config.Config, o Options) (*App, error) {
 		return nil, err
 	}
 	a.routes = routing.New(routing.Options{
-		Log: a.log, Go: a.tasks.Go, Clusters: a.clusters, Fleet: a.peers.Fleet,
+		Log: a.log, Go: a.tasks.Go, Clusters: a.clusters, Fleet: a.peers.Fleet, BeforeLongWork: o.Processors.Raise,
 		Metrics: func() *telemetry.Metrics { return a.observers.Load().metrics },
 	})
 	a.overrides = override.New(override.Options{
@@ -173,7 +177,7 @@ func New(c *config.Config, o Options) (*App, error) {
 	to.setClusters(c.ClusterNames())
 	a.observers.Store(to)
 	a.proxy = proxy.New(proxy.Options{
-		Log: o.Log, Inject: a.overrides.Inject,
+		Log: o.Log, Processors: o.Processors, Inject: a.overrides.Inject,
 		OnFailure: a.clusters.BackendFailed, OnSuccess: a.clusters.BackendAnswered, OnStopping: a.clusters.BackendStopping,
 		OnNoBackend: a.clusters.FindBackend,
 	}, a.proxySettings(c, to))
@@ -254,8 +258,8 @@ func (a *App) start(ctx context.Context) {
 	a.tasks.Go(func() { a.clusters.Monitor.Run(ctx) })
 	a.routes.FetchKeys(ctx)
 	a.active.Load().route.Run(ctx)
-	a.tasks.Go(func() { a.tick(ctx) })
-	a.tasks.Go(func() { a.watchCredentials(ctx) })
+	a.tasks.Go(func() { alarm.Every(ctx, time.Second, a.tick) })
+	a.tasks.Go(func() { alarm.Every(ctx, credentialInterval, a.lookAtCredentials) })
 	if a.accessLog != nil {
 		a.runAccessLog(a.accessLog)
 	}
@@ -394,26 +398,17 @@ func (a *App) setStage(s Stage) {
 }
 
 // tick runs periodic work, such as slow start, once per second.
-func (a *App) tick(ctx context.Context) {
-	each := time.NewTicker(time.Second)
-	defer each.Stop()
-	for {
-		select {
-		case <-each.C:
-			for _, u := range a.clusters.Current().ByName {
-				u.Tick()
-			}
-			a.peers.Tick()
-			a.overrides.Expire()
-			a.waits.Tick(a.observers.Load().recent, time.Now())
-			if m := a.observers.Load().metrics; m != nil {
-				a.attempts.Tick(a.clusters.Current().Backends()) // first, so that it has every second that history has
-				a.history.Tick(m)
-				now := a.active.Load()
-				a.changes.Look(history.State{Started: a.started, Loaded: now.loaded, ReloadError: now.reloadError, Script: now.route.Versions(), App: a.own.Status()})
-			}
-		case <-ctx.Done():
-			return
-		}
+func (a *App) tick() {
+	for _, u := range a.clusters.Current().ByName {
+		u.Tick()
+	}
+	a.peers.Tick()
+	a.overrides.Expire()
+	a.waits.Tick(a.observers.Load().recent, time.Now())
+	if m := a.observers.Load().metrics; m != nil {
+		a.attempts.Tick(a.clusters.Current().Backends()) // first, so that it has every second that history has
+		a.history.Tick(m)
+		now := a.active.Load()
+		a.changes.Look(history.State{Started: a.started, Loaded: now.loaded, ReloadError: now.reloadError, Script: now.route.Versions(), App: a.own.Status()})
 	}
 }

@@ -34,6 +34,7 @@ func (a *App) reload(retryScript bool) error {
 		a.log.Warn(errNotRunning.Error())
 		return errNotRunning
 	}
+	a.options.Processors.Raise()
 	a.setStage(Reloading)
 	defer a.setStage(Serving)
 	c, err := a.options.Load()

@@ -1,7 +1,6 @@
 package app
 
 import (
-	"context"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -31,20 +30,7 @@ func serverCredentials(l *config.Listener) (*credential.Reloader, error) {
 	})
 }
 
-// watchCredentials applies changed certificates, keys and authorities until ctx is done.
-func (a *App) watchCredentials(ctx context.Context) {
-	each := time.NewTicker(credentialInterval)
-	defer each.Stop()
-	for {
-		select {
-		case <-each.C:
-			a.lookAtCredentials()
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
+// lookAtCredentials applies changed certificates, keys and authorities.
 func (a *App) lookAtCredentials() {
 	a.reloading.Lock()
 	defer a.reloading.Unlock()

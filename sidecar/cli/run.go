@@ -12,6 +12,7 @@ import (
 	"outrider/sidecar/cli/live"
 	"outrider/sidecar/cli/terminal"
 	"outrider/sidecar/config"
+	"outrider/sidecar/internal/procs"
 	"outrider/sidecar/logsink"
 	"outrider/sidecar/process"
 	"outrider/sidecar/proxy"
@@ -75,9 +76,10 @@ func run(ctx context.Context, from *source) (err error) {
 	defer stop()
 	alive, end := context.WithCancel(context.WithoutCancel(ctx)) // the last requests may take longer than WatchdogSec
 	defer end()
+	processors := newGovernor()
 	var a *app.App
 	a, err = app.New(c, app.Options{
-		OnDone: followRequests(ctx, c, &tasks), Terminal: signals.terminal, Ports: ports,
+		OnDone: followRequests(ctx, c, &tasks), Terminal: signals.terminal, Ports: ports, Processors: processors,
 		Log: log, SetLog: func(c config.Log) { setLog(log.Logger, c) }, Requests: log.Logger, LogCounts: log.lines.Counts(), Version: version(), Load: from.load, Token: new(adminToken).load,
 		Tracer: tracer, Sockets: sockets, OnStage: func(s app.Stage) { notifySystemd(s, log) }, Memory: memory, Environment: os.Environ(), Stdout: stdout, StdoutIsTerminal: terminal.Is(os.Stdout),
 		OnOpen: func() error {
@@ -94,8 +96,17 @@ func run(ctx context.Context, from *source) (err error) {
 		tasks.Go(func() { process.ReapOrphans(alive) })
 	}
 	tasks.Go(func() { followFiles(ctx, from, a, log) })
+	tasks.Go(func() { processors.Run(ctx) })
 	tasks.Go(func() { new(scavenger).run(ctx) })
 	return signals.run(ctx, a)
+}
+
+// newGovernor returns nil if the user has chosen the number of processors.
+func newGovernor() *procs.Governor {
+	if os.Getenv("GOMAXPROCS") != "" {
+		return nil
+	}
+	return procs.New()
 }
 
 // followRequests returns a function that prints each request, as the demo does; nil unless standard

@@ -6,6 +6,8 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"outrider/sidecar/internal/alarm"
 )
 
 // scavenger returns memory to the system after load has ended. The runtime does so late:
@@ -41,20 +43,13 @@ func currentFootprint() footprint {
 
 // run scavenges when it is due, until ctx is done.
 func (s *scavenger) run(ctx context.Context) {
-	ticker := time.NewTicker(scavengeEvery)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return
-		}
+	alarm.Every(ctx, scavengeEvery, func() {
 		if s.due(currentFootprint()) {
 			runtime.GC() // pools give up what they keep at the second collection
 			debug.FreeOSMemory()
 			s.kept = currentFootprint().held
 		}
-	}
+	})
 }
 
 // due reports whether the process is idle and holds much more memory than after the last

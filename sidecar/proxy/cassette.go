@@ -28,6 +28,7 @@ type tape struct {
 // consultCassette looks the request up in the cassette of its cluster. A request that is not
 // there is recorded, or refused with an error. The request body is read for that.
 func (x *forwarding) consultCassette(c *cassette.Cassette) error {
+	x.BeforeLongCall() // the file may be read now, and written after the response
 	if err := x.checkRecordable(c); err != nil {
 		return err
 	}

@@ -32,8 +32,14 @@ func (r *Request) ReadBody(more func(part []byte) bool) (body []byte, complete b
 		r.early.err = r.readEarly(more)
 		return r.early.err
 	})
+	if len(r.early.content) >= largeBody {
+		r.BeforeLongCall()
+	}
 	return r.early.content, r.body.Done(), err
 }
+
+// largeBody is the size from which parsing a body counts as a long computation.
+const largeBody = 16 << 10
 
 // Wait calls f, which may block: its time does not count for Router.Limit. Only Route may call it, and
 // Route has to end after an error.

@@ -95,9 +95,9 @@ func (r *Request) reach(p summary.Phase) {
 // before it counts or reports a decision.
 func (r *Request) InTime() bool { return r.inTime() }
 
-// BeforeLongCall has to be called before Route computes for long: other connections are served
-// meanwhile.
-func (r *Request) BeforeLongCall() {}
+// BeforeLongCall has to be called before Route computes for long, so that another processor can
+// serve other connections meanwhile.
+func (r *Request) BeforeLongCall() { r.server.options.Processors.Raise() }
 
 // Method returns the method as received.
 func (r *Request) Method() string {

@@ -13,6 +13,7 @@ import (
 
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/internal/alarm"
+	"outrider/sidecar/internal/procs"
 	"outrider/sidecar/stream"
 	"outrider/sidecar/warning"
 )
@@ -24,6 +25,9 @@ type Options struct {
 	// Loop carries the connections; nil creates a new one. It must not have been used
 	// before.
 	Loop *stream.Loop
+
+	// Processors learns of the work, and of long computations before they begin. Optional.
+	Processors *procs.Governor
 
 	// OnFailure is called for each attempt that failed because of the backend, even if a
 	// retry hid the failure from the client. It runs on the exchange's task and must not
@@ -94,6 +98,7 @@ func New(o Options, settings *Settings) *Server {
 	if o.Loop == nil {
 		o.Loop = stream.NewLoop()
 	}
+	o.Loop.Govern(o.Processors)
 	s := &Server{
 		options: o, loop: o.Loop, watchdog: newWatchdog(),
 		warnings: warning.New(o.Log), clientWarnings: warning.New(o.Log), started: time.Now(), sessions: make(map[*client]bool),

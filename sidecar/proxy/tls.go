@@ -44,6 +44,10 @@ func newTLS(state tls.ConnectionState) *TLS {
 // the largest size.
 const tlsMemory = 24 << 10
 
+// handshakeBurst is the number of simultaneous handshakes from which they would delay other
+// connections on one processor.
+const handshakeBurst = 4
+
 // serveTLS performs the TLS handshake of a client connection and starts to serve
 // HTTP/1.1 or HTTP/2 on it.
 func (s *Server) serveTLS(c *client) {
@@ -53,7 +57,9 @@ func (s *Server) serveTLS(c *client) {
 		s.rejectTLS(c.conn)
 		return
 	}
-	s.handshakes.Add(1)
+	if s.handshakes.Add(1) >= handshakeBurst {
+		s.options.Processors.Raise()
+	}
 	conn, state, err := c.conn.Handshake(s.settings.Load().Limits.HeadTimeout, c.listener.settings.Load().TLS())
 	c.conn, c.tls = conn, newTLS(state)
 	if err == nil && (state.NegotiatedProtocol != "h2" || s.beginHTTP2(c)) {

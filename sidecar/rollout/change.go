@@ -21,8 +21,10 @@ import (
 const pollEvery = 500 * time.Millisecond
 
 // pollInterval returns the interval for a number of files: at most 1,000 files are checked in a
-// second.
-func pollInterval(files int) time.Duration { return pollEvery + time.Duration(files)*time.Millisecond }
+// second. It is a multiple of pollEvery, so that the check shares its wake-up with other jobs.
+func pollInterval(files int) time.Duration {
+	return pollEvery + (time.Duration(files) * time.Millisecond).Truncate(pollEvery)
+}
 
 // Run activates changed files until ctx is done.
 func (v *Versions) Run(ctx context.Context) {
@@ -136,6 +138,7 @@ func (v *Versions) prepare(s Settings, build builder) (*Candidate, error) {
 
 // make builds the version and compares it with the active one. The caller holds changing.
 func (c *Candidate) make() (err error) {
+	c.versions.options.beforeLongWork()
 	began := time.Now()
 	c.based = c.versions.routing.Load()
 	if c.next, c.fault, err = c.build(c.settings); err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"outrider/scripting"
 	"outrider/scripting/record"
+	"outrider/sidecar/internal/alarm"
 	"outrider/sidecar/watch"
 )
 
@@ -115,7 +116,7 @@ func (s *shadow) drop(bodySize int64) {
 // run processes the queue and reloads the changed script until ctx is done.
 func (s *shadow) run(ctx context.Context) {
 	defer s.replace(nil, ShadowStatus{})
-	look := time.NewTicker(pollEvery)
+	look := time.NewTimer(alarm.Next(pollEvery))
 	defer look.Stop()
 	tell := time.NewTicker(shadowLogInterval)
 	defer tell.Stop()
@@ -128,6 +129,7 @@ func (s *shadow) run(ctx context.Context) {
 			s.queued.Add(-int64(len(one.request.body)))
 		case <-look.C:
 			w.look()
+			look.Reset(alarm.Next(pollEvery))
 		case <-tell.C:
 			w.log()
 		case <-ctx.Done():
@@ -213,6 +215,7 @@ func (w *shadowFiles) look() {
 		s.replace(nil, ShadowStatus{})
 		return
 	}
+	s.options.beforeLongWork()
 	from, files, err := read(wanted)
 	w.files, w.seen = files, w.contents.DigestDirs(files)
 	state := ShadowStatus{File: wanted.File, Fault: err}
@@ -233,6 +236,7 @@ func (s *shadow) load(wanted Settings, from snapshot) (*shadowScript, error) {
 	options := wanted.scripting(&from)
 	options.Log, options.Clusters, options.Workers = s.log.WithField("shadow", true), s.options.Clusters, 1
 	options.VerifyToken, options.Ask, options.Mask = s.options.VerifyToken, s.options.ask, record.Mask(wanted.Env)
+	options.BeforeLongWork = s.options.BeforeLongWork
 	script, err := scripting.Load(from.source(), options)
 	if err != nil {
 		return nil, err

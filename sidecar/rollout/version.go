@@ -171,7 +171,7 @@ func (v *Versions) loadRetained(s Settings, r *retained) (*version, error) {
 
 func (v *Versions) loadVersion(s Settings, r *retained, rejectFailing bool) (*version, error) {
 	options := s.scripting(&r.snapshot)
-	options.RejectFailing, options.Mask = rejectFailing, record.Mask(s.Env)
+	options.RejectFailing, options.Mask, options.BeforeLongWork = rejectFailing, record.Mask(s.Env), v.options.BeforeLongWork
 	options.Log, options.Clusters, options.VerifyToken, options.Ask = v.log, v.options.Clusters, v.options.VerifyToken, v.options.ask
 	if s.Clusters != nil {
 		options.Configured = cases.NewSimulatedClusters(s.Clusters)

@@ -32,9 +32,18 @@ type Options struct {
 	VerifyToken func(name, authorization string) (claims string)
 	Ask         func(scripting.Request, scripting.Question) (answer string, refused *scripting.Respond)
 
+	// BeforeLongWork is called before a version is built, and as scripting.Options says. Optional.
+	BeforeLongWork func()
+
 	// Check makes New refuse a script that fails on every request, as changes always do. A
 	// sidecar starts with such a script, and logs a warning.
 	Check bool
+}
+
+func (o *Options) beforeLongWork() {
+	if o.BeforeLongWork != nil {
+		o.BeforeLongWork()
+	}
 }
 
 // Settings are the settings of the script. They belong to a version, which keeps those that it

@@ -180,6 +180,7 @@ func (c *Conn) FillNow(size int) bool {
 }
 
 func (c *Conn) noteRead(n int, err error) error {
+	c.loop.governor.NoteWork()
 	c.w += n
 	if err != nil && !transient(err) {
 		c.readErr = err

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"outrider/sidecar/internal/alarm"
+	"outrider/sidecar/internal/procs"
 )
 
 // Loop owns connections: it accepts and dials them, and ends their waits.
@@ -15,8 +16,9 @@ type Loop struct {
 	buffers   Buffers
 	pipes     pipes
 	admission admission
-	alarm     *alarm.Alarm // the loop's clock, and the timer of the next sweep
-	sweptAt   atomic.Int64 // time of the last sweep
+	alarm     *alarm.Alarm    // the loop's clock, and the timer of the next sweep
+	sweptAt   atomic.Int64    // time of the last sweep
+	governor  *procs.Governor // nil if the number of processors is fixed
 	poller    *poller
 	workers   workers
 
@@ -46,6 +48,9 @@ func NewNetLoop() *Loop {
 	l.life, l.end = context.WithCancel(context.Background())
 	return l
 }
+
+// Govern makes the loop report its work to g. Call it before Run.
+func (l *Loop) Govern(g *procs.Governor) { l.governor = g }
 
 // Buffers returns the buffers of the loop's connections.
 func (l *Loop) Buffers() *Buffers { return &l.buffers }

@@ -63,6 +63,7 @@ type polled struct {
 	signals
 	fd         int
 	generation uint32
+	burst      uint32      // bytes read since the socket was last empty
 	secure     *secure     // TLS; nil for cleartext
 	gone       func(*Conn) // called when a parked connection ends
 	peer       netip.AddrPort
@@ -436,6 +437,7 @@ func (t *polled) tryRaw(v storage) (int, error) {
 	for t.flags.And(^readable)&readable != 0 {
 		n, errno := v.read(t.fd)
 		more := v.mayHaveMore(n)
+		t.noteBurst(n, more)
 		if more || errno != syscall.EAGAIN && n == 0 || t.flags.Load()&(finished|broken) != 0 {
 			t.flags.Or(readable) // no new edge will report what is left
 		}
@@ -451,6 +453,22 @@ func (t *polled) tryRaw(v storage) (int, error) {
 		}
 	}
 	return 0, nil
+}
+
+// longBurst is the number of bytes in succession from which a transfer may go on for long without a wait.
+const longBurst = 256 << 10
+
+// noteBurst lets other connections have their turn during a long transfer.
+func (t *polled) noteBurst(n int, more bool) {
+	if !more {
+		t.burst = 0
+		return
+	}
+	if t.burst += uint32(n); t.burst >= longBurst {
+		t.burst = 0
+		t.loop.governor.Raise()
+		wakeMonitor()
+	}
 }
 
 func (t *polled) first(p []byte) (int, error) {

@@ -144,13 +144,14 @@ var (
 	interrupted = describe("requests_interrupted_total",
 		"Requests that ended early, by the party that ended them and the phase, as in the access log.", "end")
 
-	active   = describe("requests_active", "Active requests and tunnels.")
-	held     = describe("requests_waiting_for_backend", "Active requests that are waiting because no backend is usable (on_all_down).")
-	clients  = describe("client_connections", "Open client connections.")
-	accepted = describe("client_connections_accepted_total", "Accepted client connections.")
-	refused  = describe("client_connections_refused_total", "Client connections refused because of limits.connections.")
-	evicted  = describe("client_connections_evicted_total", "Client connections without a complete request that were closed in favour of new ones.")
-	panics   = describe("panics_total", "Panics; each ended one connection.")
+	active     = describe("requests_active", "Active requests and tunnels.")
+	processors = describe("processors", "Processors that the sidecar uses now: one while that is enough, unless GOMAXPROCS is set.")
+	held       = describe("requests_waiting_for_backend", "Active requests that are waiting because no backend is usable (on_all_down).")
+	clients    = describe("client_connections", "Open client connections.")
+	accepted   = describe("client_connections_accepted_total", "Accepted client connections.")
+	refused    = describe("client_connections_refused_total", "Client connections refused because of limits.connections.")
+	evicted    = describe("client_connections_evicted_total", "Client connections without a complete request that were closed in favour of new ones.")
+	panics     = describe("panics_total", "Panics; each ended one connection.")
 
 	tlsFailures          = describe("tls_handshake_failures_total", "Client connections that failed in the TLS handshake.")
 	proxyProtocolRefused = describe("proxy_protocol_refused_total", "Client connections refused because the PROXY protocol header was missing or invalid, or the client is not trusted.")
@@ -210,7 +211,7 @@ var (
 // Describe implements prometheus.Collector.
 func (*Metrics) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		requests, grpcCalls, durations, received, sent, interrupted, active, held, clients, accepted, refused, evicted, panics, tlsFailures, proxyProtocolRefused, notAfter, tries, failures, retried,
+		requests, grpcCalls, durations, received, sent, interrupted, active, held, processors, clients, accepted, refused, evicted, panics, tlsFailures, proxyProtocolRefused, notAfter, tries, failures, retried,
 		inFlight, retries, reactions, limited, mirrored, sessions, injected, overrides, exhausted, healthy, backends, lateChecks, decisions, shadowed, rules, scriptInfo,
 		appState, appStarts, appStart,
 		tokens, keyFetches, asked, tcpConnections, tcpBytes,
@@ -310,6 +311,7 @@ func (c collection) cluster(scale *scale, name string, s *series) {
 func (c collection) process(s *State) {
 	c.gauge(active, float64(s.Active))
 	c.gauge(held, float64(s.Held))
+	c.gauge(processors, float64(runtime.GOMAXPROCS(0)))
 	c.gauge(clients, float64(s.Clients))
 	c.count(accepted, s.Accepted)
 	c.count(refused, s.Refused)

@@ -29,6 +29,8 @@ type Options struct {
 	Fleet    func() int                // returns the number of live sidecars
 	Metrics  func() *telemetry.Metrics // returns nil if decisions are not timed
 
+	BeforeLongWork func() // see rollout.Options
+
 	checking bool // nothing is started
 }
 
