@@ -28,9 +28,10 @@ RUN ["go", "run", "./integration/release/build", "/out/outrider"]
 
 FROM scratch
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
-# Mount points of the configuration and of a volume; a new volume gets this owner.
+# Mount points of the configuration and of volumes; a new volume gets this owner.
 COPY --from=build --chown=65532:65532 /out/folder /etc/outrider
 COPY --from=build --chown=65532:65532 /out/folder /var/lib/outrider
+COPY --from=build --chown=65532:65532 /out/folder /var/lib/outrider-ca
 # Writable in every container: a sidecar without admin.token_file writes its generated
 # token there.
 ENV TMPDIR=/dev/shm

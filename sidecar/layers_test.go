@@ -17,7 +17,7 @@ func allowed() map[string][]string {
 	return map[string][]string{
 		"outrider/sidecar":          {"outrider/sidecar/cli"},
 		"outrider/sidecar/outrider": {"outrider/sidecar/cli"}, // the same program, with its name for go install
-		"outrider/sidecar/cli": {"outrider/sidecar/internal/alarm", "outrider/sidecar/internal/procs", "outrider/sidecar/internal/match", "outrider/sidecar/app", "outrider/sidecar/process", "outrider/sidecar/proxy", "outrider/sidecar/summary", "outrider/sidecar/admin", "outrider/sidecar/config", "outrider/sidecar/logsink", "outrider/sidecar/trace", "outrider/sidecar/watch",
+		"outrider/sidecar/cli": {"outrider/sidecar/internal/appenv", "outrider/sidecar/internal/alarm", "outrider/sidecar/internal/procs", "outrider/sidecar/internal/match", "outrider/sidecar/app", "outrider/sidecar/process", "outrider/sidecar/proxy", "outrider/sidecar/summary", "outrider/sidecar/admin", "outrider/sidecar/config", "outrider/sidecar/logsink", "outrider/sidecar/trace", "outrider/sidecar/watch",
 			"outrider/sidecar/cli/compose", "outrider/sidecar/cli/demo", "outrider/sidecar/cli/live", "outrider/sidecar/cli/doctor", "outrider/sidecar/cli/terminal",
 			"outrider/scripts", "outrider/scripting", "outrider/scripting/cases", "outrider/scripting/record", "outrider/scripting/spelling"},
 
@@ -59,7 +59,7 @@ func allowed() map[string][]string {
 		"outrider/sidecar/http2":       {"outrider/sidecar/hpack", "outrider/sidecar/http1", "outrider/sidecar/stream"}, // carries the text of the one over connections of the other
 		"outrider/sidecar/hpack":       {"outrider/sidecar/http1"},                                                      // a decoded field is a line of HTTP/1.1
 		"outrider/sidecar/admin":       {"outrider/sidecar/internal/match", "outrider/scripting/spelling"},
-		"outrider/sidecar/cli/compose": {"outrider/scripting/yamltext"},
+		"outrider/sidecar/cli/compose": {"outrider/sidecar/internal/appenv", "outrider/scripting/yamltext"},
 		"outrider/sidecar/cassette":    {"outrider/sidecar/cassette/internal/redact", "outrider/sidecar/http1", "outrider/sidecar/internal/charset"},
 		"outrider/sidecar/cluster":     {"outrider/sidecar/cassette", "outrider/sidecar/netaddr", "outrider/sidecar/proxyproto"}, // a policy says in which version backends are told, and what answers in their place
 		"outrider/sidecar/config": {"outrider/sidecar/netaddr", "outrider/sidecar/credential", // a certificate is judged by who will use it

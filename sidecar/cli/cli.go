@@ -162,7 +162,7 @@ installation, such as /usr/share/doc/outrider.`,
 		statusCommand(), dashboardCommand(), peersCommand(), healthCommand(), healthcheckCommand(), doctorCommand(),
 		overrideCommand(), overridesCommand(), requestsCommand(), rewindCommand(), tokenCommand(),
 		reloadCommand(), rollbackCommand(), drainCommand(), undrainCommand(),
-		initCommand(), copyCommand(), keygenCommand(), typesCommand(), schemaCommand(), manCommand(), versionCommand(),
+		initCommand(), envCommand(), copyCommand(), keygenCommand(), typesCommand(), schemaCommand(), manCommand(), versionCommand(),
 	)
 	for _, cmd := range root.Commands() {
 		addUsage(cmd)

@@ -27,6 +27,8 @@ type composeOptions struct {
 	legacy  bool     // for docker-compose 1.x
 	current bool     // for Docker Compose 2.24.4 or newer; if neither is set, for the installed version
 	force   bool     // overwrite the override file
+
+	outbound bool // a new configuration has the outbound listener
 }
 
 // composeFiles returns the names that compose looks for, in its order.
@@ -68,19 +70,15 @@ func writeOverride(ctx context.Context, out io.Writer, a composeOptions) error {
 	}
 	tool := a.tool(ctx)
 	o := compose.Options{Legacy: !tool.removesKeys(), Command: tool.command, Folder: "./outrider"}
-	form, writeFile := "beside", func() (*compose.Override, error) { return compose.Make(file, text, targets, o) }
-	if len(a.command) > 0 {
-		if len(targets) > 1 {
-			return errors.New("a command can apply to only one service; write a second override file for the other (--output)")
-		}
-		form, writeFile = "inside", func() (*compose.Override, error) { return compose.Inside(file, text, targets[0], o) }
+	if o.Outbound, err = a.outboundListeners(file, targets); err != nil {
+		return err
 	}
-	override, err := writeFile()
+	override, err := a.override(file, text, targets, o)
 	if err != nil {
 		return err
 	}
 	for i, t := range targets {
-		if err := writeSidecarFiles(out, filepath.Join(filepath.Dir(file), "outrider", t.Service), t, form, a.command, compose.AdminPort(i)); err != nil {
+		if err := a.writeSidecarFiles(out, sidecarFolder(file, t), t, compose.AdminPort(i)); err != nil {
 			return err
 		}
 	}
@@ -98,6 +96,20 @@ func writeOverride(ctx context.Context, out io.Writer, a composeOptions) error {
 	}
 	a.printNextSteps(out, tool.command, file, output, targets, override)
 	return nil
+}
+
+func (a composeOptions) override(file string, text []byte, targets []compose.Target, o compose.Options) (*compose.Override, error) {
+	switch {
+	case len(a.command) == 0:
+		return compose.Make(file, text, targets, o)
+	case len(targets) > 1:
+		return nil, errors.New("a command can apply to only one service; write a second override file for the other (--output)")
+	}
+	return compose.Inside(file, text, targets[0], o)
+}
+
+func sidecarFolder(composeFile string, t compose.Target) string {
+	return filepath.Join(filepath.Dir(composeFile), "outrider", t.Service)
 }
 
 // tool returns the compose that the file is written for.
@@ -160,16 +172,20 @@ func isFoundByCompose(override string) bool {
 
 // writeSidecarFiles writes configuration and script of a service's sidecar. Files that
 // exist may have been edited, so they are left as they are.
-func writeSidecarFiles(out io.Writer, folder string, t compose.Target, form string, command []string, adminPort int) error {
-	files, err := sidecarFiles(t, form, command, adminPort)
+func (a composeOptions) writeSidecarFiles(out io.Writer, folder string, t compose.Target, adminPort int) error {
+	files, err := a.sidecarFiles(t, adminPort)
 	if err != nil {
 		return err
 	}
 	return writeAll(out, folder, files, false)
 }
 
-func sidecarFiles(t compose.Target, form string, command []string, adminPort int) ([]starterFile, error) {
-	words, err := json.Marshal(command) // a list in JSON is one in YAML
+func (a composeOptions) sidecarFiles(t compose.Target, adminPort int) ([]starterFile, error) {
+	form := "beside"
+	if len(a.command) > 0 {
+		form = "inside"
+	}
+	words, err := json.Marshal(a.command) // a list in JSON is one in YAML
 	if err != nil {
 		return nil, err
 	}
@@ -178,7 +194,7 @@ func sidecarFiles(t compose.Target, form string, command []string, adminPort int
 		return nil, err
 	}
 	var configuration bytes.Buffer
-	if err := page.Execute(&configuration, map[string]any{"Service": t.Service, "Port": t.Port, "In": compose.In, "Out": compose.Out, "Admin": adminPort, "Command": string(words)}); err != nil {
+	if err := page.Execute(&configuration, map[string]any{"Service": t.Service, "Port": t.Port, "In": compose.In, "Out": compose.Out, "Admin": adminPort, "Command": string(words), "Outbound": a.outbound}); err != nil {
 		return nil, err
 	}
 	files := []starterFile{{"outrider.yaml", configuration.Bytes()}}

@@ -33,7 +33,10 @@ that the app sends to http://127.0.0.1:6188. Delete the override file to detach.
 
 With the command of the app as well, app and sidecar share one container: the
 sidecar starts the app, and listens on PORT in its place. The app has to listen on
-the port in the variable PORT.`,
+the port in the variable PORT.
+
+With --outbound, or if the sidecar's outrider.yaml already has the key outbound, the
+app also gets the variables that send all its HTTP and HTTPS calls through the sidecar.`,
 		Example: `  outrider init
   outrider init --compose shop:3000
   outrider init --compose shop:3000 -- node app.js
@@ -55,8 +58,8 @@ the port in the variable PORT.`,
 			if len(a.command) > 0 {
 				return errors.New("a command requires its service: --compose SERVICE:PORT -- COMMAND")
 			}
-			if a.file != "" || a.output != "" || a.legacy || a.current {
-				return errors.New("-f, --output, --compose-v1 and --compose-v2 require --compose SERVICE:PORT")
+			if a.file != "" || a.output != "" || a.legacy || a.current || a.outbound {
+				return errors.New("-f, --output, --outbound, --compose-v1 and --compose-v2 require --compose SERVICE:PORT")
 			}
 			folder := "."
 			if len(args) > 0 {
@@ -69,6 +72,7 @@ the port in the variable PORT.`,
 	cmd.Flags().StringArrayVar(&a.targets, "compose", nil, "add a sidecar to this SERVICE:PORT of a compose file; may be repeated")
 	cmd.Flags().StringVarP(&a.file, "file", "f", "", "the compose file (default: the one that compose would use)")
 	cmd.Flags().StringVarP(&a.output, "output", "o", "", "the override file (default: the one that compose reads automatically)")
+	cmd.Flags().BoolVar(&a.outbound, "outbound", false, "with --compose: send the app's HTTP and HTTPS calls through the sidecar")
 	cmd.Flags().BoolVar(&a.legacy, "compose-v1", false, "for docker-compose 1.x (default: for the compose that is installed)")
 	cmd.Flags().BoolVar(&a.current, "compose-v2", false, "for Docker Compose 2.24.4 or newer")
 	cmd.MarkFlagsMutuallyExclusive("compose-v1", "compose-v2")

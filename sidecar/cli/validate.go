@@ -84,7 +84,7 @@ func validate(ctx context.Context, out io.Writer, c *config.Config) error {
 	if n := len(tested.Cases); n > 0 {
 		script += ", " + count(n, "test")
 	}
-	fmt.Fprintf(out, "%s is fine: %s, %s, %s\n", file, count(len(c.Listen), "listener"), count(len(c.Clusters), "cluster"), script)
+	fmt.Fprintf(out, "%s is fine: %s, %s, %s\n", file, count(len(c.Listeners()), "listener"), count(len(c.Clusters), "cluster"), script)
 	return nil
 }
 

@@ -15,7 +15,7 @@ func root(c *Config) section {
 		{name: "outbound", value: outbound{into: &c.Outbound}, def: "off",
 			doc: "A forward proxy for the app's own calls, which clients find through http_proxy and https_proxy: `on` for the defaults, `off`, or a section. [How to use it](../guides/outbound.md)."},
 		{name: "default_cluster", value: clusterName(&c.DefaultCluster),
-			doc: "The cluster for requests on which the script makes no decision. Default: the only cluster if there is just one (not `app` with a listener that has from_app); `two` with the built-in rule; else none (404)."},
+			doc: "The cluster for requests on which the script makes no decision. Default: the only cluster if there is just one (not `app` with a listener that has from_app); `two` with the built-in rule; `app` with app.command, outbound or a TCP listener; else none (404)."},
 		{name: "state_dir", value: text(&c.StateDir, "path", "a path", "", nil),
 			doc: "A directory for this sidecar alone. It keeps the last working script, which is used at the next start if the current files contain none, and the key for intercepted calls unless the sidecar runs the app. Empty: nothing is kept."},
 		{name: "script", value: script(&c.Script), doc: "The routing script."},

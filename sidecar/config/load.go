@@ -41,16 +41,39 @@ func LoadPlaces(src Source) (*Config, Places, error) {
 	if !w.found.usable {
 		return nil, Places{}, w.r.faults.err()
 	}
+	c := w.config(src)
+	if err := w.r.faults.err(); err != nil {
+		return nil, Places{}, err
+	}
+	return c, Places{w.r}, nil
+}
+
+// config reads and validates all keys. The result is complete only if there are no faults.
+func (w *input) config(src Source) *Config {
 	c := &Config{File: w.found.path, Name: src.Hostname}
 	root(c).read(w.r, "", w.root)
 	rules := validator{r: w.r, c: c, found: w.found, lookup: w.env.lookup, choosePort: src.FreePort}
 	rules.validate()
-	if err := w.r.faults.err(); err != nil {
-		return nil, Places{}, err
-	}
-	c.Notes, c.Warnings = append(w.notes, rules.notes...), w.r.warnings
+	c.Notes, c.Warnings = slices.Concat(w.notes, rules.notes), w.r.warnings
 	c.settings = w.r.settings
-	return c, Places{w.r}, nil
+	return c
+}
+
+// LoadOutbound is like [Load] for the keys on which the app's environment depends: outbound, state_dir
+// and intercept. It ignores faults in others, because the sidecar's files and secrets may be missing here.
+func LoadOutbound(src Source) (*Config, error) {
+	w := collect(src)
+	if !w.found.usable {
+		return nil, w.r.faults.err()
+	}
+	c := w.config(src)
+	matters := func(f Fault) bool {
+		return strings.HasPrefix(f.Path, "outbound") || f.Path == "state_dir" || strings.HasSuffix(f.Path, ".intercept")
+	}
+	if slices.ContainsFunc(w.r.faults.list, matters) || w.root.get("outbound").isBroken() || w.root.get("state_dir").isBroken() {
+		return nil, w.r.faults.err()
+	}
+	return c, nil
 }
 
 // StatusListen returns status.listen and ignores faults in all other keys, because the running

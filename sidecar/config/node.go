@@ -1,5 +1,7 @@
 package config
 
+import "slices"
+
 // node is a scalar, a mapping or a list from any source.
 type node struct {
 	kind    kind
@@ -101,6 +103,11 @@ func untypedScalar(text string, at position) *node {
 }
 
 func broken(at position) *node { return &node{kind: kindBroken, at: at} }
+
+// isBroken reports whether a fault was found in n or below it. The receiver may be nil.
+func (n *node) isBroken() bool {
+	return n != nil && (n.kind == kindBroken || slices.ContainsFunc(n.entries, func(e entry) bool { return e.value.isBroken() }))
+}
 
 // where returns the position of a key, for faults that concern the whole value.
 func (n *node) where(key string) position {

@@ -89,3 +89,39 @@ func TestUnusedOutboundKeysAreNotInTheJSON(t *testing.T) {
 		}
 	}
 }
+
+func TestOutboundAloneNeedsNoCluster(t *testing.T) {
+	c, err := loadText("outbound: { allow: [api.example.com] }")
+	if notes := valid(t, c, err).Notes; len(notes) > 0 {
+		t.Error(notes)
+	}
+}
+
+func TestClustersForTheAppsOwnCallsLeaveItTheDefault(t *testing.T) {
+	for more, want := range map[string]string{
+		"":             "",
+		"outbound: on": "app",
+		`listen: [{ address: ":1" }, { name: db, address: ":2", protocol: tcp, cluster: one }]`: "app",
+	} {
+		c, err := loadText(clusterOne("app: :3000\n" + more))
+		if got := valid(t, c, err).DefaultCluster; got != want {
+			t.Errorf("%q: got %q", more, got)
+		}
+	}
+}
+
+func TestLoadOutboundIgnoresOnlyFaultsInOtherKeys(t *testing.T) {
+	for yaml, isUsable := range map[string]bool{
+		"outbound: on\nadmin: { token_file: /run/secrets/token }": true,
+		"outbound: on\nname: ${UNSET}":                            true,
+		"outbound: { listen: 6186 }":                              false,
+		"outbound: { ca_file: \"${UNSET}\" }":                     false,
+		"    intercept: yes\noutbound: on":                        false,
+		"outbound: [":                                             false,
+	} {
+		c, err := LoadOutbound(Source{Env: []string{"OUTRIDER_CONFIG=" + clusterOne(yaml)}, Files: disk{}.access()})
+		if (err == nil) != isUsable || isUsable && c.Outbound == nil {
+			t.Errorf("%q: %v", yaml, err)
+		}
+	}
+}

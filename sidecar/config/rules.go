@@ -29,7 +29,7 @@ func (u *validator) validate() {
 	u.listenerSockets()
 	u.process()
 	u.appCluster()
-	if len(u.c.Clusters) == 0 && !u.hasFault("app") {
+	if len(u.c.Clusters) == 0 && u.c.Outbound == nil && !u.hasFault("app") {
 		u.noCluster()
 	}
 	u.listeners()
@@ -436,12 +436,20 @@ func (u *validator) defaultCluster() {
 		c.DefaultCluster = c.Clusters[0].Name
 	case c.Script.File == "" && c.Cluster(builtinTwo) != nil:
 		c.DefaultCluster = builtinTwo
-	case c.Process != nil && !u.wouldReturn(*c.Cluster("app")):
+	case u.servesApp() && !u.wouldReturn(*c.Cluster("app")):
 		c.DefaultCluster = "app"
-	case c.Script.File == "" && u.usesBuiltinRule():
+	case c.Script.File == "" && len(c.Clusters) > 0 && u.usesBuiltinRule():
 		u.note("clusters", "the built-in rule sends /one/ to the cluster %q and everything else to %q; requests for a cluster that does not exist get 404: "+
 			"write default_cluster, or a script", builtinOne, builtinTwo)
 	}
+}
+
+// servesApp reports whether incoming requests are meant for the app although there are other clusters:
+// the sidecar runs it, or those clusters are for its own calls.
+func (u *validator) servesApp() bool {
+	c := u.c
+	callsOut := c.Outbound != nil || slices.ContainsFunc(c.Listen, func(l Listener) bool { return l.TCP })
+	return c.Cluster("app") != nil && (c.Process != nil || callsOut)
 }
 
 // wouldReturn reports whether requests that the app sends would return to it by default.

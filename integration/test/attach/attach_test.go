@@ -68,7 +68,7 @@ services:
 
 func TestComposeReadsTheOverride(t *testing.T) {
 	for name, project := range projects() {
-		for _, form := range [][]string{{"--compose-v2"}, {"--compose-v1"}} {
+		for _, form := range [][]string{{"--compose-v2"}, {"--compose-v1"}, {"--compose-v2", "--outbound"}, {"--compose-v1", "--outbound"}} {
 			t.Run(strings.Join(append([]string{name}, form...), " "), func(t *testing.T) {
 				dir := attached(t, "compose.yaml", project, form...)
 				p := load(t, dir)

@@ -79,6 +79,8 @@ type Options struct {
 	// Folder holds a folder for each service with the configuration of its sidecar, as a
 	// path relative to the compose file.
 	Folder string
+	// Outbound has the outbound listener of each service whose sidecar has one.
+	Outbound map[string]*Outbound
 }
 
 func (o Options) command() string {
@@ -121,6 +123,9 @@ func Make(file string, text []byte, targets []Target, o Options) (*Override, err
 			p.url = fmt.Sprintf("http://127.0.0.1:%d", p.published)
 		} else {
 			p.publishAdmin()
+		}
+		if outbound := o.Outbound[t.Service]; outbound != nil {
+			p.useOutbound(outbound, project.services[t.Service])
 		}
 		plans = append(plans, p)
 		result.Forms[t.Service] = p.form

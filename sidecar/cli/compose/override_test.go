@@ -18,7 +18,7 @@ func override(t *testing.T, compose string, o Options, targets ...Target) (map[s
 	if err != nil {
 		t.Fatal(err)
 	}
-	var file struct{ Services map[string]map[string]any }
+	var file struct{ Services, Volumes map[string]map[string]any }
 	if err := yaml.UnmarshalWithOptions(result.Text, &file, yaml.Strict()); err != nil {
 		t.Fatalf("%v in:\n%s", err, result.Text)
 	}

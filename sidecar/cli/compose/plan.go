@@ -20,6 +20,9 @@ type plan struct {
 	admin     int    // port of the admin API, on the host and in the container
 	url       string // of the sidecar, from the host
 	notes     []string
+
+	outbound                       *Outbound // nil if the sidecar has no such listener
+	appVariables, sidecarVariables []string  // NAME=value
 }
 
 // movable returns the keys that belong to the owner of the network namespace. The engine
@@ -89,7 +92,7 @@ func (p *project) checkAttachable(t Target, s service) error {
 			return p.errorAt(t.Service, key, "it has %s containers, and a sidecar serves one: split it into services with one container and one sidecar each", n)
 		}
 	}
-	for _, name := range []string{t.Sidecar(), t.Holder()} {
+	for _, name := range []string{t.Sidecar(), t.Holder(), t.Authority()} {
 		if _, taken := p.services[name]; taken {
 			return p.errorAt(name, "", "a service with this name already exists; rename it, because the sidecar of %s needs the name", t.Service)
 		}

@@ -21,7 +21,8 @@ func write(plans []plan, o Options) ([]byte, error) {
 	var text bytes.Buffer
 	err = page.Execute(&text, map[string]any{
 		"Plans": plans, "Command": o.command(), "Folder": o.Folder, "Names": strings.Join(names, ", "),
-		"Resets": slices.ContainsFunc(plans, func(p plan) bool { return len(p.reset) > 0 }),
+		"Intercepts": slices.ContainsFunc(plans, plan.Intercepts),
+		"Resets":     slices.ContainsFunc(plans, func(p plan) bool { return len(p.reset) > 0 }),
 	})
 	return text.Bytes(), err
 }
@@ -76,7 +77,7 @@ services:
     network_mode: "service:{{ .Holder }}"
 {{- range .Reset }}
     {{ . }}: !reset null
-{{- end }}
+{{- end }}{{ .AppSettings }}
 {{ else }}
   # The sidecar joins the network of {{ .Service }}, since
   # {{ .Why }}.
@@ -86,17 +87,38 @@ services:
   {{ .Service }}:
     ports:
       - "{{ .Published }}" # through the sidecar; the other ports bypass it
-      - "{{ .Admin }}" # its dashboard
+      - "{{ .Admin }}" # its dashboard{{ .AppSettings }}
 {{ end }}
   {{ .Sidecar }}:
     image: ${OUTRIDER_IMAGE:-outrider}
     network_mode: "service:{{ .Owner }}"
-    volumes: ["{{ $.Folder }}/{{ .Service }}:/etc/outrider:ro"]
-    environment: { CI: "${CI:-}" } # in CI, cassettes record nothing
+    volumes: ["{{ $.Folder }}/{{ .Service }}:/etc/outrider:ro"{{ .SidecarVolumes }}]
+    environment:
+      CI: "${CI:-}" # in CI, cassettes record nothing{{ .SidecarVariables }}
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
     stop_grace_period: 12s # shutdown.drain plus shutdown.grace, with a margin
     restart: unless-stopped{{ .Profiles }}
+{{- if .Intercepts }}
+
+  # Writes the certificates that {{ .Service }} trusts, before it starts. The app never gets the key.
+  {{ .Authority }}:
+    image: ${OUTRIDER_IMAGE:-outrider}
+    command: [env, --prepare]
+    network_mode: none
+    volumes: ["{{ $.Folder }}/{{ .Service }}:/etc/outrider:ro"{{ .SidecarVolumes }}]
+    environment:{{ .SidecarVariables }}
+    healthcheck: { disable: true }
+    read_only: true
+    cap_drop: [ALL]{{ .Profiles }}
+{{- end }}
+{{ end -}}
+{{ if .Intercepts }}
+volumes:
+{{- range .Plans }}{{ if .Intercepts }}
+  {{ .Sidecar }}:
+  {{ .Authority }}:
+{{- end }}{{ end }}
 {{ end -}}
 `

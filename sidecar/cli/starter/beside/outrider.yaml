@@ -7,6 +7,10 @@ listen:
   - { name: out, address: "127.0.0.1:{{ .Out }}", from_app: true }   # requests that {{ .Service }} sends to http://127.0.0.1:{{ .Out }}; the script routes them
   - { name: in, address: ":{{ .In }}", cluster: app }               # requests to {{ .Service }}: the published port leads here
 
+# A proxy for all HTTP and HTTPS calls of {{ .Service }}. Run `outrider init --compose ... --force` again
+# after you change this key, or add the first cassette: the variables are in the override file.
+{{ if not .Outbound }}#{{ end }}outbound: on
+
 script: { file: scripts/route.js, tests: scripts/route.test.yaml }
 
 # The dashboard. Compose publishes this port on 127.0.0.1 of the host only.

@@ -10,6 +10,9 @@ listen:
   - { name: in, address: ":{{ .Port }}", cluster: app }               # the port that {{ .Service }} had; it gets another one as PORT
   - { name: out, address: "127.0.0.1:{{ .Out }}", from_app: true }   # requests that {{ .Service }} sends to http://127.0.0.1:{{ .Out }}; the script routes them
 
+# A proxy for all HTTP and HTTPS calls of {{ .Service }}. The sidecar sets the variables when it starts {{ .Service }}.
+{{ if not .Outbound }}#{{ end }}outbound: on
+
 script: { file: scripts/route.js, tests: scripts/route.test.yaml }
 
 # The dashboard. Compose publishes this port on 127.0.0.1 of the host only.

@@ -1,0 +1,132 @@
+package compose
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/goccy/go-yaml"
+
+	"outrider/sidecar/internal/appenv"
+)
+
+// Outbound describes the outbound listener of a sidecar.
+type Outbound struct {
+	Proxy      string // host:port, as the app reaches it
+	HTTP       bool   // also for http:// addresses
+	Intercepts bool   // the app has to trust the sidecar's certificates
+}
+
+// Folders that the sidecar's image provides for volumes. The key has its own, which the app does not get.
+const (
+	stateFolder  = "/var/lib/outrider"
+	bundleFolder = "/var/lib/outrider-ca"
+	bundleFile   = bundleFolder + "/bundle.pem"
+)
+
+// Authority returns the name of the service that writes the certificates before the app starts, and of
+// the volume with them.
+func (t Target) Authority() string { return t.Sidecar() + "-ca" }
+
+// useOutbound sends the calls of the service through its sidecar. A proxy that the service had becomes
+// that of the sidecar.
+func (m *plan) useOutbound(o *Outbound, s service) {
+	m.outbound = o
+	settings := appenv.Settings{Proxy: o.Proxy, HTTP: o.HTTP, Before: environmentOf(s)}
+	if o.Intercepts {
+		settings.Bundle = bundleFile
+		m.sidecarVariables = []string{"OUTRIDER_STATE_DIR=" + stateFolder, "OUTRIDER_OUTBOUND__CA_FILE=" + bundleFile}
+		if own := appenv.TrustedFiles(settings.Before); len(own) > 0 {
+			m.notes = append(m.notes, fmt.Sprintf("%s trusts %s; to keep that, mount it into %s and %s, and name it in their SSL_CERT_FILE", m.Service, own[0], m.Sidecar(), m.Authority()))
+		}
+	}
+	m.appVariables = appenv.Variables(settings)
+	for _, variable := range settings.Before {
+		if name, _, _ := strings.Cut(variable, "="); slices.Contains([]string{"http_proxy", "https_proxy", "no_proxy"}, strings.ToLower(name)) {
+			m.sidecarVariables = append(m.sidecarVariables, variable)
+		}
+	}
+	m.notes = append(m.notes, fmt.Sprintf("the override replaces the proxy variables and JAVA_TOOL_OPTIONS that %s gets from its image or an env_file; values under `environment` are kept", m.Service))
+	if m.form == Joined {
+		m.notes = append(m.notes, fmt.Sprintf("%s starts before its sidecar, so calls in its first moments are refused; with its command after --, the sidecar starts it", m.Service))
+	}
+}
+
+// environmentOf returns the variables under the key environment, as NAME=value. Values may refer to
+// variables of compose.
+func environmentOf(s service) []string {
+	var all []string
+	passedOn := func(name string) string { return name + "=${" + name + ":-}" }
+	switch written := s["environment"].(type) {
+	case []any:
+		for _, item := range written {
+			variable := fmt.Sprint(item)
+			if !strings.Contains(variable, "=") {
+				variable = passedOn(variable)
+			}
+			all = append(all, variable)
+		}
+	case yaml.MapSlice:
+		for _, item := range written {
+			variable := fmt.Sprintf("%v=%v", item.Key, item.Value)
+			if item.Value == nil {
+				variable = passedOn(fmt.Sprint(item.Key))
+			}
+			all = append(all, variable)
+		}
+	}
+	return all
+}
+
+// The template calls the methods below.
+
+func (m plan) Intercepts() bool { return m.outbound != nil && m.outbound.Intercepts }
+
+// AppSettings returns the keys that the service needs to use the outbound listener.
+func (m plan) AppSettings() string {
+	if m.outbound == nil {
+		return ""
+	}
+	keys := yaml.MapSlice{{Key: "environment", Value: mapping(m.appVariables)}}
+	var first yaml.MapSlice
+	if m.form == Holder {
+		first = append(first, condition(m.Sidecar(), "service_started"))
+	}
+	if m.Intercepts() {
+		first = append(first, condition(m.Authority(), "service_completed_successfully"))
+		keys = append(keys, yaml.MapItem{Key: "volumes", Value: []any{m.Authority() + ":" + bundleFolder + ":ro"}})
+	}
+	if len(first) > 0 {
+		keys = append(keys, yaml.MapItem{Key: "depends_on", Value: first})
+	}
+	return block(keys, "    ")
+}
+
+// SidecarVariables returns the lines for the sidecar's environment.
+func (m plan) SidecarVariables() string {
+	if len(m.sidecarVariables) == 0 {
+		return ""
+	}
+	return block(mapping(m.sidecarVariables), "      ")
+}
+
+// SidecarVolumes returns the further entries in the sidecar's list of volumes.
+func (m plan) SidecarVolumes() string {
+	if !m.Intercepts() {
+		return ""
+	}
+	return fmt.Sprintf(`, "%s:%s", "%s:%s"`, m.Sidecar(), stateFolder, m.Authority(), bundleFolder)
+}
+
+func condition(service, state string) yaml.MapItem {
+	return yaml.MapItem{Key: service, Value: yaml.MapSlice{{Key: "condition", Value: state}}}
+}
+
+func mapping(variables []string) yaml.MapSlice {
+	var all yaml.MapSlice
+	for _, variable := range variables {
+		name, value, _ := strings.Cut(variable, "=")
+		all = append(all, yaml.MapItem{Key: name, Value: value})
+	}
+	return all
+}

@@ -1,0 +1,125 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"outrider/sidecar/app"
+	"outrider/sidecar/config"
+	"outrider/sidecar/internal/appenv"
+)
+
+// envOptions are the flags of `outrider env`.
+type envOptions struct {
+	host    string // at which the app reaches the sidecar; "" = on the same host
+	plain   bool   // NAME=value, not commands for a shell
+	prepare bool   // also create the certificate authority and write the bundle
+}
+
+func envCommand() *cobra.Command {
+	var from source
+	var o envOptions
+	cmd := &cobra.Command{
+		Use:   "env [FILE]",
+		Short: "Print the variables that send an app's calls through the sidecar",
+		Long: `Print the variables that make an app use the outbound listener, as commands for a
+shell. They are for an app that the sidecar does not run; ` + "`outrider run -- COMMAND`" + `
+sets them itself. Present values of no_proxy and JAVA_TOOL_OPTIONS are kept.
+
+If a cluster is intercepted, the variables also name the certificates in
+outbound.ca_file. The sidecar writes that file when it starts. For an app that may
+start first, --prepare writes it now, and saves the key for the sidecar in state_dir.`,
+		Example: `  eval "$(outrider env)"
+  outrider env --plain --host sidecar > app.env`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := from.useFile(cmd, args); err != nil {
+				return err
+			}
+			c, err := config.LoadOutbound(from.given())
+			if err != nil {
+				return fmt.Errorf("the configuration is not usable:\n%w", err)
+			}
+			return o.run(cmd.OutOrStdout(), cmd.ErrOrStderr(), c)
+		},
+	}
+	from.register(cmd)
+	cmd.Flags().StringVar(&o.host, "host", "", "the sidecar's `NAME` or IP address, for an app on another host or network")
+	cmd.Flags().BoolVar(&o.plain, "plain", false, "print NAME=value without quotes, as for docker run --env-file")
+	cmd.Flags().BoolVar(&o.prepare, "prepare", false, "also write outbound.ca_file, and the key in state_dir")
+	return cmd
+}
+
+func (o envOptions) run(out, messages io.Writer, c *config.Config) error {
+	s, err := o.settings(c)
+	if err != nil {
+		return err
+	}
+	warnings := appenv.Warnings(c, s.Before)
+	if o.prepare {
+		more, err := app.PrepareBundle(c, s.Before)
+		if err != nil {
+			return fmt.Errorf("--prepare: %w", err)
+		}
+		warnings = append(warnings, more...)
+	}
+	if _, err := os.Stat(s.Bundle); s.Bundle != "" && err != nil {
+		warnings = append(warnings, s.Bundle+" does not exist yet; start the sidecar before the app, or use --prepare")
+	}
+	for _, warning := range warnings {
+		fmt.Fprintf(messages, "warning: %s\n", warning)
+	}
+	for _, variable := range appenv.Variables(s) {
+		if _, err := fmt.Fprintln(out, o.format(variable)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (o envOptions) settings(c *config.Config) (s appenv.Settings, err error) {
+	if c.Outbound == nil {
+		return s, errors.New("there is no outbound listener; write `outbound: on` in the configuration")
+	}
+	s = appenv.Settings{HTTP: c.Outbound.HTTP, Before: os.Environ()}
+	if s.Proxy, err = proxyAddress(c.Outbound, o.host); err != nil || !c.Intercepts() {
+		return s, err
+	}
+	if c.Outbound.CAFile == "" {
+		return s, errors.New("a cluster is intercepted, so the app needs a file with the sidecar's certificate; set outbound.ca_file and state_dir, or start the app with `outrider run -- COMMAND`")
+	}
+	s.Bundle, err = filepath.Abs(c.Outbound.CAFile)
+	return s, err
+}
+
+// proxyAddress returns the address at which an app reaches the outbound listener. host is the sidecar's
+// name for the app; "" if they share a network namespace.
+func proxyAddress(o *config.Outbound, host string) (string, error) {
+	listenHost, port, _ := net.SplitHostPort(o.Listen)
+	_, _, notHostPort := net.SplitHostPort(host)
+	switch {
+	case port == "0":
+		return "", errors.New("outbound.listen has port 0, which only the running sidecar knows; choose a port")
+	case host == "":
+		return appenv.LocalAddress(o.Listen), nil
+	case notHostPort == nil || strings.ContainsAny(host, "/@ \t\n"):
+		return "", fmt.Errorf("--host %q: write only a name or an IP address; the port is that of outbound.listen", host)
+	case config.IsLoopback(listenHost) && !config.IsLoopback(host):
+		return "", fmt.Errorf("--host %s: other hosts cannot reach %s; write outbound: { listen: \":%s\" } with allow and clients", host, o.Listen, port)
+	}
+	return net.JoinHostPort(strings.Trim(host, "[]"), port), nil
+}
+
+func (o envOptions) format(variable string) string {
+	if o.plain {
+		return variable
+	}
+	name, value, _ := strings.Cut(variable, "=")
+	return "export " + name + "='" + strings.ReplaceAll(value, "'", `'\''`) + "'"
+}
