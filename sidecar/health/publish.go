@@ -1,7 +1,6 @@
 package health
 
 import (
-	"slices"
 	"time"
 
 	"outrider/sidecar/cluster"
@@ -131,9 +130,7 @@ func confirmDelay(peers int, random float64) time.Duration {
 // failingWith counts the shared endpoints, and those that began to fail at about the same
 // time as w, and reports whether a peer says that one of them is down.
 func (m *Monitor) failingWith(w *watch) (failing, of int, agreed bool) {
-	together := m.outages.around(w)
-	agreed = len(m.received) > 0 && slices.ContainsFunc(together, func(s *site) bool { return m.received.countDown(s.endpoint) > 0 })
-	return len(together), len(m.outages.sites), agreed
+	return m.outages.failing.around(w.failing), len(m.outages.sites), m.outages.agreed.around(w.failing) > 0
 }
 
 // MuteReason returns why this sidecar did not publish the last failure that it saw, empty

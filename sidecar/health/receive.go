@@ -95,7 +95,7 @@ func (m *Monitor) index(w *watch) {
 	p.ServerName = ""
 	m.endpoints[p] = append(m.endpoints[p], w)
 	if w.target.Checker != nil {
-		m.outages.add(w)
+		m.outages.add(w, m.received)
 	}
 }
 
@@ -111,7 +111,7 @@ func (m *Monitor) unindex(w *watch) {
 		delete(m.endpoints, p)
 	}
 	if w.site != nil {
-		m.outages.remove(w)
+		m.outages.remove(w, m.received)
 	}
 }
 

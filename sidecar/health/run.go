@@ -192,7 +192,7 @@ func (m *Monitor) settle(w *watch, reason string, now time.Time) {
 	if c, changed := w.settle(reason, m.claimsFunc, now); changed {
 		m.changes = append(m.changes, c)
 	}
-	m.outages.update(w)
+	m.outages.update(w, m.received)
 	m.publishClaims(w, now)
 	m.recount(w, w.tally())
 	m.schedule.set(w, w.nextEvent(now))
