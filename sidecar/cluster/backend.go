@@ -51,7 +51,8 @@ type Backend struct {
 	state   atomic.Uint32
 	dial    atomic.Pointer[addresses]
 
-	ramp time.Time // start of its slow start; zero if it has its full share; guarded by the cluster's mu
+	ramp  time.Time // start of its slow start; zero if it has its full share; guarded by the cluster's mu
+	place place     // guarded by the cluster's mu
 
 	counters Counters
 }

@@ -91,6 +91,7 @@ type Cluster struct {
 	name     string
 	policy   atomic.Pointer[Policy]
 	rotation atomic.Pointer[rotation]
+	usable   atomic.Int64          // unlike that of the rotation, it includes patches
 	pause    atomic.Pointer[Pause] // nil if there is none
 
 	_    [cacheLine]byte
@@ -105,6 +106,8 @@ type Cluster struct {
 
 	mu      sync.Mutex // serialises changes of the rotation; guards what follows
 	members []share
+	byAddr  map[netaddr.Addr]int // index into members
+	burst   burst
 	steps   []int         // slow start of each member in the present rotation
 	changed chan struct{} // see Changed; nil if nobody waits
 }
@@ -170,7 +173,7 @@ func (c *Cluster) SetMembers(members []Member) (left []*Backend) {
 			left = append(left, s.backend)
 		}
 	}
-	c.members = next
+	c.members, c.byAddr = next, at
 	c.rotate(now)
 	return left
 }
@@ -188,16 +191,29 @@ func (c *Cluster) SetState(addr netaddr.Addr, s State) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	i := slices.IndexFunc(c.members, func(m share) bool { return m.backend.addr == addr })
-	if i < 0 || c.members[i].backend.State() == s {
+	i, known := c.byAddr[addr]
+	if !known || c.members[i].backend.State() == s {
 		return
 	}
 	b, now := c.members[i].backend, time.Now()
-	if was := b.State(); was == Down || was == Trial || was == Pending {
+	was := b.State()
+	if was == Down || was == Trial || was == Pending {
 		c.startSlow(b, s == Up || s == Suspect || s == Draining, now)
 	}
 	b.state.Store(uint32(s))
-	c.rotate(now)
+	if !c.patch(b, was) {
+		c.rotate(now)
+	}
+}
+
+// BackendAt returns the backend at addr, or nil. It may wait for a change that is under way.
+func (c *Cluster) BackendAt(addr netaddr.Addr) *Backend {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if i, known := c.byAddr[addr]; known {
+		return c.members[i].backend
+	}
+	return nil
 }
 
 // Pick chooses the backend for a request by the policy's Balance, and never one that was
@@ -252,7 +268,7 @@ func (c *Cluster) Changed() <-chan struct{} {
 }
 
 // Usable returns the number of backends that are not down.
-func (c *Cluster) Usable() int { return c.rotation.Load().usable }
+func (c *Cluster) Usable() int { return int(c.usable.Load()) }
 
 // Total returns the number of backends.
 func (c *Cluster) Total() int { return len(c.rotation.Load().members) }

@@ -56,7 +56,7 @@ func best(key uint64, tried *Tried, below float64, of []*sequence) (best *Backen
 	for _, s := range of {
 		for i, b := range s.backends {
 			score := scoreOf(key, b.hash, s.weights[i])
-			if score < below && (best == nil || score > highest) && !tried.Has(b) {
+			if score < below && (best == nil || score > highest) && s.offers(i, tried) {
 				best, highest = b, score
 			}
 		}

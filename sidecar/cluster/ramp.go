@@ -47,14 +47,20 @@ func (c *Cluster) rotate(now time.Time) {
 		next = next.paused(p)
 	}
 	c.rotation.Store(next)
+	c.adopt(next)
+	c.announce()
+}
+
+// announce wakes those that wait for a change. The caller holds c.mu.
+func (c *Cluster) announce() {
 	if c.changed != nil {
 		close(c.changed)
 		c.changed = nil
 	}
 }
 
-// Tick updates what depends on time: slow starts and the window of the retry budget. It
-// must be called about once a second.
+// Tick updates what depends on time: slow starts, a patched rotation and the window of the
+// retry budget. It must be called about once a second.
 func (c *Cluster) Tick() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -63,6 +69,11 @@ func (c *Cluster) Tick() {
 		m.tick()
 	}
 	now, slowStart := time.Now(), c.policy.Load().SlowStart
+	c.burst.changes = 0
+	if c.burst.patches > 0 {
+		c.rotate(now)
+		return
+	}
 	for i, m := range c.members {
 		if !m.backend.ramp.IsZero() && rampStep(now.Sub(m.backend.ramp), slowStart) != c.steps[i] {
 			c.rotate(now)

@@ -15,7 +15,7 @@ type share struct {
 // part returns the share at a step of a slow start.
 func (s share) part(step int) share { return share{s.backend, s.weight * step, s.priority} }
 
-// rotation orders the backends of a cluster for Pick. Every change builds a new one.
+// rotation orders the backends of a cluster for Pick. A change builds a new one, except in a burst.
 type rotation struct {
 	members   []*Backend
 	usable    int

@@ -1,15 +1,19 @@
 package cluster
 
+import "sync/atomic"
+
 // sequence is a cycle of turns in which each backend appears as often as its weight says.
 type sequence struct {
 	backends   []*Backend
 	weights    []int   // by backend
 	cumulative []int   // by backend: sum of the weights up to this one
 	turns      []int32 // index into backends for each turn
+
+	withdrawn []atomic.Bool // by backend: a patch has taken it out
 }
 
 func newSequence(shares []share) sequence {
-	var s sequence
+	s := sequence{withdrawn: make([]atomic.Bool, len(shares))}
 	sum := 0
 	for _, sh := range shares {
 		sum += sh.weight
@@ -32,19 +36,24 @@ func (s *sequence) pick(d draw, tried *Tried, l limits) *Backend {
 		return nil
 	}
 	at := s.turnOf(d)
-	if b := s.backends[s.choose(d, at)]; !tried.Has(b) && b.acquire(l) {
-		return b
+	if i := int(s.choose(d, at)); s.offers(i, tried) && s.backends[i].acquire(l) {
+		return s.backends[i]
 	}
 	return s.after(at, tried, l)
+}
+
+// offers reports whether a request may go to the i-th backend, if that has a free slot.
+func (s *sequence) offers(i int, tried *Tried) bool {
+	return !s.withdrawn[i].Load() && !tried.Has(s.backends[i])
 }
 
 // after acquires a slot at the first possible backend from position at on. A cycle can be
 // long, so it first checks in the short list of backends whether there is one.
 func (s *sequence) after(at int, tried *Tried, l limits) *Backend {
 	open := 0
-	for _, b := range s.backends {
+	for i, b := range s.backends {
 		switch {
-		case tried.Has(b):
+		case !s.offers(i, tried):
 		case b.hasSlot(l):
 			open++
 		case tried != nil:
@@ -52,9 +61,9 @@ func (s *sequence) after(at int, tried *Tried, l limits) *Backend {
 		}
 	}
 	for i := 0; i < len(s.turns) && open > 0; i++ {
-		b := s.backends[s.turns[(at+i)%len(s.turns)]]
-		if !tried.Has(b) && b.acquire(l) {
-			return b
+		next := int(s.turns[(at+i)%len(s.turns)])
+		if s.offers(next, tried) && s.backends[next].acquire(l) {
+			return s.backends[next]
 		}
 	}
 	if open > 0 && tried != nil {

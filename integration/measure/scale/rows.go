@@ -38,6 +38,7 @@ func rows() []row {
 		{"clusters", 10, 16, startClusters},
 		{"validated backends", 100, 16, validateBackends},
 		{"backends with 5 health checks each", 20, 16, checkBackends},
+		{"backends of one cluster that fail together", 100, 64, failBackends},
 		{"statements of a script", 50, 16, validateScript},
 		{"files that a script imports", 20, 16, validateImports},
 		{"test cases of a script", 50, 16, testScript},

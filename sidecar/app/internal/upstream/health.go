@@ -125,7 +125,7 @@ func (r *Registry) healthChanged(c health.Change) {
 	if u.Usable() == 0 {
 		u.resolver.Hurry()
 	}
-	b := backendAt(u.Cluster, c)
+	b := u.BackendAt(c.Addr)
 	if b == nil {
 		return
 	}
@@ -142,15 +142,6 @@ func (r *Registry) healthChanged(c health.Change) {
 	if r.options.Health.OnChange != nil {
 		r.options.Health.OnChange(c)
 	}
-}
-
-func backendAt(c *cluster.Cluster, change health.Change) *cluster.Backend {
-	for _, b := range c.Backends() {
-		if b.Addr() == change.Addr {
-			return b
-		}
-	}
-	return nil
 }
 
 // checkFailed reports a failed check to the resolver: the backend's name may no longer exist.
