@@ -148,13 +148,7 @@ func (x *forwarding) forward() error {
 	if x.policy.Protocol == cluster.HTTP1 && x.isGRPC() {
 		return grpcOverHTTP1(c.Name())
 	}
-	b := x.pick(c)
-	if b == nil {
-		b = x.awaitRecovery(c)
-	}
-	if b == nil {
-		b = x.hold(c)
-	}
+	b := x.firstBackend(c)
 	if b == nil {
 		return x.playFallback(noBackendFault(c, &x.tried))
 	}
@@ -191,6 +185,18 @@ func (x *routed) startTimeout() {
 	if x.timeout > 0 {
 		x.deadline = x.server.clock() + x.timeout
 	}
+}
+
+// firstBackend reserves a place for the first attempt, and waits for one as far as that is allowed;
+// nil if there is none.
+func (x *forwarding) firstBackend(c *cluster.Cluster) *cluster.Backend {
+	if b := x.pick(c); b != nil {
+		return b
+	}
+	if b := x.awaitRecovery(c); b != nil {
+		return b
+	}
+	return x.hold(c)
 }
 
 // pick reserves a place on a backend that was not tried yet; nil if there is none.

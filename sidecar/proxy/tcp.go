@@ -93,10 +93,7 @@ func tunnelIdle(p *cluster.Policy) time.Duration {
 func (x *forwarding) connectTunnel() error {
 	x.reach(summary.Connecting)
 	c := x.decision.Cluster
-	b := x.pick(c)
-	if b == nil {
-		b = x.hold(c)
-	}
+	b := x.firstBackend(c)
 	if b == nil {
 		return noBackendFault(c, &x.tried)
 	}
