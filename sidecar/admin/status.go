@@ -58,6 +58,7 @@ type ClusterStatus struct {
 	Usable   int             `json:"usable"` // backends that are not down
 	Total    int             `json:"total"`
 	Backends []BackendStatus `json:"backends"`
+	Reason   string          `json:"reason,omitempty"`   // why it has no backend: "lookup orders: no such host"
 	Cassette string          `json:"cassette,omitempty"` // the file that answers requests, and its mode: "cassettes/stripe.har (play)"
 	Recent   *RecentStatus   `json:"recent,omitempty"`   // the last four minutes, if there were requests
 }

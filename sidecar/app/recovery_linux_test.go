@@ -203,3 +203,33 @@ func TestAnOutageCostsOneLookupAndTheNextOutageAnother(t *testing.T) {
 		return s.postsSucceed(1, successor.name)
 	})
 }
+
+func TestStatusSaysWhyAClusterHasNoAddress(t *testing.T) {
+	t.Parallel()
+	dns, pod := new(headless), newBackend(t, "pod")
+	dns.names()
+	s := start(t, "clusters: { orders: { backends: ['orders.test:1'], check: { type: 'off' } } }\n", func(o *app.Options) { o.Lookup = dns })
+	s.awaitReady()
+	if c := s.Status().Clusters[0]; c.Reason != "lookup orders.test: no addresses" {
+		t.Errorf("the reason is %q", c.Reason)
+	}
+	dns.names(pod)
+	eventually(t, "an address replaces the reason", func() bool { c := s.Status().Clusters[0]; return c.Total == 1 && c.Reason == "" })
+}
+
+func TestATCPConnectionReachesAnAppThatHasJustBegunToListen(t *testing.T) {
+	t.Parallel()
+	own := newBackend(t, "app")
+	s := start(t, fmt.Sprintf("app: %q\nlisten: [{ name: in, address: '127.0.0.1:0', protocol: tcp, cluster: app }]\nclusters: { app: { %s } }\n", own.addr, seldom))
+	eventually(t, "the first connection is served", func() bool {
+		own.die()
+		eventually(t, "the app is out", func() bool { _, _ = s.try("/"); return s.state(own) == "down" })
+		own.revive()
+		began := time.Now()
+		_, err := s.try("/")
+		if err != nil && time.Since(began) < cluster.OutageWait/2 {
+			t.Fatal(err)
+		}
+		return err == nil
+	})
+}

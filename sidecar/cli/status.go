@@ -204,6 +204,10 @@ func printStatus(out io.Writer, s admin.Status, colours palette) error {
 		if c.Cassette != "" {
 			t.row(c.Name, "cassette "+terminal.Printable(c.Cassette), "", "", "", "", "")
 		}
+		if len(c.Backends) == 0 && (c.Cassette == "" || c.Reason != "") {
+			t.row(c.Name, "no address", "down", "", "", "", terminal.Printable(c.Reason))
+			t.paintLast(2, func(text string) string { return colours.state(text, "down") })
+		}
 		for _, b := range c.Backends {
 			state := shownState(c.Name, b.State, s.App)
 			t.row(c.Name, counts.label(c.Name, b.Name, b.Address), state, fmt.Sprint(b.Requests), fmt.Sprint(b.Failures+b.ServerErrors+b.Unanswered), fmt.Sprint(b.Retried), reasonOf(b))

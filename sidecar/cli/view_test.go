@@ -103,3 +103,18 @@ func TestTheBackendOfAnAppThatIsNotRunningIsNotShownAsUp(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusShowsADrainAndAClusterWithoutAnAddress(t *testing.T) {
+	var out strings.Builder
+	status := admin.Status{Draining: true, Clusters: []admin.ClusterStatus{
+		{Name: "orders", Reason: "lookup orders-pods: no such host"},
+		{Name: "stripe", Cassette: "stripe.har (play)"},
+	}}
+	if err := printStatus(&out, status, palette{}); err != nil {
+		t.Fatal(err)
+	}
+	words := strings.Join(strings.Fields(out.String()), " ")
+	if !strings.Contains(words, "draining: ") || !strings.HasSuffix(words, "REASON orders no address down lookup orders-pods: no such host stripe cassette stripe.har (play)") {
+		t.Errorf("status prints:\n%s", &out)
+	}
+}

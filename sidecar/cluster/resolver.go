@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -64,12 +66,13 @@ type Resolver struct {
 	hurried  bool                  // all names are to be looked up now
 	hasNames bool                  // the last Set has names to look up
 	outage   *outage               // the last one; nil if there was none
+	errs     []error               // see Errors
 
 	// Only Run uses the fields below.
 	resolution
 	records   map[question]*record
 	running   int                       // lookups
-	failing   map[string]bool           // names that were reported to OnError
+	failing   map[string]error          // names that were reported to OnError, with the last error
 	sources   map[netaddr.Addr][]source // records behind each member
 	published []Member
 }
@@ -113,7 +116,7 @@ func NewResolver(o ResolverOptions) *Resolver {
 		firstRound: make(chan struct{}),
 		failed:     map[netaddr.Addr]bool{},
 		records:    map[question]*record{},
-		failing:    map[string]bool{},
+		failing:    map[string]error{},
 	}
 	if r.lookups == nil {
 		r.lookups = NewLookups()
@@ -428,7 +431,7 @@ func (r *Resolver) reportErrors(name string) {
 		switch {
 		case rec == nil:
 		case !rec.resolved, rec.err == nil:
-			if r.failing[name] && rec.resolved {
+			if r.failing[name] != nil && rec.resolved {
 				delete(r.failing, name)
 				r.onError(name, nil)
 			}
@@ -437,14 +440,38 @@ func (r *Resolver) reportErrors(name string) {
 			err = rec.err
 		}
 	}
-	if err != nil && !r.failing[name] {
-		r.failing[name] = true
+	if err == nil {
+		return
+	}
+	if r.failing[name] == nil {
 		r.onError(name, err)
 	}
+	r.failing[name] = err
+}
+
+// Errors returns why names could not be resolved by their last lookup, sorted by name.
+func (r *Resolver) Errors() []error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.errs)
+}
+
+// publishErrors updates the result of Errors.
+func (r *Resolver) publishErrors() {
+	var errs []error
+	for _, name := range slices.Sorted(maps.Keys(r.failing)) {
+		if cmp.Or(r.records[question{name, typeA}], r.records[question{name, typeAAAA}], r.records[question{name, typeSRV}]) != nil {
+			errs = append(errs, r.failing[name])
+		}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.errs = errs
 }
 
 // publish calls OnMembers if the members changed.
 func (r *Resolver) publish() {
+	r.publishErrors()
 	members, complete := r.members()
 	if !complete {
 		members = append(members, r.staying(members)...)

@@ -666,3 +666,24 @@ func FuzzParseEndpoint(f *testing.F) {
 		}
 	})
 }
+
+func TestErrorsAreThoseOfTheLastLookupsOfConfiguredNames(t *testing.T) {
+	z := serveZone(t)
+	r := resolve(t, z.resolver(), often("one.test:80", "two.test:80"))
+	want := func(parts ...string) {
+		t.Helper()
+		matches := func(err error, part string) bool { return strings.Contains(err.Error(), part) }
+		eventually(t, func() bool { return slices.EqualFunc(r.Errors(), parts, matches) }, func() string {
+			return fmt.Sprintf("errors %q, want %q", r.Errors(), parts)
+		})
+	}
+	want("one.test", "two.test")
+	z.answer("one.test", "10.0.0.1")
+	want("no such host")
+	z.fail("two.test", dnsmessage.RCodeServerFailure)
+	want("server misbehaving")
+	if err := r.Set(often("one.test:80")); err != nil {
+		t.Fatal(err)
+	}
+	want()
+}

@@ -1,6 +1,7 @@
 package upstream
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -44,13 +45,25 @@ func (r *Registry) Status() []admin.ClusterStatus {
 	cs := r.Current()
 	for _, name := range cs.Names {
 		u := cs.ByName[name]
-		c := admin.ClusterStatus{Name: name, Usable: u.Usable(), Total: u.Total(), Cassette: u.cassetteStatus()}
+		c := admin.ClusterStatus{Name: name, Usable: u.Usable(), Total: u.Total(), Reason: u.whyEmpty(), Cassette: u.cassetteStatus()}
 		for _, b := range u.Backends() {
 			c.Backends = append(c.Backends, backendStatus(b, known[keyOf(b)]))
 		}
 		all = append(all, c)
 	}
 	return all
+}
+
+// whyEmpty returns why the cluster has no backend; "" if it has some or needs none.
+func (u *Cluster) whyEmpty() string {
+	if u.Total() > 0 || len(names(u.Config).Backends) == 0 {
+		return ""
+	}
+	var reasons []string
+	for _, err := range u.resolver.Errors() {
+		reasons = append(reasons, err.Error())
+	}
+	return cmp.Or(strings.Join(reasons, "; "), "DNS has not answered yet")
 }
 
 // health returns the state of the health monitor for each backend.
