@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -148,14 +150,22 @@ func isKey(path string) bool {
 // openToOthers describes the mode and owner of a file that other users can access; it returns ""
 // if they cannot, or if this is unknown.
 func (f Files) openToOthers(path string) string {
-	const others = 0o077
+	const groupOrOthers = 0o077
 	info, err := f.stat(path)
-	if err != nil || info.Mode().Perm()&others == 0 {
+	if err != nil || info.Mode().Perm()&groupOrOthers == 0 {
 		return ""
 	}
 	uid, gid, known := owner(info)
-	if !known {
+	if !known || isLentByGroup(info.Mode(), int(uid), int(gid)) {
 		return ""
 	}
 	return fmt.Sprintf(" (mode %04o, owner %d:%d)", info.Mode().Perm(), uid, gid)
+}
+
+// isLentByGroup reports whether another user's file is open just enough for this process to read it
+// as a member of its group. Kubernetes mounts a Secret that way for a pod with fsGroup.
+func isLentByGroup(mode fs.FileMode, uid, gid int) bool {
+	const beyondGroupRead = 0o037
+	groups, _ := os.Getgroups() // without them, the primary group still counts
+	return mode.Perm()&beyondGroupRead == 0 && uid != os.Geteuid() && (gid == os.Getegid() || slices.Contains(groups, gid))
 }
