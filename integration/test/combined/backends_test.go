@@ -13,7 +13,7 @@ import (
 	"outrider/integration/tools/program"
 )
 
-var clusters = []string{"web", "unreliable", "taped", "spare", "archive", "mirror", "staging", "default", "auth"}
+var clusters = []string{"web", "app", "unreliable", "taped", "spare", "archive", "mirror", "staging", "default", "auth"}
 
 // backends are the servers of all clusters.
 type backends struct {

@@ -36,6 +36,9 @@ clusters:
 			fmt.Fprintf(&text, "    cassette: { file: %s.har, mode: %s }\n", name, mode)
 		}
 	}
+	if s.drains {
+		fmt.Fprintf(&text, "app: %q\n", b.addresses["app"][0])
+	}
 	return text.String()
 }
 

@@ -78,8 +78,8 @@ var requestDimensions = []dimension[request]{
 	}},
 	{"decision", []choice[request]{
 		{"cluster", 8, nil},
-		{"list", 1, func(r *request) { r.selection = "['web', 'spare']" }},
-		{"weights", 1, func(r *request) { r.selection = "{ web: 1, spare: 0 }" }},
+		{"list", 1, func(r *request) { r.selection = "['" + r.cluster + "', 'spare']" }},
+		{"weights", 1, func(r *request) { r.selection = "{ " + r.cluster + ": 1, spare: 0 }" }},
 		{"respond", 1, func(r *request) { r.responds = true; r.stopWith(http.StatusAccepted) }},
 		{"cluster with a dead backend", 2, func(r *request) { r.cluster, r.disturbed = "unreliable", true }},
 		{"cluster with a cassette", 3, func(r *request) {

@@ -26,12 +26,21 @@ type setup struct {
 	bodyLimit       int // script.body
 	backendProtocol protocol
 	cassetteMode    string
+	drains          bool     // the usual cluster is app, and a drain begins during each request
 	settings        []string // further keys of the configuration, such as "limits.buffers: 2MiB"
 
 	disturbed bool // all requests are, see expectation
 }
 
 func (s *setup) set(settings ...string) { s.settings = append(s.settings, settings...) }
+
+// usualCluster returns the cluster of a request that draws no other.
+func (s *setup) usualCluster() string {
+	if s.drains {
+		return "app"
+	}
+	return "web"
+}
 
 func newScenario(seed uint64) *scenario {
 	s := &scenario{seed: seed}

@@ -60,6 +60,10 @@ var setupDimensions = []dimension[setup]{
 		{"record", 1, func(s *setup) { s.cassetteMode = "record" }},
 		{"play", 1, func(s *setup) { s.cassetteMode = "play" }},
 	}},
+	{"drain", []choice[setup]{
+		{"none", 4, nil},
+		{"during requests", 1, func(s *setup) { s.drains = true; s.set("shutdown.drain: 0s") }},
+	}},
 	{"access log", []choice[setup]{
 		{"off", 1, func(s *setup) { s.set("log.access.mode: off") }},
 		{"all", 1, func(s *setup) { s.set("log.access.mode: all") }},

@@ -3,6 +3,7 @@ package combined
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -158,6 +159,13 @@ func (s *sidecar) save(v version) {
 func (s *sidecar) rewind() {
 	if _, err := s.Rewind(); err != nil {
 		s.t.Errorf("rewind: %v", err)
+	}
+}
+
+// drainAgain begins a drain that applies at once to all open connections. Any goroutine may call it.
+func (s *sidecar) drainAgain() {
+	if err := errors.Join(s.Undrain(), s.Drain()); err != nil {
+		s.t.Errorf("drain: %v", err)
 	}
 }
 

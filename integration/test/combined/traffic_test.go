@@ -69,7 +69,11 @@ func (tr *traffic) sendAmongBystanders(x *exchange, bystander *request) {
 	beside, after := tr.begin(bystander, "beside "+x.id), tr.begin(bystander, "after "+x.id)
 	var concurrent sync.WaitGroup
 	defer concurrent.Wait()
-	if x.protocol.http2 && !x.dropsConnection() {
+	drains := x.setup.drains // the connection may then take no further request
+	if drains {
+		concurrent.Go(func() { <-x.routed.happened; tr.sidecar.drainAgain() })
+	}
+	if x.protocol.http2 && !x.dropsConnection() && !drains {
 		concurrent.Go(func() { c.send(beside) })
 	} else {
 		concurrent.Go(func() { tr.sendAlone(beside) })
@@ -81,7 +85,7 @@ func (tr *traffic) sendAmongBystanders(x *exchange, bystander *request) {
 		}
 		return
 	}
-	if c.send(x) {
+	if c.send(x) && !drains {
 		c.send(after)
 		return
 	}
