@@ -110,11 +110,18 @@ func (p *poller) run() {
 	})
 }
 
+// backlog is the number of events at once that shows that the loop falls behind. On a busy machine
+// that happens although the process uses little CPU time.
+const backlog = 32
+
 // deliverAll delivers all pending events. A batch that was not full was the last one; a later event
 // makes the epoll readable for the Go runtime, also if it comes before the wait.
 func (p *poller) deliverAll() {
 	for n := len(p.batch); n == len(p.batch); {
 		events := p.collect()
+		if len(events) >= backlog {
+			p.loop.governor.RaiseSoon()
+		}
 		for i := range events {
 			p.pass(&events[i])
 		}

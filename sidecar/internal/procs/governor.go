@@ -64,11 +64,15 @@ func (g *Governor) Raise() {
 	if g == nil {
 		return
 	}
-	if !g.wanted.Load() {
-		g.wanted.Store(true)
-	}
-	if g.single.Load() {
+	if g.RaiseSoon(); g.single.Load() {
 		g.raise()
+	}
+}
+
+// RaiseSoon is Raise for goroutines that must not wait: the next NoteWork makes the switch.
+func (g *Governor) RaiseSoon() {
+	if g != nil && !g.wanted.Load() {
+		g.wanted.Store(true)
 	}
 }
 
@@ -85,7 +89,10 @@ func (g *Governor) raise() {
 
 // NoteWork counts a small unit of work, such as a read, and calls Raise if one processor is saturated.
 func (g *Governor) NoteWork() {
-	if g != nil && g.single.Load() && g.work.Add(1)%sampleEvery == 0 && g.isSaturated() {
+	if g == nil || !g.single.Load() {
+		return
+	}
+	if g.wanted.Load() || g.work.Add(1)%sampleEvery == 0 && g.isSaturated() {
 		g.Raise()
 	}
 }

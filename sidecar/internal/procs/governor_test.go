@@ -103,6 +103,18 @@ func TestRaiseActsAtOnceAndHoldsWhileItIsRepeated(t *testing.T) {
 	})
 }
 
+func TestRaiseSoonLeavesTheSwitchToTheNextWork(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := calm(t)
+		if p.RaiseSoon(); !p.one.Load() {
+			t.Error("RaiseSoon has made the switch")
+		}
+		if p.NoteWork(); p.one.Load() {
+			t.Error("it still has one processor")
+		}
+	})
+}
+
 func TestRaiseJustBeforeTheSwitchPreventsIt(t *testing.T) {
 	g := newGovernor(system{useOne: func() { t.Error("switched to one processor") }, cpuTime: cpuTime})
 	g.Raise()
