@@ -36,6 +36,7 @@ type variant struct {
 	Status   bool   // the listener for probes and metrics is on
 	Gossip   string // host:port for gossip; empty: off
 	Join     string // host:port of a peer; empty: none
+	Connect  bool   // the load goes through the outbound listener
 }
 
 // site contains the values for a contender's configuration template.
@@ -58,6 +59,7 @@ type site struct {
 	User          string       // whom nginx's workers run as; empty: the user that starts it
 	Everyday      bool         // HAProxy checks health as Outrider does, and Outrider has all its usual listeners
 	Metrics       string       // host:port for probes and metrics; empty: off
+	Outbound      string       // host:port of the outbound listener; empty: off
 	variant
 }
 

@@ -22,6 +22,11 @@ const (
 // crowd opens idle connections after one request each, and measures what the proxy
 // holds for one of them.
 func (b *bench) crowd(ctx context.Context, p *proxy) (measurement, error) {
+	return b.crowdOf(ctx, p, crowdSize(), func(source net.IP) (net.Conn, error) { return b.visit(p.address, source) })
+}
+
+// crowdOf is crowd with so many connections, which visit opens.
+func (*bench) crowdOf(ctx context.Context, p *proxy, count int, visit func(source net.IP) (net.Conn, error)) (measurement, error) {
 	processes, err := treeOf(p.pid())
 	if err != nil {
 		return measurement{}, err
@@ -30,7 +35,6 @@ func (b *bench) crowd(ctx context.Context, p *proxy) (measurement, error) {
 	if err != nil {
 		return measurement{}, err
 	}
-	count := crowdSize()
 	var open []net.Conn
 	defer func() {
 		for _, c := range open {
@@ -41,7 +45,7 @@ func (b *bench) crowd(ctx context.Context, p *proxy) (measurement, error) {
 		if err := ctx.Err(); err != nil {
 			return measurement{}, context.Cause(ctx)
 		}
-		c, err := b.visit(p.address, net.IPv4(127, 0, 0, byte(2+i%crowdSources)))
+		c, err := visit(net.IPv4(127, 0, 0, byte(2+i%crowdSources)))
 		if err != nil {
 			return measurement{}, fmt.Errorf("connection %d of %d: %w", i+1, count, err)
 		}
