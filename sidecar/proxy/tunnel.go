@@ -108,6 +108,20 @@ func (x *exchange) shrink() {
 // Serve implements stream.Handler.
 func (d *direction) Serve() stream.Next { return d.next(d.x.server.contained(d.forward)) }
 
+// Target implements stream.Relay.
+func (d *direction) Target() *stream.Conn {
+	if d.injected.Load() != nil {
+		return nil
+	}
+	return d.to
+}
+
+// Relayed implements stream.Relay.
+func (d *direction) Relayed(n int, err error) {
+	d.touch()
+	_ = d.wrote(n, err) // the task meets the error again
+}
+
 // Idle implements stream.Handler.
 func (d *direction) Idle() time.Duration {
 	if d.open.Load() == 1 {

@@ -82,7 +82,8 @@ type poller struct {
 	byFD   []atomic.Pointer[polled]
 	closed bool
 
-	batch [256]unix.EpollEvent // used by run only
+	batch   [256]unix.EpollEvent // used by run only
+	relayed [BodyBuffer]byte     // likewise, see passOrRelay
 }
 
 // newPoller returns nil if the system refuses; the loop uses net.Conn then.
@@ -123,7 +124,11 @@ func (p *poller) deliverAll() {
 			p.loop.governor.RaiseSoon()
 		}
 		for i := range events {
-			p.pass(&events[i])
+			if i < relaysPerBatch {
+				p.passOrRelay(&events[i])
+			} else {
+				p.pass(&events[i])
+			}
 		}
 		n = len(events)
 	}

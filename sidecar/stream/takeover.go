@@ -15,3 +15,14 @@ func (c *Conn) TakeOver(h Multiplexer) {
 
 // Lost reports whether the connection is known to be broken in both directions.
 func (c *Conn) Lost() bool { return c.transport.lost() }
+
+// Relay is a Multiplexer that writes its input to another connection as it is. The poller does that
+// itself where it needs no waiting, which saves a task for each message. Both methods are called by the
+// owner of the connection, and must not block.
+type Relay interface {
+	Multiplexer
+	// Target returns the connection that the next input goes to; nil if Serve has to get it.
+	Target() *Conn
+	// Relayed reports a write to the target. Serve gets the bytes that were not written.
+	Relayed(n int, err error)
+}
