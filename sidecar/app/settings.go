@@ -3,6 +3,7 @@ package app
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
@@ -80,8 +81,8 @@ func proxyLimits(c *config.Config, memory int64) proxy.Limits {
 	if buffers == 0 {
 		buffers = memory / 4
 	}
-	if c.Process != nil && memory > 0 && !c.IsSet("limits.connections") {
-		l.Connections = int(min(int64(l.Connections), memory/connectionMemory))
+	if each := memoryPerConnection(c); each > 0 && memory > 0 && !c.IsSet("limits.connections") {
+		l.Connections = int(min(int64(l.Connections), memory/each))
 	}
 	return proxy.Limits{
 		Memory:      buffers,
@@ -91,6 +92,18 @@ func proxyLimits(c *config.Config, memory int64) proxy.Limits {
 	}
 }
 
-// connectionMemory is the memory to allow for each client connection beside an app. The kernel's part
-// counts against the container's limit, too.
-const connectionMemory = 8 << 10
+// memoryPerConnection returns the memory to allow for each client connection; 0 if memory does not
+// limit their number. The kernel's part counts against the container's limit, too.
+func memoryPerConnection(c *config.Config) int64 {
+	const (
+		besideApp = 8 << 10
+		tunnel    = 10 << 10 // it has two sockets, and is never closed to make room
+	)
+	switch {
+	case c.Outbound != nil || slices.ContainsFunc(c.Listen, func(l config.Listener) bool { return l.TCP }):
+		return tunnel
+	case c.Process != nil:
+		return besideApp
+	}
+	return 0
+}

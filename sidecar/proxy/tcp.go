@@ -10,10 +10,6 @@ import (
 	"outrider/sidecar/summary"
 )
 
-// tcpMemory is the memory that is accounted for a connection of a TCP listener, in bytes: its
-// exchange, its tunnel and both sockets.
-const tcpMemory = 3 << 10
-
 // start begins to serve a connection after its PROXY protocol header and TLS handshake, if it has them.
 func (c *client) start() {
 	if c.listener.isTCP() {
@@ -24,15 +20,7 @@ func (c *client) start() {
 }
 
 // serveTCP forwards a connection of a TCP listener. It is one exchange.
-func (c *client) serveTCP() {
-	if !c.reserve(tcpMemory) {
-		c.server.counts.refused.Add(1)
-		c.conn.Abort()
-		c.Gone()
-		return
-	}
-	c.carryOut(c.server.begin(c), (*exchange).runTCP)
-}
+func (c *client) serveTCP() { c.carryOut(c.server.begin(c), (*exchange).runTCP) }
 
 // runTCP is run for a connection of a TCP listener.
 func (x *exchange) runTCP() bool {

@@ -203,9 +203,9 @@ func TestSilentTCPConnectionsHaveNoGoroutinesAndNoBuffers(t *testing.T) {
 	for range connections {
 		dialRaw(t, sc.addr).send("ping").expect("hiping")
 	}
-	each := int64(4 << 10)
+	var each int64
 	if *transport == "tls" {
-		each += 24 << 10
+		each = 24 << 10
 	}
 	tasks := 1 // of the backend
 	if !polled() {
