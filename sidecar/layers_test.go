@@ -69,8 +69,8 @@ func allowed() map[string][]string {
 		"outrider/sidecar/cli/doctor":     {"outrider/sidecar/config", "outrider/sidecar/netaddr", "outrider/sidecar/proxyproto", "outrider/sidecar/socketfile", "outrider/sidecar/watch"},
 		"outrider/sidecar/process":        {}, // commands and signals, nothing about requests
 		"outrider/sidecar/proxyproto":     {},
-		"outrider/sidecar/health":         {"outrider/sidecar/cause", "outrider/sidecar/cluster", "outrider/sidecar/netaddr"}, // decides the state of a cluster's backends
-		"outrider/sidecar/netaddr":        {},                                                                                 // cluster, health and stream mean the same address
+		"outrider/sidecar/health":         {"outrider/sidecar/internal/alarm", "outrider/sidecar/cause", "outrider/sidecar/cluster", "outrider/sidecar/netaddr"}, // decides the state of a cluster's backends
+		"outrider/sidecar/netaddr":        {},                                                                                                                    // cluster, health and stream mean the same address
 		"outrider/sidecar/ratelimit":      {},
 		"outrider/sidecar/jwt":            {"github.com/go-jose/go-jose"},
 		"outrider/sidecar/socketfile":     {},

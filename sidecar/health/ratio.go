@@ -3,6 +3,8 @@ package health
 import (
 	"slices"
 	"time"
+
+	"outrider/sidecar/internal/alarm"
 )
 
 // ratioSteps is the number of marks within a window. A result counts for at most one step
@@ -21,9 +23,10 @@ type ratioMark struct {
 	failures, successes int64
 }
 
-// due returns the time of the next mark.
+// due returns the time of the next mark, which shares its wake-up with those of other targets.
 func (r *ratio) due(window time.Duration) time.Time {
-	return r.marks[(r.next+ratioSteps)%len(r.marks)].at.Add(max(window/ratioSteps, time.Millisecond))
+	last := r.marks[(r.next+ratioSteps)%len(r.marks)].at
+	return last.Add(alarm.NextAfter(last, max(window/ratioSteps, time.Millisecond)))
 }
 
 // mark records the present counts, if it is time for that.

@@ -18,12 +18,12 @@ import (
 )
 
 // pollEvery is the interval at which a few files are checked without events.
-const pollEvery = 500 * time.Millisecond
+const pollEvery = time.Second
 
-// pollInterval returns the interval for a number of files: at most 1,000 files are checked in a
+// pollInterval returns the interval for a number of files: about 1,000 files are checked in a
 // second. It is a multiple of pollEvery, so that the check shares its wake-up with other jobs.
 func pollInterval(files int) time.Duration {
-	return pollEvery + (time.Duration(files) * time.Millisecond).Truncate(pollEvery)
+	return pollEvery + (time.Duration(files) * time.Millisecond).Round(pollEvery)
 }
 
 // Run activates changed files until ctx is done.

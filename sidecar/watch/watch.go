@@ -151,7 +151,7 @@ func (d *Debouncer) quietTime() time.Duration {
 // Next returns how soon to check again.
 func (d *Debouncer) Next(at time.Time) time.Duration {
 	if d.since.IsZero() {
-		return alarm.Next(d.Poll)
+		return alarm.NextAfter(at, d.Poll)
 	}
 	return min(d.Poll, max(0, d.quietTime()-at.Sub(d.since)))
 }

@@ -27,7 +27,10 @@ const earlyShare = 20
 // Next returns the time until the wall clock shows the next multiple of period. Jobs that wait
 // for it wake the process together, without knowing each other. A multiple that is imminent counts
 // as reached.
-func Next(period time.Duration) time.Duration {
+func Next(period time.Duration) time.Duration { return NextAfter(time.Now(), period) }
+
+// NextAfter is Next from another time than now.
+func NextAfter(t time.Time, period time.Duration) time.Duration {
 	early := period / earlyShare
-	return period + early - time.Duration(time.Now().UnixNano()+int64(early))%period
+	return period + early - time.Duration(t.UnixNano()+int64(early))%period
 }
