@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -176,6 +177,37 @@ func TestReplacingTheOnlyAddressOfANameLosesNoRequest(t *testing.T) {
 				})
 			}
 		})
+	}
+}
+
+// vanish makes the address of b drop connection attempts, as that of a deleted pod does.
+func (b *backend) vanish() {
+	b.t.Helper()
+	b.die()
+	ln, err := net.Listen("tcp", b.addr)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	b.t.Cleanup(func() { _ = ln.Close() })
+	raw, _ := ln.(*net.TCPListener).SyscallConn()
+	if failed := raw.Control(func(fd uintptr) { err = syscall.Listen(int(fd), 0) }); failed != nil || err != nil {
+		b.t.Fatal(failed, err)
+	}
+	filler, err := net.Dial("tcp", b.addr) // a backlog of 0 has room for one
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	b.t.Cleanup(func() { _ = filler.Close() })
+}
+
+func TestARequestDoesNotWaitForAnAddressThatHasVanished(t *testing.T) {
+	t.Parallel()
+	s, dns, old, next := startCaller(t, "backends: ['orders.test:PORT'], check: { type: 'off' }, timeouts: { connect: 1m }")
+	successor := next()
+	old.vanish()
+	dns.names(successor)
+	if a := s.get("/"); a.body != successor.name {
+		t.Errorf("%d %q", a.status, a.body)
 	}
 }
 

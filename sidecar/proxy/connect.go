@@ -49,10 +49,10 @@ func (x *routed) waitFor(d *dialing, patience time.Duration) error {
 // secondDialing begins to connect to another backend if first has no TCP connection yet. It
 // returns nil if no other backend may serve the request.
 func (x *forwarding) secondDialing(first *dialing) *dialing {
-	if x.isKeyed() || x.session.exists || x.client.dedicated != nil || first.attempt.Connected() || x.decision.Cluster.Usable() < 2 {
+	if x.isKeyed() || x.session.exists || x.client.dedicated != nil || first.attempt.Connected() {
 		return nil
 	}
-	b := x.pick(x.decision.Cluster)
+	b := x.alternative(x.decision.Cluster)
 	if b == nil {
 		return nil
 	}

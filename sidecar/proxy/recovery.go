@@ -62,3 +62,18 @@ func (x *forwarding) replacementFor(b *cluster.Backend) *cluster.Backend {
 	}
 	return other
 }
+
+// alternative reserves a place on another backend while a connection is slow to come about; nil if
+// there is none. The last usable address may be that of a host that has vanished, and refuses nothing.
+func (x *forwarding) alternative(c *cluster.Cluster) *cluster.Backend {
+	switch usable := c.Usable(); {
+	case usable > 1:
+		return x.pick(c)
+	case usable == 0 && x.policy.TryWhenAllDown:
+		return nil
+	}
+	searched := x.searched
+	b := x.awaitRecovery(c)
+	x.searched = searched // if the connection fails in the end, DNS may know more by then
+	return b
+}
