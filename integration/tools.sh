@@ -8,7 +8,7 @@ PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 expand() {
 	for name in "$@"; do
 		case $name in
-		tests) echo apache2 cc chromium compose curl docker git ip iptables node promtool python3 rpm slowhttptest systemd-analyze taskset tsc unshare ;;
+		tests) echo apache2 cc chromium compose curl docker git ip iptables node postgresql promtool python3 redis-server rpm slowhttptest systemd-analyze taskset tsc unshare ;;
 		bench) echo caddy cc h2load haproxy nginx njs taskset wrk ;;
 		*) echo "$name" ;;
 		esac
@@ -19,6 +19,7 @@ is_installed() {
 	case $1 in
 	compose) docker compose version || command -v docker-compose ;;
 	iptables) [ -n "${IPTABLES_IMAGE:-}" ] || command -v iptables ;;
+	postgresql) ls /usr/lib/postgresql/*/bin/postgres ;;
 	njs) [ -e /usr/lib/nginx/modules/ngx_http_js_module.so ] ;;
 	*) command -v "$1" ;;
 	esac >/dev/null 2>&1

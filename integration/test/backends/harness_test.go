@@ -32,9 +32,16 @@ func start(t *testing.T, name string, arguments ...string) *program.Log {
 	if _, err := exec.LookPath(name); err != nil {
 		t.Fatalf("%v: install it (Debian), or run the rest with make test-unit", err)
 	}
-	log := new(program.Log)
 	command := exec.Command(name, arguments...)
-	command.Stdout, command.Stderr, command.Dir = log, log, t.TempDir()
+	command.Dir = t.TempDir()
+	return launch(t, command)
+}
+
+// launch runs a command until the end of the test.
+func launch(t *testing.T, command *exec.Cmd) *program.Log {
+	t.Helper()
+	log := new(program.Log)
+	command.Stdout, command.Stderr = log, log
 	if err := command.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +51,7 @@ func start(t *testing.T, name string, arguments ...string) *program.Log {
 		defer end.Stop()
 		_ = command.Wait()
 		if t.Failed() {
-			t.Logf("%s:\n%s", name, log)
+			t.Logf("%s:\n%s", command.Path, log)
 		}
 	})
 	return log

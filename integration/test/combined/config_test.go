@@ -3,18 +3,20 @@ package combined
 import (
 	"cmp"
 	"fmt"
+	"net"
 	"strings"
 	"time"
 )
 
 // configuration returns the configuration file. No time limit is within reach of a busy machine,
 // except half_close, which concerns only clients that leave. No request may reach the default cluster.
-func (s *setup) configuration(b *backends) string {
+func (s *setup) configuration(b *backends, sockets map[string]net.Listener) string {
+	hopListeners, hopClusters := hopConfiguration(sockets)
 	var text strings.Builder
 	fmt.Fprintf(&text, `
 listen:
   - { name: cleartext, address: "127.0.0.1:0" }
-  - { name: tls, address: "127.0.0.1:0", tls: { certificates: [{ cert: cert.pem, key: key.pem }] } }
+  - { name: tls, address: "127.0.0.1:0", tls: { certificates: [{ cert: cert.pem, key: key.pem }] } }%s
 status: { listen: "" }
 admin: { listen: "", overrides: true }
 limits: { head_timeout: 1h, client_idle: 1h, half_close: 10ms }
@@ -22,7 +24,7 @@ tokens: { user: { issuer: id, audience: shop, keys: keys.json } }
 default_cluster: default
 script: { body: %dB, rollback: { window: 1h }, shadow: { sample: 100%% } }
 clusters:
-`, s.bodyLimit)
+%s`, hopListeners, s.bodyLimit, hopClusters)
 	cassettes := map[string]string{"taped": s.cassetteMode, "archive": "auto"}
 	for _, name := range clusters {
 		fmt.Fprintf(&text, `  %s:

@@ -64,6 +64,11 @@ var setupDimensions = []dimension[setup]{
 		{"none", 4, nil},
 		{"during requests", 1, func(s *setup) { s.drains = true; s.set("shutdown.drain: 0s") }},
 	}},
+	{"TCP listener", []choice[setup]{
+		{"none", 6, nil},
+		{"in front", 1, func(s *setup) { s.hop = &tcpHop{} }},
+		{"with a delay", 1, func(s *setup) { s.hop = &tcpHop{fault: `{ "jitter": "2ms", "rate": 100000000 }`} }},
+	}},
 	{"access log", []choice[setup]{
 		{"off", 1, func(s *setup) { s.set("log.access.mode: off") }},
 		{"all", 1, func(s *setup) { s.set("log.access.mode: all") }},

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -27,12 +28,16 @@ type sidecar struct {
 	dir      string
 	settings []string
 	saves    int
-	stop     func() // returns when the sidecar has ended
+	sockets  map[string]net.Listener // opened ahead, by the listener's name
+	stop     func()                  // returns when the sidecar has ended
 }
 
 // startSidecar returns a sidecar that is ready, with the first version of the script.
 func startSidecar(t *testing.T, scenario *scenario, b *backends, hook logrus.Hook) *sidecar {
 	s := &sidecar{t: t, scenario: scenario, dir: t.TempDir(), settings: slices.Clone(scenario.settings)}
+	if scenario.hop != nil {
+		s.openHopped()
+	}
 	s.writeFiles(b)
 	s.run(hook)
 	poll.Until(t, "the sidecar is ready", func() bool { return s.Ready() == nil })
@@ -41,6 +46,9 @@ func startSidecar(t *testing.T, scenario *scenario, b *backends, hook logrus.Hoo
 			shadow := s.Status().Script.Shadow
 			return shadow != nil && shadow.Version != ""
 		})
+	}
+	if hop := scenario.hop; hop != nil && hop.fault != "" {
+		s.injectIntoHop(hop.fault)
 	}
 	for _, r := range scenario.requests {
 		if r.override != "" {
@@ -51,7 +59,7 @@ func startSidecar(t *testing.T, scenario *scenario, b *backends, hook logrus.Hoo
 }
 
 func (s *sidecar) writeFiles(b *backends) {
-	s.write("outrider.yaml", s.scenario.configuration(b))
+	s.write("outrider.yaml", s.scenario.configuration(b, s.sockets))
 	s.write("keys.json", issuerKeys)
 	s.write("taped.har", emptyCassette)
 	s.write("cert.pem", string(certificate.CertPEM))
@@ -86,7 +94,7 @@ func (s *sidecar) run(hook logrus.Hook) {
 	log.SetOutput(s.t.Output())
 	log.AddHook(hook)
 	opened := make(chan struct{})
-	s.App, err = app.New(c, app.Options{Log: log, Load: s.load, OnOpen: func() error { close(opened); return nil }})
+	s.App, err = app.New(c, app.Options{Log: log, Load: s.load, Listen: s.listen, OnOpen: func() error { close(opened); return nil }})
 	must(s.t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
@@ -170,10 +178,14 @@ func (s *sidecar) drainAgain() {
 }
 
 func (s *sidecar) address(p protocol) string {
-	if p.tls {
-		return s.Addresses()[1]
+	addresses := s.Addresses()
+	if s.scenario.hop != nil {
+		addresses = addresses[len(hopped):]
 	}
-	return s.Addresses()[0]
+	if p.tls {
+		return addresses[1]
+	}
+	return addresses[0]
 }
 
 func must(t *testing.T, err error) {
