@@ -478,7 +478,7 @@ func (t *polled) noteBurst(n int, more bool) {
 	}
 	if t.burst += uint32(n); t.burst >= longBurst {
 		t.burst = 0
-		t.loop.governor.Raise()
+		t.loop.governor.RaiseSoon() // the poller reads, too
 		wakeMonitor()
 	}
 }

@@ -33,13 +33,13 @@ const (
 // limit of a container. A process has one at most. The methods of a nil Governor do nothing.
 //
 // A switch stops the world and waits for a running garbage collection. So goroutines that deliver
-// events or enforce deadlines must not call Raise or NoteWork.
+// events or enforce deadlines must not call Raise. RaiseSoon and NoteWork never wait.
 type Governor struct {
 	system system
 	single atomic.Bool   // there is one processor
 	wanted atomic.Bool   // Raise was called since Run last looked
 	work   atomic.Uint32 // units, counted while there is one processor
-	raised chan struct{} // wakes Run
+	wake   chan struct{} // tells Run that one processor is no longer enough
 
 	mu   sync.Mutex // serialises switches; guards last
 	last usage      // at the beginning of the window
@@ -56,23 +56,29 @@ func New() *Governor {
 	return newGovernor(system{func() { runtime.GOMAXPROCS(1) }, runtime.SetDefaultGOMAXPROCS, cpuTime})
 }
 
-func newGovernor(s system) *Governor { return &Governor{system: s, raised: make(chan struct{}, 1)} }
+func newGovernor(s system) *Governor { return &Governor{system: s, wake: make(chan struct{}, 1)} }
 
 // Raise gives the process all its processors for some seconds. It is called before a computation
 // that may take long, and costs two atomic loads if they are there.
 func (g *Governor) Raise() {
-	if g == nil {
-		return
-	}
-	if g.RaiseSoon(); g.single.Load() {
+	if g.RaiseSoon(); g != nil && g.single.Load() {
 		g.raise()
 	}
 }
 
-// RaiseSoon is Raise for goroutines that must not wait: the next NoteWork makes the switch.
+// RaiseSoon is Raise for goroutines that must not wait: Run makes the switch.
 func (g *Governor) RaiseSoon() {
-	if g != nil && !g.wanted.Load() {
+	if g == nil {
+		return
+	}
+	if !g.wanted.Load() {
 		g.wanted.Store(true)
+	}
+	if g.single.Load() {
+		select {
+		case g.wake <- struct{}{}:
+		default:
+		}
 	}
 }
 
@@ -84,21 +90,19 @@ func (g *Governor) raise() {
 	}
 	g.system.useDefault()
 	g.single.Store(false)
-	g.raised <- struct{}{}
 }
 
-// NoteWork counts a small unit of work, such as a read, and calls Raise if one processor is saturated.
+// NoteWork counts a small unit of work, such as a read, and calls RaiseSoon if one processor is saturated.
 func (g *Governor) NoteWork() {
-	if g == nil || !g.single.Load() {
-		return
-	}
-	if g.wanted.Load() || g.work.Add(1)%sampleEvery == 0 && g.isSaturated() {
-		g.Raise()
+	if g != nil && g.single.Load() && g.work.Add(1)%sampleEvery == 0 && g.isSaturated() {
+		g.RaiseSoon()
 	}
 }
 
 func (g *Governor) isSaturated() bool {
-	g.mu.Lock()
+	if !g.mu.TryLock() {
+		return false // a switch is under way
+	}
 	defer g.mu.Unlock()
 	return time.Since(g.last.at) >= window && g.shareSince(&g.last) >= busyShare
 }
@@ -115,7 +119,8 @@ func (g *Governor) Run(ctx context.Context) {
 			continue
 		}
 		select {
-		case <-g.raised:
+		case <-g.wake:
+			g.raise()
 		case <-ctx.Done():
 			return
 		}

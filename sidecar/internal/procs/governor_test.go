@@ -103,13 +103,20 @@ func TestRaiseActsAtOnceAndHoldsWhileItIsRepeated(t *testing.T) {
 	})
 }
 
-func TestRaiseSoonLeavesTheSwitchToTheNextWork(t *testing.T) {
+func TestRaiseSoonAndNoteWorkDoNotWaitForASwitch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := calm(t)
-		if p.RaiseSoon(); !p.one.Load() {
-			t.Error("RaiseSoon has made the switch")
+		collected, useDefault := make(chan struct{}), p.system.useDefault
+		p.system.useDefault = func() {
+			<-collected
+			useDefault()
 		}
-		if p.NoteWork(); p.one.Load() {
+		p.RaiseSoon()
+		synctest.Wait()
+		p.RaiseSoon()
+		p.run(time.Second, 1)
+		close(collected)
+		if synctest.Wait(); p.one.Load() {
 			t.Error("it still has one processor")
 		}
 	})
