@@ -22,7 +22,7 @@ func allowed() map[string][]string {
 			"outrider/scripts", "outrider/scripting", "outrider/scripting/cases", "outrider/scripting/record", "outrider/scripting/spelling"},
 
 		"outrider/sidecar/app": {"outrider/sidecar/internal/alarm", "outrider/sidecar/internal/procs", "outrider/sidecar/internal/appenv", "outrider/sidecar/internal/authority", "outrider/sidecar/process", "outrider/gossip", "outrider/scripting/cases", "outrider/scripting/record", "outrider/sidecar/admin", "outrider/sidecar/app/internal/explain",
-			"outrider/sidecar/app/internal/history", "outrider/sidecar/app/internal/override", "outrider/sidecar/app/internal/peering", "outrider/sidecar/app/internal/routing", "outrider/sidecar/app/internal/supervisor",
+			"outrider/sidecar/app/internal/history", "outrider/sidecar/app/internal/outbound", "outrider/sidecar/app/internal/override", "outrider/sidecar/app/internal/peering", "outrider/sidecar/app/internal/routing", "outrider/sidecar/app/internal/supervisor",
 			"outrider/sidecar/app/internal/upstream", "outrider/sidecar/cluster", "outrider/sidecar/config", "outrider/sidecar/credential", "outrider/sidecar/health",
 			"outrider/sidecar/logsink", "outrider/sidecar/netaddr", "outrider/sidecar/proxy", "outrider/sidecar/rollout", "outrider/sidecar/socketfile",
 			"outrider/sidecar/stream", "outrider/sidecar/summary", "outrider/sidecar/telemetry", "outrider/sidecar/trace"},
@@ -30,6 +30,9 @@ func allowed() map[string][]string {
 		"outrider/sidecar/internal/appenv":    {"outrider/sidecar/config"},
 		"outrider/sidecar/internal/authority": {},
 		"outrider/sidecar/internal/charset":   {},
+		"outrider/sidecar/internal/hostlist":  {},
+		"outrider/sidecar/app/internal/outbound": {"outrider/sidecar/app/internal/upstream", "outrider/sidecar/cause", "outrider/sidecar/cluster", "outrider/sidecar/config",
+			"outrider/sidecar/internal/hostlist", "outrider/sidecar/proxy", "outrider/sidecar/warning"},
 		"outrider/sidecar/app/internal/history": {"outrider/sidecar/internal/match", "outrider/sidecar/proxy", "outrider/scripting/record", "outrider/sidecar/admin", "outrider/sidecar/cluster", "outrider/sidecar/health", "outrider/sidecar/process",
 			"outrider/sidecar/rollout", "outrider/sidecar/summary", "outrider/sidecar/telemetry"},
 		"outrider/sidecar/app/internal/upstream": {"outrider/sidecar/admin", "outrider/sidecar/app/internal/history", "outrider/sidecar/cassette", "outrider/sidecar/cause", "outrider/sidecar/cluster",
@@ -54,7 +57,7 @@ func allowed() map[string][]string {
 		"outrider/sidecar/cli/terminal": {},
 		"outrider/sidecar/cli/live":     {"outrider/sidecar/cli/terminal", "outrider/sidecar/proxy", "outrider/sidecar/summary"},
 		"outrider/sidecar/cli/demo":     {"outrider/sidecar/cli/live", "outrider/sidecar/app", "outrider/sidecar/config"},
-		"outrider/sidecar/proxy": {"outrider/sidecar/internal/procs", "outrider/sidecar/cassette", "outrider/sidecar/internal/alarm", "outrider/sidecar/cause", "outrider/sidecar/cluster", "outrider/sidecar/http1", "outrider/sidecar/http2",
+		"outrider/sidecar/proxy": {"outrider/sidecar/internal/hostlist", "outrider/sidecar/internal/procs", "outrider/sidecar/cassette", "outrider/sidecar/internal/alarm", "outrider/sidecar/cause", "outrider/sidecar/cluster", "outrider/sidecar/http1", "outrider/sidecar/http2",
 			"outrider/sidecar/netaddr", "outrider/sidecar/proxyproto", "outrider/sidecar/stream", "outrider/sidecar/summary", "outrider/sidecar/warning"},
 		"outrider/sidecar/http2":       {"outrider/sidecar/hpack", "outrider/sidecar/http1", "outrider/sidecar/stream"}, // carries the text of the one over connections of the other
 		"outrider/sidecar/hpack":       {"outrider/sidecar/http1"},                                                      // a decoded field is a line of HTTP/1.1
@@ -62,7 +65,7 @@ func allowed() map[string][]string {
 		"outrider/sidecar/cli/compose": {"outrider/sidecar/internal/appenv", "outrider/scripting/yamltext"},
 		"outrider/sidecar/cassette":    {"outrider/sidecar/cassette/internal/redact", "outrider/sidecar/http1", "outrider/sidecar/internal/charset"},
 		"outrider/sidecar/cluster":     {"outrider/sidecar/cassette", "outrider/sidecar/netaddr", "outrider/sidecar/proxyproto"}, // a policy says in which version backends are told, and what answers in their place
-		"outrider/sidecar/config": {"outrider/sidecar/netaddr", "outrider/sidecar/credential", // a certificate is judged by who will use it
+		"outrider/sidecar/config": {"outrider/sidecar/internal/hostlist", "outrider/sidecar/netaddr", "outrider/sidecar/credential", // a certificate is judged by who will use it
 			"outrider/sidecar/proxyproto",                                                               // which names the versions
 			"outrider/scripting/yamltext", "outrider/scripting/excerpt", "outrider/scripting/spelling"}, // reads YAML and reports errors as test tables do
 		"outrider/sidecar/credential":     {},

@@ -15,6 +15,7 @@ import (
 
 	"outrider/gossip"
 	"outrider/sidecar/app/internal/history"
+	"outrider/sidecar/app/internal/outbound"
 	"outrider/sidecar/app/internal/override"
 	"outrider/sidecar/app/internal/peering"
 	"outrider/sidecar/app/internal/routing"
@@ -74,6 +75,8 @@ type Options struct {
 	Sockets Sockets
 	// OnStage is called when the sidecar enters a stage, one call at a time. Optional.
 	OnStage func(Stage)
+	// Resolver looks up the hosts that the app calls and that are no clusters; nil: the system's.
+	Resolver *net.Resolver
 	// Transport carries gossip packets; nil: UDP and TCP.
 	Transport gossip.Transport
 	// Lookup resolves the names of the clusters' backends; nil: the system's resolver.
@@ -127,6 +130,7 @@ type App struct {
 	reloading sync.Mutex           // serialises reloads; guards the fields below
 	ctx       context.Context      // of the tasks; nil before and after Run
 	accessLog *telemetry.AccessLog // nil if it was never on
+	calls     *outbound.Calls      // nil if outbound was never on
 }
 
 // active is the state that a reload replaces as a whole.
@@ -174,7 +178,7 @@ func New(c *config.Config, o Options) (*App, error) {
 	})
 	a.accessLog = a.newAccessLog(c)
 	to := a.newObservers(c, a.accessLog, new(observers))
-	to.setClusters(c.ClusterNames())
+	to.setClusters(clusterLabels(c, c.ClusterNames()))
 	a.observers.Store(to)
 	a.proxy = proxy.New(proxy.Options{
 		Log: o.Log, Processors: o.Processors, Inject: a.overrides.Inject,
@@ -185,6 +189,9 @@ func New(c *config.Config, o Options) (*App, error) {
 		a.own.Hold()
 	}
 	e, err := a.newListeners(c, new(listeners), to)
+	if err == nil {
+		err = a.prepareOutbound(c, e, a.clusters.Current())
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -346,11 +353,10 @@ func (a *App) drain(reason error) {
 // have requests of its own to send.
 func (a *App) stopAccepting() {
 	if a.own == nil {
-		a.proxy.StopAccepting()
-		return
+		return // Shutdown follows at once
 	}
 	for _, l := range a.listeners.Load().requests {
-		if !l.FromApp {
+		if !l.FromApp && !l.proxy.Settings().ClosesLast {
 			a.proxy.Close(l.proxy)
 		}
 	}
@@ -368,9 +374,9 @@ func (a *App) awaitIdle(drain time.Duration) {
 	defer look.Stop()
 	var left time.Time // since when there is no client; zero if there is one
 	for came := uint64(0); ; {
-		accepted := a.proxy.Counts().Accepted
+		open, accepted := a.proxy.Visitors()
 		switch {
-		case a.proxy.Clients() > 0:
+		case open > 0:
 			left = time.Time{}
 		case accepted == 0, !left.IsZero() && accepted == came && time.Since(left) >= idleFor:
 			return

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"outrider/sidecar/app/internal/outbound"
 	"outrider/sidecar/app/internal/routing"
 	"outrider/sidecar/app/internal/upstream"
 	"outrider/sidecar/config"
@@ -24,6 +25,7 @@ type listener struct {
 	proxy       *proxy.Listener
 	net         net.Listener         // nil until opened
 	credentials *credential.Reloader // nil for cleartext
+	rules       *outbound.Rules      // nil unless it is the forward proxy
 }
 
 // listeners are all listening sockets of the sidecar. A reload replaces them as a whole.
@@ -36,7 +38,7 @@ type listeners struct {
 // same address. New sockets are not opened yet.
 func (a *App) newListeners(c *config.Config, now *listeners, to *observers) (*listeners, error) {
 	next := new(listeners)
-	for _, l := range c.Listen {
+	for _, l := range c.Listeners() {
 		secure, err := serverCredentials(&l)
 		if err != nil {
 			return nil, fmt.Errorf("listener %s: %w", l.Name, err)
@@ -74,6 +76,10 @@ func (a *App) listenerSettings(l *listener, r *routing.Route, cs *upstream.Set) 
 	} else if own != nil {
 		t.App, t.OnlyApp = own.Cluster, l.Cluster == upstream.AppCluster
 	}
+	if l.rules != nil {
+		t.Router, t.Outbound = l.rules.Router(r.OutboundRouter()), l.rules.Listener()
+	}
+	t.ClosesLast = l.rules != nil || l.TCP && isLocal(l.net)
 	if l.Cluster != "" {
 		t.Router = proxy.Fixed{Cluster: cs.ByName[l.Cluster].Cluster}
 	}
@@ -82,6 +88,12 @@ func (a *App) listenerSettings(l *listener, r *routing.Route, cs *upstream.Set) 
 		t.Router = a.own.Router(t.Router)
 	}
 	return t
+}
+
+// isLocal reports whether only programs on this host can connect to a socket.
+func isLocal(ln net.Listener) bool {
+	tcp, isTCP := ln.Addr().(*net.TCPAddr)
+	return !isTCP || tcp.IP.IsLoopback()
 }
 
 func forwarded(f config.Forwarded) proxy.Forwarded {
@@ -125,6 +137,9 @@ func (a *App) openListener(l *listener, backlog int) (net.Listener, error) {
 	ln, err := a.listenForRequests(l)
 	if _, ok := errors.AsType[*socketfile.Error](err); ok {
 		return nil, fmt.Errorf("listener %s cannot use %s: %w", l.Name, l.Address, err)
+	}
+	if err != nil && l.rules != nil {
+		return nil, fmt.Errorf("listener %s cannot use %s: %w; choose another address in outbound.listen, or stop the process that uses it", l.Name, l.Address, err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("listener %s cannot use %s: %w; choose another address in `listen` or with --listen, or stop the process that uses it", l.Name, l.Address, err)

@@ -175,6 +175,9 @@ func (r *reload) prepareListeners() error {
 	now := a.listeners.Load()
 	r.observers = a.newObservers(r.config, r.access, a.observers.Load())
 	next, err := a.newListeners(r.config, now, r.observers)
+	if err == nil {
+		err = a.prepareOutbound(r.config, next, r.next)
+	}
 	if err != nil {
 		return err
 	}
@@ -219,7 +222,7 @@ func (r *reload) apply() {
 	a := r.app
 	r.prepared.apply()
 	a.clusters.Use(r.next)
-	r.observers.setClusters(slices.Concat(r.next.Names, r.before.Names))
+	r.observers.setClusters(clusterLabels(r.config, slices.Concat(r.next.Names, r.before.Names)))
 	a.clusters.Start(a.ctx)
 
 	if a.options.SetLog != nil && a.active.Load().config.Log != r.config.Log {
@@ -262,7 +265,7 @@ func (r *reload) removeClusters() {
 	ctx := a.ctx
 	a.tasks.Go(func() {
 		a.clusters.Retire(ctx, left)
-		a.observers.Load().setClusters(a.clusters.Current().Names)
+		a.observers.Load().setClusters(clusterLabels(a.active.Load().config, a.clusters.Current().Names))
 	})
 }
 

@@ -21,7 +21,7 @@ type Sockets map[string]*os.File
 // check returns an error for a socket that no listener uses: its clients would wait for ever.
 func (s Sockets) check(c *config.Config) error {
 	known := []string{"status", "admin"}
-	for _, l := range c.Listen {
+	for _, l := range c.Listeners() {
 		known = append(known, l.Name)
 	}
 	for _, name := range slices.Sorted(maps.Keys(s)) {

@@ -46,7 +46,8 @@ func (s State) String() string {
 type Backend struct {
 	cluster string
 	addr    netaddr.Addr
-	hash    uint64 // of addr
+	remote  *Remote // in place of addr; usually nil
+	hash    uint64  // of addr
 	label   atomic.Pointer[label]
 	state   atomic.Uint32
 	dial    atomic.Pointer[addresses]

@@ -89,6 +89,7 @@ type Member struct {
 // Pick and the methods that only read never wait for a lock.
 type Cluster struct {
 	name     string
+	remote   *Remote // nil if the backends have addresses
 	policy   atomic.Pointer[Policy]
 	rotation atomic.Pointer[rotation]
 	usable   atomic.Int64          // unlike that of the rotation, it includes patches
@@ -115,10 +116,14 @@ type Cluster struct {
 // New returns a cluster without members. Its first turn is random, so that sidecars that
 // start together do not all begin with the same backend.
 func New(name string, policy *Policy, rng *rand.Rand) *Cluster {
+	return newCluster(name, policy, rng.Uint32())
+}
+
+func newCluster(name string, policy *Policy, turn uint32) *Cluster {
 	c := &Cluster{name: name, created: time.Now()}
 	c.policy.Store(policy)
 	c.rotation.Store(newRotation(nil))
-	c.turn.Store(uint64(rng.Uint32()))
+	c.turn.Store(uint64(turn))
 	c.budget.begin(c.turn.Load())
 	return c
 }

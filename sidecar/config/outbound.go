@@ -5,6 +5,8 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+
+	"outrider/sidecar/internal/hostlist"
 )
 
 // OutboundListener is the name of the listener that the key outbound opens.
@@ -66,7 +68,7 @@ func outboundKeys(o *Outbound) section {
 		{name: "listen", value: text(&o.Listen, "address", `an address such as "127.0.0.1:6186"`, "", checkListenAddress), def: "127.0.0.1:6186",
 			doc: "The address of the forward proxy. One that other hosts can reach needs both allow and clients."},
 		{name: "allow", value: allowedHosts{list[string]{into: &o.Allow, kind: "list of hosts", item: func(s *string) value {
-			return text(s, "host", `a host such as api.example.com or "*.example.com"`, "", checkNotEmpty)
+			return text(s, "host", `a host such as api.example.com or "*.example.com"`, "", checkAllowedHost)
 		}}}, doc: "The hosts that the app may call besides the clusters: names, `*.example.com` or addresses, for ports 80 and 443 unless an entry has a port. Others get 403. `[]`: only the clusters. Default: every host."},
 		{name: "clients", value: clientNetworks{&o.Clients},
 			doc: "The clients that may use the forward proxy: networks, addresses, or `private`. Default: all on this host."},
@@ -87,6 +89,13 @@ func (a allowedHosts) read(r *reader, path string, n *node) {
 	if *a.into == nil {
 		*a.into = []string{}
 	}
+}
+
+func checkAllowedHost(entry string) error {
+	if _, err := hostlist.Parse(entry); err != nil {
+		return fmt.Errorf("%q: %w", entry, err)
+	}
+	return nil
 }
 
 // clientNetworks reads a list of CIDRs, addresses and the word private.

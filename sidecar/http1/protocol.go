@@ -84,15 +84,15 @@ var responseSignatures = []signature{
 
 // identifyResponse is identify for responses.
 func identifyResponse(buf []byte, err error) error {
-	if isHTTP2Frame(buf) {
+	if IsHTTP2Frame(buf) {
 		return ErrHTTP2Response
 	}
 	return identify(buf, responseSignatures, err)
 }
 
-// isHTTP2Frame reports whether buf begins with the header of a SETTINGS or GOAWAY frame
+// IsHTTP2Frame reports whether buf begins with the header of a SETTINGS or GOAWAY frame
 // for stream 0 (RFC 9113, 4.1), which an HTTP/2 server sends first.
-func isHTTP2Frame(buf []byte) bool {
+func IsHTTP2Frame(buf []byte) bool {
 	const settings, goAway = 4, 7
 	return len(buf) >= 9 && buf[0] == 0 && (buf[3] == settings || buf[3] == goAway) && bytes.Equal(buf[5:9], make([]byte, 4))
 }

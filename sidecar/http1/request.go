@@ -2,8 +2,7 @@ package http1
 
 import "bytes"
 
-// Form is the form of a request target (RFC 9112, 3.2). The authority form is missing,
-// since CONNECT is refused.
+// Form is the form of a request target (RFC 9112, 3.2).
 type Form uint8
 
 // The forms of a request target.
@@ -11,6 +10,7 @@ const (
 	Origin   Form = iota // /path?query
 	Absolute             // http://host/path?query
 	Asterisk             // *, with OPTIONS
+	HostPort             // host:port, with CONNECT
 )
 
 // Request is the head of a request. The zero value is ready for Parse; Reset prepares a
@@ -28,6 +28,10 @@ type Request struct {
 	HasQuery  bool
 	IsHead    bool // the method is HEAD, so the response has no body
 	IsGet     bool
+
+	// AcceptConnect is set before Parse by a forward proxy. Path and Authority of a CONNECT request are
+	// its target.
+	AcceptConnect bool
 
 	// NeedsRepair is true if the target contains bytes from 0x80 on, such as raw UTF-8, which
 	// a URI must percent-encode, or the Host field the zone of an IPv6 address, which means
@@ -167,7 +171,10 @@ func (r *Request) method(m []byte) error {
 	case "HEAD":
 		r.IsHead = true
 	case "CONNECT":
-		return ErrConnect
+		if !r.AcceptConnect {
+			return ErrConnect
+		}
+		r.Form = HostPort
 	case "TRACE":
 		return ErrTrace
 	}
@@ -191,6 +198,8 @@ func (r *Request) version(v []byte) error {
 func (r *Request) target(buf []byte) error {
 	target := r.Target.Of(buf)
 	switch {
+	case r.Form == HostPort:
+		return r.hostPort(target)
 	case target[0] == '/':
 		r.splitPath(buf, r.Target)
 		return nil
@@ -202,6 +211,15 @@ func (r *Request) target(buf []byte) error {
 		return nil
 	}
 	return r.absolute(buf, target)
+}
+
+func (r *Request) hostPort(target []byte) error {
+	colon := bytes.LastIndexByte(target, ':')
+	if !validAuthority(target) || colon <= bytes.LastIndexByte(target, ']') || colon == len(target)-1 {
+		return ErrConnectTarget
+	}
+	r.Authority, r.Path = r.Target, r.Target
+	return nil
 }
 
 func (r *Request) absolute(buf, target []byte) error {
@@ -247,7 +265,7 @@ func (r *Request) noteField(buf []byte, f Field) error {
 			return ErrHostCount
 		}
 		r.hasHost = true
-		if r.Form != Absolute {
+		if r.Form != Absolute && r.Form != HostPort {
 			r.Authority = f.Value
 		}
 	case Expect:
@@ -280,6 +298,12 @@ func (r *Request) noteHost(buf []byte, value Span) bool {
 }
 
 func (r *Request) finish() error {
+	if r.Form == HostPort { // its Host field means nothing, and some clients send none
+		if r.Body().Kind != None {
+			return ErrConnectBody
+		}
+		return nil
+	}
 	if r.Minor == 0 {
 		if r.chunked {
 			return ErrTEVersion

@@ -265,7 +265,7 @@ func (x *forwarding) attempt(b *cluster.Backend, fresh bool) (failure, error) {
 			return failure{reason: clientFailed}, clientGone(err)
 		}
 		if f := (failure{reason: connectFailure, unprocessed: true, replayable: true, mayResend: true}); refusedStream(err) && x.mayResend(f) {
-			return f, connectFailed(b.ClusterName(), err)
+			return f, connectFailed(b, err)
 		}
 		return x.connectError(b, err)
 	}
@@ -398,6 +398,9 @@ func (r *Request) repeatable() bool { return r.req.Idempotent(r.head) && r.body.
 
 // connectError returns the failure of an attempt that got no connection, and reports it.
 func (x *routed) connectError(b *cluster.Backend, err error) (failure, error) {
+	if fault, ok := errors.AsType[*Fault](err); ok { // of cluster.Remote.Connect
+		return failure{reason: connectFailure, phase: connecting}, fault
+	}
 	failed := failure{reason: connectReason(err), phase: connecting, guessed: errors.As(err, new(guessError))}
 	switch {
 	case failed.guessed && errors.Is(err, http2.ErrHTTP1):
@@ -410,7 +413,7 @@ func (x *routed) connectError(b *cluster.Backend, err error) (failure, error) {
 		x.server.warn("the TLS handshake with a backend failed", b, err)
 	}
 	x.server.reportFailure(b, failed, err)
-	return failed, connectFailed(b.ClusterName(), err)
+	return failed, connectFailed(b, err)
 }
 
 // timedOut reports whether the request's own timeout has expired.
@@ -466,13 +469,13 @@ func (x *routed) classify(b *cluster.Backend, p phase, err error) (reason, error
 	case errors.As(err, &broken), errors.As(err, &rules), errors.Is(err, errTooManyInterim), errors.Is(err, errUnrequestedUpgrade),
 		errors.Is(err, errEarlyUpgrade):
 		x.server.warn("a backend sent an invalid HTTP response", b, err)
-		return malformed, badResponse(b.ClusterName(), err)
+		return malformed, badResponse(b, err)
 	case x.timedOut(): // also if the backend has ended the request for the same reason
 		return requestTimeout, requestDeadlineExceeded(x.timeout)
 	case cause.Timeout(err) && x.maySendLater():
 		return requestTimeout, callIdle(x.policy.StreamIdle)
 	case cause.Timeout(err):
-		return responseTimeout, noResponseInTime(b.ClusterName(), &timeoutError{x.responseLimit(), "timeouts.response", err})
+		return responseTimeout, noResponseInTime(b, &timeoutError{x.responseLimit(), "timeouts.response", err})
 	case errors.Is(err, io.EOF):
 		err = io.ErrUnexpectedEOF
 	}
@@ -487,9 +490,9 @@ func (x *routed) classify(b *cluster.Backend, p phase, err error) (reason, error
 		x.server.warn("the TLS handshake with a backend failed", b, err)
 	}
 	if errors.Is(err, errUndeliverable) {
-		return t, notDelivered(b.ClusterName(), err)
+		return t, notDelivered(b, err)
 	}
-	return t, responseCut(b.ClusterName(), err)
+	return t, responseCut(b, err)
 }
 
 // bodyTruncated returns the fault of a response body that ended too early, and reports the
@@ -511,9 +514,9 @@ func (x *forwarding) bodyTruncated(err error) *Fault {
 	}
 	x.server.reportFailure(b, f, err)
 	if err == stream.ErrTimeout { //nolint:errorlint // never wrapped
-		return responseStalled(b.ClusterName(), &timeoutError{x.policy.StreamIdle, "timeouts.stream_idle", err})
+		return responseStalled(b, &timeoutError{x.policy.StreamIdle, "timeouts.stream_idle", err})
 	}
-	return responseCut(b.ClusterName(), err)
+	return responseCut(b, err)
 }
 
 // isKeyed reports whether a key of the request selects its backend; see balanceKey.

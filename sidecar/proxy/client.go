@@ -25,8 +25,10 @@ type client struct {
 	awaitsProxyHeader bool               // the PROXY protocol header has not arrived yet
 	proxyInfo         *proxyproto.Header // content of the PROXY protocol header; nil if there is none
 	tls               *TLS               // nil for cleartext
+	inside            *openTunnel        // the tunnel that carries the requests; nil if there is none
 	settings          *Settings          // the settings that trusted was computed for
 	trusted           bool
+	closesLast        bool           // it counts in Server.lastClients
 	session           *http2.Session // of a connection that speaks HTTP/2
 	stream            *clientStream  // set for an HTTP/2 stream, which serves one exchange
 	inMemory          bool           // see subrequest
@@ -44,6 +46,9 @@ func (s *Server) newClient(conn *stream.Conn, l *Listener) *client {
 	c.noteAccepted()
 	if l.isUnix {
 		c.ip = unixClient
+	}
+	if l.closesLast() {
+		s.countLast(c)
 	}
 	return c
 }
@@ -118,6 +123,9 @@ func (c *client) Gone() {
 		return
 	}
 	c.closeDedicated()
+	if c.closesLast {
+		c.server.lastClients.Add(-1)
+	}
 	c.server.clients.Add(-1)
 	c.server.loop.ReleaseIdle(c.reserved)
 }

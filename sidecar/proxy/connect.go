@@ -84,7 +84,7 @@ func (x *forwarding) dialBoth(first, second *dialing) error {
 // one did.
 func (x *forwarding) moveTo(b *cluster.Backend, first *dialing) {
 	failed := first.backend
-	x.recordFailed(failed, connectFailed(failed.ClusterName(), cmp.Or(first.err, errNoConnectionYet)))
+	x.recordFailed(failed, connectFailed(failed, cmp.Or(first.err, errNoConnectionYet)))
 	failed.Counters().Retried.Add(1)
 	x.server.counts.retried(failure{reason: connectTimeout, phase: connecting})
 	x.beginAttempt(b)
@@ -141,6 +141,9 @@ func (x *forwarding) newDialing(b *cluster.Backend) *dialing {
 	}
 	d.target = stream.Target{Preface: x.up.proxyHeader, TLS: d.transport.tlsConfig(d.policy)}
 	d.target.Addr, d.second = b.DialAddrs()
+	if remote := b.Remote(); remote != nil {
+		d.target.Connect = remote.Connect
+	}
 	d.attempt = d.server.loop.Dial(d.target, d.policy.Connect)
 	return d
 }

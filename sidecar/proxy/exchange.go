@@ -38,6 +38,7 @@ const (
 	noRequest                    // close: the connection ended without a request
 	moreHead                     // return the connection to the poller until more of the request head arrives
 	toHTTP2                      // hand the connection to the HTTP/2 server
+	toTLS                        // end TLS inside a tunnel
 	toTunnel                     // hand the exchange to a tunnel, which finishes it
 )
 
@@ -52,9 +53,15 @@ func (x *exchange) run() bool {
 	case err == errHTTP2: //nolint:errorlint // never wrapped
 		x.ending = toHTTP2
 		return true
+	case err == errIntercept: //nolint:errorlint // never wrapped
+		x.ending = toTLS
+		return true
 	case err != nil:
 		x.fail(err)
 		x.report()
+		return true
+	case x.req.Form == http1.HostPort:
+		x.serveConnect()
 		return true
 	}
 	if x.settings.Capture != nil {
@@ -198,6 +205,9 @@ func (s *Server) finish(x *exchange) stream.Next {
 		c.conn.Abort()
 	case moreHead:
 		return stream.More
+	case toTLS:
+		s.intercept(c)
+		return stream.Done
 	case toHTTP2:
 		if s.beginHTTP2(c) {
 			return stream.Keep

@@ -101,10 +101,18 @@ func backendsFull(name string, p *cluster.Policy) *Fault {
 	}
 }
 
-func connectFailed(name string, err error) *Fault {
+// nameForClient names a backend without its address, unless the client has chosen that itself.
+func nameForClient(b *cluster.Backend) string {
+	if remote := b.Remote(); remote != nil && remote.Transparent {
+		return remote.Host
+	}
+	return "a backend of cluster " + b.ClusterName()
+}
+
+func connectFailed(b *cluster.Backend, err error) *Fault {
 	return &Fault{
 		Status: connectReason(err).status(), Type: connectErrorType(err), Err: err,
-		Detail: fmt.Sprintf("no connection to a backend of cluster %s: %s", name, cause.Of(err, 0)),
+		Detail: fmt.Sprintf("no connection to %s: %s", nameForClient(b), cause.Of(err, 0)),
 	}
 }
 
@@ -124,56 +132,56 @@ func callIdle(limit time.Duration) *Fault {
 	}
 }
 
-func noResponseInTime(name string, err error) *Fault {
+func noResponseInTime(b *cluster.Backend, err error) *Fault {
 	return &Fault{
 		Status: responseTimeout.status(), Type: "http_response_timeout", Err: err,
-		Detail: fmt.Sprintf("a backend of cluster %s did not respond: %s", name, cause.Of(err, 0)),
+		Detail: fmt.Sprintf("%s did not respond: %s", nameForClient(b), cause.Of(err, 0)),
 	}
 }
 
-func notDelivered(name string, err error) *Fault {
+func notDelivered(b *cluster.Backend, err error) *Fault {
 	return &Fault{
 		Status: closedEarly.status(), Type: "connection_terminated", Err: err,
-		Detail: fmt.Sprintf("the connection to a backend of cluster %s is dead: the backend has stopped acknowledging data", name),
+		Detail: fmt.Sprintf("the connection to %s is dead: the backend has stopped acknowledging data", nameForClient(b)),
 	}
 }
 
-func responseCut(name string, err error) *Fault {
+func responseCut(b *cluster.Backend, err error) *Fault {
 	if broken, ok := errors.AsType[*http2.ProtocolError](err); ok {
-		return badResponse(name, broken)
+		return badResponse(b, broken)
 	}
 	if code := http2.ResetCode(err); code != "" {
 		return &Fault{
 			Status: truncated.status(), Type: "http_response_incomplete", Err: err,
-			Detail: fmt.Sprintf("a backend of cluster %s reset the stream with %s", name, code),
+			Detail: fmt.Sprintf("%s reset the stream with %s", nameForClient(b), code),
 		}
 	}
 	if reason := cause.Mismatch(err); reason != "" { // the backend has renegotiated
 		return &Fault{
 			Status: truncated.status(), Type: "tls_protocol_error", Err: err,
-			Detail: fmt.Sprintf("no response from a backend of cluster %s: %s", name, reason),
+			Detail: fmt.Sprintf("no response from %s: %s", nameForClient(b), reason),
 		}
 	}
 	return &Fault{
 		Status: truncated.status(), Type: "http_response_incomplete", Err: err,
-		Detail: fmt.Sprintf("a backend of cluster %s closed the connection before its response was complete", name),
+		Detail: fmt.Sprintf("%s closed the connection before its response was complete", nameForClient(b)),
 	}
 }
 
 // responseStalled returns the fault of a response whose body does not continue.
-func responseStalled(name string, err error) *Fault {
+func responseStalled(b *cluster.Backend, err error) *Fault {
 	return &Fault{
 		Status: truncated.status(), Type: "http_response_incomplete", Err: err,
-		Detail: fmt.Sprintf("a backend of cluster %s stalled during its response: %s", name, cause.Of(err, 0)),
+		Detail: fmt.Sprintf("%s stalled during its response: %s", nameForClient(b), cause.Of(err, 0)),
 	}
 }
 
 // badResponse returns the fault of a malformed response. The reason is one of a few fixed
 // sentences and never contains bytes from the backend.
-func badResponse(name string, reason error) *Fault {
+func badResponse(b *cluster.Backend, reason error) *Fault {
 	return &Fault{
 		Status: malformed.status(), Type: "http_protocol_error", Err: reason,
-		Detail: fmt.Sprintf("a backend of cluster %s sent an invalid response: %v", name, reason),
+		Detail: fmt.Sprintf("%s sent an invalid response: %v", nameForClient(b), reason),
 	}
 }
 

@@ -12,6 +12,22 @@ import (
 // appendRequestHead appends the head that the backend gets: the client's end-to-end
 // fields, the edits of the router, and our own Host, forwarding and framing fields.
 func (x *routed) appendRequestHead(dst []byte) []byte {
+	if x.isTransparent() {
+		dst = x.appendTransparentHead(dst)
+	} else {
+		dst = x.appendProxiedHead(dst)
+	}
+	dst = appendEdits(dst, x.decision.RequestHeaders)
+	framing := x.requestFraming()
+	if framing.Kind == http1.Chunked {
+		dst = appendTrailerField(dst, &x.req.Head, x.head)
+	}
+	dst = http1.AppendFraming(dst, framing)
+	return append(x.appendRequestConnection(dst), "\r\n"...)
+}
+
+// appendProxiedHead appends the request line, the client's fields, and those that describe this hop.
+func (x *routed) appendProxiedHead(dst []byte) []byte {
 	edits := x.decision.RequestHeaders
 	dst = append(dst, x.req.Method.Of(x.head)...)
 	dst = append(dst, ' ')
@@ -29,13 +45,7 @@ func (x *routed) appendRequestHead(dst []byte) []byte {
 		dst = append(dst, x.requestID()...)
 		dst = append(dst, "\r\n"...)
 	}
-	dst = appendEdits(dst, edits)
-	framing := x.requestFraming()
-	if framing.Kind == http1.Chunked {
-		dst = appendTrailerField(dst, &x.req.Head, x.head)
-	}
-	dst = http1.AppendFraming(dst, framing)
-	return append(x.appendRequestConnection(dst), "\r\n"...)
+	return dst
 }
 
 // requestFraming returns the framing of the request for the backend. HTTP/2 needs no length
@@ -107,7 +117,7 @@ func (x *routed) appendHost(dst []byte) []byte {
 	switch authority := x.req.Authority.Of(x.head); {
 	case edited(x.decision.RequestHeaders, "Host"):
 		return append(dst, editedValue(x.decision.RequestHeaders, "Host")...)
-	case x.policy.Host != "":
+	case x.policy.Host != "" && !x.namesDestination(x.policy.Host):
 		return append(dst, x.policy.Host...)
 	case len(authority) > 0:
 		return append(dst, authority...)

@@ -30,8 +30,11 @@ func (r *Request) DeclaresHealthCheck() bool {
 }
 
 // IsHealthCheck reports whether the request is probably a health check: it declares itself as one,
-// or reads one of Settings.CheckPaths.
+// or reads one of Settings.CheckPaths. A call of the app is none.
 func (r *Request) IsHealthCheck() bool {
+	if r.destination.Form != 0 {
+		return false
+	}
 	path := r.path()
 	if !slices.ContainsFunc(r.settings.CheckPaths, func(known string) bool { return string(path) == known }) {
 		return r.DeclaresHealthCheck()

@@ -81,7 +81,7 @@ func (c *client) NewStream() *http2.Stream {
 	st.carrier = c
 	st.client = client{
 		server: c.server, listener: c.listener, conn: &st.Conn, addr: c.addr, ip: c.ip, proxyInfo: c.proxyInfo, tls: c.tls,
-		settings: c.settings, trusted: c.trusted, stream: st,
+		settings: c.settings, trusted: c.trusted, inside: c.inside, stream: st,
 	}
 	return &st.Stream
 }

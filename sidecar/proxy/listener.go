@@ -33,6 +33,11 @@ type ListenerSettings struct {
 	// Caller is the cluster of the program that sends all requests to this listener; nil if it
 	// has many clients. Requests of a program to itself are limited, see selfCalls.
 	Caller *cluster.Cluster
+	// Outbound makes the listener a forward proxy; optional.
+	Outbound *Outbound
+	// ClosesLast keeps the listener and its connections open during a shutdown until the other
+	// listeners have no clients: the app needs it to finish their requests.
+	ClosesLast bool
 	// App is the cluster of the app; nil if DrainApp does not apply to this listener. It applies to the
 	// connections that have carried a request to App, and with OnlyApp to all.
 	App     *cluster.Cluster

@@ -84,10 +84,13 @@ func (ps *pools) get(b *cluster.Backend) *pool {
 		return p.(*pool)
 	}
 	p, _ := ps.byBackend.LoadOrStore(b, newPool(func() {
-		if ps.onStopping != nil {
+		if ps.onStopping != nil && b.Remote() == nil {
 			ps.loop.Go(func() { ps.onStopping(b) })
 		}
 	}))
+	if b.Remote().Retired() { // forget may have come first
+		ps.forget(b)
+	}
 	return p.(*pool)
 }
 

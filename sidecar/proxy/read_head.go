@@ -27,6 +27,7 @@ const partialHeadWait = 100 * time.Millisecond
 func (r *Request) readHead() error {
 	limits := r.settings.Limits
 	deadline := r.client.headDeadline()
+	r.req.AcceptConnect = r.acceptsConnect()
 	for {
 		done, err := r.req.Parse(r.conn.Bytes(), limits.head())
 		if err != nil {
@@ -59,8 +60,13 @@ func (r *Request) repairHead() error {
 	if !r.req.NeedsRepair {
 		return nil
 	}
-	head := r.req.AppendRepaired(nil, r.head)
+	return r.parseAgain(r.req.AppendRepaired(nil, r.head))
+}
+
+// parseAgain replaces the head by a changed copy.
+func (r *Request) parseAgain(head []byte) error {
 	r.req.Reset()
+	r.req.AcceptConnect = r.acceptsConnect()
 	limits := r.settings.Limits.head()
 	limits.Head = len(head)
 	_, err := r.req.Parse(head, limits)
@@ -100,6 +106,9 @@ func (r *Request) rejectHead(err error) error {
 	if err == http1.ErrHTTP2 && r.client.tls == nil && r.client.stream == nil { //nolint:errorlint // never wrapped
 		return errHTTP2
 	}
+	if c := r.client; err == http1.ErrTLS && c.inside != nil && c.inside.intercept != nil && c.tls == nil && c.stream == nil { //nolint:errorlint // never wrapped
+		return errIntercept
+	}
 	if broken, ok := errors.AsType[*http1.Error](err); ok {
 		r.warnOfProtocol(broken.Protocol)
 		return badRequest(broken)
@@ -109,13 +118,14 @@ func (r *Request) rejectHead(err error) error {
 
 // admit checks a well-formed head before it is routed.
 func (r *Request) admit() error {
-	r.req.Close = r.req.Close || r.client.stream != nil // it serves one exchange
 	r.body.Start(r.req.Body())
 	r.makeID()
-	if name := r.settings.Name; r.req.PassedBy(r.head, name) {
-		return loopDetected(name)
+	err := r.checkRoute()
+	r.req.Close = r.req.Close || r.client.stream != nil // it serves one exchange
+	if err != nil {
+		return err
 	}
-	if r.settings.RefuseAmbiguousPaths && ambiguous(r.req.Path.Of(r.head)) {
+	if o := r.listener.Outbound; r.settings.RefuseAmbiguousPaths && (o == nil || o.RoutesByPath) && ambiguous(r.req.Path.Of(r.head)) {
 		return &Fault{
 			Status: 400, Type: "http_request_denied",
 			Detail: "two servers could read this path differently (ambiguous_paths: refuse)",
@@ -125,6 +135,18 @@ func (r *Request) admit() error {
 		r.beginSpan()
 	}
 	return r.countHops()
+}
+
+// checkRoute checks where a request comes from and where it is going. An app may copy X-Outrider-Via from
+// a request to its own calls, so that proves no loop on a forward proxy.
+func (r *Request) checkRoute() error {
+	if o := r.listener.Outbound; o != nil {
+		return r.admitOutbound(o)
+	}
+	if name := r.settings.Name; r.req.PassedBy(r.head, name) {
+		return loopDetected(name)
+	}
+	return nil
 }
 
 // hops holds the Max-Forwards of an OPTIONS request (RFC 9110, 7.6.2). For other

@@ -41,6 +41,8 @@ type Request struct {
 	upgrade []byte     // protocols of the Upgrade field that are forwarded, part of head; set once the cluster is known
 	body    http1.Body // what is still to be read of it
 
+	destination Destination // zero unless the listener is a forward proxy
+
 	ticket    ticket    // of the running Route call, until it is redeemed
 	abandoned bool      // the watchdog took the exchange away from its Route call
 	watched   *exchange // that the ticket is for
@@ -65,6 +67,7 @@ func (r *Request) reset() {
 	r.req.Reset()
 	r.client, r.conn, r.head, r.headBuf, r.upgrade = nil, nil, nil, nil, nil
 	r.settings, r.listener, r.trusted, r.halfClosed = nil, nil, false, false
+	r.destination = Destination{}
 	r.hops, r.span, r.capture, r.steps, r.waited = hops{}, nil, nil, steps{}, 0
 	if r.memo.Load() != nil {
 		r.memo.Store(nil)
@@ -131,6 +134,9 @@ func (r *Request) RawQuery() string { return string(r.req.Query.Of(r.head)) }
 
 // Host returns the requested host in lower case, without the port.
 func (r *Request) Host() string {
+	if r.destination.Form != 0 {
+		return r.destination.Hostname()
+	}
 	host := r.req.Authority.Of(r.head)
 	if i := slices.Index(host, ']'); i > 0 {
 		host = host[:i+1]
@@ -141,8 +147,11 @@ func (r *Request) Host() string {
 }
 
 // Scheme returns "http" or "https": from the X-Forwarded-Proto of a trusted client,
-// otherwise that of the client's connection.
+// otherwise that of the client's connection. A call to a forward proxy has its own.
 func (r *Request) Scheme() string {
+	if r.destination.Form.Secure() {
+		return "https"
+	}
 	if r.trusted && r.listener.Forwarded != Replace {
 		if scheme := r.forwardedScheme(); scheme != "" {
 			return scheme

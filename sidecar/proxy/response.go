@@ -108,7 +108,7 @@ func (x *exchange) keepsClient() bool {
 // client that has sent its FIN may have sent more requests before it.
 func (r *Request) canKeepAlive() bool {
 	more := !r.halfClosed || len(r.conn.Bytes()) > 0
-	return more && r.req.Persistent() && !r.server.draining.Load() && !r.client.listener.closed.Load() && !r.client.isDrained()
+	return more && r.req.Persistent() && !r.client.mustEnd() && !r.client.isDrained()
 }
 
 // forwardBody copies the response body to the client. It writes everything that has
@@ -158,7 +158,7 @@ func (x *exchange) invalidBody(err error) error {
 	if x.responseStarted {
 		_ = x.flush() // the client connection is aborted anyway
 	}
-	return badResponse(b.ClusterName(), err)
+	return badResponse(b, err)
 }
 
 // forwardData writes a piece of body, or appends it to the bytes that are still to be

@@ -137,7 +137,7 @@ func (x *forwarding) recordFailed(b *cluster.Backend, err error) {
 // reportFailure reports a failure that counts against the backend.
 func (s *Server) reportFailure(b *cluster.Backend, f failure, err error) {
 	kind := f.handling().counts
-	if onFailure := s.options.OnFailure; onFailure != nil && kind != NoFailure {
+	if onFailure := s.options.OnFailure; onFailure != nil && kind != NoFailure && b.Remote() == nil {
 		onFailure(b, Failure{kind, err})
 	}
 }

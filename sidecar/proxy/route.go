@@ -111,13 +111,13 @@ func (x *routed) copyFrom(stuck *exchange) {
 	x.started, x.steps, x.summary.Phase, x.summary.Received = stuck.started, stuck.steps, stuck.summary.Phase, stuck.summary.Received
 	x.settings, x.listener, x.trusted = stuck.settings, stuck.listener, stuck.trusted
 	x.head = append([]byte(nil), stuck.head...)
-	if done, err := x.req.Parse(x.head, stuck.settings.Limits.head()); err != nil || !done {
+	if err := x.parseAgain(x.head); err != nil {
 		panic(fmt.Sprintf("cannot parse a request head a second time: %v", err))
 	}
 	x.body, x.req.ExpectContinue = stuck.body, stuck.req.ExpectContinue
 	x.memo.Store(stuck.memo.Load())
 	x.early = stuck.early // with its part of the memory limit: the stuck exchange is never reset
-	x.id, x.hops, x.capture = stuck.id, stuck.hops, stuck.capture
+	x.id, x.hops, x.capture, x.destination = stuck.id, stuck.hops, stuck.capture, stuck.destination
 	x.span, x.summary.TraceID = stuck.span, stuck.summary.TraceID
 	x.decision = x.callOverdue(stuck.router)
 }

@@ -72,25 +72,28 @@ type Server struct {
 	sessionsMu sync.Mutex       // guards sessions
 	sessions   map[*client]bool // that speak HTTP/2
 
-	serving    atomic.Int64 // listeners that still accept connections
-	clients    atomic.Int64
-	handshakes atomic.Int64 // active TLS handshakes with clients
-	lingering  atomic.Int64 // clients that have their response but may still be sending
-	active     atomic.Int64 // active exchanges, including tunnels
-	streams    atomic.Int64 // of these, tunnels and event streams
-	held       atomic.Int64 // requests that wait for a backend
-	selfCalls  atomic.Int64 // active requests that return to the program that sent them
-	draining   atomic.Bool
-	appDrain   atomic.Pointer[appDrain] // nil if there is none
-	keptBodies atomic.Int64             // bytes of request bodies that are kept for another decision
-	lateDials  atomic.Int64             // attempts to connect that no request waits for
-	copies     atomic.Int64             // copies of requests that are being sent, see Mirror
-	copyBytes  atomic.Int64             // that these take of the memory limit
-	asking     atomic.Int64             // the same for questions of routers, see Request.Ask
-	replays    [64]sync.Pool            // buffers for kept bodies, by the binary logarithm of their size
-	parsed     parsedMemory
-	panics     atomic.Uint64
-	counts     counts
+	serving      atomic.Int64 // listeners that still accept connections
+	clients      atomic.Int64
+	lastClients  atomic.Int64  // of these, those of listeners that close last
+	lastAccepted atomic.Uint64 // connections that such listeners have accepted
+	handshakes   atomic.Int64  // active TLS handshakes with clients
+	lingering    atomic.Int64  // clients that have their response but may still be sending
+	active       atomic.Int64  // active exchanges, including tunnels
+	streams      atomic.Int64  // of these, tunnels and event streams
+	held         atomic.Int64  // requests that wait for a backend
+	selfCalls    atomic.Int64  // active requests that return to the program that sent them
+	draining     atomic.Bool
+	closing      atomic.Bool              // listeners that close last are drained, too
+	appDrain     atomic.Pointer[appDrain] // nil if there is none
+	keptBodies   atomic.Int64             // bytes of request bodies that are kept for another decision
+	lateDials    atomic.Int64             // attempts to connect that no request waits for
+	copies       atomic.Int64             // copies of requests that are being sent, see Mirror
+	copyBytes    atomic.Int64             // that these take of the memory limit
+	asking       atomic.Int64             // the same for questions of routers, see Request.Ask
+	replays      [64]sync.Pool            // buffers for kept bodies, by the binary logarithm of their size
+	parsed       parsedMemory
+	panics       atomic.Uint64
+	counts       counts
 }
 
 // New returns a Server. It starts nothing; see Run and Serve.
@@ -258,7 +261,7 @@ func (s *Server) rejectWith(conn *stream.Conn, fault *Fault) {
 // connections are still accepted.
 func (s *Server) Drain() {
 	if !s.draining.Swap(true) {
-		s.goAway(func(*client) bool { return true })
+		s.goAway((*client).mustEnd)
 	}
 }
 
@@ -266,6 +269,9 @@ func (s *Server) Drain() {
 // the rest by force when ctx is done.
 func (s *Server) Shutdown(ctx context.Context) {
 	s.Drain()
+	s.closeFirst(ctx)
+	s.closing.Store(true)
+	s.goAway(func(c *client) bool { return c.closesLast })
 	s.StopAccepting()
 	s.drainAccepted(ctx)
 	s.loop.StopIdle()

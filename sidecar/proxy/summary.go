@@ -62,6 +62,9 @@ func (r *Request) summariseHead() {
 	h := &r.summary.Head
 	h.Client, h.Scheme, h.Protocol = r.client.ip, r.client.scheme(), r.protocol()
 	h.Method, h.Host = r.req.Method.Of(r.head), r.req.Authority.Of(r.head)
+	if r.destination.Form.Secure() {
+		h.Scheme = "https"
+	}
 	h.Query, h.HasQuery = r.req.Query.Of(r.head), r.req.HasQuery
 	if len(r.head) > 0 {
 		h.Path, h.ID, h.UID, h.HealthCheck = r.path(), r.requestID(), r.UID(), r.IsHealthCheck()

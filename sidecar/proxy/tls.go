@@ -60,7 +60,7 @@ func (s *Server) serveTLS(c *client) {
 	if s.handshakes.Add(1) >= handshakeBurst {
 		s.options.Processors.Raise()
 	}
-	conn, state, err := c.conn.Handshake(s.settings.Load().Limits.HeadTimeout, c.listener.settings.Load().TLS())
+	conn, state, err := c.conn.Handshake(s.settings.Load().Limits.HeadTimeout, c.tlsConfig())
 	c.conn, c.tls = conn, newTLS(state)
 	if err == nil && (state.NegotiatedProtocol != "h2" || s.beginHTTP2(c)) {
 		c.start()
@@ -69,6 +69,14 @@ func (s *Server) serveTLS(c *client) {
 	if err != nil {
 		s.endFailedHandshake(c, err)
 	}
+}
+
+// tlsConfig returns the configuration for the client's handshake.
+func (c *client) tlsConfig() *tls.Config {
+	if c.inside != nil {
+		return c.inside.intercept.TLS
+	}
+	return c.listener.settings.Load().TLS()
 }
 
 // internalError is a TLS record with the fatal alert internal_error (RFC 8446, 6.2).
@@ -87,6 +95,10 @@ func (s *Server) endFailedHandshake(c *client, err error) {
 	defer c.Gone()
 	defer c.conn.Close()
 	s.counts.tlsFailures.Add(1)
+	if c.inside != nil {
+		s.warnOfDistrust(c, err)
+		return
+	}
 	fields := logrus.Fields{"client": c.ip, "listener": c.listener.Settings().Name}
 	if broken, ok := errors.AsType[tls.RecordHeaderError](err); ok && broken.Conn != nil {
 		if looksLikeText(broken.RecordHeader) && !c.listener.isTCP() {

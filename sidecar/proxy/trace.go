@@ -81,7 +81,7 @@ func (r *Request) otherField(name string) []byte {
 // editTrace replaces the client's traceparent by that of our span, unless the router
 // sets the field itself.
 func (x *routed) editTrace() {
-	if x.routerTraces = edited(x.decision.RequestHeaders, traceParent); x.routerTraces {
+	if x.routerTraces = edited(x.decision.RequestHeaders, traceParent) || x.isTransparent(); x.routerTraces {
 		return
 	}
 	edits := append([]HeaderEdit(nil), x.decision.RequestHeaders...)

@@ -19,6 +19,8 @@ type Target struct {
 	Addr    netaddr.Addr
 	Preface string      // sent first, before a TLS handshake; a few hundred bytes at most
 	TLS     *tls.Config // nil: cleartext
+	// Connect makes the connection in place of Addr, before Preface and TLS; optional. It may block.
+	Connect func(context.Context) (net.Conn, error)
 }
 
 // Dialing is an attempt to connect. One goroutine at a time may wait for it; it continues
@@ -45,7 +47,7 @@ type dialed struct {
 // handshake if there is one.
 func (l *Loop) Dial(to Target, limit time.Duration) *Dialing {
 	d := &Dialing{loop: l, to: to}
-	if l.poller == nil || to.TLS != nil {
+	if l.poller == nil || to.TLS != nil || to.Connect != nil {
 		d.result = make(chan dialed, 1)
 		go func() { // the task that waits for the result counts in Busy
 			c, err := d.dialNet(limit)
@@ -104,6 +106,9 @@ func (d *Dialing) dialAgain(limit time.Duration) (*Conn, error) {
 
 // connectNet connects to the target, and repeats the attempt like dialAgain.
 func (d *Dialing) connectNet(ctx context.Context) (net.Conn, error) {
+	if d.to.Connect != nil {
+		return d.to.Connect(ctx)
+	}
 	dialer := net.Dialer{KeepAlive: -1} // no keep-alive probes: idle upstream connections are closed after seconds
 	to := d.to.Addr.Net()
 	for {

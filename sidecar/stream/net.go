@@ -325,6 +325,9 @@ func (d *Dialing) dialNet(limit time.Duration) (*Conn, error) {
 		}
 		nc = secure
 	}
+	if c := d.loop.moveSocket(nc); c != nil {
+		return c, nil
+	}
 	c := d.loop.AdoptNet(nc)
 	c.transport.(*netConn).peek.prepare(nc)
 	return c, nil

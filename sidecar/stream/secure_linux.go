@@ -9,8 +9,6 @@ import (
 	"net"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // secure is the TLS layer of a connection in the poller. Instead of waiting for input, its wire
@@ -162,15 +160,8 @@ func (t *netConn) moveToPoller(over *tls.Conn) *Conn {
 	if rest, ahead := t.unreadWire(w); !ok || !isSocket || ahead && len(rest) > 0 {
 		return &t.Conn
 	}
-	fd := -1
-	if raw, err := sc.SyscallConn(); err == nil {
-		_ = raw.Control(func(old uintptr) {
-			if fd, err = unix.FcntlInt(old, unix.F_DUPFD_CLOEXEC, 0); err != nil {
-				fd = -1
-			}
-		})
-	}
-	if fd < 0 {
+	fd, ok := duplicate(sc)
+	if !ok {
 		return &t.Conn
 	}
 	p := t.loop.poller

@@ -76,12 +76,12 @@ type Times struct {
 // Backend identifies a backend.
 type Backend struct {
 	Name    string // as configured: "app-a:8080"
-	Address string // IP address and port, or "unix:" and a path
+	Address string // IP address and port, or "unix:" and a path; empty for a host that is resolved for each connection
 }
 
 // String returns the name, followed by the address if that differs.
 func (b Backend) String() string {
-	if b.Name == b.Address {
+	if b.Name == b.Address || b.Address == "" {
 		return b.Name
 	}
 	return b.Name + " (" + b.Address + ")"

@@ -97,6 +97,16 @@ func (rs *Routes) PrepareRoute(now *Route, c *config.Config, cs *upstream.Set, r
 	}, candidate.Drop, nil
 }
 
+// OutboundRouter returns the script as the router of the app's own calls; nil if there is no script. In
+// place of default_cluster and the cluster of on_error, which are meant for incoming requests, it leaves
+// the decision empty.
+func (r *Route) OutboundRouter() proxy.Router {
+	if r.script == nil {
+		return nil
+	}
+	return &scriptRouter{routes: r.script.routes, versions: r.script.versions, outbound: true}
+}
+
 // Versions returns the versions of the script; nil for the built-in rule.
 func (r *Route) Versions() *rollout.Versions {
 	if r.script == nil {

@@ -20,6 +20,7 @@ import (
 type scriptRouter struct {
 	routes   *Routes
 	versions *rollout.Versions
+	outbound bool               // see Route.OutboundRouter
 	stop     context.CancelFunc // nil before run
 	stopped  chan struct{}
 }
@@ -138,6 +139,9 @@ func (r *scriptRouter) proxyDecision(request *proxy.Request, d *scripting.Decisi
 	switch u := r.routes.options.Clusters.Current().Find(d.Cluster); {
 	case d.Respond != nil:
 		decision.Respond = ResponseOf(d.Respond)
+	case r.outbound && (d.Outcome == scripting.Default || d.Outcome == scripting.NoRoute):
+		decision.Outcome = ""
+	case r.outbound && d.Outcome.Failed() && u != nil:
 	case u != nil:
 		decision.Cluster = u.Cluster
 		if to := r.routes.options.Clusters.Current().Find(d.Mirror); to != nil {

@@ -1,0 +1,77 @@
+package outbound
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"syscall"
+
+	"outrider/sidecar/cause"
+	"outrider/sidecar/internal/hostlist"
+	"outrider/sidecar/proxy"
+)
+
+// dial resolves a host once, and connects to one of its addresses. Each address is checked just before
+// it is used, so that no second answer of DNS can replace it.
+func (c *Calls) dial(ctx context.Context, host hostlist.Host, permission hostlist.Permission) (net.Conn, error) {
+	dialer := net.Dialer{Resolver: c.options.Resolver, Control: func(_, address string, _ syscall.RawConn) error {
+		addr, err := netip.ParseAddrPort(address)
+		if err != nil {
+			addr = netip.AddrPortFrom(netip.IPv4Unspecified(), host.Port) // package net may leave that one out
+		}
+		return c.checkAddress(host, addr, permission)
+	}}
+	conn, err := dialer.DialContext(ctx, "tcp", host.String())
+	if lookup, ok := errors.AsType[*net.DNSError](err); ok && !cause.Local(err) {
+		return nil, unresolved(host, lookup)
+	}
+	return conn, err
+}
+
+// checkAddress returns why a call must not connect to an address of its host; nil if it may.
+func (c *Calls) checkAddress(host hostlist.Host, addr netip.AddrPort, permission hostlist.Permission) error {
+	switch {
+	case reaches(addr, c.options.OwnAddresses(), isLocal):
+		return prohibited("%s is a port of this sidecar, which is never a destination", host)
+	case permission != hostlist.AnyAddress && !hostlist.IsPublic(addr.Addr()):
+		return prohibited("%s has the address %s, and a wildcard allows only public ones; add the host itself to outbound.allow", host, addr.Addr())
+	}
+	return nil
+}
+
+// reaches reports whether a connection to an address would arrive at one of the listeners.
+func reaches(to netip.AddrPort, listeners []netip.AddrPort, isLocal func(netip.Addr) bool) bool {
+	addr := to.Addr().Unmap().WithZone("")
+	return slices.ContainsFunc(listeners, func(l netip.AddrPort) bool {
+		own := l.Addr().Unmap().WithZone("")
+		return l.Port() == to.Port() && (own == addr || addr.IsUnspecified() || own.IsUnspecified() && isLocal(addr))
+	})
+}
+
+// isLocal reports whether an address belongs to this machine, or if that cannot be known.
+func isLocal(addr netip.Addr) bool {
+	if addr.IsLoopback() {
+		return true
+	}
+	all, err := net.InterfaceAddrs()
+	return err != nil || slices.ContainsFunc(all, func(a net.Addr) bool {
+		network, ok := a.(*net.IPNet)
+		return ok && network.IP.Equal(addr.AsSlice())
+	})
+}
+
+func prohibited(format string, args ...any) *proxy.Fault {
+	return &proxy.Fault{Status: http.StatusForbidden, Type: "destination_ip_prohibited", Detail: fmt.Sprintf(format, args...)}
+}
+
+func unresolved(host hostlist.Host, err *net.DNSError) *proxy.Fault {
+	f := &proxy.Fault{Status: http.StatusBadGateway, Type: "dns_error", Detail: fmt.Sprintf("cannot resolve %s: %s", host.Name, err.Err)}
+	if err.IsTimeout {
+		f.Status, f.Type = http.StatusGatewayTimeout, "dns_timeout"
+	}
+	return f
+}

@@ -1,0 +1,67 @@
+package outbound
+
+import (
+	"slices"
+
+	"outrider/sidecar/app/internal/upstream"
+	"outrider/sidecar/config"
+	"outrider/sidecar/internal/hostlist"
+	"outrider/sidecar/proxy"
+)
+
+// table finds the cluster for a destination. It never has the app's own.
+type table struct {
+	byName    map[string]*upstream.Cluster
+	byBackend map[hostlist.Host][]*upstream.Cluster
+}
+
+func newTable(cs *upstream.Set) table {
+	t := table{make(map[string]*upstream.Cluster), make(map[hostlist.Host][]*upstream.Cluster)}
+	for _, name := range cs.Names {
+		u := cs.ByName[name]
+		if name == upstream.AppCluster {
+			continue
+		}
+		t.byName[name] = u
+		for _, host := range hostsOf(u.Config) {
+			if !slices.Contains(t.byBackend[host], u) {
+				t.byBackend[host] = append(t.byBackend[host], u)
+			}
+		}
+	}
+	return t
+}
+
+// hostsOf returns the backends that have a host and a port.
+func hostsOf(c config.Cluster) (all []hostlist.Host) {
+	for _, b := range c.Backends {
+		if host, err := hostlist.ParseHost(b.Address(), 0); err == nil && b.Port != 0 {
+			all = append(all, host)
+		}
+	}
+	return all
+}
+
+// find returns the clusters that a destination may mean. Only a single one counts.
+func (t table) find(d proxy.Destination) (only *upstream.Cluster, several []*upstream.Cluster) {
+	if u := t.named(d); u != nil || d.Form == proxy.CallByPath {
+		return u, nil
+	}
+	if all := t.byBackend[d.Host]; len(all) != 1 {
+		return nil, all
+	}
+	return t.byBackend[d.Host][0], nil
+}
+
+// named returns the cluster whose name is called; nil if there is none. A tunnel always has a port, so
+// those that URLs imply count as none.
+func (t table) named(d proxy.Destination) *upstream.Cluster {
+	u := t.byName[d.Name]
+	if u == nil || d.Port == hostlist.HTTPPort || d.Port == hostlist.HTTPSPort {
+		return u
+	}
+	if slices.ContainsFunc(u.Config.Backends, func(b config.Backend) bool { return b.Port == d.Port }) {
+		return u
+	}
+	return nil
+}

@@ -1,0 +1,52 @@
+package app
+
+import (
+	"net"
+	"net/netip"
+
+	"outrider/sidecar/app/internal/outbound"
+	"outrider/sidecar/app/internal/upstream"
+	"outrider/sidecar/cluster"
+	"outrider/sidecar/config"
+)
+
+// prepareOutbound gives the forward proxy among the listeners its rules.
+func (a *App) prepareOutbound(c *config.Config, e *listeners, cs *upstream.Set) (err error) {
+	if c.Outbound == nil {
+		return nil
+	}
+	if a.calls == nil {
+		a.calls = outbound.New(outbound.Options{
+			Log: a.log, Environment: a.options.Environment, Resolver: a.options.Resolver,
+			Certificate: a.certificateFor, Bundle: func() string { return a.interception.bundle },
+			OwnAddresses: a.ownAddresses, Forget: func(b *cluster.Backend) { a.proxy.Forget(b) },
+		})
+	}
+	for _, l := range e.requests {
+		if l.Name == config.OutboundListener {
+			l.rules, err = a.calls.Prepare(c.Outbound, cs)
+		}
+	}
+	return err
+}
+
+// ownAddresses returns the TCP addresses that the sidecar listens on.
+func (a *App) ownAddresses() (all []netip.AddrPort) {
+	for _, socket := range a.listeners.Load().sockets() {
+		if tcp, ok := socket.Addr().(*net.TCPAddr); ok {
+			all = append(all, tcp.AddrPort())
+		}
+	}
+	if g := a.active.Load().config.Gossip; g != nil {
+		all = append(all, g.Listen)
+	}
+	return all
+}
+
+// clusterLabels returns the values that the label cluster of metrics can have.
+func clusterLabels(c *config.Config, clusters []string) []string {
+	if c.Outbound == nil {
+		return clusters
+	}
+	return append([]string{outbound.OtherHosts}, clusters...)
+}

@@ -1,0 +1,58 @@
+package proxy
+
+import (
+	"context"
+	"slices"
+)
+
+// closesLast reports whether the listener has ListenerSettings.ClosesLast.
+func (l *Listener) closesLast() bool { return l.settings.Load().ClosesLast }
+
+// Visitors returns the number of open connections of the listeners that do not close last, and the
+// number that they have accepted.
+func (s *Server) Visitors() (open int, accepted uint64) {
+	return int(s.clients.Load() - s.lastClients.Load()), s.counts.accepted.Load() - s.lastAccepted.Load()
+}
+
+// countLast counts a new client of a listener that closes last.
+func (s *Server) countLast(c *client) {
+	c.closesLast = true
+	s.lastClients.Add(1)
+	s.lastAccepted.Add(1)
+}
+
+// mustEnd reports whether the connection has to end because the server or its listener closes.
+func (c *client) mustEnd() bool {
+	return c.server.draining.Load() && (!c.listener.closesLast() || c.server.closing.Load()) || c.listener.closed.Load()
+}
+
+// closeFirst ends the clients of all listeners but those that close last, which their requests may
+// still need.
+func (s *Server) closeFirst(ctx context.Context) {
+	s.listenersMu.Lock()
+	if !slices.ContainsFunc(s.boundListeners, func(b boundListener) bool { return b.listener.closesLast() }) {
+		s.listenersMu.Unlock()
+		return
+	}
+	var first []*Listener
+	for _, b := range s.boundListeners {
+		if !b.listener.closesLast() {
+			first = append(first, b.listener)
+		}
+	}
+	s.closeListeners(func(l *Listener) bool { return slices.Contains(first, l) })
+	last := int64(len(s.boundListeners))
+	s.listenersMu.Unlock()
+
+	gone := func() bool {
+		open, _ := s.Visitors()
+		return s.serving.Load() <= last && open <= 0
+	}
+	sending, cancel := context.WithTimeout(ctx, idleGrace)
+	defer cancel()
+	until(sending, gone)
+	for _, l := range first {
+		s.Close(l)
+	}
+	until(ctx, gone)
+}
