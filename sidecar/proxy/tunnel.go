@@ -17,13 +17,14 @@ import (
 
 // tunnel copies bytes in both directions between a client and its upstream connection: after an
 // upgrade, after CONNECT, and for a TCP listener. Each direction can end on its own. While no bytes
-// move, a tunnel has neither a task nor a buffer.
+// move, a connection in the poller has neither a task nor a buffer.
 type tunnel struct {
 	idleTimer
 	tunnelInjection
 	x                *exchange // the last direction to end finishes it
 	upward, downward direction
 	open             atomic.Int32 // directions that have not ended
+	halfOpen         atomic.Bool  // a direction has ended
 	broken           atomic.Bool  // a direction has ended with an error
 	// failed is the connection that broke first; nil if the proxy has ended the tunnel.
 	failed atomic.Pointer[stream.Conn]
@@ -64,7 +65,7 @@ func (x *exchange) tunnel() error {
 }
 
 // becomeTunnel makes the exchange continue, once its steps have returned, as a tunnel between x.conn
-// and x.up.conn, neither of which is an HTTP/2 stream. Unused bytes of both are forwarded first. The
+// and x.up.conn. Unused bytes of both are forwarded first. The
 // tunnel ends when no byte has passed for the idle time; 0 means never. It then drops the upstream
 // connection and reports the exchange.
 func (x *exchange) becomeTunnel(idle time.Duration) {
@@ -124,7 +125,7 @@ func (d *direction) Relayed(n int, err error) {
 
 // Idle implements stream.Handler.
 func (d *direction) Idle() time.Duration {
-	if d.open.Load() == 1 {
+	if d.halfOpen.Load() {
 		return min(d.left(), halfOpenCheck)
 	}
 	return d.left()
@@ -140,7 +141,7 @@ func (d *direction) Interrupted(err error) stream.Next {
 		return d.next(d.forwardInjected(err))
 	case !errors.Is(err, stream.ErrTimeout) || d.left() <= 0:
 		return d.next(d.readFailed(err))
-	case d.open.Load() == 1 && d.limit-d.left() >= halfOpenCheck && d.to.Lost():
+	case d.halfOpen.Load() && d.limit-d.left() >= halfOpenCheck && d.to.Lost():
 		return d.next(io.EOF) // the peer had closed both directions
 	}
 	return stream.Keep
@@ -275,10 +276,11 @@ func (d *direction) next(err error) stream.Next {
 	}
 	d.from.Advance(len(d.from.Bytes()))
 	d.from.ReleaseBuffer()
+	if !d.halfOpen.Swap(true) {
+		d.to.Expire() // its time to wait changes
+	}
 	if d.open.Add(-1) == 0 {
 		d.x.client.carryOut(d.x, d.finish)
-	} else {
-		d.to.Expire() // its time to wait changes
 	}
 	return stream.Done
 }

@@ -2,8 +2,12 @@ package stream
 
 // TakeOver serves c with h from now on, beginning with the bytes that were read and not used. The
 // caller owns c and gives it up; a handler then returns Done. The connection is never idle in
-// the sense of Evict and StopIdle. It must not be a Virtual.
+// the sense of Evict and StopIdle.
 func (c *Conn) TakeOver(h Multiplexer) {
+	if _, isVirtual := c.transport.(*Virtual); isVirtual {
+		c.loop.Go(func() { c.serveVirtual(h) })
+		return
+	}
 	c.loop.mu.Lock()
 	c.handler = h
 	c.loop.mu.Unlock()
@@ -11,6 +15,21 @@ func (c *Conn) TakeOver(h Multiplexer) {
 	c.Multiplex()
 	c.BeginUse()
 	c.Resume(func() Next { return Keep })
+}
+
+// serveVirtual waits for input on its own task, since a Virtual cannot be idle.
+func (c *Conn) serveVirtual(h Multiplexer) {
+	for next := Keep; next != Done; {
+		if len(c.Bytes()) > 0 {
+			next = h.Serve()
+			continue
+		}
+		c.ReleaseBuffer()
+		c.SetReadLimit(h.Idle())
+		if err := c.Fill(SmallBuffer, nil); err != nil {
+			next = h.Interrupted(err)
+		}
+	}
 }
 
 // Lost reports whether the connection is known to be broken in both directions.
