@@ -43,7 +43,7 @@ type client struct {
 	stage *stage
 	by    protocol
 	http  *http.Client
-	only  *sidecar // gets all its requests, which are small; nil: all sidecars get some
+	small bool // it asks for ten bytes, and uploads nothing
 }
 
 func (s *stage) newClient(by protocol) *client {
@@ -65,35 +65,8 @@ func (c *client) work(ctx context.Context) {
 	c.http.CloseIdleConnections()
 }
 
-// withOthers calls f while no client works alone.
-func (s *stage) withOthers(f func()) {
-	s.turn.RLock()
-	defer s.turn.RUnlock()
-	f()
-}
-
-// workAlone lets single clients work while the others wait, because a sidecar serves a request
-// in another way if nothing else goes on.
-func (s *stage) workAlone(ctx context.Context) {
-	for ctx.Err() == nil {
-		time.Sleep(time.Duration(rand.IntN(10)) * time.Second)
-		all := protocols()
-		c := s.newClient(all[rand.IntN(len(all))])
-		c.only = s.sidecars[rand.IntN(len(s.sidecars))]
-		s.turn.Lock()
-		for end := time.Now().Add(time.Duration(rand.IntN(2000)) * time.Millisecond); time.Now().Before(end); {
-			c.ask()
-		}
-		s.turn.Unlock()
-		c.http.CloseIdleConnections()
-	}
-}
-
 func (c *client) address() string {
-	to := c.only
-	if to == nil {
-		to = c.stage.sidecars[rand.IntN(len(c.stage.sidecars))]
-	}
+	to := c.stage.sidecars[rand.IntN(len(c.stage.sidecars))]
 	switch {
 	case c.by.secure:
 		return "https://" + to.secure
@@ -148,7 +121,7 @@ func (c *client) request(ctx context.Context) (r *http.Request, sum string) {
 	to := c.address() + []string{"/one/x", "/two/x", "/h2/x"}[rand.IntN(3)]
 	method, body := http.MethodGet, io.Reader(nil)
 	switch choice := rand.IntN(3); {
-	case c.only != nil:
+	case c.small:
 		to += "?size=10"
 	case choice == 0:
 		to += fmt.Sprintf("?size=%d", rand.IntN(200_000))

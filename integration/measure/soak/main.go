@@ -5,6 +5,9 @@
 // are: a response with another request's bytes, a missing response, an impossible
 // status, a data race, a crash, and resources that are not released at the end.
 //
+// Calm phases in between let the sidecars return to one processor. The report counts how
+// often their number of processors rose and fell, and the run fails unless it did both.
+//
 // go run ./integration/measure/soak -for 10m
 package main
 
@@ -58,5 +61,5 @@ func soak(ctx context.Context, s *stage, long time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, long)
 	defer cancel()
 	s.rage(ctx)
-	return s.settle()
+	return errors.Join(s.settle(), s.tally.processorsChanged())
 }

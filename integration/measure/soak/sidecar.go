@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -44,7 +45,9 @@ func (s *sidecar) file(ending string) string {
 
 func (s *sidecar) start() error {
 	s.process = exec.Command(s.stage.binary, "run", "-c", s.file("yaml"))
-	s.process.Env = append(os.Environ(), "XDG_RUNTIME_DIR="+filepath.Join(s.stage.folder, "run")) // beside the program, which has the name of what goes there
+	env := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GOMAXPROCS=") }) // it would fix the number of processors
+
+	s.process.Env = append(env, "XDG_RUNTIME_DIR="+filepath.Join(s.stage.folder, "run")) // beside the program, which has the name of what goes there
 	s.process.Stdout, s.process.Stderr = s.log, s.log
 	return s.process.Start()
 }
@@ -82,23 +85,29 @@ func (s *sidecar) look() {
 	}
 }
 
-// holds returns the number of goroutines and file descriptors.
-func (s *sidecar) holds() (goroutines, descriptors int, err error) {
-	answer, err := http.Get("http://" + s.status + "/metrics")
+// metrics returns the values of all metrics, by their names with labels.
+func (s *sidecar) metrics() (map[string]float64, error) {
+	client := http.Client{Timeout: patience}
+	answer, err := client.Get("http://" + s.status + "/metrics")
 	if err != nil {
-		return 0, 0, err
+		return nil, err
 	}
 	defer answer.Body.Close()
 	text, err := io.ReadAll(answer.Body)
+	values := make(map[string]float64)
 	for line := range strings.Lines(string(text)) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
-		switch n, _ := strconv.Atoi(value); name {
-		case "go_goroutines":
-			goroutines = n
-		case "process_open_fds":
-			descriptors = n
+		if number, err := strconv.ParseFloat(value, 64); err == nil {
+			values[name] = number
 		}
 	}
+	return values, err
+}
+
+// holds returns the number of goroutines and file descriptors.
+func (s *sidecar) holds() (goroutines, descriptors int, err error) {
+	metrics, err := s.metrics()
+	goroutines, descriptors = int(metrics["go_goroutines"]), int(metrics["process_open_fds"])
 	if goroutines == 0 || descriptors == 0 {
 		err = errors.Join(err, fmt.Errorf("%s does not tell what it holds", s.name))
 	}

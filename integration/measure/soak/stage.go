@@ -103,7 +103,7 @@ func (s *stage) certify() error {
 	return errors.Join(os.WriteFile(path+".new", text, 0o600), os.Rename(path+".new", path))
 }
 
-// rage runs all clients while backends and sidecars change and fail.
+// rage runs all clients while backends and sidecars change and fail, with calm phases in between.
 func (s *stage) rage(ctx context.Context) {
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -112,9 +112,21 @@ func (s *stage) rage(ctx context.Context) {
 			all.Go(func() { s.newClient(by).work(ctx) })
 		}
 	}
-	all.Go(func() { s.workAlone(ctx) })
+	for _, one := range s.sidecars {
+		all.Go(func() { one.watchProcessors(ctx) })
+	}
 	all.Go(func() { s.pipeline(ctx) })
 	all.Go(func() { s.disturb(ctx) })
+	for ctx.Err() == nil {
+		s.busy(ctx)
+		s.calm(ctx)
+	}
+}
+
+// busy makes random changes for one phase.
+func (s *stage) busy(ctx context.Context) {
+	ctx, cancel := phase(ctx, busyPhase)
+	defer cancel()
 	for ctx.Err() == nil {
 		time.Sleep(time.Duration(100+rand.IntN(400)) * time.Millisecond)
 		if err := s.stir(s.sidecars[rand.IntN(len(s.sidecars))], s.backends[rand.IntN(len(s.backends))]); err != nil {
@@ -135,6 +147,9 @@ func (s *stage) stir(one *sidecar, b *backend) error {
 			return os.WriteFile(one.file("yaml"), []byte("clusters: [broken"), 0o600)
 		}},
 		{"another script", func() error { return one.write(script + fmt.Sprintf("// %d\n", rand.Uint32())) }},
+		{"a script that needs the engine", func() error {
+			return one.write(strings.Replace(script, "{\n", "{\n  for (let i = 0; i < 100; i++) {}\n", 1))
+		}},
 		{"a broken script", func() error { return one.write("function route(req) { return") }},
 		{"a script that fails for some", func() error {
 			return one.write(strings.Replace(script, `"x-path": req.path`, `"x-path": Math.random() < 0.02 ? null.x : req.path`, 1))
@@ -157,7 +172,7 @@ func (s *stage) stir(one *sidecar, b *backend) error {
 			return one.awaitReady()
 		}},
 		{"a look", func() error { one.look(); return nil }},
-	}[rand.IntN(11)]
+	}[rand.IntN(12)]
 	s.tally.count("change: " + what.name)
 	return what.do()
 }
