@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -165,44 +164,3 @@ func everydayView(rate int) view {
 func wakeupsOf(m measurement) float64 { return m.wakeups }
 func privateOf(m measurement) float64 { return float64(m.private) }
 func addedOf(m measurement) float64   { return float64(m.added50) }
-
-// overview returns one table with a line for each everyday scenario; "" if none has run with both Outrider
-// and HAProxy.
-func overview(findings []finding) string {
-	var t strings.Builder
-	for _, f := range findings {
-		entries, v := f.stage.entries, f.stage.view
-		ours, base := indexOf(entries, scripted().name), indexOf(entries, haproxy().name)
-		if f.stage.delay != appDelay || ours < 0 || base < 0 {
-			continue
-		}
-		if t.Len() == 0 {
-			var titles []string
-			for _, e := range entries {
-				titles = append(titles, e.title)
-			}
-			fmt.Fprintf(&t, "\n## Everyday load\n\nEach cell has %s.\n\n", strings.Join(titles, " / "))
-			writeRow(&t, []string{"load", "Outrider's CPU x HAProxy", v.title, "wake-ups/s", "added to p50, us", "private MiB"})
-			t.WriteString("|---|--:|--:|--:|--:|--:|\n")
-		}
-		added := ""
-		if f.stage.rate > 0 {
-			added = f.medians(addedOf, func(ns float64) string { return whole(ns / 1e3) })
-		}
-		writeRow(&t, []string{
-			fmt.Sprintf("%s (`%s`)", f.stage.title, f.stage.name), v.multiple(f.all[ours], f.all[base]),
-			f.medians(v.figure, func(ms float64) string { return fmt.Sprintf("%.1f", ms) }),
-			f.medians(wakeupsOf, whole), added, f.medians(privateOf, mebibytes),
-		})
-	}
-	return t.String()
-}
-
-// medians formats a figure of all contenders as one cell.
-func (f finding) medians(figure func(measurement) float64, format func(float64) string) string {
-	var cells []string
-	for _, rounds := range f.all {
-		cells = append(cells, format(spreadOf(each(rounds, figure)).median))
-	}
-	return strings.Join(cells, " / ")
-}

@@ -54,7 +54,6 @@ func scenarios() []scenario {
 		{name: "c32", title: "32 connections, small answers", contenders: contenders()},
 		{name: "c32free", title: "32 connections, small answers, nothing pinned", unpinned: true, contenders: withoutFloor(central())},
 		{name: "c1", title: "One connection", connections: 1},
-		{name: "alone", title: "One request at a time", connections: 1, workers: 2},
 		{name: "c4", title: "4 connections", connections: 4},
 		{name: "c256", title: "256 connections", connections: 256},
 		{name: "workers2", title: "Two workers, which share two cores with the load", workers: 2},

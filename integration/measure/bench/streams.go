@@ -100,13 +100,11 @@ func multiplexed() []scenario {
 		{name: "h2c1", title: "HTTP/2 in cleartext: 32 connections, one stream each", perConnection: 1},
 		{name: "h2c10", title: "HTTP/2 in cleartext: 8 connections, 10 streams each", connections: 80, perConnection: 10},
 		{name: "h2c50", title: "HTTP/2 in cleartext: one connection, 50 streams", connections: 50, perConnection: 50},
-		{name: "h2alone", title: "HTTP/2 in cleartext: one request at a time", connections: 1, perConnection: 1, workers: 2},
 		{name: "h2body10k", title: "HTTP/2 in cleartext: answers of 10 kB, 8 connections, 10 streams each", connections: 80, perConnection: 10, bodyBytes: 10 * kilobyte},
 		{name: "h2upload20k", title: "HTTP/2 in cleartext: uploads of 20 kB, 8 connections, 10 streams each", connections: 80, perConnection: 10, uploadBytes: 20 * kilobyte},
 		{name: "h2", title: "HTTP/2 over TLS: 32 connections, one stream each", perConnection: 1, encrypted: true},
 		{name: "h2tls10", title: "HTTP/2 over TLS: 8 connections, 10 streams each", connections: 80, perConnection: 10, encrypted: true},
 		{name: "grpc", title: "gRPC, unary calls: 8 connections over TLS, 10 calls each, h2c to the backends", connections: 80, perConnection: 10, uploadBytes: 128, encrypted: true, calls: true},
-		{name: "grpcalone", title: "gRPC: one unary call at a time over TLS, h2c to the backends", connections: 1, perConnection: 1, uploadBytes: 128, encrypted: true, calls: true, workers: 2},
 		{name: "grpc300k", title: "gRPC, messages of 300 kB: 8 calls at once over TLS, h2c to the backends", connections: 8, perConnection: 8, uploadBytes: 300 * kilobyte, encrypted: true, calls: true},
 	}
 	for i := range all {

@@ -66,6 +66,7 @@ func cpuOf(m measurement) float64      { return m.cpu }
 func residentOf(m measurement) float64 { return float64(m.resident) }
 
 func whole(f float64) string     { return fmt.Sprintf("%.0f", f) }
+func tenths(f float64) string    { return fmt.Sprintf("%.1f", f) }
 func percent(f float64) string   { return fmt.Sprintf("%.0f %%", 100*f) }
 func mebibytes(f float64) string { return fmt.Sprintf("%.1f", f/(1<<20)) }
 
