@@ -180,7 +180,9 @@ func startClusters(ctx context.Context, j *job, size int) error {
 	if err != nil {
 		return err
 	}
-	if err := s.request(1, "/%d"); err != nil {
+	// Three checks of each take more than a second, so the periodic jobs have run at every size.
+	checked := func() bool { return far[0].connections.Load() >= int64(3*size) }
+	if err := errors.Join(s.request(1, "/%d"), until(ctx, "the clusters are checked", checked)); err != nil {
 		return s.abort(err)
 	}
 	return s.stop()

@@ -17,7 +17,6 @@ import (
 	"testing"
 
 	"outrider/integration/tools/program"
-	"outrider/sidecar/stream"
 )
 
 // counting is a build of the program that counts how often each of its statements runs.
@@ -98,7 +97,7 @@ func growing(t *testing.T, counts string, costs [3]cost, largest int) []statemen
 	for place, r := range runs {
 		e := exponent(*r, step, max(1, r[0]/10))
 		file, _, _ := strings.Cut(place, ":")
-		if r[2] > someRuns && e > maxExponent && !isPeriodic(*r, costs) && !isTick(r[2], costs[2], largest) && r[2] > worst[file].runs[2] {
+		if r[2] > someRuns && e > maxExponent && !isPeriodic(*r, costs) && !isUpkeep(r[2], costs[2], largest) && r[2] > worst[file].runs[2] {
 			worst[file] = statement{place, *r, e}
 		}
 	}
@@ -111,10 +110,11 @@ func isPeriodic(runs [3]float64, costs [3]cost) bool {
 	return runs[2]/costs[2].elapsed.Seconds() < 2*runs[1]/costs[1].elapsed.Seconds()
 }
 
-// isTick reports whether a statement runs at most once for each unit of the size and each tick of
-// the proxy, which looks at the deadlines of all connections. A busy machine needs more time for a job.
-func isTick(runs float64, c cost, size int) bool {
-	return runs <= float64(size)*(c.elapsed.Seconds()/stream.Tick.Seconds()+1)
+// isUpkeep reports whether a statement runs only some dozen times a second for each unit of the
+// size, like those that schedule health checks. A busy machine needs more time for a job.
+func isUpkeep(runs float64, c cost, size int) bool {
+	const perSecond = 50
+	return runs <= float64(size)*(perSecond*c.elapsed.Seconds()+1)
 }
 
 // countersOf returns the number of runs of each block of statements.
