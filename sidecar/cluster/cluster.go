@@ -116,10 +116,10 @@ type Cluster struct {
 // New returns a cluster without members. Its first turn is random, so that sidecars that
 // start together do not all begin with the same backend.
 func New(name string, policy *Policy, rng *rand.Rand) *Cluster {
-	return newCluster(name, policy, rng.Uint32())
+	return newAtTurn(name, policy, rng.Uint32())
 }
 
-func newCluster(name string, policy *Policy, turn uint32) *Cluster {
+func newAtTurn(name string, policy *Policy, turn uint32) *Cluster {
 	c := &Cluster{name: name, created: time.Now()}
 	c.policy.Store(policy)
 	c.rotation.Store(newRotation(nil))

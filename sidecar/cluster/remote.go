@@ -28,7 +28,7 @@ func NewRemote(name string, policy *Policy, r *Remote) *Cluster {
 	b := &Backend{cluster: name, remote: r}
 	b.dial.Store(new(addresses))
 	b.label.Store(&label{name: r.Host, long: r.Host})
-	c := newCluster(name, policy, 0)
+	c := newAtTurn(name, policy, 0)
 	c.remote, c.members = r, []share{{backend: b, weight: 1}}
 	c.rotation.Store(newRotation(c.members))
 	return c
