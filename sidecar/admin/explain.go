@@ -121,6 +121,7 @@ type Exchange struct {
 	Connect   float64   `json:"connect_ms,omitempty"`
 	FirstByte float64   `json:"first_byte_ms,omitempty"`
 	Attempts  []Attempt `json:"attempts,omitempty"` // in order; the last one without a failure returned the response
+	TCP       bool      `json:"tcp,omitempty"`      // a connection of a TCP listener, which has no status
 }
 
 // An Attempt is one attempt to send the request to a backend.

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -137,6 +138,53 @@ func TestAReloadLeavesOpenTCPConnectionsAlone(t *testing.T) {
 	if s.addr = s.Addresses()[0]; s.get("/").body != "b" {
 		t.Error("the new listener does not serve requests")
 	}
+}
+
+func TestPeersHearOfABackendThatRefusesTCPConnections(t *testing.T) {
+	backends := newBackends(t, "a", "b")
+	all := startPeers(t, same(tcpTo(seldom, backends...)), "web-1", "web-2")
+	backends[0].die()
+	eventually(t, "a connection of web-1 has met it", func() bool {
+		openSession(t, all[0].addr).expect("b").Close()
+		return all[0].state(backends[0]) != "up"
+	})
+	all[1].awaitState(backends[0], "down")
+}
+
+func TestATCPListenerOnLoopbackServesTheAppUntilItsLastRequestEnds(t *testing.T) {
+	web, begun, finish := newBackend(t, "web"), make(chan struct{}), make(chan struct{})
+	web.does(func(_ http.ResponseWriter, r *http.Request) {
+		close(begun)
+		select {
+		case <-finish:
+		case <-r.Context().Done():
+		}
+	})
+	text := strings.Replace(tcpTo("", newBackend(t, "a")), "listen: [", "listen: [{ name: web, address: '127.0.0.1:0', cluster: web }, ", 1)
+	s := start(t, text+"  web: { backends: "+list(web)+" }\nshutdown: { grace: 1h }\n")
+	db := s.Addresses()[1]
+	pooled := openSession(t, db).expect("a")
+	var tasks sync.WaitGroup
+	defer tasks.Wait()
+	defer pooled.Close()
+	tasks.Go(func() {
+		if _, err := s.try("/"); err != nil {
+			t.Error(err)
+		}
+	})
+	<-begun
+	tasks.Go(s.end)
+	refuses := func(addr string) func() bool {
+		return func() bool {
+			conn, err := net.Dial("tcp", addr)
+			return err != nil || conn.Close() != nil
+		}
+	}
+	eventually(t, "the listener for requests is closed", refuses(s.addr))
+	openSession(t, db).expect("a").Close()
+	close(finish)
+	eventually(t, "the TCP listener is closed", refuses(db))
+	pooled.expect("a")
 }
 
 func TestAnHTTPListenerDoesNotUseADatabaseByDefault(t *testing.T) {

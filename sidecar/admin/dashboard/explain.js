@@ -29,7 +29,7 @@ function attempts(all) {
 
 function outcome(e, x) {
   const end = x.end && endOf(x.end);
-  return part('Outcome', list([['status', statusOf({ status: x.status ?? 0, end: x.end }).text], ['duration', millis(x.ms)], ['ended', end], ['reason', x.detail], ['mirror', x.mirror], ['id', e.id], ['started', e.at && clock(e.at)]]));
+  return part('Outcome', list([['status', statusOf({ status: x.status ?? 0, end: x.end, tcp: x.tcp }).text], ['duration', millis(x.ms)], ['ended', end], ['reason', x.detail], ['mirror', x.mirror], ['id', e.id], ['started', e.at && clock(e.at)]]));
 }
 
 function backends(all) {

@@ -50,7 +50,8 @@ export function endOf(end) {
 }
 
 // statusOf describes the response that a client got: a text and a state.
-export function statusOf({ status, end, failed_despite_status: failed }) {
+export function statusOf({ status, end, failed_despite_status: failed, tcp }) {
+  if (tcp) return end === 'done' ? { text: 'closed', state: 'ok' } : { text: 'broken', state: end.startsWith('client/') ? 'warn' : 'bad' };
   if (status === 0) return end?.startsWith('client/') ? { text: 'gave up', state: 'warn' } : { text: 'none', state: 'bad' };
   return { text: String(status), state: status >= 500 || failed ? 'bad' : status >= 400 ? 'warn' : 'ok' };
 }

@@ -12,6 +12,7 @@ import (
 	"outrider/scripting/record"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app/internal/history"
+	"outrider/sidecar/summary"
 )
 
 // maxExplained limits the requests in one explanation: a client may send the same id every time.
@@ -157,6 +158,7 @@ func (e *explanation) recallExchange(f *history.Finished) {
 	e.Exchange = &admin.Exchange{
 		Serial: f.Serial, Status: f.Status, Backend: f.Backend.Name, End: f.End(), Took: history.Millis(f.Total), Attempts: f.AllAttempts(), Trace: string(f.TraceID),
 		Route: history.Millis(f.Route), Connect: history.Millis(f.Connect), FirstByte: history.Millis(f.FirstByte), Detail: masker.Text(f.Note),
+		TCP: f.TCP,
 	}
 	if f.Err != nil && e.Error != "" && f.Cluster == "" {
 		e.Exchange.Detail = e.Error // the same error, without the credentials of the request
@@ -168,6 +170,10 @@ func (e *explanation) recallExchange(f *history.Finished) {
 		answer += ", gRPC status " + f.GRPCName()
 	}
 	switch {
+	case f.TCP && f.Phase == summary.Tunnelling:
+		e.Then = fmt.Sprintf("connected to %s: %d bytes to it, %d back", f.Backend.Name, f.Received, f.Sent)
+	case f.TCP:
+		e.Then = "the connection reached no backend"
 	case f.Status == 0:
 		e.Then = "the client got no response"
 	case f.Cassette != "":
