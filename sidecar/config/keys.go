@@ -110,7 +110,7 @@ func cluster(c *Cluster) section {
 			doc: "Sends the requests of a session to the backend that created it. [How it works](../guides/backends.md#sticky-sessions)."},
 		{name: "slow_start", value: duration(&c.SlowStart, 0, time.Hour), def: "0",
 			doc: "The time over which the share of a new or recovered backend grows from 5% to its full value."},
-		{name: "check", value: check(&c.Check), doc: "Health checks of the backends. A backend that DNS or a reload adds gets requests after its first successful check, unless no other backend is usable."},
+		{name: "check", value: check(&c.Check), doc: "Health checks of the backends. A backend that DNS or a reload adds gets requests after its first successful check, unless no other backend is usable. Without this section, a cluster that only TCP listeners use is checked only while it has several addresses."},
 		{name: "passive", value: passive{into: &c.Passive}, def: "on",
 			doc: "Passive health checking: when failed requests take a backend out of rotation, even if its health checks succeed. `on` for the defaults, `off`, or a section."},
 		{name: "timeouts", value: timeouts(&c.Timeouts), doc: "Time limits for the phases of a request to a backend."},
@@ -217,7 +217,7 @@ func timeouts(t *Timeouts) section {
 		{name: "response", value: duration(&t.Response, time.Millisecond, 24*time.Hour), def: "60s",
 			doc: "The time limit from the end of the request to the response head. The default does not apply to gRPC calls, which may be silent before their first message: they end at their own timeout (grpc-timeout), or when neither side has sent anything for stream_idle."},
 		{name: "stream_idle", value: duration(&t.StreamIdle, time.Millisecond, 168*time.Hour), def: "5m",
-			doc: "The longest time in which neither side sends anything, within a body, a gRPC call or a tunnel."},
+			doc: "The longest time in which neither side sends anything, within a body, a gRPC call or a tunnel. The default does not apply to TCP listeners and CONNECT."},
 		{name: "upstream_idle", value: duration(&t.UpstreamIdle, time.Millisecond, time.Hour), def: "4s",
 			doc: "How long an unused connection to a backend stays in the pool; keep it below the keep-alive timeout of the backend (Node: 5s)."},
 	}}
@@ -274,7 +274,7 @@ func peer(into *string) value {
 func limits(l *Limits) section {
 	return section{keys: []key{
 		{name: "connections", value: number(&l.Connections, 1, 10_000_000), def: "20000",
-			doc: "The maximum number of concurrent client connections. Beyond it, a new connection replaces the one that has gone longest without a complete request, if that is at least a second; otherwise the new one gets 503. The same happens when file descriptors run out, but without the 503. With app.command, the default is at most 128 for each MiB of the sidecar's share of the memory."},
+			doc: "The maximum number of concurrent client connections. Beyond it, a new connection replaces the one that has gone longest without a complete request, if that is at least a second; otherwise the new one gets 503. The same happens when file descriptors run out, but without the 503. With app.command, the default is at most 128 for each MiB of the sidecar's share of the memory; with `outbound` or a TCP listener, at most 102 for each MiB of its memory limit."},
 		{name: "streams", value: number(&l.Streams, 1, 4096), def: "100",
 			doc: "The maximum number of concurrent requests on one HTTP/2 client connection; beyond it, the client queues requests or opens another connection. A change applies to new connections."},
 		{name: "backlog", value: number(&l.Backlog, 1, 1<<20), def: "4096",

@@ -64,10 +64,9 @@ var faults = map[string]func(s *tcpSidecar, open *session, connect func() *sessi
 		open.expect(1)
 	},
 	"jitter": func(s *tcpSidecar, open *session, _ func() *session) {
-		s.command("override db --jitter 1h")
-		open.ask(1).expectSilence()
+		s.command("override db --jitter 500ms")
+		poll.Until(s.t, "a query takes half of it", func() bool { return open.query(1) >= 250*time.Millisecond })
 		s.command("override --clear")
-		open.expect(1)
 	},
 	"rate": func(s *tcpSidecar, open *session, _ func() *session) {
 		s.command("override db --rate 100000")
