@@ -121,3 +121,9 @@ func TestBackendThatRecoversInABurstGetsItsTurnAfterTheNextTick(t *testing.T) {
 		t.Errorf("after the burst, a backend that recovers had %d turns, want 1 at once", turns[addrs[1]])
 	}
 }
+
+func TestRemoteClusterCountsItsBackendAsUsable(t *testing.T) {
+	if c := NewRemote("one", &Policy{}, &Remote{Host: "api.example.com"}); c.Usable() != 1 {
+		t.Errorf("%d are usable, want 1", c.Usable())
+	}
+}

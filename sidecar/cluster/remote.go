@@ -30,7 +30,7 @@ func NewRemote(name string, policy *Policy, r *Remote) *Cluster {
 	b.label.Store(&label{name: r.Host, long: r.Host})
 	c := newAtTurn(name, policy, 0)
 	c.remote, c.members = r, []share{{backend: b, weight: 1}}
-	c.rotation.Store(newRotation(c.members))
+	c.rotate(c.created)
 	return c
 }
 
