@@ -30,14 +30,20 @@ type outage struct {
 // LookUpForOutage reports that a request has no address left to connect to. It returns a channel that
 // is closed after all names were looked up again and OnMembers was called, or OutageWait after the
 // first such request. It returns nil from then on until the outage is over, and if there are no names.
-func (r *Resolver) LookUpForOutage() <-chan struct{} {
+//
+// An outage begins only if stranded confirms that the request still has no backend: one that comes
+// late must not use up the lookup of the next outage. stranded must not block.
+func (r *Resolver) LookUpForOutage(stranded func() bool) <-chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.hasNames {
 		return nil
 	}
 	now := time.Now()
-	if r.outage == nil || r.outage.waiting.Err() != nil && r.isOver(r.outage, now) {
+	if r.outage == nil || r.outage.over || r.hasPassed(r.outage, now) {
+		if !stranded() {
+			return nil
+		}
 		r.outage = newOutage(r.outage, now)
 		r.wakeUp()
 	}
@@ -47,23 +53,27 @@ func (r *Resolver) LookUpForOutage() <-chan struct{} {
 	return r.outage.waiting.Done()
 }
 
-// isOver reports whether a request at now belongs to another outage than o. One that was too short to
-// take a backend out has no event that ends it.
-func (r *Resolver) isOver(o *outage, now time.Time) bool {
-	return o.over || now.Sub(o.lastRequest) > minLookupInterval && r.usable()
+// hasPassed reports whether requests have stopped failing while a backend is usable. An outage that was
+// too short to take a backend out has no event that ends it.
+func (r *Resolver) hasPassed(o *outage, now time.Time) bool {
+	return now.Sub(o.lastRequest) > minLookupInterval && r.usable()
 }
 
 // newOutage returns the outage after last, which may be nil.
 func newOutage(last *outage, now time.Time) *outage {
 	o := &outage{began: now, lookupAt: now}
-	if last != nil && now.Sub(last.lookupAt) < minOutageInterval {
+	switch {
+	case last == nil:
+	case last.lookupAt.After(now):
+		o.lookupAt = last.lookupAt
+	case now.Sub(last.lookupAt) < minOutageInterval:
 		o.lookupAt = last.lookupAt.Add(minOutageInterval)
 	}
 	o.waiting, o.answer = context.WithTimeout(context.Background(), OutageWait)
 	return o
 }
 
-// EndOutage reports that a backend works again, or is new.
+// EndOutage reports that the cluster has got a backend that works again, or is new.
 func (r *Resolver) EndOutage() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -76,6 +86,9 @@ func (r *Resolver) EndOutage() {
 func (r *Resolver) serveOutage() {
 	r.mu.Lock()
 	o := r.outage
+	if o != nil && r.hasPassed(o, time.Now()) { // the next request may come when no backend is usable again
+		o.over = true
+	}
 	r.mu.Unlock()
 	if o == nil || o.waiting.Err() != nil {
 		return

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -24,19 +25,21 @@ func onePod(t *testing.T, takes time.Duration, usable bool) (*resolving, *answer
 	return r, dns
 }
 
+func stranded() bool { return true }
+
 func TestRequestsInAnOutageShareOneLookup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, dns := onePod(t, 10*time.Millisecond, true)
-		began, first := time.Now(), r.LookUpForOutage()
+		began, first := time.Now(), r.LookUpForOutage(stranded)
 		time.Sleep(time.Millisecond)
-		<-r.LookUpForOutage()
+		<-r.LookUpForOutage(stranded)
 		<-first
 		if took := time.Since(began); took != 10*time.Millisecond {
 			t.Errorf("the requests waited for %v", took)
 		}
 		for range 20 {
 			time.Sleep(minLookupInterval / 2)
-			if r.LookUpForOutage() != nil {
+			if r.LookUpForOutage(stranded) != nil {
 				t.Fatal("a later request of the same outage waits")
 			}
 		}
@@ -51,7 +54,7 @@ func TestALookupFromBeforeTheOutageDoesNotCount(t *testing.T) {
 		r, dns := onePod(t, 50*time.Millisecond, true)
 		time.Sleep(time.Hour + time.Millisecond) // a regular lookup is getting the old address
 		dns.set(nil, "10.0.0.2")
-		<-r.LookUpForOutage()
+		<-r.LookUpForOutage(stranded)
 		if now := r.now(); !slices.Equal(now, []string{"10.0.0.2:80"}) {
 			t.Errorf("members %v", now)
 		}
@@ -62,8 +65,8 @@ func TestASlowLookupDelaysOnlyTheFirstRequestsOfAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, _ := onePod(t, 5*time.Second, false)
 		began := time.Now()
-		<-r.LookUpForOutage()
-		if took := time.Since(began); took != OutageWait || r.LookUpForOutage() != nil {
+		<-r.LookUpForOutage(stranded)
+		if took := time.Since(began); took != OutageWait || r.LookUpForOutage(stranded) != nil {
 			t.Errorf("the first request waited for %v, or the next one waits as well", took)
 		}
 	})
@@ -81,13 +84,42 @@ func TestAnOutageLastsUntilABackendWorks(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r, _ := onePod(t, time.Millisecond, c.usable)
-			<-r.LookUpForOutage()
+			<-r.LookUpForOutage(stranded)
 			c.then(r)
-			if over := r.LookUpForOutage() != nil; over != c.over {
+			if over := r.LookUpForOutage(stranded) != nil; over != c.over {
 				t.Errorf("%s: over is %v", c.name, over)
 			}
 		})
 	}
+}
+
+func TestALateRequestDoesNotUseUpTheLookupOfTheNextOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, dns := onePod(t, time.Millisecond, false)
+		dns.set(nil, "10.0.0.2")
+		<-r.LookUpForOutage(stranded)
+		r.LookUpForOutage(func() bool { return false })
+		time.Sleep(time.Minute)
+		if r.LookUpForOutage(stranded) == nil {
+			t.Error("the next outage gets no lookup")
+		}
+	})
+}
+
+func TestAShortOutageIsOverWhenChecksFindTheNextOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var down atomic.Bool
+		dns := new(answering)
+		dns.set(nil, "10.0.0.1")
+		r := resolveWith(t, ResolverOptions{Lookup: dns.lookup(), Usable: func() bool { return !down.Load() }}, every(5*time.Second, "orders.test:80"))
+		<-r.FirstRound()
+		<-r.LookUpForOutage(stranded)
+		time.Sleep(time.Minute)
+		down.Store(true)
+		if r.LookUpForOutage(stranded) == nil {
+			t.Error("the next outage gets no lookup")
+		}
+	})
 }
 
 func TestEverNewDeadAddressesCauseNoFloodOfLookups(t *testing.T) {
@@ -96,7 +128,7 @@ func TestEverNewDeadAddressesCauseNoFloodOfLookups(t *testing.T) {
 		began := time.Now()
 		for i := range 11 {
 			dns.set(nil, fmt.Sprintf("10.0.1.%d", i))
-			<-r.LookUpForOutage()
+			<-r.LookUpForOutage(stranded)
 		}
 		if took := time.Since(began); took < 10*minOutageInterval {
 			t.Errorf("11 lookups in %v", took)
@@ -105,7 +137,7 @@ func TestEverNewDeadAddressesCauseNoFloodOfLookups(t *testing.T) {
 }
 
 func TestAddressesAloneHaveNothingToWaitFor(t *testing.T) {
-	if r := resolve(t, new(answering).lookup(), often("10.0.0.1:80", "localhost:80")); r.LookUpForOutage() != nil {
+	if r := resolve(t, new(answering).lookup(), often("10.0.0.1:80", "localhost:80")); r.LookUpForOutage(stranded) != nil {
 		t.Error("a request waits for a lookup")
 	}
 }

@@ -478,10 +478,10 @@ func (r *Resolver) publish() {
 	}
 	if !slices.Equal(members, r.published) {
 		r.published = members
+		r.onMembers(slices.Clone(members))
 		if len(members) > 0 {
 			r.EndOutage()
 		}
-		r.onMembers(slices.Clone(members))
 	}
 	if complete {
 		r.closeFirstRound()

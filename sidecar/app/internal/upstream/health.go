@@ -118,10 +118,10 @@ func (r *Registry) healthChanged(c health.Change) {
 		return
 	}
 	r.History.Add(c)
+	u.SetState(c.Addr, c.To)
 	if c.To == cluster.Up {
 		u.resolver.EndOutage()
 	}
-	u.SetState(c.Addr, c.To)
 	if u.Usable() == 0 {
 		u.resolver.Hurry()
 	}

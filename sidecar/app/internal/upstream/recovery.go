@@ -1,6 +1,10 @@
 package upstream
 
-import "outrider/sidecar/cluster"
+import (
+	"slices"
+
+	"outrider/sidecar/cluster"
+)
 
 // FindBackend looks for a backend of c that has begun to work since the last check or lookup, for a
 // request that has none. It returns a channel for each search, which is closed when c has the result.
@@ -9,7 +13,12 @@ func (r *Registry) FindBackend(c *cluster.Cluster, tried *cluster.Tried) (search
 	if u == nil || u.Cluster != c {
 		return nil
 	}
-	if done := u.resolver.LookUpForOutage(); done != nil {
+	isLeft := func(b *cluster.Backend) bool {
+		state := b.State()
+		return state != cluster.Down && state != cluster.Pending && !tried.Has(b)
+	}
+	stranded := func() bool { return !slices.ContainsFunc(c.Backends(), isLeft) }
+	if done := u.resolver.LookUpForOutage(stranded); done != nil {
 		searches = append(searches, done)
 	}
 	if !u.startedByOthers {
