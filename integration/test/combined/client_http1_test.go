@@ -25,7 +25,7 @@ type http1Client struct {
 func newHTTP1Client(w *wire, p protocol) *http1Client {
 	var c net.Conn = w
 	if p.tls {
-		c = tls.Client(w, clientTLS())
+		c = tls.Client(w, w.tls)
 	}
 	return &http1Client{w, bufio.NewReader(c), bufio.NewWriterSize(c, 2*stream.BodyBuffer)}
 }
@@ -88,7 +88,7 @@ func (c *http1Client) writeHead(x *exchange) {
 	} else if x.method != http.MethodGet {
 		header.Set("Content-Length", fmt.Sprint(len(x.upload.body)))
 	}
-	fmt.Fprintf(c.writer, "%s %s HTTP/%s\r\nHost: %s\r\n", x.method, x.path()+x.query(), version, serverName)
+	fmt.Fprintf(c.writer, "%s %s HTTP/%s\r\nHost: %s\r\n", x.method, x.path()+x.query(), version, c.tls.ServerName)
 	header.Write(c.writer)
 	io.WriteString(c.writer, "\r\n")
 }

@@ -17,7 +17,7 @@ type http2Client struct {
 
 func newHTTP2Client(w *wire, p protocol) (client, error) {
 	transport := &http.Transport{
-		Protocols: p.forNetHTTP(), TLSClientConfig: clientTLS(), DisableCompression: true,
+		Protocols: p.forNetHTTP(), TLSClientConfig: w.tls, DisableCompression: true,
 		DialContext: func(context.Context, string, string) (net.Conn, error) { return w, nil },
 	}
 	scheme := "http"
@@ -29,7 +29,7 @@ func newHTTP2Client(w *wire, p protocol) (client, error) {
 		w.close()
 		return nil, err
 	}
-	return &http2Client{w, conn, scheme + "://" + serverName}, nil
+	return &http2Client{w, conn, scheme + "://" + p.host()}, nil
 }
 
 func (c *http2Client) send(x *exchange) bool {

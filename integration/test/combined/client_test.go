@@ -1,6 +1,10 @@
 package combined
 
 import (
+	"bufio"
+	"crypto/tls"
+	"errors"
+	"io"
 	"net"
 	"net/http"
 	"time"
@@ -53,13 +57,19 @@ func (x *exchange) awaitDeparture(responded <-chan struct{}) bool {
 	return x.leaves == duringUpload || x.leaves == afterUpload
 }
 
-func dial(address string, plan *clientPlan, pause func()) (client, error) {
-	tcp, err := net.DialTimeout("tcp4", address, poll.Timeout)
+func dial(to *sidecar, plan *clientPlan, pause func()) (client, error) {
+	tcp, err := net.DialTimeout("tcp4", to.address(plan.protocol), poll.Timeout)
 	if err != nil {
 		return nil, err
 	}
 	tcp.SetDeadline(time.Now().Add(poll.Timeout))
-	w := &wire{tcp, splitWriter{to: tcp, splits: plan.wireSplits, pause: pause}}
+	w := &wire{tcp, splitWriter{to: tcp, splits: plan.wireSplits, pause: pause}, &tls.Config{ServerName: plan.protocol.host(), RootCAs: to.roots}}
+	if plan.protocol.outbound {
+		if err := w.openTunnel(); err != nil {
+			w.close()
+			return nil, err
+		}
+	}
 	if plan.protocol.http2 {
 		return newHTTP2Client(w, plan.protocol)
 	}
@@ -70,6 +80,18 @@ func dial(address string, plan *clientPlan, pause func()) (client, error) {
 type wire struct {
 	net.Conn
 	out splitWriter
+	tls *tls.Config
+}
+
+func (w *wire) openTunnel() error {
+	if _, err := io.WriteString(w, "CONNECT "+calledCluster+":443 HTTP/1.1\r\n\r\n"); err != nil {
+		return err
+	}
+	r, err := http.ReadResponse(bufio.NewReader(w), &http.Request{Method: http.MethodConnect}) // nothing follows before the client has sent more
+	if err == nil && r.StatusCode != http.StatusOK {
+		return errors.New("CONNECT: " + r.Status)
+	}
+	return err
 }
 
 func (w *wire) Write(p []byte) (int, error) { return w.out.Write(p) }

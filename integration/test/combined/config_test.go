@@ -17,6 +17,7 @@ func (s *setup) configuration(b *backends, sockets map[string]net.Listener) stri
 listen:
   - { name: cleartext, address: "127.0.0.1:0" }
   - { name: tls, address: "127.0.0.1:0", tls: { certificates: [{ cert: cert.pem, key: key.pem }] } }%s
+outbound: { listen: "localhost:0", allow: [], script: true, ca_file: bundle.pem }
 status: { listen: "" }
 admin: { listen: "", overrides: true }
 limits: { head_timeout: 1h, client_idle: 1h, half_close: 10ms }
@@ -34,6 +35,9 @@ clusters:
     timeouts: { connect: 5m, response: 1h, stream_idle: 1h, upstream_idle: 1h }
     %s
 `, name, strings.Join(b.addresses[name], `", "`), s.backendProtocol.clusterSetting())
+		if name == calledCluster {
+			fmt.Fprintf(&text, "    intercept: %t\n", s.intercepts)
+		}
 		if mode, ok := cassettes[name]; ok {
 			fmt.Fprintf(&text, "    cassette: { file: %s.har, mode: %s }\n", name, mode)
 		}

@@ -11,6 +11,7 @@ import (
 // A protocol is what a client or a backend speaks. The zero value is HTTP/1.1 in cleartext.
 type protocol struct {
 	http10, http2, tls bool
+	outbound           bool // a client calls through a tunnel of the outbound listener
 	alsoHTTP1          bool // a backend offers both versions
 	streams            int  // that a backend accepts at a time; 0: many
 }
@@ -39,7 +40,16 @@ const serverName = "shop.test"
 // certificate is that of the sidecar and of all backends.
 var certificate = testcert.New(testcert.Options{Name: serverName})
 
-func clientTLS() *tls.Config { return &tls.Config{ServerName: serverName, RootCAs: certificate.Pool()} }
+// calledCluster is the host of the tunnels. The script sends their requests elsewhere.
+const calledCluster = "default"
+
+// host returns the name by which a client calls the sidecar.
+func (p protocol) host() string {
+	if p.outbound {
+		return calledCluster
+	}
+	return serverName
+}
 
 // disconnect closes the TCP connection below c, with a reset or a FIN.
 func disconnect(c net.Conn, reset bool) {

@@ -16,6 +16,10 @@ var requestDimensions = []dimension[request]{
 		{"HTTP/2", 4, func(r *request) { r.protocol = protocol{http2: true} }},
 		{"HTTP/2 over TLS", 1, func(r *request) { r.protocol = protocol{http2: true, tls: true} }},
 	}},
+	{"listener", []choice[request]{
+		{"incoming", 3, nil},
+		{"outbound", 1, func(r *request) { r.protocol.outbound = !r.protocol.tls || r.setup.intercepts }},
+	}},
 	{"body", []choice[request]{
 		{"JSON", 3, func(r *request) { r.format = jsonFormat }},
 		{"form", 1, func(r *request) { r.format = formFormat }},

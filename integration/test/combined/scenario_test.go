@@ -26,6 +26,7 @@ type setup struct {
 	bodyLimit       int // script.body
 	backendProtocol protocol
 	cassetteMode    string
+	intercepts      bool     // the outbound listener ends TLS; otherwise it inspects tunnels for cleartext
 	hop             *tcpHop  // nil: clients connect directly
 	drains          bool     // the usual cluster is app, and a drain begins during each request
 	settings        []string // further keys of the configuration, such as "limits.buffers: 2MiB"

@@ -69,6 +69,10 @@ var setupDimensions = []dimension[setup]{
 		{"in front", 1, func(s *setup) { s.hop = &tcpHop{} }},
 		{"with a delay", 1, func(s *setup) { s.hop = &tcpHop{fault: `{ "jitter": "2ms", "rate": 100000000 }`} }},
 	}},
+	{"outbound tunnels", []choice[setup]{
+		{"inspected", 1, nil},
+		{"intercepted", 2, func(s *setup) { s.intercepts = true }},
+	}},
 	{"access log", []choice[setup]{
 		{"off", 1, func(s *setup) { s.set("log.access.mode: off") }},
 		{"all", 1, func(s *setup) { s.set("log.access.mode: all") }},

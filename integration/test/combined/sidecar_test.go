@@ -2,6 +2,7 @@ package combined
 
 import (
 	"context"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -28,6 +29,7 @@ type sidecar struct {
 	dir      string
 	settings []string
 	saves    int
+	roots    *x509.CertPool          // that clients trust
 	sockets  map[string]net.Listener // opened ahead, by the listener's name
 	stop     func()                  // returns when the sidecar has ended
 }
@@ -40,6 +42,10 @@ func startSidecar(t *testing.T, scenario *scenario, b *backends, hook logrus.Hoo
 	}
 	s.writeFiles(b)
 	s.run(hook)
+	bundle, err := os.ReadFile(filepath.Join(s.dir, "bundle.pem"))
+	must(t, err)
+	s.roots = certificate.Pool()
+	s.roots.AppendCertsFromPEM(bundle)
 	poll.Until(t, "the sidecar is ready", func() bool { return s.Ready() == nil })
 	if scenario.shadow != nil {
 		poll.Until(t, "the shadow script runs", func() bool {
@@ -181,6 +187,9 @@ func (s *sidecar) address(p protocol) string {
 	addresses := s.Addresses()
 	if s.scenario.hop != nil {
 		addresses = addresses[len(hopped):]
+	}
+	if p.outbound {
+		return addresses[len(addresses)-1]
 	}
 	if p.tls {
 		return addresses[1]

@@ -103,7 +103,7 @@ func (tr *traffic) sendAlone(x *exchange) {
 
 // connect returns a client for an exchange; nil if that fails, which is then its result.
 func (tr *traffic) connect(x *exchange) client {
-	c, err := dial(tr.sidecar.address(x.protocol), &x.clientPlan, tr.pacer.pause)
+	c, err := dial(tr.sidecar, &x.clientPlan, tr.pacer.pause)
 	x.response.err = err
 	return c
 }
