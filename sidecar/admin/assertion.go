@@ -75,6 +75,8 @@ func (want *assertion) set(key, value string) (err error) {
 	switch key {
 	case "cluster":
 		want.Cluster = value
+	case "host":
+		want.Host = value
 	case "method":
 		if want.Method = strings.ToUpper(value); !httpguts.ValidHeaderFieldName(value) { // both are tokens
 			err = fmt.Errorf("method=%s is not a method; write one such as POST", value)
@@ -99,7 +101,7 @@ func (want *assertion) set(key, value string) (err error) {
 			err = fmt.Errorf("timeout=%s is not a duration up to %s; write one such as 2s", value, maxCountWait)
 		}
 	default:
-		err = fmt.Errorf("there is no parameter %q; there are cluster, method, path, status, id, since, header.NAME, query.NAME, json.NAME, form.NAME, count and timeout", key)
+		err = fmt.Errorf("there is no parameter %q; there are cluster, host, method, path, status, id, since, header.NAME, query.NAME, json.NAME, form.NAME, count and timeout", key)
 	}
 	return err
 }

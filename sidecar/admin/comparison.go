@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,6 +23,7 @@ const otherValue, otherPlace = 1, 3
 var (
 	errInProgress = errors.New("it is in progress")
 	errLongPath   = errors.New("only the beginning of its path is kept")
+	errTunnel     = errors.New("it is a tunnel, whose requests the sidecar cannot see: make the host a cluster with `intercept: true`")
 	errNoContent  = errors.New("its content is not kept: clear the record before each test, or give since")
 )
 
@@ -45,6 +47,11 @@ func (want *assertion) compare(r *SeenRequest, finished bool) (c comparison) {
 	reached := r.Cluster == want.Cluster || want.Status == "" && slices.Contains(r.Clusters, want.Cluster)
 	samePath, pathDoubt := want.comparePath(r)
 	part("cluster", want.Cluster, r.Cluster, reached, unrouted, otherPlace)
+	part("host", want.Host, r.Host, MatchHost(want.Host, r.Host), nil, otherPlace)
+	if want.looksInto(r) {
+		c.doubt = errTunnel
+		return c
+	}
 	part("method", want.Method, r.Method, strings.EqualFold(want.Method, r.Method), nil, otherPlace)
 	part("path", want.Path, r.Path, samePath, pathDoubt, otherPlace)
 	part("id", want.ID, r.ID, want.ID == r.ID, nil, otherPlace)
@@ -80,4 +87,12 @@ func (want *assertion) comparePath(r *SeenRequest) (same bool, doubt error) {
 		return false, errLongPath
 	}
 	return false, nil
+}
+
+// looksInto reports whether the assertion is about requests to a destination, and r a tunnel, which
+// may carry any.
+func (want *assertion) looksInto(r *SeenRequest) bool {
+	isTunnel := r.Method == http.MethodConnect && r.Host != "" && (r.Status == http.StatusOK || r.Status == 0)
+	aboutRequests := want.Method != http.MethodConnect && (want.Method != "" || want.Path != "" || want.conditions != nil)
+	return isTunnel && aboutRequests && (want.Host != "" || want.Cluster != "")
 }

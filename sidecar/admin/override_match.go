@@ -14,6 +14,7 @@ import (
 // OverrideMatch selects requests. An empty field matches all.
 type OverrideMatch struct {
 	Cluster string            `json:"cluster,omitempty"` // that the script has selected
+	Host    string            `json:"host,omitempty"`    // of an outbound call; pattern, see MatchHost
 	Method  string            `json:"method,omitempty"`
 	Path    string            `json:"path,omitempty"`    // pattern: * stands for any text
 	Headers map[string]string `json:"headers,omitempty"` // values by name; "*": any value
@@ -27,6 +28,9 @@ func (m *OverrideMatch) String() string {
 	var words []string
 	if line := strings.TrimSpace(m.Method + " " + m.Path); line != "" {
 		words = append(words, line)
+	}
+	if m.Host != "" {
+		words = append(words, "host "+m.Host)
 	}
 	if m.Cluster != "" {
 		words = append(words, "cluster "+m.Cluster)

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -84,7 +85,7 @@ func (a *api) await(ctx context.Context, want *assertion) (*RequestsStatus, erro
 	defer look.Stop()
 	e, err := evidenceOf(a.sidecar, 0)
 	if err == nil && e.Clusters != nil {
-		err = CheckCluster(want.Cluster, e.Clusters)
+		err = cmp.Or(CheckCluster(want.Cluster, e.Clusters), CheckHostPattern(want.Host, e.Clusters))
 	}
 	found := tally{want: want, cleared: e.Cleared}
 	for over := false; err == nil; e, err = evidenceOf(a.sidecar, found.last) {

@@ -63,6 +63,7 @@ type Filter struct {
 	Cluster string
 	Status  string // "5xx", "404", or "failed" for 5xx and no response
 	Method  string
+	Host    string    // pattern, see MatchHost
 	Path    string    // pattern, see MatchPath
 	ID      string    // of the request
 	Since   time.Time // earliest start
@@ -82,6 +83,7 @@ type TappedRequest struct {
 	At        time.Time   `json:"at"` // start time
 	ID        string      `json:"id"`
 	Method    string      `json:"method"`
+	Host      string      `json:"host,omitempty"` // and port, of an outbound call
 	Path      string      `json:"path"`
 	Cluster   string      `json:"cluster"` // empty: none was selected
 	Backend   string      `json:"backend"`
@@ -108,13 +110,16 @@ func (f *Filter) Matches(t *TappedRequest) bool {
 	if f.Cluster != "" && f.Cluster != t.Cluster || f.Status != "" && !t.hasStatus(f.Status) {
 		return false
 	}
+	if f.Host != "" && !MatchHost(f.Host, t.Host) {
+		return false
+	}
 	if f.Method != "" && f.Method != t.Method || f.Path != "" && !MatchPath(f.Path, t.Path) || f.ID != "" && f.ID != t.ID || t.At.Before(f.Since) {
 		return false
 	}
 	if f.Words == "" {
 		return true
 	}
-	said := strings.ToLower(strings.Join([]string{t.Method, t.Path, t.Cluster, t.Backend, t.Rule, t.Outcome, t.Version, t.End, t.ID, t.Reason}, " "))
+	said := strings.ToLower(strings.Join([]string{t.Method, t.Host, t.Path, t.Cluster, t.Backend, t.Rule, t.Outcome, t.Version, t.End, t.ID, t.Reason}, " "))
 	for word := range strings.FieldsSeq(strings.ToLower(f.Words)) {
 		if !strings.Contains(said, word) {
 			return false

@@ -173,7 +173,7 @@ func New(c *config.Config, o Options) (*App, error) {
 		Metrics: func() *telemetry.Metrics { return a.observers.Load().metrics },
 	})
 	a.overrides = override.New(override.Options{
-		Log: a.log, Go: a.tasks.Go, Clusters: a.clusters, Limits: &a.routes.Limits, Allowed: a.MayOverride,
+		Log: a.log, Go: a.tasks.Go, Clusters: a.clusters, Limits: &a.routes.Limits, Allowed: a.MayOverride, Selectable: a.reportedClusters,
 		OnChange: func() { a.proxy.ReviewTunnels() },
 	})
 	a.accessLog = a.newAccessLog(c)

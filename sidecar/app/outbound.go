@@ -3,7 +3,9 @@ package app
 import (
 	"net"
 	"net/netip"
+	"slices"
 
+	"outrider/sidecar/admin"
 	"outrider/sidecar/app/internal/outbound"
 	"outrider/sidecar/app/internal/upstream"
 	"outrider/sidecar/cluster"
@@ -43,10 +45,15 @@ func (a *App) ownAddresses() (all []netip.AddrPort) {
 	return all
 }
 
-// clusterLabels returns the values that the label cluster of metrics can have.
+// reportedClusters returns the clusters that reports on requests can name now.
+func (a *App) reportedClusters() []string {
+	return clusterLabels(a.active.Load().config, a.clusters.Current().Names)
+}
+
+// clusterLabels adds to the names of clusters the one for other hosts, if there can be calls to them.
 func clusterLabels(c *config.Config, clusters []string) []string {
 	if c.Outbound == nil {
 		return clusters
 	}
-	return append([]string{outbound.OtherHosts}, clusters...)
+	return append(slices.Clip(clusters), admin.OtherHosts)
 }

@@ -265,7 +265,7 @@ func (r *reload) removeClusters() {
 	ctx := a.ctx
 	a.tasks.Go(func() {
 		a.clusters.Retire(ctx, left)
-		a.observers.Load().setClusters(clusterLabels(a.active.Load().config, a.clusters.Current().Names))
+		a.observers.Load().setClusters(a.reportedClusters())
 	})
 }
 

@@ -20,8 +20,8 @@ import (
 type overrideArgs struct {
 	from source
 
-	method, path string // which requests
-	content      contentArgs
+	host, method, path string // which requests
+	content            contentArgs
 
 	respond responseArgs
 	fault   faultArgs
@@ -59,7 +59,7 @@ func overrideCommand() *cobra.Command {
 		Use:   "override [CLUSTER]",
 		Short: "Change the next requests for a test: fail, delay or redirect them",
 		Long: `Add a temporary decision that overrides the script. It applies to new requests that
-match all of CLUSTER (as the script decides), --method, --path, --header, --query,
+match all of CLUSTER (as the script decides), --host, --method, --path, --header, --query,
 --json-field and --form-field. It ends after --times requests, after --for, on --clear, or when the
 sidecar restarts. If several match a request, the newest one applies.
 
@@ -68,6 +68,7 @@ The running sidecar needs ` + "`admin: { overrides: true }`" + `, or ` + "`dev: 
   outrider override orders --delay 2s --header x-test=7
   outrider override shop --to host.docker.internal:3000 --header x-dev=ann
   outrider override --path '/pay/*' --reset --for 30s
+  outrider override --host api.github.com --delay 2s
   outrider override --clear`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: x.completeCluster,
@@ -75,6 +76,7 @@ The running sidecar needs ` + "`admin: { overrides: true }`" + `, or ` + "`dev: 
 	}
 	x.from.registerWithAdmin(cmd)
 	f := cmd.Flags()
+	f.StringVar(&x.host, "host", "", "only the app's calls to this host or *.domain")
 	f.StringVar(&x.method, "method", "", "only requests with this method")
 	f.StringVar(&x.path, "path", "", "only requests with this path; * stands for any text")
 	x.content.register(cmd)
@@ -128,7 +130,7 @@ func (x *overrideArgs) override(cluster string) (*admin.Override, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.Cluster, m.Method, m.Path = cluster, x.method, x.path
+	m.Cluster, m.Host, m.Method, m.Path = cluster, x.host, x.method, x.path
 	o := &admin.Override{Match: m, Times: x.times, For: x.span}
 	decision := make(map[string]any)
 	if fault := x.fault.keys(); len(fault) > 0 {

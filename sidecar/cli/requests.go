@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
@@ -61,6 +62,7 @@ Headers, queries and bodies can be compared only where overrides are allowed.`,
 	content.register(cmd)
 	for name, usage := range map[string]string{
 		"cluster": "only requests to this cluster",
+		"host":    "only the app's calls to this host or *.domain",
 		"method":  "only requests with this method",
 		"path":    "only requests with this path; * stands for any text",
 		"status":  "only responses with this status, such as 503 or 5xx",
@@ -123,10 +125,19 @@ func tabulate(out io.Writer, requests []admin.TappedRequest) error {
 	t := new(table)
 	t.row("TIME", "REQUEST", "STATUS", "CLUSTER", "BACKEND", "ATTEMPTS", "MS", "RULE", "OVERRIDE", "ID")
 	for _, r := range requests {
-		t.row(r.At.Local().Format(time.TimeOnly+".000"), r.Method+" "+r.Path, statusText(&r), r.Cluster, r.Backend,
+		t.row(r.At.Local().Format(time.TimeOnly+".000"), r.Method+" "+targetText(&r), statusText(&r), r.Cluster, r.Backend,
 			strconv.Itoa(r.Attempts), strconv.FormatFloat(r.Took, 'f', -1, 64), r.Rule, r.Override, r.ID)
 	}
 	return t.write(out)
+}
+
+// targetText returns the path of a request, after the host if it is an outbound call. The path of a
+// tunnel is its host.
+func targetText(r *admin.TappedRequest) string {
+	if r.Method == http.MethodConnect {
+		return r.Path
+	}
+	return r.Host + r.Path
 }
 
 // statusText returns the HTTP status of a request, and the gRPC status of a call that failed. For a

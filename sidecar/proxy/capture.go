@@ -13,7 +13,8 @@ type Capture interface {
 	Body(piece []byte, last bool)
 	// Routed receives the cluster of each decision; "" if it has none.
 	Routed(cluster string)
-	// Abandon is called after a panic, in place of Settings.OnDone.
+	// Abandon is called after a panic, or for a tunnel that turns out to carry requests, in place
+	// of Settings.OnDone.
 	Abandon()
 }
 

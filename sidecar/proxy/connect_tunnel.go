@@ -53,6 +53,9 @@ func (x *exchange) serveConnect() {
 		x.report()
 	case carriesRequests:
 		x.dropUpstream()
+		if x.capture != nil {
+			x.capture.Abandon()
+		}
 		x.client.inside = &openTunnel{x.destination.Host, t.Intercept}
 	default:
 		x.becomeTunnel(tunnelIdle(x.policy))
@@ -87,6 +90,10 @@ func (x *exchange) confirmTunnel() error {
 
 // connectOpaque connects to a backend without the cluster's TLS, since the client brings its own.
 func (x *exchange) connectOpaque() error {
+	if x.settings.Capture != nil {
+		x.beginCapture()
+		x.captureDecision()
+	}
 	x.policy = x.decision.Cluster.Policy()
 	if x.policy.TLS != nil {
 		x.policy = new(*x.policy)

@@ -62,8 +62,8 @@ func (r *Request) summariseHead() {
 	h := &r.summary.Head
 	h.Client, h.Scheme, h.Protocol = r.client.ip, r.client.scheme(), r.protocol()
 	h.Method, h.Host = r.req.Method.Of(r.head), r.req.Authority.Of(r.head)
-	if r.destination.Form.Secure() {
-		h.Scheme = "https"
+	if r.destination.Form != 0 {
+		r.summary.Destination, h.Scheme = r.destination.String(), r.Scheme()
 	}
 	h.Query, h.HasQuery = r.req.Query.Of(r.head), r.req.HasQuery
 	if len(r.head) > 0 {

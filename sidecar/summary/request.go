@@ -9,6 +9,8 @@ import "time"
 type Request struct {
 	Head
 
+	Destination string // host:port of an outbound call; empty for other requests
+
 	Cluster string // empty: none was selected
 	Rule    string // part of the router that decided; may be empty
 	Version string // version of the router; empty: the built-in rule

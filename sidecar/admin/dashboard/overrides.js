@@ -5,9 +5,9 @@ import { el, keyed, say } from './dom.js';
 import { span } from './format.js';
 import { state } from './state.js';
 
-function requestsOf({ method = '', path = '', cluster, headers, query, json, form }) {
+function requestsOf({ method = '', path = '', host, cluster, headers, query, json, form }) {
   const fields = Object.entries({ header: headers, query, json, form }).flatMap(([part, values]) => Object.keys(values ?? {}).map((name) => `${part} ${name}`));
-  const words = [`${method} ${path}`.trim(), cluster && `cluster ${cluster}`, ...fields];
+  const words = [`${method} ${path}`.trim(), host && `host ${host}`, cluster && `cluster ${cluster}`, ...fields];
   return words.filter(Boolean).join(', ') || 'every request';
 }
 

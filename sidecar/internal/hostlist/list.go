@@ -37,7 +37,7 @@ func (l List) Permits(h Host) Permission {
 // Entry is one item of a List.
 type Entry struct {
 	name     string // with wildcard: the suffix, such as ".example.com"; empty for every host
-	port     uint16 // 0: those of HTTP and HTTPS
+	port     uint16 // 0 if there is none
 	wildcard bool
 }
 
@@ -71,14 +71,17 @@ func Parse(entry string) (Entry, error) {
 	return Entry{"." + name, port, true}, nil
 }
 
+// Matches reports whether the entry names a host. Unlike in a List, one without a port has all.
+func (e Entry) Matches(h Host) bool {
+	return (e.port == 0 || e.port == h.Port) && (e.name == h.Name || e.wildcard && strings.HasSuffix(h.Name, e.name))
+}
+
 func (e Entry) permits(h Host) Permission {
 	switch {
-	case e.port != h.Port && (e.port != 0 || h.Port != HTTPPort && h.Port != HTTPSPort):
+	case !e.Matches(h), e.port == 0 && h.Port != HTTPPort && h.Port != HTTPSPort:
 		return Denied
-	case !e.wildcard && e.name == h.Name:
+	case !e.wildcard:
 		return AnyAddress
-	case !e.wildcard || !strings.HasSuffix(h.Name, e.name):
-		return Denied
 	}
 	if addr, ok := h.Addr(); ok && !IsPublic(addr) {
 		return Denied

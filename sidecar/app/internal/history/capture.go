@@ -51,6 +51,9 @@ func (t *Requests) Capture(r *proxy.Request) proxy.Capture {
 		size += len(name) + len(header[name]) + fieldCost
 	}
 	head := admin.TappedRequest{At: time.Now(), ID: r.ID(), Method: r.Method(), Path: cutPath(r.ShownPath())}
+	if to := r.Destination(); to.Form != 0 {
+		head.Host = to.String()
+	}
 	return t.captures.begin(&capture{head: head, sentPath: path, content: match.Content{Query: query, Cut: errBodyUnread, Header: func(name string) (string, bool) {
 		value, present := header[strings.ToLower(name)]
 		return value, present

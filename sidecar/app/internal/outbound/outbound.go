@@ -11,16 +11,13 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"outrider/sidecar/admin"
 	"outrider/sidecar/app/internal/upstream"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/config"
 	"outrider/sidecar/internal/hostlist"
 	"outrider/sidecar/warning"
 )
-
-// OtherHosts stands in logs and metrics for the cluster of calls that have none. No cluster can have
-// this name.
-const OtherHosts = "(other)"
 
 // Options are the dependencies of Calls.
 type Options struct {
@@ -54,7 +51,7 @@ type Calls struct {
 func New(o Options) *Calls {
 	c := &Calls{
 		options: o, warnings: warning.New(o.Log), remotes: remotes{forget: o.Forget}, known: make(map[parent]*parent),
-		refused: cluster.New(OtherHosts, otherPolicy(), upstream.NewRand()),
+		refused: cluster.New(admin.OtherHosts, otherPolicy(), upstream.NewRand()),
 		client:  &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: alpn(), ClientSessionCache: tls.NewLRUClientSessionCache(0)},
 		server:  &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: alpn()},
 	}

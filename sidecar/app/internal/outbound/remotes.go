@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"outrider/sidecar/admin"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/internal/hostlist"
 )
@@ -96,7 +97,7 @@ func (c *Calls) newOtherHost(w way) *cluster.Cluster {
 	if w.absolute {
 		r.ToProxy, r.ProxyAuthorization = true, w.parent.authorization
 	}
-	return cluster.NewRemote(OtherHosts, policy, r)
+	return cluster.NewRemote(admin.OtherHosts, policy, r)
 }
 
 func (c *Calls) newStandIn(w way) *cluster.Cluster {

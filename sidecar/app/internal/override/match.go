@@ -23,11 +23,20 @@ func (o *override) matchesHead(r head) bool {
 	if m.Method != "" && m.Method != r.Method() || m.Path != "" && !admin.MatchSentPath(m.Path, r.Path()) {
 		return false
 	}
+	if m.Host != "" && !calls(r, m.Host) {
+		return false
+	}
 	if o.inHead == nil {
 		return true
 	}
 	met, _ := meets(&match.Content{Header: r.Header, Query: r.RawQuery()}, o.inHead) // a head is always known
 	return met
+}
+
+// calls reports whether a request is an outbound call to a host that a pattern selects.
+func calls(r head, pattern string) bool {
+	request, ok := r.(*proxy.Request)
+	return ok && request.Destination().Form != 0 && admin.MatchHost(pattern, request.Destination().String())
 }
 
 // meets reports whether a request meets all conditions. The error says why that is not known.

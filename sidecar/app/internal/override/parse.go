@@ -16,9 +16,9 @@ import (
 )
 
 // newOverride checks and converts an override. It has no id and no destination yet.
-func newOverride(wanted *admin.Override, clusters []string) (*override, error) {
+func newOverride(wanted *admin.Override, clusters, selectable []string) (*override, error) {
 	o := &override{match: wanted.Match, times: int64(wanted.Times), until: time.Now().Add(defaultOverrideTime)}
-	if err := checkOverrideMatch(&o.match, clusters); err != nil {
+	if err := checkOverrideMatch(&o.match, selectable); err != nil {
 		return nil, err
 	}
 	for _, c := range o.match.Conditions() {
@@ -63,7 +63,7 @@ func newOverride(wanted *admin.Override, clusters []string) (*override, error) {
 
 func checkOverrideMatch(m *admin.OverrideMatch, clusters []string) error {
 	m.Method = strings.ToUpper(m.Method)
-	return cmp.Or(admin.CheckCluster(m.Cluster, clusters), admin.CheckPathPattern(m.Path))
+	return cmp.Or(admin.CheckCluster(m.Cluster, clusters), admin.CheckHostPattern(m.Host, clusters), admin.CheckPathPattern(m.Path))
 }
 
 // describeEffect describes the changes to a decision, without values that may be credentials; it

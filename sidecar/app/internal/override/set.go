@@ -30,6 +30,9 @@ const (
 
 // Options are the dependencies of a Set.
 type Options struct {
+	// Selectable returns the clusters that a match can name, which may include admin.OtherHosts.
+	Selectable func() []string
+
 	Log      logrus.FieldLogger
 	Go       func(task func()) // starts a task that the sidecar waits for
 	Clusters *upstream.Registry
@@ -168,7 +171,7 @@ func (s *Set) PublicStatus() []admin.OverrideStatus {
 
 // Add checks and activates an override.
 func (s *Set) Add(ctx context.Context, wanted *admin.Override) (admin.OverrideStatus, error) {
-	o, err := newOverride(wanted, s.options.Clusters.Current().Names)
+	o, err := newOverride(wanted, s.options.Clusters.Current().Names, s.options.Selectable())
 	if err == nil {
 		err = s.checkForTCP(o)
 	}

@@ -20,6 +20,7 @@ func (s *Set) Inject(tunnel *proxy.Request, d *proxy.Decision) {
 		if current != nil && o.id <= current.id {
 			break
 		}
+		s.warnIfBlind(o, tunnel, d)
 		if o.injection != nil && o.selectsTunnel(s, tunnel, d, now) && s.claimForTunnel(o) {
 			d.Inject, d.Override = o.injection, s.use(o)
 			return
@@ -27,6 +28,19 @@ func (s *Set) Inject(tunnel *proxy.Request, d *proxy.Decision) {
 	}
 	if current == nil {
 		d.Inject = nil
+	}
+}
+
+// warnIfBlind logs once that an override names the destination of a CONNECT tunnel, but needs the
+// requests inside it.
+func (s *Set) warnIfBlind(o *override, tunnel *proxy.Request, d *proxy.Decision) {
+	m := &o.match
+	if tunnel.Destination().Form != proxy.CallTunnel || m.Cluster == "" && m.Host == "" || o.injection != nil && o.needsHTTP() == "" {
+		return
+	}
+	if (m.Host == "" || calls(tunnel, m.Host)) && (m.Cluster == "" || m.Cluster == d.Cluster.Name()) && !o.warned.Swap(true) {
+		s.options.Log.WithFields(o.fields()).WithField("host", tunnel.Destination().String()).
+			Warn("an override was not applied to a tunnel, whose requests the sidecar cannot see; make the host a cluster with `intercept: true`, or use only delay, jitter, rate, cut, reset or hang")
 	}
 }
 
@@ -60,7 +74,7 @@ func (s *Set) overrideTCP(connection *proxy.Request, d proxy.Decision) proxy.Dec
 // selectsTunnel reports whether an override applies to a tunnel. It has to name the destination:
 // one for every request must not also delay each query of that request.
 func (o *override) selectsTunnel(s *Set, tunnel *proxy.Request, d *proxy.Decision, now time.Time) bool {
-	return now.Before(o.until) && o.match.Cluster != "" && o.needsHTTP() == "" && o.matchesHead(tunnel) && o.appliesTo(s, d)
+	return now.Before(o.until) && (o.match.Cluster != "" || o.match.Host != "") && o.needsHTTP() == "" && o.matchesHead(tunnel) && o.appliesTo(s, d)
 }
 
 // needsHTTP returns the part of an override that means nothing for a tunnel; "" if there is none.
