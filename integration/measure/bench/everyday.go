@@ -96,6 +96,9 @@ func (b *bench) everydayRound(ctx context.Context, runners []runner, direct *cli
 	if got, sent := after.since(before), loads*len(base); got != (counts{one: sent}) {
 		return nil, fmt.Errorf("sent %d requests for one, the backends counted %d for one and %d for two", sent, got.one, got.two)
 	}
+	if p50 := base.at(0.5); p50 > b.delay+b.delay/10 {
+		b.say("%s: the machine is too busy to measure latency: without a proxy, p50 is %v", b.name, p50.Round(time.Millisecond))
+	}
 	for i := range measured {
 		m := &measured[i]
 		m.added50, m.added99 = m.p50-base.at(0.5), m.p99-base.at(0.99)
