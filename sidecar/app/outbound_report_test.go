@@ -3,6 +3,7 @@ package app_test
 import (
 	"encoding/json"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -79,6 +80,28 @@ func TestOtherHostsAreReportedByNameAndCountedUnderOneLabel(t *testing.T) {
 	s.end()
 	lines, _ := os.ReadFile(file)
 	expectText(t, string(lines), `"method":"GET","host":"A.api.test:`, `"method":"CONNECT","host":"b.api.test:`, `"host":"denied.invalid:443"`, `"cluster":"(other)"`)
+}
+
+func TestOnlyAServerThatResetsAnOpenTunnelIsAFailure(t *testing.T) {
+	t.Parallel()
+	reset := func(nc net.Conn) { nc.(*net.TCPConn).SetLinger(0); nc.Close() }
+	server := serveBytes(t, func(nc net.Conn) { nc.Read(make([]byte, 1)); reset(nc) })
+	s, _ := startObserved(t, "", "")
+	for i, row := range []struct {
+		act func(*proxyConn)
+		end string
+	}{
+		{func(c *proxyConn) { reset(c.Conn) }, "done"},
+		{func(c *proxyConn) { c.Close() }, "done"},
+		{func(c *proxyConn) { io.WriteString(c, "x") }, "backend/tunnel"},
+	} {
+		row.act(s.tunnel(server))
+		var all []admin.TappedRequest
+		eventually(t, "the tunnel has ended", func() bool { all, _ = s.Requests(0); return len(all) > i })
+		if all[i].End != row.end {
+			t.Errorf("tunnel %d has ended with %s, want %s", i, all[i].End, row.end)
+		}
+	}
 }
 
 func TestOverridesSelectCallsByHost(t *testing.T) {

@@ -26,6 +26,7 @@ type tunnel struct {
 	open             atomic.Int32 // directions that have not ended
 	halfOpen         atomic.Bool  // a direction has ended
 	broken           atomic.Bool  // a direction has ended with an error
+	sawFIN           atomic.Bool  // a side has closed its connection
 	// failed is the connection that broke first; nil if the proxy has ended the tunnel.
 	failed atomic.Pointer[stream.Conn]
 }
@@ -238,7 +239,12 @@ func (d *direction) readFailed(err error) error {
 	case d.failed.Load() == d.from:
 		return io.ErrUnexpectedEOF // the failed write has consumed the reset
 	}
-	return cmp.Or(d.to.CloseWrite(), io.EOF)
+	d.sawFIN.Store(true)
+	if err := d.to.CloseWrite(); err != nil {
+		d.noteFailed(d.to, err)
+		return err
+	}
+	return io.EOF
 }
 
 // abort ends both directions because of an error of c, which it returns.
@@ -306,11 +312,15 @@ func (t *tunnel) finish(x *exchange) bool {
 	return true
 }
 
+// failedParty returns the side that broke the tunnel. After CONNECT, a reset by the client or after a FIN
+// is an ordinary end: programs close their sockets without reading the last records of TLS.
 func (t *tunnel) failedParty() summary.Party {
-	switch t.failed.Load() {
-	case nil:
+	switch failed := t.failed.Load(); {
+	case failed == nil:
 		return summary.ByProxy
-	case t.upward.from:
+	case t.x.destination.Form == CallTunnel && (failed == t.upward.from || t.sawFIN.Load()):
+		return summary.Completed
+	case failed == t.upward.from:
 		return summary.ByClient
 	}
 	return summary.ByBackend
