@@ -2,8 +2,8 @@
 app: 127.0.0.1:8080                   # the app in the same pod
 
 listen:
-  - { name: out, address: "127.0.0.1:6188" }         # requests that shop sends; the script routes them
-  - { name: in, address: ":6187", cluster: app }     # requests to shop: the Service shop leads here
+  - { name: out, address: "127.0.0.1:6188", from_app: true }  # requests that shop sends; the script routes them
+  - { name: in, address: ":6187", cluster: app }              # requests to shop: the Service shop leads here
 
 script: { file: route.js, tests: route.test.yaml }
 state_dir: /var/lib/outrider          # lets a container restart although the ConfigMap has a broken script

@@ -189,7 +189,7 @@ func TestDeclaredPortsAreTheConfigurations(t *testing.T) {
 func TestEachServiceOfTheAppLeadsWhereItSays(t *testing.T) {
 	m := build(t)
 	s := m.settings(t)
-	front := slices.IndexFunc(s.Listen, func(l struct{ Name, Address, Cluster string }) bool { return l.Cluster == "app" })
+	front := slices.IndexFunc(s.Listen, func(l listener) bool { return l.Cluster == "app" })
 	if front < 0 {
 		t.Fatal("no listener leads to the app")
 	}
@@ -199,6 +199,16 @@ func TestEachServiceOfTheAppLeadsWhereItSays(t *testing.T) {
 	pods := m.services["shop-pods"].Spec
 	if pods.ClusterIP != corev1.ClusterIPNone || pods.Ports[0].TargetPort.IntVal != port(t, s.App) {
 		t.Error("the Service shop-pods does not stand for the app in each pod")
+	}
+}
+
+// A drain closes no connection of a listener with from_app, which the app needs until it ends.
+func TestOnlyTheAppsOwnListenerHasFromApp(t *testing.T) {
+	m := build(t)
+	for _, l := range m.settings(t).Listen {
+		if own := m.app().Env[0].Value == "http://"+l.Address; l.FromApp != own {
+			t.Errorf("the listener %s has from_app: %v, want %v", l.Name, l.FromApp, own)
+		}
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 // settings are the parts of outrider.yaml in the ConfigMap that the pod has to match.
 type settings struct {
 	App    string
-	Listen []struct{ Name, Address, Cluster string }
+	Listen []listener
 	Script struct{ File, Tests string }
 	Gossip struct {
 		Advertise  string
@@ -22,6 +22,11 @@ type settings struct {
 	StateDir string `json:"state_dir"`
 	Status   struct{ Listen string }
 	Shutdown struct{ Drain, Grace string }
+}
+
+type listener struct {
+	Name, Address, Cluster string
+	FromApp                bool `json:"from_app"`
 }
 
 func (m *manifests) settings(t *testing.T) settings {
