@@ -20,7 +20,7 @@ FIRST = $(if $(filter ./...,$(PACKAGES)),./sidecar/proxy ./sidecar/app ./scripti
 
 SUITES = race portable alloc network scripts systemd tools kubernetes attach dashboard http2 chart doctor release prometheus compose backends wire
 
-.PHONY: build help install dist module demo setup test test-unit test-all $(SUITES) base-image faults fuzz lint soak scale balance bench spread fmt
+.PHONY: build help install dist module demo setup test test-unit test-all $(SUITES) cluster base-image faults fuzz lint soak scale balance bench spread fmt
 
 build: ## the command, as ./outrider
 	CGO_ENABLED=0 go build -trimpath -o outrider ./sidecar
@@ -40,7 +40,7 @@ module: ## set the module path to the place of publication: MODULE=example.org/t
 demo: ## backends, sidecars and a script to edit, in one process
 	go run ./sidecar demo
 
-setup: ## install the tools of test-all and bench from Debian's packages, as root; TOOLS=tests or bench
+setup: ## install the tools of test-all and bench from Debian's packages, as root; TOOLS=tests, bench or cluster
 	@integration/setup.sh $(TOOLS)
 
 test: ## the tests that need only Go, as any user; PACKAGES
@@ -78,6 +78,15 @@ tools: ## the programs behind make bench and make dist
 
 kubernetes: ## the manifests against the API's types and the program; a separate module
 	cd integration/test/kubernetes && $(TEST) ./...
+
+# Not in SUITES, because it builds Kubernetes. Only the command line sets these, never the environment.
+CONTEXT =
+LOAD    =
+RUN     =
+FLAGS   =
+cluster: ## the manifests on a real Kubernetes under load; as root, or with CONTEXT and LOAD; RUN, FLAGS
+	@integration/needs.sh $(if $(CONTEXT),kubectl,root cluster)
+	cd integration/test/cluster && $(TEST) -v -timeout 90m -run '$(RUN)' -context '$(CONTEXT)' -load '$(LOAD)' $(FLAGS)
 
 attach: ## the output of init --compose, read by compose; a separate module
 	@integration/needs.sh compose
@@ -144,7 +153,7 @@ lint: ## go vet for each platform, and the linters
 	GOARCH=arm64 go vet $(PACKAGES)
 	GOARCH=arm64 go build -o /dev/null ./sidecar
 	$(GOLANGCI_LINT) run --timeout 10m $(PACKAGES)
-	@set -e; for module in test/kubernetes test/attach test/dashboard test/http2 measure/chart/plot; do (cd integration/$$module && go vet ./... && $(GOLANGCI_LINT) run --timeout 10m ./...); done
+	@set -e; for module in test/kubernetes test/cluster test/attach test/dashboard test/http2 measure/chart/plot; do (cd integration/$$module && go vet ./... && $(GOLANGCI_LINT) run --timeout 10m ./...); done
 
 soak: ## all features under load, then in random combinations; ten minutes each, with the race detector
 	go run ./integration/measure/soak -for 10m

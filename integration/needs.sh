@@ -11,6 +11,8 @@ fail() {
 }
 
 tools=""
+setup="make setup"
+case " $* " in *" cluster "*) setup="make setup TOOLS=cluster" ;; esac
 for need in "$@"; do
 	case $need in
 	root) [ "$(id -u)" = 0 ] || fail "this target needs root, for network namespaces, mounts or packet filters" ;;
@@ -19,6 +21,6 @@ for need in "$@"; do
 	esac
 done
 # shellcheck disable=SC2086 # a list of words
-[ -z "$tools" ] || fail "not installed:$tools. Run \`make setup\` as root, or install these Debian packages:$(packages_of $tools)"
+[ -z "$tools" ] || fail "not installed:$tools. Run \`$setup\` as root, or install these Debian packages:$(packages_of $tools)"
 [ $status = 0 ] || echo "\`make test\` needs only Go." >&2
 exit $status

@@ -33,7 +33,8 @@ allow_starting() {
 
 keep_from_boot() {
 	command -v update-rc.d >/dev/null || return 0
-	for service in "$@"; do
+	for package in "$@"; do
+		service=${package%-server}
 		if [ -e "/etc/init.d/$service" ]; then
 			update-rc.d "$service" disable >/dev/null 2>&1 || say "could not disable $service: it may start at the next boot"
 		fi

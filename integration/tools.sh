@@ -4,12 +4,13 @@
 # Servers and network tools are in sbin, which an ordinary user's PATH may lack.
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 
-# expand prints its arguments, with the groups `tests` and `bench` replaced by their tools.
+# expand prints its arguments, with the groups `tests`, `bench` and `cluster` replaced by their tools.
 expand() {
 	for name in "$@"; do
 		case $name in
 		tests) echo apache2 cc chromium compose curl docker git ip iptables node postgresql promtool python3 redis-server rpm slowhttptest systemd-analyze taskset tsc unshare ;;
 		bench) echo caddy cc h2load haproxy nginx njs taskset wrk ;;
+		cluster) echo cni containerd curl etcd flock ip iptables nsenter openssl unshare ;;
 		*) echo "$name" ;;
 		esac
 	done
@@ -17,6 +18,7 @@ expand() {
 
 is_installed() {
 	case $1 in
+	cni) [ -e /usr/lib/cni/bridge ] ;;
 	compose) docker compose version || command -v docker-compose ;;
 	iptables) [ -n "${IPTABLES_IMAGE:-}" ] || command -v iptables ;;
 	postgresql) ls /usr/lib/postgresql/*/bin/postgres ;;
@@ -37,15 +39,18 @@ packages_of() {
 	for tool in "$@"; do
 		case $tool in
 		cc) package="gcc libc6-dev" ;;
+		cni) package=containernetworking-plugins ;;
 		compose) package=docker-compose ;;
 		docker) package="docker.io apparmor ca-certificates" ;;
+		etcd) package=etcd-server ;;
 		h2load) package=nghttp2-client ;;
 		ip) package=iproute2 ;;
+		kubectl) package=kubernetes-client ;;
 		njs) package=libnginx-mod-http-js ;;
 		node) package=nodejs ;;
 		promtool) package=prometheus ;;
 		systemd-analyze) package=systemd ;;
-		taskset | unshare) package=util-linux ;;
+		flock | nsenter | taskset | unshare) package=util-linux ;;
 		tsc) package=node-typescript ;;
 		*) package=$tool ;;
 		esac

@@ -1,0 +1,68 @@
+package cluster_test
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestManifestsStartWithoutFalseAdvice(t *testing.T) {
+	n := deploy(t)
+	pod := n.pods(app("shop"))[0]
+	status := n.kubectl(inSidecar(pod, "status")...)
+	if !strings.Contains(status, "orders-next") {
+		t.Errorf("status lacks orders-next, which has no address:\n%s", status)
+	}
+	for _, text := range []string{status, n.sidecarLog(pod), n.kubectl(inSidecar(pod, "validate")...)} {
+		if strings.Contains(text, "chmod") {
+			t.Errorf("a Secret's mode cannot be changed as advised:\n%s", text)
+		}
+	}
+}
+
+func TestRollingUpdate(t *testing.T) {
+	for _, c := range []struct {
+		name        string
+		deployments []string
+	}{
+		{"caller", []string{"shop"}},
+		{"callee", []string{"orders"}},
+		{"both", []string{"shop", "orders"}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			n := deploy(t)
+			n.underLoad(func() {
+				for i := range *updates {
+					n.update(c.deployments...)
+					n.awaitOrdersAt("orders")
+					t.Logf("after update %d: %d failed", i+1, n.counts().Failed)
+				}
+			})
+			n.awaitMesh()
+		})
+	}
+}
+
+func TestOnlyPodOfAHeadlessServiceIsReplaced(t *testing.T) {
+	n := deploy(t)
+	n.deployNext()
+	n.routeToNext()
+	n.underLoad(func() {
+		for range *updates {
+			n.update("orders-next")
+			n.awaitOrdersAt("orders-next")
+		}
+	})
+}
+
+func TestScaling(t *testing.T) {
+	n := deploy(t)
+	n.underLoad(func() {
+		for _, deployment := range []string{"shop", "orders"} {
+			for _, replicas := range []int{5, 1, 3} {
+				n.scale(deployment, replicas)
+				n.awaitOrdersAt("orders")
+			}
+		}
+	})
+	n.awaitMesh()
+}

@@ -1,0 +1,87 @@
+package main
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc"
+	pb "google.golang.org/grpc/interop/grpc_testing"
+)
+
+// work is the time that an order takes, so that some are in progress at any moment.
+const work = 20 * time.Millisecond
+
+// service is both apps: a purchase goes to shop, which places an order with orders. Each response
+// names the pod that took the order. The messages are those of gRPC's interoperability tests.
+type service struct {
+	pb.UnimplementedTestServiceServer
+	pod        string
+	ordersURL  string
+	ordersGRPC pb.TestServiceClient
+}
+
+func serve(ctx context.Context, ordersURL string) error {
+	pod, err := os.Hostname()
+	if err != nil {
+		return err
+	}
+	orders, err := dial(strings.TrimPrefix(ordersURL, "http://"))
+	if err != nil {
+		return err
+	}
+	s := &service{pod: pod, ordersURL: ordersURL, ordersGRPC: orders}
+	calls := grpc.NewServer()
+	pb.RegisterTestServiceServer(calls, s)
+
+	routes := http.NewServeMux()
+	routes.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {})
+	routes.HandleFunc("POST /purchase", s.purchase)
+	routes.HandleFunc("POST /order", s.order)
+	routes.Handle("POST /grpc.testing.TestService/", calls)
+	return listen(ctx, routes)
+}
+
+func (s *service) purchase(w http.ResponseWriter, r *http.Request) {
+	if !readBody(w, r) {
+		return
+	}
+	pod, err := post(r.Context(), http.DefaultClient, s.ordersURL+"/order")
+	if err != nil {
+		http.Error(w, s.pod+" called orders: "+err.Error(), http.StatusInternalServerError)
+		return
+	}
+	_, _ = io.WriteString(w, pod)
+}
+
+func (s *service) order(w http.ResponseWriter, r *http.Request) {
+	if !readBody(w, r) {
+		return
+	}
+	time.Sleep(work)
+	_, _ = io.WriteString(w, s.pod)
+}
+
+// readBody reports whether the body has arrived unchanged, and responds with 400 if not.
+func readBody(w http.ResponseWriter, r *http.Request) bool {
+	got, err := io.ReadAll(r.Body)
+	if err != nil || string(got) != body {
+		http.Error(w, "the body is incomplete", http.StatusBadRequest)
+		return false
+	}
+	return true
+}
+
+// UnaryCall is a purchase.
+func (s *service) UnaryCall(ctx context.Context, request *pb.SimpleRequest) (*pb.SimpleResponse, error) {
+	return s.ordersGRPC.CacheableUnaryCall(ctx, request)
+}
+
+// CacheableUnaryCall is an order; despite its name, it is sent like any other call.
+func (s *service) CacheableUnaryCall(context.Context, *pb.SimpleRequest) (*pb.SimpleResponse, error) {
+	time.Sleep(work)
+	return &pb.SimpleResponse{Hostname: s.pod}, nil
+}
