@@ -1,6 +1,15 @@
-// What an AI agent may reach. It sends its requests through the sidecar, which lets it talk to these hosts
-// alone and adds their API keys, so that neither the agent nor a prompt can give them away. The keys are
-// environment variables of the sidecar (`script.env`); the clusters use `tls`.
+// What an AI agent may reach. It calls https:// addresses through the sidecar, which lets it talk to these
+// hosts alone and adds their API keys, so that neither the agent nor a prompt can give them away.
+//
+//   outbound: { script: true, allow: [] }       # and the agent gets the variables of `outrider env`
+//   listen: 127.0.0.1:6188                      # whoever reaches this gets the keys added too
+//   script: { file: agent.ts, env: [SEARCH_KEY, TICKETS_KEY] }
+//   clusters:
+//     one: { backends: ["https://api.search.example"], intercept: true }
+//     two: { backends: ["https://api.tickets.example"], intercept: true }
+//
+// The script sees no tunnels to other hosts; `allow: []` refuses those. Give the agent its own container,
+// because one that the sidecar runs inherits the keys.
 const HOSTS = new Map([
   ['api.search.example', { cluster: 'one', key: 'SEARCH_KEY', methods: ['GET'] }],
   ['api.tickets.example', { cluster: 'two', key: 'TICKETS_KEY', methods: ['GET', 'POST'] }],

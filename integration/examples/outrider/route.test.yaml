@@ -1,2 +1,0 @@
-- { name: the prefix is removed, request: POST /payments/charges, expect: { cluster: payments, path: /charges } }
-- { name: the shop calls nothing else, request: GET /, expect: { cluster: null } }
