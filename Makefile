@@ -18,7 +18,7 @@ PARALLEL = -p 6 -parallel 8
 # The slowest packages start first.
 FIRST = $(if $(filter ./...,$(PACKAGES)),./sidecar/proxy ./sidecar/app ./scripting ./sidecar/rollout)
 
-SUITES = race portable alloc network scripts systemd tools kubernetes attach dashboard http2 chart doctor release prometheus compose backends wire
+SUITES = race portable alloc network scripts systemd tools kubernetes attach dashboard http2 chart doctor outbound release prometheus compose backends wire
 
 .PHONY: build help install dist module demo setup test test-unit test-all $(SUITES) cluster base-image faults fuzz lint soak scale balance bench spread fmt
 
@@ -106,6 +106,10 @@ doctor: ## the program in network namespaces and behind mounts; as root
 	@integration/needs.sh root ip unshare
 	$(SUITE) ./integration/test/doctor
 
+outbound: ## real clients under run --, recorded and played in a network namespace; as root
+	@integration/needs.sh root boto3 curl git ip requests unshare
+	$(SUITE) ./integration/test/outbound
+
 release: ## every way to install: packages on a copy of this Debian system, go install; as root
 	@integration/needs.sh root curl git ip rpm unshare
 	$(SUITE) -timeout 20m ./integration/release ./integration/tools/module
@@ -116,7 +120,7 @@ prometheus: ## alert rules and metrics, with promtool
 
 # Built before the tests, whose time limit does not include it. If it fails, they say why.
 base-image: ## the image with Go from which make compose builds
-	@integration/needs.sh docker dockerd compose ip iptables node python3
+	@integration/needs.sh docker dockerd compose ip iptables node python3 redis-server
 	@test -n "$$GO_IMAGE" || integration/image.sh >/dev/null 2>&1 || true
 
 compose: base-image ## docker-compose.yml, with injected faults in real containers

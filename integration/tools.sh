@@ -8,7 +8,7 @@ PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 expand() {
 	for name in "$@"; do
 		case $name in
-		tests) echo apache2 cc chromium compose curl docker git ip iptables node postgresql promtool python3 redis-server rpm slowhttptest systemd-analyze taskset tsc unshare ;;
+		tests) echo apache2 boto3 cc chromium compose curl docker git ip iptables node postgresql promtool python3 redis-server requests rpm slowhttptest systemd-analyze taskset tsc unshare ;;
 		bench) echo caddy cc h2load haproxy nginx njs taskset wrk ;;
 		cluster) echo cni containerd curl etcd flock ip iptables nsenter openssl unshare ;;
 		*) echo "$name" ;;
@@ -19,6 +19,7 @@ expand() {
 is_installed() {
 	case $1 in
 	cni) [ -e /usr/lib/cni/bridge ] ;;
+	boto3 | requests) /usr/bin/python3 -c "import $1" ;;
 	compose) docker compose version || command -v docker-compose ;;
 	iptables) [ -n "${IPTABLES_IMAGE:-}" ] || command -v iptables ;;
 	postgresql) ls /usr/lib/postgresql/*/bin/postgres ;;
@@ -38,6 +39,7 @@ missing() {
 packages_of() {
 	for tool in "$@"; do
 		case $tool in
+		boto3 | requests) package=python3-$tool ;;
 		cc) package="gcc libc6-dev" ;;
 		cni) package=containernetworking-plugins ;;
 		compose) package=docker-compose ;;
