@@ -191,6 +191,7 @@ func (c *Conn) noteRead(n int, err error) error {
 // fillFirst is Fill for an idle connection.
 func (c *Conn) fillFirst() error {
 	if c.readErr != nil {
+		c.readBy.Store(0)
 		return c.readErr
 	}
 	c.grow(SmallBuffer)

@@ -75,6 +75,7 @@ func (t *polled) readAhead() {
 // drain reads what has arrived, and reports whether that was nothing.
 func (t *polled) drain() bool {
 	if t.FillNow(TinyBuffer) || t.readErr != nil {
+		t.readBy.Store(0) // the idle time is over
 		return false
 	}
 	t.ReleaseBuffer()

@@ -39,9 +39,9 @@ func handDrivenTLS(t *testing.T) (*polled, *tls.Conn) {
 	t.Helper()
 	p, far := handDriven(t)
 	cert := testcert.New(testcert.Options{})
-	w := &wire{Conn: duplicate(t, p.fd)}
+	w := &wire{Conn: netConnOf(t, p.fd)}
 	server := tls.Server(w, &tls.Config{Certificates: []tls.Certificate{cert.TLS}})
-	client := tls.Client(duplicate(t, far), &tls.Config{RootCAs: cert.Pool(), ServerName: "localhost"})
+	client := tls.Client(netConnOf(t, far), &tls.Config{RootCAs: cert.Pool(), ServerName: "localhost"})
 	accepted := make(chan error, 1)
 	go func() { accepted <- server.Handshake() }()
 	if err := errors.Join(client.Handshake(), <-accepted); err != nil {
@@ -51,8 +51,8 @@ func handDrivenTLS(t *testing.T) (*polled, *tls.Conn) {
 	return p, client
 }
 
-// duplicate returns a net.Conn for the socket fd, which stays open.
-func duplicate(t *testing.T, fd int) net.Conn {
+// netConnOf returns a net.Conn for the socket fd, which stays open.
+func netConnOf(t *testing.T, fd int) net.Conn {
 	t.Helper()
 	second, err := unix.FcntlInt(uintptr(fd), unix.F_DUPFD_CLOEXEC, 0)
 	if err != nil {
@@ -66,4 +66,27 @@ func duplicate(t *testing.T, fd int) net.Conn {
 	}
 	t.Cleanup(func() { _ = nc.Close() })
 	return nc
+}
+
+// The request that follows a handshake is often there before the connection becomes idle.
+func TestTheIdleTimeEndsWithInputThatWasThereAlready(t *testing.T) {
+	for name, arrive := range map[string]func(*tls.Conn) error{
+		"a request": func(client *tls.Conn) error { _, err := client.Write([]byte("x")); return err },
+		"the end":   (*tls.Conn).CloseWrite,
+	} {
+		t.Run(name, func(t *testing.T) {
+			p, client := handDrivenTLS(t)
+			if err := arrive(client); err != nil {
+				t.Fatal(err)
+			}
+			p.happen(unix.EPOLLIN)
+			p.handler = serveFunc(func() Next { return Done })
+			if p.SetReadLimit(time.Hour); p.idle() {
+				t.Fatal("the connection is idle although it has input")
+			}
+			if p.serveAll(); p.readBy.Load() != 0 {
+				t.Error("the deadline of that idle time is left for the next one")
+			}
+		})
+	}
 }
