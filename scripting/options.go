@@ -18,7 +18,7 @@ type Options struct {
 	Timeout          time.Duration      // of one call, and of the top-level code; 0 means 100 ms
 	OnError          string             // "fail", "" (the same), or the cluster for requests whose call failed
 	DefaultCluster   string             // for calls that return nothing; "" responds with 404
-	Workers          int                // number of permanent runtimes; 0 means one per processor, at most 4
+	Workers          int                // number of permanent runtimes; 0 means one per processor, 2 to 4
 	MaxRuntimes      int                // including those created on demand; 0 means as many as fit into the memory limit
 	UnlimitedConsole bool               // disables the console's rate limit, for tests
 	Version          string             // version in log messages; "" means a hash of the source
@@ -90,7 +90,7 @@ func (o Options) complete() (Options, error) {
 		return o, fmt.Errorf("load script: a timeout of %v is too short; the minimum is 1ms", o.Timeout)
 	}
 	if o.Workers <= 0 {
-		o.Workers = min(goruntime.GOMAXPROCS(0), permanentRuntimes)
+		o.Workers = min(max(goruntime.GOMAXPROCS(0), leastPermanent), mostPermanent)
 	}
 	if o.MaxRuntimes <= 0 {
 		o.MaxRuntimes = maxRuntimes(len(o.Data))

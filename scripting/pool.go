@@ -11,7 +11,9 @@ import (
 )
 
 const (
-	permanentRuntimes = 4 // or one per processor, if there are fewer
+	// A script has one permanent runtime per processor, within these bounds. With a single one, a short
+	// call beside a long one would have to wait until another is built.
+	leastPermanent, mostPermanent = 2, 4
 
 	// A request waits for a part of the timeout before a runtime is added beyond one per
 	// processor. More of them run scripts at the same time but not sooner; they only help
