@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"strconv"
 	"sync"
 
 	"github.com/spf13/cobra"
@@ -97,13 +98,13 @@ func run(ctx context.Context, from *source) (err error) {
 	}
 	tasks.Go(func() { followFiles(ctx, from, a, log) })
 	tasks.Go(func() { processors.Run(ctx) })
-	tasks.Go(func() { new(scavenger).run(ctx) })
+	tasks.Go(func() { new(scavenger).run(ctx, processors.Raise) })
 	return signals.run(ctx, a)
 }
 
 // newGovernor returns nil if the user has chosen the number of processors.
 func newGovernor() *procs.Governor {
-	if os.Getenv("GOMAXPROCS") != "" {
+	if n, err := strconv.Atoi(os.Getenv("GOMAXPROCS")); err == nil && n > 0 { // the runtime ignores other values
 		return nil
 	}
 	return procs.New()

@@ -42,9 +42,10 @@ func currentFootprint() footprint {
 }
 
 // run scavenges when it is due, until ctx is done.
-func (s *scavenger) run(ctx context.Context) {
+func (s *scavenger) run(ctx context.Context, beforeLongWork func()) {
 	alarm.Every(ctx, scavengeEvery, func() {
 		if s.due(currentFootprint()) {
+			beforeLongWork()
 			runtime.GC() // pools give up what they keep at the second collection
 			debug.FreeOSMemory()
 			s.kept = currentFootprint().held

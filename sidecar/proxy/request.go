@@ -99,8 +99,16 @@ func (r *Request) reach(p summary.Phase) {
 func (r *Request) InTime() bool { return r.inTime() }
 
 // BeforeLongCall has to be called before Route computes for long, so that another processor can
-// serve other connections meanwhile.
-func (r *Request) BeforeLongCall() { r.server.options.Processors.Raise() }
+// serve other connections meanwhile. The time that this takes does not count for Router.Limit.
+func (r *Request) BeforeLongCall() {
+	processors := r.server.options.Processors
+	if processors.RaiseSoon(); processors.HasOne() {
+		_ = r.Wait(func() error { // InTime tells if the call is late
+			processors.Raise()
+			return nil
+		})
+	}
+}
 
 // Method returns the method as received.
 func (r *Request) Method() string {

@@ -8,6 +8,7 @@ package procs
 import (
 	"context"
 	"runtime"
+	"runtime/metrics"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -27,6 +28,10 @@ const (
 	// of one, and nothing has called Raise.
 	calmShare   = 0.35
 	calmSeconds = 3
+
+	// A process keeps its processors while the collector has to scan largeHeap bytes: a collection is
+	// a long computation then, and Raise would have to wait for it.
+	largeHeap = 16 << 20
 )
 
 // Governor switches between one processor and the default of the Go runtime, which follows the
@@ -49,11 +54,12 @@ type Governor struct {
 type system struct {
 	useOne, useDefault func()
 	cpuTime            func() time.Duration
+	scannedHeap        func() uint64
 }
 
 // New returns a Governor. The process keeps its processors until Run has seen calm seconds.
 func New() *Governor {
-	return newGovernor(system{func() { runtime.GOMAXPROCS(1) }, runtime.SetDefaultGOMAXPROCS, cpuTime})
+	return newGovernor(system{func() { runtime.GOMAXPROCS(1) }, runtime.SetDefaultGOMAXPROCS, cpuTime, scannedHeap})
 }
 
 func newGovernor(s system) *Governor { return &Governor{system: s, wake: make(chan struct{}, 1)} }
@@ -61,10 +67,13 @@ func newGovernor(s system) *Governor { return &Governor{system: s, wake: make(ch
 // Raise gives the process all its processors for some seconds. It is called before a computation
 // that may take long, and costs two atomic loads if they are there.
 func (g *Governor) Raise() {
-	if g.RaiseSoon(); g != nil && g.single.Load() {
+	if g.RaiseSoon(); g.HasOne() {
 		g.raise()
 	}
 }
+
+// HasOne reports whether the process has one processor, so that Raise would take time.
+func (g *Governor) HasOne() bool { return g != nil && g.single.Load() }
 
 // RaiseSoon is Raise for goroutines that must not wait: Run makes the switch.
 func (g *Governor) RaiseSoon() {
@@ -94,7 +103,7 @@ func (g *Governor) raise() {
 
 // NoteWork counts a small unit of work, such as a read, and calls RaiseSoon if one processor is saturated.
 func (g *Governor) NoteWork() {
-	if g != nil && g.single.Load() && g.work.Add(1)%sampleEvery == 0 && g.isSaturated() {
+	if g.HasOne() && g.work.Add(1)%sampleEvery == 0 && g.isSaturated() {
 		g.RaiseSoon()
 	}
 }
@@ -137,7 +146,7 @@ func (g *Governor) awaitCalm(ctx context.Context) bool {
 		if busy := g.shareSince(&last) >= calmShare; g.wanted.Swap(false) || busy {
 			calm = 0
 		}
-		if calm == calmSeconds {
+		if calm >= calmSeconds && g.system.scannedHeap() < largeHeap {
 			stop()
 		}
 	})
@@ -178,4 +187,10 @@ func cpuTime() time.Duration {
 	var used syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &used) // cannot fail with these arguments
 	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
+}
+
+func scannedHeap() uint64 {
+	sample := []metrics.Sample{{Name: "/gc/scan/heap:bytes"}}
+	metrics.Read(sample)
+	return sample[0].Value.Uint64()
 }

@@ -17,6 +17,7 @@ type process struct {
 	*Governor
 	one      atomic.Bool
 	cpu      atomic.Int64
+	heap     atomic.Uint64
 	switches atomic.Int32
 }
 
@@ -30,7 +31,7 @@ func calm(t *testing.T) *process {
 			p.switches.Add(1)
 		}
 	}
-	p.Governor = newGovernor(system{use(true), use(false), func() time.Duration { return time.Duration(p.cpu.Load()) }})
+	p.Governor = newGovernor(system{use(true), use(false), func() time.Duration { return time.Duration(p.cpu.Load()) }, p.heap.Load})
 	go p.Run(t.Context())
 	if p.run(2900*time.Millisecond, 0); p.one.Load() {
 		t.Fatal("the start has one processor")
@@ -97,6 +98,21 @@ func TestRaiseActsAtOnceAndHoldsWhileItIsRepeated(t *testing.T) {
 		if n := p.switches.Load(); n != 2 {
 			t.Errorf("%d switches, want 2", n)
 		}
+		if p.run(2*time.Second, 0); !p.one.Load() {
+			t.Error("it keeps its processors")
+		}
+	})
+}
+
+func TestALargeHeapKeepsTheProcessors(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := calm(t)
+		p.Raise()
+		p.heap.Store(200 << 20)
+		if p.run(10*time.Second, 0); p.one.Load() {
+			t.Error("a collection of 200 MB would run on one processor")
+		}
+		p.heap.Store(1 << 20)
 		if p.run(2*time.Second, 0); !p.one.Load() {
 			t.Error("it keeps its processors")
 		}
