@@ -26,7 +26,7 @@ type appDrain struct {
 	planned atomic.Bool   // a sweep will follow
 }
 
-// drainState is what an appDrain needs to know of a client connection. Any goroutine may read it.
+// drainState holds what an appDrain needs to know of a client connection. Any goroutine may read it.
 type drainState struct {
 	accepted  time.Duration // on the server's clock; 0 unless that was during a drain
 	usedApp   atomic.Bool   // it has carried a request to the app
