@@ -193,13 +193,20 @@ func TestDrainClosesIdleConnectionsButNoPartOfARequest(t *testing.T) {
 func TestUndrainKeepsConnections(t *testing.T) {
 	t.Parallel()
 	p, witness := startPod(t), startPod(t)
-	before := p.connect(toApp)
-	p.drain()
-	if !p.Status().Draining || !p.Peers().Self.Draining {
-		t.Error("the drain is not reported")
-	}
-	during := p.connect(toApp)
-	p.undrain()
+	var before, during keptConn
+	eventually(t, "a drain that is too short to close a connection", func() bool {
+		before = p.dial(toApp)
+		before.post("/")
+		began := time.Now()
+		p.drain()
+		during = p.dial(toApp)
+		during.post("/")
+		if !p.Status().Draining || !p.Peers().Self.Draining {
+			t.Error("the drain is not reported")
+		}
+		p.undrain()
+		return time.Since(began) < time.Second
+	})
 	witness.drain()
 	witness.dial(toApp).awaitClose() // the time for idle connections has passed
 	witness.dial(toApp).awaitClose()
