@@ -203,7 +203,11 @@ func TestTheScriptDecidesCallsOnlyIfItIsAskedTo(t *testing.T) {
 	asked := s.section("script: true, allow: ['other.test:" + other.port() + "']")
 	s.reloadWith(asked + rest("on_error: app"))
 	expectText(t, c.ask("GET https://MOVED.invalid./x", "Host: x", "X-Forwarded-Proto: http"), "200 ", "Key: https/x")
-	expectText(t, c.ask("GET http://orders/x", "Host: x"), "200 GET /x")
+	expectText(t, c.ask("GET http://orders/x", "Host: x", "X-Request-Id: by-host"), "200 GET /x")
+	s.awaitIdle()
+	if e := s.explainAll("by-host", 1)[0]; e.Cluster != "orders" || e.Rule != "the app called orders:80" {
+		t.Errorf("explain names the cluster %q and the rule %q", e.Cluster, e.Rule)
+	}
 	expectText(t, c.ask("GET http://other.test:"+other.port(), "Host: x"), "200 other")
 	expectText(t, c.ask("GET http://orders/throws", "Host: x"), "200 GET /throws")
 	expectText(t, s.dial().ask("CONNECT moved.invalid:443"), "403 ")

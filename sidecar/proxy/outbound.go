@@ -24,7 +24,7 @@ type Outbound struct {
 	Connect func(hostlist.Host) Tunnel
 }
 
-// Destination is what the client of a forward proxy calls.
+// Destination holds the host that the client of a forward proxy calls.
 type Destination struct {
 	hostlist.Host
 	Form CallForm

@@ -142,6 +142,15 @@ func (e *explanation) recallWait(w *history.Waiting) {
 	}
 }
 
+// recallCall corrects the decision on an outbound call: where the script has chosen nothing, the host has
+// decided, and not default_cluster.
+func (e *explanation) recallCall(f *history.Finished) {
+	if e.Version == "" || e.Outcome == scripting.Default.String() || e.Outcome == scripting.NoRoute.String() {
+		e.Outcome, e.Rule = scripting.OK.String(), "the app called "+f.Destination
+	}
+	e.Cluster = cmp.Or(f.Left, f.Cluster)
+}
+
 // recallExchange fills in how the request was answered.
 func (e *explanation) recallExchange(f *history.Finished) {
 	masker := record.NewMasker(e.config.Script.EnvValues)
@@ -151,6 +160,9 @@ func (e *explanation) recallExchange(f *history.Finished) {
 	}
 	if e.Version == "" { // the script was not called, or its decision is no longer recorded
 		e.Version, e.Rule, e.Outcome = f.Version, masker.Text(f.Rule), cmp.Or(f.Outcome, e.Outcome)
+	}
+	if f.Destination != "" && e.Respond == nil {
+		e.recallCall(f)
 	}
 	if e.Override = f.Override; f.Override != "" && f.Cluster != "" {
 		e.Cluster = f.Cluster
