@@ -138,6 +138,7 @@ func allowed() map[string][]string {
 		"outrider/integration/test/prometheus":            {"outrider/integration/tools/program"},
 		"outrider/integration/measure/bench/reverseproxy": {},
 		"outrider/integration/measure/bench/shake":        {},
+		"outrider/integration/measure/bench/tunnel":       {},
 		"outrider/integration/measure/bench/unary":        {},
 
 		"outrider/integration/tools/scripttest":     {"outrider/scripting"},

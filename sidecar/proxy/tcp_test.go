@@ -93,6 +93,24 @@ func TestATCPClientCanStillSendAfterTheBackendsFIN(t *testing.T) {
 	until(t, "the backend has them", func() bool { return up.got() == "last words" })
 }
 
+func TestOnlyAResetByTheBackendIsAFailureOfATCPConnection(t *testing.T) {
+	t.Parallel()
+	var lines book
+	up := newUpstream(t, greets("hi"))
+	sc := newSidecar(t, overTCP, to(up), lines.option())
+	first := dialRaw(t, sc.addr)
+	first.expect("hi")
+	first.reset()
+	lines.await(t, 1)
+	second := dialRaw(t, sc.addr)
+	second.expect("hi")
+	up.conn(1).reset()
+	second.expectReset()
+	if got := lines.await(t, 2); got[0].end != "done" || got[1].end != "backend/tunnel" {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestTCPConnectionsTakeTurnsAndSkipABackendThatRefuses(t *testing.T) {
 	t.Parallel()
 	var failed failures

@@ -312,13 +312,16 @@ func (t *tunnel) finish(x *exchange) bool {
 	return true
 }
 
-// failedParty returns the side that broke the tunnel. After CONNECT, a reset by the client or after a FIN
-// is an ordinary end: programs close their sockets without reading the last records of TLS.
+// failedParty returns the side that broke the tunnel. Except after an upgrade or an injection, a reset
+// by the client or after a FIN is an ordinary end: programs close their sockets without reading the last
+// records of TLS.
 func (t *tunnel) failedParty() summary.Party {
+	s := &t.x.summary
+	lenient := s.Status != http.StatusSwitchingProtocols && s.Effects&summary.Injected == 0
 	switch failed := t.failed.Load(); {
 	case failed == nil:
 		return summary.ByProxy
-	case t.x.destination.Form == CallTunnel && (failed == t.upward.from || t.sawFIN.Load()):
+	case lenient && (failed == t.upward.from || t.sawFIN.Load()):
 		return summary.Completed
 	case failed == t.upward.from:
 		return summary.ByClient

@@ -54,7 +54,7 @@ func run(arguments []string, out io.Writer) error {
 		if err != nil {
 			return err
 		}
-		defer c.conn.Close()
+		defer func() { _ = c.conn.Close() }() // all has been said
 		clients[i] = c
 	}
 	var tasks sync.WaitGroup
