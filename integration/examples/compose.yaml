@@ -1,5 +1,5 @@
-# A shop that pays with a third-party service, and tests that need neither that service
-# nor a library: ../../docs/guides/app-tests.md.
+# A shop that pays with a third-party service and numbers its orders in Redis, and tests that
+# break both without a library: ../../docs/guides/app-tests.md.
 #
 #   docker compose up --build --detach
 #   node --test node/       python3 -m unittest discover python/       go test ./go
@@ -12,9 +12,18 @@ x-outrider: &outrider
   build:
     context: ../..
     args: { GO_IMAGE: "${GO_IMAGE:-golang:1.26.8-alpine}" }
-  user: ${SIDECAR_USER:-1000:1000}      # `id -u`:`id -g`, to write into the mounted folders
+  user: &user ${SIDECAR_USER:-1000:1000}  # `id -u`:`id -g`, to write into the mounted folders
   read_only: true
   cap_drop: [ALL]
+
+x-payments: &payments
+  image: ${PAYMENTS_IMAGE:-outrider-example-payments}
+  build:
+    context: .
+    dockerfile: apps/Dockerfile
+    args: { NAME: payments, GO_IMAGE: "${GO_IMAGE:-golang:1.26.8-alpine}" }
+  user: *user
+  volumes: ["./secrets:/secrets"]
 
 services:
   token:                                # creates the token with which the tests call the sidecar
@@ -24,32 +33,57 @@ services:
     network_mode: none
     volumes: ["./secrets:/secrets"]
 
+  ca:                                   # writes the certificates that the shop trusts, before it starts
+    <<: *outrider
+    command: ["env", "--prepare"]
+    healthcheck: { disable: true }
+    network_mode: none
+    volumes: ["./outrider:/etc/outrider:ro", "./secrets:/secrets", "./ca:/ca"]
+
   sidecar:
     <<: *outrider
     depends_on:
       token: { condition: service_completed_successfully }
+      ca: { condition: service_completed_successfully }
+      payments-certificate: { condition: service_completed_successfully }
+      redis: { condition: service_started }
     environment:
       CI: "${CI:-}"                     # in CI, requests that are not in a cassette are refused
     volumes:
       - ./outrider:/etc/outrider        # writable: new cassettes are written here
       - ./secrets:/secrets:ro
+      - ./ca:/ca
     ports:
       - 127.0.0.1:${SHOP_PORT:-8080}:8080
       - 127.0.0.1:${ADMIN_PORT:-6189}:6189
 
   shop:
     image: ${SHOP_IMAGE:-outrider-example-shop}
-    build: &app
+    build:
       context: .
       dockerfile: apps/Dockerfile
       args: { NAME: shop, GO_IMAGE: "${GO_IMAGE:-golang:1.26.8-alpine}" }
     network_mode: "service:sidecar"     # the sidecar is at 127.0.0.1 for the shop
+    volumes: ["./ca:/ca:ro"]
     environment:
-      PAYMENTS_URL: http://127.0.0.1:6188/payments
+      https_proxy: http://127.0.0.1:6186  # Go needs these two; `outrider env` prints those for all languages
+      SSL_CERT_FILE: /ca/bundle.pem
+      REDIS_ADDRESS: 127.0.0.1:6379
       PAYMENTS_KEY: sk_test_example0key1of2the3shop
 
+  redis:
+    image: ${REDIS_IMAGE:-redis:7-alpine}
+    command: ["redis-server", "--save", "", "--protected-mode", "no"]
+
+  # With a real third party, your project has neither of these.
   payments:
-    image: ${PAYMENTS_IMAGE:-outrider-example-payments}
-    build:
-      <<: *app
-      args: { NAME: payments, GO_IMAGE: "${GO_IMAGE:-golang:1.26.8-alpine}" }
+    <<: *payments
+    depends_on:
+      payments-certificate: { condition: service_completed_successfully }
+    networks:
+      default: { aliases: [api.payments.example] }
+
+  payments-certificate:
+    <<: *payments
+    command: ["certificate"]
+    network_mode: none

@@ -53,7 +53,21 @@ func TestTheShopDoesNotWaitForSlowPayments(t *testing.T) {
 func TestAnOrderIsPaidOnce(t *testing.T) {
 	outrider(t, "DELETE", "/requests", "")
 	checkout(t, "cup", "4242", "", 200)
-	if status, text := outrider(t, "GET", "/requests?cluster=payments&path=/payments/charges&count=1", ""); status != 200 {
+	if status, text := outrider(t, "GET", "/requests?cluster=payments&path=/charges&count=1", ""); status != 200 {
 		t.Error(text)
+	}
+}
+
+// A connection to Redis has no header that names its test, so these faults apply to all, until they end.
+func TestWithoutRedisNothingIsCharged(t *testing.T) {
+	for _, fault := range []string{`{"reset": true}`, `{"hang": true}`} {
+		outrider(t, "DELETE", "/requests", "")
+		outrider(t, "POST", "/overrides", `{"match": {"cluster": "redis"}, "fault": `+fault+`}`)
+		checkout(t, "tea", "4242", "", 503)
+		outrider(t, "DELETE", "/overrides", "")
+		checkout(t, "tea", "4242", "", 200)
+		if status, text := outrider(t, "GET", "/requests?cluster=payments&count=1", ""); status != 200 {
+			t.Error(text)
+		}
 	}
 }

@@ -45,6 +45,20 @@ test('the shop does not wait for slow payments', async () => {
 test('an order is paid once', async () => {
   await outrider('DELETE', '/requests');
   await checkout({ item: 'cup', card: '4242' });
-  const paid = await outrider('GET', '/requests?cluster=payments&path=/payments/charges&count=1');
+  const paid = await outrider('GET', '/requests?cluster=payments&path=/charges&count=1');
   assert.equal(paid.status, 200, await paid.text());
+});
+
+// A connection to Redis has no header that names its test, so these faults apply to all, until they end.
+test('without Redis nothing is charged', async () => {
+  for (const fault of [{ reset: true }, { hang: true }]) {
+    await outrider('DELETE', '/requests');
+    await outrider('POST', '/overrides', { match: { cluster: 'redis' }, fault });
+    const broken = await checkout({ item: 'tea', card: '4242' });
+    await outrider('DELETE', '/overrides');
+    assert.equal(broken.status, 503);
+    assert.equal((await checkout({ item: 'tea', card: '4242' })).status, 200);
+    const paid = await outrider('GET', '/requests?cluster=payments&count=1');
+    assert.equal(paid.status, 200, await paid.text());
+  }
 });

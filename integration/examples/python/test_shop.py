@@ -53,4 +53,15 @@ class ShopTest(unittest.TestCase):
     def test_an_order_is_paid_once(self):
         outrider("DELETE", "/requests")
         checkout("cup", "4242")
-        self.assertEqual(outrider("GET", "/requests?cluster=payments&path=/payments/charges&count=1")[0], 200)
+        self.assertEqual(outrider("GET", "/requests?cluster=payments&path=/charges&count=1")[0], 200)
+
+    def test_without_redis_nothing_is_charged(self):
+        """A connection to Redis has no header that names its test, so these faults apply to all, until they end."""
+        for fault in {"reset": True}, {"hang": True}:
+            outrider("DELETE", "/requests")
+            outrider("POST", "/overrides", {"match": {"cluster": "redis"}, "fault": fault})
+            broken = checkout("tea", "4242")
+            outrider("DELETE", "/overrides")
+            self.assertEqual(broken[0], 503)
+            self.assertEqual(checkout("tea", "4242")[0], 200)
+            self.assertEqual(outrider("GET", "/requests?cluster=payments&count=1")[0], 200)

@@ -6,7 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -22,20 +22,20 @@ type example struct {
 	env     []string
 }
 
-// openExample starts the project without its recorded responses.
-func openExample(t *testing.T) *example {
+// newExample copies the project, and builds its images.
+func newExample(t *testing.T) *example {
 	t.Helper()
 	e := &example{t: t, project: fmt.Sprintf("%s%d-%d", marked, os.Getpid(), bench.projects.Add(1)), folder: filepath.Join(t.TempDir(), "examples")}
 	if err := os.CopyFS(e.folder, os.DirFS(filepath.Join(bench.top, "integration/examples"))); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Remove(e.cassette()); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		t.Fatal(err)
-	}
 	e.env = []string{
 		fmt.Sprintf("SHOP_IMAGE=%s%d:shop", marked, os.Getpid()), fmt.Sprintf("PAYMENTS_IMAGE=%s%d:payments", marked, os.Getpid()),
 		fmt.Sprintf("SIDECAR_USER=%d:%d", os.Getuid(), os.Getgid()), "SHOP_PORT=0", "ADMIN_PORT=0", "CI=",
+		"REDIS_IMAGE=" + imageOf(t, "redis-server", "REDIS_IMAGE"),
 	}
+	// Docker would pass the name of a removed container on to the host's DNS servers.
+	e.write("test.yaml", "services: { sidecar: { dns: [127.0.0.1] } }")
 	t.Cleanup(func() {
 		if t.Failed() {
 			text, _ := e.try(nil, "logs", "--tail", "30")
@@ -44,8 +44,25 @@ func openExample(t *testing.T) *example {
 		e.compose(nil, "down", "--volumes", "--timeout", "1")
 	})
 	e.compose(nil, "build", "shop", "payments")
-	e.compose(nil, "up", "--detach", "--no-build")
 	return e
+}
+
+func (e *example) read(name string) string {
+	e.t.Helper()
+	text, err := os.ReadFile(filepath.Join(e.folder, name))
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	return string(text)
+}
+
+// write writes a file that containers can read as any user.
+func (e *example) write(name, text string) {
+	e.t.Helper()
+	path := filepath.Join(e.folder, name)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o644)); err != nil {
+		e.t.Fatal(err)
+	}
 }
 
 func (e *example) cassette() string {
@@ -55,7 +72,7 @@ func (e *example) cassette() string {
 func (e *example) try(env []string, arguments ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), composeTimeout)
 	defer cancel()
-	command := bench.command(ctx, append(e.env, env...), append([]string{"-p", e.project, "-f", filepath.Join(e.folder, "compose.yaml")}, arguments...)...)
+	command := bench.command(ctx, append(e.env, env...), append([]string{"-p", e.project, "-f", filepath.Join(e.folder, "compose.yaml"), "-f", filepath.Join(e.folder, "test.yaml")}, arguments...)...)
 	text, err := command.CombinedOutput()
 	return string(text), err
 }
@@ -77,9 +94,9 @@ func (e *example) container(service string) string {
 	return strings.TrimSpace(id)
 }
 
-func (e *example) published(port string) string {
+func (e *example) published(service, port string) string {
 	e.t.Helper()
-	at, err := try("docker", "port", e.container("sidecar"), port+"/tcp")
+	at, err := try("docker", "port", e.container(service), port+"/tcp")
 	if err != nil {
 		e.t.Fatal(err)
 	}
@@ -89,7 +106,7 @@ func (e *example) published(port string) string {
 // test runs the project's tests in each language.
 func (e *example) test(when string) {
 	e.t.Helper()
-	shop, sidecar := e.published("8080"), e.published("6189")
+	shop, sidecar := e.published("sidecar", "8080"), e.published("sidecar", "6189")
 	eventually(e.t, "the shop answers", func() bool { return ask(shop+"/").status == 404 })
 	for _, words := range [][]string{
 		{"go", "test", "-count=1", "-v", "./go"},
@@ -107,7 +124,11 @@ func (e *example) test(when string) {
 
 // The project of integration/examples, as a team would use it.
 func TestAProjectPassesItsTestsWithoutItsThirdParty(t *testing.T) {
-	e := openExample(t)
+	e := newExample(t)
+	if err := os.Remove(e.cassette()); err != nil {
+		t.Fatal(err)
+	}
+	e.compose(nil, "up", "--detach", "--no-build")
 	e.test("with the payments service")
 	if text, err := try("docker", "exec", e.container("sidecar"), "/outrider", "rewind"); err != nil {
 		t.Fatalf("rewind: %v\n%s", err, text)
@@ -130,4 +151,30 @@ func TestAProjectPassesItsTestsWithoutItsThirdParty(t *testing.T) {
 	if text, err := try("docker", "exec", e.container("sidecar"), "/outrider", "status"); err != nil || !strings.Contains(text, "payments.har (play)") {
 		t.Errorf("the variable CI does not reach the sidecar: %v\n%s", err, text)
 	}
+}
+
+// The shop in a compose file without a sidecar, and the cassette that the example comes with.
+func TestInitGivesAnAppItsProxyVariablesAndCertificates(t *testing.T) {
+	e := newExample(t)
+	e.write("compose.yaml", `services:
+  shop: { image: "${SHOP_IMAGE}", read_only: true, depends_on: [redis], environment: { REDIS_ADDRESS: "redis:6379", PAYMENTS_KEY: none } }
+  redis: { image: "${REDIS_IMAGE}", command: [redis-server, --save, "", --protected-mode, "no"] }`)
+	e.write("outrider/shop/payments.har", e.read("outrider/cassettes/payments.har"))
+	e.write("outrider/shop/outrider.yaml", `{ app: "127.0.0.1:3000", listen: ":6187", outbound: { allow: [] },
+  clusters: { payments: { backends: ["https://api.payments.example"], cassette: { file: payments.har, mode: play } } } }`)
+	if _, err := try("docker", "run", "--rm", "--network", "none", "--user", fmt.Sprintf("%d:%d", os.Getuid(), os.Getgid()), "--volume", e.folder+":/etc/outrider",
+		bench.outrider, "init", "--compose", "shop:3000", "--output", "test.yaml", "--force"); err != nil {
+		t.Fatal(err)
+	}
+	e.write("test.yaml", strings.Replace(e.read("test.yaml"), `ports:
+      - "127.0.0.1:6189:6189"`, `dns: [127.0.0.1]
+    ports: ["127.0.0.1:0:6187"]`, 1))
+	isPaid := func() bool {
+		response, err := http.Post(e.published("shop-network", "6187")+"/checkout", "", strings.NewReader(`{"item": "tea", "card": "4242"}`))
+		return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
+	}
+	e.compose(nil, "up", "--detach")
+	eventually(t, "an order is paid", isPaid)
+	e.compose(nil, "up", "--detach", "--no-deps", "--force-recreate", "shop-outrider")
+	eventually(t, "the running shop trusts the new sidecar", isPaid)
 }

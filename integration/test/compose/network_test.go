@@ -4,7 +4,6 @@ package compose_test
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -39,16 +38,23 @@ func (s *shop) filter(service string, arguments ...string) {
 // from this machine's program.
 func iptablesImage(t *testing.T) string {
 	t.Helper()
-	if named := os.Getenv("IPTABLES_IMAGE"); named != "" {
+	return imageOf(t, "iptables", "IPTABLES_IMAGE", "/usr/lib/*/xtables/*.so")
+}
+
+// imageOf returns the image that a variable names, or else makes one from a program of this machine and
+// the plugins that match the patterns.
+func imageOf(t *testing.T, program, variable string, plugins ...string) string {
+	t.Helper()
+	if named := os.Getenv(variable); named != "" {
 		return named
 	}
-	image := fmt.Sprintf("%s%d:iptables", marked, os.Getpid())
+	image := fmt.Sprintf("%s%d:%s", marked, os.Getpid(), program)
 	if runs("docker", "image", "inspect", image) {
 		return image
 	}
-	files, err := partsOf("iptables")
+	files, err := partsOf(program, plugins)
 	if err != nil {
-		t.Fatalf("%v; name an image that has iptables in IPTABLES_IMAGE", err)
+		t.Fatalf("%v; name an image that has %s in %s", err, program, variable)
 	}
 	pack := exec.Command("tar", append([]string{"--create", "--dereference", "--absolute-names", "--file", "-"}, files...)...)
 	packed, err := pack.Output()
@@ -64,20 +70,20 @@ func iptablesImage(t *testing.T) string {
 }
 
 // partsOf returns the files that a program of this machine needs: itself, the shared
-// libraries, and the extensions of iptables.
-func partsOf(program string) ([]string, error) {
+// libraries, and the plugins that match the patterns.
+func partsOf(program string, plugins []string) ([]string, error) {
 	path, err := exec.LookPath(program)
 	if err != nil {
 		return nil, err
 	}
-	extensions, err := filepath.Glob("/usr/lib/*/xtables/*.so")
-	if err == nil && len(extensions) == 0 {
-		err = errors.New("iptables has no extensions here")
+	files := []string{path}
+	for _, pattern := range plugins {
+		found, _ := filepath.Glob(pattern)
+		if len(found) == 0 {
+			return nil, fmt.Errorf("%s has no plugins in %s", program, pattern)
+		}
+		files = append(files, found...)
 	}
-	if err != nil {
-		return nil, err
-	}
-	files := append(extensions, path)
 	linked, err := exec.Command("ldd", files...).Output()
 	if err != nil {
 		return nil, fmt.Errorf("ldd %s: %w", path, err)

@@ -1,4 +1,5 @@
 // The command payments stands for a third-party service: it needs a key, and declines the card 4000.
+// `payments certificate` creates its certificate.
 package main
 
 import (
@@ -6,11 +7,18 @@ import (
 	"encoding/json"
 	"log"
 	"net/http"
+	"os"
 )
 
 func main() {
+	if len(os.Args) > 1 && os.Args[1] == "certificate" {
+		if err := createCertificate(); err != nil {
+			log.Fatal(err)
+		}
+		return
+	}
 	http.HandleFunc("POST /charges", charge)
-	log.Fatal(http.ListenAndServe(":9000", nil))
+	log.Fatal(http.ListenAndServeTLS(":443", certificateFile, keyFile, nil))
 }
 
 func charge(w http.ResponseWriter, r *http.Request) {

@@ -1,4 +1,5 @@
-// The command shop sells tea. It pays with a third-party service, whose address is in PAYMENTS_URL.
+// The command shop sells tea. It numbers its orders in Redis, pays with a third-party service, and knows
+// nothing of the sidecar.
 package main
 
 import (
@@ -20,8 +21,8 @@ func main() {
 	log.Fatal(http.ListenAndServe(":3000", nil))
 }
 
-// checkout pays for an order. The client gets 503 if the payments service fails, and 504 if it takes
-// longer than a second.
+// checkout pays for an order. The client gets 503 if Redis or the payments service fails, and 504 if the
+// payment takes longer than a second.
 func checkout(w http.ResponseWriter, r *http.Request) {
 	price := map[string]int{"tea": 420, "cup": 1200}
 	var o order
@@ -29,8 +30,13 @@ func checkout(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "there is no such item", http.StatusBadRequest)
 		return
 	}
+	number, err := nextOrderNumber()
+	if err != nil {
+		http.Error(w, "orders are not possible now", http.StatusServiceUnavailable)
+		return
+	}
 	charge, _ := json.Marshal(map[string]any{"amount": price[o.Item], "currency": "eur", "card": o.Card})
-	request, err := http.NewRequestWithContext(r.Context(), http.MethodPost, os.Getenv("PAYMENTS_URL")+"/charges", bytes.NewReader(charge))
+	request, err := http.NewRequestWithContext(r.Context(), http.MethodPost, "https://api.payments.example/charges", bytes.NewReader(charge))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
@@ -54,6 +60,6 @@ func checkout(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "payments are not possible now", http.StatusServiceUnavailable)
 	default:
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(map[string]string{"paid": paid.ID})
+		_ = json.NewEncoder(w).Encode(map[string]any{"order": number, "paid": paid.ID})
 	}
 }
