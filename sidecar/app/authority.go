@@ -13,7 +13,7 @@ import (
 	"outrider/sidecar/internal/authority"
 )
 
-// interception is what the sidecar needs to end the TLS of the app's calls. It does not change while
+// interception holds what the sidecar needs to end the TLS of the app's calls. It does not change while
 // the sidecar serves.
 type interception struct {
 	authority *authority.Authority // nil if the first configuration needed none
