@@ -62,7 +62,7 @@ func (b Bundle) Write(path string) error {
 		return err
 	}
 	if draft, err := writeTemporary(filepath.Dir(path), b, bundleMode); err == nil {
-		defer os.Remove(draft)
+		defer func() { _ = os.Remove(draft) }()
 		if os.Rename(draft, path) == nil {
 			return nil
 		}

@@ -55,7 +55,7 @@ func create(path string) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(draft)
+	defer func() { _ = os.Remove(draft) }()
 	err = os.Link(draft, path)
 	if err != nil && !errors.Is(err, fs.ErrExist) { // some shared folders have no hard links
 		return os.Rename(draft, path)
