@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"outrider/integration/tools/program"
 	"outrider/sidecar/app"
@@ -273,9 +274,7 @@ func TestTheAppCanCallOutWhileItFinishesItsLastRequest(t *testing.T) {
 		nc, err := net.Dial("tcp", s.addr)
 		return err != nil || nc.Close() != nil
 	})
-	for range 2 {
-		expectText(t, idle.ask("GET /", "Host: orders"), "200 orders")
-	}
+	holdsFor(t, time.Second, "the app's connection is served", func() bool { return idle.ask("GET /", "Host: orders") == "200 orders" })
 	close(proceed)
 	expectText(t, <-answered, "200 orders")
 	<-ended // long before the grace is over, although the app's connections are open
