@@ -50,7 +50,7 @@ type Governor struct {
 	last usage      // at the beginning of the window
 }
 
-// system is what a Governor needs of the process; tests replace it.
+// system holds the functions that read and change the process; tests replace them.
 type system struct {
 	useOne, useDefault func()
 	cpuTime            func() time.Duration
