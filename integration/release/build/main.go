@@ -37,10 +37,12 @@ func build(file string) error {
 		commit = head(".git")
 	}
 	flags := fmt.Sprintf("-s -w -buildid= -X %srelease=%s -X %scommit=%s", variables, os.Getenv("VERSION"), variables, commit[:min(7, len(commit))])
-	// grpcnotrace leaves out the debug pages of the gRPC library, which nothing serves. esbuild runs
-	// only when a script is loaded, and is 0.8 MB smaller without inlining.
-	compile := exec.Command("go", "build", "-tags", "grpcnotrace", "-gcflags", "github.com/evanw/esbuild/...=-l",
-		"-trimpath", "-buildvcs=false", "-ldflags", flags, "-o", file, "./sidecar")
+	// grpcnotrace leaves out the debug pages of the gRPC library, which nothing serves.
+	arguments := []string{"build", "-tags", "grpcnotrace", "-trimpath", "-buildvcs=false", "-ldflags", flags, "-o", file}
+	for _, pattern := range withoutInlining() {
+		arguments = append(arguments, "-gcflags", pattern+"=-l")
+	}
+	compile := exec.Command("go", append(arguments, "./sidecar")...)
 	compile.Env = append(os.Environ(), "CGO_ENABLED=0")
 	for from, to := range map[string]string{"TARGETOS": "GOOS", "TARGETARCH": "GOARCH"} {
 		if value := os.Getenv(from); value != "" {
@@ -49,6 +51,14 @@ func build(file string) error {
 	}
 	compile.Stdout, compile.Stderr = os.Stdout, os.Stderr
 	return compile.Run()
+}
+
+// withoutInlining returns the packages that no request runs. Without inlining they are over 1 MB smaller.
+func withoutInlining() []string {
+	return []string{
+		"github.com/evanw/esbuild/...", "github.com/goccy/go-yaml/...", "github.com/miekg/dns", "github.com/spf13/...",
+		"./sidecar/cli/...", "./sidecar/config", "./scripting/cases", "./scripting/internal/lint",
+	}
 }
 
 // head returns the commit that is checked out, or "" if the folder of git is not there. It needs
