@@ -45,6 +45,13 @@ func TestRollingUpdate(t *testing.T) {
 func TestOnlyPodOfAHeadlessServiceIsReplaced(t *testing.T) {
 	n := deploy(t)
 	n.deployNext()
+	// A regular lookup that happens to fall into the preStop would hide a loss.
+	const cluster = "  orders-next:\n"
+	head, tail, found := strings.Cut(n.read("outrider.yaml"), cluster)
+	if !found {
+		t.Fatalf("outrider.yaml lacks %q", cluster)
+	}
+	n.write("outrider.yaml", head+cluster+"    resolve: { interval: 1h }\n"+tail)
 	n.routeToNext()
 	n.underLoad(func() {
 		for range *updates {
