@@ -45,13 +45,16 @@ func TestRollingUpdate(t *testing.T) {
 func TestOnlyPodOfAHeadlessServiceIsReplaced(t *testing.T) {
 	n := deploy(t)
 	n.deployNext()
-	// A regular lookup that happens to fall into the preStop would hide a loss.
-	const cluster = "  orders-next:\n"
+	// A regular lookup or a health check would often find the change before a request does, and hide a loss.
+	const (
+		backends = "[\"orders-next-pods:8080\"]\n"
+		cluster  = backends + "    check: { type: http, path: /healthz }\n"
+	)
 	head, tail, found := strings.Cut(n.read("outrider.yaml"), cluster)
 	if !found {
 		t.Fatalf("outrider.yaml lacks %q", cluster)
 	}
-	n.write("outrider.yaml", head+cluster+"    resolve: { interval: 1h }\n"+tail)
+	n.write("outrider.yaml", head+backends+"    check: { type: off }\n    resolve: { interval: 1h }\n"+tail)
 	n.routeToNext()
 	n.underLoad(func() {
 		for range *updates {
