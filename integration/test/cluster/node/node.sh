@@ -95,9 +95,13 @@ stop() {
 		flock --shared "$state/lock" true
 	fi
 	[ -e "$state/cgroups" ] || return 0
-	local group
+	local group deadline=$((SECONDS + 60))
 	while read -r group; do
-		[ ! -d "$group" ] || find "$group" -depth -type d -delete
+		# A cgroup is busy until its last process has finished exiting, which is after it has released the lock.
+		until [ ! -d "$group" ] || find "$group" -depth -type d -delete 2>/dev/null; do
+			[ $SECONDS -lt $deadline ] || fail "the cgroup $group is still in use; run stop again"
+			sleep 0.1
+		done
 	done <"$state/cgroups"
 	rm "$state/cgroups"
 }
