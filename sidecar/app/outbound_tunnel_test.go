@@ -206,6 +206,19 @@ func repeatsOneMessage(w http.ResponseWriter, r *http.Request) {
 	c.Read(r.Context()) // the client's close frame
 }
 
+// Python's aiohttp sends such requests.
+func TestAWebSocketURLInAbsoluteFormMeansHTTP(t *testing.T) {
+	t.Parallel()
+	pay, plain := newTLSService(t, repeatsOneMessage), httptest.NewServer(http.HandlerFunc(repeatsOneMessage))
+	defer plain.Close()
+	s := startOutbound(t, "", pay.cluster(""))
+	upgrade := []string{"Host: x", "Connection: Upgrade", "Upgrade: websocket", "Sec-WebSocket-Version: 13", "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA=="}
+	for _, url := range []string{"ws://plain.test:" + portIn(plain.URL), "WSS://" + pay.host} {
+		expectText(t, s.dial().ask("GET "+url+"/chat", upgrade...), "101 ")
+	}
+	expectText(t, s.dial().ask("GET wss://plain.test:"+portIn(plain.URL), upgrade...), "502 ")
+}
+
 func TestWebSocketsPassThroughTheOutboundListener(t *testing.T) {
 	t.Parallel()
 	pay, other, plain := newTLSService(t, repeatsOneMessage), newTLSService(t, repeatsOneMessage), httptest.NewServer(http.HandlerFunc(repeatsOneMessage))

@@ -39,6 +39,18 @@ func TestConnectNeedsAHostAndAPortAndHasNoBody(t *testing.T) {
 	}
 }
 
+func TestOnlyAForwardProxyAcceptsWebSocketURLs(t *testing.T) {
+	for url, secure := range map[string]bool{"ws://a/": false, "wSs://a/": true} {
+		head := []byte("GET " + url + " HTTP/1.1\r\nHost: b\r\n\r\n")
+		if r, _, err := parseConnect(head); err != nil || r.Secure != secure || string(r.Authority.Of(head)) != "a" {
+			t.Errorf("%s: secure %t, authority %q, error %v", url, r.Secure, r.Authority.Of(head), err)
+		}
+		if _, err := new(http1.Request).Parse(head, http1.Limits{Head: 8 << 10, Fields: 100}); !errors.Is(err, http1.ErrTargetForm) {
+			t.Errorf("%s: another server got %v", url, err)
+		}
+	}
+}
+
 func TestOtherProtocolsDoNotBeginARequest(t *testing.T) {
 	for begun, want := range map[string][2]bool{
 		"GET / HTTP/1.1\r\n": {true, true}, "PRI * HTTP/2.0\r\n": {true, true}, "\r\nPUT / HTTP/1.0\r\n": {true, true}, "GET /lo": {true, false},

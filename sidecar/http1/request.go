@@ -28,9 +28,10 @@ type Request struct {
 	HasQuery  bool
 	IsHead    bool // the method is HEAD, so the response has no body
 	IsGet     bool
+	Secure    bool // the target is absolute, and its scheme demands TLS
 
 	// AcceptConnect is set before Parse by a forward proxy. Path and Authority of a CONNECT request are
-	// its target.
+	// its target. It also permits ws:// and wss:// in absolute form, which Python's aiohttp sends.
 	AcceptConnect bool
 
 	// NeedsRepair is true if the target contains bytes from 0x80 on, such as raw UTF-8, which
@@ -228,7 +229,11 @@ func (r *Request) absolute(buf, target []byte) error {
 	case len(target) > 7 && EqualFold(target[:7], "http://"):
 		skip = 7
 	case len(target) > 8 && EqualFold(target[:8], "https://"):
-		skip = 8
+		skip, r.Secure = 8, true
+	case r.AcceptConnect && len(target) > 5 && EqualFold(target[:5], "ws://"):
+		skip = 5
+	case r.AcceptConnect && len(target) > 6 && EqualFold(target[:6], "wss://"):
+		skip, r.Secure = 6, true
 	default:
 		return ErrTargetForm
 	}

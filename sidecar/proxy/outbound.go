@@ -76,7 +76,7 @@ func (r *Request) admitOutbound(o *Outbound) error {
 	switch {
 	case r.req.Form == http1.HostPort:
 		form, r.req.Close = CallTunnel, true // after a refusal, what follows is no request
-	case r.req.Form == http1.Absolute && lower(r.req.Target.Of(r.head)[len("http")]) == 's':
+	case r.req.Secure:
 		form, port = CallHTTPS, hostlist.HTTPSPort
 	}
 	host, err := hostlist.ParseHost(string(r.req.Authority.Of(r.head)), port)
