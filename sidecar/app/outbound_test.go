@@ -155,6 +155,22 @@ func TestANameIsResolvedOnceForAConnection(t *testing.T) {
 	}
 }
 
+// The search domains are the machine's, so this test reads the name from the error.
+func TestATrailingDotReachesTheResolverUnlessTheListHasTheName(t *testing.T) {
+	t.Parallel()
+	open, listed := startOutbound(t, "", ""), startOutbound(t, "allow: [a.invalid, '*.b.invalid']", "")
+	for _, start := range []string{"CONNECT ", "GET http://"} {
+		expectText(t, open.dial().ask(start+"a.invalid.:80", "Host: x"), "cannot resolve a.invalid.: ")
+		expectText(t, open.dial().ask(start+"a.invalid:80", "Host: x"), "cannot resolve a.invalid: ")
+		expectText(t, listed.dial().ask(start+"a.b.invalid.:80", "Host: x"), "cannot resolve a.b.invalid.: ")
+		expectText(t, listed.dial().ask(start+"a.invalid.:80", "Host: x"), "cannot resolve a.invalid: ")
+	}
+	b := newBackend(t, "local")
+	for _, host := range []string{"localhost.:", "127.0.0.1.:"} {
+		expectText(t, open.dial().ask("GET http://"+host+b.port(), "Host: x"), "200 local")
+	}
+}
+
 func TestTheSidecarsOwnPortsAreNoDestination(t *testing.T) {
 	t.Parallel()
 	operator := program.FreeAddress(t)

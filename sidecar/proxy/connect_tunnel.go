@@ -44,7 +44,7 @@ var errIntercept = errors.New("the client begins TLS inside a tunnel")
 // serveConnect is run for a CONNECT request. A tunnel that carries requests is not reported itself.
 func (x *exchange) serveConnect() {
 	x.reach(summary.Routing)
-	t := x.listener.Outbound.Connect(x.destination.Host)
+	t := x.listener.Outbound.Connect(x.destination)
 	x.decision.Cluster = t.Cluster
 	carriesRequests, err := x.establish(&t)
 	switch {

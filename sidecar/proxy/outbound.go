@@ -21,13 +21,15 @@ type Outbound struct {
 	// RoutesByPath tells that the Router may look at paths, so that Settings.RefuseAmbiguousPaths applies.
 	RoutesByPath bool
 	// Connect decides on a CONNECT request, which the Router does not see. It is called on the exchange's task.
-	Connect func(hostlist.Host) Tunnel
+	Connect func(Destination) Tunnel
 }
 
 // Destination holds the host that the client of a forward proxy calls.
 type Destination struct {
 	hostlist.Host
 	Form CallForm
+	// Rooted tells that the name ended in a dot, which keeps a resolver from trying its search domains.
+	Rooted bool
 }
 
 // CallForm says how a client has named its destination.
@@ -79,14 +81,15 @@ func (r *Request) admitOutbound(o *Outbound) error {
 	case r.req.Secure:
 		form, port = CallHTTPS, hostlist.HTTPSPort
 	}
-	host, err := hostlist.ParseHost(string(r.req.Authority.Of(r.head)), port)
+	authority := string(r.req.Authority.Of(r.head))
+	host, err := hostlist.ParseHost(authority, port)
 	switch {
 	case err != nil:
 		return invalidHost(err)
 	case r.req.Form == http1.Origin, r.req.Form == http1.Asterisk, form == CallHTTP && r.isOwnAddress(host):
 		return r.admitByPath(host)
 	}
-	r.destination = Destination{host, form}
+	r.destination = Destination{Host: host, Form: form, Rooted: hostlist.IsRooted(authority)}
 	return nil
 }
 
@@ -103,7 +106,7 @@ func (r *Request) admitInside(tunnel hostlist.Host) error {
 			Detail: fmt.Sprintf("this tunnel leads to %s, and the request has another Host; open a tunnel for each host", tunnel),
 		}
 	}
-	r.destination = Destination{tunnel, CallHTTP}
+	r.destination = Destination{Host: tunnel, Form: CallHTTP}
 	if r.client.tls != nil {
 		r.destination.Form = CallIntercepted
 	}
@@ -150,7 +153,7 @@ func (r *Request) admitByPath(called hostlist.Host) error {
 			Detail: "this is the outbound listener: use it as a proxy, or begin the path with a cluster, as in /orders/x",
 		}
 	}
-	r.destination = Destination{host, CallByPath}
+	r.destination = Destination{Host: host, Form: CallByPath}
 	return r.parseAgain(slices.Concat(r.head[:r.req.Target.Start], []byte("http:/"), r.head[r.req.Path.Start:]))
 }
 

@@ -37,6 +37,12 @@ func ParseHost(authority string, defaultPort uint16) (Host, error) {
 	return Host{name, port}, err
 }
 
+// IsRooted reports whether the name in host[:port] ends in a dot.
+func IsRooted(authority string) bool {
+	name, _, _ := splitPort(authority, 0)
+	return strings.HasSuffix(name, ".")
+}
+
 func splitPort(authority string, defaultPort uint16) (name string, port uint16, err error) {
 	colon := strings.LastIndexByte(authority, ':')
 	if colon <= strings.LastIndexByte(authority, ']') {

@@ -33,6 +33,7 @@ type remote struct {
 // earlier configuration is reused only if the present one would make the same.
 type way struct {
 	host       hostlist.Host
+	rooted     bool // the name is looked up without search domains
 	secure     bool
 	permission hostlist.Permission
 	parent     *parent          // nil: direct
@@ -105,10 +106,14 @@ func (c *Calls) newStandIn(w way) *cluster.Cluster {
 }
 
 func (c *Calls) newRemote(w way) *cluster.Remote {
+	lookedUp := w.host
+	if w.rooted {
+		lookedUp.Name += "."
+	}
 	return &cluster.Remote{Host: w.host.String(), Connect: func(ctx context.Context) (net.Conn, error) {
 		switch {
 		case w.parent == nil:
-			return c.dial(ctx, w.host, w.permission)
+			return c.dial(ctx, lookedUp, w.permission)
 		case w.absolute:
 			return c.dialParent(ctx, w.parent)
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -77,11 +78,21 @@ func (r *Rules) otherHost(to proxy.Destination) (*cluster.Cluster, *proxy.Fault)
 	if !r.isApp(to.Host) {
 		way.permission, way.parent = r.allow.Permits(to.Host), r.parents.find(to.Host, to.Form != proxy.CallHTTP)
 		way.absolute = way.parent != nil && to.Form == proxy.CallHTTP
+		way.rooted = r.keepsDot(to, way.permission)
 	}
 	if way.permission == hostlist.Denied {
 		return r.refused, notAllowed(to.Host)
 	}
 	return r.remotes.get(way, r.newOtherHost), nil
+}
+
+// keepsDot reports whether a name is looked up with its trailing dot. A name in the list must lead to one
+// host: "db.prod" may need a search domain, and "db.prod." is then someone else's. Names without
+// another dot, such as localhost, are found in the hosts file only without it.
+func (r *Rules) keepsDot(to proxy.Destination, permission hostlist.Permission) bool {
+	_, isAddr := to.Addr()
+	listed := r.allow != nil && permission == hostlist.AnyAddress
+	return to.Rooted && !listed && !isAddr && strings.Contains(to.Name, ".")
 }
 
 // isApp reports whether a host is the address of the app. Some programs ignore no_proxy, such as the
@@ -156,14 +167,13 @@ func (r *Rules) Listener() *proxy.Outbound {
 
 // connect decides on a tunnel. One to the address of a backend with TLS can carry nothing else, so it is
 // not inspected.
-func (r *Rules) connect(host hostlist.Host) proxy.Tunnel {
-	to := proxy.Destination{Host: host, Form: proxy.CallTunnel}
+func (r *Rules) connect(to proxy.Destination) proxy.Tunnel {
 	d := r.complete(proxy.Decision{}, to)
 	t := proxy.Tunnel{Cluster: d.Cluster, Fault: d.Fault}
 	switch u, _ := r.table.find(to); {
 	case u == nil:
 	case u.Config.Intercept:
-		t.Intercept, t.Fault = r.impersonate(host.Name)
+		t.Intercept, t.Fault = r.impersonate(to.Name)
 	default:
 		t.Inspect = u.Config.TLS == nil || r.table.named(to) != nil
 	}
