@@ -55,6 +55,7 @@ type Session struct {
 	ended    error         // the connection is closed, or will be; the reason
 	closing  bool          // the task that writes has to close the connection
 	idleFrom time.Duration // when the last stream ended, on the loop's clock
+	graceEnd time.Duration // see awaitsDelivery; 0 unless a response may be on its way
 	forgiven [32]uint32    // the last streams that we have reset: the peer may not know it yet
 	resets   uint32        // number of these
 }
@@ -226,6 +227,12 @@ func (s *Session) Interrupted(err error) stream.Next {
 		s.mu.Unlock()
 		return stream.Keep
 	}
+	if err != stream.ErrEvicted && s.awaitsDelivery() { //nolint:errorlint // never wrapped
+		s.conn.BeginUse() // a shutdown waits for it
+		s.idleFrom = s.loop.Now()
+		s.mu.Unlock()
+		return stream.Keep
+	}
 	s.goAway(s.lastID, noError, "")
 	s.flushNow()
 	return s.end(err, true)
@@ -321,6 +328,9 @@ func (s *Session) GoAway() {
 	}
 	s.leaving = true
 	s.idleFrom = s.loop.Now()
+	if s.isDelivering() { // not the GOAWAY: a client that is gone would never acknowledge it
+		s.expectDelivery()
+	}
 	s.goAway(maxWindow, noError, "") // streams that are on their way are still served
 	s.flushNow()
 	s.conn.Expire()

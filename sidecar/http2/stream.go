@@ -244,6 +244,7 @@ func (s *Session) vacate() {
 		s.conn.EndUse()
 	}
 	if s.leaving || s.retired {
+		s.expectDelivery()
 		s.conn.Expire()
 	}
 }

@@ -23,7 +23,7 @@ var errUndeliverable = errors.New("the backend has stopped acknowledging data on
 func (x *forwarding) checkDelivery() stream.Delivery {
 	state := x.up.conn.Delivery()
 	switch state {
-	case stream.Delivered:
+	case stream.Delivered, stream.Queued:
 		x.up.delivered = true
 	case stream.Undeliverable:
 		x.up.pool.replace(x.up.generation)

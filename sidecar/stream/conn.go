@@ -283,7 +283,8 @@ type Delivery uint8
 
 // The states of a delivery.
 const (
-	Delivered     Delivery = iota // the peer's kernel has acknowledged everything that was sent
+	Delivered     Delivery = iota // the peer's kernel has acknowledged everything that was written
+	Queued                        // it has acknowledged what was sent, and has no room for the rest yet
 	InDelivery                    // the last bytes are on their way
 	Undeliverable                 // the peer acknowledges nothing, although the kernel has sent it again
 )

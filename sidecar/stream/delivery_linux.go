@@ -26,8 +26,10 @@ func DeliveryOf(nc net.Conn) (d Delivery) {
 func deliveryOf(fd int) Delivery {
 	info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
 	switch {
-	case err != nil || info.Unacked == 0:
+	case err != nil, info.Unacked == 0 && info.Notsent_bytes == 0:
 		return Delivered
+	case info.Unacked == 0:
+		return Queued
 	case info.Retransmits == 0:
 		return InDelivery
 	case info.Bytes_acked <= 1: // only the SYN: a server with a full accept queue drops data until it has room
