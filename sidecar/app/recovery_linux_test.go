@@ -202,12 +202,17 @@ func (b *backend) vanish() {
 
 func TestARequestDoesNotWaitForAnAddressThatHasVanished(t *testing.T) {
 	t.Parallel()
-	s, dns, old, next := startCaller(t, "backends: ['orders.test:PORT'], check: { type: 'off' }, timeouts: { connect: 1m }")
-	successor := next()
-	old.vanish()
-	dns.names(successor)
-	if a := s.get("/"); a.body != successor.name {
-		t.Errorf("%d %q", a.status, a.body)
+	for _, balance := range []string{"round_robin", "hash, hash_key: client"} {
+		t.Run(balance, func(t *testing.T) {
+			t.Parallel()
+			s, dns, old, next := startCaller(t, "backends: ['orders.test:PORT'], check: { type: 'off' }, timeouts: { connect: 1m }, balance: "+balance)
+			successor := next()
+			old.vanish()
+			dns.names(successor)
+			if a := s.get("/"); a.body != successor.name {
+				t.Errorf("%d %q", a.status, a.body)
+			}
+		})
 	}
 }
 

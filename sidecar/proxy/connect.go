@@ -49,10 +49,10 @@ func (x *routed) waitFor(d *dialing, patience time.Duration) error {
 // secondDialing begins to connect to another backend if first has no TCP connection yet. It
 // returns nil if no other backend may serve the request.
 func (x *forwarding) secondDialing(first *dialing) *dialing {
-	if x.isKeyed() || x.session.exists || x.client.dedicated != nil || first.attempt.Connected() {
+	if first.attempt.Connected() {
 		return nil
 	}
-	b := x.alternative(x.decision.Cluster)
+	b := x.alternativeTo(first.backend)
 	if b == nil {
 		return nil
 	}

@@ -63,8 +63,24 @@ func (x *forwarding) replacementFor(b *cluster.Backend) *cluster.Backend {
 	return other
 }
 
-// alternative reserves a place on another backend while a connection is slow to come about; nil if
-// there is none. The last usable address may be that of a host that has vanished, and refuses nothing.
+// alternativeTo reserves a place on another backend while the connection to b is slow to come about; nil
+// if there is none. A request that belongs to b moves only if b has left the cluster.
+func (x *forwarding) alternativeTo(b *cluster.Backend) *cluster.Backend {
+	c := x.decision.Cluster
+	belongs := x.isKeyed() || x.session.exists || x.client.dedicated != nil
+	if belongs && c.Usable() > 1 && c.Has(b) {
+		return nil
+	}
+	other := x.alternative(c)
+	if other != nil && belongs && c.Has(b) {
+		other.Release(false)
+		return nil
+	}
+	return other
+}
+
+// alternative reserves a place on a backend that was not tried yet; nil if there is none. The last
+// usable address may be that of a host that has vanished, and refuses nothing.
 func (x *forwarding) alternative(c *cluster.Cluster) *cluster.Backend {
 	switch usable := c.Usable(); {
 	case usable > 1:
