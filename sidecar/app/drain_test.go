@@ -190,6 +190,17 @@ func TestDrainClosesIdleConnectionsButNoPartOfARequest(t *testing.T) {
 	download.awaitClose()
 }
 
+func TestDrainTakesAnEmptyLineAfterABodyForNoRequest(t *testing.T) {
+	t.Parallel()
+	own := newBackend(t, "app")
+	p := pod{start(t, fmt.Sprintf("app: %q\nlimits: { head_timeout: 5m }\nshutdown: { drain: 0s }\n", own.addr)), own}
+	conn := p.dial(toApp)
+	conn.send("POST / HTTP/1.1\r\nHost: shop\r\nContent-Length: 1\r\n\r\nx\r\n")
+	conn.receive()
+	p.drain()
+	conn.awaitClose()
+}
+
 func TestUndrainKeepsConnections(t *testing.T) {
 	t.Parallel()
 	p, witness := startPod(t), startPod(t)

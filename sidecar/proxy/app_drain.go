@@ -121,7 +121,8 @@ func (c *client) noteAppRequest() {
 
 // noteWaiting records that the connection begins to wait for input.
 func (c *client) noteWaiting() {
-	if stays := c.session != nil || c.headDue != 0; stays != c.drain.staysOpen.Load() {
+	hasPart := c.headDue != 0 && string(c.conn.Bytes()) != "\r\n" // some clients send an empty line after a body
+	if stays := c.session != nil || hasPart; stays != c.drain.staysOpen.Load() {
 		c.drain.staysOpen.Store(stays)
 	}
 	c.alertDrain()
