@@ -57,7 +57,7 @@ func (d *direction) forwardInjected(ended error) error {
 		}
 		wait := reviewInterval
 		switch {
-		case hangs && line.ended != nil && d == &d.upward: // it waits no longer for a response
+		case hangs && d == &d.upward && (line.ended != nil || d.from.Ended()): // it waits no longer for a response
 			return d.abort(d.from, io.ErrUnexpectedEOF)
 		case !hangs:
 			var err error

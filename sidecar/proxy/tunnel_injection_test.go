@@ -1,6 +1,7 @@
 package proxy_test
 
 import (
+	"io"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -155,5 +156,20 @@ func TestClientsThatGiveUpDuringAHangLeaveNothingBehind(t *testing.T) {
 	in.backend.conn(0).expectGone()
 	if got := in.backend.got(); got != "" {
 		t.Errorf("the backend got %q", got)
+	}
+	if n := in.InjectableTunnels(); n != 0 {
+		t.Errorf("%d tunnels are still listed", n)
+	}
+}
+
+func TestAClientThatGivesUpDuringAHangIsNoticedBehindAFullLine(t *testing.T) {
+	in := newInjector(t)
+	in.set(&proxy.Injection{Hang: true, Cut: -1})
+	idle := in.Buffered()
+	go func() { _, _ = io.Copy(in.client.nc, zeros{}) }()
+	until(t, "the line is full", func() bool { return in.Buffered() >= idle+1<<20 })
+	in.client.reset()
+	if got := in.lines.await(t, 1)[0]; got.end != "client/tunnel" || got.received != 0 {
+		t.Errorf("got %+v", got)
 	}
 }

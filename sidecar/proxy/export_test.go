@@ -1,0 +1,4 @@
+package proxy
+
+// InjectableTunnels returns the number of tunnels that ReviewTunnels visits.
+func (s *Server) InjectableTunnels() int { return len(s.injectable.list()) }
