@@ -233,6 +233,28 @@ func TestAnOverrideIsAddedToTheRequestThatIsViewed(t *testing.T) {
 	p.wantQuiet(s.admin)
 }
 
+func TestAnOverrideIsAddedToTheClusterOfATCPConnection(t *testing.T) {
+	_, one := newBackends(t, 1)
+	s := start(t, "shop", clusters(one, one)+"admin: { listen: ADMIN, overrides: true }\n", "", func(s *sidecar) { s.tcpTo = "one" })
+	p := open(t, s.link())
+	p.awaitText("#live", "live")
+	conn, err := net.Dial("tcp", s.address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = conn.Close()
+	p.view("requests")
+	p.awaitText("button.request", "TCP db")
+	p.do(chromedp.Evaluate(`document.querySelector('button.request').click()`, nil))
+	p.awaitText("dialog li", "accepted")
+	p.do(chromedp.Click(`//dialog//button[.='Add override']`))
+	p.awaitText("dialog form", "override 1, 1 of 1 left: delay 2s for cluster one")
+	p.shoot("override-tcp")
+	p.do(chromedp.KeyEvent(kb.Escape))
+	p.view("traffic")
+	p.shoot("traffic-tcp")
+}
+
 // openWorkbench opens the editor of a sidecar that has got 20 requests, by turns for the clusters one and
 // two. number returns the last part of their paths.
 func openWorkbench(t *testing.T, number func(i int) int) (*sidecar, *page) {

@@ -98,6 +98,7 @@ const quick = "check: { type: tcp, interval: 500ms, timeout: 500ms }"
 
 // sidecar is a running instance of the real program.
 type sidecar struct {
+	tcpTo          string // the cluster, if the listener is one for TCP
 	t              *testing.T
 	folder, script string
 	address, admin string
@@ -123,7 +124,11 @@ func start(t *testing.T, name, configuration, script string, prepare ...func(*si
 	}
 	s.write(script)
 	addresses := strings.NewReplacer("ADMIN", fmt.Sprintf("%q", s.listen), "GOSSIP", fmt.Sprintf("%q", s.gossip))
-	s.put("outrider.yaml", fmt.Sprintf("name: %s\nlisten: %q\nstatus: { listen: '' }\nshutdown: { grace: 1s }\n", name, s.address)+addresses.Replace(configuration))
+	listen := fmt.Sprintf("%q", s.address)
+	if s.tcpTo != "" {
+		listen = fmt.Sprintf("[{ name: db, address: %s, protocol: tcp, cluster: %s }]", listen, s.tcpTo)
+	}
+	s.put("outrider.yaml", fmt.Sprintf("name: %s\nlisten: %s\nstatus: { listen: '' }\nshutdown: { grace: 1s }\n", name, listen)+addresses.Replace(configuration))
 	s.run()
 	return s
 }

@@ -23,8 +23,10 @@ function decision(e) {
     ['position', e.place], ['outcome', e.outcome], ['script', e.version], ['error', e.error]]));
 }
 
-function attempts(all) {
-  return part('Attempts', el('ol', null, ...all.map((a) => el('li', null, `${a.backend} ${a.failure ? `failed: ${a.failure}` : 'responded'}`, el('span', { class: 'muted' }, ` after ${millis(a.after_ms)}`)))));
+function attempts({ attempts: all, tcp }) {
+  const success = tcp ? 'accepted' : 'responded';
+  return part('Attempts', el('ol', null, ...all.map((a) => el('li', null, `${a.backend} ${a.failure ? `failed: ${a.failure}` : success}`,
+    el('span', { class: 'muted' }, tcp && !a.failure ? '' : ` after ${millis(a.after_ms)}`)))));
 }
 
 function outcome(e, x) {
@@ -43,7 +45,7 @@ function parts(e) {
     decision(e),
     e.read?.length && part('What the script read', list(e.read.map((r) => [r.what, r.absent ? 'absent' : `${r.value}${r.hidden ? ' (a hash)' : ''}`]))),
     e.saw?.some((c) => c.load) && part('Load of the clusters', list(e.saw.map((c) => [c.cluster, c.load]))),
-    x?.attempts?.length && attempts(x.attempts),
+    x?.attempts?.length && attempts(x),
     x && outcome(e, x),
     e.backends?.length && backends(e.backends),
   ].filter(Boolean);
@@ -89,7 +91,7 @@ export function explanation() {
     body.replaceChildren(
       ...(chosen ? parts(chosen) : [el('p', { class: 'notice' }, 'The result of this request is no longer recorded.')]),
       ...(rest.length ? [others(rest, e.omitted)] : []),
-      part('Override requests like this one', overrideForm(one)),
+      part(one.tcp ? `Override connections to ${one.cluster}` : 'Override requests like this one', overrideForm(one)),
     );
   }
   return { node: dialog, open };

@@ -52,21 +52,25 @@ const effects = [
   ['delay 2 s', { fault: { delay: '2s' } }], ['reset the connection', { fault: { reset: true } }], ['never respond', { fault: { hang: true } }],
 ];
 
-// overrideForm creates a form that adds an override for requests like the given one.
-export function overrideForm({ method, path, cluster }) {
+const tcpEffects = [['delay 2 s', { fault: { delay: '2s' } }], ['reset', { fault: { reset: true } }], ['hang', { fault: { hang: true } }]];
+
+// overrideForm creates a form that adds an override for requests like the given one. For a TCP
+// connection, it applies to those of the cluster.
+export function overrideForm({ method, path, cluster, tcp }) {
   if (!state.snapshot?.may_override) {
     return el('p', { class: 'muted' }, 'Overrides are off: add ', el('code', null, 'admin: { overrides: true }'), ' to the configuration.');
   }
-  const effect = el('select', { 'aria-label': 'effect' }, ...effects.map(([text], i) => el('option', { value: i }, text)));
-  const times = el('select', { 'aria-label': 'number of requests' },
-    ...[[1, 'the next request'], [10, 'the next 10 requests'], [0, 'all requests for 10 minutes']].map(([value, text]) => el('option', { value }, text)));
+  const [offered, one, many] = tcp ? [tcpEffects, 'one connection', 'connections'] : [effects, 'the next request', 'requests'];
+  const effect = el('select', { 'aria-label': 'effect' }, ...offered.map(([text], i) => el('option', { value: i }, text)));
+  const times = el('select', { 'aria-label': `number of ${many}` },
+    ...[[1, one], [10, tcp ? '10 connections' : 'the next 10 requests'], [0, `all ${many} for 10 minutes`]].map(([value, text]) => el('option', { value }, text)));
   const told = el('span', { class: 'muted', role: 'status' });
   const form = el('form', { class: 'tools' }, effect, 'for', times, el('button', null, 'Add override'), told);
   form.addEventListener('submit', async (event) => {
     event.preventDefault();
     try {
-      const match = { method, path, ...(cluster && { cluster }) };
-      const added = await post('/overrides', { match, times: Number(times.value), ...effects[effect.value][1] });
+      const match = tcp ? { cluster } : { method, path, ...(cluster && { cluster }) };
+      const added = await post('/overrides', { match, times: Number(times.value), ...offered[effect.value][1] });
       say(told, `${added.name}: ${added.effect} for ${requestsOf(added.match)}`);
     } catch (error) {
       say(told, error.message);
