@@ -286,12 +286,16 @@ func printReads(line func(name, format string, args ...any), e *admin.Explanatio
 
 // printAttempts prints each attempt on a backend, and the end of the request.
 func printAttempts(line func(name, format string, args ...any), x *admin.Exchange) {
+	success := "answered"
+	if x.TCP {
+		success = "accepted"
+	}
 	for _, a := range x.Attempts {
 		if a.Failure != "" {
 			line("try", "%s  failed after %g ms: %s", located(a.Backend, a.Resolved), a.After, a.Failure)
 			continue
 		}
-		line("try", "%s  answered", located(a.Backend, a.Resolved))
+		line("try", "%s  %s", located(a.Backend, a.Resolved), success)
 	}
 	line("end", "%s, after %g ms", x.End, x.Took)
 	if x.Mirror != "" {

@@ -71,6 +71,7 @@ type explanation struct {
 
 	config   *config.Config
 	shownKey string // Forward.HashKey with a hash in place of a credential
+	isTCP    bool   // the question is about a connection of a TCP listener
 }
 
 // decide fills in the decision of the listener, the built-in rule or the script, whichever
@@ -86,6 +87,9 @@ func (e *explanation) decide(sketch cases.RequestSpec, ask func(*cases.Request) 
 		return err
 	}
 	e.Request = request.Method() + " " + record.NewMasker(e.config.Script.EnvValues).Text(request.URL())
+	if e.isTCP = listener.TCP; e.isTCP {
+		e.Request = "TCP " + listener.Name
+	}
 	switch {
 	case listener.Cluster != "":
 		e.Cluster, e.Outcome, e.Rule = listener.Cluster, scripting.OK.String(), "listener "+listener.Name+" sends everything to "+listener.Cluster
@@ -102,11 +106,11 @@ func (e *explanation) decide(sketch cases.RequestSpec, ask func(*cases.Request) 
 }
 
 // listenerOf returns the listener of this name; without a name, the first one that uses the
-// script.
+// script, or else the first one for requests.
 func listenerOf(c *config.Config, name string) (config.Listener, error) {
 	i := slices.IndexFunc(c.Listen, func(l config.Listener) bool { return l.Name == name || name == "" && l.Cluster == "" })
 	if i < 0 && name == "" {
-		i = 0
+		i = max(0, slices.IndexFunc(c.Listen, func(l config.Listener) bool { return !l.TCP }))
 	}
 	if i < 0 {
 		var names []string
@@ -187,16 +191,24 @@ func (e *explanation) conclude() {
 		e.Then = "sent to " + cmp.Or(e.Forward.Backend, "the backend that the key selects once its name is resolved") + ", by the key " + strconv.Quote(e.Forward.HashKey)
 	case usable > 0:
 		e.Then = balancedBy(c, usable, len(e.Backends))
-		if c.Sticky != (config.Sticky{}) {
+		if c.Sticky != (config.Sticky{}) && !e.isTCP {
 			e.Then += "; a session stays on the backend that created it (sticky)"
 		}
 	case c.OnAllDown == config.OnAllDownTry:
 		e.Then = "sent to a backend that is down, because none is usable (on_all_down: try)"
 	case c.OnAllDown.Hold() > 0:
-		e.Then = fmt.Sprintf("waits up to %s for a backend, because none is usable, and is then answered with 503 (on_all_down: %[1]s)", c.OnAllDown)
+		e.Then = fmt.Sprintf("waits up to %s for a backend, because none is usable, and is then %s (on_all_down: %[1]s)", c.OnAllDown, e.refusal())
 	default:
-		e.Then = "answered with 503, because no backend is usable (on_all_down: fail)"
+		e.Then = e.refusal() + ", because no backend is usable (on_all_down: fail)"
 	}
+}
+
+// refusal says what happens to a client that gets no backend.
+func (e *explanation) refusal() string {
+	if e.isTCP {
+		return "reset"
+	}
+	return "answered with 503"
 }
 
 // balancedBy describes how the cluster selects one of its usable backends.

@@ -44,7 +44,7 @@ func (s Sidecar) Explain(q admin.ExplainRequest) (*admin.Explanation, error) {
 	if err != nil {
 		return nil, err
 	}
-	o, err := s.Overrides.Preview(sketch, e.Cluster)
+	o, err := s.Overrides.Preview(sketch, e.Cluster, e.isTCP)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func (e *explanation) pause(p *cluster.Pause) {
 	case p.Hold > 0:
 		e.Then = fmt.Sprintf("waits up to %v: %s", p.Hold, p.Reason)
 	default:
-		e.Then = "answered with 503: " + p.Reason
+		e.Then = e.refusal() + ": " + p.Reason
 	}
 }
 

@@ -71,10 +71,15 @@ func (s *Set) overrideTCP(connection *proxy.Request, d proxy.Decision) proxy.Dec
 	return d
 }
 
-// selectsTunnel reports whether an override applies to a tunnel. It has to name the destination:
-// one for every request must not also delay each query of that request.
+// selectsTunnel reports whether an override applies to a tunnel.
 func (o *override) selectsTunnel(s *Set, tunnel *proxy.Request, d *proxy.Decision, now time.Time) bool {
-	return now.Before(o.until) && (o.match.Cluster != "" || o.match.Host != "") && o.needsHTTP() == "" && o.matchesHead(tunnel) && o.appliesTo(s, d)
+	return now.Before(o.until) && o.suitsTunnels() && o.matchesHead(tunnel) && o.appliesTo(s, d)
+}
+
+// suitsTunnels reports whether an override can apply to tunnels. It has to name the destination:
+// one for every request must not also delay each query of that request.
+func (o *override) suitsTunnels() bool {
+	return (o.match.Cluster != "" || o.match.Host != "") && o.needsHTTP() == ""
 }
 
 // needsHTTP returns the part of an override that means nothing for a tunnel; "" if there is none.
