@@ -97,7 +97,7 @@ func proxyLimits(c *config.Config, memory int64) proxy.Limits {
 func memoryPerConnection(c *config.Config) int64 {
 	const (
 		besideApp = 8 << 10
-		tunnel    = 10 << 10 // it has two sockets, and is never closed to make room
+		tunnel    = 16 << 10 // an idle one takes 10 KiB with its two sockets, and is never closed to make room
 	)
 	switch {
 	case c.Outbound != nil || slices.ContainsFunc(c.Listen, func(l config.Listener) bool { return l.TCP }):

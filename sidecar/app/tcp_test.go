@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"outrider/sidecar/admin"
+	"outrider/sidecar/app"
 )
 
 // tcpTo returns a configuration with the TCP listener pg for the cluster db.
@@ -276,5 +277,42 @@ func TestATCPConnectionIsReportedApartFromRequests(t *testing.T) {
 		if line[key] != want {
 			t.Errorf("%s is %v, want %v: %s", key, line[key], want, text)
 		}
+	}
+}
+
+func TestAnExplanationTellsTCPConnectionsFromRequests(t *testing.T) {
+	b := newBackend(t, "a")
+	both := strings.Replace(tcpTo("", b), "db }]", "db }, { name: web, address: '127.0.0.1:0', cluster: shop }]", 1)
+	s := start(t, both+"\n  shop: { backends: "+list(b)+" }\n")
+	explain := func(listener string) *admin.Explanation {
+		t.Helper()
+		e, err := s.Explain(admin.ExplainRequest{Method: "GET", URL: "/", Listener: listener})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return e
+	}
+	if e := explain(""); e.Cluster != "shop" {
+		t.Errorf("a request goes to %s", e.Cluster)
+	}
+	s.override(`{"respond": {"status": 500}}`)
+	if e := explain("pg"); e.Request != "TCP pg" || e.Override != "" {
+		t.Errorf("got %+v", e)
+	}
+	s.override(`{"match": {"cluster": "db"}, "fault": {"reset": true}}`)
+	if e := explain("pg"); e.Override != "override 2" {
+		t.Errorf("got %+v", e)
+	}
+}
+
+func TestTheMemoryLimitAllows64TCPConnectionsForEachMiB(t *testing.T) {
+	s := start(t, tcpTo("", newBackend(t, "a"))+"\nlimits: { buffers: 16MiB }\n", func(o *app.Options) { o.Memory = 1 << 20 })
+	for range 64 {
+		openSession(t, s.addr).expect("a")
+	}
+	if conn, err := net.Dial("tcp", s.addr); err == nil { // the reset may end the dial
+		defer conn.Close()
+		_ = conn.SetDeadline(time.Now().Add(patience))
+		(&session{conn, t, bufio.NewReader(conn)}).expect("")
 	}
 }
