@@ -110,6 +110,7 @@ func allowed() map[string][]string {
 		"outrider/scripting/internal/srcfile":  {"outrider/scripting/internal/chars", "github.com/dop251/goja"},
 
 		"outrider/integration/tools/program":  {},
+		"outrider/integration/test/outbound":  {},
 		"outrider/integration/test/e2e":       {},
 		"outrider/integration/test/manual":    {},
 		"outrider/integration/tools/poll":     {},

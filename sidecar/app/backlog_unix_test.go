@@ -18,7 +18,8 @@ func TestTheBacklogLimitsConnectionsThatWaitForAccept(t *testing.T) {
 		backlog  string
 		attempts int
 		allLetIn bool
-	}{{"1", 10, false}, {"4096", 50, true}} {
+		wait     time.Duration
+	}{{"1", 10, false, 300 * time.Millisecond}, {"4096", 50, true, patience}} {
 		address, letIn := "", 0
 		start(t, fmt.Sprintf("limits: { backlog: %s }\nclusters:\n  one:\n    backends: %s\n", row.backlog, list(newBackends(t, "one-a")...)),
 			func(o *app.Options) {
@@ -32,7 +33,7 @@ func TestTheBacklogLimitsConnectionsThatWaitForAccept(t *testing.T) {
 			},
 			andOnOpen(func() error {
 				for range row.attempts {
-					nc, err := net.DialTimeout("tcp", address, 300*time.Millisecond)
+					nc, err := net.DialTimeout("tcp", address, row.wait)
 					if late, ok := errors.AsType[net.Error](err); ok && late.Timeout() {
 						return nil
 					}

@@ -124,6 +124,7 @@ func (c *proxyConn) Read(p []byte) (int, error) { return c.in.Read(p) }
 // ask sends a request without a body, and returns the status and the body of the response.
 func (c *proxyConn) ask(start string, fields ...string) string {
 	c.t.Helper()
+	c.SetDeadline(time.Now().Add(patience))
 	fmt.Fprintf(c, "%s HTTP/1.1\r\n%s\r\n", start, strings.Join(append(fields, ""), "\r\n"))
 	response, err := http.ReadResponse(c.in, nil)
 	switch {

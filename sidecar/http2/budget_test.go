@@ -2,12 +2,13 @@ package http2
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"outrider/sidecar/stream"
 )
 
-// unconnected returns the session of a client whose loop does not run, so that no budget refills.
+// unconnected returns the session of a client. No budget refills while the clock of synctest stands still.
 func unconnected() *Session {
 	s := &Session{loop: stream.NewNetLoop(), lastID: 1}
 	s.out.buffers, s.writing.buffers = s.loop.Buffers(), s.loop.Buffers()
@@ -15,38 +16,42 @@ func unconnected() *Session {
 }
 
 func TestAPingAfterDataIsNoFlood(t *testing.T) {
-	s := unconnected()
-	ping := func() error {
-		s.takeOutput()
-		s.writing.release()
-		return s.readPing(frame{}, make([]byte, 8))
-	}
-	for i := range 2 * uselessBurst {
-		s.alive.sent++
-		if err := ping(); err != nil {
-			t.Fatalf("after %d messages: %v", i, err)
+	synctest.Test(t, func(t *testing.T) {
+		s := unconnected()
+		ping := func() error {
+			s.takeOutput()
+			s.writing.release()
+			return s.readPing(frame{}, make([]byte, 8))
 		}
-	}
-	for range 2 * uselessBurst {
-		if ping() != nil {
-			return
+		for i := range 2 * uselessBurst {
+			s.alive.sent++
+			if err := ping(); err != nil {
+				t.Fatalf("after %d messages: %v", i, err)
+			}
 		}
-	}
-	t.Error("without data, the number of PINGs is unlimited")
+		for range 2 * uselessBurst {
+			if ping() != nil {
+				return
+			}
+		}
+		t.Error("without data, the number of PINGs is unlimited")
+	})
 }
 
 func TestOnlyAResetThatIsExpectedHasTheLargerBudget(t *testing.T) {
-	for after, want := range map[time.Duration]int{-time.Hour: cheapBurst, 0: cheapBurst, time.Hour: abruptBurst} {
-		s := unconnected()
-		st := &Stream{session: s, id: 1, reset: errClosed}
-		s.open = []*Stream{st}
-		st.ExpectCancel(after)
-		got := 0
-		for s.readReset(frame{stream: 1}, []byte{0, 0, 0, byte(cancelled)}) == nil {
-			got++
+	synctest.Test(t, func(t *testing.T) {
+		for after, want := range map[time.Duration]int{-time.Hour: cheapBurst, 0: cheapBurst, time.Hour: abruptBurst} {
+			s := unconnected()
+			st := &Stream{session: s, id: 1, reset: errClosed}
+			s.open = []*Stream{st}
+			st.ExpectCancel(after)
+			got := 0
+			for s.readReset(frame{stream: 1}, []byte{0, 0, 0, byte(cancelled)}) == nil {
+				got++
+			}
+			if got != want {
+				t.Errorf("%d resets that are expected after %v were accepted, want %d", got, after, want)
+			}
 		}
-		if got != want {
-			t.Errorf("%d resets that are expected after %v were accepted, want %d", got, after, want)
-		}
-	}
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"outrider/sidecar/cluster"
@@ -83,38 +84,40 @@ func TestABackendThatClosesIdleConnectionsTogetherIsStopping(t *testing.T) {
 }
 
 func TestRequestsThatCannotBeRepeatedAvoidABackendThatSeemsToStop(t *testing.T) {
-	c := cluster.New("app", new(cluster.Policy), rand.New(rand.NewPCG(1, 2)))
-	c.SetMembers([]cluster.Member{{Addr: netaddr.TCP(netip.MustParseAddrPort("127.0.0.1:1"))}, {Addr: netaddr.TCP(netip.MustParseAddrPort("127.0.0.1:2"))}})
-	s := &Server{loop: stream.NewLoop()}
-	picked := func(method string) map[*cluster.Backend]bool {
-		backends := make(map[*cluster.Backend]bool)
-		for range 4 {
-			x := new(exchange)
-			x.server, x.client, x.policy, x.head = s, new(client), c.Policy(), []byte(method+" / HTTP/1.1\r\nHost: a\r\n\r\n")
-			if done, err := x.req.Parse(x.head, http1.Limits{Head: 100, Fields: 10}); !done || err != nil {
-				t.Fatal(done, err)
+	synctest.Test(t, func(t *testing.T) {
+		c := cluster.New("app", new(cluster.Policy), rand.New(rand.NewPCG(1, 2)))
+		c.SetMembers([]cluster.Member{{Addr: netaddr.TCP(netip.MustParseAddrPort("127.0.0.1:1"))}, {Addr: netaddr.TCP(netip.MustParseAddrPort("127.0.0.1:2"))}})
+		s := &Server{loop: stream.NewNetLoop()}
+		picked := func(method string) map[*cluster.Backend]bool {
+			backends := make(map[*cluster.Backend]bool)
+			for range 4 {
+				x := new(exchange)
+				x.server, x.client, x.policy, x.head = s, new(client), c.Policy(), []byte(method+" / HTTP/1.1\r\nHost: a\r\n\r\n")
+				if done, err := x.req.Parse(x.head, http1.Limits{Head: 100, Fields: 10}); !done || err != nil {
+					t.Fatal(done, err)
+				}
+				b := x.pick(c)
+				b.Release(true)
+				backends[b] = true
 			}
-			b := x.pick(c)
-			b.Release(true)
-			backends[b] = true
+			return backends
 		}
-		return backends
-	}
-	stopping := c.Backends()[0]
-	s.pools.get(stopping).noteLost(s.loop.Now())
-	if got := picked("POST"); len(got) != 1 || got[stopping] {
-		t.Errorf("POST requests went to %v", got)
-	}
-	if got := picked("GET"); len(got) != 2 {
-		t.Errorf("GET requests went to %v", got)
-	}
-	s.pools.get(c.Backends()[1]).noteLost(s.loop.Now())
-	if got := picked("POST"); len(got) != 2 {
-		t.Errorf("while all backends seem to stop, POST requests went to %v", got)
-	}
-	for _, b := range c.Backends() {
-		if n := b.Counters().InFlight.Load(); n != 0 {
-			t.Errorf("%v has %d requests left", b, n)
+		stopping := c.Backends()[0]
+		s.pools.get(stopping).noteLost(s.loop.Now())
+		if got := picked("POST"); len(got) != 1 || got[stopping] {
+			t.Errorf("POST requests went to %v", got)
 		}
-	}
+		if got := picked("GET"); len(got) != 2 {
+			t.Errorf("GET requests went to %v", got)
+		}
+		s.pools.get(c.Backends()[1]).noteLost(s.loop.Now())
+		if got := picked("POST"); len(got) != 2 {
+			t.Errorf("while all backends seem to stop, POST requests went to %v", got)
+		}
+		for _, b := range c.Backends() {
+			if n := b.Counters().InFlight.Load(); n != 0 {
+				t.Errorf("%v has %d requests left", b, n)
+			}
+		}
+	})
 }
