@@ -72,6 +72,24 @@ func TestCleartextHTTPInATunnelIsServedAsRequestsHoweverLateItBegins(t *testing.
 	expectText(t, (&outboundSidecar{sidecar: s.sidecar, proxy: s.addr}).dial().ask("CONNECT orders:80"), "405 ")
 }
 
+func TestASilentTunnelNeverBecomesOneOfBytes(t *testing.T) {
+	t.Parallel()
+	orders, silent := newBackend(t, "orders"), serveBytes(t, greetsAndRepeats(""))
+	s := startOutbound(t, "", "limits: { client_idle: 1s }\nclusters:\n"+unchecked("orders", orders)+
+		"  brief: { backends: ['"+silent+"'], check: { type: 'off' }, timeouts: { stream_idle: 50ms } }")
+	late := s.tunnel("orders:80")
+	eventually(t, "the sidecar listens for a greeting", func() bool { return orders.connections() == 1 })
+
+	idle := s.dial()
+	expectText(t, idle.ask("GET http://orders/", "Host: orders"), "200 orders")
+	for _, c := range []*proxyConn{idle, s.tunnel("brief:80")} {
+		if got, err := io.ReadAll(c); len(got) > 0 || err != nil {
+			t.Fatalf("got %q and %v, want the end of an idle connection", got, err)
+		}
+	}
+	expectText(t, late.ask("GET /", "Host: other.test"), "421 ")
+}
+
 func TestAClusterWithoutInterceptKeepsItsOwnTLS(t *testing.T) {
 	t.Parallel()
 	pay := newTLSService(t, tellsRequest)

@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"net/http"
@@ -112,25 +113,29 @@ const (
 // inspect reports whether a tunnel carries HTTP, and otherwise connects it. Silence decides nothing: a
 // slow client of HTTP must not get past the router.
 func (x *exchange) inspect() (isHTTP bool, err error) {
-	if x.awaitClient(greetingAfter) {
+	if x.awaitClient(greetingAfter) == nil {
 		if x.sendsHTTP() {
 			return true, nil
 		}
 		return false, x.connectOpaque()
 	}
 	if err := x.connectOpaque(); err != nil {
-		if x.awaitClient(lateClient) && x.sendsHTTP() {
+		if x.awaitClient(lateClient) == nil && x.sendsHTTP() {
 			return true, nil
 		}
 		return false, err
 	}
-	return !x.serverSpeaksFirst() && x.sendsHTTP(), nil
+	serverFirst, err := x.serverSpeaksFirst()
+	return err == nil && !serverFirst && x.sendsHTTP(), err
 }
 
-// awaitClient reports whether the client has sent something within a time.
-func (x *exchange) awaitClient(limit time.Duration) bool {
+// awaitClient returns nil if the client has sent something within a time.
+func (x *exchange) awaitClient(limit time.Duration) error {
+	if len(x.conn.Bytes()) > 0 {
+		return nil
+	}
 	x.conn.SetReadLimit(limit)
-	return len(x.conn.Bytes()) > 0 || x.conn.Fill(stream.TinyBuffer, nil) == nil
+	return x.conn.Fill(stream.TinyBuffer, nil)
 }
 
 // sendsHTTP reads from the client until it is clear whether it has begun a request.
@@ -150,9 +155,12 @@ func (x *exchange) sendsHTTP() bool {
 
 // serverSpeaksFirst waits until one side has sent something or ended, and reports whether that was the
 // backend. The SETTINGS with which a server of HTTP/2 begins do not count.
-func (x *exchange) serverSpeaksFirst() bool {
-	up, limit, spoke := x.up.conn, x.settings.Limits.ClientIdle, make(chan bool, 1)
-	up.SetReadLimit(limit)
+// It fails at the idle limit of the tunnel.
+func (x *exchange) serverSpeaksFirst() (bool, error) {
+	up, limit, spoke := x.up.conn, cmp.Or(tunnelIdle(x.policy), noIdleLimit), make(chan bool, 1)
+	x.conn.KeepAlive()
+	up.KeepAlive()
+	up.SetReadLimit(noIdleLimit)
 	x.server.loop.Go(func() {
 		err := up.Fill(stream.TinyBuffer, nil)
 		first := !errors.Is(err, stream.ErrStopped) && !http1.IsHTTP2Frame(up.Bytes())
@@ -161,12 +169,15 @@ func (x *exchange) serverSpeaksFirst() bool {
 		}
 		spoke <- first
 	})
-	x.awaitClient(limit)
+	err := x.awaitClient(limit)
 	up.Stop()
 	first := <-spoke
 	up.Continue()
 	x.conn.Continue()
-	return first && len(up.Bytes()) > 0
+	if !first && errors.Is(err, stream.ErrTimeout) {
+		return false, callIdle(limit)
+	}
+	return first && len(up.Bytes()) > 0, nil
 }
 
 // intercept ends TLS inside a tunnel, on another task.
