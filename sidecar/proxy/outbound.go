@@ -103,7 +103,7 @@ func (r *Request) admitInside(tunnel hostlist.Host) error {
 	if host, err := hostlist.ParseHost(string(r.req.Authority.Of(r.head)), tunnel.Port); err != nil || host != tunnel {
 		return &Fault{
 			Status: http.StatusMisdirectedRequest, Type: "http_request_denied",
-			Detail: fmt.Sprintf("this tunnel leads to %s, and the request has another Host; open a tunnel for each host", tunnel),
+			Detail: fmt.Sprintf("this tunnel leads to %s, and the request has another Host or none; open a tunnel for each host", tunnel),
 		}
 	}
 	r.destination = Destination{Host: tunnel, Form: CallHTTP}
