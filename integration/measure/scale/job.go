@@ -59,9 +59,14 @@ func (j *job) run(ctx context.Context, arguments ...string) error {
 }
 
 func (j *job) start(ctx context.Context, arguments ...string) (*process, error) {
+	// A new name beside the script would make the sidecar build it again, if it runs long enough.
+	runtimeDir := filepath.Join(j.folder, "run")
+	if err := os.MkdirAll(runtimeDir, 0o700); err != nil {
+		return nil, err
+	}
 	p := &process{job: j, command: exec.CommandContext(ctx, j.binary, arguments...)}
 	p.command.Dir = j.folder
-	p.command.Env = []string{"PATH=" + os.Getenv("PATH"), "XDG_RUNTIME_DIR=" + j.folder, "GOCOVERDIR=" + j.counts}
+	p.command.Env = []string{"PATH=" + os.Getenv("PATH"), "XDG_RUNTIME_DIR=" + runtimeDir, "GOCOVERDIR=" + j.counts}
 	p.command.Stdout, p.command.Stderr = &p.output, &p.output
 	if err := p.command.Start(); err != nil {
 		return nil, err
