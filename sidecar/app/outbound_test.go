@@ -105,6 +105,7 @@ func TestAbsoluteHTTPSLeavesOnlyOverVerifiedTLS(t *testing.T) {
 	expectText(t, c.ask("GET HTTPS://"+pay.host+"/x", "Host: x"), "200 GET /x host="+pay.host)
 	expectText(t, c.ask("GET https://"+unknown.host+"/x", "Host: x"), "502 ", unknown.host, "signed by an unknown authority")
 	expectText(t, c.ask("GET https://"+orders.addr+"/x", "Host: x"), "502 ", "cluster orders has no TLS")
+	expectText(t, s.tunnel(orders.addr).ask("GET https://"+orders.addr+"/x", "Host: x"), "502 ", "cluster orders has no TLS")
 	if orders.served.Load() != 0 {
 		t.Error("a request for https:// has left in cleartext")
 	}

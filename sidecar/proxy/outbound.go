@@ -107,8 +107,11 @@ func (r *Request) admitInside(tunnel hostlist.Host) error {
 		}
 	}
 	r.destination = Destination{Host: tunnel, Form: CallHTTP}
-	if r.client.tls != nil {
+	switch {
+	case r.client.tls != nil:
 		r.destination.Form = CallIntercepted
+	case r.req.Secure && r.client.stream == nil:
+		r.destination.Form = CallHTTPS
 	}
 	return nil
 }
