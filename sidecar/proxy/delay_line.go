@@ -46,6 +46,9 @@ func (d *direction) isInjected() bool {
 // forwardInjected is forward under an injection. It returns when it holds no bytes. ended is why
 // the source has ended; nil if it has not.
 func (d *direction) forwardInjected(ended error) error {
+	if d.loop.Overcommitted() {
+		return d.shed()
+	}
 	line := delayLine{direction: d, ended: ended}
 	defer func() { d.loop.Release(line.size) }()
 	for {

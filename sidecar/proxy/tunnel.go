@@ -303,6 +303,9 @@ func (t *tunnel) finish(x *exchange) bool {
 		}
 	case t.broken.Load():
 		x.ending, x.summary.By = reset, t.failedParty()
+		if t.failed.Load() == x.up.conn {
+			awaitDelivery(x.conn)
+		}
 	}
 	if x.ending == reset {
 		x.up.conn.Abort()
@@ -310,6 +313,17 @@ func (t *tunnel) finish(x *exchange) bool {
 	x.dropUpstream()
 	x.report()
 	return true
+}
+
+// awaitDelivery gives a slow client lingerSilent to receive what the backend sent before it broke. The
+// reset that follows discards whatever the kernel still holds.
+func awaitDelivery(client *stream.Conn) {
+	client.Continue()
+	for end := time.Now().Add(lingerSilent); time.Now().Before(end); time.Sleep(stream.Tick) { // no event announces it
+		if client.Delivery() == stream.Delivered || client.Lost() || client.Halted() {
+			return
+		}
+	}
 }
 
 // failedParty returns the side that broke the tunnel. Except after an upgrade or an injection, a reset

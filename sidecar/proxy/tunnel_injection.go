@@ -148,6 +148,16 @@ func (t *tunnel) cut(i *Injection) error {
 	return stream.ErrStopped
 }
 
+// shed resets both connections because memory is short: a direction that holds bytes keeps a task.
+func (t *tunnel) shed() error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.x.server.warnOutOfMemory()
+	t.fault = &Fault{Type: "proxy_internal_response", ResetClient: true, Detail: "too many connections hold bytes for an override (limits.buffers)"}
+	t.stop()
+	return stream.ErrStopped
+}
+
 // injection returns the injection that applies now; nil if there is none.
 func (t *tunnel) injection() *injected {
 	i := t.injected.Load()

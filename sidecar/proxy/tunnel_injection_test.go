@@ -19,16 +19,16 @@ type injector struct {
 	now     atomic.Pointer[proxy.Injection]
 }
 
-func newInjector(t *testing.T) *injector {
+func newInjector(t *testing.T, options ...option) *injector {
 	t.Parallel()
 	in := &injector{backend: newUpstream(t, greets("hi"))}
-	in.sidecar = newSidecar(t, overTCP, to(in.backend), in.lines.option(), func(s *setup) {
+	in.sidecar = newSidecar(t, append(options, overTCP, to(in.backend), in.lines.option(), func(s *setup) {
 		s.options.Inject = func(_ *proxy.Request, d *proxy.Decision) {
 			if d.Inject = in.now.Load(); d.Inject != nil && !d.Inject.Until.IsZero() && !time.Now().Before(d.Inject.Until) {
 				d.Inject = nil
 			}
 		}
-	})
+	})...)
 	in.reroute(asked{route: func(*proxy.Request) proxy.Decision { return proxy.Decision{Cluster: in.cluster, Inject: in.now.Load()} }})
 	in.client = dialRaw(t, in.addr)
 	in.client.expect("hi")
@@ -60,6 +60,27 @@ func TestADelayHoldsTheBackendsBytesAndItsFINInOrder(t *testing.T) {
 		t.Errorf("the bytes were held for %v", took)
 	}
 	in.client.expectEnd()
+}
+
+func TestConnectionsThatHoldBytesAreResetBeforeMemoryRunsOut(t *testing.T) {
+	var less proxy.Settings
+	in := newInjector(t, func(s *setup) { less = s.settings })
+	clients := make([]*client, 20)
+	for i := range clients {
+		clients[i] = dialRaw(t, in.addr)
+		clients[i].expect("hi")
+	}
+	in.set(&proxy.Injection{Delay: time.Hour, Cut: -1})
+	for i, c := range clients {
+		c.send("held")
+		in.awaitCount(t, "delay", uint64(i+1))
+	}
+	less.Limits.Memory = 100 << 10
+	in.Set(&less)
+	in.client.send("one more")
+	in.client.expectReset()
+	in.set(nil)
+	clients[0].expect("held")
 }
 
 func TestHeldBytesArriveWhenTheInjectionEnds(t *testing.T) {
