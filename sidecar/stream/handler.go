@@ -37,9 +37,7 @@ const (
 // on the connection calls it again with itself.
 func (l *Loop) Start(c *Conn, h Handler) {
 	if c.handler == nil { // during a handshake EndIdle finds the connection without one
-		l.mu.Lock()
-		c.handler = h
-		l.mu.Unlock()
+		c.setHandler(h)
 	}
 	c.SetReadLimit(h.Idle())
 	switch {
@@ -49,6 +47,13 @@ func (l *Loop) Start(c *Conn, h Handler) {
 	default:
 		l.Go(c.serveAll)
 	}
+}
+
+// setHandler takes the loop's lock, under which other goroutines read the handler.
+func (c *Conn) setHandler(h Handler) {
+	c.loop.mu.Lock()
+	defer c.loop.mu.Unlock()
+	c.handler = h
 }
 
 // Resume calls serve in a new goroutine and continues with the connection as if its

@@ -47,7 +47,7 @@ func (c *Conn) ContinueWith(next *Virtual) { c.next = &next.Conn }
 // StartUpstream begins to serve a connection to a backend. It does not count in Busy while it
 // waits for input, and is never idle in the sense of Evict and StopIdle.
 func (l *Loop) StartUpstream(c *Conn, h Multiplexer) {
-	c.handler = h
+	c.setHandler(h)
 	c.Multiplex()
 	c.BeginUse()
 	c.SetReadLimit(h.Idle())

@@ -8,9 +8,7 @@ func (c *Conn) TakeOver(h Multiplexer) {
 		c.loop.Go(func() { c.serveVirtual(h) })
 		return
 	}
-	c.loop.mu.Lock()
-	c.handler = h
-	c.loop.mu.Unlock()
+	c.setHandler(h)
 	c.wantsMore = false
 	c.Multiplex()
 	c.BeginUse()
