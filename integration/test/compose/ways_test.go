@@ -80,7 +80,7 @@ func TestThreeWaysIn(t *testing.T) {
 		}
 		defer func() { _ = response.Body.Close() }()
 		text, _ := io.ReadAll(response.Body)
-		if response.StatusCode != http.StatusMethodNotAllowed || !strings.Contains(string(text), "use http:// and let the cluster do TLS") {
+		if response.StatusCode != http.StatusMethodNotAllowed || !strings.Contains(string(text), "the listener of the key outbound opens tunnels") {
 			t.Errorf("CONNECT is answered %s %s", response.Status, text)
 		}
 	})
