@@ -167,8 +167,17 @@ type farSocket struct {
 }
 
 func (f *farSocket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path != "/chat" { // from another test, whose server had this port before
+		http.NotFound(w, r)
+		return
+	}
 	var b strings.Builder
-	defer func() { f.saw <- b.String() }()
+	defer func() {
+		select {
+		case f.saw <- b.String():
+		case <-time.After(patience): // the test has failed, and waits for this handler
+		}
+	}()
 	for _, name := range []string{"Sec-Websocket-Key", "Sec-Websocket-Version", "Sec-Websocket-Protocol", "Sec-Websocket-Extensions", "Origin", "Cookie"} {
 		fmt.Fprintf(&b, "far end: %s: %q\n", name, r.Header[name])
 	}
