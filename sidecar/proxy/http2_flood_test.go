@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net/http"
 	"runtime"
 	"strings"
 	"sync"
@@ -81,10 +82,12 @@ func TestFloodsOfHTTP2HarmNobodyElse(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			stuck := make(chan struct{})
+			// The backend reads no body: it records what it reads, on the heap that is measured.
 			up := newUpstream(t, func(c *far) {
-				for r := c.request(); r != nil; r = c.request() {
-					if !strings.HasPrefix(r.raw, "GET /good") {
+				for r, err := http.ReadRequest(c.in); err == nil; r, err = http.ReadRequest(c.in) {
+					if r.URL.Path != "/good" {
 						c.await(stuck)
+						return
 					}
 					c.write(ok)
 				}
@@ -92,6 +95,7 @@ func TestFloodsOfHTTP2HarmNobodyElse(t *testing.T) {
 			defer close(stuck)
 			sc := newSidecar(t, to(up))
 			var before, after runtime.MemStats
+			runtime.GC()
 			runtime.ReadMemStats(&before)
 			f := dialFrames(t, sc.addr)
 			_ = f.nc.SetDeadline(time.Now().Add(2 * time.Second)) // where it is not read any more
@@ -104,7 +108,8 @@ func TestFloodsOfHTTP2HarmNobodyElse(t *testing.T) {
 			}
 			runtime.GC()
 			runtime.ReadMemStats(&after)
-			if grown := int64(after.HeapAlloc) - int64(before.HeapAlloc); grown > 64<<20 {
+			// The bound is half of the largest flood, and twice the largest window.
+			if grown := int64(after.HeapAlloc) - int64(before.HeapAlloc); grown > 32<<20 {
 				t.Errorf("the heap has grown by %d MiB", grown>>20)
 			}
 			_ = f.nc.Close()
