@@ -30,6 +30,7 @@ func allowed() map[string][]string {
 		"outrider/sidecar/internal/appenv":    {"outrider/sidecar/config"},
 		"outrider/sidecar/internal/authority": {},
 		"outrider/sidecar/internal/charset":   {},
+		"outrider/sidecar/internal/identity":  {},
 		"outrider/sidecar/internal/hostlist":  {},
 		"outrider/sidecar/app/internal/outbound": {"outrider/sidecar/admin", "outrider/sidecar/app/internal/upstream", "outrider/sidecar/cause", "outrider/sidecar/cluster", "outrider/sidecar/config",
 			"outrider/sidecar/internal/hostlist", "outrider/sidecar/proxy", "outrider/sidecar/warning"},
