@@ -150,10 +150,11 @@ func (n *node) useCommand(command []string) {
 
 // process completes the settings of an app that the sidecar runs.
 func (u *validator) process() {
-	c := u.c
-	c.App = ownAddress(c.App)
+	c, written := u.c, u.c.App
+	c.App = ownAddress(written)
 	if len(c.process.Command) == 0 {
 		u.withoutCommand()
+		u.avoidCalls(written)
 		return
 	}
 	c.Process = &c.process
@@ -164,6 +165,7 @@ func (u *validator) process() {
 	if c.App == autoAddress || c.App == "" && !u.r.isWritten("app.address") {
 		u.chooseAddress(u.choosePort)
 	}
+	u.avoidCalls(written)
 	u.insertPort()
 	if given {
 		u.listenOn(port)

@@ -18,6 +18,9 @@ func (u *validator) chooseAddress(choose func(taken []uint16) (uint16, error)) {
 		choose = firstPortExcept
 	}
 	taken := u.ownPorts()
+	for _, s := range u.callSockets() {
+		taken = append(taken, portIn(s.address))
+	}
 	if port, given := u.containerPort(); given && u.c.Process != nil {
 		taken = append(taken, port)
 	}
@@ -40,7 +43,7 @@ func firstPortExcept(taken []uint16) (uint16, error) {
 	return port, nil
 }
 
-// ownPorts returns the ports on which the sidecar listens.
+// ownPorts returns the ports on which the sidecar listens, except for called services.
 func (u *validator) ownPorts() []uint16 {
 	var ports []uint16
 	for _, s := range u.sockets() {
@@ -94,9 +97,14 @@ func (u *validator) listenOn(port uint16) {
 	case u.r.isWritten("listen"):
 		u.r.warnings = append(u.r.warnings, fmt.Sprintf(`PORT=%d is not used, because listen is set; if requests arrive on that port, add ":${PORT}" to listen`, port))
 	default:
-		c.Listen = append(c.Listen, Listener{Name: "port", Address: ":" + number, Mode: defaultSocketMode, Forwarded: ForwardedAppend})
+		c.Listen = append(c.Listen, portListener(port))
 	}
 	if slices.ContainsFunc(c.Process.Command, func(word string) bool { return word[strings.LastIndexAny(word, "=:")+1:] == number }) {
 		u.r.warnings = append(u.r.warnings, fmt.Sprintf("the app's command contains the sidecar's PORT=%d; for the app's port, write '$PORT' in single quotes", port))
 	}
+}
+
+// portListener returns the listener for a port that the app would have without the sidecar.
+func portListener(port uint16) Listener {
+	return Listener{Name: "port", Address: ":" + strconv.Itoa(int(port)), Mode: defaultSocketMode, Forwarded: ForwardedAppend}
 }

@@ -24,6 +24,7 @@ type Config struct {
 	Process        *Process // runs the app; nil = something else does
 	Listen         []Listener
 	Outbound       *Outbound `json:",omitempty"` // nil = no forward proxy
+	Service        *Service  `json:",omitempty"` // nil = no service port and no calls by name
 	DefaultCluster string    // cluster for requests that the script leaves undecided; "" = none, they get 404
 	StateDir       string    // directory that keeps the last working script; "" = none
 	Script         Script
@@ -81,6 +82,9 @@ type Listener struct {
 	FromApp bool
 	// TCP forwards whole connections to Cluster, without reading them as HTTP.
 	TCP bool
+	// Service marks the service port, and Call the listener for a called service. Neither is part of
+	// Config.Listen.
+	Service, Call bool
 }
 
 // Forwarded selects how a listener treats X-Forwarded-For and the related header fields.
@@ -161,6 +165,10 @@ type Cluster struct {
 	Cassette  Cassette
 	Intercept bool `json:",omitempty"` // end the TLS of tunnels to this cluster; never without Config.Outbound
 	OnlyTCP   bool `json:"-"`          // TCP listeners use it, and no listener sends it requests by default
+
+	// Discovered marks the cluster of a service in Service.Calls. It has neither Backends nor TLS: its
+	// backends are the replicas that gossip finds, and they speak mutual TLS.
+	Discovered bool `json:",omitempty"`
 }
 
 // RetryOn is a failure after which the operator allows a retry.

@@ -269,6 +269,9 @@ func (o *overlay) set(path []string, value *node) {
 	if path[0] == "app" && len(path) > 1 {
 		o.root.appSection()
 	}
+	if service := o.root.get("service"); len(path) == 3 && path[0] == "service" && service.get("calls") != nil {
+		service.set("calls", namesAsSection(service.get("calls")))
+	}
 	n := o.root
 	for _, key := range path[:len(path)-1] {
 		n = n.section(key, value.at)

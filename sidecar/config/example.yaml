@@ -40,6 +40,11 @@ listen: ":6188"                     # address for requests; or a list:
 #    protocol: tcp                  # http | tcp: forwards whole connections to the cluster
 #    cluster: two
 
+#service:                           # a replica of a service, found by gossip; needs a gossip key
+#  name: shop                       # what other services call, and see as req.peer
+#  calls: { orders: "127.61.0.2:8000" } # the app reaches each at its address; or a list of names
+#  listen: ":6192"                  # for other sidecars, with mutual TLS
+
 #outbound:                          # a forward proxy for the app's own calls; or: on
 #  listen: "127.0.0.1:6186"         # beyond loopback it needs allow and clients
 #  allow: ["*.github.com"]          # hosts besides the clusters; []: none; default: all

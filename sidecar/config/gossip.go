@@ -219,6 +219,7 @@ func (u *validator) plaintext(g *Gossip) {
 	}
 	switch {
 	case !address.IsValid() || address.Addr().IsLoopback() || u.hasFault("gossip"):
+	case u.c.Service != nil: // needs a key in any case
 	case g.Insecure:
 		u.note("gossip.insecure", "gossip is not encrypted: anyone who can reach %s can join, read all messages and send false health claims", address)
 	default:

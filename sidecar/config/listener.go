@@ -1,8 +1,23 @@
 package config
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 const defaultListener = "main"
+
+// Listeners returns those of Listen, followed by those of the service and of the forward proxy.
+func (c *Config) Listeners() []Listener {
+	all := slices.Clip(c.Listen)
+	if c.Service != nil {
+		all = append(all, c.Service.listeners()...)
+	}
+	if c.Outbound != nil {
+		all = append(all, c.Outbound.Listener())
+	}
+	return all
+}
 
 // listeners reads one address, or a list of sections.
 type listeners struct{ into *[]Listener }

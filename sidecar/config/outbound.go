@@ -27,14 +27,6 @@ func (o *Outbound) Listener() Listener {
 	return Listener{Name: OutboundListener, Address: o.Listen, Forwarded: ForwardedOff, FromApp: true}
 }
 
-// Listeners returns those of Listen, followed by that of the forward proxy if there is one.
-func (c *Config) Listeners() []Listener {
-	if c.Outbound == nil {
-		return c.Listen
-	}
-	return append(slices.Clip(c.Listen), c.Outbound.Listener())
-}
-
 // Intercepts reports whether the sidecar ends TLS for any cluster, and so needs a certificate authority.
 func (c *Config) Intercepts() bool {
 	return slices.ContainsFunc(c.Clusters, func(cl Cluster) bool { return cl.Intercept })

@@ -27,9 +27,10 @@ type validator struct {
 func (u *validator) validate() {
 	u.backendSockets()
 	u.listenerSockets()
+	u.service()
 	u.process()
 	u.appCluster()
-	if len(u.c.Clusters) == 0 && u.c.Outbound == nil && !u.hasFault("app") {
+	if len(u.c.Clusters) == 0 && u.c.Outbound == nil && u.c.Service == nil && !u.hasFault("app") {
 		u.noCluster()
 	}
 	u.listeners()
@@ -42,6 +43,7 @@ func (u *validator) validate() {
 	u.defaultCluster()
 	u.tcpClusters()
 	u.gossip()
+	u.serviceKey()
 	u.admin()
 	u.ownDefaults()
 	if file := &u.c.Log.Access.File; *file != AccessStdout {
@@ -81,14 +83,7 @@ func (u *validator) appCluster() {
 		only.Socket = u.socketPath("app", only.Socket)
 		u.c.App = only.Address()
 	}
-	own := u.c.Cluster("app")
-	if own == nil {
-		made := Cluster{Name: "app"}
-		cluster(&made).read(u.r, "clusters.app", &node{kind: kindMapping})
-		made.Backends = []Backend{only}
-		u.c.Clusters = append(u.c.Clusters, made)
-		return
-	}
+	own := u.clusterOrDefault("app")
 	if !u.r.isWritten("clusters.app.backends") {
 		own.Backends = []Backend{only}
 		return
@@ -96,6 +91,16 @@ func (u *validator) appCluster() {
 	if len(own.Backends) != 1 || own.Backends[0].Address() != only.Address() {
 		u.r.fault("clusters.app.backends", "these backends differ from app, which is %s; remove them here, or give the cluster another name", u.c.App)
 	}
+}
+
+// clusterOrDefault returns the cluster called name, which it adds with the defaults if there is none.
+func (u *validator) clusterOrDefault(name string) *Cluster {
+	if u.c.Cluster(name) == nil {
+		made := Cluster{Name: name}
+		cluster(&made).read(u.r, join("clusters", name), &node{kind: kindMapping})
+		u.c.Clusters = append(u.c.Clusters, made)
+	}
+	return u.c.Cluster(name)
 }
 
 // socket is the address of one of the listeners.
@@ -110,17 +115,33 @@ func (u *validator) sockets() []socket {
 	if o := u.c.Outbound; o != nil {
 		sockets = append(sockets, socket{"outbound.listen", o.Listen})
 	}
+	if s := u.c.Service; s != nil {
+		sockets = append(sockets, socket{"service.listen", s.Listen})
+	}
 	if g := u.c.Gossip; g != nil {
 		sockets = append(sockets, socket{"gossip.listen", g.Listen.String()})
 	}
 	return sockets
 }
 
+// callSockets returns the addresses of the listeners for called services.
+func (u *validator) callSockets() []socket {
+	var sockets []socket
+	if s := u.c.Service; s != nil {
+		for _, call := range s.Calls {
+			sockets = append(sockets, socket{join("service.calls", call.Name), call.Address})
+		}
+	}
+	return sockets
+}
+
 func (u *validator) listeners() {
-	sockets := u.sockets()
+	own := u.sockets()
+	sockets := slices.Concat(own, u.callSockets())
 	for i, s := range sockets {
-		for _, earlier := range sockets[:i] {
-			if collide(s.address, earlier.address) {
+		for j, earlier := range sockets[:i] {
+			sharesPort := i >= len(own) && j < len(u.c.Listen) && u.c.SharesPort(u.c.Listen[j])
+			if collide(s.address, earlier.address) && !sharesPort {
 				u.collision(s, earlier)
 			}
 		}
@@ -187,7 +208,7 @@ func (u *validator) cluster(c *Cluster) {
 }
 
 func (u *validator) backends(path string, c *Cluster) {
-	if len(c.Backends) == 0 && !c.Cassette.Plays() && u.readCleanly(path) {
+	if len(c.Backends) == 0 && !c.Discovered && !c.Cassette.Plays() && u.readCleanly(path) {
 		u.r.fault(path+".backends", "a cluster needs a backend; write backends: [\"host:port\"]")
 	}
 	listed := make(map[string]bool, len(c.Backends))
@@ -202,7 +223,7 @@ func (u *validator) backends(path string, c *Cluster) {
 		}
 		listed[address] = true
 		for _, l := range u.c.Listeners() {
-			if b.Host != "" && connectsTo(b.Host, b.Port, l.Address) || b.Socket != "" && address == l.Address {
+			if b.Host != "" && !l.Call && connectsTo(b.Host, b.Port, l.Address) || (b.Socket != "" || l.Call) && address == l.Address {
 				u.r.fault(at, "%s is this sidecar's own listener %q (%s), so requests would loop; write the address of the server, or change the listener", b.Address(), l.Name, l.Address)
 			}
 		}
@@ -429,12 +450,13 @@ const (
 
 func (u *validator) defaultCluster() {
 	c := u.c
+	configured := slices.DeleteFunc(slices.Clone(c.Clusters), func(cl Cluster) bool { return cl.Discovered })
 	switch {
 	case c.DefaultCluster != "":
 		u.knownCluster("default_cluster", c.DefaultCluster)
-	case len(c.Clusters) == 1 && !u.wouldReturn(c.Clusters[0]) && !u.mayLackHTTP(c.Clusters[0].Name):
-		c.DefaultCluster = c.Clusters[0].Name
-	case c.Script.File == "" && c.Cluster(builtinTwo) != nil:
+	case len(configured) == 1 && !u.wouldReturn(configured[0]) && !u.mayLackHTTP(configured[0].Name):
+		c.DefaultCluster = configured[0].Name
+	case c.Script.File == "" && c.Cluster(builtinTwo) != nil && !c.Cluster(builtinTwo).Discovered:
 		c.DefaultCluster = builtinTwo
 	case u.servesApp() && !u.wouldReturn(*c.Cluster("app")):
 		c.DefaultCluster = "app"
@@ -448,7 +470,7 @@ func (u *validator) defaultCluster() {
 // the sidecar runs it, or those clusters are for its own calls.
 func (u *validator) servesApp() bool {
 	c := u.c
-	callsOut := c.Outbound != nil || slices.ContainsFunc(c.Listen, func(l Listener) bool { return l.TCP })
+	callsOut := c.Outbound != nil || c.Service != nil || slices.ContainsFunc(c.Listen, func(l Listener) bool { return l.TCP })
 	return c.Cluster("app") != nil && (c.Process != nil || callsOut)
 }
 

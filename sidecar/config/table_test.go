@@ -45,6 +45,8 @@ func inside(v value) (section, string, bool) {
 		return v.section(), "", true
 	case outbound:
 		return v.section(), "", true
+	case service:
+		return v.section(), "", true
 	case clusterTLS:
 		return v.section(), "", true
 	case gossip:
