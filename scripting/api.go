@@ -20,6 +20,8 @@ type (
 	Respond = decision.Respond
 	// HeaderEdit replaces or removes a header.
 	HeaderEdit = decision.HeaderEdit
+	// ResponseEdit changes the headers of a response in a way that depends on that response.
+	ResponseEdit = decision.ResponseEdit
 	// Fault is a failure that the proxy causes for a test.
 	Fault = decision.Fault
 	// Limit limits the rate of the requests with one key.

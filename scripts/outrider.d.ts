@@ -144,6 +144,8 @@ declare global {
       requestHeaders?: { readonly [name: string]: string | number | null } | ReadonlyMap<string, string | number | null>;
       /** Set on the response to the client, or removed (null). Set-Cookie is added to what the backend sets. */
       responseHeaders?: { readonly [name: string]: string | number | readonly (string | number)[] | null } | ReadonlyMap<string, string | number | readonly (string | number)[] | null>;
+      /** Changes to the response headers that depend on the response. They follow responseHeaders, in their order. */
+      responseEdits?: ResponseEdit | readonly (ResponseEdit | null | undefined)[] | null;
       /** Sent to the backend instead of req.path. The query is kept, unless this path has its own. */
       path?: string;
       /** The same key goes to the same backend while that one is usable, and to the same cluster of a weighted target. */
@@ -159,11 +161,38 @@ declare global {
        * Another decision, by the status of the response: exactly (429), by class ('5xx'), or when no backend
        * has responded after all retries (error). The request is sent again, even a POST, provided that its
        * body fits in script.body. At most three decisions can be chained. null keeps the
-       * response, even if its class has a decision.
+       * response, even if its class has a decision. Such a decision inherits neither path nor header
+       * edits: without requestHeaders of its own, its cluster gets the client's headers.
        */
       on?: { readonly [status: number]: Decision; readonly '2xx'?: Decision; readonly '3xx'?: Decision; readonly '4xx'?: Decision; readonly '5xx'?: Decision; readonly error?: Decision };
       respond?: undefined;
     }
+
+    /** The keys apply in the order of this list. */
+    interface ResponseEdit {
+      /** Only for these statuses (404) or classes ('4xx'). */
+      ifStatus?: number | string | readonly (number | string)[];
+      /** Only if the Content-Type begins with one of these: 'text/html', 'image/'. */
+      ifContentType?: string | readonly string[];
+      /** Names of headers, or prefixes such as 'X-Amz-*'. */
+      remove?: string | readonly string[];
+      /** Replaces the longest prefix of Location and Content-Location: { '/': '/app/' }. A path also matches after the request's own host. */
+      location?: Replacements;
+      /** Replaces the longest prefix of each cookie's Path. */
+      cookiePath?: Replacements;
+      /** Replaces each cookie's Domain; '' removes it. */
+      cookieDomain?: Replacements;
+      /** Set on each cookie: 'Secure; SameSite=Lax'. */
+      cookieAttributes?: string | readonly string[];
+      /** Like responseHeaders. */
+      set?: Forward['responseHeaders'];
+      /** Set if the response lacks them. */
+      default?: Forward['responseHeaders'];
+      /** Added to a list such as Vary, unless it has the value. Set-Cookie gets a new line. */
+      append?: Forward['responseHeaders'];
+    }
+
+    type Replacements = { readonly [from: string]: string } | ReadonlyMap<string, string>;
 
     interface Limit {
       /** Each key has its own limit. Default: the client's address. */

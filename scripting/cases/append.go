@@ -112,6 +112,7 @@ func (row *Row) write(b *strings.Builder, indent string) {
 	w.list("down", row.Down)
 	w.load(row.Load)
 	w.answers(row.Answers)
+	w.headers("backendHeaders", fieldsOf(row.BackendHeaders))
 	w.byName("ask", row.Replies)
 	if row.Data != nil {
 		w.line("data", string(row.Data))
@@ -179,6 +180,7 @@ func (e *Expectation) write(w *writer) {
 	}
 	w.headers("requestHeaders", e.RequestHeaders)
 	w.headers("responseHeaders", e.ResponseHeaders)
+	w.headers("clientHeaders", e.ClientHeaders)
 	for _, k := range e.texts() {
 		w.optional(k.name, *k.text)
 	}

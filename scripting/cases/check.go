@@ -95,18 +95,23 @@ func (c *checks) response(a *ExpectedResponse, d scripting.Decision) {
 	if a.Status != 0 && a.Status != d.Respond.Status {
 		c.add("respond.status", strconv.Itoa(a.Status), strconv.Itoa(d.Respond.Status))
 	}
-	for _, want := range a.Headers {
+	c.headers("respond.headers", a.Headers, d.Respond.Header)
+	c.text("respond.body", a.Body, d.Respond.Body)
+}
+
+// headers checks that a response has each expected header, or lacks it.
+func (c *checks) headers(what string, expected []HeaderEdit, header [][2]string) {
+	for _, want := range expected {
 		var got []string
-		for _, f := range d.Respond.Header {
+		for _, f := range header {
 			if strings.EqualFold(f[0], want.Name) {
 				got = append(got, f[1])
 			}
 		}
 		if !slices.Equal(want.Values, got) {
-			c.add("respond.headers."+want.Name, valuesOf(want.Values, "absent"), valuesOf(got, "absent"))
+			c.add(what+"."+want.Name, valuesOf(want.Values, "absent"), valuesOf(got, "absent"))
 		}
 	}
-	c.text("respond.body", a.Body, d.Respond.Body)
 }
 
 func statusOf(status int) string {

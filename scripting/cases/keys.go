@@ -56,6 +56,7 @@ func rowKeys(r *Row) []key {
 		{name: "env", value: variables(&r.Env), doc: "ctx.env. Default: the variables named in script.env."},
 		{name: "load", value: load(&r.Load), doc: "The load of clusters: { canary: { errors: 0.05, latency: 0.2, inFlight: 3 } }. Default: 0."},
 		{name: "answer", value: answers(&r.Answers), doc: "The clusters' responses, in the order in which they are tried: a status, or error for no response. The resulting decision is compared. Default: 200."},
+		{name: "backendHeaders", value: fields(&r.BackendHeaders), doc: "Header fields of the backend's response, for clientHeaders; a list for repeated ones."},
 		{name: "ask", value: replies(&r.Replies), doc: "The clusters' responses to ctx.ask: a status, or { status, headers, json }. Default: 200."},
 		{name: "now", value: timeValue(&r.Now), doc: "ctx.now and the time of Date: as 2026-01-31T12:00:00Z, or in milliseconds since 1970. Default: the current time."},
 		{name: "seed", value: seed(&r.Seed), doc: "The seed for Math.random: a positive integer. Default: 1."},
@@ -70,6 +71,7 @@ func expectKeys(e *Expectation) []key {
 		{name: "respond", value: response(&e.Respond), doc: "The script's own response: a status, or a section."},
 		{name: "requestHeaders", value: edits(&e.RequestHeaders), doc: "Changes to the request headers; null: removed."},
 		{name: "responseHeaders", value: edits(&e.ResponseHeaders), doc: "Changes to the response headers; null: removed."},
+		{name: "clientHeaders", value: edits(&e.ClientHeaders), doc: "The response headers that the client gets for answer and backendHeaders, after responseHeaders and responseEdits; null: not present."},
 	}, keysOf(e.texts(), optionalText), []key{
 		{name: "timeout", value: durationValue(&e.Timeout), doc: "The timeout of the request: as 2s, or in milliseconds; null: the cluster's."},
 		{name: "limit", value: limit(&e.Limit), doc: "The rate of the limit, or a section; null: none."},

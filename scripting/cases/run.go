@@ -191,8 +191,13 @@ func (r *runner) row(row *Row) error {
 	r.reached = append(r.reached, fresh.Cluster)
 	result := Result{Position: row.At, Name: row.Title(), Console: console, Took: time.Since(started)}
 	used := p.decideUsed(row, at, fresh.Outcome)
-	fresh, used = row.reacted(fresh), row.reacted(used)
-	if result.Failures = row.Expect.check(fresh); len(result.Failures) == 0 {
+	fresh, status := row.reacted(fresh)
+	used, _ = row.reacted(used)
+	failures := checks(row.Expect.check(fresh))
+	if len(failures) == 0 {
+		failures.headers("clientHeaders", row.Expect.ClientHeaders, row.clientHeaders(&fresh, status))
+	}
+	if result.Failures = failures; len(failures) == 0 {
 		result.Failures = compare(fresh, used)
 	}
 	r.report.Cases = append(r.report.Cases, result)
@@ -200,16 +205,28 @@ func (r *runner) row(row *Row) error {
 	return nil
 }
 
-// reacted returns the decision after the responses of the case.
-func (row *Row) reacted(d scripting.Decision) scripting.Decision {
+// reacted returns the decision after the responses of the case, and the status of its own response.
+func (row *Row) reacted(d scripting.Decision) (last scripting.Decision, status int) {
 	for _, status := range row.Answers {
 		next, ok := d.React(status)
 		if !ok {
-			break
+			return d, cmp.Or(status, http.StatusBadGateway)
 		}
 		d = next
 	}
-	return d
+	return d, http.StatusOK
+}
+
+// clientHeaders returns the headers of the response that the client gets.
+func (row *Row) clientHeaders(d *scripting.Decision, status int) [][2]string {
+	if d.Respond != nil {
+		return d.Respond.Header
+	}
+	var header [][2]string
+	for _, f := range row.BackendHeaders {
+		header = append(header, [2]string{f.Name, f.Value})
+	}
+	return d.EditResponse(status, header, row.request.authority)
 }
 
 // callOptions returns the conditions of the call, so that both runtimes see the same.

@@ -13,18 +13,19 @@ import (
 
 // A Row is one case of a table: a request, its conditions, and the expected decision.
 type Row struct {
-	At      Position // position of the row; zero if it was not read from a file
-	Name    string   // default: the request line
-	Spec    RequestSpec
-	Down    []string                         // clusters, and backends as cluster/host:port
-	Load    map[string]scripting.ClusterLoad // by cluster; others have none
-	Answers []int                            // responses of the clusters in turn: a status, or 0 for none; then 200
-	Replies map[string]string                // answers to ctx.ask by cluster, see scripting.NewAnswer; others have status 200
-	Data    json.RawMessage                  // ctx.data; nil means the production data
-	Env     map[string]string                // ctx.env; nil means the production environment
-	Now     time.Time                        // ctx.now; zero means the current time
-	Seed    uint64                           // of Math.random; 0 means 1
-	Expect  Expectation
+	At             Position // position of the row; zero if it was not read from a file
+	Name           string   // default: the request line
+	Spec           RequestSpec
+	Down           []string                         // clusters, and backends as cluster/host:port
+	Load           map[string]scripting.ClusterLoad // by cluster; others have none
+	Answers        []int                            // responses of the clusters in turn: a status, or 0 for none; then 200
+	BackendHeaders []Header                         // of the last response, before any edit
+	Replies        map[string]string                // answers to ctx.ask by cluster, see scripting.NewAnswer; others have status 200
+	Data           json.RawMessage                  // ctx.data; nil means the production data
+	Env            map[string]string                // ctx.env; nil means the production environment
+	Now            time.Time                        // ctx.now; zero means the current time
+	Seed           uint64                           // of Math.random; 0 means 1
+	Expect         Expectation
 
 	request *Request // created from Spec when the row was read
 	downAt  []ast.Node
@@ -41,6 +42,7 @@ type Expectation struct {
 	Respond         *ExpectedResponse
 	RequestHeaders  []HeaderEdit // all of these; others are allowed
 	ResponseHeaders []HeaderEdit
+	ClientHeaders   []HeaderEdit   // of the response after all edits; others are allowed
 	Path            *string        // "" means unchanged
 	HashKey         *string        // "" means no key
 	Fault           *string        // as text, such as "delay 2s"; "" means none

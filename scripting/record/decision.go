@@ -78,6 +78,9 @@ func Effects(d scripting.Decision) []Effect {
 	all.add("path", d.Path)
 	all.addEdits("requestHeaders", d.RequestHeaders)
 	all.addEdits("responseHeaders", d.ResponseHeaders)
+	for i := range d.ResponseEdits {
+		all.add("responseEdits", d.ResponseEdits[i].String())
+	}
 	all.add("hashKey", d.HashKey)
 	if d.Timeout != 0 {
 		all.add("timeout", d.Timeout.String())
@@ -159,6 +162,13 @@ func replaceTexts(d *scripting.Decision, replace func(name, text string) string)
 	}
 	replaceEach(&d.RequestHeaders, edit)
 	replaceEach(&d.ResponseHeaders, edit)
+	replaceEach((*[]scripting.ResponseEdit)(&d.ResponseEdits), func(e scripting.ResponseEdit) (scripting.ResponseEdit, bool) {
+		header, inValues := edit(scripting.HeaderEdit{Name: e.Name, Values: e.Values})
+		inTypes := replaceEach(&e.ContentTypes, func(prefix string) (string, bool) { ok := set("", &prefix); return prefix, ok })
+		inFrom := set("", &e.From)
+		e.Values = header.Values
+		return e, inValues || inTypes || inFrom
+	})
 	var next scripting.Decision // inside the loop, it would be allocated
 	for i := range d.On {
 		if next = d.On[i].Decision; replaceTexts(&next, replace) {

@@ -30,7 +30,7 @@ type Overrider interface {
 
 // Override is the body of POST /overrides. It is one JSON object with the keys match, to, times and
 // for, and those of a decision of the script: respond, fault, cluster, path, requestHeaders,
-// responseHeaders, timeout, hashKey and limit.
+// responseHeaders, responseEdits, timeout, hashKey and limit.
 type Override struct {
 	Match    OverrideMatch
 	To       string          // address for the requests, instead of the cluster's backends; may be empty

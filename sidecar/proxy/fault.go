@@ -261,12 +261,14 @@ func (s *Server) appendFaultFor(dst []byte, f *Fault, x *forwarding, persistent 
 	}
 	body := "outrider: " + strconv.Itoa(f.Status) + " " + f.Detail + "\n"
 	dst = x.appendStatusLine(dst, f.Status, reasonPhrase(f.Status))
+	start := len(dst)
 	dst = append(dst, "Content-Type: text/plain; charset=utf-8\r\n"...)
 	dst = s.appendDate(dst)
 	dst = append(dst, "Proxy-Status: "+x.settings.Name+"; error="+f.Type+"; details="...)
 	dst = appendQuoted(dst, f.Detail)
 	dst = append(dst, "\r\n"...)
 	dst = appendFaultFields(dst, f.fields(), x.decision.ResponseHeaders)
+	dst = x.editFaultFields(dst, start, f.Status)
 	dst = x.appendDebugHeaders(dst)
 	dst = http1.AppendFraming(dst, http1.Framing{Kind: http1.Length, Length: int64(len(body))})
 	dst = append(x.appendConnection(dst, persistent), "\r\n"...)

@@ -72,12 +72,14 @@ func grpcStatusOfReset(code string) int {
 // response, since gRPC clients ignore the body.
 func (s *Server) appendGRPCFault(dst []byte, f *Fault, x *forwarding, stays bool) []byte {
 	dst = x.appendStatusLine(dst, http.StatusOK, reasonPhrase(http.StatusOK))
+	start := len(dst)
 	dst = append(dst, "Content-Type: application/grpc\r\n"...)
 	dst = s.appendDate(dst)
 	dst = f.appendGRPCStatus(dst)
 	dst = append(dst, "Proxy-Status: "+x.settings.Name+"; error="+f.Type+"; details="...)
 	dst = append(appendQuoted(dst, f.Detail), "\r\n"...)
 	dst = appendFaultFields(dst, nil, x.decision.ResponseHeaders)
+	dst = x.editFaultFields(dst, start, http.StatusOK)
 	dst = x.appendDebugHeaders(dst)
 	dst = http1.AppendFraming(dst, http1.Framing{Kind: http1.None, Declared: true})
 	return append(x.appendConnection(dst, stays), "\r\n"...)

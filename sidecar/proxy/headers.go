@@ -222,8 +222,9 @@ func (x *routed) appendRequestConnection(dst []byte) []byte {
 func (x *forwarding) appendResponseHead(dst []byte, f http1.Framing) []byte {
 	buf := x.responseHead()
 	dst = x.appendStatusLine(dst, x.resp.Status, x.resp.Reason.Of(buf))
-	edits := x.decision.ResponseHeaders
-	if x.resp.Interim() && x.resp.Status != http.StatusSwitchingProtocols { // the edits belong to the final response
+	edits, start := x.decision.ResponseHeaders, len(dst)
+	final := !x.resp.Interim() || x.resp.Status == http.StatusSwitchingProtocols
+	if !final { // the edits belong to the final response
 		edits = nil
 	}
 	dst = x.appendFields(dst, &x.resp.Head, buf, edits, dropsResponseField)
@@ -231,8 +232,8 @@ func (x *forwarding) appendResponseHead(dst []byte, f http1.Framing) []byte {
 		dst = x.server.appendDate(dst)
 	}
 	dst = appendEdits(dst, edits)
-	if !x.resp.Interim() || x.resp.Status == http.StatusSwitchingProtocols {
-		dst = x.appendDebugHeaders(dst)
+	if final {
+		dst = x.appendDebugHeaders(x.editFields(dst, start, x.resp.Status))
 	}
 	if f.Kind == http1.Chunked {
 		dst = appendTrailerField(dst, &x.resp.Head, buf)

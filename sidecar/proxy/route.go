@@ -158,6 +158,11 @@ type Decision struct {
 	Path            string       // request target for the backend: "/x", or "/x?y=1" to replace the query too; empty: as received
 	HashKey         string       // requests with the same key go to the same backend; empty: the balancer decides
 
+	// EditResponse returns the names and values of the fields that the client gets, given those after
+	// ResponseHeaders and the Host of the request. It may be nil, is called on the exchange's task, and must
+	// neither block nor change header. Fields that a HeaderEdit cannot set are ignored in its result.
+	EditResponse func(status int, header [][2]string, host string) [][2]string
+
 	Mirror *Mirror // gets a copy of the request; nil if there is none
 
 	// React returns the decision that replaces this one after a response with this status, or

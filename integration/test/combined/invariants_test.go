@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strconv"
 	"testing"
 )
 
@@ -21,6 +22,7 @@ var invariants = []struct {
 	{"a POST arrives at most once at each cluster", postArrivesOnce},
 	{"a refused request never arrives", refusedNeverArrives},
 	{"a request is forwarded as the working script decides", decisionIsFollowed},
+	{"a response is edited by the decision that it answers", responseIsEdited},
 	{"a request ends as expected", endsAsExpected},
 }
 
@@ -102,6 +104,17 @@ func decisionIsFollowed(x *exchange) error {
 	}
 	if input := x.response.header.Get(inputHeader); x.response.cluster() != "" && input != x.inputValue {
 		return fmt.Errorf("the response has %s %q, want %q", inputHeader, input, x.inputValue)
+	}
+	return nil
+}
+
+func responseIsEdited(x *exchange) error {
+	var want []string
+	if x.editsResponse && !slices.Contains(x.alsoTo, x.response.cluster()) {
+		want = []string{strconv.Itoa(x.response.status)}
+	}
+	if got := x.response.header.Values(editedHeader); x.response.cluster() != "" && !slices.Equal(got, want) {
+		return fmt.Errorf("the response has %s %q, want %q", editedHeader, got, want)
 	}
 	return nil
 }

@@ -103,6 +103,10 @@ var requestDimensions = []dimension[request]{
 		{"hang", 1, func(r *request) { r.effect("fault: { hang: true }"); r.leave(afterUpload) }},
 		{"reset", 1, func(r *request) { r.effect("fault: { reset: true }"); r.disturbed = true }},
 	}},
+	{"response edits", []choice[request]{
+		{"none", 3, nil},
+		{"by status", 1, func(r *request) { r.editsResponse = true; r.effect(editResponse) }},
+	}},
 	{"mirror", []choice[request]{
 		{"none", 3, nil},
 		{"copy", 1, func(r *request) { r.effect("mirror: 'mirror'"); r.alsoTo = append(r.alsoTo, "mirror") }},

@@ -11,14 +11,15 @@ import (
 
 // A scriptPlan says what the script does with a request.
 type scriptPlan struct {
-	input     string // expression whose value backend and client get in inputHeader
-	bug       bugPosition
-	responds  bool
-	cluster   string
-	selection string   // expression that selects the cluster; empty: its name
-	effects   []string // further keys of the decision
-	reacts    bool     // one of them is `on`
-	override  string   // keys of an override for the request, in JSON; empty: none
+	input         string // expression whose value backend and client get in inputHeader
+	bug           bugPosition
+	responds      bool
+	cluster       string
+	selection     string   // expression that selects the cluster; empty: its name
+	effects       []string // further keys of the decision
+	reacts        bool     // one of them is `on`
+	editsResponse bool     // one of them is editResponse
+	override      string   // keys of an override for the request, in JSON; empty: none
 }
 
 // A bugPosition says where a request meets the bug of a faulty version.
@@ -49,9 +50,11 @@ const (
 )
 
 const (
-	inputHeader = "X-Input"
-	noInput     = "nothing"
-	reportInput = "requestHeaders: { '" + inputHeader + "': input }, responseHeaders: { '" + inputHeader + "': input }"
+	inputHeader  = "X-Input"
+	noInput      = "nothing"
+	editedHeader = "X-Edited"
+	editResponse = "responseEdits: [{ ifStatus: 200, set: { '" + editedHeader + "': '200' } }, { default: { '" + editedHeader + "': '503' } }]"
+	reportInput  = "requestHeaders: { '" + inputHeader + "': input }, responseHeaders: { '" + inputHeader + "': input }"
 )
 
 // script returns the code of a version, with a branch for each request.

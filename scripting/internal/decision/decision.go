@@ -23,6 +23,7 @@ type Decision struct {
 	// The following fields apply to requests for a Cluster. They are validated like [Respond].
 	RequestHeaders  []HeaderEdit  // for the request to the backend
 	ResponseHeaders []HeaderEdit  // for the response to the client
+	ResponseEdits   ResponseEdits // after ResponseHeaders; they depend on the response
 	Path            string        // rewritten path: "/x", or "/x?y=1" to replace the query as well; "" keeps the original
 	HashKey         string        // requests with the same key go to the same backend; "" means no key
 	Timeout         time.Duration // until the response begins; 0 means the cluster's timeout, which it can only shorten

@@ -13,7 +13,7 @@ import (
 // Keys are the keys of a returned object. readForward reads those that need no [Call].
 //
 //nolint:gochecknoglobals // immutable table
-var Keys = []string{"cluster", "rule", "requestHeaders", "responseHeaders", "path", "hashKey", "timeout", "on", "limit", "mirror", "fault", "respond"}
+var Keys = []string{"cluster", "rule", "requestHeaders", "responseHeaders", "responseEdits", "path", "hashKey", "timeout", "on", "limit", "mirror", "fault", "respond"}
 
 // A Call is the call of a script whose result is read. Its methods run on the goroutine of [Read]
 // and must not block.
@@ -135,6 +135,9 @@ func (d *Decision) readForward(object *jsvalue.Members) (err error) {
 		return err
 	}
 	if d.ResponseHeaders, err = ReadEdits("responseHeaders", object.Get("responseHeaders"), true); err != nil {
+		return err
+	}
+	if d.ResponseEdits, err = readResponseEdits(object.Get("responseEdits")); err != nil {
 		return err
 	}
 	if d.Path, err = ReadPath(object.Get("path")); err != nil {

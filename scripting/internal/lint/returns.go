@@ -152,6 +152,8 @@ func (c *literalCollector) collectProperty(key *ast.StringLiteral, value ast.Exp
 		c.collectFault(value)
 	case name == "limit":
 		c.collectLimit(value)
+	case name == "responseEdits":
+		c.collectResponseEdits(value)
 	}
 }
 
@@ -225,6 +227,21 @@ func (c *literalCollector) collectFault(fault ast.Expression) {
 	for key := range namedProperties(fault) {
 		if name := key.Value.String(); !slices.Contains(decision.FaultKeys, name) {
 			c.mistake(key, decision.UnknownFaultKey(name).Error())
+		}
+	}
+}
+
+// collectResponseEdits inspects the value of responseEdits.
+func (c *literalCollector) collectResponseEdits(value ast.Expression) {
+	objects := []ast.Expression{value}
+	if list, ok := value.(*ast.ArrayLiteral); ok {
+		objects = list.Value
+	}
+	for _, object := range objects {
+		for key := range namedProperties(object) {
+			if name := key.Value.String(); !slices.Contains(decision.ResponseEditKeys, name) {
+				c.mistake(key, decision.UnknownResponseEditKey(name))
+			}
 		}
 	}
 }

@@ -97,7 +97,7 @@ func TestNoFieldOfACallIsDropped(t *testing.T) {
 		}},
 		{
 			"a test table", // has no keys for these; Scheme and ServerName follow from TLS and Host
-			derived + `|Decision.(Err|On|Limit.(Count|Burst|Fleet))|Inputs.(UUIDs|Scheme|TLS.(Version|ServerName|Names)|Asked.*(Method|Path)|ClusterNames|Clusters.(Total|Known))`,
+			derived + `|Decision.(Err|On|ResponseEdits|Limit.(Count|Burst|Fleet))|Inputs.(UUIDs|Scheme|TLS.(Version|ServerName|Names)|Asked.*(Method|Path)|ClusterNames|Clusters.(Total|Known))`,
 			func(e *record.Entry) any {
 				first, _ := cases.RowOf(e, nil)
 				e.Decision.Status, e.Read.Form = 0, nil // they exclude the cluster and req.json

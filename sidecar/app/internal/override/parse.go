@@ -88,6 +88,8 @@ func describeEffect(d *scripting.Decision, to string) string {
 		case "fault", "respond.headers", "respond.body", "limit.key": // named above, or perhaps a credential
 		case "requestHeaders", "responseHeaders":
 			add(true, strings.TrimSuffix(e.Key, "Headers")+" header "+e.Name)
+		case "responseEdits":
+			add(true, "response edits")
 		case "hashKey":
 			add(true, "hash key")
 		default:

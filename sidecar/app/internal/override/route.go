@@ -160,6 +160,9 @@ func (s *Set) apply(request subject, o *override, d proxy.Decision) proxy.Decisi
 	}
 	d.RequestHeaders = mergeEdits(d.RequestHeaders, change.RequestHeaders)
 	d.ResponseHeaders = mergeEdits(d.ResponseHeaders, change.ResponseHeaders)
+	if change.ResponseEdits != nil {
+		d.EditResponse = chainEdits(d.EditResponse, change.ResponseEdits.Apply)
+	}
 	if change.Limit != nil && d.Fault == nil && d.Respond == nil {
 		limited := *change
 		limited.Rule = "override " + strconv.Itoa(o.id)
@@ -215,4 +218,17 @@ func mergeEdits(before, after []proxy.HeaderEdit) []proxy.HeaderEdit {
 		return slices.ContainsFunc(after, func(other scripting.HeaderEdit) bool { return strings.EqualFold(one.Name, other.Name) })
 	})
 	return append(kept, after...)
+}
+
+// A responseEditor is a proxy.Decision.EditResponse.
+type responseEditor = func(status int, header [][2]string, host string) [][2]string
+
+// chainEdits returns a function that applies both; before may be nil.
+func chainEdits(before, after responseEditor) responseEditor {
+	if before == nil {
+		return after
+	}
+	return func(status int, header [][2]string, host string) [][2]string {
+		return after(status, before(status, header, host), host)
+	}
 }

@@ -133,6 +133,9 @@ func (r *scriptRouter) proxyDecision(request *proxy.Request, d *scripting.Decisi
 	if d.Fault != nil {
 		decision.Inject = Injection(d.Fault, "")
 	}
+	if d.ResponseEdits != nil {
+		decision.EditResponse = d.ResponseEdits.Apply
+	}
 	if d.On != nil {
 		decision.React = r.reactions(request, *d, version)
 	}

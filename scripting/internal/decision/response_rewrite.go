@@ -1,0 +1,101 @@
+package decision
+
+import (
+	"slices"
+	"strings"
+)
+
+// replaceLocation replaces the prefix of a URL. A prefix that is a path also applies to an absolute URL
+// for the request's own host, which many frameworks build from the Host header.
+func (all ResponseEdits) replaceLocation(url, host string) string {
+	if replaced, ok := all.replaceLongest(url); ok {
+		return replaced
+	}
+	scheme, rest, _ := strings.Cut(url, "//")
+	end := strings.IndexAny(rest+"/", "/?#")
+	defaultPort, isWeb := map[string]string{"http:": ":80", "https:": ":443", "": ""}[strings.ToLower(scheme)]
+	if !isWeb || host == "" || !strings.EqualFold(strings.TrimSuffix(rest[:end], defaultPort), strings.TrimSuffix(host, defaultPort)) {
+		return url
+	}
+	replaced, ok := all.replaceLongest("/" + strings.TrimPrefix(rest[end:], "/"))
+	switch {
+	case !ok:
+		return url
+	case isPath(replaced):
+		return scheme + "//" + rest[:end] + replaced
+	}
+	return replaced
+}
+
+func (all ResponseEdits) replacePrefix(path string) string {
+	replaced, _ := all.replaceLongest(path)
+	return replaced
+}
+
+// replaceLongest replaces the longest prefix that ends at the end of a segment; false if there is none.
+func (all ResponseEdits) replaceLongest(url string) (replaced string, ok bool) {
+	replaced, longest := url, -1
+	for i := range all {
+		from, to := all[i].From, all[i].Values[0]
+		rest, found := strings.CutPrefix(url, strings.TrimSuffix(from, "/"))
+		if !found || len(from) <= longest || isPath(from) != isPath(url) || rest != "" && !strings.ContainsAny(rest[:1], "/?#") {
+			continue
+		}
+		if replaced, longest = to, len(from); url != from {
+			replaced = joinURL(to, rest)
+		}
+	}
+	return replaced, longest >= 0
+}
+
+// joinURL appends the rest of a URL to its new prefix. A path stays one: browsers would take the rest of
+// /app//other.example for a host.
+func joinURL(prefix, rest string) string {
+	if prefix == "/" {
+		return "/" + strings.TrimLeft(rest, "/\\\t")
+	}
+	return strings.TrimSuffix(prefix, "/") + rest
+}
+
+func isPath(url string) bool { return strings.HasPrefix(url, "/") && !strings.HasPrefix(url, "//") }
+
+// replaceDomain replaces the domain of a cookie, whose case and leading dot mean nothing (RFC 6265
+// section 5.2.3).
+func (all ResponseEdits) replaceDomain(domain string) string {
+	for i := range all {
+		if strings.EqualFold(strings.TrimPrefix(all[i].From, "."), strings.TrimPrefix(domain, ".")) {
+			return all[i].Values[0]
+		}
+	}
+	return domain
+}
+
+// rewriteAttribute changes the value of an attribute in a Set-Cookie header. An empty result removes it.
+func rewriteAttribute(cookie, name string, change func(value string) string) string {
+	parts := strings.Split(cookie, ";")
+	kept := parts[:1]
+	for _, part := range parts[1:] {
+		key, value, _ := strings.Cut(part, "=")
+		if value = strings.TrimSpace(value); !strings.EqualFold(attributeName(part), name) || value == "" {
+			kept = append(kept, part)
+		} else if value = change(value); value != "" {
+			kept = append(kept, key+"="+value)
+		}
+	}
+	return strings.Join(kept, ";")
+}
+
+// withAttributes returns a Set-Cookie header with attributes such as "Secure; SameSite=Lax" in place of
+// its own of these names.
+func withAttributes(cookie, attributes string) string {
+	parts, added := strings.Split(strings.TrimRight(cookie, "; "), ";"), strings.Split(attributes, ";")
+	kept := slices.DeleteFunc(parts[1:], func(part string) bool {
+		return slices.ContainsFunc(added, func(a string) bool { return strings.EqualFold(attributeName(a), attributeName(part)) })
+	})
+	return strings.Join(parts[:1+len(kept)], ";") + "; " + attributes
+}
+
+func attributeName(attribute string) string {
+	name, _, _ := strings.Cut(attribute, "=")
+	return strings.TrimSpace(name)
+}

@@ -1,0 +1,53 @@
+package proxy
+
+import (
+	"slices"
+	"strings"
+
+	"outrider/sidecar/http1"
+)
+
+// editFields applies Decision.EditResponse to the fields at the end of a response head, from start on.
+func (x *routed) editFields(head []byte, start, status int) []byte {
+	if x.decision.EditResponse == nil {
+		return head
+	}
+	return appendPairs(head[:start], x.editedFields(status, splitFields(head[start:])))
+}
+
+// editFaultFields is editFields for a response of the proxy itself, whose content the router cannot
+// describe: see appendFaultFields.
+func (x *routed) editFaultFields(head []byte, start, status int) []byte {
+	if x.decision.EditResponse == nil {
+		return head
+	}
+	ofContent := func(f [2]string) bool { return describesContent(HeaderEdit{Name: f[0], Values: f[1:]}) }
+	own := splitFields(head[start:])
+	edited := slices.DeleteFunc(x.editedFields(status, own), ofContent)
+	own = slices.DeleteFunc(own, func(f [2]string) bool { return !ofContent(f) })
+	return appendPairs(head[:start], append(own, edited...))
+}
+
+// editedFields returns the router's fields, except new ones that could break the framing of the message.
+func (x *routed) editedFields(status int, fields [][2]string) [][2]string {
+	edited := x.decision.EditResponse(status, fields, string(x.req.Authority.Of(x.head)))
+	return slices.DeleteFunc(slices.Clone(edited), func(f [2]string) bool {
+		return !http1.IsToken(f[0]) || !http1.IsValue(f[1]) || http1.HopByHop(f[0]) && !slices.Contains(fields, f)
+	})
+}
+
+// splitFields returns the names and values in valid field lines.
+func splitFields(lines []byte) (fields [][2]string) {
+	for line := range strings.Lines(string(lines)) {
+		name, value, _ := strings.Cut(line, ":")
+		fields = append(fields, [2]string{name, strings.Trim(value, " \t\r\n")})
+	}
+	return fields
+}
+
+func appendPairs(dst []byte, fields [][2]string) []byte {
+	for _, f := range fields {
+		dst = append(dst, f[0]+": "+f[1]+"\r\n"...)
+	}
+	return dst
+}
