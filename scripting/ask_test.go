@@ -1,6 +1,7 @@
 package scripting
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -27,7 +28,7 @@ func TestAScriptAsksOtherClusters(t *testing.T) {
 		`try { ctx.ask('two', { pfad: '/' }) } catch (e) { return text(e.message) }`:                                                                      `ctx.ask: there is no option "pfad"; expected one of method, path, headers`,
 		`try { ctx.ask('two', { path: 'x' }) } catch (e) { return text(e.message) }`:                                                                      `ctx.ask: path is "x"; it must begin with a slash`,
 		`try { ctx.ask('two', { method: 'A B' }) } catch (e) { return text(e.message) }`:                                                                  `ctx.ask: method is the string "A B"; expected a method such as 'GET'`,
-		`try { ctx.ask('two', { headers: { 'Content-Length': 3 } }) } catch (e) { return text(e.message) }`:                                               `ctx.ask: headers sets "Content-Length", a connection-specific header that scripts cannot set`,
+		`try { ctx.ask('two', { headers: { 'X-A': ['b'] } }) } catch (e) { return text(e.message) }`:                                                      `ctx.ask: headers has an array for "X-A"; expected a string, a number, or null`,
 		"try { ctx.ask('two', { headers: { 'X-A': 'a\\r\\nX-B: b' } }) } catch (e) { return text(e.message) }":                                            `ctx.ask: headers has a control character in the value of "X-A"`,
 		`try { ctx.ask('two').status = 1 } catch (e) { return text(e.message) }`:                                                                          "req is read-only: cannot set status",
 		`const u = req.json, a = ctx.ask('two'), r = Math.random(), b = ctx.ask('three'); return text(u, a.status, b.status, r === globalThis.r || true)`: ",201,201,true",
@@ -66,6 +67,44 @@ func TestQuestionsThatCannotBeAskedAreReportedAtLoad(t *testing.T) {
 	for _, want := range []string{`route.js:2:41: ctx.ask: there is no cluster "tow"; did you mean "two"?`, `route.js:3:50: ctx.ask: there is no option "pth"; did you mean "path"?`} {
 		if log := s.messages(); !strings.Contains(log, want) {
 			t.Errorf("the log lacks %s:\n%s", want, log)
+		}
+	}
+}
+
+func TestTheHeadersOfAnAnswerHaveMethods(t *testing.T) {
+	answering := func(o *Options) {
+		o.Ask = func(Request, Question) (string, *Respond) {
+			return NewAnswer(200, http.Header{"X-User": {"ann"}, "Set-Cookie": {"a=1; Expires=Thu, 01 Jan 2032", "b=2"}}, nil), nil
+		}
+	}
+	for code, want := range map[string]string{
+		`h.get('X-User'), h['x-user'], h['X-User'], String(h.get('none'))`: "ann|ann||null",
+		`h.has('X-USER'), h.has('none'), h.hasOwnProperty('x-user')`:       "true|false|true",
+		`...h.getSetCookie()`:                   "a=1; Expires=Thu, 01 Jan 2032|b=2",
+		`h['set-cookie']`:                       "a=1; Expires=Thu, 01 Jan 2032, b=2",
+		`JSON.stringify(h), Object.isFrozen(h)`: `{"set-cookie":"a=1; Expires=Thu, 01 Jan 2032, b=2","x-user":"ann"}|true`,
+	} {
+		s := load(t, "function route(req, ctx) { const h = ctx.ask('two').headers; return { respond: { body: ["+code+"].join('|') } } }", answering)
+		if got := s.eval(t, get("/")); got != want {
+			t.Errorf("%s: got %s, want %s", code, got, want)
+		}
+	}
+}
+
+func TestOneSpellingOfAHeaderIsAsked(t *testing.T) {
+	for own, want := range map[string]string{
+		``:                 "[[x-user root]]",
+		`'X-User': 'ann'`:  "[[X-User ann]]",
+		`'x-user': 'ann'`:  "[[x-user ann]]",
+		`'X_User': 'ann'`:  "[[X_User ann]]",
+		`'X-User': null`:   "[]",
+		`'TE': 'trailers'`: "[[x-user root]]",
+	} {
+		var asked []Question
+		s := load(t, "function route(req, ctx) { const { host, ...all } = req.headers; ctx.ask('two', { headers: { ...all, "+own+" } }); return 'one' }", withAnswers(&asked))
+		d := s.Route(get("/").with("x-user", "root").with("x_user", "eve").with("content-length", "3").with("via", "1.1 a").with("accept-encoding", "gzip"))
+		if d.Err != nil || len(asked) != 1 || fmt.Sprint(asked[0].Headers) != want {
+			t.Errorf("%s: asked %v, want %s; %v", own, asked, want, d.Err)
 		}
 	}
 }

@@ -135,7 +135,7 @@ func TestInvalidReturnValuesAreBadReturns(t *testing.T) {
 		"return {cluster: 'one', requestHeaders: {Via: null}};":                  "changes Via",
 		"return {cluster: 'one', requestHeaders: {'X-Outrider-Via': null}};":     "changes X-Outrider-Via",
 		"return {cluster: 'one', requestHeaders: {a: 'x'.repeat(20000)}};":       "20001 bytes",
-		"return {cluster: 'one', responseHeaders: {a: []}};":                     "has 0 values",
+		"return {cluster: 'one', responseHeaders: {a: [[]]}};":                   "an array in the list",
 		"return {cluster: 'one', responseHeaders: {a: ['x', {}]}};":              "an object in the list",
 		"return {cluster: 'one', responseHeaders: {TE: 'x'}};":                   "connection-specific",
 		"return {respond: {status: 200}, path: '/x'};":                           "with respond and path",

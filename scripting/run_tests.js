@@ -129,7 +129,8 @@
     for (const [name, reply] of Object.entries(options.ask || {})) {
       const whole = typeof reply === 'number' ? { status: reply } : reply;
       only('ask', whole, ['status', 'headers', 'json']);
-      replies[name] = JSON.stringify({ status: 200, headers: {}, ...whole });
+      const headers = Object.entries(whole.headers || {}).map(([field, values]) => [field.toLowerCase(), listOf(values).map(String)]);
+      replies[name] = JSON.stringify({ status: 200, ...whole, headers: Object.fromEntries(headers) });
     }
     return host.context(given, listOf(down).map(String), ms, loads, replies);
   };

@@ -87,6 +87,7 @@ declare global {
       /**
        * Sends a subrequest to a cluster and returns its response; at most two per request. If no
        * backend responds, the status is the one that a client would get: 502, 503 or 504.
+       * headers may begin with `...req.headers`; framing and hop-by-hop headers are omitted.
        */
       ask(cluster: string, question?: { method?: string; path?: string; headers?: { readonly [name: string]: string | number | null | undefined } | ReadonlyMap<string, string | number | null | undefined> }): Reply;
       /** Maps a string uniformly to [0,1): the same on every sidecar, platform and version. */
@@ -101,8 +102,14 @@ declare global {
 
     interface Reply {
       readonly status: number;
-      /** Names in lower case. */
-      readonly headers: { readonly [name: string]: string | undefined };
+      /** Properties have lower-case names; repeated headers are joined by ", ". */
+      readonly headers: {
+        /** The value of a name in any case, or null if there is none. */
+        get(name: string): string | null;
+        has(name: string): boolean;
+        /** Each Set-Cookie header by itself, for responseHeaders or respond.headers. */
+        getSetCookie(): string[];
+      } & { readonly [name: string]: string | undefined };
       /** The body, if it is JSON. */
       readonly json: any;
     }
@@ -232,7 +239,8 @@ declare global {
     interface Respond {
       /** 200 to 599; default 200. */
       status?: number;
-      headers?: { [name: string]: string | number } | ReadonlyMap<string, string | number>;
+      /** A list repeats a header; null and an empty list omit it. */
+      headers?: { [name: string]: string | number | readonly (string | number)[] | null } | ReadonlyMap<string, string | number | readonly (string | number)[] | null>;
       /** At most 64 KiB. */
       body?: string;
     }

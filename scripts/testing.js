@@ -57,7 +57,7 @@ export function request(line, options = {}) {
  * Returns a context for route. Other runners do not know your configuration: list the
  * clusters that the script reads, with the number or the addresses of their backends.
  *
- * @param {{ clusters?: Record<string, number | string[]>, down?: string | string[], load?: Record<string, { errors?: number, latency?: number, inFlight?: number }>, ask?: Record<string, number | { status?: number, headers?: Record<string, string>, json?: any }>, data?: any, env?: Record<string, string>, now?: number | string | Date }} [options]
+ * @param {{ clusters?: Record<string, number | string[]>, down?: string | string[], load?: Record<string, { errors?: number, latency?: number, inFlight?: number }>, ask?: Record<string, number | { status?: number, headers?: Record<string, string | string[]>, json?: any }>, data?: any, env?: Record<string, string>, now?: number | string | Date }} [options]
  */
 export function context(options = {}) {
   only('context', options, ['clusters', 'down', 'load', 'ask', 'data', 'env', 'now']);
@@ -65,10 +65,7 @@ export function context(options = {}) {
   if (Number.isNaN(now)) throw new TypeError(`context: ${options.now} is not a time`);
   return Object.freeze({
     clusters: clustersOf(options.clusters || {}, [].concat(options.down || []), options.load || {}),
-    ask: (cluster) => {
-      const reply = (options.ask || {})[cluster];
-      return frozen({ status: 200, headers: {}, ...(typeof reply === 'number' ? { status: reply } : reply) });
-    },
+    ask: (cluster) => replyOf((options.ask || {})[cluster]),
     hash,
     data: frozen(options.data),
     env: frozen(options.env || {}),
@@ -179,6 +176,19 @@ function cleanPath(path) {
   }
   const folder = kept.length > 0 && ['', '.', '..'].includes(segments[segments.length - 1]);
   return `/${kept.join('/')}${folder ? '/' : ''}`;
+}
+
+/** Creates the result of ctx.ask from a status, or from { status, headers, json }. */
+function replyOf(given) {
+  const reply = { status: 200, ...(typeof given === 'number' ? { status: given } : given) };
+  const fields = new Map(Object.entries(reply.headers || {}).map(([name, values]) => [name.toLowerCase(), [].concat(values).map(String)]));
+  const get = (name) => fields.get(String(name).toLowerCase())?.join(', ') ?? null;
+  const headers = Object.defineProperties(Object.fromEntries([...fields.keys()].map((name) => [name, get(name)])), {
+    get: { value: get },
+    has: { value: (name) => get(name) !== null },
+    getSetCookie: { value: () => [...(fields.get('set-cookie') || [])] },
+  });
+  return Object.freeze({ ...frozen(reply), headers: Object.freeze(headers) });
 }
 
 function parseCookies(header) {

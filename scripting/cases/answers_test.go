@@ -84,3 +84,30 @@ func TestAnAddedCaseKeepsWhatIsOutsideOfTheRequest(t *testing.T) {
 		t.Errorf("%v %v\n%s", err, report.Err(), read(t, file))
 	}
 }
+
+func TestCookiesOfAnAnswerStayApartInTests(t *testing.T) {
+	s := subject(`function route(req, ctx) {
+  const { headers } = ctx.ask('two');
+  return { respond: { status: 302, headers: { Location: headers.get('location'), 'Set-Cookie': headers.getSetCookie() } } };
+}`)
+	report := run(t, s, `
+- { request: GET /, expect: { respond: { headers: { Location: null, Set-Cookie: null } } } }
+- request: GET /
+  ask: { two: { headers: { Location: /in, Set-Cookie: [a=1, b=2] } } }
+  expect: { respond: { headers: { Location: /in, Set-Cookie: [a=1, b=2] } } }
+`)
+	if err := report.Err(); err != nil {
+		t.Error(err)
+	}
+	report = runJS(t, s, `test('two cookies', () => {
+  const ctx = context({ ask: { two: { headers: { 'Set-Cookie': ['a=1', 'b=2'] } } } });
+  expect(JSON.stringify(route(request('GET /'), ctx))).toContain('["a=1","b=2"]');
+});`)
+	if err := report.Err(); err != nil {
+		t.Errorf("%v\n%s", err, text(t, report))
+	}
+	replies, err := cases.ParseReplies(map[string]string{"two": `{"headers":{"Set-Cookie":["a=1","b=2"],"X-A":"b"}}`})
+	if want := `{"status":200,"headers":{"set-cookie":["a=1","b=2"],"x-a":"b"}}`; err != nil || replies["two"] != want {
+		t.Errorf("got %s, %v; want %s", replies["two"], err, want)
+	}
+}

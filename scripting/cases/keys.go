@@ -95,7 +95,7 @@ func loadKeys(l *scripting.ClusterLoad) []key {
 func replyKeys(r *reply) []key {
 	return []key{
 		{name: "status", value: status(&r.status), doc: "200 to 599. Default: 200."},
-		{name: "headers", value: variables(&r.headers), doc: "Response headers."},
+		{name: "headers", value: fields(&r.headers), doc: "Response headers; a list for repeated ones, such as Set-Cookie."},
 		{name: "json", value: jsonValue(&r.json), doc: "The body."},
 	}
 }

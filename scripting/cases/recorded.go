@@ -183,19 +183,11 @@ func formOf(recorded *string) (string, bool) {
 
 // replyOf converts a recorded answer of ctx.ask for a table.
 func replyOf(recorded string) string {
-	var answer struct {
-		Status  int
-		Headers map[string]string
-		JSON    json.RawMessage
-	}
+	var answer jsonReply
 	if json.Unmarshal([]byte(unreadParts.ReplaceAllString(recorded, "")), &answer) != nil || answer.Status == 0 {
 		answer.Status = http.StatusOK // the script did not read it
 	}
-	header := make(http.Header)
-	for name, value := range answer.Headers {
-		header.Set(name, value)
-	}
-	return scripting.NewAnswer(answer.Status, header, answer.JSON)
+	return answer.answer()
 }
 
 // unreadParts matches what a record has in place of the parts of a body that were not read.

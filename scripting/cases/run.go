@@ -259,11 +259,7 @@ func Answers(replies map[string]string) func(scripting.Question) string {
 func ParseReplies(texts map[string]string) (map[string]string, error) {
 	replies := make(map[string]string)
 	for cluster, text := range texts {
-		reply := struct {
-			Status  int               `json:"status"`
-			Headers map[string]string `json:"headers"`
-			JSON    json.RawMessage   `json:"json"`
-		}{Status: http.StatusOK}
+		reply := jsonReply{Status: http.StatusOK}
 		status, err := strconv.Atoi(text)
 		if err == nil {
 			reply.Status = status
@@ -275,11 +271,7 @@ func ParseReplies(texts map[string]string) (map[string]string, error) {
 		if err != nil || reply.Status < 200 || reply.Status > 599 {
 			return nil, fmt.Errorf("%q is not a valid response for cluster %s; write a status such as 403, or {\"status\":200,\"json\":{\"user\":\"ann\"}}", text, cluster)
 		}
-		header := make(http.Header)
-		for name, value := range reply.Headers {
-			header.Set(name, value)
-		}
-		replies[cluster] = scripting.NewAnswer(reply.Status, header, reply.JSON)
+		replies[cluster] = reply.answer()
 	}
 	return replies, nil
 }

@@ -160,7 +160,7 @@ const noAnswer = "error"
 // A reply is the response of a cluster to ctx.ask.
 type reply struct {
 	status  int
-	headers map[string]string
+	headers []Header
 	json    json.RawMessage
 }
 
@@ -177,8 +177,8 @@ func replies(into *map[string]string) value {
 				status(&r.status).read(t, pair.Value)
 			}
 			header := make(http.Header)
-			for name, value := range r.headers {
-				header.Set(name, value)
+			for _, f := range r.headers {
+				header.Add(f.Name, f.Value)
 			}
 			(*into)[name] = scripting.NewAnswer(r.status, header, r.json)
 		})

@@ -41,13 +41,15 @@ func (r *Request) ask(to *cluster.Cluster, q Question) []byte {
 		})
 	}
 	defer s.releaseShare(&s.asking, askCost)
+	var edits []HeaderEdit
+	q.Header, edits = r.splitQuestionFields(q.Header)
 	sub := r.newSubrequest(r.appendQuestion(nil, &q), nil)
 	if r.body.Done() && !r.halfClosed {
 		sub.client.waits = r.conn
 	}
 	policy := to.Policy()
 	sub.most, sub.until = limits.Body+int64(limits.responseHead().Head), s.clock()+policy.Hold+policy.Connect+policy.Response
-	if _, err := sub.send(&Decision{Cluster: to}, nil); err != nil && len(sub.response) == 0 {
+	if _, err := sub.send(&Decision{Cluster: to, RequestHeaders: edits}, nil); err != nil && len(sub.response) == 0 {
 		return s.faultResponse(&Fault{Status: http.StatusBadGateway, Type: "proxy_internal_error", Detail: "no response from cluster " + to.Name()})
 	}
 	return sub.response

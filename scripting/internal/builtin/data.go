@@ -15,6 +15,8 @@ type dataObject struct {
 	realm  *Realm
 	record *jsvalue.Object
 	made   []*goja.Object // for the values that are lists or records; nil until one is read
+
+	computed func(key string) goja.Value // see DataObject; may be nil
 }
 
 // A dataList is an array of ctx.data. It implements goja.DynamicArray.
@@ -37,6 +39,12 @@ func (r *Realm) DataValue(v *jsvalue.Value) goja.Value {
 	return goja.Undefined()
 }
 
+// DataObject is DataValue for an object with further properties, such as methods. computed returns nil for
+// the others. Its properties take precedence, and are not listed.
+func (r *Realm) DataObject(record *jsvalue.Object, computed func(key string) goja.Value) goja.Value {
+	return r.JS.NewDynamicObject(&dataObject{realm: r, record: record, computed: computed})
+}
+
 // child returns the engine's value of values[i], and keeps objects in made.
 func (r *Realm) child(values []jsvalue.Value, i int, made *[]*goja.Object) goja.Value {
 	v := &values[i]
@@ -53,6 +61,11 @@ func (r *Realm) child(values []jsvalue.Value, i int, made *[]*goja.Object) goja.
 }
 
 func (d *dataObject) Get(key string) goja.Value {
+	if d.computed != nil {
+		if value := d.computed(key); value != nil {
+			return value
+		}
+	}
 	if i, ok := d.record.Find(key); ok {
 		return d.realm.child(d.record.Values, i, &d.made)
 	}

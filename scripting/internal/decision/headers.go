@@ -22,12 +22,23 @@ func ReadEdits(key string, v jsvalue.Value, lists bool) ([]HeaderEdit, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s %w", key, err)
 	}
+	return readEdits(key, &table, lists, func(string) bool { return true })
+}
+
+// readEdits reads those headers of a table whose names are wanted. An empty list is no edit.
+func readEdits(key string, table *jsvalue.Members, lists bool, wanted func(name string) bool) ([]HeaderEdit, error) {
 	var edits []HeaderEdit
 	size := 0
 	for i, name := range table.Keys {
+		if !wanted(name) {
+			continue
+		}
 		edit, err := readEdit(name, table.At(i), lists)
 		if err != nil {
 			return nil, fmt.Errorf("%s %w", key, err)
+		}
+		if edit.Values != nil && len(edit.Values) == 0 {
+			continue
 		}
 		size += len(name)
 		for _, text := range edit.Values {
@@ -71,7 +82,7 @@ func readEdit(name string, v jsvalue.Value, lists bool) (HeaderEdit, error) {
 // checkEdit rejects header edits that scripts may not make.
 func checkEdit(edit HeaderEdit) error {
 	name := edit.Name
-	if edit.Values == nil && strings.EqualFold(name, "host") {
+	if len(edit.Values) == 0 && strings.EqualFold(name, "host") {
 		return errors.New("removes Host, which every request needs")
 	}
 	for _, v := range append(edit.Values, "") {
@@ -79,13 +90,17 @@ func checkEdit(edit HeaderEdit) error {
 			return err
 		}
 	}
-	if strings.EqualFold(name, "via") || strings.EqualFold(name, "x-outrider-via") {
+	if detectsLoops(name) {
 		return fmt.Errorf("changes %s, which is used to detect loops", name)
 	}
 	if strings.EqualFold(name, "host") && strings.Trim(edit.Values[0], hostCharacters) != "" {
 		return fmt.Errorf("sets Host to %q, which is not a valid host", chars.ShortName(edit.Values[0]))
 	}
 	return nil
+}
+
+func detectsLoops(name string) bool {
+	return strings.EqualFold(name, "via") || strings.EqualFold(name, "x-outrider-via")
 }
 
 // hostCharacters are allowed in a Host field: a name or an address, and a port.
@@ -103,8 +118,8 @@ func readValues(name string, v jsvalue.Value, lists bool) ([]string, error) {
 		}
 		return nil, fmt.Errorf("has %s for %q; expected %s", v.Describe(), chars.ShortName(name), takes)
 	}
-	if length == 0 || length > MaxList {
-		return nil, fmt.Errorf("has %d values for %q; a list must have 1 to %d", length, chars.ShortName(name), MaxList)
+	if length > MaxList {
+		return nil, fmt.Errorf("has %d values for %q; a list can have at most %d", length, chars.ShortName(name), MaxList)
 	}
 	values := make([]string, 0, length)
 	for i := range length {
@@ -134,11 +149,15 @@ func checkHeader(name, value string) error {
 	if !httpguts.ValidHeaderFieldValue(value) {
 		return fmt.Errorf("has a control character in the value of %q", chars.ShortName(name))
 	}
-	lower := strings.ToLower(name)
-	if slices.Contains(connectionHeaders, lower) || strings.HasPrefix(lower, "proxy-") {
+	if isConnectionHeader(name) {
 		return fmt.Errorf("sets %q, a connection-specific header that scripts cannot set", name)
 	}
 	return nil
+}
+
+func isConnectionHeader(name string) bool {
+	lower := strings.ToLower(name)
+	return slices.Contains(connectionHeaders, lower) || strings.HasPrefix(lower, "proxy-")
 }
 
 //nolint:gochecknoglobals // immutable table

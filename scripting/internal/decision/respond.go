@@ -70,14 +70,28 @@ func readHeader(v jsvalue.Value) ([][2]string, error) {
 	}
 	var header [][2]string
 	for i, name := range table.Keys {
-		text, ok := headerValue(table.At(i))
-		if !ok {
-			return nil, fmt.Errorf("respond.headers has %s for %q; expected a string or a number", table.At(i).Describe(), chars.ShortName(name))
-		}
-		if err := checkHeader(name, text); err != nil {
+		values, err := readResponseValues(name, table.At(i))
+		if err != nil {
 			return nil, fmt.Errorf("respond.headers %w", err)
 		}
-		header = append(header, [2]string{name, text})
+		for _, value := range values {
+			header = append(header, [2]string{name, value})
+		}
 	}
 	return header, nil
+}
+
+// readResponseValues reads the values of one header of respond. null and an empty list have none.
+func readResponseValues(name string, v jsvalue.Value) (values []string, err error) {
+	if v.Kind != jsvalue.KindNull {
+		if values, err = readValues(name, v, true); err != nil {
+			return nil, err
+		}
+	}
+	for _, value := range values {
+		if err := checkHeader(name, value); err != nil {
+			return nil, err
+		}
+	}
+	return values, checkHeader(name, "")
 }

@@ -41,16 +41,20 @@ const MaxQuestions = 2
 //nolint:gochecknoglobals // immutable table
 var QuestionKeys = []string{"method", "path", "headers"}
 
-// NewAnswer returns an answer as JSON. Names of headers are in lower case. A body that is not JSON is
-// left out.
+// NewAnswer returns an answer as JSON. Names of headers are in lower case. Repeated ones are joined, except
+// for Set-Cookie, which becomes a list (RFC 9110 section 5.3). A body that is not JSON is left out.
 func NewAnswer(status int, header http.Header, body []byte) string {
 	answer := struct {
-		Status  int               `json:"status"`
-		Headers map[string]string `json:"headers"`
-		JSON    json.RawMessage   `json:"json,omitempty"`
-	}{Status: status, Headers: make(map[string]string)}
+		Status  int             `json:"status"`
+		Headers map[string]any  `json:"headers"`
+		JSON    json.RawMessage `json:"json,omitempty"`
+	}{Status: status, Headers: make(map[string]any)}
 	for name, values := range header {
-		answer.Headers[strings.ToLower(name)] = strings.ToValidUTF8(strings.Join(values, ", "), "\uFFFD")
+		if name = strings.ToLower(name); name == "set-cookie" && len(values) > 1 {
+			answer.Headers[name] = values
+		} else {
+			answer.Headers[name] = strings.ToValidUTF8(strings.Join(values, ", "), "\uFFFD")
+		}
 	}
 	if json.Valid(body) && chars.JSONDepth(string(body)) < jsvalue.MaxDepth {
 		answer.JSON = body

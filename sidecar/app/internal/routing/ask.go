@@ -31,7 +31,7 @@ func (rs *Routes) ask(r scripting.Request, q scripting.Question) (answer string,
 
 // readAnswer converts a response to the value of ctx.ask. One that is not complete counts as none.
 func readAnswer(raw []byte, method string) (status int, answer string) {
-	response, err := http.ReadResponse(bufio.NewReader(bytes.NewReader(raw)), &http.Request{Method: method})
+	response, err := readFinalResponse(bufio.NewReader(bytes.NewReader(raw)), method)
 	if err != nil {
 		return noAnswer()
 	}
@@ -41,6 +41,17 @@ func readAnswer(raw []byte, method string) (status int, answer string) {
 		return noAnswer()
 	}
 	return response.StatusCode, scripting.NewAnswer(response.StatusCode, response.Header, body)
+}
+
+// readFinalResponse skips interim responses, such as 103 Early Hints.
+func readFinalResponse(from *bufio.Reader, method string) (*http.Response, error) {
+	for {
+		response, err := http.ReadResponse(from, &http.Request{Method: method})
+		if err != nil || response.StatusCode >= http.StatusOK {
+			return response, err
+		}
+		_ = response.Body.Close()
+	}
 }
 
 func noAnswer() (status int, answer string) {

@@ -1,0 +1,141 @@
+package scripting
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/dop251/goja"
+	"golang.org/x/net/http/httpguts"
+
+	"outrider/scripting/internal/decision"
+	"outrider/scripting/internal/input"
+	"outrider/scripting/internal/jsvalue"
+)
+
+// ask is ctx.ask. It ends the call if there is no answer yet.
+func (rt *runtime) ask(call goja.FunctionCall) goja.Value {
+	q, err := rt.readQuestion(call.Argument(0), call.Argument(1))
+	if err != nil {
+		rt.Throw("ctx.ask: %s", err.Error())
+	}
+	answer, ok := rt.state.Ask(q)
+	if !ok {
+		rt.Throw("ctx.ask: a script can make at most %d subrequests per request", MaxQuestions)
+	}
+	return rt.newReply(answer)
+}
+
+func (rt *runtime) readQuestion(to, options goja.Value) (q Question, err error) {
+	name, ok := to.(goja.String)
+	if !ok {
+		return q, fmt.Errorf("the first argument is %s; expected a cluster name", jsvalue.Describe(to))
+	}
+	q = Question{Cluster: name.String(), Method: http.MethodGet, Path: "/"}
+	if _, _, known := rt.healthOf(q.Cluster); !known {
+		return q, input.NoCluster(q.Cluster, rt.script.options.Clusters)
+	}
+	if jsvalue.IsNothing(options) {
+		return q, nil
+	}
+	object, ok := options.(*goja.Object)
+	if !ok || object.ClassName() != "Object" {
+		return q, fmt.Errorf("the second argument is %s; expected { method, path, headers }", jsvalue.Describe(options))
+	}
+	for _, key := range object.Keys() {
+		if !slices.Contains(input.QuestionKeys, key) {
+			return q, errors.New(input.UnknownQuestionKey(key))
+		}
+	}
+	if method := object.Get("method"); !jsvalue.IsNothing(method) {
+		if q.Method = method.String(); !httpguts.ValidHeaderFieldName(q.Method) {
+			return q, fmt.Errorf("method is %s; expected a method such as 'GET'", jsvalue.Describe(method))
+		}
+	}
+	if path := object.Get("path"); !jsvalue.IsNothing(path) {
+		if q.Path, err = decision.ReadPath(jsvalue.FromEngine(path)); err != nil {
+			return q, err
+		}
+	}
+	q.Headers, err = decision.ReadSubrequestHeaders(jsvalue.FromEngine(object.Get("headers")))
+	return q, err
+}
+
+// newReply creates the result of ctx.ask.
+func (rt *runtime) newReply(answer *jsvalue.Value) goja.Value {
+	record, ok := answer.Ref.(*jsvalue.Object)
+	if !ok {
+		return rt.DataValue(answer)
+	}
+	var headers goja.Value
+	return rt.DataObject(record, func(key string) goja.Value {
+		if key != "headers" {
+			return nil
+		}
+		if headers == nil {
+			value, _ := record.Get(key)
+			if fields, ok := value.Ref.(*jsvalue.Object); ok {
+				headers = rt.DataObject(fields, replyHeaders{rt, fields}.property)
+			}
+		}
+		return headers
+	})
+}
+
+// replyHeaders are the headers in the result of ctx.ask. Each is a string, or a list if it is repeated.
+type replyHeaders struct {
+	rt     *runtime
+	fields *jsvalue.Object
+}
+
+// property returns a method, or the value of a header; nil if there is neither.
+func (h replyHeaders) property(key string) goja.Value {
+	switch key {
+	case "get":
+		return h.rt.Function(key, func(call goja.FunctionCall) goja.Value {
+			if value := h.joined(call.Argument(0).String()); value != nil {
+				return value
+			}
+			return goja.Null()
+		})
+	case "has":
+		return h.rt.Function(key, func(call goja.FunctionCall) goja.Value {
+			return h.rt.JS.ToValue(h.values(call.Argument(0).String()) != nil)
+		})
+	case "getSetCookie":
+		return h.rt.Function(key, func(goja.FunctionCall) goja.Value {
+			var cookies []any
+			for _, cookie := range h.values("set-cookie") {
+				cookies = append(cookies, h.rt.Text(cookie))
+			}
+			return h.rt.JS.NewArray(cookies...)
+		})
+	}
+	if key != strings.ToLower(key) {
+		return nil
+	}
+	return h.joined(key)
+}
+
+// joined returns the values of a header as one string, or nil if it is absent.
+func (h replyHeaders) joined(name string) goja.Value {
+	values := h.values(name)
+	if values == nil {
+		return nil
+	}
+	return h.rt.Text(strings.Join(values, ", "))
+}
+
+func (h replyHeaders) values(name string) (values []string) {
+	value, found := h.fields.Get(strings.ToLower(name))
+	if list, ok := value.Ref.(*jsvalue.List); ok {
+		for _, item := range list.Items {
+			values = append(values, item.Text)
+		}
+	} else if found {
+		values = []string{value.Text}
+	}
+	return values
+}
