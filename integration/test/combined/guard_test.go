@@ -32,10 +32,19 @@ var (
 		statusForHugeToken: http.StatusInternalServerError,
 		wrongSubrequest:    fmt.Sprintf("ctx.ask('auth', { headers: { Authorization: req.headers.get('authorization') === %q ? 'none' : %[1]q } }); ", validToken),
 	}
+	forwardingGuard = guard{
+		code: readCredentials + "const reply = ctx.ask('auth', { path: '/forward', headers: { ...req.headers, 'X-Forwarded-Host': 'shop.test' } }); " +
+			"if (reply.status >= 500) return { respond: { status: 503 } }; if (reply.status !== 200 || reply.headers.getSetCookie().length !== 2)" + refuse,
+		statusForHugeToken: http.StatusInternalServerError,
+	}
 )
 
-// serveAuthorization is the service that askingGuard asks.
+// serveAuthorization is the service that askingGuard and forwardingGuard ask.
 func serveAuthorization(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path == "/forward" && r.Header.Get("X-Forwarded-Host") == "shop.test" {
+		w.WriteHeader(http.StatusEarlyHints)
+		w.Header()["Set-Cookie"] = []string{"a=1", "b=2"}
+	}
 	if r.Header.Get("Authorization") != validToken {
 		w.WriteHeader(http.StatusUnauthorized)
 	}

@@ -9,6 +9,7 @@ var setupDimensions = []dimension[setup]{
 		{"header", 1, func(s *setup) { s.guard = headerGuard }},
 		{"req.token", 1, func(s *setup) { s.guard = tokenGuard }},
 		{"ctx.ask", 2, func(s *setup) { s.guard = askingGuard }},
+		{"forward authentication", 1, func(s *setup) { s.guard = forwardingGuard }},
 	}},
 	{"engine", []choice[setup]{
 		{"translated if possible", 1, nil},
