@@ -21,7 +21,7 @@ func allowed() map[string][]string {
 			"outrider/sidecar/cli/compose", "outrider/sidecar/cli/demo", "outrider/sidecar/cli/live", "outrider/sidecar/cli/doctor", "outrider/sidecar/cli/terminal",
 			"outrider/scripts", "outrider/scripting", "outrider/scripting/cases", "outrider/scripting/record", "outrider/scripting/spelling"},
 
-		"outrider/sidecar/app": {"outrider/sidecar/internal/alarm", "outrider/sidecar/internal/procs", "outrider/sidecar/internal/appenv", "outrider/sidecar/internal/authority", "outrider/sidecar/process", "outrider/gossip", "outrider/scripting/cases", "outrider/scripting/record", "outrider/sidecar/admin", "outrider/sidecar/app/internal/explain",
+		"outrider/sidecar/app": {"outrider/sidecar/internal/identity", "outrider/sidecar/internal/alarm", "outrider/sidecar/internal/procs", "outrider/sidecar/internal/appenv", "outrider/sidecar/internal/authority", "outrider/sidecar/process", "outrider/gossip", "outrider/scripting/cases", "outrider/scripting/record", "outrider/sidecar/admin", "outrider/sidecar/app/internal/explain",
 			"outrider/sidecar/app/internal/history", "outrider/sidecar/app/internal/outbound", "outrider/sidecar/app/internal/override", "outrider/sidecar/app/internal/peering", "outrider/sidecar/app/internal/routing", "outrider/sidecar/app/internal/supervisor",
 			"outrider/sidecar/app/internal/upstream", "outrider/sidecar/cluster", "outrider/sidecar/config", "outrider/sidecar/credential", "outrider/sidecar/health",
 			"outrider/sidecar/logsink", "outrider/sidecar/netaddr", "outrider/sidecar/proxy", "outrider/sidecar/rollout", "outrider/sidecar/socketfile",

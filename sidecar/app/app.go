@@ -25,6 +25,7 @@ import (
 	"outrider/sidecar/config"
 	"outrider/sidecar/health"
 	"outrider/sidecar/internal/alarm"
+	"outrider/sidecar/internal/identity"
 	"outrider/sidecar/internal/procs"
 	"outrider/sidecar/logsink"
 	"outrider/sidecar/process"
@@ -106,6 +107,7 @@ type App struct {
 	overrides    *override.Set
 	peers        *peering.Peers         // nil without gossip
 	own          *supervisor.Supervisor // nil unless the sidecar runs the app
+	identity     *identity.Identity     // nil without a service
 	interception interception
 	process      uint32 // distinguishes processes of the same name
 	started      time.Time
@@ -157,11 +159,13 @@ func New(c *config.Config, o Options) (*App, error) {
 		return nil, err
 	}
 	a := &App{options: o, log: o.Log, process: newProcess(), history: telemetry.NewHistory()}
-	peers, err := a.newPeers(c)
-	if err != nil {
+	var err error
+	if a.identity, err = newIdentity(c); err != nil {
 		return nil, err
 	}
-	a.peers = peers
+	if a.peers, err = a.newPeers(c); err != nil {
+		return nil, err
+	}
 	if a.own, err = a.newSupervisor(c); err != nil {
 		return nil, err
 	}

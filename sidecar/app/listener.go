@@ -24,6 +24,7 @@ type listener struct {
 	config.Listener
 	proxy       *proxy.Listener
 	net         net.Listener         // nil until opened
+	sharesPort  bool                 // see config.Config.SharesPort
 	credentials *credential.Reloader // nil for cleartext
 	rules       *outbound.Rules      // nil unless it is the forward proxy
 }
@@ -43,8 +44,8 @@ func (a *App) newListeners(c *config.Config, now *listeners, to *observers) (*li
 		if err != nil {
 			return nil, fmt.Errorf("listener %s: %w", l.Name, err)
 		}
-		made := &listener{Listener: l, credentials: secure}
-		if old := now.listenerAt(l.Address, next); old != nil && (old.credentials == nil) == (secure == nil) && old.TCP == l.TCP {
+		made := &listener{Listener: l, credentials: secure, sharesPort: c.SharesPort(l)}
+		if old := now.listenerAt(l.Address, next); old != nil && (old.credentials == nil) == (secure == nil) && old.TCP == l.TCP && old.Service == l.Service {
 			made.proxy, made.net = old.proxy, old.net
 		}
 		next.requests = append(next.requests, made)
@@ -67,7 +68,7 @@ func (e *listeners) listenerAt(address string, next *listeners) *listener {
 
 // listenerSettings returns the settings that the proxy applies to a listener's listener.
 func (a *App) listenerSettings(l *listener, r *routing.Route, cs *upstream.Set) proxy.ListenerSettings {
-	t := proxy.ListenerSettings{Name: l.Name, Forwarded: forwarded(l.Forwarded), Router: r.Router, ProxyProtocol: l.ProxyProtocol, TCP: l.TCP}
+	t := proxy.ListenerSettings{Name: l.Name, Forwarded: forwarded(l.Forwarded), Router: r.Router, ProxyProtocol: l.ProxyProtocol, TCP: l.TCP, Call: l.Call}
 	if l.credentials != nil {
 		t.TLS = l.credentials.Current
 	}
@@ -79,7 +80,10 @@ func (a *App) listenerSettings(l *listener, r *routing.Route, cs *upstream.Set) 
 	if l.rules != nil {
 		t.Router, t.Outbound = l.rules.Router(r.OutboundRouter()), l.rules.Listener()
 	}
-	t.ClosesLast = l.rules != nil || l.TCP && isLocal(l.net)
+	if l.Service {
+		t.TLS, t.Service, t.Router = a.identity.Server, a.servicePort(), r.ServiceRouter(a.active.Load().config, cs)
+	}
+	t.ClosesLast = l.rules != nil || l.Call || l.TCP && isLocal(l.net)
 	if l.Cluster != "" {
 		t.Router = proxy.Fixed{Cluster: cs.ByName[l.Cluster].Cluster}
 	}
@@ -138,16 +142,26 @@ func (a *App) openListener(l *listener, backlog int) (net.Listener, error) {
 	if _, ok := errors.AsType[*socketfile.Error](err); ok {
 		return nil, fmt.Errorf("listener %s cannot use %s: %w", l.Name, l.Address, err)
 	}
-	if err != nil && l.rules != nil {
-		return nil, fmt.Errorf("listener %s cannot use %s: %w; choose another address in outbound.listen, or stop the process that uses it", l.Name, l.Address, err)
-	}
 	if err != nil {
-		return nil, fmt.Errorf("listener %s cannot use %s: %w; choose another address in `listen` or with --listen, or stop the process that uses it", l.Name, l.Address, err)
+		return nil, fmt.Errorf("listener %s cannot use %s: %w; choose another address in %s, or stop the process that uses it", l.Name, l.Address, err, l.key())
 	}
 	if err := setBacklog(ln, backlog); err != nil {
 		return nil, errors.Join(fmt.Errorf("listener %s: limits.backlog: %w", l.Name, err), ln.Close())
 	}
 	return ln, nil
+}
+
+// key returns where the address of the listener is configured.
+func (l *listener) key() string {
+	switch {
+	case l.rules != nil:
+		return "outbound.listen"
+	case l.Service:
+		return "service.listen"
+	case l.Call:
+		return "service.calls"
+	}
+	return "`listen` or with --listen"
 }
 
 // setMode changes the mode of an open Unix socket.

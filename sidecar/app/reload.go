@@ -94,6 +94,7 @@ func needsRestart(old, c *config.Config) error {
 		{"name", old.Name != c.Name && c.Gossip != nil}, // part of the identity that peers know
 		{"state_dir", old.StateDir != c.StateDir},
 		{"gossip", !peering.SameNetwork(old.Gossip, c.Gossip)},
+		{"service", !sameService(old.Service, c.Service)},
 		{"app", (old.Process != nil || c.Process != nil) && (old.App != c.App || !reflect.DeepEqual(old.Process, c.Process))}, // its process runs
 	} {
 		if part.changed {
@@ -220,6 +221,7 @@ func (r *reload) reconfigurePeers() error { return r.app.peers.Reconfigure(r.con
 // route to them, and old ones removed afterwards.
 func (r *reload) apply() {
 	a := r.app
+	a.useServiceKeys(r.config)
 	r.prepared.apply()
 	a.clusters.Use(r.next)
 	r.observers.setClusters(clusterLabels(r.config, slices.Concat(r.next.Names, r.before.Names)))

@@ -19,6 +19,7 @@ func (a *App) proxySettings(c *config.Config, to *observers) *proxy.Settings {
 		Limits:               proxyLimits(c, a.options.Memory),
 		Trusted:              c.TrustedProxies,
 		AlsoTrusts:           a.peers.Trust(c),
+		RemovePeer:           c.Service != nil,
 		TrustsUnix:           c.TrustUnix,
 		RefuseAmbiguousPaths: c.AmbiguousPaths == config.AmbiguousPathsRefuse,
 		OnDone:               to.callback(),

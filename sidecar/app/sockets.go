@@ -68,5 +68,8 @@ func (a *App) listenForRequests(l *listener) (net.Listener, error) {
 	if path := l.Socket(); path != "" {
 		return socketfile.Listen(path, l.Mode)
 	}
+	if l.sharesPort {
+		return listenOnSharedPort(l.Address)
+	}
 	return a.options.Listen(l.Name, l.Address)
 }

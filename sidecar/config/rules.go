@@ -194,6 +194,9 @@ func (u *validator) cluster(c *Cluster) {
 	u.check(path+".check", &c.Check)
 	c.Timeouts.ResponseByDefault = !u.r.isWritten(path + ".timeouts.response")
 	c.Timeouts.StreamIdleByDefault = !u.r.isWritten(path + ".timeouts.stream_idle")
+	if c.Discovered {
+		c.Timeouts.leaveToCaller()
+	}
 	c.Check.ByDefault = !u.r.isWritten(path + ".check")
 	c.Passive.Majority = c.Passive.Failures > 0 && !u.r.isWritten(path+".passive.failures")
 	if c.Check.Type == CheckGRPC && !c.TakesGRPC() {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"time"
 
 	"outrider/scripting/spelling"
 )
@@ -58,7 +59,7 @@ func serviceKeys(s *Service) section {
 		{name: "name", value: serviceName(&s.Name),
 			doc: "The name under which other services call this one, and which they see as `req.peer`. All replicas have the same. Required."},
 		{name: "calls", value: calls{into: &s.Calls},
-			doc: "The services that this one calls. Each becomes a cluster of its replicas, which `clusters.NAME` can tune; its on_all_down is 60s by default. The app reaches it at the loopback address after its name. A list of names opens no listeners."},
+			doc: "The services that this one calls. Each becomes a cluster of its replicas, which `clusters.NAME` can tune; by default its on_all_down is 60s, and it has no response or stream_idle timeout. The app reaches it at the loopback address after its name. A list of names opens no listeners."},
 		{name: "listen", value: text(&s.Listen, "address", `an address such as ":6192"`, "", checkListenAddress), def: ":6192",
 			doc: "The service port, on which other sidecars call with mutual TLS."},
 	}}
@@ -229,6 +230,17 @@ func (u *validator) calledCluster(name string) {
 		if l.TCP && l.Cluster == name {
 			u.r.fault(fmt.Sprintf("listen[%d].cluster", i), "%s is in service.calls, and services carry only HTTP; give the TCP listener a cluster with backends", name)
 		}
+	}
+}
+
+// leaveToCaller lifts the timeouts that are not configured: the app decides how long it waits for a service.
+func (t *Timeouts) leaveToCaller() {
+	const never = 365 * 24 * time.Hour
+	if t.ResponseByDefault {
+		t.Response = never
+	}
+	if t.StreamIdleByDefault {
+		t.StreamIdle = never
 	}
 }
 

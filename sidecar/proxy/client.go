@@ -25,6 +25,7 @@ type client struct {
 	awaitsProxyHeader bool               // the PROXY protocol header has not arrived yet
 	proxyInfo         *proxyproto.Header // content of the PROXY protocol header; nil if there is none
 	tls               *TLS               // nil for cleartext
+	peer              *peer              // nil unless the listener is the service port
 	inside            *openTunnel        // the tunnel that carries the requests; nil if there is none
 	settings          *Settings          // the settings that trusted was computed for
 	trusted           bool
@@ -78,9 +79,10 @@ func (c *client) trustedBy(s *Settings) bool {
 	return c.trusted
 }
 
-// scheme returns "https" for TLS connections, otherwise "http".
+// scheme returns "https" for TLS connections, otherwise "http". The TLS between two sidecars does not
+// count, because the calling app knows nothing of it.
 func (c *client) scheme() string {
-	if c.tls != nil {
+	if c.tls != nil && c.peer == nil {
 		return "https"
 	}
 	return "http"

@@ -21,9 +21,10 @@ func (s *Server) countLast(c *client) {
 	s.lastAccepted.Add(1)
 }
 
-// mustEnd reports whether the connection has to end because the server or its listener closes.
+// mustEnd reports whether the connection has to end because the server or its listener closes, or
+// because of Renew.
 func (c *client) mustEnd() bool {
-	return c.server.draining.Load() && (!c.listener.closesLast() || c.server.closing.Load()) || c.listener.closed.Load()
+	return c.server.draining.Load() && (!c.listener.closesLast() || c.server.closing.Load()) || c.listener.closed.Load() || c.isOutdated()
 }
 
 // closeFirst ends the clients of all listeners but those that close last, which their requests may

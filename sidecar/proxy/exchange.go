@@ -179,6 +179,9 @@ func (s *Server) begin(c *client) *exchange {
 	x.client, x.conn = c, c.conn
 	x.conn.SetWriteLimit(clientWriteLimit)
 	x.settings, x.listener = s.settings.Load(), c.listener.settings.Load()
+	if c.isControl() {
+		x.settings = s.silent.Load()
+	}
 	x.trusted = c.trustedBy(x.settings)
 	if x.settings.observed() {
 		x.started = s.clock()

@@ -34,6 +34,9 @@ func (r *Request) trustsForwarded() bool {
 // appendForwarded appends the forwarding fields that describe the client, except for those
 // that a trusted client has sent and appendFields has copied.
 func (x *routed) appendForwarded(dst []byte) []byte {
+	if x.client.peer != nil {
+		return x.appendPeer(dst)
+	}
 	if x.listener.Forwarded == Off {
 		return dst
 	}

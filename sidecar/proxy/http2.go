@@ -80,7 +80,7 @@ func (c *client) NewStream() *http2.Stream {
 	}
 	st.carrier = c
 	st.client = client{
-		server: c.server, listener: c.listener, conn: &st.Conn, addr: c.addr, ip: c.ip, proxyInfo: c.proxyInfo, tls: c.tls,
+		server: c.server, listener: c.listener, conn: &st.Conn, addr: c.addr, ip: c.ip, proxyInfo: c.proxyInfo, tls: c.tls, peer: c.peer,
 		settings: c.settings, trusted: c.trusted, inside: c.inside, stream: st,
 	}
 	return &st.Stream

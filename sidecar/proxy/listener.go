@@ -14,7 +14,8 @@ import (
 type Listener struct {
 	settings atomic.Pointer[ListenerSettings]
 	closed   atomic.Bool
-	isUnix   bool // accepts connections on a Unix domain socket; set before the first one
+	renewals atomic.Uint64 // calls of Server.Renew
+	isUnix   bool          // accepts connections on a Unix domain socket; set before the first one
 
 	warnedOfForwarded atomic.Pointer[Settings] // the settings for which warnOfForwarded has logged
 }
@@ -35,6 +36,10 @@ type ListenerSettings struct {
 	Caller *cluster.Cluster
 	// Outbound makes the listener a forward proxy; optional.
 	Outbound *Outbound
+	// Service makes the listener the service port; optional. A serving listener cannot gain or lose it.
+	Service *Service
+	// Call marks a listener on which the app calls another service; see maxSidecars.
+	Call bool
 	// ClosesLast keeps the listener and its connections open during a shutdown until the other
 	// listeners have no clients: the app needs it to finish their requests.
 	ClosesLast bool

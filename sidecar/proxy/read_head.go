@@ -55,8 +55,13 @@ func (r *Request) readHead() error {
 
 // repairHead percent-encodes the raw UTF-8 or Latin-1 that some clients send in a target, and
 // removes the zone of an IPv6 address from Host, so that scripts, logs and backends get valid
-// ones. Only such requests allocate.
+// ones. It also applies Settings.RemovePeer. Only such requests allocate.
 func (r *Request) repairHead() error {
+	if r.settings.RemovePeer {
+		if err := r.removePeerFields(); err != nil {
+			return err
+		}
+	}
 	if !r.req.NeedsRepair {
 		return nil
 	}
@@ -142,6 +147,9 @@ func (r *Request) admit() error {
 func (r *Request) checkRoute() error {
 	if o := r.listener.Outbound; o != nil {
 		return r.admitOutbound(o)
+	}
+	if r.listener.Call || r.listener.Service != nil {
+		return r.countSidecars()
 	}
 	if name := r.settings.Name; r.req.PassedBy(r.head, name) {
 		return loopDetected(name)

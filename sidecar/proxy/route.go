@@ -37,6 +37,10 @@ func (x *routed) reset() {
 // route asks the listener's router. It reports false when the router has exceeded its
 // limit: another task continues the exchange then, and the caller must return.
 func (x *exchange) route() bool {
+	if x.client.isControl() {
+		x.decision = Decision{Respond: x.answerControl()}
+		return true
+	}
 	if x.isLastHop() {
 		x.decision = Decision{Respond: respondToOptions()}
 		return true

@@ -27,6 +27,8 @@ type Settings struct {
 	AlsoTrusts func(netip.Addr) bool
 	// TrustsUnix also trusts the clients on Unix domain sockets.
 	TrustsUnix bool
+	// RemovePeer removes X-Outrider-Peer from all requests that arrive.
+	RemovePeer bool
 	// RefuseAmbiguousPaths responds with 400 to paths that two servers could interpret
 	// differently.
 	RefuseAmbiguousPaths bool

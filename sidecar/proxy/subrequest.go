@@ -32,7 +32,7 @@ func (r *Request) newSubrequest(head, body []byte) *subrequest {
 	c := r.client
 	sub := &subrequest{id: r.id, unsent: [2][]byte{head, body}}
 	sub.client = client{
-		server: r.server, listener: c.listener, conn: &sub.Conn, addr: c.addr, ip: c.ip, proxyInfo: c.proxyInfo, tls: c.tls,
+		server: r.server, listener: c.listener, conn: &sub.Conn, addr: c.addr, ip: c.ip, proxyInfo: c.proxyInfo, tls: c.tls, peer: c.peer,
 		settings: c.settings, trusted: c.trusted, inMemory: true,
 	}
 	sub.Init(sub, &sub.client)

@@ -23,12 +23,13 @@ type TLS struct {
 	Names   []string // DNS names and URIs of that certificate
 }
 
-func newTLS(state tls.ConnectionState) *TLS {
+// newTLS describes a connection; verified tells whether the client has proven a certificate.
+func newTLS(state tls.ConnectionState, verified bool) *TLS {
 	t := &TLS{ServerName: state.ServerName, Version: "1.2"}
 	if state.Version == tls.VersionTLS13 {
 		t.Version = "1.3"
 	}
-	if len(state.VerifiedChains) == 0 {
+	if !verified {
 		return t
 	}
 	leaf := state.PeerCertificates[0]
@@ -60,9 +61,17 @@ func (s *Server) serveTLS(c *client) {
 	if s.handshakes.Add(1) >= handshakeBurst {
 		s.options.Processors.Raise()
 	}
+	renewal := c.listener.renewals.Load()
 	conn, state, err := c.conn.Handshake(s.settings.Load().Limits.HeadTimeout, c.tlsConfig())
-	c.conn, c.tls = conn, newTLS(state)
+	if service := c.listener.settings.Load().Service; service != nil && err == nil {
+		c.peer = &peer{renewal: renewal}
+		c.peer.service, c.peer.control = service.Identify(state)
+	}
+	c.conn, c.tls = conn, newTLS(state, c.peer != nil || len(state.VerifiedChains) > 0)
 	if err == nil && (state.NegotiatedProtocol != "h2" || s.beginHTTP2(c)) {
+		if c.session != nil && c.isOutdated() { // Renew has missed it
+			c.session.GoAway()
+		}
 		c.start()
 	}
 	s.handshakes.Add(-1)

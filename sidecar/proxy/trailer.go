@@ -23,6 +23,9 @@ func (x *exchange) passesTrailer(name []byte) bool {
 func (r *Request) appendRequestEnd(dst []byte) []byte {
 	announced := r.announcedTrailers()
 	return appendLastChunk(dst, r.body.Trailer, func(name []byte) bool {
+		if r.settings.RemovePeer && sameField(name, peerField) {
+			return false
+		}
 		return http1.AllowedInTrailer(name) && (r.client.stream != nil || r.client.inMemory || listContains(announced, name))
 	}, r.conn.Bytes())
 }

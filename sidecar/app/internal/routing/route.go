@@ -107,6 +107,21 @@ func (r *Route) OutboundRouter() proxy.Router {
 	return &scriptRouter{routes: r.script.routes, versions: r.script.versions, outbound: true}
 }
 
+// ServiceRouter returns the router of the service port. The app takes the place of default_cluster there,
+// also where that stands for script.on_error.
+func (r *Route) ServiceRouter(c *config.Config, cs *upstream.Set) proxy.Router {
+	app := proxy.Decision{Fault: &proxy.Fault{
+		Status: http.StatusNotFound, Type: "http_request_denied", Detail: "this sidecar has no app, so it only calls other services; set `app`",
+	}}
+	if own := cs.ByName[upstream.AppCluster]; own != nil {
+		app = proxy.Decision{Cluster: own.Cluster}
+	}
+	if r.script == nil {
+		return builtin{one: app, other: app}
+	}
+	return &scriptRouter{routes: r.script.routes, versions: r.script.versions, app: &app, appOnError: c.Script.OnErrorImplied}
+}
+
 // Versions returns the versions of the script; nil for the built-in rule.
 func (r *Route) Versions() *rollout.Versions {
 	if r.script == nil {

@@ -18,11 +18,13 @@ import (
 
 // scriptRouter routes requests by the active version of the user's script.
 type scriptRouter struct {
-	routes   *Routes
-	versions *rollout.Versions
-	outbound bool               // see Route.OutboundRouter
-	stop     context.CancelFunc // nil before run
-	stopped  chan struct{}
+	routes     *Routes
+	versions   *rollout.Versions
+	outbound   bool            // see Route.OutboundRouter
+	app        *proxy.Decision // see Route.ServiceRouter; nil for other listeners
+	appOnError bool
+	stop       context.CancelFunc // nil before run
+	stopped    chan struct{}
 }
 
 // decisions counts routing decisions by outcome.
@@ -145,6 +147,8 @@ func (r *scriptRouter) proxyDecision(request *proxy.Request, d *scripting.Decisi
 	case r.outbound && (d.Outcome == scripting.Default || d.Outcome == scripting.NoRoute):
 		decision.Outcome = ""
 	case r.outbound && d.Outcome.Failed() && u != nil:
+	case r.app != nil && (d.Outcome == scripting.Default || d.Outcome == scripting.NoRoute || r.appOnError && d.Outcome.Failed() && u != nil):
+		decision.Cluster, decision.Fault = r.app.Cluster, r.app.Fault
 	case u != nil:
 		decision.Cluster = u.Cluster
 		if to := r.routes.options.Clusters.Current().Find(d.Mirror); to != nil {

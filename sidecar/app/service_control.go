@@ -1,0 +1,25 @@
+package app
+
+import (
+	"net/http"
+
+	"outrider/sidecar/internal/identity"
+	"outrider/sidecar/proxy"
+)
+
+// answerControl answers another sidecar's GET request on a control connection of the service port.
+// Every holder of the gossip key may ask, so no answer changes anything or contains a request's inputs.
+func (a *App) answerControl(path, _ string) *proxy.Respond {
+	if path != identity.ReadyPath {
+		return &proxy.Respond{Status: http.StatusNotFound}
+	}
+	if !a.serviceReady() {
+		return &proxy.Respond{Status: http.StatusServiceUnavailable}
+	}
+	return &proxy.Respond{Status: http.StatusOK}
+}
+
+// serviceReady reports whether this replica takes requests of other services.
+func (a *App) serviceReady() bool {
+	return a.active.Load().config.App != "" && a.Ready() == nil
+}
