@@ -40,9 +40,10 @@ var (
 // message is a decoded packet or stream. ask is nil unless the message has the type
 // ask.
 type message struct {
-	claims []Claim
-	ask    *ask
-	left   []string // IDs of peers, see [farewell]
+	claims  []Claim
+	ask     *ask
+	left    []string // IDs of peers, see [farewell]
+	notices []notice
 }
 
 type ask struct {
@@ -82,10 +83,17 @@ func decodeClaims(b []byte) (message, error) {
 		if len(m.claims) == maxClaims {
 			return message{}, fmt.Errorf("%w: more than %d claims", errOversized, maxClaims)
 		}
-		if c.State.known() {
+		switch {
+		case c.State.known():
 			m.claims = append(m.claims, c)
-		} else if c.State == farewell {
+		case c.State == farewell:
 			m.left = append(m.left, c.Key)
+		case c.State == serviceNotice:
+			n, ok := decodeNotice(c)
+			if !ok {
+				return message{}, fmt.Errorf("%w: service notice", errMalformed)
+			}
+			m.notices = append(m.notices, n)
 		}
 		b = rest
 	}

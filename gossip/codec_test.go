@@ -127,6 +127,7 @@ func make5000() []Claim {
 
 func FuzzWhatIsDecodedIsEncodedToTheSame(f *testing.F) {
 	f.Add(encodeClaims([]Claim{{Observer: 1, Seq: 300, Key: "tcp 10.0.0.7:80", State: Down, Age: time.Second}}))
+	f.Add(encodeNotice(notice{"api-1", 2, Service{Name: "api", Port: 6192, Leaving: true}}))
 	f.Add(encodeAsk(ask{digest: 7, name: "api-1"}))
 	f.Add([]byte{wireVersion, typeClaims, 9, 0, 0, 0, 0, 0, 0, 0, 1, 1, 0, 1, 'k'})
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -141,6 +142,12 @@ func FuzzWhatIsDecodedIsEncodedToTheSame(f *testing.F) {
 		if m.ask != nil {
 			encoded = encodeAsk(*m.ask)
 		}
+		for _, id := range m.left {
+			encoded = append(encoded, encodeFarewell(id)[headerSize:]...)
+		}
+		for _, n := range m.notices {
+			encoded = append(encoded, encodeNotice(n)[headerSize:]...)
+		}
 		again, err := decode(encoded)
 		if err != nil || !reflect.DeepEqual(again, m) {
 			t.Fatalf("%+v became %+v, %v", m, again, err)
@@ -149,15 +156,16 @@ func FuzzWhatIsDecodedIsEncodedToTheSame(f *testing.F) {
 }
 
 func FuzzMetadataIsNeverTrusted(f *testing.F) {
-	f.Add(encodeMeta(7, time.UnixMilli(8), Info{Version: "1.0", Script: "ab", Config: "cd", Draining: true}))
+	f.Add(encodeMeta(metadata{7, time.UnixMilli(8), Info{Version: "1.0", Script: "ab", Config: "cd", Draining: true}, 0}))
+	f.Add(encodeMeta(metadata{7, time.UnixMilli(8), Info{Service: Service{Name: "orders", Port: 6192, Serves: true, Ready: true}}, 3}))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		observer, started, info, ok := decodeMeta(b)
+		m, ok := decodeMeta(b)
 		if !ok {
 			return
 		}
-		o, at, i, ok := decodeMeta(encodeMeta(observer, started, info))
-		if !ok || o != observer || !at.Equal(started) || i != info {
-			t.Fatalf("%v %+v became %v %+v", observer, info, o, i)
+		again, ok := decodeMeta(encodeMeta(m))
+		if !ok || again.observer != m.observer || !again.started.Equal(m.started) || again.info != m.info || again.revision != m.revision {
+			t.Fatalf("%+v became %+v", m, again)
 		}
 	})
 }

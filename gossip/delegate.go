@@ -25,7 +25,7 @@ func (d *delegate) NodeMeta(int) []byte {
 	m := (*Mesh)(d)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return encodeMeta(m.store.self, m.peers.self.Started, m.info)
+	return encodeMeta(metadata{m.store.self, m.peers.self.Started, m.info, m.revision})
 }
 
 // NotifyMsg handles a message from a peer. memberlist delivers the latest message first, and
@@ -38,6 +38,9 @@ func (d *delegate) NotifyMsg(b []byte) {
 		return
 	}
 	m.merge(message.claims)
+	for _, n := range message.notices {
+		m.noteService(n)
+	}
 	for _, id := range message.left {
 		m.noteFarewell(id)
 	}

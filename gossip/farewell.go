@@ -33,6 +33,9 @@ func (m *Mesh) sayFarewell() {
 func (m *Mesh) noteFarewell(id string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if p := m.peers.nodes[id]; p != nil && p.Info.Service.Name != "" {
+		p.Info.Service.Leaving = true
+	}
 	if _, replaced := m.peers.replaced[id]; replaced || m.peers.nodes[id] != nil {
 		m.removePeer(id)
 		m.departed[id] = time.Now()

@@ -40,7 +40,7 @@ func TestADepartureArrivesWithoutMemberlistsGossipAndIsLogged(t *testing.T) {
 }
 
 func nodeAt(port uint16) memberlist.Node {
-	return memberlist.Node{Name: idOf("web", uint32(port)), Addr: net.IPv4(127, 0, 0, 1), Port: port, Meta: encodeMeta(Observer(port), time.UnixMilli(1), Info{})}
+	return memberlist.Node{Name: idOf("web", uint32(port)), Addr: net.IPv4(127, 0, 0, 1), Port: port, Meta: encodeMeta(metadata{observer: Observer(port), started: time.UnixMilli(1)})}
 }
 
 func TestAFarewellIsPassedOnOnceAndHoldsUntilThePeerProvesAlive(t *testing.T) {
@@ -133,7 +133,7 @@ func TestAPeerStaysIfAnotherAnnouncesItsAddress(t *testing.T) {
 		conf.ProbeInterval, conf.ProbeTimeout = time.Hour, time.Minute
 	}, "a", "b")
 	later := nodeAt(nodes[1].Address().Port())
-	later.Meta = encodeMeta(1, time.Now().Add(time.Hour), Info{})
+	later.Meta = encodeMeta(metadata{observer: 1, started: time.Now().Add(time.Hour)})
 	for _, n := range nodes {
 		log := test.NewLocal(n.log.(*logrus.Logger))
 		(*delegate)(n.Mesh).NotifyJoin(&later)
@@ -151,7 +151,7 @@ func TestARestartedPeerIsBackAtOnceAndItsFormerProcessStaysAway(t *testing.T) {
 			t.Fatal(err)
 		}
 		d, former, later := (*delegate)(m), nodeAt(1), nodeAt(1)
-		later.Name, later.Meta = idOf("web", 2), encodeMeta(2, time.UnixMilli(2), Info{})
+		later.Name, later.Meta = idOf("web", 2), encodeMeta(metadata{observer: 2, started: time.UnixMilli(2)})
 		if d.NotifyJoin(&former); farewellFirst {
 			m.noteFarewell(former.Name)
 		}

@@ -62,6 +62,9 @@ type Mesh struct {
 	toAsk  map[string]bool   // IDs of peers whose claims differ from ours
 	asked  map[string]uint64 // IDs of peers that requested our claims, with their digests
 
+	revision uint64 // counts the changes of info.Service
+	noticed  uint64 // the last revision that was sent as a notice
+
 	departed  map[string]time.Time // by ID: the farewells of peers that memberlist still takes for alive
 	farewells [][]byte             // packets to pass on
 
@@ -240,14 +243,21 @@ func (m *Mesh) Publish(key string, state State) error {
 	return nil
 }
 
-// Announce publishes this sidecar's versions and whether it is draining.
+// Announce publishes this sidecar's versions, its service, and whether it is draining. Peers
+// that belong to a service are sent a changed Service before Announce returns.
 func (m *Mesh) Announce(i Info) error {
 	if err := i.validate(); err != nil {
 		return err
 	}
 	m.mu.Lock()
+	if i.Service != m.info.Service {
+		m.revision++
+	}
 	m.info = i
 	m.mu.Unlock()
+	if i.Service.Name != "" && m.running() {
+		m.sendNotice()
+	}
 	signal(m.announce)
 	return nil
 }

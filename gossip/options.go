@@ -23,7 +23,8 @@ type Options struct {
 	Keys      [][]byte       // 16, 24 or 32 bytes each: the first encrypts, all decrypt; none: plaintext
 	Insecure  bool           // allow plaintext beyond loopback
 	Info      Info
-	Receiver  Receiver // may be nil
+	Receiver  Receiver              // may be nil
+	OnService func([]ServiceChange) // called like the methods of Receiver; may be nil
 	Log       logrus.FieldLogger
 	Rand      *rand.Rand    // owned by the Mesh; with the same seed on all sidecars, all would push to the same few peers
 	Transport Transport     // nil: UDP and TCP on Bind

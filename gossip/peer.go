@@ -14,6 +14,7 @@ type Info struct {
 	Config   string // hash of the active configuration
 	Fronts   string // address of its app, such as "10.0.0.7:8080"; empty: none
 	Draining bool   // about to leave; see also the State Draining
+	Service  Service
 }
 
 // MaxInfo limits the strings of an Info, so that all of them fit into the 512 bytes of
@@ -21,7 +22,9 @@ type Info struct {
 const MaxInfo = 64
 
 func (i Info) validate() error {
-	for name, s := range map[string]string{"version": i.Version, "script hash": i.Script, "configuration hash": i.Config, "app address": i.Fronts} {
+	for name, s := range map[string]string{
+		"version": i.Version, "script hash": i.Script, "configuration hash": i.Config, "app address": i.Fronts, "service name": i.Service.Name,
+	} {
 		if len(s) > MaxInfo {
 			return fmt.Errorf("gossip: the %s has %d bytes; at most %d can be sent to peers", name, len(s), MaxInfo)
 		}
@@ -43,10 +46,10 @@ type Peer struct {
 // Metadata has the format
 //
 //	version(1) observer(8) flags(1) version, script, config, fronts, each: length(1) text,
-//	start of the process in Unix milliseconds(8)
+//	start of the process in Unix milliseconds(8), revision of the service(8), service
 //
-// Bytes after that belong to later versions and are ignored. The start is optional: early
-// versions do not send it.
+// Bytes after that belong to later versions and are ignored. Early versions send no start, and a
+// sidecar without a service ends after it.
 const (
 	flagsAt      = 9
 	flagDraining = 1
@@ -55,9 +58,17 @@ const (
 
 func saysFarewell(meta []byte) bool { return len(meta) > flagsAt && meta[flagsAt]&flagFarewell != 0 }
 
-func encodeMeta(o Observer, started time.Time, i Info) []byte {
-	b := binary.BigEndian.AppendUint64([]byte{wireVersion}, uint64(o))
-	flags := byte(flagFarewell)
+// metadata is what memberlist replicates about a member.
+type metadata struct {
+	observer Observer
+	started  time.Time
+	info     Info
+	revision uint64 // of info.Service; see notice
+}
+
+func encodeMeta(m metadata) []byte {
+	b := binary.BigEndian.AppendUint64([]byte{wireVersion}, uint64(m.observer))
+	i, flags := m.info, byte(flagFarewell)
 	if i.Draining {
 		flags |= flagDraining
 	}
@@ -65,22 +76,32 @@ func encodeMeta(o Observer, started time.Time, i Info) []byte {
 	for _, s := range []string{i.Version, i.Script, i.Config, i.Fronts} {
 		b = appendString(b, s)
 	}
-	return binary.BigEndian.AppendUint64(b, uint64(started.UnixMilli()))
+	b = binary.BigEndian.AppendUint64(b, uint64(m.started.UnixMilli()))
+	if i.Service.Name == "" {
+		return b
+	}
+	return appendService(binary.BigEndian.AppendUint64(b, m.revision), i.Service)
 }
 
-func decodeMeta(b []byte) (o Observer, started time.Time, i Info, ok bool) {
+func decodeMeta(b []byte) (m metadata, ok bool) {
 	if len(b) < 10 || b[0] != wireVersion {
-		return 0, started, Info{}, false
+		return metadata{}, false
 	}
-	o, i.Draining = Observer(binary.BigEndian.Uint64(b[1:])), b[flagsAt]&flagDraining != 0
+	i := &m.info
+	m.observer, i.Draining = Observer(binary.BigEndian.Uint64(b[1:])), b[flagsAt]&flagDraining != 0
 	b = b[10:]
 	for _, s := range []*string{&i.Version, &i.Script, &i.Config, &i.Fronts} {
 		if *s, b, ok = cutString(b); !ok {
-			return 0, started, Info{}, false
+			return metadata{}, false
 		}
 	}
 	if len(b) >= 8 {
-		started = time.UnixMilli(int64(binary.BigEndian.Uint64(b)))
+		m.started, b = time.UnixMilli(int64(binary.BigEndian.Uint64(b))), b[8:]
 	}
-	return o, started, i, i.validate() == nil
+	if len(b) >= 8 {
+		if service, _, ok := cutService(b[8:]); ok {
+			i.Service, m.revision = service, binary.BigEndian.Uint64(b)
+		}
+	}
+	return m, i.validate() == nil
 }

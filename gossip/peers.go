@@ -26,17 +26,22 @@ type peers struct {
 
 	toPing    map[string]memberlist.Node // by ID: replaced, but perhaps alive
 	misplaced map[string]bool            // IDs of members at whose address another process answers
+
+	unreported map[string]ServiceChange // by ID
+	changed    chan struct{}            // capacity 1: unreported has entries
 }
 
 type member struct {
 	Peer
-	node memberlist.Node
+	node     memberlist.Node
+	revision uint64 // of Info.Service
 }
 
 func newPeers(self Peer) *peers {
 	return &peers{
 		self: self, nodes: map[string]*member{}, replaced: map[string]memberlist.Node{}, changes: newMembershipLog(),
 		toPing: map[string]memberlist.Node{}, misplaced: map[string]bool{},
+		unreported: map[string]ServiceChange{}, changed: make(chan struct{}, 1),
 	}
 }
 
@@ -59,15 +64,23 @@ func (p *peers) put(node memberlist.Node, now time.Time) (before, after Observer
 		}
 	}
 	delete(p.replaced, node.Name)
-	if old := p.nodes[node.Name]; old != nil {
+	meta, _ := decodeMeta(node.Meta)
+	old := p.nodes[node.Name]
+	if old != nil {
 		before, peer.Since = old.Observer, old.Since
+		if old.revision > meta.revision { // a notice has overtaken this metadata
+			peer.Info.Service, meta.revision = old.Info.Service, old.revision
+		}
 	} else {
 		i, _ := slices.BinarySearch(p.ids, node.Name)
 		p.ids = slices.Insert(p.ids, i, node.Name)
 		p.sum += fingerprintOf(node.Name)
 		p.changes.added(peer)
 	}
-	p.nodes[node.Name] = &member{Peer: peer, node: node}
+	p.nodes[node.Name] = &member{Peer: peer, node: node, revision: meta.revision}
+	if old == nil || old.Info.Service != peer.Info.Service {
+		p.noteChange(ServiceChange{Peer: peer})
+	}
 	return before, peer.Observer
 }
 
@@ -79,8 +92,8 @@ func peerOf(node memberlist.Node, now time.Time) Peer {
 		Address: netip.AddrPortFrom(ip.Unmap(), node.Port),
 		Since:   now,
 	}
-	if o, started, info, ok := decodeMeta(node.Meta); ok {
-		peer.Observer, peer.Started, peer.Info = o, started, info
+	if m, ok := decodeMeta(node.Meta); ok {
+		peer.Observer, peer.Started, peer.Info = m.observer, m.started, m.info
 	}
 	return peer
 }
@@ -134,6 +147,7 @@ func (p *peers) drop(id string) Observer {
 	p.ids = slices.Delete(p.ids, i, i+1)
 	p.sum -= fingerprintOf(id)
 	p.changes.removed(old, time.Now())
+	p.noteChange(ServiceChange{Peer: old.Peer, Gone: true})
 	return old.Observer
 }
 

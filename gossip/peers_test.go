@@ -67,7 +67,7 @@ func TestTheDigestOfPeersIsThatOfWhoIsThere(t *testing.T) {
 
 func TestOfTwoProcessesAtOneAddressTheLaterOneIsThePeer(t *testing.T) {
 	at := func(id string, observer Observer, started int64) memberlist.Node {
-		return memberlist.Node{Name: id, Addr: net.IPv4(10, 0, 0, 7), Port: 6191, Meta: encodeMeta(observer, time.UnixMilli(started), Info{})}
+		return memberlist.Node{Name: id, Addr: net.IPv4(10, 0, 0, 7), Port: 6191, Meta: encodeMeta(metadata{observer: observer, started: time.UnixMilli(started)})}
 	}
 	former, later := at("a-1", 1, 1000), at("a-2", 2, 2000)
 	for name, order := range map[string][]memberlist.Node{"in order": {former, later}, "in the other order": {later, former}} {

@@ -125,12 +125,15 @@ func (m *Mesh) upkeep() {
 	}
 }
 
-// deliver calls the Receiver with the changes.
+// deliver calls the Receiver and Options.OnService with the changes.
 func (m *Mesh) deliver(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
+		case <-m.peers.changed:
+			m.reportServices()
+			continue
 		case <-m.changed:
 		}
 		for _, takeReports := range m.takeReports() {
