@@ -32,7 +32,7 @@ func isForwardingField(name string) bool {
 
 // isAddedToQuestions reports whether appendQuestion derives a field with this lower-case name from the request.
 func isAddedToQuestions(name string) bool {
-	return name == "x-forwarded-for" || name == "x-forwarded-proto" || name == "x-request-id" || strings.EqualFold(name, traceParent)
+	return name == "host" || name == "x-forwarded-for" || name == "x-forwarded-proto" || name == "x-request-id" || strings.EqualFold(name, traceParent)
 }
 
 // repeatsClient reports whether the client has sent a field with this value. Only ASCII is compared, since a
