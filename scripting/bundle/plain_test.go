@@ -146,7 +146,7 @@ func TestScriptsDecideTheSameAsGoFunctionsAndInTheEngine(t *testing.T) {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			plain, engine := loadBoth(t, file, data)
 			reason := plain.NeedsEngine()
-			if filepath.Base(file) == "auth.ts" && strings.HasSuffix(reason, "the method ask") {
+			if name := filepath.Base(file); name == "forward-auth.ts" || name == "auth.ts" && strings.HasSuffix(reason, "the method ask") {
 				return // a question to another cluster costs more than the engine
 			}
 			if reason != "" {

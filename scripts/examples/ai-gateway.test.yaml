@@ -1,7 +1,14 @@
-- { request: POST /v1/chat/completions, json: { model: gpt-5, messages: [] }, expect: { cluster: one, rule: by model } }
-- { request: POST /v1/chat/completions, json: { model: claude-5 }, expect: two }
-- { request: POST /v1/chat/completions, json: { model: claude-5 }, answer: 429, expect: { cluster: one, rule: spare, requestHeaders: { X-Spare: "yes" } } }
-- { request: POST /v1/chat/completions, answer: 500, expect: { cluster: two, rule: spare } }
-- { request: POST /v1/chat/completions, answer: [error, error], expect: { respond: 503 } }
-- { request: GET /v1/models, answer: 404, expect: one }
-- { request: GET /, expect: { respond: 404 } }
+- request: POST /v1/chat/completions
+  headers: { Authorization: Bearer of-the-client }
+  env: { ONE_KEY: k1, TWO_KEY: k2 }
+  json: { model: qwen-3 }
+  expect: { cluster: two, rule: by model, requestHeaders: { Authorization: Bearer k2, X-Api-Key: null } }
+- request: POST /v1/chat/completions
+  env: { ONE_KEY: k1, TWO_KEY: k2 }
+  json: { model: qwen-3 }
+  answer: 429
+  expect: { cluster: one, rule: spare, requestHeaders: { Authorization: Bearer k1, X-Api-Key: null } }
+- { request: GET /v1/models, env: { ONE_KEY: k1, TWO_KEY: k2 }, answer: error, expect: { cluster: two, requestHeaders: { Authorization: Bearer k2 } } }
+- { request: GET /v1/models, env: { ONE_KEY: k1, TWO_KEY: k2 }, answer: 404, expect: one }
+- { request: GET /v1/models, env: { ONE_KEY: k1 }, expect: { respond: 503 } }
+- { request: GET /v1/../admin/keys, expect: { respond: 404 } }

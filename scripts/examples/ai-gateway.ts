@@ -1,19 +1,27 @@
-// Two AI providers. The model in the request body says which one serves it; while that refuses
-// requests (429) or fails, the other one gets them. No client notices, since the request is sent
-// again with its whole body.
-const MODELS = new PrefixMap({ 'gpt-': 'one', 'claude-': 'two' });
+// Two AI providers with OpenAI's API that serve the same models; the body is forwarded unchanged. The model
+// says which one is preferred. While that one refuses requests (429) or fails, the other one gets them.
+// The gateway holds the keys, and each provider sees only its own.
+//
+//   listen: 127.0.0.1:6188                      # whoever reaches this spends the keys
+//   script: { file: ai-gateway.ts, env: [ONE_KEY, TWO_KEY] }
+const MODELS = new PrefixMap({ 'llama-': 'one', 'qwen-': 'two' });
+const PATHS = new Set(['/v1/chat/completions', '/v1/embeddings', '/v1/models']);
 
-export default defineRoute((req) => {
-  if (!req.path.startsWith('/v1/')) return { respond: { status: 404 } };
-  const first = MODELS.get(req.json?.model ?? '') ?? 'one';
+// A decision under `on` starts from the client's request again, so each one needs these.
+const credentials = (key: string) => ({
+  'Authorization': `Bearer ${key}`, 'X-Api-Key': null, 'Api-Key': null, 'Cookie': null, 'OpenAI-Organization': null, 'OpenAI-Project': null,
+});
+
+export default defineRoute((req, ctx) => {
+  if (!PATHS.has(req.path)) return { respond: { status: 404 } };
+  if (!ctx.env.ONE_KEY || !ctx.env.TWO_KEY) return { respond: { status: 503, body: 'set ONE_KEY and TWO_KEY\n' }, rule: 'no key' };
+  const first = MODELS.get(`${req.json?.model}`) ?? 'one';
   const second = first === 'one' ? 'two' : 'one';
+  const spare = { cluster: second, rule: 'spare', requestHeaders: credentials(second === 'one' ? ctx.env.ONE_KEY : ctx.env.TWO_KEY) };
   return {
     cluster: first,
     rule: 'by model',
-    on: {
-      429: { cluster: second, rule: 'spare', requestHeaders: { 'X-Spare': 'yes' } },
-      '5xx': { cluster: second, rule: 'spare' },
-      error: { cluster: second, rule: 'spare', on: { error: { respond: { status: 503, headers: { 'Retry-After': 10 } } } } },
-    },
+    requestHeaders: credentials(first === 'one' ? ctx.env.ONE_KEY : ctx.env.TWO_KEY),
+    on: { 429: spare, '5xx': spare, error: spare },
   };
 });

@@ -5,3 +5,7 @@
 - { request: GET /login/../admin/, token: { user: { sub: bob } }, ask: { two: 403 }, expect: { respond: 403 } }
 - { request: GET /admin/, token: { user: { sub: ann } }, ask: { two: 502 }, expect: { respond: 503 } }
 - { name: an encoded slash, request: GET /login/..%2fadmin/x, expect: { respond: 400 } }
+- { request: GET /admin%2Fx, token: { user: { sub: bob } }, expect: { respond: 400 } }
+- { request: GET /login/..;/admin/x, expect: { respond: 400 } }
+- { request: GET /ADMIN, token: { user: { sub: bob } }, ask: { two: 403 }, expect: { respond: 403 } }
+- { request: GET /admin/../cart, token: { user: { sub: bob } }, ask: { two: 403 }, expect: { cluster: one, path: /cart } }

@@ -3,11 +3,13 @@
 const TRUSTED = ['10.0.0.5', '10.0.0.6'];
 
 export default defineRoute((req) => {
-  // nginx takes '/admin%2Fx' for '/admin/x', and other servers do not.
-  if (/%2F|%5C|\\/.test(req.cleanPath)) return { rule: 'ambiguous path', respond: { status: 400 } };
-  const admin = req.cleanPath === '/admin' || req.cleanPath.startsWith('/admin/');
-  if (admin && !TRUSTED.includes(req.ip)) {
+  const path = req.cleanPath;
+  // Some servers take '/admin%2Fx' or '/public/..;/admin/x' for '/admin/x', and others do not.
+  if (/%2F|%5C|%3B|[\\;]/.test(path)) return { rule: 'ambiguous path', respond: { status: 400 } };
+  // Some ignore case, or serve '/admin.json' as '/admin'.
+  if (/^\/admin\b/i.test(path) && !TRUSTED.includes(req.ip)) {
     return { rule: 'not for everybody', respond: { status: 403, body: 'This is not for everybody.\n' } };
   }
-  return 'one';
+  // Send the path that was checked: a backend that keeps dots would find '/admin/../x' below '/admin'.
+  return { cluster: 'one', path };
 });

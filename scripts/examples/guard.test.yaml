@@ -5,3 +5,6 @@
 - { request: GET /admin/users, ip: 10.0.0.5, expect: one }
 - { request: GET /administration, expect: one }
 - { name: an encoded slash, request: GET /login/..%2fadmin/x, expect: { respond: 400 } }
+- { request: GET /public/..;/admin/x, expect: { respond: 400 } }
+- { request: GET /Admin.json, expect: { respond: 403 } }
+- { request: GET /admin/../x, expect: { cluster: one, path: /x } }

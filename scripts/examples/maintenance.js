@@ -1,5 +1,5 @@
 // A maintenance page for one part of the site, answered by the sidecar itself; those
-// who work on it come through.
+// who work on it come through. It is a notice, not an access check: for that, see guard.js.
 const CLOSED = '/shop/';
 const OPEN_FOR = ['192.0.2.10', '192.0.2.11'];
 

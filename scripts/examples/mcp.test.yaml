@@ -1,9 +1,5 @@
-- { request: POST /mcp, json: { method: initialize }, expect: { cluster: one, rule: initialize, limit: null } }
-- { request: POST /mcp, json: { method: tools/call, params: { name: search_web } }, expect: { cluster: one, limit: 600/min } }
-- request: POST /mcp
-  headers: { Mcp-Session-Id: 7f3a }
-  json: { method: tools/call, params: { name: files_read } }
-  expect: { cluster: two, limit: { key: 7f3a } }
-- { request: POST /mcp, json: { method: tools/call, params: { name: other } }, expect: { respond: 404 } }
-- { request: GET /mcp, expect: { cluster: one, rule: events } }
+- { request: POST /search/mcp, expect: { cluster: one, path: /mcp, limit: 600/min } }
+- { request: POST /files/mcp, headers: { Mcp-Session-Id: 7f3a }, expect: { cluster: two, path: /mcp } }
+- { name: the event stream, request: GET /files/mcp, expect: { cluster: two, rule: session, limit: null } }
+- { name: the end of a session, request: DELETE /files/mcp, expect: two }
 - { request: GET /, expect: { respond: 404 } }

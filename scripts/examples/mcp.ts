@@ -1,13 +1,20 @@
-// MCP servers behind one address: the tool that a call names says which server it is for. A session
-// lives in the memory of the server that created it, so the clusters have
-// `sticky: { header: Mcp-Session-Id }` in the configuration.
-const TOOLS = new PrefixMap({ 'search_': 'one', 'files_': 'two' });
+// MCP servers behind one address, each at its own path. A session belongs to the server that created it, so
+// all requests of a client go to one cluster, whatever tool they call, and `sticky` keeps them on one replica:
+//
+//   clusters:
+//     one: { backends: ["search:8080"], sticky: { header: Mcp-Session-Id } }
+//     two: { backends: ["files:8080"], sticky: { header: Mcp-Session-Id } }
+//
+// A server on loopback may refuse other host names, as the Go SDK does; its cluster then needs `host: localhost`.
+const SERVERS = new Map([
+  ['/search/mcp', 'one'],
+  ['/files/mcp', 'two'],
+]);
 
 export default defineRoute((req) => {
-  if (req.path !== '/mcp') return { respond: { status: 404 } };
-  const { method, params } = req.json ?? {};
-  if (method !== 'tools/call') return { cluster: 'one', rule: method ?? 'events' };
-  const server = TOOLS.get(`${params?.name}`);
-  if (!server) return { respond: { status: 404 }, rule: 'unknown tool' };
-  return { cluster: server, rule: 'tools/call', limit: { key: req.headers.get('mcp-session-id'), rate: '600/min', burst: 50 } };
+  const server = SERVERS.get(req.path);
+  if (!server) return { respond: { status: 404 } };
+  if (req.method !== 'POST') return { cluster: server, path: '/mcp', rule: 'session' };
+  // By the client's address, since a client can start any number of sessions.
+  return { cluster: server, path: '/mcp', rule: 'message', limit: { rate: '600/min', burst: 100 } };
 });
