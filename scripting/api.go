@@ -77,6 +77,8 @@ type (
 	RecordedBody = input.RecordedBody
 	// TokenHolder is a [Request] whose tokens were verified before.
 	TokenHolder = input.TokenHolder
+	// TokenVerifier verifies the tokens of requests.
+	TokenVerifier = input.TokenVerifier
 	// TLS describes the client's TLS connection.
 	TLS = input.TLS
 	// Clusters reports the current health of the clusters.

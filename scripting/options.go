@@ -36,8 +36,11 @@ type Options struct {
 	// a guard then; see [Access].
 	OnErrorImplied bool
 
-	// VerifyToken returns the claims of the token in an Authorization field as JSON, or "" if it is not
-	// valid for this name. It may block. Without it, no token is valid.
+	// TokenVerifier finds and verifies the tokens of req.token. Without it or VerifyToken, none is valid.
+	TokenVerifier TokenVerifier
+
+	// VerifyToken is a simpler form of TokenVerifier. It returns the claims of the token in an Authorization
+	// field as JSON, or "" if it is not valid for this name. It may block.
 	VerifyToken func(name, authorization string) (claims string)
 
 	// Ask sends a question of ctx.ask for a request, and returns the answer, see [Answered]. It may block.

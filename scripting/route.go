@@ -55,7 +55,11 @@ func (s *Script) route(r Request, c *pendingCall) Decision {
 }
 
 func (s *Script) sources() input.Sources {
-	return input.Sources{Ask: s.options.Ask, VerifyToken: s.options.VerifyToken}
+	tokens := s.options.TokenVerifier
+	if tokens == nil && s.options.VerifyToken != nil {
+		tokens = input.BearerVerifier(s.options.VerifyToken)
+	}
+	return input.Sources{Ask: s.options.Ask, Tokens: tokens}
 }
 
 // routeNow runs the script with what is there of the request. If it wants an input, it has prepared c

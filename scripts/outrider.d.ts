@@ -65,8 +65,8 @@ declare global {
       /** The fields of a submitted form; undefined for any other body. Files appear as their name and size. */
       readonly form: { readonly [name: string]: string | undefined } | undefined;
       /**
-       * The claims of the request's bearer token, or null unless signature, issuer, audience and time are
-       * valid for this name under `tokens` in the configuration.
+       * The claims of the request's token, or null unless signature, issuer, audience and time are valid for
+       * this name under `tokens` in the configuration, which also names its header or cookie.
        */
       token(name: string): { readonly [claim: string]: any } | null;
     }

@@ -36,8 +36,9 @@ type Read struct {
 
 // Token is a recorded result of req.token.
 type Token struct {
-	Name   string `json:"name"`
-	Claims string `json:"claims,omitempty"` // those that the script read, as JSON; "": the token was not valid
+	Name    string `json:"name"`
+	Claims  string `json:"claims,omitempty"`  // those that the script read, as JSON; "": the token was not valid
+	Refusal string `json:"refusal,omitempty"` // why it was not valid; "": the request had none
 }
 
 // Asked is a recorded question to another cluster.
@@ -88,7 +89,7 @@ func readOf(n *scripting.Inputs) Read {
 		}
 	}
 	for _, t := range n.Tokens {
-		r.Tokens = append(r.Tokens, Token{t.Name, t.Claims})
+		r.Tokens = append(r.Tokens, Token{t.Name, t.Claims, t.Refusal})
 	}
 	for _, a := range n.Asked {
 		r.Asked = append(r.Asked, Asked{a.Cluster, a.Method, a.Path, a.Answer})
@@ -139,7 +140,11 @@ func (e *Entry) Inputs() []Input {
 		add(*p.recorded(r) != nil, p.name, valueOf(*p.recorded(r)), false)
 	}
 	for _, t := range r.Tokens {
-		add(true, "req.token('"+t.Name+"')", t.Claims, t.Claims == "")
+		value := t.Claims
+		if t.Refusal != "" {
+			value = "null: " + t.Refusal
+		}
+		add(true, "req.token('"+t.Name+"')", value, value == "")
 	}
 	for _, a := range r.Asked {
 		add(true, "ctx.ask('"+a.Cluster+"') "+a.Method+" "+a.Path, a.Answer, false)

@@ -301,7 +301,7 @@ func (m *Masker) inputs(n *scripting.Inputs) {
 			n.Cookies[i].Value = m.field(f.Value, f.Value != "" && (secret.Suspect(f.Name) || secret.Names{}.Cookie(f.Name, f.Value)))
 		}
 		for i, t := range n.Tokens {
-			n.Tokens[i].Claims = m.document(t.Claims)
+			n.Tokens[i].Claims, n.Tokens[i].Refusal = m.document(t.Claims), m.Text(t.Refusal)
 		}
 		for i, a := range n.Asked {
 			n.Asked[i].Path, n.Asked[i].Answer = m.target(a.Path), m.document(a.Answer)

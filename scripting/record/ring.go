@@ -162,7 +162,7 @@ func (s *slot) resize() int64 {
 		}
 	}
 	for i := range n.Tokens {
-		size += len(n.Tokens[i].Name) + len(n.Tokens[i].Claims)
+		size += len(n.Tokens[i].Name) + len(n.Tokens[i].Claims) + len(n.Tokens[i].Refusal)
 	}
 	for i := range n.Asked {
 		size += len(n.Asked[i].Cluster) + len(n.Asked[i].Method) + len(n.Asked[i].Path) + len(n.Asked[i].Answer)

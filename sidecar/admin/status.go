@@ -26,6 +26,8 @@ type Status struct {
 
 	Overrides []OverrideStatus `json:"overrides,omitempty"` // temporary decisions that precede the script
 
+	Tokens []TokenStatus `json:"tokens,omitempty"` // the issuers' keys for req.token
+
 	Unsaved []UnsavedStatus `json:"unsaved_recordings,omitempty"` // lost at the end, unless their cassette can be written by then
 
 	Problems      []ProblemStatus `json:"problems,omitempty"`       // requests that fail or are overdue, the worst first
@@ -39,6 +41,15 @@ type ListenerStatus struct {
 	Address string `json:"address"`       // bound address, "127.0.0.1:6188"
 	Cluster string `json:"cluster"`       // fixed cluster for all requests; empty: the script decides
 	TCP     bool   `json:"tcp,omitempty"` // it forwards connections, not requests
+}
+
+// TokenStatus describes the keys by which one kind of token is verified.
+type TokenStatus struct {
+	Name      string    `json:"name"`
+	Keys      int       `json:"keys"`                // in use; 0: every token is refused
+	Dropped   []string  `json:"dropped,omitempty"`   // why other signing keys of the issuer are not in use
+	FetchedAt time.Time `json:"fetched_at,omitzero"` // absent: no attempt has succeeded
+	Error     string    `json:"error,omitempty"`     // why the last attempt failed
 }
 
 // AppStatus describes the app that the sidecar runs.

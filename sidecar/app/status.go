@@ -55,6 +55,7 @@ func (a *App) Status() admin.Status {
 		s.Script = routing.ScriptStatus(now.route.Versions())
 		s.Script.Mirrors = a.clusters.MirrorStatus(a.mask)
 	}
+	s.Tokens = a.routes.TokenStatus()
 	s.App = a.own.Status()
 	s.Clusters = a.clusters.Status()
 	s.Overrides = a.overrides.PublicStatus()

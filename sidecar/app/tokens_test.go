@@ -38,6 +38,7 @@ type identity struct {
 	key     atomic.Pointer[jose.JSONWebKey]
 	lookups atomic.Int64
 	hangs   atomic.Bool
+	down    atomic.Bool
 }
 
 func newIdentity(t testing.TB) *identity {
@@ -45,6 +46,10 @@ func newIdentity(t testing.TB) *identity {
 	i.rotate("first")
 	i.server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		i.lookups.Add(1)
+		if i.down.Load() {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			return
+		}
 		if i.hangs.Load() {
 			<-r.Context().Done()
 			return
@@ -193,6 +198,72 @@ func TestAReloadChangesTokens(t *testing.T) {
 		t.Fatal(err)
 	}
 	if a := s.as(s.client, "/", other.token("ann", "")); a.status != 200 {
+		t.Errorf("after the reload: got %d", a.status)
+	}
+}
+
+func TestATokenComesOnlyFromItsHeaderOrCookie(t *testing.T) {
+	i := newIdentity(t)
+	bearer := i.token("ann", "")
+	bare := strings.TrimPrefix(bearer, "Bearer ")
+	requests := [][][2]string{
+		{{"Authorization", bearer}},
+		{{"Authorization", bare}},
+		{{"X-Assertion", bare}},
+		{{"X-Assertion", bearer}},
+		{{"Cookie", "a=b; Edge=" + bare}},
+		{{"Cookie", "Edge=" + bare}, {"X-Assertion", "wrong"}, {"Authorization", "Basic eDp5"}},
+	}
+	for carriers, want := range map[string]string{
+		"":                                     "200 401 401 401 401 401",
+		"header: X-Assertion,":                 "401 401 200 200 401 401",
+		"cookie: Edge,":                        "401 401 401 401 200 200",
+		"header: X-Assertion, cookie: Edge,":   "401 401 200 200 200 401",
+		"header: Authorization, cookie: Edge,": "200 401 401 401 200 200",
+	} {
+		tokens := strings.Replace(i.configuration(), "issuer:", carriers+" issuer:", 1)
+		s := startScript(t, byToken, twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom)+tokens)
+		var got []string
+		for _, fields := range requests {
+			got = append(got, fmt.Sprint(s.ask("/", fields...).status))
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s got %v, want %s", carriers, got, want)
+		}
+		if entries, _ := s.recorded(); strings.Contains(fmt.Sprint(entries), bare) {
+			t.Errorf("%s the token was recorded", carriers)
+		}
+	}
+}
+
+func TestExplainAndStatusTellOfMissingKeys(t *testing.T) {
+	i := newIdentity(t)
+	i.down.Store(true)
+	s := startScript(t, byToken, twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom)+i.configuration())
+	s.as(s.client, "/sent", i.token("ann", ""))
+	e, err := s.ExplainRecorded("as-sent")
+	if err != nil || len(e.Read) != 2 || e.Read[1].Absent || !strings.Contains(e.Read[1].Value, "keys cannot be fetched: "+i.server.URL+" responded with 503") {
+		t.Errorf("explain: %+v, %v", e.Read, err)
+	}
+	if e, err := s.Explain(admin.ExplainRequest{Method: "GET", URL: "/"}); err != nil || len(e.Read) != 2 || !e.Read[1].Absent {
+		t.Errorf("explain without a token: %+v, %v", e.Read, err)
+	}
+	if got := s.Status().Tokens; len(got) != 1 || got[0].Keys != 0 || !strings.Contains(got[0].Error, "503") {
+		t.Errorf("status: %+v", got)
+	}
+}
+
+func TestAReloadKeepsKnownKeys(t *testing.T) {
+	i := newIdentity(t)
+	s := startScript(t, byToken, twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom)+i.configuration())
+	eventually(t, "the keys are fetched", func() bool { return s.Status().Tokens[0].Keys == 1 })
+	i.down.Store(true)
+	s.write(strings.Replace(s.text(), "audience: shop", "audience: [shop, api]", 1))
+	if err := s.Reload(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the next fetch fails", func() bool { return s.Status().Tokens[0].Error != "" })
+	if a := s.as(s.client, "/", i.token("ann", "")); a.status != 200 {
 		t.Errorf("after the reload: got %d", a.status)
 	}
 }

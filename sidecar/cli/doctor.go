@@ -31,6 +31,7 @@ It finds:
   listen addresses that are in use or do not exist here (unless the sidecar runs)
   names that cannot be resolved, or that are one virtual address for many backends
   backends that cannot be reached, or that close idle connections before the sidecar
+  issuers of tokens whose keys cannot be fetched or used
   peers whose port refuses TCP or UDP
 
 It sends each backend one HEAD request, and waits for as long as the sidecar would keep

@@ -179,6 +179,7 @@ func printStatus(out io.Writer, s admin.Status, colours palette) error {
 		printShadow(out, s.Script.Shadow)
 		printMirrors(out, s.Script.Mirrors)
 	}
+	printTokens(out, s.Tokens, colours)
 	if fault := s.Config.LastReloadError; fault != "" {
 		fmt.Fprintf(out, "the files differ from the active configuration: %s\n", fault)
 	}

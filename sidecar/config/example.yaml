@@ -81,7 +81,10 @@ script:
 #  user:
 #    issuer: https://id.example.com
 #    audience: https://api.example.com   # or a list; []: any
-#    keys: keys/ci.json             # the issuer's JSON Web Key Set: a URL, or a file
+#    keys: keys/ci.json             # the issuer's JSON Web Key Set: a URL, or a file; "" = OpenID discovery
+#    ca: system                     # or a PEM file with the authorities for that URL
+#    header: ""                     # carries the token; "" = Authorization, unless cookie is set
+#    cookie: ""                     # carries the token if the header does not
 
 clusters:
   one:

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"crypto/x509"
 	"fmt"
 	"net/url"
 	"regexp"
@@ -13,12 +14,16 @@ import (
 type Token struct {
 	Name     string
 	Issuer   string
-	Audience []string // a token is for at least one of these; empty: any audience
-	Keys     string   // the issuer's JSON Web Key Set: a URL, or a path
+	Audience []string       // a token is for at least one of these; empty: any audience
+	Keys     string         // the issuer's JSON Web Key Set: a URL, or a path; "": by OpenID discovery
+	Header   string         // carries the token; "": Authorization, unless Cookie is set
+	Cookie   string         // carries the token if Header does not; may be ""
+	CA       string         // PEM file; "": the system's root certificates
+	Roots    *x509.CertPool // certificates in CA
 }
 
 // KeysAreRemote reports whether the keys come from a URL.
-func (t *Token) KeysAreRemote() bool { return isWebURL(t.Keys) }
+func (t *Token) KeysAreRemote() bool { return t.Keys == "" || isWebURL(t.Keys) }
 
 func isWebURL(keys string) bool {
 	return strings.HasPrefix(keys, "https://") || strings.HasPrefix(keys, "http://")
@@ -31,14 +36,17 @@ func tokenKeys(t *Token) section {
 		{name: "audience", value: texts(&t.Audience, "a name such as https://api.example.com"),
 			doc: "The accepted audiences: a token's `aud` claim must contain one of them. Required; [] accepts any audience, for issuers that set none."},
 		{name: "keys", value: text(&t.Keys, "URL or path", "a URL, or a path such as keys.json", "", checkKeys),
-			doc: "The public keys of the issuer (JSON Web Key Set): the URL that it publishes as `jwks_uri`, or a file. They are refreshed every 5 minutes (a file every 10 s), and when a token names an unknown key. Required."},
+			doc: "The public keys of the issuer (JSON Web Key Set): the URL that it publishes as `jwks_uri`, a file, or a URL that ends in `/.well-known/openid-configuration`. Empty: OpenID discovery at the issuer. They are refreshed every 5 minutes (a file every 10 s), and when a token names an unknown key."},
+		{name: "ca", value: text(&t.CA, "system or a path", "system or a path", "", checkNotEmpty), def: "system",
+			doc: "The certificate authorities that are trusted when the keys are fetched: those of the system, or those in a PEM file."},
+		{name: "header", value: text(&t.Header, "name", "a name such as Cf-Access-Jwt-Assertion", fieldPattern, checkFieldName),
+			doc: "The header that carries the token, with or without `Bearer`. Empty: `Authorization: Bearer`, unless `cookie` is set."},
+		{name: "cookie", value: text(&t.Cookie, "name", "a name such as CF_Authorization", fieldPattern, checkFieldName),
+			doc: "The cookie that carries the token. With `header`, it counts only if the header has no token. Empty: none."},
 	}}
 }
 
 func checkKeys(keys string) error {
-	if keys == "" {
-		return checkNotEmpty(keys)
-	}
 	if scheme, _, found := strings.Cut(keys, "://"); found && !isWebURL(keys) {
 		return fmt.Errorf("%q is neither https nor http; write a URL such as https://id.example.com/jwks.json, or a path", scheme)
 	}
@@ -102,20 +110,43 @@ func (u *validator) tokens() {
 	for i := range u.c.Tokens {
 		t := &u.c.Tokens[i]
 		path := join("tokens", t.Name)
-		for name, missing := range map[string]bool{"issuer": t.Issuer == "", "audience": t.Audience == nil, "keys": t.Keys == ""} {
+		for name, missing := range map[string]bool{"issuer": t.Issuer == "", "audience": t.Audience == nil} {
 			if missing && !u.r.isWritten(join(path, name)) {
-				u.r.fault(path, "%s is missing; write { issuer: https://id.example.com, audience: https://api.example.com, keys: https://id.example.com/jwks.json }", name)
+				u.r.fault(path, "%s is missing; write { issuer: https://id.example.com, audience: https://api.example.com }", name)
 			}
 		}
-		switch {
-		case t.Keys == "" || isWebURL(t.Keys) && strings.HasPrefix(t.Keys, "https:"):
-		case isWebURL(t.Keys):
-			u.note(join(path, "keys"), "the keys are fetched over http, so anyone who can alter them in transit can forge tokens; use https if the issuer supports it")
-		default:
-			t.Keys = u.r.locate(join(path, "keys"), t.Keys, u.found)
-			if err := u.r.files.check(t.Keys); err != nil {
-				u.r.fault(join(path, "keys"), "%v", err)
-			}
+		u.tokenKeys(path, t)
+		u.tokenCA(join(path, "ca"), t)
+	}
+}
+
+func (u *validator) tokenKeys(path string, t *Token) {
+	key, location := join(path, "keys"), t.Keys
+	if location == "" {
+		key, location = join(path, "issuer"), t.Issuer
+	}
+	switch {
+	case location == "":
+	case t.Keys == "" && (!isWebURL(location) || checkKeys(location) != nil):
+		u.r.fault(path, "keys is missing, and OpenID discovery needs an issuer that is a URL; write keys: https://id.example.com/jwks.json, or a path")
+	case strings.HasPrefix(location, "http://"):
+		u.note(key, "the keys are fetched over http, so anyone who can alter them in transit can forge tokens; use https if the issuer supports it")
+	case !isWebURL(location):
+		t.Keys = u.r.locate(key, t.Keys, u.found)
+		if err := u.r.files.check(t.Keys); err != nil {
+			u.r.fault(key, "%v", err)
 		}
+	}
+}
+
+func (u *validator) tokenCA(path string, t *Token) {
+	switch {
+	case t.CA == caSystem || t.CA == "":
+		t.CA = ""
+	case !t.KeysAreRemote():
+		u.r.fault(path, "the keys come from a file, so no certificate is checked; remove this key")
+	default:
+		t.CA = u.r.locate(path, t.CA, u.found)
+		t.Roots = u.certPool(path, t.CA)
 	}
 }

@@ -13,6 +13,7 @@ func TestTokensAreRead(t *testing.T) {
 	text := oneCluster + `tokens:
   user: { issuer: https://id.example, audience: [shop, api], keys: https://id.example/jwks.json }
   ci: { issuer: ci, audience: [], keys: keys/ci.json }
+  edge: { issuer: https://edge.example, audience: app, header: X-Assertion, cookie: Session }
 `
 	d := disk{files: fstest.MapFS{"outrider.yaml": {Data: []byte(text)}, "keys/ci.json": {}}}
 	c, err := Load(Source{Files: d.access()})
@@ -20,6 +21,7 @@ func TestTokensAreRead(t *testing.T) {
 	want := []Token{
 		{Name: "user", Issuer: "https://id.example", Audience: []string{"shop", "api"}, Keys: "https://id.example/jwks.json"},
 		{Name: "ci", Issuer: "ci", Audience: []string{}, Keys: "keys/ci.json"},
+		{Name: "edge", Issuer: "https://edge.example", Audience: []string{"app"}, Header: "X-Assertion", Cookie: "Session"},
 	}
 	if !reflect.DeepEqual(c.Tokens, want) {
 		t.Errorf("got %+v, want %+v", c.Tokens, want)
@@ -31,6 +33,10 @@ func TestIncompleteTokensAreErrors(t *testing.T) {
 		"{ audience: a, keys: https://a/b }":                     "issuer is missing",
 		"{ issuer: a, keys: https://a/b }":                       "audience is missing",
 		"{ issuer: a, audience: b }":                             "keys is missing",
+		"{ issuer: a, audience: b, keys: '' }":                   "keys is missing",
+		"{ issuer: https://a, audience: b, ca: none.pem }":       "none.pem",
+		"{ issuer: https://a, audience: b, header: 'a b' }":      "header",
+		"{ issuer: a, audience: b, keys: k.json, ca: ca.pem }":   "no certificate is checked",
 		"{ issuer: a, audience: b, keys: ftp://a/b }":            `"ftp" is neither https nor http`,
 		"{ issuer: a, audience: b, keys: 'https://' }":           "is not a URL",
 		"{ issuer: a, audience: b, keys: none.json }":            "none.json",

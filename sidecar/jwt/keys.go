@@ -2,18 +2,13 @@ package jwt
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"net/http"
-	"os"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
-	"github.com/go-jose/go-jose/v4/json"
 )
 
 const (
@@ -29,8 +24,8 @@ const (
 // A keySource holds the keys of an issuer. It keeps the last ones while new ones cannot be read.
 type keySource struct {
 	options Options
-	client  http.Client
-	keys    atomic.Pointer[[]jose.JSONWebKey]
+	client  *http.Client
+	set     atomic.Pointer[keySet]
 	waiting atomic.Int64
 	wake    chan struct{} // asks Run for a lookup
 
@@ -40,27 +35,15 @@ type keySource struct {
 }
 
 func newKeySource(o Options) *keySource {
-	k := &keySource{options: o, wake: make(chan struct{}, 1)}
-	k.keys.Store(new([]jose.JSONWebKey))
-	k.client = http.Client{Timeout: fetchTimeout, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}, CheckRedirect: checkRedirect}
+	k := &keySource{options: o, client: newClient(o.Roots), wake: make(chan struct{}, 1)}
+	k.set.Store(new(keySet))
 	if k.isURL() {
 		k.lookup = make(chan struct{}) // the first requests wait for the first lookup
 	}
 	return k
 }
 
-func (k *keySource) isURL() bool {
-	return strings.HasPrefix(k.options.Keys, "https://") || strings.HasPrefix(k.options.Keys, "http://")
-}
-
-var errRedirect = errors.New("a redirect from https to http is not followed")
-
-func checkRedirect(to *http.Request, via []*http.Request) error {
-	if via[0].URL.Scheme == "https" && to.URL.Scheme != "https" || len(via) > 3 {
-		return errRedirect
-	}
-	return nil
-}
+func (k *keySource) isURL() bool { return isURL(k.options.location()) }
 
 // Run fetches the keys now, regularly, and when a token names an unknown one, until ctx is done.
 func (v *Verifier) Run(ctx context.Context) {
@@ -95,75 +78,30 @@ func (v *Verifier) Run(ctx context.Context) {
 	}
 }
 
-// refresh reads the keys without a context, for a file.
-func (k *keySource) refresh() error { return k.fetch(context.Background()) }
+// Fetch reads the keys once. They stay as they are if that fails.
+func (v *Verifier) Fetch(ctx context.Context) error { return v.keys.fetch(ctx) }
 
-// fetch replaces the keys, unless that fails.
 func (k *keySource) fetch(ctx context.Context) error {
-	text, err := k.read(ctx)
+	next, err := k.load(ctx)
 	if err != nil {
-		return fmt.Errorf("keys of %s: %w", k.options.Issuer, err)
+		next = new(*k.set.Load())
+		next.Err, err = err, fmt.Errorf("keys of %s: %w", k.options.Issuer, err)
 	}
-	keys, err := parseKeys(text)
-	if err != nil {
-		return fmt.Errorf("keys of %s: %s: %w", k.options.Issuer, k.options.Keys, err)
-	}
-	k.keys.Store(&keys)
-	return nil
+	k.set.Store(next)
+	return err
 }
 
-func (k *keySource) read(ctx context.Context) ([]byte, error) {
-	if !k.isURL() {
-		file, err := os.Open(k.options.Keys)
-		if err != nil {
-			return nil, err
-		}
-		defer func() { _ = file.Close() }()
-		return readLimited(file)
-	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, k.options.Keys, http.NoBody)
-	if err != nil {
-		return nil, err
-	}
-	response, err := k.client.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = response.Body.Close() }()
-	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s responded with %s", k.options.Keys, response.Status)
-	}
-	return readLimited(response.Body)
-}
+// Keys returns the state of the issuer's keys.
+func (v *Verifier) Keys() KeyState { return v.keys.set.Load().KeyState }
 
-func readLimited(from io.Reader) ([]byte, error) {
-	text, err := io.ReadAll(io.LimitReader(from, maxKeySet+1))
-	if err == nil && len(text) > maxKeySet {
-		err = fmt.Errorf("the key set is larger than %d bytes", maxKeySet)
+// Inherit takes over the keys of another Verifier if they come from the same place, so that tokens stay valid
+// while the issuer is unreachable. It must be called before Run.
+func (v *Verifier) Inherit(from *Verifier) {
+	own, other := &v.options, &from.options
+	samePlace := own.location() == other.location() && (!own.discovers() || own.Issuer == other.Issuer)
+	if known := from.keys.set.Load(); samePlace && v.Keys().Count == 0 {
+		v.keys.set.Store(known)
 	}
-	return text, err
-}
-
-// parseKeys returns the public keys for signatures in a JSON Web Key Set (RFC 7517). Keys of unknown
-// types are left out, as the RFC asks for.
-func parseKeys(text []byte) ([]jose.JSONWebKey, error) {
-	var set struct {
-		Keys []json.RawMessage `json:"keys"`
-	}
-	if err := json.Unmarshal(text, &set); err != nil {
-		return nil, fmt.Errorf("not a JSON Web Key Set: %w", err)
-	}
-	var keys []jose.JSONWebKey
-	for _, one := range set.Keys {
-		var key jose.JSONWebKey
-		if json.Unmarshal(one, &key) == nil && key.Valid() && key.IsPublic() && key.Use != "enc" && len(keys) < maxKeys {
-			keys = append(keys, key)
-		}
-	}
-	if len(keys) == 0 {
-		return nil, errors.New("the JSON Web Key Set has no public signing key")
-	}
-	return keys, nil
 }
 
 // find returns the keys that may have signed a token. If there are none, it waits for a lookup.
@@ -177,7 +115,7 @@ func (k *keySource) find(id, algorithm string) []jose.JSONWebKey {
 
 // known returns the keys with this id. A token without an id may be signed by any.
 func (k *keySource) known(id, algorithm string) (found []jose.JSONWebKey) {
-	for _, key := range *k.keys.Load() {
+	for _, key := range k.set.Load().keys {
 		if (id == "" || key.KeyID == id) && (key.Algorithm == "" || key.Algorithm == algorithm) {
 			found = append(found, key)
 		}

@@ -1,9 +1,12 @@
-// Package jwt verifies bearer tokens (RFC 7519) of one issuer. The issuer's keys come from a URL or a
-// file, and are fetched in the background.
+// Package jwt verifies bearer tokens (RFC 7519) of one issuer. The issuer's keys come from a URL, a
+// file or OpenID discovery, and are fetched in the background.
 package jwt
 
 import (
+	"context"
+	"crypto/x509"
 	"errors"
+	"fmt"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -17,7 +20,12 @@ import (
 type Options struct {
 	Issuer   string
 	Audience []string // a token is for at least one of these; none: any audience
-	Keys     string   // JSON Web Key Set: an http(s) URL, or a path
+
+	// Keys is the URL or path of a JSON Web Key Set, or the URL of the issuer's OpenID metadata. If it is
+	// empty, that URL derives from Issuer.
+	Keys string
+	// Roots are the certificate authorities for these URLs; nil means those of the system.
+	Roots *x509.CertPool
 
 	// OnFetch is called after each attempt to read the keys. Optional.
 	OnFetch func(error)
@@ -69,59 +77,99 @@ func New(o Options) (*Verifier, error) {
 	if v.keys.isURL() {
 		return v, nil
 	}
-	return v, v.keys.refresh()
+	return v, v.Fetch(context.Background())
 }
 
-// Verify returns the claims in the value of an Authorization field as JSON, if its token is valid. It may
-// wait for the issuer's keys, which is bounded.
+// A Verdict is the result of checking a token.
+type Verdict struct {
+	Result Result
+	Claims string // as JSON; "" unless the token is valid
+	Reason string // why it is not valid, for the operator
+}
+
+// Verify is Check without the reason.
 func (v *Verifier) Verify(authorization string) (claims string, result Result) {
-	claims, result = v.verify(authorization, time.Now())
-	v.counts[result].Add(1)
-	return claims, result
+	verdict := v.Check(authorization)
+	return verdict.Claims, verdict.Result
+}
+
+// Check verifies the token in the value of an Authorization field. It may wait for the issuer's keys, which
+// is bounded.
+func (v *Verifier) Check(authorization string) Verdict {
+	verdict := v.checkSignature(authorization)
+	if verdict.Result == Valid {
+		verdict = v.checkClaims(verdict.Claims, time.Now())
+	}
+	v.counts[verdict.Result].Add(1)
+	return verdict
 }
 
 // Count returns how many tokens had this result.
 func (v *Verifier) Count(r Result) uint64 { return v.counts[r].Load() }
 
-func (v *Verifier) verify(authorization string, now time.Time) (claims string, result Result) {
+func refuse(result Result, format string, args ...any) Verdict {
+	return Verdict{Result: result, Reason: fmt.Sprintf(format, args...)}
+}
+
+func (v *Verifier) checkSignature(authorization string) Verdict {
 	scheme, token, _ := strings.Cut(strings.TrimSpace(authorization), " ")
 	if token = strings.TrimSpace(token); token == "" || !strings.EqualFold(scheme, "bearer") {
-		return "", Absent
+		return refuse(Absent, "the header has no bearer token")
 	}
 	signed, err := jose.ParseSignedCompact(token, algorithms)
+	if other, ok := errors.AsType[*jose.ErrUnexpectedSignatureAlgorithm](err); ok {
+		return refuse(Malformed, "its algorithm is %.16q; only public-key signatures are accepted", other.Got)
+	}
 	if err != nil || len(signed.Signatures) != 1 {
-		return "", Malformed
+		return refuse(Malformed, "it is not a signed JWT; it may be opaque or encrypted")
 	}
 	header := signed.Signatures[0].Header
 	keys := v.keys.find(header.KeyID, header.Algorithm)
 	if len(keys) == 0 {
-		return "", UnknownKey
+		return v.refuseUnknownKey(header.KeyID, header.Algorithm)
 	}
 	for i := range keys {
-		payload, err := signed.Verify(keys[i].Key)
-		if err != nil {
-			continue
+		if payload, err := signed.Verify(keys[i].Key); err == nil {
+			return Verdict{Result: Valid, Claims: string(payload)}
 		}
-		if result := v.check(payload, now); result != Valid {
-			return "", result
-		}
-		return string(payload), Valid
 	}
-	return "", Forged
+	return refuse(Forged, "its signature does not match the issuer's key %.64q", header.KeyID)
 }
 
-// check checks the claims of an authentic token.
-func (v *Verifier) check(payload []byte, now time.Time) Result {
-	var c jwt.Claims
-	if err := json.Unmarshal(payload, &c); err != nil {
-		return Malformed
+func (v *Verifier) refuseUnknownKey(id, algorithm string) Verdict {
+	const unknown = "its key %.64q (%s) is unknown"
+	switch state := v.Keys(); {
+	case state.Err != nil:
+		return refuse(UnknownKey, unknown+", and the issuer's keys cannot be fetched: %v", id, algorithm, state.Err)
+	case state.Count == 0:
+		return refuse(UnknownKey, unknown+"; the issuer's keys have not arrived yet", id, algorithm)
+	case state.Dropped != nil:
+		return refuse(UnknownKey, unknown+"; some of the issuer's keys were dropped, see `outrider status`", id, algorithm)
 	}
+	return refuse(UnknownKey, unknown+" to the issuer", id, algorithm)
+}
+
+// checkClaims checks the claims of an authentic token.
+func (v *Verifier) checkClaims(claims string, now time.Time) Verdict {
+	var c jwt.Claims
+	if err := json.Unmarshal([]byte(claims), &c); err != nil {
+		return refuse(Malformed, "its claims are not JSON, or a registered claim has the wrong type")
+	}
+	at := func(date *jwt.NumericDate) string { return date.Time().UTC().Format(time.RFC3339) }
 	err := c.ValidateWithLeeway(jwt.Expected{Issuer: v.options.Issuer, AnyAudience: v.options.Audience, Time: now}, leeway)
 	switch {
-	case errors.Is(err, jwt.ErrInvalidIssuer), errors.Is(err, jwt.ErrInvalidAudience):
-		return Foreign
-	case err != nil, c.Expiry == nil:
-		return Expired
+	case errors.Is(err, jwt.ErrInvalidIssuer):
+		return refuse(Foreign, "its issuer is %.200q, not %q", c.Issuer, v.options.Issuer)
+	case errors.Is(err, jwt.ErrInvalidAudience):
+		return refuse(Foreign, "its audience is %.200s, not one of %q", fmt.Sprintf("%q", []string(c.Audience)), v.options.Audience)
+	case c.Expiry == nil:
+		return refuse(Expired, "it has no expiry time (exp)")
+	case errors.Is(err, jwt.ErrExpired):
+		return refuse(Expired, "it expired at %s", at(c.Expiry))
+	case errors.Is(err, jwt.ErrNotValidYet):
+		return refuse(Expired, "it is not valid before %s", at(c.NotBefore))
+	case err != nil:
+		return refuse(Expired, "it was issued in the future, at %s; check the clocks", at(c.IssuedAt))
 	}
-	return Valid
+	return Verdict{Result: Valid, Claims: claims}
 }

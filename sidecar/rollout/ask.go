@@ -78,7 +78,7 @@ func (a *Answer) route(bench *cases.Harness, r scripting.Request, m scripting.Ca
 func (v *Versions) Ask(r scripting.Request, replies map[string]string) (*Answer, error) {
 	active := v.routing.Load().active
 	subject := active.snapshot.subject(active.settings)
-	subject.Options.VerifyToken = v.options.VerifyToken
+	v.options.verifyTokensIn(&subject.Options)
 	return Ask(subject, r, scripting.CallOptions{Clusters: v.options.Clusters, Answer: cases.Answers(replies)})
 }
 

@@ -235,7 +235,8 @@ func (w *shadowFiles) look() {
 func (s *shadow) load(wanted Settings, from snapshot) (*shadowScript, error) {
 	options := wanted.scripting(&from)
 	options.Log, options.Clusters, options.Workers = s.log.WithField("shadow", true), s.options.Clusters, 1
-	options.VerifyToken, options.Ask, options.Mask = s.options.VerifyToken, s.options.ask, record.Mask(wanted.Env)
+	s.options.verifyTokensIn(&options)
+	options.Ask, options.Mask = s.options.ask, record.Mask(wanted.Env)
 	options.BeforeLongWork = s.options.BeforeLongWork
 	script, err := scripting.Load(from.source(), options)
 	if err != nil {

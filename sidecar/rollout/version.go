@@ -172,7 +172,8 @@ func (v *Versions) loadRetained(s Settings, r *retained) (*version, error) {
 func (v *Versions) loadVersion(s Settings, r *retained, rejectFailing bool) (*version, error) {
 	options := s.scripting(&r.snapshot)
 	options.RejectFailing, options.Mask, options.BeforeLongWork = rejectFailing, record.Mask(s.Env), v.options.BeforeLongWork
-	options.Log, options.Clusters, options.VerifyToken, options.Ask = v.log, v.options.Clusters, v.options.VerifyToken, v.options.ask
+	options.Log, options.Clusters, options.Ask = v.log, v.options.Clusters, v.options.ask
+	v.options.verifyTokensIn(&options)
 	if s.Clusters != nil {
 		options.Configured = cases.NewSimulatedClusters(s.Clusters)
 	}
@@ -216,4 +217,9 @@ func Subject(s Settings) (cases.Subject, error) {
 	subject := from.subject(s)
 	subject.Files = files
 	return subject, err
+}
+
+// verifyTokensIn lets a script verify tokens.
+func (o *Options) verifyTokensIn(script *scripting.Options) {
+	script.TokenVerifier, script.VerifyToken = o.TokenVerifier, o.VerifyToken
 }

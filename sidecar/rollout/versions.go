@@ -28,9 +28,10 @@ type Options struct {
 	Clusters scripting.Clusters
 	StateDir string // for the last good version; "" for none
 
-	// VerifyToken and Ask are those of scripting.Options; optional.
-	VerifyToken func(name, authorization string) (claims string)
-	Ask         func(scripting.Request, scripting.Question) (answer string, refused *scripting.Respond)
+	// TokenVerifier, VerifyToken and Ask are those of scripting.Options; optional.
+	TokenVerifier scripting.TokenVerifier
+	VerifyToken   func(name, authorization string) (claims string)
+	Ask           func(scripting.Request, scripting.Question) (answer string, refused *scripting.Respond)
 
 	// BeforeLongWork is called before a version is built, and as scripting.Options says. Optional.
 	BeforeLongWork func()

@@ -20,10 +20,10 @@ type Wanted interface {
 	Await(to *Awaited, r Request, from Sources) *decision.Respond
 }
 
-// Sources provide the inputs that do not come from the request. Both functions may block, or be nil.
+// Sources provide the inputs that do not come from the request. Both may block, or be nil.
 type Sources struct {
-	Ask         func(Request, Question) (answer string, refused *decision.Respond)
-	VerifyToken func(name, authorization string) (claims string)
+	Ask    func(Request, Question) (answer string, refused *decision.Respond)
+	Tokens TokenVerifier
 }
 
 // AwaitAll reads the body and the tokens of a request in advance, for a call that cannot run again.

@@ -2,6 +2,7 @@ package input
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/dop251/goja"
 
@@ -17,6 +18,26 @@ type TokenHolder interface {
 	Claims(token string) (claims string, known bool)
 }
 
+// A TokenVerifier verifies the tokens of requests, by their names in the configuration.
+type TokenVerifier interface {
+	// Carriers returns the header and the cookie that may have the token, in this order. One may be "".
+	Carriers(name string) (header, cookie string)
+	// Verify takes a token in the form of an Authorization field. It returns its claims as JSON, or else
+	// why it is not valid. It may block.
+	Verify(name, authorization string) (claims, refusal string)
+}
+
+// BearerVerifier is a [TokenVerifier] for the Authorization header that gives no reasons.
+type BearerVerifier func(name, authorization string) (claims string)
+
+// Carriers implements [TokenVerifier].
+func (BearerVerifier) Carriers(string) (header, cookie string) { return "authorization", "" }
+
+// Verify implements [TokenVerifier].
+func (v BearerVerifier) Verify(name, authorization string) (claims, refusal string) {
+	return v(name, authorization), ""
+}
+
 // TokenMethod is the name of the only method of req.
 const TokenMethod = "token"
 
@@ -24,6 +45,7 @@ const TokenMethod = "token"
 type awaitedToken struct {
 	name    string
 	claims  jsvalue.Value // null if the token is not valid
+	refusal string        // why it is not valid; "" if the request has none
 	missing bool          // the record lacks what the script has read
 }
 
@@ -56,12 +78,13 @@ func (name wantedToken) Await(to *Awaited, r Request, from Sources) (refused *de
 	if holder, ok := r.(TokenHolder); ok {
 		claims, known = holder.Claims(string(name))
 	}
-	if verify := from.VerifyToken; !known && verify != nil {
-		if field, ok := r.Header("authorization"); ok {
-			refused = wait(r, func() { claims = verify(string(name), field) })
+	if !known && from.Tokens != nil {
+		header, cookie := from.Tokens.Carriers(t.name)
+		if field, ok := findToken(r, header, cookie); ok {
+			refused = wait(r, func() { claims, t.refusal = from.Tokens.Verify(t.name, field) })
 		}
 	} else if !known {
-		t.missing = true
+		t.missing, t.refusal = true, "only a running sidecar verifies tokens"
 	}
 	if claims != "" {
 		if v, err := parseJSON([]byte(claims), &t.missing); err == nil && v.Kind == jsvalue.KindObject {
@@ -71,17 +94,39 @@ func (name wantedToken) Await(to *Awaited, r Request, from Sources) (refused *de
 	return refused
 }
 
+const bearer = "Bearer "
+
+// findToken returns the token of a request in the form of an Authorization field. Only that header needs
+// the scheme, since it may carry other credentials.
+func findToken(r Request, header, cookie string) (field string, found bool) {
+	if header != "" {
+		field, found = r.Header(header)
+	}
+	switch {
+	case len(field) > len(bearer) && strings.EqualFold(field[:len(bearer)], bearer):
+		return field, true
+	case field != "" && !strings.EqualFold(header, "authorization"):
+		return bearer + field, true
+	case cookie != "":
+		if value, _ := new(Params).Find(LookupCookies, cookie, r, nil); value != "" {
+			return bearer + value, true
+		}
+	}
+	return field, found
+}
+
 // ReadToken is the result of a call of req.token.
 type ReadToken struct {
 	Name    string
 	Claims  string // those that the script read, as JSON; "" if the token was not valid
+	Refusal string // why it was not valid; "" if the request had none
 	Missing bool   // a record lacks what the script read
 }
 
 // addTokens records what the call has read of tokens.
 func (n *Inputs) addTokens(a *Awaited) {
 	for _, t := range a.tokens {
-		read := ReadToken{Name: t.name, Missing: t.missing}
+		read := ReadToken{Name: t.name, Refusal: t.refusal, Missing: t.missing}
 		if t.claims.Kind == jsvalue.KindObject {
 			read.Claims = t.claims.ReadParts()
 		}

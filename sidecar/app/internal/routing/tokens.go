@@ -3,11 +3,14 @@ package routing
 import (
 	"context"
 	"fmt"
+	"maps"
 	"reflect"
+	"slices"
 	"sync/atomic"
 
 	"github.com/sirupsen/logrus"
 
+	"outrider/sidecar/admin"
 	"outrider/sidecar/config"
 	"outrider/sidecar/jwt"
 	"outrider/sidecar/telemetry"
@@ -23,6 +26,7 @@ type token struct {
 	config          config.Token
 	stop            context.CancelFunc // nil before start
 	fetched, failed atomic.Uint64      // attempts to read the keys
+	dropped         []string           // as last logged; only keysFetched uses it
 }
 
 func tokenNames(c *config.Config) []string {
@@ -33,23 +37,33 @@ func tokenNames(c *config.Config) []string {
 	return names
 }
 
-// NewTokens creates the tokens of a configuration. It reuses the current ones that have not changed.
+// NewTokens creates the tokens of a configuration. It reuses the current ones that have not changed, and the
+// known keys for the others.
 func (rs *Routes) NewTokens(c *config.Config) (Tokens, error) {
 	before, next := *rs.tokens.Load(), make(Tokens)
 	for _, tc := range c.Tokens {
-		if old := before[tc.Name]; old != nil && reflect.DeepEqual(old.config, tc) {
+		if old := before[tc.Name]; old != nil && sameToken(old.config, tc) {
 			next[tc.Name] = old
 			continue
 		}
 		t := &token{config: tc}
-		verifier, err := jwt.New(jwt.Options{Issuer: tc.Issuer, Audience: tc.Audience, Keys: tc.Keys, OnFetch: func(err error) { rs.keysFetched(t, err) }})
+		verifier, err := jwt.New(jwt.Options{Issuer: tc.Issuer, Audience: tc.Audience, Keys: tc.Keys, Roots: tc.Roots, OnFetch: func(err error) { rs.keysFetched(t, err) }})
 		if err != nil {
 			return nil, fmt.Errorf("tokens.%s: %w", tc.Name, err)
+		}
+		for _, old := range before {
+			verifier.Inherit(old.Verifier)
 		}
 		t.Verifier = verifier
 		next[tc.Name] = t
 	}
 	return next, nil
+}
+
+func sameToken(a, b config.Token) bool {
+	sameRoots := a.Roots.Equal(b.Roots)
+	a.Roots, b.Roots = nil, nil
+	return sameRoots && reflect.DeepEqual(a, b)
 }
 
 // UseTokens replaces the tokens. Those that are no longer configured stop fetching keys.
@@ -76,6 +90,12 @@ func (rs *Routes) FetchKeys(ctx context.Context) {
 func (rs *Routes) keysFetched(t *token, err error) {
 	if err == nil {
 		t.fetched.Add(1)
+		if dropped := t.Keys().Dropped; !slices.Equal(dropped, t.dropped) {
+			if t.dropped = dropped; dropped != nil {
+				rs.warnings.Warn("dropped keys "+t.config.Name, logrus.Fields{"token": t.config.Name, "dropped": dropped},
+					"some keys of an issuer cannot be used; tokens that they have signed are refused")
+			}
+		}
 		return
 	}
 	t.failed.Add(1)
@@ -83,14 +103,37 @@ func (rs *Routes) keysFetched(t *token, err error) {
 		"cannot fetch an issuer's keys; the known keys stay in use")
 }
 
-// verifyToken implements scripting.Options.VerifyToken.
-func (rs *Routes) verifyToken(name, authorization string) (claims string) {
-	all := rs.tokens.Load()
-	if (*all)[name] == nil {
-		return ""
+// A tokenVerifier implements scripting.TokenVerifier with the current tokens.
+type tokenVerifier struct{ tokens *atomic.Pointer[Tokens] }
+
+func (v tokenVerifier) Carriers(name string) (header, cookie string) {
+	if t := (*v.tokens.Load())[name]; t != nil && (t.config.Header != "" || t.config.Cookie != "") {
+		return t.config.Header, t.config.Cookie
 	}
-	claims, _ = (*all)[name].Verify(authorization)
-	return claims
+	return "authorization", ""
+}
+
+func (v tokenVerifier) Verify(name, authorization string) (claims, refusal string) {
+	t := (*v.tokens.Load())[name]
+	if t == nil {
+		return "", "the configuration no longer has this token"
+	}
+	verdict := t.Check(authorization)
+	return verdict.Claims, verdict.Reason
+}
+
+// TokenStatus returns the state of the keys of all tokens, sorted by name.
+func (rs *Routes) TokenStatus() (all []admin.TokenStatus) {
+	tokens := *rs.tokens.Load()
+	for _, name := range slices.Sorted(maps.Keys(tokens)) {
+		keys := tokens[name].Keys()
+		s := admin.TokenStatus{Name: name, Keys: keys.Count, Dropped: keys.Dropped, FetchedAt: keys.Fetched}
+		if keys.Err != nil {
+			s.Error = keys.Err.Error()
+		}
+		all = append(all, s)
+	}
+	return all
 }
 
 func (rs *Routes) tokenCounts() (all []telemetry.Tokens) {
