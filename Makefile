@@ -18,9 +18,9 @@ PARALLEL = -p 6 -parallel 8
 # The slowest packages start first.
 FIRST = $(if $(filter ./...,$(PACKAGES)),./sidecar/proxy ./sidecar/app ./scripting ./sidecar/rollout)
 
-SUITES = race portable alloc network scripts systemd tools kubernetes attach dashboard http2 chart doctor outbound release prometheus compose backends wire
+SUITES = race portable alloc network scripts systemd tools kubernetes attach dashboard examples http2 chart doctor outbound release prometheus compose backends wire
 
-.PHONY: build help install dist module demo setup test test-unit test-all $(SUITES) cluster base-image faults fuzz lint soak scale balance bench spread fmt
+.PHONY: build help install dist module demo setup test test-unit test-all $(SUITES) cluster forward-auth base-image faults fuzz lint soak scale balance bench spread fmt
 
 build: ## the command, as ./outrider
 	CGO_ENABLED=0 go build -trimpath -o outrider ./sidecar
@@ -94,7 +94,16 @@ attach: ## the output of init --compose, read by compose; a separate module
 
 dashboard: ## the dashboard in a real browser, with screenshots; a separate module
 	@integration/needs.sh chromium
-	cd integration/test/dashboard && $(TEST) ./...
+	cd integration/test/dashboard test/examples && $(TEST) ./...
+
+examples: ## the example scripts between real clients and servers; as root; a separate module
+	@integration/needs.sh root ip unshare
+	cd integration/test/examples && $(TEST) -skip OAuth2Proxy ./...
+
+# Not in SUITES, because it builds oauth2-proxy.
+forward-auth: ## the example of forward authentication with oauth2-proxy; as root
+	@integration/needs.sh root ip unshare
+	cd integration/test/examples && CGO_ENABLED=0 go build -o /dev/null tool && $(TEST) -run OAuth2Proxy ./...
 
 http2: ## the program against h2spec; a separate module
 	cd integration/test/http2 && $(TEST) ./...

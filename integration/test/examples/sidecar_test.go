@@ -1,0 +1,124 @@
+package examples
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
+)
+
+// programVariable names the built program. It is set inside the namespace.
+const programVariable = "EXAMPLES_TEST_PROGRAM"
+
+func TestMain(m *testing.M) {
+	if os.Getenv(programVariable) != "" {
+		os.Exit(m.Run())
+	}
+	if err := runInNamespace(); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
+
+// runInNamespace builds the program, and starts the tests again without a network.
+func runInNamespace() error {
+	folder, err := os.MkdirTemp("", "examples")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(folder)
+	binary, err := program.Build(folder)
+	if err != nil {
+		return err
+	}
+	tests := exec.Command("unshare", append([]string{"--net", "sh", "-c", `ip link set lo up && exec "$@"`, "sh"}, os.Args...)...)
+	tests.Env = append(os.Environ(), programVariable+"="+binary)
+	tests.Stdout, tests.Stderr = os.Stdout, os.Stderr
+	return tests.Run()
+}
+
+// start runs a sidecar with an example until the test ends, and returns its URL.
+func start(t *testing.T, example, configuration string) string {
+	t.Helper()
+	script, err := filepath.Abs("../../../scripts/examples/" + example)
+	if err != nil {
+		t.Fatal(err)
+	}
+	folder, address, status := t.TempDir(), program.FreeAddress(t), program.FreeAddress(t)
+	configuration += fmt.Sprintf("\nlisten: %s\nstatus: { listen: %q }\nadmin: { listen: %q }\n", address, status, program.FreeAddress(t))
+	configuration += fmt.Sprintf("script: { file: %q, timeout: 5s, env: [ONE_KEY, TWO_KEY] }\n", script)
+	if err := os.WriteFile(filepath.Join(folder, "outrider.yaml"), []byte(configuration), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	sidecar := exec.Command(os.Getenv(programVariable), "run")
+	sidecar.Dir, sidecar.Env = folder, append(os.Environ(), "ONE_KEY=key-of-one", "TWO_KEY=key-of-two")
+	run(t, sidecar, "http://"+status+"/readyz")
+	return "http://" + address
+}
+
+// run runs a program until the test ends, and waits until a URL responds with 200.
+func run(t *testing.T, command *exec.Cmd, ready string) {
+	t.Helper()
+	log := new(program.Log)
+	command.Stdout, command.Stderr = log, log
+	if err := command.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = command.Process.Kill()
+		_ = command.Wait()
+		if t.Failed() {
+			t.Logf("%s:\n%s", command.Path, log)
+		}
+	})
+	poll.Until(t, command.Path+" is ready", func() bool {
+		response, err := http.Get(ready)
+		return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
+	})
+}
+
+// serve runs a backend until the test ends, and returns its address.
+func serve(t *testing.T, handler http.HandlerFunc) string {
+	t.Helper()
+	server := httptest.NewServer(handler)
+	t.Cleanup(server.Close)
+	return server.Listener.Addr().String()
+}
+
+func twoClusters(one, two string) string {
+	return fmt.Sprintf("clusters: { one: { backends: [%q] }, two: { backends: [%q] } }\n", one, two)
+}
+
+// A reply is a response with its whole body.
+type reply struct {
+	status int
+	header http.Header
+	body   string
+}
+
+func get(t *testing.T, client *http.Client, url string, header http.Header) reply {
+	t.Helper()
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, http.NoBody)
+	if err != nil {
+		t.Fatal(err)
+	}
+	maps.Copy(request.Header, header)
+	response, err := client.Do(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return reply{response.StatusCode, response.Header, string(body)}
+}
