@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"outrider/scripting/internal/access"
+	"outrider/scripting/internal/builtin"
 	"outrider/scripting/internal/decision"
 	"outrider/scripting/internal/input"
 	"outrider/scripting/internal/lint"
@@ -141,6 +142,7 @@ const (
 	ReadClusterNames = input.ReadClusterNames
 	ReadJSON         = input.ReadJSON
 	ReadForm         = input.ReadForm
+	ReadRawBody      = input.ReadRawBody
 )
 
 // Source is the text of a script.
@@ -157,6 +159,13 @@ const MaxSource = srcfile.MaxSource
 
 // Exports is the global variable for the exports of a bundled module.
 const Exports = lint.Exports
+
+// NodeExports returns the names that scripts can import from a module of Node, such as "crypto"; nil if
+// there are none.
+func NodeExports(module string) []string { return builtin.NodeExports(module) }
+
+// NodeModule returns the code that a bundler uses for a module with [NodeExports].
+func NodeModule(module string) string { return builtin.NodeModule(module) }
 
 // CheckText checks a file's text before any parser reads it, see [srcfile.CheckText].
 func CheckText(name string, text []byte) (string, error) { return srcfile.CheckText(name, text) }

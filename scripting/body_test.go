@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/klauspost/compress/zstd"
 )
 
 // splitBody is a request whose body arrives in packets of one size.
@@ -33,6 +35,14 @@ func gzipped(text string) string {
 	return b.String()
 }
 
+func zstdOf(text string) string {
+	var b bytes.Buffer
+	w, _ := zstd.NewWriter(&b, zstd.WithEncoderConcurrency(1))
+	w.Write([]byte(text))
+	w.Close()
+	return b.String()
+}
+
 func TestPacketBoundariesDoNotChangeWhatABodyIs(t *testing.T) {
 	s := load(t, "function route(req) { return { respond: { body: typeof req.json } }; }")
 	large := strings.Repeat("x", 20<<10)
@@ -48,6 +58,14 @@ func TestPacketBoundariesDoNotChangeWhatABodyIs(t *testing.T) {
 		{strings.Repeat(" ", 5000) + "text", "", "undefined"},
 		{gzipped(large), "gzip", "undefined"},
 		{gzipped(""), "gzip", "undefined"},
+		{zstdOf(large), "zstd", "undefined"},
+		{zstdOf("{}"), "zstd", "object"},
+		{zstdOf("[") + zstdOf("]"), "zstd", "object"},
+		{zstdOf(`["` + large + `"]`), "zstd", "413"},
+		{zstdOf("{}")[:10], "zstd", "400"},
+		{"\x28\xB5\x2F\xFD\x00\x68\x11\x00\x00{}", "zstd", "object"},          // with a window of 8 MiB
+		{"\x28\xB5\x2F\xFD\x00\x70\x11\x00\x00{}", "zstd", "400"},             // of 16 MiB
+		{"\x28\xB5\x2F\xFD\xA0\x00\x00\x00\x40\x11\x00\x00{}", "zstd", "400"}, // as large as its 1 GiB of content
 		{"{}", "", "object"},
 		{"\uFEFF []", "", "object"},
 		{"\x00 \x00[\x00]", "", "object"},

@@ -7,7 +7,7 @@ import (
 
 func TestCodeThatFailsEveryRequestIsReported(t *testing.T) {
 	for body, want := range map[string]string{
-		"return Buffer.from(req.path).length ? 'one' : 'two'":                                  "error 35: Buffer is not available in a routing script: use atob",
+		"return Buffer.from(req.path).length ? 'one' : 'two'":                                  "error 35: Buffer is not available in a routing script: write import { Buffer }",
 		"return req.headers.fetch('x') ? 'one' : 'two'":                                        "error 47: req.headers has no method fetch",
 		"target = 'one'; return target":                                                        "error 28: target is not defined: declare it with const or let",
 		"if (req.headers.get('x')) setTimeout(() => 0, 1); return 'one'":                       "warning 54: setTimeout is not available",
@@ -22,8 +22,8 @@ func TestCodeThatFailsEveryRequestIsReported(t *testing.T) {
 		"return req.url.startsWith('/x') ? 'one' : 'two'":                                      "warning 43: this is never true: req.url begins with the scheme",
 		"return pick(req); function pick(r) { return r.query.all('x') }":                       "error",
 		"function pick(r) { return r.query.all('x') } if (req.ip) pick(req); return pick(req)": "error 62: req.query has no method all",
-		"return crypto.createHash('md5').update(req.ip) && 'one'":                              "error 42: crypto.createHash is not available in a routing script: use ctx.hash(text)",
-		"return crypto.subtle.digest('SHA-1', 1) && 'one'":                                     "error 42: crypto.subtle is not available in a routing script: use ctx.hash(text)",
+		"return crypto.createHash('md5').update(req.ip) && 'one'":                              "error 42: crypto.createHash is not available in a routing script: write import { createHash",
+		"return crypto.subtle.digest('SHA-1', 1) && 'one'":                                     "error 42: crypto.subtle is not available in a routing script: write import { createHash",
 		"return new Intl.Segmenter('en') && 'one'":                                             "error 44: Intl.Segmenter is not available",
 		"return Object.key(req.query).length ? 'one' : 'two'":                                  "error 42: Object.key is not available in a routing script; did you mean \"keys\"?",
 		"return new Date().toLocaleString('de-DE') ? 'one' : 'two'":                            "warning 61: this text is formatted for en-US",

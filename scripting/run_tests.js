@@ -94,13 +94,13 @@
   const listOf = (value) => (Array.isArray(value) ? value : [value]);
 
   const request = (line, options = {}) => {
-    only('request', options, ['headers', 'host', 'ip', 'id', 'listener', 'subject', 'json', 'form', 'token']);
+    only('request', options, ['headers', 'host', 'ip', 'id', 'listener', 'subject', 'json', 'form', 'body', 'token']);
     const fields = [];
     for (const [name, values] of Object.entries(options.headers || {})) {
       for (const value of listOf(values)) fields.push(name, String(value));
     }
     const { host: authority = '', ip = '', id = '', listener = '', subject = '' } = options;
-    let body = options.json === undefined ? '' : JSON.stringify(options.json);
+    let body = options.json === undefined ? String(options.body ?? '') : JSON.stringify(options.json);
     if (options.form !== undefined) {
       body = String(new URLSearchParams(options.form));
       fields.push('Content-Type', 'application/x-www-form-urlencoded');

@@ -59,7 +59,7 @@ func (s *Script) Version() string { return s.version }
 // with its position; "" if the script runs as Go functions, which is much faster.
 func (s *Script) NeedsEngine() string { return s.needsEngine }
 
-// ReadsBody reports whether the script may read req.json or req.form.
+// ReadsBody reports whether the script may read req.json, req.form or req.rawBody.
 func (s *Script) ReadsBody() bool { return s.readsBody }
 
 // Stuck returns the number of calls so far that did not respond to an interrupt. Each

@@ -10,9 +10,37 @@
 //     /** @type {Outrider.Route} */
 //     function route(req, ctx) { ... }
 
-export {};
+// The stars make these patterns, so that @types/node takes precedence in a project that has it.
 
-declare global {
+declare module 'node:buffer*' {
+  export const Buffer: {
+    from(text: string, encoding?: Outrider.Encoding): Outrider.Buffer;
+    from(bytes: ArrayLike<number> | ArrayBuffer): Outrider.Buffer;
+    concat(parts: readonly Uint8Array[], length?: number): Outrider.Buffer;
+    alloc(size: number, fill?: number): Outrider.Buffer;
+    byteLength(value: string | ArrayBufferView | ArrayBuffer, encoding?: Outrider.Encoding): number;
+    isBuffer(value: unknown): value is Outrider.Buffer;
+  };
+  export type Buffer = Outrider.Buffer;
+}
+
+declare module 'node:crypto*' {
+  /** md5, sha1, sha224, sha256, sha384, sha512, sha512-256, sha3-256, sha3-384 or sha3-512. */
+  export function createHash(algorithm: string): Outrider.Hash;
+  /** Records have hashes in place of the key and the result. */
+  export function createHmac(algorithm: string, key: string | ArrayBufferView | ArrayBuffer): Outrider.Hash;
+  /** Hashes one value; the default encoding is hex. */
+  export function hash(algorithm: string, data: string | ArrayBufferView, encoding?: Outrider.Encoding): string;
+  /** Compares in constant time. It throws if the lengths differ. */
+  export function timingSafeEqual(a: ArrayBufferView | ArrayBuffer, b: ArrayBufferView | ArrayBuffer): boolean;
+  export function randomBytes(size: number): Outrider.Buffer;
+  export function randomUUID(): string;
+  const all: { createHash: typeof createHash; createHmac: typeof createHmac; hash: typeof hash; timingSafeEqual: typeof timingSafeEqual; randomBytes: typeof randomBytes; randomUUID: typeof randomUUID };
+  export default all;
+}
+
+// A file that declares modules can extend the globals only from within one.
+declare module 'outrider:globals' { global {
   namespace Outrider {
     /** Decides where a request goes. It must return synchronously: it cannot be async. */
     type Route = (req: Request, ctx: Context) => Decision;
@@ -64,11 +92,34 @@ declare global {
       readonly json: any;
       /** The fields of a submitted form; undefined for any other body. Files appear as their name and size. */
       readonly form: { readonly [name: string]: string | undefined } | undefined;
+      /** The request body as it was sent, for signatures; empty if there is none. It is never recorded. */
+      readonly rawBody: Buffer;
       /**
        * The claims of the request's token, or null unless signature, issuer, audience and time are valid for
        * this name under `tokens` in the configuration, which also names its header or cookie.
        */
       token(name: string): { readonly [claim: string]: any } | null;
+    }
+
+    type Encoding = 'utf8' | 'utf-8' | 'hex' | 'base64' | 'base64url' | 'latin1' | 'binary' | 'ascii' | 'utf16le';
+
+    /** Bytes, with a part of the methods that they have in Node. */
+    interface Buffer extends Uint8Array {
+      toString(encoding?: Encoding, start?: number, end?: number): string;
+      equals(other: Uint8Array): boolean;
+      subarray(start?: number, end?: number): Buffer;
+      readUInt8(offset?: number): number;
+      readUInt16BE(offset?: number): number;
+      readUInt16LE(offset?: number): number;
+      readUInt32BE(offset?: number): number;
+      readUInt32LE(offset?: number): number;
+    }
+
+    interface Hash {
+      update(data: string | ArrayBufferView, encoding?: Encoding): Hash;
+      digest(): Buffer;
+      digest(encoding: Encoding): string;
+      copy(): Hash;
     }
 
     /** Names and values. The methods take precedence: to read a value named like a method, use get('get'). */
@@ -366,4 +417,4 @@ declare global {
     decode(bytes?: ArrayBuffer | ArrayBufferView, options?: { stream?: boolean }): string;
   }
   var TextDecoder: typeof globalThis extends { onmessage: any; TextDecoder: infer T } ? T : { prototype: TextDecoder; new (label?: string, options?: { fatal?: boolean; ignoreBOM?: boolean }): TextDecoder };
-}
+} }

@@ -12,14 +12,16 @@
 // timeout, and does not check returned values. Import it before the script, because it
 // defines the globals PrefixMap, cookie and defineRoute.
 
+import { Buffer } from 'node:buffer';
+
 /**
  * Returns a request for route.
  *
  * @param {string} line method and path with query, or an absolute URL: 'GET /x?y=1'
- * @param {{ headers?: Record<string, string | string[]>, host?: string, ip?: string, id?: string, listener?: string, subject?: string, json?: any, form?: Record<string, string>, token?: Record<string, object | null> }} [options]
+ * @param {{ headers?: Record<string, string | string[]>, host?: string, ip?: string, id?: string, listener?: string, subject?: string, json?: any, form?: Record<string, string>, body?: string, token?: Record<string, object | null> }} [options]
  */
 export function request(line, options = {}) {
-  only('request', options, ['headers', 'host', 'ip', 'id', 'listener', 'subject', 'json', 'form', 'token']);
+  only('request', options, ['headers', 'host', 'ip', 'id', 'listener', 'subject', 'json', 'form', 'body', 'token']);
   const { method, scheme, authority, path, query } = parseLine(String(line));
   const fields = fieldsOf(options.headers || {});
   const sent = fields.find(([name]) => name === 'host');
@@ -48,8 +50,11 @@ export function request(line, options = {}) {
   // Copies of req leave out the origin, the body and the method.
   Object.defineProperty(properties, 'origin', { value: originOf(scheme, host) });
   Object.defineProperty(properties, 'token', { value: (name) => (Object.hasOwn(claims, name) ? claims[name] : null) });
-  Object.defineProperty(properties, 'json', { value: typeof options.json === 'object' && options.json !== null ? frozen(JSON.parse(JSON.stringify(options.json))) : undefined });
-  Object.defineProperty(properties, 'form', { value: frozen(options.form) });
+  const body = bodyOf(options);
+  const isForm = options.form !== undefined || /^application\/x-www-form-urlencoded/i.test(headers.get('content-type'));
+  Object.defineProperty(properties, 'json', { value: /^\s*[[{]/.test(body) ? frozen(JSON.parse(body)) : undefined });
+  Object.defineProperty(properties, 'form', { value: frozen(options.form ?? (isForm && body ? Object.fromEntries(new URLSearchParams(body)) : undefined)) });
+  Object.defineProperty(properties, 'rawBody', { value: Buffer.from(body) });
   return readOnly(properties, 'req');
 }
 
@@ -145,6 +150,11 @@ function parseLine(line) {
     path: mark < 0 ? local : local.slice(0, mark),
     query: mark < 0 ? '' : local.slice(mark + 1),
   };
+}
+
+function bodyOf({ json, form, body = '' }) {
+  if (json !== undefined) return JSON.stringify(json);
+  return String(form === undefined ? body : new URLSearchParams(form));
 }
 
 function fieldsOf(headers) {

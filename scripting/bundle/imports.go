@@ -67,6 +67,9 @@ func (b *build) describeImport(name, from string) Import {
 	if strings.HasPrefix(name, ".") {
 		return Import{Name: name, Path: filepath.Join(from, name)}
 	}
+	if isProvided(name, from) {
+		return Import{Name: name}
+	}
 	if module, _, _ := strings.Cut(name, "/"); nodeBuiltins[module] {
 		_, err := os.Stat(filepath.Join(filepath.Dir(b.entry), "node_modules", module)) // a polyfill
 		return Import{Name: name, Builtin: err != nil}

@@ -26,11 +26,12 @@ var loaders = map[string]api.Loader{
 
 // setUp makes esbuild read every file through this package, which checks the access.
 func (b *build) setUp(p api.PluginBuild, text string) {
+	b.provideNodeModules(p)
 	p.OnResolve(api.OnResolveOptions{Filter: `^([a-zA-Z][a-zA-Z0-9+.-]+:|//)`}, func(a api.OnResolveArgs) (api.OnResolveResult, error) {
 		if a.Kind == api.ResolveEntryPoint { // a Windows drive letter
 			return api.OnResolveResult{}, nil
 		}
-		return api.OnResolveResult{}, fmt.Errorf("%q cannot be imported: a script can import only local files, not URLs or Node modules", a.Path)
+		return api.OnResolveResult{}, fmt.Errorf("%q cannot be imported: a script can import only local files, node:crypto and node:buffer", a.Path)
 	})
 	p.OnResolve(api.OnResolveOptions{Filter: `.*`}, func(a api.OnResolveArgs) (api.OnResolveResult, error) {
 		return api.OnResolveResult{}, b.checkPackages(a.ResolveDir, a.Path)
@@ -190,6 +191,9 @@ func unresolvedImport(text string) (name string, ok bool) {
 
 // explainMessage rewords messages of esbuild for authors of routing scripts.
 func explainMessage(text string) string {
+	if message, ok := explainNodeExport(text); ok {
+		return message
+	}
 	name, missing := unresolvedImport(text)
 	switch {
 	case strings.HasPrefix(text, `"route" is not declared in this file`):

@@ -146,8 +146,10 @@ func (s *RequestSpec) write(w *writer) {
 			form[name] = values.Get(name)
 		}
 		w.variables("form", form)
-	} else if s.Body != "" {
+	} else if json.Valid([]byte(s.Body)) {
 		w.line("json", s.Body)
+	} else {
+		w.text("body", s.Body)
 	}
 }
 

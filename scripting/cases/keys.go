@@ -50,6 +50,7 @@ func rowKeys(r *Row) []key {
 	}, keysOf(r.Spec.texts(), textValue), []key{
 		{name: "json", value: jsonBody(&r.Spec), doc: "The request body, as JSON or in the notation of this file."},
 		{name: "form", value: formBody(&r.Spec), doc: "The request body, as the fields of a form."},
+		{name: "body", value: textValue(&r.Spec.Body), doc: "The request body as text, byte for byte; for req.rawBody."},
 		{name: "token", value: claims(&r.Spec.Tokens), doc: "The claims of valid bearer tokens, by their names in the configuration: { user: { sub: ann } }. Default: none is valid."},
 		{name: "down", value: down(r), doc: "Clusters and single backends, as cluster/host:port, that are not usable."},
 		{name: "data", value: jsonValue(&r.Data), doc: "ctx.data. Default: what script.data holds."},

@@ -21,13 +21,14 @@ type Read struct {
 	IP          *string        `json:"ip,omitempty"`
 	Listener    *string        `json:"listener,omitempty"`
 	TLS         *scripting.TLS `json:"tls,omitempty"`
-	Cleartext   bool           `json:"cleartext,omitempty"` // req.tls was read and null
-	ID          bool           `json:"id,omitempty"`        // whether req.id was read
-	Now         bool           `json:"now,omitempty"`       // whether the time was read
-	JSON        *string        `json:"json,omitempty"`      // the parts of req.json that were read; "" if it was undefined
-	Form        *string        `json:"form,omitempty"`      // the same of req.form
-	Tokens      []Token        `json:"tokens,omitempty"`    // results of req.token
-	Asked       []Asked        `json:"asked,omitempty"`     // with ctx.ask
+	Cleartext   bool           `json:"cleartext,omitempty"`     // req.tls was read and null
+	ID          bool           `json:"id,omitempty"`            // whether req.id was read
+	Now         bool           `json:"now,omitempty"`           // whether the time was read
+	JSON        *string        `json:"json,omitempty"`          // the parts of req.json that were read; "" if it was undefined
+	Form        *string        `json:"form,omitempty"`          // the same of req.form
+	RawBodySize *int           `json:"raw_body_size,omitempty"` // bytes of req.rawBody; its content is never recorded
+	Tokens      []Token        `json:"tokens,omitempty"`        // results of req.token
+	Asked       []Asked        `json:"asked,omitempty"`         // with ctx.ask
 	Headers     []Field        `json:"headers,omitempty"`
 	Cookies     []Field        `json:"cookies,omitempty"`
 	HeaderNames []string       `json:"header_names,omitzero"` // of all headers
@@ -88,6 +89,9 @@ func readOf(n *scripting.Inputs) Read {
 			*p.recorded(&r) = new(*p.read(n))
 		}
 	}
+	if n.Has&scripting.ReadRawBody != 0 {
+		r.RawBodySize = new(n.RawBodySize)
+	}
 	for _, t := range n.Tokens {
 		r.Tokens = append(r.Tokens, Token{t.Name, t.Claims, t.Refusal})
 	}
@@ -138,6 +142,9 @@ func (e *Entry) Inputs() []Input {
 	r := &e.Read
 	for _, p := range properties {
 		add(*p.recorded(r) != nil, p.name, valueOf(*p.recorded(r)), false)
+	}
+	if r.RawBodySize != nil {
+		add(true, "req.rawBody", strconv.Itoa(*r.RawBodySize)+" bytes, not recorded", false)
 	}
 	for _, t := range r.Tokens {
 		value := t.Claims

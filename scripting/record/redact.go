@@ -3,6 +3,7 @@ package record
 import (
 	"crypto/rand"
 	"crypto/sha256"
+	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
 	"net/url"
@@ -111,6 +112,17 @@ func (m *Masker) remember(value string) {
 	if m.found < maxSecrets && !slices.Contains(m.secrets, value) {
 		m.secrets = append(slices.Grow(m.secrets, 4), value)
 		m.found++
+	}
+}
+
+// rememberBytes remembers a key or a signature in the encodings in which requests and scripts write it.
+func (m *Masker) rememberBytes(s string) {
+	if len(s) < minSecret {
+		return
+	}
+	digits, text := hex.EncodeToString([]byte(s)), base64.RawStdEncoding.EncodeToString([]byte(s))
+	for _, form := range []string{s, digits, strings.ToUpper(digits), text, url.QueryEscape(text), base64.RawURLEncoding.EncodeToString([]byte(s))} {
+		m.remember(form)
 	}
 }
 
@@ -292,6 +304,9 @@ func (m *Masker) field(value string, isCredential bool) string {
 // inputs hides the credentials that a call has read. A second pass finds them in the inputs that
 // come before the one that names them.
 func (m *Masker) inputs(n *scripting.Inputs) {
+	for _, s := range n.Secrets {
+		m.rememberBytes(s)
+	}
 	for range 2 {
 		known := len(m.secrets)
 		for i, f := range n.Headers {

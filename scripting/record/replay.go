@@ -102,6 +102,7 @@ func (e *Entry) unknown(n *scripting.Inputs) []string {
 		known bool
 	}{
 		{scripting.ReadTLS, "req.tls", e.Read.TLS != nil || e.Read.Cleartext},
+		{scripting.ReadRawBody, "req.rawBody", e.Read.RawBodySize != nil && *e.Read.RawBodySize == 0},
 		{scripting.ReadHeaderNames, "the names of req.headers", e.Read.HeaderNames != nil},
 		{scripting.ReadCookieNames, "the names of req.cookies", e.Read.CookieNames != nil},
 	} {

@@ -95,6 +95,7 @@ func (r *Ring) store(serial uint64, version string, secrets Secrets, n *scriptin
 		m.secrets = append(m.secrets, secrets...) // a secret with a hash inside would not be found later
 		replaceTexts(&s.decision, m.repeated)
 	}
+	s.reading.Secrets = nil
 	return r.bytes.Add(s.resize())
 }
 

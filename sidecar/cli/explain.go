@@ -55,7 +55,7 @@ checks do not count toward that limit.`,
 	}
 	x.from.registerWithAdmin(cmd)
 	cmd.Flags().StringArrayVarP(&x.headers, "header", "H", nil, "a request header, 'Name: value'; may be repeated")
-	cmd.Flags().StringVarP(&x.q.Spec.Body, "data", "d", "", "the request body, for scripts that read req.json or req.form")
+	cmd.Flags().StringVarP(&x.q.Spec.Body, "data", "d", "", "the request body, for scripts that read req.json, req.form or req.rawBody")
 	cmd.Flags().StringArrayVar(&x.replies, "ask", nil, "the response of a cluster to ctx.ask, since nothing is sent: auth=403, or 'auth={\"status\":200,\"json\":{...}}' (default 200); may be repeated")
 	cmd.Flags().StringArrayVar(&x.q.Down, "down", nil, "a cluster that is down, or one backend, cluster/host:port; may be repeated; implies --offline")
 	cmd.Flags().StringVar(&x.q.Spec.IP, "ip", "", "the client's address (default 127.0.0.1)")

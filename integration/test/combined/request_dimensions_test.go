@@ -69,6 +69,7 @@ var requestDimensions = []dimension[request]{
 		{"load", 1, func(r *request) { r.read("ctx.clusters.web.errors <= 1 ? 'share' : 'other'", "share") }},
 		{"req.json", 5, func(r *request) { r.readBody("req.json?.name", jsonFormat) }},
 		{"req.form", 2, func(r *request) { r.readBody("req.form?.name", formFormat) }},
+		{"req.rawBody", 2, (*request).readRawBody},
 	}},
 	{"bug", []choice[request]{
 		{"none", 3, nil},

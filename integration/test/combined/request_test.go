@@ -102,6 +102,15 @@ func (r *request) readBody(expression string, f *format) {
 	}
 }
 
+// readRawBody makes the script read the size and the last byte of any body.
+func (r *request) readRawBody() {
+	body := r.upload.body
+	r.read("req.rawBody.length + ':' + req.rawBody.subarray(-1).toString('hex')", fmt.Sprintf("%d:%x", len(body), body[max(len(body)-1, 0):]))
+	if r.exceedsBodyLimit() {
+		r.stopWith(http.StatusRequestEntityTooLarge)
+	}
+}
+
 func (r *request) exceedsBodyLimit() bool { return len(r.upload.body) > r.setup.bodyLimit }
 
 // cassetteOr returns the cluster with a cassette, unless that would record a long text: with the race

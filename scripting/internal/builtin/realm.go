@@ -1,5 +1,5 @@
 // Package builtin provides the globals of a script, except console: the web APIs, Intl, PrefixMap and
-// cookie, and the objects of ctx.data. It limits the built-in functions that an interrupt cannot stop.
+// cookie; the modules of Node; and the objects of ctx.data. It limits the built-in functions that an interrupt cannot stop.
 package builtin
 
 import (
@@ -20,6 +20,7 @@ type Realm struct {
 	host            Host
 	objectFreeze    jsvalue.Native // Object.freeze
 	web             *goja.Object   // what web.js defines; nil until it is used
+	node            *goja.Object   // the same of node.js
 	rangeError      *goja.Object   // the constructor
 	jsTrue, jsFalse goja.Value
 }
@@ -31,13 +32,14 @@ type Host struct {
 	Clock  func() time.Time
 	Random func() float64
 	UUID   func() string
+	Secret func([]byte)         // gets the key and the result of each HMAC, and must not keep the slice
 	Warn   func(message string) // logs at the position that the script has reached
 }
 
 // A Cache holds what the realms of one script compute on first use. It is safe for concurrent use.
 type Cache struct {
-	web, modern func() *goja.Program
-	zones       intl.ZoneCache
+	web, modern, node func() *goja.Program
+	zones             intl.ZoneCache
 }
 
 // NewCache returns an empty cache.
@@ -45,7 +47,7 @@ func NewCache() *Cache {
 	compile := func(name, code string) func() *goja.Program {
 		return sync.OnceValue(func() *goja.Program { return goja.MustCompile(name, code, true) })
 	}
-	return &Cache{web: compile("web.js", webJS), modern: compile("modern.js", modernJS)}
+	return &Cache{web: compile("web.js", webJS), modern: compile("modern.js", modernJS), node: compile("node.js", nodeJS)}
 }
 
 // Init creates the engine and its globals. The realm must not be copied afterwards.
@@ -66,6 +68,7 @@ func (r *Realm) Init(host Host) {
 	r.installIncludes()
 	r.freezeData()
 	r.installWeb()
+	r.installNode()
 	r.installIntl()
 	r.installModern()
 	r.installGlobals()

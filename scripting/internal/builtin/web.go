@@ -34,15 +34,21 @@ func (r *Realm) installWeb() {
 }
 
 func (r *Realm) loadWeb() *goja.Object {
-	host := r.JS.NewObject()
-	for name, f := range map[string]jsvalue.Native{
+	return r.runLibrary(r.host.Cache.web(), map[string]jsvalue.Native{
 		"parseURL": r.parseURL, "changeURL": r.changeURL, "parseQuery": r.parseQuery, "formatQuery": r.formatQuery,
 		"scalar": r.scalar, "encode": r.encodeText, "decoder": r.newDecoder, "atob": r.atob, "btoa": r.btoa,
 		"randomUUID": r.randomUUID, "randomBytes": r.randomBytes,
-	} {
+	})
+}
+
+// runLibrary calls the function that a program evaluates to with an object of these functions, and returns
+// what it defines.
+func (r *Realm) runLibrary(program *goja.Program, functions map[string]jsvalue.Native) *goja.Object {
+	host := r.JS.NewObject()
+	for name, f := range functions {
 		jsvalue.Must(host.Set(name, r.Function(name, f)))
 	}
-	define, _ := goja.AssertFunction(jsvalue.MustValue(r.JS.RunProgram(r.host.Cache.web())))
+	define, _ := goja.AssertFunction(jsvalue.MustValue(r.JS.RunProgram(program)))
 	return jsvalue.MustValue(define(goja.Undefined(), host)).(*goja.Object)
 }
 

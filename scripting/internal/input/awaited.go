@@ -29,7 +29,7 @@ type Sources struct {
 // AwaitAll reads the body and the tokens of a request in advance, for a call that cannot run again.
 func AwaitAll(r Request, tokens []string, from Sources) (all *Awaited, refused *decision.Respond) {
 	all = new(Awaited)
-	parts := []Wanted{wantedBody(PropJSON), wantedBody(PropForm)}
+	parts := []Wanted{wantedBody(PropJSON), wantedBody(PropForm), wantedBody(PropRawBody)}
 	for _, name := range tokens {
 		parts = append(parts, wantedToken(name))
 	}

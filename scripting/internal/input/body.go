@@ -20,7 +20,7 @@ import (
 )
 
 // A BodyReader is a [Request] that can read its body. For other requests, req.json and req.form are
-// undefined.
+// undefined, and req.rawBody is empty.
 type BodyReader interface {
 	// ReadBody reads the body until it is complete, or until more returns false for the part
 	// that has arrived. It may block, and is called while no runtime is in use. refused is the
@@ -38,12 +38,16 @@ func (p wantedBody) Await(to *Awaited, r Request, _ Sources) *decision.Respond {
 // A requestBody holds what calls for one request have read of its body; nil: not read yet.
 type requestBody struct {
 	json, form *jsvalue.Value
-	missing    bool // a call has read what a recorded body lacks
+	raw        []byte // shared with the request
+	missing    bool   // a call has read what a recorded body lacks
 }
 
 // read reads the property of the body that a call has asked for. It returns the response to a
 // request that cannot be decided.
 func (b *requestBody) read(r Request, p wantedBody) *decision.Respond {
+	if Property(p) == PropRawBody {
+		return b.readRaw(r)
+	}
 	to := &b.json
 	if Property(p) == PropForm {
 		to = &b.form
@@ -92,6 +96,7 @@ type bodyFormat struct {
 
 	form     string // media type; "" for JSON
 	boundary string // between the parts of a form
+	raw      bool   // any content is wanted
 }
 
 // formatOf returns the format for req.json or req.form; nil if the head rules it out.
@@ -120,13 +125,13 @@ const urlencodedForm, multipartForm = "application/x-www-form-urlencoded", "mult
 func (f *bodyFormat) receive(r Request, from BodyReader) (body []byte, refused *decision.Respond) {
 	length, _ := r.Header("content-length")
 	declared, _ := strconv.ParseInt(length, 10, 64) // 0 without the field
-	start, tooLarge := startUnknown, false
-	if f.form != "" {
+	start, tooLarge, complete := startUnknown, false, false
+	if f.form != "" || f.raw {
 		start = startMatches
 	}
 	wanted := func(part []byte) bool {
 		if start == startUnknown {
-			start = f.sniffJSON(part[:min(int64(len(part)), f.most)])
+			start = f.sniffJSON(part[:min(int64(len(part)), f.most)], complete)
 		}
 		if start == startDiffers {
 			return false
@@ -135,8 +140,7 @@ func (f *bodyFormat) receive(r Request, from BodyReader) (body []byte, refused *
 		return !tooLarge
 	}
 	if wanted(nil) {
-		body, complete, refused := from.ReadBody(wanted)
-		if refused != nil {
+		if body, complete, refused = from.ReadBody(wanted); refused != nil {
 			return nil, refused
 		}
 		if wanted(body) && complete {

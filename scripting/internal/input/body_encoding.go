@@ -10,6 +10,8 @@ import (
 	"net/http"
 	"strings"
 	"unicode/utf16"
+
+	"github.com/klauspost/compress/zstd"
 )
 
 // An encodedBody decodes a body with a Content-Encoding.
@@ -30,9 +32,16 @@ func (b *encodedBody) reader(body []byte) (io.Reader, error) {
 			return zipped, nil
 		}
 		return flate.NewReader(bytes.NewReader(body)), nil
+	case "zstd": // without concurrency, the decoder starts no goroutine and needs no Close
+		return zstd.NewReader(from, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxMemory(zstdWindow))
 	}
-	return nil, &bodyError{http.StatusUnsupportedMediaType, "its Content-Encoding is neither gzip nor deflate"}
+	return nil, &bodyError{http.StatusUnsupportedMediaType, "its Content-Encoding is not gzip, deflate or zstd"}
 }
+
+const (
+	zstdWindow     = 8 << 20          // the largest that HTTP allows (RFC 9659 section 3), and what a decoder may allocate
+	zstdFirstBlock = 128<<10 + 18 + 3 // the most bytes up to the end of the first block (RFC 8878 section 3.1.1)
+)
 
 // decodeTo writes the decoded body to w.
 func (b *encodedBody) decodeTo(w io.Writer, body []byte) error {
@@ -75,9 +84,15 @@ const (
 const sniffLength = 4 << 10
 
 // sniffJSON is jsonStart for the part of an encoded body that has arrived. A body that is still
-// unclear after sniffLength is read like JSON.
-func (b *encodedBody) sniffJSON(part []byte) bodyStart {
-	text := part[:min(len(part), sniffLength)]
+// unclear after sniffLength, or the first block of zstd, is read like JSON.
+func (b *encodedBody) sniffJSON(part []byte, complete bool) bodyStart {
+	length := sniffLength
+	if b.encoding == "zstd" { // it decodes only whole blocks, and each try allocates a window
+		if length = zstdFirstBlock; len(part) < length && !complete {
+			return startUnknown
+		}
+	}
+	text := part[:min(len(part), length)]
 	if b.encoding != "" {
 		from, err := b.reader(text)
 		if text = nil; err == nil {
@@ -85,7 +100,7 @@ func (b *encodedBody) sniffJSON(part []byte) bodyStart {
 		}
 	}
 	start := jsonStart(text)
-	if start == startUnknown && len(part) >= sniffLength {
+	if start == startUnknown && len(part) >= length {
 		return startMatches
 	}
 	return start

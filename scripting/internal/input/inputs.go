@@ -32,6 +32,10 @@ type Inputs struct {
 	// was read.
 	JSON, Form  string
 	BodyMissing bool
+	RawBodySize int // bytes of req.rawBody, whose content is never recorded
+
+	// Secrets are the keys and results of the call's HMACs, which a record hides wherever they appear.
+	Secrets []string
 
 	Tokens []ReadToken     // results of req.token
 	Asked  []AskedQuestion // with ctx.ask
@@ -88,6 +92,7 @@ const (
 	ReadClusterNames
 	ReadJSON // the body, whose content is not recorded
 	ReadForm
+	ReadRawBody
 )
 
 // A NamedValue is a header or a cookie that was read. It may be absent from the request.
@@ -117,6 +122,7 @@ const (
 	PropOrigin
 	PropJSON
 	PropForm
+	PropRawBody
 	PropertyCount
 )
 
@@ -127,6 +133,7 @@ var PropertyNames = [...]string{
 	PropMethod: "method", PropPath: "path", PropCleanPath: "cleanPath", PropURL: "url", PropHost: "host",
 	PropScheme: "scheme", PropIP: "ip", PropID: "id", PropListener: "listener", PropTLS: "tls",
 	PropHeaders: "headers", PropQuery: "query", PropCookies: "cookies", PropOrigin: "origin", PropJSON: "json", PropForm: "form",
+	PropRawBody: "rawBody",
 }
 
 // PropertyOf returns the property with a name, or PropertyCount if there is none.

@@ -21,10 +21,11 @@ func memberName(e *ast.DotExpression) string {
 //
 //nolint:gochecknoglobals // immutable table
 var memberHints = map[string]string{
-	"crypto.subtle":      "use ctx.hash(text), which distributes evenly but is not cryptographic",
-	"crypto.createHash":  "use ctx.hash(text), which distributes evenly but is not cryptographic",
-	"crypto.createHmac":  "use ctx.hash(text), which distributes evenly but is not cryptographic",
-	"crypto.randomBytes": "use crypto.getRandomValues(new Uint8Array(size))",
+	"crypto.subtle":          "write import { createHash, createHmac } from 'node:crypto', which need no await",
+	"crypto.createHash":      "write import { createHash } from 'node:crypto'",
+	"crypto.createHmac":      "write import { createHmac } from 'node:crypto'",
+	"crypto.timingSafeEqual": "write import { timingSafeEqual } from 'node:crypto'",
+	"crypto.randomBytes":     "use crypto.getRandomValues(new Uint8Array(size))",
 }
 
 // member reports a call of a function that a global object does not have, such as

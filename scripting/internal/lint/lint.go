@@ -20,7 +20,7 @@ type Findings struct {
 	Bundled       bool            // body is that of a bundle's modules
 	RouteFunction ast.Expression
 	StrictTimeout bool // see needsStrictTimeout
-	ReadsBody     bool // the code has a property with the name json or form
+	ReadsBody     bool // the code has a property with the name json, form or rawBody
 }
 
 // A Warning describes code that runs but may not do what its author expects.
@@ -66,8 +66,8 @@ func Check(s *srcfile.File, tree *ast.Program, backtracking bool) (*Findings, er
 	return found, nil
 }
 
-// namesBody reports whether code mentions json or form, in any way by which req.json and req.form can
-// be read.
+// namesBody reports whether code mentions json, form or rawBody, in any way by which these properties
+// of req can be read.
 func namesBody(tree *ast.Program) (found bool) {
 	srcfile.Walk(tree.Body, func(node any) bool {
 		name := ""
@@ -79,7 +79,7 @@ func namesBody(tree *ast.Program) (found bool) {
 		case *ast.DotExpression:
 			name = node.Identifier.Name.String()
 		}
-		found = found || name == "json" || name == "form"
+		found = found || name == "json" || name == "form" || name == "rawBody"
 		return !found
 	})
 	return found

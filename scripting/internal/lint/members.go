@@ -18,7 +18,7 @@ import (
 var (
 	requestHints = map[string]string{
 		"get": "use req.headers.get(name)", "header": "use req.headers.get(name)", "headersIn": "use req.headers",
-		"text": noBody, "formData": "use req.form", "arrayBuffer": noBody, "body": noBody, "clone": "req is read-only, so it needs no copy",
+		"text": "use req.rawBody.toString()", "requestText": "use req.rawBody.toString()", "formData": "use req.form", "arrayBuffer": noBody, "body": noBody, "clone": "req is read-only, so it needs no copy",
 		"originalUrl": "use req.path", "uri": "use req.path", "pathname": "use req.path", "baseUrl": "use req.path",
 		"hostname": "use req.host", "protocol": "use req.scheme", "secure": "use req.scheme === 'https'", "remoteAddress": "use req.ip",
 		"socket": "use req.ip for the client's address", "connection": "use req.ip for the client's address",
@@ -37,7 +37,7 @@ var (
 )
 
 const (
-	noBody        = "use req.json or req.form"
+	noBody        = "use req.json, req.form or req.rawBody"
 	changeHeaders = "to change what the backend gets, return { cluster, requestHeaders: { name: value } }"
 )
 

@@ -39,7 +39,7 @@ func typeOfProperty(of hostType, name string) hostType {
 			return queryType
 		case "cookies":
 			return cookiesType
-		case "tls", "json", "form":
+		case "tls", "json", "form", "rawBody":
 			return otherType
 		}
 		if slices.Contains(input.PropertyNames[:], name) {

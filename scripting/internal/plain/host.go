@@ -17,7 +17,7 @@ func (c *call) hostMember(object, key string) value {
 			return value{Kind: jsvalue.KindLookup, Ref: p.Lookup()}
 		case input.PropJSON, input.PropForm:
 			return *c.awaited.Body(p, c.Inputs)
-		case input.PropTLS, input.PropertyCount:
+		case input.PropTLS, input.PropRawBody, input.PropertyCount:
 		default:
 			return c.property(p)
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/file"
 
+	"outrider/scripting/internal/builtin"
 	"outrider/scripting/internal/jsvalue"
 	"outrider/scripting/internal/lint"
 	"outrider/scripting/internal/srcfile"
@@ -124,6 +125,9 @@ var bundlerHelpers = []string{
 
 func (t *translator) declareConstants(in *lexicalScope, list []*ast.Binding) {
 	for _, b := range list {
+		if srcfile.IsIdentifier(b.Initializer, builtin.NodeGlobal) {
+			t.refuse(b, "a module of Node")
+		}
 		id, ok := b.Target.(*ast.Identifier)
 		if !ok {
 			t.refuse(b, "this kind of declaration at the top level")

@@ -84,7 +84,7 @@ func asJSON(v any) string {
 
 func TestNoFieldOfACallIsDropped(t *testing.T) {
 	// These follow from other fields, or describe a replay.
-	const derived = `Limit.Period|Missing$|MaskedRule|Inputs.(Place|Trace|Origin)|On.Decision.(Err|Outcome)`
+	const derived = `Limit.Period|Missing$|MaskedRule|Inputs.(Place|Trace|Origin|Secrets)|On.Decision.(Err|Outcome)`
 	for _, view := range []struct {
 		name, without string
 		of            func(*record.Entry) any
@@ -97,7 +97,7 @@ func TestNoFieldOfACallIsDropped(t *testing.T) {
 		}},
 		{
 			"a test table", // has no keys for these; Scheme and ServerName follow from TLS and Host
-			derived + `|Decision.(Err|On|ResponseEdits|Limit.(Count|Burst|Fleet))|Inputs.(UUIDs|Scheme|TLS.(Version|ServerName|Names)|Asked.*(Method|Path)|ClusterNames|Clusters.(Total|Known))`,
+			derived + `|Decision.(Err|On|ResponseEdits|Limit.(Count|Burst|Fleet))|Inputs.(UUIDs|RawBodySize|Scheme|TLS.(Version|ServerName|Names)|Asked.*(Method|Path)|ClusterNames|Clusters.(Total|Known))`,
 			func(e *record.Entry) any {
 				first, _ := cases.RowOf(e, nil)
 				e.Decision.Status, e.Read.Form = 0, nil // they exclude the cluster and req.json

@@ -1,0 +1,68 @@
+package builtin
+
+import (
+	_ "embed"
+	"fmt"
+	"reflect"
+	"strings"
+
+	"github.com/dop251/goja"
+
+	"outrider/scripting/internal/jsvalue"
+)
+
+//go:embed node.js
+var nodeJS string
+
+// NodeGlobal is the global through which the modules of [NodeModule] reach what node.js defines.
+const NodeGlobal = "__outriderNode"
+
+// NodeExports returns the names that scripts can import from a module of Node, such as "crypto"; nil if
+// there are none.
+func NodeExports(module string) []string {
+	return map[string][]string{
+		"buffer": {"Buffer"},
+		"crypto": {"createHash", "createHmac", "hash", "timingSafeEqual", "randomBytes", "randomUUID"},
+	}[module]
+}
+
+// NodeModule returns the code of a module that has [NodeExports].
+func NodeModule(module string) string {
+	return fmt.Sprintf("export const { %[1]s } = %s; export default { %[1]s };", strings.Join(NodeExports(module), ", "), NodeGlobal)
+}
+
+// installNode adds the global for the modules of Node. Buffer is not a global, because libraries take
+// that as a sign of all of Node.
+func (r *Realm) installNode() {
+	r.defineLazily(r.JS.GlobalObject(), NodeGlobal, func() goja.Value { return r.nodeExports() })
+}
+
+func (r *Realm) nodeExports() *goja.Object {
+	if r.node == nil {
+		r.node = r.runLibrary(r.host.Cache.node(), map[string]jsvalue.Native{
+			"allocate": r.allocate, "decode": r.decodeBytes, "encode": r.encodeBytes, "equal": r.equalBytes, "hash": r.newHash,
+			"randomUUID": r.randomUUID, "randomBytes": r.randomBytes,
+		})
+	}
+	return r.node
+}
+
+// Buffer returns a Buffer of node:buffer that owns these bytes.
+func (r *Realm) Buffer(bytes []byte) goja.Value {
+	buffer, err := r.JS.New(r.nodeExports().Get("Buffer"), r.arrayBuffer(bytes))
+	if err != nil {
+		panic(err)
+	}
+	return buffer
+}
+
+func (r *Realm) arrayBuffer(bytes []byte) goja.Value { return r.JS.ToValue(r.JS.NewArrayBuffer(bytes)) }
+
+// bytesIn returns the memory of a Uint8Array.
+func (r *Realm) bytesIn(v goja.Value) []byte {
+	if v.ExportType() != reflect.TypeFor[[]byte]() {
+		r.Throw("expected a Buffer or a Uint8Array")
+	}
+	bytes, _ := v.Export().([]byte)
+	return bytes
+}
