@@ -140,7 +140,7 @@ declare module 'outrider:globals' { global {
        * backend responds, the status is the one that a client would get: 502, 503 or 504.
        * headers may begin with `...req.headers`; framing and hop-by-hop headers are omitted.
        */
-      ask(cluster: string, question?: { method?: string; path?: string; headers?: { readonly [name: string]: string | number | null | undefined } | ReadonlyMap<string, string | number | null | undefined> }): Reply;
+      ask(cluster: string, question?: { method?: string; path?: string; headers?: { readonly [name: string]: string | number | null | undefined } | ReadonlyMap<string, string | number | null | undefined> | Lookup }): Reply;
       /** Maps a string uniformly to [0,1): the same on every sidecar, platform and version. */
       hash(text: string): number;
       /** The parsed JSON of the script.data file, frozen. Reading it throws if there is none. */
