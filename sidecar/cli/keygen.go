@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -16,7 +17,9 @@ import (
 )
 
 func keygenCommand() *cobra.Command {
-	var ifAbsent string
+	var ifAbsent, rotate string
+	var group bool
+	var pause time.Duration
 	cmd := &cobra.Command{
 		Use:   "keygen",
 		Short: "Generate a key for gossip.secret_file",
@@ -26,17 +29,30 @@ With --if-absent the key is written to FILE, with mode 0600. If FILE exists, it 
 checked and left as it is. Several processes that start at once end up with one key.
 To rotate the key without losing a peer, give every sidecar a file with the old key
 first and the new one below it, then with the new one first, then with the new one
-alone.`,
+alone. If all sidecars read the same FILE, --rotate takes these three steps.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if !cmd.Flags().Changed("if-absent") {
-				_, err := fmt.Fprintln(cmd.OutOrStdout(), newKey())
-				return err
+			switch given := cmd.Flags().Changed; {
+			case group && !given("if-absent"):
+				return errors.New("--group-readable requires --if-absent FILE")
+			case given("pause") && !given("rotate"):
+				return errors.New("--pause requires --rotate FILE")
+			case given("rotate"):
+				return rotateKey(cmd.Context(), cmd.OutOrStdout(), rotate, pause)
+			case group:
+				return ensureKey(cmd.OutOrStdout(), ifAbsent, groupKeyMode)
+			case given("if-absent"):
+				return ensureKey(cmd.OutOrStdout(), ifAbsent, keyMode)
 			}
-			return ensureKey(cmd.OutOrStdout(), ifAbsent)
+			_, err := fmt.Fprintln(cmd.OutOrStdout(), newKey())
+			return err
 		},
 	}
 	cmd.Flags().StringVar(&ifAbsent, "if-absent", "", "write the key to this `FILE`, unless it exists")
+	cmd.Flags().BoolVar(&group, "group-readable", false, "with --if-absent: mode 0640, for sidecars that run as different users of one group")
+	cmd.Flags().StringVar(&rotate, "rotate", "", "replace the keys in this `FILE`, which all sidecars read, with a new one")
+	cmd.Flags().DurationVar(&pause, "pause", 5*time.Second, "with --rotate: the time that sidecars get to read each step")
+	cmd.MarkFlagsMutuallyExclusive("if-absent", "rotate")
 	return cmd
 }
 
@@ -47,18 +63,26 @@ func newKey() string {
 	return base64.StdEncoding.EncodeToString(key)
 }
 
+// Modes of a new key file.
+const keyMode, groupKeyMode fs.FileMode = 0o600, 0o640
+
 // ensureKey writes a new key to the file at path, unless the file exists.
-func ensureKey(out io.Writer, path string) error {
+func ensureKey(out io.Writer, path string, mode fs.FileMode) error {
 	if path == "" {
 		return errors.New("--if-absent needs a file name")
 	}
-	err := writeKey(path, newKey()+"\n")
+	err := writeKey(path, newKey()+"\n", mode)
 	if errors.Is(err, fs.ErrExist) {
 		return checkKeys(out, path)
 	}
-	if err == nil {
-		_, err = fmt.Fprintf(out, "%s written: a new key, readable only by this user\n", path)
+	if err != nil {
+		return err
 	}
+	readers := "this user"
+	if mode == groupKeyMode {
+		readers += " and its group"
+	}
+	_, err = fmt.Fprintf(out, "%s written: a new key, readable only by %s\n", path, readers)
 	return err
 }
 
@@ -72,28 +96,36 @@ func checkKeys(out io.Writer, path string) error {
 	return err
 }
 
-// writeKey writes a new file that only this user can read. It returns fs.ErrExist if the
+// writeKey writes a new file. It returns fs.ErrExist if the
 // file exists. It writes a temporary file and links it to path, so that no reader sees
 // half a key and the first of several writers wins.
-func writeKey(path, text string) (err error) {
+func writeKey(path, text string, mode fs.FileMode) error {
 	if _, err := os.Lstat(path); err == nil {
 		return fs.ErrExist // also if the folder is read-only
 	}
-	folder := filepath.Dir(path)
-	if err := os.MkdirAll(folder, 0o700); err != nil {
+	folderMode := fs.FileMode(0o700)
+	if mode == groupKeyMode {
+		folderMode = 0o750
+	}
+	if err := os.MkdirAll(filepath.Dir(path), folderMode); err != nil {
 		return fmt.Errorf("create the key's directory: %w", err)
 	}
-	file, err := os.CreateTemp(folder, "."+filepath.Base(path)+"-*") // with mode 0600
-	if err != nil {
-		return fmt.Errorf("write the key: %w", err)
-	}
-	defer func() { err = errors.Join(err, os.Remove(file.Name())) }()
-	_, err = file.WriteString(text)
-	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return fmt.Errorf("write the key: %w", err)
-	}
-	if err := os.Link(file.Name(), path); err != nil {
+	if err := placeKeys(path, text, mode, func(temporary string) error { return os.Link(temporary, path) }); err != nil {
 		return fmt.Errorf("write the key: %w", err)
 	}
 	return nil
+}
+
+// placeKeys writes a temporary file next to path, which place then links or moves there.
+func placeKeys(path, text string, mode fs.FileMode, place func(temporary string) error) error {
+	file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*") // with mode 0600
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.Remove(file.Name()) }() // unless it was moved
+	_, err = file.WriteString(text)
+	if err = errors.Join(err, file.Chmod(mode), file.Sync(), file.Close()); err != nil {
+		return err
+	}
+	return place(file.Name())
 }

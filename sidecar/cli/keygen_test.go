@@ -19,7 +19,7 @@ func TestProcessesThatCreateAKeyAtOnceEndUpWithOne(t *testing.T) {
 	var all sync.WaitGroup
 	for i := range several {
 		all.Go(func() {
-			if err := ensureKey(&printed[i], path); err != nil {
+			if err := ensureKey(&printed[i], path, keyMode); err != nil {
 				t.Error(err)
 			}
 			keys, err := config.ReadKeys(path) // readable as soon as the call returns
