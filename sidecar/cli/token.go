@@ -46,7 +46,10 @@ func publishToken(listen, token string) error {
 	}
 	dir := ownTokenDir()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("directory for the admin token: %w", err)
+		// The container of an app may be read-only, or have no /tmp. Every container has /dev/shm.
+		if dir = tokenDir("", "/dev/shm", os.Getuid()); os.Getenv("XDG_RUNTIME_DIR")+os.Getenv("TMPDIR") != "" || os.MkdirAll(dir, 0o700) != nil {
+			return fmt.Errorf("directory for the admin token: %w", err)
+		}
 	}
 	return admin.WriteToken(filepath.Join(dir, tokenFile(port)), token)
 }
