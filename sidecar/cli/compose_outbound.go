@@ -1,11 +1,7 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"strings"
 
 	"outrider/sidecar/cli/compose"
@@ -16,14 +12,17 @@ import (
 func (a composeOptions) outboundListeners(composeFile string, targets []compose.Target) (map[string]*compose.Outbound, error) {
 	all := map[string]*compose.Outbound{}
 	for _, t := range targets {
-		file := filepath.Join(sidecarFolder(composeFile, t), "outrider.yaml")
+		file := configOf(composeFile, t)
 		c, err := a.sidecarConfig(file)
 		switch {
 		case err != nil:
 			return nil, fmt.Errorf("the configuration of %s is not usable:\n%w", t.Sidecar(), err)
 		case c.Outbound == nil && a.outbound:
 			return nil, fmt.Errorf("--outbound: %s already exists, and is not changed; write `outbound: on` in it", file)
-		case c.Outbound == nil || len(a.command) > 0: // a sidecar that runs the app sets the variables itself
+		case c.Outbound == nil:
+			continue
+		case a.sharesContainer(): // a sidecar that runs the app sets the variables itself
+			all[t.Service] = &compose.Outbound{}
 			continue
 		}
 		address, err := proxyAddress(c.Outbound, "")
@@ -38,10 +37,11 @@ func (a composeOptions) outboundListeners(composeFile string, targets []compose.
 	return all, nil
 }
 
-// sidecarConfig returns the outbound settings in a file, or those that a new file will have.
+// sidecarConfig returns the outbound settings that a file will have. If init writes it again, an earlier
+// --outbound stays in force.
 func (a composeOptions) sidecarConfig(file string) (*config.Config, error) {
-	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
-		return config.LoadOutbound(config.Source{Env: []string{fmt.Sprintf("OUTRIDER_CONFIG=outbound: %t", a.outbound)}})
+	if keepsConfig(file) || exists(file) && !a.outbound {
+		return config.LoadOutbound(config.Source{File: file})
 	}
-	return config.LoadOutbound(config.Source{File: file})
+	return config.LoadOutbound(config.Source{Env: []string{fmt.Sprintf("OUTRIDER_CONFIG=outbound: %t", a.outbound)}})
 }

@@ -29,6 +29,14 @@ func findCompose(ctx context.Context) composeTool {
 	return composeTool{command: "docker compose"}
 }
 
+// fileNames returns the names of the compose files that it looks for, in its order.
+func (c composeTool) fileNames() []string {
+	if c.version == "1" || strings.HasPrefix(c.version, "1.") {
+		return []string{"docker-compose.yml", "docker-compose.yaml", "compose.yml", "compose.yaml"}
+	}
+	return []string{"compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"}
+}
+
 // removesKeys reports whether an override file can remove keys (!reset), which compose reads
 // since 2.24.4.
 func (c composeTool) removesKeys() bool {

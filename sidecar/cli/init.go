@@ -19,14 +19,14 @@ func initCommand() *cobra.Command {
 	var force bool
 	var a composeOptions
 	cmd := &cobra.Command{
-		Use:   "init [FOLDER] | init --compose SERVICE:PORT [-- COMMAND...]",
+		Use:   "init [FOLDER] | init --compose SERVICE:PORT [--services | -- COMMAND...]",
 		Short: "Write a starter configuration and routing script",
 		Long: `Write a short outrider.yaml, outrider.example.yaml with every key and its default,
 and scripts/ with a routing script, its tests, the types for editors, and a guide.
 Existing files are not changed unless --force is given.
 
-With --compose, add a sidecar to a service of your compose file instead: write an
-override file, which compose reads automatically, and a folder outrider/SERVICE with
+With --compose, add a sidecar to a service of your compose project instead: write an
+override file, and a folder outrider/SERVICE with
 configuration and script. Requests to the published port then go through the sidecar
 to PORT, on which the app listens in its container. The script routes the requests
 that the app sends to http://127.0.0.1:6188. Delete the override file to detach.
@@ -35,11 +35,16 @@ With the command of the app as well, app and sidecar share one container: the
 sidecar starts the app, and listens on PORT in its place. The app has to listen on
 the port in the variable PORT.
 
+With --services, the named services find each other by gossip, and call each other
+by name through mutual TLS, with any number of replicas. Each sidecar runs in the
+container of its app. The images have to be built or pulled first.
+
 With --outbound, or if the sidecar's outrider.yaml already has the key outbound, the
 app also gets the variables that send all its HTTP and HTTPS calls through the sidecar.`,
 		Example: `  outrider init
   outrider init --compose shop:3000
   outrider init --compose shop:3000 -- node app.js
+  outrider init --compose shop:3000 --compose orders:8080 --services
   outrider init --compose shop:3000 --compose orders:8080 -f deploy/compose.yaml`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if dash := cmd.ArgsLenAtDash(); dash >= 0 {
@@ -58,8 +63,8 @@ app also gets the variables that send all its HTTP and HTTPS calls through the s
 			if len(a.command) > 0 {
 				return errors.New("a command requires its service: --compose SERVICE:PORT -- COMMAND")
 			}
-			if a.file != "" || a.output != "" || a.legacy || a.current || a.outbound {
-				return errors.New("-f, --output, --outbound, --compose-v1 and --compose-v2 require --compose SERVICE:PORT")
+			if len(a.files) > 0 || a.services || a.output != "" || a.legacy || a.current || a.outbound {
+				return errors.New("-f, --services, --output, --outbound, --compose-v1 and --compose-v2 require --compose SERVICE:PORT")
 			}
 			folder := "."
 			if len(args) > 0 {
@@ -68,10 +73,11 @@ app also gets the variables that send all its HTTP and HTTPS calls through the s
 			return writeStarter(cmd.OutOrStdout(), folder, force)
 		},
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "overwrite existing files; with --compose, only the override file")
+	cmd.Flags().BoolVar(&force, "force", false, "overwrite existing files; with --compose, only the override file, of which edits are kept in FILE.bak")
 	cmd.Flags().StringArrayVar(&a.targets, "compose", nil, "add a sidecar to this SERVICE:PORT of a compose file; may be repeated")
-	cmd.Flags().StringVarP(&a.file, "file", "f", "", "the compose file (default: the one that compose would use)")
-	cmd.Flags().StringVarP(&a.output, "output", "o", "", "the override file (default: the one that compose reads automatically)")
+	cmd.Flags().BoolVar(&a.services, "services", false, "with --compose: the services find and call each other through their sidecars")
+	cmd.Flags().StringArrayVarP(&a.files, "file", "f", nil, "a compose file; may be repeated (default: those that compose would read)")
+	cmd.Flags().StringVarP(&a.output, "output", "o", "", "the override file (default: the one that compose reads automatically, unless the project has its own)")
 	cmd.Flags().BoolVar(&a.outbound, "outbound", false, "with --compose: send the app's HTTP and HTTPS calls through the sidecar")
 	cmd.Flags().BoolVar(&a.legacy, "compose-v1", false, "for docker-compose 1.x (default: for the compose that is installed)")
 	cmd.Flags().BoolVar(&a.current, "compose-v2", false, "for Docker Compose 2.24.4 or newer")

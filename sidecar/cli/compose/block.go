@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
-
-	"github.com/goccy/go-yaml"
 )
 
 // block returns a value as YAML that begins on a new line, each line with the margin
@@ -15,12 +13,12 @@ import (
 func block(value any, margin string) string {
 	var text strings.Builder
 	switch value := value.(type) {
-	case yaml.MapSlice:
+	case mapping:
 		if len(value) == 0 {
 			return " {}"
 		}
 		for _, item := range value {
-			text.WriteString("\n" + margin + scalar(item.Key) + ":" + block(item.Value, margin+"  "))
+			text.WriteString("\n" + margin + scalar(item.key) + ":" + block(item.value, margin+"  "))
 		}
 	case []any:
 		if len(value) == 0 {

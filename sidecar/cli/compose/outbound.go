@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/goccy/go-yaml"
-
 	"outrider/sidecar/internal/appenv"
 )
 
@@ -30,7 +28,7 @@ func (t Target) Authority() string { return t.Sidecar() + "-ca" }
 
 // useOutbound sends the calls of the service through its sidecar. A proxy that the service had becomes
 // that of the sidecar.
-func (m *plan) useOutbound(o *Outbound, s service) {
+func (m *plan) useOutbound(o *Outbound, s *service) {
 	m.outbound = o
 	settings := appenv.Settings{Proxy: o.Proxy, HTTP: o.HTTP, Before: environmentOf(s)}
 	if o.Intercepts {
@@ -54,26 +52,13 @@ func (m *plan) useOutbound(o *Outbound, s service) {
 
 // environmentOf returns the variables under the key environment, as NAME=value. Values may refer to
 // variables of compose.
-func environmentOf(s service) []string {
+func environmentOf(s *service) []string {
 	var all []string
-	passedOn := func(name string) string { return name + "=${" + name + ":-}" }
-	switch written := s["environment"].(type) {
-	case []any:
-		for _, item := range written {
-			variable := fmt.Sprint(item)
-			if !strings.Contains(variable, "=") {
-				variable = passedOn(variable)
-			}
-			all = append(all, variable)
+	for _, e := range s.section("environment") {
+		if e.value == nil { // passed on from compose's own environment
+			e.value = "${" + e.key + ":-}"
 		}
-	case yaml.MapSlice:
-		for _, item := range written {
-			variable := fmt.Sprintf("%v=%v", item.Key, item.Value)
-			if item.Value == nil {
-				variable = passedOn(fmt.Sprint(item.Key))
-			}
-			all = append(all, variable)
-		}
+		all = append(all, e.key+"="+textOf(e.value))
 	}
 	return all
 }
@@ -87,17 +72,17 @@ func (m plan) AppSettings() string {
 	if m.outbound == nil {
 		return ""
 	}
-	keys := yaml.MapSlice{{Key: "environment", Value: mapping(m.appVariables)}}
-	var first yaml.MapSlice
+	keys := mapping{}.with("environment", asMapping(m.appVariables))
+	var first mapping
 	if m.form == Holder {
 		first = append(first, condition(m.Sidecar(), "service_started"))
 	}
 	if m.Intercepts() {
 		first = append(first, condition(m.Authority(), "service_completed_successfully"))
-		keys = append(keys, yaml.MapItem{Key: "volumes", Value: []any{m.Authority() + ":" + bundleFolder + ":ro"}})
+		keys = keys.with("volumes", []any{m.Authority() + ":" + bundleFolder + ":ro"})
 	}
 	if len(first) > 0 {
-		keys = append(keys, yaml.MapItem{Key: "depends_on", Value: first})
+		keys = keys.with("depends_on", first)
 	}
 	return block(keys, "    ")
 }
@@ -107,7 +92,7 @@ func (m plan) SidecarVariables() string {
 	if len(m.sidecarVariables) == 0 {
 		return ""
 	}
-	return block(mapping(m.sidecarVariables), "      ")
+	return block(asMapping(m.sidecarVariables), "      ")
 }
 
 // SidecarVolumes returns the further entries in the sidecar's list of volumes.
@@ -118,15 +103,15 @@ func (m plan) SidecarVolumes() string {
 	return fmt.Sprintf(`, "%s:%s", "%s:%s"`, m.Sidecar(), stateFolder, m.Authority(), bundleFolder)
 }
 
-func condition(service, state string) yaml.MapItem {
-	return yaml.MapItem{Key: service, Value: yaml.MapSlice{{Key: "condition", Value: state}}}
+func condition(service, state string) entry {
+	return entry{key: service, value: mapping{}.with("condition", state)}
 }
 
-func mapping(variables []string) yaml.MapSlice {
-	var all yaml.MapSlice
+func asMapping(variables []string) mapping {
+	var all mapping
 	for _, variable := range variables {
 		name, value, _ := strings.Cut(variable, "=")
-		all = append(all, yaml.MapItem{Key: name, Value: value})
+		all = all.with(name, value)
 	}
 	return all
 }

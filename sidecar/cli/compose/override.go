@@ -1,12 +1,10 @@
-// Package compose adds a sidecar to a service of an existing compose file. It writes an
-// override file, which compose reads after the compose file; deleting it removes the
-// sidecar.
+// Package compose adds sidecars to services of an existing compose project. It writes an
+// override file, which compose reads after the project's own; deleting it removes the
+// sidecars.
 package compose
 
 import (
-	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -20,10 +18,10 @@ const (
 
 // AdminPort returns the port of the admin API and the dashboard for the i-th sidecar of a file.
 // Each has its own, because all of them are published on the same host.
-func AdminPort(i int) int {
-	const first, distance = 6189, 100
-	return first + i*distance
-}
+func AdminPort(i int) int { return 6189 + i*distance }
+
+// distance lies between the ports of the host that lead to different sidecars.
+const distance = 100
 
 // firstOwn to lastOwn are the ports of the sidecar, which an app next to it cannot use.
 const firstOwn, lastOwn = In, 6191
@@ -74,13 +72,23 @@ type Options struct {
 	// Legacy is for docker-compose 1.x, which cannot remove a key from a service. If the
 	// holder needs that, the sidecar joins the service instead.
 	Legacy bool
-	// Command is the command line of compose; "" means "docker compose".
+	// Command is the command line of compose for the project without sidecars; "" means "docker compose".
 	Command string
 	// Folder holds a folder for each service with the configuration of its sidecar, as a
 	// path relative to the compose file.
 	Folder string
 	// Outbound has the outbound listener of each service whose sidecar has one.
 	Outbound map[string]*Outbound
+	// Admin has the admin port of each service whose sidecar is configured already.
+	Admin map[string]int
+	// Files are the project's further compose files, in the order in which they are merged.
+	Files []string
+	// Variables take precedence over those in the project's .env.
+	Variables Variables
+	// App is the command of the app for [Inside]; nil means that of the project or the image.
+	App []string
+	// Inspect returns an image of this machine, or [ErrNoImage].
+	Inspect func(name string) (Image, error)
 }
 
 func (o Options) command() string {
@@ -90,50 +98,56 @@ func (o Options) command() string {
 	return o.Command
 }
 
-// Override is the result of [Make].
+// Override is the result of [Make], [Inside] or [Services].
 type Override struct {
-	Text  []byte
-	Forms map[string]Form // by service
-	URLs  []string        // one for each target: where its sidecar can be reached from the host; "" if no literal port leads there
-	Notes []string        // for the user, one line each
+	Text     []byte
+	Forms    map[string]Form // by service
+	URLs     []string        // one for each target: where its port can be reached from the host; "" if no fixed port leads there
+	Sidecars []Sidecar       // one for each target
+	Notes    []string        // for the user, one line each
+	Bypass   []string        // the traffic that passes no sidecar, one line each
 }
 
-// Make creates the override file for the compose file with the given name and text. The
-// error lists all problems.
+// Sidecar holds what the configuration of a sidecar needs to match the override file.
+type Sidecar struct {
+	Admin     int  // the port of the admin listener
+	Dashboard bool // that port is published
+
+	Name  string // service.name; this and the following are set only by [Services]
+	Join  string
+	Calls []Call
+}
+
+// Make creates the override file for the compose file with the given name and text. Each sidecar gets its
+// own container. The error lists all problems.
 func Make(file string, text []byte, targets []Target, o Options) (*Override, error) {
-	project, err := parse(file, text)
+	p, err := load(file, text, o)
 	if err != nil {
 		return nil, err
 	}
 	result := &Override{Forms: map[string]Form{}}
 	var plans []plan
-	var errs []error
-	for i, t := range targets {
-		if slices.ContainsFunc(targets[:i], func(other Target) bool { return other.Service == t.Service }) {
-			errs = append(errs, fmt.Errorf("%s is listed twice; a sidecar serves only one port", t.Service))
-			continue
-		}
-		p, err := project.plan(t, o)
+	admins := p.adminPorts(o)
+	err = p.each(targets, func(t Target, s *service) error {
+		m, err := p.plan(t, s, o)
 		if err != nil {
-			errs = append(errs, err)
-			continue
+			return err
 		}
-		p.published, p.admin = In+i*(AdminPort(1)-AdminPort(0)), AdminPort(i)
-		if p.form == Joined {
-			p.url = fmt.Sprintf("http://127.0.0.1:%d", p.published)
-		} else {
-			p.publishAdmin()
-		}
+		result.Sidecars = append(result.Sidecars, Sidecar{Admin: m.publish(admins), Dashboard: true})
+		result.Bypass = append(append(result.Bypass, m.bypass...), p.inboundBypass(t, s))
 		if outbound := o.Outbound[t.Service]; outbound != nil {
-			p.useOutbound(outbound, project.services[t.Service])
+			m.useOutbound(outbound, s)
+		} else {
+			result.Bypass = append(result.Bypass, outboundBypass(t))
 		}
-		plans = append(plans, p)
-		result.Forms[t.Service] = p.form
-		result.URLs = append(result.URLs, p.url)
-		result.Notes = append(result.Notes, p.notes...)
-	}
-	if len(errs) > 0 {
-		return nil, errors.Join(errs...)
+		plans = append(plans, m)
+		result.Forms[t.Service] = m.form
+		result.URLs = append(result.URLs, m.url)
+		result.Notes = append(result.Notes, m.notes...)
+		return p.checkCopy(s, asMapping(append(m.appVariables, m.sidecarVariables...)))
+	})
+	if err != nil {
+		return nil, err
 	}
 	result.Text, err = write(plans, o)
 	return result, err

@@ -45,7 +45,7 @@ func TestTheHolderGetsAllKeysOfTheNetwork(t *testing.T) {
 	for key, want := range map[string]string{
 		"hostname":    "shop-1",
 		"extra_hosts": "[db:10.0.0.1]",
-		"dns":         "10.0.0.53",
+		"dns":         "[10.0.0.53]",
 		"ports":       "[127.0.0.1:8080:6187 9090:9090/udp map[published:81 target:6187] 127.0.0.1:6189:6189]",
 		"networks":    "map[back:map[aliases:[s shop the-shop outrider] ipv4_address:10.9.0.9] front:map[aliases:[shop the-shop outrider]]]",
 		"profiles":    "[web]",
@@ -109,7 +109,7 @@ func TestWithoutAPossibleHolderTheSidecarJoins(t *testing.T) {
 		legacy    bool
 	}{
 		{"    ports: [\"80:3000\"]\n    networks: [a]\n", "cannot remove ports, networks from shop", true},
-		{"    extends: { service: orders }\n", "extends another service", false},
+		{"  web: { image: w, links: [\"shop:api\"] }\n", "web links to shop by an alias", false},
 		{"    network_mode: bridge\n", "network_mode: bridge", false},
 		{"    external_links: [x]\n", "links with aliases", false},
 		{"    links: [\"orders:db\"]\n", "links with aliases", false},
@@ -193,27 +193,27 @@ func TestABlockParsesToItsValue(t *testing.T) {
 		return rapid.Custom(func(t *rapid.T) any {
 			switch rapid.IntRange(0, 3+min(depth, 2)).Draw(t, "kind") {
 			case 0:
-				return uint64(rapid.IntRange(0, 99999).Draw(t, "number"))
+				return literal(sprint(rapid.IntRange(0, 99999).Draw(t, "number")))
 			case 1:
-				return rapid.Bool().Draw(t, "bool")
+				return literal(sprint(rapid.Bool().Draw(t, "bool")))
 			case 4:
 				list := rapid.SliceOfN(value(depth-1), 0, 3).Draw(t, "list")
 				return slices.Clip(append([]any{}, list...))
 			case 5:
-				mapping := yaml.MapSlice{}
+				section := mapping{}
 				for _, key := range rapid.SliceOfNDistinct(texts, 0, 3, rapid.ID[string]).Draw(t, "keys") {
-					mapping = append(mapping, yaml.MapItem{Key: key, Value: value(depth-1).Draw(t, "value")})
+					section = section.with(key, value(depth-1).Draw(t, "value"))
 				}
-				return mapping
+				return section
 			}
 			return texts.Draw(t, "text")
 		})
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		want := yaml.MapSlice{{Key: "a", Value: value(3).Draw(t, "value")}}
+		want := mapping{}.with("a", value(3).Draw(t, "value"))
 		text := block(want, "  ")
-		var got yaml.MapSlice
-		if err := yaml.UnmarshalWithOptions([]byte(text), &got, yaml.UseOrderedMap()); err != nil || sprint(got) != sprint(want) {
+		got, err := readDocuments("block.yaml", []byte(text))
+		if err != nil || block(got[0], "  ") != text || !slices.Equal(scalars(got[0]), scalars(want)) {
 			t.Fatalf("%#v became\n%s\nwhich is %#v (%v)", want, text, got, err)
 		}
 	})
@@ -223,7 +223,7 @@ func TestTheURLOfASidecarIsThatOfThePublishedPort(t *testing.T) {
 	for port, want := range map[string]string{
 		`"8080:3000"`: "http://localhost:8080", `"127.0.0.1:8080:3000/tcp"`: "http://localhost:8080", `"10.0.0.1:80:3000"`: "http://10.0.0.1:80",
 		`"[::1]:80:3000"`: "http://[::1]:80", `{ target: 3000, published: 81 }`: "http://localhost:81", `{ target: 3000, published: "82", host_ip: 127.0.0.1 }`: "http://localhost:82",
-		`"3000"`: "", `"${P:-80}:3000"`: "", `{ target: 3000 }`: "",
+		`"3000"`: "", `"${P:-80}:3000"`: "http://localhost:80", `{ target: 3000 }`: "",
 	} {
 		if _, result := override(t, shop("    ports: ["+port+"]\n"), Options{}, Target{"shop", 3000}); result.URLs[0] != want {
 			t.Errorf("%s: %q, want %q", port, result.URLs[0], want)

@@ -20,21 +20,35 @@ func write(plans []plan, o Options) ([]byte, error) {
 	}
 	var text bytes.Buffer
 	err = page.Execute(&text, map[string]any{
-		"Plans": plans, "Command": o.command(), "Folder": o.Folder, "Names": strings.Join(names, ", "),
+		"Plans": plans, "Folder": o.Folder, "Header": header(names, o),
 		"Intercepts": slices.ContainsFunc(plans, plan.Intercepts),
 		"Resets":     slices.ContainsFunc(plans, func(p plan) bool { return len(p.reset) > 0 }),
 	})
 	return text.Bytes(), err
 }
 
+// header returns the first lines of an override file.
+func header(services []string, o Options) string {
+	return fmt.Sprintf(`# Adds an Outrider sidecar to %s. Compose reads this file after the project's own.
+# To detach, delete it and run: %s up -d --remove-orphans
+`, strings.Join(services, ", "), strings.NewReplacer("\n", " ", "\r", " ").Replace(o.command()))
+}
+
+// IsOverride reports whether a text is that of an override file from this package, in any version.
+func IsOverride(text []byte) bool {
+	first, _, _ := bytes.Cut(text, []byte("\n"))
+	return bytes.HasPrefix(first, []byte("# ")) && bytes.Contains(first, []byte(" an Outrider sidecar "))
+}
+
 // The template calls the methods below, because it cannot read unexported fields.
 
 func (m plan) Held() bool        { return m.form == Holder }
-func (m plan) Why() string       { return m.why }
+func (m plan) Key() string       { return scalar(m.Service) }
+func (m plan) Why() string       { return strings.Join(strings.Fields(m.why), " ") } // in a comment
 func (m plan) Moved() string     { return block(m.moved, "    ") }
 func (m plan) Reset() []string   { return m.reset }
-func (m plan) Published() string { return fmt.Sprintf("127.0.0.1:%d:%d", m.published, In) }
-func (m plan) Admin() string     { return fmt.Sprintf("127.0.0.1:%d:%[1]d", m.admin) }
+func (m plan) Published() string { return m.published }
+func (m plan) Admin() string     { return m.admin }
 
 // Profiles returns the profiles of the service. Without them, its sidecar would start on
 // its own.
@@ -53,14 +67,11 @@ func (m plan) Owner() string {
 	return m.Service
 }
 
-const layout = `# Adds an Outrider sidecar to {{ .Names }}. Compose reads this file after the compose file
-# next to it. To detach, delete it and run: {{ .Command }} up -d --remove-orphans
-{{- if .Resets }}
-#
+const layout = `{{ .Header }}
+{{- if .Resets }}#
 # Needs Docker Compose 2.24.4 or newer, because of !reset. For docker-compose 1.x create it
 # with --compose-v1.
-{{- end }}
-
+{{ end }}
 services:
 {{- range .Plans }}
 {{- if .Held }}
@@ -73,7 +84,7 @@ services:
     healthcheck: { disable: true }
     restart: unless-stopped{{ .Profiles }}
 
-  {{ .Service }}:
+  {{ .Key }}:
     network_mode: "service:{{ .Holder }}"
 {{- range .Reset }}
     {{ . }}: !reset null
@@ -83,8 +94,8 @@ services:
   # {{ .Why }}.
   # Limitation: when the container of {{ .Service }} restarts, it gets a new network, and the
   # sidecar keeps the old one with nothing but lo. "outrider healthcheck" then fails; to
-  # repair it: {{ $.Command }} up -d --no-deps --force-recreate {{ .Sidecar }}
-  {{ .Service }}:
+  # repair it, run compose with: up -d --no-deps --force-recreate {{ .Sidecar }}
+  {{ .Key }}:
     ports:
       - "{{ .Published }}" # through the sidecar; the other ports bypass it
       - "{{ .Admin }}" # its dashboard{{ .AppSettings }}

@@ -1,6 +1,6 @@
 # The sidecar of {{ .Service }}. Its container mounts this folder at /etc/outrider. The reference
 # documents all keys; `outrider schema` prints them for your editor.
-name: {{ .Service }}
+name: "{{ .Service }}"
 app: 127.0.0.1:{{ .Port }}
 
 listen:
@@ -14,7 +14,7 @@ listen:
 script: { file: scripts/route.js, tests: scripts/route.test.yaml }
 
 # The dashboard. Compose publishes this port on 127.0.0.1 of the host only.
-admin: { listen: ":{{ .Admin }}" }
+admin: { listen: ":{{ .Sidecar.Admin }}" }
 
 # The services that {{ .Service }} calls: the ports of the apps, never those of their sidecars.
 #clusters:

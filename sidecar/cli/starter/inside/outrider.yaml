@@ -1,8 +1,7 @@
 # The sidecar that runs {{ .Service }}, in the same container, which mounts this folder at /etc/outrider.
 # The reference documents all keys; `outrider schema` prints them for your editor.
-name: {{ .Service }}
-app:
-  command: {{ .Command }}
+name: "{{ .Service }}"
+app:               # its command is in the override file
   idle: 0          # 5m: stop {{ .Service }} after that time without requests; the next one starts it
   restart: never   # always: start it again when it ends
 
@@ -14,9 +13,11 @@ listen:
 {{ if not .Outbound }}#{{ end }}outbound: on
 
 script: { file: scripts/route.js, tests: scripts/route.test.yaml }
+{{- if .Sidecar.Dashboard }}
 
 # The dashboard. Compose publishes this port on 127.0.0.1 of the host only.
-admin: { listen: ":{{ .Admin }}" }
+admin: { listen: ":{{ .Sidecar.Admin }}" }
+{{- end }}
 
 # The services that {{ .Service }} calls: the ports of the apps, never those of their sidecars.
 #clusters:

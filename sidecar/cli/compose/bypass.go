@@ -1,0 +1,68 @@
+package compose
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// The functions of this file describe traffic that passes no sidecar, for [Override.Bypass].
+
+func publishedBypass(s *service, direct []binding) []string {
+	const shown = 6 // a range has many
+	var ports []string
+	for _, b := range direct {
+		if !slices.Contains(ports, b.String()) {
+			ports = append(ports, b.String())
+		}
+	}
+	switch {
+	case len(ports) == 0:
+		return nil
+	case len(ports) > shown:
+		ports = append(ports[:shown], "and more")
+	}
+	return []string{fmt.Sprintf("requests to the ports that %s publishes as %s", s.name, strings.Join(ports, ", "))}
+}
+
+// inboundBypass describes the calls that reach an app next to its sidecar.
+func (p *project) inboundBypass(t Target, s *service) string {
+	callers := "other containers"
+	if known := p.callers(s, nil); len(known) > 0 {
+		callers += ", such as " + strings.Join(known, ", ") + ","
+	}
+	return fmt.Sprintf("calls of %s to %s:%d; they pass the sidecar at %[2]s:%[4]d, or unchanged with --services", callers, t.Service, t.Port, In)
+}
+
+func outboundBypass(t Target) string {
+	return fmt.Sprintf("the calls that %s makes, except those to 127.0.0.1:%d; --outbound includes them", t.Service, Out)
+}
+
+// callers returns the services that seem to call the given one, without the targets.
+func (p *project) callers(s *service, targets []Target) []string {
+	return p.names(func(other *service) bool {
+		isTarget := slices.ContainsFunc(targets, func(t Target) bool { return t.Service == other.name })
+		return other != s && !isTarget && other.sharesNetwork(s) && other.mentions(s.name)
+	})
+}
+
+// meshBypass describes what passes no sidecar among services that find each other.
+func (p *project) meshBypass(members []*member, targets []Target) []string {
+	var all, ports []string
+	for _, m := range members {
+		direct := m.service.published()
+		if m.moves {
+			direct = slices.DeleteFunc(direct, func(b binding) bool { return b.leadsTo(m.Port) })
+		} else {
+			ports = append(ports, fmt.Sprintf("%s:%d", m.Service, m.Port))
+		}
+		all = append(append(all, m.bypass...), publishedBypass(m.service, direct)...)
+		if callers := p.callers(m.service, targets); len(callers) > 0 {
+			all = append(all, fmt.Sprintf("calls of %s to %s are not balanced or encrypted by a sidecar; to change that, add --compose %s:PORT", strings.Join(callers, ", "), m.Service, callers[0]))
+		}
+	}
+	if len(ports) > 0 {
+		all = append(all, fmt.Sprintf("any container can still reach %s directly, if the app listens on 0.0.0.0; one that listens on 127.0.0.1 is reached only through its sidecar", strings.Join(ports, ", ")))
+	}
+	return append(all, "calls to all other hosts, such as databases")
+}

@@ -1,0 +1,195 @@
+package compose
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/docker/go-connections/nat"
+)
+
+// binding is a published port. An entry of ports with a range has several.
+type binding struct {
+	host, published string // "" for any; published may be a range
+	target          int
+	udp             bool
+}
+
+// bindings returns the meaning of an entry of ports; nil if a variable in it is not set.
+func (s *service) bindings(written any) []binding {
+	if long, ok := written.(mapping); ok {
+		target, err := strconv.Atoi(s.resolve(long.get("target")))
+		if err != nil {
+			return nil
+		}
+		return []binding{{s.resolve(long.get("host_ip")), s.resolve(long.get("published")), target, s.resolve(long.get("protocol")) == "udp"}}
+	}
+	parsed, err := nat.ParsePortSpec(s.resolve(written))
+	if _, target := cutTarget(textOf(written)); err != nil {
+		parsed, _ = nat.ParsePortSpec(s.resolve(target)) // only the host's side may be unknown
+	}
+	var all []binding
+	for _, p := range parsed {
+		all = append(all, binding{p.Binding.HostIP, p.Binding.HostPort, p.Port.Int(), p.Port.Proto() == "udp"})
+	}
+	return all
+}
+
+// cutTarget splits a short entry of ports after its last colon that is not part of a variable.
+func cutTarget(written string) (before, target string) {
+	depth, start := 0, 0
+	for i, c := range written {
+		switch {
+		case c == '{':
+			depth++
+		case c == '}':
+			depth--
+		case c == ':' && depth == 0:
+			start = i + 1
+		}
+	}
+	return written[:start], written[start:]
+}
+
+// ports returns the entries of ports. Of those with the same meaning, compose uses one.
+func (s *service) ports() []any {
+	var unique []any
+	for _, written := range items(s.get("ports")) {
+		meaning := s.bindings(written)
+		if meaning == nil || !slices.ContainsFunc(unique, func(other any) bool { return slices.Equal(s.bindings(other), meaning) }) {
+			unique = append(unique, written)
+		}
+	}
+	return unique
+}
+
+func (s *service) published() []binding {
+	var all []binding
+	for _, written := range s.ports() {
+		all = append(all, s.bindings(written)...)
+	}
+	return all
+}
+
+// declaredPorts returns the ports of the container that the service publishes or exposes, and the further exposed ones.
+func (s *service) declaredPorts(exposed ...string) map[int]bool {
+	ports := map[int]bool{}
+	for _, b := range s.published() {
+		ports[b.target] = true
+	}
+	for _, port := range append(exposed, s.resolveAll(s.get("expose"))...) {
+		if n, err := strconv.Atoi(strings.TrimSuffix(port, "/tcp")); err == nil {
+			ports[n] = true
+		}
+	}
+	return ports
+}
+
+// redirect returns an entry of ports with another target, if it leads to the port from and no other.
+func (s *service) redirect(written any, from, to int) (redirected any, ok bool) {
+	if b := s.bindings(written); len(b) != 1 || !b[0].leadsTo(from) {
+		return written, false
+	}
+	if long, ok := written.(mapping); ok {
+		return long.with("target", literal(strconv.Itoa(to))), true
+	}
+	before, target := cutTarget(textOf(written))
+	if strings.Contains(s.resolve(target), ":") { // one variable has both sides
+		return written, false
+	}
+	return before + strconv.Itoa(to), true
+}
+
+func (b binding) leadsTo(port int) bool { return b.target == port && !b.udp }
+
+// isFixed reports whether the binding takes one given port of the host, which only one container can have.
+func (b binding) isFixed() bool {
+	n, err := strconv.Atoi(b.published)
+	return err == nil && n > 0
+}
+
+func (b binding) String() string {
+	if b.published == "" {
+		return strconv.Itoa(b.target)
+	}
+	return fmt.Sprintf("%s:%d", b.published, b.target)
+}
+
+// urlOf returns the address at which the host reaches a port of the container, or "" if it is not fixed.
+func urlOf(bindings []binding, port int) string {
+	for _, b := range bindings {
+		if b.leadsTo(port) && b.isFixed() {
+			host := strings.Trim(b.host, "[]")
+			if host == "0.0.0.0" || host == "127.0.0.1" {
+				host = ""
+			}
+			return "http://" + net.JoinHostPort(cmp.Or(host, "localhost"), b.published)
+		}
+	}
+	return ""
+}
+
+// hostPorts is a set of ports of the host.
+type hostPorts map[int]bool
+
+// hostPorts returns the ports that the project publishes.
+func (p *project) hostPorts() hostPorts {
+	taken := hostPorts{}
+	for _, s := range p.services {
+		for _, b := range s.published() {
+			first, last, _ := nat.ParsePortRangeToInt(b.published) // 0 for a random one
+			for port := first; port <= last; port++ {
+				taken[port] = true
+			}
+		}
+	}
+	return taken
+}
+
+// take returns the first free port of first, first+distance and so on, and marks it as taken.
+func (taken hostPorts) take(first int) int {
+	port := first
+	for taken[port] {
+		port += distance
+	}
+	taken[port] = true
+	return port
+}
+
+// onLoopback returns the entry of ports that publishes a port on the host's loopback address.
+func onLoopback(published, target int) string {
+	return fmt.Sprintf("127.0.0.1:%d:%d", published, target)
+}
+
+// adminPorts gives each sidecar the port of its dashboard, which is the same on the host and in the container.
+type adminPorts struct {
+	taken      hostPorts
+	configured map[string]int // by service
+	reserved   hostPorts      // for the configured ones
+}
+
+func (p *project) adminPorts(o Options) adminPorts {
+	a := adminPorts{taken: p.hostPorts(), configured: o.Admin, reserved: hostPorts{}}
+	for _, port := range o.Admin {
+		a.reserved[port] = a.reserved[port] || !a.taken[port]
+		a.taken[port] = true
+	}
+	return a
+}
+
+// choose returns the admin port of a service's sidecar, and the entry of ports for it.
+func (a adminPorts) choose(service string) (port int, published string) {
+	port, configured := a.configured[service]
+	switch {
+	case !configured:
+		port = a.taken.take(AdminPort(0))
+	case a.reserved[port]:
+		a.reserved[port] = false
+	default:
+		return port, onLoopback(a.taken.take(port), port)
+	}
+	return port, onLoopback(port, port)
+}

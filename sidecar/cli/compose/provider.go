@@ -1,0 +1,57 @@
+package compose
+
+import (
+	"slices"
+	"strings"
+)
+
+// provider is a service that runs once, and puts a file into the volume of the same name.
+type provider struct {
+	name    string
+	folder  string // where apps mount the volume
+	command []string
+	comment string
+}
+
+func programProvider() provider {
+	return provider{"outrider-program", "/outrider", []string{"copy", stateFolder}, "Copies the sidecar's program into a volume, so that no image has to change."}
+}
+
+// keyGroup is the group of the sidecar's image, which may read the key.
+const keyGroup = "65532"
+
+func keyProvider() provider {
+	return provider{"outrider-key", "/run/outrider", []string{"keygen", "--group-readable", "--if-absent", stateFolder + "/gossip.key"}, "Creates the key of all sidecars, once. Their certificates are derived from it."}
+}
+
+// checkProviders returns an error if the project uses the name of a provider for something else.
+func (p *project) checkProviders(providers ...provider) error {
+	for _, v := range providers {
+		if s := p.service(v.name); s != nil && !slices.Equal(scalars(s.get("command")), v.command) {
+			return s.errorAt("", "a service with this name already exists; rename it, because the sidecars need the name")
+		}
+	}
+	return nil
+}
+
+// writeShared returns an override file for sidecars in the containers of their apps.
+func writeShared(o Options, providers []provider, services mapping) []byte {
+	var text strings.Builder
+	text.WriteString(header(services.keys(), o) + `#
+# Entrypoints, and commands of images, are copied here. After you change one, run outrider init again with --force.
+
+services:`)
+	var volumes mapping
+	for _, v := range providers {
+		keys := mapping{}.with("image", "${OUTRIDER_IMAGE:-outrider}").with("command", verbatim(v.command)).
+			with("volumes", []any{v.name + ":" + stateFolder}).with("network_mode", "none").
+			with("healthcheck", mapping{}.with("disable", literal("true")))
+		text.WriteString("\n  # " + v.comment + block(mapping{}.with(v.name, keys), "  ") + "\n")
+		volumes = volumes.with(v.name, nil)
+	}
+	for _, s := range services {
+		text.WriteString(block(mapping{s}, "  ") + "\n")
+	}
+	text.WriteString("\nvolumes:" + block(volumes, "  ") + "\n")
+	return []byte(text.String())
+}

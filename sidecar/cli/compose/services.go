@@ -1,0 +1,238 @@
+package compose
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+// Services creates an override file by which the targets find and call each other through sidecars. Each
+// runs in the container of its app, because compose cannot scale a pair of containers.
+func Services(file string, text []byte, targets []Target, o Options) (*Override, error) {
+	p, err := load(file, text, o)
+	if err != nil {
+		return nil, err
+	}
+	providers := []provider{programProvider(), keyProvider()}
+	if err := p.checkProviders(providers...); err != nil {
+		return nil, err
+	}
+	members, err := p.members(targets, o)
+	if err != nil {
+		return nil, err
+	}
+	network, join, err := p.meetingPoint(members)
+	if err != nil {
+		return nil, err
+	}
+	result := &Override{Forms: map[string]Form{}}
+	var services mapping
+	admins := p.adminPorts(o)
+	for _, m := range members {
+		hosts := p.connect(m, members)
+		if err := p.checkCopy(m.service, hosts); err != nil {
+			return nil, err
+		}
+		keys := m.attach(o, providers...).with("group_add", []any{keyGroup}).
+			with("networks", mapping{}.with(network, mapping{}.with("aliases", []any{join})))
+		if len(hosts) > 0 {
+			keys = keys.with("extra_hosts", hosts)
+		}
+		sidecar := Sidecar{Admin: AdminPort(0), Name: m.name, Join: join, Calls: m.calls}
+		// One dashboard shows all services. It goes to one that a fixed port already keeps from being scaled.
+		if slices.ContainsFunc(m.service.published(), binding.isFixed) && !slices.ContainsFunc(result.Sidecars, func(s Sidecar) bool { return s.Dashboard }) {
+			var published string
+			sidecar.Admin, published = admins.choose(m.Service)
+			keys, sidecar.Dashboard = keys.with("ports", []any{published}), true
+		}
+		m.noteLimits(len(members) > 1)
+		services = services.with(m.Service, keys)
+		result.Forms[m.Service] = Joined
+		result.URLs = append(result.URLs, urlOf(m.service.published(), m.Port))
+		result.Notes, result.Sidecars = append(result.Notes, m.notes...), append(result.Sidecars, sidecar)
+	}
+	if len(members) > 1 {
+		result.Notes = append(result.Notes, "among these services, a name now leads only to the port that you named for it")
+	}
+	result.Text, result.Bypass = writeShared(o, providers, services), p.meshBypass(members, targets)
+	return result, nil
+}
+
+// Call is an entry of service.calls.
+type Call struct {
+	Name    string
+	Address netip.AddrPort
+}
+
+// member is one of the services that find each other.
+type member struct {
+	*process
+	name   string     // service.name
+	host   netip.Addr // at which the others call it, in their own containers
+	calls  []Call
+	moves  bool // a call has the app's port, so the app gets another
+	bypass []string
+}
+
+func (p *project) members(targets []Target, o Options) ([]*member, error) {
+	var members []*member
+	host := netip.AddrFrom4([4]byte{127, 61, 0, 1})
+	err := p.each(targets, func(t Target, s *service) error {
+		if err := p.checkMember(t, s); err != nil {
+			return err
+		}
+		r, err := p.process(t, s, o)
+		if err != nil {
+			return err
+		}
+		host = host.Next()
+		m := &member{process: r, name: serviceName(t.Service, members), host: host}
+		if m.name != t.Service {
+			m.note("sidecars and scripts know %s as %s; apps call it as before", t.Service, m.name)
+		}
+		members = append(members, m)
+		return nil
+	})
+	return members, err
+}
+
+// servicePort is the default of service.listen.
+const servicePort = 6192
+
+func (p *project) checkMember(t Target, s *service) error {
+	notHTTP := map[int]string{25: "SMTP", 1433: "SQL Server", 3306: "MySQL", 5432: "PostgreSQL", 5672: "AMQP", 6379: "Redis", 9092: "Kafka", 11211: "memcached", 27017: "MongoDB", 443: "TLS"}
+	switch mode := s.text("network_mode"); {
+	case mode != "":
+		return s.errorAt("network_mode", "with network_mode: %s it is in no network of the project, where sidecars find each other; remove that key, or leave the service out", mode)
+	case t.Port == servicePort:
+		return s.errorAt("", "sidecars call each other on port %d; make the app listen on another one", servicePort)
+	case notHTTP[t.Port] != "":
+		return s.errorAt("", "port %d is that of %s, and sidecars take only cleartext HTTP and gRPC from apps; leave the service out, and the others reach it as before", t.Port, notHTTP[t.Port])
+	}
+	return nil
+}
+
+// serviceName returns a name that service.name accepts, and that no earlier member has.
+func serviceName(service string, earlier []*member) string {
+	const longest = 56 // leaves room for a suffix
+	base := strings.ReplaceAll(strings.ToLower(service), ".", "-")
+	base = base[:min(len(base), longest)]
+	if base == "app" || base == "fail" { // reserved names of clusters
+		base = "my-" + base
+	}
+	name := base
+	for i := 2; slices.ContainsFunc(earlier, func(m *member) bool { return m.name == name }); i++ {
+		name = fmt.Sprintf("%s-%d", base, i)
+	}
+	return name
+}
+
+// meetingPoint returns a network of all members, and the name that resolves to them there. A sidecar
+// announces one address: the one from which it reaches that name.
+func (p *project) meetingPoint(members []*member) (network, join string, err error) {
+	common := members[0].service.networks()
+	var each []string
+	for _, m := range members {
+		common = slices.DeleteFunc(common, func(n string) bool { return !slices.Contains(m.service.networks(), n) })
+		each = append(each, fmt.Sprintf("%s is in %s", m.Service, strings.Join(m.service.networks(), " and ")))
+	}
+	if len(common) == 0 {
+		return "", "", fmt.Errorf("the services have no network in common (%s), but each sidecar announces one address to all others; add one network to all of them, or name fewer services", strings.Join(each, "; "))
+	}
+	// Other projects can join a network that is external or has a fixed name.
+	own := slices.IndexFunc(common, func(n string) bool {
+		return p.top.get("networks", n, "external") == nil && p.top.get("networks", n, "name") == nil
+	})
+	if own < 0 || p.service(gossipAlias) != nil {
+		return common[max(own, 0)], gossipAlias + "-" + strings.ReplaceAll(p.name, "_", "-"), nil
+	}
+	return common[own], gossipAlias, nil
+}
+
+// connect gives a member its calls, and returns the entries of extra_hosts that lead to them.
+func (p *project) connect(m *member, members []*member) (hosts []any) {
+	var samePort []string
+	for _, called := range members {
+		if called == m {
+			continue
+		}
+		if why := m.whyDirect(called); why != "" {
+			m.bypass = append(m.bypass, fmt.Sprintf("calls of %s to %s, because %s", m.Service, called.Service, why))
+			continue
+		}
+		if called.Port == m.Port {
+			samePort = append(samePort, called.Service)
+		}
+		m.calls = append(m.calls, Call{called.name, netip.AddrPortFrom(called.host, uint16(called.Port))}) //nolint:gosec // a port
+		for _, name := range p.namesOf(called.service, m.service) {
+			if !m.service.hasHost(called.service.resolve(name)) {
+				hosts = append(hosts, name+":"+called.host.String())
+			}
+		}
+	}
+	if m.moves = len(samePort) > 0; m.moves {
+		m.note("%s has the same port as %s, so its sidecar takes %d, and the app has to listen on the port in the variable PORT; if it cannot, give one of them another port", m.Service, strings.Join(samePort, ", "), m.Port)
+	}
+	return hosts
+}
+
+// whyDirect returns the reason why the member's calls to another cannot pass its sidecar, or "".
+func (m *member) whyDirect(called *member) string {
+	if m.service.hasHost(called.Service) {
+		return "its extra_hosts has an address for that name"
+	}
+	if called.Port != m.Port && m.service.declaredPorts()[called.Port] {
+		return fmt.Sprintf("%s listens on port %d too", m.Service, called.Port)
+	}
+	if why := m.whyFixedPort(); why != "" && called.Port == m.Port {
+		return fmt.Sprintf("both have port %d, and %s", m.Port, why)
+	}
+	return ""
+}
+
+// hasHost reports whether extra_hosts has an entry for a name.
+func (s *service) hasHost(name string) bool {
+	return slices.ContainsFunc(s.resolveAll(s.get("extra_hosts")), func(host string) bool {
+		return strings.HasPrefix(host, name+":") || strings.HasPrefix(host, name+"=")
+	})
+}
+
+// namesOf returns the names, as written, that lead from a caller to a service and to no other.
+func (p *project) namesOf(s, caller *service) []string {
+	var names, resolved []string
+	for _, name := range s.namesFor(caller) {
+		host := s.resolve(name)
+		isShared := slices.ContainsFunc(p.services, func(other *service) bool {
+			return other != s && slices.ContainsFunc(other.namesFor(caller), func(n string) bool { return other.resolve(n) == host })
+		})
+		if name == s.name || host != "" && host != "localhost" && !isShared && !slices.Contains(resolved, host) {
+			names, resolved = append(names, name), append(resolved, host)
+		}
+	}
+	return names
+}
+
+// namesFor returns the names by which a caller reaches the service, as written.
+func (s *service) namesFor(caller *service) []string {
+	if !s.sharesNetwork(caller) {
+		return nil
+	}
+	names := scalars([]any{s.name, s.get("container_name"), s.get("hostname")})
+	for _, network := range caller.networks() {
+		names = append(names, scalars(s.get("networks", network, "aliases"))...)
+	}
+	return append(names, caller.linkAliases(s.name)...)
+}
+
+// noteLimits notes what the member's own settings rule out.
+func (m *member) noteLimits(isCalled bool) {
+	others := m.service.declaredPorts(slices.Collect(maps.Keys(m.image.ExposedPorts))...)
+	if len(others) > 0 && !others[m.Port] {
+		m.note("%s neither exposes nor publishes port %d; check that the app listens on it in its container", m.Service, m.Port)
+	}
+	if delete(others, m.Port); len(others) > 0 && isCalled {
+		m.note("the other services no longer reach these ports of %s by its name: %s", m.Service, strings.Trim(fmt.Sprint(slices.Sorted(maps.Keys(others))), "[]"))
+	}
+}

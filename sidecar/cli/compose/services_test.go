@@ -1,0 +1,153 @@
+package compose
+
+import (
+	"strings"
+	"testing"
+)
+
+// images returns an Inspect for which all images are the same.
+func images(image Image) func(string) (Image, error) {
+	return func(string) (Image, error) { return image, nil }
+}
+
+// servicesOf returns the services of an override file.
+func servicesOf(t *testing.T, result *Override, err error) mapping {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+	documents, err := readDocuments("override", result.Text)
+	if err != nil {
+		t.Fatalf("%v in:\n%s", err, result.Text)
+	}
+	return documents[0].section("services")
+}
+
+func joined(value any) string { return strings.Join(scalars(value), "|") }
+
+func TestTheAppStartsAsItDidWithoutASidecar(t *testing.T) {
+	const sidecar = "/outrider/outrider|run|-c|/etc/outrider/outrider.yaml|--"
+	wrapped := Image{Entrypoint: []string{"entry.sh"}, Cmd: []string{"sh", "-c", "serve $HOME"}}
+	for _, c := range []struct {
+		image                          Image
+		keys, app, entrypoint, command string
+	}{
+		{wrapped, "", "", sidecar + "|entry.sh", "sh|-c|serve $$HOME"},
+		{wrapped, "command: serve ${TOKEN}", "", sidecar + "|entry.sh", ""},
+		{wrapped, "entrypoint: [own, '${TOKEN}']", "", sidecar + "|own|${TOKEN}", ""},
+		{wrapped, `entrypoint: own "${TOKEN} $$x"`, "", strings.ReplaceAll(sidecar, "|", " ") + ` own "${TOKEN} $$x"`, ""},
+		{wrapped, "entrypoint: []\n    command: [serve]", "", sidecar, ""},
+		{wrapped, "", "node $PORT", sidecar + "|entry.sh", "node|$$PORT"},
+		{Image{}, "entrypoint: [tini, --]", "node app.js", sidecar + "|tini|--", "node|app.js"},
+		{Image{Entrypoint: []string{"/usr/bin/node"}, Cmd: []string{"a.js"}}, "", "node app.js", sidecar, "node|app.js"},
+		{Image{Entrypoint: []string{"npm", "start"}}, "", "node app.js", sidecar, "node|app.js"},
+	} {
+		o := Options{Inspect: images(c.image), App: strings.Fields(c.app), Variables: Variables{"TOKEN": "hunter2"}}
+		result, err := Inside("compose.yaml", []byte(shop("    "+c.keys)), Target{"shop", 3000}, o)
+		s := servicesOf(t, result, err).section("shop")
+		if joined(s.get("entrypoint")) != c.entrypoint || joined(s.get("command")) != c.command || strings.Contains(string(result.Text), "hunter2") {
+			t.Errorf("%v, %q, -- %s:%s", c.image, c.keys, c.app, block(s, ""))
+		}
+	}
+}
+
+func TestTheAppStopsAsItDidWithoutASidecar(t *testing.T) {
+	for _, c := range []struct{ image, keys, want string }{
+		{"", "", "||15s"},
+		{"SIGQUIT", "stop_grace_period: 3s", "SIGQUIT|SIGTERM|15s"},
+		{"3", "stop_signal: int", "SIGINT|SIGTERM|15s"},
+		{"", "stop_signal: ${SIGNAL:-SIGINT}", "${SIGNAL:-SIGINT}|SIGTERM|15s"},
+		{"", "stop_grace_period: 1m", "57s||"},
+	} {
+		result, err := Services("compose.yaml", []byte(shop("    "+c.keys)), []Target{{"shop", 3000}}, Options{Inspect: images(Image{Cmd: []string{"a"}, StopSignal: c.image})})
+		s := servicesOf(t, result, err).section("shop")
+		if got := joined(s.get("environment")) + "|" + joined(s.get("stop_signal")) + "|" + joined(s.get("stop_grace_period")); got != c.want {
+			t.Errorf("%q, %q: %s, want %s", c.image, c.keys, got, c.want)
+		}
+	}
+}
+
+func TestInOneContainerOnlyWhatIsSafeIsAdded(t *testing.T) {
+	for keys, want := range map[string]string{
+		"":                             "ports healthcheck",
+		"healthcheck: { test: ready }": "ports",
+		"deploy: { replicas: 3 }":      "healthcheck",
+		"scale: ${N:-1}":               "healthcheck",
+		"network_mode: host":           "healthcheck",
+		"network_mode: service:orders": "healthcheck",
+	} {
+		result, err := Inside("compose.yaml", []byte(shop("    "+keys)), Target{"shop", 3000}, Options{App: []string{"serve"}})
+		s := servicesOf(t, result, err).section("shop")
+		for _, key := range []string{"ports", "healthcheck"} {
+			if s.has(key) != strings.Contains(want, key) {
+				t.Errorf("%q: want %s, got%s", keys, want, block(s, ""))
+			}
+		}
+		expectLines(t, result.Notes, "if the image of shop has an ENTRYPOINT")
+	}
+}
+
+func TestEveryNameOfACalledServiceLeadsToTheSidecar(t *testing.T) {
+	result, err := Services("compose.yaml", []byte(`
+services:
+  shop: { networks: [front, back], links: ["orders:o"], ports: ["80:8000"], expose: [9000] }
+  orders: { container_name: "${NAME}", networks: { back: { aliases: [api, shared] }, other: { aliases: [unseen] } } }
+  stock: { networks: { back: { aliases: [shared] } }, extra_hosts: { shop: 10.0.0.1 }, command: serve --port=3000, ports: ["81:3000"] }
+  worker: { networks: [back], depends_on: [orders] }
+networks: { front: , back: , other: }
+`), []Target{{"shop", 8000}, {"orders", 3000}, {"stock", 3000}}, Options{Inspect: images(Image{Cmd: []string{"a"}}), Variables: Variables{"NAME": "n"}})
+	services := servicesOf(t, result, err)
+	for name, want := range map[string]string{
+		"shop":   "orders:127.61.0.3|${NAME}:127.61.0.3|api:127.61.0.3|o:127.61.0.3|stock:127.61.0.4",
+		"orders": "shop:127.61.0.2|stock:127.61.0.4",
+		"stock":  "",
+	} {
+		s := services.section(name)
+		if got := joined(s.get("extra_hosts")); got != want {
+			t.Errorf("%s: extra_hosts %s, want %s", name, got, want)
+		}
+		if got := block(s.get("networks"), ""); got != "\nback:\n  aliases:\n    - outrider" || s.has("ports") != (name == "shop") {
+			t.Errorf("%s:%s", name, block(s, ""))
+		}
+	}
+	if got := sprint(result.Sidecars[1].Calls); got != "[{shop 127.61.0.2:8000} {stock 127.61.0.4:3000}]" {
+		t.Errorf("the calls of orders: %s", got)
+	}
+	expectLines(t, result.Notes, "orders has the same port as stock", "no longer reach these ports of shop by its name: 9000")
+	expectLines(t, result.Bypass, "calls of stock to shop, because its extra_hosts", "calls of stock to orders, because both have port 3000, and its command names",
+		"calls of worker to orders", "shop publishes as 80:8000", "can still reach shop:8000, stock:3000 directly")
+}
+
+func TestSidecarsOfAnotherProjectAreNotJoined(t *testing.T) {
+	for networks, want := range map[string]string{
+		"{ a: { external: true }, b: }":            "b outrider",
+		"{ a: { external: true }, b: { name: b }}": "a outrider-my-shop",
+	} {
+		result, err := Services("compose.yaml", []byte("name: my_shop\nservices: { shop: { networks: [a, b] } }\nnetworks: "+networks), []Target{{"shop", 80}}, Options{Inspect: images(Image{Cmd: []string{"a"}})})
+		if got := servicesOf(t, result, err).section("shop").section("networks").keys()[0] + " " + result.Sidecars[0].Join; got != want {
+			t.Errorf("%s: %s, want %s", networks, got, want)
+		}
+	}
+}
+
+func TestServicesThatCannotFindEachOtherAreRefused(t *testing.T) {
+	for _, c := range []struct {
+		keys string
+		port int
+		want string
+	}{
+		{"    networks: [a]", 80, "no network in common (shop is in a; orders is in default)"},
+		{"    network_mode: host", 80, "compose.yaml:5: shop: with network_mode: host"},
+		{"    stop_signal: SIGKILL", 80, "compose.yaml:5: shop: the sidecar cannot stop an app with SIGKILL"},
+		{"    entrypoint: []", 80, "neither it nor its image has a command"},
+		{"    entrypoint: /outrider/outrider run", 80, "it already runs through a sidecar"},
+		{"  outrider-key: { image: x }", 80, "compose.yaml:5: outrider-key: a service with this name already exists"},
+		{"", 5432, "port 5432 is that of PostgreSQL"},
+		{"", 6192, "sidecars call each other on port 6192"},
+	} {
+		_, err := Services("compose.yaml", []byte(shop(c.keys)), []Target{{"shop", c.port}, {"orders", 81}}, Options{Inspect: images(Image{Cmd: []string{"a"}})})
+		if err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%q: %v, want %q", c.keys, err, c.want)
+		}
+	}
+}

@@ -1,0 +1,75 @@
+package compose
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/dotenv"
+	"github.com/compose-spec/compose-go/v2/template"
+)
+
+// Variables are the values that compose inserts into a project. They decide what is written, and are
+// never written themselves: the override file gets the reference.
+type Variables map[string]string
+
+// ReadVariables returns the variables of an environment, as NAME=value, and of the file .env in a folder.
+func ReadVariables(environment []string, folder string) (Variables, error) {
+	v := Variables{}
+	for _, variable := range environment {
+		name, value, _ := strings.Cut(variable, "=")
+		v[name] = value
+	}
+	return v.withFolder(folder)
+}
+
+func (v Variables) withFolder(folder string) (Variables, error) {
+	file := filepath.Join(folder, ".env")
+	if info, err := os.Stat(file); err == nil && !info.IsDir() { // a folder .env is Python's
+		return v.withFiles([]string{file})
+	}
+	return v.withFiles(nil)
+}
+
+// withFiles returns a copy with the variables of the files that are not set yet.
+func (v Variables) withFiles(files []string) (Variables, error) {
+	all, err := dotenv.GetEnvFromFile(v, files)
+	if err != nil {
+		return nil, fmt.Errorf("the variables of the project: %w", err)
+	}
+	maps.Copy(all, v)
+	return all, nil
+}
+
+// resolve returns a scalar with the values of its variables. It returns one with a required variable
+// that is not set as written: the variable may be set only where the project runs.
+func (v Variables) resolve(value any) string {
+	lookup := func(name string) (string, bool) {
+		text, found := v[name]
+		return text, found
+	}
+	resolved, err := template.SubstituteWithOptions(textOf(value), lookup, template.WithoutLogging)
+	if err != nil {
+		return textOf(value)
+	}
+	return resolved
+}
+
+func (v Variables) resolveAll(value any) []string {
+	all := scalars(value)
+	for i, text := range all {
+		all[i] = v.resolve(text)
+	}
+	return all
+}
+
+// verbatim returns words in the form in which compose finds no variables in them.
+func verbatim(words []string) []any {
+	list := []any{}
+	for _, word := range words {
+		list = append(list, strings.ReplaceAll(word, "$", "$$"))
+	}
+	return list
+}
