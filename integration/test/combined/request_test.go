@@ -104,8 +104,11 @@ func (r *request) readBody(expression string, f *format) {
 
 // readRawBody makes the script read the size and the last byte of any body.
 func (r *request) readRawBody() {
-	body := r.upload.body
-	r.read("req.rawBody.length + ':' + req.rawBody.subarray(-1).toString('hex')", fmt.Sprintf("%d:%x", len(body), body[max(len(body)-1, 0):]))
+	body, last := r.upload.body, byte(0)
+	if len(body) > 0 {
+		last = body[len(body)-1]
+	}
+	r.read("`${req.rawBody.length}:${req.rawBody[req.rawBody.length - 1] ?? 0}`", fmt.Sprintf("%d:%d", len(body), last))
 	if r.exceedsBodyLimit() {
 		r.stopWith(http.StatusRequestEntityTooLarge)
 	}
