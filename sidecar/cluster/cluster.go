@@ -46,6 +46,10 @@ type Policy struct {
 	TLS      *tls.Config // nil means cleartext
 	Protocol Protocol    // with TLS, decides what ALPN offers
 
+	// Sidecars tells that the backends are the sidecars of a service. Requests share HTTP/2 connections,
+	// and one that a replica has not processed goes to another without counting as a retry.
+	Sidecars bool
+
 	// AnyUpgrade also forwards the upgrades of requests with a body, and those to h2c. After
 	// one to h2c, the client sends the backend requests that nothing here sees.
 	AnyUpgrade bool
@@ -83,6 +87,7 @@ type Member struct {
 	Other    netaddr.Addr // second address, in the other family, of the same server; may be invalid
 	Weight   int          // below 1 counts as 1
 	Priority uint16       // members with a higher number are used if none with a lower one is usable
+	Unready  bool         // as a new member, it is Down
 }
 
 // Cluster is a named group of backends. All methods may be called from any goroutine;
@@ -163,7 +168,9 @@ func (c *Cluster) SetMembers(members []Member) (left []*Backend) {
 		if b == nil {
 			b = &Backend{cluster: c.name, addr: m.Addr, hash: KeyOf(m.Addr.String())}
 			c.startSlow(b, len(c.members) > 0, now)
-			if len(c.members) > 0 && c.policy.Load().Checked {
+			if m.Unready {
+				b.state.Store(uint32(Down))
+			} else if len(c.members) > 0 && c.policy.Load().Checked {
 				b.state.Store(uint32(Pending))
 			}
 		}

@@ -202,7 +202,7 @@ func (s *Session) countReset() error {
 }
 
 func (s *Session) spendReset(from *budget, burst, perSecond int) error {
-	if s.client || from.spend(s.loop.Now(), burst, perSecond) {
+	if s.client || s.anyResets || from.spend(s.loop.Now(), burst, perSecond) {
 		return nil
 	}
 	return fatal(enhanceYourCalm, "too many stream resets")

@@ -21,6 +21,7 @@ type Session struct {
 	loop       *stream.Loop
 	host       Host
 	client     bool          // we are the client
+	anyResets  bool          // see AllowResets
 	scheme     int           // of our requests, as an index for hpack.AppendIndexed
 	maxStreams int           // that the client may open at a time
 	greeting   chan struct{} // see Greeting; nil with a client
@@ -106,6 +107,10 @@ func NewServerFor(conn *stream.Conn, host Host, streams int) *Session {
 	s.greet("", settings)
 	return s
 }
+
+// AllowResets lifts the limit on streams that the client resets. It is for a trusted proxy, whose
+// connection carries the requests of many clients. It must be called before Serve.
+func (s *Session) AllowResets() { s.anyResets = true }
 
 // greet queues the first frames.
 func (s *Session) greet(preface string, settings []byte) {

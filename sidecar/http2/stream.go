@@ -135,6 +135,18 @@ func (st *Stream) refuse(code code) {
 	st.lose(&ProtocolError{resetError{code}})
 }
 
+// Refuse tells a client that its request was not processed, and may be sent again (RFC 9113, 8.7). The
+// stream must be closed next.
+func (st *Stream) Refuse() {
+	s := st.session
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if st.reset == nil {
+		s.resetStream(st.id, refusedStream)
+		st.lose(errStreamEnded)
+	}
+}
+
 // resetByPeer ends the stream. A backend may stop an upload after a complete response. The caller
 // holds the session's mu.
 func (st *Stream) resetByPeer(code code) {

@@ -53,6 +53,7 @@ type forwarding struct {
 	resends      int                // earlier attempts that do not, see resend
 	rejected     bool               // a backend has not accepted the request over HTTP/2
 	heldSince    time.Duration      // when the request began to wait for a backend, on the server's clock
+	dispatched   bool               // an attempt, for any decision, has begun to send the request
 	cutOff       bool               // a backend had got the request, and failed
 	sawRestart   bool               // after that, the request has waited for the app to start again
 	holdEnd      time.Duration      // when it stops waiting because the client has closed its sending side; 0 if it has not
@@ -87,7 +88,7 @@ func (x *forwarding) reset() {
 	x.replayable, x.requestSent, x.sentContinue, x.sentHead = false, false, false, 0
 	x.heldSince, x.holdEnd, x.holdPause = 0, 0, 0
 	x.cutOff, x.sawRestart, x.searched = false, false, false
-	x.resends, x.rejected = 0, false
+	x.resends, x.rejected, x.dispatched = 0, false, false
 }
 
 // releaseReserved returns the memory that reserve has taken.
@@ -249,6 +250,9 @@ func noBackendFault(c *cluster.Cluster, tried *cluster.Tried) *Fault {
 	if p := c.Pause(); p != nil {
 		return pausedCluster(c.Name(), p.Reason)
 	}
+	if c.Policy().Sidecars {
+		return noReplica(c)
+	}
 	return noBackend(c.Name(), c.Total())
 }
 
@@ -273,6 +277,7 @@ func (x *forwarding) attempt(b *cluster.Backend, fresh bool) (failure, error) {
 	x.reach(summary.Waiting)
 	x.up.conn.SetWriteLimit(x.capTimeout(x.policy.StreamIdle) + x.decision.Inject.longestDelay())
 	x.expectDeadline()
+	x.dispatched = true
 	x.sendRequest()
 	received, err := x.awaitHead()
 	x.endWait(err == nil && x.resp.Status < http.StatusInternalServerError)

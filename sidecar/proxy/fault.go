@@ -207,6 +207,7 @@ func (x *exchange) fail(err error) {
 	case x.responseStarted:
 		x.endGRPC(fault)
 		x.ending = closeNow // the client notices the missing end by the framing
+	case x.handBack(fault):
 	default:
 		x.respondFault(fault)
 	}

@@ -34,6 +34,9 @@ func (s *Server) beginHTTP2(c *client) bool {
 		return false
 	}
 	c.session = http2.NewServerFor(c.conn, c, cmp.Or(s.settings.Load().Limits.Streams, http2.DefaultStreams))
+	if c.peer != nil {
+		c.session.AllowResets()
+	}
 	s.sessionsMu.Lock()
 	s.sessions[c] = true
 	s.sessionsMu.Unlock()

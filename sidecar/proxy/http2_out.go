@@ -56,6 +56,11 @@ func (x *routed) awaitSession(p *pendingSession, until time.Time) bool {
 
 // openFirstStream opens the stream for which a session was connected.
 func (x *forwarding) openFirstStream(s session) error {
+	if x.policy.Sidecars {
+		if err := x.awaitAcceptance(s.Session); err != nil {
+			return err
+		}
+	}
 	if !x.openStream(s) {
 		s.Retire()
 		if x.guessedHTTP2(s.Session) {

@@ -21,7 +21,11 @@ func (x *forwarding) longestKept() int64 { return max(x.settings.Limits.Body, ma
 // longestReplay returns the limit for x.replay: a body of Limits.Body bytes in small chunks, and a
 // head.
 func (x *forwarding) longestReplay() int64 {
-	return x.settings.Limits.Body + int64(len(x.head)) + maxReplay
+	body := x.settings.Limits.Body
+	if x.policy.Sidecars {
+		body = max(body, minKeptForReplica)
+	}
+	return body + int64(len(x.head)) + maxReplay
 }
 
 // reserve makes room for n more bytes in x.replay. It reports false if the request gets too long to

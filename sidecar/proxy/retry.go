@@ -17,6 +17,14 @@ import (
 // with a reserved place, and whether that needs a new connection. nil ends the exchange:
 // with err, or with the response of b if err is nil.
 func (x *forwarding) afterFailure(b *cluster.Backend, f failure, cause error) (next *cluster.Backend, fresh bool, err error) {
+	if x.policy.Sidecars && f.untouched() && !x.timedOut() {
+		return x.anotherReplica(b, f, cause)
+	}
+	return x.retry(b, f, cause)
+}
+
+// retry is afterFailure within the limits of the policy.
+func (x *forwarding) retry(b *cluster.Backend, f failure, cause error) (next *cluster.Backend, fresh bool, err error) {
 	if f.handling().action == resend {
 		if next, fresh = x.resend(b, f); next != nil {
 			x.beginRetry(b, f, cause)

@@ -23,13 +23,13 @@ const (
 
 // transportTo chooses the transport of the request. Requests on one session share its fate: a backend
 // closes it because of one of them, or stops reading it. So they share one only if the user has asked
-// for HTTP/2, or if they are gRPC calls, whose servers are built for that.
+// for HTTP/2, or if the backend is built for that: a gRPC server, or another sidecar.
 func (x *forwarding) transportTo(backend *protocols) transport {
 	if x.up.opaque {
 		return opaque
 	}
 	protocol := x.policy.Protocol
-	if protocol == cluster.HTTP2 {
+	if protocol == cluster.HTTP2 || x.policy.Sidecars && !x.rejected && !x.needsHTTP1() {
 		return sharedSession
 	}
 	switch isCall := protocol != cluster.HTTP1 && (x.isGRPC() || x.isCopy && x.hasGRPCType()); {
@@ -37,12 +37,17 @@ func (x *forwarding) transportTo(backend *protocols) transport {
 		return sharedSession
 	case isCall:
 		return ownSession
-	case protocol != cluster.Negotiated, len(x.upgrade) > 0, authenticatesConnection(&x.req.Head, x.head, "authorization"):
+	case protocol != cluster.Negotiated, x.needsHTTP1():
 		return onlyHTTP1
 	case x.suitsHTTP2(backend), backend.lacksHTTP1(x.server.loop.Now()):
 		return ownSession
 	}
 	return preferHTTP1
+}
+
+// needsHTTP1 reports whether the request takes over its connection, or authenticates it.
+func (x *forwarding) needsHTTP1() bool {
+	return len(x.upgrade) > 0 || authenticatesConnection(&x.req.Head, x.head, "authorization")
 }
 
 const (
