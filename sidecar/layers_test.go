@@ -36,10 +36,10 @@ func allowed() map[string][]string {
 			"outrider/sidecar/internal/hostlist", "outrider/sidecar/proxy", "outrider/sidecar/warning"},
 		"outrider/sidecar/app/internal/history": {"outrider/sidecar/internal/match", "outrider/sidecar/proxy", "outrider/scripting/record", "outrider/sidecar/admin", "outrider/sidecar/cluster", "outrider/sidecar/health", "outrider/sidecar/process",
 			"outrider/sidecar/rollout", "outrider/sidecar/summary", "outrider/sidecar/telemetry"},
-		"outrider/sidecar/app/internal/upstream": {"outrider/sidecar/admin", "outrider/sidecar/app/internal/history", "outrider/sidecar/cassette", "outrider/sidecar/cause", "outrider/sidecar/cluster",
+		"outrider/sidecar/app/internal/upstream": {"outrider/sidecar/internal/identity", "outrider/sidecar/netaddr", "outrider/sidecar/admin", "outrider/sidecar/app/internal/history", "outrider/sidecar/cassette", "outrider/sidecar/cause", "outrider/sidecar/cluster",
 			"outrider/sidecar/config", "outrider/sidecar/credential", "outrider/sidecar/health", "outrider/sidecar/proxy", "outrider/sidecar/proxyproto",
 			"outrider/sidecar/telemetry"},
-		"outrider/sidecar/app/internal/peering": {"outrider/gossip", "outrider/sidecar/admin", "outrider/sidecar/cluster", "outrider/sidecar/config", "outrider/sidecar/health",
+		"outrider/sidecar/app/internal/peering": {"outrider/gossip", "outrider/sidecar/admin", "outrider/sidecar/app/internal/upstream", "outrider/sidecar/cluster", "outrider/sidecar/config", "outrider/sidecar/health",
 			"outrider/sidecar/telemetry"}, // joins gossip and health, which do not know each other
 		"outrider/sidecar/app/internal/routing": {"outrider/scripting", "outrider/scripting/cases", "outrider/scripting/record", "outrider/sidecar/admin", "outrider/sidecar/app/internal/upstream",
 			"outrider/sidecar/config", "outrider/sidecar/jwt", "outrider/sidecar/proxy", "outrider/sidecar/ratelimit", "outrider/sidecar/rollout",

@@ -109,7 +109,8 @@ type App struct {
 	own          *supervisor.Supervisor // nil unless the sidecar runs the app
 	identity     *identity.Identity     // nil without a service
 	interception interception
-	process      uint32 // distinguishes processes of the same name
+	readiness    chan struct{} // capacity 1; see readinessChanged
+	process      uint32        // distinguishes processes of the same name
 	started      time.Time
 	ready        atomic.Bool
 	shuttingDown atomic.Bool
@@ -158,7 +159,7 @@ func New(c *config.Config, o Options) (*App, error) {
 	if err := o.Sockets.check(c); err != nil {
 		return nil, err
 	}
-	a := &App{options: o, log: o.Log, process: newProcess(), history: telemetry.NewHistory()}
+	a := &App{options: o, log: o.Log, process: newProcess(), history: telemetry.NewHistory(), readiness: make(chan struct{}, 1)}
 	var err error
 	if a.identity, err = newIdentity(c); err != nil {
 		return nil, err
@@ -221,12 +222,12 @@ func newActive(c *config.Config, r *routing.Route) *active {
 const checkShare = 4
 
 func (a *App) newClusters(c *config.Config) (*upstream.Registry, error) {
-	o := health.Options{OnChange: a.options.OnChange, Sockets: maxOpenFiles() / checkShare}
+	o := health.Options{OnChange: a.healthChanged, Sockets: maxOpenFiles() / checkShare}
 	if a.peers != nil {
 		o.Publish, o.Membership, o.LocalPeers = a.peers.Publish, a.peers.Membership, c.Gossip.ShareLoopback
 	}
 	return upstream.New(c, upstream.Options{
-		Log: a.log, Go: a.tasks.Go, Health: o, Subject: a.peers.Subject, AppRunning: a.own.Running, Lookup: a.options.Lookup,
+		Log: a.log, Go: a.tasks.Go, Health: o, Subject: a.peers.Subject, AppRunning: a.own.Running, Lookup: a.options.Lookup, Identity: a.identity,
 		Forget: func(b *cluster.Backend) { a.proxy.Forget(b) },
 	})
 }
@@ -279,6 +280,9 @@ func (a *App) start(ctx context.Context) {
 	if a.own != nil {
 		a.tasks.Go(func() { a.own.Run(ctx) })
 	}
+	if a.identity != nil {
+		a.tasks.Go(func() { a.announceReadiness(ctx) })
+	}
 }
 
 // awaitTasks returns when all tasks have ended. From then on reloads are refused, since they
@@ -288,6 +292,7 @@ func (a *App) awaitTasks() {
 	a.ctx = nil
 	a.reloading.Unlock()
 	a.tasks.Wait()
+	a.clusters.CloseChecks()
 	a.closeAccessLog()
 	a.active.Load().route.Close()
 }
@@ -339,6 +344,7 @@ func (a *App) logNotes(c *config.Config) {
 func (a *App) drain(reason error) {
 	shutdown := a.active.Load().config.Shutdown
 	a.shuttingDown.Store(true)
+	a.peers.Announce()
 	a.peers.Drain()
 	a.log.WithFields(logrus.Fields{"reason": reason.Error(), "drain": shutdown.Drain.String(), "grace": shutdown.Grace.String()}).Info("stopping")
 	a.proxy.Drain()
@@ -413,6 +419,7 @@ func (a *App) tick() {
 		u.Tick()
 	}
 	a.peers.Tick()
+	a.clusters.ForgetLostReplicas(time.Now())
 	a.overrides.Expire()
 	a.waits.Tick(a.observers.Load().recent, time.Now())
 	if m := a.observers.Load().metrics; m != nil {

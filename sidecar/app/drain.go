@@ -22,6 +22,7 @@ func (a *App) Drain() error {
 		a.log.WithField("clients", a.proxy.Clients()).Info("draining: the app's clients are asked to close their connections")
 		a.proxy.DrainApp()
 	}
+	a.peers.Announce()
 	return nil
 }
 
@@ -34,6 +35,7 @@ func (a *App) Undrain() error {
 		a.proxy.UndrainApp()
 		a.log.Info("no longer draining: the app's clients may keep their connections again")
 	}
+	a.peers.Announce()
 	return nil
 }
 

@@ -28,7 +28,10 @@ func (a *App) newSupervisor(c *config.Config) (*supervisor.Supervisor, error) {
 		Cluster:      func() *cluster.Cluster { return own().Cluster },
 		Checker:      func(b *cluster.Backend) health.Checker { return own().Readiness(b) },
 		Ordinary:     func() bool { return a.proxy.Ordinary() > 0 },
-		OnChange:     func() { a.clusters.UpdateChecks(upstream.AppCluster) },
+		OnChange: func() {
+			a.clusters.UpdateChecks(upstream.AppCluster)
+			a.readinessChanged()
+		},
 	})
 }
 

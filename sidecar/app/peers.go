@@ -16,7 +16,10 @@ import (
 
 // newPeers returns nil for a configuration without gossip.
 func (a *App) newPeers(c *config.Config) (*peering.Peers, error) {
-	return peering.New(c, peering.Options{Log: a.log, Go: a.tasks.Go, Transport: a.options.Transport, Rand: upstream.NewRand(), Versions: a.versions, AppAddresses: a.appAddresses})
+	return peering.New(c, peering.Options{
+		Log: a.log, Go: a.tasks.Go, Transport: a.options.Transport, Rand: upstream.NewRand(), Versions: a.versions, AppAddresses: a.appAddresses,
+		Service: a.announcedService, OnReplicas: func(news []upstream.Replica) { a.clusters.UpdateReplicas(news) },
+	})
 }
 
 // versions returns the versions of the program, the configuration and the script.

@@ -18,8 +18,3 @@ func (a *App) answerControl(path, _ string) *proxy.Respond {
 	}
 	return &proxy.Respond{Status: http.StatusOK}
 }
-
-// serviceReady reports whether this replica takes requests of other services.
-func (a *App) serviceReady() bool {
-	return a.active.Load().config.App != "" && a.Ready() == nil
-}

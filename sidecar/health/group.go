@@ -36,7 +36,7 @@ func (w *watch) tally() (t tally) {
 	if w.passive.stage != serving && !w.passive.refused && !w.streak.Down {
 		t.endable = 1
 	}
-	if w.target.Checker != nil && w.ended.IsZero() {
+	if w.target.Checker != nil && w.ended.IsZero() && !w.target.Background {
 		t.unchecked = 1
 	}
 	return t

@@ -61,6 +61,7 @@ type Change struct {
 	From, To cluster.State
 	Reason   string        // "2x timeout after 1s", "web-2 says down"; often empty for a recovery
 	After    time.Duration // time spent in From; after a trial that ends in Up, the whole time since it was last Up
+	First    bool          // it had been down since it was new, see Target.Unready
 }
 
 // String returns the log line: "app-b:8080 out: 2x timeout after 1s", and later
@@ -78,7 +79,7 @@ func (c Change) String() string {
 	case cluster.Trial:
 		return fmt.Sprintf("%s on trial after %s", c.Name, rounded(c.After))
 	}
-	if c.From == cluster.Pending {
+	if c.From == cluster.Pending || c.First {
 		return fmt.Sprintf("%s passed its first check after %s", c.Name, rounded(c.After))
 	}
 	line := fmt.Sprintf("%s back after %s", c.Name, rounded(c.After))

@@ -29,6 +29,12 @@ type Target struct {
 	// Untried makes a target pending if a check fails before the first has succeeded. It suits targets
 	// that start together: with Pending, the first to pass would get the requests of all.
 	Untried bool
+	// Unready makes a new target down until it passes a check.
+	Unready bool
+	// Leaving makes the target draining, however many of its cluster are: it has said so itself.
+	Leaving bool
+	// Background keeps Monitor.Checked from waiting for the target.
+	Background bool
 
 	// Successes returns how many requests have succeeded so far, for Passive.Majority; nil
 	// means none.
@@ -264,6 +270,19 @@ func (m *Monitor) CheckNow(key Key) {
 	if w := m.watches[key]; w != nil && w.target.Checker != nil {
 		now := time.Now()
 		w.recheckNow(now)
+		m.settle(w, "", now)
+		m.notify()
+	}
+}
+
+// CheckAgain checks a target that has changed. Unlike CheckNow, it does not rely on a check that is
+// running.
+func (m *Monitor) CheckAgain(key Key) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if w := m.watches[key]; w != nil && w.target.Checker != nil {
+		now := time.Now()
+		w.checkAt(now)
 		m.settle(w, "", now)
 		m.notify()
 	}

@@ -34,6 +34,7 @@ type watch struct {
 	suspicion suspicion
 	peers     claimSummary
 	pending   bool // new, and no check has succeeded yet
+	unready   bool // it has been down since it was new
 	answered  bool // a check has succeeded
 	refused   bool // a connection was refused since the last success
 	demand    demand
@@ -75,6 +76,9 @@ func newWatch(t Target, g *group, now time.Time) *watch {
 	w.adopt(t, now)
 	if w.pending {
 		w.state = cluster.Pending
+	}
+	if t.Unready {
+		w.state, w.streak.Down, w.unready = cluster.Down, true, true
 	}
 	return w
 }
@@ -375,7 +379,9 @@ func (w *watch) take(ev Evidence, now time.Time) {
 
 // settle updates the state and returns the change, if there is one.
 func (w *watch) settle(reason string, claimsOn func(Endpoint) []Claim, now time.Time) (Change, bool) {
-	to := verdict(w.streak, w.pending, w.passive.stage, w.peers)
+	peers := w.peers
+	peers.Draining = peers.Draining || w.target.Leaving
+	to := verdict(w.streak, w.pending, w.passive.stage, peers)
 	if downWithClaim(w.streak, w.peers) {
 		// From here on only successful checks bring it back, whatever becomes of the claim.
 		defer func() { w.streak.Down = true }()
@@ -389,9 +395,12 @@ func (w *watch) settle(reason string, claimsOn func(Endpoint) []Claim, now time.
 	if to == cluster.Down && w.passive.stage != ejected {
 		w.suspicion.confirm()
 	}
-	c := Change{w.target.Key, w.target.Name, w.state, to, reason, now.Sub(w.since)}
+	c := Change{Key: w.target.Key, Name: w.target.Name, From: w.state, To: to, Reason: reason, After: now.Sub(w.since)}
 	if w.state == cluster.Trial && to == cluster.Up {
 		c.After = now.Sub(w.left)
+	}
+	if w.unready {
+		c.First, w.unready = true, false
 	}
 	if w.state == cluster.Up {
 		w.left = now
@@ -403,6 +412,8 @@ func (w *watch) settle(reason string, claimsOn func(Endpoint) []Claim, now time.
 // why returns the reason for a new state, with the peers that contributed to it.
 func (w *watch) why(to cluster.State, received []Claim) string {
 	switch {
+	case to == cluster.Draining && w.target.Leaving:
+		return "it asks for no new requests"
 	case to == cluster.Draining:
 		return firstOf(received, cluster.Draining, "%s asks for no new requests")
 	case to == cluster.Suspect:

@@ -26,7 +26,7 @@ func (p *Peers) Drain() {
 	for _, s := range ours {
 		p.Publish(s, cluster.Draining)
 	}
-	p.announce()
+	p.Announce()
 	p.options.Log.WithField("peers", p.mesh.Size()).Info("draining: the peers are asked to send no new requests to this sidecar's app")
 }
 
@@ -42,7 +42,7 @@ func (p *Peers) Undrain() {
 	for _, s := range ours {
 		p.Publish(s, cluster.Up)
 	}
-	p.announce()
+	p.Announce()
 	if ours != nil {
 		p.options.Log.Info("no longer draining: the peers may send requests to this sidecar's app again")
 	}
@@ -120,7 +120,7 @@ func (p *Peers) Tick() {
 		p.monitor.Forget(d.observer, s)
 	}
 	p.Membership()
-	p.announce()
+	p.Announce()
 }
 
 func (p *Peers) expiredDrains() map[health.Subject]lastingDrain {

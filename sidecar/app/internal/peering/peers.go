@@ -11,11 +11,13 @@ import (
 	"net/netip"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sirupsen/logrus"
 
 	"outrider/gossip"
+	"outrider/sidecar/app/internal/upstream"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/config"
 	"outrider/sidecar/health"
@@ -27,8 +29,10 @@ type Options struct {
 	Go           func(task func()) // starts a task that the sidecar waits for
 	Transport    gossip.Transport  // nil: UDP and TCP
 	Rand         *rand.Rand
-	Versions     func() gossip.Info // returns Version, Config and Script of this sidecar
-	AppAddresses func() []string    // returns the local addresses that lead to the app
+	Versions     func() gossip.Info       // returns Version, Config and Script of this sidecar
+	AppAddresses func() []string          // returns the local addresses that lead to the app
+	Service      func() gossip.Service    // returns the present state of this sidecar's service
+	OnReplicas   func([]upstream.Replica) // receives the changes of all replicas, including this one
 }
 
 // Peers connects gossip and health: claims of other sidecars go to the health monitor, and its
@@ -38,9 +42,15 @@ type Peers struct {
 	monitor *health.Monitor // nil before Open
 	mesh    *gossip.Mesh
 	config  *config.Gossip // at the start
+	name    string         // of this sidecar
+	service string         // its name; empty if there is none
+
+	ownService, inServices atomic.Int64 // see countFleet
+
+	announcing sync.Mutex // serialises Announce; guards announced
+	announced  gossip.Info
 
 	mu            sync.Mutex // guards the fields below
-	announced     gossip.Info
 	peak          peakPeers
 	drained       []health.Subject                // the addresses announced as draining; nil if none
 	lastingDrains map[health.Subject]lastingDrain // of peers that have left
@@ -51,7 +61,10 @@ func New(c *config.Config, o Options) (*Peers, error) {
 	if c.Gossip == nil {
 		return nil, nil
 	}
-	p := &Peers{options: o, config: c.Gossip, lastingDrains: make(map[health.Subject]lastingDrain)}
+	p := &Peers{options: o, config: c.Gossip, name: c.Name, lastingDrains: make(map[health.Subject]lastingDrain)}
+	if c.Service != nil {
+		p.service = c.Service.Name
+	}
 	mesh, err := gossip.New(gossip.Options{
 		Name:      c.Name,
 		Bind:      c.Gossip.Listen,
@@ -61,6 +74,7 @@ func New(c *config.Config, o Options) (*Peers, error) {
 		Keys:      c.Gossip.Keys,
 		Insecure:  c.Gossip.Insecure,
 		Receiver:  p,
+		OnService: p.servicesChanged,
 		Transport: o.Transport,
 		Log:       o.Log,
 		Rand:      o.Rand,
@@ -78,11 +92,14 @@ func (p *Peers) Open(monitor *health.Monitor) error {
 		return nil
 	}
 	p.monitor = monitor
+	if err := p.mesh.Announce(gossip.Info{Service: p.options.Service()}); err != nil { // so that it joins with its service
+		return err
+	}
 	failed := make(chan error, 1)
 	p.options.Go(func() { failed <- p.mesh.Run(context.Background()) })
 	select {
 	case <-p.mesh.Started():
-		p.announce()
+		p.Announce()
 		return nil
 	case err := <-failed:
 		if errors.Is(err, gossip.ErrAdvertise) {
@@ -210,6 +227,9 @@ func (p *Peers) Subject(c config.Cluster, addr netip.AddrPort) health.Subject {
 	if c.TLS != nil {
 		s.ServerName = c.TLS.ServerName
 	}
+	if c.Discovered {
+		s.ServerName = c.Name
+	}
 	if len(s.ServerName)+len(s.Scope) > health.MaxSubjectName {
 		return health.Subject{}
 	}
@@ -219,6 +239,9 @@ func (p *Peers) Subject(c config.Cluster, addr netip.AddrPort) health.Subject {
 
 // claimKindOf returns the kind of health check of a cluster, and a hash of its parameters.
 func claimKindOf(c config.Cluster) (health.ClaimKind, uint32) {
+	if c.Discovered {
+		return health.ByHTTP, uint32(cluster.KeyOf("service"))
+	}
 	switch c.Check.Type {
 	case config.CheckTLS:
 		return health.ByTLS, 0
@@ -255,15 +278,19 @@ func portOn(ip netip.Addr, address string) (netip.AddrPort, bool) {
 	return netip.AddrPortFrom(ip, uint16(port)), err == nil && port > 0
 }
 
-// announce sends this sidecar's versions and drain state to the peers if they have changed.
-func (p *Peers) announce() {
-	info := p.info()
-	p.mu.Lock()
-	same := p.announced == info
-	p.announced = info
-	p.mu.Unlock()
-	if same {
+// Announce sends this sidecar's versions, service and drain state to the peers if they have changed.
+func (p *Peers) Announce() {
+	if p == nil {
 		return
+	}
+	p.announcing.Lock()
+	defer p.announcing.Unlock()
+	info, before := p.info(), p.announced
+	if p.announced = info; info == before {
+		return
+	}
+	if info.Service != before.Service { // a service may call itself
+		p.reportReplicas([]gossip.ServiceChange{{Peer: gossip.Peer{ID: p.mesh.ID(), Name: p.name, Address: p.mesh.Address(), Info: info, Started: time.Now()}}})
 	}
 	if err := p.mesh.Announce(info); err != nil {
 		p.options.Log.WithError(err).Error("this sidecar's versions cannot be announced to its peers")
@@ -273,6 +300,7 @@ func (p *Peers) announce() {
 func (p *Peers) info() gossip.Info {
 	i := p.options.Versions()
 	i.Version, i.Script, i.Draining = cut(i.Version), cut(i.Script), p.Draining()
+	i.Service = p.options.Service()
 	if fronts := p.appAddresses(); len(fronts) > 0 {
 		i.Fronts = fronts[0].String()
 	}

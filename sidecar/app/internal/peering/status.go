@@ -38,7 +38,7 @@ func peerStatus(p gossip.Peer, own gossip.Info) admin.PeerStatus {
 	for _, part := range []struct{ name, theirs, ours string }{
 		{"version", p.Info.Version, own.Version}, {"script", p.Info.Script, own.Script}, {"config", p.Info.Config, own.Config},
 	} {
-		if part.theirs != part.ours {
+		if part.theirs != part.ours && p.Info.Service.Name == own.Service.Name {
 			s.Drift = append(s.Drift, part.name)
 		}
 	}
@@ -50,7 +50,9 @@ func (p *Peers) Counts() *telemetry.Peers {
 	c := &telemetry.Peers{Rejected: make(map[string]uint64), OnlyTCP: p.mesh.OnlyTCP()}
 	scripts := map[string]bool{p.info().Script: true}
 	for _, peer := range p.mesh.Peers() {
-		scripts[peer.Info.Script] = true
+		if peer.Info.Service.Name == p.service {
+			scripts[peer.Info.Script] = true
+		}
 		if peer.Info.Draining {
 			c.Draining++
 		} else {
@@ -67,14 +69,6 @@ func (p *Peers) Counts() *telemetry.Peers {
 		}
 	}
 	return c
-}
-
-// Fleet returns the number of live sidecars, including this one.
-func (p *Peers) Fleet() int {
-	if p == nil {
-		return 1
-	}
-	return p.mesh.Size() + 1
 }
 
 // Names returns the sorted names of the peers.

@@ -41,7 +41,7 @@ func (r *Registry) targetsOf(u *Cluster) []health.Target {
 		return nil // its end says nothing about its health
 	}
 	for _, b := range u.Backends() {
-		all = append(all, health.Target{
+		t := health.Target{
 			Key:      keyOf(b),
 			Name:     b.String(),
 			Checker:  u.checker(b),
@@ -57,7 +57,12 @@ func (r *Registry) targetsOf(u *Cluster) []health.Target {
 			Subject:  r.options.Subject(u.Config, b.Addr().AddrPort()),
 
 			Successes: b.Counters().Successes.Load,
-		})
+		}
+		if u.Config.Discovered {
+			t.Unready = b.State() == cluster.Down
+			r.describeReplica(u, &t)
+		}
+		all = append(all, t)
 	}
 	return all
 }

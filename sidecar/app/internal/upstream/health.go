@@ -129,6 +129,9 @@ func (r *Registry) healthChanged(c health.Change) {
 	if b == nil {
 		return
 	}
+	if c.To == cluster.Down && u.Config.Discovered {
+		r.options.Forget(b) // its connections are kept for long, and its host may be gone
+	}
 	failures, retried := r.incidents.cost(b, c.To == cluster.Down || c.To == cluster.Trial)
 	entry := r.options.Log.WithFields(logrus.Fields{
 		"cluster": c.Cluster, "backend": b.String(), "client_errors": failures, "retried": retried,

@@ -39,6 +39,9 @@ func (u *Cluster) policy() *cluster.Policy {
 	if c.TLS != nil {
 		p.TLS = u.Credentials.Current()
 	}
+	if c.Discovered {
+		p.Sidecars, p.TLS = true, u.serviceTLS.requests
+	}
 	return p
 }
 
@@ -87,6 +90,8 @@ func names(c config.Cluster) cluster.Names {
 // protocol returns the protocol for a cluster's backends.
 func protocol(c config.Cluster) cluster.Protocol {
 	switch {
+	case c.Discovered:
+		return cluster.Negotiated // upgrades need HTTP/1.1
 	case c.SendProxy != config.SendProxyOff:
 		return cluster.HTTP1 // a PROXY header describes one client, so its connection cannot be shared
 	case c.TLS != nil && c.TLS.Legacy:

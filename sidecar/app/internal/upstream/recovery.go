@@ -34,3 +34,12 @@ func (r *Registry) FindBackend(c *cluster.Cluster, tried *cluster.Tried) (search
 	}
 	return searches
 }
+
+// CheckStartingApp checks the app ahead of schedule, if others start it and it has refused connections.
+func (r *Registry) CheckStartingApp() {
+	if u := r.Current().ByName[AppCluster]; u != nil && u.startedByOthers {
+		for _, b := range u.Backends() {
+			r.Monitor.CheckStarting(keyOf(b))
+		}
+	}
+}

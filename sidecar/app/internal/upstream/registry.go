@@ -21,6 +21,7 @@ import (
 	"outrider/sidecar/config"
 	"outrider/sidecar/credential"
 	"outrider/sidecar/health"
+	"outrider/sidecar/internal/identity"
 )
 
 // Options are the dependencies of a Registry. One that is never started needs only Log.
@@ -32,7 +33,8 @@ type Options struct {
 	Forget     func(*cluster.Backend)                              // closes the connections to a backend that has left
 	Subject    func(config.Cluster, netip.AddrPort) health.Subject // returns a backend's identity among peers
 	AppRunning func() bool
-	Lookup     cluster.Lookup // nil: the system's resolver
+	Identity   *identity.Identity // nil without a service
+	Lookup     cluster.Lookup     // nil: the system's resolver
 }
 
 // A Registry holds the clusters across reloads, and keeps their members and health up to date.
@@ -44,7 +46,8 @@ type Registry struct {
 	options   Options
 	current   atomic.Pointer[Set]
 	pending   atomic.Pointer[Set] // during a reload; else nil
-	members   sync.Mutex          // serialises changes of cluster members
+	members   sync.Mutex          // serialises changes of cluster members; guards replicas
+	replicas  replicas
 	incidents incidents
 	copies    recentCopies
 	cassettes cassettes
@@ -52,7 +55,7 @@ type Registry struct {
 
 // New creates the clusters of a configuration.
 func New(c *config.Config, o Options) (*Registry, error) {
-	r := &Registry{options: o, Lookups: cluster.NewLookups()}
+	r := &Registry{options: o, Lookups: cluster.NewLookups(), replicas: replicas{}}
 	h := o.Health
 	h.OnChange, h.OnLocalError, h.OnLate, h.OnFailure, h.Rand = r.healthChanged, r.logSkippedCheck, r.logLateCheck, r.checkFailed, NewRand()
 	r.Monitor = health.New(h)
@@ -75,9 +78,12 @@ func (r *Registry) Use(next *Set) {
 	before := r.Current()
 	next.Removed = maps.Clone(before.ByName)
 	maps.DeleteFunc(next.Removed, func(name string, _ *Cluster) bool { return next.ByName[name] != nil })
+	for _, u := range next.ByName {
+		r.secure(u)
+	}
 	r.current.Store(next)
 	for name, u := range next.ByName {
-		if before.ByName[name] != nil {
+		if before.ByName[name] != nil || u.Config.Discovered {
 			u.SetPolicy(u.policy())
 		}
 	}
@@ -116,6 +122,7 @@ type Cluster struct {
 	*cluster.Cluster
 	Config      config.Cluster
 	Credentials *credential.Reloader // nil for cleartext
+	serviceTLS  serviceTLS           // empty unless it is a called service
 	mirror      *mirror
 	asked       *askedCounts
 	resolver    *cluster.Resolver
@@ -136,6 +143,9 @@ func (r *Registry) Prepare(c *config.Config) (*Set, error) {
 		} else {
 			u = new(Cluster)
 		}
+		if u.Cluster != nil && u.Config.Discovered != cc.Discovered { // no request may meet the backends of one with the TLS of the other
+			return nil, fmt.Errorf("cluster %s changes between configured backends and service.calls, which requires a restart", cc.Name)
+		}
 		if !sameTLS(u.Config.TLS, cc.TLS) || protocol(u.Config) != protocol(cc) {
 			secure, err := clientCredentials(cc.TLS, protocol(cc))
 			if err != nil {
@@ -145,6 +155,7 @@ func (r *Registry) Prepare(c *config.Config) (*Set, error) {
 		}
 		before := u.Config
 		u.Config, u.startedByOthers = cc, cc.Name == AppCluster && c.App != "" && c.Process == nil
+		r.secure(u)
 		if !r.options.Checking {
 			if err := r.openCassette(u, before); err != nil {
 				return nil, fmt.Errorf("cluster %s: %w", cc.Name, err)
@@ -171,7 +182,7 @@ func (r *Registry) startCluster(u *Cluster) {
 		Strict:    strict,
 		Lookups:   r.Lookups,
 		Usable:    func() bool { return u.Usable() > 0 },
-		OnMembers: func(members []cluster.Member) { r.setMembers(u.Cluster, members) },
+		OnMembers: func(members []cluster.Member) { r.resolved(u, members) },
 		OnError:   func(host string, err error) { r.logResolution(c.Name, host, err) },
 	})
 }
@@ -192,6 +203,7 @@ func (r *Registry) Start(ctx context.Context) {
 		u.stop = stop
 		r.options.Go(func() { u.resolver.Run(ctx) })
 	}
+	r.useAllReplicas()
 	cs.awaitMembers()
 }
 
@@ -212,10 +224,22 @@ func (cs *Set) awaitMembers() {
 	}
 }
 
+// resolved applies the result of a cluster's resolver. That of a called service has no names.
+func (r *Registry) resolved(u *Cluster, members []cluster.Member) {
+	if !u.Config.Discovered {
+		r.setMembers(u.Cluster, members)
+	}
+}
+
 // setMembers replaces the members of a cluster.
 func (r *Registry) setMembers(c *cluster.Cluster, members []cluster.Member) {
 	r.members.Lock()
 	defer r.members.Unlock()
+	r.replaceMembers(c, members)
+}
+
+// replaceMembers is setMembers for a caller that holds r.members.
+func (r *Registry) replaceMembers(c *cluster.Cluster, members []cluster.Member) {
 	r.Forget(c.SetMembers(members))
 	var targets []health.Target
 	if u := r.Current().ByName[c.Name()]; u != nil {

@@ -56,6 +56,9 @@ func (r *Registry) Status() []admin.ClusterStatus {
 
 // whyEmpty returns why the cluster has no backend; "" if it has some or needs none.
 func (u *Cluster) whyEmpty() string {
+	if u.Total() == 0 && u.Config.Discovered {
+		return "gossip knows no replica of this service"
+	}
 	if u.Total() > 0 || len(names(u.Config).Backends) == 0 {
 		return ""
 	}
