@@ -128,6 +128,7 @@ func allowed() map[string][]string {
 		"outrider/integration/test/backends":  {"outrider/integration/tools/program"},
 		"outrider/integration/test/doctor":    {"outrider/integration/tools/program"},
 		"outrider/integration/test/scripts":   {"outrider/integration/tools/program"},
+		"outrider/integration/test/services":  {},
 		"outrider/integration/test/systemd":   {"outrider/integration/tools/program"},
 		"outrider/integration/measure/spread": {"outrider/integration/tools/command", "outrider/integration/measure/chart", "outrider/gossip", "outrider/sidecar/app", "outrider/sidecar/cluster", "outrider/sidecar/config", "outrider/sidecar/health",
 			"github.com/hashicorp/memberlist"}, // whole sidecars on a network of its own
