@@ -42,8 +42,11 @@ func (j *journal) reject(r Reason, detail string) {
 		level = logrus.DebugLevel
 	}
 	report.Do(func() {
-		j.log.WithFields(logrus.Fields{"reason": r, "count": count, "detail": detail}).
-			Log(level, "gossip: rejected input from the network; for the next minute, further cases are counted but not logged")
+		fields := logrus.Fields{"reason": r, "count": count, "detail": detail}
+		if r == Undecryptable {
+			fields["hint"] = "the sender has another gossip key, or none"
+		}
+		j.log.WithFields(fields).Log(level, "gossip: rejected input from the network; for the next minute, further cases are counted but not logged")
 	})
 }
 

@@ -33,6 +33,7 @@ It finds:
   backends that cannot be reached, or that close idle connections before the sidecar
   issuers of tokens whose keys cannot be fetched or used
   peers whose port refuses TCP or UDP
+  with service: peers with another gossip key, and an app that listens on 0.0.0.0
 
 It sends each backend one HEAD request, and waits for as long as the sidecar would keep
 an idle connection. A running sidecar is asked whether UDP to its peers is dropped, and

@@ -64,6 +64,7 @@ func (p Checkup) Run(ctx context.Context) []Finding {
 		func(context.Context) []Finding { return p.mounts() },
 		p.ports,
 		p.tokens,
+		func(ctx context.Context) []Finding { return p.openApp(ctx, networkAddresses()) },
 		func(ctx context.Context) []Finding { return p.backends(ctx, net.DefaultResolver) },
 		func(ctx context.Context) []Finding { return p.peers(ctx, net.DefaultResolver) },
 	}

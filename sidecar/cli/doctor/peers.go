@@ -47,7 +47,8 @@ func (p Checkup) join(ctx context.Context, lookup Lookup, join, key string) []Fi
 	}
 	var checks []func(context.Context) []Finding
 	for _, address := range withoutOwn(addresses) {
-		checks = append(checks, func(ctx context.Context) []Finding { return p.peer(ctx, key, netip.AddrPortFrom(address, port)) })
+		checks = append(checks, func(ctx context.Context) []Finding { return p.peer(ctx, key, netip.AddrPortFrom(address, port)) },
+			func(ctx context.Context) []Finding { return p.serviceKey(ctx, address) })
 	}
 	return inParallel(ctx, checks)
 }

@@ -46,6 +46,14 @@ func (p Checkup) sockets() []socket {
 	if a := p.Config.Admin.Listen; a != "" {
 		sockets = append(sockets, socket{"admin.listen", "tcp", a})
 	}
+	if s := p.Config.Service; s != nil {
+		sockets = append(sockets, socket{"service.listen", "tcp", s.Listen})
+		for _, call := range s.Calls {
+			if call.Address != "" {
+				sockets = append(sockets, socket{"service.calls." + call.Name, "tcp", call.Address})
+			}
+		}
+	}
 	if g := p.Config.Gossip; g != nil {
 		sockets = append(sockets, socket{"gossip.listen", "tcp", g.Listen.String()}, socket{"gossip.listen", "udp", g.Listen.String()})
 	}

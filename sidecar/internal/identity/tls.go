@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net"
 )
 
 // controlName is the server name (SNI) of a control connection, whose requests the sidecar at the
@@ -16,7 +17,7 @@ const controlName = "control.outrider.invalid"
 const ReadyPath = "/ready"
 
 // ErrOtherKey reports a certificate that none of the gossip keys has signed.
-var ErrOtherKey = errors.New("its certificate comes from another gossip key or label; give all sidecars the same gossip.secret_file and gossip.label")
+var ErrOtherKey = errors.New("its certificate comes from another gossip key or label; give all sidecars the same")
 
 // WrongServiceError reports a sidecar of the same group that belongs to another service.
 type WrongServiceError struct{ Want, Got string }
@@ -66,6 +67,21 @@ func (id *Identity) Control(service string) *tls.Config {
 	c.ServerName = controlName
 	return c
 }
+
+// Probe is like Control, and accepts any service. It is for diagnosis.
+func (id *Identity) Probe() *tls.Config {
+	c := id.Control("")
+	c.VerifyConnection = id.verify
+	return c
+}
+
+// IsRefused reports whether an error is the TLS alert with which the other end refuses the certificate.
+func IsRefused(err error) bool {
+	alert, ok := errors.AsType[*net.OpError](err)
+	return ok && alert.Op == "remote error" && alert.Err.Error() == tls.AlertError(badCertificate).Error()
+}
+
+const badCertificate = 42 // RFC 8446, section 6
 
 // verify returns ErrOtherKey unless one of the keys has signed a service's certificate for the other end.
 func (id *Identity) verify(state tls.ConnectionState) error {

@@ -1,0 +1,86 @@
+package doctor
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+
+	"outrider/sidecar/config"
+	"outrider/sidecar/internal/identity"
+)
+
+// serviceKey reports a peer whose service port does not share a gossip key with this sidecar. Such a
+// peer cannot announce its port, so it is assumed to be the same as here.
+func (p Checkup) serviceKey(ctx context.Context, peer netip.Addr) []Finding {
+	c := p.Config
+	if c.Service == nil {
+		return nil
+	}
+	key := "gossip.secret"
+	if c.Gossip.SecretFile != "" {
+		key = "gossip.secret_file"
+	}
+	id, err := identity.New(c.Service.Name, c.Gossip.Label, c.Gossip.Keys)
+	if err != nil {
+		return []Finding{p.wrong(key, err.Error(), "create another key with `outrider keygen`")}
+	}
+	_, port, _ := net.SplitHostPort(c.Service.Listen)
+	address := net.JoinHostPort(peer.String(), port)
+	const remedy = "give all sidecars the same keys and the same gossip.label; finish each round of a rotation everywhere before the next"
+	switch err := askSidecar(ctx, address, id.Probe()); {
+	case errors.Is(err, identity.ErrOtherKey):
+		return []Finding{p.wrong(key, fmt.Sprintf("the sidecar at %s has another gossip key or label, so neither can call the other", address), remedy)}
+	case identity.IsRefused(err):
+		return []Finding{p.wrong(key, fmt.Sprintf("the sidecar at %s lacks the first gossip key of this one, and refuses its calls", address), remedy)}
+	}
+	return nil
+}
+
+// askSidecar sends a whole request, because a TLS 1.3 server refuses a client only after the client has
+// finished its handshake.
+func askSidecar(ctx context.Context, address string, secure *tls.Config) error {
+	ctx, cancel := context.WithTimeout(ctx, peerTime)
+	defer cancel()
+	secure.NextProtos = nil
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+address+identity.ReadyPath, http.NoBody)
+	if err != nil {
+		return err
+	}
+	response, err := (&http.Transport{TLSClientConfig: secure, DisableKeepAlives: true}).RoundTrip(request)
+	if err != nil {
+		return err
+	}
+	return response.Body.Close()
+}
+
+// openApp reports an app that other hosts can reach without its sidecar, at one of this host's addresses.
+func (p Checkup) openApp(ctx context.Context, own []netip.Addr) []Finding {
+	host, port, err := net.SplitHostPort(p.Config.App)
+	if p.Config.Service == nil || err != nil || !config.IsLocal(host) {
+		return nil
+	}
+	for _, address := range own {
+		direct := net.JoinHostPort(address.String(), port)
+		if conn, err := (&net.Dialer{Timeout: peerTime}).DialContext(ctx, "tcp", direct); err == nil {
+			_ = conn.Close()
+			return []Finding{p.note("app", fmt.Sprintf("the app also listens on %s, where clients bypass mutual TLS and the script, and can forge X-Outrider-Peer", direct),
+				"let the app listen on 127.0.0.1 instead of 0.0.0.0")}
+		}
+	}
+	return nil
+}
+
+// networkAddresses returns the addresses at which other hosts can reach this one.
+func networkAddresses() (all []netip.Addr) {
+	networks, _ := net.InterfaceAddrs() // without them there is nothing to check
+	for _, network := range networks {
+		if prefix, err := netip.ParsePrefix(network.String()); err == nil && prefix.Addr().IsGlobalUnicast() {
+			all = append(all, prefix.Addr().Unmap())
+		}
+	}
+	return all
+}
