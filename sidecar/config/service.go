@@ -256,8 +256,8 @@ func (u *validator) serviceKey() {
 	}
 }
 
-// CallOn returns the first call whose listener has this port.
-func (c *Config) CallOn(port uint16) (Call, bool) {
+// callOn returns the first call whose listener has this port.
+func (c *Config) callOn(port uint16) (Call, bool) {
 	if c.Service != nil && port != 0 {
 		for _, call := range c.Service.Calls {
 			if portIn(call.Address) == port {
@@ -268,10 +268,29 @@ func (c *Config) CallOn(port uint16) (Call, bool) {
 	return Call{}, false
 }
 
-// Port80Advice returns the way out for an app that needs the port of the call's listener itself.
-func (c Call) Port80Advice() string {
+// port80Advice returns the way out for an app that needs the port of the call's listener itself.
+func (c Call) port80Advice() string {
 	host, _, _ := net.SplitHostPort(c.Address)
 	return fmt.Sprintf("call http://%s/ on port 80, with %s: %q in service.calls", c.Name, c.Name, net.JoinHostPort(host, "80"))
+}
+
+// PortAdvice returns a sentence for an app that fails to start, perhaps because it ignores PORT and
+// wants the port of a call; "" if there is no such port.
+func (c *Config) PortAdvice() string {
+	likely := []uint16{firstAppPort}
+	for _, l := range c.Listen {
+		likely = slices.Insert(likely, 0, portIn(l.Address))
+	}
+	for _, l := range c.Listeners() {
+		likely = append(likely, portIn(l.Address))
+	}
+	for _, port := range likely {
+		if call, found := c.callOn(port); found && port != 80 {
+			return fmt.Sprintf("if the app ignores PORT and needs port %d, which the sidecar holds for calls to %s: %s, and set app.address to \":%[1]d\" in place of a listener on that port",
+				port, call.Name, call.port80Advice())
+		}
+	}
+	return ""
 }
 
 // avoidCalls handles an app whose port is also that of a call: it cannot listen on all addresses while
@@ -279,20 +298,20 @@ func (c Call) Port80Advice() string {
 // configuration) has no host, the app gets another port and the sidecar takes over the old one.
 func (u *validator) avoidCalls(written string) {
 	c, port := u.c, portIn(u.c.App)
-	call, found := c.CallOn(port)
+	call, found := c.callOn(port)
 	host, _, _ := net.SplitHostPort(written)
 	switch {
 	case !found || !IsLocal(host):
 	case c.Process == nil || !isUnspecified(host):
 		u.r.warnings = append(u.r.warnings, fmt.Sprintf("the app cannot listen on 0.0.0.0:%d while the sidecar holds %s for calls to %s; "+
-			"let the app listen on 127.0.0.1 only, give it another port, or %s", port, call.Address, call.Name, call.Port80Advice()))
+			"let the app listen on 127.0.0.1 only, give it another port, or %s", port, call.Address, call.Name, call.port80Advice()))
 	default:
 		u.chooseAddress(u.choosePort)
 		if !slices.Contains(u.ownPorts(), port) {
 			c.Listen = append(c.Listen, portListener(port))
 		}
 		u.notes = append(u.notes, fmt.Sprintf("calls to %s use port %d too, so the app gets PORT=%d, and the sidecar listens on :%d in its place; "+
-			"if the app ignores PORT, %s", call.Name, port, portIn(c.App), port, call.Port80Advice()))
+			"if the app ignores PORT, %s", call.Name, port, portIn(c.App), port, call.port80Advice()))
 	}
 }
 
@@ -305,6 +324,6 @@ func (c *Config) SharesPort(l Listener) bool {
 		})
 	}
 	host, _, _ := net.SplitHostPort(l.Address)
-	_, found := c.CallOn(portIn(l.Address))
+	_, found := c.callOn(portIn(l.Address))
 	return found && isUnspecified(host)
 }

@@ -21,6 +21,9 @@ func (s *Supervisor) log(c process.Change) {
 	}
 	if c.Exit != nil {
 		log = log.WithField("exit_code", c.Exit.Code())
+		if s.advice != "" && c.Exit.Code() != 0 && !c.Exit.Interrupted && s.Status().Starts == 0 {
+			log = log.WithField("hint", s.advice)
+		}
 		if c.Exit.Killed {
 			log.Warn("the app or one of its child processes did not stop in time and was killed; see shutdown.grace and app.stop_signal")
 		}

@@ -42,6 +42,7 @@ type Supervisor struct {
 	options Options
 	config  config.Process
 	address string // host:port, or "unix:" and a path
+	advice  string // see config.Config.PortAdvice
 	command *process.Process
 	idle    *idleApp      // nil if the app always runs
 	ended   chan struct{} // closed when the app has ended for good
@@ -67,7 +68,7 @@ func New(c *config.Config, options Options) (*Supervisor, error) {
 	if c.Process == nil {
 		return nil, nil
 	}
-	s := &Supervisor{options: options, config: *c.Process, address: c.App, ended: make(chan struct{}), since: time.Now(), unready: errStarting}
+	s := &Supervisor{options: options, config: *c.Process, address: c.App, advice: c.PortAdvice(), ended: make(chan struct{}), since: time.Now(), unready: errStarting}
 	if c.Process.Idle > 0 {
 		s.idle = newIdleApp(s)
 	}
