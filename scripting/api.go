@@ -134,6 +134,7 @@ const (
 	ReadScheme       = input.ReadScheme
 	ReadIP           = input.ReadIP
 	ReadID           = input.ReadID
+	ReadPeer         = input.ReadPeer
 	ReadListener     = input.ReadListener
 	ReadHeaderNames  = input.ReadHeaderNames
 	ReadCookieNames  = input.ReadCookieNames
@@ -144,6 +145,9 @@ const (
 	ReadForm         = input.ReadForm
 	ReadRawBody      = input.ReadRawBody
 )
+
+// PeerOf returns the calling service of a request that has the method Peer; "" if there is none.
+func PeerOf(r Request) string { return input.PeerOf(r) }
 
 // Source is the text of a script.
 type Source = srcfile.Source

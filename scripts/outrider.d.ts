@@ -69,6 +69,8 @@ declare module 'outrider:globals' { global {
       readonly id: string;
       /** The name of the listener that accepted the request. */
       readonly listener: string;
+      /** The name of the calling service, verified by mutual TLS; null on all listeners but `service`. */
+      readonly peer: string | null;
       /** The TLS details of the client's connection; null for cleartext. */
       readonly tls: {
         readonly version: '1.2' | '1.3';

@@ -18,10 +18,10 @@ import { Buffer } from 'node:buffer';
  * Returns a request for route.
  *
  * @param {string} line method and path with query, or an absolute URL: 'GET /x?y=1'
- * @param {{ headers?: Record<string, string | string[]>, host?: string, ip?: string, id?: string, listener?: string, subject?: string, json?: any, form?: Record<string, string>, body?: string, token?: Record<string, object | null> }} [options]
+ * @param {{ headers?: Record<string, string | string[]>, host?: string, ip?: string, id?: string, listener?: string, peer?: string, subject?: string, json?: any, form?: Record<string, string>, body?: string, token?: Record<string, object | null> }} [options]
  */
 export function request(line, options = {}) {
-  only('request', options, ['headers', 'host', 'ip', 'id', 'listener', 'subject', 'json', 'form', 'body', 'token']);
+  only('request', options, ['headers', 'host', 'ip', 'id', 'listener', 'peer', 'subject', 'json', 'form', 'body', 'token']);
   const { method, scheme, authority, path, query } = parseLine(String(line));
   const fields = fieldsOf(options.headers || {});
   const sent = fields.find(([name]) => name === 'host');
@@ -40,15 +40,18 @@ export function request(line, options = {}) {
     scheme,
     ip: options.ip || '127.0.0.1',
     id: options.id || 'test',
-    listener: options.listener || 'main',
-    tls: encryption(scheme, withoutPort(host), options.subject || ''),
+    listener: options.listener || (options.peer ? 'service' : 'main'),
+    tls: options.peer && scheme !== 'https'
+      ? frozen({ version: '1.3', serverName: '', subject: `CN=${options.peer}`, names: [`spiffe://outrider/${options.peer}`] })
+      : encryption(scheme, withoutPort(host), options.subject || ''),
     headers: lookup('headers', (name) => headers.get(String(name).toLowerCase()), () => [...headers]),
     query: lookupOf('query', [...new URLSearchParams(`?${query}`)], true),
     cookies: lookupOf('cookies', parseCookies(headers.get('cookie') || '')),
   };
   const claims = frozen(options.token || {});
-  // Copies of req leave out the origin, the body and the method.
+  // Copies of req leave out the origin, the peer, the body and the method.
   Object.defineProperty(properties, 'origin', { value: originOf(scheme, host) });
+  Object.defineProperty(properties, 'peer', { value: options.peer || null });
   Object.defineProperty(properties, 'token', { value: (name) => (Object.hasOwn(claims, name) ? claims[name] : null) });
   const body = bodyOf(options);
   const isForm = options.form !== undefined || /^application\/x-www-form-urlencoded/i.test(headers.get('content-type'));

@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -20,6 +21,7 @@ const (
 	unixClient      = "unix" // in place of an address, see req.ip
 	defaultID       = "test"
 	defaultListener = "main"
+	serviceListener = "service" // the only one with a peer
 )
 
 // A Header is one field of a request.
@@ -32,7 +34,8 @@ type RequestSpec struct {
 	Host     string   // default: from the URL or the Host field, else localhost
 	IP       string   // default: 127.0.0.1
 	ID       string   // default: test
-	Listener string   // default: main
+	Listener string   // default: main, or service with a Peer
+	Peer     string   // the calling service, if any
 	Subject  string   // of the client's certificate, if any
 	Body     string
 	Tokens   map[string]string // claims of valid tokens as JSON, by the name of req.token
@@ -44,7 +47,8 @@ func (s *RequestSpec) texts() []textKey[string] {
 		{"host", &s.Host, "The host that the request is for. Default: localhost."},
 		{"ip", &s.IP, "The client's address. Default: 127.0.0.1."},
 		{"id", &s.ID, "The request's id. Default: test."},
-		{"listener", &s.Listener, "The name of the listener that accepted the connection. Default: main."},
+		{"listener", &s.Listener, "The name of the listener that accepted the connection. Default: main, or service with a peer."},
+		{"peer", &s.Peer, "The name of the calling service. Default: none."},
 		{"subject", &s.Subject, "The subject of the client's certificate, such as CN=web; the request has an https URL. Default: none."},
 	}
 }
@@ -53,7 +57,7 @@ func (s *RequestSpec) texts() []textKey[string] {
 // [scripting.Request].
 type Request struct {
 	method, path, query, scheme, authority, ip, id, listener string
-	subject                                                  string
+	peer, subject                                            string
 	fields                                                   []Header
 	body                                                     string
 	tokens                                                   map[string]string
@@ -62,7 +66,7 @@ type Request struct {
 // NewRequest creates a request. It returns an error if the specification is not a valid
 // request.
 func NewRequest(s RequestSpec) (*Request, error) {
-	r := &Request{scheme: "http", ip: s.IP, id: s.ID, listener: s.Listener, subject: s.Subject, fields: slices.Clone(s.Headers), body: s.Body, tokens: s.Tokens}
+	r := &Request{scheme: "http", ip: s.IP, id: s.ID, listener: s.Listener, peer: s.Peer, subject: s.Subject, fields: slices.Clone(s.Headers), body: s.Body, tokens: s.Tokens}
 	if err := r.parseLine(s.Line); err != nil {
 		return nil, err
 	}
@@ -76,6 +80,11 @@ func NewRequest(s RequestSpec) (*Request, error) {
 	}
 	if s.Host != "" {
 		r.authority = s.Host
+	}
+	if r.peer != "" {
+		if r.listener = cmp.Or(r.listener, serviceListener); r.listener != serviceListener {
+			return nil, fmt.Errorf("only requests on the listener %s have a peer: remove the listener %q, or the peer", serviceListener, r.listener)
+		}
 	}
 	for part, usual := range map[*string]string{
 		&r.authority: defaultHost, &r.ip: defaultIP, &r.id: defaultID, &r.listener: defaultListener,
@@ -173,8 +182,14 @@ func (r *Request) ID() string { return r.id }
 // Listener implements [scripting.Request].
 func (r *Request) Listener() string { return r.listener }
 
-// TLS implements [scripting.Request]. An https URL means a TLS connection.
+// Peer returns the calling service; see [scripting.PeerOf].
+func (r *Request) Peer() string { return r.peer }
+
+// TLS implements [scripting.Request]. An https URL means a TLS connection, and so does a peer.
 func (r *Request) TLS() *scripting.TLS {
+	if r.peer != "" && r.scheme != "https" {
+		return &scripting.TLS{Version: "1.3", Subject: "CN=" + r.peer, Names: []string{"spiffe://outrider/" + r.peer}}
+	}
 	if r.scheme != "https" {
 		return nil
 	}

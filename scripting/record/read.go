@@ -20,6 +20,7 @@ type Read struct {
 	Scheme      *string        `json:"scheme,omitempty"`
 	IP          *string        `json:"ip,omitempty"`
 	Listener    *string        `json:"listener,omitempty"`
+	Peer        *string        `json:"peer,omitempty"` // "" if it was null
 	TLS         *scripting.TLS `json:"tls,omitempty"`
 	Cleartext   bool           `json:"cleartext,omitempty"`     // req.tls was read and null
 	ID          bool           `json:"id,omitempty"`            // whether req.id was read
@@ -74,6 +75,7 @@ var properties = []struct {
 	{"req.scheme", scripting.ReadScheme, func(n *scripting.Inputs) *string { return &n.Scheme }, func(r *Read) **string { return &r.Scheme }},
 	{"req.ip", scripting.ReadIP, func(n *scripting.Inputs) *string { return &n.IP }, func(r *Read) **string { return &r.IP }},
 	{"req.listener", scripting.ReadListener, func(n *scripting.Inputs) *string { return &n.Listener }, func(r *Read) **string { return &r.Listener }},
+	{"req.peer", scripting.ReadPeer, func(n *scripting.Inputs) *string { return &n.Peer }, func(r *Read) **string { return &r.Peer }},
 	{"req.json", scripting.ReadJSON, func(n *scripting.Inputs) *string { return &n.JSON }, func(r *Read) **string { return &r.JSON }},
 	{"req.form", scripting.ReadForm, func(n *scripting.Inputs) *string { return &n.Form }, func(r *Read) **string { return &r.Form }},
 }
@@ -141,7 +143,7 @@ func (e *Entry) Inputs() []Input {
 	}
 	r := &e.Read
 	for _, p := range properties {
-		add(*p.recorded(r) != nil, p.name, valueOf(*p.recorded(r)), false)
+		add(*p.recorded(r) != nil, p.name, valueOf(*p.recorded(r)), p.bit == scripting.ReadPeer && valueOf(r.Peer) == "")
 	}
 	if r.RawBodySize != nil {
 		add(true, "req.rawBody", strconv.Itoa(*r.RawBodySize)+" bytes, not recorded", false)
@@ -196,6 +198,7 @@ func (r request) Scheme() string   { return valueOf(r.Read.Scheme) }
 func (r request) IP() string       { return valueOf(r.Read.IP) }
 func (r request) ID() string       { return r.Entry.ID }
 func (r request) Listener() string { return valueOf(r.Read.Listener) }
+func (r request) Peer() string     { return valueOf(r.Read.Peer) }
 
 func (r request) TLS() *scripting.TLS { return r.Read.TLS }
 

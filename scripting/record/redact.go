@@ -341,7 +341,7 @@ func isTokenProtocol(h scripting.NamedValue) bool {
 
 // properties hides credentials in the inputs that are free text.
 func (m *Masker) properties(n *scripting.Inputs) {
-	const structured = scripting.ReadMethod | scripting.ReadScheme | scripting.ReadIP | scripting.ReadListener | scripting.ReadJSON | scripting.ReadForm
+	const structured = scripting.ReadMethod | scripting.ReadScheme | scripting.ReadIP | scripting.ReadListener | scripting.ReadPeer | scripting.ReadJSON | scripting.ReadForm
 	for _, p := range properties {
 		if n.Has&p.bit&^structured != 0 {
 			*p.read(n) = m.Text(*p.read(n))

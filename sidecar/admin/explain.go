@@ -15,7 +15,8 @@ type ExplainRequest struct {
 	// Replies holds the responses of clusters to ctx.ask, by name: a status, or
 	// {"status":200,"headers":{},"json":{}} as text. Nothing is sent. Default: 200.
 	Replies  map[string]string `json:"replies,omitempty"`
-	Listener string            `json:"listener"` // empty: the first listener without a fixed cluster
+	Listener string            `json:"listener"`       // empty: the first listener without a fixed cluster
+	Peer     string            `json:"peer,omitempty"` // the calling service; implies the listener "service"
 }
 
 // An Explanation describes a decision, its reasons and its effect. It is the response to GET and

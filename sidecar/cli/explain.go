@@ -60,6 +60,7 @@ checks do not count toward that limit.`,
 	cmd.Flags().StringArrayVar(&x.q.Down, "down", nil, "a cluster that is down, or one backend, cluster/host:port; may be repeated; implies --offline")
 	cmd.Flags().StringVar(&x.q.Spec.IP, "ip", "", "the client's address (default 127.0.0.1)")
 	cmd.Flags().StringVar(&x.q.Spec.Listener, "listener", "", "the listener that receives the request (default: the first that uses the script)")
+	cmd.Flags().StringVar(&x.q.Spec.Peer, "peer", "", "the service that calls, for scripts that read req.peer; implies --listener service")
 	cmd.Flags().BoolVar(&x.offline, "offline", false, "use the files even if a sidecar is running")
 	cmd.Flags().BoolVar(&x.asJSON, "json", false, "print JSON")
 	return cmd
@@ -131,7 +132,7 @@ func notRunning(err error) bool {
 
 // askRunning has the running sidecar explain a hypothetical request.
 func (x *explain) askRunning(cmd *cobra.Command, args []string) (*admin.Explanation, error) {
-	q := admin.ExplainRequest{Method: args[0], URL: args[1], IP: x.q.Spec.IP, Listener: x.q.Spec.Listener, Body: x.q.Spec.Body, Replies: x.q.Replies}
+	q := admin.ExplainRequest{Method: args[0], URL: args[1], IP: x.q.Spec.IP, Listener: x.q.Spec.Listener, Peer: x.q.Spec.Peer, Body: x.q.Spec.Body, Replies: x.q.Replies}
 	for _, h := range x.q.Spec.Headers {
 		q.Headers = append(q.Headers, [2]string{h.Name, h.Value})
 	}

@@ -9,10 +9,10 @@ import (
 
 // requestCopy is a copy of a request that may outlive it.
 type requestCopy struct {
-	method, path, query, host, scheme, ip, id, listener string
-	tls                                                 *scripting.TLS
-	origin                                              scripting.Origin
-	names, values                                       []string
+	method, path, query, host, scheme, ip, id, listener, peer string
+	tls                                                       *scripting.TLS
+	origin                                                    scripting.Origin
+	names, values                                             []string
 
 	body     []byte               // nil unless a version has read all of it; never modified
 	most     int64                // largest body
@@ -28,7 +28,7 @@ type Informed interface{ Answered() []scripting.Answered }
 func copyRequest(r scripting.Request) requestCopy {
 	c := requestCopy{
 		method: r.Method(), path: r.Path(), query: r.RawQuery(), host: r.Host(), scheme: r.Scheme(),
-		ip: r.IP(), id: r.ID(), listener: r.Listener(), tls: r.TLS(), names: r.HeaderNames(), origin: scripting.OriginOf(r),
+		ip: r.IP(), id: r.ID(), listener: r.Listener(), peer: scripting.PeerOf(r), tls: r.TLS(), names: r.HeaderNames(), origin: scripting.OriginOf(r),
 	}
 	for _, name := range c.names {
 		value, _ := r.Header(name)
@@ -132,6 +132,7 @@ func (c *requestCopy) Scheme() string   { return c.scheme }
 func (c *requestCopy) IP() string       { return c.ip }
 func (c *requestCopy) ID() string       { return c.id }
 func (c *requestCopy) Listener() string { return c.listener }
+func (c *requestCopy) Peer() string     { return c.peer }
 
 func (c *requestCopy) TLS() *scripting.TLS { return c.tls }
 

@@ -28,6 +28,8 @@ type Access struct {
 	// MayRefuse is set if it can respond with another status from 300 to 499, which may or may not
 	// be an access check.
 	MayRefuse string
+	// ReadsPeer is set if it reads req.peer, which only requests that pass the script are checked for.
+	ReadsPeer string
 }
 
 // A scanner finds the Access of a script. In case of doubt the script is a guard.
@@ -46,6 +48,7 @@ type scanner struct {
 func Scan(code *srcfile.File, body []ast.Statement, data jsvalue.Value, env map[string]string) Access {
 	scan := scanner{source: code, constants: constantsIn(body), seen: make(map[ast.Node]bool)}
 	srcfile.Walk(body, scan.visit)
+	srcfile.Walk(body, scan.findPeer)
 	if scan.responding && scan.indirect {
 		for _, status := range scan.statuses {
 			scan.status(status)
@@ -104,6 +107,25 @@ func (a *scanner) visit(node any) bool {
 		}
 	}
 	return a.Guard == ""
+}
+
+// findPeer notes the first use of req.peer, also by destructuring.
+func (a *scanner) findPeer(node any) bool {
+	found := false
+	switch node := node.(type) {
+	case *ast.DotExpression, *ast.BracketExpression:
+		object, name := a.member(node.(ast.Expression))
+		found = name == input.PropertyNames[input.PropPeer] && a.mayBeArgument(object)
+	case *ast.ObjectPattern:
+		found = !a.seen[node] && slices.ContainsFunc(node.Properties, func(p ast.Property) bool {
+			name, _ := a.property(p)
+			return name == input.PropertyNames[input.PropPeer]
+		})
+	}
+	if found && a.ReadsPeer == "" {
+		a.ReadsPeer = a.place(node.(ast.Node)) + " reads req.peer"
+	}
+	return a.ReadsPeer == ""
 }
 
 // method notes the use of a method, if req or ctx has it for access checks.

@@ -25,6 +25,7 @@ type Inputs struct {
 	Scheme   string
 	IP       string
 	Listener string
+	Peer     string // "" if req.peer was null
 	TLS      *TLS
 
 	// JSON and Form are the parts of the body that were read, as JSON, see [RecordedBody];
@@ -73,7 +74,7 @@ type Trace struct {
 }
 
 // Properties is a set of request properties with a single value.
-type Properties uint16
+type Properties uint32
 
 // Properties of a request.
 const (
@@ -92,6 +93,7 @@ const (
 	ReadClusterNames
 	ReadJSON // the body, whose content is not recorded
 	ReadForm
+	ReadPeer
 	ReadRawBody
 )
 
@@ -120,6 +122,7 @@ const (
 	PropQuery
 	PropCookies
 	PropOrigin
+	PropPeer
 	PropJSON
 	PropForm
 	PropRawBody
@@ -132,7 +135,7 @@ const (
 var PropertyNames = [...]string{
 	PropMethod: "method", PropPath: "path", PropCleanPath: "cleanPath", PropURL: "url", PropHost: "host",
 	PropScheme: "scheme", PropIP: "ip", PropID: "id", PropListener: "listener", PropTLS: "tls",
-	PropHeaders: "headers", PropQuery: "query", PropCookies: "cookies", PropOrigin: "origin", PropJSON: "json", PropForm: "form",
+	PropHeaders: "headers", PropQuery: "query", PropCookies: "cookies", PropOrigin: "origin", PropPeer: "peer", PropJSON: "json", PropForm: "form",
 	PropRawBody: "rawBody",
 }
 
@@ -164,6 +167,8 @@ func (p Property) Read(r Request, n *Inputs) string {
 		return recordInput(n, ReadID, r.ID())
 	case PropListener:
 		return recordInput(n, ReadListener, r.Listener())
+	case PropPeer:
+		return recordInput(n, ReadPeer, PeerOf(r))
 	}
 	panic("req." + PropertyNames[p] + " is not a string of the request")
 }
@@ -189,6 +194,8 @@ func recordInput(n *Inputs, p Properties, value string) string {
 		n.IP = value
 	case ReadListener:
 		n.Listener = value
+	case ReadPeer:
+		n.Peer = value
 	}
 	return value
 }

@@ -25,6 +25,14 @@ type Request interface {
 	HeaderNames() []string             // lower case, without duplicates
 }
 
+// PeerOf returns the calling service of a request that has the method Peer; "" if there is none.
+func PeerOf(r Request) string {
+	if called, ok := r.(interface{ Peer() string }); ok {
+		return called.Peer()
+	}
+	return ""
+}
+
 // Preparer is implemented by requests that have to know when their call may take long.
 type Preparer interface{ BeforeLongCall() }
 

@@ -39,6 +39,8 @@ func typeOfProperty(of hostType, name string) hostType {
 			return queryType
 		case "cookies":
 			return cookiesType
+		case "peer":
+			return maybeType
 		case "tls", "json", "form", "rawBody":
 			return otherType
 		}

@@ -73,6 +73,9 @@ func (c *call) property(p input.Property) value {
 	case input.PropOrigin:
 		hostHeader, _ := c.find(input.LookupHeaders, "host")
 		return jsvalue.Text(input.ReadOrigin(c.request, c.Inputs, hostHeader))
+	case input.PropPeer:
+		peer := p.Read(c.request, c.Inputs)
+		return jsvalue.OptionalText(peer, peer != "", jsvalue.KindNull)
 	case input.PropURL:
 		return jsvalue.Text(input.ReadURL(c.request, c.Inputs, c.readPath()))
 	}

@@ -119,7 +119,7 @@ func TestNoFieldOfACallIsDropped(t *testing.T) {
 
 func TestNoFieldOfACallShowsASecret(t *testing.T) {
 	// These are names, or checked against the configuration or a grammar.
-	public := regexp.MustCompile(`\.(Names?|\w+Names|Cluster|Mirror|Rate|Method|Scheme|IP|Listener|TLS\.\w+)$`)
+	public := regexp.MustCompile(`\.(Names?|\w+Names|Cluster|Mirror|Rate|Method|Scheme|IP|Listener|Peer|TLS\.\w+)$`)
 	_, fields := fullCall(t)
 	for field := range fields {
 		c, changes := fullCall(t)

@@ -77,6 +77,9 @@ type explanation struct {
 // decide fills in the decision of the listener, the built-in rule or the script, whichever
 // applies. It calls ask to run the script.
 func (e *explanation) decide(sketch cases.RequestSpec, ask func(*cases.Request) (*rollout.Answer, error)) error {
+	if sketch.Peer != "" {
+		sketch.Listener = cmp.Or(sketch.Listener, config.ServiceListener)
+	}
 	listener, err := listenerOf(e.config, sketch.Listener)
 	if err != nil {
 		return err
@@ -93,6 +96,8 @@ func (e *explanation) decide(sketch cases.RequestSpec, ask func(*cases.Request) 
 	switch {
 	case listener.Cluster != "":
 		e.Cluster, e.Outcome, e.Rule = listener.Cluster, scripting.OK.String(), "listener "+listener.Name+" sends everything to "+listener.Cluster
+	case e.config.Script.File == "" && listener.Service:
+		e.sendToApp()
 	case e.config.Script.File == "":
 		e.setBuiltinDecision(request.Path())
 	default:
@@ -101,25 +106,37 @@ func (e *explanation) decide(sketch cases.RequestSpec, ask func(*cases.Request) 
 			return err
 		}
 		e.setDecision(asked)
+		if listener.Service && (e.Outcome == scripting.Default.String() || e.Outcome == scripting.NoRoute.String()) {
+			e.sendToApp()
+		}
 	}
 	return nil
+}
+
+// sendToApp applies the default of the service listener.
+func (e *explanation) sendToApp() {
+	e.Cluster, e.Outcome = upstream.AppCluster, scripting.Default.String()
+	if e.config.Cluster(e.Cluster) == nil {
+		e.Cluster, e.Outcome = "", scripting.NoRoute.String()
+	}
 }
 
 // listenerOf returns the listener of this name; without a name, the first one that uses the
 // script, or else the first one for requests.
 func listenerOf(c *config.Config, name string) (config.Listener, error) {
-	i := slices.IndexFunc(c.Listen, func(l config.Listener) bool { return l.Name == name || name == "" && l.Cluster == "" })
+	all := slices.DeleteFunc(slices.Clone(c.Listeners()), func(l config.Listener) bool { return c.Outbound != nil && l.Name == config.OutboundListener })
+	i := slices.IndexFunc(all, func(l config.Listener) bool { return l.Name == name || name == "" && l.Cluster == "" })
 	if i < 0 && name == "" {
-		i = max(0, slices.IndexFunc(c.Listen, func(l config.Listener) bool { return !l.TCP }))
+		i = max(0, slices.IndexFunc(all, func(l config.Listener) bool { return !l.TCP }))
 	}
 	if i < 0 {
 		var names []string
-		for _, l := range c.Listen {
+		for _, l := range all {
 			names = append(names, l.Name)
 		}
 		return config.Listener{}, fmt.Errorf("there is no listener %q%s; the listeners are %s", name, spelling.DidYouMean(name, names), strings.Join(names, ", "))
 	}
-	return c.Listen[i], nil
+	return all[i], nil
 }
 
 // setBuiltinDecision applies the built-in rule.
@@ -128,7 +145,7 @@ func (e *explanation) setBuiltinDecision(path string) {
 	if strings.HasPrefix(path, "/one/") {
 		e.Cluster = "one"
 	}
-	if e.config.Cluster(e.Cluster) == nil {
+	if c := e.config.Cluster(e.Cluster); c == nil || c.Discovered {
 		e.Cluster, e.Outcome = e.config.DefaultCluster, scripting.Default.String()
 	}
 	if e.Cluster == "" {

@@ -27,7 +27,7 @@ type Sidecar struct {
 // Explain returns the decision that the sidecar would make now.
 func (s Sidecar) Explain(q admin.ExplainRequest) (*admin.Explanation, error) {
 	e := &explanation{config: s.Config, Explanation: admin.Explanation{Asked: "the running sidecar " + s.Config.Name}}
-	sketch := cases.RequestSpec{Line: q.Method + " " + q.URL, IP: q.IP, Listener: q.Listener, Body: q.Body}
+	sketch := cases.RequestSpec{Line: q.Method + " " + q.URL, IP: q.IP, Listener: q.Listener, Peer: q.Peer, Body: q.Body}
 	for _, h := range q.Headers {
 		sketch.Headers = append(sketch.Headers, cases.Header{Name: h[0], Value: h[1]})
 	}

@@ -61,7 +61,7 @@ func (c *inputCounts) add(e *record.Entry) {
 	for _, one := range []struct {
 		what  string
 		value *string
-	}{{"method", e.Read.Method}, {"path", e.Read.Path}, {"host", e.Read.Host}, {"ip", e.Read.IP}, {"listener", e.Read.Listener}} {
+	}{{"method", e.Read.Method}, {"path", e.Read.Path}, {"host", e.Read.Host}, {"ip", e.Read.IP}, {"listener", e.Read.Listener}, {"peer", e.Read.Peer}} {
 		if one.value != nil {
 			count(one.what, *one.value)
 		}

@@ -150,7 +150,7 @@ type builtin struct{ one, other proxy.Decision }
 
 func builtinRule(c *config.Config, cs *upstream.Set) builtin {
 	to := func(name string) proxy.Decision {
-		if cs.ByName[name] == nil {
+		if u := cs.ByName[name]; u == nil || u.Config.Discovered {
 			name = c.DefaultCluster
 		}
 		if u := cs.ByName[name]; u != nil {
@@ -209,6 +209,7 @@ func CheckScript(c *config.Config, log logrus.FieldLogger) error {
 	}
 	status := r.script.versions.Status()
 	describeOnError(log, &status, c.Script.OnErrorImplied)
+	warnOfBypasses(log, c, status.Access.ReadsPeer)
 	if part := status.NeedsEngine; part != "" {
 		log.Info("the script runs in the JavaScript engine, which costs a few microseconds per request, because of " + part)
 	}
@@ -229,6 +230,28 @@ func describeOnError(log logrus.FieldLogger, s *rollout.Status, implied bool) {
 		log.Infof("the script is not a guard; a request on which it fails goes to %s (default_cluster). %s: if that keeps clients out, set script.on_error to fail, otherwise to %[1]s", s.OnError, s.Access.MayRefuse)
 	default:
 		log.Infof("the script is not a guard; a request on which it fails goes to %s", s.OnError)
+	}
+}
+
+// warnOfBypasses warns of the listeners through which a client reaches the app although the script
+// checks req.peer. reads is where it does; "" if it does not.
+func warnOfBypasses(log logrus.FieldLogger, c *config.Config, reads string) {
+	if reads == "" {
+		return
+	}
+	if c.Service == nil {
+		log.Warnf("%s, which is always null without the section service", reads)
+		return
+	}
+	for _, l := range c.Listen {
+		if l.Cluster != upstream.AppCluster {
+			continue
+		}
+		remedy := "remove its cluster, so that the script sees its requests with req.peer null"
+		if l.TCP {
+			remedy = "make it an HTTP listener without a cluster, or keep other services away from it"
+		}
+		log.Warnf("%s, but listener %s (%s) leads to the app without the script; %s", reads, l.Name, l.Address, remedy)
 	}
 }
 
