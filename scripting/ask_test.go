@@ -108,3 +108,16 @@ func TestOneSpellingOfAHeaderIsAsked(t *testing.T) {
 		}
 	}
 }
+
+// A record gives each answer once, so a second question would find none.
+func TestAGivenAnswerIsKeptWhenRouteRunsAgain(t *testing.T) {
+	s := load(t, "function route(req, ctx) { const { status } = ctx.ask('two'); return req.token('user') || status !== 200 ? 'two' : 'one' }", withTokens)
+	asked := 0
+	d := s.RouteWith(get("/"), CallOptions{Answer: func(Question) string {
+		asked++
+		return NewAnswer(200, nil, nil)
+	}})
+	if d.Cluster != "one" || asked != 1 {
+		t.Errorf("%+v after %d questions, want 1", d, asked)
+	}
+}

@@ -15,6 +15,7 @@ type pendingCall struct {
 
 // suspend stores the state of a run that has to wait for an input.
 func (rt *runtime) suspend(c *pendingCall) {
+	c.Awaited = rt.state.Awaited // the run may have created it, for an answer that it got at once
 	rt.Abandon(&c.State, true)
 	c.Now = rt.now
 	if len(rt.uuids) > len(c.UUIDs) {
