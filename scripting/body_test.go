@@ -3,6 +3,8 @@ package scripting
 import (
 	"bytes"
 	"compress/gzip"
+	"encoding/hex"
+	"math/rand/v2"
 	"strconv"
 	"strings"
 	"testing"
@@ -99,6 +101,34 @@ func TestAFormWithAnAmbiguousContentTypeIsRefused(t *testing.T) {
 	for _, contentType := range []string{"text/plain, " + urlencodedForm, urlencodedForm + "; charset=a; charset=b", multipartForm + "; boundary=a; boundary=b"} {
 		if d := s.Route(splitBody{get("/").with("content-type", contentType), "op=del", 100}); d.Respond == nil || d.Respond.Status != 400 {
 			t.Errorf("%s: %+v", contentType, d)
+		}
+	}
+}
+
+// roomyBody is a splitBody with the default of script.body.
+type roomyBody struct{ splitBody }
+
+func (roomyBody) MaxBody() int64 { return 1 << 20 }
+
+func TestALargeUploadInZstdThatIsNoJSONPasses(t *testing.T) {
+	s := load(t, "function route(req) { return req.json ? 'two' : 'one'; }")
+	noise := make([]byte, 2<<20)
+	rand.NewChaCha8([32]byte{}).Read(noise)
+	for _, content := range []string{string(noise), strings.Repeat("x", 20<<20)} {
+		body := zstdOf("PK" + content)
+		r := get("/").with("content-encoding", "zstd").with("content-length", strconv.Itoa(len(body)))
+		if d := s.Route(roomyBody{splitBody{r, body, 1400}}); d.Cluster != "one" {
+			t.Errorf("%d bytes: %+v", len(body), d.Respond)
+		}
+	}
+}
+
+func TestTheRawBodyIsWhatWasSentWhateverElseWasRead(t *testing.T) {
+	s := load(t, "function route(req) { req.json; return { respond: { body: req.rawBody.toString('hex') } }; }")
+	for _, c := range [][2]string{{"", ""}, {"\x89PNG\xff and more", ""}, {"{ }", ""}, {gzipped("{}"), "gzip"}} {
+		d := s.Route(splitBody{get("/").with("content-encoding", c[1]), c[0], 3})
+		if d.Respond == nil || d.Respond.Body != hex.EncodeToString([]byte(c[0])) {
+			t.Errorf("%q: %+v, %v", c[0], d.Respond, d.Err)
 		}
 	}
 }

@@ -6,6 +6,7 @@ require (
 	github.com/modelcontextprotocol/go-sdk v1.8.0
 	github.com/oauth2-proxy/mockoidc v0.0.0-20261103160011-e06ed0b7cb7f
 	github.com/sashabaranov/go-openai v1.43.0
+	github.com/stripe/stripe-go/v85 v85.0.0
 	outrider v0.0.0
 )
 

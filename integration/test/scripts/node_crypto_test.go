@@ -99,3 +99,36 @@ func TestCryptoAndBufferGiveTheResultsOfNode(t *testing.T) {
 		}
 	}
 }
+
+func TestTestingShowsTheBodyThatTheSidecarShows(t *testing.T) {
+	const bodies = `[{}, { body: 'é\n' }, { body: ' {"a": 1}' }, { json: { a: 'é' } }, { form: { a: 'b c' } },
+  { body: 'a=1&a=2', headers: { 'Content-Type': 'application/x-www-form-urlencoded' } }]
+  .map((options) => request('POST /', options)).map((req) => [req.rawBody.toString('hex'), req.json, req.form])`
+	folder := workplace(t, map[string]string{"print.js": "import { request } from './testing.js';\nconsole.log(JSON.stringify(" + bodies + "));"})
+	inNode, err := node(t, folder, "print.js")
+	if err != nil {
+		t.Fatalf("%v\n%s", err, inNode)
+	}
+	test := filepath.Join(folder, "route.test.js")
+	if err := os.WriteFile(test, []byte("test('bodies', () => expect(JSON.parse(JSON.stringify("+bodies+"))).toEqual("+string(inNode)+"));"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	source := scripting.Source{Name: "route.js", Code: []byte("function route() { return null; }")}
+	report, err := cases.Run(t.Context(), []string{test}, cases.Subject{Source: source, Options: scripting.Options{Timeout: time.Minute}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := report.Err(); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestAProjectsOwnTypesOfNodeTakePrecedence(t *testing.T) {
+	folder := workplace(t, map[string]string{
+		"node.d.ts": "declare module 'crypto' { export function createHash(name: string): { ofNode: true }; }\ndeclare module 'node:crypto' { export * from 'crypto'; }",
+		"app.ts":    "import { createHash } from 'node:crypto';\nexport const ofNode: true = createHash('md5').ofNode;",
+	})
+	if faults := check(t, "outrider.d.ts", filepath.Join(folder, "node.d.ts"), filepath.Join(folder, "app.ts")); faults != "" {
+		t.Error(faults)
+	}
+}

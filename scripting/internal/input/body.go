@@ -131,7 +131,7 @@ func (f *bodyFormat) receive(r Request, from BodyReader) (body []byte, refused *
 	}
 	wanted := func(part []byte) bool {
 		if start == startUnknown {
-			start = f.sniffJSON(part[:min(int64(len(part)), f.most)], complete)
+			start = f.sniffJSON(part[:min(int64(len(part)), f.most)], complete || int64(len(part)) > f.most)
 		}
 		if start == startDiffers {
 			return false
