@@ -22,7 +22,7 @@ func allowed() map[string][]string {
 			"outrider/scripts", "outrider/scripting", "outrider/scripting/cases", "outrider/scripting/record", "outrider/scripting/spelling"},
 
 		"outrider/sidecar/app": {"outrider/sidecar/internal/identity", "outrider/sidecar/internal/alarm", "outrider/sidecar/internal/procs", "outrider/sidecar/internal/appenv", "outrider/sidecar/internal/authority", "outrider/sidecar/process", "outrider/gossip", "outrider/scripting/cases", "outrider/scripting/record", "outrider/sidecar/admin", "outrider/sidecar/app/internal/explain",
-			"outrider/sidecar/app/internal/history", "outrider/sidecar/app/internal/outbound", "outrider/sidecar/app/internal/override", "outrider/sidecar/app/internal/peering", "outrider/sidecar/app/internal/routing", "outrider/sidecar/app/internal/supervisor",
+			"outrider/sidecar/app/internal/history", "outrider/sidecar/app/internal/hops", "outrider/sidecar/app/internal/outbound", "outrider/sidecar/app/internal/override", "outrider/sidecar/app/internal/peering", "outrider/sidecar/app/internal/routing", "outrider/sidecar/app/internal/supervisor",
 			"outrider/sidecar/app/internal/upstream", "outrider/sidecar/cluster", "outrider/sidecar/config", "outrider/sidecar/credential", "outrider/sidecar/health",
 			"outrider/sidecar/logsink", "outrider/sidecar/netaddr", "outrider/sidecar/proxy", "outrider/sidecar/rollout", "outrider/sidecar/socketfile",
 			"outrider/sidecar/stream", "outrider/sidecar/summary", "outrider/sidecar/telemetry", "outrider/sidecar/trace"},
@@ -46,6 +46,7 @@ func allowed() map[string][]string {
 			"outrider/sidecar/telemetry", "outrider/sidecar/warning"},
 		"outrider/sidecar/app/internal/override": {"outrider/sidecar/internal/match", "outrider/scripting", "outrider/scripting/cases", "outrider/scripting/record", "outrider/sidecar/admin", "outrider/sidecar/app/internal/routing",
 			"outrider/sidecar/app/internal/upstream", "outrider/sidecar/cluster", "outrider/sidecar/proxy"},
+		"outrider/sidecar/app/internal/hops": {"outrider/sidecar/admin", "outrider/sidecar/app/internal/history", "outrider/sidecar/app/internal/upstream", "outrider/sidecar/summary"},
 		"outrider/sidecar/app/internal/explain": {"outrider/scripting", "outrider/scripting/cases", "outrider/scripting/record", "outrider/scripting/spelling", "outrider/sidecar/admin",
 			"outrider/sidecar/app/internal/history", "outrider/sidecar/app/internal/override", "outrider/sidecar/app/internal/routing", "outrider/sidecar/app/internal/upstream", "outrider/sidecar/cluster",
 			"outrider/sidecar/config", "outrider/sidecar/netaddr", "outrider/sidecar/rollout", "outrider/sidecar/summary"},

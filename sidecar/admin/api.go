@@ -40,6 +40,7 @@ func Handler(o Options) http.Handler {
 		{method: http.MethodGet, path: "/clusters", handle: a.clusters},
 		{method: http.MethodGet, path: "/health", handle: a.health},
 		{method: http.MethodGet, path: "/peers", handle: a.peers},
+		{method: http.MethodGet, path: "/services", handle: a.services},
 		{method: http.MethodGet, path: "/config", handle: a.config},
 		{method: http.MethodGet, path: "/script", handle: a.script, needsToken: true},
 		{method: http.MethodGet, path: "/decisions", handle: a.decisions, needsToken: true},

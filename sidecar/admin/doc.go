@@ -10,6 +10,7 @@
 //	GET  /clusters         the part of it about clusters, a [ClustersStatus]
 //	GET  /health           a [HealthStatus]
 //	GET  /peers            a [PeersStatus]
+//	GET  /services         a [ServicesStatus]
 //	GET  /config           a [ConfigText], without possible secrets
 //	GET  /traffic          a [TrafficStatus]
 //	GET  /events           a [Snapshot] every second, the same one for all clients
@@ -29,7 +30,7 @@
 //	DELETE /overrides/ID   ends one, DELETE /overrides all; returns an [OverridesStatus] of the ended ones
 //	GET  /script           *  a [ScriptText]
 //	GET  /decisions        *  recorded decisions as JSON lines; ?id= selects one request
-//	GET  /explain?id=      *  an [Explanation] of the recorded requests with this id
+//	GET  /explain?id=      *  an [Explanation] of the recorded requests with this id, and their [Trail]
 //	POST /explain          takes an [ExplainRequest], returns an [Explanation]
 //	POST /script/validate  takes a [Draft], returns a [DraftReport]
 //	POST /script           takes a [Draft], saves and activates it; only with [Options].Edit

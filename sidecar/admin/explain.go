@@ -1,7 +1,10 @@
 package admin
 
 import (
+	"context"
+	"fmt"
 	"net/http"
+	"strings"
 	"time"
 )
 
@@ -50,6 +53,8 @@ type Explanation struct {
 
 	Further []Explanation `json:"further,omitempty"` // the other requests with this id, oldest first, with the same keys; the top level is the one that ended last
 	Omitted int           `json:"omitted,omitempty"` // older requests with this id beyond the 100 that are explained
+
+	Trail
 }
 
 // A ReadValue is a part of the request that the script read.
@@ -153,10 +158,40 @@ func (a *api) explainRecorded(w http.ResponseWriter, r *http.Request) {
 		newError(http.StatusBadRequest, "the request id is missing: use GET /explain?id=X-REQUEST-ID, or POST a hypothetical request").write(w)
 		return
 	}
-	e, err := a.sidecar.ExplainRecorded(id)
+	e, err := a.explainEverywhere(r.Context(), id)
 	if err != nil {
 		newError(http.StatusNotFound, "%v", err).write(w)
 		return
 	}
 	writeJSON(w, http.StatusOK, e)
+}
+
+// explainEverywhere adds the hops at all sidecars to the record of this one. It fails if none has the id.
+func (a *api) explainEverywhere(ctx context.Context, id string) (*Explanation, error) {
+	e, err := a.sidecar.ExplainRecorded(id)
+	finder, ok := a.sidecar.(HopFinder)
+	if !ok {
+		return e, err
+	}
+	trail := finder.Hops(ctx, id)
+	switch {
+	case err != nil && len(trail.Hops) == 0:
+		return nil, fmt.Errorf("%w%s", err, namesOfUnanswered(trail.Unanswered))
+	case err != nil:
+		e = &Explanation{ID: id, Asked: "the records of all sidecars", Then: "this sidecar has no details of a request with this id"}
+	}
+	e.Trail = trail
+	return e, nil
+}
+
+// namesOfUnanswered returns the end of an error message. It quotes the text of peers, which a terminal may get.
+func namesOfUnanswered(peers []UnansweredPeer) string {
+	var names []string
+	for _, p := range peers {
+		names = append(names, fmt.Sprintf("%q at %s", p.Replica, p.Address))
+	}
+	if names == nil {
+		return ""
+	}
+	return "; no answer from " + strings.Join(names, ", ")
 }

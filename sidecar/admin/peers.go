@@ -29,6 +29,8 @@ type PeerStatus struct {
 	Fronts   string    `json:"fronts"`   // address of its app; empty: none
 	Draining bool      `json:"draining"` // asks for no new requests to its app
 	Drift    []string  `json:"drift"`    // fields among version, script and config that differ from Self
+
+	Service Membership `json:"service,omitzero"` // absent: it belongs to none
 }
 
 // HealthStatus is the response to GET /health: every backend, as seen by each sidecar. New keys

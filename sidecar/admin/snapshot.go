@@ -22,6 +22,8 @@ type SharedState struct {
 	Peers  PeersStatus  `json:"peers"`
 	Edit   bool         `json:"edit"` // saving the script is allowed (admin.edit)
 
+	Services ServicesStatus `json:"services"`
+
 	MayOverride bool `json:"may_override"` // adding overrides is allowed (admin.overrides, dev)
 
 	Changes []ChangeStatus `json:"changes"` // the last ones, the latest first
@@ -61,7 +63,11 @@ func (s *snapshots) next(after uint64) (event, uint64) {
 	defer s.mu.Unlock()
 	if time.Since(s.at) >= streamInterval {
 		s.at = time.Now()
-		state := encode(SharedState{At: s.at, Status: s.sidecar.Status().withEmptyLists(), Health: s.sidecar.Health(), Peers: s.sidecar.Peers(), Edit: s.edit, MayOverride: s.sidecar.MayOverride(), Changes: orEmpty(s.sidecar.Changes())})
+		status, peers := s.sidecar.Status().withEmptyLists(), s.sidecar.Peers()
+		state := encode(SharedState{
+			At: s.at, Status: status, Health: s.sidecar.Health(), Peers: peers, Services: servicesOf(peers, status.Clusters),
+			Edit: s.edit, MayOverride: s.sidecar.MayOverride(), Changes: orEmpty(s.sidecar.Changes()),
+		})
 		s.state, s.traffic = state[:len(state)-1], make(map[uint64]trafficSince)
 	}
 	t, known := s.traffic[after]

@@ -71,8 +71,12 @@ func (a *App) uncaptured() map[string]int {
 
 // ClearRequests implements admin.Sidecar.
 func (a *App) ClearRequests() {
-	if t := a.observers.Load().recent; t != nil {
-		t.Clear()
+	to := a.observers.Load()
+	if to.recent != nil {
+		to.recent.Clear()
+	}
+	if to.errors != nil {
+		to.errors.Clear()
 	}
 }
 

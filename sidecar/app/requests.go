@@ -1,6 +1,8 @@
 package app
 
 import (
+	"cmp"
+
 	"github.com/sirupsen/logrus"
 
 	"outrider/sidecar/app/internal/history"
@@ -19,6 +21,7 @@ type observers struct {
 	metrics  *telemetry.Metrics     // nil if no listener serves them
 	access   *telemetry.AccessLog   // nil if off
 	recent   *history.Requests      // nil if script.record is 0
+	errors   *history.Errors        // likewise, and without a service
 	onDone   observer               // Options.OnDone
 	requests observer               // the debug log; nil at other levels
 	idle     *supervisor.Supervisor // nil unless the app is stopped when idle
@@ -29,6 +32,9 @@ type observers struct {
 func (a *App) newObservers(c *config.Config, access *telemetry.AccessLog, before *observers) *observers {
 	to := &observers{access: access, onDone: a.options.OnDone, requests: logRequests(a.options.Requests)}
 	to.recent = before.recent.Resized(c.Script.Record)
+	if c.Service != nil && to.recent != nil {
+		to.errors = cmp.Or(before.errors, new(history.Errors))
+	}
 	if a.own.Sleeps() {
 		to.idle = a.own
 	}
@@ -158,6 +164,9 @@ func (to *observers) observe(r *proxy.Request, s *summary.Request) {
 	}
 	if to.recent != nil {
 		to.recent.Add(s, r.Capture())
+	}
+	if to.errors != nil {
+		to.errors.Add(s)
 	}
 	if to.onDone != nil {
 		to.onDone(r, s)

@@ -159,7 +159,7 @@ installation, such as /usr/share/doc/outrider.`,
 	root.AddCommand(
 		runCommand(), demoCommand(), holdCommand(),
 		validateCommand(), testCommand(), explainCommand(), replayCommand(),
-		statusCommand(), dashboardCommand(), peersCommand(), healthCommand(), healthcheckCommand(), doctorCommand(),
+		statusCommand(), dashboardCommand(), peersCommand(), servicesCommand(), healthCommand(), healthcheckCommand(), doctorCommand(),
 		overrideCommand(), overridesCommand(), requestsCommand(), rewindCommand(), tokenCommand(),
 		reloadCommand(), rollbackCommand(), drainCommand(), undrainCommand(),
 		initCommand(), envCommand(), copyCommand(), keygenCommand(), typesCommand(), schemaCommand(), manCommand(), versionCommand(),

@@ -46,7 +46,11 @@ happened to it: the decision, what the script read for it, each attempt on a
 backend, and the state of the backends at that time. If several requests have that
 id, because an app passes it on, each is shown. The sidecar keeps the last
 script.record requests, with hashes in place of credentials; successful health
-checks do not count toward that limit.`,
+checks do not count toward that limit.
+
+With a service section, the sidecars of all services are asked too, and the request's
+hops are listed with the deepest failure marked. The id may then also be a trace id or
+a traceparent. Apps have to pass X-Request-Id or traceparent on to their calls.`,
 		Example: `  outrider explain /one/x
   outrider explain POST https://shop.example/cart -H 'X-Beta: 1' --down canary --down one/10.0.0.7:80
   outrider explain 5f3a91c0d2b47e68`,
@@ -80,7 +84,7 @@ func (x *explain) run(cmd *cobra.Command, args []string) error {
 	case x.asJSON:
 		err = printJSON(cmd.OutOrStdout(), e)
 	default:
-		err = printExplanations(cmd.OutOrStdout(), e)
+		err = printWithTrail(cmd.OutOrStdout(), e)
 	}
 	if x.asked {
 		x.from.reportProblems(cmd.Context(), cmd.ErrOrStderr())

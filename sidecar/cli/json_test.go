@@ -59,7 +59,7 @@ func jsonPage(t *testing.T) string {
 
 <!-- Generated from the types by: go test ./sidecar/cli -run JSON -update -->
 
-With ` + "`--json`" + `, a command prints one JSON object on standard output. ` + "`status`, `health`, `peers`, `explain`, `overrides` and `requests`" + ` print the response of the
+With ` + "`--json`" + `, a command prints one JSON object on standard output. ` + "`status`, `health`, `peers`, `services`, `explain`, `overrides` and `requests`" + ` print the response of the
 [admin API](admin-api.md). **Keys are only ever added**, and keep their type. Times are RFC 3339. An empty list is ` + "`[]`" + `, unless it may be left out.
 
 | command | key | type | meaning |
@@ -69,7 +69,7 @@ With ` + "`--json`" + `, a command prints one JSON object on standard output. ` 
 		command string
 		what    any
 	}{
-		{"status", admin.Status{}}, {"health", admin.HealthStatus{}}, {"peers", admin.PeersStatus{}}, {"explain", admin.Explanation{}},
+		{"status", admin.Status{}}, {"health", admin.HealthStatus{}}, {"peers", admin.PeersStatus{}}, {"services", admin.ServicesStatus{}}, {"explain", admin.Explanation{}},
 		{"overrides", admin.OverridesStatus{}}, {"requests", admin.RequestsStatus{}}, {"replay", movesReport{}}, {"test", cases.Report{}},
 	} {
 		fields.add(of.command, "", reflect.TypeOf(of.what))

@@ -124,11 +124,11 @@ func (p palette) paint(colour, text string) string {
 // state returns text in the colour of a health state.
 func (p palette) state(text, state string) string {
 	switch state {
-	case "up", "running":
+	case "up", "running", "ready":
 		return p.paint("32", text)
 	case "down", "failed", "ended", "bad":
 		return p.paint("31", text)
-	case "suspect", "trial", "draining", "pending", "starting", "stopping", "warn":
+	case "suspect", "trial", "draining", "pending", "starting", "stopping", "unready", "leaving", "warn":
 		return p.paint("33", text)
 	}
 	return text

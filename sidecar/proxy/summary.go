@@ -61,6 +61,7 @@ func identify(b *cluster.Backend) summary.Backend {
 func (r *Request) summariseHead() {
 	h := &r.summary.Head
 	h.Client, h.Scheme, h.Protocol = r.client.ip, r.client.scheme(), r.protocol()
+	r.summary.Origin = r.origin()
 	h.Method, h.Host = r.req.Method.Of(r.head), r.req.Authority.Of(r.head)
 	if r.destination.Form != 0 {
 		r.summary.Destination, h.Scheme = r.destination.String(), r.Scheme()
@@ -75,6 +76,10 @@ func (r *Request) summariseHead() {
 	if r.span == nil {
 		h.TraceID = traceID(r.otherField(traceParent))
 	}
+}
+
+func (r *Request) origin() summary.Origin {
+	return summary.Origin{Listener: r.listener.Name, Peer: r.Peer(), FromApp: r.listener.Caller != nil || r.listener.Outbound != nil}
 }
 
 func (r *Request) hideSecrets(h *summary.Head) {

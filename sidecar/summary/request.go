@@ -8,6 +8,7 @@ import "time"
 // it: its slices are valid only during the call that receives it.
 type Request struct {
 	Head
+	Origin
 
 	Destination string // host:port of an outbound call; empty for other requests
 

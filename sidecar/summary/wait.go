@@ -5,8 +5,11 @@ import "time"
 // Wait describes a request that has waited for a second or more, and is still waiting. Ordinary
 // requests never have one.
 type Wait struct {
+	Origin
+
 	UID              uint64 // see Head
 	ID, Method, Path string // the path without the secrets of cassettes
+	TraceID          string // may be empty
 
 	Cluster string    // empty: none was selected
 	Backend Backend   // that has the whole request; zero if the request waits for a usable backend, or is held for a test

@@ -66,6 +66,26 @@ function others(all, omitted = 0) {
   return node;
 }
 
+// trail shows the hops of a request at the sidecars of all services.
+function trail({ hops, hops_omitted: omitted, unanswered = [] }) {
+  const row = (hop) => {
+    const status = hop.waiting ? { text: 'waiting', state: 'warn' } : statusOf({ ...hop, failed_despite_status: hop.failed });
+    return el('tr', { 'data-deepest': hop.deepest },
+      el('th', { scope: 'row' }, '\u2003'.repeat(Math.min(hop.depth, 16)) + hop.service),
+      ...[hop.replica, hop.cluster ?? '–', hop.rule ?? '–', millis(hop.ms)].map((text) => el('td', null, text)),
+      el('td', { 'data-state': status.state }, [status.text, hop.grpc, hop.error].filter(Boolean).join(', '), ' ',
+        hop.deepest ? el('span', { class: 'pill', 'data-state': 'bad' }, 'deepest failure') : null));
+  };
+  const notes = new Set([
+    ...hops.filter((hop) => hop.gap).map((hop) => `The trail ends at ${hop.service} (${hop.replica}): ${hop.gap}`),
+    ...(omitted ? [`${plural(omitted, 'more hop is', 'more hops are')} left out`] : []),
+    ...unanswered.map((peer) => `No answer from ${peer.service} (${peer.replica}, ${peer.address}): ${peer.reason}`),
+  ]);
+  const head = el('tr', null, ...['service', 'replica', 'to', 'rule', 'duration', 'status'].map((title) => el('th', { scope: 'col' }, title)));
+  return part('Hops', el('div', { class: 'scroll' }, el('table', { class: 'hops' }, el('thead', null, head), el('tbody', null, ...hops.map(row)))),
+    ...[...notes].map((note) => el('p', { class: 'muted' }, `${note}.`)));
+}
+
 // explanation creates the dialog. open(request) shows what is recorded about a request.
 export function explanation() {
   const title = el('h2', { class: 'mono' });
@@ -85,10 +105,11 @@ export function explanation() {
       body.replaceChildren(el('p', { class: 'notice' }, refused.message));
       return;
     }
-    const all = [e, ...(e.further ?? [])].toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at));
+    const all = [e, ...(e.further ?? [])].filter((local) => local.at).toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at));
     const chosen = selected(all, one);
     const rest = all.filter((other) => other !== chosen);
     body.replaceChildren(
+      ...(e.hops ? [trail(e)] : []),
       ...(chosen ? parts(chosen) : [el('p', { class: 'notice' }, 'The result of this request is no longer recorded.')]),
       ...(rest.length ? [others(rest, e.omitted)] : []),
       part(one.tcp ? `Override connections to ${one.cluster}` : 'Override requests like this one', overrideForm(one)),

@@ -130,6 +130,17 @@ func (t *Requests) Find(id string) (all []Finished) {
 	return all
 }
 
+// Visit calls see for each request, which is valid only during the call. If some were overwritten, it
+// returns a time before which they began; else the zero time.
+func (t *Requests) Visit(see func(*Finished)) (lost time.Time) {
+	v := t.view()
+	lost, _ = v.visit(0, func(f *requestRecord) { see(&f.Finished) })
+	return lost
+}
+
+// IsFailure reports whether the client got no complete response, or one with a server error.
+func (f *Finished) IsFailure() bool { return failed(&f.Request) }
+
 // Began returns the start of the request.
 func (f *Finished) Began() time.Time { return f.at.Add(-f.Total) }
 

@@ -1,6 +1,7 @@
 package peering
 
 import (
+	"net/netip"
 	"slices"
 	"time"
 
@@ -33,7 +34,7 @@ func (p *Peers) Status(name string, started time.Time) admin.PeersStatus {
 func peerStatus(p gossip.Peer, own gossip.Info) admin.PeerStatus {
 	s := admin.PeerStatus{
 		Name: p.Name, ID: p.ID, Address: p.Address.String(), Since: p.Since, Version: p.Info.Version, Script: p.Info.Script,
-		Config: p.Info.Config, Fronts: p.Info.Fronts, Draining: p.Info.Draining, Drift: []string{},
+		Config: p.Info.Config, Fronts: p.Info.Fronts, Draining: p.Info.Draining, Drift: []string{}, Service: membership(p),
 	}
 	for _, part := range []struct{ name, theirs, ours string }{
 		{"version", p.Info.Version, own.Version}, {"script", p.Info.Script, own.Script}, {"config", p.Info.Config, own.Config},
@@ -43,6 +44,24 @@ func peerStatus(p gossip.Peer, own gossip.Info) admin.PeerStatus {
 		}
 	}
 	return s
+}
+
+// membership returns the zero value for a sidecar without a service.
+func membership(p gossip.Peer) admin.Membership {
+	s := p.Info.Service
+	if s.Name == "" {
+		return admin.Membership{}
+	}
+	m := admin.Membership{Name: s.Name, Address: netip.AddrPortFrom(p.Address.Addr(), s.Port).String(), State: admin.ReplicaUnready}
+	switch {
+	case s.Leaving:
+		m.State = admin.ReplicaLeaving
+	case !s.Serves:
+		m.State = admin.ReplicaCaller
+	case s.Ready:
+		m.State = admin.ReplicaReady
+	}
+	return m
 }
 
 // Counts returns the metrics of the peers.

@@ -45,7 +45,7 @@ func (r *Registry) Status() []admin.ClusterStatus {
 	cs := r.Current()
 	for _, name := range cs.Names {
 		u := cs.ByName[name]
-		c := admin.ClusterStatus{Name: name, Usable: u.Usable(), Total: u.Total(), Reason: u.whyEmpty(), Cassette: u.cassetteStatus()}
+		c := admin.ClusterStatus{Name: name, Usable: u.Usable(), Total: u.Total(), Reason: u.whyEmpty(), Cassette: u.cassetteStatus(), Service: u.Config.Discovered}
 		for _, b := range u.Backends() {
 			c.Backends = append(c.Backends, backendStatus(b, known[keyOf(b)]))
 		}
