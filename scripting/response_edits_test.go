@@ -61,6 +61,16 @@ func TestResponseEditsDependOnTheResponse(t *testing.T) {
 	}
 }
 
+func TestResponseEditsDescribeThemselves(t *testing.T) {
+	var got []string
+	for _, e := range editedBy(t, "[{ ifStatus: [200, '3xx'], ifContentType: 'text/', set: { A: [1, 2], B: null } }, { location: { '/': '/a' }, cookieAttributes: 'Secure' }]").ResponseEdits {
+		got = append(got, e.String())
+	}
+	if want := "if 200 or 3xx and text/: set A: 1, 2|if 200 or 3xx and text/: remove B|location / -> /a|cookieAttributes Secure"; strings.Join(got, "|") != want {
+		t.Errorf("got  %s\nwant %s", strings.Join(got, "|"), want)
+	}
+}
+
 func TestInvalidResponseEditsAreExplained(t *testing.T) {
 	for edits, want := range map[string]string{
 		"'Vary'":                                          `responseEdits has the string "Vary"; expected an object`,

@@ -45,11 +45,9 @@ func (e *ResponseEdit) String() string {
 			conditions = append(conditions, strings.Join(alternatives, " or "))
 		}
 	}
-	text := e.Action.String()
-	for _, part := range [][2]string{{" ", e.Name}, {" ", e.From}, {e.separator(), strings.Join(e.Values, ", ")}} {
-		if part[1] != "" {
-			text += part[0] + part[1]
-		}
+	text := strings.Join(strings.Fields(e.Action.String()+" "+e.Name+" "+e.From), " ")
+	if values := strings.Join(e.Values, ", "); values != "" {
+		text += e.separator() + values
 	}
 	if conditions == nil {
 		return text
