@@ -140,6 +140,7 @@ func (d *delegate) NotifyLeave(node *memberlist.Node) {
 
 func (m *Mesh) removePeer(id string) {
 	m.replaceObserver(m.peers.remove(id))
+	m.noteSeedGone(id)
 	delete(m.toAsk, id)
 	delete(m.asked, id)
 }

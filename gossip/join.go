@@ -20,6 +20,9 @@ const (
 	firstRejoin    = time.Second // doubles each time while there are no peers
 	lookupTimeout  = 5 * time.Second
 	joinsAtOnce    = 8
+
+	seekInterval = 500 * time.Millisecond // see missesSeeds
+	seekFor      = 2 * time.Minute
 )
 
 // seed is one entry of Options.Join with its latest addresses. Only the task join uses
@@ -44,9 +47,12 @@ func (m *Mesh) join(ctx context.Context) {
 	for {
 		m.resolveAll(ctx, seeds)
 		m.joinAll(ctx, seeds)
-		if m.alone() {
+		switch {
+		case m.missesSeeds(seeds):
+			wait = min(seekInterval, interval)
+		case m.alone():
 			wait = min(2*wait, interval)
-		} else {
+		default:
 			wait = interval
 		}
 		select {
@@ -56,6 +62,34 @@ func (m *Mesh) join(ctx context.Context) {
 			seeds, wait = m.seeds(seeds), min(firstRejoin, interval)
 		case <-time.After(m.jittered(wait)):
 		}
+	}
+}
+
+// missesSeeds reports whether this sidecar belongs to a service, and has had no peer at an address of
+// its seeds for less than seekFor. Sidecars that replace all seeds find only each other, so the rest has
+// to look for them while calls wait.
+func (m *Mesh) missesSeeds(seeds []*seed) bool {
+	addresses := m.candidates(seeds)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.seedPeers = m.seedPeers[:0]
+	for _, p := range m.peers.nodes {
+		if slices.Contains(addresses, p.Address) {
+			m.seedPeers = append(m.seedPeers, p.ID)
+		}
+	}
+	return len(seeds) > 0 && len(m.seedPeers) == 0 && m.info.Service.Name != "" && time.Since(m.seedsLost) < seekFor
+}
+
+// noteSeedGone begins to look for the seeds if a removed peer was the last one of them. The caller holds mu.
+func (m *Mesh) noteSeedGone(id string) {
+	i := slices.Index(m.seedPeers, id)
+	if i < 0 {
+		return
+	}
+	if m.seedPeers = slices.Delete(m.seedPeers, i, i+1); len(m.seedPeers) == 0 && m.info.Service.Name != "" {
+		m.seedsLost = time.Now()
+		signal(m.rejoin)
 	}
 }
 

@@ -62,6 +62,9 @@ type Mesh struct {
 	toAsk  map[string]bool   // IDs of peers whose claims differ from ours
 	asked  map[string]uint64 // IDs of peers that requested our claims, with their digests
 
+	seedPeers []string  // IDs of the peers at addresses of joins, as of the last lookup
+	seedsLost time.Time // when the last of them was removed; at first the start
+
 	revision uint64 // counts the changes of info.Service
 	noticed  uint64 // the last revision that was sent as a notice
 
@@ -110,6 +113,7 @@ func New(o Options) (*Mesh, error) {
 		asked:    map[string]uint64{},
 		rng:      o.Rand,
 
+		seedsLost: time.Now(),
 		departed:  map[string]time.Time{},
 		unreached: rate.Sometimes{Interval: 10 * time.Minute},
 		conflicts: rate.Sometimes{Interval: time.Minute},

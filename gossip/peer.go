@@ -58,7 +58,7 @@ const (
 
 func saysFarewell(meta []byte) bool { return len(meta) > flagsAt && meta[flagsAt]&flagFarewell != 0 }
 
-// metadata is what memberlist replicates about a member.
+// metadata describes a member; memberlist replicates it.
 type metadata struct {
 	observer Observer
 	started  time.Time

@@ -2,9 +2,13 @@ package gossip
 
 import (
 	"bytes"
+	"context"
+	"fmt"
 	"math"
+	"net/netip"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -117,4 +121,36 @@ func TestAChangedServiceArrivesWithoutMembershipGossip(t *testing.T) {
 	replica.sayFarewell()
 	orders.Leaving = true
 	poll.Until(t, "it has left", reports(orders, true))
+}
+
+func TestAServiceLooksForItsSeedsAtOnceWhenTheLastHasLeft(t *testing.T) {
+	t.Parallel()
+	tune := func(conf *memberlist.Config) {
+		newNetwork().attach(t)(conf)
+		conf.ProbeInterval = time.Hour
+	}
+	seed := run(t, options("seed"), tune)
+	o := options("caller")
+	o.Info.Service, o.Rejoin = Service{Name: "shop"}, time.Hour
+	o.Join = []string{fmt.Sprint("seeds:", seed.Address().Port())}
+	var lookups atomic.Int64
+	o.Resolve = func(context.Context, string) ([]netip.Addr, error) {
+		lookups.Add(1)
+		return []netip.Addr{seed.Address().Addr()}, nil
+	}
+	caller := run(t, o, tune)
+	acquainted(t, seed, caller)
+	o = options("other")
+	o.Join = []string{caller.Address().String()}
+	acquainted(t, seed, caller, run(t, o, tune)) // so that the caller is not left alone
+	poll.Until(t, "the seed is noted", func() bool {
+		caller.mu.Lock()
+		defer caller.mu.Unlock()
+		return len(caller.seedPeers) == 1
+	})
+
+	before := lookups.Load()
+	seed.stop()
+	<-seed.over
+	poll.Until(t, "it keeps looking", func() bool { return lookups.Load() >= before+2 })
 }
