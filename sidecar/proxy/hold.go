@@ -94,8 +94,11 @@ func (s *Server) spread() {
 
 // mayHold reports whether a request whose attempt has failed may wait for a backend: it would
 // be sent again if there was another one. A request that two instances of the app have cut off
-// probably crashes it, and waits for no third.
+// probably crashes it, and waits for no third. For a service, the limit of retries has that role.
 func (x *forwarding) mayHold(f failure) bool {
+	if x.policy.Sidecars && f.noRetriesLeft {
+		return false
+	}
 	if f.phase != connecting && !f.unprocessed {
 		if x.cutOff = true; x.sawRestart {
 			return false

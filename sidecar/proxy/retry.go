@@ -81,6 +81,9 @@ func (x *forwarding) holdAfter(b *cluster.Backend, f failure, cause error) (next
 		return nil, false, x.lastFailure(b, f, cause)
 	}
 	x.beginRetry(b, f, cause)
+	if x.policy.Sidecars {
+		x.retries++ // see mayHold
+	}
 	return next, true, nil
 }
 
