@@ -59,7 +59,7 @@ func serviceKeys(s *Service) section {
 		{name: "name", value: serviceName(&s.Name),
 			doc: "The name under which other services call this one, and which they see as `req.peer`. All replicas have the same. Required."},
 		{name: "calls", value: calls{into: &s.Calls},
-			doc: "The services that this one calls. Each becomes a cluster of its replicas, which `clusters.NAME` can tune; by default its on_all_down is 60s, and it has no response or stream_idle timeout. The app reaches it at the loopback address after its name. A list of names opens no listeners."},
+			doc: "The services that this one calls. Each becomes a cluster of its replicas, which `clusters.NAME` can tune; by default its on_all_down and upstream_idle are 60s, and it has no response or stream_idle timeout. The app reaches it at the loopback address after its name. A list of names opens no listeners."},
 		{name: "listen", value: text(&s.Listen, "address", `an address such as ":6192"`, "", checkListenAddress), def: ":6192",
 			doc: "The service port, on which other sidecars call with mutual TLS."},
 	}}
@@ -181,6 +181,10 @@ func namesAsSection(n *node) *node {
 // holdForService is how long a call waits for a replica: long enough to replace a container.
 const holdForService OnAllDown = "60s"
 
+// idleForService is how long a connection to a replica is kept. It costs a handshake, and a sidecar
+// announces its end.
+const idleForService = time.Minute
+
 // service checks the section, and creates the clusters of the called services.
 func (u *validator) service() {
 	s := u.c.Service
@@ -211,6 +215,9 @@ func (u *validator) calledCluster(name string) {
 	c.Discovered = true
 	if !u.r.isWritten(path + ".on_all_down") {
 		c.OnAllDown = holdForService
+	}
+	if !u.r.isWritten(path + ".timeouts.upstream_idle") {
+		c.Timeouts.UpstreamIdle = idleForService
 	}
 	for _, fixed := range []struct{ key, reason string }{
 		{"backends", "its backends are the replicas that gossip finds"},
