@@ -32,6 +32,11 @@ type Replica struct {
 // hasLeft reports whether the replica has announced its departure, and takes no requests any more.
 func (r Replica) hasLeft() bool { return r.Leaving && (!r.Ready || r.Lost) }
 
+// replaces reports whether r now has the address of another process, of any service.
+func (r Replica) replaces(other Replica) bool {
+	return !r.Lost && !r.hasLeft() && (other.Lost || !other.Started.After(r.Started))
+}
+
 // replica is a known Replica.
 type replica struct {
 	Replica
@@ -49,6 +54,16 @@ func (r *replica) closeCheck() {
 // replicas holds the replicas of all services, also of those that only a reload will call: by service,
 // and then by address.
 type replicas map[string]map[netaddr.Addr]*replica
+
+// at returns the replica at an address, or nil.
+func (rs replicas) at(addr netaddr.Addr) *replica {
+	for _, all := range rs {
+		if known := all[addr]; known != nil {
+			return known
+		}
+	}
+	return nil
+}
 
 // UpdateReplicas applies news from gossip to the clusters of called services, and to no others.
 func (r *Registry) UpdateReplicas(news []Replica) {
@@ -78,12 +93,17 @@ func (r *Registry) called(service string) *Cluster {
 }
 
 func (r *Registry) noteReplica(n Replica) {
-	if !n.Lost && !n.hasLeft() {
-		r.vacate(n)
+	addr := netaddr.TCP(n.Addr)
+	known := r.replicas.at(addr)
+	if known != nil && known.ID != n.ID {
+		if !n.replaces(known.Replica) {
+			return
+		}
+		r.removeReplica(known, "another process has taken the address of a replica")
+		r.useReplicas(known.Service) // so that it inherits neither health nor connections
+		known = nil
 	}
-	known := r.replicas[n.Service][netaddr.TCP(n.Addr)]
 	switch {
-	case known != nil && known.ID != n.ID: // news about an earlier process at its address
 	case known != nil && n.hasLeft():
 		r.removeReplica(known, "a replica has left")
 	case known != nil:
@@ -92,19 +112,8 @@ func (r *Registry) noteReplica(n Replica) {
 		if r.replicas[n.Service] == nil {
 			r.replicas[n.Service] = map[netaddr.Addr]*replica{}
 		}
-		r.replicas[n.Service][netaddr.TCP(n.Addr)] = &replica{Replica: n}
+		r.replicas[n.Service][addr] = &replica{Replica: n}
 		r.logReplica(n, "found a replica")
-	}
-}
-
-// vacate removes the earlier process at the address of a replica, whatever its service, so that the
-// replica inherits neither health nor connections.
-func (r *Registry) vacate(n Replica) {
-	for service, all := range r.replicas {
-		if old := all[netaddr.TCP(n.Addr)]; old != nil && old.ID != n.ID && (old.Lost || !old.Started.After(n.Started)) {
-			r.removeReplica(old, "another process has taken the address of a replica")
-			r.useReplicas(service)
-		}
 	}
 }
 
