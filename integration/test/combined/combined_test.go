@@ -58,6 +58,7 @@ func runScenario(t *testing.T, s *scenario, covered *coverage) {
 			checkInvariants(t, x)
 		}
 	}()
+	sidecar.stopCaller()
 	sidecar.awaitIdle()
 	sidecar.checkEvidence()
 	covered.add(s, traffic.all(), sidecar.Status().Script)

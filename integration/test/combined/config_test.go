@@ -42,6 +42,9 @@ clusters:
 			fmt.Fprintf(&text, "    cassette: { file: %s.har, mode: %s }\n", name, mode)
 		}
 	}
+	if s.called {
+		text.WriteString(serviceConfiguration("name: called", ""))
+	}
 	if s.drains {
 		fmt.Fprintf(&text, "app: %q\n", b.addresses["app"][0])
 	}

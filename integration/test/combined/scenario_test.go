@@ -28,6 +28,7 @@ type setup struct {
 	cassetteMode    string
 	intercepts      bool     // the outbound listener ends TLS; otherwise it inspects tunnels for cleartext
 	hop             *tcpHop  // nil: clients connect directly
+	called          bool     // cleartext clients go through a caller, see startCaller
 	drains          bool     // the usual cluster is app, and a drain begins during each request
 	settings        []string // further keys of the configuration, such as "limits.buffers: 2MiB"
 

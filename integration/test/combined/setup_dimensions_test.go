@@ -70,6 +70,10 @@ var setupDimensions = []dimension[setup]{
 		{"in front", 1, func(s *setup) { s.hop = &tcpHop{} }},
 		{"with a delay", 1, func(s *setup) { s.hop = &tcpHop{fault: `{ "jitter": "2ms", "rate": 100000000 }`} }},
 	}},
+	{"service", []choice[setup]{
+		{"none", 4, nil},
+		{"called by another sidecar", 1, func(s *setup) { s.called = true }},
+	}},
 	{"outbound tunnels", []choice[setup]{
 		{"inspected", 1, nil},
 		{"intercepted", 2, func(s *setup) { s.intercepts = true }},

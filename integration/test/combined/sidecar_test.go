@@ -31,6 +31,7 @@ type sidecar struct {
 	saves    int
 	roots    *x509.CertPool          // that clients trust
 	sockets  map[string]net.Listener // opened ahead, by the listener's name
+	caller   *sidecar                // nil unless the scenario has one
 	stop     func()                  // returns when the sidecar has ended
 }
 
@@ -47,6 +48,9 @@ func startSidecar(t *testing.T, scenario *scenario, b *backends, hook logrus.Hoo
 	s.roots = certificate.Pool()
 	s.roots.AppendCertsFromPEM(bundle)
 	poll.Until(t, "the sidecar is ready", func() bool { return s.Ready() == nil })
+	if scenario.called {
+		s.startCaller(hook)
+	}
 	if scenario.shadow != nil {
 		poll.Until(t, "the shadow script runs", func() bool {
 			shadow := s.Status().Script.Shadow
@@ -66,6 +70,7 @@ func startSidecar(t *testing.T, scenario *scenario, b *backends, hook logrus.Hoo
 
 func (s *sidecar) writeFiles(b *backends) {
 	s.write("outrider.yaml", s.scenario.configuration(b, s.sockets))
+	s.write("gossip.key", gossipKey)
 	s.write("keys.json", issuerKeys)
 	s.write("taped.har", emptyCassette)
 	s.write("cert.pem", string(certificate.CertPEM))
@@ -184,17 +189,19 @@ func (s *sidecar) drainAgain() {
 }
 
 func (s *sidecar) address(p protocol) string {
-	addresses := s.Addresses()
+	name := "cleartext"
+	switch {
+	case p.outbound:
+		return s.listenerAddress("outbound")
+	case p.tls:
+		name = "tls"
+	case s.caller != nil:
+		return s.caller.listenerAddress("call-called")
+	}
 	if s.scenario.hop != nil {
-		addresses = addresses[len(hopped):]
+		name = "tcp-" + name
 	}
-	if p.outbound {
-		return addresses[len(addresses)-1]
-	}
-	if p.tls {
-		return addresses[1]
-	}
-	return addresses[0]
+	return s.listenerAddress(name)
 }
 
 func must(t *testing.T, err error) {

@@ -51,12 +51,12 @@ func runApp(name string) error {
 	return nil
 }
 
-// app answers with its name and the checksum of the body. It never answers /hang, and aborts /abort.
+// app answers with its name and the checksum of the body. It never answers /hang.
 func app(name string, journal io.Writer) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintln(journal, r.Method, r.URL.Query().Get("id"), name)
 		sum := crc32.NewIEEE()
-		if _, err := io.Copy(sum, r.Body); err != nil || r.URL.Path == "/abort" {
+		if _, err := io.Copy(sum, r.Body); err != nil {
 			panic(http.ErrAbortHandler)
 		}
 		if r.URL.Path == "/hang" {

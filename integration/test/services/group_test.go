@@ -74,7 +74,7 @@ type sidecar struct {
 	ended   chan struct{}
 }
 
-// Settings of sidecars. $CALL and $APP are their addresses.
+// Settings of sidecars. $APP is the address of the app, and $PROGRAM is this one.
 const (
 	ownApp      = "app: { address: $APP, command: [$PROGRAM] }\n"
 	separateApp = "app: $APP\n"
@@ -185,11 +185,6 @@ func (s *sidecar) states() string {
 func (s *sidecar) awaitStates(want string) {
 	s.group.t.Helper()
 	poll.Until(s.group.t, "the replicas are: "+want, func() bool { return s.states() == want })
-}
-
-func (s *sidecar) awaitLog(text string, times int) {
-	s.group.t.Helper()
-	poll.Until(s.group.t, s.name+" logs "+text, func() bool { return strings.Count(s.log.String(), text) >= times })
 }
 
 // awaitAnswers calls orders until each of these replicas has answered.
