@@ -207,7 +207,7 @@ func (p *project) namesOf(s, caller *service) []string {
 		isShared := slices.ContainsFunc(p.services, func(other *service) bool {
 			return other != s && slices.ContainsFunc(other.namesFor(caller), func(n string) bool { return other.resolve(n) == host })
 		})
-		if name == s.name || host != "" && host != "localhost" && !isShared && !slices.Contains(resolved, host) {
+		if isOwn := name == s.name || host != "" && host != "localhost" && !isShared; isOwn && !slices.Contains(resolved, host) {
 			names, resolved = append(names, name), append(resolved, host)
 		}
 	}

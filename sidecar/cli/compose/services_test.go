@@ -91,7 +91,7 @@ func TestEveryNameOfACalledServiceLeadsToTheSidecar(t *testing.T) {
 	result, err := Services("compose.yaml", []byte(`
 services:
   shop: { networks: [front, back], links: ["orders:o"], ports: ["80:8000"], expose: [9000] }
-  orders: { container_name: "${NAME}", networks: { back: { aliases: [api, shared] }, other: { aliases: [unseen] } } }
+  orders: { hostname: orders, container_name: "${NAME}", networks: { back: { aliases: [api, shared] }, other: { aliases: [unseen] } } }
   stock: { networks: { back: { aliases: [shared] } }, extra_hosts: { shop: 10.0.0.1 }, command: serve --port=3000, ports: ["81:3000"] }
   worker: { networks: [back], depends_on: [orders] }
 networks: { front: , back: , other: }
