@@ -53,7 +53,7 @@ func TestForwardingHeadersOfASubrequestAreTheScriptsOrTrue(t *testing.T) {
 		{"X-Real-Ip", "192.0.2.1", "", "", "192.0.2.1"},
 		{"X-Real-Ip", "127.0.0.1", "127.0.0.1", "127.0.0.1", "127.0.0.1"},
 		{"X-Forwarded-Uri", "/public", "", "", "/public"},
-		{"X-Forwarded-Uri", "/public\xff", "", "", "/public\uFFFD"},
+		{"X-Forwarded-Uri", "/public\xff", "/public\uFFFD", "", "/public\uFFFD"},
 		{"X_forwarded_uri", "/public", "", "", "/public"},
 		{"X-Forwarded-Uri", "/X-Forwarded-Uri", "/X-Forwarded-Uri", "/X-Forwarded-Uri", "/X-Forwarded-Uri"},
 		{"X-Forwarded-Method", "GET", "GET", "GET", "GET"},

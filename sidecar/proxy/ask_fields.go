@@ -12,8 +12,6 @@ func (r *Request) splitQuestionFields(fields [][2]string) (received [][2]string,
 		name, value := strings.ToLower(f[0]), f[1]
 		forwarding, repeated := isForwardingField(name), r.repeatsClient(name, value)
 		switch {
-		case name == "content-type": // that of gRPC would turn the proxy's own errors into status 200
-			edits = append(edits, HeaderEdit{Name: f[0], Values: []string{value}})
 		case forwarding && (!repeated || !r.trustsForwarded() && r.confirms(name, value)):
 			edits = append(edits, HeaderEdit{Name: f[0], Values: []string{value}})
 		case forwarding && !r.trustsForwarded(), repeated && isAddedToQuestions(name):
@@ -36,7 +34,7 @@ func isAddedToQuestions(name string) bool {
 }
 
 // repeatsClient reports whether the client has sent a field with this value. Only ASCII is compared, since a
-// script gets other bytes in place of invalid UTF-8.
+// script that processes a value replaces invalid UTF-8.
 func (r *Request) repeatsClient(name, value string) bool {
 	sent, found := r.Header(name)
 	return found && onlyASCII(sent) == onlyASCII(value)
