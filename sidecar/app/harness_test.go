@@ -312,7 +312,7 @@ func (b *backend) serve(ln net.Listener) {
 			switch state {
 			case http.StateNew:
 				b.tasks.Add(1)
-			case http.StateClosed:
+			case http.StateClosed, http.StateHijacked:
 				b.tasks.Done()
 			case http.StateActive:
 			}

@@ -29,7 +29,7 @@ type servicePort struct {
 func portKey(b byte) []byte { return bytes.Repeat([]byte{b}, 32) }
 
 // startServicePort starts the sidecar with gossip key 1. The script may be empty.
-func startServicePort(t *testing.T, script, more string) *servicePort {
+func startServicePort(t *testing.T, script, more string, options ...option) *servicePort {
 	t.Helper()
 	p := &servicePort{app: newBackend(t, "app"), keyFile: filepath.Join(t.TempDir(), "key")}
 	p.app.does(func(w http.ResponseWriter, r *http.Request) {
@@ -43,9 +43,9 @@ func startServicePort(t *testing.T, script, more string) *servicePort {
 		configuration += "service: { name: orders, listen: '127.0.0.1:0' }\n"
 	}
 	if script == "" {
-		p.sidecar = start(t, configuration)
+		p.sidecar = start(t, configuration, options...)
 	} else {
-		p.sidecar = startScript(t, script, configuration)
+		p.sidecar = startScript(t, script, configuration, options...)
 	}
 	p.awaitReady()
 	p.url = "https://" + p.Addresses()[1]
