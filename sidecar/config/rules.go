@@ -463,7 +463,7 @@ func (u *validator) defaultCluster() {
 		c.DefaultCluster = builtinTwo
 	case u.servesApp() && !u.wouldReturn(*c.Cluster("app")):
 		c.DefaultCluster = "app"
-	case c.Script.File == "" && len(c.Clusters) > 0 && u.usesBuiltinRule():
+	case c.Script.File == "" && len(configured) > 0 && u.usesBuiltinRule():
 		u.note("clusters", "the built-in rule sends /one/ to the cluster %q and everything else to %q; requests for a cluster that does not exist get 404: "+
 			"write default_cluster, or a script", builtinOne, builtinTwo)
 	}

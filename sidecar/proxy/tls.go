@@ -120,6 +120,9 @@ func (s *Server) endFailedHandshake(c *client, err error) {
 		return // a port check, or our own shutdown
 	}
 	fields["reason"] = cause.Of(err, s.settings.Load().Limits.HeadTimeout)
+	if c.listener.Settings().Service != nil {
+		fields["hint"] = "the service port is only for sidecars with the same gossip key and label"
+	}
 	s.clientWarnings.Warn("handshake "+c.ip, fields, "the TLS handshake with a client failed")
 }
 
