@@ -122,7 +122,7 @@ admin: { listen: %q }
 	text += strings.NewReplacer("$APP", s.app, "$PROGRAM", self).Replace(s.settings)
 	command, log, ended := exec.Command(binary, "run", "--config", g.write(s.name+".yaml", text)), new(program.Log), make(chan struct{})
 	command.Dir, command.Stdout, command.Stderr = g.folder, log, log
-	command.Env = []string{"HOME=" + g.folder, "APP_NAME=" + s.name, "APP_JOURNAL=" + filepath.Join(g.folder, "journal")}
+	command.Env = []string{"HOME=" + g.folder, "TMPDIR=" + g.folder, "APP_NAME=" + s.name, "APP_JOURNAL=" + filepath.Join(g.folder, "journal")}
 	if err := command.Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,9 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -168,6 +170,20 @@ func TestNoPeerChangesAClusterWithConfiguredBackends(t *testing.T) {
 			t.Errorf("stock has the backends %+v", c.Backends)
 		}
 	}
+}
+
+func TestAReloadAddsACallToAKnownService(t *testing.T) {
+	g := newGroup(t)
+	shop := g.caller("")
+	g.plan("stock", ownApp).start()
+	poll.Until(t, "stock is a peer", func() bool { return len(shop.peers()) == 1 })
+	text, err := os.ReadFile(filepath.Join(g.folder, shop.name+".yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	g.write(shop.name+".yaml", strings.Replace(string(text), "calls: { orders:", "calls: { stock:", 1))
+	shop.run("reload")
+	shop.awaitAnswers(g.sidecars[1])
 }
 
 func TestFleetAndDriftCountTheOwnService(t *testing.T) {
