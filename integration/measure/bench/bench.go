@@ -247,6 +247,13 @@ func (b *bench) turn(ctx context.Context, e entry, do func(*proxy) error) (err e
 
 // start runs the contender on its cores, on a free port.
 func (b *bench) start(e entry) (*proxy, error) {
+	if e.paired {
+		return b.startPair(e)
+	}
+	return b.startOne(e)
+}
+
+func (b *bench) startOne(e entry) (*proxy, error) {
 	listen, err := freeAddress()
 	if err != nil {
 		return nil, err
@@ -307,7 +314,7 @@ func (b *bench) meter(ctx context.Context, p *proxy, shoot func() (load, error))
 	if err != nil {
 		return measurement{}, err
 	}
-	processes, err := treeOf(p.pid())
+	processes, err := p.processes()
 	if err != nil {
 		return measurement{}, err
 	}

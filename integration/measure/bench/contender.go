@@ -22,6 +22,7 @@ type contender struct {
 	config  string // a template in configs; empty when the arguments say everything
 	script  string // what takes its decision, below the module's root; empty: its configuration does
 	floor   bool   // carries bytes to backend one and decides nothing
+	paired  bool   // runs as the caller and the callee of a call
 	earlier string // the name of the contender that is its earlier build; empty: none
 	variant
 	arguments func(s site) []string
@@ -37,6 +38,8 @@ type variant struct {
 	Gossip   string // host:port for gossip; empty: off
 	Join     string // host:port of a peer; empty: none
 	Connect  bool   // the load goes through the outbound listener
+	Pair     *pair  // nil unless the contender is paired
+	IsCallee bool
 }
 
 // site contains the values for a contender's configuration template.

@@ -119,7 +119,7 @@ func keepOpen(ctx context.Context, runners []runner) error {
 
 // observe reads the runner's clocks before and after d of random arrivals.
 func (r runner) observe(ctx context.Context, rate int, d time.Duration) (measurement, error) {
-	processes, err := treeOf(r.pid())
+	processes, err := r.processes()
 	if err != nil {
 		return measurement{}, err
 	}

@@ -18,6 +18,7 @@ type proxy struct {
 	address string // host:port
 	streams string // the same for HTTP/2
 	site    site
+	callee  *proxy // the second proxy of a call; usually nil
 }
 
 // freeAddress returns a free loopback address. Another program could take it before the

@@ -79,7 +79,7 @@ func scenarios() []scenario {
 		// The last: it fills the kernel's table of connections, where there is one, for two minutes.
 		{name: "fresh", title: "A new connection for each request", fresh: true, contenders: withoutFloor(central())},
 	}
-	all = slices.Insert(all, len(all)-2, slices.Concat(multiplexed(), tunnels())...)
+	all = slices.Insert(all, len(all)-2, slices.Concat(multiplexed(), tunnels(), calling())...)
 	all = slices.Concat(everyday(), beside(), all)
 	for i := range all {
 		all[i].fill()

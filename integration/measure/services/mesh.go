@@ -1,0 +1,141 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"encoding/base64"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"syscall"
+	"time"
+
+	"outrider/integration/tools/program"
+	"outrider/sidecar/admin"
+)
+
+const (
+	replicas = 5 // of each service
+	called   = 2 // services that each one calls, besides the one that gets new replicas
+	smallest = replicas * (called + 1)
+
+	patience = time.Minute
+)
+
+// mesh is a ring of services, each of which calls the next two, and the service target.
+type mesh struct {
+	binary, dir string
+
+	sidecars []*sidecar // of the ring
+	others   []*sidecar // of target
+	apps     []*httptest.Server
+}
+
+type sidecar struct {
+	command *exec.Cmd
+	log     program.Log
+
+	gossip, admin string
+	target        string // its listener for calls to target
+}
+
+// start returns when each sidecar can use all replicas that it calls.
+func (m *mesh) start(ctx context.Context, size int) error {
+	app, services := m.app("ring"), size/replicas
+	for i := range size {
+		calls := ""
+		for next := 1; next <= called; next++ {
+			calls += fmt.Sprintf("s%d: null, ", (i/replicas+next)%services)
+		}
+		s, err := m.add(fmt.Sprint("s", i/replicas), app, calls+"target: '${TARGET}'")
+		if err != nil {
+			return err
+		}
+		m.sidecars = append(m.sidecars, s)
+		if err := s.awaitUsable(ctx, 0); err != nil {
+			return err
+		}
+	}
+	for _, s := range m.sidecars {
+		if err := s.awaitUsable(ctx, called*replicas); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// app starts a server that responds with its name, and returns its address.
+func (m *mesh) app(name string) string {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, name) }))
+	m.apps = append(m.apps, server)
+	return server.Listener.Addr().String()
+}
+
+// add starts a sidecar, which joins the first one.
+func (m *mesh) add(service, app, calls string) (*sidecar, error) {
+	s := new(sidecar)
+	for _, address := range []*string{&s.gossip, &s.admin, &s.target} {
+		var err error
+		if *address, err = program.Address(); err != nil {
+			return nil, err
+		}
+	}
+	join := ""
+	if len(m.sidecars) > 0 {
+		join = fmt.Sprintf("%q", m.sidecars[0].gossip)
+	}
+	configuration := fmt.Sprintf(`name: %s-%d
+service: { name: %[1]s, listen: "127.0.0.1:0", calls: { %[3]s } }
+app: %q
+gossip: { listen: %q, join: [%s] }
+admin: { listen: %q }
+status: { listen: "127.0.0.1:0" }
+shutdown: { drain: 0s }
+`, service, len(m.sidecars)+len(m.others), calls, app, s.gossip, join, s.admin)
+	s.command = exec.Command(m.binary, "run")
+	s.command.Dir, s.command.Stdout, s.command.Stderr = m.dir, &s.log, &s.log
+	key := base64.StdEncoding.EncodeToString([]byte("a key for the benchmark, 32 long"))
+	s.command.Env = []string{"OUTRIDER_GOSSIP__SECRET=" + key, "OUTRIDER_CONFIG=" + configuration, "TARGET=" + s.target, "XDG_RUNTIME_DIR=" + m.dir}
+	s.command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	return s, s.command.Start()
+}
+
+// awaitUsable waits until the sidecar responds, and has at least that many usable replicas of other services.
+func (s *sidecar) awaitUsable(ctx context.Context, want int) error {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	for {
+		status, err := admin.Client{Address: s.admin}.Status(ctx)
+		usable := 0
+		for _, c := range status.Clusters {
+			if c.Service {
+				usable += c.Usable
+			}
+		}
+		if err == nil && usable >= want {
+			return nil
+		}
+		if err := pause(ctx, 20*time.Millisecond); err != nil {
+			return fmt.Errorf("a sidecar does not get %d usable replicas: %w; it printed:\n%s", want, err, &s.log)
+		}
+	}
+}
+
+// end sends a signal, and waits for the end of the process.
+func (s *sidecar) end(signal os.Signal) {
+	_ = s.command.Process.Signal(signal) // it may have ended
+	_ = s.command.Wait()
+}
+
+func (m *mesh) stop() {
+	for _, s := range append(m.sidecars, m.others...) {
+		s.end(syscall.SIGKILL)
+	}
+	for _, app := range m.apps {
+		app.Close()
+	}
+}
