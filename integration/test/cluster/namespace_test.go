@@ -33,21 +33,29 @@ type namespace struct {
 // The callee orders is shop's Deployment under another name, in the same mesh.
 func deploy(t *testing.T) *namespace {
 	t.Helper()
-	n := &namespace{t: t, name: "outrider-test-" + strings.ToLower(rand.Text()[:6]), folder: t.TempDir()}
-	if err := os.CopyFS(n.folder, os.DirFS("../../deploy/kubernetes")); err != nil {
-		t.Fatal(err)
-	}
-	n.write("gossip.key", n.newKey())
+	n := newNamespace(t, "kubernetes")
 	n.write("orders.yaml", strings.NewReplacer("mesh: shop", "mesh: shop", "image: shop", "image: shop", "shop", "orders").Replace(n.read("deployment.yaml")))
-	n.write("kustomization.yaml", strings.NewReplacer(`newTag: "1"`, "newTag: "+tag, "resources: [", "resources: [orders.yaml, ").Replace(n.read("kustomization.yaml")))
-
-	n.kubectl("create", "namespace", n.name)
-	t.Cleanup(n.remove)
+	n.write("kustomization.yaml", strings.Replace(n.read("kustomization.yaml"), "resources: [", "resources: [orders.yaml, ", 1))
 	n.create("orders-pods.yaml")
 	n.apply()
 	n.awaitRollout("orders")
 	n.awaitRollout("shop")
 	n.awaitMesh()
+	return n
+}
+
+// newNamespace creates an empty namespace, and copies a folder of shipped manifests for it, with a new
+// key and the tag of this run's images.
+func newNamespace(t *testing.T, shipped string) *namespace {
+	t.Helper()
+	n := &namespace{t: t, name: "outrider-test-" + strings.ToLower(rand.Text()[:6]), folder: t.TempDir()}
+	if err := os.CopyFS(n.folder, os.DirFS("../../deploy/"+shipped)); err != nil {
+		t.Fatal(err)
+	}
+	n.write("gossip.key", n.newKey())
+	n.write("kustomization.yaml", strings.ReplaceAll(n.read("kustomization.yaml"), `newTag: "1"`, "newTag: "+tag))
+	n.kubectl("create", "namespace", n.name)
+	t.Cleanup(n.remove)
 	return n
 }
 

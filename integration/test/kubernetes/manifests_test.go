@@ -37,12 +37,19 @@ func outrider(t *testing.T, dir string, env []string, args ...string) string {
 	return string(text)
 }
 
-// manifests are the objects that kubectl apply -k would send to a cluster.
+// objects are what kubectl apply -k would send to a cluster.
+type objects struct {
+	deployments []*appsv1.Deployment
+	services    map[string]*corev1.Service
+	configs     map[string]*corev1.ConfigMap
+	secret      *corev1.Secret
+}
+
+// manifests are the objects as one Deployment sees them.
 type manifests struct {
+	*objects
 	deployment *appsv1.Deployment
-	services   map[string]*corev1.Service
 	config     *corev1.ConfigMap
-	secret     *corev1.Secret
 }
 
 func (m *manifests) pod() corev1.PodSpec { return m.deployment.Spec.Template.Spec }
@@ -51,11 +58,33 @@ func (m *manifests) pod() corev1.PodSpec { return m.deployment.Spec.Template.Spe
 func (m *manifests) sidecar() corev1.Container { return m.pod().InitContainers[0] }
 func (m *manifests) app() corev1.Container     { return m.pod().Containers[0] }
 
-// build builds the manifests in a copy of their folder, with a new key.
+// The folders in integration/deploy.
+const (
+	oneService      = "kubernetes"
+	severalServices = "kubernetes-services"
+)
+
+// build returns the manifests for one service.
 func build(t *testing.T) *manifests {
 	t.Helper()
+	return buildAll(t, oneService)[0]
+}
+
+// forEachDeployment runs a subtest for each Deployment of both folders.
+func forEachDeployment(t *testing.T, test func(*testing.T, *manifests)) {
+	t.Helper()
+	for _, folder := range []string{oneService, severalServices} {
+		for _, m := range buildAll(t, folder) {
+			t.Run(folder+"/"+m.deployment.Name, func(t *testing.T) { test(t, m) })
+		}
+	}
+}
+
+// buildAll builds the manifests in a copy of their folder, with a new key.
+func buildAll(t *testing.T, folder string) (all []*manifests) {
+	t.Helper()
 	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS(filepath.Join("..", "..", "deploy", "kubernetes"))); err != nil {
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join("..", "..", "deploy", folder))); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.RemoveAll(filepath.Join(dir, "gossip.key")); err != nil {
@@ -70,25 +99,37 @@ func build(t *testing.T) *manifests {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, err := decode(text)
+	o, err := decode(text)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if m.deployment == nil || m.config == nil || m.secret == nil || len(m.pod().InitContainers) != 1 || len(m.pod().Containers) != 1 {
-		t.Fatalf("want a Deployment of one sidecar and one app, a ConfigMap and a Secret in:\n%s", text)
+	for _, d := range o.deployments {
+		m := &manifests{objects: o, deployment: d}
+		for _, v := range m.pod().Volumes {
+			if v.ConfigMap != nil {
+				m.config = o.configs[v.ConfigMap.Name]
+			}
+		}
+		if m.config == nil || len(m.pod().InitContainers) != 1 || len(m.pod().Containers) != 1 {
+			t.Fatalf("want one sidecar, one app and a ConfigMap for %s in:\n%s", d.Name, text)
+		}
+		all = append(all, m)
 	}
-	return m
+	if len(all) == 0 || o.secret == nil {
+		t.Fatalf("want a Deployment and a Secret in:\n%s", text)
+	}
+	return all
 }
 
 // decode reads documents into the types of the API. An unknown or duplicate field is an
 // error.
-func decode(text []byte) (*manifests, error) {
+func decode(text []byte) (*objects, error) {
 	scheme := runtime.NewScheme()
 	if err := errors.Join(corev1.AddToScheme(scheme), appsv1.AddToScheme(scheme)); err != nil {
 		return nil, err
 	}
 	decoder := json.NewSerializerWithOptions(json.DefaultMetaFactory, scheme, scheme, json.SerializerOptions{Yaml: true, Strict: true})
-	m := &manifests{services: map[string]*corev1.Service{}}
+	m := &objects{services: map[string]*corev1.Service{}, configs: map[string]*corev1.ConfigMap{}}
 	for documents := yaml.NewDocumentDecoder(io.NopCloser(bytes.NewReader(text))); ; {
 		document := make([]byte, len(text))
 		n, err := documents.Read(document)
@@ -108,14 +149,14 @@ func decode(text []byte) (*manifests, error) {
 	}
 }
 
-func (m *manifests) add(object runtime.Object) error {
+func (m *objects) add(object runtime.Object) error {
 	switch o := object.(type) {
 	case *appsv1.Deployment:
-		m.deployment = o
+		m.deployments = append(m.deployments, o)
 	case *corev1.Service:
 		m.services[o.Name] = o
 	case *corev1.ConfigMap:
-		m.config = o
+		m.configs[o.Name] = o
 	case *corev1.Secret:
 		m.secret = o
 	default:

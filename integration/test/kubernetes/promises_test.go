@@ -29,96 +29,103 @@ func TestAFieldThatTheAPIDoesNotHaveIsRefused(t *testing.T) {
 }
 
 func TestNamesAreThoseThatTheAPIAllows(t *testing.T) {
+	forEachDeployment(t, func(t *testing.T, m *manifests) {
+		var faults []string
+		for name := range m.services {
+			faults = append(faults, validation.IsDNS1035Label(name)...)
+		}
+		for _, c := range []corev1.Container{m.sidecar(), m.app()} {
+			faults = append(faults, validation.IsDNS1123Label(c.Name)...)
+			for _, p := range c.Ports {
+				faults = append(faults, validation.IsValidPortName(p.Name)...)
+			}
+			for _, e := range c.Env {
+				faults = append(faults, validation.IsEnvVarName(e.Name)...)
+			}
+		}
+		for key := range m.config.Data {
+			faults = append(faults, validation.IsConfigMapKey(key)...)
+		}
+		for _, value := range m.deployment.Spec.Template.Labels {
+			faults = append(faults, validation.IsValidLabelValue(value)...)
+		}
+		if len(faults) > 0 {
+			t.Error(strings.Join(faults, "\n"))
+		}
+	})
+}
+
+func TestTheSidecarTakesItsConfiguration(t *testing.T) {
 	m := build(t)
-	var faults []string
-	for name := range m.services {
-		faults = append(faults, validation.IsDNS1035Label(name)...)
-	}
-	for _, c := range []corev1.Container{m.sidecar(), m.app()} {
-		faults = append(faults, validation.IsDNS1123Label(c.Name)...)
-		for _, p := range c.Ports {
-			faults = append(faults, validation.IsValidPortName(p.Name)...)
+	for _, address := range []string{"10.1.2.3", "fd00::7"} {
+		if output := m.validate(t, address); !strings.Contains(output, "is fine: 2 listeners, 3 clusters, script route.js, 3 tests") {
+			t.Errorf("with the address %s: %s", address, output)
 		}
-		for _, e := range c.Env {
-			faults = append(faults, validation.IsEnvVarName(e.Name)...)
-		}
-	}
-	for key := range m.config.Data {
-		faults = append(faults, validation.IsConfigMapKey(key)...)
-	}
-	for _, value := range m.deployment.Spec.Template.Labels {
-		faults = append(faults, validation.IsValidLabelValue(value)...)
-	}
-	if len(faults) > 0 {
-		t.Error(strings.Join(faults, "\n"))
 	}
 }
 
-// The test's folder holds the content of both volumes, and the environment is that of the
-// container.
-func TestTheSidecarTakesItsConfiguration(t *testing.T) {
-	m := build(t)
+// validate runs outrider validate in a folder with the content of both volumes, and with the
+// environment of the container in a pod that has this address.
+func (m *manifests) validate(t *testing.T, address string) string {
+	t.Helper()
 	dir := t.TempDir()
 	for name, content := range m.config.Data {
 		write(t, filepath.Join(dir, name), []byte(content))
 	}
 	secret := filepath.Join(dir, "gossip")
 	write(t, secret, m.secret.Data[path.Base(m.settings(t).Gossip.SecretFile)])
-	for _, address := range []string{"10.1.2.3", "fd00::7"} {
-		env := []string{"OUTRIDER_GOSSIP__SECRET_FILE=" + secret}
-		for _, e := range m.sidecar().Env {
-			if e.ValueFrom == nil {
-				env = append(env, e.Name+"="+e.Value)
-				continue
-			}
-			if e.ValueFrom.FieldRef.FieldPath != "status.podIP" {
-				t.Fatalf("%s: the test does not know its value in a pod", e.Name)
-			}
-			env = append(env, e.Name+"="+address)
+	env := []string{"OUTRIDER_GOSSIP__SECRET_FILE=" + secret}
+	for _, e := range m.sidecar().Env {
+		if e.ValueFrom == nil {
+			env = append(env, e.Name+"="+e.Value)
+			continue
 		}
-		output := outrider(t, dir, env, "validate")
-		if !strings.Contains(output, "is fine: 2 listeners, 3 clusters, script route.js, 3 tests") {
-			t.Errorf("with the address %s: %s", address, output)
+		if e.ValueFrom.FieldRef.FieldPath != "status.podIP" {
+			t.Fatalf("%s: the test does not know its value in a pod", e.Name)
 		}
+		env = append(env, e.Name+"="+address)
 	}
 	if s := m.settings(t); s.Gossip.Advertise != "${POD_IP}" {
 		t.Errorf("the sidecar advertises %q, not the pod's address", s.Gossip.Advertise)
 	}
+	return outrider(t, dir, env, "validate")
 }
 
 func TestTheSidecarStartsBeforeTheAppAndEndsAfterIt(t *testing.T) {
-	m := build(t)
-	if p := m.sidecar().RestartPolicy; p == nil || *p != corev1.ContainerRestartPolicyAlways {
-		t.Error("without restartPolicy: Always the app never starts: an init container has to end first")
-	}
-	if m.sidecar().StartupProbe == nil {
-		t.Error("without a startup probe the app starts before the sidecar serves")
-	}
-	if links := m.pod().EnableServiceLinks; links == nil || *links {
-		t.Error("service links are on: the Service outrider becomes OUTRIDER_PORT and the like")
-	}
+	forEachDeployment(t, func(t *testing.T, m *manifests) {
+		if p := m.sidecar().RestartPolicy; p == nil || *p != corev1.ContainerRestartPolicyAlways {
+			t.Error("without restartPolicy: Always the app never starts: an init container has to end first")
+		}
+		if m.sidecar().StartupProbe == nil {
+			t.Error("without a startup probe the app starts before the sidecar serves")
+		}
+		if links := m.pod().EnableServiceLinks; links == nil || *links {
+			t.Error("service links are on: the Service outrider becomes OUTRIDER_PORT and the like")
+		}
+	})
 }
 
 func TestProbesAskTheStatusListener(t *testing.T) {
-	m := build(t)
-	want := port(t, m.settings(t).Status.Listen)
-	for name, probe := range map[string]struct {
-		*corev1.Probe
-		path string
-	}{
-		"startup":   {m.sidecar().StartupProbe, "/readyz"},
-		"liveness":  {m.sidecar().LivenessProbe, "/livez"},
-		"readiness": {m.sidecar().ReadinessProbe, "/readyz"},
-	} {
-		if probe.Probe == nil || probe.HTTPGet == nil {
-			t.Errorf("no %s probe by HTTP", name)
-			continue
+	forEachDeployment(t, func(t *testing.T, m *manifests) {
+		want := port(t, m.settings(t).Status.Listen)
+		for name, probe := range map[string]struct {
+			*corev1.Probe
+			path string
+		}{
+			"startup":   {m.sidecar().StartupProbe, "/readyz"},
+			"liveness":  {m.sidecar().LivenessProbe, "/livez"},
+			"readiness": {m.sidecar().ReadinessProbe, "/readyz"},
+		} {
+			if probe.Probe == nil || probe.HTTPGet == nil {
+				t.Errorf("no %s probe by HTTP", name)
+				continue
+			}
+			if probe.HTTPGet.Port.IntVal != want || probe.HTTPGet.Path != probe.path {
+				t.Errorf("the %s probe asks %s at %s, and the status listener has %s at %d",
+					name, probe.HTTPGet.Path, probe.HTTPGet.Port.String(), probe.path, want)
+			}
 		}
-		if probe.HTTPGet.Port.IntVal != want || probe.HTTPGet.Path != probe.path {
-			t.Errorf("the %s probe asks %s at %s, and the status listener has %s at %d",
-				name, probe.HTTPGet.Path, probe.HTTPGet.Port.String(), probe.path, want)
-		}
-	}
+	})
 }
 
 func TestServicesLeadToPortsOfThePods(t *testing.T) {
@@ -129,7 +136,7 @@ func TestServicesLeadToPortsOfThePods(t *testing.T) {
 		t.Errorf("the Deployment does not select its own pods: %v", err)
 	}
 	for name, service := range m.services {
-		if len(service.Spec.Selector) == 0 || !labels.SelectorFromSet(service.Spec.Selector).Matches(labels.Set(template)) {
+		if !m.isSelectedBy(service) {
 			t.Errorf("the Service %s does not select the pods", name)
 		}
 		for _, p := range service.Spec.Ports {
@@ -141,6 +148,10 @@ func TestServicesLeadToPortsOfThePods(t *testing.T) {
 			}
 		}
 	}
+}
+
+func (m *manifests) isSelectedBy(s *corev1.Service) bool {
+	return len(s.Spec.Selector) > 0 && labels.SelectorFromSet(s.Spec.Selector).Matches(labels.Set(m.deployment.Spec.Template.Labels))
 }
 
 // opens reports whether a container declares the port.
@@ -213,60 +224,65 @@ func TestOnlyTheAppsOwnListenerHasFromApp(t *testing.T) {
 }
 
 func TestSidecarsFindEachOther(t *testing.T) {
-	m := build(t)
-	for _, address := range m.settings(t).Gossip.Join {
-		host, _, _ := net.SplitHostPort(address)
-		service := m.services[host]
-		if service == nil {
-			t.Errorf("join names %s, and there is no such Service", host)
-			continue
-		}
-		if service.Spec.ClusterIP != corev1.ClusterIPNone || !service.Spec.PublishNotReadyAddresses {
-			t.Errorf("the Service %s has to be headless and to publish addresses that are not ready", host)
-		}
-		for _, by := range []corev1.Protocol{corev1.ProtocolTCP, corev1.ProtocolUDP} {
-			if !slices.ContainsFunc(service.Spec.Ports, func(p corev1.ServicePort) bool {
-				return p.Port == port(t, address) && protocol(p.Protocol) == by
-			}) {
-				t.Errorf("the Service %s lacks %s of %s", host, by, address)
+	forEachDeployment(t, func(t *testing.T, m *manifests) {
+		for _, address := range m.settings(t).Gossip.Join {
+			host, _, _ := net.SplitHostPort(address)
+			service := m.services[host]
+			if service == nil {
+				t.Errorf("join names %s, and there is no such Service", host)
+				continue
+			}
+			if service.Spec.ClusterIP != corev1.ClusterIPNone || !service.Spec.PublishNotReadyAddresses {
+				t.Errorf("the Service %s has to be headless and to publish addresses that are not ready", host)
+			}
+			if !m.isSelectedBy(service) {
+				t.Errorf("the Service %s does not select the pods", host)
+			}
+			for _, by := range []corev1.Protocol{corev1.ProtocolTCP, corev1.ProtocolUDP} {
+				if !slices.ContainsFunc(service.Spec.Ports, func(p corev1.ServicePort) bool {
+					return p.Port == port(t, address) && protocol(p.Protocol) == by
+				}) {
+					t.Errorf("the Service %s lacks %s of %s", host, by, address)
+				}
 			}
 		}
-	}
+	})
 }
 
 func TestFilesAreMountedWhereTheConfigurationLooks(t *testing.T) {
-	m := build(t)
-	s := m.settings(t)
-	mounts := map[string]corev1.Volume{}
-	for _, mount := range m.sidecar().VolumeMounts {
-		if mount.SubPath != "" || mount.SubPathExpr != "" {
-			t.Errorf("%s is mounted by subPath: a change never arrives", mount.Name)
+	forEachDeployment(t, func(t *testing.T, m *manifests) {
+		s := m.settings(t)
+		mounts := map[string]corev1.Volume{}
+		for _, mount := range m.sidecar().VolumeMounts {
+			if mount.SubPath != "" || mount.SubPathExpr != "" {
+				t.Errorf("%s is mounted by subPath: a change never arrives", mount.Name)
+			}
+			at := slices.IndexFunc(m.pod().Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name })
+			if at < 0 {
+				t.Fatalf("there is no volume %s", mount.Name)
+			}
+			mounts[mount.MountPath] = m.pod().Volumes[at]
 		}
-		at := slices.IndexFunc(m.pod().Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name })
-		if at < 0 {
-			t.Fatalf("there is no volume %s", mount.Name)
+		config := mounts["/etc/outrider"].ConfigMap // where the program looks by itself
+		if config == nil || config.Name != m.config.Name || len(config.Items) > 0 {
+			t.Error("/etc/outrider is not the whole ConfigMap")
 		}
-		mounts[mount.MountPath] = m.pod().Volumes[at]
-	}
-	config := mounts["/etc/outrider"].ConfigMap // where the program looks by itself
-	if config == nil || config.Name != m.config.Name || len(config.Items) > 0 {
-		t.Error("/etc/outrider is not the whole ConfigMap")
-	}
-	secret := mounts[path.Dir(s.Gossip.SecretFile)].Secret
-	if secret == nil || secret.SecretName != m.secret.Name || len(m.secret.Data[path.Base(s.Gossip.SecretFile)]) == 0 {
-		t.Errorf("gossip.secret_file is %s, and no Secret is mounted there with that key", s.Gossip.SecretFile)
-	}
-	if secret != nil && (secret.DefaultMode == nil || *secret.DefaultMode&0o040 == 0 || *secret.DefaultMode&0o007 != 0) {
-		t.Error("the secret is to be read by the group, and by nobody else")
-	}
-	if group := m.pod().SecurityContext.FSGroup; group == nil || *group != *m.sidecar().SecurityContext.RunAsGroup {
-		t.Error("the sidecar is not in the group that may read the secret")
-	}
-	for _, folder := range []string{s.StateDir, m.variable("XDG_RUNTIME_DIR")} {
-		if mounts[folder].EmptyDir == nil {
-			t.Errorf("the sidecar writes to %q, which is no emptyDir", folder)
+		secret := mounts[path.Dir(s.Gossip.SecretFile)].Secret
+		if secret == nil || secret.SecretName != m.secret.Name || len(m.secret.Data[path.Base(s.Gossip.SecretFile)]) == 0 {
+			t.Errorf("gossip.secret_file is %s, and no Secret is mounted there with that key", s.Gossip.SecretFile)
 		}
-	}
+		if secret != nil && (secret.DefaultMode == nil || *secret.DefaultMode&0o040 == 0 || *secret.DefaultMode&0o007 != 0) {
+			t.Error("the secret is to be read by the group, and by nobody else")
+		}
+		if group := m.pod().SecurityContext.FSGroup; group == nil || *group != *m.sidecar().SecurityContext.RunAsGroup {
+			t.Error("the sidecar is not in the group that may read the secret")
+		}
+		for _, folder := range []string{s.StateDir, m.variable("XDG_RUNTIME_DIR")} {
+			if mounts[folder].EmptyDir == nil {
+				t.Errorf("the sidecar writes to %q, which is no emptyDir", folder)
+			}
+		}
+	})
 }
 
 func (m *manifests) variable(name string) string {
@@ -282,49 +298,51 @@ func (m *manifests) variable(name string) string {
 const ownTime = 30 * time.Second
 
 func TestTheEndFitsIntoTheGracePeriod(t *testing.T) {
-	m := build(t)
-	s := m.settings(t)
-	if m.sidecar().Lifecycle == nil || m.sidecar().Lifecycle.PreStop == nil || m.sidecar().Lifecycle.PreStop.Exec == nil ||
-		m.app().Lifecycle == nil || m.app().Lifecycle.PreStop == nil || m.app().Lifecycle.PreStop.Sleep == nil {
-		t.Fatal("want preStop by a command of the sidecar and by sleep of the app")
-	}
-	command := m.sidecar().Lifecycle.PreStop.Exec.Command
-	announced := duration(t, command[slices.Index(command, "--wait")+1])
-	asleep := time.Duration(m.app().Lifecycle.PreStop.Sleep.Seconds) * time.Second
-	if asleep < announced {
-		t.Errorf("the app sleeps %v, and stops before %q has ended", asleep, command)
-	}
-	if drain := duration(t, s.Shutdown.Drain); drain != 0 {
-		t.Errorf("shutdown.drain is %v: the app has ended by then", drain)
-	}
-	needed := asleep + ownTime + duration(t, s.Shutdown.Grace)
-	if period := time.Duration(*m.pod().TerminationGracePeriodSeconds) * time.Second; period < needed {
-		t.Errorf("the end takes up to %v, and the grace period is %v", needed, period)
-	}
+	forEachDeployment(t, func(t *testing.T, m *manifests) {
+		s := m.settings(t)
+		if m.sidecar().Lifecycle == nil || m.sidecar().Lifecycle.PreStop == nil || m.sidecar().Lifecycle.PreStop.Exec == nil ||
+			m.app().Lifecycle == nil || m.app().Lifecycle.PreStop == nil || m.app().Lifecycle.PreStop.Sleep == nil {
+			t.Fatal("want preStop by a command of the sidecar and by sleep of the app")
+		}
+		command := m.sidecar().Lifecycle.PreStop.Exec.Command
+		announced := duration(t, command[slices.Index(command, "--wait")+1])
+		asleep := time.Duration(m.app().Lifecycle.PreStop.Sleep.Seconds) * time.Second
+		if asleep < announced {
+			t.Errorf("the app sleeps %v, and stops before %q has ended", asleep, command)
+		}
+		if drain := duration(t, s.Shutdown.Drain); drain != 0 {
+			t.Errorf("shutdown.drain is %v: the app has ended by then", drain)
+		}
+		needed := asleep + ownTime + duration(t, s.Shutdown.Grace)
+		if period := time.Duration(*m.pod().TerminationGracePeriodSeconds) * time.Second; period < needed {
+			t.Errorf("the end takes up to %v, and the grace period is %v", needed, period)
+		}
+	})
 }
 
 func TestContainersHaveNoUnnecessaryPrivileges(t *testing.T) {
-	m := build(t)
-	if token := m.pod().AutomountServiceAccountToken; token == nil || *token {
-		t.Error("the pod mounts a service account token that it does not need")
-	}
-	if profile := m.pod().SecurityContext.SeccompProfile; profile == nil || profile.Type != corev1.SeccompProfileTypeRuntimeDefault {
-		t.Error("no seccomp profile")
-	}
-	for _, c := range []corev1.Container{m.sidecar(), m.app()} {
-		may := c.SecurityContext
-		if may == nil || may.RunAsUser == nil || *may.RunAsUser == 0 || !isTrue(may.RunAsNonRoot) || !isTrue(may.ReadOnlyRootFilesystem) ||
-			may.AllowPrivilegeEscalation == nil || *may.AllowPrivilegeEscalation ||
-			may.Capabilities == nil || !slices.Equal(may.Capabilities.Drop, []corev1.Capability{"ALL"}) || len(may.Capabilities.Add) > 0 {
-			t.Errorf("%s has too many privileges: %+v", c.Name, may)
+	forEachDeployment(t, func(t *testing.T, m *manifests) {
+		if token := m.pod().AutomountServiceAccountToken; token == nil || *token {
+			t.Error("the pod mounts a service account token that it does not need")
 		}
-		if c.Resources.Requests.Memory().IsZero() || !c.Resources.Requests.Memory().Equal(*c.Resources.Limits.Memory()) {
-			t.Errorf("%s: the memory request differs from the limit", c.Name)
+		if profile := m.pod().SecurityContext.SeccompProfile; profile == nil || profile.Type != corev1.SeccompProfileTypeRuntimeDefault {
+			t.Error("no seccomp profile")
 		}
-		if c.Resources.Requests.Cpu().IsZero() || !c.Resources.Limits.Cpu().IsZero() {
-			t.Errorf("%s: want a CPU request and no CPU limit", c.Name)
+		for _, c := range []corev1.Container{m.sidecar(), m.app()} {
+			may := c.SecurityContext
+			if may == nil || may.RunAsUser == nil || *may.RunAsUser == 0 || !isTrue(may.RunAsNonRoot) || !isTrue(may.ReadOnlyRootFilesystem) ||
+				may.AllowPrivilegeEscalation == nil || *may.AllowPrivilegeEscalation ||
+				may.Capabilities == nil || !slices.Equal(may.Capabilities.Drop, []corev1.Capability{"ALL"}) || len(may.Capabilities.Add) > 0 {
+				t.Errorf("%s has too many privileges: %+v", c.Name, may)
+			}
+			if c.Resources.Requests.Memory().IsZero() || !c.Resources.Requests.Memory().Equal(*c.Resources.Limits.Memory()) {
+				t.Errorf("%s: the memory request differs from the limit", c.Name)
+			}
+			if c.Resources.Requests.Cpu().IsZero() || !c.Resources.Limits.Cpu().IsZero() {
+				t.Errorf("%s: want a CPU request and no CPU limit", c.Name)
+			}
 		}
-	}
+	})
 }
 
 func isTrue(b *bool) bool { return b != nil && *b }

@@ -11,13 +11,17 @@ import (
 
 // settings are the parts of outrider.yaml in the ConfigMap that the pod has to match.
 type settings struct {
+	Service struct {
+		Name  string
+		Calls map[string]string
+	}
 	App    string
 	Listen []listener
 	Script struct{ File, Tests string }
 	Gossip struct {
-		Advertise  string
-		Join       []string
-		SecretFile string `json:"secret_file"`
+		Advertise, Label string
+		Join             []string
+		SecretFile       string `json:"secret_file"`
 	}
 	StateDir string `json:"state_dir"`
 	Status   struct{ Listen string }

@@ -12,13 +12,19 @@ import (
 	pb "google.golang.org/grpc/interop/grpc_testing"
 )
 
-const body = `{"item": "lamp", "count": 1}`
+const (
+	body      = `{"item": "lamp", "count": 1}`
+	requestID = "X-Request-Id"
+)
 
-// post sends a POST, and returns the body of a response with status 200.
-func post(ctx context.Context, client *http.Client, url string) (string, error) {
+// post sends a POST, and returns the body of a response with status 200. id may be empty.
+func post(ctx context.Context, client *http.Client, url, id string) (string, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, strings.NewReader(body))
 	if err != nil {
 		return "", err
+	}
+	if id != "" {
+		request.Header.Set(requestID, id)
 	}
 	request.GetBody = nil // net/http would repeat a request that it could not write
 	response, err := client.Do(request)
@@ -36,6 +42,9 @@ func post(ctx context.Context, client *http.Client, url string) (string, error) 
 // dial returns a gRPC client with one connection. As by default, it repeats only calls that the
 // server has refused unseen.
 func dial(address string) (pb.TestServiceClient, error) {
+	if !strings.Contains(address, ":") {
+		address += ":80"
+	}
 	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
 		return nil, err

@@ -54,7 +54,7 @@ func load(ctx context.Context, address string) error {
 
 func httpClient(address string, transport *http.Transport) client {
 	c := &http.Client{Transport: transport}
-	return func(ctx context.Context) (string, error) { return post(ctx, c, "http://"+address+"/purchase") }
+	return func(ctx context.Context) (string, error) { return post(ctx, c, "http://"+address+"/purchase", "") }
 }
 
 func grpcClient(address string) (client, error) {

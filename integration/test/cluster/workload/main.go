@@ -1,6 +1,6 @@
 // Workload is the program in the tests' pods. Its argument names the role:
 //
-//	serve   shop and orders, over HTTP/1.1 and gRPC; the default
+//	serve   shop, orders and stock, over HTTP/1.1 and gRPC; the default
 //	load    clients of the Service shop; GET / returns their counts
 //	order   sends one request to orders and ends, as a Job does
 //
@@ -37,11 +37,11 @@ func run(ctx context.Context, role string) error {
 	orders := os.Getenv("ORDERS_URL")
 	switch role {
 	case "serve":
-		return serve(ctx, orders)
+		return serve(ctx, orders, os.Getenv("STOCK_URL"))
 	case "load":
 		return load(ctx, "shop:80")
 	case "order":
-		pod, err := post(ctx, http.DefaultClient, orders+"/order")
+		pod, err := post(ctx, http.DefaultClient, orders+"/order", "")
 		if err == nil {
 			fmt.Println("served by", pod)
 		}

@@ -15,16 +15,18 @@ import (
 // work is the time that an order takes, so that some are in progress at any moment.
 const work = 20 * time.Millisecond
 
-// service is both apps: a purchase goes to shop, which places an order with orders. Each response
-// names the pod that took the order. The messages are those of gRPC's interoperability tests.
+// service is all apps: a purchase goes to shop, which places an order with orders. That reserves
+// the item with stock, if there is one. Each response names the pod that took the order. The
+// messages are those of gRPC's interoperability tests.
 type service struct {
 	pb.UnimplementedTestServiceServer
 	pod        string
 	ordersURL  string
+	stockURL   string // empty: there is no such service
 	ordersGRPC pb.TestServiceClient
 }
 
-func serve(ctx context.Context, ordersURL string) error {
+func serve(ctx context.Context, ordersURL, stockURL string) error {
 	pod, err := os.Hostname()
 	if err != nil {
 		return err
@@ -33,7 +35,7 @@ func serve(ctx context.Context, ordersURL string) error {
 	if err != nil {
 		return err
 	}
-	s := &service{pod: pod, ordersURL: ordersURL, ordersGRPC: orders}
+	s := &service{pod: pod, ordersURL: ordersURL, stockURL: stockURL, ordersGRPC: orders}
 	calls := grpc.NewServer()
 	pb.RegisterTestServiceServer(calls, s)
 
@@ -41,6 +43,7 @@ func serve(ctx context.Context, ordersURL string) error {
 	routes.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {})
 	routes.HandleFunc("POST /purchase", s.purchase)
 	routes.HandleFunc("POST /order", s.order)
+	routes.HandleFunc("POST /reserve", func(w http.ResponseWriter, r *http.Request) { readBody(w, r) })
 	routes.Handle("POST /grpc.testing.TestService/", calls)
 	return listen(ctx, routes)
 }
@@ -49,7 +52,7 @@ func (s *service) purchase(w http.ResponseWriter, r *http.Request) {
 	if !readBody(w, r) {
 		return
 	}
-	pod, err := post(r.Context(), http.DefaultClient, s.ordersURL+"/order")
+	pod, err := post(r.Context(), http.DefaultClient, s.ordersURL+"/order", r.Header.Get(requestID))
 	if err != nil {
 		http.Error(w, s.pod+" called orders: "+err.Error(), http.StatusInternalServerError)
 		return
@@ -60,6 +63,12 @@ func (s *service) purchase(w http.ResponseWriter, r *http.Request) {
 func (s *service) order(w http.ResponseWriter, r *http.Request) {
 	if !readBody(w, r) {
 		return
+	}
+	if s.stockURL != "" {
+		if _, err := post(r.Context(), http.DefaultClient, s.stockURL+"/reserve", r.Header.Get(requestID)); err != nil {
+			http.Error(w, s.pod+" called stock: "+err.Error(), http.StatusInternalServerError)
+			return
+		}
 	}
 	time.Sleep(work)
 	_, _ = io.WriteString(w, s.pod)

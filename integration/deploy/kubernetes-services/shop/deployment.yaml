@@ -1,0 +1,41 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: shop
+  labels: { app.kubernetes.io/name: shop }
+spec:
+  replicas: 2
+  selector:
+    matchLabels: { app.kubernetes.io/name: shop }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: shop }
+    spec:
+      hostAliases: # as service.calls in outrider.yaml
+        - { ip: 127.61.0.2, hostnames: [orders] }
+      containers:
+        - name: shop
+          image: shop
+          env:
+            - { name: ORDERS_URL, value: "http://orders" }
+          ports:
+            - { name: http, containerPort: 8080 }
+          readinessProbe:
+            httpGet: { path: /healthz, port: 8080 }
+            periodSeconds: 2
+          lifecycle:
+            preStop:
+              sleep: { seconds: 5 } # the app serves until its callers have moved
+          resources:
+            requests: { cpu: 100m, memory: 128Mi }
+            limits: { memory: 128Mi }
+          securityContext:
+            runAsUser: 65532
+            runAsGroup: 65532
+            runAsNonRoot: true
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
+      volumes:
+        - name: config
+          configMap: { name: shop-outrider }
