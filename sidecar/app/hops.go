@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"slices"
 
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app/internal/hops"
@@ -20,6 +21,8 @@ func (a *App) Hops(ctx context.Context, id string) admin.Trail {
 	}
 	peers := a.Peers()
 	search := hops.Search{Self: member(peers.Self), Record: a.hopRecord(), TLS: a.identity.Control}
+	// Gossip may still list a sidecar whose address a newer one has taken.
+	slices.SortStableFunc(peers.Peers, func(a, b admin.PeerStatus) int { return b.Since.Compare(a.Since) })
 	for _, p := range peers.Peers {
 		if p.Service.Name != "" {
 			search.Peers = append(search.Peers, member(p))

@@ -34,7 +34,7 @@ type Sidecar struct {
 type Search struct {
 	Self   Sidecar
 	Record Record
-	Peers  []Sidecar
+	Peers  []Sidecar // of several at one address, the first is asked
 	// TLS returns the configuration of a control connection to a service. It is called concurrently.
 	TLS func(service string) *tls.Config
 
@@ -54,8 +54,11 @@ func (s Search) Run(ctx context.Context, id string) admin.Trail {
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
 	all := []*witness{{Sidecar: s.Self}}
+	taken := map[string]bool{s.Self.Address: true}
 	for _, peer := range s.Peers {
-		all = append(all, &witness{Sidecar: peer})
+		if !taken[peer.Address] {
+			all, taken[peer.Address] = append(all, &witness{Sidecar: peer}), true
+		}
 	}
 	asked := make(map[string]bool)
 	for round, q := 0, newQuery(id); round < maxRounds && len(q) > 0; round++ {

@@ -15,14 +15,14 @@ import (
 	"outrider/integration/tools/poll"
 )
 
-// searchAmong returns a search among peers that all are one server with this handler.
+// searchAmong returns a search among peers with this handler.
 func searchAmong(t *testing.T, peers int, handle http.HandlerFunc) Search {
 	t.Helper()
-	server := httptest.NewTLSServer(handle)
-	t.Cleanup(server.Close)
-	config := server.Client().Transport.(*http.Transport).TLSClientConfig
-	s := Search{TLS: func(string) *tls.Config { return config }, peerTimeout: time.Minute}
+	s := Search{peerTimeout: time.Minute}
 	for i := range peers {
+		server := httptest.NewTLSServer(handle)
+		t.Cleanup(server.Close)
+		s.TLS = func(string) *tls.Config { return server.Client().Transport.(*http.Transport).TLSClientConfig }
 		s.Peers = append(s.Peers, Sidecar{Service: "b", Name: fmt.Sprint("b-", i), Address: server.Listener.Addr().String()})
 	}
 	return s
@@ -81,6 +81,14 @@ func TestAPeerThatAlwaysRevealsNewIDsEndsTheSearch(t *testing.T) {
 	})
 	if trail := s.Run(t.Context(), "x"); len(trail.Hops) != maxRounds {
 		t.Errorf("after %d questions: %+v", asked.Load(), trail)
+	}
+}
+
+func TestAnAddressThatGossipListsTwiceIsAskedOnce(t *testing.T) {
+	s := searchAmong(t, 1, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `{"requests":[{"id":"x"}]}`) })
+	s.Peers = append(s.Peers, Sidecar{Service: "b", Name: "dead", Address: s.Peers[0].Address})
+	if trail := s.Run(t.Context(), "x"); len(trail.Hops) != 1 || trail.Hops[0].Replica != "b-0" {
+		t.Errorf("got %+v", trail)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"outrider/sidecar/admin"
@@ -156,16 +157,19 @@ func (h *hop) depth() (n int) {
 	return n
 }
 
+func (h *hop) isCanceled() bool { return strings.HasPrefix(h.End, "client/") }
+
 // reachedClient reports whether h and all hops above it are errors.
 func (h *hop) reachedClient() bool { return h == nil || h.isError() && h.parent.reachedClient() }
 
 // deepestFailure returns nil if no hop has failed. An error that reached the client precedes one that
 // a caller has handled. A 4xx counts only if it reached the client, and no 5xx beside it explains that.
+// The same holds for a canceled request: its caller may have given up because another call failed.
 func deepestFailure(hops []*hop) *hop {
 	deeper := func(a, b *hop) int {
 		return cmp.Or(trueFirst(a.reachedClient(), b.reachedClient()), cmp.Compare(b.depth(), a.depth()))
 	}
-	failure := best(hops, func(h *hop) bool { return h.Failed && h.reachedClient() }, deeper)
+	failure := best(hops, func(h *hop) bool { return h.Failed && !h.isCanceled() && h.reachedClient() }, deeper)
 	if failure == nil {
 		return best(hops, func(h *hop) bool { return h.Failed || h.reachedClient() }, deeper)
 	}

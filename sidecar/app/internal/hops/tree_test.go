@@ -33,6 +33,11 @@ func call(status int, began, took time.Duration, to ...string) Request {
 	return r
 }
 
+func canceled(r Request) Request {
+	r.Failed, r.End = true, "client/wait"
+	return r
+}
+
 func outline(trail admin.Trail) string {
 	var words []string
 	for _, h := range trail.Hops {
@@ -75,6 +80,12 @@ func TestHopsAreArrangedByCause(t *testing.T) {
 		"a refusal causes a failure": {[]*witness{
 			replica("a-1", arrival("", 500, 0, 9), call(403, 1, 5, "b-1")), replica("b-1", arrival("a", 403, 2, 1)),
 		}, "0:a-1:500 1:a-1:403 2:b-1:403!"},
+		"a failed call cancels a deeper one": {[]*witness{
+			replica("a-1", arrival("", 500, 0, 9), canceled(call(0, 1, 5, "b-1")), call(503, 2, 1, "c-1")), replica("b-1", canceled(arrival("a", 0, 2, 4))),
+		}, "0:a-1:500 1:a-1:0 2:b-1:0 1:a-1:503!"},
+		"a caller gives up on a slow service": {[]*witness{
+			replica("a-1", arrival("", 500, 0, 9), canceled(call(0, 1, 5, "b-1"))), replica("b-1", canceled(arrival("a", 0, 2, 4))),
+		}, "0:a-1:500 1:a-1:0 2:b-1:0!"},
 		"a handled 404 is no failure": {[]*witness{
 			replica("a-1", arrival("", 200, 0, 9), call(404, 1, 5, "b-1")), replica("b-1", arrival("a", 404, 2, 1)),
 		}, "0:a-1:200 1:a-1:404 2:b-1:404"},

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
 	"time"
 
 	"outrider/sidecar/app/internal/history"
@@ -14,8 +15,8 @@ import (
 // maxUnlinked limits the calls that are examined for one report.
 const maxUnlinked = 1000
 
-// Unlinked counts the calls that an app made during a request, with an id and a trace that no
-// request to the app has. The app has probably not passed them on.
+// Unlinked counts the calls to services that an app made during a request, with an id and a trace
+// that no request to the app has. The app has probably not passed them on.
 type Unlinked struct {
 	Calls int `json:"calls"`
 
@@ -56,7 +57,7 @@ func (r Record) callsDuring(requests []Request) (calls []Request) {
 	}
 	seen := make(map[uint64]bool)
 	r.visit(func(f *history.Finished) {
-		if !f.FromApp || f.TCP || seen[f.UID] || len(calls) == maxUnlinked {
+		if !f.FromApp || !r.IsService(f.Cluster) || seen[f.UID] || len(calls) == maxUnlinked {
 			return
 		}
 		began := f.Began().Sub(r.Started)
@@ -101,8 +102,8 @@ func (u *Unlinked) String() string {
 	}
 	status := "no response"
 	if u.Status != 0 {
-		status = fmt.Sprint(u.Status)
+		status = strconv.Itoa(u.Status)
 	}
 	return fmt.Sprintf("its app seems not to pass on X-Request-Id or traceparent; meanwhile it made %s with another id, such as %s to %s (%s)",
-		calls, u.ID, cmp.Or(u.Cluster, "no cluster"), status)
+		calls, u.ID, u.Cluster, status)
 }
