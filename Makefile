@@ -20,13 +20,13 @@ FIRST = $(if $(filter ./...,$(PACKAGES)),./sidecar/proxy ./sidecar/app ./scripti
 
 SUITES = race portable alloc network scripts systemd tools kubernetes attach dashboard examples http2 chart doctor outbound release prometheus compose backends wire
 
-.PHONY: build help install dist module demo setup test test-unit test-all $(SUITES) cluster forward-auth base-image faults fuzz lint soak scale balance bench spread fmt
+.PHONY: build help install dist module demo setup test test-unit test-all $(SUITES) cluster forward-auth base-image faults fuzz lint soak scale balance bench spread services-cost fmt
 
 build: ## the command, as ./outrider
 	CGO_ENABLED=0 go build -trimpath -o outrider ./sidecar
 
 help: ## this list
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-11s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-14s %s\n", $$1, $$2 }' Makefile
 
 install: build ## the program with its manual, shell completion and systemd units; PREFIX, DESTDIR
 	PREFIX="$(PREFIX)" DESTDIR="$(DESTDIR)" integration/release/install.sh ./outrider
@@ -177,6 +177,9 @@ scale: ## CPU time and memory at 1, 10 and 100 times the usual size
 
 spread: ## how fast sidecars stop using a dead backend, and the cost of gossip
 	go run ./integration/measure/spread -into docs/measurements.md
+
+services-cost: ## 50 sidecars with services: their cost at rest, and how soon they use a new replica
+	go run ./integration/measure/services
 
 balance: ## latencies with one slow backend, for each balancing policy
 	go run ./integration/measure/balance -into docs/measurements.md

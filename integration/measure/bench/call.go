@@ -38,7 +38,7 @@ func calling() []scenario {
 
 // paired returns a contender that runs twice, with one template for caller and callee.
 func paired(c contender, config string) contender {
-	c.title, c.config, c.paired, c.floor = "2 x "+c.title, config, true, true
+	c.title, c.config, c.paired, c.floor = c.title+" pair", config, true, true
 	return c
 }
 

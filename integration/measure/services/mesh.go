@@ -120,7 +120,8 @@ func (s *sidecar) awaitUsable(ctx context.Context, want int) error {
 			return nil
 		}
 		if err := pause(ctx, 20*time.Millisecond); err != nil {
-			return fmt.Errorf("a sidecar does not get %d usable replicas: %w; it printed:\n%s", want, err, &s.log)
+			log := s.log.String()
+			return fmt.Errorf("a sidecar does not get %d usable replicas (is the machine busy?): %w; its log ends:\n%s", want, err, log[max(0, len(log)-2000):])
 		}
 	}
 }
