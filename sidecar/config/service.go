@@ -178,10 +178,10 @@ func namesAsSection(n *node) *node {
 	return section
 }
 
-// holdForService is how long a call waits for a replica: long enough to replace a container.
+// holdForService is the time that a call waits for a replica: long enough to replace a container.
 const holdForService OnAllDown = "60s"
 
-// idleForService is how long a connection to a replica is kept. It costs a handshake, and a sidecar
+// idleForService is the time that a connection to a replica is kept. It costs a handshake, and a sidecar
 // announces its end.
 const idleForService = time.Minute
 

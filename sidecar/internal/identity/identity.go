@@ -21,7 +21,7 @@ type Identity struct {
 	keys        atomic.Pointer[keyring]
 }
 
-// keyring is what one list of gossip keys yields.
+// keyring holds the certificates for one list of gossip keys.
 type keyring struct {
 	own         tls.Certificate // signed by the first authority
 	authorities []*x509.Certificate
