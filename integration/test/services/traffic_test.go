@@ -33,8 +33,11 @@ func (s *sidecar) send(method, target string, body []byte) (http.Header, error) 
 	}
 	defer response.Body.Close()
 	answer, err := io.ReadAll(response.Body)
-	if err != nil || response.StatusCode != http.StatusOK || string(answer) != fmt.Sprint(crc32.ChecksumIEEE(body)) {
-		return nil, fmt.Errorf("%s %s with %d bytes: status %d, %q, %v", method, target, len(body), response.StatusCode, answer, err)
+	if err != nil {
+		return nil, fmt.Errorf("%s %s: %w", method, target, err)
+	}
+	if response.StatusCode != http.StatusOK || string(answer) != fmt.Sprint(crc32.ChecksumIEEE(body)) {
+		return nil, fmt.Errorf("%s %s with %d bytes: status %d, %q", method, target, len(body), response.StatusCode, answer)
 	}
 	return response.Header, nil
 }

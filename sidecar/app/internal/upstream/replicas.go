@@ -16,7 +16,7 @@ import (
 	"outrider/sidecar/netaddr"
 )
 
-// Replica is what gossip says about one process of a service. Gossip adds backends, and checks decide
+// Replica describes one process of a service, as gossip knows it. Gossip adds backends, and checks decide
 // whether they are used.
 type Replica struct {
 	ID      string // of its process
