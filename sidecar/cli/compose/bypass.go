@@ -48,11 +48,12 @@ func (p *project) callers(s *service, targets []Target) []string {
 
 // meshBypass describes what passes no sidecar among services that find each other.
 func (p *project) meshBypass(members []*member, targets []Target) []string {
-	var all, ports []string
+	var all, ports, taken []string
 	for _, m := range members {
 		direct := m.service.published()
 		if m.moves {
 			direct = slices.DeleteFunc(direct, func(b binding) bool { return b.leadsTo(m.Port) })
+			taken = append(taken, fmt.Sprintf("%s:%d", m.Service, m.Port))
 		} else {
 			ports = append(ports, fmt.Sprintf("%s:%d", m.Service, m.Port))
 		}
@@ -63,6 +64,9 @@ func (p *project) meshBypass(members []*member, targets []Target) []string {
 	}
 	if len(ports) > 0 {
 		all = append(all, fmt.Sprintf("any container can still reach %s directly, if the app listens on 0.0.0.0; one that listens on 127.0.0.1 is reached only through its sidecar", strings.Join(ports, ", ")))
+	}
+	if len(taken) > 0 {
+		all = append(all, fmt.Sprintf("any container can still reach the apps behind %s, without mutual TLS or a script", strings.Join(taken, ", ")))
 	}
 	return append(all, "calls to all other hosts, such as databases")
 }

@@ -157,12 +157,25 @@ func (r *process) whyFixedPort() string {
 	if slices.ContainsFunc(r.words, port.MatchString) {
 		return fmt.Sprintf("its command names port %d (write $$PORT there)", r.Port)
 	}
-	for _, word := range r.words {
-		if name := path.Base(word); slices.Contains([]string{"nginx", "openresty", "httpd-foreground", "apache2-foreground", "haproxy", "caddy", "traefik", "catalina.sh"}, name) {
-			return name + " ignores the variable PORT"
+	words := strings.Fields(strings.Join(r.words, " ")) // also those of a script for sh -c
+	usesPort := func(word string) bool { return strings.Contains(word, "$PORT") || strings.Contains(word, "${PORT") }
+	if r.service.section("environment").has("PORT") || slices.ContainsFunc(words, usesPort) {
+		return ""
+	}
+	for _, word := range words {
+		if name := path.Base(word); slices.Contains(ignoringPort(), name) {
+			return name + " ignores the variable PORT (if this app uses it, set PORT in its environment)"
 		}
 	}
 	return ""
+}
+
+// ignoringPort returns servers and runtimes that read PORT only if they are set up for that.
+func ignoringPort() []string {
+	return []string{
+		"nginx", "openresty", "httpd-foreground", "apache2-foreground", "haproxy", "caddy", "traefik", "prometheus",
+		"java", "catalina.sh", "dotnet", "uvicorn", "flask", "runserver",
+	}
 }
 
 // attach returns the keys of the service in the override file. It starts after the given one-time services,

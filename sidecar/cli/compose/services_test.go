@@ -118,6 +118,22 @@ networks: { front: , back: , other: }
 		"calls of worker to orders", "shop publishes as 80:8000", "can still reach shop:8000, stock:3000 directly")
 }
 
+func TestAnAppThatIgnoresPORTKeepsItsPort(t *testing.T) {
+	for keys, moves := range map[string]bool{
+		"command: node shop.js":                                    true,
+		"command: gunicorn -b 0.0.0.0:8080 shop":                   false,
+		"command: sh -c 'exec java -jar shop.jar'":                 false,
+		"command: uvicorn shop --port $$PORT":                      true,
+		"command: dotnet shop.dll\n    environment: [PORT=8080]":   true,
+		"command: serve --port=8080\n    environment: [PORT=8080]": false,
+	} {
+		result, err := Services("compose.yaml", []byte(shop("    "+keys)), []Target{{"shop", 8080}, {"orders", 8080}}, Options{Inspect: images(Image{Cmd: []string{"a"}})})
+		if s := servicesOf(t, result, err).section("shop"); s.has("extra_hosts") != moves || (len(result.Sidecars[0].Calls) == 1) != moves {
+			t.Errorf("%s: calls %v, and%s", keys, result.Sidecars[0].Calls, block(s, ""))
+		}
+	}
+}
+
 func TestSidecarsOfAnotherProjectAreNotJoined(t *testing.T) {
 	for networks, want := range map[string]string{
 		"{ a: { external: true }, b: }":            "b outrider",
