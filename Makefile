@@ -129,7 +129,7 @@ prometheus: ## alert rules and metrics, with promtool
 
 # Built before the tests, whose time limit does not include it. If it fails, they say why.
 base-image: ## the image with Go from which make compose builds
-	@integration/needs.sh docker dockerd compose ip iptables node python3 redis-server
+	@integration/needs.sh docker dockerd compose ip iptables nginx node python3 redis-server
 	@test -n "$$GO_IMAGE" || integration/image.sh >/dev/null 2>&1 || true
 
 compose: base-image ## docker-compose.yml, with injected faults in real containers

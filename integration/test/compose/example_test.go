@@ -19,23 +19,18 @@ type example struct {
 	t       *testing.T
 	project string
 	folder  string
+	files   []string // of compose, in folder
 	env     []string
 }
 
-// newExample copies the project, and builds its images.
-func newExample(t *testing.T) *example {
+// copyExample copies a project below integration/examples, and removes its containers at the end of the test.
+func copyExample(t *testing.T, folder string) *example {
 	t.Helper()
 	e := &example{t: t, project: fmt.Sprintf("%s%d-%d", marked, os.Getpid(), bench.projects.Add(1)), folder: filepath.Join(t.TempDir(), "examples")}
-	if err := os.CopyFS(e.folder, os.DirFS(filepath.Join(bench.top, "integration/examples"))); err != nil {
+	if err := os.CopyFS(e.folder, os.DirFS(filepath.Join(bench.top, "integration/examples", folder))); err != nil {
 		t.Fatal(err)
 	}
-	e.env = []string{
-		fmt.Sprintf("SHOP_IMAGE=%s%d:shop", marked, os.Getpid()), fmt.Sprintf("PAYMENTS_IMAGE=%s%d:payments", marked, os.Getpid()),
-		fmt.Sprintf("SIDECAR_USER=%d:%d", os.Getuid(), os.Getgid()), "SHOP_PORT=0", "ADMIN_PORT=0", "CI=",
-		"REDIS_IMAGE=" + imageOf(t, "redis-server", "REDIS_IMAGE"),
-	}
-	// Docker would pass the name of a removed container on to the host's DNS servers.
-	e.write("test.yaml", "services: { sidecar: { dns: [127.0.0.1] } }")
+	e.files = []string{"compose.yaml", "test.yaml"}
 	t.Cleanup(func() {
 		if t.Failed() {
 			text, _ := e.try(nil, "logs", "--tail", "30")
@@ -43,6 +38,20 @@ func newExample(t *testing.T) *example {
 		}
 		e.compose(nil, "down", "--volumes", "--timeout", "1")
 	})
+	return e
+}
+
+// newExample copies the shop with its third party, and builds its images.
+func newExample(t *testing.T) *example {
+	t.Helper()
+	e := copyExample(t, ".")
+	e.env = []string{
+		fmt.Sprintf("SHOP_IMAGE=%s%d:shop", marked, os.Getpid()), fmt.Sprintf("PAYMENTS_IMAGE=%s%d:payments", marked, os.Getpid()),
+		fmt.Sprintf("SIDECAR_USER=%d:%d", os.Getuid(), os.Getgid()), "SHOP_PORT=0", "ADMIN_PORT=0", "CI=",
+		"REDIS_IMAGE=" + imageOf(t, "redis-server", "REDIS_IMAGE"),
+	}
+	// Docker would pass the name of a removed container on to the host's DNS servers.
+	e.write("test.yaml", "services: { sidecar: { dns: [127.0.0.1] } }")
 	e.compose(nil, "build", "shop", "payments")
 	return e
 }
@@ -72,7 +81,11 @@ func (e *example) cassette() string {
 func (e *example) try(env []string, arguments ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), composeTimeout)
 	defer cancel()
-	command := bench.command(ctx, append(e.env, env...), append([]string{"-p", e.project, "-f", filepath.Join(e.folder, "compose.yaml"), "-f", filepath.Join(e.folder, "test.yaml")}, arguments...)...)
+	words := []string{"-p", e.project}
+	for _, file := range e.files {
+		words = append(words, "-f", filepath.Join(e.folder, file))
+	}
+	command := bench.command(ctx, append(e.env, env...), append(words, arguments...)...)
 	text, err := command.CombinedOutput()
 	return string(text), err
 }
@@ -159,11 +172,14 @@ func TestInitGivesAnAppItsProxyVariablesAndCertificates(t *testing.T) {
 	e.write("compose.yaml", `services:
   shop: { image: "${SHOP_IMAGE}", read_only: true, depends_on: [redis], environment: { REDIS_ADDRESS: "redis:6379", PAYMENTS_KEY: none } }
   redis: { image: "${REDIS_IMAGE}", command: [redis-server, --save, "", --protected-mode, "no"] }`)
+	if err := os.Remove(filepath.Join(e.folder, "test.yaml")); err != nil { // init writes it
+		t.Fatal(err)
+	}
 	e.write("outrider/shop/payments.har", e.read("outrider/cassettes/payments.har"))
 	e.write("outrider/shop/outrider.yaml", `{ app: "127.0.0.1:3000", listen: ":6187", outbound: { allow: [] },
   clusters: { payments: { backends: ["https://api.payments.example"], cassette: { file: payments.har, mode: play } } } }`)
 	if _, err := try("docker", "run", "--rm", "--network", "none", "--user", fmt.Sprintf("%d:%d", os.Getuid(), os.Getgid()), "--volume", e.folder+":/etc/outrider",
-		bench.outrider, "init", "--compose", "shop:3000", "--output", "test.yaml", "--force"); err != nil {
+		bench.outrider, "init", "--compose", "shop:3000", "--output", "test.yaml"); err != nil {
 		t.Fatal(err)
 	}
 	e.write("test.yaml", strings.Replace(e.read("test.yaml"), `ports:

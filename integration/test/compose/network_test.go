@@ -27,10 +27,15 @@ func (s *shop) address(service string) string {
 // neither apps nor sidecars have the program or the rights.
 func (s *shop) filter(service string, arguments ...string) {
 	s.t.Helper()
-	words := append([]string{"run", "--rm", "--network", "container:" + s.id(service), "--cap-add", "NET_ADMIN", "--cap-add", "NET_RAW",
-		iptablesImage(s.t), "iptables"}, arguments...)
+	filterIn(s.t, s.id(service), arguments...)
+}
+
+func filterIn(t *testing.T, container string, arguments ...string) {
+	t.Helper()
+	words := append([]string{"run", "--rm", "--network", "container:" + container, "--cap-add", "NET_ADMIN", "--cap-add", "NET_RAW",
+		iptablesImage(t), "iptables"}, arguments...)
 	if _, err := try("docker", words...); err != nil {
-		s.t.Fatal(err)
+		t.Fatal(err)
 	}
 }
 
@@ -45,23 +50,46 @@ func iptablesImage(t *testing.T) string {
 // the plugins that match the patterns.
 func imageOf(t *testing.T, program, variable string, plugins ...string) string {
 	t.Helper()
-	if named := os.Getenv(variable); named != "" {
+	return hostImage{program: program, variable: variable, plugins: plugins}.name(t)
+}
+
+// hostImage stands in for a public image, on machines that reach no registry.
+type hostImage struct {
+	program, variable string
+	plugins           []string // patterns of shared libraries
+	data              []string // patterns of further files and folders, which may be missing
+	settings          []string // instructions of a Dockerfile
+}
+
+func (h hostImage) name(t *testing.T) string {
+	t.Helper()
+	if named := os.Getenv(h.variable); named != "" {
 		return named
 	}
-	image := fmt.Sprintf("%s%d:%s", marked, os.Getpid(), program)
+	image := fmt.Sprintf("%s%d:%s", marked, os.Getpid(), filepath.Base(h.program))
 	if runs("docker", "image", "inspect", image) {
 		return image
 	}
-	files, err := partsOf(program, plugins)
+	files, err := partsOf(h.program, h.plugins)
 	if err != nil {
-		t.Fatalf("%v; name an image that has %s in %s", err, program, variable)
+		t.Fatalf("%v; name an image that has %s in %s", err, h.program, h.variable)
 	}
-	pack := exec.Command("tar", append([]string{"--create", "--dereference", "--absolute-names", "--file", "-"}, files...)...)
+	for _, pattern := range h.data {
+		found, _ := filepath.Glob(pattern)
+		for _, path := range found { // docker refuses a file that is in the archive twice
+			files = append(slices.DeleteFunc(files, func(file string) bool { return strings.HasPrefix(file, path+"/") }), path)
+		}
+	}
+	pack := exec.Command("tar", append([]string{"--create", "--dereference", "--hard-dereference", "--ignore-failed-read", "--exclude", "config-3.*", "--absolute-names", "--file", "-"}, files...)...)
 	packed, err := pack.Output()
 	if err != nil {
 		t.Fatalf("%s: %v: %s", strings.Join(pack.Args, " "), err, stderrOf(err))
 	}
-	load := exec.Command("docker", "import", "--change", "ENV PATH=/usr/sbin:/sbin:/usr/bin:/bin", "-", image)
+	words := []string{"import", "--change", "ENV PATH=/usr/local/bin:/usr/sbin:/sbin:/usr/bin:/bin"}
+	for _, setting := range h.settings {
+		words = append(words, "--change", setting)
+	}
+	load := exec.Command("docker", append(words, "-", image)...)
 	load.Stdin = bytes.NewReader(packed)
 	if text, err := load.CombinedOutput(); err != nil {
 		t.Fatalf("docker import: %v: %s", err, text)

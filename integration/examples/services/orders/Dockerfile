@@ -1,0 +1,7 @@
+ARG PYTHON_IMAGE=python:3.13-alpine
+FROM ${PYTHON_IMAGE}
+COPY orders.py /orders.py
+ARG ORDERS_VERSION=1
+ENV VERSION=${ORDERS_VERSION}
+USER 2000:2000
+CMD ["python3", "/orders.py"]
