@@ -5,28 +5,28 @@ services:
   front:
     build:
       context: front
-      args: [NGINX_IMAGE]
+      args: { NGINX_IMAGE: "${NGINX_IMAGE:-nginx:1.28-alpine}" }
     ports: ["127.0.0.1:${FRONT_PORT:-8080}:80"]
     depends_on: [shop]
 
   shop:
     build:
       context: shop
-      args: [NODE_IMAGE]
+      args: { NODE_IMAGE: "${NODE_IMAGE:-node:24-alpine}" }
     environment: { ORDERS_URL: "http://orders:8000" }
     deploy: { replicas: 3 }
 
   orders:
     build:
       context: orders
-      args: [PYTHON_IMAGE, ORDERS_VERSION]
+      args: { PYTHON_IMAGE: "${PYTHON_IMAGE:-python:3.13-alpine}", ORDERS_VERSION: "${ORDERS_VERSION:-1}" }
     environment: { STOCK_URL: "http://stock:8000" }
     deploy: { replicas: 3 }
 
   stock:
     build:
       context: stock
-      args: [GO_IMAGE]
+      args: { GO_IMAGE: "${GO_IMAGE:-golang:1.26.8-alpine}" }
     read_only: true
     healthcheck: { test: [CMD, /stock, check], interval: 5s }
     deploy: { replicas: 3 }
