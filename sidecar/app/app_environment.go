@@ -14,7 +14,7 @@ func (a *App) outboundVariables() []string {
 	if c.Outbound == nil {
 		return nil
 	}
-	s := appenv.Settings{Proxy: appenv.LocalAddress(c.Outbound.Listen), HTTP: c.Outbound.HTTP, Before: a.options.Environment}
+	s := appenv.Settings{Proxy: appenv.LocalAddress(c.Outbound.Listen), HTTP: c.Outbound.HTTP, Before: a.options.Environment, Direct: appenv.CallHosts(c)}
 	for _, l := range a.listeners.Load().requests {
 		if l.Name == config.OutboundListener {
 			s.Proxy = appenv.LocalAddress(addressOf(l.net))

@@ -68,5 +68,5 @@ func (p *project) meshBypass(members []*member, targets []Target) []string {
 	if len(taken) > 0 {
 		all = append(all, fmt.Sprintf("any container can still reach the apps behind %s, without mutual TLS or a script", strings.Join(taken, ", ")))
 	}
-	return append(all, "calls to all other hosts, such as databases")
+	return append(all, "calls to all other hosts, such as databases; with --outbound, only those that are not HTTP or HTTPS")
 }

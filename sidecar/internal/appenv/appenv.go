@@ -17,6 +17,7 @@ type Settings struct {
 	HTTP   bool     // also for http:// addresses
 	Bundle string   // path of the trusted certificates, as the app sees it; "" = the app keeps its own
 	Before []string // the environment that the app would have otherwise, as NAME=value
+	Direct []string // further hosts that the app calls without the proxy
 }
 
 // Variables returns the variables to set, as NAME=value.
@@ -29,7 +30,7 @@ func Variables(s Settings) []string {
 		bothCases("http_proxy", "http://"+s.Proxy)
 	}
 	bothCases("https_proxy", "http://"+s.Proxy)
-	direct := directHosts(s.Before)
+	direct := directHosts(s.Before, s.Direct)
 	bothCases("no_proxy", strings.Join(direct, ","))
 	all = append(all, javaVariable+"="+javaOptions(s, direct))
 	if s.Bundle != "" {

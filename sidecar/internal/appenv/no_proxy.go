@@ -25,14 +25,29 @@ func platformHosts() []string {
 	}
 }
 
+// CallHosts returns the names and addresses of the services that have a listener in service.calls. The app
+// has to call them there, because the outbound listener refuses the sidecar's own ports.
+func CallHosts(c *config.Config) []string {
+	if c.Service == nil {
+		return nil
+	}
+	var hosts []string
+	for _, call := range c.Service.Calls {
+		if host, _, err := net.SplitHostPort(call.Address); err == nil {
+			hosts = append(hosts, call.Name, host)
+		}
+	}
+	return hosts
+}
+
 // directHosts returns the entries of no_proxy.
-func directHosts(before []string) []string {
+func directHosts(before, further []string) []string {
 	own := userEntries(before)
 	if slices.Contains(own, everyHost) {
 		return []string{everyHost} // many clients accept it only alone
 	}
 	var all []string
-	for _, host := range slices.Concat(loopbackHosts(), platformHosts(), []string{lookup(before, "KUBERNETES_SERVICE_HOST")}, own) {
+	for _, host := range slices.Concat(loopbackHosts(), platformHosts(), []string{lookup(before, "KUBERNETES_SERVICE_HOST")}, own, further) {
 		if host != "" && !slices.Contains(all, host) {
 			all = append(all, host)
 		}
@@ -51,7 +66,7 @@ func Warnings(c *config.Config, before []string) []string {
 	var warnings []string
 	own := slices.DeleteFunc(userEntries(before), func(entry string) bool { return slices.Contains(loopbackHosts(), entry) })
 	for _, cluster := range c.Clusters {
-		if cluster.Name == "app" {
+		if cluster.Name == "app" || slices.Contains(CallHosts(c), cluster.Name) {
 			continue
 		}
 		if entry := hiding(own, cluster); entry != "" {

@@ -13,10 +13,12 @@ service:
 
 gossip: { join: ["{{ .Sidecar.Join }}"], secret_file: /run/outrider/gossip.key }
 
-# Decides on the calls that {{ .Service }} gets from other services.
+# Decides on the calls that {{ .Service }} gets from other services. The key is only in the containers,
+# so test it there: docker compose exec {{ .Service }} /outrider/outrider test
 script: { file: scripts/route.js, tests: scripts/route.test.yaml }
 
-# A proxy for all other HTTP and HTTPS calls of {{ .Service }}.
+# A proxy for all other HTTP and HTTPS calls of {{ .Service }}. Run `outrider init --compose ... --force`
+# again after you change this key.
 {{ if not .Outbound }}#{{ end }}outbound: on
 {{- if .Sidecar.Dashboard }}
 
