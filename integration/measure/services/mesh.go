@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
+	"strings"
 	"syscall"
 	"time"
 
@@ -47,11 +48,11 @@ type sidecar struct {
 func (m *mesh) start(ctx context.Context, size int) error {
 	app, services := m.app("ring"), size/replicas
 	for i := range size {
-		calls := ""
+		calls := []string{"target: '${TARGET}'"}
 		for next := 1; next <= called; next++ {
-			calls += fmt.Sprintf("s%d: null, ", (i/replicas+next)%services)
+			calls = append(calls, fmt.Sprintf("s%d: null", (i/replicas+next)%services))
 		}
-		s, err := m.add(fmt.Sprint("s", i/replicas), app, calls+"target: '${TARGET}'")
+		s, err := m.add(fmt.Sprint("s", i/replicas), app, strings.Join(calls, ", "))
 		if err != nil {
 			return err
 		}
