@@ -32,7 +32,7 @@ type ReplicaStatus struct {
 	Since   time.Time `json:"since,omitzero"`   // when gossip first saw it
 }
 
-// Membership is what a sidecar announces about its service.
+// Membership is the announcement of a sidecar about its service.
 type Membership struct {
 	Name    string `json:"name"`
 	Address string `json:"address"` // of its service port

@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// cost is what one sidecar of a mesh uses at rest, on average.
+// cost holds the average use of one sidecar of a mesh at rest.
 type cost struct {
 	sidecars int
 	cpu      float64 // milliseconds per second

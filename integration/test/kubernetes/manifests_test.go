@@ -37,7 +37,7 @@ func outrider(t *testing.T, dir string, env []string, args ...string) string {
 	return string(text)
 }
 
-// objects are what kubectl apply -k would send to a cluster.
+// objects holds the objects that kubectl apply -k would send to a cluster.
 type objects struct {
 	deployments []*appsv1.Deployment
 	services    map[string]*corev1.Service
