@@ -3,7 +3,10 @@
 // The gateway holds the keys, and each provider sees only its own.
 //
 //   listen: 127.0.0.1:6188                      # whoever reaches this spends the keys
-//   script: { file: ai-gateway.ts, env: [ONE_KEY, TWO_KEY] }
+//   script: { file: ai-gateway.ts, env: [ONE_KEY, TWO_KEY], body: 16MiB }   # prompts with images exceed the default
+//   clusters:                                   # after the timeout the other provider is asked, and both charge
+//     one: { backends: ["one:8080"], timeouts: { response: 10m } }
+//     two: { backends: ["two:8080"], timeouts: { response: 10m } }
 const MODELS = new PrefixMap({ 'llama-': 'one', 'qwen-': 'two' });
 const PATHS = new Set(['/v1/chat/completions', '/v1/embeddings', '/v1/models']);
 
@@ -13,6 +16,8 @@ const credentials = (key: string) => ({
 });
 
 export default defineRoute((req, ctx) => {
+  // Any web page can make a browser post to 127.0.0.1.
+  if (req.headers.has('origin')) return { respond: { status: 403 }, rule: 'web page' };
   if (!PATHS.has(req.path)) return { respond: { status: 404 } };
   if (!ctx.env.ONE_KEY || !ctx.env.TWO_KEY) return { respond: { status: 503, body: 'set ONE_KEY and TWO_KEY\n' }, rule: 'no key' };
   const first = MODELS.get(`${req.json?.model}`) ?? 'one';

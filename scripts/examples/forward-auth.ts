@@ -1,8 +1,11 @@
 // Forward authentication: cluster two, an oauth2-proxy with --reverse-proxy and --set-xauthrequest, is asked
-// about every request. For Authelia, ask /api/authz/forward-auth, take Remote-User, Remote-Email and
-// Remote-Groups as the identity, and remove the two lines with /oauth2/.
+// about every request. For Authelia, ask /api/authz/forward-auth, take Remote-User, Remote-Name,
+// Remote-Email and Remote-Groups as the identity, and remove the two lines with /oauth2/.
 const CHECK = '/oauth2/auth';
-const IDENTITY = ['X-Auth-Request-User', 'X-Auth-Request-Email', 'X-Auth-Request-Groups'];
+// List every header that the app trusts: a client can send any other one itself.
+const IDENTITY = [
+  'X-Auth-Request-User', 'X-Auth-Request-Preferred-Username', 'X-Auth-Request-Email', 'X-Auth-Request-Groups', 'X-Auth-Request-Access-Token',
+];
 
 export default defineRoute((req, ctx) => {
   const uri = req.url.slice(`${req.scheme}://${req.host}`.length);
@@ -23,7 +26,9 @@ export default defineRoute((req, ctx) => {
     const identity = new Map(IDENTITY.map((name) => [name, headers.get(name)]));
     return { cluster: 'one', rule: 'signed in', requestHeaders: identity, responseHeaders: { 'Set-Cookie': cookies } };
   }
-  const refusal = { 'Location': headers.get('location'), 'WWW-Authenticate': headers.get('www-authenticate'), 'Set-Cookie': cookies };
+  const refusal = {
+    'Location': headers.get('location'), 'WWW-Authenticate': headers.get('www-authenticate'), 'Retry-After': headers.get('retry-after'), 'Set-Cookie': cookies,
+  };
   const browses = status === 401 && req.method === 'GET' && req.headers.get('accept')?.includes('text/html');
   if (browses) refusal.Location = `/oauth2/start?rd=${encodeURIComponent(uri)}`;
   return { respond: { status: browses && refusal.Location ? 302 : status, headers: refusal }, rule: 'refused' };

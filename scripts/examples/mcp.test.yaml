@@ -3,3 +3,5 @@
 - { name: the event stream, request: GET /files/mcp, expect: { cluster: two, rule: session, limit: null } }
 - { name: the end of a session, request: DELETE /files/mcp, expect: two }
 - { request: GET /, expect: { respond: 404 } }
+- { name: DNS rebinding, request: POST /files/mcp, headers: { Host: page.example, Origin: "http://page.example" }, expect: { respond: 403 } }
+- { request: POST /files/mcp, headers: { Origin: "https://chat.example.com" }, expect: two }

@@ -10,8 +10,11 @@ const SERVERS = new Map([
   ['/search/mcp', 'one'],
   ['/files/mcp', 'two'],
 ]);
+const ORIGINS = new Set(['https://chat.example.com']); // of the web pages that may call
 
 export default defineRoute((req) => {
+  // MCP requires this check against DNS rebinding, and `host: localhost` defeats the server's own.
+  if (req.headers.has('origin') && !ORIGINS.has(`${req.headers.get('origin')}`)) return { respond: { status: 403 }, rule: 'web page' };
   const server = SERVERS.get(req.path);
   if (!server) return { respond: { status: 404 } };
   if (req.method !== 'POST') return { cluster: server, path: '/mcp', rule: 'session' };
