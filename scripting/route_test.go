@@ -134,7 +134,7 @@ func TestInvalidReturnValuesAreBadReturns(t *testing.T) {
 		"return {cluster: 'one', requestHeaders: {Host: 'a b'}};":                "not a valid host",
 		"return {cluster: 'one', requestHeaders: {Via: null}};":                  "changes Via",
 		"return {cluster: 'one', requestHeaders: {'X-Outrider-Via': null}};":     "changes X-Outrider-Via",
-		"return {cluster: 'one', requestHeaders: {a: 'x'.repeat(20000)}};":       "20001 bytes",
+		"return {cluster: 'one', requestHeaders: {a: 'x'.repeat(200000)}};":      "200001 bytes",
 		"return {cluster: 'one', responseHeaders: {a: [[]]}};":                   "an array in the list",
 		"return {cluster: 'one', responseHeaders: {a: ['x', {}]}};":              "an object in the list",
 		"return {cluster: 'one', responseHeaders: {TE: 'x'}};":                   "connection-specific",

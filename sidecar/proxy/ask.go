@@ -18,7 +18,7 @@ type Question struct {
 
 const (
 	askShare = 4        // the part of the memory limit that questions may take, with the requests that wait for them
-	askCost  = 48 << 10 // memory for one question and its request, in bytes
+	askCost  = 48 << 10 // memory for one question and its request, in bytes, without the question's fields
 )
 
 // Ask sends a question to a cluster, within the cluster's timeouts, and returns the response as HTTP/1.1. If
@@ -34,13 +34,17 @@ func (r *Request) Ask(to *cluster.Cluster, q Question) (response []byte, err err
 
 func (r *Request) ask(to *cluster.Cluster, q Question) []byte {
 	s, limits := r.server, &r.settings.Limits
-	if !s.reserveShare(&s.asking, askCost, limits.Memory/askShare) {
+	cost := int64(askCost)
+	for _, h := range q.Header {
+		cost += int64(len(h[0]) + len(h[1]))
+	}
+	if !s.reserveShare(&s.asking, cost, limits.Memory/askShare) {
 		return s.faultResponse(&Fault{
 			Status: http.StatusServiceUnavailable, Type: "proxy_internal_response", RetryAfter: true,
 			Detail: fmt.Sprintf("too many subrequests are waiting for responses; this one was for cluster %s (limits.buffers)", to.Name()),
 		})
 	}
-	defer s.releaseShare(&s.asking, askCost)
+	defer s.releaseShare(&s.asking, cost)
 	var edits []HeaderEdit
 	q.Header, edits = r.splitQuestionFields(q.Header)
 	sub := r.newSubrequest(r.appendQuestion(nil, &q), nil)

@@ -53,7 +53,11 @@ const (
 	MaxBody = 64 << 10 // bytes of respond.body
 	MaxRule = 64       // bytes of rule
 	MaxList = 1000     // clusters in a list or in a weighted split
-	MaxEdit = 16 << 10 // bytes of all header edits, and of path and hashKey each
+	MaxEdit = 16 << 10 // bytes of responseEdits, path and hashKey each
+
+	// MaxHeaders limits the bytes of requestHeaders, responseHeaders and the headers of a subrequest each.
+	// Scripts copy these from messages, so it leaves room for a whole head of the default size and their own.
+	MaxHeaders = 128 << 10
 )
 
 // An Outcome classifies a decision. Its String is the metric label.

@@ -46,8 +46,8 @@ func readEdits(key string, table *jsvalue.Members, lists bool, wanted func(name 
 		}
 		edits = append(edits, edit)
 	}
-	if size > MaxEdit {
-		return nil, fmt.Errorf("%s is %d bytes; the limit is %d", key, size, MaxEdit)
+	if size > MaxHeaders {
+		return nil, fmt.Errorf("%s is %d bytes; the limit is %d", key, size, MaxHeaders)
 	}
 	return edits, nil
 }

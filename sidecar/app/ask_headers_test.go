@@ -1,0 +1,54 @@
+package app_test
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const askingWithAllHeaders = `
+function route(req, ctx) {
+  const { status, headers } = ctx.ask('two', { headers: { ...req.headers } });
+  if (status !== 200) return { respond: { status } };
+  return { cluster: 'one', requestHeaders: { 'X-Groups': headers.get('x-groups') }, responseHeaders: { 'Set-Cookie': headers.getSetCookie() } };
+}
+`
+
+// Sessions that hold tokens with many groups are split into cookies of 4 KB.
+func TestLargeSessionsPassForwardAuthentication(t *testing.T) {
+	var cookies []string
+	for i := range 8 {
+		cookies = append(cookies, fmt.Sprintf("session_%d=%s", i, strings.Repeat("s", 4000)))
+	}
+	session, groups := strings.Join(cookies, "; "), strings.Repeat("g", 20000)
+	one, two := newBackend(t, "one"), newBackend(t, "two")
+	one.does(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("X-Groups") != groups {
+			w.WriteHeader(http.StatusForbidden)
+		}
+	})
+	two.does(func(w http.ResponseWriter, r *http.Request) {
+		w.Header()["Set-Cookie"], w.Header()["X-Groups"] = cookies, []string{groups}
+		if r.Header.Get("Cookie") != session {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+	})
+	s := startScript(t, askingWithAllHeaders, twoClusters([]*backend{one}, []*backend{two}, seldom))
+	for protocol, client := range map[string]*http.Client{"HTTP/1.1": s.client, "HTTP/2": overHTTP2(t)} {
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+s.addr, http.NoBody)
+		if err != nil {
+			t.Fatal(err)
+		}
+		request.Header.Set("Cookie", session)
+		response, err := client.Do(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = response.Body.Close()
+		if got := response.Header.Values("Set-Cookie"); response.StatusCode != http.StatusOK || !slices.Equal(got, cookies) {
+			t.Errorf("%s: got %s with %d cookies", protocol, response.Status, len(got))
+		}
+	}
+}
