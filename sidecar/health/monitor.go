@@ -33,6 +33,8 @@ type Target struct {
 	Unready bool
 	// Leaving makes the target draining, however many of its cluster are: it has said so itself.
 	Leaving bool
+	// FirstTimeout replaces a shorter Timeout until a check has succeeded.
+	FirstTimeout time.Duration
 	// Background keeps Monitor.Checked from waiting for the target.
 	Background bool
 

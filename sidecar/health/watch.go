@@ -247,12 +247,20 @@ func kindOf(err error) Kind {
 // reason names a failure; timeouts are given as configured, not as measured.
 func (w *watch) reason(err error) string {
 	if errors.Is(err, context.DeadlineExceeded) {
-		return cause.Of(context.DeadlineExceeded, w.target.Timeout)
+		return cause.Of(context.DeadlineExceeded, w.timeout())
 	}
 	if silent, ok := errors.AsType[*cause.Silent](err); ok && w.hasAnswered() {
 		return cause.Of(silent.Err, w.target.Timeout)
 	}
 	return cause.Of(err, w.target.Timeout)
+}
+
+// timeout returns the time limit of a check.
+func (w *watch) timeout() time.Duration {
+	if w.answered {
+		return w.target.Timeout
+	}
+	return max(w.target.Timeout, w.target.FirstTimeout)
 }
 
 // hasAnswered reports whether a check or a request has ever succeeded.

@@ -64,6 +64,13 @@ func TestAReplicaIsUsedWhenItAnnouncesThatItsAppIsReady(t *testing.T) {
 	shop.awaitStates("up")
 }
 
+func TestAReplicaIsNotReadyBeforeItsAppHasPassedACheck(t *testing.T) {
+	g := newGroup(t)
+	orders := g.plan("orders", separateApp+"clusters: { app: { check: { interval: 1h, fall: 100 } } }\n").start()
+	poll.Until(t, "the first check has ended", func() bool { return orders.status().Ready })
+	g.caller("").awaitStates("down")
+}
+
 func TestASidecarHandsBackAPOSTThatItsAppCannotTake(t *testing.T) {
 	g := newGroup(t)
 	shop := g.caller("script: { body: 1KiB }\nclusters: { orders: { retries: 0, on_all_down: fail, check: { timeout: 1m } } }\n")

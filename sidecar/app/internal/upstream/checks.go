@@ -52,7 +52,7 @@ func (r *Registry) targetsOf(u *Cluster) []health.Target {
 			Fall:     u.Config.Check.Fall,
 			Connect:  u.connector(b),
 			Pending:  b.State() == cluster.Pending,
-			Untried:  u.Total() > 1,
+			Untried:  u.Total() > 1 || u.Config.Name == AppCluster && r.options.Identity != nil, // a replica is not ready before its app has passed a check
 			Passive:  passive(u.Config.Passive),
 			Subject:  r.options.Subject(u.Config, b.Addr().AddrPort()),
 

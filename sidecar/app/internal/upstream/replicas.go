@@ -220,6 +220,9 @@ const (
 	maxReplicaInterval = 30 * time.Second
 )
 
+// firstReplicaTimeout leaves a new replica time for the handshakes of all its callers, which come at once.
+const firstReplicaTimeout = 10 * time.Second
+
 // describeReplica completes the health check target of a replica. The caller holds r.members.
 func (r *Registry) describeReplica(u *Cluster, t *health.Target) {
 	known := r.replicas[u.Config.Name][t.Addr]
@@ -231,6 +234,7 @@ func (r *Registry) describeReplica(u *Cluster, t *health.Target) {
 		known.check = &health.Kept{Path: identity.ReadyPath, TLS: u.serviceTLS.checks}
 	}
 	t.Checker, t.Leaving, t.Background = known.check, known.Leaving, true
+	t.FirstTimeout = firstReplicaTimeout
 	if u.Config.Check.ByDefault {
 		t.Interval = min(max(time.Duration(u.Total())*intervalPerReplica, minReplicaInterval), maxReplicaInterval)
 	}
