@@ -10,8 +10,6 @@ import (
 	"net/http"
 	"strings"
 	"unicode/utf16"
-
-	"github.com/klauspost/compress/zstd"
 )
 
 // An encodedBody decodes a body with a Content-Encoding.
@@ -20,6 +18,19 @@ type encodedBody struct {
 	most     int64 // bytes of the decoded body
 }
 
+// copyTo writes at most limit bytes of the decoded body to w.
+func (b *encodedBody) copyTo(w io.Writer, body []byte, limit int64) (int64, error) {
+	if b.encoding == "zstd" {
+		return copyZstd(w, body, limit)
+	}
+	from, err := b.reader(body)
+	if err != nil {
+		return 0, err
+	}
+	return io.Copy(w, io.LimitReader(from, limit))
+}
+
+// reader returns a decoder for the encodings that need little memory.
 func (b *encodedBody) reader(body []byte) (io.Reader, error) {
 	from := bytes.NewReader(body)
 	switch b.encoding {
@@ -32,16 +43,9 @@ func (b *encodedBody) reader(body []byte) (io.Reader, error) {
 			return zipped, nil
 		}
 		return flate.NewReader(bytes.NewReader(body)), nil
-	case "zstd": // without concurrency, the decoder starts no goroutine and needs no Close
-		return zstd.NewReader(from, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxMemory(zstdWindow))
 	}
 	return nil, &bodyError{http.StatusUnsupportedMediaType, "its Content-Encoding is not gzip, deflate or zstd"}
 }
-
-const (
-	zstdWindow     = 8 << 20          // the largest that HTTP allows (RFC 9659 section 3), and what a decoder may allocate
-	zstdFirstBlock = 128<<10 + 18 + 3 // the most bytes up to the end of the first block (RFC 8878 section 3.1.1)
-)
 
 // decodeTo writes the decoded body to w.
 func (b *encodedBody) decodeTo(w io.Writer, body []byte) error {
@@ -49,11 +53,7 @@ func (b *encodedBody) decodeTo(w io.Writer, body []byte) error {
 		_, err := w.Write(body)
 		return err
 	}
-	from, err := b.reader(body)
-	if err != nil {
-		return err
-	}
-	n, err := io.Copy(w, io.LimitReader(from, b.most+1))
+	n, err := b.copyTo(w, body, b.most+1)
 	if err == nil && n > b.most {
 		err = &bodyError{http.StatusRequestEntityTooLarge, fmt.Sprintf("it is larger than %d bytes when decoded (script.body)", b.most)}
 	}
@@ -87,17 +87,16 @@ const sniffLength = 4 << 10
 // unclear after sniffLength, or the first block of zstd, is read like JSON.
 func (b *encodedBody) sniffJSON(part []byte, complete bool) bodyStart {
 	length := sniffLength
-	if b.encoding == "zstd" { // it decodes only whole blocks, and each try allocates a window
+	if b.encoding == "zstd" { // it decodes only whole blocks
 		if length = zstdFirstBlock; len(part) < length && !complete {
 			return startUnknown
 		}
 	}
 	text := part[:min(len(part), length)]
 	if b.encoding != "" {
-		from, err := b.reader(text)
-		if text = nil; err == nil {
-			text, _ = io.ReadAll(io.LimitReader(from, sniffLength)) // fails at the end of a part
-		}
+		var decoded bytes.Buffer
+		_, _ = b.copyTo(&decoded, text, sniffLength) // fails at the end of a part
+		text = decoded.Bytes()
 	}
 	start := jsonStart(text)
 	if start == startUnknown && len(part) >= length {
