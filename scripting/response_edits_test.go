@@ -39,6 +39,9 @@ func TestResponseEditsDependOnTheResponse(t *testing.T) {
 		{"{ location: { '/a': '/b', '/b': '/a' } }", 302, "Location: /a/x|Location: /b#x", "Location: /b/x|Location: /a#x"},
 		{"{ location: { '/app/': '/' } }", 302, "Location: /app//other.example|Location: /app", "Location: /other.example|Location: /"},
 		{"{ cookiePath: { '/': '/app/' } }", 200, "Set-Cookie: Path=/; Path=/a; Secure|Set-Cookie: b=2", "Set-Cookie: Path=/; Path=/app/a; Secure|Set-Cookie: b=2"},
+		{"{ cookiePath: { '/': '/app/' } }", 200, "Set-Cookie: __Host-a=1; Path=/; Secure|Set-Cookie: __HOST-b=1; Path=/", ""},
+		{mount, 200, "Refresh: 0; url=/a|Refresh: 1.5,URL = 'http://backend:8080/'|Refresh: 3;/a", "Refresh: 0; url=/app/a|Refresh: 1.5,URL = '/app/'|Refresh: 3;/app/a"},
+		{mount, 200, "Refresh: 30|Refresh: 0; url=|Refresh: 0; url=//other.example/|Refresh: 0; url=a", ""},
 		{"{ cookieDomain: { 'a.internal': 'shop.example', b: '' } }", 200, "Set-Cookie: a=1; domain=.A.internal|Set-Cookie: b=2; Domain=b; Secure", "Set-Cookie: a=1; domain=shop.example|Set-Cookie: b=2; Secure"},
 		{"{ cookieAttributes: 'Secure; SameSite=Lax' }", 200, "Set-Cookie: secure=1; samesite=None; Path=/; Secure;", "Set-Cookie: secure=1; Path=/; Secure; SameSite=Lax"},
 	} {

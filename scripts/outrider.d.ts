@@ -236,9 +236,9 @@ declare module 'outrider:globals' { global {
       ifContentType?: string | readonly string[];
       /** Names of headers, or prefixes such as 'X-Amz-*'. */
       remove?: string | readonly string[];
-      /** Replaces the longest prefix of Location and Content-Location: { '/': '/app/' }. A path also matches after the request's own host. */
+      /** Replaces the longest prefix of Location, Content-Location and the URL in Refresh: { '/': '/app/' }. A path also matches after the request's own host. */
       location?: Replacements;
-      /** Replaces the longest prefix of each cookie's Path. */
+      /** Replaces the longest prefix of each cookie's Path, except for __Host- cookies, which need Path=/. */
       cookiePath?: Replacements;
       /** Replaces each cookie's Domain; '' removes it. */
       cookieDomain?: Replacements;

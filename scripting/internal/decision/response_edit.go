@@ -110,8 +110,9 @@ func (all ResponseEdits) change(header fields, host string) fields {
 		for _, name := range []string{"Location", "Content-Location"} {
 			header.rewrite(name, func(url string) string { return all.replaceLocation(url, host) })
 		}
+		header.rewrite("Refresh", func(refresh string) string { return all.replaceRefresh(refresh, host) })
 	case ReplaceCookiePath:
-		header.rewrite(setCookie, func(cookie string) string { return rewriteAttribute(cookie, "Path", all.replacePrefix) })
+		header.rewrite(setCookie, all.replaceCookiePath)
 	case ReplaceCookieDomain:
 		header.rewrite(setCookie, func(cookie string) string { return rewriteAttribute(cookie, "Domain", all.replaceDomain) })
 	case SetCookieAttributes:

@@ -1,6 +1,7 @@
 package decision
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -27,9 +28,27 @@ func (all ResponseEdits) replaceLocation(url, host string) string {
 	return replaced
 }
 
-func (all ResponseEdits) replacePrefix(path string) string {
-	replaced, _ := all.replaceLongest(path)
-	return replaced
+// refreshForm finds the URL in a Refresh header such as "0; url=/login", which may be in quotes.
+var refreshForm = regexp.MustCompile(`(?i)^([\d.]+\s*[;,\s]\s*(?:url\s*=\s*)?['"]?)(.+?)(['"]?)$`)
+
+func (all ResponseEdits) replaceRefresh(refresh, host string) string {
+	part := refreshForm.FindStringSubmatch(refresh)
+	if part == nil {
+		return refresh
+	}
+	return part[1] + all.replaceLocation(part[2], host) + part[3]
+}
+
+// replaceCookiePath replaces the prefix of the Path in a Set-Cookie header. Browsers drop a cookie whose
+// name begins with __Host- unless its path is /, which includes every other path.
+func (all ResponseEdits) replaceCookiePath(cookie string) string {
+	if strings.HasPrefix(strings.ToLower(cookie), "__host-") {
+		return cookie
+	}
+	return rewriteAttribute(cookie, "Path", func(path string) string {
+		replaced, _ := all.replaceLongest(path)
+		return replaced
+	})
 }
 
 // replaceLongest replaces the longest prefix that ends at the end of a segment; false if there is none.
