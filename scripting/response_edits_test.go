@@ -27,6 +27,8 @@ func TestResponseEditsDependOnTheResponse(t *testing.T) {
 		{"[{ set: { A: 1 } }, null, { ifStatus: 200, set: { A: [2, 3] } }]", 200, "B: 2", "B: 2|A: 2|A: 3"},
 		{"{ ifContentType: ['image/*', 'text/html'], set: { A: 1 } }", 200, "content-type: Text/HTML; charset=x", "content-type: Text/HTML; charset=x|A: 1"},
 		{"{ ifContentType: 'image/', set: { A: 1 } }", 200, "B: 2", "B: 2"},
+		{"{ ifContentType: ['text/html', ''], set: { A: 1 } }", 200, "B: 2", "B: 2|A: 1"},
+		{"{ ifContentType: ['text/html', ''], set: { A: 1 } }", 200, "Content-Type: image/png", ""},
 		{"{ default: { A: 1, B: 1, C: null } }", 200, "a: 0|C: 3", "a: 0|C: 3|B: 1"},
 		{"{ append: { Vary: ['Origin', 'accept'], Link: '<a>' } }", 200, "vary: Accept", "vary: Accept, Origin|Link: <a>"},
 		{"{ append: { 'Set-Cookie': 'b=2; Path=/' }, cookiePath: { '/': '/app' } }", 200, "Set-Cookie: a=1; path=/", "Set-Cookie: a=1; path=/app|Set-Cookie: b=2; Path=/"},
@@ -66,10 +68,10 @@ func TestResponseEditsDependOnTheResponse(t *testing.T) {
 
 func TestResponseEditsDescribeThemselves(t *testing.T) {
 	var got []string
-	for _, e := range editedBy(t, "[{ ifStatus: [200, '3xx'], ifContentType: 'text/', set: { A: [1, 2], B: null } }, { location: { '/': '/a' }, cookieAttributes: 'Secure' }]").ResponseEdits {
+	for _, e := range editedBy(t, "[{ ifStatus: [200, '3xx'], ifContentType: 'text/', set: { A: [1, 2], B: null } }, { location: { '/': '/a' }, cookieAttributes: 'Secure' }, { ifContentType: '', remove: 'C' }]").ResponseEdits {
 		got = append(got, e.String())
 	}
-	if want := "if 200 or 3xx and text/: set A: 1, 2|if 200 or 3xx and text/: remove B|location / -> /a|cookieAttributes Secure"; strings.Join(got, "|") != want {
+	if want := "if 200 or 3xx and text/: set A: 1, 2|if 200 or 3xx and text/: remove B|location / -> /a|cookieAttributes Secure|if no Content-Type: remove C"; strings.Join(got, "|") != want {
 		t.Errorf("got  %s\nwant %s", strings.Join(got, "|"), want)
 	}
 }

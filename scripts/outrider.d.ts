@@ -232,7 +232,7 @@ declare module 'outrider:globals' { global {
     interface ResponseEdit {
       /** Only for these statuses (404) or classes ('4xx'). */
       ifStatus?: number | string | readonly (number | string)[];
-      /** Only if the Content-Type begins with one of these: 'text/html', 'image/'. */
+      /** Only if the Content-Type begins with one of these: 'text/html', 'image/'. '' matches a response without one. */
       ifContentType?: string | readonly string[];
       /** Names of headers, or prefixes such as 'X-Amz-*'. */
       remove?: string | readonly string[];

@@ -1,6 +1,7 @@
 package decision
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -8,7 +9,7 @@ import (
 // A ResponseEdit changes the headers of a response in a way that depends on that response.
 type ResponseEdit struct {
 	Statuses     []ResponseClass // to which it applies; nil means all
-	ContentTypes []string        // prefixes of the Content-Type to which it applies, in lower case; nil means all
+	ContentTypes []string        // prefixes of the Content-Type to which it applies, in lower case; "" matches its absence; nil means all
 	Action       Action
 	Name         string   // of the header; "" if the action implies it
 	From         string   // the prefix or the domain to replace
@@ -36,11 +37,14 @@ func (a Action) String() string { return ResponseEditKeys[a] }
 
 // String describes an edit, such as "if 5xx: set Cache-Control: no-store".
 func (e *ResponseEdit) String() string {
-	var statuses, conditions []string
+	var statuses, types, conditions []string
 	for _, status := range e.Statuses {
 		statuses = append(statuses, status.String())
 	}
-	for _, alternatives := range [][]string{statuses, e.ContentTypes} {
+	for _, prefix := range e.ContentTypes {
+		types = append(types, cmp.Or(prefix, "no Content-Type"))
+	}
+	for _, alternatives := range [][]string{statuses, types} {
 		if alternatives != nil {
 			conditions = append(conditions, strings.Join(alternatives, " or "))
 		}
@@ -98,7 +102,9 @@ func (all ResponseEdits) tableLength() int {
 
 func (e *ResponseEdit) appliesTo(status int, contentType string) bool {
 	return (e.Statuses == nil || slices.Contains(e.Statuses, ResponseClass(status)) || slices.Contains(e.Statuses, ResponseClass(status/100))) &&
-		(e.ContentTypes == nil || slices.ContainsFunc(e.ContentTypes, func(prefix string) bool { return strings.HasPrefix(contentType, prefix) }))
+		(e.ContentTypes == nil || slices.ContainsFunc(e.ContentTypes, func(prefix string) bool {
+			return prefix == contentType || prefix != "" && strings.HasPrefix(contentType, prefix)
+		}))
 }
 
 // change applies one edit, or one table of replacements.

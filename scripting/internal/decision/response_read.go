@@ -100,7 +100,7 @@ func appendResponseEdits(all ResponseEdits, v jsvalue.Value) (ResponseEdits, err
 	if err != nil {
 		return nil, err
 	}
-	types, err := readEach("responseEdits.ifContentType", object.Get("ifContentType"), "a media type or its start, such as 'text/html' or 'image/'", mediaTypePrefix)
+	types, err := readEach("responseEdits.ifContentType", object.Get("ifContentType"), "a media type or its start, such as 'text/html' or 'image/', or '' for none", mediaTypePrefix)
 	if err != nil {
 		return nil, err
 	}
@@ -146,6 +146,9 @@ func statusOrClass(text string) (ResponseClass, bool) {
 const longestMediaType = 255
 
 func mediaTypePrefix(text string) (string, bool) {
+	if text == "" {
+		return "", true
+	}
 	text = strings.TrimSuffix(text, "*")
 	kind, subtype, ok := strings.Cut(text, "/")
 	return strings.ToLower(text), ok && kind != "*" && len(text) <= longestMediaType && httpguts.ValidHeaderFieldName(kind+subtype)
