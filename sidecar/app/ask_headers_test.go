@@ -52,3 +52,29 @@ func TestLargeSessionsPassForwardAuthentication(t *testing.T) {
 		}
 	}
 }
+
+// The called sidecar responds with 200 itself to a gRPC call that fails, and to OPTIONS at its last hop.
+func TestNoHeaderOfAClientMakesAnotherSidecarGrantAccess(t *testing.T) {
+	t.Parallel()
+	auth := startServicePort(t, "", "")
+	auth.app.does(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) })
+	s := startScript(t, `function route(req, ctx) {
+  return { respond: { body: String(ctx.ask('orders', { method: req.headers.get('method'), headers: { ...req.headers } }).status) } };
+}`, fmt.Sprintf(`
+name: shop-1
+listen: 127.0.0.1:0
+service: { name: shop, listen: "127.0.0.1:0", calls: [orders] }
+gossip: { listen: "127.0.0.1:0", secret_file: %q, join: [%q] }
+`, auth.keyFile, auth.Peers().Self.Address))
+	for _, c := range []struct{ method, name, value string }{
+		{"GET", "Content-Type", "application/grpc"},
+		{"POST", "Content-Type", "application/grpc+proto"},
+		{"OPTIONS", "Max-Forwards", "0"},
+		{"OPTIONS", "Max-Forwards", "1"},
+		{"GET", "Get", "a name that is also a method of req.headers"},
+	} {
+		if a := s.ask("/", [2]string{"Method", c.method}, [2]string{c.name, c.value}); a.body != "401" {
+			t.Errorf("%+v: the script got status %s", c, a.body)
+		}
+	}
+}

@@ -18,9 +18,9 @@ func ReadSubrequestHeaders(v jsvalue.Value) (headers [][2]string, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("headers %w", err)
 	}
-	edits, err := readEdits("headers", &table, false, canBePassedOn)
+	edits, err := readEdits("headers", &table, false, func(name string) bool { return canBePassedOn(name) && !isCopiedMethod(&table, name) })
 	for _, edit := range withoutReplaced(edits) {
-		if edit.Values != nil {
+		if edit.Values != nil && !announcesGRPC(edit) {
 			headers = append(headers, [2]string{edit.Name, edit.Values[0]})
 		}
 	}
@@ -28,9 +28,21 @@ func ReadSubrequestHeaders(v jsvalue.Value) (headers [][2]string, err error) {
 }
 
 // canBePassedOn reports whether a header of a request also suits a subrequest. Accept-Encoding does not,
-// because the script could not read a compressed body.
+// because the script could not read a compressed body. Max-Forwards would make a proxy on the way respond
+// to OPTIONS with 200, which the script would take for permission.
 func canBePassedOn(name string) bool {
-	return !isConnectionHeader(name) && !detectsLoops(name) && !strings.EqualFold(name, "accept-encoding")
+	return !isConnectionHeader(name) && !detectsLoops(name) && !strings.EqualFold(name, "accept-encoding") && !strings.EqualFold(name, "max-forwards")
+}
+
+// announcesGRPC reports whether a header would make a subrequest look like a gRPC call. Servers and proxies
+// refuse those with status 200.
+func announcesGRPC(header HeaderEdit) bool {
+	return strings.EqualFold(header.Name, "content-type") && strings.Contains(strings.ToLower(header.Values[0]), "application/grpc")
+}
+
+// isCopiedMethod reports whether a copy of req.headers has a method in place of a header with its name.
+func isCopiedMethod(table *jsvalue.Members, name string) bool {
+	return (name == "get" || name == "has") && table.Get(name).Class() == "Function"
 }
 
 // withoutReplaced keeps the last of the edits whose names differ only in case, or by underscores in place of
