@@ -65,10 +65,14 @@ func run(ctx context.Context, arguments []string, out, progress io.Writer) error
 	if err != nil {
 		return err
 	}
+	runtimeDir, err := os.MkdirTemp(dir, "run")
+	if err != nil {
+		return err
+	}
 	var r report
 	for _, size := range []int{smallest, o.sidecars} {
 		fmt.Fprintf(progress, "services: %d sidecars\n", size)
-		if err := r.measure(ctx, &mesh{binary: binary, dir: dir}, size, o); err != nil {
+		if err := r.measure(ctx, &mesh{binary: binary, runtimeDir: runtimeDir}, size, o); err != nil {
 			return fmt.Errorf("%d sidecars: %w", size, err)
 		}
 	}

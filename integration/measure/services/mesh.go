@@ -29,7 +29,8 @@ const (
 
 // mesh is a ring of services, each of which calls the next two, and the service target.
 type mesh struct {
-	binary, dir string
+	binary     string
+	runtimeDir string // also the working directory
 
 	sidecars []*sidecar // of the ring
 	others   []*sidecar // of target
@@ -98,9 +99,9 @@ status: { listen: "127.0.0.1:0" }
 shutdown: { drain: 0s }
 `, service, len(m.sidecars)+len(m.others), calls, app, s.gossip, join, s.admin)
 	s.command = exec.Command(m.binary, "run")
-	s.command.Dir, s.command.Stdout, s.command.Stderr = m.dir, &s.log, &s.log
+	s.command.Dir, s.command.Stdout, s.command.Stderr = m.runtimeDir, &s.log, &s.log
 	key := base64.StdEncoding.EncodeToString([]byte("a key for the benchmark, 32 long"))
-	s.command.Env = []string{"OUTRIDER_GOSSIP__SECRET=" + key, "OUTRIDER_CONFIG=" + configuration, "TARGET=" + s.target, "XDG_RUNTIME_DIR=" + m.dir}
+	s.command.Env = []string{"OUTRIDER_GOSSIP__SECRET=" + key, "OUTRIDER_CONFIG=" + configuration, "TARGET=" + s.target, "XDG_RUNTIME_DIR=" + m.runtimeDir}
 	s.command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	return s, s.command.Start()
 }
