@@ -85,8 +85,8 @@ func TestTLSPropertiesOfARequest(t *testing.T) {
 		t.Errorf("in cleartext: %s", got)
 	}
 	r := get("/")
-	r.tls = &TLS{Version: "1.3", ServerName: "shop.test", Subject: "CN=web", Names: []string{"web.test"}}
-	want := `[{"version":"1.3","serverName":"shop.test","subject":"CN=web","names":["web.test"]},true,[["version","serverName","subject","names"],true]]`
+	r.tls = &TLS{Version: "1.3", ServerName: "shop.test", Subject: "CN=web", Names: []string{"web.test"}, IPs: []string{"::1"}}
+	want := `[{"version":"1.3","serverName":"shop.test","subject":"CN=web","names":["web.test"],"emails":[],"ips":["::1"]},true,[["version","serverName","subject","names","emails","ips"],true]]`
 	if got := s.eval(t, r); got != want {
 		t.Errorf("got %s", got)
 	}

@@ -94,12 +94,12 @@
   const listOf = (value) => (Array.isArray(value) ? value : [value]);
 
   const request = (line, options = {}) => {
-    only('request', options, ['headers', 'host', 'ip', 'id', 'listener', 'peer', 'subject', 'json', 'form', 'body', 'token']);
+    only('request', options, ['headers', 'host', 'ip', 'id', 'listener', 'peer', 'subject', 'altNames', 'json', 'form', 'body', 'token']);
     const fields = [];
     for (const [name, values] of Object.entries(options.headers || {})) {
       for (const value of listOf(values)) fields.push(name, String(value));
     }
-    const { host: authority = '', ip = '', id = '', listener = '', peer = '', subject = '' } = options;
+    const { host: authority = '', ip = '', id = '', listener = '', peer = '', subject = '', altNames = '' } = options;
     let body = options.json === undefined ? String(options.body ?? '') : JSON.stringify(options.json);
     if (options.form !== undefined) {
       body = String(new URLSearchParams(options.form));
@@ -109,7 +109,7 @@
     for (const [name, value] of Object.entries(options.token || {})) {
       if (value !== null) claims[name] = JSON.stringify(value);
     }
-    return host.request(String(line), fields, authority, ip, id, listener, subject, body, claims, peer);
+    return host.request(String(line), fields, authority, ip, id, listener, subject, body, claims, peer, altNames);
   };
 
   const context = (options = {}) => {

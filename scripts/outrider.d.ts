@@ -80,6 +80,10 @@ declare module 'outrider:globals' { global {
         readonly subject: string;
         /** The DNS names and URIs in the client certificate. */
         readonly names: readonly string[];
+        /** The email addresses among its alternative names. */
+        readonly emails: readonly string[];
+        /** The IP addresses among them. */
+        readonly ips: readonly string[];
       } | null;
       /** Names are case-insensitive; repeated headers joined by ", ". */
       readonly headers: Lookup;

@@ -18,10 +18,10 @@ import { Buffer } from 'node:buffer';
  * Returns a request for route.
  *
  * @param {string} line method and path with query, or an absolute URL: 'GET /x?y=1'
- * @param {{ headers?: Record<string, string | string[]>, host?: string, ip?: string, id?: string, listener?: string, peer?: string, subject?: string, json?: any, form?: Record<string, string>, body?: string, token?: Record<string, object | null> }} [options]
+ * @param {{ headers?: Record<string, string | string[]>, host?: string, ip?: string, id?: string, listener?: string, peer?: string, subject?: string, altNames?: string, json?: any, form?: Record<string, string>, body?: string, token?: Record<string, object | null> }} [options]
  */
 export function request(line, options = {}) {
-  only('request', options, ['headers', 'host', 'ip', 'id', 'listener', 'peer', 'subject', 'json', 'form', 'body', 'token']);
+  only('request', options, ['headers', 'host', 'ip', 'id', 'listener', 'peer', 'subject', 'altNames', 'json', 'form', 'body', 'token']);
   const { method, scheme, authority, path, query } = parseLine(String(line));
   const fields = fieldsOf(options.headers || {});
   const sent = fields.find(([name]) => name === 'host');
@@ -42,8 +42,8 @@ export function request(line, options = {}) {
     id: options.id || 'test',
     listener: options.listener || (options.peer ? 'service' : 'main'),
     tls: options.peer && scheme !== 'https'
-      ? frozen({ version: '1.3', serverName: '', subject: `CN=${options.peer}`, names: [`spiffe://outrider/${options.peer}`] })
-      : encryption(scheme, withoutPort(host), options.subject || ''),
+      ? frozen({ version: '1.3', serverName: '', subject: `CN=${options.peer}`, names: [`spiffe://outrider/${options.peer}`], emails: [], ips: [] })
+      : encryption(scheme, withoutPort(host), options.subject || '', options.altNames || ''),
     headers: lookup('headers', (name) => headers.get(String(name).toLowerCase()), () => [...headers]),
     query: lookupOf('query', [...new URLSearchParams(`?${query}`)], true),
     cookies: lookupOf('cookies', parseCookies(headers.get('cookie') || '')),
@@ -251,9 +251,16 @@ function readOnly(properties, what) {
   });
 }
 
-function encryption(scheme, serverName, subject) {
-  if (scheme === 'https') return Object.freeze({ version: '1.3', serverName, subject, names: [] });
-  if (subject) throw new TypeError('only a TLS client has a certificate: write the request with an https:// URL, or remove the subject');
+function encryption(scheme, serverName, subject, altNames) {
+  const lists = { names: [], emails: [], ips: [] };
+  const byKind = new Map([['DNS', lists.names], ['URI', lists.names], ['email', lists.emails], ['IP', lists.ips]]);
+  for (const item of altNames ? altNames.split(',') : []) {
+    const [, kind, name] = /^(\w+):(.+)$/.exec(item.trim()) || [];
+    if (!byKind.has(kind)) throw new TypeError(`altNames has "${item.trim()}"; write names such as DNS:web.example, URI:spiffe://shop/web, email:ann@example.com, IP:192.0.2.7`);
+    byKind.get(kind).push(name);
+  }
+  if (scheme === 'https') return Object.freeze({ version: '1.3', serverName, subject, ...lists });
+  if (subject || altNames) throw new TypeError('only a TLS client has a certificate: write the request with an https:// URL, or remove the subject and altNames');
   return null;
 }
 

@@ -138,6 +138,7 @@ func specOf(e *record.Entry) RequestSpec {
 	}
 	if tls := cmp.Or(r.TLS(), new(scripting.TLS)); r.TLS() != nil || r.Scheme() == "https" {
 		target, s.Subject = "https://"+cmp.Or(r.Host(), tls.ServerName, defaultHost)+target, tls.Subject
+		s.AltNames = altNamesOf(tls)
 	}
 	s.Line = cmp.Or(r.Method(), http.MethodGet) + " " + target
 	names := slices.Clone(r.HeaderNames())

@@ -45,8 +45,9 @@ func recordCall(t *testing.T, expression string, spec cases.RequestSpec) (cases.
 func fullRequest() cases.RequestSpec {
 	return cases.RequestSpec{
 		Line: "POST https://shop:8443/x?beta=1&sig=made-up", ID: "r7", Subject: "CN=web", Body: `{"model":"<big>","n":1e21,"other":1}`,
-		Tokens:  map[string]string{"user": `{"sub":"ann","role":"x"}`},
-		Headers: []cases.Header{{Name: "Cookie", Value: "wp_7=1; Tier=gold"}, {Name: "X-Beta", Value: "1"}, {Name: "Authorization", Value: "Bearer made-up"}},
+		AltNames: "DNS:web.test, IP:0::1,URI:spiffe://a/b, email:ann@web.test",
+		Tokens:   map[string]string{"user": `{"sub":"ann","role":"x"}`},
+		Headers:  []cases.Header{{Name: "Cookie", Value: "wp_7=1; Tier=gold"}, {Name: "X-Beta", Value: "1"}, {Name: "Authorization", Value: "Bearer made-up"}},
 	}
 }
 
@@ -56,6 +57,7 @@ func TestARecordedCasePasses(t *testing.T) {
 		"req.headers.get('X-Beta') + req.headers.get('x-beta') === '11'", "req.headers.get('host') === 'shop:8443'",
 		"req.id === 'r7'", "req.tls?.subject === 'CN=web'", "ctx.now > 5", "req.query.beta", "req.headers.get('authorization')",
 		"req.json?.model === '<big>' && req.json.n > 1", "req.form?.plan === 'a b'", "req.token('user')?.sub === 'ann'",
+		"[req.tls?.names, req.tls?.emails, req.tls?.ips].join(' ') === 'web.test,spiffe://a/b ann@web.test ::1'",
 		"ctx.clusters.one.healthy === 1", "ctx.ask('two', { path: '/' }).json?.a", "ctx.ask('two').json?.token",
 	} {
 		spec := fullRequest()

@@ -37,6 +37,7 @@ type RequestSpec struct {
 	Listener string   // default: main, or service with a Peer
 	Peer     string   // the calling service, if any
 	Subject  string   // of the client's certificate, if any
+	AltNames string   // of that certificate: "DNS:web.example, IP:192.0.2.7"
 	Body     string
 	Tokens   map[string]string // claims of valid tokens as JSON, by the name of req.token
 }
@@ -50,6 +51,7 @@ func (s *RequestSpec) texts() []textKey[string] {
 		{"listener", &s.Listener, "The name of the listener that accepted the connection. Default: main, or service with a peer."},
 		{"peer", &s.Peer, "The name of the calling service. Default: none."},
 		{"subject", &s.Subject, "The subject of the client's certificate, such as CN=web; the request has an https URL. Default: none."},
+		{"altNames", &s.AltNames, "The alternative names of the client's certificate, such as DNS:web.example, URI:spiffe://shop/web, email:ann@example.com, IP:192.0.2.7. Default: none."},
 	}
 }
 
@@ -57,7 +59,8 @@ func (s *RequestSpec) texts() []textKey[string] {
 // [scripting.Request].
 type Request struct {
 	method, path, query, scheme, authority, ip, id, listener string
-	peer, subject                                            string
+	peer                                                     string
+	certificate                                              scripting.TLS // without version and server name
 	fields                                                   []Header
 	body                                                     string
 	tokens                                                   map[string]string
@@ -66,7 +69,7 @@ type Request struct {
 // NewRequest creates a request. It returns an error if the specification is not a valid
 // request.
 func NewRequest(s RequestSpec) (*Request, error) {
-	r := &Request{scheme: "http", ip: s.IP, id: s.ID, listener: s.Listener, peer: s.Peer, subject: s.Subject, fields: slices.Clone(s.Headers), body: s.Body, tokens: s.Tokens}
+	r := &Request{scheme: "http", ip: s.IP, id: s.ID, listener: s.Listener, peer: s.Peer, fields: slices.Clone(s.Headers), body: s.Body, tokens: s.Tokens}
 	if err := r.parseLine(s.Line); err != nil {
 		return nil, err
 	}
@@ -96,9 +99,14 @@ func NewRequest(s RequestSpec) (*Request, error) {
 	if _, err := netip.ParseAddr(r.ip); err != nil && r.ip != unixClient {
 		return nil, fmt.Errorf("%q is not an IP address; write one such as 192.0.2.7, or %s for a client on a Unix socket", r.ip, unixClient)
 	}
-	if r.subject != "" && r.scheme != "https" {
-		return nil, errors.New("only a TLS client has a certificate: write the request with an https:// URL, or remove the subject")
+	if s.Subject+s.AltNames != "" && r.scheme != "https" {
+		return nil, errors.New("only a TLS client has a certificate: write the request with an https:// URL, or remove the subject and altNames")
 	}
+	var err error
+	if r.certificate, err = parseAltNames(s.AltNames); err != nil {
+		return nil, err
+	}
+	r.certificate.Subject = s.Subject
 	r.setHost()
 	return r, nil
 }
@@ -193,7 +201,9 @@ func (r *Request) TLS() *scripting.TLS {
 	if r.scheme != "https" {
 		return nil
 	}
-	return &scripting.TLS{Version: "1.3", ServerName: r.Host(), Subject: r.subject}
+	t := r.certificate
+	t.Version, t.ServerName = "1.3", r.Host()
+	return &t
 }
 
 // Claims implements [scripting.TokenHolder].

@@ -48,7 +48,7 @@ type testHost struct{ clusters []Cluster }
 
 // Request implements [scripting.TestHost].
 func (testHost) Request(r scripting.TestRequest) (scripting.Request, error) {
-	s := RequestSpec{Line: r.Line, Host: r.Host, IP: r.IP, ID: r.ID, Listener: r.Listener, Peer: r.Peer, Subject: r.Subject, Body: r.Body, Tokens: r.Tokens}
+	s := RequestSpec{Line: r.Line, Host: r.Host, IP: r.IP, ID: r.ID, Listener: r.Listener, Peer: r.Peer, Subject: r.Subject, AltNames: r.AltNames, Body: r.Body, Tokens: r.Tokens}
 	for _, h := range r.Headers {
 		s.Headers = append(s.Headers, Header{h[0], h[1]})
 	}

@@ -168,10 +168,10 @@ func (s *slot) resize() int64 {
 	for i := range n.Asked {
 		size += len(n.Asked[i].Cluster) + len(n.Asked[i].Method) + len(n.Asked[i].Path) + len(n.Asked[i].Answer)
 	}
-	lists := [][]string{n.HeaderNames, n.CookieNames, n.UUIDs, nil}
+	lists := [][]string{n.HeaderNames, n.CookieNames, n.UUIDs, nil, nil, nil}
 	if n.TLS != nil {
 		size += len(n.TLS.Subject)
-		lists[3] = n.TLS.Names
+		lists[3], lists[4], lists[5] = n.TLS.Names, n.TLS.Emails, n.TLS.IPs
 	}
 	for _, names := range lists {
 		for _, name := range names {

@@ -21,6 +21,8 @@ type TLS struct {
 	// "CN=web,O=shop"; empty if the client sent none.
 	Subject string
 	Names   []string // DNS names and URIs of that certificate
+	Emails  []string // its email addresses
+	IPs     []string // its IP addresses
 }
 
 // newTLS describes a connection; verified tells whether the client has proven a certificate.
@@ -33,7 +35,10 @@ func newTLS(state tls.ConnectionState, verified bool) *TLS {
 		return t
 	}
 	leaf := state.PeerCertificates[0]
-	t.Subject, t.Names = leaf.Subject.String(), leaf.DNSNames
+	t.Subject, t.Names, t.Emails = leaf.Subject.String(), leaf.DNSNames, leaf.EmailAddresses
+	for _, ip := range leaf.IPAddresses {
+		t.IPs = append(t.IPs, ip.String())
+	}
 	for _, uri := range leaf.URIs {
 		t.Names = append(t.Names, uri.String())
 	}

@@ -42,6 +42,8 @@ type TLS struct {
 	ServerName string   `json:"server_name"`       // requested by the client (SNI); may be empty
 	Subject    string   `json:"subject,omitempty"` // of the client's verified certificate; empty if it sent none
 	Names      []string `json:"names,omitempty"`   // DNS names and URIs in the certificate
+	Emails     []string `json:"emails,omitempty"`  // its email addresses
+	IPs        []string `json:"ips,omitempty"`     // its IP addresses
 }
 
 // ReadURL returns req.url, given the path that the caller has read.
