@@ -126,9 +126,13 @@ func TestADecisionUnderOnThatLosesRequestHeadersIsAWarning(t *testing.T) {
 		edits + ", on: { 503: { cluster: 'two', requestHeaders: {} } }":                   "",
 		edits + ", on: { 503: { respond: { status: 200 } }, 504: null }":                  "",
 		edits + ", on: { 503: { ...Object(spare), cluster: 'two' }, 504: Object(spare) }": "",
+		"...base, on: { 503: 'two' }":                                                     "X-Role:",
+		"...base, on: { 503: { ...base, cluster: 'two' } }":                               "",
+		"...base, requestHeaders: null, on: { 503: 'two' }":                               "",
+		"...cycle, on: { 503: 'two' }":                                                    "",
 		"requestHeaders: { Host: 'a' }, on: { 503: 'two' }":                               "",
 	} {
-		got := load(t, "function route(req) { const spare = req.ip ? 'two' : 'three', requestHeaders = { 'X-Role': null };\nreturn { cluster: 'one', "+keys+" }; }").messages()
+		got := load(t, "function route(req) { const spare = req.ip ? 'two' : 'three', requestHeaders = { 'X-Role': null }, base = { requestHeaders }; var cycle = { ...cycle };\nreturn { cluster: 'one', "+keys+" }; }").messages()
 		if lost == "" && got != "" || lost != "" && (!strings.Contains(got, "route.js:2:") || !strings.Contains(got, "the client's own "+lost)) {
 			t.Errorf("%s\n  got %s\n  want %q", keys, got, lost)
 		}

@@ -67,9 +67,24 @@ func (v values) resolve(e ast.Expression) ast.Expression {
 	return e
 }
 
-// property returns the value of a property; nil if the object does not name it.
+// property returns the value of a property; nil if neither the object names it, nor a known one that it spreads.
 func (v values) property(object *ast.ObjectLiteral, name string) ast.Expression {
+	return v.search(object, name, make(map[*ast.ObjectLiteral]bool))
+}
+
+// search is property for an object that may have been seen, because variables may form a cycle.
+func (v values) search(object *ast.ObjectLiteral, name string, seen map[*ast.ObjectLiteral]bool) ast.Expression {
+	if object == nil || seen[object] {
+		return nil
+	}
+	seen[object] = true
 	for _, p := range slices.Backward(object.Value) {
+		if spread, ok := p.(*ast.SpreadElement); ok {
+			inner, _ := v.resolve(spread.Expression).(*ast.ObjectLiteral)
+			if value := v.search(inner, name, seen); value != nil {
+				return value
+			}
+		}
 		if keyed, ok := p.(*ast.PropertyKeyed); ok && isKey(keyed.Key, name) {
 			return v.resolve(keyed.Value)
 		}
