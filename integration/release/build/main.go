@@ -53,11 +53,24 @@ func build(file string) error {
 	return compile.Run()
 }
 
-// withoutInlining returns the packages that no request runs. Without inlining they are over 1 MB smaller.
+// withoutInlining returns the packages that no request runs. Without inlining they are about 2 MB smaller.
 func withoutInlining() []string {
 	return []string{
-		"github.com/evanw/esbuild/...", "github.com/goccy/go-yaml/...", "github.com/miekg/dns", "github.com/spf13/...",
-		"./sidecar/cli/...", "./sidecar/config", "./scripting/cases", "./scripting/internal/lint",
+		// Commands and the admin API.
+		"./sidecar/cli/...", "./sidecar/admin", "./sidecar/app/internal/explain", "./sidecar/app/internal/hops",
+		"github.com/spf13/...", "github.com/compose-spec/...", "go.yaml.in/...", "net/http", "net/http/pprof", "mime/multipart",
+		// Loading configurations and scripts.
+		"./sidecar/config", "./scripting/bundle", "./scripting/cases", "./scripting/internal/access", "./scripting/internal/lint",
+		"github.com/evanw/esbuild/...", "github.com/goccy/go-yaml/...", "github.com/dop251/goja/parser",
+		"./sidecar/watch", "./scripting/internal/srcfile", "./scripting/yamltext", "github.com/fsnotify/...", "regexp/syntax",
+		// Gossip, and the export of spans and metrics.
+		"github.com/hashicorp/...", "github.com/miekg/dns", "./gossip", "github.com/google/btree",
+		"github.com/prometheus/procfs/...", "github.com/prometheus/common/...", "github.com/prometheus/client_model/...",
+		"go.opentelemetry.io/otel/exporters/...", "google.golang.org/grpc/...", "google.golang.org/protobuf/...",
+		"go.opentelemetry.io/proto/...", "golang.org/x/net/http2",
+		// Profiles, and what the libraries link but do not use here.
+		"runtime/pprof", "internal/profile", "github.com/google/pprof/...", "github.com/grpc-ecosystem/...",
+		"go.opentelemetry.io/auto/...", "net/rpc", "encoding/gob", "html/template", "text/template/...",
 	}
 }
 
