@@ -51,6 +51,7 @@ type Backend struct {
 	label   atomic.Pointer[label]
 	state   atomic.Uint32
 	dial    atomic.Pointer[addresses]
+	found   atomic.Pointer[netaddr.Addr] // see FoundAt; usually nil
 
 	ramp  time.Time // start of its slow start; zero if it has its full share; guarded by the cluster's mu
 	place place     // guarded by the cluster's mu
@@ -67,9 +68,19 @@ type addresses [2]netaddr.Addr
 
 // setAddresses replaces the addresses, and keeps the order if they are the same.
 func (b *Backend) setAddresses(addr, other netaddr.Addr) {
+	if found := b.found.Load(); found != nil {
+		other = *found
+	}
 	if now := b.dial.Load(); now == nil || *now != (addresses{addr, other}) && *now != (addresses{other, addr}) {
 		b.dial.Store(&addresses{addr, other})
 	}
+}
+
+// FoundAt makes addr the backend's second address, also over reloads, because its server was seen
+// listening there.
+func (b *Backend) FoundAt(addr netaddr.Addr) {
+	b.found.Store(&addr)
+	b.setAddresses(b.addr, addr)
 }
 
 // DialAddrs returns the addresses to connect to, in this order. Most backends have only one,

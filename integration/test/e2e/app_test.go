@@ -2,6 +2,7 @@ package e2e_test
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"net/http"
 	"os"
@@ -25,7 +26,8 @@ func beApp(name string) {
 	}
 	fmt.Printf("%s has pid %d.\n", name, os.Getpid())
 	if name == "server" {
-		go func() { panic(http.ListenAndServe("127.0.0.1:"+os.Getenv("PORT"), http.HandlerFunc(serveApp))) }()
+		address := cmp.Or(os.Getenv("APP_HOST"), "127.0.0.1") + ":" + os.Getenv("PORT")
+		go func() { panic(http.ListenAndServe(address, http.HandlerFunc(serveApp))) }()
 	}
 	if exists("interactive") {
 		go func() {

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"net/netip"
 	"strings"
 	"time"
 
 	"github.com/sirupsen/logrus"
 
 	"outrider/sidecar/cause"
+	"outrider/sidecar/cluster"
 	"outrider/sidecar/netaddr"
 )
 
@@ -28,7 +30,7 @@ func (s *Supervisor) check(ctx context.Context) error {
 		return nil
 	}
 	if cause.Refused(err) || errors.Is(err, fs.ErrNotExist) {
-		if other := s.lookElsewhere(); other != "" {
+		if other := s.lookElsewhere(backends[0]); other != "" {
 			return fmt.Errorf("%s: %w; the app listens on %s instead", s.address, err, other)
 		}
 	}
@@ -44,14 +46,18 @@ type otherListeners struct {
 
 // lookElsewhere returns where the app listens instead of its address, and logs a change. Requests
 // keep waiting: a debugger's port opens before that of the server.
-func (s *Supervisor) lookElsewhere() string {
+func (s *Supervisor) lookElsewhere(b *cluster.Backend) string {
 	s.mu.Lock()
 	other := s.other
 	s.mu.Unlock()
 	if time.Since(other.looked) < time.Second {
 		return other.confirmed
 	}
-	now := strings.Join(s.command.Listeners(), ", ")
+	listeners := s.command.Listeners()
+	if s.follow(b, listeners) {
+		listeners = nil
+	}
+	now := strings.Join(listeners, ", ")
 	if now == other.seen && now != other.confirmed {
 		if other.confirmed = now; now != "" {
 			s.options.Log.WithFields(logrus.Fields{"address": s.address, "listens_on": now}).
@@ -63,6 +69,24 @@ func (s *Supervisor) lookElsewhere() string {
 	s.mu.Unlock()
 	s.Hold()
 	return other.confirmed
+}
+
+// follow reports whether an app that was expected on localhost has its port on another address of this
+// host, and makes the backend connect there. Next.js listens only on the address of its container.
+func (s *Supervisor) follow(b *cluster.Backend, listeners []string) bool {
+	if !strings.HasPrefix(s.address, "localhost:") {
+		return false
+	}
+	expected := b.Addr().AddrPort()
+	for _, listener := range listeners {
+		at, err := netip.ParseAddrPort(listener)
+		if err == nil && at.Port() == expected.Port() && at != expected && !at.Addr().IsUnspecified() {
+			b.FoundAt(netaddr.TCP(at))
+			s.options.Log.WithField("address", listener).Info("the app listens on one address only; requests go there")
+			return true
+		}
+	}
+	return false
 }
 
 // misplaced describes an app that listens elsewhere. The caller holds mu.
