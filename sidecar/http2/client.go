@@ -14,6 +14,9 @@ type Options struct {
 	Secure bool          // the requests have the scheme https
 	Idle   time.Duration // time after which the connection is closed if it is not used
 	Limits http1.Limits  // of response heads
+	// Ping is the silence during requests after which the backend gets a PING; 0: never. Without an
+	// answer in twice that time, the connection ends. The backend must read whatever arrives.
+	Ping time.Duration
 }
 
 // NewClient begins to speak HTTP/2 on a new connection to a backend, which belongs to the session
@@ -21,6 +24,7 @@ type Options struct {
 func NewClient(conn *stream.Conn, o Options) *Session {
 	s := newSession(conn, &backend{conn, o}, true)
 	s.scheme, s.greeting = hpack.SchemeHTTP, make(chan struct{})
+	s.alive.every = o.Ping
 	if o.Secure {
 		s.scheme = hpack.SchemeHTTPS
 	}

@@ -24,13 +24,15 @@ func (e *ProtocolError) Unwrap() error { return e.Err }
 // ErrHTTP1 means that a backend does not speak HTTP/2.
 var ErrHTTP1 = errors.New("it responds with HTTP/1.1: set `protocol: h1`")
 
+// ErrSilent means that the peer of a connection is frozen or gone.
+var ErrSilent = errors.New("the other side did not acknowledge a PING")
+
 var (
 	errStreamEnded = errors.New("the stream has ended")
 	errStreamLimit = errors.New("the backend has lowered its stream limit")
 	errUnusable    = errors.New("the backend accepts no requests on a new connection")
 	errNoMemory    = fmt.Errorf("limits.buffers is exceeded: %w", syscall.ENOMEM)
 	errClosed      = errors.New("the connection was closed")
-	errSilent      = errors.New("the client did not acknowledge a PING")
 	errText        = errors.New("internal error: the text of a message is incomplete")
 )
 

@@ -5,10 +5,12 @@ import (
 	"time"
 )
 
-// liveness tells a peer that is gone from one that is slow. Clients get a PING. Backends get none,
-// because gRPC servers close connections for that: they are judged by their requests. Times are on
-// the loop's clock.
+// liveness tells a peer that is gone from one that is slow. Clients get a PING. Backends get one only
+// with Options.Ping, because gRPC servers close connections for that: others are judged by their
+// requests. Times are on the loop's clock.
 type liveness struct {
+	every time.Duration // Options.Ping
+
 	heardAt  time.Duration // when the last bytes arrived
 	askedAt  time.Duration // when the first PING or request since then was sent
 	awaiting bool          // there is one
@@ -68,12 +70,19 @@ func (s *Session) inUse() bool {
 	return len(s.open)+s.pending > 0 || !s.client && !s.leaving && s.alive.sent-s.alive.confirmed > longDownload
 }
 
-// isDead reports whether a client has not answered a PING in time, and sends one if it is time. The
+// backendPings is the number of Options.Ping that a backend has to answer a PING.
+const backendPings = 2
+
+// isDead reports whether the peer has not answered a PING in time, and sends one if it is time. The
 // caller holds mu.
 func (s *Session) isDead() bool {
 	now := s.loop.Now()
 	switch {
+	case s.client && s.alive.every == 0:
+	case s.client && s.alive.awaiting:
+		return s.alive.silentFor(backendPings*s.alive.every, now)
 	case s.client:
+		s.out.frame(pingFrame, 0, 0, s.alive.ping(now)...)
 	case s.alive.awaiting:
 		return s.alive.pingOverdue(now)
 	case len(s.open) == 0 || now-s.alive.heardAt >= pingAfter:

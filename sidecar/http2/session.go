@@ -183,10 +183,14 @@ func (s *Session) Idle() time.Duration {
 	switch {
 	case s.ended != nil:
 		return 0
+	case s.alive.every > 0 && s.inUse():
+		return s.alive.every
 	case s.inUse():
 		return min(pingTimeout, s.host.IdleTimeout())
 	case s.encoder != nil:
 		return min(restAfter, s.idleLeft())
+	case s.alive.every > 0: // a request does not interrupt this wait
+		return min(s.alive.every, s.idleLeft())
 	}
 	return s.idleLeft()
 }
@@ -223,7 +227,7 @@ func (s *Session) Interrupted(err error) stream.Next {
 		return stream.More
 	case inUse && s.isDead():
 		s.mu.Unlock()
-		return s.end(errSilent, false)
+		return s.end(ErrSilent, false)
 	case inUse:
 		s.flushNow()
 		return stream.Keep

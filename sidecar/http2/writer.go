@@ -235,7 +235,9 @@ func (st *Stream) sendRequest(p []byte) (used int, err error) {
 	w, s := &st.writer, st.session
 	r := &w.request
 	s.pending--
-	s.alive.ask(s.loop.Now())
+	if s.alive.every == 0 {
+		s.alive.ask(s.loop.Now())
+	}
 	if s.lastID == 0 {
 		s.enter(st, 1)
 	} else {

@@ -147,6 +147,12 @@ func notDelivered(b *cluster.Backend, err error) *Fault {
 }
 
 func responseCut(b *cluster.Backend, err error) *Fault {
+	if errors.Is(err, http2.ErrSilent) {
+		return &Fault{
+			Status: truncated.status(), Type: "connection_terminated", Err: err,
+			Detail: fmt.Sprintf("the connection to %s is dead: its sidecar did not acknowledge a PING", nameForClient(b)),
+		}
+	}
 	if broken, ok := errors.AsType[*http2.ProtocolError](err); ok {
 		return badResponse(b, broken)
 	}

@@ -142,6 +142,9 @@ func (d *dialing) newSession() (session, error) {
 		d.pool.protocols.noHTTP1Until.Store(int64(d.server.loop.Now() + noHTTP1For))
 	}
 	options := http2.Options{Secure: encrypted, Idle: d.policy.UpstreamIdle, Limits: d.server.settings.Load().Limits.responseHead()}
+	if d.policy.Sidecars {
+		options.Ping = pingReplicaAfter
+	}
 	return session{http2.NewClient(d.conn, options), d.policy.TLS, d.generation, d.transport == sharedSession}, nil
 }
 

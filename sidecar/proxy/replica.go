@@ -17,6 +17,10 @@ import (
 // lower.
 const minKeptForReplica = 1 << 20
 
+// pingReplicaAfter is the silence after which a replica with requests gets a PING. Calls have no timeout
+// by default, so nothing else ends those to a host that has vanished.
+const pingReplicaAfter = 5 * time.Second
+
 // untouched reports whether no app has seen the request in this attempt, and all of it can be sent again.
 func (f failure) untouched() bool {
 	f.noRetriesLeft, f.overBudget = false, false

@@ -1,0 +1,57 @@
+package services
+
+import (
+	"io"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"outrider/integration/tools/poll"
+)
+
+func TestCallsToAFrozenReplicaEndAndSlowOnesDoNot(t *testing.T) {
+	g := newGroup(t)
+	shop := g.caller("")
+	var arrived atomic.Int64
+	release := make(chan struct{})
+	frozen, slow := g.plan("orders", separateApp), g.plan("orders", separateApp)
+	for _, s := range []*sidecar{frozen, slow} {
+		answer := app(s.name, io.Discard)
+		s.serveApp(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/slow" {
+				arrived.Add(1)
+				select {
+				case <-release:
+				case <-r.Context().Done():
+				}
+			}
+			answer.ServeHTTP(w, r)
+		}))
+		s.start()
+	}
+	shop.awaitStates("up up")
+	shop.awaitAnswers(frozen, slow)
+
+	// Each replica gets one call of each method in turn.
+	results := map[string]chan error{http.MethodGet: make(chan error, 2), http.MethodPost: make(chan error, 2)}
+	for i, method := range []string{http.MethodGet, http.MethodGet, http.MethodPost, http.MethodPost} {
+		go func() {
+			_, err := shop.send(method, "/slow", nil)
+			results[method] <- err
+		}()
+		poll.Until(t, "the call has arrived", func() bool { return arrived.Load() == int64(i+1) })
+	}
+	frozen.signal(syscall.SIGSTOP)
+	poll.Until(t, "a POST has ended, and a GET was repeated", func() bool { return len(results[http.MethodPost]) > 0 && arrived.Load() == 5 })
+	if err := <-results[http.MethodPost]; err == nil || !strings.Contains(err.Error(), "status 502") || !strings.Contains(err.Error(), "PING") {
+		t.Errorf("the POST at the frozen replica: %v", err)
+	}
+	close(release)
+	for _, method := range []string{http.MethodGet, http.MethodGet, http.MethodPost} {
+		if err := <-results[method]; err != nil {
+			t.Error(err)
+		}
+	}
+}
