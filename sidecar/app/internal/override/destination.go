@@ -97,6 +97,9 @@ func (d *destination) insteadOf(c *cluster.Cluster) *cluster.Cluster {
 	}
 	policy := *c.Policy()
 	policy.Checked, policy.SlowStart, policy.TLS = false, 0, nil
+	if policy.Sidecars { // the destination is an app, and no replica will take its place
+		policy.Sidecars, policy.Hold = false, 0
+	}
 	if policy.Protocol == cluster.Negotiated {
 		policy.Protocol = cluster.ByRequest
 	}
