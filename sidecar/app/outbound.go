@@ -26,7 +26,7 @@ func (a *App) prepareOutbound(c *config.Config, e *listeners, cs *upstream.Set) 
 	}
 	for _, l := range e.requests {
 		if l.Name == config.OutboundListener {
-			l.rules, err = a.calls.Prepare(c.Outbound, cs)
+			l.rules, err = a.calls.Prepare(c, cs)
 		}
 	}
 	return err

@@ -78,8 +78,9 @@ type Rules struct {
 
 // Prepare returns the rules for a configuration with the key outbound. It has no effect on calls, and
 // must not be called concurrently.
-func (c *Calls) Prepare(o *config.Outbound, cs *upstream.Set) (*Rules, error) {
-	r := &Rules{Calls: c, config: o, table: newTable(cs), app: cs.ByName[upstream.AppCluster]}
+func (c *Calls) Prepare(configuration *config.Config, cs *upstream.Set) (*Rules, error) {
+	o := configuration.Outbound
+	r := &Rules{Calls: c, config: o, table: newTable(cs, configuration.Service), app: cs.ByName[upstream.AppCluster]}
 	if o.Allow != nil {
 		r.allow = hostlist.List{}
 	}

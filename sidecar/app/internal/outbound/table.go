@@ -15,7 +15,7 @@ type table struct {
 	byBackend map[hostlist.Host][]*upstream.Cluster
 }
 
-func newTable(cs *upstream.Set) table {
+func newTable(cs *upstream.Set, service *config.Service) table {
 	t := table{make(map[string]*upstream.Cluster), make(map[hostlist.Host][]*upstream.Cluster)}
 	for _, name := range cs.Names {
 		u := cs.ByName[name]
@@ -26,6 +26,13 @@ func newTable(cs *upstream.Set) table {
 		for _, host := range hostsOf(u.Config) {
 			if !slices.Contains(t.byBackend[host], u) {
 				t.byBackend[host] = append(t.byBackend[host], u)
+			}
+		}
+	}
+	if service != nil {
+		for _, call := range service.Calls { // some clients ignore no_proxy
+			if host, err := hostlist.ParseHost(call.Address, 0); err == nil {
+				t.byBackend[host] = []*upstream.Cluster{cs.ByName[call.Name]}
 			}
 		}
 	}
@@ -54,10 +61,11 @@ func (t table) find(d proxy.Destination) (only *upstream.Cluster, several []*ups
 }
 
 // named returns the cluster whose name is called; nil if there is none. A tunnel always has a port, so
-// those that URLs imply count as none.
+// those that URLs imply count as none. A service has every port: its name may also resolve to its app,
+// which would get the call in cleartext.
 func (t table) named(d proxy.Destination) *upstream.Cluster {
 	u := t.byName[d.Name]
-	if u == nil || d.Port == hostlist.HTTPPort || d.Port == hostlist.HTTPSPort {
+	if u == nil || u.Config.Discovered || d.Port == hostlist.HTTPPort || d.Port == hostlist.HTTPSPort {
 		return u
 	}
 	if slices.ContainsFunc(u.Config.Backends, func(b config.Backend) bool { return b.Port == d.Port }) {
