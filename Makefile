@@ -94,7 +94,7 @@ attach: ## the output of init --compose, read by compose; a separate module
 
 dashboard: ## the dashboard in a real browser, with screenshots; a separate module
 	@integration/needs.sh chromium
-	cd integration/test/dashboard test/examples && $(TEST) ./...
+	cd integration/test/dashboard && $(TEST) ./...
 
 examples: ## the example scripts between real clients and servers; as root; a separate module
 	@integration/needs.sh root ip unshare
@@ -166,7 +166,7 @@ lint: ## go vet for each platform, and the linters
 	GOARCH=arm64 go vet $(PACKAGES)
 	GOARCH=arm64 go build -o /dev/null ./sidecar
 	$(GOLANGCI_LINT) run --timeout 10m $(PACKAGES)
-	@set -e; for module in test/kubernetes test/cluster test/attach test/dashboard test/http2 measure/chart/plot; do (cd integration/$$module && go vet ./... && $(GOLANGCI_LINT) run --timeout 10m ./...); done
+	@set -e; for module in test/kubernetes test/cluster test/attach test/dashboard test/examples test/http2 measure/chart/plot; do (cd integration/$$module && go vet ./... && $(GOLANGCI_LINT) run --timeout 10m ./...); done
 
 soak: ## all features under load, then in random combinations; ten minutes each, with the race detector
 	go run ./integration/measure/soak -for 10m
