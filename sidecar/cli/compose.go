@@ -49,6 +49,7 @@ func writeOverride(ctx context.Context, out io.Writer, a composeOptions) error {
 		if err := folder.write(out); err != nil {
 			return err
 		}
+		override.Notes = append(override.Notes, folder.notes()...)
 	}
 	// Last: compose reads it as soon as it exists.
 	if err := writeGenerated(out, project.output, override.Text); err != nil {

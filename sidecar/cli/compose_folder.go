@@ -9,7 +9,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"text/template"
@@ -27,7 +26,9 @@ type sidecarFolder struct {
 	path    string
 	config  []byte
 	keeps   bool // the existing outrider.yaml stays
+	service bool // the sidecar is one of --services
 	scripts []starterFile
+	former  []starterFile // the scripts that init writes for the other kind of sidecar
 }
 
 func configOf(composeFile string, t compose.Target) string {
@@ -59,12 +60,15 @@ func (a composeOptions) sidecarFolders(project composeProject, targets []compose
 	var errs []error
 	for i, t := range targets {
 		file := configOf(project.files[0], t)
-		f := sidecarFolder{path: filepath.Dir(file), keeps: keepsConfig(file)}
+		f := sidecarFolder{path: filepath.Dir(file), keeps: keepsConfig(file), service: a.services}
 		var err error
 		if f.config, err = a.newConfig(file, t, override.Sidecars[i]); err != nil {
 			return nil, err
 		}
-		if f.scripts, err = a.newScripts(); err != nil {
+		if f.scripts, err = newScripts(a.services); err != nil {
+			return nil, err
+		}
+		if f.former, err = newScripts(!a.services); err != nil {
 			return nil, err
 		}
 		if f.keeps {
@@ -96,9 +100,9 @@ func (a composeOptions) newConfig(file string, t compose.Target, s compose.Sidec
 	return text.Bytes(), err
 }
 
-func (a composeOptions) newScripts() ([]starterFile, error) {
+func newScripts(services bool) ([]starterFile, error) {
 	form := "starter/beside/"
-	if a.services {
+	if services {
 		form = "starter/service/"
 	}
 	var files []starterFile
@@ -143,11 +147,35 @@ func checkKept(file string, s compose.Sidecar) error {
 }
 
 func (f sidecarFolder) write(out io.Writer) error {
+	var err error
 	if f.keeps {
-		return writeAll(out, f.path, slices.Insert(f.scripts, 0, starterFile{"outrider.yaml", f.config}), false)
+		err = writeAll(out, f.path, []starterFile{{"outrider.yaml", f.config}}, false)
+	} else {
+		err = writeGenerated(out, filepath.Join(f.path, "outrider.yaml"), f.config)
 	}
-	if err := writeGenerated(out, filepath.Join(f.path, "outrider.yaml"), f.config); err != nil {
-		return err
+	for i := 0; err == nil && i < len(f.scripts); i++ {
+		err = writeAll(out, f.path, f.scripts[i:i+1], f.isOutdated(i))
 	}
-	return writeAll(out, f.path, f.scripts, false)
+	return err
+}
+
+// isOutdated reports whether a script file is still as init wrote it for the other kind of sidecar. Its
+// tests would fail, and keep the sidecar from starting.
+func (f sidecarFolder) isOutdated(i int) bool {
+	if f.keeps && !f.service {
+		return false // the user may have kept the key service
+	}
+	text, err := os.ReadFile(filepath.Join(f.path, f.scripts[i].path))
+	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
+	return err == nil && bytes.Equal(text, f.former[i].content) && !bytes.Equal(text, f.scripts[i].content)
+}
+
+// notes warns of files that only their owner can read, as after a strict umask.
+func (f sidecarFolder) notes() []string {
+	for _, name := range []string{".", "outrider.yaml", "scripts", "scripts/route.js"} {
+		if info, err := os.Stat(filepath.Join(f.path, name)); err == nil && info.Mode()&0o004 == 0 {
+			return []string{fmt.Sprintf("a sidecar that runs as another user cannot read %s; allow it with: chmod -R a+rX %[1]s", f.path)}
+		}
+	}
+	return nil
 }
