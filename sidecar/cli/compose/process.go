@@ -62,12 +62,19 @@ func (r *process) start(app []string) error {
 	s := r.service
 	entrypoint, command := s.get("entrypoint"), s.get("command")
 	var written any // the command, unless the project's stays
+	// Docker uses the image's command if both are empty, but not next to the entrypoint of the override.
+	if r.isEmpty(entrypoint) && r.isEmpty(command) {
+		if line, _ := command.(string); strings.Contains(line, "$") && len(r.image.Cmd) > 0 {
+			r.note("the command of %s is empty, so that of its image is copied; run init again after you set %s", r.Service, line)
+		}
+		command = verbatim(r.image.Cmd)
+		written = command
+	}
 	if entrypoint == nil {
 		entrypoint = verbatim(r.image.Entrypoint)
-		if command == nil { // an entrypoint in the override erases the image's command
-			command = verbatim(r.image.Cmd)
-			written = command
-		}
+	}
+	if slices.Equal(r.split(entrypoint), []string{""}) { // Docker's way to remove an entrypoint
+		entrypoint = []any{}
 	}
 	if len(app) > 0 {
 		if first := r.split(entrypoint); len(first) > 0 && startsApp(first, len(r.split(command)) > 0, app) {
@@ -80,6 +87,9 @@ func (r *process) start(app []string) error {
 	if r.words = append(r.split(entrypoint), r.split(command)...); len(r.words) == 0 {
 		return s.errorAt("command", "neither it nor its image has a command that can be read; write one under command")
 	}
+	if err := r.checkProgram(); err != nil {
+		return err
+	}
 	sidecar := []string{programPath, "run", "-c", "/etc/outrider/outrider.yaml", "--"}
 	if line, ok := entrypoint.(string); ok { // compose splits it after it has inserted the variables
 		r.keys = r.keys.with("entrypoint", strings.Join(sidecar, " ")+" "+line)
@@ -90,6 +100,31 @@ func (r *process) start(app []string) error {
 		r.keys = r.keys.with("command", written)
 	}
 	return nil
+}
+
+// checkProgram returns an error if the first program of the app cannot run below a sidecar.
+func (r *process) checkProgram() error {
+	switch program := r.words[0]; {
+	case path.Base(program) == "outrider":
+		return r.service.errorAt("image", "it already runs through a sidecar, %s; configure that one, or remove it from the image", program)
+	case isInitSystem(program) && r.service.get("entrypoint") == nil:
+		return r.service.errorAt("image", "it starts with %s, and init systems such as s6-overlay run only as process 1, which the sidecar would be; "+
+			"write the app's own program under entrypoint, or give it a separate sidecar, without --services", program)
+	}
+	return nil
+}
+
+// isInitSystem reports whether a program is where s6-overlay, runit or systemd put theirs.
+func isInitSystem(program string) bool {
+	return slices.Contains([]string{"/init", "/sbin/init", "/usr/sbin/init"}, program) || slices.Contains([]string{"systemd", "runit-init"}, path.Base(program))
+}
+
+// isEmpty reports whether an entrypoint or command has no words.
+func (r *process) isEmpty(value any) bool {
+	if line, ok := value.(string); ok {
+		return strings.TrimSpace(r.service.resolve(line)) == ""
+	}
+	return len(items(value)) == 0
 }
 
 // split returns the words of an entrypoint or command.
@@ -105,7 +140,7 @@ func (r *process) split(value any) []string {
 func startsApp(entrypoint []string, hasCommand bool, app []string) bool {
 	last := entrypoint[len(entrypoint)-1]
 	isWrapper := hasCommand || len(entrypoint) == 1 || last == "--" || strings.HasSuffix(last, ".sh")
-	return !isWrapper || path.Base(entrypoint[0]) == path.Base(app[0])
+	return !isWrapper || isInitSystem(entrypoint[0]) || path.Base(entrypoint[0]) == path.Base(app[0])
 }
 
 // The sidecar drains for 2 s, and by default gives the app 7 s more. Docker waits 10 s by default.
@@ -138,7 +173,21 @@ func (r *process) stop() error {
 	if len(variables) > 0 {
 		r.keys = r.keys.with("environment", variables)
 	}
+	if s.hasCapability("SETUID") && !s.hasCapability("KILL") {
+		r.keys = r.keys.with("cap_add", []any{"KILL"})
+		r.note("%s gets the capability KILL; without it, the sidecar could not stop an app that has changed its user", r.Service)
+	}
 	return nil
+}
+
+// hasCapability reports whether the service keeps one of the capabilities that Docker gives by default.
+func (s *service) hasCapability(name string) bool {
+	lists := func(key string) bool {
+		return slices.ContainsFunc(s.resolveAll(s.get(key)), func(written string) bool {
+			return slices.Contains([]string{name, "ALL"}, strings.TrimPrefix(strings.ToUpper(written), "CAP_"))
+		})
+	}
+	return lists("cap_add") || !lists("cap_drop")
 }
 
 // signalName returns a signal as app.stop_signal spells it. The numbers are those of Linux.

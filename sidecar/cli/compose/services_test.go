@@ -37,6 +37,12 @@ func TestTheAppStartsAsItDidWithoutASidecar(t *testing.T) {
 		{wrapped, "entrypoint: [own, '${TOKEN}']", "", sidecar + "|own|${TOKEN}", ""},
 		{wrapped, `entrypoint: own "${TOKEN} $$x"`, "", strings.ReplaceAll(sidecar, "|", " ") + ` own "${TOKEN} $$x"`, ""},
 		{wrapped, "entrypoint: []\n    command: [serve]", "", sidecar, ""},
+		{wrapped, "entrypoint: ['']\n    command: [serve]", "", sidecar, ""},
+		{wrapped, "entrypoint: []", "", sidecar, "sh|-c|serve $$HOME"},
+		{wrapped, "command: []", "", sidecar + "|entry.sh", "sh|-c|serve $$HOME"},
+		{wrapped, "command: ''", "", sidecar + "|entry.sh", "sh|-c|serve $$HOME"},
+		{Image{Entrypoint: []string{"/init"}}, "", "node app.js", sidecar, "node|app.js"},
+		{Image{}, "entrypoint: /init", "", strings.ReplaceAll(sidecar, "|", " ") + " /init", ""},
 		{wrapped, "", "node $PORT", sidecar + "|entry.sh", "node|$$PORT"},
 		{Image{}, "entrypoint: [tini, --]", "node app.js", sidecar + "|tini|--", "node|app.js"},
 		{Image{Entrypoint: []string{"/usr/bin/node"}, Cmd: []string{"a.js"}}, "", "node app.js", sidecar, "node|app.js"},
@@ -63,6 +69,30 @@ func TestTheAppStopsAsItDidWithoutASidecar(t *testing.T) {
 		s := servicesOf(t, result, err).section("shop")
 		if got := joined(s.get("environment")) + "|" + joined(s.get("stop_signal")) + "|" + joined(s.get("stop_grace_period")); got != c.want {
 			t.Errorf("%q, %q: %s, want %s", c.image, c.keys, got, c.want)
+		}
+	}
+}
+
+func TestAnAppThatChangesItsUserCanBeStopped(t *testing.T) {
+	for keys, want := range map[string]string{
+		"":                "",
+		"cap_drop: [ALL]": "",
+		"cap_drop: [all]\n    cap_add: [CAP_SETUID]":   "KILL",
+		"cap_drop: [ALL]\n    cap_add: [SETUID, KILL]": "",
+		"cap_drop: [KILL]":                             "KILL",
+	} {
+		result, err := Services("compose.yaml", []byte(shop("    "+keys)), []Target{{"shop", 3000}}, Options{Inspect: images(Image{Cmd: []string{"a"}})})
+		if got := joined(servicesOf(t, result, err).get("shop", "cap_add")); got != want {
+			t.Errorf("%q: cap_add %q, want %q", keys, got, want)
+		}
+	}
+}
+
+func TestImagesThatCannotRunBelowASidecarAreRefused(t *testing.T) {
+	for entrypoint, want := range map[string]string{"/init": "only as process 1", "/outrider run --": "already runs through a sidecar"} {
+		o := Options{Inspect: images(Image{Entrypoint: strings.Fields(entrypoint), Cmd: []string{"a"}})}
+		if _, err := Services("compose.yaml", []byte(shop("")), []Target{{"shop", 3000}}, o); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", entrypoint, err, want)
 		}
 	}
 }
@@ -163,7 +193,7 @@ func TestServicesThatCannotFindEachOtherAreRefused(t *testing.T) {
 		{"    networks: [a]", 80, "no network in common (shop is in a; orders is in default)"},
 		{"    network_mode: host", 80, "compose.yaml:5: shop: with network_mode: host"},
 		{"    stop_signal: SIGKILL", 80, "compose.yaml:5: shop: the sidecar cannot stop an app with SIGKILL"},
-		{"    entrypoint: []", 80, "neither it nor its image has a command"},
+		{"    entrypoint: ['']", 80, "neither it nor its image has a command"},
 		{"    entrypoint: /outrider/outrider run", 80, "it already runs through a sidecar"},
 		{"  outrider-key: { image: x }", 80, "compose.yaml:5: outrider-key: a service with this name already exists"},
 		{"", 5432, "port 5432 is that of PostgreSQL"},
