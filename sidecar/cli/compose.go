@@ -99,7 +99,7 @@ func (a composeOptions) override(ctx context.Context, project composeProject, ta
 		return nil, fmt.Errorf("the compose file: %w", err)
 	}
 	o := compose.Options{
-		Legacy: !project.tool.removesKeys(), Command: project.detached(), Folder: "./outrider",
+		Legacy: !project.tool.removesKeys(), Underscores: project.tool.isBefore(2, 8, 0), Command: project.detached(), Folder: "./outrider",
 		Files: project.files[1:], Variables: project.variables, App: a.command, Admin: adminPorts(file, targets),
 		Inspect: func(name string) (compose.Image, error) { return inspectImage(ctx, name) },
 	}

@@ -39,11 +39,11 @@ func (c composeTool) fileNames() []string {
 
 // removesKeys reports whether an override file can remove keys (!reset), which compose reads
 // since 2.24.4.
-func (c composeTool) removesKeys() bool {
-	if c.version == "" {
-		return true
-	}
+func (c composeTool) removesKeys() bool { return !c.isBefore(2, 24, 4) }
+
+// isBefore reports whether it is older than a release. One without a number, such as "dev", counts as current.
+func (c composeTool) isBefore(release ...int) bool {
 	version := make([]int, 3)
-	_, _ = fmt.Sscanf(strings.TrimPrefix(c.version, "v"), "%d.%d.%d", &version[0], &version[1], &version[2]) // what is missing is 0
-	return slices.Compare(version, []int{2, 24, 4}) >= 0
+	n, _ := fmt.Sscanf(strings.TrimPrefix(c.version, "v"), "%d.%d.%d", &version[0], &version[1], &version[2]) // what is missing is 0
+	return n > 0 && slices.Compare(version, release) < 0
 }

@@ -3,6 +3,7 @@ package compose
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -22,8 +23,8 @@ func (p *project) image(s *service, o Options) (Image, error) {
 	names := []string{s.text("image")}
 	if names[0] == "" { // compose names what it builds
 		names = []string{p.name + "-" + strings.ToLower(s.name), p.name + "_" + strings.ToLower(s.name)}
-		if o.Legacy {
-			names = names[1:]
+		if o.Underscores {
+			slices.Reverse(names)
 		}
 	}
 	err := ErrNoImage

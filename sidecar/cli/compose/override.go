@@ -72,6 +72,8 @@ type Options struct {
 	// Legacy is for docker-compose 1.x, which cannot remove a key from a service. If the
 	// holder needs that, the sidecar joins the service instead.
 	Legacy bool
+	// Underscores is for a compose that names its images project_service, not project-service.
+	Underscores bool
 	// Command is the command line of compose for the project without sidecars; "" means "docker compose".
 	Command string
 	// Folder holds a folder for each service with the configuration of its sidecar, as a

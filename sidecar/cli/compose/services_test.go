@@ -97,6 +97,17 @@ func TestImagesThatCannotRunBelowASidecarAreRefused(t *testing.T) {
 	}
 }
 
+func TestABuiltImageIsFoundByTheNameThatComposeGivesIt(t *testing.T) {
+	named := func(name string) (Image, error) { return Image{Cmd: []string{name}}, nil }
+	for underscores, want := range map[bool]string{false: "p-shop", true: "p_shop"} {
+		o := Options{Legacy: true, Underscores: underscores, Inspect: named}
+		result, err := Services("compose.yaml", []byte("name: p\nservices: { shop: { build: . } }"), []Target{{"shop", 3000}}, o)
+		if got := joined(servicesOf(t, result, err).get("shop", "command")); got != want {
+			t.Errorf("the image is %s, want %s", got, want)
+		}
+	}
+}
+
 func TestInOneContainerOnlyWhatIsSafeIsAdded(t *testing.T) {
 	for keys, want := range map[string]string{
 		"":                             "ports healthcheck",
