@@ -51,12 +51,16 @@ func writeOverride(ctx context.Context, out io.Writer, a composeOptions) error {
 		}
 		override.Notes = append(override.Notes, folder.notes()...)
 	}
+	up := "up -d"
+	if replaced, err := os.ReadFile(project.output); err == nil && override.Orphans(replaced) {
+		up += " --remove-orphans"
+	}
 	// Last: compose reads it as soon as it exists.
 	if err := writeGenerated(out, project.output, override.Text); err != nil {
 		return err
 	}
 	printNotes(out, append(override.Notes, project.notes()...), override.Bypass)
-	a.printNextSteps(out, project, targets, override)
+	a.printNextSteps(out, project, targets, override, up)
 	return nil
 }
 
@@ -126,7 +130,7 @@ func printNotes(out io.Writer, notes, bypass []string) {
 
 // printNextSteps prints the commands that attach and detach the sidecars, and where they can be
 // reached.
-func (a composeOptions) printNextSteps(out io.Writer, project composeProject, targets []compose.Target, override *compose.Override) {
+func (a composeOptions) printNextSteps(out io.Writer, project composeProject, targets []compose.Target, override *compose.Override, up string) {
 	attached := project.attached()
 	var moved []string
 	for _, t := range targets {
@@ -138,7 +142,7 @@ func (a composeOptions) printNextSteps(out io.Writer, project composeProject, ta
 	if len(moved) > 0 {
 		fmt.Fprintf(out, "  %s stop %s      its ports and names move to another container\n", attached, strings.Join(moved, " "))
 	}
-	fmt.Fprintf(out, "  %s up -d\nthen:\n", attached)
+	fmt.Fprintf(out, "  %s %s\nthen:\n", attached, up)
 	for i, t := range targets {
 		sidecar := fmt.Sprintf("%s exec %s /outrider", attached, t.Sidecar())
 		if a.sharesContainer() {

@@ -40,6 +40,24 @@ func IsOverride(text []byte) bool {
 	return bytes.HasPrefix(first, []byte("# ")) && bytes.Contains(first, []byte(" an Outrider sidecar "))
 }
 
+// Orphans reports whether the override file that this one replaces has containers that this one lacks.
+// They would keep running, and keep their ports.
+func (o *Override) Orphans(replaced []byte) bool {
+	containers := func(text []byte) (names []string) {
+		documents, _ := readDocuments("", text) // none if it is not valid
+		for _, document := range documents {
+			for _, s := range document.section("services") {
+				if keys, _ := s.value.(mapping); keys.has("image") {
+					names = append(names, s.key)
+				}
+			}
+		}
+		return names
+	}
+	now := containers(o.Text)
+	return slices.ContainsFunc(containers(replaced), func(name string) bool { return !slices.Contains(now, name) })
+}
+
 // The template calls the methods below, because it cannot read unexported fields.
 
 func (m plan) Held() bool        { return m.form == Holder }
