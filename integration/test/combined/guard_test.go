@@ -27,7 +27,9 @@ var (
 	headerGuard = guard{code: readCredentials + "if (credentials !== '" + validToken + "')" + refuse, statusForHugeToken: http.StatusForbidden}
 	tokenGuard  = guard{code: readCredentials + "if (!credentials || req.token('user')?.sub !== 'ann')" + refuse, statusForHugeToken: http.StatusForbidden}
 	askingGuard = guard{
-		code: readCredentials + "const verdict = ctx.ask('auth', { headers: { Authorization: credentials } }).status; " +
+		// With its copies, hugeToken exceeds the limit for the headers of a subrequest.
+		code: readCredentials + "const copies = `${credentials}${credentials}${credentials}${credentials}`; " +
+			"const verdict = ctx.ask('auth', { headers: { Authorization: credentials, 'X-Copies': `${copies}${copies}` } }).status; " +
 			"if (verdict >= 500) return { respond: { status: 503 } }; if (verdict !== 200)" + refuse,
 		statusForHugeToken: http.StatusInternalServerError,
 		wrongSubrequest:    fmt.Sprintf("ctx.ask('auth', { headers: { Authorization: req.headers.get('authorization') === %q ? 'none' : %[1]q } }); ", validToken),
@@ -35,7 +37,7 @@ var (
 	forwardingGuard = guard{
 		code: readCredentials + "const reply = ctx.ask('auth', { path: '/forward', headers: { ...req.headers, 'X-Forwarded-Host': 'shop.test' } }); " +
 			"if (reply.status >= 500) return { respond: { status: 503 } }; if (reply.status !== 200 || reply.headers.getSetCookie().length !== 2)" + refuse,
-		statusForHugeToken: http.StatusInternalServerError,
+		statusForHugeToken: http.StatusForbidden,
 	}
 )
 

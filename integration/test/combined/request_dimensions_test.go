@@ -60,7 +60,7 @@ var requestDimensions = []dimension[request]{
 		{"valid", 22, nil},
 		{"forged", 1, func(r *request) { r.authorize(forgedToken, http.StatusForbidden) }},
 		{"absent, so that the guard throws", 2, func(r *request) { r.authorize("", http.StatusInternalServerError) }},
-		{"too long for a subrequest", 1, func(r *request) { r.authorize(hugeToken, r.setup.guard.statusForHugeToken) }},
+		{"very long", 1, func(r *request) { r.authorize(hugeToken, r.setup.guard.statusForHugeToken) }},
 	}},
 	{"input", []choice[request]{
 		{"none", 3, nil},
