@@ -71,7 +71,7 @@ func allowed() map[string][]string {
 			"outrider/sidecar/proxyproto",                                                               // which names the versions
 			"outrider/scripting/yamltext", "outrider/scripting/excerpt", "outrider/scripting/spelling"}, // reads YAML and reports errors as test tables do
 		"outrider/sidecar/credential":     {},
-		"outrider/sidecar/cli/doctor":     {"outrider/sidecar/internal/identity", "outrider/sidecar/cli/terminal", "outrider/sidecar/jwt", "outrider/sidecar/config", "outrider/sidecar/netaddr", "outrider/sidecar/proxyproto", "outrider/sidecar/socketfile", "outrider/sidecar/watch"},
+		"outrider/sidecar/cli/doctor":     {"outrider/sidecar/admin", "outrider/sidecar/internal/identity", "outrider/sidecar/cli/terminal", "outrider/sidecar/jwt", "outrider/sidecar/config", "outrider/sidecar/netaddr", "outrider/sidecar/proxyproto", "outrider/sidecar/socketfile", "outrider/sidecar/watch"},
 		"outrider/sidecar/process":        {}, // commands and signals, nothing about requests
 		"outrider/sidecar/proxyproto":     {},
 		"outrider/sidecar/health":         {"outrider/sidecar/internal/alarm", "outrider/sidecar/cause", "outrider/sidecar/cluster", "outrider/sidecar/netaddr"}, // decides the state of a cluster's backends

@@ -33,7 +33,8 @@ It finds:
   backends that cannot be reached, or that close idle connections before the sidecar
   issuers of tokens whose keys cannot be fetched or used
   peers whose port refuses TCP or UDP
-  with service: peers with another gossip key, and an app that listens on 0.0.0.0
+  with service: peers with another gossip key, an app that listens on 0.0.0.0, and
+    called services that the running sidecar cannot use
 
 It sends each backend one HEAD request, and waits for as long as the sidecar would keep
 an idle connection. A running sidecar is asked whether UDP to its peers is dropped, and
@@ -52,7 +53,7 @@ Exit code 1 if a problem was found. Notes describe things that may be intentiona
 			}
 			p := doctor.Checkup{Config: c, Places: places, MaxWait: patience, Running: from.isRunning(cmd.Context(), c)}
 			if p.Running && c.Gossip != nil {
-				if err := from.askAboutPings(cmd.Context(), &p); err != nil {
+				if err := from.askAboutPeers(cmd.Context(), &p); err != nil {
 					fmt.Fprintf(cmd.OutOrStdout(), "note: the running sidecar could not be asked whether UDP reaches its peers: %v\n", err)
 				}
 			}
@@ -76,11 +77,16 @@ func (s *source) isRunning(ctx context.Context, c *config.Config) bool {
 	return err == nil || errors.Is(err, errNotReady)
 }
 
-// askAboutPings asks the running sidecar what became of its pings to peers.
-func (s *source) askAboutPings(ctx context.Context, p *doctor.Checkup) error {
+// askAboutPeers asks the running sidecar what became of its pings to peers, and which services it knows.
+func (s *source) askAboutPeers(ctx context.Context, p *doctor.Checkup) error {
 	return s.ask(ctx, func(ctx context.Context, running *admin.Client) error {
 		peers, err := running.Peers(ctx)
 		p.OnlyTCP, p.Unreached = peers.OnlyTCP, peers.Unreached
+		if err != nil || p.Config.Service == nil {
+			return err
+		}
+		known, err := running.Services(ctx)
+		p.Services = known.Services
 		return err
 	})
 }

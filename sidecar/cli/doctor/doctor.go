@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"outrider/sidecar/admin"
 	"outrider/sidecar/config"
 )
 
@@ -42,6 +43,8 @@ type Checkup struct {
 	OnlyTCP uint64
 	// Unreached is set if no packet of a peer has arrived at the address that it announces.
 	Unreached bool
+	// Services are those that the running sidecar knows.
+	Services []admin.ServiceStatus
 	// MaxWait bounds the wait for one response or one idle connection.
 	MaxWait time.Duration
 }
@@ -64,6 +67,7 @@ func (p Checkup) Run(ctx context.Context) []Finding {
 		func(context.Context) []Finding { return p.mounts() },
 		p.ports,
 		p.tokens,
+		func(context.Context) []Finding { return p.calls() },
 		func(ctx context.Context) []Finding { return p.openApp(ctx, networkAddresses()) },
 		func(ctx context.Context) []Finding { return p.backends(ctx, net.DefaultResolver) },
 		func(ctx context.Context) []Finding { return p.peers(ctx, net.DefaultResolver) },

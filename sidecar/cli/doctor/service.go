@@ -8,7 +8,10 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 
+	"outrider/sidecar/admin"
+	"outrider/sidecar/cli/terminal"
 	"outrider/sidecar/config"
 	"outrider/sidecar/internal/identity"
 )
@@ -55,6 +58,29 @@ func askSidecar(ctx context.Context, address string, secure *tls.Config) error {
 		return err
 	}
 	return response.Body.Close()
+}
+
+// calls reports the called services that the running sidecar cannot use, wholly or in part.
+func (p Checkup) calls() (found []Finding) {
+	const key = "service.calls"
+	for _, s := range p.Services {
+		if !s.Called {
+			continue
+		}
+		switch i := slices.IndexFunc(s.Replicas, func(r admin.ReplicaStatus) bool { return r.State == admin.ReplicaDown }); {
+		case len(s.Replicas) == 0:
+			found = append(found, p.wrong(key, "no sidecar announces the service "+s.Name,
+				"start it, or compare the name with its service.name; `outrider peers` lists the sidecars that gossip has found"))
+		case i >= 0:
+			down := s.Replicas[i]
+			found = append(found, p.wrong(key, terminal.Printable(fmt.Sprintf("the replica of %s at %s cannot be used: %s", s.Name, down.Address, down.Reason)),
+				"if it is running, open that TCP port between the sidecars; `outrider services` lists all replicas"))
+		case s.Ready == 0:
+			found = append(found, p.wrong(key, "no replica of "+s.Name+" is ready",
+				"see their states in `outrider services`, and run `outrider status` at one of them"))
+		}
+	}
+	return found
 }
 
 // openApp reports an app that other hosts can reach without its sidecar, at one of this host's addresses.

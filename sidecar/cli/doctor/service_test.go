@@ -13,6 +13,7 @@ import (
 	"net/netip"
 	"testing"
 
+	"outrider/sidecar/admin"
 	"outrider/sidecar/config"
 	"outrider/sidecar/internal/identity"
 )
@@ -60,4 +61,21 @@ func TestAnAppThatIsReachableWithoutItsSidecarIsNamed(t *testing.T) {
 	expectNothing(t, checkup(t, "app: "+app.Addr().String()).openApp(t.Context(), own))
 	_ = app.Close()
 	expectNothing(t, p.openApp(t.Context(), []netip.Addr{netip.MustParseAddr("127.61.9.9")}))
+}
+
+func TestACalledServiceThatCannotBeUsedIsNamed(t *testing.T) {
+	ready := admin.ReplicaStatus{State: admin.ReplicaReady}
+	blocked := admin.ReplicaStatus{State: admin.ReplicaDown, Address: "192.0.2.1:6192", Reason: "connection refused"}
+	p := serviceCheckup(t, "service: { name: shop, calls: [orders] }")
+	for want, service := range map[string]admin.ServiceStatus{
+		"no sidecar announces the service orders":           {},
+		"192.0.2.1:6192 cannot be used: connection refused": {Ready: 1, Replicas: []admin.ReplicaStatus{ready, blocked}},
+		"no replica of orders is ready":                     {Replicas: []admin.ReplicaStatus{{State: admin.ReplicaUnready}}},
+	} {
+		service.Name, service.Called = "orders", true
+		p.Services = []admin.ServiceStatus{service}
+		expect(t, p.calls(), Wrong, want, "service.calls")
+	}
+	p.Services = []admin.ServiceStatus{{Name: "orders", Called: true, Ready: 1, Replicas: []admin.ReplicaStatus{ready}}, {Name: "uncalled"}}
+	expectNothing(t, p.calls())
 }
