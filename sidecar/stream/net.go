@@ -318,7 +318,7 @@ func (d *Dialing) dialNet(limit time.Duration) (*Conn, error) {
 		}
 	}
 	if to.TLS != nil {
-		secure := tls.Client(nc, to.TLS)
+		secure := tls.Client(untrack(nc), to.TLS)
 		if err := secure.HandshakeContext(ctx); err != nil {
 			_ = nc.Close()
 			return nil, &HandshakeError{err}

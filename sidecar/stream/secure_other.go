@@ -12,3 +12,5 @@ func (*Loop) newWire(nc net.Conn) net.Conn { return nc }
 func (t *netConn) moveToPoller(*tls.Conn) *Conn { return &t.Conn }
 
 func (*Conn) polledTLS() *tls.Conn { return nil }
+
+func untrack(nc net.Conn) net.Conn { return nc }
