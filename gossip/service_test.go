@@ -144,8 +144,8 @@ func TestAServiceLooksForItsSeedsAtOnceWhenTheLastHasLeft(t *testing.T) {
 	o.Join = []string{caller.Address().String()}
 	acquainted(t, seed, caller, run(t, o, tune)) // so that the caller is not left alone
 	poll.Until(t, "the seed is noted", func() bool {
-		caller.mu.Lock()
-		defer caller.mu.Unlock()
+		caller.Mesh.mu.Lock()
+		defer caller.Mesh.mu.Unlock()
 		return len(caller.seedPeers) == 1
 	})
 
