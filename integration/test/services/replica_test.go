@@ -88,9 +88,7 @@ func TestASidecarHandsBackAPOSTThatItsAppCannotTake(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if !strings.Contains(dead.log.String(), "refused") {
-		t.Error("no request has reached the sidecar of the dead app")
-	}
+	poll.Until(t, "the sidecar of the dead app logs that a request has reached it", func() bool { return strings.Contains(dead.log.String(), "refused") })
 }
 
 func TestTheCallerDoesNotRepeatWhatFailsInTheApp(t *testing.T) {
