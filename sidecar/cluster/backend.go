@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"net/netip"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -52,6 +53,8 @@ type Backend struct {
 	state   atomic.Uint32
 	dial    atomic.Pointer[addresses]
 	found   atomic.Pointer[netaddr.Addr] // see FoundAt; usually nil
+
+	changing atomic.Pointer[sync.Mutex] // the cluster's mu, while SetState holds it for this backend
 
 	ramp  time.Time // start of its slow start; zero if it has its full share; guarded by the cluster's mu
 	place place     // guarded by the cluster's mu
@@ -111,8 +114,20 @@ func (b *Backend) Name() string { return b.label.Load().name }
 // (10.0.0.7:8080)".
 func (b *Backend) String() string { return b.label.Load().long }
 
-// State returns the present health.
-func (b *Backend) State() State { return State(b.state.Load()) }
+// State returns the present health. If that is just changing, it waits until the rotation has been
+// rebuilt or patched.
+func (b *Backend) State() State {
+	s := b.latestState()
+	if mu := b.changing.Load(); mu != nil {
+		mu.Lock()
+		defer mu.Unlock()
+		return b.latestState()
+	}
+	return s
+}
+
+// latestState is State without the wait: the rotation may not reflect it yet.
+func (b *Backend) latestState() State { return State(b.state.Load()) }
 
 // Counters returns the counters of the requests sent to the backend.
 func (b *Backend) Counters() *Counters { return &b.counters }
@@ -125,7 +140,7 @@ type limits struct {
 
 // of returns the limits that apply to a backend in its present state.
 func (l limits) of(b *Backend) limits {
-	if b.State() == Trial {
+	if b.latestState() == Trial {
 		l.inFlight = 1
 	}
 	return l

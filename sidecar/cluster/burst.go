@@ -43,7 +43,7 @@ func (b *burst) count(s State, n int) {
 // patch applies the change of b's state to the present rotation. It reports false if the
 // rotation must be rebuilt instead. The caller holds c.mu.
 func (c *Cluster) patch(b *Backend, was State) bool {
-	r, is, hadActive := c.rotation.Load(), b.State(), c.burst.active > 0
+	r, is, hadActive := c.rotation.Load(), b.latestState(), c.burst.active > 0
 	c.burst.changes++
 	c.burst.count(was, -1)
 	c.burst.count(is, 1)
@@ -74,7 +74,7 @@ func (c *Cluster) adopt(r *rotation) {
 	c.burst = burst{changes: c.burst.changes}
 	for _, b := range r.members {
 		b.place = place{}
-		c.burst.count(b.State(), 1)
+		c.burst.count(b.latestState(), 1)
 	}
 	for _, s := range []*sequence{&r.preferred, &r.reserve, &r.last} {
 		for i, b := range s.backends {

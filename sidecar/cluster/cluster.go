@@ -204,14 +204,16 @@ func (c *Cluster) SetState(addr netaddr.Addr, s State) {
 	defer c.mu.Unlock()
 
 	i, known := c.byAddr[addr]
-	if !known || c.members[i].backend.State() == s {
+	if !known || c.members[i].backend.latestState() == s {
 		return
 	}
 	b, now := c.members[i].backend, time.Now()
-	was := b.State()
+	was := b.latestState()
 	if was == Down || was == Trial || was == Pending {
 		c.startSlow(b, s == Up || s == Suspect || s == Draining, now)
 	}
+	b.changing.Store(&c.mu)
+	defer b.changing.Store(nil)
 	b.state.Store(uint32(s))
 	if !c.patch(b, was) {
 		c.rotate(now)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
+	"runtime"
 	"slices"
 	"sync"
 	"testing"
@@ -479,6 +480,28 @@ func TestARetryDoesNotTakeTheTurnOfTheNextRequest(t *testing.T) {
 		tried.Add(b)
 		if other := c.Pick(&tried); other == nil || other == b {
 			t.Fatalf("the retry of request %d got %v", i, other)
+		}
+	}
+}
+
+// Status, readiness and waiting requests act on a backend's state, and expect Pick to agree.
+func TestPickFollowsAStateAsSoonAsItCanBeSeen(t *testing.T) {
+	c := newCluster(t, slices.Repeat([]int{1}, 250)...)
+	for _, b := range c.Backends() {
+		c.SetState(b.Addr(), Down)
+	}
+	b := c.BackendAt(at(0))
+	for round := range 1000 {
+		want := []State{Up, Down}[round%2]
+		var change sync.WaitGroup
+		change.Go(func() { c.SetState(b.Addr(), want) })
+		for b.State() != want {
+			runtime.Gosched()
+		}
+		picked := c.Pick(nil) != nil
+		change.Wait()
+		if picked != (want == Up) {
+			t.Fatalf("round %d: the only candidate is %v, but Pick chose one: %v", round, want, picked)
 		}
 	}
 }

@@ -33,7 +33,7 @@ func newRotation(shares []share) *rotation {
 	var trusted, suspects, draining, pending []share
 	for _, s := range shares {
 		r.members = append(r.members, s.backend)
-		switch s.backend.State() {
+		switch s.backend.latestState() {
 		case Up, Trial:
 			trusted = append(trusted, s)
 		case Suspect:

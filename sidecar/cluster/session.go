@@ -26,7 +26,7 @@ func (c *Cluster) PickTagged(tag uint32, tried *Tried) (b *Backend, known bool) 
 		return nil, true
 	}
 	for _, b := range c.rotation.Load().members {
-		if b.Tag() != tag || b.State() == Down || tried.Has(b) {
+		if b.Tag() != tag || b.latestState() == Down || tried.Has(b) {
 			continue
 		}
 		c.turn.Add(1) // counts requests, for the budget
