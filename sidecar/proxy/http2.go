@@ -61,7 +61,7 @@ func (c *client) Interrupted(err error) stream.Next { return c.session.Interrupt
 // The methods below implement http2.Host.
 
 // HeadLimits implements http2.Host.
-func (c *client) HeadLimits() http1.Limits { return c.server.settings.Load().Limits.head() }
+func (c *client) HeadLimits() http1.Limits { return c.headLimits(&c.server.settings.Load().Limits) }
 
 // HeadTimeout implements http2.Host.
 func (c *client) HeadTimeout() time.Duration { return c.server.settings.Load().Limits.HeadTimeout }

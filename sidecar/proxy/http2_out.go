@@ -141,7 +141,7 @@ func (d *dialing) newSession() (session, error) {
 	case d.noHTTP1:
 		d.pool.protocols.noHTTP1Until.Store(int64(d.server.loop.Now() + noHTTP1For))
 	}
-	options := http2.Options{Secure: encrypted, Idle: d.policy.UpstreamIdle, Limits: d.server.settings.Load().Limits.responseHead()}
+	options := http2.Options{Secure: encrypted, Idle: d.policy.UpstreamIdle, Limits: responseLimits(&d.server.settings.Load().Limits, d.policy)}
 	if d.policy.Sidecars {
 		options.Ping = pingReplicaAfter
 	}

@@ -25,11 +25,11 @@ const partialHeadWait = 100 * time.Millisecond
 
 // readHead reads and parses the head of the request.
 func (r *Request) readHead() error {
-	limits := r.settings.Limits
+	limits := &r.settings.Limits
 	deadline := r.client.headDeadline()
 	r.req.AcceptConnect = r.acceptsConnect()
 	for {
-		done, err := r.req.Parse(r.conn.Bytes(), limits.head())
+		done, err := r.req.Parse(r.conn.Bytes(), r.client.headLimits(limits))
 		if err != nil {
 			return r.rejectHead(withLimit(err, limits.head(), "limits."))
 		}
@@ -72,7 +72,7 @@ func (r *Request) repairHead() error {
 func (r *Request) parseAgain(head []byte) error {
 	r.req.Reset()
 	r.req.AcceptConnect = r.acceptsConnect()
-	limits := r.settings.Limits.head()
+	limits := r.client.headLimits(&r.settings.Limits)
 	limits.Head = len(head)
 	_, err := r.req.Parse(head, limits)
 	r.head = head

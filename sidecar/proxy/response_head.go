@@ -15,10 +15,10 @@ func (x *forwarding) awaitHead() (received int, err error) {
 	up := x.up.conn
 	x.resp.ToHead = x.req.IsHead
 	for interim := 0; ; {
-		limits := x.settings.Limits.responseHead()
-		done, err := x.resp.Parse(up.Bytes(), limits)
+		limits := &x.settings.Limits
+		done, err := x.resp.Parse(up.Bytes(), responseLimits(limits, x.policy))
 		if err != nil {
-			return 1, withLimit(err, limits, "limits.response_")
+			return 1, withLimit(err, limits.responseHead(), "limits.response_")
 		}
 		if !done {
 			if err := x.readMore(); err != nil {

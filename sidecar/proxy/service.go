@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
 )
 
@@ -54,6 +55,34 @@ func (r *Request) answerControl() *Respond {
 		return &Respond{Status: http.StatusMethodNotAllowed, Header: [][2]string{{"Allow", http.MethodGet}}}
 	}
 	return r.listener.Service.Control(r.Path(), r.RawQuery())
+}
+
+// A sidecar checks a head against its limits and then adds to it: forwarding fields, a request ID, framing
+// and the edits of its script. The sidecar at the other end of a call allows this much for that.
+const (
+	hopFields = 32
+	hopBytes  = 8 << 10
+)
+
+// afterHop returns the limits for a head that has passed another sidecar.
+func afterHop(l http1.Limits) http1.Limits {
+	return http1.Limits{Head: l.Head + hopBytes, Fields: l.Fields + hopFields}
+}
+
+// headLimits returns the limits for the request heads of the client.
+func (c *client) headLimits(l *Limits) http1.Limits {
+	if c.peer != nil {
+		return afterHop(l.head())
+	}
+	return l.head()
+}
+
+// responseLimits returns the limits for the response heads of a cluster with this policy.
+func responseLimits(l *Limits, policy *cluster.Policy) http1.Limits {
+	if policy.Sidecars {
+		return afterHop(l.responseHead())
+	}
+	return l.responseHead()
 }
 
 // peerField tells the app which service has called.
