@@ -24,6 +24,7 @@ func (t *idleTimer) start(loop *stream.Loop, limit time.Duration) {
 func (t *idleTimer) touch() { t.used.Store(int64(t.loop.Now())) }
 
 // left returns how long both directions may stay silent from now on.
-func (t *idleTimer) left() time.Duration {
-	return t.limit - (t.loop.Now() - time.Duration(t.used.Load()))
-}
+func (t *idleTimer) left() time.Duration { return t.limit - t.silence() }
+
+// silence returns the time since the last byte.
+func (t *idleTimer) silence() time.Duration { return t.loop.Now() - time.Duration(t.used.Load()) }

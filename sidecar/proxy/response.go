@@ -217,6 +217,7 @@ func (x *exchange) readMoreBody() error {
 			return x.spliceBody(pipe)
 		}
 	}
+	x.limitBodyWait(deliveryInterval)
 	return x.bodyReadResult(x.up.conn.Fill(stream.BodyBuffer, x.clientToWatch()))
 }
 
@@ -237,6 +238,7 @@ func (r *Request) pipeFor(body *http1.Body, from, to *stream.Conn) *stream.Pipe 
 func (x *exchange) spliceBody(pipe *stream.Pipe) error {
 	defer pipe.Release()
 	for !x.respBody.Done() {
+		x.limitBodyWait(deliveryInterval)
 		n, err := x.up.conn.FillPipe(pipe, x.respBody.Left(), x.clientToWatch())
 		if err := x.bodyReadResult(err); err != nil {
 			return err
@@ -250,8 +252,17 @@ func (x *exchange) spliceBody(pipe *stream.Pipe) error {
 	return nil
 }
 
+// limitBodyWait sets the limit of a wait for the response body while an upload runs. That has timeouts of
+// its own, so the waits can be short, and the client is checked between them.
+func (x *forwarding) limitBodyWait(limit time.Duration) {
+	if x.uploading() && !x.halfClosed {
+		x.up.conn.SetReadLimit(min(limit, x.policy.StreamIdle))
+	}
+}
+
 // bodyReadResult handles the result of a wait for more of the response body.
 func (x *exchange) bodyReadResult(err error) error {
+	x.limitBodyWait(x.policy.StreamIdle) // the upload may end before the next wait
 	switch {
 	case err == nil:
 		if x.upload.running {
@@ -269,7 +280,7 @@ func (x *exchange) bodyReadResult(err error) error {
 	case err == stream.ErrTimeout && x.halfClosed: //nolint:errorlint // never wrapped
 		return clientGone(err)
 	case err == stream.ErrTimeout && x.uploading(): //nolint:errorlint // never wrapped
-		return nil
+		return x.upload.checkClient(x.settings.Limits.HalfClosePause)
 	case errors.Is(err, io.EOF) && x.respBody.Close():
 		if x.respFrame.Kind == http1.Chunked {
 			x.endChunks(nil)

@@ -65,18 +65,26 @@ func (x *forwarding) readMore() error {
 	case err == stream.ErrTimeout && x.halfClosed: //nolint:errorlint // never wrapped
 		return clientGone(err)
 	case err == stream.ErrTimeout && x.uploading(): //nolint:errorlint // never wrapped
-		return nil
+		return x.upload.checkClient(x.settings.Limits.HalfClose)
 	}
 	return err
 }
 
 // fillHead waits at most limit for more of the response head.
 func (x *forwarding) fillHead(limit time.Duration) error {
-	for undeliverable := 0; (!x.up.delivered || x.mayReportWait()) && limit > deliveryInterval; limit -= deliveryInterval {
+	for undeliverable := 0; (!x.up.delivered || x.mayReportWait() || x.upload.running) && limit > deliveryInterval; limit -= deliveryInterval {
 		x.up.conn.SetReadLimit(deliveryInterval)
 		err := x.up.conn.Fill(stream.BodyBuffer, x.clientToWatch())
 		if err != stream.ErrTimeout { //nolint:errorlint // never wrapped
 			return err
+		}
+		if x.upload.running {
+			if err := x.upload.checkClient(x.settings.Limits.HalfClose); err != nil {
+				return err
+			}
+			if x.up.delivered {
+				continue
+			}
 		}
 		x.reportBackendWait()
 		if x.checkDelivery() != stream.Undeliverable {

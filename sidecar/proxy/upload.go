@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"sync"
@@ -20,12 +21,13 @@ type upload struct {
 	task      sync.WaitGroup
 	kept      []byte // start of the request that is still to be written
 	buf       []byte
-	needless  atomic.Bool // the body will not be sent again
-	started   atomic.Bool // a part of the body has arrived
-	forgotten atomic.Bool // the body is too long to be sent again
-	writing   atomic.Bool // it waits for the backend
-	idle      idleTimer   // of both directions
-	fault     error       // set if the client caused the end; valid after task.Wait
+	needless  atomic.Bool   // the body will not be sent again
+	started   atomic.Bool   // a part of the body has arrived
+	forgotten atomic.Bool   // the body is too long to be sent again
+	writing   atomic.Bool   // it waits for the backend
+	idle      idleTimer     // of both directions
+	finSeen   time.Duration // when checkClient first saw the client's FIN, on the loop's clock; 0 if it has not
+	fault     error         // set if the client caused the end; valid after task.Wait
 }
 
 // takeBuffered moves the part of the body that has arrived to x.replay. A short body that
@@ -108,7 +110,7 @@ func appendBody(dst, data []byte, kind http1.Kind) []byte {
 
 // start starts the task. It first writes kept, a head with a part of the body, unless that is nil.
 func (u *upload) start(kept []byte) {
-	u.running, u.fault, u.kept = true, nil, kept
+	u.running, u.fault, u.kept, u.finSeen = true, nil, kept, 0
 	u.started.Store(kept != nil)
 	u.needless.Store(false)
 	u.forgotten.Store(!u.x.replayable)
@@ -249,6 +251,25 @@ func (u *upload) responseMoves(err error) bool {
 	return true
 }
 
+// checkClient returns a fault if the client has gone while the upload waits for the backend, and so reads
+// nothing that would tell it. A client that has sent its FIN may still expect a response: it counts as
+// gone once neither direction has moved for patience. The task that waits for the response calls it.
+func (u *upload) checkClient(patience time.Duration) error {
+	conn := u.x.conn
+	if !u.writing.Load() || !conn.Ended() {
+		return nil
+	}
+	if conn.Lost() {
+		return clientGone(stream.ErrLost)
+	}
+	now := u.x.server.loop.Now()
+	u.finSeen = cmp.Or(u.finSeen, now)
+	if min(now-u.finSeen, u.idle.silence()) < patience {
+		return nil
+	}
+	return clientGone(stream.ErrHalfClosed)
+}
+
 // complete waits for the end of an upload whose response is complete. Many servers refuse
 // an upload early and read the rest: then both connections stay in use. complete gives up
 // when the backend reads nothing for lingerSilent, or the client sends nothing for
@@ -268,7 +289,7 @@ func (u *upload) complete() {
 			return
 		case <-ticker.C:
 		}
-		silent := u.idle.limit - u.idle.left()
+		silent := u.idle.silence()
 		if silent >= lingerTime || silent >= lingerSilent && u.writing.Load() {
 			u.stop()
 			<-ended // the next upload reuses u.task
