@@ -56,7 +56,7 @@ type forwarding struct {
 	dispatched   bool               // an attempt, for any decision, has begun to send the request
 	cutOff       bool               // a backend had got the request, and failed
 	sawRestart   bool               // after that, the request has waited for the app to start again
-	holdEnd      time.Duration      // when it stops waiting because the client has closed its sending side; 0 if it has not
+	holdEnd      time.Duration      // when it stops waiting ahead of its limit, see holdLeft; 0 if it does not
 	holdPause    time.Duration      // until it looks for a backend again; 0 if it never had to wait
 	searched     bool               // see awaitRecovery
 	up           upstream

@@ -14,6 +14,13 @@ func (s *Server) Visitors() (open int, accepted uint64) {
 	return int(s.clients.Load() - s.lastClients.Load()), s.counts.accepted.Load() - s.lastAccepted.Load()
 }
 
+// onlyCallsLeft reports whether the server stops, and no request from outside can depend on what the app
+// still sends.
+func (s *Server) onlyCallsLeft() bool {
+	open, _ := s.Visitors()
+	return s.draining.Load() && open <= 0
+}
+
 // countLast counts a new client of a listener that closes last.
 func (s *Server) countLast(c *client) {
 	c.closesLast = true

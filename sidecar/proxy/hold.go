@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"time"
 
@@ -71,13 +72,19 @@ func (x *forwarding) holdLeft(c *cluster.Cluster) time.Duration {
 	left := x.heldSince + x.holdLimit(c) - now
 	if x.conn.Ended() && !x.halfClosed {
 		x.halfClosed = true // it may only have finished sending
-		x.holdEnd = now + x.settings.Limits.HalfClose
+		x.endHoldBy(now + x.settings.Limits.HalfClose)
+	}
+	if x.policy.Sidecars && x.server.onlyCallsLeft() {
+		x.endHoldBy(now + lastCallHold)
 	}
 	if x.holdEnd > 0 {
 		left = min(left, x.holdEnd-now)
 	}
 	return left
 }
+
+// endHoldBy ends the wait at this time on the server's clock, unless it ends earlier.
+func (x *forwarding) endHoldBy(end time.Duration) { x.holdEnd = min(cmp.Or(x.holdEnd, end), end) }
 
 // A backend that has just started gets the requests that have waited for it at this rate.
 const (

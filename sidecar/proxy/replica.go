@@ -21,6 +21,10 @@ const minKeptForReplica = 1 << 20
 // by default, so nothing else ends those to a host that has vanished.
 const pingReplicaAfter = 5 * time.Second
 
+// lastCallHold is the time for which a call still waits for a replica once that alone delays a shutdown.
+// When a whole project stops, none will come, and the app should get a 503 before it is killed.
+const lastCallHold = time.Second
+
 // untouched reports whether no app has seen the request in this attempt, and all of it can be sent again.
 func (f failure) untouched() bool {
 	f.noRetriesLeft, f.overBudget = false, false
