@@ -29,6 +29,9 @@ const (
 // dial connects to b, or to another backend if that is faster.
 func (x *forwarding) dial(b *cluster.Backend) error {
 	first := x.newDialing(b)
+	if x.policy.Sidecars {
+		return x.dialReplica(first)
+	}
 	if x.waitFor(first, secondDialAfter) == stream.ErrTimeout && !x.timedOut() { //nolint:errorlint // never wrapped
 		if !first.attempt.Connected() {
 			x.up.pending.finish(nil) // the waiting requests may find another backend, too
@@ -72,7 +75,7 @@ func (x *forwarding) dialBoth(first, second *dialing) error {
 			d, other = other, d // the only one left
 		}
 		if d == second {
-			x.moveTo(second.backend, first)
+			x.moveTo(second.backend, first.backend, cmp.Or(first.err, errNoConnectionYet))
 		}
 		other.backend.Release(false)
 		other.abandon()
@@ -80,11 +83,9 @@ func (x *forwarding) dialBoth(first, second *dialing) error {
 	}
 }
 
-// moveTo begins another attempt, on a backend that has accepted the connection before the first
-// one did.
-func (x *forwarding) moveTo(b *cluster.Backend, first *dialing) {
-	failed := first.backend
-	x.recordFailed(failed, connectFailed(failed, cmp.Or(first.err, errNoConnectionYet)))
+// moveTo begins an attempt on b in place of one that has no connection yet.
+func (x *forwarding) moveTo(b, failed *cluster.Backend, why error) {
+	x.recordFailed(failed, connectFailed(failed, why))
 	failed.Counters().Retried.Add(1)
 	x.server.counts.retried(failure{reason: connectTimeout, phase: connecting})
 	x.beginAttempt(b)
@@ -122,7 +123,8 @@ type dialing struct {
 	policy     *cluster.Policy
 	generation uint32 // see pool
 	transport  transport
-	noHTTP1    bool // the backend has not agreed to HTTP/1.1 alone
+	noHTTP1    bool            // the backend has not agreed to HTTP/1.1 alone
+	pending    *pendingSession // that settle finishes; may be nil
 
 	target    stream.Target
 	attempt   *stream.Dialing // to the target
@@ -226,10 +228,12 @@ func (d *dialing) abandon() {
 // settle handles a result that no request waits for.
 func (d *dialing) settle() {
 	if d.err != nil {
+		defer d.pending.finish(nil)
 		d.server.reportFailure(d.backend, failure{reason: connectReason(d.err), phase: connecting}, d.err)
 		return
 	}
 	s, err := d.newSession()
+	defer d.pending.finish(s.Session)
 	switch {
 	case err != nil:
 	case d.transport == opaque:

@@ -26,6 +26,9 @@ func (x *forwarding) connectShared(b *cluster.Backend) error {
 		if until.IsZero() {
 			until = time.Now().Add(x.capTimeout(x.policy.Connect))
 		}
+		if other := x.awaitReplica(b, pending, until); other != nil {
+			return x.changeReplica(b, other)
+		}
 		if !x.awaitSession(pending, until) {
 			break
 		}
@@ -44,6 +47,9 @@ func (x *routed) awaitSession(p *pendingSession, until time.Time) bool {
 	timeout := time.NewTimer(time.Until(until))
 	defer timeout.Stop()
 	await := func(event <-chan struct{}) bool {
+		if isClosed(event) { // also if the time is over
+			return true
+		}
 		select {
 		case <-event:
 			return true

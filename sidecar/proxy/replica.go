@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -55,6 +56,48 @@ func noReplica(c *cluster.Cluster) *Fault {
 	fault.Detail = fmt.Sprintf("service %s has no ready replica (0 of %d)", c.Name(), c.Total())
 	return fault
 }
+
+// dialReplica waits for the connection to a replica, or leaves it to itself if it is slow and another replica
+// is usable. The handshake counts, because the kernel accepts connections for a frozen sidecar. Unlike in
+// dialBoth, the call needs no second connection: the other replica usually has a session.
+func (x *forwarding) dialReplica(d *dialing) error {
+	for x.waitFor(d, secondDialAfter) == stream.ErrTimeout && !x.timedOut() { //nolint:errorlint // never wrapped
+		if other := x.alternativeTo(d.backend); other != nil {
+			slow := d.backend
+			d.pending, x.up.pending = x.up.pending, nil // further calls start no handshake of their own
+			d.abandon()
+			return x.changeReplica(slow, other)
+		}
+	}
+	return x.finishDial(d)
+}
+
+// awaitReplica is dialReplica for a session with b that another call connects. It reserves a place on
+// another replica if the session is slow; nil if the request is no call, or stays with b.
+func (x *forwarding) awaitReplica(b *cluster.Backend, p *pendingSession, until time.Time) *cluster.Backend {
+	if !x.policy.Sidecars {
+		return nil
+	}
+	for slowAt := p.began.Add(secondDialAfter); slowAt.Before(until) && time.Now().Before(until); slowAt = time.Now().Add(secondDialAfter) {
+		if x.awaitSession(p, slowAt) || p.failed() {
+			return nil
+		}
+		if other := x.alternativeTo(b); other != nil {
+			return other
+		}
+	}
+	return nil
+}
+
+// changeReplica connects to another replica in place of a slow one. Nothing was sent, so this is no retry.
+func (x *forwarding) changeReplica(slow, other *cluster.Backend) error {
+	x.tried.Add(other)
+	x.moveTo(other, slow, errSlowReplica)
+	slow.Release(false)
+	return x.connect(other, false)
+}
+
+var errSlowReplica = errors.New("no TLS connection after half a second; another replica was tried")
 
 // awaitAcceptance waits for the SETTINGS of a replica. In TLS 1.3 the client's handshake ends first, so a
 // replica that refuses the certificate or stops would seem to have cut a request off.

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"slices"
 	"sync"
+	"time"
 
 	"outrider/sidecar/http2"
 )
@@ -30,18 +31,24 @@ type session struct {
 // A pendingSession is a shared session that one request is connecting. Others wait for it, and for
 // the SETTINGS that say how many of them the backend accepts.
 type pendingSession struct {
-	places  int            // for further requests; guarded by sessionPool.mu
+	places  int // for further requests; guarded by sessionPool.mu
+	began   time.Time
 	dialed  chan struct{}  // closed by finish
 	session *http2.Session // valid after that; nil if there is none
 }
 
-// finish ends the wait for the connection. Only the request that connects calls it; further calls
-// and those on nil do nothing.
+// finish ends the wait for the connection. Only the request that connects calls it, or the dialing
+// that it has left behind; further calls and those on nil do nothing.
 func (p *pendingSession) finish(s *http2.Session) {
 	if p != nil && !isClosed(p.dialed) {
 		p.session = s
 		close(p.dialed)
 	}
+}
+
+// failed reports whether the attempt to connect is over and has left no session that takes requests.
+func (p *pendingSession) failed() bool {
+	return isClosed(p.dialed) && (p.session == nil || p.session.Ended())
 }
 
 func isClosed(c <-chan struct{}) bool {
@@ -85,7 +92,7 @@ func (p *sessionPool) share(x *forwarding) (next *pendingSession, own bool) {
 			return next, false
 		}
 	}
-	next = &pendingSession{places: cmp.Or(p.streamLimit, maxWaiting) - 1, dialed: make(chan struct{})}
+	next = &pendingSession{places: cmp.Or(p.streamLimit, maxWaiting) - 1, began: time.Now(), dialed: make(chan struct{})}
 	p.pending = append(p.pending, next)
 	return next, true
 }

@@ -55,3 +55,36 @@ func TestCallsToAFrozenReplicaEndAndSlowOnesDoNot(t *testing.T) {
 		}
 	}
 }
+
+func TestCallsLeaveAFrozenReplicaDuringTheHandshake(t *testing.T) {
+	g := newGroup(t)
+	shop := g.caller("clusters: { orders: { retries: 0, check: { interval: 1h, timeout: 1m, fall: 100 }, timeouts: { connect: 5m } } }\n")
+	frozen := g.plan("orders", ownApp).start()
+	g.plan("orders", ownApp).start()
+	shop.awaitStates("up up") // checks have connections of their own
+	frozen.signal(syscall.SIGSTOP)
+
+	const calls = 8 // one connects to the frozen replica, and others wait for that connection
+	results := make(chan error, calls)
+	for range calls {
+		go func() {
+			_, err := shop.send(http.MethodPost, "/", []byte("order"))
+			results <- err
+		}()
+	}
+	poll.Until(t, "all calls have ended", func() bool { return len(results) == calls })
+	for range calls {
+		if err := <-results; err != nil {
+			t.Error(err)
+		}
+	}
+	if arrived := g.journal(); len(arrived) != calls {
+		t.Errorf("the apps got %q", arrived)
+	}
+	frozen.signal(syscall.SIGCONT)
+	shop.awaitAnswers(frozen)
+	poll.Until(t, "no replica counts a call", func() bool {
+		replicas := shop.status().Clusters[0].Backends
+		return len(replicas) == 2 && replicas[0].InFlight+replicas[1].InFlight == 0
+	})
+}
