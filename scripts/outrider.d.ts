@@ -113,6 +113,9 @@ declare module 'outrider:globals' { global {
     interface Buffer extends Uint8Array {
       toString(encoding?: Encoding, start?: number, end?: number): string;
       equals(other: Uint8Array): boolean;
+      includes(value: string | number | Uint8Array, offset?: number, encoding?: Encoding): boolean;
+      indexOf(value: string | number | Uint8Array, offset?: number, encoding?: Encoding): number;
+      lastIndexOf(value: string | number | Uint8Array, offset?: number, encoding?: Encoding): number;
       subarray(start?: number, end?: number): Buffer;
       readUInt8(offset?: number): number;
       readUInt16BE(offset?: number): number;

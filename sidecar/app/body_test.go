@@ -174,3 +174,14 @@ func TestUploadsAndSlowBodiesHoldNothingBack(t *testing.T) {
 		t.Errorf("%d bytes arrived, memory grew by %d MiB", arrived.Load(), grown>>20)
 	}
 }
+
+func TestAScriptFindsTextInTheRawBody(t *testing.T) {
+	t.Parallel()
+	s := startScript(t, `function route(req) { return req.rawBody.includes('__schema') ? { respond: { status: 403 } } : 'one'; }`,
+		twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom))
+	for body, want := range map[string]int{"{ __schema { types } }": 403, "{ cart }": 200} {
+		if a := s.put("/", body); a.status != want {
+			t.Errorf("%s: got %d, want %d", body, a.status, want)
+		}
+	}
+}

@@ -44,6 +44,8 @@ export function trials(seed) {
     trial((a, key, t) => crypto.createHmac(a, key).update(t, 'latin1').digest('base64'), pick(ALGORITHMS), pick([text(), bytes()]), text());
     trial((a, b) => [a.equals(b), timingSafeEqual(a, b)], Buffer.from(text('ab').slice(0, 2)), Buffer.from(text('ab').slice(0, 2)));
     trial((a, b, n) => Buffer.concat([a, b.slice(-3)], n), bytes(), bytes(), pick([undefined, 5, 30]));
+    trial((b, v, at) => [b.indexOf(v, at), b.lastIndexOf(v, at), b.includes(v, at)], Buffer.from(text('abé')),
+      pick(['', 'ab', 'é', Buffer.from('ba'), 98, 98 + 256]), pick([undefined, null, NaN, 'latin1', -99, -3, 0, 1.5, 4, 99]));
   }
   for (const f of [
     () => createHmac('sha256'), () => createHmac('sha256', 7), () => createHash(), () => createHash('md5').update(), () => createHash('md5').update({}),
@@ -51,6 +53,8 @@ export function trials(seed) {
     () => Buffer.from('a', 'utf9'), () => Buffer.concat(['a']), () => [Buffer.isBuffer(new Uint8Array(1)), Buffer.alloc(2, 7) instanceof Uint8Array],
     () => { const b = createHash('md5').update(new Uint16Array([1, 2])).digest(); return [b.readUInt32BE(), b.subarray(3).readUInt16LE(1), b.readUInt8(15)]; },
     () => { const a = Buffer.from('ab'), copy = Buffer.from(a); a.slice(1)[0] = 99; return a + '' + copy; },
+    () => Buffer.from('abc').indexOf('63', 1, 'hex'), () => Buffer.from('abc').includes(), () => Buffer.from('abc').toLocaleString(),
+    () => [Buffer.from('abc').map((byte) => byte ^ 1).toString('hex'), Buffer.from('abc').filter((byte) => byte > 97).toString()],
     () => createHmac('sha1', new TextEncoder().encode('key').buffer).digest('hex'),
     () => [crypto.randomBytes(5).toString('hex').length, crypto.randomUUID().length],
   ]) trial(f);

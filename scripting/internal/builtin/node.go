@@ -41,7 +41,7 @@ func (r *Realm) nodeExports() *goja.Object {
 	if r.node == nil {
 		r.node = r.runLibrary(r.host.Cache.node(), map[string]jsvalue.Native{
 			"allocate": r.allocate, "decode": r.decodeBytes, "encode": r.encodeBytes, "equal": r.equalBytes, "hash": r.newHash,
-			"randomUUID": r.randomUUID, "randomBytes": r.randomBytes,
+			"search": r.searchBytes, "randomUUID": r.randomUUID, "randomBytes": r.randomBytes,
 		})
 	}
 	return r.node

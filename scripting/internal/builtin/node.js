@@ -32,6 +32,18 @@
     return viewOf(value) ?? wrongType(what, 'a string, a Buffer or a typed array', value);
   };
 
+  // Returns the position of a text, a byte or a sequence of bytes; -1 if it is absent.
+  const search = (buffer, backward, value, offset, encoding) => {
+    if (typeof offset === 'string') return search(buffer, backward, value, undefined, offset);
+    const wanted = typeof value === 'number' ? Uint8Array.of(value) : bytesOf('the value to search for', value, encoding);
+    let at = Math.trunc(offset);
+    if (Number.isNaN(at)) at = backward ? buffer.length : 0;
+    if (at < 0) at += buffer.length;
+    if (at < 0 && backward && wanted.length > 0) return -1;
+    return host.search(buffer, wanted, at, backward);
+  };
+
+  // A method of Uint8Array is replaced if Node's gives another result.
   class Buffer extends Uint8Array {
     static from(value, encodingOrOffset, length) {
       if (typeof value === 'string') return new Buffer(host.decode(value, encodingOf(encodingOrOffset || undefined)));
@@ -70,12 +82,25 @@
       return host.encode(viewOf(this).subarray(Math.max(start, 0), Math.max(end, 0)), encodingOf(encoding));
     }
 
+    toLocaleString(...options) { return this.toString(...options); }
     toJSON() { return { type: 'Buffer', data: Array.from(this) }; }
 
     equals(other) {
       if (!(other instanceof Uint8Array)) wrongType('the argument of equals', 'a Buffer or a Uint8Array', other);
       return host.equal(this, other);
     }
+
+    indexOf(value, offset, encoding) { return search(this, false, value, offset, encoding); }
+    lastIndexOf(value, offset, encoding) { return search(this, true, value, offset, encoding); }
+    includes(value, offset, encoding) { return this.indexOf(value, offset, encoding) >= 0; }
+
+    fill(value, start, end) {
+      if (typeof value !== 'number') wrongType('the value for fill', 'a number', value);
+      return super.fill(value, start, end);
+    }
+
+    map(...callback) { return Buffer.from(super.map(...callback)); }
+    filter(...callback) { return Buffer.from(super.filter(...callback)); }
 
     subarray(start, end) {
       const part = viewOf(this).subarray(start, end);

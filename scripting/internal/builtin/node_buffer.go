@@ -1,6 +1,7 @@
 package builtin
 
 import (
+	"bytes"
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/hex"
@@ -30,30 +31,30 @@ func (r *Realm) allocate(call goja.FunctionCall) goja.Value {
 func (r *Realm) decodeBytes(call goja.FunctionCall) goja.Value {
 	text := r.asText(call.Argument(0))
 	r.checkSize(float64(text.Length()), maxBuffer, "the Buffer")
-	var bytes []byte
+	var data []byte
 	switch call.Argument(1).String() {
 	case "utf8":
-		bytes = []byte(text.String())
+		data = []byte(text.String())
 	case "hex":
-		bytes, _ = hex.AppendDecode(nil, lowBytes(text)) // up to the first error
+		data, _ = hex.AppendDecode(nil, lowBytes(text)) // up to the first error
 	case "base64", "base64url":
-		bytes = decodeBase64(lowBytes(text))
+		data = decodeBase64(lowBytes(text))
 	case "utf16le":
 		for i := range text.Length() {
-			bytes = binary.LittleEndian.AppendUint16(bytes, text.CharAt(i))
+			data = binary.LittleEndian.AppendUint16(data, text.CharAt(i))
 		}
 	default:
-		bytes = lowBytes(text)
+		data = lowBytes(text)
 	}
-	return r.arrayBuffer(bytes)
+	return r.arrayBuffer(data)
 }
 
 func lowBytes(text goja.String) []byte {
-	bytes := make([]byte, text.Length())
-	for i := range bytes {
-		bytes[i] = byte(text.CharAt(i))
+	data := make([]byte, text.Length())
+	for i := range data {
+		data[i] = byte(text.CharAt(i))
 	}
-	return bytes
+	return data
 }
 
 // decodeBase64 accepts both alphabets, skips other characters, and stops at the padding.
@@ -71,34 +72,48 @@ func decodeBase64(text []byte) []byte {
 	if len(digits)%4 == 1 { // less than a byte
 		digits = digits[:len(digits)-1]
 	}
-	bytes, _ := base64.RawStdEncoding.AppendDecode(nil, digits) // cannot fail for these digits
-	return bytes
+	data, _ := base64.RawStdEncoding.AppendDecode(nil, digits) // cannot fail for these digits
+	return data
 }
 
 // encodeBytes implements host.encode: it returns the text for a Uint8Array.
 func (r *Realm) encodeBytes(call goja.FunctionCall) goja.Value {
-	bytes, encoding := r.bytesIn(call.Argument(0)), call.Argument(1).String()
-	r.checkSize(float64(len(bytes)), maxBuffer, "the text of the Buffer")
+	data, encoding := r.bytesIn(call.Argument(0)), call.Argument(1).String()
+	r.checkSize(float64(len(data)), maxBuffer, "the text of the Buffer")
 	switch encoding {
 	case "utf8":
-		return r.Text(chars.ToValidUTF8(string(bytes)))
+		return r.Text(chars.ToValidUTF8(string(data)))
 	case "hex":
-		return r.Text(hex.EncodeToString(bytes))
+		return r.Text(hex.EncodeToString(data))
 	case "base64":
-		return r.Text(base64.StdEncoding.EncodeToString(bytes))
+		return r.Text(base64.StdEncoding.EncodeToString(data))
 	case "base64url":
-		return r.Text(base64.RawURLEncoding.EncodeToString(bytes))
+		return r.Text(base64.RawURLEncoding.EncodeToString(data))
 	}
-	units := make([]uint16, 0, len(bytes))
-	for i, b := range bytes {
+	units := make([]uint16, 0, len(data))
+	for i, b := range data {
 		switch {
 		case encoding == "latin1":
 			units = append(units, uint16(b))
 		case encoding == "ascii":
 			units = append(units, uint16(b&0x7f))
 		case i%2 == 1:
-			units = append(units, binary.LittleEndian.Uint16(bytes[i-1:]))
+			units = append(units, binary.LittleEndian.Uint16(data[i-1:]))
 		}
 	}
 	return goja.StringFromUTF16(units)
+}
+
+// searchBytes implements host.search: it returns the nearest position of one Uint8Array in another, after
+// or before a position; -1 if there is none.
+func (r *Realm) searchBytes(call goja.FunctionCall) goja.Value {
+	data, wanted := r.bytesIn(call.Argument(0)), r.bytesIn(call.Argument(1))
+	at := int(min(max(call.Argument(2).ToInteger(), 0), int64(len(data))))
+	if backward := call.Argument(3).ToBoolean(); backward {
+		return r.JS.ToValue(bytes.LastIndex(data[:min(at+len(wanted), len(data))], wanted))
+	}
+	if i := bytes.Index(data[at:], wanted); i >= 0 {
+		return r.JS.ToValue(at + i)
+	}
+	return r.JS.ToValue(-1)
 }
