@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"slices"
 	"time"
 
 	"outrider/scripting"
@@ -40,8 +41,10 @@ func (m *Masker) Entry(version string, n *scripting.Inputs, d scripting.Decision
 		ID: string(n.ID), UID: n.Origin.UID, At: n.Now, Version: version, Seed: n.Seed, Read: readOf(&own),
 		ClusterNames: listed(n, scripting.ReadClusterNames, n.ClusterNames), Decision: DecisionOf(d), Effects: Effects(d),
 	}
-	for _, uuid := range n.UUIDs { // may have become a session cookie
-		e.UUIDs = append(e.UUIDs, m.Text(uuid))
+	// A UUID may have become a session cookie. So may the bytes that derive from one, in any encoding.
+	seedsCredential := n.RandomBytes && slices.ContainsFunc(e.Effects, func(effect Effect) bool { return Hidden(effect.Text) })
+	for _, uuid := range n.UUIDs {
+		e.UUIDs = append(e.UUIDs, m.field(uuid, seedsCredential))
 	}
 	for _, c := range own.Clusters {
 		e.Clusters = append(e.Clusters, Health{Name: c.Name, Healthy: c.Healthy, Total: c.Total, Missing: !c.Known, Load: (*Load)(c.Load)})

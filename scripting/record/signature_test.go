@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 
@@ -49,6 +50,25 @@ func TestKeysSignaturesAndRawBodiesStayOutOfRecords(t *testing.T) {
 	for i, want := range []string{"one [req.query req.rawBody]", "exception [req.rawBody]", "two []"} {
 		if got := fmt.Sprint(entries[i].Decision.Outcome, " ", entries[i].Decision.Cluster, " ", entries[i].Replay(script, allHealthy()).Unknown); !strings.Contains(strings.Join(strings.Fields(got), " "), want) {
 			t.Errorf("request %d: %s, want %s", i, got, want)
+		}
+	}
+}
+
+func TestARecordCannotReproduceRandomBytesThatBecameACredential(t *testing.T) {
+	for header, reproduced := range map[string]bool{"Set-Cookie": false, "X-Session-Token": false, "X-Nonce": true} {
+		ring := record.NewRing(1)
+		script := load(t, `function route() {
+  return { cluster: 'one', responseHeaders: { '`+header+`': 'id=' + __outriderNode.randomBytes(16).toString('hex') } };
+}`, ring, allHealthy())
+		request, err := cases.NewRequest(cases.RequestSpec{Line: "GET /"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		sent := script.RouteWith(request, scripting.CallOptions{}).ResponseHeaders[0].Values[0]
+		entry := slices.Collect(ring.All())[0]
+		again := script.RouteWith(request, scripting.CallOptions{UUIDs: entry.UUIDs}).ResponseHeaders[0].Values[0]
+		if unknown := entry.Replay(script, allHealthy()).Unknown; (again == sent) != reproduced || (unknown == nil) != reproduced {
+			t.Errorf("%s: sent %s; the record gives %s, and lacks %v", header, sent, again, unknown)
 		}
 	}
 }

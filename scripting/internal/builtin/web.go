@@ -65,6 +65,6 @@ func (r *Realm) randomUUID(goja.FunctionCall) goja.Value { return r.Text(r.host.
 func (r *Realm) randomBytes(call goja.FunctionCall) goja.Value {
 	size := int(call.Argument(0).ToInteger())
 	bytes := make([]byte, size)
-	_, _ = rand.NewChaCha8(sha256.Sum256([]byte(r.host.UUID()))).Read(bytes)
+	_, _ = rand.NewChaCha8(sha256.Sum256([]byte(r.host.Seed()))).Read(bytes)
 	return r.JS.ToValue(r.JS.NewArrayBuffer(bytes))
 }

@@ -13,7 +13,8 @@ type Inputs struct {
 	// Seed is the seed of Math.random; 0 if it was not called.
 	Seed uint64
 
-	UUIDs []string // results of crypto.randomUUID
+	UUIDs       []string // results of crypto.randomUUID
+	RandomBytes bool     // the call has derived random bytes from one of UUIDs
 
 	Origin Origin // which the script cannot read
 
