@@ -39,6 +39,7 @@ func TestResponseEditsDependOnTheResponse(t *testing.T) {
 		{mount, 302, "Location: https://Shop.example:443/a|Location: //shop.example", "Location: https://Shop.example:443/app/a|Location: //shop.example/app/"},
 		{mount, 302, "Location: //other.example/a|Location: http://backend:80801/|Location: a/b|Location: ?a|Location: https://shop.example.org/", ""},
 		{"{ location: { '/a': '/b', '/b': '/a' } }", 302, "Location: /a/x|Location: /b#x", "Location: /b/x|Location: /a#x"},
+		{"[{ location: { 'http://backend/': '/' } }, { location: { '/': '/app/' } }]", 302, "Location: http://backend/a|Location: /b", "Location: /app/a|Location: /app/b"},
 		{"{ location: { '/app/': '/' } }", 302, "Location: /app//other.example|Location: /app", "Location: /other.example|Location: /"},
 		{"{ cookiePath: { '/': '/app/' } }", 200, "Set-Cookie: Path=/; Path=/a; Secure|Set-Cookie: b=2", "Set-Cookie: Path=/; Path=/app/a; Secure|Set-Cookie: b=2"},
 		{"{ cookiePath: { '/': '/app/' } }", 200, "Set-Cookie: __Host-a=1; Path=/; Secure|Set-Cookie: __HOST-b=1; Path=/", ""},

@@ -14,6 +14,7 @@ type ResponseEdit struct {
 	Name         string   // of the header; "" if the action implies it
 	From         string   // the prefix or the domain to replace
 	Values       []string // of the header, or the one replacement
+	SameTable    bool     // it belongs to the table of replacements of the edit before it
 }
 
 // An Action says what a [ResponseEdit] does.
@@ -92,9 +93,8 @@ func (all ResponseEdits) Apply(status int, header [][2]string, host string) [][2
 // tableLength returns the number of edits at the start that form one table of replacements, of which
 // only one applies to a value. Any other edit stands alone.
 func (all ResponseEdits) tableLength() int {
-	first, n := &all[0], 1
-	for first.From != "" && n < len(all) && all[n].Action == first.Action &&
-		slices.Equal(all[n].Statuses, first.Statuses) && slices.Equal(all[n].ContentTypes, first.ContentTypes) {
+	n := 1
+	for n < len(all) && all[n].SameTable {
 		n++
 	}
 	return n
