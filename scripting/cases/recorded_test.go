@@ -1,6 +1,7 @@
 package cases_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -84,6 +85,12 @@ func TestARecordedCaseThatWouldFailIsNotWritten(t *testing.T) {
 		t.Fatalf("the case was written: %v", err)
 	}
 	mustContain(t, err.Error(), "expected one, got two", "expect: one", "req.headers['authorization']: only a hash")
+}
+
+func TestARecordedCaseSaysThatItLacksTheRawBody(t *testing.T) {
+	s, e := recordCall(t, "req.rawBody.length ? 'one' : 'two'", fullRequest())
+	_, err := cases.AppendRecorded(t.Context(), filepath.Join(t.TempDir(), "route.test.yaml"), e, s)
+	mustContain(t, fmt.Sprint(err), "req.rawBody: only its size was recorded; write a body of your own")
 }
 
 func TestARecordedCaseExpectsTheEffectsThatRepeat(t *testing.T) {
