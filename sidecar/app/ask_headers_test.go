@@ -78,3 +78,17 @@ gossip: { listen: "127.0.0.1:0", secret_file: %q, join: [%q] }
 		}
 	}
 }
+
+// Node and Python write header values in Latin-1.
+func TestNamesInLatin1FromAnAuthenticationServiceStayDistinct(t *testing.T) {
+	t.Parallel()
+	two := newBackend(t, "two")
+	two.does(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header()["X-User"] = []string{"m\xfcller", "m\xf6ller", "mäller"}
+	})
+	s := startScript(t, `function route(req, ctx) { return { respond: { body: ctx.ask('two').headers.get('x-user') } }; }`,
+		twoClusters(newBackends(t, "one"), []*backend{two}, seldom))
+	if a := s.ask("/"); a.body != "müller, möller, mäller" {
+		t.Errorf("got %q", a.body)
+	}
+}

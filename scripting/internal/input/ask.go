@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"outrider/scripting/internal/chars"
 	"outrider/scripting/internal/decision"
@@ -50,10 +51,14 @@ func NewAnswer(status int, header http.Header, body []byte) string {
 		JSON    json.RawMessage `json:"json,omitempty"`
 	}{Status: status, Headers: make(map[string]any)}
 	for name, values := range header {
-		if name = strings.ToLower(name); name == "set-cookie" && len(values) > 1 {
-			answer.Headers[name] = values
+		texts := make([]string, len(values))
+		for i, value := range values {
+			texts[i] = headerText(value)
+		}
+		if name = strings.ToLower(name); name == "set-cookie" && len(texts) > 1 {
+			answer.Headers[name] = texts
 		} else {
-			answer.Headers[name] = strings.ToValidUTF8(strings.Join(values, ", "), "\uFFFD")
+			answer.Headers[name] = strings.Join(texts, ", ")
 		}
 	}
 	if json.Valid(body) && chars.JSONDepth(string(body)) < jsvalue.MaxDepth {
@@ -62,6 +67,19 @@ func NewAnswer(status int, header http.Header, body []byte) string {
 	text, err := json.Marshal(answer)
 	if err != nil {
 		return fmt.Sprintf(`{"status":%d,"headers":{}}`, status)
+	}
+	return string(text)
+}
+
+// headerText returns the value of a header in UTF-8. Any other value counts as Latin-1, which Node and Python
+// send: replacement characters would give different users the same name.
+func headerText(value string) string {
+	if utf8.ValidString(value) {
+		return value
+	}
+	text := make([]rune, len(value))
+	for i := range text {
+		text[i] = rune(value[i])
 	}
 	return string(text)
 }
