@@ -59,8 +59,18 @@ func (rt *runtime) readQuestion(to, options goja.Value) (q Question, err error) 
 			return q, err
 		}
 	}
-	q.Headers, err = decision.ReadSubrequestHeaders(jsvalue.FromEngine(object.Get("headers")))
+	q.Headers, err = decision.ReadSubrequestHeaders(jsvalue.FromEngine(object.Get("headers")), rt.clientSent)
 	return q, err
+}
+
+// clientSent reports whether the request has a header. That is not recorded: it matters only for headers that the
+// script has copied, and so has read.
+func (rt *runtime) clientSent(name string) bool {
+	if rt.view.request == nil { // a test in JavaScript, which sends no subrequest
+		return false
+	}
+	_, found := rt.view.current().Header(name)
+	return found
 }
 
 // newReply creates the result of ctx.ask.

@@ -91,14 +91,15 @@ func TestTheHeadersOfAnAnswerHaveMethods(t *testing.T) {
 	}
 }
 
-func TestOneSpellingOfAHeaderIsAsked(t *testing.T) {
+// The proxy refuses a question that still has several spellings with different values.
+func TestOnlyACapitalizedNameReplacesAllSpellingsOfAClient(t *testing.T) {
 	for own, want := range map[string]string{
-		``:                 "[[x-user root]]",
+		``:                 "[[x-user root] [x_user eve]]",
 		`'X-User': 'ann'`:  "[[X-User ann]]",
-		`'x-user': 'ann'`:  "[[x-user ann]]",
+		`'x-user': 'ann'`:  "[[x-user ann] [x_user eve]]",
 		`'X_User': 'ann'`:  "[[X_User ann]]",
 		`'X-User': null`:   "[]",
-		`'TE': 'trailers'`: "[[x-user root]]",
+		`'TE': 'trailers'`: "[[x-user root] [x_user eve]]",
 	} {
 		var asked []Question
 		s := load(t, "function route(req, ctx) { const { host, ...all } = req.headers; ctx.ask('two', { headers: { ...all, "+own+" } }); return 'one' }", withAnswers(&asked))

@@ -111,3 +111,11 @@ func TestCookiesOfAnAnswerStayApartInTests(t *testing.T) {
 		t.Errorf("got %s, %v; want %s", replies["two"], err, want)
 	}
 }
+
+func TestJavaScriptTestsCanSendSeveralSpellingsOfAHeader(t *testing.T) {
+	s := subject(`function route(req, ctx) { return ctx.ask('two', { headers: { ...req.headers, x_user: 'ann' } }).status === 200 ? 'one' : null; }`)
+	report := runJS(t, s, `test('both', () => expect(route(request('GET /', { headers: { 'X-User': 'root' } }))).toBe('one'));`)
+	if err := report.Err(); err != nil {
+		t.Errorf("%v\n%s", err, text(t, report))
+	}
+}

@@ -79,6 +79,49 @@ gossip: { listen: "127.0.0.1:0", secret_file: %q, join: [%q] }
 	}
 }
 
+func TestAClientCannotReplaceAHeaderOfASubrequestByAnotherSpelling(t *testing.T) {
+	t.Parallel()
+	two := newBackend(t, "two")
+	two.does(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("X-Got", fmt.Sprint(r.Header["X-User"], r.Header["X_user"]))
+	})
+	s := startScript(t, `function route(req, ctx) {
+  const { status, headers } = ctx.ask('two', { headers: { ...req.headers, [req.query.get('name')]: req.query.get('value') } });
+  return { respond: { body: status + ' ' + headers.get('x-got') } };
+}`, twoClusters(newBackends(t, "one"), []*backend{two}, seldom))
+	for _, c := range []struct {
+		own  string
+		sent [][2]string
+		want string
+	}{
+		{"name=x_user&value=ann", [][2]string{{"x-user", "root"}}, "200 [] [ann]"},
+		{"name=x-user&value=ann", [][2]string{{"x_user", "root"}}, "200 [ann] []"},
+		{"name=X_User&value=ann", [][2]string{{"x-user", "root"}, {"x_user", "ann"}}, "200 [] [ann]"},
+		{"name=x_user", [][2]string{{"x-user", "root"}}, "200 [] []"},
+		{"name=x_user", [][2]string{{"x-user", "root"}, {"x_user", "eve"}}, "200 [] []"},
+		{"name=x-user", [][2]string{{"x-user", "eve"}, {"x_user", "root"}}, "200 [] []"},
+		{"name=other", [][2]string{{"x-user", "ann"}, {"x_user", "ann"}}, "200 [ann] [ann]"},
+		{"name=x_user&value=ann", [][2]string{{"x_user", "ann"}, {"x-user", "root"}}, "400 null"},
+		{"name=x-user&value=ann", [][2]string{{"x_user", "root"}, {"x-user", "ann"}}, "400 null"},
+	} {
+		if a := s.ask("/?"+c.own, c.sent...); a.body != c.want {
+			t.Errorf("%s, and the client sends %v: got %q, want %q", c.own, c.sent, a.body, c.want)
+		}
+	}
+}
+
+func TestASubrequestWithoutAHostHasTheClients(t *testing.T) {
+	t.Parallel()
+	two := newBackend(t, "two")
+	two.does(func(w http.ResponseWriter, r *http.Request) { w.Header().Set("X-Got", r.Host) })
+	s := startScript(t, `function route(req, ctx) {
+  return { respond: { body: ctx.ask('two', { headers: { ...req.headers, host: undefined } }).headers.get('x-got') } };
+}`, twoClusters(newBackends(t, "one"), []*backend{two}, seldom))
+	if a := s.ask("/"); a.body != s.addr {
+		t.Errorf("got %d %q, want %s", a.status, a.body, s.addr)
+	}
+}
+
 // Node and Python write header values in Latin-1.
 func TestNamesInLatin1FromAnAuthenticationServiceStayDistinct(t *testing.T) {
 	t.Parallel()

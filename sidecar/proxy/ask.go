@@ -34,6 +34,12 @@ func (r *Request) Ask(to *cluster.Cluster, q Question) (response []byte, err err
 
 func (r *Request) ask(to *cluster.Cluster, q Question) []byte {
 	s, limits := r.server, &r.settings.Limits
+	if name := ambiguousField(q.Header); name != "" {
+		return s.faultResponse(&Fault{
+			Status: http.StatusBadRequest, Type: "http_request_error",
+			Detail: fmt.Sprintf("the header %s has different values in its spellings with hyphens and with underscores", name),
+		})
+	}
 	cost := int64(askCost)
 	for _, h := range q.Header {
 		cost += int64(len(h[0]) + len(h[1]))

@@ -5,6 +5,22 @@ import (
 	"unicode/utf8"
 )
 
+// ambiguousField returns the name of a field that has different values in spellings that CGI and WSGI confuse;
+// "" if there is none. One of them may be the router's, and the other one the client's.
+func ambiguousField(fields [][2]string) string {
+	for _, f := range fields {
+		if !strings.Contains(f[0], "_") {
+			continue
+		}
+		for _, other := range fields {
+			if other[1] != f[1] && !strings.EqualFold(other[0], f[0]) && sameField([]byte(other[0]), f[0]) {
+				return f[0]
+			}
+		}
+	}
+	return ""
+}
+
 // splitQuestionFields divides the fields of a question, among which the router may have copied the client's.
 // The proxy treats those in received like a client's. The edits reach the backend as they are.
 func (r *Request) splitQuestionFields(fields [][2]string) (received [][2]string, edits []HeaderEdit) {

@@ -9,8 +9,9 @@ import (
 )
 
 // ReadSubrequestHeaders reads the headers of ctx.ask, which may begin with a copy of req.headers. It omits
-// those without a value and those that cannot be passed on. Of several spellings of a name, one counts.
-func ReadSubrequestHeaders(v jsvalue.Value) (headers [][2]string, err error) {
+// those without a value and those that cannot be passed on. sent reports whether the client has sent a
+// header, which decides among several spellings of a name.
+func ReadSubrequestHeaders(v jsvalue.Value, sent func(name string) bool) (headers [][2]string, err error) {
 	if v.IsNothing() {
 		return nil, nil
 	}
@@ -18,8 +19,11 @@ func ReadSubrequestHeaders(v jsvalue.Value) (headers [][2]string, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("headers %w", err)
 	}
-	edits, err := readEdits("headers", &table, false, func(name string) bool { return canBePassedOn(name) && !isCopiedMethod(&table, name) })
-	for _, edit := range withoutReplaced(edits) {
+	edits, err := readEdits("headers", &table, false, func(name string) bool {
+		omitsHost := strings.EqualFold(name, "host") && table.Get(name).IsNothing() // the proxy then adds one
+		return canBePassedOn(name) && !isCopiedMethod(&table, name) && !omitsHost
+	})
+	for _, edit := range withoutReplaced(edits, sent) {
 		if edit.Values != nil && !announcesGRPC(edit) {
 			headers = append(headers, [2]string{edit.Name, edit.Values[0]})
 		}
@@ -45,19 +49,34 @@ func isCopiedMethod(table *jsvalue.Members, name string) bool {
 	return (name == "get" || name == "has") && table.Get(name).Class() == "Function"
 }
 
-// withoutReplaced keeps the last of the edits whose names differ only in case, or by underscores in place of
-// hyphens, which CGI and WSGI confuse. A lower-case name with underscores replaces none: a client can place
-// it after the script's own header, by sending both.
-func withoutReplaced(edits []HeaderEdit) (kept []HeaderEdit) {
-	var names []string // of kept, folded
+// withoutReplaced keeps the script's own among edits whose names differ only in case, or by underscores in place
+// of hyphens, which CGI and WSGI confuse.
+func withoutReplaced(edits []HeaderEdit, sent func(name string) bool) (kept []HeaderEdit) {
+	var names []string // folded, in their order
+	spellings := make(map[string][]HeaderEdit)
 	for _, edit := range edits {
-		lower := strings.ToLower(edit.Name)
-		folded := strings.ReplaceAll(lower, "_", "-")
-		if i := slices.Index(names, folded); i < 0 {
-			kept, names = append(kept, edit), append(names, folded)
-		} else if edit.Name != lower || lower == folded {
-			kept[i] = edit
+		name := strings.ReplaceAll(strings.ToLower(edit.Name), "_", "-")
+		if spellings[name] == nil {
+			names = append(names, name)
 		}
+		spellings[name] = append(spellings[name], edit)
+	}
+	for _, name := range names {
+		kept = append(kept, ownSpelling(spellings[name], sent)...)
 	}
 	return kept
+}
+
+// ownSpelling returns the last spelling that cannot be a copy of the client's header, or else all. The last one
+// alone would not do: a script that overwrites a copied header leaves it in the position that the client chose.
+func ownSpelling(spellings []HeaderEdit, sent func(name string) bool) []HeaderEdit {
+	if len(spellings) == 1 {
+		return spellings
+	}
+	for i, edit := range slices.Backward(spellings) {
+		if edit.Name != strings.ToLower(edit.Name) || edit.Values == nil || !sent(edit.Name) {
+			return spellings[i : i+1]
+		}
+	}
+	return spellings
 }
