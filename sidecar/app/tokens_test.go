@@ -267,3 +267,17 @@ func TestAReloadKeepsKnownKeys(t *testing.T) {
 		t.Errorf("after the reload: got %d", a.status)
 	}
 }
+
+func TestCredentialsInTheURLOfKeysStayOutOfLogAndStatus(t *testing.T) {
+	t.Parallel()
+	down := newIdentity(t)
+	down.down.Store(true)
+	for _, host := range []string{down.server.Listener.Addr().String(), "127.0.0.1:1"} {
+		tokens := "tokens: { user: { issuer: me, audience: shop, keys: 'http://me:made-up@" + host + "/keys?key=made-up' } }\n"
+		s := startScript(t, byToken, twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom)+tokens)
+		logged := s.log.await(t, "cannot fetch an issuer's keys")
+		if shown := fmt.Sprint(logged, s.Status().Tokens); strings.Contains(shown, "made-up") || !strings.Contains(shown, host+"/keys") {
+			t.Errorf("log and status: %s", shown)
+		}
+	}
+}

@@ -94,6 +94,9 @@ func (k *keySource) fetch(ctx context.Context) error {
 // Keys returns the state of the issuer's keys.
 func (v *Verifier) Keys() KeyState { return v.keys.set.Load().KeyState }
 
+// Location returns the file or URL that is read first, without credentials.
+func (v *Verifier) Location() string { return redacted(v.options.location()) }
+
 // Inherit takes over the keys of another Verifier if they come from the same place, so that tokens stay valid
 // while the issuer is unreachable. It must be called before Run.
 func (v *Verifier) Inherit(from *Verifier) {

@@ -94,6 +94,9 @@ func (k *keySource) read(ctx context.Context, location string) ([]byte, error) {
 		return nil, err
 	}
 	response, err := k.client.Do(request)
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		failed.URL = redacted(failed.URL)
+	}
 	if _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); untrusted {
 		return nil, fmt.Errorf("%w; set ca to the file with the authority's certificate", err)
 	} else if err != nil {
@@ -114,12 +117,16 @@ func readLimited(from io.Reader) ([]byte, error) {
 	return text, err
 }
 
-// redacted returns a location without the password of a URL.
+// redacted returns a location without the password and the query of a URL, which may have an API key.
 func redacted(location string) string {
-	if parsed, err := url.Parse(location); err == nil && isURL(location) {
-		return parsed.Redacted()
+	parsed, err := url.Parse(location)
+	if err != nil || !isURL(location) {
+		return location
 	}
-	return location
+	if parsed.RawQuery != "" {
+		parsed.RawQuery = "xxxxx" // as for the password
+	}
+	return parsed.Redacted()
 }
 
 func newClient(roots *x509.CertPool) *http.Client {

@@ -99,7 +99,7 @@ func (rs *Routes) keysFetched(t *token, err error) {
 		return
 	}
 	t.failed.Add(1)
-	rs.warnings.Warn("keys "+t.config.Name, logrus.Fields{"token": t.config.Name, "keys": t.config.Keys, logrus.ErrorKey: err},
+	rs.warnings.Warn("keys "+t.config.Name, logrus.Fields{"token": t.config.Name, "keys": t.Location(), logrus.ErrorKey: err},
 		"cannot fetch an issuer's keys; the known keys stay in use")
 }
 
