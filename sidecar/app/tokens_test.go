@@ -281,3 +281,20 @@ func TestCredentialsInTheURLOfKeysStayOutOfLogAndStatus(t *testing.T) {
 		}
 	}
 }
+
+func TestATokenWithoutAKeyIDIsValidRightAfterARotation(t *testing.T) {
+	t.Parallel()
+	i := newIdentity(t)
+	i.rotate("")
+	s := startScript(t, byToken, twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom)+i.configuration())
+	before := i.token("ann", "")
+	if a := s.as(s.client, "/", before); a.status != 200 {
+		t.Fatalf("before the rotation: got %d", a.status)
+	}
+	i.rotate("")
+	after := i.token("ann", "")
+	eventually(t, "the new key is in use", func() bool { return s.as(s.client, "/", after).status == 200 })
+	if a := s.as(s.client, "/", before); a.status != 401 {
+		t.Errorf("a token of the old key: got %d", a.status)
+	}
+}

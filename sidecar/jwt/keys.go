@@ -107,15 +107,6 @@ func (v *Verifier) Inherit(from *Verifier) {
 	}
 }
 
-// find returns the keys that may have signed a token. If there are none, it waits for a lookup.
-func (k *keySource) find(id, algorithm string) []jose.JSONWebKey {
-	keys := k.known(id, algorithm)
-	if len(keys) > 0 || !k.await() {
-		return keys
-	}
-	return k.known(id, algorithm)
-}
-
 // known returns the keys with this id. A token without an id may be signed by any.
 func (k *keySource) known(id, algorithm string) (found []jose.JSONWebKey) {
 	for _, key := range k.set.Load().keys {

@@ -123,8 +123,18 @@ func (v *Verifier) checkSignature(authorization string) Verdict {
 	if err != nil || len(signed.Signatures) != 1 {
 		return refuse(Malformed, "it is not a signed JWT; it may be opaque or encrypted")
 	}
+	verdict := v.checkWithKnownKeys(signed)
+	// Without a key id, a new key of the issuer looks like a wrong signature.
+	mayBeNewKey := verdict.Result == UnknownKey || verdict.Result == Forged && signed.Signatures[0].Header.KeyID == ""
+	if mayBeNewKey && v.keys.await() {
+		return v.checkWithKnownKeys(signed)
+	}
+	return verdict
+}
+
+func (v *Verifier) checkWithKnownKeys(signed *jose.JSONWebSignature) Verdict {
 	header := signed.Signatures[0].Header
-	keys := v.keys.find(header.KeyID, header.Algorithm)
+	keys := v.keys.known(header.KeyID, header.Algorithm)
 	if len(keys) == 0 {
 		return v.refuseUnknownKey(header.KeyID, header.Algorithm)
 	}

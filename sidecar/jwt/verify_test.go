@@ -158,6 +158,7 @@ func TestNoTestVectorOfTheLibraryIsValid(t *testing.T) {
 		t.Fatal(err)
 	}
 	v := newVerifier(t, inFile(t, set(t, newIssuer(t, ""))))
+	run(t, v) // else each lookup that a token asks for takes its whole timeout
 	vectors := 0
 	for _, pattern := range []string{"*_test.go", "*/*_test.go"} {
 		files, err := filepath.Glob(filepath.Join(strings.TrimSpace(string(folder)), pattern))
