@@ -268,20 +268,6 @@ func TestAReloadKeepsKnownKeys(t *testing.T) {
 	}
 }
 
-func TestCredentialsInTheURLOfKeysStayOutOfLogAndStatus(t *testing.T) {
-	t.Parallel()
-	down := newIdentity(t)
-	down.down.Store(true)
-	for _, host := range []string{down.server.Listener.Addr().String(), "127.0.0.1:1"} {
-		tokens := "tokens: { user: { issuer: me, audience: shop, keys: 'http://me:made-up@" + host + "/keys?key=made-up' } }\n"
-		s := startScript(t, byToken, twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom)+tokens)
-		logged := s.log.await(t, "cannot fetch an issuer's keys")
-		if shown := fmt.Sprint(logged, s.Status().Tokens); strings.Contains(shown, "made-up") || !strings.Contains(shown, host+"/keys") {
-			t.Errorf("log and status: %s", shown)
-		}
-	}
-}
-
 func TestATokenWithoutAKeyIDIsValidRightAfterARotation(t *testing.T) {
 	t.Parallel()
 	i := newIdentity(t)
@@ -297,4 +283,27 @@ func TestATokenWithoutAKeyIDIsValidRightAfterARotation(t *testing.T) {
 	if a := s.as(s.client, "/", before); a.status != 401 {
 		t.Errorf("a token of the old key: got %d", a.status)
 	}
+}
+
+func TestCredentialsInTheURLOfKeysStayOutOfLogAndStatus(t *testing.T) {
+	t.Parallel()
+	down := newIdentity(t)
+	down.down.Store(true)
+	for _, host := range []string{down.server.Listener.Addr().String(), "127.0.0.1:1"} {
+		tokens := "tokens: { user: { issuer: me, audience: shop, keys: 'http://me:made-up@" + host + "/keys?key=made-up' } }\n"
+		s := startScript(t, byToken, twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom)+tokens)
+		logged := s.log.await(t, "cannot fetch an issuer's keys")
+		if shown := fmt.Sprint(logged, s.Status().Tokens); strings.Contains(shown, "made-up") || !strings.Contains(shown, host+"/keys") {
+			t.Errorf("log and status: %s", shown)
+		}
+	}
+}
+
+func TestARequestWithoutATokenCountsAsAbsent(t *testing.T) {
+	t.Parallel()
+	tokens := strings.Replace(newIdentity(t).configuration(), "issuer:", "cookie: Edge, issuer:", 1)
+	page := new(status)
+	s := startScript(t, byToken, twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom)+withStatus+tokens, page.option)
+	s.ask("/")
+	page.awaitLines(t, `outrider_script_tokens_total{result="absent",token="user"} 1`)
 }

@@ -23,7 +23,7 @@ type TokenVerifier interface {
 	// Carriers returns the header and the cookie that may have the token, in this order. One may be "".
 	Carriers(name string) (header, cookie string)
 	// Verify takes a token in the form of an Authorization field. It returns its claims as JSON, or else
-	// why it is not valid. It may block.
+	// why it is not valid. It may block. For a request without a token it gets "", and returns nothing at once.
 	Verify(name, authorization string) (claims, refusal string)
 }
 
@@ -35,6 +35,9 @@ func (BearerVerifier) Carriers(string) (header, cookie string) { return "authori
 
 // Verify implements [TokenVerifier].
 func (v BearerVerifier) Verify(name, authorization string) (claims, refusal string) {
+	if authorization == "" {
+		return "", ""
+	}
 	return v(name, authorization), ""
 }
 
@@ -80,8 +83,12 @@ func (name wantedToken) Await(to *Awaited, r Request, from Sources) (refused *de
 	}
 	if !known && from.Tokens != nil {
 		header, cookie := from.Tokens.Carriers(t.name)
-		if field, ok := findToken(r, header, cookie); ok {
-			refused = wait(r, func() { claims, t.refusal = from.Tokens.Verify(t.name, field) })
+		field := findToken(r, header, cookie)
+		verify := func() { claims, t.refusal = from.Tokens.Verify(t.name, field) }
+		if field == "" {
+			verify()
+		} else {
+			refused = wait(r, verify)
 		}
 	} else if !known {
 		t.missing, t.refusal = true, "only a running sidecar verifies tokens"
@@ -96,23 +103,23 @@ func (name wantedToken) Await(to *Awaited, r Request, from Sources) (refused *de
 
 const bearer = "Bearer "
 
-// findToken returns the token of a request in the form of an Authorization field. Only that header needs
-// the scheme, since it may carry other credentials.
-func findToken(r Request, header, cookie string) (field string, found bool) {
+// findToken returns the token of a request in the form of an Authorization field; "" if there is none. Only
+// that header needs the scheme, since it may carry other credentials.
+func findToken(r Request, header, cookie string) (field string) {
 	if header != "" {
-		field, found = r.Header(header)
+		field, _ = r.Header(header)
 	}
 	switch {
 	case len(field) > len(bearer) && strings.EqualFold(field[:len(bearer)], bearer):
-		return field, true
+		return field
 	case field != "" && !strings.EqualFold(header, "authorization"):
-		return bearer + field, true
+		return bearer + field
 	case cookie != "":
 		if value, _ := new(Params).Find(LookupCookies, cookie, r, nil); value != "" {
-			return bearer + value, true
+			return bearer + value
 		}
 	}
-	return field, found
+	return field
 }
 
 // ReadToken is the result of a call of req.token.

@@ -119,6 +119,9 @@ func (v tokenVerifier) Verify(name, authorization string) (claims, refusal strin
 		return "", "the configuration no longer has this token"
 	}
 	verdict := t.Check(authorization)
+	if authorization == "" { // it is counted, but is no refusal
+		return "", ""
+	}
 	return verdict.Claims, verdict.Reason
 }
 
