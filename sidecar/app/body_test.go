@@ -185,3 +185,15 @@ func TestAScriptFindsTextInTheRawBody(t *testing.T) {
 		}
 	}
 }
+
+// With -race, a pointer beyond the body ends the process at once. Without it, only the garbage collector may do that.
+func TestAScriptCanUseTheEmptyEndOfTheRawBody(t *testing.T) {
+	t.Parallel()
+	s := startScript(t, `function route(req) {
+  const rest = req.rawBody.subarray(32);
+  return { respond: { body: [rest.toString('hex'), rest.includes('a'), new TextDecoder().decode(rest)].join() } };
+}`, twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom))
+	if a := s.put("/", strings.Repeat("a", 32)); a.body != ",false," {
+		t.Errorf("got %d %q", a.status, a.body)
+	}
+}

@@ -63,6 +63,10 @@ func (r *Realm) bytesIn(v goja.Value) []byte {
 	if v.ExportType() != reflect.TypeFor[[]byte]() {
 		r.Throw("expected a Buffer or a Uint8Array")
 	}
+	// For an empty view at the end of its buffer, Export makes a pointer beyond the allocation.
+	if v.ToObject(r.JS).Get("length").ToInteger() == 0 {
+		return nil
+	}
 	bytes, _ := v.Export().([]byte)
 	return bytes
 }
