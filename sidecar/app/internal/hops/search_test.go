@@ -40,7 +40,10 @@ func TestAPeerWithoutAUsableReportIsNamed(t *testing.T) {
 		{"is invalid", respond("<html>")},
 		{"too large", respond(`{"requests":[` + strings.Repeat("{},", maxReported) + "{}]}")},
 		{"too large", respond(strings.Repeat(" ", maxReportSize) + "{}")},
-		{"took longer than", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }},
+		{"took longer than", func(_ http.ResponseWriter, r *http.Request) {
+			<-r.Context().Done()
+			panic(http.ErrAbortHandler) // a return would send an empty 200, which the client may still read
+		}},
 	} {
 		s := searchAmong(t, 1, c.handle)
 		if c.want == "took longer than" {
