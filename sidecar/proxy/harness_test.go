@@ -203,8 +203,20 @@ func newUpstream(t testing.TB, play script) *upstream {
 	ln := listen(t)
 	u := &upstream{t: t, ln: ln, addr: netip.MustParseAddrPort(ln.Addr().String())}
 	u.tasks.Go(func() { u.accept(play) })
-	t.Cleanup(u.close)
+	t.Cleanup(func() {
+		u.close()
+		if t.Failed() {
+			u.logConnections()
+		}
+	})
 	return u
+}
+
+// logConnections shows what the first connections carried, which tells a stranger's from the sidecar's.
+func (u *upstream) logConnections() {
+	for _, c := range u.conns[:min(len(u.conns), 10)] {
+		u.t.Logf("upstream %v: %d requests from %v: %.80q", u.addr, len(c.reqs), c.nc.RemoteAddr(), c.got())
+	}
 }
 
 func (u *upstream) accept(play script) {
