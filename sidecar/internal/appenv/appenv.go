@@ -50,11 +50,11 @@ func bundleVariables() []string {
 func TrustedFiles(environment []string) []string {
 	var files []string
 	for _, name := range bundleVariables() {
-		if path := lookup(environment, name); path != "" {
+		if path := Lookup(environment, name); path != "" {
 			files = append(files, path)
 		}
 	}
-	for _, dir := range filepath.SplitList(lookup(environment, "SSL_CERT_DIR")) {
+	for _, dir := range filepath.SplitList(Lookup(environment, "SSL_CERT_DIR")) {
 		hashed, _ := filepath.Glob(filepath.Join(dir, "*.[0-9]")) // the names that OpenSSL looks for
 		files = append(files, hashed...)
 	}
@@ -70,8 +70,8 @@ func LocalAddress(listen string) string {
 	return net.JoinHostPort(host, port)
 }
 
-// lookup returns the value of a variable; the last one counts, as in os/exec.
-func lookup(environment []string, name string) string {
+// Lookup returns the value of a variable; the last one counts, as in os/exec.
+func Lookup(environment []string, name string) string {
 	for _, pair := range slices.Backward(environment) {
 		if value, ok := strings.CutPrefix(pair, name+"="); ok {
 			return value

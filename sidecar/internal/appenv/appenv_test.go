@@ -21,7 +21,7 @@ func TestVariablesKeepWhatTheUserHasSet(t *testing.T) {
 		"NO_PROXY":    {"localhost,127.0.0.1,::1,", ",10.96.0.1,.corp,10.0.0.0/8,db"},
 		javaVariable:  {`-Xmx1g -Dhttp.nonProxyHosts="old.*|db" -Dhttp.proxyHost=127.0.0.1 `, "|10.96.0.1|*.corp|db|*.db|old.*"},
 	} {
-		if value := lookup(got, name); !strings.HasPrefix(value, want[0]) || !strings.HasSuffix(value, want[1]) {
+		if value := Lookup(got, name); !strings.HasPrefix(value, want[0]) || !strings.HasSuffix(value, want[1]) {
 			t.Errorf("%s=%s, want %s...%s", name, value, want[0], want[1])
 		}
 	}

@@ -19,7 +19,7 @@ var (
 // javaOptions appends the proxy's properties to the options that were set before. Of two values for
 // one property, Java uses the last.
 func javaOptions(s Settings, direct []string) string {
-	before := lookup(s.Before, javaVariable)
+	before := Lookup(s.Before, javaVariable)
 	host, port, _ := net.SplitHostPort(s.Proxy)
 	options := "-Dhttps.proxyHost=" + host + " -Dhttps.proxyPort=" + port
 	if s.HTTP {

@@ -47,7 +47,7 @@ func directHosts(before, further []string) []string {
 		return []string{everyHost} // many clients accept it only alone
 	}
 	var all []string
-	for _, host := range slices.Concat(loopbackHosts(), platformHosts(), []string{lookup(before, "KUBERNETES_SERVICE_HOST")}, own, further) {
+	for _, host := range slices.Concat(loopbackHosts(), platformHosts(), []string{Lookup(before, "KUBERNETES_SERVICE_HOST")}, own, further) {
 		if host != "" && !slices.Contains(all, host) {
 			all = append(all, host)
 		}
@@ -56,7 +56,7 @@ func directHosts(before, further []string) []string {
 }
 
 func userEntries(environment []string) []string {
-	both := lookup(environment, "no_proxy") + "," + lookup(environment, "NO_PROXY")
+	both := Lookup(environment, "no_proxy") + "," + Lookup(environment, "NO_PROXY")
 	return strings.Fields(strings.ReplaceAll(both, ",", " "))
 }
 

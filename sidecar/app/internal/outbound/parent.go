@@ -21,6 +21,7 @@ import (
 	"golang.org/x/net/http/httpproxy"
 
 	"outrider/sidecar/cause"
+	"outrider/sidecar/internal/appenv"
 	"outrider/sidecar/internal/hostlist"
 	"outrider/sidecar/proxy"
 )
@@ -86,15 +87,8 @@ func (c *Calls) findParent(variable, listen string) (*parent, error) {
 
 // variable returns the value of an environment variable; lower case has precedence, as in curl.
 func (c *Calls) variable(name string) string {
-	lookUp := func(name string) string {
-		for _, entry := range slices.Backward(c.options.Environment) {
-			if value, ok := strings.CutPrefix(entry, name+"="); ok {
-				return value
-			}
-		}
-		return ""
-	}
-	return cmp.Or(lookUp(name), lookUp(strings.ToUpper(name)))
+	all := c.options.Environment
+	return cmp.Or(appenv.Lookup(all, name), appenv.Lookup(all, strings.ToUpper(name)))
 }
 
 var errParentURL = errors.New("write http://[user:password@]host:port or https://..., or unset it")
