@@ -15,7 +15,7 @@ import (
 	"outrider/sidecar/cluster"
 )
 
-// stallingWindow is what a stalling backend takes of a body. The rest of stalledSize, and a FIN after it,
+// stallingWindow is the part of a body that a stalling backend takes. The rest of stalledSize, and a FIN,
 // fit into the buffer of any socket.
 const (
 	stallingWindow = 128 << 10
