@@ -114,7 +114,8 @@ func (m *Mesh) compareMembers(peer string, theirs uint64) {
 // NotifyJoin adds a peer.
 func (d *delegate) NotifyJoin(node *memberlist.Node) { d.NotifyUpdate(node) }
 
-// NotifyUpdate stores a peer's new metadata.
+// NotifyUpdate stores a peer's new metadata. The first peer is sent ours again, since that may have
+// changed during the join.
 func (d *delegate) NotifyUpdate(node *memberlist.Node) {
 	m := (*Mesh)(d)
 	if node.Name == m.id {
@@ -123,6 +124,9 @@ func (d *delegate) NotifyUpdate(node *memberlist.Node) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if _, left := m.departed[node.Name]; !left {
+		if len(m.peers.nodes) == 0 {
+			signal(m.announce)
+		}
 		m.replaceObserver(m.peers.put(*node, time.Now()))
 		signal(m.contested)
 	}

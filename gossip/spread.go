@@ -166,7 +166,12 @@ func (m *Mesh) takeReports() []report {
 	return all
 }
 
-// announceChanges makes memberlist publish changed metadata.
+// updateAttempts limits the broadcasts of one change of the metadata.
+const updateAttempts = 3
+
+// announceChanges makes memberlist publish changed metadata. Its queue can lose a broadcast to another
+// of the same length, as those of replicas are, and the next full exchange may be two minutes away. So
+// an update that is not confirmed is repeated. Without a peer none is confirmed; see NotifyUpdate.
 func (m *Mesh) announceChanges(ctx context.Context) {
 	for {
 		select {
@@ -174,7 +179,11 @@ func (m *Mesh) announceChanges(ctx context.Context) {
 			return
 		case <-m.announce:
 		}
-		if err := m.list.UpdateNode(leaveTimeout); err != nil {
+		for range updateAttempts {
+			err := m.list.UpdateNode(leaveTimeout)
+			if err == nil || ctx.Err() != nil {
+				break
+			}
 			m.log.WithError(err).Debug("gossip: the metadata update to peers is delayed")
 		}
 	}
