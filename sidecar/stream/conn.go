@@ -27,6 +27,9 @@ func (timeoutError) Temporary() bool { return true }
 
 // transport carries the bytes of one connection. Its read and write obey the connection's
 // limits and Stop, see Conn.interrupted.
+//
+// read, readNow and first return bytes or an error, never both: an end that arrives with the
+// last bytes is reported by the next call.
 type transport interface {
 	// read waits for at least one byte. While it waits it watches other, which may be nil.
 	read(p []byte, other *Conn) (int, error)

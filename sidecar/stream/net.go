@@ -99,7 +99,11 @@ func (t *netConn) readNow(p []byte) (int, error) {
 	if t.peek.noInput() {
 		return 0, nil
 	}
-	return t.net.Read(p)
+	n, err := t.net.Read(p)
+	if n > 0 {
+		return n, nil
+	}
+	return 0, err
 }
 
 // tryRead reads once. seen is what the watch on other reports.

@@ -24,10 +24,12 @@ type secure struct {
 // errWouldBlock is the temporary error of a wire without input.
 var errWouldBlock = error(timeoutError{})
 
+// read holds back an error that comes with bytes, as the closing alert of TLS 1.2 does. crypto/tls
+// returns it again.
 func (s *secure) read(p []byte) (int, error) {
 	n, err := s.tls.Read(p)
 	s.drained = err == errWouldBlock //nolint:errorlint // never wrapped
-	if s.drained {
+	if n > 0 || s.drained {
 		return n, nil
 	}
 	return n, err

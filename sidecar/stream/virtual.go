@@ -19,7 +19,8 @@ type Virtual struct {
 // once; after a 0 without an error they are called again when SignalReadable or SignalWritable
 // was called.
 type Carrier interface {
-	// Receive moves bytes that have arrived to p.
+	// Receive moves bytes that have arrived to p. After the last ones, each call returns the error
+	// that ended the input.
 	Receive(p []byte) (int, error)
 	// Send takes the beginning of p.
 	Send(p []byte) (int, error)
@@ -105,7 +106,11 @@ func (v *Virtual) read(p []byte, other *Conn) (int, error) {
 
 func (v *Virtual) readNow(p []byte) (int, error) {
 	v.flags.And(^readable)
-	return v.carrier.Receive(p)
+	n, err := v.carrier.Receive(p)
+	if n > 0 {
+		return n, nil
+	}
+	return 0, err
 }
 
 func (v *Virtual) write(p []byte) error {
