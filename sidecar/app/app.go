@@ -30,6 +30,7 @@ import (
 	"outrider/sidecar/logsink"
 	"outrider/sidecar/process"
 	"outrider/sidecar/proxy"
+	"outrider/sidecar/stream"
 	"outrider/sidecar/summary"
 	"outrider/sidecar/telemetry"
 	"outrider/sidecar/trace"
@@ -72,6 +73,11 @@ type Options struct {
 	// Listen opens the listener of this name ("status" and "admin" are names as well). Nil:
 	// TCP.
 	Listen func(name, address string) (net.Listener, error)
+	// Dial connects to backends, for requests and health checks. Nil: the operating system does.
+	Dial stream.DialFunc
+	// PollFiles makes the sidecar find changes of the script without file system events. With
+	// this, Listen and Dial, it can run in the fake time of testing/synctest.
+	PollFiles bool
 	// Sockets are inherited sockets. They take precedence over Listen.
 	Sockets Sockets
 	// OnStage is called when the sidecar enters a stage, one call at a time. Optional.
@@ -174,7 +180,7 @@ func New(c *config.Config, o Options) (*App, error) {
 		return nil, err
 	}
 	a.routes = routing.New(routing.Options{
-		Log: a.log, Go: a.tasks.Go, Clusters: a.clusters, Fleet: a.peers.Fleet, BeforeLongWork: o.Processors.Raise,
+		Log: a.log, Go: a.tasks.Go, Clusters: a.clusters, Fleet: a.peers.Fleet, BeforeLongWork: o.Processors.Raise, PollFiles: o.PollFiles,
 		Metrics: func() *telemetry.Metrics { return a.observers.Load().metrics },
 	})
 	a.overrides = override.New(override.Options{
@@ -186,7 +192,7 @@ func New(c *config.Config, o Options) (*App, error) {
 	to.setClusters(clusterLabels(c, c.ClusterNames()))
 	a.observers.Store(to)
 	a.proxy = proxy.New(proxy.Options{
-		Log: o.Log, Processors: o.Processors, Inject: a.overrides.Inject,
+		Log: o.Log, Loop: newLoop(o.Dial), Processors: o.Processors, Inject: a.overrides.Inject,
 		OnFailure: a.clusters.BackendFailed, OnSuccess: a.clusters.BackendAnswered, OnStopping: a.clusters.BackendStopping,
 		OnNoBackend: a.clusters.FindBackend,
 	}, a.proxySettings(c, to))
@@ -214,6 +220,13 @@ func New(c *config.Config, o Options) (*App, error) {
 	return a, nil
 }
 
+func newLoop(dial stream.DialFunc) *stream.Loop {
+	if dial == nil {
+		return stream.NewLoop()
+	}
+	return stream.NewLoopOn(dial)
+}
+
 func newActive(c *config.Config, r *routing.Route) *active {
 	return &active{config: c, fingerprint: fingerprintOf(c), route: r, loaded: time.Now()}
 }
@@ -228,7 +241,7 @@ func (a *App) newClusters(c *config.Config) (*upstream.Registry, error) {
 	}
 	return upstream.New(c, upstream.Options{
 		Log: a.log, Go: a.tasks.Go, Health: o, Subject: a.peers.Subject, AppRunning: a.own.Running, Lookup: a.options.Lookup, Identity: a.identity,
-		Forget: func(b *cluster.Backend) { a.proxy.Forget(b) },
+		Dial: a.options.Dial, Forget: func(b *cluster.Backend) { a.proxy.Forget(b) },
 	})
 }
 

@@ -12,6 +12,8 @@ import (
 type Dialer struct {
 	Other   netaddr.Addr       // second address of the backend; invalid if it has only one
 	Reached func(netaddr.Addr) // receives the address that accepted a connection; may be nil
+	// Dial connects in place of the operating system, and only to the first address. Optional.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // defaultAllowed is the time limit of a check whose context has none.
@@ -19,6 +21,10 @@ const defaultAllowed = time.Second
 
 // dial connects to addr or to the other address, whichever accepts first.
 func (d Dialer) dial(ctx context.Context, addr netaddr.Addr, allowed time.Duration) (net.Conn, error) {
+	if d.Dial != nil {
+		to := addr.Net()
+		return d.Dial(ctx, to.Network(), to.String())
+	}
 	r := d.race(addr, allowed)
 	s, ended, err := r.begin()
 	if !ended {

@@ -26,7 +26,7 @@ type TCP struct {
 
 // begin implements beginner for checks that need no more than a connection.
 func (c TCP) begin(addr netaddr.Addr, allowed time.Duration) (rest Checker, err error) {
-	if c.Send != "" || c.Expect != "" || c.Preface != "" {
+	if c.Send != "" || c.Expect != "" || c.Preface != "" || c.Dialer.Dial != nil {
 		return c, nil
 	}
 	r := c.Dialer.race(addr, allowed)

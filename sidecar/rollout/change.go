@@ -28,7 +28,7 @@ func pollInterval(files int) time.Duration {
 
 // Run activates changed files until ctx is done.
 func (v *Versions) Run(ctx context.Context) {
-	w, err := watch.New()
+	w, err := v.options.newWatch()
 	if err != nil {
 		v.log.WithError(err).Warn("file system notifications are unavailable; script changes take a little longer to be noticed")
 	}
@@ -45,6 +45,13 @@ func (v *Versions) Run(ctx context.Context) {
 			v.activateFiles()
 		}
 	}
+}
+
+func (o *Options) newWatch() (*watch.Watch, error) {
+	if o.PollFiles {
+		return watch.Polling(), nil
+	}
+	return watch.New()
 }
 
 func (v *Versions) pollInterval() time.Duration {

@@ -36,6 +36,9 @@ type Options struct {
 	// BeforeLongWork is called before a version is built, and as scripting.Options says. Optional.
 	BeforeLongWork func()
 
+	// PollFiles makes Run find changes without file system events; see watch.Polling.
+	PollFiles bool
+
 	// Check makes New refuse a script that fails on every request, as changes always do. A
 	// sidecar starts with such a script, and logs a warning.
 	Check bool

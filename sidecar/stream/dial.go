@@ -23,6 +23,9 @@ type Target struct {
 	Connect func(context.Context) (net.Conn, error)
 }
 
+// DialFunc connects like the DialContext of a net.Dialer.
+type DialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
+
 // Dialing is an attempt to connect. One goroutine at a time may wait for it; it continues
 // when none does.
 type Dialing struct {
@@ -111,6 +114,9 @@ func (d *Dialing) connectNet(ctx context.Context) (net.Conn, error) {
 	}
 	dialer := net.Dialer{KeepAlive: -1} // no keep-alive probes: idle upstream connections are closed after seconds
 	to := d.to.Addr.Net()
+	if d.loop.dial != nil {
+		return d.loop.dial(ctx, to.Network(), to.String())
+	}
 	for {
 		nc, err := dialer.DialContext(ctx, to.Network(), to.String())
 		if !errors.Is(err, syscall.EAGAIN) {

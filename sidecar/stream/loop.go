@@ -21,6 +21,7 @@ type Loop struct {
 	governor  *procs.Governor // nil if the number of processors is fixed
 	poller    *poller
 	workers   workers
+	dial      DialFunc // nil: the operating system connects
 
 	stopping atomic.Bool // close idle connections
 	ended    atomic.Bool // stop all connections
@@ -46,6 +47,14 @@ func NewNetLoop() *Loop {
 	l := &Loop{alarm: alarm.New()}
 	l.admission.loop = l
 	l.life, l.end = context.WithCancel(context.Background())
+	return l
+}
+
+// NewLoopOn returns a loop that uses only net.Conn, and connects through dial. With a network in
+// memory, it runs in the fake time of testing/synctest.
+func NewLoopOn(dial DialFunc) *Loop {
+	l := NewNetLoop()
+	l.dial = dial
 	return l
 }
 

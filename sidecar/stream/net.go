@@ -278,7 +278,7 @@ func (t *netConn) delivery() Delivery { return DeliveryOf(t.raw) }
 func (t *netConn) close() { _ = t.net.Close() }
 
 func (t *netConn) abort() {
-	if nc, ok := t.raw.(*net.TCPConn); ok {
+	if nc, ok := t.raw.(interface{ SetLinger(int) error }); ok {
 		_ = nc.SetLinger(0)
 	}
 	_ = t.raw.Close() // without a TLS close_notify alert, which would mean a clean end

@@ -16,6 +16,14 @@ type peek struct {
 	poll func(fd uintptr)
 	fds  [1]unix.PollFd
 	idle bool
+
+	simulated simulated // nil for a socket
+}
+
+// simulated is a connection without a socket that can tell what poll(2) would.
+type simulated interface {
+	HasInput() bool
+	Failed() bool
 }
 
 func (p *peek) prepare(nc net.Conn) {
@@ -24,6 +32,7 @@ func (p *peek) prepare(nc net.Conn) {
 	}
 	sc, ok := innermost(nc).(syscall.Conn)
 	if !ok {
+		p.simulated, _ = innermost(nc).(simulated)
 		return
 	}
 	raw, err := sc.SyscallConn()
@@ -39,7 +48,7 @@ func (p *peek) prepare(nc net.Conn) {
 
 func (p *peek) noInput() bool {
 	if p.raw == nil {
-		return true
+		return p.simulated == nil || !p.simulated.HasInput()
 	}
 	p.idle = false
 	return p.raw.Control(p.poll) == nil && p.idle // unlike Read, Control works after a deadline
@@ -49,7 +58,8 @@ func (p *peek) noInput() bool {
 func hasFailed(nc net.Conn) (failed bool) {
 	sc, ok := nc.(syscall.Conn)
 	if !ok {
-		return false
+		s, ok := nc.(simulated)
+		return ok && s.Failed()
 	}
 	raw, err := sc.SyscallConn()
 	if err != nil {

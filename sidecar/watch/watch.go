@@ -37,6 +37,10 @@ func New() (*Watch, error) {
 	return &Watch{events: events}, nil
 }
 
+// Polling returns a Watch that only polls. Unlike file system events, polling works in the fake
+// time of testing/synctest.
+func Polling() *Watch { return &Watch{} }
+
 // Close releases the watched directories.
 func (w *Watch) Close() {
 	if w.events != nil {

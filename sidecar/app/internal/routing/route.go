@@ -30,6 +30,7 @@ type Options struct {
 	Metrics  func() *telemetry.Metrics // returns nil if decisions are not timed
 
 	BeforeLongWork func() // see rollout.Options
+	PollFiles      bool   // see rollout.Options
 
 	checking bool // nothing is started
 }

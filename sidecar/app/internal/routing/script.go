@@ -45,7 +45,7 @@ func (d *decisions) all(script bool) map[string]uint64 {
 func (rs *Routes) newScript(c *config.Config) (*scriptRouter, error) {
 	versions, err := rollout.New(rollout.Options{
 		Log: rs.options.Log, Clusters: clusterView{rs.options.Clusters}, StateDir: c.StateDir, Check: rs.options.checking,
-		TokenVerifier: tokenVerifier{&rs.tokens}, Ask: rs.ask, BeforeLongWork: rs.options.BeforeLongWork,
+		TokenVerifier: tokenVerifier{&rs.tokens}, Ask: rs.ask, BeforeLongWork: rs.options.BeforeLongWork, PollFiles: rs.options.PollFiles,
 	}, ScriptSettings(c))
 	if err != nil {
 		return nil, err

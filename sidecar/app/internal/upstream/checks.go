@@ -98,7 +98,7 @@ func (u *Cluster) checker(b *cluster.Backend) health.Checker {
 	if u.Credentials != nil {
 		secure = u.Credentials.Current()
 	}
-	preface, dialer := u.preface(), dialerOf(b)
+	preface, dialer := u.preface(), u.dialerOf(b)
 	switch c.Check.Type {
 	case config.CheckTCP:
 		return health.TCP{Send: c.Check.Send, Expect: c.Check.Expect, Preface: preface, Dialer: dialer}
@@ -130,22 +130,22 @@ func (u *Cluster) preface() string {
 // connector returns a check that only tries to connect, as requests do.
 func (u *Cluster) connector(b *cluster.Backend) health.Checker {
 	if u.Credentials != nil {
-		return health.TLS{Config: u.Credentials.Current(), Preface: u.preface(), Dialer: dialerOf(b)}
+		return health.TLS{Config: u.Credentials.Current(), Preface: u.preface(), Dialer: u.dialerOf(b)}
 	}
-	return health.TCP{Preface: u.preface(), Dialer: dialerOf(b)}
+	return health.TCP{Preface: u.preface(), Dialer: u.dialerOf(b)}
 }
 
 // dialerOf lets checks find the address at which a backend with two addresses can be reached;
 // requests then use it first.
-func dialerOf(b *cluster.Backend) health.Dialer {
+func (u *Cluster) dialerOf(b *cluster.Backend) health.Dialer {
 	first, second := b.DialAddrs()
 	if !second.IsValid() {
-		return health.Dialer{}
+		return health.Dialer{Dial: u.dial}
 	}
 	if second == b.Addr() {
 		second = first
 	}
-	return health.Dialer{Other: second, Reached: b.Prefer}
+	return health.Dialer{Other: second, Reached: b.Prefer, Dial: u.dial}
 }
 
 func httpChecker(c config.Cluster, b *cluster.Backend, secure *tls.Config) health.HTTP {

@@ -35,7 +35,10 @@ type Options struct {
 	AppRunning func() bool
 	Identity   *identity.Identity // nil without a service
 	Lookup     cluster.Lookup     // nil: the system's resolver
+	Dial       dialFunc           // connects for health checks; nil: the operating system
 }
+
+type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
 
 // A Registry holds the clusters across reloads, and keeps their members and health up to date.
 type Registry struct {
@@ -128,6 +131,7 @@ type Cluster struct {
 	resolver    *cluster.Resolver
 	stop        context.CancelFunc // stops the resolver; nil before start
 	cassette    *cassette.Cassette // nil if there is none
+	dial        dialFunc           // see Options.Dial
 
 	startedByOthers bool // it is the app next to this sidecar, which does not run it
 }
@@ -141,7 +145,7 @@ func (r *Registry) Prepare(c *config.Config) (*Set, error) {
 		if before != nil && before.ByName[cc.Name] != nil {
 			u = new(*before.ByName[cc.Name])
 		} else {
-			u = new(Cluster)
+			u = &Cluster{dial: r.options.Dial}
 		}
 		if u.Cluster != nil && u.Config.Discovered != cc.Discovered { // no request may meet the backends of one with the TLS of the other
 			return nil, fmt.Errorf("cluster %s changes between configured backends and service.calls, which requires a restart", cc.Name)
