@@ -56,6 +56,8 @@ test-all: ## every suite, and the tests of make test with the race detector; as 
 race: ## the tests of make test, with the race detector; PACKAGES
 	@integration/needs.sh cc
 	$(RACE) -timeout 20m -p 3 -parallel 4 $(FIRST) $(PACKAGES)
+	$(RACE) ./sidecar/proxy -transport poller
+	$(RACE) ./sidecar/proxy -transport tls
 
 portable: ## the proxy with the network code that macOS gets
 	$(TEST) $(PARALLEL) -tags portable ./sidecar/proxy ./sidecar/stream ./sidecar/http2 ./sidecar/health

@@ -19,6 +19,7 @@ import (
 	"github.com/sirupsen/logrus"
 	"go.uber.org/goleak"
 
+	"outrider/integration/tools/memnet"
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
 	"outrider/integration/tools/scripttest"
@@ -91,7 +92,7 @@ func start(t testing.TB, configuration string, options ...option) *sidecar {
 func create(t testing.TB, configuration string, options ...option) *sidecar {
 	t.Helper()
 	s := &sidecar{t: t, file: filepath.Join(t.TempDir(), "outrider.yaml"), log: newLogbook(t)}
-	s.client = &http.Client{Timeout: patience, Transport: &http.Transport{MaxIdleConnsPerHost: 64}}
+	s.client = &http.Client{Timeout: patience, Transport: &http.Transport{MaxIdleConnsPerHost: 64, DialContext: memnet.Of(t).Dial}}
 	t.Cleanup(s.client.CloseIdleConnections)
 	s.write(configuration)
 	c, err := s.load()
@@ -100,6 +101,10 @@ func create(t testing.TB, configuration string, options ...option) *sidecar {
 	}
 	o := app.Options{
 		Log: s.log.logger, Environment: os.Environ(), Version: "under test", Load: s.load, Token: func(config.Admin) (app.Token, error) { return app.Token{Text: "open-sesame"}, nil },
+	}
+	if n := memnet.Of(t); n != nil {
+		o.Dial, o.PollFiles = n.Dial, true
+		o.Listen = func(_, address string) (net.Listener, error) { return n.Listen("tcp", address) }
 	}
 	for _, set := range options {
 		set(&o)
@@ -280,7 +285,7 @@ type backend struct {
 
 func newBackend(t testing.TB, name string) *backend {
 	t.Helper()
-	ln, err := net.Listen("tcp", program.FreeAddress(t)) // reserved: no other test gets it while the backend is down
+	ln, err := memnet.Of(t).Listen("tcp", program.FreeAddress(t)) // reserved: no other test gets it while the backend is down
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -343,7 +348,7 @@ func (b *backend) revive() {
 	var ln net.Listener
 	eventually(b.t, "its port is free again", func() (ok bool) {
 		var err error
-		ln, err = net.Listen("tcp", b.addr)
+		ln, err = memnet.Of(b.t).Listen("tcp", b.addr)
 		return err == nil
 	})
 	b.serve(ln)
@@ -436,7 +441,7 @@ func overHTTP2(t testing.TB) *http.Client {
 	t.Helper()
 	protocols := new(http.Protocols)
 	protocols.SetUnencryptedHTTP2(true)
-	transport := &http.Transport{Protocols: protocols}
+	transport := &http.Transport{Protocols: protocols, DialContext: memnet.Of(t).Dial}
 	t.Cleanup(transport.CloseIdleConnections)
 	return &http.Client{Timeout: patience, Transport: transport}
 }

@@ -24,6 +24,7 @@ func (l *faultyListener) Accept() (net.Conn, error) {
 }
 
 func TestNoAcceptErrorStopsAListener(t *testing.T) {
+	t.Parallel()
 	s := newSidecar(t, to(newUpstream(t, answers(ok))))
 	ln := &faultyListener{Listener: listen(t), errs: []error{
 		os.NewSyscallError("accept4", syscall.EPERM), // from a firewall

@@ -37,6 +37,7 @@ func threeApps(t *testing.T) []*upstream {
 }
 
 func TestRequestsOfOneKeyGoToOneBackend(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct {
 		from        cluster.KeySource
 		request     string // contains the key
@@ -82,6 +83,7 @@ func TestRequestsOfOneKeyGoToOneBackend(t *testing.T) {
 }
 
 func TestRequestsOfOneClientGoToOneBackend(t *testing.T) {
+	t.Parallel()
 	apps := threeApps(t)
 	s := newSidecar(t, to(apps...), byKey(cluster.KeySource{}), trusting)
 	used := make(map[int]bool)
@@ -103,6 +105,7 @@ func TestRequestsOfOneClientGoToOneBackend(t *testing.T) {
 }
 
 func TestTheRoutersKeyGoesBeforeTheClusters(t *testing.T) {
+	t.Parallel()
 	apps := threeApps(t)
 	s := newSidecar(t, to(apps...), byKey(cluster.KeySource{Header: "X-User"}), deciding(proxy.Decision{HashKey: "ann"}))
 	first := home(t, s, apps, get("X-User: 0\r\n"))

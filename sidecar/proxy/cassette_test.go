@@ -73,6 +73,7 @@ func anyResponse(rng *rand.Rand) string {
 }
 
 func TestAThousandResponsesAreIdenticalWithoutTheService(t *testing.T) {
+	t.Parallel()
 	const requests = 1000
 	rng := rand.New(rand.NewPCG(1, 2))
 	responses := make(map[string]string, requests)
@@ -137,6 +138,7 @@ func bodyAfter(c *client, head string) string {
 }
 
 func TestTheServiceIsNotAskedAgainAfterARewind(t *testing.T) {
+	t.Parallel()
 	u := service(t, func(r *received) string { return "HTTP/1.1 200 OK\r\n" + lengthOf(r.URL.Path+r.body) })
 	s := newSidecar(t, to(u), recordedIn(t, har(t), cassette.Auto))
 	c := dialRaw(t, s.addr)
@@ -154,6 +156,7 @@ func TestTheServiceIsNotAskedAgainAfterARewind(t *testing.T) {
 }
 
 func TestAClientThatMayUseACacheGetsTheWholeResponseForTheCassette(t *testing.T) {
+	t.Parallel()
 	u := service(t, func(*received) string { return ok })
 	s := newSidecar(t, to(u), recordedIn(t, har(t), cassette.Auto))
 	s.exchange(t, "GET / HTTP/1.1\r\nHost: a\r\nIf-None-Match: \"a\"\r\nAccept-Encoding: br, gzip\r\n\r\n")
@@ -166,6 +169,7 @@ func TestAClientThatMayUseACacheGetsTheWholeResponseForTheCassette(t *testing.T)
 }
 
 func TestRecordingKeepsTheConditionOfAWriteAndTheRefusalOfGzip(t *testing.T) {
+	t.Parallel()
 	u := service(t, func(*received) string { return ok })
 	s := newSidecar(t, to(u), recordedIn(t, har(t), cassette.Auto))
 	s.exchange(t, "PUT / HTTP/1.1\r\nHost: a\r\nIf-None-Match: *\r\nAccept-Encoding: br, gzip;q=0\r\n"+lengthOf("a"))
@@ -175,6 +179,7 @@ func TestRecordingKeepsTheConditionOfAWriteAndTheRefusalOfGzip(t *testing.T) {
 }
 
 func TestRepeatsAreForwardedUntilTheServiceIsUnreachable(t *testing.T) {
+	t.Parallel()
 	var calls atomic.Int32
 	u := service(t, func(*received) string { return "HTTP/1.1 200 OK\r\n" + lengthOf(fmt.Sprint(calls.Add(1))) })
 	shared := recordedIn(t, har(t), cassette.Auto)
@@ -194,41 +199,43 @@ func TestRepeatsAreForwardedUntilTheServiceIsUnreachable(t *testing.T) {
 }
 
 func TestEventsArriveOneByOneAsTheyWereRecorded(t *testing.T) {
-	t.Parallel()
-	const pause = 150 * time.Millisecond
-	more := make(chan struct{})
-	u := newUpstream(t, func(c *far) {
-		c.request()
-		c.write("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n9\r\ndata: 1\n\n\r\n")
-		<-more
-		c.write("9\r\ndata: 2\n\n\r\n0\r\n\r\n")
-	})
-	file := har(t)
-	first := "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n"
-	recording := newSidecar(t, to(u), recordedIn(t, file, cassette.Auto))
-	c := dialRaw(t, recording.addr).send(get(""))
-	if head := c.head(); !strings.HasPrefix(head, first) {
-		t.Fatal(head)
-	}
-	c.expect("9\r\ndata: 1\n\n\r\n")
-	time.AfterFunc(pause, func() { close(more) })
-	c.expect("9\r\ndata: 2\n\n\r\n0\r\n\r\n")
-	flush(t, recording)
-	u.close()
+	scenario(t, func(t *testing.T) {
+		const pause = 150 * time.Millisecond
+		more := make(chan struct{})
+		u := newUpstream(t, func(c *far) {
+			c.request()
+			c.write("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n9\r\ndata: 1\n\n\r\n")
+			<-more
+			c.write("9\r\ndata: 2\n\n\r\n0\r\n\r\n")
+		})
+		file := har(t)
+		first := "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n"
+		recording := newSidecar(t, to(u), recordedIn(t, file, cassette.Auto))
+		c := dialRaw(t, recording.addr).send(get(""))
+		if head := c.head(); !strings.HasPrefix(head, first) {
+			t.Fatal(head)
+		}
+		c.expect("9\r\ndata: 1\n\n\r\n")
+		time.AfterFunc(pause, func() { close(more) })
+		c.expect("9\r\ndata: 2\n\n\r\n0\r\n\r\n")
+		flush(t, recording)
+		u.close()
 
-	began := time.Now()
-	s := newSidecar(t, recordedIn(t, file, cassette.Play, func(o *cassette.Options) { o.Pauses = true }))
-	c = dialRaw(t, s.addr).send(get(""))
-	c.head()
-	c.expect("9\r\ndata: 1\n\n\r\n")
-	c.expect("9\r\ndata: 2\n\n\r\n0\r\n\r\n")
-	if took := time.Since(began); took < pause/2 {
-		t.Errorf("the second event came after %v, the recorded pause is %v", took, pause)
-	}
+		began := time.Now()
+		s := newSidecar(t, recordedIn(t, file, cassette.Play, func(o *cassette.Options) { o.Pauses = true }))
+		c = dialRaw(t, s.addr).send(get(""))
+		c.head()
+		c.expect("9\r\ndata: 1\n\n\r\n")
+		c.expect("9\r\ndata: 2\n\n\r\n0\r\n\r\n")
+		if took := time.Since(began); took < pause/2 {
+			t.Errorf("the second event came after %v, the recorded pause is %v", took, pause)
+		}
+	})
 }
 
 // An event stream may have no end.
 func TestAnEventStreamIsRecordedWhenItsClientLeaves(t *testing.T) {
+	t.Parallel()
 	u := newUpstream(t, func(c *far) {
 		c.request()
 		c.write("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n9\r\ndata: 1\n\n\r\n")
@@ -243,6 +250,7 @@ func TestAnEventStreamIsRecordedWhenItsClientLeaves(t *testing.T) {
 }
 
 func TestATruncatedResponseIsNotRecorded(t *testing.T) {
+	t.Parallel()
 	u := newUpstream(t, func(c *far) {
 		c.request()
 		c.write("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf")
@@ -281,6 +289,7 @@ func (n *notes) await(t testing.TB, i int) string {
 }
 
 func TestLongBodiesPassWithoutBeingRecorded(t *testing.T) {
+	t.Parallel()
 	long := strings.Repeat("0123456789abcdef", cassette.MaxBody/16+1)
 	u := service(t, func(r *received) string {
 		if r.body != "" {
@@ -309,6 +318,7 @@ func TestLongBodiesPassWithoutBeingRecorded(t *testing.T) {
 }
 
 func TestUnknownRequestsAndOtherProtocolsAreRefusedWithTheReason(t *testing.T) {
+	t.Parallel()
 	file := har(t)
 	s := newSidecar(t, recordedIn(t, file, cassette.Play))
 	for request, want := range map[string]string{
@@ -324,6 +334,7 @@ func TestUnknownRequestsAndOtherProtocolsAreRefusedWithTheReason(t *testing.T) {
 
 // A recorded response that somebody has edited cannot inject a second one.
 func TestAnInvalidRecordedResponseIsA502(t *testing.T) {
+	t.Parallel()
 	file := har(t)
 	text := `{"log": {"entries": [{"request": {"method": "GET", "url": "/"}, "response": {"status": 200, "headers": [{"name": "A", "value": "b\r\n\r\nHTTP/1.1 200"}], "content": {}}}]}}`
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
@@ -337,6 +348,7 @@ func TestAnInvalidRecordedResponseIsA502(t *testing.T) {
 
 // A cassette is one more way to answer: the router's edits, failures and reactions apply to it.
 func TestTheDecisionAppliesToRecordedResponses(t *testing.T) {
+	t.Parallel()
 	file := har(t)
 	u := service(t, func(r *received) string { return "HTTP/1.1 503 Busy\r\n" + lengthOf("recorded "+r.URL.Path) })
 	recording := newSidecar(t, to(u), recordedIn(t, file, cassette.Auto))
@@ -365,6 +377,7 @@ func TestTheDecisionAppliesToRecordedResponses(t *testing.T) {
 
 // After another cluster has failed, the cassette sees the body that was sent there.
 func TestACassetteCanAnswerAfterAnotherCluster(t *testing.T) {
+	t.Parallel()
 	file := har(t)
 	u := service(t, func(r *received) string { return "HTTP/1.1 200 OK\r\n" + lengthOf("got "+r.body) })
 	busy := service(t, func(*received) string { return "HTTP/1.1 503 Busy\r\nContent-Length: 0\r\n\r\n" })
@@ -383,6 +396,7 @@ func TestACassetteCanAnswerAfterAnotherCluster(t *testing.T) {
 }
 
 func TestAResponseIsRecordedAlthoughItsClientDoesNotGetIt(t *testing.T) {
+	t.Parallel()
 	body := strings.Repeat("paid ", 8<<10)
 	for _, framed := range []string{lengthOf(body), "\r\n" + body, fmt.Sprintf("Transfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n0\r\nA: b\r\n\r\n", len(body), body)} {
 		u := newUpstream(t, func(c *far) {
@@ -414,6 +428,7 @@ func TestAResponseIsRecordedAlthoughItsClientDoesNotGetIt(t *testing.T) {
 }
 
 func TestABrokenEventStreamIsPlayedBroken(t *testing.T) {
+	t.Parallel()
 	u := newUpstream(t, func(c *far) {
 		c.request()
 		c.write("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n9\r\ndata: 1\n\n\r\n")
@@ -427,6 +442,7 @@ func TestABrokenEventStreamIsPlayedBroken(t *testing.T) {
 }
 
 func TestRecordingKeepsSignedFields(t *testing.T) {
+	t.Parallel()
 	u := service(t, func(r *received) string {
 		return "HTTP/1.1 200 OK\r\n" + lengthOf(r.Header.Get("If-None-Match")+" "+r.Header.Get("Accept-Encoding"))
 	})
@@ -444,6 +460,7 @@ func TestRecordingKeepsSignedFields(t *testing.T) {
 }
 
 func TestALongRequestWithAPlaceholderIsRefused(t *testing.T) {
+	t.Parallel()
 	s := newSidecar(t, at(refusing(t)), recordedIn(t, har(t), cassette.Auto))
 	got := s.exchange(t, "POST / HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer REDACTED00000001\r\nContent-Length: 9999999\r\n\r\n")
 	if !strings.Contains(got.body, "it carries a placeholder") {
@@ -452,6 +469,7 @@ func TestALongRequestWithAPlaceholderIsRefused(t *testing.T) {
 }
 
 func TestTheCassetteDoesNotAnswerARequestThatHasReachedTheService(t *testing.T) {
+	t.Parallel()
 	shared := recordedIn(t, har(t), cassette.Auto)
 	newSidecar(t, to(service(t, func(*received) string { return ok })), shared).exchange(t, get(""))
 	crashing := newUpstream(t, func(c *far) { c.request() })

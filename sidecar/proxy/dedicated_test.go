@@ -52,6 +52,7 @@ func logIn(t *testing.T, c *client, scheme, user string) {
 }
 
 func TestAnAuthenticatedConnectionServesItsClientAlone(t *testing.T) {
+	t.Parallel()
 	for _, scheme := range []string{"NTLM", "Negotiate"} {
 		t.Run(scheme, func(t *testing.T) {
 			a, b := newUpstream(t, windowsAuth(scheme)), newUpstream(t, windowsAuth(scheme))
@@ -71,6 +72,7 @@ func TestAnAuthenticatedConnectionServesItsClientAlone(t *testing.T) {
 }
 
 func TestAnAuthenticatedConnectionEndsWithItsClient(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, windowsAuth("NTLM"))
 	sc := newSidecar(t, to(up))
 	ann := dialRaw(t, sc.addr)
@@ -82,6 +84,7 @@ func TestAnAuthenticatedConnectionEndsWithItsClient(t *testing.T) {
 // Another client can have the same address and port later, so the text of the PROXY
 // protocol header does not identify a client.
 func TestAClientWithTheSameAddressAndPortIsAnotherClient(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n") // the PROXY protocol header
 		windowsAuth("NTLM")(c)
@@ -99,6 +102,7 @@ func TestAClientWithTheSameAddressAndPortIsAnotherClient(t *testing.T) {
 }
 
 func TestARequestOnAnAuthenticatedConnectionIsNotRetried(t *testing.T) {
+	t.Parallel()
 	lost := newUpstream(t, func(c *far) {
 		for r := c.request(); r != nil; r = c.request() {
 			if r.URL.Path == "/lost" {
@@ -118,6 +122,7 @@ func TestARequestOnAnAuthenticatedConnectionIsNotRetried(t *testing.T) {
 }
 
 func TestAnAuthenticatedConnectionIsKeptForEachCluster(t *testing.T) {
+	t.Parallel()
 	one, two := newUpstream(t, windowsAuth("NTLM")), newUpstream(t, windowsAuth("NTLM"))
 	first, second := newCluster("one", newSetup(nil).policy, one.addr), newCluster("two", newSetup(nil).policy, two.addr)
 	sc := newSidecar(t, routed(asked{route: func(r *proxy.Request) proxy.Decision {

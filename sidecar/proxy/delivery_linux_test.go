@@ -82,6 +82,7 @@ func acrossFirewall(t *testing.T, p cluster.Protocol) *sidecar {
 }
 
 func TestDeadConnectionsAreReplaced(t *testing.T) {
+	t.Parallel()
 	for name, protocol := range map[string]cluster.Protocol{"HTTP/1.1": cluster.HTTP1, "HTTP/2": cluster.HTTP2} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -9,6 +9,7 @@ import (
 )
 
 func TestResponsesThatCommonClientsAcceptAreRepaired(t *testing.T) {
+	t.Parallel()
 	const hello = "5\r\nhello\r\n0\r\n\r\n"
 	with := func(lines string) string { return "HTTP/1.1 200 OK\r\n" + lines + "\r\nhello" }
 	for name, row := range map[string]struct {

@@ -64,12 +64,12 @@ var overTLS = newEncrypted()
 
 // dial connects to addr, over TLS if a listener there uses it, and negotiates protocol.
 func dial(addr, protocol string) (halfCloser, error) {
-	nc, err := net.Dial("tcp", addr)
+	nc, err := networkAt(addr).Dial(context.Background(), "tcp", addr)
 	if err != nil {
 		return nil, err
 	}
 	if !overTLS.speaksTLS(addr) {
-		return nc.(*net.TCPConn), nil
+		return nc.(halfCloser), nil
 	}
 	secure := trusted()
 	secure.NextProtos = []string{protocol}

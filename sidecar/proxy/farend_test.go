@@ -17,6 +17,7 @@ import (
 	"github.com/sirupsen/logrus"
 	logtest "github.com/sirupsen/logrus/hooks/test"
 
+	"outrider/integration/tools/memnet"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/proxy"
 )
@@ -77,6 +78,9 @@ func (f *failures) distinct() int {
 // ends, so no other process can listen on it.
 func refusing(t testing.TB) netip.AddrPort {
 	t.Helper()
+	if memnet.Of(t) != nil {
+		return reserve(t)
+	}
 	_, addr := bound(t)
 	return addr
 }
@@ -103,6 +107,11 @@ func bound(t testing.TB) (fd int, addr netip.AddrPort) {
 // deaf returns an address that does not complete connections: its accept queue is full.
 func deaf(t testing.TB) netip.AddrPort {
 	t.Helper()
+	if n := memnet.Of(t); n != nil {
+		addr := reserve(t)
+		n.Silence(addr)
+		return addr
+	}
 	addr, _ := deafListener(t)
 	return addr
 }
@@ -127,7 +136,8 @@ func deafListener(t testing.TB) (addr netip.AddrPort, fd int) {
 // serving starts a net/http backend.
 func serving(t testing.TB, h http.HandlerFunc) netip.AddrPort {
 	t.Helper()
-	s := httptest.NewServer(h)
+	s := &httptest.Server{Listener: listen(t), Config: &http.Server{Handler: h}}
+	s.Start()
 	t.Cleanup(s.Close)
 	return addressOf(s)
 }

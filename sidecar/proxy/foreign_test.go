@@ -8,6 +8,7 @@ import (
 )
 
 func TestAClientOfAnotherProtocolGetsAnExplanationAndIsLogged(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct {
 		hello, protocol, detail string
 		status                  int
@@ -52,6 +53,7 @@ func TestAClientOfAnotherProtocolGetsAnExplanationAndIsLogged(t *testing.T) {
 }
 
 func TestABackendOfAnotherProtocolIsNamed(t *testing.T) {
+	t.Parallel()
 	const settings = "\x00\x00\x12\x04\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x64"
 	for name, row := range map[string]struct{ hello, reason string }{
 		"a TLS alert":     {"\x15\x03\x01\x00\x02\x02\x46", "it responds with TLS: give the cluster `tls`"},

@@ -10,6 +10,7 @@ import (
 )
 
 func TestForwardingFieldsDescribeTheClient(t *testing.T) {
+	t.Parallel()
 	const others = "X-Forwarded-Port: 443\r\nX-Forwarded-Prefix: /a\r\nX-Forwarded-Ssl: on\r\nX-Forwarded-Scheme: https\r\nX-Real-IP: 192.0.2.1\r\n"
 	kept := strings.Split(strings.TrimSpace(others), "\r\n")
 	const told = others + "X-Forwarded-For: 192.0.2.1\r\nForwarded: for=192.0.2.1\r\nX-Forwarded-Proto: https\r\nX-A: b\r\n" +
@@ -53,6 +54,7 @@ func TestForwardingFieldsDescribeTheClient(t *testing.T) {
 
 // A field that contradicts those of the trusted proxy would lead to wrong redirects.
 func TestTheSchemeAgreesWithAllForwardingFields(t *testing.T) {
+	t.Parallel()
 	for fields, want := range map[string]string{
 		"X-Forwarded-Proto: https\r\n":                                             "https",
 		"X-Forwarded-Proto: HTTPS,http\r\n":                                        "https",
@@ -88,6 +90,7 @@ func (schemeReader) Limit() time.Duration                  { return 0 }
 func (schemeReader) Overdue(*proxy.Request) proxy.Decision { return headerReader{}.Overdue(nil) }
 
 func TestIgnoredForwardingFieldsAreLoggedOnceWithTheSettingToChange(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct {
 		fields          string
 		options         []option

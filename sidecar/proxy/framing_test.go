@@ -52,6 +52,7 @@ func post(fields, body string) string {
 }
 
 func TestAmbiguousFramingIsRefused(t *testing.T) {
+	t.Parallel()
 	length := func(v string) string { return post("Content-Length:"+v+"\r\n", "hello") }
 	coding := func(v string) string { return post("Transfer-Encoding:"+v+"\r\n", "5\r\nhello\r\n0\r\n\r\n") }
 	refuses(t, []refusal{
@@ -115,6 +116,7 @@ func TestAmbiguousFramingIsRefused(t *testing.T) {
 }
 
 func TestBrokenChunksAreRefused(t *testing.T) {
+	t.Parallel()
 	chunked := func(body string) string { return post("Transfer-Encoding: chunked\r\n", body) }
 	refusesInHTTP1(t, []refusal{
 		{"no size", chunked("\r\nhello\r\n0\r\n\r\n"), 400},
@@ -155,6 +157,7 @@ func TestBrokenChunksAreRefused(t *testing.T) {
 
 // Whatever the client sends, the backend gets one unambiguous framing.
 func TestTheBackendGetsOurOwnFraming(t *testing.T) {
+	t.Parallel()
 	rows := []struct {
 		name, request string
 		framing       string // the framing fields that the backend gets
@@ -214,6 +217,7 @@ func TestTheBackendGetsOurOwnFraming(t *testing.T) {
 
 // Client, proxy and backend agree on where a body ends.
 func TestTheNextRequestBeginsAfterTheBody(t *testing.T) {
+	t.Parallel()
 	for name, first := range map[string]string{
 		"a length": post("Content-Length: 35\r\n", smuggled),
 		"chunks":   post("Transfer-Encoding: chunked\r\n", "23\r\n"+smuggled+"\r\n0\r\n\r\n"),
@@ -238,6 +242,7 @@ func TestTheNextRequestBeginsAfterTheBody(t *testing.T) {
 
 // The backend may have part of the request when a framing error appears.
 func TestABrokenChunkInTheMiddleEndsBothSides(t *testing.T) {
+	t.Parallel()
 	ended := make(chan error, 1)
 	app := newUpstream(t, func(c *far) {
 		c.readUntil("hello\r\n")
@@ -259,6 +264,7 @@ func TestABrokenChunkInTheMiddleEndsBothSides(t *testing.T) {
 
 // Many servers of HTTP/1.1 refuse a POST without a length (411).
 func TestAnHTTP2RequestWithoutABodyHasALengthIfItsMethodExpectsOne(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, answers(ok))
 	s := newSidecar(t, to(app))
 	client := newHTTP2Client(t)

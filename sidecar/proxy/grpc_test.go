@@ -112,6 +112,7 @@ func echoes(stream grpc.ServerStream) error {
 }
 
 func TestAllKindsOfGRPCCallsPass(t *testing.T) {
+	t.Parallel()
 	app := newGRPCServer(t, echoes)
 	kept := new(book)
 	sc := newSidecar(t, at(app), speaking(cluster.HTTP2), kept.option())
@@ -143,6 +144,7 @@ func TestAllKindsOfGRPCCallsPass(t *testing.T) {
 }
 
 func TestGRPCMetadataAndStatusPass(t *testing.T) {
+	t.Parallel()
 	app := newGRPCServer(t, func(stream grpc.ServerStream) error {
 		got, _ := metadata.FromIncomingContext(stream.Context())
 		_ = stream.SetHeader(metadata.Pairs("x-head", got.Get("x-mine")[0], "x-bin", "\x00\xff"))
@@ -166,6 +168,7 @@ func TestGRPCMetadataAndStatusPass(t *testing.T) {
 }
 
 func TestACallWithoutAResponseMessageGetsNoMetadataOfHTTP1(t *testing.T) {
+	t.Parallel()
 	app := newGRPCServer(t, func(grpc.ServerStream) error { return status.Error(codes.NotFound, "no") })
 	for name, backend := range map[string]option{"from the backend": at(app), "from the sidecar": at(refusing(t))} {
 		t.Run(name, func(t *testing.T) {
@@ -212,6 +215,7 @@ func TestGRPCDeadlineAndCancellationReachTheBackend(t *testing.T) {
 }
 
 func TestCallsOverOneConnectionAreSpreadOverTheBackends(t *testing.T) {
+	t.Parallel()
 	var calls [3]atomic.Int64
 	var backends []netip.AddrPort
 	for i := range calls {
@@ -238,6 +242,7 @@ func TestCallsOverOneConnectionAreSpreadOverTheBackends(t *testing.T) {
 }
 
 func TestOurOwnErrorsAreGRPCStatuses(t *testing.T) {
+	t.Parallel()
 	silent := newGRPCServer(t, func(stream grpc.ServerStream) error {
 		<-stream.Context().Done()
 		return nil
@@ -268,6 +273,7 @@ func TestOurOwnErrorsAreGRPCStatuses(t *testing.T) {
 }
 
 func TestTheSummaryOfACallHasItsStatus(t *testing.T) {
+	t.Parallel()
 	app := newGRPCServer(t, func(stream grpc.ServerStream) error {
 		var w word
 		if err := stream.RecvMsg(&w); err != nil {
@@ -299,6 +305,7 @@ func TestTheSummaryOfACallHasItsStatus(t *testing.T) {
 }
 
 func TestTheResponseOfARouterIsAStatusForGRPCClients(t *testing.T) {
+	t.Parallel()
 	for _, row := range []struct {
 		respond proxy.Respond
 		code    codes.Code
@@ -318,6 +325,7 @@ func TestTheResponseOfARouterIsAStatusForGRPCClients(t *testing.T) {
 }
 
 func TestACallWithTooMuchMetadataDoesNotDisturbOthersOnItsConnection(t *testing.T) {
+	t.Parallel()
 	sc := newSidecar(t, at(newGRPCServer(t, echoes)), speaking(cluster.HTTP2))
 	ctx, conn := within(t), dialGRPC(t, sc.addr)
 	other := call(ctx, t, conn)
@@ -344,6 +352,7 @@ func TestACallWithTooMuchMetadataDoesNotDisturbOthersOnItsConnection(t *testing.
 
 // Clients call again after UNAVAILABLE, and not after the reset of a stream.
 func TestACallThatLosesItsBackendIsUnavailable(t *testing.T) {
+	t.Parallel()
 	const message = "\x00\x00\x00\x00\x03\x0a\x01x"
 	for name, row := range map[string]struct {
 		sent  string
@@ -388,6 +397,7 @@ func TestACallThatLosesItsBackendIsUnavailable(t *testing.T) {
 func retryUnavailable(p *cluster.Policy) { p.RetryUnavailable = true }
 
 func TestAnUnavailableCallIsRetriedOnlyIfThePolicySaysSo(t *testing.T) {
+	t.Parallel()
 	unavailable := func(grpc.ServerStream) error { return status.Error(codes.Unavailable, "going down") }
 	for _, row := range []struct {
 		name   string
@@ -424,6 +434,7 @@ func TestAnUnavailableCallIsRetriedOnlyIfThePolicySaysSo(t *testing.T) {
 }
 
 func TestTheClientGetsTheLastUnavailableResponse(t *testing.T) {
+	t.Parallel()
 	app := newGRPCServer(t, func(grpc.ServerStream) error { return status.Error(codes.Unavailable, "going down") })
 	sc := newSidecar(t, at(app), speaking(cluster.HTTP2), policy(retryUnavailable))
 	if _, err := askGRPC(within(t), t, dialGRPC(t, sc.addr), "x"); status.Convert(err).Message() != "going down" {
@@ -432,6 +443,7 @@ func TestTheClientGetsTheLastUnavailableResponse(t *testing.T) {
 }
 
 func TestGRPCWebIsAnOrdinaryRequest(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, answers(ok))
 	sc := newSidecar(t, to(up))
 	request := newRequest2(t, "POST", "http://"+sc.addr+"/test.Echo/Call", http.NoBody)
@@ -443,6 +455,7 @@ func TestGRPCWebIsAnOrdinaryRequest(t *testing.T) {
 
 // With protocol: auto and no TLS, nobody says which version of HTTP the backends speak.
 func TestGRPCCallsUseHTTP2WhereOtherRequestsUseHTTP1(t *testing.T) {
+	t.Parallel()
 	versions := make(chan string, 1)
 	both := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		versions <- r.Proto
@@ -487,6 +500,7 @@ func TestGRPCCallsUseHTTP2WhereOtherRequestsUseHTTP1(t *testing.T) {
 
 // Otherwise a client could take backends out of rotation by calls that they do not understand.
 func TestABackendWithoutHTTP2IsNotBlamedForGRPCCalls(t *testing.T) {
+	t.Parallel()
 	const refusal = "HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n"
 	for name, row := range map[string]struct {
 		play    script

@@ -19,6 +19,7 @@ func quick(p *cluster.Policy) {
 }
 
 func TestACallMayBeSilentBeforeItsFirstMessage(t *testing.T) {
+	t.Parallel()
 	release := make(chan struct{})
 	app := newGRPCServer(t, func(stream grpc.ServerStream) error {
 		<-release
@@ -41,36 +42,38 @@ func TestACallMayBeSilentBeforeItsFirstMessage(t *testing.T) {
 }
 
 func TestASilentCallEndsWithoutBlameWhenNeitherSideSends(t *testing.T) {
-	t.Parallel()
-	silent := newGRPCServer(t, func(stream grpc.ServerStream) error {
-		<-stream.Context().Done()
-		return nil
+	scenario(t, func(t *testing.T) {
+		silent := newGRPCServer(t, func(stream grpc.ServerStream) error {
+			<-stream.Context().Done()
+			return nil
+		})
+		failed := new(failures)
+		sc := newSidecar(t, at(silent), speaking(cluster.HTTP2), failed.option(), policy(quick), policy(func(p *cluster.Policy) { p.StreamIdle = 300 * time.Millisecond }))
+		_, err := askGRPC(within(t), t, dialGRPC(t, sc.addr), "x")
+		if s := status.Convert(err); s.Code() != codes.Unavailable || !strings.Contains(s.Message(), "stream_idle") {
+			t.Errorf("got %v", err)
+		}
+		if errs := failed.all(); len(errs) != 0 {
+			t.Errorf("the backend is blamed: %v", errs)
+		}
 	})
-	failed := new(failures)
-	sc := newSidecar(t, at(silent), speaking(cluster.HTTP2), failed.option(), policy(quick), policy(func(p *cluster.Policy) { p.StreamIdle = 300 * time.Millisecond }))
-	_, err := askGRPC(within(t), t, dialGRPC(t, sc.addr), "x")
-	if s := status.Convert(err); s.Code() != codes.Unavailable || !strings.Contains(s.Message(), "stream_idle") {
-		t.Errorf("got %v", err)
-	}
-	if errs := failed.all(); len(errs) != 0 {
-		t.Errorf("the backend is blamed: %v", errs)
-	}
 }
 
 func TestACallEndsAtTheTimeoutThatItsClientAnnounces(t *testing.T) {
-	t.Parallel()
-	silent := frames(t, func(f *framer) {
-		for range f.requests() { // the backend itself knows no timeouts
+	scenario(t, func(t *testing.T) {
+		silent := frames(t, func(f *framer) {
+			for range f.requests() { // the backend itself knows no timeouts
+			}
+		})
+		sc := newSidecar(t, at(silent), speaking(cluster.HTTP2), policy(quick))
+		for timeout, want := range map[string]string{"100m": "100ms", "200000u": "200ms", "00000001S": "1s"} {
+			request := newRequest2(t, http.MethodPost, "http://"+sc.addr+"/test.Echo/Call", strings.NewReader("\x00\x00\x00\x00\x00"))
+			request.Header.Set("Content-Type", "application/grpc")
+			request.Header.Set("Grpc-Timeout", timeout)
+			answer, _ := ask2(t, newHTTP2Client(t), request)
+			if message := answer.Header.Get("Grpc-Message"); answer.Header.Get("Grpc-Status") != "4" || !strings.Contains(message, want) {
+				t.Errorf("%s: status %s, %q", timeout, answer.Header.Get("Grpc-Status"), message)
+			}
 		}
 	})
-	sc := newSidecar(t, at(silent), speaking(cluster.HTTP2), policy(quick))
-	for timeout, want := range map[string]string{"100m": "100ms", "200000u": "200ms", "00000001S": "1s"} {
-		request := newRequest2(t, http.MethodPost, "http://"+sc.addr+"/test.Echo/Call", strings.NewReader("\x00\x00\x00\x00\x00"))
-		request.Header.Set("Content-Type", "application/grpc")
-		request.Header.Set("Grpc-Timeout", timeout)
-		answer, _ := ask2(t, newHTTP2Client(t), request)
-		if message := answer.Header.Get("Grpc-Message"); answer.Header.Get("Grpc-Status") != "4" || !strings.Contains(message, want) {
-			t.Errorf("%s: status %s, %q", timeout, answer.Header.Get("Grpc-Status"), message)
-		}
-	}
 }

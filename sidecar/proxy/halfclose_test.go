@@ -11,6 +11,7 @@ import (
 
 // The loss of the client cancels the exchange with the backend, at any point.
 func TestALostClientCancelsTheExchange(t *testing.T) {
+	t.Parallel()
 	rows := []struct {
 		name, request, response string
 	}{
@@ -51,6 +52,7 @@ func TestALostClientCancelsTheExchange(t *testing.T) {
 
 // A client that closes its socket sends a FIN, and a RST for each byte that arrives later.
 func TestAClientThatClosesInTheMiddleOfAResponseCancelsIt(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.request()
 		c.write("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n")
@@ -68,6 +70,7 @@ func TestAClientThatClosesInTheMiddleOfAResponseCancelsIt(t *testing.T) {
 }
 
 func TestAFINInTheMiddleOfARequestAbortsIt(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) { _ = c.awaitClose() })
 	sc := newSidecar(t, to(up))
 	c := dialRaw(t, sc.addr).send("POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n")
@@ -82,44 +85,47 @@ func TestAFINInTheMiddleOfARequestAbortsIt(t *testing.T) {
 }
 
 func TestAFINAfterARequestLeavesTheResponseTimeToBegin(t *testing.T) {
-	t.Parallel()
-	up := newUpstream(t, func(c *far) {
-		c.request()
-		pause := time.NewTimer(200 * time.Millisecond)
-		defer pause.Stop()
-		<-pause.C
-		c.write("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n")
-		pause.Reset(400 * time.Millisecond)
-		<-pause.C
-		c.write("ok")
+	scenario(t, func(t *testing.T) {
+		up := newUpstream(t, func(c *far) {
+			c.request()
+			pause := time.NewTimer(200 * time.Millisecond)
+			defer pause.Stop()
+			<-pause.C
+			c.write("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n")
+			pause.Reset(400 * time.Millisecond)
+			<-pause.C
+			c.write("ok")
+		})
+		sc := newSidecar(t, to(up), halfClose(300*time.Millisecond))
+		c := dialRaw(t, sc.addr).send(getRoot)
+		c.fin()
+		a := c.response()
+		expectOK(t, a)
+		if !a.Close {
+			t.Error("the response does not say that the connection ends")
+		}
+		c.expectEnd()
 	})
-	sc := newSidecar(t, to(up), halfClose(300*time.Millisecond))
-	c := dialRaw(t, sc.addr).send(getRoot)
-	c.fin()
-	a := c.response()
-	expectOK(t, a)
-	if !a.Close {
-		t.Error("the response does not say that the connection ends")
-	}
-	c.expectEnd()
 }
 
 // An event stream may be silent for hours: nothing is written that would fail.
 func TestAFINCancelsAResponseThatPausesForLong(t *testing.T) {
-	told := new(failures)
-	up := newUpstream(t, func(c *far) {
-		c.request()
-		c.write("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n")
-		_ = c.awaitClose()
+	scenario(t, func(t *testing.T) {
+		told := new(failures)
+		up := newUpstream(t, func(c *far) {
+			c.request()
+			c.write("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n")
+			_ = c.awaitClose()
+		})
+		sc := newSidecar(t, to(up), told.option(), func(s *setup) { s.settings.Limits.HalfClosePause = 50 * time.Millisecond })
+		c := dialRaw(t, sc.addr).send(getRoot)
+		c.head()
+		c.fin()
+		up.conn(0).expectGone()
+		if errs := told.all(); len(errs) != 0 {
+			t.Errorf("the backend is blamed: %v", errs)
+		}
 	})
-	sc := newSidecar(t, to(up), told.option(), func(s *setup) { s.settings.Limits.HalfClosePause = 50 * time.Millisecond })
-	c := dialRaw(t, sc.addr).send(getRoot)
-	c.head()
-	c.fin()
-	up.conn(0).expectGone()
-	if errs := told.all(); len(errs) != 0 {
-		t.Errorf("the backend is blamed: %v", errs)
-	}
 }
 
 func halfClose(d time.Duration) option {
@@ -127,48 +133,52 @@ func halfClose(d time.Duration) option {
 }
 
 func TestAFINAfterARequestCancelsAResponseThatDoesNotBegin(t *testing.T) {
-	told := new(failures)
-	up := newUpstream(t, func(c *far) {
-		c.request()
-		_ = c.awaitClose()
+	scenario(t, func(t *testing.T) {
+		told := new(failures)
+		up := newUpstream(t, func(c *far) {
+			c.request()
+			_ = c.awaitClose()
+		})
+		sc := newSidecar(t, to(up), halfClose(100*time.Millisecond), told.option(), retries(3))
+		c := dialRaw(t, sc.addr).send(getRoot)
+		c.fin()
+		up.conn(0).expectGone()
+		if rest, _ := c.rest(); rest != "" {
+			t.Errorf("client got %q", rest)
+		}
+		if errs := told.all(); len(errs) != 0 || up.accepted() != 1 {
+			t.Errorf("the backend is blamed (%v), or the request was sent again (%d times)", errs, up.accepted())
+		}
 	})
-	sc := newSidecar(t, to(up), halfClose(100*time.Millisecond), told.option(), retries(3))
-	c := dialRaw(t, sc.addr).send(getRoot)
-	c.fin()
-	up.conn(0).expectGone()
-	if rest, _ := c.rest(); rest != "" {
-		t.Errorf("client got %q", rest)
-	}
-	if errs := told.all(); len(errs) != 0 || up.accepted() != 1 {
-		t.Errorf("the backend is blamed (%v), or the request was sent again (%d times)", errs, up.accepted())
-	}
 }
 
 func TestEveryRequestBeforeAFINIsAnswered(t *testing.T) {
-	t.Parallel()
-	up := newUpstream(t, func(c *far) {
-		pause := time.NewTimer(0)
-		defer pause.Stop()
-		for c.request() != nil {
-			pause.Reset(100 * time.Millisecond) // long enough for the FIN to arrive
-			<-pause.C
-			c.write(ok)
+	scenario(t, func(t *testing.T) {
+		up := newUpstream(t, func(c *far) {
+			pause := time.NewTimer(0)
+			defer pause.Stop()
+			for c.request() != nil {
+				pause.Reset(100 * time.Millisecond) // long enough for the FIN to arrive
+				<-pause.C
+				c.write(ok)
+			}
+		})
+		sc := newSidecar(t, to(up))
+		c := dialRaw(t, sc.addr).send(getRoot + postHello + getRoot)
+		c.fin()
+		for i := range 3 {
+			a := c.response()
+			expectOK(t, a)
+			if last := i == 2; a.Close != last {
+				t.Errorf("response %d says close: %v", i, a.Close)
+			}
 		}
+		c.expectEnd()
 	})
-	sc := newSidecar(t, to(up))
-	c := dialRaw(t, sc.addr).send(getRoot + postHello + getRoot)
-	c.fin()
-	for i := range 3 {
-		a := c.response()
-		expectOK(t, a)
-		if last := i == 2; a.Close != last {
-			t.Errorf("response %d says close: %v", i, a.Close)
-		}
-	}
-	c.expectEnd()
 }
 
 func TestPipelinedRequestsAreAnsweredInOrder(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		for r := c.request(); r != nil; r = c.request() {
 			c.write("HTTP/1.1 200 OK\r\n" + lengthOf(r.URL.Path))
@@ -194,6 +204,7 @@ func TestPipelinedRequestsAreAnsweredInOrder(t *testing.T) {
 // An HTTP/1.0 response ends with the connection, so an aborted one must not end with a
 // FIN.
 func TestAResponseThatIsCutOffEndsWithAResetWhereItHasNoFraming(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.request()
 		c.write("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n")

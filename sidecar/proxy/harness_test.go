@@ -21,11 +21,12 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"outrider/integration/tools/memnet"
 	"outrider/integration/tools/poll"
-	"outrider/integration/tools/program"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/netaddr"
 	"outrider/sidecar/proxy"
+	"outrider/sidecar/stream"
 )
 
 // patience limits the time that a test waits for an expected event.
@@ -70,7 +71,7 @@ type sidecar struct {
 // connections or exchanges remain.
 func newSidecar(t testing.TB, options ...option) *sidecar {
 	t.Helper()
-	s := newSetup(options)
+	s := newSetup(append([]option{onNetworkOf(t)}, options...))
 	s.options.Log.(*logrus.Logger).SetOutput(t.Output())
 	app := newCluster("app", s.policy, s.backends...)
 	if s.router == nil {
@@ -103,6 +104,17 @@ func newSidecar(t testing.TB, options ...option) *sidecar {
 		}
 	})
 	return sc
+}
+
+// onNetworkOf gives the sidecar a loop for the test's network.
+func onNetworkOf(t testing.TB) option {
+	return func(s *setup) {
+		if n := memnet.Of(t); n != nil {
+			s.options.Loop = stream.NewLoopOn(n.Dial)
+		} else {
+			s.options.Loop = newLoop()
+		}
+	}
 }
 
 // another returns a second listener with the sidecar's settings, for ln.
@@ -140,7 +152,7 @@ func usualSettings() proxy.Settings {
 // newSetup returns the default options, changed by those of the test.
 func newSetup(options []option) setup {
 	s := setup{
-		options:  proxy.Options{Log: logrus.New(), Loop: newLoop()},
+		options:  proxy.Options{Log: logrus.New()},
 		settings: usualSettings(),
 		policy: cluster.Policy{
 			Connect: never, Response: never, StreamIdle: never, UpstreamIdle: never, Retries: 1,
@@ -165,7 +177,13 @@ func newCluster(name string, policy cluster.Policy, backends ...netip.AddrPort) 
 
 func listen(t testing.TB) net.Listener {
 	t.Helper()
-	ln, err := net.Listen("tcp", program.FreeAddress(t)) // reserved: no other test gets it after Close
+	return listenAt(t, reserve(t).String())
+}
+
+// listenAt listens on an address from reserve.
+func listenAt(t testing.TB, addr string) net.Listener {
+	t.Helper()
+	ln, err := memnet.Of(t).Listen("tcp", addr)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -229,7 +247,7 @@ func (u *upstream) accept(play script) {
 		if err != nil {
 			return
 		}
-		c := &far{raw: raw{t: u.t, nc: nc.(*net.TCPConn)}, gone: make(chan struct{})}
+		c := &far{raw: raw{t: u.t, nc: nc.(halfCloser)}, gone: make(chan struct{})}
 		c.in = bufio.NewReader(io.TeeReader(nc, c))
 		if !u.remember(c) {
 			c.close()
@@ -423,7 +441,7 @@ func (r *raw) reset() {
 	if secure, ok := under.(*tls.Conn); ok {
 		under = secure.NetConn()
 	}
-	_ = under.(*net.TCPConn).SetLinger(0)
+	_ = under.(interface{ SetLinger(int) error }).SetLinger(0)
 	_ = under.Close()
 }
 

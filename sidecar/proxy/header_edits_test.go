@@ -17,6 +17,7 @@ func deciding(d proxy.Decision) option {
 }
 
 func TestARouterEditsTheRequest(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, answers(ok))
 	s := newSidecar(t, to(app), trusting, deciding(proxy.Decision{
 		Path: "/new", RequestHeaders: []proxy.HeaderEdit{
@@ -33,6 +34,7 @@ func TestARouterEditsTheRequest(t *testing.T) {
 }
 
 func TestARouterRewritesThePathAndKeepsTheQueryUnlessItBringsOne(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ path, target, want string }{
 		{"/new", "/old", "/new"}, {"/new", "/old?", "/new?"}, {"/new", "/old?a=b", "/new?a=b"}, {"/new?c=d", "/old?a=b", "/new?c=d"},
 		{"/new?", "/old?a=b", "/new?"}, {"", "/old?a=b", "/old?a=b"}, {"/n", "http://a/old?a=b", "/n?a=b"},
@@ -47,6 +49,7 @@ func TestARouterRewritesThePathAndKeepsTheQueryUnlessItBringsOne(t *testing.T) {
 }
 
 func TestARouterEditsTheResponse(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, answers("HTTP/1.1 200 OK\r\nServer: app\r\nX-A: 1\r\nSet-Cookie: theirs=1\r\nX-Hop: 1\r\nConnection: X-Hop\r\nDate: then\r\nContent-Length: 2\r\n\r\nok"))
 	s := newSidecar(t, to(app), deciding(proxy.Decision{ResponseHeaders: []proxy.HeaderEdit{
 		{Name: "server"}, {Name: "x-a", Values: []string{"2", "3"}}, {Name: "Set-Cookie", Values: []string{"ours=1", "ours=2"}}, {Name: "X-Hop", Values: []string{"edited"}},
@@ -59,6 +62,7 @@ func TestARouterEditsTheResponse(t *testing.T) {
 }
 
 func TestARouterRemovesCookiesThatTheBackendSets(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, answers("HTTP/1.1 200 OK\r\nSet-Cookie: theirs=1\r\nContent-Length: 2\r\n\r\nok"))
 	s := newSidecar(t, to(app), deciding(proxy.Decision{ResponseHeaders: []proxy.HeaderEdit{{Name: "set-cookie"}, {Name: "Date", Values: []string{"now"}}}}))
 	if got, want := fieldsOf(dialRaw(t, s.addr).send(get("")).head()), []string{"Date: now", "Content-Length: 2"}; !slices.Equal(got, want) {
@@ -67,6 +71,7 @@ func TestARouterRemovesCookiesThatTheBackendSets(t *testing.T) {
 }
 
 func TestInvalidEditsOfARouterAreRefused(t *testing.T) {
+	t.Parallel()
 	for name, d := range map[string]proxy.Decision{
 		"a name with a blank":   {RequestHeaders: []proxy.HeaderEdit{{Name: "a b", Values: []string{"c"}}}},
 		"a value with a line":   {RequestHeaders: []proxy.HeaderEdit{{Name: "a", Values: []string{"b\r\nc: d"}}}},
@@ -92,6 +97,7 @@ func TestInvalidEditsOfARouterAreRefused(t *testing.T) {
 }
 
 func TestInterimResponsesAreNotEdited(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, answers("HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n"+ok))
 	s := newSidecar(t, to(app), deciding(proxy.Decision{ResponseHeaders: []proxy.HeaderEdit{{Name: "Link"}, {Name: "X-A", Values: []string{"1"}}}}))
 	c := dialRaw(t, s.addr).send(get(""))
@@ -104,6 +110,7 @@ func TestInterimResponsesAreNotEdited(t *testing.T) {
 }
 
 func TestTheResponseToAnUpgradeIsEdited(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, answers("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: raw\r\nServer: app\r\n\r\n"))
 	s := newSidecar(t, to(app), deciding(proxy.Decision{ResponseHeaders: []proxy.HeaderEdit{{Name: "Server"}, {Name: "Set-Cookie", Values: []string{"home=one"}}}}))
 	got := fieldsOf(dialRaw(t, s.addr).send(get("Connection: Upgrade\r\nUpgrade: raw\r\n")).head())
@@ -113,6 +120,7 @@ func TestTheResponseToAnUpgradeIsEdited(t *testing.T) {
 }
 
 func TestRequestsWithOneHashKeyGoToOneBackend(t *testing.T) {
+	t.Parallel()
 	for _, key := range []string{"ann", "bob", "eve"} {
 		apps := []*upstream{newUpstream(t, answers(ok)), newUpstream(t, answers(ok)), newUpstream(t, answers(ok))}
 		s := newSidecar(t, to(apps...), deciding(proxy.Decision{HashKey: key}))
@@ -134,6 +142,7 @@ func TestRequestsWithOneHashKeyGoToOneBackend(t *testing.T) {
 }
 
 func TestAHashKeyWhoseBackendIsGoneIsRetriedElsewhere(t *testing.T) {
+	t.Parallel()
 	apps := []*upstream{newUpstream(t, answers(ok)), newUpstream(t, answers(ok))}
 	s := newSidecar(t, to(apps...), deciding(proxy.Decision{HashKey: "ann"}))
 	s.exchange(t, get(""))

@@ -51,6 +51,7 @@ func passed(t *testing.T, response string) (head string) {
 }
 
 func TestTheBackendGetsTheClientsFieldsAndOurs(t *testing.T) {
+	t.Parallel()
 	r := sent(t, "PUT /a?b HTTP/1.1\r\nUser-Agent:  x \r\nHost: a\r\nX-A: 1\r\nCookie: \"c\"; d=\xe4\r\nX-A:\r\nDATE: x\r\nx-a: 2\r\nContent-Length: 1\r\n\r\nz")
 	head, _, _ := strings.Cut(r.raw, "X-Request-Id: ")
 	want := "PUT /a?b HTTP/1.1\r\nHost: a\r\n" +
@@ -62,6 +63,7 @@ func TestTheBackendGetsTheClientsFieldsAndOurs(t *testing.T) {
 }
 
 func TestHopByHopFieldsDoNotGoUpstream(t *testing.T) {
+	t.Parallel()
 	plain := sent(t, get("")).Header
 	for name, fields := range map[string]string{
 		"connection options":      "Connection: close\r\n",
@@ -101,6 +103,7 @@ func TestHopByHopFieldsDoNotGoUpstream(t *testing.T) {
 }
 
 func TestAnUpgradeOfARequestWithABodyIsNotPassedOn(t *testing.T) {
+	t.Parallel()
 	r := sent(t, post("Connection: Upgrade\r\nUpgrade: websocket\r\nContent-Length: 5\r\n", "hello"))
 	if r.Header.Get("Upgrade") != "" || r.Header.Get("Connection") != "" || r.body != "hello" {
 		t.Errorf("the upstream got %q", r.raw)
@@ -108,6 +111,7 @@ func TestAnUpgradeOfARequestWithABodyIsNotPassedOn(t *testing.T) {
 }
 
 func TestAllOfferedUpgradesGoUpstream(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("Upgrade: irc/7, websocket, raw\r\n\r\n")
 		c.write("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: raw\r\n\r\nhello")
@@ -122,6 +126,7 @@ func TestAllOfferedUpgradesGoUpstream(t *testing.T) {
 
 // A client that could remove these fields would control what a backend believes.
 func TestConnectionCannotRemoveOurFields(t *testing.T) {
+	t.Parallel()
 	const names = "Host, Content-Length, Transfer-Encoding, X-Forwarded-For, X-Forwarded-Proto, X-Forwarded-Host, " +
 		"X-Forwarded-Port, X-Real-IP, Forwarded, Via, X-Outrider-Via, X-Request-Id, Expect, Trailer"
 	t.Run("a length", func(t *testing.T) {
@@ -143,6 +148,7 @@ func TestConnectionCannotRemoveOurFields(t *testing.T) {
 }
 
 func TestTEGoesUpstreamOnlyForTrailers(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct {
 		fields string
 		want   []string
@@ -172,6 +178,7 @@ func TestTEGoesUpstreamOnlyForTrailers(t *testing.T) {
 }
 
 func TestAnAbsoluteTargetReplacesTheHostEverywhere(t *testing.T) {
+	t.Parallel()
 	r := sent(t, "GET http://b:80/ HTTP/1.1\r\nHost: a\r\n\r\n")
 	if r.Host != "b:80" || r.Header.Get("X-Forwarded-Host") != "b:80" || strings.Contains(r.raw, ": a\r\n") {
 		t.Errorf("the upstream got %q", r.raw)
@@ -180,6 +187,7 @@ func TestAnAbsoluteTargetReplacesTheHostEverywhere(t *testing.T) {
 
 // Django and Rails refuse an X-Forwarded-Host that they do not know.
 func TestAHostThatIsReplacedIsNotForwarded(t *testing.T) {
+	t.Parallel()
 	inner := func(s *setup) { s.policy.Host = "inner" }
 	byScript := deciding(proxy.Decision{RequestHeaders: []proxy.HeaderEdit{{Name: "host", Values: []string{"inner"}}}})
 	for name, row := range map[string]struct {
@@ -202,6 +210,7 @@ func TestAHostThatIsReplacedIsNotForwarded(t *testing.T) {
 }
 
 func TestViaIsOptionalAndNamesEveryHop(t *testing.T) {
+	t.Parallel()
 	via := func(s *setup) { s.settings.Via = true }
 	for _, row := range []struct{ request, without, with string }{
 		{get(""), "", "1.1 sidecar-under-test"},
@@ -220,6 +229,7 @@ func TestViaIsOptionalAndNamesEveryHop(t *testing.T) {
 }
 
 func TestTheNamesOfAllSidecarsAreForwarded(t *testing.T) {
+	t.Parallel()
 	r := sent(t, get("X-Outrider-Via: other\r\nx-outrider-via: sidecar-under-test-2\r\n"))
 	if got := strings.Join(r.Header["X-Outrider-Via"], ","); got != "other,sidecar-under-test-2,sidecar-under-test" {
 		t.Errorf("the upstream got %q", r.raw)
@@ -227,6 +237,7 @@ func TestTheNamesOfAllSidecarsAreForwarded(t *testing.T) {
 }
 
 func TestARequestThatComesBackIsALoop(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, answers(ok))
 	s := newSidecar(t, to(app))
 	for _, fields := range []string{
@@ -244,6 +255,7 @@ func TestARequestThatComesBackIsALoop(t *testing.T) {
 
 // A real loop: the sidecar is its own backend.
 func TestALoopIsCutAtItsFirstTurn(t *testing.T) {
+	t.Parallel()
 	c := newCluster("app", cluster.Policy{Connect: patience, Response: patience, StreamIdle: patience, UpstreamIdle: patience, TLS: trusted()})
 	s := newSidecar(t, func(s *setup) { s.router = proxy.Fixed{Cluster: c} })
 	c.SetMembers([]cluster.Member{{Addr: netaddr.TCP(netip.MustParseAddrPort(s.addr))}})
@@ -253,6 +265,7 @@ func TestALoopIsCutAtItsFirstTurn(t *testing.T) {
 }
 
 func TestCookiesAreJoined(t *testing.T) {
+	t.Parallel()
 	for fields, want := range map[string][]string{
 		"Cookie: a=1; b=2\r\n": {"Cookie: a=1; b=2"},
 		"cookie:  a=1 \r\n":    {"cookie:  a=1 "},
@@ -292,6 +305,7 @@ func (headerReader) Overdue(*proxy.Request) proxy.Decision {
 }
 
 func TestARequestHasOneID(t *testing.T) {
+	t.Parallel()
 	long, nothing := strings.Repeat("x", 128), func(*setup) {}
 	for name, row := range map[string]struct {
 		fields string
@@ -332,6 +346,7 @@ func TestARequestHasOneID(t *testing.T) {
 }
 
 func TestRequestTrailersGoUpstreamWhenAnnouncedAndAllowed(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct {
 		fields, trailer string
 		announced, want string // upstream
@@ -382,6 +397,7 @@ func TestRequestTrailersGoUpstreamWhenAnnouncedAndAllowed(t *testing.T) {
 }
 
 func TestResponseTrailersGoToTheClientWhenAnnouncedAndAllowed(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct{ fields, trailer, want string }{
 		"announced":               {"Trailer: X-A\r\n", "X-A: b\r\n", "X-A: b\r\n"},
 		"announced in two fields": {"Trailer: X-A\r\nTrailer: x-b\r\n", "X-A: b\r\nX-B: c\r\n", "X-A: b\r\nX-B: c\r\n"},
@@ -413,6 +429,7 @@ func TestResponseTrailersGoToTheClientWhenAnnouncedAndAllowed(t *testing.T) {
 }
 
 func TestHopByHopFieldsDoNotGoToTheClient(t *testing.T) {
+	t.Parallel()
 	const kept = "Server: x\r\nVia: 1.1 b\r\nX-Request-Id: c\r\nSet-Cookie: d\r\nset-cookie:  e\r\nDate: f\r\n"
 	want := passed(t, "HTTP/1.1 200 OK\r\n"+kept+lengthOf("ok"))
 	if want != "HTTP/1.1 200 OK\r\n"+kept+"Content-Length: 2\r\n\r\n" {
@@ -442,6 +459,7 @@ func TestHopByHopFieldsDoNotGoToTheClient(t *testing.T) {
 }
 
 func TestHopByHopFieldsAreNotInInterimResponses(t *testing.T) {
+	t.Parallel()
 	got := passed(t, "HTTP/1.1 103 Early Hints\r\nConnection: close, X-A\r\nX-A: 1\r\nKeep-Alive: x\r\nLink: b\r\nUpgrade: h2c\r\nTrailer: c\r\n\r\n"+ok)
 	if want := "HTTP/1.1 103 Early Hints\r\nLink: b\r\n\r\n"; got != want {
 		t.Errorf("client got %q, want %q", got, want)
@@ -450,6 +468,7 @@ func TestHopByHopFieldsAreNotInInterimResponses(t *testing.T) {
 
 // CGI and WSGI applications see one variable for both spellings.
 func TestForwardingFieldsWithUnderscoresDoNotGoUpstream(t *testing.T) {
+	t.Parallel()
 	r := sent(t, get("X_Forwarded_For: 10.0.0.1\r\nX-Forwarded_For: 10.0.0.2\r\nx_forwarded_proto: https\r\nX_FORWARDED_HOST: evil\r\nX_Request_Id: mine\r\nX_Forwarded_Foo: stays\r\nuser_id: stays\r\n"), trusting)
 	for _, name := range []string{"X_Forwarded_For", "X-Forwarded_for", "x_forwarded_proto", "X_FORWARDED_HOST", "X_Request_Id"} {
 		if strings.Contains(strings.ToLower(r.raw), strings.ToLower(name)) {

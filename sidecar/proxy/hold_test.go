@@ -16,6 +16,7 @@ import (
 func holds(d time.Duration) option { return policy(func(p *cluster.Policy) { p.Hold = d }) }
 
 func TestARequestWaitsForABackendThatIsDown(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, answers(ok))
 	sc := newSidecar(t, to(up), holds(patience))
 	sc.cluster.SetState(netaddr.TCP(up.addr), cluster.Down)
@@ -32,19 +33,21 @@ func TestARequestWaitsForABackendThatIsDown(t *testing.T) {
 }
 
 func TestAWaitingRequestEndsWithItsTimeOrItsClient(t *testing.T) {
-	t.Parallel()
-	sc := newSidecar(t, holds(50*time.Millisecond))
-	expectFault(t, sc.ask(t, getRoot), http.StatusServiceUnavailable, "destination_unavailable")
+	scenario(t, func(t *testing.T) {
+		sc := newSidecar(t, holds(50*time.Millisecond))
+		expectFault(t, sc.ask(t, getRoot), http.StatusServiceUnavailable, "destination_unavailable")
 
-	sc = newSidecar(t, holds(time.Hour))
-	c := dialRaw(t, sc.addr).send(getRoot)
-	until(t, "the request to wait", func() bool { return sc.Held() == 1 })
-	c.reset()
-	until(t, "the end of the exchange", func() bool { return sc.Active() == 0 })
+		sc = newSidecar(t, holds(time.Hour))
+		c := dialRaw(t, sc.addr).send(getRoot)
+		until(t, "the request to wait", func() bool { return sc.Held() == 1 })
+		c.reset()
+		until(t, "the end of the exchange", func() bool { return sc.Active() == 0 })
+	})
 }
 
 // A backend that restarts refuses connections for a while, or ends them without a response.
 func TestRequestsSurviveTheRestartsOfASingleBackend(t *testing.T) {
+	t.Parallel()
 	ln := listen(t)
 	addr := ln.Addr().String()
 	serve := func(ln net.Listener) *http.Server {

@@ -119,6 +119,7 @@ func TestFloodsOfHTTP2HarmNobodyElse(t *testing.T) {
 }
 
 func TestAMalformedRequestOfHTTP2GoesNowhere(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, answers(ok))
 	sc := newSidecar(t, to(up))
 	usual := func(more ...string) []string {
@@ -202,6 +203,7 @@ func TestStreamsBeyondTheMemoryLimitWaitAndThenGet503(t *testing.T) {
 
 // Windows and memory must not wait for each other.
 func TestLargeResponsesShareLittleMemory(t *testing.T) {
+	t.Parallel()
 	large := strings.Repeat("x", 200_000)
 	up := newUpstream(t, answers(fmt.Sprintf("HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s", len(large), large)))
 	sc := newSidecar(t, to(up), func(s *setup) { s.settings.Limits.Memory = 1 << 20 })
@@ -220,6 +222,7 @@ func TestLargeResponsesShareLittleMemory(t *testing.T) {
 
 // A client that opens no window holds its own streams up, not the requests of others.
 func TestAClientThatReadsNothingHoldsNobodyElseUp(t *testing.T) {
+	t.Parallel()
 	large := strings.Repeat("x", 200_000)
 	up := newUpstream(t, answers(fmt.Sprintf("HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s", len(large), large)))
 	sc := newSidecar(t, to(up))
@@ -240,6 +243,7 @@ func TestAClientThatReadsNothingHoldsNobodyElseUp(t *testing.T) {
 
 // Clients of gRPC send PING while they receive data, to measure the connection.
 func TestAClientMaySendPingWhileMuchOutputWaitsForIt(t *testing.T) {
+	t.Parallel()
 	const others, pings = 99, 100
 	var taken atomic.Int64 // pieces of the large response
 	up := newUpstream(t, func(c *far) {
@@ -297,6 +301,7 @@ func TestAClientMaySendPingWhileMuchOutputWaitsForIt(t *testing.T) {
 
 // A client may forget the rest of an upload when it has the response.
 func TestAStreamWithACompleteResponseLeavesItsPlaceToAnother(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")
 		c.write(ok)
@@ -310,6 +315,7 @@ func TestAStreamWithACompleteResponseLeavesItsPlaceToAnother(t *testing.T) {
 
 // grpc-go resets each call that has its status before the client has sent everything.
 func TestAClientMayResetAnyNumberOfStreamsWithACompleteResponse(t *testing.T) {
+	t.Parallel()
 	f := openFrames(t, newSidecar(t, routed(asked{route: func(*proxy.Request) proxy.Decision {
 		return proxy.Decision{Respond: &proxy.Respond{Status: 200}}
 	}})).addr)

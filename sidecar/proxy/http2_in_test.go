@@ -54,6 +54,7 @@ func newRequest2(t testing.TB, method, url string, body io.Reader) *http.Request
 }
 
 func TestAClientMaySpeakHTTP2WithPriorKnowledge(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, answers(ok))
 	kept := new(book)
 	sc := newSidecar(t, to(up), kept.option())
@@ -81,6 +82,7 @@ func TestAClientMaySpeakHTTP2WithPriorKnowledge(t *testing.T) {
 }
 
 func TestBodiesAndTrailersPassOverHTTP2(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		for r := c.request(); r != nil; r = c.request() {
 			c.write("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\nTrailer: X-Sum\r\nDate: x\r\n\r\n")
@@ -114,6 +116,7 @@ func TestBodiesAndTrailersPassOverHTTP2(t *testing.T) {
 }
 
 func TestStreamsOfOneConnectionDoNotWaitForEachOther(t *testing.T) {
+	t.Parallel()
 	release := make(chan struct{})
 	up := newUpstream(t, func(c *far) {
 		for r := c.request(); r != nil; r = c.request() {
@@ -140,6 +143,7 @@ func TestStreamsOfOneConnectionDoNotWaitForEachOther(t *testing.T) {
 }
 
 func TestInterimResponsesPassOverHTTP2(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, answers("HTTP/1.1 103 Early Hints\r\nLink: </a.css>\r\n\r\n"+ok))
 	sc := newSidecar(t, to(up))
 	var hints []string
@@ -157,6 +161,7 @@ func TestInterimResponsesPassOverHTTP2(t *testing.T) {
 }
 
 func TestACutAnswerIsAResetOfItsStreamAlone(t *testing.T) {
+	t.Parallel()
 	for name, raw := range map[string]string{
 		"with a length": truncated,
 		"chunked":       "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n",
@@ -188,6 +193,7 @@ func TestACutAnswerIsAResetOfItsStreamAlone(t *testing.T) {
 }
 
 func TestAStreamThatIsResetCancelsItsExchange(t *testing.T) {
+	t.Parallel()
 	gone := make(chan struct{})
 	up := newUpstream(t, func(c *far) {
 		c.request()
@@ -215,6 +221,7 @@ func TestAStreamThatIsResetCancelsItsExchange(t *testing.T) {
 }
 
 func TestARequestBodyThatIsCutIsCutForTheBackend(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("hello")
 		if _, err := io.ReadAll(c.nc); err != nil {
@@ -240,6 +247,7 @@ func TestARequestBodyThatIsCutIsCutForTheBackend(t *testing.T) {
 }
 
 func TestWhatHTTP2ForbidsDoesNotGoUpstream(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, answers(ok))
 	sc := newSidecar(t, to(up))
 	for name, change := range map[string]func(*http.Request){
@@ -271,6 +279,7 @@ func TestWhatHTTP2ForbidsDoesNotGoUpstream(t *testing.T) {
 }
 
 func TestAnswersOfOurOwnComeOverHTTP2(t *testing.T) {
+	t.Parallel()
 	sc := newSidecar(t)
 	response, body := ask2(t, newHTTP2Client(t), newRequest2(t, "GET", "http://"+sc.addr+"/", nil))
 	if response.StatusCode != 503 || !strings.Contains(response.Header.Get("Proxy-Status"), "destination_unavailable") || !strings.Contains(body, "cluster app") {
@@ -279,6 +288,7 @@ func TestAnswersOfOurOwnComeOverHTTP2(t *testing.T) {
 }
 
 func TestALargeBodyPassesOverHTTP2BothWays(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		r := c.request()
 		c.write(fmt.Sprintf("HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s", len(r.body), r.body))
@@ -293,6 +303,7 @@ func TestALargeBodyPassesOverHTTP2BothWays(t *testing.T) {
 }
 
 func TestEventsPassAtOnceOverHTTP2(t *testing.T) {
+	t.Parallel()
 	next := make(chan struct{})
 	up := newUpstream(t, func(c *far) {
 		c.request()
@@ -318,6 +329,7 @@ func TestEventsPassAtOnceOverHTTP2(t *testing.T) {
 }
 
 func TestShutdownFinishesTheStreamsOfHTTP2(t *testing.T) {
+	t.Parallel()
 	answer := make(chan struct{})
 	up := newWaiting(t, answer)
 	sc := newSidecar(t, to(up), func(s *setup) { s.shutdown = patience })
@@ -348,6 +360,7 @@ func TestShutdownFinishesTheStreamsOfHTTP2(t *testing.T) {
 }
 
 func TestAListenerThatClosesLetsStreamsEnd(t *testing.T) {
+	t.Parallel()
 	answer := make(chan struct{})
 	up := newWaiting(t, answer)
 	sc := newSidecar(t, to(up))

@@ -49,6 +49,7 @@ func speaking(p cluster.Protocol, offers ...string) option {
 }
 
 func TestABackendMaySpeakHTTP2(t *testing.T) {
+	t.Parallel()
 	var seen atomic.Pointer[http.Request]
 	app, connections := newHTTP2Server(t, func(w http.ResponseWriter, r *http.Request) {
 		seen.Store(r)
@@ -77,6 +78,7 @@ func TestABackendMaySpeakHTTP2(t *testing.T) {
 }
 
 func TestRequestsAtATimeShareAConnectionOverHTTP2(t *testing.T) {
+	t.Parallel()
 	var waiting sync.WaitGroup
 	waiting.Add(20)
 	app, connections := newHTTP2Server(t, func(w http.ResponseWriter, r *http.Request) {
@@ -99,6 +101,7 @@ func TestRequestsAtATimeShareAConnectionOverHTTP2(t *testing.T) {
 }
 
 func TestABackendOverHTTP2MayAnswerBeforeItHasTheBody(t *testing.T) {
+	t.Parallel()
 	app, _ := newHTTP2Server(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) })
 	sc := newSidecar(t, at(app), speaking(cluster.HTTP2))
 	var clients sync.WaitGroup
@@ -118,6 +121,7 @@ func TestABackendOverHTTP2MayAnswerBeforeItHasTheBody(t *testing.T) {
 }
 
 func TestBodiesAndTrailersPassToABackendOverHTTP2(t *testing.T) {
+	t.Parallel()
 	app, _ := newHTTP2Server(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Trailer", "X-Sum")
 		n, _ := io.Copy(w, r.Body)
@@ -143,6 +147,7 @@ func TestBodiesAndTrailersPassToABackendOverHTTP2(t *testing.T) {
 }
 
 func TestTheTrailersOfGRPCPassBehindABodyWithALength(t *testing.T) {
+	t.Parallel()
 	app, _ := newHTTP2Server(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/grpc")
 		w.Header().Set("Content-Length", "2")
@@ -157,6 +162,7 @@ func TestTheTrailersOfGRPCPassBehindABodyWithALength(t *testing.T) {
 }
 
 func TestAResponseThatABackendResetsIsCutForTheClient(t *testing.T) {
+	t.Parallel()
 	app, _ := newHTTP2Server(t, func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, "half")
 		_ = http.NewResponseController(w).Flush()
@@ -170,6 +176,7 @@ func TestAResponseThatABackendResetsIsCutForTheClient(t *testing.T) {
 }
 
 func TestAClientThatLeavesResetsItsStreamToTheBackend(t *testing.T) {
+	t.Parallel()
 	began, gone := make(chan struct{}), make(chan struct{})
 	app, connections := newHTTP2Server(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/wait" {
@@ -192,6 +199,7 @@ func TestAClientThatLeavesResetsItsStreamToTheBackend(t *testing.T) {
 }
 
 func TestAStreamThatWasRefusedIsSentAgain(t *testing.T) {
+	t.Parallel()
 	var got atomic.Int64
 	app := func(t *testing.T) netip.AddrPort {
 		return frames(t, func(f *framer) {
@@ -212,6 +220,7 @@ func TestAStreamThatWasRefusedIsSentAgain(t *testing.T) {
 }
 
 func TestABackendOfHTTP1IsNamedWhereHTTP2WasExpected(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.write("HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n")
 		_ = c.awaitClose()
@@ -223,6 +232,7 @@ func TestABackendOfHTTP1IsNamedWhereHTTP2WasExpected(t *testing.T) {
 }
 
 func TestTheHandshakeDecidesWhatABackendIsSpokenTo(t *testing.T) {
+	t.Parallel()
 	ca := newAuthority(t)
 	cert := ca.certificate("app", time.Now().Add(time.Hour))
 	const h2, h1 = "h2", "http/1.1"
@@ -259,6 +269,7 @@ func TestTheHandshakeDecidesWhatABackendIsSpokenTo(t *testing.T) {
 }
 
 func TestAnUpgradeGoesOverHTTP1WhereTheBackendSpeaksBoth(t *testing.T) {
+	t.Parallel()
 	ca := newAuthority(t)
 	app := newSecureServer(t, ca.certificate("app", time.Now().Add(time.Hour)), func(w http.ResponseWriter, r *http.Request) {
 		if r.ProtoMajor == 2 {
@@ -284,6 +295,7 @@ func TestAnUpgradeGoesOverHTTP1WhereTheBackendSpeaksBoth(t *testing.T) {
 }
 
 func TestForgettingABackendLetsItsStreamsEnd(t *testing.T) {
+	t.Parallel()
 	began, finish := make(chan struct{}), make(chan struct{})
 	app, _ := newHTTP2Server(t, func(w http.ResponseWriter, _ *http.Request) {
 		close(began)
@@ -301,6 +313,7 @@ func TestForgettingABackendLetsItsStreamsEnd(t *testing.T) {
 }
 
 func TestHTTP2PassesFromEndToEnd(t *testing.T) {
+	t.Parallel()
 	app, _ := newHTTP2Server(t, func(w http.ResponseWriter, r *http.Request) {
 		_ = http.NewResponseController(w).EnableFullDuplex()
 		_, _ = io.Copy(w, r.Body)
@@ -315,6 +328,7 @@ func TestHTTP2PassesFromEndToEnd(t *testing.T) {
 }
 
 func TestBothDirectionsOfAStreamAreUsedAtATime(t *testing.T) {
+	t.Parallel()
 	app, _ := newHTTP2Server(t, func(w http.ResponseWriter, r *http.Request) {
 		control := http.NewResponseController(w)
 		_ = control.Flush()
@@ -352,6 +366,7 @@ func TestBothDirectionsOfAStreamAreUsedAtATime(t *testing.T) {
 }
 
 func TestAResponseToHEADGetsNoLengthThatTheBackendDidNotSend(t *testing.T) {
+	t.Parallel()
 	app, _ := newHTTP2Server(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/known" {
 			w.Header().Set("Content-Length", "1234")

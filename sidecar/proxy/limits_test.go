@@ -17,6 +17,7 @@ func limited(change func(*proxy.Limits)) option {
 }
 
 func TestATurnedAwayConnectionLeavesTheOthersAlone(t *testing.T) {
+	t.Parallel()
 	letGo := make(chan struct{})
 	up := newUpstream(t, func(c *far) {
 		for c.request() != nil {
@@ -47,7 +48,7 @@ func TestClientsThatSendNoRequestMakeRoomForThoseThatDo(t *testing.T) {
 			ask2(t, newHTTP2Client(t), newRequest2(t, "GET", "http://"+addr+"/", nil))
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
+		subscenario(t, name, func(t *testing.T) {
 			const limit = 40
 			sc := newSidecar(t, to(newUpstream(t, answers(ok))), limited(func(l *proxy.Limits) { l.Connections = limit }))
 			for range limit {
@@ -69,18 +70,20 @@ func TestClientsThatSendNoRequestMakeRoomForThoseThatDo(t *testing.T) {
 }
 
 func TestAnIdleClientIsClosed(t *testing.T) {
-	up := newUpstream(t, answers(ok))
-	sc := newSidecar(t, to(up), limited(func(l *proxy.Limits) { l.ClientIdle = 100 * time.Millisecond }))
-	fresh, used := dialRaw(t, sc.addr), dialRaw(t, sc.addr)
-	expectOK(t, used.send(getRoot).response())
-	fresh.expectEnd()
-	used.expectEnd()
-	until(t, "no clients", func() bool { return sc.Clients() == 0 })
+	scenario(t, func(t *testing.T) {
+		up := newUpstream(t, answers(ok))
+		sc := newSidecar(t, to(up), limited(func(l *proxy.Limits) { l.ClientIdle = 100 * time.Millisecond }))
+		fresh, used := dialRaw(t, sc.addr), dialRaw(t, sc.addr)
+		expectOK(t, used.send(getRoot).response())
+		fresh.expectEnd()
+		used.expectEnd()
+		until(t, "no clients", func() bool { return sc.Clients() == 0 })
+	})
 }
 
 func TestAClientThatNeverReadsIsCut(t *testing.T) {
 	for _, version := range []string{"1.0", "1.1"} {
-		t.Run(version, func(t *testing.T) {
+		subscenario(t, version, func(t *testing.T) {
 			up := newUpstream(t, func(c *far) {
 				c.request()
 				c.write("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n")
@@ -180,42 +183,46 @@ func TestManyTinyPipelinedRequestsAreAnsweredInLittleMemory(t *testing.T) {
 }
 
 func TestAnErrorNamesTheLimitThatWasExceeded(t *testing.T) {
-	up := newUpstream(t, func(c *far) {
-		c.request()
-		c.write("HTTP/1.1 200 OK\r\n" + strings.Repeat("X: x\r\n", 30) + "\r\n")
-	})
-	sc := newSidecar(t, to(up), limited(func(l *proxy.Limits) {
-		l.Head, l.Fields, l.ResponseFields, l.HeadTimeout = 1<<10, 10, 20, 500*time.Millisecond
-	}))
-	const begin = "GET / HTTP/1.1\r\nHost: a\r\n"
-	for sent, want := range map[string]string{
-		"GET /" + strings.Repeat("a", 1<<10):       "(limits.head: 1024 bytes)",
-		begin + "X: " + strings.Repeat("a", 1<<10): "(limits.head: 1024 bytes)",
-		begin + strings.Repeat("X: x\r\n", 10):     "(limits.fields: 10)",
-		begin:                                      "timeout after 500ms (limits.head_timeout)",
-		getRoot:                                    "(limits.response_fields: 20)",
-	} {
-		if got := dialRaw(t, sc.addr).send(sent).response(); !strings.Contains(got.body, want) {
-			t.Errorf("%.40q is answered %q, without %q", sent, got.body, want)
+	scenario(t, func(t *testing.T) {
+		up := newUpstream(t, func(c *far) {
+			c.request()
+			c.write("HTTP/1.1 200 OK\r\n" + strings.Repeat("X: x\r\n", 30) + "\r\n")
+		})
+		sc := newSidecar(t, to(up), limited(func(l *proxy.Limits) {
+			l.Head, l.Fields, l.ResponseFields, l.HeadTimeout = 1<<10, 10, 20, 500*time.Millisecond
+		}))
+		const begin = "GET / HTTP/1.1\r\nHost: a\r\n"
+		for sent, want := range map[string]string{
+			"GET /" + strings.Repeat("a", 1<<10):       "(limits.head: 1024 bytes)",
+			begin + "X: " + strings.Repeat("a", 1<<10): "(limits.head: 1024 bytes)",
+			begin + strings.Repeat("X: x\r\n", 10):     "(limits.fields: 10)",
+			begin:                                      "timeout after 500ms (limits.head_timeout)",
+			getRoot:                                    "(limits.response_fields: 20)",
+		} {
+			if got := dialRaw(t, sc.addr).send(sent).response(); !strings.Contains(got.body, want) {
+				t.Errorf("%.40q is answered %q, without %q", sent, got.body, want)
+			}
 		}
-	}
+	})
 }
 
 func TestAResponseThatDoesNotContinueIsReportedWithItsLimit(t *testing.T) {
-	up := newUpstream(t, func(c *far) {
-		c.request()
-		c.write(truncated)
-		c.awaitClose()
-	})
-	details := make(chan string, 1)
-	sc := newSidecar(t, to(up), idle(50*time.Millisecond), func(s *setup) {
-		s.settings.OnDone = func(_ *proxy.Request, s *summary.Request) {
-			fault, _ := errors.AsType[*proxy.Fault](s.Err)
-			details <- fault.Detail
+	scenario(t, func(t *testing.T) {
+		up := newUpstream(t, func(c *far) {
+			c.request()
+			c.write(truncated)
+			c.awaitClose()
+		})
+		details := make(chan string, 1)
+		sc := newSidecar(t, to(up), idle(50*time.Millisecond), func(s *setup) {
+			s.settings.OnDone = func(_ *proxy.Request, s *summary.Request) {
+				fault, _ := errors.AsType[*proxy.Fault](s.Err)
+				details <- fault.Detail
+			}
+		})
+		dialRaw(t, sc.addr).send(getRoot)
+		if got := <-details; !strings.HasSuffix(got, "stalled during its response: timeout after 50ms (timeouts.stream_idle)") {
+			t.Error(got)
 		}
 	})
-	dialRaw(t, sc.addr).send(getRoot)
-	if got := <-details; !strings.HasSuffix(got, "stalled during its response: timeout after 50ms (timeouts.stream_idle)") {
-		t.Error(got)
-	}
 }

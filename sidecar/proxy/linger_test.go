@@ -9,6 +9,7 @@ import (
 // Every client got its response and goes on sending; the sidecar lingers for a limited
 // number of them.
 func TestACrowdThatIsTurnedAwayLeavesFewTasksBehind(t *testing.T) {
+	t.Parallel()
 	const crowd, mayLoiter, onTheirWay = 400, 256, 50
 	sc := newSidecar(t, routed(asked{route: func(*proxy.Request) proxy.Decision { return says("here") }}))
 	for range crowd {
@@ -25,6 +26,7 @@ func TestACrowdThatIsTurnedAwayLeavesFewTasksBehind(t *testing.T) {
 // Some clients send an empty line after the body. Closing with unread bytes causes a
 // reset, which can destroy the response.
 func TestBytesBehindALastRequestDoNotDestroyTheAnswer(t *testing.T) {
+	t.Parallel()
 	for range 20 {
 		goOn := make(chan struct{})
 		app := newUpstream(t, func(c *far) {

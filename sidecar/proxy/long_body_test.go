@@ -17,6 +17,7 @@ func longBody() string {
 }
 
 func TestALongBodyComesWholeAndTheConnectionsServeOn(t *testing.T) {
+	t.Parallel()
 	body := longBody()
 	u := newUpstream(t, func(c *far) {
 		for r := c.request(); r != nil; r = c.request() {
@@ -36,6 +37,7 @@ func TestALongBodyComesWholeAndTheConnectionsServeOn(t *testing.T) {
 }
 
 func TestALongUploadComesWholeAndTheNextRequestStaysBehindIt(t *testing.T) {
+	t.Parallel()
 	body := longBody()
 	u := newUpstream(t, func(c *far) {
 		for r := c.request(); r != nil; r = c.request() {
@@ -63,6 +65,7 @@ func TestALongUploadComesWholeAndTheNextRequestStaysBehindIt(t *testing.T) {
 }
 
 func TestALongBodyThatIsCutIsSeenToBeCut(t *testing.T) {
+	t.Parallel()
 	body := longBody()
 	u := newUpstream(t, func(c *far) {
 		c.request()
@@ -75,6 +78,7 @@ func TestALongBodyThatIsCutIsSeenToBeCut(t *testing.T) {
 }
 
 func TestALongUploadThatIsCutIsSeenToBeCut(t *testing.T) {
+	t.Parallel()
 	ended := make(chan error, 1)
 	u := newUpstream(t, func(c *far) { ended <- c.awaitClose() })
 	s := newSidecar(t, to(u), retries(0))
@@ -89,6 +93,7 @@ func TestALongUploadThatIsCutIsSeenToBeCut(t *testing.T) {
 }
 
 func TestAClientThatLeavesInALongBodyEndsTheExchangeWithTheBackend(t *testing.T) {
+	t.Parallel()
 	u := newUpstream(t, func(c *far) {
 		c.request()
 		c.write("HTTP/1.1 200 OK\r\nContent-Length: 1000000000\r\n\r\n" + strings.Repeat("x", 1<<20))

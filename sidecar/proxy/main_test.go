@@ -12,32 +12,18 @@ import (
 	"outrider/sidecar/stream"
 )
 
-var transport = flag.String("transport", "", "what carries the connections: poller, net, or tls for clients that speak TLS; default: each in turn")
+var transport = flag.String("transport", "", "run the scenarios on real sockets too, with: poller, net, or tls for clients that speak TLS")
 
-// TestMain runs every test with each transport: the behaviour on the wire must not depend
-// on it.
+// TestMain runs the tests once. make test-all repeats them with each transport, because the
+// behaviour on the wire must not depend on it.
 func TestMain(m *testing.M) {
+	_ = flag.Set("test.parallel", "16") // most tests wait; the command line takes precedence
 	flag.Parse()
-	transports := append(slices.Clone(cleartextTransports), "tls")
-	switch {
-	case *transport != "":
-		transports = []string{*transport}
-	case flag.Lookup("test.fuzz").Value.String() != "": // the fuzz tests choose their transports themselves
-		transports = transports[:1]
+	if *transport != "" && *transport != "tls" && !slices.Contains(cleartextTransports, *transport) {
+		fmt.Fprintf(os.Stderr, "-transport must be tls or one of %v\n", cleartextTransports)
+		os.Exit(2)
 	}
-	code := 0
-	for _, *transport = range transports {
-		if m.Run() != 0 {
-			fmt.Println("failed with -transport", *transport)
-			code = 1
-			break
-		}
-	}
-	if err := goleak.Find(); err != nil && code == 0 {
-		fmt.Fprintln(os.Stderr, err)
-		code = 1
-	}
-	os.Exit(code)
+	goleak.VerifyTestMain(m)
 }
 
 // polled reports whether the poller carries the connections of clients.

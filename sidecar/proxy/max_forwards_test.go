@@ -7,6 +7,7 @@ import (
 )
 
 func TestMaxForwardsLimitsOptions(t *testing.T) {
+	t.Parallel()
 	for _, row := range []struct{ sent, passed string }{
 		{"OPTIONS / HTTP/1.1\r\nHost: x\r\nMax-Forwards: 7\r\n\r\n", "Max-Forwards: 6\r\n"},
 		{"OPTIONS * HTTP/1.1\r\nHost: x\r\nMax-Forwards: 1\r\n\r\n", "Max-Forwards: 0\r\n"},
@@ -26,6 +27,7 @@ func TestMaxForwardsLimitsOptions(t *testing.T) {
 }
 
 func TestTheLastRecipientOfOptionsResponds(t *testing.T) {
+	t.Parallel()
 	u := newUpstream(t, answers(ok))
 	s := newSidecar(t, to(u))
 	c := dialRaw(t, s.addr)
@@ -42,6 +44,7 @@ func TestTheLastRecipientOfOptionsResponds(t *testing.T) {
 }
 
 func TestAnInvalidMaxForwardsIsRefused(t *testing.T) {
+	t.Parallel()
 	for _, value := range []string{"", "-1", "+1", "x", "1, 2", "1 2", "0x1", "99999999999999999999"} {
 		u := newUpstream(t, answers(ok))
 		a := newSidecar(t, to(u)).ask(t, "OPTIONS / HTTP/1.1\r\nHost: x\r\nMax-Forwards: "+value+"\r\n\r\n")

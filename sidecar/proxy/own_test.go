@@ -41,6 +41,7 @@ func playing(play script) func(*testing.T) netip.AddrPort {
 // Responses that need several clients (limits.connections, limits.buffers,
 // max_in_flight) have tests of their own.
 func TestEveryAnswerOfOurOwnHasAProxyStatus(t *testing.T) {
+	t.Parallel()
 	const (
 		invalid  = "error=http_request_error"
 		anything = "GET / HTTP/1.1\r\nHost: a\r\n"
@@ -99,6 +100,7 @@ func overdueAfter(timeout time.Duration) func(*testing.T) []option {
 }
 
 func TestAFullClustersAnswerHasAProxyStatus(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, hangs)
 	s := newSidecar(t, to(up), func(s *setup) { s.policy.MaxInFlight = 1 })
 	dialRaw(t, s.addr).send(getRoot)

@@ -13,6 +13,7 @@ import (
 )
 
 func TestUpstreamConnectionsAreSharedByRequestsAndClients(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, answers(ok))
 	sc := newSidecar(t, to(up))
 	expectOK(t, sc.ask(t, getRoot))
@@ -37,6 +38,7 @@ func letIdle() {
 }
 
 func TestChunkedAndBodilessResponsesLeaveTheConnectionUsable(t *testing.T) {
+	t.Parallel()
 	responses := []string{
 		"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n0\r\n\r\n",
 		"HTTP/1.1 204 No Content\r\n\r\n",
@@ -60,6 +62,7 @@ func TestChunkedAndBodilessResponsesLeaveTheConnectionUsable(t *testing.T) {
 }
 
 func TestAConnectionIsNotUsedAgainAfter(t *testing.T) {
+	t.Parallel()
 	rows := map[string]string{
 		"Connection: close":         "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nok",
 		"Connection: a, Close":      "HTTP/1.1 200 OK\r\nConnection: a, Close\r\nContent-Length: 2\r\n\r\nok",
@@ -106,6 +109,7 @@ func TestAConnectionIsNotUsedAgainAfter(t *testing.T) {
 
 // A response that arrives before its request must not go to the next client.
 func TestAnIdleConnectionThatSpeaksIsDropped(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, answers(ok))
 	sc := newSidecar(t, to(up))
 	expectOK(t, sc.ask(t, getRoot))
@@ -117,6 +121,7 @@ func TestAnIdleConnectionThatSpeaksIsDropped(t *testing.T) {
 }
 
 func TestAConnectionWithAnUnfinishedRequestIsNotUsedAgain(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")
 		c.write(ok)
@@ -136,6 +141,7 @@ func TestAConnectionWithAnUnfinishedRequestIsNotUsedAgain(t *testing.T) {
 // backend would take the next request for a part of it. So this backend does not read the
 // body, which is slightly longer than the socket buffers.
 func TestAConnectionThatDidNotTakeTheLastPieceIsNotUsedAgain(t *testing.T) {
+	t.Parallel()
 	capacity := len(answeredEarly(t, capacityProbe))
 	for beyond := -16 << 10; beyond < 32<<10; beyond += 6 << 10 {
 		size := capacity + beyond
@@ -223,18 +229,20 @@ func untilSteady(t testing.TB, n *atomic.Int64) {
 const capacityProbe = 16 << 20
 
 func TestAConnectionIsClosedWhenItWasIdleForLong(t *testing.T) {
-	t.Parallel()
-	up := newUpstream(t, answers(ok))
-	sc := newSidecar(t, to(up), policy(func(p *cluster.Policy) { p.UpstreamIdle = 100 * time.Millisecond }))
-	expectOK(t, sc.ask(t, getRoot))
-	up.conn(0).expectGone()
-	expectOK(t, sc.ask(t, getRoot))
-	if n := up.accepted(); n != 2 {
-		t.Errorf("%d connections, want 2", n)
-	}
+	scenario(t, func(t *testing.T) {
+		up := newUpstream(t, answers(ok))
+		sc := newSidecar(t, to(up), policy(func(p *cluster.Policy) { p.UpstreamIdle = 100 * time.Millisecond }))
+		expectOK(t, sc.ask(t, getRoot))
+		up.conn(0).expectGone()
+		expectOK(t, sc.ask(t, getRoot))
+		if n := up.accepted(); n != 2 {
+			t.Errorf("%d connections, want 2", n)
+		}
+	})
 }
 
 func TestForgettingABackendClosesItsConnections(t *testing.T) {
+	t.Parallel()
 	answer := make(chan struct{})
 	up := newUpstream(t, func(c *far) {
 		for r := c.request(); r != nil; r = c.request() {

@@ -77,6 +77,7 @@ func TestTheClientsAddressComesFromTheProxyProtocolHeader(t *testing.T) {
 }
 
 func TestTrustDependsOnTheAddressInTheProxyProtocolHeader(t *testing.T) {
+	t.Parallel()
 	for address, want := range map[string]string{"192.0.2.1": "192.0.2.1", "127.0.0.9": "203.0.113.7, 127.0.0.9"} {
 		app := newUpstream(t, answers(ok))
 		s := newSidecar(t, to(app), expectsProxyHeader, trusting)
@@ -130,18 +131,21 @@ func TestConnectionsWithoutAProxyProtocolHeaderAreRefusedAndLoggedOnce(t *testin
 }
 
 func TestAPortCheckIsNoErrorAndASilentClientTimesOut(t *testing.T) {
-	hook, log := logged()
-	s := newSidecar(t, expectsProxyHeader, trusting, log, func(s *setup) { s.settings.Limits.HeadTimeout = 100 * time.Millisecond })
-	silent := dialRaw(t, s.addr)
-	dialRaw(t, s.addr).close()
-	silent.expectGone()
-	until(t, "nobody to be left", func() bool { return s.Clients() == 0 })
-	if entries := hook.AllEntries(); len(entries) != 0 || s.Counts().ProxyProtocolRefused != 0 {
-		t.Errorf("the log says %v", entries)
-	}
+	scenario(t, func(t *testing.T) {
+		hook, log := logged()
+		s := newSidecar(t, expectsProxyHeader, trusting, log, func(s *setup) { s.settings.Limits.HeadTimeout = 100 * time.Millisecond })
+		silent := dialRaw(t, s.addr)
+		dialRaw(t, s.addr).close()
+		silent.expectGone()
+		until(t, "nobody to be left", func() bool { return s.Clients() == 0 })
+		if entries := hook.AllEntries(); len(entries) != 0 || s.Counts().ProxyProtocolRefused != 0 {
+			t.Errorf("the log says %v", entries)
+		}
+	})
 }
 
 func TestAMissingProxyProtocolHeaderDoesNotDelayShutdown(t *testing.T) {
+	t.Parallel()
 	s := newSidecar(t, expectsProxyHeader, trusting)
 	silent := dialRaw(t, s.addr)
 	until(t, "the client to be there", func() bool { return s.Clients() == 1 })
@@ -183,6 +187,7 @@ func heard(t *testing.T, headers <-chan string) string {
 }
 
 func TestBackendsGetAProxyProtocolHeaderWithTheClientsAddress(t *testing.T) {
+	t.Parallel()
 	headers := make(chan string, 10)
 	app := newUpstream(t, readsProxyHeader(headers))
 	s := newSidecar(t, to(app), sendProxy(proxyproto.V1))
@@ -206,6 +211,7 @@ func TestBackendsGetAProxyProtocolHeaderWithTheClientsAddress(t *testing.T) {
 }
 
 func TestAReceivedProxyProtocolHeaderIsForwarded(t *testing.T) {
+	t.Parallel()
 	headers := make(chan string, 10)
 	app := newUpstream(t, readsProxyHeader(headers))
 	s := newSidecar(t, to(app), sendProxy(proxyproto.V1), expectsProxyHeader, trusting)
@@ -223,6 +229,7 @@ func TestAReceivedProxyProtocolHeaderIsForwarded(t *testing.T) {
 }
 
 func TestConnectionsWithAndWithoutProxyProtocolAreNotMixed(t *testing.T) {
+	t.Parallel()
 	headers := make(chan string, 10)
 	app := newUpstream(t, func(c *far) {
 		if first, err := c.in.Peek(1); err == nil && first[0] == 'P' {

@@ -45,6 +45,7 @@ func repeating(t *testing.T) netip.AddrPort {
 }
 
 func TestAResponseMayLeadToAnotherClusterWithTheWholeBody(t *testing.T) {
+	t.Parallel()
 	readsAll := func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		w.Header().Set("X-First", "yes")
@@ -96,6 +97,7 @@ func TestAResponseMayLeadToAnotherClusterWithTheWholeBody(t *testing.T) {
 }
 
 func TestNoResponseMayLeadToAnotherCluster(t *testing.T) {
+	t.Parallel()
 	hangsUp := newUpstream(t, func(c *far) { c.request() })
 	for name, first := range map[string]netip.AddrPort{"refused": refusing(t), "closed": hangsUp.addr} {
 		sc := newSidecar(t, reacting(first, repeating(t), 0))
@@ -106,6 +108,7 @@ func TestNoResponseMayLeadToAnotherCluster(t *testing.T) {
 }
 
 func TestWithoutAnotherDecisionTheClientGetsTheResponse(t *testing.T) {
+	t.Parallel()
 	first := serving(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(500) })
 	sc := newSidecar(t, reacting(first, repeating(t), 0, 429))
 	if a := sc.exchange(t, postHello); a.StatusCode != 500 {
@@ -114,6 +117,7 @@ func TestWithoutAnotherDecisionTheClientGetsTheResponse(t *testing.T) {
 }
 
 func TestARouterMayRespondAfterAResponse(t *testing.T) {
+	t.Parallel()
 	kept := new(book)
 	sc := newSidecar(t, kept.option(), func(s *setup) {
 		d := proxy.Decision{Cluster: newCluster("first", s.policy, serving(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(500) }))}
@@ -129,6 +133,7 @@ func TestARouterMayRespondAfterAResponse(t *testing.T) {
 }
 
 func TestResponsesThatAreReplacedKeepTheirConnections(t *testing.T) {
+	t.Parallel()
 	first := newUpstream(t, answers("HTTP/1.1 429 Slow Down\r\nContent-Length: 2\r\n\r\nno"))
 	sc := newSidecar(t, reacting(first.addr, repeating(t), 429))
 	c := dialRaw(t, sc.addr)
@@ -177,6 +182,7 @@ func TestABodyThatIsTooLongIsNotKeptForAnotherCluster(t *testing.T) {
 
 // All requests are active at the same time, although their bodies do not fit into the memory limit.
 func TestKeptBodiesDoNotKeepOtherRequestsWaiting(t *testing.T) {
+	t.Parallel()
 	const clients, body = 20, 900 << 10
 	var arrived atomic.Int64
 	release := make(chan struct{})

@@ -20,6 +20,7 @@ func responding(r proxy.Respond) option {
 }
 
 func TestARouterCanRespond(t *testing.T) {
+	t.Parallel()
 	s := newSidecar(t, responding(proxy.Respond{
 		Status: 418, Header: [][2]string{{"X-A", "b"}, {"date", "now"}, {"X-A", "c"}}, Body: "short and stout",
 	}))
@@ -33,6 +34,7 @@ func TestARouterCanRespond(t *testing.T) {
 }
 
 func TestARoutersResponseHasNoBodyIfNoneIsAllowed(t *testing.T) {
+	t.Parallel()
 	for _, status := range []int{204, 304} {
 		s := newSidecar(t, responding(proxy.Respond{Status: status, Body: "hello"}))
 		c := dialRaw(t, s.addr)
@@ -47,6 +49,7 @@ func TestARoutersResponseHasNoBodyIfNoneIsAllowed(t *testing.T) {
 // A response of a script cannot inject a second head, not even with values copied from
 // the request.
 func TestAnInvalidResponseOfARouterIsA500(t *testing.T) {
+	t.Parallel()
 	for name, r := range map[string]proxy.Respond{
 		"a line break in a value":   {Status: 200, Header: [][2]string{{"X-A", "b\r\nSet-Cookie: c"}}},
 		"a bare LF in a value":      {Status: 200, Header: [][2]string{{"X-A", "b\nc"}}},
@@ -82,6 +85,7 @@ func TestAnInvalidResponseOfARouterIsA500(t *testing.T) {
 
 // The connection stays in sync after our own response to a request with a body.
 func TestOurOwnAnswerToARequestWithABody(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct {
 		request string
 		stays   bool
@@ -117,6 +121,7 @@ func TestOurOwnAnswerToARequestWithABody(t *testing.T) {
 
 // Proxy-Status is a structured field: ASCII, with two escapes (RFC 9651, 3.3.3).
 func TestProxyStatusIsWellFormedWhateverTheDetail(t *testing.T) {
+	t.Parallel()
 	s := newSidecar(t, func(s *setup) {
 		s.router = decided{proxy.Decision{Fault: &proxy.Fault{Status: 503, Type: "destination_not_found", Detail: "a \"b\" \\ c\u00e4\r\nX: d\x7f"}}}
 	})
@@ -128,6 +133,7 @@ func TestProxyStatusIsWellFormedWhateverTheDetail(t *testing.T) {
 }
 
 func TestConnectionsBeyondTheLimitAreRefused(t *testing.T) {
+	t.Parallel()
 	s := newSidecar(t, func(s *setup) { s.settings.Limits.Connections = 1 })
 	dialRaw(t, s.addr)
 	until(t, "the first client", func() bool { return s.Clients() == 1 })

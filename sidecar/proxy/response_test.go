@@ -9,6 +9,7 @@ import (
 )
 
 func TestABadResponseIsA502(t *testing.T) {
+	t.Parallel()
 	with := func(lines string) string { return "HTTP/1.1 200 OK\r\n" + lines + "\r\nhello" }
 	for name, response := range map[string]string{
 		"garbage":                        "garbage\r\n\r\n",
@@ -85,6 +86,7 @@ func TestABadResponseIsA502(t *testing.T) {
 }
 
 func TestOnlyARequestedUpgradeIsAccepted(t *testing.T) {
+	t.Parallel()
 	const asks = "Connection: Upgrade\r\nUpgrade: websocket, irc/7\r\n"
 	switched := func(fields string) string { return "HTTP/1.1 101 Switching Protocols\r\n" + fields + "\r\n" }
 	for name, row := range map[string]struct {
@@ -120,6 +122,7 @@ func TestOnlyARequestedUpgradeIsAccepted(t *testing.T) {
 }
 
 func TestInterimResponsesAreNotFinal(t *testing.T) {
+	t.Parallel()
 	const (
 		go100 = "HTTP/1.1 100 Continue\r\n\r\n"
 		at102 = "HTTP/1.1 102 Processing\r\n\r\n"
@@ -152,6 +155,7 @@ func TestInterimResponsesAreNotFinal(t *testing.T) {
 }
 
 func TestExpectationsGoUpstreamFromHTTP11Alone(t *testing.T) {
+	t.Parallel()
 	for version, want := range map[string]string{"HTTP/1.1": "100-continue", "HTTP/1.0": ""} {
 		app := newUpstream(t, answers(ok))
 		s := newSidecar(t, to(app))
@@ -165,6 +169,7 @@ func TestExpectationsGoUpstreamFromHTTP11Alone(t *testing.T) {
 // These responses have no body, whatever their fields say: the next bytes are the next
 // response. The second request shows that both sides agree.
 func TestSomeResponsesHaveNoBody(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct{ method, response, framing string }{
 		"HEAD with a length":   {"HEAD", "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n", "Content-Length: 5\r\n"},
 		"HEAD with no length":  {"HEAD", "HTTP/1.1 200 OK\r\n\r\n", ""},
@@ -211,6 +216,7 @@ func TestSomeResponsesHaveNoBody(t *testing.T) {
 }
 
 func TestBodiesAreFramedForTheClientsVersion(t *testing.T) {
+	t.Parallel()
 	const (
 		chunked = "HTTP/1.1 200 OK\r\nDate: x\r\nTransfer-Encoding: chunked\r\n\r\n2;a=b\r\nhe\r\n03\r\nllo\r\n0\r\n\r\n"
 		length  = "HTTP/1.1 200 OK\r\nDate: x\r\nContent-Length: 5\r\nContent-Length: 5\r\n\r\nhello"
@@ -250,6 +256,7 @@ func TestBodiesAreFramedForTheClientsVersion(t *testing.T) {
 // A body that ends with its connection is sent in chunks, so that the client's
 // connection can stay open.
 func TestABodyToTheEndLeavesTheClientsConnection(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, func(c *far) { c.request(); c.write("HTTP/1.1 200 OK\r\n\r\nhello") })
 	s := newSidecar(t, to(app))
 	c := dialRaw(t, s.addr)
@@ -262,6 +269,7 @@ func TestABodyToTheEndLeavesTheClientsConnection(t *testing.T) {
 }
 
 func TestAnUpstreamConnectionIsReusedOnlyAfterACompleteResponse(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct {
 		response string
 		again    bool
@@ -303,6 +311,7 @@ func TestAnUpstreamConnectionIsReusedOnlyAfterACompleteResponse(t *testing.T) {
 }
 
 func TestABodyAfterTheResponseToHEADIsDiscarded(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, answers(ok))
 	s := newSidecar(t, to(app))
 	c := dialRaw(t, s.addr).send("HEAD / HTTP/1.1\r\nHost: a\r\n\r\n")
@@ -315,6 +324,7 @@ func TestABodyAfterTheResponseToHEADIsDiscarded(t *testing.T) {
 
 // Unsolicited bytes of a backend belong to no request.
 func TestUnsolicitedResponsesAreDiscarded(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, func(c *far) {
 		c.request()
 		c.write(ok)
@@ -331,6 +341,7 @@ func TestUnsolicitedResponsesAreDiscarded(t *testing.T) {
 }
 
 func TestKeepAliveFollowsTheClientsVersion(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct {
 		request, connection string
 		stays               bool
@@ -371,6 +382,7 @@ func TestKeepAliveFollowsTheClientsVersion(t *testing.T) {
 }
 
 func TestPipelinedRequestsWithBodiesAreAnsweredInOrder(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, func(c *far) {
 		for r := c.request(); r != nil; r = c.request() {
 			c.write("HTTP/1.1 200 OK\r\n" + lengthOf(r.RequestURI+r.body))
@@ -401,6 +413,7 @@ func TestPipelinedRequestsWithBodiesAreAnsweredInOrder(t *testing.T) {
 
 // Bytes after the last request are ignored.
 func TestNothingIsServedAfterClose(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, answers(ok))
 	s := newSidecar(t, to(app))
 	for _, last := range []string{get("Connection: close\r\n"), "GET / HTTP/1.0\r\n\r\n"} {
@@ -416,6 +429,7 @@ func TestNothingIsServedAfterClose(t *testing.T) {
 }
 
 func TestAResponseHasADate(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct{ fields, want string }{
 		"the upstream's": {"date: yesterday\r\n", "yesterday"},
 		"ours":           {"", ""},

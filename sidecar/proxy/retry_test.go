@@ -37,6 +37,7 @@ func expectOK(t *testing.T, a *answer) {
 }
 
 func TestARefusedConnectionIsTriedOnAnotherBackend(t *testing.T) {
+	t.Parallel()
 	for _, request := range []string{getRoot, postHello, putHello} {
 		method, _, _ := strings.Cut(request, " ")
 		t.Run(method, func(t *testing.T) {
@@ -63,6 +64,7 @@ func TestARefusedConnectionIsTriedOnAnotherBackend(t *testing.T) {
 }
 
 func TestEachBackendIsTriedAtMostOnce(t *testing.T) {
+	t.Parallel()
 	told := new(failures)
 	sc := newSidecar(t, at(refusing(t), refusing(t), refusing(t)), retries(7), told.option())
 	expectFault(t, sc.ask(t, getRoot), http.StatusBadGateway, "connection_refused")
@@ -72,6 +74,7 @@ func TestEachBackendIsTriedAtMostOnce(t *testing.T) {
 }
 
 func TestRetriesAreBounded(t *testing.T) {
+	t.Parallel()
 	for _, bound := range []int{0, 1, 2} {
 		told := new(failures)
 		sc := newSidecar(t, at(refusing(t), refusing(t), refusing(t), refusing(t)), retries(bound), told.option())
@@ -83,6 +86,7 @@ func TestRetriesAreBounded(t *testing.T) {
 }
 
 func TestCountersTellWhoFailedTheClientAndWhoWasReplaced(t *testing.T) {
+	t.Parallel()
 	sum := func(sc *sidecar) (requests, retried, failures uint64, inFlight int64) {
 		for _, b := range sc.cluster.Backends() {
 			c := b.Counters()
@@ -106,20 +110,24 @@ func TestCountersTellWhoFailedTheClientAndWhoWasReplaced(t *testing.T) {
 }
 
 func TestAConnectionThatIsNotMadeInTimeIsAGatewayTimeout(t *testing.T) {
-	told := new(failures)
-	sc := newSidecar(t, at(deaf(t)), told.option(), policy(func(p *cluster.Policy) { p.Connect = 100 * time.Millisecond }))
-	expectFault(t, sc.ask(t, getRoot), http.StatusGatewayTimeout, "connection_timeout")
-	if errs := told.all(); len(errs) != 1 || !isTimeout(errs[0]) || cause.Of(errs[0], 0) != "timeout after 100ms (timeouts.connect)" {
-		t.Errorf("OnFailure got %v, want one timeout", errs)
-	}
+	scenario(t, func(t *testing.T) {
+		told := new(failures)
+		sc := newSidecar(t, at(deaf(t)), told.option(), policy(func(p *cluster.Policy) { p.Connect = 100 * time.Millisecond }))
+		expectFault(t, sc.ask(t, getRoot), http.StatusGatewayTimeout, "connection_timeout")
+		if errs := told.all(); len(errs) != 1 || !isTimeout(errs[0]) || cause.Of(errs[0], 0) != "timeout after 100ms (timeouts.connect)" {
+			t.Errorf("OnFailure got %v, want one timeout", errs)
+		}
+	})
 }
 
 func TestATimeoutOfTheConnectionIsTriedOnAnotherBackend(t *testing.T) {
-	up := newUpstream(t, answers(ok))
-	sc := newSidecar(t, at(deaf(t)), to(up), policy(func(p *cluster.Policy) { p.Connect = 100 * time.Millisecond }))
-	for range 2 {
-		expectOK(t, sc.ask(t, postHello))
-	}
+	scenario(t, func(t *testing.T) {
+		up := newUpstream(t, answers(ok))
+		sc := newSidecar(t, at(deaf(t)), to(up), policy(func(p *cluster.Policy) { p.Connect = 100 * time.Millisecond }))
+		for range 2 {
+			expectOK(t, sc.ask(t, postHello))
+		}
+	})
 }
 
 // once responds to one request and calls end in the middle of the next.
@@ -170,6 +178,7 @@ func TestAConnectionThatWentStaleIsReplacedWhereThatDoesNoHarm(t *testing.T) {
 // Both idle connections would fail, so the replacement of the first must be a new
 // connection.
 func TestAReplacementOfAStaleConnectionIsFresh(t *testing.T) {
+	t.Parallel()
 	both := make(chan struct{}, 2)
 	up := newUpstream(t, func(c *far) {
 		c.request()
@@ -190,6 +199,7 @@ func TestAReplacementOfAStaleConnectionIsFresh(t *testing.T) {
 }
 
 func TestABackendWithAStaleConnectionIsStillAskedWhenTheOthersFail(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, once(func(c *far) { c.close() }))
 	sc := newSidecar(t, to(up), at(refusing(t)), retries(3))
 	for range 6 {
@@ -198,6 +208,7 @@ func TestABackendWithAStaleConnectionIsStillAskedWhenTheOthersFail(t *testing.T)
 }
 
 func TestAnIdleConnectionThatHasEndedIsNotUsed(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.request()
 		c.write(ok)
@@ -213,6 +224,7 @@ func TestAnIdleConnectionThatHasEndedIsNotUsed(t *testing.T) {
 }
 
 func TestAFreshConnectionThatEndsIsTriedElsewhereOnly(t *testing.T) {
+	t.Parallel()
 	quits := func(c *far) { c.request() }
 	t.Run("no other", func(t *testing.T) {
 		up := newUpstream(t, quits)
@@ -235,6 +247,7 @@ func TestAFreshConnectionThatEndsIsTriedElsewhereOnly(t *testing.T) {
 }
 
 func TestAResponseThatHasBegunIsNeverAskedForAgain(t *testing.T) {
+	t.Parallel()
 	for _, begun := range []string{"H", "HTTP/1.1 200 OK\r\nContent-", "HTTP/1.1 103 Early Hints\r\n\r\n"} {
 		up := newUpstream(t, func(c *far) {
 			c.request()
@@ -255,6 +268,7 @@ func TestAResponseThatHasBegunIsNeverAskedForAgain(t *testing.T) {
 }
 
 func TestABodyThatIsNotWholeAnyMoreIsNotSentAgain(t *testing.T) {
+	t.Parallel()
 	const size = 100 << 10 // more than maxReplay
 	up := newUpstream(t, func(c *far) {
 		if first := c.request(); first != nil && first.Method == http.MethodGet {
@@ -275,6 +289,7 @@ func TestABodyThatIsNotWholeAnyMoreIsNotSentAgain(t *testing.T) {
 }
 
 func TestAStreamedBodyThatIsStillWholeIsSentAgain(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		if first := c.request(); first != nil && first.Method == http.MethodGet {
 			c.write(ok)
@@ -297,23 +312,25 @@ func TestAStreamedBodyThatIsStillWholeIsSentAgain(t *testing.T) {
 }
 
 func TestASilentBackendIsAGatewayTimeoutAndEvidence(t *testing.T) {
-	t.Parallel()
-	told := new(failures)
-	up := newUpstream(t, func(c *far) { _ = c.awaitClose() })
-	sc := newSidecar(t, to(up), retries(3), told.option(), policy(func(p *cluster.Policy) { p.Response = 100 * time.Millisecond }))
-	c := dialRaw(t, sc.addr)
-	for range 2 {
-		expectFault(t, c.send(getRoot).response(), http.StatusGatewayTimeout, "http_response_timeout")
-	}
-	if errs := told.all(); len(errs) != 2 || cause.Of(errs[0], 0) != "timeout after 100ms (timeouts.response)" {
-		t.Errorf("OnFailure got %v, want a timeout for each request", errs)
-	}
-	if n := up.accepted(); n != 2 {
-		t.Errorf("%d connections, want 2: silence is no reason to ask again, and no connection to use again", n)
-	}
+	scenario(t, func(t *testing.T) {
+		told := new(failures)
+		up := newUpstream(t, func(c *far) { _ = c.awaitClose() })
+		sc := newSidecar(t, to(up), retries(3), told.option(), policy(func(p *cluster.Policy) { p.Response = 100 * time.Millisecond }))
+		c := dialRaw(t, sc.addr)
+		for range 2 {
+			expectFault(t, c.send(getRoot).response(), http.StatusGatewayTimeout, "http_response_timeout")
+		}
+		if errs := told.all(); len(errs) != 2 || cause.Of(errs[0], 0) != "timeout after 100ms (timeouts.response)" {
+			t.Errorf("OnFailure got %v, want a timeout for each request", errs)
+		}
+		if n := up.accepted(); n != 2 {
+			t.Errorf("%d connections, want 2: silence is no reason to ask again, and no connection to use again", n)
+		}
+	})
 }
 
 func TestNoUsableBackendIsServiceUnavailable(t *testing.T) {
+	t.Parallel()
 	check := func(t *testing.T, sc *sidecar, total string) {
 		t.Helper()
 		a := sc.ask(t, getRoot)
@@ -335,6 +352,7 @@ func TestNoUsableBackendIsServiceUnavailable(t *testing.T) {
 }
 
 func TestWhatTheClientDidIsNoEvidenceAboutTheBackend(t *testing.T) {
+	t.Parallel()
 	told := new(failures)
 	up := newUpstream(t, func(c *far) { _ = c.awaitClose() })
 	sc := newSidecar(t, to(up), told.option())

@@ -57,6 +57,7 @@ func newSelfCaller(t *testing.T) (*selfCaller, *sidecar) {
 }
 
 func TestAnAppThatCallsItselfWithoutEndIsStopped(t *testing.T) {
+	t.Parallel()
 	app, s := newSelfCaller(t)
 	settings := s.listener.Settings()
 	settings.Caller = s.cluster

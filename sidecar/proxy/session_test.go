@@ -39,6 +39,7 @@ func remembering(name string, s cluster.Session) http.HandlerFunc {
 }
 
 func TestSessionsStayOnTheBackendThatCreatedThem(t *testing.T) {
+	t.Parallel()
 	tagged := regexp.MustCompile(`^[ab]-\d+~or[0-9a-f]{8}$`)
 	for _, s := range []cluster.Session{{Header: "Mcp-Session-Id"}, {Cookie: "SID"}} {
 		for protocol, client := range map[string]*http.Client{"HTTP/1.1": browse(t), "HTTP/2": newHTTP2Client(t)} {
@@ -84,6 +85,7 @@ func TestSessionsStayOnTheBackendThatCreatedThem(t *testing.T) {
 }
 
 func TestASessionWhoseBackendIsGoneGoesToAnother(t *testing.T) {
+	t.Parallel()
 	backend := newUpstream(t, answers(ok))
 	sc := newSidecar(t, to(backend), policy(func(p *cluster.Policy) { p.Session = cluster.Session{Header: "Mcp-Session-Id"} }))
 	with := func(session string) (n int) { // the requests are not in their order, if there are two connections

@@ -17,6 +17,7 @@ func changed(change func(*proxy.Settings)) *proxy.Settings {
 }
 
 func TestSettingsChangeForTheNextRequestOfAConnection(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, answers(ok))
 	sc := newSidecar(t, to(up))
 	c := dialRaw(t, sc.addr)
@@ -42,6 +43,7 @@ func TestSettingsChangeForTheNextRequestOfAConnection(t *testing.T) {
 }
 
 func TestAListenerTakesNewSettings(t *testing.T) {
+	t.Parallel()
 	sc := newSidecar(t)
 	c := dialRaw(t, sc.addr)
 	named := asked{route: func(r *proxy.Request) proxy.Decision { return says(r.Listener()) }}
@@ -54,6 +56,7 @@ func TestAListenerTakesNewSettings(t *testing.T) {
 }
 
 func TestAClosingListenerFinishesItsRequestsAndAffectsNoOther(t *testing.T) {
+	t.Parallel()
 	answer := make(chan struct{})
 	up := newWaiting(t, answer)
 	sc := newSidecar(t, to(up))
@@ -86,6 +89,7 @@ func TestAClosingListenerFinishesItsRequestsAndAffectsNoOther(t *testing.T) {
 }
 
 func TestAConnectionThatGetsIdleAfterItsListenerClosedEndsSoon(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")
 		c.write("HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nok")

@@ -44,31 +44,33 @@ func TestShutdownClosesIdleConnectionsAtOnce(t *testing.T) {
 }
 
 func TestShutdownLetsExchangesEnd(t *testing.T) {
-	t.Parallel()
-	answer := make(chan struct{})
-	up := newWaiting(t, answer)
-	sc := newSidecar(t, to(up))
-	idle := dialRaw(t, sc.addr)
-	busy := dialRaw(t, sc.addr).send(getRoot + getRoot)
-	up.conn(0)
-	until(t, "both clients", func() bool { return sc.Clients() == 2 })
-	over := shutDown(t, sc, patience)
-	idle.expectEnd()
-	close(answer)
-	a := busy.response()
-	expectOK(t, a)
-	if !a.Close {
-		t.Error("the response does not say that the connection ends")
-	}
-	busy.expectEnd()
-	<-over
-	up.conn(0).expectGone()
-	if n := len(up.requests()); n != 1 {
-		t.Errorf("the upstream got %d requests, want only the one that was under way", n)
-	}
+	scenario(t, func(t *testing.T) {
+		answer := make(chan struct{})
+		up := newWaiting(t, answer)
+		sc := newSidecar(t, to(up))
+		idle := dialRaw(t, sc.addr)
+		busy := dialRaw(t, sc.addr).send(getRoot + getRoot)
+		up.conn(0)
+		until(t, "both clients", func() bool { return sc.Clients() == 2 })
+		over := shutDown(t, sc, patience)
+		idle.expectEnd()
+		close(answer)
+		a := busy.response()
+		expectOK(t, a)
+		if !a.Close {
+			t.Error("the response does not say that the connection ends")
+		}
+		busy.expectEnd()
+		<-over
+		up.conn(0).expectGone()
+		if n := len(up.requests()); n != 1 {
+			t.Errorf("the upstream got %d requests, want only the one that was under way", n)
+		}
+	})
 }
 
 func TestDrainAsksClientsToLeaveAndLetsThemComeBack(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, answers(ok))
 	sc := newSidecar(t, to(up))
 	old := dialRaw(t, sc.addr)
@@ -86,33 +88,34 @@ func TestDrainAsksClientsToLeaveAndLetsThemComeBack(t *testing.T) {
 // The client may be sending its next request when the shutdown begins. A busy machine may
 // delay it for too long, so there are several attempts.
 func TestShutdownAnswersWhatWasOnItsWay(t *testing.T) {
-	t.Parallel()
-	up := newUpstream(t, answers(ok))
-	for range 10 {
-		sc := newSidecar(t, to(up))
-		used, fresh := dialRaw(t, sc.addr), dialRaw(t, sc.addr)
-		expectOK(t, used.send(getRoot).response())
-		until(t, "both clients", func() bool { return sc.Clients() == 2 })
-		over := shutDown(t, sc, patience)
-		until(t, "nobody is let in any more", func() bool {
-			nc, err := net.Dial("tcp", sc.addr)
-			if err == nil {
-				_ = nc.Close()
+	scenario(t, func(t *testing.T) {
+		up := newUpstream(t, answers(ok))
+		for range 10 {
+			sc := newSidecar(t, to(up))
+			used, fresh := dialRaw(t, sc.addr), dialRaw(t, sc.addr)
+			expectOK(t, used.send(getRoot).response())
+			until(t, "both clients", func() bool { return sc.Clients() == 2 })
+			over := shutDown(t, sc, patience)
+			until(t, "nobody is let in any more", func() bool {
+				nc, err := net.Dial("tcp", sc.addr)
+				if err == nil {
+					_ = nc.Close()
+				}
+				return err != nil
+			})
+			first, errFirst := used.send(getRoot).rest()
+			second, errSecond := fresh.send(getRoot).rest()
+			<-over
+			last := func(answer string) bool {
+				return strings.Contains(answer, "200 OK") && strings.Contains(answer, "Connection: close")
 			}
-			return err != nil
-		})
-		first, errFirst := used.send(getRoot).rest()
-		second, errSecond := fresh.send(getRoot).rest()
-		<-over
-		last := func(answer string) bool {
-			return strings.Contains(answer, "200 OK") && strings.Contains(answer, "Connection: close")
+			if errFirst == nil && errSecond == nil && last(first) && last(second) {
+				return
+			}
+			t.Logf("they got %q (%v) and %q (%v)", first, errFirst, second, errSecond)
 		}
-		if errFirst == nil && errSecond == nil && last(first) && last(second) {
-			return
-		}
-		t.Logf("they got %q (%v) and %q (%v)", first, errFirst, second, errSecond)
-	}
-	t.Error("whoever was about to send is not answered")
+		t.Error("whoever was about to send is not answered")
+	})
 }
 
 func TestShutdownLetsABodyEnd(t *testing.T) {
@@ -138,6 +141,7 @@ func TestShutdownLetsABodyEnd(t *testing.T) {
 }
 
 func TestShutdownLetsATunnelLiveUntilItEnds(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")
 		c.write(upgraded)
@@ -167,42 +171,44 @@ func TestShutdownLetsATunnelLiveUntilItEnds(t *testing.T) {
 }
 
 func TestShutdownCutsOffWhatTakesTooLong(t *testing.T) {
-	up := newUpstream(t, func(c *far) {
-		switch head := c.readUntil("\r\n\r\n"); {
-		case strings.Contains(head, "Upgrade"):
-			c.write(upgraded)
-		case strings.Contains(head, "/body"):
-			c.write("HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nok")
+	scenario(t, func(t *testing.T) {
+		up := newUpstream(t, func(c *far) {
+			switch head := c.readUntil("\r\n\r\n"); {
+			case strings.Contains(head, "Upgrade"):
+				c.write(upgraded)
+			case strings.Contains(head, "/body"):
+				c.write("HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nok")
+			}
+			_ = c.awaitClose()
+		})
+		sc := newSidecar(t, to(up))
+		requests := map[string]string{
+			"a response head": getRoot,
+			"a body":          "GET /body HTTP/1.1\r\nHost: a\r\n\r\n",
+			"an upload":       "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\nhello",
+			"a tunnel":        upgrading,
+			"a head":          "GET / HTTP/1.1\r\nHost",
 		}
-		_ = c.awaitClose()
+		clients := make(map[string]*client)
+		for name, request := range requests {
+			clients[name] = dialRaw(t, sc.addr).send(request)
+		}
+		clients["a body"].head()
+		clients["a tunnel"].head()
+		until(t, "all of them", func() bool { return up.accepted() == 4 && sc.Active() == 5 })
+		<-shutDown(t, sc, 100*time.Millisecond)
+		for name, c := range clients {
+			if rest, err := c.rest(); strings.HasPrefix(rest, "HTTP/1.1 2") {
+				t.Errorf("who waited for %s got %q and then %v", name, rest, err)
+			}
+		}
+		for i := range up.accepted() {
+			up.conn(i).expectGone()
+		}
+		if sc.Clients() != 0 || sc.Active() != 0 {
+			t.Errorf("there are still %d clients and %d exchanges", sc.Clients(), sc.Active())
+		}
 	})
-	sc := newSidecar(t, to(up))
-	requests := map[string]string{
-		"a response head": getRoot,
-		"a body":          "GET /body HTTP/1.1\r\nHost: a\r\n\r\n",
-		"an upload":       "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\nhello",
-		"a tunnel":        upgrading,
-		"a head":          "GET / HTTP/1.1\r\nHost",
-	}
-	clients := make(map[string]*client)
-	for name, request := range requests {
-		clients[name] = dialRaw(t, sc.addr).send(request)
-	}
-	clients["a body"].head()
-	clients["a tunnel"].head()
-	until(t, "all of them", func() bool { return up.accepted() == 4 && sc.Active() == 5 })
-	<-shutDown(t, sc, 100*time.Millisecond)
-	for name, c := range clients {
-		if rest, err := c.rest(); strings.HasPrefix(rest, "HTTP/1.1 2") {
-			t.Errorf("who waited for %s got %q and then %v", name, rest, err)
-		}
-	}
-	for i := range up.accepted() {
-		up.conn(i).expectGone()
-	}
-	if sc.Clients() != 0 || sc.Active() != 0 {
-		t.Errorf("there are still %d clients and %d exchanges", sc.Clients(), sc.Active())
-	}
 }
 
 func TestShutdownDoesNotWaitForAStuckRoute(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 )
 
 func TestTheLogSaysThatABackendWithoutAnyResponseMayNotSpeakHTTP(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		if r := c.request(); !strings.HasPrefix(r.raw, "GET /silent") {
 			c.write("HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n")

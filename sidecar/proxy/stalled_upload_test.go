@@ -89,6 +89,7 @@ type countingConn struct {
 func (c countingConn) Read(p []byte) (int, error) { return c.in.Read(p) }
 
 func TestAClientThatLeavesEndsAnUploadThatTheBackendDoesNotRead(t *testing.T) {
+	t.Parallel()
 	const unfinished = "Content-Length: 1000000\r\n"
 	type row struct {
 		name, path, fields string

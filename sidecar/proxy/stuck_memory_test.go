@@ -8,6 +8,7 @@ import (
 )
 
 func TestAStuckRouteThatReturnsReleasesItsMemory(t *testing.T) {
+	t.Parallel()
 	router, option := newSticky(t, 10*time.Millisecond)
 	sc := newSidecar(t, option)
 	c := dialRaw(t, sc.addr)

@@ -88,6 +88,7 @@ func expectBody(t *testing.T, a *answer, want string) {
 }
 
 func TestAStuckRouteIsAnsweredWithoutIt(t *testing.T) {
+	t.Parallel()
 	const limit = 50 * time.Millisecond
 	router, option := newSticky(t, limit)
 	sc := newSidecar(t, option)
@@ -161,6 +162,7 @@ func TestARequestKeepsItsSpanWhenItsRouteIsStuck(t *testing.T) {
 
 // When all slots are taken by stuck calls, further requests do not wait.
 func TestManyStuckRoutesCostTheNextRequestsNothing(t *testing.T) {
+	t.Parallel()
 	router, option := newSticky(t, 50*time.Millisecond)
 	sc := newSidecar(t, option)
 	var clients sync.WaitGroup
@@ -241,6 +243,7 @@ func TestTheRouterThatWasAskedDecidesWhenItIsOverdue(t *testing.T) {
 }
 
 func TestAPanicOfTheRouterIsOneAnswer(t *testing.T) {
+	t.Parallel()
 	for _, limit := range []time.Duration{0, patience} {
 		hook, tapped := logged()
 		router := asked{limit: limit, route: func(r *proxy.Request) proxy.Decision {
@@ -262,6 +265,7 @@ func TestAPanicOfTheRouterIsOneAnswer(t *testing.T) {
 
 // A panic in a task beside the exchange ends its connections only.
 func TestAPanicIsContainedToItsConnection(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.request()
 		<-c.gone
@@ -287,6 +291,7 @@ func TestAPanicIsContainedToItsConnection(t *testing.T) {
 }
 
 func TestABusyRouteDoesNotStallOtherConnections(t *testing.T) {
+	t.Parallel()
 	spinning, answered := make(chan struct{}), new(atomic.Bool)
 	router := asked{limit: patience, overdue: func() proxy.Decision { return says("overdue") }}
 	router.route = func(r *proxy.Request) proxy.Decision {

@@ -72,6 +72,7 @@ const (
 )
 
 func TestASummaryDescribesTheExchange(t *testing.T) {
+	t.Parallel()
 	get := "GET /a?b=c HTTP/1.1\r\nHost: shop:80\r\n\r\n"
 	asGet := told{method: "GET", host: "shop:80", path: "/a?b=c", received: int64(len(get)), sent: unknown, routed: true}
 	as := func(base told, change func(*told)) told { change(&base); return base }
@@ -153,6 +154,7 @@ func answers1(raw string) script {
 }
 
 func TestASummaryNamesTheSideThatLeft(t *testing.T) {
+	t.Parallel()
 	rows := []struct {
 		name   string
 		sends  string
@@ -206,6 +208,7 @@ func TestASummaryNamesTheSideThatLeft(t *testing.T) {
 }
 
 func TestATunnelsSummaryCountsBytesAndNamesTheBrokenBackend(t *testing.T) {
+	t.Parallel()
 	kept := new(book)
 	app := newUpstream(t, func(c *far) {
 		c.request()
@@ -224,6 +227,7 @@ func TestATunnelsSummaryCountsBytesAndNamesTheBrokenBackend(t *testing.T) {
 
 // An exchange is reused for the next request.
 func TestEachRequestHasItsOwnID(t *testing.T) {
+	t.Parallel()
 	ids := make(chan string, 3)
 	app := newUpstream(t, answers(ok))
 	sc := newSidecar(t, to(app), func(s *setup) {
@@ -243,18 +247,21 @@ func TestEachRequestHasItsOwnID(t *testing.T) {
 
 // A shutdown ends exchanges that do not finish themselves.
 func TestASummaryNamesAShutdown(t *testing.T) {
-	kept := new(book)
-	app := newUpstream(t, func(c *far) { c.request(); c.await(nil) })
-	sc := newSidecar(t, to(app), kept.option())
-	dialRaw(t, sc.addr).send(getRoot)
-	until(t, "the request upstream", func() bool { return app.got() != "" })
-	<-shutDown(t, sc, 50*time.Millisecond)
-	if got := kept.await(t, 1)[0]; got.end != "proxy/wait" {
-		t.Errorf("told %+v", got)
-	}
+	scenario(t, func(t *testing.T) {
+		kept := new(book)
+		app := newUpstream(t, func(c *far) { c.request(); c.await(nil) })
+		sc := newSidecar(t, to(app), kept.option())
+		dialRaw(t, sc.addr).send(getRoot)
+		until(t, "the request upstream", func() bool { return app.got() != "" })
+		<-shutDown(t, sc, 50*time.Millisecond)
+		if got := kept.await(t, 1)[0]; got.end != "proxy/wait" {
+			t.Errorf("told %+v", got)
+		}
+	})
 }
 
 func TestCountsIncludeConnectionsAndRetries(t *testing.T) {
+	t.Parallel()
 	stale := newUpstream(t, func(c *far) {
 		c.request()
 		c.write(ok)

@@ -8,6 +8,7 @@ import (
 )
 
 func TestBadSyntaxIsRefused(t *testing.T) {
+	t.Parallel()
 	with := func(lines string) string { return "GET / HTTP/1.1\r\nHost: a\r\n" + lines + "\r\n" }
 	host := func(v string) string { return "GET / HTTP/1.1\r\nHost:" + v + "\r\n\r\n" }
 	line := func(l string) string { return l + "\r\nHost: a\r\n\r\n" }
@@ -132,6 +133,7 @@ func TestBadSyntaxIsRefused(t *testing.T) {
 // A client expects no body in the response to HEAD; one would be read as the next
 // response.
 func TestARefusedHEADIsAnsweredWithoutABody(t *testing.T) {
+	t.Parallel()
 	s := newSidecar(t)
 	c := dialRaw(t, s.addr).send("HEAD / HTTP/1.1\r\nHost: a\r\nX : b\r\n\r\n")
 	if head := c.head(); !strings.HasPrefix(head, "HTTP/1.1 400 Bad Request\r\n") {
@@ -141,6 +143,7 @@ func TestARefusedHEADIsAnsweredWithoutABody(t *testing.T) {
 }
 
 func TestLimitsAreReachedBeforeTheyAreBroken(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, answers(ok))
 	s := newSidecar(t, to(app))
 	const least = len("GET / HTTP/1.1\r\nHost: a\r\nX: \r\n\r\n")
@@ -158,6 +161,7 @@ func TestLimitsAreReachedBeforeTheyAreBroken(t *testing.T) {
 
 // A target that is not valid, but has one meaning, is made valid.
 func TestTargetsGoUpstreamUnchangedOrMadeValid(t *testing.T) {
+	t.Parallel()
 	rows := []struct{ line, fields, upstream, host string }{
 		{"GET / HTTP/1.1", "Host: a\r\n", "GET / HTTP/1.1", "a"},
 		{"GET /a/../b//c%2F%2e?x=%20+ HTTP/1.1", "Host: a\r\n", "GET /a/../b//c%2F%2e?x=%20+ HTTP/1.1", "a"},
@@ -207,6 +211,7 @@ func TestTargetsGoUpstreamUnchangedOrMadeValid(t *testing.T) {
 
 // HTTP/1.1 requires a Host (RFC 9112, 3.2) that older clients may omit.
 func TestARequestWithoutHostGetsOne(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, answers(ok))
 	s := newSidecar(t, to(app))
 	s.exchange(t, "GET / HTTP/1.0\r\n\r\n")
@@ -216,6 +221,7 @@ func TestARequestWithoutHostGetsOne(t *testing.T) {
 }
 
 func TestAmbiguousPathsAreRefusedIfConfigured(t *testing.T) {
+	t.Parallel()
 	strict := func(s *setup) { s.settings.RefuseAmbiguousPaths = true }
 	var rows []refusal
 	for _, path := range []string{
@@ -244,7 +250,6 @@ func TestAmbiguousPathsAreRefusedIfConfigured(t *testing.T) {
 }
 
 func TestASlowHeadIsAnsweredWith408AndTheEnd(t *testing.T) {
-	t.Parallel()
 	app := newUpstream(t, answers(ok))
 	s := newSidecar(t, to(app), func(s *setup) { s.settings.Limits.HeadTimeout = 500 * time.Millisecond })
 	for name, part := range map[string]string{
@@ -253,7 +258,7 @@ func TestASlowHeadIsAnsweredWith408AndTheEnd(t *testing.T) {
 		"all but the end":         "GET / HTTP/1.1\r\nHost: a\r\n\r",
 		"an empty line and a bit": "\r\nG",
 	} {
-		t.Run(name, func(t *testing.T) {
+		subscenario(t, name, func(t *testing.T) {
 			c := dialRaw(t, s.addr).send(part)
 			if got := c.response(); got.StatusCode != 408 || !got.Close {
 				t.Errorf("got %s, close %v", got.Status, got.Close)
@@ -268,44 +273,49 @@ func TestASlowHeadIsAnsweredWith408AndTheEnd(t *testing.T) {
 
 // Bytes that keep arriving do not extend the timeout.
 func TestADrippingHeadIsSlow(t *testing.T) {
-	s := newSidecar(t, func(s *setup) { s.settings.Limits.HeadTimeout = 500 * time.Millisecond })
-	c := dialRaw(t, s.addr).send("GET / HTTP/1.1\r\nHost: a\r\nX: ")
-	stop := make(chan struct{})
-	dripped := make(chan struct{})
-	go func() {
-		defer close(dripped)
-		drops := time.NewTicker(5 * time.Millisecond)
-		defer drops.Stop()
-		for {
-			select {
-			case <-drops.C:
-				c.write("a")
-			case <-stop:
-				return
+	scenario(t, func(t *testing.T) {
+		s := newSidecar(t, func(s *setup) { s.settings.Limits.HeadTimeout = 500 * time.Millisecond })
+		c := dialRaw(t, s.addr).send("GET / HTTP/1.1\r\nHost: a\r\nX: ")
+		stop := make(chan struct{})
+		dripped := make(chan struct{})
+		go func() {
+			defer close(dripped)
+			drops := time.NewTicker(5 * time.Millisecond)
+			defer drops.Stop()
+			for {
+				select {
+				case <-drops.C:
+					c.write("a")
+				case <-stop:
+					return
+				}
 			}
+		}()
+		got := c.response()
+		close(stop)
+		<-dripped
+		if got.StatusCode != 408 {
+			t.Errorf("got %s", got.Status)
 		}
-	}()
-	got := c.response()
-	close(stop)
-	<-dripped
-	if got.StatusCode != 408 {
-		t.Errorf("got %s", got.Status)
-	}
+	})
 }
 
 // Some clients send an empty line after a body (RFC 9112, 2.2): that is not the start
 // of a slow request.
 func TestAnEmptyLineIsNotARequest(t *testing.T) {
-	app := newUpstream(t, answers(ok))
-	s := newSidecar(t, to(app), func(s *setup) { s.settings.Limits.HeadTimeout = 500 * time.Millisecond })
-	c := dialRaw(t, s.addr).send(post("Content-Length: 5\r\n", "hello") + "\r\n")
-	if got := c.response(); got.body != "ok" {
-		t.Errorf("got %s", got.Status)
-	}
-	c.expectEnd()
+	scenario(t, func(t *testing.T) {
+		app := newUpstream(t, answers(ok))
+		s := newSidecar(t, to(app), func(s *setup) { s.settings.Limits.HeadTimeout = 500 * time.Millisecond })
+		c := dialRaw(t, s.addr).send(post("Content-Length: 5\r\n", "hello") + "\r\n")
+		if got := c.response(); got.body != "ok" {
+			t.Errorf("got %s", got.Status)
+		}
+		c.expectEnd()
+	})
 }
 
 func TestOurOwnResponsesNameTheSidecarAndTheReason(t *testing.T) {
+	t.Parallel()
 	s := newSidecar(t) // a cluster without backends
 	for name, row := range map[string]struct {
 		request, status, proxyStatus, retryAfter, allow string
@@ -343,6 +353,7 @@ func TestOurOwnResponsesNameTheSidecarAndTheReason(t *testing.T) {
 
 // An error response to a valid request leaves the connection usable, also after HEAD.
 func TestOurOwnAnswersKeepTheConnection(t *testing.T) {
+	t.Parallel()
 	s := newSidecar(t)
 	c := dialRaw(t, s.addr)
 	c.send("HEAD / HTTP/1.1\r\nHost: a\r\n\r\n")

@@ -172,14 +172,15 @@ func TestATCPConnectionWaitsForABackendIfThePolicySaysSo(t *testing.T) {
 }
 
 func TestATCPConnectionHasAnIdleLimitOnlyIfOneIsSet(t *testing.T) {
-	t.Parallel()
-	up := newUpstream(t, greets("hi"))
-	byDefault := policy(func(p *cluster.Policy) { p.StreamIdleByDefault = true })
-	pooled := dialRaw(t, newSidecar(t, overTCP, to(up), idle(time.Millisecond), byDefault).addr)
-	pooled.expect("hi")
-	bounded := dialRaw(t, newSidecar(t, overTCP, to(up), idle(300*time.Millisecond)).addr)
-	_, _ = bounded.rest()
-	pooled.send("still open").expect("still open")
+	scenario(t, func(t *testing.T) {
+		up := newUpstream(t, greets("hi"))
+		byDefault := policy(func(p *cluster.Policy) { p.StreamIdleByDefault = true })
+		pooled := dialRaw(t, newSidecar(t, overTCP, to(up), idle(time.Millisecond), byDefault).addr)
+		pooled.expect("hi")
+		bounded := dialRaw(t, newSidecar(t, overTCP, to(up), idle(300*time.Millisecond)).addr)
+		_, _ = bounded.rest()
+		pooled.send("still open").expect("still open")
+	})
 }
 
 func TestATCPConnectionPassesOnTheClientOfAProxyProtocolHeader(t *testing.T) {

@@ -79,6 +79,7 @@ func hello(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestBackendsAreReachedOverTLS(t *testing.T) {
+	t.Parallel()
 	ca := newAuthority(t)
 	up := newSecureServer(t, ca.certificate("app.test", time.Now().Add(time.Hour)), hello)
 	sc := newSidecar(t, at(up.addr), secured("app.test", ca))
@@ -94,6 +95,7 @@ func TestBackendsAreReachedOverTLS(t *testing.T) {
 }
 
 func TestABackendWithAnInvalidCertificateGetsNoRequest(t *testing.T) {
+	t.Parallel()
 	ca, stranger := newAuthority(t), newAuthority(t)
 	later := time.Now().Add(time.Hour)
 	rows := []struct {
@@ -133,6 +135,7 @@ func TestABackendWithAnInvalidCertificateGetsNoRequest(t *testing.T) {
 }
 
 func TestABackendWithAnInvalidCertificateIsReplaced(t *testing.T) {
+	t.Parallel()
 	ca := newAuthority(t)
 	later := time.Now().Add(time.Hour)
 	bad := newSecureServer(t, ca.certificate("other.test", later), hello)
@@ -144,6 +147,7 @@ func TestABackendWithAnInvalidCertificateIsReplaced(t *testing.T) {
 }
 
 func TestABackendThatSpeaksNoTLSIsABadGateway(t *testing.T) {
+	t.Parallel()
 	ca := newAuthority(t)
 	hook, tapped := logged()
 	up := newUpstream(t, func(c *far) {
@@ -160,6 +164,7 @@ func TestABackendThatSpeaksNoTLSIsABadGateway(t *testing.T) {
 }
 
 func TestAHandshakeThatTakesTooLongIsAGatewayTimeout(t *testing.T) {
+	t.Parallel()
 	told := new(failures)
 	up := newUpstream(t, func(c *far) { _ = c.awaitClose() })
 	sc := newSidecar(t, to(up), secured("app.test", newAuthority(t)), told.option(),
@@ -171,6 +176,7 @@ func TestAHandshakeThatTakesTooLongIsAGatewayTimeout(t *testing.T) {
 }
 
 func TestBodiesStreamOverTLSInBothDirections(t *testing.T) {
+	t.Parallel()
 	ca := newAuthority(t)
 	up := newSecureServer(t, ca.certificate("app.test", time.Now().Add(time.Hour)), func(w http.ResponseWriter, r *http.Request) {
 		control := http.NewResponseController(w)
@@ -214,6 +220,7 @@ func TestBodiesStreamOverTLSInBothDirections(t *testing.T) {
 }
 
 func TestALostClientCancelsAnExchangeOverTLS(t *testing.T) {
+	t.Parallel()
 	ca := newAuthority(t)
 	waiting, cancelled := make(chan struct{}), make(chan struct{})
 	up := newSecureServer(t, ca.certificate("app.test", time.Now().Add(time.Hour)), func(_ http.ResponseWriter, r *http.Request) {
@@ -235,6 +242,7 @@ func TestALostClientCancelsAnExchangeOverTLS(t *testing.T) {
 // The client sends more requests while the backend is busy; watching the client for a
 // close must not lose them.
 func TestRequestsThatArriveMeanwhileAreServedOverTLS(t *testing.T) {
+	t.Parallel()
 	ca := newAuthority(t)
 	answer := make(chan struct{})
 	up := newSecureServer(t, ca.certificate("app.test", time.Now().Add(time.Hour)), func(w http.ResponseWriter, r *http.Request) {

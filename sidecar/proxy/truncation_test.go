@@ -93,6 +93,7 @@ func TestACutResponseIsCutForTheClient(t *testing.T) {
 // A truncated head proves that the backend has processed the request, so it is not sent
 // again.
 func TestACutResponseHeadIsA502(t *testing.T) {
+	t.Parallel()
 	for _, part := range []string{
 		"H", "HTTP/1.1 200", "HTTP/1.1 200 OK\r\n", "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n", "HTTP/1.1 200 OK\r\n\r",
 		"HTTP/1.1 103 Early Hints\r\n\r\n",
@@ -119,6 +120,7 @@ func TestACutResponseHeadIsA502(t *testing.T) {
 }
 
 func TestABrokenResponseBodyIsCutForTheClient(t *testing.T) {
+	t.Parallel()
 	for name, broken := range map[string]string{
 		"no size":       "zz\r\nhello\r\n0\r\n\r\n",
 		"a signed size": "+5\r\nworld\r\n0\r\n\r\n",
@@ -155,6 +157,7 @@ func TestABrokenResponseBodyIsCutForTheClient(t *testing.T) {
 
 // The client can get an error response as long as nothing was sent to it.
 func TestABodyThatIsBrokenTogetherWithItsHeadIsA502(t *testing.T) {
+	t.Parallel()
 	for name, broken := range map[string]string{
 		"no size":             "zz\r\nhello\r\n0\r\n\r\n",
 		"behind a good chunk": "5\r\nhello\r\n+5\r\nworld\r\n0\r\n\r\n",
@@ -197,6 +200,7 @@ func (s *sidecar) exchangeAnew(t *testing.T, app *upstream) int {
 
 // A truncated upload is not completed for the backend, and its connection is not reused.
 func TestACutRequestIsCutForTheUpstream(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct{ fields, body, upstream string }{
 		"a length":              {"Content-Length: 10\r\n", "hello", "hello"},
 		"between chunks":        {"Transfer-Encoding: chunked\r\n", "5\r\nhello\r\n", "5\r\nhello\r\n"},
@@ -245,6 +249,7 @@ var cutsOfStreams = map[string]func(*framer){
 }
 
 func TestACutRequestInHTTP2IsCutForTheUpstream(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct{ fields, upstream string }{
 		"a length":  {"Content-Length: 10\r\n", "hello"},
 		"no length": {"", "5\r\nhello\r\n"},
@@ -274,6 +279,7 @@ func TestACutRequestInHTTP2IsCutForTheUpstream(t *testing.T) {
 }
 
 func TestACutRequestIsCutForABackendOfHTTP2(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct{ fields, body string }{
 		"a length": {"Content-Length: 10\r\n", "hello"},
 		"chunks":   {"Transfer-Encoding: chunked\r\n", "5\r\nhello\r\n"},
@@ -300,6 +306,7 @@ func TestACutRequestIsCutForABackendOfHTTP2(t *testing.T) {
 }
 
 func TestACutResponseOfABackendOfHTTP2IsCutForTheClient(t *testing.T) {
+	t.Parallel()
 	for _, length := range []string{"10", ""} {
 		for end, cut := range cutsOfStreams {
 			t.Run("length "+length+" "+end, func(t *testing.T) {
@@ -338,6 +345,7 @@ func TestACutResponseOfABackendOfHTTP2IsCutForTheClient(t *testing.T) {
 
 // A truncated head is not a request.
 func TestACutHeadGoesNowhere(t *testing.T) {
+	t.Parallel()
 	app := newUpstream(t, answers(ok))
 	s := newSidecar(t, to(app))
 	for _, part := range []string{"G", "GET / HTTP/1.1\r\n", "GET / HTTP/1.1\r\nHost: a\r\n", "GET / HTTP/1.1\r\nHost: a\r\n\r"} {
@@ -352,6 +360,7 @@ func TestACutHeadGoesNowhere(t *testing.T) {
 
 // The memory for a trailer section is limited on both sides.
 func TestATrailerSectionWithoutAnEndEndsBothSides(t *testing.T) {
+	t.Parallel()
 	t.Run("of a request", func(t *testing.T) {
 		begun, ended := make(chan struct{}), make(chan error, 1)
 		app := newUpstream(t, func(c *far) {

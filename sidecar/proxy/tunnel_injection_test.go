@@ -84,6 +84,7 @@ func TestConnectionsThatHoldBytesAreResetBeforeMemoryRunsOut(t *testing.T) {
 }
 
 func TestHeldBytesArriveWhenTheInjectionEnds(t *testing.T) {
+	t.Parallel()
 	for name, i := range map[string]*proxy.Injection{"delay": {Delay: never, Cut: -1}, "rate": {Rate: 1, Cut: -1}, "hang": {Hang: true, Cut: -1}} {
 		t.Run(name, func(t *testing.T) {
 			in := newInjector(t)
@@ -136,6 +137,7 @@ func TestACutCountsTheBytesFromItsStart(t *testing.T) {
 }
 
 func TestAResetEndsSilentConnectionsAndKeepsNewOnesFromTheBackend(t *testing.T) {
+	t.Parallel()
 	for name, delay := range map[string]time.Duration{"at once": 0, "after a delay": 50 * time.Millisecond} {
 		t.Run(name, func(t *testing.T) {
 			in := newInjector(t)

@@ -68,6 +68,7 @@ func echo(ctx context.Context, ws *websocket.Conn, kind websocket.MessageType, m
 }
 
 func TestWebSocketsPassThrough(t *testing.T) {
+	t.Parallel()
 	sc := newSidecar(t, at(echoing(t)))
 	ws, ctx := dialWebSocket(t, sc), within(t)
 	if err := echo(ctx, ws, websocket.MessageText, []byte("hello")); err != nil {
@@ -94,6 +95,7 @@ func TestWebSocketsPassThrough(t *testing.T) {
 }
 
 func TestAWebSocketIsClosedByEitherSide(t *testing.T) {
+	t.Parallel()
 	sc := newSidecar(t, at(echoing(t)))
 	ws, ctx := dialWebSocket(t, sc), within(t)
 	if err := ws.Write(ctx, websocket.MessageText, []byte("leave")); err != nil {
@@ -108,6 +110,7 @@ func TestAWebSocketIsClosedByEitherSide(t *testing.T) {
 }
 
 func TestAHundredTunnelsAtATime(t *testing.T) {
+	t.Parallel()
 	sc := newSidecar(t, at(echoing(t)))
 	var clients sync.WaitGroup
 	open := make(chan struct{})
@@ -161,6 +164,7 @@ func tunnelled(t *testing.T, play script, options ...option) (*sidecar, *client,
 }
 
 func TestBytesThatComeWithTheHandshakeAreNotLost(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")
 		c.write(upgraded + "at once")
@@ -176,6 +180,7 @@ func TestBytesThatComeWithTheHandshakeAreNotLost(t *testing.T) {
 }
 
 func TestARefusedUpgradeLeavesTheConnectionUsable(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct {
 		response string
 		status   int
@@ -209,6 +214,7 @@ func TestARefusedUpgradeLeavesTheConnectionUsable(t *testing.T) {
 }
 
 func TestATunnelEndsOneDirectionAtATime(t *testing.T) {
+	t.Parallel()
 	t.Run("the client first", func(t *testing.T) {
 		sc, c, _ := tunnelled(t, func(c *far) {
 			all, _ := io.ReadAll(c.in)
@@ -236,6 +242,7 @@ func TestATunnelEndsOneDirectionAtATime(t *testing.T) {
 }
 
 func TestATunnelThatIsCutIsCutOnTheOtherSideToo(t *testing.T) {
+	t.Parallel()
 	t.Run("by the client", func(t *testing.T) {
 		ended := make(chan error, 1)
 		_, c, _ := tunnelled(t, func(c *far) { ended <- c.awaitClose() })
@@ -257,6 +264,7 @@ func TestATunnelThatIsCutIsCutOnTheOtherSideToo(t *testing.T) {
 // An end that closes with unread bytes resets the connection after its last bytes, while
 // the other end may still be sending.
 func TestTheLastWordsBeforeAResetArrive(t *testing.T) {
+	t.Parallel()
 	const words = "these are my last words"
 	for range 20 { // so that the write fails first at least once
 		t.Run("the backend's", func(t *testing.T) {
@@ -290,10 +298,12 @@ func TestTheLastWordsBeforeAResetArrive(t *testing.T) {
 func idle(d time.Duration) option { return policy(func(p *cluster.Policy) { p.StreamIdle = d }) }
 
 func TestAnIdleTunnelIsClosed(t *testing.T) {
-	sc, c, up := tunnelled(t, func(c *far) { _ = c.awaitClose() }, idle(100*time.Millisecond))
-	_, _ = c.rest()
-	up.conn(0).expectGone()
-	sc.rest(t)
+	scenario(t, func(t *testing.T) {
+		sc, c, up := tunnelled(t, func(c *far) { _ = c.awaitClose() }, idle(100*time.Millisecond))
+		_, _ = c.rest()
+		up.conn(0).expectGone()
+		sc.rest(t)
+	})
 }
 
 // The memory limit has no room for a buffer for each tunnel.
@@ -327,38 +337,41 @@ func TestASilentTunnelHoldsNoBuffers(t *testing.T) {
 }
 
 func TestATunnelThatIsUsedInOneDirectionIsNotIdle(t *testing.T) {
-	t.Parallel()
-	_, c, _ := tunnelled(t, func(c *far) {
-		pace := time.NewTicker(20 * time.Millisecond)
-		defer pace.Stop()
-		for range 30 {
-			<-pace.C
-			c.write("x")
-		}
-	}, idle(200*time.Millisecond))
-	c.expect(strings.Repeat("x", 30))
-	c.expectEnd()
+	scenario(t, func(t *testing.T) {
+		_, c, _ := tunnelled(t, func(c *far) {
+			pace := time.NewTicker(20 * time.Millisecond)
+			defer pace.Stop()
+			for range 30 {
+				<-pace.C
+				c.write("x")
+			}
+		}, idle(200*time.Millisecond))
+		c.expect(strings.Repeat("x", 30))
+		c.expectEnd()
+	})
 }
 
 func TestATunnelStallsTheFasterSide(t *testing.T) {
-	release := make(chan struct{})
-	_, c, _ := tunnelled(t, func(c *far) {
-		c.await(release)
-		c.drain(large)
-		c.write("done")
+	scenario(t, func(t *testing.T) {
+		release := make(chan struct{})
+		_, c, _ := tunnelled(t, func(c *far) {
+			c.await(release)
+			c.drain(large)
+			c.write("done")
+		})
+		sent, done := new(atomic.Int64), make(chan error, 1)
+		go func() {
+			_, err := io.Copy(c.nc, &counted{io.LimitReader(zeros{}, large), sent})
+			done <- err
+		}()
+		untilSteady(t, sent)
+		if n := sent.Load(); n > large/2 {
+			t.Errorf("the client could send %d bytes to a backend that reads nothing", n)
+		}
+		close(release)
+		if err := <-done; err != nil {
+			t.Fatal(err)
+		}
+		c.expect("done")
 	})
-	sent, done := new(atomic.Int64), make(chan error, 1)
-	go func() {
-		_, err := io.Copy(c.nc, &counted{io.LimitReader(zeros{}, large), sent})
-		done <- err
-	}()
-	untilSteady(t, sent)
-	if n := sent.Load(); n > large/2 {
-		t.Errorf("the client could send %d bytes to a backend that reads nothing", n)
-	}
-	close(release)
-	if err := <-done; err != nil {
-		t.Fatal(err)
-	}
-	c.expect("done")
 }

@@ -13,6 +13,7 @@ import (
 func anyUpgrade() option { return policy(func(p *cluster.Policy) { p.AnyUpgrade = true }) }
 
 func TestAnyUpgradeIsForwardedIfThePolicyAllowsIt(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct{ fields, body, upgrade, want string }{
 		"with a body": {
 			"Upgrade: tcp\r\nConnection: Upgrade\r\nContent-Length: 13\r\n", `{"Tty":false}`, "tcp",
@@ -51,6 +52,7 @@ func TestAnyUpgradeIsForwardedIfThePolicyAllowsIt(t *testing.T) {
 // A backend may switch protocols when it has read enough. What the client still sends of the body
 // comes before the new protocol.
 func TestTheBytesAfterALongBodyBelongToTheNewProtocol(t *testing.T) {
+	t.Parallel()
 	const half = 200 << 10
 	switched := make(chan struct{})
 	up := newUpstream(t, func(c *far) {
@@ -73,6 +75,7 @@ func TestTheBytesAfterALongBodyBelongToTheNewProtocol(t *testing.T) {
 }
 
 func TestASwitchOfProtocolsBeforeTheClientHasSentItsBodyIsA502(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("Upgrade: tcp\r\n\r\n")
 		c.write("HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n")

@@ -103,53 +103,58 @@ func TestALargeUploadTakesNoMemory(t *testing.T) {
 }
 
 func TestASlowReaderStallsTheBackend(t *testing.T) {
-	written := new(atomic.Int64)
-	up := newUpstream(t, func(c *far) {
-		c.request()
-		c.write("HTTP/1.1 200 OK\r\nContent-Length: " + fmt.Sprint(large) + "\r\n\r\n")
-		_, _ = io.Copy(c.nc, &counted{io.LimitReader(zeros{}, large), written})
+	scenario(t, func(t *testing.T) {
+		written := new(atomic.Int64)
+		up := newUpstream(t, func(c *far) {
+			c.request()
+			c.write("HTTP/1.1 200 OK\r\nContent-Length: " + fmt.Sprint(large) + "\r\n\r\n")
+			_, _ = io.Copy(c.nc, &counted{io.LimitReader(zeros{}, large), written})
+		})
+		sc := newSidecar(t, to(up))
+		c := dialRaw(t, sc.addr).send(getRoot)
+		c.head()
+		untilSteady(t, written)
+		if n := written.Load(); n > large/2 {
+			t.Errorf("the backend could write %d bytes to a client that reads nothing", n)
+		}
+		c.patient()
+		if n, err := io.CopyN(io.Discard, c.in, large); err != nil {
+			t.Errorf("%d of %d bytes came: %v", n, large, err)
+		}
 	})
-	sc := newSidecar(t, to(up))
-	c := dialRaw(t, sc.addr).send(getRoot)
-	c.head()
-	untilSteady(t, written)
-	if n := written.Load(); n > large/2 {
-		t.Errorf("the backend could write %d bytes to a client that reads nothing", n)
-	}
-	c.patient()
-	if n, err := io.CopyN(io.Discard, c.in, large); err != nil {
-		t.Errorf("%d of %d bytes came: %v", n, large, err)
-	}
 }
 
 func TestASlowBackendStallsTheClient(t *testing.T) {
-	read := make(chan struct{})
-	up := newUpstream(t, func(c *far) {
-		c.readUntil("\r\n\r\n")
-		c.await(read)
-		c.drain(large)
-		c.write(ok)
+	scenario(t, func(t *testing.T) {
+		read := make(chan struct{})
+		up := newUpstream(t, func(c *far) {
+			c.readUntil("\r\n\r\n")
+			c.await(read)
+			c.drain(large)
+			c.write(ok)
+		})
+		sc := newSidecar(t, to(up))
+		c := dialRaw(t, sc.addr).send("PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: " + fmt.Sprint(large) + "\r\n\r\n")
+		sent := new(atomic.Int64)
+		done := make(chan error, 1)
+		go func() {
+			_, err := io.Copy(c.nc, &counted{io.LimitReader(zeros{}, large), sent})
+			done <- err
+		}()
+		untilSteady(t, sent)
+		if n := sent.Load(); n > large/2 {
+			t.Errorf("the client could send %d bytes to a backend that reads nothing", n)
+		}
+		close(read)
+		if err := <-done; err != nil {
+			t.Fatal(err)
+		}
+		expectOK(t, c.response())
 	})
-	sc := newSidecar(t, to(up))
-	c := dialRaw(t, sc.addr).send("PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: " + fmt.Sprint(large) + "\r\n\r\n")
-	sent := new(atomic.Int64)
-	done := make(chan error, 1)
-	go func() {
-		_, err := io.Copy(c.nc, &counted{io.LimitReader(zeros{}, large), sent})
-		done <- err
-	}()
-	untilSteady(t, sent)
-	if n := sent.Load(); n > large/2 {
-		t.Errorf("the client could send %d bytes to a backend that reads nothing", n)
-	}
-	close(read)
-	if err := <-done; err != nil {
-		t.Fatal(err)
-	}
-	expectOK(t, c.response())
 }
 
 func TestServerSentEventsPassAtOnce(t *testing.T) {
+	t.Parallel()
 	next := make(chan string)
 	defer close(next)
 	up := newUpstream(t, func(c *far) {
@@ -173,6 +178,7 @@ func TestServerSentEventsPassAtOnce(t *testing.T) {
 }
 
 func TestBothDirectionsStreamAtATime(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")
 		c.write("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n")
@@ -190,6 +196,7 @@ func TestBothDirectionsStreamAtATime(t *testing.T) {
 }
 
 func TestALargeBodyIsEchoedWhole(t *testing.T) {
+	t.Parallel()
 	sc := newSidecar(t, at(serving(t, func(w http.ResponseWriter, r *http.Request) {
 		_ = http.NewResponseController(w).EnableFullDuplex()
 		_, _ = io.Copy(w, r.Body)
@@ -210,6 +217,7 @@ func TestALargeBodyIsEchoedWhole(t *testing.T) {
 }
 
 func TestAnEarlyAnswerReachesAClientThatStillSends(t *testing.T) {
+	t.Parallel()
 	const refusal = "HTTP/1.1 413 Content Too Large\r\nContent-Length: 3\r\n\r\nbig"
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")
@@ -228,6 +236,7 @@ func TestAnEarlyAnswerReachesAClientThatStillSends(t *testing.T) {
 // Node and Express refuse an upload by its head and read the rest away. Both connections
 // stay in use then, however long the rest is.
 func TestAnUploadGoesOnAfterItsAnswerWhileTheBackendReads(t *testing.T) {
+	t.Parallel()
 	const length = 3 << 20
 	for name, answer := range map[string]string{
 		"refused":          "HTTP/1.1 413 Content Too Large\r\nContent-Length: 3\r\n\r\nbig",
@@ -260,6 +269,7 @@ func TestAnUploadGoesOnAfterItsAnswerWhileTheBackendReads(t *testing.T) {
 
 // A backend that takes no more gets no more, and its answer still arrives.
 func TestTheRestOfARefusedUploadIsDiscardedWhereTheBackendHasClosed(t *testing.T) {
+	t.Parallel()
 	const length = 3 << 20
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")
@@ -279,33 +289,35 @@ func TestTheRestOfARefusedUploadIsDiscardedWhereTheBackendHasClosed(t *testing.T
 // A watch sends its request body only at its end, and a call with streams both ways may be
 // silent in one of them for long: either direction keeps the exchange alive.
 func TestAnExchangeIsInUseWhileEitherSideSends(t *testing.T) {
-	t.Parallel()
-	const idle, pieces = 1500 * time.Millisecond, 30 // ten of them in the idle time
-	up := newUpstream(t, func(c *far) {
-		c.readUntil("watch\r\n")
-		c.write("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n")
-		pace := time.NewTicker(idle / 10)
-		defer pace.Stop()
+	scenario(t, func(t *testing.T) {
+		const idle, pieces = 1500 * time.Millisecond, 30 // ten of them in the idle time
+		up := newUpstream(t, func(c *far) {
+			c.readUntil("watch\r\n")
+			c.write("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n")
+			pace := time.NewTicker(idle / 10)
+			defer pace.Stop()
+			for range pieces {
+				<-pace.C
+				c.write("1\r\nx\r\n")
+			}
+			c.readUntil("0\r\n\r\n")
+			c.write("4\r\nlast\r\n0\r\n\r\n")
+		})
+		sc := newSidecar(t, to(up), policy(func(p *cluster.Policy) { p.StreamIdle = idle }))
+		c := dialRaw(t, sc.addr).send("POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nwatch\r\n")
+		c.head()
 		for range pieces {
-			<-pace.C
-			c.write("1\r\nx\r\n")
+			c.expect("1\r\nx\r\n")
 		}
-		c.readUntil("0\r\n\r\n")
-		c.write("4\r\nlast\r\n0\r\n\r\n")
+		c.send("0\r\n\r\n")
+		c.expect("4\r\nlast\r\n0\r\n\r\n")
 	})
-	sc := newSidecar(t, to(up), policy(func(p *cluster.Policy) { p.StreamIdle = idle }))
-	c := dialRaw(t, sc.addr).send("POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nwatch\r\n")
-	c.head()
-	for range pieces {
-		c.expect("1\r\nx\r\n")
-	}
-	c.send("0\r\n\r\n")
-	c.expect("4\r\nlast\r\n0\r\n\r\n")
 }
 
 // A client that reads only after it has sent its whole body must get the response, within
 // a limit.
 func TestAnEarlyAnswerIsNotLostWhenTheClientGoesOnSending(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")
 		c.write("HTTP/1.1 413 Content Too Large\r\nContent-Length: 3\r\n\r\nbig")
@@ -322,6 +334,7 @@ func TestAnEarlyAnswerIsNotLostWhenTheClientGoesOnSending(t *testing.T) {
 // A client that got an early response and then sent the rest of its body may reuse the
 // connection.
 func TestAClientThatWasAnsweredEarlySendsTheRestAndAsksAgain(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		if !strings.HasPrefix(c.readUntil("\r\n\r\n"), "GET") {
 			c.write("HTTP/1.1 413 Content Too Large\r\nConnection: close\r\nContent-Length: 3\r\n\r\nbig")
@@ -380,6 +393,7 @@ func TestAnExpectationIsPassedOn(t *testing.T) {
 }
 
 func TestAClientMayGiveUpWaitingForA100(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		if r := c.request(); r.body != "hello" {
 			c.t.Errorf("upstream got %q", r.body)
@@ -393,6 +407,7 @@ func TestAClientMayGiveUpWaitingForA100(t *testing.T) {
 }
 
 func TestAFinalAnswerInThePlaceOfA100EndsTheConnection(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")
 		c.write("HTTP/1.1 403 Forbidden\r\nContent-Length: 2\r\n\r\nno")
@@ -409,61 +424,68 @@ func TestAFinalAnswerInThePlaceOfA100EndsTheConnection(t *testing.T) {
 }
 
 func TestABackendThatNeitherAnswersNorAsksForTheBodyIsTimedOut(t *testing.T) {
-	up := newUpstream(t, func(c *far) { _ = c.awaitClose() })
-	sc := newSidecar(t, to(up), policy(func(p *cluster.Policy) { p.Response = 100 * time.Millisecond }))
-	expectFault(t, dialRaw(t, sc.addr).send(expecting).response(), http.StatusGatewayTimeout, "http_response_timeout")
+	scenario(t, func(t *testing.T) {
+		up := newUpstream(t, func(c *far) { _ = c.awaitClose() })
+		sc := newSidecar(t, to(up), policy(func(p *cluster.Policy) { p.Response = 100 * time.Millisecond }))
+		expectFault(t, dialRaw(t, sc.addr).send(expecting).response(), http.StatusGatewayTimeout, "http_response_timeout")
+	})
 }
 
 func TestTheTimeForAResponseBeginsWhenTheRequestIsSent(t *testing.T) {
-	t.Parallel()
-	up := newUpstream(t, answers(ok))
-	sc := newSidecar(t, to(up), policy(func(p *cluster.Policy) { p.Response = 100 * time.Millisecond }))
-	c := dialRaw(t, sc.addr).send("PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 20\r\n\r\n")
-	pace := time.NewTicker(30 * time.Millisecond)
-	defer pace.Stop()
-	for range 20 {
-		<-pace.C
-		c.send("x")
-	}
-	expectOK(t, c.response())
+	scenario(t, func(t *testing.T) {
+		up := newUpstream(t, answers(ok))
+		sc := newSidecar(t, to(up), policy(func(p *cluster.Policy) { p.Response = 100 * time.Millisecond }))
+		c := dialRaw(t, sc.addr).send("PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 20\r\n\r\n")
+		pace := time.NewTicker(30 * time.Millisecond)
+		defer pace.Stop()
+		for range 20 {
+			<-pace.C
+			c.send("x")
+		}
+		expectOK(t, c.response())
+	})
 }
 
 func TestAnUploadThatStopsIsTimedOut(t *testing.T) {
-	told := new(failures)
-	up := newUpstream(t, func(c *far) { _ = c.awaitClose() })
-	sc := newSidecar(t, to(up), told.option(), policy(func(p *cluster.Policy) {
-		p.StreamIdle, p.Response = 200*time.Millisecond, 50*time.Millisecond
-	}))
-	c := dialRaw(t, sc.addr).send("PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 20\r\n\r\nhello")
-	expectFault(t, c.response(), http.StatusRequestTimeout, "http_request_error")
-	up.conn(0).expectGone()
-	if errs := told.all(); len(errs) != 0 {
-		t.Errorf("the backend is blamed: %v", errs)
-	}
+	scenario(t, func(t *testing.T) {
+		told := new(failures)
+		up := newUpstream(t, func(c *far) { _ = c.awaitClose() })
+		sc := newSidecar(t, to(up), told.option(), policy(func(p *cluster.Policy) {
+			p.StreamIdle, p.Response = 200*time.Millisecond, 50*time.Millisecond
+		}))
+		c := dialRaw(t, sc.addr).send("PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 20\r\n\r\nhello")
+		expectFault(t, c.response(), http.StatusRequestTimeout, "http_request_error")
+		up.conn(0).expectGone()
+		if errs := told.all(); len(errs) != 0 {
+			t.Errorf("the backend is blamed: %v", errs)
+		}
+	})
 }
 
 func TestABackendThatStopsReadingIsTimedOut(t *testing.T) {
-	t.Parallel()
-	up := newUpstream(t, func(c *far) {
-		c.readUntil("\r\n\r\n")
-		<-c.gone
+	scenario(t, func(t *testing.T) {
+		up := newUpstream(t, func(c *far) {
+			c.readUntil("\r\n\r\n")
+			<-c.gone
+		})
+		sc := newSidecar(t, to(up), policy(func(p *cluster.Policy) {
+			p.StreamIdle, p.Response = 200*time.Millisecond, 200*time.Millisecond
+		}))
+		c := dialRaw(t, sc.addr)
+		sent := make(chan struct{})
+		go func() {
+			defer close(sent)
+			c.send("PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: " + fmt.Sprint(large) + "\r\n\r\n")
+			_, _ = io.CopyN(c.nc, zeros{}, large)
+		}()
+		expectFault(t, c.response(), http.StatusGatewayTimeout, "http_response_timeout")
+		c.close()
+		<-sent
 	})
-	sc := newSidecar(t, to(up), policy(func(p *cluster.Policy) {
-		p.StreamIdle, p.Response = 200*time.Millisecond, 200*time.Millisecond
-	}))
-	c := dialRaw(t, sc.addr)
-	sent := make(chan struct{})
-	go func() {
-		defer close(sent)
-		c.send("PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: " + fmt.Sprint(large) + "\r\n\r\n")
-		_, _ = io.CopyN(c.nc, zeros{}, large)
-	}()
-	expectFault(t, c.response(), http.StatusGatewayTimeout, "http_response_timeout")
-	c.close()
-	<-sent
 }
 
 func TestABackendThatGoesAwayDuringAnUploadIsABadGateway(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")
 		c.reset()
@@ -474,6 +496,7 @@ func TestABackendThatGoesAwayDuringAnUploadIsABadGateway(t *testing.T) {
 }
 
 func TestAnAnswerOfABackendThatTakesNoMoreCounts(t *testing.T) {
+	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")
 		c.write("HTTP/1.1 403 Forbidden\r\nContent-Length: 2\r\n\r\nno")

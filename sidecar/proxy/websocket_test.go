@@ -339,6 +339,7 @@ func (f *farSocket) ways(t *testing.T) (direct string, through map[string]string
 // The proxy only copies bytes, so both ends of a WebSocket must see the same with and
 // without it.
 func TestTheEndsOfAWebSocketSeeWhatTheySeeWithoutUs(t *testing.T) {
+	t.Parallel()
 	far := &farSocket{saw: make(chan string, 1)}
 	direct, through := far.ways(t)
 	for name, v := range conversations() {
@@ -397,6 +398,7 @@ func withoutNoise(transcript string) string {
 }
 
 func TestSubprotocolsAndExtensionsAreNegotiatedBetweenTheEnds(t *testing.T) {
+	t.Parallel()
 	far := &farSocket{saw: make(chan string, 1)}
 	direct, through := far.ways(t)
 	modes := map[string]websocket.CompressionMode{
