@@ -22,7 +22,9 @@ type Options struct {
 // NewClient begins to speak HTTP/2 on a new connection to a backend, which belongs to the session
 // from then on.
 func NewClient(conn *stream.Conn, o Options) *Session {
-	s := newSession(conn, &backend{conn, o}, true)
+	host := &backend{options: o}
+	s := newSession(conn, host, true)
+	host.session = s
 	s.scheme, s.greeting = hpack.SchemeHTTP, make(chan struct{})
 	s.alive.every = o.Ping
 	if o.Secure {
@@ -38,7 +40,7 @@ func NewClient(conn *stream.Conn, o Options) *Session {
 
 // backend is the Host of a session with a backend.
 type backend struct {
-	conn    *stream.Conn
+	session *Session
 	options Options
 }
 
@@ -55,7 +57,7 @@ func (*backend) NewStream() *Stream { return nil }
 
 func (*backend) Refused() {}
 
-func (b *backend) Close(error) { b.conn.Close() }
+func (b *backend) Close(error) { b.session.closeBackend() }
 
 // lastStreamID leaves room for the streams that are prepared and have no id yet.
 const lastStreamID = maxWindow - 1<<20
@@ -189,6 +191,7 @@ func (s *Session) readResponse(id uint32, fields []byte, ends bool, a *responseR
 	a.text.addString("\r\n")
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.givenUp.answered(id)
 	st := s.find(id)
 	switch {
 	case st == nil || st.reset != nil:

@@ -33,6 +33,7 @@ var (
 	errUnusable    = errors.New("the backend accepts no requests on a new connection")
 	errNoMemory    = fmt.Errorf("limits.buffers is exceeded: %w", syscall.ENOMEM)
 	errClosed      = errors.New("the connection was closed")
+	errUnreachable = errors.New("the backend has stopped acknowledging data on this connection")
 	errText        = errors.New("internal error: the text of a message is incomplete")
 )
 

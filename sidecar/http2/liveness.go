@@ -79,6 +79,7 @@ func (s *Session) isDead() bool {
 	now := s.loop.Now()
 	switch {
 	case s.client && s.alive.every == 0:
+	case s.client && now-s.alive.heardAt < s.alive.every:
 	case s.client && s.alive.awaiting:
 		return s.alive.silentFor(backendPings*s.alive.every, now)
 	case s.client:

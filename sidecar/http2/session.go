@@ -47,6 +47,7 @@ type Session struct {
 	peerWindow int           // initial window of a stream
 
 	alive     liveness
+	givenUp   givenUp
 	greetedAt time.Time     // when our SETTINGS were queued
 	roundTrip time.Duration // from then to their acknowledgement; 0 before it
 
@@ -175,12 +176,20 @@ const (
 
 // Idle implements stream.Handler.
 func (s *Session) Idle() time.Duration {
-	if s.reader.frameDue != 0 {
-		return max(0, s.reader.frameDue-s.loop.Now())
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.watchesGivenUp() {
+		return min(s.waitLimit(), givenUpCheck)
+	}
+	return s.waitLimit()
+}
+
+// waitLimit returns the time until a frame, a PING or the end of the session is due. The caller
+// holds mu.
+func (s *Session) waitLimit() time.Duration {
 	switch {
+	case s.reader.frameDue != 0:
+		return max(0, s.reader.frameDue-s.loop.Now())
 	case s.ended != nil:
 		return 0
 	case s.alive.every > 0 && s.inUse():
@@ -219,6 +228,9 @@ func (s *Session) Interrupted(err error) stream.Next {
 		s.mu.Unlock()
 		return s.end(err, false)
 	case err != stream.ErrTimeout: //nolint:errorlint // never wrapped
+	case s.mustWithdraw():
+		s.mu.Unlock()
+		return s.end(errUnreachable, false)
 	case s.reader.frameDue != 0 && s.loop.Now() >= s.reader.frameDue:
 		s.mu.Unlock()
 		return s.fail(fatal(enhanceYourCalm, "a frame did not arrive in time (limits.head_timeout)"))
@@ -319,6 +331,9 @@ func (s *Session) abandon(why error) {
 		why = errClosed // for a stream, those end a single wait
 	}
 	if s.ended == nil {
+		for _, st := range s.open {
+			s.giveUp(st)
+		}
 		s.endGreeting()
 		s.ended = cmp.Or(s.peerLeft, why)
 	}

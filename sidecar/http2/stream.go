@@ -221,6 +221,9 @@ func (st *Stream) End() {
 		s.mu.Unlock()
 		return
 	}
+	if s.giveUp(st) && s.watchesGivenUp() {
+		s.conn.Expire()
+	}
 	if st.reset == nil && (!st.sent || !st.received) {
 		s.resetStream(st.id, st.closeCode())
 	}

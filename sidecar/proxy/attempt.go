@@ -36,6 +36,7 @@ type upstream struct {
 	responded   bool // the response has started
 	reusable    bool // nothing of the exchange is left on its session
 	delivered   bool // the backend has acknowledged the request
+	completed   bool // the exchange has run to its end, so the backend is to get all that was written
 
 	framingInDoubt bool // another parser could find another end of the response
 }

@@ -18,6 +18,13 @@ const (
 
 var errUndeliverable = errors.New("the backend has stopped acknowledging data on this connection")
 
+// givenUp reports whether the connection has to end with a reset. After a plain close the kernel would
+// go on sending the request for minutes, and it could overwrite a newer one. A reset also tells the backend that
+// no response is expected. A stream leaves this to its session.
+func (u *upstream) givenUp() bool {
+	return u.stream == nil && !u.completed && (!u.responded || u.conn.Delivery() != stream.Delivered)
+}
+
 // checkDelivery asks the kernel whether the request has arrived. If it seems to be lost, the
 // other connections to the backend are probably dead, too, and further requests use new ones.
 func (x *forwarding) checkDelivery() stream.Delivery {

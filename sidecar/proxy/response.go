@@ -313,7 +313,7 @@ func (x *forwarding) releaseUpstream(uploaded bool) {
 		return
 	}
 	up.backend.Release(up.responded)
-	up.reusable = true
+	up.reusable, up.completed = true, uploaded
 	if up.stream != nil || !uploaded || !x.resp.Persistent() || len(up.conn.Bytes()) > 0 || x.respUntilClose() || x.resp.ForbiddenBody() || up.framingInDoubt {
 		up.close(x.server)
 		return

@@ -310,6 +310,7 @@ func (t *tunnel) finish(x *exchange) bool {
 	if x.ending == reset {
 		x.up.conn.Abort()
 	}
+	x.up.completed = true
 	x.dropUpstream()
 	x.report()
 	return true

@@ -290,10 +290,15 @@ const (
 	Queued                        // it has acknowledged what was sent, and has no room for the rest yet
 	InDelivery                    // the last bytes are on their way
 	Undeliverable                 // the peer acknowledges nothing, although the kernel has sent it again
+	unreachable                   // Undeliverable, and the kernel has sent it again more than once
 )
 
 // Delivery asks the kernel about what was written.
-func (c *Conn) Delivery() Delivery { return c.transport.delivery() }
+func (c *Conn) Delivery() Delivery { return min(c.transport.delivery(), Undeliverable) }
+
+// Unreachable reports whether the peer has acknowledged none of several retransmissions, which takes
+// at least 0.6 s. Unlike Undeliverable, it does not follow from a single lost packet.
+func (c *Conn) Unreachable() bool { return c.transport.delivery() == unreachable }
 
 // CloseWrite sends a FIN: the peer sees the end of our data, and reading continues.
 func (c *Conn) CloseWrite() error { return c.transport.closeWrite() }
@@ -313,7 +318,7 @@ func (c *Conn) dropBuffer() {
 }
 
 // Abort closes the connection with a reset where the transport has one, so that the peer
-// cannot take it for a clean end.
+// cannot take it for a clean end. The kernel discards what it has not delivered.
 func (c *Conn) Abort() {
 	if c.loop.remove(c) {
 		c.dropBuffer()

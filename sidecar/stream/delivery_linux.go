@@ -9,8 +9,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// KnowsDelivery tells whether this system reports what a peer has acknowledged.
+const KnowsDelivery = true
+
 // DeliveryOf asks the kernel about what was written to a connection.
-func DeliveryOf(nc net.Conn) (d Delivery) {
+func DeliveryOf(nc net.Conn) Delivery { return min(socketDelivery(nc), Undeliverable) }
+
+func socketDelivery(nc net.Conn) (d Delivery) {
 	sc, ok := innermost(nc).(syscall.Conn)
 	if !ok {
 		return Delivered
@@ -34,8 +39,10 @@ func deliveryOf(fd int) Delivery {
 		return InDelivery
 	case info.Bytes_acked <= 1: // only the SYN: a server with a full accept queue drops data until it has room
 		return InDelivery
+	case info.Retransmits == 1:
+		return Undeliverable
 	}
-	return Undeliverable
+	return unreachable
 }
 
 func (t *polled) delivery() Delivery { return deliveryOf(t.fd) }

@@ -273,7 +273,7 @@ func (t *netConn) closeWrite() error {
 	return t.net.Close()
 }
 
-func (t *netConn) delivery() Delivery { return DeliveryOf(t.raw) }
+func (t *netConn) delivery() Delivery { return socketDelivery(t.raw) }
 
 func (t *netConn) close() { _ = t.net.Close() }
 

@@ -165,7 +165,7 @@ func (v *Virtual) delivery() Delivery {
 	if v.below == nil {
 		return Delivered
 	}
-	return v.below.Delivery()
+	return v.below.transport.delivery()
 }
 
 func (v *Virtual) close() { v.carrier.End() }
