@@ -110,7 +110,7 @@ func (v *Verifier) Inherit(from *Verifier) {
 // known returns the keys with this id. A token without an id may be signed by any.
 func (k *keySource) known(id, algorithm string) (found []jose.JSONWebKey) {
 	for _, key := range k.set.Load().keys {
-		if (id == "" || key.KeyID == id) && (key.Algorithm == "" || key.Algorithm == algorithm) {
+		if (id == "" || key.KeyID == id) && (key.Algorithm == "" || sameAlgorithm(key.Algorithm, algorithm)) {
 			found = append(found, key)
 		}
 	}

@@ -65,7 +65,8 @@ type Verifier struct {
 //
 //nolint:gochecknoglobals // immutable table
 var algorithms = []jose.SignatureAlgorithm{
-	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
+	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512,
+	jose.EdDSA, algorithmEd25519,
 }
 
 // leeway is the difference between the clocks of issuer and sidecar that is allowed.
@@ -139,7 +140,7 @@ func (v *Verifier) checkWithKnownKeys(signed *jose.JSONWebSignature) Verdict {
 		return v.refuseUnknownKey(header.KeyID, header.Algorithm)
 	}
 	for i := range keys {
-		if payload, err := signed.Verify(keys[i].Key); err == nil {
+		if payload, err := signed.Verify(verificationKey(keys[i].Key)); err == nil {
 			return Verdict{Result: Valid, Claims: string(payload)}
 		}
 	}
