@@ -180,10 +180,12 @@ func (b *build) esbuild(text string) (found bool, err error) {
 		Metafile:      true,
 		Format:        api.FormatIIFE,
 		GlobalName:    scripting.Exports,
-		Platform:      api.PlatformNeutral,
-		MainFields:    []string{"module", "main"},
+		Platform:      api.PlatformBrowser, // like a web worker, a script has neither Node's modules nor a document
+		MainFields:    []string{"browser", "module", "main"},
+		Conditions:    []string{"worker"},
+		Define:        map[string]string{"process.env.NODE_ENV": "process.env.NODE_ENV"}, // not "development"
 		Target:        api.ES2020,
-		Supported:     map[string]bool{"async-generator": false, "for-await": false, "bigint": true, "dynamic-import": false},
+		Supported:     map[string]bool{"async-generator": false, "for-await": false, "bigint": true, "dynamic-import": false, "inline-script": false},
 		Sourcemap:     api.SourceMapExternal,
 		LogLevel:      api.LogLevelSilent,
 		TsconfigRaw:   "{}",

@@ -27,6 +27,7 @@ var loaders = map[string]api.Loader{
 // setUp makes esbuild read every file through this package, which checks the access.
 func (b *build) setUp(p api.PluginBuild, text string) {
 	b.provideNodeModules(p)
+	omitModules(p)
 	p.OnResolve(api.OnResolveOptions{Filter: `^([a-zA-Z][a-zA-Z0-9+.-]+:|//)`}, func(a api.OnResolveArgs) (api.OnResolveResult, error) {
 		if a.Kind == api.ResolveEntryPoint { // a Windows drive letter
 			return api.OnResolveResult{}, nil
