@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync/atomic"
 
 	"github.com/sirupsen/logrus"
 	"github.com/spf13/cobra"
@@ -15,6 +16,7 @@ import (
 
 func validateCommand() *cobra.Command {
 	var from source
+	var strict bool
 	cmd := &cobra.Command{
 		Use:   "validate [FILE]",
 		Short: "Check configuration and script, and run the script's tests",
@@ -31,15 +33,18 @@ func validateCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return validate(cmd.Context(), cmd.OutOrStdout(), c)
+			return validate(cmd.Context(), cmd.OutOrStdout(), c, strict)
 		},
 	}
 	from.register(cmd)
+	cmd.Flags().BoolVar(&strict, "strict", false, "fail if there is a warning")
 	return cmd
 }
 
-func validate(ctx context.Context, out io.Writer, c *config.Config) error {
+func validate(ctx context.Context, out io.Writer, c *config.Config, strict bool) error {
+	var warned warningCounter
 	log := logrus.New()
+	log.AddHook(&warned)
 	log.SetOutput(out)
 	log.SetFormatter(plainFormatter{})
 	warnings, err := app.InspectCassettes(c)
@@ -65,13 +70,16 @@ func validate(ctx context.Context, out io.Writer, c *config.Config) error {
 		}
 	}
 	for _, warning := range append(warnings, c.Warnings...) {
-		fmt.Fprintf(out, "warning: %s\n", warning)
+		log.Warn(warning)
 	}
 	for _, note := range c.Notes {
 		fmt.Fprintf(out, "note: %s\n", note)
 	}
 	for _, skipped := range tested.Skipped {
 		fmt.Fprintf(out, "note: %s\n", skipped)
+	}
+	if n := int(warned.Load()); strict && n > 0 {
+		return fmt.Errorf("%s, and --strict allows none", count(n, "warning"))
 	}
 	file := c.File
 	if file == "" {
@@ -93,6 +101,20 @@ func count(n int, noun string) string {
 		return "1 " + noun
 	}
 	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// A warningCounter is a logrus.Hook that counts warnings and errors.
+type warningCounter struct{ atomic.Int64 }
+
+// Levels implements logrus.Hook.
+func (*warningCounter) Levels() []logrus.Level {
+	return []logrus.Level{logrus.ErrorLevel, logrus.WarnLevel}
+}
+
+// Fire implements logrus.Hook.
+func (w *warningCounter) Fire(*logrus.Entry) error {
+	w.Add(1)
+	return nil
 }
 
 // plainFormatter writes log entries as "warning: message".

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -386,6 +387,8 @@ func (u *validator) script() {
 		if err := u.r.files.check(s.File); err != nil {
 			u.r.fault("script.file", "%v", err)
 		}
+	} else if !u.r.isWritten("script.file") {
+		u.unusedScript()
 	}
 	u.scriptTests(s)
 	u.scriptData(s)
@@ -396,6 +399,17 @@ func (u *validator) script() {
 		s.OnError = OnErrorFail
 	case s.OnError != OnErrorFail:
 		u.knownCluster("script.on_error", s.OnError)
+	}
+}
+
+// unusedScript warns of a script in one of the usual places, which its author may believe to be active.
+func (u *validator) unusedScript() {
+	for _, name := range []string{"route.js", "route.ts", "scripts/route.js", "scripts/route.ts"} {
+		if path := filepath.Join(filepath.Dir(u.found.path), name); u.r.files.exists(path) {
+			u.r.warnings = append(u.r.warnings, fmt.Sprintf(
+				`%s is not used, because script.file is not set; write script: { file: %s }, or script: { file: "" } if that is intended`, path, name))
+			return
+		}
 	}
 }
 
