@@ -141,7 +141,7 @@ faults: base-image ## the same on a quiet machine: check reaction times, and wri
 	FAULTS_REPORT=1 $(SUITE) -v -timeout 25m ./integration/test/compose
 
 backends: ## real servers as backends
-	@integration/needs.sh apache2 postgresql redis-server
+	@integration/needs.sh apache2 nginx node postgresql python3 redis-server
 	$(SUITE) ./integration/test/backends
 
 wire: ## the program under attack; run nothing else meanwhile

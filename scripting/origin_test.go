@@ -27,3 +27,12 @@ func TestOriginHasThePortThatTheClientUsed(t *testing.T) {
 		}
 	})
 }
+
+func TestURLOfARequestWithoutHostHasTheRightPath(t *testing.T) {
+	r := get("/admin/users")
+	r.host = ""
+	got := load(t, "function route(req) { return { respond: { body: `${new URL(req.url).pathname} ${req.origin} [${req.host}]` } } }").eval(t, r)
+	if want := "/admin/users http://localhost []"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

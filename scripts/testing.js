@@ -177,7 +177,8 @@ function withoutPort(authority) {
 
 function cleanPath(path) {
   if (!path.startsWith('/') || !/%|\/\/|\/\./.test(path)) return path;
-  const decoded = path.replace(/%([0-9a-f]{2})/gi, (escape, digits) => {
+  const decoded = path.replace(/%([0-9a-f]{2})?/gi, (escape, digits) => {
+    if (!digits) return '%25';
     const character = String.fromCharCode(parseInt(digits, 16));
     return /[A-Za-z0-9._~-]/.test(character) ? character : escape.toUpperCase();
   });

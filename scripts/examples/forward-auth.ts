@@ -8,7 +8,7 @@ const IDENTITY = [
 ];
 
 export default defineRoute((req, ctx) => {
-  const uri = req.url.slice(`${req.scheme}://${req.host}`.length);
+  const uri = req.url.slice(req.url.indexOf('/', 'https://'.length)); // path and query
   // The sidecar adds X-Forwarded-For.
   const original = {
     'X-Forwarded-Method': req.method,

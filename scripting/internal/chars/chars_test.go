@@ -46,7 +46,8 @@ func TestCleanPath(t *testing.T) {
 		"/": "/", "/a/b": "/a/b", "/a/b/": "/a/b/", "*": "*", "example.com:443": "example.com:443", "": "",
 		"/a//b": "/a/b", "//": "/", "/./": "/", "/..": "/", "/../x": "/x", "/a/..": "/", "/a/b/..": "/a/", "/a/b/.": "/a/b/",
 		"/a/%2e%2e/b": "/b", "/a/%2E./b": "/b", "/%61dmin": "/admin", "/a%2fb": "/a%2Fb", "/a/%2F/b": "/a/%2F/b",
-		"/%": "/%", "/%4": "/%4", "/%zz": "/%zz", "/%25%36%31": "/%2561", "/.hidden": "/.hidden", "/...": "/...", "/a/./../b//": "/b/",
+		"/%6%31dmin": "/%2561dmin", "/a/%2%65%2%65/b": "/a/%252e%252e/b", "/%u0061": "/%25u0061", "/a%3ab:%40@": "/a%3Ab:%40@",
+		"/%": "/%25", "/%4": "/%254", "/%zz": "/%25zz", "/%25%36%31": "/%2561", "/.hidden": "/.hidden", "/...": "/...", "/a/./../b//": "/b/",
 	} {
 		if got := CleanPath(raw); got != want {
 			t.Errorf("cleanPath(%q) = %q, want %q", raw, got, want)
@@ -55,22 +56,30 @@ func TestCleanPath(t *testing.T) {
 }
 
 func TestCleanPathIsIdempotentAndAgreesWithPathClean(t *testing.T) {
+	parts := rapid.SampledFrom([]string{"a", "/", ".", "..", "%2e", "%2F", "%", "%2", "%6", "%31", "%32", "%65", "%25", "%41", "ü", "%c3", "~", "%7e", "2", "e"})
 	rapid.Check(t, func(t *rapid.T) {
-		raw := "/" + strings.Join(rapid.SliceOf(rapid.SampledFrom([]string{"a", "/", ".", "..", "%2e", "%2F", "%", "%41", "ü", "%c3", "~", "%7e", "2", "e"})).Draw(t, "parts"), "")
-		clean := CleanPath(raw)
-		if again := CleanPath(clean); again != clean && !strings.Contains(raw, "%") {
-			t.Fatalf("%q -> %q -> %q", raw, clean, again)
-		}
-		for _, bad := range []string{"//", "/./", "/../", "%2e", "%2E", "%41"} {
-			if strings.Contains(clean, bad) && !strings.Contains(decodeUnreserved(raw), bad) {
-				t.Fatalf("%q -> %q holds %q", raw, clean, bad)
-			}
-		}
-		library := path.Clean(decodeUnreserved(raw))
-		if trimmed := strings.TrimSuffix(clean, "/"); trimmed != strings.TrimSuffix(library, "/") {
-			t.Fatalf("%q -> %q, path.Clean says %q", raw, clean, library)
-		}
+		checkCleanPath(t, "/"+strings.Join(rapid.SliceOf(parts).Draw(t, "parts"), ""))
 	})
+}
+
+func FuzzCleanPath(f *testing.F) {
+	for _, seed := range []string{"", "%6%31dmin", "a/%2%65%2e/b", "..%2%66", "%%32%35"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, rest string) { checkCleanPath(t, "/"+rest) })
+}
+
+func checkCleanPath(t interface{ Fatalf(string, ...any) }, raw string) {
+	clean := CleanPath(raw)
+	if again := CleanPath(clean); again != clean {
+		t.Fatalf("%q -> %q -> %q", raw, clean, again)
+	}
+	if _, err := url.PathUnescape(clean); err != nil {
+		t.Fatalf("%q -> %q: %v", raw, clean, err)
+	}
+	if library := path.Clean(decodeUnreserved(raw)); strings.TrimSuffix(clean, "/") != strings.TrimSuffix(library, "/") {
+		t.Fatalf("%q -> %q, path.Clean says %q", raw, clean, library)
+	}
 }
 
 // The examples are from the Unicode standard, chapter 3, table 3-8 and later.

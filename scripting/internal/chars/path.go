@@ -4,8 +4,9 @@ import "strings"
 
 // CleanPath normalises a path for decisions about access (RFC 3986 section 6.2.2):
 // escapes of unreserved characters are decoded, other escapes get upper-case digits,
-// slashes are merged, and dot segments are resolved. It is idempotent. A target without
-// a leading slash ("*", host:port) is returned unchanged.
+// a percent sign that begins no escape becomes %25, slashes are merged, and dot segments
+// are resolved. It is idempotent. A target without a leading slash ("*", host:port) is
+// returned unchanged.
 func CleanPath(path string) string {
 	if !strings.HasPrefix(path, "/") || !needsCleaning(path) {
 		return path
@@ -26,6 +27,9 @@ func decodeUnreserved(path string) string {
 	for i := 0; i < len(path); i++ {
 		c, ok := escaped(path, i)
 		switch {
+		case !ok && path[i] == '%': // it could form an escape with the characters that are decoded next
+			b.WriteString("%25")
+			continue
 		case !ok:
 			b.WriteByte(path[i])
 			continue

@@ -3,6 +3,7 @@
 package input
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 )
@@ -52,14 +53,14 @@ func ReadURL(r Request, n *Inputs, path string) string {
 	if rawQuery != "" {
 		separator = "?"
 	}
-	return PropScheme.Read(r, n) + "://" + PropHost.Read(r, n) + path + separator + rawQuery
+	return PropScheme.Read(r, n) + "://" + hostInURL(r, n) + path + separator + rawQuery
 }
 
 // ReadOrigin returns req.origin (RFC 6454 section 6.2): the scheme, the host, and the port of the Host
 // header unless it is the scheme's default. It derives from other inputs, so that records and copies of a
 // request need no field for it. The header is ignored if an absolute request target names another host.
 func ReadOrigin(r Request, n *Inputs, hostHeader string) string {
-	scheme, host := PropScheme.Read(r, n), PropHost.Read(r, n)
+	scheme, host := PropScheme.Read(r, n), hostInURL(r, n)
 	digits, sameHost := strings.CutPrefix(strings.ToLower(hostHeader), host+":")
 	origin := scheme + "://" + host
 	if !sameHost {
@@ -71,3 +72,7 @@ func ReadOrigin(r Request, n *Inputs, hostHeader string) string {
 	}
 	return origin + ":" + strconv.FormatUint(port, 10)
 }
+
+// hostInURL returns the host, or localhost for a request without one. A URL parser would take the first
+// segment of http:///admin/users for the host.
+func hostInURL(r Request, n *Inputs) string { return cmp.Or(PropHost.Read(r, n), "localhost") }
