@@ -4,6 +4,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/sirupsen/logrus/hooks/test"
 
 	"outrider/scripting"
 	"outrider/scripting/bundle"
@@ -38,6 +41,7 @@ func TestEveryExamplePassesItsTests(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			expectNoWarning(t, b.Source)
 			tests := cases.FindTests(script)
 			if len(tests) == 0 {
 				t.Fatalf("it has no tests: write %s.test.yaml", strings.TrimSuffix(script, filepath.Ext(script)))
@@ -56,5 +60,20 @@ func TestEveryExamplePassesItsTests(t *testing.T) {
 	}
 	if tested < 14 {
 		t.Errorf("only %d examples were found", tested)
+	}
+}
+
+func expectNoWarning(t *testing.T, source scripting.Source) {
+	t.Helper()
+	log, logged := test.NewNullLogger()
+	script, err := scripting.Load(source, scripting.Options{
+		Log: log, Clusters: cases.NewSimulatedClusters(clusters()), Tokens: []string{"user"}, Timeout: 10 * time.Second,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	script.Close()
+	for _, entry := range logged.AllEntries() {
+		t.Errorf("%s: %s", entry.Level, entry.Message)
 	}
 }

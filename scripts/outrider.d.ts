@@ -53,7 +53,8 @@ declare module 'outrider:globals' { global {
       readonly path: string;
       /**
        * For access checks: escapes of unreserved characters decoded,
-       * slashes merged, dot segments resolved.
+       * slashes merged, dot segments resolved. Other escapes stay: to compare with
+       * a path such as '/@ann' or '/café', use decodeURIComponent(req.cleanPath).
        */
       readonly cleanPath: string;
       /** scheme://host/path?query, without the port */

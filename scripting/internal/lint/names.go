@@ -3,7 +3,6 @@ package lint
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/file"
@@ -67,7 +66,7 @@ func FindFailures(s *srcfile.File, body []ast.Statement, route ast.Expression, e
 	}
 	var found []Warning
 	for _, w := range c.warnings {
-		if w.At.Line > 0 && (w.Certain || !strings.Contains(w.At.File, "node_modules/")) {
+		if w.At.Line > 0 && w.Certain || isOwn(w.At) {
 			found = append(found, w)
 		}
 	}

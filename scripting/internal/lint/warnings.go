@@ -13,7 +13,7 @@ import (
 // that outlive the request, header edits that `on` loses, and paths through route without a return.
 func findWarnings(s *srcfile.File, body []ast.Statement, route ast.Expression) []Warning {
 	warnings := append(findOuterWrites(s, body), findLostEdits(s, body)...)
-	if block, ok := srcfile.FunctionOf(route).Body.(*ast.BlockStatement); ok && !alwaysReturns(block) {
+	if block, ok := srcfile.FunctionOf(route).Body.(*ast.BlockStatement); ok && !srcfile.AlwaysReturns(block) {
 		at := route.Idx0()
 		if f, ok := route.(*ast.FunctionLiteral); ok && f.Name != nil {
 			at = f.Name.Idx
@@ -89,63 +89,5 @@ func findWrites(s *srcfile.File, function any, outer map[string]bool) []Warning 
 				Message: "`" + name + "` outlives the request: each runtime has its own copy, and a reload resets it, so do not use it as a counter"})
 		}
 	}
-	return found
-}
-
-// alwaysReturns reports whether execution never continues after a statement. It returns
-// false for statements that it does not know.
-func alwaysReturns(statement ast.Statement) bool {
-	switch st := statement.(type) {
-	case *ast.ReturnStatement, *ast.ThrowStatement:
-		return true
-	case *ast.BlockStatement:
-		return st != nil && slices.ContainsFunc(st.List, alwaysReturns)
-	case *ast.IfStatement:
-		return st.Alternate != nil && alwaysReturns(st.Consequent) && alwaysReturns(st.Alternate)
-	case *ast.TryStatement:
-		if st.Finally != nil && alwaysReturns(st.Finally) {
-			return true
-		}
-		return alwaysReturns(st.Body) && (st.Catch == nil || alwaysReturns(st.Catch.Body))
-	case *ast.SwitchStatement:
-		return switchAlwaysReturns(st)
-	case *ast.LabelledStatement:
-		return alwaysReturns(st.Statement)
-	case *ast.WhileStatement:
-		return isTrue(st.Test) && !hasBreak(st.Body)
-	case *ast.ForStatement:
-		return st.Test == nil && !hasBreak(st.Body)
-	}
-	return false
-}
-
-func isTrue(e ast.Expression) bool {
-	b, ok := e.(*ast.BooleanLiteral)
-	return ok && b.Value
-}
-
-// switchAlwaysReturns reports whether a switch has a default, no case with a break, and
-// a last case that always returns.
-func switchAlwaysReturns(st *ast.SwitchStatement) bool {
-	if st.Default < 0 || len(st.Body) == 0 {
-		return false
-	}
-	for _, c := range st.Body {
-		if slices.ContainsFunc(c.Consequent, hasBreak) {
-			return false
-		}
-	}
-	return slices.ContainsFunc(st.Body[len(st.Body)-1].Consequent, alwaysReturns)
-}
-
-// hasBreak reports whether a statement contains a break, including one of an inner
-// loop.
-func hasBreak(statement ast.Statement) (found bool) {
-	srcfile.Walk(statement, func(node any) bool {
-		if branch, ok := node.(*ast.BranchStatement); ok && branch.Token == token.BREAK {
-			found = true
-		}
-		return !found
-	})
 	return found
 }

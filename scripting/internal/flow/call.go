@@ -1,0 +1,177 @@
+package flow
+
+import (
+	"strings"
+
+	"github.com/dop251/goja/ast"
+
+	"outrider/scripting/internal/srcfile"
+)
+
+// A function has the cells of a function of the script, which all its calls share.
+type function struct {
+	parameters []*cell
+	rest       *cell // the arguments after those
+	returned   *cell // by its return statements
+	results    *cell // of a call
+	called     bool
+}
+
+func (g *Graph) functionOf(e ast.Expression) *function {
+	if f := g.functions[e]; f != nil {
+		return f
+	}
+	parts := srcfile.FunctionOf(e)
+	f := &function{rest: new(cell), returned: new(cell)}
+	g.functions[e] = f
+	switch {
+	case parts.Generator:
+		f.results = g.constant(Unknown)
+	case parts.Async:
+		f.results = g.constant(Promise)
+	default:
+		f.results = f.returned
+	}
+	for _, p := range parts.Parameters.List {
+		f.parameters = append(f.parameters, new(cell))
+		g.assignWithDefault(p.Target, f.parameters[len(f.parameters)-1], p.Initializer)
+	}
+	if rest := parts.Parameters.Rest; rest != nil {
+		c, list := g.newList(rest)
+		f.rest = c.unnamed
+		g.assign(rest, list)
+	}
+	if body, ok := parts.Body.(*ast.ExpressionBody); ok {
+		g.flow(g.cellOf(body.Expression), f.returned)
+	} else if !srcfile.AlwaysReturns(parts.Body.(*ast.BlockStatement)) {
+		g.add(f.returned, Value{Kind: Fixed})
+	}
+	return f
+}
+
+// invoke passes arguments to a Function, and returns the cell of its results.
+func (g *Graph) invoke(callee Value, arguments []*cell) *cell {
+	f := g.functions[callee.Node]
+	f.called = true
+	for i, argument := range arguments {
+		if i < len(f.parameters) {
+			g.flow(argument, f.parameters[i])
+		} else {
+			g.flow(argument, f.rest)
+		}
+	}
+	for _, omitted := range f.parameters[min(len(arguments), len(f.parameters)):] {
+		g.add(omitted, Value{Kind: Unknown}) // a built-in function or a spread may supply it
+	}
+	return f.results
+}
+
+// invokeUncalled passes unknown arguments to the functions whose callers were not found, such as the
+// methods of classes.
+func (g *Graph) invokeUncalled() {
+	for _, node := range g.Nodes {
+		if e, ok := node.(ast.Expression); ok && g.functions[e] != nil && !g.functions[e].called {
+			g.invoke(Value{Kind: Function, Node: e}, nil)
+			g.add(g.functions[e].rest, Value{Kind: Unknown})
+		}
+	}
+}
+
+// MethodOf splits a call such as a.b() or a?.b?.() into a and "b"; nil and "" for other calls.
+func MethodOf(call *ast.CallExpression) (receiver ast.Expression, name string) {
+	callee := call.Callee
+	if optional, ok := callee.(*ast.Optional); ok {
+		callee = optional.Expression
+	}
+	if dot, ok := callee.(*ast.DotExpression); ok {
+		return dot.Left, dot.Identifier.Name.String()
+	}
+	return nil, ""
+}
+
+// IsConversion reports whether a call converts its first argument to a number.
+func (g *Graph) IsConversion(call *ast.CallExpression) bool {
+	name := strings.TrimPrefix(g.Global(call.Callee), "Number.")
+	return name == "Number" || name == "parseInt" || name == "parseFloat"
+}
+
+// call returns the cell of a call.
+func (g *Graph) call(e *ast.CallExpression) *cell {
+	arguments, result := g.cellsOf(e.ArgumentList), new(cell)
+	switch global := g.Global(e.Callee); {
+	case strings.HasPrefix(global, "Promise."):
+		return g.constant(Promise)
+	case len(arguments) == 0:
+	case global == "defineRoute", global == "Object.freeze":
+		return arguments[0]
+	case global == "Object.values", global == "Array.from" && len(arguments) == 1:
+		g.flowOnly(arguments[0], result, Container)
+	case g.IsConversion(e):
+		g.flowOnly(arguments[0], result, Variable)
+	}
+	isBuiltin := false
+	g.watch(g.cellOf(e.Callee), func(callee Value) {
+		if callee.Kind == Function {
+			g.flow(g.invoke(callee, arguments), result)
+		} else if !isBuiltin {
+			isBuiltin = true
+			g.callBuiltin(e, arguments, result)
+		}
+	})
+	return result
+}
+
+// callBuiltin connects a call of something other than a known function of the script.
+func (g *Graph) callBuiltin(e *ast.CallExpression, arguments []*cell, result *cell) {
+	receiver, method := MethodOf(e)
+	if receiver == nil {
+		receiver = e.Callee
+	}
+	mapped, list := g.newList(e)
+	elements := g.elementsOf(g.cellOf(receiver))
+	for _, argument := range arguments {
+		g.watch(argument, func(callback Value) {
+			if callback.Kind == Function {
+				g.flow(g.invoke(callback, []*cell{elements}), mapped.unnamed)
+			}
+		})
+	}
+	g.watch(g.cellOf(receiver), func(v Value) {
+		switch kind := hostResult(v.Kind, method); {
+		case kind != Unknown:
+			g.add(result, Value{Kind: kind})
+		case v.Kind == Container && method == "map":
+			g.flow(list, result)
+		case v.Kind == Container:
+			g.callContainer(v, method, arguments, result)
+		case v.Kind == Variable: // as in ctx.env.NAME?.trim()
+			g.add(result, v)
+			fallthrough
+		default:
+			g.add(result, summaryOf(v))
+			g.derive(result, arguments...)
+		}
+	})
+}
+
+// callContainer connects a call of a built-in method of a Container.
+func (g *Graph) callContainer(v Value, method string, arguments []*cell, result *cell) {
+	c := g.containers[v.Node]
+	switch method {
+	case "filter", "slice", "values", "sort", "reverse":
+		g.add(result, v)
+		return
+	case "find", "findLast", "get", "at", "pop", "shift":
+		g.flow(c.elements, result)
+	case "push", "unshift", "add":
+		for _, argument := range arguments {
+			g.flow(argument, c.unnamed)
+		}
+	case "set":
+		if len(arguments) == 2 {
+			g.flow(arguments[0], c.keys)
+			g.flow(arguments[1], c.unnamed)
+		}
+	}
+	g.add(result, Value{Kind: Unknown})
+}

@@ -1,0 +1,156 @@
+package flow
+
+import (
+	"strconv"
+
+	"github.com/dop251/goja/ast"
+)
+
+// A container has the values in an object, an array, a Set, a Map or a PrefixMap.
+type container struct {
+	elements *cell // all values
+	keys     *cell // see Graph.Keys
+	unnamed  *cell // the values whose key is computed
+	named    map[string]*cell
+	declared map[string]bool // names in the literal
+}
+
+// newContainer returns the container that an expression creates, and a cell with it.
+func (g *Graph) newContainer(e ast.Expression) (*container, *cell) {
+	c := &container{elements: new(cell), keys: new(cell), unnamed: new(cell), named: make(map[string]*cell), declared: make(map[string]bool)}
+	g.flow(c.unnamed, c.elements)
+	g.containers[e] = c
+	return c, &cell{values: []Value{{Kind: Container, Node: e}}}
+}
+
+// newList is newContainer for one that is searched by its elements.
+func (g *Graph) newList(e ast.Expression) (*container, *cell) {
+	c, result := g.newContainer(e)
+	c.keys = c.elements
+	return c, result
+}
+
+// property returns the cell of a property, or of all with a computed name if name is "".
+func (g *Graph) property(c *container, name string) *cell {
+	if name == "" {
+		return c.unnamed
+	}
+	if c.named[name] == nil {
+		c.named[name] = new(cell)
+		g.flow(c.named[name], c.elements)
+	}
+	return c.named[name]
+}
+
+// maxTuple is the length up to which the elements of an array are told apart.
+const maxTuple = 4
+
+func (g *Graph) array(e *ast.ArrayLiteral) *cell {
+	c, result := g.newList(e)
+	isTuple := len(e.Value) <= maxTuple
+	for i, element := range e.Value {
+		_, spread := element.(*ast.SpreadElement)
+		name := ""
+		if isTuple = isTuple && !spread; isTuple {
+			name = strconv.Itoa(i)
+			c.declared[name] = true
+		}
+		g.flow(g.cellOf(element), g.property(c, name))
+	}
+	return result
+}
+
+func (g *Graph) object(e *ast.ObjectLiteral) *cell {
+	c, result := g.newContainer(e)
+	for _, property := range e.Value {
+		switch p := property.(type) {
+		case *ast.PropertyShort:
+			c.declared[p.Name.Name.String()] = true
+			g.flow(g.cellOf(&p.Name), g.property(c, p.Name.Name.String()))
+		case *ast.PropertyKeyed:
+			value := g.cellOf(p.Value)
+			if p.Kind == ast.PropertyKindGet || p.Kind == ast.PropertyKindSet {
+				value = g.constant(Unknown)
+			}
+			c.declared[keyOf(p.Key)] = true
+			g.flow(value, g.property(c, keyOf(p.Key)))
+			g.flow(g.cellOf(p.Key), c.keys)
+		case *ast.SpreadElement: // a copy counts as the original
+			g.flowOnly(g.cellOf(p.Expression), result, Container, Env, MaybeEnv)
+			g.derive(c.keys, g.cellOf(p.Expression))
+		}
+	}
+	return result
+}
+
+// construct returns the cell of a new expression.
+func (g *Graph) construct(e *ast.NewExpression) *cell {
+	given := new(cell)
+	if len(e.ArgumentList) > 0 {
+		given = g.cellOf(e.ArgumentList[0])
+	}
+	switch g.Global(e.Callee) {
+	case "Promise":
+		return g.constant(Promise)
+	case "PrefixMap":
+		return given
+	case "Set":
+		c, result := g.newList(e)
+		g.flow(g.elementsOf(given), c.unnamed)
+		return result
+	case "Map":
+		c, result := g.newContainer(e)
+		entries := g.elementsOf(given)
+		g.flow(g.member(entries, "0", e), c.keys)
+		g.flow(g.member(entries, "1", e), c.unnamed)
+		return result
+	}
+	return g.constant(Unknown)
+}
+
+// store notes an assignment to a property.
+func (g *Graph) store(object *cell, name string, from *cell) {
+	g.watch(object, func(v Value) {
+		if v.Kind == Container {
+			g.flow(from, g.property(g.containers[v.Node], name))
+		}
+	})
+}
+
+// elementsOf returns the cell of the values that iteration yields.
+func (g *Graph) elementsOf(list *cell) *cell {
+	result := new(cell)
+	g.watch(list, func(v Value) {
+		if v.Kind == Container {
+			g.flow(g.containers[v.Node].elements, result)
+		} else {
+			g.add(result, summaryOf(v))
+		}
+	})
+	return result
+}
+
+// member returns the cell of a property that is read; name is "" if it is computed.
+func (g *Graph) member(object *cell, name string, at ast.Node) *cell {
+	result := new(cell)
+	g.watch(object, func(v Value) {
+		if v.Kind == Env && name != "" {
+			g.Variables = append(g.Variables, VariableRead{name, at})
+		}
+		if v.Kind != Container {
+			g.add(result, hostProperty(v, name))
+			return
+		}
+		c := g.containers[v.Node]
+		if name == "" {
+			g.flow(c.elements, result)
+		} else {
+			g.flow(g.property(c, name), result)
+			g.flow(c.unnamed, result)
+		}
+		if name == "" || !c.declared[name] {
+			g.add(result, Value{Kind: Unknown})
+		}
+	})
+	return result
+}

@@ -1,0 +1,141 @@
+// Package flow finds out which values the expressions of a script can have, without running it. It follows
+// values through variables, properties, calls and callbacks, and ignores the order of statements and the
+// place of a call: a control-flow analysis of the kind that is known as 0-CFA.
+package flow
+
+import (
+	"slices"
+
+	"github.com/dop251/goja/ast"
+)
+
+// A Value is one of the things that an expression can be.
+type Value struct {
+	Kind Kind
+	Node ast.Expression // that creates a Literal, Function or Container
+	Name string         // of a Variable; "" if it is computed
+}
+
+// A Kind is a class of values.
+type Kind uint8
+
+// The kinds of values.
+const (
+	Unknown   Kind = iota // anything, including data of the request
+	Fixed                 // anything that does not depend on the request
+	Literal               // a string or a regular expression in the code
+	Function              // of the script
+	Container             // an object, array, Set, Map or PrefixMap that the script creates
+	Promise
+
+	Request           // req
+	Method            // req.method
+	Path              // req.path
+	CleanPath         // req.cleanPath
+	CleanPathPart     // a segment or slice of it, or a copy in another case
+	Lookup            // req.headers, req.query, req.cookies, or the headers of a Reply
+	NullIfAbsent      // the result of get of a Lookup, or of req.token
+	UndefinedIfAbsent // a property of a Lookup
+
+	Context  // ctx
+	Reply    // the result of ctx.ask
+	Env      // ctx.env
+	MaybeEnv // the property env of an unknown value
+	Variable // a property of these, or a value that is undefined or NaN if that property is undefined
+)
+
+// A Graph has the values of all expressions of a script.
+type Graph struct {
+	// Nodes are all nodes of the script, in source order.
+	Nodes []any
+	// Variables are the places where the script reads a property of ctx.env by its name.
+	Variables []VariableRead
+
+	names      *names
+	cells      map[ast.Expression]*cell
+	functions  map[ast.Expression]*function
+	containers map[ast.Expression]*container
+	pending    []delivery
+}
+
+// A VariableRead is an expression such as ctx.env.NAME, or a name in a pattern.
+type VariableRead struct {
+	Name string
+	At   ast.Node
+}
+
+// Analyze returns the graph of a script whose route function is this expression, which may be nil.
+func Analyze(body []ast.Statement, route ast.Expression) *Graph {
+	g := &Graph{
+		names: resolveNames(body), cells: make(map[ast.Expression]*cell),
+		functions: make(map[ast.Expression]*function), containers: make(map[ast.Expression]*container),
+	}
+	g.Nodes = g.names.nodes
+	for _, node := range g.Nodes {
+		g.connect(node)
+	}
+	g.watch(g.cellOf(route), func(v Value) {
+		if v.Kind == Function {
+			g.invoke(v, []*cell{g.constant(Request), g.constant(Context)})
+		}
+	})
+	g.solve()
+	g.invokeUncalled()
+	g.solve()
+	return g
+}
+
+// Values returns what an expression can be. The caller must not change the result.
+func (g *Graph) Values(e ast.Expression) []Value {
+	if c := g.cells[e]; c != nil {
+		return c.values
+	}
+	return nil
+}
+
+// Is reports whether an expression is certainly of one of these kinds.
+func (g *Graph) Is(e ast.Expression, kinds ...Kind) bool { return all(g.Values(e), kinds) }
+
+// Returns reports whether a Function certainly returns a value of this kind.
+func (g *Graph) Returns(f Value, kind Kind) bool { return all(g.Results(f), []Kind{kind}) }
+
+func all(values []Value, kinds []Kind) bool {
+	return len(values) > 0 && !slices.ContainsFunc(values, func(v Value) bool { return !slices.Contains(kinds, v.Kind) })
+}
+
+// Results returns what a Function can return; nil for other values.
+func (g *Graph) Results(f Value) []Value {
+	if f.Kind != Function {
+		return nil
+	}
+	return g.functions[f.Node].results.values
+}
+
+// Elements returns the values in a Container; nil for other values.
+func (g *Graph) Elements(v Value) []Value {
+	if v.Kind != Container {
+		return nil
+	}
+	return g.containers[v.Node].elements.values
+}
+
+// Keys returns what a Container is searched by: the elements of an array or a Set, the keys of others.
+func (g *Graph) Keys(v Value) []Value {
+	if v.Kind != Container {
+		return nil
+	}
+	return g.containers[v.Node].keys.values
+}
+
+// IsFixed reports whether an expression, and the elements of a container, are the same for all requests.
+func (g *Graph) IsFixed(e ast.Expression) bool {
+	return len(g.Values(e)) > 0 && !slices.ContainsFunc(g.Values(e), func(v Value) bool {
+		if v.Kind == Container {
+			return slices.ContainsFunc(g.Keys(v), Value.varies)
+		}
+		return v.varies()
+	})
+}
+
+// varies reports whether a value may depend on the request.
+func (v Value) varies() bool { return v.Kind != Fixed && v.Kind != Literal && v.Kind != Variable }

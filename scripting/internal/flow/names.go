@@ -1,0 +1,121 @@
+package flow
+
+import (
+	"github.com/dop251/goja/ast"
+
+	"outrider/scripting/internal/srcfile"
+)
+
+// names says what the identifiers and return statements of a script refer to.
+type names struct {
+	nodes   []any
+	scopes  map[*ast.Identifier]*scope
+	returns map[*ast.ReturnStatement]ast.Expression // the function that each one leaves
+}
+
+// A scope has the variables of a block, a loop or a function.
+type scope struct {
+	outer     *scope
+	hoisted   *scope // of the function, which has the variables that var declares
+	function  ast.Expression
+	variables map[string]*cell
+}
+
+func resolveNames(body []ast.Statement) *names {
+	n := &names{scopes: make(map[*ast.Identifier]*scope), returns: make(map[*ast.ReturnStatement]ast.Expression)}
+	top := new(scope)
+	top.hoisted = top
+	srcfile.Walk(body, n.visitor(top))
+	return n
+}
+
+// variable returns the cell of a variable; nil for a global that the script does not declare.
+func (n *names) variable(id *ast.Identifier) *cell {
+	for s := n.scopes[id]; s != nil; s = s.outer {
+		if c := s.variables[id.Name.String()]; c != nil {
+			return c
+		}
+	}
+	return nil
+}
+
+func (n *names) visitor(in *scope) func(node any) bool {
+	return func(node any) bool {
+		n.nodes = append(n.nodes, node)
+		in.declareAll(node)
+		switch node := node.(type) {
+		case *ast.Identifier:
+			n.scopes[node] = in
+		case *ast.PropertyShort:
+			n.scopes[&node.Name] = in
+		case *ast.ReturnStatement:
+			n.returns[node] = in.hoisted.function
+		case *ast.FunctionLiteral, *ast.ArrowFunctionLiteral:
+			inner := &scope{outer: in, function: node.(ast.Expression)}
+			inner.hoisted = inner
+			srcfile.WalkChildren(node, n.visitor(inner))
+			return false
+		case *ast.BlockStatement, *ast.ForStatement, *ast.ForInStatement, *ast.ForOfStatement, *ast.SwitchStatement, *ast.CatchStatement:
+			inner := &scope{outer: in, hoisted: in.hoisted}
+			if catch, ok := node.(*ast.CatchStatement); ok {
+				inner.declare(catch.Parameter)
+			}
+			srcfile.WalkChildren(node, n.visitor(inner))
+			return false
+		}
+		return true
+	}
+}
+
+// declareAll adds the variables that a node in the scope declares.
+func (s *scope) declareAll(node any) {
+	switch node := node.(type) {
+	case *ast.VariableStatement:
+		s.hoisted.declareBindings(node.List)
+	case *ast.ForLoopInitializerVarDeclList:
+		s.hoisted.declareBindings(node.List)
+	case *ast.ForIntoVar:
+		s.hoisted.declare(node.Binding.Target)
+	case *ast.LexicalDeclaration:
+		s.declareBindings(node.List)
+	case *ast.ForLoopInitializerLexicalDecl:
+		s.declareBindings(node.LexicalDeclaration.List)
+	case *ast.ForDeclaration:
+		s.declare(node.Target)
+	case *ast.ParameterList:
+		s.declareBindings(node.List)
+		s.declare(node.Rest)
+	case *ast.FunctionDeclaration:
+		s.declare(node.Function.Name)
+	case *ast.ClassDeclaration:
+		s.declare(node.Class.Name)
+	}
+}
+
+func (s *scope) declareBindings(list []*ast.Binding) {
+	for _, binding := range list {
+		s.declare(binding.Target)
+	}
+}
+
+// declare adds the variables of a name or a pattern.
+func (s *scope) declare(target ast.Node) {
+	srcfile.Walk(target, func(node any) bool {
+		switch node := node.(type) {
+		case *ast.Identifier:
+			if s.variables == nil {
+				s.variables = make(map[string]*cell)
+			}
+			s.variables[node.Name.String()] = new(cell)
+		case *ast.PropertyShort:
+			s.declare(&node.Name)
+		case *ast.PropertyKeyed:
+			s.declare(node.Value)
+		case *ast.AssignExpression: // has a default
+			s.declare(node.Left)
+		default:
+			return true
+		}
+		return false
+	})
+}
