@@ -98,7 +98,7 @@ func (r *Request) reach(p summary.Phase) {
 // before it counts or reports a decision.
 func (r *Request) InTime() bool { return r.inTime() }
 
-// BeforeLongCall has to be called before Route computes for long, so that another processor can
+// BeforeLongCall has to be called when Route is going to compute for long, so that another processor can
 // serve other connections meanwhile. The time that this takes does not count for Router.Limit.
 func (r *Request) BeforeLongCall() {
 	processors := r.server.options.Processors

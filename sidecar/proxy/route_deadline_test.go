@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"pgregory.net/rapid"
@@ -56,7 +57,7 @@ func TestEachTicketIsWonExactlyOnce(t *testing.T) {
 				rng := rand.New(rand.NewPCG(seed, uint64(task)))
 				for round := range guardRounds {
 					i := task*guardRounds + round
-					ticket, ok := g.issue(exchanges[i], time.Duration(now.Load())+lifetime)
+					ticket, ok := g.issue(exchanges[i], lifetime)
 					if !ok {
 						refused.Add(1)
 						counts.left[i].Add(1)
@@ -92,14 +93,16 @@ func TestAStuckRouteKeepsItsSlotUntilItReturns(t *testing.T) {
 	g := newWatchdog()
 	tickets := make([]ticket, watchdogSlots)
 	for i := range tickets {
-		issued, ok := g.issue(new(exchange), time.Duration(i)*time.Hour)
+		issued, ok := g.issue(new(exchange), time.Duration(i)*time.Hour+time.Minute)
 		if !ok {
 			t.Fatalf("no ticket for exchange %d", i)
 		}
 		tickets[i] = issued
 	}
 	taken := 0
-	g.takeOverdue(10*time.Hour.Milliseconds(), func(*exchange) { taken++ })
+	for now := int64(0); now <= 10*time.Hour.Milliseconds(); {
+		now = g.takeOverdue(now, func(*exchange) { taken++ })
+	}
 	if taken != 10 {
 		t.Errorf("%d tickets were overdue, want 10", taken)
 	}
@@ -127,9 +130,26 @@ func TestTheWatchdogSleepsBesideRoutesThatAreStuckForEver(t *testing.T) {
 		t.Fatal("a ticket is out, and the watchdog would sleep for ever")
 	}
 	taken := 0
-	for range 2 {
-		if g.takeOverdue(due, func(*exchange) { taken++ }) != alarm.Never || taken != 1 {
-			t.Errorf("the watchdog keeps running for a ticket that it has taken %d times", taken)
-		}
+	for range ticketLooks + 1 {
+		due = g.takeOverdue(due, func(*exchange) { taken++ })
+	}
+	if due != alarm.Never || taken != 1 {
+		t.Errorf("the watchdog keeps running for a ticket that it has taken %d times", taken)
+	}
+}
+
+func TestAPauseOfTheProcessLeavesARouteHalfOfItsLimit(t *testing.T) {
+	const limit = 640 * time.Millisecond
+	for pause, want := range map[int64]int64{0: 641, 600: 920, 5000: 5320} {
+		synctest.Test(t, func(t *testing.T) {
+			g, takenAt := newWatchdog(), int64(0)
+			g.issue(new(exchange), limit)
+			for now := pause; now != alarm.Never; {
+				now = g.takeOverdue(now, func(*exchange) { takenAt = now })
+			}
+			if takenAt != want {
+				t.Errorf("after a pause of %d ms, the ticket was taken at %d ms, want %d", pause, takenAt, want)
+			}
+		})
 	}
 }

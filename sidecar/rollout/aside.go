@@ -21,19 +21,22 @@ func (s *version) routeAside(c requestCopy, r scripting.Request) scripting.Decis
 	}
 	decided := make(chan scripting.Decision, 1)
 	go func() { decided <- s.route(&c) }()
-	timer := time.NewTimer(s.limit())
-	defer timer.Stop()
-	for {
+	const steps = 16 // a pause of the process counts as one
+	ticker := time.NewTicker(s.limit() / steps)
+	defer ticker.Stop()
+	for left := steps; left > 0; {
 		select {
 		case d := <-decided:
 			return d
 		case work := <-o.work:
 			work(r)
-			timer.Reset(s.limit())
-		case <-timer.C:
-			return s.fail(scripting.Timeout, errNoReturn)
+			ticker.Reset(s.limit() / steps)
+			left = steps
+		case <-ticker.C:
+			left--
 		}
 	}
+	return s.fail(scripting.Timeout, errNoReturn)
 }
 
 func prepareForAnotherVersion(r scripting.Request) {
