@@ -98,7 +98,7 @@ func run(ctx context.Context, from *source) (err error) {
 	}
 	tasks.Go(func() { followFiles(ctx, from, a, log) })
 	tasks.Go(func() { processors.Run(ctx) })
-	tasks.Go(func() { new(scavenger).run(ctx, processors.Raise) })
+	tasks.Go(func() { new(scavenger).run(ctx) })
 	return signals.run(ctx, a)
 }
 

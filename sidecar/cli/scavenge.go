@@ -8,20 +8,23 @@ import (
 	"time"
 
 	"outrider/sidecar/internal/alarm"
+	"outrider/sidecar/internal/procs"
 )
 
 // scavenger returns memory to the system after load has ended. The runtime does so late:
 // it knows what is free after a collection, and a process that allocates little collects
 // every two minutes and needs two collections to empty its pools.
 type scavenger struct {
-	allocated uint64 // total bytes allocated at the last tick
-	kept      uint64 // bytes held after the last scavenge
+	allocated uint64        // total bytes allocated at the last tick
+	kept      uint64        // bytes held after the last scavenge
+	used      time.Duration // CPU time at the last tick
 }
 
 const (
 	scavengeEvery = 5 * time.Second
-	quietBelow    = 4 << 20 // bytes allocated between two ticks; less is idle
-	leastScavenge = 8 << 20 // bytes; less is not worth a collection
+	quietBelow    = 4 << 20            // bytes allocated between two ticks; less is idle
+	quietTime     = scavengeEvery / 20 // the same for CPU time, since forwarding allocates next to nothing
+	leastScavenge = 8 << 20            // bytes; less is not worth a collection
 )
 
 // footprint is the memory that the runtime holds from the system and its total
@@ -41,11 +44,11 @@ func currentFootprint() footprint {
 	}
 }
 
-// run scavenges when it is due, until ctx is done.
-func (s *scavenger) run(ctx context.Context, beforeLongWork func()) {
+// run scavenges when it is due, until ctx is done. It needs no further processors: the process has them
+// anyway while its heap is large.
+func (s *scavenger) run(ctx context.Context) {
 	alarm.Every(ctx, scavengeEvery, func() {
-		if s.due(currentFootprint()) {
-			beforeLongWork()
+		if s.due(currentFootprint(), procs.CPUTime()) {
 			runtime.GC() // pools give up what they keep at the second collection
 			debug.FreeOSMemory()
 			s.kept = currentFootprint().held
@@ -55,9 +58,9 @@ func (s *scavenger) run(ctx context.Context, beforeLongWork func()) {
 
 // due reports whether the process is idle and holds much more memory than after the last
 // scavenge. Under load the runtime collects often enough itself.
-func (s *scavenger) due(now footprint) bool {
-	quiet := now.allocated-s.allocated < quietBelow
-	s.allocated = now.allocated
+func (s *scavenger) due(now footprint, used time.Duration) bool {
+	quiet := now.allocated-s.allocated < quietBelow && used-s.used < quietTime
+	s.allocated, s.used = now.allocated, used
 	s.kept = min(s.kept, now.held)
 	return quiet && now.held-s.kept >= max(leastScavenge, s.kept/4)
 }

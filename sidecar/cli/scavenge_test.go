@@ -1,6 +1,9 @@
 package cli
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 func TestMemoryIsReturnedAfterLoad(t *testing.T) {
 	const mega = 1 << 20
@@ -24,9 +27,19 @@ func TestMemoryIsReturnedAfterLoad(t *testing.T) {
 		if row.kept > 0 {
 			s.kept = row.kept
 		}
-		if got := s.due(row.now); got != row.want {
+		if got := s.due(row.now, 0); got != row.want {
 			t.Errorf("%s: due is %t", row.why, got)
 		}
+	}
+}
+
+func TestTrafficThatAllocatesNothingIsNotIdleness(t *testing.T) {
+	s, grown := scavenger{kept: 20 << 20}, footprint{held: 60 << 20}
+	if s.due(grown, time.Second) {
+		t.Error("due while a fifth of a core is in use")
+	}
+	if !s.due(grown, time.Second+10*time.Millisecond) {
+		t.Error("not due after the traffic has ended")
 	}
 }
 

@@ -59,7 +59,7 @@ type system struct {
 
 // New returns a Governor. The process keeps its processors until Run has seen calm seconds.
 func New() *Governor {
-	return newGovernor(system{func() { runtime.GOMAXPROCS(1) }, runtime.SetDefaultGOMAXPROCS, cpuTime, scannedHeap})
+	return newGovernor(system{func() { runtime.GOMAXPROCS(1) }, runtime.SetDefaultGOMAXPROCS, CPUTime, scannedHeap})
 }
 
 func newGovernor(s system) *Governor { return &Governor{system: s, wake: make(chan struct{}, 1)} }
@@ -183,7 +183,8 @@ func (g *Governor) shareSince(last *usage) float64 {
 	return float64(now.cpu-before.cpu) / float64(now.at.Sub(before.at))
 }
 
-func cpuTime() time.Duration {
+// CPUTime returns the CPU time that the process has used.
+func CPUTime() time.Duration {
 	var used syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &used) // cannot fail with these arguments
 	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
