@@ -66,7 +66,8 @@ func ParseDecision(text []byte) (Decision, error) { return decision.Parse(text) 
 type (
 	// Request gives a script access to a request.
 	Request = input.Request
-	// Preparer is a [Request] that has to know when its call may take long.
+	// Preparer is a [Request] that has to know when its call turns out to be long. Its caller limits the time
+	// of Route, and calls [Script.Overdue] after that.
 	Preparer = input.Preparer
 	// Waiter is a [Request] that has to know when a call waits for an input.
 	Waiter = input.Waiter

@@ -17,6 +17,7 @@ import (
 
 // ask is ctx.ask. It ends the call if there is no answer yet.
 func (rt *runtime) ask(call goja.FunctionCall) goja.Value {
+	defer rt.abortIfWanted()
 	q, err := rt.readQuestion(call.Argument(0), call.Argument(1))
 	if err != nil {
 		rt.Throw("ctx.ask: %s", err.Error())

@@ -12,7 +12,8 @@ const (
 	patientStretch = 30 // no request waits
 )
 
-// LongestCall returns how long a call with this timeout can take before it is interrupted.
+// LongestCall returns how long a call with this timeout can take before it is interrupted. Time in which the
+// whole process is paused does not count.
 func LongestCall(timeout time.Duration) time.Duration { return maxStretch * timeout }
 
 // processTime returns the CPU time that the process has used.
@@ -34,5 +35,5 @@ func (s *Script) hasExecuted(last *observation, limit, age time.Duration) bool {
 		longest = patientStretch * limit
 	}
 	used := s.watchdog.processTime() - last.processTime
-	return age >= longest || used/time.Duration(max(s.watchdog.longCalls, 1)) >= limit
+	return time.Duration(last.ticks)*s.watchdog.tick >= longest || used/time.Duration(max(s.watchdog.longCalls, 1)) >= limit
 }

@@ -4,27 +4,24 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"outrider/scripting/internal/srcfile"
 )
 
 func TestTheTimeoutOfACallIsThatOfItsExecution(t *testing.T) {
 	for _, row := range []struct {
-		name, code string
-		share      time.Duration // the part of the time in which the process executes, as a divisor
-		calls      int
-		want       time.Duration
+		name  string
+		share time.Duration // the part of the time in which the process executes, as a divisor
+		calls int
+		want  time.Duration
 	}{
-		{"a processor for the call", "", 1, 1, 100 * time.Millisecond},
-		{"half a processor", "", 2, 1, 200 * time.Millisecond},
-		{"one processor for two calls", "", 1, 2, 200 * time.Millisecond},
-		{"a process that is paused", "", 1000, 1, 300 * time.Millisecond},
-		{"an expression with its own limit", "const word = /x/g; ", 1000, 1, 100 * time.Millisecond},
+		{"a processor for the call", 1, 1, 100 * time.Millisecond},
+		{"half a processor", 2, 1, 200 * time.Millisecond},
+		{"one processor for two calls", 1, 2, 200 * time.Millisecond},
+		{"a call that is blocked", 1000, 1, 300 * time.Millisecond},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				started := time.Now()
-				s := load(t, row.code+readsHeader, shortDeadline, func(o *Options) {
+				s := load(t, readsHeader, shortDeadline, func(o *Options) {
 					o.Workers = row.calls
 					o.processTime = func() time.Duration { return time.Since(started) / row.share }
 				})
@@ -58,26 +55,4 @@ func (s *Script) interruptedCalls() (n int) {
 		}
 	}
 	return n
-}
-
-func TestOnlyExpressionsWithALimitOfTheirOwnNeedAStrictTimeout(t *testing.T) {
-	for code, want := range map[string]bool{
-		`/^\/api/.test(req.path)`:                false,
-		`req.path.replace(/a/, 'b')`:             false,
-		`req.path.split(',')`:                    false,
-		`req.path.replace(/a/g, 'b')`:            true,
-		`/a/y.test(req.path)`:                    true,
-		`new RegExp(req.path).test('x')`:         true,
-		`[...req.path.matchAll('x')]`:            true,
-		`/a/.test('a') && req.path.split(/a|b/)`: true,
-	} {
-		source, err := srcfile.New(Source{Name: "route.js", Code: []byte(route(code + "; return 'one';"))})
-		if err != nil {
-			t.Fatal(err)
-		}
-		found, err := compile(source, false, false)
-		if err != nil || found.StrictTimeout != want {
-			t.Errorf("%s: %v (%v)", code, found.StrictTimeout, err)
-		}
-	}
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 	"runtime/debug"
 	"runtime/metrics"
+	"sync/atomic"
 )
 
 // A heap limits the memory that scripts use. A script can extend a string by + again
@@ -19,9 +20,8 @@ import (
 // when that has grown as much, the runtimes are replaced. If they were not the cause,
 // this costs little, and the new size becomes the baseline.
 type heap struct {
-	growth   uint64 // bytes by which the heap may grow during a call, or the live heap over many
-	sample   []metrics.Sample
-	baseline uint64 // live bytes to compare with
+	growth   uint64        // bytes by which the heap may grow during a call, or the live heap over many
+	baseline atomic.Uint64 // live bytes to compare with
 }
 
 const (
@@ -40,29 +40,23 @@ func (h *heap) init() {
 	if limit := debug.SetMemoryLimit(-1); limit < math.MaxInt64 {
 		h.growth = min(h.growth, uint64(limit)/memoryShare)
 	}
-	h.sample = make([]metrics.Sample, 1)
 }
 
-func (h *heap) inUse() uint64 { return h.read(heapInUse) }
-
-func (h *heap) read(name string) uint64 {
-	h.sample[0].Name = name
-	metrics.Read(h.sample)
-	return h.sample[0].Value.Uint64()
+func readMetric(name string) uint64 {
+	sample := []metrics.Sample{{Name: name}}
+	metrics.Read(sample)
+	return sample[0].Value.Uint64()
 }
 
-func (h *heap) hasGrown(since uint64) bool { return h.inUse() > since+h.growth }
+func (h *heap) hasGrown(since uint64) bool { return readMetric(heapInUse) > since+h.growth }
 
-// hasLiveHeapGrown reports, once for each increase, that the live heap has outgrown the
-// baseline.
+// hasLiveHeapGrown reports whether the live heap has outgrown the baseline, which follows it downwards. Any
+// goroutine may call it.
 func (h *heap) hasLiveHeapGrown() bool {
-	live := h.read(heapLive)
-	if h.baseline == 0 || live < h.baseline {
-		h.baseline = live
-	}
-	if live <= h.baseline+h.growth {
+	live, baseline := readMetric(heapLive), h.baseline.Load()
+	if baseline == 0 || live < baseline {
+		h.baseline.CompareAndSwap(baseline, live)
 		return false
 	}
-	h.baseline = live
-	return true
+	return live > baseline+h.growth
 }

@@ -167,17 +167,16 @@ func TestRandomUUIDsAreInputs(t *testing.T) {
 	}
 }
 
-func TestTranslatedScriptsRecordAllNamesAfterTooManyAbsentOnes(t *testing.T) {
+func TestAllNamesAreRecordedAfterTooManyAbsentOnes(t *testing.T) {
 	var got Inputs
 	var names []string
 	for i := range 2 * input.MaxAbsent {
 		names = append(names, fmt.Sprintf("'n%d'", i))
 	}
 	code := "function route(req) { return [" + strings.Join(names, ",") + "].some(n => req.headers.has(n) || req.cookies.has(n)) ? 'two' : 'one' }"
-	bothWays(t, code, func(t *testing.T, s *loadedScript) {
-		s.Route(get("/").with("Cookie", "a=1"))
-		if s.NeedsEngine() != "" || fmt.Sprint(got.HeaderNames, got.CookieNames) != "[cookie] [a]" || len(got.Headers) != input.MaxAbsent {
-			t.Errorf("%s %+v", s.NeedsEngine(), got)
-		}
-	}, func(o *Options) { o.OnCall = func(n *Inputs, _ Decision) { got = *n } })
+	s := load(t, code, func(o *Options) { o.OnCall = func(n *Inputs, _ Decision) { got = *n } })
+	s.Route(get("/").with("Cookie", "a=1"))
+	if fmt.Sprint(got.HeaderNames, got.CookieNames) != "[cookie] [a]" || len(got.Headers) != input.MaxAbsent {
+		t.Errorf("%+v", got)
+	}
 }

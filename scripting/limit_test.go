@@ -47,10 +47,9 @@ func TestInvalidLimitsAreReportedAtLoad(t *testing.T) {
 
 func TestANumberIsTheSameKeyAsItsText(t *testing.T) {
 	for key, want := range map[string]string{"42": "42", "'42'": "42", "0": "0", "-0": "0", "1.5": "1.5", "1e21": "1e+21", "NaN": "", "null": ""} {
-		bothWays(t, "function route() { const key = "+key+"; return { cluster: 'one', hashKey: key, limit: { key, rate: '1/s' } } }", func(t *testing.T, s *loadedScript) {
-			if d := s.Route(get("/")); d.Limit == nil || d.Limit.Key != want || d.HashKey != want {
-				t.Errorf("%s: %s", key, wholeOf(d))
-			}
-		})
+		s := load(t, "function route() { const key = "+key+"; return { cluster: 'one', hashKey: key, limit: { key, rate: '1/s' } } }")
+		if d := s.Route(get("/")); d.Limit == nil || d.Limit.Key != want || d.HashKey != want {
+			t.Errorf("%s: %s", key, wholeOf(d))
+		}
 	}
 }

@@ -3,29 +3,28 @@ package scripting
 import "testing"
 
 func TestOriginHasThePortThatTheClientUsed(t *testing.T) {
-	bothWays(t, "function route(req) { return { respond: { body: `${req.origin} ${req.url}` } } }", func(t *testing.T, s *loadedScript) {
-		for _, c := range []struct{ scheme, host, field, want string }{
-			{"http", "shop", "Shop:6188", "http://shop:6188"},
-			{"http", "shop", "shop", "http://shop"},
-			{"http", "shop", "shop:", "http://shop"},
-			{"http", "shop", "shop:080", "http://shop"},
-			{"http", "shop", "shop:443", "http://shop:443"},
-			{"https", "shop", "shop:443", "https://shop"},
-			{"http", "[::1]", "[::1]:81", "http://[::1]:81"},
-			{"http", "[::1]", "[::1]", "http://[::1]"},
-			{"http", "shop", "other:81", "http://shop"},
-			{"http", "shop", "shop:99999", "http://shop"},
-		} {
-			r := get("/x").with("Host", c.field)
-			r.scheme, r.host = c.scheme, c.host
-			if got, want := s.eval(t, r), c.want+" "+c.scheme+"://"+c.host+"/x"; got != want {
-				t.Fatalf("Host %s: got %s, want %s", c.field, got, want)
-			}
+	s := load(t, "function route(req) { return { respond: { body: `${req.origin} ${req.url}` } } }")
+	for _, c := range []struct{ scheme, host, field, want string }{
+		{"http", "shop", "Shop:6188", "http://shop:6188"},
+		{"http", "shop", "shop", "http://shop"},
+		{"http", "shop", "shop:", "http://shop"},
+		{"http", "shop", "shop:080", "http://shop"},
+		{"http", "shop", "shop:443", "http://shop:443"},
+		{"https", "shop", "shop:443", "https://shop"},
+		{"http", "[::1]", "[::1]:81", "http://[::1]:81"},
+		{"http", "[::1]", "[::1]", "http://[::1]"},
+		{"http", "shop", "other:81", "http://shop"},
+		{"http", "shop", "shop:99999", "http://shop"},
+	} {
+		r := get("/x").with("Host", c.field)
+		r.scheme, r.host = c.scheme, c.host
+		if got, want := s.eval(t, r), c.want+" "+c.scheme+"://"+c.host+"/x"; got != want {
+			t.Fatalf("Host %s: got %s, want %s", c.field, got, want)
 		}
-		if s.messages() != "" || s.NeedsEngine() != "" {
-			t.Error(s.messages(), s.NeedsEngine())
-		}
-	})
+	}
+	if s.messages() != "" {
+		t.Error(s.messages())
+	}
 }
 
 func TestURLOfARequestWithoutHostHasTheRightPath(t *testing.T) {

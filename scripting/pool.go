@@ -106,20 +106,20 @@ func (s *Script) waitForRuntime() *runtime {
 	if p.count() < goruntime.GOMAXPROCS(0) {
 		s.grow()
 	}
-	timeout := time.NewTimer(s.options.Timeout)
-	defer timeout.Stop()
+	s.watch() // the calls that hold the runtimes may be stuck
 	more := time.NewTicker(s.options.Timeout / growDivisor)
 	defer more.Stop()
-	for {
+	for ticks := 1; ; ticks++ { // a pause of the process counts as one tick
 		select {
 		case rt := <-turn:
 			return rt
 		case <-more.C:
-			if p.isFirst(turn) {
-				s.grow()
-			}
-		case <-timeout.C:
+		}
+		if ticks == growDivisor {
 			return p.leave(turn)
+		}
+		if p.isFirst(turn) {
+			s.grow()
 		}
 	}
 }
@@ -151,6 +151,16 @@ func (p *pool) count() int {
 		}
 	}
 	return n
+}
+
+// isBusy reports whether a runtime is in use or being created.
+func (p *pool) isBusy() bool {
+	for i := range p.highest.Load() {
+		if rt := p.slots[i].Load(); rt != nil && phaseOf(rt.ticket.state.Load()) != idle {
+			return true
+		}
+	}
+	return false
 }
 
 // pass gives idle runtimes to waiting requests.
@@ -249,7 +259,7 @@ func (s *Script) buildPermanent() error {
 func (s *Script) buildSlot(slot int) (err error) {
 	for range patientStretch {
 		rt := s.build(slot)
-		if err = <-rt.built; err == nil || !rt.starved {
+		if err = <-rt.built; err == nil || !rt.paused.Load() {
 			break
 		}
 	}
@@ -280,6 +290,10 @@ func (s *Script) finishBuild(rt *runtime) {
 	rt.ticket.open()
 	if err == nil {
 		err = rt.runTopLevel()
+	}
+	if doubtful, paused := rt.doubtSearches(); doubtful && err == nil {
+		rt.paused.Store(paused)
+		err = s.deadlineError("the top level", "")
 	}
 	switch {
 	case err == nil && rt.ticket.end():

@@ -12,9 +12,6 @@ func TestADecisionMayHaveOthersByTheResponse(t *testing.T) {
     503: ['two', 'three'], error: { respond: { status: 502 } }, 404: req.query.get('none'),
   } };
 }`)
-	if why := s.NeedsEngine(); why != "" {
-		t.Errorf("it needs the engine: %s", why)
-	}
 	d := s.Route(get("/"))
 	for status, want := range map[int]string{429: "two ai", 500: "three spare", 503: "two ai", 404: "none", 200: "none", 0: "502 ai"} {
 		got := "none"
@@ -77,20 +74,19 @@ func TestInvalidReactionsAreReportedAtLoad(t *testing.T) {
 }
 
 func TestNullExemptsAStatusFromItsClass(t *testing.T) {
-	bothWays(t, `function route(req) {
+	s := load(t, `function route(req) {
   return { cluster: 'one', on: { 504: null, 502: undefined, error: null, '5xx': req.query.get('spare') } };
-}`, func(t *testing.T, s *loadedScript) {
-		d := s.Route(get("/?spare=two"))
-		for status, want := range map[int]bool{504: false, 502: true, 500: true, 0: false} {
-			if _, got := d.React(status); got != want {
-				t.Errorf("a reaction to %d: %v, want %v", status, got, want)
-			}
+}`)
+	d := s.Route(get("/?spare=two"))
+	for status, want := range map[int]bool{504: false, 502: true, 500: true, 0: false} {
+		if _, got := d.React(status); got != want {
+			t.Errorf("a reaction to %d: %v, want %v", status, got, want)
 		}
-		if got, want := d.Reactions(), "504: keep the response, 5xx: two"; got != want {
-			t.Errorf("%s, want %s", got, want)
-		}
-		if d := s.Route(get("/")); d.On != nil {
-			t.Errorf("the body would be kept for %s", d.Reactions())
-		}
-	})
+	}
+	if got, want := d.Reactions(), "504: keep the response, 5xx: two"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+	if d := s.Route(get("/")); d.On != nil {
+		t.Errorf("the body would be kept for %s", d.Reactions())
+	}
 }

@@ -13,9 +13,8 @@ import (
 // a text beyond ASCII. An interrupt does not stop regexp2. Its only time limit is a
 // package variable that must be set before the first expression is compiled. regexp2
 // returns "no match" when it exceeds the limit, so the limit is longer than the timeout
-// of every script: the watchdog has interrupted the call by then, and the false result
-// is not used. On a busy machine the watchdog may be late, so calls that use such
-// expressions are timed as well.
+// of every script: the watchdog has usually interrupted the call by then. The limit is
+// on the wall clock, though, so runs with such a search are timed as well.
 const (
 	regexpSlack = 20 * time.Millisecond
 	regexpTick  = 5 * time.Millisecond // resolution of regexp2's clock; its default would round 100 ms up to 200 ms
@@ -42,13 +41,29 @@ func limitRegexps(timeout time.Duration) error {
 	return nil
 }
 
-// regexpLimitOfCall returns the earliest time at which regexp2 can give up in a call that begins
-// now; the zero time if the script does not use it.
-func (s *Script) regexpLimitOfCall() (limit time.Time) {
-	if s.watchdog.strict {
-		limit = time.Now().Add(regexpLimit.timeout)
-	}
-	return limit
+// backtracking says when a run began its first search that may use regexp2.
+type backtracking struct {
+	began time.Time     // zero if there was none
+	used  time.Duration // CPU time of the process then
 }
 
-func hasPassed(limit time.Time) bool { return !limit.IsZero() && !time.Now().Before(limit) }
+// maxPauses limits how often a call runs again because the process was paused during a search.
+const maxPauses = 2
+
+func (rt *runtime) beforeBacktracking() {
+	if rt.backtracking.began.IsZero() {
+		rt.becomeLong()
+		rt.backtracking = backtracking{time.Now(), rt.script.options.processTime()}
+	}
+}
+
+// doubtSearches is called after a run. It reports whether regexp2 may have given up, so that the result must
+// not be used, and whether that was for a pause: the process has hardly executed meanwhile.
+func (rt *runtime) doubtSearches() (doubtful, paused bool) {
+	first, o := rt.backtracking, &rt.script.options
+	rt.backtracking = backtracking{}
+	if first.began.IsZero() || time.Since(first.began) < regexpLimit.timeout {
+		return false, false
+	}
+	return true, o.processTime()-first.used < o.Timeout/2
+}

@@ -3,6 +3,8 @@ package scripting
 import (
 	"slices"
 
+	"github.com/dop251/goja"
+
 	"outrider/scripting/internal/input"
 )
 
@@ -11,12 +13,27 @@ type pendingCall struct {
 	input.State
 	once   bool           // each run discards its runtime
 	logged []consoleEntry // by earlier runs
+	pauses int            // runs that were repeated because the process was paused during a search
 }
+
+// abortIfWanted is deferred by the functions that read an input which may not be there yet.
+func (rt *runtime) abortIfWanted() {
+	x := recover()
+	if wanted, ok := x.(input.Wanted); ok {
+		rt.wanted = wanted
+		rt.unwind()
+	} else if x != nil {
+		panic(x)
+	}
+}
+
+// unwind throws an ordinary exception, since the engine cleans up after no other panic in a generator. The
+// script cannot handle it: catch and finally begin with a checkpoint, which throws it again.
+func (*runtime) unwind() { panic(goja.Undefined()) }
 
 // suspend stores the state of a run that has to wait for an input.
 func (rt *runtime) suspend(c *pendingCall) {
-	c.Awaited = rt.state.Awaited // the run may have created it, for an answer that it got at once
-	rt.Abandon(&c.State, true)
+	rt.Abandon(&c.State)
 	c.Now = rt.now
 	if len(rt.uuids) > len(c.UUIDs) {
 		c.UUIDs = slices.Clone(rt.uuids)

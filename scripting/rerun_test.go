@@ -72,7 +72,7 @@ func (r *watchedRequest) Method() string { r.read = true; return r.method }
 
 func TestARandomChoiceSurvivesARerun(t *testing.T) {
 	for name, rerun := range map[string]string{
-		"translated": "const j = req.json;", "in the engine": "req.json;", "handed to the engine": "const n = 'ü'.length;",
+		"a body": "req.json;", "a body in a generator": "[...(function* () { yield req.json })()];",
 	} {
 		s := load(t, "function route(req) { if (Math.random() < 0.5 && req.method) { "+rerun+" return 'one' } return 'two' }")
 		for range 200 {
@@ -125,5 +125,58 @@ function route(req) {
 	}
 	if got, want := strings.Join(lines, ","), "fill,a,n: 1,t,a,b,n: 2,a,n: 3,t,a,b,n: 4"; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
+func TestEveryRunFindsAPatternAsTheTopLevelLeftIt(t *testing.T) {
+	for _, search := range []string{"ADMIN.test(req.path)", "ADMIN.exec(req.path)", "req.path.match(STICKY)", "(cache.p ??= new RegExp('^/admin', 'g')).test(req.path)"} {
+		s := load(t, `const ADMIN = /^\/admin/gi, STICKY = /\/admin/y, cache = {};
+function route(req, ctx) { return `+search+` && ctx.ask('two').status === 200 ? 'three' : 'one' }`, oneWorker, whileWaiting(func(Question) {}))
+		for i := range 3 {
+			if d := s.Route(get("/admin")); d.Cluster != "three" {
+				t.Errorf("%s, request %d: %+v", search, i, d)
+			}
+		}
+	}
+}
+
+func TestAScriptCannotNoticeThatItsRunIsAborted(t *testing.T) {
+	for _, body := range []string{
+		"[status] = (function* () { yield ask() })();",
+		"[1].values().map(() => status = ask()).toArray();",
+		"(async () => { status = ask() })(); if (!status) noticed++;",
+		"new Promise(() => { status = ask() }); if (!status) noticed++;",
+		"try { status = ask() } catch { noticed++ }",
+		"try { status = ask() } finally { if (!status) noticed++ }",
+		"for (const x of { [Symbol.iterator]: () => ({ next: () => ({}), return() { if (!status) noticed++; return {} } }) }) { status = ask(); break }",
+	} {
+		s := load(t, `let noticed = 0;
+function route(req, ctx) { let status; const ask = () => ctx.ask('two').status; `+body+` return { respond: { status, body: String(noticed) } } }`,
+			oneWorker, whileWaiting(func(Question) {}))
+		first := s.runtimes()[0]
+		for i := range maxCallStack {
+			if d := s.Route(get("/")); d.Err != nil || d.Respond.Body != "0" || s.runtimes()[0] != first {
+				t.Errorf("%s, request %d: %v %v", body, i, d.Respond, d.Err)
+				break
+			}
+		}
+	}
+}
+
+func TestAStackOverflowInAGeneratorLeavesNoCallFrames(t *testing.T) {
+	s := load(t, `const f = () => f(), deep = (n) => n ? deep(n - 1) : 'one';
+function route(req) { if (req.path === '/') [...(function* () { yield f() })()]; return deep(250) }`, oneWorker)
+	for range 5 {
+		s.routeSoon(get("/"))
+	}
+	if d := s.routeSoon(get("/next")); d.Cluster != "one" {
+		t.Errorf("%+v", d)
+	}
+}
+
+func TestAnAnswerOfATestMakesTheScriptRunAgainToo(t *testing.T) {
+	s := load(t, "let runs = 0; function route(req, ctx) { runs++; ctx.ask('two'); return { respond: { body: String(runs) } } }", oneWorker)
+	if d := s.RouteWith(get("/"), CallOptions{Answer: answersOf(nil)}); d.Err != nil || d.Respond.Body != "2" {
+		t.Errorf("%v %v", d.Respond, d.Err)
 	}
 }

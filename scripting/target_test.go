@@ -112,14 +112,13 @@ func TestATimeoutIsMillisecondsOrADuration(t *testing.T) {
 
 func TestAClusterNamedLikeAnOptionCanHaveAWeight(t *testing.T) {
 	for _, name := range []string{"on", "limit", "fault", "mirror"} {
-		bothWays(t, "function route() { return { one: 0, "+name+": 50 } }", func(t *testing.T, s *loadedScript) {
-			if len(s.UnknownClusters()) != 1 {
-				t.Errorf("the missing cluster %s was not reported at load", name)
-			}
-			s.testClusters.set(name, 1)
-			if d := s.Route(get("/")); d.Cluster != name {
-				t.Errorf("%s: %v", name, d.Err)
-			}
-		})
+		s := load(t, "function route() { return { one: 0, "+name+": 50 } }")
+		if len(s.UnknownClusters()) != 1 {
+			t.Errorf("the missing cluster %s was not reported at load", name)
+		}
+		s.testClusters.set(name, 1)
+		if d := s.Route(get("/")); d.Cluster != name {
+			t.Errorf("%s: %v", name, d.Err)
+		}
 	}
 }

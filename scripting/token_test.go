@@ -30,9 +30,6 @@ func TestTokensHaveTheirClaimsOrAreNull(t *testing.T) {
 		}
 	}
 	s := load(t, "function route(req) { return req.token('user')?.sub === 'ann' ? 'one' : 'two' }", withTokens)
-	if reason := s.NeedsEngine(); reason != "" {
-		t.Errorf("it needs the engine: %s", reason)
-	}
 	for header, want := range map[string]string{"Bearer good": "one", "Bearer bad": "two", "": "two"} {
 		r := get("/")
 		if header != "" {

@@ -18,13 +18,10 @@ const (
 	idleSpare   = 10 * time.Second       // after which an unused spare is dropped
 )
 
-// A watchdog interrupts calls of one script that exceed the timeout. A call arms it, and it then
-// inspects all runtimes at each tick for as long as one is busy, so a script costs nothing between
-// calls. While it is armed, it costs a call one atomic load, neither a clock reading nor a timer,
-// which would take half as long as a short script.
+// A watchdog interrupts calls of one script that exceed the timeout. A call that does not end at once arms
+// it, and it then inspects all runtimes at each tick for as long as one is busy.
 type watchdog struct {
 	timeout time.Duration
-	strict  bool // the timeout is not extended on a busy machine
 	tick    time.Duration
 
 	processTime func() time.Duration
@@ -48,12 +45,13 @@ type observation struct {
 	heap  uint64 // bytes in use at that time
 
 	processTime time.Duration // at that time
+	ticks       int           // since then; unlike the clock, they stand still while the process is paused
 }
 
 var errDeadline = errors.New("deadline")
 
-func (w *watchdog) init(o Options, slots int, strict bool) {
-	w.timeout, w.strict, w.processTime = o.Timeout, strict, o.processTime
+func (w *watchdog) init(o Options, slots int) {
+	w.timeout, w.processTime = o.Timeout, o.processTime
 	w.heap.init()
 	w.tick = min(max(o.Timeout/20, time.Millisecond), longestTick)
 	w.observed = make([]observation, slots)
@@ -108,12 +106,7 @@ func (s *Script) disarm(now time.Time) bool {
 		schedule(&w.rest, restAfter, s.watch)
 	}
 	w.active.Store(false)
-	for i := range s.pool.highest.Load() {
-		if rt := s.pool.slots[i].Load(); rt != nil && phaseOf(rt.ticket.state.Load()) != idle {
-			return !w.active.CompareAndSwap(false, true)
-		}
-	}
-	return true
+	return !s.pool.isBusy() || !w.active.CompareAndSwap(false, true)
 }
 
 // checkRuntimes performs one tick. It reports whether a call is running, and whether
@@ -134,18 +127,20 @@ func (s *Script) checkRuntimes(now time.Time) (busy, called bool) {
 		}
 		if phaseOf(state) != idle {
 			if last.heap == 0 {
-				last.heap, last.processTime = s.watchdog.heap.inUse(), s.watchdog.processTime()
+				last.heap, last.processTime = readMetric(heapInUse), s.watchdog.processTime()
 			}
 			busy = true
 			if now.Sub(last.since) >= s.watchdog.timeout/2 {
 				longCalls++
 			}
 			s.enforceLimits(last, now)
+			last.ticks++
 		}
 	}
 	s.watchdog.longCalls = longCalls
 	s.dropSpares(func(last observation) bool { return now.Sub(last.since) >= idleSpare })
 	if s.pool.building.Load() == 0 && s.watchdog.heap.hasLiveHeapGrown() {
+		s.watchdog.heap.baseline.Store(readMetric(heapLive))
 		s.recycleAll()
 	}
 	s.recycleNext()
@@ -204,14 +199,13 @@ func (s *Script) enforceLimits(last *observation, now time.Time) {
 		switch {
 		case s.hasExecuted(last, s.watchdog.timeout, age):
 			why = errDeadline
-		case s.watchdog.strict && age >= s.watchdog.timeout:
-			last.rt.starved, why = true, errDeadline
 		case age > 0 && s.watchdog.heap.hasGrown(last.heap):
 			why = errMemory
 		}
 		if why != nil && last.rt.ticket.move(last.state, interrupted) {
 			last.rt.JS.Interrupt(why)
-			last.state, last.since, last.processTime = with(last.state, interrupted), now, s.watchdog.processTime()
+			last.rt.outOfMemory.Store(errors.Is(why, errMemory))
+			last.state, last.since, last.processTime, last.ticks = with(last.state, interrupted), now, s.watchdog.processTime(), 0
 		}
 	case interrupted:
 		if s.hasExecuted(last, stuckGrace, age) && last.rt.ticket.move(last.state, abandoned) {

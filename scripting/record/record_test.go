@@ -453,9 +453,6 @@ func TestOfABodyOnlyWhatTheScriptReadIsRecorded(t *testing.T) {
 }`
 	ring := record.NewRing(10)
 	s := load(t, code, ring, allHealthy())
-	if why := s.NeedsEngine(); why != "" {
-		t.Errorf("it needs the engine: %s", why)
-	}
 	s.Route(withBody{testRequest{path: "/"}, `{"prompt":"my secret","model":"gpt-5","options":{"fast":true,"user":"ann"},"auth":{"token":"0123456789"}}`})
 	s.Route(withBody{testRequest{path: "/"}, ""})
 	var dump bytes.Buffer

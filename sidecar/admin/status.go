@@ -111,7 +111,7 @@ type ScriptStatus struct {
 
 	Versions []VersionStatus `json:"versions,omitempty"` // those that can be activated again, the active one first
 
-	NeedsEngine string `json:"needs_engine"` // first part that only the JavaScript engine can run; empty: it runs as Go functions, which costs less
+	NeedsEngine string `json:"needs_engine"` // always empty
 
 	Shadow *ShadowStatus `json:"shadow"` // null: none is configured
 

@@ -30,25 +30,21 @@ func peerConfig(t *testing.T, more string, files map[string]string) *config.Conf
 func TestScriptTestsCanNameAPeer(t *testing.T) {
 	t.Parallel()
 	const rule = "return { respond: { status: req.peer === null ? 401 : req.peer === 'shop' && req.listener === 'service' ? 200 : 403 } };"
-	for script, needsEngine := range map[string]int{"function route(req) { " + rule + " }": 0, "let calls = 0; function route(req) { calls++; " + rule + " }": 1} {
-		c := peerConfig(t, "service: { name: orders }", map[string]string{
-			"route.js":        script,
-			"route.test.yaml": "- { request: GET /, peer: shop, expect: { respond: { status: 200 } } }\n- { request: GET /, peer: stock, expect: { respond: { status: 403 } } }\n- { request: GET /, expect: { respond: { status: 401 } } }\n",
-			"route.test.js": `
+	script := "function route(req) { " + rule + " }"
+	c := peerConfig(t, "service: { name: orders }", map[string]string{
+		"route.js":        script,
+		"route.test.yaml": "- { request: GET /, peer: shop, expect: { respond: { status: 200 } } }\n- { request: GET /, peer: stock, expect: { respond: { status: 403 } } }\n- { request: GET /, expect: { respond: { status: 401 } } }\n",
+		"route.test.js": `
 				test('peer', () => { expect(request('GET /', { peer: 'shop' }).peer).toBe('shop'); expect(request('GET /').peer).toBe(null); });`,
-		})
-		report, err := app.TestScript(t.Context(), c)
-		if err == nil {
-			err = report.Err()
-		}
-		if err != nil || len(report.Cases) != 4 {
-			t.Errorf("%s: %v", script, err)
-		}
-		log := newLogbook(t)
-		if err := app.CheckScript(c, log.logger); err != nil || len(log.all("JavaScript engine")) != needsEngine {
-			t.Errorf("%s: %v, %v", script, err, log.all("JavaScript engine"))
-		}
+	})
+	report, err := app.TestScript(t.Context(), c)
+	if err == nil {
+		err = report.Err()
 	}
+	if err != nil || len(report.Cases) != 4 {
+		t.Errorf("%s: %v", script, err)
+	}
+
 }
 
 func TestValidateWarnsOfListenersThatBypassACheckOfThePeer(t *testing.T) {

@@ -173,9 +173,6 @@ func printStatus(out io.Writer, s admin.Status, colours palette) error {
 	if s.Script != nil {
 		fmt.Fprintf(out, "script %s  version %s%s\n", s.Script.File, s.Script.Version, probationNote(s.Script))
 		printOnError(out, s.Script)
-		if s.Script.NeedsEngine != "" {
-			fmt.Fprintf(out, "  runs in the JavaScript engine because of %s\n", s.Script.NeedsEngine)
-		}
 		printShadow(out, s.Script.Shadow)
 		printMirrors(out, s.Script.Mirrors)
 	}

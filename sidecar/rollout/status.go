@@ -21,7 +21,7 @@ type Status struct {
 	OnError     string           // what applies to it: "fail" or a cluster
 	Rollbacks   uint64           // versions rolled back since the start
 	Fault       error            // why the version in the files is not active
-	NeedsEngine string           // what keeps the active version from running as Go functions; else ""
+	NeedsEngine string           // always ""
 	Outcomes    map[string]uint64
 	Versions    []VersionStatus // retained ones, the active one first, then the latest
 	Shadow      ShadowStatus
@@ -71,7 +71,7 @@ func (v *Versions) Status() Status {
 	s := Status{
 		File: now.active.settings.File, Version: now.active.hash, Since: now.since, Previous: reported.previous,
 		OnProbation: now.probation != nil, Rollbacks: v.rollbacks.Load(), Fault: reported.fault,
-		NeedsEngine: now.active.script.NeedsEngine(), Access: now.active.script.Access(), OnError: cmp.Or(now.active.script.OnError(), "fail"),
+		Access: now.active.script.Access(), OnError: cmp.Or(now.active.script.OnError(), "fail"),
 		Outcomes: now.active.calls.byOutcome(), Shadow: v.shadow.status(),
 	}
 	for _, fallback := range now.usableFallbacks() {

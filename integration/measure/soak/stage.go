@@ -147,8 +147,8 @@ func (s *stage) stir(one *sidecar, b *backend) error {
 			return os.WriteFile(one.file("yaml"), []byte("clusters: [broken"), 0o600)
 		}},
 		{"another script", func() error { return one.write(script + fmt.Sprintf("// %d\n", rand.Uint32())) }},
-		{"a script that needs the engine", func() error {
-			return one.write(strings.Replace(script, "{\n", "{\n  for (let i = 0; i < 100; i++) {}\n", 1))
+		{"a script with long calls", func() error {
+			return one.write(strings.Replace(script, "{\n", "{\n  for (let i = 0; i < 10000; i++) {}\n", 1))
 		}},
 		{"a broken script", func() error { return one.write("function route(req) { return") }},
 		{"a script that fails for some", func() error {

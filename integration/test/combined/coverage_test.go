@@ -41,7 +41,6 @@ var exchangeEvents = map[string]func(*exchange) bool{
 }
 
 var scriptEvents = map[string]func(*admin.ScriptStatus) bool{
-	"a script was translated":          func(s *admin.ScriptStatus) bool { return s.NeedsEngine == "" },
 	"a version on probation threw":     func(s *admin.ScriptStatus) bool { return s.OnProbation && s.Decisions["exception"] > 0 },
 	"a version on probation timed out": func(s *admin.ScriptStatus) bool { return s.OnProbation && s.Decisions["timeout"] > 0 },
 	"a shadow decided":                 func(s *admin.ScriptStatus) bool { return s.Shadow != nil && s.Shadow.Asked > 0 },

@@ -11,9 +11,9 @@ var setupDimensions = []dimension[setup]{
 		{"ctx.ask", 2, func(s *setup) { s.guard = askingGuard }},
 		{"forward authentication", 1, func(s *setup) { s.guard = forwardingGuard }},
 	}},
-	{"engine", []choice[setup]{
-		{"translated if possible", 1, nil},
-		{"goja", 1, func(s *setup) { s.prologue = "for (let i = 0; i < 1; i++) {}" }},
+	{"calls", []choice[setup]{
+		{"short", 1, nil},
+		{"long", 1, func(s *setup) { s.prologue = "' '.repeat(20000);" }},
 	}},
 	{"rollback", []choice[setup]{
 		{"default", 2, nil},

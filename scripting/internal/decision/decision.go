@@ -1,5 +1,5 @@
 // Package decision defines what a script returns, and has the one reader that validates it: for the
-// engine, for translated scripts and for JSON. A new key needs a field of [Decision], and its name and its
+// values of the engine and for JSON. A new key needs a field of [Decision], and its name and its
 // reader in read.go.
 package decision
 

@@ -92,12 +92,8 @@ func (s *State) Ask(q Question) (answer *jsvalue.Value, ok bool) {
 		return &known.answer, true
 	case s.Awaited != nil && len(s.Awaited.answers) == MaxQuestions:
 		return nil, false
-	case s.Answer == nil:
-		panic(&wantedAnswer{q})
-	case s.Awaited == nil:
-		s.Awaited = new(Awaited)
 	}
-	return &s.Awaited.add(q, s.Answer(q)).answer, true
+	panic(&wantedAnswer{q})
 }
 
 // An awaitedAnswer is the answer to a question of the script.

@@ -12,8 +12,8 @@ type Awaited struct {
 	health  []ClusterHealth // that earlier runs have seen
 }
 
-// Wanted is the panic value by which a call ends that reads an input which is not there yet. No
-// script can catch it. The call begins anew when the input is there.
+// Wanted is the panic value by which a call ends that reads an input which is not there yet. The
+// call begins anew when the input is there.
 type Wanted interface {
 	// Await adds the input, while no runtime is in use. It returns the response to a request that cannot
 	// be decided.
@@ -26,7 +26,7 @@ type Sources struct {
 	Tokens TokenVerifier
 }
 
-// AwaitAll reads the body and the tokens of a request in advance, for a call that cannot run again.
+// AwaitAll reads the body and the tokens of a request in advance, for a test that reads them itself.
 func AwaitAll(r Request, tokens []string, from Sources) (all *Awaited, refused *decision.Respond) {
 	all = new(Awaited)
 	parts := []Wanted{wantedBody(PropJSON), wantedBody(PropForm), wantedBody(PropRawBody)}

@@ -15,16 +15,15 @@ type CallOptions struct {
 	UUIDs    []string  // results of crypto.randomUUID, in order; further ones derive from Seed, if set
 	Clusters Clusters  // nil means scripting.Options.Clusters
 
-	// Answer answers ctx.ask at once, as in tests; "" if the answer is not known. See [Answered].
+	// Answer answers ctx.ask in place of a cluster, as in tests; "" if the answer is not known. See [Answered].
 	Answer func(Question) string
 
 	// OnCall replaces scripting.Options.OnCall for this call.
 	OnCall func(*Inputs, decision.Decision)
 }
 
-// A State is what the runs of route for one request share. It runs again after an input has arrived,
-// and in the engine after a translated script has given up. The script must not notice that, so a run that
-// ends early stores here what it has drawn and read.
+// A State is what the runs of route for one request share. It runs again after an input has arrived.
+// The script must not notice that, so a run that ends early stores here what it has drawn and read.
 type State struct {
 	CallOptions
 	Awaited *Awaited // nil if no run had to wait
@@ -32,7 +31,7 @@ type State struct {
 	drawnSeed uint64
 }
 
-// A Run is one run of route, in the engine or translated. It can be used again after Begin.
+// A Run is one run of route. It can be used again after Begin.
 type Run struct {
 	Inputs *Inputs // nil if they are not recorded
 	Health HealthSnapshot
@@ -86,13 +85,12 @@ func (run *Run) Random() float64 {
 }
 
 // Abandon ends a run that is going to be repeated, and stores in s what the next one must see again.
-// waits is set if the run has ended for an input.
-func (run *Run) Abandon(s *State, waits bool) {
+func (run *Run) Abandon(s *State) {
 	run.Inputs, s.drawnSeed = nil, run.Seed
-	if waits && s.Awaited == nil {
+	if s.Awaited == nil {
 		s.Awaited = new(Awaited)
 	}
-	if waits && run.Health.Observed {
+	if run.Health.Observed {
 		s.Awaited.health = run.Health.recorded(nil)
 	}
 }

@@ -13,8 +13,8 @@ import (
 // A Native is a function of the engine, or of the script, that Go calls directly.
 type Native = func(goja.FunctionCall) goja.Value
 
-// FromEngine wraps a value of the engine, so that the same code reads it and the values of translated
-// scripts. An object is not copied: reading it may run getters and proxies of the script.
+// FromEngine wraps a value of the engine, so that the same code reads it and parsed
+// JSON. An object is not copied: reading it may run getters and proxies of the script.
 func FromEngine(v goja.Value) Value {
 	switch typed := v.(type) {
 	case nil:

@@ -10,16 +10,13 @@ import (
 	"github.com/dop251/goja"
 )
 
-// Class returns the class of an object, as ClassOf does; "" for primitive values, and for objects of a
-// translated script that only the engine can read.
+// Class returns the class of an object, as ClassOf does; "" for primitive values.
 func (v Value) Class() string {
 	switch v.Kind {
 	case KindObject:
 		return "Object"
 	case KindList:
 		return "Array"
-	case KindMap:
-		return v.Text
 	}
 	if object, ok := v.Ref.(*goja.Object); ok {
 		return ClassOf(object)
@@ -27,16 +24,12 @@ func (v Value) Class() string {
 	return ""
 }
 
-// Describe names a value for an error message. It leaves values that a translated script has computed
-// to the engine.
+// Describe names a value for an error message.
 func (v Value) Describe() string {
 	if v.Kind == KindObject || v.Kind == KindList {
 		return "an " + strings.ToLower(v.Class())
 	}
-	original, ok := v.Ref.(goja.Value)
-	if !ok && v.Kind != KindUndefined {
-		LeaveToEngine()
-	}
+	original, _ := v.Ref.(goja.Value)
 	return Describe(original)
 }
 
@@ -69,14 +62,10 @@ type Members struct {
 	object *goja.Object // has the values instead, if it is set
 }
 
-// Members lists the properties of an object, and returns false for other values. It leaves an object
-// of the request to the engine, which records that its keys were listed.
+// Members lists the properties of an object, and returns false for other values.
 func (v Value) Members() (Members, bool) {
 	if v.Kind == KindObject {
 		r := v.Ref.(*Object)
-		if r.reads != nil {
-			LeaveToEngine()
-		}
 		return Members{Keys: r.Keys, values: r.Values}, true
 	}
 	if object, ok := v.Ref.(*goja.Object); ok && object.ClassName() == "Object" {
@@ -117,9 +106,6 @@ func (m *Members) UnknownKey(known []string) (string, bool) {
 // Entries lists a Map of headers, and may stop after more than most of them. An error continues a
 // sentence that begins with the name of the Map.
 func (v Value) Entries(most int) (m Members, err error) {
-	if r, ok := v.Ref.(*Object); ok {
-		return Members{Keys: r.Keys, values: r.Values}, nil
-	}
 	entries := callMethod(v.Ref.(*goja.Object), "entries") // Export would copy the values, however large
 	for len(m.Keys) <= most {
 		step := callMethod(entries, "next")

@@ -1,18 +1,15 @@
-// Package jsvalue holds immutable JavaScript values that belong to no runtime: parsed JSON, and what
-// translated scripts compute. It also inspects the engine's values, so that one reader can take both.
+// Package jsvalue holds immutable JavaScript values that belong to no runtime, which are those of parsed JSON.
+// It also inspects the engine's values, so that one reader can take both.
 package jsvalue
 
 import (
 	"math"
 	"strconv"
-	"unicode/utf8"
 
 	"github.com/dop251/goja"
-
-	"outrider/scripting/internal/chars"
 )
 
-// A Value is a JavaScript value of a translated script, of parsed JSON, or from [FromEngine].
+// A Value is a JavaScript value of parsed JSON, or from [FromEngine].
 type Value struct {
 	Kind   Kind
 	Text   string
@@ -30,25 +27,10 @@ const (
 	KindBoolean
 	KindNumber
 	KindText
-	KindList      // *List
-	KindObject    // *Object
-	KindRegexp    // *regexp.Regexp
-	KindPrefixMap // *plain.prefixMap
-	KindMap       // *Object: its entries, or the keys of a Set; Text is Map or Set
-	KindLookup    // input.Lookup: req.headers, req.query or req.cookies
-	KindClusters  // ctx.clusters
-	KindCluster   // Text is its name
-	KindHost      // another host object: req, ctx, Math
-	KindEngine    // goja.Value: an object or a symbol of the engine
+	KindList   // *List
+	KindObject // *Object
+	KindEngine // goja.Value: an object or a symbol of the engine
 )
-
-// Text returns a string. Strings that JavaScript would change are left to the engine.
-func Text(s string) Value {
-	if !utf8.ValidString(s) {
-		LeaveToEngine()
-	}
-	return Value{Kind: KindText, Text: s}
-}
 
 // Number returns n as a value.
 func Number(n float64) Value { return Value{Kind: KindNumber, Number: n} }
@@ -59,14 +41,6 @@ func Boolean(b bool) Value {
 		return Value{Kind: KindBoolean, Number: 1}
 	}
 	return Value{Kind: KindBoolean}
-}
-
-// OptionalText returns a string, or otherwise if it is absent.
-func OptionalText(s string, present bool, otherwise Kind) Value {
-	if !present {
-		return Value{Kind: otherwise}
-	}
-	return Text(s)
 }
 
 // IsNothing reports whether v is undefined or null.
@@ -88,23 +62,7 @@ func (v Value) Truthy() bool {
 	return true
 }
 
-// Equals reports whether v === other.
-func (v Value) Equals(other Value) bool {
-	if v.Kind != other.Kind {
-		return false
-	}
-	switch v.Kind {
-	case KindUndefined, KindNull:
-		return true
-	case KindBoolean, KindNumber:
-		return v.Number == other.Number
-	case KindText, KindCluster, KindHost:
-		return v.Text == other.Text
-	}
-	return v.Ref == other.Ref
-}
-
-// Format converts a value to a string like a template string does.
+// Format converts a primitive value to a string like a template string does.
 func (v Value) Format() string {
 	switch v.Kind {
 	case KindText:
@@ -119,33 +77,6 @@ func (v Value) Format() string {
 		if v.Number == math.Trunc(v.Number) && math.Abs(v.Number) < 1<<53 {
 			return strconv.FormatInt(int64(v.Number), 10)
 		}
-		if original, ok := v.Ref.(goja.Value); ok {
-			return original.String()
-		}
 	}
-	LeaveToEngine()
-	return ""
+	return v.Ref.(goja.Value).String()
 }
-
-// RequireASCII returns a string whose positions are the same in Go and JavaScript, or leaves to the engine.
-func (v Value) RequireASCII() string {
-	if v.Kind != KindText || !chars.IsASCII(v.Text) {
-		LeaveToEngine()
-	}
-	return v.Text
-}
-
-// RequireText returns the text of a string, and leaves other values to the engine.
-func (v Value) RequireText() string {
-	if v.Kind != KindText {
-		LeaveToEngine()
-	}
-	return v.Text
-}
-
-// EngineNeeded is the panic value by which a call is handed over to the engine.
-type EngineNeeded struct{}
-
-// LeaveToEngine abandons the call of a translated script, which the engine then repeats.
-// It never returns; its result lets it stand in a return statement.
-func LeaveToEngine() Value { panic(EngineNeeded{}) }

@@ -83,24 +83,3 @@ func isLookaround(rest string) bool {
 	}
 	return false
 }
-
-// needsStrictTimeout reports whether a script uses regular expressions in ways that the engine
-// leaves to regexp2, whose own limit must not pass before the call is interrupted: see
-// limitRegexps in package scripting.
-func needsStrictTimeout(tree *ast.Program) (strict bool) {
-	literals, splits := false, false
-	srcfile.Walk(tree.Body, func(node any) bool {
-		switch node := node.(type) {
-		case *ast.RegExpLiteral:
-			literals = true
-			strict = strict || strings.ContainsAny(node.Flags, "gy")
-		case *ast.Identifier:
-			strict = strict || node.Name == "RegExp"
-		case *ast.DotExpression:
-			splits = splits || node.Identifier.Name == "split"
-			strict = strict || node.Identifier.Name == "matchAll"
-		}
-		return !strict
-	})
-	return strict || literals && splits
-}

@@ -211,9 +211,6 @@ func CheckScript(c *config.Config, log logrus.FieldLogger) error {
 	status := r.script.versions.Status()
 	describeOnError(log, &status, c.Script.OnErrorImplied)
 	warnOfBypasses(log, c, status.Access.ReadsPeer)
-	if part := status.NeedsEngine; part != "" {
-		log.Info("the script runs in the JavaScript engine, which costs a few microseconds per request, because of " + part)
-	}
 	return nil
 }
 

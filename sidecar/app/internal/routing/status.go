@@ -17,7 +17,7 @@ func ScriptStatus(script *rollout.Versions) *admin.ScriptStatus {
 	s := script.Status()
 	status := &admin.ScriptStatus{
 		File: s.File, Version: s.Version, Since: s.Since, Previous: s.Previous, OnProbation: s.OnProbation, Fallback: s.Fallback, Decisions: s.Outcomes,
-		NeedsEngine: s.NeedsEngine, Fallbacks: s.Fallbacks, Guard: s.Access.Guard, OnError: s.OnError,
+		Fallbacks: s.Fallbacks, Guard: s.Access.Guard, OnError: s.OnError,
 	}
 	for _, one := range s.Versions {
 		status.Versions = append(status.Versions, versionStatus(one))

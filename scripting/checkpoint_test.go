@@ -1,0 +1,214 @@
+package scripting
+
+import (
+	"errors"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// A limitedRequest is a request whose caller limits the time, as the proxy does. Reading a header calls a
+// function.
+type limitedRequest struct {
+	*req
+	long   bool
+	onRead func()
+}
+
+func (r *limitedRequest) BeforeLongCall() { r.long = true }
+
+func (r *limitedRequest) Header(name string) (string, bool) {
+	if r.onRead != nil {
+		r.onRead()
+	}
+	return r.req.Header(name)
+}
+
+// A fakeCPU is the CPU time of a process.
+type fakeCPU struct{ used atomic.Int64 }
+
+func (c *fakeCPU) option(o *Options) {
+	o.processTime = func() time.Duration { return time.Duration(c.used.Load()) }
+}
+
+func (c *fakeCPU) compute(d time.Duration) {
+	c.used.Add(int64(d))
+	pass(d)
+}
+
+// attention routes a request in fake time, and reports whether the call armed the watchdog and became long.
+func (r *loadedScript) attention(t *testing.T, request *req, onRead func()) (armed, long bool) {
+	t.Helper()
+	pass(time.Second)
+	limited := &limitedRequest{req: request, onRead: onRead}
+	if d := r.Route(limited); d.Err != nil {
+		t.Fatal(d.Err)
+	}
+	return r.watchdog.active.Load(), limited.long
+}
+
+func TestShortCallsLeaveTheWatchdogAsleep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := load(t, route(`for (const p of ['/a', '/b']) /^(.)/.exec(new URL(req.url).pathname.replace(/\/+/g, p)); return 'one';`), oneWorker)
+		for range 3 * callsPerHeapCheck {
+			if armed, long := s.attention(t, get("/x"), nil); armed || long {
+				t.Fatalf("armed: %v, long: %v", armed, long)
+			}
+		}
+	})
+}
+
+func TestOnlyACallThatComputesAsksForProcessors(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var cpu fakeCPU
+		several := load(t, route("for (const h of 'abcd') req.headers.get(h); return 'one';"), oneWorker, cpu.option)
+		once := load(t, route("req.headers.get('a'); return 'one';"), oneWorker, cpu.option)
+		loop := load(t, route("for (let i = 0; i < 5000; i++); req.headers.get('a'); return 'one';"), oneWorker, cpu.option)
+		for _, row := range []struct {
+			name string
+			s    *loadedScript
+			step func(time.Duration)
+			time time.Duration
+			long bool
+		}{
+			{"pauses", several, pass, 5 * slice, false},
+			{"work", several, cpu.compute, slice, true},
+			{"many checkpoints", loop, pass, slice, true},
+			{"a long gap, which may be a pause", once, cpu.compute, 2 * longGap, false},
+			{"a long pause after that", once, pass, 2 * longGap, false},
+			{"a slow function after that", once, cpu.compute, 2 * longGap, true},
+		} {
+			if armed, long := row.s.attention(t, get("/"), func() { row.step(row.time) }); !armed || long != row.long {
+				t.Errorf("%s: armed: %v, long: %v", row.name, armed, long)
+			}
+		}
+	})
+}
+
+func TestSlowBuiltInFunctionsAreAnnounced(t *testing.T) {
+	const constants = `const text = 'x'.repeat(2e4), list = Array(2e4).fill(0), row = Array(300).fill(0), rows = Array(300).fill(row),
+  bytes = new Uint8Array(5000), global = /x/g; class Sub extends RegExp {} const sub = new Sub('x');`
+	for expression, want := range map[string]bool{
+		"text.split('')": true, "text.indexOf('y')": true, "text.normalize()": true, "list.sort()": true, "rows.flat()": true,
+		"bytes.sort()": true, "String.raw({ raw: list })": true, "new Set(list)": true, "JSON.stringify(rows)": true,
+		"/y/.test(text)": true, "/y/.exec(text)": true, "/y/?.exec(text)": true, "text.search(/y/)": true,
+		"global.test('xx'), global.test('xx')": true, "global.exec('xx'), global.exec('xx')": true,
+		"'ü'.replace(global, '')": true, "'ü'.split(/,/)": true, "[...'x'.matchAll(global)]": true, "'x'.match(sub)": true,
+		"/x/.exec.call(global, 'x')": true, "/x/['exec']('x')": true, "(({ exec }) => exec.call(global, 'x'))(global)": true,
+		"/(?=x)/.test('x')": true, "new RegExp('(' + '?=x)').exec('x')": true,
+		"row.sort()": false, "'a,b'.split(/,/)": false, "'xx'.replace(global, '')": false, "global.exec('x')": false, "/x/.exec('ü')": false,
+	} {
+		s := load(t, constants+route(expression+"; return 'one';"), oneWorker, mayBacktrack, new(fakeCPU).option)
+		r := &limitedRequest{req: get("/")} // without CPU time and loops, only the operands can make its call long
+		if d := s.Route(r); d.Err != nil || r.long != want {
+			t.Errorf("%s: long: %v (%v)", expression, r.long, d.Err)
+		}
+	}
+}
+
+// The watchdog is asleep when these calls begin, and none has a loop statement.
+func TestCheckpointsStopCodeWithoutLoops(t *testing.T) {
+	for name, body := range map[string]string{
+		"recursion":     "const f = (n) => n && f(n - 1) | f(n - 1); f(60);",
+		"getters":       "let n = 0; const o = { get x() { n++ < 60 && (o.x, o.x); n--; } }; o.x;",
+		"parameters":    "function f(n, a = n && f(n - 1), b = n && f(n - 1)) {} f(60);",
+	} {
+		s := load(t, route("if (req.path === '/') { "+body+" } return 'one';"), oneWorker, endsSoon)
+		for s.watchdog.active.Load() {
+			pass(longestTick)
+		}
+		if d := s.Route(&limitedRequest{req: get("/")}); d.Outcome != Timeout {
+			t.Errorf("%s: %v %v", name, d.Outcome, d.Err)
+		}
+	}
+}
+
+func TestABuiltInFunctionThatCallsOthersStopsAtTheMemoryLimit(t *testing.T) {
+	s := load(t, route("String(Array(50).fill(Array(50).fill(Array(50).fill({ toString: req.headers.get.bind(null, 'a') })))); return 'one';"), oneWorker, new(fakeCPU).option)
+	rt, reads := s.runtimes()[0], 0
+	d := s.Route(&limitedRequest{req: get("/").with("a", "1"), onRead: func() {
+		reads++
+		rt.JS.Interrupt(errMemory)
+		rt.outOfMemory.Store(true)
+		rt.broken = true
+	}})
+	if !errors.Is(d.Err, errMemory) || reads == 0 || rt.pace.checks > 1000 {
+		t.Errorf("%v after %d checkpoints", d.Err, rt.pace.checks)
+	}
+}
+
+func TestOverdueMakesTheWatchdogReplaceAStuckRuntime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := load(t, route("req.headers.get('a'); return 'one';"), shortDeadline, oneWorker)
+		pass(time.Second)
+		d := s.Route(&limitedRequest{req: get("/"), onRead: func() {
+			s.Overdue()
+			pass(time.Second)
+		}})
+		if d.Outcome != Timeout || s.Stuck() != 1 {
+			t.Errorf("%+v; Stuck() = %d", d, s.Stuck())
+		}
+		s.Close()
+	})
+}
+
+func TestAPauseOfTheProcessDoesNotCountForTheTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := load(t, route("req.headers.get('a'); return 'one';"), oneWorker, new(fakeCPU).option)
+		pass(time.Second)
+		s.watchdog.active.Store(true) // the test makes the ticks
+		d := s.Route(&limitedRequest{req: get("/"), onRead: func() {
+			for range 10 {
+				s.checkRuntimes(time.Now())
+				pass(10 * deadline)
+			}
+		}})
+		if d.Outcome != OK {
+			t.Errorf("%+v", d)
+		}
+	})
+}
+
+// regexp2 gives up by the wall clock, and then reports that there is no match.
+func TestARunDecidesNothingOnceItsSearchesMayHaveGivenUp(t *testing.T) {
+	for name, row := range map[string]struct {
+		slowRuns, wantRuns int
+		computes           bool
+		want               Outcome
+	}{
+		"one pause": {1, 2, false, OK}, "endless pauses": {100, 1 + maxPauses, false, Timeout}, "a slow search": {1, 1, true, Timeout},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var cpu fakeCPU
+			s := load(t, route("'x'.matchAll(/x/g); req.headers.get('a'); return 'one';"), oneWorker, cpu.option, func(o *Options) { o.Patient = true })
+			pass(time.Second)
+			s.watchdog.active.Store(true) // it is late: it does not run at all
+			runs := 0
+			d := s.Route(&limitedRequest{req: get("/"), onRead: func() {
+				if runs++; row.computes {
+					cpu.compute(deadline)
+				} else if runs <= row.slowRuns {
+					pass(deadline)
+				}
+			}})
+			if d.Outcome != row.want || runs != row.wantRuns {
+				t.Errorf("%s: %v after %d runs", name, d.Outcome, runs)
+			}
+		})
+	}
+}
+
+// Some versions of goja run all patterns in a backtracking matcher. It would need 2^60 steps for these.
+func TestPatternsRunInLinearTime(t *testing.T) {
+	for _, search := range []string{
+		"/(a+)+b/.test(s)", "/^(a|aa)*b/i.exec(s)", "s.match(/(a*)*b/)", "s.search(/(a+)+b/) >= 0", "new RegExp('(a+)+b').test(s)",
+		"s.replace(/(a+)+b/g, '') !== s", "s.split(/(a+)+b/).length > 1", "/(a+)+b/.test('ü' + s)",
+	} {
+		s := load(t, route("const s = req.path; return "+search+" ? 'two' : 'one';"), oneWorker)
+		if d := s.Route(get(strings.Repeat("a", 60) + "!")); d.Outcome != OK || d.Cluster != "one" {
+			t.Errorf("%s: %+v", search, d)
+		}
+	}
+}
