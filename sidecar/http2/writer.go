@@ -68,13 +68,19 @@ func (st *Stream) Send(p []byte) (n int, err error) {
 		n += used
 	}
 	if !s.client && st.sent && st.received {
-		// Close follows. If the client had the response before the connection to the backend is
-		// free, its next request would need another one.
+		// Close or Flush follows. If the client had the response before the connection to the backend
+		// is free, its next request would need another one.
 		s.mu.Unlock()
 		return n, nil
 	}
 	s.flush(st.WriteLimit(), s.client && len(s.open) > 1, s.client || !st.sent)
 	return n, nil
+}
+
+// Flush writes the end of a response, which otherwise waits until the stream is closed.
+func (st *Stream) Flush() {
+	st.session.mu.Lock()
+	st.session.flush(st.WriteLimit(), false, true)
 }
 
 // sendPiece queues the next frame. It returns how much of the text that has used; 0 if the stream

@@ -39,6 +39,7 @@ type upstream struct {
 	completed   bool // the exchange has run to its end, so the backend is to get all that was written
 
 	framingInDoubt bool // another parser could find another end of the response
+	headWait       headWait
 }
 
 // forwarding is a routed request on its way to a backend: the attempts so far, and the connection

@@ -41,7 +41,6 @@ func (x *exchange) forwardResponse() error {
 	}
 	x.startResponseBody()
 	x.up.conn.Advance(x.resp.Size)
-	x.up.conn.SetReadLimit(x.policy.StreamIdle)
 	x.conn.SetWriteLimit(x.policy.StreamIdle)
 	if err := x.forwardBody(); err != nil {
 		return err
@@ -217,7 +216,7 @@ func (x *exchange) readMoreBody() error {
 			return x.spliceBody(pipe)
 		}
 	}
-	x.limitBodyWait(deliveryInterval)
+	x.up.conn.SetReadLimit(x.bodyLimit())
 	return x.bodyReadResult(x.up.conn.Fill(stream.BodyBuffer, x.clientToWatch()))
 }
 
@@ -238,7 +237,7 @@ func (r *Request) pipeFor(body *http1.Body, from, to *stream.Conn) *stream.Pipe 
 func (x *exchange) spliceBody(pipe *stream.Pipe) error {
 	defer pipe.Release()
 	for !x.respBody.Done() {
-		x.limitBodyWait(deliveryInterval)
+		x.up.conn.SetReadLimit(x.bodyLimit())
 		n, err := x.up.conn.FillPipe(pipe, x.respBody.Left(), x.clientToWatch())
 		if err := x.bodyReadResult(err); err != nil {
 			return err
@@ -252,17 +251,20 @@ func (x *exchange) spliceBody(pipe *stream.Pipe) error {
 	return nil
 }
 
-// limitBodyWait sets the limit of a wait for the response body while an upload runs. That has timeouts of
-// its own, so the waits can be short, and the client is checked between them.
-func (x *forwarding) limitBodyWait(limit time.Duration) {
-	if x.uploading() && !x.halfClosed {
-		x.up.conn.SetReadLimit(min(limit, x.policy.StreamIdle))
+// bodyLimit returns the limit of the next wait for the response body. An upload has timeouts of its
+// own, so the waits can be short while it runs, and the client is checked between them.
+func (x *forwarding) bodyLimit() time.Duration {
+	switch {
+	case x.uploading():
+		return min(deliveryInterval, x.policy.StreamIdle)
+	case x.halfClosed:
+		return min(x.settings.Limits.HalfClosePause, x.policy.StreamIdle)
 	}
+	return x.policy.StreamIdle
 }
 
 // bodyReadResult handles the result of a wait for more of the response body.
 func (x *exchange) bodyReadResult(err error) error {
-	x.limitBodyWait(x.policy.StreamIdle) // the upload may end before the next wait
 	switch {
 	case err == nil:
 		if x.upload.running {
@@ -271,16 +273,15 @@ func (x *exchange) bodyReadResult(err error) error {
 		return nil
 	case err == stream.ErrHalfClosed: //nolint:errorlint // never wrapped
 		x.halfClosed = true
-		x.up.conn.SetReadLimit(min(x.settings.Limits.HalfClosePause, x.policy.StreamIdle))
 		return nil
 	case err == stream.ErrLost: //nolint:errorlint // never wrapped
 		return clientGone(err)
 	case err == stream.ErrStopped: //nolint:errorlint // never wrapped
 		return x.upload.finished()
-	case err == stream.ErrTimeout && x.halfClosed: //nolint:errorlint // never wrapped
-		return clientGone(err)
 	case err == stream.ErrTimeout && x.uploading(): //nolint:errorlint // never wrapped
 		return x.upload.checkClient(x.settings.Limits.HalfClosePause)
+	case err == stream.ErrTimeout && x.halfClosed: //nolint:errorlint // never wrapped
+		return clientGone(err)
 	case errors.Is(err, io.EOF) && x.respBody.Close():
 		if x.respFrame.Kind == http1.Chunked {
 			x.endChunks(nil)
@@ -296,6 +297,9 @@ func (x *exchange) bodyReadResult(err error) error {
 // whole request was sent. A client that waits for a 100 Continue may leave out its body
 // now.
 func (x *forwarding) finishUpload() bool {
+	if x.upload.running && x.client.stream != nil {
+		x.client.stream.Flush()
+	}
 	if x.upload.running && !x.waitsForContinue() {
 		x.upload.complete()
 	}

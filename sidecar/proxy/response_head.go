@@ -48,10 +48,10 @@ func (x *forwarding) awaitHead() (received int, err error) {
 
 // readMore waits for more of the response head, and for the loss of the client.
 func (x *forwarding) readMore() error {
-	if x.timedOut() {
-		return stream.ErrTimeout
+	err := stream.ErrTimeout
+	if limit := x.headLimit(); limit > 0 && !x.timedOut() {
+		err = x.fillHead(limit)
 	}
-	err := x.fillHead(x.headLimit())
 	switch {
 	case err == stream.ErrTimeout && x.timedOut(): //nolint:errorlint // never wrapped
 		return err
@@ -61,6 +61,7 @@ func (x *forwarding) readMore() error {
 	case err == stream.ErrLost: //nolint:errorlint // never wrapped
 		return clientGone(err)
 	case err == stream.ErrStopped: //nolint:errorlint // never wrapped
+		x.up.headWait = headWait{} // the request has ended now
 		return x.upload.finished()
 	case err == stream.ErrTimeout && x.halfClosed: //nolint:errorlint // never wrapped
 		return clientGone(err)
@@ -102,12 +103,34 @@ func (x *forwarding) fillHead(limit time.Duration) error {
 	return x.up.conn.Fill(stream.BodyBuffer, x.clientToWatch())
 }
 
-// headLimit returns how long the response head may take.
-func (x *routed) headLimit() time.Duration {
-	if x.halfClosed {
-		return x.halfCloseLimit()
+// headLimit returns how long the next part of the response head may take; 0 or less if the time is up.
+func (x *forwarding) headLimit() time.Duration {
+	limit := x.responseLimit()
+	if !x.uploading() {
+		limit = x.up.headWait.left(limit, x.server.loop.Now())
 	}
-	return x.capTimeout(x.responseLimit())
+	if x.halfClosed {
+		limit = min(limit, x.halfCloseLimit())
+	}
+	return min(limit, x.capTimeout(limit))
+}
+
+// headWait limits the time from the end of a request to the end of the final response head.
+type headWait struct {
+	due      time.Duration // on the loop's clock; 0 before the first wait
+	extended bool
+}
+
+// left returns the rest of limit, which begins with the first call. When that is over it grants one
+// more tick to read what has arrived, since the sidecar itself may have been paused.
+func (w *headWait) left(limit, now time.Duration) time.Duration {
+	switch {
+	case w.due == 0:
+		w.due = now + limit
+	case now >= w.due && !w.extended:
+		w.due, w.extended = now+stream.Tick, true
+	}
+	return w.due - now
 }
 
 // halfCloseLimit returns how long a response may take to begin after the client has sent
