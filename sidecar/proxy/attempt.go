@@ -10,12 +10,10 @@ import (
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
 	"outrider/sidecar/http2"
+	"outrider/sidecar/proxy/internal/replay"
 	"outrider/sidecar/stream"
 	"outrider/sidecar/summary"
 )
-
-// maxReplay limits the part of a request that is kept for a retry, in bytes.
-const maxReplay = 64 << 10
 
 // maxInterim limits the 1xx responses before the final one.
 const maxInterim = 1000
@@ -62,13 +60,10 @@ type forwarding struct {
 	holdPause    time.Duration      // until it looks for a backend again; 0 if it never had to wait
 	searched     bool               // see awaitRecovery
 	up           upstream
-	replay       []byte     // bytes for the backend: the request head and, while replayable, all of the body so far
-	lent         lentReplay // the memory of replay, if it is borrowed
-	replayable   bool       // replay holds everything that was taken from the client
-	sentHead     int        // size of the head in replay for the previous decision; 0 for the first one
-	reserved     int64      // part of the memory limit that replay takes
-	requestSent  bool       // the whole request was written to the backend; owned by the upload while that runs
-	waitEnded    func(bool) // see Settings.OnWait; nil unless a wait is reported
+	replay       replay.Buffer // the request as the backend gets it; owned by the upload while that runs
+	placeholder  error         // set if the request carries a placeholder from a cassette, and a decision may follow
+	requestSent  bool          // the whole request was written to the backend; owned by the upload while that runs
+	waitEnded    func(bool)    // see Settings.OnWait; nil unless a wait is reported
 	upload       upload
 	session      stickySession
 	tape         tape // empty if the cluster has no cassette
@@ -79,33 +74,24 @@ type forwarding struct {
 }
 
 func (x *forwarding) reset() {
-	x.dropReplay()
+	x.replay.Reset()
 	x.routed.reset()
 	x.tried.Reset()
 	x.triedBefore, x.isCopy = nil, false
 	x.upload.reset()
 	x.resp.Reset()
-	x.replay, x.out = keep(x.replay), keep(x.out)
+	x.out = keep(x.out)
 	x.up, x.staleBackend, x.retries, x.session, x.tape = upstream{}, nil, 0, stickySession{}, tape{}
-	x.replayable, x.requestSent, x.sentContinue, x.sentHead = false, false, false, 0
+	x.requestSent, x.sentContinue, x.placeholder = false, false, nil
 	x.heldSince, x.holdEnd, x.holdPause = 0, 0, 0
 	x.cutOff, x.sawRestart, x.searched = false, false, false
 	x.resends, x.rejected, x.dispatched = 0, false, false
 }
 
-// releaseReserved returns the memory that reserve has taken.
-func (x *forwarding) releaseReserved() {
-	if x.reserved > 0 {
-		x.server.keptBodies.Add(-x.reserved)
-		x.server.loop.Release(x.reserved)
-		x.reserved = 0
-	}
-}
-
 // forward sends the request to a backend and reads the response head. After a failure it
 // tries other backends, as far as the policy allows.
 func (x *forwarding) forward() error {
-	if x.sentHead == 0 {
+	if x.replay.Len() == 0 {
 		x.reach(summary.Connecting)
 	}
 	c := x.decision.Cluster
@@ -130,17 +116,9 @@ func (x *forwarding) forward() error {
 			return err
 		}
 	}
-	if x.sentHead == 0 {
-		x.replay = x.appendRequestHead(x.replay[:0])
-		x.replayable = true
-		if x.early.content != nil || x.early.end != nil {
-			x.appendEarly()
-		}
-	} else {
-		x.replaceHead()
-	}
-	if x.policy.Session.Exists() {
-		x.untagSession()
+	x.replay.SetHead(x.appendHead)
+	if x.early.content != nil || x.early.end != nil {
+		x.adoptEarly()
 	}
 	if err := x.takeBuffered(); err != nil {
 		return err
@@ -173,6 +151,14 @@ func (x *forwarding) forward() error {
 		}
 		return err
 	}
+}
+
+// appendHead appends the request head as a backend gets it to the empty dst.
+func (x *forwarding) appendHead(dst []byte) []byte {
+	if dst = x.appendRequestHead(dst); x.policy.Session.Exists() {
+		return x.untagSession(dst)
+	}
+	return dst
 }
 
 // startTimeout sets the deadline of the request: the timeout that the router chose, or the
@@ -304,7 +290,7 @@ func (x *forwarding) attempt(b *cluster.Backend, fresh bool) (failure, error) {
 		reused:      x.up.reused,
 		dedicated:   x.up.dedicated,
 		idempotent:  x.req.Idempotent(x.head),
-		replayable:  x.replayable,
+		replayable:  x.replay.Intact(),
 		unprocessed: refusedStream(err),
 		guessed:     guessed,
 		rejected:    http2.Rejected(err),
@@ -324,9 +310,9 @@ func (x *forwarding) attempt(b *cluster.Backend, fresh bool) (failure, error) {
 // sendRequest writes x.replay, and starts the upload of what remains. A long body that was kept is
 // left to the upload as well: the backend may not read on until its response is read.
 func (x *forwarding) sendRequest() {
-	if x.reserved > 0 && len(x.replay) > maxReplay {
+	if x.replay.Large() {
 		x.requestSent = false
-		x.upload.start(x.replay)
+		x.upload.start(x.replay.Bytes())
 		return
 	}
 	if !x.up.reused && x.up.stream == nil {
@@ -334,7 +320,7 @@ func (x *forwarding) sendRequest() {
 	}
 	// A backend that stops reading the request may have sent a response already, so a
 	// failed write is no error yet.
-	written := x.up.conn.Write(x.replay) == nil
+	written := x.up.conn.Write(x.replay.Bytes()) == nil
 	x.requestSent = written && x.body.Done()
 	if written && !x.body.Done() {
 		x.upload.start(nil)

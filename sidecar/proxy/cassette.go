@@ -13,6 +13,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"outrider/sidecar/cassette"
+	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
 	"outrider/sidecar/stream"
 	"outrider/sidecar/summary"
@@ -33,9 +34,13 @@ func (x *forwarding) consultCassette(c *cassette.Cassette) error {
 		return err
 	}
 	body, whole, err := x.wholeBody()
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	if x.decision.React != nil && x.placeholder == nil {
+		x.placeholder = c.CheckForwardable(x.recordedRequest(body))
+	}
+	switch {
 	case !whole && c.Mode() == cassette.Play:
 		return notRecorded(fmt.Sprintf("the request body is larger than %d bytes (script.body), so it cannot be in the cassette %s", x.settings.Limits.Body, c.File()))
 	case !whole:
@@ -59,6 +64,12 @@ func (x *forwarding) consultCassette(c *cassette.Cassette) error {
 	x.tape.recording = c.Begin(request)
 	x.askForWholeResponse(request)
 	return nil
+}
+
+// onlyPlays reports whether a cassette answers all requests to c, so that none reaches a backend.
+func onlyPlays(c *cluster.Cluster) bool {
+	tape := c.Policy().Cassette
+	return tape != nil && tape.Mode() == cassette.Play
 }
 
 // notRecorded returns the fault of a request that a cassette cannot answer.
@@ -87,15 +98,15 @@ func (x *forwarding) checkRecordable(c *cassette.Cassette) error {
 // wholeBody returns the request body. It returns false if the body is longer than Limits.Body; the
 // rest follows when the request is forwarded.
 func (x *forwarding) wholeBody() (body []byte, whole bool, err error) {
-	if x.sentHead > 0 { // it was sent to another cluster
-		return x.sentBody(), x.replayable && x.body.Done(), nil
+	if x.replay.Len() > 0 { // it was sent to another cluster
+		return x.sentBody(), x.replay.Intact() && x.body.Done(), nil
 	}
 	most := x.settings.Limits.Body
 	fits := func(part []byte) bool { return int64(len(part)) <= most }
 	if !x.body.Done() && x.req.Body().Length <= most && fits(x.early.content) {
-		err = x.readEarly(fits)
+		x.early.err = x.readEarly(fits)
 	}
-	return x.early.content, x.body.Done(), err
+	return x.early.content, x.body.Done(), x.early.err
 }
 
 // sentBody returns the request body in x.replay.
@@ -103,7 +114,7 @@ func (x *forwarding) sentBody() []byte {
 	var framed http1.Body
 	framed.Start(x.req.Body())
 	var body []byte
-	for rest := x.replay[x.sentHead:]; !framed.Done(); {
+	for rest := x.replay.Body(); !framed.Done(); {
 		data, n, err := framed.Next(rest)
 		if err != nil || n == 0 {
 			break

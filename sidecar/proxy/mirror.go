@@ -89,11 +89,11 @@ func (x *exchange) forwardMirrored() error {
 // mirror sends a copy of the request in a task of its own, unless too many others are in progress.
 func (x *exchange) mirror(to *Mirror) {
 	done := Copied{Result: NotCopied, ID: string(x.requestID()), UID: x.UID(), Method: x.Method(), Path: x.ShownPath(), Status: x.resp.Status}
-	if !x.replayable || !x.requestSent || len(x.upgrade) > 0 || to.Cluster == x.decision.Cluster {
+	if !x.replay.Intact() || !x.requestSent || len(x.upgrade) > 0 || to.Cluster == x.decision.Cluster {
 		to.OnDone(done)
 		return
 	}
-	body := x.copiedBody()
+	body := x.replay.TakeBody()
 	size, s := int64(copyCost+len(x.head)+len(body)), x.server
 	if !s.beginCopy(to, size, x.settings.Limits.Memory/copiesShare) {
 		done.Result = CopyDropped
@@ -134,17 +134,6 @@ func (x *exchange) copiedHead() []byte {
 	line := bytes.IndexByte(x.head, '\n') + 1
 	head := append(bytes.Clone(x.head[:line]), "Host: "...)
 	return append(append(x.appendHost(head), "\r\n"...), x.head[line:]...)
-}
-
-// copiedBody returns a copy of the request body, framed as for the backend. A large one is taken from the
-// exchange, which does not need it any more.
-func (x *exchange) copiedBody() []byte {
-	body := x.replay[bytes.Index(x.replay, []byte("\r\n\r\n"))+len("\r\n\r\n"):]
-	if len(body) > stream.LargeBuffer {
-		x.replay = nil
-		return body
-	}
-	return bytes.Clone(body)
 }
 
 // beginCopy takes the place and the memory for a copy. All copies together may take most bytes, or any

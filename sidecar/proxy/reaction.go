@@ -1,11 +1,10 @@
 package proxy
 
 import (
-	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 	"sync/atomic"
 
@@ -24,7 +23,12 @@ func (x *exchange) react(err error) bool {
 	if next == nil {
 		return false
 	}
-	if next.Respond == nil && next.Fault == nil && !x.canSendAgain() {
+	switch {
+	case next.Respond != nil, next.Fault != nil:
+	case x.placeholder != nil && !onlyPlays(cmp.Or(next.Cluster, x.decision.Cluster)):
+		x.summary.Note = fmt.Sprintf("the router has another decision for %s, but %v", resultName(status), x.placeholder)
+		return false
+	case !x.canSendAgain():
 		x.summary.Note = fmt.Sprintf("the router has another decision for %s, but the body was not kept: it is larger than script.body (%d bytes), or limits.buffers is reached", resultName(status), x.settings.Limits.Body)
 		x.server.counts.reactions.add(status, false)
 		return false
@@ -65,7 +69,7 @@ func (x *forwarding) canSendAgain() bool {
 		return false
 	}
 	x.upload.stop()
-	return x.replayable
+	return x.replay.Intact() && x.early.err == nil
 }
 
 // discardResponse ends an attempt whose response the client does not get. The connection stays in
@@ -96,20 +100,12 @@ func (x *exchange) beginAgain() {
 	x.up, x.staleBackend, x.retries, x.deadline, x.timeout, x.session = upstream{}, nil, 0, 0, 0, stickySession{}
 	x.tape, x.resends, x.rejected = tape{}, 0, false
 	x.requestSent, x.summary.Phase = false, summary.Connecting
-	x.sentHead = bytes.Index(x.replay, []byte("\r\n\r\n")) + len("\r\n\r\n")
 }
 
 // forgetTried allows the backends that were tried to be tried again.
 func (x *forwarding) forgetTried() {
 	x.triedBefore = append(x.triedBefore, x.tried.All()...)
 	x.tried.Reset()
-}
-
-// replaceHead replaces the head in x.replay after another decision, and keeps the body.
-func (x *forwarding) replaceHead() {
-	x.out = x.appendRequestHead(x.out[:0])
-	x.replay = slices.Replace(x.replay, 0, x.sentHead, x.out...)
-	x.out = x.out[:0]
 }
 
 // resultName describes a response, or that there was none.

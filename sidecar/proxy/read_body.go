@@ -117,7 +117,7 @@ func (r *Request) keepEarly(data []byte) bool {
 		if framing := r.req.Body(); framing.Kind == http1.Length {
 			grown = min(grown, framing.Length)
 		}
-		if !r.server.reserveBody(grown-r.early.reserved, r.settings.Limits.Memory/keptShare) {
+		if !r.server.bodies.Account.Reserve(grown-r.early.reserved, r.settings.Limits.Memory/keptShare) {
 			return false
 		}
 		r.early.reserved = grown
@@ -162,11 +162,13 @@ func (r *Request) earlyFault(err error) error {
 	return clientGone(err)
 }
 
-// appendEarly moves what ReadBody has read to x.replay, with its part of the memory limit.
-func (x *forwarding) appendEarly() {
-	if len(x.early.content) > 0 {
-		x.replay = appendBody(x.replay, x.early.content, x.req.Body().Kind)
-	}
-	x.replay = x.appendUnedited(x.replay, x.early.end)
-	x.reserved, x.early = x.early.reserved, readBody{}
+// adoptEarly moves what ReadBody has read to x.replay, with its part of the memory limit.
+func (x *forwarding) adoptEarly() {
+	x.replay.Adopt(func(dst []byte) []byte {
+		if len(x.early.content) > 0 {
+			dst = appendBody(dst, x.early.content, x.req.Body().Kind)
+		}
+		return x.appendUnedited(dst, x.early.end)
+	}, &x.server.bodies, x.early.reserved)
+	x.early = readBody{}
 }

@@ -79,8 +79,7 @@ func (r *Request) reset() {
 
 func (r *Request) releaseEarly() {
 	if r.early.reserved > 0 {
-		r.server.keptBodies.Add(-r.early.reserved)
-		r.server.loop.Release(r.early.reserved)
+		r.server.bodies.Account.Release(r.early.reserved)
 	}
 	r.early = readBody{}
 }

@@ -9,6 +9,7 @@ import (
 
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
+	"outrider/sidecar/proxy/internal/replay"
 	"outrider/sidecar/stream"
 	"outrider/sidecar/summary"
 )
@@ -179,7 +180,7 @@ func (x *forwarding) isUnavailable() bool {
 // not prove that the server did nothing, so only the policy makes it a failure.
 func (x *forwarding) unavailableFailure() failure {
 	x.upload.stop() // the backend has ended the call
-	return failure{reason: unavailable, phase: awaitingResponse, unprocessed: true, replayable: x.replayable && x.readRest()}
+	return failure{reason: unavailable, phase: awaitingResponse, unprocessed: true, replayable: x.replay.Intact() && x.readRest()}
 }
 
 var errUnavailable = errors.New("grpc-status 14")
@@ -193,8 +194,8 @@ const restTimeout = 100 * time.Millisecond
 func (x *forwarding) readRest() bool {
 	x.conn.SetReadLimit(restTimeout)
 	for !x.body.Done() {
-		moved, err := x.takeBody(&x.replay)
-		if err != nil || len(x.replay) > maxReplay {
+		moved, err := x.replay.Fill(x.takeBody)
+		if err != nil || x.replay.Len() > replay.Free {
 			return false
 		}
 		if !moved && x.conn.Fill(stream.BodyBuffer, nil) != nil {

@@ -269,7 +269,7 @@ func TestAResponseThatHasBegunIsNeverAskedForAgain(t *testing.T) {
 
 func TestABodyThatIsNotWholeAnyMoreIsNotSentAgain(t *testing.T) {
 	t.Parallel()
-	const size = 100 << 10 // more than maxReplay
+	const size = 100 << 10 // more than replay.Free
 	up := newUpstream(t, func(c *far) {
 		if first := c.request(); first != nil && first.Method == http.MethodGet {
 			c.write(ok)

@@ -14,6 +14,7 @@ import (
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/internal/alarm"
 	"outrider/sidecar/internal/procs"
+	"outrider/sidecar/proxy/internal/replay"
 	"outrider/sidecar/stream"
 	"outrider/sidecar/warning"
 )
@@ -90,7 +91,7 @@ type Server struct {
 	copies       atomic.Int64             // copies of requests that are being sent, see Mirror
 	copyBytes    atomic.Int64             // that these take of the memory limit
 	asking       atomic.Int64             // the same for questions of routers, see Request.Ask
-	replays      [64]sync.Pool            // buffers for kept bodies, by the binary logarithm of their size
+	bodies       replay.Store
 	parsed       parsedMemory
 	panics       atomic.Uint64
 	counts       counts
@@ -107,6 +108,7 @@ func New(o Options, settings *Settings) *Server {
 		warnings: warning.New(o.Log), clientWarnings: warning.New(o.Log), started: time.Now(), sessions: make(map[*client]bool),
 	}
 	s.pools.loop, s.pools.onStopping = s.loop, o.OnStopping
+	s.bodies.Account = bodyAccount{s}
 	s.Set(settings)
 	s.refreshDate()
 	return s

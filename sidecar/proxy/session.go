@@ -27,18 +27,19 @@ type stickySession struct {
 	exists bool
 }
 
-// untagSession removes the tags from the request head in x.replay, and remembers the first one.
-func (x *forwarding) untagSession() {
-	for _, end := range slices.Backward(findSessions(x.replay, x.policy.Session, "Cookie")) {
+// untagSession removes the tags from a request head, and remembers the first one.
+func (x *forwarding) untagSession(head []byte) []byte {
+	for _, end := range slices.Backward(findSessions(head, x.policy.Session, "Cookie")) {
 		start := end - tagSize
-		if start < 0 || string(x.replay[start:start+len(tagMark)]) != tagMark {
+		if start < 0 || string(head[start:start+len(tagMark)]) != tagMark {
 			continue
 		}
-		if tag, err := strconv.ParseUint(string(x.replay[start+len(tagMark):end]), 16, 32); err == nil {
+		if tag, err := strconv.ParseUint(string(head[start+len(tagMark):end]), 16, 32); err == nil {
 			x.session = stickySession{uint32(tag), true}
-			x.replay = slices.Delete(x.replay, start, end)
+			head = slices.Delete(head, start, end)
 		}
 	}
+	return head
 }
 
 // tagSession adds the tag of the backend to the sessions in the response head in x.out.

@@ -99,7 +99,7 @@ func (x *forwarding) beginAttemptSpan(b *cluster.Backend) {
 	if x.policy.TLS != nil {
 		a.Scheme = "https"
 	}
-	if parts := bytes.SplitN(x.replay, []byte(" "), 3); len(parts) == 3 { // the request line
+	if parts := bytes.SplitN(x.replay.Head(), []byte(" "), 3); len(parts) == 3 { // the request line
 		a.Target = x.shown(string(parts[1]))
 	}
 	name := x.span.BeginAttempt(a)
@@ -107,9 +107,9 @@ func (x *forwarding) beginAttemptSpan(b *cluster.Backend) {
 		return
 	}
 	const field = "\r\n" + traceParent + ": "
-	head := x.replay[:bytes.Index(x.replay, []byte("\r\n\r\n"))+2]
+	head := x.replay.Head()
 	if at := bytes.LastIndex(head, []byte(field)); at >= 0 && !x.routerTraces {
-		copy(head[at+len(field):len(head)-2], name)
+		copy(head[at+len(field):len(head)-4], name)
 	}
 }
 

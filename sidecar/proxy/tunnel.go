@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"outrider/sidecar/http1"
+	"outrider/sidecar/proxy/internal/replay"
 	"outrider/sidecar/stream"
 	"outrider/sidecar/summary"
 )
@@ -103,8 +104,8 @@ func (x *exchange) startTunnel() {
 func (x *exchange) shrink() {
 	x.head, x.upgrade = bytes.Clone(x.head), nil
 	x.headBuf.Release()
-	x.dropReplay()
-	x.headBuf, x.replay, x.out = nil, nil, nil
+	x.replay.Reset()
+	x.headBuf, x.replay, x.out = nil, replay.Buffer{}, nil
 }
 
 // Serve implements stream.Handler.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"outrider/sidecar/http1"
+	"outrider/sidecar/proxy/internal/replay"
 	"outrider/sidecar/stream"
 )
 
@@ -34,7 +35,7 @@ type upload struct {
 // arrived with the head is complete then and needs no upload task.
 func (x *forwarding) takeBuffered() error {
 	for !x.body.Done() {
-		moved, err := x.takeBody(&x.replay)
+		moved, err := x.replay.Fill(x.takeBody)
 		if err != nil {
 			return err
 		}
@@ -66,7 +67,7 @@ const shortBodyWait = 100 * time.Millisecond
 // fillBuffered reads more of the body without waiting. It reports false if nothing has
 // arrived, the body is too long for a retry, or splicing is cheaper.
 func (x *forwarding) fillBuffered() bool {
-	return x.body.Left() < minSplice && len(x.replay)+stream.BodyBuffer <= maxReplay && x.conn.FillNow(stream.BodyBuffer)
+	return x.body.Left() < minSplice && x.replay.Len()+stream.BodyBuffer <= replay.Free && x.conn.FillNow(stream.BodyBuffer)
 }
 
 // takeBody appends a piece of the request body to dst, framed for the backend, and reports
@@ -113,7 +114,7 @@ func (u *upload) start(kept []byte) {
 	u.running, u.fault, u.kept, u.finSeen = true, nil, kept, 0
 	u.started.Store(kept != nil)
 	u.needless.Store(false)
-	u.forgotten.Store(!u.x.replayable)
+	u.forgotten.Store(!u.x.replay.Intact())
 	u.idle.start(u.x.server.loop, u.x.policy.StreamIdle)
 	u.x.conn.SetReadLimit(u.x.policy.StreamIdle)
 	u.task.Go(u.run)
@@ -210,7 +211,7 @@ func (u *upload) takeArrived() error {
 func (u *upload) splice(pipe *stream.Pipe) error {
 	defer pipe.Release()
 	x := u.x
-	x.replayable = false // spliced bytes cannot be sent again
+	x.replay.Skip() // spliced bytes cannot be sent again
 	u.forgotten.Store(true)
 	for !x.body.Done() {
 		n, err := x.conn.FillPipe(pipe, x.body.Left(), nil)
@@ -317,11 +318,12 @@ func (u *upload) clientFault(err error) error {
 // retry.
 func (u *upload) keepForReplay() {
 	x := u.x
-	if x.replayable = x.replayable && !u.needless.Load() && x.reserve(len(u.buf)); x.replayable {
-		x.replay = append(x.replay, u.buf...)
-	} else if !u.forgotten.Swap(true) {
-		x.dropReplay()
+	if u.needless.Load() {
+		x.replay.Skip()
+	} else {
+		x.replay.Append(u.buf, x.replayLimit())
 	}
+	u.forgotten.Store(!x.replay.Intact())
 }
 
 // stop ends the upload, if it runs, and waits for its task.
@@ -347,7 +349,7 @@ func (u *upload) finished() error {
 	u.task.Wait()
 	u.running = false
 	if u.needless.Load() {
-		u.x.dropReplay()
+		u.x.replay.Release()
 	}
 	if u.fault != nil {
 		return u.fault
