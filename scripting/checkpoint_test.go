@@ -111,9 +111,9 @@ func TestSlowBuiltInFunctionsAreAnnounced(t *testing.T) {
 // The watchdog is asleep when these calls begin, and none has a loop statement.
 func TestCheckpointsStopCodeWithoutLoops(t *testing.T) {
 	for name, body := range map[string]string{
-		"recursion":     "const f = (n) => n && f(n - 1) | f(n - 1); f(60);",
-		"getters":       "let n = 0; const o = { get x() { n++ < 60 && (o.x, o.x); n--; } }; o.x;",
-		"parameters":    "function f(n, a = n && f(n - 1), b = n && f(n - 1)) {} f(60);",
+		"recursion":  "const f = (n) => n && f(n - 1) | f(n - 1); f(60);",
+		"getters":    "let n = 0; const o = { get x() { n++ < 60 && (o.x, o.x); n--; } }; o.x;",
+		"parameters": "function f(n, a = n && f(n - 1), b = n && f(n - 1)) {} f(60);",
 	} {
 		s := load(t, route("if (req.path === '/') { "+body+" } return 'one';"), oneWorker, endsSoon)
 		for s.watchdog.active.Load() {
