@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/scripting/internal/jsvalue"
 	"outrider/scripting/internal/srcfile"
 )
 
@@ -169,7 +170,7 @@ func FuzzParser(f *testing.F) {
 			_ = err.Error()
 			return
 		}
-		if _, err := compile(s, true, false); err != nil {
+		if _, err := compile(s, jsvalue.Value{}, &Options{Backtracking: true}); err != nil {
 			_ = err.Error()
 		}
 	})

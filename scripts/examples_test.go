@@ -68,6 +68,7 @@ func expectNoWarning(t *testing.T, source scripting.Source) {
 	log, logged := test.NewNullLogger()
 	script, err := scripting.Load(source, scripting.Options{
 		Log: log, Clusters: cases.NewSimulatedClusters(clusters()), Tokens: []string{"user"}, Timeout: 10 * time.Second,
+		ListedEnv: []string{"ONE_KEY", "TWO_KEY", "LINK_SECRET", "GITHUB_WEBHOOK_SECRET", "STRIPE_WEBHOOK_SECRET"},
 	})
 	if err != nil {
 		t.Fatal(err)

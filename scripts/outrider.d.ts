@@ -150,12 +150,12 @@ declare module 'outrider:globals' { global {
        * backend responds, the status is the one that a client would get: 502, 503 or 504.
        * headers may begin with `...req.headers`; framing and hop-by-hop headers are omitted.
        */
-      ask(cluster: string, question?: { method?: string; path?: string; headers?: { readonly [name: string]: string | number | null | undefined } | ReadonlyMap<string, string | number | null | undefined> | Lookup }): Reply;
+      ask(cluster: string, question?: { method?: string; path?: string; headers?: { readonly [name: string]: string | number | URL | null | undefined } | ReadonlyMap<string, string | number | URL | null | undefined> | Lookup }): Reply;
       /** Maps a string uniformly to [0,1): the same on every sidecar, platform and version. */
       hash(text: string): number;
       /** The parsed JSON of the script.data file, frozen. Reading it throws if there is none. */
       readonly data: any;
-      /** The environment variables that script.env lists; undefined for one that is not set. */
+      /** The environment variables that script.env lists; undefined for one that is not set, which a guard cannot compare with the request. */
       readonly env: { readonly [name: string]: string };
       /** Milliseconds since 1970; constant during a call, like Date.now(). */
       readonly now: number;
@@ -209,9 +209,9 @@ declare module 'outrider:globals' { global {
       /** The reason for the decision, used in the log and as a metric label. At most 64 bytes. */
       rule?: string;
       /** Set on the request to the backend, or removed (null). */
-      requestHeaders?: { readonly [name: string]: string | number | null } | ReadonlyMap<string, string | number | null>;
+      requestHeaders?: { readonly [name: string]: string | number | URL | null } | ReadonlyMap<string, string | number | URL | null>;
       /** Set on the response to the client, or removed (null). Set-Cookie is added to what the backend sets. */
-      responseHeaders?: { readonly [name: string]: string | number | readonly (string | number)[] | null } | ReadonlyMap<string, string | number | readonly (string | number)[] | null>;
+      responseHeaders?: { readonly [name: string]: string | number | URL | readonly (string | number | URL)[] | null } | ReadonlyMap<string, string | number | URL | readonly (string | number | URL)[] | null>;
       /** Changes to the response headers that depend on the response. They follow responseHeaders, in their order. */
       responseEdits?: ResponseEdit | readonly (ResponseEdit | null | undefined)[] | null;
       /** Sent to the backend instead of req.path. The query is kept, unless this path has its own. */
@@ -301,7 +301,7 @@ declare module 'outrider:globals' { global {
       /** 200 to 599; default 200. */
       status?: number;
       /** A list repeats a header; null and an empty list omit it. */
-      headers?: { [name: string]: string | number | readonly (string | number)[] | null } | ReadonlyMap<string, string | number | readonly (string | number)[] | null>;
+      headers?: { [name: string]: string | number | URL | readonly (string | number | URL)[] | null } | ReadonlyMap<string, string | number | URL | readonly (string | number | URL)[] | null>;
       /** At most 64 KiB. */
       body?: string;
     }

@@ -111,6 +111,25 @@ test('object', () => expect(() => route(request('GET /object'))).toThrow('unknow
 	mustContain(t, text(t, report), `there is no cluster "tow"; did you mean "two"?`, "route returned the number 42")
 }
 
+func TestTestsInJavaScriptSeeWhatProductionDoesWithVariablesAndCopiedHeaders(t *testing.T) {
+	s := subject(`function route(req, ctx) {
+  if (req.headers['x-key'] !== ctx.env.KEY) return { respond: { status: 401 } };
+  return { cluster: 'one', requestHeaders: { ...req.headers, 'X-User': 'ann' } };
+}`)
+	s.Options.Env = map[string]string{"KEY": "of the shell"}
+	report := runJS(t, s, `
+test('missing', () => expect(() => route(request('GET /'), context({ env: {} }))).toThrow('ctx.env.KEY is undefined'));
+test('undefined', () => expect(() => route(request('GET /'), context({ env: { KEY: undefined } }))).toThrow('ctx.env.KEY is undefined'));
+test('given', () => {
+  const keyed = request('GET /', { headers: { 'X-Key': 'k', Via: '1.1 a' } });
+  expect(route(keyed, context({ env: { KEY: 'k' } })).cluster).toBe('one');
+});
+`)
+	if report.Failed() != 0 {
+		t.Error(text(t, report))
+	}
+}
+
 func TestAContextSetsTimeDataAndEnvironment(t *testing.T) {
 	s := subject(`function route(req, ctx) { return { respond: { status: 200, body: [ctx.now, Date.now(), ctx.data.a[0], ctx.env.STAGE, ctx.hash('alice')].join(' ') } }; }`)
 	report := runJS(t, s, `

@@ -55,7 +55,7 @@ func script(s *Script) section {
 			doc: "A JSON file that scripts read as ctx.data; reloaded when it changes. Empty: none."},
 		{name: "env", value: list[string]{into: &s.Env, kind: "list of variables", item: func(s *string) value {
 			return text(s, "name", "the name of an environment variable", variablePattern, checkVariable)
-		}}, doc: "The environment variables that scripts can read as ctx.env; all others are hidden."},
+		}}, doc: "The environment variables that scripts can read as ctx.env; all others are hidden, and reading one causes a warning."},
 		{name: "max_moved", value: percent(&s.MaxMoved, 100), def: "100%",
 			doc: "A new version is rejected if it would send more than this share of the recorded requests to another cluster."},
 		{name: "rollback", value: rollback(&s.Rollback),

@@ -194,7 +194,7 @@ func (v *Versions) loadVersion(s Settings, r *retained, rejectFailing bool) (*ve
 func (s Settings) scripting(from *snapshot) scripting.Options {
 	return scripting.Options{
 		Timeout: s.Timeout, OnError: s.OnError, OnErrorImplied: s.OnErrorImplied, DefaultCluster: s.DefaultCluster,
-		Version: from.hash(), Data: from.Data, DataName: filepath.Base(s.Data), Env: s.Env, Backtracking: s.Backtracking, Tokens: s.Tokens,
+		Version: from.hash(), Data: from.Data, DataName: filepath.Base(s.Data), Env: s.Env, ListedEnv: s.ListedEnv, Backtracking: s.Backtracking, Tokens: s.Tokens,
 	}
 }
 

@@ -58,6 +58,7 @@ type Settings struct {
 	Backtracking   bool              // allow regular expressions that need backtracking
 	Data           string            // path of the JSON file for ctx.data; "" for none
 	Env            map[string]string // ctx.env
+	ListedEnv      []string          // the names in script.env, including those that are not set
 	Tokens         []string          // names for req.token
 	Tests          []string          // paths of the test tables that a version must pass; nil: those next to the script
 	Clusters       []cases.Cluster   // as configured, for the tests and the checks at load

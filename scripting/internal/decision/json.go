@@ -36,7 +36,7 @@ func readPartial(object *jsvalue.Members) (d Decision, err error) {
 			return d, errors.New(strings.TrimPrefix(UnknownKey(key), "the ") + " in a decision")
 		}
 	}
-	if err := d.readForward(object); err != nil {
+	if err := d.readForward(object, nil); err != nil {
 		return d, err
 	}
 	if d.Rule, d.Fault, err = readCommon(object); err != nil {

@@ -10,7 +10,7 @@ import (
 	"outrider/scripting/spelling"
 )
 
-// Keys are the keys of a returned object. readForward reads those that need no [Call].
+// Keys are the keys of a returned object.
 //
 //nolint:gochecknoglobals // immutable table
 var Keys = []string{"cluster", "rule", "requestHeaders", "responseHeaders", "responseEdits", "path", "hashKey", "timeout", "on", "limit", "mirror", "fault", "respond"}
@@ -24,6 +24,10 @@ type Call interface {
 	Random() float64
 	// DefaultCluster returns the cluster for a call that returns nothing; "" if there is none.
 	DefaultCluster() string
+	// HasListedHeaders reports whether the script has iterated over req.headers, as a copy does.
+	HasListedHeaders() bool
+	// Header returns one of those headers as the script sees it; false if there is none.
+	Header(name string) (string, bool)
 }
 
 // Read fills an empty decision from the value that route has returned. After an error, only its
@@ -83,7 +87,7 @@ func (d *Decision) readObject(object *jsvalue.Members, call Call, level int) err
 		}
 		return d.readRespond(respond)
 	}
-	if err := d.readForward(object); err != nil {
+	if err := d.readForward(object, call); err != nil {
 		return err
 	}
 	if err := d.choose(cluster, call); err != nil {
@@ -129,12 +133,12 @@ func forwardingKey(object *jsvalue.Members) (string, bool) {
 	return "", false
 }
 
-// readForward reads the properties that accompany a cluster.
-func (d *Decision) readForward(object *jsvalue.Members) (err error) {
-	if d.RequestHeaders, err = ReadEdits("requestHeaders", object.Get("requestHeaders"), false); err != nil {
+// readForward reads the properties that accompany a cluster. call is nil if no script has made them.
+func (d *Decision) readForward(object *jsvalue.Members, call Call) (err error) {
+	if d.RequestHeaders, err = readRequestHeaders(object.Get("requestHeaders"), call); err != nil {
 		return err
 	}
-	if d.ResponseHeaders, err = ReadEdits("responseHeaders", object.Get("responseHeaders"), true); err != nil {
+	if d.ResponseHeaders, err = readResponseHeaders("responseHeaders", object.Get("responseHeaders")); err != nil {
 		return err
 	}
 	if d.ResponseEdits, err = readResponseEdits(object.Get("responseEdits")); err != nil {

@@ -49,23 +49,30 @@ func isCopiedMethod(table *jsvalue.Members, name string) bool {
 	return (name == "get" || name == "has") && table.Get(name).Class() == "Function"
 }
 
-// withoutReplaced keeps the script's own among edits whose names differ only in case, or by underscores in place
-// of hyphens, which CGI and WSGI confuse.
+// withoutReplaced keeps the script's own among the spellings of a name.
 func withoutReplaced(edits []HeaderEdit, sent func(name string) bool) (kept []HeaderEdit) {
-	var names []string // folded, in their order
-	spellings := make(map[string][]HeaderEdit)
-	for _, edit := range edits {
-		name := strings.ReplaceAll(strings.ToLower(edit.Name), "_", "-")
-		if spellings[name] == nil {
-			names = append(names, name)
-		}
-		spellings[name] = append(spellings[name], edit)
-	}
-	for _, name := range names {
-		kept = append(kept, ownSpelling(spellings[name], sent)...)
+	for _, spellings := range groupSpellings(edits) {
+		kept = append(kept, ownSpelling(spellings, sent)...)
 	}
 	return kept
 }
+
+// groupSpellings groups edits by their folded names, in the order of the first of each.
+func groupSpellings(edits []HeaderEdit) (groups [][]HeaderEdit) {
+	index := make(map[string]int)
+	for _, edit := range edits {
+		name := foldName(edit.Name)
+		i, known := index[name]
+		if !known {
+			i, index[name], groups = len(groups), len(groups), append(groups, nil)
+		}
+		groups[i] = append(groups[i], edit)
+	}
+	return groups
+}
+
+// foldName returns a name in lower case and with hyphens in place of underscores, which CGI and WSGI confuse.
+func foldName(name string) string { return strings.ReplaceAll(strings.ToLower(name), "_", "-") }
 
 // ownSpelling returns the last spelling that cannot be a copy of the client's header, or else all. The last one
 // alone would not do: a script that overwrites a copied header leaves it in the position that the client chose.

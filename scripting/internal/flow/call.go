@@ -89,10 +89,10 @@ func MethodOf(call *ast.CallExpression) (receiver ast.Expression, name string) {
 	return nil, ""
 }
 
-// IsConversion reports whether a call converts its first argument to a number.
-func (g *Graph) IsConversion(call *ast.CallExpression) bool {
-	name := strings.TrimPrefix(g.Global(call.Callee), "Number.")
-	return name == "Number" || name == "parseInt" || name == "parseFloat"
+// IsNumeric reports whether a call is one of the built-in functions that make or test a number.
+func (g *Graph) IsNumeric(call *ast.CallExpression) bool {
+	name, _, _ := strings.Cut(g.Global(call.Callee), ".")
+	return name == "Number" || name == "Math" || name == "parseInt" || name == "parseFloat"
 }
 
 // call returns the cell of a call.
@@ -106,8 +106,10 @@ func (g *Graph) call(e *ast.CallExpression) *cell {
 		return arguments[0]
 	case global == "Object.values", global == "Array.from" && len(arguments) == 1:
 		g.flowOnly(arguments[0], result, Container)
-	case g.IsConversion(e):
-		g.flowOnly(arguments[0], result, Variable)
+	case g.IsNumeric(e):
+		for _, argument := range arguments {
+			g.flowOnly(argument, result, Variable)
+		}
 	}
 	isBuiltin := false
 	g.watch(g.cellOf(e.Callee), func(callee Value) {

@@ -111,14 +111,6 @@ func (g *Graph) Results(f Value) []Value {
 	return g.functions[f.Node].results.values
 }
 
-// Elements returns the values in a Container; nil for other values.
-func (g *Graph) Elements(v Value) []Value {
-	if v.Kind != Container {
-		return nil
-	}
-	return g.containers[v.Node].elements.values
-}
-
 // Keys returns what a Container is searched by: the elements of an array or a Set, the keys of others.
 func (g *Graph) Keys(v Value) []Value {
 	if v.Kind != Container {

@@ -36,6 +36,18 @@ func (v Value) Describe() string {
 // IsBoolean reports whether a value is true, false, or a Boolean object.
 func (v Value) IsBoolean() bool { return v.Kind == KindBoolean || v.Class() == "Boolean" }
 
+// URL returns the text of a URL object, and false for other values.
+func (v Value) URL() (string, bool) {
+	object, ok := v.Ref.(*goja.Object)
+	if !ok {
+		return "", false
+	}
+	if tag := object.GetSymbol(goja.SymToStringTag); tag == nil || tag.String() != "URL" {
+		return "", false
+	}
+	return object.String(), true
+}
+
 // Length returns the length of an array, and false for other values.
 func (v Value) Length() (int, bool) {
 	if l, ok := v.Ref.(*List); ok {

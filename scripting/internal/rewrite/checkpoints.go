@@ -1,7 +1,6 @@
 package rewrite
 
 import (
-	"reflect"
 	"slices"
 
 	"github.com/dop251/goja/ast"
@@ -78,19 +77,9 @@ func check(at file.Idx) ast.Statement { return &ast.ExpressionStatement{Expressi
 
 // checkOperands passes the costly expressions directly below a node through a checkpoint.
 func checkOperands(node any, chained map[ast.Expression]bool) {
-	wrap := func(e *ast.Expression) {
+	for e := range operandsOf(node) {
 		if at, ok := costlyAt(*e); ok && !chained[*e] {
 			*e = call(Check, at, *e)
-		}
-	}
-	for field, value := range reflect.ValueOf(node).Elem().Fields() {
-		switch field.Type {
-		case reflect.TypeFor[ast.Expression]():
-			wrap(value.Addr().Interface().(*ast.Expression))
-		case reflect.TypeFor[[]ast.Expression]():
-			for i := range value.Len() {
-				wrap(value.Index(i).Addr().Interface().(*ast.Expression))
-			}
 		}
 	}
 }

@@ -56,7 +56,7 @@ func (rs *Routes) newScript(c *config.Config) (*scriptRouter, error) {
 // ScriptSettings returns the settings of the script in a configuration.
 func ScriptSettings(c *config.Config) rollout.Settings {
 	return rollout.Settings{
-		File: c.Script.File, Imports: c.Script.Allow.Imports, Backtracking: c.Script.Allow.Backtracking, Data: c.Script.Data, Env: c.Script.EnvValues, Tokens: tokenNames(c), Tests: c.Script.Tests, Clusters: ClustersOf(c),
+		File: c.Script.File, Imports: c.Script.Allow.Imports, Backtracking: c.Script.Allow.Backtracking, Data: c.Script.Data, Env: c.Script.EnvValues, ListedEnv: c.Script.Env, Tokens: tokenNames(c), Tests: c.Script.Tests, Clusters: ClustersOf(c),
 		Timeout: c.Script.Timeout, OnError: c.Script.OnError, OnErrorImplied: c.Script.OnErrorImplied, DefaultCluster: c.DefaultCluster,
 		Probation: rollout.ProbationRules(c.Script.Rollback), MaxMoved: c.Script.MaxMoved, Record: c.Script.Record, Shadow: rollout.Shadowing(c.Script.Shadow),
 	}

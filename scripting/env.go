@@ -1,0 +1,133 @@
+package scripting
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/dop251/goja"
+
+	"outrider/scripting/internal/chars"
+	"outrider/scripting/internal/flow"
+	"outrider/scripting/internal/jsvalue"
+	"outrider/scripting/internal/rewrite"
+	"outrider/scripting/spelling"
+)
+
+// An environment creates `ctx.env`, and is its prototype, so that it sees each read of a variable that is not
+// listed or not set. Such a variable is undefined, but a guard cannot use it in a check; see
+// access.RequiredVariables. It implements goja.DynamicObject.
+type environment struct {
+	rt      *runtime
+	current *goja.Object // ctx.env of the current call; a test can have its own
+	missing string       // the last variable that was not there; it outlives the call, as a cached value does
+}
+
+// installEnvironment returns the `ctx.env` of the script.
+func (rt *runtime) installEnvironment() *goja.Object {
+	rt.env.rt = rt
+	require := rt.Function(rewrite.Require, rt.env.require)
+	jsvalue.Must(rt.JS.GlobalObject().DefineDataProperty(rewrite.Require, require, goja.FLAG_FALSE, goja.FLAG_FALSE, goja.FLAG_FALSE))
+	rt.env.current = rt.env.newObject(rt.script.options.Env)
+	return rt.env.current
+}
+
+func (e *environment) newObject(variables map[string]string) *goja.Object {
+	rt := e.rt
+	object, prototype := rt.JS.NewObject(), rt.JS.NewDynamicObject(e)
+	jsvalue.Must(prototype.SetPrototype(nil))
+	jsvalue.Must(object.SetPrototype(prototype))
+	for _, name := range slices.Sorted(maps.Keys(variables)) {
+		value := variables[name]
+		if !rt.script.options.TraceReturns {
+			rt.Define(object, name, rt.Text(value))
+			continue
+		}
+		rt.defineGetter(object, name, func() goja.Value {
+			if rt.isTraced() && !slices.Contains(rt.Inputs.Trace.Env, name) {
+				rt.Inputs.Trace.Env = append(rt.Inputs.Trace.Env, name)
+			}
+			return rt.Text(value)
+		})
+	}
+	return rt.Freeze(object)
+}
+
+func (e *environment) Get(name string) goja.Value {
+	if isReadByEngine(name) {
+		return nil
+	}
+	e.missing = chars.ShortName(chars.OneLine(name))
+	if s := e.rt.script; s.isNewUnlisted(name) {
+		s.log.Warnf("%s: %s", s.where(e.rt.JS.CaptureCallStack(0, nil)), s.describeMissing(e.missing))
+	}
+	return nil
+}
+
+func (*environment) Has(string) bool             { return false }
+func (*environment) Keys() []string              { return nil }
+func (*environment) Set(string, goja.Value) bool { return false }
+func (*environment) Delete(string) bool          { return true }
+
+// require is [rewrite.Require].
+func (e *environment) require(call goja.FunctionCall) goja.Value {
+	value := call.Argument(0)
+	if _, isText := value.(goja.String); isText {
+		return value
+	}
+	for _, argument := range call.Arguments[1:] {
+		if name := cmp.Or(argument.String(), e.missing); name != "" && e.current.Get(name) == nil && isMissing(value) {
+			e.rt.Throw("%s", "a guard cannot check access with a missing variable; "+e.rt.script.describeMissing(name))
+		}
+	}
+	return value
+}
+
+// isMissing reports whether a value is undefined or NaN, or a collection that has undefined.
+func isMissing(value goja.Value) bool {
+	object, ok := value.(*goja.Object)
+	if !ok {
+		return goja.IsUndefined(value) || goja.IsNaN(value)
+	}
+	method := "has"
+	switch jsvalue.ClassOf(object) {
+	case "Array":
+		method = "includes"
+	case "Set", "Map":
+	default:
+		return false
+	}
+	has, ok := goja.AssertFunction(object.Get(method))
+	if !ok {
+		return false
+	}
+	found, err := has(object, goja.Undefined())
+	if err != nil {
+		panic(err)
+	}
+	return found.ToBoolean()
+}
+
+// warnOfUnlisted warns of the variables that the code names and script.env does not list.
+func (s *Script) warnOfUnlisted(reads []flow.VariableRead) {
+	slices.SortFunc(reads, func(a, b flow.VariableRead) int { return cmp.Compare(a.At.Idx0(), b.At.Idx0()) })
+	for _, read := range reads {
+		if s.isNewUnlisted(read.Name) {
+			s.log.Warnf("%s: %s", s.source.Place(s.source.At(read.At.Idx0())), s.describeMissing(read.Name))
+		}
+	}
+}
+
+// isNewUnlisted reports whether script.env does not list a variable, once for each name.
+func (s *Script) isNewUnlisted(name string) bool {
+	_, isSet := s.options.Env[name]
+	return !isSet && !slices.Contains(s.options.ListedEnv, name) && s.throttle.First("ctx.env."+name)
+}
+
+func (s *Script) describeMissing(name string) string {
+	if slices.Contains(s.options.ListedEnv, name) {
+		return fmt.Sprintf("ctx.env.%s is undefined: set it in the sidecar's environment", name)
+	}
+	return fmt.Sprintf("ctx.env.%s is undefined: list it in script.env%s", name, spelling.DidYouMean(name, s.options.ListedEnv))
+}

@@ -1,0 +1,101 @@
+package scripting
+
+import (
+	"strings"
+	"testing"
+)
+
+func withEnv(o *Options) {
+	o.Env, o.ListedEnv = map[string]string{"SET": "secret"}, []string{"SET", "UNSET"}
+}
+
+// Each check would let a request without a key, or with the key "undefined", pass.
+func TestAGuardFailsWhereItChecksWithAMissingVariable(t *testing.T) {
+	for _, check := range []string{
+		"ok = sent === ctx.env.KEY",
+		"ok = ctx.env['KEY'] == req.headers.get('x-key')",
+		"ok = sent === ctx.env['K' + 'EY'.trim()]",
+		"const { env } = ctx, { KEY: key } = env; ok = sent === key",
+		"const { KEY } = { ...ctx.env }; ok = sent === KEY",
+		"const same = (a, b) => a === b; ok = same(sent, ctx.env.KEY)",
+		"const keys = { admin: ctx.env.KEY }; ok = keys[req.path.slice(1)] === sent",
+		"const settings = {}; settings.key = ctx.env.KEY; ok = settings.key === sent",
+		"ok = sent === ctx.env.KEY?.trim()",
+		"ok = sent === (ctx.env.NONE || ctx.env.KEY)",
+		"ok = [ctx.env.SET, ctx.env.KEY].includes(sent)",
+		"ok = new Set([ctx.env.KEY]).has(sent)",
+		"ok = new Map([[ctx.env.KEY, 'ann']]).get(sent)",
+		"ok = [ctx.env.SET, ctx.env.KEY].some((key) => key === sent)",
+		"ok = ['SET', 'KEY'].map((name) => ctx.env[name]).includes(sent)",
+		"for (const key of [ctx.env.KEY]) ok = key === sent",
+		"switch (sent) { case ctx.env.KEY: ok = true }",
+		"ok = !(req.path.length > Number(ctx.env.KEY) * 2)",
+		"ok = `Bearer ${sent}` === `Bearer ${ctx.env.KEY}`",
+		"ok = 'Bearer ' + ctx.env.KEY",
+		"ok = 'Bearer '; ok += ctx.env.KEY",
+		"ok = btoa(['admin', ctx.env.KEY].join(':'))",
+		"ok = String(ctx.env.KEY)",
+		"ok = new RegExp(ctx.env.KEY).test(req.path)",
+		"ok = 'undefined'.concat(req.path).startsWith(ctx.env.KEY)",
+		"ok = { [ctx.env.KEY]: true }[sent]",
+		"ok = !req.headers[ctx.env.KEY]",
+		"ok = new (class { check(c) { return sent === c.env.KEY } })().check(ctx)",
+	} {
+		code := route("const sent = req.headers['x-key']; let ok; " + check + "; if (!ok) " + deny + " return 'one'")
+		for listed, want := range map[bool]string{false: "list it in script.env", true: "set it in the sidecar's environment"} {
+			d := load(t, code, oneWorker, withEnv, func(o *Options) {
+				if listed {
+					o.ListedEnv = append(o.ListedEnv, "KEY", "NONE")
+				}
+			}).Route(get("/admin"))
+			if d.Outcome != Exception || d.Cluster != "" || !strings.Contains(d.Err.Error(), "route.js:1:") || !strings.Contains(d.Err.Error(), " is undefined: "+want) {
+				t.Errorf("%s\n  got %+v", check, d)
+			}
+		}
+		if d := load(t, code, oneWorker, func(o *Options) { o.Env = map[string]string{"KEY": "3", "SET": "4"} }).Route(get("/admin")); d.Err != nil {
+			t.Errorf("%s\n  with the variable: %v", check, d.Err)
+		}
+		if d := load(t, strings.Replace(code, deny, "return 'two';", 1), oneWorker, withEnv).Route(get("/admin")); d.Cluster != "one" {
+			t.Errorf("%s\n  in a script that is no guard: %+v", check, d)
+		}
+	}
+}
+
+func TestAGuardCanTestForAMissingVariable(t *testing.T) {
+	for _, use := range []string{
+		"closed = ctx.env.UNSET === 'on'",
+		"const MODES = { on: 'on' }; closed = ctx.env.UNSET === MODES.on || ctx.env.UNSET === ctx.env.SET",
+		"closed = sent === (ctx.env.UNSET ?? 'x') || sent === (ctx.env.UNSET || 'x')",
+		"const { UNSET = 'x' } = ctx.env; closed = sent === UNSET",
+		"const key = ctx.env.UNSET; closed = key && sent !== key",
+		"closed = ctx.env.UNSET !== undefined || typeof ctx.env.UNSET === 'string' || 'UNSET' in ctx.env || Boolean(ctx.env.UNSET)",
+		"closed = ['on', '1'].includes(ctx.env.UNSET) || /^on$/.test(ctx.env.UNSET) || { on: true }[ctx.env.UNSET]",
+		"const isOn = (value) => value === 'on'; closed = isOn(ctx.env.UNSET)",
+		"switch (ctx.env.UNSET) { case 'on': closed = true; default: }",
+		"closed = req.path.length > (Number(ctx.env.UNSET) || 100) || Date.now() > Number(ctx.env.UNSET)",
+		"closed = ctx.env.UNSET?.split(',').includes(req.ip) || new Set(ctx.env.UNSET?.split(',')).has(req.ip)",
+		"closed = [ctx.env.SET, ctx.env.UNSET].filter(Boolean).includes(sent)",
+		"const all = { debug: ctx.env.UNSET, sent }; closed = all.sent === req.ip",
+		"closed = ctx.env.UNSET; { const closed = sent; if (closed === req.ip) return 'two' }",
+		"closed = ctx.env['UN' + 'SET'] === 'on' || sent === ctx.env['SE' + 'T']",
+		"console.debug(`key ${ctx.env.UNSET}`, 'is ' + ctx.env.UNSET + '.', ctx.env.UNSET, ctx.env); JSON.stringify(ctx.env)",
+	} {
+		s := load(t, route("const sent = req.headers['x-key']; let closed; "+use+"; if (closed) "+deny+" return 'one'"), oneWorker, withEnv)
+		if d := s.Route(get("/")); d.Cluster != "one" || d.Err != nil || s.messages() != "" {
+			t.Errorf("%s\n  got %+v %s", use, d, s.messages())
+		}
+	}
+}
+
+func TestAnUnlistedVariableCausesOneWarning(t *testing.T) {
+	expectWarning(t, route("return ctx.env.»STAGE === 'on' || ctx.env.STAGE ? 'one' : 'two'"), "ctx.env.STAGE is undefined: list it in script.env", withEnv)
+	expectWarning(t, "function route(req, { env: { »UNSTE = 'one' } }) { return UNSTE }", `did you mean "UNSET"?`, withEnv)
+	expectWarning(t, route("return req.json?.env.STAGE ?? ctx.env.SET ?? ctx.env.UNSET"), "", withEnv)
+
+	s := load(t, route("return ctx.env.NAMED ?? ctx.env['COM' + 'PUTED'] ?? 'one'"), withEnv)
+	s.Route(get("/"))
+	s.Route(get("/"))
+	if got := s.messages(); strings.Count(got, "ctx.env.NAMED is") != 1 || strings.Count(got, "ctx.env.COMPUTED is") != 1 {
+		t.Errorf("the log has:\n%s", got)
+	}
+}
