@@ -67,7 +67,7 @@ const lastStreamID = maxWindow - 1<<20
 func (s *Session) Open(st *Stream) (reused, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.leaving || s.retired || s.ended != nil || len(s.open)+s.pending >= s.peerMax || s.lastID > lastStreamID {
+	if s.leaving || s.retired || s.ended != nil || len(s.open)+s.pending >= s.peerMax || s.lastID > lastStreamID || s.closedUnnoticed() {
 		return false, false
 	}
 	reused = s.opened
@@ -75,6 +75,12 @@ func (s *Session) Open(st *Stream) (reused, ok bool) {
 	s.pending++
 	st.open(s, nil, 0)
 	return reused, true
+}
+
+// closedUnnoticed reports whether the backend has closed a connection that has been quiet. After a pause
+// of the process, the task that reads may not have seen that yet. The caller holds mu.
+func (s *Session) closedUnnoticed() bool {
+	return s.reader.settled && s.loop.Now()-s.alive.heardAt >= stream.Tick && s.conn.HungUp()
 }
 
 // Greeted reports whether the backend has shown that it speaks HTTP/2.

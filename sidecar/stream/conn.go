@@ -65,6 +65,7 @@ type transport interface {
 	closeWrite() error
 	lost() bool         // reports whether the peer has reset the connection, as far as that is known without reading
 	ended() bool        // reports whether the connection is known to have ended, without a system call
+	hungUp() bool       // see Conn.HungUp
 	delivery() Delivery // see DeliveryOf
 	close()
 	abort()
@@ -343,8 +344,8 @@ func (c *Conn) Unpark() bool { return c.transport.unpark() }
 
 // StillIdle reports whether a connection that was just unparked has received nothing.
 // woken is the connection whose input started the current task. If no poller reported that
-// input, earlier events of the unparked connection may be unnoticed, so StillIdle asks the
-// kernel.
+// input, or the poller is behind, events of the unparked connection may be unnoticed, so
+// StillIdle asks the kernel.
 func (c *Conn) StillIdle(woken *Conn) bool {
 	if inner, ok := woken.transport.(*Virtual); ok {
 		if inner.below == nil {
@@ -352,5 +353,5 @@ func (c *Conn) StillIdle(woken *Conn) bool {
 		}
 		woken = inner.below
 	}
-	return woken.transport.signalsClose() || c.transport.stillIdle()
+	return woken.transport.signalsClose() && c.loop.isCurrent() || c.transport.stillIdle()
 }

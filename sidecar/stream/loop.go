@@ -18,6 +18,7 @@ type Loop struct {
 	admission admission
 	alarm     *alarm.Alarm    // the loop's clock, and the timer of the next sweep
 	sweptAt   atomic.Int64    // time of the last sweep
+	polledAt  atomic.Int64    // the poller has delivered all events before this time
 	governor  *procs.Governor // nil if the number of processors is fixed
 	poller    *poller
 	workers   workers
@@ -85,8 +86,16 @@ func (l *Loop) Run(ctx context.Context) {
 	defer l.workers.close()
 	defer l.pipes.close()
 	defer l.StopAll()
-	for l.alarm.Wait(ctx) {
-		l.alarm.Advance(l.sweep(l.alarm.Now()))
+	for pause := new(catchUp); l.alarm.Wait(ctx); {
+		now := l.alarm.Now()
+		if l.poller != nil {
+			l.poller.deliverPending()
+		}
+		if pause.postpones(now, l.alarm.Late()) {
+			l.alarm.Advance(pause.until)
+		} else {
+			l.alarm.Advance(l.sweep(now))
+		}
 	}
 }
 

@@ -22,6 +22,7 @@ type netConn struct {
 	watchResult      chan error // result of the current watch
 	gone             func(*Conn)
 	peek             peek
+	hangUp           *peek // created by the first call of hungUp
 }
 
 // call is a Read or Write of a net.Conn that another goroutine can end, by a deadline in
@@ -68,8 +69,19 @@ func (l *Loop) AdoptNet(nc net.Conn) *Conn {
 	return &t.Conn
 }
 
+// read does not time out while the kernel has input: a net.Conn checks its deadline before it reads.
 func (t *netConn) read(p []byte, other *Conn) (int, error) {
-	by := t.deadline(t.readLimit)
+	n, err := t.readUntil(t.deadline(t.readLimit), p, other)
+	if err != ErrTimeout { //nolint:errorlint // never wrapped
+		return n, err
+	}
+	if t.peek.prepare(t.raw); t.peek.noInput() {
+		return 0, err
+	}
+	return t.readUntil(t.deadline(tickMillis), p, other)
+}
+
+func (t *netConn) readUntil(by int64, p []byte, other *Conn) (int, error) {
 	for {
 		n, seen, err := t.tryRead(p, other, by)
 		switch {
@@ -265,6 +277,13 @@ func (*netConn) stillIdle() bool { return true }
 func (t *netConn) lost() bool { return hasFailed(t.raw) }
 
 func (*netConn) ended() bool { return false }
+
+func (t *netConn) hungUp() bool {
+	if t.hangUp == nil {
+		t.hangUp = new(peek)
+	}
+	return t.hangUp.hungUp(t.raw)
+}
 
 func (t *netConn) closeWrite() error {
 	if half, ok := t.net.(interface{ CloseWrite() error }); ok {

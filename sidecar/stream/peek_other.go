@@ -10,6 +10,8 @@ type peek struct{}
 
 func (*peek) prepare(net.Conn) {}
 
-func (*peek) quiet() bool { return true }
+func (*peek) noInput() bool { return true }
+
+func (*peek) hungUp(net.Conn) bool { return false }
 
 func hasFailed(net.Conn) bool { return false }

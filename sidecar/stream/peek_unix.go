@@ -26,7 +26,9 @@ type simulated interface {
 	Failed() bool
 }
 
-func (p *peek) prepare(nc net.Conn) {
+func (p *peek) prepare(nc net.Conn) { p.prepareFor(nc, unix.POLLIN) }
+
+func (p *peek) prepareFor(nc net.Conn, events int16) {
 	if p.raw != nil {
 		return
 	}
@@ -40,7 +42,7 @@ func (p *peek) prepare(nc net.Conn) {
 		return
 	}
 	p.raw, p.poll = raw, func(fd uintptr) {
-		p.fds[0] = unix.PollFd{Fd: int32(fd), Events: unix.POLLIN}
+		p.fds[0] = unix.PollFd{Fd: int32(fd), Events: events}
 		n, err := unix.Poll(p.fds[:], 0)
 		p.idle = n == 0 && err == nil
 	}
@@ -52,6 +54,14 @@ func (p *peek) noInput() bool {
 	}
 	p.idle = false
 	return p.raw.Control(p.poll) == nil && p.idle // unlike Read, Control works after a deadline
+}
+
+// hungUp reports whether the peer has closed the connection. The peek then serves no other question.
+func (p *peek) hungUp(nc net.Conn) bool {
+	if p.prepareFor(nc, pollHangUp); p.raw == nil {
+		return p.simulated != nil && p.simulated.Failed()
+	}
+	return !p.noInput()
 }
 
 // hasFailed reports whether nothing can be sent or received on a connection any more.

@@ -39,7 +39,8 @@ import (
 //
 // Wake-ups without a reason are harmless: the task checks and waits again. When a deadline
 // passes, the task reads once more before it gives up, because on a busy machine the event
-// of bytes that arrived in time may be late.
+// of bytes that arrived in time may be late. For the same reason the loop delivers pending
+// events itself before it looks at deadlines; pause.go has the rest.
 //
 // The owner of the connection (handler.go) may use the other fields. A connection without
 // a task gets a new owner by compare-and-swap, so only one of these wins:
@@ -82,8 +83,9 @@ type poller struct {
 	byFD   []atomic.Pointer[polled]
 	closed bool
 
-	batch   [256]unix.EpollEvent // used by run only
-	relayed [BodyBuffer]byte     // likewise, see passOrRelay
+	delivering sync.Mutex // guards the fields below
+	batch      [batchSize]unix.EpollEvent
+	relayed    [BodyBuffer]byte // see passOrRelay
 }
 
 // newPoller returns nil if the system refuses; the loop uses net.Conn then.
@@ -115,23 +117,46 @@ func (p *poller) run() {
 // that happens although the process uses little CPU time.
 const backlog = 32
 
-// deliverAll delivers all pending events. A batch that was not full was the last one; a later event
-// makes the epoll readable for the Go runtime, also if it comes before the wait.
+// batchSize is the number of events that one system call collects.
+const batchSize = 256
+
+// deliverAll delivers events until none is pending. A later one makes the epoll readable for the Go
+// runtime, also if it comes before the wait.
 func (p *poller) deliverAll() {
-	for n := len(p.batch); n == len(p.batch); {
-		events := p.collect()
-		if len(events) >= backlog {
-			p.loop.governor.RaiseSoon()
-		}
-		for i := range events {
-			if i < relaysPerBatch {
-				p.passOrRelay(&events[i])
-			} else {
-				p.pass(&events[i])
-			}
-		}
-		n = len(events)
+	for more := true; more; {
+		more = p.deliverBatch()
 	}
+}
+
+// deliverPending delivers the events that are pending now, and ends even if new ones keep coming. The
+// kernel reports them in order, and each connection has one at most.
+func (p *poller) deliverPending() {
+	for left := p.loop.Open(); p.deliverBatch() && left > 0; {
+		left -= batchSize
+	}
+}
+
+// deliverBatch delivers the next events, and reports whether there may be more.
+func (p *poller) deliverBatch() (more bool) {
+	p.delivering.Lock()
+	defer p.delivering.Unlock()
+	began := p.loop.alarm.Now()
+	events := p.collect()
+	if len(events) >= backlog {
+		p.loop.governor.RaiseSoon()
+	}
+	for i := range events {
+		if i < relaysPerBatch {
+			p.passOrRelay(&events[i])
+		} else {
+			p.pass(&events[i])
+		}
+	}
+	if len(events) == batchSize {
+		return true
+	}
+	p.loop.polledAt.Store(began)
+	return false
 }
 
 // collect returns the next batch of pending events.
@@ -625,6 +650,8 @@ func (t *polled) stillIdle() bool {
 	t.flags.Or(readable)
 	return t.noInput()
 }
+
+func (t *polled) hungUp() bool { return t.ended() || hungUpFD(t.fd) }
 
 func (t *polled) closeWrite() error {
 	if t.secure != nil {

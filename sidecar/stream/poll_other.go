@@ -15,6 +15,8 @@ func newPoller(*Loop) *poller { return nil }
 
 func (*poller) run() {}
 
+func (*poller) deliverPending() {}
+
 func (*poller) close() {}
 
 func (*poller) dial(netaddr.Addr) (*Conn, error) { return nil, net.ErrClosed }

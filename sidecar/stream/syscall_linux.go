@@ -58,6 +58,14 @@ func peekFD(fd int) syscall.Errno {
 	return errno
 }
 
+// hungUpFD reports whether the peer has closed or reset the connection.
+func hungUpFD(fd int) bool {
+	var now unix.Timespec
+	asked := unix.PollFd{Fd: int32(fd), Events: pollHangUp}
+	n, _, errno := syscall.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(&asked)), 1, uintptr(unsafe.Pointer(&now)), 0, 0, 0)
+	return errno == 0 && n > 0
+}
+
 // pendingEvents returns the number of events that it has stored, without waiting. It uses epoll_pwait,
 // because arm64 has no epoll_wait.
 func pendingEvents(fd int, events []unix.EpollEvent) int {

@@ -159,6 +159,8 @@ func (*Virtual) unpark() bool { return false }
 
 func (*Virtual) stillIdle() bool { return true }
 
+func (v *Virtual) hungUp() bool { return v.ended() }
+
 func (v *Virtual) closeWrite() error { return v.carrier.CloseWrite() }
 
 func (v *Virtual) delivery() Delivery {

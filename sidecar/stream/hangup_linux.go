@@ -1,0 +1,6 @@
+package stream
+
+import "golang.org/x/sys/unix"
+
+// pollHangUp is the event of poll(2) for the peer's FIN.
+const pollHangUp = unix.POLLRDHUP
