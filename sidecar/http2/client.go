@@ -77,6 +77,18 @@ func (s *Session) Open(st *Stream) (reused, ok bool) {
 	return reused, true
 }
 
+// HasRoom reports whether a request that is not written yet can send so many bytes of its body without
+// waiting for the backend.
+func (st *Stream) HasRoom(size int) bool {
+	if size == 0 {
+		return true
+	}
+	s := st.session
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return size <= min(s.peerWindow, s.window) && s.out.size < maxOutput
+}
+
 // closedUnnoticed reports whether the backend has closed a connection that has been quiet. After a pause
 // of the process, the task that reads may not have seen that yet. The caller holds mu.
 func (s *Session) closedUnnoticed() bool {

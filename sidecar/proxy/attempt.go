@@ -307,10 +307,10 @@ func (x *forwarding) attempt(b *cluster.Backend, fresh bool) (failure, error) {
 	return failed, err
 }
 
-// sendRequest writes x.replay, and starts the upload of what remains. A long body that was kept is
-// left to the upload as well: the backend may not read on until its response is read.
+// sendRequest writes x.replay, and starts the upload of what remains. A body that may have to wait
+// is left to the upload as well: the backend may not read on until its response is read, and the client may leave.
 func (x *forwarding) sendRequest() {
-	if x.replay.Large() {
+	if x.replay.Large() || x.up.stream != nil && !x.up.stream.HasRoom(len(x.replay.Body())) {
 		x.requestSent = false
 		x.upload.start(x.replay.Bytes())
 		return

@@ -105,3 +105,31 @@ func TestAnEarlyResponseReachesAnHTTP2ClientWhileTheUploadWaits(t *testing.T) {
 		expectElapsed(t, began, delay, delay)
 	})
 }
+
+// A short body is written by the task that also waits for the response and watches the client.
+func TestAShortBodyThatAnHTTP2BackendDoesNotTakeBlocksNothing(t *testing.T) {
+	for name, answers := range map[string]bool{"the client leaves": false, "the backend answers early": true} {
+		t.Run(name, func(t *testing.T) {
+			inMemory(t, func(t *testing.T) {
+				app := frames(t, func(f *framer) {
+					f.allow(1)
+					for id := range f.requests() {
+						if id == 1 || answers {
+							f.answer(id, "ok")
+						}
+					}
+				})
+				sc := newSidecar(t, at(app), speaking(cluster.HTTP2))
+				expectOK(t, sc.ask(t, getRoot))
+				c := dialRaw(t, sc.addr).send(postHello)
+				if answers {
+					expectOK(t, c.response())
+					return
+				}
+				until(t, "the request", func() bool { return sc.Active() == 1 })
+				c.reset()
+				sc.rest(t)
+			})
+		})
+	}
+}
