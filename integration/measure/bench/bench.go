@@ -358,7 +358,7 @@ func (b *bench) load(ctx context.Context, p *proxy, d time.Duration) (load, erro
 	return shoot(ctx, b.wrk, aim{
 		url: b.url(p, target), duration: d, connections: b.connections,
 		cores: b.layout.load, threads: min(b.workers, b.connections, len(b.layout.load)),
-		script: script, fresh: b.fresh,
+		script: script, fresh: b.fresh, cookie: b.cookie,
 	})
 }
 

@@ -18,6 +18,7 @@ import (
 type client struct {
 	transport *http.Transport
 	origin    string // scheme://host:port
+	cookie    string // empty: none
 	call      bool   // requests are unary gRPC calls
 	want      string // the body of each response, and the message of each call
 }
@@ -40,7 +41,7 @@ func (b *bench) newClient(origin string, streams bool) *client {
 	protocols.SetHTTP1(!streams)
 	protocols.SetHTTP2(streams)
 	protocols.SetUnencryptedHTTP2(streams)
-	c := &client{origin: origin, call: b.calls, want: b.backend.body("one"), transport: &http.Transport{
+	c := &client{origin: origin, cookie: b.cookie, call: b.calls, want: b.backend.body("one"), transport: &http.Transport{
 		Protocols: protocols, DisableCompression: true, MaxIdleConnsPerHost: b.clients,
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // the benchmark made the certificate
 	}}
@@ -114,6 +115,9 @@ func (c *client) expect(ctx context.Context, path, upload, want string) error {
 	}
 	if c.call {
 		request.Header = http.Header{"Content-Type": {"application/grpc"}, "Te": {"trailers"}}
+	}
+	if c.cookie != "" {
+		request.Header.Set("Cookie", c.cookie)
 	}
 	response, err := c.transport.RoundTrip(request)
 	if err != nil {

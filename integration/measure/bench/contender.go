@@ -40,6 +40,7 @@ type variant struct {
 	Connect  bool   // the load goes through the outbound listener
 	Pair     *pair  // nil unless the contender is paired
 	IsCallee bool
+	Edits    bool // the script sets a request header and a response header, also in the other proxies
 }
 
 // site contains the values for a contender's configuration template.
@@ -68,15 +69,7 @@ type site struct {
 
 // contenders returns everything that can be measured, in the order of the table.
 func contenders() []contender {
-	plain := []contender{outrider(), nginx(), haproxy(), caddy(), reverseProxy(), relay()}
-	deciding := []contender{
-		scripted(),
-		withScript(nginx(), "nginx+njs", "nginx + njs", "integration/measure/bench/configs/nginx.js"),
-		withScript(haproxy(), "haproxy+lua", "HAProxy + Lua", "integration/measure/bench/configs/haproxy.lua"),
-	}
-	return []contender{
-		plain[0], deciding[0], plain[1], deciding[1], plain[2], deciding[2], plain[3], plain[4], plain[5],
-	}
+	return []contender{outrider(), scripted(), nginx(), njs(), haproxy(), lua(), caddy(), reverseProxy(), relay()}
 }
 
 func outrider() contender {
@@ -106,6 +99,16 @@ func haproxy() contender {
 		program:   program{name: "haproxy", version: []string{"-v"}},
 		arguments: func(s site) []string { return []string{"-db", "-f", s.Config} },
 	}
+}
+
+// njs returns nginx with the default rule as a script.
+func njs() contender {
+	return withScript(nginx(), "nginx+njs", "nginx + njs", "integration/measure/bench/configs/nginx.js")
+}
+
+// lua returns HAProxy with the default rule as a script.
+func lua() contender {
+	return withScript(haproxy(), "haproxy+lua", "HAProxy + Lua", "integration/measure/bench/configs/haproxy.lua")
 }
 
 func caddy() contender {

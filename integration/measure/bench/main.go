@@ -53,8 +53,16 @@ func run(ctx context.Context, arguments []string, table, progress io.Writer) err
 		}
 		findings = append(findings, finding{stage: stage, all: all})
 	}
-	if err := publish(bench.report(findings), o.out, table); err != nil || o.chart == "" {
+	if err := publish(bench.report(findings), o.out, table); err != nil {
 		return err
+	}
+	if o.docs {
+		if err := bench.writeDocs(findings); err != nil {
+			return fmt.Errorf("-docs: %w", err)
+		}
+	}
+	if o.chart == "" {
+		return nil
 	}
 	return findings[0].chart().Draw(ctx, o.chart)
 }

@@ -17,6 +17,7 @@ type options struct {
 	quick     bool          // contenders get no time to settle
 	scenarios []scenario
 	out       string // file; empty: none
+	docs      bool   // write the tables of scripts into the documents
 	chart     string // file; empty: none
 }
 
@@ -32,6 +33,7 @@ func parseOptions(arguments []string, messages io.Writer) (options, error) {
 	flags.StringVar(&names, "contenders", "", "whom to measure; default: all that the scenario has")
 	flags.StringVar(&before, "before", "", "also measure the earlier build of Outrider in this `file`, in the same rounds")
 	flags.StringVar(&o.out, "out", "", "also write the tables to this `file`")
+	flags.BoolVar(&o.docs, "docs", false, "write the tables of r300scripts and c32scripts into README.md and docs/measurements.md")
 	flags.StringVar(&o.chart, "chart", "", "draw the first scenario that is run into this `file`, as SVG")
 	if err := flags.Parse(arguments); err != nil {
 		return o, err
@@ -87,7 +89,7 @@ func (o *options) only(names string) error {
 
 // known refuses names that no contender has.
 func known(names []string) error {
-	all := slices.Concat(namesOf(contenders()), namesOf(variants()), namesOf(intercepting()[1:]))
+	all := slices.Concat(namesOf(contenders()), namesOf(variants()), namesOf(intercepting()[1:]), namesOf(scriptContenders()[4:]))
 	for _, name := range names {
 		if !slices.Contains(all, name) {
 			return fmt.Errorf("-contenders: %q is not known; there are %s", name, strings.Join(all, ", "))

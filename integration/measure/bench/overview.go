@@ -9,7 +9,11 @@ import (
 
 // overview returns the tables that the README and docs/measurements.md quote, each with one line for a scenario.
 func overview(findings []finding) string {
-	return headline(findings) + everydayOverview(findings) + besideOverview(findings)
+	scripts, _ := scriptTables(findings)
+	if scripts != "" {
+		scripts = "\n## Scripts\n\n" + scripts
+	}
+	return scripts + headline(findings) + everydayOverview(findings) + besideOverview(findings)
 }
 
 // headline returns the table that has everyday and full load side by side; "" without such findings.
@@ -51,7 +55,7 @@ func everydayOverview(findings []finding) string {
 	for _, f := range findings {
 		entries, v := f.stage.entries, f.stage.view
 		ours, base := indexOf(entries, scripted().name), indexOf(entries, haproxy().name)
-		if f.stage.delay != appDelay || ours < 0 || base < 0 {
+		if f.stage.delay != appDelay || f.stage.cookie != "" || ours < 0 || base < 0 {
 			continue
 		}
 		if t.Len() == 0 {

@@ -27,6 +27,7 @@ type aim struct {
 	cores       []int
 	threads     int
 	script      string // Lua; empty: none
+	cookie      string // empty: none
 	fresh       bool   // a connection for each request
 }
 
@@ -40,6 +41,9 @@ func shoot(ctx context.Context, wrk string, a aim) (load, error) {
 	}
 	if a.script != "" {
 		arguments = append(arguments, "--script", a.script)
+	}
+	if a.cookie != "" {
+		arguments = append(arguments, "--header", "Cookie: "+a.cookie)
 	}
 	if a.fresh {
 		arguments = append(arguments, "--header", "Connection: close")
