@@ -250,3 +250,20 @@ test('throws', () => ask('/throw'));
 	_, err = cases.Run(t.Context(), []string{file}, subject(script))
 	mustContain(t, err.Error(), "route.test.ts:1:19: ")
 }
+
+func TestRouteRunsAgainAfterEachInputInATestToo(t *testing.T) {
+	report := runJS(t, subject(`const ADMIN = /admin/g;
+let runs = 0;
+function route(req, ctx) {
+  const before = runs++, status = ADMIN.test(req.path) && ctx.ask('one').status;
+  return { respond: { body: [before, status, req.json.a].join() } };
+}`), `test('runs', () => {
+  const req = request('POST /admin', { body: '{"a":1}', headers: { 'Content-Type': 'application/json' } });
+  expect(req.json.a).toBe(1);
+  expect(route(req).respond.body).toBe('2,200,1');
+  expect(route(req).respond.body).toBe('5,200,1');
+});`)
+	if err := report.Err(); err != nil {
+		t.Error(err)
+	}
+}
