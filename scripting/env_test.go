@@ -20,6 +20,8 @@ func TestAGuardFailsWhereItChecksWithAMissingVariable(t *testing.T) {
 		"const same = (a, b) => a === b; ok = same(sent, ctx.env.KEY)",
 		"const keys = { admin: ctx.env.KEY }; ok = keys[req.path.slice(1)] === sent",
 		"const settings = {}; settings.key = ctx.env.KEY; ok = settings.key === sent",
+		"ok = [" + strings.Repeat("{ key: 'a' }, ", 100) + "{ key: ctx.env.KEY }].some((row) => row.key === sent)",
+		"ok = [" + strings.Repeat("(c) => false, ", 100) + "(c) => c.env.KEY === sent].some((rule) => rule(ctx))",
 		"ok = sent === ctx.env.KEY?.trim()",
 		"ok = sent === (ctx.env.NONE || ctx.env.KEY)",
 		"ok = [ctx.env.SET, ctx.env.KEY].includes(sent)",

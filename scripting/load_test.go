@@ -161,7 +161,10 @@ func TestNestingJustBelowTheLimitIsAccepted(t *testing.T) {
 }
 
 func FuzzParser(f *testing.F) {
-	for _, seed := range []string{"function route() { return `a${1}` }", "a/b/c", "/[/]/", "'", "`${`", "//x\n/*", "}}}}", "x = a\n/re/.test()"} {
+	for _, seed := range []string{"function route() { return `a${1}` }", "a/b/c", "/[/]/", "'", "`${`", "//x\n/*", "}}}}", "x = a\n/re/.test()",
+		"function route({ method, cleanPath: p = '/@' }, c, ...r) { for (const [, k] of new Map([[c.env.A, ...r]])) if (`${k}` === p?.[c.env[p]] || /:é/.test(p)) return { respond: { status: 401 }, ...c.env } }",
+		"class A { #k; static { let [a = 1] = [] } async *m(c) { switch (c.env.K) { case this.#k in c: default: yield [c.env.K]?.join(...c.ask()) } } }",
+	} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(_ *testing.T, code string) {

@@ -48,3 +48,16 @@ func TestTheBundlerInventsNoEnvironment(t *testing.T) {
 		t.Errorf("got %+v", d)
 	}
 }
+
+func TestAPackageMayListEvalAmongTheGlobals(t *testing.T) {
+	s, _, err := load(t, files(t,
+		[2]string{"route.js", "import globals from 'p'; export default () => globals['%eval%'] ?? 'two';"},
+		[2]string{"node_modules/p/index.js", "module.exports = { Array: Array, '%eval%': eval };"},
+	))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if d := s.Route(pathRequest("/")); d.Cluster != "two" {
+		t.Errorf("got %+v", d)
+	}
+}

@@ -5,30 +5,45 @@ import "slices"
 // A cell is the set of values of an expression, a variable or a property. It only grows.
 type cell struct {
 	values   []Value
-	watchers []func(Value)
+	watchers []*watcher
 }
 
-// A delivery is a value that a watcher has not seen yet.
-type delivery struct {
-	to    func(Value)
-	value Value
+// A watcher is a function that gets each value of a cell once.
+type watcher struct {
+	cell    *cell
+	receive func(Value)
+	seen    int // number of values that it has got
+	pending bool
 }
 
-// maxValues limits the literals, functions and containers that a cell tells apart, so that the analysis
-// of a large table or library takes linear time.
-const maxValues = 64
+// A cell tells only so many values of a kind apart, which bounds the work for a large table or library.
+const (
+	maxLiterals = 64
+	maxObjects  = 8 // functions, and containers
+)
 
 func (g *Graph) add(c *cell, v Value) {
-	if slices.Contains(c.values, v) {
-		return
+	alike, last := 0, Value{}
+	for _, known := range c.values {
+		if known.Kind != v.Kind {
+			continue
+		}
+		if known == v {
+			return
+		}
+		alike, last = alike+1, known
 	}
-	if len(c.values) >= maxValues && v.Node != nil {
+	switch {
+	case v.Kind == Container && alike == maxObjects:
+		g.merge(g.containers[v.Node], g.containers[last.Node])
+		return
+	case v.Kind == Function && alike == maxObjects, v.Kind == Literal && alike == maxLiterals:
 		g.add(c, summaryOf(v))
 		return
 	}
 	c.values = append(c.values, v)
-	for _, watcher := range c.watchers {
-		g.pending = append(g.pending, delivery{watcher, v})
+	for _, w := range c.watchers {
+		g.schedule(w)
 	}
 }
 
@@ -41,19 +56,27 @@ func summaryOf(v Value) Value {
 }
 
 // watch has solve call a function with each value that a cell has or will have.
-func (g *Graph) watch(c *cell, watcher func(Value)) {
-	c.watchers = append(c.watchers, watcher)
-	for _, v := range c.values {
-		g.pending = append(g.pending, delivery{watcher, v})
+func (g *Graph) watch(c *cell, receive func(Value)) {
+	w := &watcher{cell: c, receive: receive}
+	c.watchers = append(c.watchers, w)
+	g.schedule(w)
+}
+
+func (g *Graph) schedule(w *watcher) {
+	if !w.pending && w.seen < len(w.cell.values) {
+		w.pending, g.pending = true, append(g.pending, w)
 	}
 }
 
 // solve passes values on until no cell changes.
 func (g *Graph) solve() {
 	for len(g.pending) > 0 {
-		next := g.pending[0]
+		w := g.pending[0]
 		g.pending = g.pending[1:]
-		next.to(next.value)
+		for ; w.seen < len(w.cell.values); w.seen++ {
+			w.receive(w.cell.values[w.seen])
+		}
+		w.pending = false
 	}
 }
 

@@ -1,6 +1,8 @@
 package flow
 
 import (
+	"maps"
+	"slices"
 	"strconv"
 
 	"github.com/dop251/goja/ast"
@@ -13,6 +15,7 @@ type container struct {
 	unnamed  *cell // the values whose key is computed
 	named    map[string]*cell
 	declared map[string]bool // names in the literal
+	merged   bool            // another container stands for it in some cells
 }
 
 // newContainer returns the container that an expression creates, and a cell with it.
@@ -106,6 +109,20 @@ func (g *Graph) construct(e *ast.NewExpression) *cell {
 		return result
 	}
 	return g.constant(Unknown)
+}
+
+// merge makes a container stand for another too, so that the last rows of a long table are not lost. That
+// happens once for each: where rows are made, they also meet first.
+func (g *Graph) merge(from, into *container) {
+	if from.merged {
+		return
+	}
+	from.merged = true
+	g.flow(from.unnamed, into.unnamed)
+	g.flow(from.keys, into.keys)
+	for _, name := range slices.Sorted(maps.Keys(from.named)) {
+		g.flow(from.named[name], g.property(into, name))
+	}
 }
 
 // store notes an assignment to a property.

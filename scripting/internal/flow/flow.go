@@ -55,7 +55,7 @@ type Graph struct {
 	cells      map[ast.Expression]*cell
 	functions  map[ast.Expression]*function
 	containers map[ast.Expression]*container
-	pending    []delivery
+	pending    []*watcher
 }
 
 // A VariableRead is an expression such as ctx.env.NAME, or a name in a pattern.
