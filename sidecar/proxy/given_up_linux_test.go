@@ -77,7 +77,7 @@ func (b *partitioned) cut(t *testing.T) (stillSends func() bool) {
 	}
 }
 
-func TestARequestThatIsGivenUpDoesNotStayInTheKernel(t *testing.T) {
+func TestADeadConnectionDoesNotKeepARequestThatIsGivenUp(t *testing.T) {
 	for name, row := range map[string]struct {
 		protocol                     cluster.Protocol
 		alpn                         string // empty for cleartext
