@@ -12,15 +12,14 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/seed"
 	"outrider/scripts"
 )
 
 // A sidecar without a script and one with scripts/default.js get the same requests, and must
 // not differ on any.
 func TestTheBuiltInRuleDecidesLikeTheDefaultScript(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	rng := rand.New(rand.NewPCG(seed, seed))
+	rng := seed.Rand(t)
 	one, two := newBackends(t, "one"), newBackends(t, "two")
 	script := filepath.Join(t.TempDir(), "default.js")
 	writeFile(t, script, string(scripts.Default))
@@ -38,7 +37,7 @@ func TestTheBuiltInRuleDecidesLikeTheDefaultScript(t *testing.T) {
 		by, js := builtin.ask(lines), scripted.ask(lines)
 		for i, line := range lines {
 			if by[i] != js[i] {
-				t.Fatalf("seed %d: %q goes to %q by the rule, to %q by the script", seed, line, by[i], js[i])
+				t.Fatalf("%q goes to %q by the rule, to %q by the script", line, by[i], js[i])
 			}
 			seen[by[i]]++
 		}

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/seed"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/netaddr"
 )
@@ -27,9 +28,9 @@ func seeds(t *testing.T, n int) []uint64 {
 		}
 		return []uint64{seed}
 	}
-	all := make([]uint64, n)
+	all, random := make([]uint64, n), seed.Rand(t)
 	for i := range all {
-		all[i] = rand.Uint64()
+		all[i] = random.Uint64()
 	}
 	return all
 }

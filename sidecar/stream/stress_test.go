@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"outrider/integration/tools/poll"
+	"outrider/integration/tools/seed"
 	"outrider/sidecar/netaddr"
 	"outrider/sidecar/stream"
 )
@@ -21,8 +22,7 @@ import (
 // any moment. Each answer must reach the client that asked, every client must see an end,
 // and nothing may be left in the loop.
 func TestNothingIsLostUnderStress(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seed.Of(t)
 	const few = 2 // so that the loop is idle now and then
 	test := func(t *testing.T, l *stream.Loop, number uint64) {
 		r := newRelay(t, l, seed)

@@ -3,7 +3,6 @@ package telemetry
 import (
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	dto "github.com/prometheus/client_model/go"
 
+	"outrider/integration/tools/seed"
 	"outrider/sidecar/logsink"
 	"outrider/sidecar/summary"
 )
@@ -181,8 +181,9 @@ func TestAClusterThatStaysKeepsItsCountsAndOneThatLeavesIsForgotten(t *testing.T
 func TestDurationsAreCountedInTheRightBuckets(t *testing.T) {
 	s := newScale()
 	some := []time.Duration{-1, 0, 1, 500 * time.Microsecond, 500*time.Microsecond + 1, time.Second, time.Second + 1, time.Minute, 24 * time.Hour}
+	random := seed.Rand(t)
 	for range 2000 {
-		some = append(some, time.Duration(rand.Int64N(1<<(10+rand.IntN(35)))))
+		some = append(some, time.Duration(random.Int64N(1<<(10+random.IntN(35)))))
 	}
 	for _, d := range some {
 		i := s.bucket(d)

@@ -65,7 +65,7 @@ func startPostgreSQL(t *testing.T) database {
 	giveTo(t, owner, key)
 	server := exec.Command(programs[0], "-D", data, "-h", host, "-p", port, "-k", "", "-F", "-l", "--ssl_cert_file="+key, "--ssl_key_file="+key)
 	server.Dir, server.SysProcAttr = dir, initdb.SysProcAttr
-	log := launch(t, server)
+	log := program.Start(t, server).Log
 	poll.Until(t, "PostgreSQL is ready", func() bool { return strings.Contains(log.String(), "ready to accept connections") })
 	return database{
 		address: address,

@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"syscall"
 	"testing"
 	"time"
 
@@ -30,31 +29,11 @@ const patience = 40 * time.Second
 func start(t *testing.T, name string, arguments ...string) *program.Log {
 	t.Helper()
 	if _, err := exec.LookPath(name); err != nil {
-		t.Fatalf("%v: install it (Debian), or run the rest with make test-unit", err)
+		t.Fatalf("%v: install it (Debian), or run the rest with make test", err)
 	}
 	command := exec.Command(name, arguments...)
 	command.Dir = t.TempDir()
-	return launch(t, command)
-}
-
-// launch runs a command until the end of the test.
-func launch(t *testing.T, command *exec.Cmd) *program.Log {
-	t.Helper()
-	log := new(program.Log)
-	command.Stdout, command.Stderr = log, log
-	if err := command.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = command.Process.Signal(syscall.SIGTERM)
-		end := time.AfterFunc(patience, func() { _ = command.Process.Kill() })
-		defer end.Stop()
-		_ = command.Wait()
-		if t.Failed() {
-			t.Logf("%s:\n%s", command.Path, log)
-		}
-	})
-	return log
+	return program.Start(t, command).Log
 }
 
 // sidecar is the program with one cluster.

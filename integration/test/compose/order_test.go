@@ -3,8 +3,9 @@
 package compose_test
 
 import (
-	"math/rand/v2"
 	"testing"
+
+	"outrider/integration/tools/seed"
 )
 
 // Only the holder must start before its pair.
@@ -13,7 +14,7 @@ func TestTheOrderOfStartDoesNotMatter(t *testing.T) {
 	s.compose("stop", "--timeout", "1")
 	holders := []string{"pair-a", "pair-b", "pair-c"}
 	rest := []string{"sidecar-a", "sidecar-b", "sidecar-c", "app-a", "app-b", "app-c", "app-d"}
-	random := rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
+	random := seed.Rand(t)
 	random.Shuffle(len(holders), func(i, j int) { holders[i], holders[j] = holders[j], holders[i] })
 	random.Shuffle(len(rest), func(i, j int) { rest[i], rest[j] = rest[j], rest[i] })
 	t.Logf("in this order: %v %v", holders, rest)

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -137,23 +136,15 @@ func start(t *testing.T, name, configuration, script string, prepare ...func(*si
 func (s *sidecar) run() {
 	s.t.Helper()
 	command := s.command("run")
-	command.Stdout, command.Stderr = &s.told, &s.told
-	if err := command.Start(); err != nil {
-		s.t.Fatal(err)
-	}
-	ended := make(chan error, 1)
-	go func() { ended <- command.Wait() }()
+	command.Stderr = &s.told
+	process := program.Start(s.t, command)
 	s.t.Cleanup(func() {
-		_ = command.Process.Signal(syscall.SIGTERM)
-		if err := <-ended; (err != nil) != s.appFails {
+		if err := process.Stop(); (err != nil) != s.appFails {
 			s.t.Errorf("the sidecar: %v", err)
 		}
-		if s.t.Failed() {
-			s.t.Logf("the sidecar said\n%s", s.told.String())
-		}
 	})
-	poll.Until(s.t, "the sidecar serves or ends", func() bool { return len(ended) > 0 || strings.Contains(s.told.String(), "serving admin") })
-	if len(ended) > 0 {
+	poll.Until(s.t, "the sidecar serves or ends", func() bool { return process.Ended() || strings.Contains(s.told.String(), "serving admin") })
+	if process.Ended() {
 		s.t.Fatal("the sidecar has ended")
 	}
 }

@@ -74,19 +74,10 @@ func start(t *testing.T, script, configuration string) *sidecar {
 		configuration += "\nscript: { file: route.js, timeout: 10s }"
 	}
 	s.write("outrider.yaml", fmt.Sprintf("listen: %q\nstatus: { listen: %q }\nadmin: { listen: '' }\n%s\n", s.address, s.status, configuration))
-	command := exec.CommandContext(t.Context(), binary, "run")
+	command := exec.Command(binary, "run")
 	command.Dir, command.Env = s.folder, []string{"XDG_RUNTIME_DIR=" + s.folder}
-	command.Stdout, command.Stderr = &s.log, &s.log
-	command.Cancel, command.WaitDelay = func() error { return command.Process.Signal(syscall.SIGTERM) }, poll.Timeout
-	if err := command.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := command.Wait(); !command.ProcessState.Success() {
-			t.Errorf("the sidecar ended with %v", err)
-		}
-		t.Logf("the log of %s:\n%s", s.address, &s.log)
-	})
+	command.Stderr = &s.log
+	program.Serve(t, command)
 	s.awaitReady()
 	return s
 }

@@ -68,18 +68,7 @@ func start(t *testing.T, example, configuration string) string {
 // run runs a program until the test ends, and waits until a URL responds with 200.
 func run(t *testing.T, command *exec.Cmd, ready string) {
 	t.Helper()
-	log := new(program.Log)
-	command.Stdout, command.Stderr = log, log
-	if err := command.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = command.Process.Kill()
-		_ = command.Wait()
-		if t.Failed() {
-			t.Logf("%s:\n%s", command.Path, log)
-		}
-	})
+	t.Cleanup(program.Start(t, command).Kill)
 	poll.Until(t, command.Path+" is ready", func() bool {
 		response, err := http.Get(ready)
 		return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK

@@ -11,7 +11,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -102,18 +101,7 @@ admin: { listen: "" }
 `, plain, secure, backend))
 	sidecar := exec.Command(binary, "run")
 	sidecar.Dir, sidecar.Env = dir, []string{"XDG_RUNTIME_DIR=" + dir}
-	sidecar.Stderr, sidecar.Stdout = t.Output(), io.Discard
-	if err := sidecar.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = sidecar.Process.Signal(syscall.SIGTERM)
-		end := time.AfterFunc(20*time.Second, func() { _ = sidecar.Process.Kill() })
-		defer end.Stop()
-		if err := sidecar.Wait(); err != nil {
-			t.Errorf("the sidecar ends with %v", err)
-		}
-	})
+	program.Serve(t, sidecar)
 	for _, address := range []*net.TCPAddr{plain, secure} {
 		poll.UntilNil(t, func() error {
 			nc, err := net.DialTCP("tcp", nil, address)

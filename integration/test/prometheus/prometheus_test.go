@@ -3,8 +3,6 @@
 package prometheus_test
 
 import (
-	"bytes"
-	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -115,17 +113,9 @@ admin: { listen: "" }
 log: { access: { mode: all, file: access.log } }
 `, requests, program.FreeAddress(t), status))
 	certify(t, filepath.Join(dir, "own.crt"), filepath.Join(dir, "own.key"))
-	ctx, stop := context.WithCancel(t.Context())
-	var log bytes.Buffer
-	sidecar := exec.CommandContext(ctx, binary, "run")
-	sidecar.Dir, sidecar.Stderr, sidecar.Env = dir, &log, []string{"XDG_RUNTIME_DIR=" + dir}
-	if err := sidecar.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		stop()
-		_ = sidecar.Wait() // it was killed
-	}()
+	sidecar := exec.Command(binary, "run")
+	sidecar.Dir, sidecar.Env = dir, []string{"XDG_RUNTIME_DIR=" + dir}
+	t.Cleanup(program.Start(t, sidecar).Kill)
 	for _, path := range []string{"/", "/x"} {
 		get(t, "http://"+requests+path)
 	}

@@ -69,9 +69,7 @@ type sidecar struct {
 	name, service, settings               string
 	gossip, relay, port, call, app, admin string
 
-	command *exec.Cmd
-	log     *program.Log
-	ended   chan struct{}
+	process *program.Process
 }
 
 // Settings of sidecars. $APP is the address of the app, and $PROGRAM is this one.
@@ -120,27 +118,17 @@ status: { listen: "" }
 admin: { listen: %q }
 `, s.name, s.service, s.port, s.call, s.gossip, s.relay, g.seed, s.admin)
 	text += strings.NewReplacer("$APP", s.app, "$PROGRAM", self).Replace(s.settings)
-	command, log, ended := exec.Command(binary, "run", "--config", g.write(s.name+".yaml", text)), new(program.Log), make(chan struct{})
-	command.Dir, command.Stdout, command.Stderr = g.folder, log, log
+	command := exec.Command(binary, "run", "--config", g.write(s.name+".yaml", text))
+	command.Dir = g.folder
 	command.Env = []string{"HOME=" + g.folder, "TMPDIR=" + g.folder, "APP_NAME=" + s.name, "APP_JOURNAL=" + filepath.Join(g.folder, "journal")}
-	if err := command.Start(); err != nil {
-		t.Fatal(err)
-	}
-	s.command, s.log, s.ended = command, log, ended
-	go func() { _ = command.Wait(); close(ended) }()
-	t.Cleanup(func() {
-		_ = command.Process.Kill() // its app ends with it
-		<-ended
-		if t.Failed() {
-			t.Logf("%s:\n%s", s.name, log)
-		}
-	})
+	s.process = program.Start(t, command)
+	t.Cleanup(s.process.Kill) // sooner than a stop; its app ends with it
 	poll.Until(t, s.name+" has started", func() bool { return s.status().Name != "" })
 	return s
 }
 
 func (s *sidecar) signal(signal syscall.Signal) {
-	if err := s.command.Process.Signal(signal); err != nil {
+	if err := s.process.Command.Process.Signal(signal); err != nil {
 		s.group.t.Fatal(err)
 	}
 }
@@ -151,7 +139,7 @@ func end(signal syscall.Signal, all ...*sidecar) {
 		s.signal(signal)
 	}
 	for _, s := range all {
-		<-s.ended
+		_ = s.process.Wait()
 	}
 }
 

@@ -35,7 +35,7 @@ func (s *sidecar) serveApp(handler http.Handler) (stop func()) {
 // run runs a command of the program for the sidecar, and returns its output.
 func (s *sidecar) run(args ...string) string {
 	command := exec.Command(binary, append(args, "--config", s.name+".yaml")...)
-	command.Dir, command.Env = s.group.folder, s.command.Env
+	command.Dir, command.Env = s.group.folder, s.process.Command.Env
 	output, err := command.CombinedOutput()
 	if err != nil {
 		s.group.t.Fatalf("%v: %v\n%s", args, err, output)
@@ -88,7 +88,7 @@ func TestASidecarHandsBackAPOSTThatItsAppCannotTake(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	poll.Until(t, "the sidecar of the dead app logs that a request has reached it", func() bool { return strings.Contains(dead.log.String(), "refused") })
+	poll.Until(t, "the sidecar of the dead app logs that a request has reached it", func() bool { return strings.Contains(dead.process.Log.String(), "refused") })
 }
 
 func TestTheCallerDoesNotRepeatWhatFailsInTheApp(t *testing.T) {

@@ -35,7 +35,7 @@ func TestACallWithoutAReplicaDoesNotKeepItsSidecarFromStopping(t *testing.T) {
 	if err := <-result; err == nil || !strings.Contains(err.Error(), "status 503") {
 		t.Errorf("the call: %v", err)
 	}
-	<-shop.ended
+	_ = shop.process.Wait()
 }
 
 func TestACallForARequestInProgressWaitsWhileItsSidecarStops(t *testing.T) {
@@ -58,9 +58,9 @@ func TestACallForARequestInProgressWaitsWhileItsSidecarStops(t *testing.T) {
 	poll.Until(t, "the calls wait", func() bool { return shop.status().Active == 2 && idle.status().Active == 1 })
 
 	shop.signal(syscall.SIGTERM)
-	poll.Until(t, "shop stops", func() bool { return strings.Contains(shop.log.String(), "stopping") })
+	poll.Until(t, "shop stops", func() bool { return strings.Contains(shop.process.Log.String(), "stopping") })
 	idle.signal(syscall.SIGTERM)
-	poll.Until(t, "a sidecar without clients has given up its call", func() bool { return strings.Contains(idle.log.String(), "stopped") })
+	poll.Until(t, "a sidecar without clients has given up its call", func() bool { return strings.Contains(idle.process.Log.String(), "stopped") })
 	g.plan("orders", ownApp).start()
 	if err := <-result; err != nil {
 		t.Error(err)

@@ -42,7 +42,7 @@ type activator struct {
 	name   string // of the socket
 	notify *net.UnixConn
 	log    program.Log
-	main   *exec.Cmd
+	main   *program.Process
 	env    []string // in addition to that of systemd
 }
 
@@ -83,16 +83,12 @@ func (a *activator) configure(backend string) {
 // start starts the program. The shell knows its process id, which LISTEN_PID must be.
 func (a *activator) start() {
 	a.t.Helper()
-	a.main = exec.Command("/bin/sh", "-c", `LISTEN_PID=$$ exec "$0" run`, binary)
-	a.main.Dir, a.main.ExtraFiles = a.folder, []*os.File{a.socket}
-	a.main.Stdout, a.main.Stderr = &a.log, &a.log
-	a.main.Env = []string{"LISTEN_FDS=1", "LISTEN_FDNAMES=" + a.name, "NOTIFY_SOCKET=" + filepath.Join(a.folder, "notify"), "XDG_RUNTIME_DIR=" + a.folder}
-	a.main.Env = append(a.main.Env, a.env...)
-	if err := a.main.Start(); err != nil {
-		a.t.Fatal(err)
-	}
-	main := a.main
-	a.t.Cleanup(func() { _ = main.Process.Kill() })
+	command := exec.Command("/bin/sh", "-c", `LISTEN_PID=$$ exec "$0" run`, binary)
+	command.Dir, command.ExtraFiles, command.Stderr = a.folder, []*os.File{a.socket}, &a.log
+	command.Env = []string{"LISTEN_FDS=1", "LISTEN_FDNAMES=" + a.name, "NOTIFY_SOCKET=" + filepath.Join(a.folder, "notify"), "XDG_RUNTIME_DIR=" + a.folder}
+	command.Env = append(command.Env, a.env...)
+	a.main = program.Start(a.t, command)
+	a.t.Cleanup(a.main.Kill)
 }
 
 // stop ends the program, which must exit with 0.
@@ -106,7 +102,7 @@ func (a *activator) stop() {
 
 func (a *activator) signal(s os.Signal) {
 	a.t.Helper()
-	if err := a.main.Process.Signal(s); err != nil {
+	if err := a.main.Command.Process.Signal(s); err != nil {
 		a.t.Fatal(err)
 	}
 }

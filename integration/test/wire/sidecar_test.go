@@ -44,8 +44,7 @@ type setup struct {
 
 func start(t *testing.T, backend string, s setup) *sidecar {
 	t.Helper()
-	log := new(program.Log)
-	sc := &sidecar{t: t, addr: program.FreeAddress(t), status: program.FreeAddress(t), log: log}
+	sc := &sidecar{t: t, addr: program.FreeAddress(t), status: program.FreeAddress(t)}
 	file := filepath.Join(t.TempDir(), "outrider.yaml")
 	if err := os.WriteFile(file, sc.config(backend, s.limits), 0o600); err != nil {
 		t.Fatal(err)
@@ -54,20 +53,12 @@ func start(t *testing.T, backend string, s setup) *sidecar {
 	if s.files > 0 {
 		command = exec.Command("sh", "-c", fmt.Sprintf("ulimit -n %d; exec %s run -c %s", s.files, binary, file))
 	}
-	command.Stdout, command.Stderr = log, log
-	if err := command.Start(); err != nil {
-		t.Fatal(err)
-	}
-	sc.pid = command.Process.Pid
+	process := program.Serve(t, command)
+	sc.pid, sc.log = command.Process.Pid, process.Log
 	t.Cleanup(func() {
-		_ = command.Process.Signal(syscall.SIGTERM)
-		end := time.AfterFunc(20*time.Second, func() { _ = command.Process.Kill() })
-		defer end.Stop()
-		if err := command.Wait(); err != nil {
-			t.Errorf("the sidecar ended with %v:\n%s", err, sc.log)
-		}
+		_ = process.Stop() // Serve checks the exit code
 		if strings.Contains(sc.log.String(), "panic") {
-			t.Errorf("the sidecar panicked:\n%s", sc.log)
+			t.Error("the sidecar panicked")
 		}
 	})
 	poll.Until(t, "the sidecar to serve", func() bool { return sc.get("/") == nil })

@@ -10,8 +10,9 @@ import (
 	"syscall"
 )
 
-// firstPort is the first port that a Network chooses itself.
-const firstPort = 40_000
+// firstPort is the first port that a Network chooses itself. It is below the range from which
+// Linux chooses, so a test that dials it on loopback by mistake is refused.
+const firstPort = 30_000
 
 // backlog is the length of an accept queue. While the queue is full, connections are refused.
 const backlog = 4096

@@ -1,4 +1,4 @@
-// Package program builds and watches the real program, for tests that examine it from
+// Package program builds, starts and watches the real program, for tests that examine it from
 // outside.
 package program
 
@@ -13,10 +13,21 @@ import (
 	"testing"
 )
 
+// prebuiltVariable names the binary that make has built for all test packages.
+const prebuiltVariable = "TEST_PROGRAM"
+
 // Build builds the program in a folder, with optional flags for go build, and returns
 // the path of the binary. The working folder must be in this module, or in one that requires it.
+// Without flags, it copies the binary that TEST_PROGRAM names, if that is set.
 func Build(folder string, flags ...string) (binary string, err error) {
 	binary = filepath.Join(folder, "outrider")
+	if prebuilt := os.Getenv(prebuiltVariable); prebuilt != "" && len(flags) == 0 {
+		// In another process: a fork of this one could hold the file open, and then it cannot be run.
+		if text, err := exec.Command("cp", prebuilt, binary).CombinedOutput(); err != nil {
+			return "", fmt.Errorf("copy %s: %w\n%s", prebuiltVariable, err, text)
+		}
+		return binary, nil
+	}
 	here, err := exec.Command("go", "list", "-f", "{{.Dir}}", "outrider/integration/tools/program").Output()
 	if err != nil {
 		return "", fmt.Errorf("find the sources of the sidecar: %w", err)
