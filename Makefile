@@ -1,26 +1,41 @@
 # The Go command runs every Go tool at a pinned version. Only `make setup` installs other tools.
 
 GOLANGCI_LINT = go run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
+ACTIONLINT    = go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 PACKAGES      = ./...
 FUZZTIME     ?= 60s
 TOOLS         = tests bench
+# The seed of property tests. make fuzz and make soak use random ones.
+SEED          = 1
 
 # Servers and network tools are in sbin, which an ordinary user's PATH may lack.
 export PATH := $(PATH):/usr/local/sbin:/usr/sbin:/sbin
 
-# -count=1, because the test cache does not see changes of a program that a test builds.
-TEST = CGO_ENABLED=0 go test -count=1
-RACE = CGO_ENABLED=1 go test -count=1 -race
+# Tests that examine the program from outside share one build of it.
+PROGRAM = $(CURDIR)/.build/outrider
+# -count=1, because the test cache does not see what the programs that a test starts depend on.
+# -vet=off, because make lint does that.
+GO_TEST = $(if $(SEED),RAPID_SEED=$(SEED)) TEST_PROGRAM="$(PROGRAM)" go test -count=1 -vet=off $(TESTFLAGS)
+TEST = CGO_ENABLED=0 $(GO_TEST)
+RACE = CGO_ENABLED=1 $(GO_TEST) -race
 # Tests that need more than Go, or a machine to themselves, have the build tag integration.
 SUITE = $(TEST) -tags integration
 # Most tests wait for sockets and timers, so more of them run at once than there are cores.
-PARALLEL = -p 6 -parallel 8
-# The slowest packages start first.
-FIRST = $(if $(filter ./...,$(PACKAGES)),./sidecar/proxy ./sidecar/app ./scripting ./sidecar/rollout)
+PARALLEL = -p 8 -parallel 8
 
-SUITES = race portable alloc network scripts systemd tools kubernetes attach dashboard examples http2 chart doctor outbound release prometheus compose backends wire
+# The packages of make test, the slowest first. make tools tests the measurements.
+SLOWEST = ./sidecar/app ./integration/test/services ./sidecar/proxy ./scripting ./sidecar/rollout ./integration/test/combined ./sidecar/cli
+tested = $(if $(filter ./...,$(PACKAGES)),$(shell go list -e $(SLOWEST) ./... | grep -v /integration/measure/),$(PACKAGES))
+# These only drive the built program, in which the race detector of a test sees nothing.
+OUTSIDE = $(addprefix %/integration/test/,e2e manual services systemd)
 
-.PHONY: build help install dist module demo setup test test-unit test-all $(SUITES) cluster forward-auth base-image faults fuzz lint soak scale balance bench spread services-cost fmt
+# The suites of make test-all, in groups that can run on separate machines.
+RACE_SUITES      = race race-tls portable network alloc
+CONTAINER_SUITES = compose wire
+OTHER_SUITES     = backends dashboard examples outbound doctor scripts systemd http2 prometheus attach kubernetes tools chart release
+SUITES           = $(OTHER_SUITES) $(RACE_SUITES) $(CONTAINER_SUITES)
+
+.PHONY: build help install dist module demo setup program test test-unit test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth base-image faults fuzz lint soak scale balance bench spread services-cost fmt
 
 build: ## the command, as ./outrider
 	CGO_ENABLED=0 go build -trimpath -o outrider ./sidecar
@@ -43,24 +58,39 @@ demo: ## backends, sidecars and a script to edit, in one process
 setup: ## install the tools of test-all and bench from Debian's packages, as root; TOOLS=tests, bench or cluster
 	@integration/setup.sh $(TOOLS)
 
-test: ## the tests that need only Go, as any user; PACKAGES
-	$(TEST) $(PARALLEL) $(FIRST) $(PACKAGES)
+program:
+	CGO_ENABLED=0 go build -ldflags=-w -buildvcs=false -o "$(PROGRAM)" ./sidecar
+
+test $(SUITES) cluster forward-auth faults: program
+
+test: ## the tests that need only Go, as any user; PACKAGES, SEED, TESTFLAGS
+	@$(TEST) $(PARALLEL) $(tested)
 	@echo "make test-all (as root, after make setup) adds: $(SUITES)"
 
 test-unit: test ## another name for test
 
-test-all: ## every suite, and the tests of make test with the race detector; as root
+test-all: ## all suites below, from race to alloc; as root
 	@integration/needs.sh root tests dockerd
 	$(MAKE) -j1 --keep-going $(SUITES)
 
-race: ## the tests of make test, with the race detector; PACKAGES
-	@integration/needs.sh cc
-	$(RACE) -timeout 20m -p 3 -parallel 4 $(FIRST) $(PACKAGES)
-	$(RACE) ./sidecar/proxy -transport poller
-	$(RACE) ./sidecar/proxy -transport tls
+test-race: $(RACE_SUITES) ## the part of test-all that repeats tests with the race detector and other transports
+test-containers: $(CONTAINER_SUITES) ## the part of test-all that needs Docker
+test-others: $(OTHER_SUITES) ## the rest of test-all
 
-portable: ## the proxy with the network code that macOS gets
-	$(TEST) $(PARALLEL) -tags portable ./sidecar/proxy ./sidecar/stream ./sidecar/http2 ./sidecar/health
+suites:
+	@echo $(SUITES)
+
+race: ## the tests of make test with the race detector, and the proxy's scenarios on real sockets; PACKAGES
+	@integration/needs.sh cc
+	@TEST_TRANSPORT=$(if $(filter linux,$(shell go env GOOS)),poller,net) $(RACE) -timeout 20m -p 4 -parallel 4 $(filter-out $(OUTSIDE),$(tested))
+
+race-tls: ## the proxy's tests over TLS, with the race detector
+	@integration/needs.sh cc
+	TEST_TRANSPORT=tls $(RACE) -timeout 20m -parallel 4 ./sidecar/proxy
+
+portable: ## the proxy with the network code that macOS gets, in cleartext and over TLS
+	TEST_TRANSPORT=net $(TEST) $(PARALLEL) -tags portable ./sidecar/proxy ./sidecar/stream ./sidecar/http2 ./sidecar/health
+	TEST_TRANSPORT=tls $(TEST) $(PARALLEL) -tags portable ./sidecar/proxy
 
 network: ## backends on ::1, and connections that lose all packets; as root
 	@integration/needs.sh root cc
@@ -74,9 +104,9 @@ systemd: ## the unit files, with systemd-analyze
 	@integration/needs.sh systemd-analyze
 	$(SUITE) ./integration/test/systemd
 
-tools: ## the programs behind make bench and make dist
+tools: ## the programs behind the measurements and make dist
 	@integration/needs.sh cc git taskset
-	$(SUITE) ./integration/measure/bench ./integration/release/build
+	$(SUITE) $$(go list -tags integration ./integration/measure/... | grep -v /scale$$) ./integration/release/build
 
 kubernetes: ## the manifests against the API's types and the program; a separate module
 	cd integration/test/kubernetes && $(TEST) ./...
@@ -152,7 +182,8 @@ alloc: ## allocations per request, and growth of the work with its size, without
 	$(TEST) -run 'Allocat|Visits|WorkFor' ./sidecar/app ./sidecar/proxy ./sidecar/health
 	$(SUITE) ./integration/measure/scale
 
-fuzz: ## each fuzz target for FUZZTIME
+fuzz: ## the tests with random seeds, and each fuzz target for FUZZTIME
+	$(MAKE) test SEED=
 	@set -e; for package in $$(go list $(PACKAGES)); do \
 		for target in $$(go test -list '^Fuzz' $$package | grep '^Fuzz' || true); do \
 			echo "== $$package $$target"; \
@@ -160,16 +191,19 @@ fuzz: ## each fuzz target for FUZZTIME
 		done; \
 	done
 
-lint: ## go vet for each platform, and the linters
+# golangci-lint includes go vet for this platform. Without cgo, it shares compiled packages with the tests.
+lint: export CGO_ENABLED = 0
+lint: ## go vet for each platform, the linters, and the workflow's check
 	go run ./integration/tools/comments
-	go vet -tags integration $(PACKAGES)
+	$(ACTIONLINT) .github/workflows/*.yml
+	$(GOLANGCI_LINT) run $(PACKAGES)
 	GOOS=darwin go vet $(PACKAGES)
-	GOOS=darwin go build -o /dev/null ./sidecar
+	GOOS=darwin go build -ldflags=-w -o /dev/null ./sidecar
 	GOARCH=arm64 go vet $(PACKAGES)
-	GOARCH=arm64 go build -o /dev/null ./sidecar
-	$(GOLANGCI_LINT) run --timeout 10m $(PACKAGES)
-	@set -e; for module in test/kubernetes test/cluster test/attach test/dashboard test/examples test/http2 measure/chart/plot; do (cd integration/$$module && go vet ./... && $(GOLANGCI_LINT) run --timeout 10m ./...); done
+	GOARCH=arm64 go build -ldflags=-w -o /dev/null ./sidecar
+	@set -e; for module in test/kubernetes test/cluster test/attach test/dashboard test/examples test/http2 measure/chart/plot; do (cd integration/$$module && $(GOLANGCI_LINT) run ./...); done
 
+soak: SEED =
 soak: ## all features under load, then in random combinations; ten minutes each, with the race detector
 	go run ./integration/measure/soak -for 10m
 	$(RACE) -timeout 20m ./integration/test/combined -for 10m

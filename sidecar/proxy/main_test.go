@@ -12,7 +12,7 @@ import (
 	"outrider/sidecar/stream"
 )
 
-var transport = flag.String("transport", "", "run the scenarios on real sockets too, with: poller, net, or tls for clients that speak TLS")
+var transport = flag.String("transport", os.Getenv("TEST_TRANSPORT"), "run the scenarios on real sockets too, with: poller, net, or tls for clients that speak TLS")
 
 // TestMain runs the tests once. make test-all repeats them with each transport, because the
 // behaviour on the wire must not depend on it.
