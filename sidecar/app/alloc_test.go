@@ -95,7 +95,7 @@ const tolerance = 0.05
 func TestObserversAllocateNothingPerRequest(t *testing.T) {
 	for _, row := range observed(t) {
 		t.Run(row.name, func(t *testing.T) {
-			if per := allocations(t, row.configuration); per > tolerance {
+			if per := allocations(t, row.configuration, tolerance); per > tolerance {
 				t.Errorf("%.3f allocations for each request", per)
 			}
 		})
@@ -107,14 +107,16 @@ func TestTheDefaultScriptAllocatesLittle(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if per := allocations(t, withStatus+fmt.Sprintf("script: { file: %q }\n", script)); per > 6+2*tolerance {
+	const limit = 6 + 2*tolerance
+	if per := allocations(t, withStatus+fmt.Sprintf("script: { file: %q }\n", script), limit); per > limit {
 		t.Errorf("%.3f allocations for each request, want 6 at most", per)
 	}
 }
 
 // allocations returns the allocations of a sidecar per request after warming up. It takes the
 // lowest of many short rounds: timers add to the figure, the more the longer a busy machine takes.
-func allocations(t *testing.T, configuration string) float64 {
+// It stops after a round that is within limit.
+func allocations(t *testing.T, configuration string, limit float64) float64 {
 	t.Helper()
 	const (
 		warmUp = 6000 // fills each slot of the recent requests and the access log
@@ -136,6 +138,9 @@ func allocations(t *testing.T, configuration string) float64 {
 		}
 		runtime.ReadMemStats(&after)
 		least = min(least, float64(after.Mallocs-before.Mallocs)/n)
+		if least <= limit {
+			break
+		}
 	}
 	return least
 }

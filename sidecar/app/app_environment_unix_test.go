@@ -10,6 +10,7 @@ import (
 )
 
 func TestAReloadThatTheAppWouldNotLearnOfIsRefused(t *testing.T) {
+	t.Parallel()
 	const on, intercepted = "outbound: { listen: 'localhost:0' }\n", ", intercept: true"
 	withFile := fmt.Sprintf("outbound: { listen: 'localhost:0', ca_file: %q }\n", filepath.Join(t.TempDir(), "ca.pem"))
 	cluster := func(keys string) string {

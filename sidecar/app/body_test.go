@@ -64,6 +64,7 @@ func zipped(t *testing.T, encoding, text string) string {
 }
 
 func TestARuleOnABodyCannotBeEvaded(t *testing.T) {
+	t.Parallel()
 	s := startEchoing(t, byModel, "")
 	var form bytes.Buffer
 	parts := multipart.NewWriter(&form)

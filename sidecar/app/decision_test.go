@@ -198,6 +198,7 @@ function route(req) {
 `
 
 func TestTrustedProxiesDecideWhatAScriptSeesOfTheClient(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ trusted, told, want string }{
 		{"127.0.0.1", "", "127.0.0.1 http ours"},
 		{"192.0.2.0/24", "X-Forwarded-For: 203.0.113.9\r\nX-Forwarded-Proto: https\r\nX-Request-Id: theirs\r\n", "127.0.0.1 http theirs"}, // the client is not trusted

@@ -35,27 +35,28 @@ func TestFailedDialsTakeABackendOutBeforeItsNextCheck(t *testing.T) {
 }
 
 func TestResponseTimeoutsCountAgainstTheBackend(t *testing.T) {
-	t.Parallel()
-	one := newBackends(t, "one-a")
-	s := start(t, fmt.Sprintf(`clusters:
+	inMemory(t, func(t *testing.T) {
+		one := newBackends(t, "one-a")
+		s := start(t, fmt.Sprintf(`clusters:
   one:
     backends: %s
     check: { type: http, path: /healthz, interval: 1h, timeout: 100ms, fall: 2 }
     timeouts: { response: 100ms }
 `, list(one...)))
-	s.awaitReady()
-	hang(one[0])
-	if a := s.get("/"); a.status != 504 {
-		t.Errorf("got %+v", a)
-	}
-	s.awaitState(one[0], "down")
-	out := s.log.await(t, one[0].addr+" out: 2x timeout after 100ms")
-	if out.fields["client_errors"] != uint64(1) || out.fields["retried"] != uint64(0) {
-		t.Errorf("what it cost the clients: %+v", out.fields)
-	}
-	if a := s.get("/"); a.status != 503 {
-		t.Errorf("while it is out: %+v", a)
-	}
+		s.awaitReady()
+		hang(one[0])
+		if a := s.get("/"); a.status != 504 {
+			t.Errorf("got %+v", a)
+		}
+		s.awaitState(one[0], "down")
+		out := s.log.await(t, one[0].addr+" out: 2x timeout after 100ms")
+		if out.fields["client_errors"] != uint64(1) || out.fields["retried"] != uint64(0) {
+			t.Errorf("what it cost the clients: %+v", out.fields)
+		}
+		if a := s.get("/"); a.status != 503 {
+			t.Errorf("while it is out: %+v", a)
+		}
+	})
 }
 
 // hang makes a backend accept requests and never respond.
@@ -92,42 +93,43 @@ func TestAClientThatDisconnectsDoesNotCountAgainstTheBackend(t *testing.T) {
 }
 
 func TestOneLineForAWholeIncident(t *testing.T) {
-	t.Parallel()
-	one := newBackends(t, "one-a", "one-b")
-	s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: tcp, interval: 50ms, fall: 3 }\n    passive: off\n", list(one...)))
-	s.awaitReady()
-	var before uint64
-	for incident := 1; incident <= 2; incident++ {
-		one[0].die()
-		var clients sync.WaitGroup
-		for range 20 {
-			clients.Go(func() {
-				if a, err := s.try("/"); err != nil || a.body != "one-b" {
-					t.Errorf("a request failed: %v %+v", err, a)
-				}
-			})
+	inMemory(t, func(t *testing.T) {
+		one := newBackends(t, "one-a", "one-b")
+		s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: tcp, interval: 50ms, fall: 3 }\n    passive: off\n", list(one...)))
+		s.awaitReady()
+		var before uint64
+		for incident := 1; incident <= 2; incident++ {
+			one[0].die()
+			var clients sync.WaitGroup
+			for range 20 {
+				clients.Go(func() {
+					if a, err := s.try("/"); err != nil || a.body != "one-b" {
+						t.Errorf("a request failed: %v %+v", err, a)
+					}
+				})
+			}
+			clients.Wait()
+			s.awaitState(one[0], "down")
+			one[0].revive()
+			eventually(t, "it is back", func() bool { return len(s.log.all(one[0].addr, " back after ")) == incident })
+			back := s.log.all(one[0].addr, " back after ")[incident-1]
+			if back.level != logrus.InfoLevel || back.fields["client_errors"] != uint64(0) {
+				t.Errorf("the end of the incident is told as %+v", back)
+			}
+			retried, _ := back.fields["retried"].(uint64)
+			if known := statusOf(s, one[0]).Retried; retried == 0 || retried != known-before {
+				t.Errorf("incident %d: %d were retried, and the counter went from %d to %d", incident, retried, before, known)
+			}
+			before = statusOf(s, one[0]).Retried
 		}
-		clients.Wait()
-		s.awaitState(one[0], "down")
-		one[0].revive()
-		eventually(t, "it is back", func() bool { return len(s.log.all(one[0].addr, " back after ")) == incident })
-		back := s.log.all(one[0].addr, " back after ")[incident-1]
-		if back.level != logrus.InfoLevel || back.fields["client_errors"] != uint64(0) {
-			t.Errorf("the end of the incident is told as %+v", back)
+		var about []string
+		for _, l := range s.log.all(one[0].addr) {
+			about = append(about, strings.Fields(strings.TrimPrefix(l.message, one[0].addr))[0])
 		}
-		retried, _ := back.fields["retried"].(uint64)
-		if known := statusOf(s, one[0]).Retried; retried == 0 || retried != known-before {
-			t.Errorf("incident %d: %d were retried, and the counter went from %d to %d", incident, retried, before, known)
+		if told := strings.Join(about, " "); told != "out: back out: back" {
+			t.Errorf("two incidents were told as %q", told)
 		}
-		before = statusOf(s, one[0]).Retried
-	}
-	var about []string
-	for _, l := range s.log.all(one[0].addr) {
-		about = append(about, strings.Fields(strings.TrimPrefix(l.message, one[0].addr))[0])
-	}
-	if told := strings.Join(about, " "); told != "out: back out: back" {
-		t.Errorf("two incidents were told as %q", told)
-	}
+	})
 }
 
 func TestABackendWithoutChecksIsTriedAgain(t *testing.T) {
@@ -142,32 +144,35 @@ func TestABackendWithoutChecksIsTriedAgain(t *testing.T) {
 }
 
 func TestADeadBackendsChecksGoOn(t *testing.T) {
-	one := newBackends(t, "one-a")
-	one[0].does(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) })
-	s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: http, path: /, interval: 30ms }\n", list(one...)))
-	s.log.await(t, one[0].addr+" out: 2x status 500")
-	one[0].does(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "well") })
-	s.awaitState(one[0], "up")
-	if a := s.get("/"); a.body != "well" {
-		t.Errorf("got %+v", a)
-	}
+	inMemory(t, func(t *testing.T) {
+		one := newBackends(t, "one-a")
+		one[0].does(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) })
+		s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: http, path: /, interval: 30ms }\n", list(one...)))
+		s.log.await(t, one[0].addr+" out: 2x status 500")
+		one[0].does(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "well") })
+		s.awaitState(one[0], "up")
+		if a := s.get("/"); a.body != "well" {
+			t.Errorf("got %+v", a)
+		}
+	})
 }
 
 func TestASidecarIsReadyWhenAllBackendsAreDown(t *testing.T) {
-	t.Parallel()
-	one, two := newBackends(t, "one-a"), newBackends(t, "two-a")
-	one[0].die()
-	hang(two[0])
-	began := time.Now()
-	s := start(t, fmt.Sprintf(`clusters:
+	inMemory(t, func(t *testing.T) {
+		one, two := newBackends(t, "one-a"), newBackends(t, "two-a")
+		one[0].die()
+		hang(two[0])
+		began := time.Now()
+		s := start(t, fmt.Sprintf(`clusters:
   one: { backends: %s }
   two: { backends: %s, check: { type: http, path: /, timeout: 300ms } }
 `, list(one...), list(two...)))
-	if err := s.Ready(); err == nil && time.Since(began) < 300*time.Millisecond {
-		t.Error("ready before the first round of checks was over")
-	}
-	s.awaitReady()
-	if took := time.Since(began); took < 300*time.Millisecond {
-		t.Errorf("ready after %v, while a check was under way", took)
-	}
+		if err := s.Ready(); err == nil && time.Since(began) < 300*time.Millisecond {
+			t.Error("ready before the first round of checks was over")
+		}
+		s.awaitReady()
+		if took := time.Since(began); took < 300*time.Millisecond {
+			t.Errorf("ready after %v, while a check was under way", took)
+		}
+	})
 }

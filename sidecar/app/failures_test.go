@@ -68,39 +68,40 @@ func TestWithoutARecordFailuresAreUnknown(t *testing.T) {
 }
 
 func TestChangesNameBackendsScriptsAndReloads(t *testing.T) {
-	t.Parallel()
-	one := newBackends(t, "one-a", "one-b")
-	configuration := twoClusters(one, newBackends(t, "two"), "check: { type: tcp, interval: 50ms }") + "admin: { listen: '127.0.0.1:0' }\n"
-	s := startScript(t, "function route() { return 'one'; }", configuration)
-	s.awaitReady()
-	await := func(kind, state, text string) {
-		t.Helper()
-		eventually(t, text, func() bool {
-			for _, c := range s.Changes() {
-				if c.Kind == kind && c.State == state && strings.Contains(c.Text, text) && !c.At.IsZero() {
-					return true
+	inMemory(t, func(t *testing.T) {
+		one := newBackends(t, "one-a", "one-b")
+		configuration := twoClusters(one, newBackends(t, "two"), "check: { type: tcp, interval: 50ms }") + "admin: { listen: '127.0.0.1:0' }\n"
+		s := startScript(t, "function route() { return 'one'; }", configuration)
+		s.awaitReady()
+		await := func(kind, state, text string) {
+			t.Helper()
+			eventually(t, text, func() bool {
+				for _, c := range s.Changes() {
+					if c.Kind == kind && c.State == state && strings.Contains(c.Text, text) && !c.At.IsZero() {
+						return true
+					}
 				}
-			}
-			return false
-		})
-	}
-	await("sidecar", "ok", "the sidecar started")
-	await("script", "ok", "of the script is active")
-	one[0].die()
-	await("backend", "bad", one[0].addr+" out: ")
-	if err := s.Reload(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	await("config", "ok", "was reloaded")
-	s.write(configuration + "nonsense: 1\n")
-	if err := s.Reload(t.Context()); err == nil {
-		t.Fatal("nonsense is accepted")
-	}
-	await("config", "bad", "a reload was rejected: ")
-	all := s.Changes()
-	for i := range all[1:] {
-		if all[i+1].At.After(all[i].At) {
-			t.Errorf("%+v is listed before the later %+v", all[i], all[i+1])
+				return false
+			})
 		}
-	}
+		await("sidecar", "ok", "the sidecar started")
+		await("script", "ok", "of the script is active")
+		one[0].die()
+		await("backend", "bad", one[0].addr+" out: ")
+		if err := s.Reload(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		await("config", "ok", "was reloaded")
+		s.write(configuration + "nonsense: 1\n")
+		if err := s.Reload(t.Context()); err == nil {
+			t.Fatal("nonsense is accepted")
+		}
+		await("config", "bad", "a reload was rejected: ")
+		all := s.Changes()
+		for i := range all[1:] {
+			if all[i+1].At.After(all[i].At) {
+				t.Errorf("%+v is listed before the later %+v", all[i], all[i+1])
+			}
+		}
+	})
 }

@@ -78,10 +78,11 @@ func TestFaultsEndWithTheClientOfAnUploadAndOnlyADelayForwardsIt(t *testing.T) {
 }
 
 func TestADelayDoesNotCountForTheTimeout(t *testing.T) {
-	t.Parallel()
-	s := startLab(t, "")
-	s.override(`{"fault": {"delay": "400ms"}, "timeout": "200ms"}`)
-	poll.Until(t, "a backend that is in time answers", func() bool { return s.get("/").body == "one-a" })
+	inMemory(t, func(t *testing.T) {
+		s := startLab(t, "")
+		s.override(`{"fault": {"delay": "400ms"}, "timeout": "200ms"}`)
+		poll.Until(t, "a backend that is in time answers", func() bool { return s.get("/").body == "one-a" })
+	})
 }
 
 func TestADelayedRequestIsMirroredAlthoughItsClientLeaves(t *testing.T) {
@@ -96,18 +97,19 @@ func TestADelayedRequestIsMirroredAlthoughItsClientLeaves(t *testing.T) {
 }
 
 func TestABackendThatCannotReadDuringADelayDoesNotTimeOut(t *testing.T) {
-	t.Parallel()
-	one := newBackend(t, "one-a")
-	one.does(func(w http.ResponseWriter, r *http.Request) {
-		_ = http.NewResponseController(w).EnableFullDuplex()
-		_, _ = io.Copy(w, r.Body)
-	})
-	s := startScript(t, laboratory, twoClusters([]*backend{one}, newBackends(t, "two-a"), seldom)+"dev: true\n")
-	s.override(`{"fault": {"delay": "2s"}, "timeout": "500ms"}`)
-	body := make([]byte, 48<<20) // more than the sockets hold
-	poll.Until(t, "a backend that is in time echoes the upload", func() bool {
-		request, _ := http.NewRequest(http.MethodPost, "http://"+s.addr, bytes.NewReader(body))
-		a, _ := s.do(request)
-		return len(a.body) == len(body)
+	inMemory(t, func(t *testing.T) {
+		one := newBackend(t, "one-a")
+		one.does(func(w http.ResponseWriter, r *http.Request) {
+			_ = http.NewResponseController(w).EnableFullDuplex()
+			_, _ = io.Copy(w, r.Body)
+		})
+		s := startScript(t, laboratory, twoClusters([]*backend{one}, newBackends(t, "two-a"), seldom)+"dev: true\n")
+		s.override(`{"fault": {"delay": "2s"}, "timeout": "500ms"}`)
+		body := make([]byte, 48<<20) // more than the sockets hold
+		poll.Until(t, "a backend that is in time echoes the upload", func() bool {
+			request, _ := http.NewRequest(http.MethodPost, "http://"+s.addr, bytes.NewReader(body))
+			a, _ := s.do(request)
+			return len(a.body) == len(body)
+		})
 	})
 }

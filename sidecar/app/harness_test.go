@@ -38,7 +38,8 @@ func TestMain(m *testing.M) {
 		return
 	}
 	scripttest.AllowLongTimeouts()
-	goleak.VerifyTestMain(m)
+	// A probe of memberlist outlasts its shutdown.
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
 }
 
 // patience is the deadline of all polling.

@@ -11,11 +11,17 @@ import (
 // inMemory runs a test in fake time, in parallel with others. The sidecars, backends and clients
 // of the harness then use a network in memory, and a sidecar polls its script's files once a
 // second. Gossip, outbound calls, an app's process and a script that runs until its timeout
-// need real time. In a table, call inMemory inside t.Run.
+// need real time.
 func inMemory(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
 	t.Parallel()
 	memnet.Test(t, test)
+}
+
+// runInMemory is t.Run with inMemory.
+func runInMemory(t *testing.T, name string, test func(t *testing.T)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) { inMemory(t, test) })
 }
 
 func TestHeldRequestIsSentWhenABackendReturnsAfter20Seconds(t *testing.T) {

@@ -290,22 +290,23 @@ func TestEveryReportNamesTheOverride(t *testing.T) {
 }
 
 func TestAnOverrideThatMatchedNothingIsReportedWhenItEnds(t *testing.T) {
-	t.Parallel()
-	s := startLab(t, "")
-	s.override(`{"match": {"cluster": "one"}, "respond": {"status": 503}, "for": "1ms"}`)
-	l := s.log.await(t, "an override has ended without matching any request")
-	if l.fields["override"] != 1 || l.fields["match"] != "cluster one" || l.fields["reason"] != "its time is over" {
-		t.Errorf("%v", l.fields)
-	}
-	if a := s.get("/"); a.status != 200 {
-		t.Errorf("it still applies: %d", a.status)
-	}
-	if ended, err := s.RemoveOverrides(1); err != nil || ended != nil {
-		t.Errorf("removing it again: %v, %v", ended, err)
-	}
-	if _, err := s.RemoveOverrides(2); err == nil {
-		t.Error("an override that never existed could be removed")
-	}
+	inMemory(t, func(t *testing.T) {
+		s := startLab(t, "")
+		s.override(`{"match": {"cluster": "one"}, "respond": {"status": 503}, "for": "1ms"}`)
+		l := s.log.await(t, "an override has ended without matching any request")
+		if l.fields["override"] != 1 || l.fields["match"] != "cluster one" || l.fields["reason"] != "its time is over" {
+			t.Errorf("%v", l.fields)
+		}
+		if a := s.get("/"); a.status != 200 {
+			t.Errorf("it still applies: %d", a.status)
+		}
+		if ended, err := s.RemoveOverrides(1); err != nil || ended != nil {
+			t.Errorf("removing it again: %v, %v", ended, err)
+		}
+		if _, err := s.RemoveOverrides(2); err == nil {
+			t.Error("an override that never existed could be removed")
+		}
+	})
 }
 
 func TestAReloadThatForbidsOverridesEndsThem(t *testing.T) {

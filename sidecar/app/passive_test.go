@@ -14,9 +14,8 @@ func resets(b *backend) {
 
 // A check that only connects does not notice a backend that never responds.
 func TestABackendThatNeverAnswersLeavesAfterFiveClientErrors(t *testing.T) {
-	t.Parallel()
 	for name, breaks := range map[string]func(*backend){"hangs": hang, "resets": resets} {
-		t.Run(name, func(t *testing.T) {
+		runInMemory(t, name, func(t *testing.T) {
 			one := newBackends(t, "one-a", "one-b")
 			s := start(t, fmt.Sprintf(`clusters:
   one:
@@ -49,52 +48,55 @@ func (s *sidecar) failFiveTimes(b *backend) {
 }
 
 func TestSlowResponsesDoNotTakeTheOnlyBackendOut(t *testing.T) {
-	t.Parallel()
-	one := newBackends(t, "one-a")
-	s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: off }\n    timeouts: { response: 50ms }\n    passive: { failures: 2, max_out: 100%% }\n", list(one...)))
-	s.awaitReady()
-	hang(one[0])
-	for range 5 {
-		if a := s.get("/"); a.status != http.StatusGatewayTimeout {
-			t.Fatalf("got %+v, want the timeout", a)
+	inMemory(t, func(t *testing.T) {
+		one := newBackends(t, "one-a")
+		s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: off }\n    timeouts: { response: 50ms }\n    passive: { failures: 2, max_out: 100%% }\n", list(one...)))
+		s.awaitReady()
+		hang(one[0])
+		for range 5 {
+			if a := s.get("/"); a.status != http.StatusGatewayTimeout {
+				t.Fatalf("got %+v, want the timeout", a)
+			}
 		}
-	}
-	one[0].does(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("well")) })
-	if a := s.get("/"); a.body != "well" {
-		t.Errorf("got %+v after the slow moment", a)
-	}
+		one[0].does(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("well")) })
+		if a := s.get("/"); a.body != "well" {
+			t.Errorf("got %+v after the slow moment", a)
+		}
+	})
 }
 
 func TestWithoutChecksABackendThatRefusedReturnsWithItsPort(t *testing.T) {
-	t.Parallel()
-	one := newBackends(t, "one-a")
-	s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: off }\n", list(one...)))
-	s.awaitReady()
-	one[0].die()
-	eventually(t, "the cluster has no usable backend", func() bool { return s.get("/").status == http.StatusServiceUnavailable })
-	one[0].revive()
-	s.awaitState(one[0], "up") // without any request
+	inMemory(t, func(t *testing.T) {
+		one := newBackends(t, "one-a")
+		s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: off }\n", list(one...)))
+		s.awaitReady()
+		one[0].die()
+		eventually(t, "the cluster has no usable backend", func() bool { return s.get("/").status == http.StatusServiceUnavailable })
+		one[0].revive()
+		s.awaitState(one[0], "up") // without any request
+	})
 }
 
 func TestANewBackendGetsNoRequestsBeforeItsFirstCheckSucceeds(t *testing.T) {
-	t.Parallel()
-	one := newBackends(t, "one-a", "one-b")
-	hang(one[1]) // its port is open, but the app is still loading
-	configuration := "clusters:\n  one:\n    backends: %s\n    check: { type: http, interval: 50ms, timeout: 40ms, fall: 100 }\n"
-	s := start(t, fmt.Sprintf(configuration, list(one[0])))
-	s.awaitReady()
-	s.write(fmt.Sprintf(configuration, list(one...)))
-	if err := s.Reload(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	s.awaitState(one[1], "pending")
-	for range 20 {
-		if a := s.get("/"); a.body != "one-a" {
-			t.Fatalf("got %+v", a)
+	inMemory(t, func(t *testing.T) {
+		one := newBackends(t, "one-a", "one-b")
+		hang(one[1]) // its port is open, but the app is still loading
+		configuration := "clusters:\n  one:\n    backends: %s\n    check: { type: http, interval: 50ms, timeout: 40ms, fall: 100 }\n"
+		s := start(t, fmt.Sprintf(configuration, list(one[0])))
+		s.awaitReady()
+		s.write(fmt.Sprintf(configuration, list(one...)))
+		if err := s.Reload(t.Context()); err != nil {
+			t.Fatal(err)
 		}
-	}
-	one[1].does(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("one-b")) })
-	eventually(t, "it gets requests", func() bool { return s.get("/").body == "one-b" })
+		s.awaitState(one[1], "pending")
+		for range 20 {
+			if a := s.get("/"); a.body != "one-a" {
+				t.Fatalf("got %+v", a)
+			}
+		}
+		one[1].does(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("one-b")) })
+		eventually(t, "it gets requests", func() bool { return s.get("/").body == "one-b" })
+	})
 }
 
 func TestAFullClusterIsReportedAsFull(t *testing.T) {
@@ -182,37 +184,39 @@ func servedBy(all []*backend) (n int64) {
 }
 
 func TestFailedRequestsRemoveAtMostMaxOutOfACluster(t *testing.T) {
-	all := newBackends(t, "one-a", "one-b", "one-c", "one-d")
-	s := start(t, fmt.Sprintf(`clusters:
+	inMemory(t, func(t *testing.T) {
+		all := newBackends(t, "one-a", "one-b", "one-c", "one-d")
+		s := start(t, fmt.Sprintf(`clusters:
   one:
     backends: %s
     check: { type: tcp, interval: 50ms }
     retries: 0
     passive: { failures: 2, for: 1h, max_out: 50%% }
 `, list(all...)))
-	s.awaitReady()
-	for _, b := range all[:3] {
-		resets(b)
-	}
-	down := func() (n int) {
-		for _, b := range all {
-			if s.state(b) == "down" {
-				n++
+		s.awaitReady()
+		for _, b := range all[:3] {
+			resets(b)
+		}
+		down := func() (n int) {
+			for _, b := range all {
+				if s.state(b) == "down" {
+					n++
+				}
+			}
+			return n
+		}
+		eventually(t, "two are out", func() bool {
+			s.get("/")
+			return down() == 2
+		})
+		for range 50 {
+			s.get("/")
+			if n := down(); n != 2 {
+				t.Fatalf("%d of 4 are out", n)
 			}
 		}
-		return n
-	}
-	eventually(t, "two are out", func() bool {
-		s.get("/")
-		return down() == 2
-	})
-	for range 50 {
-		s.get("/")
-		if n := down(); n != 2 {
-			t.Fatalf("%d of 4 are out", n)
+		if s.state(all[3]) != "up" {
+			t.Errorf("the one that works is %s", s.state(all[3]))
 		}
-	}
-	if s.state(all[3]) != "up" {
-		t.Errorf("the one that works is %s", s.state(all[3]))
-	}
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"outrider/integration/tools/memnet"
 	"outrider/sidecar/admin"
 )
 
@@ -17,15 +18,21 @@ const withAdmin = "admin: { listen: '127.0.0.1:0', overrides: true }\n"
 // send writes the beginning of a request, and leaves the connection open until the test ends.
 func (s *sidecar) send(line, rest string) net.Conn {
 	s.t.Helper()
-	conn, err := net.Dial("tcp", s.addr)
+	conn, err := memnet.Of(s.t).Dial(s.t.Context(), "tcp", s.addr)
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	s.t.Cleanup(func() { _ = conn.(*net.TCPConn).SetLinger(0); _ = conn.Close() })
+	s.t.Cleanup(func() { reset(conn) })
 	if _, err := fmt.Fprintf(conn, "%s HTTP/1.1\r\nHost: shop\r\n%s", line, rest); err != nil {
 		s.t.Fatal(err)
 	}
 	return conn
+}
+
+// reset closes a connection with a RST.
+func reset(conn net.Conn) {
+	_ = conn.(interface{ SetLinger(int) error }).SetLinger(0)
+	_ = conn.Close()
 }
 
 // awaitProblem waits for the only problem, until it affects so many requests.
@@ -59,89 +66,91 @@ func neverEnds(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestOnlyRequestsThatHangAreReportedAsOverdue(t *testing.T) {
-	t.Parallel()
-	one := newBackends(t, "one-a")
-	one[0].does(neverEnds)
-	s := start(t, twoClusters(one, newBackends(t, "two-a"), seldom)+withAdmin)
-	s.awaitReady()
-	if _, err := s.AddOverride(t.Context(), &admin.Override{Match: admin.OverrideMatch{Path: "/one/held"}, Decision: []byte(`{"fault":{"hang":true}}`)}); err != nil {
-		t.Fatal(err)
-	}
-	s.send("GET /one/events", "\r\n")
-	s.send("GET /one/silent-events", "Accept: text/event-stream\r\n\r\n")
-	s.send("GET /one/socket", "Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
-	s.send("POST /one/upload", "Content-Length: 1000000\r\n\r\nthe rest is slow")
-	s.send("GET /one/held", "\r\n")
-	late := s.send("POST /one/late-body", "Content-Length: 100000\r\n\r\n")
-	eventually(t, "these to arrive, so that they are the oldest", func() bool { return one[0].served.Load() == 5 && s.Status().InjectedWaits != nil })
-	hanging := s.send("GET /one/hang", "X-Request-Id: stuck\r\n\r\n")
+	inMemory(t, func(t *testing.T) {
+		one := newBackends(t, "one-a")
+		one[0].does(neverEnds)
+		s := start(t, twoClusters(one, newBackends(t, "two-a"), seldom)+withAdmin)
+		s.awaitReady()
+		if _, err := s.AddOverride(t.Context(), &admin.Override{Match: admin.OverrideMatch{Path: "/one/held"}, Decision: []byte(`{"fault":{"hang":true}}`)}); err != nil {
+			t.Fatal(err)
+		}
+		s.send("GET /one/events", "\r\n")
+		s.send("GET /one/silent-events", "Accept: text/event-stream\r\n\r\n")
+		s.send("GET /one/socket", "Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
+		s.send("POST /one/upload", "Content-Length: 1000000\r\n\r\nthe rest is slow")
+		s.send("GET /one/held", "\r\n")
+		late := s.send("POST /one/late-body", "Content-Length: 100000\r\n\r\n")
+		eventually(t, "these to arrive, so that they are the oldest", func() bool { return one[0].served.Load() == 5 && s.Status().InjectedWaits != nil })
+		hanging := s.send("GET /one/hang", "X-Request-Id: stuck\r\n\r\n")
 
-	status, p := s.awaitProblem(admin.ProblemWaiting, 1)
-	if p.State != "bad" || p.Cluster != "one" || !slices.Equal(p.Backends, []string{one[0].addr}) || status.Clusters[0].Backends[0].Overdue != 1 {
-		t.Errorf("the problem is %+v, of %+v", p, status.Clusters[0])
-	}
-	if got := s.Overdue(); len(got) != 1 || got[0].ID != "stuck" || got[0].Path != "/one/hang" {
-		t.Errorf("overdue are %+v", got)
-	}
-	if want := []admin.InjectedWait{{Cluster: "one", Cause: "override 1: hang", Requests: 1}}; !slices.Equal(status.InjectedWaits, want) {
-		t.Errorf("held on purpose are %+v, want %+v", status.InjectedWaits, want)
-	}
-	if e, err := s.ExplainRecorded("stuck"); err != nil || !strings.HasPrefix(e.Then, "still waiting for a response from "+one[0].addr) {
-		t.Errorf("it is explained as %+v: %v", e, err)
-	}
+		status, p := s.awaitProblem(admin.ProblemWaiting, 1)
+		if p.State != "bad" || p.Cluster != "one" || !slices.Equal(p.Backends, []string{one[0].addr}) || status.Clusters[0].Backends[0].Overdue != 1 {
+			t.Errorf("the problem is %+v, of %+v", p, status.Clusters[0])
+		}
+		if got := s.Overdue(); len(got) != 1 || got[0].ID != "stuck" || got[0].Path != "/one/hang" {
+			t.Errorf("overdue are %+v", got)
+		}
+		if want := []admin.InjectedWait{{Cluster: "one", Cause: "override 1: hang", Requests: 1}}; !slices.Equal(status.InjectedWaits, want) {
+			t.Errorf("held on purpose are %+v, want %+v", status.InjectedWaits, want)
+		}
+		if e, err := s.ExplainRecorded("stuck"); err != nil || !strings.HasPrefix(e.Then, "still waiting for a response from "+one[0].addr) {
+			t.Errorf("it is explained as %+v: %v", e, err)
+		}
 
-	if _, err := late.Write(make([]byte, 100000)); err != nil { // from now on the backend owes a response
-		t.Fatal(err)
-	}
-	s.awaitProblem(admin.ProblemWaiting, 2)
-	for _, conn := range []net.Conn{hanging, late} {
-		_ = conn.(*net.TCPConn).SetLinger(0)
-		_ = conn.Close()
-	}
-	eventually(t, "the backend has two failures instead", func() bool {
-		status := s.Status()
-		r := status.Clusters[0].Backends[0].Recent
-		return status.Problems == nil && r != nil && r.Failed == 2 && r.Requests == 2
+		if _, err := late.Write(make([]byte, 100000)); err != nil { // from now on the backend owes a response
+			t.Fatal(err)
+		}
+		s.awaitProblem(admin.ProblemWaiting, 2)
+		for _, conn := range []net.Conn{hanging, late} {
+			reset(conn)
+		}
+		eventually(t, "the backend has two failures instead", func() bool {
+			status := s.Status()
+			r := status.Clusters[0].Backends[0].Recent
+			return status.Problems == nil && r != nil && r.Failed == 2 && r.Requests == 2
+		})
 	})
 }
 
 func TestALongPollThatHasSucceededIsNoProblem(t *testing.T) {
-	t.Parallel()
-	one, event := newBackends(t, "one-a"), make(chan struct{})
-	one[0].does(func(_ http.ResponseWriter, r *http.Request) {
-		select {
-		case <-event:
-		case <-r.Context().Done():
+	inMemory(t, func(t *testing.T) {
+		one, event := newBackends(t, "one-a"), make(chan struct{})
+		one[0].does(func(_ http.ResponseWriter, r *http.Request) {
+			select {
+			case <-event:
+			case <-r.Context().Done():
+			}
+		})
+		s := start(t, twoClusters(one, newBackends(t, "two-a"), seldom)+withAdmin)
+		s.awaitReady()
+		s.send("GET /one/poll/1", "\r\n")
+		s.awaitProblem(admin.ProblemWaiting, 1) // nothing is known of it yet
+		event <- struct{}{}
+		s.awaitIdle()
+
+		s.send("GET /one/poll/2", "\r\n")
+		eventually(t, "the second poll arrives", func() bool { return one[0].served.Load() == 2 })
+		s.send("GET /one/hang", "\r\n")
+		s.awaitProblem(admin.ProblemWaiting, 1)
+		if got := s.Overdue(); len(got) != 1 || got[0].Path != "/one/hang" {
+			t.Errorf("overdue are %+v", got)
 		}
 	})
-	s := start(t, twoClusters(one, newBackends(t, "two-a"), seldom)+withAdmin)
-	s.awaitReady()
-	s.send("GET /one/poll/1", "\r\n")
-	s.awaitProblem(admin.ProblemWaiting, 1) // nothing is known of it yet
-	event <- struct{}{}
-	s.awaitIdle()
-
-	s.send("GET /one/poll/2", "\r\n")
-	eventually(t, "the second poll arrives", func() bool { return one[0].served.Load() == 2 })
-	s.send("GET /one/hang", "\r\n")
-	s.awaitProblem(admin.ProblemWaiting, 1)
-	if got := s.Overdue(); len(got) != 1 || got[0].Path != "/one/hang" {
-		t.Errorf("overdue are %+v", got)
-	}
 }
 
 func TestRequestsThatWaitForAUsableBackendAreReported(t *testing.T) {
-	t.Parallel()
-	one := newBackends(t, "one-a")
-	one[0].die()
-	s := start(t, twoClusters(one, newBackends(t, "two-a"), quick+"\n    on_all_down: 1m")+withAdmin)
-	s.awaitState(one[0], "down")
-	s.send("GET /one/", "\r\n")
-	if _, p := s.awaitProblem(admin.ProblemWaiting, 1); !slices.Contains(p.Details, "No backend is usable for 1 request.") {
-		t.Errorf("the problem is %+v", p)
-	}
-	one[0].revive()
-	eventually(t, "the problem ends", func() bool { return s.Status().Problems == nil })
+	inMemory(t, func(t *testing.T) {
+		one := newBackends(t, "one-a")
+		one[0].die()
+		s := start(t, twoClusters(one, newBackends(t, "two-a"), quick+"\n    on_all_down: 1m")+withAdmin)
+		s.awaitState(one[0], "down")
+		s.send("GET /one/", "\r\n")
+		if _, p := s.awaitProblem(admin.ProblemWaiting, 1); !slices.Contains(p.Details, "No backend is usable for 1 request.") {
+			t.Errorf("the problem is %+v", p)
+		}
+		one[0].revive()
+		eventually(t, "the problem ends", func() bool { return s.Status().Problems == nil })
+	})
 }
 
 func TestTheBackendThatCausesAllErrorsIsNamed(t *testing.T) {
@@ -183,8 +192,7 @@ func TestAClusterHasThePercentilesOfItsOnlyBackend(t *testing.T) {
 		s.ask("/one/")
 	}
 	eventually(t, "one has waited for a second", func() bool { _, err := s.ExplainRecorded("slow"); return err == nil })
-	_ = hanging.(*net.TCPConn).SetLinger(0)
-	_ = hanging.Close()
+	reset(hanging)
 	var c admin.ClusterStatus
 	eventually(t, "all are counted", func() bool { c = s.Status().Clusters[0]; return c.Recent != nil && c.Recent.Requests == 10 })
 	if b := c.Backends[0].Recent; c.Recent.P50 != b.P50 || c.Recent.P99 != b.P99 || b.P50 <= 0 || b.P99 < 900 {

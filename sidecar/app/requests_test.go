@@ -95,7 +95,7 @@ func TestMetricsCountEveryRequestExactly(t *testing.T) {
 	_, _ = io.WriteString(w.conn, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
 	<-arrived
 	page.awaitLines(t, "outrider_requests_active 1", fmt.Sprintf(`outrider_upstream_in_flight{backend="%s",cluster="one"} 1`, one.addr))
-	_ = w.conn.(*net.TCPConn).SetLinger(0)
+	_ = w.conn.(interface{ SetLinger(int) error }).SetLinger(0)
 	_ = w.conn.Close()
 	backend := func(metric string) string {
 		return fmt.Sprintf(`outrider_%s{backend="%s",cluster="one"}`, metric, one.addr)
@@ -119,6 +119,7 @@ func TestMetricsCountEveryRequestExactly(t *testing.T) {
 }
 
 func TestMetricsFollowRetriesScriptsAndReloads(t *testing.T) {
+	t.Parallel()
 	page := new(status)
 	all := newBackends(t, "one-a", "one-b")
 	script := filepath.Join(t.TempDir(), "route.js")

@@ -19,6 +19,7 @@ import (
 // A sidecar without a script and one with scripts/default.js get the same requests, and must
 // not differ on any.
 func TestTheBuiltInRuleDecidesLikeTheDefaultScript(t *testing.T) {
+	t.Parallel()
 	rng := seed.Rand(t)
 	one, two := newBackends(t, "one"), newBackends(t, "two")
 	script := filepath.Join(t.TempDir(), "default.js")

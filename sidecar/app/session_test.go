@@ -24,6 +24,7 @@ func (b *backend) remember() {
 
 // 1,000 sessions begin on two replicas. Then a third one joins, and another sidecar serves them.
 func TestNoSessionIsLostWhenAReplicaJoinsOrAnotherSidecarServesIt(t *testing.T) {
+	t.Parallel()
 	replicas := newBackends(t, "a", "b", "c")
 	for _, b := range replicas {
 		b.remember()

@@ -152,6 +152,7 @@ func TestATokenDecidesAgainWithoutTheIssuer(t *testing.T) {
 
 // A thousand clients with keys that nobody knows, and an endpoint that hangs, delay no other request.
 func TestUnknownKeysCostOneLookup(t *testing.T) {
+	t.Parallel()
 	i := newIdentity(t)
 	s := startScript(t, byToken, twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom)+i.configuration())
 	good := i.token("ann", "")

@@ -99,11 +99,12 @@ func TestAClusterWithoutBackendsAnswers503AndRecovers(t *testing.T) {
 }
 
 func TestOnAllDownTrySendsRequestsToBackendsThatAreDown(t *testing.T) {
-	t.Parallel()
-	one := newBackends(t, "one-a")
-	s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: http, path: /, status: 204, interval: 50ms }\n    on_all_down: try\n", list(one...)))
-	s.awaitState(one[0], "down")
-	if a := s.get("/"); a.body != "one-a" {
-		t.Errorf("got %+v", a)
-	}
+	inMemory(t, func(t *testing.T) {
+		one := newBackends(t, "one-a")
+		s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: http, path: /, status: 204, interval: 50ms }\n    on_all_down: try\n", list(one...)))
+		s.awaitState(one[0], "down")
+		if a := s.get("/"); a.body != "one-a" {
+			t.Errorf("got %+v", a)
+		}
+	})
 }

@@ -14,7 +14,7 @@ import (
 
 // inMemory runs a test in fake time, in parallel with others. The sidecars, backends and clients
 // of the harness then use a network in memory, so timeouts can have their production values.
-// A client still gives up after patience. In a table, call inMemory inside t.Run.
+// A client still gives up after patience.
 func inMemory(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
 	t.Parallel()
