@@ -319,7 +319,7 @@ func TestWhatCannotBePublishedIsRefused(t *testing.T) {
 	}
 }
 
-func TestWhatAPushLostIsToldWithoutMemberlistsTicks(t *testing.T) {
+func TestLostPushIsRepairedWithoutMemberlistGossip(t *testing.T) {
 	t.Parallel()
 	loopback := newNetwork()
 	nodes := tunedMesh(t, func(conf *memberlist.Config) {

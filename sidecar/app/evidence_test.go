@@ -92,7 +92,7 @@ func TestAClientThatDisconnectsDoesNotCountAgainstTheBackend(t *testing.T) {
 	}
 }
 
-func TestOneLineForAWholeIncident(t *testing.T) {
+func TestBackendOutageIsLoggedOnce(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		one := newBackends(t, "one-a", "one-b")
 		s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: tcp, interval: 50ms, fall: 3 }\n    passive: off\n", list(one...)))
@@ -143,7 +143,7 @@ func TestABackendWithoutChecksIsTriedAgain(t *testing.T) {
 	eventually(t, "after a while it is tried again", func() bool { return s.get("/").body == "one-a" })
 }
 
-func TestADeadBackendsChecksGoOn(t *testing.T) {
+func TestDeadBackendIsStillChecked(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		one := newBackends(t, "one-a")
 		one[0].does(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) })

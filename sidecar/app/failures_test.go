@@ -67,7 +67,7 @@ func TestWithoutARecordFailuresAreUnknown(t *testing.T) {
 	}
 }
 
-func TestChangesNameBackendsScriptsAndReloads(t *testing.T) {
+func TestChangeHistoryListsBackendsScriptsAndReloads(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		one := newBackends(t, "one-a", "one-b")
 		configuration := twoClusters(one, newBackends(t, "two"), "check: { type: tcp, interval: 50ms }") + "admin: { listen: '127.0.0.1:0' }\n"

@@ -13,7 +13,7 @@ func resets(b *backend) {
 }
 
 // A check that only connects does not notice a backend that never responds.
-func TestABackendThatNeverAnswersLeavesAfterFiveClientErrors(t *testing.T) {
+func TestUnresponsiveBackendIsEjectedAfterFiveFailedRequests(t *testing.T) {
 	for name, breaks := range map[string]func(*backend){"hangs": hang, "resets": resets} {
 		runInMemory(t, name, func(t *testing.T) {
 			one := newBackends(t, "one-a", "one-b")
@@ -65,7 +65,7 @@ func TestSlowResponsesDoNotTakeTheOnlyBackendOut(t *testing.T) {
 	})
 }
 
-func TestWithoutChecksABackendThatRefusedReturnsWithItsPort(t *testing.T) {
+func TestUncheckedBackendReturnsWhenItListensAgain(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		one := newBackends(t, "one-a")
 		s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: off }\n", list(one...)))

@@ -198,7 +198,7 @@ func TestRepeatsAreForwardedUntilTheServiceIsUnreachable(t *testing.T) {
 	}
 }
 
-func TestEventsArriveOneByOneAsTheyWereRecorded(t *testing.T) {
+func TestCassettePlaysEventsWithTheirRecordedPauses(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		const pause = 150 * time.Millisecond
 		more := make(chan struct{})

@@ -41,7 +41,7 @@ func TestACallMayBeSilentBeforeItsFirstMessage(t *testing.T) {
 	}
 }
 
-func TestASilentCallEndsWithoutBlameWhenNeitherSideSends(t *testing.T) {
+func TestIdleGRPCCallEndsWithoutBlamingTheBackend(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		silent := newGRPCServer(t, func(stream grpc.ServerStream) error {
 			<-stream.Context().Done()
@@ -59,7 +59,7 @@ func TestASilentCallEndsWithoutBlameWhenNeitherSideSends(t *testing.T) {
 	})
 }
 
-func TestACallEndsAtTheTimeoutThatItsClientAnnounces(t *testing.T) {
+func TestGRPCCallEndsAtTheClientsGRPCTimeout(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		silent := frames(t, func(f *framer) {
 			for range f.requests() { // the backend itself knows no timeouts

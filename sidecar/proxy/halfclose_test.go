@@ -84,7 +84,7 @@ func TestAFINInTheMiddleOfARequestAbortsIt(t *testing.T) {
 	c.expectEnd()
 }
 
-func TestAFINAfterARequestLeavesTheResponseTimeToBegin(t *testing.T) {
+func TestHalfClosedClientGetsAResponseThatBeginsInTime(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		up := newUpstream(t, func(c *far) {
 			c.request()
@@ -109,7 +109,7 @@ func TestAFINAfterARequestLeavesTheResponseTimeToBegin(t *testing.T) {
 }
 
 // An event stream may be silent for hours: nothing is written that would fail.
-func TestAFINCancelsAResponseThatPausesForLong(t *testing.T) {
+func TestHalfCloseCancelsAResponseThatStalls(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		told := new(failures)
 		up := newUpstream(t, func(c *far) {
@@ -132,7 +132,7 @@ func halfClose(d time.Duration) option {
 	return func(s *setup) { s.settings.Limits.HalfClose = d }
 }
 
-func TestAFINAfterARequestCancelsAResponseThatDoesNotBegin(t *testing.T) {
+func TestHalfCloseCancelsAResponseThatDoesNotBegin(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		told := new(failures)
 		up := newUpstream(t, func(c *far) {

@@ -32,7 +32,7 @@ func TestARequestWaitsForABackendThatIsDown(t *testing.T) {
 	clients.Wait()
 }
 
-func TestAWaitingRequestEndsWithItsTimeOrItsClient(t *testing.T) {
+func TestHeldRequestEndsOnTimeoutOrDisconnect(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		sc := newSidecar(t, holds(50*time.Millisecond))
 		expectFault(t, sc.ask(t, getRoot), http.StatusServiceUnavailable, "destination_unavailable")

@@ -39,7 +39,7 @@ func TestATurnedAwayConnectionLeavesTheOthersAlone(t *testing.T) {
 	expectOK(t, sc.exchange(t, getRoot))
 }
 
-func TestClientsThatSendNoRequestMakeRoomForThoseThatDo(t *testing.T) {
+func TestIdleClientsAreEvictedAtTheConnectionLimit(t *testing.T) {
 	for name, begin := range map[string]func(t *testing.T, addr string){
 		"never sent anything":  func(t *testing.T, addr string) { dialRaw(t, addr) },
 		"sent half a head":     func(t *testing.T, addr string) { dialRaw(t, addr).send("GET / HTTP/1.1\r\nHost: a\r\nX") },
@@ -81,7 +81,7 @@ func TestAnIdleClientIsClosed(t *testing.T) {
 	})
 }
 
-func TestAClientThatNeverReadsIsCut(t *testing.T) {
+func TestClientThatNeverReadsIsDisconnected(t *testing.T) {
 	for _, version := range []string{"1.0", "1.1"} {
 		subscenario(t, version, func(t *testing.T) {
 			up := newUpstream(t, func(c *far) {
@@ -206,7 +206,7 @@ func TestAnErrorNamesTheLimitThatWasExceeded(t *testing.T) {
 	})
 }
 
-func TestAResponseThatDoesNotContinueIsReportedWithItsLimit(t *testing.T) {
+func TestStalledResponseIsReportedWithItsTimeout(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		up := newUpstream(t, func(c *far) {
 			c.request()

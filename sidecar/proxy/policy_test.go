@@ -10,7 +10,7 @@ import (
 	"outrider/sidecar/proxy"
 )
 
-func TestARequestsOwnTimeoutLimitsTheWaitForItsResponse(t *testing.T) {
+func TestPerRequestTimeoutLimitsTheWaitForTheResponse(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		told := new(failures)
 		up := newUpstream(t, func(c *far) {

@@ -228,7 +228,7 @@ func untilSteady(t testing.TB, n *atomic.Int64) {
 // capacityProbe is more than the socket buffers between sidecar and backend hold.
 const capacityProbe = 16 << 20
 
-func TestAConnectionIsClosedWhenItWasIdleForLong(t *testing.T) {
+func TestPooledConnectionIsClosedAfterTheIdleTimeout(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		up := newUpstream(t, answers(ok))
 		sc := newSidecar(t, to(up), policy(func(p *cluster.Policy) { p.UpstreamIdle = 100 * time.Millisecond }))

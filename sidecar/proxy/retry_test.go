@@ -109,7 +109,7 @@ func TestCountersTellWhoFailedTheClientAndWhoWasReplaced(t *testing.T) {
 	}
 }
 
-func TestAConnectionThatIsNotMadeInTimeIsAGatewayTimeout(t *testing.T) {
+func TestConnectTimeoutIs504(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		told := new(failures)
 		sc := newSidecar(t, at(deaf(t)), told.option(), policy(func(p *cluster.Policy) { p.Connect = 100 * time.Millisecond }))
@@ -120,7 +120,7 @@ func TestAConnectionThatIsNotMadeInTimeIsAGatewayTimeout(t *testing.T) {
 	})
 }
 
-func TestATimeoutOfTheConnectionIsTriedOnAnotherBackend(t *testing.T) {
+func TestConnectTimeoutIsRetriedOnAnotherBackend(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		up := newUpstream(t, answers(ok))
 		sc := newSidecar(t, at(deaf(t)), to(up), policy(func(p *cluster.Policy) { p.Connect = 100 * time.Millisecond }))
@@ -311,7 +311,7 @@ func TestAStreamedBodyThatIsStillWholeIsSentAgain(t *testing.T) {
 	}
 }
 
-func TestASilentBackendIsAGatewayTimeoutAndEvidence(t *testing.T) {
+func TestResponseTimeoutIs504AndCountsAgainstTheBackend(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		told := new(failures)
 		up := newUpstream(t, func(c *far) { _ = c.awaitClose() })

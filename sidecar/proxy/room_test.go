@@ -8,7 +8,7 @@ import (
 )
 
 // The smallest memory limit still admits 16 requests.
-func TestRequestsBeyondTheMemoryWaitAndThenGetA503(t *testing.T) {
+func TestRequestsOverTheMemoryLimitWaitAndThenGet503(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		letGo := make(chan struct{})
 		u := newUpstream(t, func(c *far) {

@@ -43,7 +43,7 @@ func TestShutdownClosesIdleConnectionsAtOnce(t *testing.T) {
 	}
 }
 
-func TestShutdownLetsExchangesEnd(t *testing.T) {
+func TestShutdownFinishesActiveRequests(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		answer := make(chan struct{})
 		up := newWaiting(t, answer)
@@ -87,7 +87,7 @@ func TestDrainAsksClientsToLeaveAndLetsThemComeBack(t *testing.T) {
 
 // The client may be sending its next request when the shutdown begins. A busy machine may
 // delay it for too long, so there are several attempts.
-func TestShutdownAnswersWhatWasOnItsWay(t *testing.T) {
+func TestShutdownAnswersRequestsThatWereAlreadySent(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		up := newUpstream(t, answers(ok))
 		for range 10 {
@@ -170,7 +170,7 @@ func TestShutdownLetsATunnelLiveUntilItEnds(t *testing.T) {
 	<-over
 }
 
-func TestShutdownCutsOffWhatTakesTooLong(t *testing.T) {
+func TestShutdownAbortsRequestsAtItsDeadline(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		up := newUpstream(t, func(c *far) {
 			switch head := c.readUntil("\r\n\r\n"); {

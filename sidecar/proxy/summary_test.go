@@ -246,7 +246,7 @@ func TestEachRequestHasItsOwnID(t *testing.T) {
 }
 
 // A shutdown ends exchanges that do not finish themselves.
-func TestASummaryNamesAShutdown(t *testing.T) {
+func TestSummaryReportsAnAbortByShutdown(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		kept := new(book)
 		app := newUpstream(t, func(c *far) { c.request(); c.await(nil) })

@@ -249,7 +249,7 @@ func TestAmbiguousPathsAreRefusedIfConfigured(t *testing.T) {
 	}
 }
 
-func TestASlowHeadIsAnsweredWith408AndTheEnd(t *testing.T) {
+func TestSlowRequestHeadGets408AndIsClosed(t *testing.T) {
 	app := newUpstream(t, answers(ok))
 	s := newSidecar(t, to(app), func(s *setup) { s.settings.Limits.HeadTimeout = 500 * time.Millisecond })
 	for name, part := range map[string]string{
@@ -272,7 +272,7 @@ func TestASlowHeadIsAnsweredWith408AndTheEnd(t *testing.T) {
 }
 
 // Bytes that keep arriving do not extend the timeout.
-func TestADrippingHeadIsSlow(t *testing.T) {
+func TestTricklingBytesDoNotExtendTheHeadTimeout(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		s := newSidecar(t, func(s *setup) { s.settings.Limits.HeadTimeout = 500 * time.Millisecond })
 		c := dialRaw(t, s.addr).send("GET / HTTP/1.1\r\nHost: a\r\nX: ")

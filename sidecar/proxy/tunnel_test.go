@@ -297,7 +297,7 @@ func TestTheLastWordsBeforeAResetArrive(t *testing.T) {
 
 func idle(d time.Duration) option { return policy(func(p *cluster.Policy) { p.StreamIdle = d }) }
 
-func TestAnIdleTunnelIsClosed(t *testing.T) {
+func TestIdleTunnelIsClosed(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		sc, c, up := tunnelled(t, func(c *far) { _ = c.awaitClose() }, idle(100*time.Millisecond))
 		_, _ = c.rest()
@@ -336,7 +336,7 @@ func TestASilentTunnelHoldsNoBuffers(t *testing.T) {
 	}
 }
 
-func TestATunnelThatIsUsedInOneDirectionIsNotIdle(t *testing.T) {
+func TestOneWayTrafficKeepsATunnelOpen(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		_, c, _ := tunnelled(t, func(c *far) {
 			pace := time.NewTicker(20 * time.Millisecond)
@@ -351,7 +351,7 @@ func TestATunnelThatIsUsedInOneDirectionIsNotIdle(t *testing.T) {
 	})
 }
 
-func TestATunnelStallsTheFasterSide(t *testing.T) {
+func TestTunnelAppliesBackpressure(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		release := make(chan struct{})
 		_, c, _ := tunnelled(t, func(c *far) {

@@ -288,7 +288,7 @@ func TestTheRestOfARefusedUploadIsDiscardedWhereTheBackendHasClosed(t *testing.T
 
 // A watch sends its request body only at its end, and a call with streams both ways may be
 // silent in one of them for long: either direction keeps the exchange alive.
-func TestAnExchangeIsInUseWhileEitherSideSends(t *testing.T) {
+func TestTrafficInEitherDirectionResetsTheIdleTimeout(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		const idle, pieces = 1500 * time.Millisecond, 30 // ten of them in the idle time
 		up := newUpstream(t, func(c *far) {
@@ -423,7 +423,7 @@ func TestAFinalAnswerInThePlaceOfA100EndsTheConnection(t *testing.T) {
 	c.expectEnd()
 }
 
-func TestABackendThatNeitherAnswersNorAsksForTheBodyIsTimedOut(t *testing.T) {
+func TestBackendThatIgnoresExpectContinueTimesOut(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		up := newUpstream(t, func(c *far) { _ = c.awaitClose() })
 		sc := newSidecar(t, to(up), policy(func(p *cluster.Policy) { p.Response = 100 * time.Millisecond }))
@@ -431,7 +431,7 @@ func TestABackendThatNeitherAnswersNorAsksForTheBodyIsTimedOut(t *testing.T) {
 	})
 }
 
-func TestTheTimeForAResponseBeginsWhenTheRequestIsSent(t *testing.T) {
+func TestResponseTimeoutStartsAfterTheUpload(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		up := newUpstream(t, answers(ok))
 		sc := newSidecar(t, to(up), policy(func(p *cluster.Policy) { p.Response = 100 * time.Millisecond }))
@@ -446,7 +446,7 @@ func TestTheTimeForAResponseBeginsWhenTheRequestIsSent(t *testing.T) {
 	})
 }
 
-func TestAnUploadThatStopsIsTimedOut(t *testing.T) {
+func TestStalledUploadTimesOut(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		told := new(failures)
 		up := newUpstream(t, func(c *far) { _ = c.awaitClose() })
