@@ -20,7 +20,7 @@ certificates=${CERTIFICATES:-/etc/ssl/certs/ca-certificates.crt}
 	exit 1
 }
 
-version=$({ go version; cat go.mod go.sum "$certificates" integration/image.sh; } | sha256sum | cut -c1-12)
+version=$({ go version; cat go.mod go.sum "$certificates" integration/image.sh integration/release/build/main.go; } | sha256sum | cut -c1-12)
 image=outrider-go:$version
 if docker image inspect "$image" >/dev/null 2>&1; then
 	echo "$image"
@@ -46,9 +46,12 @@ tar -C "$(go env GOROOT)/.." -c --exclude=testdata --exclude='*_test.go' --exclu
 proxies="file://$(go env GOMODCACHE)/cache/download,$(go env GOPROXY)"
 GOMODCACHE="$root/modules" GOFLAGS=-modcacherw GOPROXY=$proxies GONOSUMDB='*' go mod download
 
-# Compiled once here, and not in every build.
-go list -deps -f '{{if not .Module}}{{.ImportPath}}{{else if not .Module.Main}}{{.ImportPath}}{{end}}' ./sidecar |
-	GOCACHE="$root/cache" CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false' xargs go build
+# Compiled once here, and not in every build. The cache only helps a build with the same flags.
+(
+	export GOCACHE="$root/cache" CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false'
+	go run ./integration/release/build /dev/null
+	go build -o /dev/null ./integration/app
+)
 
 mv "$root/modules/cache/download" "$root/go/pkg/mod/cache/download"
 rm -rf "$root/modules"
