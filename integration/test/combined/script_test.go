@@ -54,7 +54,7 @@ const (
 	noInput      = "nothing"
 	editedHeader = "X-Edited"
 	editResponse = "responseEdits: [{ ifStatus: 200, set: { '" + editedHeader + "': '200' } }, { default: { '" + editedHeader + "': '503' } }]"
-	reportInput  = "requestHeaders: { '" + inputHeader + "': input }, responseHeaders: { '" + inputHeader + "': input }"
+	reportInput  = "requestHeaders: { ...req.headers, '" + inputHeader + "': input }, responseHeaders: { '" + inputHeader + "': input }"
 )
 
 // script returns the code of a version, with a branch for each request.
