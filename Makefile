@@ -26,6 +26,8 @@ PARALLEL = -p 8 -parallel 8
 # The packages of make test, the slowest first. make tools tests the measurements.
 SLOWEST = ./sidecar/app ./integration/test/services ./sidecar/proxy ./scripting ./sidecar/rollout ./integration/test/combined ./sidecar/cli
 tested = $(if $(filter ./...,$(PACKAGES)),$(shell go list -e $(SLOWEST) ./... | grep -v /integration/measure/),$(PACKAGES))
+# These are slow, and need a quiet process. make alloc runs them.
+ALLOC = ^(TestObserversAllocateNothingPerRequest|TestTheDefaultScriptAllocatesLittle)$$
 # These only drive the built program, in which the race detector of a test sees nothing.
 OUTSIDE = $(addprefix %/integration/test/,e2e manual services systemd)
 
@@ -64,12 +66,12 @@ program:
 test $(SUITES) cluster forward-auth faults: program
 
 test: ## the tests that need only Go, as any user; PACKAGES, SEED, TESTFLAGS
-	@$(TEST) $(PARALLEL) $(tested)
+	@$(TEST) $(PARALLEL) -skip '$(ALLOC)' $(tested)
 	@echo "make test-all (as root, after make setup) adds: $(SUITES)"
 
 test-unit: test ## another name for test
 
-test-all: ## all suites below, from race to alloc; as root
+test-all: ## all suites that make test does not include; as root
 	@integration/needs.sh root tests dockerd
 	$(MAKE) -j1 --keep-going $(SUITES)
 
@@ -80,9 +82,10 @@ test-others: $(OTHER_SUITES) ## the rest of test-all
 suites:
 	@echo $(SUITES)
 
+# Property tests try 20 cases here, and 100 in make test.
 race: ## the tests of make test with the race detector, and the proxy's scenarios on real sockets; PACKAGES
 	@integration/needs.sh cc
-	@TEST_TRANSPORT=$(if $(filter linux,$(shell go env GOOS)),poller,net) $(RACE) -timeout 20m -p 4 -parallel 4 $(filter-out $(OUTSIDE),$(tested))
+	@RAPID_CHECKS=20 TEST_TRANSPORT=$(if $(filter linux,$(shell go env GOOS)),poller,net) $(RACE) -timeout 20m -p 4 -parallel 4 -skip '$(ALLOC)' $(filter-out $(OUTSIDE),$(tested))
 
 race-tls: ## the proxy's tests over TLS, with the race detector
 	@integration/needs.sh cc
@@ -179,7 +182,8 @@ wire: ## the program under attack; run nothing else meanwhile
 	$(SUITE) -timeout 10m ./integration/test/wire
 
 alloc: ## allocations per request, and growth of the work with its size, without the race detector, which adds some
-	$(TEST) -run 'Allocat|Visits|WorkFor' ./sidecar/app ./sidecar/proxy ./sidecar/health
+	$(TEST) -run '$(ALLOC)' ./sidecar/app
+	TEST_TRANSPORT=tls $(TEST) -run Allocat ./sidecar/proxy
 	$(SUITE) ./integration/measure/scale
 
 fuzz: ## the tests with random seeds, and each fuzz target for FUZZTIME

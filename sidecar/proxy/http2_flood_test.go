@@ -328,6 +328,7 @@ func TestAClientMayResetAnyNumberOfStreamsWithACompleteResponse(t *testing.T) {
 // expectEarlyResponse sends the head of a request, and expects a complete response before the body.
 func (f *framer) expectEarlyResponse(stream uint32) {
 	f.t.Helper()
+	_ = f.nc.SetDeadline(time.Now().Add(patience))
 	_ = f.head(stream, false, ":method", "POST", ":scheme", "http", ":authority", "a", ":path", "/", "content-length", "100000")
 	for {
 		frame, err := f.ReadFrame()
