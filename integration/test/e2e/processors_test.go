@@ -9,11 +9,11 @@ import (
 	"outrider/integration/tools/poll"
 )
 
-func TestACalmSidecarUsesOneProcessorUntilAScriptNeedsTheEngine(t *testing.T) {
+func TestACalmSidecarUsesOneProcessorUntilAScriptRunsLong(t *testing.T) {
 	t.Parallel()
 	runtime.SetDefaultGOMAXPROCS() // as the sidecar has it, whose environment is empty
 	all := fmt.Sprintf("outrider_processors %d\n", runtime.GOMAXPROCS(0))
-	s := start(t, "function route(req) { let n = 0; while (n < 3) n++; return 'one'; }", fmt.Sprintf("clusters: { one: { backends: [%q] } }", newBackend(t, "one").address))
+	s := start(t, "function route(req) { let n = 0; while (n < 200000) n++; return 'one'; }", fmt.Sprintf("clusters: { one: { backends: [%q] } }", newBackend(t, "one").address))
 	for range 2 {
 		s.awaitMetric("outrider_processors 1")
 		poll.Until(t, "all processors", func() bool {
