@@ -10,6 +10,7 @@ import (
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
 	"outrider/sidecar/http2"
+	"outrider/sidecar/proxy/internal/dispatch"
 	"outrider/sidecar/proxy/internal/replay"
 	"outrider/sidecar/stream"
 	"outrider/sidecar/summary"
@@ -34,6 +35,7 @@ type upstream struct {
 	responded   bool // the response has started
 	reusable    bool // nothing of the exchange is left on its session
 	delivered   bool // the backend has acknowledged the request
+	released    bool // its slot at the backend was returned
 	completed   bool // the exchange has run to its end, so the backend is to get all that was written
 
 	framingInDoubt bool // another parser could find another end of the response
@@ -45,28 +47,18 @@ type upstream struct {
 type forwarding struct {
 	routed
 
-	tried        cluster.Tried
-	triedBefore  []*cluster.Backend // for an earlier decision, or before the request waited for a backend
-	isCopy       bool               // see Mirror; it does not wait for a backend
-	staleBackend *cluster.Backend   // its pooled connection had ended; it may be tried again on a new one
-	retries      int                // earlier attempts that count for the limit of the policy
-	resends      int                // earlier attempts that do not, see resend
-	rejected     bool               // a backend has not accepted the request over HTTP/2
-	heldSince    time.Duration      // when the request began to wait for a backend, on the server's clock
-	dispatched   bool               // an attempt, for any decision, has begun to send the request
-	cutOff       bool               // a backend had got the request, and failed
-	sawRestart   bool               // after that, the request has waited for the app to start again
-	holdEnd      time.Duration      // when it stops waiting ahead of its limit, see holdLeft; 0 if it does not
-	holdPause    time.Duration      // until it looks for a backend again; 0 if it never had to wait
-	searched     bool               // see awaitRecovery
-	up           upstream
-	replay       replay.Buffer // the request as the backend gets it; owned by the upload while that runs
-	placeholder  error         // set if the request carries a placeholder from a cassette, and a decision may follow
-	requestSent  bool          // the whole request was written to the backend; owned by the upload while that runs
-	waitEnded    func(bool)    // see Settings.OnWait; nil unless a wait is reported
-	upload       upload
-	session      stickySession
-	tape         tape // empty if the cluster has no cassette
+	dispatcher  dispatch.Dispatcher // of the present decision
+	tried       []*cluster.Backend  // for earlier decisions
+	copyOf      []*cluster.Backend  // that have got the request of which this is a copy
+	dispatched  bool                // an attempt, for any decision, has begun to send the request
+	waiting     waiting
+	up          upstream
+	replay      replay.Buffer // the request as the backend gets it; owned by the upload while that runs
+	placeholder error         // set if the request carries a placeholder from a cassette, and a decision may follow
+	requestSent bool          // the whole request was written to the backend; owned by the upload while that runs
+	upload      upload
+	affinity    stickySession
+	tape        tape // empty if the cluster has no cassette
 
 	resp         http1.Response
 	out          []byte // bytes to write to the client next
@@ -76,21 +68,28 @@ type forwarding struct {
 func (x *forwarding) reset() {
 	x.replay.Reset()
 	x.routed.reset()
-	x.tried.Reset()
-	x.triedBefore, x.isCopy = nil, false
 	x.upload.reset()
 	x.resp.Reset()
-	x.out = keep(x.out)
-	x.up, x.staleBackend, x.retries, x.session, x.tape = upstream{}, nil, 0, stickySession{}, tape{}
-	x.requestSent, x.sentContinue, x.placeholder = false, false, nil
-	x.heldSince, x.holdEnd, x.holdPause = 0, 0, 0
-	x.cutOff, x.sawRestart, x.searched = false, false, false
-	x.resends, x.rejected, x.dispatched = 0, false, false
+	x.dispatcher, x.tried, x.copyOf, x.waiting = dispatch.Dispatcher{}, nil, nil, waiting{}
+	x.up, x.affinity, x.tape, x.out = upstream{}, stickySession{}, tape{}, keep(x.out)
+	x.dispatched, x.requestSent, x.sentContinue, x.placeholder = false, false, false, nil
 }
 
-// forward sends the request to a backend and reads the response head. After a failure it
-// tries other backends, as far as the policy allows.
+// forward sends the request to a backend and reads the response head, unless a cassette has it.
 func (x *forwarding) forward() error {
+	switch err := x.prepare(); {
+	case err != nil:
+		return err
+	case x.tape.found != nil:
+		return x.play()
+	case x.policy.Protocol == cluster.HTTP1 && x.isGRPC():
+		return grpcOverHTTP1(x.decision.Cluster.Name())
+	}
+	return x.makeAttempts(false)
+}
+
+// prepare applies the decision and the policy of its cluster, and leaves the request in x.replay.
+func (x *forwarding) prepare() error {
 	if x.replay.Len() == 0 {
 		x.reach(summary.Connecting)
 	}
@@ -120,36 +119,30 @@ func (x *forwarding) forward() error {
 	if x.early.content != nil || x.early.end != nil {
 		x.adoptEarly()
 	}
-	if err := x.takeBuffered(); err != nil {
-		return err
-	}
-	if x.tape.found != nil {
-		return x.play()
-	}
-	if x.policy.Protocol == cluster.HTTP1 && x.isGRPC() {
-		return grpcOverHTTP1(c.Name())
-	}
-	b := x.firstBackend(c)
-	if b == nil {
-		return x.playFallback(noBackendFault(c, &x.tried))
+	return x.takeBuffered()
+}
+
+// makeAttempts tries backends until one responds or the dispatcher allows no further attempt. For a
+// tunnel, a connection counts as the response.
+func (x *forwarding) makeAttempts(tunnel bool) error {
+	x.beginDispatch()
+	next := dispatch.Attempt{Backend: x.dispatcher.First()}
+	if next.Backend == nil {
+		return x.orGone(x.playFallback(x.noBackendFault()))
 	}
 	if x.settings.ServerTiming {
 		x.steps.picked = x.server.clock()
 	}
-	for fresh := false; ; {
-		x.tried.Add(b)
-		f, err := x.attempt(b, fresh)
-		b = x.up.backend
-		if f.reason == noFailure {
+	for {
+		f, err := x.attempt(next, tunnel)
+		if f.Reason == dispatch.NoFailure {
 			return nil
 		}
-		if b, fresh, err = x.afterFailure(b, f, err); b != nil {
-			continue
+		resent := x.dispatcher.Resends(f)
+		if next = x.dispatcher.Next(x.up.backend, f); next.Backend == nil {
+			return x.orGone(x.giveUp(f, err, next.Refusal))
 		}
-		if f.unreachable() {
-			return x.playFallback(err)
-		}
-		return err
+		x.beginRetry(f, err, resent)
 	}
 }
 
@@ -176,91 +169,24 @@ func (x *routed) startTimeout() {
 	}
 }
 
-// firstBackend reserves a place for the first attempt, and waits for one as far as that is allowed;
-// nil if there is none.
-func (x *forwarding) firstBackend(c *cluster.Cluster) *cluster.Backend {
-	if b := x.pick(c); b != nil {
-		return b
+// attempt connects to a backend and, unless that is for a tunnel, asks it for a response. x.up.backend is
+// another one afterwards if that has accepted a connection first.
+func (x *forwarding) attempt(a dispatch.Attempt, tunnel bool) (dispatch.Failure, error) {
+	x.summary.Phase, x.up.opaque = summary.Connecting, tunnel
+	x.beginAttempt(a.Backend)
+	if err := x.connect(a.Backend, a.Fresh); err != nil {
+		x.up.release()
+		return x.connectError(x.up.backend, err)
 	}
-	if b := x.awaitRecovery(c); b != nil {
-		return b
+	if tunnel {
+		x.noteResponse(true)
+		return dispatch.Failure{}, nil
 	}
-	return x.hold(c)
+	return x.roundTrip(x.up.backend)
 }
 
-// pick reserves a place on a backend that was not tried yet; nil if there is none.
-func (x *forwarding) pick(c *cluster.Cluster) *cluster.Backend {
-	if x.client.dedicated != nil {
-		if b := x.client.dedicatedBackend(c, &x.tried); b != nil {
-			return b
-		}
-	}
-	if x.session.exists && x.tried.Len() == 0 {
-		if b, known := c.PickTagged(x.session.tag, &x.tried); known {
-			return b
-		}
-	}
-	if x.isKeyed() {
-		if key, found := x.balanceKey(); found {
-			return c.PickKeyed(key, &x.tried)
-		}
-	}
-	b := c.Pick(&x.tried)
-	if b != nil && !x.repeatable() && x.server.pools.get(b).stopping(x.server.loop.Now()) {
-		return x.avoidStopping(c, b)
-	}
-	return b
-}
-
-// avoidStopping returns another backend than b, which seems to be stopping, if there is one:
-// a request that cannot be repeated would be lost there. The operating system still accepts
-// connections for a server that does not any more.
-func (x *forwarding) avoidStopping(c *cluster.Cluster, b *cluster.Backend) *cluster.Backend {
-	tried := x.tried
-	tried.Add(b)
-	other := c.Pick(&tried)
-	switch {
-	case other == nil:
-		return b
-	case x.server.pools.get(other).stopping(x.server.loop.Now()):
-		other.Release(false)
-		return b
-	}
-	b.Release(false)
-	return other
-}
-
-// noBackendFault returns the fault for a cluster without a backend for the request.
-func noBackendFault(c *cluster.Cluster, tried *cluster.Tried) *Fault {
-	if tried.Full() {
-		return backendsFull(c.Name(), c.Policy())
-	}
-	if p := c.Pause(); p != nil {
-		return pausedCluster(c.Name(), p.Reason)
-	}
-	if c.Policy().Sidecars {
-		return noReplica(c)
-	}
-	return noBackend(c.Name(), c.Total())
-}
-
-// attempt sends the request to b and reads the response head. The caller has reserved a
-// place on b. With fresh, no pooled connection is used.
-func (x *forwarding) attempt(b *cluster.Backend, fresh bool) (failure, error) {
-	x.summary.Phase = summary.Connecting
-	x.beginAttempt(b)
-	err := x.connect(b, fresh)
-	b = x.up.backend // another one if it has accepted the connection first
-	if err != nil {
-		b.Release(false)
-		if err == stream.ErrLost { //nolint:errorlint // never wrapped
-			return failure{reason: clientFailed}, clientGone(err)
-		}
-		if f := (failure{reason: connectFailure, unprocessed: true, replayable: true, mayResend: true}); refusedStream(err) && x.mayResend(f) {
-			return f, connectFailed(b, err)
-		}
-		return x.connectError(b, err)
-	}
+// roundTrip sends the request on the connection to b, and reads the response head.
+func (x *forwarding) roundTrip(b *cluster.Backend) (dispatch.Failure, error) {
 	x.up.dedicated = x.up.dedicated || authenticatesConnection(&x.req.Head, x.head, "authorization")
 	x.reach(summary.Waiting)
 	x.up.conn.SetWriteLimit(x.capTimeout(x.policy.StreamIdle) + x.decision.Inject.longestDelay())
@@ -277,7 +203,7 @@ func (x *forwarding) attempt(b *cluster.Backend, fresh bool) (failure, error) {
 			return x.unavailableFailure(), errUnavailable
 		}
 		x.forgetBody()
-		return failure{}, nil
+		return dispatch.Failure{}, nil
 	}
 	if !x.up.delivered {
 		x.checkDelivery() // also if the client has given up
@@ -285,22 +211,24 @@ func (x *forwarding) attempt(b *cluster.Backend, fresh bool) (failure, error) {
 	guessed := x.guessedHTTP2(x.up.session.Session)
 	x.up.reusable = refusedStream(err)
 	x.dropUpstream()
-	failed := failure{
-		phase:       awaitingResponse + phase(min(received, 1)),
-		reused:      x.up.reused,
-		dedicated:   x.up.dedicated,
-		idempotent:  x.req.Idempotent(x.head),
-		replayable:  x.replay.Intact(),
-		unprocessed: refusedStream(err),
-		guessed:     guessed,
-		rejected:    http2.Rejected(err),
+	failed := dispatch.Failure{
+		Phase:       dispatch.AwaitingResponse + dispatch.Phase(min(received, 1)),
+		Reused:      x.up.reused,
+		Shared:      x.up.session.shared,
+		Dedicated:   x.up.dedicated,
+		Idempotent:  x.req.Idempotent(x.head),
+		Replayable:  x.replay.Intact(),
+		Unprocessed: refusedStream(err),
+		Guessed:     guessed,
+		Rejected:    http2.Rejected(err),
 	}
-	failed.mayResend = x.mayResend(failed)
-	failed.reason, err = x.classify(b, failed.phase, err)
-	stale := failed.reused && failed.reason == closedEarly && received == 0
-	x.tape.reached = x.tape.reached || !failed.unprocessed && !stale
-	x.server.reportFailure(b, failed, err)
-	if failed.reason == closedEarly && !failed.unprocessed && !failed.rejected {
+	failed.Reason, err = x.classify(b, failed.Phase, err)
+	stale := failed.Reused && failed.Reason == dispatch.ClosedEarly && received == 0
+	x.tape.reached = x.tape.reached || !failed.Unprocessed && !stale
+	if !x.dispatcher.Resends(failed) {
+		x.server.reportFailure(b, failed, err)
+	}
+	if failed.Reason == dispatch.ClosedEarly && !failed.Unprocessed && !failed.Rejected {
 		x.up.pool.noteLost(x.server.loop.Now())
 		x.warnOfSilence(b, err)
 	}
@@ -327,20 +255,24 @@ func (x *forwarding) sendRequest() {
 	}
 }
 
-// recordStatus records the status of a response: it may count as a failure, and a
-// success ends the trial phase of a backend.
+// recordStatus records the status of a response from b, which may count as a failure.
 func (x *forwarding) recordStatus(b *cluster.Backend) {
 	failed := x.policy.FailureStatuses.Has(x.resp.Status)
-	x.up.responded = true
-	b.ResponseStarted(!failed)
+	x.noteResponse(!failed)
 	if x.resp.Status >= http.StatusInternalServerError {
 		b.Counters().ServerErrors.Add(1)
 	}
-	onSuccess := x.server.options.OnSuccess
-	switch {
-	case failed:
-		x.server.reportFailure(b, failure{reason: failureStatus, phase: readingHead}, statusError(x.resp.Status))
-	case b.State() == cluster.Trial && onSuccess != nil:
+	if failed {
+		x.server.reportFailure(b, dispatch.Failure{Reason: dispatch.FailureStatus, Phase: dispatch.ReadingHead}, statusError(x.resp.Status))
+	}
+}
+
+// noteResponse records that the backend has responded. A success ends its trial phase.
+func (x *forwarding) noteResponse(success bool) {
+	b := x.up.backend
+	x.up.responded = true
+	b.ResponseStarted(success)
+	if onSuccess := x.server.options.OnSuccess; success && b.State() == cluster.Trial && onSuccess != nil {
 		onSuccess(b)
 	}
 }
@@ -364,7 +296,8 @@ func (x *forwarding) beginAttempt(b *cluster.Backend) {
 
 func (x *forwarding) connect(b *cluster.Backend, fresh bool) (err error) {
 	p := x.server.pools.get(b)
-	x.up = upstream{backend: b, pool: p, proxyHeader: x.client.proxyHeader(x.policy.SendProxy)}
+	x.up = upstream{backend: b, pool: p, opaque: x.up.opaque, proxyHeader: x.client.proxyHeader(x.policy.SendProxy)}
+	fresh = fresh || x.up.opaque
 	if x.client.dedicated != nil && !fresh {
 		if c, ok := x.client.takeDedicated(b, x.policy, x.up.proxyHeader); ok {
 			x.up.conn, x.up.reused, x.up.dedicated = c.conn, true, true
@@ -390,19 +323,25 @@ func (x *forwarding) connect(b *cluster.Backend, fresh bool) (err error) {
 func (r *Request) repeatable() bool { return r.req.Idempotent(r.head) && r.body.Done() }
 
 // connectError returns the failure of an attempt that got no connection, and reports it.
-func (x *routed) connectError(b *cluster.Backend, err error) (failure, error) {
-	if fault, ok := errors.AsType[*Fault](err); ok { // of cluster.Remote.Connect
-		return failure{reason: connectFailure, phase: connecting}, fault
+func (x *forwarding) connectError(b *cluster.Backend, err error) (dispatch.Failure, error) {
+	if err == stream.ErrLost || err == stream.ErrHalfClosed { //nolint:errorlint // never wrapped
+		return dispatch.Failure{Reason: dispatch.ClientFailed}, clientGone(err)
 	}
-	failed := failure{reason: connectReason(err), phase: connecting, guessed: errors.As(err, new(guessError))}
+	if f := (dispatch.Failure{Reason: dispatch.ConnectFailure, Unprocessed: true, Replayable: true}); refusedStream(err) && x.dispatcher.Resends(f) {
+		return f, connectFailed(b, err)
+	}
+	if fault, ok := errors.AsType[*Fault](err); ok { // of cluster.Remote.Connect
+		return dispatch.Failure{Reason: dispatch.ConnectFailure, Phase: dispatch.Connecting}, fault
+	}
+	failed := dispatch.Failure{Reason: connectReason(err), Phase: dispatch.Connecting, Guessed: errors.As(err, new(guessError))}
 	switch {
-	case failed.guessed && errors.Is(err, http2.ErrHTTP1):
-		return failure{reason: otherProtocol, phase: awaitingResponse, guessed: true}, grpcOverHTTP1(b.ClusterName())
-	case failed.reason == connectTimeout && x.timedOut():
-		return failure{reason: requestTimeout, phase: connecting}, requestDeadlineExceeded(x.timeout)
-	case failed.reason == localError && !isHandshake(err):
+	case failed.Guessed && errors.Is(err, http2.ErrHTTP1):
+		return dispatch.Failure{Reason: dispatch.OtherProtocol, Phase: dispatch.AwaitingResponse, Guessed: true}, grpcOverHTTP1(b.ClusterName())
+	case failed.Reason == dispatch.ConnectTimeout && x.timedOut():
+		return dispatch.Failure{Reason: dispatch.RequestTimeout, Phase: dispatch.Connecting}, requestDeadlineExceeded(x.timeout)
+	case failed.Reason == dispatch.LocalError && !isHandshake(err):
 		x.server.warn("cannot connect to a backend because of a local problem", b, err)
-	case failed.reason == localError, failed.reason == handshakeFailed:
+	case failed.Reason == dispatch.LocalError, failed.Reason == dispatch.HandshakeFailed:
 		x.server.warn("the TLS handshake with a backend failed", b, err)
 	}
 	x.server.reportFailure(b, failed, err)
@@ -426,10 +365,16 @@ func (x *forwarding) dropUpstream() {
 		return
 	}
 	x.upload.stop()
-	if x.up.backend != nil {
-		x.up.backend.Release(x.up.responded)
-	}
+	x.up.release()
 	x.up.close(x.server)
+}
+
+// release returns the slot at the backend, if the attempt still has one.
+func (u *upstream) release() {
+	if u.backend != nil && !u.released {
+		u.released = true
+		u.backend.Release(u.responded)
+	}
 }
 
 var (
@@ -448,7 +393,7 @@ func (r *Request) waitingClient() *stream.Conn {
 
 // classify returns the reason of a failed wait for a response head, and the fault for the
 // client.
-func (x *routed) classify(b *cluster.Backend, p phase, err error) (reason, error) {
+func (x *routed) classify(b *cluster.Backend, p dispatch.Phase, err error) (dispatch.Reason, error) {
 	var (
 		fault  *Fault
 		broken *http1.Error
@@ -456,28 +401,28 @@ func (x *routed) classify(b *cluster.Backend, p phase, err error) (reason, error
 	)
 	switch {
 	case errors.As(err, &fault):
-		return clientFailed, fault
+		return dispatch.ClientFailed, fault
 	case x.policy.Protocol == cluster.ByRequest && errors.Is(err, http2.ErrHTTP1):
-		return otherProtocol, grpcOverHTTP1(b.ClusterName())
+		return dispatch.OtherProtocol, grpcOverHTTP1(b.ClusterName())
 	case errors.As(err, &broken), errors.As(err, &rules), errors.Is(err, errTooManyInterim), errors.Is(err, errUnrequestedUpgrade),
 		errors.Is(err, errEarlyUpgrade):
 		x.server.warn("a backend sent an invalid HTTP response", b, err)
-		return malformed, badResponse(b, err)
+		return dispatch.Malformed, badResponse(b, err)
 	case x.timedOut(): // also if the backend has ended the request for the same reason
-		return requestTimeout, requestDeadlineExceeded(x.timeout)
+		return dispatch.RequestTimeout, requestDeadlineExceeded(x.timeout)
 	case cause.Timeout(err) && x.maySendLater():
-		return requestTimeout, callIdle(x.policy.StreamIdle)
+		return dispatch.RequestTimeout, callIdle(x.policy.StreamIdle)
 	case cause.Timeout(err):
-		return responseTimeout, noResponseInTime(b, &timeoutError{x.responseLimit(), "timeouts.response", err})
+		return dispatch.ResponseTimeout, noResponseInTime(b, &timeoutError{x.responseLimit(), "timeouts.response", err})
 	case errors.Is(err, io.EOF):
 		err = io.ErrUnexpectedEOF
 	}
-	t := closedEarly
-	if p == readingHead {
-		t = truncated
+	t := dispatch.ClosedEarly
+	if p == dispatch.ReadingHead {
+		t = dispatch.Truncated
 	}
 	if isLocal(err) {
-		t = localError
+		t = dispatch.LocalError
 	}
 	if cause.Mismatch(err) != "" {
 		x.server.warn("the TLS handshake with a backend failed", b, err)
@@ -495,12 +440,12 @@ func (x *forwarding) bodyTruncated(err error) *Fault {
 		return requestDeadlineExceeded(x.timeout)
 	}
 	b := x.up.backend
-	f := failure{reason: truncated, phase: sendingBody}
+	f := dispatch.Failure{Reason: dispatch.Truncated, Phase: dispatch.SendingBody}
 	switch {
 	case isLocal(err):
-		f.reason = localError
+		f.Reason = dispatch.LocalError
 	case cause.Timeout(err):
-		f.reason = idleTimeout
+		f.Reason = dispatch.IdleTimeout
 	default:
 		b.Counters().Failures.Add(1)
 		b.Counters().Successes.Add(-1) // the head had counted as one
@@ -511,6 +456,3 @@ func (x *forwarding) bodyTruncated(err error) *Fault {
 	}
 	return responseCut(b, err)
 }
-
-// isKeyed reports whether a key of the request selects its backend; see balanceKey.
-func (x *routed) isKeyed() bool { return x.decision.HashKey != "" || x.policy.Balance == cluster.Hash }

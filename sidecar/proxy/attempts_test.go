@@ -94,7 +94,10 @@ refuses                  POST:5      service            | a        502    -     
 down                     POST:5      service,hold       | -        503    -                   -      -
 `
 
-func TestARequestMakesTheAttemptsThatTheTableSays(t *testing.T) { runAttempts(t, attemptsTable) }
+func TestARequestMakesTheAttemptsThatTheTableSays(t *testing.T) {
+	t.Parallel()
+	runAttempts(t, attemptsTable)
+}
 
 func runAttempts(t *testing.T, table string) {
 	for line := range strings.Lines(table) {
@@ -103,7 +106,7 @@ func runAttempts(t *testing.T, table string) {
 			continue
 		}
 		words := strings.Fields(given)
-		t.Run(strings.Join(words, " "), func(t *testing.T) {
+		subscenario(t, strings.Join(words, " "), func(t *testing.T) {
 			row := attemptsRow{t: t, backends: strings.Split(words[0], ","), request: words[1], settings: strings.Split(words[2], ",")}
 			if got, want := row.run(), strings.Join(strings.Fields(want), " "); got != want {
 				t.Errorf("got  %s\nwant %s", got, want)

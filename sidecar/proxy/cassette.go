@@ -199,7 +199,7 @@ func (t *tape) hasFallback() bool {
 // playFallback answers a request that has reached no backend from the cassette, if that has just
 // recorded it. Otherwise it returns unreachable.
 func (x *forwarding) playFallback(unreachable error) error {
-	if x.tape.recording == nil || x.tape.reached || x.tried.Full() {
+	if x.tape.recording == nil || x.tape.reached || x.dispatcher.Full() {
 		return unreachable
 	}
 	found := x.tape.recording.Fallback()

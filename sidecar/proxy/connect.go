@@ -10,6 +10,7 @@ import (
 	"outrider/sidecar/cause"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/netaddr"
+	"outrider/sidecar/proxy/internal/dispatch"
 	"outrider/sidecar/stream"
 )
 
@@ -55,11 +56,10 @@ func (x *forwarding) secondDialing(first *dialing) *dialing {
 	if first.attempt.Connected() {
 		return nil
 	}
-	b := x.alternativeTo(first.backend)
+	b := x.dispatcher.Alternative(first.backend)
 	if b == nil {
 		return nil
 	}
-	x.tried.Add(b)
 	return x.newDialing(b)
 }
 
@@ -87,7 +87,7 @@ func (x *forwarding) dialBoth(first, second *dialing) error {
 func (x *forwarding) moveTo(b, failed *cluster.Backend, why error) {
 	x.recordFailed(failed, connectFailed(failed, why))
 	failed.Counters().Retried.Add(1)
-	x.server.counts.retried(failure{reason: connectTimeout, phase: connecting})
+	x.server.counts.retried(dispatch.Failure{Reason: dispatch.ConnectTimeout, Phase: dispatch.Connecting}, false)
 	x.beginAttempt(b)
 }
 
@@ -229,7 +229,7 @@ func (d *dialing) abandon() {
 func (d *dialing) settle() {
 	if d.err != nil {
 		defer d.pending.finish(nil)
-		d.server.reportFailure(d.backend, failure{reason: connectReason(d.err), phase: connecting}, d.err)
+		d.server.reportFailure(d.backend, dispatch.Failure{Reason: connectReason(d.err), Phase: dispatch.Connecting}, d.err)
 		return
 	}
 	s, err := d.newSession()

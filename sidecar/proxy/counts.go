@@ -1,6 +1,10 @@
 package proxy
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+
+	"outrider/sidecar/proxy/internal/dispatch"
+)
 
 // Counts holds totals since the server was created.
 type Counts struct {
@@ -49,15 +53,15 @@ type counts struct {
 var retryReasons = [...]string{"connect", "stale", "cut", "unavailable", "refused"}
 
 // retried counts a failure that leads to a retry.
-func (c *counts) retried(f failure) {
+func (c *counts) retried(f dispatch.Failure, resent bool) {
 	switch {
-	case f.reason == unavailable:
+	case f.Reason == dispatch.Unavailable:
 		c.retries[3].Add(1)
-	case f.resendable():
+	case resent:
 		c.retries[4].Add(1)
-	case f.phase == connecting:
+	case f.Phase == dispatch.Connecting:
 		c.retries[0].Add(1)
-	case f.reused:
+	case f.Reused:
 		c.retries[1].Add(1)
 	default:
 		c.retries[2].Add(1)

@@ -2,8 +2,14 @@ package proxy
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"net/netip"
 	"strings"
 	"testing"
+
+	"outrider/sidecar/cluster"
+	"outrider/sidecar/netaddr"
+	"outrider/sidecar/proxy/internal/dispatch"
 )
 
 // failureTable defines what each failure means. The first row that matches decides; a dot
@@ -18,69 +24,75 @@ const failureTable = `
 reason             phase             method  body  conn   server  retries | action           status counts
 
 # The error is the client's.
-clientFailed       .                 .       .     .      .       .       | endExchange      0      -
+clientFailed       .                 .       .     .      .       .       | none             0      -
 
 # The client has the response head: only the end of its connection shows that the rest is missing.
-localError         sendingBody       .       .     .      .       .       | abortConnection  502    -
-truncated          sendingBody       .       .     .      .       .       | abortConnection  502    reset
-idleTimeout        .                 .       .     .      .       .       | abortConnection  504    -
+localError         sendingBody       .       .     .      .       .       | none             502    -
+truncated          sendingBody       .       .     .      .       .       | none             502    reset
+idleTimeout        .                 .       .     .      .       .       | none             504    -
 
 # Another attempt would not help, or there is no time for it.
-noUsableBackend    .                 .       .     .      .       .       | sendError        503    -
-allBackendsFull    .                 .       .     .      .       .       | sendError        503    -
-requestTimeout     .                 .       .     .      .       .       | sendError        504    -
-otherProtocol      .                 .       .     .      .       .       | sendError        501    -
+requestTimeout     .                 .       .     .      .       .       | none             504    -
+otherProtocol      .                 .       .     .      .       .       | none             501    -
 # The backend may still be working on the request, or wait for more of what it does not understand.
-responseTimeout    .                 .       .     guess  .       .       | sendError        504    -
-responseTimeout    .                 .       .     .      .       .       | sendError        504    timeout
+responseTimeout    .                 .       .     guess  .       .       | none             504    -
+responseTimeout    .                 .       .     .      .       .       | none             504    timeout
 # The backend has processed the request.
-truncated          readingHead       .       .     .      .       .       | sendError        502    reset
-malformed          readingHead       .       .     .      .       .       | sendError        502    -
-localError         readingHead       .       .     .      .       .       | sendError        502    -
-failureStatus      .                 .       .     .      .       .       | forwardAnyway    .      status
+truncated          readingHead       .       .     .      .       .       | none             502    reset
+malformed          readingHead       .       .     .      .       .       | none             502    -
+localError         readingHead       .       .     .      .       .       | none             502    -
+failureStatus      .                 .       .     .      .       .       | none             .      status
 
 # gRPC: the status UNAVAILABLE proves nothing, so only the policy (noop) allows another attempt.
-unavailable        .                 .       .     own    .       .       | forwardAnyway    .      -
+unavailable        .                 .       .     own    .       .       | none             .      -
 unavailable        .                 .       none  .      noop    left    | retryElsewhere   .      -
 unavailable        .                 .       kept  .      noop    left    | retryElsewhere   .      -
-unavailable        .                 .       .     .      .       .       | forwardAnyway    .      -
+unavailable        .                 .       .     .      .       .       | none             .      -
+
+# HTTP/2 has turned the request away, which is no retry and says nothing about the backend.
+closedEarly        .                 .       .     own    .       .       | none             502    -
+closedEarly        .                 .       none  .      noop    .       | resend           502    -
+closedEarly        .                 .       kept  .      noop    .       | resend           502    -
+connectFailure     .                 .       .     own    .       left    | retryElsewhere   502    connect
+connectFailure     .                 .       .     own    .       .       | none             502    connect
+connectFailure     .                 .       none  .      noop    .       | resend           502    -
+connectFailure     .                 .       kept  .      noop    .       | resend           502    -
 
 # Without a connection nothing was sent.
 localError         connecting        .       .     .      .       left    | retryElsewhere   502    -
 connectionRefused  .                 .       .     .      .       left    | retryElsewhere   502    refused
-connectFailure      .                 .       .     .      .       left    | retryElsewhere   502    connect
+connectFailure     .                 .       .     .      .       left    | retryElsewhere   502    connect
 handshakeFailed    .                 .       .     .      .       left    | retryElsewhere   502    connect
 connectTimeout     .                 .       .     .      .       left    | retryElsewhere   504    connect
-localError         connecting        .       .     .      .       .       | sendError        502    -
-connectionRefused  .                 .       .     .      .       .       | sendError        502    refused
-connectFailure      .                 .       .     .      .       .       | sendError        502    connect
-handshakeFailed    .                 .       .     .      .       .       | sendError        502    connect
-connectTimeout     .                 .       .     .      .       .       | sendError        504    connect
+localError         connecting        .       .     .      .       .       | none             502    -
+connectionRefused  .                 .       .     .      .       .       | none             502    refused
+connectFailure     .                 .       .     .      .       .       | none             502    connect
+handshakeFailed    .                 .       .     .      .       .       | none             502    connect
+connectTimeout     .                 .       .     .      .       .       | none             504    connect
 
 # NTLM and Negotiate authenticate the connection: on another one the request would fail.
-.                  .                 .       .     own    .       .       | sendError        502    -
+.                  .                 .       .     own    .       .       | none             502    -
 
 # The rest may have been processed: it is repeated only if that is possible and does no harm.
-closedEarly        .                 .       long  fresh  .       .       | sendError        502    reset
-closedEarly        .                 once    .     fresh  silent  .       | sendError        502    reset
+closedEarly        .                 .       long  fresh  .       .       | none             502    reset
+closedEarly        .                 once    .     fresh  silent  .       | none             502    reset
 closedEarly        .                 .       .     fresh  .       left    | retryElsewhere   502    reset
-closedEarly        .                 .       .     fresh  .       .       | sendError        502    reset
-.                  .                 .       long  .      .       .       | sendError        502    -
-.                  .                 once    .     .      silent  .       | sendError        502    -
+closedEarly        .                 .       .     fresh  .       .       | none             502    reset
+.                  .                 .       long  .      .       .       | none             502    -
+.                  .                 once    .     .      silent  .       | none             502    -
 .                  .                 .       .     fresh  .       left    | retryElsewhere   502    -
 .                  .                 .       .     guess  .       left    | retryElsewhere   502    -
 # The backend may have closed the connection because it was idle. That says nothing about
 # its health, and its other idle connections may be closing too.
 .                  .                 .       .     used   .       left    | retryFresh       502    -
-.                  .                 .       .     .      .       .       | sendError        502    -
+.                  .                 .       .     .      .       .       | none             502    -
 `
 
 var (
-	reasonNames = []string{"noFailure", "clientFailed", "noUsableBackend", "allBackendsFull", "requestTimeout", "localError", "connectionRefused", "connectFailure",
+	reasonNames = []string{"noFailure", "clientFailed", "requestTimeout", "localError", "connectionRefused", "connectFailure",
 		"connectTimeout", "handshakeFailed", "closedEarly", "truncated", "malformed", "otherProtocol", "responseTimeout", "idleTimeout", "unavailable", "failureStatus"}
-	phaseNames  = []string{"connecting", "awaitingResponse", "readingHead", "sendingBody"}
-	actionNames = []string{"sendError", "retryElsewhere", "retryFresh", "forwardAnyway", "abortConnection", "endExchange"}
-	kindNames   = []string{"-", "refused", "connect", "timeout", "reset", "status"}
+	phaseNames = []string{"connecting", "awaitingResponse", "readingHead", "sendingBody"}
+	kindNames  = []string{"-", "refused", "connect", "timeout", "reset", "status"}
 )
 
 type tableRow struct {
@@ -116,8 +128,8 @@ func matches(pattern, words []string) bool {
 }
 
 func TestEveryFailureIsHandledAsTheTableSays(t *testing.T) {
-	if len(reasonNames) != int(reasonCount) {
-		t.Fatalf("%d reasons have %d names", reasonCount, len(reasonNames))
+	if len(reasonNames) != int(dispatch.Reasons) {
+		t.Fatalf("%d reasons have %d names", dispatch.Reasons, len(reasonNames))
 	}
 	rows := tableRows(t)
 	for f, words := range possibleFailures {
@@ -126,8 +138,11 @@ func TestEveryFailureIsHandledAsTheTableSays(t *testing.T) {
 			t.Errorf("no row for %v", words)
 			continue
 		}
-		h := f.handling()
-		if got := []string{actionNames[h.action], fmt.Sprint(h.status), kindNames[h.counts]}; !matches(row.then, got) {
+		action, counts := dispatched(f, words[6]), countsAs(f)
+		if action == "resend" {
+			counts = NoFailure
+		}
+		if got := []string{action, fmt.Sprint(statusFor(f.Reason)), kindNames[counts]}; !matches(row.then, got) {
 			t.Errorf("%v: got %v, want %v (row %v)", words, got, row.then, row.when)
 		}
 	}
@@ -136,6 +151,40 @@ func TestEveryFailureIsHandledAsTheTableSays(t *testing.T) {
 			t.Errorf("the row %v decides nothing", row.when)
 		}
 	}
+}
+
+// balanced is a request that the balancer places, and that never waits.
+type balanced struct {
+	dispatch.Request
+	cluster *cluster.Cluster
+}
+
+func (r balanced) Pick(tried *cluster.Tried) *cluster.Backend { return r.cluster.Pick(tried) }
+
+func (balanced) MayWait() bool { return false }
+
+// dispatched returns the action that follows a failure in a cluster of two backends.
+func dispatched(f dispatch.Failure, retries string) string {
+	policy := &cluster.Policy{Retries: 1}
+	if retries == "none" {
+		policy.Retries = 0
+	}
+	c := cluster.New("app", policy, rand.New(rand.NewPCG(1, 2)))
+	c.SetMembers([]cluster.Member{{Addr: netaddr.TCP(netip.MustParseAddrPort("127.0.0.1:1"))}, {Addr: netaddr.TCP(netip.MustParseAddrPort("127.0.0.1:2"))}})
+	var d dispatch.Dispatcher
+	d.Begin(balanced{cluster: c}, dispatch.Decision{Cluster: c, Policy: policy})
+	first, resent := d.First(), d.Resends(f)
+	for retries == "budget" && c.MayRetry() {
+	}
+	switch next := d.Next(first, f); {
+	case next.Backend == nil:
+		return "none"
+	case resent:
+		return "resend"
+	case next.Fresh:
+		return "retryFresh"
+	}
+	return "retryElsewhere"
 }
 
 func firstMatch(rows []*tableRow, words []string) *tableRow {
@@ -149,20 +198,20 @@ func firstMatch(rows []*tableRow, words []string) *tableRow {
 }
 
 // possibleFailures yields all failures that can occur, with their words in the table.
-func possibleFailures(yield func(failure, []string) bool) {
-	for reason := clientFailed; reason < reasonCount; reason++ {
-		for phase := connecting; phase <= sendingBody; phase++ {
+func possibleFailures(yield func(dispatch.Failure, []string) bool) {
+	for reason := dispatch.ClientFailed; reason < dispatch.Reasons; reason++ {
+		for phase := dispatch.Connecting; phase <= dispatch.SendingBody; phase++ {
 			for _, method := range []string{"idem", "once"} {
 				for _, body := range []string{"none", "kept", "long"} {
 					for _, conn := range []string{"fresh", "used", "own", "guess"} {
 						for _, server := range []string{"silent", "noop"} {
 							for _, retries := range []string{"left", "none", "budget"} {
-								f := failure{
-									reason: reason, phase: phase, idempotent: method == "idem", replayable: body != "long", reused: conn == "used" || conn == "own", dedicated: conn == "own", guessed: conn == "guess",
-									unprocessed: server == "noop", noRetriesLeft: retries == "none", overBudget: retries == "budget",
+								f := dispatch.Failure{
+									Reason: reason, Phase: phase, Idempotent: method == "idem", Replayable: body != "long", Reused: conn == "used" || conn == "own", Dedicated: conn == "own", Guessed: conn == "guess",
+									Unprocessed: server == "noop",
 								}
 								words := []string{reasonNames[reason], phaseNames[phase], method, body, conn, server, retries}
-								if possible(reason, phase) && (!f.guessed || phase == awaitingResponse) && !yield(f, words) {
+								if possible(reason, phase) && (!f.Guessed || phase == dispatch.AwaitingResponse) && !yield(f, words) {
 									return
 								}
 							}
@@ -175,22 +224,22 @@ func possibleFailures(yield func(failure, []string) bool) {
 }
 
 // possible reports whether an attempt can fail for this reason in this phase.
-func possible(r reason, p phase) bool {
+func possible(r dispatch.Reason, p dispatch.Phase) bool {
 	switch r {
-	case clientFailed, localError:
+	case dispatch.ClientFailed, dispatch.LocalError:
 		return true
-	case requestTimeout:
-		return p != sendingBody
-	case closedEarly, unavailable, otherProtocol:
-		return p == awaitingResponse
-	case responseTimeout, malformed:
-		return p == awaitingResponse || p == readingHead
-	case truncated:
-		return p == readingHead || p == sendingBody
-	case idleTimeout:
-		return p == sendingBody
-	case failureStatus:
-		return p == readingHead
+	case dispatch.RequestTimeout:
+		return p != dispatch.SendingBody
+	case dispatch.ClosedEarly, dispatch.Unavailable, dispatch.OtherProtocol:
+		return p == dispatch.AwaitingResponse
+	case dispatch.ResponseTimeout, dispatch.Malformed:
+		return p == dispatch.AwaitingResponse || p == dispatch.ReadingHead
+	case dispatch.Truncated:
+		return p == dispatch.ReadingHead || p == dispatch.SendingBody
+	case dispatch.IdleTimeout:
+		return p == dispatch.SendingBody
+	case dispatch.FailureStatus:
+		return p == dispatch.ReadingHead
 	}
-	return p == connecting
+	return p == dispatch.Connecting
 }

@@ -16,6 +16,7 @@ import (
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
 	"outrider/sidecar/http2"
+	"outrider/sidecar/proxy/internal/dispatch"
 )
 
 // Fault describes why a request got no response from a backend.
@@ -74,7 +75,7 @@ func loopDetected(via string) *Fault {
 
 func noBackend(name string, total int) *Fault {
 	return &Fault{
-		Status: noUsableBackend.status(), Type: "destination_unavailable", RetryAfter: true,
+		Status: http.StatusServiceUnavailable, Type: "destination_unavailable", RetryAfter: true,
 		Detail: fmt.Sprintf("cluster %s has no usable backend (0 of %d)", name, total),
 	}
 }
@@ -82,7 +83,7 @@ func noBackend(name string, total int) *Fault {
 // pausedCluster returns the fault for a cluster whose backends do not run on purpose.
 func pausedCluster(name, reason string) *Fault {
 	return &Fault{
-		Status: noUsableBackend.status(), Type: "destination_unavailable", RetryAfter: true,
+		Status: http.StatusServiceUnavailable, Type: "destination_unavailable", RetryAfter: true,
 		Detail: fmt.Sprintf("cluster %s: %s", name, reason),
 	}
 }
@@ -96,7 +97,7 @@ func backendsFull(name string, p *cluster.Policy) *Fault {
 		limits = fmt.Sprintf("max_in_flight: %d, or %s", p.MaxInFlight, limits)
 	}
 	return &Fault{
-		Status: allBackendsFull.status(), Type: "connection_limit_reached", RetryAfter: true,
+		Status: http.StatusServiceUnavailable, Type: "connection_limit_reached", RetryAfter: true,
 		Detail: fmt.Sprintf("every backend of cluster %s is at its limit of concurrent requests (%s)", name, limits),
 	}
 }
@@ -111,7 +112,7 @@ func nameForClient(b *cluster.Backend) string {
 
 func connectFailed(b *cluster.Backend, err error) *Fault {
 	return &Fault{
-		Status: connectReason(err).status(), Type: connectErrorType(err), Err: err,
+		Status: statusFor(connectReason(err)), Type: connectErrorType(err), Err: err,
 		Detail: fmt.Sprintf("no connection to %s: %s", nameForClient(b), cause.Of(err, 0)),
 	}
 }
@@ -119,7 +120,7 @@ func connectFailed(b *cluster.Backend, err error) *Fault {
 // requestDeadlineExceeded returns the fault of a request whose own timeout has expired.
 func requestDeadlineExceeded(timeout time.Duration) *Fault {
 	return &Fault{
-		Status: requestTimeout.status(), Type: "http_response_timeout", DeadlineExceeded: true,
+		Status: statusFor(dispatch.RequestTimeout), Type: "http_response_timeout", DeadlineExceeded: true,
 		Detail: fmt.Sprintf("no response within %v, the timeout of this request", timeout),
 	}
 }
@@ -127,21 +128,21 @@ func requestDeadlineExceeded(timeout time.Duration) *Fault {
 // callIdle returns the fault of a gRPC call in which neither side has sent anything.
 func callIdle(limit time.Duration) *Fault {
 	return &Fault{
-		Status: requestTimeout.status(), Type: "http_response_timeout",
+		Status: statusFor(dispatch.RequestTimeout), Type: "http_response_timeout",
 		Detail: fmt.Sprintf("neither side of the call has sent anything for %v (stream_idle)", limit),
 	}
 }
 
 func noResponseInTime(b *cluster.Backend, err error) *Fault {
 	return &Fault{
-		Status: responseTimeout.status(), Type: "http_response_timeout", Err: err,
+		Status: statusFor(dispatch.ResponseTimeout), Type: "http_response_timeout", Err: err,
 		Detail: fmt.Sprintf("%s did not respond: %s", nameForClient(b), cause.Of(err, 0)),
 	}
 }
 
 func notDelivered(b *cluster.Backend, err error) *Fault {
 	return &Fault{
-		Status: closedEarly.status(), Type: "connection_terminated", Err: err,
+		Status: statusFor(dispatch.ClosedEarly), Type: "connection_terminated", Err: err,
 		Detail: fmt.Sprintf("the connection to %s is dead: the backend has stopped acknowledging data", nameForClient(b)),
 	}
 }
@@ -149,7 +150,7 @@ func notDelivered(b *cluster.Backend, err error) *Fault {
 func responseCut(b *cluster.Backend, err error) *Fault {
 	if errors.Is(err, http2.ErrSilent) {
 		return &Fault{
-			Status: truncated.status(), Type: "connection_terminated", Err: err,
+			Status: statusFor(dispatch.Truncated), Type: "connection_terminated", Err: err,
 			Detail: fmt.Sprintf("the connection to %s is dead: its sidecar did not acknowledge a PING", nameForClient(b)),
 		}
 	}
@@ -158,18 +159,18 @@ func responseCut(b *cluster.Backend, err error) *Fault {
 	}
 	if code := http2.ResetCode(err); code != "" {
 		return &Fault{
-			Status: truncated.status(), Type: "http_response_incomplete", Err: err,
+			Status: statusFor(dispatch.Truncated), Type: "http_response_incomplete", Err: err,
 			Detail: fmt.Sprintf("%s reset the stream with %s", nameForClient(b), code),
 		}
 	}
 	if reason := cause.Mismatch(err); reason != "" { // the backend has renegotiated
 		return &Fault{
-			Status: truncated.status(), Type: "tls_protocol_error", Err: err,
+			Status: statusFor(dispatch.Truncated), Type: "tls_protocol_error", Err: err,
 			Detail: fmt.Sprintf("no response from %s: %s", nameForClient(b), reason),
 		}
 	}
 	return &Fault{
-		Status: truncated.status(), Type: "http_response_incomplete", Err: err,
+		Status: statusFor(dispatch.Truncated), Type: "http_response_incomplete", Err: err,
 		Detail: fmt.Sprintf("%s closed the connection before its response was complete", nameForClient(b)),
 	}
 }
@@ -177,7 +178,7 @@ func responseCut(b *cluster.Backend, err error) *Fault {
 // responseStalled returns the fault of a response whose body does not continue.
 func responseStalled(b *cluster.Backend, err error) *Fault {
 	return &Fault{
-		Status: truncated.status(), Type: "http_response_incomplete", Err: err,
+		Status: statusFor(dispatch.Truncated), Type: "http_response_incomplete", Err: err,
 		Detail: fmt.Sprintf("%s stalled during its response: %s", nameForClient(b), cause.Of(err, 0)),
 	}
 }
@@ -186,7 +187,7 @@ func responseStalled(b *cluster.Backend, err error) *Fault {
 // sentences and never contains bytes from the backend.
 func badResponse(b *cluster.Backend, reason error) *Fault {
 	return &Fault{
-		Status: malformed.status(), Type: "http_protocol_error", Err: reason,
+		Status: statusFor(dispatch.Malformed), Type: "http_protocol_error", Err: reason,
 		Detail: fmt.Sprintf("%s sent an invalid response: %v", nameForClient(b), reason),
 	}
 }

@@ -29,7 +29,11 @@ func (x *forwarding) connectShared(b *cluster.Backend) error {
 		if other := x.awaitReplica(b, pending, until); other != nil {
 			return x.changeReplica(b, other)
 		}
-		if !x.awaitSession(pending, until) {
+		ready, err := x.awaitSession(pending, until)
+		if err != nil {
+			return err
+		}
+		if !ready {
 			break
 		}
 	}
@@ -42,22 +46,15 @@ func (x *forwarding) connectShared(b *cluster.Backend) error {
 	return err
 }
 
-// awaitSession waits for a session that another request connects. It reports false if that fails.
-func (x *routed) awaitSession(p *pendingSession, until time.Time) bool {
-	timeout := time.NewTimer(time.Until(until))
-	defer timeout.Stop()
-	await := func(event <-chan struct{}) bool {
-		if isClosed(event) { // also if the time is over
-			return true
-		}
-		select {
-		case <-event:
-			return true
-		case <-timeout.C:
-			return false
-		}
+// awaitSession waits for a session that another request connects. It reports false if that fails or takes
+// too long, and returns the errors of Await.
+func (x *forwarding) awaitSession(p *pendingSession, until time.Time) (ready bool, err error) {
+	if err := x.Await(p.dialed, nil, time.Until(until)); err != nil || !isClosed(p.dialed) || p.session == nil {
+		return false, err
 	}
-	return await(p.dialed) && p.session != nil && await(p.session.Greeting()) && p.session.Greeted()
+	greeting := p.session.Greeting()
+	err = x.Await(greeting, nil, time.Until(until))
+	return err == nil && isClosed(greeting) && p.session.Greeted(), err
 }
 
 // openFirstStream opens the stream for which a session was connected.

@@ -54,12 +54,15 @@ const (
 	copyTime       = time.Minute // for its whole response
 )
 
+// isCopy reports whether the request is a copy for a mirror.
+func (x *forwarding) isCopy() bool { return x.copyOf != nil }
+
 // avoid keeps the exchange from every backend at an address of the given ones, also if it has another
 // name or belongs to another cluster.
 func (x *forwarding) avoid(reached []*cluster.Backend) {
 	for _, b := range x.decision.Cluster.Backends() {
 		if slices.ContainsFunc(reached, func(r *cluster.Backend) bool { return sameServer(r, b) }) {
-			x.tried.Add(b)
+			x.dispatcher.Exclude(b)
 		}
 	}
 }
@@ -102,7 +105,7 @@ func (x *exchange) mirror(to *Mirror) {
 	}
 	copied := x.newSubrequest(x.copiedHead(), body)
 	copied.discards, copied.most, copied.until = true, copiedResponse, s.clock()+copyTime
-	reached := append(x.triedBefore, x.tried.All()...)
+	reached := append(x.dispatcher.Tried(), x.tried...)
 	d := Decision{Cluster: to.Cluster, Timeout: x.decision.Timeout, RequestHeaders: x.decision.RequestHeaders, Path: x.decision.Path, HashKey: x.decision.HashKey}
 	s.loop.Go(func() {
 		done.Mirrored, done.Err = copied.send(&d, reached)

@@ -96,7 +96,8 @@ func TestRequestsThatCannotBeRepeatedAvoidABackendThatSeemsToStop(t *testing.T) 
 				if done, err := x.req.Parse(x.head, http1.Limits{Head: 100, Fields: 10}); !done || err != nil {
 					t.Fatal(done, err)
 				}
-				b := x.pick(c)
+				x.decision.Cluster = c
+				b := x.Pick(new(cluster.Tried))
 				b.Release(true)
 				backends[b] = true
 			}

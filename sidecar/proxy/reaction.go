@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"sync/atomic"
 
+	"outrider/sidecar/proxy/internal/dispatch"
 	"outrider/sidecar/stream"
 	"outrider/sidecar/summary"
 )
@@ -72,40 +73,15 @@ func (x *forwarding) canSendAgain() bool {
 	return x.replay.Intact() && x.early.err == nil
 }
 
-// discardResponse ends an attempt whose response the client does not get. The connection stays in
-// use if all of the response has arrived.
-func (x *exchange) discardResponse() {
-	x.upload.stop()
-	up := x.up.conn
-	x.respBody.StartLenient(x.resp.Body())
-	up.Advance(x.resp.Size)
-	for !x.respBody.Done() {
-		_, n, err := x.respBody.Next(up.Bytes())
-		if err != nil || n == 0 && !up.FillNow(stream.SmallBuffer) {
-			x.dropUpstream()
-			return
-		}
-		up.Advance(n)
-	}
-	x.releaseUpstream(x.requestSent)
-}
-
 // beginAgain prepares the exchange for another decision on the same request.
 func (x *exchange) beginAgain() {
 	if x.selfCall {
 		x.endSelfCall()
 	}
 	x.resp.Reset()
-	x.forgetTried()
-	x.up, x.staleBackend, x.retries, x.deadline, x.timeout, x.session = upstream{}, nil, 0, 0, 0, stickySession{}
-	x.tape, x.resends, x.rejected = tape{}, 0, false
+	x.tried, x.dispatcher = append(x.tried, x.dispatcher.Tried()...), dispatch.Dispatcher{}
+	x.up, x.deadline, x.timeout, x.affinity, x.tape = upstream{}, 0, 0, stickySession{}, tape{}
 	x.requestSent, x.summary.Phase = false, summary.Connecting
-}
-
-// forgetTried allows the backends that were tried to be tried again.
-func (x *forwarding) forgetTried() {
-	x.triedBefore = append(x.triedBefore, x.tried.All()...)
-	x.tried.Reset()
 }
 
 // resultName describes a response, or that there was none.

@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -26,31 +27,6 @@ const pingReplicaAfter = 5 * time.Second
 // When a whole project stops, none will come, and the app should get a 503 before it is killed.
 const lastCallHold = time.Second
 
-// untouched reports whether no app has seen the request in this attempt, and all of it can be sent again.
-func (f failure) untouched() bool {
-	f.noRetriesLeft, f.overBudget = false, false
-	return (f.phase == connecting || f.unprocessed && f.reason == closedEarly) && !f.rejected && f.reason != localError && f.repeatable()
-}
-
-// anotherReplica is afterFailure for an untouched request to a service. It tries the other replicas, and
-// then waits for one. That adds no load, so neither the limit nor the budget of retries applies.
-func (x *forwarding) anotherReplica(b *cluster.Backend, f failure, cause error) (next *cluster.Backend, fresh bool, err error) {
-	c := x.decision.Cluster
-	if next = x.pick(c); next == nil {
-		next = x.hold(c)
-	}
-	switch {
-	case next != nil:
-		x.beginRetry(b, f, cause)
-		return next, false, nil
-	case x.holdLimit(c) > 0:
-		x.recordFailed(b, cause)
-		b.Counters().Failures.Add(1)
-		return nil, false, noBackendFault(c, &x.tried)
-	}
-	return x.retry(b, f, cause)
-}
-
 func noReplica(c *cluster.Cluster) *Fault {
 	fault := noBackend(c.Name(), c.Total())
 	fault.Detail = fmt.Sprintf("service %s has no ready replica (0 of %d)", c.Name(), c.Total())
@@ -62,7 +38,7 @@ func noReplica(c *cluster.Cluster) *Fault {
 // dialBoth, the call needs no second connection: the other replica usually has a session.
 func (x *forwarding) dialReplica(d *dialing) error {
 	for x.waitFor(d, secondDialAfter) == stream.ErrTimeout && !x.timedOut() { //nolint:errorlint // never wrapped
-		if other := x.alternativeTo(d.backend); other != nil {
+		if other := x.dispatcher.Alternative(d.backend); other != nil {
 			slow := d.backend
 			d.pending, x.up.pending = x.up.pending, nil // further calls start no handshake of their own
 			d.abandon()
@@ -79,10 +55,10 @@ func (x *forwarding) awaitReplica(b *cluster.Backend, p *pendingSession, until t
 		return nil
 	}
 	for slowAt := p.began.Add(secondDialAfter); slowAt.Before(until) && time.Now().Before(until); slowAt = time.Now().Add(secondDialAfter) {
-		if x.awaitSession(p, slowAt) || p.failed() {
+		if ready, err := x.awaitSession(p, slowAt); ready || err != nil || p.failed() {
 			return nil
 		}
-		if other := x.alternativeTo(b); other != nil {
+		if other := x.dispatcher.Alternative(b); other != nil {
 			return other
 		}
 	}
@@ -91,7 +67,6 @@ func (x *forwarding) awaitReplica(b *cluster.Backend, p *pendingSession, until t
 
 // changeReplica connects to another replica in place of a slow one. Nothing was sent, so this is no retry.
 func (x *forwarding) changeReplica(slow, other *cluster.Backend) error {
-	x.tried.Add(other)
 	x.moveTo(other, slow, errSlowReplica)
 	slow.Release(false)
 	return x.connect(other, false)
@@ -102,13 +77,9 @@ var errSlowReplica = errors.New("no TLS connection after half a second; another 
 // awaitAcceptance waits for the SETTINGS of a replica. In TLS 1.3 the client's handshake ends first, so a
 // replica that refuses the certificate or stops would seem to have cut a request off.
 func (x *forwarding) awaitAcceptance(s *http2.Session) error {
-	limit := time.NewTimer(x.capTimeout(x.policy.Connect))
-	defer limit.Stop()
-	select {
-	case <-s.Greeting():
-	case <-limit.C:
+	if err := x.Await(s.Greeting(), nil, x.policy.Connect); err != nil || !isClosed(s.Greeting()) {
 		s.Close()
-		return &timeoutError{x.policy.Connect, "timeouts.connect", stream.ErrTimeout}
+		return cmp.Or[error](err, &timeoutError{x.policy.Connect, "timeouts.connect", stream.ErrTimeout})
 	}
 	if !s.Greeted() {
 		return &stream.HandshakeError{Err: fmt.Errorf("the replica ended the new connection: %w", s.Refusal())}

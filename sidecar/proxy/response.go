@@ -316,7 +316,7 @@ func (x *forwarding) releaseUpstream(uploaded bool) {
 		up.close(x.server)
 		return
 	}
-	up.backend.Release(up.responded)
+	up.release()
 	up.reusable, up.completed = true, uploaded
 	if up.stream != nil || !uploaded || !x.resp.Persistent() || len(up.conn.Bytes()) > 0 || x.respUntilClose() || x.resp.ForbiddenBody() || up.framingInDoubt {
 		up.close(x.server)

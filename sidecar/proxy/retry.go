@@ -9,116 +9,58 @@ import (
 
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
+	"outrider/sidecar/proxy/internal/dispatch"
 	"outrider/sidecar/proxy/internal/replay"
 	"outrider/sidecar/stream"
 	"outrider/sidecar/summary"
 )
 
-// afterFailure handles a failed attempt on b. It returns the backend for the next attempt,
-// with a reserved place, and whether that needs a new connection. nil ends the exchange:
-// with err, or with the response of b if err is nil.
-func (x *forwarding) afterFailure(b *cluster.Backend, f failure, cause error) (next *cluster.Backend, fresh bool, err error) {
-	if x.policy.Sidecars && f.untouched() && !x.timedOut() {
-		return x.anotherReplica(b, f, cause)
-	}
-	return x.retry(b, f, cause)
-}
-
-// retry is afterFailure within the limits of the policy.
-func (x *forwarding) retry(b *cluster.Backend, f failure, cause error) (next *cluster.Backend, fresh bool, err error) {
-	if f.handling().action == resend {
-		if next, fresh = x.resend(b, f); next != nil {
-			x.beginRetry(b, f, cause)
-			return next, fresh, nil
-		}
-		f.mayResend = false
-	}
-	if f.unreachable() && !x.timedOut() {
-		if next = x.replacementFor(b); next != nil {
-			x.beginRetry(b, f, cause)
-			return next, false, nil
-		}
-	}
-	f.noRetriesLeft = x.retries >= x.policy.Retries || x.timedOut()
-	next, fresh = x.nextBackend(b, f.handling().action)
-	switch {
-	case next == nil && x.mayHold(f):
-		return x.holdAfter(b, f, cause)
-	case next == nil:
-		f.noRetriesLeft = true
-	case !x.decision.Cluster.MayRetry():
-		next.Release(false)
-		next, f.overBudget = nil, true
-	}
-	if next == nil {
-		return nil, false, x.lastFailure(b, f, cause)
-	}
-	x.beginRetry(b, f, cause)
-	x.retries++
-	return next, fresh, nil
-}
-
-// beginRetry ends a failed attempt on b before the next one.
-func (x *forwarding) beginRetry(b *cluster.Backend, f failure, cause error) {
+// beginRetry ends a failed attempt before the next one. resent is the result of Dispatcher.Resends.
+func (x *forwarding) beginRetry(f dispatch.Failure, cause error, resent bool) {
+	b := x.up.backend
 	x.recordFailed(b, cause)
-	x.dropUpstream()
-	x.resp.Reset()
-	b.Counters().Retried.Add(1)
-	x.server.counts.retried(f)
-}
-
-// holdAfter is afterFailure for a request that may wait for a backend. If another one could take
-// it now, only the limit of retries ends it.
-func (x *forwarding) holdAfter(b *cluster.Backend, f failure, cause error) (next *cluster.Backend, fresh bool, err error) {
-	if next = x.pick(x.decision.Cluster); next != nil {
-		next.Release(false)
-		next = nil
+	if x.up.responded {
+		x.discardResponse()
 	} else {
 		x.dropUpstream()
-		next = x.hold(x.decision.Cluster)
 	}
-	if next == nil {
-		f.noRetriesLeft = true
-		return nil, false, x.lastFailure(b, f, cause)
-	}
-	x.beginRetry(b, f, cause)
-	if x.policy.Sidecars {
-		x.retries++ // see mayHold
-	}
-	return next, true, nil
+	x.resp.Reset()
+	b.Counters().Retried.Add(1)
+	x.server.counts.retried(f, resent)
 }
 
-// nextBackend reserves a place on the backend for the next attempt, after one on b. It
-// returns nil if the action is no retry or no backend is left.
-func (x *forwarding) nextBackend(b *cluster.Backend, action action) (next *cluster.Backend, fresh bool) {
-	switch action {
-	case retryFresh:
-		x.staleBackend = b
-	case retryElsewhere:
-	default:
-		return nil, false
+// discardResponse ends an attempt whose response the client does not get. The connection stays in
+// use if all of the response has arrived.
+func (x *forwarding) discardResponse() {
+	x.upload.stop()
+	up := x.up.conn
+	var body http1.Body
+	body.StartLenient(x.resp.Body())
+	up.Advance(x.resp.Size)
+	for !body.Done() {
+		_, n, err := body.Next(up.Bytes())
+		if err != nil || n == 0 && !up.FillNow(stream.SmallBuffer) {
+			x.dropUpstream()
+			return
+		}
+		up.Advance(n)
 	}
-	c := x.decision.Cluster
-	if x.session.exists && action == retryFresh && c.Acquire(b) { // no other backend knows the session
-		x.staleBackend = nil
-		return b, true
-	}
-	if next = x.pick(c); next != nil {
-		return next, action == retryFresh
-	}
-	if x.staleBackend != nil && c.Acquire(x.staleBackend) {
-		next, x.staleBackend = x.staleBackend, nil
-	}
-	return next, true
+	x.releaseUpstream(x.requestSent)
 }
 
-// lastFailure returns the error for the client after the last attempt; nil if the client
-// gets the response of b.
-func (x *forwarding) lastFailure(b *cluster.Backend, f failure, err error) error {
-	switch f.handling().action {
-	case forwardAnyway:
+// giveUp returns the error for the client after the last attempt; nil if the client gets a response,
+// from the backend or from a cassette.
+func (x *forwarding) giveUp(f dispatch.Failure, err error, why dispatch.Refusal) error {
+	b := x.up.backend
+	if why == dispatch.OverBudget {
+		x.server.warnings.Warn("retry budget "+b.ClusterName(), logrus.Fields{"cluster": b.ClusterName(), "backend": b.String(), logrus.ErrorKey: err},
+			"a cluster's retry budget is exhausted; failures are passed on to clients")
+	}
+	switch {
+	case x.up.responded:
+		x.forgetBody()
 		return nil
-	case endExchange:
+	case f.Reason == dispatch.ClientFailed:
 		if x.requestSent {
 			b.Counters().Unanswered.Add(1)
 		}
@@ -126,14 +68,24 @@ func (x *forwarding) lastFailure(b *cluster.Backend, f failure, err error) error
 	}
 	x.recordFailed(b, err)
 	b.Counters().Failures.Add(1)
-	var fault *Fault
-	if !f.overBudget || !errors.As(err, &fault) {
-		return err
+	if fault, ok := errors.AsType[*Fault](err); ok && why == dispatch.OverBudget {
+		fault.Detail += "; the retry budget of cluster " + b.ClusterName() + " is exhausted"
 	}
-	x.server.warnings.Warn("retry budget "+b.ClusterName(), logrus.Fields{"cluster": b.ClusterName(), "backend": b.String(), logrus.ErrorKey: err},
-		"a cluster's retry budget is exhausted; failures are passed on to clients")
-	fault.Detail += "; the retry budget of cluster " + b.ClusterName() + " is exhausted"
-	return fault
+	if why == dispatch.NoBackend {
+		err = x.noBackendFault()
+	}
+	if f.Unreachable() {
+		return x.playFallback(err)
+	}
+	return err
+}
+
+// orGone returns err, unless the client was lost while the request waited for a backend.
+func (x *forwarding) orGone(err error) error {
+	if lost := x.dispatcher.Interrupted(); lost == stream.ErrLost { //nolint:errorlint // never wrapped
+		return clientGone(lost)
+	}
+	return err
 }
 
 // recordFailed keeps a failed attempt for the summary and the trace.
@@ -147,8 +99,8 @@ func (x *forwarding) recordFailed(b *cluster.Backend, err error) {
 }
 
 // reportFailure reports a failure that counts against the backend.
-func (s *Server) reportFailure(b *cluster.Backend, f failure, err error) {
-	kind := f.handling().counts
+func (s *Server) reportFailure(b *cluster.Backend, f dispatch.Failure, err error) {
+	kind := countsAs(f)
 	if onFailure := s.options.OnFailure; onFailure != nil && kind != NoFailure && b.Remote() == nil {
 		onFailure(b, Failure{kind, err})
 	}
@@ -178,9 +130,9 @@ func (x *forwarding) isUnavailable() bool {
 
 // unavailableFailure describes a response with the gRPC status UNAVAILABLE. The status does
 // not prove that the server did nothing, so only the policy makes it a failure.
-func (x *forwarding) unavailableFailure() failure {
+func (x *forwarding) unavailableFailure() dispatch.Failure {
 	x.upload.stop() // the backend has ended the call
-	return failure{reason: unavailable, phase: awaitingResponse, unprocessed: true, replayable: x.replay.Intact() && x.readRest()}
+	return dispatch.Failure{Reason: dispatch.Unavailable, Phase: dispatch.AwaitingResponse, Unprocessed: true, Replayable: x.replay.Intact() && x.readRest()}
 }
 
 var errUnavailable = errors.New("grpc-status 14")

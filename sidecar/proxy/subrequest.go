@@ -67,11 +67,8 @@ func (sub *subrequest) send(d *Decision, copyOf []*cluster.Backend) (status int,
 func (x *exchange) runSubrequest(id [requestIDSize]byte, d *Decision, copyOf []*cluster.Backend) {
 	err := x.readHead()
 	if err == nil {
-		x.id, x.decision = id, *d
+		x.id, x.decision, x.copyOf = id, *d, copyOf
 		x.req.ExpectContinue = false // the whole body is there
-		if x.isCopy = copyOf != nil; x.isCopy {
-			x.avoid(copyOf)
-		}
 		err = x.carryOutDecision()
 	}
 	if err != nil {

@@ -6,7 +6,6 @@ import (
 
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
-	"outrider/sidecar/stream"
 	"outrider/sidecar/summary"
 )
 
@@ -77,44 +76,12 @@ func tunnelIdle(p *cluster.Policy) time.Duration {
 }
 
 // connectTunnel makes a new connection to a backend of the decision's cluster, as x.policy says, and
-// leaves it in x.up. It is forward without a request: the connection counts as the response.
+// leaves it in x.up.
 func (x *forwarding) connectTunnel() error {
 	x.reach(summary.Connecting)
-	c := x.decision.Cluster
-	b := x.firstBackend(c)
-	if b == nil {
-		return noBackendFault(c, &x.tried)
+	if err := x.makeAttempts(true); err != nil {
+		return err
 	}
-	for {
-		x.tried.Add(b)
-		f, err := x.attemptTunnel(b)
-		if f.reason == noFailure {
-			x.reach(summary.Tunnelling)
-			return nil
-		}
-		if b, _, err = x.afterFailure(x.up.backend, f, err); b == nil {
-			return err
-		}
-	}
-}
-
-// attemptTunnel connects to b, on which the caller has reserved a place.
-func (x *forwarding) attemptTunnel(b *cluster.Backend) (failure, error) {
-	x.up = upstream{backend: b, opaque: true, proxyHeader: x.client.proxyHeader(x.policy.SendProxy)}
-	x.beginAttempt(b)
-	err := x.dial(b)
-	b = x.up.backend // another one if it has accepted the connection first
-	if err != nil {
-		b.Release(false)
-		if err == stream.ErrLost { //nolint:errorlint // never wrapped
-			return failure{reason: clientFailed}, clientGone(err)
-		}
-		return x.connectError(b, err)
-	}
-	x.up.responded = true
-	b.ResponseStarted(true)
-	if onSuccess := x.server.options.OnSuccess; onSuccess != nil && b.State() == cluster.Trial {
-		onSuccess(b)
-	}
-	return failure{}, nil
+	x.reach(summary.Tunnelling)
+	return nil
 }

@@ -29,10 +29,10 @@ func (x *forwarding) transportTo(backend *protocols) transport {
 		return opaque
 	}
 	protocol := x.policy.Protocol
-	if protocol == cluster.HTTP2 || x.policy.Sidecars && !x.rejected && !x.needsHTTP1() {
+	if protocol == cluster.HTTP2 || x.policy.Sidecars && !x.dispatcher.Rejected() && !x.needsHTTP1() {
 		return sharedSession
 	}
-	switch isCall := protocol != cluster.HTTP1 && (x.isGRPC() || x.isCopy && x.hasGRPCType()); {
+	switch isCall := protocol != cluster.HTTP1 && (x.isGRPC() || x.isCopy() && x.hasGRPCType()); {
 	case isCall && len(x.head)+fieldOverhead*len(x.req.Fields) <= maxSharedHead:
 		return sharedSession
 	case isCall:
@@ -66,7 +66,7 @@ func (x *forwarding) suitsHTTP2(backend *protocols) bool {
 	body, window, memory := x.req.Body(), backend.distantWindow.Load(), x.settings.Limits.Memory
 	unknownLength := body.Kind == http1.Chunked && x.client.stream == nil // that of HTTP/2 may be a stream in both directions
 	switch {
-	case x.rejected, body.Length > x.longestKept(): // it could not be sent again after a GOAWAY
+	case x.dispatcher.Rejected(), body.Length > x.longestKept(): // it could not be sent again after a GOAWAY
 		return false
 	case window > 0 && (body.Length > window || unknownLength):
 		return false

@@ -22,7 +22,7 @@ func TestAutoChoosesTheTransportThatHarmsNoRequest(t *testing.T) {
 		{"the copy of a call", call, 17, 0, sharedSession},
 		{"the same with much metadata", call + "A: " + strings.Repeat("a", 7000) + "\r\n", 1, 0, ownSession},
 	} {
-		x, backend := &forwarding{isCopy: true}, new(protocols)
+		x, backend := &forwarding{copyOf: []*cluster.Backend{}}, new(protocols)
 		x.server, x.client, x.policy = &Server{loop: stream.NewNetLoop()}, new(client), &cluster.Policy{Protocol: cluster.Negotiated}
 		x.settings = &Settings{Limits: Limits{Memory: 8 << 20, Body: 1 << 20, Head: 64 << 10, Fields: 10}}
 		x.head = []byte("POST / HTTP/1.1\r\nHost: a\r\n" + c.fields + "\r\n")

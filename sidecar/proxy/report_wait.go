@@ -14,7 +14,7 @@ const longWait = deliveryInterval
 // mayReportWait reports whether the current wait is still to be reported. While the request body is
 // being sent, the backend is not expected to respond.
 func (x *forwarding) mayReportWait() bool {
-	return x.settings.OnWait != nil && x.waitEnded == nil && !x.upload.running
+	return x.settings.OnWait != nil && x.waiting.reported == nil && !x.upload.running
 }
 
 // reportBackendWait reports that the backend has been silent for longWait.
@@ -27,8 +27,8 @@ func (x *forwarding) reportBackendWait() {
 }
 
 // reportHold reports that the request waits for a usable backend, once that has lasted long enough.
-func (x *forwarding) reportHold() {
-	if waited := x.server.clock() - x.heldSince; waited >= longWait && x.mayReportWait() {
+func (x *forwarding) reportHold(waited time.Duration) {
+	if waited >= longWait && x.mayReportWait() {
 		x.reportWait(summary.Wait{}, waited)
 	}
 }
@@ -49,13 +49,13 @@ func (x *forwarding) reportWait(w summary.Wait, waited time.Duration) {
 	if c := x.decision.Cluster; c != nil {
 		w.Cluster = c.Name()
 	}
-	x.waitEnded = x.settings.OnWait(w)
+	x.waiting.reported = x.settings.OnWait(w)
 }
 
 // endWait ends the reported wait, if there is one.
 func (x *forwarding) endWait(succeeded bool) {
-	if ended := x.waitEnded; ended != nil {
-		x.waitEnded = nil
+	if ended := x.waiting.reported; ended != nil {
+		x.waiting.reported = nil
 		ended(succeeded)
 	}
 }

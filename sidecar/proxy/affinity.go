@@ -35,7 +35,7 @@ func (x *forwarding) untagSession(head []byte) []byte {
 			continue
 		}
 		if tag, err := strconv.ParseUint(string(head[start+len(tagMark):end]), 16, 32); err == nil {
-			x.session = stickySession{uint32(tag), true}
+			x.affinity = stickySession{uint32(tag), true}
 			head = slices.Delete(head, start, end)
 		}
 	}

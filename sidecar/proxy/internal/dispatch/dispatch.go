@@ -1,0 +1,258 @@
+// Package dispatch chooses the backend for each attempt of a request, and waits for one if that is allowed.
+// It knows no connection and no message. plan.go holds the retry policy; the rest carries it out.
+package dispatch
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"outrider/sidecar/cluster"
+)
+
+// Request is what a Dispatcher needs from an exchange. It is called only on the Dispatcher's goroutine.
+type Request interface {
+	// Pick reserves a slot on a backend that was not tried, by affinity or by the balancer; nil if there is none.
+	Pick(*cluster.Tried) *cluster.Backend
+	// MayWait reports whether the request may wait for a backend to become usable.
+	MayWait() bool
+	// Search starts lookups and checks that may find a backend. Each channel is closed when one has ended.
+	Search(*cluster.Tried) []<-chan struct{}
+	// Await waits until a or b, which may be nil, is closed, or the limit has passed. An error means that
+	// the request must not wait any longer.
+	Await(a, b <-chan struct{}, limit time.Duration) error
+	// Hold is Await for a request that has been without a usable backend since the given time. EndHold
+	// follows the last call.
+	Hold(changed <-chan struct{}, limit time.Duration, since time.Time) error
+	EndHold(found bool)
+}
+
+// Decision says where a request goes.
+type Decision struct {
+	Cluster  *cluster.Cluster
+	Policy   *cluster.Policy
+	Affinity Affinity
+	Deadline time.Time // zero if the request has none
+}
+
+// Affinity says why a request belongs to one backend.
+type Affinity uint8
+
+// The affinities.
+const (
+	None       Affinity = iota
+	Connection          // the client has authenticated a connection to it
+	Key                 // by its hash key
+	Session             // only that backend knows its session
+)
+
+// Dispatcher holds the attempts for one decision. Each backend that it returns has a slot reserved, which the
+// caller releases, and counts as tried. Its zero value holds none.
+type Dispatcher struct {
+	request  Request
+	decision Decision
+	history  history
+
+	tried       cluster.Tried
+	earlier     []*cluster.Backend // tried before the request waited, and allowed again
+	stale       *cluster.Backend   // only a connection to it has failed; it may be tried again on a new one
+	searched    bool
+	cutOff      bool // a backend had got the request, and failed
+	heldSince   time.Time
+	interrupted error // of the last wait
+}
+
+// Begin starts a decision, and forgets the one before.
+func (d *Dispatcher) Begin(r Request, decision Decision) {
+	*d = Dispatcher{request: r, decision: decision}
+}
+
+// Exclude keeps the request from b.
+func (d *Dispatcher) Exclude(b *cluster.Backend) { d.tried.Add(b) }
+
+// First returns the backend for the first attempt; nil if there is none.
+func (d *Dispatcher) First() *cluster.Backend {
+	b := d.pick()
+	if b == nil {
+		b = d.search()
+	}
+	if b == nil {
+		b = d.hold()
+	}
+	return d.use(b)
+}
+
+// Attempt is what follows a failure.
+type Attempt struct {
+	Backend *cluster.Backend // nil if nothing follows
+	Fresh   bool             // it needs a new connection
+	Refusal Refusal          // why there is no backend
+}
+
+// Refusal says why no attempt follows a failure.
+type Refusal uint8
+
+// The refusals.
+const (
+	Final      Refusal = iota // the policy allows none, or no backend is left
+	OverBudget                // the cluster's retry budget is used up
+	NoBackend                 // the request has waited for one in vain, and the failure is of no interest
+)
+
+// Next returns the attempt that follows a failure on b.
+func (d *Dispatcher) Next(b *cluster.Backend, f Failure) Attempt {
+	refusal := Final
+	for _, s := range plan(f, d.situation()) {
+		if a := d.take(s, b, f); a.Backend != nil || a.Refusal == OverBudget {
+			return a
+		}
+		if refusal = s.orElse; d.interrupted != nil {
+			break
+		}
+	}
+	return Attempt{Refusal: refusal}
+}
+
+func (d *Dispatcher) situation() situation {
+	s := situation{
+		history: d.history, affinity: d.decision.Affinity, maxRetries: d.decision.Policy.Retries, service: d.decision.Policy.Sidecars,
+		mayHold: d.holdLimit() > 0, timeLeft: math.MaxInt64,
+	}
+	if deadline := d.decision.Deadline; !deadline.IsZero() {
+		s.timeLeft = time.Until(deadline)
+	}
+	return s
+}
+
+// take carries out a step after a failure on b.
+func (d *Dispatcher) take(s step, b *cluster.Backend, f Failure) Attempt {
+	if s.pause > 0 && !d.await(nil, nil, s.pause) {
+		return Attempt{}
+	}
+	next, wasStale := d.reserve(s.to, b, f)
+	if next == nil {
+		return Attempt{}
+	}
+	if !d.pay(s.cost, f) {
+		next.Release(false)
+		return Attempt{Refusal: OverBudget}
+	}
+	return Attempt{Backend: d.use(next), Fresh: s.fresh || wasStale}
+}
+
+// reserve reserves a slot on the target of a step after a failure on b; nil if there is none.
+func (d *Dispatcher) reserve(to target, b *cluster.Backend, f Failure) (next *cluster.Backend, wasStale bool) {
+	switch to {
+	case untried:
+		if next = d.pick(); next == nil && d.stale != nil {
+			return d.again(d.stale), true
+		}
+	case untriedOrSame:
+		if next = d.pick(); next == nil {
+			return d.again(b), false
+		}
+		d.stale = b // in case the other one fails
+	case same:
+		next = d.again(b)
+	case replacement:
+		next = d.replacementFor(b)
+	case nextUsable:
+		next = d.hold()
+	case nextUsableIfNone:
+		if other := d.pick(); other != nil { // only the limit of retries ends the request
+			other.Release(false)
+			break
+		}
+		d.cutOff = d.cutOff || f.mayBeProcessed()
+		next = d.hold()
+	}
+	return next, false
+}
+
+// pay counts an attempt, and reports false if the retry budget does not allow it.
+func (d *Dispatcher) pay(c cost, f Failure) bool {
+	switch {
+	case c == resend:
+		d.history.resends++
+		d.history.rejected = d.history.rejected || f.Rejected
+	case c == retry && !d.decision.Cluster.MayRetry():
+		return false
+	case c != free:
+		d.history.retries++
+	}
+	return true
+}
+
+func (d *Dispatcher) pick() *cluster.Backend { return d.request.Pick(&d.tried) }
+
+// again reserves a slot on a backend that was tried; nil if it is full.
+func (d *Dispatcher) again(b *cluster.Backend) *cluster.Backend {
+	if !d.decision.Cluster.Acquire(b) {
+		return nil
+	}
+	if d.stale == b {
+		d.stale = nil
+	}
+	return b
+}
+
+// use counts b, which may be nil, as tried.
+func (d *Dispatcher) use(b *cluster.Backend) *cluster.Backend {
+	if b != nil {
+		d.tried.Add(b)
+	}
+	return b
+}
+
+// replacementFor reserves a slot on the backend that replaces b; nil if there is none.
+func (d *Dispatcher) replacementFor(b *cluster.Backend) *cluster.Backend {
+	other := d.pick()
+	switch {
+	case other == nil:
+		return d.search()
+	case d.decision.Cluster.Has(b):
+		other.Release(false)
+		return nil
+	}
+	return other
+}
+
+// Alternative returns another backend while the connection to slow has not come about; nil if there is
+// none. A request that belongs to slow moves only if that has left the cluster.
+func (d *Dispatcher) Alternative(slow *cluster.Backend) *cluster.Backend {
+	c := d.decision.Cluster
+	stays := func() bool { return d.decision.Affinity != None && c.Has(slow) }
+	switch usable := c.Usable(); {
+	case usable > 1 && stays(), usable == 0 && d.decision.Policy.TryWhenAllDown:
+		return nil
+	case usable > 1:
+		return d.use(d.pick())
+	}
+	// The last usable address may be that of a host that has vanished, and refuses nothing.
+	searched := d.searched
+	other := d.search()
+	d.searched = searched // if the connection fails in the end, DNS may know more by then
+	if other != nil && stays() {
+		other.Release(false)
+		return nil
+	}
+	return d.use(other)
+}
+
+// Resends reports whether HTTP/2 has merely turned the request away, which says nothing about the backend
+// while the request has resends left.
+func (d *Dispatcher) Resends(f Failure) bool {
+	return f.resendable(d.history) && d.situation().timeLeft > 0
+}
+
+// Interrupted returns the error with which the request has ended the last wait, if it has.
+func (d *Dispatcher) Interrupted() error { return d.interrupted }
+
+// Rejected reports whether a backend has not accepted the request over HTTP/2.
+func (d *Dispatcher) Rejected() bool { return d.history.rejected }
+
+// Full reports whether a backend was skipped because it had no free slot.
+func (d *Dispatcher) Full() bool { return d.tried.Full() }
+
+// Tried returns the backends that the request was sent to, in a new slice.
+func (d *Dispatcher) Tried() []*cluster.Backend { return slices.Concat(d.earlier, d.tried.All()) }

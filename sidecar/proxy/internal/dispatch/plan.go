@@ -1,0 +1,145 @@
+package dispatch
+
+import "time"
+
+// plan is the whole retry policy. It returns what may follow a failure, in order; the first step that
+// yields a backend is taken. It has no side effects.
+func plan(f Failure, s situation) (steps []step) {
+	when := func(applies bool, then step) {
+		if applies {
+			steps = append(steps, then)
+		}
+	}
+	if s.timeLeft <= 0 {
+		return nil
+	}
+	safe := f.repeatable()
+	retries := safe && s.retries < s.maxRetries
+
+	// A request that no app has seen goes to any replica of a service. That adds no load.
+	untouched := s.service && safe && f.untouched()
+	if untouched && s.mayHold {
+		return []step{{to: untried}, {to: nextUsable, orElse: NoBackend}}
+	}
+	when(untouched, step{to: untried})
+
+	// HTTP/2 has turned the request away. One with a hash key stays for the quick resends.
+	late := s.resends >= quickResends
+	stays := s.affinity == Session || s.affinity == Key && !late
+	when(f.resendable(s.history) && stays, step{to: same, cost: resend, fresh: late, pause: resendPause(s.resends)})
+	when(f.resendable(s.history) && !stays, step{to: untriedOrSame, cost: resend, fresh: late, pause: resendPause(s.resends)})
+
+	// Moving to the backend that has replaced an unreachable one multiplies no load.
+	when(f.Unreachable(), step{to: replacement})
+
+	// The backend may have closed a pooled connection because it was idle, and may be closing its others.
+	stale := f.Reused && f.Phase == AwaitingResponse && f.Reason != Unavailable
+	when(retries && stale && s.affinity == Session, step{to: same, cost: retry, fresh: true})
+	when(retries && stale, step{to: untriedOrSame, cost: retry, fresh: true})
+	when(retries && !stale, step{to: untried, cost: retry})
+
+	// No backend is left (on_all_down). A request that two instances of the app have cut off probably
+	// crashes it, and waits for no third. For a service, the limit of retries has that role.
+	holds := safe && s.mayHold && f.Reason != LocalError && (!s.sawRestart || !f.mayBeProcessed())
+	when(holds && !s.service, step{to: nextUsableIfNone, fresh: true})
+	when(holds && s.service && retries, step{to: nextUsableIfNone, cost: retryOutsideBudget, fresh: true})
+	return steps
+}
+
+// repeatable reports whether another attempt may help and does no harm. After a timeout there is none:
+// the backend may still be working on the request.
+func (f Failure) repeatable() bool {
+	switch f.Reason {
+	case ConnectionRefused, ConnectFailure, ConnectTimeout, HandshakeFailed:
+		return true
+	case Unavailable:
+		return f.Unprocessed && f.canMove()
+	case LocalError, ClosedEarly, Malformed:
+		return f.Phase == Connecting || f.Phase == AwaitingResponse && (f.Unprocessed || f.Idempotent) && f.canMove()
+	}
+	return false
+}
+
+// canMove reports whether the whole request can be sent on another connection.
+func (f Failure) canMove() bool { return f.Replayable && !f.Dedicated }
+
+// untouched reports whether the backend has not passed the request to its app, for a reason of its own.
+func (f Failure) untouched() bool {
+	return (f.Phase == Connecting || f.Unprocessed && f.Reason == ClosedEarly) && !f.Rejected && f.Reason != LocalError
+}
+
+// resendable reports whether HTTP/2 itself has turned the request away, and sending it again can help.
+// One that was rejected would be rejected again, except over HTTP/1.1, or if another request on its
+// connection was the cause.
+func (f Failure) resendable(h history) bool {
+	if h.resends >= maxResends || f.Rejected && (h.rejected || f.Shared && !f.Unprocessed) {
+		return false
+	}
+	harmless := f.Unprocessed || f.Rejected && f.Idempotent
+	return harmless && f.canMove() && (f.Reason == ClosedEarly || f.Reason == ConnectFailure)
+}
+
+// Backends refuse streams as a matter of routine: nginx ends each connection after 1,000 requests. So
+// the first resends follow at once. The later ones each get a new connection, on which no other
+// request takes their place, and pause in case the backend is overloaded.
+const (
+	maxResends   = 6
+	quickResends = 2
+)
+
+// resendPause returns the pause after so many resends: 5 ms, and four times as long for each further one.
+func resendPause(resends int) time.Duration {
+	if resends < quickResends {
+		return 0
+	}
+	return 5 * time.Millisecond << (2 * (resends - quickResends))
+}
+
+// situation is what plan knows besides the failure.
+type situation struct {
+	history
+	affinity   Affinity
+	maxRetries int
+	service    bool          // the backends are the sidecars of a service
+	mayHold    bool          // the request may wait for a usable backend
+	timeLeft   time.Duration // until its deadline
+}
+
+// history is what has happened to the request under the present decision.
+type history struct {
+	retries    int  // attempts that count for the limit of the policy
+	resends    int  // attempts after HTTP/2 has turned the request away
+	rejected   bool // see Failure.Rejected
+	sawRestart bool // a backend has cut the request off, which then waited for the app to start again
+}
+
+// step is one way to continue after a failure.
+type step struct {
+	to     target
+	cost   cost
+	fresh  bool          // no pooled connection is used
+	pause  time.Duration // before the backend is chosen
+	orElse Refusal       // if this is the last step, and it yields no backend
+}
+
+// target says which backend a step takes.
+type target uint8
+
+const (
+	untried          target = iota // or else one on which only a connection has failed
+	untriedOrSame                  // the one that has failed, if there is no other
+	same                           // the one that has failed
+	replacement                    // another one, if the failed one has left the cluster or a search finds one
+	nextUsable                     // any, after waiting until one can take the request
+	nextUsableIfNone               // the same, unless an untried one could take it now
+)
+
+// cost says which limit a step counts for.
+type cost uint8
+
+const (
+	free cost = iota
+	resend
+	retry // the policy's limit, and the cluster's budget
+	retryOutsideBudget
+)

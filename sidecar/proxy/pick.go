@@ -1,0 +1,97 @@
+package proxy
+
+import (
+	"outrider/sidecar/cluster"
+	"outrider/sidecar/proxy/internal/dispatch"
+)
+
+// beginDispatch gives the decision to the dispatcher.
+func (x *forwarding) beginDispatch() {
+	d := dispatch.Decision{Cluster: x.decision.Cluster, Policy: x.policy}
+	switch {
+	case x.affinity.exists:
+		d.Affinity = dispatch.Session
+	case x.isKeyed():
+		d.Affinity = dispatch.Key
+	case x.client.dedicated != nil:
+		d.Affinity = dispatch.Connection
+	}
+	if x.deadline > 0 {
+		d.Deadline = x.server.started.Add(x.deadline)
+	}
+	x.dispatcher.Begin(x, d)
+	if x.isCopy() {
+		x.avoid(x.copyOf)
+	}
+}
+
+// Pick implements dispatch.Request.
+func (x *forwarding) Pick(tried *cluster.Tried) *cluster.Backend {
+	c := x.decision.Cluster
+	if x.client.dedicated != nil {
+		if b := x.client.dedicatedBackend(c, tried); b != nil {
+			return b
+		}
+	}
+	if x.affinity.exists && tried.Len() == 0 {
+		if b, known := c.PickTagged(x.affinity.tag, tried); known {
+			return b
+		}
+	}
+	if x.isKeyed() {
+		if key, found := x.balanceKey(); found {
+			return c.PickKeyed(key, tried)
+		}
+	}
+	b := c.Pick(tried)
+	if b != nil && !x.repeatable() && x.server.pools.get(b).stopping(x.server.loop.Now()) {
+		return x.avoidStopping(b, *tried)
+	}
+	return b
+}
+
+// avoidStopping returns another backend than b, which seems to be stopping, if there is one:
+// a request that cannot be repeated would be lost there. The operating system still accepts
+// connections for a server that does not any more.
+func (x *forwarding) avoidStopping(b *cluster.Backend, tried cluster.Tried) *cluster.Backend {
+	tried.Add(b)
+	other := x.decision.Cluster.Pick(&tried)
+	switch {
+	case other == nil:
+		return b
+	case x.server.pools.get(other).stopping(x.server.loop.Now()):
+		other.Release(false)
+		return b
+	}
+	b.Release(false)
+	return other
+}
+
+// noBackendFault returns the fault for a cluster without a backend for the request.
+func (x *forwarding) noBackendFault() *Fault {
+	c := x.decision.Cluster
+	if x.dispatcher.Full() {
+		return backendsFull(c.Name(), c.Policy())
+	}
+	if p := c.Pause(); p != nil {
+		return pausedCluster(c.Name(), p.Reason)
+	}
+	if c.Policy().Sidecars {
+		return noReplica(c)
+	}
+	return noBackend(c.Name(), c.Total())
+}
+
+// isKeyed reports whether a key of the request selects its backend; see balanceKey.
+func (x *routed) isKeyed() bool { return x.decision.HashKey != "" || x.policy.Balance == cluster.Hash }
+
+// MayWait implements dispatch.Request. A copy must not pile up, and a cassette can answer at once.
+func (x *forwarding) MayWait() bool { return !x.isCopy() && !x.tape.hasFallback() }
+
+// Search implements dispatch.Request.
+func (x *forwarding) Search(tried *cluster.Tried) []<-chan struct{} {
+	if find := x.server.options.OnNoBackend; find != nil {
+		return find(x.decision.Cluster, tried)
+	}
+	return nil
+}
