@@ -33,6 +33,7 @@ type Policy struct {
 
 	Retries          int           // attempts after the first one, within the retry budget
 	RetryUnavailable bool          // retry gRPC calls that end with UNAVAILABLE
+	RetryStatuses    *Statuses     // responses after which a request that is safe to repeat is retried; nil means none
 	Balance          Balance       // how Pick chooses a backend
 	Key              KeySource     // for Hash
 	Session          Session       // by which backends recognise their sessions

@@ -47,6 +47,16 @@ func parseStatusRanges(s string) ([]StatusRange, error) {
 	return ranges, nil
 }
 
+// statusesAmong returns the status codes in a list that has other words, too.
+func statusesAmong[T ~string](words []T) (all []StatusRange) {
+	for _, word := range words {
+		if ranges, err := parseStatusRanges(string(word)); err == nil {
+			all = append(all, ranges...)
+		}
+	}
+	return all
+}
+
 // headers reads a mapping of header field names to values.
 type headers struct{ into *[]Header }
 

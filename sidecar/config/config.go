@@ -171,12 +171,6 @@ type Cluster struct {
 	Discovered bool `json:",omitempty"`
 }
 
-// RetryOn is a failure after which the operator allows a retry.
-type RetryOn string
-
-// RetryUnavailable stands for gRPC calls that fail with UNAVAILABLE before a response.
-const RetryUnavailable RetryOn = "unavailable"
-
 // Backend is one server of a cluster.
 type Backend struct {
 	Host   string // host name in lower case, or IP address without brackets

@@ -117,8 +117,8 @@ clusters:
     slow_start: 0s                  # time over which the share of a recovered backend grows
     #max_in_flight: 1000            # concurrent requests per backend; if all are full: 503; default: no limit
     #max_waiting: 1000              # requests per backend waiting for a response to start; default: no limit
-    retries: 2                      # on other backends, if the request was not processed
-    retry_on: []                    # responses to retry as well: unavailable (gRPC status 14)
+    retries: 2                      # on other backends, if the request was not sent or is safe to repeat
+    retry_on: []                    # responses to retry as well: status codes such as 503, and unavailable (gRPC)
     host: pass                      # pass | a name; with tls the default is tls.server_name
     on_all_down: fail               # no usable backend: fail (503) | try | a time to wait, such as 10s
     protocol: auto                  # auto | h1 | h2 (TLS) | h2c (cleartext); gRPC needs HTTP/2

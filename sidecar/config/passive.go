@@ -30,16 +30,7 @@ const (
 func (p Passive) Counts(word string) bool { return slices.Contains(p.On, word) }
 
 // Statuses returns the status codes that count as failures.
-func (p Passive) Statuses() []StatusRange {
-	var all []StatusRange
-	for _, word := range p.On {
-		ranges, err := parseStatusRanges(word)
-		if err == nil {
-			all = append(all, ranges...)
-		}
-	}
-	return all
-}
+func (p Passive) Statuses() []StatusRange { return statusesAmong(p.On) }
 
 // passive reads a cluster's passive: on, off or a section.
 type passive struct{ into *Passive }

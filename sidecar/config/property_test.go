@@ -34,7 +34,7 @@ func drawnCluster(t *rapid.T, name string) (Cluster, map[string]any) {
 		InFlight:  rapid.IntRange(1, 9999).Draw(t, "in flight"),
 		Waiting:   rapid.IntRange(1, 9999).Draw(t, "waiting"),
 		Retries:   rapid.IntRange(0, 10).Draw(t, "retries"),
-		RetryOn:   rapid.SampledFrom([][]RetryOn{nil, {RetryUnavailable}}).Draw(t, "retry on"),
+		RetryOn:   rapid.SampledFrom([][]RetryOn{nil, {RetryUnavailable}, {"429", "502-504", RetryUnavailable}}).Draw(t, "retry on"),
 		Host:      rapid.SampledFrom([]string{"", "www.example.com", "h:81"}).Draw(t, "host"),
 		OnAllDown: rapid.SampledFrom([]OnAllDown{OnAllDownFail, OnAllDownTry}).Draw(t, "all down"),
 		SendProxy: rapid.SampledFrom([]SendProxy{SendProxyOff, SendProxyV1, SendProxyV2}).Draw(t, "send proxy"),
@@ -77,7 +77,11 @@ func drawnCluster(t *rapid.T, name string) (Cluster, map[string]any) {
 		"protocol":   string(c.Protocol),
 	}
 	if c.RetryOn != nil {
-		doc["retry_on"] = []any{"unavailable"}
+		var words []any
+		for _, word := range c.RetryOn {
+			words = append(words, string(word))
+		}
+		doc["retry_on"] = words
 	}
 	if c.Host != "" {
 		doc["host"] = c.Host

@@ -192,6 +192,7 @@ func (u *validator) cluster(c *Cluster) {
 	u.cassette(path, c)
 	u.backends(path, c)
 	u.clusterTLS(path, c)
+	u.retries(path, c)
 	u.check(path+".check", &c.Check)
 	c.Timeouts.ResponseByDefault = !u.r.isWritten(path + ".timeouts.response")
 	c.Timeouts.StreamIdleByDefault = !u.r.isWritten(path + ".timeouts.stream_idle")

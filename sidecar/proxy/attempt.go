@@ -49,6 +49,7 @@ type forwarding struct {
 
 	dispatcher  dispatch.Dispatcher // of the present decision
 	tried       []*cluster.Backend  // for earlier decisions
+	failed      []*cluster.Backend  // those of them whose decision has ended in a failure
 	copyOf      []*cluster.Backend  // that have got the request of which this is a copy
 	dispatched  bool                // an attempt, for any decision, has begun to send the request
 	waiting     waiting
@@ -70,7 +71,7 @@ func (x *forwarding) reset() {
 	x.routed.reset()
 	x.upload.reset()
 	x.resp.Reset()
-	x.dispatcher, x.tried, x.copyOf, x.waiting = dispatch.Dispatcher{}, nil, nil, waiting{}
+	x.dispatcher, x.tried, x.failed, x.copyOf, x.waiting = dispatch.Dispatcher{}, nil, nil, nil, waiting{}
 	x.up, x.affinity, x.tape, x.out = upstream{}, stickySession{}, tape{}, keep(x.out)
 	x.dispatched, x.requestSent, x.sentContinue, x.placeholder = false, false, false, nil
 }
@@ -139,7 +140,7 @@ func (x *forwarding) makeAttempts(tunnel bool) error {
 			return nil
 		}
 		resent := x.dispatcher.Resends(f)
-		if next = x.dispatcher.Next(x.up.backend, f); next.Backend == nil {
+		if next = x.nextAttempt(f); next.Backend == nil {
 			return x.orGone(x.giveUp(f, err, next.Refusal))
 		}
 		x.beginRetry(f, err, resent)
@@ -201,6 +202,9 @@ func (x *forwarding) roundTrip(b *cluster.Backend) (dispatch.Failure, error) {
 		x.up.dedicated = x.up.dedicated || authenticatesConnection(&x.resp.Head, x.responseHead(), "www-authenticate")
 		if x.policy.RetryUnavailable && x.isUnavailable() {
 			return x.unavailableFailure(), errUnavailable
+		}
+		if x.policy.RetryStatuses.Has(x.resp.Status) {
+			return x.statusFailure(), statusError(x.resp.Status)
 		}
 		x.forgetBody()
 		return dispatch.Failure{}, nil

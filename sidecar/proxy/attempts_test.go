@@ -204,6 +204,9 @@ func (r *attemptsRow) set(s *setup, setting string) {
 		s.policy.Hold = 30 * time.Millisecond
 	case "patient":
 		s.policy.Hold = never
+	case "on": // retry_on
+		status, _ := strconv.Atoi(value)
+		retryOn(status)(s)
 	case "try":
 		s.policy.TryWhenAllDown = true
 	case "impatient":
@@ -321,13 +324,14 @@ func behaving(t *testing.T, behavior string) netip.AddrPort {
 		})
 	}
 	return newUpstream(t, map[string]script{
-		"ok":     answers(ok),
-		"down":   answers(ok), // but the cluster is told otherwise
-		"503":    answers("HTTP/1.1 503 Busy\r\n" + lengthOf("busy")),
-		"closes": func(c *far) { c.request() },
-		"begins": func(c *far) { c.request(); c.write("HTTP/1.1 2") },
-		"silent": func(c *far) { _ = c.awaitClose() },
-		"stale":  once((*far).close),
+		"ok":      answers(ok),
+		"down":    answers(ok), // but the cluster is told otherwise
+		"503":     answers("HTTP/1.1 503 Busy\r\n" + lengthOf("busy")),
+		"garbles": answers("HTTP/1.1 503 Busy\r\nTransfer-Encoding: chunked\r\n\r\nno size\r\n"),
+		"closes":  func(c *far) { c.request() },
+		"begins":  func(c *far) { c.request(); c.write("HTTP/1.1 2") },
+		"silent":  func(c *far) { _ = c.awaitClose() },
+		"stale":   once((*far).close),
 		"closesOnce": func(c *far) {
 			if c.request(); !among(1) {
 				c.write(ok)

@@ -43,6 +43,13 @@ malformed          readingHead       .       .     .      .       .       | none
 localError         readingHead       .       .     .      .       .       | none             502    -
 failureStatus      .                 .       .     .      .       .       | none             .      status
 
+# A status of retry_on does not show that the backend did nothing.
+retryStatus        .                 once    .     .      .       .       | none             .      -
+retryStatus        .                 .       long  .      .       .       | none             .      -
+retryStatus        .                 .       .     own    .       .       | none             .      -
+retryStatus        .                 .       .     .      .       left    | retryElsewhere   .      -
+retryStatus        .                 .       .     .      .       .       | none             .      -
+
 # gRPC: the status UNAVAILABLE proves nothing, so only the policy (noop) allows another attempt.
 unavailable        .                 .       .     own    .       .       | none             .      -
 unavailable        .                 .       none  .      noop    left    | retryElsewhere   .      -
@@ -90,7 +97,7 @@ closedEarly        .                 .       .     fresh  .       .       | none
 
 var (
 	reasonNames = []string{"noFailure", "clientFailed", "requestTimeout", "localError", "connectionRefused", "connectFailure",
-		"connectTimeout", "handshakeFailed", "closedEarly", "truncated", "malformed", "otherProtocol", "responseTimeout", "idleTimeout", "unavailable", "failureStatus"}
+		"connectTimeout", "handshakeFailed", "closedEarly", "truncated", "malformed", "otherProtocol", "responseTimeout", "idleTimeout", "unavailable", "retryStatus", "failureStatus"}
 	phaseNames = []string{"connecting", "awaitingResponse", "readingHead", "sendingBody"}
 	kindNames  = []string{"-", "refused", "connect", "timeout", "reset", "status"}
 )
@@ -238,7 +245,7 @@ func possible(r dispatch.Reason, p dispatch.Phase) bool {
 		return p == dispatch.ReadingHead || p == dispatch.SendingBody
 	case dispatch.IdleTimeout:
 		return p == dispatch.SendingBody
-	case dispatch.FailureStatus:
+	case dispatch.RetryStatus, dispatch.FailureStatus:
 		return p == dispatch.ReadingHead
 	}
 	return p == dispatch.Connecting

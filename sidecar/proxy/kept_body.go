@@ -37,6 +37,23 @@ func (x *forwarding) savesBody() bool {
 // longestKept returns the length of the longest body that can be sent again over HTTP/2.
 func (x *forwarding) longestKept() int64 { return max(x.settings.Limits.Body, replay.Free) }
 
+// hasWholeRequest reports whether x.replay has everything that the client has sent so far. It may be
+// called while the upload runs.
+func (x *forwarding) hasWholeRequest() bool {
+	if x.upload.running {
+		return !x.upload.forgotten.Load()
+	}
+	return x.replay.Intact() && x.early.err == nil
+}
+
+// canSendAgain is hasWholeRequest, and ends the upload unless the body is already too long.
+func (x *forwarding) canSendAgain() bool {
+	if x.hasWholeRequest() {
+		x.upload.stop()
+	}
+	return x.hasWholeRequest()
+}
+
 // forgetBody gives the memory of the request body back once the response has begun, unless the
 // decision needs it: the response may last for hours.
 func (x *forwarding) forgetBody() {

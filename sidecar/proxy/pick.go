@@ -7,7 +7,7 @@ import (
 
 // beginDispatch gives the decision to the dispatcher.
 func (x *forwarding) beginDispatch() {
-	d := dispatch.Decision{Cluster: x.decision.Cluster, Policy: x.policy}
+	d := dispatch.Decision{Cluster: x.decision.Cluster, Policy: x.policy, Failed: x.failed}
 	switch {
 	case x.affinity.exists:
 		d.Affinity = dispatch.Session
@@ -44,7 +44,7 @@ func (x *forwarding) Pick(tried *cluster.Tried) *cluster.Backend {
 		}
 	}
 	b := c.Pick(tried)
-	if b != nil && !x.repeatable() && x.server.pools.get(b).stopping(x.server.loop.Now()) {
+	if b != nil && (x.upload.running || !x.repeatable()) && x.server.pools.get(b).stopping(x.server.loop.Now()) {
 		return x.avoidStopping(b, *tried)
 	}
 	return b

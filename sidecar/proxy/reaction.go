@@ -41,6 +41,9 @@ func (x *exchange) react(err error) bool {
 		x.discardResponse()
 	}
 	x.interruptRecording(summary.ByProxy, "the router has made another decision")
+	if status == 0 || status == http.StatusTooManyRequests || status >= http.StatusInternalServerError {
+		x.failed = append(x.failed, x.dispatcher.Tried()...)
+	}
 	x.beginAgain()
 	left := x.decision.Cluster
 	x.summary.Left = left.Name()
@@ -61,16 +64,6 @@ func (x *exchange) result(err error) (status int, ok bool) {
 		return 0, false
 	}
 	return 0, fault.Status == http.StatusBadGateway || fault.Status == http.StatusServiceUnavailable || fault.Status == http.StatusGatewayTimeout
-}
-
-// canSendAgain ends the upload, unless the body is too long to be sent again, and reports whether
-// x.replay has everything that the client has sent.
-func (x *forwarding) canSendAgain() bool {
-	if x.upload.running && x.upload.forgotten.Load() {
-		return false
-	}
-	x.upload.stop()
-	return x.replay.Intact() && x.early.err == nil
 }
 
 // beginAgain prepares the exchange for another decision on the same request.

@@ -12,7 +12,7 @@ import (
 )
 
 // A call passes two sidecars. The called one never asks for another attempt after its app may have seen
-// the request, and the calling one repeats no request that got a response. So their retries add up, and do
+// the request, and the calling one repeats no request that got a response, unless retry_on says so. So their retries add up, and do
 // not multiply.
 
 // minKeptForReplica is the length of the longest body that is kept for another replica if Limits.Body is

@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"errors"
+	"net/http"
 	"strconv"
 	"time"
 
@@ -14,6 +15,17 @@ import (
 	"outrider/sidecar/stream"
 	"outrider/sidecar/summary"
 )
+
+// nextAttempt asks the dispatcher what follows a failure. A response stays untouched until that is known,
+// with its upload, since the client gets it if nothing follows.
+func (x *forwarding) nextAttempt(f dispatch.Failure) dispatch.Attempt {
+	next := x.dispatcher.Next(x.up.backend, f)
+	if next.Backend != nil && x.up.responded && !x.canSendAgain() { // the body has grown too long meanwhile
+		next.Backend.Release(false)
+		return dispatch.Attempt{}
+	}
+	return next
+}
 
 // beginRetry ends a failed attempt before the next one. resent is the result of Dispatcher.Resends.
 func (x *forwarding) beginRetry(f dispatch.Failure, cause error, resent bool) {
@@ -58,6 +70,7 @@ func (x *forwarding) giveUp(f dispatch.Failure, err error, why dispatch.Refusal)
 	}
 	switch {
 	case x.up.responded:
+		x.noteNoRetry(f, why)
 		x.forgetBody()
 		return nil
 	case f.Reason == dispatch.ClientFailed:
@@ -78,6 +91,21 @@ func (x *forwarding) giveUp(f dispatch.Failure, err error, why dispatch.Refusal)
 		return x.playFallback(err)
 	}
 	return err
+}
+
+// noteNoRetry tells the log why the client gets a response that retry_on lists, unless the retries were
+// made, or a limit of time has ended them.
+func (x *forwarding) noteNoRetry(f dispatch.Failure, why dispatch.Refusal) {
+	const not = "not retried (retry_on): "
+	switch {
+	case f.Reason != dispatch.RetryStatus, x.summary.Note != "":
+	case !f.Idempotent:
+		x.summary.Note = not + x.Method() + " is not safe to repeat"
+	case !x.hasWholeRequest():
+		x.summary.Note = not + "the body was too long to be kept"
+	case why == dispatch.OverBudget:
+		x.summary.Note = not + "the retry budget is exhausted"
+	}
 }
 
 // orGone returns err, unless the client was lost while the request waited for a backend.
@@ -113,6 +141,32 @@ func (s statusError) Error() string { return "status " + strconv.Itoa(int(s)) }
 
 // Cause names the error for package cause.
 func (s statusError) Cause() string { return s.Error() }
+
+// statusFailure describes a response whose status the policy wants retried.
+func (x *forwarding) statusFailure() dispatch.Failure {
+	f := dispatch.Failure{
+		Reason: dispatch.RetryStatus, Phase: dispatch.ReadingHead,
+		Idempotent: x.req.Idempotent(x.head), Replayable: x.hasWholeRequest(), Dedicated: x.up.dedicated,
+	}
+	head := x.responseHead()
+	for _, field := range x.resp.Fields {
+		if equalFold(field.Name.Of(head), "retry-after") {
+			f.RetryAfter = max(f.RetryAfter, parseRetryAfter(string(field.Value.Of(head))))
+		}
+	}
+	return f
+}
+
+// parseRetryAfter returns the time that a Retry-After field asks for (RFC 9110, 10.2.3); 0 if it is invalid.
+func parseRetryAfter(value string) time.Duration {
+	if seconds, err := strconv.ParseUint(value, 10, 31); err == nil || errors.Is(err, strconv.ErrRange) {
+		return time.Duration(seconds) * time.Second
+	}
+	if date, err := http.ParseTime(value); err == nil {
+		return max(time.Until(date), 0)
+	}
+	return 0
+}
 
 // isUnavailable reports whether the response consists of the gRPC status UNAVAILABLE alone.
 func (x *forwarding) isUnavailable() bool {

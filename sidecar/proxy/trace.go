@@ -3,6 +3,7 @@ package proxy
 import (
 	"bytes"
 	"errors"
+	"strconv"
 
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
@@ -121,6 +122,9 @@ func errorType(err error) string {
 		return fault.Type
 	case errors.Is(err, errUnavailable):
 		return "UNAVAILABLE"
+	}
+	if status, ok := err.(statusError); ok { //nolint:errorlint // a wrapped one is the router's choice, and no error of the attempt
+		return strconv.Itoa(int(status))
 	}
 	return "_OTHER"
 }

@@ -35,6 +35,7 @@ clusters:
     timeouts: { connect: 5m, response: 1h, stream_idle: 1h, upstream_idle: 1h }
     %s
 `, name, strings.Join(b.addresses[name], `", "`), s.backendProtocol.clusterSetting())
+		fmt.Fprintf(&text, "    retry_on: [%s]\n", s.retryOn)
 		if name == calledCluster {
 			fmt.Fprintf(&text, "    intercept: %t\n", s.intercepts)
 		}

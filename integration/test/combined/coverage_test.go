@@ -27,6 +27,9 @@ var exchangeEvents = map[string]func(*exchange) bool{
 	},
 	"a client saw a broken response": func(x *exchange) bool { return x.leaves == stays && x.response.status != 0 && x.response.err != nil },
 	"a request was retried":          func(x *exchange) bool { a := x.arrived(); return len(a) > 1 && a[0].cluster == a[1].cluster },
+	"a 503 was retried": func(x *exchange) bool {
+		return x.backend.status == http.StatusServiceUnavailable && !x.disturbed && x.response.status == http.StatusOK && x.response.cluster() == "web"
+	},
 	"a mirror got a copy": func(x *exchange) bool {
 		return slices.ContainsFunc(x.arrived(), func(a arrival) bool { return a.cluster == "mirror" && a.err == nil })
 	},

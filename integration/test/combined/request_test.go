@@ -141,6 +141,9 @@ func (r *request) reactWith(cluster string) {
 func (r *request) overloadBackend() {
 	switch r.backend.status = http.StatusServiceUnavailable; {
 	case r.stopped:
+	case r.retriesStatus() && len(r.upload.body)+len(r.header.Get("Authorization")) < surelyKept:
+	case r.retriesStatus():
+		r.allow(r.backend.status)
 	case !r.reacts:
 		r.status = r.backend.status
 	case r.exceedsBodyLimit():
@@ -152,3 +155,9 @@ func (r *request) overloadBackend() {
 		r.backend.reads = beforeResponding
 	}
 }
+
+// retriesStatus reports whether retry_on applies to the request.
+func (r *request) retriesStatus() bool { return r.setup.retryOn != "" && r.method != http.MethodPost }
+
+// surelyKept is a size of body and credentials that is kept for a retry in any framing.
+const surelyKept = 8000

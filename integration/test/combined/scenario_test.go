@@ -25,6 +25,7 @@ type setup struct {
 
 	bodyLimit       int // script.body
 	backendProtocol protocol
+	retryOn         string // of every cluster
 	cassetteMode    string
 	intercepts      bool     // the outbound listener ends TLS; otherwise it inspects tunnels for cleartext
 	hop             *tcpHop  // nil: clients connect directly

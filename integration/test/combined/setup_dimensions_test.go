@@ -56,6 +56,10 @@ var setupDimensions = []dimension[setup]{
 		{"both versions over TLS", 1, func(s *setup) { s.backendProtocol = protocol{http2: true, tls: true, alsoHTTP1: true} }},
 		{"HTTP/2 over TLS", 1, func(s *setup) { s.backendProtocol = protocol{http2: true, tls: true} }},
 	}},
+	{"retry_on", []choice[setup]{
+		{"none", 1, nil},
+		{"503", 1, func(s *setup) { s.retryOn = "503" }},
+	}},
 	{"cassette mode", []choice[setup]{
 		{"auto", 4, func(s *setup) { s.cassetteMode = "auto" }},
 		{"record", 1, func(s *setup) { s.cassetteMode = "record" }},

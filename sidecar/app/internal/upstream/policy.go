@@ -20,6 +20,7 @@ func (u *Cluster) policy() *cluster.Policy {
 		StreamIdleByDefault: c.Timeouts.StreamIdleByDefault,
 		Retries:             c.Retries,
 		RetryUnavailable:    slices.Contains(c.RetryOn, config.RetryUnavailable),
+		RetryStatuses:       statuses(c.RetryStatuses()),
 		Balance:             balance(c.Balance),
 		Key:                 cluster.KeySource(c.HashKey),
 		Session:             cluster.Session(c.Sticky),
@@ -27,7 +28,7 @@ func (u *Cluster) policy() *cluster.Policy {
 		MaxWaiting:          c.Waiting,
 		Checked:             c.Check.Type != config.CheckOff && !c.Check.IfSeveral,
 		SlowStart:           c.SlowStart,
-		FailureStatuses:     outliers(c.Passive),
+		FailureStatuses:     statuses(c.Passive.Statuses()),
 		Host:                c.Host,
 		TryWhenAllDown:      c.OnAllDown == config.OnAllDownTry,
 		Hold:                c.OnAllDown.Hold(),
@@ -57,9 +58,8 @@ func balance(b config.Balance) cluster.Balance {
 	return cluster.RoundRobin
 }
 
-// outliers returns the response statuses that count as failures; nil if none do.
-func outliers(p config.Passive) *cluster.Statuses {
-	ranges := p.Statuses()
+// statuses returns the set of the codes in ranges; nil if there are none.
+func statuses(ranges []config.StatusRange) *cluster.Statuses {
 	if len(ranges) == 0 {
 		return nil
 	}

@@ -4,6 +4,7 @@ package dispatch
 
 import (
 	"math"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -33,6 +34,8 @@ type Decision struct {
 	Policy   *cluster.Policy
 	Affinity Affinity
 	Deadline time.Time // zero if the request has none
+	// Failed are backends that have failed the request under earlier decisions. They come last.
+	Failed []*cluster.Backend
 }
 
 // Affinity says why a request belongs to one backend.
@@ -57,7 +60,8 @@ type Dispatcher struct {
 	earlier     []*cluster.Backend // tried before the request waited, and allowed again
 	stale       *cluster.Backend   // only a connection to it has failed; it may be tried again on a new one
 	searched    bool
-	cutOff      bool // a backend had got the request, and failed
+	cutOff      bool      // a backend had got the request, and failed
+	notBefore   time.Time // the end of the longest Failure.RetryAfter
 	heldSince   time.Time
 	interrupted error // of the last wait
 }
@@ -101,6 +105,12 @@ const (
 
 // Next returns the attempt that follows a failure on b.
 func (d *Dispatcher) Next(b *cluster.Backend, f Failure) Attempt {
+	if f.Reason == RetryStatus {
+		d.history.declined = true
+		if end := time.Now().Add(f.RetryAfter); end.After(d.notBefore) {
+			d.notBefore = end
+		}
+	}
 	refusal := Final
 	for _, s := range plan(f, d.situation()) {
 		if a := d.take(s, b, f); a.Backend != nil || a.Refusal == OverBudget {
@@ -116,7 +126,8 @@ func (d *Dispatcher) Next(b *cluster.Backend, f Failure) Attempt {
 func (d *Dispatcher) situation() situation {
 	s := situation{
 		history: d.history, affinity: d.decision.Affinity, maxRetries: d.decision.Policy.Retries, service: d.decision.Policy.Sidecars,
-		mayHold: d.holdLimit() > 0, timeLeft: math.MaxInt64,
+		mayWait: d.request.MayWait(), mayHold: d.holdLimit() > 0, timeLeft: math.MaxInt64,
+		retryAfter: max(time.Until(d.notBefore), 0), jitter: rand.Float64(),
 	}
 	if deadline := d.decision.Deadline; !deadline.IsZero() {
 		s.timeLeft = time.Until(deadline)
@@ -124,10 +135,16 @@ func (d *Dispatcher) situation() situation {
 	return s
 }
 
-// take carries out a step after a failure on b.
+// take carries out a step after a failure on b. It pays for one with a pause in advance, so that no
+// request waits for a retry that the budget then refuses.
 func (d *Dispatcher) take(s step, b *cluster.Backend, f Failure) Attempt {
-	if s.pause > 0 && !d.await(nil, nil, s.pause) {
-		return Attempt{}
+	if s.pause > 0 {
+		if !d.pay(s.cost, f) {
+			return Attempt{Refusal: OverBudget}
+		}
+		if s.cost = free; !d.await(nil, nil, s.pause) {
+			return Attempt{}
+		}
 	}
 	next, wasStale := d.reserve(s.to, b, f)
 	if next == nil {
@@ -154,6 +171,12 @@ func (d *Dispatcher) reserve(to target, b *cluster.Backend, f Failure) (next *cl
 		d.stale = b // in case the other one fails
 	case same:
 		next = d.again(b)
+	case triedOrNot:
+		d.forgetTried()
+		d.tried.Add(b)
+		if next = d.pick(); next == nil && d.isUsable(b) {
+			next = d.again(b)
+		}
 	case replacement:
 		next = d.replacementFor(b)
 	case nextUsable:
@@ -183,7 +206,27 @@ func (d *Dispatcher) pay(c cost, f Failure) bool {
 	return true
 }
 
-func (d *Dispatcher) pick() *cluster.Backend { return d.request.Pick(&d.tried) }
+// pick reserves a slot on a backend that was not tried; nil if there is none.
+func (d *Dispatcher) pick() *cluster.Backend {
+	if len(d.decision.Failed) > 0 && d.decision.Affinity != Session && d.decision.Affinity != Connection {
+		avoided := d.tried
+		for _, b := range d.decision.Failed {
+			if d.decision.Cluster.Has(b) {
+				avoided.Add(b)
+			}
+		}
+		if b := d.request.Pick(&avoided); b != nil {
+			return b
+		}
+	}
+	return d.request.Pick(&d.tried)
+}
+
+// isUsable reports whether the cluster still sends requests to b.
+func (d *Dispatcher) isUsable(b *cluster.Backend) bool {
+	c := d.decision.Cluster
+	return c.Has(b) && c.Pause() == nil && (b.State() != cluster.Down || d.decision.Policy.TryWhenAllDown)
+}
 
 // again reserves a slot on a backend that was tried; nil if it is full.
 func (d *Dispatcher) again(b *cluster.Backend) *cluster.Backend {

@@ -1,5 +1,7 @@
 package dispatch
 
+import "time"
+
 // Failure holds the facts of an attempt that got no response, or one that the policy wants retried.
 type Failure struct {
 	Reason     Reason
@@ -16,6 +18,8 @@ type Failure struct {
 	Unprocessed bool
 	Guessed     bool // the request needs HTTP/2, and nothing has shown that the backend speaks it
 	Rejected    bool // the backend has not accepted a request over HTTP/2, which any client can cause
+
+	RetryAfter time.Duration // for which the response asks its client to stay away
 }
 
 // Reason says why a request has no response, or one that counts as a failure.
@@ -38,6 +42,7 @@ const (
 	ResponseTimeout          // no response head in time
 	IdleTimeout              // no byte of the response body for too long
 	Unavailable              // the whole response is the gRPC status UNAVAILABLE
+	RetryStatus              // the response has a status that the policy wants retried
 	FailureStatus            // the response has a status that the policy counts against the backend
 	Reasons                  // their number
 )

@@ -36,11 +36,21 @@ func plan(f Failure, s situation) (steps []step) {
 	stale := f.Reused && f.Phase == AwaitingResponse && f.Reason != Unavailable
 	when(retries && stale && s.affinity == Session, step{to: same, cost: retry, fresh: true})
 	when(retries && stale, step{to: untriedOrSame, cost: retry, fresh: true})
-	when(retries && !stale, step{to: untried, cost: retry})
+
+	// Any other failure goes to another backend at once. A session stays where a backend still responds to it.
+	inSession := f.Reason == RetryStatus && s.affinity == Session
+	when(retries && !stale && !inSession, step{to: untried, cost: retry})
+
+	// A backend that has responded with a status of retry_on may do better in a moment. The pause has to
+	// leave as much time for the attempt.
+	pause := s.retryAfter + backoff(s.retries, s.jitter)
+	backsOff := retries && s.declined && s.mayWait && s.retryAfter <= maxRetryAfter && pause <= s.timeLeft/2
+	when(backsOff && inSession, step{to: same, cost: retry, pause: pause})
+	when(backsOff && !inSession, step{to: triedOrNot, cost: retry, pause: pause})
 
 	// No backend is left (on_all_down). A request that two instances of the app have cut off probably
 	// crashes it, and waits for no third. For a service, the limit of retries has that role.
-	holds := safe && s.mayHold && f.Reason != LocalError && (!s.sawRestart || !f.mayBeProcessed())
+	holds := safe && s.mayHold && f.Reason != LocalError && f.Reason != RetryStatus && (!s.sawRestart || !f.mayBeProcessed())
 	when(holds && !s.service, step{to: nextUsableIfNone, fresh: true})
 	when(holds && s.service && retries, step{to: nextUsableIfNone, cost: retryOutsideBudget, fresh: true})
 	return steps
@@ -54,6 +64,8 @@ func (f Failure) repeatable() bool {
 		return true
 	case Unavailable:
 		return f.Unprocessed && f.canMove()
+	case RetryStatus:
+		return f.Idempotent && f.canMove()
 	case LocalError, ClosedEarly, Malformed:
 		return f.Phase == Connecting || f.Phase == AwaitingResponse && (f.Unprocessed || f.Idempotent) && f.canMove()
 	}
@@ -95,13 +107,26 @@ func resendPause(resends int) time.Duration {
 	return 5 * time.Millisecond << (2 * (resends - quickResends))
 }
 
+// maxRetryAfter is the longest Retry-After that a request waits for. A longer one is left to the client.
+const maxRetryAfter = 2 * time.Second
+
+// backoff returns the pause after so many retries: 25 to 50 ms, and twice as long for each further one,
+// up to a second. The jitter keeps requests that have failed together from returning together.
+func backoff(retries int, jitter float64) time.Duration {
+	half := min(25*time.Millisecond<<retries, time.Second/2)
+	return half + time.Duration(jitter*float64(half))
+}
+
 // situation is what plan knows besides the failure.
 type situation struct {
 	history
 	affinity   Affinity
 	maxRetries int
 	service    bool          // the backends are the sidecars of a service
-	mayHold    bool          // the request may wait for a usable backend
+	mayWait    bool          // see Request.MayWait
+	mayHold    bool          // the policy, too, lets the request wait for a usable backend
+	retryAfter time.Duration // what is left of the longest Failure.RetryAfter
+	jitter     float64       // random, from 0 to 1
 	timeLeft   time.Duration // until its deadline
 }
 
@@ -110,6 +135,7 @@ type history struct {
 	retries    int  // attempts that count for the limit of the policy
 	resends    int  // attempts after HTTP/2 has turned the request away
 	rejected   bool // see Failure.Rejected
+	declined   bool // a backend has responded with a RetryStatus
 	sawRestart bool // a backend has cut the request off, which then waited for the app to start again
 }
 
@@ -129,6 +155,7 @@ const (
 	untried          target = iota // or else one on which only a connection has failed
 	untriedOrSame                  // the one that has failed, if there is no other
 	same                           // the one that has failed
+	triedOrNot                     // any usable one; the one that has failed comes last
 	replacement                    // another one, if the failed one has left the cluster or a search finds one
 	nextUsable                     // any, after waiting until one can take the request
 	nextUsableIfNone               // the same, unless an untried one could take it now

@@ -1,0 +1,83 @@
+package proxy_test
+
+import (
+	"net/http"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"outrider/sidecar/cluster"
+)
+
+// waits are sidecars in which a GET waits for longer than a tenth of a second.
+var waits = map[string]func(*testing.T) *sidecar{
+	"for a usable backend": func(t *testing.T) *sidecar { return newSidecar(t, holds(never)) },
+	"for a search": func(t *testing.T) *sidecar {
+		return newSidecar(t, func(s *setup) {
+			s.options.OnNoBackend = func(*cluster.Cluster, *cluster.Tried) []<-chan struct{} {
+				return []<-chan struct{}{make(chan struct{})}
+			}
+		})
+	},
+	"before a retry": func(t *testing.T) *sidecar {
+		return newSidecar(t, to(newBusy(t, retryAfter("2")).upstream), retryOn(503))
+	},
+	"before a resend": func(t *testing.T) *sidecar {
+		return newSidecar(t, at(behaving(t, "turnsAway:9")), speaking(cluster.HTTP2))
+	},
+	"for the settings of a replica": func(t *testing.T) *sidecar {
+		return newSidecar(t, at(behaving(t, "silent")), speaking(cluster.HTTP2), policy(func(p *cluster.Policy) { p.Sidecars = true }))
+	},
+	"for the session of another request": func(t *testing.T) *sidecar {
+		sc := newSidecar(t, at(behaving(t, "silent")), speaking(cluster.HTTP2))
+		dialRaw(t, sc.addr).send(getRoot)
+		synctest.Wait()
+		return sc
+	},
+}
+
+func TestEveryWaitEndsWhenItsClientIsLost(t *testing.T) {
+	t.Parallel()
+	for name, start := range waits {
+		t.Run(name, func(t *testing.T) {
+			inMemory(t, func(t *testing.T) {
+				sc := start(t)
+				others := sc.Active()
+				c := dialRaw(t, sc.addr).send("GET / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nx")
+				<-time.After(120 * time.Millisecond)
+				if sc.Active() != others+1 {
+					t.Fatal("the request does not wait")
+				}
+				c.reset()
+				<-time.After(60 * time.Millisecond)
+				if sc.Active() != others || sc.Held() != 0 {
+					t.Errorf("%d requests are active and %d held, want %d and none", sc.Active(), sc.Held(), others)
+				}
+			})
+		})
+	}
+}
+
+func TestEachDecisionWaitsForItsOwnCluster(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		began := time.Now()
+		got := newSidecar(t, holds(2*time.Second), orElse()).exchange(t, getRoot)
+		expectFault(t, got, http.StatusServiceUnavailable, "destination_unavailable")
+		if took := time.Since(began); took != 4*time.Second {
+			t.Errorf("two clusters that each wait for 2 s took %v", took)
+		}
+	})
+}
+
+func TestAnUnavailableCallThatHasWaitedInVainGetsItsResponse(t *testing.T) {
+	t.Parallel()
+	app := newGRPCServer(t, func(grpc.ServerStream) error { return status.Error(codes.Unavailable, "going down") })
+	sc := newSidecar(t, at(app), speaking(cluster.HTTP2), policy(retryUnavailable), holds(30*time.Millisecond))
+	if _, err := askGRPC(within(t), t, dialGRPC(t, sc.addr), "x"); status.Convert(err).Message() != "going down" {
+		t.Errorf("got %v", err)
+	}
+}
