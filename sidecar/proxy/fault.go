@@ -38,11 +38,16 @@ type Fault struct {
 	DeadlineExceeded bool
 }
 
+// Error returns the detail, and what the cause adds to it.
 func (f *Fault) Error() string {
-	if f.Err != nil {
-		return fmt.Sprintf("%s: %v", f.Detail, f.Err)
+	err := f.Err
+	if timeout, ok := err.(*timeoutError); ok && strings.Contains(f.Detail, timeout.Cause()) { //nolint:errorlint // a wrapper has words of its own
+		err = timeout.err
 	}
-	return f.Detail
+	if err == nil || strings.Contains(f.Detail, err.Error()) {
+		return f.Detail
+	}
+	return fmt.Sprintf("%s: %v", f.Detail, err)
 }
 
 func (f *Fault) Unwrap() error { return f.Err }
@@ -268,6 +273,9 @@ func (s *Server) appendFaultFor(dst []byte, f *Fault, x *forwarding, persistent 
 		return s.appendGRPCFault(dst, f, x, persistent)
 	}
 	body := "outrider: " + strconv.Itoa(f.Status) + " " + f.Detail + "\n"
+	if x.hasID() {
+		body += "request id: " + x.ID() + "\n"
+	}
 	dst = x.appendStatusLine(dst, f.Status, reasonPhrase(f.Status))
 	start := len(dst)
 	dst = append(dst, "Content-Type: text/plain; charset=utf-8\r\n"...)
@@ -275,7 +283,7 @@ func (s *Server) appendFaultFor(dst []byte, f *Fault, x *forwarding, persistent 
 	dst = append(dst, "Proxy-Status: "+x.settings.Name+"; error="+f.Type+"; details="...)
 	dst = appendQuoted(dst, f.Detail)
 	dst = append(dst, "\r\n"...)
-	dst = appendFaultFields(dst, f.fields(), x.decision.ResponseHeaders)
+	dst = appendFaultFields(dst, x.withID(f.fields()), x.decision.ResponseHeaders)
 	dst = x.editFaultFields(dst, start, f.Status)
 	dst = x.appendDebugHeaders(dst)
 	dst = http1.AppendFraming(dst, http1.Framing{Kind: http1.Length, Length: int64(len(body))})
@@ -296,6 +304,15 @@ func (f *Fault) fields() [][2]string {
 		fields = append(fields, [2]string{"Allow", allowedMethods})
 	}
 	return fields
+}
+
+// withID adds the request id to the fields of an error response, so that a client's report leads to the
+// log and to `outrider explain`.
+func (r *Request) withID(fields [][2]string) [][2]string {
+	if !r.hasID() {
+		return fields
+	}
+	return append(fields, [2]string{"X-Request-Id", r.ID()})
 }
 
 // allowedMethods lists the supported standard methods; TRACE and CONNECT are refused.

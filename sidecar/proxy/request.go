@@ -213,6 +213,9 @@ func parseHop(hop string) (netip.Addr, bool) {
 // ID returns the request id.
 func (r *Request) ID() string { return string(r.requestID()) }
 
+// hasID reports whether the request has an id, which one with an invalid head has not.
+func (r *Request) hasID() bool { return len(r.head) > 0 }
+
 // AppendID appends the request id, without allocating a string.
 func (r *Request) AppendID(to []byte) []byte { return append(to, r.requestID()...) }
 

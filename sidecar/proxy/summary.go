@@ -67,7 +67,7 @@ func (r *Request) summariseHead() {
 		r.summary.Destination, h.Scheme = r.destination.String(), r.Scheme()
 	}
 	h.Query, h.HasQuery = r.req.Query.Of(r.head), r.req.HasQuery
-	if len(r.head) > 0 {
+	if r.hasID() {
 		h.Path, h.ID, h.UID, h.HealthCheck = r.path(), r.requestID(), r.UID(), r.IsHealthCheck()
 	}
 	if r.settings.Hide != nil {
