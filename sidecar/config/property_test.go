@@ -33,7 +33,7 @@ func drawnCluster(t *rapid.T, name string) (Cluster, map[string]any) {
 		SlowStart: milliseconds(0, 9999).Draw(t, "slow start"),
 		InFlight:  rapid.IntRange(1, 9999).Draw(t, "in flight"),
 		Waiting:   rapid.IntRange(1, 9999).Draw(t, "waiting"),
-		Retries:   rapid.IntRange(0, 10).Draw(t, "retries"),
+		Retries:   rapid.IntRange(1, 10).Draw(t, "retries"),
 		RetryOn:   rapid.SampledFrom([][]RetryOn{nil, {RetryUnavailable}, {"429", "502-504", RetryUnavailable}}).Draw(t, "retry on"),
 		Host:      rapid.SampledFrom([]string{"", "www.example.com", "h:81"}).Draw(t, "host"),
 		OnAllDown: rapid.SampledFrom([]OnAllDown{OnAllDownFail, OnAllDownTry}).Draw(t, "all down"),

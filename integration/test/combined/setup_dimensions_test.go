@@ -58,7 +58,7 @@ var setupDimensions = []dimension[setup]{
 	}},
 	{"retry_on", []choice[setup]{
 		{"none", 1, nil},
-		{"503", 1, func(s *setup) { s.retryOn = "503" }},
+		{"503", 3, func(s *setup) { s.retryOn = "503" }},
 	}},
 	{"cassette mode", []choice[setup]{
 		{"auto", 4, func(s *setup) { s.cassetteMode = "auto" }},
