@@ -44,7 +44,7 @@ func (x *forwarding) Await(a, b <-chan struct{}, limit time.Duration) error {
 // ErrTimeout at the request's deadline.
 func (x *forwarding) mayWaitFor(limit time.Duration) (time.Duration, error) {
 	client, now := x.waitingClient(), x.server.clock()
-	ended := x.halfClosed || client.Ended()
+	ended := x.halfClosed || client.Ended() || client == x.conn && client.HungUp() // subrequests may share theirs
 	if ended && x.waiting.finEnd == 0 {
 		x.waiting.finEnd = max(now+x.settings.Limits.HalfClose, 1) // it may only have finished sending
 	}

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"outrider/sidecar/cluster"
+	"outrider/sidecar/netaddr"
 )
 
 // waits are sidecars in which a GET waits for longer than a tenth of a second.
@@ -40,19 +41,25 @@ var waits = map[string]func(*testing.T) *sidecar{
 	},
 }
 
-func TestEveryWaitEndsWhenItsClientIsLost(t *testing.T) {
+func TestEveryWaitEndsWhenItsClientResets(t *testing.T) { testWaits(t, (*client).reset) }
+
+func TestEveryWaitEndsSoonAfterItsClientCloses(t *testing.T) { testWaits(t, (*client).close) }
+
+func testWaits(t *testing.T, leave func(*client)) {
 	t.Parallel()
 	for name, start := range waits {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T) {
-				sc := start(t)
+				sc, settings := start(t), usualSettings()
+				settings.Limits.HalfClose = 5 * time.Millisecond
+				sc.Set(&settings)
 				others := sc.Active()
 				c := dialRaw(t, sc.addr).send("GET / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nx")
 				<-time.After(120 * time.Millisecond)
 				if sc.Active() != others+1 {
 					t.Fatal("the request does not wait")
 				}
-				c.reset()
+				leave(c)
 				<-time.After(60 * time.Millisecond)
 				if sc.Active() != others || sc.Held() != 0 {
 					t.Errorf("%d requests are active and %d held, want %d and none", sc.Active(), sc.Held(), others)
@@ -60,6 +67,18 @@ func TestEveryWaitEndsWhenItsClientIsLost(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAClientThatHasOnlyFinishedSendingWaitsOn(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		app := newUpstream(t, answers(ok))
+		sc := newSidecar(t, to(app), holds(never))
+		sc.cluster.SetState(netaddr.TCP(app.addr), cluster.Down)
+		time.AfterFunc(usualSettings().Limits.HalfClose/2, func() { sc.cluster.SetState(netaddr.TCP(app.addr), cluster.Up) })
+		c := dialRaw(t, sc.addr).send(getRoot)
+		c.fin()
+		expectOK(t, c.response())
+	})
 }
 
 func TestEachDecisionWaitsForItsOwnCluster(t *testing.T) {

@@ -23,6 +23,7 @@ type peek struct {
 // simulated is a connection without a socket that can tell what poll(2) would.
 type simulated interface {
 	HasInput() bool
+	HungUp() bool
 	Failed() bool
 }
 
@@ -59,7 +60,7 @@ func (p *peek) noInput() bool {
 // hungUp reports whether the peer has closed the connection. The peek then serves no other question.
 func (p *peek) hungUp(nc net.Conn) bool {
 	if p.prepareFor(nc, pollHangUp); p.raw == nil {
-		return p.simulated != nil && p.simulated.Failed()
+		return p.simulated != nil && p.simulated.HungUp()
 	}
 	return !p.noInput()
 }

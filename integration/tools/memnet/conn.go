@@ -123,6 +123,13 @@ func (c *Conn) HasInput() bool {
 	return c.closed || c.reset || c.peer.finished || c.input.Len() > 0
 }
 
+// HungUp reports whether the peer sends no more, also behind unread input, as POLLRDHUP does for a socket.
+func (c *Conn) HungUp() bool {
+	c.changed.L.Lock()
+	defer c.changed.L.Unlock()
+	return c.closed || c.reset || c.peer.finished
+}
+
 // Failed reports whether nothing can be sent or will arrive any more, as POLLERR and POLLHUP
 // do for a socket.
 func (c *Conn) Failed() bool {
