@@ -20,7 +20,10 @@ import (
 // with its upload, since the client gets it if nothing follows.
 func (x *forwarding) nextAttempt(f dispatch.Failure) dispatch.Attempt {
 	next := x.dispatcher.Next(x.up.backend, f)
-	if next.Backend != nil && x.up.responded && !x.canSendAgain() { // the body has grown too long meanwhile
+	if next.Backend == nil || !x.up.responded {
+		return next
+	}
+	if !x.canSendAgain() || x.upload.fault != nil { // the body has grown too long, or broken off, meanwhile
 		next.Backend.Release(false)
 		return dispatch.Attempt{}
 	}

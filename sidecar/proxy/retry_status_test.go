@@ -253,3 +253,20 @@ func TestRetriesOfAStatusStayWithinTheBudget(t *testing.T) {
 		}
 	})
 }
+
+func TestABodyThatBreaksOrOutgrowsTheBufferDuringThePauseIsNotRetried(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		for _, rest := range []string{"no size\r\n", "20000\r\n" + strings.Repeat("x", 0x20000) + "\r\n0\r\n\r\n"} {
+			app := newUpstream(t, func(c *far) {
+				c.readUntil("one\r\n")
+				c.write("HTTP/1.1 503 Busy\r\nRetry-After: 2\r\n" + lengthOf("busy"))
+				_ = c.awaitClose()
+			})
+			c := dialRaw(t, newSidecar(t, to(app), retryOn(503)).addr).send("PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n3\r\none\r\n")
+			<-time.After(time.Second)
+			if got := c.send(rest).response(); got.body != "busy" || app.accepted() != 1 {
+				t.Errorf("after %.10q the client got %s %q, and the backend %d connections", rest, got.Status, got.body, app.accepted())
+			}
+		}
+	})
+}

@@ -11,7 +11,7 @@ import (
 	"outrider/sidecar/cluster"
 )
 
-// Request is what a Dispatcher needs from an exchange. It is called only on the Dispatcher's goroutine.
+// Request is the side of an exchange that a Dispatcher uses. It is called only on the Dispatcher's goroutine.
 type Request interface {
 	// Pick reserves a slot on a backend that was not tried, by affinity or by the balancer; nil if there is none.
 	Pick(*cluster.Tried) *cluster.Backend
@@ -86,7 +86,7 @@ func (d *Dispatcher) First() *cluster.Backend {
 	return d.use(b)
 }
 
-// Attempt is what follows a failure.
+// Attempt describes the next attempt, or why there is none.
 type Attempt struct {
 	Backend *cluster.Backend // nil if nothing follows
 	Fresh   bool             // it needs a new connection

@@ -117,7 +117,7 @@ func backoff(retries int, jitter float64) time.Duration {
 	return half + time.Duration(jitter*float64(half))
 }
 
-// situation is what plan knows besides the failure.
+// situation holds the inputs of plan besides the failure.
 type situation struct {
 	history
 	affinity   Affinity
@@ -130,7 +130,7 @@ type situation struct {
 	timeLeft   time.Duration // until its deadline
 }
 
-// history is what has happened to the request under the present decision.
+// history records the attempts of the request under the present decision.
 type history struct {
 	retries    int  // attempts that count for the limit of the policy
 	resends    int  // attempts after HTTP/2 has turned the request away
