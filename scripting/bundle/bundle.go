@@ -44,6 +44,7 @@ func Build(entry string, o Options) (Bundle, error) {
 	if err != nil {
 		return Bundle{}, err
 	}
+	path = withoutUpdateFolder(path)
 	b := &build{entry: path, name: filepath.Base(path), tests: o.Tests, files: []string{path}}
 	if err := b.allowDirs(o.Imports); err != nil {
 		return b.bundle(), err
@@ -146,6 +147,9 @@ func (b *build) allowDirs(more []string) error {
 	}
 	if resolved, err := filepath.EvalSymlinks(filepath.Dir(b.entry)); err == nil {
 		b.dirs = append(b.dirs, resolved)
+	}
+	for i, dir := range b.dirs {
+		b.dirs[i] = withoutUpdateFolder(dir)
 	}
 	return nil
 }

@@ -37,6 +37,7 @@ func (b *build) setUp(p api.PluginBuild, text string) {
 	p.OnResolve(api.OnResolveOptions{Filter: `.*`}, func(a api.OnResolveArgs) (api.OnResolveResult, error) {
 		return api.OnResolveResult{}, b.checkPackages(a.ResolveDir, a.Path)
 	})
+	b.hideUpdateFolders(p)
 	p.OnLoad(api.OnLoadOptions{Filter: `.*`}, func(a api.OnLoadArgs) (api.OnLoadResult, error) {
 		content, err := b.load(a.Path, text)
 		if err != nil {
@@ -55,7 +56,7 @@ func (b *build) load(path, entry string) (string, error) {
 	b.mu.Lock()
 	b.files = append(b.files, path)
 	b.mu.Unlock()
-	if resolved, err := filepath.EvalSymlinks(b.entry); path == b.entry || err == nil && path == resolved {
+	if resolved, err := filepath.EvalSymlinks(b.entry); path == b.entry || err == nil && path == withoutUpdateFolder(resolved) {
 		return entry, nil
 	}
 	if !b.mayRead(path) {
