@@ -75,3 +75,15 @@ func (r *Reads) Digest() Digest {
 	defer r.mu.Unlock()
 	return combine(files, func(file string) fileDigest { return r.held[file] })
 }
+
+// Look compares the files with what was read, and returns their names; see [Source].
+func (r *Reads) Look(contents *Contents) (Snapshot, []string) {
+	files := r.Files()
+	now := contents.Digest(files)
+	hasVanished := func(file string) bool {
+		_, err := os.Stat(file)
+		return err != nil && r.Readable(file)
+	}
+	changed := now != r.Digest()
+	return Snapshot{Digest: now, Changed: changed, Missing: changed && slices.ContainsFunc(files, hasVanished)}, files
+}

@@ -17,6 +17,7 @@ const (
 	settleTime    = 100 * time.Millisecond // how long files must stay unchanged before a change counts
 	eventInterval = 100 * time.Millisecond // the least time between two events that Wait reports
 	missingTime   = 2 * time.Second        // how long a file must be missing before that counts; editors may remove a file before they write it
+	restlessTime  = 5 * time.Second        // after which files count as settled although one keeps changing, so that it cannot hold up the others
 )
 
 // A Watch waits for changes of files. File system events make it fast, and polling makes it
@@ -124,6 +125,7 @@ type Debouncer struct {
 
 	pending Snapshot
 	since   time.Time // when pending was first seen; zero if nothing is pending
+	first   time.Time // when the first of the pending changes was seen
 }
 
 // Settled takes the current snapshot and reports whether a change is ready to be applied.
@@ -132,11 +134,13 @@ func (d *Debouncer) Settled(now Snapshot, at time.Time) bool {
 		d.forget()
 		return false
 	}
+	if d.since.IsZero() {
+		d.first = at
+	}
 	if d.since.IsZero() || now != d.pending {
 		d.pending, d.since = now, at
-		return false
 	}
-	if at.Sub(d.since) < d.quietTime() {
+	if at.Sub(d.since) < d.quietTime() && (now.Missing || at.Sub(d.first) < restlessTime) {
 		return false
 	}
 	d.forget()
