@@ -51,6 +51,7 @@ type Backend struct {
 	hash    uint64  // of addr
 	label   atomic.Pointer[label]
 	state   atomic.Uint32
+	retired atomic.Bool
 	dial    atomic.Pointer[addresses]
 	found   atomic.Pointer[netaddr.Addr] // see FoundAt; usually nil
 
@@ -61,6 +62,12 @@ type Backend struct {
 
 	counters Counters
 }
+
+// Retire notes that the backend is no longer configured. Requests from before may still use it.
+func (b *Backend) Retire() { b.retired.Store(true) }
+
+// Retired reports whether Retire was called.
+func (b *Backend) Retired() bool { return b.retired.Load() }
 
 // Addr returns the backend's address.
 func (b *Backend) Addr() netaddr.Addr { return b.addr }

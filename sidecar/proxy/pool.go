@@ -249,8 +249,11 @@ func closeAll(idle []idleConn) {
 }
 
 func (ps *pools) expire(now time.Duration) {
-	for _, p := range ps.byBackend.Range {
+	for b, p := range ps.byBackend.Range {
 		p.(*pool).expire(now)
+		if b := b.(*cluster.Backend); b.Retired() { // a late request has made this pool
+			ps.forget(b)
+		}
 	}
 }
 
