@@ -130,7 +130,16 @@ func (a *api) status(w http.ResponseWriter, _ *http.Request) {
 }
 
 func (a *api) reload(w http.ResponseWriter, r *http.Request) {
-	if err := a.sidecar.Reload(r.Context()); err != nil {
+	reload := a.sidecar.Reload
+	if force := r.URL.Query().Get("force"); force != "" && force != "false" {
+		forcer, ok := a.sidecar.(ForceReloader)
+		if !ok || force != "true" {
+			newError(http.StatusBadRequest, "force=%q is not supported; write force=true, or leave it out", force).write(w)
+			return
+		}
+		reload = forcer.ForceReload
+	}
+	if err := reload(r.Context()); err != nil {
 		newError(http.StatusUnprocessableEntity, "%v", err).write(w)
 		return
 	}

@@ -43,6 +43,11 @@ func (c Client) Reload(ctx context.Context) error {
 	return c.do(ctx, call{method: http.MethodPost, path: "/reload", timeout: writeTimeout}, new(reloadResponse))
 }
 
+// ForceReload is Reload even if the script needs a cluster that the configuration lacks.
+func (c Client) ForceReload(ctx context.Context) error {
+	return c.do(ctx, call{method: http.MethodPost, path: "/reload?force=true", timeout: writeTimeout}, new(reloadResponse))
+}
+
 // Rollback makes the sidecar activate an earlier version of the script, and returns the active
 // one. An empty version selects the previous one. The error contains the reason if this is
 // impossible.

@@ -58,7 +58,7 @@ type Sidecar interface {
 	Drain() error
 	Undrain() error
 
-	// Reload activates the current files, including a script that was rolled back. After an error the active configuration stays in use.
+	// Reload activates the current files, including a script that was rolled back. An error says what was refused.
 	// It returns soon after ctx is done; concurrent calls run one after another.
 	Reload(ctx context.Context) error
 
@@ -69,4 +69,9 @@ type Sidecar interface {
 	// WriteDecisions writes the recorded decisions of the script as JSON lines, oldest first: all
 	// of them, or that of the request with the given id. It fails if there are none.
 	WriteDecisions(to io.Writer, id string) error
+}
+
+// A ForceReloader is a [Sidecar] that can reload although the script needs a cluster that the configuration lacks.
+type ForceReloader interface {
+	ForceReload(ctx context.Context) error
 }

@@ -104,7 +104,8 @@ type ScriptStatus struct {
 	Previous    string    `json:"previous"`            // version that a rollback would activate; empty: none
 	OnProbation bool      `json:"on_probation"`        // this version does not count as good yet
 	Fallback    string    `json:"fallback,omitempty"`  // version that decides when this one fails; empty: none
-	Fallbacks   []string  `json:"fallbacks,omitempty"` // that version, and the one that decides when it fails too
+	Fallbacks   []string  `json:"fallbacks,omitempty"` // that version, and those that decide when it fails too
+	Refused     string    `json:"refused,omitempty"`   // why the script in the files is not active; empty: it is
 
 	Guard   string `json:"guard,omitempty"`    // why the script counts as an access check; empty: it does not
 	OnError string `json:"on_error,omitempty"` // what applies when no version can decide: fail or a cluster
@@ -121,12 +122,13 @@ type ScriptStatus struct {
 // VersionStatus describes a retained version of the routing script.
 type VersionStatus struct {
 	Version   string    `json:"version"`
-	Since     time.Time `json:"since"`      // time of its last activation
-	State     string    `json:"state"`      // good, unproven (on probation, or replaced before its end), failed (on probation) or rolled back
-	Reason    string    `json:"reason"`     // why it was rolled back
-	Calls     uint64    `json:"calls"`      // decisions, including failed ones
-	Failed    uint64    `json:"failed"`     // of these, failures; also those where a fallback decided
-	ErrorRate float64   `json:"error_rate"` // failed / calls; 0 without calls
+	Since     time.Time `json:"since"`                // time of its last activation
+	State     string    `json:"state"`                // good, unproven (on probation, or replaced before its end), failed (on probation) or rolled back
+	Reason    string    `json:"reason"`               // why it was rolled back
+	Calls     uint64    `json:"calls"`                // decisions, including failed ones
+	Failed    uint64    `json:"failed"`               // of these, failures; also those where a fallback decided
+	ErrorRate float64   `json:"error_rate"`           // failed / calls; 0 without calls
+	LastError string    `json:"last_error,omitempty"` // of its last failed call since the start, with the position
 }
 
 // ShadowStatus describes the shadow script. Its counters start when the version is loaded.
@@ -171,7 +173,8 @@ type ConfigStatus struct {
 	File            string    `json:"file"`                // empty: only the environment
 	Directory       string    `json:"directory,omitempty"` // working directory of the sidecar; relative paths start there
 	LoadedAt        time.Time `json:"loaded_at"`
-	LastReloadError string    `json:"last_reload_error"` // empty if the last reload succeeded
+	LastReloadError string    `json:"last_reload_error"` // why the configuration or the script in the files is not active; empty: both are
+	Refused         string    `json:"refused,omitempty"` // why the configuration in the files is not active; empty: it is
 }
 
 // withEmptyLists replaces nil lists and maps by empty ones. It can modify the slices of s, which

@@ -30,10 +30,12 @@ import (
 	"outrider/sidecar/logsink"
 	"outrider/sidecar/process"
 	"outrider/sidecar/proxy"
+	"outrider/sidecar/rollout"
 	"outrider/sidecar/stream"
 	"outrider/sidecar/summary"
 	"outrider/sidecar/telemetry"
 	"outrider/sidecar/trace"
+	"outrider/sidecar/watch"
 )
 
 // Options are the dependencies of a sidecar.
@@ -42,6 +44,9 @@ type Options struct {
 	Version string
 	// Load reads the configuration again for a reload.
 	Load func() (*config.Config, error)
+	// Read returns the files that the configuration was last read from. The sidecar reloads when one of them
+	// changes. Nil: only the files of the script are watched.
+	Read func() *watch.Reads
 	// Token returns the token of the admin listener; a reload calls it again. Nil: there is no
 	// token. See admin.token_file in the configuration.
 	Token func(config.Admin) (Token, error)
@@ -75,7 +80,7 @@ type Options struct {
 	Listen func(name, address string) (net.Listener, error)
 	// Dial connects to backends, for requests and health checks. Nil: the operating system does.
 	Dial stream.DialFunc
-	// PollFiles makes the sidecar find changes of the script without file system events. With
+	// PollFiles makes the sidecar find changed files without file system events. With
 	// this, Listen and Dial, it can run in the fake time of testing/synctest.
 	PollFiles bool
 	// Sockets are inherited sockets. They take precedence over Listen.
@@ -140,6 +145,8 @@ type App struct {
 	ctx       context.Context      // of the tasks; nil before and after Run
 	accessLog *telemetry.AccessLog // nil if it was never on
 	calls     *outbound.Calls      // nil if outbound was never on
+
+	refusedFiles rollout.Files // of the script that a refused configuration names; it may not be the active one
 }
 
 // active is the state that a reload replaces as a whole.
@@ -148,7 +155,7 @@ type active struct {
 	fingerprint string // of the configuration, for peers to compare
 	route       *routing.Route
 	loaded      time.Time
-	reloadError error // nil if the last reload succeeded
+	reloadError error // why the configuration in the files is not this one; nil if it is
 }
 
 // New creates a sidecar. It loads the routing script and opens no sockets.
@@ -180,7 +187,7 @@ func New(c *config.Config, o Options) (*App, error) {
 		return nil, err
 	}
 	a.routes = routing.New(routing.Options{
-		Log: a.log, Go: a.tasks.Go, Clusters: a.clusters, Fleet: a.peers.Fleet, BeforeLongWork: o.Processors.Raise, PollFiles: o.PollFiles,
+		Log: a.log, Go: a.tasks.Go, Clusters: a.clusters, Fleet: a.peers.Fleet, BeforeLongWork: o.Processors.Raise,
 		Metrics: func() *telemetry.Metrics { return a.observers.Load().metrics },
 	})
 	a.overrides = override.New(override.Options{
@@ -212,7 +219,7 @@ func New(c *config.Config, o Options) (*App, error) {
 		return nil, err
 	}
 	a.routes.UseTokens(ts)
-	r, err := a.routes.NewRoute(c, a.clusters.Current())
+	r, err := a.routes.NewRoute(routing.Configuration{Config: c, Clusters: a.clusters.Current(), Tokens: ts})
 	if err != nil {
 		return nil, err
 	}
@@ -258,6 +265,7 @@ func (a *App) Run(ctx context.Context) error {
 	// The tasks outlive ctx, because requests in progress need them.
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
 	a.start(running)
+	stopFollowing := a.startFollowing(ctx)
 	a.logStart()
 	a.setStage(Serving)
 	reason := ErrAppEnded
@@ -266,6 +274,7 @@ func (a *App) Run(ctx context.Context) error {
 		reason = context.Cause(ctx)
 	case <-a.own.Over():
 	}
+	stopFollowing()
 	a.setStage(Stopping)
 	a.drain(reason)
 	a.peers.Close()

@@ -1,88 +1,38 @@
 package app
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"reflect"
 	"slices"
-
-	"github.com/sirupsen/logrus"
 
 	"outrider/sidecar/app/internal/peering"
 	"outrider/sidecar/app/internal/routing"
 	"outrider/sidecar/app/internal/upstream"
 	"outrider/sidecar/config"
+	"outrider/sidecar/rollout"
 	"outrider/sidecar/telemetry"
 )
 
-// Reload reads the configuration and the script again and activates them. On an error nothing
-// changes. Connections, health and the balancers of clusters that stay are not affected.
-//
-// Reload is for an operator who asks for it explicitly: it also activates a version of the
-// script that was rolled back. See Refresh.
-func (a *App) Reload(context.Context) error { return a.reload(true) }
-
-// Refresh is Reload after a signal or a changed file. A version of the script that was rolled
-// back stays inactive.
-func (a *App) Refresh(context.Context) error { return a.reload(false) }
-
-func (a *App) reload(retryScript bool) error {
-	a.reloading.Lock()
-	defer a.reloading.Unlock()
-	if a.ctx == nil {
-		a.log.Warn(errNotRunning.Error())
-		return errNotRunning
-	}
-	a.options.Processors.Raise()
-	a.setStage(Reloading)
-	defer a.setStage(Serving)
-	c, err := a.options.Load()
-	if err == nil {
-		err = a.activate(c, retryScript)
-	}
-	if err != nil {
-		a.setReloadError(err)
-		a.log.WithError(err).Error("reload refused; keeping the running configuration")
-		return err
-	}
-	a.log.WithFields(logrus.Fields{"clusters": len(c.Clusters), "file": c.File}).Info("reloaded")
-	a.logNotes(c)
-	return nil
-}
-
-var errNotRunning = errors.New("the sidecar is starting or stopping: nothing was reloaded")
-
-// activate replaces the running configuration with c. Nothing changes before all fallible
-// steps have succeeded.
-func (a *App) activate(c *config.Config, retryScript bool) error {
+// activate replaces the running configuration with c. Nothing changes before all fallible steps have
+// succeeded. refused says why the script in the files was not activated with it; nil if it was.
+func (a *App) activate(c *config.Config, mode rollout.Mode) (refused, err error) {
 	if err := needsRestart(a.active.Load().config, c); err != nil {
-		return err
+		return nil, err
 	}
 	if err := a.outboundNeedsRestart(a.active.Load().config, c); err != nil {
-		return err
+		return nil, err
 	}
 	before := a.clusters.Current()
 	next, err := a.clusters.Prepare(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	r := &reload{app: a, config: c, before: before, next: next, retryScript: retryScript}
-	a.clusters.SetPending(r.next)
-	defer a.clusters.SetPending(nil)
+	r := &reload{app: a, config: c, before: before, next: next, mode: mode}
 	if err := r.prepare(); err != nil {
 		r.prepared.undo()
-		return err
+		return nil, err
 	}
-	r.apply()
-	return nil
-}
-
-// setReloadError records why the last reload was refused; nil if it succeeded.
-func (a *App) setReloadError(err error) {
-	next := *a.active.Load()
-	next.reloadError = err
-	a.active.Store(&next)
+	return r.apply(), nil
 }
 
 // needsRestart returns an error that names the setting that cannot change at runtime, or nil.
@@ -104,29 +54,19 @@ func needsRestart(old, c *config.Config) error {
 	return nil
 }
 
-// Rollback activates an earlier version of the script; without a name, the previous one.
-func (a *App) Rollback(version string) error {
-	a.reloading.Lock()
-	defer a.reloading.Unlock()
-	script := a.active.Load().route.Versions()
-	if script == nil {
-		return errors.New("there is no script: the built-in rule routes requests")
-	}
-	return script.Rollback(version)
-}
-
 // reload changes the running configuration in two phases: prepare and apply.
 type reload struct {
 	app          *App
 	config       *config.Config
 	before, next *upstream.Set
-	retryScript  bool // also if it was rolled back
+	mode         rollout.Mode
 
 	prepared  changes
 	access    *telemetry.AccessLog // nil if off
 	observers *observers
 	listeners *listeners
-	newRoute  func(context.Context) *routing.Route
+	tokens    routing.Tokens
+	route     routing.Prepared
 }
 
 // prepare runs all steps that can fail, without affecting requests. After an error the caller
@@ -197,6 +137,7 @@ func (r *reload) prepareTokens() error {
 	if err != nil {
 		return err
 	}
+	r.tokens = next
 	r.prepared.add(func() {
 		r.app.routes.UseTokens(next)
 		r.app.routes.FetchKeys(r.app.ctx)
@@ -205,12 +146,12 @@ func (r *reload) prepareTokens() error {
 }
 
 func (r *reload) prepareRoute() error {
-	activate, drop, err := r.app.routes.PrepareRoute(r.app.active.Load().route, r.config, r.next, r.retryScript)
+	route, err := r.app.routes.PrepareRoute(r.app.active.Load().route, routing.Configuration{Config: r.config, Clusters: r.next, Tokens: r.tokens}, r.mode)
 	if err != nil {
 		return err
 	}
-	r.newRoute = activate
-	r.prepared.add(func() {}, drop)
+	r.route = route
+	r.prepared.add(func() {}, route.Drop)
 	return nil
 }
 
@@ -218,8 +159,8 @@ func (r *reload) prepareRoute() error {
 func (r *reload) reconfigurePeers() error { return r.app.peers.Reconfigure(r.config.Gossip) }
 
 // apply activates the prepared configuration. New clusters are added before the script can
-// route to them, and old ones removed afterwards.
-func (r *reload) apply() {
+// route to them, and old ones removed afterwards. It returns why the script in the files was refused, or nil.
+func (r *reload) apply() (refused error) {
 	a := r.app
 	a.useServiceKeys(r.config)
 	r.prepared.apply()
@@ -234,7 +175,7 @@ func (r *reload) apply() {
 	r.observers.recent.Follow(a.observers.Load().recent)
 	a.observers.Store(r.observers)
 	a.proxy.Set(a.proxySettings(r.config, r.observers))
-	route := r.newRoute(a.ctx)
+	route, refused := r.route.Activate(a.ctx)
 	old := a.active.Swap(newActive(r.config, route))
 	r.swapListeners(route)
 	if old.route.Versions() != route.Versions() {
@@ -243,6 +184,7 @@ func (r *reload) apply() {
 	a.clusters.RefreshChecks()
 	a.overrides.EndForbidden()
 	r.removeClusters()
+	return refused
 }
 
 func (r *reload) swapListeners(to *routing.Route) {

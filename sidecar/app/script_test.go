@@ -291,7 +291,7 @@ func TestADraftIsSavedThroughTheAdminListener(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r, err := s.TryScript(admin.Draft{Text: "function route() {\n  return 'tow';\n}"}); err != nil || !r.OK || len(r.Warnings) != 1 || r.Warnings[0].Line != 2 {
+	if r, err := s.TryScript(admin.Draft{Text: "function route() {\n  return 'tow';\n}"}); err != nil || r.OK || len(r.Faults) != 1 || r.Faults[0].Line != 2 {
 		t.Errorf("a name that does not exist: %+v %v", r, err)
 	}
 	if r, err := s.TryScript(admin.Draft{Text: "function route() { return 'two'; }"}); err != nil || !r.OK || r.Moved != 1 || r.Moves[0].To != "two" {

@@ -48,6 +48,9 @@ func (a *App) Status() admin.Status {
 	if fault := now.fault(); fault != nil {
 		s.Config.LastReloadError = fault.Error()
 	}
+	if now.reloadError != nil {
+		s.Config.Refused = now.reloadError.Error()
+	}
 	for _, l := range a.listeners.Load().requests {
 		s.Listeners = append(s.Listeners, admin.ListenerStatus{Name: l.Name, Address: addressOf(l.net), Cluster: l.Cluster, TCP: l.TCP})
 	}

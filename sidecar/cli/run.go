@@ -81,7 +81,7 @@ func run(ctx context.Context, from *source) (err error) {
 	var a *app.App
 	a, err = app.New(c, app.Options{
 		OnDone: followRequests(ctx, c, &tasks), Terminal: signals.terminal, Ports: ports, Processors: processors,
-		Log: log, SetLog: func(c config.Log) { setLog(log.Logger, c) }, Requests: log.Logger, LogCounts: log.lines.Counts(), Version: version(), Load: from.load, Token: new(adminToken).load,
+		Log: log, SetLog: func(c config.Log) { setLog(log.Logger, c) }, Requests: log.Logger, LogCounts: log.lines.Counts(), Version: version(), Load: from.load, Read: from.lastRead, Token: new(adminToken).load,
 		Tracer: tracer, Sockets: sockets, OnStage: func(s app.Stage) { notifySystemd(s, log) }, Memory: memory, Environment: os.Environ(), Stdout: stdout, StdoutIsTerminal: terminal.Is(os.Stdout),
 		OnOpen: func() error {
 			showDashboard(a)
@@ -96,7 +96,6 @@ func run(ctx context.Context, from *source) (err error) {
 		process.CollectAll()
 		tasks.Go(func() { process.ReapOrphans(alive) })
 	}
-	tasks.Go(func() { followFiles(ctx, from, a, log) })
 	tasks.Go(func() { processors.Run(ctx) })
 	tasks.Go(func() { new(scavenger).run(ctx) })
 	return signals.run(ctx, a)

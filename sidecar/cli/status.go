@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -66,15 +67,20 @@ func rollBack(ctx context.Context, running *admin.Client, version string, out io
 
 func reloadCommand() *cobra.Command {
 	var from source
+	var force bool
 	cmd := &cobra.Command{
 		Use:   "reload",
 		Short: "Reload the configuration and the script of a running sidecar",
-		Long: "Exit code 1 if the sidecar rejects them; it then keeps its current configuration. A script that was\n" +
-			"rolled back gets another chance.",
+		Long: "Exit code 1 if the sidecar refuses one of them; the message says if the other became active. A script\n" +
+			"that was rolled back gets another chance.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return from.askOnce(cmd, func(ctx context.Context, running *admin.Client) error {
-				if err := running.Reload(ctx); err != nil {
+				reload := running.Reload
+				if force {
+					reload = running.ForceReload
+				}
+				if err := reload(ctx); err != nil {
 					return err
 				}
 				fmt.Fprintln(cmd.OutOrStdout(), "reloaded")
@@ -87,6 +93,7 @@ func reloadCommand() *cobra.Command {
 		},
 	}
 	from.registerWithAdmin(cmd)
+	cmd.Flags().BoolVar(&force, "force", false, "also if the script needs a cluster that the configuration lacks")
 	return cmd
 }
 
@@ -126,11 +133,37 @@ func probationNote(s *admin.ScriptStatus) string {
 	if s.Fallback == "" {
 		return "  on probation, without a fallback"
 	}
-	note := "  on probation, falls back to " + s.Fallback
-	if len(s.Fallbacks) > 1 {
-		note += ", then to " + s.Fallbacks[1]
+	return "  on probation, falls back to " + cmp.Or(strings.Join(s.Fallbacks, ", then to "), s.Fallback)
+}
+
+// printLastError prints where the active version has last failed, if it has.
+func printLastError(out io.Writer, s *admin.ScriptStatus) {
+	if len(s.Versions) > 0 && s.Versions[0].LastError != "" {
+		v := s.Versions[0]
+		fmt.Fprintf(out, "  failed on %d of %d requests, last with: %s\n", v.Failed, v.Calls, terminal.Printable(v.LastError))
 	}
-	return note
+}
+
+// printRefusals prints which of the configuration and the script in the files is not active, and why.
+func printRefusals(out io.Writer, s *admin.Status) {
+	config, script := s.Config.Refused, ""
+	if s.Script != nil {
+		script = s.Script.Refused
+	}
+	if config == "" && script == "" {
+		config = s.Config.LastReloadError // older sidecars do not tell the two apart
+	}
+	if config != "" {
+		fmt.Fprintf(out, "the files differ from the active configuration: %s\n", config)
+	}
+	if script != "" {
+		fmt.Fprintf(out, "the files differ from the active script: %s\n", script)
+	}
+	if s.Config.Refused != "" && s.Script != nil && script == "" {
+		fmt.Fprintf(out, "the script in %s is active\n", s.Script.File)
+	} else if config == "" && script != "" {
+		fmt.Fprintln(out, "the configuration in the files is active")
+	}
 }
 
 func printOnError(out io.Writer, s *admin.ScriptStatus) {
@@ -172,14 +205,13 @@ func printStatus(out io.Writer, s admin.Status, colours palette) error {
 	printApp(out, s.App, colours)
 	if s.Script != nil {
 		fmt.Fprintf(out, "script %s  version %s%s\n", s.Script.File, s.Script.Version, probationNote(s.Script))
+		printLastError(out, s.Script)
 		printOnError(out, s.Script)
 		printShadow(out, s.Script.Shadow)
 		printMirrors(out, s.Script.Mirrors)
 	}
 	printTokens(out, s.Tokens, colours)
-	if fault := s.Config.LastReloadError; fault != "" {
-		fmt.Fprintf(out, "the files differ from the active configuration: %s\n", fault)
-	}
+	printRefusals(out, &s)
 	for _, u := range s.Unsaved {
 		fmt.Fprintf(out, "cassette %s  unsaved requests %d: %s\n", terminal.Printable(u.File), u.Requests, terminal.Printable(u.Reason))
 	}

@@ -59,7 +59,7 @@ func script(s *Script) section {
 		{name: "max_moved", value: percent(&s.MaxMoved, 100), def: "100%",
 			doc: "A new version is rejected if it would send more than this share of the recorded requests to another cluster."},
 		{name: "rollback", value: rollback(&s.Rollback),
-			doc: "When a new version is rolled back automatically. It is on probation for at least its first 1,000 calls; during that time the last version that worked decides the requests on which the new one fails."},
+			doc: "When a new version is rolled back automatically. It is on probation for at least its first 1,000 calls; during that time an earlier version decides the requests on which the new one fails."},
 		{name: "shadow", value: shadow(&s.Shadow),
 			doc: "A script that is evaluated alongside the active one without routing any requests. The log and /status show where it would send them."},
 		{name: "record", value: number(&s.Record, 0, 1_000_000), def: "1000",
@@ -91,11 +91,11 @@ func allow(a *Allow) section {
 func rollback(r *Rollback) section {
 	return section{example: "; write rollback: { error_rate: 1% }", keys: []key{
 		{name: "error_rate", value: percent(&r.ErrorRate, 100), def: "1%",
-			doc: "A version is rolled back when the share of failed calls exceeds this value and is more than twice that of the previous version. 100%: never."},
+			doc: "A version is rolled back when the share of failed calls exceeds this value. Failures that its fallbacks share do not count. 100%: never."},
 		{name: "min_errors", value: number(&r.MinErrors, 1, 1_000_000), def: "5",
 			doc: "The minimum number of failed calls, from more than one client, for a rollback; three timeouts are also enough."},
 		{name: "window", value: duration(&r.Window, time.Second, 24*time.Hour), def: "30s",
-			doc: "The minimum time that a version is on probation. For a guard, also how long after the save an earlier guard may stand in for it or replace it."},
+			doc: "The minimum time that a version is on probation. Also how long after it was replaced a version may be restored automatically, and a guard may serve as a fallback."},
 	}}
 }
 

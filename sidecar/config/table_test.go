@@ -254,7 +254,7 @@ const referenceHead = `# Configuration
 <!-- Generated from sidecar/config/keys.go by: go test ./sidecar/config -run Reference -update -->
 
 All keys of ` + "`outrider.yaml`. `outrider init`" + ` writes a complete example, and ` + "`outrider schema`" + ` prints the JSON Schema for editors.
-Most changes apply when the file is saved; [a few need a restart](../guides/reload.md#keys-that-need-a-restart).
+Most changes apply when the file is saved; [a few need a restart](reload.md#keys-that-need-a-restart).
 
 Command line flags override environment variables, which override the file, which overrides the defaults.
 The file is the first of: the argument of ` + "`-c`" + `, ` + "`OUTRIDER_CONFIG`" + `, ` + "`./outrider.yaml`" + `, ` + "`/etc/outrider/outrider.yaml`" + ` (or ` + "`.yml`" + `).

@@ -77,9 +77,9 @@ func (a *Answer) route(bench *cases.Harness, r scripting.Request, m scripting.Ca
 // clusters. replies answer ctx.ask, see cases.Answers. See the function of the same name.
 func (v *Versions) Ask(r scripting.Request, replies map[string]string) (*Answer, error) {
 	active := v.routing.Load().active
-	subject := active.snapshot.subject(active.settings)
-	v.options.verifyTokensIn(&subject.Options)
-	return Ask(subject, r, scripting.CallOptions{Clusters: v.options.Clusters, Answer: cases.Answers(replies)})
+	subject := active.snapshot.subject(active.config.Settings)
+	subject.Options.TokenVerifier, subject.Options.VerifyToken = active.config.TokenVerifier, v.options.VerifyToken
+	return Ask(subject, r, scripting.CallOptions{Clusters: active.config.Clusters, Answer: cases.Answers(replies)})
 }
 
 // Place returns where the script returned a recorded decision, as file:line:column. It is
@@ -95,15 +95,16 @@ func (v *Versions) Retrace(e *record.Entry) record.Replay {
 	if from == nil {
 		return record.Replay{}
 	}
-	options := v.routing.Load().active.settings.scripting(&from.snapshot)
-	options.Log, options.Clusters, options.Workers = new(logCapture).logger(), v.options.Clusters, 1
+	config := v.routing.Load().active.config
+	options := config.Settings.scripting(&from.snapshot)
+	options.Log, options.Clusters, options.Workers = new(logCapture).logger(), config.Clusters, 1
 	options.TraceReturns, options.Patient = true, true
 	script, err := scripting.Load(from.snapshot.source(), options)
 	if err != nil {
 		return record.Replay{}
 	}
 	defer script.Close()
-	again := e.Replay(script, v.options.Clusters)
+	again := e.Replay(script, config.Clusters)
 	if record.Hidden(e.Decision.Rule + e.Decision.Error) { // their hashes cannot be repeated
 		again.Decision.Rule, again.Decision.Error = e.Decision.Rule, e.Decision.Error
 	}

@@ -1,7 +1,9 @@
 package rollout
 
 import (
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 )
 
@@ -9,16 +11,46 @@ import (
 const maxBans = 100
 
 // A ban prevents the files from activating a version that was rolled back. It lasts
-// until the code changes or an operator reloads the script. It is part of the files in
-// state_dir.
+// until the code changes, an operator reloads the script, or the configuration gains what the version may
+// have failed for. It is part of the files in state_dir.
 type ban struct {
 	Hash string `json:"version"`
 	Why  string `json:"why"`
 	Code string `json:"code,omitempty"` // hash of the banned code; empty: only this version is banned
+
+	lack
+}
+
+// A lack describes the configuration with which a version has failed. It is zero after a rollback by hand.
+type lack struct {
+	Clusters []string `json:"missing_clusters,omitempty"` // that its calls have looked for
+	Inputs   string   `json:"inputs,omitempty"`           // see inputsOf
+}
+
+func lackOf(s *version) lack { return lack{s.soughtMissing.all(), inputsOf(s.config.Settings)} }
+
+// inputsOf returns a hash of the names of the variables, tokens and data that a script is given.
+func inputsOf(s Settings) string {
+	return hashOf(fmt.Append(nil, slices.Sorted(maps.Keys(s.Env)), s.Tokens, s.Data))
+}
+
+// mayBeOver reports whether the version may work with another configuration.
+func (l lack) mayBeOver(c *Configuration) bool {
+	exists := func(name string) bool { return hasCluster(c.Clusters, name) }
+	return slices.ContainsFunc(l.Clusters, exists) || l.Inputs != "" && l.Inputs != inputsOf(c.Settings)
+}
+
+func isBan(err error) bool {
+	_, is := errors.AsType[*ban](err)
+	return is
 }
 
 func (b *ban) Error() string {
-	return fmt.Sprintf("version %s was rolled back (%s): it stays inactive until its code changes, or until `outrider reload`", b.Hash, b.Why)
+	appears := ""
+	if len(b.Clusters) > 0 {
+		appears = "until the missing cluster appears, "
+	}
+	return fmt.Sprintf("version %s was rolled back (%s): it stays inactive until its code changes, %sor until `outrider reload`", b.Hash, b.Why, appears)
 }
 
 func (b *ban) applies(to identity) bool {
@@ -31,10 +63,10 @@ func (b *ban) applies(to identity) bool {
 // bans are the bans in force, the latest last.
 type bans []*ban
 
-// find returns the ban on a version, or nil.
-func (bs bans) find(of identity) *ban {
+// find returns the ban on a version that is in force with a configuration, or nil.
+func (bs bans) find(of identity, c *Configuration) *ban {
 	for _, b := range slices.Backward(bs) {
-		if b.applies(of) {
+		if b.applies(of) && !b.mayBeOver(c) {
 			return b
 		}
 	}
@@ -43,8 +75,8 @@ func (bs bans) find(of identity) *ban {
 
 // add bans the version bad, which is replaced by the version good. If both have the same
 // code, then the data or the tests are at fault, and only they are banned.
-func (bs bans) add(bad, good *retained) bans {
-	b := &ban{Hash: bad.hash, Why: bad.why, Code: bad.snapshot.codeHash()}
+func (bs bans) add(bad, good *retained, cause lack) bans {
+	b := &ban{Hash: bad.hash, Why: bad.why, Code: bad.snapshot.codeHash(), lack: cause}
 	if b.Code == good.snapshot.codeHash() {
 		b.Code = ""
 	}
@@ -55,9 +87,10 @@ func (bs bans) add(bad, good *retained) bans {
 // complete adds the code to a ban from a release that did not save it, if the files still
 // contain the banned version.
 func (bs bans) complete(inFiles identity, good *snapshot) {
-	b := bs.find(inFiles)
-	if b != nil && b.Code == "" && (good == nil || good.codeHash() != inFiles.code) {
-		b.Code = inFiles.code
+	for _, b := range bs {
+		if b.Code == "" && b.applies(inFiles) && (good == nil || good.codeHash() != inFiles.code) {
+			b.Code = inFiles.code
+		}
 	}
 }
 

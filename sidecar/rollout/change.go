@@ -1,225 +1,186 @@
 package rollout
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"reflect"
-	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/sirupsen/logrus"
-
-	"outrider/sidecar/watch"
 )
 
-// pollEvery is the interval at which a few files are checked without events.
-const pollEvery = time.Second
+// A Mode says who wants a change, and thus what may prevent it.
+type Mode uint8
 
-// pollInterval returns the interval for a number of files: about 1,000 files are checked in a
-// second. It is a multiple of pollEvery, so that the check shares its wake-up with other jobs.
-func pollInterval(files int) time.Duration {
-	return pollEvery + (time.Duration(files) * time.Millisecond).Round(pollEvery)
-}
+// The modes of a change.
+const (
+	Automatic Mode = iota // a file has changed, or a signal has arrived
+	Manual                // an operator asks for the files: code that was rolled back gets another chance
+	Forced                // as Manual, and a missing cluster does not hold the change back
+)
 
-// Run activates changed files until ctx is done.
-func (v *Versions) Run(ctx context.Context) {
-	w, err := v.options.newWatch()
-	if err != nil {
-		v.log.WithError(err).Warn("file system notifications are unavailable; script changes take a little longer to be noticed")
-	}
-	defer w.Close()
-	var beside sync.WaitGroup
-	defer beside.Wait()
-	beside.Go(func() { v.shadow.run(ctx) })
-	beside.Go(func() { v.checkFoundTests(ctx) })
-	p := watch.Debouncer{Poll: pollEvery}
-	for w.Wait(ctx, v.judgeNow, p.Next(time.Now())) {
-		v.judge()
-		p.Poll = v.pollInterval()
-		if p.Settled(v.inspect(w), time.Now()) {
-			v.activateFiles()
-		}
-	}
-}
-
-func (o *Options) newWatch() (*watch.Watch, error) {
-	if o.PollFiles {
-		return watch.Polling(), nil
-	}
-	return watch.New()
-}
-
-func (v *Versions) pollInterval() time.Duration {
-	v.changing.Lock()
-	defer v.changing.Unlock()
-	return pollInterval(len(v.files))
-}
-
-// inspect compares the files with those of the last build.
-func (v *Versions) inspect(w *watch.Watch) watch.Snapshot {
-	v.changing.Lock()
-	defer v.changing.Unlock()
-	w.Follow(v.files)
-	now := v.contents.DigestDirs(v.files)
-	_, err := os.Stat(v.settings.File)
-	return watch.Snapshot{Digest: now, Changed: now != v.seen, Missing: errors.Is(err, fs.ErrNotExist)}
-}
-
-// activateFiles activates the version in the files, or logs why it cannot.
-func (v *Versions) activateFiles() {
-	v.changing.Lock()
-	settings := v.settings
-	v.changing.Unlock()
-	candidate, err := v.prepare(settings, func(s Settings) (*version, error, error) {
-		next, err := v.build(s)
-		return next, nil, err
-	})
-	if err != nil {
-		active := v.routing.Load().active
-		v.log.WithField("script", active.name()).Errorf("script refused, keeping %s: %v", active.hash, err)
-		return
-	}
-	candidate.Activate()
-}
-
-// A Candidate is a version that is ready to become active.
+// A Candidate is a version that is ready to become active with a configuration.
 type Candidate struct {
 	versions *Versions
-	build    builder
-	settings Settings
+	config   *Configuration
+	mode     Mode
 
 	based    *routing      // what was active when it was built
-	next     *version      // nil if the files contain the active version
+	next     *version      // nil if the active version stays as it is
 	took     time.Duration // to build it
 	compared comparison
-	fault    error // why the version in the files is refused, if another one is active instead
+	refused  error // see Refused
 }
 
-// A builder builds the version in the files. refused is the reason if it returns another version
-// in its place.
-type builder func(Settings) (next *version, refused, err error)
-
-// Prepare builds the version in the files with these settings. On an error nothing changes,
-// and Status reports it. If the files contain code that was rolled back, the active version
-// stays and only gets the new settings.
-func (v *Versions) Prepare(s Settings) (*Candidate, error) {
-	return v.prepare(s, func(s Settings) (*version, error, error) {
-		next, err := v.build(s)
-		if banned, ok := errors.AsType[*ban](err); ok {
-			next, err = v.loadRetained(s, v.routing.Load().active.retained)
-			return next, banned, err
-		}
-		return next, nil, err
-	})
-}
-
-// Retry is Prepare for an operator who asks for the files explicitly: code that was rolled
-// back gets another chance.
-func (v *Versions) Retry(s Settings) (*Candidate, error) {
-	return v.prepare(s, func(s Settings) (*version, error, error) {
-		from, err := v.read(s)
-		if err != nil {
-			return nil, nil, err
-		}
-		next, err := v.buildFrom(s, from)
-		return next, nil, err
-	})
-}
-
-func (v *Versions) prepare(s Settings, build builder) (*Candidate, error) {
+// PrepareWith builds the version in the files with a configuration, and checks them against each other.
+// If that version is refused, the candidate is the active one with this configuration. If that does not
+// work either, nothing changes, and Status reports the error.
+func (v *Versions) PrepareWith(config Configuration, mode Mode) (*Candidate, error) {
 	v.changing.Lock()
 	defer v.changing.Unlock()
-	c := &Candidate{versions: v, build: build, settings: s}
+	c := &Candidate{versions: v, config: &config, mode: mode}
 	if err := c.make(); err != nil {
 		v.report(err)
-		v.noteRefusal(s, err)
 		return nil, err
 	}
 	return c, nil
 }
 
-// make builds the version and compares it with the active one. The caller holds changing.
-func (c *Candidate) make() (err error) {
-	c.versions.options.beforeLongWork()
+// Update activates the version in the files with the current configuration. It logs and returns the
+// reason if that version is refused.
+func (v *Versions) Update(mode Mode) error {
+	c, err := v.PrepareWith(v.configuration(), mode)
+	if err != nil {
+		return err
+	}
+	c.Activate()
+	return c.Refused()
+}
+
+// Prepare is PrepareWith for other settings, except that a refused version is an error. If the files
+// contain code that was rolled back, the active version stays and only gets the new settings.
+func (v *Versions) Prepare(s Settings) (*Candidate, error) { return v.prepareFiles(s, Automatic) }
+
+// Retry is Prepare in the mode Manual.
+func (v *Versions) Retry(s Settings) (*Candidate, error) { return v.prepareFiles(s, Manual) }
+
+func (v *Versions) prepareFiles(s Settings, mode Mode) (*Candidate, error) {
+	config := v.configuration()
+	config.Settings = s
+	c, err := v.PrepareWith(config, mode)
+	if err != nil || c.refused == nil || isBan(c.refused) {
+		return c, err
+	}
+	c.Drop()
+	v.changing.Lock()
+	defer v.changing.Unlock()
+	v.report(c.refused)
+	return nil, c.refused
+}
+
+func (v *Versions) configuration() Configuration {
+	v.changing.Lock()
+	defer v.changing.Unlock()
+	return *v.config
+}
+
+// make finds the version for the configuration. The caller holds changing.
+func (c *Candidate) make() error {
+	v, s := c.versions, c.config.Settings
+	v.options.beforeLongWork()
 	began := time.Now()
-	c.based = c.versions.routing.Load()
-	if c.next, c.fault, err = c.build(c.settings); err != nil {
-		return err
+	defer func() { c.took = time.Since(began) }()
+	c.based = v.routing.Load()
+	active := c.based.active
+	if c.refused = c.accept(v.build(c.config, c.mode)); c.refused == nil {
+		return nil
 	}
-	if err := c.compare(); err != nil {
-		c.versions.retire(c.next)
-		return err
+	v.noteRefusal(s, c.refused)
+	switch {
+	case same(s, active.config.Settings):
+		return nil
+	case v.inFiles.version == active.hash, s.File != active.config.Settings.File:
+		return c.refused // the configuration asks for exactly what was refused
 	}
-	c.took = time.Since(began)
+	if err := c.accept(v.loadVersion(c.config, active.retained, true)); err != nil {
+		return fmt.Errorf("%w\nthe active version %s does not work with the new configuration either: %w", c.refused, active.hash, err)
+	}
 	return nil
 }
 
-// compare repeats the recorded decisions with the candidate.
-func (c *Candidate) compare() error {
+// accept makes a loaded version the candidate, if it passes the comparison with the active one.
+func (c *Candidate) accept(next *version, err error) error {
 	v, active := c.versions, c.based.active
-	if c.next.hash == active.hash {
-		if same(c.next.settings, active.settings) {
-			v.retire(c.next)
-			c.next = nil
-		}
+	if c.next, c.compared = nil, (comparison{}); err != nil {
+		return err
+	}
+	if next.hash == active.hash && same(next.config.Settings, active.config.Settings) {
+		v.retire(next)
 		return nil
 	}
-	c.compared = v.compare(c.next.script)
-	return c.compared.fault(c.next.name(), c.settings)
+	compared := v.compare(next)
+	switch {
+	case compared.missing != nil && c.mode != Forced:
+		err = heldBack(compared.missing)
+	case next.hash != active.hash:
+		c.compared, err = compared, compared.fault(next.name(), c.config.Settings)
+	case next.retained == active.retained: // the configuration was written for another version
+		err = compared.mostFail(next.name())
+	}
+	if err != nil {
+		v.retire(next)
+		return err
+	}
+	c.next = next
+	return nil
 }
 
-// same reports whether a version behaves the same with both settings. The shadow script and
-// the number of recorded decisions do not matter for that.
-func same(a, b Settings) bool {
-	a.Shadow = b.Shadow
-	if a.Record > 0 && b.Record > 0 {
-		a.Record = b.Record
-	}
-	return reflect.DeepEqual(a, b)
-}
+// Refused returns why the version in the files is not the candidate; nil if it is.
+func (c *Candidate) Refused() error { return c.refused }
 
 // Drop discards the candidate.
 func (c *Candidate) Drop() { c.versions.retire(c.next) }
 
 // Activate makes the candidate the active version. If another one has become active since it was
-// built, it is built again, and the settings apply even if that fails.
+// built, it is built again, and the configuration applies even if that fails.
 func (c *Candidate) Activate() {
 	v := c.versions
 	v.changing.Lock()
 	defer v.changing.Unlock()
-	if v.routing.Load() != c.based {
-		v.retire(c.next)
-		if err := c.make(); err != nil {
-			c.next, c.fault = nil, err
-		}
-	}
-	v.settings = c.settings
-	v.shadow.want(c.settings)
-	v.keepDecisions(c.settings.Record)
 	active := v.routing.Load().active
-	if c.fault != nil {
-		v.log.WithField("script", active.name()).Errorf("script refused, keeping %s: %v", active.hash, c.fault)
+	if active != c.based.active {
+		c.makeAgain()
+	}
+	v.config = c.config
+	v.shadow.want(c.config)
+	v.keepDecisions(c.config.Settings.Record)
+	if c.refused != nil {
+		v.log.WithField("script", active.name()).Errorf("script refused, keeping %s: %v", active.hash, c.refused)
 	}
 	switch {
 	case c.next == nil:
-		v.report(c.fault)
+		v.report(c.refused)
 		return
 	case c.next.hash == active.hash:
 		v.renew(c.next)
-		v.report(c.fault)
+		v.report(c.refused)
 	default:
 		v.wasRolledBack, v.refusal = false, nil
 		v.install(c.next)
-		v.report(c.fault)
+		v.report(nil)
 		v.saveState()
 	}
 	v.log.WithFields(logrus.Fields{"script": c.next.name(), "version": c.next.hash}).
 		Infof("script %s active in %d ms%s", c.next.hash, c.took.Milliseconds(), c.details())
+}
+
+func (c *Candidate) makeAgain() {
+	v := c.versions
+	v.retire(c.next)
+	if err := c.make(); err != nil {
+		next, loadErr := v.loadRetained(c.config, c.based.active.retained)
+		c.next, c.refused = next, errors.Join(err, loadErr)
+	}
 }
 
 // details returns the rest of the log line, in parentheses.
@@ -237,78 +198,4 @@ func (c *Candidate) details() string {
 		return ""
 	}
 	return " (" + strings.Join(all, "; ") + ")"
-}
-
-// renew replaces the active version by the same one with other settings. Its probation goes
-// on.
-func (v *Versions) renew(next *version) {
-	now := *v.routing.Load()
-	next.retained = now.active.retained
-	now.active = next
-	next.guard = next.isGuard()
-	now.fallbacks = slices.Clone(now.fallbacks)
-	for i, fallback := range now.fallbacks {
-		now.fallbacks[i] = v.withSettings(fallback)
-	}
-	v.use(&now)
-}
-
-// install makes another version the active one. It is on probation, unless it is trusted or
-// there is no earlier version to compare it with.
-func (v *Versions) install(next *version) {
-	to := &routing{active: next, since: time.Now()}
-	if known := v.history.reverted(next.hash); known != nil && known != next.retained {
-		next.retained = known
-	}
-	if next.saved.IsZero() {
-		next.saved = to.since
-	}
-	next.retained.since, next.guard = to.since, next.isGuard()
-	if next.standing != trusted {
-		to.fallbacks = v.loadFallbacks(next.retained)
-	}
-	if len(v.history) == 0 || to.fallbacks == nil && !next.guard {
-		next.standing = trusted
-	}
-	if next.standing != trusted {
-		to.probation = newProbation(next.settings.Probation, to.since, to.reference().calls.baseline())
-	}
-	v.history = v.history.add(next.retained, append(v.fallbacksFor(next.retained), v.history.good())...)
-	v.bans = v.bans.lift(next.snapshot.identity())
-	v.use(to)
-}
-
-// use makes requests use other versions, and closes those that are no longer used.
-func (v *Versions) use(next *routing) { v.discard(v.routing.Swap(next).versions()...) }
-
-// discard closes versions, except those in use.
-func (v *Versions) discard(all ...*version) {
-	used := v.routing.Load().versions()
-	for _, s := range all {
-		if !slices.Contains(used, s) {
-			v.retire(s)
-		}
-	}
-}
-
-func (v *Versions) retire(all ...*version) {
-	for _, old := range all {
-		if old != nil {
-			v.tasks.Go(old.script.Close)
-		}
-	}
-}
-
-// withSettings returns the version with the current settings, or unchanged if it does not load
-// with them.
-func (v *Versions) withSettings(old *version) *version {
-	if same(old.settings, v.settings) {
-		return old
-	}
-	fresh, err := v.loadRetained(v.settings, old.retained)
-	if err != nil {
-		v.log.WithFields(logrus.Fields{"script": old.name(), "version": old.hash}).Errorf("the version keeps its old settings: %v", err)
-		return old
-	}
-	return fresh
 }

@@ -1,10 +1,14 @@
 package rollout_test
 
 import (
+	"cmp"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"outrider/scripting/cases"
+	"outrider/sidecar/rollout"
 )
 
 // While a reload is prepared, the clusters that it removes still exist.
@@ -21,12 +25,114 @@ func TestAReloadChecksTheScriptAgainstTheNewClusters(t *testing.T) {
 		t.Error(err)
 	}
 
-	s.write(always("two"))
+	s.write(always("one"))
 	if candidate, err = s.Prepare(settings); err != nil {
 		t.Fatal(err)
 	}
 	candidate.Drop()
-	if s.log.count(`route returns "two", which is not a cluster`) == 0 {
-		t.Errorf("no warning:\n%s", s.log)
+}
+
+// named are healthy clusters.
+type named []string
+
+func (n named) Names() []string { return n }
+
+func (n named) Health(name string) (healthy, total int, ok bool) {
+	return 1, 1, slices.Contains(n, name)
+}
+
+// configure activates the files with these clusters, and returns why a part of that was refused.
+func (s *site) configure(mode rollout.Mode, clusters ...string) error {
+	settings := s.settings()
+	for _, name := range clusters {
+		settings.Clusters = append(settings.Clusters, cases.Cluster{Name: name})
 	}
+	candidate, err := s.PrepareWith(rollout.Configuration{Settings: settings, Clusters: named(clusters)}, mode)
+	if err != nil {
+		return err
+	}
+	candidate.Activate()
+	return candidate.Refused()
+}
+
+// byPath sends a request to the cluster that its path names.
+const byPath = "function route(req) { return req.path.slice(1) || 'one'; }"
+
+func TestChangeIsHeldBackWhileItNewlyNeedsAMissingCluster(t *testing.T) {
+	const table = "const to = { '/two': '%s' }; function route(req) { return to[req.path] ?? 'one'; }"
+	const secret = "function route(req) { return req.cookies.get('session') === 'a-long-secret' ? req.path.slice(1) : 'one'; }"
+	for name, c := range map[string]struct {
+		before, after string
+		clusters      []string
+		want          string // in the refusal; "" for none
+	}{
+		"literal name":               {always("one"), always("three"), []string{"one", "two"}, `route.js:1:27: route returns "three"`},
+		"literal name, removed":      {always("two"), always("two"), []string{"one"}, `route.js:1:27: route returns "two"`},
+		"literal name, also added":   {always("two"), always("three"), []string{"one", "three"}, ""},
+		"already missing":            {always("three"), always("three") + "// edited", []string{"one"}, ""},
+		"subrequest":                 {always("one"), "function route(req, ctx) { if (req.path === '/x') ctx.ask('auth'); return 'one'; }", []string{"one"}, `ctx.ask names "auth"`},
+		"computed name":              {fmt.Sprintf(table, "two"), fmt.Sprintf(table, "three"), []string{"one", "two"}, `/two needs "three"`},
+		"computed name, removed":     {byPath, byPath, []string{"one"}, `/two needs "two"`},
+		"computed name, not in use":  {byPath, byPath + "// edited", []string{"one", "two"}, ""},
+		"request is not repeatable":  {secret, secret, []string{"one"}, `/two needs "two"`},
+		"script checks for the name": {"function route(req, ctx) { return Object.keys(ctx.clusters).pop(); }", "", []string{"one"}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := open(t, c.before)
+			for _, path := range []string{"/", "/", "/", "/", "/two", "/nonsense"} {
+				s.Route(get{path: path, cookie: "session=a-long-secret"})
+			}
+			s.write(cmp.Or(c.after, c.before))
+			err := s.configure(rollout.Manual, c.clusters...)
+			if (err == nil) != (c.want == "") || err != nil && (!strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "held back")) {
+				t.Fatalf("got %v, want %q", err, c.want)
+			}
+			must(t, s.configure(rollout.Forced, c.clusters...))
+			must(t, s.configure(rollout.Automatic, append(c.clusters, "unrelated")...))
+		})
+	}
+}
+
+func TestRollbackForAMissingClusterEndsWhenItAppears(t *testing.T) {
+	keeps := keepsIn(t)
+	s := open(t, always("one"), keeps)
+	good := s.Status().Version
+	s.write(byPath)
+	must(t, s.Update(rollout.Automatic))
+	edited := s.Status().Version
+	for i := range 5 {
+		s.serve(i, "/three")
+	}
+	s.Judge()
+	s.expectVersions(good)
+	if err := s.configure(rollout.Automatic, "one", "two", "four"); err == nil || !strings.Contains(err.Error(), "until the missing cluster appears") {
+		t.Errorf("another cluster: %v", err)
+	}
+	open(t, byPath, keeps).expectVersions(good)
+	must(t, s.configure(rollout.Automatic, "one", "two", "three"))
+	s.expectVersions(edited, good)
+}
+
+func TestVersionThatNeedsARemovedClusterIsNotRestored(t *testing.T) {
+	s := open(t, "function route(req) { return req.path === '/' ? 'two' : 'one'; }")
+	old := s.Status().Version
+	s.write(strings.Replace(brokenForSome, "'two'", "'three'", 1))
+	must(t, s.configure(rollout.Automatic, "one", "three"))
+	renamed := s.Status().Version
+	s.failOften()
+	s.expectVersions(renamed, old)
+	if err := s.Rollback(""); err == nil || !strings.Contains(err.Error(), `route returns "two"`) {
+		t.Errorf("a rollback by hand: %v", err)
+	}
+	must(t, s.Rollback(old))
+}
+
+func TestAutomaticRollbackEndsWhenTheScriptGetsAnotherVariable(t *testing.T) {
+	s := open(t, always("one"))
+	good, edited := s.Status().Version, s.save("function route(req, ctx) { return req.path === '/' ? 'one' : ctx.env.TO.trim(); }")
+	s.failOften()
+	s.reload(func(with *rollout.Settings) { with.Timeout *= 2 })
+	s.expectVersions(good)
+	s.reload(func(with *rollout.Settings) { with.Env = map[string]string{"TO": "two"} })
+	s.expectVersions(edited, good)
 }

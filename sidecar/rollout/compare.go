@@ -1,7 +1,9 @@
 package rollout
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"outrider/scripting"
@@ -20,43 +22,87 @@ type comparison struct {
 	failing  int      // requests on which the new version fails, and the last good one does not
 	example  string   // of such a failure
 	failures Failures // all of the new version
+	missing  error    // says which missing cluster the new version needs, and the active one does not; else nil
 }
 
-// compare repeats recorded decisions, the latest first, as far as time permits.
-func (v *Versions) compare(next *scripting.Script) comparison {
-	var c comparison
-	now, clusters := v.routing.Load(), v.options.Clusters
+// compare checks a version against its configuration, and repeats the recorded decisions with it, the
+// latest first, as far as time permits.
+func (v *Versions) compare(next *version) comparison {
+	now := v.routing.Load()
+	active := now.active
+	c := comparison{missing: next.newlyNamed(active)}
 	entries := v.Decisions()
 	began := time.Now()
 	for i := len(entries) - 1; i >= 0 && time.Since(began) < compareLimit; i-- {
 		e := &entries[i]
-		if e.Version != now.active.hash {
-			e.Decision = e.Replay(now.active.script, clusters).Decision
+		if e.Version != active.hash {
+			e.Decision = e.Replay(active.script, active.config.Clusters).Decision
 		}
-		replayed := e.Replay(next, clusters)
+		replayed, missing := next.replay(e)
 		c.AddReplay(e, replayed)
-		if len(replayed.Unknown) > 0 || !failsClient(replayed.Decision) {
-			continue
-		}
-		c.failures.add(e, replayed.Decision)
-		if failsClient(e.Replay(now.reference().script, clusters).Decision) {
-			continue
-		}
-		c.failing++
-		if c.example == "" {
-			c.example = failureOf(replayed.Decision)
+		if missing != "" && active.serves(e, missing) {
+			c.noteMissing(next, e, missing)
+		} else if len(replayed.Unknown) == 0 && failsClient(replayed.Decision) {
+			c.noteFailure(now.reference(), e, replayed.Decision)
 		}
 	}
 	return c
 }
 
+// replay repeats a recorded decision with the clusters of the version's configuration. It also returns the
+// cluster for lack of which the request fails; "" if there is none.
+func (s *version) replay(e *record.Entry) (replayed record.Replay, missing string) {
+	clusters, entry := &missingClusters{Clusters: s.config.Clusters}, *e
+	isRemoved := func(h record.Health) bool { return !hasCluster(s.config.Clusters, h.Name) }
+	entry.Clusters, entry.ClusterNames = slices.DeleteFunc(slices.Clone(e.Clusters), isRemoved), nil
+	replayed = entry.Replay(s.script, clusters)
+	sought, decided := clusters.all(), e.Decision.Cluster
+	switch {
+	case len(replayed.Unknown) == 0 && failsClient(replayed.Decision) && len(sought) > 0:
+		missing = sought[len(sought)-1]
+	case len(replayed.Unknown) > 0 && e.Version == s.hash && e.Decision.Outcome == scripting.OK.String() && decided != "" && !hasCluster(s.config.Clusters, decided):
+		missing = decided // it cannot be repeated, but the same code has chosen this cluster
+	}
+	return replayed, missing
+}
+
+// serves reports whether the version serves a recorded request that another one fails for lack of a cluster.
+func (s *version) serves(e *record.Entry, missing string) bool {
+	replayed, missingToo := s.replay(e)
+	return missingToo != missing && (len(replayed.Unknown) > 0 || !failsClient(replayed.Decision))
+}
+
+func (c *comparison) noteMissing(next *version, e *record.Entry, cluster string) {
+	c.failures.add(e, record.Decision{Error: "route needs " + next.describeMissing(cluster)})
+	if c.missing == nil {
+		c.missing = fmt.Errorf("%s: the recent request %s needs %s", next.name(), e.Label(), next.describeMissing(cluster))
+	}
+}
+
+func (c *comparison) noteFailure(good *version, e *record.Entry, d record.Decision) {
+	c.failures.add(e, d)
+	if replayed, _ := good.replay(e); failsClient(replayed.Decision) {
+		return
+	}
+	c.failing++
+	c.example = cmp.Or(c.example, failureOf(d))
+}
+
 // fault returns why a version with this result is refused, or nil.
 func (c *comparison) fault(name string, s Settings) error {
-	switch {
-	case c.failing >= minFailing && 2*c.failing > c.Compared:
-		return fmt.Errorf("%s: %d of the last %d requests would fail, for example: %s", name, c.failing, c.Compared, c.example)
-	case c.Share() > s.MaxMoved:
+	if err := c.mostFail(name); err != nil {
+		return err
+	}
+	if c.Share() > s.MaxMoved {
 		return fmt.Errorf("%s: %s; script.max_moved is %g%%", name, c.String(), 100*s.MaxMoved)
+	}
+	return nil
+}
+
+// mostFail returns an error if most of the requests would fail, else nil.
+func (c *comparison) mostFail(name string) error {
+	if c.failing >= minFailing && 2*c.failing > c.Compared {
+		return fmt.Errorf("%s: %d of the last %d requests would fail, for example: %s", name, c.failing, c.Compared, c.example)
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ type Text struct {
 // Text reads the script's own file. It may differ from the active version.
 func (v *Versions) Text() (Text, error) {
 	v.changing.Lock()
-	t := Text{File: v.settings.File, Files: v.files}
+	t := Text{File: v.config.Settings.File, Files: v.files.names}
 	v.changing.Unlock()
 	var err error
 	if t.Text, err = watch.ReadFile(t.File, scripting.MaxSource); err != nil {
@@ -51,29 +51,32 @@ type Verdict struct {
 // Try checks a text in the same way as Prepare checks the files. It changes nothing.
 func (v *Versions) Try(text []byte) Verdict {
 	v.changing.Lock()
-	settings, bans := v.settings, v.bans
+	config, settings, bans := v.config, v.config.Settings, v.bans
 	v.changing.Unlock()
 	verdict := Verdict{Active: v.routing.Load().active.hash}
-	from, _, err := readWith(settings, text)
+	from, _, err := read(settings, text)
 	if err != nil {
 		verdict.Fault = err
 		return verdict
 	}
 	heard := new(logCapture)
 	options := settings.scripting(&from)
-	options.Log, options.Clusters, options.Workers, options.Patient = heard.logger(), v.options.Clusters, 1, true
-	script, err := scripting.Load(from.source(), options)
+	options.Log, options.Workers, options.Patient = heard.logger(), 1, true
+	draft, err := newVersion(config, newRetained(from), options)
 	if err != nil {
 		verdict.Fault = err
 		return verdict
 	}
-	defer script.Close()
+	defer draft.script.Close()
 	verdict.Version, verdict.Warnings = from.hash(), heard.all()
-	compared := v.compare(script)
+	compared := v.compare(draft)
 	verdict.Moves, verdict.Failures = compared.Moves, compared.failures
 	verdict.Tests, verdict.Fault = v.test(settings, &from)
-	if banned := bans.find(from.identity()); banned != nil && verdict.Fault == nil {
+	if banned := bans.find(from.identity(), config); banned != nil && verdict.Fault == nil {
 		verdict.Fault = banned
+	}
+	if verdict.Fault == nil && compared.missing != nil {
+		verdict.Fault = compared.missing
 	}
 	if verdict.Fault == nil && verdict.Version != verdict.Active {
 		verdict.Fault = compared.fault(from.Name, settings)
@@ -97,14 +100,9 @@ func (v *Versions) Save(text []byte, base string) error {
 	if err := overwrite(now.File, text); err != nil {
 		return fmt.Errorf("the script could not be saved: %w", err)
 	}
-	v.changing.Lock()
-	settings := v.settings
-	v.changing.Unlock()
-	candidate, err := v.Prepare(settings)
-	if err != nil {
+	if err := v.Update(Automatic); err != nil {
 		return fmt.Errorf("saved but refused, keeping %s: %w", v.routing.Load().active.hash, err)
 	}
-	candidate.Activate()
 	return nil
 }
 

@@ -2,11 +2,15 @@ package rollout
 
 import "time"
 
-// Judge does what Run does at each turn, for tests that expect nothing to happen.
+// Judge does what Supervise does at each turn, for tests that expect nothing to happen.
 func (v *Versions) Judge() { v.judge() }
 
-// Backdate moves the save of the active version into the past.
+// Backdate moves the replacement of all earlier versions into the past.
 func (v *Versions) Backdate(by time.Duration) {
-	active := v.routing.Load().active
-	active.saved = active.saved.Add(-by)
+	v.changing.Lock()
+	defer v.changing.Unlock()
+	for _, r := range v.history[:len(v.history)-1] {
+		r.replaced = r.replaced.Add(-by)
+	}
+	v.renew(v.routing.Load().active)
 }

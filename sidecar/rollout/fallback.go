@@ -7,97 +7,66 @@ import (
 	"github.com/sirupsen/logrus"
 )
 
-// fallbacksFor returns the versions that may take the place of another, in order: the newest one
-// that has worked, and the last good one. They decide where it fails, replace it in an automatic
-// rollback, and start the sidecar if the files cannot.
-func (v *Versions) fallbacksFor(of *retained) []*retained {
-	active := v.routing.Load().active
-	others := slices.DeleteFunc(slices.Clone(v.history), func(r *retained) bool {
-		return r.hash == of.hash || !r.guard && active != nil && r == active.retained && active.quarantined.Load()
-	})
-	return others.fallbacks(of.since, v.settings.Probation.Window)
+// A fallback is a loaded version that may decide where the active one fails.
+type fallback struct {
+	*version
+
+	until time.Time // see retained.fallbackUntil
 }
 
-// fallbacks returns the fallbacks for a version that has followed h at a time.
-func (h history) fallbacks(followed time.Time, window time.Duration) []*retained {
-	last := h.active()
-	switch {
-	case last == nil:
-		return nil
-	case last.standing == trusted:
-		return []*retained{last}
-	}
-	earlier := h[:len(h)-1].fallbacks(last.since, window)
-	if last.guard && last.standing != rolledBack {
-		// A later save must not bring back what could not replace this guard, which one client can
-		// make fail. It is a fallback itself then.
-		earlier = slices.DeleteFunc(earlier, func(r *retained) bool { return !r.guard })
-		if len(earlier) == 0 || followed.Sub(last.saved) >= window {
-			return []*retained{last}
-		}
-	}
-	if last.hasWorked() {
-		return append([]*retained{last}, earlier[max(0, len(earlier)-1):]...)
-	}
-	return earlier
-}
-
-// mayReplace reports whether a version may take the place of a guard, without an operator. Clients
-// can make a script fail, and must not get past an access check by that: only another guard may,
-// and only while the save is recent.
-func (s *version) mayReplace(guard *retained, rules ProbationRules) bool {
-	return s.isGuard() && time.Since(guard.saved) < rules.Window
-}
-
-// loadFallbacks loads those of fallbacksFor that may take the place of a version now. The caller
-// uses or discards them.
-func (v *Versions) loadFallbacks(of *retained) (all []*version) {
-	for _, r := range v.fallbacksFor(of) {
-		fallback, err := v.loaded(r)
-		switch {
-		case err != nil:
-			v.log.WithFields(logrus.Fields{"script": r.snapshot.Name, "version": r.hash}).
-				Errorf("an earlier version no longer loads, so it cannot be a fallback for the new one: %v", err)
-		case of.guard && !fallback.mayReplace(of, v.settings.Probation):
-			v.discard(fallback)
-		default:
-			all = append(all, fallback)
+// loadFallbacks loads the fallbacks of the history's active version. The caller holds changing, and uses
+// or discards them. A version in use is taken as it is if its configuration fits.
+func (v *Versions) loadFallbacks(fits func(*Configuration) bool) (all []fallback) {
+	window := v.config.Settings.Probation.Window
+	for _, r := range v.history.fallbacks(time.Now(), window) {
+		if s := v.standIn(r, fits); s != nil {
+			all = append(all, fallback{s, r.fallbackUntil(window)})
 		}
 	}
 	return all
 }
 
-// replacementFor loads the first fallback of a version; nil if there is none.
-func (v *Versions) replacementFor(of *retained) *version {
-	all := v.loadFallbacks(of)
-	if all == nil {
+// loadRestorable loads the version that an automatic rollback activates; nil if there is none. The caller
+// holds changing, and uses or discards it.
+func (v *Versions) loadRestorable() *version {
+	if r := v.history.restorable(time.Now(), v.config.Settings.Probation.Window); r != nil {
+		return v.standIn(r, v.isCurrent)
+	}
+	return nil
+}
+
+// isCurrent reports whether a version behaves with this configuration as with the current one.
+func (v *Versions) isCurrent(c *Configuration) bool { return same(c.Settings, v.config.Settings) }
+
+// hasNoRemovedCluster reports whether all clusters of a configuration are still in use.
+func (v *Versions) hasNoRemovedCluster(c *Configuration) bool {
+	return !slices.ContainsFunc(c.Clusters.Names(), func(name string) bool { return !hasCluster(v.config.Clusters, name) })
+}
+
+// standIn returns an earlier version: the one in use if its configuration fits, else one with the current
+// configuration. It returns nil if the version cannot take the place of the active one with that.
+func (v *Versions) standIn(r *retained, fits func(*Configuration) bool) *version {
+	for _, s := range v.routing.Load().versions() {
+		if s.retained == r && fits(s.config) {
+			return s
+		}
+	}
+	wasGuard := r.guard
+	s, err := v.loadRetained(v.config, r)
+	if err != nil {
+		v.log.WithFields(logrus.Fields{"script": r.snapshot.Name, "version": r.hash}).
+			Errorf("an earlier version no longer loads, so it cannot be a fallback for the new one: %v", err)
 		return nil
 	}
-	v.discard(all[1:]...)
-	return all[0]
+	if r.guard = wasGuard || s.isGuard(); r.guard != s.isGuard() { // its check depended on the old configuration
+		v.retire(s)
+		return nil
+	}
+	return s
 }
 
-// loaded returns a version of the history. One that is in use keeps the settings with which it has
-// worked; others are loaded.
-func (v *Versions) loaded(r *retained) (*version, error) {
-	for _, s := range v.routing.Load().versions() {
-		if s.retained == r {
-			return s, nil
-		}
-	}
-	return v.loadRetained(v.settings, r)
-}
-
-// usableFallbacks returns the fallbacks that may decide now. Each also takes the place of those
-// before it, which have failed on the request.
-func (r *routing) usableFallbacks() []*version {
-	failed := r.versions()
-	for i, fallback := range r.fallbacks {
-		for _, s := range failed[:i+1] {
-			if s.isGuard() && !fallback.mayReplace(s.retained, r.active.settings.Probation) {
-				return r.fallbacks[:i]
-			}
-		}
-	}
-	return r.fallbacks
+// usableFallbacks returns the fallbacks whose time is not over.
+func (r *routing) usableFallbacks() []fallback {
+	now := time.Now()
+	return slices.DeleteFunc(slices.Clone(r.fallbacks), func(f fallback) bool { return hasEnded(f.until, now) })
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -196,16 +197,48 @@ func TestBrokenSavesOfAGuardKeepItsFallback(t *testing.T) {
 	s := open(t, guard("/none/"))
 	good := s.Status().Version
 	for i := range 12 {
-		s.expectVersions(s.save(fmt.Sprintf("%s // %d", guard("/some/"), i)), good)
-		s.serve(1, "/some/thing")
+		s.save(fmt.Sprintf("%s // %d", guard("/some/"), i))
+		if d := s.serve(1, "/some/thing"); d.Version != good {
+			t.Fatalf("after save %d, %s decides, want %s", i, d.Version, good)
+		}
+	}
+	s.failOften()
+	s.expectVersions(good)
+}
+
+func TestFrequentSavesDoNotKeepAnOldGuardAlive(t *testing.T) {
+	s := open(t, guard("/none/"))
+	for i := range 4 {
+		s.save(fmt.Sprintf("%s // %d", guard("/revoked"), i))
+		s.serve(1, "/revoked")
+		s.Backdate(s.settings().Probation.Window / 3)
+	}
+	if d := s.serve(1, "/revoked"); !d.Outcome.Failed() {
+		t.Errorf("more than a window after its replacement, %s decides", d.Version)
 	}
 }
 
-func TestFailuresThatBothGuardsShareCauseNoRollback(t *testing.T) {
-	s := open(t, guard("/some/"))
-	old, edited := s.Status().Version, s.save(guard("/some"))
+func TestAfterTheWindowAFallbackStillDecidesButIsNotRestored(t *testing.T) {
+	s := open(t, always("one"))
+	good, broken := s.Status().Version, s.save(brokenForSome)
+	s.Backdate(time.Hour)
 	s.failOften()
-	s.expectVersions(edited, old)
+	s.expectVersions(broken, good)
+	if d := s.serve(1, "/some/thing"); d.Version != good {
+		t.Errorf("%+v", d)
+	}
+	if got := s.Status().Versions[0].Error; !strings.Contains(got, "route.js:2:") || !strings.Contains(got, "TypeError") {
+		t.Errorf("the last error is %q", got)
+	}
+}
+
+func TestFailuresThatTheFallbackSharesCauseNoRollback(t *testing.T) {
+	for _, script := range []string{guard("/some/"), brokenForSome} {
+		s := open(t, script)
+		old, edited := s.Status().Version, s.save(script+"// edited")
+		s.failOften()
+		s.expectVersions(edited, old)
+	}
 }
 
 func TestARestartDoesNotActivateARefusedSave(t *testing.T) {

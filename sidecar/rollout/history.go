@@ -30,13 +30,27 @@ type retained struct {
 	snapshot snapshot
 	hash     string
 	calls    *callCounts
-	saved    time.Time // when the files last made it a new version
+
+	lastError atomic.Pointer[string] // of its last failed call; nil if there was none
 
 	// guarded by Versions.changing
 	since    time.Time // last activation
+	replaced time.Time // end of that activation; zero while it is active
 	standing standing
 	why      string // it was rolled back
-	guard    bool   // when it was last loaded; see scripting.Access
+	guard    bool   // see scripting.Access
+}
+
+func newRetained(from snapshot) *retained {
+	return &retained{snapshot: from, hash: from.hash(), calls: new(callCounts), standing: unproven}
+}
+
+// count counts a call. err is the reason if it failed.
+func (r *retained) count(o scripting.Outcome, err error) {
+	if isVersionsFault(o) && err != nil {
+		r.lastError.Store(new(err.Error()))
+	}
+	r.calls[o].Add(1)
 }
 
 // failedOnProbation reports whether the version failed before it was trusted.
@@ -70,15 +84,6 @@ func (c *callCounts) failed() (n uint64) {
 	return n
 }
 
-// minBaseline is the number of calls below which an error rate says little.
-const minBaseline = 100
-
-// baseline returns the error rate to compare a new version with. With few calls it is
-// lower than the real one: otherwise a single failure could excuse any new version.
-func (c *callCounts) baseline() float64 {
-	return float64(c.failed()) / float64(max(c.total(), minBaseline))
-}
-
 func (c *callCounts) byOutcome() map[string]uint64 {
 	all := make(map[string]uint64)
 	for i := range c {
@@ -93,19 +98,16 @@ func (c *callCounts) byOutcome() map[string]uint64 {
 // one is active.
 type history []*retained
 
-// add appends r as the active version, in place of an earlier one with the same hash.
-// Beyond the limits it drops the oldest versions, but never one in keep.
-func (h history) add(r *retained, keep ...*retained) history {
-	next := slices.DeleteFunc(slices.Clone(h), func(old *retained) bool { return old.hash == r.hash })
-	next = append(next, r)
-	for len(next) > maxRetained || next.size() > maxRetainedBytes {
-		i := slices.IndexFunc(next[:len(next)-1], func(old *retained) bool { return !slices.Contains(keep, old) })
+// trim drops the oldest versions beyond the limits, but never one in keep.
+func (h history) trim(keep []*retained) history {
+	for len(h) > maxRetained || h.size() > maxRetainedBytes {
+		i := slices.IndexFunc(h, func(r *retained) bool { return !slices.Contains(keep, r) })
 		if i < 0 {
 			break
 		}
-		next = slices.Delete(next, i, i+1)
+		h = slices.Delete(h, i, i+1)
 	}
-	return next
+	return h
 }
 
 func (h history) size() (n int) {

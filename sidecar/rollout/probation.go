@@ -20,19 +20,17 @@ type ProbationRules struct {
 const (
 	probationCalls = 1000 // calls after which probation may end
 	minTimeouts    = 3    // calls past the deadline that take a version back, whatever their clients
-	worse          = 2    // a version is rolled back only if its error rate is this many times that of the version before
 )
 
 // A probation counts the calls of a new version and judges them.
 type probation struct {
-	rules  ProbationRules
-	before float64 // error rate of the version before
+	rules ProbationRules
 
 	mu            sync.Mutex // guards the fields below
 	calls         int
 	cleanSince    time.Time    // the last time that another version had to decide, or the begin
 	cleanCalls    int          // calls since then
-	errors        int          // failed calls
+	errors        int          // failed calls, except those on which the fallbacks failed too
 	timeouts      int          // included in errors
 	lateRequest   *requestCopy // on which a call timed out
 	example       error
@@ -56,8 +54,8 @@ func (s *upToTwo) add(hash uint64) {
 	}
 }
 
-func newProbation(rules ProbationRules, began time.Time, before float64) *probation {
-	return &probation{rules: rules, before: before, cleanSince: began}
+func newProbation(rules ProbationRules, began time.Time) *probation {
+	return &probation{rules: rules, cleanSince: began}
 }
 
 // observe counts a call. The client and the request are given as hashes. It reports whether
@@ -97,7 +95,7 @@ func (t *probation) exceeds(errors, timeouts int) bool {
 	several := t.failedClients.count > 1 || t.clients.count == 1 && t.failedInputs.count > 1
 	enough := errors >= t.rules.MinErrors && several || timeouts >= minTimeouts
 	rate := float64(errors) / float64(t.calls)
-	return enough && rate > t.rules.ErrorRate && rate > worse*t.before
+	return enough && rate > t.rules.ErrorRate
 }
 
 // keepTimedOut keeps an example of a request on which a call timed out.

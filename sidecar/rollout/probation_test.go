@@ -48,27 +48,24 @@ func (b batch) request(i int) asked {
 func TestWhenAVersionIsTakenBack(t *testing.T) {
 	const ok, thrown, late, busy = scripting.OK, scripting.Exception, scripting.Timeout, scripting.Busy
 	for _, c := range []struct {
-		name   string
-		before float64
-		calls  []batch
-		want   bool
+		name  string
+		calls []batch
+		want  bool
 	}{
-		{"no error", 0, []batch{{2000, "1.1.1.%", "", "/", ok}}, false},
-		{"five errors of two clients", 0, []batch{{100, "1.1.1.%", "", "/", ok}, {5, "2.2.2.%", "", "/", thrown}}, true},
-		{"four errors", 0, []batch{{100, "1.1.1.%", "", "/", ok}, {4, "2.2.2.%", "", "/", thrown}}, false},
-		{"one client's bad cookie on many paths", 0, []batch{{100, "1.1.1.%", "", "/", ok}, {90, "2.2.2.2", "bad", "/%", thrown}}, false},
-		{"two cookies behind one address", 0, []batch{{100, "1.1.1.1", "good%", "/", ok}, {9, "1.1.1.1", "bad%", "/", thrown}}, true},
-		{"only one client asks, for one thing", 0, []batch{{100, "1.1.1.1", "", "/", ok}, {90, "1.1.1.1", "", "/bad", thrown}}, false},
-		{"only one client asks, for two things", 0, []batch{{100, "1.1.1.1", "", "/", ok}, {9, "1.1.1.1", "", "/bad%", thrown}}, true},
-		{"errors below one in a hundred", 0, []batch{{900, "1.1.1.%", "", "/", ok}, {8, "2.2.2.%", "", "/", thrown}}, false},
-		{"errors as the version before had them", 0.05, []batch{{90, "1.1.1.%", "", "/", ok}, {9, "2.2.2.%", "", "/", thrown}}, false},
-		{"more than twice the errors of the version before", 0.04, []batch{{90, "1.1.1.%", "", "/", ok}, {9, "2.2.2.%", "", "/", thrown}}, true},
-		{"three timeouts of one client", 0, []batch{{100, "1.1.1.%", "", "/", ok}, {3, "2.2.2.2", "", "/", late}}, true},
-		{"two timeouts", 0, []batch{{100, "1.1.1.%", "", "/", ok}, {2, "2.2.2.%", "", "/", late}}, false},
-		{"no runtime came free", 0, []batch{{100, "1.1.1.%", "", "/", ok}, {90, "2.2.2.%", "", "/", busy}}, false},
+		{"no error", []batch{{2000, "1.1.1.%", "", "/", ok}}, false},
+		{"five errors of two clients", []batch{{100, "1.1.1.%", "", "/", ok}, {5, "2.2.2.%", "", "/", thrown}}, true},
+		{"four errors", []batch{{100, "1.1.1.%", "", "/", ok}, {4, "2.2.2.%", "", "/", thrown}}, false},
+		{"one client's bad cookie on many paths", []batch{{100, "1.1.1.%", "", "/", ok}, {90, "2.2.2.2", "bad", "/%", thrown}}, false},
+		{"two cookies behind one address", []batch{{100, "1.1.1.1", "good%", "/", ok}, {9, "1.1.1.1", "bad%", "/", thrown}}, true},
+		{"only one client asks, for one thing", []batch{{100, "1.1.1.1", "", "/", ok}, {90, "1.1.1.1", "", "/bad", thrown}}, false},
+		{"only one client asks, for two things", []batch{{100, "1.1.1.1", "", "/", ok}, {9, "1.1.1.1", "", "/bad%", thrown}}, true},
+		{"errors below one in a hundred", []batch{{900, "1.1.1.%", "", "/", ok}, {8, "2.2.2.%", "", "/", thrown}}, false},
+		{"three timeouts of one client", []batch{{100, "1.1.1.%", "", "/", ok}, {3, "2.2.2.2", "", "/", late}}, true},
+		{"two timeouts", []batch{{100, "1.1.1.%", "", "/", ok}, {2, "2.2.2.%", "", "/", late}}, false},
+		{"no runtime came free", []batch{{100, "1.1.1.%", "", "/", ok}, {90, "2.2.2.%", "", "/", busy}}, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			trial := newProbation(ProbationRules{ErrorRate: 0.01, MinErrors: 5, Window: 30 * time.Second}, time.Now(), c.before)
+			trial := newProbation(ProbationRules{ErrorRate: 0.01, MinErrors: 5, Window: 30 * time.Second}, time.Now())
 			got := false
 			for _, b := range c.calls {
 				for i := range b.times {
@@ -84,7 +81,7 @@ func TestWhenAVersionIsTakenBack(t *testing.T) {
 
 func TestProbationEndsAfterItsTimeAndItsCalls(t *testing.T) {
 	began := time.Now()
-	trial := newProbation(ProbationRules{ErrorRate: 0.01, MinErrors: 5, Window: 30 * time.Second}, began, 0)
+	trial := newProbation(ProbationRules{ErrorRate: 0.01, MinErrors: 5, Window: 30 * time.Second}, began)
 	later := began.Add(time.Minute)
 	for range probationCalls - 1 {
 		trial.observe(0, 0, scripting.Decision{})

@@ -1,8 +1,8 @@
 package rollout
 
 import (
-	"errors"
 	"fmt"
+	"strings"
 
 	"outrider/scripting/cases"
 	"outrider/sidecar/watch"
@@ -21,7 +21,7 @@ func (r *refusal) Error() string {
 
 // noteRefusal saves why the version in the files was refused. The caller holds changing.
 func (v *Versions) noteRefusal(s Settings, why error) {
-	if _, banned := errors.AsType[*ban](why); !banned && v.options.StateDir != "" && v.inFiles.version != "" {
+	if !isBan(why) && v.options.StateDir != "" && v.inFiles.version != "" && v.inFiles.version != v.routing.Load().active.hash {
 		v.refusal = &refusal{fingerprint(v.inFiles.version, s), why.Error()}
 		v.saveState()
 	}
@@ -29,7 +29,7 @@ func (v *Versions) noteRefusal(s Settings, why error) {
 
 // unlessRefused returns the version to start with: first, or the last one that worked and the reason.
 func (v *Versions) unlessRefused(first *version) (start *version, fault error) {
-	if v.refusal == nil || v.refusal.Of != fingerprint(first.hash, v.settings) {
+	if v.refusal == nil || v.refusal.Of != fingerprint(first.hash, v.config.Settings) {
 		return first, nil
 	}
 	old, _ := v.restore(v.refusal)
@@ -40,9 +40,12 @@ func (v *Versions) unlessRefused(first *version) (start *version, fault error) {
 	return old, v.refusal
 }
 
-// fingerprint identifies a version together with the settings and the tests that judge it.
+// fingerprint identifies a version together with the settings and the tests that judge it. It is
+// stored, so its text must not depend on the fields that Settings gains.
 func fingerprint(version string, s Settings) string {
-	parts := [][]byte{fmt.Append(nil, version, s)}
+	settings := fmt.Sprintln(s.File, s.Imports, s.Backtracking, s.Data, s.Env, s.Tokens, s.Tests, s.Clusters, s.Timeout,
+		s.OnError, s.OnErrorImplied, s.DefaultCluster, s.Probation, s.Shadow, s.Record, s.MaxMoved)
+	parts := [][]byte{fmt.Appendf(nil, "%s{%s}", version, strings.TrimSuffix(settings, "\n"))}
 	for _, file := range cases.FindTests(s.File) {
 		text, _ := watch.ReadFile(file, cases.MaxTable) // one that cannot be read counts as empty
 		parts = append(parts, text)

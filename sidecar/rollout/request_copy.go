@@ -94,21 +94,21 @@ func (c *requestCopy) ReserveParsed(bytes int64) *scripting.Respond {
 
 // ask implements scripting.Options.Ask. A question that another version has sent for the request,
 // with the same headers, is not sent again.
-func (o *Options) ask(r scripting.Request, q scripting.Question) (answer string, refused *scripting.Respond) {
-	if o.Ask == nil {
+func (c *Configuration) ask(r scripting.Request, q scripting.Question) (answer string, refused *scripting.Respond) {
+	if c.Ask == nil {
 		return "", nil
 	}
-	c, ok := r.(*requestCopy)
+	copied, ok := r.(*requestCopy)
 	if !ok {
-		return o.Ask(r, q)
+		return c.Ask(r, q)
 	}
-	for _, known := range c.answered {
+	for _, known := range copied.answered {
 		if known.Equal(&q) {
 			return known.Answer, nil
 		}
 	}
-	refused = c.fetch(func(r scripting.Request) (refused *scripting.Respond) {
-		answer, refused = o.Ask(r, q)
+	refused = copied.fetch(func(r scripting.Request) (refused *scripting.Respond) {
+		answer, refused = c.Ask(r, q)
 		return refused
 	})
 	return answer, refused

@@ -17,24 +17,24 @@ var (
 	errNoPrevious = errors.New("there is no earlier version that worked")
 )
 
-// judge takes the active version back if it fails too often or if its calls do not end, and
+// judge rolls the active version back if it fails too often or if its calls do not end, and
 // ends its probation when that is over.
 func (v *Versions) judge() {
 	v.changing.Lock()
 	defer v.changing.Unlock()
+	if now := v.routing.Load(); len(now.usableFallbacks()) < len(now.fallbacks) {
+		v.renew(now.active)
+	}
 	now := v.routing.Load()
 	switch stuck := now.active.recentlyStuck(); {
 	case stuck > maxStuck:
-		if earlier := v.replacementFor(now.active.retained); earlier != nil {
-			v.rollBack(earlier, errStuck)
-		} else {
+		if !v.rollBackAutomatically(func() bool { return true }, errStuck) {
 			v.quarantine(now.active)
 		}
 	case stuck == 0 && now.active.quarantined.Load():
 		v.endQuarantine(now.active)
 	case now.probation == nil:
-	case now.probation.hasFailed() && len(now.usableFallbacks()) > 0 && now.confirmsFailure():
-		v.rollBack(now.fallbacks[0], now.probation.reason())
+	case now.probation.hasFailed() && v.rollBackAutomatically(now.confirmsFailure, now.probation.reason()):
 	case now.probation.isOver(time.Now()):
 		now.active.standing = trusted
 		v.use(&routing{active: now.active, since: now.since})
@@ -42,6 +42,31 @@ func (v *Versions) judge() {
 		v.saveState()
 	}
 	v.saveProgress()
+}
+
+// rollBackAutomatically restores an earlier version, if there is one and the failure is confirmed. It
+// reports whether it did.
+func (v *Versions) rollBackAutomatically(confirm func() bool, why error) bool {
+	active := v.routing.Load().active
+	if active.irreplaceable {
+		return false
+	}
+	earlier := v.loadRestorable()
+	if earlier == nil {
+		return false
+	}
+	defer v.discard(earlier)
+	if !confirm() {
+		return false
+	}
+	if missing := v.compare(earlier).missing; missing != nil {
+		active.irreplaceable = true
+		v.log.WithFields(logrus.Fields{"script": active.name(), "version": active.hash}).
+			Errorf("script %s is failing (%v), but %s cannot be restored: %v", active.hash, why, earlier.hash, missing)
+		return false
+	}
+	v.rollBack(earlier, why, lackOf(active))
+	return true
 }
 
 // confirmCalls is the number of calls that must time out again to confirm timeouts.
@@ -93,14 +118,20 @@ func (v *Versions) Rollback(name string) error {
 	if err != nil {
 		return err
 	}
-	next, err := v.loadRetained(v.settings, to)
+	next, err := v.loadRetained(v.config, to)
 	if err != nil {
 		return fmt.Errorf("version %s no longer loads: %w", to.hash, err)
+	}
+	if name == "" {
+		if missing := v.compare(next).missing; missing != nil {
+			v.retire(next)
+			return fmt.Errorf("version %s does not work with the current configuration: %w (restore the cluster first, or insist with `outrider rollback %[1]s`)", to.hash, missing)
+		}
 	}
 	if to.standing == rolledBack {
 		v.undoRollback(next)
 	} else {
-		v.rollBack(next, errByHand)
+		v.rollBack(next, errByHand, lack{})
 	}
 	return nil
 }
@@ -125,11 +156,11 @@ func (v *Versions) rollbackTarget(name string) (*retained, error) {
 }
 
 // rollBack replaces the active version by an earlier one, and bans its code.
-func (v *Versions) rollBack(next *version, why error) {
+func (v *Versions) rollBack(next *version, why error, cause lack) {
 	bad := v.routing.Load().active
 	bad.standing, bad.why = rolledBack, why.Error()
-	v.install(v.withSettings(next))
-	v.bans = v.bans.add(bad.retained, next.retained)
+	v.install(next)
+	v.bans = v.bans.add(bad.retained, next.retained, cause)
 	v.rollbacks.Add(1)
 	v.wasRolledBack = true
 	v.reportRollback()
@@ -145,7 +176,7 @@ func (v *Versions) undoRollback(next *version) {
 	v.install(next)
 	v.wasRolledBack = true
 	if v.inFiles.code == next.snapshot.codeHash() {
-		v.seen = watch.Digest{} // the files may have newer data for this code
+		v.files.seen = watch.Digest{} // the files may have newer data for this code
 	}
 	v.reportRollback()
 	v.saveState()
@@ -160,7 +191,7 @@ func (v *Versions) reportRollback() {
 	if v.inFiles.version == v.routing.Load().active.hash {
 		fault = nil
 	}
-	if banned := v.bans.find(v.inFiles); banned != nil {
+	if banned := v.bans.find(v.inFiles, v.config); banned != nil {
 		fault = banned
 	}
 	v.report(fault)

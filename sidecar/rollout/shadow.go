@@ -41,7 +41,7 @@ type shadow struct {
 	counts  ShadowCounts
 
 	mu     sync.Mutex // guards the fields below
-	wanted Settings
+	wanted *Configuration
 	state  ShadowStatus
 }
 
@@ -74,11 +74,11 @@ func newShadow(o Options) *shadow {
 	return &shadow{log: o.Log, options: o, queue: make(chan shadowJob, shadowQueue)}
 }
 
-// want sets the settings; run applies them.
-func (s *shadow) want(settings Settings) {
+// want sets the configuration; run applies it.
+func (s *shadow) want(c *Configuration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.wanted = settings
+	s.wanted = c
 }
 
 // offer queues a request for the shadow script if it is part of the sample.
@@ -116,7 +116,7 @@ func (s *shadow) drop(bodySize int64) {
 // run processes the queue and reloads the changed script until ctx is done.
 func (s *shadow) run(ctx context.Context) {
 	defer s.replace(nil, ShadowStatus{})
-	look := time.NewTimer(alarm.Next(pollEvery))
+	look := time.NewTimer(alarm.Next(time.Second))
 	defer look.Stop()
 	tell := time.NewTicker(shadowLogInterval)
 	defer tell.Stop()
@@ -129,7 +129,7 @@ func (s *shadow) run(ctx context.Context) {
 			s.queued.Add(-int64(len(one.request.body)))
 		case <-look.C:
 			w.look()
-			look.Reset(alarm.Next(pollEvery))
+			look.Reset(alarm.Next(time.Second))
 		case <-tell.C:
 			w.log()
 		case <-ctx.Done():
@@ -186,42 +186,40 @@ func (s *shadow) status() ShadowStatus {
 type shadowFiles struct {
 	shadow *shadow
 	active Settings
-	files  []string
-	seen   watch.Digest
+	files  Files
 
-	contents watch.Contents
-	next     time.Time // of the next check, unless the settings change
-	logged   int       // number of moves and failures last logged
+	next   time.Time // of the next check, unless the settings change
+	logged int       // number of moves and failures last logged
 }
 
 // look loads the shadow script if its files or the settings have changed.
 func (w *shadowFiles) look() {
 	s := w.shadow
 	s.mu.Lock()
-	wanted := s.wanted
+	config := *s.wanted
 	s.mu.Unlock()
+	wanted := &config.Settings
 	wanted.File, wanted.Tests = wanted.Shadow.File, []string{}
-	isSame := reflect.DeepEqual(wanted, w.active)
+	isSame := reflect.DeepEqual(*wanted, w.active)
 	if isSame && time.Now().Before(w.next) {
 		return
 	}
-	w.next = time.Now().Add(pollInterval(len(w.files)) - pollEvery)
-	if isSame && w.contents.DigestDirs(w.files) == w.seen {
+	w.next = time.Now().Add(watch.PollInterval(len(w.files.names)) - time.Second)
+	if now, _ := w.files.Look(); isSame && !now.Changed {
 		return
 	}
-	w.active, w.logged = wanted, 0
+	w.active, w.logged = *wanted, 0
 	if wanted.File == "" {
-		w.files, w.seen = nil, w.contents.DigestDirs(nil)
+		w.files = Files{}
 		s.replace(nil, ShadowStatus{})
 		return
 	}
 	s.options.beforeLongWork()
-	from, files, err := read(wanted)
-	w.files, w.seen = files, w.contents.DigestDirs(files)
+	from, err := w.files.read(*wanted)
 	state := ShadowStatus{File: wanted.File, Fault: err}
 	var next *shadowScript
 	if err == nil {
-		next, state.Fault = s.load(wanted, from)
+		next, state.Fault = s.load(&config, from)
 	}
 	if state.Fault != nil {
 		s.log.Errorf("shadow script refused, shadowing is off: %v", state.Fault)
@@ -232,17 +230,14 @@ func (w *shadowFiles) look() {
 	s.replace(next, state)
 }
 
-func (s *shadow) load(wanted Settings, from snapshot) (*shadowScript, error) {
-	options := wanted.scripting(&from)
-	options.Log, options.Clusters, options.Workers = s.log.WithField("shadow", true), s.options.Clusters, 1
-	s.options.verifyTokensIn(&options)
-	options.Ask, options.Mask = s.options.ask, record.Mask(wanted.Env)
-	options.BeforeLongWork = s.options.BeforeLongWork
+func (s *shadow) load(c *Configuration, from snapshot) (*shadowScript, error) {
+	options := c.scripting(&from, &s.options)
+	options.Log, options.Workers = s.log.WithField("shadow", true), 1
 	script, err := scripting.Load(from.source(), options)
 	if err != nil {
 		return nil, err
 	}
-	return &shadowScript{script, wanted.Shadow.Sample, record.MaskText(wanted.Env)}, nil
+	return &shadowScript{script, c.Settings.Shadow.Sample, record.MaskText(c.Settings.Env)}, nil
 }
 
 // log logs the results if they have changed.

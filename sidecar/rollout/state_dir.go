@@ -30,7 +30,8 @@ type state struct {
 type savedVersion struct {
 	Hash     string            `json:"version"`
 	Since    time.Time         `json:"since"`
-	Saved    time.Time         `json:"saved,omitzero"`
+	Saved    time.Time         `json:"saved,omitzero"` // of releases without Replaced
+	Replaced time.Time         `json:"replaced,omitzero"`
 	Guard    bool              `json:"guard,omitempty"`
 	State    standing          `json:"state"`
 	Why      string            `json:"why,omitempty"`
@@ -63,22 +64,34 @@ func readState(dir string) (state, error) {
 // version.
 func (s *state) history() history {
 	var all history
-	for _, one := range s.Versions {
+	for i, one := range s.Versions {
 		from := one.Snapshot
 		if from == nil && s.Good != nil && s.Good.hash() == one.Hash {
 			from = s.Good
 		}
 		if from != nil {
-			r := &retained{snapshot: *from, hash: from.hash(), calls: new(callCounts), since: one.Since, standing: one.State, why: one.Why}
-			r.saved, r.guard = cmp.Or(one.Saved, one.Since), one.Guard
+			r := newRetained(*from)
+			r.since, r.replaced, r.standing, r.why, r.guard = one.Since, s.replaced(i), one.State, one.Why, one.Guard
 			r.calls.set(one.Outcomes)
 			all = append(all, r)
 		}
 	}
 	if s.Good != nil && !slices.ContainsFunc(all, func(r *retained) bool { return r.hash == s.Good.hash() }) {
-		all = append(all, &retained{snapshot: *s.Good, hash: s.Good.hash(), calls: new(callCounts), since: s.Good.Kept, saved: s.Good.Kept, standing: trusted})
+		r := newRetained(*s.Good)
+		r.since, r.standing = s.Good.Kept, trusted
+		all = append(all, r)
 	}
 	return all
+}
+
+// replaced returns when a version was replaced; zero if it is the active one. Older releases have only
+// the time at which the next one was saved.
+func (s *state) replaced(version int) time.Time {
+	if version == len(s.Versions)-1 {
+		return time.Time{}
+	}
+	next := s.Versions[version+1]
+	return cmp.Or(s.Versions[version].Replaced, next.Saved, next.Since)
 }
 
 func (s *state) bans() bans {
@@ -120,7 +133,7 @@ func (v *Versions) saveState() {
 		s.Refused = v.bans[n-1]
 	}
 	for _, r := range v.history {
-		one := savedVersion{Hash: r.hash, Since: r.since, Saved: r.saved, Guard: r.guard, State: r.standing, Why: r.why, Outcomes: r.calls.byOutcome()}
+		one := savedVersion{Hash: r.hash, Since: r.since, Replaced: r.replaced, Guard: r.guard, State: r.standing, Why: r.why, Outcomes: r.calls.byOutcome()}
 		if r != good {
 			one.Snapshot = &r.snapshot
 		}

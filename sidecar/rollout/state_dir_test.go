@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"outrider/sidecar/rollout"
 )
@@ -51,5 +52,18 @@ func TestADamagedStateDoesNotPreventTheStart(t *testing.T) {
 		if got := s.decides("/"); got != "two" {
 			t.Errorf("with the state %s it decides %s", text, got)
 		}
+	}
+}
+
+// testdata/guards.json has the format from before versions noted when they were replaced: a good guard,
+// which responds with 401, and an unproven one that was saved long ago.
+func TestOldStateDoesNotRenewTheWindowOfAGuard(t *testing.T) {
+	saved, err := os.ReadFile(filepath.Join("testdata", "guards.json"))
+	must(t, err)
+	for window, fallbacks := range map[time.Duration][]string{time.Minute: nil, 100 * 365 * 24 * time.Hour: {"00746da"}} {
+		open(t, "function route( {", func(with *setup) {
+			with.options.StateDir, with.settings.Probation.Window = t.TempDir(), window
+			must(t, os.WriteFile(filepath.Join(with.options.StateDir, "script.json"), saved, 0o600))
+		}).expectVersions("c7af9f6", fallbacks...)
 	}
 }

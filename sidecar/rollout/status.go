@@ -16,7 +16,7 @@ type Status struct {
 	Previous    string // the version that a rollback would activate; "" if there is none
 	OnProbation bool
 	Fallback    string           // the version that decides when the active one fails on probation; else ""
-	Fallbacks   []string         // Fallback, and the version that decides when that fails too
+	Fallbacks   []string         // Fallback, and the versions that decide when that fails too
 	Access      scripting.Access // of the active version
 	OnError     string           // what applies to it: "fail" or a cluster
 	Rollbacks   uint64           // versions rolled back since the start
@@ -35,6 +35,7 @@ type VersionStatus struct {
 	Why     string    // it was rolled back
 	Calls   uint64
 	Failed  uint64 // included in Calls; also those where another version decided instead
+	Error   string // of the last failed call, with its position; "" if there was none since the start
 }
 
 // reported is the part of Status that changes only with the versions.
@@ -47,7 +48,7 @@ type reported struct {
 type reportedVersion struct {
 	VersionStatus
 
-	calls *callCounts
+	of *retained
 }
 
 // report updates Status. fault is why the version in the files is not active, or nil.
@@ -59,7 +60,7 @@ func (v *Versions) report(fault error) {
 	}
 	for _, one := range slices.Backward(v.history) {
 		r.versions = append(r.versions, reportedVersion{
-			VersionStatus{Version: one.hash, Since: one.since, State: string(one.standing), Why: one.why}, one.calls,
+			VersionStatus{Version: one.hash, Since: one.since, State: string(one.standing), Why: one.why}, one,
 		})
 	}
 	v.reported.Store(r)
@@ -69,7 +70,7 @@ func (v *Versions) report(fault error) {
 func (v *Versions) Status() Status {
 	now, reported := v.routing.Load(), v.reported.Load()
 	s := Status{
-		File: now.active.settings.File, Version: now.active.hash, Since: now.since, Previous: reported.previous,
+		File: now.active.config.Settings.File, Version: now.active.hash, Since: now.since, Previous: reported.previous,
 		OnProbation: now.probation != nil, Rollbacks: v.rollbacks.Load(), Fault: reported.fault,
 		Access: now.active.script.Access(), OnError: cmp.Or(now.active.script.OnError(), "fail"),
 		Outcomes: now.active.calls.byOutcome(), Shadow: v.shadow.status(),
@@ -79,7 +80,10 @@ func (v *Versions) Status() Status {
 	}
 	for _, one := range reported.versions {
 		status := one.VersionStatus
-		status.Calls, status.Failed = one.calls.total(), one.calls.failed()
+		status.Calls, status.Failed = one.of.calls.total(), one.of.calls.failed()
+		if text := one.of.lastError.Load(); text != nil {
+			status.Error = *text
+		}
 		if status.State == string(unproven) && status.Failed > 0 {
 			status.State = "failed"
 		}

@@ -57,11 +57,11 @@ func runTests(ctx context.Context, files []string, s Settings, from *snapshot) (
 // if they fail. They cannot prevent the start.
 func (v *Versions) checkFoundTests(ctx context.Context) {
 	active := v.routing.Load().active
-	if active.settings.Tests != nil {
+	if active.config.Settings.Tests != nil {
 		return
 	}
-	files := v.findTests(active.settings.File)
-	if _, err := runTests(ctx, files, active.settings, &active.snapshot); err != nil && ctx.Err() == nil {
+	files := v.findTests(active.config.Settings.File)
+	if _, err := runTests(ctx, files, active.config.Settings, &active.snapshot); err != nil && ctx.Err() == nil {
 		v.log.WithField("script", active.name()).
 			Warnf("the tests in %s fail; the script runs anyway, but changes are refused until they pass (`script.tests: []` turns them off): %v", files[0], err)
 	}

@@ -1,10 +1,9 @@
-// Package rollout manages the versions of the routing script. It watches the script's files,
-// builds and tests what they contain, activates it, and takes it back if it fails. The last
-// working version stays active in every case.
+// Package rollout manages the versions of the routing script. It builds and tests what the
+// script's files contain, checks it against the configuration, activates it, and rolls it back if it fails.
 //
 // A version is one state of all files: script, imports, data and tests. A new version is on
-// probation at first. If it fails on a request during that time, a version that
-// has worked decides; fallback.go has the rules.
+// probation at first. If it fails on a request during that time, an earlier version
+// decides; succession.go has the rules.
 package rollout
 
 import (
@@ -22,7 +21,8 @@ import (
 	"outrider/sidecar/watch"
 )
 
-// Options are fixed while the sidecar runs.
+// Options are fixed while the sidecar runs, except Clusters, TokenVerifier and Ask: these are part of the
+// first [Configuration].
 type Options struct {
 	Log      logrus.FieldLogger
 	Clusters scripting.Clusters
@@ -35,9 +35,6 @@ type Options struct {
 
 	// BeforeLongWork is called before a version is built, and as scripting.Options says. Optional.
 	BeforeLongWork func()
-
-	// PollFiles makes Run find changes without file system events; see watch.Polling.
-	PollFiles bool
 
 	// Check makes New refuse a script that fails on every request, as changes always do. A
 	// sidecar starts with such a script, and logs a warning.
@@ -78,43 +75,39 @@ type Versions struct {
 	log       logrus.FieldLogger
 	routing   atomic.Pointer[routing]
 	reported  atomic.Pointer[reported]
-	judgeNow  chan struct{}               // asks Run to judge the active version
+	judgeNow  chan struct{}               // asks Supervise to judge the active version
 	tasks     sync.WaitGroup              // versions that are being closed
 	records   atomic.Pointer[record.Ring] // nil if none are kept
 	shadow    *shadow
 	rollbacks atomic.Uint64 // versions rolled back
 
 	changing      sync.Mutex // serialises changes; guards the fields below
-	settings      Settings
+	config        *Configuration
 	history       history
 	bans          bans
 	refusal       *refusal // nil if no save was refused since the last one that became active
 	wasRolledBack bool     // since a version from the files became active
 	savedProgress progress // of the active version, as in state_dir
 	fault         error    // why the version in the files is not active; nil if it is
-	files         []string // read by the last build
-	contents      watch.Contents
-	seen          watch.Digest // of files from before the last build
-	inFiles       identity     // of the version in the files; zero if they contain none
+	files         Files    // of the last build
+	inFiles       identity // of the version in the files; zero if they contain none
 }
-
-// identity identifies a version and its code.
-type identity struct{ version, code string }
 
 // New activates the version in the files. If that does not work, it activates the last one
 // that did, from state_dir.
 func New(o Options, s Settings) (*Versions, error) {
-	v := &Versions{options: o, log: o.Log, settings: s, judgeNow: make(chan struct{}, 1)}
+	v := &Versions{options: o, log: o.Log, judgeNow: make(chan struct{}, 1)}
+	v.config = &Configuration{Settings: s, Clusters: o.Clusters, TokenVerifier: o.TokenVerifier, Ask: o.Ask}
 	v.routing.Store(new(routing))
 	v.shadow = newShadow(o)
-	v.shadow.want(s)
+	v.shadow.want(v.config)
 	v.keepDecisions(s.Record)
 	saved, err := readState(o.StateDir)
 	if err != nil {
 		v.log.Error(err.Error())
 	}
 	v.history, v.bans, v.wasRolledBack, v.refusal = saved.history(), saved.bans(), saved.RolledBack, saved.Refusal
-	first, fault := v.build(s)
+	first, fault := v.build(v.config, Automatic)
 	v.bans.complete(v.inFiles, saved.Good)
 	if fault == nil {
 		first, fault = v.unlessRefused(first)
@@ -138,9 +131,9 @@ func (v *Versions) restore(why error) (*version, error) {
 	if last == nil {
 		return nil, why
 	}
-	old, err := v.loadRetained(v.settings, last)
+	old, err := v.loadRetained(v.config, last)
 	if err != nil || last.failedOnProbation() {
-		if earlier := v.replacementFor(last); earlier != nil {
+		if earlier := v.loadRestorable(); earlier != nil {
 			v.retire(old)
 			old, err = earlier, nil
 		}
@@ -153,8 +146,8 @@ func (v *Versions) restore(why error) (*version, error) {
 }
 
 func (v *Versions) warnOfMount() {
-	if watch.IsMount(v.settings.File) {
-		v.log.WithField("script", v.settings.File).Warn("the script is mounted as a single file, so edits may not be visible here; mount its directory instead")
+	if watch.IsMount(v.config.Settings.File) {
+		v.log.WithField("script", v.config.Settings.File).Warn("the script is mounted as a single file, so edits may not be visible here; mount its directory instead")
 	}
 }
 
@@ -164,7 +157,7 @@ func (v *Versions) UnknownClusters() []string {
 	return v.routing.Load().active.script.UnknownClusters()
 }
 
-// requestJudgement makes Run judge the active version, without waiting for it.
+// requestJudgement makes Supervise judge the active version, without waiting for it.
 func (v *Versions) requestJudgement() {
 	select {
 	case v.judgeNow <- struct{}{}:
@@ -172,13 +165,11 @@ func (v *Versions) requestJudgement() {
 	}
 }
 
-// Close waits until all versions are closed. Run must have returned.
+// Close waits until all versions are closed. Supervise must have returned.
 func (v *Versions) Close() {
 	v.changing.Lock()
 	defer v.changing.Unlock()
-	now := v.routing.Load()
 	v.saveProgress()
-	v.retire(now.fallbacks...)
-	v.retire(now.active)
+	v.retire(v.routing.Load().versions()...)
 	v.tasks.Wait()
 }

@@ -77,19 +77,28 @@ function contested({ backends: all }, now) {
   }));
 }
 
+// notApplied says which of the changed files are not active.
+function notApplied(config, script) {
+  if (script?.refused && !config.refused) return 'The latest changes to the script were not applied. The configuration in the files is active.';
+  if (script && !script.refused && config.refused) return 'The latest changes to the configuration were not applied. The script in the files is active.';
+  return 'The latest changes to the files were not applied.';
+}
+
 function others({ config, app, script }) {
   const all = [];
   if (app && (app.state === 'failed' || app.state === 'ended')) {
     all.push({ key: 'app', state: 'bad', title: 'the app is not running', text: 'The app is not running.', details: [app.reason] });
   }
   if (config.last_reload_error) {
-    all.push({ key: 'reload', state: 'warn', title: 'reload failed', text: 'The latest changes to the files were not applied.', details: [config.last_reload_error] });
+    const details = [config.refused, script?.refused].filter(Boolean);
+    all.push({ key: 'reload', state: 'warn', title: 'reload failed', text: notApplied(config, script), details: details.length ? details : [config.last_reload_error] });
   }
   const [active] = script?.versions ?? [];
-  if (script?.on_probation && script.fallback && active?.failed) {
+  if (script?.on_probation && active?.failed) {
+    const instead = script.fallback ? `version ${script.fallback} was used instead` : 'it has no fallback';
     all.push({
-      key: 'probation', state: 'warn', title: 'the new script is failing', link: ['Script', '#script'], details: [],
-      text: `Version ${script.version} of the script has failed on ${plural(active.failed, 'request', 'requests')}; version ${script.fallback} was used instead.`,
+      key: 'probation', state: 'warn', title: 'the new script is failing', link: ['Script', '#script'], details: active.last_error ? [active.last_error] : [],
+      text: `Version ${script.version} of the script has failed on ${plural(active.failed, 'request', 'requests')}; ${instead}.`,
     });
   }
   return all.map((one) => ({ weight: 0, ...one }));

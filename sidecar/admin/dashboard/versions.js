@@ -31,6 +31,7 @@ export function activeVersion() {
     node,
     update(now, at) {
       const rows = [['file', now.file], ['version', now.version], ['since', now.since ? `${since(now.since, at)} ago` : '–'], ['previous', now.previous || 'none']];
+      if (now.versions?.[0]?.last_error) rows.push(['last error', now.versions[0].last_error]);
       keyed(facts, rows.flatMap(([name, value]) => [{ key: name, tag: 'dt', text: name }, { key: `${name} is`, tag: 'dd', text: value }]), (one) => one.key, (one) => {
         const line = el(one.tag, { 'data-fact': one.tag === 'dd' ? one.key.replace(' is', '') : null });
         return { node: line, update: ({ text }) => say(line, text) };

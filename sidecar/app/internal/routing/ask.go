@@ -11,9 +11,9 @@ import (
 )
 
 // ask implements scripting.Options.Ask. The request remembers the answer for other versions of the script.
-func (rs *Routes) ask(r scripting.Request, q scripting.Question) (answer string, refused *scripting.Respond) {
+func (v *clusterView) ask(r scripting.Request, q scripting.Question) (answer string, refused *scripting.Respond) {
 	request, ok := r.(scriptRequest)
-	to := rs.options.Clusters.Current().Find(q.Cluster)
+	to := v.find(q.Cluster)
 	if !ok || to == nil {
 		return "", nil
 	}

@@ -1,24 +1,36 @@
 package routing
 
 import (
+	"cmp"
+
 	"outrider/scripting"
 	"outrider/scripting/cases"
 	"outrider/sidecar/app/internal/upstream"
 	"outrider/sidecar/config"
 )
 
-// clusterView shows the clusters to scripts.
-type clusterView struct{ clusters *upstream.Registry }
+// clusterView shows the clusters of one configuration to a version of the script.
+type clusterView struct {
+	own      *upstream.Set
+	registry *upstream.Registry
+}
+
+// find returns the cluster of this name, or nil. A reload can change the clusters of the view, but it
+// cannot add or remove any.
+func (v *clusterView) find(name string) *upstream.Cluster {
+	u := v.own.ByName[name]
+	if now := v.registry.Current(); u != nil && now != v.own {
+		return cmp.Or(now.ByName[name], u)
+	}
+	return u
+}
 
 // Names implements scripting.Clusters.
-func (v clusterView) Names() []string { return v.clusters.Current().Names }
+func (v *clusterView) Names() []string { return v.own.Names }
 
 // Health implements scripting.Clusters.
-func (v clusterView) Health(name string) (healthy, total int, ok bool) {
-	u := v.clusters.Current().Find(name)
-	if coming := v.clusters.Pending(); u == nil && coming != nil {
-		u = coming.ByName[name] // the new version of a script may route to a new cluster
-	}
+func (v *clusterView) Health(name string) (healthy, total int, ok bool) {
+	u := v.find(name)
 	if u == nil {
 		return 0, 0, false
 	}
@@ -29,8 +41,8 @@ func (v clusterView) Health(name string) (healthy, total int, ok bool) {
 }
 
 // Load implements scripting.LoadReader.
-func (v clusterView) Load(name string) scripting.ClusterLoad {
-	u := v.clusters.Current().Find(name)
+func (v *clusterView) Load(name string) scripting.ClusterLoad {
+	u := v.find(name)
 	if u == nil {
 		return scripting.ClusterLoad{}
 	}

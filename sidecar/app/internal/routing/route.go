@@ -30,7 +30,6 @@ type Options struct {
 	Metrics  func() *telemetry.Metrics // returns nil if decisions are not timed
 
 	BeforeLongWork func() // see rollout.Options
-	PollFiles      bool   // see rollout.Options
 
 	checking bool // nothing is started
 }
@@ -59,10 +58,17 @@ type Route struct {
 	script *scriptRouter // nil for the built-in rule
 }
 
+// A Configuration is a configuration with the clusters and tokens that were created for it.
+type Configuration struct {
+	Config   *config.Config
+	Clusters *upstream.Set
+	Tokens   Tokens
+}
+
 // NewRoute creates the route of a configuration.
-func (rs *Routes) NewRoute(c *config.Config, cs *upstream.Set) (*Route, error) {
-	if c.Script.File == "" {
-		return &Route{Router: builtinRule(c, cs)}, nil
+func (rs *Routes) NewRoute(c Configuration) (*Route, error) {
+	if c.Config.Script.File == "" {
+		return &Route{Router: builtinRule(c.Config, c.Clusters)}, nil
 	}
 	s, err := rs.newScript(c)
 	if err != nil {
@@ -71,31 +77,40 @@ func (rs *Routes) NewRoute(c *config.Config, cs *upstream.Set) (*Route, error) {
 	return &Route{Router: s, script: s}, nil
 }
 
-// PrepareRoute prepares the route of a new configuration. The caller must call either activate
-// or drop; neither can fail.
-func (rs *Routes) PrepareRoute(now *Route, c *config.Config, cs *upstream.Set, retryScript bool) (activate func(context.Context) *Route, drop func(), err error) {
-	if now.script == nil || c.Script.File == "" {
-		next, err := rs.NewRoute(c, cs)
-		if err != nil {
-			return nil, nil, err
-		}
-		return func(ctx context.Context) *Route {
-			next.Run(ctx)
-			return next
-		}, next.Close, nil
+// A Prepared is the route of a new configuration. Either Activate or Drop must be called; neither can fail.
+type Prepared struct {
+	route     *Route
+	candidate *rollout.Candidate // nil if route is new
+}
+
+// PrepareRoute prepares the route of a new configuration.
+func (rs *Routes) PrepareRoute(now *Route, c Configuration, mode rollout.Mode) (p Prepared, err error) {
+	if now.script == nil || c.Config.Script.File == "" {
+		p.route, err = rs.NewRoute(c)
+		return p, err
 	}
-	prepare := now.script.versions.Prepare
-	if retryScript {
-		prepare = now.script.versions.Retry
+	p.route = now
+	p.candidate, err = now.script.versions.PrepareWith(rs.forScript(c), mode)
+	return p, err
+}
+
+// Activate returns the route. refused says why its script is not the one in the files; nil if it is.
+func (p Prepared) Activate(ctx context.Context) (route *Route, refused error) {
+	if p.candidate == nil {
+		p.route.Run(ctx)
+		return p.route, nil
 	}
-	candidate, err := prepare(ScriptSettings(c))
-	if err != nil {
-		return nil, nil, err
+	p.candidate.Activate()
+	return p.route, p.candidate.Refused()
+}
+
+// Drop discards the route.
+func (p Prepared) Drop() {
+	if p.candidate == nil {
+		p.route.Close()
+		return
 	}
-	return func(context.Context) *Route {
-		candidate.Activate()
-		return now
-	}, candidate.Drop, nil
+	p.candidate.Drop()
 }
 
 // OutboundRouter returns the script as the router of the app's own calls; nil if there is no script. In
@@ -131,7 +146,7 @@ func (r *Route) Versions() *rollout.Versions {
 	return r.script.versions
 }
 
-// Run starts to watch the files of the script.
+// Run starts to supervise the script.
 func (r *Route) Run(ctx context.Context) {
 	if r.script != nil {
 		r.script.run(ctx)
@@ -191,13 +206,14 @@ func CheckScript(c *config.Config, log logrus.FieldLogger) error {
 		return err
 	}
 	rs := New(Options{Log: log, Clusters: registry, checking: true})
-	if _, err := rs.NewTokens(c); err != nil {
+	tokens, err := rs.NewTokens(c)
+	if err != nil {
 		return err
 	}
 	alone := *c
 	alone.StateDir = ""             // belongs to the running sidecar
 	alone.Script.Tests = []string{} // TestScript runs them
-	r, err := rs.NewRoute(&alone, registry.Current())
+	r, err := rs.NewRoute(Configuration{Config: &alone, Clusters: registry.Current(), Tokens: tokens})
 	if err != nil {
 		return err
 	}

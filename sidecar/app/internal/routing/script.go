@@ -42,15 +42,24 @@ func (d *decisions) all(script bool) map[string]uint64 {
 	return all
 }
 
-func (rs *Routes) newScript(c *config.Config) (*scriptRouter, error) {
+func (rs *Routes) newScript(c Configuration) (*scriptRouter, error) {
+	first := rs.forScript(c)
 	versions, err := rollout.New(rollout.Options{
-		Log: rs.options.Log, Clusters: clusterView{rs.options.Clusters}, StateDir: c.StateDir, Check: rs.options.checking,
-		TokenVerifier: tokenVerifier{&rs.tokens}, Ask: rs.ask, BeforeLongWork: rs.options.BeforeLongWork, PollFiles: rs.options.PollFiles,
-	}, ScriptSettings(c))
+		Log: rs.options.Log, StateDir: c.Config.StateDir, Check: rs.options.checking, BeforeLongWork: rs.options.BeforeLongWork,
+		Clusters: first.Clusters, TokenVerifier: first.TokenVerifier, Ask: first.Ask,
+	}, first.Settings)
 	if err != nil {
 		return nil, err
 	}
 	return &scriptRouter{routes: rs, versions: versions, stopped: make(chan struct{})}, nil
+}
+
+// forScript returns what a version of the script is loaded with.
+func (rs *Routes) forScript(c Configuration) rollout.Configuration {
+	clusters := &clusterView{own: c.Clusters, registry: rs.options.Clusters}
+	return rollout.Configuration{
+		Settings: ScriptSettings(c.Config), Clusters: clusters, Ask: clusters.ask, TokenVerifier: tokenVerifier{own: c.Tokens, current: &rs.tokens},
+	}
 }
 
 // ScriptSettings returns the settings of the script in a configuration.
@@ -62,12 +71,12 @@ func ScriptSettings(c *config.Config) rollout.Settings {
 	}
 }
 
-// run watches the script's files until close.
+// run supervises the script until close.
 func (r *scriptRouter) run(ctx context.Context) {
 	ctx, r.stop = context.WithCancel(ctx)
 	r.routes.options.Go(func() {
 		defer close(r.stopped)
-		r.versions.Run(ctx)
+		r.versions.Supervise(ctx)
 	})
 }
 
@@ -119,13 +128,19 @@ func (r *scriptRouter) decision(request *proxy.Request, d rollout.Decision) prox
 			"version": d.Version, "outcome": d.Outcome.String(), "cause": d.Err,
 		}, "the routing script failed on a request")
 	}
-	return r.proxyDecision(request, &d.Decision, d.Version)
+	return r.proxyDecision(request, &d.Decision, decider{d.Version, d.Clusters().(*clusterView)})
+}
+
+// A decider is a version of the script with the clusters of its configuration.
+type decider struct {
+	version  string
+	clusters *clusterView
 }
 
 // proxyDecision converts a decision of the script.
-func (r *scriptRouter) proxyDecision(request *proxy.Request, d *scripting.Decision, version string) proxy.Decision {
+func (r *scriptRouter) proxyDecision(request *proxy.Request, d *scripting.Decision, by decider) proxy.Decision {
 	decision := proxy.Decision{
-		Version: version, Rule: cmp.Or(d.MaskedRule, d.Rule),
+		Version: by.version, Rule: cmp.Or(d.MaskedRule, d.Rule),
 		RequestHeaders: d.RequestHeaders, ResponseHeaders: d.ResponseHeaders,
 		Path: d.Path, HashKey: d.HashKey, Timeout: d.Timeout,
 	}
@@ -139,9 +154,9 @@ func (r *scriptRouter) proxyDecision(request *proxy.Request, d *scripting.Decisi
 		decision.EditResponse = d.ResponseEdits.Apply
 	}
 	if d.On != nil {
-		decision.React = r.reactions(request, *d, version)
+		decision.React = r.reactions(request, *d, by)
 	}
-	switch u := r.routes.options.Clusters.Current().Find(d.Cluster); {
+	switch u := by.clusters.find(d.Cluster); {
 	case d.Respond != nil:
 		decision.Respond = ResponseOf(d.Respond)
 	case r.outbound && (d.Outcome == scripting.Default || d.Outcome == scripting.NoRoute):
@@ -151,7 +166,7 @@ func (r *scriptRouter) proxyDecision(request *proxy.Request, d *scripting.Decisi
 		decision.Cluster, decision.Fault = r.app.Cluster, r.app.Fault
 	case u != nil:
 		decision.Cluster = u.Cluster
-		if to := r.routes.options.Clusters.Current().Find(d.Mirror); to != nil {
+		if to := by.clusters.find(d.Mirror); to != nil {
 			decision.Mirror = to.Mirror()
 		}
 		if d.Limit != nil {
@@ -172,14 +187,14 @@ func Injection(f *scripting.Fault, by string) *proxy.Injection {
 
 // reactions returns the function that finds the decision after a response, see
 // proxy.Decision.React.
-func (r *scriptRouter) reactions(request *proxy.Request, d scripting.Decision, version string) func(status int) *proxy.Decision {
+func (r *scriptRouter) reactions(request *proxy.Request, d scripting.Decision, by decider) func(status int) *proxy.Decision {
 	return func(status int) *proxy.Decision {
 		next, ok := d.React(status)
 		if !ok {
 			return nil
 		}
-		decision := r.proxyDecision(request, &next, version)
-		if decision.Cluster == nil && decision.Respond == nil { // a reload has removed the cluster
+		decision := r.proxyDecision(request, &next, by)
+		if decision.Cluster == nil && decision.Respond == nil { // it names no cluster
 			return nil
 		}
 		return &decision

@@ -19,6 +19,9 @@ func ScriptStatus(script *rollout.Versions) *admin.ScriptStatus {
 		File: s.File, Version: s.Version, Since: s.Since, Previous: s.Previous, OnProbation: s.OnProbation, Fallback: s.Fallback, Decisions: s.Outcomes,
 		Fallbacks: s.Fallbacks, Guard: s.Access.Guard, OnError: s.OnError,
 	}
+	if s.Fault != nil {
+		status.Refused = s.Fault.Error()
+	}
 	for _, one := range s.Versions {
 		status.Versions = append(status.Versions, versionStatus(one))
 	}
@@ -29,7 +32,7 @@ func ScriptStatus(script *rollout.Versions) *admin.ScriptStatus {
 }
 
 func versionStatus(v rollout.VersionStatus) admin.VersionStatus {
-	s := admin.VersionStatus{Version: v.Version, Since: v.Since, State: v.State, Reason: v.Why, Calls: v.Calls, Failed: v.Failed}
+	s := admin.VersionStatus{Version: v.Version, Since: v.Since, State: v.State, Reason: v.Why, Calls: v.Calls, Failed: v.Failed, LastError: v.Error}
 	if v.Calls > 0 {
 		s.ErrorRate = float64(v.Failed) / float64(v.Calls)
 	}

@@ -1,6 +1,7 @@
 package routing
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -103,20 +104,28 @@ func (rs *Routes) keysFetched(t *token, err error) {
 		"cannot fetch an issuer's keys; the known keys stay in use")
 }
 
-// A tokenVerifier implements scripting.TokenVerifier with the current tokens.
-type tokenVerifier struct{ tokens *atomic.Pointer[Tokens] }
+// A tokenVerifier implements scripting.TokenVerifier with the tokens of one configuration.
+type tokenVerifier struct {
+	own     Tokens
+	current *atomic.Pointer[Tokens]
+}
+
+// find returns the token of this name, or nil. A reload can change a token, but does not take it away.
+func (v tokenVerifier) find(name string) *token {
+	return cmp.Or((*v.current.Load())[name], v.own[name])
+}
 
 func (v tokenVerifier) Carriers(name string) (header, cookie string) {
-	if t := (*v.tokens.Load())[name]; t != nil && (t.config.Header != "" || t.config.Cookie != "") {
+	if t := v.find(name); t != nil && (t.config.Header != "" || t.config.Cookie != "") {
 		return t.config.Header, t.config.Cookie
 	}
 	return "authorization", ""
 }
 
 func (v tokenVerifier) Verify(name, authorization string) (claims, refusal string) {
-	t := (*v.tokens.Load())[name]
+	t := v.find(name)
 	if t == nil {
-		return "", "the configuration no longer has this token"
+		return "", "the configuration does not have this token"
 	}
 	verdict := t.Check(authorization)
 	if authorization == "" { // it is counted, but is no refusal

@@ -48,8 +48,7 @@ type Registry struct {
 
 	options   Options
 	current   atomic.Pointer[Set]
-	pending   atomic.Pointer[Set] // during a reload; else nil
-	members   sync.Mutex          // serialises changes of cluster members; guards replicas
+	members   sync.Mutex // serialises changes of cluster members; guards replicas
 	replicas  replicas
 	incidents incidents
 	copies    recentCopies
@@ -69,12 +68,6 @@ func New(c *config.Config, o Options) (*Registry, error) {
 
 // Current returns the clusters in use.
 func (r *Registry) Current() *Set { return r.current.Load() }
-
-// Pending returns the clusters that a reload is preparing, or nil.
-func (r *Registry) Pending() *Set { return r.pending.Load() }
-
-// SetPending sets the result of Pending.
-func (r *Registry) SetPending(next *Set) { r.pending.Store(next) }
 
 // Use replaces the clusters. Those that next no longer has keep working until Retire.
 func (r *Registry) Use(next *Set) {
@@ -104,7 +97,7 @@ type Set struct {
 }
 
 // Find returns the cluster of this name, or nil. It also finds a cluster that the last reload
-// removed, because a routing decision may be older than the reload.
+// removed, because an override may have selected it before the reload.
 func (cs *Set) Find(name string) *Cluster {
 	if u := cs.ByName[name]; u != nil {
 		return u
@@ -245,11 +238,17 @@ func (r *Registry) setMembers(c *cluster.Cluster, members []cluster.Member) {
 // replaceMembers is setMembers for a caller that holds r.members.
 func (r *Registry) replaceMembers(c *cluster.Cluster, members []cluster.Member) {
 	r.Forget(c.SetMembers(members))
+	r.checkMembers(c.Name())
+}
+
+// checkMembers has the members of the current cluster with this name checked; none if it was removed. The
+// caller holds r.members.
+func (r *Registry) checkMembers(name string) {
 	var targets []health.Target
-	if u := r.Current().ByName[c.Name()]; u != nil {
+	if u := r.Current().ByName[name]; u != nil {
 		targets = r.targetsOf(u)
 	}
-	r.Monitor.SetCluster(c.Name(), targets)
+	r.Monitor.SetCluster(name, targets)
 }
 
 func (r *Registry) logResolution(name, host string, err error) {
@@ -268,11 +267,13 @@ func (cs *Set) resolveAgain(b *cluster.Backend) {
 	}
 }
 
-// RemovalDelay is the time for which a removed cluster keeps working, for requests that were
+// RemovalDelay is the time for which a removed cluster is still checked, for requests that were
 // routed before the reload.
 const RemovalDelay = time.Second
 
-// Retire stops removed clusters after RemovalDelay, or when ctx is done.
+// Retire stops the checks and lookups of removed clusters after RemovalDelay, or when ctx is done. They keep
+// their last backends: a request from before the reload may still wait for its body, for a subrequest, or
+// for the response that `on` reacts to.
 func (r *Registry) Retire(ctx context.Context, left map[string]*Cluster) {
 	select {
 	case <-time.After(RemovalDelay):
@@ -281,13 +282,17 @@ func (r *Registry) Retire(ctx context.Context, left map[string]*Cluster) {
 	for _, u := range left {
 		u.stop()
 		r.retireCassette(u)
-		r.setMembers(u.Cluster, nil)
+		r.Forget(u.Backends())
+		r.members.Lock()
+		r.checkMembers(u.Name())
+		r.members.Unlock()
 	}
 }
 
 // Forget releases what is known about backends that are no longer used.
 func (r *Registry) Forget(left []*cluster.Backend) {
 	for _, b := range left {
+		b.Retire()
 		r.options.Forget(b)
 		r.incidents.forget(b)
 	}

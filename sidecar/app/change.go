@@ -1,0 +1,113 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/sirupsen/logrus"
+
+	"outrider/sidecar/app/internal/routing"
+	"outrider/sidecar/rollout"
+)
+
+// Reload reads the configuration and the script again, checks them against each other and activates them.
+// If one of them is refused, the other is activated if it works without it, and the error says so.
+// Connections, health and the balancers of clusters that stay are not affected.
+//
+// Reload is for an operator who asks for it explicitly: it also activates a version of the
+// script that was rolled back. See Refresh.
+func (a *App) Reload(context.Context) error { return a.change(rollout.Manual, true) }
+
+// ForceReload is Reload even if the script needs a cluster that the configuration lacks.
+func (a *App) ForceReload(context.Context) error { return a.change(rollout.Forced, true) }
+
+// Refresh is Reload after a signal. A version of the script that was rolled back stays inactive.
+func (a *App) Refresh(context.Context) error { return a.change(rollout.Automatic, true) }
+
+var errNotRunning = errors.New("the sidecar is starting or stopping: nothing was reloaded")
+
+// change activates as much of the files as works together: both halves, else the configuration with the
+// active script, else the script with the active configuration. Without readConfig, a configuration that
+// is active is left alone. All errors are logged.
+func (a *App) change(mode rollout.Mode, readConfig bool) error {
+	a.reloading.Lock()
+	defer a.reloading.Unlock()
+	if a.ctx == nil {
+		a.log.Warn(errNotRunning.Error())
+		return errNotRunning
+	}
+	if !readConfig && a.active.Load().reloadError == nil {
+		_, err := a.changeScript(mode)
+		return err
+	}
+	a.options.Processors.Raise()
+	a.setStage(Reloading)
+	defer a.setStage(Serving)
+	refused, err := a.changeBoth(mode)
+	if err == nil && refused != nil {
+		return fmt.Errorf("%w\nthe configuration in the files is active, but not the script", refused)
+	}
+	if err == nil {
+		return nil
+	}
+	a.setReloadError(err)
+	a.log.WithError(err).Error("reload refused; keeping the running configuration")
+	if version, _ := a.changeScript(mode); version != "" {
+		return fmt.Errorf("%w\nthe script in the files is active (%s), but not the configuration", err, version)
+	}
+	return err
+}
+
+// changeBoth activates the configuration in the files; see activate.
+func (a *App) changeBoth(mode rollout.Mode) (refused, err error) {
+	a.refusedFiles = rollout.Files{}
+	c, err := a.options.Load()
+	if err != nil {
+		return nil, err
+	}
+	var files rollout.Files
+	if c.Script.File != "" {
+		files = rollout.FilesOf(routing.ScriptSettings(c))
+	}
+	if refused, err = a.activate(c, mode); err != nil {
+		a.refusedFiles = files
+		return nil, err
+	}
+	a.log.WithFields(logrus.Fields{"clusters": len(c.Clusters), "file": c.File}).Info("reloaded")
+	a.logNotes(c)
+	return refused, nil
+}
+
+// changeScript activates the script in the files with the active configuration. It returns the version
+// if that is a new one, else "".
+func (a *App) changeScript(mode rollout.Mode) (version string, err error) {
+	script := a.active.Load().route.Versions()
+	if script == nil {
+		return "", nil
+	}
+	before := script.Status().Version
+	err = script.Update(mode)
+	if now := script.Status().Version; err == nil && now != before {
+		return now, nil
+	}
+	return "", err
+}
+
+// setReloadError records why the configuration in the files was refused.
+func (a *App) setReloadError(err error) {
+	next := *a.active.Load()
+	next.reloadError = err
+	a.active.Store(&next)
+}
+
+// Rollback activates an earlier version of the script; without a name, the previous one.
+func (a *App) Rollback(version string) error {
+	a.reloading.Lock()
+	defer a.reloading.Unlock()
+	script := a.active.Load().route.Versions()
+	if script == nil {
+		return errors.New("there is no script: the built-in rule routes requests")
+	}
+	return script.Rollback(version)
+}

@@ -1,0 +1,47 @@
+package rollout
+
+import (
+	"path/filepath"
+	"reflect"
+
+	"outrider/scripting"
+	"outrider/scripting/record"
+)
+
+// A Configuration is the part of the sidecar's configuration that a version is loaded with. The version
+// keeps it for its lifetime, so that a reload takes nothing away from a request that is being decided.
+type Configuration struct {
+	Settings Settings
+
+	// These are as in scripting.Options. Only Clusters is required.
+	Clusters      scripting.Clusters
+	TokenVerifier scripting.TokenVerifier
+	Ask           func(scripting.Request, scripting.Question) (answer string, refused *scripting.Respond)
+}
+
+// scripting returns the options for a version that decides on real requests.
+func (c *Configuration) scripting(from *snapshot, o *Options) scripting.Options {
+	options := c.Settings.scripting(from)
+	options.Log, options.BeforeLongWork, options.VerifyToken = o.Log, o.BeforeLongWork, o.VerifyToken
+	options.Clusters, options.TokenVerifier, options.Ask = c.Clusters, c.TokenVerifier, c.ask
+	options.Mask = record.Mask(c.Settings.Env)
+	return options
+}
+
+// scripting returns the settings for package scripting.
+func (s Settings) scripting(from *snapshot) scripting.Options {
+	return scripting.Options{
+		Timeout: s.Timeout, OnError: s.OnError, OnErrorImplied: s.OnErrorImplied, DefaultCluster: s.DefaultCluster,
+		Version: from.hash(), Data: from.Data, DataName: filepath.Base(s.Data), Env: s.Env, ListedEnv: s.ListedEnv, Backtracking: s.Backtracking, Tokens: s.Tokens,
+	}
+}
+
+// same reports whether a version behaves the same with both settings. The shadow script and
+// the number of recorded decisions do not matter for that.
+func same(a, b Settings) bool {
+	a.Shadow = b.Shadow
+	if a.Record > 0 && b.Record > 0 {
+		a.Record = b.Record
+	}
+	return reflect.DeepEqual(a, b)
+}

@@ -1,0 +1,64 @@
+package rollout
+
+import (
+	"slices"
+	"time"
+)
+
+// install makes another version the active one. It is on probation, unless it is trusted or
+// there is no earlier version to compare it with. The caller holds changing.
+func (v *Versions) install(next *version) {
+	to, rules := &routing{active: next, since: time.Now()}, next.config.Settings.Probation
+	if known := v.history.reverted(next.hash); known != nil && known != next.retained {
+		next.retained = known
+	}
+	first := len(v.history) == 0
+	next.guard = next.isGuard()
+	v.history = v.history.activate(next.retained, to.since, rules.Window)
+	if next.standing != trusted {
+		to.fallbacks = v.loadFallbacks(v.hasNoRemovedCluster) // with the settings that they have worked with
+	}
+	if first || to.fallbacks == nil && !next.guard {
+		next.standing = trusted
+	}
+	if next.standing != trusted {
+		to.probation = newProbation(rules, to.since)
+	}
+	v.bans = v.bans.lift(next.snapshot.identity())
+	v.use(to)
+}
+
+// renew replaces the active version by the same one with the current configuration, and finds its
+// fallbacks again. Its probation goes on. The caller holds changing.
+func (v *Versions) renew(next *version) {
+	to := *v.routing.Load()
+	if next != to.active {
+		next.retained, to.active = to.active.retained, next
+		next.guard = next.isGuard()
+	}
+	if to.probation != nil {
+		to.fallbacks = v.loadFallbacks(v.isCurrent)
+	}
+	v.use(&to)
+}
+
+// use makes requests use other versions, and closes those that are no longer used.
+func (v *Versions) use(next *routing) { v.discard(v.routing.Swap(next).versions()...) }
+
+// discard closes versions, except those in use.
+func (v *Versions) discard(all ...*version) {
+	used := v.routing.Load().versions()
+	for _, s := range all {
+		if !slices.Contains(used, s) {
+			v.retire(s)
+		}
+	}
+}
+
+func (v *Versions) retire(all ...*version) {
+	for _, old := range all {
+		if old != nil {
+			v.tasks.Go(old.script.Close)
+		}
+	}
+}

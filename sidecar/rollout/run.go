@@ -1,0 +1,51 @@
+package rollout
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"outrider/sidecar/internal/alarm"
+	"outrider/sidecar/watch"
+)
+
+// Supervise judges the active version and runs the shadow script, until ctx is done. The caller watches
+// the files with Look.
+func (v *Versions) Supervise(ctx context.Context) {
+	var beside sync.WaitGroup
+	defer beside.Wait()
+	beside.Go(func() { v.shadow.run(ctx) })
+	beside.Go(func() { v.checkFoundTests(ctx) })
+	tick := time.NewTimer(alarm.Next(time.Second))
+	defer tick.Stop()
+	for {
+		select {
+		case <-tick.C:
+			tick.Reset(alarm.Next(time.Second))
+		case <-v.judgeNow:
+		case <-ctx.Done():
+			return
+		}
+		v.judge()
+	}
+}
+
+// Look is a [watch.Source] for the files of the last build.
+func (v *Versions) Look() (watch.Snapshot, []string) {
+	v.changing.Lock()
+	defer v.changing.Unlock()
+	return v.files.Look()
+}
+
+// Run is Supervise for a program whose configuration never changes: it also activates changed files.
+func (v *Versions) Run(ctx context.Context) {
+	w, err := watch.New()
+	if err != nil {
+		v.log.WithError(err).Warn("file system notifications are unavailable; script changes take a little longer to be noticed")
+	}
+	defer w.Close()
+	var beside sync.WaitGroup
+	defer beside.Wait()
+	beside.Go(func() { v.Supervise(ctx) })
+	w.Run(ctx, func() { _ = v.Update(Automatic) }, v.Look) // Update logs its errors
+}
