@@ -3,7 +3,9 @@ package combined
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net"
+	"slices"
 	"strings"
 	"time"
 )
@@ -27,14 +29,21 @@ script: { body: %dB, rollback: { window: 1h }, shadow: { sample: 100%% } }
 clusters:
 %s`, hopListeners, s.bodyLimit, hopClusters)
 	cassettes := map[string]string{"taped": s.cassetteMode, "archive": "auto"}
+	names := map[string]string{} // of the backends, by that of the cluster
 	for _, name := range clusters {
+		names[name] = name
+	}
+	if s.edits != nil {
+		names[s.renamedCluster()] = s.usualCluster()
+	}
+	for _, name := range slices.Sorted(maps.Keys(names)) {
 		fmt.Fprintf(&text, `  %s:
     backends: ["%s"]
     check: { type: "off", fall: 100 }
     passive: "off"
     timeouts: { connect: 5m, response: 1h, stream_idle: 1h, upstream_idle: 1h }
     %s
-`, name, strings.Join(b.addresses[name], `", "`), s.backendProtocol.clusterSetting())
+`, name, strings.Join(b.addresses[names[name]], `", "`), s.backendProtocol.clusterSetting())
 		fmt.Fprintf(&text, "    retry_on: [%s]\n", s.retryOn)
 		if name == calledCluster {
 			fmt.Fprintf(&text, "    intercept: %t\n", s.intercepts)

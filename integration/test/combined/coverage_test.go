@@ -52,11 +52,16 @@ var scriptEvents = map[string]func(*admin.ScriptStatus) bool{
 	},
 }
 
-func newCoverage() *coverage { return &coverage{drawn: map[string]int{}, seen: map[string]int{}} }
+func newCoverage() *coverage {
+	return &coverage{drawn: map[string]int{}, seen: map[string]int{"a cluster was renamed": 0}}
+}
 
 func (c *coverage) add(s *scenario, exchanges []*exchange, script *admin.ScriptStatus) {
 	c.scenarios++
 	countEvents(c.seen, scriptEvents, script)
+	if s.edits != nil {
+		c.seen["a cluster was renamed"]++
+	}
 	for _, x := range exchanges {
 		if x.drawn == nil {
 			continue

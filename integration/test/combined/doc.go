@@ -10,6 +10,7 @@
 //   - A POST arrives at most once, unless the script asks for more.
 //   - A request that the guard refuses never arrives.
 //   - An undisturbed request, such as a bystander's, ends as the script has decided.
+//   - No edit of script and configuration fails a request, and files that agree become active.
 //   - Assertions see exactly the client's bytes, or know that they lack some.
 //   - Afterwards no request, buffer, socket or goroutine is left.
 //

@@ -22,6 +22,8 @@ type setup struct {
 	prologue string    // first statements of the script
 	versions []version // the sidecar starts with the first one; the others are saved in this order
 	shadow   *version  // nil: none
+	edits    []edit    // rename the cluster of the bystanders, while requests are in progress
+	renames  int       // begun so far
 
 	bodyLimit       int // script.body
 	backendProtocol protocol

@@ -74,7 +74,11 @@ func (s *scenario) script(v version) string {
 	for _, r := range s.requests {
 		lines = append(lines, r.branch(r.statements(v)))
 	}
-	return strings.Join(append(lines, newBystander(&s.setup).statements(v)), "\n  ") + "\n}\n"
+	bystander := newBystander(&s.setup)
+	if s.edits != nil {
+		bystander.selection = strconv.Quote(s.renamedCluster())
+	}
+	return strings.Join(append(lines, bystander.statements(v)), "\n  ") + "\n}\n"
 }
 
 func (r *request) branch(statements string) string {

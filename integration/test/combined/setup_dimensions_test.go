@@ -32,6 +32,14 @@ var setupDimensions = []dimension[setup]{
 		{"loops", 2, func(s *setup) { s.saveSlowVersion(loops) }},
 		{"stalls", 2, func(s *setup) { s.saveSlowVersion(stalls) }},
 	}},
+	{"edits of both files", []choice[setup]{
+		{"none", 4, nil},
+		{"script first", 1, func(s *setup) { s.edit(edit{scriptFile}, edit{configurationFile}) }},
+		{"configuration first", 1, func(s *setup) { s.edit(edit{configurationFile}, edit{scriptFile}) }},
+		{"together", 1, func(s *setup) { s.edit(edit{configurationFile, scriptFile}) }},
+		{"with a typing error in the script", 1, func(s *setup) { s.edit(edit{configurationFile, mistypedScript}, edit{scriptFile}) }},
+		{"with a typing error in the configuration", 1, func(s *setup) { s.edit(edit{mistypedConfiguration, scriptFile}, edit{configurationFile}) }},
+	}},
 	{"shadow", []choice[setup]{
 		{"none", 3, nil},
 		{"the same", 1, func(s *setup) { s.shadow = &version{} }},

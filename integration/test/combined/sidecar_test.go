@@ -27,21 +27,24 @@ type sidecar struct {
 	t        *testing.T
 	scenario *scenario
 	dir      string
-	settings []string
+	backends *backends
 	saves    int
 	roots    *x509.CertPool          // that clients trust
 	sockets  map[string]net.Listener // opened ahead, by the listener's name
 	caller   *sidecar                // nil unless the scenario has one
 	stop     func()                  // returns when the sidecar has ended
+
+	mu       sync.Mutex // guards settings, which the file watcher loads too
+	settings []string
 }
 
 // startSidecar returns a sidecar that is ready, with the first version of the script.
 func startSidecar(t *testing.T, scenario *scenario, b *backends, hook logrus.Hook) *sidecar {
-	s := &sidecar{t: t, scenario: scenario, dir: t.TempDir(), settings: slices.Clone(scenario.settings)}
+	s := &sidecar{t: t, scenario: scenario, backends: b, dir: t.TempDir(), settings: slices.Clone(scenario.settings)}
 	if scenario.hop != nil {
 		s.openHopped()
 	}
-	s.writeFiles(b)
+	s.writeFiles()
 	s.run(hook)
 	bundle, err := os.ReadFile(filepath.Join(s.dir, "bundle.pem"))
 	must(t, err)
@@ -68,8 +71,8 @@ func startSidecar(t *testing.T, scenario *scenario, b *backends, hook logrus.Hoo
 	return s
 }
 
-func (s *sidecar) writeFiles(b *backends) {
-	s.write("outrider.yaml", s.scenario.configuration(b, s.sockets))
+func (s *sidecar) writeFiles() {
+	s.writeConfiguration("")
 	s.write("gossip.key", gossipKey)
 	s.write("keys.json", issuerKeys)
 	s.write("taped.har", emptyCassette)
@@ -77,7 +80,7 @@ func (s *sidecar) writeFiles(b *backends) {
 	s.write("key.pem", string(certificate.KeyPEM))
 	s.writeVersion(s.scenario.versions[0])
 	if v := s.scenario.shadow; v != nil {
-		s.settings = append(s.settings, "script.shadow.file: "+s.write("shadow.js", s.scenario.script(*v)))
+		s.set("script.shadow.file: " + s.write("shadow.js", s.scenario.script(*v)))
 	}
 }
 
@@ -89,13 +92,22 @@ func (s *sidecar) write(name, text string) string {
 	return path
 }
 
-// writeVersion uses another file for another timeout, so that the file watcher cannot activate the
-// code before its timeout applies.
 func (s *sidecar) writeVersion(v version) {
+	s.set("script.file: "+s.writeScript(v, ""), "script.timeout: "+v.scriptTimeout().String())
+}
+
+// writeScript returns the path. It uses another file for another timeout, so that the file watcher cannot
+// activate the code before its timeout applies.
+func (s *sidecar) writeScript(v version, more string) string {
 	s.saves++
-	code := fmt.Sprintf("%sconst save = %d;\n", s.scenario.script(v), s.saves)
-	file := s.write(fmt.Sprintf("route-%v.js", v.scriptTimeout()), code)
-	s.settings = append(s.settings, "script.file: "+file, "script.timeout: "+v.scriptTimeout().String())
+	code := fmt.Sprintf("%sconst save = %d;\n%s", s.scenario.script(v), s.saves, more)
+	return s.write(fmt.Sprintf("route-%v.js", v.scriptTimeout()), code)
+}
+
+func (s *sidecar) set(settings ...string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.settings = append(s.settings, settings...)
 }
 
 func (s *sidecar) run(hook logrus.Hook) {
@@ -125,6 +137,8 @@ func (s *sidecar) run(hook logrus.Hook) {
 }
 
 func (s *sidecar) load() (*config.Config, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	return config.Load(config.Source{File: filepath.Join(s.dir, "outrider.yaml"), Hostname: "combined", Env: environment(s.settings)})
 }
 

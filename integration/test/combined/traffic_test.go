@@ -55,6 +55,9 @@ func (tr *traffic) run(s *scenario, to *sidecar) {
 	for _, v := range underLoad {
 		to.save(v)
 	}
+	if s.edits != nil {
+		to.rename(func() { tr.sendAlone(tr.begin(bystander, fmt.Sprint("after edit ", to.saves))) })
+	}
 }
 
 // sendAmongBystanders sends a request, with one of a bystander at the same time and one afterwards.
