@@ -170,13 +170,18 @@ func (r *attemptsRow) run() string {
 
 func (r *attemptsRow) start() {
 	r.done = make(chan []string, 1)
+	decided := make(chan struct{}) // the decision is completed after the sidecar has started
+	defer close(decided)
 	var addrs []netip.AddrPort
 	for _, behavior := range r.backends {
 		addrs = append(addrs, behaving(r.t, behavior))
 	}
 	r.sidecar = newSidecar(r.t, at(addrs...), r.blamed.option(), func(s *setup) {
 		s.tcp, s.settings.OnDone = r.request == "TCP", r.report
-		s.router = asked{route: func(*proxy.Request) proxy.Decision { return r.decision }}
+		s.router = asked{route: func(*proxy.Request) proxy.Decision {
+			<-decided
+			return r.decision
+		}}
 		for _, setting := range r.settings {
 			r.set(s, setting)
 		}
