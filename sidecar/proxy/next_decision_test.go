@@ -70,4 +70,7 @@ func TestNoDecisionForwardsABodyThatACassetteCouldNotRead(t *testing.T) {
 	if got := c.response(); !strings.Contains(got.body, "limits.buffers") || live.accepted() != 0 {
 		t.Errorf("got %s %q, and the service has %d connections", got.Status, got.body, live.accepted())
 	}
+	if got := sc.Counts().Reactions; len(got) != 1 || got[0].Refused != 1 {
+		t.Errorf("counted %+v", got)
+	}
 }
