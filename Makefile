@@ -21,7 +21,7 @@ RACE = CGO_ENABLED=1 $(GO_TEST) -race
 # Tests that need more than Go, or a machine to themselves, have the build tag integration.
 SUITE = $(TEST) -tags integration
 # Most tests wait for sockets and timers, so more of them run at once than there are cores.
-PARALLEL = -p 8 -parallel 8
+PARALLEL = -p 6 -parallel 8
 
 # The packages of make test, the slowest first. make tools tests the measurements.
 SLOWEST = ./sidecar/app ./integration/test/services ./sidecar/proxy ./scripting ./sidecar/rollout ./integration/test/combined ./sidecar/cli
@@ -85,7 +85,7 @@ suites:
 # Property tests try 20 cases here, and 100 in make test.
 race: ## the tests of make test with the race detector, and the proxy's scenarios on real sockets; PACKAGES
 	@integration/needs.sh cc
-	@RAPID_CHECKS=20 TEST_TRANSPORT=$(if $(filter linux,$(shell go env GOOS)),poller,net) $(RACE) -timeout 20m -p 4 -parallel 4 -skip '$(ALLOC)' $(filter-out $(OUTSIDE),$(tested))
+	@RAPID_CHECKS=20 TEST_TRANSPORT=$(if $(filter linux,$(shell go env GOOS)),poller,net) $(RACE) -timeout 20m -p 3 -parallel 4 -skip '$(ALLOC)' $(filter-out $(OUTSIDE),$(tested))
 
 race-tls: ## the proxy's tests over TLS, with the race detector
 	@integration/needs.sh cc
