@@ -53,6 +53,9 @@ func TestChecksThatCannotRefuseCauseWarnings(t *testing.T) {
 		"if (req.headers.get('k')?.length === undefined) " + deny:                         "",
 		"if (new Map().get('k') === undefined) " + deny:                                   "",
 
+		"if (req.ip) return { cluster: 'one', requestHeaders: { »'x-user': 'ann', ...req.headers } };":               "a header of the client replaces this one",
+		"if (req.ip) return { cluster: 'one', requestHeaders: { 'X-User': 'ann', ...req.headers, 'x-role': 'a' } };": "",
+
 		refuse + "if (req.ip) »refuse();":                                            "the decision that this call returns has no effect",
 		refuse + "req.ip || »refuse();":                                              "has no effect",
 		"function login(r) { if (!r.ip) " + deny + " } »login(req);":                 "has no effect",

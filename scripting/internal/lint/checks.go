@@ -68,6 +68,8 @@ func (f *openCheckFinder) visit(node any) {
 		f.comparison(n.Discriminant, cases)
 	case *ast.CallExpression:
 		f.call(n)
+	case *ast.ObjectLiteral:
+		f.overwritten(n)
 	case *ast.ExpressionStatement:
 		f.discarded(n.Expression)
 	case *ast.LabelledStatement:
@@ -211,6 +213,27 @@ func (f *openCheckFinder) checkMethods(candidates []flow.Value) {
 		upper := strings.ToUpper(literal.Value.String())
 		if slices.Contains(known, upper) && !slices.ContainsFunc(candidates, func(other flow.Value) bool { return isKey(other.Node, upper) }) {
 			f.warn(literal, "req.method is in upper case: write '%s'", upper)
+		}
+	}
+}
+
+// overwritten warns of requestHeaders in which a copy of the client's headers follows one of the script's own.
+// A capitalized name is safe, since those of the copy are in lower case.
+func (f *openCheckFinder) overwritten(decision *ast.ObjectLiteral) {
+	for key, headers := range namedProperties(decision) {
+		for _, v := range f.flow.Values(headers) {
+			object, ok := v.Node.(*ast.ObjectLiteral)
+			if !ok || !isKey(key, "requestHeaders") {
+				continue
+			}
+			for name := range namedProperties(object) {
+				if text := name.Value.String(); text == strings.ToLower(text) && slices.ContainsFunc(object.Value, func(p ast.Property) bool {
+					spread, ok := p.(*ast.SpreadElement)
+					return ok && spread.Idx0() > name.Idx0() && f.flow.Is(spread.Expression, flow.Lookup)
+				}) {
+					f.warn(name, "a header of the client replaces this one: remove the copy after it, since the client's headers are forwarded anyway")
+				}
+			}
 		}
 	}
 }
