@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/dop251/goja"
+	"github.com/dop251/goja/ast"
 
 	"outrider/scripting/internal/chars"
 	"outrider/scripting/internal/flow"
@@ -22,13 +23,16 @@ type environment struct {
 	rt      *runtime
 	current *goja.Object // ctx.env of the current call; a test can have its own
 	missing string       // the last variable that was not there; it outlives the call, as a cached value does
+	failure *goja.Object // what require has thrown in this run; each checkpoint throws it again
+	held    goja.Value   // see rewrite.Hold
 }
 
 // installEnvironment returns the `ctx.env` of the script.
 func (rt *runtime) installEnvironment() *goja.Object {
 	rt.env.rt = rt
-	require := rt.Function(rewrite.Require, rt.env.require)
-	jsvalue.Must(rt.JS.GlobalObject().DefineDataProperty(rewrite.Require, require, goja.FLAG_FALSE, goja.FLAG_FALSE, goja.FLAG_FALSE))
+	for name, f := range map[string]func(goja.FunctionCall) goja.Value{rewrite.Require: rt.env.require, rewrite.Hold: rt.env.hold} {
+		jsvalue.Must(rt.JS.GlobalObject().DefineDataProperty(name, rt.Function(name, f), goja.FLAG_FALSE, goja.FLAG_FALSE, goja.FLAG_FALSE))
+	}
 	rt.env.current = rt.env.newObject(rt.script.options.Env)
 	return rt.env.current
 }
@@ -70,7 +74,15 @@ func (*environment) Keys() []string              { return nil }
 func (*environment) Set(string, goja.Value) bool { return false }
 func (*environment) Delete(string) bool          { return true }
 
-// require is [rewrite.Require].
+// hold is [rewrite.Hold].
+func (e *environment) hold(call goja.FunctionCall) goja.Value {
+	if len(call.Arguments) > 0 {
+		e.held = call.Arguments[0]
+	}
+	return e.held
+}
+
+// require is [rewrite.Require]. The script cannot catch its error, which would skip the check for every client.
 func (e *environment) require(call goja.FunctionCall) goja.Value {
 	value := call.Argument(0)
 	if _, isText := value.(goja.String); isText {
@@ -78,13 +90,14 @@ func (e *environment) require(call goja.FunctionCall) goja.Value {
 	}
 	for _, argument := range call.Arguments[1:] {
 		if name := cmp.Or(argument.String(), e.missing); name != "" && e.current.Get(name) == nil && isMissing(value) {
-			e.rt.Throw("%s", "a guard cannot check access with a missing variable; "+e.rt.script.describeMissing(name))
+			e.failure = e.rt.JS.NewTypeError("%s", "a guard cannot check access with a missing variable; "+e.rt.script.describeMissing(name))
+			panic(e.failure)
 		}
 	}
 	return value
 }
 
-// isMissing reports whether a value is undefined or NaN, or a collection that has undefined.
+// isMissing reports whether a value is undefined or NaN, or a collection that has undefined as an element or a key.
 func isMissing(value goja.Value) bool {
 	object, ok := value.(*goja.Object)
 	if !ok {
@@ -95,6 +108,8 @@ func isMissing(value goja.Value) bool {
 	case "Array":
 		method = "includes"
 	case "Set", "Map":
+	case "Object":
+		return slices.Contains(object.Keys(), "undefined")
 	default:
 		return false
 	}
@@ -115,6 +130,19 @@ func (s *Script) warnOfUnlisted(reads []flow.VariableRead) {
 	for _, read := range reads {
 		if s.isNewUnlisted(read.Name) {
 			s.log.Warnf("%s: %s", s.source.Place(s.source.At(read.At.Idx0())), s.describeMissing(read.Name))
+		}
+	}
+}
+
+// warnOfEmpty warns of the empty variables that a guard checks access with. Docker Compose and shells make an
+// empty variable of an unset one.
+func (s *Script) warnOfEmpty(required map[ast.Expression][]string) {
+	byPosition := func(a, b ast.Expression) int { return cmp.Compare(a.Idx0(), b.Idx0()) }
+	for _, use := range slices.SortedFunc(maps.Keys(required), byPosition) {
+		for _, name := range required[use] {
+			if value, isSet := s.options.Env[name]; isSet && value == "" && s.throttle.First("ctx.env."+name) {
+				s.log.Warnf("%s: ctx.env.%s is empty, and any client can send an empty key: set it, or write `|| ''` if it is no secret", s.source.Place(s.source.At(use.Idx0())), name)
+			}
 		}
 	}
 }

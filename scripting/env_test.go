@@ -41,6 +41,28 @@ func TestAGuardFailsWhereItChecksWithAMissingVariable(t *testing.T) {
 		"ok = 'undefined'.concat(req.path).startsWith(ctx.env.KEY)",
 		"ok = { [ctx.env.KEY]: true }[sent]",
 		"ok = !req.headers[ctx.env.KEY]",
+		"const cfg = { keys: [ctx.env.KEY] }; ok = cfg?.keys.includes(sent)",
+		"const cfg = { keys: [ctx.env.KEY] }; ok = cfg.keys?.includes?.(sent)",
+		"const tenants = { a: { keys: () => new Set([ctx.env.KEY]) } }; ok = tenants?.a?.keys?.().has(sent)",
+		"class Auth { constructor(env) { this.key = env.KEY } ok() { return sent === this.key } } ok = new Auth(ctx.env).ok()",
+		"class Auth { #key = ctx.env.KEY; static ok(a) { return sent === a.#key } } ok = Auth.ok(new Auth())",
+		"class A { constructor(k) { this.k = k } ok() { return sent === this.k } } class B extends A { constructor(e) { super(e.KEY) } } ok = new B(ctx.env).ok()",
+		"ok = { key: ctx.env.KEY, ok() { return [1].some(() => sent === this.key) } }.ok()",
+		"ok = sent === { get key() { return ctx.env.KEY } }.key",
+		"ok = sent === Object.assign({}, ctx.env).KEY",
+		"const cfg = { key: 'a' }; Object.assign(cfg, { key: ctx.env.KEY }); ok = sent === cfg.key",
+		"ok = Object.entries({ ann: ctx.env.KEY }).find(([, key]) => key === sent)",
+		"ok = Object.values({ ann: ctx.env.KEY }).includes(sent)",
+		"ok = Object.fromEntries([[ctx.env.KEY, 'ann']])[sent]",
+		"ok = ['a'].concat([ctx.env.KEY]).lastIndexOf(sent) >= 0",
+		"ok = ['KEY'].flatMap((name) => [ctx.env[name]]).includes(sent)",
+		"ok = [ctx.env.KEY].reduce((found, key) => found || key === sent, false)",
+		"for (const [key] of new Map([[ctx.env.KEY, 'ann']])) ok = key === sent",
+		"function A(e) { this.k = e.KEY } A.prototype.ok = function () { return sent === this.k }; ok = new A(ctx.env).ok()",
+		"const users = {}; users[ctx.env.KEY] = 'ann'; ok = users[sent]",
+		"function check(env) { return env.KEY === sent } ok = check.call(null, ctx.env)",
+		"function* keys() { yield ctx.env.KEY } ok = [...keys()].includes(sent)",
+		"ok = true; try { ok = sent === ctx.env.KEY } catch {}",
 		"ok = new (class { check(c) { return sent === c.env.KEY } })().check(ctx)",
 	} {
 		code := route("const sent = req.headers['x-key']; let ok; " + check + "; if (!ok) " + deny + " return 'one'")
@@ -80,6 +102,12 @@ func TestAGuardCanTestForAMissingVariable(t *testing.T) {
 		"const all = { debug: ctx.env.UNSET, sent }; closed = all.sent === req.ip",
 		"closed = ctx.env.UNSET; { const closed = sent; if (closed === req.ip) return 'two' }",
 		"closed = ctx.env['UN' + 'SET'] === 'on' || sent === ctx.env['SE' + 'T']",
+		"class Flags { constructor(v) { this.v = v } has(w) { return this.v === 'on' || w === 'on' } } closed = new Flags(ctx.env.UNSET).has(ctx.env.UNSET)",
+		"const tenants = { a: { keys: [ctx.env.UNSET] } }; closed = tenants[req.host]?.keys.includes(sent)",
+		"const cfg = { keys: [ctx.env.SET, ctx.env.UNSET].filter(Boolean) }; closed = cfg?.keys.includes(sent) || !cfg?.keys?.includes(req.ip && 'secret')",
+		"closed = Object.entries({ a: ctx.env.SET, b: ctx.env.UNSET }).some(([, key]) => key && key === sent)",
+		"closed = Object.fromEntries([['debug', ctx.env.UNSET]]).debug",
+		"closed = Object.assign({}, { debug: ctx.env.UNSET, sent }).sent === req.ip",
 		"console.debug(`key ${ctx.env.UNSET}`, 'is ' + ctx.env.UNSET + '.', ctx.env.UNSET, ctx.env); JSON.stringify(ctx.env)",
 	} {
 		s := load(t, route("const sent = req.headers['x-key']; let closed; "+use+"; if (closed) "+deny+" return 'one'"), oneWorker, withEnv)
@@ -87,6 +115,23 @@ func TestAGuardCanTestForAMissingVariable(t *testing.T) {
 			t.Errorf("%s\n  got %+v %s", use, d, s.messages())
 		}
 	}
+}
+
+func TestAMissingVariableFailsOnlyTheRequestsThatUseIt(t *testing.T) {
+	s := load(t, route("try { if (req.path === '/admin' && req.headers.key !== ctx.env.UNSET) "+deny+" } finally {} return 'one'"), oneWorker, withEnv)
+	if d := s.Route(get("/admin")); d.Outcome != Exception {
+		t.Errorf("got %+v", d)
+	}
+	if d := s.Route(get("/")); d.Cluster != "one" {
+		t.Errorf("the next request got %+v", d)
+	}
+}
+
+func TestAnEmptyVariableInACheckCausesAWarning(t *testing.T) {
+	empty := func(o *Options) { o.Env = map[string]string{"KEY": ""} }
+	expectWarning(t, route("if (req.headers.a !== »ctx.env.KEY && req.headers.b !== ctx.env.KEY) "+deny+" return null"), "ctx.env.KEY is empty", empty)
+	expectWarning(t, route("if (ctx.env.KEY === 'on' || req.path === (ctx.env.KEY || '') + '/x') "+deny+" return null"), "", empty)
+	expectWarning(t, route("return req.headers.a === ctx.env.KEY ? 'one' : 'two'"), "", empty)
 }
 
 func TestAnUnlistedVariableCausesOneWarning(t *testing.T) {

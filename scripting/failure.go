@@ -30,6 +30,7 @@ func (rt *runtime) failure(x any) Decision {
 
 // describe formats a thrown value, as in "TypeError: ...", and returns its stack.
 func (rt *runtime) describe(x any) (message string, stack []goja.StackFrame) {
+	rt.env.failure = nil // formatting passes checkpoints
 	switch x := x.(type) {
 	case *goja.StackOverflowError:
 		return fmt.Sprintf("RangeError: Maximum call stack size exceeded: the limit is %d nested calls", maxCallStack), x.Stack()

@@ -35,6 +35,9 @@ func (f *useFinder) visit(node any) {
 		if n.Operator == token.PLUS {
 			f.require(n.Right)
 		}
+		if target, ok := n.Left.(*ast.BracketExpression); ok {
+			f.require(target.Member)
+		}
 	case *ast.TemplateLiteral:
 		if !f.logged[n] {
 			f.require(n.Expressions...)
@@ -52,7 +55,8 @@ func (f *useFinder) visit(node any) {
 	case *ast.CallExpression:
 		f.call(n)
 	case *ast.NewExpression:
-		if name := f.graph.Global(n.Callee); name != "Set" && name != "Map" { // they are empty then
+		// A Set or Map is empty then, and the code of the script's own classes is followed.
+		if name := f.graph.Global(n.Callee); name != "Set" && name != "Map" && !f.graph.Is(n.Callee, flow.Container) {
 			f.require(n.ArgumentList...)
 		}
 	}
@@ -91,9 +95,11 @@ func (f *useFinder) call(e *ast.CallExpression) {
 		for _, argument := range e.ArgumentList {
 			f.logged[argument] = true
 		}
-	case f.graph.Is(e.Callee, flow.Function), f.graph.IsNumeric(e), global == "Boolean", global == "isNaN":
+	case global == "Object.fromEntries":
+		f.requireKeys(e)
+	case f.graph.Is(e.Callee, flow.Function, flow.Container), f.graph.IsNumeric(e), global == "Boolean", global == "isNaN":
 	case slices.Contains([]string{"push", "unshift", "add", "set"}, method) && f.graph.Is(receiver, flow.Container):
-	case slices.Contains([]string{"includes", "indexOf", "has", "get", "test"}, method) && len(e.ArgumentList) > 0:
+	case slices.Contains([]string{"includes", "indexOf", "lastIndexOf", "has", "get", "test"}, method) && len(e.ArgumentList) > 0:
 		f.search(receiver, e.ArgumentList[0])
 		if !f.graph.IsFixed(e.ArgumentList[0]) {
 			f.requireKeys(receiver)

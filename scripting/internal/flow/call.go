@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/dop251/goja/ast"
@@ -26,7 +27,9 @@ func (g *Graph) functionOf(e ast.Expression) *function {
 	g.functions[e] = f
 	switch {
 	case parts.Generator:
-		f.results = g.constant(Unknown)
+		yielded, list := g.newList(e)
+		g.flow(f.returned, yielded.unnamed)
+		f.results = g.mix(list)
 	case parts.Async:
 		f.results = g.constant(Promise)
 	default:
@@ -66,13 +69,17 @@ func (g *Graph) invoke(callee Value, arguments []*cell) *cell {
 	return f.results
 }
 
-// invokeUncalled passes unknown arguments to the functions whose callers were not found, such as the
-// methods of classes.
+// invokeUncalled passes unknown arguments to the functions whose callers were not found, such as those
+// of a CommonJS module. Functions without a known owner, such as those of a prototype, share one this.
 func (g *Graph) invokeUncalled() {
+	_, shared := g.newContainer(new(ast.ObjectLiteral))
 	for _, node := range g.Nodes {
 		if e, ok := node.(ast.Expression); ok && g.functions[e] != nil && !g.functions[e].called {
-			g.invoke(Value{Kind: Function, Node: e}, nil)
-			g.add(g.functions[e].rest, Value{Kind: Unknown})
+			g.invoke(Value{Kind: Function, Node: e}, slices.Repeat([]*cell{g.escaped}, len(g.functions[e].parameters)+1))
+		}
+		if this, ok := node.(*ast.ThisExpression); ok && len(g.names.this[this].values) == 0 {
+			g.add(g.names.this[this], Value{Kind: Unknown})
+			g.flow(shared, g.names.this[this])
 		}
 	}
 }
@@ -98,14 +105,27 @@ func (g *Graph) IsNumeric(call *ast.CallExpression) bool {
 // call returns the cell of a call.
 func (g *Graph) call(e *ast.CallExpression) *cell {
 	arguments, result := g.cellsOf(e.ArgumentList), new(cell)
-	switch global := g.Global(e.Callee); {
+	if _, ok := e.Callee.(*ast.SuperExpression); ok {
+		return g.instantiate(g.cellOf(e.Callee), arguments)
+	}
+	global := g.Global(e.Callee)
+	switch {
 	case strings.HasPrefix(global, "Promise."):
 		return g.constant(Promise)
 	case len(arguments) == 0:
-	case global == "defineRoute", global == "Object.freeze":
+	case global == "defineRoute", global == "Object.freeze", global == "structuredClone":
 		return arguments[0]
 	case global == "Object.values", global == "Array.from" && len(arguments) == 1:
-		g.flowOnly(arguments[0], result, Container)
+		c, list := g.newList(e)
+		g.flow(g.elementsOf(arguments[0]), c.unnamed)
+		return list
+	case global == "Object.assign":
+		for _, source := range arguments[1:] {
+			g.copyProperties(source, arguments[0])
+			g.flowOnly(source, result, Container, Env, MaybeEnv)
+		}
+		g.flow(arguments[0], result)
+		return result
 	case g.IsNumeric(e):
 		for _, argument := range arguments {
 			g.flowOnly(argument, result, Variable)
@@ -118,6 +138,9 @@ func (g *Graph) call(e *ast.CallExpression) *cell {
 		} else if !isBuiltin {
 			isBuiltin = true
 			g.callBuiltin(e, arguments, result)
+			if global == "" {
+				g.escape(arguments)
+			}
 		}
 	})
 	return result
@@ -131,10 +154,13 @@ func (g *Graph) callBuiltin(e *ast.CallExpression, arguments []*cell, result *ce
 	}
 	mapped, list := g.newList(e)
 	elements := g.elementsOf(g.cellOf(receiver))
+	given := new(cell) // the arguments, and the results of callbacks
+	g.flow(list, given)
 	for _, argument := range arguments {
+		g.flowOnly(argument, given, Container)
 		g.watch(argument, func(callback Value) {
 			if callback.Kind == Function {
-				g.flow(g.invoke(callback, []*cell{elements}), mapped.unnamed)
+				g.flow(g.invoke(callback, []*cell{elements, g.mix(g.cellOf(receiver))}), mapped.unnamed)
 			}
 		})
 	}
@@ -145,7 +171,11 @@ func (g *Graph) callBuiltin(e *ast.CallExpression, arguments []*cell, result *ce
 		case v.Kind == Container && method == "map":
 			g.flow(list, result)
 		case v.Kind == Container:
-			g.callContainer(v, method, arguments, result)
+			if !g.callContainer(v, method, arguments, result) {
+				g.flow(g.mix(g.cellOf(receiver), given), result)
+			}
+		case v.Kind == Unknown:
+			g.flow(g.mix(given), result)
 		case v.Kind == Variable: // as in ctx.env.NAME?.trim()
 			g.add(result, v)
 			fallthrough
@@ -156,13 +186,14 @@ func (g *Graph) callBuiltin(e *ast.CallExpression, arguments []*cell, result *ce
 	})
 }
 
-// callContainer connects a call of a built-in method of a Container.
-func (g *Graph) callContainer(v Value, method string, arguments []*cell, result *cell) {
+// callContainer connects a call of a built-in method of a Container, and reports whether it knows the method.
+func (g *Graph) callContainer(v Value, method string, arguments []*cell, result *cell) bool {
 	c := g.containers[v.Node]
 	switch method {
 	case "filter", "slice", "values", "sort", "reverse":
 		g.add(result, v)
-		return
+		return true
+	case "includes", "indexOf", "has", "some", "every", "join":
 	case "find", "findLast", "get", "at", "pop", "shift":
 		g.flow(c.elements, result)
 	case "push", "unshift", "add":
@@ -174,6 +205,9 @@ func (g *Graph) callContainer(v Value, method string, arguments []*cell, result 
 			g.flow(arguments[0], c.keys)
 			g.flow(arguments[1], c.unnamed)
 		}
+	default:
+		return false
 	}
 	g.add(result, Value{Kind: Unknown})
+	return true
 }

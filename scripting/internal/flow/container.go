@@ -8,11 +8,12 @@ import (
 	"github.com/dop251/goja/ast"
 )
 
-// A container has the values in an object, an array, a Set, a Map or a PrefixMap.
+// A container has the values in an object, an array, a Set, a Map or a PrefixMap, or in a class and its instances.
 type container struct {
 	elements *cell // all values
 	keys     *cell // see Graph.Keys
 	unnamed  *cell // the values whose key is computed
+	nested   *cell // see variablesIn; nil until it is needed
 	named    map[string]*cell
 	declared map[string]bool // names in the literal
 	merged   bool            // another container stands for it in some cells
@@ -69,12 +70,9 @@ func (g *Graph) object(e *ast.ObjectLiteral) *cell {
 		switch p := property.(type) {
 		case *ast.PropertyShort:
 			c.declared[p.Name.Name.String()] = true
-			g.flow(g.cellOf(&p.Name), g.property(c, p.Name.Name.String()))
+			g.flow(g.bind(ast.PropertyKindValue, &p.Name, result), g.property(c, p.Name.Name.String()))
 		case *ast.PropertyKeyed:
-			value := g.cellOf(p.Value)
-			if p.Kind == ast.PropertyKindGet || p.Kind == ast.PropertyKindSet {
-				value = g.constant(Unknown)
-			}
+			value := g.bind(p.Kind, p.Value, result)
 			c.declared[keyOf(p.Key)] = true
 			g.flow(value, g.property(c, keyOf(p.Key)))
 			g.flow(g.cellOf(p.Key), c.keys)
@@ -108,7 +106,7 @@ func (g *Graph) construct(e *ast.NewExpression) *cell {
 		g.flow(g.member(entries, "1", e), c.unnamed)
 		return result
 	}
-	return g.constant(Unknown)
+	return g.instantiate(g.cellOf(e.Callee), g.cellsOf(e.ArgumentList))
 }
 
 // merge makes a container stand for another too, so that the last rows of a long table are not lost. That
@@ -123,6 +121,21 @@ func (g *Graph) merge(from, into *container) {
 	for _, name := range slices.Sorted(maps.Keys(from.named)) {
 		g.flow(from.named[name], g.property(into, name))
 	}
+}
+
+// copyProperties notes an assignment of all properties of one object to another.
+func (g *Graph) copyProperties(from, to *cell) {
+	g.watch(from, func(v Value) {
+		if v.Kind != Container {
+			g.store(to, "", g.constant(Unknown))
+			return
+		}
+		c := g.containers[v.Node]
+		g.store(to, "", c.unnamed)
+		for _, name := range slices.Sorted(maps.Keys(c.named)) {
+			g.store(to, name, c.named[name])
+		}
+	})
 }
 
 // store notes an assignment to a property.
@@ -140,6 +153,7 @@ func (g *Graph) elementsOf(list *cell) *cell {
 	g.watch(list, func(v Value) {
 		if v.Kind == Container {
 			g.flow(g.containers[v.Node].elements, result)
+			g.flowOnly(g.containers[v.Node].keys, result, Variable) // in the entries of a Map
 		} else {
 			g.add(result, summaryOf(v))
 		}

@@ -47,6 +47,10 @@ func (g *Graph) evaluate(e ast.Expression) *cell {
 		return g.array(e)
 	case *ast.ObjectLiteral:
 		return g.object(e)
+	case *ast.ClassLiteral:
+		return g.class(e)
+	case *ast.ThisExpression, *ast.SuperExpression:
+		return g.names.this[e]
 	case *ast.SpreadElement:
 		return g.elementsOf(g.cellOf(e.Expression))
 	case *ast.Optional:
@@ -62,6 +66,8 @@ func (g *Graph) evaluate(e ast.Expression) *cell {
 		return result
 	case *ast.DotExpression:
 		return g.member(g.cellOf(e.Left), e.Identifier.Name.String(), &e.Identifier)
+	case *ast.PrivateDotExpression:
+		return g.member(g.cellOf(e.Left), keyOf(&e.Identifier), &e.Identifier)
 	case *ast.BracketExpression:
 		return g.member(g.cellOf(e.Left), keyOf(e.Member), e.Member)
 	case *ast.UnaryExpression:

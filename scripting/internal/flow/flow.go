@@ -25,7 +25,7 @@ const (
 	Fixed                 // anything that does not depend on the request
 	Literal               // a string or a regular expression in the code
 	Function              // of the script
-	Container             // an object, array, Set, Map or PrefixMap that the script creates
+	Container             // an object, array, Set, Map, PrefixMap or class that the script creates
 	Promise
 
 	Request           // req
@@ -40,7 +40,7 @@ const (
 	Context  // ctx
 	Reply    // the result of ctx.ask
 	Env      // ctx.env
-	MaybeEnv // the property env of an unknown value
+	MaybeEnv // the property env of an unknown value, or a parameter that may be ctx.env
 	Variable // a property of these, or a value that is undefined or NaN if that property is undefined
 )
 
@@ -56,6 +56,7 @@ type Graph struct {
 	functions  map[ast.Expression]*function
 	containers map[ast.Expression]*container
 	pending    []*watcher
+	escaped    *cell // what the functions whose callers were not found may get
 }
 
 // A VariableRead is an expression such as ctx.env.NAME, or a name in a pattern.
@@ -70,7 +71,7 @@ func Analyze(body []ast.Statement, route ast.Expression) *Graph {
 		names: resolveNames(body), cells: make(map[ast.Expression]*cell),
 		functions: make(map[ast.Expression]*function), containers: make(map[ast.Expression]*container),
 	}
-	g.Nodes = g.names.nodes
+	g.Nodes, g.escaped = g.names.nodes, g.constant(Unknown)
 	for _, node := range g.Nodes {
 		g.connect(node)
 	}

@@ -10,7 +10,8 @@ import (
 type names struct {
 	nodes   []any
 	scopes  map[*ast.Identifier]*scope
-	returns map[*ast.ReturnStatement]ast.Expression // the function that each one leaves
+	returns map[ast.Node]ast.Expression // the function that each return or yield leaves
+	this    map[ast.Expression]*cell    // of a function or a class, and of each this and super in it
 }
 
 // A scope has the variables of a block, a loop or a function.
@@ -18,12 +19,13 @@ type scope struct {
 	outer     *scope
 	hoisted   *scope // of the function, which has the variables that var declares
 	function  ast.Expression
+	this      *cell
 	variables map[string]*cell
 }
 
 func resolveNames(body []ast.Statement) *names {
-	n := &names{scopes: make(map[*ast.Identifier]*scope), returns: make(map[*ast.ReturnStatement]ast.Expression)}
-	top := new(scope)
+	n := &names{scopes: make(map[*ast.Identifier]*scope), returns: make(map[ast.Node]ast.Expression), this: make(map[ast.Expression]*cell)}
+	top := &scope{this: new(cell)}
 	top.hoisted = top
 	srcfile.Walk(body, n.visitor(top))
 	return n
@@ -48,10 +50,16 @@ func (n *names) visitor(in *scope) func(node any) bool {
 			n.scopes[node] = in
 		case *ast.PropertyShort:
 			n.scopes[&node.Name] = in
-		case *ast.ReturnStatement:
-			n.returns[node] = in.hoisted.function
-		case *ast.FunctionLiteral, *ast.ArrowFunctionLiteral:
-			inner := &scope{outer: in, function: node.(ast.Expression)}
+		case *ast.ReturnStatement, *ast.YieldExpression:
+			n.returns[node.(ast.Node)] = in.hoisted.function
+		case *ast.ThisExpression, *ast.SuperExpression:
+			n.this[node.(ast.Expression)] = in.hoisted.this
+		case *ast.FunctionLiteral, *ast.ArrowFunctionLiteral, *ast.ClassLiteral:
+			inner := &scope{outer: in, function: node.(ast.Expression), this: in.hoisted.this}
+			if _, isArrow := node.(*ast.ArrowFunctionLiteral); !isArrow {
+				inner.this = new(cell)
+				n.this[inner.function] = inner.this
+			}
 			inner.hoisted = inner
 			srcfile.WalkChildren(node, n.visitor(inner))
 			return false

@@ -23,7 +23,7 @@ func (g *Graph) connect(node any) {
 	case *ast.FunctionDeclaration:
 		g.assign(n.Function.Name, g.cellOf(n.Function))
 	case *ast.ClassDeclaration:
-		g.assign(n.Class.Name, g.constant(Unknown))
+		g.assign(n.Class.Name, g.cellOf(n.Class))
 	case *ast.CatchStatement:
 		g.assign(n.Parameter, g.constant(Unknown))
 	case *ast.ForInStatement:
@@ -31,11 +31,18 @@ func (g *Graph) connect(node any) {
 	case *ast.ForOfStatement:
 		g.assign(loopTarget(n.Into), g.elementsOf(g.cellOf(n.Source)))
 	case *ast.ReturnStatement:
-		if f := g.names.returns[n]; f != nil {
-			g.flow(g.cellOf(n.Argument), g.functionOf(f).returned)
-		}
+		g.leave(n, n.Argument)
+	case *ast.YieldExpression:
+		g.leave(n, n.Argument)
 	case ast.Expression:
 		g.cellOf(n)
+	}
+}
+
+// leave connects a return or a yield.
+func (g *Graph) leave(at ast.Node, result ast.Expression) {
+	if f := g.names.returns[at]; f != nil {
+		g.flow(g.cellOf(result), g.functionOf(f).returned)
 	}
 }
 
@@ -60,6 +67,8 @@ func (g *Graph) assign(target ast.Expression, from *cell) {
 		}
 	case *ast.DotExpression:
 		g.store(g.cellOf(t.Left), t.Identifier.Name.String(), from)
+	case *ast.PrivateDotExpression:
+		g.store(g.cellOf(t.Left), keyOf(&t.Identifier), from)
 	case *ast.BracketExpression:
 		g.store(g.cellOf(t.Left), keyOf(t.Member), from)
 	case *ast.AssignExpression:
@@ -95,8 +104,11 @@ func (g *Graph) assignWithDefault(target ast.Expression, from *cell, otherwise a
 
 // keyOf returns the name of a property; "" if it is computed.
 func keyOf(e ast.Expression) string {
-	if literal, ok := e.(*ast.StringLiteral); ok {
-		return literal.Value.String()
+	switch key := e.(type) {
+	case *ast.StringLiteral:
+		return key.Value.String()
+	case *ast.PrivateIdentifier:
+		return "#" + key.Name.String()
 	}
 	return ""
 }

@@ -65,8 +65,8 @@ func announce(search *ast.CallExpression, dot *ast.DotExpression, chained map[as
 
 // isOptional reports whether a chain has ?. up to this link.
 func isOptional(link ast.Expression) bool {
-	for ; link != nil; link = previousLink(link) {
-		if _, ok := link.(*ast.Optional); ok {
+	for e := &link; e != nil; e = previousLink(*e) {
+		if _, ok := (*e).(*ast.Optional); ok {
 			return true
 		}
 	}

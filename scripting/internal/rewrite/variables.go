@@ -2,12 +2,16 @@ package rewrite
 
 import (
 	"github.com/dop251/goja/ast"
+	"github.com/dop251/goja/token"
 	"github.com/dop251/goja/unistring"
 )
 
 // Require is the global function that gets a value and the names of the variables of ctx.env that it may come
 // from. It returns the value, or throws if it stands for a missing one.
 const Require = "%require"
+
+// Hold is the global function that keeps its argument and returns it. Without one, it returns what it keeps.
+const Hold = "%hold"
 
 // RequireVariables passes some expressions of a tree through [Require]. required has them, with their names,
 // as nodes of written, which is another parse of the same text. It must be the first change of the tree.
@@ -22,10 +26,14 @@ func RequireVariables(tree, written *ast.Program, required map[ast.Expression][]
 			names[nodes[i].(ast.Expression)] = variables
 		}
 	}
-	chained := linksOfChains(nodes)
 	for _, node := range nodes {
+		if chain, ok := node.(*ast.OptionalChain); ok && hasRequiredLink(chain, names) {
+			unchain(chain, names)
+		}
+	}
+	for _, node := range nodesOf(tree) {
 		for e := range operandsOf(node) {
-			if names[*e] == nil || chained[*e] || isSpread(*e) {
+			if names[*e] == nil || isSpread(*e) {
 				continue
 			}
 			at, arguments := (*e).Idx0(), []ast.Expression{*e}
@@ -34,5 +42,36 @@ func RequireVariables(tree, written *ast.Program, required map[ast.Expression][]
 			}
 			*e = call(Require, at, arguments...)
 		}
+	}
+}
+
+func hasRequiredLink(chain *ast.OptionalChain, names map[ast.Expression][]string) bool {
+	for link := &chain.Expression; link != nil; link = previousLink(*link) {
+		if names[*link] != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// unchain frees the required links of an optional chain, so that they can become arguments. It turns a?.b.c()
+// into Hold(a) == null ? void null : Hold().b.c(). The ?. of a call stays, since a method would lose its object;
+// a link after it is undefined if the call is skipped.
+func unchain(chain *ast.OptionalChain, names map[ast.Expression][]string) {
+	isCallee := false
+	for link := &chain.Expression; link != nil; link = previousLink(*link) {
+		if optional, ok := (*link).(*ast.Optional); ok && !isCallee {
+			at, before := optional.Idx0(), &ast.OptionalChain{Expression: optional.Expression}
+			*link = call(Hold, at)
+			names[*link] = names[optional]
+			chain.Expression = &ast.ConditionalExpression{
+				Test:       &ast.BinaryExpression{Operator: token.EQUAL, Left: call(Hold, at, before), Right: &ast.NullLiteral{Idx: at}, Comparison: true},
+				Consequent: &ast.UnaryExpression{Operator: token.VOID, Idx: at, Operand: &ast.NullLiteral{Idx: at}},
+				Alternate:  &ast.OptionalChain{Expression: chain.Expression},
+			}
+			unchain(before, names)
+			return
+		}
+		_, isCallee = (*link).(*ast.CallExpression)
 	}
 }
