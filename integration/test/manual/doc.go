@@ -8,6 +8,8 @@
 // accept that folder at the end of each section that adds one. A new route.js removes the tests of
 // the previous one.
 //
+// The recipes also run: real sidecars start with their files, on free ports, and get requests.
+//
 // scripts/README.md, which `outrider init` writes, is generated from the manual:
 //
 //	go test ./integration/test/manual -run ScriptAuthors -update

@@ -1,0 +1,262 @@
+package manual_test
+
+import (
+	"crypto/tls"
+	"encoding/base64"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
+	"outrider/integration/tools/testcert"
+)
+
+// recipe returns a page of docs/recipes.
+func recipe(t *testing.T, name string) page {
+	t.Helper()
+	path := "docs/recipes/" + name + ".md"
+	return page{path, parse(read(t, path))}
+}
+
+// site is a folder with the files of a recipe.
+type site struct {
+	t         *testing.T
+	folder    string
+	variables []string
+}
+
+// newSite writes the files of a page. Pairs of old and new addresses replace those in its configuration.
+func newSite(t *testing.T, p page, addresses ...string) *site {
+	t.Helper()
+	s := &site{t: t, folder: t.TempDir()}
+	s.variables = []string{"XDG_RUNTIME_DIR=" + s.folder, "OUTRIDER_ADMIN__LISTEN=" + program.FreeAddress(t),
+		"OUTRIDER_STATUS__LISTEN=" + program.FreeAddress(t), "OUTRIDER_SHUTDOWN__DRAIN=0"}
+	for _, section := range p.sections {
+		for _, b := range section.blocks {
+			if b.file() == "outrider.yaml" {
+				b.text = strings.NewReplacer(addresses...).Replace(b.text)
+			}
+			if b.file() != "" {
+				s.put(b.file(), b.text)
+			}
+		}
+	}
+	return s
+}
+
+func (s *site) put(name, text string) { write(s.t, filepath.Join(s.folder, name), []byte(text)) }
+
+func (s *site) command(name string, arguments ...string) *exec.Cmd {
+	command := exec.Command(name, arguments...)
+	command.Dir, command.Env = s.folder, append(os.Environ(), s.variables...)
+	return command
+}
+
+// start runs a sidecar with additional variables until the test ends.
+func (s *site) start(variables ...string) {
+	s.t.Helper()
+	s.variables = append(s.variables, variables...)
+	process := program.Serve(s.t, s.command(binary, "run"))
+	poll.Until(s.t, "the sidecar serves or ends", func() bool { return process.Ended() || strings.Contains(process.Log.String(), "serving admin") })
+	if process.Ended() {
+		s.t.Fatal("the sidecar has ended")
+	}
+}
+
+// startOnFreePort is start for a recipe without a listener. It returns the sidecar's URL.
+func (s *site) startOnFreePort(variables ...string) string {
+	s.t.Helper()
+	address := program.FreeAddress(s.t)
+	s.start(append(variables, "OUTRIDER_LISTEN="+address)...)
+	return "http://" + address
+}
+
+// echo returns a backend that reports its name, the target, and the request's headers as Got-*.
+func echo(name string) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		for header, values := range r.Header {
+			w.Header()["Got-"+header] = values
+		}
+		w.Header().Set("Backend", name)
+		w.Header().Set("Target", r.RequestURI)
+	})
+}
+
+// backend starts an echo and returns its address.
+func backend(t *testing.T, name string) string {
+	t.Helper()
+	server := httptest.NewServer(echo(name))
+	t.Cleanup(server.Close)
+	return server.Listener.Addr().String()
+}
+
+type headers map[string]string
+
+// client sends requests, and follows no redirect.
+type client struct {
+	t   *testing.T
+	tls *tls.Config
+}
+
+// want checks the status and some headers of the response to a GET. An empty value means that the header is absent.
+func (c client) want(url string, sent headers, status int, want headers) {
+	c.t.Helper()
+	request, err := http.NewRequestWithContext(c.t.Context(), http.MethodGet, url, http.NoBody)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	for name, value := range sent {
+		request.Header.Set(name, value)
+	}
+	response, err := (&http.Transport{TLSClientConfig: c.tls, DisableKeepAlives: true}).RoundTrip(request)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if response.StatusCode != status {
+		c.t.Errorf("%s with %v: status %d, want %d", url, sent, response.StatusCode, status)
+	}
+	for name, value := range want {
+		if got := response.Header.Get(name); got != value {
+			c.t.Errorf("%s with %v: %s is %q, want %q", url, sent, name, got, value)
+		}
+	}
+}
+
+func basic(credentials string) headers {
+	return headers{"Authorization": "Basic " + base64.StdEncoding.EncodeToString([]byte(credentials)), "X-User": "mallory"}
+}
+
+func TestTheRecipeForBasicAuthenticationAdmitsOnlyThePassword(t *testing.T) {
+	t.Parallel()
+	c, p, app := client{t: t}, recipe(t, "basic-auth"), backend(t, "app")
+	url := newSite(t, p, "127.0.0.1:3000", app).startOnFreePort("SITE_PASSWORD=sé:same")
+	c.want(url, basic("admin:sé:same"), 200, headers{"Got-X-User": "admin", "Got-Authorization": ""})
+	for _, wrong := range []headers{nil, basic("admin:"), basic("admin:sé"), basic("root:sé:same"), {"Authorization": "Basic %%%"}, {"Authorization": "Bearer x"}} {
+		c.want(url, wrong, 401, headers{"WWW-Authenticate": `Basic realm="staging", charset="UTF-8"`})
+	}
+
+	empty := newSite(t, p, "127.0.0.1:3000", app).startOnFreePort("SITE_PASSWORD=")
+	c.want(empty, basic("admin:"), 503, headers{"Backend": ""})
+	unset := newSite(t, p, "127.0.0.1:3000", app).startOnFreePort()
+	c.want(unset, basic("admin:undefined"), 503, headers{"Backend": ""})
+}
+
+func TestTheRecipeForHTTPSRedirectsAndPassesChallenges(t *testing.T) {
+	t.Parallel()
+	plain, secure, acme := program.FreeAddress(t), program.FreeAddress(t), program.FreeAddress(t)
+	s := newSite(t, recipe(t, "https"), "127.0.0.1:3000", backend(t, "app"), "127.0.0.1:8888", acme, ":80", plain, ":443", secure)
+	certificate := testcert.New(testcert.Options{})
+	s.put("tls.crt", string(certificate.CertPEM))
+	s.put("tls.key", string(certificate.KeyPEM))
+	s.start()
+
+	c := client{t, &tls.Config{RootCAs: certificate.Pool(), ServerName: "localhost"}}
+	c.want("http://"+plain+"/cart?item=7", headers{"X-Forwarded-Proto": "https"}, 308, headers{"Location": "https://127.0.0.1/cart?item=7"})
+	c.want("https://"+secure+"/cart", nil, 200, headers{"Backend": "app", "Got-X-Forwarded-Proto": "https", "Strict-Transport-Security": "max-age=86400"})
+
+	challenge := "http://" + plain + "/.well-known/acme-challenge/x"
+	for range 5 { // enough to eject the backend
+		c.want(challenge, nil, 502, nil)
+	}
+	listener, err := net.Listen("tcp", acme)
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: echo("acme")}}
+	server.Start()
+	defer server.Close()
+	c.want(challenge, nil, 200, headers{"Backend": "acme"})
+}
+
+func TestTheRecipeForNginxDoesWhatItsLocationsSay(t *testing.T) {
+	t.Parallel()
+	c, address := client{t: t}, program.FreeAddress(t)
+	newSite(t, recipe(t, "nginx"), ":8080", address, "127.0.0.1:3000", backend(t, "web"),
+		"127.0.0.1:8001", backend(t, "api"), "127.0.0.1:8002", backend(t, "api")).start()
+	url := "http://" + address
+	c.want(url+"/old", nil, 301, headers{"Location": "/new"})
+	c.want(url+"/x/../api/orders?id=7", headers{"X-Real-IP": "192.0.2.1"}, 200, headers{"Backend": "api", "Target": "/orders?id=7", "Got-X-Real-IP": "127.0.0.1"})
+	c.want(url+"/apiary", nil, 200, headers{"Backend": "web", "X-Frame-Options": "DENY"})
+	for range 5 {
+		c.want(url+"/login", nil, 200, headers{"Backend": "web"})
+	}
+	poll.Until(t, "logins are limited", func() bool {
+		response, err := http.Get(url + "/login")
+		return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusTooManyRequests
+	})
+}
+
+// In place of ssh and scp: a host is a link to a site, whose file "variables" selects its sidecar.
+const (
+	localSSH = "#!/bin/sh\ncd \"$1\" && . ./variables && shift && exec $(echo \"$@\" | sed 's,/etc/outrider/,,g')\n"
+	localSCP = "#!/bin/sh\nexec cp $(echo \"$@\" | sed 's,:/etc/outrider,,g')\n"
+)
+
+// shell runs the commands under a heading of a page in the site's folder, and returns their output.
+func (s *site) shell(p page, heading string) (string, error) {
+	var commands string
+	for _, section := range p.sections {
+		for _, b := range section.blocks {
+			if section.heading == heading && b.language() == "sh" && b.file() == "" {
+				commands += b.text
+			}
+		}
+	}
+	output, err := s.command("sh", "-ec", commands).CombinedOutput()
+	return string(output), err
+}
+
+func TestTheRecipeForAFleetDeploysAndRollsBack(t *testing.T) {
+	t.Parallel()
+	c, p := client{t: t}, recipe(t, "fleet")
+	addresses := []string{"127.0.0.1:3000", backend(t, "web"), "127.0.0.1:8001", backend(t, "api")}
+	desk := newSite(t, p, addresses...)
+	desk.variables = append(desk.variables, fmt.Sprintf("PATH=%s:%s:%s", desk.folder, filepath.Dir(binary), os.Getenv("PATH")))
+	desk.put("ssh.txt", localSSH)
+	desk.put("scp.txt", localSCP)
+	// In another process: a fork of this one could hold the files open, and then they cannot be run.
+	run(t, desk.folder, nil, "sh", "-ec", "cp ssh.txt ssh; cp scp.txt scp; chmod +x ssh scp")
+
+	var urls []string
+	for _, name := range []string{"web-1", "web-2", "web-3"} {
+		host := newSite(t, p, addresses...)
+		host.put("route.js", "function route(req) { return req.path === '/api/old' ? 'api' : 'web'; }\n")
+		host.put("route.test.yaml", "- { request: GET /, expect: web }\n")
+		urls = append(urls, host.startOnFreePort()+"/api/orders")
+		host.put("variables", "export '"+strings.Join(host.variables, "' '")+"'\n")
+		if err := os.Symlink(host.folder, filepath.Join(desk.folder, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.want(urls[0], nil, 200, headers{"Backend": "web"}) // for the decision history
+	for _, step := range []struct{ heading, prints, backend string }{
+		{"Check the change", "/api/orders", "web"},
+		{"Deploy to one machine, then to all", "probation", "api"},
+		{"Undo it", "", "web"},
+	} {
+		if output, err := desk.shell(p, step.heading); err != nil || !strings.Contains(output, step.prints) {
+			t.Fatalf("%s: %v; want %q in\n%s", step.heading, err, step.prints, output)
+		}
+		for _, url := range urls {
+			c.want(url, nil, 200, headers{"Backend": step.backend})
+		}
+	}
+
+	const broken = "function route( {\n"
+	desk.put("route.js", broken)
+	if output, err := desk.command("sh", "deploy.sh", "web-1", "web-2").CombinedOutput(); err == nil {
+		t.Errorf("a broken script is deployed:\n%s", output)
+	}
+	if script, err := os.ReadFile(filepath.Join(desk.folder, "web-2", "route.js")); err != nil || string(script) == broken {
+		t.Errorf("the deployment has gone on after a refusal: %v", err)
+	}
+	c.want(urls[0], nil, 200, headers{"Backend": "web"})
+}
