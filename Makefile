@@ -37,7 +37,7 @@ CONTAINER_SUITES = compose wire
 OTHER_SUITES     = backends dashboard examples outbound doctor scripts systemd http2 prometheus attach kubernetes tools chart release
 SUITES           = $(OTHER_SUITES) $(RACE_SUITES) $(CONTAINER_SUITES)
 
-.PHONY: build help install dist module demo setup program test test-unit test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth base-image faults fuzz lint soak scale balance bench spread services-cost fmt
+.PHONY: build help install dist module demo setup program test test-unit test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth base-image faults picture fuzz lint soak scale balance bench spread services-cost fmt
 
 build: ## the command, as ./outrider
 	CGO_ENABLED=0 go build -trimpath -o outrider ./sidecar
@@ -63,7 +63,7 @@ setup: ## install the tools of test-all and bench from Debian's packages, as roo
 program:
 	CGO_ENABLED=0 go build -ldflags=-w -buildvcs=false -o "$(PROGRAM)" ./sidecar
 
-test $(SUITES) cluster forward-auth faults: program
+test $(SUITES) cluster forward-auth faults picture: program
 
 test: ## the tests that need only Go, as any user; PACKAGES, SEED, TESTFLAGS
 	@$(TEST) $(PARALLEL) -skip '$(ALLOC)' $(tested)
@@ -130,6 +130,12 @@ attach: ## the output of init --compose, read by compose; a separate module
 dashboard: ## the dashboard in a real browser, with screenshots; a separate module
 	@integration/needs.sh chromium
 	cd integration/test/dashboard && $(TEST) ./...
+
+picture: ## the README's picture of the dashboard, after four minutes of requests; as root
+	@integration/needs.sh root chromium ip unshare
+	cd integration/test/dashboard && $(TEST) -run ReadmesPicture -picture-requests 12000 \
+		-exec "unshare --net sh -c 'ip link set lo up && exec \"\$$@\"' sh"
+	cp integration/test/dashboard/screenshots/readme.png docs/dashboard.png
 
 examples: ## the example scripts between real clients and servers; as root; a separate module
 	@integration/needs.sh root ip unshare

@@ -47,7 +47,7 @@ func open(t *testing.T, address string) *page {
 	t.Cleanup(stop)
 	ctx, cancel := chromedp.NewContext(ctx, chromedp.WithErrorf(func(string, ...any) {})) // chromedp reports events that it does not know
 	t.Cleanup(cancel)
-	ctx, late := context.WithTimeout(ctx, 3*time.Minute)
+	ctx, late := context.WithTimeout(ctx, 6*time.Minute) // make picture takes four
 	t.Cleanup(late)
 	p := &page{t: t, ctx: ctx}
 	chromedp.ListenTarget(ctx, p.hear)
