@@ -18,18 +18,6 @@ func TestOverviewComparesOutriderWithHAProxyInEachRound(t *testing.T) {
 	}
 }
 
-func TestHeadlineHasEverydayAndFullLoadSideBySide(t *testing.T) {
-	entries := []entry{{contender: scripted()}, {contender: nginx()}, {contender: haproxy()}}
-	got := headline([]finding{
-		{&bench{scenario: named(t, "rest"), entries: entries}, results{{{millicores: 2}}, {{}}, {{millicores: 1}}}},
-		{&bench{scenario: named(t, "c32free"), entries: entries}, results{{{cpu: 30}}, {{cpu: 20}}, {{cpu: 25}}}},
-	})
-	const want = "| idle | full load |\n|---|--:|--:|\n| HAProxy | 2.00 | 1.20 |\n| nginx | - | 1.50 |\n"
-	if !strings.HasSuffix(got, want) {
-		t.Errorf("got\n%s\nwant the end\n%s", got, want)
-	}
-}
-
 func TestEarlierBuildIsComparedWithTheOutriderOfTheSameConfiguration(t *testing.T) {
 	o, err := parseOptions(strings.Fields("-scenario c32 -contenders outrider,outrider+script,nginx -before /old/outrider"), io.Discard)
 	if err != nil {

@@ -13,39 +13,7 @@ func overview(findings []finding) string {
 	if scripts != "" {
 		scripts = "\n## Scripts\n\n" + scripts
 	}
-	return scripts + headline(findings) + everydayOverview(findings) + besideOverview(findings)
-}
-
-// headline returns the table that has everyday and full load side by side; "" without such findings.
-func headline(findings []finding) string {
-	loads, toNginx, toHAProxy := []string{"CPU time, as a multiple of"}, []string{"nginx"}, []string{"HAProxy"}
-	for _, f := range findings {
-		title, quoted := map[string]string{
-			"rest": "idle", "r20": "20 requests/s", "r300": "300/s", "r2000": "2,000/s", "c32free": "full load",
-		}[f.stage.name]
-		ours := indexOf(f.stage.entries, scripted().name)
-		if !quoted || ours < 0 {
-			continue
-		}
-		multiple := func(name string) string {
-			v, base := f.stage.view, indexOf(f.stage.entries, name)
-			if base < 0 || !slices.Contains(v.baselines, name) {
-				return "-"
-			}
-			return fmt.Sprintf("%.2f", spreadOf(ratios(each(f.all[ours], v.figure), each(f.all[base], v.figure))).median)
-		}
-		loads, toNginx, toHAProxy = append(loads, title), append(toNginx, multiple("nginx")), append(toHAProxy, multiple("haproxy"))
-	}
-	if len(loads) == 1 {
-		return ""
-	}
-	var t strings.Builder
-	t.WriteString("\n## Everyday and full load\n\nOutrider with the default script, nothing pinned.\n\n")
-	writeRow(&t, loads)
-	t.WriteString("|---|" + strings.Repeat("--:|", len(loads)-1) + "\n")
-	writeRow(&t, toHAProxy)
-	writeRow(&t, toNginx)
-	return t.String()
+	return scripts + everydayOverview(findings) + besideOverview(findings)
 }
 
 // everydayOverview returns one table with a line for each everyday scenario; "" if none has run with both Outrider

@@ -32,9 +32,6 @@ const (
 	KindEngine // goja.Value: an object or a symbol of the engine
 )
 
-// Number returns n as a value.
-func Number(n float64) Value { return Value{Kind: KindNumber, Number: n} }
-
 // Boolean returns b as a value.
 func Boolean(b bool) Value {
 	if b {
