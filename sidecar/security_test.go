@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -12,35 +13,64 @@ import (
 // root is the top folder of the repository.
 const root = ".."
 
-// threatModel names the tests that show what it claims.
-const threatModel = "docs/reference/security.md"
+const (
+	threatModel = "docs/reference/security.md"
+	// evidence names the tests that show each claim of the threat model.
+	evidence = "sidecar/testdata/threat-model.txt"
+)
 
-func TestEveryTestThatTheThreatModelNamesExists(t *testing.T) {
+func TestEveryTestOfTheThreatModelExists(t *testing.T) {
 	there := testsOf(t, root)
-	named := regexp.MustCompile("`((?:Test|Fuzz)[A-Za-z0-9_]+)`").FindAllStringSubmatch(read(t, threatModel), -1)
-	if len(named) < 100 {
-		t.Errorf("%d tests are named: is this the page?", len(named))
-	}
-	for _, name := range named {
-		if !there[name[1]] {
-			t.Errorf("%s: %s no longer exists; name the test that shows the claim now, or remove the claim", threatModel, name[1])
+	for _, tests := range testsByClaim(t) {
+		for _, name := range tests {
+			if !there[name] {
+				t.Errorf("%s: %s no longer exists; name the test that shows the claim now, or remove the claim", evidence, name)
+			}
 		}
 	}
 }
 
-func TestEveryClaimOfTheThreatModelNamesATest(t *testing.T) {
-	shown := false // by the table that we are in
-	for line := range strings.Lines(read(t, threatModel)) {
-		cells := strings.Split(strings.Trim(line, "| \n"), " | ")
-		switch last := cells[len(cells)-1]; {
-		case !strings.HasPrefix(line, "|"):
-			shown = false
-		case last == "test":
-			shown = true
-		case shown && !strings.HasPrefix(line, "|---") && !strings.Contains(last, "`Test") && !strings.Contains(last, "`Fuzz"):
-			t.Errorf("%s: no test shows %q", threatModel, cells[0])
+func TestEveryClaimOfTheThreatModelHasATest(t *testing.T) {
+	untested := claims(t)
+	all := slices.Clone(untested)
+	for beginning := range testsByClaim(t) {
+		differs := func(claim string) bool { return !strings.HasPrefix(claim, beginning) }
+		matches := slices.DeleteFunc(slices.Clone(all), differs)
+		if len(matches) != 1 {
+			t.Errorf("%s: %d claims of %s begin with %q; want one", evidence, len(matches), threatModel, beginning)
 		}
+		untested = slices.DeleteFunc(untested, func(claim string) bool { return !differs(claim) })
 	}
+	for _, claim := range untested {
+		t.Errorf("%s names no test for %q", evidence, claim)
+	}
+}
+
+// claims returns the list items and table rows that say what is protected.
+func claims(t *testing.T) (all []string) {
+	t.Helper()
+	_, section, _ := strings.Cut(read(t, threatModel), "\n## What is protected\n")
+	section = strings.ReplaceAll(section, "| limit | protects |\n", "")
+	for _, claim := range regexp.MustCompile(`(?m)^[-|] (.+)`).FindAllStringSubmatch(section, -1) {
+		all = append(all, claim[1])
+	}
+	if len(all) == 0 {
+		t.Fatalf("no claims are found in %s", threatModel)
+	}
+	return all
+}
+
+// testsByClaim returns the names of the tests by the first words of their claim.
+func testsByClaim(t *testing.T) map[string][]string {
+	t.Helper()
+	all := make(map[string][]string)
+	for _, line := range regexp.MustCompile(`(?m)^([^#\n].*) => (\w.*)`).FindAllStringSubmatch(read(t, evidence), -1) {
+		all[line[1]] = append(all[line[1]], strings.Fields(line[2])...)
+	}
+	if len(all) == 0 {
+		t.Fatalf("no tests are found in %s", evidence)
+	}
+	return all
 }
 
 func TestTheThreatModelTellsWhatEachLimitProtects(t *testing.T) {

@@ -2,7 +2,7 @@
 // mutual TLS between sidecars.
 //
 // Every sidecar derives the same certificate authority from a key, and signs its own certificate.
-// So a holder of the key can take any name; see SECURITY.md.
+// So a holder of the key can take any name; see docs/reference/security.md.
 package identity
 
 import (
