@@ -85,8 +85,16 @@ func (c *nameCheck) tokenName(callee *ast.DotExpression, arguments []ast.Express
 		return
 	}
 	if name, ok := arguments[0].(*ast.StringLiteral); ok && !slices.Contains(c.env.Tokens, name.Value.String()) {
-		c.add(name.Idx, input.UnknownToken("the string "+name.Literal, name.Value.String(), c.env.Tokens), certain)
+		c.addMissing("token", name, input.UnknownToken("the string "+name.Literal, name.Value.String(), c.env.Tokens), certain)
 	}
+}
+
+// addMissing reports a name that the configuration lacks.
+func (c *nameCheck) addMissing(kind string, name *ast.StringLiteral, message string, certain bool) {
+	c.add(name.Idx, message, certain)
+	w := c.warnings[name.Idx]
+	w.Missing = kind + " " + name.Value.String()
+	c.warnings[name.Idx] = w
 }
 
 // question checks the arguments of ctx.ask in the source.
@@ -97,7 +105,7 @@ func (c *nameCheck) question(callee *ast.DotExpression, arguments []ast.Expressi
 	}
 	if name, ok := arguments[0].(*ast.StringLiteral); ok {
 		if _, _, known := c.env.Clusters.Health(name.Value.String()); !known {
-			c.add(name.Idx, "ctx.ask: "+input.NoCluster(name.Value.String(), c.env.Clusters).Error(), certain)
+			c.addMissing("cluster", name, "ctx.ask: "+input.NoCluster(name.Value.String(), c.env.Clusters).Error(), certain)
 		}
 	}
 	if len(arguments) < 2 {
