@@ -140,7 +140,7 @@ func (d *Debouncer) Settled(now Snapshot, at time.Time) bool {
 	if d.since.IsZero() || now != d.pending {
 		d.pending, d.since = now, at
 	}
-	if at.Sub(d.since) < d.quietTime() && (now.Missing || at.Sub(d.first) < restlessTime) {
+	if at.Sub(d.since) < d.quietTime() && at.Sub(d.first) < restlessTime {
 		return false
 	}
 	d.forget()

@@ -166,3 +166,14 @@ func TestAChangeCountsOnceTheFilesAreStable(t *testing.T) {
 		}
 	}
 }
+
+func TestFileThatKeepsChangingCountsAfterFiveSecondsEvenIfAnotherIsMissing(t *testing.T) {
+	var d watch.Debouncer
+	began := time.Now()
+	for second := range 6 {
+		now := watch.Snapshot{Digest: watch.Digest{byte(second)}, Changed: true, Missing: true}
+		if got := d.Settled(now, began.Add(time.Duration(second)*time.Second)); got != (second == 5) {
+			t.Errorf("after %d s, settled is %v", second, got)
+		}
+	}
+}
