@@ -43,7 +43,7 @@ func (c Client) Reload(ctx context.Context) error {
 	return c.do(ctx, call{method: http.MethodPost, path: "/reload", timeout: writeTimeout}, new(reloadResponse))
 }
 
-// ForceReload is Reload even if the script needs a cluster that the configuration lacks.
+// ForceReload is Reload even if script and configuration do not agree.
 func (c Client) ForceReload(ctx context.Context) error {
 	return c.do(ctx, call{method: http.MethodPost, path: "/reload?force=true", timeout: writeTimeout}, new(reloadResponse))
 }

@@ -71,7 +71,7 @@ type Sidecar interface {
 	WriteDecisions(to io.Writer, id string) error
 }
 
-// A ForceReloader is a [Sidecar] that can reload although the script needs a cluster that the configuration lacks.
+// A ForceReloader is a [Sidecar] that can reload although script and configuration do not agree.
 type ForceReloader interface {
 	ForceReload(ctx context.Context) error
 }

@@ -147,6 +147,7 @@ type App struct {
 	calls     *outbound.Calls      // nil if outbound was never on
 
 	refusedFiles rollout.Files // of the script that a refused configuration names; it may not be the active one
+	refusedWith  string        // the version of the script that was active then
 }
 
 // active is the state that a reload replaces as a whole.

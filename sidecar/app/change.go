@@ -19,7 +19,7 @@ import (
 // script that was rolled back. See Refresh.
 func (a *App) Reload(context.Context) error { return a.change(rollout.Manual, true) }
 
-// ForceReload is Reload even if the script needs a cluster that the configuration lacks.
+// ForceReload is Reload even if the change would be held back until script and configuration agree.
 func (a *App) ForceReload(context.Context) error { return a.change(rollout.Forced, true) }
 
 // Refresh is Reload after a signal. A version of the script that was rolled back stays inactive.
@@ -52,8 +52,10 @@ func (a *App) change(mode rollout.Mode, readConfig bool) error {
 		return nil
 	}
 	a.setReloadError(err)
+	defer func() { a.refusedWith = a.scriptVersion() }()
 	a.log.WithError(err).Error("reload refused; keeping the running configuration")
-	if version, _ := a.changeScript(mode); version != "" {
+	// The operator has forced the pair, not the script with the old configuration.
+	if version, _ := a.changeScript(min(mode, rollout.Manual)); version != "" {
 		return fmt.Errorf("%w\nthe script in the files is active (%s), but not the configuration", err, version)
 	}
 	return err
@@ -86,12 +88,20 @@ func (a *App) changeScript(mode rollout.Mode) (version string, err error) {
 	if script == nil {
 		return "", nil
 	}
-	before := script.Status().Version
+	before := a.scriptVersion()
 	err = script.Update(mode)
-	if now := script.Status().Version; err == nil && now != before {
+	if now := a.scriptVersion(); err == nil && now != before {
 		return now, nil
 	}
 	return "", err
+}
+
+// scriptVersion returns the active version of the script; "" if there is none.
+func (a *App) scriptVersion() string {
+	if script := a.active.Load().route.Versions(); script != nil {
+		return script.Status().Version
+	}
+	return ""
 }
 
 // setReloadError records why the configuration in the files was refused.

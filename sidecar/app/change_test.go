@@ -209,3 +209,44 @@ func TestRequestKeepsTheClustersWithWhichItsDecisionBegan(t *testing.T) {
 		}
 	})
 }
+
+func TestForcedReloadOfABrokenConfigurationDoesNotForceTheScript(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		p := startProject(t, routeTo("api0"))
+		writeFile(t, p.script, routeTo("api1"))
+		p.write(p.configuration("api1", p.next) + "clusterz: {}")
+		if p.ForceReload(t.Context()) == nil {
+			t.Error("it was not refused")
+		}
+		p.expect("first", "clusterz", `route returns "api1"`)
+	})
+}
+
+func TestFirstScriptIsHeldBackUntilItsClusterExists(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		p := startProject(t, routeTo("api1"))
+		p.write("clusters: { api0: { backends: " + list(p.first) + " } }\n")
+		pass(noticed)
+		p.write(p.configuration("api0", p.first))
+		pass(noticed)
+		if s := p.Status(); s.Script != nil || !strings.Contains(s.Config.Refused, "held back") {
+			t.Errorf("the status is %+v, %+v", s.Script, s.Config)
+		}
+		writeFile(t, p.script, routeTo("api0"))
+		p.expect("first", "", "")
+	})
+}
+
+func TestHeldConfigurationIsTriedAgainAfterARollback(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		p := startProject(t, "function route() { return { respond: { body: 'none' } }; }")
+		writeFile(t, p.script, routeTo("api0"))
+		p.expect("first", "", "")
+		p.write(p.configuration("api1", p.next))
+		p.expect("first", "held back", "")
+		if err := p.Rollback(""); err != nil {
+			t.Fatal(err)
+		}
+		p.expect("none", "", "rolled back")
+	})
+}

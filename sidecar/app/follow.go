@@ -51,8 +51,12 @@ func (a *App) lookAtScript() (watch.Snapshot, []string) {
 	return watch.Snapshot{}, nil
 }
 
+// lookAtRefusedScript looks at what a refused configuration depends on: its script, and the active one, which a
+// rollback may have replaced.
 func (a *App) lookAtRefusedScript() (watch.Snapshot, []string) {
 	a.reloading.Lock()
 	defer a.reloading.Unlock()
-	return a.refusedFiles.Look()
+	now, files := a.refusedFiles.Look()
+	now.Changed = now.Changed || a.active.Load().reloadError != nil && a.scriptVersion() != a.refusedWith
+	return now, files
 }

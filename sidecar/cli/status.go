@@ -93,7 +93,7 @@ func reloadCommand() *cobra.Command {
 		},
 	}
 	from.registerWithAdmin(cmd)
-	cmd.Flags().BoolVar(&force, "force", false, "also if the script needs a cluster that the configuration lacks")
+	cmd.Flags().BoolVar(&force, "force", false, "apply a change that is held back until script and configuration agree")
 	return cmd
 }
 

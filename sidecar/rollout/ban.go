@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 )
 
@@ -92,6 +93,21 @@ func (bs bans) complete(inFiles identity, good *snapshot) {
 			b.Code = inFiles.code
 		}
 	}
+}
+
+// updateFolder matches the folder of a ConfigMap's update, which earlier releases wrote into bundles.
+var updateFolder = regexp.MustCompile(`\.\.[0-9][0-9_.]*/`)
+
+// withoutUpdateFolders makes the bans of those releases apply to the bundles of this one.
+func (bs bans) withoutUpdateFolders(h history) bans {
+	for _, r := range h {
+		for _, b := range bs {
+			if b.Code == r.snapshot.codeHash() && r.snapshot.Map != nil {
+				b.Code = hashOf(updateFolder.ReplaceAll(r.snapshot.Code, nil))
+			}
+		}
+	}
+	return bs
 }
 
 // lift removes the bans on a version.

@@ -1,12 +1,17 @@
 package rollout
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/sirupsen/logrus"
+
+	"outrider/scripting"
+	"outrider/sidecar/watch"
 )
 
 // A Mode says who wants a change, and thus what may prevent it.
@@ -16,7 +21,7 @@ type Mode uint8
 const (
 	Automatic Mode = iota // a file has changed, or a signal has arrived
 	Manual                // an operator asks for the files: code that was rolled back gets another chance
-	Forced                // as Manual, and a missing cluster does not hold the change back
+	Forced                // as Manual, and the change is not held back until script and configuration agree
 )
 
 // A Candidate is a version that is ready to become active with a configuration.
@@ -96,6 +101,7 @@ func (c *Candidate) make() error {
 		return nil
 	}
 	v.noteRefusal(s, c.refused)
+	c.refused = v.mentionData(c.refused, s)
 	switch {
 	case same(s, active.config.Settings):
 		return nil
@@ -106,6 +112,19 @@ func (c *Candidate) make() error {
 		return fmt.Errorf("%w\nthe active version %s does not work with the new configuration either: %w", c.refused, active.hash, err)
 	}
 	return nil
+}
+
+// mentionData adds to a refusal that new data stays inactive along with refused code. It may be meant for
+// that code only, but it may also revoke a key.
+func (v *Versions) mentionData(refused error, s Settings) error {
+	active := v.routing.Load().active
+	if s.Data == "" || v.inFiles.code == active.snapshot.codeHash() {
+		return refused
+	}
+	if data, err := watch.ReadFile(s.Data, scripting.MaxData); err != nil || bytes.Equal(data, active.snapshot.Data) {
+		return refused
+	}
+	return fmt.Errorf("%w\n%s has changed too, and stays inactive until the script is corrected", refused, filepath.Base(s.Data))
 }
 
 // accept makes a loaded version the candidate, if it passes the comparison with the active one.
@@ -124,8 +143,8 @@ func (c *Candidate) accept(next *version, err error) error {
 		err = heldBack(compared.missing)
 	case next.hash != active.hash:
 		c.compared, err = compared, compared.fault(next.name(), c.config.Settings)
-	case next.retained == active.retained: // the configuration was written for another version
-		err = compared.mostFail(next.name())
+	case compared.mostFail(next.name()) != nil && c.mode != Forced: // only the configuration has changed
+		err = heldBack(compared.mostFail(next.name()))
 	}
 	if err != nil {
 		v.retire(next)

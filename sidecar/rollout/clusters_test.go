@@ -58,7 +58,7 @@ func (s *site) configure(mode rollout.Mode, clusters ...string) error {
 // byPath sends a request to the cluster that its path names.
 const byPath = "function route(req) { return req.path.slice(1) || 'one'; }"
 
-func TestChangeIsHeldBackWhileItNewlyNeedsAMissingCluster(t *testing.T) {
+func TestChangeIsHeldBackWhileItNewlyNeedsWhatTheConfigurationLacks(t *testing.T) {
 	const table = "const to = { '/two': '%s' }; function route(req) { return to[req.path] ?? 'one'; }"
 	const secret = "function route(req) { return req.cookies.get('session') === 'a-long-secret' ? req.path.slice(1) : 'one'; }"
 	for name, c := range map[string]struct {
@@ -70,7 +70,10 @@ func TestChangeIsHeldBackWhileItNewlyNeedsAMissingCluster(t *testing.T) {
 		"literal name, removed":      {always("two"), always("two"), []string{"one"}, `route.js:1:27: route returns "two"`},
 		"literal name, also added":   {always("two"), always("three"), []string{"one", "three"}, ""},
 		"already missing":            {always("three"), always("three") + "// edited", []string{"one"}, ""},
-		"subrequest":                 {always("one"), "function route(req, ctx) { if (req.path === '/x') ctx.ask('auth'); return 'one'; }", []string{"one"}, `ctx.ask names "auth"`},
+		"subrequest":                 {always("one"), "function route(req, ctx) { if (req.path === '/x') ctx.ask('auth'); return 'one'; }", []string{"one"}, `there is no cluster "auth"`},
+		"token":                      {always("one"), "function route(req) { if (req.path === '/x') req.token('users'); return 'one'; }", []string{"one"}, "the configuration has no tokens"},
+		"variable of a guard":        {always("one"), "function route(req, ctx) { return req.path === '/x' && req.headers.get('k') !== ctx.env.KEY ? { respond: { status: 401 } } : 'one'; }", []string{"one"}, "ctx.env.KEY is undefined"},
+		"other variable":             {always("one"), "function route(req, ctx) { return ctx.env.TO ?? 'one'; }", []string{"one"}, ""},
 		"computed name":              {fmt.Sprintf(table, "two"), fmt.Sprintf(table, "three"), []string{"one", "two"}, `/two needs "three"`},
 		"computed name, removed":     {byPath, byPath, []string{"one"}, `/two needs "two"`},
 		"computed name, not in use":  {byPath, byPath + "// edited", []string{"one", "two"}, ""},
@@ -135,4 +138,31 @@ func TestAutomaticRollbackEndsWhenTheScriptGetsAnotherVariable(t *testing.T) {
 	s.expectVersions(good)
 	s.reload(func(with *rollout.Settings) { with.Env = map[string]string{"TO": "two"} })
 	s.expectVersions(edited, good)
+}
+
+func TestConfigurationUnderWhichMostRequestsWouldFailIsHeldBack(t *testing.T) {
+	s := open(t, "function route() { return null; }", func(with *setup) { with.settings.DefaultCluster = "one" })
+	for range 3 {
+		s.decides("/")
+	}
+	if err := s.configure(rollout.Manual, "one"); err == nil || !strings.Contains(err.Error(), "3 of the last 3 requests would fail") {
+		t.Errorf("without default_cluster: %v", err)
+	}
+	must(t, s.configure(rollout.Forced, "one"))
+}
+
+func TestVersionThatWouldFailMoreRequestsIsNotRestored(t *testing.T) {
+	s := open(t, "function route(req, ctx) { return req.path === '/' ? ctx.env.OLD.trim() : 'one'; }", func(with *setup) { with.settings.Env = map[string]string{"OLD": "one"} })
+	old := s.Status().Version
+	s.write(brokenForSome)
+	must(t, s.configure(rollout.Automatic, "one", "two"))
+	edited := s.Status().Version
+	for range 10 {
+		s.serve(1, "/")
+	}
+	s.failOften()
+	s.expectVersions(edited, old)
+	if err := s.Rollback(""); err == nil || !strings.Contains(err.Error(), "it would fail on 10 of") {
+		t.Errorf("a rollback by hand: %v", err)
+	}
 }

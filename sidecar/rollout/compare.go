@@ -22,7 +22,9 @@ type comparison struct {
 	failing  int      // requests on which the new version fails, and the last good one does not
 	example  string   // of such a failure
 	failures Failures // all of the new version
-	missing  error    // says which missing cluster the new version needs, and the active one does not; else nil
+	missing  error    // says what the new version needs and its configuration lacks, unless the active one lacks it too; else nil
+
+	mended, broken int // of the requests that the active version has decided, those that only it fails, and only the new one
 }
 
 // compare checks a version against its configuration, and repeats the recorded decisions with it, the
@@ -30,7 +32,11 @@ type comparison struct {
 func (v *Versions) compare(next *version) comparison {
 	now := v.routing.Load()
 	active := now.active
-	c := comparison{missing: next.newlyNamed(active)}
+	c := comparison{missing: next.newlyNamed(active.script.Missing())}
+	reference := now.reference()
+	if next.hash == active.hash { // only the configuration is on trial
+		reference = active
+	}
 	entries := v.Decisions()
 	began := time.Now()
 	for i := len(entries) - 1; i >= 0 && time.Since(began) < compareLimit; i-- {
@@ -40,10 +46,13 @@ func (v *Versions) compare(next *version) comparison {
 		}
 		replayed, missing := next.replay(e)
 		c.AddReplay(e, replayed)
+		if len(replayed.Unknown) == 0 && e.Version == active.hash {
+			c.weigh(failsClient(e.Decision), failsClient(replayed.Decision))
+		}
 		if missing != "" && active.serves(e, missing) {
 			c.noteMissing(next, e, missing)
 		} else if len(replayed.Unknown) == 0 && failsClient(replayed.Decision) {
-			c.noteFailure(now.reference(), e, replayed.Decision)
+			c.noteFailure(reference, e, replayed.Decision)
 		}
 	}
 	return c
@@ -72,6 +81,14 @@ func (s *version) serves(e *record.Entry, missing string) bool {
 	return missingToo != missing && (len(replayed.Unknown) > 0 || !failsClient(replayed.Decision))
 }
 
+func (c *comparison) weigh(activeFails, nextFails bool) {
+	if activeFails && !nextFails {
+		c.mended++
+	} else if nextFails && !activeFails {
+		c.broken++
+	}
+}
+
 func (c *comparison) noteMissing(next *version, e *record.Entry, cluster string) {
 	c.failures.add(e, record.Decision{Error: "route needs " + next.describeMissing(cluster)})
 	if c.missing == nil {
@@ -97,6 +114,14 @@ func (c *comparison) fault(name string, s Settings) error {
 		return fmt.Errorf("%s: %s; script.max_moved is %g%%", name, c.String(), 100*s.MaxMoved)
 	}
 	return nil
+}
+
+// againstRollback returns why an earlier version with this result must not be restored, or nil.
+func (c *comparison) againstRollback() error {
+	if c.missing == nil && c.broken >= minFailing && c.broken > c.mended {
+		return fmt.Errorf("it would fail on %d of the last %d requests, for example: %s", c.failures.Requests, c.Compared, c.failures.Reasons[0].Reason)
+	}
+	return c.missing
 }
 
 // mostFail returns an error if most of the requests would fail, else nil.

@@ -1,6 +1,9 @@
 package rollout
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // Judge does what Supervise does at each turn, for tests that expect nothing to happen.
 func (v *Versions) Judge() { v.judge() }
@@ -13,4 +16,13 @@ func (v *Versions) Backdate(by time.Duration) {
 		r.replaced = r.replaced.Add(-by)
 	}
 	v.renew(v.routing.Load().active)
+}
+
+// RewriteBannedCode replaces a text in the code that was rolled back last, also in state_dir.
+func (v *Versions) RewriteBannedCode(old, text string) {
+	bad := v.history.last(func(r *retained) bool { return r.standing == rolledBack })
+	before, after, _ := strings.Cut(string(bad.snapshot.Code), old)
+	bad.snapshot.Code = []byte(before + text + after)
+	v.bans = bans{}.add(bad, v.history.active(), lack{})
+	v.saveState()
 }

@@ -26,10 +26,10 @@ func (v *Versions) loadFallbacks(fits func(*Configuration) bool) (all []fallback
 	return all
 }
 
-// loadRestorable loads the version that an automatic rollback activates; nil if there is none. The caller
+// loadRestorable loads the version that history.restorable returns; nil if there is none. The caller
 // holds changing, and uses or discards it.
-func (v *Versions) loadRestorable() *version {
-	if r := v.history.restorable(time.Now(), v.config.Settings.Probation.Window); r != nil {
+func (v *Versions) loadRestorable(proven *retained) *version {
+	if r := v.history.restorable(time.Now(), v.config.Settings.Probation.Window, proven); r != nil {
 		return v.standIn(r, v.isCurrent)
 	}
 	return nil

@@ -3,6 +3,7 @@ package rollout_test
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -253,5 +254,40 @@ func TestARestartDoesNotActivateARefusedSave(t *testing.T) {
 	must(t, os.Remove(tests))
 	if got := open(t, "", tested, keeps).decides("/"); got != "one" {
 		t.Errorf("without the tests it decides %s", got)
+	}
+}
+
+func TestLongerWindowDoesNotReviveAGuard(t *testing.T) {
+	s := open(t, guard("/none/"))
+	edited := s.save(guard("/some/"))
+	s.Backdate(time.Hour)
+	s.save(guard("/some/"), func(with *rollout.Settings) { with.Probation.Window = 2 * time.Hour })
+	s.expectVersions(edited)
+}
+
+// withData returns a script's data file, and a setup that uses it.
+func withData(t *testing.T) (write func(text string), option func(*setup)) {
+	data := filepath.Join(t.TempDir(), "data.json")
+	write = func(text string) { must(t, os.WriteFile(data, []byte(text), 0o600)) }
+	write("0")
+	return write, func(with *setup) { with.settings.Data, with.settings.Record = data, 0 }
+}
+
+func TestFrequentSavesOfDataDoNotHideFaultyCode(t *testing.T) {
+	write, option := withData(t)
+	s := open(t, guard("/none/"), option)
+	good := s.Status().Version
+	s.write(guard("/some/"))
+	for i := range 10 {
+		write(fmt.Sprint(i))
+		must(t, s.Update(rollout.Automatic))
+		s.serve(i, []string{"/", "/some/thing"}[i%2])
+	}
+	s.Judge()
+	s.expectVersions(good)
+
+	write("10")
+	if err := s.Update(rollout.Automatic); err == nil || !strings.Contains(err.Error(), "data.json has changed too, and stays inactive") {
+		t.Errorf("new data for code that was rolled back: %v", err)
 	}
 }

@@ -34,8 +34,9 @@ type retained struct {
 	lastError atomic.Pointer[string] // of its last failed call; nil if there was none
 
 	// guarded by Versions.changing
-	since    time.Time // last activation
-	replaced time.Time // end of that activation; zero while it is active
+	since    time.Time     // last activation
+	replaced time.Time     // end of that activation; zero while it is active
+	window   time.Duration // as configured at that end; zero if unknown
 	standing standing
 	why      string // it was rolled back
 	guard    bool   // see scripting.Access

@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"bytes"
 	"slices"
 	"time"
 )
@@ -23,6 +24,9 @@ func (v *Versions) install(next *version) {
 	}
 	if next.standing != trusted {
 		to.probation = newProbation(rules, to.since)
+		if old := v.routing.Load(); old.probation != nil && bytes.Equal(old.active.snapshot.Code, next.snapshot.Code) {
+			to.probation.inherit(old.probation)
+		}
 	}
 	v.bans = v.bans.lift(next.snapshot.identity())
 	v.use(to)

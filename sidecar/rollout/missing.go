@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -61,19 +60,22 @@ func hasCluster(among scripting.Clusters, name string) bool {
 	return ok
 }
 
-// newlyNamed returns an error if the code of a version names a missing cluster, unless the active
-// version does so too; else nil.
-func (s *version) newlyNamed(active *version) error {
-	for _, name := range s.namedMissing {
-		if slices.Contains(active.namedMissing, name) {
-			continue
+// newlyNamed returns an error if the code of a version names a cluster, token or variable that its
+// configuration lacks, and that was not missing before; else nil.
+func (s *version) newlyNamed(before []scripting.Missing) error {
+	for _, m := range s.script.Missing() {
+		if !slices.ContainsFunc(before, func(old scripting.Missing) bool { return old.What == m.What }) {
+			return errors.New(m.Message)
 		}
-		for _, message := range s.script.UnknownClusters() {
-			if strings.Contains(message, "returns "+strconv.Quote(name)) {
-				return errors.New(message)
-			}
-		}
-		return fmt.Errorf("%s: ctx.ask names %s", s.name(), s.describeMissing(name))
+	}
+	return nil
+}
+
+// HoldBack returns an error if the first version names something that its configuration lacks, unless the
+// mode is Forced. It is for a script that a reload adds; at a start, that is only a warning.
+func (v *Versions) HoldBack(mode Mode) error {
+	if missing := v.routing.Load().active.newlyNamed(nil); missing != nil && mode != Forced {
+		return heldBack(missing)
 	}
 	return nil
 }
@@ -82,7 +84,7 @@ func (s *version) describeMissing(name string) string {
 	return fmt.Sprintf("%q, which is not a cluster%s", s.mask(name), spelling.DidYouMean(name, s.config.Clusters.Names()))
 }
 
-// heldBack explains that a change waits for a missing cluster.
-func heldBack(missing error) error {
-	return fmt.Errorf("%w (the change is held back until script and configuration agree; `outrider reload --force` applies it as it is)", missing)
+// heldBack explains that a change waits for the other file.
+func heldBack(why error) error {
+	return fmt.Errorf("%w (the change is held back until script and configuration agree; `outrider reload --force` applies it as it is)", why)
 }

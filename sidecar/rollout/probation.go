@@ -26,10 +26,17 @@ const (
 type probation struct {
 	rules ProbationRules
 
-	mu            sync.Mutex // guards the fields below
+	mu         sync.Mutex // guards the fields below
+	cleanSince time.Time  // the last time that another version had to decide, or the begin
+	cleanCalls int        // calls since then
+	tally
+}
+
+// A tally counts the calls of some code, whatever its data.
+type tally struct {
+	since         time.Time
 	calls         int
-	cleanSince    time.Time    // the last time that another version had to decide, or the begin
-	cleanCalls    int          // calls since then
+	decidedBy     *retained    // the fallback that has last decided; nil if none has
 	errors        int          // failed calls, except those on which the fallbacks failed too
 	timeouts      int          // included in errors
 	lateRequest   *requestCopy // on which a call timed out
@@ -55,7 +62,27 @@ func (s *upToTwo) add(hash uint64) {
 }
 
 func newProbation(rules ProbationRules, began time.Time) *probation {
-	return &probation{rules: rules, cleanSince: began}
+	return &probation{rules: rules, cleanSince: began, tally: tally{since: began}}
+}
+
+// inherit continues the count of an earlier version with the same code, so that frequent saves of the data do
+// not hide faulty code. A count that is older than the window, or that calls for a rollback, ends.
+func (t *probation) inherit(old *probation) {
+	old.mu.Lock()
+	defer old.mu.Unlock()
+	if t.since.Sub(old.since) < t.rules.Window && !old.exceedsLimits() {
+		t.tally = old.tally
+	}
+}
+
+// lastFallback returns the fallback that has last decided, or nil. t may be nil.
+func (t *probation) lastFallback() *retained {
+	if t == nil {
+		return nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.decidedBy
 }
 
 // observe counts a call. The client and the request are given as hashes. It reports whether
@@ -126,10 +153,10 @@ func (t *probation) forgiveTimeouts() {
 
 // extend is called when another version had to decide on a request. Probation lasts until
 // that is no longer necessary.
-func (t *probation) extend(now time.Time) {
+func (t *probation) extend(now time.Time, decidedBy *retained) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.cleanSince, t.cleanCalls = now, 0
+	t.cleanSince, t.cleanCalls, t.decidedBy = now, 0, decidedBy
 }
 
 // extendIfFailing is called after a failure that no other version may cover. Clients can cause

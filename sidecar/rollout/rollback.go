@@ -51,7 +51,7 @@ func (v *Versions) rollBackAutomatically(confirm func() bool, why error) bool {
 	if active.irreplaceable {
 		return false
 	}
-	earlier := v.loadRestorable()
+	earlier := v.loadRestorable(v.routing.Load().probation.lastFallback())
 	if earlier == nil {
 		return false
 	}
@@ -59,10 +59,10 @@ func (v *Versions) rollBackAutomatically(confirm func() bool, why error) bool {
 	if !confirm() {
 		return false
 	}
-	if missing := v.compare(earlier).missing; missing != nil {
+	if unfit := new(v.compare(earlier)).againstRollback(); unfit != nil {
 		active.irreplaceable = true
 		v.log.WithFields(logrus.Fields{"script": active.name(), "version": active.hash}).
-			Errorf("script %s is failing (%v), but %s cannot be restored: %v", active.hash, why, earlier.hash, missing)
+			Errorf("script %s is failing (%v), but %s cannot be restored: %v", active.hash, why, earlier.hash, unfit)
 		return false
 	}
 	v.rollBack(earlier, why, lackOf(active))
@@ -123,9 +123,9 @@ func (v *Versions) Rollback(name string) error {
 		return fmt.Errorf("version %s no longer loads: %w", to.hash, err)
 	}
 	if name == "" {
-		if missing := v.compare(next).missing; missing != nil {
+		if unfit := new(v.compare(next)).againstRollback(); unfit != nil {
 			v.retire(next)
-			return fmt.Errorf("version %s does not work with the current configuration: %w (restore the cluster first, or insist with `outrider rollback %[1]s`)", to.hash, missing)
+			return fmt.Errorf("version %s does not work with the current configuration: %w (restore the earlier configuration first, or insist with `outrider rollback %[1]s`)", to.hash, unfit)
 		}
 	}
 	if to.standing == rolledBack {

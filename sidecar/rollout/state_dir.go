@@ -32,6 +32,7 @@ type savedVersion struct {
 	Since    time.Time         `json:"since"`
 	Saved    time.Time         `json:"saved,omitzero"` // of releases without Replaced
 	Replaced time.Time         `json:"replaced,omitzero"`
+	Window   time.Duration     `json:"window,omitzero"`
 	Guard    bool              `json:"guard,omitempty"`
 	State    standing          `json:"state"`
 	Why      string            `json:"why,omitempty"`
@@ -72,6 +73,7 @@ func (s *state) history() history {
 		if from != nil {
 			r := newRetained(*from)
 			r.since, r.replaced, r.standing, r.why, r.guard = one.Since, s.replaced(i), one.State, one.Why, one.Guard
+			r.window = one.Window
 			r.calls.set(one.Outcomes)
 			all = append(all, r)
 		}
@@ -133,7 +135,7 @@ func (v *Versions) saveState() {
 		s.Refused = v.bans[n-1]
 	}
 	for _, r := range v.history {
-		one := savedVersion{Hash: r.hash, Since: r.since, Replaced: r.replaced, Guard: r.guard, State: r.standing, Why: r.why, Outcomes: r.calls.byOutcome()}
+		one := savedVersion{Hash: r.hash, Since: r.since, Replaced: r.replaced, Window: r.window, Guard: r.guard, State: r.standing, Why: r.why, Outcomes: r.calls.byOutcome()}
 		if r != good {
 			one.Snapshot = &r.snapshot
 		}

@@ -67,3 +67,16 @@ func TestOldStateDoesNotRenewTheWindowOfAGuard(t *testing.T) {
 		}).expectVersions("c7af9f6", fallbacks...)
 	}
 }
+
+// Earlier releases wrote the folder of a ConfigMap's update into the code, and thus into the hash of a ban.
+func TestOldBanOfAModuleInAConfigMapStaysInForce(t *testing.T) {
+	const module = "export default () => 'two';"
+	dir := t.TempDir()
+	keeps := func(with *setup) { with.options.StateDir = dir }
+	s := open(t, always("one"), keeps)
+	good := s.Status().Version
+	s.save(module)
+	must(t, s.Rollback(""))
+	s.RewriteBannedCode("// route.js", "// ..2030_01_01_12_00_00.42/route.js")
+	open(t, module, keeps).expectVersions(good)
+}

@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -12,7 +13,7 @@ import (
 // activate returns the history in which next has replaced the active version at a time.
 func (h history) activate(next *retained, now time.Time, window time.Duration) history {
 	if old := h.active(); old != nil && old != next {
-		old.replaced = now
+		old.replaced, old.window = now, window
 	}
 	next.since, next.replaced = now, time.Time{}
 	h = append(slices.DeleteFunc(slices.Clone(h), func(r *retained) bool { return r.hash == next.hash }), next)
@@ -43,12 +44,16 @@ func (h history) fallbacks(now time.Time, window time.Duration) (all []*retained
 	return all
 }
 
-// restorable returns the version that an automatic rollback activates, or nil: the first fallback that
-// is good or has never failed, else the first one. It must have been replaced within the window.
-func (h history) restorable(now time.Time, window time.Duration) *retained {
-	recent := slices.DeleteFunc(h.fallbacks(now, window), func(r *retained) bool { return hasEnded(r.replaced.Add(window), now) })
-	if len(recent) == 0 {
+// restorable returns the version that an automatic rollback activates, or nil. It is a fallback that was
+// replaced within the window: proven, which has decided where the active version failed, else the first one
+// that is good or has never failed, else the first one. proven may be nil.
+func (h history) restorable(now time.Time, window time.Duration, proven *retained) *retained {
+	recent := slices.DeleteFunc(h.fallbacks(now, window), func(r *retained) bool { return hasEnded(r.windowEnd(window), now) })
+	switch {
+	case len(recent) == 0:
 		return nil
+	case slices.Contains(recent, proven):
+		return proven
 	}
 	return recent[max(0, slices.IndexFunc(recent, func(r *retained) bool { return r.standing == trusted || r.hasWorked() }))]
 }
@@ -58,7 +63,12 @@ func (r *retained) fallbackUntil(window time.Duration) time.Time {
 	if !r.guard {
 		return time.Time{}
 	}
-	return r.replaced.Add(window)
+	return r.windowEnd(window)
+}
+
+// windowEnd returns when the window of a replaced version ends. A reload can shorten it, but not extend it.
+func (r *retained) windowEnd(window time.Duration) time.Time {
+	return r.replaced.Add(min(window, cmp.Or(r.window, window)))
 }
 
 func hasEnded(until, now time.Time) bool { return !until.IsZero() && !now.Before(until) }

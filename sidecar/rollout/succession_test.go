@@ -59,6 +59,7 @@ type succession struct {
 	history history
 	model   model
 	now     time.Time
+	proven  *retained // any version, as a fallback that has decided
 	events  []string
 }
 
@@ -85,12 +86,13 @@ func (s *succession) step(random *rand.Rand, guards float64) {
 		active.count(scripting.OK, nil)
 	case "fail":
 		active.count(scripting.Exception, nil)
+		s.proven = s.model[random.IntN(len(s.model))].retained
 	case "wait":
 		s.now = s.now.Add(time.Duration(random.IntN(3)) * testWindow / 3)
 	case "pass":
 		active.standing = trusted
 	case "roll back":
-		if earlier := s.history.restorable(s.now, testWindow); earlier != nil {
+		if earlier := s.history.restorable(s.now, testWindow, s.proven); earlier != nil {
 			active.standing = rolledBack
 			s.activate(earlier)
 		}
@@ -112,7 +114,7 @@ func (s *succession) check() error {
 		return fmt.Errorf("%d fallbacks differ from the model's %d", len(got), len(want))
 	}
 	recent := func(t term) bool { return slices.Contains(got, t.retained) && s.now.Sub(t.ended) < testWindow }
-	restored := s.history.restorable(s.now, testWindow)
+	restored := s.history.restorable(s.now, testWindow, s.proven)
 	if !slices.ContainsFunc(allowed, func(t term) bool { return t.retained == restored && recent(t) }) && (restored != nil || slices.ContainsFunc(allowed, recent)) {
 		return fmt.Errorf("a rollback restores %v, but must restore a fallback that was replaced within the window", restored)
 	}

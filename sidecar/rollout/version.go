@@ -18,14 +18,13 @@ type version struct {
 	mask   func(string) string
 	tests  int // number of tests passed
 
-	namedMissing  []string         // clusters that its code names, and config lacks
-	soughtMissing *missingClusters // those that its calls have looked for
+	soughtMissing *missingClusters // that its calls have looked for
 
 	quarantined atomic.Bool // not called, because too many calls did not end
 
 	// guarded by Versions.changing
 	stuck         stuckCalls
-	irreplaceable bool // the version before it needs a cluster that config lacks
+	irreplaceable bool // the version before it does not work with config
 }
 
 func (s *version) name() string { return s.snapshot.Name }
@@ -90,14 +89,14 @@ func (v *Versions) loadVersion(c *Configuration, r *retained, rejectFailing bool
 }
 
 func newVersion(c *Configuration, r *retained, options scripting.Options) (*version, error) {
-	named, sought := &missingClusters{Clusters: c.Clusters}, &missingClusters{Clusters: c.Clusters}
+	sought := &missingClusters{Clusters: c.Clusters}
+	options.Clusters, options.Configured = sought, c.Clusters
 	if c.Settings.Clusters != nil {
-		named.Clusters = cases.NewSimulatedClusters(c.Settings.Clusters)
+		options.Configured = cases.NewSimulatedClusters(c.Settings.Clusters)
 	}
-	options.Configured, options.Clusters = named, sought
 	script, err := scripting.Load(r.snapshot.source(), options)
 	if err != nil {
 		return nil, err
 	}
-	return &version{retained: r, script: script, config: c, mask: record.MaskText(c.Settings.Env), namedMissing: named.all(), soughtMissing: sought}, nil
+	return &version{retained: r, script: script, config: c, mask: record.MaskText(c.Settings.Env), soughtMissing: sought}, nil
 }

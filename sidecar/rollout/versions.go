@@ -107,6 +107,7 @@ func New(o Options, s Settings) (*Versions, error) {
 		v.log.Error(err.Error())
 	}
 	v.history, v.bans, v.wasRolledBack, v.refusal = saved.history(), saved.bans(), saved.RolledBack, saved.Refusal
+	v.bans = v.bans.withoutUpdateFolders(v.history)
 	first, fault := v.build(v.config, Automatic)
 	v.bans.complete(v.inFiles, saved.Good)
 	if fault == nil {
@@ -133,7 +134,7 @@ func (v *Versions) restore(why error) (*version, error) {
 	}
 	old, err := v.loadRetained(v.config, last)
 	if err != nil || last.failedOnProbation() {
-		if earlier := v.loadRestorable(); earlier != nil {
+		if earlier := v.loadRestorable(nil); earlier != nil {
 			v.retire(old)
 			old, err = earlier, nil
 		}

@@ -86,7 +86,12 @@ type Prepared struct {
 // PrepareRoute prepares the route of a new configuration.
 func (rs *Routes) PrepareRoute(now *Route, c Configuration, mode rollout.Mode) (p Prepared, err error) {
 	if now.script == nil || c.Config.Script.File == "" {
-		p.route, err = rs.NewRoute(c)
+		if p.route, err = rs.NewRoute(c); err != nil || p.route.script == nil {
+			return p, err
+		}
+		if err = p.route.script.versions.HoldBack(mode); err != nil {
+			p.Drop()
+		}
 		return p, err
 	}
 	p.route = now
