@@ -10,7 +10,7 @@ import (
 
 // awaitHead reads the final response head and forwards interim ones. received is the
 // number of response bytes before a failure; any value above 0 means that the response had
-// begun.
+// begun. A 100 Continue only asks for the body, and is no part of it.
 func (x *forwarding) awaitHead() (received int, err error) {
 	up := x.up.conn
 	x.resp.ToHead = x.req.IsHead
@@ -22,7 +22,7 @@ func (x *forwarding) awaitHead() (received int, err error) {
 		}
 		if !done {
 			if err := x.readMore(); err != nil {
-				return interim + len(up.Bytes()), err
+				return received + len(up.Bytes()), err
 			}
 			continue
 		}
@@ -40,6 +40,9 @@ func (x *forwarding) awaitHead() (received int, err error) {
 		}
 		if err := x.forwardInterim(); err != nil {
 			return 1, err
+		}
+		if x.resp.Status != http.StatusContinue {
+			received += x.resp.Size
 		}
 		up.Advance(x.resp.Size)
 		x.resp.Reset()
@@ -173,9 +176,9 @@ func (x *forwarding) clientToWatch() *stream.Conn {
 }
 
 // forwardInterim forwards a 1xx response. HTTP/1.0 clients get none, and a 100 goes only
-// to clients that asked for it.
+// to clients that asked for it, once for all attempts: some send their body for each one.
 func (x *forwarding) forwardInterim() error {
-	if x.req.Minor == 0 || x.resp.Status == http.StatusContinue && !x.req.ExpectContinue {
+	if x.req.Minor == 0 || x.resp.Status == http.StatusContinue && (!x.req.ExpectContinue || x.sentContinue) {
 		return nil
 	}
 	x.sentContinue = x.sentContinue || x.resp.Status == http.StatusContinue

@@ -211,8 +211,6 @@ func (u *upload) takeArrived() error {
 func (u *upload) splice(pipe *stream.Pipe) error {
 	defer pipe.Release()
 	x := u.x
-	x.replay.Skip() // spliced bytes cannot be sent again
-	u.forgotten.Store(true)
 	for !x.body.Done() {
 		n, err := x.conn.FillPipe(pipe, x.body.Left(), nil)
 		if u.responseMoves(err) {
@@ -222,6 +220,8 @@ func (u *upload) splice(pipe *stream.Pipe) error {
 			return u.clientFault(err)
 		}
 		u.received()
+		x.replay.Skip() // spliced bytes cannot be sent again
+		u.forgotten.Store(true)
 		x.body.Skip(n)
 		x.summary.Received += int64(n)
 		u.writing.Store(true)
