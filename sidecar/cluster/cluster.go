@@ -140,7 +140,8 @@ func (c *Cluster) Name() string { return c.name }
 // Policy returns the present policy.
 func (c *Cluster) Policy() *Policy { return c.policy.Load() }
 
-// SetPolicy replaces the policy. Requests that are in flight keep the old one.
+// SetPolicy replaces the policy. Requests that are in flight keep the old one, except for how
+// their further attempts address a backend.
 func (c *Cluster) SetPolicy(p *Policy) { c.policy.Store(p) }
 
 // SetMembers replaces the members and returns the backends that were removed, so that

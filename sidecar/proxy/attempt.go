@@ -108,9 +108,7 @@ func (x *forwarding) prepare() error {
 	if x.span != nil {
 		x.editTrace()
 	}
-	if x.req.Upgrade {
-		x.upgrade = x.forwardedUpgrade()
-	}
+	x.chooseUpgrade()
 	if c := x.policy.Cassette; c != nil {
 		if err := x.consultCassette(c); err != nil {
 			return err
@@ -121,6 +119,29 @@ func (x *forwarding) prepare() error {
 		x.adoptEarly()
 	}
 	return x.takeBuffered()
+}
+
+// chooseUpgrade sets the protocols that the backend is offered, if the client asks for any.
+func (x *forwarding) chooseUpgrade() {
+	if x.req.Upgrade {
+		x.upgrade = x.forwardedUpgrade()
+	}
+}
+
+// followReload takes over how the cluster's backends are addressed now. A request keeps its policy, but one that
+// has waited gets the backends of a later configuration, which may expect TLS or another protocol.
+func (x *forwarding) followReload() {
+	now := x.decision.Cluster.Policy()
+	if now == x.policy || x.req.Form == http1.HostPort { // see connectOpaque
+		return
+	}
+	p := *x.policy
+	p.TLS, p.Protocol, p.SendProxy, p.Host = now.TLS, now.Protocol, now.SendProxy, now.Host
+	x.policy = &p
+	if !x.up.opaque {
+		x.chooseUpgrade()
+		x.replay.SetHead(x.appendHead)
+	}
 }
 
 // makeAttempts tries backends until one responds or the dispatcher allows no further attempt. For a
@@ -174,6 +195,7 @@ func (x *routed) startTimeout() {
 // another one afterwards if that has accepted a connection first.
 func (x *forwarding) attempt(a dispatch.Attempt, tunnel bool) (dispatch.Failure, error) {
 	x.summary.Phase, x.up.opaque = summary.Connecting, tunnel
+	x.followReload()
 	x.beginAttempt(a.Backend)
 	if err := x.connect(a.Backend, a.Fresh); err != nil {
 		x.up.release()

@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -30,6 +31,25 @@ func TestARequestWaitsForABackendThatIsDown(t *testing.T) {
 	}
 	sc.cluster.SetState(netaddr.TCP(up.addr), cluster.Up)
 	clients.Wait()
+}
+
+func TestAHeldRequestAddressesItsBackendAsTheReloadedPolicySays(t *testing.T) {
+	t.Parallel()
+	app := newUpstream(t, func(c *far) {
+		if got := c.readUntil("hello"); !strings.HasPrefix(got, "PROXY TCP") || !strings.Contains(got, "\r\nHost: new\r\n") {
+			t.Errorf("the backend got %q", got)
+		}
+		c.write(ok)
+	})
+	sc := newSidecar(t, to(app), holds(patience))
+	sc.cluster.SetState(netaddr.TCP(app.addr), cluster.Down)
+	c := dialRaw(t, sc.addr).send(postHello)
+	until(t, "the request to wait", func() bool { return sc.Held() == 1 })
+	reloaded := *sc.cluster.Policy()
+	reloaded.Host, reloaded.SendProxy = "new", 1
+	sc.cluster.SetPolicy(&reloaded)
+	sc.cluster.SetState(netaddr.TCP(app.addr), cluster.Up)
+	expectOK(t, c.response())
 }
 
 func TestHeldRequestEndsOnTimeoutOrDisconnect(t *testing.T) {
