@@ -1,7 +1,9 @@
 package proxy_test
 
 import (
+	"fmt"
 	"net/http"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -92,11 +94,16 @@ func TestEachDecisionWaitsForItsOwnCluster(t *testing.T) {
 	})
 }
 
-func TestAnUnavailableCallThatHasWaitedInVainGetsItsResponse(t *testing.T) {
+func TestAnUnavailableCallIsRetriedOnItsOnlyBackendWithinTheLimit(t *testing.T) {
 	t.Parallel()
-	app := newGRPCServer(t, func(grpc.ServerStream) error { return status.Error(codes.Unavailable, "going down") })
-	sc := newSidecar(t, at(app), speaking(cluster.HTTP2), policy(retryUnavailable), holds(30*time.Millisecond))
-	if _, err := askGRPC(within(t), t, dialGRPC(t, sc.addr), "x"); status.Convert(err).Message() != "going down" {
-		t.Errorf("got %v", err)
+	for _, hold := range []time.Duration{0, never} {
+		var calls atomic.Int64
+		app := newGRPCServer(t, func(grpc.ServerStream) error {
+			return status.Error(codes.Unavailable, fmt.Sprint("call ", calls.Add(1)))
+		})
+		sc := newSidecar(t, at(app), speaking(cluster.HTTP2), policy(retryUnavailable), retries(2), holds(hold))
+		if _, err := askGRPC(within(t), t, dialGRPC(t, sc.addr), "x"); status.Convert(err).Message() != "call 3" {
+			t.Errorf("with on_all_down %v: got %v", hold, err)
+		}
 	}
 }

@@ -169,6 +169,21 @@ func TestTheClientGetsTheResponseIfItsBackendGoesDownDuringThePause(t *testing.T
 	})
 }
 
+func TestARetryWaitsForABackendThatHasGoneDownIfThePolicyHolds(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		for back, want := range map[time.Duration]string{5 * time.Second: "2", time.Minute: "1"} {
+			app := newBusy(t, retryAfter("2"))
+			sc := newSidecar(t, to(app.upstream), retryOn(503), holds(4*time.Second))
+			time.AfterFunc(time.Second, func() { sc.cluster.SetState(netaddr.TCP(app.addr), cluster.Down) })
+			up := time.AfterFunc(back, func() { sc.cluster.SetState(netaddr.TCP(app.addr), cluster.Up) })
+			if got := sc.ask(t, getRoot); got.body != want {
+				t.Errorf("with a backend that is back after %v: got %s %q", back, got.Status, got.body)
+			}
+			up.Stop()
+		}
+	})
+}
+
 func TestAnUploadThatIsRefusedEarlyIsRetriedWhole(t *testing.T) {
 	t.Parallel()
 	early := newUpstream(t, func(c *far) {

@@ -105,7 +105,7 @@ const (
 
 // Next returns the attempt that follows a failure on b.
 func (d *Dispatcher) Next(b *cluster.Backend, f Failure) Attempt {
-	if f.Reason == RetryStatus {
+	if f.declined() {
 		d.history.declined = true
 		if end := time.Now().Add(f.RetryAfter); end.After(d.notBefore) {
 			d.notBefore = end
@@ -174,8 +174,12 @@ func (d *Dispatcher) reserve(to target, b *cluster.Backend, f Failure) (next *cl
 	case triedOrNot:
 		d.forgetTried()
 		d.tried.Add(b)
-		if next = d.pick(); next == nil && d.isUsable(b) {
+		switch next = d.pick(); {
+		case next != nil:
+		case d.isUsable(b):
 			next = d.again(b)
+		default:
+			next = d.hold()
 		}
 	case replacement:
 		next = d.replacementFor(b)

@@ -63,5 +63,8 @@ func (f Failure) Unreachable() bool {
 	return f.Reason == ConnectionRefused || f.Reason == ConnectFailure || f.Reason == ConnectTimeout
 }
 
+// declined reports whether the backend has sent a response that the policy wants retried.
+func (f Failure) declined() bool { return f.Reason == RetryStatus || f.Reason == Unavailable }
+
 // mayBeProcessed reports whether the backend may have acted on the request.
 func (f Failure) mayBeProcessed() bool { return f.Phase != Connecting && !f.Unprocessed }

@@ -50,7 +50,7 @@ func plan(f Failure, s situation) (steps []step) {
 
 	// No backend is left (on_all_down). A request that two instances of the app have cut off probably
 	// crashes it, and waits for no third. For a service, the limit of retries has that role.
-	holds := safe && s.mayHold && f.Reason != LocalError && f.Reason != RetryStatus && (!s.sawRestart || !f.mayBeProcessed())
+	holds := safe && s.mayHold && f.Reason != LocalError && !f.declined() && (!s.sawRestart || !f.mayBeProcessed())
 	when(holds && !s.service, step{to: nextUsableIfNone, fresh: true})
 	when(holds && s.service && retries, step{to: nextUsableIfNone, cost: retryOutsideBudget, fresh: true})
 	return steps
@@ -135,7 +135,7 @@ type history struct {
 	retries    int  // attempts that count for the limit of the policy
 	resends    int  // attempts after HTTP/2 has turned the request away
 	rejected   bool // see Failure.Rejected
-	declined   bool // a backend has responded with a RetryStatus
+	declined   bool // see Failure.declined
 	sawRestart bool // a backend has cut the request off, which then waited for the app to start again
 }
 
@@ -155,7 +155,7 @@ const (
 	untried          target = iota // or else one on which only a connection has failed
 	untriedOrSame                  // the one that has failed, if there is no other
 	same                           // the one that has failed
-	triedOrNot                     // any usable one; the one that has failed comes last
+	triedOrNot                     // any usable one, the one that has failed last; or else nextUsable
 	replacement                    // another one, if the failed one has left the cluster or a search finds one
 	nextUsable                     // any, after waiting until one can take the request
 	nextUsableIfNone               // the same, unless an untried one could take it now
