@@ -107,3 +107,14 @@ func TestAnUnavailableCallIsRetriedOnItsOnlyBackendWithinTheLimit(t *testing.T) 
 		}
 	}
 }
+
+func TestNoFurtherDecisionSendsTheRequestOfAClientThatHasLeft(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		spare := newUpstream(t, answers(ok))
+		c := dialRaw(t, newSidecar(t, holds(never), orElse(spare.addr)).addr).send(postHello)
+		c.fin()
+		if got := c.response(); got.StatusCode != http.StatusServiceUnavailable || spare.accepted() != 0 {
+			t.Errorf("got %s, and the spare cluster %d connections", got.Status, spare.accepted())
+		}
+	})
+}

@@ -26,6 +26,9 @@ func (x *exchange) react(err error) bool {
 	}
 	switch {
 	case next.Respond != nil, next.Fault != nil:
+	case errors.Is(x.dispatcher.Interrupted(), stream.ErrHalfClosed): // a late request could overwrite a newer one
+		x.summary.Note = fmt.Sprintf("the router has another decision for %s, but the client has left", resultName(status))
+		return false
 	case x.placeholder != nil && !onlyPlays(cmp.Or(next.Cluster, x.decision.Cluster)):
 		x.summary.Note = fmt.Sprintf("the router has another decision for %s, but %v", resultName(status), x.placeholder)
 		return false
