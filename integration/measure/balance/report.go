@@ -20,8 +20,8 @@ func (r *report) markdown() string {
 			balance, c.perSecond, millis(c.p50), millis(c.p99), 100*c.share, millis(q.p50), millis(q.p99), 100*q.share)
 	}
 	fmt.Fprintf(&b, "\n%d backends serve %d requests at a time, in %v each; the slow one takes %v. Left: a closed loop. "+
-		"Right: a fixed rate, timed from when each request was due. `hash` has %d keys. Medians of %d rounds of %v each; %s%s.\n",
-		backends, places, quick, slow, users, o.rounds, o.span, origin(), r.busy)
+		"Right: a fixed rate, timed from when each request was due. `hash` has %d keys. Medians of %d rounds of %v each; %s.\n",
+		backends, places, quick, slow, users, o.rounds, o.span, origin())
 	return b.String()
 }
 
@@ -47,16 +47,6 @@ func origin() string {
 		commit = []byte("unknown")
 	}
 	return fmt.Sprintf("commit %s, %s, %d cores for clients, sidecar and backends together", strings.TrimSpace(string(commit)), processor(), runtime.GOMAXPROCS(0))
-}
-
-// busy describes the load of the machine before the measurement.
-func busy() string {
-	text, err := os.ReadFile("/proc/loadavg")
-	if err != nil {
-		return ""
-	}
-	minute, _, _ := strings.Cut(string(text), " ")
-	return ", with a load average of " + minute + " before it began"
 }
 
 func processor() string {

@@ -63,8 +63,8 @@ func writeReport() error {
 	var text strings.Builder
 	fmt.Fprintf(&text, `# Faults
 
-Measured effects of faults in real containers under load, written by `+"`make faults`"+`. Every request is counted; the tests define
-which ones may fail. %s.
+What do clients notice when a backend, the network or a sidecar breaks? `+"`make faults`"+` causes each of these faults in real
+containers under load, counts every request, and writes this page. The run: %s.
 
 | fault | requests | failed | causes | retries | slowest response | out of rotation after | back after |
 |---|---:|---:|---|---|---:|---:|---:|
@@ -73,12 +73,13 @@ which ones may fail. %s.
 		fmt.Fprintf(&text, "| %s | %d | %d | %s | %s | %s | %s | %s |\n", f.fault, f.requests, f.failed, list(f.said.causes), list(f.said.retries), span(f.worst), span(f.away), span(f.back))
 	}
 	text.WriteString(`
-The numbers of requests, failures and retries agree between the clients and the metrics of the sidecars. Causes: the party that ended the request,
-the phase, and the error type in Proxy-Status, from the record of each failed request (` + "`outrider explain REQUEST-ID`" + `). Responses of the app,
-and requests that reached no sidecar, have none. Retries: additional attempts, by the failure of the previous one (` + "`outrider_retries_total`" + `).
+The numbers of requests, failures and retries agree between the clients and the metrics of the sidecars.
 
-Out of rotation after: from the end of the command that causes the fault until no sidecar uses the backend. Back after: from the command that
-repairs it, which includes the start of a container.
+- *Causes* has the party that ended a request, the phase, and the error type in Proxy-Status, as in the [access log](reference/telemetry.md#access-log).
+  A response of the app has no such cause, nor has a request that reached no sidecar.
+- *Retries* counts the additional attempts, by what went wrong in the attempt before, as ` + "`outrider_retries_total`" + ` does.
+- *Out of rotation after* is the time from the end of the command that causes the fault until no sidecar uses the backend.
+- *Back after* counts from the command that repairs the fault, so it includes the start of a container.
 `)
 	return os.WriteFile(filepath.Join(bench.top, "docs", "faults.md"), []byte(text.String()), 0o644)
 }
