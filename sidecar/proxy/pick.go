@@ -10,7 +10,7 @@ func (x *forwarding) beginDispatch() {
 	d := dispatch.Decision{Cluster: x.decision.Cluster, Policy: x.policy, Failed: x.failed}
 	switch {
 	case x.affinity.exists:
-		d.Affinity = dispatch.Session
+		d.Affinity, d.Tag = dispatch.Session, x.affinity.tag
 	case x.isKeyed():
 		d.Affinity = dispatch.Key
 	case x.client.dedicated != nil:

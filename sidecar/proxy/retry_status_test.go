@@ -47,6 +47,7 @@ garbles,ok       GET         on=503                  | ab   200  status         
 503,503          GET         on=503,retries=3        | abab 503  status*3        -  -
 503,down         GET         on=503                  | aa   503  status          -  -
 503,ok           GET         on=503,session          | aa   503  status          -  -
+down,503,503     GET         on=503,session          | bc   503  status          -  -
 503,refuses      GET         on=503,retries=2        | aba  503  connect,status  b  -
 503,refuses      GET         on=503                  | ab   502  status          b  b
 refuses          GET         on=503                  | a    502  -               a  a

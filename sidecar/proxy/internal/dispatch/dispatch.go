@@ -33,6 +33,7 @@ type Decision struct {
 	Cluster  *cluster.Cluster
 	Policy   *cluster.Policy
 	Affinity Affinity
+	Tag      uint32    // of the backend that knows the session, if Affinity is Session
 	Deadline time.Time // zero if the request has none
 	// Failed are backends that have failed the request under earlier decisions. They come last.
 	Failed []*cluster.Backend
@@ -111,8 +112,11 @@ func (d *Dispatcher) Next(b *cluster.Backend, f Failure) Attempt {
 			d.notBefore = end
 		}
 	}
-	refusal := Final
-	for _, s := range plan(f, d.situation()) {
+	now, refusal := d.situation(), Final
+	if now.affinity == Session && b.Tag() != d.decision.Tag {
+		now.affinity = None // b only stands in, and knows the session no better than any other
+	}
+	for _, s := range plan(f, now) {
 		if a := d.take(s, b, f); a.Backend != nil || a.Refusal == OverBudget {
 			return a
 		}
