@@ -90,7 +90,7 @@ func (c *Conn) serveInput() *Conn {
 		if next == Done {
 			return nil // another goroutine may own the connection now
 		}
-		c.wantsMore = next == More && c.readErr == nil
+		c.wantsMore = next == More
 		other, admission := c.next, &c.loop.admission
 		c.next = nil
 		if !c.awaitNext() {
@@ -133,7 +133,7 @@ func (c *Conn) readFirst() Next {
 // awaitNext prepares the connection for the next request. It returns false if another
 // goroutine will continue with it.
 func (c *Conn) awaitNext() bool {
-	if len(c.Bytes()) > 0 && !c.wantsMore {
+	if len(c.Bytes()) > 0 && (!c.wantsMore || c.readErr != nil) { // no event follows an end that was read
 		return true
 	}
 	c.shrink()
