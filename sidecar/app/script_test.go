@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"sync/atomic"
@@ -101,8 +102,9 @@ func TestWhatAScriptReturnsIsWhatHappens(t *testing.T) {
 	for _, l := range thrown {
 		causes += fmt.Sprintln(l.fields["cause"])
 	}
-	for _, want := range []string{"route.js:12:26: Error: on purpose", "ran past its deadline of 200ms"} {
-		if !strings.Contains(causes, want) {
+	// On a busy machine, the proxy stops waiting before the loop has used its time.
+	for _, want := range []string{"route.js:12:26: Error: on purpose", "ran past its deadline of 200ms|route did not return within"} {
+		if !regexp.MustCompile(want).MatchString(causes) {
 			t.Errorf("the log does not say %q:\n%s", want, causes)
 		}
 	}

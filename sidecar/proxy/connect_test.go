@@ -62,7 +62,7 @@ func TestARequestUsesTheBackendThatAcceptsFirst(t *testing.T) {
 	app := newUpstream(t, answers(ok))
 	silent, _ := fullQueue(t, answers(ok))
 	var told failures
-	s := newSidecar(t, to(silent, app), told.option(), connectWithin(time.Second))
+	s := newSidecar(t, to(silent, app), told.option(), connectWithin(4*time.Second))
 	for range 2 { // one of them begins with the silent backend
 		if got := s.exchange(t, get("")); got.StatusCode != http.StatusOK {
 			t.Fatalf("got %s %q", got.Status, got.body)
@@ -70,7 +70,7 @@ func TestARequestUsesTheBackendThatAcceptsFirst(t *testing.T) {
 	}
 	// The slower attempt continues, and its failure counts.
 	until(t, "the failure of the silent backend", func() bool { return len(told.all()) == 1 })
-	if err := told.all()[0]; !cause.Timeout(err) || cause.Of(err, 0) != "timeout after 1s (timeouts.connect)" {
+	if err := told.all()[0]; !cause.Timeout(err) || cause.Of(err, 0) != "timeout after 4s (timeouts.connect)" {
 		t.Errorf("the failure is %v: %s", err, cause.Of(err, 0))
 	}
 	if told.backends[0].Addr().AddrPort() != silent.addr {

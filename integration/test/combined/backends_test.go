@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"outrider/integration/tools/program"
+
+	"outrider/integration/tools/program"
 )
 
 var clusters = []string{"web", "app", "unreliable", "taped", "spare", "archive", "mirror", "staging", "default", "auth"}
@@ -37,7 +39,7 @@ func startBackends(t *testing.T, p protocol, traffic *traffic) *backends {
 type connKey struct{}
 
 func (b *backends) serve(t *testing.T, p protocol, handler http.Handler) (address string) {
-	ln, err := net.Listen("tcp4", "127.0.0.1:0")
+	ln, err := net.Listen("tcp4", program.FreeAddress(t))
 	must(t, err)
 	server := &http.Server{
 		Handler: handler, Protocols: p.forNetHTTP(), ErrorLog: log.New(io.Discard, "", 0), ConnState: b.count,

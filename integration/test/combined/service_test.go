@@ -8,6 +8,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
 	"outrider/sidecar/admin"
 )
 
@@ -23,7 +24,7 @@ func serviceConfiguration(service, join string) string {
 
 // startCaller starts the sidecar that calls s.
 func (s *sidecar) startCaller(hook logrus.Hook) {
-	call, err := net.Listen("tcp", "127.0.0.1:0")
+	call, err := net.Listen("tcp", program.FreeAddress(s.t))
 	must(s.t, err)
 	caller := &sidecar{t: s.t, dir: s.t.TempDir(), sockets: map[string]net.Listener{"call-called": call}}
 	caller.write("outrider.yaml", serviceConfiguration(fmt.Sprintf("name: caller, calls: { called: %q }", call.Addr()), fmt.Sprintf("%q", s.Peers().Self.Address))+`

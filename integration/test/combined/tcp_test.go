@@ -6,6 +6,8 @@ import (
 	"net"
 
 	"outrider/sidecar/admin"
+
+	"outrider/integration/tools/program"
 )
 
 // A tcpHop puts a TCP listener in front of each listener for requests, in the same sidecar. Every
@@ -21,18 +23,18 @@ var hopped = []string{"cleartext", "tls"}
 func (s *sidecar) openHopped() {
 	s.sockets = make(map[string]net.Listener)
 	for _, name := range hopped {
-		ln, err := net.Listen("tcp", "127.0.0.1:0")
+		ln, err := net.Listen("tcp", program.FreeAddress(s.t))
 		must(s.t, err)
 		s.sockets[name] = ln
 	}
 }
 
 // listen is app.Options.Listen.
-func (s *sidecar) listen(name, address string) (net.Listener, error) {
+func (s *sidecar) listen(name, _ string) (net.Listener, error) {
 	if ln := s.sockets[name]; ln != nil {
 		return ln, nil
 	}
-	return net.Listen("tcp", address)
+	return net.Listen("tcp", program.FreeAddress(s.t)) // other tests may still call a port that the system chooses
 }
 
 // hopConfiguration returns the listeners and the clusters of the hop; nothing without one.
