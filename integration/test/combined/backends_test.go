@@ -11,8 +11,6 @@ import (
 	"testing"
 
 	"outrider/integration/tools/program"
-
-	"outrider/integration/tools/program"
 )
 
 var clusters = []string{"web", "app", "unreliable", "taped", "spare", "archive", "mirror", "staging", "default", "auth"}
