@@ -6,6 +6,8 @@ import (
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/file"
 	"github.com/dop251/goja/token"
+
+	"outrider/scripting/internal/srcfile"
 )
 
 // A script has a checkpoint wherever it can repeat itself or resume after an exception, and after each
@@ -37,7 +39,7 @@ func checkLoop(node any) {
 func checkEntry(node any) {
 	switch n := node.(type) {
 	case *ast.FunctionLiteral:
-		checkBlock(n.Body, n.Idx0())
+		checkBlock(n.Body, n.Idx0(), argumentsOf(n)...)
 	case *ast.ArrowFunctionLiteral:
 		switch body := n.Body.(type) {
 		case *ast.BlockStatement:
@@ -57,13 +59,26 @@ func checkEntry(node any) {
 	}
 }
 
+// argumentsOf returns the identifier arguments if a function uses it. The engine gives an arrow function a
+// wrong value if that is the first to name it, so the function's own checkpoint names it before.
+func argumentsOf(f *ast.FunctionLiteral) (used []ast.Expression) {
+	srcfile.Walk(f.Body, func(node any) bool {
+		if id, ok := node.(*ast.Identifier); ok && id.Name == "arguments" {
+			used = []ast.Expression{&ast.Identifier{Name: id.Name, Idx: f.Idx0()}}
+		}
+		_, hasItsOwn := node.(*ast.FunctionLiteral)
+		return !hasItsOwn
+	})
+	return used
+}
+
 // checkBlock adds a checkpoint after directives such as 'use strict'.
-func checkBlock(block *ast.BlockStatement, at file.Idx) {
+func checkBlock(block *ast.BlockStatement, at file.Idx, arguments ...ast.Expression) {
 	i := 0
 	for i < len(block.List) && isDirective(block.List[i]) {
 		i++
 	}
-	block.List = slices.Insert(block.List, i, check(at))
+	block.List = slices.Insert(block.List, i, check(at, arguments...))
 }
 
 func isDirective(s ast.Statement) (ok bool) {
@@ -73,7 +88,9 @@ func isDirective(s ast.Statement) (ok bool) {
 	return ok
 }
 
-func check(at file.Idx) ast.Statement { return &ast.ExpressionStatement{Expression: call(Check, at)} }
+func check(at file.Idx, arguments ...ast.Expression) ast.Statement {
+	return &ast.ExpressionStatement{Expression: call(Check, at, arguments...)}
+}
 
 // checkOperands passes the costly expressions directly below a node through a checkpoint.
 func checkOperands(node any, chained map[ast.Expression]bool) {
@@ -92,7 +109,7 @@ func costlyAt(e ast.Expression) (at file.Idx, ok bool) {
 		return e.LeftParenthesis, !isAdded(e)
 	case *ast.OptionalChain:
 		if last, ok := e.Expression.(*ast.CallExpression); ok {
-			return last.LeftParenthesis, true
+			return last.LeftParenthesis, !mayLeaveValue(e) // see isolateChains
 		}
 	case *ast.NewExpression:
 		return e.New, true

@@ -32,6 +32,7 @@ func run(t *testing.T, code string, rewritten bool) (result string, checks int) 
 	}
 	realm := new(builtin.Realm)
 	realm.Init(host)
+	realm.JS.SetMaxCallStackSize(256)
 	value, err := realm.JS.RunProgram(program)
 	if thrown, ok := err.(*goja.Exception); ok { //nolint:errorlint // the engine does not wrap it
 		return thrown.Value().String(), checks
@@ -64,6 +65,64 @@ func TestRewritingChangesNoResult(t *testing.T) {
 		"function* g(l) { for (const x of l) yield x } const a = g([1, 2]), b = g([3, 4]); [a.next().value, b.next().value, a.next().value, b.next().value]",
 	} {
 		expectSame(t, code)
+	}
+}
+
+func TestASkippedCallIsUndefined(t *testing.T) {
+	for code, want := range map[string]string{
+		"none?.f(...list); o.missing?.(...list); none?.(...list); 1":                           "1",
+		"[1, none?.f(...list), none?.f(...list).g(...list).h, 2]":                              "1,,,2",
+		"Math.max(1, none?.f(...list) ?? 5, o?.self(...list).v)":                               "7",
+		"o.self?.(...list, none?.f(...list)).count":                                            "3",
+		"(o?.self(...list).self)().v":                                                          "7",
+		"[delete none?.f(...list).v, delete o?.self(...list).v, o.v]":                          "true,true,",
+		"(function () { return this?.self(...arguments).count }).call(o, 1)":                   "1",
+		"[...(function* () { const a = none?.f(...(yield 1)); yield a ?? 2 })()]":              "2",
+		"[1, none?.f()(), none?.()(), o.missing?.(1)?.(2), 2]":                                 "1,,,,2",
+		"[1, (none?.f)?.(), (o?.self(...list).self)?.().v]":                                    "1,,7",
+		"new (class extends Set { n = super.add?.(...list).size + this.size })().n":            "2",
+		"const all = []; for (let i = 0; i < 2; i++) all.push(o?.self(...list, i).count); all": "3,3",
+	} {
+		const prelude = "const none = null, list = [1, 2], o = { v: 7, self(...a) { this.count = a.length; return this } };"
+		if got, _ := run(t, prelude+code, true); got != want+" <nil>" {
+			t.Errorf("%s: got %s, want %s", code, got, want)
+		}
+	}
+}
+
+func TestAnArrowFunctionSeesTheArgumentsAroundIt(t *testing.T) {
+	for _, code := range []string{
+		"(function () { return (() => [...arguments])() })(1, 2)",
+		"(function (a, b = 0) { const i = 1; return [0, i].map((n) => { return arguments[n] }) })(1, 2)",
+		"new (class { constructor() { this.all = (() => () => [...arguments])() } })(1, 2).all()",
+		"(function* () { yield () => [...arguments] })(1, 2).next().value()",
+	} {
+		if got, _ := run(t, code, true); got != "1,2 <nil>" {
+			t.Errorf("%s: %s", code, got)
+		}
+	}
+}
+
+// Each chain is compared with the same steps in statements, for each link at which it can end.
+func TestOptionalChainsGiveWhatTheirStepsGive(t *testing.T) {
+	links := []string{".p", "['p']", "(1)", "(...[1])", "?.p", "?.['p']", "?.(1)", "?.(...[1])"}
+	random := rand.New(rand.NewPCG(3, 4))
+	code := `const ending = (n) => n ? Object.defineProperty(() => ending(n - 1), 'p', { get: () => ending(n - 1) }) : undefined;
+const kind = (f) => { try { return f().map((v) => typeof v).join() } catch (e) { return e.name } }, wrong = [];`
+	for range 300 {
+		chain, steps := "v", ""
+		for range 1 + random.IntN(4) {
+			link := links[random.IntN(len(links))]
+			chain += link
+			if strings.HasPrefix(link, "?.") {
+				steps += "if (v === undefined) return [1, v, ''];"
+			}
+			steps += "v = v.p;"
+		}
+		code += fmt.Sprintf("for (let n = 0; n < 6; n++) { let v = ending(n); if (kind(() => [1, %s, '']) !== kind(() => { %s return [1, v, ''] })) wrong.push(%q + n) }\n", chain, steps, chain)
+	}
+	if got, _ := run(t, code+"wrong", true); got != " <nil>" {
+		t.Error(got)
 	}
 }
 
