@@ -129,8 +129,13 @@ function route(req) {
 }
 
 func TestEveryRunFindsAPatternAsTheTopLevelLeftIt(t *testing.T) {
-	for _, search := range []string{"ADMIN.test(req.path)", "ADMIN.exec(req.path)", "req.path.match(STICKY)", "(cache.p ??= new RegExp('^/admin', 'g')).test(req.path)"} {
-		s := load(t, `const ADMIN = /^\/admin/gi, STICKY = /\/admin/y, cache = {};
+	for _, search := range []string{
+		"ADMIN.test(req.path)", "ADMIN.exec(req.path)", "req.path.match(STICKY)", "(cache.p ??= new RegExp('^/admin', 'g')).test(req.path)",
+		"rules[0]?.literal.exec(req.path)", "rules[0]?.made.exec(req.path)", "ADMIN.exec.call(ADMIN, req.path)",
+		"(STICKY.lastIndex === 0 && (STICKY.lastIndex = 3, !STICKY.test(req.path)))", "(SECOND.lastIndex === 1 && SECOND.test(req.path))",
+	} {
+		s := load(t, `const ADMIN = /^\/admin/gi, STICKY = /\/admin/y, cache = {}, rules = [{ literal: /admin/g, made: new RegExp('admin', 'g') }];
+const SECOND = Object.assign(/admin/y, { lastIndex: 1 });
 function route(req, ctx) { return `+search+` && ctx.ask('two').status === 200 ? 'three' : 'one' }`, oneWorker, whileWaiting(func(Question) {}))
 		for i := range 3 {
 			if d := s.Route(get("/admin")); d.Cluster != "three" {

@@ -70,22 +70,44 @@ func (r *Realm) noteSubject(v goja.Value, all bool) {
 	}
 }
 
+// A constantPattern is a regular expression of the top level whose lastIndex may change without notePattern.
+type constantPattern struct {
+	pattern  *goja.Object
+	position goja.Value // at the end of the top level
+}
+
+func (r *Realm) noteCreated(v goja.Value) {
+	if pattern, ok := v.(*goja.Object); ok && !r.pastTopLevel && r.searches.Resume && pattern.ClassName() == "RegExp" {
+		r.constants = append(r.constants, constantPattern{pattern: pattern})
+	}
+}
+
 // maxKeptPatterns is the size up to which the table of patterns is used for the next run too.
 const maxKeptPatterns = 64
 
-// RewindPatterns gives each regular expression the lastIndex that it had before its first search since the
-// last call. Otherwise a constant with the flag g would miss a match because an earlier run has found one.
+// RewindPatterns is called after the top level and after each run. It gives each regular expression the
+// lastIndex that it had before. Otherwise a constant with the flag g would miss a match because an earlier run
+// has found one.
 func (r *Realm) RewindPatterns() {
-	if len(r.lastIndexes) == 0 {
-		return
-	}
 	for pattern, position := range r.lastIndexes {
-		if !pattern.Get("lastIndex").SameAs(position) {
-			_ = pattern.Set("lastIndex", position) // fails only if the script has frozen it
-		}
+		rewind(pattern, position)
 	}
 	if len(r.lastIndexes) > maxKeptPatterns {
 		r.lastIndexes = nil
 	}
 	clear(r.lastIndexes)
+	for i, c := range r.constants {
+		if r.pastTopLevel {
+			rewind(c.pattern, c.position)
+		} else {
+			r.constants[i].position = c.pattern.Get("lastIndex")
+		}
+	}
+	r.pastTopLevel = true
+}
+
+func rewind(pattern *goja.Object, position goja.Value) {
+	if !pattern.Get("lastIndex").SameAs(position) {
+		_ = pattern.Set("lastIndex", position) // fails only if the script has frozen it
+	}
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/parser"
+
+	"outrider/scripting/internal/srcfile"
 )
 
 // Searches describes how a script uses regular expressions.
@@ -61,6 +63,34 @@ func announce(search *ast.CallExpression, dot *ast.DotExpression, chained map[as
 	*pattern = call(Pattern, dot.Identifier.Idx, *pattern)
 	search.ArgumentList[0] = call(Subject, search.LeftParenthesis, search.ArgumentList[0])
 	return true
+}
+
+func namesLastIndex(node any) bool {
+	dot, ok := node.(*ast.DotExpression)
+	return ok && dot.Identifier.Name == "lastIndex"
+}
+
+// announcePatterns passes the new regular expressions that may have the flag g or y through [Created].
+func announcePatterns(nodes []any) {
+	for _, node := range nodes {
+		for e := range operandsOf(node) {
+			if mayCreateResumingPattern(*e) {
+				*e = call(Created, (*e).Idx0(), *e)
+			}
+		}
+	}
+}
+
+func mayCreateResumingPattern(e ast.Expression) bool {
+	switch e := e.(type) {
+	case *ast.RegExpLiteral:
+		return strings.ContainsAny(e.Flags, "gy")
+	case *ast.NewExpression:
+		return srcfile.IsIdentifier(e.Callee, "RegExp")
+	case *ast.CallExpression:
+		return srcfile.IsIdentifier(e.Callee, "RegExp")
+	}
+	return false
 }
 
 // isOptional reports whether a chain has ?. up to this link.
