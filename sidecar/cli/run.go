@@ -35,7 +35,7 @@ code when it ends. An argument '$PORT' stands for the app's port.
 The app section of the configuration can also stop it when idle, or restart it.
 
 SIGHUP reloads the configuration and the script, and reopens the access log
-after a rotation; SIGUSR1 only reopens the file.`,
+after a rotation. SIGUSR1 reopens the file without a reload, and also goes to the app.`,
 		SuggestFor: []string{"start", "serve", "server", "up"},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if dash := cmd.ArgsLenAtDash(); dash >= 0 {
