@@ -1,11 +1,18 @@
 package flow
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/dop251/goja/ast"
+)
 
 // A cell is the set of values of an expression, a variable or a property. It only grows.
 type cell struct {
 	values   []Value
 	watchers []*watcher
+
+	literals, functions, containers uint8 // numbers of such values
+	lastContainer                   ast.Expression
 }
 
 // A watcher is a function that gets each value of a cell once.
@@ -22,26 +29,30 @@ const (
 	maxObjects  = 8 // functions, and containers
 )
 
+// A member is a value in a cell.
+type member struct {
+	cell  *cell
+	value Value
+}
+
 func (g *Graph) add(c *cell, v Value) {
-	alike, last := 0, Value{}
-	for _, known := range c.values {
-		if known.Kind != v.Kind {
-			continue
-		}
-		if known == v {
-			return
-		}
-		alike, last = alike+1, known
-	}
 	switch {
-	case v.Kind == Container && alike == maxObjects:
-		g.merge(g.containers[v.Node], g.containers[last.Node])
+	case g.members[member{c, v}]:
 		return
-	case v.Kind == Function && alike == maxObjects, v.Kind == Literal && alike == maxLiterals:
+	case v.Kind == Container && c.containers == maxObjects:
+		g.merge(g.containers[v.Node], g.containers[c.lastContainer])
+		return
+	case v.Kind == Function && c.functions == maxObjects, v.Kind == Literal && c.literals == maxLiterals:
 		g.add(c, summaryOf(v))
 		return
+	case v.Kind == Container:
+		c.containers, c.lastContainer = c.containers+1, v.Node
+	case v.Kind == Function:
+		c.functions++
+	case v.Kind == Literal:
+		c.literals++
 	}
-	c.values = append(c.values, v)
+	c.values, g.members[member{c, v}] = append(c.values, v), true
 	for _, w := range c.watchers {
 		g.schedule(w)
 	}

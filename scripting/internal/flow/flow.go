@@ -55,6 +55,7 @@ type Graph struct {
 	cells      map[ast.Expression]*cell
 	functions  map[ast.Expression]*function
 	containers map[ast.Expression]*container
+	members    map[member]bool
 	pending    []*watcher
 	escaped    *cell // what the functions whose callers were not found may get
 }
@@ -68,7 +69,8 @@ type VariableRead struct {
 // Analyze returns the graph of a script whose route function is this expression, which may be nil.
 func Analyze(body []ast.Statement, route ast.Expression) *Graph {
 	g := &Graph{
-		names: resolveNames(body), cells: make(map[ast.Expression]*cell),
+		members: make(map[member]bool),
+		names:   resolveNames(body), cells: make(map[ast.Expression]*cell),
 		functions: make(map[ast.Expression]*function), containers: make(map[ast.Expression]*container),
 	}
 	g.Nodes, g.escaped = g.names.nodes, g.constant(Unknown)
