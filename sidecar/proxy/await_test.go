@@ -1,6 +1,7 @@
 package proxy_test
 
 import (
+	"crypto/tls"
 	"fmt"
 	"net/http"
 	"sync/atomic"
@@ -113,6 +114,9 @@ func TestNoFurtherDecisionSendsTheRequestOfAClientThatHasLeft(t *testing.T) {
 		spare := newUpstream(t, answers(ok))
 		c := dialRaw(t, newSidecar(t, holds(never), orElse(spare.addr)).addr).send(postHello)
 		c.fin()
+		if secure, ok := c.nc.(*tls.Conn); ok { // fin has only sent its closing alert
+			secure.NetConn().(halfCloser).CloseWrite()
+		}
 		if got := c.response(); got.StatusCode != http.StatusServiceUnavailable || spare.accepted() != 0 {
 			t.Errorf("got %s, and the spare cluster %d connections", got.Status, spare.accepted())
 		}

@@ -74,7 +74,10 @@ func (p *player) serve(nc net.Conn) {
 			return
 		}
 		_, _ = io.Copy(io.Discard, req.Body)
-		i, _ := strconv.Atoi(strings.TrimPrefix(req.URL.Path, "/t"))
+		i, err := strconv.Atoi(strings.TrimPrefix(req.URL.Path, "/t"))
+		if err != nil { // meant for a test that had this port before
+			return
+		}
 		p.play(nc, i)
 		// Closes the connection, so that no test waits for a timeout. The sidecar may have sent
 		// another request on it by then, which does not count.
