@@ -158,7 +158,7 @@ func TestAPauseOfTheProcessDoesNotCountForTheTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := load(t, route("req.headers.get('a'); return 'one';"), oneWorker, new(fakeCPU).option)
 		pass(time.Second)
-		s.watchdog.active.Store(true) // the test makes the ticks
+		s.takeOverWatchdog(t) // the test makes the ticks
 		d := s.Route(&limitedRequest{req: get("/"), onRead: func() {
 			for range 10 {
 				s.checkRuntimes(time.Now())
@@ -184,7 +184,7 @@ func TestARunDecidesNothingOnceItsSearchesMayHaveGivenUp(t *testing.T) {
 			var cpu fakeCPU
 			s := load(t, route("'x'.matchAll(/x/g); req.headers.get('a'); return 'one';"), oneWorker, cpu.option, func(o *Options) { o.Patient = true })
 			pass(time.Second)
-			s.watchdog.active.Store(true) // it is late: it does not run at all
+			s.takeOverWatchdog(t) // it is late: it does not run at all
 			runs := 0
 			d := s.Route(&limitedRequest{req: get("/"), onRead: func() {
 				if runs++; row.computes {
