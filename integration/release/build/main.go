@@ -53,7 +53,8 @@ func build(file string) error {
 	return compile.Run()
 }
 
-// withoutInlining returns the packages that no request runs. Without inlining they are about 2 MB smaller.
+// withoutInlining returns the packages whose speed does not matter to a request. Without inlining they are
+// about 2 MB smaller.
 func withoutInlining() []string {
 	return []string{
 		// Commands and the admin API.
@@ -63,14 +64,22 @@ func withoutInlining() []string {
 		"./sidecar/config", "./scripting/bundle", "./scripting/cases", "./scripting/internal/access", "./scripting/internal/lint",
 		"github.com/evanw/esbuild/...", "github.com/goccy/go-yaml/...", "github.com/dop251/goja/parser",
 		"./sidecar/watch", "./scripting/internal/srcfile", "./scripting/yamltext", "github.com/fsnotify/...", "regexp/syntax",
+		"./scripting/internal/flow", "./scripting/internal/rewrite", "github.com/dlclark/regexp2/v2/syntax", "github.com/go-sourcemap/...",
+		// Starting and stopping.
+		"./sidecar/process", "./sidecar/app/internal/supervisor", "./sidecar/socketfile", "./sidecar/internal/appenv",
+		"os/exec", "os/user", "github.com/coreos/...", "github.com/KimMachineGun/...", "github.com/docker/...", "archive/zip",
+		// Certificates, beside whose signatures a call costs nothing.
+		"crypto/x509/...", "encoding/asn1", "vendor/golang.org/x/crypto/cryptobyte", "./sidecar/credential", "./sidecar/internal/authority", "./sidecar/internal/identity",
 		// Gossip, and the export of spans and metrics.
-		"github.com/hashicorp/...", "github.com/miekg/dns", "./gossip", "github.com/google/btree",
-		"github.com/prometheus/procfs/...", "github.com/prometheus/common/...", "github.com/prometheus/client_model/...",
+		"github.com/hashicorp/...", "github.com/miekg/dns", "./gossip", "./sidecar/app/internal/peering", "github.com/google/btree",
+		"github.com/prometheus/procfs/...", "github.com/prometheus/client_golang/...", "github.com/prometheus/common/...", "github.com/prometheus/client_model/...",
 		"go.opentelemetry.io/otel/exporters/...", "google.golang.org/grpc/...", "google.golang.org/protobuf/...",
 		"go.opentelemetry.io/proto/...", "golang.org/x/net/http2",
 		// Profiles, and what the libraries link but do not use here.
 		"runtime/pprof", "internal/profile", "github.com/google/pprof/...", "github.com/grpc-ecosystem/...",
 		"go.opentelemetry.io/auto/...", "net/rpc", "encoding/gob", "html/template", "text/template/...",
+		"go/...", "database/sql/...", "encoding/csv", "compress/lzw", "golang.org/x/net/trace", "runtime/trace", "text/tabwriter", "flag", "expvar", "log/slog", "github.com/go-logr/...", "net/http/httputil",
+		"google.golang.org/genproto/...", "golang.org/x/net/ipv4", "golang.org/x/net/ipv6", "golang.org/x/net/bpf",
 	}
 }
 
