@@ -99,6 +99,10 @@ network: ## backends on ::1, and connections that lose all packets; as root
 	@integration/needs.sh root cc
 	$(RACE) -tags integration -run 'OverIPv6|DeadConnection' ./sidecar/app ./sidecar/cli/doctor ./sidecar/health ./sidecar/proxy
 
+# A command that finds no sidecar calls the port of each admin token in /tmp, which another test may
+# have by then. The other suites choose a folder for their tokens themselves.
+scripts backends: export XDG_RUNTIME_DIR = $(CURDIR)/.build/run
+
 scripts: ## the types and helpers for script authors, in Node; harmful scripts
 	@integration/needs.sh node tsc
 	$(SUITE) ./integration/test/scripts
