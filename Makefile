@@ -101,7 +101,7 @@ network: ## backends on ::1, and connections that lose all packets; as root
 
 # A command that finds no sidecar calls the port of each admin token in /tmp, which another test may
 # have by then. The other suites choose a folder for their tokens themselves.
-scripts backends: export XDG_RUNTIME_DIR = $(CURDIR)/.build/run
+scripts backends examples: export XDG_RUNTIME_DIR = $(CURDIR)/.build/run
 
 scripts: ## the types and helpers for script authors, in Node; harmful scripts
 	@integration/needs.sh node tsc
