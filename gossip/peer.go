@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"net/netip"
 	"time"
+
+	"github.com/hashicorp/memberlist"
 )
 
-// Info is a sidecar's description of itself. Each string has at most MaxInfo bytes.
+// Info is a sidecar's description of itself. Each string but Rollout has at most MaxInfo bytes.
 type Info struct {
 	Version  string // of the program
 	Script   string // hash of the active script
@@ -15,13 +17,27 @@ type Info struct {
 	Fronts   string // address of its app, such as "10.0.0.7:8080"; empty: none
 	Draining bool   // about to leave; see also the State Draining
 	Service  Service
+
+	// Rollout says what has become of the script in its files, in at most MaxRollout bytes that gossip
+	// does not interpret. Earlier releases send none.
+	Rollout string
+	// Clusters identifies its clusters. Peers receive the first ones, as many as fit into the
+	// metadata: at least MinFingerprints. Earlier releases send none.
+	Clusters Fingerprints
 }
 
-// MaxInfo limits the strings of an Info, so that all of them fit into the 512 bytes of
-// metadata beyond which memberlist panics.
-const MaxInfo = 64
+// MaxInfo and MaxRollout limit the strings of an Info, so that all of them and MinFingerprints fit into
+// the 512 bytes of metadata beyond which memberlist panics.
+const (
+	MaxInfo         = 64
+	MaxRollout      = 96
+	MinFingerprints = 15
+)
 
 func (i Info) validate() error {
+	if len(i.Rollout) > MaxRollout {
+		return fmt.Errorf("gossip: the state of the script has %d bytes; at most %d can be sent to peers", len(i.Rollout), MaxRollout)
+	}
 	for name, s := range map[string]string{
 		"version": i.Version, "script hash": i.Script, "configuration hash": i.Config, "app address": i.Fronts, "service name": i.Service.Name,
 	} {
@@ -46,10 +62,11 @@ type Peer struct {
 // Metadata has the format
 //
 //	version(1) observer(8) flags(1) version, script, config, fronts, each: length(1) text,
-//	start of the process in Unix milliseconds(8), revision of the service(8), service
+//	start of the process in Unix milliseconds(8), revision of the service(8), service,
+//	length(1) rollout, count(1) fingerprints(4 each)
 //
-// Bytes after that belong to later versions and are ignored. Early versions send no start, and a
-// sidecar without a service ends after it.
+// Bytes after that belong to later versions and are ignored. Early versions send no start. The metadata
+// may end after the start or the service, if the rest is empty. A service without a name is none.
 const (
 	flagsAt      = 9
 	flagDraining = 1
@@ -77,10 +94,14 @@ func encodeMeta(m metadata) []byte {
 		b = appendString(b, s)
 	}
 	b = binary.BigEndian.AppendUint64(b, uint64(m.started.UnixMilli()))
-	if i.Service.Name == "" {
-		return b
+	more := i.Rollout != "" || i.Clusters.Len() > 0
+	if more || i.Service.Name != "" {
+		b = appendService(binary.BigEndian.AppendUint64(b, m.revision), i.Service)
 	}
-	return appendService(binary.BigEndian.AppendUint64(b, m.revision), i.Service)
+	if more {
+		b = appendFingerprints(appendString(b, i.Rollout), i.Clusters, memberlist.MetaMaxSize)
+	}
+	return b
 }
 
 func decodeMeta(b []byte) (m metadata, ok bool) {
@@ -102,6 +123,19 @@ func decodeMeta(b []byte) (m metadata, ok bool) {
 		if service, _, ok := cutService(b[8:]); ok {
 			i.Service, m.revision = service, binary.BigEndian.Uint64(b)
 		}
+		if rollout, rest, ok := cutString(afterService(b[8:])); ok && len(rollout) <= MaxRollout {
+			i.Rollout, i.Clusters = rollout, decodeFingerprints(rest)
+		}
 	}
 	return m, i.validate() == nil
+}
+
+// afterService returns the bytes that follow a service, even one without a name.
+func afterService(b []byte) []byte {
+	const flagsAndPort = 3
+	_, rest, ok := cutString(b[min(flagsAndPort, len(b)):])
+	if !ok {
+		return nil
+	}
+	return rest
 }

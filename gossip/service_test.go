@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -38,7 +39,8 @@ func TestAServiceOnlyAppendsToTheMetadata(t *testing.T) {
 			t.Fatalf("%x does not extend %x within the limit", encoded, encodeMeta(plain))
 		}
 		later := rapid.SliceOfN(rapid.Byte(), 0, 20).Draw(t, "bytes of a later version")
-		if got, ok := decodeMeta(append(encoded, later...)); !ok || got != sent {
+		noRolloutOrFingerprints := []byte{0, 0}
+		if got, ok := decodeMeta(slices.Concat(encoded, noRolloutOrFingerprints, later)); !ok || got != sent {
 			t.Fatalf("got %+v, sent %+v", got, sent)
 		}
 		cut := rapid.IntRange(len(encodeMeta(plain)), len(encoded)-1).Draw(t, "cut")
