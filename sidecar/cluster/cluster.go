@@ -62,6 +62,9 @@ type Policy struct {
 	TryWhenAllDown bool
 	// Hold limits the time that a request waits for a usable backend; 0 means no waiting.
 	Hold time.Duration
+	// FirstCheck, unless it is 0, keeps all requests from a backend that has never passed a check. It
+	// limits the time that a request waits while only such backends are left.
+	FirstCheck time.Duration
 
 	Cassette *cassette.Cassette // answers requests in place of the backends; nil if there is none
 }
@@ -172,7 +175,7 @@ func (c *Cluster) SetMembers(members []Member) (left []*Backend) {
 			c.startSlow(b, len(c.members) > 0, now)
 			if m.Unready {
 				b.state.Store(uint32(Down))
-			} else if len(c.members) > 0 && c.policy.Load().Checked {
+			} else if p := c.policy.Load(); len(c.members) > 0 && p.Checked || p.FirstCheck > 0 {
 				b.state.Store(uint32(Pending))
 			}
 		}

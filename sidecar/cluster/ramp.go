@@ -45,6 +45,8 @@ func (c *Cluster) rotate(now time.Time) {
 	next := newRotation(c.ramped(now))
 	if p := c.pause.Load(); p != nil {
 		next = next.paused(p)
+	} else if c.policy.Load().FirstCheck > 0 {
+		next = next.withoutPending()
 	}
 	c.rotation.Store(next)
 	c.adopt(next)

@@ -19,6 +19,7 @@ func (s share) part(step int) share { return share{s.backend, s.weight * step, s
 type rotation struct {
 	members   []*Backend
 	usable    int
+	unchecked bool     // see Cluster.AwaitsFirstCheck
 	preferred sequence // first choice
 	reserve   sequence // suspects, for requests that tried all the preferred
 	last      sequence // draining backends and those of a higher priority number, for requests that tried all others

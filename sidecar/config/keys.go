@@ -179,7 +179,7 @@ func check(c *Check) section {
 		{name: "send", value: text(&c.Send, "text", "text", "", nil),
 			doc: "tcp: text to send after connecting; escapes such as \\r\\n work in double quotes."},
 		{name: "expect", value: text(&c.Expect, "text", "text", "", nil),
-			doc: "tcp: text that the response must contain."},
+			doc: "tcp: text that the response must contain. With it, a backend is not used before it has passed a check."},
 		{name: "path", value: text(&c.Path, "path", "a path such as /healthz", "^/", checkPath), def: "/",
 			doc: "http: path and query of the GET request."},
 		{name: "host", value: text(&c.Host, "host", "a host name", "", checkCheckHost),

@@ -136,6 +136,11 @@ func TestTCPCheck(t *testing.T) {
 		}
 	})
 	smtp := serve(t, func(conn net.Conn) { _, _ = io.WriteString(conn, "220 mail ready\r\n") })
+	pausing := serve(t, func(conn net.Conn) {
+		_, _ = io.WriteString(conn, "220-wait\r\n")
+		_, _ = io.Copy(io.Discard, conn)
+		_, _ = io.WriteString(conn, "220 ready\r\n")
+	})
 	endless := serve(t, func(conn net.Conn) {
 		for {
 			if _, err := conn.Write(make([]byte, 4096)); err != nil {
@@ -153,6 +158,8 @@ func TestTCPCheck(t *testing.T) {
 		{"open port", TCP{}, smtp.addr(), ample, ""},
 		{"closed port", TCP{}, nobody(t), ample, "refused"},
 		{"answer in pieces", TCP{Send: "PING\r\n", Expect: "+PONG"}, redis.addr(), ample, ""},
+		{"other answer from a server that stays", TCP{Send: "PING\r\n", Expect: "+OK"}, redis.addr(), ample, `response does not contain "+OK"`},
+		{"rest of the answer after a pause", TCP{Expect: "220 ready"}, pausing.addr(), ample, ""},
 		{"greeting", TCP{Expect: "220 "}, smtp.addr(), ample, ""},
 		{"other greeting", TCP{Expect: "+OK"}, smtp.addr(), ample, `response does not contain "+OK"`},
 		{"endless answer", TCP{Expect: "+OK"}, endless.addr(), ample, `response does not contain "+OK" in its first 16 KiB`},

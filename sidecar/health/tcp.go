@@ -2,6 +2,7 @@ package health
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +16,9 @@ import (
 // maxGreeting limits how many bytes are searched for Expect.
 const maxGreeting = 16 << 10
 
+// responsePause is the silence after which a response may be complete.
+const responsePause = 50 * time.Millisecond
+
 // TCP checks that a connection can be made. If Send is set, it is written first; if
 // Expect is set, it must appear in the first 16 KiB that the backend sends. Expect
 // without Send waits for a greeting.
@@ -22,6 +26,7 @@ type TCP struct {
 	Send, Expect string
 	Preface      string // sent first, as on all connections to the backend
 	Dialer       Dialer
+	TLS          *tls.Config // for Send and Expect; nil means cleartext
 }
 
 // begin implements beginner for checks that need no more than a connection.
@@ -58,7 +63,17 @@ func (c connecting) Check(ctx context.Context, _ netaddr.Addr) error {
 
 // Check makes one connection.
 func (c TCP) Check(ctx context.Context, addr netaddr.Addr) error {
-	return withConnection(ctx, c.Dialer, addr, c.Preface, c.exchange)
+	return withConnection(ctx, c.Dialer, addr, c.Preface, func(conn net.Conn) error {
+		if c.TLS == nil || c.Send == "" && c.Expect == "" {
+			return c.exchange(conn)
+		}
+		encrypted, err := handshake(ctx, conn, c.TLS, addr)
+		if err != nil {
+			return err
+		}
+		defer func() { _ = encrypted.Close() }() // the result is already known
+		return c.exchange(encrypted)
+	})
 }
 
 func (c TCP) exchange(conn net.Conn) error {
@@ -70,8 +85,10 @@ func (c TCP) exchange(conn net.Conn) error {
 	if c.Expect == "" {
 		return nil
 	}
-	found, err := find(conn, c.Expect, maxGreeting)
-	if found || (err != nil && !errors.Is(err, io.EOF)) {
+	r := response{conn: conn}
+	defer r.stop()
+	found, err := find(&r, c.Expect, maxGreeting)
+	if found || err != nil && !errors.Is(err, io.EOF) && !r.began() {
 		return err
 	}
 	reason := fmt.Sprintf("response does not contain %q", cause.Clipped(c.Expect, 40))
@@ -79,4 +96,38 @@ func (c TCP) exchange(conn net.Conn) error {
 		reason += " in its first 16 KiB"
 	}
 	return failure{reason: reason}
+}
+
+// response reads a response of an unknown protocol, in which nothing marks the end. When the backend
+// pauses, response closes the sending side of the connection. A server that waits for the next command
+// then closes its side too, whereas one that is still working can send the rest.
+type response struct {
+	conn   net.Conn
+	paused *time.Timer // nil before the first byte
+}
+
+func (r *response) Read(p []byte) (int, error) {
+	n, err := r.conn.Read(p)
+	switch {
+	case n == 0:
+	case r.began():
+		r.paused.Reset(responsePause)
+	default:
+		r.paused = time.AfterFunc(responsePause, r.closeWrite)
+	}
+	return n, err
+}
+
+func (r *response) began() bool { return r.paused != nil }
+
+func (r *response) closeWrite() {
+	if half, ok := r.conn.(interface{ CloseWrite() error }); ok {
+		_ = half.CloseWrite() // Read reports a broken connection
+	}
+}
+
+func (r *response) stop() {
+	if r.began() {
+		r.paused.Stop()
+	}
 }

@@ -250,6 +250,9 @@ func claimKindOf(c config.Cluster) (health.ClaimKind, uint32) {
 	case config.CheckGRPC:
 		return health.ByHTTP, uint32(cluster.KeyOf("grpc " + c.Check.Service))
 	}
+	if c.Check.Expect != "" { // a server that fails it, such as a replica, may be fine for other clusters
+		return health.ByHTTP, uint32(cluster.KeyOf("tcp " + c.Check.Send + " " + c.Check.Expect))
+	}
 	return health.ByTCP, 0
 }
 

@@ -50,6 +50,9 @@ func skipped(b *cluster.Backend, u *Cluster) string {
 	case cluster.Trial:
 		return "it is on trial: one request at a time"
 	case cluster.Pending:
+		if u.Policy().FirstCheck > 0 {
+			return "it is new: used after its first successful check"
+		}
 		return "it is new: used after its first successful check, or if no other backend is usable"
 	case cluster.Up:
 	}

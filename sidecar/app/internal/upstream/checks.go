@@ -101,7 +101,7 @@ func (u *Cluster) checker(b *cluster.Backend) health.Checker {
 	preface, dialer := u.preface(), u.dialerOf(b)
 	switch c.Check.Type {
 	case config.CheckTCP:
-		return health.TCP{Send: c.Check.Send, Expect: c.Check.Expect, Preface: preface, Dialer: dialer}
+		return health.TCP{Send: c.Check.Send, Expect: c.Check.Expect, Preface: preface, Dialer: dialer, TLS: secure}
 	case config.CheckTLS:
 		return health.TLS{Config: secure, Preface: preface, Dialer: dialer}
 	case config.CheckHTTP:

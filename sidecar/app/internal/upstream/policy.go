@@ -37,6 +37,9 @@ func (u *Cluster) policy() *cluster.Policy {
 		Protocol:            protocol(c),
 		Cassette:            u.cassette,
 	}
+	if c.Check.Expect != "" { // the check may tell a primary from its replicas
+		p.FirstCheck = c.Check.Timeout
+	}
 	if c.TLS != nil {
 		p.TLS = u.Credentials.Current()
 	}

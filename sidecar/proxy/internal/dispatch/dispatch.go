@@ -82,6 +82,9 @@ func (d *Dispatcher) First() *cluster.Backend {
 		b = d.search()
 	}
 	if b == nil {
+		b = d.awaitFirstCheck()
+	}
+	if b == nil {
 		b = d.hold()
 	}
 	return d.use(b)

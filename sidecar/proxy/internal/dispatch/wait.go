@@ -48,6 +48,24 @@ func (d *Dispatcher) awaitsFirstCheck(b *cluster.Backend) bool {
 	return b.State() == cluster.Pending && !d.tried.Has(b)
 }
 
+// awaitFirstCheck waits until a new backend has passed its check, if the policy demands that, and reserves a
+// slot on it. It returns nil if all have failed, or the time is over.
+func (d *Dispatcher) awaitFirstCheck() *cluster.Backend {
+	c, limit := d.decision.Cluster, d.decision.Policy.FirstCheck
+	if limit == 0 || !d.request.MayWait() || d.interrupted != nil {
+		return nil
+	}
+	for end := time.Now().Add(limit); ; {
+		changed := c.Changed()
+		if !c.AwaitsFirstCheck() || !time.Now().Before(end) {
+			return d.pick()
+		}
+		if !d.await(changed, nil, time.Until(end)) {
+			return nil
+		}
+	}
+}
+
 func isClosed(c <-chan struct{}) bool {
 	select {
 	case <-c:
