@@ -2,7 +2,7 @@
 // HTTP handlers, their server, the token that protects them, and the client for the command line.
 //
 // [StatusHandler] is for probes and Prometheus: it serves GET and HEAD on /livez, /readyz and
-// /metrics without a token.
+// /metrics without a token. [WithDrainHook] adds GET /drain, which has a token of its own.
 //
 // [Handler] is the admin API:
 //

@@ -57,7 +57,7 @@ func (a *App) newAdminListeners(c *config.Config, now *listeners, to *observers)
 	var all []*adminListener
 	if c.Status.Listen != "" {
 		d := now.adminListenerAt("status", c.Status.Listen)
-		d.handler = admin.StatusHandler(a, to.metrics.Handler())
+		d.handler = admin.WithDrainHook(admin.StatusHandler(a, to.metrics.Handler()), a, string(c.Status.DrainToken), a.log)
 		all = append(all, d)
 	}
 	if c.Admin.Listen != "" {

@@ -406,7 +406,8 @@ type Limits struct {
 
 // Status configures the listener for probes and metrics.
 type Status struct {
-	Listen string // "" = off
+	Listen     string     // "" = off
+	DrainToken DrainToken // for GET /drain; "" = none
 }
 
 // Admin configures the listener of the admin API.

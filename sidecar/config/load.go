@@ -154,6 +154,7 @@ func collectSection(src Source, name string) input {
 func (w *input) merge(src Source) {
 	w.root = w.r.parse(w.found, w.env)
 	w.r.rejectSecret(w.root)
+	w.r.rejectDrainToken(w.root)
 	o := overlay{r: w.r, root: w.root, setBy: map[string]string{}}
 	w.notes = o.environment(w.env)
 	o.flags(src.Flags)

@@ -45,6 +45,7 @@ func (u *validator) validate() {
 	u.tcpClusters()
 	u.gossip()
 	u.serviceKey()
+	u.drainToken()
 	u.admin()
 	u.ownDefaults()
 	if file := &u.c.Log.Access.File; *file != AccessStdout {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -124,9 +125,9 @@ func (r *reader) rejectSecret(root *node) {
 	}
 }
 
-// Patterns for the text after the key secret, and for the value of secret_file.
+// Patterns for the text after the keys secret and drain_token, and for the value of secret_file.
 var (
-	shownSecret = regexp.MustCompile(`\bsecret["']?[ \t]*:[ \t]*(.*)`)
+	shownSecret = regexp.MustCompile(`\b(?:secret|drain_token)["']?[ \t]*:[ \t]*(.*)`)
 	shownFile   = regexp.MustCompile(`\bsecret_file["']?[ \t]*:[ \t]*["']?([^"', \t}]*)`)
 )
 
@@ -156,10 +157,17 @@ func (f Files) openToOthers(path string) string {
 		return ""
 	}
 	uid, gid, known := owner(info)
-	if !known || isLentByGroup(info.Mode(), int(uid), int(gid)) {
+	if !known || isLentByGroup(info.Mode(), int(uid), int(gid)) || f.isInKubernetesVolume(path) {
 		return ""
 	}
 	return fmt.Sprintf(" (mode %04o, owner %d:%d)", info.Mode().Perm(), uid, gid)
+}
+
+// isInKubernetesVolume reports whether the kubelet has written the file. Only the containers that mount
+// the volume see it, and without fsGroup they can read it only if its mode is open to all.
+func (f Files) isInKubernetesVolume(path string) bool {
+	_, err := f.stat(filepath.Join(filepath.Dir(path), "..data", filepath.Base(path)))
+	return err == nil
 }
 
 // isLentByGroup reports whether another user's file is open just enough for this process to read it

@@ -32,3 +32,11 @@ func TestASecretThatIsReadThroughItsGroupNeedsNoChmod(t *testing.T) {
 		}
 	}
 }
+
+func TestASecretInAKubernetesVolumeNeedsNoChmod(t *testing.T) {
+	file := &fstest.MapFile{Mode: 0o444, Sys: &syscall.Stat_t{}}
+	mount := fstest.MapFS{"secrets/gossip": file, "secrets/..data/gossip": file}
+	if got := (Files{Stat: mount.Stat}).openToOthers("secrets/gossip"); got != "" {
+		t.Errorf("open to others: %q", got)
+	}
+}

@@ -27,8 +27,9 @@ func (r *reader) recordSetting(path, text string, parsed any) {
 	if r.isWritten(path) {
 		s.Place = Places{r}.Of(path)
 	}
-	if keys, ok := parsed.(Secret); ok {
-		s.Value = fmt.Sprint(keys)
+	switch parsed.(type) {
+	case Secret, DrainToken:
+		s.Value = fmt.Sprint(parsed)
 	}
 	isArgument := strings.HasPrefix(path, "app.command[") && path != "app.command[0]"
 	if isArgument || strings.Contains(path, ".check.headers.") { // may contain credentials
