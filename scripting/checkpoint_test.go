@@ -131,7 +131,7 @@ func TestABuiltInFunctionThatCallsOthersStopsAtTheMemoryLimit(t *testing.T) {
 	d := s.Route(&limitedRequest{req: get("/").with("a", "1"), onRead: func() {
 		reads++
 		rt.JS.Interrupt(errMemory)
-		rt.outOfMemory.Store(true)
+		rt.interrupted.Store(true)
 		rt.broken = true
 	}})
 	if !errors.Is(d.Err, errMemory) || reads == 0 || rt.pace.checks > 1000 {

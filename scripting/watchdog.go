@@ -204,7 +204,7 @@ func (s *Script) enforceLimits(last *observation, now time.Time) {
 		}
 		if why != nil && last.rt.ticket.move(last.state, interrupted) {
 			last.rt.JS.Interrupt(why)
-			last.rt.outOfMemory.Store(errors.Is(why, errMemory))
+			last.rt.interrupted.Store(true)
 			last.state, last.since, last.processTime, last.ticks = with(last.state, interrupted), now, s.watchdog.processTime(), 0
 		}
 	case interrupted:

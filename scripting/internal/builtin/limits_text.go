@@ -31,8 +31,12 @@ func (r *Realm) limitStrings() {
 		return float64(size)
 	})
 	replace := func(text goja.String, args []goja.Value) float64 {
-		if len(args) < 2 || jsvalue.IsFunction(args[1]) {
-			return 0 // functions can be interrupted
+		if len(args) < 2 {
+			return 0
+		}
+		if jsvalue.IsFunction(args[1]) {
+			r.limitCallback(&args[1], float64(text.Length()))
+			return 0
 		}
 		args[1] = r.asText(args[1])
 		return float64(text.Length()) * float64(args[1].(goja.String).Length()) / (maxReplaced / maxText)

@@ -51,14 +51,4 @@ func (r *Realm) installModern() {
 		text := r.asText(call.This)
 		return r.JS.ToValue(r.Text(text.String()).StrictEquals(text))
 	})
-	typed := r.Global("Uint8Array").Prototype()
-	r.wrap(typed, "from", func(original jsvalue.Native) jsvalue.Native {
-		from := r.GlobalMethod("Array", "from")
-		return func(call goja.FunctionCall) goja.Value {
-			if text, ok := call.Argument(0).(goja.String); ok { // the engine accepts only objects
-				call.Arguments[0] = from(goja.FunctionCall{This: r.Global("Array"), Arguments: []goja.Value{text}})
-			}
-			return original(call)
-		}
-	})
 }

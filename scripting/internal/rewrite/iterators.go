@@ -1,6 +1,8 @@
 package rewrite
 
 import (
+	"reflect"
+
 	"github.com/dop251/goja/ast"
 
 	"outrider/scripting/internal/srcfile"
@@ -40,4 +42,34 @@ func through(name string, e ast.Expression) ast.Expression {
 		return call(name, e.LeftBracket, e)
 	}
 	return e
+}
+
+// checkIterations adds checkpoints to the iterations that have no body and may not end: a spread in an array or
+// in arguments, and a pattern with a rest. It comes before lendIterators, which then leaves those patterns alone.
+func checkIterations(nodes []any) {
+	for _, node := range nodes {
+		for e := range operandsOf(node) {
+			if spread, ok := (*e).(*ast.SpreadElement); ok {
+				spread.Expression = call(Spread, spread.Idx0(), spread.Expression)
+			} else if pattern, ok := (*e).(*ast.ArrayPattern); ok && pattern.Rest != nil {
+				*e = throughRest(pattern)
+			}
+		}
+		for field, value := range reflect.ValueOf(node).Elem().Fields() {
+			if field.Type != reflect.TypeFor[ast.BindingTarget]() {
+				continue
+			}
+			if pattern, ok := value.Interface().(*ast.ArrayPattern); ok && pattern.Rest != nil {
+				value.Set(reflect.ValueOf(throughRest(pattern)))
+			}
+		}
+	}
+}
+
+// throughRest turns [a, ...b] into { [Rest]: [a, ...b] }. A call would not do: the value of a parameter or of a
+// nested pattern is no expression.
+func throughRest(pattern *ast.ArrayPattern) *ast.ObjectPattern {
+	at := pattern.LeftBracket
+	property := &ast.PropertyKeyed{Key: &ast.Identifier{Name: Rest, Idx: at}, Computed: true, Kind: ast.PropertyKindValue, Value: pattern}
+	return &ast.ObjectPattern{LeftBrace: at, RightBrace: pattern.RightBracket, Properties: []ast.Property{property}}
 }

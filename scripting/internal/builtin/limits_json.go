@@ -1,0 +1,100 @@
+package builtin
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/dop251/goja"
+
+	"outrider/scripting/internal/chars"
+	"outrider/scripting/internal/jsvalue"
+)
+
+func (r *Realm) limitJSON() {
+	r.before(r.Global("JSON"), "parse", func(call goja.FunctionCall) {
+		if len(call.Arguments) == 0 {
+			return
+		}
+		text := r.asText(call.Arguments[0])
+		call.Arguments[0] = text
+		r.checkSize(float64(text.Length()), maxText, "the text of JSON.parse()")
+		r.checkSize(float64(chars.JSONDepth(text.String())), chars.MaxNesting, "the nesting of JSON.parse()")
+		if len(call.Arguments) > 1 {
+			r.limitCallback(&call.Arguments[1], float64(text.Length()))
+		}
+	})
+	var current *stringifier // toJSON may call JSON.stringify again
+	replacer := r.JS.ToValue(func(call goja.FunctionCall) goja.Value { return current.replace(call) })
+	r.wrap(r.Global("JSON"), "stringify", func(original jsvalue.Native) jsvalue.Native {
+		return func(call goja.FunctionCall) goja.Value {
+			r.host.Poll()
+			outer := current
+			defer func() { current = outer }()
+			current = r.newStringifier(call.Argument(1))
+			return original(goja.FunctionCall{This: call.This, Arguments: []goja.Value{call.Argument(0), replacer, call.Argument(2)}})
+		}
+	})
+}
+
+// A stringifier is the replacer of one call of JSON.stringify, and measures the values as they are written:
+// one that contains another twice, nested twenty times, has a million leaves.
+type stringifier struct {
+	realm    *Realm
+	replacer goja.Callable // of the script; nil if there is none
+	keys     []string      // the script's list of properties; nil if there is none
+
+	open        []goja.Value // the objects that are being written, the outermost first
+	nodes, text int
+}
+
+func (r *Realm) newStringifier(replacer goja.Value) *stringifier {
+	s := &stringifier{realm: r}
+	s.replacer, _ = goja.AssertFunction(replacer)
+	if list, ok := replacer.(*goja.Object); ok && list.ClassName() == "Array" {
+		length := lengthOf(list)
+		r.checkSize(length, shortWork, "the list of properties of JSON.stringify()")
+		s.keys = []string{}
+		for i := range int(length) {
+			if key := list.Get(strconv.Itoa(i)); (goja.IsString(key) || goja.IsNumber(key)) && !slices.Contains(s.keys, key.String()) {
+				s.keys = append(s.keys, key.String())
+			}
+		}
+	}
+	return s
+}
+
+func (s *stringifier) replace(call goja.FunctionCall) goja.Value {
+	r, value := s.realm, call.Argument(1)
+	if s.replacer != nil {
+		value = invoke(s.replacer, call.This, call.Arguments...)
+	}
+	s.open = s.open[:slices.Index(s.open, call.This)+1]
+	s.nodes++
+	s.text += int(textLength(value))
+	if holder, ok := call.This.(*goja.Object); ok && holder.ClassName() != "Array" {
+		s.text += int(textLength(call.Argument(0)))
+	}
+	r.checkSize(float64(s.nodes), maxNodes, "the number of values in JSON.stringify()")
+	r.checkSize(float64(s.text), maxText, "the text of JSON.stringify()")
+	object, ok := value.(*goja.Object)
+	if !ok {
+		return value
+	}
+	r.checkSize(float64(len(s.open)), chars.MaxNesting, "the nesting of JSON.stringify()")
+	if s.keys != nil && !slices.Contains([]string{"Array", "Function", "String", "Number", "Boolean"}, object.ClassName()) {
+		object = r.JS.NewDynamicObject(&selection{object: object, keys: s.keys})
+	}
+	s.open = append(s.open, object)
+	return object
+}
+
+// A selection shows the listed properties of an object, in the order of the list.
+type selection struct {
+	noProperties
+	object *goja.Object
+	keys   []string
+}
+
+func (s *selection) Get(key string) goja.Value { return s.object.Get(key) }
+func (s *selection) Has(key string) bool       { return slices.Contains(s.keys, key) }
+func (s *selection) Keys() []string            { return s.keys }
