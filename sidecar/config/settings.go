@@ -31,9 +31,13 @@ func (r *reader) recordSetting(path, text string, parsed any) {
 	case Secret, DrainToken:
 		s.Value = fmt.Sprint(parsed)
 	}
+	const hidden = "(hidden)" // may contain credentials
 	isArgument := strings.HasPrefix(path, "app.command[") && path != "app.command[0]"
-	if isArgument || strings.Contains(path, ".check.headers.") { // may contain credentials
-		s.Value = "(hidden)"
+	if isArgument || strings.Contains(path, ".check.headers.") || strings.HasSuffix(path, ".check.send") {
+		s.Value = hidden
+	}
+	if target, _, hasQuery := strings.Cut(text, "?"); hasQuery && strings.HasSuffix(path, ".check.path") {
+		s.Value = target + "?" + hidden
 	}
 	r.settings = append(r.settings, s)
 }

@@ -31,7 +31,8 @@ func TestSettingsHideWhatMayBeASecret(t *testing.T) {
 	const secret = "c2VjcmV0c2VjcmV0c2VjcmV0c2VjcmV0c2VjcmV0MTI="
 	c, err := Load(Source{Hostname: "h", Env: []string{
 		secretVariable + "=" + secret, "PASSWORD=hunter2-hunter2",
-		"OUTRIDER_CONFIG=clusters:\n  one: { backends: [\"a:1\"], check: { type: http, headers: { Authorization: \"Basic ${PASSWORD}\" } } }\ngossip: { listen: \"127.0.0.1:0\" }\n",
+		"OUTRIDER_CONFIG=clusters:\n  one: { backends: [\"a:1\"], check: { type: http, path: \"/up?key=${PASSWORD}\", headers: { Authorization: \"Basic ${PASSWORD}\" } } }\n" +
+			"  two: { backends: [\"a:1\"], check: { type: tcp, send: \"AUTH ${PASSWORD}\" } }\ngossip: { listen: \"127.0.0.1:0\" }\n",
 	}})
 	if err != nil {
 		t.Fatal(err)
@@ -41,12 +42,12 @@ func TestSettingsHideWhatMayBeASecret(t *testing.T) {
 		if strings.Contains(s.Value+s.Place, "hunter2") || strings.Contains(s.Value+s.Place, secret) {
 			t.Errorf("%+v shows a secret", s)
 		}
-		if s.Key == "clusters.one.check.headers.Authorization" || s.Key == "gossip.secret" {
+		if s.Key == "clusters.one.check.headers.Authorization" || s.Key == "clusters.two.check.send" || s.Key == "gossip.secret" {
 			found++
 		}
 	}
-	if found != 2 {
-		t.Errorf("%d of 2 secrets are listed at all", found)
+	if found != 3 {
+		t.Errorf("%d of 3 secrets are listed at all", found)
 	}
 }
 
