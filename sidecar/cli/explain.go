@@ -39,7 +39,8 @@ func explainCommand() *cobra.Command {
 happen to such a request now: the script's decision, the line that made it and what
 the script read for it, and each backend of the cluster with its state and the
 reason. No request is sent. If no sidecar is running, or with --offline, the files are
-used; every backend counts as usable then, unless --down names it.
+used; every backend counts as usable then, unless --down names it. With
+--listener outbound, the URL is one that the app calls.
 
 With the id of a past request (X-Request-Id; the access log has it), show what
 happened to it: the decision, what the script read for it, each attempt on a

@@ -20,6 +20,7 @@ import (
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/config"
 	"outrider/sidecar/netaddr"
+	"outrider/sidecar/proxy"
 	"outrider/sidecar/rollout"
 )
 
@@ -45,6 +46,7 @@ func Offline(c *config.Config, q Question) (*admin.Explanation, error) {
 		return nil, err
 	}
 	e := &explanation{config: c, Explanation: admin.Explanation{Asked: "the files"}}
+	e.clusters = e.configuredClusters
 	err = e.decide(q.Spec, func(request *cases.Request) (*rollout.Answer, error) {
 		s, err := rollout.Subject(routing.ScriptSettings(c))
 		if err != nil {
@@ -70,13 +72,21 @@ type explanation struct {
 	admin.Explanation
 
 	config   *config.Config
+	clusters func() (*upstream.Set, error)
+	sketch   cases.RequestSpec
 	shownKey string // Forward.HashKey with a hash in place of a credential
 	isTCP    bool   // the question is about a connection of a TCP listener
+
+	destination proxy.Destination // of a call on the outbound listener
+	refused     *proxy.Fault      // why that call is not allowed; nil if it is
 }
 
+// An asker runs the script.
+type asker = func(*cases.Request) (*rollout.Answer, error)
+
 // decide fills in the decision of the listener, the built-in rule or the script, whichever
-// applies. It calls ask to run the script.
-func (e *explanation) decide(sketch cases.RequestSpec, ask func(*cases.Request) (*rollout.Answer, error)) error {
+// applies.
+func (e *explanation) decide(sketch cases.RequestSpec, ask asker) error {
 	if sketch.Peer != "" {
 		sketch.Listener = cmp.Or(sketch.Listener, config.ServiceListener)
 	}
@@ -85,11 +95,13 @@ func (e *explanation) decide(sketch cases.RequestSpec, ask func(*cases.Request) 
 		return err
 	}
 	sketch.Listener = listener.Name
-	request, err := cases.NewRequest(sketch)
+	if e.sketch = sketch; isOutbound(e.config, listener) {
+		return e.decideCall(ask)
+	}
+	request, err := e.newRequest()
 	if err != nil {
 		return err
 	}
-	e.Request = request.Method() + " " + record.NewMasker(e.config.Script.EnvValues).Text(request.URL())
 	if e.isTCP = listener.TCP; e.isTCP {
 		e.Request = "TCP " + listener.Name
 	}
@@ -113,6 +125,16 @@ func (e *explanation) decide(sketch cases.RequestSpec, ask func(*cases.Request) 
 	return nil
 }
 
+// newRequest returns the request of the sketch, and names it in the explanation.
+func (e *explanation) newRequest() (*cases.Request, error) {
+	request, err := cases.NewRequest(e.sketch)
+	if err != nil {
+		return nil, err
+	}
+	e.Request = request.Method() + " " + record.NewMasker(e.config.Script.EnvValues).Text(request.URL())
+	return request, nil
+}
+
 // sendToApp applies the default of the service listener.
 func (e *explanation) sendToApp() {
 	e.Cluster, e.Outcome = upstream.AppCluster, scripting.Default.String()
@@ -122,9 +144,9 @@ func (e *explanation) sendToApp() {
 }
 
 // listenerOf returns the listener of this name; without a name, the first one that uses the
-// script, or else the first one for requests.
+// script, or else the first one for requests. The outbound listener is used only by its name.
 func listenerOf(c *config.Config, name string) (config.Listener, error) {
-	all := slices.DeleteFunc(slices.Clone(c.Listeners()), func(l config.Listener) bool { return c.Outbound != nil && l.Name == config.OutboundListener })
+	all := slices.DeleteFunc(slices.Clone(c.Listeners()), func(l config.Listener) bool { return name == "" && isOutbound(c, l) })
 	i := slices.IndexFunc(all, func(l config.Listener) bool { return l.Name == name || name == "" && l.Cluster == "" })
 	if i < 0 && name == "" {
 		i = max(0, slices.IndexFunc(all, func(l config.Listener) bool { return !l.TCP }))
@@ -137,6 +159,10 @@ func listenerOf(c *config.Config, name string) (config.Listener, error) {
 		return config.Listener{}, fmt.Errorf("there is no listener %q%s; the listeners are %s", name, spelling.DidYouMean(name, names), strings.Join(names, ", "))
 	}
 	return all[i], nil
+}
+
+func isOutbound(c *config.Config, l config.Listener) bool {
+	return c.Outbound != nil && l.Name == config.OutboundListener
 }
 
 // setBuiltinDecision applies the built-in rule.
@@ -185,6 +211,9 @@ func (e *explanation) conclude() {
 	}
 	if e.Respond != nil {
 		e.Then = fmt.Sprintf("answered by the script with %d", e.Respond.Status)
+		return
+	}
+	if e.concludeCall() {
 		return
 	}
 	c := e.config.Cluster(e.Cluster)

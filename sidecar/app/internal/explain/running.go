@@ -27,6 +27,7 @@ type Sidecar struct {
 // Explain returns the decision that the sidecar would make now.
 func (s Sidecar) Explain(q admin.ExplainRequest) (*admin.Explanation, error) {
 	e := &explanation{config: s.Config, Explanation: admin.Explanation{Asked: "the running sidecar " + s.Config.Name}}
+	e.clusters = func() (*upstream.Set, error) { return s.Clusters.Current(), nil }
 	sketch := cases.RequestSpec{Line: q.Method + " " + q.URL, IP: q.IP, Listener: q.Listener, Peer: q.Peer, Body: q.Body}
 	for _, h := range q.Headers {
 		sketch.Headers = append(sketch.Headers, cases.Header{Name: h[0], Value: h[1]})
@@ -44,7 +45,7 @@ func (s Sidecar) Explain(q admin.ExplainRequest) (*admin.Explanation, error) {
 	if err != nil {
 		return nil, err
 	}
-	o, err := s.Overrides.Preview(sketch, e.Cluster, e.isTCP)
+	o, err := s.Overrides.Preview(override.Question{Spec: e.sketch, Cluster: e.Cluster, TCP: e.isTCP, Destination: e.destination})
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +92,7 @@ func (e *explanation) overrideCluster(o *override.Preview) {
 	}
 	e.Override = o.Name
 	if o.Cluster != "" {
-		e.Cluster, e.Respond = o.Cluster, nil
+		e.Cluster, e.Respond, e.refused = o.Cluster, nil, nil
 	}
 }
 

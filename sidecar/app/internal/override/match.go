@@ -15,6 +15,7 @@ type head interface {
 	Path() string
 	RawQuery() string
 	Header(name string) (string, bool)
+	Destination() proxy.Destination
 }
 
 // matchesHead reports whether an override selects a request, whatever its cluster and its body.
@@ -35,8 +36,7 @@ func (o *override) matchesHead(r head) bool {
 
 // calls reports whether a request is an outbound call to a host that a pattern selects.
 func calls(r head, pattern string) bool {
-	request, ok := r.(*proxy.Request)
-	return ok && request.Destination().Form != 0 && admin.MatchHost(pattern, request.Destination().String())
+	return r.Destination().Form != 0 && admin.MatchHost(pattern, r.Destination().String())
 }
 
 // meets reports whether a request meets all conditions. The error says why that is not known.

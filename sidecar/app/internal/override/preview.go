@@ -5,6 +5,7 @@ import (
 
 	"outrider/scripting/cases"
 	"outrider/sidecar/internal/match"
+	"outrider/sidecar/proxy"
 )
 
 // A Preview says what an override would do to a request.
@@ -14,26 +15,42 @@ type Preview struct {
 	Replaces     bool   // no backend of the cluster gets the request
 }
 
-// Preview returns the override that would change a decision for this cluster, or nil. It uses none.
-// With isTCP, the decision is on a connection of a TCP listener.
-func (s *Set) Preview(sketch cases.RequestSpec, cluster string, isTCP bool) (*Preview, error) {
+// A Question is a hypothetical request, and the cluster that it would go to.
+type Question struct {
+	Spec        cases.RequestSpec
+	Cluster     string
+	TCP         bool              // it is a connection of a TCP listener
+	Destination proxy.Destination // of a call on the outbound listener
+}
+
+// Preview returns the override that would change the decision on a request, or nil. It uses none.
+func (s *Set) Preview(q Question) (*Preview, error) {
 	all := s.all()
 	if all == nil {
 		return nil, nil
 	}
-	request, err := cases.NewRequest(sketch)
+	request, err := cases.NewRequest(q.Spec)
 	if err != nil {
 		return nil, err
 	}
 	now := time.Now()
 	for _, o := range all {
-		if isTCP && !o.suitsTunnels() {
+		if q.TCP && !o.suitsTunnels() || q.Destination.Form == proxy.CallTunnel && (!o.suitsTunnels() || o.injection == nil) {
 			continue
 		}
-		met, _ := meets(&match.Content{Header: request.Header, Body: []byte(sketch.Body)}, o.inBody)
-		if met && now.Before(o.until) && (o.times == 0 || o.claimed.Load() < o.times) && o.matchesHead(request) && o.appliesToCluster(cluster) {
+		met, _ := meets(&match.Content{Header: request.Header, Body: []byte(q.Spec.Body)}, o.inBody)
+		if met && now.Before(o.until) && (o.times == 0 || o.claimed.Load() < o.times) && o.matchesHead(sketched{request, q.Destination}) && o.appliesToCluster(q.Cluster) {
 			return &Preview{o.status().Name, o.effect, o.decision.Cluster, o.decision.Respond != nil || o.destination != nil}, nil
 		}
 	}
 	return nil, nil
 }
+
+// sketched is the head of a hypothetical request.
+type sketched struct {
+	*cases.Request
+
+	destination proxy.Destination
+}
+
+func (r sketched) Destination() proxy.Destination { return r.destination }
