@@ -246,6 +246,24 @@ func TestAnOverrideSendsNewTCPConnectionsElsewhere(t *testing.T) {
 	open.expect("a")
 }
 
+func TestTheNewestOverrideAppliesToTCPConnectionsAlsoIfItHasNoFault(t *testing.T) {
+	t.Parallel()
+	backends := newBackends(t, "a", "b")
+	s := start(t, tcpTo("", backends[0]))
+	open := openSession(t, s.addr).expect("a")
+	s.override(`{"match": {"cluster": "db"}, "fault": {"hang": true}}`)
+	elsewhere := s.override(fmt.Sprintf(`{"match": {"cluster": "db"}, "to": %q}`, backends[1].addr))
+	openSession(t, s.addr).expect("b")
+	open.expect("a")
+	if _, err := s.RemoveOverrides(elsewhere.ID); err != nil {
+		t.Fatal(err)
+	}
+	s.override(`{"match": {"cluster": "db"}, "fault": {"reset": true}}`)
+	open.expect("")
+	s.override(fmt.Sprintf(`{"match": {"cluster": "db"}, "to": %q, "times": 1}`, backends[1].addr))
+	openSession(t, s.addr).expect("b").expect("b")
+}
+
 func TestATCPConnectionIsReportedApartFromRequests(t *testing.T) {
 	b, log := newBackend(t, "a"), filepath.Join(t.TempDir(), "access.log")
 	var page status

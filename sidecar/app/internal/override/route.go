@@ -131,7 +131,7 @@ func (s *Set) use(o *override) string {
 
 // apply changes a decision. Parts that the override does not have stay.
 func (s *Set) apply(request subject, o *override, d proxy.Decision) proxy.Decision {
-	d.Override = strings.TrimPrefix(d.Override+"; "+s.use(o), "; ")
+	d.Override, d.OverrideID = strings.TrimPrefix(d.Override+"; "+s.use(o), "; "), o.id
 	s.watchReactions(request, &d)
 	change := &o.decision
 	if o.injection != nil {

@@ -192,7 +192,7 @@ func (s *Set) Add(ctx context.Context, wanted *admin.Override) (admin.OverrideSt
 		return admin.OverrideStatus{}, errors.New("the configuration no longer allows overrides")
 	}
 	s.options.Log.WithFields(o.fields()).Info("an override was added")
-	if o.injection != nil {
+	if o.suitsTunnels() {
 		s.options.OnChange()
 	}
 	return o.status(), nil

@@ -9,25 +9,29 @@ import (
 )
 
 // Inject sets the injection of an open tunnel, see proxy.Options. That of the newest override that
-// matches applies. A tunnel counts once for each, and keeps the fault of one that it has used up.
+// matches applies. A tunnel counts once for each, and keeps one that it has used up.
 func (s *Set) Inject(tunnel *proxy.Request, d *proxy.Decision) {
 	if d.Inject == nil && s.active.Load() == nil {
 		return
 	}
 	now := time.Now()
-	current := s.injecting(d.Inject, now)
+	if !s.lasts(d.OverrideID, now) {
+		d.Inject, d.OverrideID = nil, 0
+	}
 	for _, o := range s.all() {
-		if current != nil && o.id <= current.id {
-			break
-		}
-		s.warnIfBlind(o, tunnel, d)
-		if o.injection != nil && o.selectsTunnel(s, tunnel, d, now) && s.claimForTunnel(o) {
-			d.Inject, d.Override = o.injection, s.use(o)
+		if o.id <= d.OverrideID {
 			return
 		}
-	}
-	if current == nil {
-		d.Inject = nil
+		s.warnIfBlind(o, tunnel, d)
+		switch {
+		case !o.selectsTunnel(s, tunnel, d, now):
+		case o.injection != nil && s.claimForTunnel(o):
+			d.Inject, d.Override, d.OverrideID = o.injection, s.use(o), o.id
+			return
+		case tunnel.IsTCP() && o.times == 0: // it cannot move an open connection, but it ends earlier faults
+			d.Inject, d.OverrideID = nil, o.id
+			return
+		}
 	}
 }
 
@@ -44,19 +48,12 @@ func (s *Set) warnIfBlind(o *override, tunnel *proxy.Request, d *proxy.Decision)
 	}
 }
 
-// injecting returns the override of an injection; nil if it has ended.
-func (s *Set) injecting(i *proxy.Injection, now time.Time) *override {
-	if i == nil || !now.Before(i.Until) {
-		return nil
-	}
+// lasts reports whether the override with an id still applies to the tunnels that have used it.
+func (s *Set) lasts(id int, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, all := range [...][]*override{s.all(), s.counted} {
-		if at := slices.IndexFunc(all, func(o *override) bool { return o.injection == i }); at >= 0 {
-			return all[at]
-		}
-	}
-	return nil
+	is := func(o *override) bool { return o.id == id && now.Before(o.until) }
+	return slices.ContainsFunc(s.all(), is) || slices.ContainsFunc(s.counted, is)
 }
 
 // overrideTCP returns the decision on a new connection of a TCP listener, changed by the newest
