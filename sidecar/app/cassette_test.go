@@ -237,3 +237,36 @@ func TestReportsHideTheSecretsOfACassetteAndAssertionsCompareThem(t *testing.T) 
 		}
 	}
 }
+
+func TestAStandInIsNeitherRecordedNorHiddenByACassette(t *testing.T) {
+	t.Parallel()
+	service, standIn := theService(t), newBackend(t, "stand-in")
+	for _, mode := range []string{"auto", "play"} {
+		file := filepath.Join(t.TempDir(), "stripe.har")
+		s := start(t, cassetteOf(service, file, ", mode: "+mode)+"\ndev: true")
+		s.override(fmt.Sprintf(`{"match": {"cluster": "stripe"}, "to": %q}`, standIn.addr))
+		got := s.get("/charges")
+		s.end()
+		if text, err := os.ReadFile(file); got.body != "stand-in" || err == nil {
+			t.Errorf("%s: got %q, and the cassette has %s", mode, got.body, text)
+		}
+	}
+}
+
+func TestAMissOfAPlayingCassetteIsLoggedAndReachesNoService(t *testing.T) {
+	t.Parallel()
+	live := newBackend(t, "live")
+	s := startScript(t, `function route(req) {
+		if (req.path === '/backup') return ['taped', 'live'];
+		return { cluster: 'taped', on: { error: req.path === '/handled' ? { respond: { status: 200 } } : 'live' } };
+	}`, fmt.Sprintf("clusters:\n  taped: { cassette: { file: %q, mode: play } }\n%s", filepath.Join(t.TempDir(), "a.har"), unchecked("live", live)))
+	if got := s.get("/handled"); got.status != http.StatusOK {
+		t.Errorf("the script's own response is %+v", got)
+	}
+	s.log.await(t, "a cassette cannot answer a request")
+	for _, path := range []string{"/backup", "/reaction"} {
+		if got := s.get(path); got.status != http.StatusGatewayTimeout || live.served.Load() != 0 {
+			t.Errorf("%s: got %+v, and the service has had %d requests", path, got, live.served.Load())
+		}
+	}
+}

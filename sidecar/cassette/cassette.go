@@ -152,7 +152,8 @@ type Response struct {
 	Chunked bool    // the service sent no Content-Length
 	Events  []Event // parts of the body, if it is an event stream
 
-	Truncated bool // the service has broken off the body
+	Truncated   bool // the body is incomplete
+	Interrupted bool // that is because the client has left; otherwise the service has broken it off
 }
 
 // Event is a part of an event stream.

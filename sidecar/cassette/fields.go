@@ -9,12 +9,20 @@ import (
 	"strings"
 
 	"outrider/sidecar/cassette/internal/redact"
+	"outrider/sidecar/http1"
 )
 
 // Field is a header field.
 type Field struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
+}
+
+// Keeps reports whether a client's header field of this name is recorded. Those that concern a connection
+// or a proxy are not, nor are those that differ in every request.
+func Keeps(name string) bool {
+	id := http1.Identify([]byte(name))
+	return (id == http1.Other || id == http1.Cookie) && !slices.Contains([]string{"traceparent", "tracestate", "baggage"}, strings.ToLower(name))
 }
 
 func valueOf(fields []Field, name string) string {

@@ -66,6 +66,9 @@ func (r *Recording) End(trailer []Field) error {
 // Truncate notes that the service has broken off the response. It is played like that.
 func (r *Recording) Truncate() { r.response.Truncated = true }
 
+// Interrupt notes that the client has left before the end of the response.
+func (r *Recording) Interrupt() { r.response.Truncated, r.response.Interrupted = true, true }
+
 // entry returns the exchange without credentials.
 func (r *Recording) entry() (*entry, error) {
 	q, a := &r.request, &r.response
@@ -172,7 +175,7 @@ func (r *Recording) newResponse(header []Field, body string) harResponse {
 	a := &r.response
 	h := harResponse{
 		Status: a.Status, StatusText: a.Reason, HTTPVersion: "HTTP/1.1", Cookies: []Field{}, Headers: packFields(header),
-		RedirectURL: valueOf(header, "Location"), HeadersSize: -1, BodySize: len(a.Body), Truncated: a.Truncated,
+		RedirectURL: valueOf(header, "Location"), HeadersSize: -1, BodySize: len(a.Body), Truncated: a.Truncated, Interrupted: a.Interrupted,
 		Content: content{Size: len(body), MimeType: valueOf(header, "Content-Type")},
 	}
 	if a.Chunked {

@@ -26,13 +26,14 @@ type stored struct {
 		PostData    storedBody
 	} `json:"request"`
 	Response struct {
-		Status     number
-		StatusText scalar
-		Headers    storedFields
-		Content    storedBody
-		Trailer    storedFields `json:"_trailer"`
-		Pauses     []number     `json:"_pauses"`
-		Truncated  scalar       `json:"_truncated"`
+		Status      number
+		StatusText  scalar
+		Headers     storedFields
+		Content     storedBody
+		Trailer     storedFields `json:"_trailer"`
+		Pauses      []number     `json:"_pauses"`
+		Truncated   scalar       `json:"_truncated"`
+		Interrupted scalar       `json:"_interrupted"`
 	} `json:"response"`
 
 	own    bool   // recorded by a sidecar
@@ -156,6 +157,7 @@ func (s *stored) plainResponse() (*Response, error) {
 	}
 	r.Chunked = valueOf(r.Header, "Content-Length") == "" && valueOf(r.Header, "Transfer-Encoding") != ""
 	r.Truncated = s.own && a.Truncated == "true"
+	r.Interrupted = r.Truncated && a.Interrupted == "true"
 	switch cached := r.Status == http.StatusNotModified && isRead(string(s.Request.Method)); {
 	case cached && len(r.Body) > 0:
 		r.Status, r.Reason = http.StatusOK, "OK"

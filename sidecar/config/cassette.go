@@ -19,6 +19,8 @@ type Cassette struct {
 	Ignore    []string `json:",omitempty"` // names of values that are not compared, and paths with *
 	RedactEnv []string `json:",omitempty"` // names of environment variables
 	Secrets   []string `json:"-"`          // their values
+
+	Variables map[string]string `json:"-"` // the same by name
 }
 
 // CassetteMode selects the requests that are answered from the cassette, and those that are recorded.
@@ -60,7 +62,7 @@ func cassetteKeys(c *Cassette) section {
 		}}, doc: "Names of additional header fields, cookies, parameters and JSON keys whose values are replaced before anything is written. `!name` keeps a value that would be replaced."},
 		{name: "redact_env", value: list[string]{into: &c.RedactEnv, kind: "list of variables", item: func(s *string) value {
 			return text(s, "name", "the name of an environment variable", variablePattern, checkVariable)
-		}}, doc: "Environment variables of the sidecar whose values are replaced wherever they occur."},
+		}}, doc: "Environment variables of the sidecar whose values are replaced wherever they occur. Requests with different ones of these values get their own responses."},
 		{name: "speed", value: choice(&c.Speed, []CassetteSpeed{CassetteFull, CassetteRecorded}), def: "full",
 			doc: "The pauses between the events of a recorded event stream: none, or as `recorded`."},
 	}}
@@ -124,7 +126,10 @@ func (u *validator) cassetteSecrets(path string, c *Cassette) {
 	for _, name := range c.RedactEnv {
 		switch value, _ := u.lookup(name); {
 		case len(strings.TrimSpace(value)) >= shortest:
-			c.Secrets = append(c.Secrets, strings.TrimSpace(value))
+			if c.Variables == nil {
+				c.Variables = map[string]string{}
+			}
+			c.Secrets, c.Variables[name] = append(c.Secrets, strings.TrimSpace(value)), strings.TrimSpace(value)
 		case !c.Plays():
 			u.r.fault(path, "%s is not set or has fewer than %d characters, so it cannot be kept out of recordings; set it for the sidecar, or use mode: play", name, shortest)
 		}

@@ -55,7 +55,7 @@ type forwarding struct {
 	waiting     waiting
 	up          upstream
 	replay      replay.Buffer // the request as the backend gets it; owned by the upload while that runs
-	placeholder error         // set if the request carries a placeholder from a cassette, and a decision may follow
+	notLive     error         // why a cassette keeps the request from the backends of any later decision; nil if none does
 	requestSent bool          // the whole request was written to the backend; owned by the upload while that runs
 	upload      upload
 	affinity    stickySession
@@ -73,7 +73,7 @@ func (x *forwarding) reset() {
 	x.resp.Reset()
 	x.dispatcher, x.tried, x.failed, x.copyOf, x.waiting = dispatch.Dispatcher{}, nil, nil, nil, waiting{}
 	x.up, x.affinity, x.tape, x.out = upstream{}, stickySession{}, tape{}, keep(x.out)
-	x.dispatched, x.requestSent, x.sentContinue, x.placeholder = false, false, false, nil
+	x.dispatched, x.requestSent, x.sentContinue, x.notLive = false, false, false, nil
 }
 
 // forward sends the request to a backend and reads the response head, unless a cassette has it.

@@ -37,26 +37,26 @@ func (x *forwarding) consultCassette(c *cassette.Cassette) error {
 	if err != nil {
 		return err
 	}
-	if x.decision.React != nil && x.placeholder == nil {
-		x.placeholder = c.CheckForwardable(x.recordedRequest(body))
+	if x.decision.React != nil && x.notLive == nil {
+		x.notLive = c.CheckForwardable(x.recordedRequest(body))
 	}
 	switch {
 	case !whole && c.Mode() == cassette.Play:
-		return notRecorded(fmt.Sprintf("the request body is larger than %d bytes (script.body), so it cannot be in the cassette %s", x.settings.Limits.Body, c.File()))
+		return x.miss(notRecorded(fmt.Errorf("the request body is larger than %d bytes (script.body), so it cannot be in the cassette %s", x.settings.Limits.Body, c.File())))
 	case !whole:
 		if err := c.CheckForwardable(x.recordedRequest(body)); err != nil {
-			return notRecorded(err.Error())
+			return x.miss(notRecorded(err))
 		}
-		x.warnNotRecorded(c, fmt.Errorf("the request was not recorded in %s: its body is larger than %d bytes (script.body)", c.File(), x.settings.Limits.Body))
+		x.warnNotRecorded(fmt.Errorf("the request was not recorded in %s: its body is larger than %d bytes (script.body)", c.File(), x.settings.Limits.Body))
 		return nil
 	}
 	request := x.recordedRequest(body)
 	found, err := c.Find(request)
 	switch _, unknown := errors.AsType[*cassette.UnknownError](err); {
 	case unknown:
-		return notRecorded(err.Error())
+		return x.miss(notRecorded(err))
 	case err != nil:
-		return unplayable(err)
+		return x.miss(unplayable(err))
 	case found != nil:
 		x.tape.found = found
 		return nil
@@ -66,6 +66,14 @@ func (x *forwarding) consultCassette(c *cassette.Cassette) error {
 	return nil
 }
 
+// miss logs the fault of a request that the cassette cannot answer, and returns it. A script or an app that
+// handles errors would otherwise hide it. No later decision may send such a request to a backend.
+func (x *forwarding) miss(fault *Fault) *Fault {
+	x.notLive = errors.New(fault.Detail)
+	x.warnOfCassette("a cassette cannot answer a request", x.notLive)
+	return fault
+}
+
 // onlyPlays reports whether a cassette answers all requests to c, so that none reaches a backend.
 func onlyPlays(c *cluster.Cluster) bool {
 	tape := c.Policy().Cassette
@@ -73,8 +81,8 @@ func onlyPlays(c *cluster.Cluster) bool {
 }
 
 // notRecorded returns the fault of a request that a cassette cannot answer.
-func notRecorded(detail string) *Fault {
-	return &Fault{Status: http.StatusGatewayTimeout, Type: "proxy_internal_response", Detail: detail}
+func notRecorded(err error) *Fault {
+	return &Fault{Status: http.StatusGatewayTimeout, Type: "proxy_internal_response", Detail: err.Error()}
 }
 
 // checkRecordable refuses requests that a HAR file cannot hold. They are refused in every mode,
@@ -131,7 +139,7 @@ func (x *forwarding) recordedRequest(body []byte) *cassette.Request {
 	request := &cassette.Request{Method: x.Method(), Target: string(x.appendTarget(nil)), Body: body}
 	for _, f := range x.req.Fields {
 		name := string(f.Name.Of(x.head))
-		if f.ID != http1.Other && f.ID != http1.Cookie || x.nominated(name) || edited(edits, name) || isTracing(name) {
+		if !cassette.Keeps(name) || x.nominated(name) || edited(edits, name) {
 			continue
 		}
 		request.Header = append(request.Header, cassette.Field{Name: name, Value: string(f.Value.Of(x.head))})
@@ -142,11 +150,6 @@ func (x *forwarding) recordedRequest(body []byte) *cassette.Request {
 		}
 	}
 	return request
-}
-
-// isTracing reports whether a field differs in every request.
-func isTracing(name string) bool {
-	return slices.Contains([]string{"traceparent", "tracestate", "baggage", "x-request-id"}, strings.ToLower(name))
 }
 
 // askForWholeResponse changes the request so that its response can be recorded: with a content
@@ -181,7 +184,7 @@ func (x *forwarding) play() error {
 		_, err = x.awaitHead()
 	}
 	if err != nil {
-		return unplayable(fmt.Errorf("the cassette %s has a response that cannot be sent: %w", c.File(), err))
+		return x.miss(unplayable(fmt.Errorf("the cassette %s has a response that cannot be sent: %w", c.File(), err)))
 	}
 	return nil
 }
@@ -273,8 +276,7 @@ func (x *exchange) recordHead(framing http1.Framing) {
 func (x *exchange) recordBody(data, buf []byte) {
 	if !x.tape.recording.Body(data) {
 		x.tape.recording = nil
-		c := x.policy.Cassette
-		x.warnNotRecorded(c, fmt.Errorf("the request was not recorded in %s: its response is larger than %d bytes", c.File(), cassette.MaxBody))
+		x.warnNotRecorded(fmt.Errorf("the request was not recorded in %s: its response is larger than %d bytes", x.policy.Cassette.File(), cassette.MaxBody))
 		return
 	}
 	if x.respBody.Done() {
@@ -289,7 +291,7 @@ func (x *exchange) endRecording(buf []byte) {
 		trailer = append(trailer, cassette.Field{Name: string(f.Name.Of(buf)), Value: string(f.Value.Of(buf))})
 	}
 	if err := x.tape.recording.End(trailer); err != nil {
-		x.warnNotRecorded(x.policy.Cassette, err)
+		x.warnNotRecorded(err)
 	}
 	x.tape.recording = nil
 }
@@ -302,21 +304,34 @@ func (x *exchange) interruptRecording(by summary.Party, why string) {
 	case r.IsEventStream() && by != summary.ByProxy:
 		if by == summary.ByBackend {
 			r.Truncate()
+		} else {
+			r.Interrupt()
 		}
 		x.respBody.Trailer = nil
 		x.endRecording(nil)
 	case x.tape.reached:
-		c := x.policy.Cassette
-		x.warnNotRecorded(c, fmt.Errorf("the request was not recorded in %s: its response is incomplete: %s", c.File(), why))
+		x.warnNotRecorded(fmt.Errorf("the request was not recorded in %s: its response is incomplete: %s", x.policy.Cassette.File(), why))
 	}
 	x.tape.recording = nil
 }
 
 // warnNotRecorded reports that the response has passed without being recorded.
-func (x *forwarding) warnNotRecorded(c *cassette.Cassette, err error) {
+func (x *forwarding) warnNotRecorded(err error) {
 	x.summary.Note = err.Error()
-	x.server.warnings.Warn("cassette "+c.File(), logrus.Fields{"cluster": x.decision.Cluster.Name(), "path": x.ShownPath(), "reason": err.Error()},
-		"a request was not recorded")
+	x.warnOfCassette("a request was not recorded", err)
+}
+
+func (x *forwarding) warnOfCassette(message string, reason error) {
+	x.server.warnings.Warn(message+" "+x.policy.Cassette.File(), logrus.Fields{"cluster": x.decision.Cluster.Name(), "path": x.ShownPath(), "reason": reason.Error()}, message)
+}
+
+// playedToBreak returns the fault at the end of a recorded response that is incomplete.
+func (x *forwarding) playedToBreak() *Fault {
+	if !x.tape.found.Interrupted {
+		return unplayable(errRecordedBreak)
+	}
+	return x.miss(unplayable(fmt.Errorf("the cassette %s has only the beginning of this event stream, because the client left while it was recorded; remove the entry, and record it again",
+		x.policy.Cassette.File())))
 }
 
 // appendRecordedHead appends the head of a recorded response as a service would send it, and

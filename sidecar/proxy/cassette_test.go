@@ -234,19 +234,28 @@ func TestCassettePlaysEventsWithTheirRecordedPauses(t *testing.T) {
 }
 
 // An event stream may have no end.
-func TestAnEventStreamIsRecordedWhenItsClientLeaves(t *testing.T) {
-	t.Parallel()
-	u := newUpstream(t, func(c *far) {
-		c.request()
-		c.write("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n9\r\ndata: 1\n\n\r\n")
-		_ = c.awaitClose()
+func TestAnEventStreamThatItsClientLeftPlaysUpToThereAndThenBreaks(t *testing.T) {
+	scenario(t, func(t *testing.T) {
+		const event = "9\r\ndata: 1\n\n\r\n"
+		u := newUpstream(t, func(c *far) {
+			c.request()
+			c.write("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n" + event)
+			_ = c.awaitClose()
+		})
+		file := har(t)
+		c := dialRaw(t, newSidecar(t, to(u), recordedIn(t, file, cassette.Auto)).addr).send(get(""))
+		c.head()
+		c.expect(event)
+		c.reset()
+		until(t, "the recording", func() bool { text, _ := os.ReadFile(file); return strings.Contains(string(text), "data: 1") })
+
+		const idle = 200 * time.Millisecond // limits the wait
+		began := time.Now()
+		got := newSidecar(t, recordedIn(t, file, cassette.Play), func(s *setup) { s.policy.StreamIdle = 2 * idle }).exchange(t, get(""))
+		if took := time.Since(began); got.body != "data: 1\n\n" || got.err == nil || took < idle {
+			t.Errorf("played %q, and then %v after %v", got.body, got.err, took)
+		}
 	})
-	file := har(t)
-	c := dialRaw(t, newSidecar(t, to(u), recordedIn(t, file, cassette.Auto)).addr).send(get(""))
-	c.head()
-	c.expect("9\r\ndata: 1\n\n\r\n")
-	c.reset()
-	until(t, "the recording", func() bool { text, _ := os.ReadFile(file); return strings.Contains(string(text), "data: 1") })
 }
 
 func TestATruncatedResponseIsNotRecorded(t *testing.T) {

@@ -31,21 +31,18 @@ func emptyCassette(t *testing.T) option {
 	return recordedIn(t, file, cassette.Play)
 }
 
-func TestARequestThatACassetteLacksFollowsTheNextDecision(t *testing.T) {
-	sc := newSidecar(t, emptyCassette(t), orElse(repeating(t)))
-	long := strings.Repeat("x", 200_000)
-	for request, want := range map[string]string{
-		getRoot:   "GET /  ",
-		postHello: "POST /  hello",
-		"PUT / HTTP/1.1\r\nHost: a\r\n" + lengthOf(long):                                      "PUT /  " + long,
-		"PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nhi\r\n0\r\n\r\n": "PUT /  hi",
-	} {
-		if got := sc.ask(t, request); got.body != want {
-			t.Errorf("got %s %.100q, want %.20q", got.Status, got.body, want)
+func TestNoDecisionForwardsARequestThatACassetteLacks(t *testing.T) {
+	t.Parallel()
+	live := newUpstream(t, answers(ok))
+	n := new(notes)
+	sc := newSidecar(t, emptyCassette(t), orElse(live.addr), n.option)
+	for i, request := range []string{getRoot, postHello} {
+		if got := sc.ask(t, request); got.StatusCode != 504 || live.accepted() != 0 {
+			t.Errorf("got %s %q, and the service has %d connections", got.Status, got.body, live.accepted())
 		}
-	}
-	if got := sc.Counts().Reactions; len(got) != 1 || got[0].Done != 4 || got[0].Refused != 0 || sc.KeptBodies() != 0 {
-		t.Errorf("counted %+v, and %d bytes are still reserved", got, sc.KeptBodies())
+		if note := n.await(t, i); !strings.Contains(note, "the router has another decision for error, but") {
+			t.Errorf("the note is %q", note)
+		}
 	}
 }
 
@@ -72,5 +69,19 @@ func TestNoDecisionForwardsABodyThatACassetteCouldNotRead(t *testing.T) {
 	}
 	if got := sc.Counts().Reactions; len(got) != 1 || got[0].Refused != 1 {
 		t.Errorf("counted %+v", got)
+	}
+}
+
+func TestAnotherPlayingCassetteMayAnswerWhatTheFirstLacks(t *testing.T) {
+	t.Parallel()
+	file := har(t)
+	recording := newSidecar(t, to(newUpstream(t, answers(ok))), recordedIn(t, file, cassette.Auto))
+	want := recording.ask(t, postHello).body
+	flush(t, recording)
+	second := newSidecar(t, recordedIn(t, file, cassette.Play))
+	first := newSidecar(t, emptyCassette(t))
+	first.reroute(decided{proxy.Decision{Cluster: first.cluster, React: func(int) *proxy.Decision { return &proxy.Decision{Cluster: second.cluster} }}})
+	if got := first.ask(t, postHello); got.StatusCode != 200 || got.body != want {
+		t.Errorf("got %s %q", got.Status, got.body)
 	}
 }

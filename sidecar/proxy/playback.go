@@ -25,6 +25,10 @@ type part struct {
 	text  []byte
 }
 
+// interruptedWait is how long an interrupted event stream stays open after its last event, so that a
+// client can leave there as it did during the recording.
+const interruptedWait = 3 * time.Second
+
 // newPlayback returns the connection for a response. toHead says that it has no body.
 func newPlayback(r *cassette.Response, toHead bool) (*playback, error) {
 	head, chunked, err := appendRecordedHead(nil, r, toHead)
@@ -47,6 +51,9 @@ func newPlayback(r *cassette.Response, toHead bool) (*playback, error) {
 	last := &p.parts[len(p.parts)-1].text
 	if len(body) > 0 {
 		*last = appendBody(*last, body, kind)
+	}
+	if r.Interrupted {
+		p.parts = append(p.parts, part{pause: interruptedWait})
 	}
 	if !chunked || r.Truncated {
 		return p, nil
@@ -87,6 +94,9 @@ func (p *playback) Receive(to []byte) (int, error) {
 	n := copy(to, next.text)
 	if next.text = next.text[n:]; len(next.text) == 0 {
 		p.parts = p.parts[1:]
+	}
+	if n == 0 && len(p.parts) == 0 { // the last part was only a pause
+		return 0, io.EOF
 	}
 	return n, nil
 }

@@ -29,8 +29,8 @@ func (x *exchange) react(err error) bool {
 	case errors.Is(x.dispatcher.Interrupted(), stream.ErrHalfClosed): // a late request could overwrite a newer one
 		x.summary.Note = fmt.Sprintf("the router has another decision for %s, but the client has left", resultName(status))
 		return false
-	case x.placeholder != nil && !onlyPlays(cmp.Or(next.Cluster, x.decision.Cluster)):
-		x.summary.Note = fmt.Sprintf("the router has another decision for %s, but %v", resultName(status), x.placeholder)
+	case x.notLive != nil && !onlyPlays(cmp.Or(next.Cluster, x.decision.Cluster)):
+		x.summary.Note = fmt.Sprintf("the router has another decision for %s, but %v", resultName(status), x.notLive)
 		return false
 	case !x.canSendAgain():
 		x.summary.Note = fmt.Sprintf("the router has another decision for %s, but the body was not kept: it is larger than script.body (%d bytes), or limits.buffers is reached", resultName(status), x.settings.Limits.Body)

@@ -288,7 +288,7 @@ func (x *exchange) bodyReadResult(err error) error {
 		}
 		return nil
 	case x.tape.found != nil:
-		return unplayable(errRecordedBreak)
+		return x.playedToBreak()
 	}
 	return x.bodyTruncated(err)
 }

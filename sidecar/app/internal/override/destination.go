@@ -13,7 +13,7 @@ import (
 )
 
 // A destination is the address to which an override sends requests. They use the settings of the
-// cluster that they would have gone to, except for health checks and TLS.
+// cluster that they would have gone to, except for health checks, TLS and the cassette.
 type destination struct {
 	set  *Set
 	stop context.CancelFunc // ends the name resolution
@@ -97,7 +97,8 @@ func (d *destination) insteadOf(c *cluster.Cluster) *cluster.Cluster {
 	}
 	policy := *c.Policy()
 	policy.Checked, policy.SlowStart, policy.TLS = false, 0, nil
-	if policy.Sidecars { // the destination is an app, and no replica will take its place
+	policy.Cassette = nil // it holds the responses of the real service
+	if policy.Sidecars {  // the destination is an app, and no replica will take its place
 		policy.Sidecars, policy.Hold = false, 0
 	}
 	if policy.Protocol == cluster.Negotiated {
