@@ -115,7 +115,7 @@ tools: ## the programs behind the measurements and make dist
 	@integration/needs.sh cc git taskset
 	$(SUITE) $$(go list -tags integration ./integration/measure/... | grep -v /scale$$) ./integration/release/build
 
-kubernetes: ## the manifests against the API's types and the program; a separate module
+kubernetes: ## the manifests and the Helm chart against the API's types and the program; a separate module
 	cd integration/test/kubernetes && $(TEST) ./...
 
 # Not in SUITES, because it builds Kubernetes. Only the command line sets these, never the environment.

@@ -1,26 +1,13 @@
-# What all Deployments have in common. Each adds its app, its hostAliases and the volume config.
+# Adds the sidecar to a Deployment, which supplies the volume config. The values of a patch replace
+# those of the Deployment, so this one has no setting that applies to the app or to the whole pod.
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: any }
 spec:
-  strategy:
-    rollingUpdate: { maxUnavailable: 0, maxSurge: 1 }
   template:
     metadata:
       labels: { outrider-mesh: shop }
     spec:
-      enableServiceLinks: false # each Service would set a dozen variables; those of outrider look like OUTRIDER_* settings
-      automountServiceAccountToken: false
-      # The pod ends with the app's preStop (5 s), then the app itself (up to 30 s), then the
-      # sidecar (shutdown.drain and shutdown.grace: 8 s).
-      terminationGracePeriodSeconds: 45
-      securityContext:
-        runAsNonRoot: true
-        fsGroup: 65532 # can read the secret
-        seccompProfile: { type: RuntimeDefault }
-        sysctls:
-          - { name: net.ipv4.ip_unprivileged_port_start, value: "80" } # for the listeners of service.calls
-
       # A sidecar container: it starts before the app and ends after it.
       initContainers:
         - name: outrider
@@ -29,7 +16,8 @@ spec:
           env:
             - name: POD_IP
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
-            - { name: XDG_RUNTIME_DIR, value: /run/outrider } # where drain finds the admin token
+            - { name: XDG_RUNTIME_DIR, value: /run/outrider } # where commands find the admin token
+            - { name: OUTRIDER_STATUS__DRAIN_TOKEN, value: unset } # kustomization.yaml sets it
           ports:
             - { name: status, containerPort: 6190 }
             - { name: gossip-tcp, containerPort: 6191, protocol: TCP }
@@ -52,7 +40,10 @@ spec:
             # Tells the callers at the start of the pod's termination. SIGTERM would be too
             # late: a sidecar container gets it after the app has ended.
             preStop:
-              exec: { command: [/outrider, drain, --wait, 3s] }
+              httpGet:
+                path: /drain
+                port: 6190
+                httpHeaders: [{ name: Authorization, value: Bearer unset }] # kustomization.yaml sets it
           resources:
             requests: { cpu: 50m, memory: 64Mi }
             limits: { memory: 64Mi } # no CPU limit: throttling the proxy delays every request
@@ -63,17 +54,18 @@ spec:
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
+            seccompProfile: { type: RuntimeDefault }
           volumeMounts:
             # Whole folders, because files mounted with subPath are never updated.
             - { name: config, mountPath: /etc/outrider, readOnly: true }
-            - { name: secret, mountPath: /run/secrets/outrider, readOnly: true }
-            - { name: state, mountPath: /var/lib/outrider }
-            - { name: runtime, mountPath: /run/outrider }
+            - { name: outrider-secret, mountPath: /run/secrets/outrider, readOnly: true }
+            - { name: outrider-state, mountPath: /var/lib/outrider }
+            - { name: outrider-runtime, mountPath: /run/outrider }
 
       volumes:
-        - name: secret # only the sidecar mounts it, so the app cannot take another service's name
-          secret: { secretName: outrider, defaultMode: 0440 }
-        - name: state
+        - name: outrider-secret # only the sidecar mounts it, so the app cannot take another service's name
+          secret: { secretName: outrider, defaultMode: 0444 }
+        - name: outrider-state
           emptyDir: { sizeLimit: 16Mi }
-        - name: runtime
+        - name: outrider-runtime
           emptyDir: { medium: Memory, sizeLimit: 1Mi }

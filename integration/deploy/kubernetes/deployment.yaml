@@ -20,7 +20,6 @@ spec:
       terminationGracePeriodSeconds: 45
       securityContext:
         runAsNonRoot: true
-        fsGroup: 65532 # can read the secret
         seccompProfile: { type: RuntimeDefault }
 
       # A sidecar container: it starts before the app and ends after it.
@@ -31,7 +30,8 @@ spec:
           env:
             - name: POD_IP
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
-            - { name: XDG_RUNTIME_DIR, value: /run/outrider } # where drain finds the admin token
+            - { name: XDG_RUNTIME_DIR, value: /run/outrider } # where commands find the admin token
+            - { name: OUTRIDER_STATUS__DRAIN_TOKEN, value: unset } # kustomization.yaml sets it
           ports:
             - { name: in, containerPort: 6187 }
             - { name: status, containerPort: 6190 }
@@ -55,7 +55,10 @@ spec:
             # Runs at the start of the pod's termination, in parallel with the app's preStop.
             # SIGTERM would be too late: a sidecar container gets it after the app has ended.
             preStop:
-              exec: { command: [/outrider, drain, --wait, 3s] }
+              httpGet:
+                path: /drain
+                port: 6190
+                httpHeaders: [{ name: Authorization, value: Bearer unset }] # kustomization.yaml sets it
           resources:
             requests: { cpu: 50m, memory: 64Mi }
             limits: { memory: 64Mi } # no CPU limit: throttling the proxy delays every request
@@ -69,9 +72,9 @@ spec:
           volumeMounts:
             # Whole folders, because files mounted with subPath are never updated.
             - { name: config, mountPath: /etc/outrider, readOnly: true }
-            - { name: secret, mountPath: /run/secrets/outrider, readOnly: true }
-            - { name: state, mountPath: /var/lib/outrider }
-            - { name: runtime, mountPath: /run/outrider }
+            - { name: outrider-secret, mountPath: /run/secrets/outrider, readOnly: true }
+            - { name: outrider-state, mountPath: /var/lib/outrider }
+            - { name: outrider-runtime, mountPath: /run/outrider }
 
       containers:
         - name: shop
@@ -95,9 +98,9 @@ spec:
       volumes:
         - name: config
           configMap: { name: outrider }
-        - name: secret
-          secret: { secretName: outrider, defaultMode: 0440 }
-        - name: state
+        - name: outrider-secret # only the sidecar mounts it
+          secret: { secretName: outrider, defaultMode: 0444 }
+        - name: outrider-state
           emptyDir: { sizeLimit: 16Mi }
-        - name: runtime
+        - name: outrider-runtime
           emptyDir: { medium: Memory, sizeLimit: 1Mi }

@@ -11,10 +11,25 @@ configMapGenerator:
   - name: outrider
     files: [outrider.yaml, route.js, route.test.yaml]
 
-# outrider keygen --if-absent gossip.key
 secretGenerator:
+  # outrider keygen --if-absent gossip.key
   - name: outrider
     files: [gossip=gossip.key]
+  # outrider keygen --if-absent drain.key
+  - name: outrider-drain
+    files: [token=drain.key]
+    options:
+      annotations: { config.kubernetes.io/local-config: "true" } # only for the replacement below
+
+# A preStop hook cannot read a Secret, so the drain token is written into each pod twice.
+replacements:
+  - source: { kind: Secret, name: outrider-drain, fieldPath: data.token }
+    targets:
+      - select: { kind: Deployment }
+        fieldPaths: ["spec.template.spec.initContainers.[name=outrider].env.[name=OUTRIDER_STATUS__DRAIN_TOKEN].value"]
+      - select: { kind: Deployment }
+        fieldPaths: ["spec.template.spec.initContainers.[name=outrider].lifecycle.preStop.httpGet.httpHeaders.0.value"]
+        options: { delimiter: " ", index: 1 }
 
 # Where your images are.
 images:

@@ -29,7 +29,7 @@ type namespace struct {
 	folder string // a copy of the shipped manifests
 }
 
-// deploy follows the manual: it applies the shipped manifests with a new key and its own images.
+// deploy follows the manual: it applies the shipped manifests with new keys and its own images.
 // The callee orders is shop's Deployment under another name, in the same mesh.
 func deploy(t *testing.T) *namespace {
 	t.Helper()
@@ -44,16 +44,24 @@ func deploy(t *testing.T) *namespace {
 	return n
 }
 
-// newNamespace creates an empty namespace, and copies a folder of shipped manifests for it, with a new
-// key and the tag of this run's images.
+// newNamespace creates an empty namespace, and copies a folder of shipped manifests for it, with new
+// keys and the tag of this run's images.
 func newNamespace(t *testing.T, shipped string) *namespace {
 	t.Helper()
-	n := &namespace{t: t, name: "outrider-test-" + strings.ToLower(rand.Text()[:6]), folder: t.TempDir()}
+	n := emptyNamespace(t)
 	if err := os.CopyFS(n.folder, os.DirFS("../../deploy/"+shipped)); err != nil {
 		t.Fatal(err)
 	}
 	n.write("gossip.key", n.newKey())
+	n.write("drain.key", n.newKey())
 	n.write("kustomization.yaml", strings.ReplaceAll(n.read("kustomization.yaml"), `newTag: "1"`, "newTag: "+tag))
+	return n
+}
+
+// emptyNamespace creates a namespace that is deleted when the test ends.
+func emptyNamespace(t *testing.T) *namespace {
+	t.Helper()
+	n := &namespace{t: t, name: "outrider-test-" + strings.ToLower(rand.Text()[:6]), folder: t.TempDir()}
 	n.kubectl("create", "namespace", n.name)
 	t.Cleanup(n.remove)
 	return n
@@ -182,11 +190,16 @@ func (n *namespace) scale(deployment string, replicas int) {
 // awaitRollout waits until the new pods are ready and the old ones are gone.
 func (n *namespace) awaitRollout(deployment string) {
 	n.t.Helper()
-	n.kubectl("rollout", "status", "deployment", deployment, "--timeout="+patience.String())
-	want := n.kubectl("get", "deployment", deployment, "--output=jsonpath={.spec.replicas}")
+	n.awaitRolloutOf("deployment", deployment)
+}
+
+func (n *namespace) awaitRolloutOf(kind, name string) {
+	n.t.Helper()
+	n.kubectl("rollout", "status", kind, name, "--timeout="+patience.String())
+	want := n.kubectl("get", kind, name, "--output=jsonpath={.spec.replicas}")
 	n.await(func() error {
-		if pods := n.pods(app(deployment)); strconv.Itoa(len(pods)) != want {
-			return fmt.Errorf("%s has the pods %v, want %s", deployment, pods, want)
+		if pods := n.pods(app(name)); strconv.Itoa(len(pods)) != want {
+			return fmt.Errorf("%s has the pods %v, want %s", name, pods, want)
 		}
 		return nil
 	})

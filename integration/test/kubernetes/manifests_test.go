@@ -12,6 +12,8 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer/json"
 	"k8s.io/apimachinery/pkg/util/yaml"
@@ -40,6 +42,9 @@ func outrider(t *testing.T, dir string, env []string, args ...string) string {
 // objects holds the objects that kubectl apply -k would send to a cluster.
 type objects struct {
 	deployments []*appsv1.Deployment
+	sets        []*appsv1.StatefulSet
+	budgets     []*policyv1.PodDisruptionBudget
+	policies    []*networkingv1.NetworkPolicy
 	services    map[string]*corev1.Service
 	configs     map[string]*corev1.ConfigMap
 	secret      *corev1.Secret
@@ -80,17 +85,24 @@ func forEachDeployment(t *testing.T, test func(*testing.T, *manifests)) {
 	}
 }
 
-// buildAll builds the manifests in a copy of their folder, with a new key.
-func buildAll(t *testing.T, folder string) (all []*manifests) {
+// copyFolder returns a copy of a folder of manifests, with new keys.
+func copyFolder(t *testing.T, folder string) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join("..", "..", "deploy", folder))); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.RemoveAll(filepath.Join(dir, "gossip.key")); err != nil {
-		t.Fatal(err)
+	for _, key := range []string{"gossip.key", "drain.key"} {
+		if err := os.RemoveAll(filepath.Join(dir, key)); err != nil {
+			t.Fatal(err)
+		}
+		outrider(t, dir, nil, "keygen", "--if-absent", key)
 	}
-	outrider(t, dir, nil, "keygen", "--if-absent", "gossip.key")
+	return dir
+}
+
+func kustomize(t *testing.T, dir string) *objects {
+	t.Helper()
 	resources, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(filesys.MakeFsOnDisk(), dir)
 	if err != nil {
 		t.Fatal(err)
@@ -103,6 +115,13 @@ func buildAll(t *testing.T, folder string) (all []*manifests) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return o
+}
+
+// buildAll builds the manifests in a copy of their folder.
+func buildAll(t *testing.T, folder string) (all []*manifests) {
+	t.Helper()
+	o := kustomize(t, copyFolder(t, folder))
 	for _, d := range o.deployments {
 		m := &manifests{objects: o, deployment: d}
 		for _, v := range m.pod().Volumes {
@@ -111,12 +130,12 @@ func buildAll(t *testing.T, folder string) (all []*manifests) {
 			}
 		}
 		if m.config == nil || len(m.pod().InitContainers) != 1 || len(m.pod().Containers) != 1 {
-			t.Fatalf("want one sidecar, one app and a ConfigMap for %s in:\n%s", d.Name, text)
+			t.Fatalf("want one sidecar, one app and a ConfigMap for %s", d.Name)
 		}
 		all = append(all, m)
 	}
 	if len(all) == 0 || o.secret == nil {
-		t.Fatalf("want a Deployment and a Secret in:\n%s", text)
+		t.Fatalf("want a Deployment and a Secret in %s", folder)
 	}
 	return all
 }
@@ -125,7 +144,7 @@ func buildAll(t *testing.T, folder string) (all []*manifests) {
 // error.
 func decode(text []byte) (*objects, error) {
 	scheme := runtime.NewScheme()
-	if err := errors.Join(corev1.AddToScheme(scheme), appsv1.AddToScheme(scheme)); err != nil {
+	if err := errors.Join(corev1.AddToScheme(scheme), appsv1.AddToScheme(scheme), policyv1.AddToScheme(scheme), networkingv1.AddToScheme(scheme)); err != nil {
 		return nil, err
 	}
 	decoder := json.NewSerializerWithOptions(json.DefaultMetaFactory, scheme, scheme, json.SerializerOptions{Yaml: true, Strict: true})
@@ -138,6 +157,9 @@ func decode(text []byte) (*objects, error) {
 		}
 		if err != nil {
 			return nil, err
+		}
+		if len(bytes.Trim(document[:n], "-\n ")) == 0 {
+			continue
 		}
 		object, _, err := decoder.Decode(document[:n], nil, nil)
 		if err != nil {
@@ -153,11 +175,20 @@ func (m *objects) add(object runtime.Object) error {
 	switch o := object.(type) {
 	case *appsv1.Deployment:
 		m.deployments = append(m.deployments, o)
+	case *appsv1.StatefulSet:
+		m.sets = append(m.sets, o)
+	case *policyv1.PodDisruptionBudget:
+		m.budgets = append(m.budgets, o)
+	case *networkingv1.NetworkPolicy:
+		m.policies = append(m.policies, o)
 	case *corev1.Service:
 		m.services[o.Name] = o
 	case *corev1.ConfigMap:
 		m.configs[o.Name] = o
 	case *corev1.Secret:
+		if m.secret != nil {
+			return fmt.Errorf("want one Secret, got %s and %s", m.secret.Name, o.Name)
+		}
 		m.secret = o
 	default:
 		return fmt.Errorf("no test covers a %T: add one", object)

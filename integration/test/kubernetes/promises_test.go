@@ -14,6 +14,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation"
+	security "k8s.io/pod-security-admission/api"
+	"k8s.io/pod-security-admission/policy"
 )
 
 func TestAFieldThatTheAPIDoesNotHaveIsRefused(t *testing.T) {
@@ -64,18 +66,27 @@ func TestTheSidecarTakesItsConfiguration(t *testing.T) {
 	}
 }
 
-// validate runs outrider validate in a folder with the content of both volumes, and with the
-// environment of the container in a pod that has this address.
+// validate checks the configuration in a pod that has this address.
 func (m *manifests) validate(t *testing.T, address string) string {
 	t.Helper()
+	s := m.settings(t)
+	if s.Gossip.Advertise != "${POD_IP}" {
+		t.Errorf("the sidecar advertises %q, not the pod's address", s.Gossip.Advertise)
+	}
+	return validate(t, m.sidecar(), m.config, m.secret.Data[path.Base(s.Gossip.SecretFile)], address)
+}
+
+// validate runs outrider validate in a folder with the ConfigMap's files and the key, and with the
+// environment of the container in a pod that has this address.
+func validate(t *testing.T, sidecar corev1.Container, config *corev1.ConfigMap, key []byte, address string) string {
+	t.Helper()
 	dir := t.TempDir()
-	for name, content := range m.config.Data {
+	for name, content := range config.Data {
 		write(t, filepath.Join(dir, name), []byte(content))
 	}
-	secret := filepath.Join(dir, "gossip")
-	write(t, secret, m.secret.Data[path.Base(m.settings(t).Gossip.SecretFile)])
-	env := []string{"OUTRIDER_GOSSIP__SECRET_FILE=" + secret}
-	for _, e := range m.sidecar().Env {
+	write(t, filepath.Join(dir, "gossip"), key)
+	var env []string
+	for _, e := range sidecar.Env {
 		if e.ValueFrom == nil {
 			env = append(env, e.Name+"="+e.Value)
 			continue
@@ -85,10 +96,7 @@ func (m *manifests) validate(t *testing.T, address string) string {
 		}
 		env = append(env, e.Name+"="+address)
 	}
-	if s := m.settings(t); s.Gossip.Advertise != "${POD_IP}" {
-		t.Errorf("the sidecar advertises %q, not the pod's address", s.Gossip.Advertise)
-	}
-	return outrider(t, dir, env, "validate")
+	return outrider(t, dir, append(env, "OUTRIDER_GOSSIP__SECRET_FILE=gossip"), "validate")
 }
 
 func TestTheSidecarStartsBeforeTheAppAndEndsAfterIt(t *testing.T) {
@@ -98,9 +106,6 @@ func TestTheSidecarStartsBeforeTheAppAndEndsAfterIt(t *testing.T) {
 		}
 		if m.sidecar().StartupProbe == nil {
 			t.Error("without a startup probe the app starts before the sidecar serves")
-		}
-		if links := m.pod().EnableServiceLinks; links == nil || *links {
-			t.Error("service links are on: the Service outrider becomes OUTRIDER_PORT and the like")
 		}
 	})
 }
@@ -271,13 +276,10 @@ func TestFilesAreMountedWhereTheConfigurationLooks(t *testing.T) {
 		if secret == nil || secret.SecretName != m.secret.Name || len(m.secret.Data[path.Base(s.Gossip.SecretFile)]) == 0 {
 			t.Errorf("gossip.secret_file is %s, and no Secret is mounted there with that key", s.Gossip.SecretFile)
 		}
-		if secret != nil && (secret.DefaultMode == nil || *secret.DefaultMode&0o040 == 0 || *secret.DefaultMode&0o007 != 0) {
-			t.Error("the secret is to be read by the group, and by nobody else")
+		if secret != nil && (secret.DefaultMode == nil || *secret.DefaultMode != 0o444) {
+			t.Error("the sidecar cannot read the secret without fsGroup")
 		}
-		if group := m.pod().SecurityContext.FSGroup; group == nil || *group != *m.sidecar().SecurityContext.RunAsGroup {
-			t.Error("the sidecar is not in the group that may read the secret")
-		}
-		for _, folder := range []string{s.StateDir, m.variable("XDG_RUNTIME_DIR")} {
+		for _, folder := range []string{s.StateDir, variable(m.sidecar(), "XDG_RUNTIME_DIR")} {
 			if mounts[folder].EmptyDir == nil {
 				t.Errorf("the sidecar writes to %q, which is no emptyDir", folder)
 			}
@@ -285,8 +287,8 @@ func TestFilesAreMountedWhereTheConfigurationLooks(t *testing.T) {
 	})
 }
 
-func (m *manifests) variable(name string) string {
-	for _, e := range m.sidecar().Env {
+func variable(c corev1.Container, name string) string {
+	for _, e := range c.Env {
 		if e.Name == name {
 			return e.Value
 		}
@@ -294,21 +296,20 @@ func (m *manifests) variable(name string) string {
 	return ""
 }
 
-// ownTime is the time that the app gets to stop after SIGTERM.
-const ownTime = 30 * time.Second
+const (
+	drainTime = 3 * time.Second  // until a drain has closed idle connections
+	ownTime   = 30 * time.Second // that the app gets to stop after SIGTERM
+)
 
 func TestTheEndFitsIntoTheGracePeriod(t *testing.T) {
 	forEachDeployment(t, func(t *testing.T, m *manifests) {
 		s := m.settings(t)
-		if m.sidecar().Lifecycle == nil || m.sidecar().Lifecycle.PreStop == nil || m.sidecar().Lifecycle.PreStop.Exec == nil ||
-			m.app().Lifecycle == nil || m.app().Lifecycle.PreStop == nil || m.app().Lifecycle.PreStop.Sleep == nil {
-			t.Fatal("want preStop by a command of the sidecar and by sleep of the app")
+		if m.app().Lifecycle == nil || m.app().Lifecycle.PreStop == nil || m.app().Lifecycle.PreStop.Sleep == nil {
+			t.Fatal("the app does not sleep in preStop")
 		}
-		command := m.sidecar().Lifecycle.PreStop.Exec.Command
-		announced := duration(t, command[slices.Index(command, "--wait")+1])
 		asleep := time.Duration(m.app().Lifecycle.PreStop.Sleep.Seconds) * time.Second
-		if asleep < announced {
-			t.Errorf("the app sleeps %v, and stops before %q has ended", asleep, command)
+		if asleep < drainTime {
+			t.Errorf("the app sleeps %v, and stops before its clients have left", asleep)
 		}
 		if drain := duration(t, s.Shutdown.Drain); drain != 0 {
 			t.Errorf("shutdown.drain is %v: the app has ended by then", drain)
@@ -325,9 +326,7 @@ func TestContainersHaveNoUnnecessaryPrivileges(t *testing.T) {
 		if token := m.pod().AutomountServiceAccountToken; token == nil || *token {
 			t.Error("the pod mounts a service account token that it does not need")
 		}
-		if profile := m.pod().SecurityContext.SeccompProfile; profile == nil || profile.Type != corev1.SeccompProfileTypeRuntimeDefault {
-			t.Error("no seccomp profile")
-		}
+		wantRestricted(t, m.deployment.Spec.Template)
 		for _, c := range []corev1.Container{m.sidecar(), m.app()} {
 			may := c.SecurityContext
 			if may == nil || may.RunAsUser == nil || *may.RunAsUser == 0 || !isTrue(may.RunAsNonRoot) || !isTrue(may.ReadOnlyRootFilesystem) ||
@@ -343,6 +342,19 @@ func TestContainersHaveNoUnnecessaryPrivileges(t *testing.T) {
 			}
 		}
 	})
+}
+
+// wantRestricted applies the checks of Pod Security admission at its strictest level.
+func wantRestricted(t *testing.T, pod corev1.PodTemplateSpec) {
+	t.Helper()
+	checks, err := policy.NewEvaluator(policy.DefaultChecks(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	level := security.LevelVersion{Level: security.LevelRestricted, Version: security.LatestVersion()}
+	if result := policy.AggregateCheckResults(checks.EvaluatePod(level, &pod.ObjectMeta, &pod.Spec)); !result.Allowed {
+		t.Errorf("Pod Security refuses the pod: %s", result.ForbiddenDetail())
+	}
 }
 
 func isTrue(b *bool) bool { return b != nil && *b }

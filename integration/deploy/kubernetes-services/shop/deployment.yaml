@@ -7,10 +7,21 @@ spec:
   replicas: 2
   selector:
     matchLabels: { app.kubernetes.io/name: shop }
+  strategy:
+    rollingUpdate: { maxUnavailable: 0, maxSurge: 1 }
   template:
     metadata:
       labels: { app.kubernetes.io/name: shop }
     spec:
+      enableServiceLinks: false
+      automountServiceAccountToken: false
+      # The pod ends with the app's preStop (5 s), then the app itself (up to 30 s), then the
+      # sidecar (shutdown.drain and shutdown.grace: 8 s).
+      terminationGracePeriodSeconds: 45
+      securityContext:
+        seccompProfile: { type: RuntimeDefault }
+        sysctls:
+          - { name: net.ipv4.ip_unprivileged_port_start, value: "0" } # lets the sidecar listen for calls on port 80
       hostAliases: # as service.calls in outrider.yaml
         - { ip: 127.61.0.2, hostnames: [orders] }
       containers:

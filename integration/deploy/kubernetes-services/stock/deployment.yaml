@@ -7,10 +7,19 @@ spec:
   replicas: 2
   selector:
     matchLabels: { app.kubernetes.io/name: stock }
+  strategy:
+    rollingUpdate: { maxUnavailable: 0, maxSurge: 1 }
   template:
     metadata:
       labels: { app.kubernetes.io/name: stock }
     spec:
+      enableServiceLinks: false
+      automountServiceAccountToken: false
+      # The pod ends with the app's preStop (5 s), then the app itself (up to 30 s), then the
+      # sidecar (shutdown.drain and shutdown.grace: 8 s).
+      terminationGracePeriodSeconds: 45
+      securityContext:
+        seccompProfile: { type: RuntimeDefault }
       containers:
         - name: stock
           image: stock

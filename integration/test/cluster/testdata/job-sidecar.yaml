@@ -8,7 +8,6 @@ spec:
     spec:
       restartPolicy: Never
       enableServiceLinks: false
-      securityContext: { fsGroup: 65532 }
       initContainers: SIDECAR
       volumes: VOLUMES
       containers:

@@ -5,4 +5,12 @@ metadata: { name: load }
 spec:
   restartPolicy: Never # a restart would forget the failures
   containers:
-    - { name: load, image: shop, args: [load], readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1, timeoutSeconds: 5 } }
+    - name: load
+      image: shop
+      args: [load]
+      readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1, timeoutSeconds: 5 }
+      securityContext: # for a namespace with Pod Security "restricted"
+        runAsNonRoot: true
+        allowPrivilegeEscalation: false
+        capabilities: { drop: [ALL] }
+        seccompProfile: { type: RuntimeDefault }

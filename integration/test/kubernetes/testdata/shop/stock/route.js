@@ -1,0 +1,4 @@
+// Only orders may call stock.
+function route(req) {
+  return req.peer === 'orders' ? 'app' : { respond: { status: 403 } };
+}
