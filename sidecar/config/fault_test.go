@@ -322,3 +322,17 @@ func TestPassiveWithoutCountedFailuresIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestRoutesInTheConfigurationAreReferredToTheScript(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{
+		"app: auto\nroutes: [{ path: /api, cluster: api }]\n",
+		"app: auto\nlisten: [{ address: ':80', routes: [] }]\n",
+		"clusters: { api: { backends: ['a:1'], rules: [] } }\n",
+	} {
+		_, err := Load(Source{Env: []string{"OUTRIDER_CONFIG=" + text}, Hostname: "a"})
+		if err == nil || !strings.Contains(err.Error(), "unknown key; routes are in the script: write script: { file: route.js }") {
+			t.Errorf("%s: the error is %v", text, err)
+		}
+	}
+}
