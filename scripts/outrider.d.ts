@@ -180,9 +180,9 @@ declare module 'outrider:globals' { global {
       /** The number of backends that accept requests. */
       readonly healthy: number;
       readonly total: number;
-      /** The share of requests without a response or with a status of 500 or higher, 0 to 1, over the last 30 s; 0 below 20 requests. */
+      /** The share of requests without a response or with a status of 500 or higher, 0 to 1, over the last 30 s. Failures are divided by at least 20. */
       readonly errors: number;
-      /** The median time to the start of a response, in seconds, over the last 30 s; 0 below 20 requests. */
+      /** The median time to the start of a response, in seconds, over the last 30 s. Requests that are missing to 20 count as 0 s. */
       readonly latency: number;
       /** Requests in progress. */
       readonly inFlight: number;

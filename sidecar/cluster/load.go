@@ -9,8 +9,8 @@ import (
 // Load describes the requests to a cluster.
 type Load struct {
 	// Errors is the share, 0 to 1, of the requests without a response or with a status from 500,
-	// and Latency the median time until the response began, both over the last 30 seconds. They
-	// are 0 for fewer than 20 requests.
+	// and Latency the median time until the response began, both over the last 30 seconds. If there
+	// were fewer than 20 requests, the missing ones count as immediate successes.
 	Errors   float64
 	Latency  time.Duration
 	InFlight int // requests in progress
@@ -18,7 +18,7 @@ type Load struct {
 
 const (
 	meteredSeconds = 30
-	minMetered     = 20
+	minMetered     = 20                     // requests, so that a few of them cannot yield extreme figures
 	latencyBuckets = 84                     // up to 3 minutes
 	firstLatency   = 100 * time.Microsecond // upper limit of the first bucket
 	perDoubling    = 4                      // buckets, so that the median is exact to 10 %
@@ -86,12 +86,9 @@ func (m *meter) tick() {
 			latencies[j] += s.latencies[j].Load()
 		}
 	}
-	ratio, median := 0.0, time.Duration(0)
-	if requests >= minMetered {
-		ratio, median = float64(errors)/float64(requests), medianOf(&latencies, requests)
-	}
-	m.errors.Store(math.Float64bits(ratio))
-	m.latency.Store(int64(median))
+	counted := max(requests, minMetered)
+	m.errors.Store(math.Float64bits(float64(errors) / float64(counted)))
+	m.latency.Store(int64(medianOf(&latencies, counted, counted-requests)))
 
 	next := (m.current.Load() + 1) % uint32(len(m.seconds))
 	s := &m.seconds[next]
@@ -103,9 +100,13 @@ func (m *meter) tick() {
 	m.current.Store(next)
 }
 
-// medianOf returns the middle of the bucket that contains the median.
-func medianOf(latencies *[latencyBuckets]uint32, requests uint32) time.Duration {
-	below := uint32(0)
+// medianOf returns the middle of the bucket that contains the median. Of the requests, the immediate
+// ones are in no bucket.
+func medianOf(latencies *[latencyBuckets]uint32, requests, immediate uint32) time.Duration {
+	if 2*immediate >= requests {
+		return 0
+	}
+	below := immediate
 	for i, n := range latencies {
 		if below += n; 2*below >= requests {
 			return time.Duration(float64(firstLatency) * math.Exp2((float64(i)-.5)/perDoubling))

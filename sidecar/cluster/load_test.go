@@ -21,7 +21,7 @@ func TestTheLoadIsThatOfTheLast30Seconds(t *testing.T) {
 	}
 	observe(19, true, time.Second)
 	c.Tick()
-	if l := c.Load(); l != (Load{}) {
+	if l := c.Load(); l.Errors != 19.0/20 || l.Latency < 900*time.Millisecond {
 		t.Errorf("after 19 requests %+v", l)
 	}
 	observe(21, false, 10*time.Millisecond)
@@ -53,6 +53,20 @@ func TestLatenciesAreMeasuredTo10Percent(t *testing.T) {
 		c.Tick()
 		if got := c.Load().Latency; got < latency*9/10 || got > latency*11/10 {
 			t.Errorf("%v was measured as %v", latency, got)
+		}
+	}
+}
+
+// A canary with 5 % of 10 requests a second gets one every other second.
+func TestACanaryWithLittleTrafficShowsItsFailuresAtOnce(t *testing.T) {
+	c := New("next", new(Policy), rand.New(rand.NewPCG(1, 2)))
+	c.Load()
+	for sent := 1; sent <= 15; sent++ {
+		c.Observe(true, time.Second)
+		c.Tick()
+		c.Tick()
+		if l := c.Load(); l.Errors != float64(sent)/20 || (l.Latency > 0) != (sent > 10) {
+			t.Errorf("after %d slow failures %+v", sent, l)
 		}
 	}
 }
