@@ -20,9 +20,9 @@ func demoCommand() *cobra.Command {
 		Short: "Try it: sample backends, three sidecars and a script to edit",
 		Long: `Start four sample backends, two clusters and three sidecars in this process, on
 loopback (in a container: on all interfaces), and print each request with the
-backend that answered it. In a clone of the repository it runs
-scripts/default.js, elsewhere ./route.js, which it writes if the file does not
-exist. If the folder is read-only, the script goes to a temporary folder.`,
+backend that answered it. It writes outrider.yaml, route.js and route.test.yaml into
+the current folder, unless they exist. In a clone of the repository, the script is
+scripts/default.js. If the folder is read-only, the files go to a temporary one.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runDemo(cmd.Context()) },
 	}

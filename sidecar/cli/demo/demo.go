@@ -4,13 +4,7 @@ package demo
 
 import (
 	"context"
-	_ "embed"
-	"errors"
-	"fmt"
 	"io"
-	"io/fs"
-	"os"
-	"strings"
 	"sync"
 
 	"outrider/sidecar/app"
@@ -23,7 +17,7 @@ type Options struct {
 	Out     io.Writer // receives all output, from one goroutine at a time
 	Colours bool
 	Host    string // the address to listen on: loopback, or in a container all interfaces
-	Folder  string // folder of the script; "" is the working directory
+	Folder  string // folder of the configuration and the script; "" is the working directory
 	Version string
 	// Token returns the token of an admin listener, as in app.Options.
 	Token func(config.Admin) (app.Token, error)
@@ -61,7 +55,7 @@ func DefaultPorts() Ports {
 // Run runs the demo until ctx is done.
 func Run(ctx context.Context, o Options) error {
 	out := live.NewConsole(o.Out, o.Colours)
-	script, err := findScript(o.Folder)
+	files, err := openProject(o.Folder)
 	if err != nil {
 		return err
 	}
@@ -70,11 +64,11 @@ func Run(ctx context.Context, o Options) error {
 		return err
 	}
 	defer env.close()
-	return runAll(ctx, o, env, script)
+	return runAll(ctx, o, env, files)
 }
 
 // runAll runs the parts until ctx is done or a sidecar fails.
-func runAll(ctx context.Context, o Options, e *environment, found script) error {
+func runAll(ctx context.Context, o Options, e *environment, files *project) error {
 	requests := live.NewRequests(e.out, e.names())
 	var parts sync.WaitGroup
 	defer parts.Wait()
@@ -83,7 +77,7 @@ func runAll(ctx context.Context, o Options, e *environment, found script) error 
 	parts.Go(func() { e.run(ctx) })
 	parts.Go(func() { requests.Run(ctx) })
 	for _, one := range e.sidecars {
-		if err := one.prepare(o, e, requests, found); err != nil {
+		if err := one.prepare(o, e, requests, files); err != nil {
 			return err
 		}
 		parts.Go(func() { one.run(ctx) })
@@ -91,64 +85,8 @@ func runAll(ctx context.Context, o Options, e *environment, found script) error 
 			return err
 		}
 	}
-	e.printIntroduction(found, o.token(e.sidecars[0].admin.address()))
+	e.printIntroduction(files, o.token(e.sidecars[0].admin.address()))
 	stopped := context.AfterFunc(ctx, e.out.Silence) // what stops now says nothing new
 	defer stopped()
 	return e.wait(ctx)
-}
-
-// starterScript routes like the built-in rule.
-//
-//go:embed route.js
-var starterScript []byte
-
-// script is the file that the demo's sidecars run.
-type script struct {
-	path      string
-	written   bool  // by this run
-	elsewhere error // why it is in a temporary folder; else nil
-}
-
-// findScript returns the script of a clone if there is one, and else route.js, which it
-// writes if the file does not exist. If the folder is read-only, as in some containers,
-// the script goes to a temporary folder.
-func findScript(folder string) (script, error) {
-	inClone := join(folder, "scripts/default.js")
-	if _, err := os.Stat(inClone); err == nil {
-		return script{path: inClone}, nil
-	}
-	found, elsewhere := findStarter(folder)
-	if elsewhere == nil {
-		return found, nil
-	}
-	temporary, err := os.MkdirTemp("", "outrider-demo-")
-	if err == nil {
-		found, err = findStarter(temporary)
-	}
-	if err != nil {
-		return script{}, fmt.Errorf("write a script to edit: %w; in a temporary folder: %w; start the demo in a writable directory", elsewhere, err)
-	}
-	found.elsewhere = elsewhere
-	return found, nil
-}
-
-// findStarter returns route.js in a folder, and writes it if the file does not exist.
-func findStarter(folder string) (script, error) {
-	path := join(folder, "route.js")
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-	if errors.Is(err, fs.ErrExist) {
-		return script{path: path}, nil
-	}
-	if err != nil {
-		return script{}, err
-	}
-	_, err = f.Write(starterScript)
-	return script{path: path, written: true}, errors.Join(err, f.Close())
-}
-
-func join(folder, name string) string {
-	if folder == "" || folder == "." {
-		return "./" + name
-	}
-	return strings.TrimSuffix(folder, "/") + "/" + name
 }

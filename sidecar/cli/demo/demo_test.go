@@ -147,7 +147,7 @@ func (s *show) fits() {
 
 func TestTheDemoShowsItAll(t *testing.T) {
 	s := begin(t, t.TempDir(), demo.Ports{})
-	for _, path := range []string{"one", "two", "kill", "slow", "revive", "readyz", "metrics", "status", "health", "peers"} {
+	for _, path := range []string{"one", "two", "kill", "slow", "revive", "readyz", "metrics", "status"} {
 		if s.port[path] == 0 {
 			t.Errorf("the introduction does not say where /%s is:\n%s", path, s.screen.String())
 		}
@@ -211,6 +211,39 @@ func TestEditingTheScriptChangesTheRouting(t *testing.T) {
 	s.awaits(`script refused, keeping [0-9a-f]{7}: route\.js:1:35: SyntaxError`)
 	write(t, file, "function route() { return 'three'; }")
 	s.awaits(`route returns "three", which is not a cluster`)
+}
+
+func TestEditingTheConfigurationChangesTheClusters(t *testing.T) {
+	t.Parallel()
+	folder := t.TempDir()
+	s := begin(t, folder, demo.Ports{})
+	file := filepath.Join(folder, "outrider.yaml")
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	write(t, file, strings.ReplaceAll(string(text), "127.0.0.1:610", "127.0.0.1:620"))
+	s.eventually("one has the backends of two", func() bool { return strings.Contains(s.get("one", "/"), `"two-`) })
+	s.end()
+	if name := begin(t, folder, demo.Ports{}).backend("one", "/"); !strings.HasPrefix(name, "two-") {
+		t.Errorf("in the next run, %s answered", name)
+	}
+}
+
+func TestAnotherConfigurationIsNeitherUsedNorChanged(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"outrider.yaml", "outrider.yml"} {
+		folder := t.TempDir()
+		write(t, filepath.Join(folder, name), "app: auto\n")
+		s := begin(t, folder, demo.Ports{})
+		s.awaits(`using a built-in configuration: .*/` + name + ` is not the demo's`)
+		s.awaits(fmt.Sprintf(`outrider status --admin %d `, s.port["status"]))
+		s.backend("one", "/")
+		found, _ := filepath.Glob(filepath.Join(folder, "outrider.*"))
+		if text, _ := os.ReadFile(found[0]); len(found) != 1 || string(text) != "app: auto\n" {
+			t.Errorf("there are %v; the first has %s", found, text)
+		}
+	}
 }
 
 func TestAScriptThatIsThereIsUsed(t *testing.T) {

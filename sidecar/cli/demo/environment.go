@@ -179,48 +179,12 @@ func (e *environment) names() map[string]string {
 	return names
 }
 
-// printIntroduction prints what to try. The token is that of the first sidecar's admin API.
-func (e *environment) printIntroduction(script script, token string) {
-	out := e.out
-	decides := "decides where each request goes"
-	if script.written {
-		decides = "was written for you"
+// withRealAddresses replaces the usual addresses of the sample backends in a configuration, because
+// their ports may have been in use.
+func (e *environment) withRealAddresses(text []byte) []byte {
+	var pairs []string
+	for i, usual := range DefaultPorts().Backends {
+		pairs = append(pairs, net.JoinHostPort(loopback, strconv.Itoa(usual)), e.backends[i].address())
 	}
-	if script.elsewhere != nil {
-		fmt.Fprintf(out, "the script is in a temporary folder: %v\n", script.elsewhere)
-	}
-	row := func(left, right string) string {
-		return fmt.Sprintf("    %s  %s\n", out.Paint(live.Bold, fmt.Sprintf("%-34s", left)), right)
-	}
-	first := e.sidecars[0]
-	url := func(p *port, path string) string { return fmt.Sprintf("curl localhost:%d%s", p.number(), path) }
-
-	admin := func(path string) string { return url(first.admin, path) }
-	if !first.admin.net.Addr().(*net.TCPAddr).IP.IsLoopback() { // other hosts, and that of a container, need the token
-		fmt.Fprintf(out, "\n  From outside this container, port %d needs the token:\n    TOKEN='Authorization: Bearer %s'\n", first.admin.number(), token)
-		admin = func(path string) string {
-			return fmt.Sprintf(`curl -H "$TOKEN" localhost:%d%-7s`, first.admin.number(), path) // as long as /status
-		}
-	}
-
-	fmt.Fprint(out, "\n  Outrider demo: three gossiping sidecars in front of two clusters of backends.\n",
-		"\n  In another terminal, send it requests:\n",
-		row(url(first.requests, "/one/hello"), "goes to cluster one"),
-		row(url(first.requests, "/two/hello"), "the rest goes to cluster two"),
-		row("", fmt.Sprintf("the other sidecars: %d, %d", e.sidecars[1].requests.number(), e.sidecars[2].requests.number())),
-		"\n  Change the rule:\n",
-		row("edit "+script.path, decides),
-		row("", "changes take effect when you save"),
-		"\n  Break something:\n",
-		row(url(e.control, "/kill/one-a"), "one-a stops, and no request fails"),
-		row(url(e.control, "/slow/two-a"), "two-a takes 2 s to respond"),
-		row(url(e.control, "/revive/one-a"), "one-a works again"),
-		"\n  Look inside:\n",
-		"    ", out.Paint(live.Bold, first.app.Dashboard()), "\n", row("", "the dashboard, for one browser"),
-		row(url(first.status, "/readyz"), "is it ready?"),
-		row(url(first.status, "/metrics"), "counters, for Prometheus"),
-		row(admin("/status"), "its state, as JSON"),
-		row(admin("/health"), "each sidecar's view of the backends"),
-		row(admin("/peers"), "the peers"),
-		"\n  Press Ctrl-C to stop. Requests, their backends and state changes appear below.\n\n")
+	return []byte(strings.NewReplacer(pairs...).Replace(string(text)))
 }

@@ -4,12 +4,13 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"outrider/sidecar/app"
 	"outrider/sidecar/cli/live"
 	"outrider/sidecar/config"
+	"outrider/sidecar/watch"
 )
 
 // sidecar is one of the demo's sidecars.
@@ -17,6 +18,8 @@ type sidecar struct {
 	name            string
 	requests, admin *port
 	status          *port // nil if it has no status listener
+
+	read atomic.Pointer[watch.Reads] // the files of the last load
 
 	app   *app.App
 	open  chan struct{} // closed when its listeners are open
@@ -28,17 +31,15 @@ func newSidecar(name string) *sidecar {
 }
 
 // prepare creates the sidecar; the ones before it are its first peers.
-func (s *sidecar) prepare(o Options, env *environment, requests *live.Requests, found script) error {
-	text := s.configuration(env, found.path)
-	load := func() (*config.Config, error) {
-		return config.Load(config.Source{Env: []string{"OUTRIDER_CONFIG=" + text}, Hostname: s.name})
-	}
+func (s *sidecar) prepare(o Options, env *environment, requests *live.Requests, files *project) error {
+	flags := s.flags(env)
+	load := func() (*config.Config, error) { return s.load(env, files, flags) }
 	c, err := load()
 	if err != nil {
-		return fmt.Errorf("the demo's own configuration: %w", err)
+		return fmt.Errorf("the demo's configuration is not usable; correct it, or delete it to get a new one:\n%w", err)
 	}
 	s.app, err = app.New(c, app.Options{
-		Log: newLog(env, s.name), Version: o.Version, Load: load, Token: o.Token,
+		Log: newLog(env, s.name), Version: o.Version, Load: load, Read: s.read.Load, Token: o.Token,
 		Listen: s.listen, OnDone: requests.From(s.name),
 		OnOpen: func() error { close(s.open); return nil },
 	})
@@ -68,34 +69,47 @@ func (s *sidecar) listen(_, address string) (net.Listener, error) {
 	return net.Listen("tcp", address)
 }
 
-func (s *sidecar) configuration(env *environment, script string) string {
-	status, join := "", []string{}
+// load reads the configuration, with the addresses that the sample backends really have.
+func (s *sidecar) load(env *environment, files *project, flags []config.Flag) (*config.Config, error) {
+	read := new(watch.Reads)
+	defer s.read.Store(read)
+	file := files.path(configName)
+	readFile := func(path string) ([]byte, error) {
+		switch {
+		case path != file:
+			return read.ReadFile(path)
+		case files.builtIn != nil:
+			return env.withRealAddresses(files.config()), nil
+		}
+		text, err := read.ReadFile(path)
+		return env.withRealAddresses(text), err
+	}
+	return config.Load(config.Source{File: file, Flags: flags, Hostname: s.name, Files: config.Files{ReadFile: readFile, Check: read.Check}})
+}
+
+// flags returns the settings in which the sidecars differ.
+func (s *sidecar) flags(env *environment) (all []config.Flag) {
+	set := func(key, value string) {
+		all = append(all, config.Flag{Name: "the demo's " + key, Key: key, Value: value})
+	}
+	status := ""
 	if s.status != nil {
 		status = s.status.address()
 	}
+	set("name", s.name)
+	set("listen", s.requests.address())
+	set("admin.listen", s.admin.address())
+	set("status.listen", status)
+	set("gossip.listen", loopback+":0")
+	set("gossip.share_loopback", "true")
+	var peers []string
 	for _, other := range env.sidecars {
 		if other.app != nil {
-			join = append(join, strconv.Quote(other.app.Peers().Self.Address))
+			peers = append(peers, other.app.Peers().Self.Address)
 		}
 	}
-	return fmt.Sprintf(`name: %s
-listen: %q
-script: { file: %s, tests: [] }
-clusters:
-  one:
-    backends: [%q, %q]
-    check: { type: http, path: /healthz, interval: 500ms, timeout: 500ms }
-  two:
-    backends: [%q, %q]
-    check: { type: http, path: /healthz, interval: 500ms, timeout: 500ms }
-default_cluster: two
-gossip: { listen: "127.0.0.1:0", share_loopback: true, join: [%s] }
-admin: { listen: %q, edit: true }
-status: { listen: %q }
-shutdown: { grace: 2s }
-log: { access: { mode: off } }
-dev: true
-`, s.name, s.requests.address(), strconv.Quote(strings.ReplaceAll(script, "$", "$$")),
-		env.backends[0].address(), env.backends[1].address(), env.backends[2].address(), env.backends[3].address(),
-		strings.Join(join, ", "), s.admin.address(), status)
+	if peers != nil {
+		set("gossip.join", strings.Join(peers, ","))
+	}
+	return all
 }

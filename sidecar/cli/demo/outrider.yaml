@@ -1,0 +1,20 @@
+# Written by `outrider demo`.
+# Its three sidecars follow your changes to this file. The demo itself sets name, listen,
+# admin.listen, status.listen and gossip for each of them.
+
+# Without `tests: []`, a change of the script would be refused if `outrider test` fails.
+script: { file: route.js, tests: [] }
+
+clusters:
+  one:
+    backends: ["127.0.0.1:6101", "127.0.0.1:6102"]
+    check: { type: http, path: /healthz, interval: 500ms, timeout: 500ms }
+  two:
+    backends: ["127.0.0.1:6201", "127.0.0.1:6202"]
+    check: { type: http, path: /healthz, interval: 500ms, timeout: 500ms }
+default_cluster: two
+
+admin: { edit: true }
+shutdown: { grace: 2s }
+log: { access: { mode: off } }
+dev: true
