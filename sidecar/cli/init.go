@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"embed"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"outrider/scripting/cases"
 	"outrider/scripts"
 	"outrider/sidecar/config"
 )
@@ -23,6 +25,7 @@ func initCommand() *cobra.Command {
 		Short: "Write a starter configuration and routing script",
 		Long: `Write a short outrider.yaml, outrider.example.yaml with every key and its default,
 and scripts/ with a routing script, its tests, the types for editors, and a guide.
+The YAML files name their JSON Schemas, which are written next to them.
 Existing files are not changed unless --force is given.
 
 With --compose, add a sidecar to a service of your compose project instead: write an
@@ -93,6 +96,7 @@ func writeStarter(out io.Writer, folder string, force bool) error {
 	if err := writeAll(out, folder, files, force); err != nil {
 		return err
 	}
+	printMissingLinks(out, filepath.Join(folder, "outrider.yaml"))
 	fmt.Fprint(out, "\nnext:\n")
 	if folder != "." {
 		fmt.Fprintf(out, "  cd %s\n", folder)
@@ -103,6 +107,20 @@ func writeStarter(out io.Writer, folder string, force bool) error {
   outrider test                 try it, or: outrider explain GET /
 `)
 	return nil
+}
+
+// printMissingLinks says what a configuration that was kept needs in order to use the other files.
+func printMissingLinks(out io.Writer, file string) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return // validate reports it
+	}
+	if !bytes.Contains(text, []byte("scripts/route.")) {
+		fmt.Fprintf(out, "note: %s does not use the new script; for that, write script: { file: scripts/route.js }\n", file)
+	}
+	if !bytes.Contains(text, []byte("$schema=")) {
+		fmt.Fprintf(out, "note: for your editor, begin %s with # yaml-language-server: $schema=outrider.schema.json\n", file)
+	}
 }
 
 // writeAll writes files below a folder and prints a line for each. Without force, files
@@ -137,7 +155,7 @@ func starterFiles() ([]starterFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	files := []starterFile{{"outrider.yaml", short}, {"outrider.example.yaml", config.Example()}}
+	files := []starterFile{{"outrider.yaml", short}, {"outrider.example.yaml", config.Example()}, {"outrider.schema.json", config.Schema()}}
 	for _, name := range []string{"route.js", "route.test.yaml", "jsconfig.json"} {
 		content, err := starter.ReadFile("starter/" + name)
 		if err != nil {
@@ -145,7 +163,9 @@ func starterFiles() ([]starterFile, error) {
 		}
 		files = append(files, starterFile{"scripts/" + name, content})
 	}
-	return append(files, starterFile{"scripts/outrider.d.ts", scripts.Types}, starterFile{"scripts/README.md", guide}), nil
+	return append(files,
+		starterFile{"scripts/tests.schema.json", cases.Schema()}, starterFile{"scripts/outrider.d.ts", scripts.Types}, starterFile{"scripts/README.md", guide},
+	), nil
 }
 
 func write(path string, content []byte, force bool) (told string, err error) {

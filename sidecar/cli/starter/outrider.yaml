@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=outrider.schema.json
 # The configuration of the sidecar. outrider.example.yaml shows every key with its default.
 # Requests arrive on port 6188.
 
