@@ -156,16 +156,37 @@ installation, such as /usr/share/doc/outrider.`,
 	}
 	root.SetVersionTemplate("{{ .Version }}\n")
 	root.SetFlagErrorFunc(suggestFlag)
-	root.AddCommand(
-		runCommand(), demoCommand(), holdCommand(),
-		validateCommand(), testCommand(), explainCommand(), replayCommand(),
-		statusCommand(), dashboardCommand(), peersCommand(), servicesCommand(), healthCommand(), healthcheckCommand(), doctorCommand(),
-		overrideCommand(), overridesCommand(), requestsCommand(), rewindCommand(), tokenCommand(),
-		reloadCommand(), rollbackCommand(), drainCommand(), undrainCommand(),
-		initCommand(), envCommand(), copyCommand(), keygenCommand(), typesCommand(), schemaCommand(), manCommand(), versionCommand(),
-	)
-	for _, cmd := range root.Commands() {
-		addUsage(cmd)
+	for _, g := range commandGroups() {
+		root.AddGroup(&cobra.Group{ID: g.title, Title: g.title + ":"})
+		for _, cmd := range g.commands {
+			cmd.GroupID = g.title
+			addUsage(cmd)
+			root.AddCommand(cmd)
+		}
 	}
+	root.SetHelpCommandGroupID(setUpGroup)
+	root.SetCompletionCommandGroupID(setUpGroup)
 	return root
+}
+
+// A commandGroup holds the commands for one task.
+type commandGroup struct {
+	title    string
+	commands []*cobra.Command
+}
+
+const setUpGroup = "Set up your tools"
+
+// commandGroups returns all commands, in the groups of the help and of docs/reference/commands.md.
+func commandGroups() []commandGroup {
+	return []commandGroup{
+		{"Get started", []*cobra.Command{demoCommand(), initCommand(), runCommand()}},
+		{"Change a script", []*cobra.Command{validateCommand(), testCommand(), explainCommand(), replayCommand(), reloadCommand(), rollbackCommand()}},
+		{"Operate", []*cobra.Command{
+			statusCommand(), dashboardCommand(), healthCommand(), peersCommand(), servicesCommand(), doctorCommand(), drainCommand(), undrainCommand(), keygenCommand(),
+		}},
+		{"Test an app", []*cobra.Command{overrideCommand(), overridesCommand(), requestsCommand(), rewindCommand(), envCommand(), tokenCommand()}},
+		{"Run in containers", []*cobra.Command{healthcheckCommand(), copyCommand(), holdCommand()}},
+		{setUpGroup, []*cobra.Command{typesCommand(), schemaCommand(), manCommand(), versionCommand()}},
+	}
 }

@@ -50,17 +50,20 @@ func TestCommandLinesParse(t *testing.T) {
 	}
 }
 
-func TestTheReferenceListsEveryCommand(t *testing.T) {
+func TestTheReferenceListsEveryCommandInTheGroupOfTheHelp(t *testing.T) {
 	const reference = "docs/reference/commands.md"
 	text := read(t, reference)
-	_, list, _ := strings.Cut(run(t, root, nil, binary, "--help"), "Available Commands:")
-	commands := regexp.MustCompile(`(?m)^  ([a-z]+) `).FindAllStringSubmatch(list, -1)
-	if len(commands) == 0 {
+	groups := regexp.MustCompile(`(?m)^(.+):\n((?:  [a-z]+  .*\n)+)`).FindAllStringSubmatch(run(t, root, nil, binary, "--help"), -1)
+	if len(groups) == 0 {
 		t.Fatal("the help lists no commands")
 	}
-	for _, command := range commands {
-		if name := command[1]; name != "help" && !strings.Contains(text, "`"+name+"`") {
-			t.Errorf("%s does not list %s", reference, name)
+	for _, group := range groups {
+		_, table, _ := strings.Cut(text, "| "+strings.ToLower(group[1])+" |")
+		table, _, _ = strings.Cut(table, "\n\n")
+		for line := range strings.Lines(group[2]) {
+			if name := strings.Fields(line)[0]; !strings.Contains(table, "`"+name+"`") {
+				t.Errorf("%s does not list %s under %q", reference, name, group[1])
+			}
 		}
 	}
 }
