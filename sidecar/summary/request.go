@@ -45,6 +45,10 @@ type Request struct {
 	Times
 }
 
+// HasLatency reports whether Total counts as a latency. A stream lasts as long as its parties want, and
+// a health check says little about the requests of users.
+func (r *Request) HasLatency() bool { return !r.Stream && !r.HealthCheck }
+
 // Head describes what the client sent, and its connection.
 type Head struct {
 	Client   string // address that the connection comes from, which may be a proxy's

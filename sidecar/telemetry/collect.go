@@ -135,10 +135,14 @@ func describe(name, help string, labels ...string) *prometheus.Desc {
 var (
 	requests = describe("requests_total",
 		"Requests by cluster and status code sent to the client; code 0: none was sent, cluster \"\": none was selected.", "cluster", "code")
+	failedRequests = describe("requests_failed_total",
+		"Requests without a complete response, with a status of 500 or higher, or with a gRPC server error.", "cluster")
 	grpcCalls = describe("grpc_calls_total",
 		"gRPC calls by cluster and the gRPC status sent to the client; other: a non-standard status.", "cluster", "status")
 	durations = describe("request_duration_seconds",
 		"Time from the first byte of a request to the end of its response.", "cluster")
+	latency = describe("request_latency_seconds",
+		"Duration of requests, without tunnels, event streams and health checks.", "cluster")
 	received    = describe("request_bytes_total", "Bytes received from clients, in heads and bodies.", "cluster")
 	sent        = describe("response_bytes_total", "Bytes sent to clients, in heads and bodies.", "cluster")
 	interrupted = describe("requests_interrupted_total",
@@ -211,7 +215,7 @@ var (
 // Describe implements prometheus.Collector.
 func (*Metrics) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		requests, grpcCalls, durations, received, sent, interrupted, active, held, processors, clients, accepted, refused, evicted, panics, tlsFailures, proxyProtocolRefused, notAfter, tries, failures, retried,
+		requests, failedRequests, grpcCalls, durations, latency, received, sent, interrupted, active, held, processors, clients, accepted, refused, evicted, panics, tlsFailures, proxyProtocolRefused, notAfter, tries, failures, retried,
 		inFlight, retries, reactions, limited, mirrored, sessions, injected, overrides, exhausted, healthy, backends, lateChecks, decisions, shadowed, rules, scriptInfo,
 		appState, appStarts, appStart,
 		tokens, keyFetches, asked, tcpConnections, tcpBytes,
@@ -238,7 +242,7 @@ func (m *Metrics) Collect(to chan<- prometheus.Metric) {
 	s := m.state()
 	c.process(&s)
 	if s.Script != "" {
-		c.to <- m.routing.metric(m.scale, routing)
+		c.to <- m.scale.read(&m.routing).metric(routing)
 	}
 	c.backends(names, s.Backends)
 	c.count(lateChecks, s.LateChecks)
@@ -302,7 +306,10 @@ func (c collection) cluster(scale *scale, name string, s *series) {
 			c.count(grpcCalls, n, name, grpcLabel(code))
 		}
 	}
-	c.to <- s.durations.metric(scale, durations, name)
+	_, failed := s.totals()
+	c.count(failedRequests, failed+s.codes[noCode].Load(), name)
+	c.to <- scale.read(&s.timed, &s.untimed).metric(durations, name)
+	c.to <- scale.read(&s.timed).classicMetric(latency, name)
 	c.count(received, s.received.Load(), name)
 	c.count(sent, s.sent.Load(), name)
 	c.tcpConnections(name, &s.tcp)

@@ -98,27 +98,51 @@ func (h *histogram) observe(s *scale, d time.Duration) int {
 	return bucket
 }
 
-// metric returns the current values as a metric with native and classic buckets.
-func (h *histogram) metric(s *scale, desc *prometheus.Desc, labels ...string) prometheus.Metric {
-	native := make(map[int]int64)
-	classic := make([]*dto.Bucket, len(s.classic))
-	total, next := uint64(0), 0
-	for i := range h.counts {
-		if n := h.counts[i].Load(); n > 0 {
-			native[s.native[i]] += int64(n)
-			total += n
+// A distribution holds the values of histograms at one moment.
+type distribution struct {
+	total   uint64
+	seconds float64 // the sum
+	native  map[int]int64
+	classic []*dto.Bucket
+}
+
+// read returns the sum of the current values of some histograms.
+func (s *scale) read(all ...*histogram) distribution {
+	d := distribution{native: make(map[int]int64)}
+	for i := range s.buckets() {
+		for _, h := range all {
+			if n := h.counts[i].Load(); n > 0 {
+				d.native[s.native[i]] += int64(n)
+				d.total += n
+			}
 		}
-		if i < len(s.upper) && next < len(classic) && s.upper[i] == nanos(s.classic[next]) {
-			classic[next] = &dto.Bucket{UpperBound: &s.classic[next], CumulativeCount: new(total)}
-			next++
+		if next := len(d.classic); i < len(s.upper) && next < len(s.classic) && s.upper[i] == nanos(s.classic[next]) {
+			d.classic = append(d.classic, &dto.Bucket{UpperBound: &s.classic[next], CumulativeCount: new(d.total)})
 		}
 	}
-	sum := time.Duration(h.sum.Load()).Seconds()
-	m, err := prometheus.NewConstNativeHistogram(desc, total, sum, native, nil, 0, nativeSchema, 0, time.Time{}, labels...)
+	for _, h := range all {
+		d.seconds += time.Duration(h.sum.Load()).Seconds()
+	}
+	return d
+}
+
+// metric returns a metric with native and classic buckets.
+func (d distribution) metric(desc *prometheus.Desc, labels ...string) prometheus.Metric {
+	m, err := prometheus.NewConstNativeHistogram(desc, d.total, d.seconds, d.native, nil, 0, nativeSchema, 0, time.Time{}, labels...)
 	if err != nil {
 		return prometheus.NewInvalidMetric(desc, err)
 	}
-	return dualHistogram{m, classic}
+	return dualHistogram{m, d.classic}
+}
+
+// classicMetric returns a metric with classic buckets only. A Prometheus that stores native buckets drops
+// the classic ones of the same metric, so only this kind can be queried in the same way everywhere.
+func (d distribution) classicMetric(desc *prometheus.Desc, labels ...string) prometheus.Metric {
+	buckets := make(map[float64]uint64, len(d.classic))
+	for _, b := range d.classic {
+		buckets[b.GetUpperBound()] = b.GetCumulativeCount()
+	}
+	return prometheus.MustNewConstHistogram(desc, d.total, d.seconds, buckets, labels...)
 }
 
 // dualHistogram adds classic buckets to a native histogram.

@@ -11,7 +11,7 @@ import (
 const HistorySeconds = 240
 
 // Second contains the statistics of a cluster for one second. The quantiles apply to the time
-// from the first byte of a request to the end of its response, without tunnels and event streams;
+// from the first byte of a request to the end of its response, for requests that have a latency;
 // 0: there was no request.
 type Second struct {
 	Requests, Failed uint64 // Failed: responses with status 500 or higher, gRPC server errors and truncated responses
@@ -36,7 +36,8 @@ type clusterHistory struct {
 	unanswered       uint64
 	effects          EffectTotals
 	latencies        map[string]*latencyWindow // by backend address, as in latencies
-	seconds          [HistorySeconds]Second    // indexed by number modulo HistorySeconds
+	usual            usualLatency
+	seconds          [HistorySeconds]Second // indexed by number modulo HistorySeconds
 }
 
 // NewHistory returns an empty History.
@@ -61,19 +62,13 @@ func (h *History) Tick(m *Metrics) {
 			h.of[name] = p
 		}
 		p.seconds[h.serial%HistorySeconds] = p.second(m.scale, s, h.serial)
+		p.findSlowdowns(m.scale, h.serial)
 	}
 }
 
 // second returns the statistics since the previous call.
 func (p *clusterHistory) second(on *scale, s *series, serial uint64) Second {
-	requests, failed := uint64(0), s.hidden.Load()
-	for i := range s.codes {
-		n := s.codes[i].Load()
-		requests += n
-		if i >= codeIndex(500) {
-			failed += n
-		}
-	}
+	requests, failed := s.totals()
 	one := Second{
 		Requests: since(&p.requests, requests), Failed: since(&p.failed, failed), Unanswered: since(&p.unanswered, s.codes[noCode].Load()),
 		Effects: p.effects.since(&s.effects),
@@ -140,9 +135,10 @@ func (p *clusterHistory) between(after, last uint64) iter.Seq[Second] {
 
 // A Window contains the statistics of a cluster for the whole history.
 type Window struct {
-	Seconds  []Second           // oldest first
-	Latency  Latency            // of the merged histograms of its backends, and of requests without one
-	Backends map[string]Latency // by address; only those with requests
+	Seconds  []Second            // oldest first
+	Latency  Latency             // of the merged histograms of its backends, and of requests without one
+	Backends map[string]Latency  // by address; only those with requests
+	Slow     map[string]Slowdown // by address; only those that are slow now
 }
 
 // Window returns the statistics of a cluster; the zero value if it has had no requests.
@@ -154,7 +150,7 @@ func (h *History) Window(cluster string) (w Window) {
 		return w
 	}
 	w.Seconds = slices.AppendSeq(make([]Second, 0, HistorySeconds), p.between(0, h.serial))
-	w.Backends = make(map[string]Latency, len(p.latencies))
+	w.Backends, w.Slow = make(map[string]Latency, len(p.latencies)), make(map[string]Slowdown)
 	merged := make([]uint64, h.scale.buckets())
 	for address, one := range p.latencies {
 		for i, n := range one.counts {
@@ -162,6 +158,9 @@ func (h *History) Window(cluster string) (w Window) {
 		}
 		if latency := h.scale.latency(one.counts); address != "" && latency.Requests > 0 {
 			w.Backends[address] = latency
+		}
+		if one.slowdown.Seconds > 0 {
+			w.Slow[address] = one.slowdown
 		}
 	}
 	w.Latency = h.scale.latency(merged)

@@ -10,7 +10,7 @@ import (
 // Latency contains quantiles of the time from the first byte of a request to the end of its response.
 // They come from a histogram, and are exact to 9%.
 type Latency struct {
-	Requests uint64 // that were measured: all but tunnels and event streams
+	Requests uint64 // that were measured: see summary.Request.HasLatency
 	P50, P99 time.Duration
 }
 
@@ -86,6 +86,9 @@ func isEmpty(counts []atomic.Uint32) bool {
 type latencyWindow struct {
 	counts []uint64      // the sum of queue
 	queue  []bucketCount // oldest first
+
+	slowdown Slowdown // zero unless the backend is slow now
+	lastSlow uint64   // number of the last second in which it was; 0: none
 }
 
 // A bucketCount is the number of requests of one second in one bucket.

@@ -40,13 +40,27 @@ type series struct {
 	codes     [firstCode + codes]atomic.Uint64 // by status, see codeIndex
 	grpc      [grpcCodes + 1]atomic.Uint64     // gRPC calls by status; the last one counts unknown ones
 	hidden    atomic.Uint64                    // requests that failed with a status below 500
-	durations histogram
+	timed     histogram                        // durations of the requests that have a latency
+	untimed   histogram                        // of the others
 	latencies latencies
 	received  atomic.Uint64 // bytes
 	sent      atomic.Uint64
 	effects   effectCounts
 	tcp       tcpCounts
 	_         [cacheLine]byte
+}
+
+// totals returns the number of requests, and of those with a server error or a truncated response.
+func (s *series) totals() (requests, failed uint64) {
+	failed = s.hidden.Load()
+	for i := range s.codes {
+		n := s.codes[i].Load()
+		requests += n
+		if i >= codeIndex(http.StatusInternalServerError) {
+			failed += n
+		}
+	}
+	return requests, failed
 }
 
 // Counters exist for the status codes 100 to 999, and for requests without a response.
@@ -83,7 +97,7 @@ func codeLabel(index int) string {
 // NewMetrics returns Metrics that call state for each scrape, from any goroutine.
 func NewMetrics(state func() State) *Metrics {
 	m := &Metrics{scale: newScale(), state: state}
-	m.unrouted.durations.counts = m.newCounts()
+	m.unrouted.timed.counts, m.unrouted.untimed.counts = m.newCounts(), m.newCounts()
 	m.routing.counts = m.newCounts()
 	m.clusters.Store(new(map[string]*series))
 	return m
@@ -101,7 +115,7 @@ func (m *Metrics) SetClusters(names []string) {
 	for _, name := range names {
 		s := known[name]
 		if s == nil {
-			s = &series{durations: histogram{counts: m.newCounts()}}
+			s = &series{timed: histogram{counts: m.newCounts()}, untimed: histogram{counts: m.newCounts()}}
 		}
 		next[name] = s
 	}
@@ -125,9 +139,10 @@ func (m *Metrics) Count(r *summary.Request) {
 	if r.FailedDespiteStatus() {
 		s.hidden.Add(1)
 	}
-	bucket := s.durations.observe(m.scale, r.Total)
-	if !r.Stream {
-		s.latencies.of(r.Backend.Address, m.scale)[bucket].Add(1)
+	if r.HasLatency() {
+		s.latencies.of(r.Backend.Address, m.scale)[s.timed.observe(m.scale, r.Total)].Add(1)
+	} else {
+		s.untimed.observe(m.scale, r.Total)
 	}
 	s.received.Add(uint64(r.Received))
 	s.sent.Add(uint64(r.Sent))

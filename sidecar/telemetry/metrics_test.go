@@ -193,7 +193,7 @@ func TestDurationsAreCountedInTheRightBuckets(t *testing.T) {
 		h := histogram{counts: make([]atomic.Uint64, len(s.upper)+1)}
 		h.observe(s, d)
 		var out dto.Metric
-		if err := h.metric(s, durations, "one").Write(&out); err != nil {
+		if err := s.read(&h).metric(durations, "one").Write(&out); err != nil {
 			t.Fatal(err)
 		}
 		expectClassic(t, d, out.Histogram)
@@ -346,4 +346,26 @@ func TestScriptDurationAndFailuresAreExported(t *testing.T) {
 		return
 	}
 	t.Error("the script is not timed")
+}
+
+func TestFailuresAndLatenciesAreExportedAsTheDashboardCountsThem(t *testing.T) {
+	t.Parallel()
+	m := newTestMetrics()
+	for _, r := range []summary.Request{
+		{Status: 200}, {Status: 404}, {Status: 503}, {Status: 0}, {Status: 200, GRPC: "14"}, {Status: 200, By: summary.ByBackend},
+		{Status: 101, Stream: true}, {Status: 200, Head: summary.Head{HealthCheck: true}},
+	} {
+		r.Cluster = "one"
+		m.Count(&r)
+	}
+	page := httptest.NewRecorder()
+	m.Handler().ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	for _, want := range []string{
+		`outrider_requests_failed_total{cluster="one"} 4`, `outrider_requests_failed_total{cluster="two"} 0`,
+		`outrider_request_duration_seconds_count{cluster="one"} 8`, `outrider_request_latency_seconds_bucket{cluster="one",le="0.5"} 6`,
+	} {
+		if !strings.Contains(page.Body.String(), want+"\n") {
+			t.Errorf("the metrics lack %s", want)
+		}
+	}
 }
