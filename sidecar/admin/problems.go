@@ -5,23 +5,26 @@ import (
 	"time"
 )
 
-// ProblemStatus describes requests to one cluster that fail, or wait far longer than usual. It
+// ProblemStatus describes requests to one cluster that fail, or take far longer than usual. It
 // contains no data from clients.
 type ProblemStatus struct {
-	Kind     string    `json:"kind"`     // waiting or failing
+	Kind     string    `json:"kind"`     // waiting, failing or slow
 	State    string    `json:"state"`    // bad or warn
 	Cluster  string    `json:"cluster"`  // empty: none was selected
-	Since    time.Time `json:"since"`    // start of the oldest wait, or the first failure in the last four minutes
+	Since    time.Time `json:"since"`    // start of the oldest wait, the first failure in the last four minutes, or the first slow response
 	Requests int       `json:"requests"` // number of affected requests
 	Backends []string  `json:"backends"` // names of up to three backends that cause it; empty if none stands out
 	Text     string    `json:"text"`     // what has been happening since then, as a clause
 	Details  []string  `json:"details"`  // further sentences
+
+	Over bool `json:"over,omitempty"` // the failures have stopped; such problems are listed last
 }
 
 // The kinds of problems.
 const (
 	ProblemWaiting = "waiting"
 	ProblemFailing = "failing"
+	ProblemSlow    = "slow"
 )
 
 // InjectedWait counts requests that are held on purpose, by a hang or a long delay for a test.
@@ -32,7 +35,7 @@ type InjectedWait struct {
 }
 
 // RecentStatus contains the statistics of a cluster or a backend for the last four minutes. The
-// percentiles are exact to 9%, and leave out tunnels and event streams.
+// percentiles are exact to 9%, and leave out tunnels, event streams and health checks.
 type RecentStatus struct {
 	Requests uint64  `json:"requests"` // finished requests of a cluster, or finished attempts on a backend
 	Failed   uint64  `json:"failed"`   // of these, those with a server error (HTTP or gRPC), or without a complete response

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"outrider/integration/tools/memnet"
 	"outrider/sidecar/admin"
@@ -150,6 +151,37 @@ func TestRequestsThatWaitForAUsableBackendAreReported(t *testing.T) {
 		}
 		one[0].revive()
 		eventually(t, "the problem ends", func() bool { return s.Status().Problems == nil })
+	})
+}
+
+func TestABackendThatBecomesSlowIsAProblemUntilItRecovers(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		takes := func(d time.Duration) http.HandlerFunc {
+			return func(http.ResponseWriter, *http.Request) { time.Sleep(d) }
+		}
+		one := newBackends(t, "one-a", "one-b")
+		s := start(t, twoClusters(one, newBackends(t, "two-a"), seldom)+withAdmin)
+		s.awaitReady()
+		askEverySecond := func(times int) {
+			for range times {
+				s.ask("/one/")
+				time.Sleep(time.Second)
+			}
+		}
+		one[0].does(takes(12 * time.Millisecond))
+		one[1].does(takes(12 * time.Millisecond))
+		askEverySecond(40)
+		one[1].does(takes(3 * time.Second))
+		askEverySecond(10)
+		_, p := s.awaitProblem(admin.ProblemSlow, 5)
+		if !slices.Equal(p.Backends, []string{one[1].addr}) || !strings.Contains(p.Details[0], "took a median of 2.9") || p.Details[1] != "The usual median is 12 ms." {
+			t.Errorf("the problem is %+v", p)
+		}
+		one[1].does(takes(12 * time.Millisecond))
+		askEverySecond(10)
+		if left := s.Status().Problems; left != nil {
+			t.Errorf("after the recovery: %+v", left)
+		}
 	})
 }
 

@@ -250,7 +250,7 @@ func printStatus(out io.Writer, s admin.Status, colours palette) error {
 	return printRecent(out, &s, counts)
 }
 
-// printProblems prints the requests that fail or are overdue, and those that are held on purpose.
+// printProblems prints the requests that fail, are slow or are overdue, and those that are held on purpose.
 func printProblems(out io.Writer, s *admin.Status, colours palette) {
 	for _, p := range s.Problems {
 		fmt.Fprintf(out, "%s since %s, %s\n", colours.state("problem:", p.State), p.Since.Local().Format(time.TimeOnly), terminal.Printable(p.Text))

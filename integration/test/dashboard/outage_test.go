@@ -46,7 +46,7 @@ func TestAScriptThatFailsForOneTenantIsTheFirstThingOnThePage(t *testing.T) {
 	p.awaitText("#problems li[data-state=bad]", "4 requests have failed before a cluster was selected")
 	p.awaitText("#problems .details", "route.js:4:")
 	p.awaitText("#problems .details", "All of them have header x-tenant: acme")
-	p.await(`document.title.startsWith('✕ requests are failing · Traffic')`)
+	p.await(`/^✕ requests (are|were) failing · Traffic/.test(document.title)`)
 	if first := eval[bool](p, `document.querySelector('#problems').getBoundingClientRect().top < document.querySelector('main').getBoundingClientRect().top`); !first {
 		t.Error("something else is above the problems")
 	}

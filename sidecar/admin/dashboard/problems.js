@@ -7,6 +7,7 @@ import { state, WINDOW } from './state.js';
 
 const SHOWN = 5;
 const NAMED = 3; // backends that a sentence names
+const PRESENT = 5000; // milliseconds before the last failure in which others belong to the same outage
 
 function list(names) {
   const more = names.length - NAMED;
@@ -15,9 +16,10 @@ function list(names) {
 
 const requestsOf = (cluster) => `#requests?${new URLSearchParams({ cluster, status: 'failed' })}`;
 
-// causeOf returns the main reason of the failures of a cluster, as far as it is known here.
+// causeOf returns the main reason of the latest failures of a cluster, as far as it is known here.
 function causeOf(cluster) {
-  const [main] = (state.failures ?? []).filter((one) => one.cluster === cluster).toSorted((a, b) => b.requests - a.requests);
+  const all = (state.failures ?? []).filter((one) => one.cluster === cluster); // the latest first
+  const [main] = all.filter((one) => Date.parse(all[0].last) - Date.parse(one.last) < PRESENT).toSorted((a, b) => b.requests - a.requests);
   if (!main) return [];
   const common = main.common.map((one) => `${one.what}: ${one.value}`).join(', ');
   return [main.reason, common && `All of them have ${common}`];
@@ -30,14 +32,15 @@ function examplesOf(cluster) {
 }
 
 // reported converts a problem that the sidecar has found among the requests. `outrider status` shows the same.
-function reported({ kind, state: how, cluster, since, requests, text, details }, now) {
-  const common = { key: `${kind} ${cluster}`, state: how, weight: requests };
+function reported({ kind, state: how, over, cluster, since, text, details }, now) {
+  const common = { key: `${kind} ${cluster}`, state: how, over, weight: Number.MAX_SAFE_INTEGER }; // they keep their order
+  if (kind === 'slow') return { ...common, title: `${cluster} is slow`, text: `Since ${clock(since)}, ${text}.`, details };
   if (kind === 'waiting') {
     return { ...common, title: `${cluster} is ${how === 'bad' ? 'not responding' : 'slow'}`, text: `Since ${clock(since)}, ${text}.`, details: [...details, ...examplesOf(cluster)] };
   }
   const whole = now - Date.parse(since) > (WINDOW - 2) * 1000;
   return {
-    ...common, title: cluster ? `${cluster} is failing` : 'requests are failing', text: `${whole ? 'For more than 4 minutes' : `Since ${clock(since)}`}, ${text}.`,
+    ...common, title: cluster ? `${cluster} ${over ? 'was' : 'is'} failing` : `requests ${over ? 'were' : 'are'} failing`, text: `${whole ? 'For more than 4 minutes' : `Since ${clock(since)}`}, ${text}.`,
     details: [...details, ...causeOf(cluster)], link: ['Failed requests', requestsOf(cluster), `Failed requests ${cluster ? `to ${cluster}` : 'without a cluster'}`],
   };
 }
@@ -104,11 +107,14 @@ function others({ config, app, script }) {
   return all.map((one) => ({ weight: 0, ...one }));
 }
 
+// rank returns 0 for a bad problem, 1 for a warning, and 2 for a problem that is over.
+const rank = (one) => (one.over ? 2 : Number(one.state !== 'bad'));
+
 // find returns all problems of a snapshot, the worst first.
 function find({ status, health, at }) {
   const now = Date.parse(at);
   return [...(status.problems ?? []).map((one) => reported(one, now)), ...status.clusters.map(backends), ...contested(health, now), ...others(status)]
-    .filter(Boolean).toSorted((a, b) => (a.state === b.state ? b.weight - a.weight : a.state === 'bad' ? -1 : 1));
+    .filter(Boolean).toSorted((a, b) => rank(a) - rank(b) || b.weight - a.weight);
 }
 
 // problemList lists the problems in node, which is hidden while there are none. It returns a function

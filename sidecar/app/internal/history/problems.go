@@ -13,25 +13,43 @@ import (
 )
 
 const (
-	quietSeconds  = 20 // without a failure, after which a cluster no longer counts as failing
-	minFailed     = 3  // requests below which failures are no problem
-	maxNamed      = 3  // backends that a problem names
-	silentSeconds = 5  // without a successful response, after which overdue requests are a bad problem
+	quietSeconds   = 20 // without a failure, after which a cluster no longer counts as failing
+	minFailed      = 3  // requests below which failures are no problem
+	maxNamed       = 3  // backends that a problem names
+	presentSeconds = 5  // the last ones, which show whether a cluster responds or fails now
 )
 
-// failingProblem describes the failures of a cluster that have not ended yet; nil if there are too few.
-func (r *report) failingProblem() *admin.ProblemStatus {
+// A problem is a status with what ranks it.
+type problem struct {
+	admin.ProblemStatus
+
+	affected int // requests that it affects now, whereas Requests may be a total of minutes
+}
+
+// compareProblems puts present problems before those that are over, then bad ones first, then those that
+// affect most requests now.
+func compareProblems(a, b *problem) int {
+	switch {
+	case a.Over == b.Over:
+		return cmp.Or(cmp.Compare(a.State, b.State), cmp.Compare(b.affected, a.affected), cmp.Compare(b.Requests, a.Requests)) // bad precedes warn
+	case a.Over:
+		return 1
+	}
+	return -1
+}
+
+// failingProblem describes the failures of a cluster that no quiet period has ended; nil if there are
+// too few.
+func (r *report) failingProblem() *problem {
 	seconds := sinceFirstFailure(r.window.Seconds)
 	sum := sumOf(seconds)
-	failed := sum.Failed
-	if sum.Unanswered > sum.Requests/20 { // some clients always leave
-		failed += sum.Unanswered
-	}
+	failed := failuresOf(sum)
 	if failed < minFailed || failed*1000 < sum.Requests {
 		return nil
 	}
 	p := r.newProblem(admin.ProblemFailing, int(failed), r.now.Add(-time.Duration(len(seconds))*time.Second))
-	if failed*100 >= sum.Requests {
+	p.affected = int(failuresOf(sumOf(lastOf(seconds, presentSeconds))))
+	if lately := sumOf(lastOf(seconds, quietSeconds)); failuresOf(lately)*100 >= lately.Requests {
 		p.State = "bad"
 	}
 	p.Text = fmt.Sprintf("%s of the requests to %s have failed (%d)", percent(failed, sum.Requests), p.Cluster, failed)
@@ -39,10 +57,44 @@ func (r *report) failingProblem() *admin.ProblemStatus {
 		p.Text = fmt.Sprintf("%d requests have failed before a cluster was selected", failed)
 	}
 	r.nameCulprits(p, len(seconds))
+	p.mentionFaults(sum)
+	if calm := calmSeconds(seconds); isOver(failed, len(seconds)-calm, calm) {
+		p.Over, p.Details = true, append(p.Details, fmt.Sprintf("No request has failed for %d s.", calm))
+	}
+	return p
+}
+
+// failuresOf returns the number of failed requests.
+func failuresOf(s telemetry.Second) uint64 {
+	if s.Unanswered > s.Requests/20 { // some clients always leave
+		return s.Failed + s.Unanswered
+	}
+	return s.Failed
+}
+
+// calmSeconds returns the number of seconds after the last failure.
+func calmSeconds(seconds []telemetry.Second) (calm int) {
+	for calm < len(seconds) && failuresOf(seconds[len(seconds)-1-calm]) == 0 {
+		calm++
+	}
+	return calm
+}
+
+// isOver reports whether failures that have lasted for some seconds have stopped. Rare ones have pauses
+// anyway, so the calm has to be three times as long as their average distance.
+func isOver(failed uint64, lasted, calm int) bool {
+	return calm >= presentSeconds && uint64(calm)*failed >= 3*uint64(lasted)
+}
+
+// mentionFaults says if some of the requests were disturbed on purpose.
+func (p *problem) mentionFaults(sum telemetry.Second) {
 	if n := sum.Effects.Injected; n > 0 {
 		p.Details = append(p.Details, fmt.Sprintf("A fault was injected into %s, by an override or the script.", count(uint64(n), "request")))
 	}
-	return p
+}
+
+func lastOf(seconds []telemetry.Second, n int) []telemetry.Second {
+	return seconds[max(0, len(seconds)-n):]
 }
 
 // sinceFirstFailure returns the seconds from the first failure that no quiet period has followed.
@@ -80,7 +132,7 @@ func total(all []suspect) (sum suspect) {
 }
 
 // nameCulprits names the backends that have caused the failures of the last seconds, if a few stand out.
-func (r *report) nameCulprits(p *admin.ProblemStatus, seconds int) {
+func (r *report) nameCulprits(p *problem, seconds int) {
 	var all []suspect
 	for i := range r.cluster.Backends {
 		b := &r.cluster.Backends[i]
@@ -123,12 +175,12 @@ func splitCulprits(all []suspect) (culprits, others []suspect) {
 }
 
 // waitingProblem describes the overdue requests of a cluster; nil if there are none.
-func (r *report) waitingProblem() *admin.ProblemStatus {
+func (r *report) waitingProblem() *problem {
 	if len(r.overdue) == 0 {
 		return nil
 	}
 	p := r.newProblem(admin.ProblemWaiting, len(r.overdue), r.overdue[0].Since)
-	last := sumOf(r.window.Seconds[max(0, len(r.window.Seconds)-silentSeconds):])
+	last := sumOf(lastOf(r.window.Seconds, presentSeconds))
 	if last.Requests == last.Failed+last.Unanswered {
 		p.State = "bad"
 	}
@@ -145,7 +197,7 @@ func (r *report) waitingProblem() *admin.ProblemStatus {
 }
 
 // nameAwaited names the backends for which most overdue requests wait.
-func (r *report) nameAwaited(p *admin.ProblemStatus) {
+func (r *report) nameAwaited(p *problem) {
 	counts, held := make(map[string]uint64), uint64(0)
 	for i := range r.cluster.Backends {
 		if b := &r.cluster.Backends[i]; b.Overdue > 0 {
@@ -170,8 +222,10 @@ func (r *report) nameAwaited(p *admin.ProblemStatus) {
 	}
 }
 
-func (r *report) newProblem(kind string, requests int, since time.Time) *admin.ProblemStatus {
-	return &admin.ProblemStatus{Kind: kind, State: "warn", Cluster: r.cluster.Name, Since: since, Requests: requests, Backends: []string{}, Details: []string{}}
+func (r *report) newProblem(kind string, requests int, since time.Time) *problem {
+	return &problem{affected: requests, ProblemStatus: admin.ProblemStatus{
+		Kind: kind, State: "warn", Cluster: r.cluster.Name, Since: since, Requests: requests, Backends: []string{}, Details: []string{},
+	}}
 }
 
 // label returns the name of a backend, with its address if another one has the same name.

@@ -55,3 +55,49 @@ func TestFailuresAreAProblemUntilAQuietPeriodHasPassed(t *testing.T) {
 		}
 	}
 }
+
+// repeated returns the same seconds several times.
+func repeated(times int, seconds ...telemetry.Second) []telemetry.Second {
+	return slices.Repeat(seconds, times)
+}
+
+func TestProblemsAreRankedByWhatHappensNow(t *testing.T) {
+	t.Parallel()
+	outage, fine := repeated(60, telemetry.Second{Requests: 100, Failed: 100}), telemetry.Second{Requests: 100}
+	rare := append([]telemetry.Second{{Requests: 1, Failed: 1}}, make([]telemetry.Second, 9)...)
+	ranked := []struct {
+		name    string
+		seconds []telemetry.Second
+		state   string
+		over    bool
+	}{
+		{"ten failures a second", repeated(5, telemetry.Second{Requests: 100, Failed: 10}), "bad", false},
+		{"an outage, and then two a second", slices.Concat(outage, repeated(6, telemetry.Second{Requests: 100, Failed: 2})), "bad", false},
+		{"a rare request, which always fails", repeated(4, rare...), "bad", false},
+		{"an outage, and then a trickle", slices.Concat(outage, repeated(10, fine, fine, telemetry.Second{Requests: 100, Failed: 1})), "warn", false},
+		{"an outage that is over", slices.Concat(outage, repeated(presentSeconds, fine)), "bad", true},
+	}
+	var before *problem
+	for _, row := range ranked {
+		r := report{cluster: &admin.ClusterStatus{Name: row.name}, window: telemetry.Window{Seconds: row.seconds}}
+		p := r.failingProblem()
+		if p.State != row.state || p.Over != row.over {
+			t.Errorf("%s: the problem is %+v", row.name, p)
+		}
+		if before != nil && (compareProblems(before, p) >= 0 || compareProblems(p, before) <= 0) {
+			t.Errorf("%s does not rank above %s", before.Cluster, p.Cluster)
+		}
+		before = p
+	}
+}
+
+func TestASlowBackendThatIsDownIsNoSecondProblem(t *testing.T) {
+	t.Parallel()
+	r := report{
+		cluster: &admin.ClusterStatus{Name: "one", Backends: []admin.BackendStatus{{Name: "a", Address: "a", State: "down"}}},
+		window:  telemetry.Window{Slow: map[string]telemetry.Slowdown{"a": {Seconds: 10}}},
+	}
+	if p := r.slowProblem(); p != nil {
+		t.Errorf("the problem is %+v", p)
+	}
+}

@@ -26,23 +26,22 @@ func (re Recent) AddTo(s *admin.Status) {
 			overdue[w.Cluster] = append(overdue[w.Cluster], w)
 		}
 	}
+	var problems []*problem
 	add := func(c *admin.ClusterStatus) {
 		r := report{cluster: c, window: re.Seconds.Window(c.Name), attempts: re.Attempts, overdue: overdue[c.Name], now: re.Now}
 		r.addStatistics()
-		for _, p := range []*admin.ProblemStatus{r.waitingProblem(), r.failingProblem()} {
-			if p != nil {
-				s.Problems = append(s.Problems, *p)
-			}
-		}
+		problems = append(problems, r.waitingProblem(), r.failingProblem(), r.slowProblem())
 	}
 	var unrouted admin.ClusterStatus
 	add(&unrouted)
 	for i := range s.Clusters {
 		add(&s.Clusters[i])
 	}
-	slices.SortStableFunc(s.Problems, func(a, b admin.ProblemStatus) int {
-		return cmp.Or(cmp.Compare(a.State, b.State), cmp.Compare(b.Requests, a.Requests)) // bad precedes warn
-	})
+	problems = slices.DeleteFunc(problems, func(p *problem) bool { return p == nil })
+	slices.SortStableFunc(problems, compareProblems)
+	for _, p := range problems {
+		s.Problems = append(s.Problems, p.ProblemStatus)
+	}
 	s.Unrouted, s.InjectedWaits = unrouted.Recent, injectedWaits(re.Waiting)
 }
 
