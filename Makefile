@@ -168,8 +168,8 @@ release: ## every way to install: packages on a copy of this Debian system, go i
 	@integration/needs.sh root curl git ip rpm unshare
 	$(SUITE) -timeout 20m ./integration/release ./integration/tools/module
 
-prometheus: ## alert rules and metrics, with promtool
-	@integration/needs.sh promtool
+prometheus: ## metrics, alert rules and the Grafana dashboard, with a real Prometheus; as root
+	@integration/needs.sh root ip prometheus promtool unshare
 	$(SUITE) ./integration/test/prometheus
 
 # Built before the tests, whose time limit does not include it. If it fails, they say why.

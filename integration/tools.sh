@@ -8,7 +8,7 @@ PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 expand() {
 	for name in "$@"; do
 		case $name in
-		tests) echo apache2 boto3 cc chromium compose curl docker git ip iptables nginx node postgresql promtool python3 redis-server requests rpm slowhttptest systemd-analyze taskset tsc unshare ;;
+		tests) echo apache2 boto3 cc chromium compose curl docker git ip iptables nginx node postgresql prometheus promtool python3 redis-server requests rpm slowhttptest systemd-analyze taskset tsc unshare ;;
 		bench) echo caddy cc h2load haproxy nginx njs taskset wrk ;;
 		cluster) echo cni containerd curl etcd flock ip iptables nsenter openssl unshare ;;
 		*) echo "$name" ;;
@@ -50,7 +50,7 @@ packages_of() {
 		kubectl) package=kubernetes-client ;;
 		njs) package=libnginx-mod-http-js ;;
 		node) package=nodejs ;;
-		promtool) package=prometheus ;;
+		prometheus | promtool) package=prometheus ;;
 		systemd-analyze) package=systemd ;;
 		flock | nsenter | taskset | unshare) package=util-linux ;;
 		tsc) package=node-typescript ;;

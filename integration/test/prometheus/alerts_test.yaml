@@ -1,8 +1,123 @@
 # promtool test rules alerts_test.yaml: each alert fires when it should, and not before.
-rule_files: [../../deploy/prometheus/alerts.yaml]
+rule_files: [../../deploy/monitoring/alerts.yaml]
 evaluation_interval: 15s
 
 tests:
+  - name: every request gets 503 from minute 10 to 12, which is reported within 75 s
+    interval: 15s
+    input_series:
+      - { series: 'outrider_requests_total{instance="a:6190",cluster="one",code="200"}', values: "0+150x40 6000x7 6150+150x40" }
+      - { series: 'outrider_requests_total{instance="a:6190",cluster="one",code="503"}', values: "_x41 150+150x7 1200x40" }
+      - { series: 'outrider_requests_failed_total{instance="a:6190",cluster="one"}', values: "0x40 150+150x7 1200x40" }
+    alert_rule_test:
+      - { eval_time: 10m30s, alertname: OutriderHighErrorRate, exp_alerts: [] }
+      - eval_time: 11m15s
+        alertname: OutriderHighErrorRate
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: "a:6190", cluster: one }
+            exp_annotations:
+              summary: "25% of the requests to one fail on a:6190"
+              description: "`outrider status` names the backends that cause it, and `outrider dashboard` shows the reasons."
+      - { eval_time: 11m15s, alertname: OutriderHighErrorRateBeforeRouting, exp_alerts: [] }
+      - { eval_time: 18m, alertname: OutriderHighErrorRate, exp_alerts: [] }
+
+  - name: gRPC calls that fail with status 200, failures below the threshold, and too few requests, at one scrape a minute
+    interval: 1m
+    input_series:
+      - { series: 'outrider_requests_total{instance="a:6190",cluster="grpc",code="200"}', values: "0+100x20" }
+      - { series: 'outrider_requests_failed_total{instance="a:6190",cluster="grpc"}', values: "0+10x20" }
+      - { series: 'outrider_requests_total{instance="a:6190",cluster="busy",code="200"}', values: "0+960x20" }
+      - { series: 'outrider_requests_total{instance="a:6190",cluster="busy",code="500"}', values: "0+40x20" }
+      - { series: 'outrider_requests_failed_total{instance="a:6190",cluster="busy"}', values: "0+40x20" }
+      - { series: 'outrider_requests_total{instance="a:6190",cluster="idle",code="500"}', values: "0x7 2x12" }
+      - { series: 'outrider_requests_failed_total{instance="a:6190",cluster="idle"}', values: "0x7 2x12" }
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: OutriderHighErrorRate
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: "a:6190", cluster: grpc }
+            exp_annotations:
+              summary: "10% of the requests to grpc fail on a:6190"
+              description: "`outrider status` names the backends that cause it, and `outrider dashboard` shows the reasons."
+
+  - name: failures without a cluster, among few other requests and among many
+    interval: 15s
+    input_series:
+      - { series: 'outrider_requests_total{instance="a:6190",code="500"}', values: "0+10x40" }
+      - { series: 'outrider_requests_failed_total{instance="a:6190"}', values: "0+10x40" }
+      - { series: 'outrider_requests_total{instance="a:6190",cluster="one",code="200"}', values: "0+30x40" }
+      - { series: 'outrider_requests_total{instance="b:6190",code="500"}', values: "0+10x40" }
+      - { series: 'outrider_requests_failed_total{instance="b:6190"}', values: "0+10x40" }
+      - { series: 'outrider_requests_total{instance="b:6190",cluster="one",code="200"}', values: "0+1000x40" }
+    alert_rule_test:
+      - { eval_time: 8m, alertname: OutriderHighErrorRate, exp_alerts: [] }
+      - eval_time: 8m
+        alertname: OutriderHighErrorRateBeforeRouting
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: "a:6190" }
+            exp_annotations:
+              summary: "25% of the requests fail on a:6190 before a cluster is selected"
+              description: "The script fails or responds with an error, or the sidecar is at a limit. `outrider dashboard` shows the reasons."
+
+  - name: a cluster of which a quarter becomes slow in minute 10, one with few slow requests, and one with few requests
+    interval: 1m
+    input_series:
+      - { series: 'outrider_request_latency_seconds_bucket{instance="a:6190",cluster="one",le="1"}', values: "0+100x10 1075+75x10" }
+      - { series: 'outrider_request_latency_seconds_bucket{instance="a:6190",cluster="one",le="2.5"}', values: "0+100x10 1075+75x10" }
+      - { series: 'outrider_request_latency_seconds_bucket{instance="a:6190",cluster="one",le="5"}', values: "0+100x21" }
+      - { series: 'outrider_request_latency_seconds_bucket{instance="a:6190",cluster="one",le="+Inf"}', values: "0+100x21" }
+      - { series: 'outrider_request_latency_seconds_count{instance="a:6190",cluster="one"}', values: "0+100x21" }
+      - { series: 'outrider_request_latency_seconds_bucket{instance="a:6190",cluster="two",le="1"}', values: "0+97x21" }
+      - { series: 'outrider_request_latency_seconds_bucket{instance="a:6190",cluster="two",le="2.5"}', values: "0+97x21" }
+      - { series: 'outrider_request_latency_seconds_bucket{instance="a:6190",cluster="two",le="5"}', values: "0+100x21" }
+      - { series: 'outrider_request_latency_seconds_bucket{instance="a:6190",cluster="two",le="+Inf"}', values: "0+100x21" }
+      - { series: 'outrider_request_latency_seconds_count{instance="a:6190",cluster="two"}', values: "0+100x21" }
+      - { series: 'outrider_request_latency_seconds_bucket{instance="a:6190",cluster="idle",le="1"}', values: "0x21" }
+      - { series: 'outrider_request_latency_seconds_bucket{instance="a:6190",cluster="idle",le="2.5"}', values: "0x21" }
+      - { series: 'outrider_request_latency_seconds_bucket{instance="a:6190",cluster="idle",le="5"}', values: "0+1x21" }
+      - { series: 'outrider_request_latency_seconds_bucket{instance="a:6190",cluster="idle",le="+Inf"}', values: "0+1x21" }
+      - { series: 'outrider_request_latency_seconds_count{instance="a:6190",cluster="idle"}', values: "0+1x21" }
+    alert_rule_test:
+      - { eval_time: 11m, alertname: OutriderHighLatency, exp_alerts: [] }
+      - eval_time: 18m
+        alertname: OutriderHighLatency
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: "a:6190", cluster: one }
+            exp_annotations:
+              summary: "5% of the requests to one take 4.5s or longer on a:6190"
+              description: "`outrider status` shows the latency of each backend."
+
+  - name: a sidecar that stops, one that restarts, and another program that stops
+    interval: 15s
+    input_series:
+      - { series: 'up{instance="a:6190",job="outrider"}', values: "1x19 0x40" }
+      - { series: 'up{instance="b:6190",job="outrider"}', values: "1x19 0x2 1x37" }
+      - { series: 'up{instance="a:9100",job="node"}', values: "1x19 0x40" }
+    alert_rule_test:
+      - { eval_time: 5m45s, alertname: OutriderSidecarDown, exp_alerts: [] }
+      - eval_time: 6m
+        alertname: OutriderSidecarDown
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: "a:6190", job: outrider }
+            exp_annotations:
+              summary: "The sidecar a:6190 does not respond to Prometheus"
+              description: "It has stopped, or its status listener is unreachable. No other alert can fire for it."
+      - { eval_time: 14m, alertname: OutriderSidecarsMissing, exp_alerts: [] }
+
+  - name: the last sidecar leaves service discovery
+    interval: 1m
+    input_series:
+      - { series: 'up{instance="a:6190",job="outrider"}', values: "1x4 stale" }
+    alert_rule_test:
+      - { eval_time: 9m, alertname: OutriderSidecarsMissing, exp_alerts: [] }
+      - eval_time: 10m
+        alertname: OutriderSidecarsMissing
+        exp_alerts:
+          - exp_labels: { severity: critical, job: outrider }
+            exp_annotations:
+              summary: "Prometheus knows no sidecar"
+              description: "Service discovery finds none, or their job is not named outrider. If it has another name, write that into the alert rules."
+
   - name: a refused reload, and a refused script
     interval: 15s
     input_series:
@@ -83,6 +198,7 @@ tests:
       - { series: 'outrider_cluster_backends{instance="a:6190",cluster="well",state="down"}', values: "0x20" }
       - { series: 'outrider_cluster_backends{instance="a:6190",cluster="ill",state="up"}', values: "1x20" }
       - { series: 'outrider_cluster_backends{instance="a:6190",cluster="ill",state="down"}', values: "3x20" }
+      - { series: 'outrider_cluster_backends{instance="a:6190",cluster="(other)",state="up"}', values: "0x20" }
       - { series: 'outrider_cluster_backends{instance="a:6190",cluster="gone",state="up"}', values: "0x20" }
       - { series: 'outrider_cluster_backends{instance="a:6190",cluster="gone",state="down"}', values: "2x20" }
     alert_rule_test:

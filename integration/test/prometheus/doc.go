@@ -1,3 +1,4 @@
-// Package prometheus tests the alert rules in integration/deploy/prometheus and the metrics
-// of a sidecar with promtool.
+// Package prometheus tests the alert rules and the Grafana dashboard in integration/deploy/monitoring,
+// and the metrics of a sidecar: with promtool, and with a Prometheus that scrapes the demo. The tests
+// use the usual ports, so they run in a network namespace of their own.
 package prometheus

@@ -19,8 +19,12 @@ import (
 	"outrider/integration/tools/testcert"
 )
 
-// rules is the file with the alert rules that users copy.
-const rules = "../../deploy/prometheus/alerts.yaml"
+// The files that the packages install, and the page that explains them.
+const (
+	rules     = "../../deploy/monitoring/alerts.yaml"
+	dashboard = "../../deploy/monitoring/grafana.json"
+	guide     = "../../../docs/guides/monitoring.md"
+)
 
 // promtool runs Prometheus' promtool.
 func promtool(t *testing.T, in io.Reader, args ...string) (told string, err error) {
@@ -41,24 +45,26 @@ func read(t *testing.T, path string) string {
 }
 
 func TestEachAlertFiresWhenItShouldAndNotBefore(t *testing.T) {
+	t.Parallel()
 	for _, args := range [][]string{{"check", "rules", rules}, {"test", "rules", "alerts_test.yaml"}} {
 		if told, err := promtool(t, nil, args...); err != nil {
 			t.Errorf("promtool %s: %v\n%s", strings.Join(args, " "), err, told)
 		}
 	}
-	tests, guide := read(t, "alerts_test.yaml"), read(t, "../../../docs/guides/monitoring.md")
+	tests, listed := read(t, "alerts_test.yaml"), read(t, guide)
 	for _, alert := range regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(read(t, rules), -1) {
 		fires := regexp.MustCompile(`alertname: ` + alert[1] + `\n\s+exp_alerts:\n\s+- exp_labels`)
 		if !fires.MatchString(tests) {
 			t.Errorf("no test makes %s fire", alert[1])
 		}
-		if !strings.Contains(guide, "`"+alert[1]+"`") {
+		if !strings.Contains(listed, "`"+alert[1]+"`") {
 			t.Errorf("docs/guides/monitoring.md does not list %s", alert[1])
 		}
 	}
 }
 
 func TestPrometheusTakesTheMetricsOfASidecar(t *testing.T) {
+	t.Parallel()
 	page := metricsOf(t)
 	if told, err := promtool(t, strings.NewReader(page), "check", "metrics"); err != nil || told != "" {
 		t.Errorf("promtool check metrics: %v\n%s", err, told)
@@ -97,10 +103,6 @@ func isDocumented(text, name string) bool {
 func metricsOf(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	binary, err := program.Build(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
 	requests, status := program.FreeAddress(t), program.FreeAddress(t)
 	write(t, filepath.Join(dir, "route.js"), "function route(req) { if (req.path === '/x') throw new Error('x'); return { cluster: 'one', rule: 'all' }; }")
 	write(t, filepath.Join(dir, "outrider.yaml"), fmt.Sprintf(`
@@ -113,9 +115,7 @@ admin: { listen: "" }
 log: { access: { mode: all, file: access.log } }
 `, requests, program.FreeAddress(t), status))
 	certify(t, filepath.Join(dir, "own.crt"), filepath.Join(dir, "own.key"))
-	sidecar := exec.Command(binary, "run")
-	sidecar.Dir, sidecar.Env = dir, []string{"XDG_RUNTIME_DIR=" + dir}
-	t.Cleanup(program.Start(t, sidecar).Kill)
+	t.Cleanup(program.Start(t, outrider(dir, "run")).Kill)
 	for _, path := range []string{"/", "/x"} {
 		get(t, "http://"+requests+path)
 	}

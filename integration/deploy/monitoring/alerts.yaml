@@ -1,7 +1,57 @@
-# Alerts for sidecars. Adjust the thresholds to the objectives of your service.
+# Alerts for sidecars, which Prometheus scrapes as the job "outrider". To adjust the thresholds to
+# the objectives of your service, copy this file: an upgrade replaces it.
 groups:
   - name: outrider
     rules:
+      - alert: OutriderHighErrorRate
+        expr: |
+          rate(outrider_requests_failed_total{cluster!=""}[5m])
+            / sum without (code) (rate(outrider_requests_total[5m])) > 0.05
+            and increase(outrider_requests_failed_total[5m]) >= 5
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.cluster }} fail on {{ $labels.instance }}"
+          description: "`outrider status` names the backends that cause it, and `outrider dashboard` shows the reasons."
+
+      # These requests have no cluster, so they are compared with all requests of the sidecar.
+      - alert: OutriderHighErrorRateBeforeRouting
+        expr: |
+          rate(outrider_requests_failed_total{cluster=""}[5m])
+            / sum without (cluster, code) (rate(outrider_requests_total[5m])) > 0.05
+            and increase(outrider_requests_failed_total[5m]) >= 5
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the requests fail on {{ $labels.instance }} before a cluster is selected"
+          description: "The script fails or responds with an error, or the sidecar is at a limit. `outrider dashboard` shows the reasons."
+
+      - alert: OutriderHighLatency
+        expr: |
+          histogram_quantile(0.95, rate(outrider_request_latency_seconds_bucket{cluster!=""}[5m])) > 1
+            and increase(outrider_request_latency_seconds_count[5m]) >= 20
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "5% of the requests to {{ $labels.cluster }} take {{ $value | humanizeDuration }} or longer on {{ $labels.instance }}"
+          description: "`outrider status` shows the latency of each backend."
+
+      - alert: OutriderSidecarDown
+        expr: up{job="outrider"} == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The sidecar {{ $labels.instance }} does not respond to Prometheus"
+          description: "It has stopped, or its status listener is unreachable. No other alert can fire for it."
+
+      - alert: OutriderSidecarsMissing
+        expr: absent(up{job="outrider"})
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Prometheus knows no sidecar"
+          description: "Service discovery finds none, or their job is not named outrider. If it has another name, write that into the alert rules."
+
       - alert: OutriderReloadRefused
         expr: outrider_config_last_reload_successful == 0
         for: 1m
@@ -55,7 +105,7 @@ groups:
           description: "The remaining backends get all requests. `outrider health` shows the state as each sidecar reports it."
 
       - alert: OutriderClusterEmpty
-        expr: sum by (instance, cluster) (outrider_cluster_backends{state!="down"}) == 0
+        expr: sum by (instance, cluster) (outrider_cluster_backends{state!="down", cluster!="(other)"}) == 0
         for: 30s
         labels: { severity: critical }
         annotations:
