@@ -52,6 +52,7 @@ listen: ":6188"                     # address for requests; or a list:
 #  script: false                    # true: the script is asked first
 #  http: true                       # false: the app gets no http_proxy, only https_proxy
 #  ca_file: ca/bundle.pem           # the certificates that the app must trust; default: a temporary file
+#  runtimes: true                   # a preloaded module for Node, and a trust store for Java
 
 #default_cluster: two               # for requests on which the script makes no decision
 #state_dir: /var/lib/outrider       # keeps the last working script for the next start

@@ -20,6 +20,9 @@ type Outbound struct {
 	Script  bool           // ask the routing script first
 	HTTP    bool           // give the app http_proxy as well as https_proxy
 	CAFile  string         // path for the bundle of trusted certificates; "" = a temporary file
+
+	// Runtimes gives Node a preloaded module and Java a trust store, because they ignore the usual variables.
+	Runtimes bool
 }
 
 // Listener returns the listener of the forward proxy. It is not part of Config.Listen.
@@ -68,8 +71,10 @@ func outboundKeys(o *Outbound) section {
 			doc: "Asks the routing script first, with `req.listener === 'outbound'`. If it returns nothing, the host of the request decides."},
 		{name: "http", value: boolValue(&o.HTTP), def: "true",
 			doc: "`false` leaves http_proxy out of the app's environment, for an app that is itself a reverse proxy."},
+		{name: "runtimes", value: boolValue(&o.Runtimes), def: "true",
+			doc: "Makes Node use the forward proxy, by a module in NODE_OPTIONS, and makes Java trust intercepted hosts, by a trust store. `false` leaves out both."},
 		{name: "ca_file", value: text(&o.CAFile, "path", "a path such as /ca/bundle.pem", "", checkNotEmpty),
-			doc: "Where the sidecar writes the certificates that the app has to trust if a cluster is intercepted: the usual roots and its own. Needed for an app that the sidecar does not run. Default: a temporary file."},
+			doc: "Where the sidecar writes the certificates that the app has to trust if a cluster is intercepted: the usual roots and its own. Needed for an app that the sidecar does not run. The files for `runtimes` go into the same folder. Default: a temporary file."},
 	}}
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 func TestOutboundIsReadInAllItsForms(t *testing.T) {
-	on := &Outbound{Listen: "127.0.0.1:6186", HTTP: true}
+	on := &Outbound{Listen: "127.0.0.1:6186", HTTP: true, Runtimes: true}
 	for _, row := range []struct {
 		yaml string
 		env  []string
@@ -21,10 +21,10 @@ func TestOutboundIsReadInAllItsForms(t *testing.T) {
 		{"outbound: {}", nil, on},
 		{"", []string{"OUTRIDER_OUTBOUND=on"}, on},
 		{"outbound: { http: false }", []string{"OUTRIDER_OUTBOUND=off"}, nil},
-		{"outbound: { allow: [] }", nil, &Outbound{Listen: on.Listen, HTTP: true, Allow: []string{}}},
-		{"outbound: on", []string{"OUTRIDER_OUTBOUND__ALLOW="}, &Outbound{Listen: on.Listen, HTTP: true, Allow: []string{}}},
+		{"outbound: { allow: [] }", nil, &Outbound{Listen: on.Listen, HTTP: true, Runtimes: true, Allow: []string{}}},
+		{"outbound: on", []string{"OUTRIDER_OUTBOUND__ALLOW="}, &Outbound{Listen: on.Listen, HTTP: true, Runtimes: true, Allow: []string{}}},
 		{`outbound: { listen: ":6186", allow: ["*.example.com"], clients: [10.0.0.0/8], http: false, ca_file: ca.pem }`, nil,
-			&Outbound{Listen: ":6186", Allow: []string{"*.example.com"}, Clients: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}, CAFile: "ca.pem"}},
+			&Outbound{Listen: ":6186", Allow: []string{"*.example.com"}, Clients: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}, CAFile: "ca.pem", Runtimes: true}},
 	} {
 		c, err := loadText(clusterOne(row.yaml), row.env...)
 		if got := valid(t, c, err).Outbound; !reflect.DeepEqual(got, row.want) {
