@@ -39,6 +39,9 @@ type openTunnel struct {
 	intercept *Interception // nil if the tunnel cannot carry TLS
 }
 
+// tunnelContentField is the header by which a client announces that its tunnel carries cleartext HTTP.
+const tunnelContentField = "x-outrider-tunnel"
+
 // errIntercept means that the client begins a TLS handshake inside a tunnel that is intercepted.
 var errIntercept = errors.New("the client begins TLS inside a tunnel")
 
@@ -66,7 +69,9 @@ func (x *exchange) serveConnect() {
 // establish confirms the tunnel, and reports whether it carries requests. If not, x.up is connected.
 // Where that is certain, the client learns of a failed connection from the response.
 func (x *exchange) establish(t *Tunnel) (carriesRequests bool, err error) {
-	switch {
+	switch announced, _ := x.Header(tunnelContentField); {
+	case announced == "http": // the router decides on each request, as if it had come in absolute form
+		return true, x.confirmTunnel()
 	case t.Fault != nil:
 		return false, t.Fault
 	case t.Intercept != nil:
