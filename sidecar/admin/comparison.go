@@ -23,7 +23,7 @@ const otherValue, otherPlace = 1, 3
 var (
 	errInProgress = errors.New("it is in progress")
 	errLongPath   = errors.New("only the beginning of its path is kept")
-	errTunnel     = errors.New("it is a tunnel, whose requests the sidecar cannot see: make the host a cluster with `intercept: true`")
+	errTunnel     = errors.New("it is a tunnel, whose requests the sidecar cannot see: make the host a cluster with `intercept: true`, select another cluster or host, or count tunnels by the method CONNECT")
 	errNoContent  = errors.New("its content is not kept: clear the record before each test, or give since")
 )
 
@@ -48,7 +48,7 @@ func (want *assertion) compare(r *SeenRequest, finished bool) (c comparison) {
 	samePath, pathDoubt := want.comparePath(r)
 	part("cluster", want.Cluster, r.Cluster, reached, unrouted, otherPlace)
 	part("host", want.Host, r.Host, MatchHost(want.Host, r.Host), nil, otherPlace)
-	if want.looksInto(r) {
+	if want.looksInto(r, finished) {
 		c.doubt = errTunnel
 		return c
 	}
@@ -89,10 +89,10 @@ func (want *assertion) comparePath(r *SeenRequest) (same bool, doubt error) {
 	return false, nil
 }
 
-// looksInto reports whether the assertion is about requests to a destination, and r a tunnel, which
-// may carry any.
-func (want *assertion) looksInto(r *SeenRequest) bool {
-	isTunnel := r.Method == http.MethodConnect && r.Host != "" && (r.Status == http.StatusOK || r.Status == 0)
-	aboutRequests := want.Method != http.MethodConnect && (want.Method != "" || want.Path != "" || want.conditions != nil)
-	return isTunnel && aboutRequests && (want.Host != "" || want.Cluster != "")
+// looksInto reports whether r is a tunnel, which may carry any number of requests, and the assertion is
+// about those. One that selects the tunnel itself is not, and neither is a plain list.
+func (want *assertion) looksInto(r *SeenRequest, finished bool) bool {
+	isTunnel := r.Method == http.MethodConnect && r.Host != "" && (r.Status == http.StatusOK || !finished)
+	selectsTunnel := want.Method == http.MethodConnect || want.ID != "" && want.ID == r.ID
+	return isTunnel && !selectsTunnel && (want.Count != "" || want.Method != "" || want.Path != "" || want.conditions != nil)
 }

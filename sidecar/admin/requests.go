@@ -39,6 +39,7 @@ type RequestsStatus struct {
 	Closest    *ClosestRequest  `json:"closest,omitempty"`     // if too few match: the request that differs least
 	InProgress []PendingRequest `json:"in_progress,omitempty"` // that match so far; only where overrides are allowed
 	Incomplete string           `json:"incomplete,omitempty"`  // why more requests may match than are listed
+	Warning    string           `json:"warning,omitempty"`     // the app's calls to the cluster may bypass the sidecar
 }
 
 // ClosestRequest is a request that almost matches an assertion.
@@ -91,6 +92,9 @@ func (a *api) await(ctx context.Context, want *assertion) (*RequestsStatus, erro
 	for over := false; err == nil; e, err = evidenceOf(a.sidecar, found.last) {
 		found.add(&e)
 		if s, err := found.verdict(over); s != nil || err != nil {
+			if s != nil && len(s.Requests)+len(s.InProgress) == 0 && e.Bypass != nil {
+				s.Warning = e.Bypass(want.Cluster)
+			}
 			return s, err
 		}
 		select {

@@ -17,8 +17,9 @@ type tally struct {
 	doubt   error     // why more finished requests may match than status has; else nil
 
 	// Of the requests in progress at the last look:
-	certain  int // those that match however they end
-	unlisted int // those of which too little is known
+	certain  int   // those that match however they end
+	unlisted int   // those of which too little is known
+	tunnel   error // names a tunnel that may carry matching requests; else nil
 }
 
 var (
@@ -35,19 +36,19 @@ func (t *tally) add(e *Evidence) {
 		t.doubt = errOverflow
 	}
 	for _, r := range e.LostChecks {
-		if r.ID = t.want.ID; t.covers(&r) && t.want.compare(&r, true).differences == nil {
+		if r.ID = t.want.ID; t.covers(&r, true) && t.want.compare(&r, true).differences == nil {
 			t.doubt = cmp.Or(t.doubt, errOverflow)
 		}
 	}
 	t.last = e.Last
 	for i := range e.Finished {
-		if r := &e.Finished[i]; t.covers(r) {
+		if r := &e.Finished[i]; t.covers(r, true) {
 			t.addFinished(r)
 		}
 	}
-	t.status.InProgress, t.certain, t.unlisted = nil, 0, 0
+	t.status.InProgress, t.certain, t.unlisted, t.tunnel = nil, 0, 0, nil
 	for i := range e.InProgress {
-		if r := &e.InProgress[i]; t.covers(r) {
+		if r := &e.InProgress[i]; t.covers(r, false) {
 			t.addInProgress(r)
 		}
 	}
@@ -58,8 +59,17 @@ func (t *tally) add(e *Evidence) {
 	}
 }
 
-func (t *tally) covers(r *SeenRequest) bool {
-	return !r.At.Before(t.want.Since) && !r.At.Before(t.cleared)
+// covers reports whether a request began in the time of the assertion. One in a tunnel may have begun at
+// any time until that ended.
+func (t *tally) covers(r *SeenRequest, finished bool) bool {
+	latest := r.At
+	if t.want.looksInto(r, finished) {
+		if !finished {
+			return true
+		}
+		latest = r.At.Add(time.Duration(r.Took * float64(time.Millisecond)))
+	}
+	return !latest.Before(t.want.Since) && !latest.Before(t.cleared)
 }
 
 func (t *tally) addFinished(r *SeenRequest) {
@@ -71,7 +81,7 @@ func (t *tally) addFinished(r *SeenRequest) {
 			s.Closest, t.nearest = &ClosestRequest{r.ID, r.Method + " " + r.Path, c.differences}, c.distance
 		}
 	case c.doubt != nil:
-		t.doubt = cmp.Or(t.doubt, fmt.Errorf("%s %s (%s) may match, but %w", r.Method, r.Path, r.ID, c.doubt))
+		t.doubt = cmp.Or(t.doubt, mayMatch(r, c.doubt))
 	default:
 		s.Requests = append(s.Requests, r.TappedRequest)
 	}
@@ -83,22 +93,29 @@ func (t *tally) addInProgress(r *SeenRequest) {
 		return
 	}
 	t.status.InProgress = append(t.status.InProgress, PendingRequest{r.ID, r.Method + " " + r.Path, r.At})
-	if c.doubt == nil {
+	switch {
+	case c.doubt == nil:
 		t.certain++
+	case errors.Is(c.doubt, errTunnel):
+		t.tunnel = mayMatch(r, c.doubt)
 	}
+}
+
+func mayMatch(r *SeenRequest, doubt error) error {
+	return fmt.Errorf("%s %s (%s) may match, but %w", r.Method, r.Path, r.ID, doubt)
 }
 
 // verdict returns the response, or nil if waiting can change it. over tells that the time is over.
 // The error says why the evidence allows no verdict.
 func (t *tally) verdict(over bool) (*RequestsStatus, error) {
-	want, found := t.want, len(t.status.Requests)
+	want, found, doubt := t.want, len(t.status.Requests), cmp.Or(t.doubt, t.tunnel)
 	switch {
 	case want.Count == "", want.orMore && found >= want.count:
 		return t.passed(), nil
 	case !want.orMore && found+t.certain > want.count:
 		return t.failed(), nil
-	case t.doubt != nil && (over || !want.orMore):
-		return nil, t.doubt
+	case doubt != nil && (over || !want.orMore):
+		return nil, doubt
 	case want.count == 0 && !over:
 		return nil, nil
 	case want.count == 0 && t.unlisted > 0:
@@ -113,8 +130,8 @@ func (t *tally) verdict(over bool) (*RequestsStatus, error) {
 
 func (t *tally) passed() *RequestsStatus {
 	s := &RequestsStatus{Requests: orEmpty(t.status.Requests), InProgress: t.status.InProgress}
-	if t.doubt != nil {
-		s.Incomplete = t.doubt.Error()
+	if doubt := cmp.Or(t.doubt, t.tunnel); doubt != nil {
+		s.Incomplete = doubt.Error()
 	}
 	return s
 }

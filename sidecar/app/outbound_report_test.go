@@ -58,14 +58,14 @@ func TestOtherHostsAreReportedByNameAndCountedUnderOneLabel(t *testing.T) {
 	expectText(t, s.dial().ask("CONNECT denied.invalid:443"), "403 ")
 	tunnel := s.tunnel("b.api.test:" + b.port())
 	expectText(t, tunnel.ask("GET /hidden", "Host: x"), "200 other")
-	expectText(t, verdict(t, api, "host=b.api.test&count=0&timeout=0s"), "in progress")
+	expectText(t, verdict(t, api, "host=b.api.test&method=CONNECT&count=0&timeout=0s"), "in progress")
 	tunnel.Close()
 	for query, want := range map[string]string{
 		"host=a.api.test&path=/x&count=1&timeout=1m":                 "ok",
-		"host=*.API.test&count=2&timeout=1m":                         "ok",
+		"host=*.API.test&count=1%2B&timeout=1m":                      "ok",
 		"host=b.api.test&method=CONNECT&count=1&timeout=1m":          "ok",
 		"host=denied.invalid:443&status=403&count=1&timeout=1m":      "ok",
-		"cluster=(other)&count=3&timeout=1m":                         "ok",
+		"cluster=(other)&count=2%2B&timeout=1m":                      "ok",
 		"host=a.api.test:1&count=0&timeout=0s":                       "ok",
 		"host=https://a.api.test&count=0":                            "only the host",
 		"host=b.api.test&path=/hidden&count=0&timeout=1s&since=1h0m": "tunnel",

@@ -30,7 +30,8 @@ func requestsCommand() *cobra.Command {
 With --count, wait up to --timeout until that many match. The exit code is 1 if
 fewer or more do; what the sidecar has seen is printed then. --count 0 checks for the
 whole --timeout that none matches, not even one in progress. It is also an error if
-the record cannot tell, for example after it has overflowed.
+the record cannot tell, for example after it has overflowed, or if an encrypted
+tunnel may have carried matching requests.
 
 Headers, queries and bodies can be compared only where overrides are allowed.`,
 		Example: `  outrider requests --cluster orders --path '/charge*' --since 5s
@@ -92,6 +93,9 @@ func listRequests(cmd *cobra.Command, from *source, query url.Values, asJSON boo
 		err = printJSON(cmd.OutOrStdout(), s)
 	default:
 		err = printRequests(cmd.OutOrStdout(), &s)
+	}
+	if s.Warning != "" && !asJSON {
+		fmt.Fprintln(cmd.ErrOrStderr(), terminal.Printable("warning: "+s.Warning))
 	}
 	if err == nil && s.Error != "" {
 		return errors.New(s.Error)
