@@ -120,6 +120,7 @@ type App struct {
 	own          *supervisor.Supervisor // nil unless the sidecar runs the app
 	identity     *identity.Identity     // nil without a service
 	interception interception
+	arrivals     outbound.Arrivals
 	readiness    chan struct{} // capacity 1; see readinessChanged
 	process      uint32        // distinguishes processes of the same name
 	started      time.Time
@@ -379,6 +380,7 @@ func (a *App) drain(reason error) {
 	a.stopAccepting()
 	a.own.Stop(ctx, shutdown.Grace)
 	a.proxy.Shutdown(ctx)
+	a.logMissedClusters()
 	a.log.WithFields(logrus.Fields{"reason": reason.Error(), "after": time.Since(a.started).Round(time.Millisecond).String()}).Info("stopped")
 }
 

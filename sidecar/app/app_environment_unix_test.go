@@ -23,6 +23,7 @@ func TestAReloadThatTheAppWouldNotLearnOfIsRefused(t *testing.T) {
 		"outbound is added":                {true, cluster(""), on + cluster(""), "the app's environment"},
 		"outbound is added beside the app": {false, cluster(""), on + cluster(""), ""},
 		"allow is added":                   {true, on + cluster(""), "outbound: { listen: 'localhost:0', allow: [] }\n" + cluster(""), ""},
+		"runtimes is turned off":           {true, on + cluster(""), "outbound: { listen: 'localhost:0', runtimes: false }\n" + cluster(""), "the app's environment"},
 		"ca_file is added":                 {false, on + cluster(""), withFile + cluster(""), "`outbound.ca_file` has changed"},
 		"interception without a bundle":    {false, on + cluster(""), on + cluster(intercepted), "first intercepted cluster"},
 		"interception with a bundle":       {false, withFile + cluster(""), withFile + cluster(intercepted), ""},

@@ -13,13 +13,15 @@ import (
 	"outrider/sidecar/internal/authority"
 )
 
-// interception holds what the sidecar needs to end the TLS of the app's calls. It does not change while
-// the sidecar serves.
+// interception holds what the sidecar needs to end the TLS of the app's calls, and the files for the app.
+// While the sidecar serves, only module and temporary change, on the goroutine that starts the app.
 type interception struct {
 	authority *authority.Authority // nil if the first configuration needed none
 	bundle    string               // absolute path of the certificates that the app trusts; "" if there is no file
-	temporary bool                 // the sidecar removes the bundle when it ends
 	atStart   bool                 // the first configuration intercepts a cluster, so an app that the sidecar runs gets the bundle
+
+	module, trustStore string   // absolute paths of the files for Node and Java; "" if there is none
+	temporary          []string // the files that the sidecar removes when it ends
 }
 
 // certificateFor returns the certificate for an intercepted host. It may be called from any goroutine.
@@ -43,11 +45,8 @@ func caFile(c *config.Config) string {
 	return c.Outbound.CAFile
 }
 
-// openInterception creates the certificate authority and writes the bundle, if c needs them.
+// openInterception creates the certificate authority and writes the files for the app, if c needs them.
 func (a *App) openInterception(c *config.Config) error {
-	if !needsAuthority(c) {
-		return nil
-	}
 	a.interception.atStart = c.Intercepts()
 	warnings, err := a.interception.open(c, a.options.Environment)
 	for _, warning := range warnings {
@@ -56,8 +55,8 @@ func (a *App) openInterception(c *config.Config) error {
 	return err
 }
 
-// PrepareBundle creates the certificate authority in state_dir and writes outbound.ca_file, as the sidecar
-// does at its start, for an app that starts before it.
+// PrepareBundle creates the certificate authority in state_dir and writes outbound.ca_file with the files
+// beside it, as the sidecar does at its start, for an app that starts before it.
 func PrepareBundle(c *config.Config, environment []string) (warnings []string, err error) {
 	switch {
 	case c.Process != nil:
@@ -69,6 +68,15 @@ func PrepareBundle(c *config.Config, environment []string) (warnings []string, e
 }
 
 func (i *interception) open(c *config.Config, environment []string) (warnings []string, err error) {
+	if needsAuthority(c) {
+		if warnings, err = i.openAuthority(c, environment); err != nil {
+			return warnings, err
+		}
+	}
+	return append(warnings, i.openRuntimes(c, environment)...), nil
+}
+
+func (i *interception) openAuthority(c *config.Config, environment []string) (warnings []string, err error) {
 	if c.Process != nil || c.StateDir == "" {
 		i.authority, err = authority.New()
 	} else if i.authority, err = authority.Open(c.StateDir); err != nil {
@@ -95,17 +103,24 @@ func (i *interception) writeBundle(path string, trusted []string) (int, error) {
 	// An earlier bundle may contain an authority that is gone.
 	bundle, others := i.authority.Bundle(slices.DeleteFunc(trusted, func(file string) bool { return isSameFile(file, path) }))
 	var err error
-	if path == "" {
-		path, err = bundle.WriteTemporary(os.TempDir(), "/dev/shm") // the second is writable in a read-only container
-		i.temporary = err == nil
-	} else {
-		err = bundle.Write(path)
-	}
-	if err != nil {
+	if i.bundle, err = i.publish(path, "outrider-ca-*.pem", bundle); err != nil {
 		return others, fmt.Errorf("the certificates for the app cannot be written: %w; set outbound.ca_file to a path in a writable directory", err)
 	}
-	i.bundle, err = filepath.Abs(path)
-	return others, err
+	return others, nil
+}
+
+// publish writes a file for the app, or a temporary one with such a name if path is empty. It returns the
+// absolute path.
+func (i *interception) publish(path, name string, content []byte) (_ string, err error) {
+	if path != "" {
+		err = authority.Publish(path, content)
+	} else if path, err = authority.PublishTemporary(name, content, os.TempDir(), "/dev/shm"); err == nil { // the second is writable in a read-only container
+		i.temporary = append(i.temporary, path)
+	}
+	if err != nil {
+		return "", err
+	}
+	return filepath.Abs(path)
 }
 
 func isSameFile(a, b string) bool {
@@ -115,7 +130,7 @@ func isSameFile(a, b string) bool {
 }
 
 func (i *interception) close() {
-	if i.temporary {
-		_ = os.Remove(i.bundle) // nothing secret is left if this fails
+	for _, path := range i.temporary {
+		_ = os.Remove(path) // nothing secret is left if this fails
 	}
 }

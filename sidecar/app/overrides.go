@@ -17,7 +17,11 @@ func (a *App) Overrides() []admin.OverrideStatus { return a.overrides.Status() }
 
 // AddOverride implements admin.Sidecar.
 func (a *App) AddOverride(ctx context.Context, wanted *admin.Override) (admin.OverrideStatus, error) {
-	return a.overrides.Add(ctx, wanted)
+	added, err := a.overrides.Add(ctx, wanted)
+	if err == nil {
+		a.arrivals.Expect(added.Match.Cluster)
+	}
+	return added, err
 }
 
 // RemoveOverrides implements admin.Sidecar.

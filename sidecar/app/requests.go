@@ -6,6 +6,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"outrider/sidecar/app/internal/history"
+	"outrider/sidecar/app/internal/outbound"
 	"outrider/sidecar/app/internal/supervisor"
 	"outrider/sidecar/config"
 	"outrider/sidecar/proxy"
@@ -25,6 +26,7 @@ type observers struct {
 	onDone   observer               // Options.OnDone
 	requests observer               // the debug log; nil at other levels
 	idle     *supervisor.Supervisor // nil unless the app is stopped when idle
+	arrivals *outbound.Arrivals     // nil without outbound calls and cassettes
 }
 
 // newObservers creates the observers of a configuration. It reuses the metrics and the recent
@@ -34,6 +36,9 @@ func (a *App) newObservers(c *config.Config, access *telemetry.AccessLog, before
 	to.recent = before.recent.Resized(c.Script.Record)
 	if c.Service != nil && to.recent != nil {
 		to.errors = cmp.Or(before.errors, new(history.Errors))
+	}
+	if outbound.Watches(c) {
+		to.arrivals = &a.arrivals
 	}
 	if a.own.Sleeps() {
 		to.idle = a.own
@@ -144,7 +149,7 @@ func checkPaths(c *config.Config) []string {
 // nothing is measured, if there are no observers.
 func (to *observers) callback() observer {
 	switch {
-	case to.idle != nil || to.metrics != nil || to.access != nil || to.recent != nil || to.onDone != nil && to.requests != nil:
+	case to.idle != nil || to.arrivals != nil || to.metrics != nil || to.access != nil || to.recent != nil || to.onDone != nil && to.requests != nil:
 		return to.observe
 	case to.requests != nil:
 		return to.requests
@@ -155,6 +160,9 @@ func (to *observers) callback() observer {
 func (to *observers) observe(r *proxy.Request, s *summary.Request) {
 	if to.idle != nil {
 		to.idle.Observe(r)
+	}
+	if to.arrivals != nil {
+		to.arrivals.Observe(s)
 	}
 	if to.metrics != nil {
 		to.metrics.Count(s)

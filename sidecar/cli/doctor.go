@@ -51,6 +51,7 @@ Exit code 1 if a problem was found. Notes describe things that may be intentiona
 			if err != nil {
 				return fmt.Errorf("the configuration is not usable:\n%w", err)
 			}
+			forgetOwnProxy(c)
 			p := doctor.Checkup{Config: c, Places: places, MaxWait: patience, Running: from.isRunning(cmd.Context(), c)}
 			if p.Running && c.Gossip != nil {
 				if err := from.askAboutPeers(cmd.Context(), &p); err != nil {

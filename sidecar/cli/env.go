@@ -31,11 +31,15 @@ func envCommand() *cobra.Command {
 		Short: "Print the variables that send an app's calls through the sidecar",
 		Long: `Print the variables that make an app use the outbound listener, as commands for a
 shell. They are for an app that the sidecar does not run; ` + "`outrider run -- COMMAND`" + `
-sets them itself. Present values of no_proxy and JAVA_TOOL_OPTIONS are kept.
+sets them itself. Present values of no_proxy, NODE_OPTIONS and JAVA_TOOL_OPTIONS
+are kept.
 
 If a cluster is intercepted, the variables also name the certificates in
 outbound.ca_file. The sidecar writes that file when it starts. For an app that may
-start first, --prepare writes it now, and saves the key for the sidecar in state_dir.`,
+start first, --prepare writes it now, and saves the key for the sidecar in state_dir.
+
+Node needs a module, and Java a trust store. Both are written beside outbound.ca_file,
+and the variables name them only if they exist.`,
 		Example: `  eval "$(outrider env)"
   outrider env --plain --host sidecar > app.env`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -72,6 +76,9 @@ func (o envOptions) run(out, messages io.Writer, c *config.Config) error {
 	if _, err := os.Stat(s.Bundle); s.Bundle != "" && err != nil {
 		warnings = append(warnings, s.Bundle+" does not exist yet; start the sidecar before the app, or use --prepare")
 	}
+	if c.Outbound.Runtimes {
+		warnings = append(warnings, useRuntimeFiles(&s, c.Outbound.CAFile)...)
+	}
 	for _, warning := range warnings {
 		fmt.Fprintf(messages, "warning: %s\n", warning)
 	}
@@ -79,6 +86,27 @@ func (o envOptions) run(out, messages io.Writer, c *config.Config) error {
 		if _, err := fmt.Fprintln(out, o.format(variable)); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// useRuntimeFiles adds the files beside the bundle that exist. Node would not start with a missing module.
+func useRuntimeFiles(s *appenv.Settings, caFile string) (warnings []string) {
+	bundle, _ := filepath.Abs(caFile)
+	module, store := appenv.RuntimeFiles(bundle)
+	if caFile == "" && !exists("package.json") { // nothing suggests Node
+		return nil
+	}
+	if caFile == "" || !exists(module) {
+		return []string{"Node ignores these variables without a module: set outbound.ca_file and state_dir, and use --prepare; for other apps, outbound: { runtimes: false } ends this warning"}
+	}
+	s.Module = module
+	switch own := appenv.OwnJavaStore(s.Before, nil); {
+	case s.Bundle == "" || !exists(store):
+	case own.IsDefault() || own.Path == store:
+		s.TrustStore = store
+	default:
+		return []string{"Java keeps its own trust store, so import the sidecar's certificate into it: keytool -importcert -file " + bundle}
 	}
 	return nil
 }

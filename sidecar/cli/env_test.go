@@ -76,3 +76,22 @@ func TestEnvSaysWhyItCannotPrintTheVariables(t *testing.T) {
 		}
 	}
 }
+
+func TestEnvNamesTheFilesForNodeAndJavaOnlyIfTheyExist(t *testing.T) {
+	const configuration = intercepted + "state_dir: state\noutbound: { ca_file: ca.pem }"
+	folder := t.TempDir()
+	out, warnings, _ := runEnv(t, folder, configuration, "--plain")
+	if strings.Contains(out, "--require") || strings.Contains(out, "trustStore") || !strings.Contains(warnings, "Node ignores") {
+		t.Errorf("without the files:\n%s%s", out, warnings)
+	}
+	if out, _, _ = runEnv(t, folder, configuration, "--prepare"); !strings.Contains(out, "ca.pem.cjs") || !strings.Contains(out, "ca.pem.p12") {
+		t.Errorf("with the files:\n%s", out)
+	}
+	t.Setenv("JAVA_TOOL_OPTIONS", "-Djavax.net.ssl.trustStore=own.jks")
+	if out, warnings, _ = runEnv(t, folder, configuration); strings.Contains(out, "ca.pem.p12") || !strings.Contains(warnings, "keytool") {
+		t.Errorf("with a trust store of the app:\n%s%s", out, warnings)
+	}
+	if out, _, _ = runEnv(t, folder, strings.Replace(configuration, "ca_file", "runtimes: false, ca_file", 1)); strings.Contains(out, "ca.pem.cjs") {
+		t.Errorf("with runtimes: false:\n%s", out)
+	}
+}

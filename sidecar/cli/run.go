@@ -58,6 +58,7 @@ func run(ctx context.Context, from *source) (err error) {
 	if err != nil {
 		return err
 	}
+	forgetOwnProxy(c)
 	signals := notifySignals(c.Process)
 	defer func() { signals.terminal.Close(exitCode(err)) }()
 	surviveClosedPipes()

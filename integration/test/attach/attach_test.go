@@ -76,7 +76,7 @@ func TestComposeReadsTheOverride(t *testing.T) {
 				if len(shop.Profiles) != len(sidecar.Profiles) {
 					t.Errorf("profiles %q and %q", shop.Profiles, sidecar.Profiles)
 				}
-				if v := sidecar.Volumes; len(v) != 1 || v[0].Target != "/etc/outrider" || v[0].Source != filepath.Join(dir, "outrider", "shop") {
+				if v := sidecar.Volumes; len(v) != 1+2*(len(form)-1) || v[0].Target != "/etc/outrider" || v[0].Source != filepath.Join(dir, "outrider", "shop") {
 					t.Errorf("the sidecar's configuration is mounted from %v", v)
 				}
 				if sidecar.NetworkMode == "service:shop" {
@@ -170,7 +170,7 @@ func attached(t *testing.T, file, project string, form ...string) string {
 		t.Fatal(err)
 	}
 	command := exec.Command(binary, append([]string{"init", "--compose", "shop:3000"}, form...)...)
-	command.Dir = dir
+	command.Dir, command.Env = dir, append(os.Environ(), "PATH=") // without docker, no image is known
 	if text, err := command.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}

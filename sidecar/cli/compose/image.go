@@ -10,6 +10,7 @@ import (
 // Image holds the settings of an image that matter here, with the names that `docker image inspect` gives them.
 type Image struct {
 	Entrypoint, Cmd []string
+	Env             []string
 	StopSignal      string
 	ExposedPorts    map[string]struct{}
 	Healthcheck     *struct{}

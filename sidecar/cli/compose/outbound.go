@@ -13,6 +13,7 @@ type Outbound struct {
 	Proxy      string // host:port, as the app reaches it
 	HTTP       bool   // also for http:// addresses
 	Intercepts bool   // the app has to trust the sidecar's certificates
+	Runtimes   bool   // the app gets the files for Node and Java
 }
 
 // Folders that the sidecar's image provides for volumes. The key has its own, which the app does not get.
@@ -22,18 +23,23 @@ const (
 	bundleFile   = bundleFolder + "/bundle.pem"
 )
 
-// Authority returns the name of the service that writes the certificates before the app starts, and of
+// Authority returns the name of the service that writes the files for the app before the app starts, and of
 // the volume with them.
 func (t Target) Authority() string { return t.Sidecar() + "-ca" }
 
 // useOutbound sends the calls of the service through its sidecar. A proxy that the service had becomes
 // that of the sidecar.
-func (m *plan) useOutbound(o *Outbound, s *service) {
+func (m *plan) useOutbound(o *Outbound, s *service, inImage imageOptions) {
 	m.outbound = o
-	settings := appenv.Settings{Proxy: o.Proxy, HTTP: o.HTTP, Before: environmentOf(s)}
+	settings := appenv.Settings{Proxy: o.Proxy, HTTP: o.HTTP, Before: slices.Concat(inImage.variables, environmentOf(s))}
+	if m.SharesFiles() {
+		m.sidecarVariables = []string{"OUTRIDER_STATE_DIR=" + stateFolder, "OUTRIDER_OUTBOUND__CA_FILE=" + bundleFile}
+	}
+	if o.Runtimes {
+		m.useRuntimeFiles(&settings)
+	}
 	if o.Intercepts {
 		settings.Bundle = bundleFile
-		m.sidecarVariables = []string{"OUTRIDER_STATE_DIR=" + stateFolder, "OUTRIDER_OUTBOUND__CA_FILE=" + bundleFile}
 		if own := appenv.TrustedFiles(settings.Before); len(own) > 0 {
 			m.notes = append(m.notes, fmt.Sprintf("%s trusts %s; to keep that, mount it into %s and %s, and name it in their SSL_CERT_FILE", m.Service, own[0], m.Sidecar(), m.Authority()))
 		}
@@ -44,7 +50,7 @@ func (m *plan) useOutbound(o *Outbound, s *service) {
 			m.sidecarVariables = append(m.sidecarVariables, variable)
 		}
 	}
-	m.notes = append(m.notes, fmt.Sprintf("the override replaces the proxy variables and JAVA_TOOL_OPTIONS that %s gets from its image or an env_file; values under `environment` are kept", m.Service))
+	m.notes = append(m.notes, inImage.note(m.Service))
 	if m.form == Joined {
 		m.notes = append(m.notes, fmt.Sprintf("%s starts before its sidecar, so calls in its first moments are refused; with its command after --, the sidecar starts it", m.Service))
 	}
@@ -65,7 +71,10 @@ func environmentOf(s *service) []string {
 
 // The template calls the methods below.
 
-func (m plan) Intercepts() bool { return m.outbound != nil && m.outbound.Intercepts }
+// SharesFiles reports whether the app gets a volume with files from its sidecar.
+func (m plan) SharesFiles() bool {
+	return m.outbound != nil && (m.outbound.Intercepts || m.outbound.Runtimes)
+}
 
 // AppSettings returns the keys that the service needs to use the outbound listener.
 func (m plan) AppSettings() string {
@@ -77,7 +86,7 @@ func (m plan) AppSettings() string {
 	if m.form == Holder {
 		first = append(first, condition(m.Sidecar(), "service_started"))
 	}
-	if m.Intercepts() {
+	if m.SharesFiles() {
 		first = append(first, condition(m.Authority(), "service_completed_successfully"))
 		keys = keys.with("volumes", []any{m.Authority() + ":" + bundleFolder + ":ro"})
 	}
@@ -97,7 +106,7 @@ func (m plan) SidecarVariables() string {
 
 // SidecarVolumes returns the further entries in the sidecar's list of volumes.
 func (m plan) SidecarVolumes() string {
-	if !m.Intercepts() {
+	if !m.SharesFiles() {
 		return ""
 	}
 	return fmt.Sprintf(`, "%s:%s", "%s:%s"`, m.Sidecar(), stateFolder, m.Authority(), bundleFolder)

@@ -138,7 +138,7 @@ func Make(file string, text []byte, targets []Target, o Options) (*Override, err
 		result.Sidecars = append(result.Sidecars, Sidecar{Admin: m.publish(admins), Dashboard: true})
 		result.Bypass = append(append(result.Bypass, m.bypass...), p.inboundBypass(t, s))
 		if outbound := o.Outbound[t.Service]; outbound != nil {
-			m.useOutbound(outbound, s)
+			m.useOutbound(outbound, s, p.imageOptions(s, o))
 		} else {
 			result.Bypass = append(result.Bypass, outboundBypass(t))
 		}

@@ -32,9 +32,6 @@ func Services(file string, text []byte, targets []Target, o Options) (*Override,
 	admins := p.adminPorts(o)
 	for _, m := range members {
 		hosts := p.connect(m, members)
-		if o.Outbound[m.Service] != nil {
-			m.exemptFromProxy()
-		}
 		if err := p.checkCopy(m.service, []any{hosts, m.keys}); err != nil {
 			return nil, err
 		}
@@ -75,8 +72,7 @@ type member struct {
 	name   string     // service.name
 	host   netip.Addr // at which the others call it, in their own containers
 	calls  []Call
-	others []string // the names of called services, as written, that service.calls does not have
-	moves  bool     // a call has the app's port, so the app gets another
+	moves  bool // a call has the app's port, so the app gets another
 	bypass []string
 }
 
@@ -173,9 +169,6 @@ func (p *project) connect(m *member, members []*member) (hosts []any) {
 		for _, name := range p.namesOf(called.service, m.service) {
 			if !m.service.hasHost(called.service.resolve(name)) {
 				hosts = append(hosts, name+":"+called.host.String())
-				if name != called.name {
-					m.others = append(m.others, name)
-				}
 			}
 		}
 	}
@@ -183,20 +176,6 @@ func (p *project) connect(m *member, members []*member) (hosts []any) {
 		m.note("%s has the same port as %s, so its sidecar takes %d, and the app has to listen on the port in the variable PORT; if it cannot, give one of them another port", m.Service, strings.Join(samePort, ", "), m.Port)
 	}
 	return hosts
-}
-
-// exemptFromProxy adds the names to no_proxy that the sidecar cannot add itself.
-func (m *member) exemptFromProxy() {
-	if len(m.others) == 0 {
-		return
-	}
-	entries := m.others
-	for _, variable := range environmentOf(m.service) {
-		if own, ok := strings.CutPrefix(variable, "no_proxy="); ok {
-			entries = append([]string{own}, entries...)
-		}
-	}
-	m.keys = m.keys.with("environment", m.keys.section("environment").with("no_proxy", strings.Join(entries, ",")))
 }
 
 // whyDirect returns the reason why the member's calls to another cannot pass its sidecar, or "".

@@ -159,10 +159,10 @@ networks: { front: , back: , other: }
 		"calls of worker to orders", "shop publishes as 80:8000", "can still reach shop:8000, stock:3000 directly")
 }
 
-func TestCallsByAnAliasDoNotGoToTheOutboundListener(t *testing.T) {
+func TestAnAliasIsNotAddedToNoProxy(t *testing.T) {
 	result, err := Services("compose.yaml", []byte(shop("    links: [\"orders:o\"]\n    environment: [no_proxy=db]")), []Target{{"shop", 80}, {"orders", 81}},
 		Options{Inspect: images(Image{Cmd: []string{"a"}}), Outbound: map[string]*Outbound{"shop": {}}})
-	if got := servicesOf(t, result, err).get("shop", "environment", "no_proxy"); got != "db,o" {
+	if got := servicesOf(t, result, err).get("shop", "environment", "no_proxy"); got != nil {
 		t.Errorf("no_proxy: %v", got)
 	}
 }

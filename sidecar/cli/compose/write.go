@@ -21,8 +21,8 @@ func write(plans []plan, o Options) ([]byte, error) {
 	var text bytes.Buffer
 	err = page.Execute(&text, map[string]any{
 		"Plans": plans, "Folder": o.Folder, "Header": header(names, o),
-		"Intercepts": slices.ContainsFunc(plans, plan.Intercepts),
-		"Resets":     slices.ContainsFunc(plans, func(p plan) bool { return len(p.reset) > 0 }),
+		"SharesFiles": slices.ContainsFunc(plans, plan.SharesFiles),
+		"Resets":      slices.ContainsFunc(plans, func(p plan) bool { return len(p.reset) > 0 }),
 	})
 	return text.Bytes(), err
 }
@@ -129,9 +129,10 @@ services:
     security_opt: ["no-new-privileges:true"]
     stop_grace_period: 12s # shutdown.drain plus shutdown.grace, with a margin
     restart: unless-stopped{{ .Profiles }}
-{{- if .Intercepts }}
+{{- if .SharesFiles }}
 
-  # Writes the certificates that {{ .Service }} trusts, before it starts. The app never gets the key.
+  # Writes the certificates that {{ .Service }} trusts, and the files for Node and Java, before it
+  # starts. The app never gets the key.
   {{ .Authority }}:
     image: ${OUTRIDER_IMAGE:-outrider}
     command: [env, --prepare]
@@ -143,9 +144,9 @@ services:
     cap_drop: [ALL]{{ .Profiles }}
 {{- end }}
 {{ end -}}
-{{ if .Intercepts }}
+{{ if .SharesFiles }}
 volumes:
-{{- range .Plans }}{{ if .Intercepts }}
+{{- range .Plans }}{{ if .SharesFiles }}
   {{ .Sidecar }}:
   {{ .Authority }}:
 {{- end }}{{ end }}

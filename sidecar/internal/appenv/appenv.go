@@ -18,7 +18,14 @@ type Settings struct {
 	Bundle string   // path of the trusted certificates, as the app sees it; "" = the app keeps its own
 	Before []string // the environment that the app would have otherwise, as NAME=value
 	Direct []string // further hosts that the app calls without the proxy
+
+	Module     string   // path of NodeModule, as the app sees it; "" = none
+	TrustStore string   // path of the trust store for Java, likewise
+	Command    []string // of the app, if it is known
 }
+
+// RuntimeFiles returns the paths of the module and the trust store that accompany a bundle.
+func RuntimeFiles(bundle string) (module, trustStore string) { return bundle + ".cjs", bundle + ".p12" }
 
 // Variables returns the variables to set, as NAME=value.
 func Variables(s Settings) []string {
@@ -32,7 +39,10 @@ func Variables(s Settings) []string {
 	bothCases("https_proxy", "http://"+s.Proxy)
 	direct := directHosts(s.Before, s.Direct)
 	bothCases("no_proxy", strings.Join(direct, ","))
-	all = append(all, javaVariable+"="+javaOptions(s, direct))
+	all = append(all, javaVariables(s, direct)...)
+	if s.Module != "" {
+		all = append(all, nodeVariable+"="+nodeOptions(Lookup(s.Before, nodeVariable), s.Module))
+	}
 	if s.Bundle != "" {
 		for _, name := range bundleVariables() {
 			all = append(all, name+"="+s.Bundle)

@@ -31,7 +31,7 @@ func TestVariablesKeepWhatTheUserHasSet(t *testing.T) {
 }
 
 func TestSettingTheVariablesTwiceChangesNothing(t *testing.T) {
-	s := Settings{Proxy: proxy, HTTP: true, Bundle: "/ca.pem", Before: []string{"no_proxy=a,.b", "JAVA_TOOL_OPTIONS=-Xmx1g"}}
+	s := Settings{Proxy: proxy, HTTP: true, Bundle: "/ca.pem", Module: "/a b.cjs", TrustStore: "/a b.p12", Before: []string{"no_proxy=a,.b", "NODE_OPTIONS=-r x", "JAVA_TOOL_OPTIONS=-Xmx1g"}}
 	once := Variables(s)
 	s.Before = append(s.Before, once...)
 	if twice := Variables(s); !slices.Equal(once, twice) {
@@ -71,5 +71,49 @@ func TestAnEntryThatHidesAClusterIsReported(t *testing.T) {
 	c.Cluster("near").Intercept = true
 	if got := Warnings(c, nil); len(got) != 1 || !strings.Contains(got[0], "http://near/") {
 		t.Errorf("an intercepted cluster on loopback: %q", got)
+	}
+}
+
+func TestTheNameOfAServiceHidesNoDomain(t *testing.T) {
+	c := &config.Config{Service: &config.Service{Calls: []config.Call{
+		{Name: "ai", Address: "127.61.0.2:80"}, {Name: "shop", Address: "shop:81"}, {Name: "io"},
+	}}}
+	got := Variables(Settings{Proxy: proxy, Direct: CallHosts(c)})
+	for host, want := range map[string]bool{"127.61.0.2": true, "api.vendor.ai": false, "my.shop": false, "sentry.io": false} {
+		hides := func(entry string) bool { return matches(entry, host, 81) }
+		if slices.ContainsFunc(userEntries(got), hides) != want {
+			t.Errorf("%s with no_proxy=%s", host, Lookup(got, "no_proxy"))
+		}
+	}
+}
+
+func TestTheModuleForNodePrecedesTheAppsOptions(t *testing.T) {
+	for module, want := range map[string]string{"/p.cjs": `--require=/p.cjs -r own`, `/a "b\.cjs`: `--require="/a \"b\\.cjs" -r own`, "": ""} {
+		if got := Lookup(Variables(Settings{Proxy: proxy, Module: module, Before: []string{"NODE_OPTIONS=-r own"}}), nodeVariable); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestTheSidecarsTrustStoreTakesPrecedenceWhereverTheAppNamesItsOwn(t *testing.T) {
+	const own = trustStoreOption + "=own.jks"
+	for _, row := range []struct {
+		before, command []string
+		want            JavaStore
+	}{
+		{nil, []string{"java", "-jar", "app.jar"}, JavaStore{}},
+		{[]string{"JAVA_TOOL_OPTIONS=" + own + " " + trustStoreOption + `Password="a b"`}, nil, JavaStore{Path: "own.jks", Password: "a b"}},
+		{[]string{"JDK_JAVA_OPTIONS=" + own + " " + trustStoreOption + "Type=JCEKS"}, nil, JavaStore{Path: "own.jks", Type: "JCEKS"}},
+		{[]string{"JAVA_TOOL_OPTIONS=" + own}, []string{"java", trustStoreOption + "=my store"}, JavaStore{Path: "my store"}},
+		{nil, []string{"sh", "-c", "exec java '" + own + "' -jar app.jar"}, JavaStore{Path: "own.jks"}},
+		{[]string{"_JAVA_OPTIONS=" + own}, []string{"java", trustStoreOption + "=other"}, JavaStore{Path: "own.jks"}},
+	} {
+		if got := OwnJavaStore(row.before, row.command); got != row.want {
+			t.Errorf("%q %q: got %+v", row.before, row.command, got)
+		}
+		after := slices.Concat(row.before, Variables(Settings{Proxy: proxy, TrustStore: "/a b.p12", Before: row.before, Command: row.command}))
+		if got := OwnJavaStore(after, row.command); got.Path != "/a b.p12" || got.Type == "JCEKS" {
+			t.Errorf("with %q, Java uses %+v", after, got)
+		}
 	}
 }

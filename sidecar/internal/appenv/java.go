@@ -16,9 +16,30 @@ var (
 	javaHost       = regexp.MustCompile(`^[\w.-]+$`)
 )
 
-// javaOptions appends the proxy's properties to the options that were set before. Of two values for
-// one property, Java uses the last.
-func javaOptions(s Settings, direct []string) string {
+// javaVariables returns the variables with Java's properties for the proxy and the trust store.
+func javaVariables(s Settings, direct []string) []string {
+	proxy := proxyOptions(s, direct)
+	if s.TrustStore == "" {
+		return []string{appendOptions(s.Before, javaVariable, proxy)}
+	}
+	trust, final := trustOptions(s)
+	if final {
+		return []string{appendOptions(s.Before, javaVariable, proxy), appendOptions(s.Before, javaFinalVariable, trust)}
+	}
+	return []string{appendOptions(s.Before, javaVariable, proxy+" "+trust)}
+}
+
+// appendOptions returns a variable with the options that it had, followed by more. Of two values for one
+// property, Java uses the last.
+func appendOptions(environment []string, name, more string) string {
+	before := Lookup(environment, name)
+	if strings.HasSuffix(before, more) {
+		return name + "=" + before
+	}
+	return name + "=" + strings.TrimSpace(before+" "+more)
+}
+
+func proxyOptions(s Settings, direct []string) string {
 	before := Lookup(s.Before, javaVariable)
 	host, port, _ := net.SplitHostPort(s.Proxy)
 	options := "-Dhttps.proxyHost=" + host + " -Dhttps.proxyPort=" + port
@@ -36,11 +57,7 @@ func javaOptions(s Settings, direct []string) string {
 			}
 		}
 	}
-	options += " -Dhttp.nonProxyHosts=" + strings.Join(patterns, "|")
-	if strings.HasSuffix(before, options) {
-		return before
-	}
-	return strings.TrimSpace(before + " " + options)
+	return options + " -Dhttp.nonProxyHosts=" + strings.Join(patterns, "|")
 }
 
 // javaPatterns translates an entry of no_proxy. Java has no notation for networks and ports.

@@ -1,6 +1,7 @@
 package appenv
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"net/netip"
@@ -25,16 +26,16 @@ func platformHosts() []string {
 	}
 }
 
-// CallHosts returns the names and addresses of the services that have a listener in service.calls. The app
-// has to call them there, because the outbound listener refuses the sidecar's own ports.
+// CallHosts returns the IP addresses of the listeners in service.calls, which the app can call directly.
+// It leaves out all names, because clients would read one such as "ai" as a whole domain.
 func CallHosts(c *config.Config) []string {
 	if c.Service == nil {
 		return nil
 	}
 	var hosts []string
 	for _, call := range c.Service.Calls {
-		if host, _, err := net.SplitHostPort(call.Address); err == nil {
-			hosts = append(hosts, call.Name, host)
+		if address, err := netip.ParseAddrPort(call.Address); err == nil {
+			hosts = append(hosts, address.Addr().String())
 		}
 	}
 	return hosts
@@ -64,18 +65,55 @@ func userEntries(environment []string) []string {
 // Clusters on loopback are usually for incoming requests, and count only if they are intercepted.
 func Warnings(c *config.Config, before []string) []string {
 	var warnings []string
-	own := slices.DeleteFunc(userEntries(before), func(entry string) bool { return slices.Contains(loopbackHosts(), entry) })
 	for _, cluster := range c.Clusters {
-		if cluster.Name == "app" || slices.Contains(CallHosts(c), cluster.Name) {
+		if cluster.Name == "app" || cluster.Discovered && hasListener(c, cluster.Name) {
 			continue
 		}
-		if entry := hiding(own, cluster); entry != "" {
-			warnings = append(warnings, fmt.Sprintf("no_proxy contains %q, so the app's calls to cluster %s bypass the sidecar; remove the entry", entry, cluster.Name))
-		} else if entry := hiding(loopbackHosts(), cluster); entry != "" && cluster.Intercept {
-			warnings = append(warnings, fmt.Sprintf("no_proxy always contains %s, so the app's calls to that address bypass the sidecar; let it call http://%s/ instead", entry, cluster.Name))
+		if why := hiddenByUser(cluster, before); why != "" {
+			warnings = append(warnings, why)
+		} else if why := hiddenOnLoopback(cluster); why != "" && cluster.Intercept {
+			warnings = append(warnings, why)
 		}
 	}
 	return warnings
+}
+
+func hasListener(c *config.Config, service string) bool {
+	return slices.ContainsFunc(c.Service.Calls, func(call config.Call) bool { return call.Name == service && call.Address != "" })
+}
+
+// Bypass returns the setting that lets the app's calls to a cluster bypass the outbound listener, and
+// what to do about it; "" if there is none.
+func Bypass(c *config.Config, cluster config.Cluster, before []string) string {
+	switch why := cmp.Or(hiddenByUser(cluster, before), hiddenOnLoopback(cluster)); {
+	case why != "":
+		return why
+	case !c.Outbound.HTTP && cluster.TLS == nil:
+		return "with `http: false`, the app's http:// calls bypass the sidecar"
+	case OnLoopback(cluster):
+		return fmt.Sprintf("some clients, such as Java's, never use a proxy for 127.0.0.0/8; let the app call http://%s/ instead", cluster.Name)
+	}
+	return ""
+}
+
+// OnLoopback reports whether a cluster has a backend on a loopback address.
+func OnLoopback(c config.Cluster) bool {
+	return slices.ContainsFunc(c.Backends, func(b config.Backend) bool { return config.IsLoopback(b.Host) })
+}
+
+func hiddenByUser(c config.Cluster, before []string) string {
+	own := slices.DeleteFunc(userEntries(before), func(entry string) bool { return slices.Contains(loopbackHosts(), entry) })
+	if entry := hiding(own, c); entry != "" {
+		return fmt.Sprintf("no_proxy contains %q, so the app's calls to cluster %s bypass the sidecar; remove the entry", entry, c.Name)
+	}
+	return ""
+}
+
+func hiddenOnLoopback(c config.Cluster) string {
+	if entry := hiding(loopbackHosts(), c); entry != "" {
+		return fmt.Sprintf("no_proxy always contains %s, so the app's calls to that address bypass the sidecar; let it call http://%s/ instead", entry, c.Name)
+	}
+	return ""
 }
 
 // hiding returns the first entry that matches the name or a backend of a cluster; "" if none does.

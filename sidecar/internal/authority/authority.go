@@ -1,5 +1,5 @@
 // Package authority is the certificate authority with which the sidecar ends the TLS of the app's own
-// calls. It also writes the bundle of certificates that makes the app trust it.
+// calls. It also writes the bundle and the trust store that make the app trust it.
 package authority
 
 import (

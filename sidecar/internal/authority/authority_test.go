@@ -111,10 +111,10 @@ func TestABundleHasOtherRootsOnceAndNoKey(t *testing.T) {
 	}
 }
 
-func TestATemporaryBundleGoesToTheFirstWritableDirectory(t *testing.T) {
+func TestATemporaryFileGoesToTheFirstWritableDirectory(t *testing.T) {
 	dir := t.TempDir()
-	path := must(Bundle("text").WriteTemporary(filepath.Join(dir, "missing"), dir))
-	if filepath.Dir(path) != dir || must(os.Stat(path)).Mode() != bundleMode {
+	path := must(PublishTemporary(draftName, []byte("text"), filepath.Join(dir, "missing"), dir))
+	if filepath.Dir(path) != dir || must(os.Stat(path)).Mode() != publicMode {
 		t.Errorf("got %s with mode %s", path, must(os.Stat(path)).Mode())
 	}
 }

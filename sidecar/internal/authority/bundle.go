@@ -1,18 +1,12 @@
 package authority
 
 import (
-	"bytes"
 	"encoding/pem"
-	"errors"
 	"os"
-	"path/filepath"
 )
 
 // A Bundle is the text of a PEM file with trusted certificates. It never contains a key.
 type Bundle []byte
-
-// bundleMode lets an app read the bundle as any user.
-const bundleMode = 0o644
 
 // SystemRoots returns the file with the roots of the operating system; "" if there is none.
 func SystemRoots() string {
@@ -50,36 +44,4 @@ func (a *Authority) Bundle(files []string) (bundle Bundle, others int) {
 
 func encode(der []byte) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
-}
-
-// Write replaces a file, atomically if its directory is writable. A file that is up to date is left
-// alone, so it may be read-only.
-func (b Bundle) Write(path string) error {
-	if old, err := os.ReadFile(path); err == nil && bytes.Equal(old, b) {
-		return nil
-	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return err
-	}
-	if draft, err := writeTemporary(filepath.Dir(path), b, bundleMode); err == nil {
-		defer func() { _ = os.Remove(draft) }()
-		if os.Rename(draft, path) == nil {
-			return nil
-		}
-	}
-	return os.WriteFile(path, b, bundleMode) // a file that is mounted alone cannot be replaced
-}
-
-// WriteTemporary writes a new file into the first of the directories that is writable, and returns its
-// path.
-func (b Bundle) WriteTemporary(dirs ...string) (string, error) {
-	var errs []error
-	for _, dir := range dirs {
-		path, err := writeTemporary(dir, b, bundleMode)
-		if err == nil {
-			return path, nil
-		}
-		errs = append(errs, err)
-	}
-	return "", errors.Join(errs...)
 }

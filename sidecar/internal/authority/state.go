@@ -51,7 +51,7 @@ func create(path string) error {
 		return err
 	}
 	text := append(encode(a.certificate.Raw), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)
-	draft, err := writeTemporary(filepath.Dir(path), text, 0o600)
+	draft, err := writeTemporary(filepath.Dir(path), draftName, text, 0o600)
 	if err != nil {
 		return err
 	}
@@ -78,9 +78,11 @@ func parse(text []byte) (*Authority, error) {
 	return &Authority{certificate: pair.Leaf, key: key}, nil
 }
 
+const draftName = "outrider-ca-*.pem"
+
 // writeTemporary writes a file with a new name in dir, and returns its path.
-func writeTemporary(dir string, text []byte, mode fs.FileMode) (string, error) {
-	f, err := os.CreateTemp(dir, "outrider-ca-*.pem")
+func writeTemporary(dir, name string, text []byte, mode fs.FileMode) (string, error) {
+	f, err := os.CreateTemp(dir, name)
 	if err != nil {
 		return "", err
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 
 	"github.com/sirupsen/logrus"
 
@@ -80,7 +81,8 @@ type Rules struct {
 // must not be called concurrently.
 func (c *Calls) Prepare(configuration *config.Config, cs *upstream.Set) (*Rules, error) {
 	o := configuration.Outbound
-	r := &Rules{Calls: c, config: o, table: newTable(cs, configuration.Service), app: cs.ByName[upstream.AppCluster]}
+	hosts, _ := os.ReadFile(hostsFile) // without it, services have no aliases
+	r := &Rules{Calls: c, config: o, table: newTable(cs, configuration.Service, string(hosts)), app: cs.ByName[upstream.AppCluster]}
 	if o.Allow != nil {
 		r.allow = hostlist.List{}
 	}

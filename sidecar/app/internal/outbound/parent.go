@@ -76,7 +76,7 @@ func (c *Calls) findParent(variable, listen string) (*parent, error) {
 	switch {
 	case err != nil: // the value may contain a password
 		return nil, fmt.Errorf("outbound calls cannot use the proxy in the variable %s: %w", variable, err)
-	case c.isListener(p.host, listen):
+	case isListener(c.options.Resolver, p.host, listen):
 		return nil, nil
 	}
 	if c.known[*p] == nil {
@@ -115,11 +115,21 @@ func parseParent(value string) (*parent, error) {
 	return p, nil
 }
 
+// VariablesFor returns the names of the proxy variables that lead to the listener with this configured address.
+func VariablesFor(listen string, environment []string) (names []string) {
+	for _, name := range []string{"http_proxy", "https_proxy", "HTTP_PROXY", "HTTPS_PROXY"} {
+		if p, err := parseParent(appenv.Lookup(environment, name)); err == nil && isListener(nil, p.host, listen) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // lookupTimeout limits how long a start or a reload waits for the name of a parent.
 const lookupTimeout = 2 * time.Second
 
 // isListener reports whether a host leads to the listener with this configured address.
-func (c *Calls) isListener(host hostlist.Host, listen string) bool {
+func isListener(resolver *net.Resolver, host hostlist.Host, listen string) bool {
 	own, err := net.ResolveTCPAddr("tcp", listen)
 	if err != nil || own.Port != int(host.Port) {
 		return false
@@ -127,7 +137,7 @@ func (c *Calls) isListener(host hostlist.Host, listen string) bool {
 	bound := cmp.Or(own.AddrPort().Addr(), netip.IPv4Unspecified())
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
-	addrs, _ := c.options.Resolver.LookupNetIP(ctx, "ip", host.Name) // after an error, dial refuses the sidecar's own port
+	addrs, _ := resolver.LookupNetIP(ctx, "ip", host.Name) // after an error, dial refuses the sidecar's own port
 	return slices.ContainsFunc(addrs, func(addr netip.Addr) bool {
 		return reaches(netip.AddrPortFrom(addr, host.Port), []netip.AddrPort{netip.AddrPortFrom(bound, host.Port)}, isLocal)
 	})

@@ -197,7 +197,7 @@ func trustAdvice(bundle string) string {
 	if bundle == "" {
 		return "set outbound.ca_file, and SSL_CERT_FILE of the app to that file"
 	}
-	return "set SSL_CERT_FILE (Node: NODE_EXTRA_CA_CERTS) to " + bundle + "; docs/guides/outbound.md#clients lists the clients that need more"
+	return "set SSL_CERT_FILE (Node: NODE_EXTRA_CA_CERTS) to " + bundle + ", or import that file into a trust store of the app; docs/guides/outbound.md#clients lists the clients that need more"
 }
 
 func notAllowed(host hostlist.Host) *proxy.Fault {

@@ -15,7 +15,7 @@ type table struct {
 	byBackend map[hostlist.Host][]*upstream.Cluster
 }
 
-func newTable(cs *upstream.Set, service *config.Service) table {
+func newTable(cs *upstream.Set, service *config.Service, hosts string) table {
 	t := table{make(map[string]*upstream.Cluster), make(map[hostlist.Host][]*upstream.Cluster)}
 	for _, name := range cs.Names {
 		u := cs.ByName[name]
@@ -30,13 +30,29 @@ func newTable(cs *upstream.Set, service *config.Service) table {
 		}
 	}
 	if service != nil {
-		for _, call := range service.Calls { // some clients ignore no_proxy
-			if host, err := hostlist.ParseHost(call.Address, 0); err == nil {
+		for _, call := range service.Calls {
+			for _, host := range callHosts(call, hosts) {
 				t.byBackend[host] = []*upstream.Cluster{cs.ByName[call.Name]}
 			}
 		}
 	}
 	return t
+}
+
+// callHosts returns the address of a call's listener, also under each name that a hosts file has for it.
+func callHosts(call config.Call, hosts string) []hostlist.Host {
+	listener, err := hostlist.ParseHost(call.Address, 0)
+	if err != nil {
+		return nil
+	}
+	all := []hostlist.Host{listener}
+	addr, _ := listener.Addr()
+	for _, name := range namesOf(addr, hosts) {
+		if alias, err := hostlist.ParseHost(name, listener.Port); err == nil {
+			all = append(all, alias)
+		}
+	}
+	return all
 }
 
 // hostsOf returns the backends that have a host and a port.

@@ -1,0 +1,79 @@
+package app_test
+
+import (
+	"net/url"
+	"strings"
+	"testing"
+
+	"outrider/sidecar/app"
+)
+
+func TestOverridesThatNoCallHasReachedAreReportedAtTheEnd(t *testing.T) {
+	t.Parallel()
+	s, api := startObserved(t, "", "default_cluster: used\nclusters:\n"+unchecked("billing", newBackend(t, "billing"))+unchecked("used", newBackend(t, "used")))
+	s.mustOverride(`{ "match": { "cluster": "billing" }, "respond": { "status": 503 } }`)
+	s.mustOverride(`{ "match": { "cluster": "used" }, "respond": { "status": 502 } }`)
+	expectText(t, call(s.caller(), "http://used/"), "502")
+	expectText(t, verdict(t, api, "cluster=used&count=1&timeout=1m"), "ok")
+	for cluster, want := range map[string]bool{"billing": true, "used": false} {
+		got, err := api.Requests(t.Context(), url.Values{"cluster": {cluster}, "path": {"/refunds"}, "count": {"0"}, "timeout": {"0s"}})
+		if err != nil || got.Error != "" || strings.Contains(got.Warning, "no call has reached") != want {
+			t.Errorf("%s: got %+v, %v", cluster, got, err)
+		}
+	}
+	s.end()
+	s.log.await(t, "no call has reached cluster billing, so its overrides had no effect", "http://billing/")
+	s.log.await(t, "an override has ended without matching any request")
+}
+
+func TestAnAssertionFailsIfATunnelMayHaveCarriedItsRequests(t *testing.T) {
+	t.Parallel()
+	b := newBackend(t, "other")
+	s, api := startObserved(t, "", "")
+	tunnel := s.tunnel("pay.test:" + b.port())
+	expectText(t, tunnel.ask("GET /charges", "Host: x"), "200 other")
+	if err := api.ClearRequests(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	for _, state := range []string{"open", "closed"} {
+		for query, want := range map[string]string{
+			"host=pay.test&count=1":             "cannot see",
+			"cluster=(other)&count=1%2B":        "cannot see",
+			"method=POST&path=/charges&count=0": "cannot see",
+			"status=5xx&count=0":                "cannot see",
+			"cluster=unused&count=0":            "ok",
+			"host=stock.test&path=/x&count=0":   "ok",
+			"method=CONNECT&count=0":            "ok", // it began before the history was cleared
+		} {
+			expectText(t, state+", "+query+": "+verdict(t, api, query+"&timeout=0s"), want)
+		}
+		tunnel.Close()
+		eventually(t, "the tunnel has ended", func() bool { all, _ := s.Requests(0); return len(all) > 0 })
+	}
+	if err := api.ClearRequests(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	expectText(t, verdict(t, api, "path=/charges&count=0&timeout=0s"), "ok")
+}
+
+func TestATunnelThatAnnouncesHTTPCarriesRequestsToAllowedHostsOnly(t *testing.T) {
+	t.Parallel()
+	b := newBackend(t, "other")
+	s, api := startObserved(t, "allow: ['a.test:"+b.port()+"']", "")
+	for name, want := range map[string]string{"a.test": "200 other", "b.test": "403 "} {
+		c, host := s.dial(), name+":"+b.port()
+		expectText(t, c.ask("CONNECT "+host, "X-Outrider-Tunnel: http"), "200")
+		expectText(t, c.ask("GET /x", "Host: "+host), want)
+		expectText(t, verdict(t, api, "host="+name+"&path=/x&count=1&timeout=1m"), "ok")
+	}
+}
+
+func TestAReloadCannotTurnTheSidecarsProxyIntoItsListener(t *testing.T) {
+	t.Parallel()
+	own := "app: " + newBackend(t, "app").addr
+	s := start(t, own, func(o *app.Options) { o.Environment = []string{"HTTPS_PROXY=http://127.0.0.1:1"} })
+	s.write(own + "\noutbound: { listen: '127.0.0.1:1' }")
+	if err := s.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), "own requests") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -1,0 +1,108 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"time"
+
+	"outrider/sidecar/config"
+	"outrider/sidecar/internal/appenv"
+	"outrider/sidecar/internal/authority"
+)
+
+// openRuntimes writes the module for Node and the trust store for Java. Other apps need neither, so a
+// failure is only a warning.
+func (i *interception) openRuntimes(c *config.Config, environment []string) (warnings []string) {
+	if c.Outbound == nil || !c.Outbound.Runtimes || c.Process == nil && caFile(c) == "" {
+		return nil
+	}
+	var module, store string // temporary files, unless the app looks for them beside the bundle
+	if c.Process == nil {
+		module, store = appenv.RuntimeFiles(caFile(c))
+	}
+	var err error
+	if i.module, err = i.publish(module, moduleName, []byte(appenv.NodeModule)); err != nil {
+		warnings = append(warnings, fmt.Sprintf("the calls of a Node app will bypass the sidecar, because the module for it cannot be written: %v%s", err, withoutRuntimes))
+	}
+	if c.Process != nil && !c.Intercepts() {
+		return warnings
+	}
+	roots, err := i.javaRoots(c, environment)
+	if err == nil {
+		i.trustStore, err = i.publish(store, "outrider-ca-*.p12", i.authority.TrustStore(roots))
+	}
+	if err != nil {
+		warnings = append(warnings, fmt.Sprintf("a Java app gets no trust store for intercepted clusters: %v%s", err, withoutRuntimes))
+	}
+	return warnings
+}
+
+const moduleName = "outrider-proxy-*.cjs"
+
+// currentModule returns the path of the module for an app that starts now; "" if there is none. Node does
+// not start without it, so it is written again if a cleaner has removed it from the temporary folder.
+func (i *interception) currentModule() string {
+	if _, err := os.Stat(i.module); i.module != "" && err != nil {
+		if path, err := i.publish("", moduleName, []byte(appenv.NodeModule)); err == nil {
+			i.module = path
+		}
+	}
+	return i.module
+}
+
+const withoutRuntimes = "; if the app does not need it, write outbound: { runtimes: false }"
+
+// javaRoots returns the certificates that Java has to trust besides the sidecar's. An app with a trust
+// store of its own gets only those in it.
+func (i *interception) javaRoots(c *config.Config, environment []string) ([][]byte, error) {
+	var command []string
+	if c.Process != nil {
+		command = c.Process.Command
+	}
+	homes := appenv.JavaHomes(environment, command)
+	if own := appenv.OwnJavaStore(environment, command); c.Process != nil && !own.IsDefault() {
+		roots, err := readJavaStore(own, homes)
+		if err != nil {
+			return nil, fmt.Errorf("its own cannot be read, and stays in use: %w", err)
+		}
+		return roots, nil
+	}
+	bundle, err := os.ReadFile(i.bundle)
+	roots := authority.Bundle(bundle).Certificates()
+	for _, path := range appenv.DefaultJavaStores(homes) {
+		store, _ := os.ReadFile(path) // Java could not have read it either
+		roots = append(roots, authority.CertificatesIn(store)...)
+	}
+	return roots, err
+}
+
+// keytoolTimeout limits how long the start waits for keytool.
+const keytoolTimeout = 30 * time.Second
+
+// readJavaStore returns the certificates in a trust store. It leaves one that is encrypted to keytool,
+// which comes with every installation of Java.
+func readJavaStore(s appenv.JavaStore, homes []string) ([][]byte, error) {
+	if s.Path == "" || s.Provider != "" {
+		return nil, errors.New("it comes from a security provider")
+	}
+	store, err := os.ReadFile(s.Path)
+	if roots := authority.CertificatesIn(store); err != nil || roots != nil {
+		return roots, err
+	}
+	if len(homes) == 0 {
+		return nil, fmt.Errorf("%s is encrypted, and neither JAVA_HOME nor PATH leads to keytool", s.Path)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), keytoolTimeout)
+	defer cancel()
+	list := exec.CommandContext(ctx, filepath.Join(homes[0], "bin", "keytool"), "-list", "-rfc", "-keystore", s.Path, "-storepass:env", "PASSWORD")
+	list.Env = []string{"PASSWORD=" + s.Password}
+	text, _ := list.Output() // the reaper of orphans may take the exit status
+	if roots := authority.Bundle(text).Certificates(); roots != nil {
+		return roots, nil
+	}
+	return nil, fmt.Errorf("%s lists no certificate in %s; check trustStorePassword", list.Path, s.Path)
+}

@@ -1,0 +1,105 @@
+// The parts of Node that proxy.cjs uses. They include some that @types/node leaves out.
+
+interface ConnectOptions {
+  host?: string;
+  port?: number | string;
+  path?: string | null;
+  socket?: unknown;
+  lookup?: Function;
+  localAddress?: string;
+  timeout?: number;
+  ca?: string | string[];
+  protocol?: string;
+  method?: string;
+  headers?: Record<string, unknown>;
+}
+
+interface Origin {
+  protocol?: string;
+  hostname?: string;
+  host?: string;
+  port?: number | string;
+}
+
+interface Socket {
+  connecting: boolean;
+  encrypted?: boolean;
+  connect(this: Socket, ...args: any[]): Socket;
+  emit(event: string, ...args: unknown[]): boolean;
+  on(event: 'data', listener: (chunk: Buffer) => void): this;
+  on(event: 'error', listener: (error: Error) => void): this;
+  on(event: 'end' | 'close', listener: () => void): this;
+  once(event: 'connect', listener: () => void): this;
+  push(chunk: Buffer | null): boolean;
+  write(chunk: Buffer, done: () => void): boolean;
+  end(done: () => void): this;
+  destroy(error?: Error): this;
+  pause(): this;
+  resume(): this;
+  ref(...args: unknown[]): Socket;
+  unref(...args: unknown[]): Socket;
+  setKeepAlive(...args: unknown[]): Socket;
+  setNoDelay(on: boolean): this;
+  setTimeout(ms: number): this;
+  _read(size: number): void;
+  _write(text: string, encoding: 'latin1', done: (error?: Error) => void): void;
+}
+
+declare class Buffer {
+  static from(text: string, encoding: 'latin1'): Buffer;
+  toString(encoding: 'latin1'): string;
+}
+
+declare const URL: new (text: string) => Origin;
+declare function queueMicrotask(task: () => void): void;
+declare const process: {
+  env: Record<string, string | undefined>;
+  versions: { node: string };
+  emitWarning(text: string, type: string): void;
+};
+
+declare module 'crypto' {
+  const X509Certificate: new (pem: string) => { subject: string };
+}
+
+declare module 'diagnostics_channel' {
+  function channel(name: string): {
+    subscribe(listener: (message: { connectParams: Origin; request: { origin: string | Origin; path: string } }) => void): void;
+  };
+}
+
+declare module 'fs' {
+  function readFileSync(path: string, encoding: 'latin1'): string;
+}
+
+declare module 'http' {
+  const http: { Agent: { prototype: { createSocket: Function; getName(options?: ConnectOptions): string } } };
+  export = http;
+}
+
+declare module 'http2' {
+  const http2: { connect: Function };
+  export = http2;
+}
+
+declare module 'net' {
+  const Socket: { new (options: { allowHalfOpen: boolean }): Socket; prototype: Socket };
+  const BlockList: undefined | (new () => {
+    addSubnet(network: string, bits: number, family: string): void;
+    check(address: string, family: string): boolean;
+  });
+  function isIP(text: string): 0 | 4 | 6;
+}
+
+declare module 'stream' {
+  const Duplex: new (methods: {
+    read(): void;
+    write(chunk: Buffer, encoding: string, done: () => void): void;
+    final(done: () => void): void;
+  }) => { push(chunk: Buffer | null): boolean };
+}
+
+declare module 'tls' {
+  const tls: { connect(...args: any[]): Socket };
+  export = tls;
+}

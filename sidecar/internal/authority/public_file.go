@@ -1,0 +1,43 @@
+package authority
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+)
+
+// publicMode lets an app read a file as any user.
+const publicMode = 0o644
+
+// Publish replaces a file for the app, atomically if its directory is writable. A file that is up to date
+// is left alone, so it may be read-only.
+func Publish(path string, content []byte) error {
+	if old, err := os.ReadFile(path); err == nil && bytes.Equal(old, content) {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	if draft, err := writeTemporary(filepath.Dir(path), draftName, content, publicMode); err == nil {
+		defer func() { _ = os.Remove(draft) }()
+		if os.Rename(draft, path) == nil {
+			return nil
+		}
+	}
+	return os.WriteFile(path, content, publicMode) // a file that is mounted alone cannot be replaced
+}
+
+// PublishTemporary writes a new file for the app into the first of the directories that is writable, and
+// returns its path. A random text replaces the * in its name.
+func PublishTemporary(name string, content []byte, dirs ...string) (string, error) {
+	var errs []error
+	for _, dir := range dirs {
+		path, err := writeTemporary(dir, name, content, publicMode)
+		if err == nil {
+			return path, nil
+		}
+		errs = append(errs, err)
+	}
+	return "", errors.Join(errs...)
+}
