@@ -69,9 +69,10 @@ func TestAnAppBesideTheSidecarTrustsItAcrossRestarts(t *testing.T) {
 			c, err := net.Dial("tcp", proxy)
 			return err == nil && c.Close() == nil
 		})
-		got := p.output("sh", "-c", variables+"curl -fsS https://api.beside.example/ && curl -fsS --cacert read-at-the-start.pem https://api.beside.example/")
+		got := p.output("sh", "-c", variables+"curl -fsS https://api.beside.example/ && curl -fsS --cacert read-at-the-start.pem https://api.beside.example/"+
+			` && node -e "fetch('https://api.beside.example/').then((r) => r.text()).then((t) => process.stdout.write(t))"`)
 		_ = sidecar.Process.Signal(syscall.SIGTERM)
-		if err := sidecar.Wait(); err != nil || got != "api.beside.example\napi.beside.example\n" {
+		if err := sidecar.Wait(); err != nil || got != strings.Repeat("api.beside.example\n", 3) {
 			t.Fatal(got, err)
 		}
 	}

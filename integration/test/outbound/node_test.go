@@ -1,0 +1,140 @@
+//go:build integration
+
+package outbound
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"outrider/integration/tools/program"
+)
+
+// payments is a mock that confirms and counts charges.
+type payments struct{ charges atomic.Int32 }
+
+func (m *payments) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	m.charges.Add(1)
+	body, _ := io.ReadAll(r.Body)
+	fmt.Fprintf(w, "charged %s", body)
+}
+
+func TestANodeSuiteIsRecordedAndPlayed(t *testing.T) {
+	p, service := newProject(t), new(payments)
+	p.recorded("api.node.example", service)
+	p.write("own.cjs", "Error.stackTraceLimit = 37;")
+	spaced := filepath.Join(t.TempDir(), `a "b"`)
+	if err := os.Mkdir(spaced, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	p.env = append(p.env, "NODE_PATH=/usr/share/nodejs", "NODE_OPTIONS=--require ./own.cjs", "TMPDIR="+spaced, "OUTRIDER_LOG__ACCESS__MODE=all")
+	p.recordAndPlay("passed\n", "sh", "-c", `node --test "$0" >&2 && echo passed`, source(t, "testdata/node/shop.test.mjs"))
+	if calls := strings.Count(p.output("cat", "access.log"), "\n"); calls != 2*5 || service.charges.Load() != 5 {
+		t.Errorf("in two runs of 5 charges, the sidecar has seen %d calls, and the service %d", calls, service.charges.Load())
+	}
+	if left, _ := os.ReadDir(spaced); len(left) > 0 {
+		t.Errorf("left behind: %v", left)
+	}
+}
+
+// connections responds with the host and the path of a request, except at the paths of testdata/node/connections.cjs.
+func connections() http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/client":
+			fmt.Fprint(w, r.RemoteAddr)
+		case "/echo":
+			body, _ := io.ReadAll(r.Body)
+			w.Write(body)
+		case "/hang":
+			<-r.Context().Done()
+		default:
+			fmt.Fprint(w, strings.TrimSuffix(strings.TrimSuffix(r.Host, ":443"), ":80")+r.URL.Path)
+		}
+	})
+}
+
+// cleartextMock serves http://host.
+func (p *project) cleartextMock(host string, h http.Handler) {
+	p.t.Helper()
+	ln, err := net.Listen("tcp", addressOf(host)+":80")
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	s := &http.Server{Handler: h}
+	go s.Serve(ln)
+	p.t.Cleanup(func() { s.Close() })
+}
+
+func TestNodeKeepsItsOwnAgentsRootsAndConnections(t *testing.T) {
+	p := newProject(t)
+	p.mock("open.node.example", connections())
+	p.mock("closed.node.example", connections())
+	for _, host := range []string{"plain.node.example", "denied.node.example", "direct.node.example"} {
+		p.cleartextMock(host, connections())
+	}
+	p.cluster("open", "open.node.example", "intercept: true")
+	p.configure(`outbound: { listen: "127.0.0.1:0", allow: [closed.node.example, plain.node.example] }`)
+	p.env = append(p.env, "no_proxy=.direct.node.example,ode.example,open.node.example:80,10.0.0.0/8", "OUTRIDER_LOG__ACCESS__MODE=all")
+	const want = `own roots: closed.node.example/roots
+own roots, intercepted: open.node.example/roots
+unknown roots: unable to verify the first certificate
+one socket: 1
+cleartext: plain.node.example/http
+cleartext fetch: plain.node.example/fetch
+cleartext, own Host: visitor.example/host
+own proxy: far.example/proxied
+own dispatcher: open.node.example/dispatcher
+no agent: open.node.example/alone
+HTTP/2: open.node.example/h2
+cleartext HTTP/2: plain.node.example/h2
+worker: open.node.example/worker
+large body: 4194304
+timeout: timeout
+denied: the sidecar has opened no tunnel to denied.node.example:443
+denied cleartext: 403
+not HTTP: /raw
+no_proxy: direct.node.example/direct
+warning: calls to denied.node.example:80 bypass the sidecar, because they have the option lookup
+own lookup: denied.node.example/lookup
+`
+	if got := p.run("node", source(t, "testdata/node/connections.cjs")); got != want {
+		t.Errorf("got:\n%swant:\n%s", got, want)
+	}
+	log := p.output("cat", "access.log")
+	for _, part := range []string{`"host":"closed.node.example:443"`, `"/http"`, `"/fetch"`, `"/dispatcher"`, `"/alone"`, `"/h2"`, `"/worker"`} {
+		if !strings.Contains(log, part) {
+			t.Errorf("%s is not in the access log:\n%s", part, log)
+		}
+	}
+}
+
+func TestANodeAppThatBypassesItsCassetteIsReported(t *testing.T) {
+	p, service := newProject(t), new(payments)
+	p.recorded("bypassed.node.example", service)
+	p.configure(`outbound: { listen: "127.0.0.1:0", allow: [], runtimes: false }`)
+	p.env = append(p.env, "NODE_EXTRA_CA_CERTS=mocks.pem")
+	var log program.Log
+	command := p.command(built("outrider"), "run", "--", "node", "-e", "fetch('https://bypassed.node.example/').then((r) => r.text())")
+	command.Stderr = &log
+	if err := command.Run(); err != nil || service.charges.Load() != 1 {
+		t.Fatalf("%v, with %d direct calls\n%s", err, service.charges.Load(), &log)
+	}
+	if got := log.String(); !strings.Contains(got, "no call has reached cluster bypassed") || !strings.Contains(got, "runtimes: false") {
+		t.Error(got)
+	}
+}
+
+func TestTheModuleForNodeIsTyped(t *testing.T) {
+	t.Parallel()
+	if text, err := exec.Command("tsc", "--project", "../../../sidecar/internal/appenv/node").CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, text)
+	}
+}
