@@ -116,6 +116,8 @@ type Script struct {
 	MaxMoved float64 // largest share of the recorded requests that a new version may send elsewhere, 0 to 1
 	Record   int     // number of decisions to keep
 	Body     int64   // bytes of a request body that are kept for the script's decisions
+
+	Stagger time.Duration `json:",omitzero"` // over which sidecars spread the activation of a new version; 0: none
 }
 
 // Shadow configures a script that is evaluated for comparison and never routes.

@@ -72,6 +72,7 @@ script:
     #imports: [../lib]              # directories other than the script's own
     backtracking: false             # allow lookaround and back-references in regular expressions
   max_moved: 100%                   # rejects a version that sends more recorded requests elsewhere
+  stagger: 0s                       # sidecars take turns with a new version, over this time
   record: 1000                      # number of recent decisions to keep
   body: 1MiB                        # the largest body that the script can read, or send to another cluster
   shadow:                           # a script that is evaluated for comparison only

@@ -60,6 +60,8 @@ func script(s *Script) section {
 			doc: "A new version is rejected if it would send more than this share of the recorded requests to another cluster."},
 		{name: "rollback", value: rollback(&s.Rollback),
 			doc: "When a new version is rolled back automatically. It is on probation for at least its first 1,000 calls; during that time an earlier version decides the requests on which the new one fails."},
+		{name: "stagger", value: duration(&s.Stagger, 0, 24*time.Hour), def: "0s",
+			doc: "The time over which sidecars spread the activation of a new version. With gossip they take turns, and those that are still waiting hold the version back once a peer has rolled it back. `outrider reload` does not wait. 0: all activate it at once."},
 		{name: "shadow", value: shadow(&s.Shadow),
 			doc: "A script that is evaluated alongside the active one without routing any requests. The log and /status show where it would send them."},
 		{name: "record", value: number(&s.Record, 0, 1_000_000), def: "1000",

@@ -44,6 +44,7 @@ func (u *validator) validate() {
 	u.defaultCluster()
 	u.tcpClusters()
 	u.gossip()
+	u.stagger()
 	u.serviceKey()
 	u.drainToken()
 	u.admin()
@@ -412,6 +413,13 @@ func (u *validator) unusedScript() {
 				`%s is not used, because script.file is not set; write script: { file: %s }, or script: { file: "" } if that is intended`, path, name))
 			return
 		}
+	}
+}
+
+// stagger points out what script.stagger cannot do in this configuration.
+func (u *validator) stagger() {
+	if s := u.c.Script; s.Stagger > 0 && s.File != "" && u.c.Gossip == nil {
+		u.note("script.stagger", "without gossip, each sidecar waits a random time, and does not learn of the rollbacks of others")
 	}
 }
 

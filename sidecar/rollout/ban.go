@@ -11,13 +11,14 @@ import (
 // maxBans limits the number of bans. The oldest are dropped.
 const maxBans = 100
 
-// A ban prevents the files from activating a version that was rolled back. It lasts
+// A ban prevents the files from activating a version that was rolled back, here or at a peer. It lasts
 // until the code changes, an operator reloads the script, or the configuration gains what the version may
 // have failed for. It is part of the files in state_dir.
 type ban struct {
 	Hash string `json:"version"`
 	Why  string `json:"why"`
 	Code string `json:"code,omitempty"` // hash of the banned code; empty: only this version is banned
+	Peer string `json:"peer,omitempty"` // at which the version has failed; empty: at this sidecar
 
 	lack
 }
@@ -41,17 +42,23 @@ func (l lack) mayBeOver(c *Configuration) bool {
 	return slices.ContainsFunc(l.Clusters, exists) || l.Inputs != "" && l.Inputs != inputsOf(c.Settings)
 }
 
-func isBan(err error) bool {
-	_, is := errors.AsType[*ban](err)
-	return is
+func isBan(err error) bool { return banIn(err) != nil }
+
+// banIn returns the ban that has caused an error, or nil.
+func banIn(err error) *ban {
+	b, _ := errors.AsType[*ban](err)
+	return b
 }
 
 func (b *ban) Error() string {
-	appears := ""
+	what, appears := "was rolled back", ""
+	if b.Peer != "" {
+		what = "is held back"
+	}
 	if len(b.Clusters) > 0 {
 		appears = "until the missing cluster appears, "
 	}
-	return fmt.Sprintf("version %s was rolled back (%s): it stays inactive until its code changes, %sor until `outrider reload`", b.Hash, b.Why, appears)
+	return fmt.Sprintf("version %s %s (%s): it stays inactive until its code changes, %sor until `outrider reload`", b.Hash, what, b.Why, appears)
 }
 
 func (b *ban) applies(to identity) bool {
@@ -81,7 +88,12 @@ func (bs bans) add(bad, good *retained, cause lack) bans {
 	if b.Code == good.snapshot.codeHash() {
 		b.Code = ""
 	}
-	next := append(bs.lift(bad.snapshot.identity()), b)
+	return bs.lift(bad.snapshot.identity()).with(b)
+}
+
+// with adds a ban as the latest.
+func (bs bans) with(b *ban) bans {
+	next := append(slices.Clone(bs), b)
 	return next[max(0, len(next)-maxBans):]
 }
 

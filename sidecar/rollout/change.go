@@ -20,7 +20,7 @@ type Mode uint8
 // The modes of a change.
 const (
 	Automatic Mode = iota // a file has changed, or a signal has arrived
-	Manual                // an operator asks for the files: code that was rolled back gets another chance
+	Manual                // an operator asks for the files: no stagger, and code that was rolled back gets another chance
 	Forced                // as Manual, and the change is not held back until script and configuration agree
 )
 
@@ -39,7 +39,8 @@ type Candidate struct {
 
 // PrepareWith builds the version in the files with a configuration, and checks them against each other.
 // If that version is refused, the candidate is the active one with this configuration. If that does not
-// work either, nothing changes, and Status reports the error.
+// work either, nothing changes, and Status reports the error. Nor does anything change while the version
+// waits for this sidecar's turn, so that files which were saved together stay together; see IsWaiting.
 func (v *Versions) PrepareWith(config Configuration, mode Mode) (*Candidate, error) {
 	v.changing.Lock()
 	defer v.changing.Unlock()
@@ -97,8 +98,12 @@ func (c *Candidate) make() error {
 	defer func() { c.took = time.Since(began) }()
 	c.based = v.routing.Load()
 	active := c.based.active
+	v.noteAttempt(c.mode)
 	if c.refused = c.accept(v.build(c.config, c.mode)); c.refused == nil {
-		return nil
+		c.refused = c.stagger()
+	}
+	if c.refused == nil || IsWaiting(c.refused) {
+		return c.refused
 	}
 	v.noteRefusal(s, c.refused)
 	c.refused = v.mentionData(c.refused, s)
@@ -112,6 +117,16 @@ func (c *Candidate) make() error {
 		return fmt.Errorf("%w\nthe active version %s does not work with the new configuration either: %w", c.refused, active.hash, err)
 	}
 	return nil
+}
+
+// noteAttempt ends what waits for another attempt to activate the files. The caller holds changing.
+func (v *Versions) noteAttempt(mode Mode) {
+	if v.turn != nil {
+		v.turn.awaited = nil
+	}
+	if mode != Automatic {
+		v.vouchedFor.Store(true)
+	}
 }
 
 // mentionData adds to a refusal that new data stays inactive along with refused code. It may be meant for
@@ -171,9 +186,12 @@ func (c *Candidate) Activate() {
 		c.makeAgain()
 	}
 	v.config = c.config
+	if !IsWaiting(c.refused) {
+		v.turn = nil
+	}
 	v.shadow.want(c.config)
 	v.keepDecisions(c.config.Settings.Record)
-	if c.refused != nil {
+	if c.refused != nil && !IsWaiting(c.refused) {
 		v.log.WithField("script", active.name()).Errorf("script refused, keeping %s: %v", active.hash, c.refused)
 	}
 	switch {

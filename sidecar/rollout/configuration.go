@@ -36,10 +36,10 @@ func (s Settings) scripting(from *snapshot) scripting.Options {
 	}
 }
 
-// same reports whether a version behaves the same with both settings. The shadow script and
-// the number of recorded decisions do not matter for that.
+// same reports whether a version behaves the same with both settings. The shadow script, the
+// stagger and the number of recorded decisions do not matter for that.
 func same(a, b Settings) bool {
-	a.Shadow = b.Shadow
+	a.Shadow, a.Stagger = b.Shadow, b.Stagger
 	if a.Record > 0 && b.Record > 0 {
 		a.Record = b.Record
 	}

@@ -87,8 +87,8 @@ func (v *Versions) Try(text []byte) Verdict {
 // ErrChanged is returned by Save if the file has changed since the edited text was read.
 var ErrChanged = errors.New("the script file has changed since it was opened; open it again")
 
-// Save writes the script's file and activates the result. base is the hash of the text that
-// was edited.
+// Save writes the script's file and activates the result, without waiting for this sidecar's turn. base
+// is the hash of the text that was edited.
 func (v *Versions) Save(text []byte, base string) error {
 	now, err := v.Text()
 	switch {
@@ -100,7 +100,10 @@ func (v *Versions) Save(text []byte, base string) error {
 	if err := overwrite(now.File, text); err != nil {
 		return fmt.Errorf("the script could not be saved: %w", err)
 	}
-	if err := v.Update(Automatic); err != nil {
+	if err = v.Update(Automatic); IsWaiting(err) {
+		err = v.Update(Manual)
+	}
+	if err != nil {
 		return fmt.Errorf("saved but refused, keeping %s: %w", v.routing.Load().active.hash, err)
 	}
 	return nil

@@ -26,3 +26,12 @@ func (v *Versions) RewriteBannedCode(old, text string) {
 	v.bans = bans{}.add(bad, v.history.active(), lack{})
 	v.saveState()
 }
+
+// Wait lets time pass for the turn of a staggered change.
+func (v *Versions) Wait(d time.Duration) {
+	v.changing.Lock()
+	defer v.changing.Unlock()
+	if v.turn != nil {
+		v.turn.began = v.turn.began.Add(-d)
+	}
+}

@@ -29,6 +29,7 @@ const (
 type retained struct {
 	snapshot snapshot
 	hash     string
+	code     string // hash of the code alone
 	calls    *callCounts
 
 	lastError atomic.Pointer[string] // of its last failed call; nil if there was none
@@ -43,7 +44,7 @@ type retained struct {
 }
 
 func newRetained(from snapshot) *retained {
-	return &retained{snapshot: from, hash: from.hash(), calls: new(callCounts), standing: unproven}
+	return &retained{snapshot: from, hash: from.hash(), code: from.codeHash(), calls: new(callCounts), standing: unproven}
 }
 
 // count counts a call. err is the reason if it failed.
@@ -124,6 +125,11 @@ func (h history) active() *retained { return h.last(func(*retained) bool { retur
 // good returns the last good version, or nil.
 func (h history) good() *retained {
 	return h.last(func(r *retained) bool { return r.standing == trusted })
+}
+
+// isGood reports whether a version has been good here, and was not rolled back.
+func (h history) isGood(hash string) bool {
+	return h.last(func(r *retained) bool { return r.hash == hash && r.standing == trusted }) != nil
 }
 
 // reverted returns the version to which an edit goes back, if that keeps its standing: the last good

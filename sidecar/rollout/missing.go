@@ -77,6 +77,7 @@ func (v *Versions) HoldBack(mode Mode) error {
 	if missing := v.routing.Load().active.newlyNamed(nil); missing != nil && mode != Forced {
 		return heldBack(missing)
 	}
+	v.vouchedFor.Store(mode != Automatic)
 	return nil
 }
 

@@ -183,6 +183,13 @@ func (t *probation) hasFailed() bool {
 	return t.exceedsLimits()
 }
 
+// hasFailedWithoutTimeouts is hasFailed for the failures that a busy machine cannot have caused.
+func (t *probation) hasFailedWithoutTimeouts() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.exceeds(t.errors-t.timeouts, 0)
+}
+
 // reason returns the number of failed calls with an example.
 func (t *probation) reason() error {
 	t.mu.Lock()

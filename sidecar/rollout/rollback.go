@@ -48,7 +48,7 @@ func (v *Versions) judge() {
 // reports whether it did.
 func (v *Versions) rollBackAutomatically(confirm func() bool, why error) bool {
 	active := v.routing.Load().active
-	if active.irreplaceable {
+	if active.irreplaceable.Load() {
 		return false
 	}
 	earlier := v.loadRestorable(v.routing.Load().probation.lastFallback())
@@ -60,7 +60,7 @@ func (v *Versions) rollBackAutomatically(confirm func() bool, why error) bool {
 		return false
 	}
 	if unfit := new(v.compare(earlier)).againstRollback(); unfit != nil {
-		active.irreplaceable = true
+		active.irreplaceable.Store(true)
 		v.log.WithFields(logrus.Fields{"script": active.name(), "version": active.hash}).
 			Errorf("script %s is failing (%v), but %s cannot be restored: %v", active.hash, why, earlier.hash, unfit)
 		return false

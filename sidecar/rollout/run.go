@@ -18,6 +18,7 @@ func (v *Versions) Supervise(ctx context.Context) {
 	beside.Go(func() { v.checkFoundTests(ctx) })
 	tick := time.NewTimer(alarm.Next(time.Second))
 	defer tick.Stop()
+	var doubt Doubt
 	for {
 		select {
 		case <-tick.C:
@@ -27,14 +28,18 @@ func (v *Versions) Supervise(ctx context.Context) {
 			return
 		}
 		v.judge()
+		doubt = v.reviewDoubt(doubt)
 	}
 }
 
-// Look is a [watch.Source] for the files of the last build.
+// Look is a [watch.Source] for the files of the last build. They also count as changed when they have
+// waited long enough for this sidecar's turn.
 func (v *Versions) Look() (watch.Snapshot, []string) {
 	v.changing.Lock()
 	defer v.changing.Unlock()
-	return v.files.Look()
+	now, files := v.files.Look()
+	now.Changed = now.Changed || v.waitIsOver()
+	return now, files
 }
 
 // Run is Supervise for a program whose configuration never changes: it also activates changed files.

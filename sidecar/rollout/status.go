@@ -20,7 +20,8 @@ type Status struct {
 	Access      scripting.Access // of the active version
 	OnError     string           // what applies to it: "fail" or a cluster
 	Rollbacks   uint64           // versions rolled back since the start
-	Fault       error            // why the version in the files is not active
+	Fault       error            // why the version in the files is not active, unless it only waits
+	Waiting     error            // says when the version in the files will be activated; nil unless it waits
 	NeedsEngine string           // always ""
 	Outcomes    map[string]uint64
 	Versions    []VersionStatus // retained ones, the active one first, then the latest
@@ -42,7 +43,13 @@ type VersionStatus struct {
 type reported struct {
 	previous string
 	fault    error
+	waiting  error
 	versions []reportedVersion
+
+	// for Announcement
+	routing    *routing
+	inFiles    string
+	rolledBack Failure
 }
 
 type reportedVersion struct {
@@ -54,7 +61,10 @@ type reportedVersion struct {
 // report updates Status. fault is why the version in the files is not active, or nil.
 func (v *Versions) report(fault error) {
 	v.fault = fault
-	r := &reported{fault: fault}
+	r := &reported{fault: fault, routing: v.routing.Load(), inFiles: v.inFiles.version, rolledBack: v.lastRollback()}
+	if IsWaiting(fault) {
+		r.fault, r.waiting = nil, fault
+	}
 	if previous := v.history.previous(); previous != nil && !v.wasRolledBack {
 		r.previous = previous.hash
 	}
@@ -64,6 +74,9 @@ func (v *Versions) report(fault error) {
 		})
 	}
 	v.reported.Store(r)
+	if v.options.OnChange != nil {
+		v.options.OnChange()
+	}
 }
 
 // Status returns the current status. It does not block.
@@ -71,7 +84,7 @@ func (v *Versions) Status() Status {
 	now, reported := v.routing.Load(), v.reported.Load()
 	s := Status{
 		File: now.active.config.Settings.File, Version: now.active.hash, Since: now.since, Previous: reported.previous,
-		OnProbation: now.probation != nil, Rollbacks: v.rollbacks.Load(), Fault: reported.fault,
+		OnProbation: now.probation != nil, Rollbacks: v.rollbacks.Load(), Fault: reported.fault, Waiting: reported.waiting,
 		Access: now.active.script.Access(), OnError: cmp.Or(now.active.script.OnError(), "fail"),
 		Outcomes: now.active.calls.byOutcome(), Shadow: v.shadow.status(),
 	}

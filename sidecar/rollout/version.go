@@ -20,11 +20,10 @@ type version struct {
 
 	soughtMissing *missingClusters // that its calls have looked for
 
-	quarantined atomic.Bool // not called, because too many calls did not end
+	quarantined   atomic.Bool // not called, because too many calls did not end
+	irreplaceable atomic.Bool // it has failed, but the version before it does not work with config
 
-	// guarded by Versions.changing
-	stuck         stuckCalls
-	irreplaceable bool // the version before it does not work with config
+	stuck stuckCalls // guarded by Versions.changing
 }
 
 func (s *version) name() string { return s.snapshot.Name }

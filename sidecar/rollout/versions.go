@@ -36,6 +36,14 @@ type Options struct {
 	// BeforeLongWork is called before a version is built, and as scripting.Options says. Optional.
 	BeforeLongWork func()
 
+	// Peers returns the sidecars that may have the same script, and ID names this one among them. Peers is
+	// called from any goroutine, and must not block. Nil: there is no gossip.
+	Peers func() []Peer
+	ID    string
+
+	// OnChange is called when the Announcement may have changed. It must not block. Optional.
+	OnChange func()
+
 	// Check makes New refuse a script that fails on every request, as changes always do. A
 	// sidecar starts with such a script, and logs a warning.
 	Check bool
@@ -45,6 +53,13 @@ func (o *Options) beforeLongWork() {
 	if o.BeforeLongWork != nil {
 		o.BeforeLongWork()
 	}
+}
+
+func (o *Options) peers() []Peer {
+	if o.Peers == nil {
+		return nil
+	}
+	return o.Peers()
 }
 
 // Settings are the settings of the script. They belong to a version, which keeps those that it
@@ -67,6 +82,8 @@ type Settings struct {
 	Shadow         Shadowing
 	Record         int     // number of decisions to keep
 	MaxMoved       float64 // share of the recorded requests that a new version may send elsewhere, 0 to 1
+
+	Stagger time.Duration // over which sidecars spread the activation of a new version; 0: none
 }
 
 // Versions holds the versions of one script. It is safe for concurrent use.
@@ -81,6 +98,9 @@ type Versions struct {
 	shadow    *shadow
 	rollbacks atomic.Uint64 // versions rolled back
 
+	firstCode  string      // hash of the code that was active at the start; see Doubt
+	vouchedFor atomic.Bool // that code has proven itself here, or an operator has asked for the files
+
 	changing      sync.Mutex // serialises changes; guards the fields below
 	config        *Configuration
 	history       history
@@ -91,6 +111,7 @@ type Versions struct {
 	fault         error    // why the version in the files is not active; nil if it is
 	files         Files    // of the last build
 	inFiles       identity // of the version in the files; zero if they contain none
+	turn          *turn    // nil unless a staggered change is under way
 }
 
 // New activates the version in the files. If that does not work, it activates the last one
@@ -118,6 +139,7 @@ func New(o Options, s Settings) (*Versions, error) {
 	if before := v.history.active(); before != nil && before.hash == first.hash && before.standing != rolledBack {
 		before.snapshot, first.retained = first.snapshot, before // a restart is no save
 	}
+	v.firstCode = first.code
 	v.install(first)
 	v.report(fault)
 	v.saveState()
