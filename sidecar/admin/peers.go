@@ -31,6 +31,28 @@ type PeerStatus struct {
 	Drift    []string  `json:"drift"`    // fields among version, script and config that differ from Self
 
 	Service Membership `json:"service,omitzero"` // absent: it belongs to none
+
+	Files FilesStatus `json:"files,omitzero"` // absent: it has no script, or is of a release that does not report this
+}
+
+// FilesStatus says what has become of the script in a sidecar's files.
+type FilesStatus struct {
+	Version       string `json:"version"`        // of the script in the files; empty: they cannot be read or bundled
+	State         string `json:"state"`          // active, on probation, failing, waiting, held back, refused or rolled back
+	Settled       bool   `json:"settled"`        // that version is active, and the time for an automatic rollback is over
+	ConfigRefused bool   `json:"config_refused"` // the configuration in the files was refused
+}
+
+// The states of a FilesStatus that are no failure.
+const (
+	FilesActive      = "active"
+	FilesOnProbation = "on probation"
+	FilesWaiting     = "waiting"
+)
+
+// Failed reports whether the script in the files is failing, or will not be activated.
+func (f FilesStatus) Failed() bool {
+	return f.State != "" && f.State != FilesActive && f.State != FilesOnProbation && f.State != FilesWaiting
 }
 
 // HealthStatus is the response to GET /health: every backend, as seen by each sidecar. New keys

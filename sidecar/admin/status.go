@@ -105,7 +105,9 @@ type ScriptStatus struct {
 	OnProbation bool      `json:"on_probation"`        // this version does not count as good yet
 	Fallback    string    `json:"fallback,omitempty"`  // version that decides when this one fails; empty: none
 	Fallbacks   []string  `json:"fallbacks,omitempty"` // that version, and those that decide when it fails too
-	Refused     string    `json:"refused,omitempty"`   // why the script in the files is not active; empty: it is
+	Refused     string    `json:"refused,omitempty"`   // why the script in the files is not active; empty: it is, or it waits
+	Waiting     string    `json:"waiting,omitempty"`   // when the script in the files will be activated; empty: it does not wait for its turn
+	Doubt       string    `json:"doubt,omitempty"`     // which peers have rolled back the script that this sidecar has started with; empty: none
 
 	Guard   string `json:"guard,omitempty"`    // why the script counts as an access check; empty: it does not
 	OnError string `json:"on_error,omitempty"` // what applies when no version can decide: fail or a cluster

@@ -149,6 +149,7 @@ type App struct {
 
 	refusedFiles rollout.Files // of the script that a refused configuration names; it may not be the active one
 	refusedWith  string        // the version of the script that was active then
+	configWaits  bool          // the configuration in the files waits for the script's turn
 }
 
 // active is the state that a reload replaces as a whole.
@@ -188,7 +189,9 @@ func New(c *config.Config, o Options) (*App, error) {
 	if a.clusters, err = a.newClusters(c); err != nil {
 		return nil, err
 	}
+	id, peers := a.peers.Rollouts()
 	a.routes = routing.New(routing.Options{
+		ID: id, Peers: peers, OnScriptChange: a.readinessChanged,
 		Log: a.log, Go: a.tasks.Go, Clusters: a.clusters, Fleet: a.peers.Fleet, BeforeLongWork: o.Processors.Raise,
 		Metrics: func() *telemetry.Metrics { return a.observers.Load().metrics },
 	})
@@ -304,7 +307,7 @@ func (a *App) start(ctx context.Context) {
 	if a.own != nil {
 		a.tasks.Go(func() { a.own.Run(ctx) })
 	}
-	if a.identity != nil {
+	if a.peers != nil {
 		a.tasks.Go(func() { a.announceReadiness(ctx) })
 	}
 }

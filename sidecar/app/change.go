@@ -16,20 +16,22 @@ import (
 // Connections, health and the balancers of clusters that stay are not affected.
 //
 // Reload is for an operator who asks for it explicitly: it also activates a version of the
-// script that was rolled back. See Refresh.
+// script that was rolled back, and does not wait for this sidecar's turn. See Refresh.
 func (a *App) Reload(context.Context) error { return a.change(rollout.Manual, true) }
 
 // ForceReload is Reload even if the change would be held back until script and configuration agree.
 func (a *App) ForceReload(context.Context) error { return a.change(rollout.Forced, true) }
 
-// Refresh is Reload after a signal. A version of the script that was rolled back stays inactive.
+// Refresh is Reload after a signal. A version of the script that was rolled back stays inactive, and a
+// staggered one waits.
 func (a *App) Refresh(context.Context) error { return a.change(rollout.Automatic, true) }
 
 var errNotRunning = errors.New("the sidecar is starting or stopping: nothing was reloaded")
 
 // change activates as much of the files as works together: both halves, else the configuration with the
 // active script, else the script with the active configuration. Without readConfig, a configuration that
-// is active is left alone. All errors are logged.
+// is active is left alone. While a staggered script waits for its turn, the configuration waits with it.
+// All errors are logged.
 func (a *App) change(mode rollout.Mode, readConfig bool) error {
 	a.reloading.Lock()
 	defer a.reloading.Unlock()
@@ -37,7 +39,7 @@ func (a *App) change(mode rollout.Mode, readConfig bool) error {
 		a.log.Warn(errNotRunning.Error())
 		return errNotRunning
 	}
-	if !readConfig && a.active.Load().reloadError == nil {
+	if !readConfig && !a.configIsPending() {
 		_, err := a.changeScript(mode)
 		return err
 	}
@@ -45,6 +47,12 @@ func (a *App) change(mode rollout.Mode, readConfig bool) error {
 	a.setStage(Reloading)
 	defer a.setStage(Serving)
 	refused, err := a.changeBoth(mode)
+	defer func() { a.refusedWith = a.scriptVersion() }()
+	if a.configWaits = rollout.IsWaiting(err); a.configWaits {
+		a.setReloadError(nil)
+		a.log.Info("the configuration is reloaded when the script's turn comes")
+		return err
+	}
 	if err == nil && refused != nil {
 		return fmt.Errorf("%w\nthe configuration in the files is active, but not the script", refused)
 	}
@@ -52,7 +60,6 @@ func (a *App) change(mode rollout.Mode, readConfig bool) error {
 		return nil
 	}
 	a.setReloadError(err)
-	defer func() { a.refusedWith = a.scriptVersion() }()
 	a.log.WithError(err).Error("reload refused; keeping the running configuration")
 	// The operator has forced the pair, not the script with the old configuration.
 	if version, _ := a.changeScript(min(mode, rollout.Manual)); version != "" {
@@ -60,6 +67,9 @@ func (a *App) change(mode rollout.Mode, readConfig bool) error {
 	}
 	return err
 }
+
+// configIsPending reports whether the configuration in the files was refused or waits. The caller holds reloading.
+func (a *App) configIsPending() bool { return a.configWaits || a.active.Load().reloadError != nil }
 
 // changeBoth activates the configuration in the files; see activate.
 func (a *App) changeBoth(mode rollout.Mode) (refused, err error) {

@@ -51,12 +51,12 @@ func (a *App) lookAtScript() (watch.Snapshot, []string) {
 	return watch.Snapshot{}, nil
 }
 
-// lookAtRefusedScript looks at what a refused configuration depends on: its script, and the active one, which a
-// rollback may have replaced.
+// lookAtRefusedScript looks at what a refused or waiting configuration depends on: its script, and the active one,
+// which a rollback may have replaced.
 func (a *App) lookAtRefusedScript() (watch.Snapshot, []string) {
 	a.reloading.Lock()
 	defer a.reloading.Unlock()
 	now, files := a.refusedFiles.Look()
-	now.Changed = now.Changed || a.active.Load().reloadError != nil && a.scriptVersion() != a.refusedWith
+	now.Changed = now.Changed || a.configIsPending() && a.scriptVersion() != a.refusedWith
 	return now, files
 }

@@ -22,12 +22,14 @@ func (a *App) newPeers(c *config.Config) (*peering.Peers, error) {
 	})
 }
 
-// versions returns the versions of the program, the configuration and the script.
+// versions returns the versions of the program, the configuration and the script, and the state of the files.
 func (a *App) versions() gossip.Info {
 	now := a.active.Load()
 	i := gossip.Info{Version: a.options.Version, Config: now.fingerprint}
 	if script := now.route.Versions(); script != nil {
-		i.Script = script.Status().Version
+		files := script.Announcement()
+		files.Ready, files.ConfigRefused = a.Ready() == nil && !a.Draining(), now.reloadError != nil
+		i.Script, i.Rollout = script.Status().Version, files.Encode()
 	}
 	return i
 }

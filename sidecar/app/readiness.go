@@ -61,7 +61,8 @@ func (a *App) readinessChanged() {
 // unreadyInterval is the time between two looks at an app that is not ready: callers may be waiting.
 const unreadyInterval = 100 * time.Millisecond
 
-// announceReadiness tells the peers at once when the app becomes ready or ceases to be, until ctx is done.
+// announceReadiness tells the peers at once when the app becomes ready or ceases to be, and when the
+// state of the script changes, until ctx is done.
 func (a *App) announceReadiness(ctx context.Context) {
 	for {
 		var again <-chan time.Time

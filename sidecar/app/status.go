@@ -12,21 +12,35 @@ import (
 
 var errNotReady = errors.New("the first round of health checks is not finished")
 
+var errJoining = errors.New("looking for peers, which may have rolled the script back")
+
 var errStopping = errors.New("stopping")
 
-// Ready implements admin.Sidecar. Once ready, the sidecar stays ready until it stops or cannot start
-// its app: a backend that fails must not make the app unready.
+// Ready implements admin.Sidecar. Once ready, the sidecar stays ready until it stops, cannot start
+// its app, or learns that peers have rolled its first script back: a backend that fails must not make the app unready.
 func (a *App) Ready() error {
 	if a.shuttingDown.Load() {
 		return errStopping
 	}
-	if err := a.own.Ready(); err != nil || a.ready.Load() {
+	if err := a.own.Ready(); err != nil {
 		return err
 	}
-	if !a.clusters.FirstRoundOver() {
+	script := a.active.Load().route.Versions()
+	switch {
+	case a.ready.Load():
+	case !a.clusters.FirstRoundOver():
 		return errNotReady
+	case script != nil && a.peers.Joining(a.started):
+		return errJoining
+	default:
+		a.ready.Store(true)
 	}
-	a.ready.Store(true)
+	if script == nil {
+		return nil
+	}
+	if doubt := script.Doubt(); doubt.Unready {
+		return errors.New(doubt.String())
+	}
 	return nil
 }
 

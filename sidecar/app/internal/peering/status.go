@@ -35,6 +35,7 @@ func peerStatus(p gossip.Peer, own gossip.Info) admin.PeerStatus {
 	s := admin.PeerStatus{
 		Name: p.Name, ID: p.ID, Address: p.Address.String(), Since: p.Since, Version: p.Info.Version, Script: p.Info.Script,
 		Config: p.Info.Config, Fronts: p.Info.Fronts, Draining: p.Info.Draining, Drift: []string{}, Service: membership(p),
+		Files: filesStatus(p.Info),
 	}
 	for _, part := range []struct{ name, theirs, ours string }{
 		{"version", p.Info.Version, own.Version}, {"script", p.Info.Script, own.Script}, {"config", p.Info.Config, own.Config},

@@ -29,7 +29,11 @@ type Options struct {
 	Fleet    func() int                // returns the number of live sidecars
 	Metrics  func() *telemetry.Metrics // returns nil if decisions are not timed
 
-	BeforeLongWork func() // see rollout.Options
+	// These are as in rollout.Options.
+	BeforeLongWork func()
+	OnScriptChange func()
+	Peers          func() []rollout.Peer
+	ID             string
 
 	checking bool // nothing is started
 }

@@ -47,6 +47,7 @@ func (rs *Routes) newScript(c Configuration) (*scriptRouter, error) {
 	versions, err := rollout.New(rollout.Options{
 		Log: rs.options.Log, StateDir: c.Config.StateDir, Check: rs.options.checking, BeforeLongWork: rs.options.BeforeLongWork,
 		Clusters: first.Clusters, TokenVerifier: first.TokenVerifier, Ask: first.Ask,
+		Peers: rs.options.Peers, ID: rs.options.ID, OnChange: rs.options.OnScriptChange,
 	}, first.Settings)
 	if err != nil {
 		return nil, err
@@ -68,6 +69,7 @@ func ScriptSettings(c *config.Config) rollout.Settings {
 		File: c.Script.File, Imports: c.Script.Allow.Imports, Backtracking: c.Script.Allow.Backtracking, Data: c.Script.Data, Env: c.Script.EnvValues, ListedEnv: c.Script.Env, Tokens: tokenNames(c), Tests: c.Script.Tests, Clusters: ClustersOf(c),
 		Timeout: c.Script.Timeout, OnError: c.Script.OnError, OnErrorImplied: c.Script.OnErrorImplied, DefaultCluster: c.DefaultCluster,
 		Probation: rollout.ProbationRules(c.Script.Rollback), MaxMoved: c.Script.MaxMoved, Record: c.Script.Record, Shadow: rollout.Shadowing(c.Script.Shadow),
+		Stagger: c.Script.Stagger,
 	}
 }
 

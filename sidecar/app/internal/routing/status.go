@@ -17,7 +17,10 @@ func ScriptStatus(script *rollout.Versions) *admin.ScriptStatus {
 	s := script.Status()
 	status := &admin.ScriptStatus{
 		File: s.File, Version: s.Version, Since: s.Since, Previous: s.Previous, OnProbation: s.OnProbation, Fallback: s.Fallback, Decisions: s.Outcomes,
-		Fallbacks: s.Fallbacks, Guard: s.Access.Guard, OnError: s.OnError,
+		Fallbacks: s.Fallbacks, Guard: s.Access.Guard, OnError: s.OnError, Doubt: script.Doubt().String(),
+	}
+	if s.Waiting != nil {
+		status.Waiting = s.Waiting.Error()
 	}
 	if s.Fault != nil {
 		status.Refused = s.Fault.Error()
