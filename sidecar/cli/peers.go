@@ -15,14 +15,41 @@ import (
 )
 
 func peersCommand() *cobra.Command {
-	return view{
+	from := new(source)
+	cmd := view{
 		use:   "peers",
 		short: "Show the peers and any differences in version or configuration",
 		long: `Show the sidecars that this one gossips with. An asterisk marks a version, script
-or configuration that differs from this sidecar's.`,
+or configuration that differs from this sidecar's. FILES shows what has become of the
+script in each sidecar's files.
+
+--wait ends a deployment job. Exit code 0 when all sidecars run the version and can no
+longer roll it back by themselves; 1 if one refuses it or rolls it back, or after --timeout.`,
 		ask:   func(ctx context.Context, running *admin.Client) (any, error) { return running.Peers(ctx) },
 		print: func(out io.Writer, v any, p palette) error { return printPeers(out, v.(admin.PeersStatus), p) },
-	}.command()
+	}.commandFor(from)
+	var awaited deployment
+	awaited.register(cmd)
+	show := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		switch wanted, err := awaited.wanted(cmd); {
+		case err != nil:
+			return err
+		case !wanted:
+			return show(cmd, args)
+		}
+		return awaited.wait(cmd.Context(), cmd.OutOrStdout(), from.peers)
+	}
+	return cmd
+}
+
+// peers queries the running sidecar for its peers.
+func (s *source) peers(ctx context.Context) (group admin.PeersStatus, err error) {
+	err = s.ask(ctx, func(ctx context.Context, running *admin.Client) (err error) {
+		group, err = running.Peers(ctx)
+		return err
+	})
+	return group, err
 }
 
 func printPeers(out io.Writer, s admin.PeersStatus, colours palette) error {
@@ -31,7 +58,7 @@ func printPeers(out io.Writer, s admin.PeersStatus, colours palette) error {
 		return err
 	}
 	t := new(table)
-	t.row("NAME", "ADDRESS", "SINCE", "VERSION", "SCRIPT", "CONFIG", "FRONTS", "STATE")
+	t.row("NAME", "ADDRESS", "SINCE", "VERSION", "SCRIPT", "CONFIG", "FRONTS", "STATE", "FILES")
 	for i, p := range append([]admin.PeerStatus{s.Self}, s.Peers...) {
 		state := "here"
 		if i > 0 {
@@ -41,7 +68,10 @@ func printPeers(out io.Writer, s admin.PeersStatus, colours palette) error {
 			state = "draining"
 		}
 		t.row(p.Name, p.Address, time.Since(p.Since).Round(time.Second).String(), marked(p, "version", p.Version),
-			marked(p, "script", cmp.Or(p.Script, "built-in")), marked(p, "config", p.Config), cmp.Or(p.Fronts, "-"), state)
+			marked(p, "script", cmp.Or(p.Script, "built-in")), marked(p, "config", p.Config), cmp.Or(p.Fronts, "-"), state, describeFiles(p.Files))
+		if p.Files.Failed() || p.Files.ConfigRefused {
+			t.paintLast(filesColumn, func(text string) string { return colours.state(text, "bad") })
+		}
 		for column, part := range []string{3: "version", 4: "script", 5: "config"} {
 			if part != "" && slices.Contains(p.Drift, part) {
 				t.paintLast(column, func(text string) string { return colours.paint("33", text) })
@@ -52,6 +82,20 @@ func printPeers(out io.Writer, s admin.PeersStatus, colours palette) error {
 		return err
 	}
 	return printNetworkProblems(out, s)
+}
+
+const filesColumn = 8
+
+// describeFiles returns a text such as "9c1f20b rolled back"; "-" if the sidecar reports nothing.
+func describeFiles(f admin.FilesStatus) string {
+	if f.State == "" {
+		return "-"
+	}
+	text := cmp.Or(f.Version, "a script that does not load,") + " " + f.State
+	if f.ConfigRefused {
+		text += ", configuration refused"
+	}
+	return text
 }
 
 // marked appends an asterisk to a value that differs from this sidecar's own.

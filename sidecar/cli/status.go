@@ -72,7 +72,7 @@ func reloadCommand() *cobra.Command {
 		Use:   "reload",
 		Short: "Reload the configuration and the script of a running sidecar",
 		Long: "Exit code 1 if the sidecar refuses one of them; the message says if the other became active. A script\n" +
-			"that was rolled back gets another chance.",
+			"that was rolled back gets another chance, and script.stagger does not apply.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return from.askOnce(cmd, func(ctx context.Context, running *admin.Client) error {
@@ -144,6 +144,15 @@ func printLastError(out io.Writer, s *admin.ScriptStatus) {
 	}
 }
 
+// printRollout prints what peers say against the active script, and when a staggered one follows.
+func printRollout(out io.Writer, s *admin.ScriptStatus) {
+	for _, text := range []string{s.Doubt, s.Waiting} {
+		if text != "" {
+			fmt.Fprintf(out, "  %s\n", terminal.Printable(text))
+		}
+	}
+}
+
 // printRefusals prints which of the configuration and the script in the files is not active, and why.
 func printRefusals(out io.Writer, s *admin.Status) {
 	config, script := s.Config.Refused, ""
@@ -159,7 +168,7 @@ func printRefusals(out io.Writer, s *admin.Status) {
 	if script != "" {
 		fmt.Fprintf(out, "the files differ from the active script: %s\n", script)
 	}
-	if s.Config.Refused != "" && s.Script != nil && script == "" {
+	if s.Config.Refused != "" && s.Script != nil && script == "" && s.Script.Waiting == "" {
 		fmt.Fprintf(out, "the script in %s is active\n", s.Script.File)
 	} else if config == "" && script != "" {
 		fmt.Fprintln(out, "the configuration in the files is active")
@@ -206,6 +215,7 @@ func printStatus(out io.Writer, s admin.Status, colours palette) error {
 	if s.Script != nil {
 		fmt.Fprintf(out, "script %s  version %s%s\n", s.Script.File, s.Script.Version, probationNote(s.Script))
 		printLastError(out, s.Script)
+		printRollout(out, s.Script)
 		printOnError(out, s.Script)
 		printShadow(out, s.Script.Shadow)
 		printMirrors(out, s.Script.Mirrors)

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -16,7 +17,7 @@ import (
 
 func validateCommand() *cobra.Command {
 	var from source
-	var strict bool
+	var strict, scriptVersion bool
 	cmd := &cobra.Command{
 		Use:   "validate [FILE]",
 		Short: "Check configuration and script, and run the script's tests",
@@ -26,19 +27,38 @@ func validateCommand() *cobra.Command {
 			if err := from.useFile(cmd, args); err != nil {
 				return err
 			}
+			report := cmd.OutOrStdout()
+			if scriptVersion {
+				report = cmd.ErrOrStderr()
+			}
 			if adopted := from.adopt(cmd.Context()); adopted != nil {
-				fmt.Fprintf(cmd.OutOrStdout(), "note: taken from the running sidecar that uses this file: %s\n", strings.Join(adopted, ", "))
+				fmt.Fprintf(report, "note: taken from the running sidecar that uses this file: %s\n", strings.Join(adopted, ", "))
 			}
 			c, err := from.config()
 			if err != nil {
 				return err
 			}
-			return validate(cmd.Context(), cmd.OutOrStdout(), c, strict)
+			if err := validate(cmd.Context(), report, c, strict); err != nil || !scriptVersion {
+				return err
+			}
+			return printScriptVersion(cmd.OutOrStdout(), c)
 		},
 	}
 	from.register(cmd)
 	cmd.Flags().BoolVar(&strict, "strict", false, "fail if there is a warning")
+	cmd.Flags().BoolVar(&scriptVersion, "script-version", false, "print the version of the script, for 'peers --wait'; the report goes to standard error")
 	return cmd
+}
+
+func printScriptVersion(out io.Writer, c *config.Config) error {
+	if c.Script.File == "" {
+		return errors.New("--script-version needs a script, but script.file is not set")
+	}
+	script, err := app.Subject(c)
+	if err == nil {
+		_, err = fmt.Fprintln(out, script.Options.Version)
+	}
+	return err
 }
 
 func validate(ctx context.Context, out io.Writer, c *config.Config, strict bool) error {

@@ -23,8 +23,10 @@ type view struct {
 	print            func(io.Writer, any, palette) error
 }
 
-func (v view) command() *cobra.Command {
-	var from source
+func (v view) command() *cobra.Command { return v.commandFor(new(source)) }
+
+// commandFor is command for a caller that queries the same sidecar itself.
+func (v view) commandFor(from *source) *cobra.Command {
 	var asJSON bool
 	var every watching
 	cmd := &cobra.Command{

@@ -60,6 +60,7 @@ func TestEverythingIsShownOfAFewBackendsAndPeersInEverySize(t *testing.T) {
 	if drifts := eval[int](p, `document.querySelectorAll('tr[data-peer=shop-1] [data-drift]').length`); drifts != 0 {
 		t.Error("the sidecar differs from itself")
 	}
+	p.awaitText("tr[data-peer=shop-2] td .pill[data-state=ok]", " active")
 	p.view("script")
 	p.awaitText("[data-fact=file]", "route.js")
 	p.await(`document.querySelector('.editor textarea').value.includes('startsWith')`)

@@ -3,7 +3,7 @@
 import { el, keyed, mark, say } from './dom.js';
 import { count, plural, since } from './format.js';
 
-const columns = [['alive', 'uptime'], ['version', 'version'], ['script', 'script'], ['config', 'configuration'], ['fronts', 'app']];
+const columns = [['alive', 'uptime'], ['version', 'version'], ['script', 'script'], ['files', 'script in files'], ['config', 'configuration'], ['fronts', 'app']];
 const mono = new Set(['script', 'config', 'fronts']);
 
 export function peers() {
@@ -20,9 +20,11 @@ export function peers() {
     if (!all.enabled) return;
     const rejected = Object.entries(all.rejected).filter(([, n]) => n > 0);
     const adrift = all.peers.filter((one) => one.drift.length > 0).length;
+    const troubled = [all.self, ...all.peers].filter((one) => one.files && weightOf(one.files) === 'bad').length;
     say(facts, [
       all.peers.length === 1 ? '1 peer' : `${count(all.peers.length)} peers`,
       adrift ? `${count(adrift)} with other versions` : all.peers.length && !services.self ? 'all with the same versions' : '',
+      troubled ? `${plural(troubled, 'sidecar has', 'sidecars have')} a problem with the files` : '',
       all.score ? `unreliable connection to peers (${all.score} of 8)` : 'reliable connection to peers',
       all.only_tcp ? `${count(all.only_tcp)} pings succeeded only over TCP: UDP is blocked` : '',
       ...rejected.map(([reason, n]) => `${count(n)} messages rejected (${reason})`),
@@ -67,6 +69,20 @@ function headingRow({ heading }) {
   };
 }
 
+// weightOf returns the colour for the state of a sidecar's files.
+function weightOf({ state, config_refused: configRefused }) {
+  if (configRefused) return 'bad';
+  if (state === 'active') return 'ok';
+  return state === 'on probation' || state === 'waiting' ? 'warn' : 'bad';
+}
+
+// showFiles says what has become of the script in a sidecar's files. Earlier releases do not report that.
+function showFiles(cell, files) {
+  mark(cell, 'class', files ? 'pill' : null);
+  mark(cell, 'data-state', files ? weightOf(files) : null);
+  say(cell, files ? `${files.version} ${files.state}${files.config_refused ? ', configuration refused' : ''}`.trim() : '–');
+}
+
 function peerRow(peer) {
   const name = el('span', { class: 'name' });
   const note = el('small', { class: 'muted' });
@@ -88,6 +104,7 @@ function peerRow(peer) {
       mark(state, 'data-state', word === 'down' ? 'bad' : 'warn');
       say(cells.version, one.version || '–');
       say(cells.script, one.script || 'built-in');
+      showFiles(cells.files, one.files);
       say(cells.config, one.config);
       say(cells.fronts, one.fronts || '–');
       for (const part of ['version', 'script', 'config']) {

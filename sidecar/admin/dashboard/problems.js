@@ -96,6 +96,9 @@ function others({ config, app, script }) {
     const details = [config.refused, script?.refused].filter(Boolean);
     all.push({ key: 'reload', state: 'warn', title: 'reload failed', text: notApplied(config, script), details: details.length ? details : [config.last_reload_error] });
   }
+  if (script?.doubt) {
+    all.push({ key: 'doubt', state: 'warn', title: 'peers have rolled the script back', text: 'Peers have rolled back the script that this sidecar runs.', details: [script.doubt], link: ['Peers', '#peers'] });
+  }
   const [active] = script?.versions ?? [];
   if (script?.on_probation && active?.failed) {
     const instead = script.fallback ? `version ${script.fallback} was used instead` : 'it has no fallback';
