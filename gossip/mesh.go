@@ -233,11 +233,8 @@ func (m *Mesh) running() bool {
 // without one. Only the latest 256 claims of a sidecar are repeated and passed on; the peers
 // that know an older one keep it until it expires.
 func (m *Mesh) Publish(key string, state State) error {
-	if len(key) == 0 || len(key) > MaxKey {
-		return fmt.Errorf("gossip: publish %q: a key must have 1 to %d bytes", key, MaxKey)
-	}
-	if !state.known() {
-		return fmt.Errorf("gossip: publish %q: unknown %v", key, state)
+	if err := validateClaim(key, state); err != nil {
+		return err
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -55,6 +55,7 @@ type held struct {
 	born      time.Time
 	hash      uint64
 	delivered bool // the Receiver knows this register
+	once      bool // our own claim, which is not repeated
 }
 
 func newStore(self Observer) *store {
@@ -129,10 +130,19 @@ func (s *store) write(key string, state State, now time.Time) (c Claim, ok bool)
 	own := s.observers[s.self]
 	h := own.claims[key]
 	_, evicted := s.evicted[register{s.self, key}]
-	if h != nil && h.claim.State == state || h == nil && state == Up && !evicted {
+	if h != nil && h.claim.State == state && (!h.once || state == Up) || h == nil && state == Up && !evicted {
 		return Claim{}, false
 	}
 	return s.next(key, state, now), true
+}
+
+// writeOnce makes a claim of our own that is not repeated, whatever state is in force.
+func (s *store) writeOnce(key string, state State, now time.Time) Claim {
+	c := s.next(key, state, now)
+	if h := s.observers[s.self].claims[key]; h != nil {
+		h.once = true
+	}
+	return c
 }
 
 func (s *store) next(key string, state State, now time.Time) Claim {
@@ -142,18 +152,18 @@ func (s *store) next(key string, state State, now time.Time) Claim {
 	return c
 }
 
-// repeat renews our own claims that have reached the age, except Up.
+// repeat renews our own claims that stand and have reached the age.
 func (s *store) repeat(age time.Duration, now time.Time) []Claim {
 	var again []Claim
 	for _, h := range s.inOrder(s.observers[s.self]) {
-		if h.claim.State != Up && now.Sub(h.born) >= age {
+		if h.stands() && now.Sub(h.born) >= age {
 			again = append(again, s.next(h.claim.Key, h.claim.State, now))
 		}
 	}
 	return again
 }
 
-// rename changes our observer ID and renews our own claims under it, except Up.
+// rename changes our observer ID and renews the claims that stand under it.
 func (s *store) rename(self Observer, now time.Time) []Claim {
 	before := s.observers[s.self]
 	old := s.inOrder(before)
@@ -166,7 +176,7 @@ func (s *store) rename(self Observer, now time.Time) []Claim {
 	s.admit(self)
 	var again []Claim
 	for _, h := range old {
-		if h.claim.State != Up {
+		if h.stands() {
 			again = append(again, s.next(h.claim.Key, h.claim.State, now))
 		}
 	}
@@ -185,7 +195,7 @@ func (s *store) put(from *observed, c Claim, now time.Time) {
 	}
 	s.sum -= h.hash
 	h.born = now.Add(-c.Age)
-	h.claim, h.hash = c, fingerprint(c)
+	h.claim, h.hash, h.once = c, fingerprint(c), false
 	h.claim.Age = 0
 	s.sum += h.hash
 	if s.size == 1 && len(s.evicted) == 0 || h.born.Before(s.oldest) {
@@ -270,6 +280,9 @@ func (s *store) get(at register, now time.Time) (Claim, bool) {
 	}
 	return h.aged(now), true
 }
+
+// stands reports whether a claim of our own holds until we withdraw it.
+func (h *held) stands() bool { return h.claim.State != Up && !h.once }
 
 func (h *held) aged(now time.Time) Claim {
 	c := h.claim
