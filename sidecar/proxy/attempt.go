@@ -283,13 +283,16 @@ func (x *forwarding) sendRequest() {
 
 // recordStatus records the status of a response from b, which may count as a failure.
 func (x *forwarding) recordStatus(b *cluster.Backend) {
-	failed := x.policy.FailureStatuses.Has(x.resp.Status)
-	x.noteResponse(!failed)
+	reason, err := x.takeAppFailure()
+	if err == nil && x.policy.FailureStatuses.Has(x.resp.Status) {
+		reason, err = dispatch.FailureStatus, statusError(x.resp.Status)
+	}
+	x.noteResponse(err == nil)
 	if x.resp.Status >= http.StatusInternalServerError {
 		b.Counters().ServerErrors.Add(1)
 	}
-	if failed {
-		x.server.reportFailure(b, dispatch.Failure{Reason: dispatch.FailureStatus, Phase: dispatch.ReadingHead}, statusError(x.resp.Status))
+	if err != nil {
+		x.server.reportFailure(b, dispatch.Failure{Reason: reason, Phase: dispatch.ReadingHead}, err)
 	}
 }
 

@@ -84,8 +84,11 @@ func (x *forwarding) giveUp(f dispatch.Failure, err error, why dispatch.Refusal)
 	}
 	x.recordFailed(b, err)
 	b.Counters().Failures.Add(1)
-	if fault, ok := errors.AsType[*Fault](err); ok && why == dispatch.OverBudget {
-		fault.Detail += "; the retry budget of cluster " + b.ClusterName() + " is exhausted"
+	if fault, ok := errors.AsType[*Fault](err); ok {
+		x.markAppFailure(fault, f)
+		if why == dispatch.OverBudget {
+			fault.Detail += "; the retry budget of cluster " + b.ClusterName() + " is exhausted"
+		}
 	}
 	if why == dispatch.NoBackend {
 		err = x.noBackendFault()
