@@ -249,7 +249,7 @@ const checkShare = 4
 func (a *App) newClusters(c *config.Config) (*upstream.Registry, error) {
 	o := health.Options{OnChange: a.healthChanged, Sockets: maxOpenFiles() / checkShare}
 	if a.peers != nil {
-		o.Publish, o.Membership, o.LocalPeers = a.peers.Publish, a.peers.Membership, c.Gossip.ShareLoopback
+		o.Publish, o.Report, o.Membership, o.LocalPeers = a.peers.Publish, a.peers.Report, a.peers.Membership, c.Gossip.ShareLoopback
 	}
 	return upstream.New(c, upstream.Options{
 		Log: a.log, Go: a.tasks.Go, Health: o, Subject: a.peers.Subject, AppRunning: a.own.Running, Lookup: a.options.Lookup, Identity: a.identity,

@@ -260,6 +260,7 @@ type Check struct {
 
 	ByDefault bool `json:"-"` // the configuration has no check for the cluster
 	IfSeveral bool `json:"-"` // it applies only while the cluster has several addresses
+	Fixed     bool `json:"-"` // the configuration sets Interval, so it does not grow with the number of peers
 }
 
 // CheckType selects the kind of health check.

@@ -97,7 +97,7 @@ clusters:
     balance: round_robin            # round_robin | least_requests | random_two | hash
     check:
       type: tcp                     # tcp | tls | http | grpc | off
-      interval: 1s
+      interval: 1s                  # leave it out, and many peers share the checks
       timeout: 1s
       rise: 1                       # consecutive successes until a backend is up
       fall: 2                       # consecutive failures until it is down

@@ -168,7 +168,7 @@ func check(c *Check) section {
 		{name: "type", value: choice(&c.Type, []CheckType{CheckTCP, CheckTLS, CheckHTTP, CheckGRPC, CheckOff}, "exec"), def: "tcp",
 			doc: "What a health check tests: a TCP connection, a TLS handshake, an HTTP request (with TLS and HTTP/2 if the cluster uses them), the gRPC health service (grpc.health.v1), or nothing."},
 		{name: "interval", value: duration(&c.Interval, 10*time.Millisecond, time.Hour), def: "1s",
-			doc: "The time between two checks of a backend. After a first failure the next check follows within 100 ms."},
+			doc: "The time between two checks of a backend. After a first failure the next check follows within 100 ms. If this key is not set, more than eight peers [share the checks](gossip.md#shared-checks) of a healthy backend, and each of them checks less often."},
 		{name: "timeout", value: duration(&c.Timeout, time.Millisecond, 10*time.Minute), def: "1s",
 			doc: "The time limit for one check."},
 		{name: "rise", value: number(&c.Rise, 1, 100), def: "1",
@@ -200,7 +200,7 @@ func check(c *Check) section {
 func passiveKeys(p *Passive) section {
 	return section{example: "; write passive: { failures: 5 }", keys: []key{
 		{name: "failures", value: number(&p.Failures, 1, 10_000), def: "5",
-			doc: "The number of failed requests within the window that takes a backend out of rotation. It includes failures followed by a successful retry, and is not reset by successes. If this key is not set, failures must also outnumber the successes within the window, or nothing may have succeeded for 3 s. Only refused connections can take out the last usable backend of a cluster."},
+			doc: "The number of failed requests within the window that takes a backend out of rotation. It includes failures followed by a successful retry, and is not reset by successes. If this key is not set, failures must also outnumber the successes within the window, or nothing may have succeeded for 3 s. One failure is enough if [peers report the same](gossip.md#failed-requests). Only refused connections can take out the last usable backend of a cluster."},
 		{name: "window", value: duration(&p.Window, 100*time.Millisecond, time.Hour), def: "10s",
 			doc: "How long a failure counts."},
 		{name: "for", value: duration(&p.For, 10*time.Millisecond, time.Hour), def: "10s",

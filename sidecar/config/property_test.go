@@ -101,7 +101,7 @@ func drawnCheck(t *rapid.T) Check {
 	anyText := rapid.StringOfN(rapid.RuneFrom([]rune("aZ09 :#{}[]'\"$&*!|>%@`,\\-é\n\r\t\x00")), 0, 12, -1)
 	c := Check{
 		Type:     rapid.SampledFrom([]CheckType{CheckTCP, CheckTLS, CheckHTTP, CheckGRPC, CheckOff}).Draw(t, "type"),
-		Interval: milliseconds(2000, 5000).Draw(t, "interval"), Timeout: milliseconds(1, 2000).Draw(t, "timeout"),
+		Interval: milliseconds(2000, 5000).Draw(t, "interval"), Fixed: true, Timeout: milliseconds(1, 2000).Draw(t, "timeout"),
 		Rise: rapid.IntRange(1, 100).Draw(t, "rise"), Fall: rapid.IntRange(1, 100).Draw(t, "fall"),
 		Jitter: float64(rapid.IntRange(0, 50).Draw(t, "jitter")) / 100,
 		Path:   "/", Status: []StatusRange{{200, 399}},

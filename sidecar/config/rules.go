@@ -202,6 +202,7 @@ func (u *validator) cluster(c *Cluster) {
 		c.Timeouts.leaveToCaller()
 	}
 	c.Check.ByDefault = !u.r.isWritten(path + ".check")
+	c.Check.Fixed = u.r.isWritten(path + ".check.interval")
 	c.Passive.Majority = c.Passive.Failures > 0 && !u.r.isWritten(path+".passive.failures")
 	if c.Check.Type == CheckGRPC && !c.TakesGRPC() {
 		u.r.fault(path+".check.type", "gRPC needs HTTP/2, and the cluster speaks HTTP/1.1; write protocol: h2c, or h2 with tls")

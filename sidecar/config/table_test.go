@@ -152,7 +152,7 @@ clusters:
 `)
 	bare = valid(t, bare, err)
 	c.TrustedProxies, c.Admin.Hosts = nil, nil // [] and nil are equivalent
-	bare.Cluster("one").Check.ByDefault = false
+	bare.Cluster("one").Check.ByDefault, bare.Cluster("one").Check.Fixed = false, true
 	if got, want := fmt.Sprintf("%+v", c), fmt.Sprintf("%+v", bare); got != want {
 		t.Errorf("the example changes a default:\n%s\n%s", got, want)
 	}

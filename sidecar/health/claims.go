@@ -17,6 +17,8 @@ type Claim struct {
 	Peer     string     // name of the peer
 	From     netip.Addr // address of the peer
 	Made     time.Time  // when the peer made the observation, by our clock
+
+	since time.Time // Made of the first of the repetitions of this claim
 }
 
 // peerClaims holds the present claims of all peers by endpoint. It has no clock and
@@ -71,22 +73,44 @@ func (h peerClaims) down(s Subject) bool {
 	return false
 }
 
-// appliesTo reports whether a claim was made by our own kind of check, or by requests.
-func appliesTo(claim, own Subject) bool {
-	return claim.Kind == ByTraffic || claim.Kind == own.Kind && claim.Path == own.Path
+// openSince returns when the oldest open claim about the subject was made; zero if there is none. A claim
+// that it is down is open if it is newer than the last check that has passed.
+func (h peerClaims) openSince(s Subject, passed time.Time) (since time.Time) {
+	for _, c := range h[s.Endpoint] {
+		if c.isOpen(s, passed) && (since.IsZero() || c.since.Before(since)) {
+			since = c.since
+		}
+	}
+	return since
 }
 
-// countDown returns how many observers say that an endpoint is down, by whatever check.
-func (h peerClaims) countDown(p Endpoint) int {
-	n := 0
-	seen := make(map[uint64]bool, len(h[p]))
-	for _, c := range h[p] {
-		if c.State == cluster.Down && !seen[c.Observer] {
-			seen[c.Observer] = true
+// countOpen returns how many claims about the subject are open.
+func (h peerClaims) countOpen(s Subject, passed time.Time) (n int) {
+	for _, c := range h[s.Endpoint] {
+		if c.isOpen(s, passed) {
 			n++
 		}
 	}
 	return n
+}
+
+func (c *Claim) isOpen(s Subject, passed time.Time) bool {
+	return c.State == cluster.Down && appliesTo(c.Subject, s) && c.since.After(passed)
+}
+
+// appliesTo reports whether a claim was made by our own kind of check, or by a failed connection.
+func appliesTo(claim, own Subject) bool { return claim.Kind == ByTraffic || sameCheck(claim, own) }
+
+func sameCheck(a, b Subject) bool { return a.Kind == b.Kind && a.Path == b.Path }
+
+// anyDown reports whether a peer says that an endpoint is down, by whatever check.
+func (h peerClaims) anyDown(p Endpoint) bool {
+	for _, c := range h[p] {
+		if c.State == cluster.Down && !c.Kind.isReport() {
+			return true
+		}
+	}
+	return false
 }
 
 // draining returns since when the owner of an endpoint drains it; zero if it does not.

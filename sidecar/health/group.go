@@ -22,6 +22,7 @@ type tally struct {
 	out     int // were taken out by failed requests; those on trial still count
 	endable int // are ejected or on trial only because of failures that may have been one slow moment
 
+	suspected int // are suspects because of the failed requests of peers
 	unchecked int // have checks, and the first one has not ended
 }
 
@@ -30,10 +31,13 @@ func (w *watch) tally() (t tally) {
 	case cluster.Up, cluster.Suspect, cluster.Draining:
 		t.usable = 1
 	}
-	if w.passive.stage != serving || w.downByTimeouts() {
+	if w.passive.stage == suspected {
+		t.suspected = 1
+	}
+	if w.passive.isOut() || w.downByTimeouts() {
 		t.out = 1
 	}
-	if w.passive.stage != serving && !w.passive.refused && !w.streak.Down {
+	if w.passive.isOut() && !w.passive.refused && !w.streak.Down {
 		t.endable = 1
 	}
 	if w.target.Checker != nil && w.ended.IsZero() && !w.target.Background {
@@ -47,12 +51,22 @@ func (g *group) recount(w *watch, now tally) {
 	g.count.usable += now.usable - w.counted.usable
 	g.count.out += now.out - w.counted.out
 	g.count.endable += now.endable - w.counted.endable
+	g.count.suspected += now.suspected - w.counted.suspected
 	w.counted = now
 }
 
 // othersUsable reports whether requests could use another target than w without
 // restrictions.
 func (g *group) othersUsable(w *watch) bool { return g.count.usable > w.counted.usable }
+
+// hasBetter reports whether another target than w is usable, and has had no recent timeout here or at
+// a peer. If all have, the cause is a slow route or an overload, and avoiding one would make that worse.
+func (g *group) hasBetter(w *watch, now time.Time) bool {
+	return g.othersUsable(w) && slices.ContainsFunc(g.watches, func(other *watch) bool {
+		failed := later(other.traffic.failed, other.traffic.timedOut)
+		return other != w && other.counted.usable > 0 && other.passive.stage == serving && now.Sub(failed) >= other.target.Passive.Window
+	})
+}
 
 // belowMaxOut reports whether failed requests may take w out, too.
 func (g *group) belowMaxOut(w *watch) bool {
@@ -63,7 +77,7 @@ func (g *group) belowMaxOut(w *watch) bool {
 // connections.
 func (g *group) mayEject(w *watch, certain bool) bool {
 	if !certain {
-		if w.target.comparesRequests() && !w.mostlyFails(time.Now()) {
+		if w.passive.stage != suspected && w.target.comparesRequests() && !w.mostlyFails(time.Now()) {
 			return false
 		}
 		if !g.othersUsable(w) {

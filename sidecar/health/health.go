@@ -3,13 +3,15 @@
 // A Monitor checks every target at its interval and also evaluates failed requests.
 // `fall` failures in a row make a backend Down, `rise` successful checks in a row bring
 // it back. Only results of this process decide. A peer's claim that a backend is down
-// ([Monitor.Receive]) starts a check at once, makes the backend a Suspect until that
-// check has ended, and counts as one failure next to at least one of our own.
+// ([Monitor.Receive]) makes the backend a Suspect until a check passes, here or at a peer,
+// and counts as one failure next to at least one of our own (suspicion.go). Many sidecars
+// share the checks of a healthy backend (share.go).
 //
 // Checks do not show everything: a process that is stopped still accepts connections.
 // Failed requests can therefore eject a backend, for a time that no check shortens
 // ([Passive]). Then the backend is on trial: it gets one request at a time, and the
-// first result takes it back or ejects it for twice as long.
+// first result takes it back or ejects it for twice as long. Peers report such failures,
+// too, and take turns with the trials (reports.go).
 package health
 
 import (
@@ -112,7 +114,7 @@ type Status struct {
 
 	Endpoint    Endpoint  // identifies the backend in claims; the zero value is not shared
 	Claims      []Claim   // of peers, the latest first
-	Contested   bool      // peers say that it is down, but our own check succeeded
-	IgnoreUntil time.Time // until then, claims that it is down are ignored; may be in the past
+	Contested   bool      // peers say that it is down, but a later check has passed
+	IgnoreUntil time.Time // until then, claims that it is down raise no suspicion; may be in the past
 	Claimed     bool      // we tell our peers that it is down
 }

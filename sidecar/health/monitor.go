@@ -41,12 +41,19 @@ type Target struct {
 	// Successes returns how many requests have succeeded so far, for Passive.Majority; nil
 	// means none.
 	Successes func() int64
+	// Waiting returns how many requests wait for a response; nil means none.
+	Waiting func() int64
 
 	Subject Subject // identifies the backend in claims to and from peers; the zero value is not shared
+	// Fingerprint is equal for sidecars that make the same checks of the same cluster, see Monitor.Share.
+	// All targets of a cluster have the same one; 0 is none.
+	Fingerprint uint32
+	// Stretch lets the interval grow with the number of those sidecars, while the backend is healthy.
+	Stretch bool
 }
 
-// Options holds a Monitor's callbacks and settings. Run calls OnChange, OnLocalError, OnLate
-// and Publish one at a time; they may block for a moment, and must not call Set.
+// Options holds a Monitor's callbacks and settings. Run calls OnChange, OnLocalError, OnLate,
+// Publish and Report one at a time; they may block for a moment, and must not call Set.
 type Options struct {
 	OnChange     func(Change)        // receives every state change, in order
 	OnLocalError func(reason string) // receives why a check could not be made on this machine ("too many open files"), at most once a minute; may be nil
@@ -56,6 +63,7 @@ type Options struct {
 	Sockets      int                 // limit of the sockets that checks use at the same time; 0 means none
 
 	Publish    func(Subject, cluster.State) // sends a claim to the peers; nil without peers
+	Report     func(Subject, cluster.State) // sends a claim that is not repeated, even if it equals the last one; may be nil
 	Membership func() Membership            // returns the number and health of the peers; must not call the Monitor; nil if Publish is nil
 	LocalPeers bool                         // all peers run on this host: they may drain backends on loopback
 }
@@ -73,6 +81,7 @@ type Monitor struct {
 	onLate       func(Delay)
 	onFailure    func(Key)
 	publish      func(Subject, cluster.State)
+	report       func(Subject, cluster.State)
 	membership   func() Membership
 	localPeers   bool
 	wake         chan struct{} // buffers one signal: there is work for Run before its alarm
@@ -93,6 +102,7 @@ type Monitor struct {
 	endpoints   map[Endpoint][]*watch  // shared targets by endpoint, without the TLS server name
 	outages     outages
 	received    peerClaims
+	sharing     map[uint32]int  // peers by fingerprint
 	ownClaims   map[Subject]int // what we publish as down, with the number of targets that justify it
 	outgoing    []claimUpdate   // waiting to be published
 	muteReason  string          // why the last failure was not published; empty if it was
@@ -113,6 +123,7 @@ func New(o Options) *Monitor {
 		onLate:       o.OnLate,
 		onFailure:    o.OnFailure,
 		publish:      o.Publish,
+		report:       o.Report,
 		membership:   o.Membership,
 		localPeers:   o.LocalPeers,
 		received:     peerClaims{},
@@ -260,7 +271,12 @@ func (m *Monitor) Observe(key Key, ev Evidence) {
 		return
 	}
 	now := time.Now()
+	m.applyReports(w, now) // a success may have ended the suspicion that this failure would confirm
+	wasEjected := w.passive.stage == ejected
 	w.observe(ev, now)
+	if !ev.OK {
+		m.reportFailure(w, ev, !wasEjected && w.passive.stage == ejected, now)
+	}
 	m.settle(w, "", now)
 	m.notify()
 }

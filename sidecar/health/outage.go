@@ -56,7 +56,7 @@ func (o *outages) update(w *watch, claims peerClaims) {
 			since = w.failing
 		}
 	}
-	if !since.IsZero() && claims.countDown(s.endpoint) > 0 {
+	if !since.IsZero() && claims.anyDown(s.endpoint) {
 		agreed = since
 	}
 	o.failing.move(s.failing, since)

@@ -54,9 +54,10 @@ const (
 type stage uint8
 
 const (
-	serving stage = iota
-	ejected       // gets no requests until a time, or until checks saw it fail and recover
-	onTrial       // gets one request at a time: the next result decides
+	serving   stage = iota
+	ejected         // gets no requests until a time, or until checks saw it fail and recover
+	onTrial         // gets one request at a time: the next result decides
+	suspected       // peers report failures: gets requests only as a last resort, and one failure ejects it
 )
 
 // ejection is a circuit breaker: it takes a target out because of failed requests. Its
@@ -68,9 +69,13 @@ const (
 //	   |        a success                |      a failure:       |  |
 //	   +---------------------------------|---- twice as long ----+  |
 //	                                     +--------------------------+
+//
+// Reports of peers make a serving target suspected until it is this sidecar's turn for a trial. An
+// ejection that ends before that turn leads back there.
 type ejection struct {
 	stage     stage
 	until     time.Time   // end of the ejection
+	turn      time.Time   // no trial before then
 	failures  []time.Time // within the window, the oldest first; at most Passive.Failures
 	uncertain time.Time   // last failure that was not a refused connection
 	reasons   reasons     // of these failures
@@ -102,6 +107,9 @@ func (e *ejection) fail(p Passive, ev Evidence, now time.Time, mayEject func(cer
 	case e.stage == onTrial:
 		e.eject(p, now, fmt.Sprintf("%s on trial", e.reasons))
 		e.refused = certain
+	case e.stage == suspected && !certain && mayEject(false):
+		e.eject(p, now, fmt.Sprintf("%s, and peers report the same", ev.Reason))
+		e.refused = false
 	case len(e.failures) >= p.Failures && mayEject(certain):
 		e.eject(p, now, fmt.Sprintf("%s in %v", e.reasons, p.Window))
 		e.refused = certain
@@ -111,15 +119,29 @@ func (e *ejection) fail(p Passive, ev Evidence, now time.Time, mayEject func(cer
 }
 
 func (e *ejection) eject(p Passive, now time.Time, why string) {
-	if e.stage == serving && now.Sub(e.back) > max(2*e.duration, minHealthy) {
-		e.ejections = 0
-	}
+	e.leaveService(now)
 	e.duration = ejectionTime(p.For, e.ejections)
-	e.stage, e.until = ejected, now.Add(e.duration)
+	e.stage, e.until, e.turn = ejected, now.Add(e.duration), time.Time{}
 	e.reason = fmt.Sprintf("%s, for %v", why, e.duration)
 	e.ejections++
 	e.failures, e.reasons = nil, nil
 }
+
+// suspect makes the target suspected until its turn for a trial.
+func (e *ejection) suspect(turn, now time.Time) {
+	e.leaveService(now)
+	e.stage, e.turn, e.refused = suspected, turn, false
+}
+
+// leaveService forgets earlier ejections if the target has been serving for long enough.
+func (e *ejection) leaveService(now time.Time) {
+	if e.stage == serving && now.Sub(e.back) > max(2*e.duration, minHealthy) {
+		e.ejections = 0
+	}
+}
+
+// isOut reports whether failed requests have taken the target out, and it is not back yet.
+func (e *ejection) isOut() bool { return e.stage == ejected || e.stage == onTrial }
 
 // ejectionTime returns the length of an ejection after that many earlier ones in a row.
 func ejectionTime(first time.Duration, before int) time.Duration {
@@ -137,26 +159,33 @@ func (e *ejection) succeed(now time.Time) {
 	}
 }
 
-// startTrial starts the trial if the ejection is over.
+// startTrial starts the trial if the ejection is over and it is this sidecar's turn.
 func (e *ejection) startTrial(now time.Time) {
-	if e.stage == ejected && !now.Before(e.until) {
+	switch due := e.due(); {
+	case due.IsZero() || now.Before(due):
+	case now.Before(e.turn):
+		e.stage = suspected
+	default:
 		e.stage = onTrial
 	}
 }
 
-// endEarly forgets earlier failures and ends an ejection: checks have seen the target
-// fail and recover since, so it was restarted.
-func (e *ejection) endEarly() {
-	e.failures, e.reasons = nil, nil
+// endEarly forgets earlier failures and brings the trial forward: checks have seen the target
+// fail and recover since, so it was restarted, or it has responded to a peer.
+func (e *ejection) endEarly(now time.Time) {
+	e.failures, e.reasons, e.turn = nil, nil, now
 	if e.stage == ejected {
 		e.stage = onTrial
 	}
 }
 
-// due returns the end of the ejection; zero if there is none.
+// due returns the end of the ejection or suspicion; zero if there is none.
 func (e *ejection) due() time.Time {
-	if e.stage == ejected {
+	switch e.stage {
+	case ejected:
 		return e.until
+	case suspected:
+		return e.turn
 	}
 	return time.Time{}
 }

@@ -120,9 +120,9 @@ func anyClaim(rng *rand.Rand) Claim {
 	return c
 }
 
-// Bounded harm: a backend that answers our checks within T is never out, and is spared
-// no longer than for what is left of a check in flight, the spread and a check, once
-// in each hold-down; and the cluster always has a usable backend.
+// Bounded harm: a backend that answers our checks within T is never out, and is a suspect
+// no longer than it takes to get a turn and make a check, once in each hold-down; and the
+// cluster always has a usable backend.
 func TestNoSetOfMessagesTakesAWorkingBackendOut(t *testing.T) {
 	const longest = 50 * time.Millisecond // T
 	histories(t, 20, func(t *testing.T, rng *rand.Rand) {
@@ -151,46 +151,41 @@ func TestNoSetOfMessagesTakesAWorkingBackendOut(t *testing.T) {
 		defer o.mu.Unlock()
 		for k, all := range o.episodes {
 			var last time.Time
+			drained := false // which hides a suspicion for a while
 			for _, e := range all {
 				switch span := e.to.Sub(e.from); {
 				case e.state == cluster.Down:
 					t.Fatalf("%v was down for %v", k.Addr, span)
-				case e.state == cluster.Suspect && span > 2*longest+maxCheckDelay:
+				case e.state == cluster.Suspect && span > turns(5)+13*longest:
 					t.Fatalf("%v was a suspect for %v", k.Addr, span)
-				case e.state == cluster.Suspect && !last.IsZero() && e.from.Sub(last) < firstIgnore:
-					// A claim that was taken back before the check ended leaves no hold-down.
-					continue
+				case e.state == cluster.Suspect && !last.IsZero() && e.from.Sub(last) < minHoldDown && !drained:
+					t.Fatalf("%v was a suspect again after %v", k.Addr, e.from.Sub(last))
 				}
 				if e.state == cluster.Suspect {
 					last = e.to
 				}
+				drained = e.state == cluster.Draining
 			}
 		}
 	})
 }
 
-// While claims are not withdrawn, the hold-downs double.
-func TestStandingClaimsCostOneCheckInEachHoldDown(t *testing.T) {
+func TestNewClaimsKeepABackendSuspectForATenthOfTheTime(t *testing.T) {
 	histories(t, 5, func(t *testing.T, rng *rand.Rand) {
 		m, o := follow(t, rng, &farEnd{takes: time.Millisecond}, &farEnd{}, &farEnd{})
 		began := time.Now()
-		for time.Since(began) < 10*time.Minute {
-			for observer := range uint64(5) {
-				m.Receive(claim(1, observer, cluster.Down, ByTCP))
-			}
+		for time.Since(began) < 3*time.Minute {
+			m.Receive(claim(1, rng.Uint64N(3), []cluster.State{cluster.Up, cluster.Down}[rng.IntN(2)], ByTCP))
 			time.Sleep(time.Duration(1+rng.IntN(100)) * time.Millisecond)
 		}
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		all := o.episodes[key(1)]
-		for i := 1; i < len(all); i++ {
-			ignoreFor := min(firstIgnore<<min(i-1, 10), maxIgnore)
-			if gap := all[i].from.Sub(all[i-1].to); gap < ignoreFor {
-				t.Errorf("spared again %v after the %dth time, want %v", gap, i, ignoreFor)
-			}
+		var suspect time.Duration
+		for _, e := range o.episodes[key(1)] {
+			suspect += e.to.Sub(e.from)
 		}
-		if most := 5 + int(10*time.Minute/maxIgnore) + 1; len(all) > most || len(all) < most-5 {
-			t.Errorf("spared %d times in ten minutes, want about %d", len(all), most)
+		if suspect == 0 || suspect > time.Since(began)/10 {
+			t.Errorf("a suspect for %v of %v", suspect, time.Since(began))
 		}
 	})
 }
@@ -207,9 +202,9 @@ func TestADeadBackendIsFoundByPeersOrByOurOwnSchedule(t *testing.T) {
 		held := rng.IntN(2) == 0
 		if held { // a peer made a false claim a moment ago
 			m.Receive(claim(1, 9, cluster.Down, ByTCP))
-			time.Sleep(100 * time.Millisecond)
+			time.Sleep(turns(5) + 12*longest)
 		}
-		died := time.Now()
+		died, deafEnd := time.Now(), m.Snapshot()[0].IgnoreUntil
 		b.become(refused())
 		delay := time.Duration(rng.Int64N(int64(2 * time.Second)))
 		time.Sleep(delay)
@@ -219,9 +214,9 @@ func TestADeadBackendIsFoundByPeersOrByOurOwnSchedule(t *testing.T) {
 		defer o.mu.Unlock()
 		spared, out := firstNotUp(o, died)
 		promise, final := died.Add(ownSchedule), died.Add(ownSchedule)
-		if reason := died.Add(delay); !held || reason.After(deafEnd(died)) {
+		if reason := died.Add(delay); reason.After(deafEnd) {
 			promise = earlier(promise, reason)
-			final = earlier(final, reason.Add(maxCheckDelay+2*longest+recheck))
+			final = earlier(final, reason.Add(turns(5)+13*longest+recheck))
 		}
 		if spared.IsZero() || spared.After(promise) {
 			t.Errorf("spared after %v, a claim came after %v, held %v", spared.Sub(died), delay, held)
@@ -231,9 +226,6 @@ func TestADeadBackendIsFoundByPeersOrByOurOwnSchedule(t *testing.T) {
 		}
 	})
 }
-
-// deafEnd returns the end of the hold-down that the false claim has started.
-func deafEnd(died time.Time) time.Time { return died.Add(firstIgnore) }
 
 func firstNotUp(o *observed, since time.Time) (spared, out time.Time) {
 	all := o.episodes[key(1)]

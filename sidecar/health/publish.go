@@ -46,6 +46,7 @@ func muteReasonFor(h Membership, failing, of int, agreed bool) string {
 type claimUpdate struct {
 	subject Subject
 	state   cluster.State
+	once    bool // for Options.Report
 }
 
 // publishClaims publishes that w is down after its first failure, so that the peers check it
@@ -66,7 +67,7 @@ func (m *Monitor) publishClaims(w *watch, now time.Time) {
 	}
 }
 
-// claim publishes that w is down. A failed request makes the claim one by traffic, which
+// claim publishes that w is down. A failed connection makes the claim one by traffic, which
 // applies to all kinds of checks.
 func (m *Monitor) claim(w *watch, now time.Time) {
 	w.published, w.publishedAt = w.target.Subject, now
@@ -74,7 +75,7 @@ func (m *Monitor) claim(w *watch, now time.Time) {
 		w.published.Kind, w.published.Path = ByTraffic, 0
 	}
 	if m.ownClaims[w.published]++; m.ownClaims[w.published] == 1 {
-		m.outgoing = append(m.outgoing, claimUpdate{w.published, cluster.Down})
+		m.outgoing = append(m.outgoing, claimUpdate{w.published, cluster.Down, false})
 	}
 }
 
@@ -86,7 +87,7 @@ func (m *Monitor) retract(w *watch) {
 	}
 	if m.ownClaims[w.published]--; m.ownClaims[w.published] <= 0 {
 		delete(m.ownClaims, w.published)
-		m.outgoing = append(m.outgoing, claimUpdate{w.published, cluster.Up})
+		m.outgoing = append(m.outgoing, claimUpdate{w.published, cluster.Up, false})
 	}
 	w.published = Subject{}
 }
@@ -98,7 +99,13 @@ func (m *Monitor) mayPublish(w *watch, now time.Time) bool {
 	}
 	failing, of, agreed := m.failingWith(w)
 	m.muteReason = muteReasonFor(m.membership(), failing, of, agreed)
-	return m.muteReason == "" && m.received.countDown(w.target.Subject.Endpoint) < enoughObservers
+	return m.muteReason == "" && m.countAgreeing(w) < enoughObservers
+}
+
+// countAgreeing returns how many peers' claims are about the present failure of w. An older claim that
+// was refuted says nothing about it: that peer's own path may be broken.
+func (m *Monitor) countAgreeing(w *watch) int {
+	return m.received.countOpen(w.target.Subject, earlier(w.suspicion.passed, w.failing))
 }
 
 // mayPublishAt returns the earliest time for the next claim; zero if there was none.
@@ -112,7 +119,7 @@ func (w *watch) mayPublishAt() time.Time {
 // isFirstOrDue reports whether no peer has made the claim yet, or whether the delay before
 // confirming it is over.
 func (m *Monitor) isFirstOrDue(w *watch, now time.Time) bool {
-	if m.received.countDown(w.target.Subject.Endpoint) == 0 {
+	if m.countAgreeing(w) == 0 {
 		return true
 	}
 	if w.confirm.IsZero() {

@@ -10,23 +10,32 @@ import (
 
 // Receive applies a claim of a peer. It is cheap and never blocks.
 //
-// "Down" makes a target that is Up a Suspect and starts a check at once. This holds for
-// claims from the same kind of check; any other claim only starts a check. A successful
-// check ends the suspicion, and "down" is then ignored for a while, each time for
-// longer. "Up", about a target that is down here, starts a check. "Draining", if the
-// address is the peer's own, makes the target the last choice, for at most half of the
-// targets of a cluster.
+// "Down" makes a target that is Up a Suspect and plans a check. This holds for claims
+// from the same kind of check; any other claim only plans a check. A check that passes,
+// here or at a peer, ends the suspicion, and no other is raised for a while. "Up", about
+// a target that is down here, plans a check. "Draining", if the address is the peer's
+// own, makes the target the last choice, for at most half of the targets of a cluster.
+// A claim that is only repeated has no further effect.
 func (m *Monitor) Receive(c Claim) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
 	now := time.Now()
+	c.Made = earlier(c.Made, now)
+	c.since = c.Made
+	before, known := m.received[c.Endpoint][c.claimKey()]
+	repeated := known && before.State == cluster.Down && c.State == cluster.Down && !c.Kind.isReport()
+	if repeated {
+		c.since = before.since
+	}
 	m.received.put(c)
 	for _, w := range m.watchesAt(c.Endpoint, c.Kind) {
 		if c.Kind == ByOwner {
 			m.settleDrains(w.group, now)
 		}
-		m.handleClaim(w, c, now)
+		if !repeated {
+			m.handleClaim(w, c, now)
+		}
 		m.settle(w, "", now)
 	}
 	m.notify()
@@ -56,26 +65,16 @@ func (m *Monitor) ClaimFrom(observer uint64, s Subject) (Claim, bool) {
 	return c, ok
 }
 
-// handleClaim starts a check if a claim calls for one.
+// handleClaim applies a new claim to a target.
 func (m *Monitor) handleClaim(w *watch, c Claim, now time.Time) {
-	if w.target.Checker == nil || c.Kind == ByOwner {
-		return
-	}
-	delay := checkDelay(m.peers(), m.rng.Float64())
-	switch c.State {
-	case cluster.Down:
-		switch {
-		case w.state == cluster.Down: // nothing new
-		case !appliesTo(c.Subject, w.target.Subject):
-			w.checkAt(w.suspicion.ask(now).Add(delay))
-		case w.suspicion.raise(now):
-			w.checkAt(now.Add(delay))
-		}
-	case cluster.Up:
-		if w.streak.Down {
-			w.checkAt(w.suspicion.ask(now).Add(delay))
-		}
-	case cluster.Draining: // only valid from the owner
+	switch {
+	case w.target.Checker == nil || c.Kind == ByOwner:
+	case c.Kind.isReport():
+		w.traffic.receive(c)
+	case c.State == cluster.Down:
+		m.handleDown(w, c, now)
+	case c.State == cluster.Up:
+		m.handleUp(w, c, now)
 	}
 }
 
@@ -133,20 +132,6 @@ func (m *Monitor) watchesAt(p Endpoint, kind ClaimKind) []*watch {
 	return same
 }
 
-// applyClaims summarises the present claims about w.
-func (m *Monitor) applyClaims(w *watch, now time.Time) {
-	if len(m.received) == 0 && !w.suspicion.raised() {
-		w.peers = claimSummary{Draining: w.peers.Draining}
-		return
-	}
-	said := w.target.Checker != nil && m.received.down(w.target.Subject)
-	if !said {
-		w.suspicion.settleDown()
-	}
-	w.peers.Down = said && !w.suspicion.ignoring(now)
-	w.peers.Suspected = w.suspicion.raised()
-}
-
 // claimsOn returns all claims about an endpoint and its draining, the latest first.
 func (m *Monitor) claimsOn(p Endpoint) []Claim {
 	all := m.received.claimsOn(p)
@@ -169,7 +154,7 @@ func (m *Monitor) describeClaims(s *Status) {
 	}
 	s.Claims = m.claimsOn(s.Endpoint)
 	w := m.watches[s.Key]
-	s.Contested = w.target.Checker != nil && w.suspicion.refuted && m.received.down(w.target.Subject)
+	s.Contested = w.target.Checker != nil && w.streak.Good > 0 && !w.suspicion.raised() && m.received.down(w.target.Subject)
 }
 
 // settleDrains decides again which targets of a cluster count as draining: at most half of

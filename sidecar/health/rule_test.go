@@ -33,7 +33,7 @@ func among(t *testing.T, peers int, targets ...Target) *peered {
 	t.Helper()
 	l := &peered{monitoring: &monitoring{}, membership: Membership{Peers: peers, Peak: peers}}
 	l.Monitor = New(Options{
-		OnChange: l.onChange, OnLocalError: l.onLocalError, Rand: rand.New(rand.NewPCG(7, 8)), Publish: l.publish,
+		OnChange: l.onChange, OnLocalError: l.onLocalError, Rand: rand.New(rand.NewPCG(7, 8)), Publish: l.publish, Report: l.publish,
 		Membership: func() Membership { l.mu.Lock(); defer l.mu.Unlock(); return l.membership },
 	})
 	l.Set(targets)
@@ -95,6 +95,13 @@ func shared(i int, c Checker) Target {
 	return t
 }
 
+// seldom returns a shared target whose regular checks are an hour apart.
+func seldom(i int, c Checker) Target {
+	t := shared(i, c)
+	t.Interval = time.Hour
+	return t
+}
+
 // claim returns an observer's new claim about a target.
 func claim(i int, observer uint64, state cluster.State, kind ClaimKind) Claim {
 	return Claim{
@@ -104,6 +111,9 @@ func claim(i int, observer uint64, state cluster.State, kind ClaimKind) Claim {
 }
 
 func (l *peered) down(i int, observer uint64) { l.Receive(claim(i, observer, cluster.Down, ByTCP)) }
+
+// turns returns the time within which a sidecar with so many peers begins the check that a claim calls for.
+func turns(peers int) time.Duration { return recheck + time.Duration(peers)*suspectStep }
 
 // One story for each part of the rule, each in its own synctest bubble.
 func TestTheRuleOfSharedHealth(t *testing.T) {
@@ -134,19 +144,20 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			l.Observe(key(1), Evidence{Source: FromTraffic, Kind: ConnectFailure, Reason: "refused"})
 			l.wantPublished(t, "10.0.0.1 down by traffic", "10.0.0.1 up by traffic")
 		},
-		"a claim of down: a claim makes a suspect and starts one check at once": func(t *testing.T) {
-			b := &farEnd{takes: 10 * time.Millisecond}
-			l := among(t, 100, shared(1, b))
+		"a claim of down: a claim makes a suspect at once, and one check refutes it for all": func(t *testing.T) {
+			b := &farEnd{}
+			l := among(t, 5, seldom(1, b))
 			before, at := len(b.begun()), time.Now()
 			l.down(1, 2)
 			if l.state(1) != cluster.Suspect {
 				t.Fatal("it is no suspect")
 			}
-			time.Sleep(30 * time.Millisecond)
+			time.Sleep(time.Minute)
 			checks := b.begun()[before:]
-			if len(checks) != 1 || checks[0].Sub(at) > maxCheckDelay {
+			if len(checks) != 1 || checks[0].Sub(at) < recheck || checks[0].Sub(at) > turns(5) {
 				t.Errorf("%d checks, the first after %v", len(checks), checks[0].Sub(at))
 			}
+			l.wantPublished(t, "10.0.0.1 up by tcp")
 			l.want(t, "app-1:8080 suspect: web-2 says down", l.logged()[1])
 			if !strings.Contains(l.logged()[1], "back after") || !strings.Contains(l.logged()[1], "the local check passed") {
 				t.Errorf("reported %q", l.logged())
@@ -160,7 +171,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				l := among(t, 2, sharedOne)
 				b.become(refused())
 				l.down(1, 2)
-				time.Sleep(200 * time.Millisecond)
+				time.Sleep(turns(2) + recheck)
 				l.want(t, "app-1:8080 suspect: web-2 says down", "app-1:8080 "+want)
 			}
 		},
@@ -182,62 +193,87 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			b := &farEnd{takes: 100 * time.Millisecond}
 			l := among(t, 0, shared(1, b))
 			eventuallyChecking(b)
+			time.Sleep(time.Millisecond)
 			l.down(1, 2)
 			time.Sleep(110 * time.Millisecond)
 			if l.state(1) != cluster.Suspect {
 				t.Error("the check before it has ended the suspicion")
 			}
-			time.Sleep(110 * time.Millisecond)
+			time.Sleep(turns(0) + 110*time.Millisecond)
 			if l.state(1) != cluster.Up {
 				t.Errorf("it is %v after a check of its own", l.state(1))
 			}
 		},
-		"ending a suspicion: claims that our check refutes are ignored for 1, 2, 4 ... 30 s": func(t *testing.T) {
-			b := &farEnd{}
-			l := among(t, 2, shared(1, b))
-			for _, ignoreFor := range []time.Duration{1, 2, 4, 8, 16, 30, 30} {
+		"a claim of down: a timeout adds only to a claim from before its check": func(t *testing.T) {
+			for checking, want := range map[bool]string{false: "timeout after 1s, and web-2 says down", true: "2x timeout after 1s"} {
+				b := &farEnd{}
+				l := among(t, 2, shared(1, b))
+				b.slow(time.Hour)
+				if checking {
+					eventuallyChecking(b)
+					time.Sleep(time.Millisecond)
+				}
 				l.down(1, 2)
-				time.Sleep(50 * time.Millisecond)
-				s := l.status(1)
-				if s.State != cluster.Up || !s.Contested {
-					t.Fatalf("it is %v, contested %v", s.State, s.Contested)
-				}
-				if left := time.Until(s.IgnoreUntil).Round(time.Second); left != ignoreFor*time.Second {
-					t.Errorf("ignoring claims for %v, want %v s", left, int(ignoreFor))
-				}
-				before := len(l.logged())
-				for time.Now().Before(s.IgnoreUntil) {
-					l.down(1, 3)
-					if l.state(1) != cluster.Up {
-						t.Fatal("a claim counts although claims are ignored")
-					}
-					time.Sleep(100 * time.Millisecond)
-				}
-				if after := len(l.logged()); after != before {
-					t.Errorf("reported %q meanwhile", l.logged()[before:])
+				time.Sleep(5 * time.Second)
+				if got := l.logged(); len(got) != 2 || !strings.HasPrefix(got[1], "app-1:8080 out: "+want) {
+					t.Errorf("reported %q, want %q", got, want)
 				}
 			}
-			time.Sleep(resetIgnoreAfter + maxIgnore)
+		},
+		"ending a suspicion: after a false claim, none raises a suspicion for ten times as long": func(t *testing.T) {
+			l := among(t, 2, seldom(1, &farEnd{}))
+			raised := time.Now()
 			l.down(1, 2)
-			time.Sleep(50 * time.Millisecond)
-			if left := time.Until(l.status(1).IgnoreUntil).Round(time.Second); left != time.Second {
-				t.Errorf("after a calm time ignoring claims for %v", left)
+			time.Sleep(turns(2))
+			s := l.status(1)
+			if s.State != cluster.Up || !s.Contested || s.IgnoreUntil.Sub(s.Since) != 10*s.Since.Sub(raised) {
+				t.Fatalf("it is %v after %v, contested %v, with a hold-down of %v", s.State, s.Since.Sub(raised), s.Contested, s.IgnoreUntil.Sub(s.Since))
+			}
+			observer := uint64(3)
+			for ; time.Now().Before(s.IgnoreUntil); observer++ {
+				if l.down(1, observer); l.state(1) != cluster.Up {
+					t.Fatal("a claim counts during the hold-down")
+				}
+				time.Sleep(100 * time.Millisecond)
+			}
+			if l.down(1, 2); l.state(1) != cluster.Up {
+				t.Error("the repetition of a refuted claim counts")
+			}
+			if l.down(1, observer); l.state(1) != cluster.Suspect {
+				t.Error("a new claim does not count after the hold-down")
+			}
+		},
+		"ending a suspicion: the same check of a peer ends it, and a standing claim is still checked": func(t *testing.T) {
+			b := &farEnd{}
+			l := among(t, 2, seldom(1, b))
+			before := len(b.begun())
+			l.down(1, 2)
+			time.Sleep(time.Millisecond)
+			if l.Receive(claim(1, 3, cluster.Up, ByHTTP)); l.state(1) != cluster.Suspect {
+				t.Error("another kind of check has ended it")
+			}
+			l.Receive(claim(1, 3, cluster.Up, ByTCP))
+			time.Sleep(time.Minute)
+			l.want(t, "app-1:8080 suspect: web-2 says down", "app-1:8080 back after 1ms: web-3 says up")
+			l.wantPublished(t)
+			if checks := len(b.begun()) - before; checks != 1 {
+				t.Errorf("%d checks", checks)
 			}
 		},
 		"ending a suspicion: claims of a peer that was right count at once again": func(t *testing.T) {
 			b := &farEnd{}
 			l := among(t, 2, shared(1, b))
 			l.down(1, 2)
-			time.Sleep(2 * time.Second) // claims count again
+			time.Sleep(10 * time.Second) // claims count again
 			b.become(refused())
-			l.down(1, 2)
+			l.down(1, 3)
 			time.Sleep(time.Second)
 			b.become(nil)
 			time.Sleep(2 * time.Second)
 			if l.state(1) != cluster.Up {
 				t.Fatalf("it is %v", l.state(1))
 			}
-			l.down(1, 2)
+			l.down(1, 4)
 			if l.state(1) != cluster.Suspect {
 				t.Error("claims of a peer that was right are ignored")
 			}
@@ -246,33 +282,31 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			b := &farEnd{err: syscall.EMFILE}
 			l := among(t, 2, shared(1, b))
 			l.down(1, 2)
-			time.Sleep(50 * time.Millisecond)
+			time.Sleep(turns(2))
 			if l.state(1) != cluster.Up {
 				t.Errorf("it is %v while no check can be made here", l.state(1))
 			}
 		},
-		"ending a suspicion: a withdrawn claim ends the suspicion": func(t *testing.T) {
-			b := &farEnd{takes: 500 * time.Millisecond}
-			l := among(t, 2, shared(1, b))
+		"ending a suspicion: withdrawn claims end the suspicion, and cost no check": func(t *testing.T) {
+			b := &farEnd{}
+			l := among(t, 2, seldom(1, b))
+			before := len(b.begun())
 			l.down(1, 2)
 			l.down(1, 3)
-			l.Receive(claim(1, 2, cluster.Up, ByTCP))
+			l.Forget(2, claim(1, 2, cluster.Down, ByTCP).Subject)
 			if l.state(1) != cluster.Suspect {
 				t.Error("the other peer still says so")
 			}
-			l.Forget(3, claim(1, 3, cluster.Down, ByTCP).Subject)
-			if l.state(1) != cluster.Up {
-				t.Errorf("it is %v when no peer says down any more", l.state(1))
-			}
-			if s := l.status(1); s.Contested || time.Now().Before(s.IgnoreUntil) {
-				t.Error("it is still contested")
+			l.Receive(claim(1, 3, cluster.Up, ByTCP))
+			time.Sleep(time.Minute)
+			l.want(t, "app-1:8080 suspect: web-2 says down", "app-1:8080 back after 0s: no peer says down any longer")
+			if l.status(1).Contested || len(b.begun()) > before {
+				t.Errorf("contested %v, %d checks", l.status(1).Contested, len(b.begun())-before)
 			}
 		},
 		"recovery: a claim of up starts a check, which restores the backend": func(t *testing.T) {
 			b := &farEnd{}
-			seldom := shared(1, b)
-			seldom.Interval = time.Hour
-			l := among(t, 2, seldom)
+			l := among(t, 2, seldom(1, b))
 			b.become(refused())
 			l.down(1, 2)
 			time.Sleep(time.Second)
@@ -283,16 +317,14 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			}
 			b.become(nil)
 			l.Receive(claim(1, 3, cluster.Up, ByTCP))
-			time.Sleep(50 * time.Millisecond)
+			time.Sleep(recheck + 2*restoreStep)
 			if l.state(1) != cluster.Up {
 				t.Error("nobody looked")
 			}
 		},
 		"recovery: repeated claims of up cause one check a second": func(t *testing.T) {
 			b := &farEnd{}
-			seldom := shared(1, b)
-			seldom.Interval = time.Hour
-			l := among(t, 2, seldom)
+			l := among(t, 2, seldom(1, b))
 			b.become(failure{reason: "status 500"})
 			l.down(1, 2)
 			time.Sleep(time.Second)
@@ -413,9 +445,8 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			l := among(t, peers, shared(1, b))
 			b.become(refused())
 			l.down(1, 2)
-			time.Sleep(maxCheckDelay + time.Millisecond)
-			if l.status(1).Streak.Bad == 0 {
-				t.Fatal("nobody has looked")
+			for l.status(1).Streak.Bad == 0 {
+				time.Sleep(time.Millisecond)
 			}
 			l.wantPublished(t)
 			l.down(1, 3) // two have said so by now
@@ -472,33 +503,29 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 		},
 		"matching claims to checks: a claim by another kind of check only starts a check": func(t *testing.T) {
 			b := &farEnd{}
-			seldom := shared(1, b)
-			seldom.Interval = time.Hour
-			l := among(t, 2, seldom)
+			l := among(t, 2, seldom(1, b))
 			before := len(b.begun())
 			l.Receive(claim(1, 2, cluster.Down, ByHTTP))
 			if l.state(1) != cluster.Up {
 				t.Error("it is a suspect")
 			}
-			time.Sleep(50 * time.Millisecond)
+			time.Sleep(turns(2))
 			if checks := len(b.begun()) - before; checks != 1 {
 				t.Errorf("%d checks", checks)
 			}
 			b.become(refused())
-			l.Receive(claim(1, 2, cluster.Down, ByHTTP))
-			time.Sleep(time.Second + 10*time.Millisecond)
-			if l.state(1) == cluster.Down && strings.Contains(strings.Join(l.logged(), " "), "web-2") {
+			l.Receive(claim(1, 3, cluster.Down, ByHTTP))
+			time.Sleep(time.Second + turns(2))
+			if l.state(1) != cluster.Down || strings.Contains(strings.Join(l.logged(), " "), "web-") {
 				t.Error("the claim counted as evidence")
 			}
 		},
 		"matching claims to checks: claims of other kinds cause a check a second": func(t *testing.T) {
 			b := &farEnd{}
-			seldom := shared(1, b)
-			seldom.Interval = time.Hour
-			l := among(t, 2, seldom)
+			l := among(t, 2, seldom(1, b))
 			before := len(b.begun())
-			for range 1000 {
-				l.Receive(claim(1, 2, cluster.Down, ByHTTP))
+			for observer := range uint64(1000) {
+				l.Receive(claim(1, observer, cluster.Down, ByHTTP))
 				time.Sleep(10 * time.Millisecond)
 			}
 			if checks := len(b.begun()) - before; checks < 8 || checks > 12 {

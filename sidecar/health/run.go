@@ -50,7 +50,7 @@ func (m *Monitor) plan(now time.Time) []check {
 	defer m.mu.Unlock()
 
 	for w := m.schedule.next(now); w != nil; w = m.schedule.next(now) {
-		w.passive.startTrial(now)
+		w.startTrial(now)
 		if w.target.comparesRequests() {
 			w.ratio.mark(w.target.Successes(), w.target.Passive.Window, now)
 		}
@@ -176,6 +176,9 @@ func (m *Monitor) note(w *watch, err error) {
 		w.checking = false
 	default:
 		w.checked(err, now, m.rng.Float64())
+		if err == nil || w.local != "" {
+			m.answerClaims(w, err == nil, now)
+		}
 	}
 	m.answer(&w.demand.running)
 	m.serveDemand(w, now)
@@ -189,9 +192,11 @@ func (m *Monitor) note(w *watch, err error) {
 // its cluster, the claims to publish, and the time of its next event.
 func (m *Monitor) settle(w *watch, reason string, now time.Time) {
 	m.applyClaims(w, now)
+	m.applyReports(w, now)
 	if c, changed := w.settle(reason, m.claimsFunc, now); changed {
 		m.changes = append(m.changes, c)
 	}
+	m.applySharing(w, now)
 	m.outages.update(w, m.received)
 	m.publishClaims(w, now)
 	m.recount(w, w.tally())
@@ -235,7 +240,11 @@ func (m *Monitor) deliver() {
 			m.onLate(*delay)
 		}
 		for _, s := range outgoing {
-			m.publish(s.subject, s.state)
+			if !s.once {
+				m.publish(s.subject, s.state)
+			} else if m.report != nil {
+				m.report(s.subject, s.state)
+			}
 		}
 		if more {
 			m.onChange(next)

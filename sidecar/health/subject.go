@@ -29,15 +29,20 @@ type Endpoint struct {
 type ClaimKind uint8
 
 // A claim from a kind of check counts for sidecars that check the same way. ByTraffic,
-// from requests that got no connection or no response, counts for all. ByOwner is a
-// sidecar's claim about its own app, used for draining.
+// from requests that got no connection, counts for all. ByOwner is a sidecar's claim about
+// its own app, used for draining. ByTimeout and ByEjection report requests that got a
+// connection and failed, so no check refutes them; Up with ByTimeout reports a response.
 const (
-	ByTCP     ClaimKind = 1
-	ByTLS     ClaimKind = 2
-	ByHTTP    ClaimKind = 3
-	ByTraffic ClaimKind = 4
-	ByOwner   ClaimKind = 5
+	ByTCP      ClaimKind = 1
+	ByTLS      ClaimKind = 2
+	ByHTTP     ClaimKind = 3
+	ByTraffic  ClaimKind = 4
+	ByOwner    ClaimKind = 5
+	ByTimeout  ClaimKind = 6
+	ByEjection ClaimKind = 7
 )
+
+func (k ClaimKind) isReport() bool { return k == ByTimeout || k == ByEjection }
 
 func (k ClaimKind) String() string {
 	switch k {
@@ -47,7 +52,7 @@ func (k ClaimKind) String() string {
 		return "tls"
 	case ByHTTP:
 		return "http"
-	case ByTraffic:
+	case ByTraffic, ByTimeout, ByEjection:
 		return "traffic"
 	case ByOwner:
 		return "owner"

@@ -4,8 +4,8 @@ import "outrider/sidecar/cluster"
 
 // claimSummary combines the peers' claims about a backend.
 type claimSummary struct {
-	Down      bool // a peer says that it is down, and we do not ignore such claims now
-	Suspected bool // no check of ours has ended since such a claim
+	Down      bool // an open claim counts as a failure before our last one
+	Suspected bool // a claim has raised a suspicion, which no check has ended
 	Draining  bool // its owner asks for no new requests
 }
 
@@ -27,7 +27,7 @@ func verdict(own Streak, pending bool, requests stage, peers claimSummary) clust
 		return cluster.Trial
 	case peers.Draining:
 		return cluster.Draining
-	case peers.Suspected:
+	case peers.Suspected, requests == suspected:
 		return cluster.Suspect
 	}
 	return cluster.Up

@@ -32,6 +32,8 @@ type watch struct {
 	streak    Streak
 	passive   ejection
 	suspicion suspicion
+	traffic   traffic
+	cadence   cadence
 	peers     claimSummary
 	pending   bool // new, and no check has succeeded yet
 	unready   bool // it has been down since it was new
@@ -54,16 +56,17 @@ type watch struct {
 
 	lastBad   Evidence
 	lastBadAt time.Time // time of the last failure, or the start of a trial
+	timedOut  bool      // the last failure was a timeout
 
-	checking       bool
-	reconnecting   bool      // the running check only tries to connect
-	desynchronized bool      // the checks have moved away from the common start of all targets
-	due            time.Time // next check, or next attempt to connect; zero if none
-	started        time.Time // start of the last check
-	ended          time.Time // end of the last check
-	checkAfter     time.Time // while a check runs: start another one at this time; zero if none
-	stopped        bool      // a check failed, and fewer than Rise have succeeded since
-	local          string    // local error of the last check
+	checking     bool
+	reconnecting bool          // the running check only tries to connect
+	due          time.Time     // next check, or next attempt to connect; zero if none
+	started      time.Time     // start of the last check
+	ended        time.Time     // end of the last check
+	took         time.Duration // by the last check that passed
+	checkAfter   time.Time     // while a check runs: start another one at this time; zero if none
+	stopped      bool          // a check failed, and fewer than Rise have succeeded since
+	local        string        // local error of the last check
 
 	failing     time.Time // start of the current failures in a row; zero if none
 	published   Subject   // what we tell the peers to be down; zero if nothing
@@ -100,7 +103,7 @@ func (w *watch) adopt(t Target, now time.Time) {
 	case !had || w.state == cluster.Down:
 		w.checkSoon(now)
 	case !w.due.IsZero():
-		w.due = earlier(w.due, now.Add(t.Interval))
+		w.due = earlier(w.due, now.Add(w.interval()))
 	}
 }
 
@@ -118,7 +121,8 @@ func (w *watch) checkSoon(now time.Time) {
 
 // isDue reports whether a check is to start.
 func (w *watch) isDue(now time.Time) bool {
-	return !w.due.IsZero() && !w.due.After(now) && !w.checking && !w.waiting
+	reached := func(at time.Time) bool { return !at.IsZero() && !at.After(now) }
+	return (reached(w.due) || reached(w.suspicion.checkAt)) && !w.checking && !w.waiting
 }
 
 // nextEvent returns when the watch needs attention again even if nothing else happens; zero if
@@ -132,11 +136,15 @@ func (w *watch) nextEvent(now time.Time) time.Time {
 	}
 	if !w.checking && !w.waiting {
 		add(w.due)
+		add(w.suspicion.checkAt)
+	}
+	if w.target.countsTraffic() {
+		add(w.traffic.due())
 	}
 	if w.target.comparesRequests() {
 		add(w.ratio.due(w.target.Passive.Window))
 	}
-	for _, at := range [...]time.Time{w.confirm, w.mayPublishAt(), w.suspicion.ignoreUntil} {
+	for _, at := range [...]time.Time{w.confirm, w.mayPublishAt(), w.suspicion.until} {
 		if at.After(now) && w.streak.Bad > 0 {
 			add(at)
 		}
@@ -147,8 +155,17 @@ func (w *watch) nextEvent(now time.Time) time.Time {
 // begin marks a check as running.
 func (w *watch) begin(now time.Time) {
 	w.checking, w.started, w.due, w.checkAfter = true, now, time.Time{}, time.Time{}
+	w.suspicion.checkAt = time.Time{}
 	w.reconnecting = w.target.Checker == nil
 	w.demand = demand{running: w.demand.next}
+}
+
+// startTrial starts a trial that is due. A suspect returns without one if the cluster cannot spare it.
+func (w *watch) startTrial(now time.Time) {
+	mayLeave := w.passive.stage != suspected || w.group.belowMaxOut(w)
+	if w.passive.startTrial(now); w.passive.stage == onTrial && !mayLeave {
+		w.acquit("the cluster cannot spare it", now)
+	}
 }
 
 // needsConnection reports whether the target is out until a connection succeeds.
@@ -180,11 +197,11 @@ func (w *watch) checked(err error, now time.Time, random float64) {
 	w.local = ""
 	switch {
 	case err == nil:
-		w.pending, w.answered = false, true
+		w.pending, w.answered, w.took = false, true, now.Sub(w.started)
 		w.take(Evidence{OK: true, Source: FromCheck}, now)
 		if w.stopped && !w.streak.Down && w.streak.Good >= w.target.Rise {
 			w.stopped = false
-			w.passive.endEarly()
+			w.passive.endEarly(now)
 		}
 		if w.passive.stage == ejected && w.passive.refused {
 			w.passive.cancel()
@@ -195,8 +212,8 @@ func (w *watch) checked(err error, now time.Time, random float64) {
 		w.stopped = true
 		w.pending = w.pending || w.target.Untried && !w.answered
 		w.take(Evidence{Source: FromCheck, Kind: kindOf(err), Reason: w.reason(err)}, now)
+		w.timedOut = cause.Timeout(err)
 	}
-	w.answerSuspicion(err == nil || w.local != "", now)
 	w.plan(now, random)
 	if !w.checkAfter.IsZero() {
 		w.due, w.checkAfter = earlier(w.due, w.checkAfter), time.Time{}
@@ -210,15 +227,7 @@ func (w *watch) plan(now time.Time, random float64) {
 		w.due = now.Add(recheck/2 + time.Duration(random*float64(recheck/2)))
 		return
 	}
-	w.desynchronized = true
-}
-
-// answerSuspicion ends a suspicion that was raised before the check began and that the
-// check did not confirm. A check that could not be made ends it as well.
-func (w *watch) answerSuspicion(well bool, now time.Time) {
-	if well && w.suspicion.raised() && !w.started.Before(w.suspicion.since) {
-		w.suspicion.refute(now)
-	}
+	w.cadence.spread = true
 }
 
 // checkAt moves the next check to a time, without a minimum distance. A check that is
@@ -272,21 +281,6 @@ func (w *watch) hasAnswered() bool {
 // confirm.
 func (w *watch) first() bool { return !w.streak.Down && w.streak.Bad == 1 }
 
-// next returns the time of the next regular check: one interval after the start of the
-// last one, varied by the jitter. The first time it is anywhere within the interval, so
-// that targets that were all checked at the start spread out.
-func (w *watch) next(now time.Time, random float64) time.Time {
-	interval := w.target.Interval
-	if w.needsConnection() {
-		interval = min(interval, reconnectInterval)
-	}
-	wait := float64(interval) * (1 + w.target.Jitter*(2*random-1))
-	if !w.desynchronized {
-		wait = float64(interval) * random
-	}
-	return later(w.started.Add(max(time.Duration(wait), min(recheck, interval))), now)
-}
-
 // observe records the result of a request for both the streak and the ejection.
 func (w *watch) observe(ev Evidence, now time.Time) {
 	if !ev.OK {
@@ -297,7 +291,7 @@ func (w *watch) observe(ev Evidence, now time.Time) {
 		w.passive.succeed(now)
 	case w.streak.Down: // it is out already, and a check can bring it back
 	case w.target.Passive.On.has(ev.Kind):
-		w.passive.fail(w.target.Passive, ev, now, func(certain bool) bool { return w.group.mayEject(w, certain) })
+		w.passive.fail(w.ejectionSettings(), ev, now, func(certain bool) bool { return w.group.mayEject(w, certain) })
 		if w.passive.stage == ejected && (w.target.Checker != nil || w.passive.refused) {
 			w.recheckNow(now) // if the backend has stopped, a check should see it while it is down
 		}
@@ -373,7 +367,7 @@ func (w *watch) take(ev Evidence, now time.Time) {
 	if ev.OK {
 		w.bad, w.failing = nil, time.Time{}
 	} else {
-		w.lastBad, w.lastBadAt = ev, now
+		w.lastBad, w.lastBadAt, w.timedOut = ev, now, ev.Kind == ConnectFailure
 		if w.failing.IsZero() {
 			w.failing = now
 		}
@@ -424,12 +418,12 @@ func (w *watch) why(to cluster.State, received []Claim) string {
 		return "it asks for no new requests"
 	case to == cluster.Draining:
 		return firstOf(received, cluster.Draining, "%s asks for no new requests")
+	case to == cluster.Suspect && w.passive.stage == suspected:
+		return w.traffic.reason
 	case to == cluster.Suspect:
 		return firstOf(received, cluster.Down, "%s says down")
-	case to == cluster.Up && w.suspicion.refuted:
-		return "the local check passed"
 	case to == cluster.Up:
-		return "no peer says down any longer"
+		return w.suspicion.outcome
 	case w.passive.stage == ejected && !w.streak.Down:
 		return w.passive.reason
 	case to == cluster.Down && !w.streak.Down:
@@ -449,7 +443,7 @@ func (w *watch) reasons() string {
 // firstOf formats the name of the peer that made the latest claim of a state.
 func firstOf(received []Claim, s cluster.State, form string) string {
 	for _, c := range received {
-		if c.State == s {
+		if c.State == s && !c.Kind.isReport() {
 			return fmt.Sprintf(form, c.Peer)
 		}
 	}
@@ -462,11 +456,14 @@ func (w *watch) status() Status {
 		State: w.state, Since: w.since,
 		Reason: w.lastBad.Reason, Source: w.lastBad.Source,
 		LastCheck: w.ended, LocalError: w.local,
-		Streak: w.streak, Until: w.passive.due(),
-		Endpoint: w.target.Subject.Endpoint, Claimed: w.published != Subject{}, IgnoreUntil: w.suspicion.ignoreUntil,
+		Streak:   w.streak,
+		Endpoint: w.target.Subject.Endpoint, Claimed: w.published != Subject{}, IgnoreUntil: w.suspicion.until,
 	}
-	if w.passive.stage == ejected {
-		s.Reason, s.Source = w.passive.reason, FromTraffic
+	switch w.passive.stage {
+	case ejected:
+		s.Reason, s.Source, s.Until = w.passive.reason, FromTraffic, w.passive.until
+	case suspected:
+		s.Reason, s.Source = w.traffic.reason, FromTraffic
 	}
 	return s
 }

@@ -119,7 +119,7 @@ func (p *Peers) Tick() {
 	for s, d := range p.expiredDrains() {
 		p.monitor.Forget(d.observer, s)
 	}
-	p.Membership()
+	p.monitor.Share(p.countSharers())
 	p.Announce()
 }
 

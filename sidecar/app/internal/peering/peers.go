@@ -303,7 +303,7 @@ func (p *Peers) Announce() {
 func (p *Peers) info() gossip.Info {
 	i := p.options.Versions()
 	i.Version, i.Script, i.Draining = cut(i.Version), cut(i.Script), p.Draining()
-	i.Service = p.options.Service()
+	i.Service, i.Clusters = p.options.Service(), p.fingerprints()
 	if fronts := p.appAddresses(); len(fronts) > 0 {
 		i.Fronts = fronts[0].String()
 	}

@@ -1,0 +1,251 @@
+package health
+
+import (
+	"flag"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"outrider/sidecar/cluster"
+)
+
+var (
+	largeFleets   = flag.Bool("large", false, "also simulate fleets of 100 and 1,000 sidecars")
+	fleetSeeds    = flag.Int("seeds", 1, "number of simulations of each scenario and size")
+	onlyScenarios = flag.String("scenarios", "", "simulate only the scenarios whose names contain this text")
+)
+
+// eachFleet runs a property for each size of a fleet, and each seed.
+func eachFleet(t *testing.T, property func(t *testing.T, size int, seed uint64)) {
+	t.Helper()
+	t.Parallel()
+	sizes := []int{3, 12, 30}
+	if *largeFleets {
+		sizes = append(sizes, 100, 1000)
+	}
+	for _, size := range sizes {
+		for _, seed := range seeds(t, *fleetSeeds) {
+			t.Run(fmt.Sprintf("%d/RULE_SEED=%d", size, seed), func(t *testing.T) { property(t, size, seed) })
+		}
+	}
+}
+
+// during applies a fault to the first n backends, and ends it after a while.
+func during(d time.Duration, n int, set func(b *simulatedBackend, on bool)) func(*simulation) {
+	return func(s *simulation) {
+		for _, b := range s.servers[:n] {
+			set(b, true)
+			s.after(d, func() { set(b, false) })
+		}
+	}
+}
+
+func kill(b *simulatedBackend, on bool) { b.killed = on }
+func fail(b *simulatedBackend, on bool) { b.erring = on }
+
+func cutOff(b *simulatedBackend, on bool) { b.unreachable = func(int) bool { return on } }
+
+func freezeFor(d time.Duration) func(*simulation) {
+	return func(s *simulation) { s.servers[0].freeze(d) }
+}
+
+// scenarios returns what can happen to a fleet with honest peers. rng varies the details.
+func scenarios(size int, rng *rand.Rand) map[string]scenario {
+	between := func(low, high time.Duration) time.Duration { return low + time.Duration(rng.Int64N(int64(high-low))) }
+	// Alone, the sidecars keep the health endpoint busy for up to a third of the time.
+	cost := func(interval time.Duration) time.Duration {
+		return min(between(interval/10, interval/3)/time.Duration(size), 300*time.Millisecond)
+	}
+	const rare, ms = 10 * time.Second, time.Millisecond
+	outage := between(2*time.Second, 8*time.Second)
+	return map[string]scenario{
+		"one failed check":        {backends: 1, http: true, checkCost: cost(time.Second), story: func(s *simulation) { s.servers[0].failingChecks = 1 }},
+		"one failed rare check":   {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: func(s *simulation) { s.servers[0].failingChecks = 1 }},
+		"flaky checks":            {backends: 1, http: true, checkCost: cost(time.Second), story: func(s *simulation) { s.servers[0].flaky = 0.02 }},
+		"a pause":                 {backends: 1, http: true, checkCost: cost(time.Second), story: freezeFor(between(time.Second, 1900*ms))},
+		"a pause, rare checks":    {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: freezeFor(between(time.Second, 4*time.Second))},
+		"a restart":               {backends: 3, story: during(outage, 1, kill)},
+		"a restart of the last":   {backends: 1, http: true, checkCost: cost(time.Second), story: during(outage, 1, kill)},
+		"a restart, rare checks":  {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: during(outage, 1, kill)},
+		"errors":                  {backends: 3, http: true, story: during(outage, 1, fail)},
+		"errors of most":          {backends: 3, http: true, story: during(outage, 2, fail)},
+		"unreachable":             {backends: 3, story: during(outage, 1, cutOff)},
+		"most are unreachable":    {backends: 3, story: during(outage, 2, cutOff)},
+		"frozen":                  {backends: 3, story: freezeFor(never)},
+		"frozen, with HTTP check": {backends: 3, http: true, checkCost: cost(time.Second), story: freezeFor(outage)},
+		"frozen under load":       {backends: 2, requestCost: 12 * ms, story: freezeFor(between(2*time.Second, 4*time.Second))},
+		"a slow route":            {backends: 3, requestCost: 24 * ms, slowRoute: 0.05 + rng.Float64()/4},
+		"an overload": {backends: 3, requestCost: 20 * ms, story: func(s *simulation) {
+			s.rate *= 3
+			s.after(outage, func() { s.rate /= 3 })
+		}},
+		"a false alarm under load": {backends: 2, requestCost: 16 * ms, story: func(s *simulation) {
+			s.servers[0].unreachable = func(node int) bool { return node == 0 }
+		}},
+		"a broken path, then errors": {backends: 3, http: true, story: func(s *simulation) {
+			s.servers[0].unreachable = func(node int) bool { return node < min(3, size-2) }
+			s.after(12*time.Second, func() { s.servers[0].erring = true })
+		}},
+	}
+}
+
+// In any scenario with honest peers, a fleet with gossip fails no more requests than the same fleet
+// without, beyond noise.
+func TestAFleetIsNeverWorseOffThanItsSidecarsAlone(t *testing.T) {
+	eachFleet(t, func(t *testing.T, size int, seed uint64) {
+		for name, sc := range scenarios(size, rand.New(rand.NewPCG(seed, 0))) {
+			if !strings.Contains(name, *onlyScenarios) {
+				continue
+			}
+			sc.sidecars, sc.rate, sc.length, sc.loss = size, 100, 20*time.Second, float64(seed%2)/4
+			alone, together := simulate(t, sc, false, seed).failed, simulate(t, sc, true, seed).failed
+			t.Logf("%s: %d failed requests alone, %d with gossip", name, alone, together)
+			// The phases of the checks differ between the runs, by up to an interval.
+			noise := 3*math.Sqrt(float64(alone)) + sc.rate*max(sc.interval, time.Second).Seconds()/math.Sqrt(float64(min(size, checksPerInterval)))
+			if float64(together) > 1.1*float64(alone)+noise {
+				t.Errorf("%s: %d requests failed with gossip, and %d without", name, together, alone)
+			}
+		}
+	})
+}
+
+// Whatever some peers claim, a backend that works is never ejected, no request fails, the backend is a
+// suspect for a small part of the time, and it gets little more checks than from sidecars that are alone.
+func TestLyingPeersDoBoundedHarm(t *testing.T) {
+	eachFleet(t, func(t *testing.T, size int, seed uint64) {
+		rng := rand.New(rand.NewPCG(seed, 0))
+		sc := scenario{sidecars: size, backends: 3, http: true, checkCost: time.Second / time.Duration(5*size), rate: 30, length: 30 * time.Second}
+		var lie func(*simulation)
+		lie = func(s *simulation) {
+			about := shared(rng.IntN(sc.backends), nil).Subject
+			about.Kind = []ClaimKind{ByTCP, ByTraffic, ByTimeout, ByEjection}[rng.IntN(4)]
+			state := []cluster.State{cluster.Down, cluster.Down, cluster.Up}[rng.IntN(3)]
+			s.publish(&node{id: size + rng.IntN(3), latest: map[Subject]*sentClaim{}}, about, state, false)
+			s.after(s.random(200*time.Millisecond), func() { lie(s) })
+		}
+		sc.story = lie
+		s := simulate(t, sc, true, seed)
+		for i, b := range s.servers {
+			share, checks := b.demoted.Seconds()/sc.length.Seconds()/float64(size), float64(b.checks)/sc.length.Seconds()
+			t.Logf("backend %d: suspect for %.0f %% of the time, %.1f checks a second", i, 100*share, checks)
+			if b.ejections > 0 || s.failed > 0 || share > 0.25 || checks > 1.5*float64(size) {
+				t.Errorf("backend %d: %d ejections, %d failed requests, suspect for %.0f %% of the time, %.1f checks a second", i, b.ejections, s.failed, 100*share, checks)
+			}
+		}
+	})
+}
+
+func TestAFleetSharesTheChecksOfAHealthyBackend(t *testing.T) {
+	eachFleet(t, func(t *testing.T, size int, seed uint64) {
+		sc := scenario{sidecars: size, backends: 1, length: time.Minute}
+		got := float64(simulate(t, sc, true, seed).servers[0].checks) / sc.length.Seconds()
+		t.Logf("%.1f checks a second", got)
+		if want := max(float64(min(size, checksPerInterval)), float64(size)/maxSharedInterval.Seconds()); math.Abs(got-want) > want/10 {
+			t.Errorf("%.1f checks a second, want %.1f", got, want)
+		}
+		sc.interval = time.Second
+		if got := simulate(t, sc, true, seed).servers[0].checks; got < 58*size {
+			t.Errorf("%d checks in a minute with a configured interval of 1 s", got)
+		}
+	})
+}
+
+// The sidecars have no requests that could show the failure.
+func TestAFleetSoonAvoidsAFailedBackendAndTakesItBack(t *testing.T) {
+	eachFleet(t, func(t *testing.T, size int, seed uint64) {
+		for name, c := range map[string]struct {
+			fault  func(*simulatedBackend, bool)
+			within time.Duration // in the median
+		}{"killed": {kill, 400 * time.Millisecond}, "unreachable": {cutOff, 2 * time.Second}} {
+			var avoided []time.Duration
+			for round := range uint64(5) {
+				s := simulate(t, scenario{sidecars: size, backends: 2, length: 8 * time.Second, story: func(s *simulation) {
+					during(5*time.Second, 1, c.fault)(s)
+					s.after(4*time.Second, func() { avoided = append(avoided, s.avoidedAfter(s.servers[0])) })
+				}}, true, seed+round)
+				if b := s.servers[0]; len(b.left) > 0 {
+					t.Errorf("%s: %d sidecars do not use it 3 s after its recovery", name, len(b.left))
+				}
+			}
+			slices.Sort(avoided)
+			t.Logf("%s: avoided by all after %v, at most %v", name, avoided[2].Round(time.Millisecond), avoided[4].Round(time.Millisecond))
+			if avoided[0] > 2*c.within || avoided[4] > c.within+1500*time.Millisecond {
+				t.Errorf("%s: avoided by all after %v", name, avoided)
+			}
+		}
+	})
+}
+
+func TestAFleetLosesToAFrozenBackendWhatOneSidecarWould(t *testing.T) {
+	eachFleet(t, func(t *testing.T, size int, seed uint64) {
+		sc := scenario{sidecars: 1, backends: 3, rate: 30, length: 30 * time.Second, story: freezeFor(never)}
+		one := simulate(t, sc, false, seed).failed
+		sc.sidecars = size
+		fleet := simulate(t, sc, true, seed).failed
+		t.Logf("one sidecar loses %d requests, the fleet %d", one, fleet)
+		if float64(fleet) > 1.5*float64(one) {
+			t.Errorf("the fleet has lost %d requests, and one sidecar with all the traffic %d", fleet, one)
+		}
+	})
+}
+
+func TestAThawedBackendReturnsEverywhereAfterOneTrial(t *testing.T) {
+	eachFleet(t, func(t *testing.T, size int, seed uint64) {
+		sc := scenario{sidecars: size, backends: 3, rate: float64(max(30, 2*size)), length: 22 * time.Second, story: freezeFor(6 * time.Second)}
+		s := simulate(t, sc, true, seed)
+		if b := s.servers[0]; b.ejections == 0 || len(b.left) > size/20 {
+			t.Errorf("%d ejections, and %d sidecars have not taken it back", b.ejections, len(b.left))
+		}
+	})
+}
+
+func TestASlowRouteIsNoEvidenceAgainstABackend(t *testing.T) {
+	eachFleet(t, func(t *testing.T, size int, seed uint64) {
+		sc := scenario{sidecars: size, backends: 3, rate: 30, slowRoute: 0.1, length: 30 * time.Second}
+		s := simulate(t, sc, true, seed)
+		t.Logf("%d claims", s.claims)
+		for i, b := range s.servers {
+			if share := b.demoted.Seconds() / sc.length.Seconds() / float64(size); share > 0.1 {
+				t.Errorf("backend %d was avoided for %.0f %% of the time", i, 100*share)
+			}
+		}
+	})
+}
+
+// No peer can notice these two failures, so the sidecar has to return to its own checks.
+func TestASidecarChecksAloneWhenItCannotRelyOnItsPeers(t *testing.T) {
+	eachFleet(t, func(t *testing.T, size int, seed uint64) {
+		onlyFirst := func(s *simulation) { s.servers[0].unreachable = func(node int) bool { return node == 0 } }
+		for name, sc := range map[string]scenario{
+			"its requests get no response": {story: func(s *simulation) {
+				onlyFirst(s)
+				s.nodes[0].cluster.Backends()[0].Counters().Waiting.Add(1)
+			}},
+			"it has lost its peers": {story: func(s *simulation) {
+				onlyFirst(s)
+				s.nodes[0].membership.Score = unhealthyScore
+				s.nodes[0].Share(map[uint32]int{1: size - 1})
+				s.serve(s.nodes[0])
+			}},
+		} {
+			sc.sidecars, sc.backends, sc.length = max(size, 100), 1, 5500*time.Millisecond
+			if s := simulate(t, sc, true, seed); s.nodes[0].cluster.Usable() > 0 {
+				t.Errorf("%s: it still uses the backend after %v", name, sc.length)
+			}
+		}
+	})
+}
+
+func TestASimulationDependsOnlyOnItsSeed(t *testing.T) {
+	t.Parallel()
+	seed := seeds(t, 1)[0]
+	sc := scenario{sidecars: 12, backends: 3, rate: 30, loss: 0.25, length: 20 * time.Second, story: freezeFor(6 * time.Second)}
+	a, b := simulate(t, sc, true, seed), simulate(t, sc, true, seed)
+	if a.planned != b.planned || a.failed != b.failed || a.servers[0].demoted != b.servers[0].demoted {
+		t.Errorf("%d and %d events, %d and %d failed requests", a.planned, b.planned, a.failed, b.failed)
+	}
+}

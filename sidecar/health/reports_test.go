@@ -1,0 +1,127 @@
+package health
+
+import (
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"outrider/sidecar/cluster"
+)
+
+// reporting runs a Monitor among 30 peers, for n targets whose checks pass. successes counts the
+// requests of the first.
+func reporting(t *testing.T, p Passive, n int) (l *peered, successes *atomic.Int64) {
+	t.Helper()
+	counters := make([]atomic.Int64, n)
+	var targets []Target
+	for i := range n {
+		one := shared(i+1, &farEnd{})
+		one.Passive, one.Successes, one.Fingerprint = p, counters[i].Load, 1
+		targets = append(targets, one)
+	}
+	l = among(t, 30, targets...)
+	l.Share(map[uint32]int{1: 30})
+	return l, &counters[0]
+}
+
+func (l *peered) timesOut(i int) {
+	l.Observe(key(i), Evidence{Source: FromTraffic, Kind: ResponseTimeout, Reason: "timeout"})
+}
+
+func (l *peered) wantState(t *testing.T, i int, want cluster.State, when string) {
+	t.Helper()
+	if got := l.state(i); got != want {
+		t.Errorf("%s: app-%d is %v, want %v", when, i, got, want)
+	}
+}
+
+func TestReportsOfFailedRequests(t *testing.T) {
+	t.Parallel()
+	for name, story := range map[string]func(*testing.T){
+		"two timeouts make a suspect, no check refutes them, and one more failure ejects it": func(t *testing.T) {
+			l, _ := reporting(t, standard(), 2)
+			l.Receive(claim(1, 2, cluster.Down, ByTimeout))
+			l.Receive(claim(1, 2, cluster.Down, ByTimeout))
+			l.wantState(t, 1, cluster.Up, "after the timeouts of one peer")
+			l.timesOut(1)
+			time.Sleep(1200 * time.Millisecond)
+			l.timesOut(1)
+			l.want(t, "app-1:8080 suspect: web-2 says that requests fail", "app-1:8080 out: timeout, and peers report the same, for 1.25s")
+			l.wantPublished(t, "10.0.0.1 down by traffic", "10.0.0.1 down by traffic")
+		},
+		"an ejection makes a suspect until a peer gets a response": func(t *testing.T) {
+			l, _ := reporting(t, standard(), 2)
+			l.Receive(claim(1, 2, cluster.Down, ByEjection))
+			l.wantState(t, 1, cluster.Suspect, "after the report")
+			time.Sleep(time.Second)
+			l.Receive(claim(1, 3, cluster.Up, ByTimeout))
+			l.wantState(t, 1, cluster.Up, "after the response")
+			time.Sleep(time.Second)
+			l.Receive(claim(1, 2, cluster.Down, ByEjection))
+			l.wantState(t, 1, cluster.Up, "during the hold-down")
+		},
+		"a suspect gets a trial although a peer goes on reporting": func(t *testing.T) {
+			l, _ := reporting(t, standard(), 2)
+			for range maxEjection / time.Second {
+				l.Receive(claim(1, 2, cluster.Down, ByEjection))
+				time.Sleep(time.Second)
+			}
+			l.wantState(t, 1, cluster.Trial, "after five minutes")
+		},
+		"a recent success refutes a report": func(t *testing.T) {
+			l, successes := reporting(t, standard(), 2)
+			successes.Add(1)
+			l.Receive(claim(1, 2, cluster.Down, ByEjection))
+			time.Sleep(time.Minute)
+			l.want(t)
+			l.wantPublished(t, "10.0.0.1 up by traffic")
+		},
+		"a timeout among successes is not reported": func(t *testing.T) {
+			l, successes := reporting(t, standard(), 2)
+			successes.Add(1)
+			l.timesOut(1)
+			l.wantPublished(t)
+		},
+		"reports make no suspect of the only backend, or beyond max_out": func(t *testing.T) {
+			for backends, want := range map[int]int{1: 0, 3: 1, 6: 3} {
+				l, _ := reporting(t, standard(), backends)
+				for i := range max(backends-1, 1) {
+					l.Receive(claim(i+1, 2, cluster.Down, ByEjection))
+				}
+				if got := l.logged(); len(got) != want {
+					t.Errorf("%d backends: %q", backends, got)
+				}
+			}
+		},
+		"a suspect returns when the other backend times out": func(t *testing.T) {
+			l, _ := reporting(t, standard(), 2)
+			l.Receive(claim(1, 2, cluster.Down, ByEjection))
+			l.timesOut(2)
+			time.Sleep(countInterval + recheck)
+			l.wantState(t, 1, cluster.Up, "after a timeout of the other")
+		},
+		"a suspect does not keep our own failures from ejecting another backend": func(t *testing.T) {
+			l, _ := reporting(t, standard(), 2)
+			l.Receive(claim(1, 2, cluster.Down, ByEjection))
+			for range standard().Failures {
+				l.Observe(key(2), reset())
+			}
+			l.wantState(t, 2, cluster.Down, "after its resets")
+		},
+		"timeouts that passive does not count are neither reported nor believed": func(t *testing.T) {
+			resets := standard()
+			resets.On = KindsOf(ConnectionReset)
+			for _, p := range []Passive{{}, resets} {
+				l, _ := reporting(t, p, 2)
+				l.timesOut(1)
+				l.Receive(claim(1, 2, cluster.Down, ByTimeout))
+				l.Receive(claim(1, 3, cluster.Down, ByTimeout))
+				l.want(t)
+				l.wantPublished(t)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) { synctest.Test(t, story) })
+	}
+}
