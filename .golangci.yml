@@ -32,7 +32,7 @@ linters:
               desc: only scripting runs JavaScript
         memberlist:
           list-mode: lax
-          files: ["!**/gossip/**", "!**/integration/measure/spread/**"]
+          files: ["!**/gossip/**"]
           deny:
             - pkg: github.com/hashicorp/memberlist
               desc: only gossip talks to peers

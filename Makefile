@@ -37,7 +37,7 @@ CONTAINER_SUITES = compose wire
 OTHER_SUITES     = backends dashboard examples outbound doctor scripts systemd http2 prometheus attach kubernetes tools chart release
 SUITES           = $(OTHER_SUITES) $(RACE_SUITES) $(CONTAINER_SUITES)
 
-.PHONY: build help install dist module demo setup program test test-unit test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth base-image faults picture fuzz lint soak scale balance bench spread services-cost fmt
+.PHONY: build help install dist module demo setup program test test-unit test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth base-image faults picture fuzz lint soak scale balance bench simulate spread services-cost fmt
 
 build: ## the command, as ./outrider
 	CGO_ENABLED=0 go build -trimpath -o outrider ./sidecar
@@ -225,7 +225,10 @@ soak: ## all features under load, then in random combinations; ten minutes each,
 scale: ## CPU time and memory at 1, 10 and 100 times the usual size
 	go run ./integration/measure/scale
 
-spread: ## how fast sidecars stop using a dead backend, and the cost of gossip
+simulate: ## shared health with up to 1,000 sidecars, in fake time
+	go test ./sidecar/health -v -timeout 30m -run 'Fleet|Lying|Thawed|SlowRoute|ChecksAlone' -large
+
+spread: ## what 30 and 100 sidecars gain by gossip; five minutes
 	go run ./integration/measure/spread -into docs/measurements.md
 
 services-cost: ## 50 sidecars with services: their cost at rest, and how soon they use a new replica

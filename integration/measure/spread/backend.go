@@ -1,59 +1,79 @@
+//go:build linux
+
 package main
 
 import (
 	"fmt"
 	"net"
-	"sync"
+	"net/http"
+	"sync/atomic"
+
+	"golang.org/x/sys/unix"
+
+	"outrider/integration/tools/program"
 )
 
-// backend accepts connections and sends nothing, which is enough for a TCP check. It
-// can stop and return at its address.
+// backend is an HTTP server that can fail in several ways, and recover.
 type backend struct {
-	address string
+	address     string
+	connections atomic.Int64
+	frozen      atomic.Bool // it accepts connections, and responds to no request
 
-	mu    sync.Mutex // guards ln
-	ln    net.Listener
-	tasks sync.WaitGroup
+	listener *net.TCPListener
+	server   *http.Server
 }
 
-func newBackend() (*backend, error) {
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return nil, fmt.Errorf("a backend: %w", err)
+func newBackend() (b *backend, err error) {
+	b = new(backend)
+	if b.address, err = program.Address(); err != nil {
+		return nil, err
 	}
-	b := &backend{address: ln.Addr().String()}
-	b.serve(ln)
-	return b, nil
+	return b, b.start()
 }
 
-func (b *backend) revive() error {
+func (b *backend) start() error {
 	ln, err := net.Listen("tcp", b.address)
 	if err != nil {
-		return fmt.Errorf("a backend at %s: %w", b.address, err)
+		return fmt.Errorf("start a backend: %w", err)
 	}
-	b.serve(ln)
+	server := &http.Server{
+		Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			if b.frozen.Load() {
+				<-r.Context().Done()
+			}
+		}),
+		ConnState: func(_ net.Conn, state http.ConnState) {
+			if state == http.StateNew {
+				b.connections.Add(1)
+			}
+		},
+	}
+	b.listener, b.server = ln.(*net.TCPListener), server
+	go func() { _ = server.Serve(ln) }() // until kill
 	return nil
 }
 
-func (b *backend) serve(ln net.Listener) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.ln = ln
-	b.tasks.Go(func() {
-		for {
-			conn, err := ln.Accept()
-			if err != nil {
-				return
-			}
-			_ = conn.Close()
-		}
-	})
+// kill closes the port and all connections.
+func (b *backend) kill() error { return b.server.Close() }
+
+// cutOff has the kernel drop all attempts to connect, as if the host had vanished.
+func (b *backend) cutOff() error {
+	raw, err := b.listener.SyscallConn()
+	if err != nil {
+		return err
+	}
+	dropAll := &unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}}
+	var refusal error
+	if err := raw.Control(func(fd uintptr) {
+		refusal = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, dropAll)
+	}); err != nil {
+		return err
+	}
+	return refusal
 }
 
-// die closes the port.
-func (b *backend) die() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	_ = b.ln.Close()
-	b.tasks.Wait()
+// restart ends any failure.
+func (b *backend) restart() error {
+	_ = b.kill() // it may be dead
+	return b.start()
 }

@@ -1,284 +1,218 @@
+//go:build linux
+
 package main
 
 import (
+	"bytes"
 	"context"
-	"errors"
+	"encoding/base64"
 	"fmt"
-	"io"
-	"math/rand/v2"
+	"os/exec"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
+	"syscall"
 	"time"
 
-	"github.com/sirupsen/logrus"
-
-	"outrider/gossip"
-	"outrider/sidecar/app"
+	"outrider/integration/tools/program"
+	"outrider/sidecar/admin"
 	"outrider/sidecar/cluster"
-	"outrider/sidecar/config"
-	"outrider/sidecar/health"
 )
 
-// fleet is a number of whole sidecars in this process that check the same two backends.
-type fleet struct {
-	sidecars       []*sidecar
-	victim, steady *backend
-	network        *network      // nil: UDP and TCP on loopback
-	meter          *meter        // of what they send each other
-	joined         time.Duration // from the start of the last few until all know all
-	stop           func()
-}
-
-// sidecar is a member of a fleet, with the time at which it stopped using the victim.
-type sidecar struct {
-	*app.App
-	host  *host // nil: real sockets
-	ended chan error
-
-	mu     sync.Mutex // guards turned
-	turned time.Time  // zero: it uses the victim
-}
+const (
+	responseTimeout = 2 * time.Second
+	replicas        = 3 // of the cluster and of the service that get requests
+	patience        = 2 * time.Minute
+)
 
 // plan describes a fleet.
 type plan struct {
-	size    int
-	network *network // nil: loopback
-	gossip  bool
+	size   int
+	gossip bool
 }
 
-// newFleet starts the sidecars, and returns when each knows all others and has checked
-// its backends.
-func newFleet(ctx context.Context, p plan) (*fleet, error) {
-	f := &fleet{network: p.network, meter: &meter{}}
-	if p.network != nil {
-		f.meter = p.network.meter
+func (p plan) String() string {
+	switch {
+	case p.size == 1:
+		return "1 sidecar"
+	case p.gossip:
+		return fmt.Sprintf("%d with gossip", p.size)
 	}
-	var err error
-	if f.victim, err = newBackend(); err != nil {
-		return nil, err
-	}
-	if f.steady, err = newBackend(); err != nil {
-		f.victim.die()
-		return nil, err
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	f.stop = func() {
-		cancel()
-		for _, s := range f.sidecars {
-			<-s.ended //nolint:errcheck // what there was to measure has been measured
+	return fmt.Sprintf("%d alone", p.size)
+}
+
+// fleet is a number of sidecars with the same clusters: one gets only checks, and one gets requests.
+// With gossip, they also call a service.
+type fleet struct {
+	plan
+	program, dir string
+
+	victim, steady *backend   // get only checks
+	busy, apps     []*backend // of the other cluster, and of the service
+	sidecars       []*sidecar
+	all            []*sidecar // with the replicas of the service
+}
+
+// sidecar is a process. It follows the state of the victim in the log.
+type sidecar struct {
+	command                      *exec.Cmd
+	listen, calls, gossip, admin string
+	victim                       string
+
+	mu      sync.Mutex // guards the fields below
+	log     []byte
+	parsed  int
+	state   cluster.State
+	avoided time.Time // when the victim stopped being up
+}
+
+// start returns when each sidecar knows all peers and can use all backends.
+func (f *fleet) start(ctx context.Context) error {
+	backends := make([]*backend, 2+2*replicas)
+	for i := range backends {
+		var err error
+		if backends[i], err = newBackend(); err != nil {
+			return err
 		}
-		f.victim.die()
-		f.steady.die()
 	}
-	if err := f.start(ctx, p); err != nil {
-		f.stop()
-		return nil, err
-	}
-	return f, nil
-}
-
-// With hundreds of sidecars in one heap, frequent garbage collections would delay the
-// messages between them. So the collector runs rarely while failures are measured.
-const (
-	gcAtRest  = 400 // percent, see runtime/debug
-	gcInHaste = -1
-	lotOfHeap = 3 << 30
-)
-
-// startAtOnce is the number of sidecars that start together. Hundreds would keep a few
-// cores so busy that they declare each other dead.
-const startAtOnce = 10
-
-func (f *fleet) start(ctx context.Context, p plan) error {
-	first, err := f.add(ctx, p, 0, "")
-	if err != nil {
-		return err
-	}
-	join := ""
-	if p.gossip {
-		join = first.Peers().Self.Address
-	}
-	for len(f.sidecars) < p.size {
-		began := time.Now()
-		for range min(startAtOnce, p.size-len(f.sidecars)) {
-			if _, err := f.add(ctx, p, len(f.sidecars), join); err != nil {
+	f.victim, f.steady, f.busy, f.apps = backends[0], backends[1], backends[2:2+replicas], backends[2+replicas:]
+	timeouts := fmt.Sprintf("timeouts: { response: %v }", responseTimeout)
+	configuration := fmt.Sprintf("listen: '${LISTEN}'\ndefault_cluster: busy\nclusters:\n  idle: { backends: [%q, %q] }\n  busy: { backends: [%q, %q, %q], %s }\n",
+		f.victim.address, f.steady.address, f.busy[0].address, f.busy[1].address, f.busy[2].address, timeouts)
+	usable := 2 + replicas
+	if f.gossip {
+		configuration += "service: { name: shop, listen: '127.0.0.1:0', calls: { orders: '${CALLS}' } }\n"
+		usable += replicas
+		for _, app := range f.apps {
+			replica := fmt.Sprintf("listen: '${LISTEN}'\napp: %q\nclusters: { app: { %s } }\nservice: { name: orders, listen: '127.0.0.1:0' }\n", app.address, timeouts)
+			if _, err := f.add(ctx, replica); err != nil {
 				return err
 			}
 		}
-		ready := func(s *sidecar) bool {
-			return s.Ready() == nil && (!p.gossip || len(s.Peers().Peers) == len(f.sidecars)-1)
-		}
-		if err := until(ctx, 2*time.Minute, fmt.Sprintf("all %d know each other", len(f.sidecars)), each(f.sidecars, ready)); err != nil {
+	}
+	for range f.size {
+		s, err := f.add(ctx, configuration)
+		if err != nil {
 			return err
 		}
-		f.joined = time.Since(began)
+		f.sidecars = append(f.sidecars, s)
 	}
-	return nil
+	return f.await(ctx, "all know their peers and can use all backends", func(s *sidecar) bool {
+		return s.usable(ctx) == usable && (!f.gossip || s.peers(ctx) == len(f.all)-1)
+	})
 }
 
-func (f *fleet) add(ctx context.Context, p plan, i int, join string) (*sidecar, error) {
-	s := &sidecar{ended: make(chan error, 1)}
-	silent := logrus.New()
-	silent.SetOutput(io.Discard)
-	opened := make(chan struct{})
-	o := app.Options{Log: silent, OnChange: s.change(f.victim), OnOpen: func() error { close(opened); return nil }}
-	switch {
-	case p.network != nil:
-		s.host = p.network.join(i)
-		o.Transport = s.host
-	case p.gossip:
-		w, err := newWire(f.meter)
-		if err != nil {
+// add starts a sidecar, which joins the first one, and waits until it responds.
+func (f *fleet) add(ctx context.Context, configuration string) (*sidecar, error) {
+	s := &sidecar{victim: f.victim.address}
+	for _, address := range []*string{&s.listen, &s.calls, &s.gossip, &s.admin} {
+		var err error
+		if *address, err = program.Address(); err != nil {
 			return nil, err
 		}
-		o.Transport = w
 	}
-	c, err := config.Load(config.Source{Hostname: "spread", Env: []string{"OUTRIDER_CONFIG=" + f.configuration(i, join, p.gossip)}})
-	if err != nil {
+	configuration += fmt.Sprintf("name: s%d\nadmin: { listen: %q }\nstatus: { listen: '' }\nlog: { access: { mode: off } }\n", len(f.all), s.admin)
+	s.command = exec.Command(f.program, "run")
+	s.command.Env = []string{"LISTEN=" + s.listen, "CALLS=" + s.calls, "XDG_RUNTIME_DIR=" + f.dir}
+	if f.gossip {
+		configuration += fmt.Sprintf("gossip: { listen: %q, join: [%q], share_loopback: true }\n", s.gossip, append(f.all, s)[0].gossip)
+		s.command.Env = append(s.command.Env, "OUTRIDER_GOSSIP__SECRET="+base64.StdEncoding.EncodeToString([]byte("a key for the benchmark, 32 long")))
+	}
+	s.command.Env = append(s.command.Env, "OUTRIDER_CONFIG="+configuration)
+	s.command.Dir, s.command.Stdout, s.command.Stderr = f.dir, s, s
+	s.command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	if err := s.command.Start(); err != nil {
 		return nil, err
 	}
-	if s.App, err = app.New(c, o); err != nil {
-		return nil, err
+	f.all = append(f.all, s)
+	return s, await(ctx, []*sidecar{s}, "it responds", func(s *sidecar) bool { return s.usable(ctx) > 0 })
+}
+
+func (f *fleet) stop() {
+	for _, s := range f.all {
+		_ = s.command.Process.Kill() // it may have ended
 	}
-	go func() { s.ended <- s.Run(ctx) }()
-	select {
-	case <-opened:
-		f.sidecars = append(f.sidecars, s)
-		return s, nil
-	case err := <-s.ended:
-		return nil, err
+	for _, s := range f.all {
+		_ = s.command.Wait()
+	}
+	for _, b := range slices.Concat([]*backend{f.victim, f.steady}, f.busy, f.apps) {
+		if b != nil {
+			_ = b.kill()
+		}
 	}
 }
 
-func (f *fleet) configuration(i int, join string, talks bool) string {
-	talk := ""
-	if talks {
-		joins := ""
-		if join != "" {
-			joins = strconv.Quote(join)
-		}
-		talk = fmt.Sprintf("gossip: { listen: '127.0.0.1:0', share_loopback: true, join: [%s] }\n", joins)
-	}
-	return fmt.Sprintf(`name: s%d
-listen: "127.0.0.1:0"
-status: { listen: "" }
-admin: { listen: "" }
-log: { access: { mode: off } }
-shutdown: { grace: 1s }
-clusters: { one: { backends: [%q, %q], check: { timeout: 10s } } } # a dead one refuses at once; a busy machine is not dead
-%s`, i, f.victim.address, f.steady.address, talk)
+func (f *fleet) await(ctx context.Context, what string, holds func(*sidecar) bool) error {
+	return await(ctx, f.sidecars, what, holds)
 }
 
-// change returns a function that records when the sidecar stops using the victim, and
-// when it resumes.
-func (s *sidecar) change(victim *backend) func(health.Change) {
-	return func(c health.Change) {
-		if c.Addr.String() != victim.address {
-			return
-		}
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		switch c.To {
-		case cluster.Suspect, cluster.Down:
-			if s.turned.IsZero() {
-				s.turned = time.Now()
+// await waits until a condition has held once for each sidecar.
+func await(ctx context.Context, all []*sidecar, what string, holds func(*sidecar) bool) error {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	for _, s := range all {
+		for !holds(s) {
+			if err := pause(ctx, 20*time.Millisecond); err != nil {
+				return fmt.Errorf("wait until %s (is the machine busy?): %w; a log ends:\n%s", what, err, s.endOfLog())
 			}
-		default:
-			s.turned = time.Time{}
-		}
-	}
-}
-
-func (s *sidecar) turnedAt() time.Time {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.turned
-}
-
-var errLate = errors.New("not in time")
-
-// each reports whether a condition has held once for every sidecar. Those that
-// fulfilled it are not tested again, since testing hundreds costs time that is being
-// measured.
-func each(sidecars []*sidecar, holds func(*sidecar) bool) func() bool {
-	waiting := slices.Clone(sidecars)
-	return func() bool {
-		waiting = slices.DeleteFunc(waiting, holds)
-		return len(waiting) == 0
-	}
-}
-
-// until polls a condition.
-func until(ctx context.Context, patience time.Duration, what string, holds func() bool) error {
-	late := time.NewTimer(patience)
-	defer late.Stop()
-	look := time.NewTicker(5 * time.Millisecond)
-	defer look.Stop()
-	for !holds() {
-		select {
-		case <-look.C:
-		case <-late.C:
-			return fmt.Errorf("%w: %s", errLate, what)
-		case <-ctx.Done():
-			return ctx.Err()
 		}
 	}
 	return nil
 }
 
-// pause waits for d plus a random part of a second, so that failures do not follow the
-// schedule of the checks.
-func pause(ctx context.Context, d time.Duration) {
+func pause(ctx context.Context, d time.Duration) error {
 	select {
-	case <-time.After(d + rand.N(time.Second)):
+	case <-time.After(d):
+		return nil
 	case <-ctx.Done():
+		return context.Cause(ctx)
 	}
 }
 
-// awaitCalm waits until there are no claims and all sidecars use the victim.
-func (f *fleet) awaitCalm(ctx context.Context) error {
-	calm := func(s *sidecar) bool { return s.turnedAt().IsZero() && !s.holds(f.victim) }
-	err := until(ctx, time.Minute, "all are back", each(f.sidecars, calm))
-	if away, hear := f.restless(); err != nil {
-		return fmt.Errorf("%w: %d of %d turn away, and %d hear claims, such as %s", err, away, len(f.sidecars), hear, f.sidecars[0].why(f.victim))
+// usable returns the number of usable backends; 0 if the sidecar does not respond.
+func (s *sidecar) usable(ctx context.Context) (n int) {
+	status, _ := admin.Client{Address: s.admin}.Status(ctx)
+	for _, c := range status.Clusters {
+		n += c.Usable
 	}
-	return err
+	return n
 }
 
-// restless counts the sidecars that do not use the victim, and those that have a claim
-// about it.
-func (f *fleet) restless() (away, hear int) {
-	for _, s := range f.sidecars {
-		if !s.turnedAt().IsZero() {
-			away++
-		}
-		if s.holds(f.victim) {
-			hear++
-		}
-	}
-	return away, hear
+// peers returns the number of peers; 0 if the sidecar does not respond.
+func (s *sidecar) peers(ctx context.Context) int {
+	status, _ := admin.Client{Address: s.admin}.Peers(ctx)
+	return len(status.Peers)
 }
 
-// why returns the sidecar's explanation of the victim's state.
-func (s *sidecar) why(victim *backend) string {
-	for _, b := range s.Health().Backends {
-		if b.Address == victim.address {
-			return s.Peers().Self.Name + ": " + b.Why
-		}
-	}
-	return ""
-}
-
-// holds reports whether the sidecar has a peer's claim that the victim is down.
-func (s *sidecar) holds(victim *backend) bool {
-	for _, b := range s.Health().Backends {
-		for _, c := range b.Claims {
-			if b.Address == victim.address && c.State == gossip.Down.String() && strings.HasPrefix(c.Peer, "s") {
-				return true
+// Write receives the log.
+func (s *sidecar) Write(p []byte) (int, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.log = append(s.log, p...)
+	end := bytes.LastIndexByte(s.log, '\n') + 1
+	for line := range bytes.Lines(s.log[s.parsed:end]) {
+		for text, state := range map[string]cluster.State{" suspect: ": cluster.Suspect, " out: ": cluster.Down, " back after ": cluster.Up} {
+			if !bytes.Contains(line, []byte(s.victim+text)) {
+				continue
 			}
+			if s.state == cluster.Up {
+				s.avoided = time.Now()
+			}
+			s.state = state
 		}
 	}
-	return false
+	s.parsed = end
+	return len(p), nil
+}
+
+// view returns the state of the victim, and when it last stopped being up.
+func (s *sidecar) view() (cluster.State, time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.state, s.avoided
+}
+
+func (s *sidecar) endOfLog() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return string(s.log[max(0, len(s.log)-2000):])
 }

@@ -1,9 +1,10 @@
-// Command spread measures how quickly sidecars stop using a backend that dies, and the
-// cost of their gossip: whole sidecars in this process, over an in-memory network with
-// delay, loss and partitions, and over UDP on loopback. It prints a Markdown table, and
-// writes it into docs/measurements.md with a plot beside it.
+//go:build linux
+
+// Command spread measures what a fleet of sidecars gains by gossip: the checks that a backend gets, how
+// soon all avoid a backend that has failed, and the requests that they lose to one that hangs. Each
+// sidecar is a process. It prints a Markdown table, and can write it into docs/measurements.md.
 //
-// go run ./integration/measure/spread -sizes 3,10 -rounds 5
+//	go run ./integration/measure/spread -sizes 10 -rounds 1
 package main
 
 import (
@@ -11,27 +12,40 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"os"
+	"runtime"
 	"strconv"
 	"strings"
+	"time"
 
 	"outrider/integration/tools/command"
+	"outrider/integration/tools/program"
 )
 
-func main() { command.Main("spread", run) }
+func main() {
+	runtime.LockOSThread() // a sidecar is killed when the thread that started it ends
+	command.Main("spread", run)
+}
 
 type options struct {
-	sizes  []int
-	rounds int    // for three sidecars; fewer for more of them
-	into   string // the file with the marks; empty: print alone
+	sizes   []int
+	rounds  int
+	span    time.Duration // of the traffic, and of the count of checks
+	settle  time.Duration
+	program string // empty: built from the sources
+	into    string // the file with the marks; empty: only print
 }
 
 func parse(arguments []string, to io.Writer) (options, error) {
 	var o options
 	flags := flag.NewFlagSet("spread", flag.ContinueOnError)
 	flags.SetOutput(to)
-	sizes := flags.String("sizes", "3,10,50,200", "numbers of sidecars, with commas")
-	flags.IntVar(&o.rounds, "rounds", 40, "deaths to measure with three sidecars; with more of them fewer, but five at least")
-	flags.StringVar(&o.into, "into", "", "file whose part between the marks is replaced, with spread.svg beside it; empty: print alone")
+	sizes := flags.String("sizes", "30,100", "numbers of sidecars, with commas")
+	flags.IntVar(&o.rounds, "rounds", 3, "how often a backend is killed, and made unreachable")
+	flags.DurationVar(&o.span, "span", 13*time.Second, "how long checks and lost requests are counted")
+	flags.DurationVar(&o.settle, "settle", 10*time.Second, "pause after the start of a fleet with gossip")
+	flags.StringVar(&o.program, "program", "", "absolute path of the program to measure; empty: build it")
+	flags.StringVar(&o.into, "into", "", "file whose part between the marks is replaced; empty: only print")
 	if err := flags.Parse(arguments); err != nil {
 		return o, err
 	}
@@ -42,8 +56,8 @@ func parse(arguments []string, to io.Writer) (options, error) {
 		}
 		o.sizes = append(o.sizes, n)
 	}
-	if o.rounds < 1 {
-		return o, fmt.Errorf("-rounds %d: at least 1", o.rounds)
+	if o.rounds < 1 || o.span <= 0 {
+		return o, fmt.Errorf("-rounds %d -span %v: both have to be positive", o.rounds, o.span)
 	}
 	return o, nil
 }
@@ -53,13 +67,32 @@ func run(ctx context.Context, arguments []string, out, progress io.Writer) error
 	if err != nil {
 		return err
 	}
-	r, err := measure(ctx, o, progress)
+	dir, err := os.MkdirTemp("", "outrider-spread-")
 	if err != nil {
 		return err
 	}
-	text := r.markdown(describeMachine())
+	defer os.RemoveAll(dir)
+	if o.program == "" {
+		if o.program, err = program.Build(dir); err != nil {
+			return err
+		}
+	}
+	plans := []plan{{size: 1}}
+	for _, size := range o.sizes {
+		plans = append(plans, plan{size: size}, plan{size: size, gossip: true})
+	}
+	var results []result
+	for _, p := range plans {
+		fmt.Fprintln(progress, "spread:", p)
+		r, err := measure(ctx, &fleet{plan: p, program: o.program, dir: dir}, o)
+		if err != nil {
+			return fmt.Errorf("%v: %w", p, err)
+		}
+		results = append(results, r)
+	}
+	text := markdown(results, o, describeMachine())
 	if _, err := io.WriteString(out, text); err != nil || o.into == "" {
 		return err
 	}
-	return r.keep(ctx, o.into, text)
+	return keep(o.into, text)
 }

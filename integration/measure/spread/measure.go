@@ -1,115 +1,109 @@
+//go:build linux
+
 package main
 
 import (
 	"context"
-	"slices"
-	"syscall"
+	"math/rand/v2"
+	"net/http"
+	"sync"
+	"sync/atomic"
 	"time"
+
+	"outrider/sidecar/cluster"
 )
 
-// death is the result of one failure of the victim.
-type death struct {
-	toFirst, toAll time.Duration   // since it died
-	behind         []time.Duration // of each sidecar, behind the first that turned away; the first is 0
-	packets, bytes float64         // for each sidecar, above what it sends anyway
+const (
+	requestsPerSecond = 30 // of all sidecars together
+	warmUp            = 2 * time.Second
+)
+
+// result is what one fleet has shown.
+type result struct {
+	plan
+	checks              float64 // per second, at one healthy backend
+	killed, unreachable []time.Duration
+	frozen, hungApp     int64 // lost requests
 }
 
-// die stops the victim, waits until all sidecars have stopped using it, and restarts
-// it.
-func (f *fleet) die(ctx context.Context, quiet rate) (death, error) {
-	before := f.traffic()
-	died := time.Now()
-	f.victim.die()
-	if err := until(ctx, time.Minute, "all have turned away", f.allTurned); err != nil {
-		return death{}, err
+func measure(ctx context.Context, f *fleet, o options) (r result, err error) {
+	defer f.stop()
+	r.plan = f.plan
+	if err := f.start(ctx); err != nil {
+		return r, err
 	}
-	d := f.deathAt(died)
-	pause(ctx, time.Second) // includes late messages
-	d.packets, d.bytes = f.above(before, quiet)
-	if err := f.victim.revive(); err != nil {
-		return death{}, err
+	if f.gossip {
+		if err := pause(ctx, o.settle); err != nil {
+			return r, err
+		}
 	}
-	return d, f.awaitCalm(ctx)
+	var counting sync.WaitGroup
+	counting.Go(func() { r.frozen = f.lostTo(ctx, f.busy[0], o.span, func(s *sidecar) string { return s.listen }) })
+	if f.gossip {
+		counting.Go(func() { r.hungApp = f.lostTo(ctx, f.apps[0], o.span, func(s *sidecar) string { return s.calls }) })
+	}
+	before, began := f.steady.connections.Load(), time.Now()
+	counting.Wait()
+	r.checks = float64(f.steady.connections.Load()-before) / time.Since(began).Seconds()
+
+	if r.killed, err = f.avoidedAfter(ctx, f.victim.kill, o.rounds); err != nil {
+		return r, err
+	}
+	r.unreachable, err = f.avoidedAfter(ctx, f.victim.cutOff, o.rounds)
+	return r, err
 }
 
-func (f *fleet) allTurned() bool {
-	return !slices.ContainsFunc(f.sidecars, func(s *sidecar) bool { return s.turnedAt().IsZero() })
+// lostTo sends requests to random sidecars, freezes a backend, and returns how many fail within span.
+func (f *fleet) lostTo(ctx context.Context, b *backend, span time.Duration, address func(*sidecar) string) int64 {
+	client := &http.Client{Transport: new(http.Transport), Timeout: patience}
+	defer client.CloseIdleConnections()
+	var (
+		lost     atomic.Int64
+		requests sync.WaitGroup
+	)
+	tick := time.NewTicker(time.Second / requestsPerSecond)
+	defer tick.Stop()
+	for freeze := time.Now().Add(warmUp); time.Since(freeze) < span && ctx.Err() == nil; <-tick.C {
+		b.frozen.Store(time.Now().After(freeze))
+		requests.Go(func() {
+			response, err := client.Get("http://" + address(f.sidecars[rand.IntN(len(f.sidecars))]))
+			if err != nil || response.Body.Close() != nil || response.StatusCode != http.StatusOK {
+				lost.Add(1)
+			}
+		})
+	}
+	requests.Wait()
+	return lost.Load()
 }
 
-func (f *fleet) deathAt(died time.Time) death {
-	var at []time.Time
-	for _, s := range f.sidecars {
-		at = append(at, s.turnedAt())
+// avoidedAfter makes the victim fail several times, and returns how soon the last sidecar avoided it.
+func (f *fleet) avoidedAfter(ctx context.Context, fail func() error, rounds int) (all []time.Duration, err error) {
+	is := func(want cluster.State) func(*sidecar) bool {
+		return func(s *sidecar) bool { state, _ := s.view(); return state == want }
 	}
-	slices.SortFunc(at, time.Time.Compare)
-	d := death{toFirst: at[0].Sub(died), toAll: at[len(at)-1].Sub(died)}
-	for _, t := range at {
-		d.behind = append(d.behind, t.Sub(at[0]))
+	for range rounds {
+		if err := pause(ctx, time.Second+rand.N(time.Second)); err != nil { // at any phase of the checks
+			return nil, err
+		}
+		failed := time.Now()
+		if err := fail(); err != nil {
+			return nil, err
+		}
+		if err := f.await(ctx, "all have ejected the backend", is(cluster.Down)); err != nil {
+			return nil, err
+		}
+		var last time.Duration
+		for _, s := range f.sidecars {
+			_, avoided := s.view()
+			last = max(last, avoided.Sub(failed))
+		}
+		all = append(all, last)
+		if err := f.victim.restart(); err != nil {
+			return nil, err
+		}
+		if err := f.await(ctx, "all use the backend again", is(cluster.Up)); err != nil {
+			return nil, err
+		}
 	}
-	return d
-}
-
-// traffic is the amount sent up to a time.
-type traffic struct {
-	at             time.Time
-	packets, bytes uint64
-}
-
-// rate is the traffic of a sidecar per second.
-type rate struct{ packets, bytes float64 }
-
-func (f *fleet) traffic() traffic {
-	return traffic{time.Now(), f.meter.packets.Load(), f.meter.bytes.Load()}
-}
-
-func (f *fleet) above(before traffic, quiet rate) (packets, bytes float64) {
-	now, n := f.traffic(), float64(len(f.sidecars))
-	span := now.at.Sub(before.at).Seconds()
-	packets = float64(now.packets-before.packets)/n - quiet.packets*span
-	bytes = float64(now.bytes-before.bytes)/n - quiet.bytes*span
-	return packets, bytes
-}
-
-// idle measures the traffic of a fleet while nothing happens, and the CPU time of this
-// process, per sidecar and second.
-func (f *fleet) idle(ctx context.Context, span time.Duration) (quiet rate, cpu time.Duration) {
-	before, used := f.traffic(), processTime()
-	select {
-	case <-time.After(span):
-	case <-ctx.Done():
-	}
-	seconds := time.Since(before.at).Seconds()
-	quiet.packets, quiet.bytes = f.above(before, rate{})
-	quiet.packets, quiet.bytes = quiet.packets/seconds, quiet.bytes/seconds
-	return quiet, time.Duration(float64(processTime()-used) / seconds / float64(len(f.sidecars)))
-}
-
-func processTime() time.Duration {
-	var used syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
-		return 0
-	}
-	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
-}
-
-// catchUp disconnects the last sidecar, stops the victim meanwhile, and measures how
-// soon after reconnecting the sidecar has its peers' claims.
-func (f *fleet) catchUp(ctx context.Context, cut time.Duration) (time.Duration, error) {
-	last := f.sidecars[len(f.sidecars)-1]
-	f.network.isolate(last.host, true)
-	f.victim.die()
-	select {
-	case <-time.After(cut):
-	case <-ctx.Done():
-	}
-	f.network.isolate(last.host, false)
-	healed := time.Now()
-	if err := until(ctx, time.Minute, "who was cut off has caught up", func() bool { return last.holds(f.victim) }); err != nil {
-		return 0, err
-	}
-	took := time.Since(healed)
-	if err := f.victim.revive(); err != nil {
-		return 0, err
-	}
-	return took, f.awaitCalm(ctx)
+	return all, nil
 }
