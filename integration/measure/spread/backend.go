@@ -3,6 +3,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"net/http"
@@ -32,7 +33,9 @@ func newBackend() (b *backend, err error) {
 }
 
 func (b *backend) start() error {
-	ln, err := net.Listen("tcp", b.address)
+	var plain net.ListenConfig
+	plain.SetMultipathTCP(false) // which takes no filter
+	ln, err := plain.Listen(context.Background(), "tcp", b.address)
 	if err != nil {
 		return fmt.Errorf("start a backend: %w", err)
 	}
