@@ -238,6 +238,18 @@ func TestReportsHideTheSecretsOfACassetteAndAssertionsCompareThem(t *testing.T) 
 	}
 }
 
+func TestACassetteWarnsOfAPartOfMatchThatCannotWork(t *testing.T) {
+	t.Parallel()
+	s := start(t, cassetteOf(theService(t), filepath.Join(t.TempDir(), "a.har"), `, match: [path, "header:Authorization"]`))
+	s.log.await(t, "a cassette has a problem")
+	c, err := s.load()
+	if err != nil {
+		t.Fatal(err)
+	}
+	warnings, err := app.InspectCassettes(c)
+	expectText(t, fmt.Sprint(warnings, err), "header:Authorization in match cannot tell values apart")
+}
+
 func TestAStandInIsNeitherRecordedNorHiddenByACassette(t *testing.T) {
 	t.Parallel()
 	service, standIn := theService(t), newBackend(t, "stand-in")

@@ -3,42 +3,71 @@ package cassette
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"outrider/sidecar/cassette/internal/redact"
 )
 
-// checkSeries warns if only a redacted value tells an entry from one with another response. The caller
-// holds mu.
-func (c *Cassette) checkSeries(e *entry) {
-	for _, other := range c.index.series[e.key] {
-		if other.answer != e.answer {
-			c.checkValues(other, e.uncompared)
+// checkSeries warns if only a credential tells an entry from one with another response. The caller holds mu.
+func (c *Cassette) checkSeries(e *entry, series []*entry) {
+	for _, other := range series {
+		if other.answer != e.answer || c.rules.vault.IsCarried(other.issues) && !slices.Equal(other.issues, e.issues) {
+			c.checkKeys(e, other.keys, e.keys)
 		}
 	}
 }
 
-// checkAnswer warns if an entry may be the response to another request. The caller holds mu.
-func (c *Cassette) checkAnswer(e *entry, l *lookup) {
-	c.checkSeries(e)
-	if len(e.uncompared) > 0 && c.progress.recorded[e.digest] { // the values of earlier runs are not known
-		c.checkValues(e, l.asRecorded().masked.Named)
+// checkAnswer warns if an entry of a series may be the response to another request. The caller holds mu.
+func (c *Cassette) checkAnswer(e *entry, series []*entry, l *lookup) {
+	const remedy = "; if that is wrong, run these tests once with mode: record"
+	r := &c.rules
+	c.checkSeries(e, series)
+	c.checkCaller(e, series, l.caller())
+	if len(r.loginOf(e)) > 0 && len(l.login()) > 0 && shared(l.login(), e.credentials) == 0 {
+		c.warnOnce(e, "gets a response that was recorded after a different login"+remedy)
 	}
-	if c.progress.recorded[e.digest] && e.authorized != c.rules.isAuthorized(l.request) {
-		c.warnOnce(e, "was sent with and without Authorization, and only one of them is recorded; if their responses differ, run these tests once with mode: record")
+	if name := r.missingVariable(e, l); name != "" && !c.carriesPlaceholder(l) {
+		c.warnOnce(e, "gets a response that was recorded with the value of "+printable(name)+", although it carries another one"+remedy)
 	}
-	if len(c.rules.vault.Issued(e.credentials)) > 0 && len(l.login()) > 0 && shared(l.login(), e.credentials) == 0 {
-		c.warnOnce(e, "gets a response that was recorded after a different login; if that is wrong, run these tests once with mode: record")
+	if difference := r.otherVariant(e, l.request); difference != "" {
+		c.warnOnce(e, "gets the response to another request: "+difference+"; otherwise run this test once with mode: record")
+	}
+	if c.index.isGuess(e, l) {
+		c.warnOnce(e, "was recorded with a credential from a response, and is now sent with another value in its place; "+
+			`if that value is not a secret, add "!NAME" to redact and record again; if the app knows it beforehand, put it in a variable of redact_env`)
 	}
 }
 
-// checkValues warns of each value that differs from that of an entry, unless a response has issued it.
-func (c *Cassette) checkValues(e *entry, values []redact.Named) {
-	for _, v := range values {
-		if !slices.Contains(e.uncompared, v) && len(c.rules.vault.Issued(redact.Placeholders(v.Value))) == 0 {
-			c.warnOnce(e, fmt.Sprintf(`was sent with different values of %s, which counts as a credential and is not compared, so one request may get the response to another; `+
-				`if it is not a secret, add "!%[1]s" to redact and record again; if it does not matter, add it to ignore`, printable(v.Name)))
+// checkCaller warns if an entry answers different callers in this run. The caller holds mu.
+func (c *Cassette) checkCaller(e *entry, series []*entry, now caller) {
+	first, known := c.progress.callers[e.digest]
+	if !known {
+		c.progress.callers[e.digest] = now
+		return
+	}
+	if !slices.ContainsFunc(series, func(other *entry) bool { return !slices.Equal(c.rules.fixed(other.keys), c.rules.fixed(e.keys)) }) {
+		c.checkKeys(e, first.keys, now.keys) // otherwise the responses to several keys are known
+	}
+	for _, name := range slices.Concat(first.fields, now.fields) {
+		if name != "Cookie" && slices.Contains(first.fields, name) != slices.Contains(now.fields, name) {
+			c.warnOnce(e, "was sent with and without "+printable(name)+", and only one of them is recorded; if their responses differ, run these tests once with mode: record")
 		}
 	}
+}
+
+// checkKeys warns of each name under which two requests have different keys, unless responses have issued both.
+func (c *Cassette) checkKeys(e *entry, a, b []redact.Named) {
+	check := func(keys, others []redact.Named) {
+		for _, key := range c.rules.fixed(keys) {
+			if !slices.Contains(others, key) && slices.ContainsFunc(others, func(other redact.Named) bool { return other.Name == key.Name }) {
+				c.warnOnce(e, fmt.Sprintf(`was sent with different values of %s, which counts as a credential and is not compared, so one request may get the response to another; `+
+					`to tell secrets apart, put them in variables of redact_env and record again; `+
+					`if it is not a secret, add "!%[1]s" to redact and record again; if it does not matter, add it to ignore`, printable(key.Name)))
+			}
+		}
+	}
+	check(a, b)
+	check(b, a)
 }
 
 // warnOnce reports a problem of the request of an entry. The caller holds mu.
@@ -47,4 +76,25 @@ func (c *Cassette) warnOnce(e *entry, problem string) {
 		c.warned[err.Error()] = true
 		c.options.Warn(err)
 	}
+}
+
+// UselessParts returns an error for each part in Options.Match that cannot tell requests apart.
+func (c *Cassette) UselessParts() (all []error) {
+	for _, part := range c.options.Match {
+		var reason string
+		switch name, isField := strings.CutPrefix(part, HeaderPart); {
+		case !isField:
+			continue
+		case !Keeps(name):
+			reason = "that header is not recorded; send the value in another header, or use a cluster for each value"
+		case c.rules.names.Ignores(name):
+			reason = "ignore lists that header; remove it from one of them"
+		case c.rules.isCredential(name):
+			reason = fmt.Sprintf(`credentials are not compared; put them in variables of redact_env, or add "!%s" to redact if it is not a secret`, name)
+		default:
+			continue
+		}
+		all = append(all, fmt.Errorf("%s: %s in match cannot tell values apart, because %s", c.options.File, part, reason))
+	}
+	return all
 }

@@ -6,7 +6,6 @@ package cassette
 import (
 	"errors"
 	"io/fs"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -39,6 +38,9 @@ type Options struct {
 	Reason string
 	// Secrets may be shared with other cassettes, so that each replaces what one has found. Optional.
 	Secrets *Secrets
+	// Variables are secrets by their names. Requests that carry different ones have different callers, and
+	// the file has the names. Optional.
+	Variables map[string]string
 	// Warn receives a problem with the file while the cassette is in use. Optional.
 	Warn func(error)
 }
@@ -74,6 +76,7 @@ func Open(o Options) (*Cassette, error) {
 	if o.Secrets != nil {
 		o.Secrets.addNames(o.Redact)
 	}
+	c.rules.addVariables()
 	if c.options.Warn == nil {
 		c.options.Warn = func(error) {}
 	}
@@ -164,42 +167,53 @@ type Event struct {
 
 // known returns all entries. The caller holds mu.
 func (c *Cassette) known() []*entry {
-	all := slices.Concat(c.saved.entries, c.pending)
+	all := slices.Clone(c.saved.entries)
+	for _, e := range c.pending {
+		at := -1
+		if e.replaces != (digest{}) {
+			at = slices.IndexFunc(all, func(old *entry) bool { return old.digest == e.replaces })
+		}
+		if at < 0 {
+			at = len(all)
+		}
+		all = slices.Insert(all, at, e)
+	}
 	return slices.DeleteFunc(all, func(e *entry) bool { return c.replaced[e] })
 }
 
 // arrange indexes the entries again. The caller holds mu.
 func (c *Cassette) arrange() {
-	c.index = newIndex(c.known())
-	c.rules.vault.Issue(slices.Collect(maps.Keys(c.index.issued)))
+	known := c.known()
+	c.index = newIndex(known)
+	for _, e := range known {
+		c.rules.vault.Use(e.key, e.credentials, e.issues)
+	}
 }
 
 // add adds a recorded exchange, and writes the file now or soon.
 func (c *Cassette) add(e *entry, l *lookup) error {
 	c.mu.Lock()
 	if c.options.Mode == Record {
-		equal, _ := c.index.find(l)
-		c.replace(equal)
-		c.replace(e.key)
+		if c.recordedBeforeRewind(e) {
+			c.mu.Unlock()
+			return nil
+		}
+		c.replaceEarlier(e, l)
 	}
-	c.checkSeries(e)
-	if c.options.Mode == Record && c.recordedBeforeRewind(e, l) {
-		c.mu.Unlock()
-		return nil
-	}
-	c.progress.add(e)
-	c.rules.vault.Issue(e.issues)
+	c.progress.add(e, l.caller())
+	c.rules.vault.Use(e.key, e.credentials, e.issues)
 	c.used = time.Now()
 	at := len(c.pending)
 	for at > 0 && c.pending[at-1].started.After(e.started) {
 		at--
 	}
 	c.pending = slices.Insert(c.pending, at, e)
-	if at == len(c.pending)-1 {
+	if at == len(c.pending)-1 && e.replaces == (digest{}) {
 		c.index.add(e)
 	} else {
 		c.arrange()
 	}
+	c.checkSeries(e, c.seriesFor(l))
 	wait := time.Until(c.next)
 	if wait > 0 && c.later == nil {
 		c.later = time.AfterFunc(wait, c.writeLate)
@@ -209,29 +223,4 @@ func (c *Cassette) add(e *entry, l *lookup) error {
 		return nil
 	}
 	return c.Flush()
-}
-
-// replace drops the entries of earlier runs that have a key. The caller holds mu.
-func (c *Cassette) replace(key string) {
-	earlier := only(c.index.series[key], func(e *entry) bool { return !c.progress.recorded[e.digest] })
-	if key == "" || len(earlier) == 0 || len(earlier) < len(c.index.series[key]) { // the rest is from another sidecar
-		return
-	}
-	for _, e := range earlier {
-		c.replaced[e] = true
-	}
-	c.arrange()
-}
-
-// recordedBeforeRewind reports whether an earlier test has recorded the entry that will be played in
-// place of e, and counts that as answered. The caller holds mu.
-func (c *Cassette) recordedBeforeRewind(e *entry, l *lookup) bool {
-	first := c.progress.advance(only(c.index.series[e.key], func(other *entry) bool {
-		return c.progress.recorded[other.digest] && slices.Equal(other.traits, e.traits) && other.cached == e.cached &&
-			other.authorized == e.authorized && shared(l.login(), other.credentials) == len(l.login())
-	}))
-	if first != nil && first.answer != e.answer {
-		c.warnOnce(e, "got a different response than before the rewind, and only the earlier one is kept; give each test its own ids, or restart the sidecar to record again")
-	}
-	return first != nil
 }

@@ -29,12 +29,18 @@ type entry struct {
 	carries  []int    // numbers of the placeholders among those credentials
 	traits   []string // see question.traits
 
-	credentials []int          // numbers of all placeholders in the request
-	uncompared  []redact.Named // the placeholders that have a name in its query or body
-	authorized  bool           // see rules.isAuthorized; false in older entries and exports
-	cached      string         // see Request.cachedVersion
-	notModified bool           // the response is a 304 for that version
-	answer      digest         // of the status and the body of the response
+	caller            // empty in an export; in version 1 only keys
+	numbered    bool  // its placeholders have numbers, as since version 2
+	credentials []int // those of the request, except in ignored fields
+	sizes       []int // lengths of the placeholders of the request
+
+	variant     []Field // see variantOf
+	varies      bool    // it answers no other variant; older entries and exports do, if there is no better one
+	cached      string  // see Request.cachedVersion
+	notModified bool    // the response is a 304 for that version
+	status      int
+	answer      digest // of the status and the body of the response
+	replaces    digest // of the entry whose place it takes in the file; zero for the end
 
 	issues         []int // numbers of the placeholders that only the response has
 	issuesVersion1 []int // lengths of those of version 1
@@ -52,17 +58,26 @@ func (r *rules) newEntry(text []byte, own bool) *entry {
 		return e
 	}
 	e.foreign = !stored.own && hostOf(string(stored.Request.URL)) != hostOf(r.origin)
-	r.index(e, request, stored.Version == 0)
-	carried := redact.Placeholders(flatten(request.Target, request.Header, request.Body))
-	e.credentials, e.cached = carried, request.cachedVersion()
-	e.authorized = stored.Version > 0 && r.isAuthorized(request)
+	e.numbered, e.varies, e.cached = stored.Version > 0, stored.Varies == "true", request.cachedVersion()
+	r.index(e, request)
+	sent := flatten(request.Target, request.Header, request.Body)
+	carried := redact.Placeholders(sent)
+	if len(carried) > 0 {
+		e.credentials, e.sizes = redact.Placeholders(flatten(request.Target, r.withoutIgnored(request.Header), request.Body)), redact.Sizes(sent)
+		slices.Sort(e.credentials)
+		e.credentials = slices.Compact(e.credentials)
+	}
+	e.variables = strings.Fields(string(stored.Variables))
 	var returned []int
 	response, err := stored.plainResponse()
 	if e.problem = cmp.Or(invalid, err); e.problem == nil {
 		all := flatten("", response.Header, response.Body)
 		returned = redact.Placeholders(all)
 		e.notModified = stored.Version > 0 && response.Status == http.StatusNotModified
-		e.answer = answerOf(response, len(returned) > 0)
+		e.status, e.answer, e.variant = response.Status, answerOf(response, len(returned) > 0), r.variantOf(request, response)
+		if e.refused() {
+			e.markRefused()
+		}
 		if stored.Version == 0 {
 			_, e.issuesVersion1 = redact.SplitVersion1(all)
 		}
@@ -70,6 +85,11 @@ func (r *rules) newEntry(text []byte, own bool) *entry {
 	r.vault.Reserve(slices.Max(slices.Concat(carried, returned, []int{0})))
 	e.issues = slices.DeleteFunc(returned, func(number int) bool { return slices.Contains(carried, number) })
 	return e
+}
+
+// refused reports whether the service has refused the credentials of the request.
+func (e *entry) refused() bool {
+	return e.status == http.StatusUnauthorized || e.status == http.StatusForbidden
 }
 
 // answerOf returns a digest that responses share if they differ only in headers and placeholders.
@@ -82,10 +102,10 @@ func answerOf(r *Response, hasPlaceholders bool) digest {
 }
 
 // index sets the fields by which an entry is found. It keeps no reference to the body.
-func (r *rules) index(e *entry, request *Request, unversioned bool) {
+func (r *rules) index(e *entry, request *Request) {
 	q := r.question(request, r.names)
 	around := strings.Split(q.text, redact.Wildcard)
-	if unversioned {
+	if !e.numbered {
 		old := r.question(request, r.names.Version1())
 		_, unnamed := redact.SplitVersion1(q.text)
 		if len(unnamed) > 0 || slices.ContainsFunc(old.masked.Values, redact.IsVersion1) {
@@ -96,10 +116,9 @@ func (r *rules) index(e *entry, request *Request, unversioned bool) {
 	if len(around) > 1 {
 		e.pattern = cloneAll(around)
 	}
-	if !unversioned || e.version1 { // exports have the real values, which are traits
-		for _, n := range q.masked.Named {
-			e.uncompared = append(e.uncompared, redact.Named{Name: strings.Clone(n.Name), Value: strings.Clone(n.Value)})
-		}
+	e.caller = r.callerOf(request, q.masked.Named)
+	if !e.numbered { // other values than placeholders are real, and are traits
+		e.caller = caller{keys: slices.DeleteFunc(e.keys, func(key redact.Named) bool { return !redact.IsVersion1(key.Value) })}
 	}
 	e.summary = question{method: q.method, path: q.path, query: q.query, headers: q.headers}
 	e.key, e.carries, e.traits = q.key(), q.masked.Placeholders, cloneAll(q.traits)
@@ -117,7 +136,7 @@ func flatten(target string, header []Field, body []byte) string {
 	var all strings.Builder
 	all.WriteString(target + "\n")
 	for _, f := range header {
-		all.WriteString(f.Value + "\n")
+		all.WriteString(f.Name + ": " + f.Value + "\n")
 	}
 	all.Write(body)
 	return all.String()

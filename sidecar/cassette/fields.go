@@ -2,6 +2,9 @@ package cassette
 
 import (
 	"crypto/md5"
+	"crypto/sha1"
+	"crypto/sha256"
+	"encoding/base64"
 	"encoding/hex"
 	"net/http"
 	"regexp"
@@ -53,6 +56,24 @@ func withoutChecksums(fields []Field) []Field {
 func hasChecksumETag(header []Field, body []byte) bool {
 	sum := md5.Sum(body)
 	return strings.EqualFold(strings.Trim(valueOf(header, "ETag"), `"`), hex.EncodeToString(sum[:]))
+}
+
+// digestIn returns the value of an ETag if it contains a digest of the body, by which a short credential in
+// that body could be guessed; otherwise "".
+func digestIn(etag string, body []byte) string {
+	const recognizable = 16 // characters; frameworks shorten digests
+	if len(etag) < recognizable {
+		return ""
+	}
+	a, b, c := md5.Sum(body), sha1.Sum(body), sha256.Sum256(body)
+	for _, sum := range [][]byte{a[:], b[:], c[:]} {
+		for _, text := range []string{hex.EncodeToString(sum), base64.StdEncoding.EncodeToString(sum), base64.URLEncoding.EncodeToString(sum)} {
+			if strings.Contains(etag, text[:recognizable]) {
+				return strings.Trim(strings.TrimPrefix(etag, "W/"), `"`)
+			}
+		}
+	}
+	return ""
 }
 
 func isRead(method string) bool { return method == http.MethodGet || method == http.MethodHead }

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
+	"unicode/utf8"
 
 	"outrider/sidecar/cassette/internal/redact"
 )
@@ -43,10 +45,12 @@ type lookup struct {
 	asRecorded  func() *question // with placeholders for the secrets that are known
 	asVersion1  func() *question
 	login       func() []int // numbers of its credentials that a recorded response has issued
+	caller      func() caller
 }
 
 func (r *rules) newLookup(request *Request) *lookup {
 	plain := *request
+	plain.Target = storable(request.Target)
 	if body, ok := request.plainBody(); ok {
 		plain.Body = body
 	}
@@ -57,16 +61,38 @@ func (r *rules) newLookup(request *Request) *lookup {
 		asVersion1: sync.OnceValue(func() *question { return r.question(&plain, r.names.Version1()) }),
 		asRecorded: sync.OnceValue(func() *question { return r.question(replaced(), r.names) }),
 		login: sync.OnceValue(func() []int {
-			header := slices.DeleteFunc(slices.Clone(replaced().Header), func(f Field) bool { return r.names.Ignores(f.Name) })
-			return r.vault.Issued(redact.Placeholders(flatten(replaced().Target, header, replaced().Body)))
+			return r.vault.Issued(redact.Placeholders(flatten(replaced().Target, r.withoutIgnored(replaced().Header), replaced().Body)))
 		}),
 	}
+	l.caller = sync.OnceValue(func() caller {
+		c := r.callerOf(&plain, l.asSent().masked.Named)
+		c.variables = r.variablesIn(&plain, l.credentials.Values)
+		return c
+	})
 	plain.filtered(r.names.Inspect(&l.credentials))
 	if r.vault.Size() < maxLearned {
 		r.vault.Learn(&l.credentials)
 	}
-	l.asSent() // always needed, so it is made before the cassette is locked
+	l.caller() // always needed, so it is made before the cassette is locked
 	return l
+}
+
+// storable returns a target that a URL in JSON can hold: it begins with a slash, is UTF-8, and has no fragment.
+func storable(target string) string {
+	var clean strings.Builder
+	if !strings.HasPrefix(target, "/") {
+		clean.WriteByte('/')
+	}
+	for target != "" {
+		r, size := utf8.DecodeRuneInString(target)
+		if r == '#' || r == utf8.RuneError && size == 1 {
+			fmt.Fprintf(&clean, "%%%02X", target[0])
+		} else {
+			clean.WriteString(target[:size])
+		}
+		target = target[size:]
+	}
+	return clean.String()
 }
 
 // choose returns the entry that answers a request; nil if it is forwarded or refused.
@@ -79,8 +105,11 @@ func (c *Cassette) choose(l *lookup) (*entry, error) {
 	}
 	c.used = time.Now()
 	if series := c.seriesFor(l); len(series) > 0 && c.options.Mode != Record {
-		switch repeats := c.progress.repeats(c.index.series[series[0].key]); {
-		case repeats == 0, c.carriesPlaceholder(l):
+		switch repeats := c.progress.repeats(series); {
+		case c.carriesPlaceholder(l):
+			return c.nextIn(series, l), nil
+		case c.options.Mode == Auto && c.rules.missingVariable(series[0], l) != "": // another caller
+		case repeats == 0:
 			return c.nextIn(series, l), nil
 		case repeats >= maxRepeats:
 			c.warnOnce(series[0], fmt.Sprintf("was recorded %d times in a row, so its last response is repeated; mode: record has no such limit", maxRepeats))
@@ -88,7 +117,7 @@ func (c *Cassette) choose(l *lookup) (*entry, error) {
 		}
 	}
 	if c.options.Mode == Play {
-		return nil, c.unknown(l.asRecorded())
+		return nil, c.unknown(l)
 	}
 	return nil, c.checkForwardable(l)
 }
@@ -96,7 +125,7 @@ func (c *Cassette) choose(l *lookup) (*entry, error) {
 // nextIn returns the recorded responses in their order, then the last one. The caller holds mu.
 func (c *Cassette) nextIn(series []*entry, l *lookup) *entry {
 	e := cmp.Or(c.progress.advance(series), series[len(series)-1])
-	c.checkAnswer(e, l)
+	c.checkAnswer(e, series, l)
 	return e
 }
 
@@ -151,9 +180,16 @@ func (r *Recording) Fallback() *Response {
 }
 
 // unknown returns the error that names the closest recorded request. The caller holds mu.
-func (c *Cassette) unknown(asked *question) error {
+func (c *Cassette) unknown(l *lookup) error {
+	asked := l.asRecorded()
 	text := fmt.Sprintf("%s is not in the cassette %s", asked.line(), c.options.File)
+	variant := ""
+	if key, as := c.index.find(l); as != nil {
+		variant = c.rules.otherVariant(c.index.series[key][0], l.request)
+	}
 	switch closest := c.rules.closest(c.known(), asked); {
+	case variant != "":
+		text += "; " + variant
 	case closest != nil && closest.text == asked.text:
 		text += "; only a 304 for another If-None-Match or If-Modified-Since is recorded"
 	case closest != nil:

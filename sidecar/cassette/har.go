@@ -20,13 +20,15 @@ const (
 // Members that begin with an underscore are our own, as the format allows.
 
 type harEntry struct {
-	Started  string      `json:"startedDateTime"`
-	Time     int64       `json:"time"`
-	Request  harRequest  `json:"request"`
-	Response harResponse `json:"response"`
-	Cache    struct{}    `json:"cache"`
-	Timings  harTimings  `json:"timings"`
-	Version  int         `json:"_outrider"`
+	Started   string      `json:"startedDateTime"`
+	Time      int64       `json:"time"`
+	Request   harRequest  `json:"request"`
+	Response  harResponse `json:"response"`
+	Cache     struct{}    `json:"cache"`
+	Timings   harTimings  `json:"timings"`
+	Version   int         `json:"_outrider"`
+	Variables []string    `json:"_variables,omitempty"` // see caller.variables
+	Varies    bool        `json:"_varies,omitempty"`    // see entry.varies
 }
 
 type harTimings struct {

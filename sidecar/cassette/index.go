@@ -2,7 +2,10 @@ package cassette
 
 import (
 	"slices"
+	"strconv"
 	"strings"
+
+	"outrider/sidecar/cassette/internal/redact"
 )
 
 // index finds the entries for a request.
@@ -48,15 +51,38 @@ func (x *index) find(l *lookup) (key string, as *question) {
 			return key, form()
 		}
 	}
+	var guessed *entry
 	for _, e := range x.patterns {
 		if as = l.asSent(); e.version1 {
 			as = l.asVersion1()
 		}
-		if !x.issuesAll(e.carries) && e.matches(as.text) {
+		issued := x.issuesAll(e.carries)
+		switch values, matches := e.match(as.text, issued); {
+		case !matches:
+		case !issued:
 			return e.key, as
+		case guessed == nil && e.mayHaveHad(values):
+			guessed = e
 		}
 	}
-	return "", nil
+	if guessed == nil {
+		return "", nil
+	}
+	return guessed.key, l.asSent()
+}
+
+// mayHaveHad reports whether values may be those that an earlier run has replaced in a request. A client
+// can know a value by itself that a response also has as a credential.
+func (e *entry) mayHaveHad(values []string) bool {
+	return e.started.IsZero() && !slices.ContainsFunc(values, func(value string) bool {
+		inJSON, _ := strconv.Unquote(`"` + value + `"`) // "" if it is not from JSON
+		return !redact.MayBecome(value, e.sizes) && !redact.MayBecome(redact.Unescape(value), e.sizes) && !redact.MayBecome(inJSON, e.sizes)
+	})
+}
+
+// isGuess reports whether find has chosen an entry by mayHaveHad.
+func (x *index) isGuess(e *entry, l *lookup) bool {
+	return x.issuesAll(e.carries) && e.key != l.asSent().key() && e.key != l.asRecorded().key()
 }
 
 // issuesAll reports whether the client gets all these placeholders from responses. They do not
@@ -65,26 +91,30 @@ func (x *index) issuesAll(numbers []int) bool {
 	return len(numbers) > 0 && !slices.ContainsFunc(numbers, func(n int) bool { return !x.issued[n] })
 }
 
-// matches reports whether a compared text fits the pattern. A credential stands for one value, or
-// one segment of the path.
-func (e *entry) matches(text string) bool {
+// match reports whether a compared text fits the pattern, and returns the values in place of its credentials.
+// A credential stands for one value, or one segment of the path; with anyText, it may contain their separators.
+func (e *entry) match(text string, anyText bool) (values []string, matches bool) {
 	pathEnd := strings.Index(text, partEnd)
 	rest, ok := strings.CutPrefix(text, e.pattern[0])
 	if !ok {
-		return false
+		return nil, false
 	}
 	for i, part := range e.pattern[1:] {
 		at := strings.Index(rest, part)
 		if i == len(e.pattern)-2 {
 			at = len(rest) - len(part)
 		}
-		if at < 0 || !strings.HasPrefix(rest[at:], part) || strings.ContainsAny(rest[:at], partEnd+`"&`) {
-			return false
+		if at < 0 || !strings.HasPrefix(rest[at:], part) || strings.Contains(rest[:at], partEnd) {
+			return nil, false
 		}
-		if inPath := len(text)-len(rest) <= pathEnd; inPath && !e.version1 && (at == 0 || strings.Contains(rest[:at], "/")) {
-			return false
+		isSegment, separators := len(text)-len(rest) <= pathEnd && !e.version1, `"&`
+		if isSegment {
+			separators = "/"
 		}
-		rest = rest[at+len(part):]
+		if isSegment && at == 0 || !anyText && strings.ContainsAny(rest[:at], separators) {
+			return nil, false
+		}
+		values, rest = append(values, rest[:at]), rest[at+len(part):]
 	}
-	return true
+	return values, true
 }

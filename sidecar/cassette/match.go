@@ -29,6 +29,8 @@ type rules struct {
 	pauses bool       // see Options.Pauses
 	origin string     // see Options.Origin
 	folder string     // of the file
+
+	variables map[string]string // see Options.Variables
 }
 
 // Parts returns the parts of a request that are compared by default.
@@ -38,7 +40,7 @@ func Parts() []string { return []string{"method", "path", "query", "body"} }
 const HeaderPart = "header:"
 
 func newRules(o Options) rules {
-	r := rules{vault: &cmp.Or(o.Secrets, new(Secrets)).vault, parts: o.Match, pauses: o.Pauses, origin: o.Origin, folder: filepath.Dir(o.File)}
+	r := rules{vault: &cmp.Or(o.Secrets, new(Secrets)).vault, parts: o.Match, pauses: o.Pauses, origin: o.Origin, folder: filepath.Dir(o.File), variables: o.Variables}
 	var ignored []string
 	for _, item := range o.Ignore {
 		if strings.HasPrefix(item, "/") {
@@ -52,6 +54,13 @@ func newRules(o Options) rules {
 		r.parts = Parts()
 	}
 	return r
+}
+
+// addVariables makes the values of the variables secret.
+func (r *rules) addVariables() {
+	for _, value := range r.variables {
+		r.vault.Add(value)
+	}
 }
 
 // question is a request in the form in which requests are compared: without credentials, and
@@ -83,7 +92,7 @@ func (r *rules) question(request *Request, names redact.Names) *question {
 	q.path = maskFor("path").Target(r.withoutIgnoredSegments(path))
 	q.query = r.comparedPairs(maskFor("query").Target("?" + query)[1:])
 	contentType := valueOf(request.Header, "Content-Type")
-	q.body, q.json = r.comparedBody(contentType, maskFor("body").Body(contentType, string(request.Body)))
+	q.body, q.json = r.comparedBody(names, contentType, maskFor("body").Body(contentType, string(request.Body)))
 	q.headers = r.comparedFields(request.Header, names.Mask(&q.masked))
 	q.text, q.traits = q.compared(), r.traitsOf(request, &q.masked)
 	return q
@@ -161,12 +170,12 @@ func (r *rules) traitsOf(request *Request, masked *redact.Masked) []string {
 }
 
 // comparedBody returns a body in one notation, and its value if it is JSON.
-func (r *rules) comparedBody(contentType, body string) (text string, value any) {
+func (r *rules) comparedBody(names redact.Names, contentType, body string) (text string, value any) {
 	if boundary := redact.Boundary(contentType); boundary != "" {
 		return withoutBoundaries(boundary, body), nil
 	}
 	body = charset.ToUTF8(contentType, body)
-	if redact.IsForm(contentType, body) {
+	if names.IsForm(contentType, body) {
 		return join(r.comparedPairs(body)), nil
 	}
 	if strings.Contains(contentType, "json") || strings.ContainsAny(body, "{[") {

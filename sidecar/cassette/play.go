@@ -35,6 +35,7 @@ func (r *rules) response(e *entry, to *Request) (*Response, error) {
 	if asSent := s.applyCoding(response, to); !asSent || e.hasVersion1Body(response) {
 		response.Header, response.Trailer = withoutChecksums(response.Header), withoutChecksums(response.Trailer)
 	}
+	s.renewCookies(response.Header, time.Now())
 	r.returnIgnored(response, string(s.Request.URL), to.Target)
 	if isEventStream(valueOf(response.Header, "Content-Type")) && compression(valueOf(response.Header, "Content-Encoding")) == "" {
 		for i, size := range eventsOf(string(response.Body)) {

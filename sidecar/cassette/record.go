@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -56,11 +57,33 @@ func (r *Recording) IsEventStream() bool {
 // End records the exchange: it can be answered from now on, and is in the file when End returns nil.
 func (r *Recording) End(trailer []Field) error {
 	r.response.Trailer = trailer
+	c := r.cassette
 	e, err := r.entry()
+	if err == nil && c.inherit(e, r.lookup()) {
+		e, err = r.entry()
+	}
 	if err != nil {
 		return err
 	}
-	return r.cassette.add(e, r.lookup())
+	if !c.rules.findsLater(e, r.lookup()) {
+		c.mu.Lock()
+		c.warnOnce(e, `may not be found in a later run, because a value that counts as a credential was replaced where it has no name; `+
+			`put it in a variable of redact_env, or add "!NAME" to redact if it is not a secret, and record again`)
+		c.mu.Unlock()
+	}
+	return c.add(e, r.lookup())
+}
+
+// findsLater reports whether a sidecar that has not learned any credential finds the entry for its request.
+// For those that responses issue, it will get placeholders.
+func (r rules) findsLater(e *entry, l *lookup) bool {
+	if e.key == l.asSent().key() || len(r.vault.Issued(e.carries)) > 0 {
+		return true
+	}
+	r.vault = new(redact.Vault)
+	r.addVariables()
+	_, as := newIndex([]*entry{e}).find(r.newLookup(l.request))
+	return as != nil
 }
 
 // Truncate notes that the service has broken off the response. It is played like that.
@@ -86,7 +109,8 @@ func (r *Recording) entry() (*entry, error) {
 		Timings:  harTimings{Wait: r.answered.Sub(r.started).Milliseconds(), Receive: time.Since(r.answered).Milliseconds()},
 		Request:  newRequest(q.Method, r.cassette.options.Origin+request.Target, request.Header, string(request.Body)),
 		Response: r.newResponse(response.Header, string(response.Body)),
-		Version:  formatVersion,
+		Version:  formatVersion, Variables: r.lookup().caller().variables,
+		Varies: slices.ContainsFunc(r.cassette.rules.variantOf(request, response), isDecisive),
 	}
 	h.Response.Trailer = packFields(response.Trailer)
 	if compression(coding) != "" && bytes.Equal(response.Body, plain) && len(a.Body) > 0 {
@@ -100,6 +124,9 @@ func (r *Recording) entry() (*entry, error) {
 		return nil, err
 	}
 	e := r.cassette.rules.newEntry(bytes.TrimSpace(text.Bytes()), true)
+	if e.problem != nil {
+		return nil, fmt.Errorf("the request was not recorded in %s: it could not be played: %w", r.cassette.options.File, e.problem)
+	}
 	e.started = r.started
 	return e, nil
 }
@@ -124,6 +151,9 @@ func (r *Recording) redacted(plain []byte) (*Request, *Response) {
 		response.Header, response.Trailer = withoutChecksums(response.Header), withoutChecksums(response.Trailer)
 		if hasChecksumETag(response.Header, r.response.Body) {
 			response.Header = without(response.Header, "ETag")
+		} else if tag := digestIn(valueOf(received.Header, "ETag"), plain); tag != "" { // clients may need an ETag
+			vault.Add(tag)
+			response.Header = filterFields(vault.Replace(names, redact.ForResponse), withoutChecksums(slices.Clone(received.Header)))
 		}
 	}
 	return request, response

@@ -12,29 +12,45 @@ type progress struct {
 	recorded map[digest]bool // since the sidecar has started
 	recent   map[digest]bool // recorded since the last rewind or pause
 	answered map[digest]int  // played or recorded since the last rewind; a file may repeat an entry
+
+	callers map[digest]caller // the first that an entry has answered, with its real keys
+	claims  map[string]bool   // the requests and callers that have chosen the entries that they replace
+	claimed map[digest]string // those entries
 }
 
-func newProgress() progress { return progress{map[digest]bool{}, map[digest]bool{}, map[digest]int{}} }
+func newProgress() progress {
+	return progress{map[digest]bool{}, map[digest]bool{}, map[digest]int{}, map[digest]caller{}, map[string]bool{}, map[digest]string{}}
+}
 
 func (p progress) clone() progress {
-	return progress{maps.Clone(p.recorded), maps.Clone(p.recent), maps.Clone(p.answered)}
+	return progress{maps.Clone(p.recorded), maps.Clone(p.recent), maps.Clone(p.answered), map[digest]caller{}, maps.Clone(p.claims), maps.Clone(p.claimed)}
 }
 
-func (p progress) add(e *entry) {
-	p.recorded[e.digest], p.recent[e.digest] = true, true
+func (p progress) add(e *entry, by caller) {
+	p.recorded[e.digest], p.recent[e.digest], p.callers[e.digest] = true, true, by
 	p.answered[e.digest]++
 }
 
-// advance returns the first entry that has not answered yet, and counts it; nil if all have.
-func (p progress) advance(series []*entry) *entry {
+func (p progress) hasRecorded(e *entry) bool { return p.recorded[e.digest] }
+
+// next returns the first entry that has not answered yet; nil if all have.
+func (p progress) next(series []*entry) *entry {
 	passed := map[digest]int{}
 	for _, e := range series {
 		if passed[e.digest]++; passed[e.digest] > p.answered[e.digest] {
-			p.answered[e.digest]++
 			return e
 		}
 	}
 	return nil
+}
+
+// advance is next, and counts the entry as answered.
+func (p progress) advance(series []*entry) *entry {
+	e := p.next(series)
+	if e != nil {
+		p.answered[e.digest]++
+	}
+	return e
 }
 
 // repeats counts the recent entries of a series.
@@ -49,7 +65,9 @@ func (c *Cassette) seriesFor(l *lookup) []*entry {
 		return nil
 	}
 	cached := l.request.cachedVersion()
-	series := only(c.index.series[key], func(e *entry) bool { return !e.notModified || e.cached == cached })
+	series := only(c.index.series[key], func(e *entry) bool {
+		return (!e.notModified || e.cached == cached) && (!e.varies || c.rules.otherVariant(e, l.request) == "")
+	})
 	if slices.ContainsFunc(series, func(e *entry) bool { return e.notModified }) {
 		series = only(series, func(e *entry) bool { return e.cached == cached })
 	}
@@ -57,15 +75,9 @@ func (c *Cassette) seriesFor(l *lookup) []*entry {
 	series = prefer(series, func(e *entry) bool {
 		return !errors.Is(e.problem, errNoResponse) && (cached != "" || !errors.Is(e.problem, errNotModified))
 	})
-	authorized := c.rules.isAuthorized(l.request)
-	series = prefer(preferTraits(series, as), func(e *entry) bool { return e.authorized == authorized })
-	return c.rules.preferLogin(series, l)
-}
-
-// isAuthorized reports whether a request has an Authorization field that is not ignored. Cookies do
-// not count, because clients drop those that have expired since the recording.
-func (r *rules) isAuthorized(request *Request) bool {
-	return valueOf(request.Header, "Authorization") != "" && !r.names.Ignores("Authorization")
+	series = c.rules.preferCaller(preferTraits(series, as), l)
+	series = prefer(series, func(e *entry) bool { return c.rules.otherVariant(e, l.request) == "" })
+	return prefer(series, func(e *entry) bool { return len(c.rules.differing(e, l.request)) == 0 })
 }
 
 func preferTraits(series []*entry, asked *question) []*entry {
@@ -76,20 +88,6 @@ func preferTraits(series []*entry, asked *question) []*entry {
 		}
 	}
 	return prefer(series, func(e *entry) bool { return slices.Equal(e.traits, traits) })
-}
-
-// preferLogin returns the entries that were recorded with the same issued credentials as a request
-// has, and those with credentials of unknown origin.
-func (r *rules) preferLogin(series []*entry, l *lookup) []*entry {
-	most := 0
-	for _, e := range series {
-		if len(e.credentials) > 0 {
-			most = max(most, shared(l.login(), e.credentials))
-		}
-	}
-	return only(series, func(e *entry) bool {
-		return most == 0 || shared(l.login(), e.credentials) == most || len(e.credentials) > 0 && len(r.vault.Issued(e.credentials)) == 0
-	})
 }
 
 // shared counts the items of a that b has, too.

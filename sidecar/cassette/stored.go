@@ -19,8 +19,12 @@ import (
 // stored is an entry as it is read. It has only the members that playing needs, because programs
 // disagree about the types of the others.
 type stored struct {
-	Version number `json:"_outrider"`
-	Request struct {
+	Version   number `json:"_outrider"`
+	Started   scalar `json:"startedDateTime"`
+	Time      number `json:"time"`
+	Variables scalar `json:"_variables"`
+	Varies    scalar `json:"_varies"`
+	Request   struct {
 		Method, URL scalar
 		Headers     storedFields
 		PostData    storedBody

@@ -39,16 +39,13 @@ func (r *Registry) openCassette(u *Cluster, before config.Cluster) error {
 	log := r.options.Log.WithField("cluster", u.Config.Name)
 	o := cassetteOptions(&u.Config)
 	o.Secrets = &r.cassettes.secrets
-	for _, value := range c.Secrets {
-		o.Secrets.Add(value)
-	}
 	o.Warn = func(err error) { log.WithError(err).Warn("a cassette has a problem") }
 	opened, err := cassette.Open(o)
 	if err != nil {
 		return err
 	}
-	if err := opened.Unplayable(); err != nil {
-		o.Warn(err)
+	for _, problem := range problemsOf(opened) {
+		o.Warn(problem)
 	}
 	if c.Mode == config.CassettePlay && opened.Len() == 0 {
 		log.Warn("the cassette " + c.File + " has no recorded requests, so every request to this cluster gets a 504; record them with mode: auto")
@@ -145,7 +142,7 @@ func (r *Registry) Rewind(clusters []string) (rewound []string, err error) {
 func cassetteOptions(of *config.Cluster) cassette.Options {
 	c := &of.Cassette
 	o := cassette.Options{
-		File: c.File, Mode: cassette.Mode(c.Mode), Match: c.Match, Redact: c.Redact, Ignore: c.Ignore,
+		File: c.File, Mode: cassette.Mode(c.Mode), Match: c.Match, Redact: c.Redact, Ignore: c.Ignore, Variables: c.Variables,
 		Pauses: c.Speed == config.CassetteRecorded, Origin: originOf(of),
 	}
 	if c.InCI {
@@ -154,8 +151,8 @@ func cassetteOptions(of *config.Cluster) cassette.Options {
 	return o
 }
 
-// InspectCassettes reads the cassettes of a configuration, and returns warnings about entries that
-// cannot be played. A file that does not exist yet is no error.
+// InspectCassettes reads the cassettes of a configuration, and returns warnings about what cannot
+// work in them. A file that does not exist yet is no error.
 func InspectCassettes(c *config.Config) (warnings []string, err error) {
 	for i := range c.Clusters {
 		of := &c.Clusters[i]
@@ -166,11 +163,20 @@ func InspectCassettes(c *config.Config) (warnings []string, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("cluster %s: %w", of.Name, err)
 		}
-		if err := opened.Unplayable(); err != nil {
-			warnings = append(warnings, err.Error())
+		for _, problem := range problemsOf(opened) {
+			warnings = append(warnings, problem.Error())
 		}
 	}
 	return warnings, nil
+}
+
+// problemsOf returns what cannot work in a cassette that is usable otherwise.
+func problemsOf(c *cassette.Cassette) []error {
+	all := c.UselessParts()
+	if err := c.Unplayable(); err != nil {
+		all = append(all, err)
+	}
+	return all
 }
 
 // originOf returns the scheme and the host in the recorded URLs of a cluster.

@@ -26,14 +26,16 @@ func (f Filter) Body(contentType, body string) string {
 }
 
 func (f Filter) decoded(contentType, text string) string {
-	if clean, ok := f.json(data, text); ok {
-		return clean
+	if !f.names.IsForm(contentType, text) {
+		if clean, ok := f.json(data, text); ok {
+			return clean
+		}
 	}
 	f.sized = strings.ContainsFunc(text, isBinary)
 	switch media := mediaType(contentType); {
 	case f.sized && !utf8.ValidString(text):
 		return f.by.search(text, true)
-	case IsForm(contentType, text):
+	case f.names.IsForm(contentType, text):
 		return f.pairs(text, f.names.role)
 	case media == "application/http" && f.depth < maxDepth:
 		return f.part(text)
@@ -50,9 +52,11 @@ func mediaType(contentType string) string {
 	return strings.ToLower(strings.TrimSpace(media))
 }
 
-// IsForm reports whether a body is a form. Clients such as curl declare JSON and XML as one, too.
-func IsForm(contentType, body string) bool {
-	return mediaType(contentType) == "application/x-www-form-urlencoded" && !beginsWith(body, "{<") && !isJSON(body)
+// IsForm reports whether a body is a form. Clients such as curl declare JSON and XML as one, too,
+// and version 1 has believed them.
+func (n Names) IsForm(contentType, body string) bool {
+	return mediaType(contentType) == "application/x-www-form-urlencoded" &&
+		(n.version1 && strings.Contains(body, "=") || !beginsWith(body, "{<") && !isJSON(body))
 }
 
 // lines filters lines of which each may be JSON. In an event stream, a name precedes it.

@@ -96,7 +96,7 @@ func (f Filter) cookies(value string) string {
 			parts[i] = f.by.search(part, false)
 		} else {
 			bare := strings.Trim(content, `"`)
-			parts[i] = name + "=" + strings.Replace(content, bare, f.escaped(f.names.cookieRole(name, content), bare, percent), 1)
+			parts[i] = name + "=" + strings.Replace(content, bare, f.cookie(name, bare), 1)
 		}
 	}
 	return strings.Join(parts, ";")

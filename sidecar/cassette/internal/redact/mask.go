@@ -12,6 +12,8 @@ type Masked struct {
 	Values       []string // credentials, found by their name or form
 	Placeholders []int    // numbers of the placeholders in other places
 	Named        []Named  // the values that have a name in a query or a body
+
+	local []string // those of Values that are replaced only where they were found
 }
 
 // Named is a credential with its name.

@@ -3,6 +3,7 @@ package redact
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -84,4 +85,37 @@ func WithoutNumbers(text string) string {
 		return text
 	}
 	return anyPlaceholder.ReplaceAllLiteralString(text, Wildcard)
+}
+
+// Sizes returns the lengths of the placeholders in a text.
+func Sizes(text string) (all []int) {
+	for _, found := range anyPlaceholder.FindAllString(text, -1) {
+		all = append(all, len(found))
+	}
+	return all
+}
+
+// MayBecome reports whether a value would be replaced wherever it occurs, by a placeholder of one of these sizes.
+func MayBecome(value string, sizes []int) bool {
+	return value == Wildcard || isUnusual(value) && slices.Contains(sizes, max(len(value), len(Wildcard)))
+}
+
+// A Label is a placeholder with the word before it, which is usually its name.
+type Label struct {
+	Name   string
+	Number int
+}
+
+// Labels returns the first occurrence of each placeholder in a text.
+func Labels(text string) (all []Label) {
+	inValue := func(r rune) bool { return isAlphanumeric(r) || strings.ContainsRune("_.-", r) }
+	seen := map[int]bool{}
+	for _, at := range anyPlaceholder.FindAllStringIndex(text, -1) {
+		before := strings.TrimRightFunc(strings.TrimRightFunc(text[:at[0]], inValue), func(r rune) bool { return !inValue(r) })
+		if number := Placeholders(text[at[0]:at[1]])[0]; !seen[number] {
+			seen[number] = true
+			all = append(all, Label{before[len(strings.TrimRightFunc(before, inValue)):], number})
+		}
+	}
+	return all
 }

@@ -63,7 +63,7 @@ func (f Filter) parameters(s string) string {
 		if of == data {
 			continue
 		}
-		if m := assigned.FindStringSubmatchIndex(after); m != nil {
+		if m := assigned.FindStringSubmatchIndex(after); m != nil && (m[6] < 0 || !f.isCode(after[m[6]:m[7]])) {
 			from, to := max(m[2], m[4], m[6]), max(m[3], m[5], m[7]) // of the group that has matched
 			edited.replace(at+from, at+to, f.escaped(of, after[from:to], percent))
 			at += to

@@ -23,7 +23,8 @@ type Vault struct {
 	mu        sync.RWMutex   // guards the fields below
 	numbers   map[string]int // by value
 	last      int            // the highest number in use
-	issued    map[int]bool   // the numbers that clients get from responses
+	issued    map[int]string // the numbers that clients get from responses, with the request for each
+	carried   map[int]bool   // the numbers that recorded requests have
 	spellings map[string]spelling
 	lengths   map[string][]int // of the spellings, ascending, by their first bytes
 	begins    [256]bool        // first bytes of the spellings
@@ -79,13 +80,17 @@ func (v *Vault) Size() int {
 // Learn adds those values that are so unusual that they mean the same credential everywhere.
 func (v *Vault) Learn(found *Masked) {
 	for _, value := range found.Values {
-		hasDigit := strings.ContainsFunc(value, unicode.IsDigit)
-		isName := !hasDigit && (Names{}).role(value) == credential // such as access_token
-		unusual := len(value) >= unmistakable || hasDigit && strings.ContainsFunc(value, unicode.IsLetter)
-		if unusual && !isName && !hasMark(value) && !IsVersion1(value) {
+		if isUnusual(value) && !slices.Contains(found.local, value) {
 			v.add(value, len(value) >= unmistakable)
 		}
 	}
+}
+
+func isUnusual(value string) bool {
+	hasDigit := strings.ContainsFunc(value, unicode.IsDigit)
+	isName := !hasDigit && (Names{}).role(value) == credential // such as access_token
+	isLong := len(value) >= unmistakable || len(value) >= shortest && hasDigit && strings.ContainsFunc(value, unicode.IsLetter)
+	return isLong && !isName && !hasMark(value) && !IsVersion1(value)
 }
 
 // Reserve keeps new placeholders from getting this number or a lower one.
@@ -95,23 +100,64 @@ func (v *Vault) Reserve(number int) {
 	v.last = max(v.last, number)
 }
 
-// Issue notes that clients get these placeholders from a response.
-func (v *Vault) Issue(numbers []int) {
+// Use notes the placeholders that a recorded request carries, and those that clients get from its response.
+// Equal requests have the same name.
+func (v *Vault) Use(request string, carried, issued []int) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.issued == nil {
-		v.issued = map[int]bool{}
+		v.issued, v.carried = map[int]string{}, map[int]bool{}
 	}
-	for _, number := range numbers {
-		v.issued[number] = true
+	for _, number := range carried {
+		v.carried[number] = true
+	}
+	for _, number := range issued {
+		v.issued[number] = request
 	}
 }
 
-// Issued returns those of the numbers that Issue has got.
+// IsCarried reports whether a recorded request carries one of these placeholders.
+func (v *Vault) IsCarried(numbers []int) bool {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	return slices.ContainsFunc(numbers, func(number int) bool { return v.carried[number] })
+}
+
+// Issuers returns the names of the requests whose responses have issued these numbers.
+func (v *Vault) Issuers(numbers []int) (requests []string) {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	for _, number := range numbers {
+		if request := v.issued[number]; request != "" {
+			requests = append(requests, request)
+		}
+	}
+	return requests
+}
+
+// IsIssued reports whether a value, or a placeholder in it, comes from a recorded response.
+func (v *Vault) IsIssued(value string) bool {
+	return len(v.Issued(append(Placeholders(value), v.number(value, false)))) > 0
+}
+
+// Renumber replaces the numbers of values, except for those that a recording uses. It reports whether one
+// has changed.
+func (v *Vault) Renumber(replacements map[int]int) (changed bool) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for value, number := range v.numbers {
+		if to := replacements[number]; to != 0 && v.issued[number] == "" && !v.carried[number] {
+			v.numbers[value], changed = to, true
+		}
+	}
+	return changed
+}
+
+// Issued returns those of the numbers that clients get from responses.
 func (v *Vault) Issued(numbers []int) []int {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
-	return slices.DeleteFunc(slices.Clone(numbers), func(number int) bool { return !v.issued[number] })
+	return slices.DeleteFunc(slices.Clone(numbers), func(number int) bool { return v.issued[number] == "" })
 }
 
 // number returns the number of a value. One that has none gets the next if assign is set, else 0.

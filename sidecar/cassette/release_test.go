@@ -1,0 +1,57 @@
+package cassette
+
+import (
+	"os"
+	"testing"
+)
+
+// released returns the exchanges that the earlier releases have recorded in testdata. The first release has
+// no cassettes. The body of each response is its name.
+func released() map[string]*Request {
+	const multipart = "--b\r\nContent-Disposition: form-data; name=\"password\"\r\n\r\npa55word\r\n--b--\r\n"
+	return map[string]*Request{
+		"query":                get("/query?b=1&access_token=abc123&key=k"),
+		"URL in a query":       get("/query?next=https%3A%2F%2Fa%2F%3Ftoken%3Dabc123%26b%3D1"),
+		"key in a path":        with(get("/keys/madeup-key-123"), "X-Api-Key", "madeup-key-123"),
+		"known form":           get("/keys?a=sk_test_madeUpKey"),
+		"basic":                with(get("/basic"), "Authorization", "Basic YW5uOnBhNTV3b3Jk"),
+		"range":                with(get("/file"), "Range", "bytes=0-1"),
+		"JSON":                 post("/json", jsonType, `{"user":"ann","password":"pa55word","pin":1234,"auth":{"type":"a"}}`),
+		"form":                 post("/form", formType, "a=b+c&client_secret=abc123&card[token]=tok_visa"),
+		"multipart":            post("/multipart", "multipart/form-data; boundary=b", multipart),
+		"XML":                  post("/xml", "text/xml", `<?xml version="1.0"?><a><password>pa55word</password></a>`),
+		"XML as a form":        post("/curl/xml", formType, `<?xml version="1.0"?><a><password>pa55word</password></a>`),
+		"JSON as a form":       post("/curl/1", formType, `{"callback":"https://shop.test/paid?token=abc123"}`),
+		"JSON as two pairs":    post("/curl/2", formType, `{"callback":"https://shop.test/?token=abc","note":"a&b"}`),
+		"JSON as a form value": post("/curl/3", formType, `{"callback":"https://shop.test/?next=/paid?token=abc123"}`),
+		"plain JSON as a form": post("/curl/4", formType, `{"callback":"https://shop.test/?page=1"}`),
+		"source":               post("/source", "text/plain", "def connect(host, password=None):"),
+		"compressed":           with(post("/gzip", jsonType, compressed(`{"token":"abc123"}`)), "Content-Encoding", "gzip"),
+		"a cookie":             with(get("/time?zone=America/Sao_Paulo"), "Cookie", "tz=America/Sao_Paulo"),
+		"varies":               with(get("/varies"), "Accept-Language", "de"),
+	}
+}
+
+func TestCassettesOfEarlierReleasesPlayAndCanBeRecordedAgain(t *testing.T) {
+	t.Parallel()
+	for _, release := range []string{"e6cf91c", "4e0a439"} {
+		file, err := os.ReadFile("testdata/" + release + ".har")
+		if err != nil {
+			t.Fatal(err)
+		}
+		o := Options{File: write(t, t.TempDir(), "a.har", string(file)), Warn: func(err error) { t.Errorf("%s: %v", release, err) }}
+		c := open(t, o.in(Play))
+		for name, request := range released() {
+			expect(t, c, request, name)
+		}
+		c = open(t, o.in(Record))
+		for name, request := range released() {
+			take(t, c, request, nil, "new "+name)
+		}
+		contentOf(t, c)
+		c = open(t, o.in(Play))
+		for name, request := range released() {
+			expect(t, c, request, "new "+name, "new "+name)
+		}
+	}
+}
