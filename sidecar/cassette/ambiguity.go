@@ -23,8 +23,13 @@ func (c *Cassette) checkAnswer(e *entry, series []*entry, l *lookup) {
 	r := &c.rules
 	c.checkSeries(e, series)
 	c.checkCaller(e, series, l.caller())
-	if len(r.loginOf(e)) > 0 && len(l.login()) > 0 && shared(l.login(), e.credentials) == 0 {
+	switch login := r.loginOf(e); {
+	case len(login) > 0 && len(l.login()) > 0 && shared(l.login(), login) == 0:
 		c.warnOnce(e, "gets a response that was recorded after a different login"+remedy)
+	case len(login) > 0 && len(l.login()) == 0 && len(l.caller().fields) < len(e.fields):
+		c.warnOnce(e, "is sent without a login, but gets a response that was recorded after one"+remedy)
+	case e.numbered && e.refused() && len(l.caller().fields) > len(e.fields):
+		c.warnOnce(e, "is sent with credentials, but gets a refusal that was recorded without them"+remedy)
 	}
 	if name := r.missingVariable(e, l); name != "" && !c.carriesPlaceholder(l) {
 		c.warnOnce(e, "gets a response that was recorded with the value of "+printable(name)+", although it carries another one"+remedy)

@@ -265,6 +265,27 @@ func TestAResponseAnswersOnlyTheVariantThatItsVaryNames(t *testing.T) {
 	w.expect(t)
 }
 
+func TestAnotherCallersResponseAnswersOnlyWithAWarning(t *testing.T) {
+	t.Parallel()
+	var w warnings
+	api := service(func(r *Request) *Response {
+		if r.Target != "/login" && valueOf(r.Header, "Cookie") == "" {
+			return text(401, "refused")
+		}
+		return text(200, "ann", Field{"Set-Cookie", "sid=t0ken-of-ann"}, Field{"Vary", "Accept"})
+	})
+	c := open(t, Options{Mode: Record})
+	for _, r := range []*Request{get("/login"), with(get("/a"), "Cookie", "sid=t0ken-of-ann"), get("/b"), with(get("/c"), "Cookie", "sid=t0ken-of-ann"), get("/c")} {
+		api.send(t, c, r)
+	}
+	contentOf(t, c)
+	c = open(t, Options{File: c.File(), Mode: Play, Warn: w.add})
+	expect(t, c, get("/a"), "ann")
+	expect(t, c, with(get("/b"), "Cookie", "sid=REDACTED00000001"), "refused")
+	expectError(t, c, with(with(get("/c"), "Cookie", "sid=REDACTED00000001"), "Accept", "a/b"), "varies by Accept")
+	w.expect(t, "is sent without a login", "a refusal that was recorded without them")
+}
+
 func TestAPartOfMatchThatCannotWorkIsNamed(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]string{

@@ -183,13 +183,9 @@ func (r *Recording) Fallback() *Response {
 func (c *Cassette) unknown(l *lookup) error {
 	asked := l.asRecorded()
 	text := fmt.Sprintf("%s is not in the cassette %s", asked.line(), c.options.File)
-	variant := ""
-	if key, as := c.index.find(l); as != nil {
-		variant = c.rules.otherVariant(c.index.series[key][0], l.request)
-	}
-	switch closest := c.rules.closest(c.known(), asked); {
-	case variant != "":
-		text += "; " + variant
+	switch variants, closest := c.variantsFor(l), c.rules.closest(c.known(), asked); {
+	case len(variants) > 0:
+		text += "; " + c.rules.otherVariant(variants[0], l.request)
 	case closest != nil && closest.text == asked.text:
 		text += "; only a 304 for another If-None-Match or If-Modified-Since is recorded"
 	case closest != nil:

@@ -60,14 +60,19 @@ func (p progress) repeats(series []*entry) int {
 
 // seriesFor returns the entries that equal a request and suit it best. The caller holds mu.
 func (c *Cassette) seriesFor(l *lookup) []*entry {
+	isVariant := func(e *entry) bool { return c.rules.otherVariant(e, l.request) == "" }
+	series := only(c.variantsFor(l), func(e *entry) bool { return !e.varies || isVariant(e) })
+	return prefer(prefer(series, isVariant), func(e *entry) bool { return len(c.rules.differing(e, l.request)) == 0 })
+}
+
+// variantsFor is seriesFor without regard to Vary. The caller holds mu.
+func (c *Cassette) variantsFor(l *lookup) []*entry {
 	key, as := c.index.find(l)
 	if as == nil {
 		return nil
 	}
 	cached := l.request.cachedVersion()
-	series := only(c.index.series[key], func(e *entry) bool {
-		return (!e.notModified || e.cached == cached) && (!e.varies || c.rules.otherVariant(e, l.request) == "")
-	})
+	series := only(c.index.series[key], func(e *entry) bool { return !e.notModified || e.cached == cached })
 	if slices.ContainsFunc(series, func(e *entry) bool { return e.notModified }) {
 		series = only(series, func(e *entry) bool { return e.cached == cached })
 	}
@@ -75,9 +80,7 @@ func (c *Cassette) seriesFor(l *lookup) []*entry {
 	series = prefer(series, func(e *entry) bool {
 		return !errors.Is(e.problem, errNoResponse) && (cached != "" || !errors.Is(e.problem, errNotModified))
 	})
-	series = c.rules.preferCaller(preferTraits(series, as), l)
-	series = prefer(series, func(e *entry) bool { return c.rules.otherVariant(e, l.request) == "" })
-	return prefer(series, func(e *entry) bool { return len(c.rules.differing(e, l.request)) == 0 })
+	return c.rules.preferCaller(preferTraits(series, as), l)
 }
 
 func preferTraits(series []*entry, asked *question) []*entry {
