@@ -1,21 +1,16 @@
 package gossip
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
 	"net/netip"
 	"slices"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/sirupsen/logrus"
 )
-
-// addressTimeout limits how long the names of peers are looked up before the address to
-// announce is chosen without them.
-const addressTimeout = 2 * time.Second
 
 // defaultRoute is an address that no network uses (RFC 5737): the route to it is the one
 // to everything that has no route of its own. Nothing is sent there.
@@ -35,17 +30,64 @@ func (m *Mesh) advertised(ctx context.Context) (netip.AddrPort, error) {
 	if a.Port() == 0 {
 		a = netip.AddrPortFrom(a.Addr(), o.Bind.Port())
 	}
-	if !a.Addr().IsUnspecified() {
+	if !o.choosesAddress() {
 		return a, nil
 	}
-	for _, peer := range append(m.peerAddresses(ctx), defaultRoute) {
-		if own, ok := sourceFor(peer); ok && (own.Is4() || !o.Bind.Addr().Is4()) {
-			return netip.AddrPortFrom(own, a.Port()), nil
+	m.resolveSeeds(ctx)
+	own, err := m.localAddress(netip.Addr{})
+	return netip.AddrPortFrom(own, a.Port()), err
+}
+
+// choosesAddress reports whether the options leave it to the Mesh which address it announces.
+func (o *Options) choosesAddress() bool {
+	return cmp.Or(o.Advertise.Addr(), o.Bind.Addr()).IsUnspecified()
+}
+
+// localAddress returns the address from which this host reaches the seeds, or else the peers. Without a route to
+// any, it guesses. It prefers current, which may be invalid, to addresses that are no better.
+func (m *Mesh) localAddress(current netip.Addr) (netip.Addr, error) {
+	m.mu.Lock()
+	seeds := m.seedAddresses()
+	var peers []netip.AddrPort
+	for _, p := range m.peers.all() {
+		peers = append(peers, p.Address)
+	}
+	m.mu.Unlock()
+	for _, addresses := range [][]netip.AddrPort{seeds, peers} {
+		if own, ok := m.sourceForAny(addresses, current); ok {
+			return own, nil
 		}
+	}
+	if current.IsValid() && isLocal(current) {
+		return current, nil
+	}
+	return m.guessAddress()
+}
+
+// sourceForAny returns the local address of a route to one of some addresses: preferred, or else that of the first.
+func (m *Mesh) sourceForAny(addresses []netip.AddrPort, preferred netip.Addr) (first netip.Addr, ok bool) {
+	for _, a := range addresses {
+		own, ok := m.source(a.Addr())
+		switch {
+		case !ok, !own.Is4() && m.options.Bind.Addr().Is4():
+		case own == preferred, !preferred.IsValid():
+			return own, true
+		default:
+			first = cmp.Or(first, own)
+		}
+	}
+	return first, first.IsValid()
+}
+
+// guessAddress returns the local address of the default route, or else that of an interface.
+func (m *Mesh) guessAddress() (netip.Addr, error) {
+	o := &m.options
+	if own, ok := m.source(defaultRoute); ok {
+		return own, nil
 	}
 	interfaces, err := net.Interfaces()
 	if err != nil {
-		return a, fmt.Errorf("gossip: %w: list the interfaces: %w", ErrAdvertise, err)
+		return netip.Addr{}, fmt.Errorf("gossip: %w: list the interfaces: %w", ErrAdvertise, err)
 	}
 	addrs, bridged := localAddrs(interfaces)
 	own, ok := reachable(addrs, o.Bind.Addr().Is4())
@@ -53,9 +95,18 @@ func (m *Mesh) advertised(ctx context.Context) (netip.AddrPort, error) {
 		own, ok = reachable(bridged, o.Bind.Addr().Is4())
 	}
 	if !ok {
-		return a, fmt.Errorf("gossip: %w: bound to %s, and no interface has an address that peers could reach", ErrAdvertise, o.Bind)
+		return netip.Addr{}, fmt.Errorf("gossip: %w: bound to %s, and no interface has an address that peers could reach", ErrAdvertise, o.Bind)
 	}
-	return netip.AddrPortFrom(own, a.Port()), nil
+	return own, nil
+}
+
+// isLocal reports whether an interface has an address; true if they cannot be listed.
+func isLocal(ip netip.Addr) bool {
+	addrs, err := net.InterfaceAddrs()
+	return err != nil || slices.ContainsFunc(addrs, func(a net.Addr) bool {
+		prefix, err := netip.ParsePrefix(a.String())
+		return err == nil && prefix.Addr().Unmap() == ip
+	})
 }
 
 // minUnanswered is the number of unanswered pings from which packet loss is no likely cause. A lone
@@ -74,31 +125,9 @@ func (m *Mesh) checkAdvertised() {
 		return
 	}
 	m.unreached.Do(func() {
-		m.log.WithFields(logrus.Fields{"address": m.address, "listen": m.options.Bind}).Warn(
+		m.log.WithFields(logrus.Fields{"address": m.Address(), "listen": m.options.Bind}).Warn(
 			"gossip: no packets from peers arrive at the address that this sidecar announces; correct gossip.advertise, or open the port for UDP")
 	})
-}
-
-// peerAddresses looks up the addresses of all entries to join, for addressTimeout at most.
-func (m *Mesh) peerAddresses(ctx context.Context) []netip.Addr {
-	ctx, cancel := context.WithTimeout(ctx, addressTimeout)
-	defer cancel()
-	seeds := m.seeds(nil)
-	found := make([][]netip.Addr, len(seeds))
-	var lookups sync.WaitGroup
-	for i, s := range seeds {
-		if ip, err := netip.ParseAddr(s.host); err == nil {
-			found[i] = []netip.Addr{ip}
-			continue
-		}
-		lookups.Go(func() { found[i], _ = m.lookup(ctx, s.host) }) // the task join reports errors
-	}
-	lookups.Wait()
-	var all []netip.Addr
-	for _, addrs := range found {
-		all = append(all, addrs...)
-	}
-	return all
 }
 
 // sourceFor returns the local address that packets to an address are sent from. It asks

@@ -53,7 +53,7 @@ func TestMetadataThatChangesDuringTheJoinReachesThePeer(t *testing.T) {
 			b.info = want
 			b.Mesh.mu.Unlock()
 			for range 2 {
-				_ = b.list.UpdateNode(0) // without a peer it neither waits nor fails
+				_ = b.list().UpdateNode(0) // without a peer it neither waits nor fails
 			}
 		})}
 	})

@@ -44,6 +44,8 @@ type message struct {
 	ask     *ask
 	left    []string // IDs of peers, see [farewell]
 	notices []notice
+
+	greetings []greeting
 }
 
 type ask struct {
@@ -94,6 +96,10 @@ func decodeClaims(b []byte) (message, error) {
 				return message{}, fmt.Errorf("%w: service notice", errMalformed)
 			}
 			m.notices = append(m.notices, n)
+		case c.State == greetingQuestion, c.State == greetingAnswer:
+			if g, ok := decodeGreeting(c); ok {
+				m.greetings = append(m.greetings, g)
+			}
 		}
 		b = rest
 	}

@@ -29,7 +29,7 @@ func (m *Mesh) resolveConflicts(ctx context.Context) {
 		m.mu.Unlock()
 		for _, node := range nodes {
 			pings.Go(func() {
-				if _, err := m.list.Ping(node.Name, &net.UDPAddr{IP: node.Addr, Port: int(node.Port)}); err == nil {
+				if _, err := m.list().Ping(node.Name, &net.UDPAddr{IP: node.Addr, Port: int(node.Port)}); err == nil {
 					m.restore(node)
 				}
 			})

@@ -44,6 +44,9 @@ func (d *delegate) NotifyMsg(b []byte) {
 	for _, id := range message.left {
 		m.noteFarewell(id)
 	}
+	for _, g := range message.greetings {
+		m.noteGreeting(g)
+	}
 	if message.ask != nil {
 		m.noteAsk(*message.ask)
 	}
@@ -51,6 +54,7 @@ func (d *delegate) NotifyMsg(b []byte) {
 
 // GetBroadcasts fills the remaining space of a packet with queued claims.
 func (d *delegate) GetBroadcasts(overhead, limit int) [][]byte {
+	d.backlog.Store(limit < packetSize/2)
 	claims := (*Mesh)(d).takeWaiting(limit - overhead - headerSize)
 	if len(claims) == 0 {
 		return nil
@@ -70,7 +74,7 @@ func (d *delegate) MergeRemoteState(b []byte, _ bool) { d.NotifyMsg(b) }
 // each.
 func (d *delegate) AckPayload() []byte {
 	m := (*Mesh)(d)
-	m.reached.Store(true)
+	m.noteArrival()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	b := binary.BigEndian.AppendUint64(nil, m.store.digest(time.Now()))
@@ -81,7 +85,8 @@ func (d *delegate) AckPayload() []byte {
 // later versions.
 func (d *delegate) NotifyPingComplete(node *memberlist.Node, _ time.Duration, payload []byte) {
 	m := (*Mesh)(d)
-	m.reached.Store(true)
+	m.noteArrival()
+	m.journal.lateness.note(false)
 	if len(payload) < 16 {
 		m.journal.reject(Malformed, fmt.Sprintf("digests of %d bytes from %s", len(payload), node.Name))
 		return
@@ -94,20 +99,9 @@ func (d *delegate) NotifyPingComplete(node *memberlist.Node, _ time.Duration, pa
 		m.toAsk[node.Name] = true
 		signal(m.repairs)
 	}
-	m.compareMembers(node.Name, members)
-}
-
-// compareMembers requests a full exchange with a peer when several pings in a row
-// reported other members than this sidecar knows. A single mismatch is normal while a
-// member joins or leaves.
-func (m *Mesh) compareMembers(peer string, theirs uint64) {
-	if theirs == m.peers.digest(m.id) {
-		m.memberMismatches = 0
-		return
-	}
-	if m.memberMismatches++; m.memberMismatches >= maxMismatches {
-		m.memberMismatches, m.syncPeer = 0, peer
-		signal(m.repairs)
+	if m.mismatches.note(members != m.peers.digest(m.id)) {
+		m.syncAt = addressOfNode(node)
+		signal(m.exchanges)
 	}
 }
 
@@ -118,12 +112,10 @@ func (d *delegate) NotifyJoin(node *memberlist.Node) { d.NotifyUpdate(node) }
 // changed during the join.
 func (d *delegate) NotifyUpdate(node *memberlist.Node) {
 	m := (*Mesh)(d)
-	if node.Name == m.id {
-		return
-	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if _, left := m.departed[node.Name]; !left {
+	if _, left := m.departed[node.Name]; !left && node.Name != m.id {
+		delete(m.lost, addressOfNode(node))
 		if len(m.peers.nodes) == 0 {
 			signal(m.announce)
 		}
@@ -138,13 +130,21 @@ func (d *delegate) NotifyLeave(node *memberlist.Node) {
 	m := (*Mesh)(d)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.removePeer(node.Name)
+	m.losePeer(node.Name)
 	delete(m.departed, node.Name)
+}
+
+// losePeer removes a peer that may still be running.
+func (m *Mesh) losePeer(id string) {
+	if p := m.peers.nodes[id]; p != nil {
+		m.lost.add(p.Peer, time.Now())
+	}
+	m.removePeer(id)
 }
 
 func (m *Mesh) removePeer(id string) {
 	m.replaceObserver(m.peers.remove(id))
-	m.noteSeedGone(id)
+	m.noteGone(id)
 	delete(m.toAsk, id)
 	delete(m.asked, id)
 }

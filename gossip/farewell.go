@@ -22,10 +22,10 @@ func encodeFarewell(id string) []byte {
 // leaving too, and its queue loses messages in a burst.
 func (m *Mesh) sayFarewell() {
 	m.mu.Lock()
-	to := m.peers.some(m.peers.count(), m.rng)
+	id, to := m.id, m.peers.some(m.peers.count(), m.rng)
 	m.mu.Unlock()
 	for i := range to {
-		m.send(&to[i], encodeFarewell(m.id))
+		m.send(&to[i], encodeFarewell(id))
 	}
 }
 
@@ -40,6 +40,7 @@ func (m *Mesh) noteFarewell(id string) {
 		m.removePeer(id)
 		m.departed[id] = time.Now()
 	}
+	m.lost.left(id)
 	if m.peers.changes.left(id) {
 		m.farewells = append(m.farewells, encodeFarewell(id))
 		signal(m.fresh)

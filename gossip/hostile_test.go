@@ -172,13 +172,13 @@ func TestKeysAreReplacedWhileTheyAreRead(t *testing.T) {
 // raw sends a message from one sidecar to another.
 func raw(t *testing.T, from, to *node, message []byte) {
 	t.Helper()
-	for _, n := range from.list.Members() {
+	for _, n := range from.list().Members() {
 		if n.Name != to.ID() {
 			continue
 		}
-		send := from.list.SendBestEffort
+		send := from.list().SendBestEffort
 		if len(message) > packetSize {
-			send = from.list.SendReliable
+			send = from.list().SendReliable
 		}
 		if err := send(n, message); err != nil {
 			t.Fatal(err)

@@ -2,243 +2,174 @@ package gossip
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"maps"
-	"net"
 	"net/netip"
 	"slices"
-	"strconv"
-	"sync"
 	"time"
-
-	"github.com/sirupsen/logrus"
 )
 
 const (
 	rejoinInterval = 15 * time.Second
 	firstRejoin    = time.Second // doubles each time while there are no peers
-	lookupTimeout  = 5 * time.Second
-	joinsAtOnce    = 8
 
-	seekInterval = 500 * time.Millisecond // see missesSeeds
+	seekInterval = 500 * time.Millisecond // see seeksSeeds
 	seekFor      = 2 * time.Minute
+
+	// greetInterval lets a live address answer before the next one is greeted. On a host that is short of CPU
+	// time, the task itself is slowed down as much as the answer.
+	greetInterval = 5 * time.Millisecond
+	answerWait    = 100 * time.Millisecond // after the last greeting
+
+	strainedScore = 2 // see HealthScore; one dead peer can cause 1
 )
 
-// seed is one entry of Options.Join with its latest addresses. Only the task join uses
-// it.
-type seed struct {
-	host  string
-	port  uint16
-	addrs []netip.AddrPort // the latest answer
-	fault string           // why the last lookup failed; logged when it changes
+// contact is an address at which this sidecar looks for peers.
+type contact struct {
+	owner      string // ID of the sidecar that has answered the latest greeting; empty if none has
+	anonymous  bool   // since the last departure of a peer, an exchange has succeeded here
+	due        bool   // the owner is no member, and no exchange has begun since its answer
+	exchanging bool
 }
 
-// join looks for peers until ctx is done: it resolves all entries periodically and
-// joins the addresses that are not members. Addresses that a name no longer resolves to
-// are not tried again.
+// join looks for peers until ctx is done: it resolves the seeds periodically, and joins the sidecars at their
+// addresses that are not members. Addresses that a name no longer resolves to are not tried again.
 func (m *Mesh) join(ctx context.Context) {
-	seeds := m.seeds(nil)
 	interval := m.options.Rejoin
 	if interval <= 0 {
 		interval = rejoinInterval
 	}
-	wait := min(firstRejoin, interval)
-	for {
-		m.resolveAll(ctx, seeds)
-		m.joinAll(ctx, seeds)
+	wait, rechecked := min(firstRejoin, interval), time.Now()
+	for ctx.Err() == nil {
+		m.resolveSeeds(ctx)
+		m.search(ctx, m.renewContacts())
+		if time.Since(rechecked) >= pushPullInterval {
+			rechecked = time.Now()
+			m.recheckAlias()
+		}
 		switch {
-		case m.missesSeeds(seeds):
+		case m.seeksSeeds():
 			wait = min(seekInterval, interval)
 		case m.alone():
 			wait = min(2*wait, interval)
 		default:
 			wait = interval
 		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-m.rejoin:
-			seeds, wait = m.seeds(seeds), min(firstRejoin, interval)
-		case <-time.After(m.jittered(wait)):
+		if m.exchangeFor(ctx, m.jittered(wait), m.rejoin) {
+			wait = min(firstRejoin, interval)
 		}
 	}
 }
 
-// missesSeeds reports whether this sidecar belongs to a service, and has had no peer at an address of
-// its seeds for less than seekFor. Sidecars that replace all seeds find only each other, so the rest has
-// to look for them while calls wait.
-func (m *Mesh) missesSeeds(seeds []*seed) bool {
-	addresses := m.candidates(seeds)
+// renewContacts replaces the contacts, and returns their addresses in random order. They are those of the
+// seeds, and of some lost peers if no peer is left at a seed's address.
+func (m *Mesh) renewContacts() []netip.AddrPort {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.seedPeers = m.seedPeers[:0]
-	for _, p := range m.peers.nodes {
-		if slices.Contains(addresses, p.Address) {
-			m.seedPeers = append(m.seedPeers, p.ID)
+	all := m.seedAddresses()
+	if m.noteSeedPeers(all); len(m.seedPeers) == 0 {
+		all = append(all, m.lost.some(m.rng, time.Now())...)
+	}
+	before := m.contacts
+	m.contacts = make(map[netip.AddrPort]*contact, len(all))
+	for _, a := range all {
+		if m.contacts[a] = before[a]; before[a] == nil {
+			m.contacts[a] = &contact{}
 		}
 	}
-	return len(seeds) > 0 && len(m.seedPeers) == 0 && m.info.Service.Name != "" && time.Since(m.seedsLost) < seekFor
-}
-
-// noteSeedGone begins to look for the seeds if a removed peer was the last one of them. The caller holds mu.
-func (m *Mesh) noteSeedGone(id string) {
-	i := slices.Index(m.seedPeers, id)
-	if i < 0 {
-		return
-	}
-	if m.seedPeers = slices.Delete(m.seedPeers, i, i+1); len(m.seedPeers) == 0 && m.info.Service.Name != "" {
-		m.seedsLost = time.Now()
-		signal(m.rejoin)
-	}
-}
-
-// seeds returns the entries to join, with the addresses found earlier.
-func (m *Mesh) seeds(before []*seed) []*seed {
-	m.mu.Lock()
-	joins := m.joins
-	m.mu.Unlock()
-	seeds := make([]*seed, 0, len(joins))
-	for _, entry := range joins {
-		port := m.options.Bind.Port()
-		if port == 0 {
-			port = m.address.Port()
-		}
-		host, port, err := splitJoin(entry, port)
-		if err != nil {
-			continue // New has refused it
-		}
-		next := &seed{host: host, port: port}
-		if i := slices.IndexFunc(before, func(s *seed) bool { return s.host == host && s.port == port }); i >= 0 {
-			next = before[i]
-		}
-		seeds = append(seeds, next)
-	}
-	return seeds
-}
-
-func splitJoin(entry string, otherwise uint16) (host string, port uint16, err error) {
-	if a, err := netip.ParseAddr(entry); err == nil {
-		return a.String(), otherwise, nil
-	}
-	host, text, err := net.SplitHostPort(entry)
-	if addr := (*net.AddrError)(nil); errors.As(err, &addr) && addr.Err == "missing port in address" {
-		host, text, err = entry, strconv.Itoa(int(otherwise)), nil
-	}
-	if err != nil || host == "" {
-		return "", 0, fmt.Errorf("gossip: join %q: expected host:port, a host name or an IP address", entry)
-	}
-	n, err := strconv.ParseUint(text, 10, 16)
-	if err != nil {
-		return "", 0, fmt.Errorf("gossip: join %q: the port must be a number up to 65535", entry)
-	}
-	return host, uint16(n), nil
-}
-
-func (m *Mesh) resolveAll(ctx context.Context, seeds []*seed) {
-	var lookups sync.WaitGroup
-	for _, s := range seeds {
-		lookups.Go(func() { m.resolve(ctx, s) })
-	}
-	lookups.Wait()
-}
-
-// resolve looks up a seed's addresses. While no DNS server answers, the previous ones
-// stay.
-func (m *Mesh) resolve(ctx context.Context, s *seed) {
-	if a, err := netip.ParseAddr(s.host); err == nil {
-		s.addrs = []netip.AddrPort{netip.AddrPortFrom(a.Unmap(), s.port)}
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
-	defer cancel()
-	addrs, err := m.lookup(ctx, s.host)
-	if err != nil {
-		if dns := (*net.DNSError)(nil); errors.As(err, &dns) && dns.IsNotFound {
-			s.addrs = nil
-		}
-		m.logFault(ctx, s, err.Error())
-		return
-	}
-	s.addrs = s.addrs[:0]
-	for _, a := range addrs {
-		s.addrs = append(s.addrs, netip.AddrPortFrom(a.Unmap(), s.port))
-	}
-	m.logFault(ctx, s, "")
-}
-
-// lookup resolves a host. memberlist would ask the first DNS server for a name with a dot
-// before it looks into the hosts file.
-func (m *Mesh) lookup(ctx context.Context, host string) ([]netip.Addr, error) {
-	if m.options.Resolve != nil {
-		return m.options.Resolve(ctx, host)
-	}
-	return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
-}
-
-func (m *Mesh) logFault(ctx context.Context, s *seed, fault string) {
-	if fault == s.fault || errors.Is(ctx.Err(), context.Canceled) {
-		return
-	}
-	s.fault = fault
-	if log := m.log.WithField("host", s.host); fault != "" {
-		log.WithField("error", fault).Warn("gossip: a name in gossip.join cannot be resolved; retrying")
-	} else {
-		log.Info("gossip: a name in gossip.join resolves again")
-	}
-}
-
-// joinAll joins all addresses that are not members, a few at a time: most have become
-// members once the first ones answered.
-func (m *Mesh) joinAll(ctx context.Context, seeds []*seed) {
-	var joins sync.WaitGroup
-	defer joins.Wait()
-	places := make(chan struct{}, joinsAtOnce)
-	for _, address := range m.candidates(seeds) {
-		select {
-		case <-ctx.Done():
-			return
-		case places <- struct{}{}:
-		}
-		joins.Go(func() {
-			defer func() { <-places }()
-			m.joinOne(address)
-		})
-	}
-}
-
-// candidates returns the distinct addresses of the seeds without our own, in random
-// order.
-func (m *Mesh) candidates(seeds []*seed) []netip.AddrPort {
-	unique := map[netip.AddrPort]bool{}
-	for _, s := range seeds {
-		for _, a := range s.addrs {
-			if a != m.address {
-				unique[a] = true
-			}
-		}
-	}
-	all := slices.SortedFunc(maps.Keys(unique), netip.AddrPort.Compare)
-	m.mu.Lock()
-	defer m.mu.Unlock()
+	all = slices.SortedFunc(maps.Keys(m.contacts), netip.AddrPort.Compare)
 	m.rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	return all
 }
 
-func (m *Mesh) joinOne(address netip.AddrPort) {
+// search greets the addresses that it does not recognize, and joins the sidecars that answer. That makes most
+// of the other addresses members before it is their turn. The silent ones are left to joinSilent.
+//
+// While the pings of its group are late or unanswered, a sidecar tries only one address: its host may be short of
+// CPU time, and gossip will bring most of the other sidecars anyway.
+func (m *Mesh) search(ctx context.Context, addresses []netip.AddrPort) {
+	var greeted []netip.AddrPort
+	for _, a := range addresses {
+		if ctx.Err() == nil && m.greet(a) {
+			greeted = append(greeted, a)
+			m.exchangeFor(ctx, greetInterval, nil)
+			if m.HealthScore() >= strainedScore && !m.alone() {
+				break
+			}
+		}
+	}
+	if len(greeted) == 0 {
+		return
+	}
+	m.exchangeFor(ctx, answerWait, nil)
+	select {
+	case m.silent <- greeted:
+	default: // those of an earlier search are still waiting
+	}
+}
+
+// recognizes reports whether an address leads to this sidecar or to a member. A sidecar without peers trusts
+// no alias: a load balancer may have sent its greeting back to it. The caller holds mu.
+func (m *Mesh) recognizes(a netip.AddrPort) bool {
+	if _, member := m.peers.at(a); member || a == m.address {
+		return true
+	}
+	return m.isAlias(a) && m.peers.count() > 0
+}
+
+// isAlias reports whether a contact has led to this sidecar or to a member. The caller holds mu.
+func (m *Mesh) isAlias(a netip.AddrPort) bool {
+	c := m.contacts[a]
+	return c != nil && (c.owner == m.id || m.peers.nodes[c.owner] != nil || c.anonymous)
+}
+
+// recheckAlias has the members exchanged with one random alias. It may be the address of a load balancer, which
+// also leads to sidecars that a partition has cut off.
+func (m *Mesh) recheckAlias() {
 	m.mu.Lock()
-	_, member := m.peers.at(address)
-	before := m.peers.count()
-	m.mu.Unlock()
-	if member {
+	defer m.mu.Unlock()
+	for a := range m.contacts {
+		if _, member := m.peers.at(a); !member && a != m.address && m.isAlias(a) {
+			m.syncAt = a
+			signal(m.exchanges)
+			return
+		}
+	}
+}
+
+// seeksSeeds reports whether this sidecar belongs to a service, and has had no peer at an address of
+// its seeds for less than seekFor. Sidecars that replace all seeds find only each other, so the rest has
+// to look for them while calls wait.
+func (m *Mesh) seeksSeeds() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.noteSeedPeers(m.seedAddresses())
+	return len(m.seeds) > 0 && len(m.seedPeers) == 0 && m.info.Service.Name != "" && time.Since(m.seedsLost) < seekFor
+}
+
+// noteSeedPeers notes the peers that the addresses of the seeds lead to. The caller holds mu.
+func (m *Mesh) noteSeedPeers(addresses []netip.AddrPort) {
+	clear(m.seedPeers)
+	for _, a := range addresses {
+		if p, member := m.peers.at(a); member {
+			m.seedPeers[p.ID] = true
+		} else if c := m.contacts[a]; c != nil && m.peers.nodes[c.owner] != nil {
+			m.seedPeers[c.owner] = true
+		}
+	}
+}
+
+// noteGone updates the contacts after the removal of a peer, and begins to look for the seeds if it was the
+// last of them. The caller holds mu.
+func (m *Mesh) noteGone(id string) {
+	for _, c := range m.contacts {
+		c.anonymous = false
+	}
+	if !m.seedPeers[id] {
 		return
 	}
-	if _, err := m.list.Join([]string{address.String()}); err != nil {
-		m.log.WithError(err).WithField("address", address).Debug("gossip: join")
-		return
-	}
-	if after := m.count(); after > before { // otherwise the address belongs to a known peer or to this sidecar
-		m.log.WithFields(logrus.Fields{"address": address, "peers": after}).Info("gossip: joined")
+	if delete(m.seedPeers, id); len(m.seedPeers) == 0 && m.info.Service.Name != "" {
+		m.seedsLost = time.Now()
+		signal(m.rejoin)
 	}
 }
 

@@ -59,15 +59,6 @@ func at(name, address string, port uint16) Options {
 
 func notFound() error { return &net.DNSError{Err: "no such host", Name: "peers", IsNotFound: true} }
 
-func TestNobodyJoinsItselfOrTheSameTwice(t *testing.T) {
-	n := run(t, options("a"), nil)
-	other := netip.MustParseAddrPort("127.0.0.9:1")
-	got := n.candidates([]*seed{{addrs: []netip.AddrPort{other, n.Address()}}, {addrs: []netip.AddrPort{other}}})
-	if len(got) != 1 || got[0] != other {
-		t.Errorf("candidates: %v; want %v alone", got, other)
-	}
-}
-
 func TestANameThatDoesNotResolveIsToldOnceAndTriedOn(t *testing.T) {
 	t.Parallel()
 	loopback, dns := newNetwork(), &zone{}

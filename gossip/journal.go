@@ -17,6 +17,7 @@ import (
 type journal struct {
 	log        logrus.FieldLogger
 	unanswered atomic.Uint64 // pings over UDP
+	lateness   lateness
 
 	mu      sync.Mutex // guards the fields below
 	counts  map[Reason]uint64
@@ -61,7 +62,7 @@ func (j *journal) Write(line []byte) (int, error) {
 	_, rest, _ := strings.Cut(string(line), "[")
 	level, text, _ := strings.Cut(rest, "] ")
 	text = strings.TrimSpace(strings.TrimPrefix(text, "memberlist: "))
-	if strings.Contains(text, "over TCP but UDP probes failed") {
+	if _, late := j.lateness.get(); !late && strings.Contains(text, "over TCP but UDP probes failed") {
 		j.mu.Lock()
 		j.tcp++
 		j.mu.Unlock()

@@ -29,15 +29,20 @@ const (
 type Mesh struct {
 	options Options
 	log     logrus.FieldLogger
-	id      string
 	keys    *memberlist.Keyring // nil: plaintext
 	journal *journal
 	tune    func(*memberlist.Config) // changes the configuration in tests; may be nil
 	tick    time.Duration            // see tickInterval
 
-	started   chan struct{} // closed when address and list are set
-	address   netip.AddrPort
-	list      *memberlist.Memberlist
+	source       func(netip.Addr) (netip.Addr, bool) // see sourceFor
+	silenceLimit time.Duration
+
+	sockets *sockets                              // nil with a custom Transport; only Run uses it
+	events  *events                               // of current; only Run uses it
+	current atomic.Pointer[memberlist.Memberlist] // replaced when the address changes
+	lookups sync.WaitGroup
+
+	started   chan struct{} // closed when address and current are set
 	leave     chan struct{} // closed by Leave
 	over      chan struct{} // closed when Run returned
 	leaving   sync.Once
@@ -46,9 +51,15 @@ type Mesh struct {
 	fresh     chan struct{} // spread,
 	changed   chan struct{} // deliver,
 	repairs   chan struct{} // repair,
+	exchanges chan struct{} // exchangeFor,
 	contested chan struct{} // resolveConflicts
 
+	questions chan greeting         // for answerGreetings
+	silent    chan []netip.AddrPort // for joinSilent
+
 	reached   atomic.Bool    // a peer's packet has arrived at the announced address
+	silence   atomic.Bool    // none has since followAddress last looked
+	backlog   atomic.Bool    // memberlist's own broadcasts have filled most of its latest packet
 	unreached rate.Sometimes // limits the warning that none has
 	conflicts rate.Sometimes // limits the warning of two sidecars with one address
 
@@ -57,13 +68,18 @@ type Mesh struct {
 	queue  *queue
 	peers  *peers
 	info   Info
-	joins  []string          // as Options.Join; SetJoin replaces it
 	toPush map[register]bool // new here and not pushed yet
 	toAsk  map[string]bool   // IDs of peers whose claims differ from ours
 	asked  map[string]uint64 // IDs of peers that requested our claims, with their digests
 
-	seedPeers []string  // IDs of the peers at addresses of joins, as of the last lookup
-	seedsLost time.Time // when the last of them was removed; at first the start
+	id      string
+	address netip.AddrPort
+
+	seeds     []*seed // of Options.Join; SetJoin replaces them
+	lost      lostPeers
+	contacts  map[netip.AddrPort]*contact
+	seedPeers map[string]bool // IDs of the peers at addresses of seeds, as of the last lookup
+	seedsLost time.Time       // when the last of them was removed; at first the start
 
 	revision uint64 // counts the changes of info.Service
 	noticed  uint64 // the last revision that was sent as a notice
@@ -71,11 +87,9 @@ type Mesh struct {
 	departed  map[string]time.Time // by ID: the farewells of peers that memberlist still takes for alive
 	farewells [][]byte             // packets to pass on
 
-	// memberMismatches counts pings in a row whose peer reported other members than this
-	// sidecar knows; syncPeer is the ID of the peer to exchange members with.
-	memberMismatches int
-	syncPeer         string
-	rng              *rand.Rand
+	mismatches mismatches
+	syncAt     netip.AddrPort // where the next exchange of members is due; zero if none is
+	rng        *rand.Rand
 }
 
 // New returns a Mesh. It opens no sockets before Run.
@@ -107,7 +121,7 @@ func New(o Options) (*Mesh, error) {
 		queue:    newQueue(),
 		peers:    newPeers(Peer{ID: id, Started: time.Now()}),
 		info:     o.Info,
-		joins:    o.Join,
+		seeds:    seedsOf(o.Join, o.Bind.Port(), nil),
 		toPush:   map[register]bool{},
 		toAsk:    map[string]bool{},
 		asked:    map[string]uint64{},
@@ -118,6 +132,14 @@ func New(o Options) (*Mesh, error) {
 		unreached: rate.Sometimes{Interval: 10 * time.Minute},
 		conflicts: rate.Sometimes{Interval: time.Minute},
 		contested: make(chan struct{}, 1),
+		exchanges: make(chan struct{}, 1),
+		questions: make(chan greeting, maxQuestions),
+		silent:    make(chan []netip.AddrPort, 1),
+		lost:      lostPeers{},
+		seedPeers: map[string]bool{},
+
+		source:       sourceFor,
+		silenceLimit: silenceLimit,
 	}
 	return m, nil
 }
@@ -132,27 +154,30 @@ func randomObserver() Observer {
 
 // Run opens the sockets, joins peers and gossips until ctx is done or Leave is called;
 // then it announces the departure to the peers and closes everything. It returns an
-// error only if the Mesh could not start. It must be called once.
+// error only if the Mesh could not start, or start again at a new address. It must be called once.
 func (m *Mesh) Run(ctx context.Context) error {
 	defer close(m.over)
+	defer m.lookups.Wait()
+	var tasks sync.WaitGroup
+	defer tasks.Wait()
+	defer m.closeSockets() // before the wait: that ends the exchanges under way
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+
 	if err := m.start(ctx); err != nil {
 		return err
 	}
-	ctx, stop := context.WithCancel(ctx)
-	var tasks sync.WaitGroup
-	for _, task := range []func(context.Context){m.spread, m.deliver, m.repair, m.announceChanges, m.join, m.resolveConflicts} {
+	for _, task := range []func(context.Context){
+		m.spread, m.deliver, m.repair, m.announceChanges, m.join, m.joinSilent, m.answerGreetings, m.resolveConflicts,
+	} {
 		tasks.Go(func() { task(ctx) })
 	}
-	select {
-	case <-ctx.Done():
-	case <-m.leave:
+	if err := m.followAddress(ctx); err != nil {
+		return err
 	}
 	stop()
-	m.leaveMembers() // before the wait: a join under way may take seconds
-	tasks.Wait()
-	if err := m.list.Shutdown(); err != nil {
-		m.log.WithError(err).Warn("gossip: shutdown failed")
-	}
+	m.leaveMembers()
+	m.shutDown()
 	return nil
 }
 
@@ -161,33 +186,64 @@ func (m *Mesh) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	conf := m.options.memberlist(m.id, advertise, m.keys)
+	if err := m.open(advertise); err != nil {
+		return err
+	}
+	close(m.started)
+	m.log.WithFields(logrus.Fields{"address": m.Address(), "id": m.ID(), "encrypted": m.keys != nil}).Info("gossip: listening")
+	return nil
+}
+
+// open starts a Memberlist that announces an address, and opens the sockets for the first one.
+func (m *Mesh) open(advertise netip.AddrPort) (err error) {
+	conf := m.options.memberlist(m.ID(), advertise, m.keys)
 	conf.LogOutput = m.journal
 	hooks := (*delegate)(m)
-	conf.Delegate, conf.Events, conf.Ping = hooks, hooks, hooks
+	m.events = &events{to: hooks}
+	conf.Delegate, conf.Events, conf.Ping = hooks, m.events, hooks
 	if m.tune != nil {
 		m.tune(conf)
+	}
+	if conf.Transport == nil && m.sockets == nil {
+		if m.sockets, err = openSockets(m.options.Bind, m.journal); err != nil {
+			return fmt.Errorf("gossip on %s: %w", m.options.Bind, err)
+		}
+	}
+	if m.sockets != nil {
+		conf.Transport = m.sockets
 	}
 	list, err := memberlist.Create(conf)
 	if err != nil {
 		return fmt.Errorf("gossip on %s: %w", m.options.Bind, err)
 	}
-	self := list.LocalNode()
-	ip, _ := netip.AddrFromSlice(self.Addr)
-	m.list, m.address = list, netip.AddrPortFrom(ip.Unmap(), self.Port)
+	m.current.Store(list)
+	address := addressOfNode(list.LocalNode())
 	m.mu.Lock()
-	for _, former := range m.peers.locate(m.address) {
+	defer m.mu.Unlock()
+	m.address = address
+	for _, former := range m.peers.locate(address) {
 		m.replaceObserver(former, 0)
 	}
-	m.mu.Unlock()
-	close(m.started)
-	m.log.WithFields(logrus.Fields{"address": m.address, "id": m.id, "encrypted": m.keys != nil}).Info("gossip: listening")
 	return nil
+}
+
+func (m *Mesh) list() *memberlist.Memberlist { return m.current.Load() }
+
+func (m *Mesh) shutDown() {
+	if err := m.list().Shutdown(); err != nil {
+		m.log.WithError(err).Warn("gossip: shutdown failed")
+	}
+}
+
+func (m *Mesh) closeSockets() {
+	if m.sockets != nil {
+		m.sockets.close()
+	}
 }
 
 // leaveMembers announces the departure. memberlist panics if that happens after Shutdown.
 func (m *Mesh) leaveMembers() {
-	if err := m.list.Leave(leaveTimeout); err != nil {
+	if err := m.list().Leave(leaveTimeout); err != nil {
 		m.log.WithError(err).Debug("gossip: leave")
 	}
 	m.sayFarewell() // last, so that it does not overtake a claim that this sidecar drains
@@ -208,16 +264,19 @@ func (m *Mesh) Leave(ctx context.Context) error {
 func (m *Mesh) Started() <-chan struct{} { return m.started }
 
 // Address returns the address that peers use for this sidecar. It does not block, and
-// returns the zero value before Started.
+// returns the zero value before Started. An address that the Mesh has chosen itself may change.
 func (m *Mesh) Address() netip.AddrPort {
-	if !m.running() {
-		return netip.AddrPort{}
-	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	return m.address
 }
 
-// ID returns the name with its random suffix.
-func (m *Mesh) ID() string { return m.id }
+// ID returns the name with its random suffix, which changes with the Address.
+func (m *Mesh) ID() string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.id
+}
 
 func (m *Mesh) running() bool {
 	select {
@@ -281,7 +340,7 @@ func (m *Mesh) SetJoin(entries []string) error {
 		}
 	}
 	m.mu.Lock()
-	m.joins = entries
+	m.seeds = seedsOf(entries, m.options.Bind.Port(), m.seeds)
 	m.mu.Unlock()
 	signal(m.rejoin)
 	return nil
@@ -352,12 +411,13 @@ func (m *Mesh) Observer() Observer {
 func (m *Mesh) Rejected() map[Reason]uint64 { return m.journal.rejected() }
 
 // HealthScore returns memberlist's estimate of this sidecar's own responsiveness: 0 is
-// healthy, 8 the worst (Lifeguard, arXiv:1707.00788).
+// healthy, 8 the worst (Lifeguard, arXiv:1707.00788). Pings that are answered late raise it too.
 func (m *Mesh) HealthScore() int {
 	if !m.running() {
 		return 0
 	}
-	return m.list.GetHealthScore()
+	late, _ := m.journal.lateness.get()
+	return max(m.list().GetHealthScore(), late)
 }
 
 // propagate pushes a register to some peers immediately and queues it for all.

@@ -51,7 +51,10 @@ type Receiver interface {
 	Withdraw(o Observer, key string)
 }
 
-const maxLabel = 64
+const (
+	maxLabel         = 64
+	pushPullInterval = time.Minute // memberlist lengthens it in groups of more than 32
+)
 
 // ErrAdvertise is returned when a Mesh finds no address that peers could use.
 // Options.Advertise must then name it.
@@ -100,9 +103,9 @@ func (o *Options) memberlist(id string, advertise netip.AddrPort, keys *memberli
 	conf.AdvertiseAddr, conf.AdvertisePort = advertise.Addr().String(), int(advertise.Port())
 	conf.Keyring = keys
 	conf.Transport = o.Transport
-	conf.TCPTimeout = 2 * time.Second
+	conf.TCPTimeout = exchangeTimeout
 	conf.GossipInterval = 100 * time.Millisecond // for membership; for claims see tickInterval
-	conf.PushPullInterval = time.Minute
+	conf.PushPullInterval = pushPullInterval
 	conf.EnableCompression = false // it allocates 78 KB for a packet of 80 bytes
 	return conf
 }

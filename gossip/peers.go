@@ -85,17 +85,21 @@ func (p *peers) put(node memberlist.Node, now time.Time) (before, after Observer
 }
 
 func peerOf(node memberlist.Node, now time.Time) Peer {
-	ip, _ := netip.AddrFromSlice(node.Addr)
 	peer := Peer{
 		Name:    nameOf(node.Name),
 		ID:      node.Name,
-		Address: netip.AddrPortFrom(ip.Unmap(), node.Port),
+		Address: addressOfNode(&node),
 		Since:   now,
 	}
 	if m, ok := decodeMeta(node.Meta); ok {
 		peer.Observer, peer.Started, peer.Info = m.observer, m.started, m.info
 	}
 	return peer
+}
+
+func addressOfNode(node *memberlist.Node) netip.AddrPort {
+	ip, _ := netip.AddrFromSlice(node.Addr)
+	return netip.AddrPortFrom(ip.Unmap(), node.Port)
 }
 
 // replaces reports whether p is a later process at the address of other.

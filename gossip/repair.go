@@ -19,32 +19,11 @@ func (m *Mesh) repair(ctx context.Context) {
 		case <-m.repairs:
 		}
 		for _, node := range m.takeAsks() {
-			m.send(&node.node, encodeAsk(ask{digest: node.digest, name: m.id}))
+			m.send(&node.node, encodeAsk(ask{digest: node.digest, name: m.ID()}))
 		}
 		for _, node := range m.takeAsked() {
 			m.answer(&node.node, node.digest)
 		}
-		m.syncMembers()
-	}
-}
-
-// maxMismatches is the number of pings in a row that must show other members.
-// memberlist announces a new member a few times, and then not again before the next
-// push/pull, which comes once a minute or less often.
-const maxMismatches = 3
-
-// syncMembers exchanges the full state with the peer that knows other members, if there
-// is one.
-func (m *Mesh) syncMembers() {
-	m.mu.Lock()
-	peer := m.peers.nodes[m.syncPeer]
-	m.syncPeer = ""
-	m.mu.Unlock()
-	if peer == nil {
-		return
-	}
-	if _, err := m.list.Join([]string{peer.Address.String()}); err != nil {
-		m.log.WithError(err).WithField("peer", peer.ID).Debug("gossip: cannot exchange member lists")
 	}
 }
 
@@ -95,7 +74,7 @@ func (m *Mesh) answer(to *memberlist.Node, theirs uint64) {
 		}
 		return
 	}
-	if err := m.list.SendReliable(to, encodeClaims(claims)); err != nil {
+	if err := m.list().SendReliable(to, encodeClaims(claims)); err != nil {
 		m.log.WithError(err).WithField("peer", to.Name).Debug("gossip: cannot send all claims")
 	}
 }

@@ -105,7 +105,7 @@ func (m *Mesh) toPushNow() ([][]byte, []memberlist.Node) {
 // send sends one packet. Errors are only logged: the network may lose packets anyway,
 // and repair makes up for it.
 func (m *Mesh) send(to *memberlist.Node, packet []byte) {
-	if err := m.list.SendBestEffort(to, packet); err != nil {
+	if err := m.list().SendBestEffort(to, packet); err != nil {
 		m.log.WithError(err).WithField("peer", to.Name).Debug("gossip: cannot send a packet")
 	}
 }
@@ -164,27 +164,4 @@ func (m *Mesh) takeReports() []report {
 		all[i] = report{c, from}
 	}
 	return all
-}
-
-// updateAttempts limits the broadcasts of one change of the metadata.
-const updateAttempts = 3
-
-// announceChanges makes memberlist publish changed metadata. Its queue can lose a broadcast to another
-// of the same length, as those of replicas are, and the next full exchange may be two minutes away. So
-// an update that is not confirmed is repeated. Without a peer none is confirmed; see NotifyUpdate.
-func (m *Mesh) announceChanges(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-m.announce:
-		}
-		for range updateAttempts {
-			err := m.list.UpdateNode(leaveTimeout)
-			if err == nil || ctx.Err() != nil {
-				break
-			}
-			m.log.WithError(err).Debug("gossip: the metadata update to peers is delayed")
-		}
-	}
 }

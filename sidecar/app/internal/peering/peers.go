@@ -47,8 +47,9 @@ type Peers struct {
 
 	ownService, inServices atomic.Int64 // see countFleet
 
-	announcing sync.Mutex // serialises Announce; guards announced
+	announcing sync.Mutex // serialises Announce; guards announced and self
 	announced  gossip.Info
+	self       gossip.Peer // as last reported among the replicas
 
 	mu            sync.Mutex // guards the fields below
 	peak          peakPeers
@@ -289,11 +290,9 @@ func (p *Peers) Announce() {
 	p.announcing.Lock()
 	defer p.announcing.Unlock()
 	info, before := p.info(), p.announced
+	p.reportSelf(info)
 	if p.announced = info; info == before {
 		return
-	}
-	if info.Service != before.Service { // a service may call itself
-		p.reportReplicas([]gossip.ServiceChange{{Peer: gossip.Peer{ID: p.mesh.ID(), Name: p.name, Address: p.mesh.Address(), Info: info, Started: time.Now()}}})
 	}
 	if err := p.mesh.Announce(info); err != nil {
 		p.options.Log.WithError(err).Error("this sidecar's versions cannot be announced to its peers")

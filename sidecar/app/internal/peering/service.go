@@ -2,6 +2,7 @@ package peering
 
 import (
 	"net/netip"
+	"time"
 
 	"outrider/gossip"
 	"outrider/sidecar/app/internal/upstream"
@@ -11,6 +12,21 @@ import (
 func (p *Peers) servicesChanged(changes []gossip.ServiceChange) {
 	p.countFleet()
 	p.reportReplicas(changes)
+}
+
+// reportSelf reports a change of this sidecar's service or address, since a service may call itself. The caller
+// holds announcing.
+func (p *Peers) reportSelf(info gossip.Info) {
+	before, address := p.self, p.mesh.Address()
+	if !address.IsValid() || address == before.Address && info.Service == before.Info.Service {
+		return
+	}
+	p.self = gossip.Peer{ID: p.mesh.ID(), Name: p.name, Address: address, Info: info, Started: time.Now()}
+	if before.Address.IsValid() && before.Address != address {
+		before.Info.Service.Leaving = true
+		p.reportReplicas([]gossip.ServiceChange{{Peer: before, Gone: true}})
+	}
+	p.reportReplicas([]gossip.ServiceChange{{Peer: p.self}})
 }
 
 // reportReplicas passes the changes of replicas to Options.OnReplicas.

@@ -1,0 +1,162 @@
+package gossip
+
+import (
+	"context"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/sirupsen/logrus"
+)
+
+// An exchange of all members and claims is the most expensive thing that a sidecar does, and it is needed most
+// while hosts are short of CPU time. So there is one at a time, it has time to finish, and the slower it was, the
+// later comes the next.
+const (
+	exchangeTimeout = 10 * time.Second
+	pauseFactor     = 4 // of the time that an exchange took
+	minPause        = 50 * time.Millisecond
+	maxPause        = 5 * time.Second
+
+	silentAtOnce   = 32
+	silentInterval = 20 * time.Millisecond
+
+	// minMismatches is the number of pings in a row that must show other members. memberlist announces a
+	// new member a few times, and then not again before the next push/pull.
+	minMismatches = 3
+	maxMismatches = 48 // between two exchanges
+)
+
+// exchangeFor waits for d, and makes the exchanges that are due meanwhile. It reports whether wake, which may be
+// nil, has ended the wait.
+func (m *Mesh) exchangeFor(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
+	end := time.NewTimer(d)
+	defer end.Stop()
+	for {
+		for a, ok := m.nextExchange(); ok && ctx.Err() == nil; a, ok = m.nextExchange() {
+			began := time.Now()
+			m.exchange(a)
+			sleep(ctx, pauseAfter(time.Since(began)))
+		}
+		select {
+		case <-m.exchanges:
+		case <-wake:
+			return true
+		case <-end.C:
+			return false
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+// pauseAfter returns the pause after work that took some time.
+func pauseAfter(took time.Duration) time.Duration {
+	return min(max(pauseFactor*took, minPause), maxPause)
+}
+
+// nextExchange returns the address of a sidecar that is no member yet, or else of a peer that knows other members.
+func (m *Mesh) nextExchange() (a netip.AddrPort, ok bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for a, c := range m.contacts {
+		if !c.due {
+			continue
+		}
+		if c.due = false; !c.exchanging && !m.recognizes(a) {
+			c.exchanging = true
+			return a, true
+		}
+	}
+	a, m.syncAt = m.syncAt, netip.AddrPort{}
+	return a, a.IsValid()
+}
+
+// exchange exchanges all members and claims with the sidecar at an address.
+func (m *Mesh) exchange(a netip.AddrPort) {
+	before := m.count()
+	_, err := m.list().Join([]string{a.String()})
+	m.mu.Lock()
+	if c := m.contacts[a]; c != nil {
+		_, member := m.peers.at(a)
+		c.exchanging, c.anonymous = false, err == nil && c.owner == "" && !member && m.peers.count() > 0
+	}
+	m.mu.Unlock()
+	if err != nil {
+		m.log.WithError(err).WithField("address", a).Debug("gossip: join")
+	} else if after := m.count(); after > before {
+		m.log.WithFields(logrus.Fields{"address": a, "peers": after}).Info("gossip: joined")
+	}
+}
+
+// joinSilent tries to join the addresses that have not answered a greeting. Most are dead, but an earlier release
+// does not answer either, and UDP may be blocked.
+func (m *Mesh) joinSilent(ctx context.Context) {
+	var joins sync.WaitGroup
+	defer joins.Wait()
+	places := make(chan struct{}, silentAtOnce)
+	for {
+		var addresses []netip.AddrPort
+		select {
+		case <-ctx.Done():
+			return
+		case addresses = <-m.silent:
+		}
+		for _, a := range addresses {
+			select {
+			case <-ctx.Done():
+				return
+			case places <- struct{}{}:
+			}
+			if !m.claimSilent(a) {
+				<-places
+				continue
+			}
+			joins.Go(func() {
+				m.exchange(a)
+				<-places
+			})
+			sleep(ctx, silentInterval)
+		}
+	}
+}
+
+// claimSilent reports whether an address is still an unknown contact without an answer or an exchange, and then
+// marks it as having an exchange.
+func (m *Mesh) claimSilent(a netip.AddrPort) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	c := m.contacts[a]
+	if c == nil || c.owner != "" || c.exchanging || m.recognizes(a) {
+		return false
+	}
+	c.exchanging = true
+	return true
+}
+
+// mismatches counts the pings in a row whose peer reported other members than this sidecar knows.
+type mismatches struct {
+	count int
+	extra int // required beyond minMismatches
+}
+
+// note counts a ping, and reports whether an exchange is due. A single mismatch is normal while a member joins or
+// leaves. While exchanges do not end the mismatches, each waits twice as long as the one before.
+func (s *mismatches) note(differs bool) bool {
+	if !differs {
+		*s = mismatches{}
+		return false
+	}
+	if s.count++; s.count < minMismatches+s.extra {
+		return false
+	}
+	*s = mismatches{extra: min(2*s.count, maxMismatches) - minMismatches}
+	return true
+}
+
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+}

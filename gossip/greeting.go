@@ -1,0 +1,98 @@
+package gossip
+
+import (
+	"context"
+	"net/netip"
+	"strings"
+
+	"github.com/hashicorp/memberlist"
+)
+
+// A greeting asks which sidecar is at an address, or answers that. It takes one small packet, whereas a
+// join carries all members in both directions, and does not tell who has answered.
+type greeting struct {
+	to      netip.AddrPort // the address that was asked
+	replyTo netip.AddrPort // of a question
+	owner   string         // of an answer: the sidecar's ID
+}
+
+// These are the states of the claims that carry greetings, for the same reason as [farewell]. The key is
+// the address that was asked, a space, and replyTo or owner.
+const (
+	greetingQuestion State = 140
+	greetingAnswer   State = 141
+)
+
+// maxQuestions limits the greetings that wait for their answer.
+const maxQuestions = 256
+
+func encodeGreeting(g greeting) []byte {
+	state, rest := greetingAnswer, g.owner
+	if g.owner == "" {
+		state, rest = greetingQuestion, g.replyTo.String()
+	}
+	return encodeClaims([]Claim{{State: state, Seq: 1, Key: g.to.String() + " " + rest}})
+}
+
+func decodeGreeting(c Claim) (g greeting, ok bool) {
+	to, rest, _ := strings.Cut(c.Key, " ")
+	g.to, _ = netip.ParseAddrPort(to)
+	if c.State == greetingAnswer {
+		g.owner = rest
+	} else {
+		g.replyTo, _ = netip.ParseAddrPort(rest)
+	}
+	return g, g.to.IsValid() && len(to) <= maxAddressText && (g.owner != "" || g.replyTo.IsValid())
+}
+
+// maxAddressText leaves room for an ID in the key of an answer. Only the zone of an address could be longer.
+const maxAddressText = 100
+
+// greet asks who is at a contact's address, and reports false if that is known.
+func (m *Mesh) greet(a netip.AddrPort) bool {
+	m.mu.Lock()
+	known, own := m.recognizes(a), m.address
+	if !known {
+		m.contacts[a].owner = ""
+	}
+	m.mu.Unlock()
+	if !known {
+		m.sendGreeting(a, greeting{to: a, replyTo: own})
+	}
+	return !known
+}
+
+func (m *Mesh) sendGreeting(to netip.AddrPort, g greeting) {
+	if err := m.list().SendToAddress(memberlist.Address{Addr: to.String()}, encodeGreeting(g)); err != nil {
+		m.log.WithError(err).WithField("address", to).Debug("gossip: cannot send a greeting")
+	}
+}
+
+// noteGreeting has a question answered, or notes the answer to one of this sidecar.
+func (m *Mesh) noteGreeting(g greeting) {
+	if g.owner == "" {
+		select {
+		case m.questions <- g:
+		default: // its sender joins by TCP
+		}
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if c := m.contacts[g.to]; c != nil {
+		c.owner, c.anonymous, c.due = g.owner, false, true
+		signal(m.exchanges)
+	}
+}
+
+// answerGreetings answers questions until ctx is done.
+func (m *Mesh) answerGreetings(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case g := <-m.questions:
+			m.sendGreeting(g.replyTo, greeting{to: g.to, owner: m.ID()})
+		}
+	}
+}
