@@ -28,6 +28,7 @@ RUN ["go", "run", "./integration/release/build", "/out/outrider"]
 
 FROM scratch
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
+COPY LICENSE THIRD_PARTY_NOTICES /licenses/
 # Mount points of the configuration and of volumes; a new volume gets this owner.
 COPY --from=build --chown=65532:65532 /out/folder /etc/outrider
 COPY --from=build --chown=65532:65532 /out/folder /var/lib/outrider

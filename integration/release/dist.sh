@@ -29,12 +29,12 @@ for platform in ${PLATFORMS:-linux/amd64 linux/arm64 darwin/amd64 darwin/arm64};
 	name=outrider_${VERSION#v}_${os}_$arch
 	echo "$name"
 	TARGETOS=$os TARGETARCH=$arch go run ./integration/release/build "$work/outrider"
-	$sbom bin -json -std -noserial -notimestamp -version "$VERSION" -output "$dist/$name.cdx.json" "$work/outrider" 2>"$work/log" || { cat "$work/log" >&2; exit 1; }
+	$sbom bin -json -std -licenses -assert-licenses -noserial -notimestamp -version "$VERSION" -output "$dist/$name.cdx.json" "$work/outrider" 2>"$work/log" || { cat "$work/log" >&2; exit 1; }
 
 	# To be unpacked in /usr/local, which the systemd units name.
 	GOOS=$os DESTDIR=$work/$name.root PREFIX=/usr/local integration/release/install.sh "$work/outrider" "$work/here"
 	mv "$work/$name.root/usr/local" "$work/$name"
-	cp LICENSE integration/deploy/systemd/outrider.yaml "$work/$name"
+	cp LICENSE THIRD_PARTY_NOTICES integration/deploy/systemd/outrider.yaml "$work/$name"
 	sed -e 's,](docs/,](share/doc/outrider/docs/,g' README.md >"$work/$name/README.md"
 	tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX --mtime="@$SOURCE_DATE_EPOCH" -c "$name" | gzip -n >"$dist/$name.tar.gz"
 

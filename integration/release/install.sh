@@ -1,6 +1,6 @@
 #!/bin/sh
-# Installs the program $1 below $DESTDIR$PREFIX, with its manual, completion for shells, and
-# for Linux the systemd units. $2 is the same version of the program for this machine, if $1 is for
+# Installs the program $1 below $DESTDIR$PREFIX, with its manual, licenses, deployment files,
+# completion for shells, and for Linux the systemd units. $2 is the same version of the program for this machine, if $1 is for
 # another one.
 set -eu
 program=$1
@@ -18,6 +18,16 @@ put() {
 	mv -f "$2.new" "$2" # also replaces a program that runs
 }
 
+# copy FROM TO PATH... copies files and folders from a folder of the source to one below the prefix. It leaves
+# out hidden files and caches.
+copy() {
+	from=$source/$1 to=$root/$2
+	shift 2
+	(cd "$from" && find "$@" -type f ! -path '*/.*' ! -path '*/__pycache__/*') | while read -r file; do
+		put 644 "$to/$file" <"$from/$file"
+	done
+}
+
 mkdir -p "$root/bin" 2>/dev/null || true
 [ -w "$root/bin" ] || {
 	echo "$root/bin is not writable: run this as root, or choose another folder: make install PREFIX=~/.local" >&2
@@ -26,9 +36,9 @@ mkdir -p "$root/bin" 2>/dev/null || true
 put 755 "$root/bin/outrider" <"$program"
 "$here" man | put 644 "$root/share/man/man1/outrider.1"
 # The paths stay as in the source, so that links work.
-(cd "$source" && find docs scripts/examples -type f ! -name '.*') | while read -r file; do
-	put 644 "$root/share/doc/outrider/$file" <"$source/$file"
-done
+copy . share/doc/outrider LICENSE THIRD_PARTY_NOTICES docs scripts/examples
+copy integration/deploy share/outrider monitoring
+copy integration/examples share/outrider/app-tests go node python workflow.yml
 "$here" completion bash | put 644 "$root/share/bash-completion/completions/outrider"
 "$here" completion zsh | put 644 "$root/share/zsh/site-functions/_outrider"
 "$here" completion fish | put 644 "$root/share/fish/vendor_completions.d/outrider.fish"

@@ -38,8 +38,13 @@ func TestAReleaseCanBeInstalledInEveryWay(t *testing.T) {
 		if version := run(t, filepath.Join(prefix, "bin", "outrider"), "version"); !strings.HasPrefix(version, want) {
 			t.Errorf("it says %q, want %q", version, want)
 		}
-		if _, err := os.Stat(filepath.Join(prefix, "share", "doc", "outrider", "docs", "README.md")); err != nil {
-			t.Errorf("the manual is missing: %v", err)
+		for _, file := range []string{
+			"share/doc/outrider/docs/README.md", "share/doc/outrider/THIRD_PARTY_NOTICES", "share/outrider/monitoring/alerts.yaml",
+			"share/outrider/app-tests/python/test_shop.py",
+		} {
+			if _, err := os.Stat(filepath.Join(prefix, file)); err != nil {
+				t.Error(err)
+			}
 		}
 		unit, err := os.ReadFile(filepath.Join(prefix, "lib", "systemd", "system", "outrider.service"))
 		if err != nil || !strings.Contains(string(unit), "ExecStart=/usr/local/bin/outrider run") {
@@ -60,15 +65,24 @@ func TestAReleaseCanBeInstalledInEveryWay(t *testing.T) {
 		}
 		var list struct {
 			Format     string `json:"bomFormat"`
-			Components []struct{ Name, Version string }
+			Components []struct {
+				Name     string
+				Licenses []struct{ License struct{ ID string } }
+			}
 		}
 		if err := json.Unmarshal(text, &list); err != nil || list.Format != "CycloneDX" {
 			t.Fatalf("%q: %v", list.Format, err)
 		}
-		names := fmt.Sprint(list.Components)
-		for _, module := range []string{"github.com/dop251/goja", "github.com/hashicorp/memberlist", "std"} {
-			if !strings.Contains(names, module) {
-				t.Errorf("%s is missing in %s", module, names)
+		licenses, notices := make(map[string]string), run(t, "cat", "../../THIRD_PARTY_NOTICES")
+		for _, module := range list.Components {
+			licenses[module.Name] = fmt.Sprint(module.Licenses)
+			if module.Name != "std" && (len(module.Licenses) == 0 || !strings.Contains(notices, "\n"+module.Name+" v")) {
+				t.Errorf("%s has no license, or no notice", module.Name)
+			}
+		}
+		for module, want := range map[string]string{"github.com/dop251/goja": "MIT", "github.com/hashicorp/memberlist": "MPL-2.0", "std": "["} {
+			if !strings.Contains(licenses[module], want) {
+				t.Errorf("%s has the licenses %q, want %s", module, licenses[module], want)
 			}
 		}
 	})
@@ -91,4 +105,17 @@ func TestAReleaseCanBeInstalledInEveryWay(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestTheNoticesCoverTheLinkedModules(t *testing.T) {
+	var problems strings.Builder
+	generate := exec.Command("./notices.sh")
+	generate.Stderr = &problems
+	notices, err := generate.Output()
+	if err != nil {
+		t.Fatalf("%v\n%s", err, &problems)
+	}
+	if strings.TrimSpace(string(notices)) != strings.TrimSpace(run(t, "cat", "../../THIRD_PARTY_NOTICES")) {
+		t.Error("THIRD_PARTY_NOTICES is out of date: run make notices")
+	}
 }

@@ -30,6 +30,8 @@ case $1 in
 	sh /.post-install ;;
 esac
 id outrider
+grep -q "Mozilla Public License" /usr/share/doc/outrider/THIRD_PARTY_NOTICES
+test -s /usr/share/outrider/monitoring/alerts.yaml
 outrider version
 runuser -u outrider -- outrider validate --config /etc/outrider/outrider.yaml
 grep 'ExecStart=/usr/bin/outrider run' /usr/lib/systemd/system/outrider.service

@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	largest    = 40_000_000 // bytes
+	largest    = 45_000_000 // bytes
 	recordFile = "image-size"
 )
 
@@ -75,9 +75,9 @@ func TestTheImageSaysHowItIsToBeRun(t *testing.T) {
 	}
 }
 
-func TestTheImageHoldsTheProgramAndCertificatesAlone(t *testing.T) {
+func TestTheImageHoldsOnlyTheProgramCertificatesAndLicenses(t *testing.T) {
 	program := fromImage(t)
-	want := []string{"/etc/ssl/certs/ca-certificates.crt", "/outrider"}
+	want := []string{"/etc/ssl/certs/ca-certificates.crt", "/licenses/LICENSE", "/licenses/THIRD_PARTY_NOTICES", "/outrider"}
 	if got := slices.Sorted(maps.Keys(program)); !slices.Equal(got, want) {
 		t.Errorf("it holds %v, want %v", got, want)
 	}
