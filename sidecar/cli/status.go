@@ -75,6 +75,9 @@ func reloadCommand() *cobra.Command {
 			"that was rolled back gets another chance, and script.stagger does not apply.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if _, err := from.target(); errors.Is(err, errAdminOff) && !force {
+				return reloadBySignal(cmd, &from)
+			}
 			return from.askOnce(cmd, func(ctx context.Context, running *admin.Client) error {
 				reload := running.Reload
 				if force {

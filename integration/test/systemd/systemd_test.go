@@ -203,6 +203,50 @@ func TestAReloadIsNotified(t *testing.T) {
 	a.expect("STOPPING=1")
 }
 
+// execReload runs the unit's ExecReload as systemd does.
+func (a *activator) execReload() (string, error) {
+	a.t.Helper()
+	unit, err := os.ReadFile("../../deploy/systemd/outrider.service")
+	if err != nil {
+		a.t.Fatal(err)
+	}
+	line := regexp.MustCompile(`(?m)^ExecReload=/usr/local/bin/outrider (.*)$`).FindStringSubmatch(string(unit))[1]
+	command := exec.Command(binary, strings.Fields(strings.ReplaceAll(line, "/etc/outrider", a.folder))...)
+	command.Env = append([]string{fmt.Sprint("MAINPID=", a.main.Command.Process.Pid), "XDG_RUNTIME_DIR=" + a.folder}, a.env...)
+	text, err := command.CombinedOutput()
+	return string(text), err
+}
+
+func TestTheUnitsReloadFailsIfTheFilesAreRefused(t *testing.T) {
+	t.Parallel()
+	for _, admin := range []string{"", program.FreeAddress(t)} {
+		a := newActivator(t, "main")
+		write := func(name, text string) {
+			if err := os.WriteFile(filepath.Join(a.folder, name), []byte(text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		valid := fmt.Sprintf("status: { listen: '' }\nadmin: { listen: %q }\nscript: { file: route.js }\nclusters: { one: { backends: ['127.0.0.1:1'], check: { type: off } } }\n", admin)
+		write("outrider.yaml", valid)
+		write("route.js", "function route() { return 'one'; }")
+		a.start()
+		a.expect("READY=1")
+		_ = a.notify.Close() // further notifications would fill its queue
+		for _, step := range []struct{ file, text, problem string }{
+			{"route.js", "function route() { return 'one' }", ""},
+			{"outrider.yaml", valid + "listne: ':1'\n", "listne"},
+			{"outrider.yaml", valid, ""},
+			{"route.js", "function route( {", "route.js:1"},
+		} {
+			write(step.file, step.text)
+			if text, err := a.execReload(); (err != nil) != (step.problem != "") || !strings.Contains(text, step.problem) {
+				t.Errorf("admin.listen %q, %s: %v\n%s", admin, step.text, err, text)
+			}
+		}
+		a.stop()
+	}
+}
+
 func TestTheWatchdogGetsMessagesUntilTheLastRequestEnds(t *testing.T) {
 	arrived, release := make(chan bool), make(chan bool)
 	far := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
