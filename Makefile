@@ -37,7 +37,7 @@ CONTAINER_SUITES = compose wire
 OTHER_SUITES     = backends dashboard examples outbound doctor scripts systemd http2 prometheus attach kubernetes tools chart release
 SUITES           = $(OTHER_SUITES) $(RACE_SUITES) $(CONTAINER_SUITES)
 
-.PHONY: build help install dist module demo setup program test test-unit test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth base-image faults picture fuzz lint soak scale balance bench simulate spread services-cost fmt
+.PHONY: build help install dist notices module demo setup program test test-unit test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth base-image faults picture fuzz lint soak scale balance bench simulate spread services-cost fmt
 
 build: ## the command, as ./outrider
 	CGO_ENABLED=0 go build -trimpath -o outrider ./sidecar
@@ -50,6 +50,9 @@ install: build ## the program with its manual, shell completion and systemd unit
 
 dist: ## archives, packages, module lists and checksums in dist/; VERSION, PLATFORMS
 	integration/release/dist.sh
+
+notices: ## write THIRD_PARTY_NOTICES, after a change of go.mod
+	text=$$(integration/release/notices.sh) && printf '%s\n' "$$text" >THIRD_PARTY_NOTICES
 
 module: ## set the module path to the place of publication: MODULE=example.org/team/outrider
 	@go run ./integration/tools/module "$(MODULE)"
@@ -104,7 +107,8 @@ network: ## backends on ::1, and connections that lose all packets; as root
 scripts backends examples: export XDG_RUNTIME_DIR = $(CURDIR)/.build/run
 
 scripts: ## the types and helpers for script authors, in Node; harmful scripts
-	@integration/needs.sh node tsc
+	@integration/needs.sh node pyflakes tsc
+	/usr/bin/python3 -m pyflakes integration/examples/python
 	$(SUITE) ./integration/test/scripts
 
 systemd: ## the unit files, with systemd-analyze
@@ -174,7 +178,7 @@ prometheus: ## metrics, alert rules and the Grafana dashboard, with a real Prome
 
 # Built before the tests, whose time limit does not include it. If it fails, they say why.
 base-image: ## the image with Go from which make compose builds
-	@integration/needs.sh docker dockerd compose ip iptables nginx node python3 redis-server
+	@integration/needs.sh docker dockerd compose ip iptables nginx node pytest python3 redis-server requests
 	@test -n "$$GO_IMAGE" || integration/image.sh >/dev/null 2>&1 || true
 
 compose: base-image ## docker-compose.yml, with injected faults in real containers
@@ -209,7 +213,7 @@ fuzz: ## the tests with random seeds, and each fuzz target for FUZZTIME
 lint: export CGO_ENABLED = 0
 lint: ## go vet for each platform, the linters, and the workflow's check
 	go run ./integration/tools/comments
-	$(ACTIONLINT) .github/workflows/*.yml
+	$(ACTIONLINT) .github/workflows/*.yml integration/examples/workflow.yml
 	$(GOLANGCI_LINT) run $(PACKAGES)
 	GOOS=darwin go vet $(PACKAGES)
 	GOOS=darwin go build -ldflags=-w -o /dev/null ./sidecar

@@ -1,11 +1,12 @@
 # A shop that pays with a third-party service and numbers its orders in Redis, and tests that
 # break both without a library: ../../docs/guides/app-tests.md.
 #
-#   docker compose up --build --detach
-#   node --test node/       python3 -m unittest discover python/       go test ./go
+# The tests start this project, and remove it when they end:
+#
+#   go test ./go        pytest python        node --test node/shop.test.mjs
 #
 # The service `payments` stands for the third party. Its responses are in
-# outrider/cassettes, so the tests also pass after: docker compose rm --stop --force payments
+# outrider/cassettes, so the tests also pass without it.
 
 x-outrider: &outrider
   image: ${OUTRIDER_IMAGE:-outrider}

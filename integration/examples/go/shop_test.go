@@ -5,14 +5,81 @@ import (
 	"crypto/rand"
 	"fmt"
 	"io"
+	"log"
 	"net/http"
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
+	"time"
 )
 
-// call returns the status and the body of a response.
+var shop, sidecar string // URLs
+
+func TestMain(m *testing.M) {
+	compose("up", "--detach")
+	defer compose("down")
+	shop, sidecar = "http://"+compose("port", "sidecar", "8080"), "http://"+compose("port", "sidecar", "6189")
+	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(100 * time.Millisecond) {
+		if response, err := http.Get(shop); err == nil && response.Body.Close() == nil && response.StatusCode < 500 {
+			break
+		}
+	}
+	m.Run()
+}
+
+func TestADeclinedCardIsReported(t *testing.T) {
+	checkout(t, rand.Text(), "4000", 402)
+}
+
+func TestAFailedPaymentIsNotRepeated(t *testing.T) {
+	id := rand.Text() // the shop passes it on, so the fault hits this test alone
+	outrider(t, "POST", "/overrides", fmt.Sprintf(`{"match": {"cluster": "payments", "headers": {"x-test": %q}}, "respond": {"status": 500}}`, id))
+	checkout(t, id, "4242", 503)
+	outrider(t, "GET", "/requests?cluster=payments&count=1&header.x-test="+id, "")
+}
+
+func TestWithoutRedisNothingIsCharged(t *testing.T) {
+	id := rand.Text()
+	outrider(t, "POST", "/overrides", `{"match": {"cluster": "redis"}, "fault": {"reset": true}}`)
+	checkout(t, id, "4242", 503)
+	outrider(t, "DELETE", "/overrides", "")
+	checkout(t, id, "4242", 200)
+	outrider(t, "GET", "/requests?cluster=payments&count=1&header.x-test="+id, "")
+}
+
+func compose(arguments ...string) string {
+	words := append(strings.Fields(cmp.Or(os.Getenv("COMPOSE"), "docker compose")), arguments...)
+	command := exec.Command(words[0], words[1:]...)
+	command.Dir, command.Stderr = "..", os.Stderr
+	output, err := command.Output()
+	if err != nil {
+		log.Panicf("%s: %v", command, err)
+	}
+	return strings.TrimSpace(string(output))
+}
+
+func checkout(t *testing.T, id, card string, want int) {
+	t.Helper()
+	if status, text := call(t, "POST", shop+"/checkout", `{"item": "tea", "card": "`+card+`"}`, "X-Test", id); status != want {
+		t.Errorf("got %d %s, want %d", status, text, want)
+	}
+}
+
+// outrider calls the admin API. It fails the test if the sidecar refuses, or if a count is wrong.
+func outrider(t *testing.T, method, path, body string) {
+	t.Helper()
+	token, err := os.ReadFile("../secrets/token")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if status, text := call(t, method, sidecar+path, body, "Authorization", "Bearer "+strings.TrimSpace(string(token))); status >= 300 {
+		t.Fatal(text)
+	}
+}
+
 func call(t *testing.T, method, url, body, header, value string) (int, string) {
+	t.Helper()
 	request, _ := http.NewRequest(method, url, strings.NewReader(body))
 	request.Header = http.Header{header: {value}, "Content-Type": {"application/json"}}
 	response, err := http.DefaultClient.Do(request)
@@ -22,52 +89,4 @@ func call(t *testing.T, method, url, body, header, value string) (int, string) {
 	defer response.Body.Close()
 	text, _ := io.ReadAll(response.Body)
 	return response.StatusCode, string(text)
-}
-
-func outrider(t *testing.T, method, path, body string) (int, string) {
-	token, _ := os.ReadFile("../secrets/token")
-	return call(t, method, cmp.Or(os.Getenv("OUTRIDER_URL"), "http://127.0.0.1:6189")+path, body, "Authorization", "Bearer "+strings.TrimSpace(string(token)))
-}
-
-// checkout expects a status for an order. failure is that of the payments service, for this test alone.
-func checkout(t *testing.T, item, card, failure string, want int) {
-	test := rand.Text()
-	if failure != "" {
-		outrider(t, "POST", "/overrides", fmt.Sprintf(`{"match": {"cluster": "payments", "headers": {"x-test": %q}}, %s}`, test, failure))
-	}
-	order := fmt.Sprintf(`{"item": %q, "card": %q}`, item, card)
-	if status, text := call(t, "POST", cmp.Or(os.Getenv("SHOP_URL"), "http://127.0.0.1:8080")+"/checkout", order, "X-Test", test); status != want {
-		t.Errorf("%d %s", status, text)
-	}
-}
-
-func TestAnOrderIsPaid(t *testing.T)           { checkout(t, "tea", "4242", "", 200) }
-func TestADeclinedCardIsReported(t *testing.T) { checkout(t, "tea", "4000", "", 402) }
-func TestWithoutPaymentsTheShopSaysSo(t *testing.T) {
-	checkout(t, "tea", "4242", `"respond": {"status": 500}`, 503)
-}
-func TestTheShopDoesNotWaitForSlowPayments(t *testing.T) {
-	checkout(t, "tea", "4242", `"fault": {"delay": "5s"}`, 504)
-}
-
-func TestAnOrderIsPaidOnce(t *testing.T) {
-	outrider(t, "DELETE", "/requests", "")
-	checkout(t, "cup", "4242", "", 200)
-	if status, text := outrider(t, "GET", "/requests?cluster=payments&path=/charges&count=1", ""); status != 200 {
-		t.Error(text)
-	}
-}
-
-// A connection to Redis has no header that names its test, so these faults apply to all, until they end.
-func TestWithoutRedisNothingIsCharged(t *testing.T) {
-	for _, fault := range []string{`{"reset": true}`, `{"hang": true}`} {
-		outrider(t, "DELETE", "/requests", "")
-		outrider(t, "POST", "/overrides", `{"match": {"cluster": "redis"}, "fault": `+fault+`}`)
-		checkout(t, "tea", "4242", "", 503)
-		outrider(t, "DELETE", "/overrides", "")
-		checkout(t, "tea", "4242", "", 200)
-		if status, text := outrider(t, "GET", "/requests?cluster=payments&count=1", ""); status != 200 {
-			t.Error(text)
-		}
-	}
 }

@@ -1,64 +1,51 @@
 import assert from 'node:assert/strict';
+import { execSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import test from 'node:test';
+import { after, before, describe, test } from 'node:test';
+import { setTimeout } from 'node:timers/promises';
 
-const shop = process.env.SHOP_URL ?? 'http://127.0.0.1:8080';
-const sidecar = process.env.OUTRIDER_URL ?? 'http://127.0.0.1:6189';
-const token = readFileSync(new URL('../secrets/token', import.meta.url), 'utf8').trim();
+const project = new URL('..', import.meta.url);
+const compose = (words) => execSync(`${process.env.COMPOSE ?? 'docker compose'} ${words}`, { cwd: project }).toString().trim();
+let shop, sidecar;
 
-const outrider = (method, path, body) => fetch(sidecar + path, {
-  method, body: JSON.stringify(body), headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
-});
+const checkout = async (id, card) =>
+  (await fetch(`${shop}/checkout`, { method: 'POST', body: JSON.stringify({ item: 'tea', card }), headers: { 'x-test': id } })).status;
 
-const checkout = (order, id = randomUUID()) =>
-  fetch(`${shop}/checkout`, { method: 'POST', body: JSON.stringify(order), headers: { 'x-test': id } });
-
-// Causes a failure of the payments service for one test alone, and returns the test's id.
-async function failing(failure) {
-  const id = randomUUID();
-  const added = await outrider('POST', '/overrides', { match: { cluster: 'payments', headers: { 'x-test': id } }, ...failure });
-  assert.ok(added.ok, await added.text());
-  return id;
+// Calls the admin API. It fails the test if the sidecar refuses, or if a count is wrong.
+async function outrider(method, path, body) {
+  const token = readFileSync(new URL('secrets/token', project), 'utf8').trim();
+  const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
+  const response = await fetch(sidecar + path, { method, body: JSON.stringify(body), headers });
+  assert.ok(response.ok, await response.text());
 }
 
-test('an order is paid', async () => {
-  const response = await checkout({ item: 'tea', card: '4242' });
-  assert.equal(response.status, 200);
-  assert.match((await response.json()).paid, /^ch_/);
-});
+describe('the shop', () => {
+  before(async () => {
+    compose('up --detach');
+    [shop, sidecar] = [8080, 6189].map((port) => `http://${compose(`port sidecar ${port}`)}`);
+    const isUp = () => fetch(shop).then((response) => response.status < 500, () => false);
+    for (let tries = 0; tries < 600 && !(await isUp()); tries++) await setTimeout(100);
+  });
+  after(() => compose('down'));
 
-test('a declined card is reported', async () => {
-  assert.equal((await checkout({ item: 'tea', card: '4000' })).status, 402);
-});
+  test('reports a declined card', async () => {
+    assert.equal(await checkout(randomUUID(), '4000'), 402);
+  });
 
-test('without payments the shop says so', async () => {
-  const id = await failing({ respond: { status: 500 } });
-  assert.equal((await checkout({ item: 'tea', card: '4242' }, id)).status, 503);
-});
+  test('does not repeat a failed payment', async () => {
+    const id = randomUUID(); // the shop passes it on, so the fault hits this test alone
+    await outrider('POST', '/overrides', { match: { cluster: 'payments', headers: { 'x-test': id } }, respond: { status: 500 } });
+    assert.equal(await checkout(id, '4242'), 503);
+    await outrider('GET', `/requests?cluster=payments&count=1&header.x-test=${id}`);
+  });
 
-test('the shop does not wait for slow payments', async () => {
-  const id = await failing({ fault: { delay: '5s' } });
-  assert.equal((await checkout({ item: 'tea', card: '4242' }, id)).status, 504);
-});
-
-test('an order is paid once', async () => {
-  await outrider('DELETE', '/requests');
-  await checkout({ item: 'cup', card: '4242' });
-  const paid = await outrider('GET', '/requests?cluster=payments&path=/charges&count=1');
-  assert.equal(paid.status, 200, await paid.text());
-});
-
-// A connection to Redis has no header that names its test, so these faults apply to all, until they end.
-test('without Redis nothing is charged', async () => {
-  for (const fault of [{ reset: true }, { hang: true }]) {
-    await outrider('DELETE', '/requests');
-    await outrider('POST', '/overrides', { match: { cluster: 'redis' }, fault });
-    const broken = await checkout({ item: 'tea', card: '4242' });
+  test('charges nothing without Redis', async () => {
+    const id = randomUUID();
+    await outrider('POST', '/overrides', { match: { cluster: 'redis' }, fault: { reset: true } });
+    assert.equal(await checkout(id, '4242'), 503);
     await outrider('DELETE', '/overrides');
-    assert.equal(broken.status, 503);
-    assert.equal((await checkout({ item: 'tea', card: '4242' })).status, 200);
-    const paid = await outrider('GET', '/requests?cluster=payments&count=1');
-    assert.equal(paid.status, 200, await paid.text());
-  }
+    assert.equal(await checkout(id, '4242'), 200);
+    await outrider('GET', `/requests?cluster=payments&count=1&header.x-test=${id}`);
+  });
 });

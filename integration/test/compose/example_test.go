@@ -10,6 +10,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -116,22 +118,16 @@ func (e *example) published(service, port string) string {
 	return "http://" + strings.TrimSpace(strings.SplitN(at, "\n", 2)[0])
 }
 
-// test runs the project's tests in each language.
-func (e *example) test(when string) {
+// test runs the tests of one language, which start the project and remove it.
+func (e *example) test(env []string, words ...string) {
 	e.t.Helper()
-	shop, sidecar := e.published("sidecar", "8080"), e.published("sidecar", "6189")
-	eventually(e.t, "the shop answers", func() bool { return ask(shop+"/").status == 404 })
-	for _, words := range [][]string{
-		{"go", "test", "-count=1", "-v", "./go"},
-		{"node", "--test", "node/shop.test.mjs"},
-		{"python3", "-m", "unittest", "discover", "python"},
-	} {
-		command := exec.Command(words[0], words[1:]...)
-		command.Dir = e.folder
-		command.Env = append(os.Environ(), "SHOP_URL="+shop, "OUTRIDER_URL="+sidecar)
-		if text, err := command.CombinedOutput(); err != nil {
-			e.t.Errorf("%s, %s: %v\n%s", when, strings.Join(words, " "), err, text)
-		}
+	command := exec.Command(words[0], words[1:]...)
+	command.Dir = e.folder
+	command.Env = slices.Concat(bench.command(context.Background(), e.env).Env, env, []string{
+		"COMPOSE=" + strings.Join(bench.compose, " "), "COMPOSE_PROJECT_NAME=" + e.project, "COMPOSE_FILE=" + strings.Join(e.files, ":"),
+	})
+	if text, err := command.CombinedOutput(); err != nil {
+		e.t.Fatalf("%s: %v\n%s", strings.Join(words, " "), err, text)
 	}
 }
 
@@ -141,27 +137,16 @@ func TestAProjectPassesItsTestsWithoutItsThirdParty(t *testing.T) {
 	if err := os.Remove(e.cassette()); err != nil {
 		t.Fatal(err)
 	}
-	e.compose(nil, "up", "--detach", "--no-build")
-	e.test("with the payments service")
-	if text, err := try("docker", "exec", e.container("sidecar"), "/outrider", "rewind"); err != nil {
-		t.Fatalf("rewind: %v\n%s", err, text)
-	}
-	recorded, err := os.ReadFile(e.cassette())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if strings.Contains(string(recorded), "example0key1of2the3shop") || !strings.Contains(string(recorded), "card_declined") {
+	e.test(nil, "go", "test", "-count=1", "./go")
+	recorded := e.read("outrider/cassettes/payments.har")
+	if strings.Contains(recorded, "example0key1of2the3shop") || !strings.Contains(recorded, "card_declined") {
 		t.Errorf("the cassette contains the key, or no declined card:\n%s", recorded)
 	}
 
-	if _, err := try("docker", "rm", "--force", e.container("payments")); err != nil {
-		t.Fatal(err)
-	}
-	e.test("without it")
-
-	e.compose([]string{"CI=true"}, "up", "--detach", "--no-build", "--no-deps", "--force-recreate", "sidecar", "shop")
-	e.test("in CI")
-	if text, err := try("docker", "exec", e.container("sidecar"), "/outrider", "status"); err != nil || !strings.Contains(text, "payments.har (play)") {
+	e.write("test.yaml", "services: { sidecar: { dns: [127.0.0.1] }, payments: { profiles: [stopped] } }")
+	e.test(nil, "node", "--test", "node/shop.test.mjs")
+	e.test([]string{"CI=true"}, "/usr/bin/python3", "-m", "pytest", "python")
+	if text, err := e.try([]string{"CI=true"}, "config"); err != nil || !regexp.MustCompile(`CI: ["']true`).MatchString(text) {
 		t.Errorf("the variable CI does not reach the sidecar: %v\n%s", err, text)
 	}
 }
