@@ -29,7 +29,9 @@ func (a *App) newSupervisor(c *config.Config) (*supervisor.Supervisor, error) {
 		Checker:      func(b *cluster.Backend) health.Checker { return own().Readiness(b) },
 		Ordinary:     func() bool { return a.proxy.Ordinary() > 0 },
 		OnChange: func() {
-			a.clusters.UpdateChecks(upstream.AppCluster)
+			if own() != nil { // a worker has none
+				a.clusters.UpdateChecks(upstream.AppCluster)
+			}
 			a.readinessChanged()
 		},
 	})

@@ -362,3 +362,17 @@ func TestSecretsOfTheSidecarDoNotReachTheApp(t *testing.T) {
 		t.Errorf("%v\n%s", err, text)
 	}
 }
+
+func TestRequestsWaitUntilTheReadyCommandSucceeds(t *testing.T) {
+	t.Parallel()
+	warm := t.TempDir() + "/warm"
+	s := start(t, withApp(t, fmt.Sprintf(`ready: [sh, -c, 'test -e %s || { echo cold; exit 1; }']`, warm)))
+	s.log.await(t, "until the command of app.ready succeeds")
+	if state, _ := s.appState(); state != "starting" || s.Ready() == nil {
+		t.Errorf("the app is %s, although it only accepts connections", state)
+	}
+	writeFile(t, warm, "")
+	if a := s.get("/"); a.status != http.StatusOK {
+		t.Errorf("after the command has succeeded: %+v", a)
+	}
+}

@@ -35,7 +35,8 @@ code when it ends. An argument '$PORT' stands for the app's port.
 The app section of the configuration can also stop it when idle, or restart it.
 
 SIGHUP reloads the configuration and the script, and reopens the access log
-after a rotation. SIGUSR1 reopens the file without a reload, and also goes to the app.`,
+after a rotation; with app.sighup: forward, it goes to the app instead. SIGUSR1
+reopens the file without a reload, and also goes to the app.`,
 		SuggestFor: []string{"start", "serve", "server", "up"},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if dash := cmd.ArgsLenAtDash(); dash >= 0 {

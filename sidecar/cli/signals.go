@@ -41,7 +41,12 @@ func notifySignals(p *config.Process) *signals {
 			signal.Notify(s.forward, syscall.SIGTSTP, syscall.SIGCONT, syscall.SIGTTIN, syscall.SIGTTOU)
 		}
 	}
-	s.reload, s.reopen = notify(syscall.SIGHUP), notify(syscall.SIGUSR1)
+	if p != nil && p.Hangup == config.HangupForward {
+		signal.Notify(s.forward, syscall.SIGHUP)
+	} else {
+		s.reload = notify(syscall.SIGHUP)
+	}
+	s.reopen = notify(syscall.SIGUSR1)
 	return s
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"outrider/sidecar/cli/doctor"
 	"outrider/sidecar/config"
 	"outrider/sidecar/watch"
 )
@@ -116,7 +117,7 @@ func (s *source) given() config.Source {
 	if err != nil {
 		hostname = "outrider"
 	}
-	src := config.Source{File: s.file, Env: os.Environ(), Hostname: hostname, Command: s.command, FreePort: s.freePort}
+	src := config.Source{File: s.file, Env: os.Environ(), Hostname: hostname, Command: s.command, FreePort: s.freePort, HostAddress: doctor.HostAddress}
 	for key, value := range s.flags {
 		if *value != "" {
 			src.Flags = append(src.Flags, config.Flag{Name: "--" + flagName(key), Key: keyOf(key), Value: *value})

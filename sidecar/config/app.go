@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"syscall"
@@ -20,7 +21,19 @@ type Process struct {
 	Checks  []string // paths of health checks, which neither start the app nor keep it running
 
 	StopSignal syscall.Signal // asks the app to stop
+
+	Ready  []string `json:",omitempty"` // a command that has to succeed before the app is ready
+	Hangup Hangup   `json:",omitempty"` // "" is HangupReload
 }
+
+// Hangup says what SIGHUP does to a sidecar that runs the app.
+type Hangup string
+
+// Values of Hangup.
+const (
+	HangupReload  Hangup = "reload"
+	HangupForward Hangup = "forward"
+)
 
 // Restart says what happens after the app has ended by itself.
 type Restart string
@@ -51,7 +64,7 @@ func (a app) section() section {
 	p := &a.into.process
 	return section{example: `; write app: 127.0.0.1:8080, or app: { command: ["node", "app.js"] }`, keys: []key{
 		{name: "address", value: a.address(),
-			doc: "The address of the app. With a command, the app receives the port as PORT. `auto` is the first free port from 3000 up with a command, where it is the default, and port 3000 without one."},
+			doc: "The address of the app. With a command, the app receives the port as PORT. `auto` is the first free port from 3000 up with a command, where it is the default, and port 3000 without one. With `\"*:3000\"`, the sidecar connects through the host's network address, so that the app does not take requests for local ones, and leaves an existing PORT alone. `none` is for a worker, which takes no requests."},
 		{name: "command", value: list[string]{into: &p.Command, kind: "list of the program and its arguments", item: func(s *string) value {
 			return anyText(s, "program or argument")
 		}}, doc: "The command that runs the app; no shell is involved. The sidecar starts the app and exits when it does, with the same exit code. `outrider run -- node app.js` sets this key. `${PORT}` expands to the app's port. Empty: the sidecar does not start the app."},
@@ -59,10 +72,15 @@ func (a app) section() section {
 			doc: "Stops the app after this long without requests, open streams or WebSockets. The next request starts it. 0: the app always runs."},
 		{name: "start", value: duration(&p.Start, 100*time.Millisecond, time.Hour), def: "60s",
 			doc: "How long the app has to accept connections and pass its health check. Requests wait for up to this long."},
+		{name: "ready", value: list[string]{into: &p.Ready, kind: "list of the program and its arguments", item: func(s *string) value {
+			return anyText(s, "program or argument")
+		}}, doc: "A command that has to exit with 0 before a starting app gets requests, such as the test of a Compose health check; no shell is involved. It is repeated until it does. Empty: none."},
 		{name: "restart", value: choice(&p.Restart, []Restart{RestartNever, RestartAlways}), def: "never",
 			doc: "What happens when the app exits on its own. With `never`, the sidecar exits with the app's exit code or, if `idle` is set, leaves the app asleep until the next request. `always` restarts it. Failed starts back off from 250ms to 30s."},
 		{name: "stop_signal", value: stopSignal(&p.StopSignal), def: "SIGTERM",
 			doc: "The signal that asks the app and its descendants to stop. nginx stops gracefully on SIGQUIT."},
+		{name: "sighup", value: choice(&p.Hangup, []Hangup{HangupReload, HangupForward}), def: "reload",
+			doc: "What SIGHUP does: `reload` reloads the sidecar's files, and `forward` passes the signal to the app instead."},
 		{name: "checks", value: list[string]{into: &p.Checks, kind: "list of paths", item: func(s *string) value {
 			return text(s, "path", "a path such as /healthz", `^/`, checkPath)
 		}}, doc: "Paths of health checks. They do not keep the app running: while it is stopped, the sidecar repeats the app's last response, and starts the app only if that response was a failure. The checks of sidecars, Kubernetes and common load balancers are recognised without this list."},
@@ -100,16 +118,31 @@ func (a app) child(segment string, written *node) (key, bool) {
 
 func (a app) names(written *node) []string { return a.section().names(written) }
 
-// autoAddress lets the sidecar choose the port of the app.
-const autoAddress = "auto"
+// Special forms of app.address.
+const (
+	autoAddress  = "auto" // the sidecar chooses the port
+	noAddress    = "none" // the app takes no requests
+	allAddresses = "*"    // as the host: the app listens on all, and is reached at one that is not loopback
+)
 
-// checkOwnApp is like checkApp, and accepts :port and auto.
+// checkOwnApp is like checkApp, and accepts :port, *:port, auto and none.
 func checkOwnApp(s string) error {
-	if s == autoAddress {
+	if s == autoAddress || s == noAddress {
 		return nil
+	}
+	if isOnAllAddresses(s) {
+		s = strings.TrimPrefix(s, allAddresses)
 	}
 	return checkApp(ownAddress(s))
 }
+
+func isOnAllAddresses(address string) bool { return strings.HasPrefix(address, allAddresses+":") }
+
+// AppOnAllAddresses reports whether app.address is *:port. App then has an address of this host.
+func (c *Config) AppOnAllAddresses() bool { return c.appOnAll }
+
+// AppKeepsPORT reports whether a variable PORT is meant for the app, and not for the sidecar.
+func (c *Config) AppKeepsPORT() bool { return c.appOnAll || c.App == "" }
 
 // ownAddress completes :port, which means a port of this host. Apps listen on its IPv4 or its IPv6
 // address, and localhost stands for both.
@@ -152,6 +185,9 @@ func (n *node) useCommand(command []string) {
 func (u *validator) process() {
 	c, written := u.c, u.c.App
 	c.App = ownAddress(written)
+	if c.appOnAll = isOnAllAddresses(written); c.appOnAll {
+		c.App = u.onNetwork(strings.TrimPrefix(written, allAddresses+":"))
+	}
 	if len(c.process.Command) == 0 {
 		u.withoutCommand()
 		u.avoidCalls(written)
@@ -161,21 +197,49 @@ func (u *validator) process() {
 	if c.Process.Command[0] == "" {
 		u.r.fault("app.command", "the program name is empty")
 	}
+	if len(c.Process.Ready) > 0 && c.Process.Ready[0] == "" {
+		u.r.fault("app.ready", "the program name is empty")
+	}
+	if c.App == noAddress {
+		u.worker()
+		return
+	}
 	port, given := u.containerPort()
 	if c.App == autoAddress || c.App == "" && !u.r.isWritten("app.address") {
 		u.chooseAddress(u.choosePort)
 	}
 	u.avoidCalls(written)
 	u.insertPort()
-	if given {
+	if given && !c.AppKeepsPORT() {
 		u.listenOn(port)
+	}
+}
+
+// onNetwork returns a port at the host's network address, or at localhost if the host has none.
+func (u *validator) onNetwork(port string) string {
+	if u.hostAddress != nil {
+		if address := u.hostAddress(); address.IsValid() {
+			return net.JoinHostPort(address.String(), port)
+		}
+	}
+	return net.JoinHostPort("localhost", port)
+}
+
+// worker completes the settings of an app without an address.
+func (u *validator) worker() {
+	u.c.App = ""
+	if u.c.Process.Idle > 0 {
+		u.r.fault("app.idle", "app.address is none, so no request could wake the app; remove one of the two")
+	}
+	if slices.ContainsFunc(u.c.Process.Command, func(word string) bool { return strings.Contains(word, portMark) }) {
+		u.r.fault("app.command", "PORT expands to the app's port, but app.address is none; write the number instead")
 	}
 }
 
 // withoutCommand notes settings that have no effect. They are no faults: the command may be an
 // argument of `outrider run`, which other commands do not know.
 func (u *validator) withoutCommand() {
-	for _, key := range []string{"idle", "start", "restart", "stop_signal", "checks"} {
+	for _, key := range []string{"idle", "start", "ready", "restart", "stop_signal", "sighup", "checks"} {
 		if !u.r.isWritten("app." + key) {
 			continue
 		}
@@ -183,8 +247,11 @@ func (u *validator) withoutCommand() {
 		u.c.App = cmp.Or(u.c.App, autoAddress)
 		break
 	}
-	if u.c.App == autoAddress {
+	switch u.c.App {
+	case autoAddress:
 		u.chooseAddress(nil)
+	case noAddress:
+		u.c.App = ""
 	}
 }
 

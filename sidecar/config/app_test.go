@@ -1,6 +1,7 @@
 package config
 
 import (
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
@@ -152,6 +153,40 @@ func TestAPORTThatCannotWorkCausesAWarning(t *testing.T) {
 		}
 		if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], want) {
 			t.Errorf("%s: %q", text, c.Warnings)
+		}
+	}
+}
+
+// loadWith loads a configuration on a host with the address 192.0.2.7.
+func loadWith(text string, env ...string) (*Config, error) {
+	d := disk{}
+	return Load(Source{
+		Env: append(env, "OUTRIDER_CONFIG="+text+"\ndev: true\n"), Files: d.access(),
+		HostAddress: func() netip.Addr { return netip.MustParseAddr("192.0.2.7") },
+	})
+}
+
+func TestAnAppOnAllAddressesIsReachedThroughTheNetworkAndKeepsPORT(t *testing.T) {
+	c, err := loadWith(`app: { address: "*:8000", command: [serve] }`, "PORT=3000")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c.App != "192.0.2.7:8000" || len(c.Listen) != 1 || !c.AppKeepsPORT() {
+		t.Errorf("app %s, listeners %v", c.App, c.Listen)
+	}
+	if c, err = loadText(`app: "*:8000"`); err != nil || c.App != "localhost:8000" {
+		t.Errorf("without a network: %+v, %v", c, err)
+	}
+}
+
+func TestAWorkerHasNoCluster(t *testing.T) {
+	c, err := loadWith("outbound: on\napp: { address: none, command: [work] }", "PORT=3000")
+	if err != nil || c.App != "" || c.Process == nil || c.Cluster("app") != nil || !c.AppKeepsPORT() {
+		t.Fatalf("%+v, %v", c, err)
+	}
+	for keys, want := range map[string]string{"command: [work], idle: 1m": "no request could wake", `command: [work, "${PORT}"]`: "app.address is none"} {
+		if _, err := loadWith("outbound: on\napp: { address: none, " + keys + " }"); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", keys, err, want)
 		}
 	}
 }

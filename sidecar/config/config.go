@@ -46,6 +46,7 @@ type Config struct {
 	Warnings       []string // like Notes, for what should be changed
 
 	settings []Setting
+	appOnAll bool    // see AppOnAllAddresses
 	process  Process // as read, before it is known whether there is a command
 }
 

@@ -9,8 +9,10 @@
 #  address: ":3000"                 # the app gets this port as PORT; default: a free port
 #  idle: 0                          # 5m: stop it after that time without requests; the next one starts it
 #  start: 60s                       # time limit for the app to accept connections
+#  ready: [./check]                 # a command that has to succeed before the app gets requests
 #  restart: never                   # never | always
 #  stop_signal: SIGTERM             # nginx: SIGQUIT
+#  sighup: reload                   # reload | forward: pass SIGHUP to the app
 #  checks: [/healthz]               # health checks do not keep the app running
 
 listen: ":6188"                     # address for requests; or a list:

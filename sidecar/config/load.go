@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"net/netip"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -18,6 +19,9 @@ type Source struct {
 	// FreePort returns a port for the app that is none of the given ones. Nil: the first such port,
 	// free or not.
 	FreePort func(taken []uint16) (uint16, error)
+	// HostAddress returns an address of this host other than loopback, for app.address *:port. Nil, or
+	// an invalid address: localhost is used.
+	HostAddress func() netip.Addr
 
 	Files Files
 }
@@ -52,7 +56,7 @@ func LoadPlaces(src Source) (*Config, Places, error) {
 func (w *input) config(src Source) *Config {
 	c := &Config{File: w.found.path, Name: src.Hostname}
 	root(c).read(w.r, "", w.root)
-	rules := validator{r: w.r, c: c, found: w.found, lookup: w.env.lookup, choosePort: src.FreePort}
+	rules := validator{r: w.r, c: c, found: w.found, lookup: w.env.lookup, choosePort: src.FreePort, hostAddress: src.HostAddress}
 	rules.validate()
 	c.Notes, c.Warnings = slices.Concat(w.notes, rules.notes), w.r.warnings
 	c.settings = w.r.settings

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"net/netip"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -22,7 +23,8 @@ type validator struct {
 	lookup func(name string) (string, bool) // reads an environment variable
 	notes  []string
 
-	choosePort func(taken []uint16) (uint16, error) // see Source.FreePort
+	hostAddress func() netip.Addr                    // see Source.HostAddress
+	choosePort  func(taken []uint16) (uint16, error) // see Source.FreePort
 }
 
 func (u *validator) validate() {

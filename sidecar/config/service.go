@@ -308,7 +308,7 @@ func (u *validator) avoidCalls(written string) {
 	call, found := c.callOn(port)
 	host, _, _ := net.SplitHostPort(written)
 	switch {
-	case !found || !IsLocal(host):
+	case !found || !IsLocal(host) && !c.appOnAll:
 	case c.Process == nil || !isUnspecified(host):
 		u.r.warnings = append(u.r.warnings, fmt.Sprintf("the app cannot listen on 0.0.0.0:%d while the sidecar holds %s for calls to %s; "+
 			"let the app listen on 127.0.0.1 only, give it another port, or %s", port, call.Address, call.Name, call.port80Advice()))

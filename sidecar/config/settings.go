@@ -32,7 +32,7 @@ func (r *reader) recordSetting(path, text string, parsed any) {
 		s.Value = fmt.Sprint(parsed)
 	}
 	const hidden = "(hidden)" // may contain credentials
-	isArgument := strings.HasPrefix(path, "app.command[") && path != "app.command[0]"
+	isArgument := (strings.HasPrefix(path, "app.command[") || strings.HasPrefix(path, "app.ready[")) && !strings.HasSuffix(path, "[0]")
 	if isArgument || strings.Contains(path, ".check.headers.") || strings.HasSuffix(path, ".check.send") {
 		s.Value = hidden
 	}

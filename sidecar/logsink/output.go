@@ -23,6 +23,9 @@ func Stream(to io.Writer) *Output { return &Output{to: to} }
 // Open opens a file for appending, and creates it if it does not exist. It does not wait for the
 // reader of a named pipe.
 func Open(path string) (*Output, error) {
+	if path == "/dev/stderr" { // it cannot be opened again if it is a socket, or belongs to another user
+		return Stream(os.Stderr), nil
+	}
 	mode := os.O_WRONLY
 	if info, err := os.Stat(path); err == nil && info.Mode()&fs.ModeNamedPipe != 0 {
 		mode = os.O_RDWR // opening it only for writing would block until there is a reader (fifo(7))

@@ -86,18 +86,45 @@ func (p Checkup) calls() (found []Finding) {
 // openApp reports an app that other hosts can reach without its sidecar, at one of this host's addresses.
 func (p Checkup) openApp(ctx context.Context, own []netip.Addr) []Finding {
 	host, port, err := net.SplitHostPort(p.Config.App)
-	if p.Config.Service == nil || err != nil || !config.IsLocal(host) {
+	if p.Config.Service == nil || err != nil || !config.IsLocal(host) && !p.Config.AppOnAllAddresses() {
 		return nil
+	}
+	remedy := "let the app listen on 127.0.0.1 instead of 0.0.0.0"
+	if p.Config.AppOnAllAddresses() {
+		remedy += ", and write 127.0.0.1:" + port + " as app.address"
 	}
 	for _, address := range own {
 		direct := net.JoinHostPort(address.String(), port)
 		if conn, err := (&net.Dialer{Timeout: peerTime}).DialContext(ctx, "tcp", direct); err == nil {
 			_ = conn.Close()
-			return []Finding{p.note("app", fmt.Sprintf("the app also listens on %s, where clients bypass mutual TLS and the script, and can forge X-Outrider-Peer", direct),
-				"let the app listen on 127.0.0.1 instead of 0.0.0.0")}
+			return []Finding{p.note("app", fmt.Sprintf("the app also listens on %s, where clients bypass mutual TLS and the script, and can forge X-Outrider-Peer", direct), remedy)}
 		}
 	}
 	return nil
+}
+
+// takenPort reports a port on which the sidecar accepts cleartext for the app, because a call has it too.
+func (p Checkup) takenPort() []Finding {
+	c := p.Config
+	for _, l := range c.Listen {
+		if _, port, _ := net.SplitHostPort(l.Address); c.SharesPort(l) && c.App != "" {
+			return []Finding{p.note("app.address",
+				fmt.Sprintf("a call has port %s too, so the sidecar accepts cleartext there on all addresses: the app sees every client as 127.0.0.1, "+
+					"can be reached although it listens on loopback, and gets the forwarding headers of a proxy only if trusted_proxies lists it", port),
+				"give one of the services another port; or write \"*:"+port+"\" as app.address and remove the call's address, as `outrider init --services --force` does for files that you have not edited")}
+		}
+	}
+	return nil
+}
+
+// HostAddress returns the first address at which other hosts can reach this one, IPv4 if there is one. It
+// is invalid if there is none.
+func HostAddress() netip.Addr {
+	all := networkAddresses()
+	if len(all) == 0 {
+		return netip.Addr{}
+	}
+	return all[max(slices.IndexFunc(all, netip.Addr.Is4), 0)]
 }
 
 // networkAddresses returns the addresses at which other hosts can reach this one.

@@ -79,3 +79,10 @@ func TestACalledServiceThatCannotBeUsedIsNamed(t *testing.T) {
 	p.Services = []admin.ServiceStatus{{Name: "orders", Called: true, Ready: 1, Replicas: []admin.ReplicaStatus{ready}}, {Name: "uncalled"}}
 	expectNothing(t, p.calls())
 }
+
+func TestAPortThatTheSidecarServesInPlaceOfItsAppIsNamed(t *testing.T) {
+	const service = `service: { name: shop, calls: { orders: "127.61.0.2:3000" } }` + "\n"
+	expect(t, serviceCheckup(t, service+`app: { address: ":3000", command: [serve] }`).takenPort(), Note, "port 3000", "every client as 127.0.0.1")
+	expectNothing(t, serviceCheckup(t, service+`app: { address: "*:3000", command: [serve] }`).takenPort())
+	expectNothing(t, serviceCheckup(t, service+`app: { address: ":4000", command: [serve] }`).takenPort())
+}

@@ -1,6 +1,7 @@
 package supervisor
 
 import (
+	"errors"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -12,7 +13,10 @@ import (
 
 // log reports a change of the app's state.
 func (s *Supervisor) log(c process.Change) {
-	log := s.options.Log.WithField("address", s.address)
+	log := s.options.Log.WithFields(nil)
+	if !s.isWorker() {
+		log = log.WithField("address", s.address)
+	}
 	if c.PID != 0 {
 		log = log.WithField("pid", c.PID)
 	}
@@ -33,11 +37,7 @@ func (s *Supervisor) log(c process.Change) {
 	}
 	switch c.State {
 	case process.Starting:
-		if c.Err != nil {
-			log.WithError(c.Err).Warn("the app is not ready, and requests for it get 503; if it does not listen on the port in PORT, set app.address to its port")
-			return
-		}
-		log.Info("the app is starting; it must listen on this address")
+		s.logStarting(log, c)
 	case process.Running:
 		log.Info("the app is ready")
 	case process.Stopping:
@@ -55,6 +55,22 @@ func (s *Supervisor) log(c process.Change) {
 		log.Warn("the app exited and will be restarted")
 	case process.Ended:
 		s.logEnd(log, c)
+	}
+}
+
+func (s *Supervisor) logStarting(log *logrus.Entry, c process.Change) {
+	switch {
+	case errors.Is(c.Err, errReadyCommand):
+		s.mu.Lock()
+		failure := s.readyFailure
+		s.mu.Unlock()
+		log.WithError(failure).Warn("the app is not ready, and gets no requests; check the command of app.ready, which init takes from the Compose health check")
+	case c.Err != nil:
+		log.WithError(c.Err).Warn("the app is not ready, and requests for it get 503; if it does not listen on the port in PORT, set app.address to its port")
+	case s.isWorker():
+		log.Info("the app is starting")
+	default:
+		log.Info("the app is starting; it must listen on this address")
 	}
 }
 

@@ -15,7 +15,46 @@ import (
 	"outrider/sidecar/cause"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/netaddr"
+	"outrider/sidecar/process"
 )
+
+// hasStarted returns nil if the app passes its health check, and then the command of app.ready.
+func (s *Supervisor) hasStarted(ctx context.Context) error {
+	if !s.isWorker() {
+		if err := s.check(ctx); err != nil {
+			return err
+		}
+	}
+	if len(s.config.Ready) == 0 {
+		return nil
+	}
+	err := process.Probe(ctx, s.config.Ready, s.env)
+	if err == nil {
+		return nil
+	}
+	s.noteReadyFailure(ctx, err)
+	select {
+	case <-time.After(readyPause):
+	case <-ctx.Done():
+	}
+	return errReadyCommand
+}
+
+// readyPause follows a failed command of app.ready, which may take much processor time from the app.
+const readyPause = 500 * time.Millisecond
+
+var errReadyCommand = errors.New("the command of app.ready fails")
+
+// noteReadyFailure logs the first failure of app.ready in each start.
+func (s *Supervisor) noteReadyFailure(ctx context.Context, err error) {
+	s.mu.Lock()
+	first := s.readyFailure == nil
+	s.readyFailure = err
+	s.mu.Unlock()
+	if first && !errors.Is(ctx.Err(), context.Canceled) {
+		s.options.Log.WithError(err).Info("the app gets no requests until the command of app.ready succeeds")
+	}
+}
 
 // check reports whether the app accepts connections and passes its health check.
 func (s *Supervisor) check(ctx context.Context) error {
@@ -71,16 +110,17 @@ func (s *Supervisor) lookElsewhere(b *cluster.Backend) string {
 	return other.confirmed
 }
 
-// follow reports whether an app that was expected on localhost has its port on another address of this
-// host, and makes the backend connect there. Next.js listens only on the address of its container.
+// follow reports whether an app that was expected on localhost or on all addresses has its port on another
+// address of this host, and makes the backend connect there. Next.js listens only on the address of its
+// container. An app that was expected on all addresses is not followed to loopback, where it is private.
 func (s *Supervisor) follow(b *cluster.Backend, listeners []string) bool {
-	if !strings.HasPrefix(s.address, "localhost:") {
+	if !strings.HasPrefix(s.address, "localhost:") && !s.onAll {
 		return false
 	}
 	expected := b.Addr().AddrPort()
 	for _, listener := range listeners {
 		at, err := netip.ParseAddrPort(listener)
-		if err == nil && at.Port() == expected.Port() && at != expected && !at.Addr().IsUnspecified() {
+		if err == nil && at.Port() == expected.Port() && at != expected && !at.Addr().IsUnspecified() && (!s.onAll || !at.Addr().IsLoopback()) {
 			b.FoundAt(netaddr.TCP(at))
 			s.options.Log.WithField("address", listener).Info("the app listens on one address only; requests go there")
 			return true
@@ -111,6 +151,9 @@ func (s *Supervisor) dial(ctx context.Context) (net.Conn, error) {
 
 // occupied returns an error if another process uses the app's address.
 func (s *Supervisor) occupied() error {
+	if s.isWorker() {
+		return nil
+	}
 	if !s.options.Ports.Reserve(s.address) {
 		return fmt.Errorf("another sidecar uses %s for its app; change app.address, or remove it to get a free port", s.address)
 	}

@@ -41,7 +41,9 @@ type Options struct {
 type Supervisor struct {
 	options Options
 	config  config.Process
-	address string // host:port, or "unix:" and a path
+	address string // host:port, or "unix:" and a path; "" for a worker, which has no cluster
+	onAll   bool   // see config.Config.AppOnAllAddresses
+	env     []string
 	advice  string // see config.Config.PortAdvice
 	command *process.Process
 	idle    *idleApp      // nil if the app always runs
@@ -55,6 +57,8 @@ type Supervisor struct {
 	unready error // see Ready
 	other   otherListeners
 	closed  bool // the app will not be started again
+
+	readyFailure error // the last one of app.ready in this state; only for the log, because it has the command's output
 }
 
 // startCounts count the starts of the app.
@@ -69,12 +73,13 @@ func New(c *config.Config, options Options) (*Supervisor, error) {
 		return nil, nil
 	}
 	s := &Supervisor{options: options, config: *c.Process, address: c.App, advice: c.PortAdvice(), ended: make(chan struct{}), since: time.Now(), unready: errStarting}
+	s.onAll, s.env = c.AppOnAllAddresses(), appEnvironment(options.Environment, c)
 	if c.Process.Idle > 0 {
 		s.idle = newIdleApp(s)
 	}
 	command, err := process.New(process.Options{
-		Command: c.Process.Command, Env: appEnvironment(options.Environment, c.App), MoreEnv: options.Variables,
-		Ready: s.check, Occupied: s.occupied, Start: c.Process.Start, Stop: c.Shutdown.Grace,
+		Command: c.Process.Command, Env: s.env, MoreEnv: options.Variables,
+		Ready: s.hasStarted, Occupied: s.occupied, Start: c.Process.Start, Stop: c.Shutdown.Grace,
 		StopSignal: c.Process.StopSignal, Terminal: options.Terminal,
 		Restart: c.Process.Restart == config.RestartAlways, OnDemand: c.Process.Idle > 0, OnChange: s.changed,
 	})
@@ -88,13 +93,17 @@ func New(c *config.Config, options Options) (*Supervisor, error) {
 
 // appEnvironment returns the environment for the app: that of the sidecar without its own settings,
 // which may be secret, and without what a supervisor has told this process.
-func appEnvironment(environment []string, address string) []string {
-	own := []string{"PORT", "NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES"}
+func appEnvironment(environment []string, c *config.Config) []string {
+	own := []string{"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES"}
+	if !c.AppKeepsPORT() {
+		own = append(own, "PORT")
+	}
 	env := slices.DeleteFunc(slices.Clone(environment), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")
 		return strings.HasPrefix(name, "OUTRIDER_") || slices.Contains(own, name)
 	})
-	if _, port, err := net.SplitHostPort(address); err == nil { // a Unix socket has none
+	hasPort := slices.ContainsFunc(env, func(variable string) bool { return strings.HasPrefix(variable, "PORT=") })
+	if _, port, err := net.SplitHostPort(c.App); err == nil && !hasPort { // a Unix socket has none
 		env = append(env, "PORT="+port)
 	}
 	return env
@@ -114,6 +123,9 @@ func (s *Supervisor) Run(ctx context.Context) {
 
 // Running reports whether the app is ready. Without a command it is not known here, and assumed.
 func (s *Supervisor) Running() bool { return s == nil || s.state() == process.Running }
+
+// isWorker reports whether the app takes no requests.
+func (s *Supervisor) isWorker() bool { return s.address == "" }
 
 var errStarting = errors.New("the app is starting")
 
@@ -140,7 +152,7 @@ func (s *Supervisor) changed(c process.Change) {
 	if c.State == process.Starting && s.idle != nil {
 		s.idle.doze(false)
 	}
-	if c.State == process.Running {
+	if c.State == process.Running && !s.isWorker() {
 		for _, b := range s.options.Cluster().Backends() {
 			s.options.Cluster().SetState(b.Addr(), cluster.Up)
 		}
@@ -154,7 +166,7 @@ func (s *Supervisor) record(c process.Change) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.last.State != c.State {
-		s.since, s.other = time.Now(), otherListeners{looked: time.Now()}
+		s.since, s.other, s.readyFailure = time.Now(), otherListeners{looked: time.Now()}, nil
 	}
 	switch {
 	case c.State == process.Running:
@@ -180,6 +192,9 @@ const shortPause = 2 * time.Second
 
 // Hold holds requests back unless the app is ready.
 func (s *Supervisor) Hold() {
+	if s.isWorker() {
+		return
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c := s.last
@@ -226,8 +241,8 @@ type ExitError struct{ Code int }
 
 func (e *ExitError) Error() string { return fmt.Sprintf("the app exited with code %d", e.Code) }
 
-// Result returns the result of the sidecar after Stop. Only an app that had been ready may die of a
-// requested stop without an error: a job that does has not finished.
+// Result returns the result of the sidecar after Stop. Only a server that had been ready may die of a
+// requested stop without an error: a job or a worker that does has not finished.
 func (s *Supervisor) Result(requested bool) error {
 	if s == nil {
 		return nil
@@ -236,7 +251,7 @@ func (s *Supervisor) Result(requested bool) error {
 	defer s.mu.Unlock()
 	switch {
 	case s.last.State == process.Asleep:
-	case s.exit != nil && s.counts.ready > 0 && (requested && s.exit.By(s.config.StopSignal) || s.exit.Interrupted && s.exit.By(syscall.SIGINT)):
+	case s.exit != nil && s.counts.ready > 0 && !s.isWorker() && (requested && s.exit.By(s.config.StopSignal) || s.exit.Interrupted && s.exit.By(syscall.SIGINT)):
 		if s.exit.Killed { // only a wrapper has stopped in time
 			return &ExitError{(&process.Exit{Signal: syscall.SIGKILL}).Code()}
 		}
