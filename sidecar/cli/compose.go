@@ -67,6 +67,10 @@ func writeOverride(ctx context.Context, out io.Writer, a composeOptions) error {
 func (a composeOptions) parseTargets() ([]compose.Target, error) {
 	var targets []compose.Target
 	for _, text := range a.targets {
+		if a.services && text != "" && !strings.Contains(text, ":") { // a worker
+			targets = append(targets, compose.Target{Service: text})
+			continue
+		}
 		t, err := compose.ParseTarget(text)
 		if err != nil {
 			return nil, fmt.Errorf("--compose %w", err)
@@ -105,6 +109,7 @@ func (a composeOptions) override(ctx context.Context, project composeProject, ta
 	o := compose.Options{
 		Legacy: !project.tool.removesKeys(), Underscores: project.tool.isBefore(2, 8, 0), Command: project.detached(), Folder: "./outrider",
 		Files: project.files[1:], Variables: project.variables, App: a.command, Admin: adminPorts(file, targets),
+		ShareHost: true, Earlier: earlierFiles(project),
 		Inspect: func(name string) (compose.Image, error) { return inspectImage(ctx, name) },
 	}
 	if o.Outbound, err = a.outboundListeners(file, targets); err != nil {

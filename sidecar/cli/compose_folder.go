@@ -41,11 +41,27 @@ func keepsConfig(file string) bool {
 	return !errors.Is(err, fs.ErrNotExist) && !isUnedited(text)
 }
 
-// adminPorts returns the admin ports in the configurations that stay.
+// earlierFiles returns what an earlier init has written, also for services that are no longer named.
+func earlierFiles(project composeProject) compose.Earlier {
+	earlier := compose.Earlier{Configs: map[string]compose.EarlierConfig{}}
+	if isOurOverride(project.output) {
+		earlier.Override, _ = os.ReadFile(project.output) // it was just read
+	}
+	folders, _ := os.ReadDir(filepath.Join(filepath.Dir(project.files[0]), "outrider")) // none at first
+	for _, folder := range folders {
+		if text, err := os.ReadFile(configOf(project.files[0], compose.Target{Service: folder.Name()})); err == nil {
+			earlier.Configs[folder.Name()] = compose.EarlierConfig{Text: text, Stays: !isUnedited(text)}
+		}
+	}
+	return earlier
+}
+
+// adminPorts returns the admin ports in the configurations that stay, and those that init has published before.
 func adminPorts(composeFile string, targets []compose.Target) map[string]int {
 	ports := map[string]int{}
 	for _, t := range targets {
-		if file := configOf(composeFile, t); keepsConfig(file) {
+		file := configOf(composeFile, t)
+		if earlier, _ := os.ReadFile(file); keepsConfig(file) || bytes.Contains(earlier, []byte("\nadmin:")) {
 			_, text, _ := net.SplitHostPort(config.FindAdmin(config.Source{File: file}).Listen)
 			if port, err := strconv.Atoi(text); err == nil && port > 0 {
 				ports[t.Service] = port
@@ -67,6 +83,9 @@ func (a composeOptions) sidecarFolders(project composeProject, targets []compose
 		}
 		if f.scripts, err = newScripts(a.services); err != nil {
 			return nil, err
+		}
+		if t.Port == 0 { // a worker gets no calls to decide on
+			f.scripts = nil
 		}
 		if f.former, err = newScripts(!a.services); err != nil {
 			return nil, err
@@ -136,7 +155,10 @@ func checkKept(file string, s compose.Sidecar) error {
 	calls, _ := kept.Service["calls"].(map[string]any)
 	var missing []string
 	for _, call := range s.Calls {
-		if !strings.HasPrefix(fmt.Sprint(calls[call.Name]), call.Address.Addr().String()+":") {
+		switch address, listed := calls[call.Name]; {
+		case !call.Address.IsValid() && !listed:
+			missing = append(missing, call.Name+`: ""`)
+		case call.Address.IsValid() && !strings.HasPrefix(fmt.Sprint(address), call.Address.Addr().String()+":"):
 			missing = append(missing, fmt.Sprintf("%s: %q", call.Name, call.Address))
 		}
 	}

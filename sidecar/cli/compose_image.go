@@ -26,6 +26,8 @@ func inspectImage(ctx context.Context, name string) (image compose.Image, err er
 	if err != nil {
 		return image, err
 	}
-	err = json.Unmarshal(text, &image)
+	var check struct{ Healthcheck struct{ Test []string } }
+	err = errors.Join(json.Unmarshal(text, &image), json.Unmarshal(text, &check))
+	image.HealthTest = check.Healthcheck.Test
 	return image, err
 }

@@ -40,7 +40,8 @@ the port in the variable PORT.
 
 With --services, the named services find each other by gossip, and call each other
 by name through mutual TLS, with any number of replicas. Each sidecar runs in the
-container of its app. The images have to be built or pulled first.
+container of its app. The images have to be built or pulled first. Name a worker,
+which only makes calls, without :PORT.
 
 With --outbound, or if the sidecar's outrider.yaml already has the key outbound, the
 app also gets the variables that send all its HTTP and HTTPS calls through the sidecar.`,

@@ -20,7 +20,7 @@ services:
     build:
       context: orders
       args: { PYTHON_IMAGE: "${PYTHON_IMAGE:-python:3.13-alpine}", ORDERS_VERSION: "${ORDERS_VERSION:-1}" }
-    environment: { STOCK_URL: "http://stock:8000" }
+    environment: { STOCK_URL: "http://stock:9000" }
     deploy: { replicas: 3 }
 
   stock:

@@ -127,7 +127,7 @@ func TestNothingIsLostWithTheHolder(t *testing.T) {
 func published(s types.ServiceConfig) []string {
 	var ports []string
 	for _, p := range s.Ports {
-		if p.Target == 6189 { // of the sidecar's dashboard
+		if p.Target > 10000 { // of the sidecar's dashboard
 			continue
 		}
 		ports = append(ports, p.HostIP+":"+p.Published)

@@ -168,7 +168,7 @@ func TestInitGivesAnAppItsProxyVariablesAndCertificates(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.write("test.yaml", strings.Replace(e.read("test.yaml"), `ports:
-      - "127.0.0.1:6189:6189"`, `dns: [127.0.0.1]
+      - "127.0.0.1:${SHOP_DASHBOARD_PORT:-6189}:6189"`, `dns: [127.0.0.1]
     ports: ["127.0.0.1:0:6187"]`, 1))
 	isPaid := func() bool {
 		response, err := http.Post(e.published("shop-network", "6187")+"/checkout", "", strings.NewReader(`{"item": "tea", "card": "4242"}`))

@@ -90,7 +90,7 @@ func newMesh(t *testing.T) *mesh {
 	if err != nil {
 		t.Fatal(err)
 	}
-	command := exec.Command(binary, strings.Fields("init --services --compose front:80 --compose shop:3000 --compose orders:8000 --compose stock:8000")...)
+	command := exec.Command(binary, strings.Fields("init --services --compose front:80 --compose shop:3000 --compose orders:8000 --compose stock:9000")...)
 	command.Dir, command.Env = m.folder, append(os.Environ(), m.env...)
 	if text, err := command.CombinedOutput(); err != nil {
 		t.Fatalf("init: %v\n%s", err, text)
@@ -162,10 +162,10 @@ func (m *mesh) findsTheFailureOfTheThirdService(front string) {
 
 func (m *mesh) keepsHealthChecksAndJobs() {
 	m.t.Helper()
-	eventually(m.t, "stock passes its check on the port that its sidecar took", func() bool {
+	eventually(m.t, "stock passes its health check", func() bool {
 		return inspect(m.t, m.replicas("stock")[0], "{{.State.Health.Status}}") == "healthy"
 	})
-	const job = `require('http').get('http://stock:8000/job', (res) => res.on('data', (line) => { console.log('' + line); process.exit(7); }))`
+	const job = `require('http').get('http://stock:9000/job', (res) => res.on('data', (line) => { console.log('' + line); process.exit(7); }))`
 	text, err := m.try(nil, "run", "--rm", "--no-deps", "-T", "shop", "node", "-e", job)
 	if exit, ok := err.(*exec.ExitError); !ok || exit.ExitCode() != 7 || !strings.Contains(text, "checksum") { //nolint:errorlint // not wrapped
 		m.t.Errorf("a job that calls stock and exits with 7: %v\n%s", err, text)

@@ -52,6 +52,10 @@ func scalar(value any) string {
 	if plain.MatchString(text) && !word.MatchString(text) {
 		return text
 	}
+	return quote(text)
+}
+
+func quote(text string) string {
 	var quoted strings.Builder // JSON strings are valid YAML
 	encoder := json.NewEncoder(&quoted)
 	encoder.SetEscapeHTML(false)

@@ -38,6 +38,16 @@ func outboundBypass(t Target) string {
 	return fmt.Sprintf("the calls that %s makes, except those to 127.0.0.1:%d; --outbound includes them", t.Service, Out)
 }
 
+// samePortBypass describes the calls to services with the caller's own port. The app keeps that port on all
+// addresses, so its sidecar cannot listen there.
+func samePortBypass(t Target, called []string, outbound bool) string {
+	calls := fmt.Sprintf("calls of %s to %s", t.Service, strings.Join(called, ", "))
+	if outbound {
+		return fmt.Sprintf("%s by a client that ignores http_proxy, because %s has port %d too", calls, t.Service, t.Port)
+	}
+	return fmt.Sprintf("%s, because %s has port %d too; give each service its own port, or add --outbound", calls, t.Service, t.Port)
+}
+
 // callers returns the services that seem to call the given one, without the targets.
 func (p *project) callers(s *service, targets []Target) []string {
 	return p.names(func(other *service) bool {
@@ -48,25 +58,22 @@ func (p *project) callers(s *service, targets []Target) []string {
 
 // meshBypass describes what passes no sidecar among services that find each other.
 func (p *project) meshBypass(members []*member, targets []Target) []string {
-	var all, ports, taken []string
+	var all, ports []string
 	for _, m := range members {
-		direct := m.service.published()
-		if m.moves {
-			direct = slices.DeleteFunc(direct, func(b binding) bool { return b.leadsTo(m.Port) })
-			taken = append(taken, fmt.Sprintf("%s:%d", m.Service, m.Port))
-		} else {
-			ports = append(ports, fmt.Sprintf("%s:%d", m.Service, m.Port))
+		all = append(append(all, m.bypass...), publishedBypass(m.service, m.service.published())...)
+		if m.Port == 0 {
+			continue
 		}
-		all = append(append(all, m.bypass...), publishedBypass(m.service, direct)...)
+		ports = append(ports, fmt.Sprintf("%s:%d", m.Service, m.Port))
 		if callers := p.callers(m.service, targets); len(callers) > 0 {
-			all = append(all, fmt.Sprintf("calls of %s to %s are not balanced or encrypted by a sidecar; to change that, add --compose %s:PORT", strings.Join(callers, ", "), m.Service, callers[0]))
+			all = append(all, fmt.Sprintf("calls of %s to %s are not balanced or encrypted by a sidecar; to change that, add --compose %s:PORT, or without :PORT for a worker", strings.Join(callers, ", "), m.Service, callers[0]))
 		}
 	}
 	if len(ports) > 0 {
-		all = append(all, fmt.Sprintf("any container can still reach %s directly, if the app listens on 0.0.0.0; one that listens on 127.0.0.1 is reached only through its sidecar", strings.Join(ports, ", ")))
+		all = append(all, fmt.Sprintf("any container can still reach %s directly; to prevent that, let the app listen on 127.0.0.1, and write that as app.address", strings.Join(ports, ", ")))
 	}
-	if len(taken) > 0 {
-		all = append(all, fmt.Sprintf("any container can still reach the apps behind %s, without mutual TLS or a script", strings.Join(taken, ", ")))
+	if len(members) > 1 {
+		all = append(all, "calls of clients that ask DNS and ignore /etc/hosts, such as nginx with `resolver 127.0.0.11` and a variable in proxy_pass")
 	}
 	return append(all, "calls to all other hosts, such as databases; with --outbound, only those that are not HTTP or HTTPS")
 }

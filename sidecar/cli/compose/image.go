@@ -14,6 +14,8 @@ type Image struct {
 	StopSignal      string
 	ExposedPorts    map[string]struct{}
 	Healthcheck     *struct{}
+	// HealthTest is Healthcheck.Test.
+	HealthTest []string `json:"-"`
 }
 
 // ErrNoImage means that an image is not on this machine.

@@ -34,6 +34,9 @@ func load(file string, text []byte, o Options) (*project, error) {
 	}
 	p.name = projectName(cmp.Or(variables["COMPOSE_PROJECT_NAME"], variables.resolve(p.top.get("name")), filepath.Base(absolute)))
 	variables["COMPOSE_PROJECT_NAME"] = p.name
+	for _, s := range p.services {
+		s.readEnvFiles()
+	}
 	return p, nil
 }
 
@@ -149,7 +152,7 @@ func (l loader) extend(file string, services mapping, e entry) (mapping, error) 
 	if !ok && e.value != nil && e.tag != "!reset" {
 		return nil, fmt.Errorf("%s: %s: expected the keys of a service", e.at, e.key)
 	}
-	keys = normalize(keys)
+	keys = l.locateEnvFiles(normalize(keys))
 	if keys.get("extends") == nil {
 		return keys, nil
 	}
@@ -167,6 +170,27 @@ func (l loader) extend(file string, services mapping, e entry) (mapping, error) 
 		}
 	}
 	return merged, nil
+}
+
+// locateEnvFiles replaces env_file by the list of its paths, which are relative to the file that names them.
+func (l loader) locateEnvFiles(keys mapping) mapping {
+	i := keys.index("env_file")
+	if i < 0 {
+		return keys
+	}
+	located := keys[i]
+	var files []any
+	for _, item := range items(located.value) {
+		settings, isLong := item.(mapping)
+		if !isLong {
+			settings = mapping{}.with("path", item)
+		}
+		for _, path := range l.paths(settings.get("path")) {
+			files = append(files, settings.with("path", path))
+		}
+	}
+	located.value = files
+	return keys.put(located)
 }
 
 // extended returns the keys of the service that the value of extends names.

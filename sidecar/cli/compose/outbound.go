@@ -29,9 +29,17 @@ func (t Target) Authority() string { return t.Sidecar() + "-ca" }
 
 // useOutbound sends the calls of the service through its sidecar. A proxy that the service had becomes
 // that of the sidecar.
-func (m *plan) useOutbound(o *Outbound, s *service, inImage imageOptions) {
+func (m *plan) useOutbound(o *Outbound, had environment) {
 	m.outbound = o
-	settings := appenv.Settings{Proxy: o.Proxy, HTTP: o.HTTP, Before: slices.Concat(inImage.variables, environmentOf(s))}
+	settings := appenv.Settings{Proxy: o.Proxy, HTTP: o.HTTP}
+	for _, v := range had {
+		switch {
+		case isNoProxy(v.name): // a reference cannot be split into entries
+			settings.Before = append(settings.Before, v.name+"="+escape(v.value))
+		case v.canCopy:
+			settings.Before = append(settings.Before, v.name+"="+v.written)
+		}
+	}
 	if m.SharesFiles() {
 		m.sidecarVariables = []string{"OUTRIDER_STATE_DIR=" + stateFolder, "OUTRIDER_OUTBOUND__CA_FILE=" + bundleFile}
 	}
@@ -44,29 +52,40 @@ func (m *plan) useOutbound(o *Outbound, s *service, inImage imageOptions) {
 			m.notes = append(m.notes, fmt.Sprintf("%s trusts %s; to keep that, mount it into %s and %s, and name it in their SSL_CERT_FILE", m.Service, own[0], m.Sidecar(), m.Authority()))
 		}
 	}
-	m.appVariables = appenv.Variables(settings)
-	for _, variable := range settings.Before {
-		if name, _, _ := strings.Cut(variable, "="); slices.Contains([]string{"http_proxy", "https_proxy", "no_proxy"}, strings.ToLower(name)) {
-			m.sidecarVariables = append(m.sidecarVariables, variable)
+	m.appVariables = keepReferences(settings, had)
+	for _, v := range had {
+		isReplaced := slices.ContainsFunc(m.appVariables, func(set string) bool { return strings.HasPrefix(set, v.name+"=") })
+		switch {
+		case isReplaced && !v.canCopy:
+			m.notes = append(m.notes, fmt.Sprintf("the override replaces %s, which %s gets from %s; it may hold a secret, so it is not copied: move it under `environment`, and run init again", v.name, m.Service, v.file))
+		case v.canCopy && slices.Contains([]string{"http_proxy", "https_proxy", "no_proxy"}, strings.ToLower(v.name)):
+			m.sidecarVariables = append(m.sidecarVariables, v.name+"="+v.written)
 		}
 	}
-	m.notes = append(m.notes, inImage.note(m.Service))
 	if m.form == Joined {
 		m.notes = append(m.notes, fmt.Sprintf("%s starts before its sidecar, so calls in its first moments are refused; with its command after --, the sidecar starts it", m.Service))
 	}
 }
 
-// environmentOf returns the variables under the key environment, as NAME=value. Values may refer to
-// variables of compose.
-func environmentOf(s *service) []string {
-	var all []string
-	for _, e := range s.section("environment") {
-		if e.value == nil { // passed on from compose's own environment
-			e.value = "${" + e.key + ":-}"
+// keepReferences returns the variables for the app. In no_proxy, a value with references to variables of
+// compose stays whole, in place of the entries that it has now.
+func keepReferences(settings appenv.Settings, had environment) []string {
+	variables := appenv.Variables(settings)
+	var references []string
+	for _, v := range had {
+		if isNoProxy(v.name) && strings.Contains(v.written, "$") && v.value != "*" { // many clients accept * only alone
+			settings.Before = append(settings.Before, v.name+"=")
+			references = append(references, v.written)
 		}
-		all = append(all, e.key+"="+textOf(e.value))
 	}
-	return all
+	references = slices.Compact(references)
+	fixed := appenv.Variables(settings)
+	for i, variable := range variables {
+		if name, _, _ := strings.Cut(variable, "="); isNoProxy(name) && appenv.Lookup(fixed, name) != "*" {
+			variables[i] = name + "=" + strings.Join(append([]string{appenv.Lookup(fixed, name)}, references...), ",")
+		}
+	}
+	return variables
 }
 
 // The template calls the methods below.

@@ -27,7 +27,7 @@ const distance = 100
 const firstOwn, lastOwn = In, 6191
 
 // Target is a service that gets a sidecar, and the port that the app listens on in its
-// container.
+// container; 0 for a worker, which listens on none.
 type Target struct {
 	Service string
 	Port    int
@@ -37,7 +37,7 @@ type Target struct {
 func ParseTarget(s string) (Target, error) {
 	service, port, found := strings.Cut(s, ":")
 	if !found || service == "" {
-		return Target{}, fmt.Errorf("%q is not SERVICE:PORT, such as shop:3000, where the app listens on port 3000 in its container", s)
+		return Target{}, fmt.Errorf("%q is not SERVICE:PORT, such as shop:3000, where the app listens on port 3000 in its container; only --services takes a worker without a port", s)
 	}
 	n, err := strconv.ParseUint(port, 10, 16)
 	switch {
@@ -83,6 +83,11 @@ type Options struct {
 	Outbound map[string]*Outbound
 	// Admin has the admin port of each service whose sidecar is configured already.
 	Admin map[string]int
+	// ShareHost lets several projects run on one host: the published ports of sidecars depend on the
+	// project's name, and variables can change them. Otherwise they start at [AdminPort].
+	ShareHost bool
+	// Earlier is what an earlier run has left.
+	Earlier Earlier
 	// Files are the project's further compose files, in the order in which they are merged.
 	Files []string
 	// Variables take precedence over those in the project's .env.
@@ -136,9 +141,15 @@ func Make(file string, text []byte, targets []Target, o Options) (*Override, err
 			return err
 		}
 		result.Sidecars = append(result.Sidecars, Sidecar{Admin: m.publish(admins), Dashboard: true})
+		m.notes = append(m.notes, localClients(t))
 		result.Bypass = append(append(result.Bypass, m.bypass...), p.inboundBypass(t, s))
 		if outbound := o.Outbound[t.Service]; outbound != nil {
-			m.useOutbound(outbound, s, p.imageOptions(s, o))
+			m.notes = append(m.notes, s.unreadFiles...)
+			image, unknown := p.image(s, o)
+			if unknown != nil {
+				m.notes = append(m.notes, fmt.Sprintf("if the image of %s sets proxy variables, NODE_OPTIONS or JAVA_TOOL_OPTIONS, the override replaces them: %v", t.Service, unknown))
+			}
+			m.useOutbound(outbound, p.environment(s, image))
 		} else {
 			result.Bypass = append(result.Bypass, outboundBypass(t))
 		}
@@ -151,6 +162,13 @@ func Make(file string, text []byte, targets []Target, o Options) (*Override, err
 	if err != nil {
 		return nil, err
 	}
+	result.Notes = append(result.Notes, admins.notes()...)
 	result.Text, err = write(plans, o)
 	return result, err
+}
+
+// localClients returns the note for an app whose clients now come through a sidecar on loopback.
+func localClients(t Target) string {
+	return fmt.Sprintf("requests through the sidecar reach %s from 127.0.0.1, so a page that it shows only to local clients opens to all; "+
+		"if a proxy stands in front, list it in trusted_proxies, or its forwarding headers are lost", t.Service)
 }

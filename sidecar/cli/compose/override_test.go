@@ -69,7 +69,7 @@ func TestTheHolderGetsAllKeysOfTheNetwork(t *testing.T) {
 	if got := sprint(services["shop-outrider"]["profiles"]); got != "[web]" {
 		t.Errorf("the sidecar's profiles: %s", got)
 	}
-	if len(result.Notes) > 0 {
+	if len(result.Notes) != 1 || !strings.Contains(result.Notes[0], "reach shop from 127.0.0.1") {
 		t.Errorf("notes: %q", result.Notes)
 	}
 }
@@ -85,7 +85,7 @@ func TestAPortThatLeadsToTheAppLeadsToTheSidecar(t *testing.T) {
 		if got := sprint(services["shop-network"]["ports"]); got != "["+want+" 127.0.0.1:6189:6189]" {
 			t.Errorf("%s: %s, want %s", port, got, want)
 		}
-		if told, led := len(result.Notes) == 1, strings.Contains(want, "6187"); told == led {
+		if told, led := strings.Contains(sprint(result.Notes), "no published port"), strings.Contains(want, "6187"); told == led {
 			t.Errorf("%s: notes %q", port, result.Notes)
 		}
 	}

@@ -158,13 +158,13 @@ func (m *plan) movePorts(s *service) {
 }
 
 // publish adds the ports of the host that lead to the sidecar, and returns that of its admin listener.
-func (m *plan) publish(admins adminPorts) (admin int) {
+func (m *plan) publish(admins *adminPorts) (admin int) {
 	admin, m.admin = admins.choose(m.Service)
 	if m.form == Holder {
 		m.moved = m.moved.with("ports", append(items(m.moved.get("ports")), m.admin))
 		return admin
 	}
-	port := admins.taken.take(In)
-	m.published, m.url = onLoopback(port, In), fmt.Sprintf("http://127.0.0.1:%d", port)
+	port := admins.taken.take(admins.first - AdminPort(0) + In)
+	m.published, m.url = admins.publish(m.Service+"_SIDECAR_PORT", port, In), fmt.Sprintf("http://127.0.0.1:%d", port)
 	return admin
 }

@@ -1,14 +1,10 @@
 package compose
 
 import (
-	"cmp"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/mattn/go-shellwords"
 )
@@ -16,11 +12,13 @@ import (
 // process describes how a sidecar in the container of a service runs its app.
 type process struct {
 	Target
-	service *service
-	image   Image
-	keys    mapping  // for the override file
-	words   []string // the app's command line, with the values of variables
-	notes   []string
+	service   *service
+	image     Image
+	variables environment   // of its container
+	kept      configuration // its outrider.yaml, if that stays
+	keys      mapping       // for the override file
+	words     []string      // the app's command line, with the values of variables
+	notes     []string
 }
 
 // programPath is the sidecar's program in the container of an app.
@@ -29,7 +27,7 @@ const programPath = "/outrider/outrider"
 // process puts the sidecar in front of the entrypoint of a service. The command stays separate, so that
 // `compose run SERVICE COMMAND` replaces only that.
 func (p *project) process(t Target, s *service, o Options) (*process, error) {
-	r := &process{Target: t, service: s}
+	r := &process{Target: t, service: s, kept: o.Earlier.kept(t.Service)}
 	var unknown error
 	r.image, unknown = p.image(s, o)
 	switch {
@@ -41,20 +39,39 @@ func (p *project) process(t Target, s *service, o Options) (*process, error) {
 	default:
 		return nil, s.errorAt("image", "the sidecar needs its entrypoint and command, but %v", unknown)
 	}
+	r.variables = p.environment(s, r.image)
 	if err := r.start(o.App); err != nil {
 		return nil, err
 	}
 	if err := r.stop(); err != nil {
 		return nil, err
 	}
-	if port := s.text("environment", "PORT"); port != "" && port != strconv.Itoa(t.Port) {
-		r.note("the variable PORT of %s is not %d; the sidecar replaces it with the port on which the app has to listen", t.Service, t.Port)
-	}
+	r.notes = append(r.notes, s.unreadFiles...)
+	r.noteMemory()
+	r.noteKept()
 	return r, p.checkCopy(s, r.keys)
 }
 
 func (r *process) note(format string, args ...any) {
 	r.notes = append(r.notes, fmt.Sprintf(format, args...))
+}
+
+// setVariable adds a variable to the service's environment.
+func (r *process) setVariable(name, value string) {
+	r.keys = r.keys.with("environment", r.keys.section("environment").with(name, value))
+}
+
+// noteKept names the settings that a new configuration would have, and one that stays lacks.
+func (r *process) noteKept() {
+	if r.kept.mapping == nil {
+		return
+	}
+	if r.kept.get("app", "sighup") == nil {
+		r.note("`kill -s HUP` reloads the sidecar of %s; to send it to the app, write app.sighup: forward in its outrider.yaml", r.Service)
+	}
+	if r.kept.get("log", "access") == nil {
+		r.note("the sidecar of %s logs failed requests to standard output; to leave that to the app, write log.access.file: /dev/stderr in its outrider.yaml", r.Service)
+	}
 }
 
 // start sets entrypoint and command; app is the command that the user gave, if any.
@@ -141,90 +158,6 @@ func startsApp(entrypoint []string, hasCommand bool, app []string) bool {
 	last := entrypoint[len(entrypoint)-1]
 	isWrapper := hasCommand || len(entrypoint) == 1 || last == "--" || strings.HasSuffix(last, ".sh")
 	return !isWrapper || isInitSystem(entrypoint[0]) || path.Base(entrypoint[0]) == path.Base(app[0])
-}
-
-// The sidecar drains for 2 s, and by default gives the app 7 s more. Docker waits 10 s by default.
-const (
-	dockerGrace = 10 * time.Second
-	stopMargin  = 3 * time.Second // the drain, and time to exit
-	stopPeriod  = "15s"
-)
-
-// stop passes the stop signal and the time to stop on to the app.
-func (r *process) stop() error {
-	s := r.service
-	signal, known := signalName(cmp.Or(s.text("stop_signal"), r.image.StopSignal, "SIGTERM"))
-	if !known {
-		return s.errorAt("stop_signal", "the sidecar cannot stop an app with %s; write stop_signal: SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGUSR1, SIGUSR2 or SIGWINCH", signal)
-	}
-	var variables mapping
-	if written := textOf(s.get("stop_signal")); strings.Contains(written, "$") && s.resolve(written) == signal {
-		signal = written
-	}
-	if signal != "SIGTERM" {
-		r.keys = r.keys.with("stop_signal", "SIGTERM")
-		variables = variables.with("OUTRIDER_APP__STOP_SIGNAL", signal)
-	}
-	if period, err := time.ParseDuration(s.text("stop_grace_period")); err == nil && period > dockerGrace {
-		variables = variables.with("OUTRIDER_SHUTDOWN__GRACE", min(period-stopMargin, time.Hour).String())
-	} else {
-		r.keys = r.keys.with("stop_grace_period", stopPeriod)
-	}
-	if len(variables) > 0 {
-		r.keys = r.keys.with("environment", variables)
-	}
-	if s.hasCapability("SETUID") && !s.hasCapability("KILL") {
-		r.keys = r.keys.with("cap_add", []any{"KILL"})
-		r.note("%s gets the capability KILL; without it, the sidecar could not stop an app that has changed its user", r.Service)
-	}
-	return nil
-}
-
-// hasCapability reports whether the service keeps one of the capabilities that Docker gives by default.
-func (s *service) hasCapability(name string) bool {
-	lists := func(key string) bool {
-		return slices.ContainsFunc(s.resolveAll(s.get(key)), func(written string) bool {
-			return slices.Contains([]string{name, "ALL"}, strings.TrimPrefix(strings.ToUpper(written), "CAP_"))
-		})
-	}
-	return lists("cap_add") || !lists("cap_drop")
-}
-
-// signalName returns a signal as app.stop_signal spells it. The numbers are those of Linux.
-func signalName(written string) (name string, known bool) {
-	for number, name := range map[string]string{"1": "HUP", "2": "INT", "3": "QUIT", "10": "USR1", "12": "USR2", "15": "TERM", "28": "WINCH"} {
-		if written == number || strings.TrimPrefix(strings.ToUpper(written), "SIG") == name {
-			return "SIG" + name, true
-		}
-	}
-	return written, false
-}
-
-// whyFixedPort returns the evidence that the app ignores PORT, or "" if there is none.
-func (r *process) whyFixedPort() string {
-	port := regexp.MustCompile(fmt.Sprintf(`(^|[\s=:]|^-p)%d($|[\s"'])`, r.Port))
-	if slices.ContainsFunc(r.words, port.MatchString) {
-		return fmt.Sprintf("its command names port %d (write $$PORT there)", r.Port)
-	}
-	words := strings.Fields(strings.Join(r.words, " ")) // also those of a script for sh -c
-	usesPort := func(word string) bool { return strings.Contains(word, "$PORT") || strings.Contains(word, "${PORT") }
-	if r.service.section("environment").has("PORT") || slices.ContainsFunc(words, usesPort) {
-		return ""
-	}
-	for _, word := range words {
-		if name := path.Base(word); slices.Contains(ignoringPort(), name) {
-			return name + " ignores the variable PORT (if this app uses it, set PORT in its environment)"
-		}
-	}
-	return ""
-}
-
-// ignoringPort returns servers and runtimes that read PORT only if they are set up for that.
-func ignoringPort() []string {
-	return []string{
-		"nginx", "openresty", "httpd-foreground", "apache2-foreground", "haproxy", "caddy", "traefik", "prometheus",
-		"java", "catalina.sh", "dotnet", "uvicorn", "flask", "runserver",
-	}
 }
 
 // attach returns the keys of the service in the override file. It starts after the given one-time services,

@@ -25,6 +25,9 @@ type service struct {
 
 	name string
 	at   string // file:line
+
+	envFiles    environment // the variables of env_file
+	unreadFiles []string    // the reasons why files of env_file could not be read
 }
 
 // add merges a definition of a service into the project.
@@ -160,6 +163,6 @@ func (s *service) replicas() (written, key string) {
 // mentions reports whether the settings of the service suggest that it calls a host.
 func (s *service) mentions(host string) bool {
 	name := regexp.MustCompile(`(^|[/@=,\s])` + regexp.QuoteMeta(host) + `($|[:/,\s])`)
-	texts := s.resolveAll([]any{s.get("environment"), s.get("command"), s.get("links")})
+	texts := append(s.resolveAll([]any{s.get("environment"), s.get("command"), s.get("links")}), s.envFiles.values()...)
 	return s.section("depends_on").has(host) || slices.ContainsFunc(texts, name.MatchString)
 }

@@ -31,7 +31,8 @@ func Services(file string, text []byte, targets []Target, o Options) (*Override,
 	var services mapping
 	admins := p.adminPorts(o)
 	for _, m := range members {
-		hosts := p.connect(m, members)
+		hosts := p.connect(m, members, o.Outbound[m.Service] != nil)
+		m.useHealthCheck()
 		if err := p.checkCopy(m.service, []any{hosts, m.keys}); err != nil {
 			return nil, err
 		}
@@ -54,8 +55,10 @@ func Services(file string, text []byte, targets []Target, o Options) (*Override,
 		result.Notes, result.Sidecars = append(result.Notes, m.notes...), append(result.Sidecars, sidecar)
 	}
 	if len(members) > 1 {
-		result.Notes = append(result.Notes, "among these services, a name now leads only to the port that you named for it")
+		result.Notes = append(result.Notes, "among these services, a name now leads only to the port that you named for it",
+			"that port accepts connections at once, so a script that waits for it no longer waits; use depends_on with condition: service_healthy")
 	}
+	result.Notes = append(result.Notes, admins.notes()...)
 	result.Text, result.Bypass = writeShared(o, providers, services), p.meshBypass(members, targets)
 	return result, nil
 }
@@ -63,7 +66,7 @@ func Services(file string, text []byte, targets []Target, o Options) (*Override,
 // Call is an entry of service.calls.
 type Call struct {
 	Name    string
-	Address netip.AddrPort
+	Address netip.AddrPort // invalid if only the outbound listener takes the calls
 }
 
 // member is one of the services that find each other.
@@ -72,13 +75,12 @@ type member struct {
 	name   string     // service.name
 	host   netip.Addr // at which the others call it, in their own containers
 	calls  []Call
-	moves  bool // a call has the app's port, so the app gets another
 	bypass []string
 }
 
 func (p *project) members(targets []Target, o Options) ([]*member, error) {
 	var members []*member
-	host := netip.AddrFrom4([4]byte{127, 61, 0, 1})
+	directory := o.Earlier.directory()
 	err := p.each(targets, func(t Target, s *service) error {
 		if err := p.checkMember(t, s); err != nil {
 			return err
@@ -87,8 +89,7 @@ func (p *project) members(targets []Target, o Options) ([]*member, error) {
 		if err != nil {
 			return err
 		}
-		host = host.Next()
-		m := &member{process: r, name: serviceName(t.Service, members), host: host}
+		m := &member{process: r, name: directory.name(t.Service), host: directory.address(t.Service)}
 		if m.name != t.Service {
 			m.note("sidecars and scripts know %s as %s; apps call it as before", t.Service, m.name)
 		}
@@ -114,21 +115,6 @@ func (p *project) checkMember(t Target, s *service) error {
 	return nil
 }
 
-// serviceName returns a name that service.name accepts, and that no earlier member has.
-func serviceName(service string, earlier []*member) string {
-	const longest = 56 // leaves room for a suffix
-	base := strings.ReplaceAll(strings.ToLower(service), ".", "-")
-	base = base[:min(len(base), longest)]
-	if base == "app" || base == "fail" { // reserved names of clusters
-		base = "my-" + base
-	}
-	name := base
-	for i := 2; slices.ContainsFunc(earlier, func(m *member) bool { return m.name == name }); i++ {
-		name = fmt.Sprintf("%s-%d", base, i)
-	}
-	return name
-}
-
 // meetingPoint returns a network of all members, and the name that resolves to them there. A sidecar
 // announces one address: the one from which it reaches that name.
 func (p *project) meetingPoint(members []*member) (network, join string, err error) {
@@ -151,83 +137,14 @@ func (p *project) meetingPoint(members []*member) (network, join string, err err
 	return common[own], gossipAlias, nil
 }
 
-// connect gives a member its calls, and returns the entries of extra_hosts that lead to them.
-func (p *project) connect(m *member, members []*member) (hosts []any) {
-	var samePort []string
-	for _, called := range members {
-		if called == m {
-			continue
-		}
-		if why := m.whyDirect(called); why != "" {
-			m.bypass = append(m.bypass, fmt.Sprintf("calls of %s to %s, because %s", m.Service, called.Service, why))
-			continue
-		}
-		if called.Port == m.Port {
-			samePort = append(samePort, called.Service)
-		}
-		m.calls = append(m.calls, Call{called.name, netip.AddrPortFrom(called.host, uint16(called.Port))}) //nolint:gosec // a port
-		for _, name := range p.namesOf(called.service, m.service) {
-			if !m.service.hasHost(called.service.resolve(name)) {
-				hosts = append(hosts, name+":"+called.host.String())
-			}
-		}
-	}
-	if m.moves = len(samePort) > 0; m.moves {
-		m.note("%s has the same port as %s, so its sidecar takes %d, and the app has to listen on the port in the variable PORT; if it cannot, give one of them another port", m.Service, strings.Join(samePort, ", "), m.Port)
-	}
-	return hosts
-}
-
-// whyDirect returns the reason why the member's calls to another cannot pass its sidecar, or "".
-func (m *member) whyDirect(called *member) string {
-	if m.service.hasHost(called.Service) {
-		return "its extra_hosts has an address for that name"
-	}
-	if called.Port != m.Port && m.service.declaredPorts()[called.Port] {
-		return fmt.Sprintf("%s listens on port %d too", m.Service, called.Port)
-	}
-	if why := m.whyFixedPort(); why != "" && called.Port == m.Port {
-		return fmt.Sprintf("both have port %d, and %s", m.Port, why)
-	}
-	return ""
-}
-
-// hasHost reports whether extra_hosts has an entry for a name.
-func (s *service) hasHost(name string) bool {
-	return slices.ContainsFunc(s.resolveAll(s.get("extra_hosts")), func(host string) bool {
-		return strings.HasPrefix(host, name+":") || strings.HasPrefix(host, name+"=")
-	})
-}
-
-// namesOf returns the names, as written, that lead from a caller to a service and to no other.
-func (p *project) namesOf(s, caller *service) []string {
-	var names, resolved []string
-	for _, name := range s.namesFor(caller) {
-		host := s.resolve(name)
-		isShared := slices.ContainsFunc(p.services, func(other *service) bool {
-			return other != s && slices.ContainsFunc(other.namesFor(caller), func(n string) bool { return other.resolve(n) == host })
-		})
-		if isOwn := name == s.name || host != "" && host != "localhost" && !isShared; isOwn && !slices.Contains(resolved, host) {
-			names, resolved = append(names, name), append(resolved, host)
-		}
-	}
-	return names
-}
-
-// namesFor returns the names by which a caller reaches the service, as written.
-func (s *service) namesFor(caller *service) []string {
-	if !s.sharesNetwork(caller) {
-		return nil
-	}
-	names := scalars([]any{s.name, s.get("container_name"), s.get("hostname")})
-	for _, network := range caller.networks() {
-		names = append(names, scalars(s.get("networks", network, "aliases"))...)
-	}
-	return append(names, caller.linkAliases(s.name)...)
-}
-
 // noteLimits notes what the member's own settings rule out.
 func (m *member) noteLimits(isCalled bool) {
+	if m.Port == 0 {
+		return
+	}
+	if strings.HasPrefix(m.kept.appAddress(), ":") {
+		m.note(`calls reach %s from 127.0.0.1, and its PORT is replaced; to avoid both, write "*:%d" as app.address in its outrider.yaml`, m.Service, m.Port)
+	}
 	others := m.service.declaredPorts(slices.Collect(maps.Keys(m.image.ExposedPorts))...)
 	if len(others) > 0 && !others[m.Port] {
 		m.note("%s neither exposes nor publishes port %d; check that the app listens on it in its container", m.Service, m.Port)

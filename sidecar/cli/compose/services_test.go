@@ -59,11 +59,11 @@ func TestTheAppStartsAsItDidWithoutASidecar(t *testing.T) {
 
 func TestTheAppStopsAsItDidWithoutASidecar(t *testing.T) {
 	for _, c := range []struct{ image, keys, want string }{
-		{"", "", "||15s"},
-		{"SIGQUIT", "stop_grace_period: 3s", "SIGQUIT|SIGTERM|15s"},
-		{"3", "stop_signal: int", "SIGINT|SIGTERM|15s"},
-		{"", "stop_signal: ${SIGNAL:-SIGINT}", "${SIGNAL:-SIGINT}|SIGTERM|15s"},
-		{"", "stop_grace_period: 1m", "57s||"},
+		{"", "", "20s||23s"},
+		{"SIGQUIT", "stop_grace_period: 3s", "SIGQUIT|6s|SIGTERM|9s"},
+		{"3", "stop_signal: int", "SIGINT|20s|SIGTERM|23s"},
+		{"", "stop_signal: ${SIGNAL:-SIGINT}", "${SIGNAL:-SIGINT}|20s|SIGTERM|23s"},
+		{"", "stop_grace_period: 1m", "2m0s||123s"},
 	} {
 		result, err := Services("compose.yaml", []byte(shop("    "+c.keys)), []Target{{"shop", 3000}}, Options{Inspect: images(Image{Cmd: []string{"a"}, StopSignal: c.image})})
 		s := servicesOf(t, result, err).section("shop")
@@ -136,11 +136,12 @@ services:
   stock: { networks: { back: { aliases: [shared] } }, extra_hosts: { shop: 10.0.0.1 }, command: serve --port=3000, ports: ["81:3000"] }
   worker: { networks: [back], depends_on: [orders] }
 networks: { front: , back: , other: }
-`), []Target{{"shop", 8000}, {"orders", 3000}, {"stock", 3000}}, Options{Inspect: images(Image{Cmd: []string{"a"}}), Variables: Variables{"NAME": "n"}})
+`), []Target{{"shop", 8000}, {"orders", 3000}, {"stock", 3000}}, Options{Inspect: images(Image{Cmd: []string{"a"}}), Variables: Variables{"NAME": "n"},
+		Earlier: Earlier{Override: []byte("services: { a: { extra_hosts: ['shop:127.61.0.2', 'orders:127.61.0.3', 'stock:127.61.0.4'] } }")}})
 	services := servicesOf(t, result, err)
 	for name, want := range map[string]string{
 		"shop":   "orders:127.61.0.3|${NAME}:127.61.0.3|api:127.61.0.3|o:127.61.0.3|stock:127.61.0.4",
-		"orders": "shop:127.61.0.2|stock:127.61.0.4",
+		"orders": "shop:127.61.0.2",
 		"stock":  "",
 	} {
 		s := services.section(name)
@@ -151,12 +152,12 @@ networks: { front: , back: , other: }
 			t.Errorf("%s:%s", name, block(s, ""))
 		}
 	}
-	if got := sprint(result.Sidecars[1].Calls); got != "[{shop 127.61.0.2:8000} {stock 127.61.0.4:3000}]" {
+	if got := sprint(result.Sidecars[1].Calls); got != "[{shop 127.61.0.2:8000}]" {
 		t.Errorf("the calls of orders: %s", got)
 	}
-	expectLines(t, result.Notes, "orders has the same port as stock", "no longer reach these ports of shop by its name: 9000")
-	expectLines(t, result.Bypass, "calls of stock to shop, because its extra_hosts", "calls of stock to orders, because both have port 3000, and its command names",
-		"calls of worker to orders", "shop publishes as 80:8000", "can still reach shop:8000, stock:3000 directly")
+	expectLines(t, result.Notes, "no longer reach these ports of shop by its name: 9000")
+	expectLines(t, result.Bypass, "calls of stock to shop, because its extra_hosts", "calls of stock to orders, because stock has port 3000 too",
+		"calls of worker to orders", "shop publishes as 80:8000", "can still reach shop:8000, orders:3000, stock:3000 directly", "resolver 127.0.0.11")
 }
 
 func TestAnAliasIsNotAddedToNoProxy(t *testing.T) {
@@ -167,8 +168,8 @@ func TestAnAliasIsNotAddedToNoProxy(t *testing.T) {
 	}
 }
 
-func TestAnAppThatIgnoresPORTKeepsItsPort(t *testing.T) {
-	for keys, moves := range map[string]bool{
+func TestInOneContainerAnAppThatIgnoresPORTIsNamed(t *testing.T) {
+	for keys, follows := range map[string]bool{
 		"command: node shop.js":                                    true,
 		"command: gunicorn -b 0.0.0.0:8080 shop":                   false,
 		"command: sh -c 'exec java -jar shop.jar'":                 false,
@@ -176,9 +177,9 @@ func TestAnAppThatIgnoresPORTKeepsItsPort(t *testing.T) {
 		"command: dotnet shop.dll\n    environment: [PORT=8080]":   true,
 		"command: serve --port=8080\n    environment: [PORT=8080]": false,
 	} {
-		result, err := Services("compose.yaml", []byte(shop("    "+keys)), []Target{{"shop", 8080}, {"orders", 8080}}, Options{Inspect: images(Image{Cmd: []string{"a"}})})
-		if s := servicesOf(t, result, err).section("shop"); s.has("extra_hosts") != moves || (len(result.Sidecars[0].Calls) == 1) != moves {
-			t.Errorf("%s: calls %v, and%s", keys, result.Sidecars[0].Calls, block(s, ""))
+		result, err := Inside("compose.yaml", []byte(shop("    "+keys)), Target{"shop", 8080}, Options{Inspect: images(Image{Cmd: []string{"a"}})})
+		if servicesOf(t, result, err); strings.Contains(sprint(result.Notes), "has to listen on the one in PORT") == follows {
+			t.Errorf("%s: notes %q", keys, result.Notes)
 		}
 	}
 }

@@ -69,7 +69,9 @@ func (v Variables) resolveAll(value any) []string {
 func verbatim(words []string) []any {
 	list := []any{}
 	for _, word := range words {
-		list = append(list, strings.ReplaceAll(word, "$", "$$"))
+		list = append(list, escape(word))
 	}
 	return list
 }
+
+func escape(text string) string { return strings.ReplaceAll(text, "$", "$$") }

@@ -16,9 +16,9 @@ import (
 func main() {
 	switch os.Args[len(os.Args)-1] {
 	case "serve":
-		log.Fatal(http.ListenAndServe(":"+cmp.Or(os.Getenv("PORT"), "8000"), http.HandlerFunc(serve)))
+		log.Fatal(http.ListenAndServe(":"+cmp.Or(os.Getenv("PORT"), "9000"), http.HandlerFunc(serve)))
 	case "check":
-		response, err := http.Get("http://localhost:8000/")
+		response, err := http.Get("http://localhost:9000/")
 		if err != nil || response.StatusCode != http.StatusOK {
 			log.Fatal("not healthy: ", response, err)
 		}

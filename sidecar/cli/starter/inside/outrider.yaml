@@ -4,6 +4,10 @@ name: "{{ .Service }}"
 app:               # its command is in the override file
   idle: 0          # 5m: stop {{ .Service }} after that time without requests; the next one starts it
   restart: never   # always: start it again when it ends
+  sighup: forward  # to the app; the sidecar notices changed files by itself
+
+# Standard output belongs to {{ .Service }}.
+log: { access: { file: /dev/stderr } }
 
 listen:
   - { name: in, address: ":{{ .Port }}", cluster: app }               # the port that {{ .Service }} had; it gets another one as PORT

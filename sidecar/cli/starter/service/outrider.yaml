@@ -1,21 +1,34 @@
 # The sidecar in each container of {{ .Service }}, which mounts this folder at /etc/outrider.
 # The reference documents all keys; `outrider schema` prints them for your editor.
-app: { address: ":{{ .Port }}" }
+# The override file sets shutdown.grace and app.ready, from stop_grace_period and healthcheck. If you
+# write one of them here, run `outrider init --compose ... --force` again.
+app:
+{{- if .Port }}
+  address: "*:{{ .Port }}"   # if {{ .Service }} listens only on loopback: "127.0.0.1:{{ .Port }}"
+{{- else }}
+  address: none   # a worker, which gets no calls
+{{- end }}
+  sighup: forward   # to the app; the sidecar notices changed files by itself
+
+# Standard output belongs to {{ .Service }}.
+log: { access: { file: /dev/stderr } }
 
 service:
   name: "{{ .Sidecar.Name }}"
 {{- with .Sidecar.Calls }}
   calls:   # extra_hosts in the override file points each name at its address
 {{- range . }}
-    "{{ .Name }}": "{{ .Address }}"
+    "{{ .Name }}": {{ if .Address.IsValid }}"{{ .Address }}"{{ else }}""   # it has the port of {{ $.Service }}, so only the outbound listener takes these calls{{ end }}
 {{- end }}
 {{- end }}
 
 gossip: { join: ["{{ .Sidecar.Join }}"], secret_file: /run/outrider/gossip.key }
+{{- if .Port }}
 
 # Decides on the calls that {{ .Service }} gets from other services. The key is only in the containers,
 # so test it there: docker compose exec {{ .Service }} /outrider/outrider test
 script: { file: scripts/route.js, tests: scripts/route.test.yaml }
+{{- end }}
 
 # A proxy for all other HTTP and HTTPS calls of {{ .Service }}. Run `outrider init --compose ... --force`
 # again after you change this key.

@@ -1,0 +1,53 @@
+package compose
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+)
+
+// useHealthCheck makes the service's health check the sidecar's app.ready, so that a replica gets no calls
+// before it has passed.
+func (m *member) useHealthCheck() {
+	command := m.healthCommand()
+	isOwn := strings.Contains(strings.Join(scalars(command), " "), "outrider healthcheck") // it would wait for itself
+	if len(command) == 0 || m.Port == 0 || isOwn || m.kept.get("app", "ready") != nil {
+		return
+	}
+	var quoted, read []string
+	for _, word := range scalars(command) {
+		quoted = append(quoted, quote(word))
+	}
+	list := "[" + strings.Join(quoted, ", ") + "]"
+	if json.Unmarshal([]byte(m.service.resolve(list)), &read) != nil || !slices.Equal(read, m.service.resolveAll(command)) {
+		m.note("the sidecar of %s does not wait for its health check, because a variable in that has a quote or a backslash; "+
+			"let the check's shell read the variable, as in $$NAME, and run init again", m.Service)
+		return
+	}
+	m.setVariable("OUTRIDER_APP__READY", list)
+	m.note("a replica of %s gets no calls until its health check has passed once; if that check is broken, it gets none", m.Service)
+}
+
+// healthCommand returns the command of the health check in the project or the image, as written; nil if
+// there is none.
+func (r *process) healthCommand() []any {
+	if r.service.text("healthcheck", "disable") == "true" {
+		return nil
+	}
+	test := items(r.service.get("healthcheck", "test"))
+	if line, ok := r.service.get("healthcheck", "test").(string); ok {
+		test = []any{"CMD-SHELL", line}
+	}
+	if len(test) == 0 {
+		test = verbatim(r.image.HealthTest)
+	}
+	switch {
+	case len(test) < 2:
+		return nil
+	case test[0] == "CMD-SHELL":
+		return append([]any{"/bin/sh", "-c"}, test[1:]...)
+	case test[0] == "CMD":
+		return test[1:]
+	}
+	return nil
+}
