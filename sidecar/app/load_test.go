@@ -10,7 +10,7 @@ const judgingScript = `
 function route(req, ctx) {
   const { errors, latency, inFlight } = ctx.clusters.two;
   if (req.path === '/load') return { respond: { body: [errors, latency > 0, inFlight].join(' ') } };
-  if (errors > 0.5) return { cluster: 'one', rule: 'suspended' };
+  if (errors === 1) return { cluster: 'one', rule: 'suspended' };
   return { cluster: 'two', on: { '5xx': 'one' } };
 }
 `
