@@ -93,6 +93,27 @@ func TestRequestsThatHangAreAProblemWhileTheyWait(t *testing.T) {
 	p.wantQuiet(s.admin)
 }
 
+func TestABackendThatBecomesSlowIsAProblem(t *testing.T) {
+	backends, one := newBackends(t, 1)
+	_, two := newBackends(t, 1)
+	s := start(t, "shop", clusters(one, two), pathRoutes)
+	for range 30 {
+		s.ask("/one/quick")
+	}
+	p := open(t, s.link())
+	poll.Until(t, "the title names the problem", func() bool {
+		s.hold("/one/slow")
+		s.ask("/one/slow")
+		return eval[bool](p, `document.title.startsWith('▲ one is slow')`)
+	})
+	p.awaitText("#problems li[data-state=warn]", "1 backend of one has been far slower than usual")
+	p.awaitText("#problems .details", "Backend "+backends[0].address+" took a median of")
+	s.awaitStatus(`^problem: since [\d:]+, 1 backend of one has been far slower than usual$`, `^  The usual median is `)
+	p.size(1400, "light")
+	p.shoot("slow")
+	p.wantQuiet(s.admin)
+}
+
 func TestTheBackendThatCausesAllErrorsIsNamed(t *testing.T) {
 	backends, one := newBackends(t, 3)
 	_, two := newBackends(t, 1)

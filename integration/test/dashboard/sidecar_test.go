@@ -75,6 +75,8 @@ func (b *backend) begin() {
 			w.WriteHeader(http.StatusInternalServerError)
 		case strings.HasSuffix(r.URL.Path, "/hang"):
 			<-r.Context().Done()
+		case strings.HasSuffix(r.URL.Path, "/slow"):
+			time.Sleep(2 * time.Second)
 		}
 	})}
 	go b.server.Serve(ln)
