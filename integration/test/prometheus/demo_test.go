@@ -125,7 +125,7 @@ func dashboardQueries(t *testing.T) (queries []string) {
 			t.Fatalf("the variable %s has the query %s", v.Name, v.Query)
 		}
 		queries = append(queries, fmt.Sprintf("%s unless on (%s) vector(0)", expand(call[1]), call[2])) // the series that have the label
-		values[v.Name] = cmp.Or(v.AllValue, "outrider") // without allValue, Grafana lists the values; the manual has one job
+		values[v.Name] = cmp.Or(v.AllValue, "outrider")                                                 // without allValue, Grafana lists the values; the manual has one job
 	}
 	for _, panel := range d.Panels {
 		if len(panel.Targets) == 0 && panel.Type != "row" {
