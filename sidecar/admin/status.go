@@ -175,8 +175,8 @@ type ConfigStatus struct {
 	File            string    `json:"file"`                // empty: only the environment
 	Directory       string    `json:"directory,omitempty"` // working directory of the sidecar; relative paths start there
 	LoadedAt        time.Time `json:"loaded_at"`
-	LastReloadError string    `json:"last_reload_error"` // why the configuration or the script in the files is not active; empty: both are
-	Refused         string    `json:"refused,omitempty"` // why the configuration in the files is not active; empty: it is
+	LastReloadError string    `json:"last_reload_error"` // why the configuration or the script in the files is not active; empty: both are, or they wait
+	Refused         string    `json:"refused,omitempty"` // why the configuration in the files is not active; empty: it is, or it waits
 }
 
 // withEmptyLists replaces nil lists and maps by empty ones. It can modify the slices of s, which

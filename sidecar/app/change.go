@@ -50,7 +50,6 @@ func (a *App) change(mode rollout.Mode, readConfig bool) error {
 	defer func() { a.refusedWith = a.scriptVersion() }()
 	if a.configWaits = rollout.IsWaiting(err); a.configWaits {
 		a.setReloadError(nil)
-		a.log.Info("the configuration is reloaded when the script's turn comes")
 		return err
 	}
 	if err == nil && refused != nil {

@@ -40,7 +40,8 @@ type waitError struct {
 }
 
 func (w *waitError) Error() string {
-	return fmt.Sprintf("version %s waits for this sidecar's turn at %s (script.stagger); `outrider reload` activates it now", w.version, w.until.Format(time.TimeOnly))
+	return fmt.Sprintf("version %s waits for this sidecar's turn at %s (script.stagger), and so does any change of the configuration; "+
+		"`outrider reload` activates both now", w.version, w.until.Format(time.TimeOnly))
 }
 
 // IsWaiting reports whether a change has failed only because it is not this sidecar's turn yet. Look
