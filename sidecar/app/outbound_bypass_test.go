@@ -13,11 +13,13 @@ func TestOverridesThatNoCallHasReachedAreReportedAtTheEnd(t *testing.T) {
 	s, api := startObserved(t, "", "default_cluster: used\nclusters:\n"+unchecked("billing", newBackend(t, "billing"))+unchecked("used", newBackend(t, "used")))
 	s.mustOverride(`{ "match": { "cluster": "billing" }, "respond": { "status": 503 } }`)
 	s.mustOverride(`{ "match": { "cluster": "used" }, "respond": { "status": 502 } }`)
+	early, _ := api.Requests(t.Context(), url.Values{"path": {"/refunds"}, "count": {"0"}, "timeout": {"0s"}})
+	expectText(t, early.Warning, "no outbound call at all")
 	expectText(t, call(s.caller(), "http://used/"), "502")
 	expectText(t, verdict(t, api, "cluster=used&count=1&timeout=1m"), "ok")
-	for cluster, want := range map[string]bool{"billing": true, "used": false} {
+	for cluster, want := range map[string]bool{"billing": true, "used": false, "(other)": false} {
 		got, err := api.Requests(t.Context(), url.Values{"cluster": {cluster}, "path": {"/refunds"}, "count": {"0"}, "timeout": {"0s"}})
-		if err != nil || got.Error != "" || strings.Contains(got.Warning, "no call has reached") != want {
+		if err != nil || got.Error != "" || (got.Warning != "") != want {
 			t.Errorf("%s: got %+v, %v", cluster, got, err)
 		}
 	}

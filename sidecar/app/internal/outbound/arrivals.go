@@ -59,14 +59,13 @@ func (a *Arrivals) Expect(cluster string) {
 // sidecar runs the app or allows overrides, a cluster on loopback counts as prepared.
 func (a *Arrivals) Missed(c *config.Config, environment []string) (warnings []string) {
 	a.mu.RLock()
-	overridden := a.overridden
-	a.mu.RUnlock()
+	defer a.mu.RUnlock()
 	for _, cluster := range c.Clusters {
 		var prepared string
 		switch {
 		case cluster.Cassette.File != "":
 			prepared = ", so its cassette was not used"
-		case slices.Contains(overridden, cluster.Name):
+		case slices.Contains(a.overridden, cluster.Name):
 			prepared = ", so its overrides had no effect"
 		case !appenv.OnLoopback(cluster) || c.Outbound == nil || c.Process == nil && !c.Dev && !c.Admin.Overrides:
 			continue
@@ -78,20 +77,26 @@ func (a *Arrivals) Missed(c *config.Config, environment []string) (warnings []st
 	return warnings
 }
 
-// Bypass returns a warning for an assertion that has found no request, if it names a cluster that none
-// has ever reached; else "".
+// Bypass returns a warning for an assertion that has found no request, if none has ever reached its
+// cluster, or the outbound listener if it names no cluster; else "".
 func (a *Arrivals) Bypass(c *config.Config, cluster string, environment []string) string {
-	if cause := a.cause(c, cluster, environment); cause != "" && c.Outbound != nil {
+	if c.Outbound == nil {
+		return ""
+	}
+	a.mu.RLock()
+	defer a.mu.RUnlock()
+	if cause := a.cause(c, cluster, environment); cause != "" {
 		return fmt.Sprintf("no call has reached cluster %s since the sidecar started: %s", cluster, cause)
+	}
+	if (cluster == "" || cluster == admin.OtherHosts) && !a.hasCalls() {
+		return noCalls(c)
 	}
 	return ""
 }
 
 // cause returns the likely reason why no request has reached a cluster; "" if one has, or if the app does
-// not call that cluster. environment is that of the sidecar.
+// not call that cluster. environment is that of the sidecar. The caller holds the lock.
 func (a *Arrivals) cause(c *config.Config, name string, environment []string) string {
-	a.mu.RLock()
-	defer a.mu.RUnlock()
 	cluster := c.Cluster(name)
 	switch {
 	case cluster == nil || name == upstream.AppCluster || !Watches(c) || a.reached[arrival{name, true}] || a.reached[arrival{name, false}]:
@@ -102,18 +107,27 @@ func (a *Arrivals) cause(c *config.Config, name string, environment []string) st
 	if cause := appenv.Bypass(c, *cluster, environment); cause != "" {
 		return cause
 	}
-	const clients = "its client ignores the proxy variables (docs/guides/outbound.md#clients)"
 	switch {
 	case a.other != "":
-		return fmt.Sprintf("the app has called %s, which is not among its backends; if it has called the cluster too, %s", a.other, clients)
+		return fmt.Sprintf("the app has called %s, which is not among its backends; if it has called the cluster too, %s", a.other, ignoresVariables)
 	case a.hasCalls():
-		return "if the app has called it, " + clients
-	case !c.Outbound.Runtimes:
-		return "the sidecar has seen no outbound call at all; if the app has made one, " + clients + ", as Node does with `runtimes: false`"
-	case c.Process == nil:
-		return "the sidecar has seen no outbound call at all; if the app has made one, it lacks the variables of `outrider env`, or " + clients
+		return "if the app has called it, " + ignoresVariables
 	}
-	return "the sidecar has seen no outbound call at all; if the app has made one, " + clients
+	return noCalls(c)
+}
+
+const ignoresVariables = "its client ignores the proxy variables (docs/guides/outbound.md#clients)"
+
+// noCalls returns the likely reason why the outbound listener has got no request.
+func noCalls(c *config.Config) string {
+	const none = "the sidecar has seen no outbound call at all; if the app has made one, "
+	switch {
+	case !c.Outbound.Runtimes:
+		return none + ignoresVariables + ", as Node does with `runtimes: false`"
+	case c.Process == nil:
+		return none + "it lacks the variables of `outrider env`, or " + ignoresVariables
+	}
+	return none + ignoresVariables
 }
 
 func (a *Arrivals) hasCalls() bool {
