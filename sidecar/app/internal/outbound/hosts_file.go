@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// hostsFile is where Docker's extra_hosts and the hostAliases of Kubernetes end up.
+// hostsFile holds the extra_hosts of Docker and the hostAliases of Kubernetes.
 const hostsFile = "/etc/hosts"
 
 // namesOf returns the names that the text of a hosts file gives to an address.
