@@ -32,7 +32,7 @@ func TestWhatWasRecordedPlaysInTheNextRun(t *testing.T) {
 		func(v string) *Request { return post("/", jsonType, fmt.Sprintf(`{"a":%q}`, v)) },
 		func(v string) *Request { return post("/", jsonType, fmt.Sprintf(`{"password":%q,"b":%[1]q}`, v)) },
 		func(v string) *Request { return post("/", "text/plain", "f(token="+v+")") },
-		func(v string) *Request { return &Request{Method: "OPTIONS", Target: "*"} },
+		func(string) *Request { return &Request{Method: "OPTIONS", Target: "*"} },
 	}
 	returns := []func(string) *Response{
 		func(string) *Response { return text(200, "") },
