@@ -25,7 +25,7 @@ type part struct {
 	text  []byte
 }
 
-// interruptedWait is how long an interrupted event stream stays open after its last event, so that a
+// interruptedWait is the time for which an interrupted event stream stays open after its last event, so that a
 // client can leave there as it did during the recording.
 const interruptedWait = 3 * time.Second
 
