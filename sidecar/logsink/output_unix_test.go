@@ -31,3 +31,10 @@ func TestANamedPipeWithoutAReaderCanBeOpened(t *testing.T) {
 		t.Errorf("read %q, %v", got, err)
 	}
 }
+
+func TestStandardErrorIsNotOpenedAgain(t *testing.T) {
+	out, err := Open("/dev/stderr")
+	if err != nil || out.to != os.Stderr || out.file != nil {
+		t.Errorf("%+v, %v", out, err)
+	}
+}
