@@ -17,7 +17,7 @@ type composeTool struct {
 
 // findCompose returns the compose that a user of this machine would call.
 func findCompose(ctx context.Context) composeTool {
-	ctx, stop := context.WithTimeout(ctx, 10*time.Second)
+	ctx, stop := context.WithTimeout(ctx, time.Minute) // docker-compose 1.x starts slowly on a busy machine
 	defer stop()
 	for _, command := range []string{"docker compose", "docker-compose"} {
 		words := append(strings.Fields(command), "version", "--short")

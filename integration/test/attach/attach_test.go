@@ -170,7 +170,10 @@ func attached(t *testing.T, file, project string, form ...string) string {
 		t.Fatal(err)
 	}
 	command := exec.Command(binary, append([]string{"init", "--compose", "shop:3000"}, form...)...)
-	command.Dir, command.Env = dir, append(os.Environ(), "PATH=") // without docker, no image is known
+	command.Dir = dir
+	if len(form) > 0 { // otherwise init has to find the installed compose
+		command.Env = append(os.Environ(), "PATH=") // without docker, no image is known
+	}
 	if text, err := command.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}
