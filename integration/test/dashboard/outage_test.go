@@ -55,7 +55,6 @@ func TestAScriptThatFailsForOneTenantIsTheFirstThingOnThePage(t *testing.T) {
 	p.awaitText(`[data-cluster=""] .pill`, "answered by the sidecar")
 	p.awaitText(".figure[data-state=bad] b", "33%")
 	p.awaitText(".changes li", "of the script is active")
-	everySize(p, "tenant")
 
 	p.size(1280, "light")
 	p.view("traffic")
@@ -65,6 +64,7 @@ func TestAScriptThatFailsForOneTenantIsTheFirstThingOnThePage(t *testing.T) {
 	p.do(chromedp.Click("#problems li a"))
 	p.await(`document.querySelector('select[aria-label=status]')?.value === 'failed' && document.querySelectorAll('.taps tbody tr').length === 4`)
 	p.awaitText(".taps .reason", "TypeError")
+	everySize(p, "tenant") // last, because the problem ends 20 s after the failures
 	p.wantQuiet(s.admin)
 }
 
