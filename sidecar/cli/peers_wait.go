@@ -46,7 +46,7 @@ const (
 
 const (
 	deploymentInterval = 250 * time.Millisecond
-	// failureTime is how long a failure must last. A sidecar may refuse a script until it notices the
+	// failureTime is the time that a failure must last. A sidecar may refuse a script until it notices the
 	// configuration that was copied after it, and gossip takes a moment to report that.
 	failureTime = 3 * time.Second
 )

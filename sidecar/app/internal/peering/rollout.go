@@ -24,7 +24,7 @@ func (p *Peers) Rollouts() (id string, peers func() []rollout.Peer) {
 	}
 }
 
-// joinWait is how long a sidecar that starts expects to find peers.
+// joinWait is the time in which a sidecar that starts expects to find peers.
 const joinWait = time.Second
 
 // Joining reports whether this sidecar, which has started at a time, is still to hear from its peers.
