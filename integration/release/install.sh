@@ -19,11 +19,11 @@ put() {
 }
 
 # copy FROM TO PATH... copies files and folders from a folder of the source to one below the prefix. It leaves
-# out hidden files and caches.
+# out keys and caches, which git ignores.
 copy() {
 	from=$source/$1 to=$root/$2
 	shift 2
-	(cd "$from" && find "$@" -type f ! -path '*/.*' ! -path '*/__pycache__/*') | while read -r file; do
+	(cd "$from" && find "$@" -type f ! -name '*.key' ! -path '*/.*/*' ! -path '*/__pycache__/*') | while read -r file; do
 		put 644 "$to/$file" <"$from/$file"
 	done
 }
