@@ -86,7 +86,7 @@ type Options struct {
 	// ShareHost lets several projects run on one host: the published ports of sidecars depend on the
 	// project's name, and variables can change them. Otherwise they start at [AdminPort].
 	ShareHost bool
-	// Earlier is what an earlier run has left.
+	// Earlier holds the files of an earlier run.
 	Earlier Earlier
 	// Files are the project's further compose files, in the order in which they are merged.
 	Files []string
