@@ -16,7 +16,7 @@ type State uint8
 // A backend is Up until SetState says otherwise.
 const (
 	Up       State = iota
-	Suspect        // a peer says that it is down: usable after the others
+	Suspect        // peers say that it fails: usable after the others
 	Down           // not usable
 	Trial          // usable by one request at a time, whose result decides
 	Draining       // works, but its owner asks for no new requests: usable after all others

@@ -219,6 +219,7 @@ func TestASlowRouteIsNoEvidenceAgainstABackend(t *testing.T) {
 // No peer can notice these two failures, so the sidecar has to return to its own checks.
 func TestASidecarChecksAloneWhenItCannotRelyOnItsPeers(t *testing.T) {
 	eachFleet(t, func(t *testing.T, size int, seed uint64) {
+		size = max(size, 100) // so that the next shared check comes too late
 		onlyFirst := func(s *simulation) { s.servers[0].unreachable = func(node int) bool { return node == 0 } }
 		for name, sc := range map[string]scenario{
 			"its requests get no response": {story: func(s *simulation) {
@@ -232,7 +233,7 @@ func TestASidecarChecksAloneWhenItCannotRelyOnItsPeers(t *testing.T) {
 				s.serve(s.nodes[0])
 			}},
 		} {
-			sc.sidecars, sc.backends, sc.length = max(size, 100), 1, 5500*time.Millisecond
+			sc.sidecars, sc.backends, sc.length = size, 1, 5500*time.Millisecond
 			if s := simulate(t, sc, true, seed); s.nodes[0].cluster.Usable() > 0 {
 				t.Errorf("%s: it still uses the backend after %v", name, sc.length)
 			}
