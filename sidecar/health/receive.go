@@ -152,8 +152,10 @@ func (m *Monitor) describeClaims(s *Status) {
 	if s.Endpoint == (Endpoint{}) {
 		return
 	}
-	s.Claims = m.claimsOn(s.Endpoint)
-	w := m.watches[s.Key]
+	w, now := m.watches[s.Key], time.Now()
+	s.Claims = slices.DeleteFunc(m.claimsOn(s.Endpoint), func(c Claim) bool { // reports are never withdrawn
+		return c.Kind.isReport() && (c.State != cluster.Down || !w.counts(c.Made, now))
+	})
 	s.Contested = w.target.Checker != nil && w.streak.Good > 0 && !w.suspicion.raised() && m.received.down(w.target.Subject)
 }
 

@@ -15,7 +15,7 @@ import (
 // any sidecar gets a response, and the sidecars take turns to send it a trial request.
 const (
 	enoughTimeouts = 2
-	// silence is how long a backend must not have responded before a failure, so that a slow route on
+	// silence is the time for which a backend must not have responded before a failure, so that a slow route on
 	// a working backend is no evidence.
 	silence = 500 * time.Millisecond
 	// briefEjection divides the length of an ejection that rests on reports.

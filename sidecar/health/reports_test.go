@@ -73,6 +73,9 @@ func TestReportsOfFailedRequests(t *testing.T) {
 			l, successes := reporting(t, standard(), 2)
 			successes.Add(1)
 			l.Receive(claim(1, 2, cluster.Down, ByEjection))
+			if claims := l.status(1).Claims; len(claims) > 0 {
+				t.Errorf("the status shows %+v", claims)
+			}
 			time.Sleep(time.Minute)
 			l.want(t)
 			l.wantPublished(t, "10.0.0.1 up by traffic")

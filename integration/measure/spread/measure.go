@@ -18,7 +18,7 @@ const (
 	warmUp            = 2 * time.Second
 )
 
-// result is what one fleet has shown.
+// result holds the figures of one fleet.
 type result struct {
 	plan
 	checks              float64 // per second, at one healthy backend

@@ -65,7 +65,7 @@ function contested({ backends: all }, now) {
   const by = new Map();
   const before = disagreements;
   disagreements = new Map();
-  for (const one of all.filter((backend) => backend.own.well && backend.state !== 'down')) {
+  for (const one of all.filter((backend) => backend.own.well && !['down', 'suspect'].includes(backend.state))) {
     for (const { peer } of one.claims.filter((claim) => claim.state === 'down')) {
       const key = `${peer} ${one.cluster} ${one.address}`;
       const began = before.get(key) ?? now;
