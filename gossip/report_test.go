@@ -14,7 +14,7 @@ func TestAReportIsAlwaysNewAndNeverRepeated(t *testing.T) {
 		if second.Seq <= first.Seq {
 			t.Errorf("%v: the second report is %+v after %+v", state, second, first)
 		}
-		if again := s.repeat(repeatAge, now.Add(repeatAge)); len(again) > 0 {
+		if again := s.repeat(0, now); len(again) > 0 {
 			t.Errorf("%v: repeated %+v", state, again)
 		}
 		if _, ok := s.write("key", Down, now); !ok || len(s.repeat(repeatAge, now.Add(repeatAge))) != 1 {

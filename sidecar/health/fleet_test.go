@@ -170,6 +170,9 @@ func TestAFleetSoonAvoidsAFailedBackendAndTakesItBack(t *testing.T) {
 				if b := s.servers[0]; len(b.left) > 0 {
 					t.Errorf("%s: %d sidecars do not use it 3 s after its recovery", name, len(b.left))
 				}
+				if s.claims > 30+size/5 {
+					t.Errorf("%s: %d claims about one failure", name, s.claims)
+				}
 			}
 			slices.Sort(avoided)
 			t.Logf("%s: avoided by all after %v, at most %v", name, avoided[2].Round(time.Millisecond), avoided[4].Round(time.Millisecond))

@@ -59,7 +59,9 @@ func (m *Monitor) publishClaims(w *watch, now time.Time) {
 	case w.published == Subject{} && !bad:
 		w.confirm = time.Time{}
 	case w.published == Subject{}:
-		if m.mayPublish(w, now) && m.isFirstOrDue(w, now) {
+		if !m.mayPublish(w, now) {
+			w.confirm = time.Time{} // otherwise all would confirm at once when a peer withdraws its claim
+		} else if m.isFirstOrDue(w, now) {
 			m.claim(w, now)
 		}
 	case w.published.Endpoint != w.target.Subject.Endpoint, w.target.Checker == nil, !bad && w.streak.Good >= w.target.Rise:
@@ -92,9 +94,10 @@ func (m *Monitor) retract(w *watch) {
 	w.published = Subject{}
 }
 
-// mayPublish reports whether a claim about w is useful now.
+// mayPublish reports whether a claim about w is useful now. It is not if a peer's check has passed since
+// our last failed one began: the backend may have recovered.
 func (m *Monitor) mayPublish(w *watch, now time.Time) bool {
-	if now.Before(w.mayPublishAt()) {
+	if now.Before(w.mayPublishAt()) || w.suspicion.witness != "" && w.badFrom.Before(w.suspicion.passed) {
 		return false
 	}
 	failing, of, agreed := m.failingWith(w)

@@ -153,5 +153,5 @@ func (m *Monitor) applyClaims(w *watch, now time.Time) {
 // follows reports whether our last failure adds to a claim that was made at this time. Timeouts that
 // overlap are one slow moment, so a timeout counts only if its check began after the claim.
 func (w *watch) follows(claim time.Time) bool {
-	return !w.timedOut || w.lastBad.Source == FromCheck && !w.checking && !w.started.Before(claim)
+	return !w.timedOut || w.lastBad.Source == FromCheck && !w.badFrom.Before(claim)
 }

@@ -56,6 +56,7 @@ type watch struct {
 
 	lastBad   Evidence
 	lastBadAt time.Time // time of the last failure, or the start of a trial
+	badFrom   time.Time // when the check with that failure began; lastBadAt for a request
 	timedOut  bool      // the last failure was a timeout
 
 	checking     bool
@@ -212,7 +213,7 @@ func (w *watch) checked(err error, now time.Time, random float64) {
 		w.stopped = true
 		w.pending = w.pending || w.target.Untried && !w.answered
 		w.take(Evidence{Source: FromCheck, Kind: kindOf(err), Reason: w.reason(err)}, now)
-		w.timedOut = cause.Timeout(err)
+		w.badFrom, w.timedOut = w.started, cause.Timeout(err)
 	}
 	w.plan(now, random)
 	if !w.checkAfter.IsZero() {
@@ -367,7 +368,7 @@ func (w *watch) take(ev Evidence, now time.Time) {
 	if ev.OK {
 		w.bad, w.failing = nil, time.Time{}
 	} else {
-		w.lastBad, w.lastBadAt, w.timedOut = ev, now, ev.Kind == ConnectFailure
+		w.lastBad, w.lastBadAt, w.badFrom, w.timedOut = ev, now, now, ev.Kind == ConnectFailure
 		if w.failing.IsZero() {
 			w.failing = now
 		}
