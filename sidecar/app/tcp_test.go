@@ -246,6 +246,14 @@ func TestAnOverrideSendsNewTCPConnectionsElsewhere(t *testing.T) {
 	open.expect("a")
 }
 
+func TestTheDestinationOfAnOverrideWaitsForNoCheck(t *testing.T) {
+	t.Parallel()
+	backends := newBackends(t, "a", "b")
+	s := start(t, tcpTo(`check: { send: "GET / HTTP/1.0\r\n\r\n", expect: HTTP }`, backends[0]))
+	s.override(fmt.Sprintf(`{"match": {"cluster": "db"}, "to": %q}`, backends[1].addr))
+	openSession(t, s.addr).expect("b")
+}
+
 func TestTheNewestOverrideAppliesToTCPConnectionsAlsoIfItHasNoFault(t *testing.T) {
 	t.Parallel()
 	backends := newBackends(t, "a", "b")

@@ -96,7 +96,7 @@ func (d *destination) insteadOf(c *cluster.Cluster) *cluster.Cluster {
 		return known
 	}
 	policy := *c.Policy()
-	policy.Checked, policy.SlowStart, policy.TLS = false, 0, nil
+	policy.Checked, policy.FirstCheck, policy.SlowStart, policy.TLS = false, 0, 0, nil
 	policy.Cassette = nil // it holds the responses of the real service
 	if policy.Sidecars {  // the destination is an app, and no replica will take its place
 		policy.Sidecars, policy.Hold = false, 0
