@@ -330,7 +330,10 @@ func (x *forwarding) playedToBreak() *Fault {
 	if !x.tape.found.Interrupted {
 		return unplayable(errRecordedBreak)
 	}
-	return x.miss(unplayable(fmt.Errorf("the cassette %s has only the beginning of this event stream, because the client left while it was recorded; remove the entry, and record it again",
+	if x.halfClosed { // it has left, as during the recording
+		return clientGone(io.EOF)
+	}
+	return x.miss(unplayable(fmt.Errorf("the cassette %s has only the beginning of this event stream, because the client left while it was recorded; record it again with mode: record",
 		x.policy.Cassette.File())))
 }
 

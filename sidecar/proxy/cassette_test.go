@@ -255,6 +255,13 @@ func TestAnEventStreamThatItsClientLeftPlaysUpToThereAndThenBreaks(t *testing.T)
 		if took := time.Since(began); got.body != "data: 1\n\n" || got.err == nil || took < idle {
 			t.Errorf("played %q, and then %v after %v", got.body, got.err, took)
 		}
+
+		var lines book
+		c = dialRaw(t, newSidecar(t, recordedIn(t, file, cassette.Play), lines.option(), func(s *setup) { s.policy.StreamIdle = 2 * idle }).addr).send(get(""))
+		c.fin()
+		if got := lines.await(t, 1)[0]; got.end != "client/answer" {
+			t.Errorf("a client that leaves again: got %+v", got)
+		}
 	})
 }
 
