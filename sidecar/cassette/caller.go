@@ -26,6 +26,7 @@ const signature = "signature"
 var (
 	signatureName   = regexp.MustCompile(`(?i)(?:signature|\bsig|assertion|verifier|otp|[cx]srf.?token|dpop)\W*$`)
 	signatureScheme = regexp.MustCompile(`(?i)^(?:\S*(?:hmac|aws|goog|signature|sharedkey)\S*|oauth|hawk|digest|negotiate|ntlm) `)
+	keyCharacters   = regexp.MustCompile(`^[\w-]+$`)
 )
 
 // callerOf returns the caller of a request, without its variables. named are the credentials in its query
@@ -74,18 +75,30 @@ func (r *rules) withoutIgnored(header []Field) []Field {
 }
 
 // variablesIn returns the names of the variables whose values a request carries. A value that is only a
-// part of another one does not count.
+// part of another one does not count, nor does one that was made into a wrong key by adding to it.
 func (r *rules) variablesIn(request *Request, credentials []string) []string {
 	if len(r.variables) == 0 {
 		return nil
 	}
 	text := flatten(request.Target, request.Header, request.Body) + strings.Join(credentials, "\n")
-	carried := slices.DeleteFunc(slices.Sorted(maps.Keys(r.variables)), func(name string) bool { return !strings.Contains(text, r.variables[name]) })
+	carried := slices.DeleteFunc(slices.Sorted(maps.Keys(r.variables)), func(name string) bool {
+		return !strings.Contains(withoutLongerKeys(text, r.variables[name], credentials), r.variables[name])
+	})
 	return slices.DeleteFunc(slices.Clone(carried), func(name string) bool {
 		return slices.ContainsFunc(carried, func(other string) bool {
 			return r.variables[other] != r.variables[name] && strings.Contains(r.variables[other], r.variables[name])
 		})
 	})
+}
+
+// withoutLongerKeys removes the credentials from a text that continue a key with letters, digits or dashes.
+func withoutLongerKeys(text, key string, credentials []string) string {
+	for _, credential := range credentials {
+		if before, after, found := strings.Cut(credential, key); found && keyCharacters.MatchString(before+after) {
+			text = strings.ReplaceAll(text, credential, "")
+		}
+	}
+	return text
 }
 
 // setVariables returns those variables of an entry that have a value now.

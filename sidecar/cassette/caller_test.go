@@ -206,6 +206,35 @@ func TestKeysInVariablesGetTheirOwnResponses(t *testing.T) {
 	w.expect(t, "different values of")
 }
 
+func TestAWrongKeyKeepsItsRefusalBesideKeysInVariables(t *testing.T) {
+	t.Parallel()
+	const header = "X-Api-Key"
+	var w warnings
+	api := service(func(r *Request) *Response {
+		if key := valueOf(r.Header, header); key == "key-of-ann" || key == "key-of-bob" {
+			return text(200, key[len("key-of-"):])
+		}
+		return text(401, "refused")
+	})
+	for _, wrong := range []string{"wrong", "key-of-annx", "not-key-of-ann"} {
+		o := Options{File: filepath.Join(t.TempDir(), "a.har"), Warn: w.add, Variables: map[string]string{"ANN": "key-of-ann", "BOB": "key-of-bob"}}
+		api.ask(t, o.in(Record), header, "key-of-ann", wrong)
+		api.ask(t, o.in(Record), header, "key-of-bob")
+		same(t, api.ask(t, o.in(Play), header, wrong, "key-of-bob", "key-of-ann"), "refused bob ann")
+		w.expect(t)
+	}
+}
+
+func TestVaryDisregardsTheBoundaryOfAMultipartBody(t *testing.T) {
+	t.Parallel()
+	upload := func(boundary string) *Request {
+		return post("/files", "multipart/form-data; boundary="+boundary, "--"+boundary+"\r\n\r\ntext\r\n--"+boundary+"--\r\n")
+	}
+	c := open(t, Options{})
+	recordAs(t, c, upload("first"), []Field{{"Vary", "Content-Type"}}, "stored")
+	expect(t, c, upload("second"), "stored")
+}
+
 func TestSignaturesAreOneCallerUnlessTheyAreRefused(t *testing.T) {
 	t.Parallel()
 	const header, signed = "Authorization", "AWS4-HMAC-SHA256 Credential=a, Signature="

@@ -7,7 +7,11 @@ import (
 	"time"
 )
 
-var expiresAttribute = regexp.MustCompile(`(?i)^(.*;\s*expires\s*=\s*)([^;]*)(.*)$`)
+var (
+	expiresAttribute = regexp.MustCompile(`(?i)^(.*;\s*expires\s*=\s*)([^;]*)(.*)$`)
+	dateToken        = regexp.MustCompile(`\d[\d:]*|[A-Za-z]+`)
+	monthName        = regexp.MustCompile(`(?i)^(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)`)
+)
 
 // renewCookies lets the cookies of a played response live as long from now as they did from the recording.
 // A cookie that had expired then deletes another, and stays as it is.
@@ -40,14 +44,24 @@ func (s *stored) recordedAt(header []Field) time.Time {
 	return started.Add(time.Duration(s.Time) * time.Millisecond)
 }
 
-// parseCookieDate returns the zero time for a text that is no date. Services write dates with and without dashes.
+// parseCookieDate reads a date as clients do (RFC 6265, 5.1.1): its parts in any order, and without a time
+// zone. It returns the zero time for a text that is no date.
 func parseCookieDate(text string) time.Time {
-	text = strings.TrimSpace(text)
-	if _, rest, hasWeekday := strings.Cut(text, ","); hasWeekday {
-		text = strings.Replace(strings.TrimSpace(rest), "-", " ", 2)
+	var clock, day, month, year string
+	for _, token := range dateToken.FindAllString(text, -1) {
+		switch {
+		case clock == "" && strings.Contains(token, ":"):
+			clock = token
+		case day == "" && len(token) <= len("31") && token[0] <= '9':
+			day = token
+		case year == "" && token[0] <= '9':
+			year = token
+		case month == "":
+			month = monthName.FindString(token)
+		}
 	}
-	for _, layout := range []string{"2 Jan 2006 15:04:05 MST", "2 Jan 06 15:04:05 MST", "2 Jan 2006 15:04:05 -0700", time.ANSIC} {
-		if date, err := time.Parse(layout, text); err == nil {
+	for _, layout := range []string{"2 Jan 2006 15:4:5", "2 Jan 06 15:4:5"} {
+		if date, err := time.Parse(layout, strings.Join([]string{day, month, year, clock}, " ")); err == nil {
 			return date
 		}
 	}

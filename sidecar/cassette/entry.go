@@ -38,6 +38,7 @@ type entry struct {
 	varies      bool    // it answers no other variant; older entries and exports do, if there is no better one
 	cached      string  // see Request.cachedVersion
 	notModified bool    // the response is a 304 for that version
+	interrupted bool    // see Response.Interrupted
 	status      int
 	answer      digest // of the status and the body of the response
 	replaces    digest // of the entry whose place it takes in the file; zero for the end
@@ -74,6 +75,7 @@ func (r *rules) newEntry(text []byte, own bool) *entry {
 		all := flatten("", response.Header, response.Body)
 		returned = redact.Placeholders(all)
 		e.notModified = stored.Version > 0 && response.Status == http.StatusNotModified
+		e.interrupted = response.Interrupted
 		e.status, e.answer, e.variant = response.Status, answerOf(response, len(returned) > 0), r.variantOf(request, response)
 		if e.refused() {
 			e.markRefused()

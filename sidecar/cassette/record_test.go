@@ -121,6 +121,11 @@ func TestAPlayedCookieLivesAsLongAsTheRecordedOne(t *testing.T) {
 				"a=b; Expires=Sat, 01 Jan 2000 01:00:00 GMT; Path=/": "a=b; Expires=Mon, 03 Jan 2000 01:00:00 GMT; Path=/",
 				"a=b;expires=Sat, 01-Jan-2000 01:00:00 GMT":          "a=b;expires=Mon, 03 Jan 2000 01:00:00 GMT",
 				"a=b; Expires=Saturday, 01-Jan-00 01:00:00 GMT":      "a=b; Expires=Mon, 03 Jan 2000 01:00:00 GMT",
+				"a=b; expires=Sat, 01 Jan 2000 01:00:00 -0000":       "a=b; expires=Mon, 03 Jan 2000 01:00:00 GMT",
+				"a=b; expires=Sat Jan 01 2000 01:00:00 GMT+0000":     "a=b; expires=Mon, 03 Jan 2000 01:00:00 GMT",
+				"a=b; expires=1-JANUARY-2000 1:00:00":                "a=b; expires=Mon, 03 Jan 2000 01:00:00 GMT",
+				"a=b; expires=Sat Jan  1 01:00:00 2000":              "a=b; expires=Mon, 03 Jan 2000 01:00:00 GMT",
+				"a=b; expires=Session":                               "",
 				"a=; Expires=Thu, 01 Jan 1970 00:00:00 GMT":          "",
 				"a=; Expires=Sat, 01 Jan 2000 00:00:00 GMT":          "",
 				"a=b; Expires=Fri, 31 Dec 9999 23:59:59 GMT":         "",
@@ -137,5 +142,30 @@ func TestAPlayedCookieLivesAsLongAsTheRecordedOne(t *testing.T) {
 				same(t, valueOf(played(t, c, post("/", "", cookie)).Header, "Set-Cookie"), renewed)
 			}
 		})
+	}
+}
+
+func TestAWholeEventStreamIsKeptInPlaceOfOneThatAnotherTestLeft(t *testing.T) {
+	t.Parallel()
+	const beginning, whole = "data: 1\n\n", "data: 1\n\ndata: 2\n\n"
+	for _, streams := range [][]string{{beginning, whole, beginning}, {whole, beginning}} {
+		var w warnings
+		c := open(t, Options{Mode: Record, Warn: w.add})
+		for _, body := range streams {
+			taking := c.Begin(get("/events"))
+			taking.Head(200, "OK", []Field{{"Content-Type", "text/event-stream"}}, true)
+			if taking.Body([]byte(body)); body != whole {
+				taking.Interrupt()
+			}
+			if err := taking.End(nil); err != nil {
+				t.Fatal(err)
+			}
+			c.Rewind()
+		}
+		if file := contentOf(t, c); strings.Contains(file, "_interrupted") {
+			t.Errorf("the beginning is in the file: %s", file)
+		}
+		expect(t, open(t, Options{File: c.File(), Mode: Play}), get("/events"), whole)
+		w.expect(t)
 	}
 }

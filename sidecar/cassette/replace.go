@@ -84,6 +84,8 @@ func (r *rules) mayBeSameCaller(old, e *entry, l *lookup) bool {
 		return false
 	case old.numbered && (!slices.Equal(old.fields, e.fields) || old.isConditional() != e.isConditional()):
 		return false
+	case old.refused() && len(old.variables) == 0 && len(e.variables) > 0 && old.answer != e.answer:
+		return false
 	case (old.notModified || e.notModified) && old.cached != e.cached:
 		return false
 	}
@@ -104,10 +106,15 @@ func (c *Cassette) sinceStart(e *entry) []*entry {
 }
 
 // recordedBeforeRewind reports whether an earlier test has recorded the entry that will be played in
-// place of e, and counts that as answered. The caller holds mu.
+// place of e, and counts that as answered. A whole event stream replaces one that its client has left.
+// The caller holds mu.
 func (c *Cassette) recordedBeforeRewind(e *entry) bool {
 	first := c.progress.advance(c.sinceStart(e))
-	if first != nil && first.answer != e.answer {
+	if first != nil && first.interrupted && !e.interrupted {
+		c.replaced[first], e.replaces = true, first.digest
+		return false
+	}
+	if first != nil && first.answer != e.answer && !e.interrupted {
 		c.warnOnce(e, "got a different response than before the rewind, and only the earlier one is kept; give each test its own ids, or restart the sidecar to record again")
 	}
 	return first != nil

@@ -29,7 +29,11 @@ func (r *rules) isCredential(name string) bool {
 }
 
 func (r *rules) comparedValue(request *Request, name string) string {
-	return strings.ReplaceAll(r.names.Mask(new(redact.Masked)).Field(name, valueOf(request.Header, name)), ", ", ",")
+	value := valueOf(request.Header, name)
+	if name == "Content-Type" && redact.Boundary(value) != "" { // the boundary is random
+		value, _, _ = strings.Cut(value, ";")
+	}
+	return strings.ReplaceAll(r.names.Mask(new(redact.Masked)).Field(name, value), ", ", ",")
 }
 
 // isDecisive reports whether another value of a field means another response. The others change with
