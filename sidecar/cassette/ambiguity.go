@@ -13,6 +13,7 @@ func (c *Cassette) checkSeries(e *entry, series []*entry) {
 	for _, other := range series {
 		if other.answer != e.answer || c.rules.vault.IsCarried(other.issues) && !slices.Equal(other.issues, e.issues) {
 			c.checkKeys(e, other.keys, e.keys)
+			c.checkKeys(e, c.progress.callers[other.digest].signers, c.progress.callers[e.digest].signers)
 		}
 	}
 }
@@ -21,8 +22,8 @@ func (c *Cassette) checkSeries(e *entry, series []*entry) {
 func (c *Cassette) checkAnswer(e *entry, series []*entry, l *lookup) {
 	const remedy = "; if that is wrong, run these tests once with mode: record"
 	r := &c.rules
-	c.checkSeries(e, series)
 	c.checkCaller(e, series, l.caller())
+	c.checkSeries(e, series)
 	switch login := r.loginOf(e); {
 	case len(login) > 0 && len(l.login()) > 0 && shared(l.login(), login) == 0:
 		c.warnOnce(e, "gets a response that was recorded after a different login"+remedy)
@@ -53,6 +54,7 @@ func (c *Cassette) checkCaller(e *entry, series []*entry, now caller) {
 	if !slices.ContainsFunc(series, func(other *entry) bool { return !slices.Equal(c.rules.fixed(other.keys), c.rules.fixed(e.keys)) }) {
 		c.checkKeys(e, first.keys, now.keys) // otherwise the responses to several keys are known
 	}
+	c.checkKeys(e, first.signers, now.signers)
 	for _, name := range slices.Concat(first.fields, now.fields) {
 		if name != "Cookie" && slices.Contains(first.fields, name) != slices.Contains(now.fields, name) {
 			c.warnOnce(e, "was sent with and without "+printable(name)+", and only one of them is recorded; if their responses differ, run these tests once with mode: record")

@@ -15,6 +15,7 @@ import (
 // only by a login, which is a credential that a recorded response has issued, or by a variable.
 type caller struct {
 	keys       []redact.Named // its credentials that have a name
+	signers    []redact.Named // the ids in its signed fields; a file does not have them
 	fields     []string       // names of the header fields that have credentials
 	variables  []string       // names of the Options.Variables whose values it carries
 	authorized bool           // it has an Authorization field that is not ignored
@@ -26,6 +27,7 @@ const signature = "signature"
 var (
 	signatureName   = regexp.MustCompile(`(?i)(?:signature|\bsig|assertion|verifier|otp|[cx]srf.?token|dpop)\W*$`)
 	signatureScheme = regexp.MustCompile(`(?i)^(?:\S*(?:hmac|aws|goog|signature|sharedkey)\S*|oauth|hawk|digest|negotiate|ntlm) `)
+	signerID        = regexp.MustCompile(`(?i)\b(?:oauth_token|oauth_consumer_key|credential|keyid|id|username)="?([^"/,\s]+)|^\S+ ([\w.-]+):`)
 	keyCharacters   = regexp.MustCompile(`^[\w-]+$`)
 )
 
@@ -47,10 +49,13 @@ func (r *rules) callerOf(request *Request, named []redact.Named) caller {
 		if r.names.Inspect(&found).Field(f.Name, f.Value); len(found.Values) == 0 {
 			continue
 		}
+		name := http.CanonicalHeaderKey(f.Name)
 		if signatureScheme.MatchString(f.Value) {
 			found.Values = []string{signature}
+			for _, id := range signerID.FindAllStringSubmatch(f.Value, -1) {
+				c.signers = append(c.signers, redact.Named{Name: name, Value: strings.Clone(id[1] + id[2])})
+			}
 		}
-		name := http.CanonicalHeaderKey(f.Name)
 		c.fields = append(c.fields, name)
 		for _, value := range found.Values {
 			add(name, value)

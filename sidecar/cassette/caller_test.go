@@ -255,6 +255,27 @@ func TestSignaturesAreOneCallerUnlessTheyAreRefused(t *testing.T) {
 	w.expect(t, "different values of Authorization")
 }
 
+func TestSignaturesOfDifferentUsersCauseAWarning(t *testing.T) {
+	t.Parallel()
+	const header, ambiguous = "Authorization", "different values of Authorization"
+	api := service(func(r *Request) *Response {
+		return text(200, fmt.Sprint(strings.Contains(valueOf(r.Header, header), "ann")))
+	})
+	for _, form := range []string{`OAuth oauth_token="%s", oauth_nonce="%d"`, "AWS4-HMAC-SHA256 Credential=%s/day, Signature=%d", "SharedKey %s:%d"} {
+		var w warnings
+		ann, annAgain, bob := fmt.Sprintf(form, "ann", 1), fmt.Sprintf(form, "ann", 2), fmt.Sprintf(form, "bob", 3)
+		o := Options{File: filepath.Join(t.TempDir(), "a.har"), Warn: w.add}
+		api.ask(t, o.in(Auto), header, ann, annAgain)
+		w.expect(t)
+		api.ask(t, o.in(Play), header, ann, ann, bob)
+		w.expect(t, ambiguous)
+		api.ask(t, o.in(Record), header, ann, bob)
+		w.expect(t, ambiguous)
+		api.ask(t, o.in(Play), header, bob, ann)
+		w.expect(t, ambiguous)
+	}
+}
+
 func TestLoginsThatDifferOnlyInTheirCredentialsCauseAWarning(t *testing.T) {
 	t.Parallel()
 	var w warnings
