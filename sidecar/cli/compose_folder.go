@@ -15,6 +15,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
+	"outrider/scripting/cases"
 	"outrider/scripts"
 	"outrider/sidecar/cli/compose"
 	"outrider/sidecar/config"
@@ -132,6 +133,7 @@ func newScripts(services bool) ([]starterFile, error) {
 		}
 		files = append(files, starterFile{"scripts/" + filepath.Base(from), content})
 	}
+	files = append(files, starterFile{"scripts/tests.schema.json", cases.Schema()})
 	guide, err := scripts.Files.ReadFile("README.md")
 	return append(files, starterFile{"scripts/outrider.d.ts", scripts.Types}, starterFile{"scripts/README.md", guide}), err
 }
@@ -175,6 +177,9 @@ func (f sidecarFolder) write(out io.Writer) error {
 	} else {
 		err = writeGenerated(out, filepath.Join(f.path, "outrider.yaml"), f.config)
 	}
+	if err == nil { // a new configuration may have keys that an older schema lacks
+		err = writeAll(out, f.path, []starterFile{{"outrider.schema.json", config.Schema()}}, !f.keeps)
+	}
 	for i := 0; err == nil && i < len(f.scripts); i++ {
 		err = writeAll(out, f.path, f.scripts[i:i+1], f.isOutdated(i))
 	}
@@ -189,7 +194,9 @@ func (f sidecarFolder) isOutdated(i int) bool {
 	}
 	text, err := os.ReadFile(filepath.Join(f.path, f.scripts[i].path))
 	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
-	return err == nil && bytes.Equal(text, f.former[i].content) && !bytes.Equal(text, f.scripts[i].content)
+	former := f.former[i].content
+	unlinked := bytes.TrimPrefix(former, []byte("# yaml-language-server: $schema=tests.schema.json\n")) // as earlier releases wrote it
+	return err == nil && (bytes.Equal(text, former) || bytes.Equal(text, unlinked)) && !bytes.Equal(text, f.scripts[i].content)
 }
 
 // notes warns of files that only their owner can read, as after a strict umask.

@@ -1,5 +1,6 @@
+# yaml-language-server: $schema=outrider.schema.json
 # The sidecar of {{ .Service }}. Its container mounts this folder at /etc/outrider. The reference
-# documents all keys; `outrider schema` prints them for your editor.
+# documents all keys.
 name: "{{ .Service }}"
 app: 127.0.0.1:{{ .Port }}
 

@@ -1,5 +1,6 @@
+# yaml-language-server: $schema=outrider.schema.json
 # The sidecar that runs {{ .Service }}, in the same container, which mounts this folder at /etc/outrider.
-# The reference documents all keys; `outrider schema` prints them for your editor.
+# The reference documents all keys.
 name: "{{ .Service }}"
 app:               # its command is in the override file
   idle: 0          # 5m: stop {{ .Service }} after that time without requests; the next one starts it

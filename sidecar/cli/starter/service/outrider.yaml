@@ -1,5 +1,6 @@
+# yaml-language-server: $schema=outrider.schema.json
 # The sidecar in each container of {{ .Service }}, which mounts this folder at /etc/outrider.
-# The reference documents all keys; `outrider schema` prints them for your editor.
+# The reference documents all keys.
 # The override file sets shutdown.grace and app.ready, from stop_grace_period and healthcheck. If you
 # write one of them here, run `outrider init --compose ... --force` again.
 app:
