@@ -54,6 +54,7 @@ func Handler(o Options) http.Handler {
 		{method: http.MethodPost, path: "/session", handle: a.createSession, readsBody: true, public: true},
 		{method: http.MethodPost, path: "/invite", handle: a.invite, tokenOnly: true},
 		{method: http.MethodPost, path: "/reload", handle: a.reload},
+		{method: http.MethodPost, path: "/refresh", handle: a.refresh},
 		{method: http.MethodPost, path: "/rollback", handle: a.rollback},
 		{method: http.MethodPost, path: "/drain", handle: a.drain},
 		{method: http.MethodPost, path: "/undrain", handle: a.undrain},
@@ -139,7 +140,20 @@ func (a *api) reload(w http.ResponseWriter, r *http.Request) {
 		}
 		reload = forcer.ForceReload
 	}
-	if err := reload(r.Context()); err != nil {
+	a.reportReload(w, reload(r.Context()))
+}
+
+func (a *api) refresh(w http.ResponseWriter, r *http.Request) {
+	refresher, ok := a.sidecar.(Refresher)
+	if !ok {
+		newError(http.StatusNotFound, "this sidecar cannot refresh; use /reload").write(w)
+		return
+	}
+	a.reportReload(w, refresher.RefreshFiles(r.Context()))
+}
+
+func (a *api) reportReload(w http.ResponseWriter, err error) {
+	if err != nil {
 		newError(http.StatusUnprocessableEntity, "%v", err).write(w)
 		return
 	}

@@ -195,7 +195,7 @@ func TestAnErrorResponseSaysWhatToDo(t *testing.T) {
 		t.Fatalf("answer %s %s", response.Status, body)
 	}
 	if want := []string{"GET /status", "GET /clusters", "GET /health", "GET /peers", "GET /services", "GET /config", "GET /script", "GET /decisions", "GET /explain",
-		"GET /traffic", "GET /events", "GET /tap", "GET /requests", "GET /failures", "DELETE /requests", "POST /session", "POST /invite", "POST /reload", "POST /rollback", "POST /drain", "POST /undrain", "POST /explain", "POST /script/validate", "POST /script",
+		"GET /traffic", "GET /events", "GET /tap", "GET /requests", "GET /failures", "DELETE /requests", "POST /session", "POST /invite", "POST /reload", "POST /refresh", "POST /rollback", "POST /drain", "POST /undrain", "POST /explain", "POST /script/validate", "POST /script",
 		"GET /overrides", "POST /overrides", "DELETE /overrides", "DELETE /overrides/*", "GET /"}; !slices.Equal(lost.Paths, want) {
 		t.Errorf("paths %q, want %q", lost.Paths, want)
 	}

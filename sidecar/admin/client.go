@@ -48,6 +48,11 @@ func (c Client) ForceReload(ctx context.Context) error {
 	return c.do(ctx, call{method: http.MethodPost, path: "/reload?force=true", timeout: writeTimeout}, new(reloadResponse))
 }
 
+// Refresh is Reload, but a script that was rolled back stays inactive, and a staggered one waits.
+func (c Client) Refresh(ctx context.Context) error {
+	return c.do(ctx, call{method: http.MethodPost, path: "/refresh", timeout: writeTimeout}, new(reloadResponse))
+}
+
 // Rollback makes the sidecar activate an earlier version of the script, and returns the active
 // one. An empty version selects the previous one. The error contains the reason if this is
 // impossible.

@@ -35,6 +35,7 @@
 //	POST /script/validate  takes a [Draft], returns a [DraftReport]
 //	POST /script           takes a [Draft], saves and activates it; only with [Options].Edit
 //	POST /reload           loads the current files, with ?force=true despite a missing cluster, returns {"config": [ConfigStatus]}
+//	POST /refresh          the same, but respects rollbacks and script.stagger
 //	POST /rollback         activates the previous script, or ?version=V, returns {"script": [ScriptStatus]}
 //	POST /drain, /undrain  moves clients and peers away from the app, or ends
 //	                       that; returns a [DrainStatus]

@@ -75,3 +75,9 @@ type Sidecar interface {
 type ForceReloader interface {
 	ForceReload(ctx context.Context) error
 }
+
+// A Refresher is a [Sidecar] that can reload as it does when its files change: a script that was rolled
+// back stays inactive, and a staggered one waits for its turn. Waiting is not an error.
+type Refresher interface {
+	RefreshFiles(ctx context.Context) error
+}

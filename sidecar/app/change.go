@@ -26,6 +26,14 @@ func (a *App) ForceReload(context.Context) error { return a.change(rollout.Force
 // staggered one waits.
 func (a *App) Refresh(context.Context) error { return a.change(rollout.Automatic, true) }
 
+// RefreshFiles implements admin.Refresher: it is Refresh, but files that wait for their turn are no error.
+func (a *App) RefreshFiles(ctx context.Context) error {
+	if err := a.Refresh(ctx); !rollout.IsWaiting(err) {
+		return err
+	}
+	return nil
+}
+
 var errNotRunning = errors.New("the sidecar is starting or stopping: nothing was reloaded")
 
 // change activates as much of the files as works together: both halves, else the configuration with the

@@ -68,15 +68,18 @@ func rollBack(ctx context.Context, running *admin.Client, version string, out io
 func reloadCommand() *cobra.Command {
 	var from source
 	var force bool
+	var pid int
 	cmd := &cobra.Command{
 		Use:   "reload",
 		Short: "Reload the configuration and the script of a running sidecar",
 		Long: "Exit code 1 if the sidecar refuses one of them; the message says if the other became active. A script\n" +
-			"that was rolled back gets another chance, and script.stagger does not apply.",
+			"that was rolled back gets another chance, and script.stagger does not apply.\n\n" +
+			"--pid is for service managers. It sends SIGHUP, which respects rollbacks and script.stagger and reopens\n" +
+			"the access log, and then reports whether the sidecar has accepted the files.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if _, err := from.target(); errors.Is(err, errAdminOff) && !force {
-				return reloadBySignal(cmd, &from)
+			if cmd.Flags().Changed("pid") {
+				return reloadBySignal(cmd, &from, pid)
 			}
 			return from.askOnce(cmd, func(ctx context.Context, running *admin.Client) error {
 				reload := running.Reload
@@ -97,6 +100,8 @@ func reloadCommand() *cobra.Command {
 	}
 	from.registerWithAdmin(cmd)
 	cmd.Flags().BoolVar(&force, "force", false, "apply a change that is held back until script and configuration agree")
+	cmd.Flags().IntVar(&pid, "pid", 0, "reload by sending SIGHUP to the sidecar with this process id")
+	cmd.MarkFlagsMutuallyExclusive("force", "pid")
 	return cmd
 }
 

@@ -15,6 +15,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -211,24 +212,70 @@ func (a *activator) execReload() (string, error) {
 		a.t.Fatal(err)
 	}
 	line := regexp.MustCompile(`(?m)^ExecReload=/usr/local/bin/outrider (.*)$`).FindStringSubmatch(string(unit))[1]
-	command := exec.Command(binary, strings.Fields(strings.ReplaceAll(line, "/etc/outrider", a.folder))...)
-	command.Env = append([]string{fmt.Sprint("MAINPID=", a.main.Command.Process.Pid), "XDG_RUNTIME_DIR=" + a.folder}, a.env...)
+	return a.run(strings.NewReplacer("/etc/outrider", a.folder, "$MAINPID", strconv.Itoa(a.main.Command.Process.Pid)).Replace(line))
+}
+
+// run runs a command of the program in the sidecar's folder.
+func (a *activator) run(line string) (string, error) {
+	command := exec.Command(binary, strings.Fields(line)...)
+	command.Dir = a.folder
+	command.Env = append([]string{"XDG_RUNTIME_DIR=" + a.folder}, a.env...)
 	text, err := command.CombinedOutput()
 	return string(text), err
+}
+
+func (a *activator) write(name, text string) {
+	a.t.Helper()
+	if err := os.WriteFile(filepath.Join(a.folder, name), []byte(text), 0o600); err != nil {
+		a.t.Fatal(err)
+	}
+}
+
+func TestTheUnitsReloadReopensTheLogAndRespectsRollbacksAndStagger(t *testing.T) {
+	t.Parallel()
+	a := newActivator(t, "main")
+	a.write("outrider.yaml", fmt.Sprintf(`status: { listen: '' }
+admin: { listen: %q }
+script: { file: route.js, stagger: 1h }
+log: { access: { file: access.log } }
+clusters: { one: { backends: ['127.0.0.1:1'], check: { type: off } } }
+`, program.FreeAddress(t)))
+	a.write("route.js", "function route() { return 'one'; }")
+	a.start()
+	a.expect("READY=1")
+	_ = a.notify.Close() // further notifications would fill its queue
+
+	log := filepath.Join(a.folder, "access.log")
+	if err := os.Rename(log, log+".1"); err != nil {
+		t.Fatal(err)
+	}
+	a.write("route.js", "function route() { return ['one']; }")
+	if text, err := a.execReload(); err != nil {
+		t.Errorf("a script that waits for its turn: %v\n%s", err, text)
+	}
+	poll.Until(t, "the log is reopened", func() bool {
+		_, err := os.Stat(log)
+		return err == nil
+	})
+
+	for _, line := range []string{"reload", "rollback"} {
+		if text, err := a.run(line); err != nil {
+			t.Fatalf("%s: %v\n%s", line, err, text)
+		}
+	}
+	if text, err := a.execReload(); err == nil || !strings.Contains(text, "rolled back") {
+		t.Errorf("a script that was rolled back: %v\n%s", err, text)
+	}
+	a.stop()
 }
 
 func TestTheUnitsReloadFailsIfTheFilesAreRefused(t *testing.T) {
 	t.Parallel()
 	for _, admin := range []string{"", program.FreeAddress(t)} {
 		a := newActivator(t, "main")
-		write := func(name, text string) {
-			if err := os.WriteFile(filepath.Join(a.folder, name), []byte(text), 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
 		valid := fmt.Sprintf("status: { listen: '' }\nadmin: { listen: %q }\nscript: { file: route.js }\nclusters: { one: { backends: ['127.0.0.1:1'], check: { type: off } } }\n", admin)
-		write("outrider.yaml", valid)
-		write("route.js", "function route() { return 'one'; }")
+		a.write("outrider.yaml", valid)
+		a.write("route.js", "function route() { return 'one'; }")
 		a.start()
 		a.expect("READY=1")
 		_ = a.notify.Close() // further notifications would fill its queue
@@ -238,7 +285,7 @@ func TestTheUnitsReloadFailsIfTheFilesAreRefused(t *testing.T) {
 			{"outrider.yaml", valid, ""},
 			{"route.js", "function route( {", "route.js:1"},
 		} {
-			write(step.file, step.text)
+			a.write(step.file, step.text)
 			if text, err := a.execReload(); (err != nil) != (step.problem != "") || !strings.Contains(text, step.problem) {
 				t.Errorf("admin.listen %q, %s: %v\n%s", admin, step.text, err, text)
 			}
