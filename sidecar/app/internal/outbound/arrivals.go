@@ -116,14 +116,14 @@ func (a *Arrivals) cause(c *config.Config, name string, environment []string) st
 	return noCalls(c)
 }
 
-const ignoresVariables = "its client ignores the proxy variables (docs/guides/outbound.md#clients)"
+const ignoresVariables = "its client ignores the proxy variables, or a start script replaces NODE_OPTIONS or JAVA_TOOL_OPTIONS (docs/guides/outbound.md#clients)"
 
 // noCalls returns the likely reason why the outbound listener has got no request.
 func noCalls(c *config.Config) string {
 	const none = "the sidecar has seen no outbound call at all; if the app has made one, "
 	switch {
 	case !c.Outbound.Runtimes:
-		return none + ignoresVariables + ", as Node does with `runtimes: false`"
+		return none + "its client ignores the proxy variables, as Node does with `runtimes: false` (docs/guides/outbound.md#clients)"
 	case c.Process == nil:
 		return none + "it lacks the variables of `outrider env`, or " + ignoresVariables
 	}
