@@ -39,7 +39,8 @@ type openTunnel struct {
 	intercept *Interception // nil if the tunnel cannot carry TLS
 }
 
-// tunnelContentField is the header by which a client announces that its tunnel carries cleartext HTTP.
+// tunnelContentField is the header by which a client announces that its tunnel carries cleartext HTTP:
+// "http" for requests to the tunnel's host, or "h2c" for HTTP/2 that the server has to get as such.
 const tunnelContentField = "x-outrider-tunnel"
 
 // errIntercept means that the client begins a TLS handshake inside a tunnel that is intercepted.
@@ -76,6 +77,12 @@ func (x *exchange) establish(t *Tunnel) (carriesRequests bool, err error) {
 		return false, t.Fault
 	case t.Intercept != nil:
 		return true, x.confirmTunnel()
+	case !t.Inspect && announced == "h2c": // Node loses SETTINGS that arrive together with the confirmation
+		if err := x.confirmTunnel(); err != nil {
+			return false, err
+		}
+		_ = x.awaitClient(x.settings.Limits.HeadTimeout) // a silent or closed tunnel ends like any other
+		return false, x.connectOpaque()
 	case !t.Inspect:
 		if err := x.connectOpaque(); err != nil {
 			return false, err

@@ -53,6 +53,8 @@ func connections() http.Handler {
 		case "/echo":
 			body, _ := io.ReadAll(r.Body)
 			w.Write(body)
+		case "/h2c":
+			fmt.Fprint(w, r.Proto)
 		case "/hang":
 			<-r.Context().Done()
 		default:
@@ -68,7 +70,9 @@ func (p *project) cleartextMock(host string, h http.Handler) {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	s := &http.Server{Handler: h}
+	s := &http.Server{Handler: h, Protocols: new(http.Protocols)}
+	s.Protocols.SetHTTP1(true)
+	s.Protocols.SetUnencryptedHTTP2(true)
 	go s.Serve(ln)
 	p.t.Cleanup(func() { s.Close() })
 }
@@ -90,11 +94,15 @@ one socket: 1
 cleartext: plain.node.example/http
 cleartext fetch: plain.node.example/fetch
 cleartext, own Host: visitor.example/host
+late Host: visitor.example/late
+changed headers: plain.node.example/third
+own socket below TLS: open.node.example/below
+connect event: open.node.example/event
 own proxy: far.example/proxied
 own dispatcher: open.node.example/dispatcher
 no agent: open.node.example/alone
 HTTP/2: open.node.example/h2
-cleartext HTTP/2: plain.node.example/h2
+cleartext HTTP/2: HTTP/2.0
 worker: open.node.example/worker
 large body: 4194304
 timeout: timeout
@@ -102,14 +110,16 @@ denied: the sidecar has opened no tunnel to denied.node.example:443
 denied cleartext: 403
 not HTTP: /raw
 no_proxy: direct.node.example/direct
-warning: calls to denied.node.example:80 bypass the sidecar, because they have the option lookup
+outrider: calls to denied.node.example:80 bypass the sidecar, because they have the option lookup
 own lookup: denied.node.example/lookup
+outrider: calls to closed.node.example:443 bypass the sidecar, because the app opens their connections itself
+own connection: own/own
 `
 	if got := p.run("node", source(t, "testdata/node/connections.cjs")); got != want {
 		t.Errorf("got:\n%swant:\n%s", got, want)
 	}
 	log := p.output("cat", "access.log")
-	for _, part := range []string{`"host":"closed.node.example:443"`, `"/http"`, `"/fetch"`, `"/dispatcher"`, `"/alone"`, `"/h2"`, `"/worker"`} {
+	for _, part := range []string{`"host":"closed.node.example:443"`, `"/http"`, `"/fetch"`, `"/dispatcher"`, `"/alone"`, `"/below"`, `"/h2"`, `"/worker"`} {
 		if !strings.Contains(log, part) {
 			t.Errorf("%s is not in the access log:\n%s", part, log)
 		}

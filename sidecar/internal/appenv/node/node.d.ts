@@ -4,7 +4,8 @@ interface ConnectOptions {
   host?: string;
   port?: number | string;
   path?: string | null;
-  socket?: unknown;
+  socket?: Socket;
+  blockList?: unknown;
   lookup?: Function;
   localAddress?: string;
   timeout?: number;
@@ -24,6 +25,7 @@ interface Origin {
 interface Socket {
   connecting: boolean;
   encrypted?: boolean;
+  _parent?: Socket | null;
   connect(this: Socket, ...args: any[]): Socket;
   emit(event: string, ...args: unknown[]): boolean;
   on(event: 'data', listener: (chunk: Buffer) => void): this;
@@ -41,6 +43,8 @@ interface Socket {
   setKeepAlive(...args: unknown[]): Socket;
   setNoDelay(on: boolean): this;
   setTimeout(ms: number): this;
+  _getpeername(): object;
+  _getsockname(): object;
   _read(size: number): void;
   _write(text: string, encoding: 'latin1', done: (error?: Error) => void): void;
 }
@@ -52,10 +56,10 @@ declare class Buffer {
 
 declare const URL: new (text: string) => Origin;
 declare function queueMicrotask(task: () => void): void;
+declare const console: { error(text: string): void };
 declare const process: {
   env: Record<string, string | undefined>;
   versions: { node: string };
-  emitWarning(text: string, type: string): void;
 };
 
 declare module 'crypto' {
@@ -64,7 +68,7 @@ declare module 'crypto' {
 
 declare module 'diagnostics_channel' {
   function channel(name: string): {
-    subscribe(listener: (message: { connectParams: Origin; request: { origin: string | Origin; path: string } }) => void): void;
+    subscribe(listener: (message: { connectParams: Origin; request: { origin: string | Origin; path: string; host?: string | null }; socket: Socket }) => void): void;
   };
 }
 
@@ -73,7 +77,10 @@ declare module 'fs' {
 }
 
 declare module 'http' {
-  const http: { Agent: { prototype: { createSocket: Function; getName(options?: ConnectOptions): string } } };
+  const http: {
+    Agent: { prototype: { createSocket: Function; getName(options?: ConnectOptions): string } };
+    ClientRequest: { prototype: { onSocket(socket: Socket | undefined, ...args: unknown[]): void } };
+  };
   export = http;
 }
 

@@ -15,6 +15,12 @@ const stream = require('stream');
 const tls = require('tls');
 
 /** @typedef {{ host: string, port: number }} Address */
+/** @typedef {'http' | 'h2c' | ''} Content of a tunnel: cleartext HTTP/1 for its host, cleartext HTTP/2, or anything else */
+/**
+ * @typedef {object} Intent
+ * @property {string} address
+ * @property {() => Content} content
+ */
 
 const proxies = { http: parseProxy(variable('http_proxy')), https: parseProxy(variable('https_proxy')) };
 const exempt = variable('no_proxy').toLowerCase().split(/[\s,]+/).filter(Boolean);
@@ -22,10 +28,17 @@ const authority = readAuthority(process.env.NODE_EXTRA_CA_CERTS);
 const connectSocket = net.Socket.prototype.connect;
 const connectTLS = tls.connect;
 
-/** The address to which an HTTP client is about to connect. Other connections are not ours to change. */
-let expected = '';
-/** The addresses that undici uses as proxies. @type {Set<string>} */
-const ownProxies = new Set();
+/**
+ * The connection that an HTTP client is about to open. Other connections are not ours to change.
+ * @type {Intent | undefined}
+ */
+let expected;
+/** The addresses to which undici sends requests for other hosts. @type {Set<string>} */
+const sharedAddresses = new Set();
+/** The host to which each tunnel leads. @type {WeakMap<object, string>} */
+const tunnels = new WeakMap();
+/** The address of each socket that connects directly, although no_proxy does not say so. @type {WeakMap<object, string>} */
+const direct = new WeakMap();
 /** The addresses whose bypass has been reported. @type {Set<string>} */
 const reported = new Set();
 
@@ -33,60 +46,88 @@ const installed = Symbol.for('outrider.proxy');
 if (!(installed in net)) { // a nested sidecar preloads a second copy
   Object.defineProperty(net, installed, { value: true });
   watchClients();
+  separatePools();
   replaceConnections();
 }
 
-/** Sets `expected` whenever http, https, http2 or undici, which implements fetch, opens a connection. */
+/**
+ * Sets `expected` whenever http, https, http2 or undici, which implements fetch, opens a connection. It
+ * reports those that such a client has got in another way.
+ */
 function watchClients() {
-  http.Agent.prototype.createSocket = expecting(http.Agent.prototype.createSocket, (_, options) => format(addressOf(options)));
-  http2.connect = expecting(http2.connect, addressOfOrigin);
+  http.Agent.prototype.createSocket = expecting(http.Agent.prototype.createSocket, (request, options) => {
+    const address = format(addressOf(options));
+    return { address, content: () => contentOf(request.protocol, isFor(address, request.path, request.getHeader('host'))) };
+  });
+  http2.connect = expecting(http2.connect, (origin) => ({ address: addressOfOrigin(origin), content: () => 'h2c' }));
+  const { onSocket } = http.ClientRequest.prototype;
+  http.ClientRequest.prototype.onSocket = function check(/** @type {Socket | undefined} */ socket, /** @type {unknown[]} */ ...args) {
+    reportIfDirect(socket);
+    return onSocket.call(this, socket, ...args);
+  };
   if (parseInt(process.versions.node) < 16) return;
-  const channels = ['undici:client:beforeConnect', 'undici:request:create'].map((name) => require('diagnostics_channel').channel(name));
+  const channels = ['client:beforeConnect', 'request:create', 'client:connected'].map((name) => require('diagnostics_channel').channel(`undici:${name}`));
   Object.defineProperty(http, installed, { value: channels }); // Node 16 forgets channels that nothing refers to
   channels[0].subscribe(({ connectParams }) => {
-    expected = addressOfOrigin(connectParams);
-    queueMicrotask(() => { expected = ''; });
+    const address = addressOfOrigin(connectParams);
+    expected = { address, content: () => contentOf(connectParams.protocol, !sharedAddresses.has(address)) };
+    queueMicrotask(() => { expected = undefined; });
   });
   channels[1].subscribe(({ request }) => {
-    if (!request.path.startsWith('/')) ownProxies.add(addressOfOrigin(request.origin));
+    const address = addressOfOrigin(request.origin);
+    if (!isFor(address, request.path, request.host || address)) sharedAddresses.add(address);
   });
+  channels[2].subscribe(({ socket }) => reportIfDirect(socket));
 }
 
 /**
  * Returns a function like `open`, during which a connection is expected.
  * @param {Function} open
- * @param {(...args: any[]) => string} address returns its address, given the arguments
+ * @param {(...args: any[]) => Intent} intent describes it, given the arguments
  */
-function expecting(open, address) {
+function expecting(open, intent) {
   return new Proxy(open, {
     apply(_, self, args) {
-      expected = address(...args);
+      expected = intent(...args);
       try {
         return open.apply(self, args);
       } finally {
-        expected = '';
+        expected = undefined;
       }
     },
   });
 }
 
-function replaceConnections() {
+/** Keeps the two kinds of tunnels in separate pools. An agent's options keep their pool if the app changes the headers later. */
+function separatePools() {
   const { getName } = http.Agent.prototype;
-  http.Agent.prototype.getName = function name(options = {}) { // the two kinds of tunnels need separate pools
-    return getName.call(this, options) + (isForItsHost(options) ? '' : ':other-host');
+  const pool = Symbol('outrider.pool');
+  http.Agent.prototype.getName = function name(options = {}) {
+    if (!(pool in options)) Reflect.set(options, pool, isForItsHost(options) ? '' : ':other-host');
+    return getName.call(this, options) + (Reflect.get(options, pool) || '');
   };
+}
+
+function replaceConnections() {
   net.Socket.prototype.connect = function connect(/** @type {any[]} */ ...args) {
     const { options, listener } = normalize(Array.isArray(args[0]) ? args[0] : args);
-    const proxy = !this.encrypted && proxyFor(options, proxies.http);
+    const proxy = proxyFor(options, this.encrypted ? proxies.https : proxies.http);
     if (!proxy) return connectSocket.apply(this, args);
+    if (this.encrypted || !takesTunnel(options)) {
+      direct.set(this, format(addressOf(options)));
+      return connectSocket.apply(this, args);
+    }
     if (listener) this.once('connect', listener);
-    return openTunnel(this, proxy, addressOf(options), isForItsHost(options));
+    const intent = intentOf(options);
+    return openTunnel(this, proxy, addressOf(options), intent ? intent.content : () => contentOf(options.protocol, isForItsHost(options)));
   };
   tls.connect = function connect(...args) {
     const { options, listener } = normalize(args);
-    const proxy = !options.socket && proxyFor(options, proxies.https);
-    if (!proxy) return connectTLS.apply(this, args);
-    return secure(openTunnel(new net.Socket({ allowHalfOpen: true }), proxy, addressOf(options), false), options, listener);
+    const { socket } = options;
+    if (socket && tunnels.has(socket)) return secure(socket, { ...options, host: options.host || tunnels.get(socket) }, listener);
+    const proxy = !socket && proxyFor(options, proxies.https);
+    if (!proxy || !takesTunnel(options)) return connectTLS.apply(this, args);
+    return secure(openTunnel(new net.Socket({ allowHalfOpen: true }), proxy, addressOf(options), () => ''), options, listener);
   };
 }
 
@@ -101,34 +142,78 @@ function normalize(args) {
 }
 
 /**
- * Returns the proxy through which a connection has to go, if any.
+ * Returns the proxy that the variables name for a connection, if any.
  * @param {ConnectOptions} options
  * @param {Address | undefined} proxy
  */
 function proxyFor(options, proxy) {
   const target = addressOf(options);
-  const address = format(target);
-  const isHTTP = address === expected || 'headers' in options || /^https?:$/.test(options.protocol || ''); // also without an agent
-  if (!proxy || !isHTTP || options.path || !target.port || address === format(proxy) || exempt.some((entry) => matches(entry, target))) {
-    return undefined;
-  }
-  if (!options.lookup && !options.localAddress) return proxy;
-  if (!reported.has(address)) { // a proxy cannot honour these options, and lookup may be an access check
-    reported.add(address);
-    process.emitWarning(`calls to ${address} bypass the sidecar, because they have the option ${options.lookup ? 'lookup' : 'localAddress'}`, 'Outrider');
-  }
-  return undefined;
+  if (!proxy || options.path || !target.port || format(target) === format(proxy)) return undefined;
+  return exempt.some((entry) => matches(entry, target)) ? undefined : proxy;
+}
+
+/** @param {ConnectOptions} options */
+function intentOf(options) {
+  return expected && expected.address === format(addressOf(options)) ? expected : undefined;
 }
 
 /**
- * Reports whether a connection carries requests for the host that it leads to, and not to a proxy of the app.
+ * Reports whether a connection is for HTTP, and has no option that a proxy cannot honour. Such an option
+ * may be an access check.
+ * @param {ConnectOptions} options
+ */
+function takesTunnel(options) {
+  if (!intentOf(options) && !('headers' in options) && !/^https?:$/.test(options.protocol || '')) return false; // a request may have no agent
+  const obstacle = /** @type {const} */ (['lookup', 'localAddress', 'blockList']).find((name) => options[name]);
+  if (obstacle) report(format(addressOf(options)), `they have the option ${obstacle}`);
+  return !obstacle;
+}
+
+/** @param {Socket | null | undefined} socket which an HTTP client is about to use */
+function reportIfDirect(socket) {
+  const address = socket && direct.get(socket._parent || socket);
+  if (address) report(address, 'the app opens their connections itself');
+}
+
+/**
+ * Warns of a bypass. It does not use process.emitWarning, because many test scripts have --no-warnings.
+ * @param {string} address
+ * @param {string} reason
+ */
+function report(address, reason) {
+  if (reported.has(address)) return;
+  reported.add(address);
+  console.error(`outrider: calls to ${address} bypass the sidecar, because ${reason}`);
+}
+
+/**
+ * Returns the content of a connection for HTTP/1.
+ * @param {string | undefined} protocol
+ * @param {boolean} forItsHost
+ * @returns {Content}
+ */
+function contentOf(protocol, forItsHost) {
+  return protocol !== 'https:' && forItsHost ? 'http' : '';
+}
+
+/**
+ * Reports whether a request is for the address to which it is sent, and not for a proxy of the app or a virtual host.
+ * @param {string} address
+ * @param {string} path
+ * @param {unknown} host its Host header
+ */
+function isFor(address, path, host) {
+  return path.startsWith('/') && [address, address.replace(/:\d+$/, '')].includes(String(host).toLowerCase());
+}
+
+/**
+ * Is like isFor, as far as the options of a connection tell.
  * @param {ConnectOptions} options
  */
 function isForItsHost(options) {
-  const target = addressOf(options);
+  const address = format(addressOf(options));
   const named = Object.entries(options.headers || {}).find(([name]) => name.toLowerCase() === 'host');
-  const spellings = [format(target), format(target).replace(/:\d+$/, '')];
-  return options.method !== 'CONNECT' && !ownProxies.has(format(target)) && (!named || spellings.includes(String(named[1]).toLowerCase()));
+  return options.method !== 'CONNECT' && isFor(address, '/', named ? named[1] : address);
 }
 
 /**
@@ -136,15 +221,17 @@ function isForItsHost(options) {
  * @param {Socket} socket
  * @param {Address} proxy
  * @param {Address} target
- * @param {boolean} cleartext tells the sidecar to read the requests in the tunnel, whatever its host
+ * @param {() => Content} content is asked late, because an app may set headers after it has created its request
  */
-function openTunnel(socket, proxy, target, cleartext) {
+function openTunnel(socket, proxy, target, content) {
   const { emit, push } = socket;
   const address = format(target);
   let response = '';
+  tunnels.set(socket, target.host);
   socket.emit = (event, ...args) => {
     if (event !== 'connect') return event !== 'ready' && emit.call(socket, event, ...args);
-    const head = `CONNECT ${address} HTTP/1.1\r\nHost: ${address}\r\n${cleartext ? 'X-Outrider-Tunnel: http\r\n' : ''}\r\n`;
+    const announced = content();
+    const head = `CONNECT ${address} HTTP/1.1\r\nHost: ${address}\r\n${announced && `X-Outrider-Tunnel: ${announced}\r\n`}\r\n`;
     socket._write(head, 'latin1', (error) => error && socket.destroy(error)); // ahead of what the client has written
     socket._read(0);
     socket.connecting = true;
@@ -201,6 +288,14 @@ function secure(tunnel, options, listener) {
       return secured;
     };
   }
+  secured._getpeername = () => tunnel._getpeername();
+  secured._getsockname = () => tunnel._getsockname();
+  secured.connecting = tunnel.connecting;
+  tunnel.once('connect', () => {
+    secured.connecting = false;
+    secured.emit('connect');
+    secured.emit('ready');
+  });
   tunnel.setNoDelay(true);
   return options.timeout ? secured.setTimeout(options.timeout) : secured;
 }

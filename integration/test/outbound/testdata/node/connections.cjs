@@ -15,10 +15,11 @@ const open = 'https://open.node.example';
 const closed = 'https://closed.node.example';
 const denied = 'denied.node.example';
 
-/** @type {(url: string, options?: https.RequestOptions) => Promise<string>} */
-const get = (url, options = {}) => new Promise((resolve, reject) => {
-  const request = (url.startsWith('https') ? https : http).get(url, options, (response) => resolve(text(response)));
+/** @type {(url: string, options?: https.RequestOptions, send?: (request: http.ClientRequest) => unknown) => Promise<string>} */
+const get = (url, options = {}, send = (request) => request.end()) => new Promise((resolve, reject) => {
+  const request = (url.startsWith('https') ? https : http).request(url, options, (response) => resolve(text(response)));
   request.on('error', reject).on('timeout', () => request.destroy(new Error('timeout')));
+  send(request);
 });
 
 /** @type {(url: string, options?: object) => Promise<string>} */
@@ -31,9 +32,9 @@ function newDispatcher() {
 }
 
 /** @param {string} origin */
-async function overHTTP2(origin) {
+async function overHTTP2(origin, path = '/h2') {
   const session = http2.connect(origin);
-  return text(session.request({ ':path': '/h2' })).finally(() => session.close());
+  return text(session.request({ ':path': path })).finally(() => session.close());
 }
 
 /** @type {Record<string, () => Promise<unknown>>} */
@@ -48,11 +49,26 @@ const calls = {
   'cleartext': () => get('http://plain.node.example/http'),
   'cleartext fetch': () => fetched('http://plain.node.example/fetch'),
   'cleartext, own Host': () => get('http://plain.node.example/host', { headers: { Host: 'visitor.example' } }),
+  'late Host': () => get('http://plain.node.example/late', { agent: false }, (request) => request.setHeader('Host', 'visitor.example').end()),
+  'changed headers': async () => {
+    const options = { agent: new http.Agent({ keepAlive: true, maxSockets: 1 }), headers: {} };
+    const first = get('http://plain.node.example/first', options);
+    options.headers.host = 'visitor.example';
+    await Promise.all([first, get('http://plain.node.example/second', options)]);
+    return get('http://plain.node.example/third', { agent: options.agent });
+  },
+  'own socket below TLS': () => {
+    const createConnection = ({ host, port }) => tls.connect({ socket: net.connect(port, host), ca });
+    return get(`${open}/below`, { agent: Object.assign(new https.Agent(), { createConnection }) });
+  },
+  'connect event': () => get(`${open}/event`, { agent: false }, (request) => request.on('socket', (socket) => socket.once('connect', () => {
+    request.setHeader('X-Peer', socket.remoteAddress).end();
+  }))),
   'own proxy': () => get('http://plain.node.example', { path: 'http://far.example/proxied', headers: { Host: 'far.example' } }),
   'own dispatcher': () => fetched(`${open}/dispatcher`, { dispatcher: newDispatcher() }),
   'no agent': () => get(`${open}/alone`, { port: 443, createConnection: (options) => tls.connect({ ...options, path: undefined }) }),
   'HTTP/2': () => overHTTP2(open),
-  'cleartext HTTP/2': () => overHTTP2('http://plain.node.example'),
+  'cleartext HTTP/2': () => overHTTP2('http://plain.node.example', '/h2c'),
   'worker': async () => (await once(new Worker(`fetch('${open}/worker').then((r) => r.text()).then((t) => require('node:worker_threads').parentPort.postMessage(t))`, { eval: true }), 'message'))[0],
   'large body': async () => (await fetched(`${open}/echo`, { method: 'POST', body: 'x'.repeat(4 << 20) })).length,
   'timeout': () => get(`${open}/hang`, { timeout: 100 }),
@@ -61,9 +77,10 @@ const calls = {
   'not HTTP': () => text(net.connect(80, denied).end('GET /raw HTTP/1.0\r\n\r\n')).then((all) => all.split('\r\n').pop()),
   'no_proxy': () => get('http://direct.node.example/direct'),
   'own lookup': () => get(`http://${denied}/lookup`, { lookup: require('node:dns').lookup }),
+  'own connection': () => get(`${closed}/own`, { headers: { Host: 'own' }, createConnection: () => tls.connect(443, 'closed.node.example', { ca }) }),
 };
 
-process.on('warning', (warning) => console.log(`warning: ${warning.message}`));
+console.error = console.log;
 
 (async () => {
   for (const [name, call] of Object.entries(calls)) {
