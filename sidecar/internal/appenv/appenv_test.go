@@ -117,3 +117,15 @@ func TestTheSidecarsTrustStoreTakesPrecedenceWhereverTheAppNamesItsOwn(t *testin
 		}
 	}
 }
+
+func TestJavasOwnExceptionsEndWithTheReferenceAroundThem(t *testing.T) {
+	for options, want := range map[string]string{
+		"${OPTIONS:--Dhttp.nonProxyHosts=own.test}": "|own.test",
+		"-Dhttp.nonProxyHosts=${HOSTS:-own.test}":   "|${HOSTS:-own.test}",
+	} {
+		got := Lookup(Variables(Settings{Proxy: "127.0.0.1:6186", Before: []string{javaVariable + "=" + options}}), javaVariable)
+		if !strings.HasSuffix(got, want) {
+			t.Errorf("%s: got %s", options, got)
+		}
+	}
+}

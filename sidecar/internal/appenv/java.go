@@ -12,7 +12,7 @@ import (
 const javaVariable = "JAVA_TOOL_OPTIONS"
 
 var (
-	javaExceptions = regexp.MustCompile(`-Dhttp\.nonProxyHosts=["']?([^\s"']*)`)
+	javaExceptions = regexp.MustCompile(`-Dhttp\.nonProxyHosts=["']?((?:\{[^\s"']*\}|[^\s"'}])*)`) // a lone } ends a reference of Compose
 	javaHost       = regexp.MustCompile(`^[\w.-]+$`)
 )
 
