@@ -49,6 +49,13 @@ interface Socket {
   _write(text: string, encoding: 'latin1', done: (error?: Error) => void): void;
 }
 
+interface ClientRequest {
+  protocol: string;
+  path: string;
+  getHeader(name: string): unknown;
+  onSocket(socket: Socket | undefined, ...args: unknown[]): void;
+}
+
 declare class Buffer {
   static from(text: string, encoding: 'latin1'): Buffer;
   toString(encoding: 'latin1'): string;
@@ -79,7 +86,7 @@ declare module 'fs' {
 declare module 'http' {
   const http: {
     Agent: { prototype: { createSocket: Function; getName(options?: ConnectOptions): string } };
-    ClientRequest: { prototype: { onSocket(socket: Socket | undefined, ...args: unknown[]): void } };
+    ClientRequest: { new (): ClientRequest; prototype: ClientRequest };
   };
   export = http;
 }

@@ -57,6 +57,7 @@ if (!(installed in net)) { // a nested sidecar preloads a second copy
 function watchClients() {
   http.Agent.prototype.createSocket = expecting(http.Agent.prototype.createSocket, (request, options) => {
     const address = format(addressOf(options));
+    if (!(request instanceof http.ClientRequest)) return { address, content: () => '' }; // an agent that connects in advance
     return { address, content: () => contentOf(request.protocol, isFor(address, request.path, request.getHeader('host'))) };
   });
   http2.connect = expecting(http2.connect, (origin) => ({ address: addressOfOrigin(origin), content: () => 'h2c' }));
