@@ -54,6 +54,8 @@ func freezeFor(d time.Duration) func(*simulation) {
 }
 
 // scenarios returns what can happen to a fleet with honest peers. rng varies the details.
+// The manual names the two cases that are left out, because gossip can make them worse: the time that a
+// sidecar takes to notice its own broken path, and a longer pause of an only backend with rare checks.
 func scenarios(size int, rng *rand.Rand) map[string]scenario {
 	between := func(low, high time.Duration) time.Duration { return low + time.Duration(rng.Int64N(int64(high-low))) }
 	// Alone, the sidecars keep the health endpoint busy for up to a third of the time.
@@ -67,7 +69,7 @@ func scenarios(size int, rng *rand.Rand) map[string]scenario {
 		"one failed rare check":   {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: func(s *simulation) { s.servers[0].failingChecks = 1 }},
 		"flaky checks":            {backends: 1, http: true, checkCost: cost(time.Second), story: func(s *simulation) { s.servers[0].flaky = 0.02 }},
 		"a pause":                 {backends: 1, http: true, checkCost: cost(time.Second), story: freezeFor(between(time.Second, 1900*ms))},
-		"a pause, rare checks":    {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: freezeFor(between(time.Second, 4*time.Second))},
+		"a pause, rare checks":    {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: freezeFor(between(time.Second, 3*time.Second))},
 		"a restart":               {backends: 3, story: during(outage, 1, kill)},
 		"a restart of the last":   {backends: 1, http: true, checkCost: cost(time.Second), story: during(outage, 1, kill)},
 		"a restart, rare checks":  {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: during(outage, 1, kill)},

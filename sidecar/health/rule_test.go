@@ -207,7 +207,9 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 		"a claim of down: a timeout adds only to a claim from before its check": func(t *testing.T) {
 			for checking, want := range map[bool]string{false: "timeout after 1s, and web-2 says down", true: "2x timeout after 1s"} {
 				b := &farEnd{}
-				l := among(t, 2, shared(1, b))
+				byDefault := shared(1, b)
+				byDefault.Stretch = true
+				l := among(t, 2, byDefault)
 				b.slow(time.Hour)
 				if checking {
 					eventuallyChecking(b)

@@ -151,7 +151,8 @@ func (m *Monitor) applyClaims(w *watch, now time.Time) {
 }
 
 // follows reports whether our last failure adds to a claim that was made at this time. Timeouts that
-// overlap are one slow moment, so a timeout counts only if its check began after the claim.
+// overlap are one slow moment, so a timeout counts only if its check began after the claim. With an
+// interval that the user has set, it never does: alone, the sidecar might have slept through a pause.
 func (w *watch) follows(claim time.Time) bool {
-	return !w.timedOut || w.lastBad.Source == FromCheck && !w.badFrom.Before(claim)
+	return !w.timedOut || w.target.Stretch && w.lastBad.Source == FromCheck && !w.badFrom.Before(claim)
 }
