@@ -28,8 +28,8 @@ type Evidence struct {
 	Clusters []string       // of the configuration; nil if they are not known
 	Unlisted map[string]int // requests in progress that InProgress lacks, by cluster; "": it is not known
 
-	// Bypass returns a warning if the app's calls to a cluster may bypass the sidecar; else "". Optional.
-	Bypass func(cluster string) string
+	// Bypass returns a warning if the app's calls to a cluster or host may bypass the sidecar; else "". Optional.
+	Bypass func(cluster, host string) string
 }
 
 // SeenRequest is a request with the parts that are compared but never listed.

@@ -93,7 +93,7 @@ func (a *api) await(ctx context.Context, want *assertion) (*RequestsStatus, erro
 		found.add(&e)
 		if s, err := found.verdict(over); s != nil || err != nil {
 			if s != nil && len(s.Requests)+len(s.InProgress) == 0 && e.Bypass != nil {
-				s.Warning = e.Bypass(want.Cluster)
+				s.Warning = e.Bypass(want.Cluster, want.Host)
 			}
 			return s, err
 		}

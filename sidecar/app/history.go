@@ -41,8 +41,8 @@ func (a *App) Evidence(after uint64) (admin.Evidence, error) {
 	unlisted := a.uncaptured() // first, so that a request that ends now is not missed
 	e := t.Evidence(after)
 	e.Clusters, e.Unlisted = append([]string{}, a.reportedClusters()...), unlisted
-	e.Bypass = func(cluster string) string {
-		return a.arrivals.Bypass(a.active.Load().config, cluster, a.options.Environment)
+	e.Bypass = func(cluster, host string) string {
+		return a.arrivals.Bypass(a.active.Load().config, cluster, host, a.options.Environment)
 	}
 	hide := func(name, value string) string { return a.mask(a.clusters.Secrets().HideValue(name, value)) }
 	for _, list := range [][]admin.SeenRequest{e.Finished, e.InProgress} {

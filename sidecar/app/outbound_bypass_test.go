@@ -17,6 +17,8 @@ func TestOverridesThatNoCallHasReachedAreReportedAtTheEnd(t *testing.T) {
 	expectText(t, early.Warning, "no outbound call at all")
 	expectText(t, call(s.caller(), "http://used/"), "502")
 	expectText(t, verdict(t, api, "cluster=used&count=1&timeout=1m"), "ok")
+	local, _ := api.Requests(t.Context(), url.Values{"host": {"127.0.0.1:9000"}, "count": {"0"}, "timeout": {"0s"}})
+	expectText(t, local.Warning, "calls to 127.0.0.1:9000 bypass the sidecar")
 	for cluster, want := range map[string]bool{"billing": true, "used": false, "(other)": false} {
 		got, err := api.Requests(t.Context(), url.Values{"cluster": {cluster}, "path": {"/refunds"}, "count": {"0"}, "timeout": {"0s"}})
 		if err != nil || got.Error != "" || (got.Warning != "") != want {

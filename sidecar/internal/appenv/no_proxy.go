@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -92,6 +93,19 @@ func Bypass(c *config.Config, cluster config.Cluster, before []string) string {
 		return "with `http: false`, the app's http:// calls bypass the sidecar"
 	case OnLoopback(cluster):
 		return fmt.Sprintf("some clients, such as Java's, never use a proxy for 127.0.0.0/8; let the app call http://%s/ instead", cluster.Name)
+	}
+	return ""
+}
+
+// HiddenHost returns a warning if no_proxy covers a host, which may have a port; else "". before is the
+// environment of the sidecar.
+func HiddenHost(host string, before []string) string {
+	called := url.URL{Host: host}
+	port, _ := strconv.ParseUint(called.Port(), 10, 16) // 0 if it has none
+	for _, entry := range append(loopbackHosts(), userEntries(before)...) {
+		if host != "" && matches(entry, called.Hostname(), uint16(port)) {
+			return fmt.Sprintf("no_proxy contains %q, so the app's calls to %s bypass the sidecar", entry, host)
+		}
 	}
 	return ""
 }

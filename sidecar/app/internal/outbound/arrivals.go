@@ -77,11 +77,14 @@ func (a *Arrivals) Missed(c *config.Config, environment []string) (warnings []st
 	return warnings
 }
 
-// Bypass returns a warning for an assertion that has found no request, if none has ever reached its
-// cluster, or the outbound listener if it names no cluster; else "".
-func (a *Arrivals) Bypass(c *config.Config, cluster string, environment []string) string {
+// Bypass returns a warning for an assertion that has found no request, if no_proxy hides its host, or if
+// none has ever reached its cluster, or the outbound listener if it names no cluster; else "".
+func (a *Arrivals) Bypass(c *config.Config, cluster, host string, environment []string) string {
 	if c.Outbound == nil {
 		return ""
+	}
+	if warning := appenv.HiddenHost(host, environment); warning != "" {
+		return warning
 	}
 	a.mu.RLock()
 	defer a.mu.RUnlock()
