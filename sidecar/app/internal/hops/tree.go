@@ -176,9 +176,15 @@ func deepestFailure(hops []*hop) *hop {
 	return best(hops, func(h *hop) bool { return h.descendsFrom(failure) && h.reachedClient() }, deeper)
 }
 
+// isExplainedByCalls reports whether the app has passed the id on, and the calls with that id account
+// for the result. Calls with another id then belong to other requests, or to work in the background.
+func (h *hop) isExplainedByCalls() bool {
+	return slices.ContainsFunc(h.children, func(call *hop) bool { return call.at == h.at && (call.isError() || !h.isError()) })
+}
+
 // gap returns why hops below h are missing; "" if none seems to be.
 func (h *hop) gap(all []*witness) string {
-	if h.Unlinked != nil {
+	if h.Unlinked != nil && !h.isExplainedByCalls() {
 		return h.Unlinked.String()
 	}
 	if !h.Sent || len(h.Tried) == 0 {

@@ -130,6 +130,25 @@ func TestAMissingHopIsExplained(t *testing.T) {
 	}
 }
 
+func TestCallsWithAnotherIDAreAGapOnlyIfTheHopsExplainTooLittle(t *testing.T) {
+	for name, c := range map[string]struct {
+		status int
+		calls  []Request
+		gap    bool
+	}{
+		"no call has the id":            {200, nil, true},
+		"a call has the id":             {200, []Request{call(200, 1, 2, "b-1")}, false},
+		"a call with the id has failed": {500, []Request{call(200, 1, 2, "b-1"), call(503, 4, 2, "b-1")}, false},
+		"no call explains the failure":  {500, []Request{call(200, 1, 2, "b-1")}, true},
+	} {
+		request := arrival("", c.status, 0, 10)
+		request.Unlinked = &Unlinked{Calls: 1, ID: "y", Cluster: "b", Status: 503}
+		if got := trailOf([]*witness{replica("a-1", append(c.calls, request)...)}).Hops[0].Gap; (got != "") != c.gap {
+			t.Errorf("%s: the gap is %q", name, got)
+		}
+	}
+}
+
 func TestALongTrailKeepsItsFailure(t *testing.T) {
 	all := []*witness{replica("a-0", arrival("", 500, 0, 1))}
 	for i := range 6 {
