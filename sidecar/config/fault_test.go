@@ -72,6 +72,7 @@ func TestAProtocolFitsItsCluster(t *testing.T) {
 		"check: { service: a.B }":                            `clusters.one.check.service: only checks of type grpc use this key`,
 		"check: { service: \"a b\" }":                        `"a b" is not a valid service name`,
 		"protocol: h2c, check: { type: grpc, service: a.B }": "",
+		"check: { type: grpc, service: my-app/ready }":       "",
 		"protocol: h2c, send_proxy: v2":                      "clusters.one.send_proxy: an HTTP/2 connection carries requests of many clients",
 		"protocol: h2c, upgrades: any":                       "clusters.one.upgrades: an HTTP/2 connection cannot be upgraded",
 		"tls: { legacy: true }, check: { type: grpc }":       "clusters.one.check.type: gRPC needs HTTP/2",

@@ -116,10 +116,11 @@ func checkPath(s string) error {
 	return nil
 }
 
-// checkService accepts the full name of a gRPC service, and the empty string.
+// checkService accepts a name for gRPC's health service, and the empty string. The server chooses these
+// names, so they need not be those of its services.
 func checkService(s string) error {
 	for _, r := range s {
-		if r != '.' && r != '_' && (r < '0' || r > '9') && (r < 'A' || r > 'Z') && (r < 'a' || r > 'z') {
+		if r <= ' ' || r > '~' {
 			return fmt.Errorf("%q is not a valid service name; write one such as shop.v1.Cart", s)
 		}
 	}
