@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"strconv"
 	"time"
 
@@ -111,6 +112,9 @@ func (c HTTP) request(addr netaddr.Addr) (*http.Request, error) {
 	request, err := http.NewRequest(http.MethodGet, "http://"+addr.Host()+orSlash(c.Path), http.NoBody)
 	if err != nil {
 		return nil, err
+	}
+	if ip, err := netip.ParseAddr(host); err == nil && ip.Is6() {
+		host = "[" + host + "]"
 	}
 	request.Host = host
 	request.Close = true
