@@ -149,7 +149,11 @@ func TestChartFindsTheAppsPortAndCheck(t *testing.T) {
 		{withApp("readinessProbe: { tcpSocket: { port: 8080 } }"), "{}", "8080", ""},
 		{withApp("readinessProbe: { grpc: { port: 8080, service: a }, periodSeconds: 5, timeoutSeconds: 2 }"), "{}", "8080", `{"interval":"5s","service":"a","timeout":"2s","type":"grpc"}`},
 		{withApp("readinessProbe: { httpGet: { port: 8080, path: up, httpHeaders: [{ name: Host, value: h }, { name: X-A, value: $(B) }] } }"), "{}", "8080",
-			`{"headers":{"X-A":"$$(B)"},"host":"h","path":"/up","type":"http"}`},
+			`{"headers":{"user-agent":"kube-probe/outrider","x-a":"$$(B)"},"host":"h","path":"/up","type":"http"}`},
+		{withApp("readinessProbe: { httpGet: { port: 8080, httpHeaders: [{ name: User-Agent, value: own }, { name: Connection, value: close }] } }"), "{}", "8080",
+			`{"headers":{"user-agent":"own"},"path":"/","type":"http"}`},
+		{withApp("startupProbe: { grpc: { port: 8080 } }"), "{}", "8080", `{"type":"grpc"}`},
+		{withApp("startupProbe: { grpc: { port: 8080 } }\n          readinessProbe: { tcpSocket: { port: 8080 } }"), "{}", "8080", ""},
 		{withApp("readinessProbe: { exec: { command: [up] } }"), "{ config: { clusters: { app: { check: { type: tcp } } } } }", "8080", ""},
 	} {
 		m := attached(t, c.manifest, c.settings)
@@ -161,11 +165,34 @@ func TestChartFindsTheAppsPortAndCheck(t *testing.T) {
 	}
 }
 
+// An app that allows only some hosts has the pod's address among them, for the kubelet.
+func TestChartsCheckHasTheHostOfTheProbe(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		probe, settings string
+		podsAddress     bool
+	}{
+		{"httpGet: { port: 8080 }", "{}", true},
+		{"httpGet: { port: 8080, httpHeaders: [{ name: Host, value: h }] }", "{}", false},
+		{"httpGet: { port: 8080 }", "{ config: { clusters: { app: { check: {} } } } }", false},
+		{"grpc: { port: 8080 }", "{}", false},
+	} {
+		m := attached(t, withApp("readinessProbe: { "+c.probe+" }"), c.settings)
+		got := slices.ContainsFunc(m.sidecar().Env, func(e corev1.EnvVar) bool {
+			return e.Name == "OUTRIDER_CLUSTERS__APP__CHECK__HOST" && e.ValueFrom.FieldRef.FieldPath == "status.podIP"
+		})
+		if got != c.podsAddress {
+			t.Errorf("%s with %s: the variables are %v", c.probe, c.settings, m.sidecar().Env)
+		}
+	}
+}
+
 func TestChartRefusesWhatWouldNotWork(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ manifest, settings, want string }{
 		{statesNothing, "{ cals: [orders] }", "cals"},
 		{statesNothing, "{ calls: [Orders] }", "does not match pattern"},
+		{statesNothing, "{ calls: [app] }", "reserved name"},
 		{statesNothing, `{ calls: [orders, "orders:81"] }`, "orders twice"},
 		{statesNothing, `{ calls: ["orders:8080"] }`, "cannot use port 8080"},
 		{statesNothing, "{ config: { gossip: { label: a } } }", "the chart sets gossip"},

@@ -50,16 +50,21 @@ change with the list, because a pod has both its hostAliases and its listeners i
     {{- end }}
     {{- $_ := set $calls $parts._0 (dict "ip" (printf "127.61.0.%d" (add $i 2)) "port" $port) }}
   {{- end }}
+  {{- range list "app" "fail" }}
+    {{- if or (eq $.service .) (hasKey $calls .) }}
+      {{- include "outrider.fail" (list $ (printf "a service cannot be called %s, which is a reserved name; choose another, such as my-%[1]s" .)) }}
+    {{- end }}
+  {{- end }}
   {{- $_ := set . "calls" $calls }}
 {{- end }}
 
 {{/*
-outrider.findCheck sets check to the sidecar's equivalent of the app's readiness probe. Callers find
-replicas by gossip, so the probe itself does not hold their calls back.
+outrider.findCheck sets check to the sidecar's equivalent of the probe that keeps the app's pod from
+being ready. Callers find replicas by gossip, so the probe itself does not hold their calls back.
 */}}
 {{- define "outrider.findCheck" }}
   {{- $check := dict }}
-  {{- if and .port (not (dig "config" "clusters" "app" "check" nil .settings)) }}
+  {{- if and .port (not (hasKey (dig "config" "clusters" "app" dict .settings | default dict) "check")) }}
     {{- $app := first .pod.containers }}
     {{- $names := list (toString .port) }}
     {{- range $container := .pod.containers }}
@@ -70,10 +75,10 @@ replicas by gossip, so the probe itself does not hold their calls back.
         {{- end }}
       {{- end }}
     {{- end }}
-    {{- with $app.readinessProbe }}
+    {{- with $app.readinessProbe | default $app.startupProbe }}
       {{- $action := .httpGet | default .grpc | default .tcpSocket | default dict }}
       {{- if or (not $action) (not (has (toString $action.port) $names)) $action.host (eq (toString $action.scheme) "HTTPS") }}
-        {{- include "outrider.fail" (list $ (printf "the sidecar cannot repeat the readiness probe of %s, which is not cleartext HTTP, gRPC or TCP on port %d; set config.clusters.app.check, at least to { type: tcp }" $app.name $.port)) }}
+        {{- include "outrider.fail" (list $ (printf "the sidecar cannot repeat the probe of %s, which is not cleartext HTTP, gRPC or TCP on port %d; set config.clusters.app.check, at least to { type: tcp }" $app.name $.port)) }}
       {{- end }}
       {{- if .httpGet }}
         {{- include "outrider.httpCheck" (list $check .httpGet) }}
@@ -88,17 +93,22 @@ replicas by gossip, so the probe itself does not hold their calls back.
   {{- $_ := set . "check" $check }}
 {{- end }}
 
-{{/* outrider.httpCheck takes a check and the httpGet of a probe, and copies the request into the check. */}}
+{{/*
+outrider.httpCheck takes a check and the httpGet of a probe, and copies the request into the check. Apps
+recognize probes by their User-Agent. The sidecar manages the header Connection itself.
+*/}}
 {{- define "outrider.httpCheck" }}
   {{- $check := first . }}
   {{- $request := last . }}
   {{- $_ := set $check "type" "http" }}
   {{- $_ = set $check "path" (print "/" (trimPrefix "/" ($request.path | default ""))) }}
+  {{- $headers := dict "user-agent" "kube-probe/outrider" }}
   {{- range $request.httpHeaders }}
     {{- if eq (lower .name) "host" }}
       {{- $_ = set $check "host" .value }}
-    {{- else }}
-      {{- $_ = set $check "headers" (set ($check.headers | default dict) .name .value) }}
+    {{- else if ne (lower .name) "connection" }}
+      {{- $_ = set $headers (lower .name) .value }}
     {{- end }}
   {{- end }}
+  {{- $_ = set $check "headers" $headers }}
 {{- end }}

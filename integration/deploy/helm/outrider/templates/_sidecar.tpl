@@ -21,6 +21,9 @@ env:
   {{- end }}
   {{- with .check }}
   - { name: OUTRIDER_CLUSTERS__APP__CHECK, value: {{ toJson . | replace "$" "$$" | quote }} }
+  {{- if and .path (not .host) }}{{/* the Host that the kubelet sends, which may be the only address that the app allows */}}
+  - { name: OUTRIDER_CLUSTERS__APP__CHECK__HOST, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+  {{- end }}
   {{- end }}
   - { name: OUTRIDER_GOSSIP__ADVERTISE, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
   - { name: OUTRIDER_GOSSIP__JOIN, value: {{ prepend .values.join .name | join "," | quote }} }
