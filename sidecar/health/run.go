@@ -66,7 +66,7 @@ func (m *Monitor) plan(now time.Time) []check {
 		if w.isDue(now) {
 			m.noteDelay(w, now)
 			w.begin(now)
-			due = append(due, check{w.target.checker(), w, w.target.Key, cmp.Or(w.timeout(), reconnectInterval), m.sockets.take(w)})
+			due = append(due, check{w.checkerFor(now), w, w.target.Key, cmp.Or(w.timeout(), reconnectInterval), m.sockets.take(w)})
 		}
 		m.schedule.set(w, w.nextEvent(now))
 	}

@@ -27,7 +27,12 @@ type TCP struct {
 	Preface      string // sent first, as on all connections to the backend
 	Dialer       Dialer
 	TLS          *tls.Config // for Send and Expect; nil means cleartext
+
+	patient bool // never closes its sending side, see patience
 }
+
+// wrongResponse is the failure of a check whose response does not contain the expected text.
+type wrongResponse struct{ failure }
 
 // begin implements beginner for checks that need no more than a connection.
 func (c TCP) begin(addr netaddr.Addr, allowed time.Duration) (rest Checker, err error) {
@@ -85,7 +90,7 @@ func (c TCP) exchange(conn net.Conn) error {
 	if c.Expect == "" {
 		return nil
 	}
-	r := response{conn: conn}
+	r := response{conn: conn, patient: c.patient}
 	defer r.stop()
 	found, err := find(&r, c.Expect, maxGreeting)
 	if found || err != nil && !errors.Is(err, io.EOF) && !r.began() {
@@ -95,15 +100,16 @@ func (c TCP) exchange(conn net.Conn) error {
 	if err == nil {
 		reason += " in its first 16 KiB"
 	}
-	return failure{reason: reason}
+	return wrongResponse{failure{reason: reason}}
 }
 
 // response reads a response of an unknown protocol, in which nothing marks the end. When the backend
 // pauses, response closes the sending side of the connection. A server that waits for the next command
-// then closes its side too, whereas one that is still working can send the rest.
+// then closes its side too, whereas most that are still working send the rest.
 type response struct {
-	conn   net.Conn
-	paused *time.Timer // nil before the first byte
+	patient bool // the sending side stays open
+	conn    net.Conn
+	paused  *time.Timer // nil before the first byte
 }
 
 func (r *response) Read(p []byte) (int, error) {
@@ -121,7 +127,7 @@ func (r *response) Read(p []byte) (int, error) {
 func (r *response) began() bool { return r.paused != nil }
 
 func (r *response) closeWrite() {
-	if half, ok := r.conn.(interface{ CloseWrite() error }); ok {
+	if half, ok := r.conn.(interface{ CloseWrite() error }); ok && !r.patient {
 		_ = half.CloseWrite() // Read reports a broken connection
 	}
 }

@@ -34,6 +34,7 @@ type watch struct {
 	suspicion suspicion
 	traffic   traffic
 	cadence   cadence
+	patience  patience
 	peers     claimSummary
 	pending   bool // new, and no check has succeeded yet
 	unready   bool // it has been down since it was new
@@ -196,6 +197,7 @@ func (w *watch) reconnected(err error, now time.Time) {
 func (w *watch) checked(err error, now time.Time, random float64) {
 	w.checking, w.ended = false, now
 	w.local = ""
+	w.patience.note(err, now.Sub(w.started), w.target.Timeout, now)
 	switch {
 	case err == nil:
 		w.pending, w.answered, w.took = false, true, now.Sub(w.started)
