@@ -120,7 +120,7 @@ func (e *ejection) fail(p Passive, ev Evidence, now time.Time, mayEject func(cer
 
 func (e *ejection) eject(p Passive, now time.Time, why string) {
 	e.leaveService(now)
-	e.duration = ejectionTime(p.For, e.ejections)
+	e.duration = min(ejectionTime(p.For, e.ejections), max(p.For, 2*e.duration)) // the last one may have been brief
 	e.stage, e.until, e.turn = ejected, now.Add(e.duration), time.Time{}
 	e.reason = fmt.Sprintf("%s, for %v", why, e.duration)
 	e.ejections++

@@ -69,6 +69,25 @@ func TestReportsOfFailedRequests(t *testing.T) {
 			}
 			l.wantState(t, 1, cluster.Trial, "after five minutes")
 		},
+		"brief ejections do not lengthen the next one that rests on our own failures": func(t *testing.T) {
+			l, _ := reporting(t, standard(), 2)
+			l.Receive(claim(1, 2, cluster.Down, ByEjection))
+			for range 2 {
+				l.timesOut(1)
+				for l.state(1) != cluster.Trial {
+					time.Sleep(recheck)
+				}
+			}
+			l.timesOut(2) // which ends the suspicion
+			l.timesOut(1)
+			time.Sleep(time.Second)
+			for range standard().Failures {
+				l.timesOut(1)
+			}
+			l.wantState(t, 1, cluster.Down, "after its own failures")
+			time.Sleep(standard().For)
+			l.wantState(t, 1, cluster.Trial, "after passive.for")
+		},
 		"a recent success refutes a report": func(t *testing.T) {
 			l, successes := reporting(t, standard(), 2)
 			successes.Add(1)
