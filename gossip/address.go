@@ -43,17 +43,19 @@ func (o *Options) choosesAddress() bool {
 	return cmp.Or(o.Advertise.Addr(), o.Bind.Addr()).IsUnspecified()
 }
 
-// localAddress returns the address from which this host reaches the seeds, or else the peers. Without a route to
-// any, it guesses. It prefers current, which may be invalid, to addresses that are no better.
+// localAddress returns the address from which this host reaches the seeds that have led to a peer, or else any
+// seed, or else the peers. Without a route to any, it guesses. It prefers current, which may be invalid, to
+// addresses that are no better.
 func (m *Mesh) localAddress(current netip.Addr) (netip.Addr, error) {
 	m.mu.Lock()
 	seeds := m.seedAddresses()
+	live := slices.DeleteFunc(slices.Clone(seeds), func(a netip.AddrPort) bool { return !m.leadsToPeer(a) })
 	var peers []netip.AddrPort
 	for _, p := range m.peers.all() {
 		peers = append(peers, p.Address)
 	}
 	m.mu.Unlock()
-	for _, addresses := range [][]netip.AddrPort{seeds, peers} {
+	for _, addresses := range [][]netip.AddrPort{live, seeds, peers} {
 		if own, ok := m.sourceForAny(addresses, current); ok {
 			return own, nil
 		}
@@ -116,7 +118,7 @@ const minUnanswered = 2
 // Unreached reports whether peers were pinged, and no packet has ever arrived at the announced address,
 // where they answer. Unless that address was configured, they must have proved alive over TCP.
 func (m *Mesh) Unreached() bool {
-	return !m.reached.Load() && (m.OnlyTCP() >= minUnanswered || m.options.Advertise.IsValid() && m.journal.unanswered.Load() >= minUnanswered)
+	return m.arrival.Load() == nil && (m.OnlyTCP() >= minUnanswered || m.options.Advertise.IsValid() && m.journal.unanswered.Load() >= minUnanswered)
 }
 
 // checkAdvertised warns if no packet arrives at the announced address.

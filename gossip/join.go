@@ -122,6 +122,12 @@ func (m *Mesh) isAlias(a netip.AddrPort) bool {
 	return c != nil && (c.owner == m.id || m.peers.nodes[c.owner] != nil || c.anonymous)
 }
 
+// leadsToPeer reports whether an address is that of a peer, or an alias of one. The caller holds mu.
+func (m *Mesh) leadsToPeer(a netip.AddrPort) bool {
+	_, member := m.peers.at(a)
+	return member || m.isAlias(a) && m.contacts[a].owner != m.id
+}
+
 // recheckAlias has the members exchanged with one random alias. It may be the address of a load balancer, which
 // also leads to sidecars that a partition has cut off.
 func (m *Mesh) recheckAlias() {

@@ -57,10 +57,10 @@ type Mesh struct {
 	questions chan greeting         // for answerGreetings
 	silent    chan []netip.AddrPort // for joinSilent
 
-	reached   atomic.Bool    // a peer's packet has arrived at the announced address
-	silence   atomic.Bool    // none has since followAddress last looked
+	arrival atomic.Pointer[time.Time] // of the last ping or acknowledgement at the announced address; nil before the first
+
 	backlog   atomic.Bool    // memberlist's own broadcasts have filled most of its latest packet
-	unreached rate.Sometimes // limits the warning that none has
+	unreached rate.Sometimes // limits the warning that no packet has arrived
 	conflicts rate.Sometimes // limits the warning of two sidecars with one address
 
 	mu     sync.Mutex // never held while calling into memberlist, which calls back with locks of its own

@@ -16,10 +16,17 @@ import (
 const silenceLimit = 3 * time.Second
 
 // noteArrival notes that a packet has arrived at the announced address.
-func (m *Mesh) noteArrival() {
-	m.reached.Store(true)
-	m.silence.Store(false)
+func (m *Mesh) noteArrival() { m.arrival.Store(new(time.Now())) }
+
+// arrivedWithin reports whether a packet has recently arrived at the announced address.
+func (m *Mesh) arrivedWithin(d time.Duration) bool {
+	last := m.arrival.Load()
+	return last != nil && time.Since(*last) < d
 }
+
+// HearsPeers reports whether packets of peers arrive. Without them, peers stay members by TCP, but their claims
+// come only with the rare exchanges of the member list.
+func (m *Mesh) HearsPeers() bool { return m.arrivedWithin(2 * m.silenceLimit) }
 
 // followAddress corrects the announced address whenever nothing arrives there and the host has a better one, and
 // warns if the host has lost it. It returns when ctx is done or Leave is called, or with an error if the Mesh
@@ -40,7 +47,7 @@ func (m *Mesh) followAddress(ctx context.Context) error {
 			return nil
 		case <-ticks:
 		}
-		if !m.silence.Swap(true) {
+		if m.arrivedWithin(m.silenceLimit) {
 			continue
 		}
 		if err := m.correctAddress(); err != nil {

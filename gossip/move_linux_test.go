@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -61,6 +62,49 @@ func TestTheAnnouncedAddressStaysWhileItLeadsToASeed(t *testing.T) {
 			t.Errorf("after %s: %v, %v; want %s", current, got, err, want)
 		}
 	}
+}
+
+func TestTheRouteToADeadSeedDoesNotKeepAWrongAddress(t *testing.T) {
+	t.Parallel()
+	keys := [][]byte{bytes.Repeat([]byte{7}, 32)}
+	withoutProbes := func(conf *memberlist.Config) { conf.ProbeInterval = time.Hour } // so that nothing arrives
+	o := options("seed")
+	o.Keys = keys
+	seed := run(t, o, withoutProbes)
+
+	dead := netip.AddrPortFrom(netip.MustParseAddr("127.0.0.9"), seed.Address().Port())
+	o = options("mover")
+	o.Bind, o.Keys, o.Join = netip.MustParseAddrPort("0.0.0.0:0"), keys, []string{dead.String(), seed.Address().String()}
+	m, err := New(o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	m.source = func(to netip.Addr) (netip.Addr, bool) { return to.Next(), true }
+	m.tune, m.silenceLimit = withoutProbes, 20*time.Millisecond
+	go m.Run(t.Context())
+	t.Cleanup(func() { <-m.over })
+
+	poll.Until(t, "the seed knows it at the address of the route to the seed", func() bool {
+		return seed.Knows(seed.Address().Addr().Next())
+	})
+}
+
+func TestASidecarHearsItsPeersOnlyWhilePacketsArrive(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		m, err := New(options("a"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		before := m.HearsPeers()
+		(*delegate)(m).AckPayload()
+		time.Sleep(silenceLimit)
+		during := m.HearsPeers()
+		time.Sleep(silenceLimit)
+		if after := m.HearsPeers(); before || !during || after {
+			t.Errorf("before a ping: %v, soon after it: %v, long after it: %v", before, during, after)
+		}
+	})
 }
 
 func TestClosingTheSocketsEndsAnExchange(t *testing.T) {

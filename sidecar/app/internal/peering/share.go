@@ -23,13 +23,14 @@ func (p *Peers) fingerprints() gossip.Fingerprints {
 	return gossip.NewFingerprints(p.monitor.Fingerprints()...)
 }
 
-// countSharers returns how many peers announce each of this sidecar's fingerprints.
+// countSharers returns how many peers announce each of this sidecar's fingerprints. Peers whose claims would
+// not arrive do not count.
 func (p *Peers) countSharers() map[uint32]int {
 	counts := map[uint32]int{}
 	for _, own := range p.monitor.Fingerprints() {
 		counts[own] = 0
 	}
-	if len(counts) == 0 {
+	if len(counts) == 0 || !p.mesh.HearsPeers() {
 		return nil
 	}
 	for _, peer := range p.mesh.Peers() {
