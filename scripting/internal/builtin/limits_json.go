@@ -50,17 +50,28 @@ type stringifier struct {
 func (r *Realm) newStringifier(replacer goja.Value) *stringifier {
 	s := &stringifier{realm: r}
 	s.replacer, _ = goja.AssertFunction(replacer)
-	if list, ok := replacer.(*goja.Object); ok && list.ClassName() == "Array" {
+	if list, ok := replacer.(*goja.Object); ok && r.isArray(list) {
 		length := lengthOf(list)
-		r.checkSize(length, shortWork, "the list of properties of JSON.stringify()")
+		r.checkSize(length, maxNodes, "the list of properties of JSON.stringify()")
 		s.keys = []string{}
+		seen := make(map[string]bool)
 		for i := range int(length) {
-			if key := list.Get(strconv.Itoa(i)); (goja.IsString(key) || goja.IsNumber(key)) && !slices.Contains(s.keys, key.String()) {
-				s.keys = append(s.keys, key.String())
+			r.host.Poll()
+			if key, ok := listedKey(list.Get(strconv.Itoa(i))); ok && !seen[key] {
+				s.keys, seen[key] = append(s.keys, key), true
 			}
 		}
 	}
 	return s
+}
+
+// listedKey returns the property that an element of a list of properties names, if it names one.
+func listedKey(v goja.Value) (string, bool) {
+	object, ok := v.(*goja.Object)
+	if goja.IsString(v) || goja.IsNumber(v) || ok && (object.ClassName() == "String" || object.ClassName() == "Number") {
+		return v.String(), true
+	}
+	return "", false
 }
 
 func (s *stringifier) replace(call goja.FunctionCall) goja.Value {
@@ -69,11 +80,15 @@ func (s *stringifier) replace(call goja.FunctionCall) goja.Value {
 		value = invoke(s.replacer, call.This, call.Arguments...)
 	}
 	s.open = s.open[:slices.Index(s.open, call.This)+1]
-	s.nodes++
-	s.text += int(textLength(value))
-	if holder, ok := call.This.(*goja.Object); ok && holder.ClassName() != "Array" {
+	if holder, ok := call.This.(*goja.Object); ok && holder.ClassName() != "Array" && !r.isArray(holder) {
+		if goja.IsUndefined(value) { // nothing is written, as for each listed property that an object lacks
+			r.host.Poll()
+			return value
+		}
 		s.text += int(textLength(call.Argument(0)))
 	}
+	s.nodes++
+	s.text += int(textLength(value))
 	r.checkSize(float64(s.nodes), maxNodes, "the number of values in JSON.stringify()")
 	r.checkSize(float64(s.text), maxText, "the text of JSON.stringify()")
 	object, ok := value.(*goja.Object)
@@ -81,7 +96,7 @@ func (s *stringifier) replace(call goja.FunctionCall) goja.Value {
 		return value
 	}
 	r.checkSize(float64(len(s.open)), chars.MaxNesting, "the nesting of JSON.stringify()")
-	if s.keys != nil && !slices.Contains([]string{"Array", "Function", "String", "Number", "Boolean"}, object.ClassName()) {
+	if s.keys != nil && !r.isArray(object) && !slices.Contains([]string{"Function", "RawJSON", "String", "Number", "Boolean"}, object.ClassName()) {
 		object = r.JS.NewDynamicObject(&selection{object: object, keys: s.keys})
 	}
 	s.open = append(s.open, object)

@@ -1,8 +1,8 @@
 package builtin
 
 import (
-	"cmp"
 	"reflect"
+	"slices"
 
 	"github.com/dop251/goja"
 )
@@ -60,6 +60,26 @@ func (r *Realm) limitCallback(callback *goja.Value, calls float64) {
 	}
 }
 
+// visitorOf adds a checkpoint to the callback of a method such as map. Its last argument is the list itself, also
+// if the method runs on a view.
+func (r *Realm) visitorOf(list *goja.Object, callback goja.Value) goja.Value {
+	f, ok := goja.AssertFunction(callback)
+	if !ok {
+		return callback
+	}
+	return r.JS.ToValue(func(call goja.FunctionCall) goja.Value {
+		r.host.Poll()
+		arguments := slices.Clone(call.Arguments)
+		arguments[len(arguments)-1] = list
+		return invoke(f, call.This, arguments...)
+	})
+}
+
+// isArray is Array.isArray, which sees through proxies.
+func (r *Realm) isArray(object *goja.Object) bool {
+	return r.arrayIsArray(goja.FunctionCall{Arguments: []goja.Value{object}}).ToBoolean()
+}
+
 // withSteadyLength returns v, or a view of it if its length is computed. A limit and the function that it guards
 // then see the same length.
 func (r *Realm) withSteadyLength(v goja.Value) goja.Value {
@@ -69,7 +89,7 @@ func (r *Realm) withSteadyLength(v goja.Value) goja.Value {
 	}
 	length := r.JS.ToValue(lengthOf(object))
 	target := r.JS.NewObject() // not the object itself: a proxy cannot hide what is frozen in its target
-	if object.ClassName() == "Array" {
+	if r.isArray(object) {
 		target = r.JS.NewArray()
 	}
 	return r.JS.ToValue(r.JS.NewProxy(target, &goja.ProxyTrapConfig{
@@ -77,8 +97,9 @@ func (r *Realm) withSteadyLength(v goja.Value) goja.Value {
 			if name == "length" {
 				return length
 			}
-			return cmp.Or(object.Get(name), goja.Undefined())
+			return object.Get(name) // nil for a hole
 		},
+		GetSym: func(_ *goja.Object, symbol *goja.Symbol, _ goja.Value) goja.Value { return object.GetSymbol(symbol) },
 		Has: func(_ *goja.Object, name string) bool {
 			return r.has(goja.FunctionCall{Arguments: []goja.Value{object, r.Text(name)}}).ToBoolean()
 		},
@@ -106,6 +127,9 @@ func (r *Realm) hasPlainLength(object *goja.Object) bool {
 	if !ok {
 		return object.Prototype() == nil || r.hasPlainLength(object.Prototype())
 	}
+	if getter := own.Get("get"); getter != nil {
+		return getter == r.typedLengthGetter
+	}
 	_, computed := own.Get("value").(*goja.Object)
-	return !computed && own.Get("get") == nil
+	return !computed
 }

@@ -47,6 +47,7 @@ func through(name string, e ast.Expression) ast.Expression {
 // checkIterations adds checkpoints to the iterations that have no body and may not end: a spread in an array or
 // in arguments, and a pattern with a rest. It comes before lendIterators, which then leaves those patterns alone.
 func checkIterations(nodes []any) {
+	declared := checkDeclarations(nodes)
 	for _, node := range nodes {
 		for e := range operandsOf(node) {
 			if spread, ok := (*e).(*ast.SpreadElement); ok {
@@ -59,11 +60,25 @@ func checkIterations(nodes []any) {
 			if field.Type != reflect.TypeFor[ast.BindingTarget]() {
 				continue
 			}
-			if pattern, ok := value.Interface().(*ast.ArrayPattern); ok && pattern.Rest != nil {
+			if pattern, ok := value.Interface().(*ast.ArrayPattern); ok && pattern.Rest != nil && !declared[pattern] {
 				value.Set(reflect.ValueOf(throughRest(pattern)))
 			}
 		}
 	}
+}
+
+// checkDeclarations passes x in const [a, ...b] = x through [Spread], and returns those patterns. Unlike
+// throughRest, this also works for a proxy and for an object without a prototype.
+func checkDeclarations(nodes []any) map[*ast.ArrayPattern]bool {
+	declared := make(map[*ast.ArrayPattern]bool)
+	for _, node := range nodes {
+		for _, b := range srcfile.DeclaredBy(node) {
+			if pattern, ok := b.Target.(*ast.ArrayPattern); ok && pattern.Rest != nil && b.Initializer != nil && !declared[pattern] {
+				b.Initializer, declared[pattern] = call(Spread, pattern.LeftBracket, b.Initializer), true
+			}
+		}
+	}
+	return declared
 }
 
 // throughRest turns [a, ...b] into { [Rest]: [a, ...b] }. A call would not do: the value of a parameter or of a
