@@ -12,7 +12,7 @@ type Announcement struct {
 	Files   string // the version in the files; "" if they contain none
 	State   State  // of that version
 	Code    string // hash of the active version's code
-	Settled bool   // the time in which the active version can be rolled back automatically is over
+	Settled bool   // the time in which the active version can be rolled back automatically is over, and it has not failed
 	Proven  bool   // the active version runs successfully; see routing.proven
 	Failure Failure
 
@@ -54,7 +54,7 @@ func (v *Versions) Announcement() Announcement {
 	now := r.routing
 	a := Announcement{
 		Files: r.inFiles, State: r.state(), Code: now.active.code, Proven: now.proven(), Failure: r.rolledBack,
-		Settled: now.probation == nil || time.Since(now.since) >= now.probation.rules.Window,
+		Settled: now.probation == nil || time.Since(now.since) >= now.probation.rules.Window && !now.probation.hasFailed(),
 	}
 	if now.failing() && a.State != RolledBack {
 		a.Failure = failureFrom(&ban{Hash: now.active.hash, Code: now.active.code, lack: lackOf(now.active)}, now.active.config)
@@ -83,7 +83,7 @@ func (r *reported) state() State {
 
 // failing reports whether the active version is due for a rollback. Timeouts count only once they are confirmed.
 func (r *routing) failing() bool {
-	return r.active.quarantined.Load() || r.probation != nil && (r.active.irreplaceable.Load() || r.probation.hasFailedWithoutTimeouts())
+	return r.active.quarantined.Load() || r.probation != nil && (r.active.irreplaceable.Load() || r.probation.hasFailedForCertain())
 }
 
 // proven reports whether the active version runs successfully. That it is good says too little, because

@@ -28,7 +28,7 @@ const slowWhenBusy = `function route(req, ctx) {
 }`
 
 // onProbation activates slowWhenBusy and lets three calls time out.
-func onProbation(t *testing.T, busy *atomic.Bool) (s *site, good string) {
+func onProbation(t *testing.T, busy *atomic.Bool, window time.Duration) (s *site, good string) {
 	t.Helper()
 	s = open(t, always("one"), func(with *setup) {
 		with.options.Clusters = slowClusters{busy: busy}
@@ -36,7 +36,7 @@ func onProbation(t *testing.T, busy *atomic.Bool) (s *site, good string) {
 	})
 	good = s.Status().Version
 	s.write(slowWhenBusy)
-	s.reload(func(with *rollout.Settings) { with.Timeout = 30 * time.Millisecond })
+	s.reload(func(with *rollout.Settings) { with.Timeout, with.Probation.Window = 30*time.Millisecond, window })
 	busy.Store(true)
 	for i := range 3 {
 		if d := s.Route(from(i, "/")); name(d) != "one" || d.Covered == nil {
@@ -48,7 +48,7 @@ func onProbation(t *testing.T, busy *atomic.Bool) (s *site, good string) {
 
 func TestTimeoutsThatDoNotRecurCauseNoRollback(t *testing.T) {
 	var busy atomic.Bool
-	s, good := onProbation(t, &busy)
+	s, good := onProbation(t, &busy, time.Minute)
 	busy.Store(false)
 	s.watched()
 	s.write("function route( {") // reported after the version was judged
@@ -60,10 +60,26 @@ func TestTimeoutsThatDoNotRecurCauseNoRollback(t *testing.T) {
 
 func TestTimeoutsThatRecurCauseARollback(t *testing.T) {
 	var busy atomic.Bool
-	s, good := onProbation(t, &busy)
+	s, good := onProbation(t, &busy, time.Minute)
 	s.watched()
 	s.await("the good version is back", func() bool {
 		s.Route(from(1, "/")) // the timeouts may not be confirmed at once on a busy machine
 		return s.Status().Version == good
 	})
+}
+
+func TestTimeoutsAfterTheWindowAreAnnouncedIfTheyRecur(t *testing.T) {
+	t.Parallel()
+	for recur, want := range map[bool]rollout.State{true: rollout.Failing, false: rollout.OnProbation} {
+		var busy atomic.Bool
+		s, _ := onProbation(t, &busy, time.Nanosecond)
+		if a := s.Announcement(); a.Settled {
+			t.Errorf("before the timeouts are judged: %+v", a)
+		}
+		busy.Store(recur)
+		s.Judge()
+		if a := s.Announcement(); a.State != want || a.Settled == recur || (a.Failure.Version != "") != recur {
+			t.Errorf("recurring %v: %+v", recur, a)
+		}
+	}
 }

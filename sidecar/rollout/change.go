@@ -98,9 +98,14 @@ func (c *Candidate) make() error {
 	defer func() { c.took = time.Since(began) }()
 	c.based = v.routing.Load()
 	active := c.based.active
-	v.noteAttempt(c.mode)
+	if v.turn != nil {
+		v.turn.awaited = nil
+	}
 	if c.refused = c.accept(v.build(c.config, c.mode)); c.refused == nil {
 		c.refused = c.stagger()
+	}
+	if c.refused == nil && c.mode != Automatic && v.inFiles.code == v.firstCode {
+		v.vouchedFor.Store(true)
 	}
 	if c.refused == nil || IsWaiting(c.refused) {
 		return c.refused
@@ -117,16 +122,6 @@ func (c *Candidate) make() error {
 		return fmt.Errorf("%w\nthe active version %s does not work with the new configuration either: %w", c.refused, active.hash, err)
 	}
 	return nil
-}
-
-// noteAttempt ends what waits for another attempt to activate the files. The caller holds changing.
-func (v *Versions) noteAttempt(mode Mode) {
-	if v.turn != nil {
-		v.turn.awaited = nil
-	}
-	if mode != Automatic {
-		v.vouchedFor.Store(true)
-	}
 }
 
 // mentionData adds to a refusal that new data stays inactive along with refused code. It may be meant for

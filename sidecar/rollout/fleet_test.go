@@ -304,6 +304,10 @@ func TestWhenANewSidecarIsUnreadyForTheRollbacksOfPeers(t *testing.T) {
 		"a signal":            {2, func(_ *fleet, m *member) { _ = m.Update(rollout.Automatic) }, true, true},
 		"a reload":            {2, func(_ *fleet, m *member) { _ = m.Update(rollout.Manual) }, false, false},
 		"the fix has arrived": {2, func(f *fleet, _ *member) { f.save(other) }, false, false},
+		"a refused reload": {2, func(_ *fleet, m *member) {
+			m.write("function route( {")
+			_ = m.Update(rollout.Manual)
+		}, true, true},
 		"only peers have the fix": {2, func(f *fleet, _ *member) {
 			f.members[0].write(other)
 			f.members[1].write(other)

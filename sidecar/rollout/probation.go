@@ -29,6 +29,7 @@ type probation struct {
 	mu         sync.Mutex // guards the fields below
 	cleanSince time.Time  // the last time that another version had to decide, or the begin
 	cleanCalls int        // calls since then
+	confirmed  bool       // a request that timed out has done so again
 	tally
 }
 
@@ -133,14 +134,21 @@ func (t *probation) keepTimedOut(r *requestCopy) {
 }
 
 // timedOut returns a request on which a call timed out; nil if the version must be rolled back
-// even without its timeouts.
+// even without its timeouts, or if they are confirmed.
 func (t *probation) timedOut() *requestCopy {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.exceeds(t.errors-t.timeouts, 0) {
+	if t.confirmed || t.exceeds(t.errors-t.timeouts, 0) {
 		return nil
 	}
 	return t.lateRequest
+}
+
+// confirmTimeouts notes that the version is responsible for its timeouts.
+func (t *probation) confirmTimeouts() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.confirmed = true
 }
 
 // forgiveTimeouts removes the timeouts so far from the failures.
@@ -183,11 +191,11 @@ func (t *probation) hasFailed() bool {
 	return t.exceedsLimits()
 }
 
-// hasFailedWithoutTimeouts is hasFailed for the failures that a busy machine cannot have caused.
-func (t *probation) hasFailedWithoutTimeouts() bool {
+// hasFailedForCertain is hasFailed for the failures that a busy machine cannot have caused.
+func (t *probation) hasFailedForCertain() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.exceeds(t.errors-t.timeouts, 0)
+	return t.confirmed && t.exceedsLimits() || t.exceeds(t.errors-t.timeouts, 0)
 }
 
 // reason returns the number of failed calls with an example.

@@ -53,6 +53,7 @@ func (v *Versions) rollBackAutomatically(confirm func() bool, why error) bool {
 	}
 	earlier := v.loadRestorable(v.routing.Load().probation.lastFallback())
 	if earlier == nil {
+		confirm() // peers are told whether the version is failing
 		return false
 	}
 	defer v.discard(earlier)
@@ -90,6 +91,7 @@ func (r *routing) confirmsFailure() bool {
 			return false
 		}
 	}
+	r.probation.confirmTimeouts()
 	return true
 }
 

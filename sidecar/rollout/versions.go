@@ -99,7 +99,7 @@ type Versions struct {
 	rollbacks atomic.Uint64 // versions rolled back
 
 	firstCode  string      // hash of the code that was active at the start; see Doubt
-	vouchedFor atomic.Bool // that code has proven itself here, or an operator has asked for the files
+	vouchedFor atomic.Bool // that code has proven itself here, or an operator has asked for it
 
 	changing      sync.Mutex // serialises changes; guards the fields below
 	config        *Configuration
