@@ -24,7 +24,18 @@ type Process struct {
 
 	Ready  []string `json:",omitempty"` // a command that has to succeed before the app is ready
 	Hangup Hangup   `json:",omitempty"` // "" is HangupReload
+
+	StopScope StopScope `json:",omitempty"` // "" is StopAll
 }
+
+// StopScope says which of the app's processes get the stop signal.
+type StopScope string
+
+// Values of StopScope. With StopFirst, the other processes get it only if they outlive the first.
+const (
+	StopAll   StopScope = "all"
+	StopFirst StopScope = "first"
+)
 
 // Hangup says what SIGHUP does to a sidecar that runs the app.
 type Hangup string
@@ -79,6 +90,8 @@ func (a app) section() section {
 			doc: "What happens when the app exits on its own. With `never`, the sidecar exits with the app's exit code or, if `idle` is set, leaves the app asleep until the next request. `always` restarts it. Failed starts back off from 250ms to 30s."},
 		{name: "stop_signal", value: stopSignal(&p.StopSignal), def: "SIGTERM",
 			doc: "The signal that asks the app and its descendants to stop. nginx stops gracefully on SIGQUIT."},
+		{name: "stop_scope", value: choice(&p.StopScope, []StopScope{StopAll, StopFirst}), def: "all",
+			doc: "Which of the app's processes get the stop signal. With `first`, only the first one does, as in a container, so it can let its children finish their work. Those that outlive it get the signal then."},
 		{name: "sighup", value: choice(&p.Hangup, []Hangup{HangupReload, HangupForward}), def: "reload",
 			doc: "What SIGHUP does: `reload` reloads the sidecar's files, and `forward` passes the signal to the app instead."},
 		{name: "checks", value: list[string]{into: &p.Checks, kind: "list of paths", item: func(s *string) value {
@@ -239,7 +252,7 @@ func (u *validator) worker() {
 // withoutCommand notes settings that have no effect. They are no faults: the command may be an
 // argument of `outrider run`, which other commands do not know.
 func (u *validator) withoutCommand() {
-	for _, key := range []string{"idle", "start", "ready", "restart", "stop_signal", "sighup", "checks"} {
+	for _, key := range []string{"idle", "start", "ready", "restart", "stop_signal", "stop_scope", "sighup", "checks"} {
 		if !u.r.isWritten("app." + key) {
 			continue
 		}

@@ -147,12 +147,17 @@ func (p *Process) end(i *instance) {
 		i.tree.signalGroup(syscall.SIGINT)
 		interrupted = true
 	}
-	if interrupted {
+	afterCommand := func() {}
+	switch {
+	case interrupted:
 		i.tree.signalUninterrupted(p.options.StopSignal)
-	} else {
+	case p.options.StopFirst && !byItself:
+		i.tree.signalFirst(p.options.StopSignal)
+		afterCommand = func() { i.tree.signal(p.options.StopSignal) }
+	default:
 		i.tree.signal(p.options.StopSignal)
 	}
-	inTime := p.awaitTree(i)
+	inTime := p.awaitTree(i, afterCommand)
 	if !inTime {
 		i.tree.kill()
 	}
@@ -162,13 +167,14 @@ func (p *Process) end(i *instance) {
 }
 
 // awaitTree waits until the command and its descendants have ended, and reports false if their time
-// is over first.
-func (p *Process) awaitTree(i *instance) bool {
+// is over first. It calls afterCommand when the command itself has ended.
+func (p *Process) awaitTree(i *instance, afterCommand func()) bool {
 	began, limit := time.Now(), time.After(p.options.Stop)
 	var look <-chan time.Time
 	for ended := i.ended; ; {
 		select {
 		case <-ended:
+			afterCommand()
 			ended, look = nil, time.After(0)
 		case <-look:
 			if !i.tree.alive() {

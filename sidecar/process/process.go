@@ -53,6 +53,8 @@ type Options struct {
 	StopSignal syscall.Signal // 0: SIGTERM
 	Terminal   *Terminal      // nil: the command is never in the foreground of one
 
+	StopFirst bool // the command's descendants get the stop signal only after the command has ended
+
 	Restart  bool // start the command again after it has ended by itself
 	OnDemand bool // start the command only after Wake, also after it has ended by itself; failed starts are retried
 

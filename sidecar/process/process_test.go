@@ -143,6 +143,25 @@ func TestStopEndsTheWholeProcessGroup(t *testing.T) {
 	poll.Until(t, "its child has ended", func() bool { return errors.Is(syscall.Kill(child, 0), syscall.ESRCH) || isZombie(child) })
 }
 
+func TestWithStopFirstOnlyChildrenThatOutliveTheCommandGetTheSignal(t *testing.T) {
+	t.Parallel()
+	const script = `(touch "$1/job"; until test -e "$1/finish"; do sleep 0.01; done) & job=$!
+		(trap 'touch "$1/asked"; exit' TERM; touch "$1/left"; while :; do sleep 0.01; done) &
+		trap 'touch "$1/finish"; wait $job; exit $?' TERM
+		until test -e "$1/job" -a -e "$1/left"; do sleep 0.01; done; ` + serve
+	r := start(t, script, func(o *process.Options) { o.StopFirst = true })
+	r.await("starting running")
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	r.Stop(ctx)
+	if exit := <-r.ended; exit.Code() != 0 || exit.Killed {
+		t.Errorf("the command, which exits with the code of its job: %+v", exit)
+	}
+	if _, err := os.Stat(filepath.Join(r.folder, "asked")); err != nil {
+		t.Errorf("the child that was left got no stop signal: %v", err)
+	}
+}
+
 func isZombie(pid int) bool {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	return err == nil && strings.Contains(string(text), ") Z ")

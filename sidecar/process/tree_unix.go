@@ -100,6 +100,12 @@ func (t *tree) signalUninterrupted(s syscall.Signal) {
 	}
 }
 
+// signalFirst sends a signal to the command alone.
+func (t *tree) signalFirst(s syscall.Signal) {
+	t.members() // remembers those that the command's end would leave without a parent
+	signalAndResume(t.root, s)
+}
+
 func (t *tree) signalGroup(s syscall.Signal) { signalAndResume(-t.root, s) }
 
 func (t *tree) signalRoot(s os.Signal) {

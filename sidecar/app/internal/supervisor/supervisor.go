@@ -80,7 +80,7 @@ func New(c *config.Config, options Options) (*Supervisor, error) {
 	command, err := process.New(process.Options{
 		Command: c.Process.Command, Env: s.env, MoreEnv: options.Variables,
 		Ready: s.hasStarted, Occupied: s.occupied, Start: c.Process.Start, Stop: c.Shutdown.Grace,
-		StopSignal: c.Process.StopSignal, Terminal: options.Terminal,
+		StopSignal: c.Process.StopSignal, StopFirst: c.Process.StopScope == config.StopFirst, Terminal: options.Terminal,
 		Restart: c.Process.Restart == config.RestartAlways, OnDemand: c.Process.Idle > 0, OnChange: s.changed,
 	})
 	if err != nil {
