@@ -20,7 +20,7 @@ func (p *project) connect(m *member, members []*member, outbound bool) (hosts []
 			continue
 		}
 		names := p.namesOf(called.service, m.service)
-		why := m.whyDirect(called, names)
+		why := p.whyDirect(m, called, names)
 		switch keptAddress := m.kept.callAddress(called.name); {
 		case keptAddress.IsValid() && !m.service.hasHost(called.Service): // the user's choice
 			m.noteTakenPort(called, keptAddress)
@@ -63,15 +63,18 @@ func (m *member) noteTakenPort(called *member, call netip.AddrPort) {
 
 // whyDirect returns the reason why the member's calls to another, which has these names, must not pass its
 // sidecar, or "". It leaves out a common port if the outbound listener can take the calls.
-func (m *member) whyDirect(called *member, names []string) string {
+func (p *project) whyDirect(m, called *member, names []string) string {
 	if m.service.hasHost(called.Service) {
 		return "its extra_hosts has an address for that name"
+	}
+	if others := p.othersNamed(called.Service, called.service, m.service); len(others) > 0 {
+		return "that name also leads to " + strings.Join(others, ", ")
 	}
 	own := m.ports()
 	if called.Port != m.Port && own[called.Port] {
 		return fmt.Sprintf("%s exposes or publishes port %d too", m.Service, called.Port)
 	}
-	for _, port := range slices.Sorted(maps.Keys(called.service.declaredPorts())) {
+	for _, port := range slices.Sorted(maps.Keys(called.ports())) {
 		if port != called.Port && own[port] { // the name would lead to the caller's own app
 			return fmt.Sprintf("both have port %d, where %s would reach itself", port, m.Service)
 		}
@@ -108,12 +111,26 @@ func (r *process) commandLine() string {
 
 // otherPortOf returns a port other than the given one that the settings name with a host, or "".
 func (r *process) otherPortOf(host string, port int) string {
-	address := regexp.MustCompile(`(?:^|[/@=,\s"'])` + regexp.QuoteMeta(host) + `:(\d+)(?:$|[/,;?\s"'])`)
+	const end = `(?:$|[/,;?\s"'])`
+	address := regexp.MustCompile(`(?:^|[/@=,\s"'])` + regexp.QuoteMeta(host) + `:(\d+)` + end)
+	withoutPort := regexp.MustCompile(`\b(?:http|ws)(s?)://(?:[^\s/@]*@)?` + regexp.QuoteMeta(host) + end)
+	var ports []string
 	for _, text := range append(r.variables.values(), r.commandLine()) {
 		for _, found := range address.FindAllStringSubmatch(text, -1) {
-			if found[1] != strconv.Itoa(port) {
-				return found[1]
-			}
+			ports = append(ports, found[1])
+		}
+		for _, found := range withoutPort.FindAllStringSubmatch(text, -1) {
+			ports = append(ports, map[string]string{"": "80", "s": "443"}[found[1]])
+		}
+	}
+	for _, v := range r.variables {
+		if prefix, isHost := strings.CutSuffix(v.name, "_HOST"); isHost && v.value == host {
+			ports = append(ports, r.variables.value(prefix+"_PORT"))
+		}
+	}
+	for _, other := range ports {
+		if other != "" && other != strconv.Itoa(port) {
+			return other
 		}
 	}
 	return ""
@@ -143,14 +160,19 @@ func (p *project) namesOf(s, caller *service) []string {
 	var names, resolved []string
 	for _, name := range s.namesFor(caller) {
 		host := s.resolve(name)
-		isShared := slices.ContainsFunc(p.services, func(other *service) bool {
-			return other != s && slices.ContainsFunc(other.namesFor(caller), func(n string) bool { return other.resolve(n) == host })
-		})
+		isShared := len(p.othersNamed(host, s, caller)) > 0
 		if isOwn := name == s.name || host != "" && host != "localhost" && !isShared; isOwn && !slices.Contains(resolved, host) {
 			names, resolved = append(names, name), append(resolved, host)
 		}
 	}
 	return names
+}
+
+// othersNamed returns the services other than s that a caller reaches by a name.
+func (p *project) othersNamed(host string, s, caller *service) []string {
+	return p.names(func(other *service) bool {
+		return other != s && slices.ContainsFunc(other.namesFor(caller), func(n string) bool { return other.resolve(n) == host })
+	})
 }
 
 // namesFor returns the names by which a caller reaches the service, as written.

@@ -47,6 +47,12 @@ func TestCallsThatWouldWorkDifferentlyStayDirect(t *testing.T) {
 		"command: dockerize -wait tcp://orders:81 serve":                              "it waits for orders:81",
 		"command: sh -c 'wait-for $$TO; serve'\n    environment: { TO: 'orders:81' }": "it waits for orders:81",
 		"environment: { WAIT_HOSTS: 'db:5432, orders:81' }":                           "it waits for orders:81",
+		"environment: { URL: 'http://orders/v1' }":                                    "it also uses orders:80,",
+		"command: serve --to wss://me:secret@orders":                                  "it also uses orders:443,",
+		"environment: { ORDERS_HOST: orders, ORDERS_PORT: 9090 }":                     "it also uses orders:9090",
+		"environment: { ORDERS_HOST: orders, ORDERS_PORT: 81 }":                       "",
+		"environment: { A_HOST: orders, URL: 'http://orders.example/' }":              "",
+		"networks: { default: { aliases: [orders] } }":                                "that name also leads to shop",
 		"env_file: other.env":                                                          "it also uses orders:9090",
 		"environment: { DB: 'postgres://orders:1234@db/' }":                            "",
 		"expose: [81]":                                                                 "shop exposes or publishes port 81 too",
@@ -73,6 +79,23 @@ func TestANameNeverLeadsBackToTheCaller(t *testing.T) {
 		t.Errorf("shop:81 leads to the app of orders:%s", block(services.get("orders"), ""))
 	}
 	expectLines(t, result.Bypass, "where orders would reach itself")
+}
+
+func TestAPortThatOnlyTheImagesExposeDoesNotLeadBackToTheCaller(t *testing.T) {
+	t.Parallel()
+	o := Options{Inspect: images(Image{Cmd: []string{"serve"}, ExposedPorts: map[string]struct{}{"9090/tcp": {}}})}
+	services, result := attachServices(t, shopWith(""), o, Target{"shop", 80}, Target{"orders", 81})
+	if services.section("shop").has("extra_hosts") {
+		t.Errorf("orders:9090 leads to the app of shop:%s", block(services.get("shop"), ""))
+	}
+	expectLines(t, result.Bypass, "both have port 9090, where shop would reach itself")
+}
+
+func TestInitSaysWhatChangesForCalls(t *testing.T) {
+	t.Parallel()
+	files := map[string]string{"compose.yaml": "services: { shop: {}, orders: {}, helper: { network_mode: 'service:shop' } }"}
+	_, result := attachServices(t, files, Options{}, Target{"shop", 80}, Target{"orders", 81})
+	expectLines(t, result.Notes, "helper shares the network of shop", "no longer listen on these ports: 81", "list them under expose", "clusters.app.timeouts", "Require local")
 }
 
 func TestAppsOnOnePortKeepIt(t *testing.T) {

@@ -58,5 +58,5 @@ func TestAnEditedConfigurationWinsOverTheProject(t *testing.T) {
 	if s := services.section("shop"); s.has("environment") || s.get("stop_grace_period") != "14s" {
 		t.Error(block(s, ""))
 	}
-	expectLines(t, result.Notes, "shop had 10s to stop", "app.sighup: forward", "/dev/stderr")
+	expectLines(t, result.Notes, "shop had 10s to stop", "app.sighup: forward", "app.stop_scope: first", "/dev/stderr")
 }

@@ -69,6 +69,9 @@ func (r *process) noteKept() {
 	if r.kept.get("app", "sighup") == nil {
 		r.note("`kill -s HUP` reloads the sidecar of %s; to send it to the app, write app.sighup: forward in its outrider.yaml", r.Service)
 	}
+	if r.kept.get("app", "stop_scope") == nil {
+		r.note("all processes of %s get the stop signal; to send it only to the first, as Docker does, write app.stop_scope: first in its outrider.yaml", r.Service)
+	}
 	if r.kept.get("log", "access") == nil {
 		r.note("the sidecar of %s logs failed requests to standard output; to leave that to the app, write log.access.file: /dev/stderr in its outrider.yaml", r.Service)
 	}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -49,6 +50,7 @@ func Services(file string, text []byte, targets []Target, o Options) (*Override,
 			keys, sidecar.Dashboard = keys.with("ports", []any{published}), true
 		}
 		m.noteLimits(len(members) > 1)
+		m.noteJoiners(p.joiners(m.service))
 		services = services.with(m.Service, keys)
 		result.Forms[m.Service] = Joined
 		result.URLs = append(result.URLs, urlOf(m.service.published(), m.Port))
@@ -56,7 +58,10 @@ func Services(file string, text []byte, targets []Target, o Options) (*Override,
 	}
 	if len(members) > 1 {
 		result.Notes = append(result.Notes, "among these services, a name now leads only to the port that you named for it",
-			"that port accepts connections at once, so a script that waits for it no longer waits; use depends_on with condition: service_healthy")
+			"that port accepts connections at once, so a script that waits for it no longer waits; use depends_on with condition: service_healthy",
+			"an app cannot listen on the port of a service that it calls; if an app has further ports, list them under expose, and run init again",
+			"a call fails if the app takes over 60s to respond, or a stream is silent for 5m; to allow more, set clusters.app.timeouts for the called service",
+			"an app gets calls from its own address, so a rule such as Apache's `Require local` admits them, also those that a gateway forwards; write `Require ip 127.0.0.1 ::1`")
 	}
 	result.Notes = append(result.Notes, admins.notes()...)
 	result.Text, result.Bypass = writeShared(o, providers, services), p.meshBypass(members, targets)
@@ -135,6 +140,20 @@ func (p *project) meetingPoint(members []*member) (network, join string, err err
 		return common[max(own, 0)], gossipAlias + "-" + strings.ReplaceAll(p.name, "_", "-"), nil
 	}
 	return common[own], gossipAlias, nil
+}
+
+// noteJoiners notes what changes for the services that share the member's network, and so its hosts file.
+func (m *member) noteJoiners(joiners []string) {
+	var ports []string
+	for _, call := range m.calls {
+		if port := strconv.Itoa(int(call.Address.Port())); call.Address.IsValid() && !slices.Contains(ports, port) {
+			ports = append(ports, port)
+		}
+	}
+	if len(joiners) > 0 && len(ports) > 0 {
+		m.note("%s shares the network of %s, so its calls count as those of %[2]s, and it can no longer listen on these ports: %s",
+			strings.Join(joiners, ", "), m.Service, strings.Join(ports, " "))
+	}
 }
 
 // noteLimits notes what the member's own settings rule out.

@@ -6,6 +6,7 @@ app:               # its command is in the override file
   idle: 0          # 5m: stop {{ .Service }} after that time without requests; the next one starts it
   restart: never   # always: start it again when it ends
   sighup: forward  # to the app; the sidecar notices changed files by itself
+  stop_scope: first   # as in Docker, only the first process of {{ .Service }} gets the stop signal
 
 # Standard output belongs to {{ .Service }}.
 log: { access: { file: /dev/stderr } }

@@ -10,6 +10,7 @@ app:
   address: none   # a worker, which gets no calls
 {{- end }}
   sighup: forward   # to the app; the sidecar notices changed files by itself
+  stop_scope: first   # as in Docker, only the first process of {{ .Service }} gets the stop signal
 
 # Standard output belongs to {{ .Service }}.
 log: { access: { file: /dev/stderr } }
