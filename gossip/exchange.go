@@ -77,6 +77,7 @@ func (m *Mesh) exchange(a netip.AddrPort) {
 	before := m.count()
 	_, err := m.list().Join([]string{a.String()})
 	m.mu.Lock()
+	m.exchanged = m.exchanged || err == nil && m.peers.count() > 0
 	if c := m.contacts[a]; c != nil {
 		_, member := m.peers.at(a)
 		c.exchanging, c.anonymous = false, err == nil && c.owner == "" && !member && m.peers.count() > 0

@@ -80,7 +80,7 @@ func (s *socket) work(over <-chan struct{}) {
 		for used := time.Duration(0); ; j = <-s.jobs {
 			time.Sleep(j.cost * time.Duration(s.host.slowdown.Load()))
 			close(j.done)
-			time.Sleep(time.Nanosecond) // so that its goroutine can ask for the next
+			time.Sleep(time.Microsecond) // so that its goroutine can ask for the next
 			if used += j.cost; used >= timeSlice || len(s.jobs) == 0 {
 				break
 			}

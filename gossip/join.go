@@ -108,12 +108,13 @@ func (m *Mesh) search(ctx context.Context, addresses []netip.AddrPort) {
 }
 
 // recognizes reports whether an address leads to this sidecar or to a member. A sidecar without peers trusts
-// no alias: a load balancer may have sent its greeting back to it. The caller holds mu.
+// no alias: a load balancer may have sent its greeting back to it. Before its first exchange it trusts no member
+// either: gossip for a former process at its address may have told it of a part of the group. The caller holds mu.
 func (m *Mesh) recognizes(a netip.AddrPort) bool {
-	if _, member := m.peers.at(a); member || a == m.address {
+	if _, member := m.peers.at(a); member && m.exchanged || a == m.address {
 		return true
 	}
-	return m.isAlias(a) && m.peers.count() > 0
+	return m.isAlias(a) && m.exchanged && m.peers.count() > 0
 }
 
 // isAlias reports whether a contact has led to this sidecar or to a member. The caller holds mu.

@@ -89,6 +89,7 @@ type Mesh struct {
 
 	mismatches mismatches
 	syncAt     netip.AddrPort // where the next exchange of members is due; zero if none is
+	exchanged  bool           // all members and claims, at least once
 	rng        *rand.Rand
 }
 

@@ -261,6 +261,9 @@ func tunedMesh(t *testing.T, tune func(*memberlist.Config), names ...string) []*
 			o.Join = append(o.Join, n.Address().String())
 		}
 		nodes = append(nodes, run(t, o, tune))
+		if len(o.Join) > 1 { // the sidecar itself would leave it to gossip to tell most of them
+			_, _ = nodes[len(nodes)-1].list().Join(o.Join)
+		}
 	}
 	acquainted(t, nodes...)
 	return nodes
