@@ -162,7 +162,7 @@ func TestAFailedScriptGoesToTheClusterOfOnError(t *testing.T) {
 const stuck = `
 function route(req) {
   if (req.path !== '/stuck') return 'two';
-  new Array(1500).fill(new Array(1000).fill(0.1)).sort();
+  new Array(10000).fill('é'.repeat(1e5)).sort();
   return 'one';
 }
 `
