@@ -111,3 +111,18 @@ func TestTruncatedResponsesAreFailures(t *testing.T) {
 		t.Errorf("the problem is %+v", p)
 	}
 }
+
+func TestARetriedServerErrorCountsOnce(t *testing.T) {
+	t.Parallel()
+	one := newBackends(t, "one-a", "one-b")
+	one[0].does(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) })
+	s := start(t, twoClusters(one, newBackends(t, "two-a"), seldom+"\n    retry_on: [503]")+withAdmin)
+	s.awaitReady()
+	for range 4 {
+		s.ask("/one/")
+	}
+	b := s.awaitFailed(0, 4).Backends[0]
+	if b.Retried == 0 || b.Recent.Requests != b.Retried || b.Recent.Failed != b.Retried {
+		t.Errorf("the backend is %+v, lately %+v", b, b.Recent)
+	}
+}

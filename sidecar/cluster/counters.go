@@ -22,6 +22,7 @@ type Counters struct {
 	Retried   atomic.Uint64 // requests that failed here and were retried
 
 	ServerErrors atomic.Uint64 // responses with status 500 or higher, or with a gRPC server error
+	RetriedOther atomic.Uint64 // of Retried, those that ServerErrors does not count
 	Unanswered   atomic.Uint64 // requests that the client or their own deadline ended before the response
 
 	TCPSent, TCPReceived atomic.Uint64 // bytes to and from the backend, on connections of TCP listeners

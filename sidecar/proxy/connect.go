@@ -87,6 +87,7 @@ func (x *forwarding) dialBoth(first, second *dialing) error {
 func (x *forwarding) moveTo(b, failed *cluster.Backend, why error) {
 	x.recordFailed(failed, connectFailed(failed, why))
 	failed.Counters().Retried.Add(1)
+	failed.Counters().RetriedOther.Add(1)
 	x.server.counts.retried(dispatch.Failure{Reason: dispatch.ConnectTimeout, Phase: dispatch.Connecting}, false)
 	x.beginAttempt(b)
 }

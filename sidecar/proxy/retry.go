@@ -34,6 +34,9 @@ func (x *forwarding) nextAttempt(f dispatch.Failure) dispatch.Attempt {
 func (x *forwarding) beginRetry(f dispatch.Failure, cause error, resent bool) {
 	b := x.up.backend
 	x.recordFailed(b, cause)
+	if !x.up.responded || x.resp.Status < http.StatusInternalServerError {
+		b.Counters().RetriedOther.Add(1)
+	}
 	if x.up.responded {
 		x.discardResponse()
 	} else {

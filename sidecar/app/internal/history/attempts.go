@@ -31,13 +31,13 @@ type attemptCounts struct {
 	ended   uint32 // lags behind tried while requests are in progress
 	failed  uint32 // of ended, those with a server error, or without a complete response
 	broken  uint32 // of failed, those in which the connection failed or timed out
-	retried uint32 // of broken, those that were retried
+	retried uint32 // of failed, those that were retried
 }
 
 func countsOf(b *cluster.Backend) attemptCounts {
 	n := b.Counters()
 	retried := n.Retried.Load()
-	broken := retried + n.Failures.Load()
+	broken := n.RetriedOther.Load() + n.Failures.Load()
 	failed := broken + n.ServerErrors.Load() + n.Unanswered.Load()
 	tried := uint32(n.Requests.Load())
 	return attemptCounts{tried, tried - uint32(n.InFlight.Load()), uint32(failed), uint32(broken), uint32(retried)}
