@@ -90,6 +90,9 @@ func (s *sockets) receive() {
 			}
 			continue
 		}
+		if n == 0 {
+			continue // a test whether the port is open, such as that of outrider doctor
+		}
 		select {
 		case s.packets <- &memberlist.Packet{Buf: slices.Clone(buf[:n]), From: from, Timestamp: time.Now()}:
 		case <-s.ctx.Done():
