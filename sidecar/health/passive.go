@@ -74,16 +74,20 @@ const (
 // ejection that ends before that turn leads back there.
 type ejection struct {
 	stage     stage
-	until     time.Time   // end of the ejection
-	turn      time.Time   // no trial before then
-	failures  []time.Time // within the window, the oldest first; at most Passive.Failures
-	uncertain time.Time   // last failure that was not a refused connection
-	reasons   reasons     // of these failures
-	ejections int         // in a row
-	back      time.Time   // when the last trial succeeded
+	until     time.Time       // end of the ejection
+	turn      time.Time       // no trial before then
+	failures  []failedRequest // within the window, the oldest first; at most Passive.Failures
+	uncertain time.Time       // last failure that was not a refused connection
+	ejections int             // in a row
+	back      time.Time       // when the last trial succeeded
 	duration  time.Duration
 	reason    string // for the operator
 	refused   bool   // only refused connections led to it: a connection ends it
+}
+
+type failedRequest struct {
+	at     time.Time
+	reason string
 }
 
 // fail records a failure. mayEject reports whether the target may be ejected; certain is
@@ -92,30 +96,35 @@ func (e *ejection) fail(p Passive, ev Evidence, now time.Time, mayEject func(cer
 	if p.Failures == 0 || e.stage == ejected {
 		return // the request was in flight when the target was ejected
 	}
-	for len(e.failures) > 0 && now.Sub(e.failures[0]) >= p.Window {
+	for len(e.failures) > 0 && now.Sub(e.failures[0].at) >= p.Window {
 		e.failures = e.failures[1:]
 	}
-	if len(e.failures) == 0 {
-		e.reasons = nil
-	}
-	e.failures, e.reasons = append(e.failures, now), e.reasons.add(ev.Reason)
+	e.failures = append(e.failures, failedRequest{now, ev.Reason})
 	if ev.Kind != ConnectRefused {
 		e.uncertain = now
 	}
-	certain := e.uncertain.Before(e.failures[0])
+	certain := e.uncertain.Before(e.failures[0].at)
 	switch {
 	case e.stage == onTrial:
-		e.eject(p, now, fmt.Sprintf("%s on trial", e.reasons))
+		e.eject(p, now, fmt.Sprintf("%s on trial", e.reasons()))
 		e.refused = certain
 	case e.stage == suspected && !certain && mayEject(false):
 		e.eject(p, now, fmt.Sprintf("%s, and peers report the same", ev.Reason))
 		e.refused = false
 	case len(e.failures) >= p.Failures && mayEject(certain):
-		e.eject(p, now, fmt.Sprintf("%s in %v", e.reasons, p.Window))
+		e.eject(p, now, fmt.Sprintf("%s in %v", e.reasons(), p.Window))
 		e.refused = certain
 	case len(e.failures) >= p.Failures:
 		e.failures = e.failures[1:]
 	}
+}
+
+// reasons returns the reasons of the failures that count.
+func (e *ejection) reasons() (all reasons) {
+	for _, f := range e.failures {
+		all = all.add(f.reason)
+	}
+	return all
 }
 
 func (e *ejection) eject(p Passive, now time.Time, why string) {
@@ -124,7 +133,7 @@ func (e *ejection) eject(p Passive, now time.Time, why string) {
 	e.stage, e.until, e.turn = ejected, now.Add(e.duration), time.Time{}
 	e.reason = fmt.Sprintf("%s, for %v", why, e.duration)
 	e.ejections++
-	e.failures, e.reasons = nil, nil
+	e.failures = nil
 }
 
 // suspect makes the target suspected until its turn for a trial.
@@ -173,7 +182,7 @@ func (e *ejection) startTrial(now time.Time) {
 // endEarly forgets earlier failures and brings the trial forward: checks have seen the target
 // fail and recover since, so it was restarted, or it has responded to a peer.
 func (e *ejection) endEarly(now time.Time) {
-	e.failures, e.reasons, e.turn = nil, nil, now
+	e.failures, e.turn = nil, now
 	if e.stage == ejected {
 		e.stage = onTrial
 	}
@@ -192,7 +201,7 @@ func (e *ejection) due() time.Time {
 
 // cancel ends the ejection or trial at once.
 func (e *ejection) cancel() {
-	e.stage, e.failures, e.reasons = serving, nil, nil
+	e.stage, e.failures = serving, nil
 }
 
 // adopt applies other settings. A running ejection continues unless Passive is now off.

@@ -427,3 +427,27 @@ func TestOneOfTwoMayBeEjectedAndTheLastNever(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEjectionNamesOnlyTheFailuresThatCount(t *testing.T) {
+	t.Parallel()
+	for name, row := range map[string]struct {
+		earlier time.Duration // between the first five failures
+		allowed bool          // whether those may eject the target
+	}{
+		"earlier ones have expired":       {3 * time.Second, true},
+		"earlier ones could not eject it": {0, false},
+	} {
+		var e ejection
+		now := time.Now()
+		for range 5 {
+			e.fail(standard(), reset(), now, func(bool) bool { return row.allowed })
+			now = now.Add(row.earlier)
+		}
+		for range 5 {
+			e.fail(standard(), reset(), now, func(bool) bool { return true })
+		}
+		if e.reason != "5x reset in 10s, for 10s" {
+			t.Errorf("%s: the reason is %q", name, e.reason)
+		}
+	}
+}
