@@ -84,7 +84,7 @@ type BackendHealth struct {
 
 // OwnEvidence summarizes the results of a sidecar's own checks and requests.
 type OwnEvidence struct {
-	Well   bool    `json:"well"`                // the last result was good, or there is none
+	Well   bool    `json:"well"`                // the last result was good or there is none, and the backend is not ejected
 	Bad    int     `json:"bad"`                 // consecutive bad results
 	Reason string  `json:"reason"`              // of the last bad result; empty if there was none
 	Source string  `json:"source"`              // of the last bad result: check or traffic

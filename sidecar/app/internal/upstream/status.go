@@ -105,7 +105,8 @@ func backendHealth(b *cluster.Backend, h health.Status, now time.Time) admin.Bac
 		Shared: h.Endpoint != health.Endpoint{}, Claims: []admin.ClaimStatus{}, Claimed: h.Claimed, Contested: h.Contested,
 		DeafFor: admin.Seconds(max(h.IgnoreUntil.Sub(now), 0)),
 		Own: admin.OwnEvidence{
-			Well: h.Streak.Bad == 0 && !h.Streak.Down, Bad: h.Streak.Bad, Reason: h.Reason, Source: h.Source.String(), Age: admin.Seconds(-time.Second),
+			Well: h.Streak.Bad == 0 && !h.Streak.Down && h.Until.IsZero(), Bad: h.Streak.Bad,
+			Reason: h.Reason, Source: h.Source.String(), Age: admin.Seconds(-time.Second),
 		},
 	}
 	if !h.LastCheck.IsZero() {
@@ -114,14 +115,14 @@ func backendHealth(b *cluster.Backend, h health.Status, now time.Time) admin.Bac
 	for _, c := range h.Claims {
 		s.Claims = append(s.Claims, admin.ClaimStatus{Peer: c.Peer, State: c.State.String(), Kind: c.Kind.String(), Age: admin.Seconds(now.Sub(c.Made))})
 	}
-	s.Why = why(s)
+	s.Why = why(s, ownResult(h))
 	return s
 }
 
 // why summarises the verdict on a backend and its evidence: "10.0.0.7:80 down: failing here
 // (refused), last checked 1.2 s ago; api-2 says down (0.4 s ago); contested".
-func why(s admin.BackendHealth) string {
-	parts := []string{own(s.Own)}
+func why(s admin.BackendHealth, result string) string {
+	parts := []string{result + ", " + lastChecked(s.Own.Age)}
 	for _, c := range s.Claims {
 		parts = append(parts, fmt.Sprintf("%s says %s (%s ago)", c.Peer, c.State, ago(c.Age)))
 	}
@@ -134,19 +135,24 @@ func why(s admin.BackendHealth) string {
 	return fmt.Sprintf("%s %s: %s", s.Address, s.State, strings.Join(parts, "; "))
 }
 
-// own describes this sidecar's evidence. A failure may come from a check or from a request.
-func own(o admin.OwnEvidence) string {
-	result := "no failures here"
-	switch {
-	case !o.Well && o.Bad > 1:
-		result = fmt.Sprintf("failing here (%d x %s)", o.Bad, o.Reason)
-	case !o.Well:
-		result = fmt.Sprintf("failing here (%s)", o.Reason)
+// ownResult describes this sidecar's evidence. A failure may come from a check or from a request.
+func ownResult(h health.Status) string {
+	switch ejected := !h.Until.IsZero(); {
+	case h.Streak.Bad > 1 && !ejected: // the reason of an ejection has its own count
+		return fmt.Sprintf("failing here (%d x %s)", h.Streak.Bad, h.Reason)
+	case h.Streak.Bad > 0 || h.Streak.Down || ejected:
+		return fmt.Sprintf("failing here (%s)", h.Reason)
+	case h.State == cluster.Trial:
+		return "the next request decides"
 	}
-	if o.Age < 0 {
-		return result + ", not checked"
+	return "no failures here"
+}
+
+func lastChecked(age admin.Seconds) string {
+	if age < 0 {
+		return "not checked"
 	}
-	return fmt.Sprintf("%s, last checked %s ago", result, ago(o.Age))
+	return fmt.Sprintf("last checked %s ago", ago(age))
 }
 
 // ago formats a duration: 0.4 s, 12 s.

@@ -1,0 +1,29 @@
+package upstream
+
+import (
+	"testing"
+	"time"
+
+	"outrider/sidecar/cluster"
+	"outrider/sidecar/health"
+)
+
+func TestOwnEvidenceIncludesEjections(t *testing.T) {
+	t.Parallel()
+	const ejection = "5x timeout in 10s, for 10s"
+	until := time.Now()
+	for _, row := range []struct {
+		status health.Status
+		want   string
+	}{
+		{health.Status{State: cluster.Up, Reason: "reset"}, "no failures here"},
+		{health.Status{State: cluster.Down, Reason: "refused", Streak: health.Streak{Bad: 2, Down: true}}, "failing here (2 x refused)"},
+		{health.Status{State: cluster.Down, Reason: ejection, Until: until}, "failing here (" + ejection + ")"},
+		{health.Status{State: cluster.Down, Reason: ejection, Until: until, Streak: health.Streak{Bad: 2}}, "failing here (" + ejection + ")"},
+		{health.Status{State: cluster.Trial, Reason: "reset"}, "the next request decides"},
+	} {
+		if got := ownResult(row.status); got != row.want {
+			t.Errorf("%+v: got %q, want %q", row.status, got, row.want)
+		}
+	}
+}
