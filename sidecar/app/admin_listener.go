@@ -49,6 +49,8 @@ type Token struct {
 	// Publish writes the token to the place where the command line looks for it. It is called
 	// after the listener was opened. After an error the sidecar runs on. Optional.
 	Publish func() error
+	// Withdraw is called when a reload closes the listener. Optional.
+	Withdraw func()
 }
 
 // newAdminListeners returns the status and admin listeners of a configuration. It reuses those
@@ -119,7 +121,16 @@ func (a *App) startAdminListener(d *adminListener) {
 	})
 }
 
-func (d *adminListener) stop() { d.server.stop() }
+func (d *adminListener) stop() {
+	d.server.stop()
+	d.withdrawToken()
+}
+
+func (d *adminListener) withdrawToken() {
+	if d.token.Withdraw != nil {
+		d.token.Withdraw()
+	}
+}
 
 // publishTokens publishes the tokens of the listeners that were opened. Without a place for them,
 // such as in a container with a read-only file system, requests are served all the same.

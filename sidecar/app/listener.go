@@ -226,6 +226,9 @@ func (e *listeners) close() {
 	for _, socket := range e.sockets() {
 		_ = socket.Close()
 	}
+	for _, d := range e.admin {
+		d.withdrawToken()
+	}
 }
 
 // log writes a line for each listener.

@@ -18,6 +18,7 @@ import (
 // adminToken provides the tokens of the running sidecar's admin listener.
 type adminToken struct {
 	generated string // "" until it is needed
+	locks     tokenLocks
 }
 
 // load returns the token in the configured file, if there is one, and a generated one that
@@ -27,19 +28,20 @@ func (t *adminToken) load(c config.Admin) (app.Token, error) {
 	if t.generated == "" {
 		t.generated = admin.NewToken()
 	}
-	publish := func() error { return publishToken(c.Listen, t.generated) }
+	publish := func() error { return t.publish(c.Listen) }
+	withdraw := func() { t.locks.release(c.Listen) }
 	if c.TokenFile == "" {
-		return app.Token{Text: t.generated, Publish: publish}, nil
+		return app.Token{Text: t.generated, Publish: publish, Withdraw: withdraw}, nil
 	}
 	text, err := configuredToken(c.TokenFile)
-	return app.Token{Text: text, Local: t.generated, Publish: func() error {
+	return app.Token{Text: text, Local: t.generated, Withdraw: withdraw, Publish: func() error {
 		_ = publish() // commands that can read the configured file work without it
 		return nil
 	}}, err
 }
 
-// publishToken writes the token where publishedToken looks for it.
-func publishToken(listen, token string) error {
+// publish writes the generated token where publishedToken looks for it, and locks the file.
+func (t *adminToken) publish(listen string) error {
 	_, port, err := net.SplitHostPort(listen)
 	if err != nil {
 		return fmt.Errorf("admin.listen %q: %w", listen, err)
@@ -51,7 +53,12 @@ func publishToken(listen, token string) error {
 			return fmt.Errorf("directory for the admin token: %w", err)
 		}
 	}
-	return admin.WriteToken(filepath.Join(dir, tokenFile(port)), token)
+	path := filepath.Join(dir, tokenFile(port))
+	if err := admin.WriteToken(path, t.generated); err != nil {
+		return err
+	}
+	t.locks.hold(listen, path)
+	return nil
 }
 
 func tokenFile(port string) string { return "admin-" + port + ".token" }
@@ -85,13 +92,16 @@ func tokenDirs() []string {
 	return slices.Compact(dirs)
 }
 
-// publishedAddresses returns the addresses for which sidecars have published tokens. The
-// sidecars may have ended.
+// publishedAddresses returns the addresses for which running sidecars have published tokens. The
+// port of one that has ended may belong to another program.
 func publishedAddresses() []string {
 	var all []string
 	for _, dir := range tokenDirs() {
 		files, _ := filepath.Glob(filepath.Join(dir, tokenFile("*")))
 		for _, file := range files {
+			if !isTokenLocked(file) {
+				continue
+			}
 			port := strings.TrimSuffix(strings.TrimPrefix(filepath.Base(file), "admin-"), ".token")
 			all = append(all, net.JoinHostPort("127.0.0.1", port))
 		}

@@ -1,0 +1,74 @@
+package cli
+
+import (
+	"errors"
+	"os"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// tokenLocks holds a lock (flock(2)) on the token file of each open admin listener. The kernel
+// releases it however the process ends, so it tells commands which files are current.
+type tokenLocks struct {
+	mu    sync.Mutex
+	files map[string]*os.File // by admin.listen
+}
+
+// A command that tests the lock holds it for a moment.
+const (
+	lockAttempts = 20
+	lockPause    = 10 * time.Millisecond
+)
+
+// hold locks the token file of a listener. If that fails the token still works, but commands do
+// not list this sidecar.
+func (l *tokenLocks) hold(listen, path string) {
+	l.release(listen)
+	file, err := lockToken(path, syscall.LOCK_EX)
+	for attempts := 1; errors.Is(err, syscall.EWOULDBLOCK) && attempts < lockAttempts; attempts++ {
+		time.Sleep(lockPause)
+		file, err = lockToken(path, syscall.LOCK_EX)
+	}
+	if err != nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.files == nil {
+		l.files = make(map[string]*os.File)
+	}
+	l.files[listen] = file
+}
+
+func (l *tokenLocks) release(listen string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if file := l.files[listen]; file != nil {
+		_ = file.Close()
+		delete(l.files, listen)
+	}
+}
+
+// isTokenLocked reports whether a running sidecar holds the lock on a token file. It tries a shared
+// lock, so that commands do not mistake each other for a sidecar.
+func isTokenLocked(path string) bool {
+	file, err := lockToken(path, syscall.LOCK_SH)
+	if err == nil {
+		_ = file.Close()
+	}
+	return errors.Is(err, syscall.EWOULDBLOCK)
+}
+
+// lockToken opens and locks a file without waiting, even if it is a pipe.
+func lockToken(path string, how int) (*os.File, error) {
+	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(file.Fd()), how|syscall.LOCK_NB); err != nil {
+		_ = file.Close()
+		return nil, err
+	}
+	return file, nil
+}
