@@ -60,7 +60,7 @@ func checkIterations(nodes []any) {
 			if field.Type != reflect.TypeFor[ast.BindingTarget]() {
 				continue
 			}
-			if pattern, ok := value.Interface().(*ast.ArrayPattern); ok && pattern.Rest != nil && !declared[pattern] {
+			if pattern, ok := reflect.TypeAssert[*ast.ArrayPattern](value); ok && pattern.Rest != nil && !declared[pattern] {
 				value.Set(reflect.ValueOf(throughRest(pattern)))
 			}
 		}
