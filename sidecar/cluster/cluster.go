@@ -51,6 +51,9 @@ type Policy struct {
 	// and one that a replica has not processed goes to another without counting as a retry.
 	Sidecars bool
 
+	// Nonlocal tells that the backend runs on this host, and must not take its clients for local ones.
+	Nonlocal bool
+
 	// AnyUpgrade also forwards the upgrades of requests with a body, and those to h2c. After
 	// one to h2c, the client sends the backend requests that nothing here sees.
 	AnyUpgrade bool

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"outrider/sidecar/internal/nonlocal"
 )
 
 // Process configures the command that runs the app.
@@ -200,6 +202,7 @@ func (u *validator) process() {
 	c.App = ownAddress(written)
 	if c.appOnAll = isOnAllAddresses(written); c.appOnAll {
 		c.App = u.onNetwork(strings.TrimPrefix(written, allAddresses+":"))
+		u.reserveLoopback()
 	}
 	if len(c.process.Command) == 0 {
 		u.withoutCommand()
@@ -236,6 +239,18 @@ func (u *validator) onNetwork(port string) string {
 		}
 	}
 	return net.JoinHostPort("localhost", port)
+}
+
+// reserveLoopback refuses a call on the address at which the app is reached: it would get the app's requests.
+func (u *validator) reserveLoopback() {
+	if u.c.Service == nil {
+		return
+	}
+	for _, call := range u.c.Service.Calls {
+		if host, _, _ := net.SplitHostPort(call.Address); host == nonlocal.Loopback {
+			u.r.fault(join("service.calls", call.Name), "the sidecar reaches the app at %s, because app.address begins with *; write another loopback address", host)
+		}
+	}
 }
 
 // worker completes the settings of an app without an address.

@@ -179,6 +179,13 @@ func TestAnAppOnAllAddressesIsReachedThroughTheNetworkAndKeepsPORT(t *testing.T)
 	}
 }
 
+func TestNoCallHasTheAddressOfAnAppOnAllAddresses(t *testing.T) {
+	_, err := loadWith("app: '*:8000'\nservice: { name: a, calls: { b: '127.255.255.254:8000' } }")
+	if err == nil || !strings.Contains(err.Error(), "reaches the app at 127.255.255.254") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestAWorkerHasNoCluster(t *testing.T) {
 	c, err := loadWith("outbound: on\napp: { address: none, command: [work] }", "PORT=3000")
 	if err != nil || c.App != "" || c.Process == nil || c.Cluster("app") != nil || !c.AppKeepsPORT() {

@@ -2,13 +2,16 @@ package proxy
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"net"
 	"syscall"
 	"time"
 
 	"outrider/sidecar/cause"
 	"outrider/sidecar/cluster"
+	"outrider/sidecar/internal/nonlocal"
 	"outrider/sidecar/netaddr"
 	"outrider/sidecar/proxy/internal/dispatch"
 	"outrider/sidecar/stream"
@@ -146,9 +149,16 @@ func (x *forwarding) newDialing(b *cluster.Backend) *dialing {
 	d.target.Addr, d.second = b.DialAddrs()
 	if remote := b.Remote(); remote != nil {
 		d.target.Connect = remote.Connect
+	} else if d.policy.Nonlocal {
+		d.target.Connect = d.connectNonlocal
 	}
 	d.attempt = d.server.loop.Dial(d.target, d.policy.Connect)
 	return d
+}
+
+// connectNonlocal connects to the target, which changes only between attempts.
+func (d *dialing) connectNonlocal(ctx context.Context) (net.Conn, error) {
+	return nonlocal.Dial(ctx, "tcp", d.target.Addr.String())
 }
 
 // wait waits until there is a result, and otherwise returns the errors of stream.Dialing.Wait.

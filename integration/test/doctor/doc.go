@@ -1,3 +1,4 @@
 // Package doctor tests the doctor in real network namespaces and mounts: a sidecar that
-// has lost its network, and a script that is mounted as a single file.
+// has lost its network, and a script that is mounted as a single file. It also tests how the sidecar
+// reaches an app through the address of such a namespace.
 package doctor

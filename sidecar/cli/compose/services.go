@@ -61,7 +61,7 @@ func Services(file string, text []byte, targets []Target, o Options) (*Override,
 			"that port accepts connections at once, so a script that waits for it no longer waits; use depends_on with condition: service_healthy",
 			"an app cannot listen on the port of a service that it calls; if an app has further ports, list them under expose, and run init again",
 			"a call fails if the app takes over 60s to respond, or a stream is silent for 5m; to allow more, set clusters.app.timeouts for the called service",
-			"an app gets calls from its own address, so a rule such as Apache's `Require local` admits them, also those that a gateway forwards; write `Require ip 127.0.0.1 ::1`")
+			"calls come from the container's own address; if an app listens on that alone, a rule such as Apache's `Require local` admits them, so let it listen on 0.0.0.0")
 	}
 	result.Notes = append(result.Notes, admins.notes()...)
 	result.Text, result.Bypass = writeShared(o, providers, services), p.meshBypass(members, targets)

@@ -14,6 +14,7 @@ import (
 
 	"outrider/sidecar/cause"
 	"outrider/sidecar/cluster"
+	"outrider/sidecar/internal/nonlocal"
 	"outrider/sidecar/netaddr"
 	"outrider/sidecar/process"
 )
@@ -145,6 +146,9 @@ func (s *Supervisor) connect(ctx context.Context) error {
 func (s *Supervisor) dial(ctx context.Context) (net.Conn, error) {
 	if path, isUnix := netaddr.CutPrefix(s.address, netaddr.UnixPrefix); isUnix {
 		return new(net.Dialer).DialContext(ctx, "unix", path)
+	}
+	if s.onAll {
+		return nonlocal.Dial(ctx, "tcp", s.address)
 	}
 	return new(net.Dialer).DialContext(ctx, "tcp", s.address)
 }

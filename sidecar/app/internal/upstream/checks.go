@@ -11,6 +11,7 @@ import (
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/config"
 	"outrider/sidecar/health"
+	"outrider/sidecar/internal/nonlocal"
 	"outrider/sidecar/proxyproto"
 )
 
@@ -173,6 +174,9 @@ func (u *Cluster) connector(b *cluster.Backend) health.Checker {
 func (u *Cluster) dialerOf(b *cluster.Backend) health.Dialer {
 	first, second := b.DialAddrs()
 	if !second.IsValid() {
+		if u.nonlocal {
+			return health.Dialer{Dial: nonlocal.Dial}
+		}
 		return health.Dialer{Dial: u.dial}
 	}
 	if second == b.Addr() {

@@ -35,6 +35,7 @@ func (u *Cluster) policy() *cluster.Policy {
 		SendProxy:           c.SendProxy.Version(),
 		AnyUpgrade:          c.Upgrades == config.UpgradesAny,
 		Protocol:            protocol(c),
+		Nonlocal:            u.nonlocal,
 		Cassette:            u.cassette,
 	}
 	if c.Check.Expect != "" { // the check may tell a primary from its replicas

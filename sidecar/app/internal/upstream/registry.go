@@ -127,6 +127,7 @@ type Cluster struct {
 	dial        dialFunc           // see Options.Dial
 
 	startedByOthers bool // it is the app next to this sidecar, which does not run it
+	nonlocal        bool // see cluster.Policy.Nonlocal
 }
 
 // Prepare creates the clusters of c. It reuses the current ones that have the same name.
@@ -152,6 +153,7 @@ func (r *Registry) Prepare(c *config.Config) (*Set, error) {
 		}
 		before := u.Config
 		u.Config, u.startedByOthers = cc, cc.Name == AppCluster && c.App != "" && c.Process == nil
+		u.nonlocal = cc.Name == AppCluster && c.AppOnAllAddresses()
 		r.secure(u)
 		if !r.options.Checking {
 			if err := r.openCassette(u, before); err != nil {

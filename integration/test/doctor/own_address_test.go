@@ -1,0 +1,122 @@
+//go:build linux && integration
+
+package doctor_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"os"
+	"runtime"
+	"sync/atomic"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"outrider/integration/tools/poll"
+)
+
+// inside runs f in the namespace, where the sockets that it opens stay.
+func (n namespace) inside(f func() error) error {
+	result := make(chan error)
+	go func() {
+		runtime.LockOSThread() // for good, so the thread ends with the goroutine
+		file, err := os.Open("/run/netns/" + n.name)
+		if err != nil {
+			result <- err
+			return
+		}
+		defer file.Close()
+		if err = unix.Setns(int(file.Fd()), unix.CLONE_NEWNET); err == nil {
+			err = f()
+		}
+		result <- err
+	}()
+	return <-result
+}
+
+// serve runs an app that answers with the address of its client. Like Apache's `Require local`, it
+// takes a client for local if that has a loopback address or the server's. The result holds its
+// answer to the last health check.
+func (n namespace) serve(address string) *atomic.Value {
+	n.t.Helper()
+	var ln net.Listener
+	if err := n.inside(func() (err error) { ln, err = net.Listen("tcp4", address); return err }); err != nil {
+		n.t.Fatal(err)
+	}
+	checked := new(atomic.Value)
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		client := netip.MustParseAddrPort(r.RemoteAddr).Addr()
+		own := netip.MustParseAddrPort(fmt.Sprint(r.Context().Value(http.LocalAddrContextKey))).Addr()
+		answer := fmt.Sprintf("from %s, local: %v", client, client.IsLoopback() || client == own)
+		if r.URL.Path == "/health" {
+			checked.Store(answer)
+		}
+		_, _ = io.WriteString(w, answer)
+	})}
+	go func() { _ = server.Serve(ln) }()
+	n.t.Cleanup(func() { _ = server.Close() })
+	return checked
+}
+
+// get returns the status and the body of a response.
+func (n namespace) get(address string) (string, error) {
+	var conn net.Conn
+	if err := n.inside(func() (err error) { conn, err = net.Dial("tcp4", address); return err }); err != nil {
+		return "", err
+	}
+	defer conn.Close()
+	transport := &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) { return conn, nil }}
+	response, err := (&http.Client{Transport: transport}).Get("http://" + address)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	return fmt.Sprintf("%d %s", response.StatusCode, body), err
+}
+
+func TestAnAppOnAllAddressesTakesNoRequestForLocal(t *testing.T) {
+	const config = `
+app: "*:8000"
+listen: [{ address: "127.0.0.1:6188" }, { name: tcp, address: "127.0.0.1:7000", protocol: tcp, cluster: app }]
+clusters: { app: { check: { type: http, path: /health, interval: 100ms } } }
+`
+	for _, c := range []struct{ app, want string }{
+		{"0.0.0.0:8000", "from 198.18.77.2, local: false"},
+		{"198.18.77.2:8000", "from 198.18.77.2, local: true"},
+	} {
+		t.Run(c.app, func(t *testing.T) {
+			n := newNamespace(t)
+			checked := n.serve(c.app)
+			dir := folder(t, map[string]string{"outrider.yaml": config})
+			start(t, n.command(dir, "run"))
+			n.awaitHealthy(dir)
+			poll.UntilNil(t, func() error {
+				if got := checked.Load(); got != c.want {
+					return fmt.Errorf("health check: %v, want %q", got, c.want)
+				}
+				return nil
+			})
+			for _, listener := range []string{"127.0.0.1:6188", "127.0.0.1:7000"} {
+				if got, err := n.get(listener); got != "200 "+c.want {
+					t.Errorf("%s: %q, %v; want %q", listener, got, err, c.want)
+				}
+			}
+		})
+	}
+}
+
+func TestAnAppOnLoopbackStaysPrivate(t *testing.T) {
+	n := newNamespace(t)
+	n.serve("127.0.0.1:8000")
+	start(t, n.command(folder(t, map[string]string{"outrider.yaml": `app: "*:8000"`}), "run"))
+	var got string
+	poll.UntilNil(t, func() (err error) { got, err = n.get("127.0.0.1:6188"); return err })
+	if got[0] != '5' {
+		t.Errorf("got %q, want a failure", got)
+	}
+}
