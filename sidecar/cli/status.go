@@ -326,7 +326,7 @@ func printApp(out io.Writer, a *admin.AppStatus, colours palette) {
 	if a.FailedStarts > 0 {
 		fmt.Fprintf(out, "  %s", live.Count(a.FailedStarts, "failed start", "failed starts"))
 	}
-	if a.Reason != "" {
+	if a.Reason != "" && a.State != "asleep" { // the signal that stops an idle app would read like a crash
 		fmt.Fprintf(out, ": %s", terminal.Printable(a.Reason))
 	}
 	fmt.Fprintln(out)

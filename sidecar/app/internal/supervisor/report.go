@@ -70,7 +70,7 @@ func (s *Supervisor) logStarting(log *logrus.Entry, c process.Change) {
 	case s.isWorker():
 		log.Info("the app is starting")
 	default:
-		log.Info("the app is starting; it must listen on this address")
+		log.Info("the app is starting; to get requests, it must listen on this address")
 	}
 }
 
