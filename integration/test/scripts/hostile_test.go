@@ -119,9 +119,7 @@ func TestNoScriptHarmsMoreThanItsOwnRequest(t *testing.T) {
 			if rss := sc.peak(); rss > mostRSS {
 				t.Errorf("the process had %d KiB at most", rss)
 			}
-			if h.why != "" && !strings.Contains(sc.log.String(), h.why) {
-				t.Errorf("the log does not say %q:\n%s", h.why, sc.log)
-			}
+			poll.Until(t, "the log says "+h.why, func() bool { return strings.Contains(sc.log.String(), h.why) })
 		})
 	}
 }
