@@ -30,6 +30,9 @@ for platform in ${PLATFORMS:-linux/amd64 linux/arm64 darwin/amd64 darwin/arm64};
 	echo "$name"
 	TARGETOS=$os TARGETARCH=$arch go run ./integration/release/build "$work/outrider"
 	$sbom bin -json -std -licenses -assert-licenses -noserial -notimestamp -version "$VERSION" -output "$dist/$name.cdx.json" "$work/outrider" 2>"$work/log" || { cat "$work/log" >&2; exit 1; }
+	# The tool does not recognize two license files, and takes Go's for a similar one.
+	sed -i -E -e 's/"BSD-Source-Code"/"BSD-3-Clause"/' \
+		-e 's#^( *)"name": "github.com/(dop251/goja|hashicorp/go-metrics)",$#&\n\1"licenses": [{ "license": { "id": "MIT" } }],#' "$dist/$name.cdx.json"
 
 	# To be unpacked in /usr/local, which the systemd units name.
 	GOOS=$os DESTDIR=$work/$name.root PREFIX=/usr/local integration/release/install.sh "$work/outrider" "$work/here"

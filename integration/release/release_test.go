@@ -80,7 +80,7 @@ func TestAReleaseCanBeInstalledInEveryWay(t *testing.T) {
 				t.Errorf("%s has no license, or no notice", module.Name)
 			}
 		}
-		for module, want := range map[string]string{"github.com/dop251/goja": "MIT", "github.com/hashicorp/memberlist": "MPL-2.0", "std": "["} {
+		for module, want := range map[string]string{"github.com/dop251/goja": "MIT", "github.com/hashicorp/memberlist": "MPL-2.0", "golang.org/x/net": "BSD-3-Clause", "std": "["} {
 			if !strings.Contains(licenses[module], want) {
 				t.Errorf("%s has the licenses %q, want %s", module, licenses[module], want)
 			}
