@@ -181,8 +181,8 @@ function route(req) {
   for (let i = 0; i < 2000; i++) sum += i;
   return 'one';
 }`)
-	s.Options.Timeout = time.Second
-	report := runJS(t, s, `test('for longer than the deadline', () => { for (let i = 0; i < 800; i++) route(request('GET /')); });`)
+	s.Options.Timeout = 300 * time.Millisecond
+	report := runJS(t, s, `test('for longer than the deadline', () => { for (let i = 0; i < 240; i++) route(request('GET /')); });`)
 	if err := report.Err(); err != nil {
 		t.Error(text(t, report))
 	}

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"runtime/debug"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -158,19 +160,25 @@ func TestAFailedScriptGoesToTheClusterOfOnError(t *testing.T) {
 	}
 }
 
-// Sorting is a single built-in call, which the engine cannot interrupt.
-const stuck = `
+// stuck returns a script that sorts for over a second. That is a single built-in call, which the engine
+// cannot interrupt.
+func stuck() string {
+	texts := 10_000
+	if build, ok := debug.ReadBuildInfo(); ok && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		texts /= 10 // each comparison takes more than ten times as long
+	}
+	return fmt.Sprintf(`
 function route(req) {
   if (req.path !== '/stuck') return 'two';
-  new Array(10000).fill('é'.repeat(1e5)).sort();
+  new Array(%d).fill('é'.repeat(100).repeat(1000)).sort();
   return 'one';
+}`, texts)
 }
-`
 
 func TestAScriptInAnUninterruptibleCallIsAnsweredToo(t *testing.T) {
 	for onError, want := range map[string]answer{"fail": {status: 500}, "two": {status: 200, body: "two-a"}} {
 		t.Run(onError, func(t *testing.T) {
-			s, _ := scripted(t, stuck, fmt.Sprintf("script: { timeout: 50ms, on_error: %s }\n", onError))
+			s, _ := scripted(t, stuck(), fmt.Sprintf("script: { timeout: 50ms, on_error: %s }\n", onError))
 			w := dial(t, s)
 			a := w.get("/stuck")
 			if a.status != want.status || want.body != "" && a.body != want.body {
