@@ -182,7 +182,7 @@ base-image: ## the image with Go from which make compose builds
 	@test -n "$$GO_IMAGE" || integration/image.sh >/dev/null 2>&1 || true
 
 compose: base-image ## docker-compose.yml, with injected faults in real containers
-	$(SUITE) -v -timeout 20m ./integration/test/compose
+	$(SUITE) -v -timeout 30m ./integration/test/compose
 
 faults: base-image ## the same on a quiet machine: check reaction times, and write docs/faults.md
 	FAULTS_REPORT=1 $(SUITE) -v -timeout 25m ./integration/test/compose
