@@ -66,9 +66,7 @@ func TestABrokenFileChangesNothingAndIsReportedOnce(t *testing.T) {
 	if got := s.decides("/"); got != "one" {
 		t.Errorf("it decides %s", got)
 	}
-	if fault := s.Status().Fault; fault == nil {
-		t.Error("the status does not tell of it")
-	}
+	s.await("the status has the fault", func() bool { return s.Status().Fault != nil })
 	s.write(always("one"))
 	s.await("taking the edit back clears the fault", func() bool { return s.Status().Fault == nil })
 	if n := s.log.count("script refused"); n != 1 {
