@@ -53,27 +53,29 @@ func TestCallersCountTheFailuresOfAReplicasApp(t *testing.T) {
 			start(t, fmt.Sprintf("name: bad\napp: %s\nservice: { name: orders, listen: '127.0.0.1:0' }\n%s%s\n", bad.addr, joined, c.settings))
 			shop := start(t, "service: { name: shop, listen: '127.0.0.1:0', calls: { orders: '127.0.0.1:0' } }\nclusters: { orders: { passive: { failures: 2, for: 1h } } }\n"+joined)
 
-			for range 2 {
-				eventually(t, "a call has met the bad replica", func() bool {
-					response, err := good.client.Post("http://"+shop.Addresses()[2], "text/plain", http.NoBody)
-					if err != nil {
-						t.Fatal(err)
-					}
-					defer response.Body.Close()
-					if mark := response.Header.Get("X-Outrider-App-Failure"); mark != "" {
-						t.Errorf("the calling app got the mark %q", mark)
-					}
-					return response.StatusCode == c.status
-				})
-			}
-			reason := ""
-			for _, b := range shop.Health().Backends {
-				if b.Name == "bad" {
-					reason = b.Own.Reason
+			failed, reason := 0, ""
+			// A failure before the replica's first check may count towards check.fall instead.
+			eventually(t, "the caller has judged the bad replica", func() bool {
+				response, err := good.client.Post("http://"+shop.Addresses()[2], "text/plain", http.NoBody)
+				if err != nil {
+					t.Fatal(err)
 				}
-			}
-			if c.reason == "" && reason != "" || c.reason != "" && !strings.Contains(reason, "2x "+c.reason) {
-				t.Errorf("the caller says %q, want %q", reason, c.reason)
+				defer response.Body.Close()
+				if mark := response.Header.Get("X-Outrider-App-Failure"); mark != "" {
+					t.Errorf("the calling app got the mark %q", mark)
+				}
+				if response.StatusCode == c.status {
+					failed++
+				}
+				for _, b := range shop.Health().Backends {
+					if b.Name == "bad" {
+						reason = b.Own.Reason
+					}
+				}
+				return failed >= 2 && (c.reason == "" || strings.Contains(reason, "x "+c.reason))
+			})
+			if c.reason == "" && reason != "" {
+				t.Errorf("the caller blames the replica: %s", reason)
 			}
 		})
 	}
