@@ -23,7 +23,7 @@ func claimGenerator() *rapid.Generator[Claim] {
 	})
 }
 
-func TestClaimsArriveAsTheyWereSent(t *testing.T) {
+func TestClaimsRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		sent := rapid.SliceOfN(claimGenerator(), 1, 20).Draw(t, "claims")
 		got, err := decode(encodeClaims(sent))
@@ -33,7 +33,7 @@ func TestClaimsArriveAsTheyWereSent(t *testing.T) {
 	})
 }
 
-func TestPacketsHoldAllClaimsAndKeepToTheirSize(t *testing.T) {
+func TestClaimsAreSplitIntoPacketsWithinTheSizeLimit(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		sent := rapid.SliceOfN(claimGenerator(), 0, 30).Draw(t, "claims")
 		size := rapid.IntRange(300, 1400).Draw(t, "size")
@@ -61,7 +61,7 @@ func TestAFractionOfAMillisecondIsRoundedUp(t *testing.T) {
 	}
 }
 
-func TestAnAskArrivesAsItWasSent(t *testing.T) {
+func TestAskRoundTrips(t *testing.T) {
 	sent := ask{digest: 0xfeedfacecafebeef, name: "api-1-00ff"}
 	got, err := decode(encodeAsk(sent))
 	if err != nil || got.ask == nil || *got.ask != sent || got.claims != nil {
@@ -78,7 +78,7 @@ func TestAClaimOfAnUnknownStateIsLeftOut(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotAMessageIsRefusedWhole(t *testing.T) {
+func TestMalformedMessageIsRejectedEntirely(t *testing.T) {
 	whole := encodeClaims([]Claim{
 		{Observer: 1, Seq: 300, Key: "first", State: Down, Age: time.Second},
 		{Observer: 1, Seq: 301, Key: "second", State: Down, Age: time.Second},

@@ -21,7 +21,7 @@ func knock(t *testing.T, o Options, to *node) {
 	run(t, o, nil)
 }
 
-func TestWhoHasAnotherKeyOrNoneOrAnotherLabelStaysOutside(t *testing.T) {
+func TestPeerWithAWrongKeyOrLabelCannotJoin(t *testing.T) {
 	tests := map[string]struct {
 		key    []byte
 		label  string
@@ -51,7 +51,7 @@ func TestWhoHasAnotherKeyOrNoneOrAnotherLabelStaysOutside(t *testing.T) {
 	}
 }
 
-func TestKeysAreRotatedWithoutLosingAnybody(t *testing.T) {
+func TestKeyRotationLosesNoPeer(t *testing.T) {
 	t.Parallel()
 	oldKey, newKey := key(1), key(2)
 	var nodes []*node
@@ -83,7 +83,7 @@ func TestKeysAreRotatedWithoutLosingAnybody(t *testing.T) {
 	}
 }
 
-func TestKeysThatWouldEndEncryptionAreRefused(t *testing.T) {
+func TestKeyChangeCannotDisableEncryption(t *testing.T) {
 	o := options("a")
 	o.Keys = [][]byte{key(1)}
 	encrypted, err := New(o)
@@ -108,7 +108,7 @@ func TestKeysThatWouldEndEncryptionAreRefused(t *testing.T) {
 	}
 }
 
-func TestReplacingKeysLeavesExactlyThoseInOrderOfUse(t *testing.T) {
+func TestReplacingKeysKeepsOnlyTheNewOnesInOrder(t *testing.T) {
 	ringOf := func(t *rapid.T, name string) [][]byte {
 		var keys [][]byte
 		for _, b := range rapid.SliceOfNDistinct(rapid.ByteRange(1, 6), 1, 5, rapid.ID).Draw(t, name) {
@@ -186,7 +186,7 @@ func raw(t *testing.T, from, to *node, message []byte) {
 	}
 }
 
-func TestWhatAMemberSendsAmissIsCountedAndChangesNothing(t *testing.T) {
+func TestInvalidMessagesOfAMemberAreCountedAndIgnored(t *testing.T) {
 	t.Parallel()
 	nodes := mesh(t, newNetwork(), "a", "b")
 	a, b := nodes[0], nodes[1]
@@ -231,7 +231,7 @@ func TestAFloodByOneMemberLeavesTheOthersClaims(t *testing.T) {
 	}
 }
 
-func TestWhoseNameIsUsedByAnotherGoesOnUnderANewOne(t *testing.T) {
+func TestNameConflictIsResolvedByRenaming(t *testing.T) {
 	t.Parallel()
 	nodes := mesh(t, newNetwork(), "a", "b", "c")
 	a, b, c := nodes[0], nodes[1], nodes[2]
@@ -250,7 +250,7 @@ func TestWhoseNameIsUsedByAnotherGoesOnUnderANewOne(t *testing.T) {
 	}
 }
 
-func TestMemberlistsOwnWordsAreUnderstood(t *testing.T) {
+func TestMemberlistLogLinesMapToRejectionReasons(t *testing.T) {
 	for line, want := range map[string]Reason{
 		"2026/01/02 03:04:05 [ERR] memberlist: Decrypt packet failed: no installed keys could decrypt the message from=127.0.0.1:1\n": Undecryptable,
 		"[ERR] memberlist: discarding packet with unacceptable label \"x\": from=127.0.0.1:1\n":                                       ForeignLabel,

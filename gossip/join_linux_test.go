@@ -11,7 +11,7 @@ import (
 	"outrider/integration/tools/program"
 )
 
-func TestAfterATotalOutageThePeersThatDNSNamesNowAreFound(t *testing.T) {
+func TestPeersAreFoundByDNSAfterATotalOutage(t *testing.T) {
 	t.Parallel()
 	loopback, dns := newNetwork(), &zone{}
 	port := netip.MustParseAddrPort(program.FreeAddress(t)).Port() // peers that share a name share the port
@@ -35,7 +35,7 @@ func TestAfterATotalOutageThePeersThatDNSNamesNowAreFound(t *testing.T) {
 	})
 }
 
-func TestAllThatStartAtOnceFindEachOther(t *testing.T) {
+func TestPeersThatStartTogetherFindEachOther(t *testing.T) {
 	t.Parallel()
 	dns := &zone{}
 	addrs := []string{"127.0.0.1", "127.0.0.2", "127.0.0.3", "127.0.0.4", "127.0.0.5"}
@@ -50,7 +50,7 @@ func TestAllThatStartAtOnceFindEachOther(t *testing.T) {
 	acquainted(t, nodes...)
 }
 
-func TestAnAddressThatDNSForgotIsNotTriedAnyMore(t *testing.T) {
+func TestAddressRemovedFromDNSIsNotRetried(t *testing.T) {
 	t.Parallel()
 	stranger, err := net.Listen("tcp", "127.0.0.2:0")
 	if err != nil {

@@ -59,7 +59,7 @@ func at(name, address string, port uint16) Options {
 
 func notFound() error { return &net.DNSError{Err: "no such host", Name: "peers", IsNotFound: true} }
 
-func TestANameThatDoesNotResolveIsToldOnceAndTriedOn(t *testing.T) {
+func TestUnresolvableSeedIsLoggedOnceAndRetried(t *testing.T) {
 	t.Parallel()
 	loopback, dns := newNetwork(), &zone{}
 	dns.set(notFound())
@@ -95,7 +95,7 @@ func (l *lockedBuffer) String() string {
 	return l.b.String()
 }
 
-func TestEntriesToJoinAreReadInAllTheirForms(t *testing.T) {
+func TestJoinEntriesAreParsedInEveryForm(t *testing.T) {
 	tests := map[string]struct {
 		host string
 		port uint16
@@ -120,7 +120,7 @@ func TestEntriesToJoinAreReadInAllTheirForms(t *testing.T) {
 	}
 }
 
-func TestOtherEntriesToJoinAreUsedAtOnce(t *testing.T) {
+func TestChangedJoinEntriesAreUsedAtOnce(t *testing.T) {
 	t.Parallel()
 	loopback := newNetwork()
 	o := options("late")
@@ -139,7 +139,7 @@ func TestOtherEntriesToJoinAreUsedAtOnce(t *testing.T) {
 	}
 }
 
-func TestPeersThatOnlyTCPReachesAreCounted(t *testing.T) {
+func TestPeersReachableOnlyOverTCPAreCounted(t *testing.T) {
 	t.Parallel()
 	loopback := newNetwork()
 	nodes := mesh(t, loopback, "a", "b")

@@ -7,7 +7,7 @@ import (
 	"github.com/sirupsen/logrus/hooks/test"
 )
 
-func TestOnlyRejectedInputOfMemberlistsLogIsAWarning(t *testing.T) {
+func TestMemberlistLogWarnsOnlyOfRejectedInput(t *testing.T) {
 	for line, want := range map[string]int{
 		"[WARN] memberlist: Got ping for unexpected node 'a-1' from=127.0.0.1:1\n":                                    0,
 		"[ERR] memberlist: Failed to send gossip to 127.0.0.1:1: write udp 127.0.0.1:2: sendto: no route to host\n":   0,

@@ -63,7 +63,7 @@ func TestAFarewellIsPassedOnOnceAndHoldsUntilThePeerProvesAlive(t *testing.T) {
 	}
 }
 
-func TestOnlyAPeerThatOwesAFarewellIsReportedDead(t *testing.T) {
+func TestPeerIsReportedDeadOnlyIfItsFarewellIsMissing(t *testing.T) {
 	p, start := newPeers(Peer{}), time.Now()
 	dead, late, old := nodeAt(1), nodeAt(2), nodeAt(3)
 	old.Meta[flagsAt] = 0

@@ -15,7 +15,7 @@ import (
 	"outrider/integration/tools/poll"
 )
 
-func TestAClaimReachesAllAndIsTakenBack(t *testing.T) {
+func TestClaimAndItsWithdrawalReachAllPeers(t *testing.T) {
 	t.Parallel()
 	nodes := mesh(t, newNetwork(), "a", "b", "c", "d", "e")
 	publish(t, nodes[1], "10.0.0.7:80", Down)
@@ -35,7 +35,7 @@ func TestAClaimReachesAllAndIsTakenBack(t *testing.T) {
 	}
 }
 
-func TestABurstArrivesWholeThoughAQuarterOfThePacketsIsLost(t *testing.T) {
+func TestBurstOfClaimsSurvives25PercentPacketLoss(t *testing.T) {
 	t.Parallel()
 	loopback := newNetwork()
 	nodes := mesh(t, loopback, "a", "b", "c", "d", "e")
@@ -49,7 +49,7 @@ func TestABurstArrivesWholeThoughAQuarterOfThePacketsIsLost(t *testing.T) {
 	}
 }
 
-func TestTheReceiverIsToldWhoClaims(t *testing.T) {
+func TestReceiverLearnsTheObserverOfAClaim(t *testing.T) {
 	t.Parallel()
 	nodes := steadyMesh(t, "a", "b")
 	publish(t, nodes[0], "k", Draining)
@@ -63,7 +63,7 @@ func TestTheReceiverIsToldWhoClaims(t *testing.T) {
 	}
 }
 
-func TestWhatWasPublishedBeforeTheStartIsHeard(t *testing.T) {
+func TestClaimPublishedBeforeRunIsDelivered(t *testing.T) {
 	t.Parallel()
 	nodes := mesh(t, newNetwork(), "a")
 	late, err := New(options("late"))
@@ -82,7 +82,7 @@ func TestWhatWasPublishedBeforeTheStartIsHeard(t *testing.T) {
 	poll.Until(t, "the claim is heard", func() bool { return nodes[0].hears("k", Down) })
 }
 
-func TestWhatIsSeenFirstIsPushedAtOnceAndRelayed(t *testing.T) {
+func TestNewClaimIsPushedAtOnceAndRelayed(t *testing.T) {
 	t.Parallel()
 	loopback := newNetwork()
 	nodes := tunedMesh(t, func(conf *memberlist.Config) {
@@ -95,7 +95,7 @@ func TestWhatIsSeenFirstIsPushedAtOnceAndRelayed(t *testing.T) {
 	poll.Until(t, "c hears by b", func() bool { return nodes[2].hears("k", Down) })
 }
 
-func TestACutOffSidecarCatchesUpByDigest(t *testing.T) {
+func TestPartitionedPeerCatchesUpByDigest(t *testing.T) {
 	t.Parallel()
 	for _, claims := range []int{1, 200} { // as a packet, and as a stream
 		t.Run(fmt.Sprint(claims), func(t *testing.T) { catchUp(t, claims) })
@@ -127,7 +127,7 @@ func catchUp(t *testing.T, claims int) {
 	poll.Until(t, "c catches up", func() bool { return nodes[2].heard() == claims })
 }
 
-func TestWhoMissedThatSomebodyJoinedLearnsItByDigest(t *testing.T) {
+func TestMissedJoinIsRepairedByDigest(t *testing.T) {
 	t.Parallel()
 	loopback := newNetwork()
 	patient := func(conf *memberlist.Config) {
@@ -158,7 +158,7 @@ func age(n *node, by time.Duration) {
 	n.store.oldest = n.store.oldest.Add(-by)
 }
 
-func TestAClaimInForceIsRepeatedBeforeItExpires(t *testing.T) {
+func TestActiveClaimIsRepeatedBeforeItExpires(t *testing.T) {
 	t.Parallel()
 	nodes := mesh(t, newNetwork(), "a", "b")
 	publish(t, nodes[0], "k", Down)
@@ -183,7 +183,7 @@ func TestAClaimThatIsNotRepeatedIsWithdrawn(t *testing.T) {
 	poll.Until(t, "it is withdrawn", func() bool { return nodes[1].heard() == 0 })
 }
 
-func TestAClaimTakenBackDuringACutDoesNotReturnAfterIt(t *testing.T) {
+func TestClaimWithdrawnDuringAPartitionDoesNotReturn(t *testing.T) {
 	t.Parallel()
 	loopback := newNetwork()
 	nodes := mesh(t, loopback, "a", "b", "c", "d")
@@ -215,7 +215,7 @@ func TestAClaimTakenBackDuringACutDoesNotReturnAfterIt(t *testing.T) {
 	}
 }
 
-func TestWhoLeavesIsGoneAtOnceAndItsClaimsAreWithdrawn(t *testing.T) {
+func TestLeaveRemovesThePeerAndItsClaimsAtOnce(t *testing.T) {
 	t.Parallel()
 	loopback := newNetwork()
 	nodes := tunedMesh(t, func(conf *memberlist.Config) {
@@ -240,7 +240,7 @@ func TestWhoLeavesIsGoneAtOnceAndItsClaimsAreWithdrawn(t *testing.T) {
 	}
 }
 
-func TestWhatASidecarAnnouncesIsSeenByAll(t *testing.T) {
+func TestAnnouncedMetadataReachesAllPeers(t *testing.T) {
 	t.Parallel()
 	nodes := steadyMesh(t, "a", "b", "c")
 	since := nodes[1].Peers()
@@ -263,7 +263,7 @@ func TestWhatASidecarAnnouncesIsSeenByAll(t *testing.T) {
 	}
 }
 
-func TestTwoOfTheSameNameAreTwoPeers(t *testing.T) {
+func TestSidecarsWithTheSameNameAreDistinctPeers(t *testing.T) {
 	t.Parallel()
 	nodes := steadyMesh(t, "twin", "twin", "other")
 	if got := nodes[2].names(); !slices.Equal(got, []string{"twin", "twin"}) {
@@ -271,7 +271,7 @@ func TestTwoOfTheSameNameAreTwoPeers(t *testing.T) {
 	}
 }
 
-func TestBeforeTheStartThereIsNobodyAndNothingToDoubt(t *testing.T) {
+func TestMeshHasNoAddressOrPeersBeforeRun(t *testing.T) {
 	m, err := New(options("a"))
 	if err != nil {
 		t.Fatal(err)
@@ -307,7 +307,7 @@ func TestAPortInUseIsNamed(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBePublishedIsRefused(t *testing.T) {
+func TestPublishRejectsInvalidClaims(t *testing.T) {
 	m, err := New(options("a"))
 	if err != nil {
 		t.Fatal(err)
@@ -340,7 +340,7 @@ func TestLostPushIsRepairedWithoutMemberlistGossip(t *testing.T) {
 
 // All sidecars of a project restart at once: no peer is left that knows that the former
 // processes are dead, and memberlist takes long to detect it.
-func TestAProcessEndsTheMembershipAndClaimsOfTheFormerOneAtItsAddress(t *testing.T) {
+func TestNewProcessEvictsItsPredecessorAtTheSameAddress(t *testing.T) {
 	t.Parallel()
 	loopback := newNetwork()
 	var sockets []*link

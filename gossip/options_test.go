@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestOptionsThatCannotWorkAreRefused(t *testing.T) {
+func TestInvalidMeshOptionsAreRejected(t *testing.T) {
 	tests := map[string]struct {
 		spoil func(*Options)
 		want  string
@@ -43,7 +43,7 @@ func TestOptionsThatCannotWorkAreRefused(t *testing.T) {
 	}
 }
 
-func TestTheAddressToAdvertiseIsOneThatPeersReach(t *testing.T) {
+func TestAdvertisedAddressIsReachableByPeers(t *testing.T) {
 	tests := map[string]struct {
 		have  []string
 		only4 bool
@@ -82,7 +82,7 @@ func TestBridgesToContainersAreKnownByTheirNames(t *testing.T) {
 	}
 }
 
-func TestTheAddressToAdvertiseIsThatOfTheRouteToThePeers(t *testing.T) {
+func TestAdvertisedAddressFollowsTheRouteToPeers(t *testing.T) {
 	addrs, err := net.InterfaceAddrs()
 	if err != nil {
 		t.Fatal(err)
@@ -110,7 +110,7 @@ func TestTheAddressToAdvertiseIsThatOfTheRouteToThePeers(t *testing.T) {
 	}
 }
 
-func TestWhatIsAdvertisedFollowsFromWhatIsBound(t *testing.T) {
+func TestAdvertisedAddressFollowsTheBindAddress(t *testing.T) {
 	tests := map[string]struct{ bind, advertise, want string }{
 		"the address bound to":  {"127.0.0.1:7946", "", "127.0.0.1:7946"},
 		"another address":       {"0.0.0.0:7946", "10.0.0.7:1234", "10.0.0.7:1234"},

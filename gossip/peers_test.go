@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-func TestSomePeersAreDifferentOnesAndEachIsChosenAsOften(t *testing.T) {
+func TestRandomPeersAreDistinctAndUniform(t *testing.T) {
 	p, rng := newPeers(Peer{}), rand.New(rand.NewPCG(5, 6))
 	const of, rounds = 10, 5000
 	for i := range of {
@@ -40,7 +40,7 @@ func TestSomePeersAreDifferentOnesAndEachIsChosenAsOften(t *testing.T) {
 	}
 }
 
-func TestTheDigestOfPeersIsThatOfWhoIsThere(t *testing.T) {
+func TestPeerDigestDependsOnlyOnCurrentMembers(t *testing.T) {
 	came := newPeers(Peer{})
 	stayed := newPeers(Peer{})
 	for i := range 20 {
@@ -65,7 +65,7 @@ func TestTheDigestOfPeersIsThatOfWhoIsThere(t *testing.T) {
 	}
 }
 
-func TestOfTwoProcessesAtOneAddressTheLaterOneIsThePeer(t *testing.T) {
+func TestLaterProcessAtAnAddressReplacesTheEarlier(t *testing.T) {
 	at := func(id string, observer Observer, started int64) memberlist.Node {
 		return memberlist.Node{Name: id, Addr: net.IPv4(10, 0, 0, 7), Port: 6191, Meta: encodeMeta(metadata{observer: observer, started: time.UnixMilli(started)})}
 	}

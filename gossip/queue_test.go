@@ -27,7 +27,7 @@ func TestABurstOfClaimsOfEqualLengthArrivesWhole(t *testing.T) {
 	same(t, sender, receiver, now)
 }
 
-func TestTheQueueGivesEachClaimSoManyTimesAndTheLeastSentFirst(t *testing.T) {
+func TestQueueLimitsRetransmitsAndSendsTheLeastSentFirst(t *testing.T) {
 	q := newQueue()
 	now := map[register]Claim{}
 	look := func(at register) (Claim, bool) { c, ok := now[at]; return c, ok }
@@ -52,7 +52,7 @@ func TestTheQueueGivesEachClaimSoManyTimesAndTheLeastSentFirst(t *testing.T) {
 	}
 }
 
-func TestTheQueueForgetsWhatTheStoreForgot(t *testing.T) {
+func TestQueueDropsClaimsThatLeftTheStore(t *testing.T) {
 	gone := func(register) (Claim, bool) { return Claim{}, false }
 	for name, forget := range map[string]func(*queue){
 		"when it is taken from":  func(q *queue) { q.take(1000, 3, gone) },
@@ -66,7 +66,7 @@ func TestTheQueueForgetsWhatTheStoreForgot(t *testing.T) {
 	}
 }
 
-func TestAClaimThatDoesNotFitWaitsAndASmallerOneGoes(t *testing.T) {
+func TestQueueSkipsAClaimThatDoesNotFitThePacket(t *testing.T) {
 	q := newQueue()
 	look := func(at register) (Claim, bool) { return down(at.observer, 1, at.key), true }
 	q.push(register{alice, "s"})

@@ -148,7 +148,7 @@ func TestASlowPeerStaysAndRaisesTheHealthScore(t *testing.T) {
 	})
 }
 
-func TestExchangesThatDoNotEndAMismatchBecomeRarer(t *testing.T) {
+func TestExchangesBackOffWhileDigestsStillDiffer(t *testing.T) {
 	t.Parallel()
 	var s mismatches
 	pingsUntilDue := func() (n int) {
@@ -166,7 +166,7 @@ func TestExchangesThatDoNotEndAMismatchBecomeRarer(t *testing.T) {
 	}
 }
 
-func TestAGreetingArrivesAsItWasSent(t *testing.T) {
+func TestGreetingRoundTrips(t *testing.T) {
 	t.Parallel()
 	address := rapid.Custom(func(t *rapid.T) netip.AddrPort {
 		size := rapid.SampledFrom([]int{4, 16}).Draw(t, "size")

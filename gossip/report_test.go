@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestAReportIsAlwaysNewAndNeverRepeated(t *testing.T) {
+func TestReportGetsANewSequenceNumberAndIsNotRepeated(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1000, 0)
 	for _, state := range []State{Up, Down} {

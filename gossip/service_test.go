@@ -50,7 +50,7 @@ func TestAServiceOnlyAppendsToTheMetadata(t *testing.T) {
 	})
 }
 
-func TestANoticeArrivesAsItWasSent(t *testing.T) {
+func TestNoticeRoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		id := idOf(strings.Repeat("n", rapid.IntRange(1, 100).Draw(t, "name")), 1)
 		sent := notice{id, rapid.Uint64Range(1, math.MaxUint64).Draw(t, "revision"), serviceGenerator().Draw(t, "service")}

@@ -81,7 +81,7 @@ func TestMergingIsAssociative(t *testing.T) {
 	})
 }
 
-func TestTheMostRecentClaimsOfAnObserverStayWhateverTheOrder(t *testing.T) {
+func TestNewestClaimsOfAnObserverWinInAnyOrder(t *testing.T) {
 	now := time.Now()
 	var claims []Claim
 	for i := range maxPerObserver + 50 {
@@ -133,7 +133,7 @@ func TestAgesNeverShrinkOverRelays(t *testing.T) {
 	})
 }
 
-func TestAStoreTellsTheReceiverWhatItNeedsAndNoMore(t *testing.T) {
+func TestStoreDeliversOnlyNecessaryUpdates(t *testing.T) {
 	now := time.Now()
 	told := map[register]Claim{}
 	s := admitting(alice, bob)
@@ -191,7 +191,7 @@ func tell(t *rapid.T, s *store, told map[register]Claim, now time.Time) {
 	}
 }
 
-func TestAClaimDiesAtItsTTLAndDoesNotComeBack(t *testing.T) {
+func TestClaimExpiresAtItsTTLAndDoesNotReturn(t *testing.T) {
 	now := time.Now()
 	s := admitting(alice)
 	s.merge(down(alice, 1, "a"), now)
@@ -212,7 +212,7 @@ func TestAClaimDiesAtItsTTLAndDoesNotComeBack(t *testing.T) {
 	}
 }
 
-func TestUpOutlivesTheDownThatItTakesBack(t *testing.T) {
+func TestUpClaimOutlivesTheDownClaimItReplaces(t *testing.T) {
 	now := time.Now()
 	s := admitting(alice)
 	oldDown := down(alice, 1, "a")
@@ -227,7 +227,7 @@ func TestUpOutlivesTheDownThatItTakesBack(t *testing.T) {
 	}
 }
 
-func TestStrangeClaimsAreRejectedWithTheirReason(t *testing.T) {
+func TestInvalidClaimsAreRejectedWithAReason(t *testing.T) {
 	now := time.Now()
 	s := admitting(alice)
 	s.merge(down(alice, 10*maxBehind, "a"), now)
@@ -260,7 +260,7 @@ func TestStrangeClaimsAreRejectedWithTheirReason(t *testing.T) {
 	}
 }
 
-func TestAFloodOfValidClaimsTakesRoomFromItselfOnly(t *testing.T) {
+func TestClaimFloodEvictsOnlyTheFloodersClaims(t *testing.T) {
 	now := time.Now()
 	s := admitting(bob)
 	s.merge(down(bob, 1, "b"), now)
@@ -287,7 +287,7 @@ func TestAFloodOfValidClaimsTakesRoomFromItselfOnly(t *testing.T) {
 	}
 }
 
-func TestOurOwnClaimsAreRepeatedUntilTakenBack(t *testing.T) {
+func TestLocalClaimsAreRepeatedUntilWithdrawn(t *testing.T) {
 	now := time.Now()
 	s := newStore(self)
 	s.write("a", Down, now)
@@ -311,7 +311,7 @@ func TestOurOwnClaimsAreRepeatedUntilTakenBack(t *testing.T) {
 	}
 }
 
-func TestUnderANewNameTheOldClaimsAreMadeAnew(t *testing.T) {
+func TestClaimsAreRepublishedAfterARename(t *testing.T) {
 	now := time.Now()
 	s := newStore(self)
 	s.write("a", Down, now)
@@ -323,7 +323,7 @@ func TestUnderANewNameTheOldClaimsAreMadeAnew(t *testing.T) {
 	}
 }
 
-func TestTheDigestIsThatOfTheClaimsThatAreHeld(t *testing.T) {
+func TestDigestMatchesTheStoredClaims(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 8))
 	now := time.Now()
 	s := admitting(alice, bob)

@@ -17,7 +17,7 @@ func withAnswers(asked *[]Question) func(*Options) {
 	}
 }
 
-func TestAScriptAsksOtherClusters(t *testing.T) {
+func TestScriptSendsSubrequestsToOtherClusters(t *testing.T) {
 	for code, want := range map[string]string{
 		`const a = ctx.ask('two', { path: '/x?y=1' }); return text(a.status, a.headers['x-to'], a.json.path, a.json.list[1])`:                             "201,two,/x?y=1,2",
 		`const a = ctx.ask('two'), b = ctx.ask('three', { method: 'HEAD' }); return text(a.json.path, b.headers['x-to'], ctx.ask('two').status)`:          "/,three,201",
@@ -44,7 +44,7 @@ func TestAScriptAsksOtherClusters(t *testing.T) {
 	}
 }
 
-func TestOnlyWhatIsReadOfAnAnswerIsRecorded(t *testing.T) {
+func TestOnlyReadFieldsOfASubrequestResponseAreRecorded(t *testing.T) {
 	var asked []Question
 	var read []AskedQuestion
 	s := load(t, "function route(req, ctx) { return ctx.ask('two', { path: '/may', headers: { Authorization: 'secret' } }).status === 201 ? 'one' : 'two' }", withAnswers(&asked), func(o *Options) {
@@ -58,7 +58,7 @@ func TestOnlyWhatIsReadOfAnAnswerIsRecorded(t *testing.T) {
 	}
 }
 
-func TestQuestionsThatCannotBeAskedAreReportedAtLoad(t *testing.T) {
+func TestInvalidSubrequestsAreReportedAtLoad(t *testing.T) {
 	s := load(t, `function route(req, ctx) {
   if (req.path === '/a') return ctx.ask('tow').status === 200 ? 'one' : 'two';
   if (req.path === '/b') return ctx.ask('two', { pth: '/' }).status === 200 ? 'one' : 'two';
@@ -71,7 +71,7 @@ func TestQuestionsThatCannotBeAskedAreReportedAtLoad(t *testing.T) {
 	}
 }
 
-func TestTheHeadersOfAnAnswerHaveMethods(t *testing.T) {
+func TestSubrequestResponseHeadersHaveMethods(t *testing.T) {
 	answering := func(o *Options) {
 		o.Ask = func(Request, Question) (string, *Respond) {
 			return NewAnswer(200, http.Header{"X-User": {"ann"}, "Set-Cookie": {"a=1; Expires=Thu, 01 Jan 2032", "b=2"}}, nil), nil
@@ -92,7 +92,7 @@ func TestTheHeadersOfAnAnswerHaveMethods(t *testing.T) {
 }
 
 // The proxy refuses a question that still has several spellings with different values.
-func TestOnlyACapitalizedNameReplacesAllSpellingsOfAClient(t *testing.T) {
+func TestOnlyACapitalizedHeaderNameReplacesAllClientSpellings(t *testing.T) {
 	for own, want := range map[string]string{
 		``:                 "[[x-user root] [x_user eve]]",
 		`'X-User': 'ann'`:  "[[X-User ann]]",
@@ -111,7 +111,7 @@ func TestOnlyACapitalizedNameReplacesAllSpellingsOfAClient(t *testing.T) {
 }
 
 // A record gives each answer once, so a second question would find none.
-func TestAGivenAnswerIsKeptWhenRouteRunsAgain(t *testing.T) {
+func TestMockedSubrequestResponseSurvivesARerun(t *testing.T) {
 	s := load(t, "function route(req, ctx) { const { status } = ctx.ask('two'); return req.token('user') || status !== 200 ? 'two' : 'one' }", withTokens)
 	asked := 0
 	d := s.RouteWith(get("/"), CallOptions{Answer: func(Question) string {

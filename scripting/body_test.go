@@ -45,7 +45,7 @@ func zstdOf(text string) string {
 	return b.String()
 }
 
-func TestPacketBoundariesDoNotChangeWhatABodyIs(t *testing.T) {
+func TestBodyParsingIgnoresPacketBoundaries(t *testing.T) {
 	s := load(t, "function route(req) { return { respond: { body: typeof req.json } }; }")
 	large := strings.Repeat("x", 20<<10)
 	for _, c := range []struct{ body, encoding, want string }{
@@ -110,7 +110,7 @@ type roomyBody struct{ splitBody }
 
 func (roomyBody) MaxBody() int64 { return 1 << 20 }
 
-func TestALargeUploadInZstdThatIsNoJSONPasses(t *testing.T) {
+func TestLargeNonJSONZstdUploadPasses(t *testing.T) {
 	s := load(t, "function route(req) { return req.json ? 'two' : 'one'; }")
 	noise := make([]byte, 2<<20)
 	rand.NewChaCha8([32]byte{}).Read(noise)
@@ -123,7 +123,7 @@ func TestALargeUploadInZstdThatIsNoJSONPasses(t *testing.T) {
 	}
 }
 
-func TestTheRawBodyIsWhatWasSentWhateverElseWasRead(t *testing.T) {
+func TestRawBodyIsUnchangedByOtherReads(t *testing.T) {
 	s := load(t, "function route(req) { req.json; return { respond: { body: req.rawBody.toString('hex') } }; }")
 	for _, c := range [][2]string{{"", ""}, {"\x89PNG\xff and more", ""}, {"{ }", ""}, {gzipped("{}"), "gzip"}} {
 		d := s.Route(splitBody{get("/").with("content-encoding", c[1]), c[0], 3})

@@ -60,7 +60,7 @@ func TestShortCallsLeaveTheWatchdogAsleep(t *testing.T) {
 	})
 }
 
-func TestOnlyACallThatComputesAsksForProcessors(t *testing.T) {
+func TestOnlyCPUBoundCallsRequestMoreProcessors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var cpu fakeCPU
 		several := load(t, route("for (const h of 'abcd') req.headers.get(h); return 'one';"), oneWorker, cpu.option)
@@ -87,7 +87,7 @@ func TestOnlyACallThatComputesAsksForProcessors(t *testing.T) {
 	})
 }
 
-func TestSlowBuiltInFunctionsAreAnnounced(t *testing.T) {
+func TestSlowBuiltInsMarkTheCallAsLong(t *testing.T) {
 	const constants = `const text = 'x'.repeat(2e4), list = Array(2e4).fill(0), row = Array(300).fill(0), rows = Array(300).fill(row),
   bytes = new Uint8Array(5000), global = /x/g; class Sub extends RegExp {} const sub = new Sub('x');`
 	for expression, want := range map[string]bool{
@@ -125,7 +125,7 @@ func TestCheckpointsStopCodeWithoutLoops(t *testing.T) {
 	}
 }
 
-func TestABuiltInFunctionThatCallsOthersStopsAtTheMemoryLimit(t *testing.T) {
+func TestNestedBuiltInCallsStopAtTheMemoryLimit(t *testing.T) {
 	s := load(t, route("String(Array(50).fill(Array(50).fill(Array(50).fill({ toString: req.headers.get.bind(null, 'a') })))); return 'one';"), oneWorker, new(fakeCPU).option)
 	rt, reads := s.runtimes()[0], 0
 	d := s.Route(&limitedRequest{req: get("/").with("a", "1"), onRead: func() {
@@ -172,7 +172,7 @@ func TestAPauseOfTheProcessDoesNotCountForTheTimeout(t *testing.T) {
 }
 
 // regexp2 gives up by the wall clock, and then reports that there is no match.
-func TestARunDecidesNothingOnceItsSearchesMayHaveGivenUp(t *testing.T) {
+func TestResultIsDiscardedIfARegexpMayHaveTimedOut(t *testing.T) {
 	for name, row := range map[string]struct {
 		slowRuns, wantRuns int
 		computes           bool

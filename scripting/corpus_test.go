@@ -86,7 +86,7 @@ func loadSample(t testing.TB, file string) *sample {
 	return s
 }
 
-func TestTheCorpusDecidesRightAndAllocatesLittle(t *testing.T) {
+func TestCorpusRoutesCorrectlyAndAllocatesLittle(t *testing.T) {
 	const most = 80 // on average
 	all, allocations := loadCorpus(t), 0.0
 	for _, s := range all {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestTheTimeoutOfACallIsThatOfItsExecution(t *testing.T) {
+func TestTimeoutCountsOnlyExecutionTime(t *testing.T) {
 	for _, row := range []struct {
 		name  string
 		share time.Duration // the part of the time in which the process executes, as a divisor

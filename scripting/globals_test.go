@@ -132,7 +132,7 @@ func TestDataIsFrozen(t *testing.T) {
 	}
 }
 
-func TestAWriteToDataNamesTheSolution(t *testing.T) {
+func TestWriteToDataFailsWithAHint(t *testing.T) {
 	for _, body := range []string{"ctx.data.a = 1;", "ctx.data.b = 1;", "ctx.data.list.push(1);", "delete ctx.data.a;"} {
 		d := load(t, route(body), withData(`{"a": 2, "list": []}`)).Route(get("/"))
 		if d.Outcome != Exception || !strings.Contains(d.Err.Error(), "ctx.data is read-only: change a copy, as in structuredClone(ctx.data)") {

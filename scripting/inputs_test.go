@@ -104,7 +104,7 @@ func TestCallOptionsApplyToOneCallOnly(t *testing.T) {
 	}
 }
 
-func TestInputsAreCompleteHoweverManyTheCallReads(t *testing.T) {
+func TestAnyNumberOfInputsIsRecorded(t *testing.T) {
 	request := get("/")
 	for i := range 100 {
 		request = request.with(fmt.Sprintf("X-%d", i), "v")

@@ -23,7 +23,7 @@ func expectWarning(t *testing.T, marked, want string, change ...func(*Options)) 
 	}
 }
 
-func TestChecksThatCannotRefuseCauseWarnings(t *testing.T) {
+func TestIneffectiveAccessChecksCauseWarnings(t *testing.T) {
 	const (
 		isValid = "async function isValid(r) { return r.ip === '1' } "
 		refuse  = "function refuse() { " + deny + " } "

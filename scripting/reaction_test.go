@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestADecisionMayHaveOthersByTheResponse(t *testing.T) {
+func TestDecisionReactsToTheResponseStatus(t *testing.T) {
 	s := load(t, `function route(req) {
   return { cluster: 'one', rule: 'ai', on: {
     429: 'two', '5xx': { cluster: 'three', rule: 'spare', path: '/x', on: { error: { respond: { status: 503 } } } },

@@ -128,7 +128,7 @@ function route(req) {
 	}
 }
 
-func TestEveryRunFindsAPatternAsTheTopLevelLeftIt(t *testing.T) {
+func TestRegexpStateIsResetBeforeEveryRun(t *testing.T) {
 	for _, search := range []string{
 		"ADMIN.test(req.path)", "ADMIN.exec(req.path)", "req.path.match(STICKY)", "(cache.p ??= new RegExp('^/admin', 'g')).test(req.path)",
 		"rules[0]?.literal.exec(req.path)", "rules[0]?.made.exec(req.path)", "ADMIN.exec.call(ADMIN, req.path)",
@@ -179,7 +179,7 @@ function route(req) { if (req.path === '/') [...(function* () { yield f() })()];
 	}
 }
 
-func TestAnAnswerOfATestMakesTheScriptRunAgainToo(t *testing.T) {
+func TestMockedSubrequestAlsoCausesARerun(t *testing.T) {
 	s := load(t, "let runs = 0; function route(req, ctx) { runs++; ctx.ask('two'); return { respond: { body: String(runs) } } }", oneWorker)
 	if d := s.RouteWith(get("/"), CallOptions{Answer: answersOf(nil)}); d.Err != nil || d.Respond.Body != "2" {
 		t.Errorf("%v %v", d.Respond, d.Err)

@@ -115,7 +115,7 @@ func TestARewrittenPathNeverLeadsToAnotherHost(t *testing.T) {
 	})
 }
 
-func TestADecisionUnderOnThatLosesRequestHeadersIsAWarning(t *testing.T) {
+func TestReactionThatDropsRequestHeadersCausesAWarning(t *testing.T) {
 	const edits = "requestHeaders: { 'X-User': 'ann', Host: 'a', Cookie: null }"
 	for keys, lost := range map[string]string{
 		edits + ", on: { 503: 'two' }":   "X-User, Cookie:",

@@ -186,7 +186,7 @@ func TestInvalidReturnValuesAreBadReturns(t *testing.T) {
 	}
 }
 
-func TestOnErrorFailMeansNeitherClusterNorAnswer(t *testing.T) {
+func TestOnErrorFailGivesNeitherClusterNorResponse(t *testing.T) {
 	for _, policy := range []string{"", "fail"} {
 		d := load(t, route("return 7;"), func(o *Options) { o.OnError = policy; o.DefaultCluster = "one" }).Route(get("/"))
 		if d.Outcome != BadReturn || d.Cluster != "" || d.Respond != nil {

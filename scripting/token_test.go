@@ -71,7 +71,7 @@ func TestUnknownTokensFail(t *testing.T) {
 	}
 }
 
-func TestAScriptCannotAskForEver(t *testing.T) {
+func TestNumberOfAwaitedInputsIsLimited(t *testing.T) {
 	s := load(t, `function route(req) { for (const c of 'abcdefghij') req.token(c); return 'one'; }`, func(o *Options) {
 		o.Tokens = strings.Split("abcdefghij", "")
 	})

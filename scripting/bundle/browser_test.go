@@ -39,7 +39,7 @@ func TestPackagesAreBuiltAsForAWebWorker(t *testing.T) {
 	}
 }
 
-func TestTheBundlerInventsNoEnvironment(t *testing.T) {
+func TestBundlerDefinesNoEnvironmentVariables(t *testing.T) {
 	s, _, err := load(t, files(t, [2]string{"route.js", "export default () => process.env.NODE_ENV === 'production' ? 'one' : 'two';"}))
 	if err != nil {
 		t.Fatal(err)

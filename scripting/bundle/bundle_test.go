@@ -147,7 +147,7 @@ func TestModulesTypeScriptJSONAndPackagesAreBundled(t *testing.T) {
 	}
 }
 
-func TestTheExampleInTypeScript(t *testing.T) {
+func TestTypeScriptExampleIsBundled(t *testing.T) {
 	s, hook, err := load(t, "../../scripts/examples/tenants.ts")
 	if err != nil {
 		t.Fatal(err)

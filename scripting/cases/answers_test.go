@@ -23,7 +23,7 @@ func awaitingSubject() cases.Subject {
 	return s
 }
 
-func TestATableSaysWhatIsOutsideOfTheRequest(t *testing.T) {
+func TestTableMocksTokensAndSubrequests(t *testing.T) {
 	report := run(t, awaitingSubject(), `
 - { request: GET /, expect: { respond: 401 } }
 - { request: GET /, headers: { Authorization: Bearer x }, expect: { respond: 401 } }
@@ -39,7 +39,7 @@ func TestATableSaysWhatIsOutsideOfTheRequest(t *testing.T) {
 	mustContain(t, text(t, report), "mirror", `expected "two"`)
 }
 
-func TestJavaScriptTestsSayWhatIsOutsideOfTheRequest(t *testing.T) {
+func TestJavaScriptTestsMockTokensAndSubrequests(t *testing.T) {
 	report := runJS(t, awaitingSubject(), `
 const ann = { token: { user: { sub: 'ann' } } };
 test('none', () => expect(route(request('GET /'))).toMatchObject({ respond: { status: 401 } }));
@@ -69,7 +69,7 @@ func TestTablesNameKnownTokensAndClusters(t *testing.T) {
 	}
 }
 
-func TestAnAddedCaseKeepsWhatIsOutsideOfTheRequest(t *testing.T) {
+func TestAppendedCaseKeepsItsMocks(t *testing.T) {
 	file := write(t, "route.test.yaml", "")
 	row := cases.Row{
 		Spec:    cases.RequestSpec{Line: "GET /", Tokens: map[string]string{"user": `{"sub":"ann"}`}},
@@ -85,7 +85,7 @@ func TestAnAddedCaseKeepsWhatIsOutsideOfTheRequest(t *testing.T) {
 	}
 }
 
-func TestCookiesOfAnAnswerStayApartInTests(t *testing.T) {
+func TestCookiesOfAMockedResponseStaySeparate(t *testing.T) {
 	s := subject(`function route(req, ctx) {
   const { headers } = ctx.ask('two');
   return { respond: { status: 302, headers: { Location: headers.get('location'), 'Set-Cookie': headers.getSetCookie() } } };

@@ -93,7 +93,7 @@ func TestARecordedCaseSaysThatItLacksTheRawBody(t *testing.T) {
 	mustContain(t, fmt.Sprint(err), "req.rawBody: only its size was recorded; write a body of your own")
 }
 
-func TestARecordedCaseExpectsTheEffectsThatRepeat(t *testing.T) {
+func TestRecordedCaseExpectsOnlyReproducibleEffects(t *testing.T) {
 	s, e := recordCall(t, "{ cluster: 'one', path: '/v2', requestHeaders: { 'X-Id': crypto.randomUUID(), 'X-Old': null } }", fullRequest())
 	file := filepath.Join(t.TempDir(), "route.test.yaml")
 	notes, err := cases.AppendRecorded(t.Context(), file, e, s)

@@ -181,7 +181,7 @@ func TestAScriptThatCannotBeLoadedIsAnError(t *testing.T) {
 	}
 }
 
-func TestAnEndedContextEndsTheRun(t *testing.T) {
+func TestCancelledContextStopsTheRun(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(errors.New("enough"))
 	for name, tests := range map[string]string{"a.yaml": "- { request: GET /, expect: two }", "a.js": "test('x', () => {});"} {
@@ -327,7 +327,7 @@ func TestResultsContainTheConsoleOutput(t *testing.T) {
 	}
 }
 
-func TestAFileWithoutEndIsNotReadToItsEnd(t *testing.T) {
+func TestReadingAnEndlessFileStopsAtTheLimit(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "route.test.yaml")
 	if err := os.Symlink("/dev/zero", file); err != nil {
 		t.Fatal(err)

@@ -170,7 +170,7 @@ func TestInputsThatTheRecordLacksAreListed(t *testing.T) {
 	}
 }
 
-func TestQuestionsThatDifferOnlyInHeadersAreReplayedInOrder(t *testing.T) {
+func TestSubrequestsThatDifferOnlyInHeadersAreReplayedInOrder(t *testing.T) {
 	ring := record.NewRing(1)
 	s := load(t, `function route(req, ctx) {
   const may = (role) => ctx.ask('three', { path: '/may', headers: { Role: role } }).status === 200;
@@ -446,7 +446,7 @@ func (r withBody) ReadBody(func([]byte) bool) (body []byte, complete bool, refus
 	return []byte(r.body), true, nil
 }
 
-func TestOfABodyOnlyWhatTheScriptReadIsRecorded(t *testing.T) {
+func TestOnlyReadPartsOfABodyAreRecorded(t *testing.T) {
 	const code = `function route(req) {
   const { model, auth, options } = req.json ?? {};
   return model === 'gpt-5' && options?.fast && auth?.token && req.json.none === undefined ? 'two' : 'one';

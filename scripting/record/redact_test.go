@@ -71,7 +71,7 @@ func TestCredentialsAreFoundByTheirForm(t *testing.T) {
 	}
 }
 
-func TestAReplayThatAHashInTheBodyMayHaveMovedIsUnknown(t *testing.T) {
+func TestReplayThatDependsOnAHashedBodyValueIsUnknown(t *testing.T) {
 	script := load(t, `function route(req) { return req.json?.code === 'madeup' ? 'one' : 'two'; }`, record.NewRing(1), allHealthy())
 	n := &scripting.Inputs{Has: scripting.ReadJSON, JSON: `{"code":"madeup"}`}
 	e := record.NewMasker(map[string]string{"SECRET": "madeup"}).Entry("v1", n, scripting.Decision{Cluster: "one"})

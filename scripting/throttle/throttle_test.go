@@ -27,7 +27,7 @@ func TestAMessageIsDueOncePerInterval(t *testing.T) {
 	})
 }
 
-func TestOnlyTheFirstMessageIsTheFirst(t *testing.T) {
+func TestFirstIsTrueOncePerKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := New(time.Minute)
 		if !m.First("a") || m.First("a") || !m.First("b") {

@@ -9,7 +9,7 @@ func small() *Format {
 	return &Format{Name: "list", Tokens: 50, Longer: "write less", Depth: 8}
 }
 
-func TestAProblemHasAPositionAndAnAdvice(t *testing.T) {
+func TestSyntaxErrorHasAPositionAndAHint(t *testing.T) {
 	for _, row := range []struct {
 		text         string
 		line, column int

@@ -142,7 +142,7 @@ func (c *counted) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func TestNoMoreOfABodyIsReadThanIsTaken(t *testing.T) {
+func TestRequestBodyIsReadOnlyUpToTheLimit(t *testing.T) {
 	handler := Handler(Options{Sidecar: &far{}, Token: token, Loopback: true, Edit: true, Log: silent()})
 	for _, route := range handler.(*api).routes {
 		if !isWrite(route) {
@@ -288,7 +288,7 @@ func TestDecisionsNeedTheTokenAlsoOnLoopback(t *testing.T) {
 	wantRefusal(t, response, body, 404, "no decision on c")
 }
 
-func TestARollbackTellsWhichVersionIsActive(t *testing.T) {
+func TestRollbackReturnsTheActiveVersion(t *testing.T) {
 	sidecar := &far{status: Status{Script: &ScriptStatus{Version: "0c7e"}}}
 	response, body := ask{method: post, path: "/rollback", header: [][2]string{bearerOf(token)}}.to(t, serveAPI(t, sidecar))
 	if response.StatusCode != http.StatusOK || !strings.Contains(body, `"version": "0c7e"`) {
@@ -296,7 +296,7 @@ func TestARollbackTellsWhichVersionIsActive(t *testing.T) {
 	}
 }
 
-func TestARollbackToNothingIsRefused(t *testing.T) {
+func TestRollbackWithoutATargetIsRefused(t *testing.T) {
 	sidecar := &far{rollback: func() error { return errors.New("there is no version before") }}
 	response, body := ask{method: post, path: "/rollback", header: [][2]string{bearerOf(token)}}.to(t, serveAPI(t, sidecar))
 	wantRefusal(t, response, body, 422, "there is no version before")

@@ -14,7 +14,7 @@ import (
 	"outrider/integration/tools/program"
 )
 
-func TestTheClientReadsTheStatusThatTheSidecarGave(t *testing.T) {
+func TestClientReadsTheStatus(t *testing.T) {
 	want := Status{Name: "web-1", Uptime: Seconds(1500 * time.Millisecond), Clusters: []ClusterStatus{{Name: "one", Usable: 1, Total: 1,
 		Backends: []BackendStatus{{Name: "app-a:8080", State: "up", Since: time.Now().UTC().Round(time.Millisecond)}}}}}.withEmptyLists()
 	address := serveAPI(t, &far{status: want})
@@ -91,7 +91,7 @@ func TestTheClientReachesAListenerOnAllInterfaces(t *testing.T) {
 	}
 }
 
-func TestTheClientSaysWhatWentWrong(t *testing.T) {
+func TestClientErrorsNameTheCause(t *testing.T) {
 	sidecar := &far{reload: func(context.Context) error { return errors.New("outrider.yaml:3:1: unknown key") }}
 	api := serveAPI(t, sidecar)
 	closed := program.FreeAddress(t)

@@ -76,7 +76,7 @@ func TestAnOverrideIsAddedListedAndRemoved(t *testing.T) {
 	}
 }
 
-func TestOverridesNeedTheTokenAndAnOwnPage(t *testing.T) {
+func TestOverridesNeedTheTokenAndTheSameOrigin(t *testing.T) {
 	s := &far{}
 	address := serveAPI(t, s)
 	for _, row := range []struct {

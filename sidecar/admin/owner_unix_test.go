@@ -21,7 +21,7 @@ func (owned) ModTime() time.Time { return time.Time{} }
 func (owned) IsDir() bool        { return false }
 func (o owned) Sys() any         { return &syscall.Stat_t{Uid: o.uid} }
 
-func TestATokenFileBelongsToUsOrToRoot(t *testing.T) {
+func TestTokenFileMustBelongToTheUserOrRoot(t *testing.T) {
 	const user = 1000
 	for _, row := range []struct{ owner, user int }{{user, user}, {0, user}, {0, 0}, {user, 0}} {
 		if err := checkPrivate("token", owned{uint32(row.owner)}, row.user); err != nil {

@@ -24,7 +24,7 @@ func TestTheTextOfAScriptNeedsTheTokenAlsoOnLoopback(t *testing.T) {
 	}
 }
 
-func TestADraftIsJudgedWithoutBeingSaved(t *testing.T) {
+func TestDraftIsValidatedWithoutBeingSaved(t *testing.T) {
 	sidecar := &far{tried: DraftReport{OK: true, Summary: "of the last 3 requests 1 moves"}}
 	response, body := post1("/script/validate", `{"text":"function route() {}"}`).to(t, serveAPI(t, sidecar))
 	if response.StatusCode != http.StatusOK || !strings.Contains(body, "1 moves") || strings.Contains(body, "null") {

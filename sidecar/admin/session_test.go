@@ -96,7 +96,7 @@ func TestNewLinksAndSessionsReplaceTheOldest(t *testing.T) {
 	})
 }
 
-func TestASessionReadsByItsCookieAndWritesByItsKeyToo(t *testing.T) {
+func TestSessionNeedsItsCookieToReadAndAlsoItsKeyToWrite(t *testing.T) {
 	for _, row := range []struct {
 		name   string
 		method string

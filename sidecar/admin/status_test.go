@@ -163,7 +163,7 @@ func anyStatus() *rapid.Generator[Status] {
 	})
 }
 
-func TestSecondsThatNoDurationHoldsAreRefused(t *testing.T) {
+func TestSecondsThatOverflowADurationAreRefused(t *testing.T) {
 	for _, text := range []string{`"1"`, `null`, `1e300`, `-1e300`, `true`} {
 		var s Seconds
 		if err := json.Unmarshal([]byte(text), &s); err == nil {

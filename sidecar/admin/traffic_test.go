@@ -21,7 +21,7 @@ func TestAFilterMatchesIfAllItsPartsMatch(t *testing.T) {
 	}
 }
 
-func TestAStatusIsItselfAndOfItsClass(t *testing.T) {
+func TestStatusFilterMatchesACodeOrItsClass(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		status := rapid.IntRange(0, 999).Draw(t, "status")
 		want := fmt.Sprintf("%03d", status)

@@ -226,7 +226,7 @@ func TestSidecarsThatWriteOneCassetteLoseNothing(t *testing.T) {
 	}
 }
 
-func TestWhatAnotherSidecarRecordsIsKnown(t *testing.T) {
+func TestRecordingsOfAnotherSidecarArePlayed(t *testing.T) {
 	a := open(t, Options{})
 	b := open(t, Options{File: a.File()})
 	record(t, a, get("/a"), "from a")

@@ -164,7 +164,7 @@ func value(depth int) *rapid.Generator[any] {
 	})
 }
 
-func TestEveryWritingOfAJSONValueIsEqualAndAnotherValueIsNot(t *testing.T) {
+func TestJSONIsComparedByValue(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := value(3).Draw(t, "a"), value(3).Draw(t, "b")
 		compact, _ := json.Marshal(a)

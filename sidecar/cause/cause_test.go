@@ -15,7 +15,7 @@ import (
 	"outrider/sidecar/cause"
 )
 
-func TestACauseIsAFewWordsForAnOperator(t *testing.T) {
+func TestErrorsMapToShortCauses(t *testing.T) {
 	late, cancel := context.WithTimeout(t.Context(), time.Nanosecond)
 	defer cancel()
 	var d net.Dialer
@@ -62,7 +62,7 @@ func refused(t *testing.T) error {
 	return err
 }
 
-func TestOurOwnTroubleIsLocal(t *testing.T) {
+func TestErrorsOfThisHostAreLocal(t *testing.T) {
 	for _, err := range []error{
 		context.Canceled, net.ErrClosed, fmt.Errorf("dial: %w", os.NewSyscallError("socket", syscall.EMFILE)),
 		syscall.EADDRNOTAVAIL, syscall.ENOBUFS, syscall.ENOSPC,

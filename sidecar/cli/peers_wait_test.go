@@ -11,7 +11,7 @@ import (
 	"outrider/sidecar/rollout"
 )
 
-func TestWhenADeploymentEnds(t *testing.T) {
+func TestPeersWaitEndsWithTheDeployment(t *testing.T) {
 	t.Parallel()
 	const version, old = "9c1f20b", "0000000"
 	files := func(version string, state rollout.State, settled bool) *admin.PeerStatus {

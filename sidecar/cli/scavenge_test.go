@@ -43,7 +43,7 @@ func TestTrafficThatAllocatesNothingIsNotIdleness(t *testing.T) {
 	}
 }
 
-func TestTheFootprintIsThatOfThisProcess(t *testing.T) {
+func TestFootprintReflectsAllocations(t *testing.T) {
 	t.Parallel()
 	before := currentFootprint()
 	kept := make([]byte, 64<<20)

@@ -27,7 +27,7 @@ stock    0/0    -         -              -      missing: it is in service.calls,
 	}
 }
 
-func TestHopsArePrintedAsATreeAndPeersTextStaysText(t *testing.T) {
+func TestHopsArePrintedAsATreeWithPeerTextEscaped(t *testing.T) {
 	var out strings.Builder
 	err := printWithTrail(&out, &admin.Explanation{Trail: admin.Trail{
 		Hops: []admin.Hop{

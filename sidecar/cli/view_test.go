@@ -12,7 +12,7 @@ import (
 	"outrider/sidecar/admin"
 )
 
-func TestWatchingShowsEachPictureAndWhyThereIsNone(t *testing.T) {
+func TestWatchShowsEachFrameOrItsError(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	pictures := 0

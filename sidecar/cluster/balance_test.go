@@ -109,7 +109,7 @@ func closed(c *Cluster, clients, ticks int, took []int) []int {
 	return answered
 }
 
-func TestASlowBackendDoesNotGatherTheRequests(t *testing.T) {
+func TestRequestsDoNotPileUpOnASlowBackend(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(2, 8).Draw(t, "backends")
 		slower := rapid.IntRange(10, 30).Draw(t, "times slower")
@@ -290,7 +290,7 @@ func TestAReturningBackendIsNotTakenForAnIdleOne(t *testing.T) {
 	}
 }
 
-func TestAnotherBalanceContinuesTheTurns(t *testing.T) {
+func TestChangingTheBalancePolicyKeepsTheRotation(t *testing.T) {
 	c := balanced(RoundRobin, 1, 1, 1, 1)
 	pick(c, 30)
 	first := c.Backends()[0]

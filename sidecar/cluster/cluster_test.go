@@ -303,7 +303,7 @@ func TestMembersWithOneAddressAreOneBackend(t *testing.T) {
 	}
 }
 
-func TestTurnsGoOnAfterAChange(t *testing.T) {
+func TestRotationContinuesAfterAChange(t *testing.T) {
 	c := newCluster(t, 1, 1, 1, 1)
 	first := c.Pick(nil)
 	for range 1000 { // the rotation is replaced before every pick
@@ -367,7 +367,7 @@ func TestCountersShareNoCacheLine(t *testing.T) {
 	}
 }
 
-func TestPicksGoOnWhileEverythingChanges(t *testing.T) {
+func TestPickIsSafeDuringConcurrentChanges(t *testing.T) {
 	c := newCluster(t, 1, 2, 3, 4)
 	stop := make(chan struct{})
 	var pickers, changers sync.WaitGroup

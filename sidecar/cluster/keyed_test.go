@@ -25,7 +25,7 @@ func keyed(c *Cluster, keys int) []netaddr.Addr {
 	return all
 }
 
-func TestAKeyHasItsBackendWhileThatOneIsUsable(t *testing.T) {
+func TestKeySticksToItsBackendWhileItIsUsable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		weights := rapid.SliceOfN(rapid.IntRange(1, 9), 2, 8).Draw(t, "weights")
 		c := New("one", &Policy{}, rand.New(rand.NewPCG(1, 2)))
@@ -153,7 +153,7 @@ func TestARetryOfAKeyGoesToAnotherBackend(t *testing.T) {
 	}
 }
 
-func TestAFullBackendGivesItsKeysAway(t *testing.T) {
+func TestKeysOverflowFromAFullBackend(t *testing.T) {
 	c := newCluster(t, 1, 1)
 	c.SetPolicy(&Policy{MaxInFlight: 1})
 	first, second := c.PickKeyed(7, nil), c.PickKeyed(7, nil)
@@ -170,7 +170,7 @@ func TestAFullBackendGivesItsKeysAway(t *testing.T) {
 	}
 }
 
-func TestWithNothingUsableKeysDoAsThePolicySays(t *testing.T) {
+func TestPickKeyedFollowsThePolicyWhenAllAreDown(t *testing.T) {
 	c := newCluster(t, 1)
 	c.SetState(at(0), Down)
 	if b := c.PickKeyed(7, nil); b != nil {

@@ -122,7 +122,7 @@ func TestAShortOutageIsOverWhenChecksFindTheNextOne(t *testing.T) {
 	})
 }
 
-func TestEverNewDeadAddressesCauseNoFloodOfLookups(t *testing.T) {
+func TestChangingDeadAddressesCauseNoLookupFlood(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, dns := onePod(t, time.Millisecond, true)
 		began := time.Now()
@@ -136,7 +136,7 @@ func TestEverNewDeadAddressesCauseNoFloodOfLookups(t *testing.T) {
 	})
 }
 
-func TestAddressesAloneHaveNothingToWaitFor(t *testing.T) {
+func TestClusterOfIPAddressesNeverWaitsForALookup(t *testing.T) {
 	if r := resolve(t, new(answering).lookup(), often("10.0.0.1:80", "localhost:80")); r.LookUpForOutage(stranded) != nil {
 		t.Error("a request waits for a lookup")
 	}

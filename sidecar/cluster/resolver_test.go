@@ -220,7 +220,7 @@ func notFound(host string) error {
 	return &net.DNSError{Err: "no such host", Name: host, IsNotFound: true}
 }
 
-func TestAddressesAndLocalhostAreNeverAskedFor(t *testing.T) {
+func TestIPAddressesAndLocalhostAreNeverLookedUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		never := lookup(func(_ context.Context, _, host string) ([]netip.Addr, error) {
 			t.Errorf("asked for %q", host)
@@ -313,7 +313,7 @@ func TestTheAddressesOfAMissingHostStayUntilTheyFail(t *testing.T) {
 	})
 }
 
-func TestAFailedServerIsNoMissingHost(t *testing.T) {
+func TestServerFailureIsNotTreatedAsAMissingHost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var dns, strict answering
 		dns.set(nil, "10.0.0.1")
@@ -500,7 +500,7 @@ func TestAFailedConnectionNeverPostponesALookup(t *testing.T) {
 	})
 }
 
-func TestAnotherFamilyIsLookedUpAnew(t *testing.T) {
+func TestChangingTheAddressFamilyStartsALookup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := resolve(t, lookup(func(_ context.Context, network, _ string) ([]netip.Addr, error) {
 			if network == "ip6" {

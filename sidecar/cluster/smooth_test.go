@@ -57,7 +57,7 @@ func TestReduceKeepsTheSharesAndTheBound(t *testing.T) {
 	})
 }
 
-func TestReduceDividesByWhatWeightsHaveInCommon(t *testing.T) {
+func TestReduceDividesWeightsByTheirGCD(t *testing.T) {
 	if got, want := reduce([]int{600, 200, 1000}, 1<<14), []int{3, 1, 5}; !slices.Equal(got, want) {
 		t.Errorf("reduce = %v, want %v", got, want)
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestAnAppWithACommandHasDefaultsOfItsOwn(t *testing.T) {
+func TestAppWithACommandHasItsOwnDefaults(t *testing.T) {
 	c, err := loadText("app: { command: [node, app.js, 80] }\n")
 	if err != nil {
 		t.Fatal(err)
@@ -120,7 +120,7 @@ func TestAWrongAddressOfTheAppIsTheOnlyError(t *testing.T) {
 	}
 }
 
-func TestAPortAloneIsOneOfThisHost(t *testing.T) {
+func TestBarePortMeansLocalhost(t *testing.T) {
 	c, err := Load(Source{Flags: []Flag{{Name: "--app", Key: "app", Value: ":3000"}}})
 	if err != nil || c.App != "localhost:3000" {
 		t.Errorf("%+v, %v", c, err)

@@ -121,7 +121,7 @@ func TestAnEmptyFileSaysWhatToWrite(t *testing.T) {
 	refused(t, "dev: true\n", `outrider.yaml:1:1: no cluster; write clusters: { one: { backends: ["host:port"] } }, or set OUTRIDER_CLUSTER_ONE=host:port`)
 }
 
-func TestAFileThatIsTooLargeOrTooBusyIsRefused(t *testing.T) {
+func TestTooLargeOrTooComplexFileIsRefused(t *testing.T) {
 	_, err := loadText(strings.Repeat("# padding\n", 1<<20))
 	if err == nil || !strings.Contains(err.Error(), "outrider.yaml is larger than 1MiB") {
 		t.Error(err)

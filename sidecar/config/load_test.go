@@ -50,7 +50,7 @@ func TestDefaultsAreThoseOfTheDocumentation(t *testing.T) {
 	}
 }
 
-func TestAFlagWinsOverTheEnvironmentOverTheFileOverTheDefault(t *testing.T) {
+func TestPrecedenceIsFlagEnvironmentFileDefault(t *testing.T) {
 	d := disk{files: fstest.MapFS{"outrider.yaml": {Data: []byte(clusterOne("    retries: 3\n    check: { rise: 3, fall: 3 }\nlog: { level: warn }\n"))}}}
 	c, err := Load(Source{
 		Env:   []string{"OUTRIDER_CLUSTERS__ONE__CHECK__FALL=4", "OUTRIDER_LOG__LEVEL=error", "OUTRIDER_LISTEN=:1"},
@@ -66,7 +66,7 @@ func TestAFlagWinsOverTheEnvironmentOverTheFileOverTheDefault(t *testing.T) {
 	}
 }
 
-func TestTheFileIsTheOneThatIsNamedElseInTheUsualPlaces(t *testing.T) {
+func TestNamedFileWinsOverTheDefaultLocations(t *testing.T) {
 	file := func(name string) *fstest.MapFile {
 		return &fstest.MapFile{Data: []byte("name: " + name + "\n" + clusterOne(""))}
 	}
@@ -297,7 +297,7 @@ func TestTheDefaultClusterIsNeverGuessedAmongSeveral(t *testing.T) {
 	}
 }
 
-func TestTheAppIsAClusterThatASectionMayRefine(t *testing.T) {
+func TestClusterSectionRefinesTheAppCluster(t *testing.T) {
 	for _, yaml := range []string{
 		"app: 127.0.0.1:8080\n",
 		"app: 127.0.0.1:8080\nclusters: { app: { check: { fall: 5 } } }\n",

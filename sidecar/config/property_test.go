@@ -282,7 +282,7 @@ func withoutNotes(c *Config) *Config {
 	return &own
 }
 
-func TestTheSchemaRefusesWhatLoadRefusesByForm(t *testing.T) {
+func TestSchemaRejectsMalformedValuesAsLoadDoes(t *testing.T) {
 	schema := compiled(t)
 	for _, text := range []string{
 		"nmae: x", "dev: 1", "listen: []", "listen: [{ name: x }]", "log: { level: loud }", "limits: { head: 64KB }", "limits: { fields: 0 }",

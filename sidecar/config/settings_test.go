@@ -6,7 +6,7 @@ import (
 	"testing/fstest"
 )
 
-func TestSettingsTellWhatIsInForceAndWhereItWasWritten(t *testing.T) {
+func TestSettingsListEffectiveValuesAndTheirSource(t *testing.T) {
 	c, err := loadText("clusters:\n  one:\n    backends: [\"a:1\"]\n    check: { interval: 2s }\n")
 	if err != nil {
 		t.Fatal(err)
@@ -51,7 +51,7 @@ func TestSettingsHideWhatMayBeASecret(t *testing.T) {
 	}
 }
 
-func TestPlacesTellWhereAKeyWasWritten(t *testing.T) {
+func TestPlacesReturnTheSourceOfEachKey(t *testing.T) {
 	const file = "clusters:\n  one:\n    backends: [\"a:1\", \"b:1\"]\n    timeouts: { upstream_idle: 9s }\n"
 	d := disk{files: fstest.MapFS{"outrider.yaml": {Data: []byte(file)}}}
 	_, places, err := LoadPlaces(Source{

@@ -107,7 +107,7 @@ func pieces(wire string) func() int { return func() int { return 1 + len(wire)/1
 
 func chunked() http1.Framing { return http1.Framing{Kind: http1.Chunked} }
 
-func TestChunkedBodiesMeanWhatTheySay(t *testing.T) {
+func TestValidChunkedBodiesAreDecoded(t *testing.T) {
 	digits := strings.Repeat("0", 14)
 	for _, row := range []struct {
 		name, wire, data, trailers string
@@ -144,7 +144,7 @@ func TestChunkedBodiesMeanWhatTheySay(t *testing.T) {
 	}
 }
 
-func TestChunkedBodiesThatCouldBeReadTwoWaysAreRefused(t *testing.T) {
+func TestAmbiguousChunkedBodiesAreRefused(t *testing.T) {
 	for _, row := range []struct {
 		name, wire, data string
 		want             error
@@ -209,7 +209,7 @@ func TestChunkedBodiesThatCouldBeReadTwoWaysAreRefused(t *testing.T) {
 	}
 }
 
-func TestEveryCutOfAChunkedBodyIsSeen(t *testing.T) {
+func TestEveryTruncationOfAChunkedBodyIsDetected(t *testing.T) {
 	const wire = "3;ext\r\nabc\r\n10\r\n0123456789abcdef\r\n0\r\nA: 1\r\n\r\n"
 	for end := range len(wire) {
 		var b http1.Body
@@ -309,7 +309,7 @@ func encode(data []byte, cut func() int, trailers string) []byte {
 	return append(wire, "\r\n"...)
 }
 
-func TestDecodeUndoesEncodeHoweverItIsCut(t *testing.T) {
+func TestChunkedEncodingRoundTripsInAnyPieces(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		data := rapid.SliceOfN(rapid.Byte(), 0, 5000).Draw(t, "data")
 		behind := rapid.SliceOfN(rapid.Byte(), 0, 40).Draw(t, "behind")
@@ -323,7 +323,7 @@ func TestDecodeUndoesEncodeHoweverItIsCut(t *testing.T) {
 	})
 }
 
-func TestBodiesMeanTheSameInAnyPieces(t *testing.T) {
+func TestBodiesDecodeTheSameInAnyPieces(t *testing.T) {
 	pieces := []string{"0", "1", "3", "a", ";", "x", "\r\n", "\r", "\n", "abc", " ", "A: 1", "0\r\n", "\r\n\r\n", "3\r\nabc\r\n", "\x00"}
 	rapid.Check(t, func(t *rapid.T) {
 		wire := []byte(strings.Join(rapid.SliceOfN(rapid.SampledFrom(pieces), 0, 30).Draw(t, "wire"), ""))

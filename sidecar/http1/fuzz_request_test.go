@@ -144,7 +144,7 @@ func requestExcuses(r *http1.Request) []excuse {
 	)
 }
 
-func TestEveryExcuseIsNeeded(t *testing.T) {
+func TestEveryAllowedDifferenceFromNetHTTPOccurs(t *testing.T) {
 	needed := map[string]bool{}
 	var known []excuse
 	for _, trick := range requestTricks() {

@@ -143,7 +143,7 @@ func TestEveryPrefixOfAResponseIsIncomplete(t *testing.T) {
 	})
 }
 
-func TestHeadsMeanTheSameInAnyPieces(t *testing.T) {
+func TestHeadsParseTheSameInAnyPieces(t *testing.T) {
 	pieces := rapid.SampledFrom([]string{
 		"GET", "POST", " ", "/", "*", "HTTP/1.1", "HTTP/1.0", "\r\n", "\r", "\n", "Host: a\r\n", "X", ":", "\t", "\x00", "200",
 		"Content-Length: 5\r\n", "Content-Length: 6\r\n", "Transfer-Encoding: chunked\r\n", "Expect: x\r\n",

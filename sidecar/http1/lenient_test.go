@@ -194,7 +194,7 @@ func FuzzLenientResponse(f *testing.F) {
 	})
 }
 
-func TestLenientHeadsMeanTheSameInAnyPieces(t *testing.T) {
+func TestLenientHeadsParseTheSameInAnyPieces(t *testing.T) {
 	pieces := rapid.SampledFrom([]string{
 		"Content-Length: 5", "Content-Length: 5, 5", "Content-Length: 6", "Transfer-Encoding: chunked", "Transfer-Encoding: identity",
 		"Transfer-Encoding", "A", " ", "\t", ":", ",", "5", "\r", "\n", "\r\n", "\r\n", "\x00", "\x01", "A : b", " folded",

@@ -47,7 +47,7 @@ func get(vary func(*requestHead)) requestHead {
 
 func length(n int64) http1.Framing { return http1.Framing{Kind: http1.Length, Length: n} }
 
-func TestRequestHeadsMeanWhatTheySay(t *testing.T) {
+func TestValidRequestHeadsAreParsed(t *testing.T) {
 	for _, row := range []struct {
 		name, raw string
 		want      requestHead
@@ -262,7 +262,7 @@ func TestFieldsThatBreakTheGrammarAreRefused(t *testing.T) {
 	}
 }
 
-func TestFramingThatCouldBeReadTwoWaysIsRefused(t *testing.T) {
+func TestAmbiguousRequestFramingIsRefused(t *testing.T) {
 	const before, behind = "POST / HTTP/1.1\r\nHost: a\r\n", "\r\n\r\n"
 	for _, row := range []struct {
 		name, lines string

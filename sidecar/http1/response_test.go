@@ -7,7 +7,7 @@ import (
 	"outrider/sidecar/http1"
 )
 
-func TestStatusLinesMeanWhatTheySay(t *testing.T) {
+func TestValidStatusLinesAreParsed(t *testing.T) {
 	for _, row := range []struct {
 		name, line    string
 		minor, status int

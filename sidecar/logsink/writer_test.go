@@ -60,7 +60,7 @@ func TestLinesAreWrittenInOrderAndAllOfThemAtTheEnd(t *testing.T) {
 	}
 }
 
-func TestABlockedOutputDelaysNobodyAndIsReportedWhenItContinues(t *testing.T) {
+func TestBlockedOutputDelaysNoWriterAndIsReportedAfterwards(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var g gate
 		var w *Writer

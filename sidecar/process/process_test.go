@@ -167,7 +167,7 @@ func isZombie(pid int) bool {
 	return err == nil && strings.Contains(string(text), ") Z ")
 }
 
-func TestAFailingCommandIsStartedAgainWithGrowingPauses(t *testing.T) {
+func TestFailingCommandRestartsWithBackoff(t *testing.T) {
 	t.Parallel()
 	r := start(t, "exit 1", func(o *process.Options) { o.Restart = true })
 	r.await("starting failed starting failed starting failed")
@@ -185,7 +185,7 @@ func TestAFailingCommandIsStartedAgainWithGrowingPauses(t *testing.T) {
 }
 
 // An operator who restarts the command may do so many times.
-func TestACommandThatEndsInGoodOrderIsNotKeptWaiting(t *testing.T) {
+func TestCleanExitRestartsWithoutBackoff(t *testing.T) {
 	t.Parallel()
 	r := start(t, `touch "$1/ready"; until test -e "$1/running"; do sleep 0.01; done`, func(o *process.Options) { o.Restart = true })
 	r.await("starting running failed starting running failed starting running failed")

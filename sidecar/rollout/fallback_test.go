@@ -89,7 +89,7 @@ func TestARestartKeepsTheOrderOfFallbacks(t *testing.T) {
 	open(t, "function route( {", keeps).expectVersions(worked, good)
 }
 
-func TestAVersionWithoutACheckNeverTakesThePlaceOfAGuard(t *testing.T) {
+func TestUnguardedVersionIsNeverTheFallbackOfAGuard(t *testing.T) {
 	keeps := keepsIn(t)
 	s := open(t, always("one"), keeps)
 	unguarded, guarded := s.Status().Version, s.save(guard("/some/"))
@@ -103,7 +103,7 @@ func TestAVersionWithoutACheckNeverTakesThePlaceOfAGuard(t *testing.T) {
 	s.expectVersions(unguarded)
 }
 
-func TestAGuardWithoutAFallbackHasToEarnItsStanding(t *testing.T) {
+func TestGuardWithoutAFallbackPassesProbationOnlyWithFewFailures(t *testing.T) {
 	for failEvery, good := range map[int]bool{10: false, 500: true} {
 		s := open(t, always("one"))
 		s.save(guard("/some/"), windowIsOver)
@@ -119,7 +119,7 @@ func TestAGuardWithoutAFallbackHasToEarnItsStanding(t *testing.T) {
 	}
 }
 
-func TestAGuardTakesThePlaceOfAnotherOnlyWithinTheWindow(t *testing.T) {
+func TestOldGuardIsAFallbackOnlyWithinTheWindow(t *testing.T) {
 	s := open(t, guard("/none/"))
 	old := s.Status().Version
 	s.save(guard("/some/"))

@@ -187,7 +187,7 @@ func TestSidecarsHoldBackWhatAPeerCannotRollBack(t *testing.T) {
 	f.in(rollout.HeldBack, 1)
 }
 
-func TestWithoutStaggerEachSidecarJudgesForItself(t *testing.T) {
+func TestWithoutStaggerSidecarsRollBackIndependently(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, 2, 0)
 	f.members[0].write(faulty)
@@ -217,7 +217,7 @@ func TestNewDataKeepsTheTurnAndNewCodeDoesNot(t *testing.T) {
 	f.in(rollout.Waiting, 1)
 }
 
-func TestARefusedVersionDoesNotWaitNorDoesAGoodOne(t *testing.T) {
+func TestRefusedAndKnownGoodVersionsSkipTheStagger(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, 2, stagger)
 	f.save("function route( {")
@@ -241,7 +241,7 @@ func TestARollbackOfCodeThatIsActiveHereDoesNotHoldBackItsData(t *testing.T) {
 	f.in(rollout.OnProbation, 1)
 }
 
-func TestTheEditorsSaveDoesNotWait(t *testing.T) {
+func TestSaveFromTheEditorSkipsTheStagger(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, 2, stagger)
 	for _, m := range f.members {
@@ -282,7 +282,7 @@ func afterRollbacks(t *testing.T, script string, size, n int) *fleet {
 	return f
 }
 
-func TestWhenANewSidecarIsUnreadyForTheRollbacksOfPeers(t *testing.T) {
+func TestRollbacksOfPeersMakeANewSidecarUnready(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		rollbacks       int
@@ -331,7 +331,7 @@ type withThree struct{ oneAndTwo }
 
 func (withThree) Health(string) (healthy, total int, ok bool) { return 1, 1, true }
 
-func TestARollbackSaysNothingAgainstASidecarThatHasWhatThePeerLacked(t *testing.T) {
+func TestPeerRollbackIsIgnoredIfItsCauseIsNotMissingHere(t *testing.T) {
 	t.Parallel()
 	const script = "function route(req) { return req.path.startsWith('/cart') ? ['th', 'ree'].join('') : 'two'; }"
 	f := afterRollbacks(t, script, 2, 2)

@@ -51,7 +51,7 @@ func TestAfterManyBrokenSavesTheLastGoodVersionStillDecides(t *testing.T) {
 	s.await("the good version is back", func() bool { return s.Status().Version == good })
 }
 
-func TestAVersionThatFailedOnProbationIsNoTargetOfARollback(t *testing.T) {
+func TestRollbackSkipsAVersionThatFailedOnProbation(t *testing.T) {
 	s := open(t, always("one")).watched()
 	good := s.Status().Version
 	s.write(brokenSave(1))
@@ -69,7 +69,7 @@ func TestAVersionThatFailedOnProbationIsNoTargetOfARollback(t *testing.T) {
 
 // With the fallback as its baseline a new version is judged by what worked, not by the
 // failures of the save before.
-func TestTheErrorRateOfAFailedVersionIsNoExcuseForTheNext(t *testing.T) {
+func TestFailedVersionIsNotTheBaselineForTheNext(t *testing.T) {
 	s := open(t, always("one")).watched()
 	good := s.Status().Version
 	s.write(brokenSave(1))
@@ -98,7 +98,7 @@ func TestRevertingABrokenEditNeedsNoProbation(t *testing.T) {
 	}
 }
 
-func TestAVersionUnderWhichMostRequestsWouldFailIsRefusedWithTheirNumber(t *testing.T) {
+func TestVersionThatFailsMostRecordedRequestsIsRefused(t *testing.T) {
 	s := open(t, "function route(req) { return req.path === '/' ? 'one' : 'two'; }").watched()
 	for i := range 10 {
 		s.decides(fmt.Sprintf("/%d", i%3))
@@ -141,7 +141,7 @@ func keepsIn(t *testing.T) func(*setup) {
 	return func(with *setup) { with.options.StateDir = dir }
 }
 
-func TestOfTwoOperatorsTheSecondDoesNotUndoTheRollbackOfTheFirst(t *testing.T) {
+func TestSecondRollbackDoesNotUndoTheFirst(t *testing.T) {
 	keeps := keepsIn(t)
 	s := open(t, always("one"), keeps).watched()
 	good := s.Status().Version
@@ -253,7 +253,7 @@ func TestOnlyNewCodeOrAnOperatorLiftsABan(t *testing.T) {
 	}
 }
 
-func TestDataThatWasAtFaultIsBannedWithoutTheCode(t *testing.T) {
+func TestRollbackOfDataDoesNotBanTheCode(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "data.json")
 	write := func(text string) { must(t, os.WriteFile(data, []byte(text), 0o600)) }
 	write(`{ "to": ["one"] }`)
@@ -278,7 +278,7 @@ type stuckInTime struct {
 
 func (r stuckInTime) InTime() bool { return r.valid }
 
-func TestOnProbationAStuckCallIsCoveredToo(t *testing.T) {
+func TestFallbackCoversAStuckCallOnProbation(t *testing.T) {
 	s := open(t, always("one")).watched()
 	good := s.Status().Version
 	s.write("function route(req) { while (req.path === '/loop'); return 'two'; }")
@@ -299,7 +299,7 @@ func TestOnProbationAStuckCallIsCoveredToo(t *testing.T) {
 	}
 }
 
-func TestAVersionThatWasPreparedBlocksNoOther(t *testing.T) {
+func TestPreparedVersionDoesNotBlockOtherChanges(t *testing.T) {
 	s := open(t, always("one")).watched()
 	settings := s.settings()
 	settings.Timeout *= 2

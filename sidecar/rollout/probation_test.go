@@ -45,7 +45,7 @@ func (b batch) request(i int) asked {
 	return asked{numbered(b.ip), numbered(b.cookie), numbered(b.path)}
 }
 
-func TestWhenAVersionIsTakenBack(t *testing.T) {
+func TestProbationThresholdsForARollback(t *testing.T) {
 	const ok, thrown, late, busy = scripting.OK, scripting.Exception, scripting.Timeout, scripting.Busy
 	for _, c := range []struct {
 		name  string

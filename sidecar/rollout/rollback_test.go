@@ -19,7 +19,7 @@ const brokenForSome = `function route(req) {
 // from returns the request of client number i.
 func from(i int, path string) get { return get{path: path, ip: fmt.Sprintf("192.0.2.%d", i)} }
 
-func TestOnProbationTheVersionBeforeDecidesWhatTheNewOneFailsOn(t *testing.T) {
+func TestPreviousVersionRoutesRequestsThatFailOnProbation(t *testing.T) {
 	s := open(t, always("one")).watched()
 	before := s.Status().Version
 	s.write(brokenForSome)
@@ -36,7 +36,7 @@ func TestOnProbationTheVersionBeforeDecidesWhatTheNewOneFailsOn(t *testing.T) {
 	}
 }
 
-func TestAVersionThatFailsForSeveralClientsIsTakenBack(t *testing.T) {
+func TestVersionThatFailsForSeveralClientsIsRolledBack(t *testing.T) {
 	s := open(t, always("one")).watched()
 	before := s.Status().Version
 	s.write(brokenForSome)
@@ -80,7 +80,7 @@ func TestOneClientAloneDoesNotCauseARollback(t *testing.T) {
 	}
 }
 
-func TestARollbackByHandLastsUntilTheFilesChange(t *testing.T) {
+func TestManualRollbackLastsUntilTheFilesChange(t *testing.T) {
 	s := open(t, always("one"), func(with *setup) { with.settings.Timeout = time.Second }).watched()
 	if err := s.Rollback(""); err == nil {
 		t.Error("there is nothing to go back to, and yet it does")
@@ -112,7 +112,7 @@ func (s *site) reload(change func(*rollout.Settings)) {
 	candidate.Activate()
 }
 
-func TestOtherSettingsMakeNoVersionToGoBackTo(t *testing.T) {
+func TestSettingsChangeCreatesNoRollbackTarget(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
 	keeps := func(with *setup) { with.options.StateDir = dir }
 	s := open(t, always("one"), keeps).watched()
@@ -134,7 +134,7 @@ func TestOtherSettingsMakeNoVersionToGoBackTo(t *testing.T) {
 	}
 }
 
-func TestTheVersionThatComesBackHasTheSettingsOfNow(t *testing.T) {
+func TestRestoredVersionUsesTheCurrentSettings(t *testing.T) {
 	s := open(t, brokenForSome).watched()
 	s.write(always("one"))
 	s.awaitDecision("one")
@@ -145,7 +145,7 @@ func TestTheVersionThatComesBackHasTheSettingsOfNow(t *testing.T) {
 	}
 }
 
-func TestAVersionThatWasTakenBackDoesNotKeepOtherSettingsOut(t *testing.T) {
+func TestRolledBackVersionDoesNotBlockNewSettings(t *testing.T) {
 	s := open(t, brokenForSome).watched()
 	good := s.Status().Version
 	s.write(always("one"))
@@ -173,7 +173,7 @@ const stuckForSome = `function route(req) {
   return 'one';
 }`
 
-func TestAVersionWhoseCallsDoNotEndIsTakenBack(t *testing.T) {
+func TestVersionWithStuckCallsIsRolledBack(t *testing.T) {
 	quick := func(with *setup) { with.settings.Timeout = 10 * time.Millisecond }
 	s := open(t, always("one"), quick).watched()
 	before := s.Status().Version
@@ -188,7 +188,7 @@ func TestAVersionWhoseCallsDoNotEndIsTakenBack(t *testing.T) {
 	})
 }
 
-func TestAVersionWhoseCallsDoNotEndIsNotAskedAnyMore(t *testing.T) {
+func TestOnlyVersionIsDisabledIfItsCallsAreStuck(t *testing.T) {
 	s := open(t, stuckForSome, func(with *setup) {
 		with.settings.Timeout = 10 * time.Millisecond
 		with.settings.OnError = "one"
@@ -224,7 +224,7 @@ func TestTheLastGoodVersionOutlivesARestart(t *testing.T) {
 	}
 }
 
-func TestAVersionThatWasTakenBackStaysOutOverARestart(t *testing.T) {
+func TestRolledBackVersionStaysInactiveAfterARestart(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
 	keeps := func(with *setup) { with.options.StateDir = dir }
 	s := open(t, always("one"), keeps).watched()

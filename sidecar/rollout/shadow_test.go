@@ -84,7 +84,7 @@ func TestAShadowThatLoopsDelaysNoRequest(t *testing.T) {
 	}
 }
 
-func TestAShadowComesAndGoesWithTheSettings(t *testing.T) {
+func TestReloadAddsAndRemovesTheShadow(t *testing.T) {
 	file, _ := withShadow(t, always("two"))
 	s := open(t, always("one")).watched()
 	settings := s.settings()

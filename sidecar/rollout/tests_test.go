@@ -34,7 +34,7 @@ func TestAVersionBecomesActiveOnlyIfItsTestsPass(t *testing.T) {
 	s.await("it is active, and tells of its tests", func() bool { return s.log.count("(2 tests; of the last 1 requests none moves)") == 1 })
 }
 
-func TestChangedTestsMakeAVersionOfTheirOwn(t *testing.T) {
+func TestChangedTestsCreateANewVersion(t *testing.T) {
 	with := tested(t)
 	s := open(t, always("two"), with).watched()
 	before := s.Status().Version

@@ -72,7 +72,7 @@ func TestASocketThatACrashLeftIsReplaced(t *testing.T) {
 	_ = conn.Close()
 }
 
-func TestWhatIsInUseOrNoSocketIsNotReplaced(t *testing.T) {
+func TestLiveSocketOrOtherFileIsNotReplaced(t *testing.T) {
 	dir := t.TempDir()
 	used, file, link := filepath.Join(dir, "used"), filepath.Join(dir, "file"), filepath.Join(dir, "link")
 	open(t, used)

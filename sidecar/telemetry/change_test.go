@@ -18,7 +18,7 @@ func textOf(t *testing.T, file string) string {
 	return string(text)
 }
 
-func TestOtherOptionsAreInForceWhenTheyAreApplied(t *testing.T) {
+func TestChangedOptionsTakeEffectWhenApplied(t *testing.T) {
 	folder := t.TempDir()
 	first, second := filepath.Join(folder, "first"), filepath.Join(folder, "second")
 	l := run(t, AccessOptions{File: first})

@@ -106,7 +106,7 @@ func TestLatenciesThatVaryWidelyAreNoSlowdown(t *testing.T) {
 	}
 }
 
-func TestHealthChecksDoNotMakeALatencyUsual(t *testing.T) {
+func TestHealthChecksDoNotAffectTheLatencyBaseline(t *testing.T) {
 	t.Parallel()
 	tr := newTraffic()
 	for range 30 {

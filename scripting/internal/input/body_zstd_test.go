@@ -46,7 +46,7 @@ func TestOnlyAFewZstdWindowsAreInUseAtOnce(t *testing.T) {
 	}
 }
 
-func TestAZstdBodyGetsNothingOfAnEarlierOne(t *testing.T) {
+func TestZstdDecoderLeaksNothingBetweenBodies(t *testing.T) {
 	for body, want := range map[string]string{
 		wideFrame[:10]: "unexpected EOF",
 		strings.Replace(wideFrame, "\x68", "\x70", 1): "more than 8 MiB",

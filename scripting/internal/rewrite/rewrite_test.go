@@ -104,7 +104,7 @@ func TestAnArrowFunctionSeesTheArgumentsAroundIt(t *testing.T) {
 }
 
 // Each chain is compared with the same steps in statements, for each link at which it can end.
-func TestOptionalChainsGiveWhatTheirStepsGive(t *testing.T) {
+func TestOptionalChainsMatchStepwiseEvaluation(t *testing.T) {
 	links := []string{".p", "['p']", "(1)", "(...[1])", "?.p", "?.['p']", "?.(1)", "?.(...[1])"}
 	random := rand.New(rand.NewPCG(3, 4))
 	code := `const ending = (n) => n ? Object.defineProperty(() => ending(n - 1), 'p', { get: () => ending(n - 1) }) : undefined;
@@ -172,7 +172,7 @@ func TestRandomProgramsDoTheSameWhenRewritten(t *testing.T) {
 	}
 }
 
-func TestEachRepetitionPassesACheckpoint(t *testing.T) {
+func TestEveryIterationPassesACheckpoint(t *testing.T) {
 	for _, code := range []string{
 		"for (let i = 0; i < 9; i++);", "let i = 0; while (i++ < 9);", "let i = 0; do; while (i++ < 8)", "for (const x in '123456789');", "for (const x of '123456789');",
 		"Array.from('123456789', () => 1)", "Array.from('123456789', function () {})",

@@ -145,7 +145,7 @@ func (s *show) fits() {
 	}
 }
 
-func TestTheDemoShowsItAll(t *testing.T) {
+func TestDemoServesEverythingItsIntroductionLists(t *testing.T) {
 	s := begin(t, t.TempDir(), demo.Ports{})
 	for _, path := range []string{"one", "two", "kill", "slow", "revive", "readyz", "metrics", "status"} {
 		if s.port[path] == 0 {
@@ -246,7 +246,7 @@ func TestAnotherConfigurationIsNeitherUsedNorChanged(t *testing.T) {
 	}
 }
 
-func TestAScriptThatIsThereIsUsed(t *testing.T) {
+func TestDemoUsesAnExistingScript(t *testing.T) {
 	folder := t.TempDir()
 	write(t, filepath.Join(folder, "route.js"), "function route() { return 'one'; }")
 	s := begin(t, folder, demo.Ports{})

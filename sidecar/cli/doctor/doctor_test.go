@@ -68,7 +68,7 @@ func backend(t *testing.T, idle time.Duration, handler http.HandlerFunc) *httpte
 
 func fine(http.ResponseWriter, *http.Request) {}
 
-func TestABackendThatClosesFirstIsWrong(t *testing.T) {
+func TestBackendWithAShorterIdleTimeoutIsAnError(t *testing.T) {
 	server := backend(t, 400*time.Millisecond, fine)
 	p := checkup(t, clusterOne(server.Listener.Addr().String(), "timeouts: { upstream_idle: 50s }"))
 	found := p.backends(t.Context(), names{})
@@ -76,20 +76,20 @@ func TestABackendThatClosesFirstIsWrong(t *testing.T) {
 		server.Listener.Addr().String()+" closed an idle connection after", "the sidecar keeps it for 50s", "set upstream_idle: ")
 }
 
-func TestABackendThatKeepsLongerIsFine(t *testing.T) {
+func TestBackendWithALongerIdleTimeoutPasses(t *testing.T) {
 	server := backend(t, time.Hour, fine)
 	p := checkup(t, clusterOne(server.Listener.Addr().String(), "timeouts: { upstream_idle: 300ms }"))
 	expectNothing(t, p.backends(t.Context(), names{}))
 }
 
-func TestWhatWasNotWatchedLongEnoughIsTold(t *testing.T) {
+func TestIdleTimeoutBeyondThePatienceIsNoted(t *testing.T) {
 	server := backend(t, time.Hour, fine)
 	p := checkup(t, clusterOne(server.Listener.Addr().String(), "timeouts: { upstream_idle: 10m }"))
 	p.MaxWait = 100 * time.Millisecond
 	expect(t, p.backends(t.Context(), names{}), Note, "for the whole test of 100ms", "--patience 10m0s")
 }
 
-func TestABackendIsBelievedThatTellsItsTime(t *testing.T) {
+func TestIdleTimeoutIsTakenFromKeepAliveHeader(t *testing.T) {
 	for field, ours := range map[string]string{"timeout=5": "6s", "max=100, timeout=5": "5s", "Timeout=5; max=1": "1h"} {
 		server := backend(t, time.Hour, func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Keep-Alive", field) })
 		p := checkup(t, clusterOne(server.Listener.Addr().String(), "timeouts: { upstream_idle: "+ours+" }"))
@@ -100,12 +100,12 @@ func TestABackendIsBelievedThatTellsItsTime(t *testing.T) {
 	expectNothing(t, p.backends(t.Context(), names{}))
 }
 
-func TestABackendThatKeepsNothingIsNoted(t *testing.T) {
+func TestBackendWithoutKeepAliveIsNoted(t *testing.T) {
 	server := backend(t, time.Hour, func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Connection", "close") })
 	expect(t, checkup(t, clusterOne(server.Listener.Addr().String())).backends(t.Context(), names{}), Note, "closes the connection after each response")
 }
 
-func TestABackendIsAskedAsItsCheckAsks(t *testing.T) {
+func TestProbeUsesThePathAndHostOfTheHealthCheck(t *testing.T) {
 	asked := make(chan string, 1)
 	server := backend(t, time.Hour, func(w http.ResponseWriter, r *http.Request) {
 		asked <- r.Method + " " + r.Host + r.URL.String()
@@ -118,7 +118,7 @@ func TestABackendIsAskedAsItsCheckAsks(t *testing.T) {
 	}
 }
 
-func TestABackendWithTLSIsAskedByTLS(t *testing.T) {
+func TestTLSBackendIsProbedOverTLS(t *testing.T) {
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Keep-Alive", "timeout=60") }))
 	t.Cleanup(server.Close)
 	p := checkup(t, clusterOne("https://"+server.Listener.Addr().String()))
@@ -159,12 +159,12 @@ func answering(t *testing.T, request, response string) (address string) {
 	return ln.Addr().String()
 }
 
-func TestABackendThatIsNotThereIsWrong(t *testing.T) {
+func TestUnreachableBackendIsAnError(t *testing.T) {
 	expect(t, checkup(t, clusterOne(closedPort(t))).backends(t.Context(), names{}), Wrong,
 		"clusters.one.backends[0]", "cannot be reached", "connection refused")
 }
 
-func TestABackendThatSpeaksSomethingElseIsWrong(t *testing.T) {
+func TestBackendWithAnotherProtocolIsAnError(t *testing.T) {
 	ln := listen(t)
 	go func() {
 		if conn, err := ln.Accept(); err == nil {
@@ -175,7 +175,7 @@ func TestABackendThatSpeaksSomethingElseIsWrong(t *testing.T) {
 	expect(t, checkup(t, clusterOne(ln.Addr().String())).backends(t.Context(), names{}), Wrong, "does not respond with HTTP/1.1")
 }
 
-func TestANameThatNobodyKnowsIsWrong(t *testing.T) {
+func TestUnresolvableBackendIsAnError(t *testing.T) {
 	expect(t, checkup(t, clusterOne("shop:80")).backends(t.Context(), names{}), Wrong, "the name shop cannot be resolved: no such host")
 }
 
@@ -203,7 +203,7 @@ func (n names) answer(key string) ([]string, error) {
 	return nil, &net.DNSError{Err: "no such host", Name: key, IsNotFound: true}
 }
 
-func TestAnAddressThatStandsForOthersIsVirtual(t *testing.T) {
+func TestKubernetesAndSwarmServiceAddressesAreVirtual(t *testing.T) {
 	for _, c := range []struct {
 		what  string
 		known names
@@ -223,7 +223,7 @@ func TestAnAddressThatStandsForOthersIsVirtual(t *testing.T) {
 	}
 }
 
-func TestAVirtualAddressIsWrong(t *testing.T) {
+func TestVirtualAddressIsAnError(t *testing.T) {
 	if got := virtualOwner(t.Context(), names{"127.0.0.1": {"shop.web.svc.cluster.local."}}, "shop", netip.MustParseAddr("127.0.0.1")); got != nil {
 		t.Errorf("loopback is taken for a virtual address: %+v", got)
 	}
@@ -238,7 +238,7 @@ func TestAVirtualAddressIsWrong(t *testing.T) {
 	expect(t, found[i:i+1], Wrong, "clusters.one.backends[0]", "shop is the virtual address of the Kubernetes Service", "192.0.2.7", "headless")
 }
 
-func TestAddressesThatAreTakenAreWrong(t *testing.T) {
+func TestListenAddressInUseIsAnError(t *testing.T) {
 	main, status, admin, peers := listen(t), listen(t), listen(t), listen(t)
 	packets, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
@@ -266,7 +266,7 @@ func TestAddressesThatAreTakenAreWrong(t *testing.T) {
 	expect(t, found, Wrong, "gossip.listen", "udp "+packets.LocalAddr().String()+": address already in use", "ss -lunp")
 }
 
-func TestAnAddressThatIsNotHereIsWrong(t *testing.T) {
+func TestNonLocalListenAddressIsAnError(t *testing.T) {
 	p := checkup(t, "listen: \"192.0.2.1:7000\"\nstatus: { listen: \"\" }\nadmin: { listen: \"\" }\n"+clusterOne("127.0.0.1:9"))
 	expect(t, p.ports(t.Context()), Wrong, "tcp 192.0.2.1:7000: cannot assign requested address", `use ":7000"`)
 }
@@ -275,13 +275,13 @@ func peerConfig(join string) string {
 	return fmt.Sprintf("gossip: { listen: \"127.0.0.1:6191\", join: [%q] }\n%s", join, clusterOne("127.0.0.1:9"))
 }
 
-func TestAPeerThatTakesOnlyTCPIsWrong(t *testing.T) {
+func TestPeerReachableOnlyOverTCPIsAnError(t *testing.T) {
 	ln := listen(t)
 	expect(t, checkup(t, peerConfig(ln.Addr().String())).peers(t.Context(), names{}), Wrong,
 		"gossip.join[0]", ln.Addr().String()+" accepts TCP and refuses UDP", "/udp")
 }
 
-func TestAPeerThatTakesBothIsFine(t *testing.T) {
+func TestPeerReachableOverTCPAndUDPPasses(t *testing.T) {
 	ln := listen(t)
 	packets, err := net.ListenPacket("udp", ln.Addr().String())
 	if err != nil {
@@ -291,7 +291,7 @@ func TestAPeerThatTakesBothIsFine(t *testing.T) {
 	expectNothing(t, checkup(t, peerConfig(ln.Addr().String())).peers(t.Context(), names{}))
 }
 
-func TestUDPThatIsDroppedOnTheWayIsWrong(t *testing.T) {
+func TestDroppedUDPIsAnError(t *testing.T) {
 	p := checkup(t, "gossip: { listen: \"127.0.0.1:6191\" }\n"+clusterOne("127.0.0.1:9"))
 	expectNothing(t, p.peers(t.Context(), names{}))
 	p.OnlyTCP = 7
@@ -302,15 +302,15 @@ func TestUDPThatIsDroppedOnTheWayIsWrong(t *testing.T) {
 	expect(t, p.peers(t.Context(), names{}), Wrong, "gossip.advertise", "announces 127.0.0.9:6191")
 }
 
-func TestAPeerThatIsNotThereYetIsNoted(t *testing.T) {
+func TestPeerThatHasNotStartedIsNoted(t *testing.T) {
 	expect(t, checkup(t, peerConfig(closedPort(t))).peers(t.Context(), names{}), Note, "no sidecar listens on")
 }
 
-func TestJoinByANameThatNobodyKnowsIsWrong(t *testing.T) {
+func TestUnresolvableJoinNameIsAnError(t *testing.T) {
 	expect(t, checkup(t, peerConfig("outrider")).peers(t.Context(), names{}), Wrong, "the name outrider cannot be resolved")
 }
 
-func TestOurOwnAddressesAreNoPeers(t *testing.T) {
+func TestLocalAddressesAreNotProbedAsPeers(t *testing.T) {
 	interfaces, err := net.InterfaceAddrs()
 	if err != nil {
 		t.Fatal(err)
@@ -369,7 +369,7 @@ func closedPort(t *testing.T) string {
 	return ln.Addr().String()
 }
 
-func TestAUnixSocketThatCannotBeOpenedIsWrong(t *testing.T) {
+func TestUnusableUnixSocketIsAnError(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "o.sock")
 	p := checkup(t, fmt.Sprintf("listen: %q\nstatus: { listen: \"\" }\nadmin: { listen: \"\" }\n%s", "unix:"+path, clusterOne("127.0.0.1:9")))
 	expectNothing(t, p.ports(t.Context()))

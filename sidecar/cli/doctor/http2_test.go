@@ -25,7 +25,7 @@ func http2Backend(t *testing.T, secure bool) *httptest.Server {
 	return server
 }
 
-func TestABackendThatSpeaksHTTP2IsFineWhereTheSidecarDoesToo(t *testing.T) {
+func TestHTTP2BackendPassesInAnHTTP2Cluster(t *testing.T) {
 	plain, secure := http2Backend(t, false).Listener.Addr().String(), http2Backend(t, true).Listener.Addr().String()
 	for _, yaml := range []string{
 		clusterOne(plain, "protocol: h2c"),
@@ -36,7 +36,7 @@ func TestABackendThatSpeaksHTTP2IsFineWhereTheSidecarDoesToo(t *testing.T) {
 	}
 }
 
-func TestTheProtocolOfABackendIsNamedWhereTheClusterHasAnother(t *testing.T) {
+func TestProtocolMismatchNamesTheBackendsProtocol(t *testing.T) {
 	plain := http2Backend(t, false).Listener.Addr().String()
 	expect(t, checkup(t, clusterOne(plain)).backends(t.Context(), names{}), Note, "all requests but gRPC calls will fail", "set protocol: h2c")
 	expect(t, checkup(t, clusterOne(plain, "protocol: h1")).backends(t.Context(), names{}), Wrong, "speaks only HTTP/2", "set protocol: h2c")

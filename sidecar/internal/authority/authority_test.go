@@ -68,7 +68,7 @@ func TestTheCacheIsBounded(t *testing.T) {
 	}
 }
 
-func TestAllWhoOpenADirectoryGetOneAuthority(t *testing.T) {
+func TestConcurrentOpensShareOneAuthority(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
 	all := make([]*Authority, 8)
 	var opening sync.WaitGroup

@@ -146,7 +146,7 @@ func TestRaiseJustBeforeTheSwitchPreventsIt(t *testing.T) {
 	}
 }
 
-func TestTheRuntimeObeys(t *testing.T) {
+func TestGovernorSetsAndRestoresGOMAXPROCS(t *testing.T) {
 	runtime.SetDefaultGOMAXPROCS()
 	all, g := runtime.GOMAXPROCS(0), New()
 	ctx, stop := context.WithCancel(t.Context())
