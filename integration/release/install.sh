@@ -24,7 +24,9 @@ copy() {
 	from=$source/$1 to=$root/$2
 	shift 2
 	(cd "$from" && find "$@" -type f ! -name '*.key' ! -path '*/.*/*' ! -path '*/__pycache__/*') | while read -r file; do
-		put 644 "$to/$file" <"$from/$file"
+		target=$to/$file
+		[ -d "${target%/*}" ] || mkdir -p "${target%/*}"
+		install -m 644 "$from/$file" "$target"
 	done
 }
 
