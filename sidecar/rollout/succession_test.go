@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	testseed "outrider/integration/tools/seed"
 	"outrider/scripting"
 )
 
@@ -125,16 +126,17 @@ func (s *succession) check() error {
 }
 
 func TestFallbacksAndRollbacksFollowTheModel(t *testing.T) {
-	for seed := range uint64(2000) {
-		random := rand.New(rand.NewPCG(seed, 0))
-		guards := []float64{0, 0.1, 0.5, 1}[seed%4]
+	t.Parallel()
+	random := testseed.Rand(t)
+	for i := range testseed.Cases(200) {
+		guards := []float64{0, 0.1, 0.5, 1}[i%4]
 		s := succession{now: time.Unix(1e9, 0)}
 		s.save(random.Float64() < guards)
 		s.history.active().standing = trusted
 		for range 80 {
 			s.step(random, guards)
 			if err := s.check(); err != nil {
-				t.Fatalf("seed %d: %v, after %q", seed, err, s.events)
+				t.Fatalf("%v, after %q", err, s.events)
 			}
 		}
 	}
