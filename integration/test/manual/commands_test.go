@@ -31,7 +31,6 @@ func (p page) commandLines() (all []string) {
 
 // With --help, the program checks the command, its flags and their values, and does nothing else.
 func TestCommandLinesParse(t *testing.T) {
-	t.Parallel()
 	var lines []string
 	for _, p := range pages(t) {
 		lines = append(lines, p.commandLines()...)
@@ -40,13 +39,13 @@ func TestCommandLinesParse(t *testing.T) {
 		t.Fatalf("command lines are not recognized: %q", lines)
 	}
 	slices.Sort(lines)
-	folder := t.TempDir()
+	t.Chdir(t.TempDir())
 	for _, line := range slices.Compact(lines) {
 		words := shellWord.FindAllString(line, -1)
 		for i := range words {
 			words[i] = strings.Trim(words[i], `'"`)
 		}
-		run(t, folder, nil, binary, slices.Insert(words, 1, "--help")...)
+		runInProcess(t, slices.Insert(words, 1, "--help")...)
 	}
 }
 

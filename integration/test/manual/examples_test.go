@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"outrider/integration/tools/testcert"
+	"outrider/sidecar/cli"
 )
 
 var fileComment = regexp.MustCompile(`^(?:#|//) ([\w.]+\.\w+)\n`)
@@ -26,12 +27,12 @@ func (b block) file() string {
 func TestExamplesAreValidAndPassTheirTests(t *testing.T) {
 	for _, p := range pages(t) {
 		t.Run(p.path, func(t *testing.T) {
-			t.Parallel()
 			folder := folderWithKeys(t)
+			t.Chdir(folder)
 			for _, s := range p.sections {
 				if writeExamples(t, folder, s) {
 					t.Logf("section %q", s.heading)
-					run(t, folder, nil, binary, "validate")
+					runInProcess(t, "validate")
 				}
 			}
 		})
@@ -82,6 +83,24 @@ func write(t *testing.T, path string, content []byte) {
 	t.Helper()
 	if err := os.WriteFile(path, content, 0o600); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// runInProcess runs a command of the program that must succeed. That takes a fraction of the time of starting
+// the program, but replaces the standard output of the process, so the test must not be parallel.
+func runInProcess(t *testing.T, arguments ...string) {
+	t.Helper()
+	output, err := os.Create(filepath.Join(t.TempDir(), "output"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer output.Close()
+	stdout, stderr := os.Stdout, os.Stderr
+	defer func() { os.Stdout, os.Stderr = stdout, stderr }()
+	os.Stdout, os.Stderr = output, output
+	if code := cli.Run(arguments); code != 0 {
+		text, _ := os.ReadFile(output.Name())
+		t.Errorf("outrider %s: exit code %d\n%s", strings.Join(arguments, " "), code, text)
 	}
 }
 

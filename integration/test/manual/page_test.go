@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 )
 
 // root is the top folder of the repository.
@@ -16,7 +17,10 @@ const root = "../../.."
 
 var binary string
 
-func TestMain(m *testing.M) { os.Exit(program.Main(m, &binary)) }
+func TestMain(m *testing.M) {
+	scripttest.AllowLongTimeouts()
+	os.Exit(program.Main(m, &binary))
+}
 
 // page is a Markdown file.
 type page struct {
