@@ -115,11 +115,8 @@ func TestCheckpointsStopCodeWithoutLoops(t *testing.T) {
 		"getters":    "let n = 0; const o = { get x() { n++ < 60 && (o.x, o.x); n--; } }; o.x;",
 		"parameters": "function f(n, a = n && f(n - 1), b = n && f(n - 1)) {} f(60);",
 	} {
-		s := load(t, route("if (req.path === '/') { "+body+" } return 'one';"), oneWorker, endsSoon)
-		for s.watchdog.active.Load() {
-			pass(longestTick)
-		}
-		if d := s.Route(&limitedRequest{req: get("/")}); d.Outcome != Timeout {
+		s := load(t, route("if (req.path === '/') { "+body+" } return 'one';"), oneWorker, patient)
+		if d := s.routeEndless(t, &limitedRequest{req: get("/")}); d.Outcome != Timeout {
 			t.Errorf("%s: %v %v", name, d.Outcome, d.Err)
 		}
 	}
