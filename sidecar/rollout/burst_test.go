@@ -27,7 +27,8 @@ const slowWhenBusy = `function route(req, ctx) {
   return 'two';
 }`
 
-// onProbation activates slowWhenBusy and lets three calls time out.
+// onProbation activates slowWhenBusy and lets three calls time out. Tests with such short timeouts are not
+// parallel, because a timeout counts the CPU time of the whole process.
 func onProbation(t *testing.T, busy *atomic.Bool, window time.Duration) (s *site, good string) {
 	t.Helper()
 	s = open(t, always("one"), func(with *setup) {
@@ -69,7 +70,6 @@ func TestTimeoutsThatRecurCauseARollback(t *testing.T) {
 }
 
 func TestTimeoutsAfterTheWindowAreAnnouncedIfTheyRecur(t *testing.T) {
-	t.Parallel()
 	for recur, want := range map[bool]rollout.State{true: rollout.Failing, false: rollout.OnProbation} {
 		var busy atomic.Bool
 		s, _ := onProbation(t, &busy, time.Nanosecond)

@@ -13,6 +13,7 @@ import (
 
 // While a reload is prepared, the clusters that it removes still exist.
 func TestAReloadChecksTheScriptAgainstTheNewClusters(t *testing.T) {
+	t.Parallel()
 	s := open(t, "function route(req, ctx) { return ctx.ask('two', {}).status === 200 ? 'one' : null; }")
 	settings := s.settings()
 	settings.Clusters = []cases.Cluster{{Name: "one"}}
@@ -59,6 +60,7 @@ func (s *site) configure(mode rollout.Mode, clusters ...string) error {
 const byPath = "function route(req) { return req.path.slice(1) || 'one'; }"
 
 func TestChangeIsHeldBackWhileItNewlyNeedsWhatTheConfigurationLacks(t *testing.T) {
+	t.Parallel()
 	const table = "const to = { '/two': '%s' }; function route(req) { return to[req.path] ?? 'one'; }"
 	const secret = "function route(req) { return req.cookies.get('session') === 'a-long-secret' ? req.path.slice(1) : 'one'; }"
 	for name, c := range map[string]struct {
@@ -97,6 +99,7 @@ func TestChangeIsHeldBackWhileItNewlyNeedsWhatTheConfigurationLacks(t *testing.T
 }
 
 func TestRollbackForAMissingClusterEndsWhenItAppears(t *testing.T) {
+	t.Parallel()
 	keeps := keepsIn(t)
 	s := open(t, always("one"), keeps)
 	good := s.Status().Version
@@ -117,6 +120,7 @@ func TestRollbackForAMissingClusterEndsWhenItAppears(t *testing.T) {
 }
 
 func TestVersionThatNeedsARemovedClusterIsNotRestored(t *testing.T) {
+	t.Parallel()
 	s := open(t, "function route(req) { return req.path === '/' ? 'two' : 'one'; }")
 	old := s.Status().Version
 	s.write(strings.Replace(brokenForSome, "'two'", "'three'", 1))
@@ -131,6 +135,7 @@ func TestVersionThatNeedsARemovedClusterIsNotRestored(t *testing.T) {
 }
 
 func TestAutomaticRollbackEndsWhenTheScriptGetsAnotherVariable(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one"))
 	good, edited := s.Status().Version, s.save("function route(req, ctx) { return req.path === '/' ? 'one' : ctx.env.TO.trim(); }")
 	s.failOften()
@@ -141,6 +146,7 @@ func TestAutomaticRollbackEndsWhenTheScriptGetsAnotherVariable(t *testing.T) {
 }
 
 func TestConfigurationUnderWhichMostRequestsWouldFailIsHeldBack(t *testing.T) {
+	t.Parallel()
 	s := open(t, "function route() { return null; }", func(with *setup) { with.settings.DefaultCluster = "one" })
 	for range 3 {
 		s.decides("/")
@@ -152,6 +158,7 @@ func TestConfigurationUnderWhichMostRequestsWouldFailIsHeldBack(t *testing.T) {
 }
 
 func TestVersionThatWouldFailMoreRequestsIsNotRestored(t *testing.T) {
+	t.Parallel()
 	s := open(t, "function route(req, ctx) { return req.path === '/' ? ctx.env.OLD.trim() : 'one'; }", func(with *setup) { with.settings.Env = map[string]string{"OLD": "one"} })
 	old := s.Status().Version
 	s.write(brokenForSome)

@@ -12,6 +12,7 @@ import (
 )
 
 func TestADraftIsTriedOnRecordedRequestsAndNothingChanges(t *testing.T) {
+	t.Parallel()
 	s := open(t, "function route(req) { return req.path === '/a' ? 'one' : 'two'; }")
 	for _, path := range []string{"/a", "/b", "/c"} {
 		s.decides(path)
@@ -26,6 +27,7 @@ func TestADraftIsTriedOnRecordedRequestsAndNothingChanges(t *testing.T) {
 }
 
 func TestADraftNamesTheRequestsThatItWouldFail(t *testing.T) {
+	t.Parallel()
 	s := open(t, "function route(req) { if (req.path === '/old') throw new Error('old'); return 'one'; }")
 	for _, path := range []string{"/a", "/a", "/b", "/c", "/old"} {
 		s.decides(path)
@@ -45,6 +47,7 @@ func TestADraftNamesTheRequestsThatItWouldFail(t *testing.T) {
 }
 
 func TestADraftThatDoesNotLoadReportsThePosition(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one"))
 	v := s.Try([]byte("function route(req) {\n  return 'one;\n}"))
 	at, ok := errors.AsType[*scripting.LoadError](v.Fault)
@@ -57,6 +60,7 @@ func TestADraftThatDoesNotLoadReportsThePosition(t *testing.T) {
 }
 
 func TestADraftMayImportWhatTheScriptMay(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one"))
 	writeBeside(t, s, "lib.js", "export const to = 'two';")
 	if v := s.Try([]byte("import { to } from './lib.js';\nexport function route() { return to; }")); v.Fault != nil {
@@ -68,6 +72,7 @@ func TestADraftMayImportWhatTheScriptMay(t *testing.T) {
 }
 
 func TestASavedDraftIsActiveAtOnce(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one"))
 	if err := os.Chmod(s.file, 0o640); err != nil {
 		t.Fatal(err)
@@ -91,6 +96,7 @@ func TestASavedDraftIsActiveAtOnce(t *testing.T) {
 }
 
 func TestASavedDraftGoesWhereALinkLeads(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one"))
 	target := filepath.Join(t.TempDir(), "real.js")
 	if err := errors.Join(os.Rename(s.file, target), os.Symlink(target, s.file)); err != nil {

@@ -58,6 +58,7 @@ func guard(failsOn string) string {
 func windowIsOver(with *rollout.Settings) { with.Probation.Window = 0 }
 
 func TestTheLastVersionThatWorkedDecidesBeforeTheGoodOne(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one"))
 	good := s.Status().Version
 	worked := s.save("function route(req) { return req.path === '/some/rare' ? 7 : 'two'; }")
@@ -76,6 +77,7 @@ func TestTheLastVersionThatWorkedDecidesBeforeTheGoodOne(t *testing.T) {
 }
 
 func TestARestartKeepsTheOrderOfFallbacks(t *testing.T) {
+	t.Parallel()
 	keeps := keepsIn(t)
 	s := open(t, always("one"), keeps)
 	good, worked := s.Status().Version, s.save(always("two"))
@@ -90,6 +92,7 @@ func TestARestartKeepsTheOrderOfFallbacks(t *testing.T) {
 }
 
 func TestUnguardedVersionIsNeverTheFallbackOfAGuard(t *testing.T) {
+	t.Parallel()
 	keeps := keepsIn(t)
 	s := open(t, always("one"), keeps)
 	unguarded, guarded := s.Status().Version, s.save(guard("/some/"))
@@ -104,6 +107,7 @@ func TestUnguardedVersionIsNeverTheFallbackOfAGuard(t *testing.T) {
 }
 
 func TestGuardWithoutAFallbackPassesProbationOnlyWithFewFailures(t *testing.T) {
+	t.Parallel()
 	for failEvery, good := range map[int]bool{10: false, 500: true} {
 		s := open(t, always("one"))
 		s.save(guard("/some/"), windowIsOver)
@@ -120,6 +124,7 @@ func TestGuardWithoutAFallbackPassesProbationOnlyWithFewFailures(t *testing.T) {
 }
 
 func TestOldGuardIsAFallbackOnlyWithinTheWindow(t *testing.T) {
+	t.Parallel()
 	s := open(t, guard("/none/"))
 	old := s.Status().Version
 	s.save(guard("/some/"))
@@ -139,6 +144,7 @@ func TestOldGuardIsAFallbackOnlyWithinTheWindow(t *testing.T) {
 }
 
 func TestARestartDoesNotOpenTheWindowAgain(t *testing.T) {
+	t.Parallel()
 	keeps := keepsIn(t)
 	s := open(t, guard("/none/"), keeps)
 	edited := s.save(guard("/some/"))
@@ -149,6 +155,7 @@ func TestARestartDoesNotOpenTheWindowAgain(t *testing.T) {
 }
 
 func TestARequestOnWhichAFallbackGuardFailsDoesNotPass(t *testing.T) {
+	t.Parallel()
 	byDefault := func(with *rollout.Settings) { with.OnError, with.OnErrorImplied = "one", true }
 	s := open(t, always("one"))
 	s.save(guard("/some/"), byDefault)
@@ -170,6 +177,7 @@ func (p *pinned) Pin(value any) { p.value = value }
 func (p *pinned) Pinned() any   { return p.value }
 
 func TestACallThatIsStuckDuringARollbackIsCovered(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one"))
 	stuck, request := s.save(always("two")), new(pinned)
 	s.Route(request)
@@ -180,6 +188,7 @@ func TestACallThatIsStuckDuringARollbackIsCovered(t *testing.T) {
 }
 
 func TestOneFailureDoesNotLetALaterSaveSkipAGuard(t *testing.T) {
+	t.Parallel()
 	for first, age := range map[string]time.Duration{always("one"): 0, guard("/none/"): time.Hour} {
 		s := open(t, first)
 		guarded := s.save(guard("/malformed"))
@@ -195,6 +204,7 @@ func TestOneFailureDoesNotLetALaterSaveSkipAGuard(t *testing.T) {
 }
 
 func TestBrokenSavesOfAGuardKeepItsFallback(t *testing.T) {
+	t.Parallel()
 	s := open(t, guard("/none/"))
 	good := s.Status().Version
 	for i := range 12 {
@@ -208,6 +218,7 @@ func TestBrokenSavesOfAGuardKeepItsFallback(t *testing.T) {
 }
 
 func TestFrequentSavesDoNotKeepAnOldGuardAlive(t *testing.T) {
+	t.Parallel()
 	s := open(t, guard("/none/"))
 	for i := range 4 {
 		s.save(fmt.Sprintf("%s // %d", guard("/revoked"), i))
@@ -220,6 +231,7 @@ func TestFrequentSavesDoNotKeepAnOldGuardAlive(t *testing.T) {
 }
 
 func TestAfterTheWindowAFallbackStillDecidesButIsNotRestored(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one"))
 	good, broken := s.Status().Version, s.save(brokenForSome)
 	s.Backdate(time.Hour)
@@ -234,6 +246,7 @@ func TestAfterTheWindowAFallbackStillDecidesButIsNotRestored(t *testing.T) {
 }
 
 func TestFailuresThatTheFallbackSharesCauseNoRollback(t *testing.T) {
+	t.Parallel()
 	for _, script := range []string{guard("/some/"), brokenForSome} {
 		s := open(t, script)
 		old, edited := s.Status().Version, s.save(script+"// edited")
@@ -243,6 +256,7 @@ func TestFailuresThatTheFallbackSharesCauseNoRollback(t *testing.T) {
 }
 
 func TestARestartDoesNotActivateARefusedSave(t *testing.T) {
+	t.Parallel()
 	tests, tested := besides(t)
 	keeps := keepsIn(t)
 	s := open(t, always("two"), tested, keeps).watched()
@@ -258,6 +272,7 @@ func TestARestartDoesNotActivateARefusedSave(t *testing.T) {
 }
 
 func TestLongerWindowDoesNotReviveAGuard(t *testing.T) {
+	t.Parallel()
 	s := open(t, guard("/none/"))
 	edited := s.save(guard("/some/"))
 	s.Backdate(time.Hour)
@@ -274,6 +289,7 @@ func withData(t *testing.T) (write func(text string), option func(*setup)) {
 }
 
 func TestFrequentSavesOfDataDoNotHideFaultyCode(t *testing.T) {
+	t.Parallel()
 	write, option := withData(t)
 	s := open(t, guard("/none/"), option)
 	good := s.Status().Version

@@ -23,6 +23,7 @@ func besides(t *testing.T) (tests string, option func(*setup)) {
 }
 
 func TestTestsNextToTheScriptRefuseAChange(t *testing.T) {
+	t.Parallel()
 	tests, option := besides(t)
 	s := open(t, always("two"), option).watched()
 	s.write(always("one"))
@@ -35,6 +36,7 @@ func TestTestsNextToTheScriptRefuseAChange(t *testing.T) {
 }
 
 func TestTestsNextToTheScriptDoNotRefuseAStart(t *testing.T) {
+	t.Parallel()
 	_, option := besides(t)
 	s := open(t, always("one"), option).watched()
 	s.await("a warning names the tests", func() bool { return s.log.count("the tests in "+filepath.Dir(s.file)+"/route.test.yaml fail") == 1 })
@@ -47,6 +49,7 @@ func TestTestsNextToTheScriptDoNotRefuseAStart(t *testing.T) {
 }
 
 func TestTestsThatAppearLaterGuardTheNextChange(t *testing.T) {
+	t.Parallel()
 	tests, option := besides(t)
 	must(t, os.Remove(tests))
 	s := open(t, always("two"), option).watched()
@@ -59,6 +62,7 @@ func TestTestsThatAppearLaterGuardTheNextChange(t *testing.T) {
 }
 
 func TestAnEmptyListTurnsTheTestsNextToTheScriptOff(t *testing.T) {
+	t.Parallel()
 	_, option := besides(t)
 	s := open(t, always("two"), option, func(with *setup) { with.settings.Tests = []string{} }).watched()
 	s.write(always("one"))
@@ -66,6 +70,7 @@ func TestAnEmptyListTurnsTheTestsNextToTheScriptOff(t *testing.T) {
 }
 
 func TestTestsForAnotherRunnerDoNotRefuseAChange(t *testing.T) {
+	t.Parallel()
 	table, option := besides(t)
 	must(t, os.WriteFile(strings.TrimSuffix(table, ".yaml")+".js", []byte("import test from 'node:test';\ntest('x', () => {});\n"), 0o600))
 	s := open(t, always("two"), option).watched()

@@ -28,6 +28,7 @@ func (s *site) awaitNew(old string) string {
 }
 
 func TestAfterManyBrokenSavesTheLastGoodVersionStillDecides(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one")).watched()
 	good := s.Status().Version
 	last := good
@@ -52,6 +53,7 @@ func TestAfterManyBrokenSavesTheLastGoodVersionStillDecides(t *testing.T) {
 }
 
 func TestRollbackSkipsAVersionThatFailedOnProbation(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one")).watched()
 	good := s.Status().Version
 	s.write(brokenSave(1))
@@ -70,6 +72,7 @@ func TestRollbackSkipsAVersionThatFailedOnProbation(t *testing.T) {
 // With the fallback as its baseline a new version is judged by what worked, not by the
 // failures of the save before.
 func TestFailedVersionIsNotTheBaselineForTheNext(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one")).watched()
 	good := s.Status().Version
 	s.write(brokenSave(1))
@@ -87,6 +90,7 @@ func TestFailedVersionIsNotTheBaselineForTheNext(t *testing.T) {
 }
 
 func TestRevertingABrokenEditNeedsNoProbation(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one")).watched()
 	good := s.Status().Version
 	s.write(brokenSave(1))
@@ -99,6 +103,7 @@ func TestRevertingABrokenEditNeedsNoProbation(t *testing.T) {
 }
 
 func TestVersionThatFailsMostRecordedRequestsIsRefused(t *testing.T) {
+	t.Parallel()
 	s := open(t, "function route(req) { return req.path === '/' ? 'one' : 'two'; }").watched()
 	for i := range 10 {
 		s.decides(fmt.Sprintf("/%d", i%3))
@@ -115,6 +120,7 @@ func TestVersionThatFailsMostRecordedRequestsIsRefused(t *testing.T) {
 }
 
 func TestRequestsThatFailWithTheGoodVersionTooDoNotCauseARefusal(t *testing.T) {
+	t.Parallel()
 	s := open(t, brokenForSome).watched()
 	for range 10 {
 		s.decides("/some/thing")
@@ -124,6 +130,7 @@ func TestRequestsThatFailWithTheGoodVersionTooDoNotCauseARefusal(t *testing.T) {
 }
 
 func TestAfterARestartTheLastGoodVersionDecidesWhenTheNewOneFails(t *testing.T) {
+	t.Parallel()
 	keeps := keepsIn(t)
 	good := open(t, always("one"), keeps).Status().Version
 	s := open(t, brokenSave(1), keeps)
@@ -142,6 +149,7 @@ func keepsIn(t *testing.T) func(*setup) {
 }
 
 func TestSecondRollbackDoesNotUndoTheFirst(t *testing.T) {
+	t.Parallel()
 	keeps := keepsIn(t)
 	s := open(t, always("one"), keeps).watched()
 	good := s.Status().Version
@@ -167,6 +175,7 @@ func TestSecondRollbackDoesNotUndoTheFirst(t *testing.T) {
 }
 
 func TestAnyRetainedVersionCanBeActivated(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one")+"// 0").watched()
 	names := []string{s.Status().Version}
 	for i := 1; i < 4; i++ {
@@ -196,6 +205,7 @@ func TestAnyRetainedVersionCanBeActivated(t *testing.T) {
 }
 
 func TestTheStatusCountsCallsAndFailuresOfEachVersion(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one")).watched()
 	good := s.Status().Version
 	s.write(brokenSave(1))
@@ -215,6 +225,7 @@ func TestTheStatusCountsCallsAndFailuresOfEachVersion(t *testing.T) {
 
 // Neither new data nor other settings nor a restart activate code that was rolled back.
 func TestOnlyNewCodeOrAnOperatorLiftsABan(t *testing.T) {
+	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data.json")
 	write := func(text string) { must(t, os.WriteFile(data, []byte(text), 0o600)) }
 	write(`{ "to": "two" }`)
@@ -254,6 +265,7 @@ func TestOnlyNewCodeOrAnOperatorLiftsABan(t *testing.T) {
 }
 
 func TestRollbackOfDataDoesNotBanTheCode(t *testing.T) {
+	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data.json")
 	write := func(text string) { must(t, os.WriteFile(data, []byte(text), 0o600)) }
 	write(`{ "to": ["one"] }`)
@@ -300,6 +312,7 @@ func TestFallbackCoversAStuckCallOnProbation(t *testing.T) {
 }
 
 func TestPreparedVersionDoesNotBlockOtherChanges(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one")).watched()
 	settings := s.settings()
 	settings.Timeout *= 2

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -20,6 +21,7 @@ const brokenForSome = `function route(req) {
 func from(i int, path string) get { return get{path: path, ip: fmt.Sprintf("192.0.2.%d", i)} }
 
 func TestPreviousVersionRoutesRequestsThatFailOnProbation(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one")).watched()
 	before := s.Status().Version
 	s.write(brokenForSome)
@@ -37,6 +39,7 @@ func TestPreviousVersionRoutesRequestsThatFailOnProbation(t *testing.T) {
 }
 
 func TestVersionThatFailsForSeveralClientsIsRolledBack(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one")).watched()
 	before := s.Status().Version
 	s.write(brokenForSome)
@@ -65,6 +68,7 @@ func TestVersionThatFailsForSeveralClientsIsRolledBack(t *testing.T) {
 }
 
 func TestOneClientAloneDoesNotCauseARollback(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one")).watched()
 	s.write(brokenForSome)
 	s.awaitDecision("two")
@@ -81,6 +85,7 @@ func TestOneClientAloneDoesNotCauseARollback(t *testing.T) {
 }
 
 func TestManualRollbackLastsUntilTheFilesChange(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one"), func(with *setup) { with.settings.Timeout = time.Second }).watched()
 	if err := s.Rollback(""); err == nil {
 		t.Error("there is nothing to go back to, and yet it does")
@@ -113,6 +118,7 @@ func (s *site) reload(change func(*rollout.Settings)) {
 }
 
 func TestSettingsChangeCreatesNoRollbackTarget(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "state")
 	keeps := func(with *setup) { with.options.StateDir = dir }
 	s := open(t, always("one"), keeps).watched()
@@ -135,6 +141,7 @@ func TestSettingsChangeCreatesNoRollbackTarget(t *testing.T) {
 }
 
 func TestRestoredVersionUsesTheCurrentSettings(t *testing.T) {
+	t.Parallel()
 	s := open(t, brokenForSome).watched()
 	s.write(always("one"))
 	s.awaitDecision("one")
@@ -146,6 +153,7 @@ func TestRestoredVersionUsesTheCurrentSettings(t *testing.T) {
 }
 
 func TestRolledBackVersionDoesNotBlockNewSettings(t *testing.T) {
+	t.Parallel()
 	s := open(t, brokenForSome).watched()
 	good := s.Status().Version
 	s.write(always("one"))
@@ -166,48 +174,67 @@ func TestRolledBackVersionDoesNotBlockNewSettings(t *testing.T) {
 	s.awaitDecision("two")
 }
 
-// Sorting is a single built-in call, which the engine cannot interrupt.
-const stuckForSome = `function route(req) {
-  if (req.path === '/') return 'two';
-  new Array(700000).fill('all the same').sort();
-  return 'one';
-}`
+const readsAHeader = "function route(req) { return req.headers.get('x-stuck') ?? 'two'; }"
+
+// A stuckRequest blocks when a script reads x-stuck, like a built-in function that cannot be interrupted.
+type stuckRequest struct {
+	get
+
+	release <-chan struct{}
+}
+
+func (r stuckRequest) Header(name string) (string, bool) {
+	if name == "x-stuck" {
+		<-r.release
+	}
+	return "", false
+}
+
+// startStuckCalls starts one more call than a version may have stuck. They return when the test ends.
+func (s *site) startStuckCalls() {
+	var calls sync.WaitGroup
+	s.t.Cleanup(calls.Wait)
+	for i := range 5 {
+		calls.Go(func() {
+			request := stuckRequest{from(i, "/"), s.t.Context().Done()}
+			for s.t.Context().Err() == nil { // a call may find no runtime, or time out before it reads the header
+				s.Route(request)
+			}
+		})
+	}
+}
 
 func TestVersionWithStuckCallsIsRolledBack(t *testing.T) {
-	quick := func(with *setup) { with.settings.Timeout = 10 * time.Millisecond }
-	s := open(t, always("one"), quick).watched()
+	s := open(t, always("one"), func(with *setup) { with.settings.Timeout = 20 * time.Millisecond }).watched()
 	before := s.Status().Version
-	s.write(stuckForSome)
-	s.await("it is active", func() bool { return s.Status().Version != before })
-	for i := range 5 {
-		s.Route(from(i, "/some"))
-	}
+	s.write(readsAHeader)
+	s.awaitNew(before)
+	s.startStuckCalls()
 	s.await("the version before is back", func() bool {
-		s.Route(from(1, "/some")) // on a busy machine, some find no runtime
+		s.Judge()
 		return s.Status().Version == before
 	})
 }
 
 func TestOnlyVersionIsDisabledIfItsCallsAreStuck(t *testing.T) {
-	s := open(t, stuckForSome, func(with *setup) {
-		with.settings.Timeout = 10 * time.Millisecond
+	s := open(t, readsAHeader, func(with *setup) {
+		with.settings.Timeout = 20 * time.Millisecond
 		with.settings.OnError = "one"
 	}).watched()
-	for i := range 5 {
-		s.Route(from(i, "/some"))
-	}
-	s.await("it is told", func() bool {
-		s.Route(from(1, "/some")) // on a busy machine, some find no runtime
+	s.startStuckCalls()
+	s.await("the log says that it is disabled", func() bool {
+		s.Judge()
 		return s.log.count("is disabled") == 1
 	})
 	if d := s.Route(from(1, "/")); d.Outcome != scripting.Busy || d.Cluster != "one" {
-		t.Errorf("it is asked still: %+v", d)
+		t.Errorf("it is still called: %+v", d)
 	}
 	s.write(always("two"))
 	s.awaitDecision("two")
 }
 
 func TestTheLastGoodVersionOutlivesARestart(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "state")
 	keeps := func(with *setup) { with.options.StateDir = dir }
 	good := open(t, always("two"), keeps).Status().Version
@@ -225,6 +252,7 @@ func TestTheLastGoodVersionOutlivesARestart(t *testing.T) {
 }
 
 func TestRolledBackVersionStaysInactiveAfterARestart(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "state")
 	keeps := func(with *setup) { with.options.StateDir = dir }
 	s := open(t, always("one"), keeps).watched()

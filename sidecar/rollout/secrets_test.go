@@ -20,6 +20,7 @@ func mustBeHashed(t *testing.T, shown ...any) {
 }
 
 func TestTheErrorOfACallHasNoCredentials(t *testing.T) {
+	t.Parallel()
 	for _, records := range []int{0, 10} {
 		for _, code := range []string{"throw new Error(req.cookies.sid + ' ' + ctx.env.API_KEY)", "return req.cookies.sid"} {
 			s := open(t, "function route(req, ctx) { "+code+" }", withSecret, func(with *setup) { with.settings.Record = records })
@@ -29,6 +30,7 @@ func TestTheErrorOfACallHasNoCredentials(t *testing.T) {
 }
 
 func TestTheSamplesOfAShadowHaveNoSecrets(t *testing.T) {
+	t.Parallel()
 	_, option := withShadow(t, always("two"))
 	s := open(t, always("one"), option, withSecret).watched()
 	s.awaitShadow("")
@@ -38,6 +40,7 @@ func TestTheSamplesOfAShadowHaveNoSecrets(t *testing.T) {
 }
 
 func TestAVersionThatFailsItsTestsShowsNoSecrets(t *testing.T) {
+	t.Parallel()
 	table := filepath.Join(t.TempDir(), "route.test.yaml")
 	must(t, os.WriteFile(table, []byte("- { request: GET /, expect: { cluster: one, path: /a } }"), 0o600))
 	_, err := try(t, "function route(req, ctx) { return { cluster: 'one', path: '/' + ctx.env.API_KEY } }", withSecret, func(with *setup) {

@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"outrider/scripting/record"
 	"outrider/sidecar/rollout"
@@ -28,6 +27,7 @@ func (s *site) awaitShadow(version string) string {
 }
 
 func TestAShadowRunsAndDecidesNothing(t *testing.T) {
+	t.Parallel()
 	file, option := withShadow(t, `function route(req) { return req.path === '/b' ? 'two' : req.path === '/c' ? null.x : 'one'; }`)
 	s := open(t, always("one"), option).watched()
 	first := s.awaitShadow("")
@@ -70,9 +70,24 @@ func TestAShadowRunsAndDecidesNothing(t *testing.T) {
 	}
 }
 
-func TestAShadowThatLoopsDelaysNoRequest(t *testing.T) {
-	_, option := withShadow(t, `function route() { for (;;); }`)
-	s := open(t, always("one"), option, func(with *setup) { with.settings.Timeout = time.Second }).watched()
+// hangingClusters keep a script that reads the cluster "hangs" waiting until release is closed.
+type hangingClusters struct {
+	oneAndTwo
+
+	release <-chan struct{}
+}
+
+func (c hangingClusters) Health(name string) (healthy, total int, ok bool) {
+	if name == "hangs" {
+		<-c.release
+	}
+	return c.oneAndTwo.Health(name)
+}
+
+func TestAShadowThatHangsDelaysNoRequest(t *testing.T) {
+	t.Parallel()
+	_, option := withShadow(t, `function route(req, ctx) { return ctx.clusters[['han', 'gs'].join('')]; }`)
+	s := open(t, always("one"), option, func(with *setup) { with.options.Clusters = hangingClusters{release: t.Context().Done()} }).watched()
 	s.awaitShadow("")
 	for range 2000 {
 		if got := s.decides("/"); got != "one" {
@@ -80,11 +95,12 @@ func TestAShadowThatLoopsDelaysNoRequest(t *testing.T) {
 		}
 	}
 	if n := s.ShadowCounts().Dropped.Load(); n < 1000 {
-		t.Errorf("only %d of 2,000 were dropped while the shadow looped", n)
+		t.Errorf("only %d of 2,000 were dropped while the shadow hung", n)
 	}
 }
 
 func TestReloadAddsAndRemovesTheShadow(t *testing.T) {
+	t.Parallel()
 	file, _ := withShadow(t, always("two"))
 	s := open(t, always("one")).watched()
 	settings := s.settings()

@@ -12,6 +12,7 @@ import (
 // testdata/first-release.json was written by the first release after a version that sends
 // everything to the cluster two was rolled back.
 func TestTheStateOfTheFirstReleaseIsRead(t *testing.T) {
+	t.Parallel()
 	saved, err := os.ReadFile(filepath.Join("testdata", "first-release.json"))
 	must(t, err)
 	in := func(with *setup) {
@@ -44,6 +45,7 @@ func TestTheStateOfTheFirstReleaseIsRead(t *testing.T) {
 }
 
 func TestADamagedStateDoesNotPreventTheStart(t *testing.T) {
+	t.Parallel()
 	for _, text := range []string{"", "{", "null", "[]", `{"good":null,"versions":[{"version":"x"}],"bans":[null,{}]}`, `{"versions":[{"version":"x","state":"good","snapshot":{}}],"active":"x"}`} {
 		s := open(t, always("two"), func(with *setup) {
 			with.options.StateDir = t.TempDir()
@@ -58,6 +60,7 @@ func TestADamagedStateDoesNotPreventTheStart(t *testing.T) {
 // testdata/guards.json has the format from before versions noted when they were replaced: a good guard,
 // which responds with 401, and an unproven one that was saved long ago.
 func TestOldStateDoesNotRenewTheWindowOfAGuard(t *testing.T) {
+	t.Parallel()
 	saved, err := os.ReadFile(filepath.Join("testdata", "guards.json"))
 	must(t, err)
 	for window, fallbacks := range map[time.Duration][]string{time.Minute: nil, 100 * 365 * 24 * time.Hour: {"00746da"}} {
@@ -70,6 +73,7 @@ func TestOldStateDoesNotRenewTheWindowOfAGuard(t *testing.T) {
 
 // Earlier releases wrote the folder of a ConfigMap's update into the code, and thus into the hash of a ban.
 func TestOldBanOfAModuleInAConfigMapStaysInForce(t *testing.T) {
+	t.Parallel()
 	const module = "export default () => 'two';"
 	dir := t.TempDir()
 	keeps := func(with *setup) { with.options.StateDir = dir }

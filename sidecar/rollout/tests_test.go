@@ -22,6 +22,7 @@ func tested(t *testing.T) func(*setup) {
 }
 
 func TestAVersionBecomesActiveOnlyIfItsTestsPass(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("two"), tested(t)).watched()
 	s.write(always("one"))
 	s.await("it is refused", func() bool {
@@ -35,6 +36,7 @@ func TestAVersionBecomesActiveOnlyIfItsTestsPass(t *testing.T) {
 }
 
 func TestChangedTestsCreateANewVersion(t *testing.T) {
+	t.Parallel()
 	with := tested(t)
 	s := open(t, always("two"), with).watched()
 	before := s.Status().Version
@@ -47,6 +49,7 @@ func TestChangedTestsCreateANewVersion(t *testing.T) {
 }
 
 func TestAScriptThatFailsItsNamedTestsDoesNotStart(t *testing.T) {
+	t.Parallel()
 	_, err := try(t, always("one"), tested(t))
 	if err == nil || !strings.Contains(err.Error(), "2 of 2 tests failed") || !strings.Contains(err.Error(), "expected two, got one") {
 		t.Errorf("%v", err)
@@ -54,6 +57,7 @@ func TestAScriptThatFailsItsNamedTestsDoesNotStart(t *testing.T) {
 }
 
 func TestAVersionThatMovesTooManyRequestsIsRefused(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one"), func(with *setup) { with.settings.MaxMoved = 0.5 }).watched()
 	for range 4 {
 		s.decides("/")
@@ -73,6 +77,7 @@ func TestAVersionThatMovesTooManyRequestsIsRefused(t *testing.T) {
 
 // Tools outside a sidecar must name a version as the sidecar does.
 func TestTheSubjectIsTheVersionThatWouldBecomeActive(t *testing.T) {
+	t.Parallel()
 	var with setup
 	s := open(t, always("two"), tested(t), func(set *setup) { with = *set })
 	subject, err := rollout.Subject(with.settings)

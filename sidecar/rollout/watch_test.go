@@ -7,6 +7,7 @@ import (
 )
 
 func TestAChangeIsSeenHoweverTheFileIsReplaced(t *testing.T) {
+	t.Parallel()
 	for name, replace := range map[string]func(s *site, script string){
 		"written in place": func(s *site, script string) { s.write(script) },
 		"by an editor, which writes another file and renames it": func(s *site, script string) {
@@ -44,6 +45,7 @@ func TestAChangeIsSeenHoweverTheFileIsReplaced(t *testing.T) {
 // Kubernetes mounts a ConfigMap as links into a directory behind a link, and replaces that
 // link.
 func TestAReplacedLinkIsAChange(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	publish := func(version, script string) {
 		must(t, os.Mkdir(filepath.Join(dir, version), 0o700))
@@ -60,6 +62,7 @@ func TestAReplacedLinkIsAChange(t *testing.T) {
 }
 
 func TestABrokenFileChangesNothingAndIsReportedOnce(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one")).watched()
 	s.write("function route() {\n  return 'two' + ;\n}")
 	s.await("it is refused", func() bool { return s.log.count("script refused") > 0 })
@@ -75,6 +78,7 @@ func TestABrokenFileChangesNothingAndIsReportedOnce(t *testing.T) {
 }
 
 func TestAMissingScriptIsReportedAndTheActiveVersionStays(t *testing.T) {
+	t.Parallel()
 	s := open(t, always("one")).watched()
 	must(t, os.Remove(s.file))
 	s.await("it is told", func() bool { return s.log.count("script refused") == 1 })
@@ -93,6 +97,7 @@ func must(t *testing.T, err error) {
 }
 
 func TestChangedDataMakesAVersionAndBrokenDataDoesNot(t *testing.T) {
+	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data.json")
 	must(t, os.WriteFile(data, []byte(`{"to": "one"}`), 0o600))
 	s := open(t, "function route(req, ctx) { return ctx.data.to; }", func(with *setup) { with.settings.Data = data }).watched()
@@ -113,6 +118,7 @@ func TestChangedDataMakesAVersionAndBrokenDataDoesNot(t *testing.T) {
 }
 
 func TestAnImportedFileIsWatchedToo(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	lib := filepath.Join(dir, "lib.ts")
 	must(t, os.WriteFile(filepath.Join(dir, "route.ts"), []byte("import { cluster } from './lib';\nexport default (): string => cluster;"), 0o600))
@@ -131,6 +137,7 @@ func TestAnImportedFileIsWatchedToo(t *testing.T) {
 
 // A replaced directory takes its watch along, so that no event arrives, as on some mounts.
 func TestAChangeWithoutAnEventIsNoticed(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "scripts")
 	must(t, os.Mkdir(dir, 0o700))
 	must(t, os.WriteFile(filepath.Join(dir, "route.js"), []byte(always("one")), 0o600))
