@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,7 +19,7 @@ import (
 func keyed(c *Cluster, keys int) []netaddr.Addr {
 	all := make([]netaddr.Addr, keys)
 	for i := range all {
-		b := c.PickKeyed(KeyOf(fmt.Sprint("key ", i)), nil)
+		b := c.PickKeyed(KeyOf("key "+strconv.Itoa(i)), nil)
 		b.Release(false)
 		all[i] = b.Addr()
 	}

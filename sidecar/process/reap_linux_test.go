@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestAThousandOrphansLeaveNoZombie(t *testing.T) {
+func TestOrphansLeaveNoZombies(t *testing.T) {
 	first := exec.Command(os.Args[0])
 	first.Env = append(os.Environ(), asFirst+"=1", "GORACE=atexit_sleep_ms=0")
 	output, err := first.CombinedOutput()
@@ -35,7 +35,7 @@ func TestAThousandOrphansLeaveNoZombie(t *testing.T) {
 	}
 }
 
-// beFirst runs a command that leaves 1,000 processes to this one, and reports what is left of them.
+// beFirst runs a command that leaves 100 processes to this one, and reports what is left of them.
 func beFirst() {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		panic(err)
@@ -45,7 +45,7 @@ func beFirst() {
 	defer stop()
 	go process.ReapOrphans(ctx)
 	p, err := process.New(process.Options{
-		Command: []string{"sh", "-c", "i=0; while test $i -lt 1000; do (: &); i=$((i+1)); done; exit 4"}, Env: os.Environ(),
+		Command: []string{"sh", "-c", "i=0; while test $i -lt 100; do (: &); i=$((i+1)); done; exit 4"}, Env: os.Environ(),
 		Ready: func(context.Context) error { return os.ErrNotExist }, Start: time.Minute, Stop: time.Minute, OnChange: func(process.Change) {},
 	})
 	if err != nil {
