@@ -24,11 +24,15 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	if os.Args[0] == workerName {
+		serveCalls()
+		return
+	}
 	testscript.Main(m, map[string]func(){"outrider": func() { os.Exit(Run(os.Args[1:])) }})
 }
 
-// Each script shows a command as its user sees it. It can use testscript's own commands
-// and those below.
+// Each script shows a command as its user sees it. It can use testscript's own commands,
+// those below, and cli, which is a faster `exec outrider`.
 func TestCommands(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir:                 filepath.Join("testdata", "script"),
@@ -37,10 +41,11 @@ func TestCommands(t *testing.T) {
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("XDG_RUNTIME_DIR", filepath.Join(env.WorkDir, "run"))
 			env.Setenv("GORACE", "atexit_sleep_ms=0") // otherwise each program takes a second longer to exit
+			env.Values[workerName] = &worker{t: env.T()}
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"ports": ports, "backend": backend, "get": get, "signal": signalSidecar,
+			"cli": runInWorker, "ports": ports, "backend": backend, "get": get, "signal": signalSidecar,
 			"await": await, "expand": expand, "conforms": conforms, "json": isJSON,
 		},
 	})
