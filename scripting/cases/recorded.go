@@ -18,8 +18,8 @@ import (
 )
 
 // AppendRecorded adds a recorded decision to a table like [Append], but only if the script passes
-// the new case. It returns a sentence for each input that the case has only as a hash or a size, and
-// for each effect that it does not check.
+// the new case. It returns a sentence for each input that the case has only as a hash or a size,
+// for each refused token, and for each effect that it does not check.
 func AppendRecorded(ctx context.Context, file string, e record.Entry, s Subject) (notes []string, err error) {
 	for {
 		row, hidden := RowOf(&e, s.Clusters)
@@ -42,6 +42,11 @@ func AppendRecorded(ctx context.Context, file string, e record.Entry, s Subject)
 		}
 		for _, what := range hidden {
 			notes = append(notes, what+": only a hash was recorded; write a value of your own")
+		}
+		for _, t := range e.Read.Tokens {
+			if t.Refusal != "" {
+				notes = append(notes, "req.token('"+t.Name+"'): the case has no token, because that of the request was refused: "+t.Refusal)
+			}
 		}
 		if size := e.Read.RawBodySize; size != nil && *size > 0 {
 			notes = append(notes, "req.rawBody: only its size was recorded; write a body of your own")

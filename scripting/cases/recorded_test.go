@@ -77,6 +77,16 @@ func TestARecordedCasePasses(t *testing.T) {
 	}
 }
 
+func TestARecordedCaseNamesTheTokenThatWasRefused(t *testing.T) {
+	s, e := recordCall(t, "req.token('user') ? 'two' : 'one'", cases.RequestSpec{Line: "GET /", Tokens: map[string]string{}})
+	e.Read.Tokens[0].Refusal = `its audience is ["shop"], not one of ["api"]`
+	notes, err := cases.AppendRecorded(t.Context(), filepath.Join(t.TempDir(), "route.test.yaml"), e, s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	mustContain(t, strings.Join(notes, "\n"), "req.token('user'): the case has no token", `its audience is ["shop"]`)
+}
+
 func TestARecordedCaseThatWouldFailIsNotWritten(t *testing.T) {
 	s, e := recordCall(t, "req.headers.get('authorization') === 'Bearer made-up' ? 'one' : 'two'", fullRequest())
 	file := filepath.Join(t.TempDir(), "route.test.yaml")
