@@ -8,7 +8,7 @@ PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 expand() {
 	for name in "$@"; do
 		case $name in
-		tests) echo apache2 axios boto3 cc chromium compose curl docker git ip iptables javac nginx node postgresql prometheus promtool pyflakes pytest python3 redis-server requests rpm slowhttptest systemd-analyze taskset tsc unshare ;;
+		tests) echo apache2 axios boto3 cc chromium compose curl docker git ip iptables javac nginx node npm postgresql prometheus promtool pyflakes pytest python3 redis-server requests rpm slowhttptest systemd-analyze taskset tsc unshare ;;
 		bench) echo caddy cc h2load haproxy nginx njs taskset wrk ;;
 		cluster) echo cni containerd curl etcd flock ip iptables nsenter openssl unshare ;;
 		*) echo "$name" ;;

@@ -21,11 +21,11 @@ func (a *App) outboundVariables() []string {
 			s.Proxy = appenv.LocalAddress(addressOf(l.net))
 		}
 	}
-	s.Module, s.TrustStore, s.Command = a.interception.currentModule(), a.interception.trustStore, c.Process.Command
+	s.Module, s.TrustStore, s.Command = a.interception.currentModule(c), a.interception.trustStore, c.Process.Command
 	if a.interception.atStart {
 		s.Bundle = a.interception.bundle
 	}
-	return appenv.Variables(s)
+	return append(appenv.Variables(s), appenv.ShimPath(s.Module, s.Before)...)
 }
 
 // logBypassedClusters warns of clusters that the app, if the sidecar runs it, will call directly.

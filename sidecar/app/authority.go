@@ -21,7 +21,7 @@ type interception struct {
 	atStart   bool                 // the first configuration intercepts a cluster, so an app that the sidecar runs gets the bundle
 
 	module, trustStore string   // absolute paths of the files for Node and Java; "" if there is none
-	temporary          []string // the files that the sidecar removes when it ends
+	temporary          []string // the files and folders that the sidecar removes when it ends
 }
 
 // certificateFor returns the certificate for an intercepted host. It may be called from any goroutine.
@@ -114,7 +114,7 @@ func (i *interception) writeBundle(path string, trusted []string) (int, error) {
 func (i *interception) publish(path, name string, content []byte) (_ string, err error) {
 	if path != "" {
 		err = authority.Publish(path, content)
-	} else if path, err = authority.PublishTemporary(name, content, os.TempDir(), "/dev/shm"); err == nil { // the second is writable in a read-only container
+	} else if path, err = authority.PublishTemporary(name, content, temporaryDirs()...); err == nil {
 		i.temporary = append(i.temporary, path)
 	}
 	if err != nil {
@@ -122,6 +122,9 @@ func (i *interception) publish(path, name string, content []byte) (_ string, err
 	}
 	return filepath.Abs(path)
 }
+
+// temporaryDirs returns the places for temporary files. The second is writable in a read-only container.
+func temporaryDirs() []string { return []string{os.TempDir(), "/dev/shm"} }
 
 func isSameFile(a, b string) bool {
 	first, errA := os.Stat(a)
@@ -131,6 +134,6 @@ func isSameFile(a, b string) bool {
 
 func (i *interception) close() {
 	for _, path := range i.temporary {
-		_ = os.Remove(path) // nothing secret is left if this fails
+		_ = os.RemoveAll(path) // nothing secret is left if this fails
 	}
 }

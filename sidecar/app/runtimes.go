@@ -24,8 +24,7 @@ func (i *interception) openRuntimes(c *config.Config, environment []string) (war
 	if c.Process == nil {
 		module, store = appenv.RuntimeFiles(caFile(c))
 	}
-	var err error
-	if i.module, err = i.publish(module, moduleName, []byte(appenv.NodeModule)); err != nil {
+	if err := i.publishModule(module, c); err != nil {
 		warnings = append(warnings, fmt.Sprintf("the calls of a Node app will bypass the sidecar, because the module for it cannot be written: %v%s", err, withoutRuntimes))
 	}
 	if c.Process != nil && !c.Intercepts() {
@@ -41,14 +40,27 @@ func (i *interception) openRuntimes(c *config.Config, environment []string) (war
 	return warnings
 }
 
-const moduleName = "outrider-proxy-*.cjs"
+// publishModule writes the module for Node with its shim, into a temporary folder if path is empty.
+func (i *interception) publishModule(path string, c *config.Config) (err error) {
+	if path == "" {
+		folder, err := authority.TemporaryFolder("outrider-node-*", temporaryDirs()...)
+		if err != nil {
+			return err
+		}
+		i.temporary, path = append(i.temporary, folder), filepath.Join(folder, "proxy.cjs")
+	}
+	if i.module, err = i.publish(path, "", appenv.NodeModule(c)); err == nil {
+		_ = authority.PublishProgram(appenv.ShimFile(i.module), []byte(appenv.NodeShim)) // the module warns when it misses the shim
+	}
+	return err
+}
 
 // currentModule returns the path of the module for an app that starts now; "" if there is none. Node does
 // not start without it, so it is written again if a cleaner has removed it from the temporary folder.
-func (i *interception) currentModule() string {
-	if _, err := os.Stat(i.module); i.module != "" && err != nil {
-		if path, err := i.publish("", moduleName, []byte(appenv.NodeModule)); err == nil {
-			i.module = path
+func (i *interception) currentModule(c *config.Config) string {
+	if missing := i.module; missing != "" {
+		if _, err := os.Stat(missing); err != nil && i.publishModule("", c) != nil {
+			i.module = missing // the app fails, and does not bypass the sidecar
 		}
 	}
 	return i.module

@@ -36,7 +36,8 @@ func (s State) String() string {
 type Options struct {
 	Command []string // program and arguments
 	Env     []string
-	// MoreEnv returns variables that are known only when the command starts, and replace those of Env. Optional.
+	// MoreEnv returns variables that are known only when the command starts, and replace those of Env.
+	// A PATH among them applies to the command too. Optional.
 	MoreEnv func() []string
 
 	// Ready returns nil if the command is ready. Run calls it again and again while the command

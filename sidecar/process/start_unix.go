@@ -3,11 +3,14 @@
 package process
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"syscall"
 )
 
@@ -17,7 +20,8 @@ const shell = "/bin/sh"
 func (i *instance) start(path string, o *Options) error {
 	env := o.Env
 	if o.MoreEnv != nil {
-		env = slices.Concat(env, o.MoreEnv())
+		more := o.MoreEnv()
+		env, path = slices.Concat(env, more), cmp.Or(lookPath(o.Command[0], more), path)
 	}
 	started := make(chan error)
 	go func() {
@@ -39,6 +43,22 @@ func (i *instance) start(path string, o *Options) error {
 		close(i.ended)
 	}()
 	return <-started
+}
+
+// lookPath returns the program of that name on the PATH among some variables; "" if there is none.
+func lookPath(name string, variables []string) string {
+	for _, variable := range variables {
+		dirs, isPath := strings.CutPrefix(variable, "PATH=")
+		if !isPath || strings.Contains(name, "/") {
+			continue
+		}
+		for _, dir := range filepath.SplitList(dirs) {
+			if path, err := exec.LookPath(cmp.Or(dir, ".") + "/" + name); err == nil {
+				return path
+			}
+		}
+	}
+	return ""
 }
 
 func newCommand(path string, arguments, env []string) *exec.Cmd {

@@ -45,6 +45,26 @@ func TestPythonRequestsIsRecordedAndPlayed(t *testing.T) {
 	p.recordAndPlay(catalog, python, source(t, "testdata/catalog.py"), p.withCatalog("requests.example"))
 }
 
+func TestASecondClientFailsInANetworkWithoutARouteOut(t *testing.T) {
+	p, service := newProject(t), new(payments)
+	p.recorded("isolated.example", service)
+	p.configure(onlyClusters)
+	p.env = append(p.env, "PATH=/usr/bin:/bin:/usr/sbin:/sbin", "SSL_CERT_FILE=mocks.pem")
+	p.write("suite.py", `import http.client, requests
+print(requests.post("https://isolated.example/", data="tea").text)
+try:
+    second = http.client.HTTPSConnection("isolated.example")
+    second.request("POST", "/", "cake")
+    print(second.getresponse().read().decode())
+except OSError:
+    print("failed")`)
+	got := p.run(python, "suite.py") + p.output("env", "CI=true", "unshare", "--map-root-user", "--net", "sh", "-c",
+		`ip link set lo up && "$0" run -- "$1" suite.py`, built("outrider"), python)
+	if got != "charged tea\ncharged cake\ncharged tea\nfailed\n" || service.charges.Load() != 2 {
+		t.Errorf("%d charges:\n%s", service.charges.Load(), got)
+	}
+}
+
 func TestGoIsRecordedAndPlayed(t *testing.T) {
 	p := newProject(t)
 	p.recordAndPlay(catalog, built("client"), p.withCatalog("go.example"))

@@ -56,7 +56,9 @@ func TestNodeAndJavaWorkWithTheVariablesOfAComposeOverride(t *testing.T) {
 		return err == nil && c.Close() == nil
 	})
 	const url = "https://api.compose.example/"
-	got := p.output(slices.Concat(in["shop"], []string{"node", "-e", "fetch('" + url + "', { method: 'POST', body: 'tea' }).then((r) => r.text()).then(console.log)"})...) +
+	p.write("shop.js", "fetch('"+url+"', { method: 'POST', body: 'tea' }).then((r) => r.text()).then(console.log)")
+	p.write("package.json", `{ "scripts": { "start": "NODE_OPTIONS=--no-warnings node shop.js" } }`)
+	got := p.output(slices.Concat(in["shop"], []string{"npm", "start", "--silent", "--no-update-notifier"})...) +
 		p.output(slices.Concat(in["shop"], p.javaShop(nil, url))...)
 	if got != "charged tea\ncurrency EUR\n"+charged {
 		t.Error(got)

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -89,6 +90,8 @@ func TestNodeKeepsItsOwnAgentsRootsAndConnections(t *testing.T) {
 	p.env = append(p.env, "no_proxy=.direct.node.example,ode.example,open.node.example:80,10.0.0.0/8", "OUTRIDER_LOG__ACCESS__MODE=all")
 	const want = `own roots: closed.node.example/roots
 own roots, intercepted: open.node.example/roots
+own context, intercepted: open.node.example/context
+own context: closed.node.example/context
 unknown roots: unable to verify the first certificate
 one socket: 1
 cleartext: plain.node.example/http
@@ -108,7 +111,7 @@ large body: 4194304
 timeout: timeout
 denied: the sidecar has opened no tunnel to denied.node.example:443
 denied cleartext: 403
-not HTTP: /raw
+not HTTP: HTTP/1.1 400 Bad Request
 no_proxy: direct.node.example/direct
 outrider: calls to denied.node.example:80 bypass the sidecar, because they have the option lookup
 own lookup: denied.node.example/lookup
@@ -123,6 +126,33 @@ own connection: own/own
 		if !strings.Contains(log, part) {
 			t.Errorf("%s is not in the access log:\n%s", part, log)
 		}
+	}
+}
+
+func TestTheOwnSocketsOfANodeAppUseTheSidecarOrAreReported(t *testing.T) {
+	p := newProject(t)
+	for _, name := range []string{"raw", "opaque", "other", "session"} {
+		p.mock(name+".node.example", connections())
+		p.cleartextMock(name+".node.example", connections())
+	}
+	p.cluster("raw", "raw.node.example", "intercept: true")
+	p.cluster("opaque", "opaque.node.example", "intercept: false")
+	p.clusters = append(p.clusters, `near: { backends: ["127.0.0.1:9"], check: { type: off } }`)
+	p.configure(onlyClusters)
+	p.env = append(p.env, "NODE_EXTRA_CA_CERTS=mocks.pem", "OUTRIDER_LOG__ACCESS__MODE=all")
+	const own, client = " bypass the sidecar, because the app opens their connections itself", "; the client is at sockets.cjs\n"
+	const want = "raw.node.example/tls\nraw.node.example/layers\nraw.node.example/h2\n" +
+		"outrider: calls to opaque.node.example:443 (cluster opaque)" + own + client + "connected\n" +
+		"outrider: calls to other.node.example:80" + own + client + "other.node.example/net\n" +
+		"outrider: calls to other.node.example:443" + own + client + "other.node.example/layers\n" +
+		"outrider: calls to session.node.example:80" + own + client + "HTTP/2.0\n" +
+		"outrider: calls to localhost:9 (cluster near) bypass the sidecar, because no_proxy covers that address" + client + "ECONNREFUSED\n"
+	got := p.run("node", source(t, "testdata/node/sockets.cjs"))
+	if got = regexp.MustCompile(`/.*/(sockets.cjs):\d+`).ReplaceAllString(got, "$1"); got != want {
+		t.Errorf("got:\n%swant:\n%s", got, want)
+	}
+	if log := p.output("cat", "access.log"); strings.Count(log, `"cluster":"raw"`) != 3 {
+		t.Error(log)
 	}
 }
 

@@ -38,6 +38,19 @@ func TestAStrictVerifierAcceptsTheCertificates(t *testing.T) {
 	}
 }
 
+func TestAnInterceptedHostMayEndInADot(t *testing.T) {
+	p := newProject(t)
+	p.recorded("dot.example", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "found ") }))
+	p.recordAndPlay(strings.Repeat("found ", 4), "sh", "-ec", `curl -fsS "$0"
+		node -e 'fetch(process.argv[1]).then((r) => r.text()).then((t) => process.stdout.write(t))' "$0"
+		node -e 'https.get(process.argv[1], (r) => r.pipe(process.stdout))' "$0"
+		node -e 'const s = http2.connect(process.argv[1]); s.request().on("end", () => s.close()).pipe(process.stdout)' "$0"`, "https://dot.example./")
+	log := p.output("sh", "-c", `"$0" run -- "$1" -c 'import urllib.request; urllib.request.urlopen("https://dot.example./")' 2>&1; true`, built("outrider"), python)
+	if !strings.Contains(log, "remove the dot after the host") {
+		t.Errorf("Python sends the dot in the handshake, and the log does not explain the failure:\n%s", log)
+	}
+}
+
 func TestAReadOnlySystemKeepsItsRootsAndGetsNoKey(t *testing.T) {
 	p := newProject(t)
 	p.mock("private.example", echo())

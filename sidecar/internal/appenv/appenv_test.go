@@ -95,6 +95,23 @@ func TestTheModuleForNodePrecedesTheAppsOptions(t *testing.T) {
 	}
 }
 
+func TestTheModuleForNodeKnowsWhichAddressesAreIntercepted(t *testing.T) {
+	shared := config.Backend{Host: "shared.example", Port: 443}
+	got := clusterAddresses(&config.Config{Clusters: []config.Cluster{
+		{Name: "app", Backends: []config.Backend{{Host: "localhost", Port: 3000}}},
+		{Name: "orders", Discovered: true},
+		{Name: "pay", Intercept: true, Backends: []config.Backend{{Host: "API.pay.example", Port: 8443}, shared}},
+		{Name: "tax", Intercept: true, Backends: []config.Backend{shared}},
+	}})
+	want := []clusterAddress{
+		{"pay", "pay", 80, true}, {"pay", "pay", 443, true}, {"pay", "api.pay.example", 8443, true}, {"pay", "pay", 8443, true},
+		{"pay", "shared.example", 443, false}, {"tax", "tax", 80, true}, {"tax", "tax", 443, true},
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %v", got)
+	}
+}
+
 func TestTheSidecarsTrustStoreTakesPrecedenceWhereverTheAppNamesItsOwn(t *testing.T) {
 	const own = trustStoreOption + "=own.jks"
 	for _, row := range []struct {

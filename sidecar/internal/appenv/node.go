@@ -2,13 +2,87 @@ package appenv
 
 import (
 	_ "embed"
+	"encoding/json"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"slices"
 	"strings"
+
+	"outrider/sidecar/config"
 )
 
-// NodeModule is the source of the CommonJS module that makes Node follow the proxy variables.
+var (
+	//go:embed node/proxy.cjs
+	proxySource string
+	//go:embed node/children.cjs
+	childrenSource string
+)
+
+// NodeShim is the shell script that takes the place of `node` on the PATH, and keeps the module in NODE_OPTIONS.
 //
-//go:embed node/proxy.cjs
-var NodeModule string
+//go:embed node/shim.sh
+var NodeShim string
+
+// ShimFile returns the path of the NodeShim for a module. Each finds the other by it.
+func ShimFile(module string) string { return filepath.Join(module+".bin", "node") }
+
+// NodeModule returns the source of the CommonJS module that makes Node follow the proxy variables.
+func NodeModule(c *config.Config) []byte {
+	clusters, _ := json.Marshal(clusterAddresses(c)) // texts, numbers and booleans never fail
+	return fmt.Appendf(nil, "'use strict';\nconst clusters = %s;\n{\n%s}\n{\n%s}\n", clusters, proxySource, childrenSource)
+}
+
+// clusterAddress is an address at which an app may call a cluster.
+type clusterAddress struct {
+	Name      string `json:"name"`
+	Host      string `json:"host"`
+	Port      uint16 `json:"port"`
+	Intercept bool   `json:"intercept"` // the sidecar ends the TLS of a tunnel to it
+}
+
+// clusterAddresses returns the backends and the names of the clusters. It leaves out the app, and the
+// services, whose names may lead to the sidecar's own listeners.
+func clusterAddresses(c *config.Config) []clusterAddress {
+	all := []clusterAddress{}
+	for _, cluster := range c.Clusters {
+		if cluster.Name == "app" || cluster.Discovered {
+			continue
+		}
+		add := func(host string, port uint16) {
+			host = strings.ToLower(host)
+			switch i := slices.IndexFunc(all, func(a clusterAddress) bool { return a.Host == host && a.Port == port }); {
+			case i < 0:
+				all = append(all, clusterAddress{cluster.Name, host, port, cluster.Intercept})
+			case all[i].Name != cluster.Name: // a backend of several clusters leads to none of them
+				all[i].Intercept = false
+			}
+		}
+		add(cluster.Name, 80)
+		add(cluster.Name, 443)
+		for _, b := range cluster.Backends {
+			add(b.Host, b.Port)
+			add(cluster.Name, b.Port)
+		}
+	}
+	return all
+}
+
+// ShimPath returns PATH=value with the shim of a module first. It returns nothing if the shim cannot run,
+// or if the PATH has no Node, which the shim must not pretend.
+func ShimPath(module string, before []string) []string {
+	path, shim := Lookup(before, "PATH"), ShimFile(module)
+	hasNode := slices.ContainsFunc(filepath.SplitList(path), func(dir string) bool { return isExecutable(filepath.Join(dir, "node")) })
+	if module == "" || !hasNode || !isExecutable(shim) || !isExecutable("/bin/sh") {
+		return nil
+	}
+	return []string{"PATH=" + filepath.Dir(shim) + string(filepath.ListSeparator) + path}
+}
+
+func isExecutable(path string) bool {
+	_, err := exec.LookPath(path)
+	return err == nil
+}
 
 const nodeVariable = "NODE_OPTIONS"
 

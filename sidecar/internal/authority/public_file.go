@@ -7,8 +7,11 @@ import (
 	"path/filepath"
 )
 
-// publicMode lets an app read a file as any user.
-const publicMode = 0o644
+// These modes let an app use a file as any user.
+const (
+	publicMode  = 0o644
+	programMode = 0o755
+)
 
 // Publish replaces a file for the app, atomically if its directory is writable. A file that is up to date
 // is left alone, so it may be read-only.
@@ -26,6 +29,30 @@ func Publish(path string, content []byte) error {
 		}
 	}
 	return os.WriteFile(path, content, publicMode) // a file that is mounted alone cannot be replaced
+}
+
+// PublishProgram is Publish for a file that the app executes.
+func PublishProgram(path string, content []byte) error {
+	if err := Publish(path, content); err != nil {
+		return err
+	}
+	if info, err := os.Stat(path); err == nil && info.Mode().Perm() == programMode {
+		return nil
+	}
+	return os.Chmod(path, programMode)
+}
+
+// TemporaryFolder creates a folder for the app's files, as PublishTemporary does a file.
+func TemporaryFolder(name string, dirs ...string) (string, error) {
+	var errs []error
+	for _, dir := range dirs {
+		path, err := os.MkdirTemp(dir, name)
+		if err == nil {
+			return path, os.Chmod(path, programMode)
+		}
+		errs = append(errs, err)
+	}
+	return "", errors.Join(errs...)
 }
 
 // PublishTemporary writes a new file for the app into the first of the directories that is writable, and

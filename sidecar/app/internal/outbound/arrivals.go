@@ -119,7 +119,7 @@ func (a *Arrivals) cause(c *config.Config, name string, environment []string) st
 	return noCalls(c)
 }
 
-const ignoresVariables = "its client ignores the proxy variables, or a start script replaces NODE_OPTIONS or JAVA_TOOL_OPTIONS (docs/guides/outbound.md#clients)"
+const ignoresVariables = "its client ignores the proxy variables, or a start script replaces them or JAVA_TOOL_OPTIONS, or starts Node by its full path with other NODE_OPTIONS (docs/guides/outbound.md#clients)"
 
 // noCalls returns the likely reason why the outbound listener has got no request.
 func noCalls(c *config.Config) string {

@@ -17,7 +17,7 @@ func TestAMissedClusterIsReportedWithTheLikelyCause(t *testing.T) {
 		want                             string
 	}{
 		{"on", "pay.test:80", cassette, "", summary.Request{Cluster: "app"}, noCalls},
-		{"on", "pay.test:80", cassette, "", summary.Request{}, "replaces NODE_OPTIONS"},
+		{"on", "pay.test:80", cassette, "", summary.Request{}, "with other NODE_OPTIONS"},
 		{"{ runtimes: false }", "pay.test:80", cassette, "", summary.Request{}, "runtimes: false"},
 		{"{ http: false }", "pay.test:80", cassette, "", summary.Request{}, "http: false"},
 		{"off", "pay.test:80", cassette, "", summary.Request{}, "outbound: on"},

@@ -173,7 +173,7 @@ func (r *Rules) connect(to proxy.Destination) proxy.Tunnel {
 	switch u, _ := r.table.find(to); {
 	case u == nil:
 	case u.Config.Intercept:
-		t.Intercept, t.Fault = r.impersonate(to.Name)
+		t.Intercept, t.Fault = r.impersonate(to)
 	default:
 		t.Inspect = u.Config.TLS == nil || r.table.named(to) != nil
 	}
@@ -181,16 +181,20 @@ func (r *Rules) connect(to proxy.Destination) proxy.Tunnel {
 }
 
 // impersonate returns how to intercept a tunnel to a host, whatever name the handshake asks for.
-func (c *Calls) impersonate(host string) (*proxy.Interception, *proxy.Fault) {
-	certificate, err := c.options.Certificate(host)
+func (c *Calls) impersonate(to proxy.Destination) (*proxy.Interception, *proxy.Fault) {
+	certificate, err := c.options.Certificate(to.Name)
 	if err != nil {
 		return nil, &proxy.Fault{
-			Status: http.StatusInternalServerError, Type: "proxy_internal_error", Err: err, Detail: "cannot issue a certificate for " + host,
+			Status: http.StatusInternalServerError, Type: "proxy_internal_error", Err: err, Detail: "cannot issue a certificate for " + to.Name,
 		}
 	}
 	config := c.server.Clone()
 	config.Certificates = []tls.Certificate{*certificate}
-	return &proxy.Interception{TLS: config, Advice: trustAdvice(c.options.Bundle())}, nil
+	advice := trustAdvice(c.options.Bundle())
+	if to.Rooted { // crypto/tls refuses such a server name, as RFC 6066 allows
+		advice = "first remove the dot after the host in the app's URL, because some clients send it in the handshake, where it is invalid; otherwise " + advice
+	}
+	return &proxy.Interception{TLS: config, Advice: advice}, nil
 }
 
 func trustAdvice(bundle string) string {

@@ -1,4 +1,7 @@
-// The parts of Node that proxy.cjs uses. They include some that @types/node leaves out.
+// The parts of Node that the module uses. They include some that @types/node leaves out.
+
+/** The addresses of the clusters, which node.go puts before the sources. */
+declare const clusters: { name: string; host: string; port: number; intercept: boolean }[];
 
 interface ConnectOptions {
   host?: string;
@@ -8,11 +11,22 @@ interface ConnectOptions {
   blockList?: unknown;
   lookup?: Function;
   localAddress?: string;
+  onread?: unknown;
+  servername?: string;
+  secureContext?: unknown;
+  ALPNProtocols?: unknown;
   timeout?: number;
   ca?: string | string[];
   protocol?: string;
   method?: string;
   headers?: Record<string, unknown>;
+}
+
+interface SpawnOptions {
+  file: string;
+  args?: string[];
+  cwd?: string;
+  envPairs?: string[];
 }
 
 interface Origin {
@@ -25,7 +39,6 @@ interface Origin {
 interface Socket {
   connecting: boolean;
   encrypted?: boolean;
-  _parent?: Socket | null;
   connect(this: Socket, ...args: any[]): Socket;
   emit(event: string, ...args: unknown[]): boolean;
   on(event: 'data', listener: (chunk: Buffer) => void): this;
@@ -47,17 +60,18 @@ interface Socket {
   _getsockname(): object;
   _read(size: number): void;
   _write(text: string, encoding: 'latin1', done: (error?: Error) => void): void;
+  _writev(chunks: { chunk: string | Buffer }[], done: () => void): void;
 }
 
 interface ClientRequest {
   protocol: string;
   path: string;
   getHeader(name: string): unknown;
-  onSocket(socket: Socket | undefined, ...args: unknown[]): void;
 }
 
 declare class Buffer {
   static from(text: string, encoding: 'latin1'): Buffer;
+  slice(start: number, end: number): Buffer;
   toString(encoding: 'latin1'): string;
 }
 
@@ -67,7 +81,18 @@ declare const console: { error(text: string): void };
 declare const process: {
   env: Record<string, string | undefined>;
   versions: { node: string };
+  argv: string[];
+  execArgv: string[];
+  execPath: string;
 };
+declare const __filename: string;
+declare const module: unknown;
+declare const require: { (name: string): any; main: unknown };
+
+declare module 'child_process' {
+  const children: { ChildProcess: { prototype: { spawn: Function } }; spawnSync: Function; execSync: Function; execFileSync: Function };
+  export = children;
+}
 
 declare module 'crypto' {
   const X509Certificate: new (pem: string) => { subject: string };
@@ -75,12 +100,18 @@ declare module 'crypto' {
 
 declare module 'diagnostics_channel' {
   function channel(name: string): {
-    subscribe(listener: (message: { connectParams: Origin; request: { origin: string | Origin; path: string; host?: string | null }; socket: Socket }) => void): void;
+    subscribe(listener: (message: { connectParams: Origin; request: { origin: string | Origin; path: string; host?: string | null } }) => void): void;
   };
 }
 
 declare module 'fs' {
-  function readFileSync(path: string, encoding: 'latin1'): string;
+  const constants: { X_OK: number };
+  function accessSync(path: string, mode: number): undefined;
+  function existsSync(path: string): boolean;
+  function readFileSync(path: string, encoding: 'latin1' | 'utf8'): string;
+  function realpathSync(path: string): string;
+  function statSync(path: string): { isFile(): boolean };
+  function writeSync(descriptor: number, text: string): number;
 }
 
 declare module 'http' {
@@ -105,6 +136,11 @@ declare module 'net' {
   function isIP(text: string): 0 | 4 | 6;
 }
 
+declare module 'path' {
+  function basename(path: string): string;
+  function resolve(...parts: string[]): string;
+}
+
 declare module 'stream' {
   const Duplex: new (methods: {
     read(): void;
@@ -116,4 +152,9 @@ declare module 'stream' {
 declare module 'tls' {
   const tls: { connect(...args: any[]): Socket };
   export = tls;
+}
+
+declare module 'worker_threads' {
+  const threads: { isMainThread: boolean; Worker: Function };
+  export = threads;
 }

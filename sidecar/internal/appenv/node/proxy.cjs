@@ -3,7 +3,8 @@
 //
 // It changes no request, and sets no agent or dispatcher. It only replaces each connection that an HTTP
 // client opens by a CONNECT tunnel. A client that follows the variables itself, such as axios, connects to
-// the proxy, and is left alone. It avoids recent syntax, because an error here would stop every program.
+// the proxy, and is left alone. It warns of each connection that stays direct, if that leads to a cluster
+// or carries HTTP. It avoids recent syntax, because an error here would stop every program.
 'use strict';
 
 const crypto = require('crypto');
@@ -21,6 +22,7 @@ const tls = require('tls');
  * @property {string} address
  * @property {() => Content} content
  */
+/** @typedef {{ target: Address, trace: Error }} Bypass a direct connection, and the stack that has opened it */
 
 const proxies = { http: parseProxy(variable('http_proxy')), https: parseProxy(variable('https_proxy')) };
 const exempt = variable('no_proxy').toLowerCase().split(/[\s,]+/).filter(Boolean);
@@ -35,9 +37,9 @@ const connectTLS = tls.connect;
 let expected;
 /** The addresses to which undici sends requests for other hosts. @type {Set<string>} */
 const sharedAddresses = new Set();
-/** The host to which each tunnel leads. @type {WeakMap<object, string>} */
+/** The address to which each tunnel leads. @type {WeakMap<object, Address>} */
 const tunnels = new WeakMap();
-/** The address of each socket that connects directly, although no_proxy does not say so. @type {WeakMap<object, string>} */
+/** The sockets that connect directly, although no_proxy does not say so. @type {WeakMap<object, Bypass>} */
 const direct = new WeakMap();
 /** The addresses whose bypass has been reported. @type {Set<string>} */
 const reported = new Set();
@@ -48,12 +50,10 @@ if (!(installed in net)) { // a nested sidecar preloads a second copy
   watchClients();
   separatePools();
   replaceConnections();
+  watchSessions();
 }
 
-/**
- * Sets `expected` whenever http, https, http2 or undici, which implements fetch, opens a connection. It
- * reports those that such a client has got in another way.
- */
+/** Sets `expected` whenever http, https, http2 or undici, which implements fetch, opens a connection. */
 function watchClients() {
   http.Agent.prototype.createSocket = expecting(http.Agent.prototype.createSocket, (request, options) => {
     const address = format(addressOf(options));
@@ -61,13 +61,8 @@ function watchClients() {
     return { address, content: () => contentOf(request.protocol, isFor(address, request.path, request.getHeader('host'))) };
   });
   http2.connect = expecting(http2.connect, (origin) => ({ address: addressOfOrigin(origin), content: () => 'h2c' }));
-  const { onSocket } = http.ClientRequest.prototype;
-  http.ClientRequest.prototype.onSocket = function check(/** @type {Socket | undefined} */ socket, /** @type {unknown[]} */ ...args) {
-    reportIfDirect(socket);
-    return onSocket.call(this, socket, ...args);
-  };
   if (parseInt(process.versions.node) < 16) return;
-  const channels = ['client:beforeConnect', 'request:create', 'client:connected'].map((name) => require('diagnostics_channel').channel(`undici:${name}`));
+  const channels = ['client:beforeConnect', 'request:create'].map((name) => require('diagnostics_channel').channel(`undici:${name}`));
   Object.defineProperty(http, installed, { value: channels }); // Node 16 forgets channels that nothing refers to
   channels[0].subscribe(({ connectParams }) => {
     const address = addressOfOrigin(connectParams);
@@ -78,7 +73,6 @@ function watchClients() {
     const address = addressOfOrigin(request.origin);
     if (!isFor(address, request.path, request.host || address)) sharedAddresses.add(address);
   });
-  channels[2].subscribe(({ socket }) => reportIfDirect(socket));
 }
 
 /**
@@ -113,9 +107,8 @@ function replaceConnections() {
   net.Socket.prototype.connect = function connect(/** @type {any[]} */ ...args) {
     const { options, listener } = normalize(Array.isArray(args[0]) ? args[0] : args);
     const proxy = proxyFor(options, this.encrypted ? proxies.https : proxies.http);
-    if (!proxy) return connectSocket.apply(this, args);
-    if (this.encrypted || !takesTunnel(options)) {
-      direct.set(this, format(addressOf(options)));
+    if (!proxy || this.encrypted || !takesTunnel(options)) {
+      noteDirect(this, options);
       return connectSocket.apply(this, args);
     }
     if (listener) this.once('connect', listener);
@@ -125,8 +118,10 @@ function replaceConnections() {
   tls.connect = function connect(...args) {
     const { options, listener } = normalize(args);
     const { socket } = options;
-    if (socket && tunnels.has(socket)) return secure(socket, { ...options, host: options.host || tunnels.get(socket) }, listener);
-    const proxy = !socket && proxyFor(options, proxies.https);
+    const target = socket && tunnels.get(socket);
+    if (socket && target) return secure(socket, { ...options, host: options.host || target.host }, listener);
+    if (socket) return watchDirect(connectTLS.apply(this, args), direct.get(socket));
+    const proxy = proxyFor(options, proxies.https);
     if (!proxy || !takesTunnel(options)) return connectTLS.apply(this, args);
     return secure(openTunnel(new net.Socket({ allowHalfOpen: true }), proxy, addressOf(options), () => ''), options, listener);
   };
@@ -148,9 +143,33 @@ function normalize(args) {
  * @param {Address | undefined} proxy
  */
 function proxyFor(options, proxy) {
+  return isRemote(options) && !isExempt(addressOf(options)) ? proxy : undefined;
+}
+
+/**
+ * Reports whether a connection uses TCP, and leads elsewhere than to the proxy.
+ * @param {ConnectOptions} options
+ */
+function isRemote(options) {
   const target = addressOf(options);
-  if (!proxy || options.path || !target.port || format(target) === format(proxy)) return undefined;
-  return exempt.some((entry) => matches(entry, target)) ? undefined : proxy;
+  return !options.path && target.port > 0 && !Object.values(proxies).some((proxy) => proxy && format(proxy) === format(target));
+}
+
+/** @param {Address} target */
+function isExempt(target) {
+  return exempt.some((entry) => matches(entry, target));
+}
+
+/** @param {Address} target */
+function clusterAt({ host, port }) {
+  const canonical = (/** @type {string} */ name) => name.replace(/\.$/, '').replace(/^(?:localhost|::1)$/, '127.0.0.1');
+  return clusters.find((cluster) => cluster.port === port && canonical(cluster.host) === canonical(host));
+}
+
+/** @param {Address | undefined} target */
+function isIntercepted(target) {
+  const cluster = target && clusterAt(target);
+  return Boolean(cluster && cluster.intercept);
 }
 
 /** @param {ConnectOptions} options */
@@ -164,27 +183,113 @@ function intentOf(options) {
  * @param {ConnectOptions} options
  */
 function takesTunnel(options) {
-  if (!intentOf(options) && !('headers' in options) && !/^https?:$/.test(options.protocol || '')) return false; // a request may have no agent
-  const obstacle = /** @type {const} */ (['lookup', 'localAddress', 'blockList']).find((name) => options[name]);
-  if (obstacle) report(format(addressOf(options)), `they have the option ${obstacle}`);
+  if (!isForHTTP(options)) return false;
+  const obstacle = /** @type {const} */ (['lookup', 'localAddress', 'blockList', 'onread']).find((name) => options[name]);
+  if (obstacle) report(bypassTo(addressOf(options)), `they have the option ${obstacle}`);
   return !obstacle;
 }
 
-/** @param {Socket | null | undefined} socket which an HTTP client is about to use */
+/**
+ * Reports whether a connection is known to be for HTTP before it has carried anything.
+ * @param {ConnectOptions} options
+ */
+function isForHTTP(options) {
+  const ofRequest = 'headers' in options || /^https?:$/.test(options.protocol || ''); // a request may have no agent
+  const offersHTTP = /\b(?:h2|http\/1\.1)\b/.test(String(options.ALPNProtocols));
+  return Boolean(intentOf(options)) || ofRequest || offersHTTP || isIntercepted(addressOf(options));
+}
+
+/**
+ * Watches a socket that connects without the proxy.
+ * @param {Socket} socket
+ * @param {ConnectOptions} options
+ */
+function noteDirect(socket, options) {
+  const target = addressOf(options);
+  if (!isRemote(options)) return;
+  if (!isExempt(target)) watchDirect(socket, bypassTo(target));
+  else if (clusterAt(target) && hasProxy(socket)) report(bypassTo(target), 'no_proxy covers that address');
+}
+
+/**
+ * Reports a direct socket at once if it leads to a cluster, and otherwise if it begins with an HTTP request.
+ * @param {Socket} socket
+ * @param {Bypass | undefined} bypass
+ */
+function watchDirect(socket, bypass) {
+  if (!bypass) return socket;
+  direct.set(socket, bypass);
+  if (clusterAt(bypass.target)) reportIfDirect(socket);
+  else onFirstWrite(socket, (text) => /^[A-Z]+ \S+ HTTP\/\d|^(?:GET|HEAD|POST|PUT|PATCH|DELETE) \//.test(text) && reportIfDirect(socket));
+  return socket;
+}
+
+/** Reports the direct sockets of HTTP/2 sessions, whose writes JavaScript does not see. */
+function watchSessions() {
+  http2.connect = new Proxy(http2.connect, {
+    apply: (connect, self, args) => connect.apply(self, args).once('connect', (/** @type {unknown} */ _, /** @type {Socket} */ socket) => reportIfDirect(socket)),
+  });
+}
+
+/**
+ * @param {Socket} socket
+ * @param {(text: string) => unknown} listener gets the beginning of what is written
+ */
+function onFirstWrite(socket, listener) {
+  const { _write, _writev } = socket;
+  const first = (/** @type {string | Buffer} */ chunk) => {
+    Object.assign(socket, { _write, _writev });
+    listener(String(chunk.slice(0, 8192)));
+  };
+  socket._write = (chunk, ...args) => {
+    first(chunk);
+    _write.call(socket, chunk, ...args);
+  };
+  socket._writev = (chunks, done) => {
+    first(chunks[0].chunk);
+    _writev.call(socket, chunks, done);
+  };
+}
+
+/** @param {Socket} socket */
 function reportIfDirect(socket) {
-  const address = socket && direct.get(socket._parent || socket);
-  if (address) report(address, 'the app opens their connections itself');
+  const bypass = direct.get(socket);
+  if (bypass && hasProxy(socket)) report(bypass, 'the app opens their connections itself');
+}
+
+/**
+ * Reports whether the variables name a proxy for such a socket. With `http: false`, only TLS has one.
+ * @param {Socket} socket
+ */
+function hasProxy(socket) {
+  return Boolean(socket.encrypted ? proxies.https : proxies.http);
+}
+
+/**
+ * @param {Address} target
+ * @returns {Bypass}
+ */
+function bypassTo(target) {
+  const limit = Reflect.get(Error, 'stackTraceLimit');
+  Reflect.set(Error, 'stackTraceLimit', 30); // Node's own frames may fill the default of 10
+  const trace = new Error();
+  Reflect.set(Error, 'stackTraceLimit', limit);
+  return { target, trace };
 }
 
 /**
  * Warns of a bypass. It does not use process.emitWarning, because many test scripts have --no-warnings.
- * @param {string} address
+ * @param {Bypass} bypass
  * @param {string} reason
  */
-function report(address, reason) {
+function report({ target, trace }, reason) {
+  const address = format(target);
   if (reported.has(address)) return;
   reported.add(address);
-  console.error(`outrider: calls to ${address} bypass the sidecar, because ${reason}`);
+  const cluster = clusterAt(target);
+  const places = Array.from(String(trace.stack).matchAll(/[( ](?:file:\/\/)?(\/.*:\d+):\d+\)?$/gm), (found) => found[1]);
+  const client = places.find((place) => !place.startsWith(__filename));
+  console.error(`outrider: calls to ${address}${cluster ? ` (cluster ${cluster.name})` : ''} bypass the sidecar, because ${reason}${client ? `; the client is at ${client}` : ''}`);
 }
 
 /**
@@ -228,7 +333,7 @@ function openTunnel(socket, proxy, target, content) {
   const { emit, push } = socket;
   const address = format(target);
   let response = '';
-  tunnels.set(socket, target.host);
+  tunnels.set(socket, target);
   socket.emit = (event, ...args) => {
     if (event !== 'connect') return event !== 'ready' && emit.call(socket, event, ...args);
     const announced = content();
@@ -277,8 +382,8 @@ function secure(tunnel, options, listener) {
     write: (chunk, _, done) => tunnel.write(chunk, () => done()),
     final: (done) => tunnel.end(() => done()),
   });
-  const ca = options.ca && authority ? [authority].concat(options.ca) : options.ca;
-  const secured = connectTLS({ ...options, ca, socket }, listener);
+  const servername = options.servername && options.servername.replace(/\.$/, ''); // RFC 6066, section 3; the sidecar refuses the dot
+  const secured = connectTLS({ ...options, ...trustFor(options, tunnels.get(tunnel)), servername, socket }, listener);
   tunnel.on('data', (chunk) => socket.push(chunk) || tunnel.pause());
   tunnel.on('end', () => socket.push(null));
   tunnel.on('error', (error) => secured.destroy(error));
@@ -299,6 +404,17 @@ function secure(tunnel, options, listener) {
   });
   tunnel.setNoDelay(true);
   return options.timeout ? secured.setTimeout(options.timeout) : secured;
+}
+
+/**
+ * Returns the options that make a client with roots of its own trust the sidecar. A secureContext is shared
+ * and cannot be copied, so it is left out where the server is known to be the sidecar.
+ * @param {ConnectOptions} options
+ * @param {Address | undefined} target
+ */
+function trustFor(options, target) {
+  if (authority && options.secureContext && isIntercepted(target)) return { secureContext: undefined, ca: authority };
+  return authority && options.ca ? { ca: [authority].concat(options.ca) } : {};
 }
 
 /**

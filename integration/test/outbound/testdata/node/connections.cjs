@@ -11,6 +11,7 @@ const { text } = require('node:stream/consumers');
 const { Worker } = require('node:worker_threads');
 
 const ca = fs.readFileSync('mocks.pem');
+const secureContext = tls.createSecureContext({ ca });
 const open = 'https://open.node.example';
 const closed = 'https://closed.node.example';
 const denied = 'denied.node.example';
@@ -41,6 +42,8 @@ async function overHTTP2(origin, path = '/h2') {
 const calls = {
   'own roots': () => get(`${closed}/roots`, { ca }),
   'own roots, intercepted': () => get(`${open}/roots`, { ca }),
+  'own context, intercepted': () => get(`${open}/context`, { agent: new https.Agent({ secureContext }) }),
+  'own context': () => get(`${closed}/context`, { agent: new https.Agent({ secureContext }) }),
   'unknown roots': () => get(`${closed}/unknown`),
   'one socket': async () => {
     const agent = new https.Agent({ ca, keepAlive: true, maxSockets: 1 });
@@ -74,13 +77,13 @@ const calls = {
   'timeout': () => get(`${open}/hang`, { timeout: 100 }),
   'denied': () => fetched(`https://${denied}/`),
   'denied cleartext': async () => (await fetch(`http://${denied}/`)).status,
-  'not HTTP': () => text(net.connect(80, denied).end('GET /raw HTTP/1.0\r\n\r\n')).then((all) => all.split('\r\n').pop()),
+  'not HTTP': () => text(net.connect(80, denied).end('PING\r\n')).then((all) => all.split('\r\n')[0]),
   'no_proxy': () => get('http://direct.node.example/direct'),
   'own lookup': () => get(`http://${denied}/lookup`, { lookup: require('node:dns').lookup }),
   'own connection': () => get(`${closed}/own`, { headers: { Host: 'own' }, createConnection: () => tls.connect(443, 'closed.node.example', { ca }) }),
 };
 
-console.error = console.log;
+console.error = (warning) => console.log(warning.split(';')[0]);
 
 (async () => {
   for (const [name, call] of Object.entries(calls)) {

@@ -1,0 +1,29 @@
+// Starts Node in all the ways that give it other NODE_OPTIONS. Each child prints what it has got.
+const { execFileSync, execSync, fork, spawn, spawnSync } = require('node:child_process');
+const { once } = require('node:events');
+const { text } = require('node:stream/consumers');
+const { Worker } = require('node:worker_threads');
+
+const NODE_OPTIONS = '--require ./own.cjs';
+const env = { ...process.env, NODE_OPTIONS };
+
+/** @type {Record<string, () => unknown>} */
+const starts = {
+  'as cross-env does': () => text(spawn('./suite', { env }).stdout),
+  'execPath': () => execFileSync(process.execPath, ['suite'], { env }),
+  'fork': () => text(fork('suite', { env, silent: true }).stdout),
+  'shell': () => execSync(`NODE_OPTIONS='${NODE_OPTIONS}' ./suite`),
+  'no other variable': () => spawnSync(process.execPath, ['suite'], { env: { NODE_OPTIONS } }).stdout,
+  'env file': () => execFileSync(process.execPath, ['--env-file', 'test.env', 'suite']),
+  'worker': () => text(new Worker('./suite', { env: { NODE_OPTIONS }, stdout: true }).stdout),
+  'messages': async () => {
+    const child = spawn('sh', ['-c', `NODE_OPTIONS= exec node -e 'process.once("message", (m) => process.send(m))'`], { stdio: [0, 1, 2, 'ipc'] });
+    child.send('arrive');
+    return (await once(child, 'message'))[0];
+  },
+  'another program': () => execFileSync('/usr/bin/env', { env: { ONLY: 'this' } }),
+};
+
+(async () => {
+  for (const [name, start] of Object.entries(starts)) console.log(`${name}: ${String(await start()).trim()}`);
+})();

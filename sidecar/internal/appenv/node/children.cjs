@@ -1,0 +1,179 @@
+// This part keeps the module in the child processes and workers that get NODE_OPTIONS of their own. A
+// shell replaces that variable out of its sight, so children also get the shim `node` first on their PATH.
+'use strict';
+
+const children = require('child_process');
+const fs = require('fs');
+const paths = require('path');
+const threads = require('worker_threads');
+
+/** @typedef {Record<string, string | undefined>} Environment */
+/**
+ * @typedef {object} Child
+ * @property {string} program
+ * @property {string[]} args
+ * @property {string} [cwd]
+ */
+
+const shimFolder = `${__filename}.bin`;
+const requireOption = /--require=(?:"((?:[^"\\]|\\.)*)"|(\S+))/g;
+const optionsInFile = /^[ \t]*(?:export[ \t]+)?NODE_OPTIONS[ \t]*=[ \t]*(?:"([^"]*)"|'([^']*)'|`([^`]*)`|([^#\r\n]*))/gm;
+/** The variables that the module needs, as they were before the app could change them. */
+const needed = Object.fromEntries(Object.entries(process.env).filter(([name]) => /^(?:(?:https?|no)_proxy|NODE_EXTRA_CA_CERTS)$/i.test(name)));
+
+const installed = Symbol.for('outrider.children');
+if (require.main === module) { // the shim asks: MODULE -- OPTIONS ARGUMENT...
+  fs.writeSync(1, nodeOptions(process.argv[3], { program: 'node', args: process.argv.slice(4) }));
+} else if (!(installed in children)) { // a nested sidecar preloads a second copy
+  Object.defineProperty(children, installed, { value: true });
+  followProcesses();
+  followWorkers();
+  reportIgnoredFile();
+}
+
+function followProcesses() {
+  const { spawn } = children.ChildProcess.prototype; // every asynchronous function ends here
+  children.ChildProcess.prototype.spawn = function follow(/** @type {SpawnOptions} */ options) {
+    if (!options || !Array.isArray(options.envPairs)) return spawn.call(this, options);
+    const given = Object.fromEntries(options.envPairs.map((pair) => pair.split(/=(.*)/s)));
+    const env = environmentOf({ program: options.file, args: options.args || [], cwd: options.cwd }, given);
+    return spawn.call(this, { ...options, envPairs: Object.entries(env).map((pair) => pair.join('=')) });
+  };
+  for (const name of /** @type {const} */ (['spawnSync', 'execSync', 'execFileSync'])) {
+    children[name] = new Proxy(children[name], {
+      apply(run, self, [program, ...rest]) {
+        const args = rest.find(Array.isArray) || [];
+        const options = rest.find((a) => a && typeof a === 'object' && a !== args) || {};
+        const changed = { ...options, env: environmentOf({ program: String(program), args, cwd: options.cwd }, options.env || process.env) };
+        return run.apply(self, name === 'execSync' ? [program, changed] : [program, args, changed]);
+      },
+    });
+  }
+}
+
+/** Covers the workers that have an environment of their own. */
+function followWorkers() {
+  threads.Worker = new Proxy(threads.Worker, {
+    construct(Worker, [file, options], subclass) {
+      const given = options && options.env;
+      const changed = given && typeof given === 'object' ? { ...options, env: environmentOf({ program: 'node', args: [] }, given) } : options;
+      return Reflect.construct(Worker, [file, changed], subclass);
+    },
+  });
+}
+
+/** Warns if this process has started without the shim, and the variable has hidden the options of --env-file. */
+function reportIgnoredFile() {
+  const ignored = threads.isMainThread && optionsOfFiles({ program: 'node', args: process.execArgv });
+  if (!ignored || !process.env.NODE_OPTIONS || withoutSidecars(process.env.NODE_OPTIONS)) return;
+  console.error(`outrider: Node ignores NODE_OPTIONS=${ignored} from --env-file, because the sidecar has set that variable; put these options on the command line`);
+}
+
+/**
+ * Returns the environment for a child. One without the proxy variables gets them only if it is Node.
+ * @param {Child} child
+ * @param {Environment} given
+ */
+function environmentOf(child, given) {
+  /** @type {Environment} */
+  const env = {};
+  for (const name in given) env[name] = given[name]; // as in Node, inherited properties count
+  if (!('https_proxy' in env || 'HTTPS_PROXY' in env)) {
+    if (!isNode(child)) return env;
+    for (const name in needed) if (!(name.toLowerCase() in env || name.toUpperCase() in given)) env[name] = needed[name];
+  }
+  env.NODE_OPTIONS = nodeOptions(String(env.NODE_OPTIONS || ''), child);
+  if (env.PATH && !isNode(child)) env.PATH = withShim(String(env.PATH), child);
+  return env;
+}
+
+/** @param {Child} child */
+function isNode({ program }) {
+  return program === process.execPath || /^node(?:js|\.exe)?$/.test(paths.basename(String(program)));
+}
+
+/**
+ * Returns NODE_OPTIONS for a child: the module, and the options that it would have without the sidecar.
+ * @param {string} given
+ * @param {Child} child
+ */
+function nodeOptions(given, child) {
+  const all = isNode(child) && !withoutSidecars(given) ? `${given} ${optionsOfFiles(child)}`.trim() : given;
+  if (without(all, isThisModule) !== all.trim()) return all;
+  return `--require="${__filename.replace(/["\\]/g, '\\$&')}" ${all}`.trim();
+}
+
+/** @param {string} options */
+function withoutSidecars(options) {
+  return without(options, (path) => isThisModule(path) || isExecutable(`${path}.bin/node`));
+}
+
+/**
+ * Removes --require for some modules.
+ * @param {string} options
+ * @param {(path: string) => boolean} selects
+ */
+function without(options, selects) {
+  return options.replace(requireOption, (option, quoted, plain) => (selects(plain || quoted.replace(/\\(.)/g, '$1')) ? '' : option)).trim();
+}
+
+/** @param {string} path */
+function isThisModule(path) {
+  return attempt(() => fs.realpathSync(path)) === __filename;
+}
+
+/**
+ * Returns the last NODE_OPTIONS in the files that --env-file names; '' if they have none.
+ * @param {Child} child
+ */
+function optionsOfFiles({ args, cwd }) {
+  let options = '';
+  for (let i = 0; i < args.length && args[i] !== '--'; i++) {
+    const flag = /^--env-file(?:-if-exists)?(?:=(.*))?$/s.exec(args[i]);
+    const text = flag && attempt(() => readRegularFile(paths.resolve(cwd || '', flag[1] || args[i + 1])));
+    for (const found of (text || '').matchAll(optionsInFile)) options = found.slice(1).join('').trim();
+  }
+  return options;
+}
+
+/**
+ * Leaves a pipe alone, because it can be read only once.
+ * @param {string} path
+ */
+function readRegularFile(path) {
+  return fs.statSync(path).isFile() ? fs.readFileSync(path, 'utf8') : '';
+}
+
+/**
+ * Puts the shim first on a PATH that leads to Node.
+ * @param {string} path
+ * @param {Child} child
+ */
+function withShim(path, { program, args }) {
+  const folders = path.split(':').filter((folder) => folder !== shimFolder);
+  if (isExecutable(`${shimFolder}/node`) && isExecutable('/bin/sh')) {
+    return folders.some((folder) => isExecutable(paths.resolve(folder, 'node'))) ? [shimFolder, ...folders].join(':') : path;
+  }
+  if (/\bNODE_OPTIONS=(?!.*\$\{?NODE_OPTIONS)/.test([program, ...args].join(' '))) {
+    console.error(`outrider: a command replaces NODE_OPTIONS, so its calls bypass the sidecar, because ${shimFolder}/node cannot be executed; write NODE_OPTIONS="$NODE_OPTIONS ..."`);
+  }
+  return path;
+}
+
+/** @param {string} path */
+function isExecutable(path) {
+  return Boolean(attempt(() => fs.existsSync(path) && fs.accessSync(path, fs.constants.X_OK) === undefined));
+}
+
+/**
+ * Returns the result of an operation on files, or undefined if it fails.
+ * @template T
+ * @param {() => T} operation
+ */
+function attempt(operation) {
+  try {
+    return operation();
+  } catch (_) {
+    return undefined;
+  }
+}

@@ -1,0 +1,34 @@
+#!/bin/sh
+# Outrider puts this shim first on the app's PATH as `node`. It starts the next `node` on the PATH, and
+# adds the sidecar's module to NODE_OPTIONS if a script has replaced that variable.
+# Its own variables have a prefix, because assigning to one of the app's would change it.
+
+outrider_module=$0
+[ ! -L "$0" ] || outrider_module=$(readlink -f "$0")
+outrider_module=${outrider_module%.bin/node}
+
+# A version manager may search the PATH again, and must not come back here.
+outrider_rest=$PATH: outrider_path=
+while [ -n "$outrider_rest" ]; do
+	# shellcheck disable=SC3013 # POSIX has -ef since 2024, and shells had it long before
+	[ "${outrider_rest%%:*}/node" -ef "$0" ] || outrider_path=$outrider_path${outrider_rest%%:*}:
+	outrider_rest=${outrider_rest#*:}
+done
+PATH=${outrider_path%:}
+
+outrider_complete=
+case ${NODE_OPTIONS-} in *"$outrider_module"*) outrider_complete=true ;; esac
+case " $*" in *" --env-file"*) outrider_complete= ;; esac
+if [ -z "$outrider_complete" ]; then
+	NODE_OPTIONS=$(
+		set -- "${NODE_OPTIONS-}" "$@"
+		unset NODE_CHANNEL_FD NODE_UNIQUE_ID # the parent's messages are for the app
+		NODE_OPTIONS='' node "$outrider_module" -- "$@" </dev/null
+	) || exit
+	export NODE_OPTIONS
+fi
+
+# dash drops variables with names such as log.level, so they are quoted from the original environment.
+outrider_dropped=$({ LC_ALL=C sed -zE "/^[A-Za-z_][A-Za-z0-9_]*=/d; /^[^=]+=/!d; s/'/'\\\\''/g; s/^/'/; s/\$/' /" "/proc/$$/environ" | tr -d '\000'; } 2>/dev/null)
+[ -z "$outrider_dropped" ] || eval "exec /usr/bin/env -- $outrider_dropped node \"\$@\""
+exec node "$@"
