@@ -14,6 +14,8 @@ type group struct {
 	watches  []*watch // in the order of Set
 	count    tally
 	stranded bool // no target is usable, although an ejection could end; see keepUsable
+
+	overloadedUntil time.Time
 }
 
 // tally counts targets. That of a single one has only zeros and ones.
@@ -58,15 +60,6 @@ func (g *group) recount(w *watch, now tally) {
 // othersUsable reports whether requests could use another target than w without
 // restrictions.
 func (g *group) othersUsable(w *watch) bool { return g.count.usable > w.counted.usable }
-
-// hasBetter reports whether another target than w is usable, and has had no recent timeout here or at
-// a peer. If all have, the cause is a slow route or an overload, and avoiding one would make that worse.
-func (g *group) hasBetter(w *watch, now time.Time) bool {
-	return g.othersUsable(w) && slices.ContainsFunc(g.watches, func(other *watch) bool {
-		failed := later(other.traffic.failed, other.traffic.timedOut)
-		return other != w && other.counted.usable > 0 && other.passive.stage == serving && now.Sub(failed) >= other.target.Passive.Window
-	})
-}
 
 // belowMaxOut reports whether failed requests may take w out, too.
 func (g *group) belowMaxOut(w *watch) bool {

@@ -262,6 +262,7 @@ func (m *Monitor) Checked() bool {
 //
 // Only refused connections take the last usable target of a cluster out: timeouts, resets
 // and status codes may be one slow moment, and requests would have no backend left.
+// Timeouts eject nothing while the cluster is overloaded (overload.go).
 func (m *Monitor) Observe(key Key, ev Evidence) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -272,6 +273,9 @@ func (m *Monitor) Observe(key Key, ev Evidence) {
 	}
 	now := time.Now()
 	m.applyReports(w, now) // a success may have ended the suspicion that this failure would confirm
+	if w.target.isTimeout(ev) {
+		m.countTimeout(w, now)
+	}
 	wasEjected := w.passive.stage == ejected
 	w.observe(ev, now)
 	if !ev.OK {

@@ -68,7 +68,7 @@ func TestOnlyRefusedConnectionsTakeTheLastUsableTargetOut(t *testing.T) {
 					t.Fatalf("failures of kind %d have taken all targets out", kind)
 				}
 			}
-			if stateOf(m, keys[0]) == cluster.Up && stateOf(m, keys[1]) == cluster.Up {
+			if stateOf(m, keys[0]) == cluster.Up && stateOf(m, keys[1]) == cluster.Up && kind != ResponseTimeout { // those show an overload
 				t.Errorf("failures of kind %d have taken no target out", kind)
 			}
 		})

@@ -79,6 +79,11 @@ func (w *watch) counts(failure, now time.Time) bool {
 	return w.traffic.isOpen(failure) && now.Sub(failure) < w.target.Passive.Window
 }
 
+// isEvidence reports whether a peer's claim is the report of a failure that counts.
+func (w *watch) isEvidence(c Claim, now time.Time) bool {
+	return c.Kind.isReport() && c.State == cluster.Down && w.counts(c.Made, now)
+}
+
 // receive notes the time of a peer's report.
 func (t *traffic) receive(c Claim) {
 	switch c.State {
@@ -111,12 +116,12 @@ func (m *Monitor) applyReports(w *watch, now time.Time) {
 	}
 	switch {
 	case w.passive.stage == serving:
-		if t.grounds = (time.Time{}); w.counts(t.failed, now) && !t.holds(now) {
+		if t.grounds = (time.Time{}); w.counts(t.failed, now) && !t.holds(now) && !w.group.isOverloaded(now) {
 			m.suspect(w, now)
 		}
 	case !t.isOpen(t.grounds):
 		w.acquit("it responds to requests", now)
-	case !w.group.hasBetter(w, now):
+	case !m.hasBetter(w, now):
 		w.acquit("requests to the other backends fail, too", now)
 	}
 	m.refuteReports(w, now)
@@ -144,7 +149,7 @@ func (m *Monitor) accuser(w *watch, now time.Time) string {
 // countReports returns how many peers report a failure of this kind that counts, and the first of their names.
 func (m *Monitor) countReports(w *watch, kind ClaimKind, now time.Time) (n int, peer string) {
 	for _, c := range m.received[w.target.Subject.Endpoint] {
-		if c.Kind == kind && c.State == cluster.Down && w.counts(c.Made, now) {
+		if c.Kind == kind && w.isEvidence(c, now) {
 			if n++; n == 1 || c.Peer < peer {
 				peer = c.Peer
 			}
@@ -158,7 +163,7 @@ func (m *Monitor) countReports(w *watch, kind ClaimKind, now time.Time) (n int, 
 func (m *Monitor) suspect(w *watch, now time.Time) {
 	t, g := &w.traffic, w.group
 	peer := m.accuser(w, now)
-	if peer == "" || w.streak.Down || w.pending || !w.target.Passive.mayEject(g.count.out+g.count.suspected, len(g.watches)) || !g.hasBetter(w, now) {
+	if peer == "" || w.streak.Down || w.pending || !w.target.Passive.mayEject(g.count.out+g.count.suspected, len(g.watches)) || !m.hasBetter(w, now) {
 		return
 	}
 	t.grounds, t.since, t.first = t.failed, now, w.counts(t.reported, now)
@@ -206,10 +211,6 @@ func (w *watch) acquit(outcome string, now time.Time) {
 // ejected the target.
 func (m *Monitor) reportFailure(w *watch, ev Evidence, ejects bool, now time.Time) {
 	t, kind, enough := &w.traffic, ByTimeout, enoughTimeouts
-	timeout := ev.Kind == ResponseTimeout && w.target.Passive.On.has(ev.Kind)
-	if timeout {
-		t.timedOut = now
-	}
 	switch {
 	case !w.target.sharesTraffic():
 		return
@@ -218,7 +219,7 @@ func (m *Monitor) reportFailure(w *watch, ev Evidence, ejects bool, now time.Tim
 		if !t.grounds.IsZero() {
 			w.passive.turn = m.turnForTrial(w, w.passive.duration, now)
 		}
-	case !timeout, w.passive.stage != serving, now.Sub(t.reported) < publishSpacing:
+	case !w.target.isTimeout(ev), w.passive.stage != serving, now.Sub(t.reported) < publishSpacing:
 		return
 	}
 	if known, _ := m.countReports(w, kind, now); known < enough && t.isOpen(now) && !m.isolated() {

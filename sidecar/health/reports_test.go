@@ -78,6 +78,7 @@ func TestReportsOfFailedRequests(t *testing.T) {
 					time.Sleep(recheck)
 				}
 			}
+			l.timesOut(2)
 			l.timesOut(2) // which ends the suspicion
 			l.timesOut(1)
 			time.Sleep(time.Second)
@@ -116,12 +117,23 @@ func TestReportsOfFailedRequests(t *testing.T) {
 				}
 			}
 		},
-		"a suspect returns when the other backend times out": func(t *testing.T) {
+		"a suspect returns when the other backend times out twice in a row": func(t *testing.T) {
 			l, _ := reporting(t, standard(), 2)
 			l.Receive(claim(1, 2, cluster.Down, ByEjection))
-			l.timesOut(2)
-			time.Sleep(countInterval + recheck)
-			l.wantState(t, 1, cluster.Up, "after a timeout of the other")
+			for _, want := range []cluster.State{cluster.Suspect, cluster.Up} {
+				l.timesOut(2)
+				time.Sleep(countInterval + recheck)
+				l.wantState(t, 1, want, "after a timeout of the other")
+			}
+		},
+		"a suspect returns when a report about the other backend is not refuted in time": func(t *testing.T) {
+			l, _ := reporting(t, standard(), 2)
+			l.Receive(claim(1, 2, cluster.Down, ByEjection))
+			l.Receive(claim(2, 2, cluster.Down, ByTimeout))
+			time.Sleep(countInterval - recheck)
+			l.wantState(t, 1, cluster.Suspect, "while peers may refute the report")
+			time.Sleep(countInterval + 2*recheck)
+			l.wantState(t, 1, cluster.Up, "after that time")
 		},
 		"a suspect does not keep our own failures from ejecting another backend": func(t *testing.T) {
 			l, _ := reporting(t, standard(), 2)

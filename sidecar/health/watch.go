@@ -33,6 +33,7 @@ type watch struct {
 	passive   ejection
 	suspicion suspicion
 	traffic   traffic
+	timeouts  timeouts
 	cadence   cadence
 	patience  patience
 	peers     claimSummary
@@ -277,7 +278,7 @@ func (w *watch) timeout() time.Duration {
 
 // hasAnswered reports whether a check or a request has ever succeeded.
 func (w *watch) hasAnswered() bool {
-	return w.answered || w.target.Successes != nil && w.target.Successes() > 0
+	return w.answered || w.target.successes() > 0
 }
 
 // first reports whether the last result was a first failure, which a check has yet to
@@ -293,6 +294,7 @@ func (w *watch) observe(ev Evidence, now time.Time) {
 	case ev.OK:
 		w.passive.succeed(now)
 	case w.streak.Down: // it is out already, and a check can bring it back
+	case ev.Kind == ResponseTimeout && w.group.isOverloaded(now):
 	case w.target.Passive.On.has(ev.Kind):
 		w.passive.fail(w.ejectionSettings(), ev, now, func(certain bool) bool { return w.group.mayEject(w, certain) })
 		if w.passive.stage == ejected && (w.target.Checker != nil || w.passive.refused) {
@@ -305,7 +307,7 @@ func (w *watch) observe(ev Evidence, now time.Time) {
 	case w.streak.Down: // the request was in flight when the target went down
 	default:
 		w.lastBad = ev
-		if silent := ev.Kind == ConnectFailure || ev.Kind == ResponseTimeout && w.target.Passive.On.has(ev.Kind); silent && w.target.Checker != nil {
+		if silent := ev.Kind == ConnectFailure || w.target.isTimeout(ev); silent && w.target.Checker != nil {
 			w.recheckNow(now) // which decides
 		}
 	}
@@ -322,6 +324,19 @@ func (w *watch) isSpare() bool { return w.group.othersUsable(w) && w.group.below
 // comparesRequests reports whether failed requests are compared with successful ones.
 func (t *Target) comparesRequests() bool {
 	return t.Passive.Failures > 0 && t.Passive.Majority && t.Successes != nil
+}
+
+// successes returns the number of requests that have succeeded so far.
+func (t *Target) successes() int64 {
+	if t.Successes == nil {
+		return 0
+	}
+	return t.Successes()
+}
+
+// isTimeout reports whether a request has ended in a response timeout that counts as a failure.
+func (t *Target) isTimeout(ev Evidence) bool {
+	return !ev.OK && ev.Kind == ResponseTimeout && t.Passive.On.has(ev.Kind)
 }
 
 // lastBeforeDown reports whether the next failure in a row turns the target down.

@@ -1,0 +1,85 @@
+package health
+
+import (
+	"slices"
+	"time"
+)
+
+// An ejection moves requests to the other backends. If those cannot bear them, they time out too, and are
+// ejected just when the first one returns, which is then overloaded in turn: a short pause of one backend
+// becomes a lasting outage. So a cluster counts as overloaded when all its usable backends have stopped
+// responding, and timeouts then keep none of them out.
+
+// overloadHoldDown is the time for which a cluster still counts as overloaded when backends respond again,
+// since their queues are not equally long.
+const overloadHoldDown = 15 * time.Second
+
+// timeouts counts the response timeouts of our requests since the last success.
+type timeouts struct {
+	inRow     int
+	successes int64 // the target's count at the last timeout
+}
+
+// timeoutsInRow returns the number of our requests that have timed out since one has succeeded.
+func (w *watch) timeoutsInRow() int {
+	if w.target.successes() != w.timeouts.successes {
+		return 0
+	}
+	return w.timeouts.inRow
+}
+
+// recentTimeouts returns timeoutsInRow, or 0 if the last one is too old to count.
+func (w *watch) recentTimeouts(now time.Time) int {
+	if now.Sub(w.traffic.timedOut) >= w.target.Passive.Window {
+		return 0
+	}
+	return w.timeoutsInRow()
+}
+
+// countTimeout records a response timeout. If it shows an overload, the backends that timeouts have
+// taken out return.
+func (m *Monitor) countTimeout(w *watch, now time.Time) {
+	w.timeouts = timeouts{w.recentTimeouts(now) + 1, w.target.successes()}
+	w.traffic.timedOut = now
+	g := w.group
+	responds := func(other *watch) bool { return other.counted.usable > 0 && !m.isUnresponsive(other, now) }
+	if w.counted.usable == 0 || slices.ContainsFunc(g.watches, responds) {
+		return
+	}
+	g.overloadedUntil = now.Add(overloadHoldDown)
+	for _, other := range g.watches {
+		if other.counted.endable > 0 && other.timeoutsInRow() > 0 {
+			other.passive.cancel()
+			m.settle(other, "requests to the other backends time out, too", now)
+		}
+	}
+}
+
+// isUnresponsive reports whether enough requests in a row have timed out to eject w. One is enough if peers
+// report the same.
+func (m *Monitor) isUnresponsive(w *watch, now time.Time) bool {
+	n := w.recentTimeouts(now)
+	return n > 0 && (n >= w.target.Passive.Failures || m.isReportedSilent(w, now))
+}
+
+// isReportedSilent reports whether a peer's report about w stands, although all had the time to refute it.
+func (m *Monitor) isReportedSilent(w *watch, now time.Time) bool {
+	for _, c := range m.received[w.target.Subject.Endpoint] {
+		if w.isEvidence(c, now) && now.Sub(c.Made) > countInterval {
+			return true
+		}
+	}
+	return false
+}
+
+// hasBetter reports whether another target than w is usable, and seems to respond. Reports are weaker
+// evidence against w than our own timeouts, so a first sign of an overload outweighs them.
+func (m *Monitor) hasBetter(w *watch, now time.Time) bool {
+	return w.group.othersUsable(w) && slices.ContainsFunc(w.group.watches, func(other *watch) bool {
+		return other != w && other.counted.usable > 0 && other.passive.stage == serving &&
+			other.recentTimeouts(now) < enoughTimeouts && !m.isReportedSilent(other, now)
+	})
+}
+
+// isOverloaded reports whether timeouts must not take a backend out.
+func (g *group) isOverloaded(now time.Time) bool { return now.Before(g.overloadedUntil) }

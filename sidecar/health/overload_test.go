@@ -1,0 +1,75 @@
+package health
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"outrider/sidecar/cluster"
+)
+
+// hangs lets enough requests time out to eject a backend.
+func (l *peered) hangs(i int) {
+	for range standard().Failures {
+		l.timesOut(i)
+	}
+}
+
+func TestTimeoutsKeepNoBackendOutOfAnOverloadedCluster(t *testing.T) {
+	t.Parallel()
+	for name, story := range map[string]func(*testing.T){
+		"an ejected backend returns, and none is ejected until the hold-down ends": func(t *testing.T) {
+			l, successes := reporting(t, standard(), 2)
+			l.hangs(2)
+			l.hangs(1)
+			l.wantState(t, 2, cluster.Up, "after the other has stopped responding")
+			successes.Add(1)
+			time.Sleep(overloadHoldDown - time.Second)
+			l.hangs(2)
+			l.wantState(t, 2, cluster.Up, "during the hold-down")
+			time.Sleep(time.Second)
+			l.hangs(2)
+			l.wantState(t, 2, cluster.Down, "after the hold-down")
+		},
+		"timeouts between successes are no overload": func(t *testing.T) {
+			l, successes := reporting(t, standard(), 2)
+			l.hangs(2)
+			for range 20 {
+				l.timesOut(1)
+				successes.Add(1)
+			}
+			l.wantState(t, 2, cluster.Down, "beside a slow route")
+		},
+		"a cluster is not overloaded while a backend responds": func(t *testing.T) {
+			l, _ := reporting(t, standard(), 3)
+			l.hangs(2)
+			l.hangs(1)
+			l.wantState(t, 2, cluster.Down, "beside a backend without timeouts")
+		},
+		"other failures still eject a backend, and keep it out": func(t *testing.T) {
+			l, successes := reporting(t, standard(), 2)
+			l.hangs(2)
+			l.hangs(1)
+			successes.Add(1)
+			for range standard().Failures {
+				l.Observe(key(1), reset())
+			}
+			l.wantState(t, 1, cluster.Down, "after its resets")
+			l.hangs(2)
+			l.wantState(t, 1, cluster.Down, "after more timeouts of the other")
+		},
+		"a report that nobody refutes counts, but only beside a timeout of our own": func(t *testing.T) {
+			l, _ := reporting(t, standard(), 2)
+			l.hangs(2)
+			l.Receive(claim(1, 2, cluster.Down, ByTimeout))
+			l.timesOut(1)
+			l.wantState(t, 2, cluster.Down, "before peers could refute the report")
+			time.Sleep(2 * countInterval)
+			l.wantState(t, 2, cluster.Down, "without another timeout")
+			l.timesOut(1)
+			l.wantState(t, 2, cluster.Up, "after another timeout")
+		},
+	} {
+		t.Run(name, func(t *testing.T) { synctest.Test(t, story) })
+	}
+}
