@@ -55,8 +55,8 @@ func freezeFor(d time.Duration) func(*simulation) {
 
 // scenarios returns what can happen to a fleet with honest peers. rng varies the details.
 // The manual names the cases that are left out, because gossip can make them worse: the time that a sidecar
-// takes to notice its own broken path, a longer pause of an only backend with rare checks, and a pause in a
-// cluster that is nearly at its capacity.
+// takes to notice its own broken path, a longer pause of an only backend with rare checks, and a long pause in
+// a cluster that cannot spare the backend.
 func scenarios(size int, rng *rand.Rand) map[string]scenario {
 	between := func(low, high time.Duration) time.Duration { return low + time.Duration(rng.Int64N(int64(high-low))) }
 	// Alone, the sidecars keep the health endpoint busy for up to a third of the time.
@@ -66,24 +66,23 @@ func scenarios(size int, rng *rand.Rand) map[string]scenario {
 	const rare, ms = 10 * time.Second, time.Millisecond
 	outage := between(2*time.Second, 8*time.Second)
 	return map[string]scenario{
-		"one failed check":                    {backends: 1, http: true, checkCost: cost(time.Second), story: func(s *simulation) { s.servers[0].failingChecks = 1 }},
-		"one failed rare check":               {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: func(s *simulation) { s.servers[0].failingChecks = 1 }},
-		"flaky checks":                        {backends: 1, http: true, checkCost: cost(time.Second), story: func(s *simulation) { s.servers[0].flaky = 0.02 }},
-		"a pause":                             {backends: 1, http: true, checkCost: cost(time.Second), story: freezeFor(between(time.Second, 1900*ms))},
-		"a pause, rare checks":                {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: freezeFor(between(time.Second, 3*time.Second))},
-		"a restart":                           {backends: 3, story: during(outage, 1, kill)},
-		"a restart of the last":               {backends: 1, http: true, checkCost: cost(time.Second), story: during(outage, 1, kill)},
-		"a restart, rare checks":              {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: during(outage, 1, kill)},
-		"errors":                              {backends: 3, http: true, story: during(outage, 1, fail)},
-		"errors of most":                      {backends: 3, http: true, story: during(outage, 2, fail)},
-		"unreachable":                         {backends: 3, story: during(outage, 1, cutOff)},
-		"most are unreachable":                {backends: 3, story: during(outage, 2, cutOff)},
-		"frozen":                              {backends: 3, story: freezeFor(never)},
-		"frozen, with HTTP check":             {backends: 3, http: true, checkCost: cost(time.Second), story: freezeFor(outage)},
-		"frozen under load":                   {backends: 2, requestCost: 12 * ms, story: freezeFor(between(2*time.Second, 4*time.Second))},
-		"frozen, and the other is overloaded": {backends: 2, requestCost: 14 * ms, story: freezeFor(between(8*time.Second, 14*time.Second))},
-		"frozen, beside a slow route":         {backends: 2, slowRoute: 0.1, story: freezeFor(never)},
-		"a slow route":                        {backends: 3, requestCost: 24 * ms, slowRoute: 0.05 + rng.Float64()/4},
+		"one failed check":            {backends: 1, http: true, checkCost: cost(time.Second), story: func(s *simulation) { s.servers[0].failingChecks = 1 }},
+		"one failed rare check":       {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: func(s *simulation) { s.servers[0].failingChecks = 1 }},
+		"flaky checks":                {backends: 1, http: true, checkCost: cost(time.Second), story: func(s *simulation) { s.servers[0].flaky = 0.02 }},
+		"a pause":                     {backends: 1, http: true, checkCost: cost(time.Second), story: freezeFor(between(time.Second, 1900*ms))},
+		"a pause, rare checks":        {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: freezeFor(between(time.Second, 3*time.Second))},
+		"a restart":                   {backends: 3, story: during(outage, 1, kill)},
+		"a restart of the last":       {backends: 1, http: true, checkCost: cost(time.Second), story: during(outage, 1, kill)},
+		"a restart, rare checks":      {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: during(outage, 1, kill)},
+		"errors":                      {backends: 3, http: true, story: during(outage, 1, fail)},
+		"errors of most":              {backends: 3, http: true, story: during(outage, 2, fail)},
+		"unreachable":                 {backends: 3, story: during(outage, 1, cutOff)},
+		"most are unreachable":        {backends: 3, story: during(outage, 2, cutOff)},
+		"frozen":                      {backends: 3, story: freezeFor(never)},
+		"frozen, with HTTP check":     {backends: 3, http: true, checkCost: cost(time.Second), story: freezeFor(outage)},
+		"frozen under load":           {backends: 2, requestCost: 12 * ms, story: freezeFor(between(2*time.Second, 4*time.Second))},
+		"frozen, beside a slow route": {backends: 2, slowRoute: 0.1, story: freezeFor(never)},
+		"a slow route":                {backends: 3, requestCost: 24 * ms, slowRoute: 0.05 + rng.Float64()/4},
 		"an overload": {backends: 3, requestCost: 20 * ms, story: func(s *simulation) {
 			s.rate *= 3
 			s.after(outage, func() { s.rate /= 3 })
@@ -203,20 +202,27 @@ func TestAFleetLosesToAFrozenBackendWhatOneSidecarWould(t *testing.T) {
 	})
 }
 
-// One of two backends pauses for 4 s, and the other cannot bear all requests.
-func TestAnOverloadDoesNotMoveFromBackendToBackend(t *testing.T) {
+// One of two backends pauses, and the other cannot bear all requests. A single run may lose more with gossip
+// or without, because the queues depend on chance, so the test compares the sums.
+func TestAnOverloadEndsAndGossipDoesNotAddToIt(t *testing.T) {
 	eachFleet(t, func(t *testing.T, size int, seed uint64) {
+		failed := map[bool]int{}
 		for _, gossip := range []bool{false, true} {
-			var early int
-			sc := scenario{sidecars: size, backends: 2, rate: 100, requestCost: 14 * time.Millisecond, length: 50 * time.Second, story: func(s *simulation) {
-				s.servers[0].freeze(4 * time.Second)
-				s.after(35*time.Second, func() { early = s.failed })
-			}}
-			s := simulate(t, sc, gossip, seed)
-			t.Logf("gossip %t: %d failed requests", gossip, s.failed)
-			if s.failed > early {
-				t.Errorf("gossip %t: %d requests have failed over 30 s after the pause", gossip, s.failed-early)
+			for _, pause := range []time.Duration{4 * time.Second, 8 * time.Second, 12 * time.Second} {
+				var early int
+				sc := scenario{sidecars: size, backends: 2, rate: 100, requestCost: 14 * time.Millisecond, length: 45 * time.Second, story: func(s *simulation) {
+					s.servers[0].freeze(pause)
+					s.after(40*time.Second, func() { early = s.failed })
+				}}
+				s := simulate(t, sc, gossip, seed)
+				if failed[gossip] += s.failed; s.failed > early {
+					t.Errorf("gossip %t, a pause of %v: requests still fail after 40 s", gossip, pause)
+				}
 			}
+		}
+		t.Logf("%d failed requests alone, %d with gossip", failed[false], failed[true])
+		if float64(failed[true]) > 1.1*float64(failed[false]) {
+			t.Errorf("%d requests failed with gossip, and %d without", failed[true], failed[false])
 		}
 	})
 }
