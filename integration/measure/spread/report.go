@@ -36,7 +36,7 @@ func markdown(results []result, o options, machine string) string {
 		return strconv.FormatInt(r.hungApp, 10)
 	})
 	fmt.Fprintf(&text, `
-Each sidecar is a process with the default checks. Times are the median of %d failures, with the worst in parentheses; that backend gets no requests that could show the failure. For the last two rows, the fleet sends %d requests a second to %d backends with a response timeout of %v, and one of those stops responding for %v.
+Each sidecar is a process with the default checks. Times are the median of %d failures, with the worst in parentheses. In those two rows, the failed backend gets no requests, so only health checks can reveal the failure. For the last two rows, the fleet sends %d requests a second to %d backends with a response timeout of %v, and one of those stops responding for %v.
 
 %s; %s.
 `, o.rounds, requestsPerSecond, replicas, responseTimeout, o.span, machine, time.Now().Format(time.DateOnly))
