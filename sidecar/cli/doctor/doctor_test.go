@@ -105,6 +105,14 @@ func TestBackendWithoutKeepAliveIsNoted(t *testing.T) {
 	expect(t, checkup(t, clusterOne(server.Listener.Addr().String())).backends(t.Context(), names{}), Note, "closes the connection after each response")
 }
 
+func TestClosingAfterAnErrorSaysNothingAboutKeepAlive(t *testing.T) {
+	server := backend(t, time.Hour, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Connection", "close")
+		w.WriteHeader(http.StatusNotImplemented)
+	})
+	expect(t, checkup(t, clusterOne(server.Listener.Addr().String())).backends(t.Context(), names{}), Note, "answered a HEAD request with 501")
+}
+
 func TestProbeUsesThePathAndHostOfTheHealthCheck(t *testing.T) {
 	asked := make(chan string, 1)
 	server := backend(t, time.Hour, func(w http.ResponseWriter, r *http.Request) {

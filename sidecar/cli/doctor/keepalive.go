@@ -43,6 +43,10 @@ func (p Checkup) keepAlive(ctx context.Context, c config.Cluster, b config.Backe
 	}
 	ours := c.Timeouts.UpstreamIdle
 	idle := "clusters." + c.Name + ".timeouts.upstream_idle"
+	if response.Close && response.StatusCode >= http.StatusBadRequest { // many servers close only after an error
+		return []Finding{p.note(key, fmt.Sprintf("%s answered a HEAD request with %d and closed the connection, so its keep-alive time is not known", address, response.StatusCode),
+			"set check.path to a path at which it answers HEAD with 200")}
+	}
 	if response.Close {
 		return []Finding{p.note(key, fmt.Sprintf("%s closes the connection after each response: every request needs a new connection", address),
 			"enable keep-alive on the backend, unless this is intended")}
