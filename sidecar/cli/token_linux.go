@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"os"
@@ -49,21 +50,35 @@ func listeningSockets(port string) map[string]bool {
 	if err != nil {
 		return nil
 	}
-	const listening = "0A"
 	suffix := ":" + strings.ToUpper(strconv.FormatUint(0x10000|number, 16)[1:])
 	sockets := make(map[string]bool)
-	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
-		text, err := os.ReadFile(table)
-		if err != nil {
-			continue
-		}
-		for line := range strings.Lines(string(text)) {
-			if f := strings.Fields(line); len(f) > 9 && strings.HasSuffix(f[1], suffix) && f[3] == listening {
-				sockets["socket:["+f[9]+"]"] = true
-			}
+	for _, row := range append(listenerRows("/proc/net/tcp"), listenerRows("/proc/net/tcp6")...) {
+		if strings.HasSuffix(row[1], suffix) {
+			sockets["socket:["+row[9]+"]"] = true
 		}
 	}
 	return sockets
+}
+
+// listenerRows returns the fields of the listening sockets in a table of the kernel. They come first, so
+// it does not read the connections, of which a busy host has very many.
+func listenerRows(table string) (rows [][]string) {
+	file, err := os.Open(table)
+	if err != nil {
+		return nil
+	}
+	defer file.Close()
+	const listening = "0A"
+	lines := bufio.NewScanner(file)
+	lines.Scan() // the headings
+	for lines.Scan() {
+		row := strings.Fields(lines.Text())
+		if len(row) < 10 || row[3] != listening {
+			break
+		}
+		rows = append(rows, row)
+	}
+	return rows
 }
 
 func holdsSocket(process string, sockets map[string]bool) bool {
