@@ -32,8 +32,8 @@ func walkValue(v reflect.Value, visit func(node any) bool) {
 			walkValue(v.Index(i), visit)
 		}
 	case reflect.Struct:
-		for _, field := range v.Fields() {
-			walkValue(field, visit)
+		for i := range v.NumField() { //nolint:modernize // Fields also describes each field, which takes longer than the walk
+			walkValue(v.Field(i), visit)
 		}
 	}
 }
