@@ -34,6 +34,7 @@ func TestMain(m *testing.M) {
 // Each script shows a command as its user sees it. It can use testscript's own commands,
 // those below, and cli, which is a faster `exec outrider`.
 func TestCommands(t *testing.T) {
+	workers := &workerPool{t: t}
 	testscript.Run(t, testscript.Params{
 		Dir:                 filepath.Join("testdata", "script"),
 		RequireExplicitExec: true,
@@ -41,11 +42,10 @@ func TestCommands(t *testing.T) {
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("XDG_RUNTIME_DIR", filepath.Join(env.WorkDir, "run"))
 			env.Setenv("GORACE", "atexit_sleep_ms=0") // otherwise each program takes a second longer to exit
-			env.Values[workerName] = &worker{t: env.T()}
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"cli": runInWorker, "ports": ports, "backend": backend, "get": get, "signal": signalSidecar,
+			"cli": workers.cli, "ports": ports, "backend": backend, "get": get, "signal": signalSidecar,
 			"await": await, "expand": expand, "conforms": conforms, "json": isJSON,
 		},
 	})

@@ -6,17 +6,18 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"sync"
+	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"outrider/integration/tools/scripttest"
 )
 
-// A worker is a process that runs the commands of one test script in turn, because starting the program
-// takes longer than most commands. Commands that start a sidecar or handle signals need `exec outrider`.
+// A worker is a process that runs commands in turn, because starting the program takes longer than most
+// commands. Those that start a sidecar or handle signals need `exec outrider`.
 type worker struct {
-	t       testscript.T
-	calls   *json.Encoder // nil until the process has started
+	calls   *json.Encoder
 	results *json.Decoder
 }
 
@@ -33,15 +34,24 @@ type workerResult struct {
 	Code           int
 }
 
-// cli ARGS...: is like `exec outrider ARGS...`, in the script's worker.
-func runInWorker(ts *testscript.TestScript, neg bool, args []string) {
-	w := ts.Value(workerName).(*worker)
-	if w.calls == nil {
-		w.start(ts)
+// A workerPool has as many workers as commands have run at once. They end with the test.
+type workerPool struct {
+	t *testing.T
+
+	mu   sync.Mutex
+	idle []*worker
+}
+
+// cli ARGS...: is like `exec outrider ARGS...`, in a worker.
+func (p *workerPool) cli(ts *testscript.TestScript, neg bool, args []string) {
+	w := p.takeIdle()
+	if w == nil {
+		w = p.start(ts)
 	}
 	ts.Check(w.calls.Encode(workerCall{Args: args, Env: variablesOf(ts), Dir: ts.MkAbs(".")}))
 	var result workerResult
 	ts.Check(w.results.Decode(&result))
+	p.release(w)
 	_, _ = ts.Stdout().Write(result.Stdout)
 	_, _ = ts.Stderr().Write(result.Stderr)
 	if (result.Code != 0) != neg {
@@ -49,7 +59,22 @@ func runInWorker(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-func (w *worker) start(ts *testscript.TestScript) {
+func (p *workerPool) takeIdle() (w *worker) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if last := len(p.idle) - 1; last >= 0 {
+		w, p.idle = p.idle[last], p.idle[:last]
+	}
+	return w
+}
+
+func (p *workerPool) release(w *worker) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.idle = append(p.idle, w)
+}
+
+func (p *workerPool) start(ts *testscript.TestScript) *worker {
 	self, err := os.Executable()
 	ts.Check(err)
 	process := &exec.Cmd{Path: self, Args: []string{workerName}, Env: variablesOf(ts), Stderr: os.Stderr}
@@ -58,13 +83,13 @@ func (w *worker) start(ts *testscript.TestScript) {
 	results, err := process.StdoutPipe()
 	ts.Check(err)
 	ts.Check(process.Start())
-	ts.Defer(func() {
+	p.t.Cleanup(func() {
 		_ = calls.Close()
 		if err := process.Wait(); err != nil { // such as after a data race
-			w.t.Fatal("the worker has failed: ", err)
+			p.t.Errorf("a worker has failed: %v", err)
 		}
 	})
-	w.calls, w.results = json.NewEncoder(calls), json.NewDecoder(results)
+	return &worker{json.NewEncoder(calls), json.NewDecoder(results)}
 }
 
 // variablesOf returns the script's environment, which testscript gives only to programs.
