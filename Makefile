@@ -25,11 +25,21 @@ PARALLEL = -p 6 -parallel 8
 
 # The packages of make test, the slowest first. make tools tests the measurements.
 SLOWEST = ./sidecar/app ./integration/test/services ./sidecar/proxy ./scripting ./sidecar/rollout ./integration/test/combined ./sidecar/cli
-tested = $(if $(filter ./...,$(PACKAGES)),$(shell go list -e $(SLOWEST) ./... | grep -v /integration/measure/),$(PACKAGES))
+HAS_TESTS = {{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}
+everything = $(filter ./...,$(PACKAGES))
+tested = $(if $(everything),$(shell go list -e -f '$(HAS_TESTS)' $(SLOWEST) ./... | grep -v /integration/measure/),$(PACKAGES))
+# Go's build cache has no test binaries, but go test does not link again those that are up to date in this folder.
+KEEP_BINARIES = -o "$(CURDIR)/.build/tests/" -ldflags='-s -w'
+# Its binary would have the same name there as that of sidecar/app.
+NAMESAKE = integration/app
 # These are slow, and need a quiet process. make alloc runs them.
 ALLOC = ^(TestObserversAllocateNothingPerRequest|TestTheDefaultScriptAllocatesLittle)$$
 # These only drive the built program, in which the race detector of a test sees nothing.
 OUTSIDE = $(addprefix %/integration/test/,e2e manual services systemd)
+# Nor does it in these, whose code and tests share no memory between goroutines.
+SEQUENTIAL = $(addprefix %/,sidecar $(addprefix integration/tools/,comments module) \
+	$(addprefix scripting/,excerpt secret spelling yamltext internal/builtin internal/chars internal/jsvalue internal/rewrite internal/srcfile) \
+	$(addprefix sidecar/,cli/compose cli/terminal config http1 netaddr proxyproto internal/appenv internal/hostlist internal/match))
 
 # The suites of make test-all, in groups that can run on separate machines.
 RACE_SUITES      = race race-tls portable network alloc
@@ -69,7 +79,12 @@ program:
 test $(SUITES) cluster forward-auth faults picture: program
 
 test: ## the tests that need only Go, as any user; PACKAGES, SEED, TESTFLAGS
+ifeq ($(everything),)
 	@$(TEST) $(PARALLEL) -skip '$(ALLOC)' $(tested)
+else
+	@$(TEST) $(PARALLEL) -skip '$(ALLOC)' $(KEEP_BINARIES) $(filter-out %/$(NAMESAKE),$(tested))
+	@$(TEST) ./$(NAMESAKE)
+endif
 	@echo "make test-all (as root, after make setup) adds: $(SUITES)"
 
 test-unit: test ## another name for test
@@ -88,7 +103,7 @@ suites:
 # Property tests try 20 cases here, and 100 in make test.
 race: ## the tests of make test with the race detector, and the proxy's scenarios on real sockets; PACKAGES
 	@integration/needs.sh cc
-	@RAPID_CHECKS=20 TEST_TRANSPORT=$(if $(filter linux,$(shell go env GOOS)),poller,net) $(RACE) -timeout 20m -p 3 -parallel 4 -skip '$(ALLOC)' $(filter-out $(OUTSIDE),$(tested))
+	@RAPID_CHECKS=20 TEST_TRANSPORT=$(if $(filter linux,$(shell go env GOOS)),poller,net) $(RACE) -timeout 20m -p 3 -parallel 4 -skip '$(ALLOC)' $(filter-out $(if $(everything),$(OUTSIDE) $(SEQUENTIAL)),$(tested))
 
 race-tls: ## the proxy's tests over TLS, with the race detector
 	@integration/needs.sh cc
