@@ -20,6 +20,7 @@ const deadline = 2 * time.Second
 
 func TestMain(m *testing.M) {
 	scripttest.AllowLongTimeouts()
+	scripttest.CollectLessOften()
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/dlclark/regexp2/v2.runClock"))
 }
 

@@ -132,9 +132,10 @@ func TestAReturningBackendGetsItsKeysLittleByLittle(t *testing.T) {
 func TestTheOrderOfBackendsDoesNotMatterToKeys(t *testing.T) {
 	c, other := newCluster(t, 1, 1, 1), New("other", &Policy{}, rand.New(rand.NewPCG(1, 2)))
 	other.SetMembers([]Member{{Addr: at(2), Weight: 1}, {Addr: at(0), Weight: 1}, {Addr: at(1), Weight: 1}})
+	want := keyed(c, 200)
 	for i, b := range keyed(other, 200) {
-		if want := keyed(c, 200)[i]; b != want {
-			t.Fatalf("key %d has %v there and %v here", i, b, want)
+		if b != want[i] {
+			t.Fatalf("key %d has %v there and %v here", i, b, want[i])
 		}
 	}
 }

@@ -21,6 +21,7 @@ import (
 
 func TestMain(m *testing.M) {
 	scripttest.AllowLongTimeouts()
+	scripttest.CollectLessOften()
 	goleak.VerifyTestMain(m)
 }
 

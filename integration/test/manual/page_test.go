@@ -19,6 +19,7 @@ var binary string
 
 func TestMain(m *testing.M) {
 	scripttest.AllowLongTimeouts()
+	scripttest.CollectLessOften()
 	os.Exit(program.Main(m, &binary))
 }
 
