@@ -14,14 +14,12 @@ type group struct {
 	watches  []*watch // in the order of Set
 	count    tally
 	stranded bool // no target is usable, although an ejection could end; see keepUsable
-
-	overloadedUntil time.Time
 }
 
 // tally counts targets. That of a single one has only zeros and ones.
 type tally struct {
 	usable  int // take any number of requests
-	out     int // were taken out by failed requests; those on trial still count
+	out     int // are out only because of failed requests; those on trial still count
 	endable int // are ejected or on trial only because of failures that may have been one slow moment
 
 	suspected int // are suspects because of the failed requests of peers
@@ -36,7 +34,7 @@ func (w *watch) tally() (t tally) {
 	if w.passive.stage == suspected {
 		t.suspected = 1
 	}
-	if w.passive.isOut() || w.downByTimeouts() {
+	if w.passive.isOut() && !w.streak.Down || w.downByTimeouts() {
 		t.out = 1
 	}
 	if w.passive.isOut() && !w.passive.refused && !w.streak.Down {

@@ -262,7 +262,7 @@ func (m *Monitor) Checked() bool {
 //
 // Only refused connections take the last usable target of a cluster out: timeouts, resets
 // and status codes may be one slow moment, and requests would have no backend left.
-// Timeouts eject nothing while the cluster is overloaded (overload.go).
+// For a while, timeouts eject nothing from an overloaded cluster (overload.go).
 func (m *Monitor) Observe(key Key, ev Evidence) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -7,17 +7,20 @@ import (
 
 // An ejection moves requests to the other backends. If those cannot bear them, they time out too, and are
 // ejected just when the first one returns, which is then overloaded in turn: a short pause of one backend
-// becomes a lasting outage. So a cluster counts as overloaded when all its usable backends have stopped
-// responding, and timeouts then keep none of them out.
-
-// overloadHoldDown is the time for which a cluster still counts as overloaded when backends respond again,
-// since their queues are not equally long.
-const overloadHoldDown = 15 * time.Second
+// becomes a lasting outage. So when all usable backends have stopped responding, the cluster counts as
+// overloaded, and each backend gets a grace period in which timeouts do not keep it out.
+const (
+	// overloadTimeouts is the number of timeouts in a row that a slow route does not explain.
+	overloadTimeouts = 5
+	// overloadGrace is the time in which the backends can work off their queues.
+	overloadGrace = 15 * time.Second
+)
 
 // timeouts counts the response timeouts of our requests since the last success.
 type timeouts struct {
 	inRow     int
 	successes int64 // the target's count at the last timeout
+	hadGrace  bool  // a backend that stays silent through its grace period hangs, and gets no other
 }
 
 // timeoutsInRow returns the number of our requests that have timed out since one has succeeded.
@@ -39,27 +42,32 @@ func (w *watch) recentTimeouts(now time.Time) int {
 // countTimeout records a response timeout. If it shows an overload, the backends that timeouts have
 // taken out return.
 func (m *Monitor) countTimeout(w *watch, now time.Time) {
-	w.timeouts = timeouts{w.recentTimeouts(now) + 1, w.target.successes()}
+	if w.timeoutsInRow() == 0 {
+		w.timeouts = timeouts{successes: w.target.successes()}
+	}
+	w.timeouts.inRow++
 	w.traffic.timedOut = now
-	g := w.group
 	responds := func(other *watch) bool { return other.counted.usable > 0 && !m.isUnresponsive(other, now) }
-	if w.counted.usable == 0 || slices.ContainsFunc(g.watches, responds) {
+	if w.counted.usable == 0 || slices.ContainsFunc(w.group.watches, responds) {
 		return
 	}
-	g.overloadedUntil = now.Add(overloadHoldDown)
-	for _, other := range g.watches {
-		if other.counted.endable > 0 && other.timeoutsInRow() > 0 {
+	for _, other := range w.group.watches {
+		if other.timeoutsInRow() == 0 || other.timeouts.hadGrace {
+			continue
+		}
+		other.timeouts.hadGrace, other.graceUntil = true, now.Add(overloadGrace)
+		if other.counted.endable > 0 {
 			other.passive.cancel()
 			m.settle(other, "requests to the other backends time out, too", now)
 		}
 	}
 }
 
-// isUnresponsive reports whether enough requests in a row have timed out to eject w. One is enough if peers
-// report the same.
+// isUnresponsive reports whether our last requests to w have all timed out. One is enough if peers report
+// the same.
 func (m *Monitor) isUnresponsive(w *watch, now time.Time) bool {
 	n := w.recentTimeouts(now)
-	return n > 0 && (n >= w.target.Passive.Failures || m.isReportedSilent(w, now))
+	return n >= overloadTimeouts || n > 0 && m.isReportedSilent(w, now)
 }
 
 // isReportedSilent reports whether a peer's report about w stands, although all had the time to refute it.
@@ -81,5 +89,5 @@ func (m *Monitor) hasBetter(w *watch, now time.Time) bool {
 	})
 }
 
-// isOverloaded reports whether timeouts must not take a backend out.
-func (g *group) isOverloaded(now time.Time) bool { return now.Before(g.overloadedUntil) }
+// hasGrace reports whether timeouts must not take w out.
+func (w *watch) hasGrace(now time.Time) bool { return now.Before(w.graceUntil) }

@@ -18,18 +18,39 @@ func (l *peered) hangs(i int) {
 func TestTimeoutsKeepNoBackendOutOfAnOverloadedCluster(t *testing.T) {
 	t.Parallel()
 	for name, story := range map[string]func(*testing.T){
-		"an ejected backend returns, and none is ejected until the hold-down ends": func(t *testing.T) {
+		"an ejected backend returns, and none is ejected until the grace period ends": func(t *testing.T) {
 			l, successes := reporting(t, standard(), 2)
 			l.hangs(2)
 			l.hangs(1)
 			l.wantState(t, 2, cluster.Up, "after the other has stopped responding")
 			successes.Add(1)
-			time.Sleep(overloadHoldDown - time.Second)
+			time.Sleep(overloadGrace - time.Second)
 			l.hangs(2)
-			l.wantState(t, 2, cluster.Up, "during the hold-down")
+			l.wantState(t, 2, cluster.Up, "during the grace period")
 			time.Sleep(time.Second)
 			l.hangs(2)
-			l.wantState(t, 2, cluster.Down, "after the hold-down")
+			l.wantState(t, 2, cluster.Down, "after the grace period")
+		},
+		"a backend that stays silent gets no second grace period": func(t *testing.T) {
+			l, successes := reporting(t, standard(), 2)
+			l.hangs(2)
+			for range 2 {
+				l.hangs(1)
+				successes.Add(1)
+				time.Sleep(overloadGrace / 2)
+			}
+			l.hangs(2)
+			l.wantState(t, 2, cluster.Down, "after its grace period")
+			l.hangs(1)
+			l.wantState(t, 2, cluster.Down, "after another pause of the other")
+		},
+		"one timeout is no overload, even if it suffices for an ejection": func(t *testing.T) {
+			strict := standard()
+			strict.Failures = 1
+			l, _ := reporting(t, strict, 2)
+			l.timesOut(2)
+			l.timesOut(1)
+			l.wantState(t, 2, cluster.Down, "after one timeout of the other")
 		},
 		"timeouts between successes are no overload": func(t *testing.T) {
 			l, successes := reporting(t, standard(), 2)

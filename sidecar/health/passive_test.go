@@ -413,6 +413,24 @@ func TestRequestsNeverEjectMoreThanMaxOut(t *testing.T) {
 	})
 }
 
+func TestAnEjectedTargetThatDiesNoLongerCountsForMaxOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, keys := requestsOnly(t, standard(), 3)
+		for range standard().Failures {
+			m.Observe(keys[0], reset())
+		}
+		for range 2 {
+			m.Observe(keys[0], Evidence{Source: FromTraffic, Kind: ConnectRefused, Reason: "refused"})
+		}
+		for range standard().Failures {
+			m.Observe(keys[1], reset())
+		}
+		if got := stateOf(m, keys[1]); got != cluster.Down {
+			t.Errorf("after five resets the second target is %v", got)
+		}
+	})
+}
+
 func TestOneOfTwoMayBeEjectedAndTheLastNever(t *testing.T) {
 	for _, row := range []struct {
 		out, of int

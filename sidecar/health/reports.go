@@ -116,7 +116,7 @@ func (m *Monitor) applyReports(w *watch, now time.Time) {
 	}
 	switch {
 	case w.passive.stage == serving:
-		if t.grounds = (time.Time{}); w.counts(t.failed, now) && !t.holds(now) && !w.group.isOverloaded(now) {
+		if t.grounds = (time.Time{}); w.counts(t.failed, now) && !t.holds(now) && !w.hasGrace(now) {
 			m.suspect(w, now)
 		}
 	case !t.isOpen(t.grounds):

@@ -56,6 +56,8 @@ type watch struct {
 	since time.Time
 	left  time.Time // when it stopped being Up; only valid while it is not
 
+	graceUntil time.Time // see overloadGrace
+
 	lastBad   Evidence
 	lastBadAt time.Time // time of the last failure, or the start of a trial
 	badFrom   time.Time // when the check with that failure began; lastBadAt for a request
@@ -294,7 +296,7 @@ func (w *watch) observe(ev Evidence, now time.Time) {
 	case ev.OK:
 		w.passive.succeed(now)
 	case w.streak.Down: // it is out already, and a check can bring it back
-	case ev.Kind == ResponseTimeout && w.group.isOverloaded(now):
+	case ev.Kind == ResponseTimeout && w.hasGrace(now):
 	case w.target.Passive.On.has(ev.Kind):
 		w.passive.fail(w.ejectionSettings(), ev, now, func(certain bool) bool { return w.group.mayEject(w, certain) })
 		if w.passive.stage == ejected && (w.target.Checker != nil || w.passive.refused) {
