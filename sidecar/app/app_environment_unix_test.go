@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestAReloadThatTheAppWouldNotLearnOfIsRefused(t *testing.T) {
+func TestReloadThatChangesTheAppsEnvironmentIsRefused(t *testing.T) {
 	t.Parallel()
 	const on, intercepted = "outbound: { listen: 'localhost:0' }\n", ", intercept: true"
 	withFile := fmt.Sprintf("outbound: { listen: 'localhost:0', ca_file: %q }\n", filepath.Join(t.TempDir(), "ca.pem"))

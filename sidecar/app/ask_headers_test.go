@@ -54,7 +54,7 @@ func TestLargeSessionsPassForwardAuthentication(t *testing.T) {
 }
 
 // The called sidecar responds with 200 itself to a gRPC call that fails, and to OPTIONS at its last hop.
-func TestNoHeaderOfAClientMakesAnotherSidecarGrantAccess(t *testing.T) {
+func TestClientHeadersCannotBypassForwardAuthentication(t *testing.T) {
 	t.Parallel()
 	auth := startServicePort(t, "", "")
 	auth.app.does(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) })
@@ -110,7 +110,7 @@ func TestAClientCannotReplaceAHeaderOfASubrequestByAnotherSpelling(t *testing.T)
 	}
 }
 
-func TestASubrequestWithoutAHostHasTheClients(t *testing.T) {
+func TestSubrequestHostDefaultsToTheClientsHost(t *testing.T) {
 	t.Parallel()
 	two := newBackend(t, "two")
 	two.does(func(w http.ResponseWriter, r *http.Request) { w.Header().Set("X-Got", r.Host) })

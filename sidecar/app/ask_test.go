@@ -54,7 +54,7 @@ func (s *sidecar) askWith(client *http.Client, path, token string) answer {
 	return answer{response.StatusCode, response.Header, string(body)}
 }
 
-func TestAScriptAsksAnotherCluster(t *testing.T) {
+func TestScriptSendsASubrequestToAnotherCluster(t *testing.T) {
 	one, two := newBackend(t, "one"), newBackend(t, "two")
 	one.does(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -86,7 +86,7 @@ func TestAScriptAsksAnotherCluster(t *testing.T) {
 	}
 }
 
-func TestReplayAndShadowAskNobody(t *testing.T) {
+func TestReplayAndShadowSendNoSubrequests(t *testing.T) {
 	two := newBackend(t, "two")
 	two.does(authorizing)
 	next := filepath.Join(t.TempDir(), "next.js")
@@ -111,7 +111,7 @@ func TestReplayAndShadowAskNobody(t *testing.T) {
 }
 
 // A cluster that does not answer keeps only the requests waiting for which it was asked, and a part of these.
-func TestACommonQuestionWithoutAnAnswerDelaysNoOtherRequest(t *testing.T) {
+func TestHangingSharedSubrequestDoesNotDelayOtherRequests(t *testing.T) {
 	two, hang := newBackend(t, "two"), make(chan struct{})
 	release := sync.OnceFunc(func() { close(hang) })
 	two.does(func(http.ResponseWriter, *http.Request) { <-hang })
@@ -137,7 +137,7 @@ func TestACommonQuestionWithoutAnAnswerDelaysNoOtherRequest(t *testing.T) {
 	waiting.Wait()
 }
 
-func TestAVersionBeforeCanAskWhereTheNewOneFails(t *testing.T) {
+func TestFallbackVersionCanSendASubrequest(t *testing.T) {
 	two := newBackend(t, "two")
 	two.does(authorizing)
 	s := startScript(t, asking, twoClusters(newBackends(t, "one"), []*backend{two}, seldom))
@@ -153,7 +153,7 @@ func TestAVersionBeforeCanAskWhereTheNewOneFails(t *testing.T) {
 	}
 }
 
-func TestAQuestionEndsWithItsClient(t *testing.T) {
+func TestSubrequestIsCancelledWhenItsClientDisconnects(t *testing.T) {
 	two, release := newBackend(t, "two"), make(chan struct{})
 	defer close(release)
 	two.does(func(http.ResponseWriter, *http.Request) { <-release })

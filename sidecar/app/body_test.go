@@ -136,7 +136,7 @@ func (z zeros) Read(p []byte) (int, error) {
 }
 
 // A file passes while it is still being sent, and slow clients keep no other waiting.
-func TestUploadsAndSlowBodiesHoldNothingBack(t *testing.T) {
+func TestSlowBodiesBlockNoRequestAndLargeUploadsAreStreamed(t *testing.T) {
 	s := startEchoing(t, byModel, "limits: { head_timeout: 500ms }\n")
 	slow := make([]*wire, 50)
 	for i := range slow {

@@ -122,7 +122,7 @@ func TestRenamingAClusterInBothFilesFailsNoRequest(t *testing.T) {
 	}
 }
 
-func TestBrokenHalfDoesNotBlockTheOther(t *testing.T) {
+func TestInvalidScriptOrConfigurationDoesNotBlockTheOther(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		p := startProject(t, routeTo("api0"))
 		writeFile(t, p.script, "function route( {")

@@ -67,7 +67,7 @@ func manyForms(t *testing.T, more string) *sidecar {
 	return s
 }
 
-func TestEveryFormOfADecisionIsCarriedOut(t *testing.T) {
+func TestEveryKindOfDecisionIsApplied(t *testing.T) {
 	t.Parallel()
 	s := manyForms(t, ", env: [STAGE, UNSET]")
 	for _, c := range []struct {
@@ -160,7 +160,7 @@ func TestAScriptEditsHeadersAndPath(t *testing.T) {
 	}
 }
 
-func TestAScriptsTimeoutShortensTheClusters(t *testing.T) {
+func TestScriptTimeoutShortensTheClusterTimeout(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "route.js")
 	writeFile(t, file, everyForm)

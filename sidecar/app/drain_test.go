@@ -148,7 +148,7 @@ func TestDrainAsksOnlyTheClientsOfTheAppToClose(t *testing.T) {
 	}
 }
 
-func TestDrainClosesIdleConnectionsButNoPartOfARequest(t *testing.T) {
+func TestDrainClosesIdleConnectionsButNotPartialRequests(t *testing.T) {
 	t.Parallel()
 	p := startPod(t)
 	finish := make(chan struct{})
@@ -190,7 +190,7 @@ func TestDrainClosesIdleConnectionsButNoPartOfARequest(t *testing.T) {
 	download.awaitClose()
 }
 
-func TestDrainTakesAnEmptyLineAfterABodyForNoRequest(t *testing.T) {
+func TestDrainTreatsAnEmptyLineAfterABodyAsIdle(t *testing.T) {
 	t.Parallel()
 	own := newBackend(t, "app")
 	p := pod{start(t, fmt.Sprintf("app: %q\nlimits: { head_timeout: 5m }\nshutdown: { drain: 0s }\n", own.addr)), own}
@@ -258,7 +258,7 @@ func TestDrainSendsOneGracefulGoAway(t *testing.T) {
 	}
 }
 
-func TestALongDrainWithNowhereElseToGoFailsNothingAndCausesNoReconnectStorm(t *testing.T) {
+func TestDrainOfTheOnlyReplicaCausesNoFailuresOrReconnectStorm(t *testing.T) {
 	t.Parallel()
 	for name, client := range map[string]*http.Client{
 		"HTTP/1.1": {Timeout: patience, Transport: new(http.Transport)},

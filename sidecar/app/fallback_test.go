@@ -59,7 +59,7 @@ func TestAFallbackGetsTheResponseToItsOwnSubrequest(t *testing.T) {
 	}
 }
 
-func TestAFailingGuardDoesNotFallOpenToTheDefaultCluster(t *testing.T) {
+func TestFailingGuardFailsClosedDespiteADefaultCluster(t *testing.T) {
 	s, _ := scripted(t, asking, "default_cluster: one\n")
 	if a := s.askWith(s.client, "/", strings.Repeat("x", 17000)); a.status != http.StatusInternalServerError {
 		t.Errorf("got %d %s", a.status, a.body)
@@ -69,7 +69,7 @@ func TestAFailingGuardDoesNotFallOpenToTheDefaultCluster(t *testing.T) {
 	}
 }
 
-func TestParsedBodiesTakeTurnsWithinTheMemoryLimit(t *testing.T) {
+func TestBodyParsingWaitsForMemory(t *testing.T) {
 	s := startEchoing(t, byModel, "limits: { buffers: 16MiB, head_timeout: 1m }\n")
 	numbers := func(n int) string { return "[" + strings.Repeat("1,", n) + "1]" }
 	var clients sync.WaitGroup

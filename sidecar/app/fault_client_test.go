@@ -13,7 +13,7 @@ import (
 	"outrider/integration/tools/poll"
 )
 
-func TestADelayDoesNotTakeTheEndOfAnHTTP2RequestForAFIN(t *testing.T) {
+func TestDelayDoesNotTreatHTTP2EndStreamAsAHalfClose(t *testing.T) {
 	s := startScript(t, faulty, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), seldom)+"limits: { half_close: 1ms }\n")
 	s.client = overHTTP2(t)
 	if a := s.get("/delay"); a.status != http.StatusOK {
@@ -33,7 +33,7 @@ func (s *sidecar) postInBackground(client *http.Client, path string, body io.Rea
 	}
 }
 
-func TestFaultsEndWithTheClientOfAnUploadAndOnlyADelayForwardsIt(t *testing.T) {
+func TestUploadDisconnectEndsAFaultAndOnlyADelayForwardsTheRequest(t *testing.T) {
 	t.Parallel()
 	one := newBackend(t, "one-a")
 	var received atomic.Int64

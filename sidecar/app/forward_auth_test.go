@@ -42,7 +42,7 @@ func startForwardAuthentication(t *testing.T, more string) *sidecar {
 	return startScript(t, forwardingAuthentication, twoClusters(newBackends(t, "one"), []*backend{service}, seldom)+more)
 }
 
-func TestForwardingHeadersOfASubrequestAreTheScriptsOrTrue(t *testing.T) {
+func TestClientCannotForgeForwardingHeadersOfASubrequest(t *testing.T) {
 	stranger, proxy := startForwardAuthentication(t, ""), startForwardAuthentication(t, "trusted_proxies: [127.0.0.1]\n")
 	for _, c := range []struct{ name, sent, own, fromStranger, fromProxy string }{
 		{"X-Forwarded-Proto", "", "https", "https", "https"},
@@ -96,7 +96,7 @@ func TestASubrequestWithTheClientsHeadersHasNoBodyAndOneCookieField(t *testing.T
 	}
 }
 
-func TestCookiesOfASubrequestReachTheClientApartAndNoRecord(t *testing.T) {
+func TestSubrequestCookiesReachTheClientSeparatelyAndAreNotRecorded(t *testing.T) {
 	s := startForwardAuthentication(t, "")
 	want := []string{"a=secret-1; Expires=Thu, 01 Jan 2032 00:00:00 GMT", "b=secret-2"}
 	for refresh, status := range map[string]int{"accepted": http.StatusOK, "refused": http.StatusUnauthorized} {

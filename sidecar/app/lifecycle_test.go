@@ -85,7 +85,7 @@ func TestADrainingSidecarStillServesWhileUnready(t *testing.T) {
 	_ = w.conn.Close() // without clients the stop does not take the whole minute
 }
 
-func TestARequestBeyondTheGraceIsCut(t *testing.T) {
+func TestRequestIsAbortedAfterTheGracePeriod(t *testing.T) {
 	one := newBackends(t, "one-a")
 	hang(one[0])
 	s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    %s\nshutdown: { grace: 100ms }\n", list(one...), seldom))
@@ -101,7 +101,7 @@ func TestARequestBeyondTheGraceIsCut(t *testing.T) {
 }
 
 // With many clusters it takes a moment until all names are resolved.
-func TestTheFirstRequestOfAllFindsABackend(t *testing.T) {
+func TestFirstRequestAfterStartFindsABackend(t *testing.T) {
 	far := newBackends(t, "far")
 	many := func(prefix string) string {
 		text := fmt.Sprintf("listen: [{ address: '127.0.0.1:0', cluster: %s99 }]\nclusters:\n", prefix)
@@ -134,7 +134,7 @@ func TestTheFirstRequestOfAllFindsABackend(t *testing.T) {
 	}
 }
 
-func TestAClusterThatAReloadBringsHasItsBackendsAtOnce(t *testing.T) {
+func TestClusterAddedByAReloadHasBackendsImmediately(t *testing.T) {
 	far := newBackends(t, "far")
 	some := func(n int) string {
 		text := "clusters:\n"
@@ -183,7 +183,7 @@ func TestFiveSidecarsInOneProcess(t *testing.T) {
 }
 
 // Sidecars with the same name are often chained; only a request that returns is a loop.
-func TestOneSidecarBehindAnotherIsNoLoopButTwoInACircleAre(t *testing.T) {
+func TestLoopDetectionAllowsAChainAndStopsACycle(t *testing.T) {
 	t.Parallel()
 	far := newBackends(t, "far")
 	near := start(t, fmt.Sprintf("name: same\nclusters:\n  one:\n    backends: %s\n    check: { type: off }\n", list(far...)))
@@ -198,7 +198,7 @@ func TestOneSidecarBehindAnotherIsNoLoopButTwoInACircleAre(t *testing.T) {
 	eventually(t, "a circle", func() bool { return front.get("/").status == 508 })
 }
 
-func TestABusyPortNamesItselfAndLeavesNothingOpen(t *testing.T) {
+func TestPortInUseIsNamedAndLeavesNoListenerOpen(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

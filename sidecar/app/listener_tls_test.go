@@ -64,7 +64,7 @@ func servedName(t testing.TB, addr, name string, pool *x509.CertPool) string {
 	return conn.ConnectionState().PeerCertificates[0].Subject.CommonName
 }
 
-func TestAListenerSpeaksTLSByTheNameThatIsAskedFor(t *testing.T) {
+func TestListenerSelectsItsCertificateBySNI(t *testing.T) {
 	one := newBackend(t, "one-a")
 	one.does(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, r.Header.Get("X-Forwarded-Proto")) })
 	ca, dir := newAuthority(t), t.TempDir()
@@ -91,7 +91,7 @@ clusters: { one: { backends: %s, %s } }
 	}
 }
 
-func TestASessionIsResumed(t *testing.T) {
+func TestTLSSessionIsResumed(t *testing.T) {
 	one := newBackend(t, "one-a")
 	ca := newAuthority(t)
 	cert, key := ca.issue(t.TempDir(), "shop.test", time.Now().Add(time.Hour))
@@ -295,7 +295,7 @@ func TestAStopWaitsForAHandshakeThatHasBegun(t *testing.T) {
 	<-ended
 }
 
-func TestAHandshakeThatDoesNotEndIsCut(t *testing.T) {
+func TestStalledHandshakeTimesOut(t *testing.T) {
 	t.Parallel()
 	one := newBackend(t, "one-a")
 	cert, key := newAuthority(t).issue(t.TempDir(), "shop.test", time.Now().Add(time.Hour))

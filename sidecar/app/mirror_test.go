@@ -142,7 +142,7 @@ func TestResponsesOfAMirrorThatDifferAreCountedAndShown(t *testing.T) {
 	}
 }
 
-func TestAMirrorThatHangsCostsOnlyItsCopies(t *testing.T) {
+func TestHangingMirrorAffectsOnlyMirroredRequests(t *testing.T) {
 	two, release := newBackend(t, "two"), make(chan struct{})
 	defer close(release)
 	two.does(func(http.ResponseWriter, *http.Request) { <-release })
@@ -188,7 +188,7 @@ func TestACopyNeverGoesToTheBackendOfTheRequest(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeCopiedIsOnlyForwarded(t *testing.T) {
+func TestRequestThatCannotBeMirroredIsStillForwarded(t *testing.T) {
 	two := newBackend(t, "two")
 	s := startScript(t, mirrored, twoClusters(newBackends(t, "one"), []*backend{two}, seldom))
 	if a := post(t, s.client, "http://"+s.addr+"/", strings.Repeat("x", 3<<20), true); a.status != 200 {

@@ -180,7 +180,7 @@ func mustParse(t *testing.T, address string) netaddr.Addr {
 }
 
 // A health check whose response leads to another cluster must not hide a request to the app.
-func TestARequestKeepsTheAppAwakeWhateverBecameOfAHealthCheck(t *testing.T) {
+func TestRequestKeepsTheAppAwakeRegardlessOfHealthChecks(t *testing.T) {
 	t.Parallel()
 	one := newBackends(t, "one")
 	s := startScript(t, `function route(req) { return { cluster: 'app', on: { 202: 'one' } }; }`,

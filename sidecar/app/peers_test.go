@@ -177,7 +177,7 @@ func TestAPeerThatClaimsEverythingIsDownRemovesNoBackend(t *testing.T) {
 	}
 }
 
-func TestADrainedAppGetsNoNewRequestsWhileOthersAreThere(t *testing.T) {
+func TestDrainedAppGetsNoNewRequestsWhileOthersAreUp(t *testing.T) {
 	t.Parallel()
 	one := newBackends(t, "one-a", "one-b")
 	owner := start(t, fmt.Sprintf("name: owner\napp: %q\nclusters:\n  one:\n    backends: %s\n    %s\n", one[0].addr, list(one...), quick)+gossiping())
@@ -318,7 +318,7 @@ func TestOtherPeersAreJoinedByAReload(t *testing.T) {
 	}
 }
 
-func TestForwardedFieldsOfPeersAreBelievedWhenAsked(t *testing.T) {
+func TestForwardedHeadersOfPeersAreTrustedIfConfigured(t *testing.T) {
 	t.Parallel()
 	one := newBackends(t, "one-a")
 	one[0].does(func(w http.ResponseWriter, r *http.Request) {

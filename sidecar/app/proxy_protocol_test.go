@@ -102,7 +102,7 @@ func (b *introductory) times(h proxyproto.Header) int {
 	return b.heard[h]
 }
 
-func TestTheProxyProtocolStandsBeforeTLSOnBothSides(t *testing.T) {
+func TestProxyProtocolHeaderPrecedesTLSOnBothSides(t *testing.T) {
 	ca, dir := newAuthority(t), t.TempDir()
 	cert, key := ca.issue(dir, "shop.test", time.Now().Add(time.Hour))
 	far := newIntroductory(t, &tls.Config{Certificates: []tls.Certificate{ca.certificate("app.test", time.Now().Add(time.Hour))}})
@@ -142,7 +142,7 @@ clusters:
 	}
 }
 
-func TestTheProxyProtocolComesAndGoesByAReload(t *testing.T) {
+func TestReloadEnablesAndDisablesProxyProtocol(t *testing.T) {
 	t.Parallel()
 	one := newBackend(t, "one-a")
 	one.does(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, r.Header.Get("X-Forwarded-For")) })

@@ -60,7 +60,7 @@ func TestNoClientNoticesAProviderThatRefusesRequests(t *testing.T) {
 	page.awaitLines(t, `outrider_script_reactions_total{response="429",result="done"} 1000`, `outrider_rule_requests_total{rule="spare"} 1000`)
 }
 
-func TestARecordedRequestTellsOfAnotherDecision(t *testing.T) {
+func TestRecordedRequestIncludesItsSecondDecision(t *testing.T) {
 	t.Parallel()
 	one, two := newBackend(t, "one-a"), newBackend(t, "two-a")
 	one.does(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(429) })

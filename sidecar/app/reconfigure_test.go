@@ -29,7 +29,7 @@ func (s *sidecar) reload(configuration string) {
 	}
 }
 
-func TestAReloadChangesWhatTheProxyDoesWithTheNextRequest(t *testing.T) {
+func TestReloadAppliesToTheNextRequest(t *testing.T) {
 	one := newBackend(t, "one-a")
 	one.does(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, r.Header.Get("X-Real-IP"), " ", r.Header.Get("X-Outrider-Via"), " ", r.Header.Get("Via"))
@@ -271,7 +271,7 @@ func TestAReloadChangesTheLogs(t *testing.T) {
 	}
 }
 
-func TestAReloadKeepsMoreOrFewerDecisions(t *testing.T) {
+func TestReloadResizesTheDecisionRecord(t *testing.T) {
 	s, _ := scripted(t, `function route(req) { return 'one'; }`, "script: { timeout: 10s, record: 3 }\n")
 	text := s.text()
 	kept := func() (n int) {

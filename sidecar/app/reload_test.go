@@ -11,7 +11,7 @@ import (
 	"outrider/sidecar/admin"
 )
 
-func TestAReloadKeepsWhatStays(t *testing.T) {
+func TestReloadKeepsTheStateOfUnchangedBackends(t *testing.T) {
 	t.Parallel()
 	one, two := newBackends(t, "one-a", "one-b"), newBackends(t, "two-a")
 	s := start(t, twoClusters(one, two, seldom))
@@ -273,7 +273,7 @@ func wrongScript(t *testing.T) string {
 	return file
 }
 
-func TestAReloadRefusesByNameWhatNeedsARestart(t *testing.T) {
+func TestReloadNamesAndRefusesKeysThatNeedARestart(t *testing.T) {
 	t.Parallel()
 	one, two := newBackends(t, "one-a"), newBackends(t, "two-a")
 	gossip := "gossip: { listen: '127.0.0.1:0' }\n"

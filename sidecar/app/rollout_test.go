@@ -59,7 +59,7 @@ func liveHeap() uint64 {
 	return m.HeapAlloc
 }
 
-func TestTheProxyFallsBackToTheVersionBefore(t *testing.T) {
+func TestScriptExceptionFallsBackToThePreviousVersion(t *testing.T) {
 	s, file := scripted(t, `function route() { return 'one'; }`, "")
 	before := s.Status().Script.Version
 	writeFile(t, file, `function route(req) { return req.path === '/bad' ? req.no.thing : 'two'; }`)
@@ -83,7 +83,7 @@ func TestTheProxyFallsBackToTheVersionBefore(t *testing.T) {
 }
 
 // The loop is interrupted first.
-func TestALoopOnProbationFallsBackToTheVersionBefore(t *testing.T) {
+func TestEndlessLoopOnProbationFallsBackToThePreviousVersion(t *testing.T) {
 	s, file := scripted(t, `function route() { return 'one'; }`, "script: { timeout: 100ms }\n")
 	writeFile(t, file, `function route(req) { while (req.path === '/loop'); return 'two'; }`)
 	eventually(t, "the edited script decides", func() bool { return s.get("/").body == "two-a" })

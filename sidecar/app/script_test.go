@@ -59,7 +59,7 @@ function route(req, ctx) {
 `
 
 // All requests use one connection, which must survive each outcome.
-func TestWhatAScriptReturnsIsWhatHappens(t *testing.T) {
+func TestScriptResultDeterminesTheResponse(t *testing.T) {
 	s, _ := scripted(t, everyOutcome, "script: { timeout: 200ms }\n")
 	w := dial(t, s)
 	for _, c := range []struct {
@@ -139,7 +139,7 @@ func TestAListFallsBackToTheFirstClusterWithABackend(t *testing.T) {
 	}
 }
 
-func TestNothingGoesToTheDefaultCluster(t *testing.T) {
+func TestUndefinedScriptResultUsesTheDefaultCluster(t *testing.T) {
 	t.Parallel()
 	s, _ := scripted(t, `function route() {}`, "default_cluster: one\n")
 	if a := s.get("/"); a.body != "one-a" {
@@ -175,7 +175,7 @@ function route(req) {
 }`, texts)
 }
 
-func TestAScriptInAnUninterruptibleCallIsAnsweredToo(t *testing.T) {
+func TestRequestIsAnsweredWhileItsScriptIsUninterruptible(t *testing.T) {
 	for onError, want := range map[string]answer{"fail": {status: 500}, "two": {status: 200, body: "two-a"}} {
 		t.Run(onError, func(t *testing.T) {
 			s, _ := scripted(t, stuck(), fmt.Sprintf("script: { timeout: 50ms, on_error: %s }\n", onError))
@@ -255,7 +255,7 @@ func TestAnEditRightAfterTheStartIsNotMissed(t *testing.T) {
 	eventually(t, "the edited script decides", func() bool { return s.get("/").body == "two-a" })
 }
 
-func TestNothingOfAScriptIsLeftWhenRunReturns(t *testing.T) {
+func TestScriptGoroutinesEndWhenRunReturns(t *testing.T) {
 	s, _ := scripted(t, everyOutcome, "")
 	s.get("/")
 	s.end()

@@ -188,7 +188,7 @@ func TestLoopsBetweenServicesAreBoundedByHopCount(t *testing.T) {
 	}
 }
 
-func TestTheServicePortRefusesAllButHoldersOfTheKey(t *testing.T) {
+func TestServicePortRefusesClientsWithoutTheKey(t *testing.T) {
 	t.Parallel()
 	p := startServicePort(t, "", "")
 	anonymous := portIdentity(t, "shop", 1).Client("orders")

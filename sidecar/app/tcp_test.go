@@ -141,7 +141,7 @@ func TestAReloadLeavesOpenTCPConnectionsAlone(t *testing.T) {
 	}
 }
 
-func TestPeersHearOfABackendThatRefusesTCPConnections(t *testing.T) {
+func TestPeersLearnOfABackendThatRefusesTCPConnections(t *testing.T) {
 	backends := newBackends(t, "a", "b")
 	all := startPeers(t, same(tcpTo(seldom, backends...)), "web-1", "web-2")
 	backends[0].die()
@@ -306,7 +306,7 @@ func TestATCPConnectionIsReportedApartFromRequests(t *testing.T) {
 	}
 }
 
-func TestAnExplanationTellsTCPConnectionsFromRequests(t *testing.T) {
+func TestExplainDistinguishesTCPConnectionsFromRequests(t *testing.T) {
 	b := newBackend(t, "a")
 	both := strings.Replace(tcpTo("", b), "db }]", "db }, { name: web, address: '127.0.0.1:0', cluster: shop }]", 1)
 	s := start(t, both+"\n  shop: { backends: "+list(b)+" }\n")

@@ -230,7 +230,7 @@ func TestBackendsThatAskForACertificateGetOne(t *testing.T) {
 }
 
 // Changed files apply without a reload, and connections made with the old ones are not reused.
-func TestAnAuthorityIsSwappedWithoutARestart(t *testing.T) {
+func TestCAIsSwappedWithoutARestart(t *testing.T) {
 	t.Parallel()
 	ours, theirs := newAuthority(t), newAuthority(t)
 	far := newSecure(t, ours.certificate("backend.test", time.Now().Add(time.Hour)))

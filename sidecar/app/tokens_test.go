@@ -133,7 +133,7 @@ func TestAScriptDecidesByTheClaimsOfAToken(t *testing.T) {
 	}
 }
 
-func TestATokenDecidesAgainWithoutTheIssuer(t *testing.T) {
+func TestReplayUsesRecordedClaimsWithoutCallingTheIssuer(t *testing.T) {
 	i := newIdentity(t)
 	s := startScript(t, byToken, twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom)+i.configuration())
 	s.as(s.client, "/x", i.token("ann", "admin"))
@@ -237,7 +237,7 @@ func TestATokenComesOnlyFromItsHeaderOrCookie(t *testing.T) {
 	}
 }
 
-func TestExplainAndStatusTellOfMissingKeys(t *testing.T) {
+func TestExplainAndStatusReportMissingKeys(t *testing.T) {
 	i := newIdentity(t)
 	i.down.Store(true)
 	s := startScript(t, byToken, twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom)+i.configuration())

@@ -48,7 +48,7 @@ func TestTheTapShowsTheRequestsThatHaveEnded(t *testing.T) {
 	}
 }
 
-func TestTheTapShowsTheLastOfTooMany(t *testing.T) {
+func TestTapKeepsTheNewestRequestsAndCountsMissedOnes(t *testing.T) {
 	s := start(t, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), seldom)+"admin: { listen: '127.0.0.1:0' }\n")
 	s.awaitReady()
 	// Another process may still send requests to this port, which it has used before. They are recorded too.

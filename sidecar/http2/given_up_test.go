@@ -14,7 +14,7 @@ import (
 )
 
 // The backend's host answers, although the backend reads nothing for a while.
-func TestAStreamThatIsGivenUpSparesOthersOnAConnectionThatResponds(t *testing.T) {
+func TestAbandonedStreamDoesNotCloseAResponsiveConnection(t *testing.T) {
 	ln, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
 		t.Fatal(err)

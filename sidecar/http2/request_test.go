@@ -16,7 +16,7 @@ import (
 
 // A request becomes one head with the fields that were sent and no other, or it is refused: as
 // malformed, or by the parser.
-func TestARequestBecomesOneHeadOrIsRefused(t *testing.T) {
+func TestRequestBecomesOneHTTP1HeadOrIsRefused(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		sent := [][2]string{
 			{":method", rapid.SampledFrom([]string{"GET", "POST", "CONNECT", "HEAD", "G T", "GET / HTTP/1.1\r\nX: ", ""}).Draw(t, "method")},
@@ -92,7 +92,7 @@ func expectFields(t *rapid.T, head []byte, parsed *http1.Request, sent [][2]stri
 }
 
 // Whatever is appended and taken, in any order, is the body that was sent.
-func TestTheInputIsAChunkedBody(t *testing.T) {
+func TestDataFramesAreReadAsAChunkedBody(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		buffers := new(stream.Buffers)
 		in := input{buffers: buffers}

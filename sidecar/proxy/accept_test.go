@@ -23,7 +23,7 @@ func (l *faultyListener) Accept() (net.Conn, error) {
 	return l.Listener.Accept()
 }
 
-func TestNoAcceptErrorStopsAListener(t *testing.T) {
+func TestListenerSurvivesAcceptErrors(t *testing.T) {
 	t.Parallel()
 	s := newSidecar(t, to(newUpstream(t, answers(ok))))
 	ln := &faultyListener{Listener: listen(t), errs: []error{

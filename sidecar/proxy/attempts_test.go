@@ -94,7 +94,7 @@ refuses                  POST:5      service            | a        502    -     
 down                     POST:5      service,hold       | -        503    -                   -      -
 `
 
-func TestARequestMakesTheAttemptsThatTheTableSays(t *testing.T) {
+func TestAttemptsForEachRequestAndFailure(t *testing.T) {
 	t.Parallel()
 	runAttempts(t, attemptsTable)
 }

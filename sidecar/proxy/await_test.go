@@ -72,7 +72,7 @@ func testWaits(t *testing.T, leave func(*client)) {
 	}
 }
 
-func TestAClientThatHasOnlyFinishedSendingWaitsOn(t *testing.T) {
+func TestHalfClosedClientKeepsWaitingForItsResponse(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		app := newUpstream(t, answers(ok))
 		sc := newSidecar(t, to(app), holds(never))
@@ -109,7 +109,7 @@ func TestAnUnavailableCallIsRetriedOnItsOnlyBackendWithinTheLimit(t *testing.T) 
 	}
 }
 
-func TestNoFurtherDecisionSendsTheRequestOfAClientThatHasLeft(t *testing.T) {
+func TestRequestIsNotReroutedAfterItsClientDisconnects(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		spare := newUpstream(t, answers(ok))
 		c := dialRaw(t, newSidecar(t, holds(never), orElse(spare.addr)).addr).send(postHello)

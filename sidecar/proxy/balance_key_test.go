@@ -104,7 +104,7 @@ func TestRequestsOfOneClientGoToOneBackend(t *testing.T) {
 	}
 }
 
-func TestTheRoutersKeyGoesBeforeTheClusters(t *testing.T) {
+func TestRouterHashKeyOverridesClusterHashKey(t *testing.T) {
 	t.Parallel()
 	apps := threeApps(t)
 	s := newSidecar(t, to(apps...), byKey(cluster.KeySource{Header: "X-User"}), deciding(proxy.Decision{HashKey: "ann"}))

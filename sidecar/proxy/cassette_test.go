@@ -137,7 +137,7 @@ func bodyAfter(c *client, head string) string {
 	}
 }
 
-func TestTheServiceIsNotAskedAgainAfterARewind(t *testing.T) {
+func TestRewoundCassetteDoesNotCallTheService(t *testing.T) {
 	t.Parallel()
 	u := service(t, func(r *received) string { return "HTTP/1.1 200 OK\r\n" + lengthOf(r.URL.Path+r.body) })
 	s := newSidecar(t, to(u), recordedIn(t, har(t), cassette.Auto))
@@ -234,7 +234,7 @@ func TestCassettePlaysEventsWithTheirRecordedPauses(t *testing.T) {
 }
 
 // An event stream may have no end.
-func TestAnEventStreamThatItsClientLeftPlaysUpToThereAndThenBreaks(t *testing.T) {
+func TestAbandonedEventStreamIsPlayedAsTruncated(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		const event = "9\r\ndata: 1\n\n\r\n"
 		u := newUpstream(t, func(c *far) {

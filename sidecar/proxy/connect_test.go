@@ -120,7 +120,7 @@ func TestALateConnectionIsKeptForTheNextRequest(t *testing.T) {
 	}
 }
 
-func TestARequestThatBelongsToOneBackendWaitsForIt(t *testing.T) {
+func TestKeyedRequestWaitsForItsBackendToAccept(t *testing.T) {
 	t.Parallel()
 	app := newUpstream(t, answers(ok))
 	silent, _ := fullQueue(t, answers(ok))
@@ -144,7 +144,7 @@ func TestARequestThatBelongsToOneBackendWaitsForIt(t *testing.T) {
 	t.Error("no request waited for the silent backend")
 }
 
-func TestAClientThatIsLostEndsTheWaitForTwoConnections(t *testing.T) {
+func TestClientDisconnectEndsTheWaitForParallelDials(t *testing.T) {
 	t.Parallel()
 	first, _ := fullQueue(t, answers(ok))
 	second, _ := fullQueue(t, answers(ok))

@@ -9,7 +9,7 @@ import (
 
 // The memory limit of 1 MiB has room for some 40 idle TLS connections; further clients
 // displace those that have been idle for longest.
-func TestACrowdOfIdleTLSClientsHoldsBoundedMemoryAndLetsOthersIn(t *testing.T) {
+func TestIdleTLSClientsAreEvictedAtTheMemoryLimit(t *testing.T) {
 	defer func(before string) { *transport = before }(*transport)
 	*transport = "tls"
 	sc := newSidecar(t, to(newUpstream(t, answers(ok))), limited(func(l *proxy.Limits) { l.Memory = 2 << 20 }))

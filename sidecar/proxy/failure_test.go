@@ -134,7 +134,7 @@ func matches(pattern, words []string) bool {
 	return true
 }
 
-func TestEveryFailureIsHandledAsTheTableSays(t *testing.T) {
+func TestHandlingOfEachKindOfFailure(t *testing.T) {
 	if len(reasonNames) != int(dispatch.Reasons) {
 		t.Fatalf("%d reasons have %d names", dispatch.Reasons, len(reasonNames))
 	}

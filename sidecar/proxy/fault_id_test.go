@@ -42,7 +42,7 @@ func TestAFailedCallNamesTheRequestID(t *testing.T) {
 	}
 }
 
-func TestTheLogSaysATimeoutOnce(t *testing.T) {
+func TestLoggedErrorNamesItsTimeoutOnce(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		stalls := newUpstream(t, func(c *far) { c.request(); c.write(ok[:len(ok)-1]); _ = c.awaitClose() })
 		for key, backend := range map[string]option{"connect": at(deaf(t)), "response": at(behaving(t, "silent")), "stream_idle": to(stalls)} {

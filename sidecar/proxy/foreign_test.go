@@ -52,7 +52,7 @@ func TestAClientOfAnotherProtocolGetsAnExplanationAndIsLogged(t *testing.T) {
 	}
 }
 
-func TestABackendOfAnotherProtocolIsNamed(t *testing.T) {
+func TestErrorNamesTheProtocolOfANonHTTPBackend(t *testing.T) {
 	t.Parallel()
 	const settings = "\x00\x00\x12\x04\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x64"
 	for name, row := range map[string]struct{ hello, reason string }{

@@ -156,7 +156,7 @@ func TestBrokenChunksAreRefused(t *testing.T) {
 }
 
 // Whatever the client sends, the backend gets one unambiguous framing.
-func TestTheBackendGetsOurOwnFraming(t *testing.T) {
+func TestRequestBodyIsReframedForTheBackend(t *testing.T) {
 	t.Parallel()
 	rows := []struct {
 		name, request string
@@ -241,7 +241,7 @@ func TestTheNextRequestBeginsAfterTheBody(t *testing.T) {
 }
 
 // The backend may have part of the request when a framing error appears.
-func TestABrokenChunkInTheMiddleEndsBothSides(t *testing.T) {
+func TestInvalidChunkMidBodyClosesBothConnections(t *testing.T) {
 	t.Parallel()
 	ended := make(chan error, 1)
 	app := newUpstream(t, func(c *far) {

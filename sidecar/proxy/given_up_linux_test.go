@@ -77,7 +77,7 @@ func (b *partitioned) cut(t *testing.T) (stillSends func() bool) {
 	}
 }
 
-func TestADeadConnectionDoesNotKeepARequestThatIsGivenUp(t *testing.T) {
+func TestADeadConnectionDoesNotDeliverAnAbandonedRequestLater(t *testing.T) {
 	for name, row := range map[string]struct {
 		protocol                     cluster.Protocol
 		alpn                         string // empty for cleartext

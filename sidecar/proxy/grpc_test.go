@@ -167,7 +167,7 @@ func TestGRPCMetadataAndStatusPass(t *testing.T) {
 	}
 }
 
-func TestACallWithoutAResponseMessageGetsNoMetadataOfHTTP1(t *testing.T) {
+func TestTrailersOnlyGRPCResponseGetsNoHTTP1Headers(t *testing.T) {
 	t.Parallel()
 	app := newGRPCServer(t, func(grpc.ServerStream) error { return status.Error(codes.NotFound, "no") })
 	for name, backend := range map[string]option{"from the backend": at(app), "from the sidecar": at(refusing(t))} {
@@ -241,7 +241,7 @@ func TestCallsOverOneConnectionAreSpreadOverTheBackends(t *testing.T) {
 	}
 }
 
-func TestOurOwnErrorsAreGRPCStatuses(t *testing.T) {
+func TestProxyErrorsBecomeGRPCStatuses(t *testing.T) {
 	t.Parallel()
 	silent := newGRPCServer(t, func(stream grpc.ServerStream) error {
 		<-stream.Context().Done()
@@ -272,7 +272,7 @@ func TestOurOwnErrorsAreGRPCStatuses(t *testing.T) {
 	}
 }
 
-func TestTheSummaryOfACallHasItsStatus(t *testing.T) {
+func TestSummaryIncludesTheGRPCStatus(t *testing.T) {
 	t.Parallel()
 	app := newGRPCServer(t, func(stream grpc.ServerStream) error {
 		var w word
@@ -304,7 +304,7 @@ func TestTheSummaryOfACallHasItsStatus(t *testing.T) {
 	}
 }
 
-func TestTheResponseOfARouterIsAStatusForGRPCClients(t *testing.T) {
+func TestRouterResponseBecomesAGRPCStatus(t *testing.T) {
 	t.Parallel()
 	for _, row := range []struct {
 		respond proxy.Respond

@@ -10,7 +10,7 @@ import (
 )
 
 // The loss of the client cancels the exchange with the backend, at any point.
-func TestALostClientCancelsTheExchange(t *testing.T) {
+func TestClientDisconnectCancelsTheExchange(t *testing.T) {
 	t.Parallel()
 	rows := []struct {
 		name, request, response string
@@ -203,7 +203,7 @@ func TestPipelinedRequestsAreAnsweredInOrder(t *testing.T) {
 
 // An HTTP/1.0 response ends with the connection, so an aborted one must not end with a
 // FIN.
-func TestAResponseThatIsCutOffEndsWithAResetWhereItHasNoFraming(t *testing.T) {
+func TestTruncatedCloseDelimitedResponseEndsWithAReset(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.request()

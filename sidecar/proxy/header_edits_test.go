@@ -33,7 +33,7 @@ func TestARouterEditsTheRequest(t *testing.T) {
 	}
 }
 
-func TestARouterRewritesThePathAndKeepsTheQueryUnlessItBringsOne(t *testing.T) {
+func TestPathRewriteKeepsTheQueryUnlessItSetsOne(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ path, target, want string }{
 		{"/new", "/old", "/new"}, {"/new", "/old?", "/new?"}, {"/new", "/old?a=b", "/new?a=b"}, {"/new?c=d", "/old?a=b", "/new?c=d"},

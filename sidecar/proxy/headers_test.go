@@ -50,7 +50,7 @@ func passed(t *testing.T, response string) (head string) {
 	return head
 }
 
-func TestTheBackendGetsTheClientsFieldsAndOurs(t *testing.T) {
+func TestBackendGetsClientHeadersAndProxyHeaders(t *testing.T) {
 	t.Parallel()
 	r := sent(t, "PUT /a?b HTTP/1.1\r\nUser-Agent:  x \r\nHost: a\r\nX-A: 1\r\nCookie: \"c\"; d=\xe4\r\nX-A:\r\nDATE: x\r\nx-a: 2\r\nContent-Length: 1\r\n\r\nz")
 	head, _, _ := strings.Cut(r.raw, "X-Request-Id: ")
@@ -125,7 +125,7 @@ func TestAllOfferedUpgradesGoUpstream(t *testing.T) {
 }
 
 // A client that could remove these fields would control what a backend believes.
-func TestConnectionCannotRemoveOurFields(t *testing.T) {
+func TestConnectionHeaderCannotRemoveProxyHeaders(t *testing.T) {
 	t.Parallel()
 	const names = "Host, Content-Length, Transfer-Encoding, X-Forwarded-For, X-Forwarded-Proto, X-Forwarded-Host, " +
 		"X-Forwarded-Port, X-Real-IP, Forwarded, Via, X-Outrider-Via, X-Request-Id, Expect, Trailer"
@@ -236,7 +236,7 @@ func TestTheNamesOfAllSidecarsAreForwarded(t *testing.T) {
 	}
 }
 
-func TestARequestThatComesBackIsALoop(t *testing.T) {
+func TestRequestLoopIsDetected(t *testing.T) {
 	t.Parallel()
 	app := newUpstream(t, answers(ok))
 	s := newSidecar(t, to(app))
@@ -254,7 +254,7 @@ func TestARequestThatComesBackIsALoop(t *testing.T) {
 }
 
 // A real loop: the sidecar is its own backend.
-func TestALoopIsCutAtItsFirstTurn(t *testing.T) {
+func TestRequestLoopIsStoppedOnItsFirstReturn(t *testing.T) {
 	t.Parallel()
 	c := newCluster("app", cluster.Policy{Connect: patience, Response: patience, StreamIdle: patience, UpstreamIdle: patience, TLS: trusted()})
 	s := newSidecar(t, func(s *setup) { s.router = proxy.Fixed{Cluster: c} })

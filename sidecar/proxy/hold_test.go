@@ -33,7 +33,7 @@ func TestARequestWaitsForABackendThatIsDown(t *testing.T) {
 	clients.Wait()
 }
 
-func TestAHeldRequestAddressesItsBackendAsTheReloadedPolicySays(t *testing.T) {
+func TestHeldRequestUsesTheReloadedPolicy(t *testing.T) {
 	t.Parallel()
 	app := newUpstream(t, func(c *far) {
 		if got := c.readUntil("hello"); !strings.HasPrefix(got, "PROXY TCP") || !strings.Contains(got, "\r\nHost: new\r\n") {

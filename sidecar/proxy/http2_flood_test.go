@@ -43,7 +43,7 @@ func openFrames(t testing.TB, addr string) *framer {
 	return f
 }
 
-func TestFloodsOfHTTP2HarmNobodyElse(t *testing.T) {
+func TestHTTP2FloodsDoNotAffectOtherClients(t *testing.T) {
 	request := []string{":method", "GET", ":scheme", "http", ":authority", "a", ":path", "/"}
 	for _, row := range []struct {
 		name string
@@ -118,7 +118,7 @@ func TestFloodsOfHTTP2HarmNobodyElse(t *testing.T) {
 	}
 }
 
-func TestAMalformedRequestOfHTTP2GoesNowhere(t *testing.T) {
+func TestMalformedHTTP2RequestIsNotForwarded(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, answers(ok))
 	sc := newSidecar(t, to(up))
@@ -202,7 +202,7 @@ func TestStreamsBeyondTheMemoryLimitWaitAndThenGet503(t *testing.T) {
 }
 
 // Windows and memory must not wait for each other.
-func TestLargeResponsesShareLittleMemory(t *testing.T) {
+func TestLargeResponsesCompleteUnderASmallMemoryLimit(t *testing.T) {
 	t.Parallel()
 	large := strings.Repeat("x", 200_000)
 	up := newUpstream(t, answers(fmt.Sprintf("HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s", len(large), large)))
@@ -221,7 +221,7 @@ func TestLargeResponsesShareLittleMemory(t *testing.T) {
 }
 
 // A client that opens no window holds its own streams up, not the requests of others.
-func TestAClientThatReadsNothingHoldsNobodyElseUp(t *testing.T) {
+func TestStalledHTTP2ClientDoesNotBlockOthers(t *testing.T) {
 	t.Parallel()
 	large := strings.Repeat("x", 200_000)
 	up := newUpstream(t, answers(fmt.Sprintf("HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s", len(large), large)))
@@ -300,7 +300,7 @@ func TestAClientMaySendPingWhileMuchOutputWaitsForIt(t *testing.T) {
 }
 
 // A client may forget the rest of an upload when it has the response.
-func TestAStreamWithACompleteResponseLeavesItsPlaceToAnother(t *testing.T) {
+func TestCompletedStreamDoesNotCountTowardTheStreamLimit(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")

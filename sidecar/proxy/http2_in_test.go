@@ -160,7 +160,7 @@ func TestInterimResponsesPassOverHTTP2(t *testing.T) {
 	}
 }
 
-func TestACutAnswerIsAResetOfItsStreamAlone(t *testing.T) {
+func TestTruncatedResponseResetsOnlyItsStream(t *testing.T) {
 	t.Parallel()
 	for name, raw := range map[string]string{
 		"with a length": truncated,
@@ -220,7 +220,7 @@ func TestAStreamThatIsResetCancelsItsExchange(t *testing.T) {
 	}
 }
 
-func TestARequestBodyThatIsCutIsCutForTheBackend(t *testing.T) {
+func TestResetHTTP2UploadIsTruncatedForTheBackend(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("hello")
@@ -246,7 +246,7 @@ func TestARequestBodyThatIsCutIsCutForTheBackend(t *testing.T) {
 	}
 }
 
-func TestWhatHTTP2ForbidsDoesNotGoUpstream(t *testing.T) {
+func TestRequestsThatHTTP2ForbidsAreNotForwarded(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, answers(ok))
 	sc := newSidecar(t, to(up))
@@ -278,7 +278,7 @@ func TestWhatHTTP2ForbidsDoesNotGoUpstream(t *testing.T) {
 	}
 }
 
-func TestAnswersOfOurOwnComeOverHTTP2(t *testing.T) {
+func TestProxyResponsesAreSentOverHTTP2(t *testing.T) {
 	t.Parallel()
 	sc := newSidecar(t)
 	response, body := ask2(t, newHTTP2Client(t), newRequest2(t, "GET", "http://"+sc.addr+"/", nil))
@@ -302,7 +302,7 @@ func TestALargeBodyPassesOverHTTP2BothWays(t *testing.T) {
 	}
 }
 
-func TestEventsPassAtOnceOverHTTP2(t *testing.T) {
+func TestEventsAreNotBufferedOverHTTP2(t *testing.T) {
 	t.Parallel()
 	next := make(chan struct{})
 	up := newUpstream(t, func(c *far) {
@@ -328,7 +328,7 @@ func TestEventsPassAtOnceOverHTTP2(t *testing.T) {
 	}
 }
 
-func TestShutdownFinishesTheStreamsOfHTTP2(t *testing.T) {
+func TestShutdownFinishesHTTP2Streams(t *testing.T) {
 	t.Parallel()
 	answer := make(chan struct{})
 	up := newWaiting(t, answer)
@@ -359,7 +359,7 @@ func TestShutdownFinishesTheStreamsOfHTTP2(t *testing.T) {
 	<-over
 }
 
-func TestAListenerThatClosesLetsStreamsEnd(t *testing.T) {
+func TestClosingAListenerLetsItsStreamsFinish(t *testing.T) {
 	t.Parallel()
 	answer := make(chan struct{})
 	up := newWaiting(t, answer)

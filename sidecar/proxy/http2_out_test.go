@@ -77,7 +77,7 @@ func TestABackendMaySpeakHTTP2(t *testing.T) {
 	}
 }
 
-func TestRequestsAtATimeShareAConnectionOverHTTP2(t *testing.T) {
+func TestConcurrentRequestsShareAnHTTP2Connection(t *testing.T) {
 	t.Parallel()
 	var waiting sync.WaitGroup
 	waiting.Add(20)
@@ -146,7 +146,7 @@ func TestBodiesAndTrailersPassToABackendOverHTTP2(t *testing.T) {
 	}
 }
 
-func TestTheTrailersOfGRPCPassBehindABodyWithALength(t *testing.T) {
+func TestGRPCTrailersPassAfterABodyWithContentLength(t *testing.T) {
 	t.Parallel()
 	app, _ := newHTTP2Server(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/grpc")
@@ -161,7 +161,7 @@ func TestTheTrailersOfGRPCPassBehindABodyWithALength(t *testing.T) {
 	}
 }
 
-func TestAResponseThatABackendResetsIsCutForTheClient(t *testing.T) {
+func TestBackendStreamResetTruncatesTheResponse(t *testing.T) {
 	t.Parallel()
 	app, _ := newHTTP2Server(t, func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, "half")
@@ -219,7 +219,7 @@ func TestAStreamThatWasRefusedIsSentAgain(t *testing.T) {
 	}
 }
 
-func TestABackendOfHTTP1IsNamedWhereHTTP2WasExpected(t *testing.T) {
+func TestErrorNamesAnHTTP1BackendWhenHTTP2WasExpected(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.write("HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n")
@@ -231,7 +231,7 @@ func TestABackendOfHTTP1IsNamedWhereHTTP2WasExpected(t *testing.T) {
 	}
 }
 
-func TestTheHandshakeDecidesWhatABackendIsSpokenTo(t *testing.T) {
+func TestALPNSelectsTheBackendProtocol(t *testing.T) {
 	t.Parallel()
 	ca := newAuthority(t)
 	cert := ca.certificate("app", time.Now().Add(time.Hour))
@@ -294,7 +294,7 @@ func TestAnUpgradeGoesOverHTTP1WhereTheBackendSpeaksBoth(t *testing.T) {
 	c.send("hello").expect("hello")
 }
 
-func TestForgettingABackendLetsItsStreamsEnd(t *testing.T) {
+func TestRemovingABackendLetsItsStreamsFinish(t *testing.T) {
 	t.Parallel()
 	began, finish := make(chan struct{}), make(chan struct{})
 	app, _ := newHTTP2Server(t, func(w http.ResponseWriter, _ *http.Request) {
@@ -327,7 +327,7 @@ func TestHTTP2PassesFromEndToEnd(t *testing.T) {
 	}
 }
 
-func TestBothDirectionsOfAStreamAreUsedAtATime(t *testing.T) {
+func TestHTTP2StreamIsFullDuplex(t *testing.T) {
 	t.Parallel()
 	app, _ := newHTTP2Server(t, func(w http.ResponseWriter, r *http.Request) {
 		control := http.NewResponseController(w)

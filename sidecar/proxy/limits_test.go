@@ -16,7 +16,7 @@ func limited(change func(*proxy.Limits)) option {
 	return func(s *setup) { change(&s.settings.Limits) }
 }
 
-func TestATurnedAwayConnectionLeavesTheOthersAlone(t *testing.T) {
+func TestRejectedConnectionDoesNotAffectOthers(t *testing.T) {
 	t.Parallel()
 	letGo := make(chan struct{})
 	up := newUpstream(t, func(c *far) {

@@ -8,7 +8,7 @@ import (
 
 // Every client got its response and goes on sending; the sidecar lingers for a limited
 // number of them.
-func TestACrowdThatIsTurnedAwayLeavesFewTasksBehind(t *testing.T) {
+func TestLingeringConnectionsAreLimited(t *testing.T) {
 	t.Parallel()
 	const crowd, mayLoiter, onTheirWay = 400, 256, 50
 	sc := newSidecar(t, routed(asked{route: func(*proxy.Request) proxy.Decision { return says("here") }}))
@@ -25,7 +25,7 @@ func TestACrowdThatIsTurnedAwayLeavesFewTasksBehind(t *testing.T) {
 
 // Some clients send an empty line after the body. Closing with unread bytes causes a
 // reset, which can destroy the response.
-func TestBytesBehindALastRequestDoNotDestroyTheAnswer(t *testing.T) {
+func TestUnreadBytesAfterTheLastRequestDoNotResetItsResponse(t *testing.T) {
 	t.Parallel()
 	for range 20 {
 		goOn := make(chan struct{})

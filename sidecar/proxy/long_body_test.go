@@ -16,7 +16,7 @@ func longBody() string {
 	return string(b)
 }
 
-func TestALongBodyComesWholeAndTheConnectionsServeOn(t *testing.T) {
+func TestLongResponseArrivesWholeAndConnectionsAreReused(t *testing.T) {
 	t.Parallel()
 	body := longBody()
 	u := newUpstream(t, func(c *far) {
@@ -36,7 +36,7 @@ func TestALongBodyComesWholeAndTheConnectionsServeOn(t *testing.T) {
 	}
 }
 
-func TestALongUploadComesWholeAndTheNextRequestStaysBehindIt(t *testing.T) {
+func TestLongUploadArrivesWholeBeforeAPipelinedRequest(t *testing.T) {
 	t.Parallel()
 	body := longBody()
 	u := newUpstream(t, func(c *far) {
@@ -64,7 +64,7 @@ func TestALongUploadComesWholeAndTheNextRequestStaysBehindIt(t *testing.T) {
 	}
 }
 
-func TestALongBodyThatIsCutIsSeenToBeCut(t *testing.T) {
+func TestClientDetectsATruncatedLongResponse(t *testing.T) {
 	t.Parallel()
 	body := longBody()
 	u := newUpstream(t, func(c *far) {
@@ -77,7 +77,7 @@ func TestALongBodyThatIsCutIsSeenToBeCut(t *testing.T) {
 	}
 }
 
-func TestALongUploadThatIsCutIsSeenToBeCut(t *testing.T) {
+func TestBackendDetectsATruncatedLongUpload(t *testing.T) {
 	t.Parallel()
 	ended := make(chan error, 1)
 	u := newUpstream(t, func(c *far) { ended <- c.awaitClose() })
@@ -92,7 +92,7 @@ func TestALongUploadThatIsCutIsSeenToBeCut(t *testing.T) {
 	}
 }
 
-func TestAClientThatLeavesInALongBodyEndsTheExchangeWithTheBackend(t *testing.T) {
+func TestDisconnectDuringALongResponseClosesTheBackendConnection(t *testing.T) {
 	t.Parallel()
 	u := newUpstream(t, func(c *far) {
 		c.request()

@@ -31,7 +31,7 @@ func emptyCassette(t *testing.T) option {
 	return recordedIn(t, file, cassette.Play)
 }
 
-func TestNoDecisionForwardsARequestThatACassetteLacks(t *testing.T) {
+func TestCassetteMissCannotBeRerouted(t *testing.T) {
 	t.Parallel()
 	live := newUpstream(t, answers(ok))
 	n := new(notes)
@@ -46,7 +46,7 @@ func TestNoDecisionForwardsARequestThatACassetteLacks(t *testing.T) {
 	}
 }
 
-func TestNoDecisionForwardsAPlaceholder(t *testing.T) {
+func TestRequestWithAPlaceholderCannotBeRerouted(t *testing.T) {
 	live := newUpstream(t, answers(ok))
 	for _, tape := range []option{emptyCassette(t), recordedIn(t, har(t), cassette.Auto)} {
 		got := newSidecar(t, tape, orElse(live.addr)).ask(t, get("Authorization: Bearer REDACTED00000001\r\n"))
@@ -56,7 +56,7 @@ func TestNoDecisionForwardsAPlaceholder(t *testing.T) {
 	}
 }
 
-func TestNoDecisionForwardsABodyThatACassetteCouldNotRead(t *testing.T) {
+func TestBodyThatACassetteCouldNotReadCannotBeRerouted(t *testing.T) {
 	live := newUpstream(t, answers(ok))
 	sc := newSidecar(t, emptyCassette(t), orElse(live.addr), func(s *setup) { s.settings.Limits.Memory = 2 << 20 })
 	c := dialRaw(t, sc.addr)

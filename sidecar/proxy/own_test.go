@@ -40,7 +40,7 @@ func playing(play script) func(*testing.T) netip.AddrPort {
 
 // Responses that need several clients (limits.connections, limits.buffers,
 // max_in_flight) have tests of their own.
-func TestEveryAnswerOfOurOwnHasAProxyStatus(t *testing.T) {
+func TestEveryProxyResponseHasAProxyStatus(t *testing.T) {
 	t.Parallel()
 	const (
 		invalid  = "error=http_request_error"
@@ -99,7 +99,7 @@ func overdueAfter(timeout time.Duration) func(*testing.T) []option {
 	}
 }
 
-func TestAFullClustersAnswerHasAProxyStatus(t *testing.T) {
+func TestResponseForAFullClusterHasAProxyStatus(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, hangs)
 	s := newSidecar(t, to(up), func(s *setup) { s.policy.MaxInFlight = 1 })

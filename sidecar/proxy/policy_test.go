@@ -34,7 +34,7 @@ func TestPerRequestTimeoutLimitsTheWaitForTheResponse(t *testing.T) {
 	})
 }
 
-func TestARouteThatAnswersSaysSoInProxyStatus(t *testing.T) {
+func TestRouterResponseIsMarkedInProxyStatus(t *testing.T) {
 	t.Parallel()
 	sc := newSidecar(t, routed(asked{route: func(*proxy.Request) proxy.Decision { return says("here") }}))
 	status := sc.ask(t, getRoot).Header.Get("Proxy-Status")

@@ -43,7 +43,7 @@ func TestAPOSTUsesOnlyConnectionsThatTheBackendKeepsOpen(t *testing.T) {
 	}
 }
 
-func TestABackendThatClosesIdleConnectionsTogetherIsStopping(t *testing.T) {
+func TestClosingAllIdleConnectionsMarksABackendAsStopping(t *testing.T) {
 	const now = time.Minute
 	for _, row := range []struct {
 		name    string

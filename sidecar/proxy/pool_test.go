@@ -61,7 +61,7 @@ func TestChunkedAndBodilessResponsesLeaveTheConnectionUsable(t *testing.T) {
 	}
 }
 
-func TestAConnectionIsNotUsedAgainAfter(t *testing.T) {
+func TestResponsesThatPreventConnectionReuse(t *testing.T) {
 	t.Parallel()
 	rows := map[string]string{
 		"Connection: close":         "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nok",
@@ -108,7 +108,7 @@ func TestAConnectionIsNotUsedAgainAfter(t *testing.T) {
 }
 
 // A response that arrives before its request must not go to the next client.
-func TestAnIdleConnectionThatSpeaksIsDropped(t *testing.T) {
+func TestIdleConnectionWithUnsolicitedBytesIsClosed(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, answers(ok))
 	sc := newSidecar(t, to(up))
@@ -120,7 +120,7 @@ func TestAnIdleConnectionThatSpeaksIsDropped(t *testing.T) {
 	}
 }
 
-func TestAConnectionWithAnUnfinishedRequestIsNotUsedAgain(t *testing.T) {
+func TestConnectionWithAnUnfinishedRequestIsNotReused(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")
@@ -140,7 +140,7 @@ func TestAConnectionWithAnUnfinishedRequestIsNotUsedAgain(t *testing.T) {
 // The last piece of a body can still be in flight when the response is complete; the
 // backend would take the next request for a part of it. So this backend does not read the
 // body, which is slightly longer than the socket buffers.
-func TestAConnectionThatDidNotTakeTheLastPieceIsNotUsedAgain(t *testing.T) {
+func TestConnectionIsNotReusedIfTheLastWriteIsIncomplete(t *testing.T) {
 	t.Parallel()
 	capacity := len(answeredEarly(t, capacityProbe))
 	for beyond := -16 << 10; beyond < 32<<10; beyond += 6 << 10 {
@@ -241,7 +241,7 @@ func TestPooledConnectionIsClosedAfterTheIdleTimeout(t *testing.T) {
 	})
 }
 
-func TestForgettingABackendClosesItsConnections(t *testing.T) {
+func TestRemovingABackendClosesItsConnections(t *testing.T) {
 	t.Parallel()
 	answer := make(chan struct{})
 	up := newUpstream(t, func(c *far) {

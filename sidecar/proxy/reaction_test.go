@@ -44,7 +44,7 @@ func repeating(t *testing.T) netip.AddrPort {
 	})
 }
 
-func TestAResponseMayLeadToAnotherClusterWithTheWholeBody(t *testing.T) {
+func TestReroutingAfterAResponseResendsTheWholeBody(t *testing.T) {
 	t.Parallel()
 	readsAll := func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
@@ -96,7 +96,7 @@ func TestAResponseMayLeadToAnotherClusterWithTheWholeBody(t *testing.T) {
 	}
 }
 
-func TestNoResponseMayLeadToAnotherCluster(t *testing.T) {
+func TestRequestCanBeReroutedAfterAConnectionFailure(t *testing.T) {
 	t.Parallel()
 	hangsUp := newUpstream(t, func(c *far) { c.request() })
 	for name, first := range map[string]netip.AddrPort{"refused": refusing(t), "closed": hangsUp.addr} {

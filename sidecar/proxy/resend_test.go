@@ -27,7 +27,7 @@ func (f *framer) wholeRequests(yield func(stream uint32, length int) bool) {
 	}
 }
 
-func TestWhatTheOnlyBackendDidNotProcessIsSentAgainWithoutARetry(t *testing.T) {
+func TestUnprocessedRequestIsResentWithoutUsingARetry(t *testing.T) {
 	t.Parallel()
 	for name, refuse := range map[string]func(*framer, uint32){
 		"REFUSED_STREAM": func(f *framer, id uint32) { f.reset(id, http2.ErrCodeRefusedStream) },

@@ -84,7 +84,7 @@ func TestAnInvalidResponseOfARouterIsA500(t *testing.T) {
 }
 
 // The connection stays in sync after our own response to a request with a body.
-func TestOurOwnAnswerToARequestWithABody(t *testing.T) {
+func TestProxyResponseKeepsTheConnectionOnlyAfterACompleteRequestBody(t *testing.T) {
 	t.Parallel()
 	for name, row := range map[string]struct {
 		request string

@@ -154,7 +154,7 @@ func TestInterimResponsesAreNotFinal(t *testing.T) {
 	}
 }
 
-func TestExpectationsGoUpstreamFromHTTP11Alone(t *testing.T) {
+func TestExpectIsForwardedOnlyForHTTP11Clients(t *testing.T) {
 	t.Parallel()
 	for version, want := range map[string]string{"HTTP/1.1": "100-continue", "HTTP/1.0": ""} {
 		app := newUpstream(t, answers(ok))
@@ -255,7 +255,7 @@ func TestBodiesAreFramedForTheClientsVersion(t *testing.T) {
 
 // A body that ends with its connection is sent in chunks, so that the client's
 // connection can stay open.
-func TestABodyToTheEndLeavesTheClientsConnection(t *testing.T) {
+func TestCloseDelimitedResponseKeepsTheClientConnection(t *testing.T) {
 	t.Parallel()
 	app := newUpstream(t, func(c *far) { c.request(); c.write("HTTP/1.1 200 OK\r\n\r\nhello") })
 	s := newSidecar(t, to(app))

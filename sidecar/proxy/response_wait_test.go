@@ -66,7 +66,7 @@ func TestTheResponseTimeoutBeginsAtTheEndOfTheRequest(t *testing.T) {
 	})
 }
 
-func TestAFINBeforeTheHeadCancelsAResponseThatPausesForLong(t *testing.T) {
+func TestHalfCloseBeforeTheHeadCancelsAResponseThatPauses(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		const pause = 15 * time.Second
 		told := new(failures)
@@ -107,7 +107,7 @@ func TestAnEarlyResponseReachesAnHTTP2ClientWhileTheUploadWaits(t *testing.T) {
 }
 
 // A short body is written by the task that also waits for the response and watches the client.
-func TestAShortBodyThatAnHTTP2BackendDoesNotTakeBlocksNothing(t *testing.T) {
+func TestShortBodyThatAnHTTP2BackendDoesNotReadBlocksNothing(t *testing.T) {
 	for name, answers := range map[string]bool{"the client leaves": false, "the backend answers early": true} {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T) {

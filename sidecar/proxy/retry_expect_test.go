@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestARequestThatExpectsA100IsRetriedAndGetsOne(t *testing.T) {
+func TestRetriedRequestWithExpectGetsOne100Continue(t *testing.T) {
 	t.Parallel()
 	const (
 		invitation = "HTTP/1.1 100 Continue\r\n\r\n"

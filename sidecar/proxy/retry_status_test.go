@@ -24,7 +24,7 @@ func retryOn(status int) option {
 }
 
 // See attemptsTable for the columns.
-func TestAListedStatusIsRetriedAsTheTableSays(t *testing.T) {
+func TestRetriesForEachListedStatus(t *testing.T) {
 	t.Parallel()
 	runAttempts(t, `
 503,ok           GET         on=503                  | ab   200  status          -  -
@@ -107,7 +107,7 @@ func TestRetriesOnTheOnlyBackendBackOffWithJitter(t *testing.T) {
 	})
 }
 
-func TestAShortRetryAfterIsAwaitedAndALongOneLeftToTheClient(t *testing.T) {
+func TestShortRetryAfterIsAwaitedAndALongOneIsForwarded(t *testing.T) {
 	t.Parallel()
 	const noRetry = -1
 	date := func(in time.Duration) func() string {

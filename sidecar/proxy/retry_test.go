@@ -85,7 +85,7 @@ func TestRetriesAreBounded(t *testing.T) {
 	}
 }
 
-func TestCountersTellWhoFailedTheClientAndWhoWasReplaced(t *testing.T) {
+func TestBackendCountersSeparateRetriedFromFinalFailures(t *testing.T) {
 	t.Parallel()
 	sum := func(sc *sidecar) (requests, retried, failures uint64, inFlight int64) {
 		for _, b := range sc.cluster.Backends() {
@@ -141,7 +141,7 @@ func once(end func(c *far)) script {
 	}
 }
 
-func TestAConnectionThatWentStaleIsReplacedWhereThatDoesNoHarm(t *testing.T) {
+func TestStaleConnectionIsReplacedIfResendingIsSafe(t *testing.T) {
 	t.Parallel()
 	ends := map[string]func(*far){
 		"FIN": func(c *far) { c.close() },
@@ -177,7 +177,7 @@ func TestAConnectionThatWentStaleIsReplacedWhereThatDoesNoHarm(t *testing.T) {
 
 // Both idle connections would fail, so the replacement of the first must be a new
 // connection.
-func TestAReplacementOfAStaleConnectionIsFresh(t *testing.T) {
+func TestStaleConnectionIsReplacedByANewOne(t *testing.T) {
 	t.Parallel()
 	both := make(chan struct{}, 2)
 	up := newUpstream(t, func(c *far) {
@@ -198,7 +198,7 @@ func TestAReplacementOfAStaleConnectionIsFresh(t *testing.T) {
 	}
 }
 
-func TestABackendWithAStaleConnectionIsStillAskedWhenTheOthersFail(t *testing.T) {
+func TestBackendWithAStaleConnectionIsRetriedWhenOthersFail(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, once(func(c *far) { c.close() }))
 	sc := newSidecar(t, to(up), at(refusing(t)), retries(3))
@@ -207,7 +207,7 @@ func TestABackendWithAStaleConnectionIsStillAskedWhenTheOthersFail(t *testing.T)
 	}
 }
 
-func TestAnIdleConnectionThatHasEndedIsNotUsed(t *testing.T) {
+func TestClosedIdleConnectionIsNotReused(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.request()
@@ -223,7 +223,7 @@ func TestAnIdleConnectionThatHasEndedIsNotUsed(t *testing.T) {
 	}
 }
 
-func TestAFreshConnectionThatEndsIsTriedElsewhereOnly(t *testing.T) {
+func TestFailureOnANewConnectionIsRetriedOnlyOnAnotherBackend(t *testing.T) {
 	t.Parallel()
 	quits := func(c *far) { c.request() }
 	t.Run("no other", func(t *testing.T) {
@@ -246,7 +246,7 @@ func TestAFreshConnectionThatEndsIsTriedElsewhereOnly(t *testing.T) {
 	})
 }
 
-func TestAResponseThatHasBegunIsNeverAskedForAgain(t *testing.T) {
+func TestRequestIsNotRetriedAfterItsResponseHasBegun(t *testing.T) {
 	t.Parallel()
 	for _, begun := range []string{"H", "HTTP/1.1 200 OK\r\nContent-", "HTTP/1.1 103 Early Hints\r\n\r\n"} {
 		up := newUpstream(t, func(c *far) {
@@ -267,7 +267,7 @@ func TestAResponseThatHasBegunIsNeverAskedForAgain(t *testing.T) {
 	}
 }
 
-func TestABodyThatIsNotWholeAnyMoreIsNotSentAgain(t *testing.T) {
+func TestBodyThatIsNoLongerBufferedIsNotRetried(t *testing.T) {
 	t.Parallel()
 	const size = 100 << 10 // more than replay.Free
 	up := newUpstream(t, func(c *far) {
@@ -288,7 +288,7 @@ func TestABodyThatIsNotWholeAnyMoreIsNotSentAgain(t *testing.T) {
 	}
 }
 
-func TestAStreamedBodyThatIsStillWholeIsSentAgain(t *testing.T) {
+func TestStreamedBodyThatIsStillBufferedIsRetried(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		if first := c.request(); first != nil && first.Method == http.MethodGet {
@@ -351,7 +351,7 @@ func TestNoUsableBackendIsServiceUnavailable(t *testing.T) {
 	})
 }
 
-func TestWhatTheClientDidIsNoEvidenceAboutTheBackend(t *testing.T) {
+func TestClientFailuresAreNotBlamedOnTheBackend(t *testing.T) {
 	t.Parallel()
 	told := new(failures)
 	up := newUpstream(t, func(c *far) { _ = c.awaitClose() })
@@ -375,7 +375,7 @@ func TestWhatTheClientDidIsNoEvidenceAboutTheBackend(t *testing.T) {
 }
 
 // Without free descriptors no connection can be made, which is not the backend's fault.
-func TestOurOwnTroubleIsNoEvidenceAboutTheBackend(t *testing.T) {
+func TestDescriptorExhaustionIsNotBlamedOnTheBackend(t *testing.T) {
 	told := new(failures)
 	hook, log := logged()
 	up := newUpstream(t, answers(ok))

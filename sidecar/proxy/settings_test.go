@@ -88,7 +88,7 @@ func TestAClosingListenerFinishesItsRequestsAndAffectsNoOther(t *testing.T) {
 	expectBody(t, stays.send(getRoot).response(), "still here")
 }
 
-func TestAConnectionThatGetsIdleAfterItsListenerClosedEndsSoon(t *testing.T) {
+func TestConnectionOfAClosedListenerIsClosedOnceIdle(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")

@@ -69,7 +69,7 @@ func TestShutdownFinishesActiveRequests(t *testing.T) {
 	})
 }
 
-func TestDrainAsksClientsToLeaveAndLetsThemComeBack(t *testing.T) {
+func TestDrainClosesConnectionsButAcceptsNewOnes(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, answers(ok))
 	sc := newSidecar(t, to(up))
@@ -118,7 +118,7 @@ func TestShutdownAnswersRequestsThatWereAlreadySent(t *testing.T) {
 	})
 }
 
-func TestShutdownLetsABodyEnd(t *testing.T) {
+func TestShutdownLetsABodyFinish(t *testing.T) {
 	t.Parallel()
 	rest := make(chan struct{})
 	up := newUpstream(t, func(c *far) {
@@ -140,7 +140,7 @@ func TestShutdownLetsABodyEnd(t *testing.T) {
 	<-over
 }
 
-func TestShutdownLetsATunnelLiveUntilItEnds(t *testing.T) {
+func TestShutdownWaitsForOpenTunnels(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")
@@ -223,7 +223,7 @@ func TestShutdownDoesNotWaitForAStuckRoute(t *testing.T) {
 	router.let()
 }
 
-func TestNothingIsLeftBehind(t *testing.T) {
+func TestShutdownLeaksNothing(t *testing.T) {
 	before := goleak.IgnoreCurrent()
 	t.Run("a sidecar at work", func(t *testing.T) {
 		up := newUpstream(t, answers(ok))

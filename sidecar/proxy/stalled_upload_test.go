@@ -122,7 +122,7 @@ func TestAClientThatLeavesEndsAnUploadThatTheBackendDoesNotRead(t *testing.T) {
 	}
 }
 
-func TestAFINLeavesAStalledUploadItsTimeAndAResetDoesNot(t *testing.T) {
+func TestStalledUploadIsCancelledByAResetButNotByAFIN(t *testing.T) {
 	t.Parallel()
 	b, sc := newStalling(t, halfClose(never))
 	complete := fmt.Sprintf("Content-Length: %d\r\n", stalledSize)

@@ -87,7 +87,7 @@ func expectBody(t *testing.T, a *answer, want string) {
 	}
 }
 
-func TestAStuckRouteIsAnsweredWithoutIt(t *testing.T) {
+func TestRequestIsAnsweredWhileItsRouteIsStuck(t *testing.T) {
 	t.Parallel()
 	const limit = 50 * time.Millisecond
 	router, option := newSticky(t, limit)
@@ -113,7 +113,7 @@ func TestAStuckRouteIsAnsweredWithoutIt(t *testing.T) {
 	sc.rest(t)
 }
 
-func TestAStuckRouteLeavesTheBodyToTheOneThatGoesOn(t *testing.T) {
+func TestRequestBodyIsForwardedWhileItsRouteIsStuck(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, answers(ok))
 	app := newCluster("late", cluster.Policy{Connect: patience, Response: patience, StreamIdle: patience, UpstreamIdle: patience}, up.addr)
@@ -161,7 +161,7 @@ func TestARequestKeepsItsSpanWhenItsRouteIsStuck(t *testing.T) {
 }
 
 // When all slots are taken by stuck calls, further requests do not wait.
-func TestManyStuckRoutesCostTheNextRequestsNothing(t *testing.T) {
+func TestManyStuckRoutesDoNotDelayLaterRequests(t *testing.T) {
 	t.Parallel()
 	router, option := newSticky(t, 50*time.Millisecond)
 	sc := newSidecar(t, option)
@@ -228,7 +228,7 @@ func TestARouteThatReturnsAtItsLimitIsAnsweredOnce(t *testing.T) {
 	}
 }
 
-func TestTheRouterThatWasAskedDecidesWhenItIsOverdue(t *testing.T) {
+func TestOverdueRequestIsDecidedByItsOriginalRouter(t *testing.T) {
 	t.Parallel()
 	router, option := newSticky(t, 50*time.Millisecond)
 	sc := newSidecar(t, option)
@@ -242,7 +242,7 @@ func TestTheRouterThatWasAskedDecidesWhenItIsOverdue(t *testing.T) {
 	expectBody(t, c.send(stuck).response(), "new")
 }
 
-func TestAPanicOfTheRouterIsOneAnswer(t *testing.T) {
+func TestRouterPanicFailsOnlyItsRequest(t *testing.T) {
 	t.Parallel()
 	for _, limit := range []time.Duration{0, patience} {
 		hook, tapped := logged()

@@ -142,7 +142,7 @@ func TestARefusedHEADIsAnsweredWithoutABody(t *testing.T) {
 	c.expectEnd()
 }
 
-func TestLimitsAreReachedBeforeTheyAreBroken(t *testing.T) {
+func TestHeadExactlyAtTheLimitsIsAccepted(t *testing.T) {
 	t.Parallel()
 	app := newUpstream(t, answers(ok))
 	s := newSidecar(t, to(app))
@@ -314,7 +314,7 @@ func TestAnEmptyLineIsNotARequest(t *testing.T) {
 	})
 }
 
-func TestOurOwnResponsesNameTheSidecarAndTheReason(t *testing.T) {
+func TestProxyResponsesNameTheSidecarAndTheReason(t *testing.T) {
 	t.Parallel()
 	s := newSidecar(t) // a cluster without backends
 	for name, row := range map[string]struct {
@@ -352,7 +352,7 @@ func TestOurOwnResponsesNameTheSidecarAndTheReason(t *testing.T) {
 }
 
 // An error response to a valid request leaves the connection usable, also after HEAD.
-func TestOurOwnAnswersKeepTheConnection(t *testing.T) {
+func TestProxyResponsesKeepTheConnectionOpen(t *testing.T) {
 	t.Parallel()
 	s := newSidecar(t)
 	c := dialRaw(t, s.addr)

@@ -111,7 +111,7 @@ func TestOnlyAResetByTheBackendIsAFailureOfATCPConnection(t *testing.T) {
 	}
 }
 
-func TestTCPConnectionsTakeTurnsAndSkipABackendThatRefuses(t *testing.T) {
+func TestTCPConnectionsAreBalancedAndSkipABackendThatRefuses(t *testing.T) {
 	t.Parallel()
 	var failed failures
 	sc := newSidecar(t, overTCP, to(newUpstream(t, greets("a")), newUpstream(t, greets("b"))), at(refusing(t)), failed.option())

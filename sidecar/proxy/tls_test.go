@@ -241,7 +241,7 @@ func TestALostClientCancelsAnExchangeOverTLS(t *testing.T) {
 
 // The client sends more requests while the backend is busy; watching the client for a
 // close must not lose them.
-func TestRequestsThatArriveMeanwhileAreServedOverTLS(t *testing.T) {
+func TestPipelinedRequestsAreServedOverTLS(t *testing.T) {
 	t.Parallel()
 	ca := newAuthority(t)
 	answer := make(chan struct{})

@@ -71,7 +71,7 @@ func TestByDefaultOnlyGRPCCallsShareASession(t *testing.T) {
 	}
 }
 
-func TestAColdBurstConnectsWhatTheStreamLimitNeeds(t *testing.T) {
+func TestBurstOpensOnlyTheConnectionsThatTheStreamLimitRequires(t *testing.T) {
 	t.Parallel()
 	for limit, most := range map[int]int{100: 1, 20: 6, 1: 60} {
 		var clients sync.Map
@@ -160,7 +160,7 @@ func TestASessionThatIsSilentThroughATimeoutIsRetired(t *testing.T) {
 	until(t, "a response on another connection", func() bool { return sc.ask(t, getRoot).StatusCode == http.StatusOK })
 }
 
-func TestASessionThatTakesNoDataGetsNoFurtherRequests(t *testing.T) {
+func TestStalledHTTP2SessionGetsNoFurtherRequests(t *testing.T) {
 	t.Parallel()
 	var connections, requests atomic.Int64
 	app := frames(t, func(f *framer) {

@@ -15,7 +15,7 @@ import (
 // The ways to cut a message short.
 var cuts = map[string]func(*raw){"FIN": (*raw).fin, "RST": (*raw).reset}
 
-func TestACutResponseIsCutForTheClient(t *testing.T) {
+func TestClientDetectsATruncatedResponse(t *testing.T) {
 	t.Parallel()
 	const (
 		length  = "HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhello"
@@ -92,7 +92,7 @@ func TestACutResponseIsCutForTheClient(t *testing.T) {
 
 // A truncated head proves that the backend has processed the request, so it is not sent
 // again.
-func TestACutResponseHeadIsA502(t *testing.T) {
+func TestTruncatedResponseHeadIsA502(t *testing.T) {
 	t.Parallel()
 	for _, part := range []string{
 		"H", "HTTP/1.1 200", "HTTP/1.1 200 OK\r\n", "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n", "HTTP/1.1 200 OK\r\n\r",
@@ -119,7 +119,7 @@ func TestACutResponseHeadIsA502(t *testing.T) {
 	}
 }
 
-func TestABrokenResponseBodyIsCutForTheClient(t *testing.T) {
+func TestMalformedResponseBodyIsTruncatedForTheClient(t *testing.T) {
 	t.Parallel()
 	for name, broken := range map[string]string{
 		"no size":       "zz\r\nhello\r\n0\r\n\r\n",
@@ -156,7 +156,7 @@ func TestABrokenResponseBodyIsCutForTheClient(t *testing.T) {
 }
 
 // The client can get an error response as long as nothing was sent to it.
-func TestABodyThatIsBrokenTogetherWithItsHeadIsA502(t *testing.T) {
+func TestMalformedBodyThatArrivesWithItsHeadIsA502(t *testing.T) {
 	t.Parallel()
 	for name, broken := range map[string]string{
 		"no size":             "zz\r\nhello\r\n0\r\n\r\n",
@@ -199,7 +199,7 @@ func (s *sidecar) exchangeAnew(t *testing.T, app *upstream) int {
 }
 
 // A truncated upload is not completed for the backend, and its connection is not reused.
-func TestACutRequestIsCutForTheUpstream(t *testing.T) {
+func TestBackendDetectsATruncatedRequest(t *testing.T) {
 	t.Parallel()
 	for name, row := range map[string]struct{ fields, body, upstream string }{
 		"a length":              {"Content-Length: 10\r\n", "hello", "hello"},
@@ -248,7 +248,7 @@ var cutsOfStreams = map[string]func(*framer){
 	"FIN":      func(f *framer) { _ = f.nc.Close() },
 }
 
-func TestACutRequestInHTTP2IsCutForTheUpstream(t *testing.T) {
+func TestBackendDetectsATruncatedHTTP2Request(t *testing.T) {
 	t.Parallel()
 	for name, row := range map[string]struct{ fields, upstream string }{
 		"a length":  {"Content-Length: 10\r\n", "hello"},
@@ -278,7 +278,7 @@ func TestACutRequestInHTTP2IsCutForTheUpstream(t *testing.T) {
 	}
 }
 
-func TestACutRequestIsCutForABackendOfHTTP2(t *testing.T) {
+func TestHTTP2BackendDetectsATruncatedRequest(t *testing.T) {
 	t.Parallel()
 	for name, row := range map[string]struct{ fields, body string }{
 		"a length": {"Content-Length: 10\r\n", "hello"},
@@ -305,7 +305,7 @@ func TestACutRequestIsCutForABackendOfHTTP2(t *testing.T) {
 	}
 }
 
-func TestACutResponseOfABackendOfHTTP2IsCutForTheClient(t *testing.T) {
+func TestClientDetectsATruncatedResponseFromAnHTTP2Backend(t *testing.T) {
 	t.Parallel()
 	for _, length := range []string{"10", ""} {
 		for end, cut := range cutsOfStreams {
@@ -344,7 +344,7 @@ func TestACutResponseOfABackendOfHTTP2IsCutForTheClient(t *testing.T) {
 }
 
 // A truncated head is not a request.
-func TestACutHeadGoesNowhere(t *testing.T) {
+func TestTruncatedRequestHeadIsNotForwarded(t *testing.T) {
 	t.Parallel()
 	app := newUpstream(t, answers(ok))
 	s := newSidecar(t, to(app))
@@ -359,7 +359,7 @@ func TestACutHeadGoesNowhere(t *testing.T) {
 }
 
 // The memory for a trailer section is limited on both sides.
-func TestATrailerSectionWithoutAnEndEndsBothSides(t *testing.T) {
+func TestOversizedTrailerSectionClosesBothConnections(t *testing.T) {
 	t.Parallel()
 	t.Run("of a request", func(t *testing.T) {
 		begun, ended := make(chan struct{}), make(chan error, 1)

@@ -113,7 +113,7 @@ func TestAnInjectionEndsByItselfWhenItsTimeIsOver(t *testing.T) {
 	}
 }
 
-func TestARateSpreadsTheBackendsBytes(t *testing.T) {
+func TestInjectedRateThrottlesTheBackendsBytes(t *testing.T) {
 	in := newInjector(t)
 	in.set(&proxy.Injection{Rate: 10_000, Cut: -1})
 	began, text := time.Now(), strings.Repeat("x", 3000)
@@ -123,7 +123,7 @@ func TestARateSpreadsTheBackendsBytes(t *testing.T) {
 	}
 }
 
-func TestACutCountsTheBytesFromItsStart(t *testing.T) {
+func TestInjectedCutCountsBytesFromItsActivation(t *testing.T) {
 	in := newInjector(t)
 	in.set(&proxy.Injection{Cut: 5})
 	in.client.send("abc").expect("abc")
@@ -166,7 +166,7 @@ func TestANewConnectionReachesTheBackendAfterAHang(t *testing.T) {
 	c.expect("hiearly")
 }
 
-func TestClientsThatGiveUpDuringAHangLeaveNothingBehind(t *testing.T) {
+func TestDisconnectsDuringAHangLeakNothing(t *testing.T) {
 	in := newInjector(t)
 	in.set(&proxy.Injection{Hang: true, Cut: -1})
 	in.client.send("lost").close()
@@ -185,7 +185,7 @@ func TestClientsThatGiveUpDuringAHangLeaveNothingBehind(t *testing.T) {
 	}
 }
 
-func TestAClientThatGivesUpDuringAHangIsNoticedBehindAFullLine(t *testing.T) {
+func TestDisconnectDuringAHangIsDetectedWithAFullBuffer(t *testing.T) {
 	in := newInjector(t)
 	in.set(&proxy.Injection{Hang: true, Cut: -1})
 	idle := in.Buffered()

@@ -79,7 +79,7 @@ func switching(t *testing.T, ln net.Listener) (netip.AddrPort, <-chan end) {
 
 // Whatever the ends send, in whichever pieces and order, the other end receives all of it,
 // and the FIN.
-func TestATunnelCarriesWhateverItsEndsSay(t *testing.T) {
+func TestTunnelCarriesArbitraryBytesInBothDirections(t *testing.T) {
 	t.Parallel()
 	a := newAuthority(t)
 	secure := tls.NewListener(listen(t), &tls.Config{

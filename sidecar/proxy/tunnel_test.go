@@ -109,7 +109,7 @@ func TestAWebSocketIsClosedByEitherSide(t *testing.T) {
 	sc.rest(t)
 }
 
-func TestAHundredTunnelsAtATime(t *testing.T) {
+func TestHundredConcurrentTunnels(t *testing.T) {
 	t.Parallel()
 	sc := newSidecar(t, at(echoing(t)))
 	var clients sync.WaitGroup
@@ -213,7 +213,7 @@ func TestARefusedUpgradeLeavesTheConnectionUsable(t *testing.T) {
 	}
 }
 
-func TestATunnelEndsOneDirectionAtATime(t *testing.T) {
+func TestTunnelSupportsHalfClose(t *testing.T) {
 	t.Parallel()
 	t.Run("the client first", func(t *testing.T) {
 		sc, c, _ := tunnelled(t, func(c *far) {
@@ -241,7 +241,7 @@ func TestATunnelEndsOneDirectionAtATime(t *testing.T) {
 	})
 }
 
-func TestATunnelThatIsCutIsCutOnTheOtherSideToo(t *testing.T) {
+func TestTunnelPropagatesAReset(t *testing.T) {
 	t.Parallel()
 	t.Run("by the client", func(t *testing.T) {
 		ended := make(chan error, 1)
@@ -263,7 +263,7 @@ func TestATunnelThatIsCutIsCutOnTheOtherSideToo(t *testing.T) {
 
 // An end that closes with unread bytes resets the connection after its last bytes, while
 // the other end may still be sending.
-func TestTheLastWordsBeforeAResetArrive(t *testing.T) {
+func TestTunnelDeliversBytesSentBeforeAReset(t *testing.T) {
 	t.Parallel()
 	const words = "these are my last words"
 	for range 20 { // so that the write fails first at least once

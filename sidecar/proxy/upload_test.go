@@ -48,7 +48,7 @@ func (w *watching) Read(p []byte) (int, error) {
 // The limit includes the memory of the test's own client and backend.
 const bounded = 16 << 20
 
-func TestALargeDownloadTakesNoMemory(t *testing.T) {
+func TestLargeDownloadUsesBoundedMemory(t *testing.T) {
 	for _, framing := range []string{"length", "chunked"} {
 		t.Run(framing, func(t *testing.T) {
 			sc := newSidecar(t, at(serving(t, func(w http.ResponseWriter, _ *http.Request) {
@@ -76,7 +76,7 @@ func TestALargeDownloadTakesNoMemory(t *testing.T) {
 	}
 }
 
-func TestALargeUploadTakesNoMemory(t *testing.T) {
+func TestLargeUploadUsesBoundedMemory(t *testing.T) {
 	for _, size := range []int64{large, -1} {
 		t.Run(fmt.Sprintf("length %d", size), func(t *testing.T) {
 			var n int64
@@ -153,7 +153,7 @@ func TestASlowBackendStallsTheClient(t *testing.T) {
 	})
 }
 
-func TestServerSentEventsPassAtOnce(t *testing.T) {
+func TestServerSentEventsAreNotBuffered(t *testing.T) {
 	t.Parallel()
 	next := make(chan string)
 	defer close(next)
@@ -177,7 +177,7 @@ func TestServerSentEventsPassAtOnce(t *testing.T) {
 	c.expect("3\r\nta:\r\n0\r\n\r\n")
 }
 
-func TestBothDirectionsStreamAtATime(t *testing.T) {
+func TestBodiesStreamInFullDuplex(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")
@@ -216,7 +216,7 @@ func TestALargeBodyIsEchoedWhole(t *testing.T) {
 	}
 }
 
-func TestAnEarlyAnswerReachesAClientThatStillSends(t *testing.T) {
+func TestEarlyResponseReachesAClientThatIsStillUploading(t *testing.T) {
 	t.Parallel()
 	const refusal = "HTTP/1.1 413 Content Too Large\r\nContent-Length: 3\r\n\r\nbig"
 	up := newUpstream(t, func(c *far) {
@@ -235,7 +235,7 @@ func TestAnEarlyAnswerReachesAClientThatStillSends(t *testing.T) {
 
 // Node and Express refuse an upload by its head and read the rest away. Both connections
 // stay in use then, however long the rest is.
-func TestAnUploadGoesOnAfterItsAnswerWhileTheBackendReads(t *testing.T) {
+func TestUploadContinuesAfterAnEarlyResponseWhileTheBackendReads(t *testing.T) {
 	t.Parallel()
 	const length = 3 << 20
 	for name, answer := range map[string]string{
@@ -316,7 +316,7 @@ func TestTrafficInEitherDirectionResetsTheIdleTimeout(t *testing.T) {
 
 // A client that reads only after it has sent its whole body must get the response, within
 // a limit.
-func TestAnEarlyAnswerIsNotLostWhenTheClientGoesOnSending(t *testing.T) {
+func TestEarlyResponseIsNotLostWhenTheClientKeepsSending(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")
@@ -333,7 +333,7 @@ func TestAnEarlyAnswerIsNotLostWhenTheClientGoesOnSending(t *testing.T) {
 
 // A client that got an early response and then sent the rest of its body may reuse the
 // connection.
-func TestAClientThatWasAnsweredEarlySendsTheRestAndAsksAgain(t *testing.T) {
+func TestConnectionIsReusedAfterAnEarlyResponseAndACompleteUpload(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		if !strings.HasPrefix(c.readUntil("\r\n\r\n"), "GET") {
@@ -363,7 +363,7 @@ func TestAClientThatWasAnsweredEarlySendsTheRestAndAsksAgain(t *testing.T) {
 
 const expecting = "PUT / HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nContent-Length: 5\r\n\r\n"
 
-func TestAnExpectationIsPassedOn(t *testing.T) {
+func TestExpectContinueIsForwarded(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		for i := range 2 {
@@ -406,7 +406,7 @@ func TestAClientMayGiveUpWaitingForA100(t *testing.T) {
 	expectOK(t, c.send("hello").response())
 }
 
-func TestAFinalAnswerInThePlaceOfA100EndsTheConnection(t *testing.T) {
+func TestFinalResponseInsteadOf100ContinueClosesTheConnection(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")
@@ -495,7 +495,7 @@ func TestABackendThatGoesAwayDuringAnUploadIsABadGateway(t *testing.T) {
 	expectFault(t, c.response(), http.StatusBadGateway, "http_response_incomplete")
 }
 
-func TestAnAnswerOfABackendThatTakesNoMoreCounts(t *testing.T) {
+func TestResponseIsForwardedAfterTheBackendStopsReading(t *testing.T) {
 	t.Parallel()
 	up := newUpstream(t, func(c *far) {
 		c.readUntil("\r\n\r\n")

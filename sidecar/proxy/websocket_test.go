@@ -338,7 +338,7 @@ func (f *farSocket) ways(t *testing.T) (direct string, through map[string]string
 
 // The proxy only copies bytes, so both ends of a WebSocket must see the same with and
 // without it.
-func TestTheEndsOfAWebSocketSeeWhatTheySeeWithoutUs(t *testing.T) {
+func TestProxyIsTransparentToWebSocketFrames(t *testing.T) {
 	t.Parallel()
 	far := &farSocket{saw: make(chan string, 1)}
 	direct, through := far.ways(t)

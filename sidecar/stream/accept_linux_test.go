@@ -63,7 +63,7 @@ func ends(t *testing.T, l *Loop) (dialled, accepted *Conn) {
 	return dialled, accepted
 }
 
-func TestBothEndsSendSmallMessagesAtOnce(t *testing.T) {
+func TestBothEndsDisableNagle(t *testing.T) {
 	dialled, accepted := ends(t, polling(t))
 	for name, c := range map[string]*Conn{"dialled": dialled, "accepted": accepted} {
 		on, err := unix.GetsockoptInt(c.transport.(*polled).fd, unix.IPPROTO_TCP, unix.TCP_NODELAY)
@@ -74,7 +74,7 @@ func TestBothEndsSendSmallMessagesAtOnce(t *testing.T) {
 }
 
 // Clients may connect between the opening of the socket and the first Accept.
-func TestAConnectionFromBeforeTheListenerSendsSmallMessagesAtOnce(t *testing.T) {
+func TestConnectionQueuedBeforeTheListenerWasWrappedDisablesNagle(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -107,7 +107,7 @@ func TestBothEndsKnowEachOthersAddress(t *testing.T) {
 }
 
 // The runtime reports new connections once, however many there are.
-func TestAllThatComeTogetherAreAccepted(t *testing.T) {
+func TestBurstOfConnectionsIsAccepted(t *testing.T) {
 	d, addr := listenOn(t, polling(t))
 	for range 3 {
 		const many = 50
@@ -134,7 +134,7 @@ func TestAllThatComeTogetherAreAccepted(t *testing.T) {
 	}
 }
 
-func TestAnAddressIsTheSameInTheKernelsForm(t *testing.T) {
+func TestSockaddrRoundTrips(t *testing.T) {
 	same := func(v4 [4]byte, v6 [16]byte, port uint16) bool {
 		for _, ip := range []netip.Addr{netip.AddrFrom4(v4), netip.AddrFrom16(v6).Unmap()} {
 			addr := netip.AddrPortFrom(ip, port)
@@ -153,14 +153,14 @@ func TestAnAddressIsTheSameInTheKernelsForm(t *testing.T) {
 	}
 }
 
-func TestAnAddressWithinAnIPv6AddressComesOutAsItself(t *testing.T) {
+func TestIPv4MappedAddressIsUnmapped(t *testing.T) {
 	sa, _ := newSockaddr(netaddr.TCP(netip.MustParseAddrPort("[::ffff:192.0.2.1]:80")))
 	if got := sa.addrPort(); got != netip.MustParseAddrPort("192.0.2.1:80") {
 		t.Errorf("it is %v", got)
 	}
 }
 
-func TestAnAddressOfAnotherFamilyIsNone(t *testing.T) {
+func TestSockaddrOfAnotherFamilyHasNoAddress(t *testing.T) {
 	var sa sockaddr
 	sa.Family = unix.AF_UNIX
 	if got := sa.addrPort(); got.IsValid() {

@@ -34,7 +34,7 @@ func TestFillAppendsToUnusedBytes(t *testing.T) {
 	})
 }
 
-func TestDetachedBytesStayAsTheyWere(t *testing.T) {
+func TestDetachedBytesAreNotOverwritten(t *testing.T) {
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
 		c, f := pair(t, l)
 		f.send("headbody")
@@ -53,7 +53,7 @@ func TestDetachedBytesStayAsTheyWere(t *testing.T) {
 }
 
 // The bytes arrive complete and in order, whatever is done with the buffer.
-func TestTheBytesComeInOrder(t *testing.T) {
+func TestBytesArriveInOrder(t *testing.T) {
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
 		rapid.Check(t, func(rt *rapid.T) {
 			c, f := pair(t, l)
@@ -116,7 +116,7 @@ func TestFillGrowsTheBufferAsAsked(t *testing.T) {
 	})
 }
 
-func TestTheEndComesAfterTheBytes(t *testing.T) {
+func TestEOFFollowsBufferedBytes(t *testing.T) {
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
 		c, f := pair(t, l)
 		f.send("last words")
@@ -301,7 +301,7 @@ func TestTheWriteLimitAppliesToAWriteWithoutProgress(t *testing.T) {
 	})
 }
 
-func TestStopEndsTheWaitsUntilContinue(t *testing.T) {
+func TestStopInterruptsWaitsUntilContinue(t *testing.T) {
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
 		c, f := pair(t, l)
 		reading := begin(func() error { return c.Fill(1, nil) })
@@ -325,7 +325,7 @@ func TestStopEndsTheWaitsUntilContinue(t *testing.T) {
 }
 
 // A wake-up that comes late must not end or corrupt the next wait.
-func TestStopAndContinueLeaveNothingBehind(t *testing.T) {
+func TestConnectionWorksAfterRepeatedStopAndContinue(t *testing.T) {
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
 		c, f := pair(t, l)
 		for i := range 500 {
@@ -350,7 +350,7 @@ func TestStopAndContinueLeaveNothingBehind(t *testing.T) {
 	})
 }
 
-func TestStopAllStopsForGood(t *testing.T) {
+func TestStopAllIsPermanent(t *testing.T) {
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
 		c, _ := pair(t, l)
 		reading := begin(func() error { return c.Fill(1, nil) })

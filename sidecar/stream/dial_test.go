@@ -18,7 +18,7 @@ import (
 
 func idleAddr(ln net.Listener) netaddr.Addr { return netaddr.TCP(ln.Addr().(*net.TCPAddr).AddrPort()) }
 
-func TestADialThatIsRefusedSaysSo(t *testing.T) {
+func TestRefusedDialReturnsConnectionRefused(t *testing.T) {
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
 		ln := listen(t)
 		_ = ln.Close()
@@ -202,7 +202,7 @@ func TestAnAbortOverTLSIsNotACleanEnd(t *testing.T) {
 
 // An expired write deadline breaks a TLS connection for good. A Stop that comes right
 // after a write must leave none.
-func TestStopAndContinueLeaveTLSWhole(t *testing.T) {
+func TestStopAndContinueDoNotCorruptTLS(t *testing.T) {
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
 		for range 20 {
 			stopBehindWrites(t, l)

@@ -157,7 +157,7 @@ func TestIdleTimeoutsRaceWithBytes(t *testing.T) {
 	})
 }
 
-func TestStopIdleEndsTheIdleAndLetsTheBusyFinish(t *testing.T) {
+func TestStopIdleClosesIdleConnectionsAndLetsBusyOnesFinish(t *testing.T) {
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
 		fresh, freshFar := pair(t, l)
 		freshHandler := echoing(fresh, 100)
@@ -203,7 +203,7 @@ func TestStopIdleEndsTheIdleAndLetsTheBusyFinish(t *testing.T) {
 }
 
 // StopIdle ends a connection at any point on its way to the next read.
-func TestStopIdleMeetsEveryConnection(t *testing.T) {
+func TestStopIdleMissesNoConnectionThatIsStarting(t *testing.T) {
 	for range 5 {
 		overBoth(t, func(t *testing.T, l *stream.Loop) {
 			var all sync.WaitGroup

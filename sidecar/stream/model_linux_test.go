@@ -53,7 +53,7 @@ func explore(rt *rapid.T) {
 }
 
 // An edge without input wakes an idle connection, whose idle time must go on.
-func TestAnEventForNothingDoesNotProlongTheIdleTime(t *testing.T) {
+func TestSpuriousEventDoesNotExtendTheIdleTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		rapid.Check(bubbled{t}, func(rt *rapid.T) {
 			m := newModel(rt)

@@ -37,7 +37,7 @@ func (g *gone) tell(c *stream.Conn) {
 	c.Close()
 }
 
-func TestAParkedConnectionComesBack(t *testing.T) {
+func TestParkedConnectionCanBeUnparked(t *testing.T) {
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
 		c, f := upstream(t, l)
 		var g gone
@@ -126,7 +126,7 @@ func TestAConnectionThatIsNotParkedCanBeRead(t *testing.T) {
 }
 
 // When a connection ends while it is taken back, exactly one side gets it.
-func TestAConnectionIsEitherGoneOrTaken(t *testing.T) {
+func TestParkedConnectionIsEitherReportedGoneOrUnparked(t *testing.T) {
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
 		for i := range 200 {
 			c, f := upstream(t, l)

@@ -107,7 +107,7 @@ func TestStopEndsAWaitForAPipe(t *testing.T) {
 	expectError(t, done, stream.ErrStopped)
 }
 
-func TestAPipeThatStillHoldsBytesIsNotLentAgain(t *testing.T) {
+func TestNonEmptyPipeIsNotReused(t *testing.T) {
 	l := running(t, stream.NewLoop())
 	from, to, source, sink := bothEnds(t, l)
 	source.send("another client's secret")

@@ -75,7 +75,7 @@ func TestNoEventIsMissedBeforeAWait(t *testing.T) {
 }
 
 // When all reasons to wake come at the same time, one token is sent and taken.
-func TestOneWaitTakesOneToken(t *testing.T) {
+func TestEachWaitConsumesExactlyOneWakeUp(t *testing.T) {
 	const times = 5000
 	p, _ := handDriven(t)
 	duels := []*duel{

@@ -80,7 +80,7 @@ func TestAWakeUpThatComesTooLateLeavesNoDeadline(t *testing.T) {
 
 // An expired deadline breaks a TLS connection, so a late wake-up for one write must not
 // hit the next.
-func TestAWriteIsNotWokenForAnEarlierOne(t *testing.T) {
+func TestStaleWakeUpDoesNotEndAWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, far := piped(t, NewNetLoop())
 		written := make(chan error, 1)
@@ -101,7 +101,7 @@ func TestAWriteIsNotWokenForAnEarlierOne(t *testing.T) {
 }
 
 // A read that is woken without a reason continues, with the same deadline.
-func TestAReadOutlivesWakeUpsButNotItsLimit(t *testing.T) {
+func TestReadIgnoresSpuriousWakeUpsUntilItsTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewNetLoop()
 		c, _ := piped(t, l)
@@ -236,7 +236,7 @@ func TestTheLoopSleepsUntilTheEarliestDeadline(t *testing.T) {
 }
 
 // A task that was held up, as on a busy machine, begins its wait long after the last event.
-func TestAWaitThatBeginsAfterAPauseLastsItsTime(t *testing.T) {
+func TestWaitThatBeginsAfterAPauseGetsItsFullTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewNetLoop()
 		go l.Run(t.Context())

@@ -9,7 +9,7 @@ import (
 	"outrider/integration/tools/poll"
 )
 
-func TestACalmSidecarUsesOneProcessorUntilAScriptRunsLong(t *testing.T) {
+func TestIdleSidecarUsesOneProcessorUntilAScriptRunsLong(t *testing.T) {
 	t.Parallel()
 	runtime.SetDefaultGOMAXPROCS() // as the sidecar has it, whose environment is empty
 	all := fmt.Sprintf("outrider_processors %d\n", runtime.GOMAXPROCS(0))

@@ -205,7 +205,7 @@ func TestASecondStopSignalKillsEverything(t *testing.T) {
 	h.expectLog(0, "saved its state")
 }
 
-func TestAfterAStopOnlyAServerThatEndsInOrderCountsAsASuccess(t *testing.T) {
+func TestStopSucceedsOnlyIfTheServerExitsCleanly(t *testing.T) {
 	for _, row := range []struct {
 		name, trap string
 		want       int
@@ -222,7 +222,7 @@ func TestAfterAStopOnlyAServerThatEndsInOrderCountsAsASuccess(t *testing.T) {
 	}
 }
 
-func TestAServerThatIsKilledBehindAWrapperIsNoSuccess(t *testing.T) {
+func TestServerKilledBehindAWrapperIsAFailure(t *testing.T) {
 	h := newHost(t, "", "busy")
 	h.env = append(h.env, "OUTRIDER_SHUTDOWN__DRAIN=0s", "OUTRIDER_SHUTDOWN__GRACE=1s")
 	h.run(app + " server; true")

@@ -71,7 +71,7 @@ func TestAReplicaIsNotReadyBeforeItsAppHasPassedACheck(t *testing.T) {
 	g.caller("").awaitStates("down")
 }
 
-func TestASidecarHandsBackAPOSTThatItsAppCannotTake(t *testing.T) {
+func TestPOSTMovesToAnotherReplicaIfTheAppRefusesTheConnection(t *testing.T) {
 	g := newGroup(t)
 	shop := g.caller("script: { body: 1KiB }\nclusters: { orders: { retries: 0, on_all_down: fail, check: { timeout: 1m } } }\n")
 	const unnoticed = separateApp + "clusters: { app: { check: { interval: 1h, fall: 100, timeout: 1m }, passive: 'off' } }\n"
@@ -91,7 +91,7 @@ func TestASidecarHandsBackAPOSTThatItsAppCannotTake(t *testing.T) {
 	poll.Until(t, "the sidecar of the dead app logs that a request has reached it", func() bool { return strings.Contains(dead.process.Log.String(), "refused") })
 }
 
-func TestTheCallerDoesNotRepeatWhatFailsInTheApp(t *testing.T) {
+func TestCallerDoesNotRetryAFailureInTheApp(t *testing.T) {
 	g := newGroup(t)
 	shop := g.caller("")
 	var arrived atomic.Int64
@@ -109,7 +109,7 @@ func TestTheCallerDoesNotRepeatWhatFailsInTheApp(t *testing.T) {
 	}
 }
 
-func TestAGETThatAReplicaCutsOffWaitsOnlyWithinItsRetries(t *testing.T) {
+func TestGETThatAReplicaResetsStopsAtTheRetryLimit(t *testing.T) {
 	g := newGroup(t)
 	g.write("route.js", "function route() { return { cluster: 'app', fault: { reset: true } } }")
 	shop := g.caller("")
@@ -191,7 +191,7 @@ func TestAReloadAddsACallToAKnownService(t *testing.T) {
 	shop.awaitAnswers(g.sidecars[1])
 }
 
-func TestFleetAndDriftCountTheOwnService(t *testing.T) {
+func TestFleetLimitAndDriftCountOnlyPeersOfTheSameService(t *testing.T) {
 	g := newGroup(t)
 	g.write("route.js", "function route() { return { cluster: 'app', limit: { rate: '6/day', burst: 6, fleet: true } } }")
 	shop := g.caller("")

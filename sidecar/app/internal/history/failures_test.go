@@ -62,7 +62,7 @@ func TestReasonsDifferInMoreThanPorts(t *testing.T) {
 	}
 }
 
-func TestAReasonSaysNothingTwice(t *testing.T) {
+func TestFailureReasonHasNoRepetition(t *testing.T) {
 	const once = "no response: timeout after 2s (timeouts.response)"
 	if got := withoutRepetition(once + ": timeout after 2s (timeouts.response): timeout"); got != once {
 		t.Errorf("got %q", got)

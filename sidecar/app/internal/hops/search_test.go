@@ -56,7 +56,7 @@ func TestAPeerWithoutAUsableReportIsNamed(t *testing.T) {
 	}
 }
 
-func TestOnlySoManyPeersAreAskedAtATime(t *testing.T) {
+func TestConcurrentPeerQueriesAreLimited(t *testing.T) {
 	var active, excess atomic.Int32
 	release := make(chan struct{})
 	s := searchAmong(t, 2*maxAsked, func(w http.ResponseWriter, _ *http.Request) {

@@ -9,7 +9,7 @@ import (
 	"outrider/sidecar/health"
 )
 
-func TestOnlyTheSameChecksOfTheSameBackendsHaveOneFingerprint(t *testing.T) {
+func TestFingerprintChangesWithChecksOrBackends(t *testing.T) {
 	t.Parallel()
 	at := func(ports ...uint16) (all []health.Target) {
 		for _, port := range ports {
