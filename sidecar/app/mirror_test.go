@@ -148,11 +148,12 @@ func TestHangingMirrorAffectsOnlyMirroredRequests(t *testing.T) {
 	two.does(func(http.ResponseWriter, *http.Request) { <-release })
 	s := startScript(t, mirrored, twoClusters(newBackends(t, "one"), []*backend{two}, seldom+"\n    timeouts: { response: 1h }"))
 	const requests, size = 400, 200 << 10
+	body := strings.Repeat("x", size)
 	var before, after runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&before)
 	for range requests {
-		if a := post(t, s.client, "http://"+s.addr+"/", strings.Repeat("x", size), false); a.status != 200 || a.body != "one" {
+		if a := post(t, s.client, "http://"+s.addr+"/", body, false); a.status != 200 || a.body != "one" {
 			t.Fatalf("got %d %s", a.status, a.body)
 		}
 	}

@@ -291,7 +291,9 @@ func TestNoRequestFailsWhileTheAppRestarts(t *testing.T) {
 	var served [4]atomic.Int64
 	for client := range served {
 		clients.Go(func() {
-			for ctx.Err() == nil {
+			ticker := time.NewTicker(pace)
+			defer ticker.Stop()
+			for ; ctx.Err() == nil; <-ticker.C {
 				if a, err := s.try("/"); err != nil || a.status != http.StatusOK {
 					t.Errorf("%+v %v", a, err)
 				}

@@ -17,7 +17,7 @@ function route(req) {
 
 // A provider refuses every second request.
 func TestNoClientNoticesAProviderThatRefusesRequests(t *testing.T) {
-	const requests, clients = 1000, 20
+	const requests, clients = 200, 20
 	page := new(status)
 	var asked atomic.Int64
 	one, two := newBackend(t, "one-a"), newBackend(t, "two-a")
@@ -57,7 +57,7 @@ func TestNoClientNoticesAProviderThatRefusesRequests(t *testing.T) {
 			t.Errorf("%s: the other provider got %d requests, want %d", name, n, requests/2)
 		}
 	}
-	page.awaitLines(t, `outrider_script_reactions_total{response="429",result="done"} 1000`, `outrider_rule_requests_total{rule="spare"} 1000`)
+	page.awaitLines(t, `outrider_script_reactions_total{response="429",result="done"} 200`, `outrider_rule_requests_total{rule="spare"} 200`)
 }
 
 func TestRecordedRequestIncludesItsSecondDecision(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"outrider/integration/tools/seed"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
 )
@@ -334,8 +335,7 @@ func (d *draft) text(r *rand.Rand) (configuration string, broken bool) {
 	), true
 }
 
-func TestFiveHundredReloadsOfEverythingFailNoRequestAndLeakNothing(t *testing.T) {
-	const reloads = 500
+func TestRandomConfigurationReloadsFailNoRequestAndLeakNothing(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -363,9 +363,9 @@ func TestFiveHundredReloadsOfEverythingFailNoRequestAndLeakNothing(t *testing.T)
 	files, goroutines, heap := settle()
 
 	stopOne, stopTwo := load(t, s, "/one/", &sent), load(t, s, "/", &sent)
-	r := rand.New(rand.NewPCG(1, uint64(os.Getpid())))
+	r := seed.Rand(t)
 	good, refused := 0, 0
-	for range reloads {
+	for range seed.Cases(100) {
 		text, broken := d.text(r)
 		s.write(text)
 		err := s.Reload(t.Context())
@@ -377,13 +377,11 @@ func TestFiveHundredReloadsOfEverythingFailNoRequestAndLeakNothing(t *testing.T)
 		default:
 			good++
 		}
+		awaitMore(t, &sent)
 	}
 	stopOne()
 	stopTwo()
 	t.Logf("%d reloads and %d refusals under %d requests", good, refused, sent.Load())
-	if sent.Load() < reloads {
-		t.Errorf("only %d requests were sent meanwhile", sent.Load())
-	}
 	var filesNow, goroutinesNow int
 	var heapNow uint64
 	eventually(t, "as many descriptors and goroutines as before", func() bool {

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"outrider/integration/tools/seed"
 	"outrider/sidecar/app"
 )
 
@@ -87,13 +88,13 @@ func send(client *http.Client, address string, get bool) error {
 	return err
 }
 
-func TestFiftyRollingRestartsFailNoRequest(t *testing.T) {
+func TestRollingRestartsFailNoRequest(t *testing.T) {
 	far := newBackend(t, "far")
 	rears := []*rear{newRear(t, far), newRear(t, far)}
 	front := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: [%q, %q]\n    %s\n    passive: { on: [reset] }\n", rears[0].now.addr, rears[1].now.addr, quick))
 	front.awaitReady()
 	stop := press(t, front.addr, 4)
-	for i := range 50 {
+	for i := range seed.Cases(8) {
 		r := rears[i%2]
 		r.restart()
 		eventually(t, "the front sends requests to it again", func() bool {

@@ -6,10 +6,12 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"outrider/integration/tools/seed"
 )
 
-func TestHundredsOfReloadsUnderLoadFailNoRequestAndLeakNothing(t *testing.T) {
-	s, file := scripted(t, `function route() { return 'one'; }`, "limits: { client_idle: 1h }\n")
+func TestScriptReloadsUnderLoadFailNoRequestAndLeakNothing(t *testing.T) {
+	s, file := scripted(t, `function route() { return 'one'; }`, "limits: { client_idle: 1h }\nscript: { timeout: 10s, record: 20 }\n") // each reload replays the record
 	kept := dial(t, s)
 	if a := kept.get("/"); a.body != "one-a" {
 		t.Fatalf("got %+v", a)
@@ -17,17 +19,14 @@ func TestHundredsOfReloadsUnderLoadFailNoRequestAndLeakNothing(t *testing.T) {
 	before := liveHeap()
 	var sent atomic.Int64
 	stop := load(t, s, "/", &sent)
-	const reloads = 400
-	for i := range reloads {
+	for i := range seed.Cases(100) {
 		writeFile(t, file, fmt.Sprintf("function route() { return '%s'; } // %d", []string{"one", "two"}[i%2], i))
 		if err := s.Reload(t.Context()); err != nil {
 			t.Fatal(err)
 		}
+		awaitMore(t, &sent)
 	}
 	stop()
-	if n := sent.Load(); n < reloads/10 {
-		t.Errorf("only %d requests were sent meanwhile", n)
-	}
 	if a := kept.get("/"); a.body != "two-a" {
 		t.Errorf("a connection from before is answered %+v", a)
 	}

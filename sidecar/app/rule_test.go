@@ -29,7 +29,8 @@ func TestTheBuiltInRuleDecidesLikeTheDefaultScript(t *testing.T) {
 	scripted := dial(t, start(t, configuration+fmt.Sprintf("script: { file: %q, timeout: 10s }\ndefault_cluster: two\n", script)))
 
 	seen := make(map[string]int)
-	const requests, batch = 10_000, 50
+	const batch = 50
+	requests := seed.Cases(1000)
 	for range requests / batch {
 		var lines []string
 		for range batch {

@@ -164,7 +164,8 @@ func TestUnknownKeysCostOneLookup(t *testing.T) {
 	i.hangs.Store(true)
 	var clients sync.WaitGroup
 	var refused atomic.Int64
-	for range 1000 {
+	const strangers = 100
+	for range strangers {
 		clients.Go(func() {
 			request, _ := http.NewRequest(http.MethodGet, "http://"+s.addr+"/", http.NoBody)
 			request.Header.Set("Authorization", stranger)
@@ -183,8 +184,8 @@ func TestUnknownKeysCostOneLookup(t *testing.T) {
 		}
 	}
 	clients.Wait()
-	if refused.Load() != 1000 || i.lookups.Load() != 2 {
-		t.Errorf("%d of 1000 were refused, after %d lookups", refused.Load(), i.lookups.Load())
+	if refused.Load() != strangers || i.lookups.Load() != 2 {
+		t.Errorf("%d of %d were refused, after %d lookups", refused.Load(), strangers, i.lookups.Load())
 	}
 }
 

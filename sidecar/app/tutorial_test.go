@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 )
 
 func TestPathsUnderOneGoToClusterOneAndEverythingElseToTwo(t *testing.T) {
@@ -51,13 +52,26 @@ func TestWhenABackendDiesTheOthersServeAllAndNoRequestFails(t *testing.T) {
 	}
 }
 
+// pace is the least time from one request of a client to its next. Without it, clients would take
+// all CPU time from the work that a test waits for.
+const pace = 4 * time.Millisecond
+
+// awaitMore waits until a counter has grown.
+func awaitMore(t *testing.T, sent *atomic.Int64) {
+	t.Helper()
+	before := sent.Load()
+	eventually(t, "another request", func() bool { return sent.Load() > before })
+}
+
 // load sends requests from four clients until stop. None may fail.
 func load(t *testing.T, s *sidecar, path string, sent *atomic.Int64) (stop func()) {
 	var clients sync.WaitGroup
 	var over atomic.Bool
 	for range 4 {
 		clients.Go(func() {
-			for !over.Load() {
+			ticker := time.NewTicker(pace)
+			defer ticker.Stop()
+			for ; !over.Load(); <-ticker.C {
 				a, err := s.try(path)
 				if err != nil || a.status != 200 {
 					t.Errorf("request %d failed: %v %+v", sent.Load(), err, a)

@@ -83,12 +83,11 @@ func TestAProxiedRequestAllocatesNothing(t *testing.T) {
 				}
 				return nil
 			}
-			per := allocations(t, ask)
 			allowed := tolerance
 			if *transport == "tls" {
 				allowed += 3 // by crypto/tls: one for each read, of which we need two
 			}
-			if per > allowed {
+			if per := allocations(t, ask, allowed); per > allowed {
 				t.Errorf("%.3f allocations for each request", per)
 			}
 		})
@@ -97,7 +96,8 @@ func TestAProxiedRequestAllocatesNothing(t *testing.T) {
 
 // allocations returns the allocations per call of ask after warming up. It takes the lowest of many
 // short rounds: timers add to the figure, the more the longer a busy machine takes.
-func allocations(t *testing.T, ask func() error) float64 {
+// It stops after a round that is within limit.
+func allocations(t *testing.T, ask func() error, limit float64) float64 {
 	t.Helper()
 	const rounds, n = 15, 200
 	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a collection would empty the pools
@@ -112,6 +112,9 @@ func allocations(t *testing.T, ask func() error) float64 {
 		}
 		runtime.ReadMemStats(&after)
 		least = min(least, float64(after.Mallocs-before.Mallocs)/n)
+		if least <= limit {
+			break
+		}
 	}
 	return least
 }
@@ -147,12 +150,11 @@ func TestAnHTTP2RequestAllocatesNothing(t *testing.T) {
 			}
 		}
 	}
-	per := allocations(t, ask)
 	allowed := tolerance
 	if *transport == "tls" {
 		allowed += 3 // by crypto/tls, at either end
 	}
-	if per > allowed {
+	if per := allocations(t, ask, allowed); per > allowed {
 		t.Errorf("a request allocates %.2f times", per)
 	}
 }

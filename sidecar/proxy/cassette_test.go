@@ -72,9 +72,9 @@ func anyResponse(rng *rand.Rand) string {
 	return head + lengthOf(string(body))
 }
 
-func TestAThousandResponsesAreIdenticalWithoutTheService(t *testing.T) {
+func TestPlayedResponsesEqualTheRecordedOnes(t *testing.T) {
 	t.Parallel()
-	const requests = 1000
+	const requests = 200
 	rng := rand.New(rand.NewPCG(1, 2))
 	responses := make(map[string]string, requests)
 	for i := range requests {

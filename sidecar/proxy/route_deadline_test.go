@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"math/rand/v2"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -47,6 +48,7 @@ func TestEachTicketIsWonExactlyOnce(t *testing.T) {
 						return
 					default:
 						now.Add(int64(100 * time.Microsecond))
+						runtime.Gosched() // the tasks need a processor too
 					}
 				}
 			})

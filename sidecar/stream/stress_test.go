@@ -22,6 +22,7 @@ import (
 // any moment. Each answer must reach the client that asked, every client must see an end,
 // and nothing may be left in the loop.
 func TestNothingIsLostUnderStress(t *testing.T) {
+	least := time.Duration(seed.Cases(1)) * 200 * time.Millisecond
 	seed := seed.Of(t)
 	const few = 2 // so that the loop is idle now and then
 	test := func(t *testing.T, l *stream.Loop, number uint64) {
@@ -31,14 +32,19 @@ func TestNothingIsLostUnderStress(t *testing.T) {
 			clients.Go(func() { r.client(rand.New(rand.NewPCG(seed, i))) })
 		}
 		clients.Go(func() { r.disturb(rand.New(rand.NewPCG(seed, 1<<32))) })
+		began := time.Now()
+		stressed := poll.Within(patience, func() bool {
+			return time.Since(began) >= least && r.answers.Load() > 0 && r.taken.Load() > 0 && (number == few || r.gone.Load() > 0)
+		})
+		r.over.Store(true)
 		clients.Wait()
 		l.StopIdle()
 		poll.Until(t, "the end of all clients", func() bool { return r.open.Load() == 0 })
 		r.drain()
 		poll.Until(t, "the end of all connections", func() bool { return l.Open() == 0 })
 		t.Logf("%d answers, %d refused, %d taken from the pool, %d gone from it", r.answers.Load(), r.refused.Load(), r.taken.Load(), r.gone.Load())
-		if r.answers.Load() == 0 || r.taken.Load() == 0 || number > few && r.gone.Load() == 0 {
-			t.Error("the stress was none")
+		if !stressed {
+			t.Error("not every kind of event has happened")
 		}
 	}
 	overBoth(t, func(t *testing.T, l *stream.Loop) { test(t, l, 32) })
@@ -51,7 +57,7 @@ type relay struct {
 	door                          stream.Listener
 	addr                          string
 	backend                       netaddr.Addr
-	until                         time.Time
+	over                          atomic.Bool  // the clients stop
 	open                          atomic.Int64 // clients that have not seen an end
 	answers, refused, taken, gone atomic.Int64
 
@@ -67,7 +73,7 @@ func newRelay(t *testing.T, l *stream.Loop, seed uint64) *relay {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &relay{T: t, loop: l, door: door, addr: ln.Addr().String(), until: time.Now().Add(time.Second), served: map[*relayed]bool{}}
+	r := &relay{T: t, loop: l, door: door, addr: ln.Addr().String(), served: map[*relayed]bool{}}
 	behind := listen(t)
 	r.backend = idleAddr(behind)
 	var running sync.WaitGroup
@@ -305,7 +311,7 @@ func (r *relay) drain() {
 
 // disturb stops random connections for a moment.
 func (r *relay) disturb(random *rand.Rand) {
-	for time.Now().Before(r.until) {
+	for !r.over.Load() {
 		pause(random, 2*time.Millisecond)
 		var chosen *relayed
 		r.mu.Lock()
@@ -323,7 +329,7 @@ func (r *relay) disturb(random *rand.Rand) {
 
 // client opens one connection after the other and misuses them.
 func (r *relay) client(random *rand.Rand) {
-	for time.Now().Before(r.until) {
+	for !r.over.Load() {
 		nc, err := net.Dial("tcp", r.addr)
 		if err != nil {
 			r.Error(err)
@@ -336,7 +342,7 @@ func (r *relay) client(random *rand.Rand) {
 
 func (r *relay) talk(nc *net.TCPConn, random *rand.Rand) {
 	_ = nc.SetDeadline(time.Now().Add(patience))
-	for time.Now().Before(r.until) {
+	for !r.over.Load() {
 		line := bytes.Repeat([]byte{byte('a' + random.IntN(26))}, 1+random.IntN(6000))
 		line[len(line)-1] = '\n'
 		cut := random.IntN(len(line))
