@@ -13,8 +13,8 @@ var (
 	duration = flag.Duration("for", 0, "run scenarios with fresh seeds for this long")
 )
 
-// fixedSeeds is the number of scenarios without flags.
-const fixedSeeds = 40
+// fixedSeeds is the number of scenarios without flags: just enough to draw every row.
+const fixedSeeds = 30
 
 // Scenarios run one at a time, because sockets and goroutines are counted for the whole process.
 func TestFeaturesInCombination(t *testing.T) {

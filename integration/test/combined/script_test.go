@@ -45,7 +45,7 @@ type version struct {
 const (
 	throws          = "if (req.headers.get('x-absent').includes('a')) return 'spare';"
 	returnsNonsense = "return req.path.length;"
-	loops           = "while (req.method) {}"
+	loops           = "while (/[01]$/.test(req.path)) {} " + throws                                               // few requests, since each takes the whole timeout
 	stalls          = "console.log('" + stallPrefix + "' + req.headers.get('" + exchangeHeader + "')); " + throws // see logHook
 )
 
