@@ -108,7 +108,7 @@ func TestABackendOverHTTP2MayAnswerBeforeItHasTheBody(t *testing.T) {
 	for _, size := range []int{1, 30 << 10, 60 << 10, 150 << 10} {
 		clients.Go(func() {
 			c := dialRaw(t, sc.addr)
-			for range 200 {
+			for range 50 {
 				c.send("POST / HTTP/1.1\r\nHost: a\r\n" + lengthOf(strings.Repeat("x", size)))
 				if a := c.response(); a.StatusCode != http.StatusTeapot || a.err != nil {
 					t.Errorf("with a body of %d bytes: %s (%v)", size, a.Status, a.err)

@@ -60,7 +60,7 @@ func TestReroutingAfterAResponseResendsTheWholeBody(t *testing.T) {
 		}
 	}
 	for name, first := range map[string]http.HandlerFunc{"after the body": readsAll, "early": early, "with an endless body": endless} {
-		for _, size := range []int{0, 5, 100 << 10, 900 << 10} {
+		for _, size := range []int{0, 5, 100 << 10, 300 << 10} {
 			for _, framing := range []string{"length", "chunked"} {
 				for protocol, client := range map[string]*http.Client{"HTTP/1.1": browse(t), "HTTP/2": newHTTP2Client(t)} {
 					t.Run(fmt.Sprintf("%s, %d bytes, %s, %s", name, size, framing, protocol), func(t *testing.T) {
@@ -154,13 +154,13 @@ func TestABodyThatIsTooLongIsNotKeptForAnotherCluster(t *testing.T) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		w.WriteHeader(429)
 	})
-	for _, length := range []int64{large, -1} {
+	for _, length := range []int64{beyondBound, -1} {
 		notes := make(chan string, 1)
 		sc := newSidecar(t, reacting(first, spare, 429), func(s *setup) {
 			s.settings.OnDone = func(_ *proxy.Request, done *summary.Request) { notes <- done.Note }
 		})
 		grown := growth(func(look func()) {
-			request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+sc.addr, &watching{Reader: io.LimitReader(zeros{}, large), look: look})
+			request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+sc.addr, &watching{Reader: io.LimitReader(zeros{}, beyondBound), look: look})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -48,14 +48,17 @@ func (w *watching) Read(p []byte) (int, error) {
 // The limit includes the memory of the test's own client and backend.
 const bounded = 16 << 20
 
+// beyondBound is the size of a body that would exceed the limit if it were buffered.
+const beyondBound = 2 * bounded
+
 func TestLargeDownloadUsesBoundedMemory(t *testing.T) {
 	for _, framing := range []string{"length", "chunked"} {
 		t.Run(framing, func(t *testing.T) {
 			sc := newSidecar(t, at(serving(t, func(w http.ResponseWriter, _ *http.Request) {
 				if framing == "length" {
-					w.Header().Set("Content-Length", fmt.Sprint(large))
+					w.Header().Set("Content-Length", fmt.Sprint(beyondBound))
 				}
-				_, _ = io.CopyN(w, zeros{}, large)
+				_, _ = io.CopyN(w, zeros{}, beyondBound)
 			})))
 			var n int64
 			grown := growth(func(look func()) {
@@ -69,7 +72,7 @@ func TestLargeDownloadUsesBoundedMemory(t *testing.T) {
 					t.Fatal(err)
 				}
 			})
-			if n != large || grown > bounded {
+			if n != beyondBound || grown > bounded {
 				t.Errorf("%d bytes came, and memory grew by %d MiB", n, grown>>20)
 			}
 		})
@@ -77,14 +80,14 @@ func TestLargeDownloadUsesBoundedMemory(t *testing.T) {
 }
 
 func TestLargeUploadUsesBoundedMemory(t *testing.T) {
-	for _, size := range []int64{large, -1} {
+	for _, size := range []int64{beyondBound, -1} {
 		t.Run(fmt.Sprintf("length %d", size), func(t *testing.T) {
 			var n int64
 			grown := growth(func(look func()) {
 				sc := newSidecar(t, at(serving(t, func(_ http.ResponseWriter, r *http.Request) {
 					n, _ = io.Copy(io.Discard, &watching{Reader: r.Body, look: look})
 				})))
-				req, err := http.NewRequestWithContext(within(t), http.MethodPost, "http://"+sc.addr, io.LimitReader(zeros{}, large))
+				req, err := http.NewRequestWithContext(within(t), http.MethodPost, "http://"+sc.addr, io.LimitReader(zeros{}, beyondBound))
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -95,7 +98,7 @@ func TestLargeUploadUsesBoundedMemory(t *testing.T) {
 				}
 				_ = resp.Body.Close()
 			})
-			if n != large || grown > bounded {
+			if n != beyondBound || grown > bounded {
 				t.Errorf("%d bytes came, and memory grew by %d MiB", n, grown>>20)
 			}
 		})

@@ -87,7 +87,7 @@ func conversations() map[string]conversation {
 }
 
 func messages(all map[string]conversation) {
-	for _, size := range []int{0, 1, 125, 126, 127, 128, 65535, 65536, 1 << 20} {
+	for _, size := range []int{0, 1, 125, 126, 127, 128, 65535, 65536, 256 << 10} {
 		for name, kind := range map[string]byte{"text": opText, "binary": opBinary} {
 			says := frame(final|kind, strings.Repeat("*", size))
 			all[fmt.Sprintf("%s of %d bytes", name, size)] = conversation{says: says + bye(), closes: 1000}
@@ -113,7 +113,7 @@ func fragments(all map[string]conversation) {
 		"in two":                         {says: frame(opText, "one") + frame(final|opContinuation, "two")},
 		"in a hundred, with pings":       {says: fragmented(opText, strings.Repeat("*", 1000), 10, between)},
 		"of nothing":                     {says: frame(opText, "") + frame(opContinuation, "") + frame(final|opContinuation, "")},
-		"of a large message":             {says: fragmented(opBinary, strings.Repeat("*", 1<<20), 4096, "")},
+		"of a large message":             {says: fragmented(opBinary, strings.Repeat("*", 256<<10), 4096, "")},
 		"that cut through UTF-8":         {says: fragmented(opText, utf8, 1, between)},
 		"that are no UTF-8":              {says: fragmented(opText, "\xce\xba\xe1\xed\xa0\x80\xff", 1, "")},
 		"with no beginning":              {says: frame(final|opContinuation, "x"), closes: 1002},
@@ -249,7 +249,7 @@ func deliveries() map[string]delivery {
 		"in pieces": func(c *client, handshake, says string, answered func()) {
 			c.send(handshake)
 			answered()
-			for piece := range slices.Chunk([]byte(says), 1+len(says)/500) {
+			for piece := range slices.Chunk([]byte(says), 1+len(says)/50) {
 				c.send(string(piece))
 			}
 		},

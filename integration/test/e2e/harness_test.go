@@ -120,7 +120,7 @@ func (s *sidecar) awaitLog(text string) {
 
 func (s *sidecar) awaitMetric(line string) {
 	s.t.Helper()
-	poll.Until(s.t, "the metric "+line, func() bool { return strings.Contains(get(s.status, "/metrics"), "\n"+line+"\n") })
+	poll.Slowly(s.t, "the metric "+line, func() bool { return strings.Contains(get(s.status, "/metrics"), "\n"+line+"\n") })
 }
 
 // get returns the status and the body of a response, or the text of the error.

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/prometheus/procfs"
+	"golang.org/x/sys/unix"
 
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
@@ -72,7 +73,7 @@ func (h *host) launch(c *exec.Cmd) {
 func killSession(id int) (killed int) {
 	all, _ := procfs.AllProcs()
 	for _, p := range all {
-		if s := stat(p.PID); s.Session == id && s.State != "Z" {
+		if session, _ := unix.Getsid(p.PID); session == id && runs(p.PID) {
 			_ = syscall.Kill(p.PID, syscall.SIGKILL)
 			killed++
 		}

@@ -172,7 +172,7 @@ func (s *sidecar) states() string {
 
 func (s *sidecar) awaitStates(want string) {
 	s.group.t.Helper()
-	poll.Until(s.group.t, "the replicas are: "+want, func() bool { return s.states() == want })
+	poll.Slowly(s.group.t, "the replicas are: "+want, func() bool { return s.states() == want })
 }
 
 // awaitAnswers calls orders until each of these replicas has answered.

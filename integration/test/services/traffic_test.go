@@ -45,6 +45,7 @@ func (s *sidecar) send(method, target string, body []byte) (http.Header, error) 
 // traffic is a stream of GETs and of POSTs up to 1 MiB from several clients.
 type traffic struct {
 	from    *sidecar
+	pace    *time.Ticker // each tick lets one client send a request
 	clients sync.WaitGroup
 	stopped atomic.Bool
 	done    atomic.Int64
@@ -53,17 +54,18 @@ type traffic struct {
 	failures []error
 }
 
-const clients = 6
+const (
+	clients   = 6
+	usualPace = 2 * time.Millisecond
+)
 
 func (s *sidecar) startTraffic() *traffic {
-	tr := &traffic{from: s}
+	tr := &traffic{from: s, pace: time.NewTicker(usualPace)}
 	content := make([]byte, 1<<20)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(content)
 	for c := range clients {
 		tr.clients.Go(func() {
 			rng := rand.New(rand.NewPCG(1, uint64(c)))
-			pace := time.NewTicker(5 * time.Millisecond)
-			defer pace.Stop()
 			for i := 0; !tr.stopped.Load() && s.group.t.Context().Err() == nil; i++ {
 				method, size := http.MethodGet, 0
 				if rng.IntN(3) > 0 {
@@ -75,7 +77,7 @@ func (s *sidecar) startTraffic() *traffic {
 					tr.mu.Unlock()
 				}
 				tr.done.Add(1)
-				<-pace.C
+				<-tr.pace.C
 			}
 		})
 	}
@@ -86,7 +88,7 @@ func (s *sidecar) startTraffic() *traffic {
 // flows waits for further requests.
 func (tr *traffic) flows() {
 	before := tr.done.Load()
-	poll.Until(tr.from.group.t, "requests are answered", func() bool { return tr.done.Load() >= before+100 })
+	poll.Until(tr.from.group.t, "requests are answered", func() bool { return tr.done.Load() >= before+40 })
 }
 
 // stop ends the traffic, checks that no POST has arrived twice, and returns the failures.

@@ -21,6 +21,15 @@ func Until(t T, what string, holds func() bool) {
 	}
 }
 
+// Slowly is Until for a long wait whose condition is expensive, such as a request to another
+// process. The pause between calls grows to 200 ms, so the condition must last once it holds.
+func Slowly(t T, what string, holds func() bool) {
+	t.Helper()
+	if !within(Timeout, 200*time.Millisecond, holds) {
+		t.Fatalf("not within %v: %s", Timeout, what)
+	}
+}
+
 // UntilNil waits until try returns nil, and fails the test with the last error after Timeout.
 func UntilNil(t T, try func() error) {
 	t.Helper()
@@ -33,6 +42,10 @@ func UntilNil(t T, try func() error) {
 // Within reports whether holds returns true before limit has passed. The pause between calls
 // grows from 1 ms to 10 ms, so that a long wait costs little CPU time.
 func Within(limit time.Duration, holds func() bool) bool {
+	return within(limit, 10*time.Millisecond, holds)
+}
+
+func within(limit, longestPause time.Duration, holds func() bool) bool {
 	for start := time.Now(); ; {
 		waited := time.Since(start) // read first: a process that was paused gets another try
 		if holds() {
@@ -41,6 +54,6 @@ func Within(limit time.Duration, holds func() bool) bool {
 		if waited >= limit {
 			return false
 		}
-		time.Sleep(min(time.Millisecond+waited/20, 10*time.Millisecond))
+		time.Sleep(min(time.Millisecond+waited/20, longestPause))
 	}
 }
