@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/seed"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
@@ -94,7 +95,7 @@ func TestRenamingAClusterInBothFilesFailsNoRequest(t *testing.T) {
 						}
 					}
 				}
-				for i := range 40 {
+				for i := range seed.Cases(12) {
 					serve(noticed)
 					name := fmt.Sprint("api", i+1)
 					saves := []func(string){

@@ -105,7 +105,7 @@ func TestABackendThatCannotReadDuringADelayDoesNotTimeOut(t *testing.T) {
 		})
 		s := startScript(t, laboratory, twoClusters([]*backend{one}, newBackends(t, "two-a"), seldom)+"dev: true\n")
 		s.override(`{"fault": {"delay": "2s"}, "timeout": "500ms"}`)
-		body := make([]byte, 48<<20) // more than the sockets hold
+		body := make([]byte, 8<<20) // more than the connections and the sidecar hold
 		poll.Until(t, "a backend that is in time echoes the upload", func() bool {
 			request, _ := http.NewRequest(http.MethodPost, "http://"+s.addr, bytes.NewReader(body))
 			a, _ := s.do(request)

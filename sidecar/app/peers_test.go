@@ -147,8 +147,11 @@ func TestAPeerThatClaimsEverythingIsDownRemovesNoBackend(t *testing.T) {
 	s := start(t, twoClusters(one, two, quick)+gossiping())
 	s.awaitReady()
 	mesh := poison(t, s)
+	ticker := time.NewTicker(5 * pace)
+	defer ticker.Stop()
 	end := time.Now().Add(2 * time.Second)
 	for round := 0; time.Now().Before(end); round++ {
+		<-ticker.C
 		for _, b := range append(one, two...) {
 			for _, kind := range []health.ClaimKind{health.ByTCP, health.ByHTTP, health.ByTraffic, health.ByOwner} {
 				subject := health.Subject{Endpoint: health.Endpoint{Addr: netip.MustParseAddrPort(b.addr)}, Kind: kind}

@@ -37,12 +37,16 @@ func TestScriptReloadsUnderLoadFailNoRequestAndLeakNothing(t *testing.T) {
 	}
 }
 
-// goroutinesIn returns the number of goroutines in a package.
+// goroutinesIn returns the number of goroutines whose stack names a package or a function.
 func goroutinesIn(name string) int {
-	stacks := make([]byte, 4<<20)
-	stacks = stacks[:runtime.Stack(stacks, true)]
+	stacks := make([]byte, 64<<10)
+	size := runtime.Stack(stacks, true)
+	for size == len(stacks) {
+		stacks = make([]byte, 4*size)
+		size = runtime.Stack(stacks, true)
+	}
 	n := 0
-	for one := range strings.SplitSeq(string(stacks), "\n\n") {
+	for one := range strings.SplitSeq(string(stacks[:size]), "\n\n") {
 		if strings.Contains(one, name) {
 			n++
 		}

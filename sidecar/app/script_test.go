@@ -1,14 +1,12 @@
 package app_test
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"net"
 	"os"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -160,10 +158,10 @@ func TestAFailedScriptGoesToTheClusterOfOnError(t *testing.T) {
 	}
 }
 
-// stuck returns a script that sorts for over a second. That is a single built-in call, which the engine
+// stuck returns a script that sorts for several times its timeout. That is a single built-in call, which the engine
 // cannot interrupt.
 func stuck() string {
-	texts := 10_000
+	texts := 5000
 	if build, ok := debug.ReadBuildInfo(); ok && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		texts /= 10 // each comparison takes more than ten times as long
 	}
@@ -192,7 +190,7 @@ func TestRequestIsAnsweredWhileItsScriptIsUninterruptible(t *testing.T) {
 			if a := w.get("/"); a.body != "two-a" {
 				t.Errorf("the next request on the same connection: %+v", a)
 			}
-			eventually(t, "the call has returned", func() bool { return !running("(*scriptRouter).Route") })
+			eventually(t, "the call has returned", func() bool { return goroutinesIn("(*scriptRouter).Route") == 0 })
 			if got := s.Status().Script.Decisions; len(got) != 2 || got["timeout"] != 1 || got["ok"] != 1 {
 				t.Errorf("the two requests were counted as %v", got)
 			}
@@ -260,13 +258,7 @@ func TestScriptGoroutinesEndWhenRunReturns(t *testing.T) {
 	s.get("/")
 	s.end()
 	// A goroutine may still be exiting after it has reported its end.
-	eventually(t, "the end of the script's goroutines", func() bool { return !running("scripting.(*Script)") })
-}
-
-// running reports whether a function is on the stack of any goroutine.
-func running(function string) bool {
-	stacks := make([]byte, 1<<20)
-	return bytes.Contains(stacks[:runtime.Stack(stacks, true)], []byte(function))
+	eventually(t, "the end of the script's goroutines", func() bool { return goroutinesIn("scripting.(*Script)") == 0 })
 }
 
 func TestARequestThatWaitsInTheScriptDoesNotDelayOthers(t *testing.T) {

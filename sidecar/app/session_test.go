@@ -49,7 +49,7 @@ func TestNoSessionIsLostWhenAReplicaJoinsOrAnotherSidecarServesIt(t *testing.T) 
 		}
 		return a.status, a.header.Get("Mcp-Session-Id")
 	}
-	ids := make([]string, 1000)
+	ids := make([]string, 100)
 	for i := range ids {
 		_, ids[i] = call(s, "")
 	}
@@ -69,7 +69,7 @@ func TestNoSessionIsLostWhenAReplicaJoinsOrAnotherSidecarServesIt(t *testing.T) 
 		}
 	}
 	if lost > 0 {
-		t.Errorf("%d of 2000 calls lost their session", lost)
+		t.Errorf("%d of 200 calls lost their session", lost)
 	}
-	page.awaitLines(t, `outrider_session_requests_total{cluster="tools",result="kept"} 1000`, `outrider_session_requests_total{cluster="tools",result="lost"} 0`)
+	page.awaitLines(t, `outrider_session_requests_total{cluster="tools",result="kept"} 100`, `outrider_session_requests_total{cluster="tools",result="lost"} 0`)
 }

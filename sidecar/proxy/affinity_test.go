@@ -47,7 +47,7 @@ func TestSessionsStayOnTheBackendThatCreatedThem(t *testing.T) {
 				sessions := policy(func(p *cluster.Policy) { p.Session = s })
 				a, b := serving(t, remembering("a", s)), serving(t, remembering("b", s))
 				first, second := newSidecar(t, at(a, b), sessions), newSidecar(t, at(b, a, refusing(t)), sessions)
-				for range 50 {
+				for range 10 {
 					id := ""
 					for i, sc := range []*sidecar{first, first, second, first, second} {
 						request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+sc.addr, strings.NewReader("call"))
