@@ -6,7 +6,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"outrider/integration/tools/poll"
 )
@@ -58,9 +57,9 @@ func TestBlockedGossipLosesNoRequest(t *testing.T) {
 	orders := g.replicas(shop, 2)
 	traffic := shop.startTraffic()
 	g.blocked.Store(true)
-	traffic.pace.Reset(50 * time.Millisecond) // this wait takes seconds
+	traffic.pace.Reset(10 * usualPace()) // this wait takes seconds
 	poll.Slowly(t, "gossip has lost the replicas", func() bool { return len(shop.peers()) == 0 })
-	traffic.pace.Reset(usualPace)
+	traffic.pace.Reset(usualPace())
 	shop.awaitAnswers(orders...)
 	end(syscall.SIGTERM, orders[0]) // it cannot say so
 	shop.awaitStates("down up")

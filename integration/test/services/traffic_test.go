@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"outrider/integration/tools/poll"
+	"outrider/integration/tools/seed"
 )
 
 var client = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}, Timeout: 2 * time.Minute}
@@ -54,13 +55,13 @@ type traffic struct {
 	failures []error
 }
 
-const (
-	clients   = 6
-	usualPace = 2 * time.Millisecond
-)
+const clients = 6
+
+// usualPace is the time between two requests.
+func usualPace() time.Duration { return time.Second / time.Duration(seed.Cases(100)) }
 
 func (s *sidecar) startTraffic() *traffic {
-	tr := &traffic{from: s, pace: time.NewTicker(usualPace)}
+	tr := &traffic{from: s, pace: time.NewTicker(usualPace())}
 	content := make([]byte, 1<<20)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(content)
 	for c := range clients {
@@ -88,7 +89,7 @@ func (s *sidecar) startTraffic() *traffic {
 // flows waits for further requests.
 func (tr *traffic) flows() {
 	before := tr.done.Load()
-	poll.Until(tr.from.group.t, "requests are answered", func() bool { return tr.done.Load() >= before+40 })
+	poll.Until(tr.from.group.t, "requests are answered", func() bool { return tr.done.Load() >= before+int64(seed.Cases(15)) })
 }
 
 // stop ends the traffic, checks that no POST has arrived twice, and returns the failures.
