@@ -51,8 +51,9 @@ func TestNodeUsesTheSidecarIfACommandReplacesItsOptions(t *testing.T) {
 func TestTheChildrenOfNodeUseTheSidecar(t *testing.T) {
 	p := newProject(t)
 	p.withSuite("children.node.example")
-	want := strings.Join([]string{"as cross-env does", "execPath", "fork", "shell", "no other variable", "env file", "worker", ""}, ": "+ownOptions) +
-		"messages: arrive\nanother program: ONLY=this\n"
+	want := strings.Join([]string{"as cross-env does", "execPath", "fork", "shell", "no other variable",
+		"script, own variables", "shell, own variables", "undefined variables", "env file", "worker", "worker with arguments", ""}, ": "+ownOptions) +
+		"curl in a shell: through the sidecar\nmessages: arrive\nanother program: ONLY=this\n"
 	if got := p.run("/usr/bin/node", source(t, "testdata/node/children.cjs")); got != want {
 		t.Errorf("got:\n%swant:\n%s", got, want)
 	}
@@ -68,6 +69,43 @@ func TestTheShimPassesEveryVariableOn(t *testing.T) {
 	}
 }
 
+func TestTheFullPathOfTheShimStandsForNode(t *testing.T) {
+	p := newProject(t)
+	p.configure(onlyClusters)
+	p.write("wrap", `mkdir wrapper; printf '#!/bin/sh\n[ -z "$WRAPPED" ] && WRAPPED=once exec %s "$@"' "$(command -v node)" >wrapper/node; chmod +x wrapper/node`)
+	for command, want := range map[string]string{
+		`node=$(command -v node); PATH=/nowhere "$node" -p process.env.PATH`: "/nowhere\n",
+		`. ./wrap; PATH=$PWD/wrapper:$PATH node -p process.env.WRAPPED`:      "once\n",
+	} {
+		if got := p.run("sh", "-c", command); got != want {
+			t.Errorf("%s: %s", command, got)
+		}
+	}
+}
+
+func TestNodeWithoutTheVariablesReportsItsCallsToAMutedConsole(t *testing.T) {
+	p := newProject(t)
+	p.withSuite("emptied.node.example")
+	p.write("muted.cjs", `console.error = () => {};
+const local = require('http').createServer((_, response) => response.end()).unref();
+local.listen(0, '127.0.0.1', () => fetch('http://127.0.0.1:' + local.address().port).then(() => require('./suite')));`)
+	got := p.run("sh", "-c", `env -i PATH="$PATH" NODE_EXTRA_CA_CERTS=mocks.pem node muted.cjs 2>&1`)
+	const want = "outrider: calls to emptied.node.example:443 (cluster api) bypass the sidecar, because this process has lost the variable https_proxy"
+	if !strings.HasPrefix(got, want) || strings.Count(got, "outrider:") != 1 {
+		t.Error(got)
+	}
+}
+
+func TestTheModuleDoesNotCountInTheCoverageOfTheApp(t *testing.T) {
+	p := newProject(t)
+	p.configure(onlyClusters)
+	p.write("app.test.cjs", "require('node:test')('passes', () => {});")
+	got := p.run("node", "--test", "--experimental-test-coverage")
+	if !strings.Contains(got, "all files") || strings.Contains(got, "proxy.cjs") || strings.Contains(got, "outrider:") {
+		t.Error(got)
+	}
+}
+
 func TestOptionsThatCannotBeCombinedAreReported(t *testing.T) {
 	p := newProject(t)
 	p.withSuite("reported.node.example")
@@ -78,5 +116,10 @@ func TestOptionsThatCannotBeCombinedAreReported(t *testing.T) {
 		if got := p.run("sh", "-c", "exec 2>&1; "+command); !strings.Contains(got, want) {
 			t.Errorf("%s: %s", command, got)
 		}
+	}
+	p.output("mkdir", "a:b") // cannot be on a PATH
+	p.env = append(p.env, "TMPDIR="+p.folder+"/a:b")
+	if got := p.run("sh", "-c", "npm test --silent 2>&1"); !strings.Contains(got, "a command replaces NODE_OPTIONS") {
+		t.Errorf("with a colon in TMPDIR: %s", got)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	_ "embed"
 	"encoding/json"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -30,8 +31,20 @@ func ShimFile(module string) string { return filepath.Join(module+".bin", "node"
 // NodeModule returns the source of the CommonJS module that makes Node follow the proxy variables.
 func NodeModule(c *config.Config) []byte {
 	clusters, _ := json.Marshal(clusterAddresses(c)) // texts, numbers and booleans never fail
-	return fmt.Appendf(nil, "'use strict';\nconst clusters = %s;\n{\n%s}\n{\n%s}\n", clusters, proxySource, childrenSource)
+	return fmt.Appendf(nil, moduleFormat, clusters, proxySource, childrenSource)
 }
+
+// moduleFormat joins the parts of the module. Its sourceURL is not a file, which keeps the module out of
+// the app's coverage reports.
+const moduleFormat = `'use strict';
+const clusters = %s;
+const warn = console.error; // before a test can mute it
+{
+%s}
+{
+%s}
+//# sourceURL=outrider:module
+`
 
 // clusterAddress is an address at which an app may call a cluster.
 type clusterAddress struct {
@@ -68,13 +81,18 @@ func clusterAddresses(c *config.Config) []clusterAddress {
 	return all
 }
 
-// ShimPath returns PATH=value with the shim of a module first. It returns nothing if the shim cannot run,
-// or if the PATH has no Node, which the shim must not pretend.
+// ShimPath returns PATH=value with the shim of a module first, and leaves the shim a link to the folder of
+// the Node that it hides. It returns nothing if the shim cannot run, or if the PATH has no Node, which the
+// shim must not pretend.
 func ShimPath(module string, before []string) []string {
 	path, shim := Lookup(before, "PATH"), ShimFile(module)
-	hasNode := slices.ContainsFunc(filepath.SplitList(path), func(dir string) bool { return isExecutable(filepath.Join(dir, "node")) })
-	if module == "" || !hasNode || !isExecutable(shim) || !isExecutable("/bin/sh") {
+	folders := filepath.SplitList(path)
+	first := slices.IndexFunc(folders, func(dir string) bool { return isExecutable(filepath.Join(dir, "node")) })
+	if module == "" || first < 0 || strings.Contains(shim, ":") || !isExecutable(shim) || !isExecutable("/bin/sh") {
 		return nil
+	}
+	if hidden, err := filepath.Abs(folders[first]); err == nil {
+		_ = os.Symlink(hidden, module+".hidden") // it exists after a restart; without it, the shim searches the PATH
 	}
 	return []string{"PATH=" + filepath.Dir(shim) + string(filepath.ListSeparator) + path}
 }

@@ -18,8 +18,9 @@ const threads = require('worker_threads');
 const shimFolder = `${__filename}.bin`;
 const requireOption = /--require=(?:"((?:[^"\\]|\\.)*)"|(\S+))/g;
 const optionsInFile = /^[ \t]*(?:export[ \t]+)?NODE_OPTIONS[ \t]*=[ \t]*(?:"([^"]*)"|'([^']*)'|`([^`]*)`|([^#\r\n]*))/gm;
-/** The variables that the module needs, as they were before the app could change them. */
-const needed = Object.fromEntries(Object.entries(process.env).filter(([name]) => /^(?:(?:https?|no)_proxy|NODE_EXTRA_CA_CERTS)$/i.test(name)));
+const bundle = process.env.NODE_EXTRA_CA_CERTS;
+/** The variables that name the proxy and the bundle, as they were before the app could change them. */
+const needed = Object.fromEntries(Object.entries(process.env).filter(([name, value]) => /^(?:https?|no)_proxy$/i.test(name) || bundle && value === bundle));
 
 const installed = Symbol.for('outrider.children');
 if (require.main === module) { // the shim asks: MODULE -- OPTIONS ARGUMENT...
@@ -44,18 +45,19 @@ function followProcesses() {
       apply(run, self, [program, ...rest]) {
         const args = rest.find(Array.isArray) || [];
         const options = rest.find((a) => a && typeof a === 'object' && a !== args) || {};
-        const changed = { ...options, env: environmentOf({ program: String(program), args, cwd: options.cwd }, options.env || process.env) };
+        const command = name === 'execSync' || options.shell ? { program: 'sh', args: [program, ...args] } : { program: String(program), args };
+        const changed = { ...options, env: environmentOf({ ...command, cwd: options.cwd }, options.env || process.env) };
         return run.apply(self, name === 'execSync' ? [program, changed] : [program, args, changed]);
       },
     });
   }
 }
 
-/** Covers the workers that have an environment of their own. */
+/** Covers the workers that read NODE_OPTIONS again: those with an environment or arguments of their own. */
 function followWorkers() {
   threads.Worker = new Proxy(threads.Worker, {
     construct(Worker, [file, options], subclass) {
-      const given = options && options.env;
+      const given = options && (options.env || options.execArgv && process.env);
       const changed = given && typeof given === 'object' ? { ...options, env: environmentOf({ program: 'node', args: [] }, given) } : options;
       return Reflect.construct(Worker, [file, changed], subclass);
     },
@@ -66,21 +68,22 @@ function followWorkers() {
 function reportIgnoredFile() {
   const ignored = threads.isMainThread && optionsOfFiles({ program: 'node', args: process.execArgv });
   if (!ignored || !process.env.NODE_OPTIONS || withoutSidecars(process.env.NODE_OPTIONS)) return;
-  console.error(`outrider: Node ignores NODE_OPTIONS=${ignored} from --env-file, because the sidecar has set that variable; put these options on the command line`);
+  warn(`outrider: Node ignores NODE_OPTIONS=${ignored} from --env-file, because the sidecar has set that variable; put these options on the command line`);
 }
 
 /**
- * Returns the environment for a child. One without the proxy variables gets them only if it is Node.
+ * Returns the environment for a child. One without the proxy variables gets them only if it may start Node.
  * @param {Child} child
  * @param {Environment} given
  */
 function environmentOf(child, given) {
   /** @type {Environment} */
   const env = {};
-  for (const name in given) env[name] = given[name]; // as in Node, inherited properties count
+  for (const name in given) if (given[name] !== undefined) env[name] = given[name]; // as in Node, inherited properties count
   if (!('https_proxy' in env || 'HTTPS_PROXY' in env)) {
-    if (!isNode(child)) return env;
-    for (const name in needed) if (!(name.toLowerCase() in env || name.toUpperCase() in given)) env[name] = needed[name];
+    if (!isNode(child) && !isShellOrScript(child, String(env.PATH || '/usr/bin:/bin'))) return env;
+    const own = { ...env };
+    for (const name in needed) if (!(name.toLowerCase() in own || name.toUpperCase() in own)) env[name] = needed[name];
   }
   env.NODE_OPTIONS = nodeOptions(String(env.NODE_OPTIONS || ''), child);
   if (env.PATH && !isNode(child)) env.PATH = withShim(String(env.PATH), child);
@@ -90,6 +93,28 @@ function environmentOf(child, given) {
 /** @param {Child} child */
 function isNode({ program }) {
   return program === process.execPath || /^node(?:js|\.exe)?$/.test(paths.basename(String(program)));
+}
+
+/**
+ * @param {Child} child
+ * @param {string} path on which its program is searched
+ */
+function isShellOrScript({ program, cwd }, path) {
+  if (/(?:^|\/)(?:ba|da|z)?sh$/.test(program)) return true;
+  return Boolean(attempt(() => {
+    const folders = program.includes('/') ? [''] : path.split(':');
+    const file = folders.map((folder) => paths.resolve(cwd || '', folder, program)).find(isExecutable);
+    return file && fs.statSync(file).isFile() && firstBytes(file) === '#!';
+  }));
+}
+
+/** @param {string} path */
+function firstBytes(path) {
+  const bytes = new Uint8Array(2);
+  const descriptor = fs.openSync(path, 'r');
+  attempt(() => fs.readSync(descriptor, bytes, 0, bytes.length, 0));
+  fs.closeSync(descriptor);
+  return String.fromCharCode(...bytes);
 }
 
 /**
@@ -151,11 +176,11 @@ function readRegularFile(path) {
  */
 function withShim(path, { program, args }) {
   const folders = path.split(':').filter((folder) => folder !== shimFolder);
-  if (isExecutable(`${shimFolder}/node`) && isExecutable('/bin/sh')) {
+  if (!shimFolder.includes(':') && isExecutable(`${shimFolder}/node`) && isExecutable('/bin/sh')) {
     return folders.some((folder) => isExecutable(paths.resolve(folder, 'node'))) ? [shimFolder, ...folders].join(':') : path;
   }
   if (/\bNODE_OPTIONS=(?!.*\$\{?NODE_OPTIONS)/.test([program, ...args].join(' '))) {
-    console.error(`outrider: a command replaces NODE_OPTIONS, so its calls bypass the sidecar, because ${shimFolder}/node cannot be executed; write NODE_OPTIONS="$NODE_OPTIONS ..."`);
+    warn(`outrider: a command replaces NODE_OPTIONS, so its calls bypass the sidecar, because ${shimFolder}/node cannot be executed; write NODE_OPTIONS="$NODE_OPTIONS ..."`);
   }
   return path;
 }

@@ -3,6 +3,9 @@
 /** The addresses of the clusters, which node.go puts before the sources. */
 declare const clusters: { name: string; host: string; port: number; intercept: boolean }[];
 
+/** Prints a line on standard error. It comes from node.go too. */
+declare function warn(text: string): void;
+
 interface ConnectOptions {
   host?: string;
   port?: number | string;
@@ -77,7 +80,6 @@ declare class Buffer {
 
 declare const URL: new (text: string) => Origin;
 declare function queueMicrotask(task: () => void): void;
-declare const console: { error(text: string): void };
 declare const process: {
   env: Record<string, string | undefined>;
   versions: { node: string };
@@ -107,8 +109,11 @@ declare module 'diagnostics_channel' {
 declare module 'fs' {
   const constants: { X_OK: number };
   function accessSync(path: string, mode: number): undefined;
+  function closeSync(descriptor: number): void;
   function existsSync(path: string): boolean;
+  function openSync(path: string, flags: 'r'): number;
   function readFileSync(path: string, encoding: 'latin1' | 'utf8'): string;
+  function readSync(descriptor: number, buffer: Uint8Array, offset: number, length: number, position: number): number;
   function realpathSync(path: string): string;
   function statSync(path: string): { isFile(): boolean };
   function writeSync(descriptor: number, text: string): number;

@@ -25,7 +25,8 @@ const tls = require('tls');
 /** @typedef {{ target: Address, trace: Error }} Bypass a direct connection, and the stack that has opened it */
 
 const proxies = { http: parseProxy(variable('http_proxy')), https: parseProxy(variable('https_proxy')) };
-const exempt = variable('no_proxy').toLowerCase().split(/[\s,]+/).filter(Boolean);
+const noProxy = variable('no_proxy') || (proxies.https ? '' : 'localhost,127.0.0.0/8,::1'); // it may be lost with https_proxy
+const exempt = noProxy.toLowerCase().split(/[\s,]+/).filter(Boolean);
 const authority = readAuthority(process.env.NODE_EXTRA_CA_CERTS);
 const connectSocket = net.Socket.prototype.connect;
 const connectTLS = tls.connect;
@@ -208,7 +209,7 @@ function noteDirect(socket, options) {
   const target = addressOf(options);
   if (!isRemote(options)) return;
   if (!isExempt(target)) watchDirect(socket, bypassTo(target));
-  else if (clusterAt(target) && hasProxy(socket)) report(bypassTo(target), 'no_proxy covers that address');
+  else if (clusterAt(target) && needsProxy(socket)) report(bypassTo(target), 'no_proxy covers that address');
 }
 
 /**
@@ -254,15 +255,15 @@ function onFirstWrite(socket, listener) {
 /** @param {Socket} socket */
 function reportIfDirect(socket) {
   const bypass = direct.get(socket);
-  if (bypass && hasProxy(socket)) report(bypass, 'the app opens their connections itself');
+  if (bypass && needsProxy(socket)) report(bypass, proxies.https ? 'the app opens their connections itself' : 'this process has lost the variable https_proxy');
 }
 
 /**
- * Reports whether the variables name a proxy for such a socket. With `http: false`, only TLS has one.
+ * Reports whether such a socket is meant to use the proxy. With `http: false`, which sets only https_proxy, only TLS is.
  * @param {Socket} socket
  */
-function hasProxy(socket) {
-  return Boolean(socket.encrypted ? proxies.https : proxies.http);
+function needsProxy(socket) {
+  return Boolean(socket.encrypted || proxies.http || !proxies.https);
 }
 
 /**
@@ -287,9 +288,8 @@ function report({ target, trace }, reason) {
   if (reported.has(address)) return;
   reported.add(address);
   const cluster = clusterAt(target);
-  const places = Array.from(String(trace.stack).matchAll(/[( ](?:file:\/\/)?(\/.*:\d+):\d+\)?$/gm), (found) => found[1]);
-  const client = places.find((place) => !place.startsWith(__filename));
-  console.error(`outrider: calls to ${address}${cluster ? ` (cluster ${cluster.name})` : ''} bypass the sidecar, because ${reason}${client ? `; the client is at ${client}` : ''}`);
+  const [, client] = /[( ](?:file:\/\/)?(\/.*:\d+):\d+\)?$/m.exec(String(trace.stack)) || []; // the frames of this module name no file
+  warn(`outrider: calls to ${address}${cluster ? ` (cluster ${cluster.name})` : ''} bypass the sidecar, because ${reason}${client ? `; the client is at ${client}` : ''}`);
 }
 
 /**

@@ -7,10 +7,18 @@ outrider_module=$0
 [ ! -L "$0" ] || outrider_module=$(readlink -f "$0")
 outrider_module=${outrider_module%.bin/node}
 
+# A caller that has not found the shim on this PATH has its full path, as from `which node`, and means the
+# Node that the shim hid then. The PATH may have none, or a wrapper that leads back here.
+outrider_node=node
+# shellcheck disable=SC3013 # POSIX has -ef since 2024, and shells had it long before
+if [ -x "$outrider_module.hidden/node" ] && ! [ "$(command -v node)" -ef "$0" ]; then
+	outrider_node=$outrider_module.hidden/node
+fi
+
 # A version manager may search the PATH again, and must not come back here.
 outrider_rest=$PATH: outrider_path=
 while [ -n "$outrider_rest" ]; do
-	# shellcheck disable=SC3013 # POSIX has -ef since 2024, and shells had it long before
+	# shellcheck disable=SC3013
 	[ "${outrider_rest%%:*}/node" -ef "$0" ] || outrider_path=$outrider_path${outrider_rest%%:*}:
 	outrider_rest=${outrider_rest#*:}
 done
@@ -23,12 +31,12 @@ if [ -z "$outrider_complete" ]; then
 	NODE_OPTIONS=$(
 		set -- "${NODE_OPTIONS-}" "$@"
 		unset NODE_CHANNEL_FD NODE_UNIQUE_ID # the parent's messages are for the app
-		NODE_OPTIONS='' node "$outrider_module" -- "$@" </dev/null
+		NODE_OPTIONS='' "$outrider_node" "$outrider_module" -- "$@" </dev/null
 	) || exit
 	export NODE_OPTIONS
 fi
 
 # dash drops variables with names such as log.level, so they are quoted from the original environment.
 outrider_dropped=$({ LC_ALL=C sed -zE "/^[A-Za-z_][A-Za-z0-9_]*=/d; /^[^=]+=/!d; s/'/'\\\\''/g; s/^/'/; s/\$/' /" "/proc/$$/environ" | tr -d '\000'; } 2>/dev/null)
-[ -z "$outrider_dropped" ] || eval "exec /usr/bin/env -- $outrider_dropped node \"\$@\""
-exec node "$@"
+[ -z "$outrider_dropped" ] || eval "exec /usr/bin/env -- $outrider_dropped \"\$outrider_node\" \"\$@\""
+exec "$outrider_node" "$@"

@@ -14,8 +14,16 @@ const starts = {
   'fork': () => text(fork('suite', { env, silent: true }).stdout),
   'shell': () => execSync(`NODE_OPTIONS='${NODE_OPTIONS}' ./suite`),
   'no other variable': () => spawnSync(process.execPath, ['suite'], { env: { NODE_OPTIONS } }).stdout,
+  'script, own variables': () => execFileSync('suite', { env: { NODE_OPTIONS, PATH: `${process.env.PATH}:.` } }),
+  'shell, own variables': () => text(spawn('node suite', { env: { NODE_OPTIONS }, shell: true }).stdout),
+  'undefined variables': () => execSync('./suite', { env: { ...env, https_proxy: undefined, HTTPS_PROXY: undefined } }),
   'env file': () => execFileSync(process.execPath, ['--env-file', 'test.env', 'suite']),
   'worker': () => text(new Worker('./suite', { env: { NODE_OPTIONS }, stdout: true }).stdout),
+  'worker with arguments': () => {
+    process.env.NODE_OPTIONS = NODE_OPTIONS;
+    return text(new Worker('./suite', { execArgv: [], stdout: true }).stdout);
+  },
+  'curl in a shell': () => execSync(`curl -sS https://children.node.example/`, { env: {} }),
   'messages': async () => {
     const child = spawn('sh', ['-c', `NODE_OPTIONS= exec node -e 'process.once("message", (m) => process.send(m))'`], { stdio: [0, 1, 2, 'ipc'] });
     child.send('arrive');

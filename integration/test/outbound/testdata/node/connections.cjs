@@ -83,7 +83,7 @@ const calls = {
   'own connection': () => get(`${closed}/own`, { headers: { Host: 'own' }, createConnection: () => tls.connect(443, 'closed.node.example', { ca }) }),
 };
 
-console.error = (warning) => console.log(warning.split(';')[0]);
+process.stderr.write = (warning) => process.stdout.write(`${warning.split(';')[0]}\n`);
 
 (async () => {
   for (const [name, call] of Object.entries(calls)) {

@@ -30,7 +30,7 @@ const calls = [
   () => once(net.connect(9), 'connect'),
 ];
 
-console.error = console.log;
+process.stderr.write = (warning) => process.stdout.write(warning);
 
 (async () => {
   for (const call of calls) console.log(await call().catch((error) => error.code));
