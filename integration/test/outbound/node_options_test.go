@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"outrider/integration/tools/program"
 )
 
 // ownOptions is the output of the suite if both the sidecar and the app's options are in force.
@@ -72,10 +74,12 @@ func TestTheShimPassesEveryVariableOn(t *testing.T) {
 func TestTheFullPathOfTheShimStandsForNode(t *testing.T) {
 	p := newProject(t)
 	p.configure(onlyClusters)
+	nested := built("outrider") + " run --app " + program.FreeAddress(t) + " -- "
 	p.write("wrap", `mkdir wrapper; printf '#!/bin/sh\n[ -z "$WRAPPED" ] && WRAPPED=once exec %s "$@"' "$(command -v node)" >wrapper/node; chmod +x wrapper/node`)
 	for command, want := range map[string]string{
-		`node=$(command -v node); PATH=/nowhere "$node" -p process.env.PATH`: "/nowhere\n",
-		`. ./wrap; PATH=$PWD/wrapper:$PATH node -p process.env.WRAPPED`:      "once\n",
+		`node=$(command -v node); PATH=/nowhere "$node" -p process.env.PATH`:                 "/nowhere\n",
+		nested + `sh -c 'node=$(command -v node); NODE_OPTIONS= PATH=/nowhere "$node" -p 1'`: "1\n",
+		`. ./wrap; PATH=$PWD/wrapper:$PATH node -p process.env.WRAPPED`:                      "once\n",
 	} {
 		if got := p.run("sh", "-c", command); got != want {
 			t.Errorf("%s: %s", command, got)

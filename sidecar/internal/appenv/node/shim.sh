@@ -12,7 +12,7 @@ outrider_module=${outrider_module%.bin/node}
 outrider_node=node
 # shellcheck disable=SC3013 # POSIX has -ef since 2024, and shells had it long before
 if [ -x "$outrider_module.hidden/node" ] && ! [ "$(command -v node)" -ef "$0" ]; then
-	outrider_node=$outrider_module.hidden/node
+	outrider_node=$(cd -P "$outrider_module.hidden" && pwd)/node # it may be the shim of another sidecar, which reads its own path
 fi
 
 # A version manager may search the PATH again, and must not come back here.
