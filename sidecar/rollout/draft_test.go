@@ -116,7 +116,7 @@ func TestASavedDraftGoesWhereALinkLeads(t *testing.T) {
 
 func writeBeside(t *testing.T, s *site, name, text string) {
 	t.Helper()
-	if err := os.WriteFile(filepath.Join(filepath.Dir(s.file), name), []byte(text), 0o600); err != nil {
+	if err := replaceFile(filepath.Join(filepath.Dir(s.file), name), []byte(text)); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -283,7 +283,7 @@ func TestLongerWindowDoesNotReviveAGuard(t *testing.T) {
 // withData returns a script's data file, and a setup that uses it.
 func withData(t *testing.T) (write func(text string), option func(*setup)) {
 	data := filepath.Join(t.TempDir(), "data.json")
-	write = func(text string) { must(t, os.WriteFile(data, []byte(text), 0o600)) }
+	write = func(text string) { must(t, replaceFile(data, []byte(text))) }
 	write("0")
 	return write, func(with *setup) { with.settings.Data, with.settings.Record = data, 0 }
 }

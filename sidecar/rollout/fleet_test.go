@@ -2,7 +2,6 @@ package rollout_test
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -47,7 +46,7 @@ func (f *fleet) start(script string, change ...func(*setup)) *member {
 	joins := func(s *setup) {
 		s.options.ID, s.options.Peers = m.id, func() []rollout.Peer { return f.peersOf(m) }
 		s.settings.Stagger, s.settings.Data = f.stagger, filepath.Join(filepath.Dir(s.settings.File), "data.json")
-		if err := os.WriteFile(s.settings.Data, []byte("0"), 0o600); err != nil {
+		if err := replaceFile(s.settings.Data, []byte("0")); err != nil {
 			f.t.Fatal(err)
 		}
 	}
@@ -76,7 +75,7 @@ func (f *fleet) save(script string) {
 
 func (f *fleet) saveData(data int) {
 	for _, m := range f.members {
-		if err := os.WriteFile(m.with.settings.Data, fmt.Append(nil, data), 0o600); err != nil {
+		if err := replaceFile(m.with.settings.Data, fmt.Append(nil, data)); err != nil {
 			f.t.Fatal(err)
 		}
 	}

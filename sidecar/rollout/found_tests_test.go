@@ -15,7 +15,7 @@ import (
 func besides(t *testing.T) (tests string, option func(*setup)) {
 	dir := t.TempDir()
 	tests = filepath.Join(dir, "route.test.yaml")
-	must(t, os.WriteFile(tests, []byte("- { request: GET /, expect: two }\n"), 0o600))
+	must(t, replaceFile(tests, []byte("- { request: GET /, expect: two }\n")))
 	return tests, func(with *setup) {
 		with.settings.File = filepath.Join(dir, "route.js")
 		with.settings.Clusters = []cases.Cluster{{Name: "one", Backends: []string{"a:1"}}, {Name: "two", Backends: []string{"b:1"}}}
@@ -31,7 +31,7 @@ func TestTestsNextToTheScriptRefuseAChange(t *testing.T) {
 	if got := s.decides("/"); got != "two" {
 		t.Errorf("it decides %s", got)
 	}
-	must(t, os.WriteFile(tests, []byte("- { request: GET /, expect: one }\n"), 0o600))
+	must(t, replaceFile(tests, []byte("- { request: GET /, expect: one }\n")))
 	s.awaitDecision("one")
 }
 
@@ -53,7 +53,7 @@ func TestTestsThatAppearLaterGuardTheNextChange(t *testing.T) {
 	tests, option := besides(t)
 	must(t, os.Remove(tests))
 	s := open(t, always("two"), option).watched()
-	must(t, os.WriteFile(strings.TrimSuffix(tests, ".yaml")+".js", []byte("test('goes to two', () => assert.equal(route(request('GET /')), 'two'));"), 0o600))
+	must(t, replaceFile(strings.TrimSuffix(tests, ".yaml")+".js", []byte("test('goes to two', () => assert.equal(route(request('GET /')), 'two'));")))
 	s.write(always("one"))
 	s.await("it is refused", func() bool { return s.log.count("script refused") == 1 })
 	if got := s.decides("/"); got != "two" {
@@ -72,11 +72,11 @@ func TestAnEmptyListTurnsTheTestsNextToTheScriptOff(t *testing.T) {
 func TestTestsForAnotherRunnerDoNotRefuseAChange(t *testing.T) {
 	t.Parallel()
 	table, option := besides(t)
-	must(t, os.WriteFile(strings.TrimSuffix(table, ".yaml")+".js", []byte("import test from 'node:test';\ntest('x', () => {});\n"), 0o600))
+	must(t, replaceFile(strings.TrimSuffix(table, ".yaml")+".js", []byte("import test from 'node:test';\ntest('x', () => {});\n")))
 	s := open(t, always("two"), option).watched()
 	s.write(always("one"))
 	s.await("the table still refuses it", func() bool { return s.log.count("keeping "+s.Status().Version+": 1 of 1 test failed") == 1 })
-	must(t, os.WriteFile(table, []byte("- { request: GET /, expect: one }\n"), 0o600))
+	must(t, replaceFile(table, []byte("- { request: GET /, expect: one }\n")))
 	s.awaitDecision("one")
 	s.await("the log names the file", func() bool { return s.log.count(`route.test.js imports "node:test"`) > 0 })
 }

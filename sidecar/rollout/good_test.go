@@ -2,7 +2,6 @@ package rollout_test
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -227,7 +226,7 @@ func TestTheStatusCountsCallsAndFailuresOfEachVersion(t *testing.T) {
 func TestOnlyNewCodeOrAnOperatorLiftsABan(t *testing.T) {
 	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data.json")
-	write := func(text string) { must(t, os.WriteFile(data, []byte(text), 0o600)) }
+	write := func(text string) { must(t, replaceFile(data, []byte(text))) }
 	write(`{ "to": "two" }`)
 	keeps := keepsIn(t)
 	var with setup
@@ -267,7 +266,7 @@ func TestOnlyNewCodeOrAnOperatorLiftsABan(t *testing.T) {
 func TestRollbackOfDataDoesNotBanTheCode(t *testing.T) {
 	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data.json")
-	write := func(text string) { must(t, os.WriteFile(data, []byte(text), 0o600)) }
+	write := func(text string) { must(t, replaceFile(data, []byte(text))) }
 	write(`{ "to": ["one"] }`)
 	s := open(t, "function route(req, ctx) { return ctx.data.to[0]; }", func(set *setup) { set.settings.Data = data }).watched()
 	good := s.Status().Version

@@ -147,9 +147,18 @@ func (s *site) watched() *site {
 
 func (s *site) write(script string) {
 	s.t.Helper()
-	if err := os.WriteFile(s.file, []byte(script), 0o600); err != nil {
+	if err := replaceFile(s.file, []byte(script)); err != nil {
 		s.t.Fatal(err)
 	}
+}
+
+// replaceFile writes a file atomically. On a busy machine, a watcher can see a file that is written in place
+// empty for long enough to refuse it.
+func replaceFile(path string, content []byte) error {
+	if err := os.WriteFile(path+"~", content, 0o600); err != nil {
+		return err
+	}
+	return os.Rename(path+"~", path)
 }
 
 // decides returns the cluster for a path, or the outcome of a failure.

@@ -2,7 +2,6 @@ package rollout_test
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -42,7 +41,7 @@ func TestTheSamplesOfAShadowHaveNoSecrets(t *testing.T) {
 func TestAVersionThatFailsItsTestsShowsNoSecrets(t *testing.T) {
 	t.Parallel()
 	table := filepath.Join(t.TempDir(), "route.test.yaml")
-	must(t, os.WriteFile(table, []byte("- { request: GET /, expect: { cluster: one, path: /a } }"), 0o600))
+	must(t, replaceFile(table, []byte("- { request: GET /, expect: { cluster: one, path: /a } }")))
 	_, err := try(t, "function route(req, ctx) { return { cluster: 'one', path: '/' + ctx.env.API_KEY } }", withSecret, func(with *setup) {
 		with.settings.Tests, with.settings.Clusters = []string{table}, []cases.Cluster{{Name: "one", Backends: []string{"a:1"}}}
 	})

@@ -1,7 +1,6 @@
 package rollout_test
 
 import (
-	"os"
 	"path/filepath"
 	"testing"
 
@@ -13,7 +12,7 @@ import (
 func withShadow(t *testing.T, script string) (file string, option func(*setup)) {
 	t.Helper()
 	file = filepath.Join(t.TempDir(), "next.js")
-	must(t, os.WriteFile(file, []byte(script), 0o600))
+	must(t, replaceFile(file, []byte(script)))
 	return file, func(with *setup) { with.settings.Shadow = rollout.Shadowing{File: file, Sample: 1} }
 }
 
@@ -52,19 +51,19 @@ func TestAShadowRunsAndDecidesNothing(t *testing.T) {
 	}
 
 	// Results start from zero with another script; a broken one is reported.
-	must(t, os.WriteFile(file, []byte(always("two")), 0o600))
+	must(t, replaceFile(file, []byte(always("two"))))
 	second := s.awaitShadow(first)
 	if state := s.Status().Shadow; state.Moves.Compared != 0 {
 		t.Errorf("it begins with %+v", state)
 	}
-	must(t, os.WriteFile(file, []byte("function route( {"), 0o600))
+	must(t, replaceFile(file, []byte("function route( {")))
 	s.await("it is told", func() bool {
 		return s.log.count("shadow script refused, shadowing is off: next.js:1:18: SyntaxError") == 1
 	})
 	if got := s.decides("/"); got != "one" {
 		t.Errorf("it decides %s", got)
 	}
-	must(t, os.WriteFile(file, []byte(always("two")), 0o600))
+	must(t, replaceFile(file, []byte(always("two"))))
 	if again := s.awaitShadow(""); again != second {
 		t.Errorf("%s became %s", second, again)
 	}

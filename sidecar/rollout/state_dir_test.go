@@ -17,7 +17,7 @@ func TestTheStateOfTheFirstReleaseIsRead(t *testing.T) {
 	must(t, err)
 	in := func(with *setup) {
 		with.options.StateDir = t.TempDir()
-		must(t, os.WriteFile(filepath.Join(with.options.StateDir, "script.json"), saved, 0o600))
+		must(t, replaceFile(filepath.Join(with.options.StateDir, "script.json"), saved))
 	}
 	for script, about := range map[string]string{
 		"function route() { return 'two'; }": "the version that was rolled back",
@@ -33,7 +33,7 @@ func TestTheStateOfTheFirstReleaseIsRead(t *testing.T) {
 	}
 	data := filepath.Join(t.TempDir(), "data.json")
 	banned := open(t, "function route() { return 'two'; }", in).watched()
-	must(t, os.WriteFile(data, []byte("{}"), 0o600))
+	must(t, replaceFile(data, []byte("{}")))
 	banned.reload(func(with *rollout.Settings) { with.Data = data })
 	if got := banned.decides("/"); got != "one" {
 		t.Errorf("new data activates the code that was rolled back: %s", got)
@@ -49,7 +49,7 @@ func TestADamagedStateDoesNotPreventTheStart(t *testing.T) {
 	for _, text := range []string{"", "{", "null", "[]", `{"good":null,"versions":[{"version":"x"}],"bans":[null,{}]}`, `{"versions":[{"version":"x","state":"good","snapshot":{}}],"active":"x"}`} {
 		s := open(t, always("two"), func(with *setup) {
 			with.options.StateDir = t.TempDir()
-			must(t, os.WriteFile(filepath.Join(with.options.StateDir, "script.json"), []byte(text), 0o600))
+			must(t, replaceFile(filepath.Join(with.options.StateDir, "script.json"), []byte(text)))
 		})
 		if got := s.decides("/"); got != "two" {
 			t.Errorf("with the state %s it decides %s", text, got)
@@ -66,7 +66,7 @@ func TestOldStateDoesNotRenewTheWindowOfAGuard(t *testing.T) {
 	for window, fallbacks := range map[time.Duration][]string{time.Minute: nil, 100 * 365 * 24 * time.Hour: {"00746da"}} {
 		open(t, "function route( {", func(with *setup) {
 			with.options.StateDir, with.settings.Probation.Window = t.TempDir(), window
-			must(t, os.WriteFile(filepath.Join(with.options.StateDir, "script.json"), saved, 0o600))
+			must(t, replaceFile(filepath.Join(with.options.StateDir, "script.json"), saved))
 		}).expectVersions("c7af9f6", fallbacks...)
 	}
 }

@@ -1,7 +1,6 @@
 package rollout_test
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -14,7 +13,7 @@ import (
 // to the cluster two.
 func tested(t *testing.T) func(*setup) {
 	file := filepath.Join(t.TempDir(), "route.test.yaml")
-	must(t, os.WriteFile(file, []byte("- { request: GET /, expect: two }\n- { request: GET /b, expect: two }\n"), 0o600))
+	must(t, replaceFile(file, []byte("- { request: GET /, expect: two }\n- { request: GET /b, expect: two }\n")))
 	return func(with *setup) {
 		with.settings.Tests = []string{file}
 		with.settings.Clusters = []cases.Cluster{{Name: "one", Backends: []string{"a:1"}}, {Name: "two", Backends: []string{"b:1"}}}
@@ -42,9 +41,9 @@ func TestChangedTestsCreateANewVersion(t *testing.T) {
 	before := s.Status().Version
 	var at setup
 	with(&at)
-	must(t, os.WriteFile(at.settings.Tests[0], []byte("- { request: GET /, expect: two }\n"), 0o600))
+	must(t, replaceFile(at.settings.Tests[0], []byte("- { request: GET /, expect: two }\n")))
 	s.await("another version", func() bool { return s.Status().Version != before })
-	must(t, os.WriteFile(at.settings.Tests[0], []byte("- { request: GET /, expct: two }\n"), 0o600))
+	must(t, replaceFile(at.settings.Tests[0], []byte("- { request: GET /, expct: two }\n")))
 	s.await("tests that are none are refused by their line", func() bool { return s.log.count("route.test.yaml:1:21: ") == 1 })
 }
 
