@@ -15,35 +15,9 @@ import (
 	"outrider/integration/tools/program"
 )
 
-// programVariable names the built program. It is set inside the namespace.
-const programVariable = "EXAMPLES_TEST_PROGRAM"
+var binary string // path of the real program
 
-func TestMain(m *testing.M) {
-	if os.Getenv(programVariable) != "" {
-		os.Exit(m.Run())
-	}
-	if err := runInNamespace(); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-}
-
-// runInNamespace builds the program, and starts the tests again without a network.
-func runInNamespace() error {
-	folder, err := os.MkdirTemp("", "examples")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(folder)
-	binary, err := program.Build(folder)
-	if err != nil {
-		return err
-	}
-	tests := exec.Command("unshare", append([]string{"--net", "sh", "-c", `ip link set lo up && exec "$@"`, "sh"}, os.Args...)...)
-	tests.Env = append(os.Environ(), programVariable+"="+binary)
-	tests.Stdout, tests.Stderr = os.Stdout, os.Stderr
-	return tests.Run()
-}
+func TestMain(m *testing.M) { os.Exit(program.MainWithoutNetwork(m, &binary)) }
 
 // start runs a sidecar with an example until the test ends, and returns its URL.
 func start(t *testing.T, example, configuration string) string {
@@ -58,7 +32,7 @@ func start(t *testing.T, example, configuration string) string {
 	if err := os.WriteFile(filepath.Join(folder, "outrider.yaml"), []byte(configuration), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	sidecar := exec.Command(os.Getenv(programVariable), "run")
+	sidecar := exec.Command(binary, "run")
 	sidecar.Dir, sidecar.Env = folder, append(os.Environ(), "ONE_KEY=key-of-one", "TWO_KEY=key-of-two",
 		"GITHUB_WEBHOOK_SECRET="+githubSecret, "STRIPE_WEBHOOK_SECRET="+stripeSecret, "LINK_SECRET="+linkSecret)
 	run(t, sidecar, "http://"+status+"/readyz")

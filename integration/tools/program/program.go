@@ -48,6 +48,32 @@ func Build(folder string, flags ...string) (binary string, err error) {
 // Main builds the program, with optional flags for go build, sets *binary to its path, runs
 // the tests and returns their exit code.
 func Main(m *testing.M, binary *string, flags ...string) int {
+	return withProgram(binary, flags, m.Run)
+}
+
+// isolatedVariable names the built program inside the namespace of MainWithoutNetwork.
+const isolatedVariable = "TEST_PROGRAM_IN_NAMESPACE"
+
+// MainWithoutNetwork is Main for tests that run in a network namespace of their own, which has only
+// loopback. It needs root, unshare and ip.
+func MainWithoutNetwork(m *testing.M, binary *string) int {
+	if *binary = os.Getenv(isolatedVariable); *binary != "" {
+		return m.Run()
+	}
+	return withProgram(binary, nil, func() int {
+		tests := exec.Command("unshare", append([]string{"--net", "sh", "-c", `ip link set lo up && exec "$@"`, "sh"}, os.Args...)...)
+		tests.Env = append(os.Environ(), isolatedVariable+"="+*binary)
+		tests.Stdout, tests.Stderr = os.Stdout, os.Stderr
+		if err := tests.Run(); err != nil {
+			fmt.Fprintln(os.Stderr, "run the tests in a network namespace:", err)
+			return 1
+		}
+		return 0
+	})
+}
+
+// withProgram builds the program in a temporary folder, sets *binary to its path, and returns the result of run.
+func withProgram(binary *string, flags []string, run func() int) int {
 	folder, err := os.MkdirTemp("", "outrider")
 	if err != nil {
 		panic(err)
@@ -57,7 +83,7 @@ func Main(m *testing.M, binary *string, flags ...string) int {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
-	return m.Run()
+	return run()
 }
 
 // Log collects the output of a process and can be read while that runs.
