@@ -6,15 +6,15 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 )
 
-// quickly limits the sidecars' wait for a response to one second, so that a backend
+// shortTimeout limits the sidecars' wait for a response to one second, so that a backend
 // that hangs is noticed within a test.
-const quickly = `
+const shortTimeout = `
 services:
   sidecar-a: { environment: { OUTRIDER_CLUSTERS__TWO__TIMEOUTS__RESPONSE: "1s" } }
   sidecar-b: { environment: { OUTRIDER_CLUSTERS__TWO__TIMEOUTS__RESPONSE: "1s" } }
@@ -49,55 +49,25 @@ func (s *shop) everywhere(perSecond int) *load {
 // statuses, and none after a time.
 func (r record) expectFew(t *testing.T, none time.Time, statuses ...int) {
 	t.Helper()
-	failed := r.failed()
-	if len(failed) > perSidecar*len(pairs) {
+	if failed := r.failed(); len(failed) > perSidecar*len(pairs) {
 		t.Errorf("%d of %d requests failed, %d at most may", len(failed), len(r), perSidecar*len(pairs))
 	}
-	for _, a := range failed {
-		allowed := false
-		for _, status := range statuses {
-			allowed = allowed || a.err == nil && a.status == status
-		}
-		if !allowed || !a.sent.Before(none) {
+	r.expectOnlyFailures(t, none, statuses...)
+}
+
+// expectOnlyFailures expects that each request that failed was sent before a time, and got one of the statuses.
+func (r record) expectOnlyFailures(t *testing.T, before time.Time, statuses ...int) {
+	t.Helper()
+	for _, a := range r.failed() {
+		if a.err != nil || !slices.Contains(statuses, a.status) || !a.sent.Before(before) {
 			t.Error(a)
 		}
 	}
 }
 
-// The faults of app-d, which has its own network, one after the other.
-func TestABackendThatIsBroken(t *testing.T) {
-	s := openShop(t, override(t, quickly))
-	for _, story := range []struct {
-		name string
-		tell func(*testing.T, *shop)
-	}{
-		{"it is slow", slowBackend},
-		{"it answers 500", failingBackend},
-		{"its network loses packets", lossyBackend},
-		{"it is stopped", pausedBackend},
-		{"it is stopped under load", pausedUnderLoad},
-		{"it is cut off", cutOffBackend},
-		{"it comes back elsewhere", movedBackend},
-		{"it resets every third connection", resettingBackend}, // the last: each time it is out for longer
-	} {
-		if !t.Run(story.name, func(t *testing.T) {
-			s := s.in(t)
-			s.awaitAllUp()
-			story.tell(t, s)
-		}) {
-			return // what follows would begin with a broken shop
-		}
-	}
-}
-
-// in returns the same shop for a subtest.
-func (s *shop) in(t *testing.T) *shop {
-	part := *s
-	part.t = t
-	return &part
-}
-
-func slowBackend(t *testing.T, s *shop) {
+func TestSlowBackendKeepsItsShare(t *testing.T) {
+	parallel(t)
+	s := openShop(t)
 	e := s.gather()
 	l := s.everywhere(100)
 	l.awaitMore(s, 100)
@@ -116,7 +86,9 @@ func slowBackend(t *testing.T, s *shop) {
 
 // A response with an error status is passed on to the client, unless `passive` counts
 // it as a failure.
-func failingBackend(t *testing.T, s *shop) {
+func TestErrorResponsesAreForwardedAndEjectNoBackend(t *testing.T) {
+	parallel(t)
+	s := openShop(t)
 	e := s.gather()
 	l := s.everywhere(100)
 	l.awaitMore(s, 100)
@@ -139,7 +111,9 @@ func failingBackend(t *testing.T, s *shop) {
 
 // The app also closes idle connections; otherwise the sidecars would continue to use
 // those that they have.
-func resettingBackend(t *testing.T, s *shop) {
+func TestBackendThatResetsConnectionsFailsNoRequest(t *testing.T) {
+	parallel(t)
+	s := openShop(t)
 	e := s.gather()
 	l := s.everywhere(100)
 	l.awaitMore(s, 100)
@@ -152,7 +126,9 @@ func resettingBackend(t *testing.T, s *shop) {
 	report(t, "a backend resets every third connection", answers, said, 0, 0)
 }
 
-func lossyBackend(t *testing.T, s *shop) {
+func TestPacketLossFailsFewRequests(t *testing.T) {
+	parallel(t)
+	s := openShop(t, override(t, shortTimeout))
 	e := s.gather()
 	l := s.everywhere(60)
 	l.awaitMore(s, 60)
@@ -170,103 +146,9 @@ func lossyBackend(t *testing.T, s *shop) {
 	report(t, "a backend loses 20 % of the incoming packets", answers, e.account(answers), 0, back)
 }
 
-// The port is open: the kernel accepts connections, and a TCP check succeeds. Only
-// requests can show the fault: perSidecar of them fail, and those that are in flight at
-// that time.
-func pausedBackend(t *testing.T, s *shop) {
-	e := s.gather()
-	one := s.oneAtATime()
-	s.docker("pause", "app-d")
-	paused := time.Now()
-	for _, pair := range pairs {
-		s.awaitState(pair, "app-d:8080", "down")
-	}
-	away, gone := time.Since(paused), time.Now()
-	s.expectState("app-d:8080", "down")
-	l := s.everywhere(60)
-	l.awaitMore(s, 200)
-	s.docker("unpause", "app-d")
-	resumed := time.Now()
-	for _, pair := range pairs {
-		s.awaitState(pair, "app-d:8080", "up")
-	}
-	back := time.Since(resumed)
-	s.expectState("app-d:8080", "up")
-	l.awaitMore(s, 100)
-	answers := one()
-	answers.expectFew(t, gone, http.StatusGatewayTimeout)
-	meanwhile := l.stop()
-	meanwhile.expectFine(t, 300)
-	answers = append(answers, meanwhile...)
-	expectWithin(t, mended, back, "the backend is used again")
-	report(t, "a backend is paused: it accepts connections, but does not respond; one client per sidecar, response timeout 1 s", answers, e.account(answers), away, back)
-}
-
-// With many requests at a time, all that are in flight when the backend is ejected
-// fail.
-func pausedUnderLoad(t *testing.T, s *shop) {
-	e := s.gather()
-	l := s.everywhere(60)
-	l.awaitMore(s, 60)
-	s.docker("pause", "app-d")
-	paused := time.Now()
-	for _, pair := range pairs {
-		s.awaitState(pair, "app-d:8080", "down")
-	}
-	away, gone := time.Since(paused), time.Now()
-	s.expectState("app-d:8080", "down")
-	l.awaitMore(s, 200)
-	s.docker("unpause", "app-d")
-	resumed := time.Now()
-	for _, pair := range pairs {
-		s.awaitState(pair, "app-d:8080", "up")
-	}
-	back := time.Since(resumed)
-	answers := l.stop()
-	for _, a := range answers.failed() {
-		if a.err != nil || a.status != http.StatusGatewayTimeout || !a.sent.Before(gone) {
-			t.Error(a)
-		}
-	}
-	report(t, "the same with 20 requests per second through each sidecar", answers, e.account(answers), away, back)
-}
-
-// oneAtATime starts a client for each sidecar that sends one request after the other.
-// The returned function stops them and returns the results.
-func (s *shop) oneAtATime() func() record {
-	token, ended := s.adminToken(), make(chan struct{})
-	var clients sync.WaitGroup
-	var mu sync.Mutex
-	var answers record
-	for _, pair := range pairs {
-		url := s.at(pair, "/")
-		clients.Go(func() {
-			client := &http.Client{Timeout: requestTimeout, Transport: &http.Transport{}}
-			defer client.CloseIdleConnections()
-			rest := time.NewTicker(20 * time.Millisecond)
-			defer rest.Stop()
-			for {
-				a := send(client, url, token)
-				mu.Lock()
-				answers = append(answers, a)
-				mu.Unlock()
-				select {
-				case <-rest.C:
-				case <-ended:
-					return
-				}
-			}
-		})
-	}
-	stop := sync.OnceFunc(func() { close(ended); clients.Wait() })
-	s.t.Cleanup(stop)
-	return func() record {
-		stop()
-		return answers
-	}
-}
-
-func cutOffBackend(t *testing.T, s *shop) {
+func TestDisconnectedBackendIsEjectedAndReturns(t *testing.T) {
+	parallel(t)
+	s := openShop(t, override(t, shortTimeout))
 	e := s.gather()
 	l := s.everywhere(60)
 	l.awaitMore(s, 60)
@@ -288,20 +170,23 @@ func cutOffBackend(t *testing.T, s *shop) {
 	}
 	delete(s.ports, "app-d "+behave)
 	healed := time.Now()
+	l = s.everywhere(60) // if requests have ejected it, only a trial request brings it back
 	for _, pair := range pairs {
 		s.awaitState(pair, "app-d:8080", "up")
 	}
 	back := time.Since(healed)
 	s.expectState("app-d:8080", "up")
-	l = s.everywhere(60)
-	l.awaitMore(s, 60)
-	l.stop().expectFine(t, 60)
+	up := time.Now()
+	l.awaitMore(s, 120)
+	l.stop().since(up).expectFine(t, 60)
 	report(t, "a backend is disconnected from the network", answers, said, away, back)
 }
 
 // The backend's former address belongs to another container by then, which refuses
 // connections.
-func movedBackend(t *testing.T, s *shop) {
+func TestBackendThatRestartsWithAnotherAddressFailsNoRequest(t *testing.T) {
+	parallel(t)
+	s := openShop(t)
 	before := s.address("app-d")
 	e := s.gather()
 	l := s.everywhere(100)
@@ -327,6 +212,7 @@ func movedBackend(t *testing.T, s *shop) {
 // With gossip, a sidecar without requests and with rare checks also stops using a dead
 // backend.
 func TestSidecarsThatRestAreToldOfADeadBackend(t *testing.T) {
+	parallel(t)
 	text, err := os.ReadFile(filepath.Join(bench.top, "integration/deploy/compose/config/outrider.yaml"))
 	if err != nil {
 		t.Fatal(err)
@@ -336,9 +222,7 @@ func TestSidecarsThatRestAreToldOfADeadBackend(t *testing.T) {
 	s := newShop(t)
 	s.folder = t.TempDir()
 	place(t, s.folder, "outrider.yaml", seldom)
-	s.compose("up", "--detach", "--no-build")
-	s.awaitAllUp()
-	s.awaitPeers()
+	s.open()
 	e := s.gather()
 	l := s.startLoad(100, s.at("a", "/one/"))
 	l.awaitMore(s, 100)

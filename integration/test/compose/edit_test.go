@@ -9,6 +9,7 @@ import (
 )
 
 func TestAnEditOfTheMountedScriptRoutesUnderLoad(t *testing.T) {
+	parallel(t)
 	s := openShop(t)
 	l := s.startLoad(200, s.at("a", "/one/"), s.at("b", "/one/"), s.at("c", "/one/"))
 	l.awaitMore(s, 200)

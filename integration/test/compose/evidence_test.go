@@ -239,7 +239,7 @@ func (s *shop) expectState(backend, state string, of ...string) {
 
 // skips has, for each state, the beginning of the reason why such a backend is not
 // chosen.
-var skips = map[string]string{"up": "", "down": "it is down", "draining": "it is draining"}
+var skips = map[string]string{"up": "", "suspect": "it is suspect", "down": "it is down", "draining": "it is draining"}
 
 // objection returns what contradicts a state, or an empty string.
 func (s *shop) objection(pair, backend, state string) string {

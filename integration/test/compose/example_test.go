@@ -38,7 +38,7 @@ func copyExample(t *testing.T, folder string) *example {
 			text, _ := e.try(nil, "logs", "--tail", "30")
 			t.Log(text)
 		}
-		e.compose(nil, "down", "--volumes", "--timeout", "1")
+		e.compose(nil, "down", "--volumes", "--timeout", "0")
 	})
 	return e
 }
@@ -134,9 +134,11 @@ func (e *example) test(env []string, words ...string) {
 // The project of integration/examples, as a team would use it.
 func TestAProjectPassesItsTestsWithoutItsThirdParty(t *testing.T) {
 	e := newExample(t)
+	parallel(t)
 	if err := os.Remove(e.cassette()); err != nil {
 		t.Fatal(err)
 	}
+	e.write("test.yaml", "services: { sidecar: { dns: [127.0.0.1], depends_on: { payments: { condition: service_started } } } }")
 	e.test(nil, "go", "test", "-count=1", "./go")
 	recorded := e.read("outrider/cassettes/payments.har")
 	if strings.Contains(recorded, "example0key1of2the3shop") || !strings.Contains(recorded, "card_declined") {
@@ -154,6 +156,7 @@ func TestAProjectPassesItsTestsWithoutItsThirdParty(t *testing.T) {
 // The shop in a compose file without a sidecar, and the cassette that the example comes with.
 func TestInitGivesAnAppItsProxyVariablesAndCertificates(t *testing.T) {
 	e := newExample(t)
+	parallel(t)
 	e.write("compose.yaml", `services:
   shop: { image: "${SHOP_IMAGE}", read_only: true, depends_on: [redis], environment: { REDIS_ADDRESS: "redis:6379", PAYMENTS_KEY: none } }
   redis: { image: "${REDIS_IMAGE}", command: [redis-server, --save, "", --protected-mode, "no"] }`)

@@ -9,6 +9,7 @@ import (
 
 // A server may close an idle connection just when a request is on its way.
 func TestABackendThatClosesIdleConnectionsFailsNoRequest(t *testing.T) {
+	parallel(t)
 	s := openShop(t)
 	e := s.gather()
 	l := s.startLoad(200, s.at("a", "/one/"), s.at("b", "/one/"), s.at("c", "/one/"))

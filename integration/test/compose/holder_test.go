@@ -10,6 +10,7 @@ import (
 // The holder container owns the network, so that app and sidecar can restart or be
 // replaced.
 func TestRestartsStrandNobody(t *testing.T) {
+	parallel(t)
 	s := openShop(t)
 	others := s.startLoad(100, s.at("a", "/one/"), s.at("b", "/one/"), s.at("c", "/"))
 	others.awaitMore(s, 100)
@@ -29,8 +30,8 @@ func TestRestartsStrandNobody(t *testing.T) {
 		delete(s.ids, service)
 		s.awaitState("b", "app-a:8080", "up")
 	}
-	s.awaitAllUp()
 	s.awaitPeers()
+	s.awaitAllUp()
 	elsewhere.awaitMore(s, 100)
 	elsewhere.stop().expectFine(t, 200)
 

@@ -28,6 +28,7 @@ const (
 )
 
 func TestTheImageIsSmallAndDoesNotGrowUnseen(t *testing.T) {
+	parallel(t)
 	size := inspectInt(t, bench.outrider, "{{.Size}}")
 	text, err := os.ReadFile(recordFile)
 	if err != nil {
@@ -47,6 +48,7 @@ func TestTheImageIsSmallAndDoesNotGrowUnseen(t *testing.T) {
 }
 
 func TestTheImageSaysHowItIsToBeRun(t *testing.T) {
+	parallel(t)
 	var is struct {
 		Config struct {
 			User, WorkingDir string
@@ -76,6 +78,7 @@ func TestTheImageSaysHowItIsToBeRun(t *testing.T) {
 }
 
 func TestTheImageHoldsOnlyTheProgramCertificatesAndLicenses(t *testing.T) {
+	parallel(t)
 	program := fromImage(t)
 	want := []string{"/etc/ssl/certs/ca-certificates.crt", "/licenses/LICENSE", "/licenses/THIRD_PARTY_NOTICES", "/outrider"}
 	if got := slices.Sorted(maps.Keys(program)); !slices.Equal(got, want) {
@@ -107,6 +110,7 @@ func TestTheImageCanBeBuiltAgain(t *testing.T) {
 }
 
 func TestTheDemoRunsInAContainerThatMayDoNothing(t *testing.T) {
+	parallel(t)
 	name := runContainer(t, "--read-only", "--cap-drop", "ALL", "--security-opt", "no-new-privileges", "--user", "1234:1234",
 		"--publish", "127.0.0.1:0:6188", bench.outrider, "demo")
 	published, err := try("docker", "port", name, "6188/tcp")
@@ -122,6 +126,7 @@ func TestTheDemoRunsInAContainerThatMayDoNothing(t *testing.T) {
 }
 
 func TestHoldEndsAtOnceAsProcessOne(t *testing.T) {
+	parallel(t)
 	name := runContainer(t, "--read-only", bench.outrider, "hold")
 	eventually(t, "it holds", func() bool {
 		logs, err := try("docker", "logs", name)

@@ -72,49 +72,69 @@ func send(client *http.Client, url, token string) answer {
 	return a
 }
 
-// load sends requests at a fixed rate, whatever happens to earlier ones.
+// load sends requests until stop, and keeps every result.
 type load struct {
-	t     *testing.T
-	token string        // of operators
-	ended chan struct{} // closed to end it
-	done  chan struct{} // closed when it has sent its last
+	t       *testing.T
+	token   string // of operators
+	client  *http.Client
+	ended   chan struct{} // closed to end it
+	senders sync.WaitGroup
 
 	mu      sync.Mutex // guards answers
 	answers []answer
 }
 
-// startLoad sends perSecond requests a second to the urls in turn until stop, and keeps
-// every result.
-func (s *shop) startLoad(perSecond int, urls ...string) *load {
+func (s *shop) newLoad() *load {
 	s.t.Helper()
-	l := &load{t: s.t, token: s.adminToken(), ended: make(chan struct{}), done: make(chan struct{})}
-	go l.run(time.Second/time.Duration(perSecond), urls)
+	transport := &http.Transport{MaxIdleConnsPerHost: 64, IdleConnTimeout: 2 * time.Second}
+	l := &load{t: s.t, token: s.adminToken(), client: &http.Client{Timeout: requestTimeout, Transport: transport}, ended: make(chan struct{})}
 	s.t.Cleanup(func() { l.stop() })
 	return l
 }
 
-func (l *load) run(every time.Duration, urls []string) {
-	defer close(l.done)
-	transport := &http.Transport{MaxIdleConnsPerHost: 64, IdleConnTimeout: 2 * time.Second}
-	client := &http.Client{Timeout: requestTimeout, Transport: transport}
-	defer transport.CloseIdleConnections()
-	var under sync.WaitGroup
-	defer under.Wait()
-	tick := time.NewTicker(every)
-	defer tick.Stop()
-	for i := 0; ; i++ {
-		select {
-		case <-tick.C:
-		case <-l.ended:
-			return
-		}
-		under.Go(func() {
-			a := send(client, urls[i%len(urls)], l.token)
-			l.mu.Lock()
-			defer l.mu.Unlock()
-			l.answers = append(l.answers, a)
-		})
+// startLoad sends perSecond requests a second to the urls in turn, whatever happens to earlier ones.
+func (s *shop) startLoad(perSecond int, urls ...string) *load {
+	s.t.Helper()
+	l := s.newLoad()
+	l.repeat(perSecond, func(i int) {
+		l.senders.Go(func() { l.send(urls[i%len(urls)]) })
+	})
+	return l
+}
+
+// startSequentialClients starts a client for each sidecar that sends one request for cluster two
+// after the other. Together they send at most perSecond requests a second.
+func (s *shop) startSequentialClients(perSecond int) *load {
+	s.t.Helper()
+	l := s.newLoad()
+	for _, pair := range pairs {
+		url := s.at(pair, "/")
+		l.repeat(perSecond/len(pairs), func(int) { l.send(url) })
 	}
+	return l
+}
+
+// repeat starts a goroutine that calls do up to perSecond times a second, until the load ends.
+func (l *load) repeat(perSecond int, do func(i int)) {
+	l.senders.Go(func() {
+		tick := time.NewTicker(time.Second / time.Duration(perSecond))
+		defer tick.Stop()
+		for i := 0; ; i++ {
+			select {
+			case <-tick.C:
+				do(i)
+			case <-l.ended:
+				return
+			}
+		}
+	})
+}
+
+func (l *load) send(url string) {
+	a := send(l.client, url, l.token)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.answers = append(l.answers, a)
 }
 
 // soFar returns the results until now.
@@ -131,15 +151,23 @@ func (l *load) stop() record {
 	default:
 		close(l.ended)
 	}
-	<-l.done
+	l.senders.Wait()
+	l.client.CloseIdleConnections()
 	return l.soFar()
+}
+
+// count returns the number of results until now.
+func (l *load) count() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.answers)
 }
 
 // awaitMore waits for n more results.
 func (l *load) awaitMore(s *shop, n int) {
 	l.t.Helper()
-	have := len(l.soFar())
-	s.eventually(fmt.Sprintf("%d more answers", n), func() bool { return len(l.soFar()) >= have+n })
+	want := l.count() + n
+	s.eventually(fmt.Sprintf("%d more answers", n), func() bool { return l.count() >= want })
 }
 
 // record is a list of results.
@@ -150,9 +178,9 @@ func (r record) since(t time.Time) record {
 	return slices.DeleteFunc(slices.Clone(r), func(a answer) bool { return a.sent.Before(t) })
 }
 
-// until returns the requests that were sent before a time.
+// until returns the requests that had ended before a time.
 func (r record) until(t time.Time) record {
-	return slices.DeleteFunc(slices.Clone(r), func(a answer) bool { return !a.sent.Before(t) })
+	return slices.DeleteFunc(slices.Clone(r), func(a answer) bool { return !a.sent.Add(a.took).Before(t) })
 }
 
 func (r record) failed() record {

@@ -4,22 +4,19 @@ package compose_test
 
 import (
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
 
 func TestALoopOfSidecarsIsAnswered508(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "loop.yaml")
-	if err := os.WriteFile(file, []byte(`
+	parallel(t)
+	s := newShop(t, override(t, `
 services:
   sidecar-a: { environment: { OUTRIDER_CLUSTERS__TWO__BACKENDS: "pair-b:6188" } }
   sidecar-b: { environment: { OUTRIDER_CLUSTERS__TWO__BACKENDS: "pair-a:6188" } }
-`), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	s := openShop(t, file)
+`))
+	s.backends--
+	s.open()
 	for range 100 {
 		if a := ask(s.at("a", "/")); a.status != http.StatusLoopDetected || a.why == "" {
 			t.Errorf("a request that comes back is answered %v", a)

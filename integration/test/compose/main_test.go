@@ -9,11 +9,7 @@ import (
 	"os/signal"
 	"syscall"
 	"testing"
-	"time"
 )
-
-// patience limits how long a test waits for a condition.
-const patience = 30 * time.Second
 
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
@@ -40,4 +36,12 @@ func run(m *testing.M) int {
 		return 1
 	}
 	return code
+}
+
+// parallel lets a test run beside others, except in a measurement. Each has its own project, network
+// and ports.
+func parallel(t *testing.T) {
+	if !measuring() {
+		t.Parallel()
+	}
 }

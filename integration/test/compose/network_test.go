@@ -66,6 +66,8 @@ func (h hostImage) name(t *testing.T) string {
 	if named := os.Getenv(h.variable); named != "" {
 		return named
 	}
+	bench.building.Lock()
+	defer bench.building.Unlock()
 	image := fmt.Sprintf("%s%d:%s", marked, os.Getpid(), filepath.Base(h.program))
 	if runs("docker", "image", "inspect", image) {
 		return image

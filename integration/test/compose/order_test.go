@@ -10,6 +10,7 @@ import (
 
 // Only the holder must start before its pair.
 func TestTheOrderOfStartDoesNotMatter(t *testing.T) {
+	parallel(t)
 	s := openShop(t)
 	s.compose("stop", "--timeout", "1")
 	holders := []string{"pair-a", "pair-b", "pair-c"}
@@ -25,6 +26,7 @@ func TestTheOrderOfStartDoesNotMatter(t *testing.T) {
 		s.docker("start", service)
 	}
 	s.ports = map[string]string{} // others are published now
+	s.awaitPeers()
 	s.awaitAllUp()
 	for _, pair := range pairs {
 		var answers record

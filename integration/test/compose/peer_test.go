@@ -30,6 +30,7 @@ func (m matrix) of(name string) (state, why string, contested bool) {
 
 // Only the path from pair-a to app-d is broken.
 func TestWhoReachesABackendUsesItAndWhoDoesNotTurnsAway(t *testing.T) {
+	parallel(t)
 	s := openShop(t)
 	e := s.gather()
 	a := s.startLoad(60, s.at("a", "/"))
@@ -67,6 +68,8 @@ func TestWhoReachesABackendUsesItAndWhoDoesNotTurnsAway(t *testing.T) {
 }
 
 func TestAPeerThatLiesTakesNothingOutOfRotation(t *testing.T) {
+	poison := poisonImage(t)
+	parallel(t)
 	s := openShop(t)
 	e := s.gather()
 	l := s.startLoad(120, s.at("a", "/one/"), s.at("b", "/one/"), s.at("c", "/one/"), s.at("a", "/"), s.at("b", "/"), s.at("c", "/"))
@@ -76,14 +79,13 @@ func TestAPeerThatLiesTakesNothingOutOfRotation(t *testing.T) {
 		victims = append(victims, s.address(service)+":8080")
 	}
 	liar := runContainer(t, append([]string{"--network", s.network(), "--volume", s.project + "_secrets:/secrets:ro", "--user", "65532",
-		poisonImage(t), "/poison", "-key", "/secrets/gossip.key"}, victims...)...)
+		poison, "/poison", "-key", "/secrets/gossip.key"}, victims...)...)
 	s.eventually("the liar is among the peers", func() bool {
 		var known struct{ Peers []struct{ Name string } }
 		return s.inquire("a", "/peers", &known) == nil && len(known.Peers) == len(pairs)
 	})
-	began := time.Now()
-	doubted := false
-	for time.Since(began) < 6*time.Second {
+	doubted, enough := false, l.count()+6*120 // six seconds of the load
+	soon(func() bool {
 		for _, pair := range pairs {
 			var m matrix
 			if err := s.inquire(pair, "/health", &m); err != nil {
@@ -96,10 +98,11 @@ func TestAPeerThatLiesTakesNothingOutOfRotation(t *testing.T) {
 				}
 			}
 		}
-	}
+		return doubted && l.count() >= enough
+	})
 	if !doubted {
 		logs, _ := try("docker", "logs", liar)
-		t.Errorf("nobody heard the liar; it says %s", logs)
+		t.Errorf("no sidecar heard the liar; it says %s", logs)
 	}
 	answers := l.stop()
 	answers.expectFine(t, 500)

@@ -15,6 +15,7 @@ const resolveInterval = 5 * time.Second
 // containers are added or removed: a request that meets a removed one is retried on
 // another.
 func TestAScaledAppHasAShareForEachOfItsContainers(t *testing.T) {
+	parallel(t)
 	s := openShop(t)
 	e := s.gather()
 	l := s.everywhere(100)

@@ -10,11 +10,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -41,6 +43,8 @@ type shop struct {
 	ids     map[string]string // of containers, by service
 	ports   map[string]string // by service and port
 	token   string
+
+	backends int // the least number of names that a sidecar has to resolve
 }
 
 // newShop prepares a project with optional further compose files, without starting it.
@@ -50,8 +54,9 @@ func newShop(t *testing.T, files ...string) *shop {
 	s := &shop{
 		t: t, project: fmt.Sprintf("%s%d-%d", marked, os.Getpid(), bench.projects.Add(1)), scripts: t.TempDir(),
 		folder: filepath.Join(bench.top, "integration/deploy/compose/config"),
-		files:  append([]string{"docker-compose.yml", "integration/test/compose/ports.yaml"}, files...),
+		files:  append([]string{"docker-compose.yml", "integration/test/compose/override.yaml"}, files...),
 		ids:    map[string]string{}, ports: map[string]string{},
+		backends: 5, // its own app, and two in each cluster
 	}
 	rule, err := os.ReadFile(filepath.Join(bench.top, "scripts/default.js"))
 	if err != nil {
@@ -66,10 +71,22 @@ func newShop(t *testing.T, files ...string) *shop {
 func openShop(t *testing.T, files ...string) *shop {
 	t.Helper()
 	s := newShop(t, files...)
-	s.compose("up", "--detach", "--no-build")
-	s.awaitAllUp()
-	s.awaitPeers()
+	s.open()
 	return s
+}
+
+func (s *shop) open() {
+	s.t.Helper()
+	s.compose("up", "--detach", "--no-build")
+	s.awaitPeers()
+	s.awaitAllUp()
+}
+
+// in returns the same shop for a subtest.
+func (s *shop) in(t *testing.T) *shop {
+	part := *s
+	part.t = t
+	return &part
 }
 
 // openShopWithoutGossip starts a project whose sidecars do not gossip.
@@ -97,7 +114,7 @@ func (s *shop) close() {
 			s.t.Logf("sidecar-%s says:\n%s", pair, tail(s.logs("sidecar-"+pair), 30))
 		}
 	}
-	s.compose("down", "--volumes", "--timeout", "1")
+	s.compose("down", "--volumes", "--timeout", "0")
 }
 
 // composeTimeout is far longer than any compose command takes.
@@ -287,7 +304,7 @@ func (s *shop) question(pair, method, path string, words, answer any) error {
 	}
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("Authorization", "Bearer "+s.adminToken())
-	client := &http.Client{Timeout: time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
+	client := &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
 	response, err := client.Do(request)
 	if err != nil {
 		return err
@@ -319,36 +336,47 @@ func (s *shop) awaitState(pair, backend, state string) time.Time {
 	return time.Now()
 }
 
-// awaitOut waits until a sidecar does not use a backend: it is down, or has left with its name.
+// awaitOut waits until a backend has failed the checks of a sidecar, or has left with its name. An
+// ejection because of failed requests is not enough, since a trial request follows it.
 func (s *shop) awaitOut(pair, backend string) {
 	s.t.Helper()
 	s.eventually(fmt.Sprintf("sidecar-%s does not use %s", pair, backend), func() bool {
-		v, err := s.see(pair)
-		for name, is := range v.states() {
-			if strings.HasSuffix(name, " "+backend) && is != "down" {
-				return false
+		m, noMetrics := s.metrics(pair)
+		v, noStatus := s.see(pair)
+		for _, c := range v.Clusters {
+			for _, b := range c.Backends {
+				if b.Name == backend && (b.State != "down" || m.sum("outrider_backend_healthy", `backend="`+b.Address+`"`, `source="check"`) > 0) {
+					return false
+				}
 			}
 		}
-		return err == nil
+		return noMetrics == nil && noStatus == nil
 	})
 }
 
 var pairs = []string{"a", "b", "c"}
 
-// awaitAllUp waits until every sidecar is ready and sees every backend up.
+// awaitAllUp waits until all sidecars at once are ready, have resolved their backends, and see them up.
 func (s *shop) awaitAllUp() {
 	s.t.Helper()
-	for _, pair := range pairs {
-		s.eventually("all is up for sidecar-"+pair, func() bool {
-			v, err := s.see(pair)
-			for _, state := range v.states() {
-				if state != "up" {
-					return false
-				}
-			}
-			return err == nil && v.Ready
-		})
+	var last error
+	if !soon(func() bool { last = errors.Join(s.allUp("a"), s.allUp("b"), s.allUp("c")); return last == nil }) {
+		s.t.Fatalf("not within %v: %v", poll.Timeout, last)
 	}
+}
+
+// allUp returns an error unless the sidecar of a pair is ready, and has its backends up.
+func (s *shop) allUp(pair string) error {
+	s.t.Helper()
+	v, err := s.see(pair)
+	if err != nil {
+		return err
+	}
+	states := v.states()
+	if !v.Ready || len(states) < s.backends || slices.ContainsFunc(slices.Collect(maps.Values(states)), func(state string) bool { return state != "up" }) {
+		return fmt.Errorf("sidecar-%s: ready %v, backends %v", pair, v.Ready, states)
+	}
+	return nil
 }
 
 // awaitPeers waits until every sidecar knows the two others.
@@ -371,13 +399,21 @@ func (s *shop) eventually(what string, holds func() bool) {
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	if !soon(holds) {
-		t.Fatalf("not within %v: %s", patience, what)
+		t.Fatalf("not within %v: %s", poll.Timeout, what)
 	}
 }
 
-// soon tells whether something holds before patience ends.
+// soon reports whether a condition holds within poll.Timeout. It rests after a costly look, such as a
+// docker command, to leave the processors to the containers.
 func soon(holds func() bool) bool {
-	return poll.Within(patience, holds)
+	return poll.Within(poll.Timeout, func() bool {
+		began := time.Now()
+		if holds() {
+			return true
+		}
+		time.Sleep(min(3*time.Since(began), 200*time.Millisecond))
+		return false
+	})
 }
 
 func tail(text string, lines int) string {

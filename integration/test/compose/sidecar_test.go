@@ -52,6 +52,7 @@ func (s *shop) awaitWhole(started time.Time) time.Duration {
 
 // SIGKILL: it cannot tell its peers that it leaves.
 func TestASidecarThatIsKilledIsMissedByNobodyElse(t *testing.T) {
+	parallel(t)
 	s := openShop(t)
 	e := s.gather("a", "c")
 	others := s.startLoad(100, s.at("a", "/one/"), s.at("c", "/one/"), s.at("a", "/"), s.at("c", "/"))
@@ -69,15 +70,16 @@ func TestASidecarThatIsKilledIsMissedByNobodyElse(t *testing.T) {
 // Drain: the peers avoid the app next to a sidecar that is stopping, which completes the
 // requests of its own clients.
 func TestASidecarThatStopsHasItsAppSparedAndFailsNoRequestOfOthers(t *testing.T) {
+	parallel(t)
 	s := openShop(t)
 	e := s.gather("a", "c")
 	others := s.startLoad(100, s.at("a", "/one/"), s.at("c", "/one/"))
 	others.awaitMore(s, 100)
-	stopping := time.Now()
+	id, stopping := s.id("sidecar-b"), time.Now()
 	stopped := make(chan struct{})
 	go func() {
 		defer close(stopped)
-		_, _ = try("docker", "stop", "--time", "20", s.id("sidecar-b"))
+		_, _ = try("docker", "stop", "--time", "20", id)
 	}()
 	var away time.Duration
 	for _, pair := range []string{"a", "c"} {
@@ -100,6 +102,7 @@ func TestASidecarThatStopsHasItsAppSparedAndFailsNoRequestOfOthers(t *testing.T)
 
 // Requests fail while no sidecar listens, and no others.
 func TestAllSidecarsRestartAtOnce(t *testing.T) {
+	parallel(t)
 	s := openShop(t)
 	l := s.startLoad(100, s.at("a", "/one/"), s.at("b", "/one/"), s.at("c", "/one/"))
 	l.awaitMore(s, 100)
@@ -127,6 +130,7 @@ func TestAllSidecarsRestartAtOnce(t *testing.T) {
 
 // One after the other is replaced by one of a newer image.
 func TestARollingUpgradeFailsNoRequestThroughTheOthers(t *testing.T) {
+	parallel(t)
 	s := openShop(t)
 	next := bench.outrider + "-next"
 	if _, err := try("docker", "tag", bench.outrider, next); err != nil {
@@ -167,6 +171,7 @@ func (s *shop) upgrade(service, image string) {
 // The edit has passed what tests there are; the version before decides on what it
 // throws at, so no client sees the bug, and it is rolled back.
 func TestAnEditThatThrowsForFivePercentIsTakenBack(t *testing.T) {
+	parallel(t)
 	s := openShop(t)
 	var urls []string
 	for i := range 40 {
@@ -196,21 +201,19 @@ func TestAnEditThatThrowsForFivePercentIsTakenBack(t *testing.T) {
 
 // Little memory, little CPU: slower, and nothing else.
 func TestASidecarWithLittleOfEverythingFailsNothing(t *testing.T) {
+	parallel(t)
 	for name, limit := range map[string]string{
-		"64 MB of memory":  "{ mem_limit: 64m, memswap_limit: 64m }",
-		"a fifth of a CPU": "{ cpus: 0.2 }",
+		"64 MB of memory":  "mem_limit: 64m, memswap_limit: 64m",
+		"a fifth of a CPU": "cpus: 0.2",
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := openShop(t, override(t, "version: \"2.4\"\nservices:\n  sidecar-a: "+limit+"\n"))
+			parallel(t)
+			s := openShop(t, override(t, "version: \"2.4\"\nservices:\n  sidecar-a: { "+limit+", healthcheck: { interval: 2s } }\n"))
 			before := strings.Count(s.logs("sidecar-a"), " out: ") // it may have started before the apps
 			e := s.gather("a")
 			l := s.startLoad(150, s.at("a", "/one/"), s.at("a", "/"))
 			l.awaitMore(s, 900)
-			for backend, state := range s.mustSee("a").states() {
-				if state != "up" {
-					t.Errorf("%s is %s", backend, state)
-				}
-			}
+			s.awaitAllUp()
 			answers := l.stop()
 			answers.expectFine(t, 900)
 			answers.expectShares(t, len(answers)/10, "app-a", "app-b", "app-c", "app-d")
@@ -225,17 +228,9 @@ func TestASidecarWithLittleOfEverythingFailsNothing(t *testing.T) {
 	}
 }
 
-func (s *shop) mustSee(pair string) view {
-	s.t.Helper()
-	v, err := s.see(pair)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	return v
-}
-
-// asked for at an address that has become another app's.
+// Until the next lookup, requests go to an address that has become another app's.
 func TestContainersThatSwapAddressesGetNoRequestsOfEachOtherForLong(t *testing.T) {
+	parallel(t)
 	subnet := freeSubnet(t)
 	s := openShop(t, override(t, fmt.Sprintf("networks: { default: { ipam: { config: [{ subnet: %q }] } } }\n", subnet+".0/24")))
 	e := s.gather("a", "c")

@@ -6,11 +6,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
-
-	"outrider/integration/tools/poll"
 )
 
 // single is an image like that of a user: the program of the sidecar beside an app.
@@ -19,19 +16,26 @@ COPY --from=%s /outrider /outrider
 ENTRYPOINT ["/outrider", "run", "--", "/app"]
 `
 
-// runSingle starts a container of such an image, and removes it at the end of the test.
+// singleImage builds such an image, once.
+func singleImage(t *testing.T) string {
+	t.Helper()
+	bench.building.Lock()
+	defer bench.building.Unlock()
+	image := fmt.Sprintf("%s%d:single", marked, os.Getpid())
+	if runs("docker", "image", "inspect", image) {
+		return image
+	}
+	folder := t.TempDir()
+	place(t, folder, "Dockerfile", fmt.Sprintf(single, bench.app, bench.outrider))
+	if _, err := try("docker", "build", "--quiet", "--tag", image, folder); err != nil {
+		t.Fatal(err)
+	}
+	return image
+}
+
+// runSingle starts a container of that image, and removes it at the end of the test.
 func runSingle(t *testing.T, arguments ...string) (id string) {
 	t.Helper()
-	folder := t.TempDir()
-	if err := os.WriteFile(filepath.Join(folder, "Dockerfile"), fmt.Appendf(nil, single, bench.app, bench.outrider), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	built, err := try("docker", "build", "--quiet", folder)
-	if err != nil {
-		t.Fatal(err)
-	}
-	image := strings.TrimSpace(built[strings.LastIndex(strings.TrimSpace(built), "\n")+1:])
-	t.Cleanup(func() { _, _ = try("docker", "rmi", "--force", image) })
 	options := []string{"run", "--detach", "--publish", "127.0.0.1:0:6188", "--env", "OUTRIDER_APP=:8080", "--env", "TMPDIR=/dev/shm"}
 	for i, word := range arguments {
 		if word == "--" {
@@ -39,7 +43,7 @@ func runSingle(t *testing.T, arguments ...string) (id string) {
 			break
 		}
 	}
-	text, err := try("docker", append(append(options, image), arguments...)...)
+	text, err := try("docker", append(append(options, singleImage(t)), arguments...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,6 +53,7 @@ func runSingle(t *testing.T, arguments ...string) (id string) {
 }
 
 func TestAppAndSidecarShareOneContainer(t *testing.T) {
+	parallel(t)
 	id := runSingle(t, "--env", "OUTRIDER_APP__IDLE=1s", "--", "-name", "single")
 	published, err := try("docker", "port", id, "6188/tcp")
 	if err != nil {
@@ -59,12 +64,12 @@ func TestAppAndSidecarShareOneContainer(t *testing.T) {
 		text, _ := try("docker", "exec", id, "/outrider", "status")
 		return text
 	}
-	poll.Until(t, "the sidecar runs, and the app sleeps", func() bool { return strings.Contains(status(), "app asleep") })
+	eventually(t, "the sidecar runs, and the app sleeps", func() bool { return strings.Contains(status(), "app asleep") })
 	for range 2 {
 		if a := ask(url); !a.fine() || a.app != "single" {
 			t.Fatalf("the app does not wake up: %+v", a)
 		}
-		poll.Until(t, "the app sleeps again", func() bool { return strings.Contains(status(), "app asleep") })
+		eventually(t, "the app sleeps again", func() bool { return strings.Contains(status(), "app asleep") })
 	}
 	if text, err := try("docker", "stop", id); err != nil {
 		t.Errorf("%v %s", err, text)
@@ -75,8 +80,9 @@ func TestAppAndSidecarShareOneContainer(t *testing.T) {
 }
 
 func TestBesideItsAppTheSidecarPlansWithAShareOfTheMemory(t *testing.T) {
+	parallel(t)
 	id := runSingle(t, "--memory", "256m", "--")
-	poll.Until(t, "a goal of 85 % of 32 MiB in the log", func() bool {
+	eventually(t, "a goal of 85 % of 32 MiB in the log", func() bool {
 		log, _ := exec.Command("docker", "logs", id).CombinedOutput()
 		return strings.Contains(string(log), `"goal":28521240`)
 	})
@@ -84,6 +90,7 @@ func TestBesideItsAppTheSidecarPlansWithAShareOfTheMemory(t *testing.T) {
 
 // A test runner or a job ends its container, with its own exit code.
 func TestTheContainerEndsWithTheExitCodeOfTheApp(t *testing.T) {
+	parallel(t)
 	id := runSingle(t, "--", "-no-such-flag")
 	code, err := try("docker", "wait", id)
 	if err != nil || strings.TrimSpace(code) != "2" {
@@ -92,7 +99,8 @@ func TestTheContainerEndsWithTheExitCodeOfTheApp(t *testing.T) {
 }
 
 func TestTheComposeFileHasAnAppInOneContainer(t *testing.T) {
+	parallel(t)
 	s := newShop(t)
 	s.compose("--profile", "single", "up", "--detach", "--no-build", "single")
-	poll.Until(t, "the app answers", func() bool { a := ask(s.url("single", requests, "/")); return a.fine() && a.app == "single" })
+	eventually(t, "the app answers", func() bool { a := ask(s.url("single", requests, "/")); return a.fine() && a.app == "single" })
 }

@@ -8,6 +8,7 @@ import (
 )
 
 func TestPathsUnderOneGoToClusterOneAndEverythingElseToTwo(t *testing.T) {
+	parallel(t)
 	s := openShop(t)
 	for _, pair := range pairs {
 		for path, apps := range map[string][]string{
@@ -33,10 +34,12 @@ const (
 )
 
 func TestADeadBackendLeavesAndComesBackAndNoRequestFails(t *testing.T) {
+	parallel(t)
 	deadBackend(t, openShop(t), "with gossip", turnAwayTogether)
 }
 
 func TestADeadBackendLeavesAndComesBackWithoutGossip(t *testing.T) {
+	parallel(t)
 	deadBackend(t, openShopWithoutGossip(t), "without gossip", turnAwayAlone)
 }
 

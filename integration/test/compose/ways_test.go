@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -31,9 +32,11 @@ func (s *shop) call(app, target string) called {
 }
 
 func TestThreeWaysIn(t *testing.T) {
+	parallel(t)
 	s := openShop(t)
 
 	t.Run("in front: the app's port is the sidecar's, and the script is not asked", func(t *testing.T) {
+		s := s.in(t)
 		var answers record
 		for range 100 {
 			answers = append(answers, ask(s.url("pair-a", inFront, "/one/")))
@@ -43,6 +46,7 @@ func TestThreeWaysIn(t *testing.T) {
 	})
 
 	t.Run("base URL: the app calls its sidecar on loopback", func(t *testing.T) {
+		s := s.in(t)
 		shares := map[string]int{}
 		for range 100 {
 			if c := s.call("app-c", "http://127.0.0.1:6188/one/orders"); c.Status == http.StatusOK {
@@ -55,12 +59,16 @@ func TestThreeWaysIn(t *testing.T) {
 	})
 
 	t.Run("HTTP_PROXY: the app calls any name, and the script sees it as the host", func(t *testing.T) {
+		s := s.in(t)
+		one, two := []string{"app-a", "app-b"}, []string{"app-c", "app-d"}
 		s.write("default.js", `function route(req) { return req.host === 'orders.shop' ? 'one' : 'two'; }`)
-		s.eventually("the script by host is active", func() bool { return strings.Contains("app-a app-b", s.call("app-c", "http://orders.shop/").App) })
-		for target, cluster := range map[string]string{"http://orders.shop/x?y=z": "app-a app-b", "http://else.shop/x?y=z": "app-c app-d"} {
+		s.eventually("the script by host is active", func() bool {
+			return slices.Contains(one, s.call("app-c", "http://orders.shop/").App)
+		})
+		for target, cluster := range map[string][]string{"http://orders.shop/x?y=z": one, "http://else.shop/x?y=z": two} {
 			for range 100 {
 				c := s.call("app-c", target)
-				if c.Status != http.StatusOK || !strings.Contains(cluster, c.App) || !strings.Contains(c.Body, `"path": "/x?y=z"`) {
+				if c.Status != http.StatusOK || !slices.Contains(cluster, c.App) || !strings.Contains(c.Body, `"path": "/x?y=z"`) {
 					t.Errorf("%s: %+v", target, c)
 				}
 			}
@@ -68,6 +76,7 @@ func TestThreeWaysIn(t *testing.T) {
 	})
 
 	t.Run("CONNECT is told what to do instead", func(t *testing.T) {
+		s := s.in(t)
 		conn, err := net.Dial("tcp", strings.TrimPrefix(s.at("a", ""), "http://"))
 		if err != nil {
 			t.Fatal(err)

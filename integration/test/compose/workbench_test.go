@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 )
@@ -28,6 +29,7 @@ type workbench struct {
 	outrider string   // the images
 	app      string
 	projects atomic.Int64
+	building sync.Mutex // held while a test makes an image that others may need too
 }
 
 // marked is the prefix of all names that a run creates; the process ID follows it.
