@@ -253,7 +253,7 @@ func TestContainersThatSwapAddressesGetNoRequestsOfEachOtherForLong(t *testing.T
 	resolved := time.Now()
 	l.awaitMore(s, 200)
 	answers := l.stop()
-	var last time.Time
+	last := swapped
 	for _, a := range answers.from("app-d") {
 		if a.sent.After(last) {
 			last = a.sent
