@@ -15,7 +15,6 @@ import (
 	"testing"
 
 	"outrider/integration/tools/poll"
-	"outrider/integration/tools/program"
 )
 
 // container is a sidecar in a container whose kernel memory limit is enforced.
@@ -28,7 +27,7 @@ type container struct {
 // the host's network. It is removed at the end of the test, and must still run then.
 func contain(t *testing.T, backend, limits string, memory int) *container {
 	t.Helper()
-	sc := &sidecar{t: t, addr: program.FreeAddress(t), status: program.FreeAddress(t)}
+	sc := newSidecar(t)
 	_, port, _ := net.SplitHostPort(sc.addr)
 	c := &container{sc, fmt.Sprintf("outrider-wire-%d-%s", os.Getpid(), port)}
 	sc.log = c

@@ -28,6 +28,7 @@ const (
 
 // Connections without a request take little memory: all others are served.
 func TestAContainerOf64MiBServesOthersBesideTenThousandConnections(t *testing.T) {
+	t.Parallel()
 	for name, say := range map[string]string{"idle": "", "with half a head": halfHead} {
 		t.Run(name, func(t *testing.T) {
 			c := contain(t, backend(t, ok), "", small)
@@ -47,6 +48,7 @@ func TestAContainerOf64MiBServesOthersBesideTenThousandConnections(t *testing.T)
 // The requests need more memory than there is: clients beyond the limit get an error,
 // every client gets a response, and service is normal afterwards.
 func TestAContainerOf64MiBAnswersTenThousandClientsAtOnce(t *testing.T) {
+	t.Parallel()
 	for name, say := range map[string]string{
 		"that ask a backend which does not answer yet": getSlow,
 		"that ask for 1 MB and never read it":          "GET /large HTTP/1.1\r\nHost: a\r\n\r\n",

@@ -34,6 +34,8 @@ type sidecar struct {
 	status string // the address of its metrics
 	pid    int
 	log    fmt.Stringer
+
+	endTurn func() // lets the next test begin
 }
 
 // setup contains the differences between the sidecars of the tests.
@@ -42,9 +44,24 @@ type setup struct {
 	files  int    // RLIMIT_NOFILE; 0: the machine's
 }
 
+// machine is held by the test whose turn it is.
+var machine sync.Mutex
+
+// newSidecar waits for the test's turn, so a test calls it only once. An attack needs the processors and
+// the descriptors for itself, but the next one can run while a sidecar waits to return its memory.
+func newSidecar(t *testing.T) *sidecar {
+	t.Helper()
+	t.Parallel()
+	machine.Lock()
+	endTurn := sync.OnceFunc(machine.Unlock)
+	t.Cleanup(endTurn)
+	return &sidecar{t: t, addr: program.FreeAddress(t), status: program.FreeAddress(t), endTurn: endTurn}
+}
+
+// start runs a sidecar when it is the test's turn.
 func start(t *testing.T, backend string, s setup) *sidecar {
 	t.Helper()
-	sc := &sidecar{t: t, addr: program.FreeAddress(t), status: program.FreeAddress(t)}
+	sc := newSidecar(t)
 	file := filepath.Join(t.TempDir(), "outrider.yaml")
 	if err := os.WriteFile(file, sc.config(backend, s.limits), 0o600); err != nil {
 		t.Fatal(err)
@@ -233,6 +250,7 @@ func (sc *sidecar) returnTo(t *testing.T, then holding) {
 	t.Helper()
 	poll.Until(t, "the goroutines to end", func() bool { return sc.goroutines() <= then.goroutines+keptGoroutines })
 	poll.Until(t, "the descriptors to return", func() bool { return sc.files() <= then.files+keptFiles })
+	sc.endTurn()
 	poll.Until(t, "the memory to return", func() bool { return sc.rss() <= then.rss+keptMemory })
 	after := sc.rss()
 	if err := sc.get("/"); err != nil {

@@ -17,6 +17,7 @@ func TestTheAttacksOfSlowhttptestAreWithstood(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v: install it (Debian: slowhttptest)", err)
 	}
+	t.Parallel()
 	const connections, seconds = 500, 8
 	for name, attack := range map[string]string{
 		"slow heads":  "-H -i 1",

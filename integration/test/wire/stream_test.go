@@ -87,6 +87,7 @@ func framings() map[string]int64 { return map[string]int64{"with a length": larg
 
 func TestALargeBodyComesWholeInBoundedMemory(t *testing.T) {
 	want, _ := checksum(noise())
+	t.Parallel()
 	for framing, size := range framings() {
 		t.Run("downwards "+framing, func(t *testing.T) {
 			sc := streams(t, func(w http.ResponseWriter, _ *http.Request) {
@@ -199,6 +200,7 @@ func (m *metered) stalls(t *testing.T) {
 
 func TestAClientThatReadsSlowlyStallsTheBackend(t *testing.T) {
 	want, _ := checksum(noise())
+	t.Parallel()
 	for framing, size := range framings() {
 		t.Run(framing, func(t *testing.T) {
 			body := &metered{Reader: noise()}
@@ -225,6 +227,7 @@ func TestAClientThatReadsSlowlyStallsTheBackend(t *testing.T) {
 
 func TestABackendThatReadsSlowlyStallsTheClient(t *testing.T) {
 	want, _ := checksum(noise())
+	t.Parallel()
 	for framing, size := range framings() {
 		t.Run(framing, func(t *testing.T) {
 			read := make(chan struct{})
@@ -412,15 +415,16 @@ func deaf(t *testing.T) string {
 }
 
 func TestAnExpectationIsTheBackendsToMeet(t *testing.T) {
-	knowing := streams(t, func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get("Authorization") == "" {
+	t.Parallel()
+	knowing := backend(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/" && r.Header.Get("Authorization") == "" {
 			w.WriteHeader(http.StatusUnauthorized)
 			return
 		}
 		_, _ = io.Copy(w, r.Body)
 	})
 	for name, row := range map[string]struct {
-		sc        *sidecar
+		backend   string
 		allowed   bool
 		patience  time.Duration // of the client, for a 100
 		status    int
@@ -429,13 +433,13 @@ func TestAnExpectationIsTheBackendsToMeet(t *testing.T) {
 	}{
 		"it wants the body":             {knowing, true, 20 * time.Second, http.StatusOK, true, true},
 		"it refuses at once":            {knowing, false, 20 * time.Second, http.StatusUnauthorized, false, false},
-		"it does not know what that is": {start(t, deaf(t), setup{}), true, 50 * time.Millisecond, http.StatusOK, false, true},
+		"it does not know what that is": {deaf(t), true, 50 * time.Millisecond, http.StatusOK, false, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := fresh(t)
+			sc, c := start(t, row.backend, setup{}), fresh(t)
 			c.Transport.(*http.Transport).ExpectContinueTimeout = row.patience
 			body := &metered{Reader: strings.NewReader("hello")}
-			req := request(t, row.sc, body, 5)
+			req := request(t, sc, body, 5)
 			req.Header.Set("Expect", "100-continue")
 			if row.allowed {
 				req.Header.Set("Authorization", "a")
