@@ -65,6 +65,7 @@ const unreachable = `[...document.querySelectorAll('button, a[href], input, sele
 	.filter((one) => one.checkVisibility() && one.tabIndex < 0 && !one.closest('[role=grid]')).map((one) => one.outerHTML).join('\n')`
 
 func TestEveryTextHasContrastAndEveryControlAName(t *testing.T) {
+	t.Parallel()
 	all, one := newBackends(t, 2)
 	s := start(t, "shop", clusters(one, one)+"admin: { listen: ADMIN, edit: true, overrides: true }\n", tenants)
 	all[0].end()
@@ -116,6 +117,7 @@ func TestEveryTextHasContrastAndEveryControlAName(t *testing.T) {
 }
 
 func TestAChartIsReadWithTheArrowKeys(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, one), pathRoutes)
 	p := open(t, s.link())

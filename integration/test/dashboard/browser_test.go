@@ -22,9 +22,6 @@ import (
 	"outrider/integration/tools/poll"
 )
 
-// patience limits how long a test waits for an expected event; the machine may be busy.
-const patience = 30 * time.Second
-
 // page is a page in a separate browser that is not signed in.
 type page struct {
 	t   *testing.T
@@ -38,7 +35,7 @@ type page struct {
 // open starts a browser and opens an address.
 func open(t *testing.T, address string) *page {
 	t.Helper()
-	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(chromium(t)), chromedp.Flag("disable-gpu", true),
+	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(chromium(t)), chromedp.Flag("disable-gpu", true), chromedp.WSURLReadTimeout(poll.Timeout),
 		chromedp.Flag("enable-blink-features", "ComputedAccessibilityInfo")) // for computedName
 	if os.Geteuid() == 0 {
 		options = append(options, chromedp.NoSandbox) // root cannot use the sandbox
@@ -110,7 +107,7 @@ func awaitPromise(p *runtime.EvaluateParams) *runtime.EvaluateParams { return p.
 // await waits until a JavaScript expression is true.
 func (p *page) await(expression string) {
 	p.t.Helper()
-	if !poll.Within(patience, func() bool { return eval[bool](p, `!!(`+expression+`)`) }) {
+	if !poll.Within(poll.Timeout, func() bool { return eval[bool](p, `!!(`+expression+`)`) }) {
 		p.t.Fatalf("it does not come to %s; the page says\n%s\nthe browser %q", expression, eval[string](p, `document.body.innerText`), p.wrong)
 	}
 }

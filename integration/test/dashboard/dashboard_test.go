@@ -70,6 +70,7 @@ func TestEverythingIsShownOfAFewBackendsAndPeersInEverySize(t *testing.T) {
 }
 
 func TestWithoutDataThePageSaysSo(t *testing.T) {
+	t.Parallel()
 	s := start(t, "shop", "clusters:\n  one: { backends: ['nobody.invalid:80'] }\n", "")
 	p := open(t, s.link())
 	p.awaitText("#live", "live")
@@ -112,6 +113,7 @@ func TestThreeHundredBackendsAreShown(t *testing.T) {
 }
 
 func TestADeathShowsByItselfAndSaysWhoSawIt(t *testing.T) {
+	t.Parallel()
 	all, one := newBackends(t, 2)
 	_, two := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, two), pathRoutes)
@@ -146,6 +148,7 @@ func TestADeathShowsByItselfAndSaysWhoSawIt(t *testing.T) {
 const hostile = `<img src=x onerror="window.hacked=1">`
 
 func TestWhatClientsSendStaysText(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	_, two := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, two), "function route(req) {\n  return { cluster: 'one', rule: 'agent ' + req.headers.get('user-agent'), requestHeaders: { 'X-A': req.id }, on: { 503: { cluster: 'two', path: '/later' } } };\n}\n")
@@ -176,6 +179,7 @@ func TestWhatClientsSendStaysText(t *testing.T) {
 }
 
 func TestTheTapIsFilteredAndExplains(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	_, two := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, two), pathRoutes)
@@ -206,6 +210,7 @@ func TestTheTapIsFilteredAndExplains(t *testing.T) {
 }
 
 func TestAnOverrideIsAddedToTheRequestThatIsViewed(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, one)+"admin: { listen: ADMIN, overrides: true }\n", pathRoutes)
 	p := open(t, s.link())
@@ -235,6 +240,7 @@ func TestAnOverrideIsAddedToTheRequestThatIsViewed(t *testing.T) {
 }
 
 func TestAnOverrideIsAddedToTheClusterOfATCPConnection(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, one)+"admin: { listen: ADMIN, overrides: true }\n", "", func(s *sidecar) { s.tcpTo = "one" })
 	p := open(t, s.link())
@@ -275,6 +281,7 @@ func openWorkbench(t *testing.T, number func(i int) int) (*sidecar, *page) {
 }
 
 func TestTheWorkbenchChecksComparesAndCopies(t *testing.T) {
+	t.Parallel()
 	s, p := openWorkbench(t, func(i int) int { return i })
 
 	p.replace(lines("function route(req) {", "  const x = ;", "  return 'one';", "}"))
@@ -308,6 +315,7 @@ func TestTheWorkbenchChecksComparesAndCopies(t *testing.T) {
 }
 
 func TestTheWorkbenchSavesWhereThatIsAllowed(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	_, two := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, two)+"admin: { listen: ADMIN, edit: true }\n", pathRoutes)
@@ -346,6 +354,7 @@ func TestTheWorkbenchSavesWhereThatIsAllowed(t *testing.T) {
 }
 
 func TestALinkLetsInOnceAndTheTokenAlways(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, one), pathRoutes)
 	link := s.link()
@@ -385,6 +394,7 @@ func TestALinkLetsInOnceAndTheTokenAlways(t *testing.T) {
 }
 
 func TestOffLoopbackOnlyWhoIsLetInSeesAnything(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, one)+"admin: { listen: ADMIN, token_file: token }\n", pathRoutes, offLoopback)
 	p := open(t, "http://"+s.admin)
@@ -401,6 +411,7 @@ func TestOffLoopbackOnlyWhoIsLetInSeesAnything(t *testing.T) {
 }
 
 func TestTheShadowsMovesAreShown(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, one)+"script: { file: route.js, shadow: { file: next.js, sample: 100% } }\n", pathRoutes, func(s *sidecar) {
 		s.put("next.js", "function route(req) {\n  if (req.path === '/one/b') throw new Error('no');\n  return 'two';\n}\n")
@@ -421,6 +432,7 @@ func TestTheShadowsMovesAreShown(t *testing.T) {
 }
 
 func TestPagesOfOthersCanDoNothingInABrowserThatIsIn(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, one)+"admin: { listen: ADMIN, edit: true, overrides: true }\n", pathRoutes)
 	p := open(t, s.link())

@@ -3,6 +3,7 @@ package dashboard_test
 import "testing"
 
 func TestErrorOfANewScriptAndTheRefusedFileAreShown(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, one), "function route() { return 'one'; }")
 	p := open(t, s.link())

@@ -19,7 +19,7 @@ func startExample(t *testing.T, example string, one, two *httptest.Server, repla
 	if err != nil {
 		t.Fatal(err)
 	}
-	const configuration = "clusters: { one: { backends: [%q] }, two: { backends: [%q] } }\nscript: { file: route.ts, timeout: 5s }\n"
+	const configuration = "clusters: { one: { backends: [%q] }, two: { backends: [%q] } }\nscript: { file: route.ts }\n"
 	return start(t, "example", fmt.Sprintf(configuration, one.Listener.Addr(), two.Listener.Addr()), "", func(s *sidecar) {
 		s.put("route.ts", strings.NewReplacer(replacements...).Replace(string(text)))
 	})
@@ -35,6 +35,7 @@ func serveSite(t *testing.T, handler http.HandlerFunc) *httptest.Server {
 func emptyPage(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<!doctype html>") }
 
 func TestTheCORSExampleLetsOnlyItsOriginReadInABrowser(t *testing.T) {
+	t.Parallel()
 	var writes atomic.Int32
 	api := serveSite(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPut {
@@ -70,6 +71,7 @@ func TestTheCORSExampleLetsOnlyItsOriginReadInABrowser(t *testing.T) {
 }
 
 func TestTheRedirectsExampleKeepsABrowserBelowThePrefix(t *testing.T) {
+	t.Parallel()
 	show := func(name string) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/login" {

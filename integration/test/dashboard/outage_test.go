@@ -69,6 +69,7 @@ func TestAScriptThatFailsForOneTenantIsTheFirstThingOnThePage(t *testing.T) {
 }
 
 func TestABackendThatHangsIsFoundAlsoIfItsClientsGiveUp(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	_, two := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, two), pathRoutes)
@@ -87,6 +88,7 @@ func TestABackendThatHangsIsFoundAlsoIfItsClientsGiveUp(t *testing.T) {
 }
 
 func TestAPeerThatDisagreesIsNamed(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	gossip := "gossip: { listen: GOSSIP, share_loopback: true, insecure: true, join: [%s] }\n"
 	first := start(t, "shop-1", clusters(one, one)+fmt.Sprintf(gossip, ""), pathRoutes)
@@ -114,6 +116,7 @@ const useful = `function route(req) {
 `
 
 func TestWhatTheScriptDoesBesidesRoutingIsShownWhereItHappens(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	_, two := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, two), useful)
@@ -142,6 +145,7 @@ func TestWhatTheScriptDoesBesidesRoutingIsShownWhereItHappens(t *testing.T) {
 }
 
 func TestTheStateOfTheAppIsShownAtItsCluster(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	command := fmt.Sprintf("app: { command: [env, %s=1, %q], address: %q, restart: always }\n", isApp, os.Args[0], program.FreeAddress(t))
 	s := start(t, "shop", clusters(one, one)+command, "function route() { return 'app'; }\n")
@@ -155,6 +159,7 @@ func TestTheStateOfTheAppIsShownAtItsCluster(t *testing.T) {
 }
 
 func TestTheWorkbenchSaysHowManyRequestsWouldFailAndHowToGoOn(t *testing.T) {
+	t.Parallel()
 	s, p := openWorkbench(t, func(i int) int { return i / 8 })
 	next := "function route(req) {\n  if (req.path.startsWith('/one/1')) throw new Error(`it's over`);\n  return req.path.startsWith('/one/') ? 'one' : 'two';\n}\n"
 	p.replace(next)
@@ -191,7 +196,7 @@ func TestTheWorkbenchSaysHowManyRequestsWouldFailAndHowToGoOn(t *testing.T) {
 }
 
 func TestACassetteIsShownAtItsCluster(t *testing.T) {
-	t.Setenv("CI", "") // where nothing is recorded
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	recorded := strings.Replace(clusters(one, one), "one: { ", "one: { cassette: { file: one.har }, ", 1)
 	s := start(t, "shop", recorded, pathRoutes)
@@ -210,6 +215,7 @@ func TestACassetteIsShownAtItsCluster(t *testing.T) {
 }
 
 func TestAnAppThatDoesNotRunIsAProblem(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	command := fmt.Sprintf("app: { command: [sh, -c, 'exit 3'], address: %q, restart: always }\n", program.FreeAddress(t))
 	s := start(t, "shop", clusters(one, one)+command, pathRoutes)

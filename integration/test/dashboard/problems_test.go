@@ -94,6 +94,7 @@ func TestRequestsThatHangAreAProblemWhileTheyWait(t *testing.T) {
 }
 
 func TestABackendThatBecomesSlowIsAProblem(t *testing.T) {
+	t.Parallel()
 	backends, one := newBackends(t, 1)
 	_, two := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, two), pathRoutes)
@@ -115,6 +116,7 @@ func TestABackendThatBecomesSlowIsAProblem(t *testing.T) {
 }
 
 func TestTheBackendThatCausesAllErrorsIsNamed(t *testing.T) {
+	t.Parallel()
 	backends, one := newBackends(t, 3)
 	_, two := newBackends(t, 1)
 	culprit := backends[1]
@@ -136,6 +138,7 @@ func TestTheBackendThatCausesAllErrorsIsNamed(t *testing.T) {
 }
 
 func TestAClusterShowsThePercentilesOfItsOnlyBackend(t *testing.T) {
+	t.Parallel()
 	backends, one := newBackends(t, 1)
 	_, two := newBackends(t, 1)
 	only := backends[0].address
@@ -163,6 +166,7 @@ func TestAClusterShowsThePercentilesOfItsOnlyBackend(t *testing.T) {
 }
 
 func TestTheRequestThatWasClickedIsExplainedBeforeOthersWithItsID(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	_, two := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, two), pathRoutes)

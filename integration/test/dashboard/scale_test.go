@@ -106,6 +106,7 @@ func TestThePageStaysSmallWithFiveHundredClusters(t *testing.T) {
 }
 
 func TestTheHundredthViewerSeesDataAndTheFirstTooManySeesTheReason(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, one), "")
 	link := s.link()

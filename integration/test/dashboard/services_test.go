@@ -11,14 +11,15 @@ import (
 )
 
 func TestPeersAreGroupedByServiceAndARequestShowsItsHops(t *testing.T) {
-	t.Setenv("OUTRIDER_GOSSIP__SECRET", strings.Repeat("A", 43)+"=")
+	t.Parallel()
+	secret := func(s *sidecar) { s.env = []string{"OUTRIDER_GOSSIP__SECRET=" + strings.Repeat("A", 43) + "="} }
 	const gossip = "gossip: { listen: GOSSIP, join: [%s] }\n"
-	edge := start(t, "edge-1", "service: { name: edge, listen: '127.0.0.1:0', calls: [orders, stock] }\ndefault_cluster: orders\n"+fmt.Sprintf(gossip, ""), "")
+	edge := start(t, "edge-1", "service: { name: edge, listen: '127.0.0.1:0', calls: [orders, stock] }\ndefault_cluster: orders\n"+fmt.Sprintf(gossip, ""), "", secret)
 	joins := fmt.Sprintf(gossip, fmt.Sprintf("%q", edge.gossip))
 	const orders = "service: { name: orders, listen: '127.0.0.1:0' }\napp: %q\n"
-	start(t, "orders-1", fmt.Sprintf(orders, newBackend(t).address)+joins, `function route(req) { return { cluster: 'app', rule: '<img src=x>' }; }`)
-	start(t, "orders-2", fmt.Sprintf(orders, program.FreeAddress(t))+joins, "")
-	start(t, "older", fmt.Sprintf("app: %q\n", newBackend(t).address)+joins, "")
+	start(t, "orders-1", fmt.Sprintf(orders, newBackend(t).address)+joins, `function route(req) { return { cluster: 'app', rule: '<img src=x>' }; }`, secret)
+	start(t, "orders-2", fmt.Sprintf(orders, program.FreeAddress(t))+joins, "", secret)
+	start(t, "older", fmt.Sprintf("app: %q\n", newBackend(t).address)+joins, "", secret)
 
 	p := open(t, edge.link())
 	p.size(1280, "light")

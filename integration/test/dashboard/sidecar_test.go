@@ -94,8 +94,8 @@ func newBackends(t *testing.T, n int) (all []*backend, list string) {
 	return all, "[" + strings.Join(addresses, ", ") + "]"
 }
 
-// quick shortens health checks.
-const quick = "check: { type: tcp, interval: 500ms, timeout: 500ms }"
+// quick makes health checks frequent, and patient enough for a busy machine.
+const quick = "check: { type: tcp, interval: 500ms, timeout: 5s }"
 
 // sidecar is a running instance of the real program.
 type sidecar struct {
@@ -105,7 +105,8 @@ type sidecar struct {
 	address, admin string
 	listen         string // address of the admin listener
 	gossip         string
-	appFails       bool // so the exit code is not 0
+	env            []string // further variables
+	appFails       bool     // so the exit code is not 0
 	told           program.Log
 }
 
@@ -155,7 +156,9 @@ func (s *sidecar) run() {
 func (s *sidecar) command(args ...string) *exec.Cmd {
 	command := exec.Command(binary, args...)
 	command.Dir = s.folder
-	command.Env = append(os.Environ(), "XDG_RUNTIME_DIR="+s.folder)
+	// In CI, cassettes record nothing. A script may have to wait for the processor.
+	command.Env = append(os.Environ(), "XDG_RUNTIME_DIR="+s.folder, "CI=", "OUTRIDER_SCRIPT__TIMEOUT=5s")
+	command.Env = append(command.Env, s.env...)
 	return command
 }
 
@@ -206,7 +209,7 @@ func (s *sidecar) ask(path string, fields ...string) {
 		s.t.Fatal(err)
 	}
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(patience))
+	_ = conn.SetDeadline(time.Now().Add(poll.Timeout))
 	fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: shop\r\nConnection: close\r\n%s\r\n", path, strings.Join(append(fields, ""), "\r\n"))
 	var answer bytes.Buffer
 	if _, err := answer.ReadFrom(conn); err != nil || !strings.HasPrefix(answer.String(), "HTTP/1.1 ") {

@@ -9,10 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
 )
 
 func TestOnATerminalALinkIsPrintedThatLetsIn(t *testing.T) {
+	t.Parallel()
 	_, one := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, one), pathRoutes)
 	s.link()
@@ -48,7 +50,7 @@ func TestOnATerminalALinkIsPrintedThatLetsIn(t *testing.T) {
 		p := open(t, link)
 		p.awaitText("#live", "live")
 		p.await(`localStorage.getItem('outrider.key') !== null`)
-	case <-time.After(patience):
+	case <-time.After(poll.Timeout):
 		t.Fatal("no link is printed")
 	}
 }
