@@ -47,7 +47,7 @@ CONTAINER_SUITES = compose wire
 OTHER_SUITES     = backends dashboard examples outbound doctor scripts systemd http2 prometheus attach kubernetes tools chart release
 SUITES           = $(OTHER_SUITES) $(RACE_SUITES) $(CONTAINER_SUITES)
 
-.PHONY: build help install dist notices module demo setup program test test-unit test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth base-image faults picture fuzz lint soak scale balance bench simulate spread services-cost fmt
+.PHONY: build help install dist notices module demo setup program test test-unit test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth race-cache base-image faults picture fuzz lint soak scale balance bench simulate spread services-cost fmt
 
 build: ## the command, as ./outrider
 	CGO_ENABLED=0 go build -trimpath -o outrider ./sidecar
@@ -104,6 +104,10 @@ suites:
 race: ## the tests of make test with the race detector, and the proxy's scenarios on real sockets; PACKAGES
 	@integration/needs.sh cc
 	@RAPID_CHECKS=20 TEST_TRANSPORT=$(if $(filter linux,$(shell go env GOOS)),poller,net) $(RACE) -timeout 20m -p 3 -parallel 4 -skip '$(ALLOC)' $(filter-out $(if $(everything),$(OUTSIDE) $(SEQUENTIAL)),$(tested))
+
+race-cache: ## compile the tests of make race into the build cache, without linking or running them
+	@integration/needs.sh cc
+	@CGO_ENABLED=1 go list -race -test -export $(filter-out $(OUTSIDE),$(tested)) >/dev/null
 
 race-tls: ## the proxy's tests over TLS, with the race detector
 	@integration/needs.sh cc
@@ -197,7 +201,7 @@ base-image: ## the image with Go from which make compose builds
 	@test -n "$$GO_IMAGE" || integration/image.sh >/dev/null 2>&1 || true
 
 compose: base-image ## docker-compose.yml, with injected faults in real containers
-	$(SUITE) -v -timeout 30m ./integration/test/compose
+	$(SUITE) -v -parallel 3 -timeout 30m ./integration/test/compose
 
 faults: base-image ## the same on a quiet machine: check reaction times, and write docs/faults.md
 	FAULTS_REPORT=1 $(SUITE) -v -timeout 25m ./integration/test/compose
@@ -206,9 +210,10 @@ backends: ## real servers as backends
 	@integration/needs.sh apache2 nginx node postgresql python3 redis-server
 	$(SUITE) ./integration/test/backends
 
+# One attack runs at a time. Beside it, the sidecars of earlier ones return their memory.
 wire: ## the program under attack; run nothing else meanwhile
 	@integration/needs.sh docker dockerd slowhttptest
-	$(SUITE) -timeout 10m ./integration/test/wire
+	$(SUITE) -parallel 8 -timeout 10m ./integration/test/wire
 
 alloc: ## allocations per request, and growth of the work with its size, without the race detector, which adds some
 	$(TEST) -run '$(ALLOC)' ./sidecar/app
