@@ -211,7 +211,7 @@ func TestBackendThatRestartsWithAnotherAddressFailsNoRequest(t *testing.T) {
 
 // With gossip, a sidecar without requests and with rare checks also stops using a dead
 // backend.
-func TestSidecarsThatRestAreToldOfADeadBackend(t *testing.T) {
+func TestIdleSidecarsLearnOfADeadBackendByGossip(t *testing.T) {
 	parallel(t)
 	text, err := os.ReadFile(filepath.Join(bench.top, "integration/deploy/compose/config/outrider.yaml"))
 	if err != nil {

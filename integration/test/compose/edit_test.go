@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestAnEditOfTheMountedScriptRoutesUnderLoad(t *testing.T) {
+func TestEditOfTheMountedScriptTakesEffectUnderLoad(t *testing.T) {
 	parallel(t)
 	s := openShop(t)
 	l := s.startLoad(200, s.at("a", "/one/"), s.at("b", "/one/"), s.at("c", "/one/"))

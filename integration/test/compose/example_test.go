@@ -132,7 +132,7 @@ func (e *example) test(env []string, words ...string) {
 }
 
 // The project of integration/examples, as a team would use it.
-func TestAProjectPassesItsTestsWithoutItsThirdParty(t *testing.T) {
+func TestExampleProjectPassesItsTestsWithACassette(t *testing.T) {
 	e := newExample(t)
 	parallel(t)
 	if err := os.Remove(e.cassette()); err != nil {

@@ -9,7 +9,7 @@ import (
 
 // The holder container owns the network, so that app and sidecar can restart or be
 // replaced.
-func TestRestartsStrandNobody(t *testing.T) {
+func TestAppAndSidecarOfAPairRestartIndependently(t *testing.T) {
 	parallel(t)
 	s := openShop(t)
 	others := s.startLoad(100, s.at("a", "/one/"), s.at("b", "/one/"), s.at("c", "/"))

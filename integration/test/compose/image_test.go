@@ -27,7 +27,7 @@ const (
 	recordFile = "image-size"
 )
 
-func TestTheImageIsSmallAndDoesNotGrowUnseen(t *testing.T) {
+func TestImageStaysWithinItsRecordedSize(t *testing.T) {
 	parallel(t)
 	size := inspectInt(t, bench.outrider, "{{.Size}}")
 	text, err := os.ReadFile(recordFile)
@@ -47,7 +47,7 @@ func TestTheImageIsSmallAndDoesNotGrowUnseen(t *testing.T) {
 	}
 }
 
-func TestTheImageSaysHowItIsToBeRun(t *testing.T) {
+func TestImageDeclaresUserEntrypointHealthCheckAndLabels(t *testing.T) {
 	parallel(t)
 	var is struct {
 		Config struct {
@@ -87,7 +87,7 @@ func TestTheImageHoldsOnlyTheProgramCertificatesAndLicenses(t *testing.T) {
 }
 
 // The same Go version and source result in the same program, wherever it is built.
-func TestTheImageCanBeBuiltAgain(t *testing.T) {
+func TestProgramInTheImageIsReproducible(t *testing.T) {
 	inImage := fromImage(t)["/outrider"]
 	info, err := buildinfo.Read(bytes.NewReader(inImage))
 	if err != nil {
@@ -109,7 +109,7 @@ func TestTheImageCanBeBuiltAgain(t *testing.T) {
 	}
 }
 
-func TestTheDemoRunsInAContainerThatMayDoNothing(t *testing.T) {
+func TestDemoRunsInAnUnprivilegedReadOnlyContainer(t *testing.T) {
 	parallel(t)
 	name := runContainer(t, "--read-only", "--cap-drop", "ALL", "--security-opt", "no-new-privileges", "--user", "1234:1234",
 		"--publish", "127.0.0.1:0:6188", bench.outrider, "demo")
@@ -125,7 +125,7 @@ func TestTheDemoRunsInAContainerThatMayDoNothing(t *testing.T) {
 	eventually(t, "docker finds it healthy", func() bool { return inspect(t, name, "{{.State.Health.Status}}") == "healthy" })
 }
 
-func TestHoldEndsAtOnceAsProcessOne(t *testing.T) {
+func TestHoldExitsOnSIGTERMAsPID1(t *testing.T) {
 	parallel(t)
 	name := runContainer(t, "--read-only", bench.outrider, "hold")
 	eventually(t, "it holds", func() bool {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestALoopOfSidecarsIsAnswered508(t *testing.T) {
+func TestLoopOfSidecarsGets508(t *testing.T) {
 	parallel(t)
 	s := newShop(t, override(t, `
 services:

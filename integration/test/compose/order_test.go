@@ -9,7 +9,7 @@ import (
 )
 
 // Only the holder must start before its pair.
-func TestTheOrderOfStartDoesNotMatter(t *testing.T) {
+func TestContainersMayStartInAnyOrder(t *testing.T) {
 	parallel(t)
 	s := openShop(t)
 	s.compose("stop", "--timeout", "1")

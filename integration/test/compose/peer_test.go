@@ -29,7 +29,7 @@ func (m matrix) of(name string) (state, why string, contested bool) {
 }
 
 // Only the path from pair-a to app-d is broken.
-func TestWhoReachesABackendUsesItAndWhoDoesNotTurnsAway(t *testing.T) {
+func TestOnlyTheSidecarThatCannotReachABackendEjectsIt(t *testing.T) {
 	parallel(t)
 	s := openShop(t)
 	e := s.gather()
@@ -67,7 +67,7 @@ func TestWhoReachesABackendUsesItAndWhoDoesNotTurnsAway(t *testing.T) {
 	report(t, "one of three sidecars cannot reach a backend; only this one stops using it", answers, e.account(answers), away, back)
 }
 
-func TestAPeerThatLiesTakesNothingOutOfRotation(t *testing.T) {
+func TestFalseClaimsOfAPeerEjectNoBackend(t *testing.T) {
 	poison := poisonImage(t)
 	parallel(t)
 	s := openShop(t)

@@ -14,7 +14,7 @@ const resolveInterval = 5 * time.Second
 // A name may have several addresses, each of which is a backend. No request fails when
 // containers are added or removed: a request that meets a removed one is retried on
 // another.
-func TestAScaledAppHasAShareForEachOfItsContainers(t *testing.T) {
+func TestEachContainerOfAScaledAppGetsItsShare(t *testing.T) {
 	parallel(t)
 	s := openShop(t)
 	e := s.gather()

@@ -19,7 +19,7 @@ import (
 
 // The project of integration/examples/services gets its sidecars from one command, and is then operated
 // under load as docs/tutorial-services.md describes. It keeps the processors busy, so it runs alone.
-func TestServicesLoseNoRequestWhileTheyAreOperated(t *testing.T) {
+func TestServicesLoseNoRequestDuringScalingDeploymentAndKeyRotation(t *testing.T) {
 	m := newMesh(t)
 	m.compose(nil, "up", "--detach")
 	m.awaitReady(map[string]int{"front": 1, "shop": 3, "orders": 3, "stock": 3})

@@ -51,7 +51,7 @@ func (s *shop) awaitWhole(started time.Time) time.Duration {
 }
 
 // SIGKILL: it cannot tell its peers that it leaves.
-func TestASidecarThatIsKilledIsMissedByNobodyElse(t *testing.T) {
+func TestKilledSidecarFailsNoRequestThroughItsPeers(t *testing.T) {
 	parallel(t)
 	s := openShop(t)
 	e := s.gather("a", "c")
@@ -69,7 +69,7 @@ func TestASidecarThatIsKilledIsMissedByNobodyElse(t *testing.T) {
 
 // Drain: the peers avoid the app next to a sidecar that is stopping, which completes the
 // requests of its own clients.
-func TestASidecarThatStopsHasItsAppSparedAndFailsNoRequestOfOthers(t *testing.T) {
+func TestPeersAvoidTheAppOfAStoppingSidecar(t *testing.T) {
 	parallel(t)
 	s := openShop(t)
 	e := s.gather("a", "c")
@@ -101,7 +101,7 @@ func TestASidecarThatStopsHasItsAppSparedAndFailsNoRequestOfOthers(t *testing.T)
 }
 
 // Requests fail while no sidecar listens, and no others.
-func TestAllSidecarsRestartAtOnce(t *testing.T) {
+func TestRestartOfAllSidecarsFailsRequestsOnlyUntilTheyListen(t *testing.T) {
 	parallel(t)
 	s := openShop(t)
 	l := s.startLoad(100, s.at("a", "/one/"), s.at("b", "/one/"), s.at("c", "/one/"))
@@ -170,7 +170,7 @@ func (s *shop) upgrade(service, image string) {
 
 // The edit has passed what tests there are; the version before decides on what it
 // throws at, so no client sees the bug, and it is rolled back.
-func TestAnEditThatThrowsForFivePercentIsTakenBack(t *testing.T) {
+func TestScriptThatThrowsForFivePercentIsRolledBack(t *testing.T) {
 	parallel(t)
 	s := openShop(t)
 	var urls []string
@@ -200,7 +200,7 @@ func TestAnEditThatThrowsForFivePercentIsTakenBack(t *testing.T) {
 }
 
 // Little memory, little CPU: slower, and nothing else.
-func TestASidecarWithLittleOfEverythingFailsNothing(t *testing.T) {
+func TestSidecarWithTightResourceLimitsFailsNoRequest(t *testing.T) {
 	parallel(t)
 	for name, limit := range map[string]string{
 		"64 MB of memory":  "mem_limit: 64m, memswap_limit: 64m",
@@ -229,7 +229,7 @@ func TestASidecarWithLittleOfEverythingFailsNothing(t *testing.T) {
 }
 
 // Until the next lookup, requests go to an address that has become another app's.
-func TestContainersThatSwapAddressesGetNoRequestsOfEachOtherForLong(t *testing.T) {
+func TestSwappedAddressesAreCorrectedByTheNextLookup(t *testing.T) {
 	parallel(t)
 	subnet := freeSubnet(t)
 	s := openShop(t, override(t, fmt.Sprintf("networks: { default: { ipam: { config: [{ subnet: %q }] } } }\n", subnet+".0/24")))

@@ -79,7 +79,7 @@ func TestAppAndSidecarShareOneContainer(t *testing.T) {
 	}
 }
 
-func TestBesideItsAppTheSidecarPlansWithAShareOfTheMemory(t *testing.T) {
+func TestSidecarInItsAppsContainerTakesAShareOfTheMemoryLimit(t *testing.T) {
 	parallel(t)
 	id := runSingle(t, "--memory", "256m", "--")
 	eventually(t, "a goal of 85 % of 32 MiB in the log", func() bool {

@@ -33,12 +33,12 @@ const (
 	comeBack         = 5 * time.Second         // the container starts; a check
 )
 
-func TestADeadBackendLeavesAndComesBackAndNoRequestFails(t *testing.T) {
+func TestKilledBackendFailsNoRequestWithGossip(t *testing.T) {
 	parallel(t)
 	deadBackend(t, openShop(t), "with gossip", turnAwayTogether)
 }
 
-func TestADeadBackendLeavesAndComesBackWithoutGossip(t *testing.T) {
+func TestKilledBackendFailsNoRequestWithoutGossip(t *testing.T) {
 	parallel(t)
 	deadBackend(t, openShopWithoutGossip(t), "without gossip", turnAwayAlone)
 }

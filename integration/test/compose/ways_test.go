@@ -31,7 +31,7 @@ func (s *shop) call(app, target string) called {
 	return c
 }
 
-func TestThreeWaysIn(t *testing.T) {
+func TestSidecarServesAsReverseProxyBaseURLAndHTTPProxy(t *testing.T) {
 	parallel(t)
 	s := openShop(t)
 

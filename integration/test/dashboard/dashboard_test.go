@@ -39,7 +39,7 @@ func everySize(p *page, what string) {
 	}
 }
 
-func TestEverythingIsShownOfAFewBackendsAndPeersInEverySize(t *testing.T) {
+func TestAllViewsShowASmallFleetInEverySize(t *testing.T) {
 	_, one := newBackends(t, 2)
 	_, two := newBackends(t, 1)
 	gossip := "gossip: { listen: GOSSIP, share_loopback: true, insecure: true, join: [%s] }\n"
@@ -69,7 +69,7 @@ func TestEverythingIsShownOfAFewBackendsAndPeersInEverySize(t *testing.T) {
 	p.wantQuiet(first.admin)
 }
 
-func TestWithoutDataThePageSaysSo(t *testing.T) {
+func TestEveryViewHasAnEmptyState(t *testing.T) {
 	t.Parallel()
 	s := start(t, "shop", "clusters:\n  one: { backends: ['nobody.invalid:80'] }\n", "")
 	p := open(t, s.link())
@@ -112,7 +112,7 @@ func TestThreeHundredBackendsAreShown(t *testing.T) {
 	p.wantQuiet(s.admin)
 }
 
-func TestADeathShowsByItselfAndSaysWhoSawIt(t *testing.T) {
+func TestDeadBackendAppearsLiveWithItsObserver(t *testing.T) {
 	t.Parallel()
 	all, one := newBackends(t, 2)
 	_, two := newBackends(t, 1)
@@ -147,7 +147,7 @@ func TestADeathShowsByItselfAndSaysWhoSawIt(t *testing.T) {
 
 const hostile = `<img src=x onerror="window.hacked=1">`
 
-func TestWhatClientsSendStaysText(t *testing.T) {
+func TestMarkupInRequestsIsEscaped(t *testing.T) {
 	t.Parallel()
 	_, one := newBackends(t, 1)
 	_, two := newBackends(t, 1)
@@ -178,7 +178,7 @@ func TestWhatClientsSendStaysText(t *testing.T) {
 	p.wantQuiet(s.admin)
 }
 
-func TestTheTapIsFilteredAndExplains(t *testing.T) {
+func TestRequestListFiltersAndExplainsRequests(t *testing.T) {
 	t.Parallel()
 	_, one := newBackends(t, 1)
 	_, two := newBackends(t, 1)
@@ -280,7 +280,7 @@ func openWorkbench(t *testing.T, number func(i int) int) (*sidecar, *page) {
 	return s, p
 }
 
-func TestTheWorkbenchChecksComparesAndCopies(t *testing.T) {
+func TestScriptEditorValidatesComparesAndCopies(t *testing.T) {
 	t.Parallel()
 	s, p := openWorkbench(t, func(i int) int { return i })
 
@@ -314,7 +314,7 @@ func TestTheWorkbenchChecksComparesAndCopies(t *testing.T) {
 	p.wantQuiet(s.admin)
 }
 
-func TestTheWorkbenchSavesWhereThatIsAllowed(t *testing.T) {
+func TestScriptEditorSavesWithAdminEdit(t *testing.T) {
 	t.Parallel()
 	_, one := newBackends(t, 1)
 	_, two := newBackends(t, 1)
@@ -353,7 +353,7 @@ func TestTheWorkbenchSavesWhereThatIsAllowed(t *testing.T) {
 	p.await(`document.querySelector('.editor textarea').value.startsWith('// theirs')`)
 }
 
-func TestALinkLetsInOnceAndTheTokenAlways(t *testing.T) {
+func TestLinkSignsInOnceAndTheTokenAlways(t *testing.T) {
 	t.Parallel()
 	_, one := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, one), pathRoutes)
@@ -393,7 +393,7 @@ func TestALinkLetsInOnceAndTheTokenAlways(t *testing.T) {
 	second.await(`!document.querySelector('.letin').hidden`)
 }
 
-func TestOffLoopbackOnlyWhoIsLetInSeesAnything(t *testing.T) {
+func TestDashboardOffLoopbackRequiresSignIn(t *testing.T) {
 	t.Parallel()
 	_, one := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, one)+"admin: { listen: ADMIN, token_file: token }\n", pathRoutes, offLoopback)
@@ -410,7 +410,7 @@ func TestOffLoopbackOnlyWhoIsLetInSeesAnything(t *testing.T) {
 	q.wantQuiet(s.admin)
 }
 
-func TestTheShadowsMovesAreShown(t *testing.T) {
+func TestRequestsThatTheShadowScriptWouldMoveAreShown(t *testing.T) {
 	t.Parallel()
 	_, one := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, one)+"script: { file: route.js, shadow: { file: next.js, sample: 100% } }\n", pathRoutes, func(s *sidecar) {
@@ -431,7 +431,7 @@ func TestTheShadowsMovesAreShown(t *testing.T) {
 	p.wantQuiet(s.admin)
 }
 
-func TestPagesOfOthersCanDoNothingInABrowserThatIsIn(t *testing.T) {
+func TestOtherOriginsCannotUseASignedInBrowser(t *testing.T) {
 	t.Parallel()
 	_, one := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, one)+"admin: { listen: ADMIN, edit: true, overrides: true }\n", pathRoutes)

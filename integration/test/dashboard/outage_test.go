@@ -32,7 +32,7 @@ func (s *sidecar) hangUp(path string) {
 	})
 }
 
-func TestAScriptThatFailsForOneTenantIsTheFirstThingOnThePage(t *testing.T) {
+func TestScriptErrorsForOneTenantAreShownAtTheTop(t *testing.T) {
 	_, one := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, one), tenants)
 	p := open(t, s.link())
@@ -115,7 +115,7 @@ const useful = `function route(req) {
 }
 `
 
-func TestWhatTheScriptDoesBesidesRoutingIsShownWhereItHappens(t *testing.T) {
+func TestLimitsFallbacksFaultsAndMirrorsAreShownAtTheirCluster(t *testing.T) {
 	t.Parallel()
 	_, one := newBackends(t, 1)
 	_, two := newBackends(t, 1)
@@ -158,7 +158,7 @@ func TestTheStateOfTheAppIsShownAtItsCluster(t *testing.T) {
 	p.wantQuiet(s.admin)
 }
 
-func TestTheWorkbenchSaysHowManyRequestsWouldFailAndHowToGoOn(t *testing.T) {
+func TestScriptEditorPredictsFailuresAndOffersACommandAndRollback(t *testing.T) {
 	t.Parallel()
 	s, p := openWorkbench(t, func(i int) int { return i / 8 })
 	next := "function route(req) {\n  if (req.path.startsWith('/one/1')) throw new Error(`it's over`);\n  return req.path.startsWith('/one/') ? 'one' : 'two';\n}\n"

@@ -165,7 +165,7 @@ func TestAClusterShowsThePercentilesOfItsOnlyBackend(t *testing.T) {
 	p.wantQuiet(s.admin)
 }
 
-func TestTheRequestThatWasClickedIsExplainedBeforeOthersWithItsID(t *testing.T) {
+func TestClickedRequestIsExplainedFirstAmongThoseWithItsID(t *testing.T) {
 	t.Parallel()
 	_, one := newBackends(t, 1)
 	_, two := newBackends(t, 1)

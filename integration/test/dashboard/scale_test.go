@@ -105,7 +105,7 @@ func TestThePageStaysSmallWithFiveHundredClusters(t *testing.T) {
 	p.wantQuiet(s.admin)
 }
 
-func TestTheHundredthViewerSeesDataAndTheFirstTooManySeesTheReason(t *testing.T) {
+func TestViewerBeyondTheStreamLimitSeesTheReason(t *testing.T) {
 	t.Parallel()
 	_, one := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, one), "")

@@ -13,7 +13,7 @@ import (
 	"outrider/integration/tools/program"
 )
 
-func TestOnATerminalALinkIsPrintedThatLetsIn(t *testing.T) {
+func TestSignInLinkIsPrintedOnlyOnATerminal(t *testing.T) {
 	t.Parallel()
 	_, one := newBackends(t, 1)
 	s := start(t, "shop", clusters(one, one), pathRoutes)

@@ -87,7 +87,7 @@ func TestClientsThatNeverReadTakeBoundedMemory(t *testing.T) {
 	o.sawGrowthOfAtMost(60)
 }
 
-func TestAHundredThousandPipelinedRequestsPerConnectionAreAnsweredInTurn(t *testing.T) {
+func TestHundredThousandPipelinedRequestsAreServedInBoundedMemory(t *testing.T) {
 	const connections, requests = 3, 100_000
 	sc := start(t, backend(t, ok), setup{})
 	o := attacked(t, sc, func(*others) {
@@ -123,7 +123,7 @@ func pipeline(c net.Conn, n int) error {
 	return nil
 }
 
-func TestAFloodOfFieldsIsRefused(t *testing.T) {
+func TestFloodOfHeaderFieldsGets431(t *testing.T) {
 	sc := start(t, backend(t, ok), setup{})
 	o := attacked(t, sc, func(o *others) {
 		for i := 0; i < 50 || o.tooFew(); i++ {
@@ -147,7 +147,7 @@ func TestAFloodOfFieldsIsRefused(t *testing.T) {
 	o.sawGrowthOfAtMost(40)
 }
 
-func TestAStormOfResetsLeavesNothingBehind(t *testing.T) {
+func TestFloodOfResetsLeaksNoResources(t *testing.T) {
 	sc := start(t, backend(t, ok), setup{})
 	attacked(t, sc, func(o *others) {
 		for i := 0; i < 5000 || o.tooFew(); i++ {
@@ -192,7 +192,7 @@ func churn(addr string, w, n int) error {
 	return nil
 }
 
-func TestWithoutDescriptorsItWaitsAndServesAgain(t *testing.T) {
+func TestSidecarRecoversFromRunningOutOfDescriptors(t *testing.T) {
 	gate := make(chan struct{})
 	letGo := sync.OnceFunc(func() { close(gate) })
 	defer letGo() // whatever fails: the backend has to end
@@ -216,7 +216,7 @@ func TestWithoutDescriptorsItWaitsAndServesAgain(t *testing.T) {
 	}
 }
 
-func TestHalfHeadsThatHoldAllDescriptorsMakeRoomForOthers(t *testing.T) {
+func TestUnfinishedHeadsAreEvictedAtTheDescriptorLimit(t *testing.T) {
 	const files = 200
 	sc := start(t, backend(t, ok), setup{files: files})
 	attacked(t, sc, func(o *others) {
@@ -233,7 +233,7 @@ func TestHalfHeadsThatHoldAllDescriptorsMakeRoomForOthers(t *testing.T) {
 	})
 }
 
-func TestHalfHeadsThatHoldAllConnectionsMakeRoomForOthers(t *testing.T) {
+func TestUnfinishedHeadsAreEvictedAtTheConnectionLimit(t *testing.T) {
 	const limit = 2000
 	sc := start(t, backend(t, ok), setup{limits: fmt.Sprintf("connections: %d", limit)})
 	before := sc.holds()

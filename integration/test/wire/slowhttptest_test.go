@@ -12,7 +12,7 @@ import (
 )
 
 // slowhttptest is a well-known tool with four slow attacks.
-func TestTheAttacksOfSlowhttptestAreWithstood(t *testing.T) {
+func TestSidecarStaysAvailableUnderSlowhttptest(t *testing.T) {
 	tool, err := exec.LookPath("slowhttptest")
 	if err != nil {
 		t.Fatalf("%v: install it (Debian: slowhttptest)", err)

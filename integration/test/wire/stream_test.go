@@ -85,7 +85,7 @@ func echo(w http.ResponseWriter, r *http.Request) {
 
 func framings() map[string]int64 { return map[string]int64{"with a length": large, "in chunks": -1} }
 
-func TestALargeBodyComesWholeInBoundedMemory(t *testing.T) {
+func TestLargeBodyArrivesIntactInBoundedMemory(t *testing.T) {
 	want, _ := checksum(noise())
 	t.Parallel()
 	for framing, size := range framings() {
@@ -280,7 +280,7 @@ func TestAnEventArrivesBeforeTheNextIsSent(t *testing.T) {
 
 // A dialogue within one request: each side sends after it has received the other's
 // message.
-func TestAnUploadAndItsResponseTakeTurns(t *testing.T) {
+func TestRequestAndResponseBodiesStreamInFullDuplex(t *testing.T) {
 	sc := streams(t, echo)
 	out, in := io.Pipe()
 	defer in.Close()
@@ -303,7 +303,7 @@ func TestAnUploadAndItsResponseTakeTurns(t *testing.T) {
 }
 
 // An upload reaches the backend piece by piece, long before it is complete.
-func TestAClientThatSendsSlowlyIsHeardAtOnce(t *testing.T) {
+func TestSlowUploadIsForwardedWithoutBuffering(t *testing.T) {
 	heard := make(chan string, 1)
 	sc := streams(t, func(w http.ResponseWriter, r *http.Request) {
 		for lines := bufio.NewScanner(r.Body); lines.Scan(); {
@@ -331,7 +331,7 @@ func TestAClientThatSendsSlowlyIsHeardAtOnce(t *testing.T) {
 	}
 }
 
-func TestAnEarlyAnswerIsSeenByAClientThatHasMuchToSend(t *testing.T) {
+func TestEarlyResponseReachesAClientThatStillUploads(t *testing.T) {
 	sc := streams(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Length", "3")
 		w.WriteHeader(http.StatusRequestEntityTooLarge)
@@ -414,7 +414,7 @@ func deaf(t *testing.T) string {
 	return ln.Addr().String()
 }
 
-func TestAnExpectationIsTheBackendsToMeet(t *testing.T) {
+func TestBackendDecidesOnExpect100Continue(t *testing.T) {
 	t.Parallel()
 	knowing := backend(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/" && r.Header.Get("Authorization") == "" {

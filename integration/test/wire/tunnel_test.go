@@ -65,7 +65,7 @@ func TestWebSocketMessagesOfEverySizeComeBack(t *testing.T) {
 	}
 }
 
-func TestAThousandTunnelsEchoTheirOwnAndLeaveNothingBehind(t *testing.T) {
+func TestThousandWebSocketsStaySeparateAndLeakNoResources(t *testing.T) {
 	const tunnels = 1000
 	sc := start(t, backend(t, webSocketEcho), setup{})
 	tasks, idle := sc.goroutines(), sc.rss()
