@@ -40,6 +40,7 @@ OUTSIDE = $(addprefix %/integration/test/,e2e manual services systemd)
 SEQUENTIAL = $(addprefix %/,sidecar $(addprefix integration/tools/,comments module) \
 	$(addprefix scripting/,excerpt secret spelling yamltext internal/builtin internal/chars internal/jsvalue internal/rewrite internal/srcfile) \
 	$(addprefix sidecar/,cli/compose cli/terminal config http1 netaddr proxyproto internal/appenv internal/hostlist internal/match))
+raced = $(filter-out $(if $(everything),$(OUTSIDE) $(SEQUENTIAL)),$(tested))
 
 # The suites of make test-all, in groups that can run on separate machines.
 RACE_SUITES      = race race-tls portable network alloc
@@ -103,11 +104,11 @@ suites:
 # Property tests try 20 cases here, and 100 in make test.
 race: ## the tests of make test with the race detector, and the proxy's scenarios on real sockets; PACKAGES
 	@integration/needs.sh cc
-	@RAPID_CHECKS=20 TEST_TRANSPORT=$(if $(filter linux,$(shell go env GOOS)),poller,net) $(RACE) -timeout 20m -p 3 -parallel 4 -skip '$(ALLOC)' $(filter-out $(if $(everything),$(OUTSIDE) $(SEQUENTIAL)),$(tested))
+	@RAPID_CHECKS=20 TEST_TRANSPORT=$(if $(filter linux,$(shell go env GOOS)),poller,net) $(RACE) -timeout 20m -p 3 -parallel 4 -skip '$(ALLOC)' $(raced)
 
 race-cache: ## compile the tests of make race into the build cache, without linking or running them
 	@integration/needs.sh cc
-	@CGO_ENABLED=1 go list -race -test -export $(filter-out $(OUTSIDE),$(tested)) >/dev/null
+	@CGO_ENABLED=1 go list -race -test -export $(raced) >/dev/null
 
 race-tls: ## the proxy's tests over TLS, with the race detector
 	@integration/needs.sh cc
