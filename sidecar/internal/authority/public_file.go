@@ -31,11 +31,17 @@ func Publish(path string, content []byte) error {
 	return os.WriteFile(path, content, publicMode) // a file that is mounted alone cannot be replaced
 }
 
-// PublishProgram is Publish for a file that the app executes.
+// PublishProgram is Publish for a file that the app executes, in a folder of its own. Any user may execute
+// it, whatever the umask.
 func PublishProgram(path string, content []byte) error {
 	if err := Publish(path, content); err != nil {
 		return err
 	}
+	return errors.Join(makeExecutable(filepath.Dir(path)), makeExecutable(path))
+}
+
+// makeExecutable leaves a file alone that has the mode already, so it may be read-only.
+func makeExecutable(path string) error {
 	if info, err := os.Stat(path); err == nil && info.Mode().Perm() == programMode {
 		return nil
 	}
