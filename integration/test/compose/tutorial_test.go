@@ -33,6 +33,7 @@ const (
 	comeBack         = 5 * time.Second         // the container starts; a check
 )
 
+// There may be no retry: one failed check can warn all sidecars before a request meets the backend.
 func TestKilledBackendFailsNoRequestWithGossip(t *testing.T) {
 	parallel(t)
 	deadBackend(t, openShop(t), "with gossip", turnAwayTogether)
@@ -40,10 +41,11 @@ func TestKilledBackendFailsNoRequestWithGossip(t *testing.T) {
 
 func TestKilledBackendFailsNoRequestWithoutGossip(t *testing.T) {
 	parallel(t)
-	deadBackend(t, openShopWithoutGossip(t), "without gossip", turnAwayAlone)
+	said := deadBackend(t, openShopWithoutGossip(t), "without gossip", turnAwayAlone)
+	said.expectRetries(t, "connect", "cut", "stale")
 }
 
-func deadBackend(t *testing.T, s *shop, how string, turnAway time.Duration) {
+func deadBackend(t *testing.T, s *shop, how string, turnAway time.Duration) account {
 	e := s.gather()
 	l := s.startLoad(200, s.at("a", "/one/"), s.at("b", "/one/"), s.at("c", "/one/"))
 	l.awaitMore(s, 300)
@@ -71,10 +73,10 @@ func deadBackend(t *testing.T, s *shop, how string, turnAway time.Duration) {
 
 	answers := l.stop()
 	said := e.account(answers)
-	said.expectRetries(t, "connect", "cut", "stale")
 	report(t, "a backend is killed, "+how, answers, said, gone.Sub(killed), back.Sub(started))
 	answers.expectFine(t, 900)
 	answers.until(before).expectShares(t, 30, "app-a", "app-b")
 	answers.since(gone).until(started).expectShares(t, 0, "app-a")
 	answers.since(back).expectShares(t, 30, "app-a", "app-b")
+	return said
 }
