@@ -8,6 +8,12 @@ import (
 // Judge does what Supervise does at each turn, for tests that expect nothing to happen.
 func (v *Versions) Judge() { v.judge() }
 
+// AwaitChange returns when the change that is under way, if any, has ended.
+func (v *Versions) AwaitChange() {
+	v.changing.Lock()
+	defer v.changing.Unlock()
+}
+
 // Backdate moves the replacement of all earlier versions into the past.
 func (v *Versions) Backdate(by time.Duration) {
 	v.changing.Lock()

@@ -171,11 +171,14 @@ func name(d rollout.Decision) string {
 	return d.Cluster
 }
 
+// await waits for a state, and for the end of the change that has led to it: a change updates the routing,
+// the status, state_dir and the log one after the other.
 func (s *site) await(what string, is func() bool) {
 	s.t.Helper()
 	if !poll.Within(patience, is) {
 		s.t.Fatalf("not in time: %s\n%s", what, s.log)
 	}
+	s.AwaitChange()
 }
 
 func (s *site) awaitDecision(want string) {

@@ -51,7 +51,7 @@ func TestVersionThatFailsForSeveralClientsIsRolledBack(t *testing.T) {
 	}
 	s.await("the version before is back", func() bool { return s.Status().Version == before })
 	if s.log.count("rolled back, "+before+" is active again: 5 of ") != 1 {
-		t.Error("it is not told")
+		t.Errorf("the log does not report the rollback:\n%s", s.log)
 	}
 
 	// The files still contain it, and it stays out after a reload.
