@@ -57,6 +57,7 @@ func goroutinesIn(name string) int {
 // liveHeap returns the memory in use, in bytes.
 func liveHeap() uint64 {
 	runtime.GC()
+	runtime.GC() // what a sync.Pool holds survives one collection
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return m.HeapAlloc
