@@ -112,11 +112,37 @@ func (l *link) DialAddressTimeout(to memberlist.Address, timeout time.Duration) 
 	if !l.network.connected(l.self, to.Addr) {
 		return nil, errCut
 	}
-	return l.NetTransport.DialAddressTimeout(to, timeout)
+	conn, err := l.NetTransport.DialAddressTimeout(to, timeout)
+	if err != nil {
+		return nil, err
+	}
+	return &linkConn{conn, l, to.Addr}, nil
 }
 
 func (l *link) DialTimeout(to string, timeout time.Duration) (net.Conn, error) {
 	return l.DialAddressTimeout(memberlist.Address{Addr: to}, timeout)
+}
+
+// linkConn is a connection that a later cut breaks in both directions.
+type linkConn struct {
+	net.Conn
+	link *link
+	to   string
+}
+
+func (c *linkConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if !c.link.network.connected(c.link.self, c.to) {
+		return 0, errCut
+	}
+	return n, err
+}
+
+func (c *linkConn) Write(b []byte) (int, error) {
+	if !c.link.network.connected(c.link.self, c.to) {
+		return 0, errCut
+	}
+	return c.Conn.Write(b)
 }
 
 // attach returns a function that configures real sockets on the network.
