@@ -178,3 +178,21 @@ func TestTheModuleForNodeIsTyped(t *testing.T) {
 		t.Errorf("%v\n%s", err, text)
 	}
 }
+
+func TestAxiosKeepsTheTLSOptionsOfItsAgent(t *testing.T) {
+	p := newProject(t)
+	p.mock("open.axios.example", connections())
+	p.mock("closed.axios.example", connections())
+	p.cluster("open", "open.axios.example", "intercept: true")
+	p.configure(`outbound: { listen: "127.0.0.1:0", allow: [closed.axios.example] }`)
+	p.env = append(p.env, "NODE_PATH=/usr/share/nodejs")
+	const want = `closed.axios.example/path
+closed.axios.example/path
+wrong pin
+open.axios.example/path
+the sidecar has opened no tunnel to denied.node.example
+`
+	if got := p.run("node", source(t, "testdata/node/axios.cjs")); got != want {
+		t.Errorf("got:\n%swant:\n%s", got, want)
+	}
+}

@@ -8,6 +8,7 @@ declare function warn(text: string): void;
 
 interface ConnectOptions {
   host?: string;
+  hostname?: string;
   port?: number | string;
   path?: string | null;
   socket?: Socket;
@@ -23,6 +24,7 @@ interface ConnectOptions {
   protocol?: string;
   method?: string;
   headers?: Record<string, unknown>;
+  agents?: { https?: { options?: Record<string, unknown> } };
 }
 
 interface SpawnOptions {
@@ -123,6 +125,7 @@ declare module 'http' {
   const http: {
     Agent: { prototype: { createSocket: Function; getName(options?: ConnectOptions): string } };
     ClientRequest: { new (): ClientRequest; prototype: ClientRequest };
+    request: Function;
   };
   export = http;
 }
@@ -130,6 +133,10 @@ declare module 'http' {
 declare module 'http2' {
   const http2: { connect: Function };
   export = http2;
+}
+
+declare module 'https' {
+  const request: Function;
 }
 
 declare module 'net' {

@@ -3,8 +3,9 @@
 //
 // It changes no request, and sets no agent or dispatcher. It only replaces each connection that an HTTP
 // client opens by a CONNECT tunnel. A client that follows the variables itself, such as axios, connects to
-// the proxy, and is left alone. It warns of each connection that stays direct, if that leads to a cluster
-// or carries HTTP. It avoids recent syntax, because an error here would stop every program.
+// the proxy, and is left alone unless it would lose its TLS options. The module warns of each connection
+// that stays direct, if that leads to a cluster or carries HTTP. It avoids recent syntax, because an error
+// here would stop every program.
 'use strict';
 
 const crypto = require('crypto');
@@ -50,6 +51,7 @@ if (!(installed in net)) { // a nested sidecar preloads a second copy
   Object.defineProperty(net, installed, { value: true });
   watchClients();
   separatePools();
+  keepAgentsOfAxios();
   replaceConnections();
   watchSessions();
 }
@@ -104,6 +106,37 @@ function separatePools() {
   };
 }
 
+/** With a proxy, axios sends https:// calls to it in cleartext, and ignores its httpsAgent. This undoes that where it matters. */
+function keepAgentsOfAxios() {
+  http.request = new Proxy(http.request, {
+    apply(request, self, args) {
+      const options = withOwnTLS(args[0] || {});
+      return options ? require('https').request(options, ...args.slice(1)) : request.apply(self, args);
+    },
+  });
+}
+
+/**
+ * Returns the options that a request of axios would have without the proxy, if its agent has TLS options
+ * and the host is not intercepted.
+ * @param {ConnectOptions} options
+ */
+function withOwnTLS(options) {
+  const agent = options.agents && options.agents.https;
+  if (!agent || !hasTLSOptions(agent.options) || !isProxy(addressOf({ host: options.hostname, port: options.port }))) return undefined;
+  const [, host, port, path] = /^https:\/\/([^/]+?)(?::(\d+))?(\/.*)$/.exec(options.path || '') || [];
+  const target = addressOf({ host, port: port || 443 });
+  return host && !isIntercepted(target) ? { ...options, ...target, hostname: target.host, protocol: 'https:', path, agent } : undefined;
+}
+
+/**
+ * Reports whether the options of an agent choose the servers to trust, or a client certificate.
+ * @param {Record<string, unknown>} options
+ */
+function hasTLSOptions(options = {}) {
+  return options.rejectUnauthorized === false || ['ca', 'crl', 'cert', 'pfx', 'secureContext', 'checkServerIdentity'].some((name) => options[name]);
+}
+
 function replaceConnections() {
   net.Socket.prototype.connect = function connect(/** @type {any[]} */ ...args) {
     const { options, listener } = normalize(Array.isArray(args[0]) ? args[0] : args);
@@ -153,7 +186,12 @@ function proxyFor(options, proxy) {
  */
 function isRemote(options) {
   const target = addressOf(options);
-  return !options.path && target.port > 0 && !Object.values(proxies).some((proxy) => proxy && format(proxy) === format(target));
+  return !options.path && target.port > 0 && !isProxy(target);
+}
+
+/** @param {Address} target */
+function isProxy(target) {
+  return Object.values(proxies).some((proxy) => proxy && format(proxy) === format(target));
 }
 
 /** @param {Address} target */
