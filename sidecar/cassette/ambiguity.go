@@ -24,8 +24,9 @@ func (c *Cassette) checkAnswer(e *entry, series []*entry, l *lookup) {
 	r := &c.rules
 	c.checkCaller(e, series, l.caller())
 	c.checkSeries(e, series)
+	c.checkHeaders(e, series, l, "may get the response to another request")
 	switch login := r.loginOf(e); {
-	case len(login) > 0 && len(l.login()) > 0 && shared(l.login(), login) == 0:
+	case shared(login, l.login()) < len(login) && shared(l.login(), login) < len(l.login()):
 		c.warnOnce(e, "gets a response that was recorded after a different login"+remedy)
 	case len(login) > 0 && len(l.login()) == 0 && len(l.caller().fields) < len(e.fields):
 		c.warnOnce(e, "is sent without a login, but gets a response that was recorded after one"+remedy)
@@ -42,6 +43,36 @@ func (c *Cassette) checkAnswer(e *entry, series []*entry, l *lookup) {
 		c.warnOnce(e, "was recorded with a credential from a response, and is now sent with another value in its place; "+
 			`if that value is not a secret, add "!NAME" to redact and record again; if the app knows it beforehand, put it in a variable of redact_env`)
 	}
+}
+
+// checkHeaders warns if a request differs from e in a header that is not compared, and agrees in it with an
+// entry that has another response. Random values and times agree with none. The caller holds mu.
+func (c *Cassette) checkHeaders(e *entry, series []*entry, l *lookup, consequence string) {
+	if len(series) == 1 || !e.numbered {
+		return
+	}
+	for _, f := range slices.Concat(l.request.Header, e.header) {
+		sent, recorded := valueOf(l.request.Header, f.Name), valueOf(e.header, f.Name)
+		if sent == recorded || !c.rules.maySelect(f.Name) || len(redact.Placeholders(sent+recorded)) > 0 {
+			continue
+		}
+		fits := func(other *entry) bool {
+			return other.numbered && other.answer != e.answer && valueOf(other.header, f.Name) == sent
+		}
+		if slices.ContainsFunc(series, fits) {
+			c.warnOnce(e, fmt.Sprintf("%s, because it was recorded with different values of %s, which is not compared; "+
+				"if that header selects the response, write match: [%s, %s%[2]s]; otherwise add it to ignore",
+				consequence, printable(f.Name), strings.Join(c.rules.parts, ", "), HeaderPart))
+			return
+		}
+	}
+}
+
+// maySelect reports false for the headers that only describe the client's library or cache, and for those
+// that cannot be compared.
+func (r *rules) maySelect(name string) bool {
+	ofClient := []string{"user-agent", "accept-encoding", "if-none-match", "if-modified-since"}
+	return !slices.Contains(ofClient, strings.ToLower(name)) && !r.names.Ignores(name) && !r.isCredential(name)
 }
 
 // checkCaller warns if an entry answers different callers in this run. The caller holds mu.

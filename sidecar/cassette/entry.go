@@ -28,6 +28,7 @@ type entry struct {
 	pattern  []string // the compared text around credentials that stand for any value; nil without any
 	carries  []int    // numbers of the placeholders among those credentials
 	traits   []string // see question.traits
+	header   []Field  // of the request; nil unless the entry is numbered
 
 	caller            // empty in an export; in version 1 only keys
 	numbered    bool  // its placeholders have numbers, as since version 2
@@ -61,6 +62,9 @@ func (r *rules) newEntry(text []byte, own bool) *entry {
 	e.foreign = !stored.own && hostOf(string(stored.Request.URL)) != hostOf(r.origin)
 	e.numbered, e.varies, e.cached = stored.Version > 0, stored.Varies == "true", request.cachedVersion()
 	r.index(e, request)
+	if e.numbered {
+		e.header = request.Header
+	}
 	sent := flatten(request.Target, request.Header, request.Body)
 	carried := redact.Placeholders(sent)
 	if len(carried) > 0 {

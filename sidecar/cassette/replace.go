@@ -22,6 +22,7 @@ func (c *Cassette) replaceEarlier(e *entry, l *lookup) {
 	for i, old := range earlier {
 		if i == 0 || !c.rules.vault.IsCarried(old.issues) {
 			c.replaced[old] = true
+			c.checkHeaders(old, earlier, l, "may have replaced the recording of another request")
 		}
 	}
 	c.arrange()
