@@ -14,12 +14,13 @@ import (
 //nolint:gochecknoglobals // immutable tables
 var (
 	// These are compared with names as [Fold] returns them.
-	wholeNames = []string{"auth", "pwd", "pass", "pin", "otp", "sig", "cvc", "cvv"}
+	wholeNames = []string{"auth", "xauth", "pwd", "pass", "pin", "otp", "sig", "cvc", "cvv"}
 	queryNames = []string{"key", "appid"} // only in URLs, where they are API keys
 	endings    = []string{
 		"token", "secret", "password", "passwd", "passphrase", "apikey", "accesskey", "accesskeyid", "secretkey", "privatekey", "subscriptionkey",
 		"authkey", "accountkey", "appkey", "signingkey", "authorization", "credential", "credentials", "sessionid", "signature", "assertion",
-		"jwt", "samlresponse", "codeverifier", "totp", "secretstring", "secretbinary",
+		"jwt", "samlresponse", "codeverifier", "totp", "secretstring", "secretbinary", "applicationkey", "functionskey",
+		"passwordconfirmation", "passwordconfirm", "password1", "password2",
 	}
 	harmlessEndings = []string{"pagetoken", "nexttoken", "continuationtoken", "paginationtoken", "synctoken", "cursortoken"}
 	cookieParts     = []string{"sess", "sid", "auth", "token", "jwt", "csrf", "xsrf", "login", "remember"}

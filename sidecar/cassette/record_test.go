@@ -169,3 +169,16 @@ func TestAWholeEventStreamIsKeptInPlaceOfOneThatAnotherTestLeft(t *testing.T) {
 		w.expect(t)
 	}
 }
+
+func TestRepeatedPasswordsAndKeysInCommonHeadersAreNotWritten(t *testing.T) {
+	t.Parallel()
+	c := open(t, Options{})
+	r := post("/users", "application/x-www-form-urlencoded", "user[password_confirmation]=swordfish&passwordConfirm=swordfish&password1=swordfish&password2=swordfish")
+	for _, name := range []string{"X-Auth", "DD-Application-Key", "X-Functions-Key"} {
+		r = with(r, name, "swordfish")
+	}
+	record(t, c, r, "created")
+	if n := strings.Count(contentOf(t, c), "swordfish"); n > 0 {
+		t.Errorf("the file has the secret %d times", n)
+	}
+}
