@@ -348,6 +348,15 @@ func TestUnknownRequestsAndOtherProtocolsAreRefusedWithTheReason(t *testing.T) {
 	}
 }
 
+func TestACassetteDeclinesAnUpgradeToTLS(t *testing.T) {
+	t.Parallel()
+	s := newSidecar(t, recordedIn(t, har(t), cassette.Play))
+	got := s.exchange(t, "GET / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: TLS/1.2\r\n\r\n")
+	if !strings.Contains(got.body, "GET / is not in the cassette") {
+		t.Errorf("the request was not looked up: %s", got.body)
+	}
+}
+
 // A recorded response that somebody has edited cannot inject a second one.
 func TestAnInvalidRecordedResponseIsA502(t *testing.T) {
 	t.Parallel()

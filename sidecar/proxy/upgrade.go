@@ -15,18 +15,26 @@ func (x *routed) forwardedUpgrade() []byte {
 		return nil
 	}
 	offered := x.offeredUpgrades()
+	if x.policy.Cassette != nil && offers(offered, "tls/") { // optional (RFC 2817), and a default of Apache HttpClient 5.4
+		return nil
+	}
 	if x.policy.AnyUpgrade {
 		return offered
 	}
-	if x.req.Body().Kind != http1.None {
+	if x.req.Body().Kind != http1.None || offers(offered, "h2c") {
 		return nil
 	}
-	for token := range http1.Tokens(offered) {
-		if bytes.HasPrefix(bytes.ToLower(token), []byte("h2c")) {
-			return nil
+	return offered
+}
+
+// offers reports whether a protocol in a list begins with a prefix, which is in lower case.
+func offers(list []byte, prefix string) bool {
+	for token := range http1.Tokens(list) {
+		if bytes.HasPrefix(bytes.ToLower(token), []byte(prefix)) {
+			return true
 		}
 	}
-	return offered
+	return false
 }
 
 // offeredUpgrades returns the protocols of all Upgrade fields as one list. It allocates
