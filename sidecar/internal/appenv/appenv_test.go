@@ -74,6 +74,18 @@ func TestAnEntryThatHidesAClusterIsReported(t *testing.T) {
 	}
 }
 
+func TestAJavaExceptionThatHidesAClusterIsReported(t *testing.T) {
+	c := &config.Config{Clusters: []config.Cluster{
+		{Name: "near", Backends: []config.Backend{{Host: "127.0.0.1", Port: 8001}}},
+		{Name: "pay", Backends: []config.Backend{{Host: "api.pay.example", Port: 443}}},
+	}}
+	for patterns, want := range map[string]int{"localhost|127.*|[::1]": 0, "pay.example": 0, "a|*.PAY.example": 1, "api.*": 1, "pay": 1} {
+		if got := Warnings(c, []string{"JAVA_TOOL_OPTIONS=-Dhttp.nonProxyHosts=" + patterns}); len(got) != want {
+			t.Errorf("%q: %q", patterns, got)
+		}
+	}
+}
+
 func TestTheNameOfAServiceHidesNoDomain(t *testing.T) {
 	c := &config.Config{Service: &config.Service{Calls: []config.Call{
 		{Name: "ai", Address: "127.61.0.2:80"}, {Name: "shop", Address: "shop:81"}, {Name: "io"},

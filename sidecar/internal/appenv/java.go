@@ -1,11 +1,15 @@
 package appenv
 
 import (
+	"fmt"
 	"net"
 	"net/netip"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
+
+	"outrider/sidecar/config"
 )
 
 // javaVariable holds options for every JVM. Java ignores the proxy variables.
@@ -40,7 +44,6 @@ func appendOptions(environment []string, name, more string) string {
 }
 
 func proxyOptions(s Settings, direct []string) string {
-	before := Lookup(s.Before, javaVariable)
 	host, port, _ := net.SplitHostPort(s.Proxy)
 	options := "-Dhttps.proxyHost=" + host + " -Dhttps.proxyPort=" + port
 	if s.HTTP {
@@ -50,14 +53,34 @@ func proxyOptions(s Settings, direct []string) string {
 	for _, entry := range direct {
 		patterns = append(patterns, javaPatterns(entry)...)
 	}
-	for _, own := range javaExceptions.FindAllStringSubmatch(before, -1) {
-		for pattern := range strings.SplitSeq(own[1], "|") {
-			if pattern != "" && !slices.Contains(patterns, pattern) {
-				patterns = append(patterns, pattern)
-			}
+	for _, pattern := range ownJavaPatterns(s.Before) {
+		if pattern != "" && !slices.Contains(patterns, pattern) {
+			patterns = append(patterns, pattern)
 		}
 	}
 	return options + " -Dhttp.nonProxyHosts=" + strings.Join(patterns, "|")
+}
+
+// ownJavaPatterns returns the entries of http.nonProxyHosts in an environment.
+func ownJavaPatterns(environment []string) (patterns []string) {
+	for _, own := range javaExceptions.FindAllStringSubmatch(Lookup(environment, javaVariable), -1) {
+		patterns = append(patterns, strings.Split(own[1], "|")...)
+	}
+	return patterns
+}
+
+// hiddenFromJava returns a warning if such an entry covers a cluster, except on loopback; else "".
+func hiddenFromJava(c config.Cluster, before []string) string {
+	for _, pattern := range ownJavaPatterns(before) {
+		covers := func(host string) bool {
+			matched, _ := path.Match(strings.ToLower(pattern), host) // an invalid pattern covers nothing
+			return matched && !config.IsLoopback(host)
+		}
+		if covers(c.Name) || slices.ContainsFunc(c.Backends, func(b config.Backend) bool { return covers(b.Host) }) {
+			return fmt.Sprintf("http.nonProxyHosts in %s contains %q, so Java's calls to cluster %s bypass the sidecar; remove the entry", javaVariable, pattern, c.Name)
+		}
+	}
+	return ""
 }
 
 // javaPatterns translates an entry of no_proxy. Java has no notation for networks and ports.

@@ -120,7 +120,7 @@ func hiddenByUser(c config.Cluster, before []string) string {
 	if entry := hiding(own, c); entry != "" {
 		return fmt.Sprintf("no_proxy contains %q, so the app's calls to cluster %s bypass the sidecar; remove the entry", entry, c.Name)
 	}
-	return ""
+	return hiddenFromJava(c, before)
 }
 
 func hiddenOnLoopback(c config.Cluster) string {
