@@ -63,6 +63,9 @@ func checkEntry(node any) {
 // wrong value if that is the first to name it, so the function's own checkpoint names it before.
 func argumentsOf(f *ast.FunctionLiteral) (used []ast.Expression) {
 	srcfile.Walk(f.Body, func(node any) bool {
+		if short, ok := node.(*ast.PropertyShort); ok {
+			node = &short.Name
+		}
 		if id, ok := node.(*ast.Identifier); ok && id.Name == "arguments" {
 			used = []ast.Expression{&ast.Identifier{Name: id.Name, Idx: f.Idx0()}}
 		}
@@ -144,10 +147,7 @@ func isSpread[N ast.Node](n N) bool {
 // isNumber reports whether an expression is evidently a number, so that adding it cannot double a string.
 func isNumber(e ast.Expression) bool {
 	if binary, ok := e.(*ast.BinaryExpression); ok {
-		return slices.Contains([]token.Token{
-			token.MINUS, token.MULTIPLY, token.SLASH, token.REMAINDER, token.AND, token.OR, token.EXCLUSIVE_OR,
-			token.SHIFT_LEFT, token.SHIFT_RIGHT, token.UNSIGNED_SHIFT_RIGHT,
-		}, binary.Operator)
+		return isBitwise(binary.Operator) || slices.Contains([]token.Token{token.MINUS, token.MULTIPLY, token.SLASH, token.REMAINDER}, binary.Operator)
 	}
 	_, ok := e.(*ast.NumberLiteral)
 	return ok

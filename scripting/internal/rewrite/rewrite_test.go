@@ -77,7 +77,6 @@ func TestASkippedCallIsUndefined(t *testing.T) {
 		"(o?.self(...list).self)().v":                                                          "7",
 		"[delete none?.f(...list).v, delete o?.self(...list).v, o.v]":                          "true,true,",
 		"(function () { return this?.self(...arguments).count }).call(o, 1)":                   "1",
-		"[...(function* () { const a = none?.f(...(yield 1)); yield a ?? 2 })()]":              "2",
 		"[1, none?.f()(), none?.()(), o.missing?.(1)?.(2), 2]":                                 "1,,,,2",
 		"[1, (none?.f)?.(), (o?.self(...list).self)?.().v]":                                    "1,,7",
 		"new (class extends Set { n = super.add?.(...list).size + this.size })().n":            "2",

@@ -2,7 +2,6 @@ package rewrite
 
 import (
 	"github.com/dop251/goja/ast"
-	"github.com/dop251/goja/token"
 	"github.com/dop251/goja/unistring"
 )
 
@@ -61,14 +60,8 @@ func unchain(chain *ast.OptionalChain, names map[ast.Expression][]string) {
 	isCallee := false
 	for link := &chain.Expression; link != nil; link = previousLink(*link) {
 		if optional, ok := (*link).(*ast.Optional); ok && !isCallee {
-			at, before := optional.Idx0(), &ast.OptionalChain{Expression: optional.Expression}
-			*link = call(Hold, at)
+			before := splitChain(chain, link)
 			names[*link] = names[optional]
-			chain.Expression = &ast.ConditionalExpression{
-				Test:       &ast.BinaryExpression{Operator: token.EQUAL, Left: call(Hold, at, before), Right: &ast.NullLiteral{Idx: at}, Comparison: true},
-				Consequent: &ast.UnaryExpression{Operator: token.VOID, Idx: at, Operand: &ast.NullLiteral{Idx: at}},
-				Alternate:  &ast.OptionalChain{Expression: chain.Expression},
-			}
 			unchain(before, names)
 			return
 		}
