@@ -1,8 +1,11 @@
 package builtin
 
 import (
+	"bytes"
+	"encoding/json"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/dop251/goja"
 
@@ -31,7 +34,8 @@ func (r *Realm) limitJSON() {
 			outer := current
 			defer func() { current = outer }()
 			current = r.newStringifier(call.Argument(1))
-			return original(goja.FunctionCall{This: call.This, Arguments: []goja.Value{call.Argument(0), replacer, call.Argument(2)}})
+			current.indent = r.indentOf(call.Argument(2))
+			return current.indented(original(goja.FunctionCall{This: call.This, Arguments: []goja.Value{call.Argument(0), replacer}}))
 		}
 	})
 }
@@ -42,9 +46,10 @@ type stringifier struct {
 	realm    *Realm
 	replacer goja.Callable // of the script; nil if there is none
 	keys     []string      // the script's list of properties; nil if there is none
+	indent   string        // for each level
 
-	open        []goja.Value // the objects that are being written, the outermost first
-	nodes, text int
+	open                 []goja.Value // the objects that are being written, the outermost first
+	nodes, text, indents int
 }
 
 func (r *Realm) newStringifier(replacer goja.Value) *stringifier {
@@ -63,6 +68,30 @@ func (r *Realm) newStringifier(replacer goja.Value) *stringifier {
 		}
 	}
 	return s
+}
+
+// indentOf returns the text by which the third argument of JSON.stringify indents a level.
+func (r *Realm) indentOf(space goja.Value) string {
+	const widest = 10
+	object, boxed := space.(*goja.Object)
+	switch {
+	case goja.IsNumber(space) || boxed && object.ClassName() == "Number":
+		return strings.Repeat(" ", int(min(max(space.ToInteger(), 0), widest)))
+	case goja.IsString(space) || boxed && object.ClassName() == "String":
+		text := r.asText(space)
+		return text.Substring(0, min(text.Length(), widest)).String()
+	}
+	return ""
+}
+
+// indented indents the result. The engine would add a level after each empty object, without a limit.
+func (s *stringifier) indented(compact goja.Value) goja.Value {
+	if s.indent == "" || goja.IsUndefined(compact) {
+		return compact
+	}
+	var b bytes.Buffer
+	jsvalue.Must(json.Indent(&b, []byte(compact.String()), "", s.indent))
+	return s.realm.Text(b.String())
 }
 
 // listedKey returns the property that an element of a list of properties names, if it names one.
@@ -91,6 +120,8 @@ func (s *stringifier) replace(call goja.FunctionCall) goja.Value {
 	s.text += int(textLength(value))
 	r.checkSize(float64(s.nodes), maxNodes, "the number of values in JSON.stringify()")
 	r.checkSize(float64(s.text), maxText, "the text of JSON.stringify()")
+	s.indents += len(s.indent) * len(s.open)
+	r.checkSize(float64(s.indents), maxBuffer, "the indentation of JSON.stringify()")
 	object, ok := value.(*goja.Object)
 	if !ok {
 		return value

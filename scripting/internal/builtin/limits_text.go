@@ -1,10 +1,12 @@
 package builtin
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/dop251/goja"
 
+	"outrider/scripting/internal/chars"
 	"outrider/scripting/internal/jsvalue"
 )
 
@@ -30,39 +32,56 @@ func (r *Realm) limitStrings() {
 		}
 		return float64(size)
 	})
-	replace := func(text goja.String, args []goja.Value) float64 {
-		if len(args) < 2 {
-			return 0
+	r.limitString(proto, "replace", func(text goja.String, args []goja.Value) float64 {
+		pattern, ok := args[0].(*goja.Object)
+		return r.replacedSize(text, args, func() bool { return ok && pattern.Get("global") == r.jsTrue })
+	})
+	regexp := r.Global("RegExp")
+	r.limitString(proto, "replaceAll", func(text goja.String, args []goja.Value) float64 {
+		if pattern, ok := args[0].(*goja.Object); ok && jsvalue.IsNothing(pattern.GetSymbol(goja.SymReplace)) {
+			args[0] = r.asText(pattern)
 		}
-		if jsvalue.IsFunction(args[1]) {
-			r.limitCallback(&args[1], float64(text.Length()))
-			return 0
+		// In a text beyond ASCII, the engine would go on finding the empty string after the end.
+		if goja.IsString(args[0]) && textLength(args[0]) == 0 && !chars.IsASCII(text.String()) {
+			args[0] = jsvalue.MustValue(r.JS.New(regexp, args[0], r.Text("g")))
+			r.host.Backtrack()
 		}
-		args[1] = r.asText(args[1])
-		return float64(text.Length()) * float64(args[1].(goja.String).Length()) / (maxReplaced / maxText)
-	}
-	r.limitString(proto, "replace", replace)
-	r.limitString(proto, "replaceAll", replace)
-	r.before(proto, "replaceAll", r.checkContexts)
-	r.before(proto, "replace", func(call goja.FunctionCall) {
-		if pattern, ok := call.Argument(0).(*goja.Object); ok && contextsIn(call.Argument(1)) > 0 && pattern.Get("global") == r.jsTrue {
-			r.checkContexts(call)
-		}
+		return r.replacedSize(text, args, func() bool { return true })
 	})
 }
 
-// checkContexts limits a replacement of all matches by the text before or after each.
-func (r *Realm) checkContexts(call goja.FunctionCall) {
-	length := textLength(call.This)
-	r.checkSize(length*length/2*contextsIn(call.Argument(1)), maxJoined, "the text of a replacement with $` or $'")
-}
-
-func contextsIn(replacement goja.Value) float64 {
-	text, ok := replacement.(goja.String)
-	if !ok {
+// replacedSize prepares the arguments of replace or replaceAll, and estimates what they add on the scale of
+// maxText. isGlobal reports whether all matches are replaced.
+func (r *Realm) replacedSize(text goja.String, args []goja.Value, isGlobal func() bool) float64 {
+	if len(args) < 2 {
 		return 0
 	}
-	return float64(strings.Count(text.String(), "$`") + strings.Count(text.String(), "$'"))
+	length := float64(text.Length())
+	if jsvalue.IsFunction(args[1]) {
+		r.limitCallback(&args[1], length)
+		return 0
+	}
+	args[1] = r.asText(args[1])
+	if contexts := contextsIn(args[1].String()); contexts > 0 && isGlobal() {
+		r.checkSize(length*length/2*contexts, maxJoined, "the text of a replacement with $` or $'")
+	}
+	size := length * textLength(args[1])
+	if size > maxReplaced { // too much if every character matches, so look more closely
+		r.host.Long()
+		matches := length
+		if !isGlobal() {
+			matches = 1
+		} else if goja.IsString(args[0]) && chars.IsASCII(args[0].String()) {
+			matches = float64(strings.Count(text.String(), args[0].String()))
+		}
+		size = matches*textLength(args[1]) + length*float64(strings.Count(args[1].String(), "$"))
+	}
+	return size / (maxReplaced / maxText)
+}
+
+// contextsIn counts the patterns that insert the text before or after a match.
+func contextsIn(replacement string) float64 {
+	return float64(strings.Count(replacement, "$`") + strings.Count(replacement, "$'"))
 }
 
 func (r *Realm) limitString(proto *goja.Object, name string, size func(text goja.String, args []goja.Value) float64) {
@@ -72,7 +91,8 @@ func (r *Realm) limitString(proto *goja.Object, name string, size func(text goja
 			if jsvalue.IsNothing(call.This) || len(call.Arguments) == 0 {
 				return original(call)
 			}
-			call.This = r.asText(call.This)
+			r.host.Poll()
+			call.This, call.Arguments = r.asText(call.This), slices.Clone(call.Arguments) // see before
 			r.checkSize(size(call.This.(goja.String), call.Arguments), maxText, what)
 			return original(call)
 		}
@@ -126,6 +146,21 @@ func (r *Realm) limitRaw() {
 				size += textLength(value)
 			}
 			r.checkSize(size, maxJoined, "the text of String.raw()")
+		}
+	})
+}
+
+// limitErrorText limits the recursion for an error that is its own message. The engine does not count those
+// calls, and Go ends a process whose stack overflows.
+func (r *Realm) limitErrorText() {
+	depth := 0.0
+	r.wrap(r.Prototype("Error"), "toString", func(original jsvalue.Native) jsvalue.Native {
+		return func(call goja.FunctionCall) goja.Value {
+			depth++
+			defer func() { depth-- }()
+			r.host.Poll()
+			r.checkSize(depth, chars.MaxNesting, "the nesting of errors")
+			return original(call)
 		}
 	})
 }
