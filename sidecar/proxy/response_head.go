@@ -120,8 +120,8 @@ func (x *forwarding) headLimit() time.Duration {
 
 // headWait limits the time from the end of a request to the end of the final response head.
 type headWait struct {
-	due      time.Duration // on the loop's clock; 0 before the first wait
-	extended bool
+	began, due time.Duration // on the loop's clock; 0 before the first wait
+	extended   bool
 }
 
 // left returns the rest of limit, which begins with the first call. When that is over it grants one
@@ -129,11 +129,19 @@ type headWait struct {
 func (w *headWait) left(limit, now time.Duration) time.Duration {
 	switch {
 	case w.due == 0:
-		w.due = now + limit
+		w.began, w.due = now, now+limit
 	case now >= w.due && !w.extended:
 		w.due, w.extended = now+stream.Tick, true
 	}
 	return w.due - now
+}
+
+// elapsed returns the time since the first wait; 0 if there was none.
+func (w *headWait) elapsed(now time.Duration) time.Duration {
+	if w.due == 0 {
+		return 0
+	}
+	return now - w.began
 }
 
 // halfCloseLimit returns how long a response may take to begin after the client has sent
