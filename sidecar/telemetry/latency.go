@@ -33,34 +33,40 @@ func sum(counts []uint64) (all uint64) {
 // each backend. Quantiles cannot be averaged, but histograms can be added: so the figures of a cluster
 // always agree with those of its backends.
 type latencies struct {
-	byAddress sync.Map // string to []atomic.Uint32; "" is for requests without a backend
+	byAddress sync.Map // string to *backendSecond; "" is for requests without a backend
+}
+
+// A backendSecond counts the requests of one backend since the last second.
+type backendSecond struct {
+	counts []atomic.Uint32 // by bucket
+	failed atomic.Uint32   // of these
 }
 
 // all iterates over the backends and their histograms.
-func (l *latencies) all() iter.Seq2[string, []atomic.Uint32] {
-	return func(yield func(string, []atomic.Uint32) bool) {
-		l.byAddress.Range(func(address, counts any) bool { return yield(address.(string), counts.([]atomic.Uint32)) })
+func (l *latencies) all() iter.Seq2[string, *backendSecond] {
+	return func(yield func(string, *backendSecond) bool) {
+		l.byAddress.Range(func(address, b any) bool { return yield(address.(string), b.(*backendSecond)) })
 	}
 }
 
 // of returns the histogram of a backend. Only its first request allocates.
-func (l *latencies) of(address string, on *scale) []atomic.Uint32 {
-	counts, found := l.byAddress.Load(address)
+func (l *latencies) of(address string, on *scale) *backendSecond {
+	b, found := l.byAddress.Load(address)
 	if !found {
-		counts, _ = l.byAddress.LoadOrStore(address, make([]atomic.Uint32, on.buckets()))
+		b, _ = l.byAddress.LoadOrStore(address, &backendSecond{counts: make([]atomic.Uint32, on.buckets())})
 	}
-	return counts.([]atomic.Uint32)
+	return b.(*backendSecond)
 }
 
 // collectLatencies moves the counts of the second that ends to the windows, and returns them merged. It
 // forgets backends that have had no request in the whole history.
 func (p *clusterHistory) collectLatencies(l *latencies, on *scale, serial uint64) (merged []uint64) {
-	for address, counts := range l.all() {
+	for address, b := range l.all() {
 		w := p.latencies[address]
 		if w == nil {
 			w = &latencyWindow{counts: make([]uint64, on.buckets())}
 			p.latencies[address] = w
-		} else if len(w.queue) == 0 && isEmpty(counts) {
+		} else if len(w.queue) == 0 && isEmpty(b.counts) {
 			l.byAddress.Delete(address)
 			delete(p.latencies, address)
 			continue
@@ -68,7 +74,8 @@ func (p *clusterHistory) collectLatencies(l *latencies, on *scale, serial uint64
 		if merged == nil {
 			merged = make([]uint64, on.buckets())
 		}
-		w.advance(serial, counts, merged)
+		w.advance(serial, b.counts, merged)
+		w.advanceFailures(serial, b.failed.Swap(0))
 	}
 	return merged
 }
@@ -86,6 +93,9 @@ func isEmpty(counts []atomic.Uint32) bool {
 type latencyWindow struct {
 	counts []uint64      // the sum of queue
 	queue  []bucketCount // oldest first
+
+	failed   uint64        // the sum of failures
+	failures []bucketCount // like queue, without buckets
 
 	slowdown Slowdown // zero unless the backend is slow now
 	lastSlow uint64   // number of the last second in which it was; 0: none
@@ -112,5 +122,17 @@ func (w *latencyWindow) advance(serial uint64, counts []atomic.Uint32, merged []
 		w.queue = append(w.queue, bucketCount{second, uint16(i), n})
 		w.counts[i] += uint64(n)
 		merged[i] += uint64(n)
+	}
+}
+
+// advanceFailures is like advance, for the number of failed requests.
+func (w *latencyWindow) advanceFailures(serial uint64, failed uint32) {
+	second := uint16(serial)
+	for ; len(w.failures) > 0 && second-w.failures[0].second >= HistorySeconds; w.failures = w.failures[1:] {
+		w.failed -= uint64(w.failures[0].requests)
+	}
+	if failed > 0 {
+		w.failures = append(w.failures, bucketCount{second: second, requests: failed})
+		w.failed += uint64(failed)
 	}
 }

@@ -136,11 +136,16 @@ func (m *Metrics) Count(r *summary.Request) {
 	if r.GRPC != "" {
 		countGRPC(s, r.GRPC)
 	}
-	if r.FailedDespiteStatus() {
+	hidden := r.FailedDespiteStatus()
+	if hidden {
 		s.hidden.Add(1)
 	}
 	if r.HasLatency() {
-		s.latencies.of(r.Backend.Address, m.scale)[s.timed.observe(m.scale, r.Total)].Add(1)
+		b := s.latencies.of(r.Backend.Address, m.scale)
+		b.counts[s.timed.observe(m.scale, r.Total)].Add(1)
+		if hidden || r.Status == 0 || r.Status >= http.StatusInternalServerError {
+			b.failed.Add(1)
+		}
 	} else {
 		s.untimed.observe(m.scale, r.Total)
 	}

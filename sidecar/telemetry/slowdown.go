@@ -38,7 +38,7 @@ type usualLatency struct {
 }
 
 // findSlowdowns judges each backend at the end of a second. It learns the usual latency from those that
-// have not been slow in the whole history.
+// have not been slow in the whole history, and have mostly succeeded: errors are often far quicker than work.
 func (p *clusterHistory) findSlowdowns(on *scale, serial uint64) {
 	if len(p.latencies) == 0 {
 		return
@@ -65,7 +65,7 @@ func (p *clusterHistory) findSlowdowns(on *scale, serial uint64) {
 		for i := range counts {
 			counts[i] = w.counts[i] - counts[i]
 		}
-		if n := sum(counts); n >= minEarlier {
+		if n := sum(counts); n >= minEarlier && 2*w.failed < n {
 			samples = append(samples, usualLatency{p50: on.quantile(counts, n, .5), p90: on.quantile(counts, n, .9)})
 		}
 	}

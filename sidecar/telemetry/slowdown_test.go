@@ -106,6 +106,27 @@ func TestLatenciesThatVaryWidelyAreNoSlowdown(t *testing.T) {
 	}
 }
 
+func TestQuickFailuresDoNotAffectTheLatencyBaseline(t *testing.T) {
+	t.Parallel()
+	for _, working := range []string{"a", "b"} { // the failing backend after its recovery, or another one
+		tr := newTraffic()
+		for range 100 {
+			tr.metrics.Count(&summary.Request{Cluster: "one", Status: 503, Backend: summary.Backend{Address: "a"}, Times: summary.Times{Total: quick}})
+			tr.history.Tick(tr.metrics)
+		}
+		for second := range HistorySeconds {
+			tr.run(phase{1, 1, map[string]time.Duration{working: 800 * time.Millisecond}})
+			if got := tr.slowBackends(); got != nil {
+				t.Fatalf("after %d s, %v are slow", second, got)
+			}
+		}
+		tr.run(phase{10, 1, map[string]time.Duration{working: slow}})
+		if got := tr.slowBackends(); !slices.Equal(got, []string{working}) {
+			t.Errorf("slow are %v, want %s", got, working)
+		}
+	}
+}
+
 func TestHealthChecksDoNotAffectTheLatencyBaseline(t *testing.T) {
 	t.Parallel()
 	tr := newTraffic()
