@@ -236,13 +236,16 @@ func unreachable(address string, err error) error {
 	return fmt.Errorf("request to %s: %w", address, err)
 }
 
+// ErrRefused is returned when the sidecar has understood a request, and refuses to carry it out.
+var ErrRefused = errors.New("refused")
+
 func responseError(address string, response *http.Response, text []byte) error {
 	var refused errorResponse
 	if err := json.Unmarshal(text, &refused); err != nil || refused.Text == "" {
 		return notOutrider(address, response)
 	}
 	if response.StatusCode == http.StatusUnprocessableEntity {
-		return errors.New("refused: " + refused.Text)
+		return fmt.Errorf("%w: %s", ErrRefused, refused.Text)
 	}
 	return fmt.Errorf("%s responded: %s", address, refused.Text)
 }

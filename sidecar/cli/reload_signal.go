@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -20,16 +21,10 @@ func reloadBySignal(cmd *cobra.Command, from *source, pid int) error {
 	if err := syscall.Kill(pid, syscall.SIGHUP); err != nil {
 		return fmt.Errorf("send SIGHUP to process %d: %w", pid, err)
 	}
-	err := from.ask(cmd.Context(), func(ctx context.Context, running *admin.Client) error {
-		if err := running.Refresh(ctx); err != nil {
-			return err
-		}
-		now, err := running.Status(ctx)
-		if err == nil && now.Config.LastReloadError != "" {
-			return errors.New("the script was not changed: " + now.Config.LastReloadError)
-		}
-		return err
-	})
+	now, err := awaitRefresh(cmd.Context(), from)
+	if err == nil && now.Config.LastReloadError != "" {
+		return errors.New("the script was not changed: " + now.Config.LastReloadError)
+	}
 	if !errors.Is(err, errAdminOff) {
 		return err
 	}
@@ -38,4 +33,42 @@ func reloadBySignal(cmd *cobra.Command, from *source, pid int) error {
 		return err
 	}
 	return validate(cmd.Context(), cmd.OutOrStdout(), c, false)
+}
+
+const (
+	refreshTimeout  = 10 * time.Second // after which no further attempt begins
+	refreshInterval = 250 * time.Millisecond
+)
+
+// awaitRefresh repeats refreshOnce until it has a result, because the reload that the signal has started may
+// open, move or close the admin listener, or replace its token.
+func awaitRefresh(ctx context.Context, from *source) (admin.Status, error) {
+	deadline := time.Now().Add(refreshTimeout)
+	for {
+		now, err := refreshOnce(ctx, from)
+		if err == nil || errors.Is(err, admin.ErrRefused) || errors.Is(err, errAdminOff) || time.Now().After(deadline) {
+			return now, err
+		}
+		select {
+		case <-ctx.Done():
+			return now, err
+		case <-time.After(refreshInterval):
+		}
+	}
+}
+
+// refreshOnce has the sidecar read its files, and returns its status afterwards. It prefers the address and
+// token that the sidecar has published, because those in the files apply only if it accepts them.
+func refreshOnce(ctx context.Context, from *source) (now admin.Status, err error) {
+	ask := from.ask
+	if same := from.findSame(runningSidecars(ctx, "")); same != nil {
+		ask = same.target().ask
+	}
+	err = ask(ctx, func(ctx context.Context, running *admin.Client) (err error) {
+		if err = running.Refresh(ctx); err == nil {
+			now, err = running.Status(ctx)
+		}
+		return err
+	})
+	return now, err
 }

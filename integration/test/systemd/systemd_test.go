@@ -294,6 +294,30 @@ func TestTheUnitsReloadFailsIfTheFilesAreRefused(t *testing.T) {
 	}
 }
 
+func TestTheUnitsReloadReportsTheResultIfTheAdminSectionChanges(t *testing.T) {
+	t.Parallel()
+	const rest = "status: { listen: '' }\nclusters: { one: { backends: ['127.0.0.1:1'], check: { type: off } } }\n"
+	a, first, second := newActivator(t, "main"), program.FreeAddress(t), program.FreeAddress(t)
+	a.write("token", strings.Repeat("a", 32))
+	a.write("outrider.yaml", rest+fmt.Sprintf("admin: { listen: %q }", first))
+	a.start()
+	a.expect("READY=1")
+	_ = a.notify.Close() // further notifications would fill its queue
+	for _, step := range []struct{ text, problem string }{
+		{"admin: { listen: '' }\nstate_dir: state", "requires a restart"},
+		{fmt.Sprintf("admin: { listen: %q, token_file: token }\nlistne: ':1'", first), "listne"},
+		{fmt.Sprintf("admin: { listen: %q, token_file: token }", first), ""},
+		{"admin: { listen: '' }", ""},
+		{fmt.Sprintf("admin: { listen: %q }", second), ""},
+	} {
+		a.write("outrider.yaml", rest+step.text)
+		if text, err := a.execReload(); (err != nil) != (step.problem != "") || !strings.Contains(text, step.problem) {
+			t.Errorf("%s: %v\n%s", step.text, err, text)
+		}
+	}
+	a.stop()
+}
+
 func TestTheWatchdogGetsMessagesUntilTheLastRequestEnds(t *testing.T) {
 	arrived, release := make(chan bool), make(chan bool)
 	far := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
