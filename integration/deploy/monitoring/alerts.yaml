@@ -3,10 +3,13 @@
 groups:
   - name: outrider
     rules:
+      # The divisor is the larger of two counts. rate() misses the first requests with each status code,
+      # whose series does not start at 0. The histogram does start at 0, but leaves out streams.
       - alert: OutriderHighErrorRate
         expr: |
           rate(outrider_requests_failed_total{cluster!=""}[5m])
-            / sum without (code) (rate(outrider_requests_total[5m])) > 0.05
+            / (rate(outrider_request_latency_seconds_count[5m]) > sum without (code) (rate(outrider_requests_total[5m]))
+              or sum without (code) (rate(outrider_requests_total[5m]))) > 0.05
             and increase(outrider_requests_failed_total[5m]) >= 5
         for: 30s
         labels: { severity: critical }
@@ -18,7 +21,8 @@ groups:
       - alert: OutriderHighErrorRateBeforeRouting
         expr: |
           rate(outrider_requests_failed_total{cluster=""}[5m])
-            / sum without (cluster, code) (rate(outrider_requests_total[5m])) > 0.05
+            / (sum without (cluster) (rate(outrider_request_latency_seconds_count[5m])) > sum without (cluster, code) (rate(outrider_requests_total[5m]))
+              or sum without (cluster, code) (rate(outrider_requests_total[5m]))) > 0.05
             and increase(outrider_requests_failed_total[5m]) >= 5
         for: 30s
         labels: { severity: critical }

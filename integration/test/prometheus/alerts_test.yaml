@@ -40,6 +40,30 @@ tests:
               summary: "10% of the requests to grpc fail on a:6190"
               description: "`outrider status` names the backends that cause it, and `outrider dashboard` shows the reasons."
 
+  - name: the first requests arrive between two scrapes, and 2% or 20% of them fail
+    interval: 15s
+    input_series:
+      - { series: 'outrider_requests_total{instance="a:6190",cluster="few",code="200"}', values: "_x21 294x20" }
+      - { series: 'outrider_requests_total{instance="a:6190",cluster="few",code="500"}', values: "_x21 6x20" }
+      - { series: 'outrider_requests_failed_total{instance="a:6190",cluster="few"}', values: "0x20 6x20" }
+      - { series: 'outrider_request_latency_seconds_count{instance="a:6190",cluster="few"}', values: "0x20 300x20" }
+      - { series: 'outrider_requests_total{instance="a:6190",cluster="many",code="200"}', values: "_x21 240x20" }
+      - { series: 'outrider_requests_total{instance="a:6190",cluster="many",code="500"}', values: "_x21 60x20" }
+      - { series: 'outrider_requests_failed_total{instance="a:6190",cluster="many"}', values: "0x20 60x20" }
+      - { series: 'outrider_request_latency_seconds_count{instance="a:6190",cluster="many"}', values: "0x20 300x20" }
+      - { series: 'outrider_requests_total{instance="a:6190",code="500"}', values: "_x21 12x20" }
+      - { series: 'outrider_requests_failed_total{instance="a:6190"}', values: "0x20 12x20" }
+      - { series: 'outrider_request_latency_seconds_count{instance="a:6190"}', values: "0x20 12x20" }
+    alert_rule_test:
+      - { eval_time: 7m, alertname: OutriderHighErrorRateBeforeRouting, exp_alerts: [] }
+      - eval_time: 7m
+        alertname: OutriderHighErrorRate
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: "a:6190", cluster: many }
+            exp_annotations:
+              summary: "20% of the requests to many fail on a:6190"
+              description: "`outrider status` names the backends that cause it, and `outrider dashboard` shows the reasons."
+
   - name: failures without a cluster, among few other requests and among many
     interval: 15s
     input_series:
