@@ -273,7 +273,9 @@ ingress:
 	wantYAML(t, got, `
 kind: PodMonitor
 metadata: { name: stock-outrider, namespace: web, labels: { release: prometheus } }
-spec: { selector: { matchLabels: { app: stock } }, podMetricsEndpoints: [{ port: outrider-status, path: /metrics }] }
+spec:
+  selector: { matchLabels: { app: stock } }
+  podMetricsEndpoints: [{ port: outrider-status, path: /metrics, relabelings: [{ action: replace, targetLabel: job, replacement: outrider }] }]
 `)
 	if ports := o.deployments[0].Spec.Template.Spec.InitContainers[0].Ports; !slices.Contains(ports, corev1.ContainerPort{Name: "outrider-status", ContainerPort: 6190}) {
 		t.Errorf("the PodMonitor finds no port in %v", ports)

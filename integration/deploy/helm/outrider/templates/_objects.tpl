@@ -95,7 +95,11 @@ kind: PodMonitor
 metadata: {{ include "outrider.metadata" (list . .settings.podMonitor.labels) }}
 spec:
   selector: {{ toJson .workload.spec.selector }}
-  podMetricsEndpoints: [{ port: outrider-status, path: /metrics }]
+  podMetricsEndpoints:
+    - port: outrider-status
+      path: /metrics
+      # The alerts expect this job. The Prometheus Operator would name it after the PodMonitor.
+      relabelings: [{ action: replace, targetLabel: job, replacement: outrider }]
 {{- end }}
 {{- end }}
 
