@@ -11,6 +11,10 @@ import (
 	"outrider/sidecar/watch"
 )
 
+// maxStuck is the number of calls of a version that may be stuck in built-in functions at the same time. Each
+// occupies a core.
+const maxStuck = 4
+
 var (
 	errStuck      = fmt.Errorf("more than %d of its calls are stuck in built-in functions", maxStuck)
 	errByHand     = errors.New("by hand")
@@ -26,7 +30,7 @@ func (v *Versions) judge() {
 		v.renew(now.active)
 	}
 	now := v.routing.Load()
-	switch stuck := now.active.recentlyStuck(); {
+	switch stuck := now.active.script.StuckNow(); {
 	case stuck > maxStuck:
 		if !v.rollBackAutomatically(func() bool { return true }, errStuck) {
 			v.quarantine(now.active)
@@ -101,7 +105,7 @@ func (v *Versions) quarantine(active *version) {
 	}
 	v.report(errStuck)
 	v.log.WithFields(logrus.Fields{"script": active.name(), "version": active.hash}).
-		Errorf("script %s is disabled; script.on_error applies until the files change, or until a minute after its calls have returned: %v", active.hash, errStuck)
+		Errorf("script %s is disabled; script.on_error applies until the files change, or until its calls have returned: %v", active.hash, errStuck)
 }
 
 func (v *Versions) endQuarantine(active *version) {

@@ -1,6 +1,7 @@
 package rollout_test
 
 import (
+	"context"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -190,17 +191,22 @@ func (r stuckRequest) Header(name string) (string, bool) {
 	return "", false
 }
 
-// startStuckCalls starts one more call than a version may have stuck. They return when the test ends.
-func (s *site) startStuckCalls() {
+// startStuckCalls starts one more call than a version may have stuck. They return at release, or when the test ends.
+func (s *site) startStuckCalls() (release func()) {
 	var calls sync.WaitGroup
 	s.t.Cleanup(calls.Wait)
+	ctx, cancel := context.WithCancel(s.t.Context())
 	for i := range 5 {
 		calls.Go(func() {
-			request := stuckRequest{from(i, "/"), s.t.Context().Done()}
-			for s.t.Context().Err() == nil { // a call may find no runtime, or time out before it reads the header
+			request := stuckRequest{from(i, "/"), ctx.Done()}
+			for ctx.Err() == nil { // a call may find no runtime, or time out before it reads the header
 				s.Route(request)
 			}
 		})
+	}
+	return func() {
+		cancel()
+		calls.Wait()
 	}
 }
 
@@ -230,6 +236,21 @@ func TestOnlyVersionIsDisabledIfItsCallsAreStuck(t *testing.T) {
 		t.Errorf("it is still called: %+v", d)
 	}
 	s.write(always("two"))
+	s.awaitDecision("two")
+}
+
+func TestDisabledVersionIsEnabledOnceItsCallsHaveReturned(t *testing.T) {
+	s := open(t, readsAHeader, func(with *setup) { with.settings.Timeout = 20 * time.Millisecond })
+	release := s.startStuckCalls()
+	s.await("the log says that it is disabled", func() bool {
+		s.Judge()
+		return s.log.count("is disabled") == 1
+	})
+	release()
+	s.Judge()
+	if s.log.count("is enabled again") != 1 {
+		t.Fatal("the script is still disabled")
+	}
 	s.awaitDecision("two")
 }
 

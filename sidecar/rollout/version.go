@@ -22,8 +22,6 @@ type version struct {
 
 	quarantined   atomic.Bool // not called, because too many calls did not end
 	irreplaceable atomic.Bool // it has failed, but the version before it does not work with config
-
-	stuck stuckCalls // guarded by Versions.changing
 }
 
 func (s *version) name() string { return s.snapshot.Name }

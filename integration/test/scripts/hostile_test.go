@@ -168,13 +168,14 @@ func (p *process) getMany(path string, times int) {
 	}
 }
 
-// Each call that cannot be interrupted occupies a core. After more than four, the
+// Each call that cannot be interrupted occupies a core. With more than four at once, the
 // script is not called any more, and script.on_error decides for all requests.
 func TestCallsThatDoNotEndQuarantineTheScript(t *testing.T) {
 	binary := buildSidecar(t)
 	backend := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "served") }))
 	t.Cleanup(backend.Close)
-	sc := startHostile(t, binary, "function route(req) {\n  if (req.path === '/hostile') Array(900000).fill('all the same').sort();\n  return 'two';\n}\n", backend.Listener.Addr().String(), 10*time.Millisecond) // far less than the sort takes, on any machine
+	const search = "/(?:a?){1000}b/.test('a'.repeat(2e5))" // takes seconds
+	sc := startHostile(t, binary, "function route(req) {\n  if (req.path === '/hostile') "+search+";\n  return 'two';\n}\n", backend.Listener.Addr().String(), deadline)
 	poll.Until(t, "the quarantine", func() bool {
 		if status, body := sc.get("/hostile"); status != 500 {
 			t.Errorf("a client of /hostile got %d %s", status, body)
