@@ -33,13 +33,15 @@ func (r *Realm) limitStrings() {
 		return float64(size)
 	})
 	r.limitString(proto, "replace", func(text goja.String, args []goja.Value) float64 {
-		pattern, ok := args[0].(*goja.Object)
-		return r.replacedSize(text, args, func() bool { return ok && pattern.Get("global") == r.jsTrue })
+		return r.replacedSize(text, args, func() bool { return hasFlag(args[0], "global") })
 	})
 	regexp := r.Global("RegExp")
 	r.limitString(proto, "replaceAll", func(text goja.String, args []goja.Value) float64 {
 		if pattern, ok := args[0].(*goja.Object); ok && jsvalue.IsNothing(pattern.GetSymbol(goja.SymReplace)) {
 			args[0] = r.asText(pattern)
+		}
+		if _, isPattern := args[0].(*goja.Object); !isPattern { // installSearches checks those
+			r.checkMatches(args[0], text)
 		}
 		// In a text beyond ASCII, the engine would go on finding the empty string after the end.
 		if goja.IsString(args[0]) && textLength(args[0]) == 0 && !chars.IsASCII(text.String()) {

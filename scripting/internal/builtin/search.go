@@ -24,11 +24,19 @@ func (r *Realm) installSearches() {
 		return f
 	}
 	first := func(call goja.FunctionCall) { r.noteSubject(call.Argument(0), false) }
-	ifGlobal := func(call goja.FunctionCall) { r.noteSubject(call.Argument(0), r.searches.Resume) }
+	all := func(call goja.FunctionCall) {
+		r.noteSubject(call.Argument(0), true)
+		r.checkMatches(call.This, call.Argument(0))
+	}
+	ifGlobal := func(call goja.FunctionCall) {
+		r.noteSubject(call.Argument(0), r.searches.Resume)
+		if textLength(call.Argument(0)) > maxMatches && hasFlag(call.This, "global") { // the flag costs more to read
+			r.checkMatches(call.This, call.Argument(0))
+		}
+	}
 	r.redefine(proto, "test", watch(proto.Get("test"), first))
 	for symbol, before := range map[*goja.Symbol]func(goja.FunctionCall){
-		goja.SymSearch: first, goja.SymMatch: ifGlobal, goja.SymReplace: ifGlobal,
-		goja.SymSplit:    func(call goja.FunctionCall) { r.noteSubject(call.Argument(0), true) },
+		goja.SymSearch: first, goja.SymMatch: ifGlobal, goja.SymReplace: ifGlobal, goja.SymSplit: all,
 		goja.SymMatchAll: func(goja.FunctionCall) { r.host.Backtrack() },
 	} {
 		jsvalue.Must(proto.DefineDataPropertySymbol(symbol, watch(proto.GetSymbol(symbol), before), goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_FALSE))

@@ -81,6 +81,22 @@ func checkDeclarations(nodes []any) map[*ast.ArrayPattern]bool {
 	return declared
 }
 
+// checkCopies passes x in { ...x } and in const { a, ...b } = x through [Fields].
+func checkCopies(node any) {
+	for _, b := range srcfile.DeclaredBy(node) {
+		if pattern, ok := b.Target.(*ast.ObjectPattern); ok && pattern.Rest != nil && b.Initializer != nil {
+			b.Initializer = call(Fields, pattern.LeftBrace, b.Initializer)
+		}
+	}
+	if literal, ok := node.(*ast.ObjectLiteral); ok {
+		for _, property := range literal.Value {
+			if spread, ok := property.(*ast.SpreadElement); ok {
+				spread.Expression = call(Fields, spread.Idx0(), spread.Expression)
+			}
+		}
+	}
+}
+
 // throughRest turns [a, ...b] into { [Rest]: [a, ...b] }. A call would not do: the value of a parameter or of a
 // nested pattern is no expression.
 func throughRest(pattern *ast.ArrayPattern) *ast.ObjectPattern {
