@@ -30,6 +30,16 @@ func TestOverridesThatNoCallHasReachedAreReportedAtTheEnd(t *testing.T) {
 	s.log.await(t, "an override has ended without matching any request")
 }
 
+func TestCallToTheHostOfACassetteOnAnotherPortCausesAWarning(t *testing.T) {
+	t.Parallel()
+	recorded, live := newBackend(t, "recorded"), newBackend(t, "live")
+	s := startOutbound(t, "", "clusters:\n  api: { backends: ['api.test:"+recorded.port()+"'], cassette: { file: api.har, mode: record } }\n")
+	expectText(t, call(s.caller(), "http://api.test:"+live.port()), "200 live")
+	if line := s.log.await(t, "the host of a cassette on another port"); line.fields["cluster"] != "api" {
+		t.Errorf("the warning has the fields %v", line.fields)
+	}
+}
+
 func TestAnAssertionFailsIfATunnelMayHaveCarriedItsRequests(t *testing.T) {
 	t.Parallel()
 	b := newBackend(t, "other")

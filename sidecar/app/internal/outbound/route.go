@@ -65,7 +65,7 @@ func (r *Rules) complete(d proxy.Decision, to proxy.Destination) proxy.Decision 
 	case to.Form == proxy.CallByPath:
 		d.Fault = noSuchCluster(to.Name)
 	default:
-		r.warnOfAmbiguity(to.Host, several)
+		r.warnOfNearMiss(to.Host, several)
 		d.Cluster, d.Fault = r.otherHost(to)
 	}
 	return d
@@ -148,8 +148,13 @@ func (r *Rules) proxiedClusters() map[*cluster.Cluster]way {
 	return all
 }
 
-func (r *Rules) warnOfAmbiguity(host hostlist.Host, several []*upstream.Cluster) {
+// warnOfNearMiss reports a call that goes to no cluster, although it was probably meant for one.
+func (r *Rules) warnOfNearMiss(host hostlist.Host, several []*upstream.Cluster) {
 	if len(several) == 0 {
+		if u := r.table.recorded[host.Name]; u != nil && !r.isApp(host) {
+			r.warnings.Warn("port "+host.String(), logrus.Fields{"host": host.String(), "cluster": u.Name()},
+				"the app calls the host of a cassette on another port, so the cassette is not used; correct the URL's scheme or port, or add a cluster for it")
+		}
 		return
 	}
 	var names []string

@@ -13,10 +13,11 @@ import (
 type table struct {
 	byName    map[string]*upstream.Cluster
 	byBackend map[hostlist.Host][]*upstream.Cluster
+	recorded  map[string]*upstream.Cluster // clusters with a cassette, by the host names of their backends
 }
 
 func newTable(cs *upstream.Set, service *config.Service, hosts string) table {
-	t := table{make(map[string]*upstream.Cluster), make(map[hostlist.Host][]*upstream.Cluster)}
+	t := table{make(map[string]*upstream.Cluster), make(map[hostlist.Host][]*upstream.Cluster), make(map[string]*upstream.Cluster)}
 	for _, name := range cs.Names {
 		u := cs.ByName[name]
 		if name == upstream.AppCluster {
@@ -26,6 +27,9 @@ func newTable(cs *upstream.Set, service *config.Service, hosts string) table {
 		for _, host := range hostsOf(u.Config) {
 			if !slices.Contains(t.byBackend[host], u) {
 				t.byBackend[host] = append(t.byBackend[host], u)
+			}
+			if u.Config.Cassette.File != "" {
+				t.recorded[host.Name] = u
 			}
 		}
 	}
