@@ -174,7 +174,7 @@ func TestRepeatedPasswordsAndKeysInCommonHeadersAreNotWritten(t *testing.T) {
 	t.Parallel()
 	c := open(t, Options{})
 	r := post("/users", "application/x-www-form-urlencoded", "user[password_confirmation]=swordfish&passwordConfirm=swordfish&password1=swordfish&password2=swordfish")
-	for _, name := range []string{"X-Auth", "DD-Application-Key", "X-Functions-Key"} {
+	for _, name := range []string{"X-Auth", "Authentication", "DD-Application-Key", "X-Functions-Key"} {
 		r = with(r, name, "swordfish")
 	}
 	record(t, c, r, "created")

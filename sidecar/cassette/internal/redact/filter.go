@@ -83,7 +83,7 @@ func (f Filter) Field(name, value string) string {
 	case folded == "setcookie":
 		pair, _, _ := strings.Cut(value, ";")
 		return f.cookies(pair) + f.by.search(value[len(pair):], false)
-	case folded == "authorization", folded == "proxyauthorization":
+	case folded == "authorization", folded == "proxyauthorization", folded == "authentication":
 		return f.authorization(value)
 	}
 	return f.value(f.names.role(name), value)
