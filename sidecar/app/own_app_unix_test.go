@@ -365,6 +365,17 @@ func TestSecretsOfTheSidecarDoNotReachTheApp(t *testing.T) {
 	}
 }
 
+// A new PORT would move gunicorn from loopback to all addresses, or onto the port of an nginx next to it.
+func TestAnAppOnAllAddressesGetsNoNewPORT(t *testing.T) {
+	t.Parallel()
+	file := t.TempDir() + "/port"
+	s := startEnding(t, fmt.Sprintf("app: { address: '*:3998', command: [sh, -c, 'printenv PORT > %s'] }\n", file))
+	<-s.ended
+	if port, err := os.ReadFile(file); err != nil || strings.TrimSpace(string(port)) != os.Getenv("PORT") {
+		t.Errorf("the app has PORT=%s, %v", port, err)
+	}
+}
+
 func TestRequestsWaitUntilTheReadyCommandSucceeds(t *testing.T) {
 	t.Parallel()
 	warm := t.TempDir() + "/warm"

@@ -77,7 +77,7 @@ func (a app) section() section {
 	p := &a.into.process
 	return section{example: `; write app: 127.0.0.1:8080, or app: { command: ["node", "app.js"] }`, keys: []key{
 		{name: "address", value: a.address(),
-			doc: "The address of the app. With a command, the app receives the port as PORT. `auto` is the first free port from 3000 up with a command, where it is the default, and port 3000 without one. With `\"*:3000\"`, the sidecar connects through the host's network address, so that the app does not take requests for local ones, and leaves an existing PORT alone. `none` is for a worker, which takes no requests."},
+			doc: "The address of the app. With a command, the app receives the port as PORT. `auto` is the first free port from 3000 up with a command, where it is the default, and port 3000 without one. With `\"*:3000\"`, the sidecar connects through the host's network address, so that the app does not take requests for local ones, and neither sets nor changes PORT. `none` is for a worker, which takes no requests."},
 		{name: "command", value: list[string]{into: &p.Command, kind: "list of the program and its arguments", item: func(s *string) value {
 			return anyText(s, "program or argument")
 		}}, doc: "The command that runs the app; no shell is involved. The sidecar starts the app and exits when it does, with the same exit code. `outrider run -- node app.js` sets this key. `${PORT}` expands to the app's port. Empty: the sidecar does not start the app."},
@@ -156,7 +156,7 @@ func isOnAllAddresses(address string) bool { return strings.HasPrefix(address, a
 // AppOnAllAddresses reports whether app.address is *:port. App then has an address of this host.
 func (c *Config) AppOnAllAddresses() bool { return c.appOnAll }
 
-// AppKeepsPORT reports whether a variable PORT is meant for the app, and not for the sidecar.
+// AppKeepsPORT reports whether the variable PORT belongs to the app: the sidecar neither uses nor sets it.
 func (c *Config) AppKeepsPORT() bool { return c.appOnAll || c.App == "" }
 
 // ownAddress completes :port, which means a port of this host. Apps listen on its IPv4 or its IPv6

@@ -102,8 +102,7 @@ func appEnvironment(environment []string, c *config.Config) []string {
 		name, _, _ := strings.Cut(variable, "=")
 		return strings.HasPrefix(name, "OUTRIDER_") || slices.Contains(own, name)
 	})
-	hasPort := slices.ContainsFunc(env, func(variable string) bool { return strings.HasPrefix(variable, "PORT=") })
-	if _, port, err := net.SplitHostPort(c.App); err == nil && !hasPort { // a Unix socket has none
+	if _, port, err := net.SplitHostPort(c.App); err == nil && !c.AppKeepsPORT() { // a Unix socket has none
 		env = append(env, "PORT="+port)
 	}
 	return env
