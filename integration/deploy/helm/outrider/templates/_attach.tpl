@@ -12,14 +12,17 @@ It is the only template for use outside this chart:
   {{- $service := index . 1 }}
   {{- $template := index . 2 }}
   {{- $kinds := list }}
-  {{- $workloads := 0 }}
+  {{- $workloads := list }}
   {{- range regexSplit `(?m)^---(\s|$)` (include $template $root) -1 }}
     {{- $object := fromYaml . }}
     {{- with $object.Error }}
       {{- fail (printf "outrider: the template %s is not valid YAML: %s" $template .) }}
     {{- end }}
     {{- if has $object.kind (list "Deployment" "StatefulSet") }}
-      {{- $workloads = add1 $workloads }}
+      {{- $workloads = append $workloads $object.metadata.name }}
+      {{- if gt (len $workloads) 1 }}
+        {{- fail (printf "outrider: the template %s has the workloads %s, which would all get the calls to %s; keep one in it, and move the others out or into templates of their own" $template (join " and " $workloads) $service) }}
+      {{- end }}
       {{- include "outrider.workload" (dict "root" $root "service" $service "workload" $object) }}
     {{- else if $object }}
       {{- $kinds = append $kinds $object.kind }}
