@@ -51,8 +51,7 @@ func samePortBypass(t Target, called []string, outbound bool) string {
 // callers returns the services that seem to call the given one, without the targets.
 func (p *project) callers(s *service, targets []Target) []string {
 	return p.names(func(other *service) bool {
-		isTarget := slices.ContainsFunc(targets, func(t Target) bool { return t.Service == other.name })
-		return other != s && !isTarget && other.sharesNetwork(s) && other.mentions(s.name)
+		return other != s && !other.isAmong(targets) && other.sharesNetwork(s) && other.mentions(s.name)
 	})
 }
 

@@ -61,6 +61,20 @@ func (m *member) noteTakenPort(called *member, call netip.AddrPort) {
 	}
 }
 
+// noteLostCalls warns of listeners that a running sidecar closes when it reads its new configuration, while
+// the hosts file of its container still leads to them.
+func (m *member) noteLostCalls(o Options) {
+	earlier := o.Earlier.Configs[m.Service]
+	before := configuration{firstDocument(earlier.Text)}
+	lost := slices.DeleteFunc(before.section("service").section("calls").keys(), func(name string) bool {
+		address := before.callAddress(name)
+		return !address.IsValid() || slices.Contains(m.calls, Call{name, address})
+	})
+	if len(lost) > 0 && !earlier.Stays {
+		m.note("if %s is running, its calls to %s fail from now until it is recreated; run the `up` command below at once", m.Service, strings.Join(lost, ", "))
+	}
+}
+
 // whyDirect returns the reason why the member's calls to another, which has these names, must not pass its
 // sidecar, or "". It leaves out a common port if the outbound listener can take the calls.
 func (p *project) whyDirect(m, called *member, names []string) string {

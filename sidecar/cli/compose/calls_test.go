@@ -98,6 +98,24 @@ func TestInitSaysWhatChangesForCalls(t *testing.T) {
 	expectLines(t, result.Notes, "helper shares the network of shop", "no longer listen on these ports: 81", "list them under expose", "clusters.app.timeouts", "Require local")
 }
 
+func TestAWebServerInFrontOfPHPIsAService(t *testing.T) {
+	t.Parallel()
+	_, result := attachServices(t, shopWith("command: sh -c 'php-fpm -D; nginx'"), Options{}, Target{"shop", 80}, Target{"orders", 9000})
+	expectLines(t, result.Notes, "only cleartext HTTP and gRPC")
+}
+
+func TestInitNamesContainersThatInheritTheKey(t *testing.T) {
+	t.Parallel()
+	files := map[string]string{"compose.yaml": `services:
+  shop: {}
+  orders: { volumes_from: [shop] }
+  backup: { volumes_from: [shop] }
+  static: { volumes_from: ["shop:ro"] }
+  other: { volumes_from: ["container:shop"] }`}
+	_, result := attachServices(t, files, Options{}, Target{"shop", 80}, Target{"orders", 81})
+	expectLines(t, result.Notes, "volumes_from gives the gossip key of shop to backup, static, which")
+}
+
 func TestAppsOnOnePortKeepIt(t *testing.T) {
 	t.Parallel()
 	targets := []Target{{"shop", 80}, {"orders", 80}}

@@ -51,6 +51,29 @@ func TestAnAddressAndANameBelongToOneServiceOverAllRuns(t *testing.T) {
 	})
 }
 
+func TestInitNamesCallsThatRunningContainersLose(t *testing.T) {
+	t.Parallel()
+	both := []Target{{"shop", 80}, {"orders", 81}}
+	_, first := attachServices(t, shopWith(""), Options{}, both...)
+	config := fmt.Appendf(nil, "service: { name: shop, calls: { orders: '%s' } }", first.Sidecars[0].Calls[0].Address)
+	for name, c := range map[string]struct {
+		targets      []Target
+		edited, lost bool
+	}{
+		"no change":               {targets: both},
+		"a removed service":       {targets: both[:1], lost: true},
+		"another port":            {targets: []Target{{"shop", 80}, {"orders", 82}}, lost: true},
+		"a call that goes direct": {targets: []Target{{"shop", 81}, {"orders", 81}}, lost: true},
+		"an edited configuration": {targets: both[:1], edited: true},
+	} {
+		earlier := Earlier{Override: first.Text, Configs: map[string]EarlierConfig{"shop": {Text: config, Stays: c.edited}}}
+		_, result := attachServices(t, shopWith(""), Options{Earlier: earlier}, c.targets...)
+		if strings.Contains(sprint(result.Notes), "if shop is running, its calls to orders fail") != c.lost {
+			t.Errorf("%s: %q", name, result.Notes)
+		}
+	}
+}
+
 func TestAnEditedConfigurationWinsOverTheProject(t *testing.T) {
 	t.Parallel()
 	edited := EarlierConfig{Text: []byte("{ app: { ready: [mine] }, shutdown: { drain: 5s, grace: 8s } }"), Stays: true}

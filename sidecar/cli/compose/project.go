@@ -110,6 +110,20 @@ func (p *project) joiners(s *service) []string {
 	return p.names(func(other *service) bool { return other.text("network_mode") == "service:"+s.name })
 }
 
+// volumeSharers returns the services that mount all volumes of the given one, without the targets.
+func (p *project) volumeSharers(s *service, targets []Target) []string {
+	return p.names(func(other *service) bool {
+		return !other.isAmong(targets) && slices.ContainsFunc(other.resolveAll(other.get("volumes_from")), func(source string) bool {
+			name, _, _ := strings.Cut(source, ":")
+			return name == s.name
+		})
+	})
+}
+
+func (s *service) isAmong(targets []Target) bool {
+	return slices.ContainsFunc(targets, func(t Target) bool { return t.Service == s.name })
+}
+
 // checkCopy returns an error if a value of a service would mean something else in the override file.
 func (p *project) checkCopy(s *service, value any) error {
 	for _, text := range scalars(value) {

@@ -51,13 +51,18 @@ func Services(file string, text []byte, targets []Target, o Options) (*Override,
 		}
 		m.noteLimits(len(members) > 1)
 		m.noteJoiners(p.joiners(m.service))
+		m.noteLostCalls(o)
+		if sharers := p.volumeSharers(m.service, targets); len(sharers) > 0 {
+			m.note("volumes_from gives the gossip key of %s to %s, which could then call in the name of any service; share a named volume instead",
+				m.Service, strings.Join(sharers, ", "))
+		}
 		services = services.with(m.Service, keys)
 		result.Forms[m.Service] = Joined
 		result.URLs = append(result.URLs, urlOf(m.service.published(), m.Port))
 		result.Notes, result.Sidecars = append(result.Notes, m.notes...), append(result.Sidecars, sidecar)
 	}
 	if len(members) > 1 {
-		result.Notes = append(result.Notes, "among these services, a name now leads only to the port that you named for it",
+		result.Notes = append(result.Notes, "among these services, a name now leads only to the port that you named for it, and only cleartext HTTP and gRPC get through",
 			"that port accepts connections at once, so a script that waits for it no longer waits; use depends_on with condition: service_healthy",
 			"an app cannot listen on the port of a service that it calls; if an app has further ports, list them under expose, and run init again",
 			"a call fails if the app takes over 60s to respond, or a stream is silent for 5m; to allow more, set clusters.app.timeouts for the called service",
@@ -94,6 +99,9 @@ func (p *project) members(targets []Target, o Options) ([]*member, error) {
 		if err != nil {
 			return err
 		}
+		if protocol := r.otherProtocol(); protocol != "" {
+			return s.errorAt("", "port %d is that of %s, and sidecars take only cleartext HTTP and gRPC from apps; leave the service out, and the others reach it as before", t.Port, protocol)
+		}
 		m := &member{process: r, name: directory.name(t.Service), host: directory.address(t.Service)}
 		if m.name != t.Service {
 			m.note("sidecars and scripts know %s as %s; apps call it as before", t.Service, m.name)
@@ -108,16 +116,22 @@ func (p *project) members(targets []Target, o Options) ([]*member, error) {
 const servicePort = 6192
 
 func (p *project) checkMember(t Target, s *service) error {
-	notHTTP := map[int]string{25: "SMTP", 1433: "SQL Server", 3306: "MySQL", 5432: "PostgreSQL", 5672: "AMQP", 6379: "Redis", 9092: "Kafka", 11211: "memcached", 27017: "MongoDB", 443: "TLS"}
 	switch mode := s.text("network_mode"); {
 	case mode != "":
 		return s.errorAt("network_mode", "with network_mode: %s it is in no network of the project, where sidecars find each other; remove that key, or leave the service out", mode)
 	case t.Port == servicePort:
 		return s.errorAt("", "sidecars call each other on port %d; make the app listen on another one", servicePort)
-	case notHTTP[t.Port] != "":
-		return s.errorAt("", "port %d is that of %s, and sidecars take only cleartext HTTP and gRPC from apps; leave the service out, and the others reach it as before", t.Port, notHTTP[t.Port])
 	}
 	return nil
+}
+
+// otherProtocol returns the protocol of the app's port if that is known not to be cleartext HTTP, or "".
+func (r *process) otherProtocol() string {
+	if r.Port == 9000 && strings.Contains(r.commandLine(), "php-fpm") { // HTTP servers use this port too
+		return "FastCGI"
+	}
+	notHTTP := map[int]string{25: "SMTP", 1433: "SQL Server", 3306: "MySQL", 5432: "PostgreSQL", 5672: "AMQP", 6379: "Redis", 9092: "Kafka", 11211: "memcached", 27017: "MongoDB", 443: "TLS"}
+	return notHTTP[r.Port]
 }
 
 // meetingPoint returns a network of all members, and the name that resolves to them there. A sidecar
