@@ -67,6 +67,13 @@ func TestTheHealthCheckDecidesWhenAReplicaIsReady(t *testing.T) {
 	}
 }
 
+func TestUnusedTimeoutOfAHealthCheckIsNamed(t *testing.T) {
+	t.Parallel()
+	project := shopWith("healthcheck: { test: [CMD, check], timeout: 2s }")
+	_, result := attachServices(t, project, Options{Inspect: images(Image{Cmd: []string{"serve"}})}, Target{"shop", 80})
+	expectLines(t, result.Notes, "does not use the health check's timeout")
+}
+
 func TestATightMemoryLimitIsNamed(t *testing.T) {
 	t.Parallel()
 	for keys, want := range map[string]string{

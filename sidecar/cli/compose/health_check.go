@@ -26,6 +26,9 @@ func (m *member) useHealthCheck() {
 	}
 	m.setVariable("OUTRIDER_APP__READY", list)
 	m.note("a replica of %s gets no calls until its health check has passed once; if that check is broken, it gets none", m.Service)
+	if m.service.text("healthcheck", "timeout") != "" {
+		m.note("the sidecar of %s does not use the health check's timeout; it ends a check that hangs after app.start", m.Service)
+	}
 }
 
 // healthCommand returns the command of the health check in the project or the image, as written; nil if
