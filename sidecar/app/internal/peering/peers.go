@@ -3,12 +3,14 @@
 package peering
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -238,7 +240,9 @@ func (p *Peers) Subject(c config.Cluster, addr netip.AddrPort) health.Subject {
 	return s
 }
 
-// claimKindOf returns the kind of health check of a cluster, and a hash of its parameters.
+// claimKindOf returns the kind of health check of a cluster, and a hash of its parameters. Checks that can
+// disagree about a backend need different hashes, or each would refute the claims of the other. Header fields
+// are left out, because they may carry the name or the credentials of each sidecar.
 func claimKindOf(c config.Cluster) (health.ClaimKind, uint32) {
 	if c.Discovered {
 		return health.ByHTTP, uint32(cluster.KeyOf("service"))
@@ -247,14 +251,23 @@ func claimKindOf(c config.Cluster) (health.ClaimKind, uint32) {
 	case config.CheckTLS:
 		return health.ByTLS, 0
 	case config.CheckHTTP:
-		return health.ByHTTP, uint32(cluster.KeyOf(c.Check.Path + " " + c.Check.Host))
+		return health.ByHTTP, uint32(cluster.KeyOf(c.Check.Path + " " + cmp.Or(c.Check.Host, c.Host) + conditionsOf(c.Check)))
 	case config.CheckGRPC:
-		return health.ByHTTP, uint32(cluster.KeyOf("grpc " + c.Check.Service))
+		return health.ByHTTP, uint32(cluster.KeyOf(c.Host + "grpc " + c.Check.Service))
 	}
 	if c.Check.Expect != "" { // a server that fails it, such as a replica, may be fine for other clusters
 		return health.ByHTTP, uint32(cluster.KeyOf("tcp " + c.Check.Send + " " + c.Check.Expect))
 	}
 	return health.ByTCP, 0
+}
+
+// conditionsOf returns what an HTTP check expects of the response. That is "" for the defaults, so that such
+// a check has the same hash as in earlier releases.
+func conditionsOf(c config.Check) string {
+	if c.Body == "" && slices.Equal(c.Status, []config.StatusRange{{Low: 200, High: 399}}) {
+		return ""
+	}
+	return fmt.Sprintln(c.Status, c.Body)
 }
 
 // peakPeers tracks the highest number of peers during peakWindow.
