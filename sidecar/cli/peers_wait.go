@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,6 +34,7 @@ type observation struct {
 	name, text string
 	outcome    outcome
 	since      time.Time // of this text
+	missed     time.Time // when it disappeared from the group; zero while it is a member
 	arrived    bool      // its files have held the version
 }
 
@@ -49,6 +51,9 @@ const (
 	// failureTime is the time that a failure must last. A sidecar may refuse a script until it notices the
 	// configuration that was copied after it, and gossip takes a moment to report that.
 	failureTime = 3 * time.Second
+	// absenceTime is the time for which an unfinished sidecar counts after it has disappeared. If the queried
+	// sidecar restarts, it may know no peers until they look for it, which they do every 15 s.
+	absenceTime = 30 * time.Second
 )
 
 func (d *deployment) register(cmd *cobra.Command) {
@@ -132,7 +137,12 @@ func (d *deployment) look(out io.Writer, group *admin.PeersStatus) {
 		d.seen[p.ID] = now
 	}
 	for _, id := range slices.Sorted(maps.Keys(before)) {
-		fmt.Fprintln(out, observation{name: before[id].name, text: "has left the group, and no longer counts"})
+		o := before[id]
+		if o.missed = cmp.Or(o.missed, time.Now()); o.outcome != outcomeDone && time.Since(o.missed) < absenceTime {
+			d.seen[id] = o
+			continue
+		}
+		fmt.Fprintln(out, observation{name: o.name, text: "has left the group, and no longer counts"})
 	}
 }
 

@@ -46,7 +46,9 @@ func TestPeersWaitEndsWithTheDeployment(t *testing.T) {
 		"selected by name":        {peer: seconds{&otherService}, flags: deployment{names: "web-*"}, after: 60, fails: "still has"},
 		"left out by name":        {peer: seconds{stale}, flags: deployment{names: "*-1"}},
 		"no name matches":         {peer: seconds{active}, flags: deployment{names: "api-*"}, after: 60, fails: "0 sidecars"},
-		"it leaves":               {peer: seconds{stale, nil}, after: 1},
+		"it leaves":               {peer: seconds{stale, nil}, after: 31},
+		"it is gone for a while":  {peer: seconds{stale, nil, nil, files(version, rollout.RolledBack, false)}, after: 6, fails: "rolled back"},
+		"it fails and leaves":     {peer: seconds{files(version, rollout.RolledBack, false), nil}, after: 3, fails: "rolled back"},
 		"too few are left":        {peer: seconds{stale, nil}, flags: deployment{count: 2}, after: 60, fails: "--count asks for 2"},
 	} {
 		t.Run(name, func(t *testing.T) {
