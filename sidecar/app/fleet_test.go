@@ -119,3 +119,28 @@ func TestAConfigurationWaitsForTheTurnOfTheScriptThatWasSavedWithIt(t *testing.T
 	eventually(t, "the configuration is active", func() bool { return last.get("/").body == "next" })
 	last.awaitFiles("on probation", "on probation")
 }
+
+func TestANewGossipKeyDoesNotWaitForTheTurnOfTheScript(t *testing.T) {
+	t.Parallel()
+	script, secret := newSharedScript(t, "24h"), filepath.Join(t.TempDir(), "secret")
+	writeFile(t, secret, key('a'))
+	add := func(join ...string) *sidecar {
+		return start(t, script.configuration("")+"service: { name: web, listen: '127.0.0.1:0' }\napp: "+script.backend.addr+"\n"+
+			strings.Replace(gossiping(join...), "}", ", secret_file: "+secret+" }", 1))
+	}
+	first := add()
+	all := []*sidecar{first, add(first.Peers().Self.Address)}
+	awaitPeersReady(t, all)
+	writeFile(t, script.file, failsOnCart)
+	first.awaitFiles("on probation", "waiting")
+	last := all[slices.IndexFunc(all, func(s *sidecar) bool { return s.Status().Script.Waiting != "" })]
+
+	writeFile(t, secret, key('b'))
+	for _, s := range all {
+		if err := s.RefreshFiles(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	last.log.await(t, "a gossip key was removed")
+	add(last.Peers().Self.Address).awaitFiles("active", "on probation", "waiting")
+}

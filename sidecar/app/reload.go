@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -15,6 +16,7 @@ import (
 
 // activate replaces the running configuration with c. Nothing changes before all fallible steps have
 // succeeded. refused says why the script in the files was not activated with it; nil if it was.
+// If c has to wait for the script's turn, only its gossip settings apply.
 func (a *App) activate(c *config.Config, mode rollout.Mode) (refused, err error) {
 	if err := needsRestart(a.active.Load().config, c); err != nil {
 		return nil, err
@@ -30,6 +32,9 @@ func (a *App) activate(c *config.Config, mode rollout.Mode) (refused, err error)
 	r := &reload{app: a, config: c, before: before, next: next, mode: mode}
 	if err := r.prepare(); err != nil {
 		r.prepared.undo()
+		if rollout.IsWaiting(err) {
+			err = cmp.Or(r.applyGossip(), err)
+		}
 		return nil, err
 	}
 	return r.apply(), nil
@@ -157,6 +162,16 @@ func (r *reload) prepareRoute() error {
 
 // reconfigurePeers must be the last step, because it cannot be undone.
 func (r *reload) reconfigurePeers() error { return r.app.peers.Reconfigure(r.config.Gossip) }
+
+// applyGossip applies the gossip settings alone. A sidecar that missed a round of a key rotation would lose
+// its peers, and with them the news of a rollback.
+func (r *reload) applyGossip() error {
+	if err := r.reconfigurePeers(); err != nil {
+		return err
+	}
+	r.app.useServiceKeys(r.config)
+	return nil
+}
 
 // apply activates the prepared configuration. New clusters are added before the script can
 // route to them, and old ones removed afterwards. It returns why the script in the files was refused, or nil.
