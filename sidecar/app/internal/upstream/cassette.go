@@ -48,7 +48,7 @@ func (r *Registry) openCassette(u *Cluster, before config.Cluster) error {
 		o.Warn(problem)
 	}
 	if c.Mode == config.CassettePlay && opened.Len() == 0 {
-		log.Warn("the cassette " + c.File + " has no recorded requests, so every request to this cluster gets a 504; record them with mode: auto")
+		log.Warn("the cassette " + c.File + " has no recorded requests, so every request to this cluster gets a 504; record them with mode: auto, and without the variable CI")
 	}
 	if err := opened.CheckWritable(); err != nil {
 		if c.Mode == config.CassetteRecord {
