@@ -41,7 +41,7 @@ func (s *sidecar) askWith(client *http.Client, path, token string) answer {
 		s.t.Fatal(err)
 	}
 	request.Header.Set("X-Badge", token)
-	request.Header.Set("X-Request-Id", "id-1")
+	request.Header.Set("X-Request-Id", "id-"+token)
 	response, err := client.Do(request)
 	if err != nil {
 		s.t.Fatal(err)
@@ -64,7 +64,7 @@ func TestScriptSendsASubrequestToAnotherCluster(t *testing.T) {
 	page := new(status)
 	s := startScript(t, asking, twoClusters([]*backend{one}, []*backend{two}, seldom)+withStatus, page.option)
 	for protocol, client := range map[string]*http.Client{"HTTP/1.1": s.client, "HTTP/2": overHTTP2(t)} {
-		if a := s.askWith(client, "/x", "good"); a.status != 200 || a.body != "admin GET /may?path=/x 127.0.0.1 id-1 body" {
+		if a := s.askWith(client, "/x", "good"); a.status != 200 || a.body != "admin GET /may?path=/x 127.0.0.1 id-good body" {
 			t.Errorf("%s: got %d %s", protocol, a.status, a.body)
 		}
 		if a := s.askWith(client, "/x", "bad"); a.status != 403 || a.body != "401" {
@@ -72,7 +72,7 @@ func TestScriptSendsASubrequestToAnotherCluster(t *testing.T) {
 		}
 	}
 	page.awaitLines(t, `outrider_script_questions_total{cluster="two",result="answered"} 4`)
-	e, err := s.ExplainRecorded("id-1")
+	e, err := s.ExplainRecorded("id-bad")
 	if err != nil || len(e.Read) < 3 || e.Read[1].What != "ctx.ask('two') GET /may?path=/x" || !strings.Contains(e.Read[1].Value, `"status":401`) {
 		t.Errorf("explain: %+v, %v", e, err)
 	}
