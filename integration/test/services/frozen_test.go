@@ -43,7 +43,7 @@ func TestCallsToAFrozenReplicaEndAndSlowOnesDoNot(t *testing.T) {
 		}()
 		poll.Until(t, "the call has arrived", func() bool { return arrived.Load() == int64(i+1) })
 	}
-	frozen.signal(syscall.SIGSTOP)
+	frozen.freeze()
 	poll.Until(t, "a POST has ended, and a GET was repeated", func() bool { return len(results[http.MethodPost]) > 0 && arrived.Load() == 5 })
 	if err := <-results[http.MethodPost]; err == nil || !strings.Contains(err.Error(), "status 502") || !strings.Contains(err.Error(), "PING") {
 		t.Errorf("the POST at the frozen replica: %v", err)
@@ -62,7 +62,7 @@ func TestCallsLeaveAFrozenReplicaDuringTheHandshake(t *testing.T) {
 	frozen := g.plan("orders", ownApp).start()
 	g.plan("orders", ownApp).start()
 	shop.awaitStates("up up") // checks have connections of their own
-	frozen.signal(syscall.SIGSTOP)
+	frozen.freeze()
 
 	const calls = 8 // one connects to the frozen replica, and others wait for that connection
 	results := make(chan error, calls)
@@ -86,5 +86,15 @@ func TestCallsLeaveAFrozenReplicaDuringTheHandshake(t *testing.T) {
 	poll.Until(t, "no replica counts a call", func() bool {
 		replicas := shop.status().Clusters[0].Backends
 		return len(replicas) == 2 && replicas[0].InFlight+replicas[1].InFlight == 0
+	})
+}
+
+// freeze stops the sidecar's process, and waits until all its threads have stopped. On a busy machine, some go on
+// serving for a while after the signal.
+func (s *sidecar) freeze() {
+	s.signal(syscall.SIGSTOP)
+	poll.Until(s.group.t, "the process has stopped", func() bool {
+		pid, err := syscall.Wait4(s.process.Command.Process.Pid, nil, syscall.WUNTRACED|syscall.WNOHANG, nil)
+		return err == nil && pid > 0
 	})
 }
