@@ -2,7 +2,6 @@ package scripting
 
 import (
 	"errors"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -89,14 +88,11 @@ func TestOnlyCPUBoundCallsRequestMoreProcessors(t *testing.T) {
 
 func TestSlowBuiltInsMarkTheCallAsLong(t *testing.T) {
 	const constants = `const text = 'x'.repeat(2e4), list = Array(2e4).fill(0), row = Array(300).fill(0), rows = Array(300).fill(row),
-  bytes = new Uint8Array(5000), global = /x/g; class Sub extends RegExp {} const sub = new Sub('x');`
+  bytes = new Uint8Array(5000), global = /x/g;`
 	for expression, want := range map[string]bool{
 		"text.split('')": true, "text.indexOf('y')": true, "text.normalize()": true, "list.sort()": true, "rows.flat()": true,
 		"bytes.sort()": true, "String.raw({ raw: list })": true, "new Set(list)": true, "JSON.stringify(rows)": true,
-		"/y/.test(text)": true, "/y/.exec(text)": true, "/y/?.exec(text)": true, "text.search(/y/)": true,
-		"global.test('xx'), global.test('xx')": true, "global.exec('xx'), global.exec('xx')": true,
-		"'ü'.replace(global, '')": true, "'ü'.split(/,/)": true, "[...'x'.matchAll(global)]": true, "'x'.match(sub)": true,
-		"/x/.exec.call(global, 'x')": true, "/x/['exec']('x')": true, "(({ exec }) => exec.call(global, 'x'))(global)": true,
+		"global.exec('xx'), global.exec('xx')": false, "'ü'.replace(global, '')": false, "[...'x'.matchAll(global)]": false,
 		"/(?=x)/.test('x')": true, "new RegExp('(' + '?=x)').exec('x')": true,
 		"row.sort()": false, "'a,b'.split(/,/)": false, "'xx'.replace(global, '')": false, "global.exec('x')": false, "/x/.exec('ü')": false,
 	} {
@@ -166,46 +162,4 @@ func TestAPauseOfTheProcessDoesNotCountForTheTimeout(t *testing.T) {
 			t.Errorf("%+v", d)
 		}
 	})
-}
-
-// regexp2 gives up by the wall clock, and then reports that there is no match.
-func TestResultIsDiscardedIfARegexpMayHaveTimedOut(t *testing.T) {
-	for name, row := range map[string]struct {
-		slowRuns, wantRuns int
-		computes           bool
-		want               Outcome
-	}{
-		"one pause": {1, 2, false, OK}, "endless pauses": {100, 1 + maxPauses, false, Timeout}, "a slow search": {1, 1, true, Timeout},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			var cpu fakeCPU
-			s := load(t, route("'x'.matchAll(/x/g); req.headers.get('a'); return 'one';"), oneWorker, cpu.option, func(o *Options) { o.Patient = true })
-			pass(time.Second)
-			s.takeOverWatchdog(t) // it is late: it does not run at all
-			runs := 0
-			d := s.Route(&limitedRequest{req: get("/"), onRead: func() {
-				if runs++; row.computes {
-					cpu.compute(deadline)
-				} else if runs <= row.slowRuns {
-					pass(deadline)
-				}
-			}})
-			if d.Outcome != row.want || runs != row.wantRuns {
-				t.Errorf("%s: %v after %d runs", name, d.Outcome, runs)
-			}
-		})
-	}
-}
-
-// Some versions of goja run all patterns in a backtracking matcher. It would need 2^60 steps for these.
-func TestPatternsRunInLinearTime(t *testing.T) {
-	for _, search := range []string{
-		"/(a+)+b/.test(s)", "/^(a|aa)*b/i.exec(s)", "s.match(/(a*)*b/)", "s.search(/(a+)+b/) >= 0", "new RegExp('(a+)+b').test(s)",
-		"s.replace(/(a+)+b/g, '') !== s", "s.split(/(a+)+b/).length > 1", "/(a+)+b/.test('ü' + s)",
-	} {
-		s := load(t, route("const s = req.path; return "+search+" ? 'two' : 'one';"), oneWorker)
-		if d := s.Route(get(strings.Repeat("a", 60) + "!")); d.Outcome != OK || d.Cluster != "one" {
-			t.Errorf("%s: %+v", search, d)
-		}
-	}
 }

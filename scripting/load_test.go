@@ -39,7 +39,7 @@ func TestLoadErrorsHaveAPosition(t *testing.T) {
 		"function route() { if (x) { return 0xFFn } }":  "BigInt is not available",
 		"function route() {":                            "route.js:1:19: SyntaxError: Unexpected end of input",
 		"let a; let a;":                                 "route.js:1:12: SyntaxError: Identifier 'a' has already been declared",
-		"function route() { return /(/; }":              "route.js:1:27: SyntaxError: Unterminated group",
+		"function route() { return /(/; }":              "route.js:1:27: SyntaxError: invalid regular expression /(/: Unterminated group",
 		"with (a) {}":                                   "SyntaxError",
 		"const t = {\n  a: null.b\n};":                  "route.js:2:11: TypeError: Cannot read property 'b' of undefined",
 		"throw new Error('no config');":                 "route.js:1:7: Error: no config",
@@ -83,9 +83,8 @@ func TestInvalidOptionsAreRejected(t *testing.T) {
 	for says, change := range map[string]func(*Options){
 		`on_error names the cluster "oen", which does not exist; did you mean "one"?`: func(o *Options) { o.OnError = "oen" },
 		`default_cluster names the cluster "four"`:                                    func(o *Options) { o.DefaultCluster = "four" },
-		"are required":       func(o *Options) { o.Log = nil },
-		"too short":          func(o *Options) { o.Timeout = time.Microsecond },
-		"requires a restart": func(o *Options) { o.Timeout = time.Hour },
+		"are required": func(o *Options) { o.Log = nil },
+		"too short":    func(o *Options) { o.Timeout = time.Microsecond },
 	} {
 		if _, err := tryLoad(t, "function route() {}", change); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%v, want %s", err, says)

@@ -248,22 +248,11 @@ func (s *Script) addRuntime() bool {
 // buildPermanent creates the permanent runtimes when the script is loaded.
 func (s *Script) buildPermanent() error {
 	for i := range s.pool.permanent {
-		if err := s.buildSlot(i); err != nil {
+		if err := <-s.build(i).built; err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// buildSlot creates a runtime and waits for it. On a busy machine it may take several attempts.
-func (s *Script) buildSlot(slot int) (err error) {
-	for range patientStretch {
-		rt := s.build(slot)
-		if err = <-rt.built; err == nil || !rt.paused.Load() {
-			break
-		}
-	}
-	return err
 }
 
 // build starts to create a runtime in an empty slot, on a new goroutine because the
@@ -290,10 +279,6 @@ func (s *Script) finishBuild(rt *runtime) {
 	rt.ticket.open()
 	if err == nil {
 		err = rt.runTopLevel()
-	}
-	if doubtful, paused := rt.doubtSearches(); doubtful && err == nil {
-		rt.paused.Store(paused)
-		err = s.deadlineError("the top level", "")
 	}
 	switch {
 	case err == nil && rt.ticket.end():

@@ -13,7 +13,7 @@ type pendingCall struct {
 	input.State
 	once   bool           // each run discards its runtime
 	logged []consoleEntry // by earlier runs
-	pauses int            // runs that were repeated because the process was paused during a search
+
 }
 
 // abortIfWanted is deferred by the functions that read an input which may not be there yet.

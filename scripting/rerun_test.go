@@ -132,6 +132,7 @@ func TestRegexpStateIsResetBeforeEveryRun(t *testing.T) {
 	for _, search := range []string{
 		"ADMIN.test(req.path)", "ADMIN.exec(req.path)", "req.path.match(STICKY)", "(cache.p ??= new RegExp('^/admin', 'g')).test(req.path)",
 		"rules[0]?.literal.exec(req.path)", "rules[0]?.made.exec(req.path)", "ADMIN.exec.call(ADMIN, req.path)",
+		"(p => p.lastIndex === 0 && (p.lastIndex = 1, p?.exec(req.path)))(cache.p ??= /admin/y)",
 		"(STICKY.lastIndex === 0 && (STICKY.lastIndex = 3, !STICKY.test(req.path)))", "(SECOND.lastIndex === 1 && SECOND.test(req.path))",
 	} {
 		s := load(t, `const ADMIN = /^\/admin/gi, STICKY = /\/admin/y, cache = {}, rules = [{ literal: /admin/g, made: new RegExp('admin', 'g') }];

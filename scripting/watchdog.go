@@ -48,6 +48,10 @@ type observation struct {
 	ticks       int           // since then; unlike the clock, they stand still while the process is paused
 }
 
+func (o *observation) restart(now time.Time, processTime time.Duration) {
+	o.since, o.processTime, o.ticks = now, processTime, 0
+}
+
 var errDeadline = errors.New("deadline")
 
 func (w *watchdog) init(o Options, slots int) {
@@ -205,10 +209,13 @@ func (s *Script) enforceLimits(last *observation, now time.Time) {
 		if why != nil && last.rt.ticket.move(last.state, interrupted) {
 			last.rt.JS.Interrupt(why)
 			last.rt.interrupted.Store(true)
-			last.state, last.since, last.processTime, last.ticks = with(last.state, interrupted), now, s.watchdog.processTime(), 0
+			last.state = with(last.state, interrupted)
+			last.restart(now, s.watchdog.processTime())
 		}
 	case interrupted:
-		if s.hasExecuted(last, stuckGrace, age) && last.rt.ticket.move(last.state, abandoned) {
+		if last.rt.backtracking.Load() {
+			last.restart(now, s.watchdog.processTime())
+		} else if s.hasExecuted(last, stuckGrace, age) && last.rt.ticket.move(last.state, abandoned) {
 			s.abandon(last.rt, last.state)
 		}
 	}

@@ -58,11 +58,12 @@ func hostiles() []hostile {
 		{"deep recursion", "(function f() { return f() + 1; })();", 500, thrown},
 		{"deep recursion through a built-in", "(function f() { return [1].map(f); })();", 500, thrown},
 		{"deep recursion through toString", "(function f() { return String({ toString: f }); })();", 500, thrown},
-		// Time: what no interrupt ends.
+		// Time: built-in functions.
 		{"a sort of many equals", "Array(900000).fill('all the same').sort();", 0, ""},
 		{"a regular expression over a hostile path", "return /^(a+)+$/.test('a'.repeat(60) + '!') ? 'one' : 'two';", 200, ""},
-		{"a regular expression with /g on other than ASCII", "const r = /(x+x+)+y|ü/g, s = 'ü' + 'x'.repeat(40); r.exec(s); r.exec(s);", 500, ""},
-		{"a regular expression from lastIndex", "const r = /(x+x+)+y/g; r.lastIndex = 1; r.exec('a' + 'x'.repeat(40));", 500, ""},
+		{"a regular expression with /g on other than ASCII", "const r = /(x+x+)+y|ü/g, s = 'ü' + 'x'.repeat(40); r.exec(s); r.exec(s);", 200, ""},
+		{"a regular expression from lastIndex", "const r = /(x+x+)+y/g; r.lastIndex = 1; r.exec('a' + 'x'.repeat(40));", 200, ""},
+		{"a long search", "/(?:a?){1000}b/.test('a'.repeat(1e6));", 500, overdue},
 		// Memory.
 		{"a text that doubles", "let s = 'x'; for (;;) s += s;", 500, ""},
 		{"a text of many parts", "let s = ''; const part = 'x'.repeat(1e6); for (;;) s += part;", 500, ""},
@@ -174,8 +175,8 @@ func TestCallsThatDoNotEndQuarantineTheScript(t *testing.T) {
 	binary := buildSidecar(t)
 	backend := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "served") }))
 	t.Cleanup(backend.Close)
-	const search = "/(?:a?){1000}b/.test('a'.repeat(2e5))" // takes seconds
-	sc := startHostile(t, binary, "function route(req) {\n  if (req.path === '/hostile') "+search+";\n  return 'two';\n}\n", backend.Listener.Addr().String(), deadline)
+	const compile = `RegExp('[b-\uffff]'.repeat(5000) + req.id, 'i')` // takes seconds
+	sc := startHostile(t, binary, "function route(req) {\n  if (req.path === '/hostile') "+compile+";\n  return 'two';\n}\n", backend.Listener.Addr().String(), deadline)
 	poll.Until(t, "the quarantine", func() bool {
 		if status, body := sc.get("/hostile"); status != 500 {
 			t.Errorf("a client of /hostile got %d %s", status, body)

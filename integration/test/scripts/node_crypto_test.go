@@ -4,14 +4,12 @@ package scripts
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"outrider/scripting"
-	"outrider/scripting/bundle"
 	"outrider/scripting/cases"
 )
 
@@ -69,39 +67,7 @@ func TestCryptoAndBufferGiveTheResultsOfNode(t *testing.T) {
 	if err := os.WriteFile(file, []byte(cryptoTrials), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	seeds := strings.Fields("1 2 3 5 8 13 21 34 55 89 144 233 377 610 987 1597 2584 4181 6765 10946")
-	const driver = `import(process.argv[1]).then((m) => process.argv.slice(2).forEach((seed) => console.log(m.trials(Number(seed)))))`
-	out, err := exec.Command("node", append([]string{"-e", driver, file}, seeds...)...).CombinedOutput()
-	if err != nil {
-		t.Fatalf("node: %v\n%s", err, out)
-	}
-	b, err := bundle.Build(file, bundle.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	engine, err := cases.NewHarness(cases.Subject{Source: b.Source, Options: scripting.Options{Timeout: time.Minute}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer engine.Close()
-	var got []string
-	for _, seed := range seeds {
-		request, _ := cases.NewRequest(cases.RequestSpec{Line: "GET /", ID: seed})
-		d, _ := engine.Route(request, scripting.CallOptions{})
-		if d.Respond == nil {
-			t.Fatal(d.Err)
-		}
-		got = append(got, strings.Split(d.Respond.Body, "\n")...)
-	}
-	want := strings.Split(strings.TrimSpace(string(out)), "\n")
-	if len(got) != len(want) {
-		t.Fatalf("%d trials, Node has made %d", len(got), len(want))
-	}
-	for i := range want {
-		if got[i] != want[i] {
-			t.Errorf("trial %d\n  got  %s\n  Node %s", i, got[i], want[i])
-		}
-	}
+	compareWithNode(t, file, strings.Fields("1 2 3 5 8 13 21 34 55 89 144 233 377 610 987 1597 2584 4181 6765 10946"))
 }
 
 func TestTestingShowsTheBodyThatTheSidecarShows(t *testing.T) {

@@ -32,58 +32,6 @@ func (r *Realm) limitStrings() {
 		}
 		return float64(size)
 	})
-	r.limitString(proto, "replace", func(text goja.String, args []goja.Value) float64 {
-		return r.replacedSize(text, args, func() bool { return hasFlag(args[0], "global") })
-	})
-	regexp := r.Global("RegExp")
-	r.limitString(proto, "replaceAll", func(text goja.String, args []goja.Value) float64 {
-		if pattern, ok := args[0].(*goja.Object); ok && jsvalue.IsNothing(pattern.GetSymbol(goja.SymReplace)) {
-			args[0] = r.asText(pattern)
-		}
-		if _, isPattern := args[0].(*goja.Object); !isPattern { // installSearches checks those
-			r.checkMatches(args[0], text)
-		}
-		// In a text beyond ASCII, the engine would go on finding the empty string after the end.
-		if goja.IsString(args[0]) && textLength(args[0]) == 0 && !chars.IsASCII(text.String()) {
-			args[0] = jsvalue.MustValue(r.JS.New(regexp, args[0], r.Text("g")))
-			r.host.Backtrack()
-		}
-		return r.replacedSize(text, args, func() bool { return true })
-	})
-}
-
-// replacedSize prepares the arguments of replace or replaceAll, and estimates what they add on the scale of
-// maxText. isGlobal reports whether all matches are replaced.
-func (r *Realm) replacedSize(text goja.String, args []goja.Value, isGlobal func() bool) float64 {
-	if len(args) < 2 {
-		return 0
-	}
-	length := float64(text.Length())
-	if jsvalue.IsFunction(args[1]) {
-		r.limitCallback(&args[1], length)
-		return 0
-	}
-	args[1] = r.asText(args[1])
-	if contexts := contextsIn(args[1].String()); contexts > 0 && isGlobal() {
-		r.checkSize(length*length/2*contexts, maxJoined, "the text of a replacement with $` or $'")
-	}
-	size := length * textLength(args[1])
-	if size > maxReplaced { // too much if every character matches, so look more closely
-		r.host.Long()
-		matches := length
-		if !isGlobal() {
-			matches = 1
-		} else if goja.IsString(args[0]) && chars.IsASCII(args[0].String()) {
-			matches = float64(strings.Count(text.String(), args[0].String()))
-		}
-		size = matches*textLength(args[1]) + length*float64(strings.Count(args[1].String(), "$"))
-	}
-	return size / (maxReplaced / maxText)
-}
-
-// contextsIn counts the patterns that insert the text before or after a match.
-func contextsIn(replacement string) float64 {
-	return float64(strings.Count(replacement, "$`") + strings.Count(replacement, "$'"))
 }
 
 func (r *Realm) limitString(proto *goja.Object, name string, size func(text goja.String, args []goja.Value) float64) {

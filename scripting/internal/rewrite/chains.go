@@ -140,3 +140,13 @@ func suspends(e ast.Expression) (found bool) {
 	})
 	return found
 }
+
+// isOptional reports whether a chain has ?. up to this link.
+func isOptional(link ast.Expression) bool {
+	for e := &link; e != nil; e = previousLink(*e) {
+		if _, ok := (*e).(*ast.Optional); ok {
+			return true
+		}
+	}
+	return false
+}

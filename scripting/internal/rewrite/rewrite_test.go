@@ -22,10 +22,11 @@ func run(t *testing.T, code string, rewritten bool) (result string, checks int) 
 		t.Fatalf("%s: %v", code, err)
 	}
 	nothing := func() {}
-	host := builtin.Host{Cache: builtin.NewCache(), Clock: time.Now, Check: func() { checks++ }, Poll: nothing, Long: nothing, Backtrack: nothing}
+	host := builtin.Host{Cache: builtin.NewCache(time.Minute), Clock: time.Now, Check: func() { checks++ }, Poll: nothing, Long: nothing}
 	if rewritten {
-		host.Searches = rewrite.Script(tree)
+		rewrite.Script(tree)
 	}
+	rewrite.Patterns(tree)
 	program, err := goja.CompileAST(tree, true)
 	if err != nil {
 		return err.Error(), 0

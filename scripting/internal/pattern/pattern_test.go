@@ -1,0 +1,135 @@
+package pattern
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf16"
+
+	"github.com/dop251/goja"
+	"pgregory.net/rapid"
+)
+
+func textOf(s string) goja.String { return goja.StringFromUTF16(utf16.Encode([]rune(s))) }
+
+func newSearcher() *Searcher {
+	return &Searcher{Poll: func() {}, Backtrack: func(attempt func()) { attempt() }}
+}
+
+func mustCompile(t rapid.TB, source, flags string) *Pattern {
+	t.Helper()
+	p, err := compile(source, flags, time.Minute)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+func joined(parts ...string) *rapid.Generator[string] {
+	return rapid.Map(rapid.SliceOfN(rapid.SampledFrom(parts), 0, 12), func(list []string) string { return strings.Join(list, "") })
+}
+
+func TestAllMatchersFindTheSame(t *testing.T) {
+	sources := joined("a", "b", "ab", "|", "a+", "(a|b )*", "(?<Name>b?)", "^", "$", `\b`, `\B`, ".", `[\s\S]`, `[^\Sb]`, "😀", "é")
+	texts := rapid.OneOf(joined("a", "b", " ", "\n"), joined("a", "b", "é", "😀"))
+	rapid.Check(t, func(t *rapid.T) {
+		source, flags := sources.Draw(t, "source"), rapid.SampledFrom([]string{"", "m", "u", "su"}).Draw(t, "flags")
+		if strings.Contains(source, "😀") { // regexp2 can overlook it otherwise
+			flags = "u"
+		}
+		direct, polling, backtracking := mustCompile(t, source, flags), mustCompile(t, source, flags), mustCompile(t, "(?=)(?:"+source+")", flags)
+		polling.linear.cost = stepsPerPoll // no text is short
+		s := newSearcher()
+		for _, text := range rapid.SliceOfN(rapid.Map(texts, textOf), 4, 4).Draw(t, "texts") {
+			for i := range 2 * (text.Length() + 2) {
+				from := Start{At: i / 2, Sticky: i%2 == 1}
+				want, _ := s.Find(backtracking, text, from)
+				for _, p := range []*Pattern{direct, polling} {
+					if got, err := s.Find(p, text, from); err != nil || !slices.Equal(got, want) {
+						t.Fatalf("%q from %+v: got %v (%v), want %v", text, from, got, err, want)
+					}
+				}
+			}
+		}
+	})
+}
+
+func TestSkippingToAPrefixReadsTheTextAFewTimes(t *testing.T) {
+	const length = 2000
+	for source, most := range map[string]int{"a.*b": 3 * length, "ab": 1, "^ab?c": 10} {
+		p, s, reads := mustCompile(t, source, ""), newSearcher(), 0
+		p.linear.cost, s.Poll = stepsPerPoll+1, func() { reads++ }
+		if bounds, _ := s.Find(p, textOf(strings.Repeat("a", length)), Start{}); bounds != nil || reads > most {
+			t.Errorf("%s: found %v after %d characters", source, bounds, reads)
+		}
+	}
+}
+
+func TestAnAttemptThatRunsOutOfTimeIsRepeated(t *testing.T) {
+	p, s, attempts := mustCompile(t, "a(?=b)", ""), newSearcher(), 0
+	s.Backtrack = func(attempt func()) {
+		p.backtracking.MatchTimeout = time.Minute
+		if attempts++; attempts < 10 {
+			p.backtracking.MatchTimeout = -time.Minute // as after a pause
+		}
+		attempt()
+	}
+	if found, err := s.Matches(p, textOf("ab")); !found || attempts != 10 {
+		t.Errorf("found: %v (%v) in %d attempts", found, err, attempts)
+	}
+}
+
+func TestAFullBacktrackingStackIsAnError(t *testing.T) {
+	p := mustCompile(t, "^(?:(?!public).)*secret", "")
+	if found, err := newSearcher().Matches(p, textOf(strings.Repeat("a", 1<<16)+"secret")); !found {
+		t.Errorf("no match in a text as long as a request head: %v", err)
+	}
+	if _, err := newSearcher().Matches(p, textOf(strings.Repeat("a", maxStack)+"secret")); !errors.Is(err, errStack) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestPatternsThatExpandTooMuchAreRefused(t *testing.T) {
+	for part, want := range map[string]error{"a{1000}": ErrTooLarge, "(a?)": ErrTooLarge, "long.example.com|": nil} {
+		if _, err := compile(strings.Repeat(part, 5000), "", time.Minute); !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", part, err, want)
+		}
+	}
+}
+
+func TestCacheForgetsOnlyComputedPatterns(t *testing.T) {
+	c := NewCache(time.Minute)
+	literal, _ := c.Literal("a", "")
+	computed, _ := c.Computed("a", "i")
+	if again, _ := c.Computed("a", "i"); again != computed || computed == literal {
+		t.Error("patterns are not kept by their source and flags")
+	}
+	for i := range maxComputed / entrySize {
+		_, _ = c.Computed(strconv.Itoa(i), "")
+	}
+	if c.find(key{"a", ""}) != literal || c.find(key{"a", "i"}) != nil {
+		t.Error("the wrong pattern was kept")
+	}
+}
+
+func FuzzLiteralMatchesWhatItsSourceMatches(f *testing.F) {
+	for _, source := range []string{`(?<a>.)\k<a>`, `[^\S\n]/`, `\ud83d\ude00|😀`, "\\\n", `[\S`, `(?<`, `\`, `\b(a)|[/]`} {
+		f.Add(source, "u", "aa /😀\n")
+		f.Add(source, "m", "aa /\n")
+	}
+	f.Fuzz(func(t *testing.T, source, flags, content string) {
+		p, err := compile(SourceOf(textOf(source)), flags, time.Minute)
+		if err != nil || p.linear == nil { // a backtracking search may not end
+			return
+		}
+		text, from := textOf(content), Start{At: len(content) % 3}
+		want, err := newSearcher().Find(p, text, from)
+		got, _ := newSearcher().Find(mustCompile(t, p.Literal(), flags), text, from)
+		if err != nil || !slices.Equal(got, want) || want != nil && (slices.Max(want) > text.Length() || p.Names != nil && len(want) != 2*len(p.Names)) {
+			t.Errorf("got %v, want %v (%v)", got, want, err)
+		}
+	})
+}

@@ -1,0 +1,74 @@
+package scripting
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func mayBacktrack(o *Options) { o.Backtracking = true }
+
+// A backtracking matcher would need 2^60 steps for these.
+func TestPatternsRunInLinearTime(t *testing.T) {
+	for _, search := range []string{
+		"/(a+)+b/.test(s)", "/^(a|aa)*b/i.exec(s)", "s.match(/(a*)*b/)", "s.search(/(a+)+b/) >= 0", "new RegExp('(a+)+b').test(s)",
+		"s.replace(/(a+)+b/g, '') !== s", "s.split(/(a+)+b/).length > 1", "/(a+)+b/.test('ü' + s)", "s.match('(a+)+b')",
+		"[...s.matchAll(/^a|(a+)+b/g)].length > 1", "Object.assign(/(a+)+b/y, { lastIndex: 1 }).exec(s)", "('ü' + s).match(/(a+)+b/g)",
+		`/([\s\S]+)+b/.test(s)`, "/(?<userId>a+)+b/.test(s)", "s.match(new (class extends RegExp {})('(a+)+b', 'g'))",
+	} {
+		s := load(t, route("const s = req.path; return "+search+" ? 'two' : 'one';"), oneWorker)
+		if d := s.Route(get(strings.Repeat("a", 60) + "!")); d.Outcome != OK || d.Cluster != "one" {
+			t.Errorf("%s: %+v", search, d)
+		}
+	}
+}
+
+// Each would take many minutes.
+func TestLongSearchesAreInterrupted(t *testing.T) {
+	for _, search := range []string{"slow.test(text)", "slow.exec('é' + text)", "text.split(slow)", "text.replace(/.*b|a/g, '')"} {
+		s := load(t, "const slow = RegExp('(?:a?){1000}'.repeat(20) + 'b'), text = 'a'.repeat(1e6);"+route("try { "+search+" } catch {} return 'one';"), oneWorker, patient)
+		if d := s.routeEndless(t, &limitedRequest{req: get("/")}); d.Outcome != Timeout {
+			t.Errorf("%s: %v %v", search, d.Outcome, d.Err)
+		}
+	}
+}
+
+func TestARunawayRegularExpressionTimesOut(t *testing.T) {
+	s := load(t, route("return /^(?=(a+)+b)/.test(req.path.slice(1)) ? 'one' : 'two';"), shortDeadline, oneWorker, mayBacktrack)
+	if d := s.Route(get("/" + strings.Repeat("a", 60))); d.Outcome != Timeout {
+		t.Errorf("%+v", d)
+	}
+	if d := s.routeInTime(get("/aab")); d.Cluster != "one" {
+		t.Errorf("%+v", d)
+	}
+}
+
+func TestABacktrackingSearchDoesNotCountAsStuck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := load(t, route("req.headers.get('a'); return 'one';"), shortDeadline, oneWorker)
+		rt := s.runtimes()[0]
+		d := s.Route(&limitedRequest{req: get("/"), onRead: func() { rt.backtrack(func() { pass(time.Second) }) }})
+		if d.Outcome != Timeout || s.Stuck() != 0 {
+			t.Errorf("%+v; Stuck() = %d", d, s.Stuck())
+		}
+		s.Close()
+	})
+}
+
+func TestRegularExpressionsAreOrdinaryObjects(t *testing.T) {
+	expectValues(t, `class Upper extends RegExp { exec(s) { return super.exec(s.toUpperCase()); } }
+const freeze = (o) => { Reflect.ownKeys(o).forEach((k) => typeof o[k] === 'object' && freeze(o[k])); return Object.freeze(o); };
+const thrown = (f) => { try { f(); } catch (e) { return e.name; } };`, [][2]string{
+		{"['ab'.replace(new Upper('B', 'g'), '$&'), 'abc'.split(new Upper('B')), 'a'.match(new Upper('A'))]", `["aB",["a","c"],["A"]]`},
+		{"freeze({ a: /a/ }).a.test('a')", "true"},
+		{"(f => [f() === f(), Object.keys(f()), {}.toString.call(f())])(() => /a/)", `[false,[],"[object RegExp]"]`},
+		{"[1, 2].map(() => /a/g.test('a'))", "[true,true]"},
+		{`[RegExp('/[/]\n', 'yg'), RegExp(), /a/.compile('b', 'i'), RegExp(/a/g, 'm'), RegExp.prototype].join(' ')`, `"/\\/[/]\\n/gy /(?:)/ /b/i /a/m /(?:)/"`},
+		{"(r => [new RegExp(r) === r, RegExp.length, r.exec.length, ''.replace.length])(/a/)", "[false,2,1,2]"},
+		{`['\ud83d', '\\\ud83d'].map((s) => RegExp(s).test('😀'))`, "[true,true]"},
+		{`[/^[\s\S]$/u.test('\u{e0041}'), /(?:(a)|(b))+/.exec('ba')]`, `[true,["ba","a",null]]`},
+		{`[['('], ['a', 'gg'], ['(?<1>a)'], ['(?<a>.)\\k<b>']].map((a) => thrown(() => RegExp(...a)))`, `["SyntaxError","SyntaxError","SyntaxError","SyntaxError"]`},
+		{"thrown(() => /a/.exec.call(Object.create(/a/), 'a'))", `"TypeError"`},
+	})
+}
