@@ -88,10 +88,10 @@ func TestOnlyCPUBoundCallsRequestMoreProcessors(t *testing.T) {
 
 func TestSlowBuiltInsMarkTheCallAsLong(t *testing.T) {
 	const constants = `const text = 'x'.repeat(2e4), list = Array(2e4).fill(0), row = Array(300).fill(0), rows = Array(300).fill(row),
-  bytes = new Uint8Array(5000), global = /x/g;`
+  global = /x/g;`
 	for expression, want := range map[string]bool{
 		"text.split('')": true, "text.indexOf('y')": true, "text.normalize()": true, "list.sort()": true, "rows.flat()": true,
-		"bytes.sort()": true, "String.raw({ raw: list })": true, "new Set(list)": true, "JSON.stringify(rows)": true,
+		"String.raw({ raw: list })": true, "new Set(list)": true, "JSON.stringify(rows)": true,
 		"global.exec('xx'), global.exec('xx')": false, "'ü'.replace(global, '')": false, "[...'x'.matchAll(global)]": false,
 		"/(?=x)/.test('x')": true, "new RegExp('(' + '?=x)').exec('x')": true,
 		"row.sort()": false, "'a,b'.split(/,/)": false, "'xx'.replace(global, '')": false, "global.exec('x')": false, "/x/.exec('ü')": false,

@@ -87,7 +87,7 @@ func loadSample(t testing.TB, file string) *sample {
 }
 
 func TestCorpusRoutesCorrectlyAndAllocatesLittle(t *testing.T) {
-	const most = 80 // on average
+	const most = 76 // on average
 	all, allocations := loadCorpus(t), 0.0
 	for _, s := range all {
 		d := s.script.Route(s)

@@ -158,19 +158,18 @@ func TestAFailedScriptGoesToTheClusterOfOnError(t *testing.T) {
 	}
 }
 
-// stuck returns a script that sorts for several times its timeout. That is a single built-in call, which the engine
-// cannot interrupt.
+// stuck returns a script that compiles a pattern for several times its timeout, which cannot be interrupted.
 func stuck() string {
-	texts := 5000
+	classes := 300
 	if build, ok := debug.ReadBuildInfo(); ok && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
-		texts /= 10 // each comparison takes more than ten times as long
+		classes /= 5 // each takes more than five times as long
 	}
 	return fmt.Sprintf(`
 function route(req) {
   if (req.path !== '/stuck') return 'two';
-  new Array(%d).fill('é'.repeat(100).repeat(1000)).sort();
+  RegExp('[b-\uffff]'.repeat(%d), 'i');
   return 'one';
-}`, texts)
+}`, classes)
 }
 
 func TestRequestIsAnsweredWhileItsScriptIsUninterruptible(t *testing.T) {

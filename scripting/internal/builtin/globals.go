@@ -30,6 +30,7 @@ func (r *Realm) newPrefixMap(call goja.ConstructorCall) *goja.Object {
 	if !ok || table.ClassName() != "Object" {
 		r.Throw("PrefixMap takes an object such as { '/api/': 'api' }, not %s", jsvalue.Describe(call.Argument(0)))
 	}
+	r.reserveKeys(table, propertyBytes, "the PrefixMap")
 	m := NewPrefixes(table.Keys())
 	values := make([]goja.Value, len(m.Sorted))
 	for i, prefix := range m.Sorted {

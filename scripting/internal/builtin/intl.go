@@ -2,6 +2,7 @@ package builtin
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -115,8 +116,14 @@ func (r *Realm) languageTags(value goja.Value) []string {
 	case goja.String:
 		tags = []string{v.String()}
 	case *goja.Object:
-		r.checkSize(lengthOf(v), maxElements, "the list of languages")
-		jsvalue.Must(r.JS.ExportTo(v, &tags))
+		length := lengthOf(v)
+		r.checkSize(length, shortWork, "the list of languages")
+		for i := range int(max(length, 0)) {
+			r.host.Poll()
+			if tag := v.Get(strconv.Itoa(i)); tag != nil {
+				tags = append(tags, tag.String())
+			}
+		}
 	default:
 		if !goja.IsUndefined(value) {
 			r.Throw("Incorrect locale information provided")
@@ -215,5 +222,8 @@ func (r *Realm) newCollator(locales, value goja.Value) func(a, b string) int {
 		with = append(with, collate.IgnoreDiacritics)
 	}
 	collator := collate.New(language.English, with...)
-	return func(a, b string) int { return collator.CompareString(norm.NFD.String(a), norm.NFD.String(b)) }
+	return func(a, b string) int {
+		r.reserveDecomposed(a)
+		return collator.CompareString(norm.NFD.String(a), norm.NFD.String(b))
+	}
 }

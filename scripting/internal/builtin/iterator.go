@@ -105,9 +105,8 @@ type iterator struct {
 }
 
 func (it *iterator) step(goja.FunctionCall) goja.Value {
-	if it.index++; it.index > fewCalls {
-		it.owner.realm.host.Poll()
-	}
+	it.index++
+	it.owner.realm.pollAfter(it.index)
 	if it.source == nil || !it.read() {
 		it.release()
 	} else if it.rows {

@@ -22,6 +22,7 @@ func (r *Realm) limitJSON() {
 		call.Arguments[0] = text
 		r.checkSize(float64(text.Length()), maxText, "the text of JSON.parse()")
 		r.checkSize(float64(chars.JSONDepth(text.String())), chars.MaxNesting, "the nesting of JSON.parse()")
+		r.reserve(parsedSize(text.String()), "the result of JSON.parse()")
 		if len(call.Arguments) > 1 {
 			r.limitCallback(&call.Arguments[1], float64(text.Length()))
 		}
@@ -38,6 +39,11 @@ func (r *Realm) limitJSON() {
 			return current.indented(original(goja.FunctionCall{This: call.This, Arguments: []goja.Value{call.Argument(0), replacer}}))
 		}
 	})
+}
+
+// parsedSize estimates the memory for a JSON text from its punctuation.
+func parsedSize(text string) float64 {
+	return float64(strings.Count(text, "{")+strings.Count(text, "["))*propertyBytes + float64(strings.Count(text, ","))*pieceBytes
 }
 
 // A stringifier is the replacer of one call of JSON.stringify, and measures the values as they are written:
@@ -116,10 +122,15 @@ func (s *stringifier) replace(call goja.FunctionCall) goja.Value {
 		}
 		s.text += int(textLength(call.Argument(0)))
 	}
+	if boxed, ok := value.(*goja.Object); ok && boxed.ClassName() == "String" {
+		value = r.asText(boxed)
+	}
 	s.nodes++
+	r.pollAfter(s.nodes)
 	s.text += int(textLength(value))
 	r.checkSize(float64(s.nodes), maxNodes, "the number of values in JSON.stringify()")
 	r.checkSize(float64(s.text), maxText, "the text of JSON.stringify()")
+	r.reserve(float64(s.text*len(`\u0000`)), "the text of JSON.stringify()")
 	s.indents += len(s.indent) * len(s.open)
 	r.checkSize(float64(s.indents), maxBuffer, "the indentation of JSON.stringify()")
 	object, ok := value.(*goja.Object)
@@ -127,7 +138,10 @@ func (s *stringifier) replace(call goja.FunctionCall) goja.Value {
 		return value
 	}
 	r.checkSize(float64(len(s.open)), chars.MaxNesting, "the nesting of JSON.stringify()")
-	if s.keys != nil && !r.isArray(object) && !slices.Contains([]string{"Function", "RawJSON", "String", "Number", "Boolean"}, object.ClassName()) {
+	if isTyped(object) { // the engine lists its keys first
+		r.reserve(r.elementsIn(object)*keyBytes, "the typed array in JSON.stringify()")
+	}
+	if s.keys != nil && !r.isArray(object) && !slices.Contains([]string{"Function", "RawJSON", "Number", "Boolean"}, object.ClassName()) {
 		object = r.JS.NewDynamicObject(&selection{object: object, keys: s.keys})
 	}
 	s.open = append(s.open, object)

@@ -38,9 +38,10 @@ func (r *Realm) limitIterations() {
 // limitSource prepares an iterable or an array-like object from which an array is made, and returns its length;
 // 0 if it has none.
 func (r *Realm) limitSource(source *goja.Value, what string) float64 {
-	steady := r.withSteadyLength(*source)
+	steady := r.watchedList(*source)
 	length := lengthOf(steady)
 	r.checkSize(length, maxElements, what)
+	r.reserve(length*elementBytes, what)
 	if *source = r.iterators.watched(*source); *source == nil {
 		*source = steady
 	}
@@ -80,11 +81,11 @@ func (r *Realm) isArray(object *goja.Object) bool {
 	return r.arrayIsArray(goja.FunctionCall{Arguments: []goja.Value{object}}).ToBoolean()
 }
 
-// withSteadyLength returns v, or a view of it if its length is computed. A limit and the function that it guards
-// then see the same length.
-func (r *Realm) withSteadyLength(v goja.Value) goja.Value {
+// watchedList returns v, or a view of it that has checkpoints and a fixed length. A limit and the function that
+// it guards then see the same length. Arrays need no view, nor do short lists whose length is not computed.
+func (r *Realm) watchedList(v goja.Value) goja.Value {
 	object, ok := v.(*goja.Object)
-	if !ok || r.hasPlainLength(object) {
+	if !ok || r.hasPlainLength(object) && (object.ClassName() == "Array" || lengthOf(object) <= shortWork) {
 		return v
 	}
 	length := r.JS.ToValue(lengthOf(object))
@@ -97,14 +98,19 @@ func (r *Realm) withSteadyLength(v goja.Value) goja.Value {
 			if name == "length" {
 				return length
 			}
+			r.host.Poll()
 			return object.Get(name) // nil for a hole
 		},
 		GetSym: func(_ *goja.Object, symbol *goja.Symbol, _ goja.Value) goja.Value { return object.GetSymbol(symbol) },
 		Has: func(_ *goja.Object, name string) bool {
+			r.host.Poll()
 			return r.has(goja.FunctionCall{Arguments: []goja.Value{object, r.Text(name)}}).ToBoolean()
 		},
 		DeleteProperty: func(_ *goja.Object, name string) bool { return passes(object.Delete(name)) },
-		Set:            func(_ *goja.Object, name string, value, _ goja.Value) bool { return passes(object.Set(name, value)) },
+		Set: func(_ *goja.Object, name string, value, _ goja.Value) bool {
+			r.host.Poll()
+			return passes(object.Set(name, value))
+		},
 	}))
 }
 

@@ -2,9 +2,11 @@ package builtin
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/dop251/goja"
+	"golang.org/x/text/unicode/norm"
 
 	"outrider/scripting/internal/chars"
 	"outrider/scripting/internal/jsvalue"
@@ -43,44 +45,84 @@ func (r *Realm) limitString(proto *goja.Object, name string, size func(text goja
 			}
 			r.host.Poll()
 			call.This, call.Arguments = r.asText(call.This), slices.Clone(call.Arguments) // see before
-			r.checkSize(size(call.This.(goja.String), call.Arguments), maxText, what)
+			length := size(call.This.(goja.String), call.Arguments)
+			r.checkSize(length, maxText, what)
+			r.reserve(length*charBytes, what)
 			return original(call)
 		}
 	})
 }
 
-// limitPieces limits the methods that divide a string, and announces those whose time can grow faster than
-// its length.
-func (r *Realm) limitPieces() {
-	proto := r.Prototype("String")
-	for _, name := range []string{"includes", "indexOf", "lastIndexOf", "normalize", "split"} {
-		r.before(proto, name, func(call goja.FunctionCall) {
-			if text, ok := call.This.(goja.String); !ok || text.Length() > maxText/longShare {
-				r.host.Long()
+// announceSearches marks a call as long before a search whose time can grow faster than the length of the text.
+func (r *Realm) announceSearches() {
+	for _, name := range []string{"includes", "indexOf", "lastIndexOf"} {
+		r.wrap(r.Prototype("String"), name, func(original jsvalue.Native) jsvalue.Native {
+			return func(call goja.FunctionCall) goja.Value {
+				r.announceText(call.This)
+				return original(call)
 			}
 		})
 	}
-	r.before(proto, "split", func(call goja.FunctionCall) {
-		if text, ok := call.This.(goja.String); ok && text.Length() > maxPieces {
-			pieces := text.Length()
-			if separator, ok := call.Argument(0).(goja.String); ok {
-				pieces = strings.Count(text.String(), separator.String())
+}
+
+func (r *Realm) announceText(v goja.Value) {
+	if text, ok := v.(goja.String); !ok || text.Length() > maxText/longShare {
+		r.host.Long()
+		r.host.Poll()
+	}
+}
+
+func (r *Realm) limitSplit() {
+	r.wrap(r.Prototype("String"), "split", func(original jsvalue.Native) jsvalue.Native {
+		return func(call goja.FunctionCall) goja.Value {
+			if !jsvalue.IsNothing(call.This) && !hasMethod(call.Argument(0), goja.SymSplit) {
+				call.This = r.asText(call.This)
+				r.announceText(call.This)
+				r.reservePieces(call)
 			}
-			if limit := call.Argument(1); goja.IsNumber(limit) && limit.ToFloat() >= 0 {
-				pieces = int(min(int64(pieces), limit.ToInteger()))
-			}
-			r.checkSize(float64(pieces), maxPieces, "the array of split()")
+			return original(call)
 		}
 	})
-	iterate := proto.GetSymbol(goja.SymIterator).Export().(jsvalue.Native)
-	limited := r.Function("[Symbol.iterator]", func(call goja.FunctionCall) goja.Value {
-		if !jsvalue.IsNothing(call.This) {
-			call.This = r.asText(call.This)
-			r.checkSize(float64(call.This.(goja.String).Length()), maxPieces, "the list of characters")
-		}
-		return iterate(call)
-	})
-	jsvalue.Must(proto.DefineDataPropertySymbol(goja.SymIterator, limited, goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_FALSE))
+}
+
+func (r *Realm) reservePieces(split goja.FunctionCall) {
+	pieces := textLength(split.This)
+	if pieces*pieceBytes <= float64(r.host.Memory) {
+		return
+	}
+	if separator, ok := split.Argument(0).(goja.String); ok {
+		pieces = float64(strings.Count(split.This.String(), separator.String()))
+	}
+	if limit := split.Argument(1); goja.IsNumber(limit) && limit.ToFloat() >= 0 {
+		pieces = min(pieces, limit.ToFloat())
+	}
+	r.reserve(pieces*pieceBytes, "the array of split()")
+}
+
+// limitDecompositions limits the methods that decompose characters, of which one can become eighteen.
+func (r *Realm) limitDecompositions() {
+	for _, name := range []string{"normalize", "localeCompare"} {
+		r.wrap(r.Prototype("String"), name, func(original jsvalue.Native) jsvalue.Native {
+			return func(call goja.FunctionCall) goja.Value {
+				if !jsvalue.IsNothing(call.This) {
+					call.This = r.asText(call.This)
+				}
+				if textLength(call.This) > shortWork {
+					r.announceText(call.This)
+					r.reserveDecomposed(call.This.String())
+				}
+				return original(call)
+			}
+		})
+	}
+}
+
+func (r *Realm) reserveDecomposed(text string) {
+	size := 0
+	for at := range text {
+		size += len(norm.NFKD.PropertiesString(text[at:]).Decomposition())
+	}
+	r.reserve(float64(size)*elementBytes, "the decomposed text")
 }
 
 func (r *Realm) limitRaw() {
@@ -95,7 +137,7 @@ func (r *Realm) limitRaw() {
 			for _, value := range call.Arguments[1:] {
 				size += textLength(value)
 			}
-			r.checkSize(size, maxJoined, "the text of String.raw()")
+			r.reserve(size*charBytes, "the text of String.raw()")
 		}
 	})
 }
@@ -113,4 +155,20 @@ func (r *Realm) limitErrorText() {
 			return original(call)
 		}
 	})
+}
+
+// textIn returns the total length of the strings in a list.
+func textIn(list *goja.Object, length int) (size float64) {
+	for i := range length {
+		size += textLength(list.Get(strconv.Itoa(i)))
+	}
+	return size
+}
+
+// textLength returns the length of a string, and 0 for other values.
+func textLength(v goja.Value) float64 {
+	if text, ok := v.(goja.String); ok {
+		return float64(text.Length())
+	}
+	return 0
 }

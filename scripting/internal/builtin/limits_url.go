@@ -50,6 +50,7 @@ func (r *Realm) checkURL(text string) {
 
 // checkURLPart throws a RangeError if the value for a property of a URL would take too long to parse.
 func (r *Realm) checkURLPart(name, value string) {
+	r.reserve(float64(len(value))*keyBytes, "the URL")
 	switch name {
 	case "pathname":
 		slashes := strings.Count(value, "/") + strings.Count(value, `\`)

@@ -50,19 +50,19 @@ func (r *regexps) replace(re jsRegExp, call goja.FunctionCall) goja.Value {
 // A replacer builds the result of replace, one match at a time.
 type replacer struct {
 	*regexps
+	textBuilder
 	text     goja.String
 	template goja.String // nil if there is a callback
 	callback goja.Callable
 	used     int // characters of text
-	result   goja.StringBuilder
-	length   int // of result
 }
 
 func (r *regexps) newReplacer(text goja.String, replacement goja.Value) replacer {
-	if callback, ok := goja.AssertFunction(replacement); ok {
-		return replacer{regexps: r, text: text, callback: callback}
+	out := replacer{regexps: r, textBuilder: textBuilder{realm: r.Realm, what: "the text of replace()"}, text: text}
+	if out.callback, _ = goja.AssertFunction(replacement); out.callback == nil {
+		out.template = r.asText(replacement)
 	}
-	return replacer{regexps: r, text: text, template: r.asText(replacement)}
+	return out
 }
 
 func (r *replacer) replace(m match) {
@@ -91,9 +91,7 @@ func (r *replacer) expand(m match) {
 		if t.CharAt(at) != '$' {
 			continue
 		}
-		if at > fewCalls {
-			r.host.Poll()
-		}
+		r.pollAfter(at)
 		r.write(t, written, at)
 		at += r.expandDollar(m, at+1)
 		written = at + 1
@@ -144,14 +142,6 @@ func groupAt(template goja.String, at int, m match) (number, length int) {
 		return 0, 0
 	}
 	return number, length
-}
-
-func (r *replacer) write(source goja.String, start, end int) {
-	if start < end {
-		r.length += end - start
-		r.checkSize(float64(r.length), maxJoined, "the text of replace()")
-		r.result.WriteSubstring(source, start, end)
-	}
 }
 
 func (r *replacer) finish() goja.Value {

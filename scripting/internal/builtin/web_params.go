@@ -23,6 +23,7 @@ func (r *Realm) newParams(call goja.FunctionCall) goja.Value {
 	p := new(paramsState)
 	if query, ok := call.Argument(0).(goja.String); ok {
 		r.checkSize(float64(query.Length()), maxBuffer, "the query")
+		r.reserve(float64(strings.Count(query.String(), "&"))*keyBytes, "the list of parameters")
 		p.pairs = chars.AppendQuery(nil, query.String())
 	} else {
 		var pairs [][2]string
@@ -136,6 +137,7 @@ func (r *Realm) defineParams(call goja.FunctionCall) goja.Value {
 	})
 	define("sort", 0, 0, func(p *paramsState, _ paramsQuery) goja.Value {
 		slices.SortStableFunc(p.pairs, func(a, b chars.Pair) int {
+			r.host.Poll()
 			return slices.Compare(utf16.Encode([]rune(a.Name)), utf16.Encode([]rune(b.Name)))
 		})
 		return p.set(p.pairs)

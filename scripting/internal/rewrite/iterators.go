@@ -2,8 +2,12 @@ package rewrite
 
 import (
 	"reflect"
+	"slices"
 
 	"github.com/dop251/goja/ast"
+	"github.com/dop251/goja/file"
+	"github.com/dop251/goja/token"
+	"github.com/dop251/goja/unistring"
 
 	"outrider/scripting/internal/srcfile"
 )
@@ -97,10 +101,31 @@ func checkCopies(node any) {
 	}
 }
 
+// checkObjectRests turns { a, ...b } into { [RestOfFields]: {} = 0, a, ...b }, except where checkCopies applies.
+func checkObjectRests(nodes []any) {
+	declared := make(map[any]bool)
+	for _, node := range nodes {
+		for _, b := range srcfile.DeclaredBy(node) {
+			declared[b.Target] = true
+		}
+		if pattern, ok := node.(*ast.ObjectPattern); ok && pattern.Rest != nil && !declared[pattern] {
+			at := pattern.LeftBrace
+			ignored := &ast.AssignExpression{
+				Operator: token.ASSIGN, Left: &ast.ObjectPattern{LeftBrace: at, RightBrace: at}, Right: &ast.NumberLiteral{Idx: at, Value: int64(0)},
+			}
+			pattern.Properties = slices.Insert(pattern.Properties, 0, inherited(RestOfFields, at, ignored))
+		}
+	}
+}
+
 // throughRest turns [a, ...b] into { [Rest]: [a, ...b] }. A call would not do: the value of a parameter or of a
 // nested pattern is no expression.
 func throughRest(pattern *ast.ArrayPattern) *ast.ObjectPattern {
 	at := pattern.LeftBracket
-	property := &ast.PropertyKeyed{Key: &ast.Identifier{Name: Rest, Idx: at}, Computed: true, Kind: ast.PropertyKindValue, Value: pattern}
-	return &ast.ObjectPattern{LeftBrace: at, RightBrace: pattern.RightBracket, Properties: []ast.Property{property}}
+	return &ast.ObjectPattern{LeftBrace: at, RightBrace: pattern.RightBracket, Properties: []ast.Property{inherited(Rest, at, pattern)}}
+}
+
+// inherited returns the part of a pattern that reads the property whose key is in a global.
+func inherited(global unistring.String, at file.Idx, target ast.Expression) ast.Property {
+	return &ast.PropertyKeyed{Key: &ast.Identifier{Name: global, Idx: at}, Computed: true, Kind: ast.PropertyKindValue, Value: target}
 }

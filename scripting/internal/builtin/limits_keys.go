@@ -1,0 +1,85 @@
+package builtin
+
+import (
+	"reflect"
+	"strconv"
+
+	"github.com/dop251/goja"
+
+	"outrider/scripting/internal/jsvalue"
+)
+
+// limitKeys limits the functions that list the properties of a value. A string or a list has one for each
+// element, and a client can send those where a script expects an object.
+func (r *Realm) limitKeys() {
+	r.installEntries()
+	for name, bytes := range map[string]float64{
+		"getOwnPropertyNames": keyBytes, "keys": keyBytes, "values": keyBytes, "entries": keyBytes, "freeze": keyBytes, "seal": keyBytes,
+		"assign": propertyBytes, "getOwnPropertyDescriptors": objectBytes,
+	} {
+		r.limitKeysOf("Object", name, bytes)
+	}
+	r.limitKeysOf("Reflect", "ownKeys", keyBytes)
+}
+
+func (r *Realm) limitKeysOf(global, name string, bytes float64) {
+	what := "the result of " + global + "." + name + "()"
+	r.wrap(r.Global(global), name, func(original jsvalue.Native) jsvalue.Native {
+		return func(call goja.FunctionCall) goja.Value {
+			for i, argument := range call.Arguments {
+				if i == 0 || name == "assign" {
+					r.reserveKeys(argument, bytes, what)
+				}
+			}
+			return original(call)
+		}
+	})
+}
+
+// limitFields is [rewrite.Fields]. It does for a spread what limitKeys does for Object.assign.
+func (r *Realm) limitFields(v goja.Value) goja.Value {
+	r.reserveKeys(v, objectBytes, "the result of an object spread")
+	return v
+}
+
+func (r *Realm) reserveKeys(v goja.Value, bytes float64, what string) {
+	r.checkSize(textLength(v), maxArgs, what)
+	r.reserve(r.elementsIn(v)*bytes, what)
+}
+
+// elementsIn returns the length of a string, an array or a typed array; 0 for other values. It runs no code
+// of the script. An array above maxElements is taken as sparse, such as a table by user ID.
+func (r *Realm) elementsIn(v goja.Value) float64 {
+	object, ok := v.(*goja.Object)
+	switch {
+	case !ok:
+		return textLength(v)
+	case object.ExportType() == reflect.TypeFor[goja.Proxy]():
+		if target := object.Export().(goja.Proxy).Target(); target != nil {
+			return r.elementsIn(target)
+		}
+	case object.ClassName() == "String" || object.ClassName() == "Array" && lengthOf(object) <= maxElements:
+		return lengthOf(object)
+	case isTyped(object):
+		return r.typedLength(goja.FunctionCall{This: object}).ToFloat()
+	}
+	return 0
+}
+
+// installEntries gives Object.entries checkpoints, since each of its pairs takes far more than a property.
+func (r *Realm) installEntries() {
+	keysOf, get := r.GlobalMethod("Object", "keys"), r.GlobalMethod("Reflect", "get")
+	r.wrap(r.Global("Object"), "entries", func(jsvalue.Native) jsvalue.Native {
+		return func(call goja.FunctionCall) goja.Value {
+			keys := keysOf(call).(*goja.Object)
+			pairs := make([]any, int(lengthOf(keys)))
+			property := []goja.Value{call.Argument(0).ToObject(r.JS), nil}
+			for i := range pairs {
+				r.pollAfter(i)
+				property[1] = keys.Get(strconv.Itoa(i))
+				pairs[i] = r.JS.NewArray(property[1], get(goja.FunctionCall{Arguments: property}))
+			}
+			return r.JS.NewArray(pairs...)
+		}
+	})
+}
