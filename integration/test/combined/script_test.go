@@ -57,9 +57,13 @@ const (
 	reportInput  = "requestHeaders: { ...req.headers, '" + inputHeader + "': input }, responseHeaders: { '" + inputHeader + "': input }"
 )
 
+// opening misroutes a request if an earlier run has left a lastIndex behind, or if a search cannot resume from one.
+const opening = `const LETTER = /\b\w|\B\w/g; function route(req, ctx) { ` +
+	`if (LETTER.exec(req.method).index !== 0 || LETTER.exec(req.method).index !== 1) return 'spare';`
+
 // script returns the code of a version, with a branch for each request.
 func (s *scenario) script(v version) string {
-	lines := []string{"function route(req, ctx) {", s.prologue}
+	lines := []string{opening, s.prologue}
 	for _, r := range s.requests {
 		if r.bug == beforeGuard && v.bug != "" {
 			lines = append(lines, r.branch(v.bug))
