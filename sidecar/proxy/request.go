@@ -107,6 +107,9 @@ func (r *Request) BeforeLongCall() {
 			return nil
 		})
 	}
+	if s := r.ticket.slot; s != nil {
+		s.needsCPU.Store(true)
+	}
 }
 
 // Method returns the method as received.

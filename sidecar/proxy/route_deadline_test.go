@@ -155,3 +155,20 @@ func TestAPauseOfTheProcessLeavesARouteHalfOfItsLimit(t *testing.T) {
 		})
 	}
 }
+
+func TestAThrottledRouteCanExecuteForHalfOfItsLimit(t *testing.T) {
+	const limit = 640 * time.Millisecond
+	for period, computes := range map[int64]bool{100: false, 1: true} { // with a period of 1 ms, no look is late
+		g, used, taken := newWatchdog(), time.Duration(0), false
+		g.cpuTime = func() time.Duration { return used }
+		issued, _ := g.issue(new(exchange), limit)
+		issued.slot.needsCPU.Store(computes)
+		for now := g.alarm.Now(); !taken && used <= limit; now += period {
+			used += time.Duration(period) * time.Millisecond / 10
+			g.takeOverdue(now, func(*exchange) { taken = true })
+		}
+		if !taken || used < limit/2 {
+			t.Errorf("period of %d ms: taken: %v, after %v of CPU time", period, taken, used)
+		}
+	}
+}
