@@ -138,7 +138,7 @@ func TestOverdueMakesTheWatchdogReplaceAStuckRuntime(t *testing.T) {
 		pass(time.Second)
 		d := s.Route(&limitedRequest{req: get("/"), onRead: func() {
 			s.Overdue()
-			pass(time.Second)
+			pass(time.Second + maxStretch*stuckGrace)
 		}})
 		if d.Outcome != Timeout || s.Stuck() != 1 {
 			t.Errorf("%+v; Stuck() = %d", d, s.Stuck())
@@ -153,7 +153,7 @@ func TestAPauseOfTheProcessDoesNotCountForTheTimeout(t *testing.T) {
 		pass(time.Second)
 		s.takeOverWatchdog(t) // the test makes the ticks
 		d := s.Route(&limitedRequest{req: get("/"), onRead: func() {
-			for range 10 {
+			for range 2 * LongestCall(deadline) / longestTick {
 				s.checkRuntimes(time.Now())
 				pass(10 * deadline)
 			}

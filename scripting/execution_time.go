@@ -37,3 +37,22 @@ func (s *Script) hasExecuted(last *observation, limit, age time.Duration) bool {
 	used := s.watchdog.processTime() - last.processTime
 	return time.Duration(last.ticks)*s.watchdog.tick >= longest || used/time.Duration(max(s.watchdog.longCalls, 1)) >= limit
 }
+
+// shortestPause is the delay from which a timer shows that the process was paused or throttled.
+const shortestPause = 20 * time.Millisecond
+
+// A stopwatch finds the pauses of the process between the ticks of a timer.
+type stopwatch struct {
+	at   time.Time     // of the last tick
+	used time.Duration // CPU time then
+}
+
+// lap returns the time since the last tick. If that included a pause, it returns only the CPU time.
+func (w *stopwatch) lap(now time.Time, used, interval time.Duration) (elapsed time.Duration, paused bool) {
+	elapsed, executed := now.Sub(w.at), used-w.used
+	w.at, w.used = now, used
+	if elapsed-max(interval, executed) >= shortestPause {
+		return executed, true
+	}
+	return elapsed, false
+}

@@ -56,3 +56,13 @@ func (s *Script) interruptedCalls() (n int) {
 	}
 	return n
 }
+
+func TestStopwatchLeavesOutPauses(t *testing.T) {
+	const ms = time.Millisecond
+	var w stopwatch
+	for _, row := range []struct{ clock, cpu, want time.Duration }{{25 * ms, 0, 25 * ms}, {100 * ms, 10 * ms, 10 * ms}, {100 * ms, 95 * ms, 100 * ms}} {
+		if got, paused := w.lap(w.at.Add(row.clock), w.used+row.cpu, 25*ms); got != row.want || paused != (got < row.clock) {
+			t.Errorf("%+v: got %v, paused: %v", row, got, paused)
+		}
+	}
+}

@@ -107,15 +107,18 @@ func (s *Script) waitForRuntime() *runtime {
 		s.grow()
 	}
 	s.watch() // the calls that hold the runtimes may be stuck
-	more := time.NewTicker(s.options.Timeout / growDivisor)
+	step := s.options.Timeout / growDivisor
+	more := time.NewTicker(step)
 	defer more.Stop()
-	for ticks := 1; ; ticks++ { // a pause of the process counts as one tick
+	watch := stopwatch{time.Now(), s.options.processTime()}
+	for left := s.options.Timeout; ; {
 		select {
 		case rt := <-turn:
 			return rt
 		case <-more.C:
 		}
-		if ticks == growDivisor {
+		elapsed, _ := watch.lap(time.Now(), s.options.processTime(), step)
+		if left -= min(elapsed, step); left < step/2 {
 			return p.leave(turn)
 		}
 		if p.isFirst(turn) {

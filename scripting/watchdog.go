@@ -13,7 +13,7 @@ import (
 
 const (
 	longestTick = 5 * time.Millisecond
-	stuckGrace  = 60 * time.Millisecond  // from interrupting a call to abandoning its runtime
+	stuckGrace  = 500 * time.Millisecond // from interrupting a call to abandoning it; enough to convert a large body
 	restAfter   = 100 * time.Millisecond // without a call, after which all spares are dropped
 	idleSpare   = 10 * time.Second       // after which an unused spare is dropped
 )
@@ -31,6 +31,7 @@ type watchdog struct {
 	timer     *time.Timer // of the next tick; nil before the first
 	rest      *time.Timer // arms it again to drop spares; nil before the first spare
 	lastCall  time.Time   // when a tick last saw a call
+	stopwatch stopwatch
 	heap      heap
 	observed  []observation // by slot
 	recycling []*runtime    // runtimes to replace
@@ -45,7 +46,7 @@ type observation struct {
 	heap  uint64 // bytes in use at that time
 
 	processTime time.Duration // at that time
-	ticks       int           // since then; unlike the clock, they stand still while the process is paused
+	ticks       int           // since then, or since the last pause of the process
 }
 
 func (o *observation) restart(now time.Time, processTime time.Duration) {
@@ -117,6 +118,7 @@ func (s *Script) disarm(now time.Time) bool {
 // one has started since the last tick.
 func (s *Script) checkRuntimes(now time.Time) (busy, called bool) {
 	longCalls := 0
+	_, paused := s.watchdog.stopwatch.lap(now, s.watchdog.processTime(), s.watchdog.tick)
 	for i := range s.pool.highest.Load() {
 		rt := s.pool.slots[i].Load()
 		if rt == nil {
@@ -136,6 +138,9 @@ func (s *Script) checkRuntimes(now time.Time) (busy, called bool) {
 			busy = true
 			if now.Sub(last.since) >= s.watchdog.timeout/2 {
 				longCalls++
+			}
+			if paused { // a CPU quota can also stop the thread of a call while the ticks go on
+				last.ticks = 0
 			}
 			s.enforceLimits(last, now)
 			last.ticks++

@@ -160,7 +160,7 @@ func TestAFailedScriptGoesToTheClusterOfOnError(t *testing.T) {
 
 // stuck returns a script that compiles a pattern for several times its timeout, which cannot be interrupted.
 func stuck() string {
-	classes := 500
+	classes := 1000
 	if build, ok := debug.ReadBuildInfo(); ok && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		classes /= 5 // each takes more than five times as long
 	}
