@@ -48,9 +48,30 @@ func TestABacktrackingSearchDoesNotCountAsStuck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := load(t, route("req.headers.get('a'); return 'one';"), shortDeadline, oneWorker)
 		rt := s.runtimes()[0]
-		d := s.Route(&limitedRequest{req: get("/"), onRead: func() { rt.backtrack(func() { pass(time.Second) }) }})
+		d := s.Route(&limitedRequest{req: get("/"), onRead: func() {
+			rt.backtrack(func(time.Duration) bool { pass(time.Minute); return true })
+		}})
 		if d.Outcome != Timeout || s.Stuck() != 0 {
 			t.Errorf("%+v; Stuck() = %d", d, s.Stuck())
+		}
+		s.Close()
+	})
+}
+
+func TestAThrottledSearchGetsLongerAttempts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var cpu fakeCPU
+		s := load(t, route("req.headers.get('a'); return 'one';"), oneWorker, patient, cpu.option)
+		rt, attempts := s.runtimes()[0], 0
+		search := func(limit time.Duration) bool { // needs half of the timeout, and gets a tenth of a processor
+			work := min(limit/10, deadline/2)
+			cpu.compute(work)
+			pass(9 * work)
+			attempts++
+			return work == deadline/2
+		}
+		if d := s.Route(&limitedRequest{req: get("/"), onRead: func() { rt.backtrack(search) }}); d.Outcome != OK || attempts != 2 {
+			t.Errorf("%+v after %d attempts", d, attempts)
 		}
 		s.Close()
 	})
@@ -63,6 +84,9 @@ const thrown = (f) => { try { f(); } catch (e) { return e.name; } };`, [][2]stri
 		{"['ab'.replace(new Upper('B', 'g'), '$&'), 'abc'.split(new Upper('B')), 'a'.match(new Upper('A'))]", `["aB",["a","c"],["A"]]`},
 		{"freeze({ a: /a/ }).a.test('a')", "true"},
 		{"(f => [f() === f(), Object.keys(f()), {}.toString.call(f())])(() => /a/)", `[false,[],"[object RegExp]"]`},
+		{`[['^(?!-)[^\\W_]+$', 'i'], ['^\\p{L}+$', 'u']].map((a) => RegExp(...a).test('Kiosks'))`, "[true,true]"},
+		{"(o => o.match(/a/) === o.match(/a/))({ match: (r) => r })", "false"},
+		{"['ab'.split(/(?:)/, Infinity), thrown(() => /s/.test(Symbol('s')))]", `[[],"TypeError"]`},
 		{"[1, 2].map(() => /a/g.test('a'))", "[true,true]"},
 		{`[RegExp('/[/]\n', 'yg'), RegExp(), /a/.compile('b', 'i'), RegExp(/a/g, 'm'), RegExp.prototype].join(' ')`, `"/\\/[/]\\n/gy /(?:)/ /b/i /a/m /(?:)/"`},
 		{"(r => [new RegExp(r) === r, RegExp.length, r.exec.length, ''.replace.length])(/a/)", "[false,2,1,2]"},

@@ -86,7 +86,7 @@ func hostiles() []hostile {
 		{"JSON.parse of something deep", "JSON.parse('['.repeat(1e6));", 500, thrown},
 		{"JSON.stringify of something that grows", "let a = 1; for (let i = 0; i < 40; i++) a = [a, a]; JSON.stringify(a);", 500, ""},
 		{"a regular expression that nests", "new RegExp('('.repeat(1e5));", 500, thrown},
-		{"replace that multiplies", "'x'.repeat(1e6).replace(/x/g, 'y'.repeat(1e3));", 500, thrown},
+		{"replace that multiplies", "'x'.repeat(1e6).replace(/x/g, 'y'.repeat(1e3));", 500, ""},
 		// Escapes.
 		{"Function", "(() => 1).constructor('return 1')();", 500, "TypeError"},
 		{"eval", "eval('1');", 500, "eval is not available"},

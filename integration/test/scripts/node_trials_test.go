@@ -21,7 +21,7 @@ func TestRegularExpressionsGiveTheResultsOfNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	var seeds []string
-	for seed := range 100 {
+	for seed := range 300 {
 		seeds = append(seeds, strconv.Itoa(seed+1))
 	}
 	compareWithNode(t, file, seeds)

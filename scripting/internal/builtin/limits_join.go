@@ -25,7 +25,10 @@ func (r *Realm) installJoin(proto *goja.Object) {
 		}
 	})
 	r.wrap(proto, "toLocaleString", func(jsvalue.Native) jsvalue.Native {
-		return func(call goja.FunctionCall) goja.Value { return r.join(call.This, comma, r.asLocalText) }
+		return func(call goja.FunctionCall) goja.Value {
+			options := slices.Clone(call.Arguments)
+			return r.join(call.This, comma, func(v goja.Value) goja.String { return r.asLocalText(v, options) })
+		}
 	})
 }
 
@@ -55,12 +58,12 @@ func (r *Realm) join(this goja.Value, separator goja.String, convert func(goja.V
 	return out.result.String()
 }
 
-func (r *Realm) asLocalText(v goja.Value) goja.String {
+func (r *Realm) asLocalText(v goja.Value, options []goja.Value) goja.String {
 	format, ok := goja.AssertFunction(v.ToObject(r.JS).Get("toLocaleString"))
 	if !ok {
 		r.Throw("toLocaleString of an element is not a function")
 	}
-	return r.asText(invoke(format, v))
+	return r.asText(invoke(format, v, options...))
 }
 
 // A textBuilder builds a string within the memory limit.

@@ -14,19 +14,7 @@ import (
 )
 
 func (r *Realm) limitJSON() {
-	r.before(r.Global("JSON"), "parse", func(call goja.FunctionCall) {
-		if len(call.Arguments) == 0 {
-			return
-		}
-		text := r.asText(call.Arguments[0])
-		call.Arguments[0] = text
-		r.checkSize(float64(text.Length()), maxText, "the text of JSON.parse()")
-		r.checkSize(float64(chars.JSONDepth(text.String())), chars.MaxNesting, "the nesting of JSON.parse()")
-		r.reserve(parsedSize(text.String()), "the result of JSON.parse()")
-		if len(call.Arguments) > 1 {
-			r.limitCallback(&call.Arguments[1], float64(text.Length()))
-		}
-	})
+	r.wrap(r.Global("JSON"), "parse", func(jsvalue.Native) jsvalue.Native { return r.parseJSON })
 	var current *stringifier // toJSON may call JSON.stringify again
 	replacer := r.JS.ToValue(func(call goja.FunctionCall) goja.Value { return current.replace(call) })
 	r.wrap(r.Global("JSON"), "stringify", func(original jsvalue.Native) jsvalue.Native {
@@ -39,11 +27,6 @@ func (r *Realm) limitJSON() {
 			return current.indented(original(goja.FunctionCall{This: call.This, Arguments: []goja.Value{call.Argument(0), replacer}}))
 		}
 	})
-}
-
-// parsedSize estimates the memory for a JSON text from its punctuation.
-func parsedSize(text string) float64 {
-	return float64(strings.Count(text, "{")+strings.Count(text, "["))*propertyBytes + float64(strings.Count(text, ","))*pieceBytes
 }
 
 // A stringifier is the replacer of one call of JSON.stringify, and measures the values as they are written:

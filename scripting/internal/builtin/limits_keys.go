@@ -47,8 +47,7 @@ func (r *Realm) reserveKeys(v goja.Value, bytes float64, what string) {
 	r.reserve(r.elementsIn(v)*bytes, what)
 }
 
-// elementsIn returns the length of a string, an array or a typed array; 0 for other values. It runs no code
-// of the script. An array above maxElements is taken as sparse, such as a table by user ID.
+// elementsIn returns the length of a string, an array or a typed array; 0 for other values.
 func (r *Realm) elementsIn(v goja.Value) float64 {
 	object, ok := v.(*goja.Object)
 	switch {
@@ -58,12 +57,18 @@ func (r *Realm) elementsIn(v goja.Value) float64 {
 		if target := object.Export().(goja.Proxy).Target(); target != nil {
 			return r.elementsIn(target)
 		}
-	case object.ClassName() == "String" || object.ClassName() == "Array" && lengthOf(object) <= maxElements:
+	case object.ClassName() == "String" || object.ClassName() == "Array" && !isSparse(object):
 		return lengthOf(object)
 	case isTyped(object):
 		return r.typedLength(goja.FunctionCall{This: object}).ToFloat()
 	}
 	return 0
+}
+
+// isSparse reports whether a long array seems to consist of holes, as a table by user ID does.
+func isSparse(list *goja.Object) bool {
+	length := int(lengthOf(list))
+	return length > shortWork && list.Get(strconv.Itoa(length/2)) == nil
 }
 
 // installEntries gives Object.entries checkpoints, since each of its pairs takes far more than a property.
@@ -72,12 +77,15 @@ func (r *Realm) installEntries() {
 	r.wrap(r.Global("Object"), "entries", func(jsvalue.Native) jsvalue.Native {
 		return func(call goja.FunctionCall) goja.Value {
 			keys := keysOf(call).(*goja.Object)
-			pairs := make([]any, int(lengthOf(keys)))
+			pairs := make([]any, 0, int(lengthOf(keys)))
 			property := []goja.Value{call.Argument(0).ToObject(r.JS), nil}
-			for i := range pairs {
+			for i := range cap(pairs) {
 				r.pollAfter(i)
 				property[1] = keys.Get(strconv.Itoa(i))
-				pairs[i] = r.JS.NewArray(property[1], get(goja.FunctionCall{Arguments: property}))
+				read := goja.FunctionCall{Arguments: property}
+				if value := get(read); !jsvalue.IsNothing(value) || !goja.IsUndefined(r.Descriptor(read)) { // a getter may have deleted it
+					pairs = append(pairs, r.JS.NewArray(property[1], value))
+				}
 			}
 			return r.JS.NewArray(pairs...)
 		}

@@ -3,6 +3,7 @@ package builtin
 import (
 	"errors"
 	"strings"
+	"weak"
 
 	"github.com/dop251/goja"
 
@@ -16,13 +17,12 @@ import (
 type regexps struct {
 	*Realm
 	class, prototype *goja.Object
-	syntaxError      *goja.Object
 	newEmpty         func() *goja.Object
 	key              *goja.Symbol
 	exec             goja.Value // RegExp.prototype.exec
 	literals         map[string]*goja.Object
 	searcher         pattern.Searcher
-	lastIndexes      map[*goja.Object]goja.Value // see RewindPatterns
+	lastIndexes      map[weak.Pointer[goja.Object]]goja.Value // see RewindPatterns
 	pastTopLevel     bool
 }
 
@@ -37,8 +37,8 @@ type jsRegExp struct {
 
 func (r *regexps) init(realm *Realm) {
 	*r = regexps{
-		Realm: realm, prototype: realm.Prototype("RegExp"), syntaxError: realm.Global("SyntaxError"), key: goja.NewSymbol("pattern"),
-		literals: make(map[string]*goja.Object), lastIndexes: make(map[*goja.Object]goja.Value),
+		Realm: realm, prototype: realm.Prototype("RegExp"), key: goja.NewSymbol("pattern"),
+		literals: make(map[string]*goja.Object), lastIndexes: make(map[weak.Pointer[goja.Object]]goja.Value),
 		searcher: pattern.Searcher{Poll: realm.host.Poll, Backtrack: realm.host.Backtrack},
 	}
 	r.installClass()
@@ -116,7 +116,7 @@ func (r *regexps) hide(p *pattern.Pattern, err error) goja.Value {
 		r.throwRange(err.Error())
 	}
 	if err != nil {
-		panic(jsvalue.MustValue(r.JS.New(r.syntaxError, r.Text(err.Error()))))
+		r.throwSyntax(err)
 	}
 	return r.JS.ToValue(&opaquePattern{p})
 }

@@ -1,6 +1,10 @@
 package builtin
 
-import "github.com/dop251/goja"
+import (
+	"weak"
+
+	"github.com/dop251/goja"
+)
 
 // maxKeptPatterns is the size up to which the table of patterns is used for the next run too.
 const maxKeptPatterns = 64
@@ -15,11 +19,13 @@ func (r *Realm) RewindPatterns() {
 	if len(s.lastIndexes) == 0 {
 		return
 	}
-	for object, position := range s.lastIndexes {
-		_ = object.Set("lastIndex", position) // fails only if the script has frozen it
+	for pointer, position := range s.lastIndexes {
+		if object := pointer.Value(); object != nil {
+			_ = object.Set("lastIndex", position) // fails only if the script has frozen it
+		}
 	}
 	if len(s.lastIndexes) > maxKeptPatterns {
-		s.lastIndexes = make(map[*goja.Object]goja.Value)
+		s.lastIndexes = make(map[weak.Pointer[goja.Object]]goja.Value)
 	}
 	clear(s.lastIndexes)
 }
@@ -40,7 +46,8 @@ func (r *regexps) beforeLastIndex(v goja.Value) goja.Value {
 }
 
 func (r *regexps) noteLastIndex(object *goja.Object) {
-	if _, noted := r.lastIndexes[object]; !noted {
-		r.lastIndexes[object] = object.Get("lastIndex")
+	pointer := weak.Make(object) // a literal in a loop makes a new object each time
+	if _, noted := r.lastIndexes[pointer]; !noted {
+		r.lastIndexes[pointer] = object.Get("lastIndex")
 	}
 }

@@ -81,12 +81,7 @@ func (q paramsQuery) matches(p chars.Pair) bool {
 // arguments is known without the object `arguments`, which costs more than all of get.
 func (r *Realm) defineParams(call goja.FunctionCall) goja.Value {
 	proto, stateOf := call.Argument(0).(*goja.Object), call.Argument(1).Export().(jsvalue.Native)
-	text := func(v goja.Value) string {
-		if _, ok := v.(*goja.Symbol); ok {
-			r.Throw("Cannot convert a Symbol value to a string")
-		}
-		return r.asText(v).String()
-	}
+	text := func(v goja.Value) string { return r.asText(v).String() }
 	define := func(name string, needs, takes int, f func(*paramsState, paramsQuery) goja.Value) {
 		method := r.Function(name, func(call goja.FunctionCall) goja.Value {
 			if given := len(call.Arguments); given < needs {

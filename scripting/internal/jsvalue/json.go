@@ -45,7 +45,7 @@ func lengthsIn(text string) (lengths []int32) {
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
 		case '"':
-			i = closingQuote(text, i)
+			i = ClosingQuote(text, i)
 		case '[', '{':
 			open, lengths = append(open, len(lengths)), append(lengths, 1)
 		case ',':
@@ -57,8 +57,8 @@ func lengthsIn(text string) (lengths []int32) {
 	return lengths
 }
 
-// closingQuote returns the end of the string that begins at a position.
-func closingQuote(text string, at int) int {
+// ClosingQuote returns the end of the string that begins at a position.
+func ClosingQuote(text string, at int) int {
 	for {
 		at += 1 + strings.IndexByte(text[at+1:], '"')
 		if backslashes := at - len(strings.TrimRight(text[:at], `\`)); backslashes%2 == 0 {
@@ -127,7 +127,7 @@ const maxCopied = 1 << 10
 
 func (p *jsonParser) string() string {
 	start := p.at + 1
-	p.at = closingQuote(p.text, p.at) + 1
+	p.at = ClosingQuote(p.text, p.at) + 1
 	escaped := strings.Contains(p.text[start:p.at], `\`)
 	if size := p.at - 1 - start; !escaped && size <= maxCopied {
 		return strings.Clone(p.text[start : p.at-1])

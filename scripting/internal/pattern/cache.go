@@ -3,13 +3,10 @@ package pattern
 import (
 	"strings"
 	"sync"
-	"time"
 )
 
 // A Cache compiles the patterns of one script. It is safe for concurrent use.
 type Cache struct {
-	timeout time.Duration
-
 	mu       sync.RWMutex
 	literals map[key]*Pattern
 	computed map[key]*Pattern
@@ -24,9 +21,9 @@ const (
 	entrySize   = 16      // what a pattern takes beside its instructions
 )
 
-// NewCache returns an empty cache for a script whose calls have this timeout.
-func NewCache(timeout time.Duration) *Cache {
-	return &Cache{timeout: timeout, literals: make(map[key]*Pattern), computed: make(map[key]*Pattern)}
+// NewCache returns an empty cache.
+func NewCache() *Cache {
+	return &Cache{literals: make(map[key]*Pattern), computed: make(map[key]*Pattern)}
 }
 
 // Literal returns a pattern that is written in the code, and keeps it.
@@ -54,7 +51,7 @@ func (c *Cache) load(k key, store func(key, *Pattern)) (*Pattern, error) {
 		return p, nil
 	}
 	k = key{strings.Clone(k.source), strings.Clone(k.flags)} // they may be parts of a large body
-	p, err := compile(k.source, k.flags, c.timeout)
+	p, err := compile(k.source, k.flags)
 	if err != nil {
 		return nil, err
 	}

@@ -48,7 +48,7 @@ func compileLinear(source string, flags Flags) (*linear, error) {
 // translate converts JavaScript's syntax to Go's.
 func translate(source string, flags Flags) (string, error) {
 	translated, err := parser.TransformRegExp(invertClasses(source, flags), flags.DotAll, flags.Unicode)
-	if _, incompatible := errors.AsType[parser.RegexpErrorIncompatible](err); incompatible {
+	if _, incompatible := errors.AsType[parser.RegexpErrorIncompatible](err); incompatible || flags.Unicode && hasPropertyClass(source) {
 		return "", errNotLinear
 	}
 	translated = strings.ReplaceAll(translated, "\x00-\U0001FFFF]", "\x00-\U0010FFFF]") // its [^] and [] end too early

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/dlclark/regexp2/v2"
 )
@@ -35,7 +34,7 @@ func (f *Flags) Resumes() bool { return f.Global || f.Sticky }
 // ErrTooLarge is the error for a valid pattern whose matcher would take too much memory.
 var ErrTooLarge = errors.New("the regular expression is too large: use smaller counts in {n,m} and fewer groups, or divide it")
 
-func compile(source, letters string, timeout time.Duration) (*Pattern, error) {
+func compile(source, letters string) (*Pattern, error) {
 	flags, err := parseFlags(letters)
 	if err != nil {
 		return nil, err
@@ -46,7 +45,7 @@ func compile(source, letters string, timeout time.Duration) (*Pattern, error) {
 		p.linear, err = compileLinear(plain, flags)
 	}
 	if errors.Is(err, errNotLinear) {
-		p.backtracking, err = compileBacktracking(plain, flags, timeout)
+		p.backtracking, err = compileBacktracking(plain, flags)
 	}
 	switch {
 	case errors.Is(err, ErrTooLarge):

@@ -16,12 +16,12 @@ import (
 func textOf(s string) goja.String { return goja.StringFromUTF16(utf16.Encode([]rune(s))) }
 
 func newSearcher() *Searcher {
-	return &Searcher{Poll: func() {}, Backtrack: func(attempt func()) { attempt() }}
+	return &Searcher{Poll: func() {}, Backtrack: func(attempt Attempt) { attempt(time.Minute) }}
 }
 
 func mustCompile(t rapid.TB, source, flags string) *Pattern {
 	t.Helper()
-	p, err := compile(source, flags, time.Minute)
+	p, err := compile(source, flags)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,17 +68,26 @@ func TestSkippingToAPrefixReadsTheTextAFewTimes(t *testing.T) {
 	}
 }
 
-func TestAnAttemptThatRunsOutOfTimeIsRepeated(t *testing.T) {
-	p, s, attempts := mustCompile(t, "a(?=b)", ""), newSearcher(), 0
-	s.Backtrack = func(attempt func()) {
-		p.backtracking.MatchTimeout = time.Minute
-		if attempts++; attempts < 10 {
-			p.backtracking.MatchTimeout = -time.Minute // as after a pause
+func TestAnAttemptThatRunsOutOfTimeDecidesNothing(t *testing.T) {
+	s := newSearcher()
+	s.Backtrack = func(attempt Attempt) {
+		if attempt(-time.Minute) || !attempt(time.Minute) {
+			t.Error("only the second attempt should be done")
 		}
-		attempt()
 	}
-	if found, err := s.Matches(p, textOf("ab")); !found || attempts != 10 {
-		t.Errorf("found: %v (%v) in %d attempts", found, err, attempts)
+	if found, err := s.Matches(mustCompile(t, "(a|b)+(?=b)", ""), textOf("ab")); !found {
+		t.Errorf("no match: %v", err)
+	}
+}
+
+func TestShortTextsDoNotDisplaceADecodedLongOne(t *testing.T) {
+	s, long := newSearcher(), textOf("a long text, é")
+	first := s.decode(long, false)
+	for i := range 3 * keptTexts {
+		s.decode(textOf(strconv.Itoa(i)), false)
+	}
+	if s.decode(long, false) != first || len(s.decoded) > keptTexts {
+		t.Errorf("it was decoded again, or %d texts are too many", len(s.decoded))
 	}
 }
 
@@ -94,14 +103,14 @@ func TestAFullBacktrackingStackIsAnError(t *testing.T) {
 
 func TestPatternsThatExpandTooMuchAreRefused(t *testing.T) {
 	for part, want := range map[string]error{"a{1000}": ErrTooLarge, "(a?)": ErrTooLarge, "long.example.com|": nil} {
-		if _, err := compile(strings.Repeat(part, 5000), "", time.Minute); !errors.Is(err, want) {
+		if _, err := compile(strings.Repeat(part, 5000), ""); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", part, err, want)
 		}
 	}
 }
 
 func TestCacheForgetsOnlyComputedPatterns(t *testing.T) {
-	c := NewCache(time.Minute)
+	c := NewCache()
 	literal, _ := c.Literal("a", "")
 	computed, _ := c.Computed("a", "i")
 	if again, _ := c.Computed("a", "i"); again != computed || computed == literal {
@@ -121,7 +130,7 @@ func FuzzLiteralMatchesWhatItsSourceMatches(f *testing.F) {
 		f.Add(source, "m", "aa /\n")
 	}
 	f.Fuzz(func(t *testing.T, source, flags, content string) {
-		p, err := compile(SourceOf(textOf(source)), flags, time.Minute)
+		p, err := compile(SourceOf(textOf(source)), flags)
 		if err != nil || p.linear == nil { // a backtracking search may not end
 			return
 		}

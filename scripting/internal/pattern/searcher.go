@@ -1,15 +1,22 @@
 package pattern
 
-import "github.com/dop251/goja"
+import (
+	"time"
+
+	"github.com/dop251/goja"
+)
 
 // A Searcher runs the searches of one goroutine. Its functions stop a search by a panic.
 type Searcher struct {
-	Poll      func()               // is called before a search, and at short intervals during a linear one
-	Backtrack func(attempt func()) // runs an attempt, which cannot poll but ends soon after the timeout
+	Poll      func()        // is called before a search, and at short intervals during a linear one
+	Backtrack func(Attempt) // repeats an attempt until it is done
 
 	reader  reader
-	decoded decoded
+	decoded []*decoded
 }
+
+// An Attempt runs a backtracking search. That cannot poll, but gives up after a time on the clock.
+type Attempt func(limit time.Duration) (done bool)
 
 // A Start says where a search begins.
 type Start struct {
@@ -44,4 +51,4 @@ func (s *Searcher) Matches(p *Pattern, text goja.String) (bool, error) {
 }
 
 // Release drops the texts of earlier searches.
-func (s *Searcher) Release() { s.reader.text, s.decoded = nil, decoded{} }
+func (s *Searcher) Release() { s.reader.text, s.decoded = nil, nil }

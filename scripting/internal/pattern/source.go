@@ -154,6 +154,11 @@ func spaceIn(class string, flags Flags) (string, bool) {
 	return strings.Join(matcher.FindAllString(parser.WhitespaceChars, -1), ""), true
 }
 
+// hasPropertyClass reports whether a source has \p or \P, which goja's translation reads as plain letters.
+func hasPropertyClass(source string) bool {
+	return strings.Contains(strings.ToLower(strings.ReplaceAll(source, `\\`, "")), `\p{`)
+}
+
 // edit divides a source into parts, and joins their replacements. replace also returns how many bytes of the
 // rest it has used.
 func edit(source string, first func(string) string, replace func(part, rest string) (string, int)) string {

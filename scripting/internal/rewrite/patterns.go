@@ -26,19 +26,11 @@ func Patterns(tree *ast.Program) (literals []*ast.RegExpLiteral) {
 
 func createPattern(literal *ast.RegExpLiteral, parent any) ast.Expression {
 	create := NewPattern
-	if onlySearches(parent) && !strings.ContainsAny(literal.Flags, "gy") {
+	if isProperty(parent, "exec", "test") && !strings.ContainsAny(literal.Flags, "gy") { // the script never gets the object
 		create = Pattern
 	}
 	written := &ast.StringLiteral{Idx: literal.Idx, Value: unistring.NewFromString(literal.Flags + "/" + literal.Pattern)}
 	return call(create, literal.Idx, written)
-}
-
-// onlySearches reports whether the parent of a literal has a form such as /a/.test or text.match(/a/).
-func onlySearches(parent any) bool {
-	if c, ok := parent.(*ast.CallExpression); ok {
-		return isProperty(c.Callee, "match", "replace", "search", "split")
-	}
-	return isProperty(parent, "exec", "test")
 }
 
 // announceLastIndex turns a.lastIndex into LastIndex(a).lastIndex. An optional chain cannot be assigned to.

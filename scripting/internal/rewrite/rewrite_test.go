@@ -22,7 +22,7 @@ func run(t *testing.T, code string, rewritten bool) (result string, checks int) 
 		t.Fatalf("%s: %v", code, err)
 	}
 	nothing := func() {}
-	host := builtin.Host{Cache: builtin.NewCache(time.Minute), Memory: 1 << 27, Clock: time.Now, Check: func() { checks++ }, Poll: nothing, Long: nothing}
+	host := builtin.Host{Cache: builtin.NewCache(), Memory: 1 << 27, Clock: time.Now, Check: func() { checks++ }, Poll: nothing, Long: nothing}
 	if rewritten {
 		rewrite.Script(tree)
 	}
@@ -52,6 +52,7 @@ func expectSame(t *testing.T, code string) {
 func TestRewritingChangesNoResult(t *testing.T) {
 	for _, code := range []string{
 		"const o = null; o?.a().b.c()", "const o = { a() { return this.b }, b: 1 }; (o?.a)()", "const o = { a: 1 }; delete o?.a; o.a",
+		"let i = 0; `<" + strings.Repeat("${i++}é${[i]}", 19) + ">`",
 		"const o = null; o?.p.exec('x')[0]", "const p = null; p?.exec('x')", "({ exec() { return this.v }, v: 2 }).exec('x')",
 		"class A { exec(x) { return x } } class B extends A { exec(x) { return super.exec(x) } } new B().exec(3)",
 		"class A { constructor() { this.a = 1 } } class B extends A { b = this.a + String(2); constructor() { super() } } new B().b",

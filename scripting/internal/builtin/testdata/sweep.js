@@ -60,6 +60,8 @@
   for (const f of [
     (x) => ({ ...x }), (x) => [...x], ({ ...rest }) => rest, ([...rest]) => rest, (x) => { for (const key in x) return key; },
     (x) => { const { a: { ...rest } } = { a: x }; return rest; }, (x) => ({ ...x } = x),
+    (x) => `${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}
+${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}${x}`,
   ]) addCalls(String(f), f, () => null, false);
   return calls;
 });
