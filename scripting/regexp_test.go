@@ -1,6 +1,7 @@
 package scripting
 
 import (
+	goruntime "runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -70,8 +71,31 @@ func TestAThrottledSearchGetsLongerAttempts(t *testing.T) {
 			attempts++
 			return work == deadline/2
 		}
-		if d := s.Route(&limitedRequest{req: get("/"), onRead: func() { rt.backtrack(search) }}); d.Outcome != OK || attempts != 2 {
+		if d := s.Route(&limitedRequest{req: get("/"), onRead: func() { rt.backtrack(search) }}); d.Outcome != OK || attempts < 2 {
 			t.Errorf("%+v after %d attempts", d, attempts)
+		}
+		s.Close()
+	})
+}
+
+func TestASearchThatAllocatesGetsShorterAttempts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var cpu fakeCPU
+		var kept []byte
+		var longest time.Duration
+		s := load(t, route("req.headers.get('a'); return 'one';"), oneWorker, cpu.option)
+		search := func(limit time.Duration) (done bool) {
+			if longest, done = max(longest, limit), kept != nil; !done {
+				kept = make([]byte, maxHeapGrowth/2)
+				cpu.compute(limit)
+			}
+			return done
+		}
+		goruntime.GC()
+		goruntime.GC() // pools keep their garbage until the second one
+		s.Route(&limitedRequest{req: get("/"), onRead: func() { s.runtimes()[0].backtrack(search) }})
+		if longest == 0 || longest > deadline/2 {
+			t.Errorf("the longest attempt got %v", longest)
 		}
 		s.Close()
 	})

@@ -13,7 +13,6 @@ type pendingCall struct {
 	input.State
 	once   bool           // each run discards its runtime
 	logged []consoleEntry // by earlier runs
-
 }
 
 // abortIfWanted is deferred by the functions that read an input which may not be there yet.
