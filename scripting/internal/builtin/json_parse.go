@@ -2,8 +2,6 @@ package builtin
 
 import (
 	"encoding/json"
-	"strconv"
-	"strings"
 
 	"github.com/dop251/goja"
 
@@ -20,7 +18,8 @@ func (r *Realm) parseJSON(call goja.FunctionCall) goja.Value {
 	if bytes := []byte(text); !json.Valid(bytes) {
 		r.throwSyntax(json.Unmarshal(bytes, new(json.RawMessage)))
 	}
-	value := (&jsonReader{r, text}).value()
+	scanner := jsvalue.ScanJSON(text)
+	value := r.readJSON(&scanner)
 	reviver, ok := goja.AssertFunction(call.Argument(1))
 	if !ok {
 		return value
@@ -30,61 +29,23 @@ func (r *Realm) parseJSON(call goja.FunctionCall) goja.Value {
 	return r.revive(reviver, root, "", 0)
 }
 
-// A jsonReader creates the values of a valid JSON text.
-type jsonReader struct {
-	*Realm
-	rest string
-}
-
-func (r *jsonReader) value() goja.Value {
+func (r *Realm) readJSON(s *jsvalue.JSONScanner) goja.Value {
 	r.host.Poll()
 	switch {
-	case r.take("{"):
+	case s.Take('{'):
 		object := r.JS.NewObject()
-		for !r.take("}") {
-			createProperty(object, r.text(), r.value())
+		for !s.Take('}') {
+			createProperty(object, s.Text(), r.readJSON(s))
 		}
 		return object
-	case r.take("["):
+	case s.Take('['):
 		var items []any
-		for !r.take("]") {
-			items = append(items, r.value())
+		for !s.Take(']') {
+			items = append(items, r.readJSON(s))
 		}
 		return r.JS.NewArray(items...)
-	case r.take("null"):
-		return goja.Null()
-	case r.take("true"):
-		return r.jsTrue
-	case r.take("false"):
-		return r.jsFalse
-	case r.rest[0] == '"':
-		return r.Text(r.text())
 	}
-	after := strings.TrimLeft(r.rest, "0123456789+-.eE")
-	number, _ := strconv.ParseFloat(r.rest[:len(r.rest)-len(after)], 64) // too large a number is infinite
-	r.rest = after
-	return r.JS.ToValue(number)
-}
-
-// take skips white space and separators, and then a token if it comes next. It reports whether it did.
-func (r *jsonReader) take(token string) (found bool) {
-	for r.rest[0] <= ' ' || r.rest[0] == ',' || r.rest[0] == ':' {
-		r.rest = r.rest[1:]
-	}
-	r.rest, found = strings.CutPrefix(r.rest, token)
-	return found
-}
-
-func (r *jsonReader) text() string {
-	end := jsvalue.ClosingQuote(r.rest, 0)
-	quoted := r.rest[:end+1]
-	r.rest = r.rest[end+1:]
-	if !strings.Contains(quoted, `\`) {
-		return strings.Clone(quoted[1:end]) // a script may keep it for longer than the whole text
-	}
-	var text string
-	jsvalue.Must(json.Unmarshal([]byte(quoted), &text))
-	return text
+	return s.Primitive(r.JS).Ref.(goja.Value)
 }
 
 // revive is InternalizeJSONProperty (ECMA-262, section 25.5.1.1).

@@ -1,7 +1,6 @@
 package jsvalue
 
 import (
-	"encoding/json"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,8 +13,7 @@ const MaxDepth = 100
 
 // A jsonParser reads a valid JSON text of bounded depth. Primitive values get the engine's value too.
 type jsonParser struct {
-	text    string
-	at      int
+	JSONScanner
 	js      *goja.Runtime // only for plain values, which belong to no runtime
 	lengths []int32       // of the lists and objects that are still to come
 
@@ -27,14 +25,14 @@ type jsonParser struct {
 // ParseTracked parses valid JSON for one request. Its objects note which properties are read, and set
 // missing if the text is a record that lacks one.
 func ParseTracked(text string, missing *bool) Value {
-	p := jsonParser{text: text, js: new(goja.Runtime), lengths: lengthsIn(text), missing: missing}
+	p := jsonParser{JSONScanner: ScanJSON(text), js: new(goja.Runtime), lengths: lengthsIn(text), missing: missing}
 	return p.next()
 }
 
 // ParseShared parses valid JSON into values that all runtimes can read at once. Equal strings, and the
 // keys of similar objects, are stored once.
 func ParseShared(text string) Value {
-	p := jsonParser{text: text, js: new(goja.Runtime), lengths: lengthsIn(text), texts: make(map[string]Value), shapes: make(map[string]*Object)}
+	p := jsonParser{JSONScanner: ScanJSON(text), js: new(goja.Runtime), lengths: lengthsIn(text), texts: make(map[string]Value), shapes: make(map[string]*Object)}
 	return p.next()
 }
 
@@ -45,7 +43,7 @@ func lengthsIn(text string) (lengths []int32) {
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
 		case '"':
-			i = ClosingQuote(text, i)
+			i = closingQuote(text, i)
 		case '[', '{':
 			open, lengths = append(open, len(lengths)), append(lengths, 1)
 		case ',':
@@ -57,92 +55,28 @@ func lengthsIn(text string) (lengths []int32) {
 	return lengths
 }
 
-// ClosingQuote returns the end of the string that begins at a position.
-func ClosingQuote(text string, at int) int {
-	for {
-		at += 1 + strings.IndexByte(text[at+1:], '"')
-		if backslashes := at - len(strings.TrimRight(text[:at], `\`)); backslashes%2 == 0 {
-			return at
-		}
-	}
-}
-
-// open skips the bracket that begins a list or an object, and returns its length.
-func (p *jsonParser) open() int32 {
+// nextLength returns the length of the list or object that has just begun.
+func (p *jsonParser) nextLength() int32 {
 	length := p.lengths[0]
-	p.at, p.lengths = p.at+1, p.lengths[1:]
+	p.lengths = p.lengths[1:]
 	return length
 }
 
-func (p *jsonParser) space() {
-	for p.at < len(p.text) && strings.IndexByte(" \t\r\n", p.text[p.at]) >= 0 {
-		p.at++
-	}
-}
-
-// take skips white space and the next character if it is c, and reports whether it was.
-func (p *jsonParser) take(c byte) bool {
-	p.space()
-	if p.text[p.at] != c {
-		return false
-	}
-	p.at++
-	return true
-}
-
 func (p *jsonParser) next() Value {
-	p.space()
-	switch p.text[p.at] {
-	case '{':
+	switch {
+	case p.Take('{'):
 		return p.object()
-	case '[':
+	case p.Take('['):
 		return p.list()
-	case '"':
-		s := p.string()
-		if p.texts != nil {
-			return p.sharedText(s)
-		}
-		return Value{Kind: KindText, Text: s, Ref: p.js.ToValue(s)}
-	case 't', 'f':
-		isTrue := p.text[p.at] == 't'
-		p.at += len(strconv.FormatBool(isTrue))
-		v := Boolean(isTrue)
-		v.Ref = p.js.ToValue(isTrue)
-		return v
-	case 'n':
-		p.at += len("null")
-		return Value{Kind: KindNull, Ref: goja.Null()}
+	case p.texts != nil && p.peek() == '"':
+		return p.sharedText(p.Text())
 	}
-	start := p.at
-	for p.at < len(p.text) && strings.IndexByte("+-.0123456789Ee", p.text[p.at]) >= 0 {
-		p.at++
-	}
-	n, _ := strconv.ParseFloat(p.text[start:p.at], 64) // beyond the range it is infinite, as in JavaScript
-	return Value{Kind: KindNumber, Number: n, Ref: p.js.ToValue(n)}
-}
-
-// maxCopied is the length up to which strings are copied. A decision that is kept, with the name of a
-// cluster or a rule, must not keep the whole body.
-const maxCopied = 1 << 10
-
-func (p *jsonParser) string() string {
-	start := p.at + 1
-	p.at = ClosingQuote(p.text, p.at) + 1
-	escaped := strings.Contains(p.text[start:p.at], `\`)
-	if size := p.at - 1 - start; !escaped && size <= maxCopied {
-		return strings.Clone(p.text[start : p.at-1])
-	} else if !escaped {
-		return p.text[start : p.at-1]
-	}
-	var s string
-	_ = json.Unmarshal([]byte(p.text[start-1:p.at]), &s) // it is valid
-	return s
+	return p.Primitive(p.js)
 }
 
 func (p *jsonParser) list() Value {
-	l := &List{Items: make([]Value, 0, p.open())}
-	for !p.take(']') {
-		p.take(',')
+	l := &List{Items: make([]Value, 0, p.nextLength())}
+	for !p.Take(']') {
 		l.Items = append(l.Items, p.next())
 	}
 	return Value{Kind: KindList, Ref: l}
@@ -150,13 +84,10 @@ func (p *jsonParser) list() Value {
 
 // object reads an object. Of equal keys, the last one counts.
 func (p *jsonParser) object() Value {
-	length := p.open()
+	length := p.nextLength()
 	r := &Object{Keys: make([]string, 0, length), Values: make([]Value, 0, length)}
-	for !p.take('}') {
-		p.take(',')
-		p.space()
-		key := p.string()
-		p.take(':')
+	for !p.Take('}') {
+		key := p.Text()
 		v := p.next()
 		if i, again := r.Find(key); again {
 			r.Values[i] = v
