@@ -106,6 +106,8 @@ func TestRegularExpressionsAreOrdinaryObjects(t *testing.T) {
 const freeze = (o) => { Reflect.ownKeys(o).forEach((k) => typeof o[k] === 'object' && freeze(o[k])); return Object.freeze(o); };
 const thrown = (f) => { try { f(); } catch (e) { return e.name; } };`, [][2]string{
 		{"['ab'.replace(new Upper('B', 'g'), '$&'), 'abc'.split(new Upper('B')), 'a'.match(new Upper('A'))]", `["aB",["a","c"],["A"]]`},
+		{"[new Upper('A').test('a'), new Upper('a').test('a'), thrown(() => Object.assign(/a/, { exec() {} }).test('a'))]", `[true,false,"TypeError"]`},
+		{"['a', 'b'].map((s) => thrown(() => freeze(/a/g).test(s)))", `["TypeError","TypeError"]`},
 		{"freeze({ a: /a/ }).a.test('a')", "true"},
 		{"(f => [f() === f(), Object.keys(f()), {}.toString.call(f())])(() => /a/)", `[false,[],"[object RegExp]"]`},
 		{`[['^(?!-)[^\\W_]+$', 'i'], ['^\\p{L}+$', 'u']].map((a) => RegExp(...a).test('Kiosks'))`, "[true,true]"},

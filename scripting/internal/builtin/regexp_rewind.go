@@ -31,10 +31,11 @@ func (r *Realm) RewindPatterns() {
 }
 
 func (r *regexps) setLastIndex(re jsRegExp, position int) {
-	if value := r.JS.ToValue(position); !re.object.Get("lastIndex").SameAs(value) {
+	value := r.JS.ToValue(position)
+	if !re.object.Get("lastIndex").SameAs(value) {
 		r.noteLastIndex(re.object)
-		passes(re.object.Set("lastIndex", value))
 	}
+	passes(re.object.Set("lastIndex", value)) // throws for a frozen object, also if the value stays
 }
 
 // beforeLastIndex is [rewrite.LastIndex]. A position that the top level assigns is the one where runs begin.

@@ -55,6 +55,11 @@ func hasMethod(v goja.Value, symbol *goja.Symbol) bool {
 
 func (r *regexps) test(re jsRegExp, call goja.FunctionCall) goja.Value {
 	text := r.asText(call.Argument(0))
+	if exec := re.object.Get("exec"); exec != r.exec {
+		if own, ok := goja.AssertFunction(exec); ok {
+			return r.boolean(r.isMatch(invoke(own, re.object, text)))
+		}
+	}
 	if re.Resumes() {
 		return r.boolean(r.findNext(re, text) != nil)
 	}
@@ -63,6 +68,15 @@ func (r *regexps) test(re jsRegExp, call goja.FunctionCall) goja.Value {
 		r.throwRange(err.Error())
 	}
 	return r.boolean(found)
+}
+
+// isMatch reads the result of a script's own exec (RegExpExec in ECMA-262, section 22.2.7.1).
+func (r *regexps) isMatch(result goja.Value) bool {
+	_, found := result.(*goja.Object)
+	if !found && !goja.IsNull(result) {
+		r.Throw("exec of a regular expression must return an object or null")
+	}
+	return found
 }
 
 func (r *regexps) execute(re jsRegExp, call goja.FunctionCall) goja.Value {
