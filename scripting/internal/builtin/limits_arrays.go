@@ -51,8 +51,7 @@ func (r *Realm) limitLoop(proto *goja.Object, name string, visits bool) {
 			list := call.This.ToObject(r.JS)
 			call.This = r.watchedList(list)
 			length := lengthOf(call.This)
-			r.checkSize(length, maxElements, what)
-			r.reserve(length*elementBytes, what)
+			r.reserveItems(length, maxElements, elementBytes, what)
 			if visits && len(call.Arguments) > 0 && (length > unwatched || call.This != list) {
 				call.Arguments = slices.Clone(call.Arguments)
 				call.Arguments[0] = r.visitorOf(list, call.Arguments[0])
@@ -90,8 +89,7 @@ func (r *Realm) limitConcat(proto *goja.Object) {
 				size += lengthOf(list)
 			}
 		}
-		r.checkSize(size, maxElements, "the array of concat()")
-		r.reserve(size*elementBytes, "the array of concat()")
+		r.reserveItems(size, maxElements, elementBytes, "the array of concat()")
 	})
 }
 

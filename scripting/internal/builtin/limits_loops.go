@@ -40,8 +40,7 @@ func (r *Realm) limitIterations() {
 func (r *Realm) limitSource(source *goja.Value, what string) float64 {
 	steady := r.watchedList(*source)
 	length := lengthOf(steady)
-	r.checkSize(length, maxElements, what)
-	r.reserve(length*elementBytes, what)
+	r.reserveItems(length, maxElements, elementBytes, what)
 	if *source = r.iterators.watched(*source); *source == nil {
 		*source = steady
 	}

@@ -46,8 +46,7 @@ func (r *Realm) limitString(proto *goja.Object, name string, size func(text goja
 			r.host.Poll()
 			call.This, call.Arguments = r.asText(call.This), slices.Clone(call.Arguments) // see before
 			length := size(call.This.(goja.String), call.Arguments)
-			r.checkSize(length, maxText, what)
-			r.reserve(length*charBytes, what)
+			r.reserveItems(length, maxText, charBytes, what)
 			return original(call)
 		}
 	})

@@ -103,8 +103,7 @@ func (r *regexps) sourceOf(v goja.Value) string {
 		return ""
 	}
 	text := r.asText(v)
-	r.checkSize(float64(text.Length()), maxPattern, "the regular expression")
-	r.reserve(float64(text.Length())*instructionBytes, "the regular expression")
+	r.reserveItems(float64(text.Length()), maxPattern, instructionBytes, "the regular expression")
 	source := pattern.SourceOf(text)
 	r.checkSize(float64(chars.RegexpDepth(source)), chars.MaxNesting, "the nesting of the regular expression")
 	return source
