@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"outrider/sidecar/internal/procs"
 	"outrider/sidecar/netaddr"
 
 	"golang.org/x/sys/unix"
@@ -504,7 +505,7 @@ func (t *polled) noteBurst(n int, more bool) {
 	if t.burst += uint32(n); t.burst >= longBurst {
 		t.burst = 0
 		t.loop.governor.RaiseSoon() // the poller reads, too
-		wakeMonitor()
+		procs.WakeMonitor()
 	}
 }
 

@@ -15,10 +15,6 @@ import (
 // blocking calls, which costs more than the calls: it would keep the runtime's monitor
 // thread awake, which then runs every 20 us.
 
-// wakeMonitor wakes that thread, by a call with the bookkeeping. While it sleeps, nothing preempts a
-// goroutine that keeps its processor.
-func wakeMonitor() { _, _ = syscall.Write(-1, nil) }
-
 func readFD(fd int, p []byte) (int, syscall.Errno) {
 	n, _, errno := syscall.RawSyscall6(unix.SYS_RECVFROM, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(p))), uintptr(len(p)), 0, 0, 0)
 	if errno != 0 {
