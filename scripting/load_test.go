@@ -40,6 +40,7 @@ func TestLoadErrorsHaveAPosition(t *testing.T) {
 		"function route() {":                            "route.js:1:19: SyntaxError: Unexpected end of input",
 		"let a; let a;":                                 "route.js:1:12: SyntaxError: Identifier 'a' has already been declared",
 		"function route() { return /(/; }":              "route.js:1:27: SyntaxError: invalid regular expression /(/: Unterminated group",
+		"\nlet last = '\\u{10ffff}';":                   "route.js:2:13: SyntaxError: the engine cannot read U+10FFFF in a string",
 		"with (a) {}":                                   "SyntaxError",
 		"const t = {\n  a: null.b\n};":                  "route.js:2:11: TypeError: Cannot read property 'b' of undefined",
 		"throw new Error('no config');":                 "route.js:1:7: Error: no config",
@@ -166,14 +167,14 @@ func FuzzParser(f *testing.F) {
 	} {
 		f.Add(seed)
 	}
-	f.Fuzz(func(_ *testing.T, code string) {
+	f.Fuzz(func(t *testing.T, code string) {
 		s, err := srcfile.New(Source{Name: "fuzz.js", Code: []byte(code)})
 		if err != nil {
 			_ = err.Error()
 			return
 		}
-		if _, err := compile(s, jsvalue.Value{}, &Options{Backtracking: true}); err != nil {
-			_ = err.Error()
+		if _, err := compile(s, jsvalue.Value{}, &Options{Backtracking: true}); err != nil && strings.Contains(err.Error(), "compiler failed: ") {
+			t.Error(err)
 		}
 	})
 }

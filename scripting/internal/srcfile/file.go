@@ -94,8 +94,9 @@ func CheckSyntax(name string, code []byte) error {
 }
 
 // Parse returns the syntax tree. An error is a [*LoadError].
-func (f *File) Parse() (*ast.Program, error) {
-	tree, err := parser.ParseFile(nil, f.Name, f.text, 0, parser.WithDisableSourceMaps)
+func (f *File) Parse() (tree *ast.Program, err error) {
+	defer f.Recover(&err)
+	tree, err = parser.ParseFile(nil, f.Name, f.text, 0, parser.WithDisableSourceMaps)
 	if err != nil {
 		return nil, f.parseError(err)
 	}
@@ -103,11 +104,12 @@ func (f *File) Parse() (*ast.Program, error) {
 }
 
 // Compile compiles the file's syntax tree in strict mode. An error is a [*LoadError].
-func (f *File) Compile(tree *ast.Program) (*goja.Program, error) {
+func (f *File) Compile(tree *ast.Program) (program *goja.Program, err error) {
+	defer f.Recover(&err)
 	if err := f.mapStacks(tree); err != nil {
 		return nil, f.ErrorAt(Position{}, "the source map of the script cannot be used: "+err.Error())
 	}
-	program, err := compileTree(tree)
+	program, err = goja.CompileAST(tree, true)
 	if syntaxErr, ok := errors.AsType[*goja.CompilerSyntaxError](err); ok {
 		return nil, f.ErrorAtOffset(syntaxErr.Offset, "SyntaxError: "+syntaxErr.Message)
 	}
@@ -115,15 +117,6 @@ func (f *File) Compile(tree *ast.Program) (*goja.Program, error) {
 		return nil, f.ErrorAt(Position{}, err.Error())
 	}
 	return program, nil
-}
-
-func compileTree(tree *ast.Program) (program *goja.Program, err error) {
-	defer func() {
-		if x := recover(); x != nil {
-			err = fmt.Errorf("the JavaScript compiler failed: %v", x)
-		}
-	}()
-	return goja.CompileAST(tree, true)
 }
 
 // Version returns a short hash of the text.
