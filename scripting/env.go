@@ -24,15 +24,13 @@ type environment struct {
 	current *goja.Object // ctx.env of the current call; a test can have its own
 	missing string       // the last variable that was not there; it outlives the call, as a cached value does
 	failure *goja.Object // what require has thrown in this run; each checkpoint throws it again
-	held    goja.Value   // see rewrite.Hold
 }
 
 // installEnvironment returns the `ctx.env` of the script.
 func (rt *runtime) installEnvironment() *goja.Object {
 	rt.env.rt = rt
-	for name, f := range map[string]func(goja.FunctionCall) goja.Value{rewrite.Require: rt.env.require, rewrite.Hold: rt.env.hold} {
-		jsvalue.Must(rt.JS.GlobalObject().DefineDataProperty(name, rt.Function(name, f), goja.FLAG_FALSE, goja.FLAG_FALSE, goja.FLAG_FALSE))
-	}
+	require := rt.Function(rewrite.Require, rt.env.require)
+	jsvalue.Must(rt.JS.GlobalObject().DefineDataProperty(rewrite.Require, require, goja.FLAG_FALSE, goja.FLAG_FALSE, goja.FLAG_FALSE))
 	rt.env.current = rt.env.newObject(rt.script.options.Env)
 	return rt.env.current
 }
@@ -73,14 +71,6 @@ func (*environment) Has(string) bool             { return false }
 func (*environment) Keys() []string              { return nil }
 func (*environment) Set(string, goja.Value) bool { return false }
 func (*environment) Delete(string) bool          { return true }
-
-// hold is [rewrite.Hold].
-func (e *environment) hold(call goja.FunctionCall) goja.Value {
-	if len(call.Arguments) > 0 {
-		e.held = call.Arguments[0]
-	}
-	return e.held
-}
 
 // require is [rewrite.Require]. The script cannot catch its error, which would skip the check for every client.
 func (e *environment) require(call goja.FunctionCall) goja.Value {

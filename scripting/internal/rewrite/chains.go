@@ -5,14 +5,11 @@ import (
 
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/token"
-
-	"outrider/scripting/internal/srcfile"
 )
 
-// isolateChains turns a?.f(...b) into (() => a?.f(...b))(). When ?. skips certain calls, the engine leaves a
-// value on its stack, which shifts the operands of the expression around it, such as those of a checkpoint.
-// A return removes that value. A chain that cannot move into a function becomes a conditional expression.
-func isolateChains(nodes []any) {
+// expandChains turns chains such as a?.f(...b) into conditional expressions. When ?. skips certain calls, the
+// engine leaves a value on its stack, which shifts the operands of the expression around it.
+func expandChains(nodes []any) {
 	for _, node := range nodes {
 		if optional, ok := node.(*ast.Optional); ok {
 			if inner, ok := optional.Expression.(*ast.OptionalChain); ok { // (a?.b)?.() is a?.b?.()
@@ -20,24 +17,29 @@ func isolateChains(nodes []any) {
 			}
 		}
 	}
-	var chains []*ast.OptionalChain
-	for _, node := range nodes {
+	for _, node := range slices.Backward(nodes) { // the inner ones first, since an expansion moves them
 		for e := range operandsOf(node) {
 			if !mayLeaveValue(*e) || needsReference(node, *e) {
 				continue
 			}
-			if !suspends(*e) {
-				at := (*e).Idx0()
-				f := &ast.ArrowFunctionLiteral{Start: at, ParameterList: &ast.ParameterList{Opening: at, Closing: at}, Body: &ast.ExpressionBody{Expression: *e}}
-				*e = &ast.CallExpression{Callee: f, LeftParenthesis: at, RightParenthesis: at}
-			} else if chain, ok := (*e).(*ast.OptionalChain); ok {
-				chains = append(chains, chain)
+			switch operand := (*e).(type) {
+			case *ast.OptionalChain:
+				expandChain(operand)
+			case *ast.UnaryExpression:
+				*e = expandDelete(operand)
 			}
 		}
 	}
-	for _, chain := range chains {
-		expandChain(chain)
-	}
+}
+
+// expandDelete turns delete a?.b into Hold(a) == null ? true : delete Hold().b.
+func expandDelete(e *ast.UnaryExpression) ast.Expression {
+	chain := e.Operand.(*ast.OptionalChain)
+	expandChain(chain)
+	split := chain.Expression.(*ast.ConditionalExpression)
+	e.Operand = split.Alternate
+	split.Consequent, split.Alternate = &ast.BooleanLiteral{Idx: e.Idx, Value: true}, e
+	return split
 }
 
 // expandChain replaces each ?. of a chain by a condition.
@@ -92,7 +94,8 @@ func bindMethod(chain *ast.OptionalChain, last ast.Expression) {
 func mayLeaveValue(e ast.Expression) bool {
 	switch e := e.(type) {
 	case *ast.UnaryExpression:
-		return e.Operator == token.DELETE && mayLeaveValue(e.Operand)
+		chain, ok := e.Operand.(*ast.OptionalChain)
+		return ok && e.Operator == token.DELETE && mayLeaveValue(chain)
 	case *ast.OptionalChain:
 		for link := &e.Expression; link != nil; link = previousLink(*link) {
 			if c, ok := (*link).(*ast.CallExpression); ok && pushesEarly(c) {
@@ -125,20 +128,6 @@ func needsReference(node any, operand ast.Expression) bool {
 		return n.Operator == token.DELETE
 	}
 	return false
-}
-
-// suspends reports whether an expression has a yield or an await, which cannot move into another function.
-func suspends(e ast.Expression) (found bool) {
-	srcfile.Walk(e, func(node any) bool {
-		switch node.(type) {
-		case *ast.YieldExpression, *ast.AwaitExpression:
-			found = true
-		case *ast.FunctionLiteral, *ast.ArrowFunctionLiteral:
-			return false
-		}
-		return !found
-	})
-	return found
 }
 
 // isOptional reports whether a chain has ?. up to this link.

@@ -130,7 +130,7 @@ func costlyAt(e ast.Expression) (at file.Idx, ok bool) {
 		return e.LeftParenthesis, !isAdded(e)
 	case *ast.OptionalChain:
 		if last, ok := e.Expression.(*ast.CallExpression); ok {
-			return last.LeftParenthesis, !mayLeaveValue(e) // see isolateChains
+			return last.LeftParenthesis, !mayLeaveValue(e) // see expandChains
 		}
 	case *ast.NewExpression:
 		return e.New, true

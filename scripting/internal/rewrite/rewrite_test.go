@@ -72,17 +72,21 @@ func TestRewritingChangesNoResult(t *testing.T) {
 
 func TestASkippedCallIsUndefined(t *testing.T) {
 	for code, want := range map[string]string{
-		"none?.f(...list); o.missing?.(...list); none?.(...list); 1":                           "1",
-		"[1, none?.f(...list), none?.f(...list).g(...list).h, 2]":                              "1,,,2",
-		"Math.max(1, none?.f(...list) ?? 5, o?.self(...list).v)":                               "7",
-		"o.self?.(...list, none?.f(...list)).count":                                            "3",
-		"(o?.self(...list).self)().v":                                                          "7",
-		"[delete none?.f(...list).v, delete o?.self(...list).v, o.v]":                          "true,true,",
-		"(function () { return this?.self(...arguments).count }).call(o, 1)":                   "1",
-		"[1, none?.f()(), none?.()(), o.missing?.(1)?.(2), 2]":                                 "1,,,,2",
-		"[1, (none?.f)?.(), (o?.self(...list).self)?.().v]":                                    "1,,7",
-		"new (class extends Set { n = super.add?.(...list).size + this.size })().n":            "2",
-		"const all = []; for (let i = 0; i < 2; i++) all.push(o?.self(...list, i).count); all": "3,3",
+		"none?.f(...list); o.missing?.(...list); none?.(...list); 1":                             "1",
+		"[1, none?.f(...list), none?.f(...list).g(...list).h, 2]":                                "1,,,2",
+		"Math.max(1, none?.f(...list) ?? 5, o?.self(...list).v)":                                 "7",
+		"o.self?.(...list, none?.f(...list)).count":                                              "3",
+		"let x = 5; x *= 1; x |= none?.f()(); x ^= none?.f(...list); x":                          "5",
+		"(function (a, b = Math?.max(...arguments)) { return b })(1)":                            "1",
+		"[(none?.f(...list) ?? o).self?.(...list).v, (o?.self(...list)).self?.(...list).v]":      "7,7",
+		"[(delete none?.f()())?.toString(...[]), delete o?.self(...list), o.count]":              "true,true,2",
+		"(o?.self(...list).self)().v":                                                            "7",
+		"[delete none?.f(...list).v, delete o?.self(...list).v, o.v]":                            "true,true,",
+		"(function () { return this?.self(...arguments).count }).call(o, 1)":                     "1",
+		"[1, none?.f()(), none?.()(), o.missing?.(1)?.(2), 2]":                                   "1,,,,2",
+		"[1, (none?.f)?.(), (o?.self(...list).self)?.().v]":                                      "1,,7",
+		"new (class extends Set { n() { return super.add?.(...list).size + this.size } })().n()": "2",
+		"const all = []; for (let i = 0; i < 2; i++) all.push(o?.self(...list, i).count); all":   "3,3",
 	} {
 		const prelude = "const none = null, list = [1, 2], o = { v: 7, self(...a) { this.count = a.length; return this } };"
 		if got, _ := run(t, prelude+code, true); got != want+" <nil>" {

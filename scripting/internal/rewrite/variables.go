@@ -9,9 +9,6 @@ import (
 // from. It returns the value, or throws if it stands for a missing one.
 const Require = "%require"
 
-// Hold is the global function that keeps its argument and returns it. Without one, it returns what it keeps.
-const Hold = "%hold"
-
 // RequireVariables passes some expressions of a tree through [Require]. required has them, with their names,
 // as nodes of written, which is another parse of the same text. It must be the first change of the tree.
 func RequireVariables(tree, written *ast.Program, required map[ast.Expression][]string) {
