@@ -45,6 +45,12 @@ func TestARunawayRegularExpressionTimesOut(t *testing.T) {
 	}
 }
 
+func TestAStickySearchDoesNotTryLaterPositions(t *testing.T) {
+	expectValues(t, `const token = RegExp('(' + '?<=b)(c)|(a+)+$', 'y'), text = 'bcb' + 'a'.repeat(60) + '!';`, [][2]string{
+		{"[0, 1, 2].map((at) => (token.lastIndex = at, token.exec(text)))", `[null,["c","c",null],null]`},
+	})
+}
+
 func TestABacktrackingSearchDoesNotCountAsStuck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := load(t, route("req.headers.get('a'); return 'one';"), shortDeadline, oneWorker)

@@ -20,7 +20,13 @@ var errStack = errors.New("the text is too long for this regular expression, whi
 //nolint:gochecknoglobals // guards regexp2's package variable
 var setClockPeriod = sync.OnceFunc(func() { regexp2.SetTimeoutCheckPeriod(clockPeriod) })
 
-func compileBacktracking(source string, flags Flags) (*regexp2.Regexp, error) {
+// A backtracking is a pattern for regexp2.
+type backtracking struct {
+	plain  *regexp2.Regexp
+	sticky func() (*regexp2.Regexp, error) // matches only where the search begins
+}
+
+func compileBacktracking(source string, flags Flags) (backtracking, error) {
 	setClockPeriod()
 	options := regexp2.ECMAScript
 	for option, set := range map[regexp2.RegexOptions]bool{
@@ -30,12 +36,22 @@ func compileBacktracking(source string, flags Flags) (*regexp2.Regexp, error) {
 			options |= option
 		}
 	}
-	return regexp2.Compile(source, options, regexp2.OptionMaxBacktrackingStackSize(maxStack))
+	stack := regexp2.OptionMaxBacktrackingStackSize(maxStack)
+	plain, err := regexp2.Compile(source, options, stack)
+	return backtracking{plain, sync.OnceValues(func() (*regexp2.Regexp, error) {
+		return regexp2.Compile(`(?u:\G)(?:`+source+")", options, stack) // without u, \G would be a letter
+	})}, err
 }
 
 func (s *Searcher) findBacktracking(p *Pattern, text goja.String, from Start) (bounds []int, err error) {
+	shared := p.backtracking.plain
+	if from.Sticky {
+		if shared, err = p.backtracking.sticky(); err != nil {
+			return nil, err
+		}
+	}
 	d := s.decode(text, p.Unicode)
-	matcher := *p.backtracking // shares all but its timeout
+	matcher := *shared // shares all but its timeout
 	s.Backtrack(func(limit time.Duration) bool {
 		matcher.MatchTimeout = limit
 		err = matcher.FindRunesMatches(d.runes, d.indexOf(from.At), func(match regexp2.MatchView) bool {
@@ -44,11 +60,8 @@ func (s *Searcher) findBacktracking(p *Pattern, text goja.String, from Start) (b
 		})
 		return err == nil || errors.Is(err, regexp2.ErrBacktrackingStackLimit)
 	})
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, errStack
-	case bounds != nil && from.Sticky && bounds[0] != from.At:
-		return nil, nil
 	}
 	return bounds, nil
 }

@@ -8,8 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-
-	"github.com/dlclark/regexp2/v2"
 )
 
 // A Pattern is a compiled regular expression. It is safe for concurrent use.
@@ -19,7 +17,7 @@ type Pattern struct {
 	Names  []string // of the groups, by their numbers; nil if none has a name
 
 	linear       *linear // nil if the pattern needs backtracking
-	backtracking *regexp2.Regexp
+	backtracking backtracking
 }
 
 // Flags are the flags of a regular expression.
