@@ -49,3 +49,9 @@ func TestArrowFunctionsSeeArgumentsInShorthandProperties(t *testing.T) {
 		{"(function () { return (() => ({ arguments }))().arguments.length; })(1, 2)", "2"},
 	})
 }
+
+func TestAReviverVisitsEveryIndexOfAnArray(t *testing.T) {
+	expectValues(t, "function reviver(key, v) { if (key === 'a') this.b = [, 1]; return v ?? 'hole'; }", [][2]string{
+		{`JSON.parse('{"a": 1, "b": 2}', reviver).b`, `["hole",1]`},
+	})
+}

@@ -2,6 +2,9 @@ package builtin
 
 import (
 	"encoding/json"
+	"iter"
+	"slices"
+	"strconv"
 
 	"github.com/dop251/goja"
 
@@ -57,7 +60,7 @@ func (r *Realm) revive(reviver goja.Callable, holder *goja.Object, key string, d
 		value = goja.Undefined()
 	}
 	if object, ok := value.(*goja.Object); ok {
-		for _, inner := range object.Keys() {
+		for inner := range r.keysToRevive(object) {
 			if revived := r.revive(reviver, object, inner, depth+1); goja.IsUndefined(revived) {
 				_ = object.Delete(inner) // see createProperty
 			} else {
@@ -66,6 +69,20 @@ func (r *Realm) revive(reviver goja.Callable, holder *goja.Object, key string, d
 		}
 	}
 	return invoke(reviver, holder, r.Text(key), value)
+}
+
+// keysToRevive yields the keys of an object, or all indexes of an array, including its holes.
+func (r *Realm) keysToRevive(object *goja.Object) iter.Seq[string] {
+	if !r.isArray(object) {
+		return slices.Values(object.Keys())
+	}
+	return func(yield func(string) bool) {
+		for i := range int(lengthOf(object)) {
+			if !yield(strconv.Itoa(i)) {
+				return
+			}
+		}
+	}
 }
 
 // createProperty also works for the key __proto__. It does nothing if a reviver has frozen the object.
