@@ -101,8 +101,8 @@ func (d *dataList) Get(i int) goja.Value {
 func (d *dataList) Set(int, goja.Value) bool { return d.realm.refuseWrite("change", "a list") }
 func (d *dataList) SetLen(int) bool          { return d.realm.refuseWrite("change", "a list") }
 
-// DataReadOnly is the message for a change to ctx.data.
-const DataReadOnly = "ctx.data is read-only: change a copy, as in structuredClone(ctx.data)"
+// DataReadOnly is the message for a change to a value of [Realm.DataValue].
+const DataReadOnly = "ctx.data is read-only: change a copy, as in structuredClone(ctx.data); the same goes for req.json and other inputs"
 
 func (r *Realm) refuseWrite(verb, what string) bool {
 	r.Throw("cannot %s %s: "+DataReadOnly, verb, chars.ShortName(what))
