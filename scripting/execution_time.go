@@ -35,7 +35,11 @@ func (s *Script) hasExecuted(last *observation, limit, age time.Duration) bool {
 		longest = patientStretch * limit
 	}
 	used := s.watchdog.processTime() - last.processTime
-	return time.Duration(last.ticks)*s.watchdog.tick >= longest || used/time.Duration(max(s.watchdog.longCalls, 1)) >= limit
+	awake := time.Duration(last.ticks) * s.watchdog.tick
+	if phaseOf(last.state) == running { // an interrupted call that waits for a processor is not stuck
+		awake = max(awake, min(age, used)) // ticks are late while the processors are saturated
+	}
+	return awake >= longest || used/time.Duration(max(s.watchdog.longCalls, 1)) >= limit
 }
 
 // shortestPause is the delay from which a timer shows that the process was paused or throttled.

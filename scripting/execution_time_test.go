@@ -47,6 +47,30 @@ func TestTimeoutCountsOnlyExecutionTime(t *testing.T) {
 	}
 }
 
+// Saturated processors delay the ticks. If that prolonged the calls, they would pile up.
+func TestLateTicksDoNotProlongCalls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const calls, between = 8, deadline / 10
+		var cpu fakeCPU
+		s := load(t, readsHeader, cpu.option, func(o *Options) { o.Workers = calls })
+		pass(time.Second)
+		s.takeOverWatchdog(t)
+		for range calls {
+			blocked := newBlockedRequest()
+			defer close(blocked.release)
+			go s.Route(blocked)
+			<-blocked.entered
+		}
+		began := time.Now()
+		for s.checkRuntimes(began); s.interruptedCalls() < calls; s.checkRuntimes(time.Now()) {
+			cpu.compute(between)
+		}
+		if took := time.Since(began); took != LongestCall(deadline) {
+			t.Errorf("interrupted after %v", took)
+		}
+	})
+}
+
 // interruptedCalls returns the number of calls that the watchdog has interrupted.
 func (s *Script) interruptedCalls() (n int) {
 	for i := range s.pool.slots {
