@@ -13,25 +13,50 @@ const (
 
 // backtrack runs a backtracking search, which has no checkpoints. It can only give up after a time on the clock,
 // and that also passes while the process is paused. So it begins again until the watchdog interrupts the call.
-// Each attempt gets as long as the rest of the timeout takes at the speed that the process has had, but
-// ends about when the heap would reach its limit.
+// Each attempt gets as long as the rest of the timeout takes at the better speed of the last two, so that a single
+// pause does not count as throttling.
 func (rt *runtime) backtrack(attempt pattern.Attempt) {
 	rt.becomeLong()
 	rt.backtracking.Store(true)
 	defer rt.backtracking.Store(false)
-	o := &rt.script.options
-	began, before, heap := time.Now(), o.processTime(), uint64(0)
-	limit := o.Timeout
-	if limit > defaultTimeout { // long enough to fill the memory, so begin with a sample
-		limit, heap = min(limit/10, defaultTimeout), readMetric(heapInUse)
+	s, first := rt.script, rt.recentUsage()
+	limit := s.options.Timeout
+	if first.heap > 0 { // begin with a sample of its growth
+		limit = min(limit/10, defaultTimeout)
 	}
-	for !attempt(limit + attemptSlack) {
+	for last, lastSlowdown := first, 1.0; !attempt(limit + attemptSlack); {
 		rt.poll()
-		used := max(o.processTime()-before, 1)
-		rest := float64(max(o.Timeout-used, 0))
-		if now := readMetric(heapInUse); heap > 0 && now > heap {
-			rest = min(rest, float64(used)*float64(rt.script.watchdog.heap.growth)/float64(now-heap))
-		}
-		limit = time.Duration(rest * min(max(float64(time.Since(began))/float64(used), 1), attemptStretch))
+		now := rt.recentUsage()
+		slowdown := max(float64(now.at-last.at)/float64(max(now.cpu-last.cpu, 1)), 1)
+		limit = time.Duration(float64(s.timeLeft(first, now)) * min(slowdown, lastSlowdown, attemptStretch))
+		last, lastSlowdown = now, slowdown
 	}
+}
+
+// A usage is what the process had used at a time on the script's clock.
+type usage struct {
+	at, cpu time.Duration
+	heap    uint64 // bytes; 0 if the timeout is too short for a search to fill the memory
+}
+
+// recentUsage measures at most once in a slice, since that takes longer than the search for a match.
+func (rt *runtime) recentUsage() usage {
+	s := rt.script
+	if now := s.clock(); rt.usage.at == 0 || now-rt.usage.at >= slice {
+		rt.usage = usage{at: now, cpu: s.options.processTime()}
+		if s.options.Timeout > defaultTimeout {
+			rt.usage.heap = readMetric(heapInUse)
+		}
+	}
+	return rt.usage
+}
+
+// timeLeft returns the CPU time after which a search reaches the timeout, or is likely to reach the memory limit.
+func (s *Script) timeLeft(first, now usage) time.Duration {
+	used := now.cpu - first.cpu
+	left := float64(max(s.options.Timeout-used, 0))
+	if now.heap > first.heap {
+		left = min(left, float64(used)*float64(s.watchdog.heap.growth)/float64(now.heap-first.heap))
+	}
+	return time.Duration(left)
 }

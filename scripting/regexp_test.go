@@ -84,6 +84,25 @@ func TestAThrottledSearchGetsLongerAttempts(t *testing.T) {
 	})
 }
 
+func TestOnePauseDoesNotProlongTheNextAttempt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var cpu fakeCPU
+		var limits []time.Duration
+		s := load(t, route("req.headers.get('a'); return 'one';"), oneWorker, patient, cpu.option)
+		search := func(limit time.Duration) (done bool) {
+			limits = append(limits, limit)
+			cpu.compute(2 * attemptSlack)
+			pass(time.Second)
+			return len(limits) == 2
+		}
+		s.Route(&limitedRequest{req: get("/"), onRead: func() { s.runtimes()[0].backtrack(search) }})
+		if len(limits) != 2 || limits[1] > deadline {
+			t.Errorf("the attempts got %v", limits)
+		}
+		s.Close()
+	})
+}
+
 func TestASearchThatAllocatesGetsShorterAttempts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var cpu fakeCPU
