@@ -163,3 +163,19 @@ func TestAPauseOfTheProcessDoesNotCountForTheTimeout(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyALateCallYieldsItsProcessor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		yields := 0
+		const loop = "for (let i = 0; i < 1e4; i++);"
+		s := load(t, route("'x'.repeat(1e5); req.headers.get('a');"+loop+"return 'one';"), oneWorker, new(fakeCPU).option, func(o *Options) {
+			o.yield = func() { yields++ }
+		})
+		for wait, want := range map[time.Duration]bool{deadline / 2: false, 2 * deadline: true} {
+			yields = 0
+			if s.attention(t, get("/"), func() { pass(wait) }); (yields > 0) != want {
+				t.Errorf("%d yields after %v", yields, wait)
+			}
+		}
+	})
+}
