@@ -179,3 +179,15 @@ func TestOnlyALateCallYieldsItsProcessor(t *testing.T) {
 		}
 	})
 }
+
+func TestAStringOfTheMemoryLimitStopsTheCallWithoutATick(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := load(t, route("let s = 'x'.repeat(1e5); for (let i = 0; i < 4; i++) try { s += s } catch {} return 'one';"), oneWorker)
+		pass(time.Second)
+		s.takeOverWatchdog(t)
+		s.watchdog.heap.growth = 1 << 20
+		if d := s.Route(get("/")); !errors.Is(d.Err, errMemory) {
+			t.Errorf("%+v", d)
+		}
+	})
+}

@@ -76,7 +76,7 @@ func (t *ticket) retire() bool {
 	}
 }
 
-// move changes the phase if the state is still the observed one. The watchdog uses it.
+// move changes the phase if the state is still the observed one.
 func (t *ticket) move(observed uint64, to phase) bool {
 	return t.state.CompareAndSwap(observed, with(observed, to))
 }

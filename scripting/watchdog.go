@@ -211,9 +211,7 @@ func (s *Script) enforceLimits(last *observation, now time.Time) {
 		case age > 0 && s.watchdog.heap.hasGrown(last.heap):
 			why = errMemory
 		}
-		if why != nil && last.rt.ticket.move(last.state, interrupted) {
-			last.rt.JS.Interrupt(why)
-			last.rt.interrupted.Store(true)
+		if why != nil && last.rt.interrupt(last.state, why) {
 			last.state = with(last.state, interrupted)
 			last.restart(now, s.watchdog.processTime())
 		}
@@ -224,6 +222,16 @@ func (s *Script) enforceLimits(last *observation, now time.Time) {
 			s.abandon(last.rt, last.state)
 		}
 	}
+}
+
+// interrupt stops the call that was observed in a state. It returns false if that call is no longer running.
+func (rt *runtime) interrupt(state uint64, why error) bool {
+	if phaseOf(state) != running || !rt.ticket.move(state, interrupted) {
+		return false
+	}
+	rt.JS.Interrupt(why)
+	rt.interrupted.Store(true)
+	return true
 }
 
 // abandon replaces a runtime that is stuck in a built-in function. The goroutine that
