@@ -21,7 +21,7 @@ func (r *Realm) parseJSON(call goja.FunctionCall) goja.Value {
 	if bytes := []byte(text); !json.Valid(bytes) {
 		r.throwSyntax(json.Unmarshal(bytes, new(json.RawMessage)))
 	}
-	scanner := jsvalue.ScanJSON(text)
+	scanner := jsvalue.ScanJSON(text, len(text)) // a script may cache any string
 	value := r.readJSON(&scanner)
 	reviver, ok := goja.AssertFunction(call.Argument(1))
 	if !ok {

@@ -1,6 +1,7 @@
 package builtin
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 
@@ -53,6 +54,14 @@ func TestJSONParseAgreesWithTheEngine(t *testing.T) {
 		compare(t, text)
 		compare(t, text[:rapid.IntRange(0, len(text)).Draw(t, "cut")])
 	})
+}
+
+func TestAParsedStringDoesNotKeepTheWholeText(t *testing.T) {
+	realm, text := newMeter(1<<27), `"`+strings.Repeat("x", 1<<16)+`"`
+	parsed := realm.parseJSON(goja.FunctionCall{Arguments: []goja.Value{realm.Text(text)}}).String()
+	if reflect.ValueOf(parsed).Pointer() == reflect.ValueOf(text[1:]).Pointer() {
+		t.Error("the string is a part of the text")
+	}
 }
 
 func FuzzJSONParseAgreesWithTheEngine(f *testing.F) {

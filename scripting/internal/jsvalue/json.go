@@ -11,6 +11,10 @@ import (
 // MaxDepth limits the nesting of data, because reading it is recursive.
 const MaxDepth = 100
 
+// maxCopied is the length up to which strings are copied. A decision that is kept, with the name of a
+// cluster or a rule, must not keep the whole body.
+const maxCopied = 1 << 10
+
 // A jsonParser reads a valid JSON text of bounded depth. Primitive values get the engine's value too.
 type jsonParser struct {
 	JSONScanner
@@ -25,14 +29,14 @@ type jsonParser struct {
 // ParseTracked parses valid JSON for one request. Its objects note which properties are read, and set
 // missing if the text is a record that lacks one.
 func ParseTracked(text string, missing *bool) Value {
-	p := jsonParser{JSONScanner: ScanJSON(text), js: new(goja.Runtime), lengths: lengthsIn(text), missing: missing}
+	p := jsonParser{JSONScanner: ScanJSON(text, maxCopied), js: new(goja.Runtime), lengths: lengthsIn(text), missing: missing}
 	return p.next()
 }
 
 // ParseShared parses valid JSON into values that all runtimes can read at once. Equal strings, and the
 // keys of similar objects, are stored once.
 func ParseShared(text string) Value {
-	p := jsonParser{JSONScanner: ScanJSON(text), js: new(goja.Runtime), lengths: lengthsIn(text), texts: make(map[string]Value), shapes: make(map[string]*Object)}
+	p := jsonParser{JSONScanner: ScanJSON(text, maxCopied), js: new(goja.Runtime), lengths: lengthsIn(text), texts: make(map[string]Value), shapes: make(map[string]*Object)}
 	return p.next()
 }
 

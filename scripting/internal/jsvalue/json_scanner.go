@@ -10,12 +10,16 @@ import (
 
 // A JSONScanner reads the tokens of a JSON text, which must be valid.
 type JSONScanner struct {
-	text string
-	at   int
+	text      string
+	at        int
+	maxCopied int
 }
 
-// ScanJSON returns a scanner at the start of a text.
-func ScanJSON(text string) JSONScanner { return JSONScanner{text: text} }
+// ScanJSON returns a scanner at the start of a text. Strings of up to maxCopied bytes are copies; longer ones
+// keep the whole text in memory.
+func ScanJSON(text string, maxCopied int) JSONScanner {
+	return JSONScanner{text: text, maxCopied: maxCopied}
+}
 
 // Take skips the next token if it is this bracket, and reports whether it was.
 func (s *JSONScanner) Take(bracket byte) bool {
@@ -59,10 +63,6 @@ func (s *JSONScanner) Primitive(js *goja.Runtime) Value {
 	return Value{Kind: KindNumber, Number: n, Ref: js.ToValue(n)}
 }
 
-// maxCopied is the length up to which strings are copied. A decision that is kept, with the name of a
-// cluster or a rule, must not keep the whole body.
-const maxCopied = 1 << 10
-
 // Text reads a string, such as a key.
 func (s *JSONScanner) Text() string {
 	s.peek()
@@ -73,7 +73,7 @@ func (s *JSONScanner) Text() string {
 		var text string
 		Must(json.Unmarshal([]byte(s.text[start:s.at]), &text))
 		return text
-	case len(written) <= maxCopied:
+	case len(written) <= s.maxCopied:
 		return strings.Clone(written)
 	default:
 		return written
