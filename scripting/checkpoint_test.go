@@ -2,6 +2,8 @@ package scripting
 
 import (
 	"errors"
+	"runtime/debug"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -180,14 +182,18 @@ func TestOnlyALateCallYieldsItsProcessor(t *testing.T) {
 	})
 }
 
-func TestAStringOfTheMemoryLimitStopsTheCallWithoutATick(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := load(t, route("let s = 'x'.repeat(1e5); for (let i = 0; i < 4; i++) try { s += s } catch {} return 'one';"), oneWorker)
-		pass(time.Second)
-		s.takeOverWatchdog(t)
-		s.watchdog.heap.growth = 1 << 20
-		if d := s.Route(get("/")); !errors.Is(d.Err, errMemory) {
-			t.Errorf("%+v", d)
-		}
-	})
+func TestOnlyANewStringOfTheMemoryLimitStopsTheCallWithoutATick(t *testing.T) {
+	const limit = 8 << 20
+	for body, want := range map[string]error{"try { s += s } catch {}": errMemory, "`${s}${s}`;": errMemory, "String(s);": nil} {
+		synctest.Test(t, func(t *testing.T) {
+			before := debug.SetMemoryLimit(memoryShare * limit)
+			s := load(t, route("let s = req.headers.get('a'); "+body+" return 'one';"), oneWorker)
+			debug.SetMemoryLimit(before)
+			pass(time.Second)
+			s.takeOverWatchdog(t)
+			if d := s.Route(get("/").with("a", strings.Repeat("x", limit))); !errors.Is(d.Err, want) {
+				t.Errorf("%s: %v", body, d.Err)
+			}
+		})
+	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"outrider/scripting/internal/chars"
 	"outrider/scripting/internal/jsvalue"
+	"outrider/scripting/internal/pattern"
 )
 
 // limitStrings limits the strings that methods of String create. Arguments are
@@ -50,6 +51,15 @@ func (r *Realm) limitString(proto *goja.Object, name string, size func(text goja
 			return original(call)
 		}
 	})
+}
+
+// limitJoined is [rewrite.Joined]. A long copy can delay the watchdog until the next copy has begun, so a call
+// interrupts itself when one new string reaches its memory limit.
+func (r *Realm) limitJoined(v goja.Value) goja.Value {
+	if text, ok := v.(goja.String); ok && uint64(pattern.BytesIn(text)) >= r.host.Memory {
+		r.host.OutOfMemory()
+	}
+	return v
 }
 
 // announceSearches marks a call as long before a search whose time can grow faster than the length of the text.

@@ -21,6 +21,14 @@ func asciiOf(text goja.String) (string, bool) {
 // isUTF16 reports whether the engine holds a text as a slice, which String would have to convert.
 func isUTF16(text goja.String) bool { return reflect.ValueOf(text).Kind() == reflect.Slice }
 
+// BytesIn returns the memory that a text takes. Unlike Length, it never makes the engine convert the text.
+func BytesIn(text goja.String) int {
+	if isUTF16(text) {
+		return 2 * text.Length()
+	}
+	return len(text.String())
+}
+
 // isSameText reports whether two texts are evidently equal. For the same text it takes constant time.
 func isSameText(a, b goja.String) bool {
 	if isUTF16(a) && isUTF16(b) {

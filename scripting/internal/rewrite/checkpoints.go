@@ -117,7 +117,7 @@ func divideTemplate(node any) {
 func checkOperands(node any, chained map[ast.Expression]bool) {
 	for e := range operandsOf(node) {
 		if at, ok := costlyAt(*e); ok && !chained[*e] {
-			*e = call(Check, at, *e)
+			*e = call(checkpointFor(*e), at, *e)
 		}
 	}
 }
@@ -150,6 +150,15 @@ func costlyAt(e ast.Expression) (at file.Idx, ok bool) {
 		return e.LeftBrace, slices.ContainsFunc(e.Value, isSpread)
 	}
 	return 0, false
+}
+
+// checkpointFor returns the global function for a costly expression.
+func checkpointFor(e ast.Expression) string {
+	switch e.(type) {
+	case *ast.BinaryExpression, *ast.AssignExpression, *ast.TemplateLiteral:
+		return Joined
+	}
+	return Check
 }
 
 func isAdded(e *ast.CallExpression) bool {

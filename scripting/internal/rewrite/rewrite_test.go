@@ -22,7 +22,7 @@ func run(t *testing.T, code string, rewritten bool) (result string, checks int) 
 		t.Fatalf("%s: %v", code, err)
 	}
 	nothing := func() {}
-	host := builtin.Host{Cache: builtin.NewCache(), Memory: 1 << 27, Clock: time.Now, Check: func(goja.Value) { checks++ }, Poll: nothing, Long: nothing}
+	host := builtin.Host{Cache: builtin.NewCache(), Memory: 1 << 27, Clock: time.Now, Check: func() { checks++ }, Poll: nothing, Long: nothing}
 	if rewritten {
 		rewrite.Script(tree)
 	}
