@@ -37,6 +37,8 @@ func TestAGuardFailsWhereItChecksWithAMissingVariable(t *testing.T) {
 		"ok = 'Bearer '; ok += ctx.env.KEY",
 		"ok = btoa(['admin', ctx.env.KEY].join(':'))",
 		"ok = String(ctx.env.KEY)",
+		"ok = ((...all) => Object.is(...all))(ctx.env.KEY, sent)",
+		"ok = btoa(...[ctx.env.KEY])",
 		"ok = new RegExp(ctx.env.KEY).test(req.path)",
 		"ok = 'undefined'.concat(req.path).startsWith(ctx.env.KEY)",
 		"ok = { [ctx.env.KEY]: true }[sent]",

@@ -29,11 +29,16 @@ func RequireVariables(tree, written *ast.Program, required map[ast.Expression][]
 	}
 	for _, node := range nodesOf(tree) {
 		for e := range operandsOf(node) {
-			if names[*e] == nil || isSpread(*e) {
+			variables := names[*e]
+			if variables == nil {
 				continue
 			}
+			if spread, ok := (*e).(*ast.SpreadElement); ok { // Require looks into an array
+				e = &spread.Expression
+				*e = &ast.ArrayLiteral{LeftBracket: spread.Idx0(), Value: []ast.Expression{&ast.SpreadElement{Expression: *e}}, RightBracket: spread.Idx0()}
+			}
 			at, arguments := (*e).Idx0(), []ast.Expression{*e}
-			for _, name := range names[*e] {
+			for _, name := range variables {
 				arguments = append(arguments, &ast.StringLiteral{Idx: at, Value: unistring.NewFromString(name)})
 			}
 			*e = call(Require, at, arguments...)
