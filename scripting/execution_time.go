@@ -24,8 +24,8 @@ func processTime() time.Duration {
 }
 
 // hasExecuted reports whether a call has executed for a time since the observation. Measuring each
-// call would cost too much, so this is an estimate, made only when the time has passed: each
-// long call has an equal part of the CPU time that the process has used.
+// call would cost too much, so this is an estimate: between two ticks, each call has an equal share of the CPU
+// time that the process has used.
 func (s *Script) hasExecuted(last *observation, limit, age time.Duration) bool {
 	if age < limit {
 		return false
@@ -39,7 +39,7 @@ func (s *Script) hasExecuted(last *observation, limit, age time.Duration) bool {
 	if phaseOf(last.state) == running { // an interrupted call that waits for a processor is not stuck
 		awake = max(awake, min(age, used)) // ticks are late while the processors are saturated
 	}
-	return awake >= longest || used/time.Duration(max(s.watchdog.longCalls, 1)) >= limit
+	return awake >= longest || last.executed >= limit
 }
 
 // shortestPause is the delay from which a timer shows that the process was paused or throttled.

@@ -71,6 +71,33 @@ func TestLateTicksDoNotProlongCalls(t *testing.T) {
 	})
 }
 
+func TestTheLastCallOfABurstIsNotChargedForTheOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const calls = 4
+		var cpu fakeCPU
+		s := load(t, readsHeader, cpu.option, func(o *Options) { o.Workers = calls })
+		pass(time.Second)
+		s.takeOverWatchdog(t)
+		var burst []*blockedRequest
+		for i := range calls {
+			burst = append(burst, newBlockedRequest())
+			go s.Route(burst[i])
+			<-burst[i].entered
+		}
+		s.checkRuntimes(time.Now())
+		cpu.compute(calls * deadline / 2)
+		for _, blocked := range burst {
+			s.checkRuntimes(time.Now())
+			s.checkRuntimes(time.Now())
+			if s.interruptedCalls() > 0 {
+				t.Error("a call was interrupted after half of its timeout")
+			}
+			close(blocked.release)
+			synctest.Wait()
+		}
+	})
+}
+
 // interruptedCalls returns the number of calls that the watchdog has interrupted.
 func (s *Script) interruptedCalls() (n int) {
 	for i := range s.pool.slots {

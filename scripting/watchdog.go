@@ -25,7 +25,7 @@ type watchdog struct {
 	tick    time.Duration
 
 	processTime func() time.Duration
-	longCalls   int // number of calls that had used half of the timeout, at the last tick
+	calls       int // in progress at the last tick
 
 	active    atomic.Bool // armed; the fields below belong to whoever has set it, and then to the tick
 	timer     *time.Timer // of the next tick; nil before the first
@@ -46,11 +46,12 @@ type observation struct {
 	heap  uint64 // bytes in use at that time
 
 	processTime time.Duration // at that time
+	executed    time.Duration // the call's share of the CPU time since then
 	ticks       int           // since then, or since the last pause of the process
 }
 
 func (o *observation) restart(now time.Time, processTime time.Duration) {
-	o.since, o.processTime, o.ticks = now, processTime, 0
+	o.since, o.processTime, o.executed, o.ticks = now, processTime, 0, 0
 }
 
 var errDeadline = errors.New("deadline")
@@ -117,8 +118,9 @@ func (s *Script) disarm(now time.Time) bool {
 // checkRuntimes performs one tick. It reports whether a call is running, and whether
 // one has started since the last tick.
 func (s *Script) checkRuntimes(now time.Time) (busy, called bool) {
-	longCalls := 0
-	_, paused := s.watchdog.stopwatch.lap(now, s.watchdog.processTime(), s.watchdog.tick)
+	calls, used := 0, s.watchdog.processTime()
+	share := (used - s.watchdog.stopwatch.used) / time.Duration(max(s.watchdog.calls, 1))
+	_, paused := s.watchdog.stopwatch.lap(now, used, s.watchdog.tick)
 	for i := range s.pool.highest.Load() {
 		rt := s.pool.slots[i].Load()
 		if rt == nil {
@@ -133,12 +135,11 @@ func (s *Script) checkRuntimes(now time.Time) (busy, called bool) {
 		}
 		if phaseOf(state) != idle {
 			if last.heap == 0 {
-				last.heap, last.processTime = readMetric(heapInUse), s.watchdog.processTime()
+				last.heap, last.processTime = readMetric(heapInUse), used
+			} else {
+				last.executed += share
 			}
-			busy = true
-			if now.Sub(last.since) >= s.watchdog.timeout/2 {
-				longCalls++
-			}
+			calls++
 			if paused { // a CPU quota can also stop the thread of a call while the ticks go on
 				last.ticks = 0
 			}
@@ -146,14 +147,14 @@ func (s *Script) checkRuntimes(now time.Time) (busy, called bool) {
 			last.ticks++
 		}
 	}
-	s.watchdog.longCalls = longCalls
+	s.watchdog.calls = calls
 	s.dropSpares(func(last observation) bool { return now.Sub(last.since) >= idleSpare })
 	if s.pool.building.Load() == 0 && s.watchdog.heap.hasLiveHeapGrown() {
 		s.watchdog.heap.baseline.Store(readMetric(heapLive))
 		s.recycleAll()
 	}
 	s.recycleNext()
-	return busy, called
+	return calls > 0, called
 }
 
 // recycleAll schedules all current runtimes for replacement.
