@@ -190,8 +190,12 @@ func TestARequestThatStillWaitsHasHops(t *testing.T) {
 	}()
 	defer func() { close(release); <-sent }()
 	eventually(t, "five hops wait", func() bool { return len(c.shop.Hops(t.Context(), hopTrace).Hops) == 5 })
-	if e := c.shop.wantHops(hopTrace, strings.NewReplacer("500", "0", "!", "").Replace(hopsOfFailure)); !e.Hops[4].Waiting {
+	e := c.shop.wantHops(hopTrace, strings.NewReplacer("500", "0", "!", "").Replace(hopsOfFailure))
+	if !e.Hops[4].Waiting {
 		t.Errorf("got %+v", e.Hops)
+	}
+	if request, call := e.Hops[0], e.Hops[1]; request.Took <= call.Took {
+		t.Errorf("the call %+v did not begin during the request %+v", call, request)
 	}
 }
 

@@ -117,7 +117,7 @@ func (s *Server) Set(settings *Settings) {
 }
 
 // observed reports whether requests need a summary.
-func (s *Settings) observed() bool { return s.OnDone != nil || s.Trace != nil }
+func (s *Settings) observed() bool { return s.OnDone != nil || s.OnWait != nil || s.Trace != nil }
 
 // trusts reports whether the forwarding fields of a client are kept.
 func (s *Settings) trusts(addr netip.Addr) bool {

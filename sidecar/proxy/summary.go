@@ -19,7 +19,8 @@ type steps struct {
 
 // summarise completes the summary, to which every step has added its part.
 func (x *exchange) summarise() {
-	s, end := &x.summary, x.server.clock()
+	s := &x.summary
+	s.Start, s.Total = x.elapsed()
 	x.summariseHead()
 	s.Rule, s.Version, s.Outcome, s.Override = x.decision.Rule, x.decision.Version, x.decision.Outcome, x.decision.Override
 	if c := x.decision.Cluster; c != nil {
@@ -29,10 +30,17 @@ func (x *exchange) summarise() {
 		s.Backend = identify(b)
 	}
 	s.Effects |= x.effects()
-	s.Total = end - x.started
 	if x.settings.Steps {
-		x.measureSteps(end)
+		x.measureSteps(x.started + s.Total)
 	}
+}
+
+// elapsed returns the start of the request and the time since. It counts back from now, because the
+// wall clock may have been set since the server started.
+func (x *forwarding) elapsed() (start time.Time, since time.Duration) {
+	now := time.Now()
+	since = now.Sub(x.server.started) - x.started
+	return now.Add(-since), since
 }
 
 // effects returns the effects of the decision, and those of the cluster's cassette.

@@ -42,6 +42,7 @@ type Request struct {
 	// written to it.
 	Received, Sent int64
 
+	Start time.Time // of the request; Times count from it
 	Times
 }
 

@@ -13,6 +13,7 @@ type Wait struct {
 
 	Cluster string    // empty: none was selected
 	Backend Backend   // that has the whole request; zero if the request waits for a usable backend, or is held for a test
+	Start   time.Time // of the request
 	Since   time.Time // start of the wait
 
 	// Injected names the failure for a test that causes the wait: "override 3: hang"; usually empty.

@@ -93,9 +93,9 @@ func (t *trail) began() time.Time {
 	case t.decision != nil:
 		return t.decision.At
 	case t.result != nil:
-		return t.result.Began()
+		return t.result.Start
 	}
-	return t.wait.Since
+	return t.wait.Start
 }
 
 // recall explains one request. With retrace, it repeats the decision to find its position.

@@ -3,7 +3,6 @@ package history
 import (
 	"net/http"
 	"sync"
-	"time"
 
 	"outrider/sidecar/summary"
 )
@@ -33,13 +32,12 @@ func (e *Errors) Add(s *summary.Request) {
 		}
 		list = &e.refused
 	}
-	now := time.Now()
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if len(list.slots) < maxErrors {
 		list.slots = append(list.slots, Finished{})
 	}
-	list.slots[list.added%maxErrors].keep(s, now)
+	list.slots[list.added%maxErrors].keep(s)
 	list.added++
 }
 

@@ -36,9 +36,8 @@ type snapshot struct {
 
 // Finished is a summary that stays valid.
 type Finished struct {
-	summary.Request           // without host and query
-	Serial          uint64    // position in the order in which requests have ended
-	at              time.Time // end of the request
+	summary.Request        // without host and query
+	Serial          uint64 // position in the order in which requests have ended
 }
 
 // maxRecordedPath limits the length of recorded paths, in bytes.
@@ -72,8 +71,8 @@ func (t *Requests) Add(s *summary.Request, captured proxy.Capture) {
 	f := t.claim(s, c)
 	defer f.mu.Unlock()
 	f.capture.Abandon()
-	f.capture = c
-	f.keep(s, now)
+	f.capture, f.recorded = c, now
+	f.keep(s)
 }
 
 // claim numbers a request and returns its slot, locked. In the same step c, which may be nil, is no
@@ -104,9 +103,9 @@ func (v *snapshot) visit(after uint64, see func(*requestRecord)) (lost, checksLo
 }
 
 // keep copies a summary, reusing the memory of the one before.
-func (f *Finished) keep(s *summary.Request, at time.Time) {
+func (f *Finished) keep(s *summary.Request) {
 	before := f.Request
-	f.Request, f.at = *s, at
+	f.Request = *s
 	f.Head = summary.Head{
 		Method: append(before.Method[:0], s.Method...), Path: append(before.Path[:0], s.Path[:min(len(s.Path), maxRecordedPath)]...),
 		ID: append(before.ID[:0], s.ID...), TraceID: append(before.TraceID[:0], s.TraceID...), SecretPath: cutPath(s.SecretPath), UID: s.UID,
@@ -123,7 +122,7 @@ func (t *Requests) Find(id string) (all []Finished) {
 	v.visit(0, func(f *requestRecord) {
 		if string(f.ID) == id {
 			found := Finished{Serial: f.Serial}
-			found.keep(&f.Request, f.at)
+			found.keep(&f.Request)
 			all = append(all, found)
 		}
 	})
@@ -140,9 +139,6 @@ func (t *Requests) Visit(see func(*Finished)) (lost time.Time) {
 
 // IsFailure reports whether the client got no complete response, or one with a server error.
 func (f *Finished) IsFailure() bool { return failed(&f.Request) }
-
-// Began returns the start of the request.
-func (f *Finished) Began() time.Time { return f.at.Add(-f.Total) }
 
 // AllAttempts returns the failed attempts, and the one that got the response.
 func (f *Finished) AllAttempts() (all []admin.Attempt) {

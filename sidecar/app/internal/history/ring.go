@@ -17,6 +17,7 @@ type ring struct {
 type requestRecord struct {
 	mu       sync.Mutex // guards the fields below
 	previous uint64     // serial number of the record before it in the ring
+	recorded time.Time  // shortly after the end of the request
 	capture  *capture   // nil if the request was not captured
 	Finished            // its Serial is 0 if the slot is empty
 }
@@ -44,7 +45,7 @@ func (r *ring) visit(after uint64, see func(*requestRecord)) (lost time.Time) {
 			return ended
 		}
 		see(f)
-		serial, ended = f.previous, f.at
+		serial, ended = f.previous, f.recorded
 		f.mu.Unlock()
 	}
 	return time.Time{}

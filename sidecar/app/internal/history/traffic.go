@@ -24,7 +24,7 @@ func (t *Requests) Tap(after uint64, filter *admin.Filter) admin.TapStatus {
 
 func (f *requestRecord) tapped() admin.TappedRequest {
 	return admin.TappedRequest{
-		Serial: f.Serial, At: f.Began(), ID: string(f.ID), Method: string(f.Method), Host: f.Destination, Path: string(f.Path),
+		Serial: f.Serial, At: f.Start, ID: string(f.ID), Method: string(f.Method), Host: f.Destination, Path: string(f.Path),
 		Cluster: f.Cluster, Backend: f.Backend.Name, Status: f.Status, GRPC: json.Number(f.GRPC), End: f.End(),
 		Rule: f.Rule, Outcome: f.Outcome, Version: f.Version, Took: Millis(f.Total), Attempts: f.Attempts,
 		Override: f.Override, Route: Millis(f.Route), Connect: Millis(f.Connect), FirstByte: Millis(f.FirstByte),

@@ -112,7 +112,7 @@ func (r Record) finished(f *history.Finished) Request {
 		UID: f.UID, ID: string(f.ID), Trace: string(f.TraceID), Listener: f.Listener, Peer: f.Peer, FromApp: f.FromApp,
 		Cluster: f.Cluster, Rule: f.Rule, Retries: max(f.Attempts-1, 0), Sent: f.Backend.Name != "" && (f.Err == nil || f.FirstByte > 0 || f.Phase == summary.Waiting),
 		Status: f.Status, GRPC: f.GRPCName(), End: f.End(), Error: f.ErrorType, Failed: f.IsFailure(),
-		Began: f.Began().Sub(r.Started), Took: f.Total,
+		Began: f.Start.Sub(r.Started), Took: f.Total,
 	}
 	if r.IsService(f.Cluster) || r.IsService(f.Left) {
 		for _, attempt := range f.Failed {
@@ -126,7 +126,7 @@ func (r Record) finished(f *history.Finished) Request {
 func (r Record) waiting(w *summary.Wait, now time.Time) Request {
 	one := Request{
 		UID: w.UID, ID: w.ID, Trace: w.TraceID, Listener: w.Listener, Peer: w.Peer, FromApp: w.FromApp,
-		Cluster: w.Cluster, Waiting: true, Began: w.Since.Sub(r.Started), Took: now.Sub(w.Since),
+		Cluster: w.Cluster, Waiting: true, Began: w.Start.Sub(r.Started), Took: now.Sub(w.Start),
 	}
 	if r.IsService(w.Cluster) {
 		one.tried(w.Backend)

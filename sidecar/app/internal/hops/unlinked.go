@@ -60,7 +60,7 @@ func (r Record) callsDuring(requests []Request) (calls []Request) {
 		if !f.FromApp || !r.IsService(f.Cluster) || seen[f.UID] || len(calls) == maxUnlinked {
 			return
 		}
-		began := f.Began().Sub(r.Started)
+		began := f.Start.Sub(r.Started)
 		for i := range requests {
 			if requests[i].keptAppBusyAt(began) {
 				calls, seen[f.UID] = append(calls, r.finished(f)), true
