@@ -66,6 +66,10 @@ func (g *Graph) invoke(callee Value, arguments []*cell) *cell {
 	for _, omitted := range f.parameters[min(len(arguments), len(f.parameters)):] {
 		g.add(omitted, Value{Kind: Unknown}) // a built-in function or a spread may supply it
 	}
+	if i := slices.IndexFunc(arguments, isSpread); i >= 0 && i < len(f.parameters) {
+		g.passUnordered(callee, i, arguments[i:])
+	}
+	g.passToArguments(callee, arguments)
 	return f.results
 }
 
@@ -174,6 +178,10 @@ func (g *Graph) callBuiltin(e *ast.CallExpression, arguments []*cell, result *ce
 			if !g.callContainer(v, method, arguments, result) {
 				g.flow(g.mix(g.cellOf(receiver), given), result)
 			}
+		case v.Kind == Function && len(arguments) > 1: // call, apply or bind
+			g.passUnordered(v, 0, arguments[1:])
+			g.passToArguments(v, arguments[1:])
+			g.add(result, Value{Kind: Unknown})
 		case v.Kind == Unknown:
 			g.flow(g.mix(given), result)
 		case v.Kind == Variable: // as in ctx.env.NAME?.trim()
@@ -201,9 +209,9 @@ func (g *Graph) callContainer(v Value, method string, arguments []*cell, result 
 			g.flow(argument, c.unnamed)
 		}
 	case "set":
-		if len(arguments) == 2 {
+		if len(arguments) > 0 { // one may be a spread
 			g.flow(arguments[0], c.keys)
-			g.flow(arguments[1], c.unnamed)
+			g.flow(arguments[len(arguments)-1], c.unnamed)
 		}
 	default:
 		return false

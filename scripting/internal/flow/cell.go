@@ -10,6 +10,7 @@ import (
 type cell struct {
 	values   []Value
 	watchers []*watcher
+	spread   bool // it stands for any number of arguments
 
 	literals, functions, containers uint8 // numbers of such values
 	lastContainer                   ast.Expression

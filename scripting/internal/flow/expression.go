@@ -52,7 +52,9 @@ func (g *Graph) evaluate(e ast.Expression) *cell {
 	case *ast.ThisExpression, *ast.SuperExpression:
 		return g.names.this[e]
 	case *ast.SpreadElement:
-		return g.elementsOf(g.cellOf(e.Expression))
+		elements := g.elementsOf(g.cellOf(e.Expression))
+		elements.spread = true
+		return elements
 	case *ast.Optional:
 		return g.cellOf(e.Expression)
 	case *ast.OptionalChain:

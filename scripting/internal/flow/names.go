@@ -12,6 +12,8 @@ type names struct {
 	scopes  map[*ast.Identifier]*scope
 	returns map[ast.Node]ast.Expression // the function that each return or yield leaves
 	this    map[ast.Expression]*cell    // of a function or a class, and of each this and super in it
+
+	arguments map[ast.Expression]*cell // of the functions that use that object
 }
 
 // A scope has the variables of a block, a loop or a function.
@@ -24,7 +26,10 @@ type scope struct {
 }
 
 func resolveNames(body []ast.Statement) *names {
-	n := &names{scopes: make(map[*ast.Identifier]*scope), returns: make(map[ast.Node]ast.Expression), this: make(map[ast.Expression]*cell)}
+	n := &names{
+		scopes: make(map[*ast.Identifier]*scope), returns: make(map[ast.Node]ast.Expression),
+		this: make(map[ast.Expression]*cell), arguments: make(map[ast.Expression]*cell),
+	}
 	top := &scope{this: new(cell)}
 	top.hoisted = top
 	srcfile.Walk(body, n.visitor(top))
@@ -48,6 +53,9 @@ func (n *names) visitor(in *scope) func(node any) bool {
 		switch node := node.(type) {
 		case *ast.Identifier:
 			n.scopes[node] = in
+			if node.Name == "arguments" {
+				n.declareArguments(node, in)
+			}
 		case *ast.PropertyShort:
 			n.scopes[&node.Name] = in
 		case *ast.ReturnStatement, *ast.YieldExpression:
@@ -72,6 +80,17 @@ func (n *names) visitor(in *scope) func(node any) bool {
 			return false
 		}
 		return true
+	}
+}
+
+// declareArguments adds that variable to the nearest function that is no arrow function.
+func (n *names) declareArguments(id *ast.Identifier, in *scope) {
+	for s := in; s != nil && n.arguments[s.function] == nil; s = s.outer {
+		if _, ok := s.function.(*ast.FunctionLiteral); ok {
+			s.declare(id)
+			n.arguments[s.function] = s.variables[id.Name.String()]
+			return
+		}
 	}
 }
 
