@@ -187,7 +187,9 @@ func (r *reload) apply() (refused error) {
 		a.options.SetLog(r.config.Log)
 	}
 	r.observers.requests = logRequests(a.options.Requests)
-	r.observers.recent.Follow(a.observers.Load().recent)
+	if size := r.config.Script.Record; size > 0 && size != a.active.Load().config.Script.Record {
+		r.observers.recent.Restart(size)
+	}
 	a.observers.Store(r.observers)
 	a.proxy.Set(a.proxySettings(r.config, r.observers))
 	route, refused := r.route.Activate(a.ctx)

@@ -33,7 +33,11 @@ type observers struct {
 // requests of before.
 func (a *App) newObservers(c *config.Config, access *telemetry.AccessLog, before *observers) *observers {
 	to := &observers{access: access, onDone: a.options.OnDone, requests: logRequests(a.options.Requests)}
-	to.recent = before.recent.Resized(c.Script.Record)
+	if c.Script.Record > 0 {
+		if to.recent = before.recent; to.recent == nil {
+			to.recent = history.NewRequests(c.Script.Record)
+		}
+	}
 	if c.Service != nil && to.recent != nil {
 		to.errors = cmp.Or(before.errors, new(history.Errors))
 	}

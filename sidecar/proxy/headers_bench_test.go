@@ -47,7 +47,7 @@ func BenchmarkVia(b *testing.B) {
 // clock six times.
 func BenchmarkSummary(b *testing.B) {
 	x := readExchange(b, "GET / HTTP/1.1\r\nHost: h\r\n\r\n")
-	x.settings.Steps, x.server.started = true, time.Now()
+	x.settings.Steps, x.server.started, x.client.server = true, time.Now(), x.server
 	b.ReportAllocs()
 	for b.Loop() {
 		x.started = x.server.clock()

@@ -42,7 +42,7 @@ func (x *forwarding) reportPause(length time.Duration) {
 
 func (x *forwarding) reportWait(w summary.Wait, waited time.Duration) {
 	w.UID, w.ID, w.Method, w.Path, w.Since = x.UID(), x.ID(), x.Method(), x.ShownPath(), time.Now().Add(-waited)
-	w.Start, _ = x.elapsed()
+	w.Start = x.Start()
 	w.Origin, w.TraceID = x.origin(), string(x.summary.TraceID)
 	if x.span == nil {
 		w.TraceID = string(traceID(x.otherField(traceParent)))

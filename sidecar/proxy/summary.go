@@ -37,10 +37,16 @@ func (x *exchange) summarise() {
 
 // elapsed returns the start of the request and the time since. It counts back from now, because the
 // wall clock may have been set since the server started.
-func (x *forwarding) elapsed() (start time.Time, since time.Duration) {
+func (r *Request) elapsed() (start time.Time, since time.Duration) {
 	now := time.Now()
-	since = now.Sub(x.server.started) - x.started
+	since = now.Sub(r.client.server.started) - r.started
 	return now.Add(-since), since
+}
+
+// Start returns when the request began. It is measured only for Settings.OnDone, OnWait and Trace.
+func (r *Request) Start() time.Time {
+	start, _ := r.elapsed()
+	return start
 }
 
 // effects returns the effects of the decision, and those of the cluster's cassette.

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"outrider/sidecar/admin"
 	"outrider/sidecar/internal/match"
@@ -50,7 +49,7 @@ func (t *Requests) Capture(r *proxy.Request) proxy.Capture {
 		header[name], _ = r.Header(name)
 		size += len(name) + len(header[name]) + fieldCost
 	}
-	head := admin.TappedRequest{At: time.Now(), ID: r.ID(), Method: r.Method(), Path: cutPath(r.ShownPath())}
+	head := admin.TappedRequest{At: r.Start(), ID: r.ID(), Method: r.Method(), Path: cutPath(r.ShownPath())}
 	if to := r.Destination(); to.Form != 0 {
 		head.Host = to.String()
 	}

@@ -17,18 +17,6 @@ type boundary struct {
 	lost    time.Time // requests that began earlier may be missing
 }
 
-// Follow makes t the successor of another ring, whose requests are lost. Either may be nil. It must be
-// called before t gets a request.
-func (t *Requests) Follow(before *Requests) {
-	if t == nil || t == before {
-		return
-	}
-	if before != nil {
-		t.last = before.view().last
-	}
-	t.start = boundary{serial: t.last, lost: time.Now()}
-}
-
 // Evidence returns the requests after a serial number, or all for 0, and those in progress. A captured
 // request is in exactly one of the lists.
 func (t *Requests) Evidence(after uint64) admin.Evidence {
@@ -72,7 +60,7 @@ func (t *Requests) seen(f *requestRecord) admin.SeenRequest {
 		t.captures.mu.Lock()
 		defer t.captures.mu.Unlock()
 		captured := f.capture.seen()
-		s.At, s.Clusters, s.Content = captured.At, captured.Clusters, captured.Content
+		s.Clusters, s.Content = captured.Clusters, captured.Content
 	}
 	return s
 }

@@ -3,6 +3,7 @@ package history
 import (
 	"sync"
 	"testing"
+	"time"
 
 	"outrider/sidecar/internal/match"
 	"outrider/sidecar/proxy"
@@ -15,7 +16,7 @@ func (t *Requests) beginForTest() *capture {
 
 func TestARequestIsAlwaysEitherInProgressOrFinished(t *testing.T) {
 	const requests = 2000
-	ring := (*Requests)(nil).Resized(requests)
+	ring := NewRequests(requests)
 	var ending sync.WaitGroup
 	defer ending.Wait()
 	begun := make(chan struct{})
@@ -39,7 +40,7 @@ func TestARequestIsAlwaysEitherInProgressOrFinished(t *testing.T) {
 func TestContentIsLimitedAndLeavesWithItsRequest(t *testing.T) {
 	body := make([]byte, 2*proxy.MaxCaptured)
 	for _, size := range []int{3, 600} {
-		ring := (*Requests)(nil).Resized(size)
+		ring := NewRequests(size)
 		for range 600 {
 			c := ring.beginForTest()
 			c.Body(body, true)
@@ -52,5 +53,21 @@ func TestContentIsLimitedAndLeavesWithItsRequest(t *testing.T) {
 		if ring.Clear(); ring.captures.size != 0 {
 			t.Errorf("%d bytes are left after Clear", ring.captures.size)
 		}
+	}
+}
+
+func TestARequestInProgressOutlastsARestartOfTheRecord(t *testing.T) {
+	ring := NewRequests(3)
+	ring.Add(request("finished", "/", 200), ring.beginForTest())
+	open := ring.beginForTest()
+	ring.Restart(5)
+	if e := ring.Evidence(0); len(e.InProgress) != 1 || len(e.Finished) != 0 || e.Lost.IsZero() || ring.captures.size != fieldCost {
+		t.Errorf("after the restart: %+v, with %d bytes", e, ring.captures.size)
+	}
+	s := request("open", "/", 200)
+	s.Start = time.Now()
+	ring.Add(s, open)
+	if e := ring.Evidence(0); len(e.InProgress) != 0 || len(e.Finished) != 1 || e.Finished[0].Serial != 2 || !e.Finished[0].At.Equal(s.Start) {
+		t.Errorf("after its end: %+v", e)
 	}
 }

@@ -18,7 +18,7 @@ import (
 // are kept apart, so that they displace only each other. Adding a request allocates nothing unless it
 // failed.
 type Requests struct {
-	failures *recentFailures
+	failures recentFailures
 	captures captures
 
 	mu sync.Mutex // guards the snapshot; taken before the lock of a slot, and that before captures.mu
@@ -45,20 +45,28 @@ const maxRecordedPath = 512
 
 func cutPath(path string) string { return strings.Clone(path[:min(len(path), maxRecordedPath)]) }
 
-// Resized returns a ring for size requests: t itself if it has that size, nil for 0.
-func (t *Requests) Resized(size int) *Requests {
-	switch {
-	case size == 0:
-		return nil
-	case t != nil && len(t.ordinary.slots) == size:
-		return t
-	}
-	next := &Requests{failures: new(recentFailures)}
-	next.ordinary.slots, next.checks.slots = make([]requestRecord, size), make([]requestRecord, min(size, maxChecks))
-	if t != nil {
-		next.failures = t.failures
-	}
-	return next
+// NewRequests returns a record for size requests, which must be positive.
+func NewRequests(size int) *Requests {
+	t := new(Requests)
+	t.makeRings(size)
+	return t
+}
+
+// makeRings replaces the rings with empty ones.
+func (v *snapshot) makeRings(size int) {
+	v.ordinary, v.checks = ring{slots: make([]requestRecord, size)}, ring{slots: make([]requestRecord, min(size, maxChecks))}
+	v.checkKinds = nil
+}
+
+// Restart forgets the finished requests, which assertions count as lost, and makes room for size new ones.
+// Requests in progress are recorded when they end.
+func (t *Requests) Restart(size int) {
+	t.mu.Lock()
+	before := t.snapshot
+	t.makeRings(size)
+	t.start = boundary{serial: t.last, cleared: t.start.cleared, lost: time.Now()}
+	t.mu.Unlock()
+	before.forget()
 }
 
 // Add records a finished request. captured is the result of Capture, or nil.
@@ -176,7 +184,12 @@ func (t *Requests) Clear() {
 	before := t.snapshot
 	t.start, t.checkKinds = boundary{serial: t.last, cleared: time.Now()}, nil
 	t.mu.Unlock()
-	before.visit(0, func(f *requestRecord) {
+	before.forget()
+}
+
+// forget empties the records, and frees their content.
+func (v *snapshot) forget() {
+	v.visit(0, func(f *requestRecord) {
 		f.capture.Abandon()
 		f.capture, f.Finished = nil, Finished{}
 	})

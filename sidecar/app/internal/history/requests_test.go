@@ -22,7 +22,7 @@ func check(id, path string, status int) *summary.Request {
 
 func TestAReaderThatContinuesAtTheLastNumberMissesNoRequest(t *testing.T) {
 	const writers, each = 4, 5000
-	record := (*Requests)(nil).Resized(writers * each)
+	record := NewRequests(writers * each)
 	var writing sync.WaitGroup
 	defer writing.Wait()
 	for range writers {
@@ -41,7 +41,7 @@ func TestAReaderThatContinuesAtTheLastNumberMissesNoRequest(t *testing.T) {
 }
 
 func TestSuccessfulChecksDisplaceOnlyEachOther(t *testing.T) {
-	record := (*Requests)(nil).Resized(5)
+	record := NewRequests(5)
 	cut, notServing := check("cut", "/healthz", 200), check("grpc", "/healthz", 200)
 	cut.Err, notServing.GRPC = errors.New("cut"), "14"
 	for _, s := range []*summary.Request{request("real", "/buy", 200), check("failed", "/healthz", 503), cut, notServing} {
@@ -70,7 +70,7 @@ func TestSuccessfulChecksDisplaceOnlyEachOther(t *testing.T) {
 }
 
 func TestChecksOfTooManyKindsCountAsOrdinaryRequests(t *testing.T) {
-	record := (*Requests)(nil).Resized(2)
+	record := NewRequests(2)
 	for i := range maxCheckKinds + 3 {
 		record.Add(check("id", fmt.Sprint("/", i), 200), nil)
 	}
