@@ -3,6 +3,7 @@ package hops
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -28,7 +29,7 @@ type Unlinked struct {
 
 // findUnlinked sets Unlinked for the requests that went to the app.
 func (r Record) findUnlinked(requests []Request, now time.Time) {
-	calls := r.unexplained(r.callsDuring(requests), now)
+	calls := r.unexplained(r.callsDuring(requests, now), now)
 	slices.SortFunc(calls, func(a, b Request) int {
 		return cmp.Or(trueFirst(a.isError(), b.isError()), cmp.Compare(a.Began, b.Began))
 	})
@@ -51,24 +52,29 @@ func (r *Request) keptAppBusyAt(at time.Duration) bool {
 func (r *Request) isError() bool { return r.Failed || r.Status >= http.StatusBadRequest }
 
 // callsDuring returns the calls that the app began while it had one of the requests.
-func (r Record) callsDuring(requests []Request) (calls []Request) {
+func (r Record) callsDuring(requests []Request, now time.Time) []Request {
 	if len(requests) == 0 {
 		return nil
 	}
-	seen := make(map[uint64]bool)
-	r.visit(func(f *history.Finished) {
-		if !f.FromApp || !r.IsService(f.Cluster) || seen[f.UID] || len(calls) == maxUnlinked {
-			return
+	calls := make(map[uint64]Request)
+	counts := func(fromApp bool, cluster string, start time.Time) bool {
+		if !fromApp || !r.IsService(cluster) || len(calls) == maxUnlinked {
+			return false
 		}
-		began := f.Start.Sub(r.Started)
-		for i := range requests {
-			if requests[i].keptAppBusyAt(began) {
-				calls, seen[f.UID] = append(calls, r.finished(f)), true
-				return
-			}
+		began := start.Sub(r.Started)
+		return slices.ContainsFunc(requests, func(one Request) bool { return one.keptAppBusyAt(began) })
+	}
+	for _, w := range r.Waits.All(now) {
+		if counts(w.FromApp, w.Cluster, w.Start) {
+			calls[w.UID] = r.waiting(&w.Wait, now)
+		}
+	}
+	r.visit(func(f *history.Finished) {
+		if counts(f.FromApp, f.Cluster, f.Start) {
+			calls[f.UID] = r.finished(f)
 		}
 	})
-	return calls
+	return slices.Collect(maps.Values(calls))
 }
 
 // unexplained removes the calls that have the id or the trace of any request to the app.

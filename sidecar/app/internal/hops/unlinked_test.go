@@ -35,9 +35,10 @@ func TestACallBelongsToARequestThatIsRecordedLate(t *testing.T) {
 			}
 			addCall(2, "before", -ms)
 			addCall(3, "during", ms)
+			r.Waits.Begin(summary.Wait{UID: 4, ID: "hangs", Origin: summary.Origin{FromApp: true}, Cluster: "stock", Start: start.Add(5 * ms)})
 			addRequest(r)
 			got := r.Report(Query{"wanted"}).Requests[0].Unlinked
-			if want := (Unlinked{Calls: 1, ID: "during", Cluster: "stock", Status: 200}); got == nil || *got != want {
+			if want := (Unlinked{Calls: 2, ID: "during", Cluster: "stock", Status: 200}); got == nil || *got != want {
 				t.Errorf("got %#v, want %#v", got, want)
 			}
 		})
