@@ -7,6 +7,7 @@ import (
 
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app/internal/history"
+	"outrider/sidecar/summary"
 	"outrider/sidecar/telemetry"
 )
 
@@ -42,6 +43,9 @@ func (a *App) Evidence(after uint64) (admin.Evidence, error) {
 	e := t.Evidence(after)
 	e.Clusters, e.Unlisted = append([]string{}, a.reportedClusters()...), unlisted
 	e.Bypass = func(cluster, host string) string {
+		for _, r := range e.InProgress { // a tunnel may stay open for the whole test
+			a.arrivals.Observe(&summary.Request{Cluster: r.Cluster, Destination: r.Host})
+		}
 		return a.arrivals.Bypass(a.active.Load().config, cluster, host, a.options.Environment)
 	}
 	hide := func(name, value string) string { return a.mask(a.clusters.Secrets().HideValue(name, value)) }

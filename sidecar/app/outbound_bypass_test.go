@@ -61,6 +61,9 @@ func TestAnAssertionFailsIfATunnelMayHaveCarriedItsRequests(t *testing.T) {
 		} {
 			expectText(t, state+", "+query+": "+verdict(t, api, query+"&timeout=0s"), want)
 		}
+		if got, err := api.Requests(t.Context(), url.Values{"method": {"CONNECT"}, "count": {"0"}, "timeout": {"0s"}}); err != nil || got.Warning != "" {
+			t.Errorf("%s: the tunnel does not count as an outbound call: %+v, %v", state, got, err)
+		}
 		tunnel.Close()
 		eventually(t, "the tunnel has ended", func() bool { all, _ := s.Requests(0); return len(all) > 0 })
 	}

@@ -26,7 +26,7 @@ type arrival struct {
 	outbound bool
 }
 
-// Observe notes a finished request.
+// Observe notes a request.
 func (a *Arrivals) Observe(s *summary.Request) {
 	last, first := arrival{s.Cluster, s.Destination != ""}, arrival{s.Left, s.Destination != ""}
 	a.mu.RLock()
