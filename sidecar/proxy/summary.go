@@ -31,7 +31,7 @@ func (x *exchange) summarise() {
 	}
 	s.Effects |= x.effects()
 	if x.settings.Steps {
-		x.measureSteps(x.started + s.Total)
+		x.measureSteps()
 	}
 }
 
@@ -127,8 +127,9 @@ func (r *Request) protocol() string {
 }
 
 // measureSteps converts the times at which the steps began to durations.
-func (x *exchange) measureSteps(end time.Duration) {
+func (x *exchange) measureSteps() {
 	s, at := &x.summary, &x.steps.at
+	end := x.started + s.Total
 	if routing := at[summary.Routing]; routing != 0 {
 		s.Routed, s.Route = routing-x.started, x.steps.after(summary.Routing, end)-routing
 	}

@@ -2,7 +2,7 @@ package flow
 
 import "github.com/dop251/goja/ast"
 
-// The analysis does not know the positions of arguments after a spread, in the object arguments, and in
+// The analysis does not know the positions of arguments after a spread, in `arguments`, and in
 // call, apply and bind. So that no Variable is lost, each of them may be any of the others.
 
 func isSpread(argument *cell) bool { return argument.spread }
@@ -22,7 +22,7 @@ func (g *Graph) anyOf(arguments []*cell) *cell {
 	return result
 }
 
-// passUnordered passes arguments to all parameters of a Function from the one at first.
+// passUnordered passes arguments to each parameter of a Function whose index is first or higher.
 func (g *Graph) passUnordered(callee Value, first int, arguments []*cell) {
 	f, argument := g.functions[callee.Node], g.anyOf(arguments)
 	for _, parameter := range f.parameters[first:] {
@@ -31,7 +31,7 @@ func (g *Graph) passUnordered(callee Value, first int, arguments []*cell) {
 	g.flow(argument, f.rest)
 }
 
-// passToArguments fills the object arguments of a Function that uses it.
+// passToArguments fills the `arguments` object of a Function that uses it.
 func (g *Graph) passToArguments(callee Value, arguments []*cell) {
 	if object := g.names.arguments[callee.Node]; object != nil {
 		g.flow(g.anyOf(arguments), object)

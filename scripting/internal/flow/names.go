@@ -13,7 +13,7 @@ type names struct {
 	returns map[ast.Node]ast.Expression // the function that each return or yield leaves
 	this    map[ast.Expression]*cell    // of a function or a class, and of each this and super in it
 
-	arguments map[ast.Expression]*cell // of the functions that use that object
+	arguments map[ast.Expression]*cell // the `arguments` object of each function that uses it
 }
 
 // A scope has the variables of a block, a loop or a function.
@@ -83,7 +83,7 @@ func (n *names) visitor(in *scope) func(node any) bool {
 	}
 }
 
-// declareArguments adds that variable to the nearest function that is no arrow function.
+// declareArguments declares `arguments` in the nearest function that is not an arrow function.
 func (n *names) declareArguments(id *ast.Identifier, in *scope) {
 	for s := in; s != nil && n.arguments[s.function] == nil; s = s.outer {
 		if _, ok := s.function.(*ast.FunctionLiteral); ok {

@@ -57,7 +57,7 @@ func (r Record) callsDuring(requests []Request, now time.Time) []Request {
 		return nil
 	}
 	calls := make(map[uint64]Request)
-	counts := func(fromApp bool, cluster string, start time.Time) bool {
+	isWanted := func(fromApp bool, cluster string, start time.Time) bool {
 		if !fromApp || !r.IsService(cluster) || len(calls) == maxUnlinked {
 			return false
 		}
@@ -65,12 +65,12 @@ func (r Record) callsDuring(requests []Request, now time.Time) []Request {
 		return slices.ContainsFunc(requests, func(one Request) bool { return one.keptAppBusyAt(began) })
 	}
 	for _, w := range r.Waits.All(now) {
-		if counts(w.FromApp, w.Cluster, w.Start) {
+		if isWanted(w.FromApp, w.Cluster, w.Start) {
 			calls[w.UID] = r.waiting(&w.Wait, now)
 		}
 	}
 	r.visit(func(f *history.Finished) {
-		if counts(f.FromApp, f.Cluster, f.Start) {
+		if isWanted(f.FromApp, f.Cluster, f.Start) {
 			calls[f.UID] = r.finished(f)
 		}
 	})
