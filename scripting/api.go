@@ -150,6 +150,12 @@ const (
 // PeerOf returns the calling service of a request that has the method Peer; "" if there is none.
 func PeerOf(r Request) string { return input.PeerOf(r) }
 
+// A RequestCopy is a [Request] with the head of another one, which it may outlive.
+type RequestCopy = input.Copy
+
+// CopyRequest returns a copy of everything that a script can read of a request without waiting.
+func CopyRequest(r Request) RequestCopy { return input.CopyOf(r) }
+
 // Source is the text of a script.
 type Source = srcfile.Source
 

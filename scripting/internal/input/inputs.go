@@ -148,55 +148,42 @@ func PropertyOf(name string) Property {
 	return PropertyCount
 }
 
-// Read returns a property that is a string of the request, and records it in n unless that is nil. For
-// req.query it returns the raw query.
-func (p Property) Read(r Request, n *Inputs) string {
-	switch p {
-	case PropMethod:
-		return recordInput(n, ReadMethod, r.Method())
-	case PropPath:
-		return recordInput(n, ReadPath, r.Path())
-	case PropQuery:
-		return recordInput(n, ReadQuery, r.RawQuery())
-	case PropHost:
-		return recordInput(n, ReadHost, r.Host())
-	case PropScheme:
-		return recordInput(n, ReadScheme, r.Scheme())
-	case PropIP:
-		return recordInput(n, ReadIP, r.IP())
-	case PropID:
-		return recordInput(n, ReadID, r.ID())
-	case PropListener:
-		return recordInput(n, ReadListener, r.Listener())
-	case PropPeer:
-		return recordInput(n, ReadPeer, PeerOf(r))
-	}
-	panic("req." + PropertyNames[p] + " is not a string of the request")
+// A text is a property that is a string of the request.
+type text struct {
+	bit      Properties
+	of       func(Request) string
+	recorded func(*Inputs) *string // nil if only the read is recorded
 }
 
-// recordInput records the value of a property, if inputs are recorded, and returns it.
-func recordInput(n *Inputs, p Properties, value string) string {
-	if n == nil || n.Has&p != 0 {
+// texts are those properties. Scripts, their recorded inputs and a [Copy] all get them from here.
+//
+//nolint:gochecknoglobals // immutable table
+var texts = [PropertyCount]text{
+	PropMethod:   {ReadMethod, Request.Method, func(n *Inputs) *string { return &n.Method }},
+	PropPath:     {ReadPath, Request.Path, func(n *Inputs) *string { return &n.Path }},
+	PropQuery:    {ReadQuery, Request.RawQuery, func(n *Inputs) *string { return &n.RawQuery }},
+	PropHost:     {ReadHost, Request.Host, func(n *Inputs) *string { return &n.Host }},
+	PropScheme:   {ReadScheme, Request.Scheme, func(n *Inputs) *string { return &n.Scheme }},
+	PropIP:       {ReadIP, Request.IP, func(n *Inputs) *string { return &n.IP }},
+	PropID:       {ReadID, Request.ID, nil},
+	PropListener: {ReadListener, Request.Listener, func(n *Inputs) *string { return &n.Listener }},
+	PropPeer:     {ReadPeer, PeerOf, func(n *Inputs) *string { return &n.Peer }},
+}
+
+// Read returns a property that is a string of the request, and records it in n unless that is nil. For
+// req.query it returns the raw query.
+func (p Property) Read(r Request, n *Inputs) (value string) {
+	t := &texts[p]
+	if c, ok := r.(copied); ok {
+		value = c.text(p)
+	} else {
+		value = t.of(r)
+	}
+	if n == nil || n.Has&t.bit != 0 {
 		return value
 	}
-	n.Has |= p
-	switch p {
-	case ReadMethod:
-		n.Method = value
-	case ReadPath:
-		n.Path = value
-	case ReadQuery:
-		n.RawQuery = value
-	case ReadHost:
-		n.Host = value
-	case ReadScheme:
-		n.Scheme = value
-	case ReadIP:
-		n.IP = value
-	case ReadListener:
-		n.Listener = value
-	case ReadPeer:
-		n.Peer = value
+	if n.Has |= t.bit; t.recorded != nil {
+		*t.recorded(n) = value
 	}
 	return value
 }
