@@ -67,3 +67,31 @@ func TestOnlyTheUsersOwnOnErrorAppliesToAGuard(t *testing.T) {
 		}
 	}
 }
+
+func TestDeclarationOverridesWhatTheCodeShows(t *testing.T) {
+	for _, guard := range []bool{true, false} {
+		for _, status := range []string{"302", "401"} {
+			s := load(t, route("return req.cookies.a ? 'one' : { respond: { status: "+status+" } };"), func(o *Options) { o.Guard = &guard })
+			if got := s.Access(); (got.Guard != "") != guard || got.MayRefuse != "" || got.ReadsCredential != "" {
+				t.Errorf("guard: %v with %s: %+v", guard, status, got)
+			}
+		}
+	}
+}
+
+func TestReadsOfCredentialsAreNotedInAScriptThatResponds(t *testing.T) {
+	for read, want := range map[string]string{
+		"req.cookies.get('user')":                     "reads a cookie",
+		"(({ cookies }) => cookies.user)(req)":        "reads a cookie",
+		"req.headers.get('Authorization')":            "reads Authorization",
+		"req.headers?.['x-admin-key']":                "reads x-admin-key",
+		"req.query.token":                             "reads token",
+		"req.path === ctx.env.SITE_PASSWORD":          "reads SITE_PASSWORD",
+		"req.headers.get('accept') ?? req.query.page": "",
+	} {
+		_, got, _ := strings.Cut(load(t, route("return "+read+" ? 'one' : { respond: { status: 302 } };")).Access().ReadsCredential, " ")
+		if got != want || load(t, route("return "+read+" ? 'one' : 'two';")).Access().ReadsCredential != "" {
+			t.Errorf("%s: %q, want %q", read, got, want)
+		}
+	}
+}

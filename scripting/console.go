@@ -123,7 +123,7 @@ func (c *console) label(values []goja.Value) string {
 func (c *console) print(level logrus.Level, prefix string, values []goja.Value) {
 	history, message := &c.rt.lines, ""
 	if len(history.expected) > 0 {
-		if message = consoleMessage(prefix + c.rt.format(values)); history.repeats(consoleEntry{textEntry, message}) {
+		if message = c.message(prefix + c.rt.format(values)); history.repeats(consoleEntry{textEntry, message}) {
 			return
 		}
 	}
@@ -131,7 +131,7 @@ func (c *console) print(level logrus.Level, prefix string, values []goja.Value) 
 		return
 	}
 	if message == "" {
-		message = consoleMessage(prefix + c.rt.format(values))
+		message = c.message(prefix + c.rt.format(values))
 	}
 	history.add(consoleEntry{textEntry, message})
 	c.write(level, message)
@@ -140,12 +140,12 @@ func (c *console) print(level logrus.Level, prefix string, values []goja.Value) 
 // printMeasured writes the value of a counter or a timer, within the rate limit.
 func (c *console) printMeasured(label, value string) {
 	if c.allow() {
-		c.write(logrus.InfoLevel, consoleMessage(label+": "+value))
+		c.write(logrus.InfoLevel, c.message(label+": "+value))
 	}
 }
 
-func consoleMessage(text string) string {
-	return "script says: " + chars.Truncate(chars.OneLine(text), consoleLine)
+func (c *console) message(text string) string {
+	return "script says: " + chars.Truncate(chars.OneLine(c.rt.script.hideSecrets(text)), consoleLine)
 }
 
 // allow reports whether a line may be written, and counts it as dropped otherwise.

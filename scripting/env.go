@@ -2,12 +2,14 @@ package scripting
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/dop251/goja"
-	"github.com/dop251/goja/ast"
 
 	"outrider/scripting/internal/chars"
 	"outrider/scripting/internal/flow"
@@ -18,17 +20,18 @@ import (
 
 // An environment creates `ctx.env`, and is its prototype, so that it sees each read of a variable that is not
 // listed or not set. Such a variable is undefined, but a guard cannot use it in a check; see
-// access.RequiredVariables. It implements goja.DynamicObject.
+// require.go. It implements goja.DynamicObject.
 type environment struct {
 	rt      *runtime
 	current *goja.Object // ctx.env of the current call; a test can have its own
 	missing string       // the last variable that was not there; it outlives the call, as a cached value does
 	failure *goja.Object // what require has thrown in this run; each checkpoint throws it again
+	held    []goja.Value // the first operands of tests, by the number of their use
 }
 
 // installEnvironment returns the `ctx.env` of the script.
 func (rt *runtime) installEnvironment() *goja.Object {
-	rt.env.rt = rt
+	rt.env.rt, rt.env.held = rt, make([]goja.Value, len(rt.script.uses))
 	require := rt.Function(rewrite.Require, rt.env.require)
 	jsvalue.Must(rt.JS.GlobalObject().DefineDataProperty(rewrite.Require, require, goja.FLAG_FALSE, goja.FLAG_FALSE, goja.FLAG_FALSE))
 	rt.env.current = rt.env.newObject(rt.script.options.Env)
@@ -40,8 +43,13 @@ func (e *environment) newObject(variables map[string]string) *goja.Object {
 	object, prototype := rt.JS.NewObject(), rt.JS.NewDynamicObject(e)
 	jsvalue.Must(prototype.SetPrototype(nil))
 	jsvalue.Must(object.SetPrototype(prototype))
-	for _, name := range slices.Sorted(maps.Keys(variables)) {
-		value := variables[name]
+	all := make(map[string]string)
+	for _, name := range rt.script.options.Secrets {
+		all[name] = placeholder(name)
+	}
+	maps.Copy(all, variables)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		value := all[name]
 		if !rt.script.options.TraceReturns {
 			rt.Define(object, name, rt.Text(value))
 			continue
@@ -72,46 +80,20 @@ func (*environment) Keys() []string              { return nil }
 func (*environment) Set(string, goja.Value) bool { return false }
 func (*environment) Delete(string) bool          { return true }
 
-// require is [rewrite.Require]. The script cannot catch its error, which would skip the check for every client.
-func (e *environment) require(call goja.FunctionCall) goja.Value {
-	value := call.Argument(0)
-	if _, isText := value.(goja.String); isText {
-		return value
-	}
-	for _, argument := range call.Arguments[1:] {
-		if name := cmp.Or(argument.String(), e.missing); name != "" && e.current.Get(name) == nil && isMissing(value) {
-			e.failure = e.rt.JS.NewTypeError("%s", "a guard cannot check access with a missing variable; "+e.rt.script.describeMissing(name))
-			panic(e.failure)
-		}
-	}
-	return value
+// placeholder returns the value of a secret that is not set. It is valid as hex and as base64.
+func placeholder(name string) string {
+	sum := sha256.Sum256([]byte(name))
+	return hex.EncodeToString(sum[:16])
 }
 
-// isMissing reports whether a value is undefined or NaN, or a collection that has undefined as an element or a key.
-func isMissing(value goja.Value) bool {
-	object, ok := value.(*goja.Object)
-	if !ok {
-		return goja.IsUndefined(value) || goja.IsNaN(value)
+// hideSecrets replaces the values of secrets in a text by their names.
+func (s *Script) hideSecrets(text string) string {
+	for _, name := range s.options.Secrets {
+		if value := strings.TrimSpace(s.options.Env[name]); value != "" {
+			text = strings.ReplaceAll(text, value, "(secret "+name+")")
+		}
 	}
-	method := "has"
-	switch jsvalue.ClassOf(object) {
-	case "Array":
-		method = "includes"
-	case "Set", "Map":
-	case "Object":
-		return slices.Contains(object.Keys(), "undefined")
-	default:
-		return false
-	}
-	has, ok := goja.AssertFunction(object.Get(method))
-	if !ok {
-		return false
-	}
-	found, err := has(object, goja.Undefined())
-	if err != nil {
-		panic(err)
-	}
-	return found.ToBoolean()
+	return text
 }
 
 // warnOfUnlisted warns of the variables that the code names and script.env does not list.
@@ -126,26 +108,29 @@ func (s *Script) warnOfUnlisted(reads []flow.VariableRead) {
 
 // warnOfEmpty warns of the empty variables that a guard checks access with. Docker Compose and shells make an
 // empty variable of an unset one.
-func (s *Script) warnOfEmpty(required map[ast.Expression][]string) {
-	byPosition := func(a, b ast.Expression) int { return cmp.Compare(a.Idx0(), b.Idx0()) }
-	for _, use := range slices.SortedFunc(maps.Keys(required), byPosition) {
-		for _, name := range required[use] {
+func (s *Script) warnOfEmpty() {
+	for _, use := range s.uses {
+		for _, name := range use.Variables {
 			if value, isSet := s.options.Env[name]; isSet && value == "" && s.throttle.First("ctx.env."+name) {
-				s.log.Warnf("%s: ctx.env.%s is empty, and any client can send an empty key: set it, or write `|| ''` if it is no secret", s.source.Place(s.source.At(use.Idx0())), name)
+				s.log.Warnf("%s: ctx.env.%s is empty, and any client can send an empty key: list it in script.secrets, or write `|| ''` if it is no secret", s.source.Place(s.source.At(use.At.Idx0())), name)
 			}
 		}
 	}
 }
 
-// isNewUnlisted reports whether script.env does not list a variable, once for each name.
+// isNewUnlisted reports whether the configuration does not list a variable, once for each name.
 func (s *Script) isNewUnlisted(name string) bool {
+	return !s.isListed(name) && s.throttle.First("ctx.env."+name)
+}
+
+func (s *Script) isListed(name string) bool {
 	_, isSet := s.options.Env[name]
-	return !isSet && !slices.Contains(s.options.ListedEnv, name) && s.throttle.First("ctx.env."+name)
+	return isSet || slices.Contains(s.options.ListedEnv, name) || slices.Contains(s.options.Secrets, name)
 }
 
 func (s *Script) describeMissing(name string) string {
 	if slices.Contains(s.options.ListedEnv, name) {
 		return fmt.Sprintf("ctx.env.%s is undefined: set it in the sidecar's environment", name)
 	}
-	return fmt.Sprintf("ctx.env.%s is undefined: list it in script.env%s", name, spelling.DidYouMean(name, s.options.ListedEnv))
+	return fmt.Sprintf("ctx.env.%s is undefined: list it in script.env or script.secrets%s", name, spelling.DidYouMean(name, slices.Concat(s.options.ListedEnv, s.options.Secrets)))
 }

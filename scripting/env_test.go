@@ -1,6 +1,7 @@
 package scripting
 
 import (
+	"errors"
 	"strings"
 	"testing"
 )
@@ -129,6 +130,48 @@ func TestAGuardCanTestForAMissingVariable(t *testing.T) {
 		s := load(t, route("const sent = req.headers['x-key']; let closed; "+use+"; if (closed) "+deny+" return 'one'"), oneWorker, withEnv)
 		if d := s.Route(get("/")); d.Cluster != "one" || d.Err != nil || s.messages() != "" {
 			t.Errorf("%s\n  got %+v %s", use, d, s.messages())
+		}
+	}
+}
+
+func TestComparisonWithAMissingVariableFailsOnlyIfTheRequestLacksItsValueToo(t *testing.T) {
+	for _, test := range []string{
+		"ok = sent === ctx.env.UNSET",
+		"ok = !(ctx.env.UNSET != req.query.get('key'))",
+		"ok = [ctx.env.SET, ctx.env.UNSET].includes(sent)",
+		"ok = [ctx.env.UNSET].indexOf(sent) >= 0",
+		"ok = [req.host, sent].includes(ctx.env.UNSET)",
+		"ok = new Set([req.query.get('key')]).has(ctx.env.UNSET)",
+		"ok = new Map([[ctx.env.UNSET, 'ann']]).get(sent)",
+		"const cfg = { keys: [ctx.env.UNSET] }; ok = cfg?.keys?.includes(sent)",
+		"switch (sent) { case 'a': break; case ctx.env.UNSET: ok = true }",
+		"switch (ctx.env.UNSET) { case req.host: case sent: ok = true }",
+		"ok = (req.host === ctx.env.UNSET ? 0 : sent) === (req.ip === ctx.env.UNSET ? 1 : ctx.env.UNSET)",
+	} {
+		s := load(t, route("const sent = req.query.key; let ok; "+test+"; if (!ok) "+deny+" return 'one'"), oneWorker, withEnv)
+		if d := s.Route(get("/?key=undefined")); d.Outcome != Responded {
+			t.Errorf("%s\n  with a key: %+v", test, d)
+		}
+		if d := s.Route(get("/")); !errors.Is(d.Err, ErrMissingVariable) {
+			t.Errorf("%s\n  without a key: %+v", test, d)
+		}
+	}
+}
+
+func TestSearchInATextFailsWithAMissingVariable(t *testing.T) {
+	for _, search := range []string{"req.query.key.includes(ctx.env.UNSET)", "req.query.has(ctx.env.UNSET)", "req.query.key.includes(...[ctx.env.UNSET])"} {
+		s := load(t, route("if (!"+search+") "+deny+" return 'one'"), oneWorker, withEnv)
+		if d := s.Route(get("/?key=undefined&undefined")); !errors.Is(d.Err, ErrMissingVariable) {
+			t.Errorf("%s: %+v", search, d)
+		}
+	}
+}
+
+func TestUnsetSecretIsAPlaceholderThatAdmitsNoClient(t *testing.T) {
+	s := load(t, route("if (req.query.key !== ctx.env.KEY) "+deny+" return 'one'"), func(o *Options) { o.Secrets = []string{"KEY"} })
+	for _, target := range []string{"/", "/?key=", "/?key=undefined"} {
+		if d := s.Route(get(target)); d.Outcome != Responded || s.messages() != "" {
+			t.Errorf("%s: %+v %s", target, d, s.messages())
 		}
 	}
 }

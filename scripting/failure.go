@@ -24,8 +24,13 @@ func (rt *runtime) failure(x any) Decision {
 		}
 		return rt.script.fail(Timeout, rt.script.deadlineError("route", rt.script.where(reached.Stack())))
 	}
+	lacksVariable := rt.env.failure != nil
 	message, stack := rt.describe(x)
-	return rt.script.fail(Exception, fmt.Errorf("%s: %s", rt.script.where(stack), message))
+	err := fmt.Errorf("%s: %s", rt.script.where(stack), message)
+	if lacksVariable {
+		err = missingVariableError{err}
+	}
+	return rt.script.fail(Exception, err)
 }
 
 // describe formats a thrown value, as in "TypeError: ...", and returns its stack.

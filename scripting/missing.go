@@ -3,8 +3,7 @@ package scripting
 import (
 	"slices"
 
-	"github.com/dop251/goja/ast"
-
+	"outrider/scripting/internal/access"
 	"outrider/scripting/internal/flow"
 )
 
@@ -18,15 +17,10 @@ type Missing struct {
 // the variables with which a guard checks access although script.env does not list them.
 func (s *Script) Missing() []Missing { return s.missing }
 
-func (s *Script) noteUnlisted(reads []flow.VariableRead, required map[ast.Expression][]string) {
-	isRequired := make(map[string]bool)
-	for _, names := range required {
-		for _, name := range names {
-			isRequired[name] = true
-		}
-	}
+func (s *Script) noteUnlisted(reads []flow.VariableRead) {
 	for _, read := range reads {
-		if _, isSet := s.options.Env[read.Name]; isRequired[read.Name] && !isSet && !slices.Contains(s.options.ListedEnv, read.Name) {
+		checksWith := func(use access.Use) bool { return slices.Contains(use.Variables, read.Name) }
+		if !s.isListed(read.Name) && slices.ContainsFunc(s.uses, checksWith) {
 			s.missing = append(s.missing, Missing{"variable " + read.Name, s.source.Place(s.source.At(read.At.Idx0())) + ": " + s.describeMissing(read.Name)})
 		}
 	}

@@ -63,7 +63,7 @@ func AppendRecorded(ctx context.Context, file string, e record.Entry, s Subject)
 // tryWithLeastEnv is tryRow after giving the case its own ctx.env, so that it passes in any shell:
 // the variables that make a difference to it, with hashes in place of secrets.
 func tryWithLeastEnv(ctx context.Context, file string, row *Row, s Subject) (string, []Failure, error) {
-	masker := record.NewMasker(s.Options.Env)
+	masker := record.NewSecrets(s.Options.Env, s.Options.Secrets).Masker()
 	for name, value := range s.Options.Env {
 		put(&row.Env, name, masker.Text(value))
 	}

@@ -20,15 +20,18 @@ var (
 
 // SecretsOf returns the secrets in ctx.env: variables whose names suggest one, each of their items,
 // and the parts of any variable that look like a credential.
-func SecretsOf(env map[string]string) Secrets {
+func SecretsOf(env map[string]string) Secrets { return NewSecrets(env, nil) }
+
+// NewSecrets is SecretsOf with the names of variables that are secrets for certain.
+func NewSecrets(env map[string]string, declared []string) Secrets {
 	var all Secrets
 	for name, value := range env {
 		m := new(hashKey).masker(nil)
 		m.Text(value)
 		m.query(strings.NewReplacer(";", "&", " ", "&").Replace(value)) // a connection string
 		found := slices.Concat(m.secrets, slices.DeleteFunc(listItem.FindAllString(strings.ReplaceAll(value, "/", " "), -1), isReadable))
-		if isCredential(name) || secretWord.MatchString(name) {
-			found = append(append(found, value), listItem.FindAllString(jsonKey.ReplaceAllString(value, " "), -1)...)
+		if slices.Contains(declared, name) || isCredential(name) || secretWord.MatchString(name) {
+			found = append(append(found, value, strings.TrimSpace(value)), listItem.FindAllString(jsonKey.ReplaceAllString(value, " "), -1)...)
 		}
 		for _, s := range found {
 			if len(s) >= minSecret && s != "true" && s != "false" {

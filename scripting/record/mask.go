@@ -8,7 +8,12 @@ import (
 
 // Mask returns a function for [scripting.Options.Mask], for a script with this ctx.env.
 func Mask(env map[string]string) func(*scripting.Inputs, scripting.Decision) scripting.Decision {
-	key, secrets := newHashKey(), slices.Clip(SecretsOf(env))
+	return SecretsOf(env).Mask()
+}
+
+// Mask returns a function for [scripting.Options.Mask], for a script with these secrets.
+func (s Secrets) Mask() func(*scripting.Inputs, scripting.Decision) scripting.Decision {
+	key, secrets := newHashKey(), slices.Clip(s)
 	return func(n *scripting.Inputs, d scripting.Decision) scripting.Decision {
 		m := Masker{key: key}
 		m.inputs(n)
@@ -20,9 +25,12 @@ func Mask(env map[string]string) func(*scripting.Inputs, scripting.Decision) scr
 }
 
 // MaskText returns a function like [Masker.Text] that remembers nothing, and is safe for concurrent use.
-func MaskText(env map[string]string) func(string) string {
-	key, secrets := newHashKey(), SecretsOf(env)
-	return func(text string) string { return key.masker(secrets).Text(text) }
+func MaskText(env map[string]string) func(string) string { return SecretsOf(env).MaskText() }
+
+// MaskText is the function of the same name for these secrets.
+func (s Secrets) MaskText() func(string) string {
+	key := newHashKey()
+	return func(text string) string { return key.masker(s).Text(text) }
 }
 
 // rules sets MaskedRule in a decision and its reactions, and reports whether any needed it.

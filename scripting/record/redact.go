@@ -38,7 +38,10 @@ type Masker struct {
 }
 
 // NewMasker returns a Masker for a script with this ctx.env.
-func NewMasker(env map[string]string) *Masker { return newHashKey().masker(SecretsOf(env)) }
+func NewMasker(env map[string]string) *Masker { return SecretsOf(env).Masker() }
+
+// Masker returns a Masker for a script with these secrets.
+func (s Secrets) Masker() *Masker { return newHashKey().masker(s) }
 
 // A hashKey makes the hashes of one process useless for guessing values.
 type hashKey [16]byte

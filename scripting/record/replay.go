@@ -22,6 +22,8 @@ type Replay struct {
 	// [scripting.Options.TraceReturns].
 	Place string
 	Trace *scripting.Trace // with the same option; else nil
+	// Err is why the call has failed, or nil.
+	Err error
 }
 
 // Replay runs a script for a recorded request with the recorded time, random numbers
@@ -68,7 +70,7 @@ func (e *Entry) replay(s *scripting.Script, now scripting.Clusters, seed uint64)
 			}
 		},
 	})
-	replayed.Decision = DecisionOf(d)
+	replayed.Decision, replayed.Err = DecisionOf(d), d.Err
 	return replayed, hashed
 }
 

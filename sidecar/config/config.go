@@ -109,7 +109,10 @@ type Script struct {
 
 	Data      string            // path of the file for ctx.data; "" = none
 	Env       []string          // names of the variables for ctx.env
-	EnvValues map[string]string // values of those variables in Env that are set; nil if there are none
+	EnvValues map[string]string // values of those variables in Env and Secrets that are set; nil if there are none
+
+	Secrets []string `json:",omitzero"` // names of further variables for ctx.env, which a sidecar must have
+	Guard   *bool    `json:",omitzero"` // whether the script checks access, as the user has declared it; nil if not declared
 
 	Allow    Allow
 	Shadow   Shadow

@@ -65,10 +65,12 @@ script:
   #tests: scripts/route.test.yaml   # cases that the script must pass
   #data: scripts/data.json          # ctx.data; reloaded when it changes
   #env: [STAGE]                     # ctx.env
+  #secrets: [ADMIN_KEY]             # also ctx.env, but masked, and required for a start
+  #guard: true                      # the script checks access: a request on which it fails gets 500
   timeout: 100ms                    # time limit for one call
   #on_error: fail                   # fail (500) | a cluster; default: default_cluster, but fail for access checks
   rollback:                         # a new version is rolled back if more of its calls fail
-    error_rate: 1%                  # and more than twice the rate of the previous version
+    error_rate: 1%                  # of all its calls
     min_errors: 5                   # from more than one client
     window: 30s                     # probation lasts at least this long, and 1,000 calls
   allow:

@@ -53,9 +53,12 @@ func script(s *Script) section {
 			doc: "Tests that the script must pass in `outrider test` and `outrider validate`: tables of cases (.yaml) or JavaScript (.js), as one path or a list. The sidecar does not start or activate a version that fails them. Default: those next to the script, such as route.test.yaml; these can block a changed script, but not startup. []: none."},
 		{name: "data", value: text(&s.Data, "path", "a path such as scripts/data.json", "", checkNotEmpty),
 			doc: "A JSON file that scripts read as ctx.data; reloaded when it changes. Empty: none."},
-		{name: "env", value: list[string]{into: &s.Env, kind: "list of variables", item: func(s *string) value {
-			return text(s, "name", "the name of an environment variable", variablePattern, checkVariable)
-		}}, doc: "The environment variables that scripts can read as ctx.env; all others are hidden, and reading one causes a warning."},
+		{name: "env", value: scriptVariables(&s.Env),
+			doc: "The environment variables that scripts can read as ctx.env. Those that are neither here nor in `secrets` are hidden, and reading one causes a warning."},
+		{name: "secrets", value: scriptVariables(&s.Secrets),
+			doc: "Environment variables that hold secrets. Scripts read them as ctx.env, and their values are masked. If one is unset or empty, the sidecar refuses to start or to reload."},
+		{name: "guard", value: optionalBool(&s.Guard),
+			doc: "Whether the script checks access. With `true`, a request on which it fails gets 500, no earlier version decides for it, and it is never rolled back automatically. Default: `true` if there are `secrets`; otherwise Outrider looks for signs of an access check in the code."},
 		{name: "max_moved", value: percent(&s.MaxMoved, 100), def: "100%",
 			doc: "A new version is rejected if it would send more than this share of the recorded requests to another cluster."},
 		{name: "rollback", value: rollback(&s.Rollback),
@@ -69,6 +72,12 @@ func script(s *Script) section {
 		{name: "body", value: size(&s.Body, 1<<10, 64<<20), def: "1MiB",
 			doc: "The largest request body that a script can read; a larger one gets 413. Also the largest body that is buffered for resending, if the decision has `on` or in case an HTTP/2 backend refuses the request. It counts towards limits.buffers. Other bodies are not buffered."},
 		{name: "allow", value: allow(&s.Allow), doc: "Lifts restrictions on scripts."},
+	}}
+}
+
+func scriptVariables(into *[]string) value {
+	return list[string]{into: into, kind: "list of variables", item: func(s *string) value {
+		return text(s, "name", "the name of an environment variable", variablePattern, checkVariable)
 	}}
 }
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -380,94 +379,6 @@ func (u *validator) check(path string, c *Check) {
 			at = path + ".interval"
 		}
 		u.note(at, "the timeout (%s) is longer than the interval (%s): an unresponsive backend is checked less often than configured", formatDuration(c.Timeout), formatDuration(c.Interval))
-	}
-}
-
-func (u *validator) script() {
-	s := &u.c.Script
-	if u.c.StateDir != "" {
-		u.c.StateDir = u.r.locate("state_dir", u.c.StateDir, u.found)
-	}
-	if s.File != "" {
-		s.File = u.r.locate("script.file", s.File, u.found)
-		if err := u.r.files.check(s.File); err != nil {
-			u.r.fault("script.file", "%v", err)
-		}
-	} else if !u.r.isWritten("script.file") {
-		u.unusedScript()
-	}
-	u.scriptTests(s)
-	u.scriptData(s)
-	switch {
-	case s.OnError == "" && u.c.DefaultCluster != "":
-		s.OnError, s.OnErrorImplied = u.c.DefaultCluster, true
-	case s.OnError == "":
-		s.OnError = OnErrorFail
-	case s.OnError != OnErrorFail:
-		u.knownCluster("script.on_error", s.OnError)
-	}
-}
-
-// unusedScript warns of a script in one of the usual places, which its author may believe to be active.
-func (u *validator) unusedScript() {
-	for _, name := range []string{"route.js", "route.ts", "scripts/route.js", "scripts/route.ts"} {
-		if path := filepath.Join(filepath.Dir(u.found.path), name); u.r.files.exists(path) {
-			u.r.warnings = append(u.r.warnings, fmt.Sprintf(
-				`%s is not used, because script.file is not set; write script: { file: %s }, or script: { file: "" } if that is intended`, path, name))
-			return
-		}
-	}
-}
-
-// stagger points out what script.stagger cannot do in this configuration.
-func (u *validator) stagger() {
-	if s := u.c.Script; s.Stagger > 0 && s.File != "" && u.c.Gossip == nil {
-		u.note("script.stagger", "without gossip, each sidecar waits a random time, and does not learn of the rollbacks of others")
-	}
-}
-
-// scriptData resolves ctx.data and ctx.env.
-func (u *validator) scriptData(s *Script) {
-	if s.Data != "" {
-		s.Data = u.r.locate("script.data", s.Data, u.found)
-		if err := u.r.files.check(s.Data); err != nil {
-			u.r.fault("script.data", "%v", err)
-		}
-	}
-	s.Shadow.File = u.r.locate("script.shadow.file", s.Shadow.File, u.found)
-	if s.Shadow.File != "" && s.File == "" {
-		u.r.fault("script.shadow.file", "a shadow needs a script to compare with; set script.file, or remove this key")
-	}
-	for i, dir := range s.Allow.Imports {
-		s.Allow.Imports[i] = u.r.locate("script.allow.imports", dir, u.found)
-	}
-	for _, name := range s.Env {
-		value, ok := u.lookup(name)
-		switch {
-		case !ok:
-			u.note("script.env", "%s is not set: the script sees ctx.env.%s as undefined", name, name)
-		case s.EnvValues == nil:
-			s.EnvValues = map[string]string{name: value}
-		default:
-			s.EnvValues[name] = value
-		}
-	}
-}
-
-func (u *validator) scriptTests(s *Script) {
-	if len(s.Tests) > 0 && s.File == "" {
-		u.r.fault("script.tests", "there is no script to test; set script.file, or remove this key")
-		return
-	}
-	for i, file := range s.Tests {
-		path := fmt.Sprintf("script.tests[%d]", i)
-		if !u.r.isWritten(path) {
-			path = "script.tests"
-		}
-		s.Tests[i] = u.r.locate(path, file, u.found)
-		if err := u.r.files.check(s.Tests[i]); err != nil {
-			u.r.fault(path, "%v", err)
-		}
 	}
 }
 

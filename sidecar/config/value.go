@@ -162,6 +162,15 @@ func boolValue(into *bool) value {
 		form: schema{"type": "boolean"}, parse: parseBool}
 }
 
+// optionalBool reads true or false, and leaves nil if the key is not set.
+func optionalBool(into **bool) value {
+	return scalar[*bool]{into: into, kind: "true or false", want: "true or false", accepts: []scalarType{boolean},
+		form: schema{"type": "boolean"}, parse: func(s string) (*bool, error) {
+			b, err := parseBool(s)
+			return &b, err
+		}}
+}
+
 func parseBool(s string) (bool, error) {
 	switch strings.ToLower(s) {
 	case "true":

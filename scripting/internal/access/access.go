@@ -22,14 +22,28 @@ import (
 // Access says whether a script decides who may pass. Each field is a reason with its position, such
 // as "route.js:3:9 uses req.token"; "" if there is none.
 type Access struct {
-	// Guard is set if the script uses req.token or ctx.ask, or can respond with 401, 403, 407 or a
-	// status that is unknown at load. A failure of such a script must let no request through.
+	// Guard is set if the script is declared as one. Without a declaration, it is set if the script uses req.token
+	// or ctx.ask, or can respond with 401, 403, 407 or a status that is unknown at load. A failure of such a
+	// script must let no request through.
 	Guard string
 	// MayRefuse is set if it can respond with another status from 300 to 499, which may or may not
 	// be an access check.
 	MayRefuse string
 	// ReadsPeer is set if it reads req.peer, which only requests that pass the script are checked for.
 	ReadsPeer string
+	// ReadsCredential is set if it reads a cookie or a credential, and also has a respond.
+	ReadsCredential string
+}
+
+// As returns the access of a script that the user has declared to be a guard, or to be none; nil declares nothing.
+func (a Access) As(guard *bool) Access {
+	switch {
+	case guard == nil:
+		return a
+	case *guard:
+		return Access{Guard: "declared in the configuration", ReadsPeer: a.ReadsPeer}
+	}
+	return Access{ReadsPeer: a.ReadsPeer}
 }
 
 // A scanner finds the Access of a script. In case of doubt the script is a guard.
@@ -49,6 +63,9 @@ func Scan(code *srcfile.File, body []ast.Statement, data jsvalue.Value, env map[
 	scan := scanner{source: code, constants: constantsIn(body), seen: make(map[ast.Node]bool)}
 	srcfile.Walk(body, scan.visit)
 	srcfile.Walk(body, scan.findPeer)
+	if scan.responding {
+		srcfile.Walk(body, scan.findCredential)
+	}
 	if scan.responding && scan.indirect {
 		for _, status := range scan.statuses {
 			scan.status(status)

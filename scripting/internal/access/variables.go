@@ -10,21 +10,49 @@ import (
 	"outrider/scripting/internal/flow"
 )
 
-// RequiredVariables returns the expressions where a missing variable of ctx.env could let a client in: those
-// that are compared with request data, or built into a text or a key. A missing header equals a missing
-// variable, and any client can send "undefined". The map has the names of the variables; "" is a computed one.
-func RequiredVariables(graph *flow.Graph) map[ast.Expression][]string {
-	f := useFinder{graph: graph, required: make(map[ast.Expression][]string), logged: make(map[any]bool)}
+// A Use is an expression at which a missing variable of ctx.env could let a client in. A missing header equals
+// a missing variable, and any client can send the text "undefined".
+type Use struct {
+	At        ast.Expression
+	Kind      UseKind
+	Variables []string // that its value may come from; "" is a computed name
+	First     int      // the index of the FirstOperand that belongs to a use of the kind Compared or Sought
+}
+
+// A UseKind says what happens to the value of a Use.
+type UseKind uint8
+
+// The kinds of uses.
+const (
+	Converted    UseKind = iota // it becomes a text, a key or a number
+	FirstOperand                // it is the left side of a test of equality, or what a search looks into
+	Compared                    // it is the right side of a test of equality
+	Sought                      // it is what a search looks for
+)
+
+// UsesOfVariables returns the uses in a script. Secrets are never missing, so they have none.
+func UsesOfVariables(graph *flow.Graph, secrets []string) []Use {
+	f := useFinder{graph: graph, secrets: secrets, logged: make(map[any]bool)}
 	for _, node := range graph.Nodes {
 		f.visit(node)
 	}
-	return f.required
+	return f.uses
+}
+
+// Expressions returns the expressions of uses with their indexes.
+func Expressions(uses []Use) map[ast.Expression]int {
+	indexes := make(map[ast.Expression]int)
+	for i, use := range uses {
+		indexes[use.At] = i
+	}
+	return indexes
 }
 
 type useFinder struct {
-	graph    *flow.Graph
-	required map[ast.Expression][]string
-	logged   map[any]bool // texts that only go to the console
+	graph   *flow.Graph
+	secrets []string
+	uses    []Use
+	logged  map[any]bool // texts that only go to the console
 }
 
 func (f *useFinder) visit(node any) {
@@ -43,15 +71,17 @@ func (f *useFinder) visit(node any) {
 			f.require(n.Expressions...)
 		}
 	case *ast.SwitchStatement:
+		var labels []ast.Expression
 		for _, c := range n.Body {
 			if c.Test != nil {
-				f.compare(n.Discriminant, c.Test)
+				labels = append(labels, c.Test)
 			}
 		}
+		f.equality(n.Discriminant, labels...)
 	case *ast.PropertyKeyed:
 		f.require(n.Key)
 	case *ast.BracketExpression:
-		f.search(n.Left, n.Member)
+		f.add(Use{At: n.Member, Variables: f.against(n.Left, f.graph.Values(n.Member))})
 	case *ast.CallExpression:
 		f.call(n)
 	case *ast.NewExpression:
@@ -70,20 +100,43 @@ func (f *useFinder) binary(e *ast.BinaryExpression) {
 		} else {
 			f.require(e.Left, e.Right)
 		}
-	case token.EQUAL, token.NOT_EQUAL, token.STRICT_EQUAL, token.STRICT_NOT_EQUAL, token.LESS, token.GREATER, token.LESS_OR_EQUAL, token.GREATER_OR_EQUAL, token.IN:
-		f.compare(e.Left, e.Right)
+	case token.EQUAL, token.NOT_EQUAL, token.STRICT_EQUAL, token.STRICT_NOT_EQUAL:
+		f.equality(e.Left, e.Right)
+	case token.LESS, token.GREATER, token.LESS_OR_EQUAL, token.GREATER_OR_EQUAL, token.IN:
+		f.add(Use{At: e.Left, Variables: f.against(e.Right, f.graph.Values(e.Left))})
+		f.add(Use{At: e.Right, Variables: f.against(e.Left, f.graph.Values(e.Right))})
 	}
 }
 
-func (f *useFinder) compare(a, b ast.Expression) {
-	f.search(a, b)
-	f.search(b, a)
+// equality notes that a value is compared with each of some others.
+func (f *useFinder) equality(left ast.Expression, rights ...ast.Expression) {
+	first, number := Use{At: left, Kind: FirstOperand}, len(f.uses)
+	var seconds []Use
+	for _, right := range rights {
+		ofLeft, ofRight := f.against(right, f.graph.Values(left)), f.against(left, f.graph.Values(right))
+		if ofLeft != nil {
+			first.Variables = ofLeft
+		}
+		if ofLeft != nil || ofRight != nil {
+			seconds = append(seconds, Use{At: right, Kind: Compared, Variables: ofRight, First: number})
+		}
+	}
+	if seconds != nil {
+		f.uses = append(append(f.uses, first), seconds...)
+	}
 }
 
-// search notes a value that is looked for in something that may depend on the request.
-func (f *useFinder) search(in, value ast.Expression) {
-	if !f.graph.IsFixed(in) {
-		f.require(value)
+// search notes that a value is looked for in a collection or a text.
+func (f *useFinder) search(in, sought ast.Expression) {
+	first := Use{At: in, Kind: FirstOperand, Variables: f.against(sought, f.keys(in))}
+	second := Use{At: sought, Kind: Sought, Variables: f.against(in, f.graph.Values(sought)), First: len(f.uses)}
+	_, isSpread := sought.(*ast.SpreadElement)
+	if _, isSuper := in.(*ast.SuperExpression); isSpread || isSuper { // neither has a value that could be checked
+		first.Kind, second.Kind = Converted, Converted
+		f.add(first)
+		f.add(second)
+	} else if first.Variables != nil || second.Variables != nil {
+		f.uses = append(f.uses, first, second)
 	}
 }
 
@@ -101,9 +154,6 @@ func (f *useFinder) call(e *ast.CallExpression) {
 	case slices.Contains([]string{"push", "unshift", "add", "set"}, method) && f.graph.Is(receiver, flow.Container):
 	case slices.Contains([]string{"includes", "indexOf", "lastIndexOf", "has", "get", "test"}, method) && len(e.ArgumentList) > 0:
 		f.search(receiver, e.ArgumentList[0])
-		if !f.graph.IsFixed(e.ArgumentList[0]) {
-			f.requireKeys(receiver)
-		}
 	case method == "join":
 		f.requireKeys(receiver)
 		fallthrough
@@ -114,21 +164,41 @@ func (f *useFinder) call(e *ast.CallExpression) {
 
 func (f *useFinder) require(operands ...ast.Expression) {
 	for _, e := range operands {
-		f.note(e, f.graph.Values(e))
+		f.add(Use{At: e, Variables: f.variables(f.graph.Values(e))})
 	}
 }
 
 // requireKeys notes an array, Set or Map that may have a variable as an element or a key.
 func (f *useFinder) requireKeys(e ast.Expression) {
-	for _, v := range f.graph.Values(e) {
-		f.note(e, f.graph.Keys(v))
+	f.add(Use{At: e, Variables: f.variables(f.keys(e))})
+}
+
+func (f *useFinder) add(use Use) {
+	if use.Variables != nil {
+		f.uses = append(f.uses, use)
 	}
 }
 
-func (f *useFinder) note(e ast.Expression, values []flow.Value) {
+func (f *useFinder) keys(e ast.Expression) (all []flow.Value) {
+	for _, v := range f.graph.Values(e) {
+		all = append(all, f.graph.Keys(v)...)
+	}
+	return all
+}
+
+// against returns the variables among some values, if the other operand may depend on the request.
+func (f *useFinder) against(other ast.Expression, values []flow.Value) []string {
+	if f.graph.IsFixed(other) {
+		return nil
+	}
+	return f.variables(values)
+}
+
+func (f *useFinder) variables(values []flow.Value) (names []string) {
 	for _, v := range values {
-		if v.Kind == flow.Variable && !slices.Contains(f.required[e], v.Name) {
-			f.required[e] = append(f.required[e], v.Name)
+		if v.Kind == flow.Variable && !slices.Contains(names, v.Name) && !slices.Contains(f.secrets, v.Name) {
+			names = append(names, v.Name)
 		}
 	}
+	return names
 }

@@ -2,53 +2,48 @@ package rewrite
 
 import (
 	"github.com/dop251/goja/ast"
-	"github.com/dop251/goja/unistring"
 )
 
-// Require is the global function that gets a value and the names of the variables of ctx.env that it may come
-// from. It returns the value, or throws if it stands for a missing one.
+// Require is the global function that gets a value and the number of its expression. It returns the value, or
+// throws if it stands for a missing variable of ctx.env.
 const Require = "%require"
 
-// RequireVariables passes some expressions of a tree through [Require]. required has them, with their names,
+// RequireVariables passes some expressions of a tree through [Require]. required has them, with their numbers,
 // as nodes of written, which is another parse of the same text. It must be the first change of the tree.
-func RequireVariables(tree, written *ast.Program, required map[ast.Expression][]string) {
+func RequireVariables(tree, written *ast.Program, required map[ast.Expression]int) {
 	if len(required) == 0 {
 		return
 	}
-	nodes, names := nodesOf(tree), make(map[ast.Expression][]string)
+	nodes, numbers := nodesOf(tree), make(map[ast.Expression]*ast.NumberLiteral)
 	for i, node := range nodesOf(written) {
 		e, _ := node.(ast.Expression)
-		if variables := required[e]; variables != nil {
-			names[nodes[i].(ast.Expression)] = variables
+		if number, ok := required[e]; ok {
+			numbers[nodes[i].(ast.Expression)] = &ast.NumberLiteral{Idx: e.Idx0(), Value: int64(number)}
 		}
 	}
 	for _, node := range nodes {
-		if chain, ok := node.(*ast.OptionalChain); ok && hasRequiredLink(chain, names) {
-			unchain(chain, names)
+		if chain, ok := node.(*ast.OptionalChain); ok && hasRequiredLink(chain, numbers) {
+			unchain(chain, numbers)
 		}
 	}
 	for _, node := range nodesOf(tree) {
 		for e := range operandsOf(node) {
-			variables := names[*e]
-			if variables == nil {
+			number := numbers[*e]
+			if number == nil {
 				continue
 			}
 			if spread, ok := (*e).(*ast.SpreadElement); ok { // Require looks into an array
 				e = &spread.Expression
 				*e = &ast.ArrayLiteral{LeftBracket: spread.Idx0(), Value: []ast.Expression{&ast.SpreadElement{Expression: *e}}, RightBracket: spread.Idx0()}
 			}
-			at, arguments := (*e).Idx0(), []ast.Expression{*e}
-			for _, name := range variables {
-				arguments = append(arguments, &ast.StringLiteral{Idx: at, Value: unistring.NewFromString(name)})
-			}
-			*e = call(Require, at, arguments...)
+			*e = call(Require, (*e).Idx0(), *e, number)
 		}
 	}
 }
 
-func hasRequiredLink(chain *ast.OptionalChain, names map[ast.Expression][]string) bool {
+func hasRequiredLink(chain *ast.OptionalChain, numbers map[ast.Expression]*ast.NumberLiteral) bool {
 	for link := &chain.Expression; link != nil; link = previousLink(*link) {
-		if names[*link] != nil {
+		if numbers[*link] != nil {
 			return true
 		}
 	}
@@ -58,13 +53,13 @@ func hasRequiredLink(chain *ast.OptionalChain, names map[ast.Expression][]string
 // unchain frees the required links of an optional chain, so that they can become arguments. It turns a?.b.c()
 // into Hold(a) == null ? void null : Hold().b.c(). The ?. of a call stays, since a method would lose its object;
 // a link after it is undefined if the call is skipped.
-func unchain(chain *ast.OptionalChain, names map[ast.Expression][]string) {
+func unchain(chain *ast.OptionalChain, numbers map[ast.Expression]*ast.NumberLiteral) {
 	isCallee := false
 	for link := &chain.Expression; link != nil; link = previousLink(*link) {
 		if optional, ok := (*link).(*ast.Optional); ok && !isCallee {
 			before := splitChain(chain, link)
-			names[*link] = names[optional]
-			unchain(before, names)
+			numbers[*link] = numbers[optional]
+			unchain(before, numbers)
 			return
 		}
 		_, isCallee = (*link).(*ast.CallExpression)

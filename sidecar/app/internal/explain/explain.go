@@ -131,7 +131,7 @@ func (e *explanation) newRequest() (*cases.Request, error) {
 	if err != nil {
 		return nil, err
 	}
-	e.Request = request.Method() + " " + record.NewMasker(e.config.Script.EnvValues).Text(request.URL())
+	e.Request = request.Method() + " " + e.masker().Text(request.URL())
 	return request, nil
 }
 
@@ -298,4 +298,9 @@ func pickKeyed(c *config.Cluster, key string, fleet *cases.SimulatedClusters) st
 		return b.Name()
 	}
 	return ""
+}
+
+// masker returns a Masker that knows the secrets of the script.
+func (e *explanation) masker() *record.Masker {
+	return record.NewSecrets(e.config.Script.EnvValues, e.config.Script.Secrets).Masker()
 }

@@ -129,7 +129,7 @@ func (s Sidecar) recall(id string, t *trail, retrace bool) *admin.Explanation {
 
 // recallWait fills in what a request is waiting for.
 func (e *explanation) recallWait(w *history.Waiting) {
-	e.Request = w.Method + " " + record.NewMasker(e.config.Script.EnvValues).Text(w.Path)
+	e.Request = w.Method + " " + e.masker().Text(w.Path)
 	e.Cluster = cmp.Or(w.Cluster, e.Cluster)
 	waited := time.Since(w.Since).Round(100 * time.Millisecond)
 	switch {
@@ -153,7 +153,7 @@ func (e *explanation) recallCall(f *history.Finished) {
 
 // recallExchange fills in how the request was answered.
 func (e *explanation) recallExchange(f *history.Finished) {
-	masker := record.NewMasker(e.config.Script.EnvValues)
+	masker := e.masker()
 	e.Request = string(f.Method) + " " + masker.Text(string(f.Path))
 	if e.Cluster == "" && e.Respond == nil {
 		e.Cluster = f.Cluster

@@ -1,0 +1,130 @@
+package config
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+func (u *validator) script() {
+	s := &u.c.Script
+	if u.c.StateDir != "" {
+		u.c.StateDir = u.r.locate("state_dir", u.c.StateDir, u.found)
+	}
+	if s.File != "" {
+		s.File = u.r.locate("script.file", s.File, u.found)
+		if err := u.r.files.check(s.File); err != nil {
+			u.r.fault("script.file", "%v", err)
+		}
+	} else if !u.r.isWritten("script.file") {
+		u.unusedScript()
+	}
+	u.scriptTests(s)
+	u.scriptData(s)
+	u.scriptVariables(s)
+	u.scriptGuard(s)
+	switch {
+	case s.OnError == "" && u.c.DefaultCluster != "":
+		s.OnError, s.OnErrorImplied = u.c.DefaultCluster, true
+	case s.OnError == "":
+		s.OnError = OnErrorFail
+	case s.OnError != OnErrorFail:
+		u.knownCluster("script.on_error", s.OnError)
+	}
+}
+
+// unusedScript warns of a script in one of the usual places, which its author may believe to be active.
+func (u *validator) unusedScript() {
+	for _, name := range []string{"route.js", "route.ts", "scripts/route.js", "scripts/route.ts"} {
+		if path := filepath.Join(filepath.Dir(u.found.path), name); u.r.files.exists(path) {
+			u.r.warnings = append(u.r.warnings, fmt.Sprintf(
+				`%s is not used, because script.file is not set; write script: { file: %s }, or script: { file: "" } if that is intended`, path, name))
+			return
+		}
+	}
+}
+
+// stagger points out what script.stagger cannot do in this configuration.
+func (u *validator) stagger() {
+	if s := u.c.Script; s.Stagger > 0 && s.File != "" && u.c.Gossip == nil {
+		u.note("script.stagger", "without gossip, each sidecar waits a random time, and does not learn of the rollbacks of others")
+	}
+}
+
+// scriptData resolves the files that a script uses.
+func (u *validator) scriptData(s *Script) {
+	if s.Data != "" {
+		s.Data = u.r.locate("script.data", s.Data, u.found)
+		if err := u.r.files.check(s.Data); err != nil {
+			u.r.fault("script.data", "%v", err)
+		}
+	}
+	s.Shadow.File = u.r.locate("script.shadow.file", s.Shadow.File, u.found)
+	if s.Shadow.File != "" && s.File == "" {
+		u.r.fault("script.shadow.file", "a shadow needs a script to compare with; set script.file, or remove this key")
+	}
+	for i, dir := range s.Allow.Imports {
+		s.Allow.Imports[i] = u.r.locate("script.allow.imports", dir, u.found)
+	}
+}
+
+// minMasked is the length in bytes from which a secret can be told from ordinary text.
+const minMasked = 4
+
+// scriptVariables resolves ctx.env. A secret that is not set is no fault here, so that the commands which
+// only check the files work without it.
+func (u *validator) scriptVariables(s *Script) {
+	for _, name := range slices.Concat(s.Env, s.Secrets) {
+		value, ok := u.lookup(name)
+		isSecret := slices.Contains(s.Secrets, name)
+		switch {
+		case isSecret && value == "":
+			u.note("script.secrets", "%s is unset or empty: a sidecar does not start without it, and tests get a placeholder", name)
+			continue
+		case !ok:
+			u.note("script.env", "%s is not set: the script sees ctx.env.%s as undefined; if it is a secret, list it in script.secrets instead", name, name)
+			continue
+		case isSecret && strings.TrimSpace(value) != value:
+			u.r.warnings = append(u.r.warnings, fmt.Sprintf("the secret %s begins or ends with white space, such as a line break from its file; remove that, or no header will match it", name))
+		case isSecret && len(value) < minMasked:
+			u.r.warnings = append(u.r.warnings, fmt.Sprintf("the secret %s is shorter than %d bytes, so it cannot be masked; choose a longer one", name, minMasked))
+		}
+		if s.EnvValues == nil {
+			s.EnvValues = make(map[string]string)
+		}
+		s.EnvValues[name] = value
+	}
+}
+
+// scriptGuard makes a script with secrets a declared guard, and refuses keys that contradict a declaration.
+func (u *validator) scriptGuard(s *Script) {
+	key := "script.guard"
+	if s.Guard == nil && len(s.Secrets) > 0 {
+		s.Guard, key = new(true), "script.secrets"
+	}
+	switch {
+	case s.Guard == nil || !*s.Guard:
+	case s.File == "" && !u.hasFault("script.file"):
+		u.r.fault(key, "there is no script that could check access; set script.file, or remove this key")
+	case s.OnError != "" && s.OnError != OnErrorFail:
+		u.r.fault("script.on_error", "%s makes the script a guard, so a request on which it fails gets 500; remove on_error, or write guard: false if the script checks no access", key)
+	}
+}
+
+func (u *validator) scriptTests(s *Script) {
+	if len(s.Tests) > 0 && s.File == "" {
+		u.r.fault("script.tests", "there is no script to test; set script.file, or remove this key")
+		return
+	}
+	for i, file := range s.Tests {
+		path := fmt.Sprintf("script.tests[%d]", i)
+		if !u.r.isWritten(path) {
+			path = "script.tests"
+		}
+		s.Tests[i] = u.r.locate(path, file, u.found)
+		if err := u.r.files.check(s.Tests[i]); err != nil {
+			u.r.fault(path, "%v", err)
+		}
+	}
+}
