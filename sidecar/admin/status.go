@@ -100,14 +100,16 @@ type ScriptStatus struct {
 	Version   string            `json:"version"`   // short hash of all its files
 	Decisions map[string]uint64 `json:"decisions"` // decisions of this version by outcome: "ok", "default", "exception"
 
-	Since       time.Time `json:"since,omitzero"`      // time of activation
-	Previous    string    `json:"previous"`            // version that a rollback would activate; empty: none
-	OnProbation bool      `json:"on_probation"`        // this version does not count as good yet
-	Fallback    string    `json:"fallback,omitempty"`  // version that decides when this one fails; empty: none
-	Fallbacks   []string  `json:"fallbacks,omitempty"` // that version, and those that decide when it fails too
-	Refused     string    `json:"refused,omitempty"`   // why the script in the files is not active; empty: it is, or it waits
-	Waiting     string    `json:"waiting,omitempty"`   // when the script in the files will be activated; empty: it does not wait for its turn
-	Doubt       string    `json:"doubt,omitempty"`     // which peers have rolled back the script that this sidecar has started with; empty: none
+	Since       time.Time `json:"since,omitzero"`       // time of activation
+	Previous    string    `json:"previous"`             // version that a rollback would activate; empty: none
+	OnProbation bool      `json:"on_probation"`         // this version does not count as good yet
+	Failing     bool      `json:"failing,omitempty"`    // it keeps failing, and no other version takes its place
+	Fallback    string    `json:"fallback,omitempty"`   // version that decides when this one fails; empty: none
+	Fallbacks   []string  `json:"fallbacks,omitempty"`  // that version, and those that decide when it fails too
+	Refused     string    `json:"refused,omitempty"`    // why the script in the files is not active; empty: it is, or it waits
+	OlderData   string    `json:"older_data,omitempty"` // why the last rollback has brought older data back; empty: it has not
+	Waiting     string    `json:"waiting,omitempty"`    // when the script in the files will be activated; empty: it does not wait for its turn
+	Doubt       string    `json:"doubt,omitempty"`      // which peers have rolled back the script that this sidecar has started with; empty: none
 
 	Guard   string `json:"guard,omitempty"`    // why the script counts as an access check; empty: it does not
 	OnError string `json:"on_error,omitempty"` // what applies when no version can decide: fail or a cluster
@@ -141,6 +143,8 @@ type ShadowStatus struct {
 	Asked   int          `json:"asked"`   // requests for which it was evaluated
 	Failed  int          `json:"failed"`  // of these, requests on which it failed
 	Moves   []MoveStatus `json:"moves"`   // most frequent first
+
+	Objection string `json:"objection,omitempty"` // why it would have been refused as the script, when it was loaded; empty: it would not
 }
 
 // MoveStatus counts requests that another version of the script would send to another cluster.

@@ -19,7 +19,7 @@ import (
 // script that was rolled back, and does not wait for this sidecar's turn. See Refresh.
 func (a *App) Reload(context.Context) error { return a.change(rollout.Manual, true) }
 
-// ForceReload is Reload even if the change would be held back until script and configuration agree.
+// ForceReload is Reload even if the change would be held back.
 func (a *App) ForceReload(context.Context) error { return a.change(rollout.Forced, true) }
 
 // Refresh is Reload after a signal. A version of the script that was rolled back stays inactive, and a

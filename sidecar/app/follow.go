@@ -57,6 +57,6 @@ func (a *App) lookAtRefusedScript() (watch.Snapshot, []string) {
 	a.reloading.Lock()
 	defer a.reloading.Unlock()
 	now, files := a.refusedFiles.Look()
-	now.Changed = now.Changed || a.configIsPending() && a.scriptVersion() != a.refusedWith
+	now.Changed = now.Changed || a.configIsPending() && a.scriptVersion() != a.refusedWith || a.configWaits && a.active.Load().route.FirstScriptIsDue()
 	return now, files
 }

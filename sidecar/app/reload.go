@@ -16,7 +16,7 @@ import (
 
 // activate replaces the running configuration with c. Nothing changes before all fallible steps have
 // succeeded. refused says why the script in the files was not activated with it; nil if it was.
-// If c has to wait for the script's turn, only its gossip settings apply.
+// If c is valid, but has to wait for its script, only its gossip settings apply.
 func (a *App) activate(c *config.Config, mode rollout.Mode) (refused, err error) {
 	if err := needsRestart(a.active.Load().config, c); err != nil {
 		return nil, err
@@ -32,9 +32,6 @@ func (a *App) activate(c *config.Config, mode rollout.Mode) (refused, err error)
 	r := &reload{app: a, config: c, before: before, next: next, mode: mode}
 	if err := r.prepare(); err != nil {
 		r.prepared.undo()
-		if rollout.IsWaiting(err) {
-			err = cmp.Or(r.applyGossip(), err)
-		}
 		return nil, err
 	}
 	return r.apply(), nil
@@ -153,7 +150,7 @@ func (r *reload) prepareTokens() error {
 func (r *reload) prepareRoute() error {
 	route, err := r.app.routes.PrepareRoute(r.app.active.Load().route, routing.Configuration{Config: r.config, Clusters: r.next, Tokens: r.tokens}, r.mode)
 	if err != nil {
-		return err
+		return cmp.Or(r.applyGossip(), err)
 	}
 	r.route = route
 	r.prepared.add(func() {}, route.Drop)
@@ -195,7 +192,7 @@ func (r *reload) apply() (refused error) {
 	route, refused := r.route.Activate(a.ctx)
 	old := a.active.Swap(newActive(r.config, route))
 	r.swapListeners(route)
-	if old.route.Versions() != route.Versions() {
+	if old.route != route {
 		a.tasks.Go(old.route.Close)
 	}
 	a.clusters.RefreshChecks()

@@ -59,6 +59,9 @@ func rollBack(ctx context.Context, running *admin.Client, version string, out io
 		return err
 	}
 	fmt.Fprintf(out, "script %s is active again\n", script.Version)
+	if script.OlderData != "" {
+		fmt.Fprintln(out, terminal.Printable(script.OlderData))
+	}
 	if before.Script != nil {
 		fmt.Fprintf(out, "to return to %s: outrider rollback %s\n", before.Script.Version, before.Script.Version)
 	}
@@ -99,7 +102,7 @@ func reloadCommand() *cobra.Command {
 		},
 	}
 	from.registerWithAdmin(cmd)
-	cmd.Flags().BoolVar(&force, "force", false, "apply a change that is held back until script and configuration agree")
+	cmd.Flags().BoolVar(&force, "force", false, "apply a change that is held back")
 	cmd.Flags().IntVar(&pid, "pid", 0, "reload by sending SIGHUP to the sidecar with this process id")
 	cmd.MarkFlagsMutuallyExclusive("force", "pid")
 	return cmd
@@ -115,6 +118,9 @@ func printShadow(out io.Writer, s *admin.ShadowStatus) {
 		return
 	}
 	fmt.Fprintf(out, "shadow %s  version %s  evaluated %d  failed %d\n", s.File, s.Version, s.Asked, s.Failed)
+	if s.Objection != "" {
+		fmt.Fprintf(out, "  a reload would refuse it: %s\n", terminal.Printable(s.Objection))
+	}
 	for _, m := range s.Moves {
 		fmt.Fprintf(out, "  %s -> %s  %d  for example %s\n", m.From, m.To, m.Requests, terminal.Printable(strings.Join(m.Samples, ", ")))
 	}
@@ -152,8 +158,11 @@ func printLastError(out io.Writer, s *admin.ScriptStatus) {
 	}
 }
 
-// printRollout prints what peers say against the active script, and when a staggered one follows.
+// printRollout prints whether the active script is failing, what peers say against it, and when a staggered one follows.
 func printRollout(out io.Writer, s *admin.ScriptStatus) {
+	if s.Failing {
+		fmt.Fprintln(out, "  failing: it stays active until you correct it, or run `outrider rollback`")
+	}
 	for _, text := range []string{s.Doubt, s.Waiting} {
 		if text != "" {
 			fmt.Fprintf(out, "  %s\n", terminal.Printable(text))

@@ -28,7 +28,7 @@ type State string
 const (
 	Active      State = "active"
 	OnProbation State = "on probation"
-	Failing     State = "failing"   // it is due for a rollback, but no version can take its place
+	Failing     State = "failing"   // it keeps failing, and no version takes its place
 	Waiting     State = "waiting"   // for this sidecar's turn
 	HeldBack    State = "held back" // because it has failed at a peer
 	Refused     State = "refused"
@@ -54,9 +54,9 @@ func (v *Versions) Announcement() Announcement {
 	now := r.routing
 	a := Announcement{
 		Files: r.inFiles, State: r.state(), Code: now.active.code, Proven: now.proven(), Failure: r.rolledBack,
-		Settled: now.probation == nil || time.Since(now.since) >= now.probation.rules.Window && !now.probation.hasFailed(),
+		Settled: now.settled(),
 	}
-	if now.failing() && a.State != RolledBack {
+	if now.dueForRollback() && a.State != RolledBack {
 		a.Failure = failureFrom(&ban{Hash: now.active.hash, Code: now.active.code, lack: lackOf(now.active)}, now.active.config)
 	}
 	return a
@@ -81,9 +81,13 @@ func (r *reported) state() State {
 	return Active
 }
 
-// failing reports whether the active version is due for a rollback. Timeouts count only once they are confirmed.
-func (r *routing) failing() bool {
-	return r.active.quarantined.Load() || r.probation != nil && (r.active.irreplaceable.Load() || r.probation.hasFailedForCertain())
+// settled reports whether the active version is past the time for a rollback, and does not fail.
+func (r *routing) settled() bool {
+	calls := r.active.calls
+	if r.failing() || calls.failed() > 0 && calls.failed() == calls.total() {
+		return false
+	}
+	return r.probation == nil || time.Since(r.since) >= r.probation.rules.Window && !r.probation.hasFailed()
 }
 
 // proven reports whether the active version runs successfully. That it is good says too little, because
@@ -96,7 +100,7 @@ func (r *routing) proven() bool {
 // lastRollback returns this sidecar's own rollback of the version in the files, else its latest one that
 // is in force. The caller holds changing.
 func (v *Versions) lastRollback() Failure {
-	own := slices.DeleteFunc(slices.Clone(v.bans), func(b *ban) bool { return b.Peer != "" || b.mayBeOver(v.config) })
+	own := slices.DeleteFunc(slices.Clone(v.bans), func(b *ban) bool { return b.Peer != "" || b.isVoid(v.config) })
 	if len(own) == 0 {
 		return Failure{}
 	}

@@ -36,7 +36,7 @@ func Ask(s cases.Subject, r scripting.Request, m scripting.CallOptions) (*Answer
 	}
 	defer bench.Close()
 	a.Version = bench.Version()
-	a.route(bench, r, m, s.Options.Env)
+	a.route(bench, r, m, record.NewSecrets(s.Options.Env, s.Options.Secrets))
 
 	s.Options.TraceReturns = true
 	placing, err := cases.NewHarness(s)
@@ -50,7 +50,7 @@ func Ask(s cases.Subject, r scripting.Request, m scripting.CallOptions) (*Answer
 }
 
 // route runs the script, and fills in what it has read, returned and printed.
-func (a *Answer) route(bench *cases.Harness, r scripting.Request, m scripting.CallOptions, env map[string]string) {
+func (a *Answer) route(bench *cases.Harness, r scripting.Request, m scripting.CallOptions, secrets record.Secrets) {
 	type report struct {
 		at     time.Time
 		entry  record.Entry
@@ -58,7 +58,7 @@ func (a *Answer) route(bench *cases.Harness, r scripting.Request, m scripting.Ca
 	}
 	var reported atomic.Pointer[report] // a call that was abandoned reports late or never
 	m.OnCall = func(n *scripting.Inputs, d scripting.Decision) {
-		at, masker := time.Now(), record.NewMasker(env)
+		at, masker := time.Now(), secrets.Masker()
 		reported.Store(&report{at, masker.Entry(a.Version, n, d), masker})
 	}
 	began := time.Now()

@@ -12,8 +12,8 @@ import (
 const maxBans = 100
 
 // A ban prevents the files from activating a version that was rolled back, here or at a peer. It lasts
-// until the code changes, an operator reloads the script, or the configuration gains what the version may
-// have failed for. It is part of the files in state_dir.
+// until the code changes or an operator reloads the script. After an automatic rollback it also ends when the
+// cause is gone; see evidence.go. It is part of the files in state_dir.
 type ban struct {
 	Hash string `json:"version"`
 	Why  string `json:"why"`
@@ -21,9 +21,12 @@ type ban struct {
 	Peer string `json:"peer,omitempty"` // at which the version has failed; empty: at this sidecar
 
 	lack
+
+	evidence *evidence // nil unless this is the latest automatic rollback of this process
 }
 
-// A lack describes the configuration with which a version has failed. It is zero after a rollback by hand.
+// A lack describes the configuration with which a version has failed. It is zero after a rollback by hand. It stands
+// in for the evidence where there is none: at peers, and after a restart.
 type lack struct {
 	Clusters []string `json:"missing_clusters,omitempty"` // that its calls have looked for
 	Inputs   string   `json:"inputs,omitempty"`           // see inputsOf
@@ -51,14 +54,25 @@ func banIn(err error) *ban {
 }
 
 func (b *ban) Error() string {
-	what, appears := "was rolled back", ""
+	what, changes, cause := "was rolled back", "code", ""
 	if b.Peer != "" {
 		what = "is held back"
 	}
-	if len(b.Clusters) > 0 {
-		appears = "until the missing cluster appears, "
+	if b.Code == "" {
+		changes = "data"
 	}
-	return fmt.Sprintf("version %s %s (%s): it stays inactive until its code changes, %sor until `outrider reload`", b.Hash, what, b.Why, appears)
+	if len(b.Clusters) > 0 {
+		cause = "until the missing cluster appears, "
+	} else if b.evidence != nil {
+		cause = "until other data or settings fix the requests that failed, "
+	}
+	return fmt.Sprintf("version %s %s (%s): it stays inactive until its %s changes, %sor until `outrider reload`", b.Hash, what, b.Why, changes, cause)
+}
+
+// isVoid reports whether a configuration ends the ban. A declared guard gives way to no other version by itself.
+func (b *ban) isVoid(c *Configuration) bool {
+	isAutomatic := b.Peer == "" && b.Inputs != ""
+	return isAutomatic && c.Settings.isDeclaredGuard() || b.evidence == nil && b.mayBeOver(c)
 }
 
 func (b *ban) applies(to identity) bool {
@@ -74,7 +88,7 @@ type bans []*ban
 // find returns the ban on a version that is in force with a configuration, or nil.
 func (bs bans) find(of identity, c *Configuration) *ban {
 	for _, b := range slices.Backward(bs) {
-		if b.applies(of) && !b.mayBeOver(c) {
+		if b.applies(of) && !b.isVoid(c) {
 			return b
 		}
 	}
@@ -83,12 +97,19 @@ func (bs bans) find(of identity, c *Configuration) *ban {
 
 // add bans the version bad, which is replaced by the version good. If both have the same
 // code, then the data or the tests are at fault, and only they are banned.
-func (bs bans) add(bad, good *retained, cause lack) bans {
-	b := &ban{Hash: bad.hash, Why: bad.why, Code: bad.snapshot.codeHash(), lack: cause}
+func (bs bans) add(bad, good *retained, cause lack, e *evidence) bans {
+	b := &ban{Hash: bad.hash, Why: bad.why, Code: bad.snapshot.codeHash(), lack: cause, evidence: e}
 	if b.Code == good.snapshot.codeHash() {
 		b.Code = ""
 	}
-	return bs.lift(bad.snapshot.identity()).with(b)
+	bs = bs.lift(bad.snapshot.identity())
+	for i, old := range bs {
+		if e != nil && old.evidence != nil { // it holds whole requests
+			bs[i] = new(*old)
+			bs[i].evidence = nil
+		}
+	}
+	return bs.with(b)
 }
 
 // with adds a ban as the latest.

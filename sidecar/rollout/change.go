@@ -1,17 +1,13 @@
 package rollout
 
 import (
-	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/sirupsen/logrus"
-
-	"outrider/scripting"
-	"outrider/sidecar/watch"
 )
 
 // A Mode says who wants a change, and thus what may prevent it.
@@ -21,7 +17,7 @@ type Mode uint8
 const (
 	Automatic Mode = iota // a file has changed, or a signal has arrived
 	Manual                // an operator asks for the files: no stagger, and code that was rolled back gets another chance
-	Forced                // as Manual, and the change is not held back until script and configuration agree
+	Forced                // as Manual, and the change is not held back
 )
 
 // A Candidate is a version that is ready to become active with a configuration.
@@ -30,20 +26,24 @@ type Candidate struct {
 	config   *Configuration
 	mode     Mode
 
-	based    *routing      // what was active when it was built
-	next     *version      // nil if the active version stays as it is
-	took     time.Duration // to build it
-	compared comparison
-	refused  error // see Refused
+	checked // its version is nil if the active one stays as it is
+
+	based   *routing      // what was active when it was built
+	took    time.Duration // to build it
+	refused error         // see Refused
 }
 
 // PrepareWith builds the version in the files with a configuration, and checks them against each other.
-// If that version is refused, the candidate is the active one with this configuration. If that does not
+// If that version is refused, the candidate is the active code with this configuration and the new data. If that does not
 // work either, nothing changes, and Status reports the error. Nor does anything change while the version
 // waits for this sidecar's turn, so that files which were saved together stay together; see IsWaiting.
 func (v *Versions) PrepareWith(config Configuration, mode Mode) (*Candidate, error) {
 	v.changing.Lock()
 	defer v.changing.Unlock()
+	if err := cmp.Or(config.Settings.checkSecrets(), v.CheckGuard(config.Settings, mode)); err != nil {
+		return nil, err
+	}
+	v.updateShadow()
 	c := &Candidate{versions: v, config: &config, mode: mode}
 	if err := c.make(); err != nil {
 		v.report(err)
@@ -101,7 +101,7 @@ func (c *Candidate) make() error {
 	if v.turn != nil {
 		v.turn.awaited = nil
 	}
-	if c.refused = c.accept(v.build(c.config, c.mode)); c.refused == nil {
+	if c.refused = c.takeFiles(); c.refused == nil {
 		c.refused = c.stagger()
 	}
 	if c.refused == nil && c.mode != Automatic && v.inFiles.code == v.firstCode {
@@ -111,56 +111,50 @@ func (c *Candidate) make() error {
 		return c.refused
 	}
 	v.noteRefusal(s, c.refused)
-	c.refused = v.mentionData(c.refused, s)
-	switch {
-	case same(s, active.config.Settings):
-		return nil
-	case v.inFiles.version == active.hash, s.File != active.config.Settings.File:
+	return c.keepCode(active)
+}
+
+// takeFiles makes the version in the files the candidate, or returns why it cannot be.
+func (c *Candidate) takeFiles() error {
+	c.checked = checked{}
+	from, err := c.versions.readFiles(c.config.Settings)
+	if err != nil {
+		return err
+	}
+	return c.take(from)
+}
+
+// keepCode makes the active code the candidate, after the files were refused. It returns an error if the
+// configuration cannot become active that way.
+func (c *Candidate) keepCode(active *version) error {
+	s := c.config.Settings
+	if !same(s, active.config.Settings) && (c.versions.inFiles.version == active.hash || s.File != active.config.Settings.File) {
 		return c.refused // the configuration asks for exactly what was refused
 	}
-	if err := c.accept(v.loadVersion(c.config, active.retained, true)); err != nil {
+	if err := c.checkListeners(); err != nil {
+		return fmt.Errorf("%w\n%w", c.refused, err)
+	}
+	if c.takeNewData(); c.version != nil {
+		return nil
+	}
+	if err := c.take(active.snapshot); err != nil {
 		return fmt.Errorf("%w\nthe active version %s does not work with the new configuration either: %w", c.refused, active.hash, err)
 	}
 	return nil
 }
 
-// mentionData adds to a refusal that new data stays inactive along with refused code. It may be meant for
-// that code only, but it may also revoke a key.
-func (v *Versions) mentionData(refused error, s Settings) error {
-	active := v.routing.Load().active
-	if s.Data == "" || v.inFiles.code == active.snapshot.codeHash() {
-		return refused
-	}
-	if data, err := watch.ReadFile(s.Data, scripting.MaxData); err != nil || bytes.Equal(data, active.snapshot.Data) {
-		return refused
-	}
-	return fmt.Errorf("%w\n%s has changed too, and stays inactive until the script is corrected", refused, filepath.Base(s.Data))
-}
-
-// accept makes a loaded version the candidate, if it passes the comparison with the active one.
-func (c *Candidate) accept(next *version, err error) error {
+// take makes a state of the files the candidate, if it passes the acceptance check.
+func (c *Candidate) take(from snapshot) error {
 	v, active := c.versions, c.based.active
-	if c.next, c.compared = nil, (comparison{}); err != nil {
-		return err
-	}
-	if next.hash == active.hash && same(next.config.Settings, active.config.Settings) {
-		v.retire(next)
+	if from.hash() == active.hash && same(c.config.Settings, active.config.Settings) {
 		return nil
 	}
-	compared := v.compare(next)
-	switch {
-	case compared.missing != nil && c.mode != Forced:
-		err = heldBack(compared.missing)
-	case next.hash != active.hash:
-		c.compared, err = compared, compared.fault(next.name(), c.config.Settings)
-	case compared.mostFail(next.name()) != nil && c.mode != Forced: // only the configuration has changed
-		err = heldBack(compared.mostFail(next.name()))
-	}
+	checked, err := v.check(v.propose(from, c.config, c.mode))
 	if err != nil {
-		v.retire(next)
+		v.retire(checked.version)
 		return err
 	}
-	c.next = next
+	c.checked = checked
 	return nil
 }
 
@@ -168,7 +162,7 @@ func (c *Candidate) accept(next *version, err error) error {
 func (c *Candidate) Refused() error { return c.refused }
 
 // Drop discards the candidate.
-func (c *Candidate) Drop() { c.versions.retire(c.next) }
+func (c *Candidate) Drop() { c.versions.retire(c.version) }
 
 // Activate makes the candidate the active version. If another one has become active since it was
 // built, it is built again, and the configuration applies even if that fails.
@@ -184,41 +178,43 @@ func (c *Candidate) Activate() {
 	if !IsWaiting(c.refused) {
 		v.turn = nil
 	}
-	v.shadow.want(c.config)
+	defer v.updateShadow()
 	v.keepDecisions(c.config.Settings.Record)
 	if c.refused != nil && !IsWaiting(c.refused) {
-		v.log.WithField("script", active.name()).Errorf("script refused, keeping %s: %v", active.hash, c.refused)
+		v.log.WithField("script", active.name()).Errorf("script refused, keeping %s: %v", cmp.Or(c.version, active).hash, c.refused)
 	}
 	switch {
-	case c.next == nil:
+	case c.version == nil:
 		v.report(c.refused)
 		return
-	case c.next.hash == active.hash:
-		v.renew(c.next)
+	case c.version.hash == active.hash:
+		v.renew(c.version)
 		v.report(c.refused)
 	default:
-		v.wasRolledBack, v.refusal = false, nil
-		v.install(c.next)
-		v.report(nil)
+		if v.wasRolledBack = false; c.refused == nil {
+			v.refusal = nil
+		}
+		v.install(c.version)
+		v.report(c.refused)
 		v.saveState()
 	}
-	v.log.WithFields(logrus.Fields{"script": c.next.name(), "version": c.next.hash}).
-		Infof("script %s active in %d ms%s", c.next.hash, c.took.Milliseconds(), c.details())
+	v.log.WithFields(logrus.Fields{"script": c.version.name(), "version": c.version.hash}).
+		Infof("script %s active in %d ms%s", c.version.hash, c.took.Milliseconds(), c.details())
 }
 
 func (c *Candidate) makeAgain() {
 	v := c.versions
-	v.retire(c.next)
+	v.retire(c.version)
 	if err := c.make(); err != nil {
 		next, loadErr := v.loadRetained(c.config, c.based.active.retained)
-		c.next, c.refused = next, errors.Join(err, loadErr)
+		c.version, c.refused = next, errors.Join(err, loadErr)
 	}
 }
 
 // details returns the rest of the log line, in parentheses.
 func (c *Candidate) details() string {
 	var all []string
-	if n := c.next.tests; n == 1 {
+	if n := c.tests; n == 1 {
 		all = append(all, "1 test")
 	} else if n > 1 {
 		all = append(all, fmt.Sprintf("%d tests", n))

@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -51,7 +52,7 @@ func (v *Versions) compare(next *version) comparison {
 		}
 		if missing != "" && active.serves(e, missing) {
 			c.noteMissing(next, e, missing)
-		} else if len(replayed.Unknown) == 0 && failsClient(replayed.Decision) {
+		} else if failsForCertain(&replayed) {
 			c.noteFailure(reference, e, replayed.Decision)
 		}
 	}
@@ -105,13 +106,16 @@ func (c *comparison) noteFailure(good *version, e *record.Entry, d record.Decisi
 	c.example = cmp.Or(c.example, failureOf(d))
 }
 
-// fault returns why a version with this result is refused, or nil.
-func (c *comparison) fault(name string, s Settings) error {
-	if err := c.mostFail(name); err != nil {
-		return err
+// objection returns why a version with this result is held back, or nil.
+func (c *comparison) objection(next, active *version) error {
+	if c.missing != nil {
+		return &hold{c.missing, untilFilesAgree}
 	}
-	if c.Share() > s.MaxMoved {
-		return fmt.Errorf("%s: %s; script.max_moved is %g%%", name, c.String(), 100*s.MaxMoved)
+	if err := c.mostFail(next.name()); err != nil {
+		return &hold{why: err}
+	}
+	if most := next.config.Settings.MaxMoved; next.hash != active.hash && c.Share() > most {
+		return &hold{why: fmt.Errorf("%s: %s; script.max_moved is %g%%", next.name(), c.String(), 100*most)}
 	}
 	return nil
 }
@@ -130,6 +134,12 @@ func (c *comparison) mostFail(name string) error {
 		return fmt.Errorf("%s: %d of the last %d requests would fail, for example: %s", name, c.failing, c.Compared, c.example)
 	}
 	return nil
+}
+
+// failsForCertain reports whether a request fails although the record may lack some of its parts. A guard
+// that needs a missing variable serves no client, whatever the client has sent.
+func failsForCertain(r *record.Replay) bool {
+	return len(r.Unknown) == 0 && failsClient(r.Decision) || errors.Is(r.Err, scripting.ErrMissingVariable)
 }
 
 // failsClient reports whether a request with this decision fails for a reason that lies in

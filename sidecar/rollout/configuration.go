@@ -1,8 +1,11 @@
 package rollout
 
 import (
+	"fmt"
 	"path/filepath"
 	"reflect"
+	"slices"
+	"strings"
 
 	"outrider/scripting"
 	"outrider/scripting/record"
@@ -12,6 +15,10 @@ import (
 // keeps it for its lifetime, so that a reload takes nothing away from a request that is being decided.
 type Configuration struct {
 	Settings Settings
+
+	// Listeners describe the listeners whose requests the script decides, each by a text that changes with its
+	// name or address.
+	Listeners []string
 
 	// These are as in scripting.Options. Only Clusters is required.
 	Clusters      scripting.Clusters
@@ -24,17 +31,34 @@ func (c *Configuration) scripting(from *snapshot, o *Options) scripting.Options 
 	options := c.Settings.scripting(from)
 	options.Log, options.BeforeLongWork, options.VerifyToken = o.Log, o.BeforeLongWork, o.VerifyToken
 	options.Clusters, options.TokenVerifier, options.Ask = c.Clusters, c.TokenVerifier, c.ask
-	options.Mask = record.Mask(c.Settings.Env)
+	options.Mask = c.Settings.secrets().Mask()
 	return options
 }
 
 // scripting returns the settings for package scripting.
 func (s Settings) scripting(from *snapshot) scripting.Options {
+	if from.hash() == NoScript {
+		s.Guard = nil
+	}
 	return scripting.Options{
+		Guard: s.Guard, Secrets: s.Secrets,
 		Timeout: s.Timeout, OnError: s.OnError, OnErrorImplied: s.OnErrorImplied, DefaultCluster: s.DefaultCluster,
 		Version: from.hash(), Data: from.Data, DataName: filepath.Base(s.Data), Env: s.Env, ListedEnv: s.ListedEnv, Backtracking: s.Backtracking, Tokens: s.Tokens,
 	}
 }
+
+func (s Settings) secrets() record.Secrets { return record.NewSecrets(s.Env, s.Secrets) }
+
+// checkSecrets returns an error that names the secrets without a value.
+func (s Settings) checkSecrets() error {
+	unset := slices.DeleteFunc(slices.Clone(s.Secrets), func(name string) bool { return s.Env[name] != "" })
+	if len(unset) == 0 {
+		return nil
+	}
+	return fmt.Errorf("script.secrets: no value for %s; start the sidecar with each secret set in its environment, and not empty", strings.Join(unset, ", "))
+}
+
+func (s Settings) isDeclaredGuard() bool { return s.Guard != nil && *s.Guard }
 
 // same reports whether a version behaves the same with both settings. The shadow script, the
 // stagger and the number of recorded decisions do not matter for that.

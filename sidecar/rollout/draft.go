@@ -50,36 +50,19 @@ type Verdict struct {
 
 // Try checks a text in the same way as Prepare checks the files. It changes nothing.
 func (v *Versions) Try(text []byte) Verdict {
+	verdict, heard := Verdict{Active: v.routing.Load().active.hash}, new(logCapture)
 	v.changing.Lock()
-	config, settings, bans := v.config, v.config.Settings, v.bans
+	p := v.propose(snapshot{}, v.config, Automatic)
 	v.changing.Unlock()
-	verdict := Verdict{Active: v.routing.Load().active.hash}
-	from, _, err := read(settings, text)
-	if err != nil {
-		verdict.Fault = err
+	if p.from, _, verdict.Fault = read(p.config.Settings, text); verdict.Fault != nil {
 		return verdict
 	}
-	heard := new(logCapture)
-	options := settings.scripting(&from)
-	options.Log, options.Workers, options.Patient = heard.logger(), 1, true
-	draft, err := newVersion(config, newRetained(from), options)
-	if err != nil {
-		verdict.Fault = err
-		return verdict
-	}
-	defer draft.script.Close()
-	verdict.Version, verdict.Warnings = from.hash(), heard.all()
-	compared := v.compare(draft)
-	verdict.Moves, verdict.Failures = compared.Moves, compared.failures
-	verdict.Tests, verdict.Fault = v.test(settings, &from)
-	if banned := bans.find(from.identity(), config); banned != nil && verdict.Fault == nil {
-		verdict.Fault = banned
-	}
-	if verdict.Fault == nil && compared.missing != nil {
-		verdict.Fault = compared.missing
-	}
-	if verdict.Fault == nil && verdict.Version != verdict.Active {
-		verdict.Fault = compared.fault(from.Name, settings)
+	p.trial = heard.logger()
+	c, err := v.check(p)
+	if verdict.Fault = withoutRemedy(err); c.version != nil {
+		c.version.script.Close()
+		verdict.Version, verdict.Warnings, verdict.Tests = c.version.hash, heard.all(), c.tests
+		verdict.Moves, verdict.Failures = c.compared.Moves, c.compared.failures
 	}
 	return verdict
 }

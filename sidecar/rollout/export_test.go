@@ -29,7 +29,7 @@ func (v *Versions) RewriteBannedCode(old, text string) {
 	bad := v.history.last(func(r *retained) bool { return r.standing == rolledBack })
 	before, after, _ := strings.Cut(string(bad.snapshot.Code), old)
 	bad.snapshot.Code = []byte(before + text + after)
-	v.bans = bans{}.add(bad, v.history.active(), lack{})
+	v.bans = bans{}.add(bad, v.history.active(), lack{}, nil)
 	v.saveState()
 }
 

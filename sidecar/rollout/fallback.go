@@ -17,6 +17,9 @@ type fallback struct {
 // loadFallbacks loads the fallbacks of the history's active version. The caller holds changing, and uses
 // or discards them. A version in use is taken as it is if its configuration fits.
 func (v *Versions) loadFallbacks(fits func(*Configuration) bool) (all []fallback) {
+	if v.config.Settings.isDeclaredGuard() {
+		return nil
+	}
 	window := v.config.Settings.Probation.Window
 	for _, r := range v.history.fallbacks(time.Now(), window) {
 		if s := v.standIn(r, fits); s != nil {
@@ -29,7 +32,7 @@ func (v *Versions) loadFallbacks(fits func(*Configuration) bool) (all []fallback
 // loadRestorable loads the version that history.restorable returns; nil if there is none. The caller
 // holds changing, and uses or discards it.
 func (v *Versions) loadRestorable(proven *retained) *version {
-	if r := v.history.restorable(time.Now(), v.config.Settings.Probation.Window, proven); r != nil {
+	if r := v.history.restorable(time.Now(), v.config.Settings.Probation.Window, proven); r != nil && !v.config.Settings.isDeclaredGuard() {
 		return v.standIn(r, v.isCurrent)
 	}
 	return nil

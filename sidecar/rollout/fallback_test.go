@@ -300,10 +300,8 @@ func TestFrequentSavesOfDataDoNotHideFaultyCode(t *testing.T) {
 		s.serve(i, []string{"/", "/some/thing"}[i%2])
 	}
 	s.Judge()
-	s.expectVersions(good)
-
-	write("10")
-	if err := s.Update(rollout.Automatic); err == nil || !strings.Contains(err.Error(), "data.json has changed too, and stays inactive") {
-		t.Errorf("new data for code that was rolled back: %v", err)
+	s.expectVersions(s.Status().Version, good)
+	if d := s.serve(1, "/some/thing"); d.Covered != nil || d.Outcome.Failed() {
+		t.Errorf("the faulty code is still active: %+v", d)
 	}
 }

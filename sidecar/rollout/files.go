@@ -53,9 +53,21 @@ func (f *Files) read(s Settings) (from snapshot, err error) {
 	return from, err
 }
 
+// readFiles returns the content of the files, and notes which version that is. The caller holds changing.
+func (v *Versions) readFiles(s Settings) (snapshot, error) {
+	from, err := v.files.read(s)
+	if v.inFiles = from.identity(); err != nil {
+		v.inFiles = identity{}
+	}
+	return from, err
+}
+
 // read returns the content of the files and their names, these also after an error. text takes the
 // place of the script's own file, unless it is nil.
 func read(s Settings, text []byte) (from snapshot, files []string, err error) {
+	if s.File == "" {
+		return noScript(), nil, nil
+	}
 	b, err := bundle.Build(s.File, bundle.Options{Imports: s.Imports, Text: text})
 	files = append(b.Files, s.files()...)
 	if err != nil {

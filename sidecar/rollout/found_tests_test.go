@@ -80,3 +80,26 @@ func TestTestsForAnotherRunnerDoNotRefuseAChange(t *testing.T) {
 	s.awaitDecision("one")
 	s.await("the log names the file", func() bool { return s.log.count(`route.test.js imports "node:test"`) > 0 })
 }
+
+func TestConfigurationIsHeldBackOnlyByATestThatPassesWithoutIt(t *testing.T) {
+	t.Parallel()
+	tests, option := besides(t)
+	must(t, replaceFile(tests, []byte("- { request: GET /, expect: two }\n- { request: GET /outdated, expect: one }\n")))
+	var with setup
+	s := open(t, "function route() { return null; }", option, func(set *setup) {
+		set.settings.DefaultCluster = "two"
+		with = *set
+	})
+	change := func(mode rollout.Mode) error {
+		candidate, err := s.PrepareWith(rollout.Configuration{Settings: with.settings, Clusters: oneAndTwo{}}, mode)
+		if err == nil {
+			candidate.Activate()
+		}
+		return err
+	}
+	with.settings.Timeout *= 2
+	must(t, change(rollout.Automatic))
+	with.settings.DefaultCluster = "one"
+	expectError(t, change(rollout.Manual), "expected two, got one")
+	must(t, change(rollout.Forced))
+}

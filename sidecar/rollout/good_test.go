@@ -222,7 +222,7 @@ func TestTheStatusCountsCallsAndFailuresOfEachVersion(t *testing.T) {
 	}
 }
 
-// Neither new data nor other settings nor a restart activate code that was rolled back.
+// Neither new data nor other settings nor a restart activate code that was rolled back by hand.
 func TestOnlyNewCodeOrAnOperatorLiftsABan(t *testing.T) {
 	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data.json")
@@ -234,14 +234,14 @@ func TestOnlyNewCodeOrAnOperatorLiftsABan(t *testing.T) {
 		set.settings.Data = data
 		with = *set
 	}).watched()
-	good := s.Status().Version
 	const code = "function route(req, ctx) { return ctx.data.to; }"
 	s.write(code)
 	s.awaitDecision("two")
 	must(t, s.Rollback(""))
 
 	write(`{ "to": "two", "more": 1 }`)
-	s.await("the new data is refused", func() bool { return s.log.count("script refused, keeping "+good) == 1 })
+	s.await("the code is refused", func() bool { return s.log.count("script refused, keeping ") == 1 })
+	good := s.Status().Version // the old code with the new data
 	settings := with.settings
 	settings.Timeout *= 2
 	candidate, err := s.Prepare(settings)

@@ -51,7 +51,7 @@ func (get) Listener() string    { return "main" }
 func (get) TLS() *scripting.TLS { return nil }
 
 func (g get) Header(name string) (string, bool) { return g.cookie, name == "cookie" && g.cookie != "" }
-func (get) HeaderNames() []string               { return nil }
+func (get) HeaderNames() []string               { return []string{"cookie"} }
 
 // site is a script in a directory with its versions.
 type site struct {

@@ -13,6 +13,7 @@ func (v *Versions) install(next *version) {
 	if known := v.history.reverted(next.hash); known != nil && known != next.retained {
 		next.retained = known
 	}
+	to.uncovered = newUncovered(next, to.since)
 	first := len(v.history) == 0
 	next.guard = next.isGuard()
 	v.history = v.history.activate(next.retained, to.since, rules.Window)

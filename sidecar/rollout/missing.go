@@ -72,10 +72,12 @@ func (s *version) newlyNamed(before []scripting.Missing) error {
 }
 
 // HoldBack returns an error if the first version names something that its configuration lacks, unless the
-// mode is Forced. It is for a script that a reload adds; at a start, that is only a warning.
+// mode is Forced.
+//
+// Deprecated: Start with settings that have no File, and add the script with PrepareWith, which makes all checks.
 func (v *Versions) HoldBack(mode Mode) error {
 	if missing := v.routing.Load().active.newlyNamed(nil); missing != nil && mode != Forced {
-		return heldBack(missing)
+		return &hold{missing, untilFilesAgree}
 	}
 	v.vouchedFor.Store(mode != Automatic)
 	return nil
@@ -83,9 +85,4 @@ func (v *Versions) HoldBack(mode Mode) error {
 
 func (s *version) describeMissing(name string) string {
 	return fmt.Sprintf("%q, which is not a cluster%s", s.mask(name), spelling.DidYouMean(name, s.config.Clusters.Names()))
-}
-
-// heldBack explains that a change waits for the other file.
-func heldBack(why error) error {
-	return fmt.Errorf("%w (the change is held back until script and configuration agree; `outrider reload --force` applies it as it is)", why)
 }

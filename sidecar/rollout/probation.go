@@ -3,6 +3,7 @@ package rollout
 import (
 	"fmt"
 	"hash/maphash"
+	"slices"
 	"sync"
 	"time"
 
@@ -37,10 +38,11 @@ type probation struct {
 type tally struct {
 	since         time.Time
 	calls         int
-	decidedBy     *retained    // the fallback that has last decided; nil if none has
-	errors        int          // failed calls, except those on which the fallbacks failed too
-	timeouts      int          // included in errors
-	lateRequest   *requestCopy // on which a call timed out
+	decidedBy     *retained     // the fallback that has last decided; nil if none has
+	errors        int           // failed calls, except those on which the fallbacks failed too
+	timeouts      int           // included in errors
+	lateRequest   *requestCopy  // on which a call timed out
+	thrown        []requestCopy // see evidence; appending copies it, since tallies may share it
 	example       error
 	clients       upToTwo // of all calls
 	failedClients upToTwo // clients with failed calls
@@ -131,6 +133,25 @@ func (t *probation) keepTimedOut(r *requestCopy) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.lateRequest = r
+}
+
+// keepThrownOn keeps a request as evidence, unless there are enough.
+func (t *probation) keepThrownOn(r scripting.Request) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.thrown) < maxEvidence {
+		t.thrown = append(slices.Clip(t.thrown), copyRequest(r))
+	}
+}
+
+// thrownOn returns the requests that were kept as evidence. t may be nil.
+func (t *probation) thrownOn() []requestCopy {
+	if t == nil {
+		return nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.thrown
 }
 
 // timedOut returns a request on which a call timed out; nil if the version must be rolled back

@@ -45,6 +45,9 @@ func (v *Versions) unlessRefused(first *version) (start *version, fault error) {
 func fingerprint(version string, s Settings) string {
 	settings := fmt.Sprintln(s.File, s.Imports, s.Backtracking, s.Data, s.Env, s.Tokens, s.Tests, s.Clusters, s.Timeout,
 		s.OnError, s.OnErrorImplied, s.DefaultCluster, s.Probation, s.Shadow, s.Record, s.MaxMoved)
+	if s.Guard != nil {
+		settings += fmt.Sprintln(*s.Guard, s.Secrets)
+	}
 	parts := [][]byte{fmt.Appendf(nil, "%s{%s}", version, strings.TrimSuffix(settings, "\n"))}
 	for _, file := range cases.FindTests(s.File) {
 		text, _ := watch.ReadFile(file, cases.MaxTable) // one that cannot be read counts as empty

@@ -2,17 +2,13 @@ package rollout
 
 import (
 	"net/http"
-	"strings"
 
 	"outrider/scripting"
 )
 
 // requestCopy is a copy of a request that may outlive it.
 type requestCopy struct {
-	method, path, query, host, scheme, ip, id, listener, peer string
-	tls                                                       *scripting.TLS
-	origin                                                    scripting.Origin
-	names, values                                             []string
+	scripting.RequestCopy
 
 	body     []byte               // nil unless a version has read all of it; never modified
 	most     int64                // largest body
@@ -26,14 +22,7 @@ type requestCopy struct {
 type Informed interface{ Answered() []scripting.Answered }
 
 func copyRequest(r scripting.Request) requestCopy {
-	c := requestCopy{
-		method: r.Method(), path: r.Path(), query: r.RawQuery(), host: r.Host(), scheme: r.Scheme(),
-		ip: r.IP(), id: r.ID(), listener: r.Listener(), peer: scripting.PeerOf(r), tls: r.TLS(), names: r.HeaderNames(), origin: scripting.OriginOf(r),
-	}
-	for _, name := range c.names {
-		value, _ := r.Header(name)
-		c.values = append(c.values, value)
-	}
+	c := requestCopy{RequestCopy: scripting.CopyRequest(r)}
 	if from, ok := r.(interface{ EarlyBody() []byte }); ok {
 		c.body = from.EarlyBody()
 	}
@@ -123,28 +112,3 @@ func (c *requestCopy) fetch(input func(scripting.Request) *scripting.Respond) (r
 	c.incomplete = true
 	return &scripting.Respond{Status: http.StatusServiceUnavailable}
 }
-
-func (c *requestCopy) Method() string   { return c.method }
-func (c *requestCopy) Path() string     { return c.path }
-func (c *requestCopy) RawQuery() string { return c.query }
-func (c *requestCopy) Host() string     { return c.host }
-func (c *requestCopy) Scheme() string   { return c.scheme }
-func (c *requestCopy) IP() string       { return c.ip }
-func (c *requestCopy) ID() string       { return c.id }
-func (c *requestCopy) Listener() string { return c.listener }
-func (c *requestCopy) Peer() string     { return c.peer }
-
-func (c *requestCopy) TLS() *scripting.TLS { return c.tls }
-
-func (c *requestCopy) Origin() scripting.Origin { return c.origin }
-
-func (c *requestCopy) Header(name string) (string, bool) {
-	for i, n := range c.names {
-		if strings.EqualFold(n, name) {
-			return c.values[i], true
-		}
-	}
-	return "", false
-}
-
-func (c *requestCopy) HeaderNames() []string { return c.names }

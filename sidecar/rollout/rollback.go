@@ -41,10 +41,11 @@ func (v *Versions) judge() {
 	case now.probation.hasFailed() && v.rollBackAutomatically(now.confirmsFailure, now.probation.reason()):
 	case now.probation.isOver(time.Now()):
 		now.active.standing = trusted
-		v.use(&routing{active: now.active, since: now.since})
+		v.use(&routing{active: now.active, since: now.since, uncovered: now.uncovered})
 		v.report(v.fault)
 		v.saveState()
 	}
+	v.reviewFailures()
 	v.saveProgress()
 }
 
@@ -70,7 +71,7 @@ func (v *Versions) rollBackAutomatically(confirm func() bool, why error) bool {
 			Errorf("script %s is failing (%v), but %s cannot be restored: %v", active.hash, why, earlier.hash, unfit)
 		return false
 	}
-	v.rollBack(earlier, why, lackOf(active))
+	v.rollBack(earlier, why, lackOf(active), v.routing.Load().evidence())
 	return true
 }
 
@@ -128,16 +129,16 @@ func (v *Versions) Rollback(name string) error {
 	if err != nil {
 		return fmt.Errorf("version %s no longer loads: %w", to.hash, err)
 	}
+	defer v.discard(next)
 	if name == "" {
 		if unfit := new(v.compare(next)).againstRollback(); unfit != nil {
-			v.retire(next)
 			return fmt.Errorf("version %s does not work with the current configuration: %w (restore the earlier configuration first, or insist with `outrider rollback %[1]s`)", to.hash, unfit)
 		}
 	}
 	if to.standing == rolledBack {
 		v.undoRollback(next)
 	} else {
-		v.rollBack(next, errByHand, lack{})
+		v.rollBack(next, errByHand, lack{}, nil)
 	}
 	return nil
 }
@@ -162,43 +163,53 @@ func (v *Versions) rollbackTarget(name string) (*retained, error) {
 }
 
 // rollBack replaces the active version by an earlier one, and bans its code.
-func (v *Versions) rollBack(next *version, why error, cause lack) {
+func (v *Versions) rollBack(earlier *version, why error, cause lack, e *evidence) {
 	bad := v.routing.Load().active
-	bad.standing, bad.why = rolledBack, why.Error()
+	next, olderData := v.withCurrentData(earlier)
+	for _, r := range v.history { // the same code with older data must not be a fallback either
+		if r == bad.retained || r.code == bad.code && bad.code != next.code {
+			r.standing, r.why = rolledBack, why.Error()
+		}
+	}
 	v.install(next)
-	v.bans = v.bans.add(bad.retained, next.retained, cause)
+	v.bans = v.bans.add(bad.retained, next.retained, cause, e)
 	v.rollbacks.Add(1)
 	v.wasRolledBack = true
-	v.reportRollback()
+	v.reportRollback(olderData)
 	v.saveState()
 	v.log.WithFields(logrus.Fields{"script": bad.name(), "version": next.hash, "undo": "outrider rollback " + bad.hash}).
 		Errorf("script %s rolled back, %s is active again: %v", bad.hash, next.hash, why)
 }
 
 // undoRollback activates a version that was rolled back. It is on probation again.
-func (v *Versions) undoRollback(next *version) {
+func (v *Versions) undoRollback(earlier *version) {
 	old := v.routing.Load().active
-	next.standing, next.why = unproven, ""
+	earlier.standing, earlier.why = unproven, ""
+	next, olderData := v.withCurrentData(earlier)
 	v.install(next)
 	v.wasRolledBack = true
 	if v.inFiles.code == next.snapshot.codeHash() {
 		v.files.seen = watch.Digest{} // the files may have newer data for this code
 	}
-	v.reportRollback()
+	v.reportRollback(olderData)
 	v.saveState()
 	v.log.WithFields(logrus.Fields{"script": next.name(), "version": next.hash, "undo": "outrider rollback " + old.hash}).
 		Warnf("script %s is active again: its rollback was undone manually", next.hash)
 }
 
 // reportRollback updates Status after another version than the one in the files was
-// activated.
-func (v *Versions) reportRollback() {
+// activated. olderData is what withCurrentData has returned.
+func (v *Versions) reportRollback(olderData error) {
 	fault := v.fault
 	if v.inFiles.version == v.routing.Load().active.hash {
 		fault = nil
 	}
 	if banned := v.bans.find(v.inFiles, v.config); banned != nil {
 		fault = banned
+	}
+	if olderData != nil {
+		v.log.WithField("script", v.routing.Load().active.name()).Warn(olderData.Error())
+		fault = errors.Join(fault, olderData)
 	}
 	v.report(fault)
 }

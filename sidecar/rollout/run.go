@@ -14,6 +14,9 @@ import (
 func (v *Versions) Supervise(ctx context.Context) {
 	var beside sync.WaitGroup
 	defer beside.Wait()
+	v.changing.Lock()
+	v.updateShadow()
+	v.changing.Unlock()
 	beside.Go(func() { v.shadow.run(ctx) })
 	beside.Go(func() { v.checkFoundTests(ctx) })
 	tick := time.NewTimer(alarm.Next(time.Second))
@@ -32,12 +35,12 @@ func (v *Versions) Supervise(ctx context.Context) {
 	}
 }
 
-// Look is a [watch.Source] for the files of the last build. They also count as changed when they have
-// waited long enough for this sidecar's turn.
+// Look is a [watch.Source] for the files of the last build, and those of the shadow script. They also count as
+// changed when they have waited long enough for this sidecar's turn.
 func (v *Versions) Look() (watch.Snapshot, []string) {
 	v.changing.Lock()
 	defer v.changing.Unlock()
-	now, files := v.files.Look()
+	now, files := watch.Join(v.files.Look, v.shadow.files.Look)
 	now.Changed = now.Changed || v.waitIsOver()
 	return now, files
 }

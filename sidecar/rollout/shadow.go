@@ -13,8 +13,6 @@ import (
 
 	"outrider/scripting"
 	"outrider/scripting/record"
-	"outrider/sidecar/internal/alarm"
-	"outrider/sidecar/watch"
 )
 
 // Shadowing selects the shadow script. Its fields are those of script.shadow.
@@ -33,27 +31,22 @@ const (
 // the active ones. It never routes a request. A request only pays for copying its head into a
 // queue, which drops when it is full; a separate goroutine runs the script.
 type shadow struct {
-	log     logrus.FieldLogger
-	options Options
-	on      atomic.Pointer[shadowScript] // nil for none
-	queue   chan shadowJob
-	queued  atomic.Int64 // bytes of the bodies in queue
-	counts  ShadowCounts
+	log    logrus.FieldLogger
+	on     atomic.Pointer[version] // nil for none
+	queue  chan shadowJob
+	queued atomic.Int64 // bytes of the bodies in queue
+	counts ShadowCounts
 
-	mu     sync.Mutex // guards the fields below
-	wanted *Configuration
-	state  ShadowStatus
+	// guarded by Versions.changing
+	settings Settings // with which the files were last read
+	files    Files
+
+	mu    sync.Mutex // guards state, and changes of on
+	state ShadowStatus
 }
 
 // ShadowCounts count the sampled requests since the start.
 type ShadowCounts struct{ Same, Moved, Failed, Dropped atomic.Uint64 }
-
-// shadowScript is a loaded shadow script.
-type shadowScript struct {
-	script *scripting.Script
-	sample float64
-	mask   func(string) string
-}
 
 // A shadowJob is a sampled request with the decision that was used.
 type shadowJob struct {
@@ -68,23 +61,18 @@ type ShadowStatus struct {
 	Fault   error  // why not
 	Moves   record.Moves
 	Failed  int // requests on which the shadow script failed
+
+	Objection error // why it would have been refused as the script, when it was loaded; nil if it would not
 }
 
-func newShadow(o Options) *shadow {
-	return &shadow{log: o.Log, options: o, queue: make(chan shadowJob, shadowQueue)}
-}
-
-// want sets the configuration; run applies it.
-func (s *shadow) want(c *Configuration) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.wanted = c
+func newShadow(log logrus.FieldLogger) *shadow {
+	return &shadow{log: log, queue: make(chan shadowJob, shadowQueue)}
 }
 
 // offer queues a request for the shadow script if it is part of the sample.
 func (s *shadow) offer(r scripting.Request, d *scripting.Decision) {
 	on := s.on.Load()
-	if on == nil || d.Outcome == scripting.Timeout || rand.Float64() >= on.sample || !claim(r) {
+	if on == nil || d.Outcome == scripting.Timeout || rand.Float64() >= on.config.Settings.Shadow.Sample || !claim(r) {
 		return
 	}
 	if len(s.queue) == cap(s.queue) { // avoids a useless copy
@@ -113,25 +101,22 @@ func (s *shadow) drop(bodySize int64) {
 	s.counts.Dropped.Add(1)
 }
 
-// run processes the queue and reloads the changed script until ctx is done.
+// run processes the queue, and logs the results when they have changed, until ctx is done.
 func (s *shadow) run(ctx context.Context) {
-	defer s.replace(nil, ShadowStatus{})
-	look := time.NewTimer(alarm.Next(time.Second))
-	defer look.Stop()
 	tell := time.NewTicker(shadowLogInterval)
 	defer tell.Stop()
-	w := shadowFiles{shadow: s}
-	w.look()
+	var told ShadowStatus
 	for {
 		select {
 		case one := <-s.queue:
 			s.ask(one)
 			s.queued.Add(-int64(len(one.request.body)))
-		case <-look.C:
-			w.look()
-			look.Reset(alarm.Next(time.Second))
 		case <-tell.C:
-			w.log()
+			now := s.status()
+			if n := now.Moves.Moved + now.Failed; n > 0 && (now.Version != told.Version || n != told.Moves.Moved+told.Failed) {
+				s.log.Infof("shadow script, version %s: %s%s", now.Version, now.Moves.String(), failures(now.Failed))
+			}
+			told = now
 		case <-ctx.Done():
 			return
 		}
@@ -151,7 +136,11 @@ func (s *shadow) ask(one shadowJob) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	moved := s.state.Moves.Add(one.decided, record.DecisionOf(d), one.request.method+" "+on.mask(one.request.path))
+	if s.on.Load() != on {
+		s.counts.Dropped.Add(1)
+		return
+	}
+	moved := s.state.Moves.Add(one.decided, record.DecisionOf(d), one.request.Method()+" "+on.mask(one.request.Path()))
 	switch {
 	case d.Outcome.Failed():
 		s.state.Failed++
@@ -163,15 +152,12 @@ func (s *shadow) ask(one shadowJob) {
 	}
 }
 
-// replace replaces the shadow script and closes the old one.
-func (s *shadow) replace(next *shadowScript, state ShadowStatus) {
-	old := s.on.Swap(next)
+// replace replaces the shadow script, and returns the old one. Both may be nil.
+func (s *shadow) replace(next *version, state ShadowStatus) (old *version) {
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.state = state
-	s.mu.Unlock()
-	if old != nil {
-		old.script.Close()
-	}
+	return s.on.Swap(next)
 }
 
 func (s *shadow) status() ShadowStatus {
@@ -182,71 +168,32 @@ func (s *shadow) status() ShadowStatus {
 	return state
 }
 
-// shadowFiles tracks the files of the shadow script.
-type shadowFiles struct {
-	shadow *shadow
-	active Settings
-	files  Files
-
-	next   time.Time // of the next check, unless the settings change
-	logged int       // number of moves and failures last logged
-}
-
-// look loads the shadow script if its files or the settings have changed.
-func (w *shadowFiles) look() {
-	s := w.shadow
-	s.mu.Lock()
-	config := *s.wanted
-	s.mu.Unlock()
-	wanted := &config.Settings
+// updateShadow loads the shadow script if its files or the settings have changed. The caller holds changing.
+func (v *Versions) updateShadow() {
+	s, wanted := v.shadow, v.config.Settings
 	wanted.File, wanted.Tests = wanted.Shadow.File, []string{}
-	isSame := reflect.DeepEqual(*wanted, w.active)
-	if isSame && time.Now().Before(w.next) {
+	if now, _ := s.files.Look(); !now.Changed && reflect.DeepEqual(wanted, s.settings) {
 		return
 	}
-	w.next = time.Now().Add(watch.PollInterval(len(w.files.names)) - time.Second)
-	if now, _ := w.files.Look(); isSame && !now.Changed {
+	if s.settings = wanted; wanted.File == "" {
+		s.files = Files{}
+		v.retire(s.replace(nil, ShadowStatus{}))
 		return
 	}
-	w.active, w.logged = *wanted, 0
-	if wanted.File == "" {
-		w.files = Files{}
-		s.replace(nil, ShadowStatus{})
-		return
-	}
-	s.options.beforeLongWork()
-	from, err := w.files.read(*wanted)
-	state := ShadowStatus{File: wanted.File, Fault: err}
-	var next *shadowScript
+	v.options.beforeLongWork()
+	var c checked
+	from, err := s.files.read(wanted)
 	if err == nil {
-		next, state.Fault = s.load(&config, from)
+		c, err = v.check(proposal{from: from, config: v.config, trial: s.log.WithField("shadow", true)})
 	}
-	if state.Fault != nil {
-		s.log.Errorf("shadow script refused, shadowing is off: %v", state.Fault)
+	state := ShadowStatus{File: wanted.File, Fault: err}
+	if c.version == nil {
+		s.log.Errorf("shadow script refused, shadowing is off: %v", err)
 	} else {
-		state.Version = from.hash()
-		s.log.Infof("shadow script %s, version %s, runs on %g%% of the requests", from.Name, state.Version, 100*next.sample)
+		state.Version, state.Fault, state.Objection = c.version.hash, nil, withoutRemedy(err)
+		s.log.Infof("shadow script %s, version %s, runs on %g%% of the requests", from.Name, state.Version, 100*wanted.Shadow.Sample)
 	}
-	s.replace(next, state)
-}
-
-func (s *shadow) load(c *Configuration, from snapshot) (*shadowScript, error) {
-	options := c.scripting(&from, &s.options)
-	options.Log, options.Workers = s.log.WithField("shadow", true), 1
-	script, err := scripting.Load(from.source(), options)
-	if err != nil {
-		return nil, err
-	}
-	return &shadowScript{script, c.Settings.Shadow.Sample, record.MaskText(c.Settings.Env)}, nil
-}
-
-// log logs the results if they have changed.
-func (w *shadowFiles) log() {
-	state := w.shadow.status()
-	if now := state.Moves.Moved + state.Failed; now != w.logged {
-		w.logged = now
-		w.shadow.log.Infof("shadow script, version %s: %s%s", state.Version, state.Moves.String(), failures(state.Failed))
-	}
+	v.retire(s.replace(c.version, state))
 }
 
 func failures(n int) string {

@@ -1,6 +1,7 @@
 package rollout_test
 
 import (
+	"cmp"
 	"path/filepath"
 	"testing"
 
@@ -117,5 +118,24 @@ func TestReloadAddsAndRemovesTheShadow(t *testing.T) {
 	s.await("it is gone", func() bool { return s.Status().Shadow.Version == "" })
 	if now := s.Status(); now.Version != before || now.OnProbation {
 		t.Errorf("the active version has changed: %+v", now)
+	}
+}
+
+func TestShadowAndDraftGetTheVerdictOfAReload(t *testing.T) {
+	t.Parallel()
+	_, tested := besides(t)
+	for script, want := range map[string]string{
+		always("one"): "1 of 1 test failed",
+		"function route(req) { return req.path === '/' ? 'two' : 'three'; }": `"three", which is not a cluster`,
+		"function route(req) { return req.header('x') ?? 'two'; }":           "every request fails here",
+	} {
+		_, option := withShadow(t, script)
+		s := open(t, always("two"), tested, option)
+		must(t, s.Update(rollout.Automatic))
+		shadow := s.Status().Shadow
+		expectError(t, cmp.Or(shadow.Fault, shadow.Objection), want)
+		expectError(t, s.Try([]byte(script)).Fault, want)
+		s.write(script)
+		expectError(t, s.Update(rollout.Automatic), want)
 	}
 }

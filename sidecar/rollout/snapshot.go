@@ -29,6 +29,9 @@ func (from *snapshot) source() scripting.Source {
 
 // hash returns the name of the version.
 func (from *snapshot) hash() string {
+	if from.Name == noScriptName {
+		return NoScript
+	}
 	return hashOf(append([][]byte{from.Code, from.Data}, from.Tests...)...)
 }
 

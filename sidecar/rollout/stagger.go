@@ -55,7 +55,7 @@ func IsWaiting(err error) bool {
 // waitError before this sidecar's turn, and otherwise nil. The caller holds changing.
 func (c *Candidate) stagger() error {
 	v := c.versions
-	if c.mode != Automatic || c.config.Settings.Stagger == 0 || c.next == nil || c.next.hash == c.based.active.hash || v.history.isGood(c.next.hash) {
+	if c.mode != Automatic || c.config.Settings.Stagger == 0 || c.version == nil || c.version.hash == c.based.active.hash || v.history.isGood(c.version.hash) {
 		return nil
 	}
 	err := v.holdBackForPeer(c.config)
@@ -63,8 +63,8 @@ func (c *Candidate) stagger() error {
 		err = v.awaitTurn(c.config)
 	}
 	if err != nil {
-		v.retire(c.next)
-		c.next = nil
+		v.retire(c.version)
+		c.version = nil
 	}
 	return err
 }
@@ -116,7 +116,7 @@ func (v *Versions) awaitTurn(c *Configuration) error {
 // shareOfStagger spaces the ready sidecars of this script evenly. All of them compute
 // the same order, and it differs for each code, so that an idle sidecar is not always the first.
 func (v *Versions) shareOfStagger() float64 {
-	if v.options.Peers == nil {
+	if v.options.Peers == nil || v.routing.Load().active.hash == NoScript { // peers without a script announce nothing
 		return rand.Float64()
 	}
 	place := func(id string) string { return hashOf([]byte(v.inFiles.code), []byte(id)) }

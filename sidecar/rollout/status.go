@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"time"
 
@@ -15,12 +16,14 @@ type Status struct {
 	Since       time.Time
 	Previous    string // the version that a rollback would activate; "" if there is none
 	OnProbation bool
+	Failing     bool             // it keeps failing, and no other version takes its place
 	Fallback    string           // the version that decides when the active one fails on probation; else ""
 	Fallbacks   []string         // Fallback, and the versions that decide when that fails too
 	Access      scripting.Access // of the active version
 	OnError     string           // what applies to it: "fail" or a cluster
 	Rollbacks   uint64           // versions rolled back since the start
 	Fault       error            // why the version in the files is not active, unless it only waits
+	OlderData   error            // the part of Fault that says why a rollback has restored older data; nil if it has not
 	Waiting     error            // says when the version in the files will be activated; nil unless it waits
 	NeedsEngine string           // always ""
 	Outcomes    map[string]uint64
@@ -84,9 +87,12 @@ func (v *Versions) Status() Status {
 	now, reported := v.routing.Load(), v.reported.Load()
 	s := Status{
 		File: now.active.config.Settings.File, Version: now.active.hash, Since: now.since, Previous: reported.previous,
-		OnProbation: now.probation != nil, Rollbacks: v.rollbacks.Load(), Fault: reported.fault, Waiting: reported.waiting,
+		OnProbation: now.probation != nil, Failing: now.failing(), Rollbacks: v.rollbacks.Load(), Fault: reported.fault, Waiting: reported.waiting,
 		Access: now.active.script.Access(), OnError: cmp.Or(now.active.script.OnError(), "fail"),
 		Outcomes: now.active.calls.byOutcome(), Shadow: v.shadow.status(),
+	}
+	if older, ok := errors.AsType[*olderDataError](s.Fault); ok {
+		s.OlderData = older
 	}
 	for _, fallback := range now.usableFallbacks() {
 		s.Fallback, s.Fallbacks = cmp.Or(s.Fallback, fallback.hash), append(s.Fallbacks, fallback.hash)

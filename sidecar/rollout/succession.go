@@ -24,10 +24,13 @@ func (h history) activate(next *retained, now time.Time, window time.Duration) h
 // fallbacks returns the versions that decide where the active one fails, newest first: the newest one
 // that has never failed, the last good one, and before them a guard even if it has failed, since clients
 // can cause that. A guard is a fallback only for the window after it was replaced, and a version without an
-// access check is none once a guard has followed it.
+// access check is none once a guard has followed it. The search ends at a time without a script.
 func (h history) fallbacks(now time.Time, window time.Duration) (all []*retained) {
 	guarded, worked := false, false
 	for i, r := range slices.Backward(h) {
+		if r.hash == NoScript {
+			break
+		}
 		barred := guarded && !r.guard || r.standing == rolledBack || hasEnded(r.fallbackUntil(window), now)
 		guarded = guarded || r.guard
 		if barred || i == len(h)-1 {

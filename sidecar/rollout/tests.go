@@ -1,30 +1,46 @@
 package rollout
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"outrider/scripting/cases"
-	"outrider/scripting/record"
 )
 
 // testsLimit is the maximum duration of a version's tests.
 const testsLimit = 30 * time.Second
 
-// test runs the tests of a version that could become active, and returns their number.
-// Tests that were found next to the script only guard changes: if the code and the data
-// are those of the active version, they are not run.
+// test runs the tests of a version that could become active, and returns the number of those that pass. Tests that
+// were found next to the script only guard changes. A change that leaves code and tests as they are is held back only
+// by a test that passes without it.
 func (v *Versions) test(s Settings, from *snapshot) (int, error) {
-	files := s.Tests
-	if files == nil {
-		now := v.routing.Load()
-		if now.active == nil || now.active.hash == from.hash() {
-			return 0, nil
-		}
+	active, files := v.routing.Load().active, s.Tests
+	if files == nil && active != nil {
 		files = v.findTests(s.File)
 	}
-	return runTests(context.Background(), files, s, from)
+	report, err := runTests(context.Background(), files, s, from)
+	passed := len(report.Cases) - report.Failed()
+	if err == nil || active == nil || from.codeHash() != active.code || !slices.EqualFunc(from.Tests, active.snapshot.Tests, bytes.Equal) {
+		return passed, err
+	}
+	before, _ := runTests(context.Background(), files, active.config.Settings, &active.snapshot)
+	if !breaksTest(before, report) {
+		return passed, nil
+	}
+	return passed, &hold{err, " until the tests pass"}
+}
+
+// breaksTest reports whether a test that has passed before does not pass now.
+func breaksTest(before, now *cases.Report) bool {
+	for i, was := range before.Cases {
+		if was.Failures == nil && (i >= len(now.Cases) || now.Cases[i].Failures != nil) {
+			return true
+		}
+	}
+	return false
 }
 
 // findTests returns the test files next to a script, and logs those that are for another runner.
@@ -40,17 +56,18 @@ func (v *Versions) findTests(script string) []string {
 	return own
 }
 
-func runTests(ctx context.Context, files []string, s Settings, from *snapshot) (int, error) {
-	if len(files) == 0 {
-		return 0, nil
+// runTests returns an error unless all tests pass. The report is empty if they cannot run.
+func runTests(ctx context.Context, files []string, s Settings, from *snapshot) (*cases.Report, error) {
+	if len(files) == 0 || from.hash() == NoScript {
+		return new(cases.Report), nil
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, testsLimit, fmt.Errorf("%s: the tests took longer than %v", files[0], testsLimit))
 	defer cancel()
 	report, err := cases.Run(ctx, files, from.subject(s))
 	if err != nil {
-		return 0, err
+		return new(cases.Report), err
 	}
-	return len(report.Cases), record.NewMasker(s.Env).Err(report.Err())
+	return report, s.secrets().Masker().Err(report.Err())
 }
 
 // checkFoundTests runs the tests next to the script that is active at the start, and warns
@@ -63,6 +80,6 @@ func (v *Versions) checkFoundTests(ctx context.Context) {
 	files := v.findTests(active.config.Settings.File)
 	if _, err := runTests(ctx, files, active.config.Settings, &active.snapshot); err != nil && ctx.Err() == nil {
 		v.log.WithField("script", active.name()).
-			Warnf("the tests in %s fail; the script runs anyway, but changes are refused until they pass (`script.tests: []` turns them off): %v", files[0], err)
+			Warnf("the tests in %s fail; the script runs anyway, but changes of its code are refused until they pass (`script.tests: []` turns them off): %v", files[0], err)
 	}
 }

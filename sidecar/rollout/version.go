@@ -4,9 +4,10 @@ import (
 	"errors"
 	"sync/atomic"
 
+	"github.com/sirupsen/logrus"
+
 	"outrider/scripting"
 	"outrider/scripting/cases"
-	"outrider/scripting/record"
 )
 
 // A version is one state of the script's files, loaded with one configuration and ready to route.
@@ -16,7 +17,6 @@ type version struct {
 	script *scripting.Script
 	config *Configuration
 	mask   func(string) string
-	tests  int // number of tests passed
 
 	soughtMissing *missingClusters // that its calls have looked for
 
@@ -47,42 +47,26 @@ func (s *version) fail(o scripting.Outcome, err error) scripting.Decision {
 	return scripting.Decision{Cluster: s.script.OnError(), Outcome: o, Err: err}
 }
 
-// build creates a version from the files and runs its tests. The caller holds changing, and closes the
-// version with retire.
-func (v *Versions) build(c *Configuration, mode Mode) (*version, error) {
-	v.inFiles = identity{}
-	from, err := v.files.read(c.Settings)
-	if err != nil {
-		return nil, err
-	}
-	v.inFiles = from.identity()
-	if banned := v.bans.find(v.inFiles, c); banned != nil && mode == Automatic {
-		return nil, banned
-	}
-	next, err := v.loadVersion(c, newRetained(from), v.options.Check || v.routing.Load().active != nil)
-	if err != nil {
-		return nil, err
-	}
-	if next.tests, err = v.test(c.Settings, &from); err != nil {
-		v.retire(next)
-		return nil, err
-	}
-	return next, nil
-}
-
 // loadRetained loads a version of the history.
 func (v *Versions) loadRetained(c *Configuration, r *retained) (*version, error) {
-	return v.loadVersion(c, r, false)
+	return newVersion(c, r, v.routingOptions(c, r))
 }
 
-func (v *Versions) loadVersion(c *Configuration, r *retained, rejectFailing bool) (*version, error) {
+// routingOptions returns the options for a version whose decisions are used and recorded.
+func (v *Versions) routingOptions(c *Configuration, r *retained) scripting.Options {
 	options := c.scripting(&r.snapshot, &v.options)
-	options.RejectFailing = rejectFailing
 	if c.Settings.Record > 0 {
-		secrets := record.SecretsOf(c.Settings.Env)
+		secrets := c.Settings.secrets()
 		options.OnCall = func(n *scripting.Inputs, d scripting.Decision) { v.note(r.hash, secrets, n, d) }
 	}
-	return newVersion(c, r, options)
+	return options
+}
+
+// trialOptions returns the options for a version whose decisions are only compared.
+func (v *Versions) trialOptions(c *Configuration, r *retained, log logrus.FieldLogger) scripting.Options {
+	options := c.scripting(&r.snapshot, &v.options)
+	options.Log, options.Workers, options.Patient = log, 1, true
+	return options
 }
 
 func newVersion(c *Configuration, r *retained, options scripting.Options) (*version, error) {
@@ -95,5 +79,5 @@ func newVersion(c *Configuration, r *retained, options scripting.Options) (*vers
 	if err != nil {
 		return nil, err
 	}
-	return &version{retained: r, script: script, config: c, mask: record.MaskText(c.Settings.Env), soughtMissing: sought}, nil
+	return &version{retained: r, script: script, config: c, mask: c.Settings.secrets().MaskText(), soughtMissing: sought}, nil
 }

@@ -3,7 +3,8 @@
 //
 // A version is one state of all files: script, imports, data and tests. A new version is on
 // probation at first. If it fails on a request during that time, an earlier version
-// decides; succession.go has the rules.
+// decides, unless the script is a declared guard; succession.go has the rules. Whatever may
+// become active passes the checks in accept.go.
 package rollout
 
 import (
@@ -45,7 +46,7 @@ type Options struct {
 	OnChange func()
 
 	// Check makes New refuse a script that fails on every request, as changes always do. A
-	// sidecar starts with such a script, and logs a warning.
+	// sidecar starts with such a script, and logs a warning. It also lets New accept unset secrets.
 	Check bool
 }
 
@@ -65,7 +66,7 @@ func (o *Options) peers() []Peer {
 // Settings are the settings of the script. They belong to a version, which keeps those that it
 // was built with.
 type Settings struct {
-	File           string            // path of the script
+	File           string            // path of the script; "" for the version NoScript
 	Imports        []string          // other directories that it may import from
 	Backtracking   bool              // allow regular expressions that need backtracking
 	Data           string            // path of the JSON file for ctx.data; "" for none
@@ -84,6 +85,9 @@ type Settings struct {
 	MaxMoved       float64 // share of the recorded requests that a new version may send elsewhere, 0 to 1
 
 	Stagger time.Duration // over which sidecars spread the activation of a new version; 0: none
+
+	Secrets []string // names in Env that must have a value
+	Guard   *bool    // see scripting.Options
 }
 
 // Versions holds the versions of one script. It is safe for concurrent use.
@@ -111,17 +115,20 @@ type Versions struct {
 	fault         error    // why the version in the files is not active; nil if it is
 	files         Files    // of the last build
 	inFiles       identity // of the version in the files; zero if they contain none
+	wasFailing    bool     // at the last judgement
 	turn          *turn    // nil unless a staggered change is under way
 }
 
 // New activates the version in the files. If that does not work, it activates the last one
 // that did, from state_dir.
 func New(o Options, s Settings) (*Versions, error) {
+	if err := s.checkSecrets(); err != nil && !o.Check {
+		return nil, err
+	}
 	v := &Versions{options: o, log: o.Log, judgeNow: make(chan struct{}, 1)}
 	v.config = &Configuration{Settings: s, Clusters: o.Clusters, TokenVerifier: o.TokenVerifier, Ask: o.Ask}
 	v.routing.Store(new(routing))
-	v.shadow = newShadow(o)
-	v.shadow.want(v.config)
+	v.shadow = newShadow(o.Log)
 	v.keepDecisions(s.Record)
 	saved, err := readState(o.StateDir)
 	if err != nil {
@@ -129,7 +136,7 @@ func New(o Options, s Settings) (*Versions, error) {
 	}
 	v.history, v.bans, v.wasRolledBack, v.refusal = saved.history(), saved.bans(), saved.RolledBack, saved.Refusal
 	v.bans = v.bans.withoutUpdateFolders(v.history)
-	first, fault := v.build(v.config, Automatic)
+	first, fault := v.build()
 	v.bans.complete(v.inFiles, saved.Good)
 	if fault == nil {
 		first, fault = v.unlessRefused(first)
@@ -141,10 +148,36 @@ func New(o Options, s Settings) (*Versions, error) {
 	}
 	v.firstCode = first.code
 	v.install(first)
+	if fault != nil {
+		fault = v.startWithNewData(fault)
+	}
 	v.report(fault)
 	v.saveState()
 	v.warnOfMount()
 	return v, nil
+}
+
+// build returns the version in the files at a start.
+func (v *Versions) build() (*version, error) {
+	from, err := v.readFiles(v.config.Settings)
+	if err != nil {
+		return nil, err
+	}
+	checked, err := v.check(v.propose(from, v.config, Automatic))
+	if err != nil {
+		v.retire(checked.version)
+		return nil, err
+	}
+	return checked.version, nil
+}
+
+// startWithNewData gives a restored version the data in the files. It returns why the files are not active.
+func (v *Versions) startWithNewData(fault error) error {
+	c := Candidate{versions: v, config: v.config, based: v.routing.Load(), refused: fault}
+	if c.takeNewData(); c.version != nil {
+		v.install(c.version)
+	}
+	return c.refused
 }
 
 // restore returns the last version that worked, from state_dir, or the reason why the files
@@ -153,6 +186,9 @@ func (v *Versions) restore(why error) (*version, error) {
 	last := v.history.active()
 	if last == nil {
 		return nil, why
+	}
+	if unchecked := last.hash == NoScript || v.config.Settings.isDeclaredGuard() && !last.guard; unchecked && !isBan(why) {
+		return nil, why // it would let in the clients that the files are meant to keep out
 	}
 	old, err := v.loadRetained(v.config, last)
 	if err != nil || last.failedOnProbation() {
@@ -169,8 +205,8 @@ func (v *Versions) restore(why error) (*version, error) {
 }
 
 func (v *Versions) warnOfMount() {
-	if watch.IsMount(v.config.Settings.File) {
-		v.log.WithField("script", v.config.Settings.File).Warn("the script is mounted as a single file, so edits may not be visible here; mount its directory instead")
+	if file := v.config.Settings.File; file != "" && watch.IsMount(file) {
+		v.log.WithField("script", file).Warn("the script is mounted as a single file, so edits may not be visible here; mount its directory instead")
 	}
 }
 
@@ -194,5 +230,6 @@ func (v *Versions) Close() {
 	defer v.changing.Unlock()
 	v.saveProgress()
 	v.retire(v.routing.Load().versions()...)
+	v.retire(v.shadow.replace(nil, ShadowStatus{}))
 	v.tasks.Wait()
 }

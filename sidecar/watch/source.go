@@ -14,7 +14,7 @@ type Source func() (now Snapshot, files []string)
 func (w *Watch) Run(ctx context.Context, apply func(), sources ...Source) {
 	var d Debouncer
 	for {
-		now, files := join(sources)
+		now, files := Join(sources...)
 		w.Follow(files)
 		d.Poll = PollInterval(len(files))
 		if d.Settled(now, time.Now()) && ctx.Err() == nil {
@@ -27,7 +27,8 @@ func (w *Watch) Run(ctx context.Context, apply func(), sources ...Source) {
 	}
 }
 
-func join(sources []Source) (all Snapshot, files []string) {
+// Join looks at several sources as if they were one.
+func Join(sources ...Source) (all Snapshot, files []string) {
 	for _, source := range sources {
 		one, its := source()
 		all = Snapshot{

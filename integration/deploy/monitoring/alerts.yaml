@@ -79,6 +79,14 @@ groups:
           summary: "{{ $labels.instance }} has rolled back its script"
           description: "The new version failed for several clients during its probation; the log contains the first failure. It stays inactive until the files change."
 
+      - alert: OutriderScriptFailing
+        expr: outrider_script_failing == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The script of {{ $labels.instance }} keeps failing"
+          description: "It is not rolled back automatically. `outrider status` shows the error; correct the script, or run `outrider rollback`."
+
       - alert: OutriderScriptErrors
         expr: |
           sum by (instance) (rate(outrider_script_decisions_total{outcome=~"unknown_cluster|bad_return|exception|timeout|busy"}[5m]))

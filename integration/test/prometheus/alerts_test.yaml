@@ -182,6 +182,21 @@ tests:
               description: "The new version failed for several clients during its probation; the log contains the first failure. It stays inactive until the files change."
       - { eval_time: 25m, alertname: OutriderScriptTakenBack, exp_alerts: [] }
 
+  - name: a script that keeps failing
+    interval: 15s
+    input_series:
+      - { series: 'outrider_script_failing{instance="a:6190"}', values: "0x20 1x20" }
+      - { series: 'outrider_script_failing{instance="b:6190"}', values: "0x40" }
+    alert_rule_test:
+      - { eval_time: 5m, alertname: OutriderScriptFailing, exp_alerts: [] }
+      - eval_time: 8m
+        alertname: OutriderScriptFailing
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: "a:6190" }
+            exp_annotations:
+              summary: "The script of a:6190 keeps failing"
+              description: "It is not rolled back automatically. `outrider status` shows the error; correct the script, or run `outrider rollback`."
+
   - name: a script that fails on one request in two hundred, and one that fails on one in two thousand
     interval: 15s
     input_series:

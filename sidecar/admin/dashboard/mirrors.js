@@ -21,7 +21,7 @@ export function shadowTable() {
       const moved = shadow.moves.reduce((sum, one) => sum + one.requests, 0);
       mark(told, 'class', shadow.fault ? 'bad' : null);
       say(told, shadow.fault ? `${shadow.file} cannot be loaded: ${shadow.fault}`
-        : `${shadow.file}, version ${shadow.version}, was evaluated for ${plural(shadow.asked, 'request', 'requests')}: it would move ${moved ? `${count(moved)} (${share(moved, shadow.asked)})` : 'none'}${shadow.failed ? ` and failed on ${count(shadow.failed)}` : ''}.`);
+        : `${shadow.file}, version ${shadow.version}, was evaluated for ${plural(shadow.asked, 'request', 'requests')}: it would move ${moved ? `${count(moved)} (${share(moved, shadow.asked)})` : 'none'}${shadow.failed ? ` and failed on ${count(shadow.failed)}` : ''}.${shadow.objection ? ` A reload would refuse it: ${shadow.objection}` : ''}`);
       keyed(rows, shadow.moves, (one) => `${one.from} > ${one.to}`, (one) => row([one.from, one.to]));
     },
   };

@@ -100,7 +100,12 @@ function others({ config, app, script }) {
     all.push({ key: 'doubt', state: 'warn', title: 'peers have rolled the script back', text: 'Peers have rolled back the script that this sidecar runs.', details: [script.doubt], link: ['Peers', '#peers'] });
   }
   const [active] = script?.versions ?? [];
-  if (script?.on_probation && active?.failed) {
+  if (script?.failing) {
+    all.push({
+      key: 'failing', state: 'bad', title: 'the script is failing', link: ['Script', '#script'], details: active?.last_error ? [active.last_error] : [],
+      text: `Version ${script.version} of the script keeps failing. It stays active until you correct it or roll it back.`,
+    });
+  } else if (script?.on_probation && active?.failed) {
     const instead = script.fallback ? `version ${script.fallback} was used instead` : 'it has no fallback';
     all.push({
       key: 'probation', state: 'warn', title: 'the new script is failing', link: ['Script', '#script'], details: active.last_error ? [active.last_error] : [],

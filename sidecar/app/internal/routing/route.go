@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -60,6 +59,10 @@ func New(o Options) *Routes {
 type Route struct {
 	Router proxy.Router
 	script *scriptRouter // nil for the built-in rule
+
+	// These are for a reload that adds a script to the built-in rule.
+	config Configuration
+	first  *scriptRouter // has the version rollout.NoScript, and remembers earlier attempts; nil before the first
 }
 
 // A Configuration is a configuration with the clusters and tokens that were created for it.
@@ -72,7 +75,7 @@ type Configuration struct {
 // NewRoute creates the route of a configuration.
 func (rs *Routes) NewRoute(c Configuration) (*Route, error) {
 	if c.Config.Script.File == "" {
-		return &Route{Router: builtinRule(c.Config, c.Clusters)}, nil
+		return &Route{Router: builtinRule(c.Config, c.Clusters), config: c}, nil
 	}
 	s, err := rs.newScript(c)
 	if err != nil {
@@ -83,43 +86,51 @@ func (rs *Routes) NewRoute(c Configuration) (*Route, error) {
 
 // A Prepared is the route of a new configuration. Either Activate or Drop must be called; neither can fail.
 type Prepared struct {
-	route     *Route
-	candidate *rollout.Candidate // nil if route is new
+	now, next *Route
+	candidate *rollout.Candidate // nil for the built-in rule
 }
 
 // PrepareRoute prepares the route of a new configuration.
 func (rs *Routes) PrepareRoute(now *Route, c Configuration, mode rollout.Mode) (p Prepared, err error) {
-	if now.script == nil || c.Config.Script.File == "" {
-		if p.route, err = rs.NewRoute(c); err != nil || p.route.script == nil {
-			return p, err
+	p = Prepared{now: now, next: now}
+	switch {
+	case c.Config.Script.File == "":
+		if now.script != nil {
+			err = now.script.versions.CheckGuard(ScriptSettings(c.Config), mode)
 		}
-		if err = p.route.script.versions.HoldBack(mode); err != nil {
-			p.Drop()
+		if err == nil {
+			p.next, err = rs.NewRoute(c)
 		}
 		return p, err
+	case now.script == nil:
+		if now.first == nil {
+			if now.first, err = rs.newScript(now.config); err != nil {
+				return p, err
+			}
+		}
+		p.next = &Route{Router: now.first, script: now.first}
 	}
-	p.route = now
-	p.candidate, err = now.script.versions.PrepareWith(rs.forScript(c), mode)
+	p.candidate, err = p.next.script.versions.PrepareWith(rs.forScript(c), mode)
 	return p, err
 }
 
 // Activate returns the route. refused says why its script is not the one in the files; nil if it is.
 func (p Prepared) Activate(ctx context.Context) (route *Route, refused error) {
 	if p.candidate == nil {
-		p.route.Run(ctx)
-		return p.route, nil
+		return p.next, nil
 	}
-	p.candidate.Activate()
-	return p.route, p.candidate.Refused()
+	if p.candidate.Activate(); p.next != p.now {
+		p.now.first = nil // it belongs to the new route
+		p.next.Run(ctx)
+	}
+	return p.next, p.candidate.Refused()
 }
 
 // Drop discards the route.
 func (p Prepared) Drop() {
-	if p.candidate == nil {
-		p.route.Close()
-		return
+	if p.candidate != nil {
+		p.candidate.Drop()
 	}
-	p.candidate.Drop()
 }
 
 // OutboundRouter returns the script as the router of the app's own calls; nil if there is no script. In
@@ -155,6 +166,15 @@ func (r *Route) Versions() *rollout.Versions {
 	return r.script.versions
 }
 
+// FirstScriptIsDue reports whether a first script that waits for its turn should be tried again.
+func (r *Route) FirstScriptIsDue() bool {
+	if r.first == nil {
+		return false
+	}
+	now, _ := r.first.versions.Look()
+	return now.Changed
+}
+
 // Run starts to supervise the script.
 func (r *Route) Run(ctx context.Context) {
 	if r.script != nil {
@@ -166,6 +186,9 @@ func (r *Route) Run(ctx context.Context) {
 func (r *Route) Close() {
 	if r.script != nil {
 		r.script.close()
+	}
+	if r.first != nil {
+		r.first.close()
 	}
 }
 
@@ -204,77 +227,6 @@ func noRoute() *proxy.Fault {
 	return &proxy.Fault{
 		Status: http.StatusNotFound, Type: "http_request_denied",
 		Detail: "no cluster for this request: the route selected none, and default_cluster is not set",
-	}
-}
-
-// CheckScript reports whether the script of a configuration loads and returns only clusters
-// that exist.
-func CheckScript(c *config.Config, log logrus.FieldLogger) error {
-	registry, err := upstream.New(c, upstream.Options{Log: log, Checking: true})
-	if err != nil {
-		return err
-	}
-	rs := New(Options{Log: log, Clusters: registry, checking: true})
-	tokens, err := rs.NewTokens(c)
-	if err != nil {
-		return err
-	}
-	alone := *c
-	alone.StateDir = ""             // belongs to the running sidecar
-	alone.Script.Tests = []string{} // TestScript runs them
-	r, err := rs.NewRoute(Configuration{Config: &alone, Clusters: registry.Current(), Tokens: tokens})
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	if r.script == nil {
-		return nil
-	}
-	if unknown := r.script.versions.UnknownClusters(); len(unknown) > 0 {
-		return errors.New(strings.Join(unknown, "\n"))
-	}
-	status := r.script.versions.Status()
-	describeOnError(log, &status, c.Script.OnErrorImplied)
-	warnOfBypasses(log, c, status.Access.ReadsPeer)
-	return nil
-}
-
-// describeOnError logs what happens to a request on which the script fails, and warns if it may
-// pass an access check by that.
-func describeOnError(log logrus.FieldLogger, s *rollout.Status, implied bool) {
-	switch guard, fails := s.Access.Guard, s.OnError == config.OnErrorFail; {
-	case guard != "" && fails:
-		log.Infof("the script is a guard (%s); a request on which it fails gets 500", guard)
-	case guard != "":
-		log.Warnf("the script is a guard (%s), but a request on which it fails goes to %s unchecked, and clients can make a script fail; set script.on_error to fail", guard, s.OnError)
-	case fails:
-		log.Info("the script is not a guard; a request on which it fails gets 500")
-	case implied && s.Access.MayRefuse != "":
-		log.Infof("the script is not a guard; a request on which it fails goes to %s (default_cluster). %s: if that keeps clients out, set script.on_error to fail, otherwise to %[1]s", s.OnError, s.Access.MayRefuse)
-	default:
-		log.Infof("the script is not a guard; a request on which it fails goes to %s", s.OnError)
-	}
-}
-
-// warnOfBypasses warns of the listeners through which a client reaches the app although the script
-// checks req.peer. reads is where it does; "" if it does not.
-func warnOfBypasses(log logrus.FieldLogger, c *config.Config, reads string) {
-	if reads == "" {
-		return
-	}
-	if c.Service == nil {
-		log.Warnf("%s, which is always null without the section service", reads)
-		return
-	}
-	for _, l := range c.Listen {
-		if l.Cluster != upstream.AppCluster {
-			continue
-		}
-		remedy := "remove its cluster, so that the script sees its requests with req.peer null"
-		if l.TCP {
-			remedy = "make it an HTTP listener without a cluster, or keep other services away from it"
-		}
-		log.Warnf("%s, but listener %s (%s) leads to the app without the script; %s", reads, l.Name, l.Address, remedy)
 	}
 }
 

@@ -59,8 +59,20 @@ func (rs *Routes) newScript(c Configuration) (*scriptRouter, error) {
 func (rs *Routes) forScript(c Configuration) rollout.Configuration {
 	clusters := &clusterView{own: c.Clusters, registry: rs.options.Clusters}
 	return rollout.Configuration{
-		Settings: ScriptSettings(c.Config), Clusters: clusters, Ask: clusters.ask, TokenVerifier: tokenVerifier{own: c.Tokens, current: &rs.tokens},
+		Listeners: scriptedListeners(c.Config),
+		Settings:  ScriptSettings(c.Config), Clusters: clusters, Ask: clusters.ask, TokenVerifier: tokenVerifier{own: c.Tokens, current: &rs.tokens},
 	}
+}
+
+// scriptedListeners describes the listeners whose requests the script decides.
+func scriptedListeners(c *config.Config) (all []string) {
+	for _, l := range c.Listeners() {
+		isOutbound := c.Outbound != nil && l.Name == config.OutboundListener
+		if l.Cluster == "" && (!isOutbound || c.Outbound.Script) {
+			all = append(all, l.Name+" ("+l.Address+")")
+		}
+	}
+	return all
 }
 
 // ScriptSettings returns the settings of the script in a configuration.
@@ -69,7 +81,7 @@ func ScriptSettings(c *config.Config) rollout.Settings {
 		File: c.Script.File, Imports: c.Script.Allow.Imports, Backtracking: c.Script.Allow.Backtracking, Data: c.Script.Data, Env: c.Script.EnvValues, ListedEnv: c.Script.Env, Tokens: tokenNames(c), Tests: c.Script.Tests, Clusters: ClustersOf(c),
 		Timeout: c.Script.Timeout, OnError: c.Script.OnError, OnErrorImplied: c.Script.OnErrorImplied, DefaultCluster: c.DefaultCluster,
 		Probation: rollout.ProbationRules(c.Script.Rollback), MaxMoved: c.Script.MaxMoved, Record: c.Script.Record, Shadow: rollout.Shadowing(c.Script.Shadow),
-		Stagger: c.Script.Stagger,
+		Stagger: c.Script.Stagger, Secrets: c.Script.Secrets, Guard: c.Script.Guard,
 	}
 }
 
@@ -158,13 +170,14 @@ func (r *scriptRouter) proxyDecision(request *proxy.Request, d *scripting.Decisi
 	if d.On != nil {
 		decision.React = r.reactions(request, *d, by)
 	}
+	undecided := d.Outcome == scripting.Default || d.Outcome == scripting.NoRoute || by.version == rollout.NoScript
 	switch u := by.clusters.find(d.Cluster); {
 	case d.Respond != nil:
 		decision.Respond = ResponseOf(d.Respond)
-	case r.outbound && (d.Outcome == scripting.Default || d.Outcome == scripting.NoRoute):
+	case r.outbound && undecided:
 		decision.Outcome = ""
 	case r.outbound && d.Outcome.Failed() && u != nil:
-	case r.app != nil && (d.Outcome == scripting.Default || d.Outcome == scripting.NoRoute || r.appOnError && d.Outcome.Failed() && u != nil):
+	case r.app != nil && (undecided || r.appOnError && d.Outcome.Failed() && u != nil):
 		decision.Cluster, decision.Fault = r.app.Cluster, r.app.Fault
 	case u != nil:
 		decision.Cluster = u.Cluster

@@ -17,7 +17,10 @@ func ScriptStatus(script *rollout.Versions) *admin.ScriptStatus {
 	s := script.Status()
 	status := &admin.ScriptStatus{
 		File: s.File, Version: s.Version, Since: s.Since, Previous: s.Previous, OnProbation: s.OnProbation, Fallback: s.Fallback, Decisions: s.Outcomes,
-		Fallbacks: s.Fallbacks, Guard: s.Access.Guard, OnError: s.OnError, Doubt: script.Doubt().String(),
+		Fallbacks: s.Fallbacks, Guard: s.Access.Guard, OnError: s.OnError, Doubt: script.Doubt().String(), Failing: s.Failing,
+	}
+	if s.OlderData != nil {
+		status.OlderData = s.OlderData.Error()
 	}
 	if s.Waiting != nil {
 		status.Waiting = s.Waiting.Error()
@@ -47,6 +50,9 @@ func shadowStatus(s *rollout.ShadowStatus) *admin.ShadowStatus {
 	if s.Fault != nil {
 		status.Fault = s.Fault.Error()
 	}
+	if s.Objection != nil {
+		status.Objection = s.Objection.Error()
+	}
 	return status
 }
 
@@ -57,7 +63,7 @@ func (rs *Routes) AddMetrics(s *telemetry.State, r *Route) {
 	s.Tokens = rs.tokenCounts()
 	if script := r.script; script != nil {
 		now := script.versions.Status()
-		s.Script, s.LoadOK, s.Rollbacks = now.Version, now.Fault == nil, now.Rollbacks
+		s.Script, s.LoadOK, s.Failing, s.Rollbacks = now.Version, now.Fault == nil, now.Failing, now.Rollbacks
 		s.Shadow = shadowCounts(script.versions.ShadowCounts())
 	}
 }

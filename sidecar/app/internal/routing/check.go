@@ -1,0 +1,100 @@
+package routing
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/sirupsen/logrus"
+
+	"outrider/scripting"
+	"outrider/sidecar/app/internal/upstream"
+	"outrider/sidecar/config"
+	"outrider/sidecar/rollout"
+)
+
+// CheckScript reports whether the script of a configuration loads and returns only clusters
+// that exist.
+func CheckScript(c *config.Config, log logrus.FieldLogger) error {
+	registry, err := upstream.New(c, upstream.Options{Log: log, Checking: true})
+	if err != nil {
+		return err
+	}
+	rs := New(Options{Log: log, Clusters: registry, checking: true})
+	tokens, err := rs.NewTokens(c)
+	if err != nil {
+		return err
+	}
+	alone := *c
+	alone.StateDir = ""             // belongs to the running sidecar
+	alone.Script.Tests = []string{} // TestScript runs them
+	r, err := rs.NewRoute(Configuration{Config: &alone, Clusters: registry.Current(), Tokens: tokens})
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	if r.script == nil {
+		return nil
+	}
+	if unknown := r.script.versions.UnknownClusters(); len(unknown) > 0 {
+		return errors.New(strings.Join(unknown, "\n"))
+	}
+	status := r.script.versions.Status()
+	describeFailures(log, &status, &c.Script)
+	warnOfBypasses(log, c, status.Access.ReadsPeer)
+	return nil
+}
+
+// describeFailures logs what happens to a request on which the script fails, and warns if it may
+// pass an access check by that.
+func describeFailures(log logrus.FieldLogger, s *rollout.Status, c *config.Script) {
+	access, result := s.Access, "goes to "+s.OnError
+	if s.OnError == config.OnErrorFail {
+		result = "gets 500"
+	}
+	switch {
+	case access.Guard != "" && c.Guard != nil:
+		log.Infof("the script is a guard (%s); a request on which it fails gets 500, and no earlier version decides for it", access.Guard)
+	case access.Guard != "" && s.OnError != config.OnErrorFail:
+		log.Warnf("the script is a guard (%s), but a request on which it fails goes to %s unchecked, and clients can make a script fail; set script.on_error to fail", access.Guard, s.OnError)
+	case access.Guard != "":
+		log.Infof("the script is a guard (%s); a request on which it fails gets 500, but for %v after a change the previous guard decides it; script.guard: true rules that out", access.Guard, c.Rollback.Window)
+	default:
+		log.Infof("the script is not a guard; a request on which it fails %s, but while a new version is on probation, an earlier version decides it", result)
+		suggestGuard(log, access)
+	}
+}
+
+// suggestGuard asks for a declaration if a script that counts as no guard may check access.
+func suggestGuard(log logrus.FieldLogger, access scripting.Access) {
+	const advice = "if that keeps clients out, write script.guard: true, so that they cannot get in by making the script fail; otherwise write script.guard: false"
+	switch {
+	case access.ReadsCredential != "" && access.MayRefuse != "":
+		log.Warnf("%s, and %s: %s", access.ReadsCredential, access.MayRefuse, advice)
+	case access.ReadsCredential != "":
+		log.Infof("%s, and the script answers some requests itself: %s", access.ReadsCredential, advice)
+	case access.MayRefuse != "":
+		log.Infof("%s: %s", access.MayRefuse, advice)
+	}
+}
+
+// warnOfBypasses warns of the listeners through which a client reaches the app although the script
+// checks req.peer. reads is where it does; "" if it does not.
+func warnOfBypasses(log logrus.FieldLogger, c *config.Config, reads string) {
+	if reads == "" {
+		return
+	}
+	if c.Service == nil {
+		log.Warnf("%s, which is always null without the section service", reads)
+		return
+	}
+	for _, l := range c.Listen {
+		if l.Cluster != upstream.AppCluster {
+			continue
+		}
+		remedy := "remove its cluster, so that the script sees its requests with req.peer null"
+		if l.TCP {
+			remedy = "make it an HTTP listener without a cluster, or keep other services away from it"
+		}
+		log.Warnf("%s, but listener %s (%s) leads to the app without the script; %s", reads, l.Name, l.Address, remedy)
+	}
+}
