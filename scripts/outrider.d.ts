@@ -155,7 +155,7 @@ declare module 'outrider:globals' { global {
       hash(text: string): number;
       /** The parsed JSON of the script.data file, frozen. Reading it throws if there is none. */
       readonly data: any;
-      /** The environment variables that script.env lists; undefined for one that is not set, which a guard cannot compare with the request. */
+      /** The environment variables that script.env and script.secrets list; undefined for one that is not set, which a secret never is. */
       readonly env: { readonly [name: string]: string };
       /** Milliseconds since 1970; constant during a call, like Date.now(). */
       readonly now: number;

@@ -3,7 +3,7 @@
 //
 //   outbound: { script: true, allow: [] }       # and the agent gets the variables of `outrider env`
 //   listen: 127.0.0.1:6188                      # whoever reaches this gets the keys added too
-//   script: { file: agent.ts, env: [SEARCH_KEY, TICKETS_KEY] }
+//   script: { file: agent.ts, secrets: [SEARCH_KEY, TICKETS_KEY] }
 //   clusters:
 //     one: { backends: ["https://api.search.example"], intercept: true }
 //     two: { backends: ["https://api.tickets.example"], intercept: true }

@@ -3,7 +3,7 @@
 // The gateway holds the keys, and each provider sees only its own.
 //
 //   listen: 127.0.0.1:6188                      # whoever reaches this spends the keys
-//   script: { file: ai-gateway.ts, env: [ONE_KEY, TWO_KEY], body: 16MiB }   # prompts with images exceed the default
+//   script: { file: ai-gateway.ts, secrets: [ONE_KEY, TWO_KEY], guard: false, body: 16MiB }   # images exceed the default body
 //   clusters:                                   # after the timeout the other provider is asked, and both charge
 //     one: { backends: ["one:8080"], timeouts: { response: 10m } }
 //     two: { backends: ["two:8080"], timeouts: { response: 10m } }

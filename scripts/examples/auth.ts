@@ -1,6 +1,6 @@
 // Who may do what. The sidecar has verified the signed token (`tokens` in the configuration), and asks
 // an authorization service about /admin. The apps need neither: they read the user from a header that
-// no client can set. See guard.js for the spellings of a path.
+// no client can set. See guard.js for the spellings of a path, and set script.guard: true.
 export default defineRoute((req, ctx) => {
   const path = req.cleanPath;
   if (/%2F|%5C|%3B|[\\;]/.test(path)) return { rule: 'ambiguous path', respond: { status: 400 } };

@@ -1,5 +1,5 @@
-// A guard. Decide about access by cleanPath: '/public/../admin', '//admin' and
-// '/%61dmin' are all '/admin' to it, and to many a backend.
+// A guard; declare it with script.guard: true. Decide about access by cleanPath: '/public/../admin',
+// '//admin' and '/%61dmin' are all '/admin' to it, and to many a backend.
 const TRUSTED = ['10.0.0.5', '10.0.0.6'];
 
 export default defineRoute((req) => {

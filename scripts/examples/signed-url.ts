@@ -4,7 +4,7 @@
 //     const link = `/report.pdf?expires=${Math.floor(Date.now() / 1000) + 600}`;
 //     return `${link}&signature=${createHmac('sha256', secret).update(link).digest('base64url')}`;
 //
-// Sign the link as browsers send it, so percent-encoded. List LINK_SECRET in script.env.
+// Sign the link as browsers send it, so percent-encoded. List LINK_SECRET in script.secrets.
 import { Buffer } from 'node:buffer';
 import { createHmac, timingSafeEqual } from 'node:crypto';
 

@@ -1,5 +1,5 @@
 // Webhooks of GitHub and Stripe. Only a request with a valid signature of its body reaches the app.
-// List both variables in script.env, and raise script.body if events can exceed 1 MiB.
+// List both variables in script.secrets, and raise script.body if events can exceed 1 MiB.
 import { Buffer } from 'node:buffer';
 import { createHmac, timingSafeEqual } from 'node:crypto';
 

@@ -143,10 +143,15 @@ func TestTheRecipeForBasicAuthenticationAdmitsOnlyThePassword(t *testing.T) {
 		c.want(url, wrong, 401, headers{"WWW-Authenticate": `Basic realm="staging", charset="UTF-8"`})
 	}
 
-	empty := newSite(t, p, "127.0.0.1:3000", app).startOnFreePort("SITE_PASSWORD=")
-	c.want(empty, basic("admin:"), 503, headers{"Backend": ""})
-	unset := newSite(t, p, "127.0.0.1:3000", app).startOnFreePort()
-	c.want(unset, basic("admin:undefined"), 503, headers{"Backend": ""})
+	for _, variables := range [][]string{nil, {"SITE_PASSWORD="}} {
+		s := newSite(t, p, "127.0.0.1:3000", app)
+		s.variables = append(append(s.variables, variables...), "OUTRIDER_LISTEN="+program.FreeAddress(t))
+		process := program.Start(t, s.command(binary, "run"))
+		poll.Until(t, "the sidecar ends", process.Ended)
+		if process.Wait() == nil || !strings.Contains(process.Log.String(), "SITE_PASSWORD") {
+			t.Errorf("with %q the sidecar says: %s", variables, process.Log)
+		}
+	}
 }
 
 func TestTheRecipeForHTTPSRedirectsAndPassesChallenges(t *testing.T) {

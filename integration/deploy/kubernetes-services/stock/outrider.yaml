@@ -5,7 +5,7 @@ app: 127.0.0.1:8080
 clusters:
   app: { check: { type: http, path: /healthz } } # decides when the replica is ready
 
-script: { file: route.js }
+script: { file: route.js, guard: true }
 
 gossip:
   advertise: "${POD_IP}"
