@@ -130,7 +130,7 @@ func (s *Script) isListed(name string) bool {
 
 func (s *Script) describeMissing(name string) string {
 	if slices.Contains(s.options.ListedEnv, name) {
-		return fmt.Sprintf("ctx.env.%s is undefined: set it in the sidecar's environment", name)
+		return fmt.Sprintf("ctx.env.%s is undefined: set it in the sidecar's environment, or test it first if it is optional", name)
 	}
 	return fmt.Sprintf("ctx.env.%s is undefined: list it in script.env or script.secrets%s", name, spelling.DidYouMean(name, slices.Concat(s.options.ListedEnv, s.options.Secrets)))
 }

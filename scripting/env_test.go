@@ -141,7 +141,7 @@ func TestComparisonWithAMissingVariableFailsOnlyIfTheRequestLacksItsValueToo(t *
 		"ok = [ctx.env.SET, ctx.env.UNSET].includes(sent)",
 		"ok = [ctx.env.UNSET].indexOf(sent) >= 0",
 		"ok = [req.host, sent].includes(ctx.env.UNSET)",
-		"ok = new Set([req.query.get('key')]).has(ctx.env.UNSET)",
+		"ok = new Set([sent]).has(ctx.env.UNSET)",
 		"ok = new Map([[ctx.env.UNSET, 'ann']]).get(sent)",
 		"const cfg = { keys: [ctx.env.UNSET] }; ok = cfg?.keys?.includes(sent)",
 		"switch (sent) { case 'a': break; case ctx.env.UNSET: ok = true }",
@@ -154,6 +154,15 @@ func TestComparisonWithAMissingVariableFailsOnlyIfTheRequestLacksItsValueToo(t *
 		}
 		if d := s.Route(get("/")); !errors.Is(d.Err, ErrMissingVariable) {
 			t.Errorf("%s\n  without a key: %+v", test, d)
+		}
+	}
+}
+
+func TestMissingVariableNeverMatchesNullStrictly(t *testing.T) {
+	for _, test := range []string{"sent === ctx.env.UNSET", "[ctx.env.UNSET].includes(sent)", "new Set([sent]).has(ctx.env.UNSET)"} {
+		s := load(t, route("const sent = req.headers.get('key'); if (!("+test+")) "+deny+" return 'one'"), oneWorker, withEnv)
+		if d := s.Route(get("/")); d.Outcome != Responded {
+			t.Errorf("%s: %+v", test, d)
 		}
 	}
 }

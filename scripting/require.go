@@ -19,7 +19,8 @@ type missingVariableError struct{ error }
 
 func (missingVariableError) Is(target error) bool { return target == ErrMissingVariable }
 
-// require is [rewrite.Require]. The script cannot catch its error, which would skip the check for every client.
+// require is [rewrite.Require]. A test of equality or membership throws only if the missing variable would match. The
+// script cannot catch its error, which would skip the check for every client.
 func (e *environment) require(call goja.FunctionCall) goja.Value {
 	value, number := call.Argument(0), call.Argument(1).ToInteger()
 	switch use := &e.rt.script.uses[number]; use.Kind {
@@ -27,8 +28,8 @@ func (e *environment) require(call goja.FunctionCall) goja.Value {
 		e.refuseMissing(use, value)
 	case access.FirstOperand:
 		e.held[number] = value
-	case access.Compared:
-		if first := e.held[use.First]; jsvalue.IsNothing(first) && jsvalue.IsNothing(value) {
+	case access.Compared, access.Loose:
+		if first := e.held[use.First]; jsvalue.IsNothing(first) && jsvalue.IsNothing(value) && (use.Kind == access.Loose || goja.IsNull(first) == goja.IsNull(value)) {
 			e.refuseMissing(&e.rt.script.uses[use.First], first)
 			e.refuseMissing(use, value)
 		}
@@ -43,11 +44,9 @@ func (e *environment) requireInSearch(use *access.Use, in, sought goja.Value) {
 	switch {
 	case searchMethod(in) == "":
 		e.refuseMissing(use, sought)
-	case jsvalue.IsNothing(sought):
+	case goja.IsUndefined(sought) && hasUndefined(in):
 		e.refuseMissing(&e.rt.script.uses[use.First], in)
-		if len(use.Variables) > 0 && (contains(in, goja.Undefined()) || contains(in, goja.Null())) {
-			e.refuseMissing(use, sought)
-		}
+		e.refuseMissing(use, sought)
 	}
 }
 
@@ -73,7 +72,7 @@ func isMissing(value goja.Value) bool {
 	case jsvalue.ClassOf(object) == "Object":
 		return slices.Contains(object.Keys(), "undefined")
 	}
-	return searchMethod(value) != "" && contains(value, goja.Undefined())
+	return searchMethod(value) != "" && hasUndefined(value)
 }
 
 // searchMethod returns the method that looks for an element of an array or a Set, or for a key of a Map; ""
@@ -90,13 +89,13 @@ func searchMethod(of goja.Value) string {
 	return ""
 }
 
-// contains reports whether a value with a searchMethod has an element.
-func contains(collection, element goja.Value) bool {
+// hasUndefined reports whether a value with a searchMethod contains undefined.
+func hasUndefined(collection goja.Value) bool {
 	search, ok := goja.AssertFunction(collection.(*goja.Object).Get(searchMethod(collection)))
 	if !ok {
 		return false
 	}
-	found, err := search(collection, element)
+	found, err := search(collection, goja.Undefined())
 	if err != nil {
 		panic(err)
 	}

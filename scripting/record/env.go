@@ -30,7 +30,7 @@ func NewSecrets(env map[string]string, declared []string) Secrets {
 		m.Text(value)
 		m.query(strings.NewReplacer(";", "&", " ", "&").Replace(value)) // a connection string
 		found := slices.Concat(m.secrets, slices.DeleteFunc(listItem.FindAllString(strings.ReplaceAll(value, "/", " "), -1), isReadable))
-		if slices.Contains(declared, name) || isCredential(name) || secretWord.MatchString(name) {
+		if slices.Contains(declared, name) || NamesSecret(name) {
 			found = append(append(found, value, strings.TrimSpace(value)), listItem.FindAllString(jsonKey.ReplaceAllString(value, " "), -1)...)
 		}
 		for _, s := range found {
@@ -43,6 +43,9 @@ func NewSecrets(env map[string]string, declared []string) Secrets {
 	slices.Sort(all)
 	return slices.Compact(all)
 }
+
+// NamesSecret reports whether the name of a variable suggests a secret.
+func NamesSecret(name string) bool { return isCredential(name) || secretWord.MatchString(name) }
 
 // isReadable reports whether a text has no long run of both letters and digits, as generated keys do.
 func isReadable(text string) bool {

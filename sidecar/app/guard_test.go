@@ -120,3 +120,17 @@ func TestNewListenerWaitsForARefusedScript(t *testing.T) {
 		p.expectStatus(http.StatusUnauthorized, "")
 	})
 }
+
+func TestListenersOfTheStartAreNotNew(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		p := &project{script: filepath.Join(t.TempDir(), "route.js"), first: newBackend(t, "first"), next: newBackend(t, "next")}
+		writeFile(t, p.script, routeTo("api0"))
+		p.sidecar = start(t, p.configuration("api0", p.first))
+		writeFile(t, p.script, refusesAll+"{")
+		p.write(p.configuration("api0", p.next))
+		if err := p.Reload(t.Context()); err == nil {
+			t.Error("the script is accepted")
+		}
+		p.expect("next", "", "SyntaxError")
+	})
+}

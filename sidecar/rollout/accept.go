@@ -23,7 +23,7 @@ func (v *Versions) propose(from snapshot, c *Configuration, mode Mode) proposal 
 	return proposal{from: from, config: c, mode: mode, bans: v.bans}
 }
 
-// checked is how far a proposal has come through the checks.
+// checked holds the results of the checks, as far as they were made.
 type checked struct {
 	version  *version // nil if it was not loaded
 	compared comparison
@@ -44,6 +44,9 @@ func (v *Versions) check(p proposal) (c checked, err error) {
 	options.RejectFailing = v.options.Check || active != nil
 	if c.version, err = newVersion(p.config, r, options); err != nil {
 		return c, err
+	}
+	if !v.options.Check { // a CI job has no secrets
+		c.version.warnOfUnsetSecrets(options.Log)
 	}
 	if active != nil {
 		c.compared = v.compare(c.version)

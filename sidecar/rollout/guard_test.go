@@ -92,6 +92,16 @@ func TestUnsetSecretRefusesStartAndReloadByName(t *testing.T) {
 	}
 }
 
+func TestGuardThatLacksAVariableNamedLikeASecretWarns(t *testing.T) {
+	t.Parallel()
+	for script, want := range map[string]int{guard("/none/"): 1, always("one"): 0} {
+		s := open(t, script, func(with *setup) { with.settings.ListedEnv = []string{"ADMIN_KEY", "REGION"} })
+		if s.log.count("runs without the variable") != want || s.log.count("ADMIN_KEY") != want {
+			t.Errorf("the log has:\n%s", s.log)
+		}
+	}
+}
+
 func TestGuardThatNeedsAnUnsetVariableIsHeldBackWhateverTheRecordsLack(t *testing.T) {
 	t.Parallel()
 	for check, held := range map[string]bool{

@@ -7,7 +7,10 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/sirupsen/logrus"
+
 	"outrider/scripting"
+	"outrider/scripting/record"
 	"outrider/scripting/spelling"
 )
 
@@ -69,6 +72,16 @@ func (s *version) newlyNamed(before []scripting.Missing) error {
 		}
 	}
 	return nil
+}
+
+// warnOfUnsetSecrets warns if a guard lacks a variable that looks like a secret. Its code may then use a
+// default, or skip the check.
+func (s *version) warnOfUnsetSecrets(log logrus.FieldLogger) {
+	for _, name := range s.config.Settings.ListedEnv {
+		if _, isSet := s.config.Settings.Env[name]; !isSet && s.isGuard() && record.NamesSecret(name) {
+			log.WithField("script", s.name()).Warnf("the guard runs without the variable %s; unless that is optional, list it in script.secrets, so that no sidecar starts without it", name)
+		}
+	}
 }
 
 // HoldBack returns an error if the first version names something that its configuration lacks, unless the

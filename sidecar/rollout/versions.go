@@ -22,12 +22,13 @@ import (
 	"outrider/sidecar/watch"
 )
 
-// Options are fixed while the sidecar runs, except Clusters, TokenVerifier and Ask: these are part of the
+// Options are fixed while the sidecar runs, except Clusters, Listeners, TokenVerifier and Ask: these are part of the
 // first [Configuration].
 type Options struct {
-	Log      logrus.FieldLogger
-	Clusters scripting.Clusters
-	StateDir string // for the last good version; "" for none
+	Log       logrus.FieldLogger
+	Clusters  scripting.Clusters
+	Listeners []string
+	StateDir  string // for the last good version; "" for none
 
 	// TokenVerifier, VerifyToken and Ask are those of scripting.Options; optional.
 	TokenVerifier scripting.TokenVerifier
@@ -126,7 +127,7 @@ func New(o Options, s Settings) (*Versions, error) {
 		return nil, err
 	}
 	v := &Versions{options: o, log: o.Log, judgeNow: make(chan struct{}, 1)}
-	v.config = &Configuration{Settings: s, Clusters: o.Clusters, TokenVerifier: o.TokenVerifier, Ask: o.Ask}
+	v.config = &Configuration{Settings: s, Listeners: o.Listeners, Clusters: o.Clusters, TokenVerifier: o.TokenVerifier, Ask: o.Ask}
 	v.routing.Store(new(routing))
 	v.shadow = newShadow(o.Log)
 	v.keepDecisions(s.Record)

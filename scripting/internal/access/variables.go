@@ -16,7 +16,7 @@ type Use struct {
 	At        ast.Expression
 	Kind      UseKind
 	Variables []string // that its value may come from; "" is a computed name
-	First     int      // the index of the FirstOperand that belongs to a use of the kind Compared or Sought
+	First     int      // the index of the FirstOperand that belongs to a use of a later kind
 }
 
 // A UseKind says what happens to the value of a Use.
@@ -24,10 +24,11 @@ type UseKind uint8
 
 // The kinds of uses.
 const (
-	Converted    UseKind = iota // it becomes a text, a key or a number
-	FirstOperand                // it is the left side of a test of equality, or what a search looks into
-	Compared                    // it is the right side of a test of equality
-	Sought                      // it is what a search looks for
+	Converted    UseKind = iota // a value that becomes a text, a key or a number
+	FirstOperand                // the left side of a test of equality, or the object of a search
+	Compared                    // the right side of a strict test of equality
+	Loose                       // the right side of == or !=
+	Sought                      // the argument of a search
 )
 
 // UsesOfVariables returns the uses in a script. Secrets are never missing, so they have none.
@@ -77,7 +78,7 @@ func (f *useFinder) visit(node any) {
 				labels = append(labels, c.Test)
 			}
 		}
-		f.equality(n.Discriminant, labels...)
+		f.equality(Compared, n.Discriminant, labels...)
 	case *ast.PropertyKeyed:
 		f.require(n.Key)
 	case *ast.BracketExpression:
@@ -100,8 +101,10 @@ func (f *useFinder) binary(e *ast.BinaryExpression) {
 		} else {
 			f.require(e.Left, e.Right)
 		}
-	case token.EQUAL, token.NOT_EQUAL, token.STRICT_EQUAL, token.STRICT_NOT_EQUAL:
-		f.equality(e.Left, e.Right)
+	case token.STRICT_EQUAL, token.STRICT_NOT_EQUAL:
+		f.equality(Compared, e.Left, e.Right)
+	case token.EQUAL, token.NOT_EQUAL:
+		f.equality(Loose, e.Left, e.Right)
 	case token.LESS, token.GREATER, token.LESS_OR_EQUAL, token.GREATER_OR_EQUAL, token.IN:
 		f.add(Use{At: e.Left, Variables: f.against(e.Right, f.graph.Values(e.Left))})
 		f.add(Use{At: e.Right, Variables: f.against(e.Left, f.graph.Values(e.Right))})
@@ -109,7 +112,7 @@ func (f *useFinder) binary(e *ast.BinaryExpression) {
 }
 
 // equality notes that a value is compared with each of some others.
-func (f *useFinder) equality(left ast.Expression, rights ...ast.Expression) {
+func (f *useFinder) equality(kind UseKind, left ast.Expression, rights ...ast.Expression) {
 	first, number := Use{At: left, Kind: FirstOperand}, len(f.uses)
 	var seconds []Use
 	for _, right := range rights {
@@ -118,7 +121,7 @@ func (f *useFinder) equality(left ast.Expression, rights ...ast.Expression) {
 			first.Variables = ofLeft
 		}
 		if ofLeft != nil || ofRight != nil {
-			seconds = append(seconds, Use{At: right, Kind: Compared, Variables: ofRight, First: number})
+			seconds = append(seconds, Use{At: right, Kind: kind, Variables: ofRight, First: number})
 		}
 	}
 	if seconds != nil {

@@ -46,7 +46,7 @@ func (rs *Routes) newScript(c Configuration) (*scriptRouter, error) {
 	first := rs.forScript(c)
 	versions, err := rollout.New(rollout.Options{
 		Log: rs.options.Log, StateDir: c.Config.StateDir, Check: rs.options.checking, BeforeLongWork: rs.options.BeforeLongWork,
-		Clusters: first.Clusters, TokenVerifier: first.TokenVerifier, Ask: first.Ask,
+		Clusters: first.Clusters, Listeners: first.Listeners, TokenVerifier: first.TokenVerifier, Ask: first.Ask,
 		Peers: rs.options.Peers, ID: rs.options.ID, OnChange: rs.options.OnScriptChange,
 	}, first.Settings)
 	if err != nil {
