@@ -145,7 +145,7 @@ func (c *console) printMeasured(label, value string) {
 }
 
 func (c *console) message(text string) string {
-	return "script says: " + chars.Truncate(chars.OneLine(c.rt.script.hideSecrets(text)), consoleLine)
+	return "script says: " + chars.Truncate(chars.OneLine(c.rt.script.options.MaskConsole(text)), consoleLine)
 }
 
 // allow reports whether a line may be written, and counts it as dropped otherwise.

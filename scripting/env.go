@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/dop251/goja"
 
@@ -84,16 +83,6 @@ func (*environment) Delete(string) bool          { return true }
 func placeholder(name string) string {
 	sum := sha256.Sum256([]byte(name))
 	return hex.EncodeToString(sum[:16])
-}
-
-// hideSecrets replaces the values of secrets in a text by their names.
-func (s *Script) hideSecrets(text string) string {
-	for _, name := range s.options.Secrets {
-		if value := strings.TrimSpace(s.options.Env[name]); value != "" {
-			text = strings.ReplaceAll(text, value, "(secret "+name+")")
-		}
-	}
-	return text
 }
 
 // warnOfUnlisted warns of the variables that the code names and script.env does not list.

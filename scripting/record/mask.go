@@ -33,6 +33,12 @@ func (s Secrets) MaskText() func(string) string {
 	return func(text string) string { return key.masker(s).Text(text) }
 }
 
+// MaskValues returns a function that replaces these secrets, and nothing else that looks like one.
+func (s Secrets) MaskValues() func(string) string {
+	key := newHashKey()
+	return func(text string) string { return key.masker(s).known(text) }
+}
+
 // rules sets MaskedRule in a decision and its reactions, and reports whether any needed it.
 func (m *Masker) rules(d *scripting.Decision) bool {
 	if masked := m.repeated("", d.Rule); masked != d.Rule {

@@ -100,16 +100,17 @@ type ScriptStatus struct {
 	Version   string            `json:"version"`   // short hash of all its files
 	Decisions map[string]uint64 `json:"decisions"` // decisions of this version by outcome: "ok", "default", "exception"
 
-	Since       time.Time `json:"since,omitzero"`       // time of activation
-	Previous    string    `json:"previous"`             // version that a rollback would activate; empty: none
-	OnProbation bool      `json:"on_probation"`         // this version does not count as good yet
-	Failing     bool      `json:"failing,omitempty"`    // it keeps failing, and no other version takes its place
-	Fallback    string    `json:"fallback,omitempty"`   // version that decides when this one fails; empty: none
-	Fallbacks   []string  `json:"fallbacks,omitempty"`  // that version, and those that decide when it fails too
-	Refused     string    `json:"refused,omitempty"`    // why the script in the files is not active; empty: it is, or it waits
-	OlderData   string    `json:"older_data,omitempty"` // why the last rollback has brought older data back; empty: it has not
-	Waiting     string    `json:"waiting,omitempty"`    // when the script in the files will be activated; empty: it does not wait for its turn
-	Doubt       string    `json:"doubt,omitempty"`      // which peers have rolled back the script that this sidecar has started with; empty: none
+	Since       time.Time `json:"since,omitzero"`      // time of activation
+	Previous    string    `json:"previous"`            // version that a rollback would activate; empty: none
+	OnProbation bool      `json:"on_probation"`        // this version does not count as good yet
+	Failing     bool      `json:"failing,omitempty"`   // it keeps failing, and no other version takes its place
+	Fallback    string    `json:"fallback,omitempty"`  // version that decides when this one fails; empty: none
+	Fallbacks   []string  `json:"fallbacks,omitempty"` // that version, and those that decide when it fails too
+	Refused     string    `json:"refused,omitempty"`   // why the script in the files is not active; empty: it is, or it waits
+	Waiting     string    `json:"waiting,omitempty"`   // when the script in the files will be activated; empty: it does not wait for its turn
+	Doubt       string    `json:"doubt,omitempty"`     // which peers have rolled back the script that this sidecar has started with; empty: none
+
+	RollbackWarning string `json:"rollback_warning,omitempty"` // says that the last rollback has restored older data, or removed a guard; empty: neither
 
 	Guard   string `json:"guard,omitempty"`    // why the script counts as an access check; empty: it does not
 	OnError string `json:"on_error,omitempty"` // what applies when no version can decide: fail or a cluster
@@ -181,6 +182,7 @@ type ConfigStatus struct {
 	LoadedAt        time.Time `json:"loaded_at"`
 	LastReloadError string    `json:"last_reload_error"` // why the configuration or the script in the files is not active; empty: both are, or they wait
 	Refused         string    `json:"refused,omitempty"` // why the configuration in the files is not active; empty: it is, or it waits
+	Waiting         string    `json:"waiting,omitempty"` // when a configuration that adds the first script will be activated; empty: none waits
 }
 
 // withEmptyLists replaces nil lists and maps by empty ones. It can modify the slices of s, which

@@ -57,6 +57,10 @@ func (a *App) lookAtRefusedScript() (watch.Snapshot, []string) {
 	a.reloading.Lock()
 	defer a.reloading.Unlock()
 	now, files := a.refusedFiles.Look()
-	now.Changed = now.Changed || a.configIsPending() && a.scriptVersion() != a.refusedWith || a.configWaits && a.active.Load().route.FirstScriptIsDue()
+	now.Changed = now.Changed || a.configIsPending() && a.scriptVersion() != a.refusedWith
+	if first := a.active.Load().route.Pending(); first != nil && a.configWaits {
+		turn, _ := first.Look()
+		now.Changed = now.Changed || turn.Changed
+	}
 	return now, files
 }

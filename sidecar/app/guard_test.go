@@ -61,6 +61,9 @@ func TestFirstScriptWaitsForItsTurn(t *testing.T) {
 		if err := p.Refresh(t.Context()); !rollout.IsWaiting(err) {
 			t.Fatalf("the change does not wait: %v", err)
 		}
+		if s := p.Status(); !strings.Contains(s.Config.Waiting, "waits for this sidecar's turn") {
+			t.Errorf("the status is %+v", s.Config)
+		}
 		pass(time.Minute)
 		p.expectStatus(http.StatusUnauthorized, "")
 	})

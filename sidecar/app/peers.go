@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -26,7 +27,7 @@ func (a *App) newPeers(c *config.Config) (*peering.Peers, error) {
 func (a *App) versions() gossip.Info {
 	now := a.active.Load()
 	i := gossip.Info{Version: a.options.Version, Config: now.fingerprint}
-	if script := now.route.Versions(); script != nil {
+	if script := cmp.Or(now.route.Versions(), now.route.Pending()); script != nil {
 		files := script.Announcement()
 		files.Ready, files.ConfigRefused = a.Ready() == nil && !a.Draining(), now.reloadError != nil
 		i.Script, i.Rollout = script.Status().Version, files.Encode()

@@ -65,6 +65,11 @@ func (a *App) Status() admin.Status {
 	if now.reloadError != nil {
 		s.Config.Refused = now.reloadError.Error()
 	}
+	if first := now.route.Pending(); first != nil && now.reloadError == nil {
+		if waiting := first.Status().Waiting; waiting != nil {
+			s.Config.Waiting = waiting.Error()
+		}
+	}
 	for _, l := range a.listeners.Load().requests {
 		s.Listeners = append(s.Listeners, admin.ListenerStatus{Name: l.Name, Address: addressOf(l.net), Cluster: l.Cluster, TCP: l.TCP})
 	}

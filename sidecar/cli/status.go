@@ -59,8 +59,10 @@ func rollBack(ctx context.Context, running *admin.Client, version string, out io
 		return err
 	}
 	fmt.Fprintf(out, "script %s is active again\n", script.Version)
-	if script.OlderData != "" {
-		fmt.Fprintln(out, terminal.Printable(script.OlderData))
+	if script.RollbackWarning != "" {
+		for line := range strings.SplitSeq(script.RollbackWarning, "\n") {
+			fmt.Fprintln(out, "warning:", terminal.Printable(line))
+		}
 	}
 	if before.Script != nil {
 		fmt.Fprintf(out, "to return to %s: outrider rollback %s\n", before.Script.Version, before.Script.Version)
@@ -161,7 +163,7 @@ func printLastError(out io.Writer, s *admin.ScriptStatus) {
 // printRollout prints whether the active script is failing, what peers say against it, and when a staggered one follows.
 func printRollout(out io.Writer, s *admin.ScriptStatus) {
 	if s.Failing {
-		fmt.Fprintln(out, "  failing: it stays active until you correct it, or run `outrider rollback`")
+		fmt.Fprintln(out, "  failing: it stays active until you replace it")
 	}
 	for _, text := range []string{s.Doubt, s.Waiting} {
 		if text != "" {
@@ -178,6 +180,9 @@ func printRefusals(out io.Writer, s *admin.Status) {
 	}
 	if config == "" && script == "" {
 		config = s.Config.LastReloadError // older sidecars do not tell the two apart
+	}
+	if s.Config.Waiting != "" {
+		fmt.Fprintln(out, terminal.Printable(s.Config.Waiting))
 	}
 	if config != "" {
 		fmt.Fprintf(out, "the files differ from the active configuration: %s\n", config)

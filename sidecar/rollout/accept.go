@@ -95,13 +95,13 @@ func (v *Versions) CheckGuard(next Settings, mode Mode) error {
 	case next.Guard != nil:
 		return nil
 	case next.File == "" && active.isGuard():
-		lost = "script.file is gone, and the active script is a guard"
+		lost = "script.file is gone, and the active script is a guard; restore it"
 	case active.config.Settings.isDeclaredGuard():
-		lost = "the script is no longer declared a guard"
+		lost = "the script is no longer declared a guard; write script.guard: true"
 	default:
 		return nil
 	}
-	return mode.overrule(&hold{why: fmt.Errorf("%s; if it need not check access any more, write script.guard: false", lost)})
+	return mode.overrule(&hold{why: fmt.Errorf("%s, or write script.guard: false if no access check is needed any more", lost)})
 }
 
 // checkListeners returns an error if the configuration has a listener that the active script was not written for.

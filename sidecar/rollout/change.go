@@ -194,6 +194,9 @@ func (c *Candidate) Activate() {
 		if v.wasRolledBack = false; c.refused == nil {
 			v.refusal = nil
 		}
+		if c.version.code == active.code && c.compared.mostFail(active.name()) != nil {
+			c.version.standing = trusted // the data was forced, and a fallback would undo that
+		}
 		v.install(c.version)
 		v.report(c.refused)
 		v.saveState()

@@ -39,6 +39,11 @@ func (v *Versions) compare(next *version) comparison {
 		reference = active
 	}
 	entries := v.Decisions()
+	if active.hash == NoScript { // nothing was recorded, which is like a record without any part of the request
+		if replayed, _ := next.replay(new(record.Entry)); c.missing == nil && errors.Is(replayed.Err, scripting.ErrMissingVariable) {
+			c.missing = replayed.Err
+		}
+	}
 	began := time.Now()
 	for i := len(entries) - 1; i >= 0 && time.Since(began) < compareLimit; i-- {
 		e := &entries[i]

@@ -41,13 +41,22 @@ func (s Settings) scripting(from *snapshot) scripting.Options {
 		s.Guard = nil
 	}
 	return scripting.Options{
-		Guard: s.Guard, Secrets: s.Secrets,
+		Guard: s.Guard, Secrets: s.Secrets, MaskConsole: s.declaredSecrets().MaskValues(),
 		Timeout: s.Timeout, OnError: s.OnError, OnErrorImplied: s.OnErrorImplied, DefaultCluster: s.DefaultCluster,
 		Version: from.hash(), Data: from.Data, DataName: filepath.Base(s.Data), Env: s.Env, ListedEnv: s.ListedEnv, Backtracking: s.Backtracking, Tokens: s.Tokens,
 	}
 }
 
 func (s Settings) secrets() record.Secrets { return record.NewSecrets(s.Env, s.Secrets) }
+
+// declaredSecrets leaves out the variables that only look like secrets.
+func (s Settings) declaredSecrets() record.Secrets {
+	values := make(map[string]string)
+	for _, name := range s.Secrets {
+		values[name] = s.Env[name]
+	}
+	return record.NewSecrets(values, s.Secrets)
+}
 
 // checkSecrets returns an error that names the secrets without a value.
 func (s Settings) checkSecrets() error {

@@ -49,8 +49,11 @@ func (c *Candidate) takeNewData() {
 // if that works, and otherwise the earlier version with the reason. The caller holds changing, and uses or discards both.
 func (v *Versions) withCurrentData(earlier *version) (next *version, olderData error) {
 	active, from := v.routing.Load().active, earlier.snapshot
-	if earlier.code == active.code || earlier.hash == NoScript || bytes.Equal(from.Data, active.snapshot.Data) {
+	if earlier.hash == NoScript || bytes.Equal(from.Data, active.snapshot.Data) {
 		return earlier, nil
+	}
+	if earlier.code == active.code {
+		return earlier, fmt.Errorf("older data is back, and the code is unchanged: version %s differs from %s in its data", earlier.hash, active.hash)
 	}
 	from.Data = active.snapshot.Data
 	err := lostKey(earlier.snapshot.Data, from.Data)
@@ -65,19 +68,9 @@ func (v *Versions) withCurrentData(earlier *version) (next *version, olderData e
 	}
 	if err != nil {
 		v.retire(next)
-		return earlier, &olderDataError{earlier.hash, err}
+		return earlier, fmt.Errorf("older data is back, because version %s does not work with the newer data: %w", earlier.hash, err)
 	}
 	return next, nil
-}
-
-// An olderDataError says why a rollback of code has also restored the data of that version.
-type olderDataError struct {
-	version string
-	why     error
-}
-
-func (e *olderDataError) Error() string {
-	return fmt.Sprintf("older data is back, because version %s does not work with the newer data: %v", e.version, e.why)
 }
 
 var errDataRolledBack = errors.New("it was rolled back")

@@ -114,7 +114,7 @@ func TestRollbackOfCodeKeepsTheCurrentDataIfThatWorks(t *testing.T) {
 		must(t, s.saveData(data))
 		must(t, s.Rollback(""))
 		s.expect("one", removed)
-		if now := s.Status(); (now.OlderData != nil) != (removed != "") || strings.Contains(now.Fault.Error(), "older data is back") != (removed != "") {
+		if now := s.Status(); (now.RollbackWarning != nil) != (removed != "") || strings.Contains(now.Fault.Error(), "older data is back") != (removed != "") {
 			t.Errorf("with %s the status says %v", data, now.Fault)
 		}
 	}
@@ -128,6 +128,7 @@ func TestDataThatWasRolledBackDoesNotReturnWithOtherCode(t *testing.T) {
 	must(t, s.saveData(oneKey))
 	must(t, s.Rollback(""))
 	s.expect("two", "two")
+	expectError(t, s.Status().RollbackWarning, "older data is back, and the code is unchanged")
 	must(t, s.Rollback(first))
 	expectError(t, s.Update(rollout.Automatic), "stays inactive: it was rolled back")
 	s.expect("one", "one")
@@ -141,6 +142,18 @@ func TestCodeIsTriedAgainWhenNewDataFixesTheRequestsThatFailed(t *testing.T) {
 	expectError(t, s.saveData(oneKey), "was rolled back")
 	must(t, s.saveData(`{ "keys": ["kept-key"], "old": ["one"], "new": ["two"] }`))
 	s.expect("two", "")
+}
+
+func TestOneHopelessRequestDoesNotKeepCodeOut(t *testing.T) {
+	t.Parallel()
+	s := open(t, always("one"))
+	s.save(byPath)
+	for i, path := range []string{"/typo", "/three", "/three", "/three", "/three"} {
+		s.serve(i, path)
+	}
+	s.Judge()
+	expectError(t, s.configure(rollout.Automatic, "one", "two", "four"), "rolled back")
+	must(t, s.configure(rollout.Automatic, "one", "two", "three"))
 }
 
 func TestAutomaticRollbackOutlastsAVariableThatFixesNothing(t *testing.T) {
@@ -163,9 +176,11 @@ func TestRemovingTheBusiestTenantCanBeForced(t *testing.T) {
 	}
 	write(`{ "/small": ["two"] }`)
 	expectError(t, s.Update(rollout.Manual), "--force")
-	before := s.Status().Version
 	must(t, s.Update(rollout.Forced))
-	if s.Status().Version == before {
-		t.Error("the old data is still active")
+	for i := range 10 {
+		if d := s.serve(i, "/big"); !d.Outcome.Failed() {
+			t.Fatalf("the tenant is still served: %+v", d)
+		}
+		s.Judge()
 	}
 }

@@ -33,7 +33,7 @@ func (v *Versions) isMended(b *ban, p *proposal) bool {
 	if len(failing) == 0 {
 		return b.mayBeOver(p.config)
 	}
-	return len(v.failuresOf(newRetained(p.from), p.config, failing)) == 0
+	return 2*len(v.failuresOf(newRetained(p.from), p.config, failing)) < len(failing) // a client may be at fault for some
 }
 
 // failuresOf returns the requests on which a version fails; all of them if it does not load.

@@ -39,13 +39,14 @@ func (u *uncovered) add(client uint64) {
 	u.clients.add(client)
 }
 
-// judge applies the limits of a probation, but one client suffices if most calls fail. A period ends after the
-// window, once it has enough calls to tell.
+// judge finds too many failures if most calls fail. For its first calls, a version also has the limits of a
+// probation. A period ends after the window, once it has enough calls to tell.
 func (u *uncovered) judge(total uint64, rules ProbationRules, now time.Time) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	calls, failures, least := float64(total-u.before), float64(u.failures), float64(rules.MinErrors)
-	tooMany := failures >= least && failures > rules.ErrorRate*calls && (u.clients.count > 1 || 2*failures > calls)
+	isNew := u.before < probationCalls
+	tooMany := failures >= least && failures > rules.ErrorRate*calls && (isNew && u.clients.count > 1 || 2*failures > calls)
 	if now.Sub(u.began) >= rules.Window && calls >= least {
 		u.began, u.before, u.failures, u.clients, u.inLast = now, total, 0, upToTwo{}, tooMany
 	}
@@ -71,7 +72,7 @@ func (v *Versions) reviewFailures() {
 	v.report(v.fault)
 	log := v.log.WithFields(logrus.Fields{"script": now.active.name(), "version": now.active.hash})
 	if failing {
-		log.Errorf("script %s is failing, and stays active; correct it, or run `outrider rollback`", now.active.hash)
+		log.Errorf("script %s is failing, and stays active until you replace it; `outrider status` shows the error", now.active.hash)
 	} else {
 		log.Info("the script is no longer failing")
 	}

@@ -158,6 +158,41 @@ func TestFirstVersionIsFailingWhileItFails(t *testing.T) {
 	}
 }
 
+func TestProvenVersionIsFailingOnlyIfMostCallsFail(t *testing.T) {
+	t.Parallel()
+	s := open(t, brokenForSome, func(with *setup) { with.settings.Probation.Window = time.Nanosecond })
+	for i := range 1000 {
+		s.serve(i, "/")
+	}
+	for _, successes := range []int{20, 4} {
+		s.Judge()
+		for i := range successes {
+			s.serve(i, "/")
+		}
+		if s.failOften(); s.Status().Failing != (successes == 4) {
+			t.Errorf("5 failures beside %d successes: %+v", successes, s.Announcement())
+		}
+	}
+}
+
+func TestRollbackFromAGuardToAVersionWithoutACheckWarns(t *testing.T) {
+	t.Parallel()
+	s := open(t, always("one"))
+	s.save(login, declared)
+	must(t, s.Rollback(""))
+	expectError(t, s.Status().RollbackWarning, "has not run as a guard")
+}
+
+func TestFirstScriptThatNeedsAnUnsetVariableIsHeldBack(t *testing.T) {
+	t.Parallel()
+	var with setup
+	s := open(t, "", func(set *setup) { with, set.settings.File = *set, "" })
+	s.file, with.settings.ListedEnv = with.settings.File, []string{"KEY"}
+	s.write("function route(req, ctx) { return req.headers.key === ctx.env.KEY ? 'one' : { respond: { status: 401 } }; }")
+	_, err := s.Prepare(with.settings)
+	expectError(t, err, "ctx.env.KEY is undefined")
+}
+
 func TestVersionIsFailingIfItsFallbackFailsTheSameRequests(t *testing.T) {
 	t.Parallel()
 	s := open(t, brokenForSome)

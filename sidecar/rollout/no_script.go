@@ -2,7 +2,7 @@ package rollout
 
 // NoScript is the name of the version of settings without a file. It lets a sidecar's first script take the path
 // of any other change. It is never a fallback, and only Rollback restores it.
-const NoScript = "builtin"
+const NoScript = "built-in"
 
 // noScriptName cannot be the name of a script's file.
 const noScriptName = "(built-in rule)"

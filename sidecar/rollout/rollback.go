@@ -165,7 +165,7 @@ func (v *Versions) rollbackTarget(name string) (*retained, error) {
 // rollBack replaces the active version by an earlier one, and bans its code.
 func (v *Versions) rollBack(earlier *version, why error, cause lack, e *evidence) {
 	bad := v.routing.Load().active
-	next, olderData := v.withCurrentData(earlier)
+	next, warning := v.inPlaceOfActive(earlier)
 	for _, r := range v.history { // the same code with older data must not be a fallback either
 		if r == bad.retained || r.code == bad.code && bad.code != next.code {
 			r.standing, r.why = rolledBack, why.Error()
@@ -175,7 +175,7 @@ func (v *Versions) rollBack(earlier *version, why error, cause lack, e *evidence
 	v.bans = v.bans.add(bad.retained, next.retained, cause, e)
 	v.rollbacks.Add(1)
 	v.wasRolledBack = true
-	v.reportRollback(olderData)
+	v.reportRollback(warning)
 	v.saveState()
 	v.log.WithFields(logrus.Fields{"script": bad.name(), "version": next.hash, "undo": "outrider rollback " + bad.hash}).
 		Errorf("script %s rolled back, %s is active again: %v", bad.hash, next.hash, why)
@@ -185,21 +185,34 @@ func (v *Versions) rollBack(earlier *version, why error, cause lack, e *evidence
 func (v *Versions) undoRollback(earlier *version) {
 	old := v.routing.Load().active
 	earlier.standing, earlier.why = unproven, ""
-	next, olderData := v.withCurrentData(earlier)
+	next, warning := v.inPlaceOfActive(earlier)
 	v.install(next)
 	v.wasRolledBack = true
 	if v.inFiles.code == next.snapshot.codeHash() {
 		v.files.seen = watch.Digest{} // the files may have newer data for this code
 	}
-	v.reportRollback(olderData)
+	v.reportRollback(warning)
 	v.saveState()
 	v.log.WithFields(logrus.Fields{"script": next.name(), "version": next.hash, "undo": "outrider rollback " + old.hash}).
 		Warnf("script %s is active again: its rollback was undone manually", next.hash)
 }
 
+// inPlaceOfActive returns the version that a rollback to an earlier one activates. The warning says whom that may
+// let in again; it is nil if there is no such risk.
+func (v *Versions) inPlaceOfActive(earlier *version) (next *version, warning error) {
+	next, warning = v.withCurrentData(earlier)
+	if active := v.routing.Load().active; active.isGuard() && !earlier.guard {
+		warning = errors.Join(warning, fmt.Errorf("version %s has not run as a guard, so it may let in the clients that %s kept out", earlier.hash, active.hash))
+	}
+	return next, warning
+}
+
+// A rollbackWarning is the warning of inPlaceOfActive within Status.Fault.
+type rollbackWarning struct{ error }
+
 // reportRollback updates Status after another version than the one in the files was
-// activated. olderData is what withCurrentData has returned.
-func (v *Versions) reportRollback(olderData error) {
+// activated. warning may be nil.
+func (v *Versions) reportRollback(warning error) {
 	fault := v.fault
 	if v.inFiles.version == v.routing.Load().active.hash {
 		fault = nil
@@ -207,9 +220,11 @@ func (v *Versions) reportRollback(olderData error) {
 	if banned := v.bans.find(v.inFiles, v.config); banned != nil {
 		fault = banned
 	}
-	if olderData != nil {
-		v.log.WithField("script", v.routing.Load().active.name()).Warn(olderData.Error())
-		fault = errors.Join(fault, olderData)
+	if warning != nil {
+		v.log.WithField("script", v.routing.Load().active.name()).Warn(warning.Error())
+	}
+	if warning != nil && fault != nil { // otherwise the files ask for this version
+		fault = errors.Join(fault, rollbackWarning{warning})
 	}
 	v.report(fault)
 }

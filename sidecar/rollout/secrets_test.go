@@ -50,11 +50,11 @@ func TestAVersionThatFailsItsTestsShowsNoSecrets(t *testing.T) {
 
 func TestDeclaredSecretIsMaskedWhateverItsName(t *testing.T) {
 	t.Parallel()
-	s := open(t, "function route(req, ctx) { console.log(ctx.env); throw new Error(ctx.env.WORD) }", func(with *setup) {
-		with.settings.Env, with.settings.Secrets = map[string]string{"WORD": "madeup"}, []string{"WORD"}
+	s := open(t, "function route(req, ctx) { console.log(ctx.env, encodeURIComponent(ctx.env.WORD)); throw new Error(ctx.env.WORD) }", func(with *setup) {
+		with.settings.Env, with.settings.Secrets = map[string]string{"WORD": "madeup/"}, []string{"WORD"}
 	})
-	mustBeHashed(t, s.Route(get{path: "/madeup"}).Err, s.log, s.Decisions(), s.Mask("/madeup"))
-	if s.log.count("(secret WORD)") != 1 {
+	mustBeHashed(t, s.Route(get{path: "/"}).Err, s.log, s.Decisions(), s.Mask("/madeup/"))
+	if s.log.count("script says") != 1 {
 		t.Errorf("the log has:\n%s", s.log)
 	}
 }

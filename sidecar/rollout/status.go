@@ -23,12 +23,13 @@ type Status struct {
 	OnError     string           // what applies to it: "fail" or a cluster
 	Rollbacks   uint64           // versions rolled back since the start
 	Fault       error            // why the version in the files is not active, unless it only waits
-	OlderData   error            // the part of Fault that says why a rollback has restored older data; nil if it has not
 	Waiting     error            // says when the version in the files will be activated; nil unless it waits
 	NeedsEngine string           // always ""
 	Outcomes    map[string]uint64
 	Versions    []VersionStatus // retained ones, the active one first, then the latest
 	Shadow      ShadowStatus
+
+	RollbackWarning error // the part of Fault that says whom a rollback may have let in again; nil if there is none
 }
 
 // VersionStatus describes a retained version.
@@ -91,8 +92,8 @@ func (v *Versions) Status() Status {
 		Access: now.active.script.Access(), OnError: cmp.Or(now.active.script.OnError(), "fail"),
 		Outcomes: now.active.calls.byOutcome(), Shadow: v.shadow.status(),
 	}
-	if older, ok := errors.AsType[*olderDataError](s.Fault); ok {
-		s.OlderData = older
+	if warning, ok := errors.AsType[rollbackWarning](s.Fault); ok {
+		s.RollbackWarning = warning
 	}
 	for _, fallback := range now.usableFallbacks() {
 		s.Fallback, s.Fallbacks = cmp.Or(s.Fallback, fallback.hash), append(s.Fallbacks, fallback.hash)

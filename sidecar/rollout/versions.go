@@ -177,6 +177,7 @@ func (v *Versions) startWithNewData(fault error) error {
 	c := Candidate{versions: v, config: v.config, based: v.routing.Load(), refused: fault}
 	if c.takeNewData(); c.version != nil {
 		v.install(c.version)
+		v.log.WithFields(logrus.Fields{"script": c.version.name(), "version": c.version.hash}).Infof("script %s is active: it has that code with the data in the files", c.version.hash)
 	}
 	return c.refused
 }

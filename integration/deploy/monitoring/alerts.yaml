@@ -82,10 +82,10 @@ groups:
       - alert: OutriderScriptFailing
         expr: outrider_script_failing == 1
         for: 1m
-        labels: { severity: critical }
+        labels: { severity: warning }
         annotations:
           summary: "The script of {{ $labels.instance }} keeps failing"
-          description: "It is not rolled back automatically. `outrider status` shows the error; correct the script, or run `outrider rollback`."
+          description: "It is not rolled back automatically. `outrider status` shows the error; correct the script, or roll it back."
 
       - alert: OutriderScriptErrors
         expr: |

@@ -192,10 +192,10 @@ tests:
       - eval_time: 8m
         alertname: OutriderScriptFailing
         exp_alerts:
-          - exp_labels: { severity: critical, instance: "a:6190" }
+          - exp_labels: { severity: warning, instance: "a:6190" }
             exp_annotations:
               summary: "The script of a:6190 keeps failing"
-              description: "It is not rolled back automatically. `outrider status` shows the error; correct the script, or run `outrider rollback`."
+              description: "It is not rolled back automatically. `outrider status` shows the error; correct the script, or roll it back."
 
   - name: a script that fails on one request in two hundred, and one that fails on one in two thousand
     interval: 15s

@@ -103,7 +103,7 @@ function others({ config, app, script }) {
   if (script?.failing) {
     all.push({
       key: 'failing', state: 'bad', title: 'the script is failing', link: ['Script', '#script'], details: active?.last_error ? [active.last_error] : [],
-      text: `Version ${script.version} of the script keeps failing. It stays active until you correct it or roll it back.`,
+      text: `Version ${script.version} of the script keeps failing. It stays active until you replace it.`,
     });
   } else if (script?.on_probation && active?.failed) {
     const instead = script.fallback ? `version ${script.fallback} was used instead` : 'it has no fallback';

@@ -62,7 +62,7 @@ type Route struct {
 
 	// These are for a reload that adds a script to the built-in rule.
 	config Configuration
-	first  *scriptRouter // has the version rollout.NoScript, and remembers earlier attempts; nil before the first
+	first  atomic.Pointer[scriptRouter] // has the version rollout.NoScript, and remembers earlier attempts; nil before the first
 }
 
 // A Configuration is a configuration with the clusters and tokens that were created for it.
@@ -103,12 +103,14 @@ func (rs *Routes) PrepareRoute(now *Route, c Configuration, mode rollout.Mode) (
 		}
 		return p, err
 	case now.script == nil:
-		if now.first == nil {
-			if now.first, err = rs.newScript(now.config); err != nil {
+		first := now.first.Load()
+		if first == nil {
+			if first, err = rs.newScript(now.config); err != nil {
 				return p, err
 			}
+			now.first.Store(first)
 		}
-		p.next = &Route{Router: now.first, script: now.first}
+		p.next = &Route{Router: first, script: first}
 	}
 	p.candidate, err = p.next.script.versions.PrepareWith(rs.forScript(c), mode)
 	return p, err
@@ -120,7 +122,7 @@ func (p Prepared) Activate(ctx context.Context) (route *Route, refused error) {
 		return p.next, nil
 	}
 	if p.candidate.Activate(); p.next != p.now {
-		p.now.first = nil // it belongs to the new route
+		p.now.first.Store(nil) // it belongs to the new route
 		p.next.Run(ctx)
 	}
 	return p.next, p.candidate.Refused()
@@ -166,13 +168,12 @@ func (r *Route) Versions() *rollout.Versions {
 	return r.script.versions
 }
 
-// FirstScriptIsDue reports whether a first script that waits for its turn should be tried again.
-func (r *Route) FirstScriptIsDue() bool {
-	if r.first == nil {
-		return false
+// Pending returns the versions of a first script that was refused or waits for its turn; nil if there is none.
+func (r *Route) Pending() *rollout.Versions {
+	if first := r.first.Load(); first != nil {
+		return first.versions
 	}
-	now, _ := r.first.versions.Look()
-	return now.Changed
+	return nil
 }
 
 // Run starts to supervise the script.
@@ -187,8 +188,8 @@ func (r *Route) Close() {
 	if r.script != nil {
 		r.script.close()
 	}
-	if r.first != nil {
-		r.first.close()
+	if first := r.first.Load(); first != nil {
+		first.close()
 	}
 }
 

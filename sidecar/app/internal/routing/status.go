@@ -19,8 +19,8 @@ func ScriptStatus(script *rollout.Versions) *admin.ScriptStatus {
 		File: s.File, Version: s.Version, Since: s.Since, Previous: s.Previous, OnProbation: s.OnProbation, Fallback: s.Fallback, Decisions: s.Outcomes,
 		Fallbacks: s.Fallbacks, Guard: s.Access.Guard, OnError: s.OnError, Doubt: script.Doubt().String(), Failing: s.Failing,
 	}
-	if s.OlderData != nil {
-		status.OlderData = s.OlderData.Error()
+	if s.RollbackWarning != nil {
+		status.RollbackWarning = s.RollbackWarning.Error()
 	}
 	if s.Waiting != nil {
 		status.Waiting = s.Waiting.Error()
