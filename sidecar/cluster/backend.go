@@ -55,6 +55,8 @@ type Backend struct {
 	dial    atomic.Pointer[addresses]
 	found   atomic.Pointer[netaddr.Addr] // see FoundAt; usually nil
 
+	failing atomic.Bool // see Failing
+
 	changing atomic.Pointer[sync.Mutex] // the cluster's mu, while SetState holds it for this backend
 
 	ramp  time.Time // start of its slow start; zero if it has its full share; guarded by the cluster's mu
@@ -197,6 +199,17 @@ func (b *Backend) ResponseStarted(ok bool) {
 	b.counters.Waiting.Add(-1)
 	if ok {
 		b.counters.Successes.Add(1)
+	}
+}
+
+// Failing reports whether the last attempt on the backend has failed. Unlike its state, that
+// keeps no request away: it says whether a retry there is likely to work.
+func (b *Backend) Failing() bool { return b.failing.Load() }
+
+// SetFailing records the result of an attempt.
+func (b *Backend) SetFailing(failing bool) {
+	if b.failing.Load() != failing { // most calls change nothing, and a load is cheaper
+		b.failing.Store(failing)
 	}
 }
 

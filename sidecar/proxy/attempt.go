@@ -158,6 +158,7 @@ func (x *forwarding) makeAttempts(tunnel bool) error {
 	for {
 		f, err := x.attempt(next, tunnel)
 		if f.Reason == dispatch.NoFailure {
+			x.up.backend.SetFailing(x.resp.Status >= http.StatusInternalServerError)
 			return nil
 		}
 		resent := x.dispatcher.Resends(f)

@@ -41,7 +41,10 @@ refuses,ok               GET         key                | ab       200    connec
 refuses,ok               GET         session            | ab       200    connect             a      -
 refuses,ok               GET         retries=0          | a        502    -                   a      a
 refuses,ok               GET         retries=0,hold     | a        502    -                   a      a
-refuses,ok               GET         spent              | a        502    -                   a      a
+refuses,ok               GET         spent              | ab       200    connect             a      -
+refuses,ok               GET         failing            | ab       200    connect             a      -
+refuses,ok               GET         spent,failing      | a        502    -                   a      a
+refuses,ok               GET         spent,failing,hold | ab       200    connect             a      -
 refuses,refuses,ok       GET         -                  | ab       502    connect             ab     b
 refuses,refuses,ok       GET         retries=2          | abc      200    connect,connect     ab     -
 refuses,refuses          GET         retries=5          | ab       502    connect             ab     b
@@ -58,7 +61,7 @@ closes,ok                PUT:5       -                  | ab       200    cut   
 closes,ok                PUT:200000  -                  | a        502    -                   a      a
 closes,ok                POST:5      -                  | a        502    -                   a      a
 closes,ok                POST:5      hold               | a        502    -                   a      a
-closes,ok                GET         spent              | a        502    -                   a      a
+closes,ok                GET         spent,failing      | a        502    -                   a      a
 closes,ok                GET         ntlm               | a        502    -                   a      a
 closes                   GET         -                  | a        502    -                   a      a
 closesOnce               GET         retries=0,patient  | aa       200    cut                 a      -
@@ -68,6 +71,8 @@ silent,ok                GET         deadline           | a        504    -     
 
 # A pooled connection has ended.
 stale                    GET         -                  | aa       200    stale               -      -
+stale                    GET         spent              | a        502    -                   -      a
+stale                    GET         spent,hold         | aa       200    stale               -      -
 stale                    POST:5      -                  | a        502    -                   -      a
 stale                    GET         retries=0          | a        502    -                   -      a
 stale,ok                 GET         -                  | ab       200    stale               -      -
@@ -146,7 +151,11 @@ func (r *attemptsRow) run() string {
 			c.SetState(b.Addr(), cluster.Down)
 		}
 	}
-	for r.has("spent") && c.MayRetry() {
+	if r.has("spent") {
+		spendBudget(c)
+	}
+	if r.has("failing") {
+		markFailing(c)
 	}
 	r.send()
 	done := <-r.done
@@ -202,7 +211,7 @@ func (r *attemptsRow) start() {
 
 func (r *attemptsRow) set(s *setup, setting string) {
 	switch name, value, _ := strings.Cut(setting, "="); name {
-	case "-", "key", "spent": // a hash key that belongs to a; the retry budget is used up
+	case "-", "key", "spent", "failing": // a hash key that belongs to a; the retry budget is used up; the last attempts have failed
 	case "retries":
 		s.policy.Retries, _ = strconv.Atoi(value)
 	case "hold":

@@ -19,7 +19,7 @@ import (
 // the retry buffer) or long. conn: fresh, used for earlier requests, own if it authenticates
 // the client, or guess if the backend may not speak the protocol. server: silent, or
 // noop if it says, or the policy assumes, that it did nothing with the request. retries:
-// left, none (the policy's are used up) or budget (the cluster's budget is used up).
+// left, none (the policy's are used up) or budget (all backends fail, and the cluster's budget is used up).
 const failureTable = `
 reason             phase             method  body  conn   server  retries | action           status counts
 
@@ -182,6 +182,9 @@ func dispatched(f dispatch.Failure, retries string) string {
 	d.Begin(balanced{cluster: c}, dispatch.Decision{Cluster: c, Policy: policy})
 	first, resent := d.First(), d.Resends(f)
 	for retries == "budget" && c.MayRetry() {
+	}
+	for _, b := range c.Backends() {
+		b.SetFailing(true)
 	}
 	switch next := d.Next(first, f); {
 	case next.Backend == nil:

@@ -38,7 +38,8 @@ garbles,ok       GET         on=503                  | ab   200  status         
 503,ok           PUT:200000  on=503                  | a    503  -               -  -
 503,ok           GET         on=503,ntlm             | a    503  -               -  -
 503,ok           GET         on=503,retries=0        | a    503  -               -  -
-503,ok           GET         on=503,spent            | a    503  -               -  -
+503,ok           GET         on=503,spent            | ab   200  status          -  -
+503,ok           GET         on=503,spent,failing    | a    503  -               -  -
 
 # Only backends that were tried are left.
 503              GET         on=503,retries=2        | aaa  503  status,status   -  -

@@ -109,6 +109,9 @@ const (
 
 // Next returns the attempt that follows a failure on b.
 func (d *Dispatcher) Next(b *cluster.Backend, f Failure) Attempt {
+	if f.Reason != ClientFailed {
+		b.SetFailing(true)
+	}
 	if f.declined() {
 		d.history.declined = true
 		if end := time.Now().Add(f.RetryAfter); end.After(d.notBefore) {
@@ -167,6 +170,10 @@ func (d *Dispatcher) take(s step, b *cluster.Backend, f Failure) Attempt {
 // reserve reserves a slot on the target of a step after a failure on b; nil if there is none.
 func (d *Dispatcher) reserve(to target, b *cluster.Backend, f Failure) (next *cluster.Backend, wasStale bool) {
 	switch to {
+	case untriedAndWorking:
+		if next = d.pickWorking(); next != nil && f.stale() {
+			d.stale = b // in case the other one fails
+		}
 	case untried:
 		if next = d.pick(); next == nil && d.stale != nil {
 			return d.again(d.stale), true
@@ -231,6 +238,23 @@ func (d *Dispatcher) pick() *cluster.Backend {
 		}
 	}
 	return d.request.Pick(&d.tried)
+}
+
+// pickWorking is pick for a backend whose last attempt has not failed. A request that belongs to a backend
+// does not look past its next choice.
+func (d *Dispatcher) pickWorking() *cluster.Backend {
+	tried := d.tried
+	defer func() { d.tried = tried }()
+	for {
+		b := d.pick()
+		if b == nil || !b.Failing() {
+			return b
+		}
+		if b.Release(false); d.decision.Affinity != None || d.tried.Has(b) {
+			return nil
+		}
+		d.tried.Add(b)
+	}
 }
 
 // isUsable reports whether the cluster still sends requests to b.

@@ -32,14 +32,25 @@ func plan(f Failure, s situation) (steps []step) {
 	// Moving to the backend that has replaced an unreachable one multiplies no load.
 	when(f.Unreachable(), step{to: replacement})
 
-	// The backend may have closed a pooled connection because it was idle, and may be closing its others.
-	stale := f.Reused && f.Phase == AwaitingResponse && f.Reason != Unavailable
-	when(retries && stale && s.affinity == Session, step{to: same, cost: retry, fresh: true})
-	when(retries && stale, step{to: untriedOrSame, cost: retry, fresh: true})
+	// A request that two instances of the app have cut off probably crashes it, and waits for no third. One that
+	// may wait is sent again anyway, so the budget would only decide whether it gets that far.
+	holds := safe && s.mayHold && f.Reason != LocalError && !f.declined() && (!s.sawRestart || !f.mayBeProcessed())
+	price := retry
+	if holds {
+		price = retryOutsideBudget
+	}
 
-	// Any other failure goes to another backend at once. A session stays where a backend still responds to it.
-	inSession := f.Reason == RetryStatus && s.affinity == Session
-	when(retries && !stale && !inSession, step{to: untried, cost: retry})
+	// A backend that has closed a pooled connection may be closing its others.
+	stale := f.stale()
+	inSession := (stale || f.Reason == RetryStatus) && s.affinity == Session
+	when(retries && stale && inSession, step{to: same, cost: price, fresh: true})
+
+	// A retry goes to another backend at once, unless a backend still responds to its session. The budget is for
+	// retries that will probably fail: the more backends fail, the fewer retries find one that works.
+	moves := retries && (stale || !inSession)
+	when(moves, step{to: untriedAndWorking, cost: retryOutsideBudget, fresh: stale})
+	when(moves && stale, step{to: untriedOrSame, cost: price, fresh: true})
+	when(moves && !stale, step{to: untried, cost: price})
 
 	// A backend that has responded with a status of retry_on may do better in a moment. The pause has to
 	// leave as much time for the attempt.
@@ -48,9 +59,7 @@ func plan(f Failure, s situation) (steps []step) {
 	when(backsOff && inSession, step{to: same, cost: retry, pause: pause})
 	when(backsOff && !inSession, step{to: triedOrNot, cost: retry, pause: pause})
 
-	// No backend is left (on_all_down). A request that two instances of the app have cut off probably
-	// crashes it, and waits for no third. For a service, the limit of retries has that role.
-	holds := safe && s.mayHold && f.Reason != LocalError && !f.declined() && (!s.sawRestart || !f.mayBeProcessed())
+	// No backend is left (on_all_down). For a service, the limit of retries spares an app that the request crashes.
 	when(holds && !s.service, step{to: nextUsableIfNone, fresh: true})
 	when(holds && s.service && retries, step{to: nextUsableIfNone, cost: retryOutsideBudget, fresh: true})
 	return steps
@@ -70,6 +79,11 @@ func (f Failure) repeatable() bool {
 		return f.Phase == Connecting || f.Phase == AwaitingResponse && (f.Unprocessed || f.Idempotent) && f.canMove()
 	}
 	return false
+}
+
+// stale reports whether the backend may have closed a pooled connection only because it was idle.
+func (f Failure) stale() bool {
+	return f.Reused && f.Phase == AwaitingResponse && f.Reason != Unavailable
 }
 
 // canMove reports whether the whole request can be sent on another connection.
@@ -152,13 +166,14 @@ type step struct {
 type target uint8
 
 const (
-	untried          target = iota // or else one on which only a connection has failed
-	untriedOrSame                  // the one that has failed, if there is no other
-	same                           // the one that has failed
-	triedOrNot                     // any usable one, the one that has failed last; or else nextUsable
-	replacement                    // another one, if the failed one has left the cluster or a search finds one
-	nextUsable                     // any, after waiting until one can take the request
-	nextUsableIfNone               // the same, unless an untried one could take it now
+	untried           target = iota // or else one on which only a connection has failed
+	untriedAndWorking               // one whose last attempt has not failed
+	untriedOrSame                   // the one that has failed, if there is no other
+	same                            // the one that has failed
+	triedOrNot                      // any usable one, the one that has failed last; or else nextUsable
+	replacement                     // another one, if the failed one has left the cluster or a search finds one
+	nextUsable                      // any, after waiting until one can take the request
+	nextUsableIfNone                // the same, unless an untried one could take it now
 )
 
 // cost says which limit a step counts for.
