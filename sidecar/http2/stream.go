@@ -16,16 +16,18 @@ type Stream struct {
 	session *Session
 
 	// Guarded by the session's mu:
-	id           uint32 // 0 until the head of a request to a backend is sent
-	slot         int    // in Session.open
-	window       int    // bytes that we may send
-	blocked      bool   // Send waits for the window or the output
-	toHead       bool   // the request to a backend is a HEAD
-	sent         bool   // our last frame is queued
-	received     bool   // the peer has sent its last frame
-	declined     bool   // the final response of a backend has a status from 400
-	answered     bool   // the final response of a backend has begun
-	reset        error  // why the stream has ended early
+	id           uint32        // 0 until the head of a request to a backend is sent
+	begunAt      time.Duration // when the head of a request to a backend was queued, on the loop's clock
+	slot         int           // in Session.open
+	window       int           // bytes that we may send
+	blocked      bool          // Send waits for the window or the output
+	toHead       bool          // the request to a backend is a HEAD
+	sent         bool          // our last frame is queued
+	received     bool          // the peer has sent its last frame
+	declined     bool          // the final response of a backend has a status from 400
+	answered     bool          // the final response of a backend has begun
+	keepsRequest bool          // see KeepRequest
+	reset        error         // why the stream has ended early
 	in           input
 	end          error // after in; nil while more may come
 	chunked      bool  // the body has no length, and is fed as chunks
@@ -47,7 +49,7 @@ func (st *Stream) open(s *Session, head *stream.Buffer, n int) {
 	st.session, st.in.buffers = s, s.loop.Buffers()
 	st.id, st.window, st.blocked, st.sent, st.received, st.answered = 0, 0, false, false, false, false
 	st.reset, st.end, st.chunked, st.length = nil, nil, false, -1
-	st.wantsTrailer, st.declared, st.declined = false, -1, false
+	st.wantsTrailer, st.declared, st.declined, st.keepsRequest = false, -1, false, false
 	st.writer.reset()
 	if st.cancelFrom.Load() != 0 {
 		st.cancelFrom.Store(0)
@@ -132,6 +134,7 @@ func (st *Stream) refuse(code code) {
 		st.session.resetStream(st.id, code)
 	}
 	st.in.release()
+	st.SignalCancelled()
 	st.lose(&ProtocolError{resetError{code}})
 }
 
@@ -147,6 +150,13 @@ func (st *Stream) Refuse() {
 	}
 }
 
+// Received reports whether the peer has sent its whole message.
+func (st *Stream) Received() bool {
+	st.session.mu.Lock()
+	defer st.session.mu.Unlock()
+	return st.received
+}
+
 // resetByPeer ends the stream. A backend may stop an upload after a complete response. The caller
 // holds the session's mu.
 func (st *Stream) resetByPeer(code code) {
@@ -157,6 +167,9 @@ func (st *Stream) resetByPeer(code code) {
 	case st.session.client && (code == refusedStream || code == http11Required):
 		st.lose(&RefusedError{resetError{code}})
 	default:
+		if code != noError { // see KeepRequest
+			st.SignalCancelled()
+		}
 		st.lose(resetError{code})
 	}
 }
@@ -239,12 +252,20 @@ func (st *Stream) End() {
 	s.flush(limit, len(s.open) > 0, false)
 }
 
+// KeepRequest makes the end of the stream tell another sidecar that the client has only disconnected, so
+// that it still delivers the request to its app. The stream is reset with NO_ERROR instead of CANCEL.
+func (st *Stream) KeepRequest() {
+	st.session.mu.Lock()
+	defer st.session.mu.Unlock()
+	st.keepsRequest = true
+}
+
 func (st *Stream) closeCode() code {
 	switch {
-	case st.session.client:
+	case st.session.client && !st.keepsRequest:
 		return cancelled
 	case st.sent:
-		return noError // the response is complete (RFC 9113, 8.1)
+		return noError // our message is complete (RFC 9113, 8.1)
 	}
 	return internalError
 }

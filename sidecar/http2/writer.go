@@ -241,8 +241,8 @@ func (st *Stream) sendRequest(p []byte) (used int, err error) {
 	w, s := &st.writer, st.session
 	r := &w.request
 	s.pending--
-	if s.alive.every == 0 {
-		s.alive.ask(s.loop.Now())
+	if st.begunAt = s.loop.Now(); s.alive.every == 0 {
+		s.alive.ask(st.begunAt)
 	}
 	if s.lastID == 0 {
 		s.enter(st, 1)

@@ -36,7 +36,7 @@ type upstream struct {
 	reusable    bool // nothing of the exchange is left on its session
 	delivered   bool // the backend has acknowledged the request
 	released    bool // its slot at the backend was returned
-	completed   bool // the exchange has run to its end, so the backend is to get all that was written
+	completed   bool // the backend is to get all that was written, and then a clean end
 
 	framingInDoubt bool // another parser could find another end of the response
 	headWait       headWait
@@ -235,6 +235,7 @@ func (x *forwarding) roundTrip(b *cluster.Backend) (dispatch.Failure, error) {
 	if !x.up.delivered {
 		x.checkDelivery() // also if the client has given up
 	}
+	x.finishDelivery(err)
 	guessed := x.guessedHTTP2(x.up.session.Session)
 	x.up.reusable = refusedStream(err)
 	x.dropUpstream()
@@ -327,6 +328,11 @@ func (x *forwarding) beginAttempt(b *cluster.Backend) {
 func (x *forwarding) connect(b *cluster.Backend, fresh bool) (err error) {
 	p := x.server.pools.get(b)
 	x.up = upstream{backend: b, pool: p, opaque: x.up.opaque, proxyHeader: x.client.proxyHeader(x.policy.SendProxy)}
+	if x.waiting.goneAt > 0 && x.summary.Attempts > 1 { // even a retry that needs no wait may come too late
+		if _, err := x.mayWaitFor(0); isClientEnd(err) {
+			return err
+		}
+	}
 	fresh = fresh || x.up.opaque
 	if x.client.dedicated != nil && !fresh {
 		if c, ok := x.client.takeDedicated(b, x.policy, x.up.proxyHeader); ok {
@@ -354,7 +360,10 @@ func (r *Request) repeatable() bool { return r.req.Idempotent(r.head) && r.body.
 
 // connectError returns the failure of an attempt that got no connection, and reports it.
 func (x *forwarding) connectError(b *cluster.Backend, err error) (dispatch.Failure, error) {
-	if err == stream.ErrLost || err == stream.ErrHalfClosed { //nolint:errorlint // never wrapped
+	if isClientEnd(err) {
+		if x.expectsDelivery() {
+			x.server.warnOfLoss(b, errNotSent)
+		}
 		return dispatch.Failure{Reason: dispatch.ClientFailed}, clientGone(err)
 	}
 	if f := (dispatch.Failure{Reason: dispatch.ConnectFailure, Unprocessed: true, Replayable: true}); refusedStream(err) && x.dispatcher.Resends(f) {

@@ -10,13 +10,10 @@ import (
 // waiting is the state of a request's waits.
 type waiting struct {
 	held     bool          // it counts in Server.held
-	finEnd   time.Duration // when a client that has sent its FIN counts as gone, on the server's clock; 0 without a FIN
+	goneAt   time.Duration // when a client that has closed its connection counts as gone, on the server's clock; else 0
 	holdEnd  time.Duration // see lastCallHold; 0 unless that applies
 	reported func(bool)    // see Settings.OnWait; nil unless a wait is reported
 }
-
-// clientCheck is the interval at which Await looks at the client's connection.
-const clientCheck = 50 * time.Millisecond
 
 // Await is the one wait of a request besides those for sockets. It returns nil when a or b, which may be
 // nil, is closed, or the limit has passed. It ends earlier with the errors of mayWaitFor.
@@ -29,42 +26,62 @@ func (x *forwarding) Await(a, b <-chan struct{}, limit time.Duration) error {
 		if err != nil || left <= 0 || isClosed(a) || isClosed(b) {
 			return err
 		}
-		check := time.NewTimer(min(left, clientCheck))
-		select {
-		case <-a:
-		case <-b:
-		case <-check.C:
+		await := x.server.loop.Await
+		if client := x.clientToWatch(); client != nil {
+			await = client.Await
 		}
-		check.Stop()
+		x.noteClientEnd(await(a, b, left))
 	}
 }
 
-// mayWaitFor returns how much of limit the request may wait. It fails with stream.ErrStopped at shutdown,
-// ErrLost if the client is gone, ErrHalfClosed when Limits.HalfClose has passed since its FIN, and
-// ErrTimeout at the request's deadline.
+// mayWaitFor returns how much of limit the request may wait before it is sent. It fails with stream.ErrStopped at
+// shutdown, ErrHalfClosed or ErrLost when the client counts as gone, and ErrTimeout at the request's deadline.
 func (x *forwarding) mayWaitFor(limit time.Duration) (time.Duration, error) {
 	client, now := x.waitingClient(), x.server.clock()
-	ended := x.halfClosed || client.Ended() || client == x.conn && client.HungUp() // subrequests may share theirs
-	if ended && x.waiting.finEnd == 0 {
-		x.waiting.finEnd = max(now+x.settings.Limits.HalfClose, 1) // it may only have finished sending
+	if x.halfClosed || x.upload.running && client.HungUp() {
+		x.beginHalfClose()
 	}
+	gone := client.Cancelled() || x.waiting.goneAt > 0 && now >= x.waiting.goneAt
 	switch {
 	case x.conn.Halted():
 		return 0, stream.ErrStopped
-	case ended && client.Lost():
+	case gone && client.Lost():
 		return 0, stream.ErrLost
-	case ended && now >= x.waiting.finEnd:
+	case gone:
 		return 0, stream.ErrHalfClosed
 	case x.deadline > 0 && now >= x.deadline:
 		return 0, stream.ErrTimeout
 	}
-	if ended {
-		limit = min(limit, x.waiting.finEnd-now)
+	if x.waiting.goneAt > 0 {
+		limit = min(limit, x.waiting.goneAt-now)
 	}
 	if x.deadline > 0 {
 		limit = min(limit, x.deadline-now)
 	}
 	return limit, nil
+}
+
+// noteClientEnd reports whether a wait has ended because the client has closed its connection, and notes that.
+// A reset counts like a FIN, since a client of TLS 1.3 causes one merely by closing with unread session tickets.
+func (x *forwarding) noteClientEnd(err error) bool {
+	if !isClientEnd(err) {
+		return false
+	}
+	x.beginHalfClose()
+	return true
+}
+
+// isClientEnd reports whether err is the end of the connection that a wait has watched.
+func isClientEnd(err error) bool {
+	return err == stream.ErrHalfClosed || err == stream.ErrLost //nolint:errorlint // never wrapped
+}
+
+// beginHalfClose notes that the client has closed its connection, and starts Limits.HalfClose unless it runs already.
+func (x *forwarding) beginHalfClose() {
+	x.halfClosed = true
+	if x.waiting.goneAt == 0 {
+		x.waiting.goneAt = max(x.server.clock()+x.settings.Limits.HalfClose, 1)
+	}
 }
 
 // Hold implements dispatch.Request.

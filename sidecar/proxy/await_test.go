@@ -20,6 +20,12 @@ import (
 // waits are sidecars in which a GET waits for longer than a tenth of a second.
 var waits = map[string]func(*testing.T) *sidecar{
 	"for a usable backend": func(t *testing.T) *sidecar { return newSidecar(t, holds(never)) },
+	"for a connection":     func(t *testing.T) *sidecar { return newSidecar(t, at(deaf(t))) },
+	"for a TLS handshake": func(t *testing.T) *sidecar {
+		return newSidecar(t, to(newUpstream(t, func(c *far) { _ = c.awaitClose() })), policy(func(p *cluster.Policy) {
+			p.TLS = &tls.Config{InsecureSkipVerify: true}
+		}))
+	},
 	"for a search": func(t *testing.T) *sidecar {
 		return newSidecar(t, func(s *setup) {
 			s.options.OnNoBackend = func(*cluster.Cluster, *cluster.Tried) []<-chan struct{} {
@@ -44,9 +50,14 @@ var waits = map[string]func(*testing.T) *sidecar{
 	},
 }
 
-func TestEveryWaitEndsWhenItsClientResets(t *testing.T) { testWaits(t, (*client).reset) }
+func TestEveryWaitEndsSoonAfterItsClientResets(t *testing.T) { testWaits(t, (*client).reset) }
 
 func TestEveryWaitEndsSoonAfterItsClientCloses(t *testing.T) { testWaits(t, (*client).close) }
+
+// Over TLS that is an alert without a FIN.
+func TestEveryWaitEndsSoonAfterItsClientStopsSending(t *testing.T) {
+	testWaits(t, func(c *client) { c.fin() })
+}
 
 func testWaits(t *testing.T, leave func(*client)) {
 	t.Parallel()

@@ -48,9 +48,21 @@ func (x *forwarding) dial(b *cluster.Backend) error {
 }
 
 // waitFor waits until d has a result, for at most patience. An error means that it has none:
-// stream.ErrTimeout, or stream.ErrLost if the client is lost.
-func (x *routed) waitFor(d *dialing, patience time.Duration) error {
-	return d.wait(x.capTimeout(patience), x.waitingClient())
+// stream.ErrTimeout, or ErrHalfClosed or ErrLost if the client is gone.
+func (x *forwarding) waitFor(d *dialing, patience time.Duration) error {
+	for end := x.server.clock() + patience; d.conn == nil && d.err == nil; {
+		left, err := x.mayWaitFor(end - x.server.clock())
+		switch {
+		case err == stream.ErrStopped: //nolint:errorlint // never wrapped
+			return d.wait(maxDial, nil) // it fails, too
+		case err != nil:
+			return err
+		case left <= 0:
+			return stream.ErrTimeout
+		}
+		x.noteClientEnd(d.wait(left, x.clientToWatch()))
+	}
+	return nil
 }
 
 // secondDialing begins to connect to another backend if first has no TCP connection yet. It
@@ -171,7 +183,7 @@ func (d *dialing) wait(patience time.Duration, client *stream.Conn) error {
 		case err == nil:
 			d.conn = conn
 			d.backend.Prefer(d.target.Addr)
-		case err == stream.ErrTimeout, err == stream.ErrLost: //nolint:errorlint // never wrapped
+		case err == stream.ErrTimeout, isClientEnd(err): //nolint:errorlint // never wrapped
 			return err
 		case d.mayContinue(err):
 			d.attempt = d.server.loop.Dial(d.target, d.policy.Connect)

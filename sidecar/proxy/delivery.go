@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"outrider/sidecar/http2"
 	"outrider/sidecar/stream"
 )
 
@@ -17,6 +18,25 @@ const (
 )
 
 var errUndeliverable = errors.New("the backend has stopped acknowledging data on this connection")
+
+// leavesDeadConnection reports whether a request ends after so many answers in a row that it is undeliverable.
+// Only a reset of the connection withdraws it. If that would end requests that have arrived, a read
+// leaves without one, and a write waits for longer, since it must not arrive after its retry.
+func (x *forwarding) leavesDeadConnection(answers int) bool {
+	switch {
+	case answers < maxUndeliverable:
+		return false
+	case x.up.stream == nil:
+		return true
+	case time.Duration(answers)*deliveryInterval < http2.DeadAfter && x.up.session.HasBystanders():
+		return x.onlyReads()
+	}
+	x.up.session.Close()
+	return true
+}
+
+// onlyReads reports whether it does no harm if the request arrives late, or never.
+func (r *Request) onlyReads() bool { return r.req.IsGet || r.req.IsHead }
 
 // givenUp reports whether the connection has to end with a reset. After a plain close the kernel would
 // go on sending the request for minutes, and it could overwrite a newer one. A reset also tells the backend that

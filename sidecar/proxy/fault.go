@@ -57,6 +57,9 @@ func clientGone(err error) *Fault {
 	return &Fault{Type: "connection_terminated", Detail: "the client is gone", Err: err, CloseClient: true}
 }
 
+// isClientGone reports whether clientGone has made the fault.
+func (f *Fault) isClientGone() bool { return f.Type == "connection_terminated" && f.Status == 0 }
+
 // badRequest returns the fault of a malformed request.
 func badRequest(err *http1.Error) *Fault {
 	return &Fault{Status: err.Status, Type: "http_request_error", Detail: err.Reason, CloseClient: true}
@@ -199,6 +202,7 @@ func badResponse(b *cluster.Backend, reason error) *Fault {
 
 // fail turns any error into a response or an abort for the client.
 func (x *exchange) fail(err error) {
+	x.finishDelivery(err)
 	x.dropUpstream()
 	if errors.Is(err, errNoRequest) {
 		x.ending = noRequest

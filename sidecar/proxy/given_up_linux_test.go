@@ -23,6 +23,7 @@ import (
 type partitioned struct {
 	*httptest.Server
 	conns chan *net.TCPConn
+	first *net.TCPConn // set by cut
 }
 
 func newPartitioned(t *testing.T, encrypted bool) *partitioned {
@@ -59,6 +60,7 @@ func newPartitioned(t *testing.T, encrypted bool) *partitioned {
 // kernel still has the sidecar's socket, from which it would send the request again.
 func (b *partitioned) cut(t *testing.T) (stillSends func() bool) {
 	nc := <-b.conns
+	b.first = nc
 	t.Cleanup(func() { _ = nc.Close() })
 	raw, err := nc.SyscallConn()
 	if err != nil {
@@ -75,6 +77,31 @@ func (b *partitioned) cut(t *testing.T) (stillSends func() bool) {
 		sockets, err := os.ReadFile("/proc/net/tcp")
 		return err != nil || strings.Contains(string(sockets), ends)
 	}
+}
+
+// heal reverts cut.
+func (b *partitioned) heal(t *testing.T) {
+	raw, err := b.first.SyscallConn()
+	if err == nil {
+		_ = raw.Control(func(fd uintptr) { err = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_DETACH_FILTER, 0) })
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestASeeminglyDeadConnectionIsKeptForRequestsThatHaveArrived(t *testing.T) {
+	t.Parallel()
+	backend := newPartitioned(t, false)
+	sc := newSidecar(t, at(addressOf(backend.Server)), speaking(cluster.HTTP2))
+	dialRaw(t, sc.addr).send("GET /wait HTTP/1.1\r\nHost: a\r\n\r\n").head()
+	backend.cut(t)
+	write := dialRaw(t, sc.addr).send(postHello)
+	until(t, "the write", func() bool { return sc.Active() == 2 })
+	expectOK(t, sc.exchange(t, getRoot)) // it has left the connection after 4 s
+	backend.heal(t)
+	expectOK(t, write.response())
+	until(t, "the stream alone is left", func() bool { return sc.Active() == 1 })
 }
 
 func TestADeadConnectionDoesNotDeliverAnAbandonedRequestLater(t *testing.T) {

@@ -18,7 +18,7 @@ func TestAClientThatGivesUpOnASilentBackendCountsAsAnErrorOfTheCluster(t *testin
 		"FIN":                    {[]string{getRoot}, 10 * time.Millisecond, func(c *client) { c.fin() }, true},
 		"reset":                  {[]string{getRoot}, 2 * time.Second, (*client).reset, true},
 		"reset after an upload":  {[]string{post, "cd"}, 2 * time.Second, (*client).reset, true},
-		"early reset":            {[]string{getRoot}, 10 * time.Millisecond, (*client).reset, false},
+		"early reset":            {[]string{getRoot}, 10 * time.Millisecond, (*client).reset, true},
 		"reset during an upload": {[]string{post}, 2 * time.Second, (*client).reset, false},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -51,7 +51,7 @@ type Request struct {
 	parsed    int64               // see ReserveParsed
 	memo      atomic.Pointer[any] // of the router, which may still run when the watchdog copies it
 
-	halfClosed bool // the client has sent its FIN
+	halfClosed bool // the client has closed its connection, or only its sending side
 
 	summary summary.Request // every step adds to it; complete after summarise
 	started time.Duration   // on the server's clock; set only if the request is observed

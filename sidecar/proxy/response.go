@@ -279,7 +279,7 @@ func (x *exchange) bodyReadResult(err error) error {
 	case err == stream.ErrStopped: //nolint:errorlint // never wrapped
 		return x.upload.finished()
 	case err == stream.ErrTimeout && x.uploading(): //nolint:errorlint // never wrapped
-		return x.upload.checkClient(x.settings.Limits.HalfClosePause)
+		return x.upload.checkClient()
 	case err == stream.ErrTimeout && x.halfClosed: //nolint:errorlint // never wrapped
 		return clientGone(err)
 	case errors.Is(err, io.EOF) && x.respBody.Close():

@@ -58,18 +58,17 @@ func (x *forwarding) readMore() error {
 	switch {
 	case err == stream.ErrTimeout && x.timedOut(): //nolint:errorlint // never wrapped
 		return err
-	case err == stream.ErrHalfClosed: //nolint:errorlint // never wrapped
-		x.halfClosed = true
-		return nil
-	case err == stream.ErrLost: //nolint:errorlint // never wrapped
+	case err == stream.ErrLost && x.waitingClient().Cancelled(): //nolint:errorlint // never wrapped
 		return clientGone(err)
+	case x.noteClientEnd(err):
+		return nil
 	case err == stream.ErrStopped: //nolint:errorlint // never wrapped
 		x.up.headWait = headWait{} // the request has ended now
 		return x.upload.finished()
+	case err == stream.ErrTimeout && x.uploading(): //nolint:errorlint // never wrapped
+		return x.upload.checkClient()
 	case err == stream.ErrTimeout && x.halfClosed: //nolint:errorlint // never wrapped
 		return clientGone(err)
-	case err == stream.ErrTimeout && x.uploading(): //nolint:errorlint // never wrapped
-		return x.upload.checkClient(x.settings.Limits.HalfClose)
 	}
 	return err
 }
@@ -83,7 +82,7 @@ func (x *forwarding) fillHead(limit time.Duration) error {
 			return err
 		}
 		if x.upload.running {
-			if err := x.upload.checkClient(x.settings.Limits.HalfClose); err != nil {
+			if err := x.upload.checkClient(); err != nil {
 				return err
 			}
 			if x.up.delivered {
@@ -95,10 +94,7 @@ func (x *forwarding) fillHead(limit time.Duration) error {
 			undeliverable = 0
 			continue
 		}
-		if undeliverable++; undeliverable == maxUndeliverable {
-			if x.up.stream != nil {
-				x.up.session.Close()
-			}
+		if undeliverable++; x.leavesDeadConnection(undeliverable) {
 			return errUndeliverable
 		}
 	}
@@ -112,7 +108,7 @@ func (x *forwarding) headLimit() time.Duration {
 	if !x.uploading() {
 		limit = x.up.headWait.left(limit, x.server.loop.Now())
 	}
-	if x.halfClosed {
+	if x.halfClosed && !x.uploading() {
 		limit = min(limit, x.halfCloseLimit())
 	}
 	return min(limit, x.capTimeout(limit))

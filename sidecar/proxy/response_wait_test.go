@@ -119,7 +119,7 @@ func TestShortBodyThatAnHTTP2BackendDoesNotReadBlocksNothing(t *testing.T) {
 						}
 					}
 				})
-				sc := newSidecar(t, at(app), speaking(cluster.HTTP2))
+				sc := newSidecar(t, at(app), speaking(cluster.HTTP2), streamIdle(10*time.Second))
 				expectOK(t, sc.ask(t, getRoot))
 				c := dialRaw(t, sc.addr).send(postHello)
 				if answers {

@@ -72,7 +72,7 @@ type Limits struct {
 	ResponseFields int           // fields in a response head
 	HeadTimeout    time.Duration // from the first byte of a head to its last
 	ClientIdle     time.Duration // between two exchanges
-	HalfClose      time.Duration // from the client's FIN to the start of the response
+	HalfClose      time.Duration // from the client's FIN or reset to a connection, and to the start of the response
 	HalfClosePause time.Duration // of a response that has begun, after the client's FIN
 	Streams        int           // at a time on a new HTTP/2 connection of a client; 0: 100
 	Body           int64         // bytes of a request body that are kept for another decision, see Decision.React

@@ -122,14 +122,13 @@ func TestAClientThatLeavesEndsAnUploadThatTheBackendDoesNotRead(t *testing.T) {
 	}
 }
 
-func TestStalledUploadIsCancelledByAResetButNotByAFIN(t *testing.T) {
+func TestHalfClosedClientGetsTheResponseToAStalledUpload(t *testing.T) {
 	t.Parallel()
 	b, sc := newStalling(t, halfClose(never))
-	complete := fmt.Sprintf("Content-Length: %d\r\n", stalledSize)
-	waiting := b.upload(t, sc, "/", complete)
+	waiting := b.upload(t, sc, "/", fmt.Sprintf("Content-Length: %d\r\n", stalledSize))
 	waiting.fin()
-	b.upload(t, sc, "/", complete).reset()
-	until(t, "the end of the request that was reset", func() bool { return b.cancelled.Load() == 1 })
+	b.upload(t, sc, "/", "Content-Length: 1000000\r\n").reset()
+	until(t, "the end of the incomplete request", func() bool { return b.cancelled.Load() == 1 })
 	close(b.read)
 	if got := waiting.response().body; got != fmt.Sprint(stalledSize) {
 		t.Errorf("the client that waits got %q", got)

@@ -28,6 +28,7 @@ type tunnel struct {
 	halfOpen         atomic.Bool  // a direction has ended
 	broken           atomic.Bool  // a direction has ended with an error
 	sawFIN           atomic.Bool  // a side has closed its connection
+	stalled          atomic.Bool  // a write to the backend has not ended in time
 	// failed is the connection that broke first; nil if the proxy has ended the tunnel.
 	failed atomic.Pointer[stream.Conn]
 }
@@ -189,6 +190,9 @@ func (d *direction) wrote(n int, err error) error {
 			d.counter.Add(uint64(n))
 		}
 	case !d.noteFailed(d.to, err):
+		if d == &d.upward {
+			d.stalled.Store(true)
+		}
 		d.stop()
 	}
 	return err
@@ -304,9 +308,7 @@ func (t *tunnel) finish(x *exchange) bool {
 		}
 	case t.broken.Load():
 		x.ending, x.summary.By = reset, t.failedParty()
-		if t.failed.Load() == x.up.conn {
-			awaitDelivery(x.conn)
-		}
+		t.deliverRest()
 	}
 	if x.ending == reset {
 		x.up.conn.Abort()
@@ -317,8 +319,27 @@ func (t *tunnel) finish(x *exchange) bool {
 	return true
 }
 
-// awaitDelivery gives a slow client lingerSilent to receive what the backend sent before it broke. The
-// reset that follows discards whatever the kernel still holds.
+// deliverRest lets the side that has not broken receive what the other one had sent, since the reset
+// that follows discards whatever the kernel still holds.
+func (t *tunnel) deliverRest() {
+	x, failed := t.x, t.failed.Load()
+	if failed == x.up.conn {
+		awaitDelivery(x.conn)
+	}
+	if failed != x.conn && !x.conn.HungUp() {
+		return
+	}
+	x.up.conn.Continue()
+	err := errNotTaken
+	if !t.stalled.Load() {
+		err = x.up.awaitArrival(x.policy.StreamIdle)
+	}
+	if err != nil {
+		x.server.warnOfLoss(x.up.backend, err)
+	}
+}
+
+// awaitDelivery gives a slow client lingerSilent to receive what the backend sent before it broke.
 func awaitDelivery(client *stream.Conn) {
 	client.Continue()
 	for end := time.Now().Add(lingerSilent); time.Now().Before(end); time.Sleep(stream.Tick) { // no event announces it

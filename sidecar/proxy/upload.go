@@ -1,8 +1,8 @@
 package proxy
 
 import (
-	"cmp"
 	"errors"
+	"io"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -22,13 +22,13 @@ type upload struct {
 	task      sync.WaitGroup
 	kept      []byte // start of the request that is still to be written
 	buf       []byte
-	needless  atomic.Bool   // the body will not be sent again
-	started   atomic.Bool   // a part of the body has arrived
-	forgotten atomic.Bool   // the body is too long to be sent again
-	writing   atomic.Bool   // it waits for the backend
-	idle      idleTimer     // of both directions
-	finSeen   time.Duration // when checkClient first saw the client's FIN, on the loop's clock; 0 if it has not
-	fault     error         // set if the client caused the end; valid after task.Wait
+	needless  atomic.Bool  // the body will not be sent again
+	started   atomic.Bool  // a part of the body has arrived
+	forgotten atomic.Bool  // the body is too long to be sent again
+	writing   atomic.Bool  // it waits for the backend
+	idle      idleTimer    // of both directions
+	missing   atomic.Int64 // bytes of a body with a length that were not read when the write began
+	fault     error        // set if the client caused the end; valid after task.Wait
 }
 
 // takeBuffered moves the part of the body that has arrived to x.replay. A short body that
@@ -111,7 +111,7 @@ func appendBody(dst, data []byte, kind http1.Kind) []byte {
 
 // start starts the task. It first writes kept, a head with a part of the body, unless that is nil.
 func (u *upload) start(kept []byte) {
-	u.running, u.fault, u.kept, u.finSeen = true, nil, kept, 0
+	u.running, u.fault, u.kept = true, nil, kept
 	u.started.Store(kept != nil)
 	u.needless.Store(false)
 	u.forgotten.Store(!u.x.replay.Intact())
@@ -182,9 +182,14 @@ func (u *upload) writeKept() bool {
 
 // write writes p to the backend, and reports whether it has accepted all of it.
 func (u *upload) write(p []byte) bool {
-	u.writing.Store(true)
+	u.beginWrite()
 	defer u.writing.Store(false)
 	return u.x.up.conn.Write(p) == nil
+}
+
+func (u *upload) beginWrite() {
+	u.missing.Store(u.x.body.Left() - int64(len(u.x.conn.Bytes())))
+	u.writing.Store(true)
 }
 
 // pipeForUpload returns a pipe for the rest of the body, unless it has to be kept.
@@ -224,7 +229,7 @@ func (u *upload) splice(pipe *stream.Pipe) error {
 		u.forgotten.Store(true)
 		x.body.Skip(n)
 		x.summary.Received += int64(n)
-		u.writing.Store(true)
+		u.beginWrite()
 		err = x.up.conn.WritePipe(pipe)
 		u.writing.Store(false)
 		if err != nil {
@@ -253,22 +258,26 @@ func (u *upload) responseMoves(err error) bool {
 }
 
 // checkClient returns a fault if the client has gone while the upload waits for the backend, and so reads
-// nothing that would tell it. A client that has sent its FIN may still expect a response: it counts as
-// gone once neither direction has moved for patience. The task that waits for the response calls it.
-func (u *upload) checkClient(patience time.Duration) error {
-	conn := u.x.conn
-	if !u.writing.Load() || !conn.Ended() {
+// nothing that would tell it. The upload goes on if the whole request can still arrive. The task that waits
+// for the response calls it.
+func (u *upload) checkClient() error {
+	if !u.writing.Load() || !u.x.conn.HungUp() {
 		return nil
 	}
-	if conn.Lost() {
-		return clientGone(stream.ErrLost)
-	}
-	now := u.x.server.loop.Now()
-	u.finSeen = cmp.Or(u.finSeen, now)
-	if min(now-u.finSeen, u.idle.silence()) < patience {
+	if u.x.beginHalfClose(); !u.isTruncated() && !u.x.up.conn.Unreachable() {
 		return nil
 	}
-	return clientGone(stream.ErrHalfClosed)
+	return clientGone(io.ErrUnexpectedEOF)
+}
+
+// isTruncated reports whether a client that has ended is known not to have sent its whole body. Of a chunked
+// body in a socket that is known only when it has been read.
+func (u *upload) isTruncated() bool {
+	if st := u.x.client.stream; st != nil {
+		return !st.Received()
+	}
+	unread, known := u.x.conn.Unread()
+	return known && u.writing.Load() && int64(unread) < u.missing.Load() // in this order, since the upload may read on
 }
 
 // complete waits for the end of an upload whose response is complete. Many servers refuse

@@ -63,10 +63,11 @@ type transport interface {
 	stillIdle() bool            // see Conn.StillIdle
 
 	closeWrite() error
-	lost() bool         // reports whether the peer has reset the connection, as far as that is known without reading
-	ended() bool        // reports whether the connection is known to have ended, without a system call
-	hungUp() bool       // see Conn.HungUp
-	delivery() Delivery // see DeliveryOf
+	lost() bool          // reports whether the peer has reset the connection, as far as that is known without reading
+	ended() bool         // reports whether the connection is known to have ended, without a system call
+	hungUp() bool        // see Conn.HungUp
+	delivery() Delivery  // see DeliveryOf
+	unread() (int, bool) // see Conn.Unread
 	close()
 	abort()
 	remote() netip.AddrPort
@@ -267,6 +268,11 @@ func (c *Conn) WriteNow(p []byte) (int, error) { return c.transport.writeNow(p) 
 // Stop ends current and future waits with ErrStopped, until Continue.
 func (c *Conn) Stop() {
 	c.stopped.Store(true)
+	c.wake()
+}
+
+// wake makes the waits of the connection check again whether they should end.
+func (c *Conn) wake() {
 	c.transport.wakeRead()
 	c.transport.wakeWrite()
 }
@@ -278,6 +284,13 @@ func (c *Conn) halted() bool { return c.stopped.Load() || c.loop.ended.Load() }
 
 // Ended reports whether the peer is known to have closed or reset the connection.
 func (c *Conn) Ended() bool { return c.transport.ended() || c.transport.lost() }
+
+// Unread returns an upper bound for the bytes that have arrived and are not in Bytes yet; false if that is not
+// known. Any goroutine may call it.
+func (c *Conn) Unread() (int, bool) { return c.transport.unread() }
+
+// tlsBuffered is more than crypto/tls reads ahead.
+const tlsBuffered = 64 << 10
 
 // Halted reports whether the connection is stopped.
 func (c *Conn) Halted() bool { return c.halted() }

@@ -5,6 +5,7 @@ package stream
 import (
 	"net"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -16,23 +17,30 @@ const KnowsDelivery = true
 func DeliveryOf(nc net.Conn) Delivery { return min(socketDelivery(nc), Undeliverable) }
 
 func socketDelivery(nc net.Conn) (d Delivery) {
-	sc, ok := innermost(nc).(syscall.Conn)
-	if !ok {
-		return Delivered
-	}
-	raw, err := sc.SyscallConn()
-	if err != nil {
-		return Delivered
-	}
-	_ = raw.Control(func(fd uintptr) { d = deliveryOf(int(fd)) })
+	withSocket(nc, func(fd int) { d = deliveryOf(fd) })
 	return d
 }
+
+// withSocket calls f with the descriptor of nc, if it has one.
+func withSocket(nc net.Conn, f func(fd int)) {
+	if sc, ok := innermost(nc).(syscall.Conn); ok {
+		if raw, err := sc.SyscallConn(); err == nil {
+			_ = raw.Control(func(fd uintptr) { f(int(fd)) })
+		}
+	}
+}
+
+// maxWindowProbes is the number of probes of a closed window that a working peer may leave unanswered. Linux
+// answers at most two a second.
+const maxWindowProbes = 3
 
 func deliveryOf(fd int) Delivery {
 	info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
 	switch {
 	case err != nil, info.Unacked == 0 && info.Notsent_bytes == 0:
 		return Delivered
+	case info.Unacked == 0 && info.Probes > maxWindowProbes:
+		return unreachable
 	case info.Unacked == 0:
 		return Queued
 	case info.Retransmits == 0:
@@ -46,3 +54,25 @@ func deliveryOf(fd int) Delivery {
 }
 
 func (t *polled) delivery() Delivery { return deliveryOf(t.fd) }
+
+// SinceAcknowledgment returns the time since the peer's kernel last acknowledged anything; 0 if that is
+// not known.
+func (c *Conn) SinceAcknowledgment() (since time.Duration) {
+	ask := func(fd int) {
+		if info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO); err == nil {
+			since = time.Duration(info.Last_ack_recv) * time.Millisecond
+		}
+	}
+	switch t := c.transport.(type) {
+	case *polled:
+		ask(t.fd)
+	case *netConn:
+		withSocket(t.raw, ask)
+	}
+	return since
+}
+
+// acknowledge makes the kernel acknowledge what has arrived now, instead of after 40 ms.
+func acknowledge(nc net.Conn) {
+	withSocket(nc, func(fd int) { _ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_QUICKACK, 1) }) // a Unix socket refuses it
+}

@@ -2,7 +2,10 @@
 
 package stream
 
-import "net"
+import (
+	"net"
+	"time"
+)
 
 // KnowsDelivery tells whether this system reports what a peer has acknowledged.
 const KnowsDelivery = false
@@ -11,3 +14,8 @@ const KnowsDelivery = false
 func DeliveryOf(net.Conn) Delivery { return Delivered }
 
 func socketDelivery(net.Conn) Delivery { return Delivered }
+
+// SinceAcknowledgment returns 0: only Linux knows more.
+func (*Conn) SinceAcknowledgment() time.Duration { return 0 }
+
+func acknowledge(net.Conn) {}

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -33,17 +34,11 @@ type Dialing struct {
 	to        Target
 	connected atomic.Bool // the TCP connection exists
 
-	// With the poller:
-	conn *Conn // not connected yet
+	conn *Conn // with the poller it is not connected yet
 	err  error // why there is no conn
-	by   int64 // deadline on the loop's clock
+	by   int64 // with the poller: deadline on the loop's clock
 
-	result chan dialed // with net.Conn
-}
-
-type dialed struct {
-	conn *Conn
-	err  error
+	done chan struct{} // nil unless a goroutine connects; closed when it has set conn or err
 }
 
 // Dial begins to connect to a target. Within limit there is a result, including the TLS
@@ -51,11 +46,7 @@ type dialed struct {
 func (l *Loop) Dial(to Target, limit time.Duration) *Dialing {
 	d := &Dialing{loop: l, to: to}
 	if l.poller == nil || to.TLS != nil || to.Connect != nil {
-		d.result = make(chan dialed, 1)
-		go func() { // the task that waits for the result counts in Busy
-			c, err := d.dialNet(limit)
-			d.result <- dialed{c, err}
-		}()
+		d.inBackground(limit, d.dialNet)
 		return d
 	}
 	switch d.conn, d.err = l.poller.dial(to.Addr); {
@@ -63,13 +54,18 @@ func (l *Loop) Dial(to Target, limit time.Duration) *Dialing {
 		d.conn.SetWriteLimit(limit)
 		d.by = d.conn.deadline(millis(limit))
 	case errors.Is(d.err, syscall.EAGAIN):
-		d.result = make(chan dialed, 1)
-		go func() {
-			c, err := d.dialAgain(limit)
-			d.result <- dialed{c, err}
-		}()
+		d.inBackground(limit, d.dialAgain)
 	}
 	return d
+}
+
+// inBackground connects in a goroutine. The task that waits for the result counts in Busy.
+func (d *Dialing) inBackground(limit time.Duration, dial func(time.Duration) (*Conn, error)) {
+	d.done = make(chan struct{})
+	go func() {
+		defer close(d.done)
+		d.conn, d.err = dial(limit)
+	}()
 }
 
 // queueRetry is the time between two attempts to connect to a Unix socket with a full accept
@@ -132,10 +128,10 @@ func (d *Dialing) connectNet(ctx context.Context) (net.Conn, error) {
 
 // Wait returns the connection, or why there is none; a failed handshake is a
 // *HandshakeError. While the attempt continues, Wait returns ErrTimeout itself after
-// patience, and ErrLost if client, which may be nil, is lost; it checks that from time to
-// time.
+// patience, and ErrHalfClosed or ErrLost when client, which may be nil, has ended. It may read ahead
+// from client.
 func (d *Dialing) Wait(patience time.Duration, client *Conn) (*Conn, error) {
-	if d.result != nil {
+	if d.done != nil {
 		return d.waitNet(patience, client)
 	}
 	if d.err != nil {
@@ -143,7 +139,7 @@ func (d *Dialing) Wait(patience time.Duration, client *Conn) (*Conn, error) {
 	}
 	c := d.conn
 	err := d.loop.poller.awaitConnected(c, min(d.by, c.deadline(millis(patience))), client)
-	if err == ErrLost || err == ErrTimeout && c.interrupted(d.by) == nil { //nolint:errorlint // never wrapped
+	if err == ErrLost || err == ErrHalfClosed || err == ErrTimeout && c.interrupted(d.by) == nil { //nolint:errorlint // never wrapped
 		return nil, err
 	}
 	if err == nil {
@@ -160,25 +156,20 @@ func (d *Dialing) Wait(patience time.Duration, client *Conn) (*Conn, error) {
 	return c, nil
 }
 
-// clientCheckInterval is the interval at which a pending connect checks whether the client
-// is still connected. Most connects are shorter.
-const clientCheckInterval = 50 * time.Millisecond
-
 func (d *Dialing) waitNet(patience time.Duration, client *Conn) (*Conn, error) {
-	check := time.NewTicker(clientCheckInterval)
-	defer check.Stop()
-	for until := d.loop.Now() + patience; ; {
-		select {
-		case r := <-d.result:
-			return r.conn, r.err
-		case <-check.C:
-			switch {
-			case client != nil && client.transport.lost():
-				return nil, ErrLost
-			case d.loop.Now() >= until:
-				return nil, ErrTimeout
-			}
-		}
+	await := d.loop.Await
+	if client != nil {
+		await = client.Await
+	}
+	err := await(d.done, nil, patience)
+	if err == ErrStopped { //nolint:errorlint // never wrapped
+		<-d.done // the attempt is being cancelled
+	}
+	select {
+	case <-d.done:
+		return d.conn, d.err
+	default:
+		return nil, cmp.Or(err, ErrTimeout)
 	}
 }
 

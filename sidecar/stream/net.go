@@ -226,7 +226,7 @@ func (t *netConn) readAhead(waiting *Conn) error {
 	if c.readErr == nil {
 		return nil
 	}
-	waiting.transport.wakeRead()
+	waiting.wake()
 	if errors.Is(c.readErr, io.EOF) {
 		return ErrHalfClosed
 	}
@@ -283,6 +283,14 @@ func (t *netConn) hungUp() bool {
 		t.hangUp = new(peek)
 	}
 	return t.hangUp.hungUp(t.raw)
+}
+
+func (t *netConn) unread() (int, bool) {
+	n, ok := unreadOf(t.raw)
+	if _, isTLS := t.net.(*tls.Conn); isTLS {
+		n += tlsBuffered
+	}
+	return n, ok
 }
 
 func (t *netConn) closeWrite() error {

@@ -15,3 +15,5 @@ func (*peek) noInput() bool { return true }
 func (*peek) hungUp(net.Conn) bool { return false }
 
 func hasFailed(net.Conn) bool { return false }
+
+func unreadOf(net.Conn) (int, bool) { return 0, false }

@@ -83,3 +83,20 @@ func hasFailed(nc net.Conn) (failed bool) {
 	})
 	return failed || err != nil
 }
+
+// unreadOf returns the number of bytes that the kernel holds for a connection.
+func unreadOf(nc net.Conn) (n int, ok bool) {
+	sc, isSocket := nc.(syscall.Conn)
+	if !isSocket {
+		return 0, false
+	}
+	if raw, err := sc.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { n, ok = unreadFD(int(fd)) })
+	}
+	return n, ok
+}
+
+func unreadFD(fd int) (int, bool) {
+	n, err := unix.IoctlGetInt(fd, ioctlUnread)
+	return n, err == nil
+}

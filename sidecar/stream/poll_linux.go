@@ -409,16 +409,11 @@ func (p *poller) dial(addr netaddr.Addr) (*Conn, error) {
 	return p.adopt(fd, addr.AddrPort())
 }
 
-// awaitConnected waits for the result of a connect, or the loss of client, which may be nil.
+// awaitConnected waits for the result of a connect, or the end of client, which may be nil.
 func (*poller) awaitConnected(c *Conn, by int64, client *Conn) error {
 	t := c.transport.(*polled)
 	for t.flags.Load()&(writable|broken) == 0 {
-		err := t.awaitWritable(min(by, t.deadline(millis(clientCheckInterval))))
-		switch {
-		case client != nil && client.transport.lost():
-			return ErrLost
-		case err == ErrTimeout && t.interrupted(by) == nil: //nolint:errorlint // never wrapped
-		case err != nil:
+		if err := t.awaitWritable(by, client); err != nil {
 			return err
 		}
 	}
@@ -560,7 +555,7 @@ func (t *polled) writeFrom(v *storage) error {
 			if by == 0 {
 				by = t.deadline(t.writeLimit)
 			}
-			if err := t.awaitWritable(by); err != nil {
+			if err := t.awaitWritable(by, nil); err != nil {
 				return err
 			}
 		}
@@ -653,6 +648,14 @@ func (t *polled) stillIdle() bool {
 }
 
 func (t *polled) hungUp() bool { return t.ended() || hungUpFD(t.fd) }
+
+func (t *polled) unread() (int, bool) {
+	n, ok := unreadFD(t.fd)
+	if t.secure != nil {
+		n += tlsBuffered
+	}
+	return n, ok
+}
 
 func (t *polled) closeWrite() error {
 	if t.secure != nil {

@@ -63,7 +63,7 @@ func TestNoEventIsMissedBeforeAWait(t *testing.T) {
 				if err := p.awaitReadable(100, nil); err != row.read { //nolint:errorlint // never wrapped
 					t.Errorf("a read got %v, want %v", err, row.read)
 				}
-				if err := p.awaitWritable(100); err != row.write { //nolint:errorlint // never wrapped
+				if err := p.awaitWritable(100, nil); err != row.write { //nolint:errorlint // never wrapped
 					t.Errorf("a write got %v, want %v", err, row.write)
 				}
 			}
@@ -88,7 +88,7 @@ func TestEachWaitConsumesExactlyOneWakeUp(t *testing.T) {
 		}
 		hesitate()
 		_ = p.awaitReadable(100, nil)
-		_ = p.awaitWritable(100)
+		_ = p.awaitWritable(100, nil)
 		for _, d := range duels {
 			d.end()
 		}

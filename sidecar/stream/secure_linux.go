@@ -42,7 +42,7 @@ func (t *polled) watchFor(waiting *Conn) {
 	if t.secure != nil && (!t.secure.drained || t.flags.Load()&readable != 0) {
 		t.readAhead()
 		if t.ended() {
-			waiting.transport.wakeRead()
+			waiting.wake()
 		}
 	}
 }

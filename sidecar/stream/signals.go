@@ -9,6 +9,7 @@ const (
 	writable
 	finished
 	broken
+	cancelled
 	readWaits
 	writeWaits
 )
@@ -47,19 +48,25 @@ func (s *signals) awaitReadable(by int64, other *Conn) error {
 	return s.interrupted(by)
 }
 
-func (s *signals) awaitWritable(by int64) error {
+// awaitWritable is awaitReadable for output.
+func (s *signals) awaitWritable(by int64, other *Conn) error {
 	if s.writeToken == nil {
 		s.writeToken = make(chan struct{}, 1)
 	}
 	s.setDeadline(&s.writeBy, by)
 	s.flags.Or(writeWaits)
+	s.watch.arm(&s.Conn, other)
 	if s.flags.Load()&writable != 0 || s.interrupted(by) != nil {
 		s.wakeWrite()
 	}
 	<-s.writeToken
+	seen := s.watch.disarm(other)
 	s.writeBy.Store(0)
-	if s.flags.Load()&writable != 0 {
+	switch {
+	case s.flags.Load()&writable != 0:
 		return nil
+	case seen != nil:
+		return seen
 	}
 	return s.interrupted(by)
 }
@@ -82,7 +89,7 @@ func (s *signals) wakeWrite() {
 // wakeWatcher wakes the connection that watches this one.
 func (s *signals) wakeWatcher() {
 	if waiting := s.watchedBy.Load(); waiting != nil {
-		waiting.transport.wakeRead()
+		waiting.wake()
 	}
 }
 
@@ -95,7 +102,7 @@ func (*signals) signalsClose() bool { return true }
 func (s *signals) watchFor(waiting *Conn) {
 	s.watchedBy.Store(waiting)
 	if s.ended() {
-		waiting.transport.wakeRead()
+		waiting.wake()
 	}
 }
 

@@ -88,6 +88,16 @@ func (v *Virtual) SignalLost() {
 	v.wakeWatcher()
 }
 
+// SignalCancelled precedes SignalLost if the peer has said that it no longer wants the exchange.
+func (v *Virtual) SignalCancelled() { v.flags.Or(cancelled) }
+
+// Cancelled reports whether SignalCancelled was called. The end of a socket says less: the peer may have
+// sent a request for which it expects no response.
+func (c *Conn) Cancelled() bool {
+	v, isVirtual := c.transport.(*Virtual)
+	return isVirtual && v.flags.Load()&cancelled != 0
+}
+
 func (v *Virtual) read(p []byte, other *Conn) (int, error) {
 	by := v.deadline(v.readLimit)
 	for {
@@ -131,7 +141,7 @@ func (v *Virtual) write(p []byte) error {
 				by = v.deadline(v.writeLimit)
 			}
 			v.loop.enlist(&v.Conn)
-			if err := v.awaitWritable(by); err != nil {
+			if err := v.awaitWritable(by, nil); err != nil {
 				return err
 			}
 		}
@@ -160,6 +170,8 @@ func (*Virtual) unpark() bool { return false }
 func (*Virtual) stillIdle() bool { return true }
 
 func (v *Virtual) hungUp() bool { return v.ended() }
+
+func (*Virtual) unread() (int, bool) { return 0, false }
 
 func (v *Virtual) closeWrite() error { return v.carrier.CloseWrite() }
 

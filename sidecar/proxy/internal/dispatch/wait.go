@@ -80,6 +80,7 @@ func isClosed(c <-chan struct{}) bool {
 const (
 	firstHoldPause = 10 * time.Millisecond
 	maxHoldPause   = 100 * time.Millisecond
+	maxDownPause   = 500 * time.Millisecond // while only a change of state can end the wait
 )
 
 // hold waits until a backend can take the request, and reserves a slot on it. It returns nil if the policy
@@ -102,13 +103,24 @@ func (d *Dispatcher) hold() (b *cluster.Backend) {
 			p.Wake()
 			d.history.sawRestart = d.cutOff
 		}
-		d.interrupted = d.request.Hold(c.Changed(), min(left, firstHoldPause+waited, maxHoldPause), d.heldSince)
+		changed := c.Changed() // first, so that longestPause sees a change that this misses
+		d.interrupted = d.request.Hold(changed, min(left, firstHoldPause+waited, d.longestPause()), d.heldSince)
 		if d.interrupted != nil {
 			return nil
 		}
 		d.forgetTried()
 	}
 	return b
+}
+
+// longestPause returns the time after which a waiting request looks for a backend again. A call to a service also
+// has to notice a shutdown.
+func (d *Dispatcher) longestPause() time.Duration {
+	c, p := d.decision.Cluster, d.decision.Policy
+	if c.Usable() == 0 && c.Pause() == nil && !p.TryWhenAllDown && !p.Sidecars {
+		return maxDownPause
+	}
+	return maxHoldPause
 }
 
 // holdLimit returns how long the request waits for a usable backend.

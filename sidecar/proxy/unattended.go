@@ -1,0 +1,148 @@
+package proxy
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"time"
+
+	"outrider/sidecar/cluster"
+	"outrider/sidecar/stream"
+)
+
+// Senders such as ffmpeg and log shippers close their connection when their last write has succeeded, and never
+// learn of a loss. So what they have sent completely is delivered without them.
+
+var (
+	errNotTaken = errors.New("the backend has not taken the data in time")
+	errNotSent  = errors.New("there was no connection within limits.half_close")
+)
+
+// finishDelivery delivers the rest of a complete request if the attempt ends because its client has
+// disconnected. The connection or stream is closed afterwards, which tells the backend that.
+func (x *forwarding) finishDelivery(why error) {
+	if !x.owesDelivery(why) {
+		return
+	}
+	complete, err := x.finishUnattendedUpload()
+	if !complete {
+		return
+	}
+	if err == nil {
+		err = x.up.awaitArrival(x.capTimeout(x.responseLimit()))
+	}
+	if err != nil {
+		x.server.warnOfLoss(x.up.backend, err)
+		return
+	}
+	x.up.completed = true
+	if x.policy.Sidecars && x.up.stream != nil {
+		x.up.stream.KeepRequest()
+	}
+}
+
+// owesDelivery reports whether an attempt that ends for this reason has to deliver its request, if that is complete.
+func (x *forwarding) owesDelivery(why error) bool {
+	fault, isFault := errors.AsType[*Fault](why)
+	switch {
+	case !isFault || !fault.isClientGone() || x.up.conn == nil || x.up.backend == nil || x.up.opaque:
+		return false
+	case x.up.responded && x.resp.Status >= http.StatusBadRequest: // the backend has refused it
+		return false
+	case errors.Is(why, stream.ErrStopped) && !x.conn.HungUp(): // a shutdown ends requests with the same fault
+		return false
+	}
+	return x.expectsDelivery()
+}
+
+// expectsDelivery reports whether a client that has disconnected may count on its request to be carried out.
+func (r *Request) expectsDelivery() bool { return !r.onlyReads() && !r.waitingClient().Cancelled() }
+
+// finishUnattendedUpload waits for the end of the upload. It returns false if the client has not sent a
+// complete request, and otherwise an error if the backend has not taken it.
+func (x *forwarding) finishUnattendedUpload() (complete bool, err error) {
+	u := &x.upload
+	if !u.running {
+		return x.requestSent || u.fault == nil, notTakenUnless(x.requestSent)
+	}
+	for !x.up.conn.Halted() { // the upload's task stops it at its end
+		if !x.conn.HungUp() || u.isTruncated() {
+			return false, nil
+		}
+		if x.timedOut() {
+			return true, errNotTaken
+		}
+		if err := discardInput(x.up.conn, maxArrivalCheck); err != nil {
+			return true, err
+		}
+	}
+	if err := u.finished(); err != nil {
+		return x.conn.Halted(), err
+	}
+	if x.requestSent && x.up.stream != nil { // a server drops the unread part of a body when its stream is reset
+		x.awaitLastRead()
+	}
+	return true, notTakenUnless(x.requestSent)
+}
+
+func notTakenUnless(sent bool) error {
+	if sent {
+		return nil
+	}
+	return errNotTaken
+}
+
+// awaitLastRead gives the backend Limits.HalfClose to read the end of the request and respond.
+func (x *forwarding) awaitLastRead() {
+	x.up.conn.SetReadLimit(x.halfCloseLimit())
+	_ = x.up.conn.Fill(stream.BodyBuffer, nil)
+}
+
+// maxArrivalCheck is the longest interval at which the kernel is asked about a delivery. No event announces its end.
+const maxArrivalCheck = 250 * time.Millisecond
+
+// awaitArrival waits until the backend's host has acknowledged everything that was written, for as long as it
+// acknowledges anything, and at most for limit.
+func (u *upstream) awaitArrival(limit time.Duration) error {
+	loop := u.conn.Loop()
+	for end, pause := loop.Now()+limit, stream.Tick; !u.hasArrived(); pause = min(2*pause, maxArrivalCheck) {
+		switch {
+		case u.conn.Halted():
+			return stream.ErrStopped
+		case u.conn.Lost():
+			return io.ErrUnexpectedEOF
+		case loop.Now() >= end:
+			return errNotTaken
+		}
+		if err := discardInput(u.conn, pause); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (u *upstream) hasArrived() bool {
+	if u.stream != nil {
+		return u.stream.Arrived()
+	}
+	return u.conn.Delivery() == stream.Delivered
+}
+
+// discardInput drops what a backend sends within a pause, since it may not read on before that is taken. It
+// fails if the path to the backend is dead.
+func discardInput(up *stream.Conn, pause time.Duration) error {
+	if up.Unreachable() {
+		return errUndeliverable
+	}
+	up.Advance(len(up.Bytes()))
+	up.SetReadLimit(pause)
+	if err := up.Fill(stream.BodyBuffer, nil); err != nil && !errors.Is(err, stream.ErrTimeout) && !errors.Is(err, stream.ErrStopped) {
+		time.Sleep(pause) // it sends no more, but may still read
+	}
+	return nil
+}
+
+// warnOfLoss logs that data of a client that is gone has not reached the backend.
+func (s *Server) warnOfLoss(b *cluster.Backend, err error) {
+	s.warn("cannot deliver everything that a client sent before it disconnected", b, err)
+}

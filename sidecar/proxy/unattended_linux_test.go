@@ -1,0 +1,79 @@
+//go:build !portable
+
+package proxy_test
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"outrider/sidecar/cluster"
+	"outrider/sidecar/stream"
+)
+
+// The sidecar's kernel takes all of this body, but that of a backend that does not read does not.
+var beyondSocket = strings.Repeat("x", 400_000)
+
+// busyFor is long enough for a sidecar to notice that the client has left. No result depends on that.
+const busyFor = 300 * time.Millisecond
+
+// leaveAfter sends data, and leaves once a reset can no longer discard any of it.
+func leaveAfter(t *testing.T, sc *sidecar, data string, leave func(*client)) {
+	t.Helper()
+	c := dialRaw(t, sc.addr).send(data)
+	until(t, "the sidecar's acknowledgment", func() bool { return stream.DeliveryOf(c.nc) == stream.Delivered })
+	leave(c)
+}
+
+func TestRequestInTheKernelIsDeliveredWithoutItsClient(t *testing.T) {
+	t.Parallel()
+	for version, protocol := range map[string]cluster.Protocol{"HTTP/1.1": cluster.HTTP1, "HTTP/2": cluster.HTTP2} {
+		for departure, leave := range departures {
+			t.Run(version+", "+departure, func(t *testing.T) {
+				t.Parallel()
+				arrived, left, got := make(chan struct{}), make(chan struct{}), make(chan int64, 1)
+				backend := httptest.NewUnstartedServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+					close(arrived)
+					<-left
+					<-time.After(busyFor)
+					n, _ := io.Copy(io.Discard, r.Body)
+					got <- n
+				}))
+				backend.Config.Protocols = new(http.Protocols)
+				backend.Config.Protocols.SetHTTP1(true)
+				backend.Config.Protocols.SetUnencryptedHTTP2(true)
+				backend.Config.HTTP2 = &http.HTTP2Config{MaxReceiveBufferPerStream: len(beyondSocket) - 16<<10}
+				backend.Start()
+				t.Cleanup(backend.Close)
+				sc := newSidecar(t, at(addressOf(backend)), speaking(protocol), halfClose(time.Millisecond))
+				leaveAfter(t, sc, framings["length"](beyondSocket), func(c *client) {
+					<-arrived
+					leave(c)
+				})
+				close(left)
+				if n := <-got; n != int64(len(beyondSocket)) {
+					t.Errorf("the backend got %d of %d bytes", n, len(beyondSocket))
+				}
+			})
+		}
+	}
+}
+
+func TestTunnelDeliversWhatItsClientSentBeforeAReset(t *testing.T) {
+	t.Parallel()
+	left, got := make(chan struct{}), make(chan int64, 1)
+	up := newUpstream(t, func(c *far) {
+		c.await(left)
+		<-time.After(busyFor)
+		n, _ := io.Copy(io.Discard, c.nc)
+		got <- n
+	})
+	leaveAfter(t, newSidecar(t, overTCP, to(up)), beyondSocket, (*client).reset)
+	close(left)
+	if n := <-got; n != int64(len(beyondSocket)) {
+		t.Errorf("the backend got %d of %d bytes", n, len(beyondSocket))
+	}
+}

@@ -1,0 +1,191 @@
+package proxy_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/netip"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/sirupsen/logrus"
+	logtest "github.com/sirupsen/logrus/hooks/test"
+	"golang.org/x/net/http2"
+
+	"outrider/integration/tools/memnet"
+	"outrider/sidecar/cluster"
+	"outrider/sidecar/netaddr"
+)
+
+// departures are the ways in which a client ends its connection after a complete request.
+var departures = map[string]func(*client){
+	"half-close": func(c *client) { c.fin() },
+	"close":      (*client).close,
+	"reset":      (*client).reset,
+}
+
+func streamIdle(d time.Duration) option {
+	return policy(func(p *cluster.Policy) { p.StreamIdle = d })
+}
+
+// framings return a POST with this body.
+var framings = map[string]func(body string) string{
+	"length": func(body string) string { return "POST / HTTP/1.1\r\nHost: a\r\n" + lengthOf(body) },
+	"chunks": func(body string) string {
+		return fmt.Sprintf("POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n0\r\n\r\n", len(body), body)
+	},
+}
+
+// losses returns the number of warnings about data that was not delivered.
+func losses(log *logtest.Hook) (n int) {
+	for _, e := range log.AllEntries() {
+		if e.Level == logrus.WarnLevel && strings.Contains(e.Message, "cannot deliver") {
+			n++
+		}
+	}
+	return n
+}
+
+// beyondWindow is a body of which the end stays in the client's connection while the backend does not read.
+var beyondWindow = strings.Repeat("x", memnet.Window*3/2)
+
+func TestCompleteUploadIsDeliveredWithoutItsClient(t *testing.T) {
+	t.Parallel()
+	early := map[string]string{"silent": "", "after an early head": "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"}
+	for departure, leave := range departures {
+		for framing, post := range framings {
+			for backend, head := range early {
+				t.Run(departure+", "+framing+", "+backend, func(t *testing.T) {
+					inMemory(t, func(t *testing.T) {
+						up := newUpstream(t, func(c *far) {
+							time.Sleep(10 * time.Second)
+							c.write(head)
+							time.Sleep(30 * time.Second)
+							c.request()
+							_ = c.awaitClose()
+						})
+						log, logs := logged()
+						sc := newSidecar(t, to(up), logs, func(s *setup) { s.settings.Limits.HalfClosePause = time.Second })
+						c := dialRaw(t, sc.addr).send(post(beyondWindow))
+						leave(c)
+						up.conn(0).expectGone()
+						if got := up.requests(); len(got) != 1 || got[0].body != beyondWindow || losses(log) != 0 {
+							t.Errorf("the backend got %d bytes, and %d losses are logged", len(up.got()), losses(log))
+						}
+					})
+				})
+			}
+		}
+	}
+}
+
+func TestUploadThatTheBackendNeverTakesEndsAtItsTimeoutAndIsLogged(t *testing.T) {
+	t.Parallel()
+	for name, tunnel := range map[string]bool{"request": false, "tunnel": true} {
+		t.Run(name, func(t *testing.T) {
+			inMemory(t, func(t *testing.T) {
+				const limit = 20 * time.Second
+				log, logs := logged()
+				sc := newSidecar(t, to(newUpstream(t, func(c *far) { c.await(nil) })), logs, streamIdle(limit), func(s *setup) { s.tcp = tunnel })
+				began := time.Now()
+				c := dialRaw(t, sc.addr).send(framings["length"](beyondWindow))
+				synctest.Wait()
+				c.reset()
+				sc.rest(t)
+				expectElapsed(t, began, limit, limit+3*time.Second) // a write that has begun gets the limit once more
+				if losses(log) != 1 {
+					t.Errorf("%d losses are logged", losses(log))
+				}
+			})
+		})
+	}
+}
+
+func TestRequestOfAClientThatDisconnectsWaitsBrieflyForItsBackend(t *testing.T) {
+	t.Parallel()
+	for name, leave := range departures {
+		t.Run(name, func(t *testing.T) {
+			inMemory(t, func(t *testing.T) {
+				up := newUpstream(t, answers(ok))
+				sc := newSidecar(t, to(up), holds(never))
+				sc.cluster.SetState(netaddr.TCP(up.addr), cluster.Down)
+				c := dialRaw(t, sc.addr).send(postHello)
+				synctest.Wait()
+				leave(c)
+				time.Sleep(usualSettings().Limits.HalfClose / 2)
+				sc.cluster.SetState(netaddr.TCP(up.addr), cluster.Up)
+				until(t, "the request", func() bool { return len(up.requests()) == 1 })
+			})
+		})
+	}
+}
+
+func TestWriteThatGetsNoConnectionBeforeItsClientIsGoneIsLogged(t *testing.T) {
+	scenario(t, func(t *testing.T) {
+		log, logs := logged()
+		sc := newSidecar(t, at(deaf(t)), logs, halfClose(time.Millisecond))
+		dialRaw(t, sc.addr).send(postHello).fin()
+		until(t, "the warning", func() bool { return losses(log) == 1 })
+		sc.rest(t)
+	})
+}
+
+func TestRequestIsNotRetriedLongAfterItsClientHasLeft(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		late := frames(t, func(f *framer) {
+			for id := range f.requests() {
+				if id == 1 {
+					f.answer(id, "ok")
+					continue
+				}
+				time.Sleep(10 * time.Second)
+				f.reset(id, http2.ErrCodeRefusedStream)
+			}
+		})
+		sc := newSidecar(t, at(late), speaking(cluster.HTTP2))
+		expectOK(t, sc.ask(t, getRoot))
+		began := time.Now()
+		dialRaw(t, sc.addr).send(framings["length"](strings.Repeat("x", 100_000))).close()
+		synctest.Wait()
+		sc.rest(t)
+		expectElapsed(t, began, 10*time.Second, time.Second)
+	})
+}
+
+// The called sidecar has the whole request when the caller ends the stream.
+func TestCallIsDeliveredWithoutItsClientUnlessItIsCancelled(t *testing.T) {
+	t.Parallel()
+	for name, cancels := range map[string]bool{"disconnected": false, "timed out": true} {
+		t.Run(name, func(t *testing.T) {
+			inMemory(t, func(t *testing.T) {
+				body := strings.Repeat("x", memnet.Window+50_000)
+				complete := make(chan bool, 1)
+				app := serving(t, func(_ http.ResponseWriter, r *http.Request) {
+					time.Sleep(20 * time.Second)
+					got, _ := io.ReadAll(r.Body)
+					complete <- string(got) == body
+				})
+				called := newSidecar(t, at(app), func(s *setup) { s.settings.Name = "called" })
+				caller := newSidecar(t, at(netip.MustParseAddrPort(called.addr)), policy(func(p *cluster.Policy) {
+					p.Protocol, p.Sidecars, p.TLS = cluster.HTTP2, true, trusted()
+					if p.TLS != nil {
+						p.TLS.NextProtos = []string{"h2"}
+					}
+					if cancels {
+						p.Response = 50 * time.Millisecond
+					}
+				}))
+				if c := dialRaw(t, caller.addr).send(framings["length"](body)); !cancels {
+					c.fin()
+				}
+				time.Sleep(30 * time.Second)
+				until(t, "the request", func() bool { return len(complete) > 0 })
+				if got := <-complete; got == cancels {
+					t.Errorf("the app got the whole body: %t", got)
+				}
+			})
+		})
+	}
+}
