@@ -32,6 +32,10 @@ func (c *Conn) Handshake(limit time.Duration, config *tls.Config) (*Conn, tls.Co
 	over := tls.Server(c.loop.newWire(c.withUnread(t.net)), config)
 	t.net = over
 	state, err := t.handshake(over, t.deadline(millis(limit)))
+	if err == nil && state.Version >= tls.VersionTLS13 {
+		// The client has sent the last message. Without TCP_NODELAY it holds its request back until that is acknowledged.
+		acknowledge(t.raw)
+	}
 	if err != nil || c.loop.poller == nil {
 		return c, state, err
 	}
