@@ -13,9 +13,10 @@ import (
 type backendPlan struct {
 	reads      readTime
 	status     int
-	untilClose bool // the response ends with the connection
-	hangs      bool // until the sidecar gives up
-	aborts     bool // before the response
+	untilClose bool            // the response ends with the connection
+	hangs      bool            // until the sidecar gives up
+	aborts     bool            // before the response
+	holds      <-chan struct{} // it waits for this before the response, or at the splits of one; nil: it does not
 }
 
 // A readTime says when a backend reads the request body.
@@ -65,12 +66,19 @@ func (b backend) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		reading.Go(func() { x.receiveBody(index, r.Body) })
 	case never:
 	}
-	if plan.aborts || b.respond(w, plan, response) != nil {
+	pause := b.traffic.pacer.pause
+	if plan.holds != nil {
+		pause = func() { x.hanging.signal(); <-plan.holds }
+		if response.splits == nil {
+			pause()
+		}
+	}
+	if plan.aborts || b.respond(w, plan, response, pause) != nil {
 		b.abort(r, x.resets || plan.untilClose) // a FIN would complete such a response
 	}
 }
 
-func (b backend) respond(w http.ResponseWriter, plan backendPlan, m message) error {
+func (b backend) respond(w http.ResponseWriter, plan backendPlan, m message, pause func()) error {
 	w.Header().Set(clusterHeader, b.cluster)
 	w.Header().Set("Content-Type", "application/octet-stream")
 	switch {
@@ -81,7 +89,7 @@ func (b backend) respond(w http.ResponseWriter, plan backendPlan, m message) err
 	}
 	w.WriteHeader(plan.status)
 	flush := http.NewResponseController(w).Flush
-	if err := m.write(w, func() { flush(); b.traffic.pacer.pause() }); err != nil {
+	if err := m.write(w, func() { flush(); pause() }); err != nil {
 		return err
 	}
 	return flush()

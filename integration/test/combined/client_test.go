@@ -17,6 +17,7 @@ type client interface {
 	// send carries out an exchange, and reports whether the connection must still be usable.
 	send(*exchange) bool
 	close()
+	LocalAddr() net.Addr
 }
 
 // A clientPlan says how a request is sent.
@@ -28,7 +29,8 @@ type clientPlan struct {
 	format     *format
 	wireSplits []int // offsets of pauses on the connection, also within heads, frames and TLS records
 	leaves     departure
-	times      int // that it is sent, one after the other
+	stalls     <-chan struct{} // it reads no response body before this is closed; nil: it reads at once
+	times      int             // that it is sent, one after the other
 }
 
 // A departure says when a client leaves.

@@ -14,6 +14,9 @@
 //   - Assertions see exactly the client's bytes, or know that they lack some.
 //   - Afterwards no request, buffer, socket or goroutine is left.
 //
+// On Linux, a second test checks these invariants through an outage of the network to the backends, for each
+// transport. Bystanders wait for responses and hold streams open, while other clients abort, vanish or do not read.
+//
 // # Running it
 //
 //	go test -race ./integration/test/combined                       # fixed seeds

@@ -22,7 +22,7 @@ type exchange struct {
 
 	stalled atomic.Bool // logHook has blocked a call of the script
 	routed  event       // a backend has the request, or the client its result
-	hanging event       // a backend has read the request and does not respond
+	hanging event       // a backend has read the request and does not respond, or not completely
 
 	mu       sync.Mutex // guards arrivals
 	arrivals []arrival
@@ -95,6 +95,9 @@ func (x *exchange) receiveResponse(r *http.Response, err error) {
 		return
 	}
 	x.response.status, x.response.header = r.StatusCode, r.Header
+	if x.stalls != nil {
+		<-x.stalls
+	}
 	if x.leaves == duringDownload {
 		x.response.body, _ = io.ReadAll(io.LimitReader(r.Body, int64(len(x.download.body)/3)))
 		x.response.err = errUnread
