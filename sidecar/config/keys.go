@@ -307,7 +307,7 @@ func limits(l *Limits) section {
 		{name: "client_idle", value: duration(&l.ClientIdle, time.Millisecond, 24*time.Hour), def: "75s",
 			doc: "How long a client connection may be idle between requests."},
 		{name: "half_close", value: duration(&l.HalfClose, 0, time.Hour), def: "1s",
-			doc: "The time limit for a response to begin after the client has closed its sending side."},
+			doc: "How long a request still waits for a backend, and for its response to begin, after the client has closed its connection or its sending side."},
 	}}
 }
 
