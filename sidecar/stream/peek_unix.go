@@ -62,7 +62,8 @@ func (p *peek) hungUp(nc net.Conn) bool {
 	if p.prepareFor(nc, pollHangUp); p.raw == nil {
 		return p.simulated != nil && p.simulated.HungUp()
 	}
-	return !p.noInput()
+	// Unlike noInput, it takes a failed poll for no event: the peer would be given up for that.
+	return p.raw.Control(p.poll) != nil || p.fds[0].Revents != 0
 }
 
 // hasFailed reports whether nothing can be sent or received on a connection any more.
