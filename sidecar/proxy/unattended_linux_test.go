@@ -71,7 +71,7 @@ func TestTunnelDeliversWhatItsClientSentBeforeAReset(t *testing.T) {
 		n, _ := io.Copy(io.Discard, c.nc)
 		got <- n
 	})
-	leaveAfter(t, newSidecar(t, overTCP, to(up)), beyondSocket, (*client).reset)
+	leaveAfter(t, newSidecar(t, overTCP, to(up), halfClose(never)), beyondSocket, (*client).reset)
 	close(left)
 	if n := <-got; n != int64(len(beyondSocket)) {
 		t.Errorf("the backend got %d of %d bytes", n, len(beyondSocket))
