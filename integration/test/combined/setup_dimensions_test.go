@@ -32,6 +32,14 @@ var setupDimensions = []dimension[setup]{
 		{"loops", 2, func(s *setup) { s.saveSlowVersion(loops) }},
 		{"stalls", 2, func(s *setup) { s.saveSlowVersion(stalls) }},
 	}},
+	{"declaration", []choice[setup]{
+		{"none", 1, nil},
+		{"script.guard, unless a bug needs a fallback", 2, func(s *setup) {
+			if s.versions[len(s.versions)-1].bug == "" {
+				s.set("script.guard: true")
+			}
+		}},
+	}},
 	{"edits of both files", []choice[setup]{
 		{"none", 4, nil},
 		{"script first", 1, func(s *setup) { s.edit(edit{scriptFile}, edit{configurationFile}) }},
