@@ -14,7 +14,8 @@ type Missing struct {
 }
 
 // Missing returns the literal names of clusters and tokens that did not exist when the script was loaded, and
-// the variables with which a guard checks access although script.env does not list them.
+// the unlisted variables that it compares with a request or builds into a text. That holds for any script, since
+// the configuration that declares it a guard may be the one that is missing.
 func (s *Script) Missing() []Missing { return s.missing }
 
 func (s *Script) noteUnlisted(reads []flow.VariableRead) {

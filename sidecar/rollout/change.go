@@ -191,8 +191,8 @@ func (c *Candidate) Activate() {
 		v.renew(c.version)
 		v.report(c.refused)
 	default:
-		if v.wasRolledBack = false; c.refused == nil {
-			v.refusal = nil
+		if c.refused == nil {
+			v.wasRolledBack, v.refusal = false, nil
 		}
 		if c.version.code == active.code && c.compared.mostFail(active.name()) != nil {
 			c.version.standing = trusted // the data was forced, and a fallback would undo that

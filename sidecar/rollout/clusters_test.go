@@ -75,6 +75,7 @@ func TestChangeIsHeldBackWhileItNewlyNeedsWhatTheConfigurationLacks(t *testing.T
 		"subrequest":                 {always("one"), "function route(req, ctx) { if (req.path === '/x') ctx.ask('auth'); return 'one'; }", []string{"one"}, `there is no cluster "auth"`},
 		"token":                      {always("one"), "function route(req) { if (req.path === '/x') req.token('users'); return 'one'; }", []string{"one"}, "the configuration has no tokens"},
 		"variable of a guard":        {always("one"), "function route(req, ctx) { return req.path === '/x' && req.headers.get('k') !== ctx.env.KEY ? { respond: { status: 401 } } : 'one'; }", []string{"one"}, "ctx.env.KEY is undefined"},
+		"variable of a login":        {always("one"), "function route(req, ctx) { return req.cookies.key === ctx.env.KEY ? 'one' : { respond: { status: 302 } }; }", []string{"one"}, "ctx.env.KEY is undefined"},
 		"other variable":             {always("one"), "function route(req, ctx) { return ctx.env.TO ?? 'one'; }", []string{"one"}, ""},
 		"computed name":              {fmt.Sprintf(table, "two"), fmt.Sprintf(table, "three"), []string{"one", "two"}, `/two needs "three"`},
 		"computed name, removed":     {byPath, byPath, []string{"one"}, `/two needs "two"`},

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
+	"reflect"
 	"slices"
 
 	"outrider/scripting"
@@ -31,8 +31,8 @@ func (c *Candidate) takeNewData() {
 	if from.Data = data; from.hash() == v.inFiles.version {
 		return // the refusal is about this data
 	}
-	if lost := lostKey(old, data); lost != nil {
-		err = c.mode.overrule(&hold{lost, " until the script is accepted"})
+	if other := checkShape(old, data); other != nil {
+		err = c.mode.overrule(&hold{other, " until the script is accepted"})
 	}
 	if err == nil && c.mode == Automatic && v.wasDataRolledBack(data) {
 		err = errDataRolledBack
@@ -56,9 +56,12 @@ func (v *Versions) withCurrentData(earlier *version) (next *version, olderData e
 		return earlier, fmt.Errorf("older data is back, and the code is unchanged: version %s differs from %s in its data", earlier.hash, active.hash)
 	}
 	from.Data = active.snapshot.Data
-	err := lostKey(earlier.snapshot.Data, from.Data)
+	err := checkShape(earlier.snapshot.Data, from.Data)
 	if err == nil && v.wasDataRolledBack(from.Data) {
 		err = errDataRolledBack
+	}
+	if err == nil {
+		_, err = v.testChange(v.config.Settings, &from, v.config.Settings, &earlier.snapshot)
 	}
 	if err == nil {
 		next, err = v.loadRetained(v.config, newRetained(from))
@@ -82,24 +85,51 @@ func (v *Versions) wasDataRolledBack(data []byte) bool {
 	})
 }
 
-// lostKey returns an error if new data lacks a top-level key of the old data, so that it may be meant for other code.
-func lostKey(old, data []byte) error {
-	before, after := topLevel(old), topLevel(data)
-	if !json.Valid(bytes.TrimPrefix(data, []byte(byteOrderMark))) && data != nil {
+// checkShape returns an error if new data may be meant for other code than the old data. It names no key, since
+// keys may be secrets.
+func checkShape(old, data []byte) error {
+	before, _ := parseJSON(old)
+	after, valid := parseJSON(data)
+	if !valid && data != nil {
 		return nil // loading it gives the position of the error
 	}
-	for _, key := range slices.Sorted(maps.Keys(before)) {
-		if _, kept := after[key]; !kept {
-			return errors.New("it has lost a top-level key, which the older code may need") // not named, since keys may be secrets
+	had, _ := before.(map[string]any)
+	has, _ := after.(map[string]any)
+	for key := range had {
+		if _, kept := has[key]; !kept {
+			return errors.New("it has lost a top-level key, which the older code may need")
 		}
+	}
+	if !sameTypes(before, after) {
+		return errors.New("one of its values has another type than the older code may expect")
 	}
 	return nil
 }
 
-const byteOrderMark = "\uFEFF"
+func parseJSON(text []byte) (value any, valid bool) {
+	err := json.Unmarshal(bytes.TrimPrefix(text, []byte("\uFEFF")), &value)
+	return value, err == nil
+}
 
-// topLevel returns the members of a JSON object; nil for other texts.
-func topLevel(data []byte) (members map[string]json.RawMessage) {
-	_ = json.Unmarshal(bytes.TrimPrefix(data, []byte(byteOrderMark)), &members)
-	return members
+// sameTypes reports whether two JSON values have the same types where both have a value. The first element stands
+// for an array, and null fits any type.
+func sameTypes(a, b any) bool {
+	if a == nil || b == nil {
+		return true
+	}
+	if reflect.TypeOf(a) != reflect.TypeOf(b) {
+		return false
+	}
+	switch a := a.(type) {
+	case []any:
+		b := b.([]any)
+		return len(a) == 0 || len(b) == 0 || sameTypes(a[0], b[0])
+	case map[string]any:
+		for key, value := range a {
+			if !sameTypes(value, b.(map[string]any)[key]) {
+				return false
+			}
+		}
+	}
+	return true
 }

@@ -107,7 +107,10 @@ func TestDataThatHasLostAKeyWaitsForItsCode(t *testing.T) {
 
 func TestRollbackOfCodeKeepsTheCurrentDataIfThatWorks(t *testing.T) {
 	t.Parallel()
-	for data, removed := range map[string]string{oneKey: "", `{ "keys": ["kept-key"] }`: "one", `{ "keys": null, "old": ["one"] }`: "one"} {
+	for data, removed := range map[string]string{
+		oneKey: "", `{ "keys": ["kept-key"] }`: "one", `{ "keys": null, "old": ["one"] }`: "one",
+		`{ "keys": [{ "key": "kept-key" }], "old": ["one"] }`: "one", `{ "keys": { "kept-key": 1 }, "old": ["one"] }`: "one",
+	} {
 		s := openKeyed(t, "ctx.data.old[0]")
 		s.serveSeveralClients()
 		s.write("function route(req) { return req.cookies.get('session') ? 'two' : 'one'; }")
@@ -118,6 +121,37 @@ func TestRollbackOfCodeKeepsTheCurrentDataIfThatWorks(t *testing.T) {
 			t.Errorf("with %s the status says %v", data, now.Fault)
 		}
 	}
+}
+
+func TestRollbackOfCodeRestoresOlderDataIfATestNeedsIt(t *testing.T) {
+	t.Parallel()
+	_, tested := besides(t)
+	write, option := withData(t)
+	write(`{ "to": "two" }`)
+	s := open(t, "function route(req, ctx) { return ctx.data.to; }", tested, option)
+	first := s.Status().Version
+	write(`{ "to": "one" }`)
+	s.write(always("two"))
+	must(t, s.Update(rollout.Automatic))
+	must(t, s.Rollback(""))
+	s.expectVersions(first)
+	expectError(t, s.Status().RollbackWarning, "1 of 1 test failed")
+}
+
+func TestFrequentSavesOfDataKeepThePreviousCodeAndTheLimitOfOneRollback(t *testing.T) {
+	t.Parallel()
+	s := openKeyed(t, "'one'")
+	must(t, s.saveCode("'two'"))
+	previous := s.Status().Version
+	must(t, s.saveCode("['one']"))
+	for i := range 12 {
+		must(t, s.saveData(fmt.Sprintf(`{ "keys": ["kept-key"], "old": [], "stamp": %d }`, i)))
+	}
+	must(t, s.Rollback(previous))
+	s.expect("two", "")
+	expectError(t, s.saveData(`{ "keys": [], "old": [], "stamp": 12 }`), "was rolled back")
+	expectError(t, s.Rollback(""), "already rolled back")
+	s.expect("", "")
 }
 
 func TestDataThatWasRolledBackDoesNotReturnWithOtherCode(t *testing.T) {

@@ -40,7 +40,7 @@ func (v *Versions) Supervise(ctx context.Context) {
 func (v *Versions) Look() (watch.Snapshot, []string) {
 	v.changing.Lock()
 	defer v.changing.Unlock()
-	now, files := watch.Join(v.files.Look, v.shadow.files.Look)
+	now, files := watch.Join(v.files.Look, v.shadow.look)
 	now.Changed = now.Changed || v.waitIsOver()
 	return now, files
 }

@@ -13,6 +13,7 @@ import (
 
 	"outrider/scripting"
 	"outrider/scripting/record"
+	"outrider/sidecar/watch"
 )
 
 // Shadowing selects the shadow script. Its fields are those of script.shadow.
@@ -166,6 +167,14 @@ func (s *shadow) status() ShadowStatus {
 	state := s.state
 	state.Moves = s.state.Moves.Clone()
 	return state
+}
+
+// look is a [watch.Source] for the shadow script. A missing file must not delay the changes of other files.
+// The caller holds Versions.changing.
+func (s *shadow) look() (watch.Snapshot, []string) {
+	now, files := s.files.Look()
+	now.Missing = false
+	return now, files
 }
 
 // updateShadow loads the shadow script if its files or the settings have changed. The caller holds changing.

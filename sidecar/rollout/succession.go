@@ -17,8 +17,9 @@ func (h history) activate(next *retained, now time.Time, window time.Duration) h
 	}
 	next.since, next.replaced = now, time.Time{}
 	h = append(slices.DeleteFunc(slices.Clone(h), func(r *retained) bool { return r.hash == next.hash }), next)
-	lastGuard := h.last(func(r *retained) bool { return r.guard }) // it keeps the versions before it out
-	return h.trim(append(h.fallbacks(now, window), next, h.good(), lastGuard))
+	lastGuard := h.last(func(r *retained) bool { return r.guard })                                        // it keeps the versions before it out
+	lastCode := h.last(func(r *retained) bool { return r.code != next.code && r.standing != rolledBack }) // however often the data changes
+	return h.trim(append(h.fallbacks(now, window), next, h.good(), lastGuard, lastCode))
 }
 
 // fallbacks returns the versions that decide where the active one fails, newest first: the newest one

@@ -17,20 +17,41 @@ const testsLimit = 30 * time.Second
 // were found next to the script only guard changes. A change that leaves code and tests as they are is held back only
 // by a test that passes without it.
 func (v *Versions) test(s Settings, from *snapshot) (int, error) {
-	active, files := v.routing.Load().active, s.Tests
-	if files == nil && active != nil {
-		files = v.findTests(s.File)
-	}
-	report, err := runTests(context.Background(), files, s, from)
-	passed := len(report.Cases) - report.Failed()
-	if err == nil || active == nil || from.codeHash() != active.code || !slices.EqualFunc(from.Tests, active.snapshot.Tests, bytes.Equal) {
-		return passed, err
-	}
-	before, _ := runTests(context.Background(), files, active.config.Settings, &active.snapshot)
-	if !breaksTest(before, report) {
+	active := v.routing.Load().active
+	if active != nil && from.codeHash() == active.code && slices.EqualFunc(from.Tests, active.snapshot.Tests, bytes.Equal) {
+		passed, err := v.testChange(s, from, active.config.Settings, &active.snapshot)
+		if err != nil {
+			return passed, &hold{err, " until the tests pass"}
+		}
 		return passed, nil
 	}
-	return passed, &hold{err, " until the tests pass"}
+	files := s.Tests
+	if active != nil {
+		files = v.testFiles(s)
+	}
+	report, err := runTests(context.Background(), files, s, from)
+	return len(report.Cases) - report.Failed(), err
+}
+
+// testChange returns the number of tests that pass, and an error if one fails that passes with the old
+// settings and files.
+func (v *Versions) testChange(s Settings, from *snapshot, oldSettings Settings, old *snapshot) (int, error) {
+	files := v.testFiles(s)
+	report, err := runTests(context.Background(), files, s, from)
+	if err != nil {
+		if before, _ := runTests(context.Background(), files, oldSettings, old); !breaksTest(before, report) {
+			err = nil
+		}
+	}
+	return len(report.Cases) - report.Failed(), err
+}
+
+// testFiles returns the files of script.tests, or else those next to the script.
+func (v *Versions) testFiles(s Settings) []string {
+	if s.Tests != nil {
+		return s.Tests
+	}
+	return v.findTests(s.File)
 }
 
 // breaksTest reports whether a test that has passed before does not pass now.
