@@ -16,6 +16,9 @@ func attributes() *syscall.SysProcAttr {
 // becomeSubreaper makes this process the parent of its orphaned descendants, if the system allows it.
 func becomeSubreaper() { _ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) }
 
+// witnessIgnores lacks SIGTTIN and SIGTTOU, which are blocked: ignoring a signal discards it if it is pending.
+const witnessIgnores = "HUP QUIT TERM USR1 USR2 TSTP"
+
 // blockJobControl blocks the signals that suspend a job, for the calling goroutine and the processes
 // that it starts, until restore is called.
 func blockJobControl() (restore func()) {

@@ -8,4 +8,6 @@ func attributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: tr
 
 func becomeSubreaper() {}
 
+const witnessIgnores = "HUP QUIT TERM USR1 USR2 TSTP TTIN TTOU"
+
 func blockJobControl() (restore func()) { return func() {} }

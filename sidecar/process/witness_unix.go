@@ -26,7 +26,7 @@ func startWitness(group int) witness {
 	// exec, start would never return.
 	defer blockJobControl()()
 	c, err := children.start(&exec.Cmd{
-		Path: shell, Args: []string{"sh", "-c", "trap '' HUP QUIT TERM USR1 USR2 TSTP TTIN TTOU; read line", "wait-for-ctrl-c"},
+		Path: shell, Args: []string{"sh", "-c", "trap '' " + witnessIgnores + "; read line", "wait-for-ctrl-c"},
 		Env: []string{}, Stdin: from, SysProcAttr: &syscall.SysProcAttr{Setpgid: true, Pgid: group},
 	})
 	if err != nil {
