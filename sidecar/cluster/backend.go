@@ -16,9 +16,9 @@ type State uint8
 // A backend is Up until SetState says otherwise.
 const (
 	Up       State = iota
-	Suspect        // peers say that it fails: usable after the others
+	Suspect        // up, but peers say that it fails: picked after the others
 	Down           // not usable
-	Trial          // usable by one request at a time, whose result decides
+	Trial          // gets one request at a time, whose result decides, and those of its sessions
 	Draining       // works, but its owner asks for no new requests: usable after all others
 	Pending        // new, and usable only if no other is, until its first successful check
 )
@@ -56,6 +56,8 @@ type Backend struct {
 	found   atomic.Pointer[netaddr.Addr] // see FoundAt; usually nil
 
 	failing atomic.Bool // see Failing
+	probe   atomic.Bool // see Probe
+	trial   atomic.Bool // the slot of its trial is taken
 
 	changing atomic.Pointer[sync.Mutex] // the cluster's mu, while SetState holds it for this backend
 
@@ -64,6 +66,9 @@ type Backend struct {
 
 	counters Counters
 }
+
+// Probe has Pick choose a suspect for the next request, once.
+func (b *Backend) Probe() { b.probe.Store(true) }
 
 // Retire notes that the backend is no longer configured. Requests from before may still use it.
 func (b *Backend) Retire() { b.retired.Store(true) }
@@ -147,19 +152,32 @@ type limits struct {
 	waiting  int64 // until the response starts
 }
 
-// of returns the limits that apply to a backend in its present state.
-func (l limits) of(b *Backend) limits {
-	if b.latestState() == Trial {
-		l.inFlight = 1
+// admit is acquire for a request that could go to any backend. One on trial admits the next such request
+// only when a response has started there, or a request has ended without one.
+func (b *Backend) admit(l limits) bool {
+	if b.latestState() != Trial {
+		return b.acquire(l)
 	}
-	return l
+	if !b.trial.CompareAndSwap(false, true) {
+		return false
+	}
+	if !b.acquire(l) {
+		b.freeTrial()
+		return false
+	}
+	return true
+}
+
+func (b *Backend) freeTrial() {
+	if b.trial.Load() { // seldom, and a load is cheaper
+		b.trial.Store(false)
+	}
 }
 
 // acquire takes a slot for one more request, and reports false if the backend is full. The
 // limits are never exceeded. While slots are acquired and released concurrently at a limit,
 // a backend can briefly seem full.
 func (b *Backend) acquire(l limits) bool {
-	l = l.of(b)
 	if !addBelow(&b.counters.Waiting, l.waiting) {
 		return false
 	}
@@ -186,10 +204,10 @@ func addBelow(n *atomic.Int64, limit int64) bool {
 	return true
 }
 
-// hasSlot reports whether acquire would succeed.
+// hasSlot reports whether admit would succeed.
 func (b *Backend) hasSlot(l limits) bool {
-	l = l.of(b)
-	return (l.inFlight <= 0 || b.counters.InFlight.Load() < l.inFlight) &&
+	return (b.latestState() != Trial || !b.trial.Load()) &&
+		(l.inFlight <= 0 || b.counters.InFlight.Load() < l.inFlight) &&
 		(l.waiting <= 0 || b.counters.Waiting.Load() < l.waiting)
 }
 
@@ -197,6 +215,7 @@ func (b *Backend) hasSlot(l limits) bool {
 // reports whether it counts as a success.
 func (b *Backend) ResponseStarted(ok bool) {
 	b.counters.Waiting.Add(-1)
+	b.freeTrial()
 	if ok {
 		b.counters.Successes.Add(1)
 	}
@@ -218,6 +237,7 @@ func (b *Backend) SetFailing(failing bool) {
 func (b *Backend) Release(responded bool) {
 	if !responded {
 		b.counters.Waiting.Add(-1)
+		b.freeTrial()
 	}
 	b.counters.InFlight.Add(-1)
 }

@@ -221,7 +221,7 @@ func openBackends(c *Cluster, policy *Policy, tried *Tried) map[*Backend]bool {
 	for _, b := range c.Backends() {
 		down := b.State() == Down && (c.Usable() > 0 || !policy.TryWhenAllDown)
 		under, limit := b.counters.InFlight.Load(), int64(policy.MaxInFlight)
-		full := limit > 0 && under >= limit || b.State() == Trial && under > 0
+		full := limit > 0 && under >= limit || b.State() == Trial && b.trial.Load()
 		if !down && !full && !tried.Has(b) {
 			open[b] = true
 		}

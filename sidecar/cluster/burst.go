@@ -3,7 +3,8 @@ package cluster
 // A rotation takes time in proportion to the size of its cluster, so one for each change would
 // make the failure of all backends quadratic. In a burst of changes, the rotation is therefore
 // patched: backends that leave it are withdrawn at once, and their turns go to the next ones;
-// backends that join it wait until it is rebuilt, at the next Tick at the latest.
+// backends that join it wait until it is rebuilt, at the next Tick at the latest. A suspect
+// keeps its place until then, since it has to keep its keys.
 const (
 	// calmChanges is the number of changes between two Ticks that each rebuild the rotation.
 	calmChanges = 16
@@ -58,7 +59,7 @@ func (c *Cluster) patch(b *Backend, was State) bool {
 	}
 	c.burst.patches++
 	if b.place.in != nil {
-		b.place.in.withdrawn[b.place.index].Store(is != Up && is != Trial && (is != Pending || hadActive))
+		b.place.in.withdrawn[b.place.index].Store(is != Up && is != Suspect && is != Trial && (is != Pending || hadActive))
 	}
 	if hadActive {
 		c.usable.Store(int64(c.burst.active))

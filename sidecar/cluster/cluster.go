@@ -222,6 +222,7 @@ func (c *Cluster) SetState(addr netaddr.Addr, s State) {
 	}
 	b.changing.Store(&c.mu)
 	defer b.changing.Store(nil)
+	b.probe.Store(false)
 	b.state.Store(uint32(s))
 	if !c.patch(b, was) {
 		c.rotate(now)
@@ -239,8 +240,8 @@ func (c *Cluster) BackendAt(addr netaddr.Addr) *Backend {
 }
 
 // Pick chooses the backend for a request by the policy's Balance, and never one that was
-// already tried. Suspects are chosen only after every other usable backend was tried,
-// unless more than half of the usable ones are suspect; draining backends come last. If
+// already tried. Suspects are chosen only for a probe, or after every other usable backend was
+// tried, unless more than half of the usable ones are suspect; draining backends come last. If
 // none is usable, the policy decides between nil and a choice among all. Pick also
 // returns nil if every usable backend or MaxTries of them were tried.
 //
@@ -254,6 +255,9 @@ func (c *Cluster) Pick(tried *Tried) *Backend {
 	if tried.exhausted() || r.usable == 0 && !policy.TryWhenAllDown {
 		return nil
 	}
+	if b := r.reserve.pickProbe(tried, policy.limits()); b != nil {
+		return b
+	}
 	if b := r.preferred.pick(d, tried, policy.limits()); b != nil {
 		return b
 	}
@@ -263,8 +267,8 @@ func (c *Cluster) Pick(tried *Tried) *Backend {
 	return r.last.pick(d, tried, policy.limits())
 }
 
-// Acquire acquires a slot at a backend that already had this request, as Pick does. It
-// reports false if none is free.
+// Acquire acquires a slot at a backend that already had this request, or that its client is tied to.
+// It reports false if none is free.
 func (c *Cluster) Acquire(b *Backend) bool { return b.acquire(c.policy.Load().limits()) }
 
 // MayRetry takes one retry from the cluster's budget, and reports false if it is used up.

@@ -96,6 +96,48 @@ func TestATrialIsOneRequestAtATime(t *testing.T) {
 	}
 }
 
+func TestATrialWaitsOnlyForTheResponseToItsOwnRequest(t *testing.T) {
+	c := newCluster(t, 1)
+	b := c.Pick(nil) // a stream
+	b.ResponseStarted(true)
+	c.Pick(nil) // a long poll
+	c.SetState(at(0), Trial)
+	if c.Pick(nil) == nil {
+		t.Fatal("earlier requests have taken the slot of the trial")
+	}
+	if ofSession, _ := c.PickTagged(b.Tag(), new(Tried)); ofSession != b || !c.Acquire(b) {
+		t.Error("the trial refuses a request that is tied to the backend")
+	}
+	if c.Pick(nil) != nil || c.PickKeyed(1, nil) != nil {
+		t.Error("a second request was sent to a backend on trial")
+	}
+	b.ResponseStarted(false)
+	if c.Pick(nil) == nil {
+		t.Error("the slot is still taken after the head of the response")
+	}
+}
+
+func TestAProbeSendsOneNewRequestToASuspect(t *testing.T) {
+	c := newCluster(t, 1, 1, 1)
+	suspect := c.BackendAt(at(0))
+	c.SetState(at(0), Suspect)
+	suspect.Probe()
+	var tried Tried
+	tried.Add(c.BackendAt(at(1)))
+	if c.Pick(&tried) == suspect {
+		t.Error("a retry is the probe")
+	}
+	if got := finished(c, 10)[at(0)]; got != 1 {
+		t.Errorf("the suspect got %d of 10 requests", got)
+	}
+	suspect.Probe()
+	c.SetState(at(0), Up)
+	c.SetState(at(0), Suspect)
+	if got := finished(c, 10)[at(0)]; got != 0 {
+		t.Errorf("the probe of an earlier suspicion sent %d requests", got)
+	}
+}
+
 func TestTheLimitHoldsAtEveryMoment(t *testing.T) {
 	const limit = 3
 	c := limited(t, limit, 1, 3, 2)

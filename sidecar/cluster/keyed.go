@@ -41,7 +41,7 @@ func (c *Cluster) PickKeyed(key uint64, tried *Tried) *Backend {
 func acquireBest(key uint64, tried *Tried, policy *Policy, of ...*sequence) *Backend {
 	for below := math.Inf(1); ; {
 		b, score := best(key, tried, below, of)
-		if b == nil || b.acquire(policy.limits()) {
+		if b == nil || b.admit(policy.limits()) {
 			return b
 		}
 		if tried != nil {

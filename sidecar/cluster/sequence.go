@@ -36,10 +36,20 @@ func (s *sequence) pick(d draw, tried *Tried, l limits) *Backend {
 		return nil
 	}
 	at := s.turnOf(d)
-	if i := int(s.choose(d, at)); s.offers(i, tried) && s.backends[i].acquire(l) {
+	if i := int(s.choose(d, at)); s.offers(i, tried) && s.backends[i].admit(l) {
 		return s.backends[i]
 	}
 	return s.after(at, tried, l)
+}
+
+// pickProbe acquires a slot at a backend that waits for a probe; nil if there is none, or if this is a retry.
+func (s *sequence) pickProbe(tried *Tried, l limits) *Backend {
+	for _, b := range s.backends {
+		if b.probe.Load() && tried.Len() == 0 && b.probe.Swap(false) && b.admit(l) {
+			return b
+		}
+	}
+	return nil
 }
 
 // offers reports whether a request may go to the i-th backend, if that has a free slot.
@@ -62,7 +72,7 @@ func (s *sequence) after(at int, tried *Tried, l limits) *Backend {
 	}
 	for i := 0; i < len(s.turns) && open > 0; i++ {
 		next := int(s.turns[(at+i)%len(s.turns)])
-		if s.offers(next, tried) && s.backends[next].acquire(l) {
+		if s.offers(next, tried) && s.backends[next].admit(l) {
 			return s.backends[next]
 		}
 	}

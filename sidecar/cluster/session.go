@@ -20,7 +20,7 @@ func (b *Backend) Tag() uint32 { return uint32(b.hash>>32) ^ uint32(b.hash) }
 
 // PickTagged reserves a place on the backend with this tag. known is false if the cluster has no
 // such backend that is usable; then another one has to serve the session. nil and true mean that
-// the backend is full.
+// the backend is full; a trial does not make it so.
 func (c *Cluster) PickTagged(tag uint32, tried *Tried) (b *Backend, known bool) {
 	if c.pause.Load() != nil {
 		return nil, true
