@@ -251,7 +251,7 @@ scale: ## CPU time and memory at 1, 10 and 100 times the usual size
 	go run ./integration/measure/scale
 
 simulate: ## shared health with up to 1,000 sidecars, in fake time
-	go test ./sidecar/health -v -timeout 30m -run 'Fleet|Lying|Thawed|SlowRoute|ChecksAlone|Overload' -large
+	go test ./sidecar/health -v -timeout 30m -run 'Fleet|Lying|OnlyTheOrder|SlowRoute|ChecksAlone|Overload' -large
 
 spread: ## what 30 and 100 sidecars gain by gossip; five minutes
 	go run ./integration/measure/spread -into docs/measurements.md

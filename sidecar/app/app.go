@@ -252,7 +252,7 @@ func (a *App) newClusters(c *config.Config) (*upstream.Registry, error) {
 		o.Publish, o.Report, o.Membership, o.LocalPeers = a.peers.Publish, a.peers.Report, a.peers.Membership, c.Gossip.ShareLoopback
 	}
 	return upstream.New(c, upstream.Options{
-		Log: a.log, Go: a.tasks.Go, Health: o, Subject: a.peers.Subject, AppRunning: a.own.Running, Lookup: a.options.Lookup, Identity: a.identity,
+		Log: a.log, Go: a.tasks.Go, Health: o, Endpoint: a.peers.Endpoint, AppRunning: a.own.Running, Lookup: a.options.Lookup, Identity: a.identity,
 		Dial: a.options.Dial, Forget: func(b *cluster.Backend) { a.proxy.Forget(b) },
 	})
 }

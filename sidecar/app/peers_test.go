@@ -79,48 +79,53 @@ func TestAllSidecarsAvoidABackendThatOneOfThemFindsDown(t *testing.T) {
 		}
 		return all[0].state(one[0]) != "up"
 	})
-	for _, s := range all {
-		s.awaitState(one[0], "down")
+	all[0].awaitState(one[0], "down")
+	for _, s := range all[1:] {
+		s.awaitState(one[0], "suspect") // their own next check is an hour away
+		if a := s.get("/"); a.body != "one-b" {
+			t.Errorf("a request failed: %+v", a)
+		}
 	}
 	if n := all[1].Status().Clusters[0].Backends[0].Requests + all[2].Status().Clusters[0].Backends[0].Requests; n != 0 {
 		t.Errorf("%d requests of the others had to find out by themselves", n)
 	}
 	why := all[1].healthOf(one[0]).Why
-	if !strings.Contains(why, "web-1 says down") || !strings.HasPrefix(why, one[0].addr+" down: failing here (") {
+	if !strings.Contains(why, "web-1 says down") || !strings.HasPrefix(why, one[0].addr+" suspect: no failures here") {
 		t.Errorf("web-2 says: %s", why)
 	}
 	one[0].revive()
-	if err := all[1].Reload(t.Context()); err != nil { // a reload checks backends that are down at once instead of an hour later
-		t.Fatal(err)
-	}
-	for _, s := range all {
+	for _, s := range all { // a probe passes, and brings the check of web-1 forward
 		s.awaitState(one[0], "up")
 	}
 }
 
-// Each sidecar's checks get the response meant for it: the backend can be reached from one
-// side of a partition only.
 func TestASidecarThatReachesABackendUsesItWhateverPeersClaim(t *testing.T) {
 	t.Parallel()
 	one := newBackends(t, "one-a", "one-b")
-	one[0].does(func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get("From") == "web-1" {
-			w.WriteHeader(http.StatusServiceUnavailable)
-			return
-		}
-		_, _ = io.WriteString(w, "one-a")
+	s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    %s\n", list(one...), seldom)+gossiping())
+	s.awaitReady()
+	subject := health.Subject{Endpoint: health.Endpoint{Addr: netip.MustParseAddrPort(one[0].addr)}, Kind: health.ByTCP}
+	if err := poison(t, s).Publish(subject.Key(), gossip.Down); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "it contests the claim", func() bool {
+		known := s.healthOf(one[0])
+		return known.State == "up" && known.Contested && strings.Contains(known.Why, "says down") && strings.Contains(known.Why, "contested")
 	})
+	holdsFor(t, 500*time.Millisecond, "it uses the backend", func() bool { return s.state(one[0]) == "up" })
+}
+
+func TestAFailedCheckWithOtherHeadersRaisesNoSuspicion(t *testing.T) {
+	t.Parallel()
+	one := newBackends(t, "one-a", "one-b")
 	all := startPeers(t, func(name string) string {
-		return fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: http, path: /healthz, interval: 50ms, headers: { From: %s } }\n", list(one...), name)
+		interval := map[string]string{"web-1": "50ms", "web-2": "1h"}[name]
+		return fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: http, interval: %s, headers: { Tenant: %s } }\n", list(one...), interval, name)
 	}, "web-1", "web-2")
-	all[0].awaitState(one[0], "down")
-	eventually(t, "web-2 contests it", func() bool {
-		known := all[1].healthOf(one[0])
-		return known.State == "up" && known.Contested && strings.Contains(known.Why, "web-1 says down") && strings.Contains(known.Why, "contested")
-	})
-	holdsFor(t, 500*time.Millisecond, "web-2 uses it, web-1 does not", func() bool {
-		return all[1].state(one[0]) == "up" && all[0].state(one[0]) == "down"
-	})
+	all[1].awaitReady()
+	one[0].does(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) })
+	eventually(t, "web-2 has the claim", func() bool { return strings.Contains(all[1].healthOf(one[0]).Why, "web-1 says down") })
+	holdsFor(t, 200*time.Millisecond, "web-2 ignores it", func() bool { return all[1].state(one[0]) == "up" })
 }
 
 // poison joins the gossip network as a member that is not a sidecar.

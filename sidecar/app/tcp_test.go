@@ -149,7 +149,7 @@ func TestPeersLearnOfABackendThatRefusesTCPConnections(t *testing.T) {
 		openSession(t, all[0].addr).expect("b").Close()
 		return all[0].state(backends[0]) != "up"
 	})
-	all[1].awaitState(backends[0], "down")
+	all[1].awaitState(backends[0], "suspect")
 }
 
 func TestATCPListenerOnLoopbackServesTheAppUntilItsLastRequestEnds(t *testing.T) {

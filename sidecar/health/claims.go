@@ -73,15 +73,15 @@ func (h peerClaims) down(s Subject) bool {
 	return false
 }
 
-// openSince returns when the oldest open claim about the subject was made; zero if there is none. A claim
-// that it is down is open if it is newer than the last check that has passed.
-func (h peerClaims) openSince(s Subject, passed time.Time) (since time.Time) {
+// oldestOpen returns the oldest open claim about the subject. A claim that it is down is open if it is
+// newer than the last check that has passed.
+func (h peerClaims) oldestOpen(s Subject, passed time.Time) (oldest Claim, found bool) {
 	for _, c := range h[s.Endpoint] {
-		if c.isOpen(s, passed) && (since.IsZero() || c.since.Before(since)) {
-			since = c.since
+		if c.isOpen(s, passed) && (!found || cmp.Or(c.since.Compare(oldest.since), cmp.Compare(c.Peer, oldest.Peer)) < 0) {
+			oldest, found = c, true
 		}
 	}
-	return since
+	return oldest, found
 }
 
 // countOpen returns how many claims about the subject are open.

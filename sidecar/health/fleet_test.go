@@ -3,6 +3,7 @@ package health
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -46,6 +47,7 @@ func during(d time.Duration, n int, set func(b *simulatedBackend, on bool)) func
 
 func kill(b *simulatedBackend, on bool) { b.killed = on }
 func fail(b *simulatedBackend, on bool) { b.erring = on }
+func blip(b *simulatedBackend, on bool) { b.blip = on }
 
 func cutOff(b *simulatedBackend, on bool) { b.unreachable = func(int) bool { return on } }
 
@@ -53,10 +55,34 @@ func freezeFor(d time.Duration) func(*simulation) {
 	return func(s *simulation) { s.servers[0].freeze(d) }
 }
 
+// every repeats a story.
+func every(d time.Duration, story func(*simulation)) (repeated func(*simulation)) {
+	return func(s *simulation) {
+		story(s)
+		s.after(d, func() { repeated(s) })
+	}
+}
+
+// blipThenErrors lets the checks of a backend fail for a moment, and its requests too once that is over.
+func blipThenErrors(s *simulation) {
+	during(300*time.Millisecond, 1, blip)(s)
+	s.after(2*time.Second, func() { s.servers[0].erring = true })
+}
+
+// lies has peers outside the fleet claim anything, about ten times a second.
+func lies(rng *rand.Rand) (lie func(*simulation)) {
+	return func(s *simulation) {
+		about := shared(rng.IntN(s.backends), nil).Subject
+		about.Kind = []ClaimKind{ByTCP, ByTraffic, ByTimeout, ByEjection}[rng.IntN(4)]
+		state := []cluster.State{cluster.Down, cluster.Down, cluster.Up}[rng.IntN(3)]
+		s.publish(&node{id: s.sidecars + rng.IntN(3), latest: map[Subject]*sentClaim{}}, about, state, false)
+		s.after(s.random(200*time.Millisecond), func() { lie(s) })
+	}
+}
+
 // scenarios returns what can happen to a fleet with honest peers. rng varies the details.
 // The manual names the cases that are left out, because gossip can make them worse: the time that a sidecar
-// takes to notice its own broken path, a longer pause of an only backend with rare checks, and a long pause in
-// a cluster that cannot spare the backend.
+// takes to notice its own broken path, and a pause in a cluster that overloads the other backends until they time out.
 func scenarios(size int, rng *rand.Rand) map[string]scenario {
 	between := func(low, high time.Duration) time.Duration { return low + time.Duration(rng.Int64N(int64(high-low))) }
 	// Alone, the sidecars keep the health endpoint busy for up to a third of the time.
@@ -66,23 +92,29 @@ func scenarios(size int, rng *rand.Rand) map[string]scenario {
 	const rare, ms = 10 * time.Second, time.Millisecond
 	outage := between(2*time.Second, 8*time.Second)
 	return map[string]scenario{
-		"one failed check":            {backends: 1, http: true, checkCost: cost(time.Second), story: func(s *simulation) { s.servers[0].failingChecks = 1 }},
-		"one failed rare check":       {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: func(s *simulation) { s.servers[0].failingChecks = 1 }},
-		"flaky checks":                {backends: 1, http: true, checkCost: cost(time.Second), story: func(s *simulation) { s.servers[0].flaky = 0.02 }},
-		"a pause":                     {backends: 1, http: true, checkCost: cost(time.Second), story: freezeFor(between(time.Second, 1900*ms))},
-		"a pause, rare checks":        {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: freezeFor(between(time.Second, 3*time.Second))},
-		"a restart":                   {backends: 3, story: during(outage, 1, kill)},
-		"a restart of the last":       {backends: 1, http: true, checkCost: cost(time.Second), story: during(outage, 1, kill)},
-		"a restart, rare checks":      {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: during(outage, 1, kill)},
-		"errors":                      {backends: 3, http: true, story: during(outage, 1, fail)},
-		"errors of most":              {backends: 3, http: true, story: during(outage, 2, fail)},
-		"unreachable":                 {backends: 3, story: during(outage, 1, cutOff)},
-		"most are unreachable":        {backends: 3, story: during(outage, 2, cutOff)},
-		"frozen":                      {backends: 3, story: freezeFor(never)},
-		"frozen, with HTTP check":     {backends: 3, http: true, checkCost: cost(time.Second), story: freezeFor(outage)},
-		"frozen under load":           {backends: 2, requestCost: 12 * ms, story: freezeFor(between(2*time.Second, 4*time.Second))},
-		"frozen, beside a slow route": {backends: 2, slowRoute: 0.1, story: freezeFor(never)},
-		"a slow route":                {backends: 3, requestCost: 24 * ms, slowRoute: 0.05 + rng.Float64()/4},
+		"one failed check":             {backends: 1, http: true, checkCost: cost(time.Second), story: func(s *simulation) { s.servers[0].failingChecks = 1 }},
+		"one failed rare check":        {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: func(s *simulation) { s.servers[0].failingChecks = 1 }},
+		"flaky checks":                 {backends: 1, http: true, checkCost: cost(time.Second), story: func(s *simulation) { s.servers[0].flaky = 0.02 }},
+		"blips":                        {backends: 1, http: true, fall: 3, story: every(4*time.Second, during(900*ms, 1, blip))},
+		"blips, rare checks":           {backends: 1, http: true, interval: 3 * time.Second, fall: 3, story: every(7*time.Second, during(1500*ms, 1, blip))},
+		"blips, one failure suffices":  {backends: 1, http: true, fall: 1, story: every(4*time.Second, during(300*ms, 1, blip))},
+		"a blip, then errors":          {backends: 3, http: true, fall: 3, story: blipThenErrors},
+		"a slow route, sessions":       {backends: 2, sessions: 1, slowRoute: 0.05},
+		"frozen, sessions and streams": {backends: 3, sessions: 0.5, streams: 0.1, story: freezeFor(outage)},
+		"a pause":                      {backends: 1, http: true, checkCost: cost(time.Second), story: freezeFor(between(time.Second, 1900*ms))},
+		"a pause, rare checks":         {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: freezeFor(between(time.Second, 8*time.Second))},
+		"a restart":                    {backends: 3, story: during(outage, 1, kill)},
+		"a restart of the last":        {backends: 1, http: true, checkCost: cost(time.Second), story: during(outage, 1, kill)},
+		"a restart, rare checks":       {backends: 1, http: true, interval: rare, checkCost: cost(rare), story: during(outage, 1, kill)},
+		"errors":                       {backends: 3, http: true, story: during(outage, 1, fail)},
+		"errors of most":               {backends: 3, http: true, story: during(outage, 2, fail)},
+		"unreachable":                  {backends: 3, story: during(outage, 1, cutOff)},
+		"most are unreachable":         {backends: 3, story: during(outage, 2, cutOff)},
+		"frozen":                       {backends: 3, story: freezeFor(never)},
+		"frozen, with HTTP check":      {backends: 3, http: true, checkCost: cost(time.Second), story: freezeFor(outage)},
+		"frozen under load":            {backends: 2, requestCost: 11 * ms, story: freezeFor(between(2*time.Second, 4*time.Second))},
+		"frozen, beside a slow route":  {backends: 2, slowRoute: 0.1, story: freezeFor(never)},
+		"a slow route":                 {backends: 3, requestCost: 24 * ms, slowRoute: 0.05 + rng.Float64()/4},
 		"an overload": {backends: 3, requestCost: 20 * ms, story: func(s *simulation) {
 			s.rate *= 3
 			s.after(outage, func() { s.rate /= 3 })
@@ -117,21 +149,32 @@ func TestAFleetIsNeverWorseOffThanItsSidecarsAlone(t *testing.T) {
 	})
 }
 
+// Given the same results of its own checks and requests, a sidecar can use every backend that it could use
+// without gossip, and refuses no request that it would serve then. The twins check that after every event.
+func TestPeersChangeOnlyTheOrderOfBackends(t *testing.T) {
+	eachFleet(t, func(t *testing.T, size int, seed uint64) {
+		rng := rand.New(rand.NewPCG(seed, 0))
+		all := scenarios(size, rng)
+		for _, name := range slices.Sorted(maps.Keys(all)) {
+			sc := all[name]
+			sc.sidecars, sc.rate, sc.length, sc.twins = size, []float64{3, 100}[rng.IntN(2)], 20*time.Second, true
+			sc.fall, sc.sessions, sc.streams = 1+rng.IntN(5), rng.Float64(), rng.Float64()/10
+			if honest := sc.story; honest != nil && rng.IntN(2) == 0 {
+				sc.story = func(s *simulation) { honest(s); lies(rng)(s) }
+			}
+			t.Log(name)
+			simulate(t, sc, true, seed)
+		}
+	})
+}
+
 // Whatever some peers claim, a backend that works is never ejected, no request fails, the backend is a
 // suspect for a small part of the time, and it gets little more checks than from sidecars that are alone.
 func TestLyingPeersDoBoundedHarm(t *testing.T) {
 	eachFleet(t, func(t *testing.T, size int, seed uint64) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		sc := scenario{sidecars: size, backends: 3, http: true, checkCost: time.Second / time.Duration(5*size), rate: 30, length: 30 * time.Second}
-		var lie func(*simulation)
-		lie = func(s *simulation) {
-			about := shared(rng.IntN(sc.backends), nil).Subject
-			about.Kind = []ClaimKind{ByTCP, ByTraffic, ByTimeout, ByEjection}[rng.IntN(4)]
-			state := []cluster.State{cluster.Down, cluster.Down, cluster.Up}[rng.IntN(3)]
-			s.publish(&node{id: size + rng.IntN(3), latest: map[Subject]*sentClaim{}}, about, state, false)
-			s.after(s.random(200*time.Millisecond), func() { lie(s) })
-		}
-		sc.story = lie
+		sc.story = lies(rng)
 		s := simulate(t, sc, true, seed)
 		for i, b := range s.servers {
 			share, checks := b.demoted.Seconds()/sc.length.Seconds()/float64(size), float64(b.checks)/sc.length.Seconds()
@@ -227,12 +270,17 @@ func TestAnOverloadEndsAndGossipDoesNotAddToIt(t *testing.T) {
 	})
 }
 
-func TestAThawedBackendReturnsEverywhereAfterOneTrial(t *testing.T) {
+// Sidecars that have ejected the backend themselves wait as long as they would alone.
+func TestAFleetSoonUsesAThawedBackendAgain(t *testing.T) {
 	eachFleet(t, func(t *testing.T, size int, seed uint64) {
-		sc := scenario{sidecars: size, backends: 3, rate: float64(max(30, 2*size)), length: 22 * time.Second, story: freezeFor(6 * time.Second)}
-		s := simulate(t, sc, true, seed)
-		if b := s.servers[0]; b.ejections == 0 || len(b.left) > size/20 {
-			t.Errorf("%d ejections, and %d sidecars have not taken it back", b.ejections, len(b.left))
+		for _, frozen := range []time.Duration{6 * time.Second, 100 * time.Second} {
+			wait := 25*time.Second + 5*frozen/time.Duration(size) // a small fleet probes no more often than its sidecars would alone
+			sc := scenario{sidecars: size, backends: 3, rate: float64(size), length: frozen + wait, story: freezeFor(frozen)}
+			b := simulate(t, sc, true, seed).servers[0]
+			t.Logf("frozen for %v: avoided for %v on average", frozen, (b.demoted / time.Duration(size)).Round(time.Second/10))
+			if len(b.left) > b.ejections || b.demoted == 0 && frozen > time.Minute {
+				t.Errorf("frozen for %v: %d ejections, and %d sidecars have not taken it back", frozen, b.ejections, len(b.left))
+			}
 		}
 	})
 }

@@ -27,11 +27,10 @@ type tally struct {
 }
 
 func (w *watch) tally() (t tally) {
-	switch w.state {
-	case cluster.Up, cluster.Suspect, cluster.Draining:
+	if w.verdict() == cluster.Up {
 		t.usable = 1
 	}
-	if w.passive.stage == suspected {
+	if w.suspicion.reported() {
 		t.suspected = 1
 	}
 	if w.passive.isOut() && !w.streak.Down || w.downByTimeouts() {
@@ -68,7 +67,7 @@ func (g *group) belowMaxOut(w *watch) bool {
 // connections.
 func (g *group) mayEject(w *watch, certain bool) bool {
 	if !certain {
-		if w.passive.stage != suspected && w.target.comparesRequests() && !w.mostlyFails(time.Now()) {
+		if w.target.comparesRequests() && !w.mostlyFails(time.Now()) {
 			return false
 		}
 		if !g.othersUsable(w) {

@@ -1,17 +1,33 @@
-// Package health decides which backends can be used.
+// Package health decides which backends can be used, and in which order. It keeps two values for each
+// backend, which have separate inputs.
 //
-// A Monitor checks every target at its interval and also evaluates failed requests.
-// `fall` failures in a row make a backend Down, `rise` successful checks in a row bring
-// it back. Only results of this process decide. A peer's claim that a backend is down
-// ([Monitor.Receive]) makes the backend a Suspect until a check passes, here or at a peer,
-// and counts as one failure next to at least one of our own (suspicion.go). Many sidecars
-// share the checks of a healthy backend (share.go).
+// The verdict says whether requests may go to the backend. It comes only from this sidecar's scheduled
+// checks (streak.go) and from its requests (passive.go), since a frozen process still accepts connections.
 //
-// Checks do not show everything: a process that is stopped still accepts connections.
-// Failed requests can therefore eject a backend, for a time that no check shortens
-// ([Passive]). Then the backend is on trial: it gets one request at a time, and the
-// first result takes it back or ejects it for twice as long. Peers report such failures,
-// too, and take turns with the trials (reports.go).
+//	       Fall failed checks or connections in a row
+//	up ----------------------------------------------> down
+//	   <----------------------------------------------
+//	       Rise passed checks
+//
+//	       Passive.Failures                  Passive.For is over,
+//	       failed requests                   or checks see a restart
+//	up ----------------------> down (ejected) ----------------------> on trial
+//	^                               ^                                  |   |
+//	|                               +---- a failure: twice as long ----+   |
+//	+------------------------------------- a response ---------------------+
+//
+// The suspicion says whether a backend that is up is picked after the others. It is all that peers can
+// cause (suspicion.go), by a claim that a check has failed or by reports of failed requests (reports.go).
+// Sidecars take turns to probe a suspect (probe.go), and check it at the plain interval instead of
+// sharing the checks (share.go).
+//
+//	       a claim, or reports               all are refuted
+//	none ----------------------> suspect ----------------------> hold-down
+//	^                               |                                |
+//	+-- the verdict is down --------+                                |
+//	+-- its time is over, or a check of our own has failed ----------+
+//
+// A check that passes, here or at a peer, refutes a claim. A response refutes a report.
 package health
 
 import (
@@ -114,6 +130,7 @@ type Status struct {
 
 	Endpoint    Endpoint  // identifies the backend in claims; the zero value is not shared
 	Claims      []Claim   // of peers, the latest first
+	Suspicion   string    // why it is a suspect; empty if it is none
 	Contested   bool      // peers say that it is down, but a later check has passed
 	IgnoreUntil time.Time // until then, claims that it is down raise no suspicion; may be in the past
 	Claimed     bool      // we tell our peers that it is down

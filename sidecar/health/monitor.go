@@ -43,6 +43,8 @@ type Target struct {
 	Successes func() int64
 	// Waiting returns how many requests wait for a response; nil means none.
 	Waiting func() int64
+	// Probe sends the next request to the backend, although it is a suspect. It must not block; may be nil.
+	Probe func()
 
 	Subject Subject // identifies the backend in claims to and from peers; the zero value is not shared
 	// Fingerprint is equal for sidecars that make the same checks of the same cluster, see Monitor.Share.
@@ -98,8 +100,7 @@ type Monitor struct {
 	stranded    []*group  // for keepUsable
 	unchecked   int       // targets whose first check has not ended
 	sockets     sockets
-	claimsFunc  func(Endpoint) []Claim // the method claimsOn, stored once so that it is not allocated again
-	endpoints   map[Endpoint][]*watch  // shared targets by endpoint, without the TLS server name
+	endpoints   map[Endpoint][]*watch // shared targets by endpoint, without the TLS server name
 	outages     outages
 	received    peerClaims
 	sharing     map[uint32]int  // peers by fingerprint
@@ -117,7 +118,7 @@ type Monitor struct {
 
 // New returns a Monitor without targets.
 func New(o Options) *Monitor {
-	m := &Monitor{
+	return &Monitor{
 		onChange:     o.OnChange,
 		onLocalError: o.OnLocalError,
 		onLate:       o.OnLate,
@@ -138,8 +139,6 @@ func New(o Options) *Monitor {
 		localErrors:  rate.Sometimes{Interval: time.Minute},
 		delays:       rate.Sometimes{Interval: time.Minute},
 	}
-	m.claimsFunc = m.claimsOn
-	return m
 }
 
 // Set replaces the targets. A target whose Key stays keeps its state and streak,
@@ -272,7 +271,7 @@ func (m *Monitor) Observe(key Key, ev Evidence) {
 		return
 	}
 	now := time.Now()
-	m.applyReports(w, now) // a success may have ended the suspicion that this failure would confirm
+	m.countTraffic(w, now) // a failure among successes is not reported
 	if w.target.isTimeout(ev) {
 		m.countTimeout(w, now)
 	}
@@ -280,6 +279,9 @@ func (m *Monitor) Observe(key Key, ev Evidence) {
 	w.observe(ev, now)
 	if !ev.OK {
 		m.reportFailure(w, ev, !wasEjected && w.passive.stage == ejected, now)
+	}
+	if !ev.OK && w.suspicion.reported() && w.suspicion.claim == "" {
+		m.planProbe(w, now) // this request was as good as a probe
 	}
 	m.settle(w, "", now)
 	m.notify()

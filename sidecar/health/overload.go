@@ -19,6 +19,7 @@ const (
 // timeouts counts the response timeouts of our requests since the last success.
 type timeouts struct {
 	inRow     int
+	last      time.Time
 	successes int64 // the target's count at the last timeout
 	hadGrace  bool  // a backend that stays silent through its grace period hangs, and gets no other
 }
@@ -33,7 +34,7 @@ func (w *watch) timeoutsInRow() int {
 
 // recentTimeouts returns timeoutsInRow, or 0 if the last one is too old to count.
 func (w *watch) recentTimeouts(now time.Time) int {
-	if now.Sub(w.traffic.timedOut) >= w.target.Passive.Window {
+	if now.Sub(w.timeouts.last) >= w.target.Passive.Window {
 		return 0
 	}
 	return w.timeoutsInRow()
@@ -46,8 +47,10 @@ func (m *Monitor) countTimeout(w *watch, now time.Time) {
 		w.timeouts = timeouts{successes: w.target.successes()}
 	}
 	w.timeouts.inRow++
-	w.traffic.timedOut = now
-	responds := func(other *watch) bool { return other.counted.usable > 0 && !m.isUnresponsive(other, now) }
+	w.timeouts.last = now
+	responds := func(other *watch) bool {
+		return other.counted.usable > 0 && other.recentTimeouts(now) < overloadTimeouts
+	}
 	if w.counted.usable == 0 || slices.ContainsFunc(w.group.watches, responds) {
 		return
 	}
@@ -61,32 +64,6 @@ func (m *Monitor) countTimeout(w *watch, now time.Time) {
 			m.settle(other, "requests to the other backends time out, too", now)
 		}
 	}
-}
-
-// isUnresponsive reports whether our last requests to w have all timed out. One is enough if peers report
-// the same.
-func (m *Monitor) isUnresponsive(w *watch, now time.Time) bool {
-	n := w.recentTimeouts(now)
-	return n >= overloadTimeouts || n > 0 && m.isReportedSilent(w, now)
-}
-
-// isReportedSilent reports whether a peer's report about w stands, although all had the time to refute it.
-func (m *Monitor) isReportedSilent(w *watch, now time.Time) bool {
-	for _, c := range m.received[w.target.Subject.Endpoint] {
-		if w.isEvidence(c, now) && now.Sub(c.Made) > countInterval {
-			return true
-		}
-	}
-	return false
-}
-
-// hasBetter reports whether another target than w is usable, and seems to respond. Reports are weaker
-// evidence against w than our own timeouts, so a first sign of an overload outweighs them.
-func (m *Monitor) hasBetter(w *watch, now time.Time) bool {
-	return w.group.othersUsable(w) && slices.ContainsFunc(w.group.watches, func(other *watch) bool {
-		return other != w && other.counted.usable > 0 && other.passive.stage == serving &&
-			other.recentTimeouts(now) < enoughTimeouts && !m.isReportedSilent(other, now)
-	})
 }
 
 // hasGrace reports whether timeouts must not take w out.

@@ -79,17 +79,6 @@ func TestTimeoutsKeepNoBackendOutOfAnOverloadedCluster(t *testing.T) {
 			l.hangs(2)
 			l.wantState(t, 1, cluster.Down, "after more timeouts of the other")
 		},
-		"a report that nobody refutes counts, but only beside a timeout of our own": func(t *testing.T) {
-			l, _ := reporting(t, standard(), 2)
-			l.hangs(2)
-			l.Receive(claim(1, 2, cluster.Down, ByTimeout))
-			l.timesOut(1)
-			l.wantState(t, 2, cluster.Down, "before peers could refute the report")
-			time.Sleep(2 * countInterval)
-			l.wantState(t, 2, cluster.Down, "without another timeout")
-			l.timesOut(1)
-			l.wantState(t, 2, cluster.Up, "after another timeout")
-		},
 	} {
 		t.Run(name, func(t *testing.T) { synctest.Test(t, story) })
 	}

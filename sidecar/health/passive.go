@@ -54,28 +54,16 @@ const (
 type stage uint8
 
 const (
-	serving   stage = iota
-	ejected         // gets no requests until a time, or until checks saw it fail and recover
-	onTrial         // gets one request at a time: the next result decides
-	suspected       // peers report failures: gets requests only as a last resort, and one failure ejects it
+	serving stage = iota
+	ejected       // gets no requests until a time, or until checks saw it fail and recover
+	onTrial       // gets one request at a time: the next result decides
 )
 
 // ejection is a circuit breaker: it takes a target out because of failed requests. Its
 // methods are given the time by their caller.
-//
-//	          Failures within Window            For is over, or endEarly
-//	serving ------------------------> ejected -----------------> onTrial
-//	   ^                                 ^                       |  |
-//	   |        a success                |      a failure:       |  |
-//	   +---------------------------------|---- twice as long ----+  |
-//	                                     +--------------------------+
-//
-// Reports of peers make a serving target suspected until it is this sidecar's turn for a trial. An
-// ejection that ends before that turn leads back there.
 type ejection struct {
 	stage     stage
 	until     time.Time       // end of the ejection
-	turn      time.Time       // no trial before then
 	failures  []failedRequest // within the window, the oldest first; at most Passive.Failures
 	uncertain time.Time       // last failure that was not a refused connection
 	ejections int             // in a row
@@ -108,9 +96,6 @@ func (e *ejection) fail(p Passive, ev Evidence, now time.Time, mayEject func(cer
 	case e.stage == onTrial:
 		e.eject(p, now, fmt.Sprintf("%s on trial", e.reasons()))
 		e.refused = certain
-	case e.stage == suspected && !certain && mayEject(false):
-		e.eject(p, now, fmt.Sprintf("%s, and peers report the same", ev.Reason))
-		e.refused = false
 	case len(e.failures) >= p.Failures && mayEject(certain):
 		e.eject(p, now, fmt.Sprintf("%s in %v", e.reasons(), p.Window))
 		e.refused = certain
@@ -128,25 +113,14 @@ func (e *ejection) reasons() (all reasons) {
 }
 
 func (e *ejection) eject(p Passive, now time.Time, why string) {
-	e.leaveService(now)
-	e.duration = min(ejectionTime(p.For, e.ejections), max(p.For, 2*e.duration)) // the last one may have been brief
-	e.stage, e.until, e.turn = ejected, now.Add(e.duration), time.Time{}
-	e.reason = fmt.Sprintf("%s, for %v", why, e.duration)
-	e.ejections++
-	e.failures = nil
-}
-
-// suspect makes the target suspected until its turn for a trial.
-func (e *ejection) suspect(turn, now time.Time) {
-	e.leaveService(now)
-	e.stage, e.turn, e.refused = suspected, turn, false
-}
-
-// leaveService forgets earlier ejections if the target has been serving for long enough.
-func (e *ejection) leaveService(now time.Time) {
 	if e.stage == serving && now.Sub(e.back) > max(2*e.duration, minHealthy) {
 		e.ejections = 0
 	}
+	e.duration = ejectionTime(p.For, e.ejections)
+	e.stage, e.until = ejected, now.Add(e.duration)
+	e.reason = fmt.Sprintf("%s, for %v", why, e.duration)
+	e.ejections++
+	e.failures = nil
 }
 
 // isOut reports whether failed requests have taken the target out, and it is not back yet.
@@ -168,35 +142,28 @@ func (e *ejection) succeed(now time.Time) {
 	}
 }
 
-// startTrial starts the trial if the ejection is over and it is this sidecar's turn.
+// startTrial starts the trial if the ejection is over.
 func (e *ejection) startTrial(now time.Time) {
-	switch due := e.due(); {
-	case due.IsZero() || now.Before(due):
-	case now.Before(e.turn):
-		e.stage = suspected
-	default:
+	if reached(e.due(), now) {
 		e.stage = onTrial
 	}
 }
 
-// endEarly forgets earlier failures and brings the trial forward: checks have seen the target
-// fail and recover since, so it was restarted, or it has responded to a peer.
-func (e *ejection) endEarly(now time.Time) {
-	e.failures, e.turn = nil, now
+// endEarly forgets earlier failures and starts the trial: checks have seen the target fail and
+// recover since, so it was restarted.
+func (e *ejection) endEarly() {
+	e.failures = nil
 	if e.stage == ejected {
 		e.stage = onTrial
 	}
 }
 
-// due returns the end of the ejection or suspicion; zero if there is none.
+// due returns the end of the ejection; zero if there is none.
 func (e *ejection) due() time.Time {
-	switch e.stage {
-	case ejected:
-		return e.until
-	case suspected:
-		return e.turn
+	if e.stage != ejected {
+		return time.Time{}
 	}
-	return time.Time{}
+	return e.until
 }
 
 // cancel ends the ejection or trial at once.

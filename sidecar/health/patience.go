@@ -22,14 +22,20 @@ type patience struct {
 
 // checkerFor returns the check that begins now.
 func (w *watch) checkerFor(now time.Time) Checker {
-	p, checker := &w.patience, w.target.checker()
-	tcp, ok := checker.(TCP)
-	p.running = ok && (p.needed || p.wrong && (w.pending || w.streak.Down) && !now.Before(p.next))
-	if !p.running {
-		return checker
+	p := &w.patience
+	_, tcp := w.target.checker().(TCP)
+	p.running = tcp && (p.needed || p.wrong && (w.pending || w.streak.Down) && !now.Before(p.next))
+	return w.target.patientChecker(p.running)
+}
+
+// patientChecker returns the target's check, and makes it patient if it can be and is asked to.
+func (t *Target) patientChecker(patient bool) Checker {
+	checker := t.checker()
+	if tcp, ok := checker.(TCP); patient && ok {
+		tcp.patient = true
+		return tcp
 	}
-	tcp.patient = true
-	return tcp
+	return checker
 }
 
 // note records the result of a check, which has taken some time.

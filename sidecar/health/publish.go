@@ -49,8 +49,8 @@ type claimUpdate struct {
 	once    bool // for Options.Report
 }
 
-// publishClaims publishes that w is down after its first failure, so that the peers check it
-// at the same time as this sidecar, and that it is up after Rise successes.
+// publishClaims publishes that w is down after its first failure, so that the peers avoid it
+// at once, and that it is up after Rise successes.
 func (m *Monitor) publishClaims(w *watch, now time.Time) {
 	if m.publish == nil {
 		return
@@ -97,7 +97,7 @@ func (m *Monitor) retract(w *watch) {
 // mayPublish reports whether a claim about w is useful now. It is not if a peer's check has passed since
 // our last failed one began: the backend may have recovered.
 func (m *Monitor) mayPublish(w *watch, now time.Time) bool {
-	if now.Before(w.mayPublishAt()) || w.suspicion.witness != "" && w.badFrom.Before(w.suspicion.passed) {
+	if now.Before(w.mayPublishAt()) || w.passed.by != "" && w.badFrom.Before(w.passed.at) {
 		return false
 	}
 	failing, of, agreed := m.failingWith(w)
@@ -108,7 +108,7 @@ func (m *Monitor) mayPublish(w *watch, now time.Time) bool {
 // countAgreeing returns how many peers' claims are about the present failure of w. An older claim that
 // was refuted says nothing about it: that peer's own path may be broken.
 func (m *Monitor) countAgreeing(w *watch) int {
-	return m.received.countOpen(w.target.Subject, earlier(w.suspicion.passed, w.failing))
+	return m.received.countOpen(w.target.Subject, earlier(w.passed.at, w.failing))
 }
 
 // mayPublishAt returns the earliest time for the next claim; zero if there was none.

@@ -10,12 +10,10 @@ import (
 
 // Receive applies a claim of a peer. It is cheap and never blocks.
 //
-// "Down" makes a target that is Up a Suspect and plans a check. This holds for claims
-// from the same kind of check; any other claim only plans a check. A check that passes,
-// here or at a peer, ends the suspicion, and no other is raised for a while. "Up", about
-// a target that is down here, plans a check. "Draining", if the address is the peer's
-// own, makes the target the last choice, for at most half of the targets of a cluster.
-// A claim that is only repeated has no further effect.
+// "Down" makes a target that is Up a Suspect, if the claim comes from the same check as ours or from a
+// failed connection. "Up" refutes earlier claims, and brings the next check of a target that is down here
+// forward. "Draining", if the address is the peer's own, makes the target the last choice, for at most
+// half of the targets of a cluster. A claim that is only repeated has no further effect.
 func (m *Monitor) Receive(c Claim) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -24,18 +22,15 @@ func (m *Monitor) Receive(c Claim) {
 	c.Made = earlier(c.Made, now)
 	c.since = c.Made
 	before, known := m.received[c.Endpoint][c.claimKey()]
-	repeated := known && before.State == cluster.Down && c.State == cluster.Down && !c.Kind.isReport()
-	if repeated {
-		c.since = before.since
+	if known && before.State == cluster.Down && c.State == cluster.Down && !c.Kind.isReport() {
+		c.since = before.since // a repetition
 	}
 	m.received.put(c)
 	for _, w := range m.watchesAt(c.Endpoint, c.Kind) {
 		if c.Kind == ByOwner {
 			m.settleDrains(w.group, now)
 		}
-		if !repeated {
-			m.handleClaim(w, c, now)
-		}
+		m.handleClaim(w, c, now)
 		m.settle(w, "", now)
 	}
 	m.notify()
@@ -65,16 +60,17 @@ func (m *Monitor) ClaimFrom(observer uint64, s Subject) (Claim, bool) {
 	return c, ok
 }
 
-// handleClaim applies a new claim to a target.
+// handleClaim notes what a claim says about a target, beyond being held.
 func (m *Monitor) handleClaim(w *watch, c Claim, now time.Time) {
 	switch {
 	case w.target.Checker == nil || c.Kind == ByOwner:
 	case c.Kind.isReport():
 		w.traffic.receive(c)
-	case c.State == cluster.Down:
-		m.handleDown(w, c, now)
 	case c.State == cluster.Up:
-		m.handleUp(w, c, now)
+		if sameCheck(c.Subject, w.target.Subject) {
+			w.passed.note(c.Made, c.Peer)
+		}
+		m.checkRecovery(w, now)
 	}
 }
 
@@ -162,12 +158,12 @@ func (m *Monitor) describeClaims(s *Status) {
 // settleDrains decides again which targets of a cluster count as draining: at most half of
 // them, the longest draining first.
 func (m *Monitor) settleDrains(g *group, now time.Time) {
-	if len(m.received) == 0 && !slices.ContainsFunc(g.watches, func(w *watch) bool { return w.peers.Draining }) {
+	if len(m.received) == 0 && !slices.ContainsFunc(g.watches, func(w *watch) bool { return w.drained }) {
 		return
 	}
 	var asking []drained
 	for _, w := range g.watches {
-		w.peers.Draining = false
+		w.drained = false
 		if since := m.drainedSince(w); !since.IsZero() {
 			asking = append(asking, drained{w, since})
 		}
@@ -176,7 +172,7 @@ func (m *Monitor) settleDrains(g *group, now time.Time) {
 		return cmp.Or(a.since.Compare(b.since), a.watch.target.Addr.Compare(b.watch.target.Addr))
 	})
 	for _, d := range asking[:min(len(asking), len(g.watches)/2)] {
-		d.watch.peers.Draining = true
+		d.watch.drained = true
 	}
 	for _, w := range g.watches {
 		m.settle(w, "", now)

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"slices"
 	"time"
 
 	"outrider/sidecar/cluster"
@@ -12,14 +13,12 @@ import (
 //
 // A failure is open if the backend was silent: it has responded to no sidecar shortly before, or
 // since. Open timeouts at two sidecars, or a peer's ejection, make the backend suspect. That lasts until
-// any sidecar gets a response, and the sidecars take turns to send it a trial request.
+// any sidecar gets a response.
 const (
 	enoughTimeouts = 2
 	// silence is the time for which a backend must not have responded before a failure, so that a slow route on
 	// a working backend is no evidence.
 	silence = 500 * time.Millisecond
-	// briefEjection divides the length of an ejection that rests on reports.
-	briefEjection = 8
 	// countInterval is the longest time between two looks at the number of successful requests.
 	countInterval = time.Second
 )
@@ -30,18 +29,12 @@ type traffic struct {
 	counted   time.Time // when successes was read
 	succeeded time.Time // when successes was last found higher
 	waiting   time.Time // since when requests have been waiting, and none has succeeded; zero if not
-	timedOut  time.Time // our last timeout
 	reported  time.Time // our last report of a failure
 
 	failed    time.Time // the last report of a failure, by any sidecar
 	responded time.Time // the last report of a response, by any sidecar
 	refuteAt  time.Time // when we report a response; zero if we have none to report
-
-	holdDown
-	grounds time.Time // the last report that the suspicion, and what followed it, rests on; zero if none
-	since   time.Time // start of that suspicion
-	first   bool      // we were among the first to report it, so our trials do not wait for a turn
-	reason  string
+	first     bool      // we were among the first to report what the suspicion rests on
 }
 
 // isOpen reports whether the backend has been silent since before a failure at this time.
@@ -103,28 +96,47 @@ func (t *traffic) due() time.Time {
 	return earlier(next, t.refuteAt)
 }
 
-// applyReports raises or ends the suspicion that reports justify, and refutes them if we know better.
-func (m *Monitor) applyReports(w *watch, now time.Time) {
-	t := &w.traffic
+// countTraffic looks at our requests to w, and refutes the reports of peers if it responds.
+func (m *Monitor) countTraffic(w *watch, now time.Time) {
 	if w.target.countsTraffic() {
-		t.count(&w.target, now)
-	}
-	if !w.target.sharesTraffic() {
-		t.refuteAt = time.Time{}
-		w.acquit("its health is no longer shared", now)
-		return
-	}
-	switch {
-	case w.passive.stage == serving:
-		if t.grounds = (time.Time{}); w.counts(t.failed, now) && !t.holds(now) && !w.hasGrace(now) {
-			m.suspect(w, now)
-		}
-	case !t.isOpen(t.grounds):
-		w.acquit("it responds to requests", now)
-	case !m.hasBetter(w, now):
-		w.acquit("requests to the other backends fail, too", now)
+		w.traffic.count(&w.target, now)
 	}
 	m.refuteReports(w, now)
+}
+
+// reportAgainst describes the reports that make w a suspect; empty if there are too few, or if the cluster
+// cannot spare it. Once they have raised a suspicion, their age does not matter.
+func (m *Monitor) reportAgainst(w *watch, now time.Time) string {
+	if !w.target.sharesTraffic() || !w.traffic.isOpen(w.traffic.failed) || !m.hasBetter(w, now) {
+		return ""
+	}
+	if w.suspicion.reported() {
+		return w.suspicion.report
+	}
+	g, peer := w.group, m.accuser(w, now)
+	if peer == "" || !w.target.Passive.mayEject(g.count.out+g.count.suspected, len(g.watches)) || w.hasGrace(now) {
+		return ""
+	}
+	return peer + " says that requests fail"
+}
+
+// hasBetter reports whether another target than w is usable, and seems to respond. Moving requests from an
+// overloaded backend to one that is overloaded too does harm.
+func (m *Monitor) hasBetter(w *watch, now time.Time) bool {
+	return w.group.othersUsable(w) && slices.ContainsFunc(w.group.watches, func(other *watch) bool {
+		return other != w && other.counted.usable > 0 && !other.suspicion.reported() &&
+			other.recentTimeouts(now) < enoughTimeouts && !m.isReportedSilent(other, now)
+	})
+}
+
+// isReportedSilent reports whether a peer's report about w stands, although all had the time to refute it.
+func (m *Monitor) isReportedSilent(w *watch, now time.Time) bool {
+	for _, c := range m.received[w.target.Subject.Endpoint] {
+		if w.isEvidence(c, now) && now.Sub(c.Made) > countInterval {
+			return true
+		}
+	}
+	return false
 }
 
 // accuser returns the name of a peer whose report completes the evidence against w; "" if there is
@@ -137,7 +149,7 @@ func (m *Monitor) accuser(w *watch, now time.Time) string {
 		return peer
 	}
 	n, peer := m.countReports(w, ByTimeout, now)
-	if w.counts(w.traffic.timedOut, now) {
+	if w.counts(w.timeouts.last, now) {
 		n++
 	}
 	if n < enoughTimeouts || !w.target.Passive.On.has(ResponseTimeout) {
@@ -158,55 +170,6 @@ func (m *Monitor) countReports(w *watch, kind ClaimKind, now time.Time) (n int, 
 	return n, peer
 }
 
-// suspect makes w a suspect if there is enough evidence, and the cluster has a better backend and can
-// spare this one.
-func (m *Monitor) suspect(w *watch, now time.Time) {
-	t, g := &w.traffic, w.group
-	peer := m.accuser(w, now)
-	if peer == "" || w.streak.Down || w.pending || !w.target.Passive.mayEject(g.count.out+g.count.suspected, len(g.watches)) || !m.hasBetter(w, now) {
-		return
-	}
-	t.grounds, t.since, t.first = t.failed, now, w.counts(t.reported, now)
-	t.reason = peer + " says that requests fail"
-	w.passive.suspect(m.turnForTrial(w, w.ejectionSettings().For, now), now)
-}
-
-// ejectionSettings returns the settings for the next ejection. One that rests on reports is short at
-// first: the whole fleet does without the backend, which may only have paused.
-func (w *watch) ejectionSettings() Passive {
-	p := w.target.Passive
-	if !w.traffic.grounds.IsZero() {
-		p.For /= briefEjection
-	}
-	return p
-}
-
-// turnForTrial returns when this sidecar may send a trial request, after an ejection of this length.
-// Those that have reported the failure go first. All others together send about one in each Passive.For.
-func (m *Monitor) turnForTrial(w *watch, ejection time.Duration, now time.Time) time.Time {
-	if w.traffic.first {
-		return now.Add(ejection)
-	}
-	period := max(ejection, w.target.Passive.For)
-	return now.Add(m.random(min(time.Duration(w.cadence.sharers)*period, max(period, maxEjection))))
-}
-
-// acquit ends what rests on reports. A target that has also failed here goes on trial.
-func (w *watch) acquit(outcome string, now time.Time) {
-	t := &w.traffic
-	if t.grounds.IsZero() {
-		return
-	}
-	t.start(now.Sub(t.since), now)
-	t.grounds, w.suspicion.outcome = time.Time{}, outcome
-	if w.passive.stage == ejected {
-		w.passive.endEarly(now)
-		return
-	}
-	w.passive.cancel()
-	w.passive.back = now
-}
-
 // reportFailure tells the peers of a failed request, unless they know enough. ejects is true if it has
 // ejected the target.
 func (m *Monitor) reportFailure(w *watch, ev Evidence, ejects bool, now time.Time) {
@@ -216,10 +179,7 @@ func (m *Monitor) reportFailure(w *watch, ev Evidence, ejects bool, now time.Tim
 		return
 	case ejects && !w.passive.refused:
 		kind, enough = ByEjection, 1
-		if !t.grounds.IsZero() {
-			w.passive.turn = m.turnForTrial(w, w.passive.duration, now)
-		}
-	case !w.target.isTimeout(ev), w.passive.stage != serving, now.Sub(t.reported) < publishSpacing:
+	case !w.target.isTimeout(ev), w.passive.stage != serving, w.suspicion.reported(), now.Sub(t.reported) < publishSpacing:
 		return
 	}
 	if known, _ := m.countReports(w, kind, now); known < enough && t.isOpen(now) && !m.isolated() {
@@ -232,7 +192,7 @@ func (m *Monitor) reportFailure(w *watch, ev Evidence, ejects bool, now time.Tim
 // or since, unless another sidecar is quicker to do so.
 func (m *Monitor) refuteReports(w *watch, now time.Time) {
 	t := &w.traffic
-	if !t.failed.After(t.responded.Add(silence)) || t.isOpen(t.failed) {
+	if !w.target.sharesTraffic() || !t.failed.After(t.responded.Add(silence)) || t.isOpen(t.failed) {
 		t.refuteAt = time.Time{}
 		return
 	}

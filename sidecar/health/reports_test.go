@@ -14,13 +14,16 @@ import (
 func reporting(t *testing.T, p Passive, n int) (l *peered, successes *atomic.Int64) {
 	t.Helper()
 	counters := make([]atomic.Int64, n)
+	probes := new(atomic.Int64)
 	var targets []Target
 	for i := range n {
 		one := shared(i+1, &farEnd{})
 		one.Passive, one.Successes, one.Fingerprint = p, counters[i].Load, 1
+		one.Probe = func() { probes.Add(1) }
 		targets = append(targets, one)
 	}
 	l = among(t, 30, targets...)
+	l.probes = probes
 	l.Share(map[uint32]int{1: 30})
 	return l, &counters[0]
 }
@@ -39,15 +42,19 @@ func (l *peered) wantState(t *testing.T, i int, want cluster.State, when string)
 func TestReportsOfFailedRequests(t *testing.T) {
 	t.Parallel()
 	for name, story := range map[string]func(*testing.T){
-		"two timeouts make a suspect, no check refutes them, and one more failure ejects it": func(t *testing.T) {
+		"two timeouts make a suspect, no check refutes them, and ejecting it takes as many failures as alone": func(t *testing.T) {
 			l, _ := reporting(t, standard(), 2)
 			l.Receive(claim(1, 2, cluster.Down, ByTimeout))
 			l.Receive(claim(1, 2, cluster.Down, ByTimeout))
 			l.wantState(t, 1, cluster.Up, "after the timeouts of one peer")
 			l.timesOut(1)
 			time.Sleep(1200 * time.Millisecond)
+			for range standard().Failures - 2 {
+				l.timesOut(1)
+			}
+			l.want(t, "app-1:8080 suspect: web-2 says that requests fail")
 			l.timesOut(1)
-			l.want(t, "app-1:8080 suspect: web-2 says that requests fail", "app-1:8080 out: timeout, and peers report the same, for 1.25s")
+			l.want(t, "app-1:8080 suspect: web-2 says that requests fail", "app-1:8080 out: 5x timeout in 10s, for 10s")
 			l.wantPublished(t, "10.0.0.1 down by traffic", "10.0.0.1 down by traffic")
 		},
 		"an ejection makes a suspect until a peer gets a response": func(t *testing.T) {
@@ -61,33 +68,42 @@ func TestReportsOfFailedRequests(t *testing.T) {
 			l.Receive(claim(1, 2, cluster.Down, ByEjection))
 			l.wantState(t, 1, cluster.Up, "during the hold-down")
 		},
-		"a suspect gets a trial although a peer goes on reporting": func(t *testing.T) {
+		"a suspect gets rare probes, although a peer goes on reporting": func(t *testing.T) {
 			l, _ := reporting(t, standard(), 2)
-			for range maxEjection / time.Second {
+			for range time.Hour / time.Second {
 				l.Receive(claim(1, 2, cluster.Down, ByEjection))
 				time.Sleep(time.Second)
 			}
-			l.wantState(t, 1, cluster.Trial, "after five minutes")
+			l.wantState(t, 1, cluster.Suspect, "after an hour")
+			if n := l.probes.Load(); n < 6 || n > 24 {
+				t.Errorf("%d probes in an hour", n)
+			}
 		},
-		"brief ejections do not lengthen the next one that rests on our own failures": func(t *testing.T) {
-			l, _ := reporting(t, standard(), 2)
-			l.Receive(claim(1, 2, cluster.Down, ByEjection))
-			for range 2 {
-				l.timesOut(1)
-				for l.state(1) != cluster.Trial {
-					time.Sleep(recheck)
+		"a first reporter probes after an eighth of passive.for, then ever more rarely up to passive.for": func(t *testing.T) {
+			l, successes := reporting(t, standard(), 2)
+			l.timesOut(1)
+			l.Receive(claim(1, 2, cluster.Down, ByTimeout))
+			for i, wait := range []time.Duration{1250, 1250, 2500, 5000, 10_000, 10_000, 10_000} {
+				time.Sleep(wait * time.Millisecond)
+				if synctest.Wait(); l.probes.Load() != int64(i+1) {
+					t.Fatalf("%d probes, want %d", l.probes.Load(), i+1)
 				}
 			}
-			l.timesOut(2)
-			l.timesOut(2) // which ends the suspicion
-			l.timesOut(1)
-			time.Sleep(time.Second)
-			for range standard().Failures {
-				l.timesOut(1)
+			successes.Add(1)
+			time.Sleep(2 * countInterval)
+			l.wantState(t, 1, cluster.Up, "after a response")
+			l.wantPublished(t, "10.0.0.1 down by traffic", "10.0.0.1 up by traffic")
+		},
+		"a refuted claim does not end a suspicion that also rests on reports": func(t *testing.T) {
+			l, _ := reporting(t, standard(), 2)
+			l.Receive(claim(1, 2, cluster.Down, ByEjection))
+			time.Sleep(2 * standard().Window)
+			l.down(1, 3)
+			time.Sleep(2 * time.Second)
+			l.want(t, "app-1:8080 suspect: web-2 says that requests fail")
+			if s := l.status(1); s.Suspicion != "web-2 says that requests fail" {
+				t.Errorf("the status is %+v", s)
 			}
-			l.wantState(t, 1, cluster.Down, "after its own failures")
-			time.Sleep(standard().For)
-			l.wantState(t, 1, cluster.Trial, "after passive.for")
 		},
 		"a recent success refutes a report": func(t *testing.T) {
 			l, successes := reporting(t, standard(), 2)

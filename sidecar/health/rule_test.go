@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -26,6 +27,7 @@ type peered struct {
 	outgoing    []string
 	publishedAt []time.Time
 	membership  Membership
+	probes      *atomic.Int64 // probing requests; see reporting
 }
 
 // among runs a Monitor for shared targets, with the given number of peers.
@@ -113,7 +115,7 @@ func claim(i int, observer uint64, state cluster.State, kind ClaimKind) Claim {
 func (l *peered) down(i int, observer uint64) { l.Receive(claim(i, observer, cluster.Down, ByTCP)) }
 
 // turns returns the time within which a sidecar with so many peers begins the check that a claim calls for.
-func turns(peers int) time.Duration { return recheck + time.Duration(peers)*suspectStep }
+func turns(peers int) time.Duration { return recheck + time.Duration(peers)*probeStep }
 
 // One story for each part of the rule, each in its own synctest bubble.
 func TestTheRuleOfSharedHealth(t *testing.T) {
@@ -163,30 +165,40 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				t.Errorf("reported %q", l.logged())
 			}
 		},
-		"a claim of down: a claim counts as one failure next to at least one of our own": func(t *testing.T) {
-			for fall, want := range map[int]string{1: "out: refused", 2: "out: refused, and web-2 says down", 3: "out: 2x refused, and web-2 says down"} {
-				b := &farEnd{}
-				sharedOne := shared(1, b)
-				sharedOne.Fall, sharedOne.Interval = fall, time.Hour
-				l := among(t, 2, sharedOne)
-				b.become(refused())
-				l.down(1, 2)
-				time.Sleep(turns(2) + recheck)
-				l.want(t, "app-1:8080 suspect: web-2 says down", "app-1:8080 "+want)
-			}
-		},
-		"a claim of down: many claims count as one failure": func(t *testing.T) {
+		"a claim of down: neither claims nor failed probes count towards Fall": func(t *testing.T) {
 			b := &farEnd{}
-			sharedOne := shared(1, b)
-			sharedOne.Fall, sharedOne.Interval = 4, time.Hour
-			l := among(t, 9, sharedOne)
+			strict := seldom(1, b)
+			strict.Fall = 1
+			l := among(t, 9, strict)
 			b.become(refused())
-			for observer := range uint64(9) {
+			before := len(b.begun())
+			for observer := range uint64(7) {
 				l.down(1, 2+observer)
 			}
 			time.Sleep(time.Minute)
-			if l.state(1) != cluster.Suspect {
-				t.Errorf("it is %v after two own failures of four", l.state(1))
+			l.want(t, "app-1:8080 suspect: web-2 says down")
+			l.wantPublished(t)
+			if probes := len(b.begun()) - before; probes < 20 || probes > 45 {
+				t.Errorf("%d probes in a minute from one of ten sidecars", probes)
+			}
+			if s := l.status(1); s.Suspicion != "web-2 says down" || s.Streak.Bad > 0 {
+				t.Errorf("the status is %+v", s)
+			}
+		},
+		"a claim of down: a probe that hangs delays no scheduled check": func(t *testing.T) {
+			b := &farEnd{}
+			steady := shared(1, b)
+			steady.Interval, steady.Jitter, steady.Timeout = 5*time.Second, 0, time.Minute
+			l := among(t, 2, steady)
+			for checks := len(b.begun()); len(b.begun()) == checks; {
+				time.Sleep(time.Millisecond)
+			}
+			before := len(b.begun())
+			b.slow(time.Hour)
+			l.down(1, 2)
+			time.Sleep(6 * time.Second)
+			if checks := b.begun()[before-1:]; len(checks) != 3 || checks[2].Sub(checks[0]) != steady.Interval {
+				t.Errorf("checks began at %v", checks)
 			}
 		},
 		"a claim of down: a check that began before the claim does not answer it": func(t *testing.T) {
@@ -204,24 +216,6 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 				t.Errorf("it is %v after a check of its own", l.state(1))
 			}
 		},
-		"a claim of down: a timeout adds only to a claim from before its check": func(t *testing.T) {
-			for checking, want := range map[bool]string{false: "timeout after 1s, and web-2 says down", true: "2x timeout after 1s"} {
-				b := &farEnd{}
-				byDefault := shared(1, b)
-				byDefault.Stretch = true
-				l := among(t, 2, byDefault)
-				b.slow(time.Hour)
-				if checking {
-					eventuallyChecking(b)
-					time.Sleep(time.Millisecond)
-				}
-				l.down(1, 2)
-				time.Sleep(5 * time.Second)
-				if got := l.logged(); len(got) != 2 || !strings.HasPrefix(got[1], "app-1:8080 out: "+want) {
-					t.Errorf("reported %q, want %q", got, want)
-				}
-			}
-		},
 		"ending a suspicion: after a false claim, none raises a suspicion for ten times as long": func(t *testing.T) {
 			l := among(t, 2, seldom(1, &farEnd{}))
 			raised := time.Now()
@@ -231,24 +225,42 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			if s.State != cluster.Up || !s.Contested || s.IgnoreUntil.Sub(s.Since) != 10*s.Since.Sub(raised) {
 				t.Fatalf("it is %v after %v, contested %v, with a hold-down of %v", s.State, s.Since.Sub(raised), s.Contested, s.IgnoreUntil.Sub(s.Since))
 			}
-			observer := uint64(3)
-			for ; time.Now().Before(s.IgnoreUntil); observer++ {
-				if l.down(1, observer); l.state(1) != cluster.Up {
-					t.Fatal("a claim counts during the hold-down")
-				}
-				time.Sleep(100 * time.Millisecond)
+			if l.down(1, 3); l.state(1) != cluster.Up {
+				t.Error("a claim counts during the hold-down")
 			}
-			if l.down(1, 2); l.state(1) != cluster.Up {
-				t.Error("the repetition of a refuted claim counts")
-			}
-			if l.down(1, observer); l.state(1) != cluster.Suspect {
-				t.Error("a new claim does not count after the hold-down")
-			}
+			time.Sleep(time.Until(s.IgnoreUntil))
+			l.wantState(t, 1, cluster.Suspect, "after the hold-down, since no check has refuted that claim")
+			time.Sleep(time.Minute)
+			l.down(1, 2)
+			l.wantState(t, 1, cluster.Up, "after the repetition of a refuted claim")
 		},
-		"ending a suspicion: the same check of a peer ends it, and a standing claim is still checked": func(t *testing.T) {
+		"ending a suspicion: a failed check of our own ends the hold-down": func(t *testing.T) {
+			b := &farEnd{}
+			tolerant := seldom(1, b)
+			tolerant.Fall = 5
+			l := among(t, 2, tolerant)
+			l.down(1, 2)
+			time.Sleep(turns(2))
+			b.become(refused())
+			l.down(1, 3)
+			l.wantState(t, 1, cluster.Up, "during the hold-down")
+			l.CheckNow(key(1))
+			l.wantState(t, 1, cluster.Suspect, "after a failed check")
+		},
+		"ending a suspicion: no hold-down follows if a probe has failed": func(t *testing.T) {
 			b := &farEnd{}
 			l := among(t, 2, seldom(1, b))
-			before := len(b.begun())
+			b.become(refused())
+			l.down(1, 2)
+			time.Sleep(turns(2))
+			b.become(nil)
+			time.Sleep(2 * turns(2))
+			l.wantState(t, 1, cluster.Up, "after the blip")
+			l.down(1, 3)
+			l.wantState(t, 1, cluster.Suspect, "after the next claim")
+		},
+		"ending a suspicion: the same check of a peer ends it": func(t *testing.T) {
+			l := among(t, 2, seldom(1, &farEnd{}))
 			l.down(1, 2)
 			time.Sleep(time.Millisecond)
 			if l.Receive(claim(1, 3, cluster.Up, ByHTTP)); l.state(1) != cluster.Suspect {
@@ -258,8 +270,27 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			time.Sleep(time.Minute)
 			l.want(t, "app-1:8080 suspect: web-2 says down", "app-1:8080 back after 1ms: web-3 says up")
 			l.wantPublished(t)
-			if checks := len(b.begun()) - before; checks != 1 {
-				t.Errorf("%d checks", checks)
+		},
+		"shared checks: a claim brings one forward, unless it is withdrawn": func(t *testing.T) {
+			for refuter, want := range map[uint64]int{2: 0, 3: 1} {
+				b := &farEnd{}
+				byDefault := shared(1, b)
+				byDefault.Stretch, byDefault.Fingerprint = true, 1
+				l := among(t, 500, byDefault)
+				l.Share(map[uint32]int{1: 500})
+				time.Sleep(time.Minute)
+				for checks := len(b.begun()); len(b.begun()) == checks; {
+					time.Sleep(time.Millisecond)
+				}
+				before := len(b.begun())
+				time.Sleep(2 * time.Second)
+				l.down(1, 2)
+				time.Sleep(time.Nanosecond)
+				l.Receive(claim(1, refuter, cluster.Up, ByTCP))
+				time.Sleep(time.Second)
+				if got := len(b.begun()) - before; got != want {
+					t.Errorf("web-%d says up: %d checks, want %d", refuter, got, want)
+				}
 			}
 		},
 		"ending a suspicion: claims of a peer that was right count at once again": func(t *testing.T) {
@@ -310,7 +341,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			b := &farEnd{}
 			l := among(t, 2, seldom(1, b))
 			b.become(refused())
-			l.down(1, 2)
+			l.CheckNow(key(1))
 			time.Sleep(time.Second)
 			l.Receive(claim(1, 2, cluster.Up, ByTCP))
 			time.Sleep(time.Second)
@@ -319,7 +350,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			}
 			b.become(nil)
 			l.Receive(claim(1, 3, cluster.Up, ByTCP))
-			time.Sleep(recheck + 2*restoreStep)
+			time.Sleep(recheck + 2*recoveryStep)
 			if l.state(1) != cluster.Up {
 				t.Error("nobody looked")
 			}
@@ -328,7 +359,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			b := &farEnd{}
 			l := among(t, 2, seldom(1, b))
 			b.become(failure{reason: "status 500"})
-			l.down(1, 2)
+			l.CheckNow(key(1))
 			time.Sleep(time.Second)
 			before := len(b.begun())
 			for range 1000 {
@@ -503,35 +534,15 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			l.Set([]Target{shared(2, &farEnd{})})
 			l.wantPublished(t, "10.0.0.1 down by tcp", "10.0.0.1 up by tcp")
 		},
-		"matching claims to checks: a claim by another kind of check only starts a check": func(t *testing.T) {
+		"matching claims to checks: a claim by another kind of check has no effect": func(t *testing.T) {
 			b := &farEnd{}
 			l := among(t, 2, seldom(1, b))
 			before := len(b.begun())
 			l.Receive(claim(1, 2, cluster.Down, ByHTTP))
-			if l.state(1) != cluster.Up {
-				t.Error("it is a suspect")
-			}
-			time.Sleep(turns(2))
-			if checks := len(b.begun()) - before; checks != 1 {
+			time.Sleep(time.Minute)
+			l.want(t)
+			if checks := len(b.begun()) - before; checks > 0 {
 				t.Errorf("%d checks", checks)
-			}
-			b.become(refused())
-			l.Receive(claim(1, 3, cluster.Down, ByHTTP))
-			time.Sleep(time.Second + turns(2))
-			if l.state(1) != cluster.Down || strings.Contains(strings.Join(l.logged(), " "), "web-") {
-				t.Error("the claim counted as evidence")
-			}
-		},
-		"matching claims to checks: claims of other kinds cause a check a second": func(t *testing.T) {
-			b := &farEnd{}
-			l := among(t, 2, seldom(1, b))
-			before := len(b.begun())
-			for observer := range uint64(1000) {
-				l.Receive(claim(1, observer, cluster.Down, ByHTTP))
-				time.Sleep(10 * time.Millisecond)
-			}
-			if checks := len(b.begun()) - before; checks < 8 || checks > 12 {
-				t.Errorf("%d checks in ten seconds", checks)
 			}
 		},
 		"matching claims to checks: a claim by requests counts for every kind of check": func(t *testing.T) {

@@ -17,6 +17,7 @@ type check struct {
 	key     Key
 	timeout time.Duration
 	sockets int
+	probe   time.Time // when it began, if it is a probe; else zero
 }
 
 // Run checks the targets and calls back until ctx ends, and returns after the last check.
@@ -50,11 +51,12 @@ func (m *Monitor) plan(now time.Time) []check {
 	defer m.mu.Unlock()
 
 	for w := m.schedule.next(now); w != nil; w = m.schedule.next(now) {
-		w.startTrial(now)
+		w.passive.startTrial(now)
+		m.sendProbe(w, now)
 		if w.target.comparesRequests() {
 			w.ratio.mark(w.target.Successes(), w.target.Passive.Window, now)
 		}
-		if w.isDue(now) {
+		if w.isDue(now) || w.mustProbe(now) {
 			m.sockets.enqueue(w)
 		}
 		m.settle(w, "", now)
@@ -63,14 +65,25 @@ func (m *Monitor) plan(now time.Time) []check {
 
 	var due []check
 	for w := m.sockets.next(now); w != nil; w = m.sockets.next(now) {
-		if w.isDue(now) {
-			m.noteDelay(w, now)
-			w.begin(now)
-			due = append(due, check{w.checkerFor(now), w, w.target.Key, cmp.Or(w.timeout(), reconnectInterval), m.sockets.take(w)})
+		if w.isDue(now) || w.mustProbe(now) {
+			due = append(due, m.beginCheck(w, now))
 		}
 		m.schedule.set(w, w.nextEvent(now))
 	}
 	return due
+}
+
+// beginCheck marks the scheduled check of w as running or, if that is not due, its probe.
+func (m *Monitor) beginCheck(w *watch, now time.Time) check {
+	c := check{watch: w, key: w.target.Key, timeout: cmp.Or(w.timeout(), reconnectInterval), sockets: m.sockets.take(w)}
+	if !w.isDue(now) {
+		w.probing, c.probe, c.Checker = true, now, w.target.patientChecker(w.patience.needed)
+		return c
+	}
+	m.noteDelay(w, now)
+	w.begin(now)
+	c.Checker = w.checkerFor(now)
+	return c
 }
 
 // nextWake returns the time until the next event. It reports false if there is nothing to
@@ -148,7 +161,7 @@ func (m *Monitor) finish(ctx context.Context, c check, err error) {
 	defer m.mu.Unlock()
 	m.sockets.inUse -= c.sockets
 	if ctx.Err() == nil {
-		m.note(c.watch, err)
+		m.note(c, err)
 	}
 	m.notify()
 }
@@ -164,9 +177,14 @@ func (t *Target) checker() Checker {
 	return TCP{}
 }
 
-func (m *Monitor) note(w *watch, err error) {
-	now := time.Now()
+func (m *Monitor) note(c check, err error) {
+	w, now := c.watch, time.Now()
 	if m.watches[w.target.Key] != w {
+		return
+	}
+	if !c.probe.IsZero() {
+		m.probed(w, err, c.probe, now)
+		m.settle(w, "", now)
 		return
 	}
 	switch {
@@ -177,7 +195,7 @@ func (m *Monitor) note(w *watch, err error) {
 	default:
 		w.checked(err, now, m.rng.Float64())
 		if err == nil || w.local != "" {
-			m.answerClaims(w, err == nil, now)
+			m.refuteClaims(w, err == nil, w.started)
 		}
 	}
 	m.answer(&w.demand.running)
@@ -191,11 +209,9 @@ func (m *Monitor) note(w *watch, err error) {
 // settle updates everything that follows from a change of w: its state, what is counted for
 // its cluster, the claims to publish, and the time of its next event.
 func (m *Monitor) settle(w *watch, reason string, now time.Time) {
-	m.applyClaims(w, now)
-	m.applyReports(w, now)
-	if c, changed := w.settle(reason, m.claimsFunc, now); changed {
-		m.changes = append(m.changes, c)
-	}
+	m.countTraffic(w, now)
+	m.applySuspicion(w, now)
+	m.applyState(w, reason, now)
 	m.applySharing(w, now)
 	m.outages.update(w, m.received)
 	m.publishClaims(w, now)

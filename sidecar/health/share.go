@@ -13,6 +13,11 @@ const (
 	// maxSharedInterval limits how long a sidecar relies on its peers, whose path to the backend may
 	// differ from its own.
 	maxSharedInterval = 30 * time.Second
+
+	// When a peer says that a backend has recovered, each peer adds recoveryStep to the time over which
+	// the checks are spread. Two such checks of one sidecar are at least recoverySpacing apart.
+	recoveryStep    = 20 * time.Millisecond
+	recoverySpacing = time.Second
 )
 
 // cadence holds what decides the time of a target's regular checks.
@@ -20,6 +25,8 @@ type cadence struct {
 	sharers  int           // sidecars that make the same checks, including this one
 	interval time.Duration // for which the next regular check was planned
 	due      time.Time     // of that check
+	early    time.Time     // of the same check, brought forward because of peers; zero if it is not
+	recovery time.Time     // when a peer's word last did that for a target that is down
 	spread   bool          // the checks have moved away from those of other targets and sidecars
 }
 
@@ -64,17 +71,39 @@ func (m *Monitor) isolated() bool {
 	return m.membership != nil && muteReasonFor(m.membership(), 0, 0, false) != ""
 }
 
-// applySharing brings the next check forward if the interval has become shorter.
+// applySharing brings the next check forward if the interval has become shorter. If a peer's claim has
+// caused that, it holds until the claim is withdrawn: our path may be broken too, even if a third sidecar
+// has refuted the claim.
 func (m *Monitor) applySharing(w *watch, now time.Time) {
-	w.cadence.sharers = 1
+	c := &w.cadence
+	c.sharers = 1
 	if w.target.Fingerprint != 0 {
-		w.cadence.sharers += m.sharing[w.target.Fingerprint]
+		c.sharers += m.sharing[w.target.Fingerprint]
 	}
-	if interval := w.interval(); w.isStretched() && interval < w.cadence.interval && !w.due.IsZero() {
-		w.cadence.interval = interval
-		w.due = earlier(w.due, later(w.started.Add(interval), now.Add(m.random(interval))))
+	within := func(interval time.Duration) time.Time {
+		return later(w.started.Add(interval), now.Add(m.random(interval)))
+	}
+	switch {
+	case w.target.Checker == nil, !w.streak.Down && !w.isAccused() && !m.received.down(w.target.Subject):
+		c.early = time.Time{}
+	case w.isAccused() && w.isStretched() && c.early.IsZero() && !w.checking:
+		c.early = within(w.target.Interval)
+	}
+	if interval := w.interval(); w.isStretched() && interval < c.interval && !w.due.IsZero() && c.early.IsZero() {
+		c.interval, w.due = interval, earlier(w.due, within(interval))
 	}
 }
+
+// checkRecovery brings the next check of a target that is down forward, since a peer says that it is up.
+func (m *Monitor) checkRecovery(w *watch, now time.Time) {
+	if c := &w.cadence; w.streak.Down && c.early.IsZero() {
+		c.recovery = later(now, c.recovery.Add(recoverySpacing))
+		c.early = m.turnToCheck(w, recoveryStep, c.recovery)
+	}
+}
+
+// isAccused reports whether there are grounds for a suspicion, also during a hold-down.
+func (w *watch) isAccused() bool { return w.suspicion.grounds != grounds{} }
 
 // interval returns the time between two regular checks. Only the checks of a target that shows no
 // trouble are shared, so each sidecar notices a recovery as soon as it would alone.
@@ -84,7 +113,7 @@ func (w *watch) interval() time.Duration {
 		return min(t.Interval, reconnectInterval)
 	}
 	troubled := w.streak.Down || w.streak.Bad > 0 || w.pending || w.passive.stage == ejected || w.traffic.isStalled() ||
-		w.peers.Draining || t.Leaving
+		w.drained || t.Leaving || w.isAccused()
 	if !t.Stretch || t.Subject == (Subject{}) || troubled {
 		return t.Interval
 	}

@@ -19,13 +19,17 @@ import (
 type scenario struct {
 	sidecars, backends int
 	interval           time.Duration // 0: the default, which sidecars share
+	fall               int           // 0: the default
 	http               bool          // checks need the backend's process; otherwise its kernel answers them
 	checkCost          time.Duration // a backend serves one check at a time, also those that have timed out
 	requestCost        time.Duration // and one request at a time
 	rate               float64       // requests per second, of all sidecars together
 	slowRoute          float64       // share of the requests that time out on any backend
+	sessions           float64       // share of the requests that belong to a session on one backend
+	streams            float64       // share of the responses that never end
 	loss               float64       // share of the claims that only a repair delivers
 	length             time.Duration // after the warm-up
+	twins              bool          // each node has a twin
 	story              func(*simulation)
 }
 
@@ -48,6 +52,7 @@ type simulation struct {
 	chance   *rand.Rand
 	began    time.Time // end of the warm-up
 
+	t      *testing.T
 	failed int // requests
 	claims int
 }
@@ -60,6 +65,7 @@ type node struct {
 	membership Membership
 	wakeAt     time.Time
 	latest     map[Subject]*sentClaim
+	twin       *twin // nil without scenario.twins
 }
 
 type sentClaim struct{ state cluster.State }
@@ -67,6 +73,7 @@ type sentClaim struct{ state cluster.State }
 // simulatedBackend has the faults of a backend, and counts what happens to it.
 type simulatedBackend struct {
 	killed, erring bool
+	blip           bool                // checks fail, but requests do not
 	unreachable    func(node int) bool // nil: every node reaches it
 	failingChecks  int                 // the next ones
 	flaky          float64             // share of the checks that fail
@@ -84,7 +91,8 @@ type simulatedBackend struct {
 func simulate(t *testing.T, sc scenario, gossip bool, seed uint64) *simulation {
 	t.Helper()
 	s := &simulation{scenario: sc, gossip: gossip, arrivals: rand.New(rand.NewPCG(seed, 1)), chance: rand.New(rand.NewPCG(seed, 2))}
-	synctest.Test(t, func(*testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s.t = t
 		for range sc.backends {
 			s.servers = append(s.servers, &simulatedBackend{left: map[int]time.Time{}})
 		}
@@ -114,12 +122,7 @@ func simulate(t *testing.T, sc scenario, gossip bool, seed uint64) *simulation {
 
 func (s *simulation) addNode(id int, rng *rand.Rand) {
 	n := &node{id: id, latest: map[Subject]*sentClaim{}, membership: Membership{Peers: s.sidecars - 1, Peak: s.sidecars - 1}}
-	n.cluster = cluster.New("one", &cluster.Policy{}, rng)
-	var members []cluster.Member
-	for i := range s.backends {
-		members = append(members, cluster.Member{Addr: key(i).Addr})
-	}
-	n.cluster.SetMembers(members)
+	n.cluster = s.newCluster(rng)
 	o := Options{Rand: rng, OnChange: func(c Change) { s.changed(n, c) }}
 	if s.gossip {
 		o.Publish = func(about Subject, state cluster.State) { s.publish(n, about, state, true) }
@@ -130,11 +133,24 @@ func (s *simulation) addNode(id int, rng *rand.Rand) {
 	s.nodes = append(s.nodes, n)
 	s.after(s.random(cmp.Or(s.interval, time.Second)), func() {
 		n.Set(s.targets(n))
+		if s.twins {
+			n.twin = s.newTwin(n)
+		}
 		if s.gossip {
 			n.Share(map[uint32]int{1: s.sidecars - 1})
 		}
 		s.serve(n)
 	})
+}
+
+func (s *simulation) newCluster(rng *rand.Rand) *cluster.Cluster {
+	c := cluster.New("one", &cluster.Policy{}, rng)
+	var members []cluster.Member
+	for i := range s.backends {
+		members = append(members, cluster.Member{Addr: key(i).Addr})
+	}
+	c.SetMembers(members)
+	return c
 }
 
 func (s *simulation) targets(n *node) (all []Target) {
@@ -146,6 +162,7 @@ func (s *simulation) targets(n *node) (all []Target) {
 		t.Interval, t.Stretch, t.Fingerprint = cmp.Or(s.interval, time.Second), s.interval == 0, 1
 		t.Passive, t.Successes, t.Waiting = standard(), b.Counters().Successes.Load, b.Counters().Waiting.Load
 		t.Passive.Majority, t.Passive.On = true, t.Passive.On|KindsOf(ConnectRefused)
+		t.Fall, t.Probe = cmp.Or(s.fall, t.Fall), b.Probe
 		all = append(all, t)
 	}
 	return all
@@ -158,9 +175,17 @@ func (s *simulation) serve(n *node) {
 		if takes > c.timeout {
 			takes, err = c.timeout, context.DeadlineExceeded
 		}
-		s.after(takes, func() { n.finish(context.Background(), c, err); s.serve(n) })
+		began := time.Now()
+		s.after(takes, func() {
+			n.finish(context.Background(), c, err)
+			if c.probe.IsZero() {
+				n.twin.checked(c.key, err, began)
+			}
+			s.serve(n)
+		})
 	}
 	n.deliver()
+	n.twin.compare(s.t, n)
 	if wait, ok := n.nextWake(time.Now()); ok && (n.wakeAt.IsZero() || time.Now().Add(wait).Before(n.wakeAt)) {
 		alarm := time.Now().Add(wait)
 		n.wakeAt = alarm
@@ -204,7 +229,7 @@ func (s *simulation) check(n *node, b *simulatedBackend) (time.Duration, error) 
 		return roundTrip, refused()
 	case !s.http:
 		return roundTrip, nil
-	case b.failingChecks > 0, b.erring, s.chance.Float64() < b.flaky:
+	case b.failingChecks > 0, b.erring, b.blip, s.chance.Float64() < b.flaky:
 		b.failingChecks = max(b.failingChecks-1, 0)
 		return roundTrip, failure{reason: "status 503"}
 	}
@@ -222,37 +247,59 @@ func (b *simulatedBackend) freeze(d time.Duration) {
 	b.checksBusy, b.requestsBusy = time.Now().Add(d), time.Now().Add(d)
 }
 
+// request is a request to a node.
+type request struct {
+	*node
+	slow, stream bool
+	session      *cluster.Backend // nil if it has none
+	tried        cluster.Tried
+}
+
+// pick chooses a backend as the proxy does.
+func (r *request) pick() *cluster.Backend {
+	if r.session != nil && r.tried.Len() == 0 {
+		if b, known := r.cluster.PickTagged(r.session.Tag(), &r.tried); known {
+			return b
+		}
+	}
+	return r.cluster.Pick(&r.tried)
+}
+
 func (s *simulation) sendRequests() {
 	if s.rate == 0 {
 		return
 	}
-	n, slow := s.nodes[s.arrivals.IntN(len(s.nodes))], s.arrivals.Float64() < s.slowRoute
-	s.attempt(n, slow, new(cluster.Tried))
+	r := request{node: s.nodes[s.arrivals.IntN(len(s.nodes))], slow: s.arrivals.Float64() < s.slowRoute, stream: s.arrivals.Float64() < s.streams}
+	if s.arrivals.Float64() < s.sessions {
+		r.session = r.cluster.Backends()[s.arrivals.IntN(s.backends)]
+	}
+	s.attempt(&r)
 	s.after(time.Duration(s.arrivals.ExpFloat64()/s.rate*float64(time.Second)), s.sendRequests)
 }
 
 // attempt sends a request as the proxy does: it tries another backend only after a refused connection.
-func (s *simulation) attempt(n *node, slow bool, tried *cluster.Tried) {
-	backend := n.cluster.Pick(tried)
+func (s *simulation) attempt(r *request) {
+	n, backend := r.node, r.pick()
+	n.twin.comparePick(s.t, r, backend)
 	if backend == nil {
 		s.failed++
 		return
 	}
 	k := Key{"one", backend.Addr()}
-	observe := func(ev Evidence) { ev.Source = FromTraffic; n.Observe(k, ev); s.serve(n) }
+	observe := func(ev Evidence) { ev.Source = FromTraffic; n.Observe(k, ev); n.twin.observe(k, ev); s.serve(n) }
 	b, takes := s.serverAt(k), never
 	switch {
-	case b.unreachable != nil && b.unreachable(n.id), slow && !b.killed: // on a connection from the pool
+	case b.unreachable != nil && b.unreachable(n.id), r.slow && !b.killed: // on a connection from the pool
 	case b.killed:
 		backend.Release(false)
 		observe(Evidence{Kind: ConnectRefused, Reason: "refused"})
-		tried.Add(backend)
-		s.attempt(n, slow, tried)
+		r.tried.Add(backend)
+		s.attempt(r)
 		return
 	default:
 		takes = enqueue(&b.requestsBusy, s.requestCost)
 	}
-	if takes > responseTimeout || b.erring {
+	if takes > responseTimeout || b.erring || r.session != nil && r.session != backend {
 		s.failed++
 	}
 	s.after(min(takes, responseTimeout), func() {
@@ -262,7 +309,9 @@ func (s *simulation) attempt(n *node, slow bool, tried *cluster.Tried) {
 			return
 		}
 		backend.ResponseStarted(true)
-		backend.Release(true)
+		if !r.stream {
+			backend.Release(true)
+		}
 		if backend.State() == cluster.Trial {
 			observe(Evidence{OK: true})
 		}

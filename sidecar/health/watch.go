@@ -3,7 +3,6 @@ package health
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"outrider/sidecar/cause"
@@ -36,7 +35,8 @@ type watch struct {
 	timeouts  timeouts
 	cadence   cadence
 	patience  patience
-	peers     claimSummary
+	passed    pass
+	drained   bool // its owner asks for no new requests
 	pending   bool // new, and no check has succeeded yet
 	unready   bool // it has been down since it was new
 	answered  bool // a check has succeeded
@@ -61,9 +61,9 @@ type watch struct {
 	lastBad   Evidence
 	lastBadAt time.Time // time of the last failure, or the start of a trial
 	badFrom   time.Time // when the check with that failure began; lastBadAt for a request
-	timedOut  bool      // the last failure was a timeout
 
 	checking     bool
+	probing      bool          // an extra check runs, perhaps beside a scheduled one
 	reconnecting bool          // the running check only tries to connect
 	due          time.Time     // next check, or next attempt to connect; zero if none
 	started      time.Time     // start of the last check
@@ -126,8 +126,7 @@ func (w *watch) checkSoon(now time.Time) {
 
 // isDue reports whether a check is to start.
 func (w *watch) isDue(now time.Time) bool {
-	reached := func(at time.Time) bool { return !at.IsZero() && !at.After(now) }
-	return (reached(w.due) || reached(w.suspicion.checkAt)) && !w.checking && !w.waiting
+	return (reached(w.due, now) || reached(w.cadence.early, now)) && !w.checking && !w.waiting
 }
 
 // nextEvent returns when the watch needs attention again even if nothing else happens; zero if
@@ -141,7 +140,13 @@ func (w *watch) nextEvent(now time.Time) time.Time {
 	}
 	if !w.checking && !w.waiting {
 		add(w.due)
-		add(w.suspicion.checkAt)
+		add(w.cadence.early)
+	}
+	if s := &w.suspicion; s.claim == "" || !w.checking && !w.waiting && !w.probing {
+		add(s.probeAt)
+	}
+	if w.isAccused() && !w.suspicion.raised() {
+		add(w.suspicion.holdUntil)
 	}
 	if w.target.countsTraffic() {
 		add(w.traffic.due())
@@ -149,7 +154,7 @@ func (w *watch) nextEvent(now time.Time) time.Time {
 	if w.target.comparesRequests() {
 		add(w.ratio.due(w.target.Passive.Window))
 	}
-	for _, at := range [...]time.Time{w.confirm, w.mayPublishAt(), w.suspicion.until} {
+	for _, at := range [...]time.Time{w.confirm, w.mayPublishAt()} {
 		if at.After(now) && w.streak.Bad > 0 {
 			add(at)
 		}
@@ -160,17 +165,9 @@ func (w *watch) nextEvent(now time.Time) time.Time {
 // begin marks a check as running.
 func (w *watch) begin(now time.Time) {
 	w.checking, w.started, w.due, w.checkAfter = true, now, time.Time{}, time.Time{}
-	w.suspicion.checkAt = time.Time{}
+	w.cadence.early = time.Time{}
 	w.reconnecting = w.target.Checker == nil
 	w.demand = demand{running: w.demand.next}
-}
-
-// startTrial starts a trial that is due. A suspect returns without one if the cluster cannot spare it.
-func (w *watch) startTrial(now time.Time) {
-	mayLeave := w.passive.stage != suspected || w.group.belowMaxOut(w)
-	if w.passive.startTrial(now); w.passive.stage == onTrial && !mayLeave {
-		w.acquit("the cluster cannot spare it", now)
-	}
 }
 
 // needsConnection reports whether the target is out until a connection succeeds.
@@ -207,7 +204,7 @@ func (w *watch) checked(err error, now time.Time, random float64) {
 		w.take(Evidence{OK: true, Source: FromCheck}, now)
 		if w.stopped && !w.streak.Down && w.streak.Good >= w.target.Rise {
 			w.stopped = false
-			w.passive.endEarly(now)
+			w.passive.endEarly()
 		}
 		if w.passive.stage == ejected && w.passive.refused {
 			w.passive.cancel()
@@ -218,7 +215,7 @@ func (w *watch) checked(err error, now time.Time, random float64) {
 		w.stopped = true
 		w.pending = w.pending || w.target.Untried && !w.answered
 		w.take(Evidence{Source: FromCheck, Kind: kindOf(err), Reason: w.reason(err)}, now)
-		w.badFrom, w.timedOut = w.started, cause.Timeout(err)
+		w.badFrom = w.started
 	}
 	w.plan(now, random)
 	if !w.checkAfter.IsZero() {
@@ -298,7 +295,7 @@ func (w *watch) observe(ev Evidence, now time.Time) {
 	case w.streak.Down: // it is out already, and a check can bring it back
 	case ev.Kind == ResponseTimeout && w.hasGrace(now):
 	case w.target.Passive.On.has(ev.Kind):
-		w.passive.fail(w.ejectionSettings(), ev, now, func(certain bool) bool { return w.group.mayEject(w, certain) })
+		w.passive.fail(w.target.Passive, ev, now, func(certain bool) bool { return w.group.mayEject(w, certain) })
 		if w.passive.stage == ejected && (w.target.Checker != nil || w.passive.refused) {
 			w.recheckNow(now) // if the backend has stopped, a check should see it while it is down
 		}
@@ -387,7 +384,7 @@ func (w *watch) take(ev Evidence, now time.Time) {
 	if ev.OK {
 		w.bad, w.failing = nil, time.Time{}
 	} else {
-		w.lastBad, w.lastBadAt, w.badFrom, w.timedOut = ev, now, now, ev.Kind == ConnectFailure
+		w.lastBad, w.lastBadAt, w.badFrom = ev, now, now
 		if w.failing.IsZero() {
 			w.failing = now
 		}
@@ -399,94 +396,8 @@ func (w *watch) take(ev Evidence, now time.Time) {
 	w.streak = w.streak.Next(ev.OK)
 }
 
-// settle updates the state and returns the change, if there is one.
-func (w *watch) settle(reason string, claimsOn func(Endpoint) []Claim, now time.Time) (Change, bool) {
-	peers := w.peers
-	peers.Draining = peers.Draining || w.target.Leaving
-	to := verdict(w.streak, w.pending, w.passive.stage, peers)
-	if downWithClaim(w.streak, w.peers) {
-		// From here on only successful checks bring it back, whatever becomes of the claim.
-		defer func() { w.streak.Down = true }()
-	}
-	if to == w.state {
-		return Change{}, false
-	}
-	if to != cluster.Up || w.state == cluster.Suspect {
-		reason = w.why(to, claimsOn(w.target.Subject.Endpoint))
-	}
-	if to == cluster.Down && w.passive.stage != ejected {
-		w.suspicion.confirm()
-	}
-	c := Change{Key: w.target.Key, Name: w.target.Name, From: w.state, To: to, Reason: reason, After: now.Sub(w.since)}
-	if w.state == cluster.Trial && to == cluster.Up {
-		c.After = now.Sub(w.left)
-	}
-	if w.unready {
-		c.First, w.unready = true, false
-	}
-	if w.state == cluster.Up {
-		w.left = now
-	}
-	w.state, w.since = to, now
-	return c, true
-}
-
-// why returns the reason for a new state, with the peers that contributed to it.
-func (w *watch) why(to cluster.State, received []Claim) string {
-	switch {
-	case to == cluster.Draining && w.target.Leaving:
-		return "it asks for no new requests"
-	case to == cluster.Draining:
-		return firstOf(received, cluster.Draining, "%s asks for no new requests")
-	case to == cluster.Suspect && w.passive.stage == suspected:
-		return w.traffic.reason
-	case to == cluster.Suspect:
-		return firstOf(received, cluster.Down, "%s says down")
-	case to == cluster.Up:
-		return w.suspicion.outcome
-	case w.passive.stage == ejected && !w.streak.Down:
-		return w.passive.reason
-	case to == cluster.Down && !w.streak.Down:
-		return w.reasons() + firstOf(received, cluster.Down, ", and %s says down")
-	}
-	return w.reasons()
-}
-
-// reasons returns the reasons of the failures in a row, or else of the last failure.
-func (w *watch) reasons() string {
-	if len(w.bad) == 0 {
-		return w.lastBad.Reason
-	}
-	return w.bad.String()
-}
-
-// firstOf formats the name of the peer that made the latest claim of a state.
-func firstOf(received []Claim, s cluster.State, form string) string {
-	for _, c := range received {
-		if c.State == s && !c.Kind.isReport() {
-			return fmt.Sprintf(form, c.Peer)
-		}
-	}
-	return ""
-}
-
-func (w *watch) status() Status {
-	s := Status{
-		Key: w.target.Key, Name: w.target.Name,
-		State: w.state, Since: w.since,
-		Reason: w.lastBad.Reason, Source: w.lastBad.Source,
-		LastCheck: w.ended, LocalError: w.local,
-		Streak:   w.streak,
-		Endpoint: w.target.Subject.Endpoint, Claimed: w.published != Subject{}, IgnoreUntil: w.suspicion.until,
-	}
-	switch w.passive.stage {
-	case ejected:
-		s.Reason, s.Source, s.Until = w.passive.reason, FromTraffic, w.passive.until
-	case suspected:
-		s.Reason, s.Source = w.traffic.reason, FromTraffic
-	}
-	return s
-}
+// reached reports whether a time, which is zero for none, has come.
+func reached(at, now time.Time) bool { return !at.IsZero() && !at.After(now) }
 
 func later(a, b time.Time) time.Time {
 	if b.After(a) {

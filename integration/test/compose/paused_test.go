@@ -32,7 +32,7 @@ type pause struct {
 }
 
 // pauseBackend pauses and resumes app-d under a load, and checks what holds for any load: all sidecars
-// avoid the backend, only trial requests fail from then on, and all use it again when it responds.
+// avoid the backend, only probes and trial requests fail from then on, and all use it again when it responds.
 func (s *shop) pauseBackend(startLoad func(perSecond int) *load, fault string) (p pause) {
 	const perSecond = 60
 	t, e := s.t, s.gather()
@@ -44,9 +44,6 @@ func (s *shop) pauseBackend(startLoad func(perSecond int) *load, fault string) (
 	away := s.awaitAvoided("app-d:8080").Sub(p.began)
 	l.awaitMore(s, 3*perSecond) // the last responses before the pause may refute the first reports
 	avoided := s.awaitAvoided("app-d:8080")
-	s.eventually("a sidecar ejects the backend", func() bool {
-		return slices.ContainsFunc(pairs, func(pair string) bool { return s.objection(pair, "app-d:8080", "down") == "" })
-	})
 	l.awaitMore(s, 4*perSecond)
 
 	s.docker("unpause", "app-d")
@@ -88,14 +85,14 @@ func (s *shop) awaitAvoided(backend string) time.Time {
 	return time.Now()
 }
 
-// trialsWithin returns the largest number of trial requests that one sidecar sends in a period. The first
-// may be due at once, and each one that fails doubles the ejection.
+// trialsWithin returns the largest number of probes and trial requests that one sidecar sends in a period.
+// The first may be due at once, and the wait doubles after each.
 func trialsWithin(period time.Duration) int {
-	const shortestEjection = 1250 * time.Millisecond // an eighth of passive.for
+	const shortestWait = 1250 * time.Millisecond // an eighth of passive.for
 	trials := 0
-	for ejection := shortestEjection; period >= 0; ejection *= 2 {
+	for wait := shortestWait; period >= 0; wait *= 2 {
 		trials++
-		period -= ejection
+		period -= wait
 	}
 	return trials
 }

@@ -3,14 +3,12 @@
 package peering
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
 	"net/netip"
-	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -220,13 +218,13 @@ func (p *Peers) Withdraw(o gossip.Observer, key string) {
 	p.monitor.Forget(uint64(o), s)
 }
 
-// Subject returns the identity of a backend in claims; zero if other sidecars could not use
+// Endpoint returns the identity of a backend in claims; zero if other sidecars could not use
 // it.
-func (p *Peers) Subject(c config.Cluster, addr netip.AddrPort) health.Subject {
+func (p *Peers) Endpoint(c config.Cluster, addr netip.AddrPort) health.Endpoint {
 	if p == nil || !health.Shareable(addr.Addr(), p.config.ShareLoopback) {
-		return health.Subject{}
+		return health.Endpoint{}
 	}
-	s := health.Subject{Endpoint: health.Endpoint{Addr: addr, Scope: p.config.Scope}}
+	s := health.Endpoint{Addr: addr, Scope: p.config.Scope}
 	if c.TLS != nil {
 		s.ServerName = c.TLS.ServerName
 	}
@@ -234,40 +232,9 @@ func (p *Peers) Subject(c config.Cluster, addr netip.AddrPort) health.Subject {
 		s.ServerName = c.Name
 	}
 	if len(s.ServerName)+len(s.Scope) > health.MaxSubjectName {
-		return health.Subject{}
+		return health.Endpoint{}
 	}
-	s.Kind, s.Path = claimKindOf(c)
 	return s
-}
-
-// claimKindOf returns the kind of health check of a cluster, and a hash of its parameters. Checks that can
-// disagree about a backend need different hashes, or each would refute the claims of the other. Header fields
-// are left out, because they may carry the name or the credentials of each sidecar.
-func claimKindOf(c config.Cluster) (health.ClaimKind, uint32) {
-	if c.Discovered {
-		return health.ByHTTP, uint32(cluster.KeyOf("service"))
-	}
-	switch c.Check.Type {
-	case config.CheckTLS:
-		return health.ByTLS, 0
-	case config.CheckHTTP:
-		return health.ByHTTP, uint32(cluster.KeyOf(c.Check.Path + " " + cmp.Or(c.Check.Host, c.Host) + conditionsOf(c.Check)))
-	case config.CheckGRPC:
-		return health.ByHTTP, uint32(cluster.KeyOf(c.Host + "grpc " + c.Check.Service))
-	}
-	if c.Check.Expect != "" { // a server that fails it, such as a replica, may be fine for other clusters
-		return health.ByHTTP, uint32(cluster.KeyOf("tcp " + c.Check.Send + " " + c.Check.Expect))
-	}
-	return health.ByTCP, 0
-}
-
-// conditionsOf returns what an HTTP check expects of the response. That is "" for the defaults, so that such
-// a check has the same hash as in earlier releases.
-func conditionsOf(c config.Check) string {
-	if c.Body == "" && slices.Equal(c.Status, []config.StatusRange{{Low: 200, High: 399}}) {
-		return ""
-	}
-	return fmt.Sprintln(c.Status, c.Body)
 }
 
 // peakPeers tracks the highest number of peers during peakWindow.

@@ -44,11 +44,11 @@ func skipped(b *cluster.Backend, u *Cluster) string {
 		}
 		return "it is down"
 	case cluster.Suspect:
-		return "it is suspect: used when no other backend is left, or when most are suspect"
+		return "it is suspect: used for its sessions and hash keys, for a rare probe, when no other backend is left, or when most are suspect"
 	case cluster.Draining:
 		return "it is draining: used when no other backend is left"
 	case cluster.Trial:
-		return "it is on trial: one request at a time"
+		return "it is on trial: one request at a time, besides those of its sessions"
 	case cluster.Pending:
 		if u.Policy().FirstCheck > 0 {
 			return "it is new: used after its first successful check"

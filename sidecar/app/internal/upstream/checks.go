@@ -2,11 +2,7 @@ package upstream
 
 import (
 	"crypto/tls"
-	"fmt"
 	"net/http"
-	"net/netip"
-	"slices"
-	"strings"
 
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/config"
@@ -59,12 +55,13 @@ func (r *Registry) targetsOf(u *Cluster) []health.Target {
 			Pending:  b.State() == cluster.Pending,
 			Untried:  u.Total() > 1 || u.Config.Name == AppCluster && r.options.Identity != nil, // a replica is not ready before its app has passed a check
 			Passive:  passive(u.Config.Passive),
-			Subject:  r.options.Subject(u.Config, b.Addr().AddrPort()),
+			Subject:  r.subjectOf(u, b),
 
 			Stretch: !u.Config.Check.Fixed,
 
 			Successes: b.Counters().Successes.Load,
 			Waiting:   b.Counters().Waiting.Load,
+			Probe:     b.Probe,
 		}
 		if u.Config.Discovered {
 			t.Unready = b.State() == cluster.Down
@@ -77,28 +74,6 @@ func (r *Registry) targetsOf(u *Cluster) []health.Target {
 		all[i].Fingerprint = shared
 	}
 	return all
-}
-
-// fingerprint returns a hash that is equal for sidecars that make the same checks of a cluster; 0 if it
-// has no checks that peers could share. Gossip gives all callers the same replicas, so a service's
-// addresses are left out: otherwise every caller would announce each change of them.
-func fingerprint(c config.Cluster, targets []health.Target) uint32 {
-	var backends []string
-	for _, t := range targets {
-		if t.Checker != nil && t.Subject != (health.Subject{}) {
-			if c.Discovered {
-				t.Subject.Addr = netip.AddrPort{}
-			}
-			backends = append(backends, t.Subject.Key())
-		}
-	}
-	if len(backends) == 0 {
-		return 0
-	}
-	slices.Sort(backends)
-	k := c.Check
-	settings := fmt.Sprintln(k.Type, k.Interval, k.Fixed, k.ByDefault && c.Discovered, k.Timeout, k.Headers, k.Status, k.Body, k.Send, k.Expect, c.Host)
-	return uint32(cluster.KeyOf(strings.Join(slices.Compact(backends), "") + settings))
 }
 
 func keyOf(b *cluster.Backend) health.Key {

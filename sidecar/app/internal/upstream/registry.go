@@ -27,11 +27,11 @@ import (
 // Options are the dependencies of a Registry. One that is never started needs only Log.
 type Options struct {
 	Log        logrus.FieldLogger
-	Go         func(task func())                                   // starts a task that the sidecar waits for
-	Checking   bool                                                // cassettes are not opened
-	Health     health.Options                                      // of the monitor; OnChange is optional, and the other callbacks are replaced
-	Forget     func(*cluster.Backend)                              // closes the connections to a backend that has left
-	Subject    func(config.Cluster, netip.AddrPort) health.Subject // returns a backend's identity among peers
+	Go         func(task func())                                    // starts a task that the sidecar waits for
+	Checking   bool                                                 // cassettes are not opened
+	Health     health.Options                                       // of the monitor; OnChange is optional, and the other callbacks are replaced
+	Forget     func(*cluster.Backend)                               // closes the connections to a backend that has left
+	Endpoint   func(config.Cluster, netip.AddrPort) health.Endpoint // returns a backend's identity among peers
 	AppRunning func() bool
 	Identity   *identity.Identity // nil without a service
 	Lookup     cluster.Lookup     // nil: the system's resolver

@@ -25,7 +25,7 @@ func callingRegistry(t *testing.T) *Registry {
 	}
 	r, err := New(&config.Config{Clusters: []config.Cluster{{Name: "orders", Discovered: true}, {Name: "stock", Discovered: true}}}, Options{
 		Log: log, Identity: id, Forget: func(*cluster.Backend) {},
-		Subject: func(config.Cluster, netip.AddrPort) health.Subject { return health.Subject{} },
+		Endpoint: func(config.Cluster, netip.AddrPort) health.Endpoint { return health.Endpoint{} },
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -84,7 +84,7 @@ func backendStatus(b *cluster.Backend, h health.Status) admin.BackendStatus {
 		h.Reason += fmt.Sprintf(", next trial request in %v", time.Until(h.Until).Round(time.Second))
 	}
 	return admin.BackendStatus{
-		Name: b.Name(), Address: b.Addr().String(), State: b.State().String(), Since: h.Since, Reason: h.Reason,
+		Name: b.Name(), Address: b.Addr().String(), State: b.State().String(), Since: h.Since, Reason: cmp.Or(h.Suspicion, h.Reason),
 		Requests: n.Requests.Load(), Failures: n.Failures.Load(), Retried: n.Retried.Load(), InFlight: n.InFlight.Load(),
 		ServerErrors: n.ServerErrors.Load(), Unanswered: n.Unanswered.Load(),
 	}
@@ -116,6 +116,9 @@ func backendHealth(b *cluster.Backend, h health.Status, now time.Time) admin.Bac
 		s.Claims = append(s.Claims, admin.ClaimStatus{Peer: c.Peer, State: c.State.String(), Kind: c.Kind.String(), Age: admin.Seconds(now.Sub(c.Made))})
 	}
 	s.Why = why(s, ownResult(h))
+	if len(h.Claims) == 0 && h.Suspicion != "" { // a suspicion outlasts the reports that have raised it
+		s.Why += "; " + h.Suspicion
+	}
 	return s
 }
 
