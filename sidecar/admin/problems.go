@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// ProblemStatus describes requests to one cluster that fail, or take far longer than usual. It
-// contains no data from clients.
+// ProblemStatus describes requests to one cluster that fail or take far longer than usual, or
+// backends of it that remain suspect. It contains no data from clients.
 type ProblemStatus struct {
-	Kind     string    `json:"kind"`     // waiting, failing or slow
+	Kind     string    `json:"kind"`     // waiting, failing, slow or suspect
 	State    string    `json:"state"`    // bad or warn
 	Cluster  string    `json:"cluster"`  // empty: none was selected
-	Since    time.Time `json:"since"`    // start of the oldest wait, the first failure in the last four minutes, or the first slow response
+	Since    time.Time `json:"since"`    // start of the oldest wait, the first failure in the last four minutes, the first slow response, or the suspicion
 	Requests int       `json:"requests"` // number of affected requests
 	Backends []string  `json:"backends"` // names of up to three backends that cause it; empty if none stands out
 	Text     string    `json:"text"`     // what has been happening since then, as a clause
@@ -25,6 +25,7 @@ const (
 	ProblemWaiting = "waiting"
 	ProblemFailing = "failing"
 	ProblemSlow    = "slow"
+	ProblemSuspect = "suspect"
 )
 
 // InjectedWait counts requests that are held on purpose, by a hang or a long delay for a test.

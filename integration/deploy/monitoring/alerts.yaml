@@ -124,6 +124,14 @@ groups:
           summary: "Cluster {{ $labels.cluster }} has no available backend, according to {{ $labels.instance }}"
           description: "Its requests get 503 (unless on_all_down is try). `outrider health` shows the reason for each backend."
 
+      - alert: OutriderBackendSuspect
+        expr: sum by (instance, cluster) (outrider_cluster_backends{state="suspect"}) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} has a backend that peers report as failing, according to {{ $labels.instance }}"
+          description: "The backend may hang, although it passes its checks. `outrider status` names it, and gives the reason."
+
       - alert: OutriderBackendFlapping
         expr: changes(outrider_backend_healthy{source="verdict"}[15m]) > 6
         labels: { severity: warning }

@@ -256,6 +256,20 @@ tests:
               summary: "Cluster gone has no available backend, according to a:6190"
               description: "Its requests get 503 (unless on_all_down is try). `outrider health` shows the reason for each backend."
 
+  - name: a suspicion that lasts, and one that is refuted
+    interval: 15s
+    input_series:
+      - { series: 'outrider_cluster_backends{instance="a:6190",cluster="one",state="suspect"}', values: "0 1x10" }
+      - { series: 'outrider_cluster_backends{instance="a:6190",cluster="two",state="suspect"}', values: "0x6 1 1 0x3" }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: OutriderBackendSuspect
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: "a:6190", cluster: one }
+            exp_annotations:
+              summary: "Cluster one has a backend that peers report as failing, according to a:6190"
+              description: "The backend may hang, although it passes its checks. `outrider status` names it, and gives the reason."
+
   - name: a backend that goes in and out, and one that was replaced once
     interval: 15s
     input_series:

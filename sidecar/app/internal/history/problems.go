@@ -118,13 +118,13 @@ func sumOf(seconds []telemetry.Second) (sum telemetry.Second) {
 	return sum
 }
 
-// A suspect is a backend with its attempts during a problem.
-type suspect struct {
+// A candidate is a backend with its attempts during a problem.
+type candidate struct {
 	name          string
 	tried, failed uint64 // failures that a retry has hidden from the client do not count
 }
 
-func total(all []suspect) (sum suspect) {
+func total(all []candidate) (sum candidate) {
 	for _, s := range all {
 		sum.tried, sum.failed = sum.tried+s.tried, sum.failed+s.failed
 	}
@@ -133,11 +133,11 @@ func total(all []suspect) (sum suspect) {
 
 // nameCulprits names the backends that have caused the failures of the last seconds, if a few stand out.
 func (r *report) nameCulprits(p *problem, seconds int) {
-	var all []suspect
+	var all []candidate
 	for i := range r.cluster.Backends {
 		b := &r.cluster.Backends[i]
 		if n := r.attempts.last(p.Cluster, b.Address, seconds); n.ended > 0 {
-			all = append(all, suspect{r.label(b), uint64(n.ended), uint64(n.failed - min(n.failed, n.retried))})
+			all = append(all, candidate{r.label(b), uint64(n.ended), uint64(n.failed - min(n.failed, n.retried))})
 		}
 	}
 	culprits, others := splitCulprits(all)
@@ -159,8 +159,8 @@ func (r *report) nameCulprits(p *problem, seconds int) {
 
 // splitCulprits returns the fewest backends that account for nine tenths of the failures, and the
 // others. It returns none if these are many, or fail less than four times as often as the others.
-func splitCulprits(all []suspect) (culprits, others []suspect) {
-	slices.SortStableFunc(all, func(a, b suspect) int { return cmp.Compare(b.failed, a.failed) })
+func splitCulprits(all []candidate) (culprits, others []candidate) {
+	slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Compare(b.failed, a.failed) })
 	for n := 1; n <= min(len(all), maxNamed); n++ {
 		some, rest := total(all[:n]), total(all[n:])
 		if some.failed < 9*rest.failed {

@@ -10,16 +10,16 @@ import (
 
 func TestOnlyBackendsThatStandOutAreCulprits(t *testing.T) {
 	for name, row := range map[string]struct {
-		all  []suspect
+		all  []candidate
 		want []string
 	}{
-		"the only backend":       {[]suspect{{"a", 100, 10}}, []string{"a"}},
-		"one of three":           {[]suspect{{"a", 100, 0}, {"b", 100, 100}, {"c", 100, 0}}, []string{"b"}},
-		"one, and some noise":    {[]suspect{{"a", 100, 2}, {"b", 100, 60}, {"c", 100, 1}}, []string{"b"}},
-		"two of three":           {[]suspect{{"a", 100, 40}, {"b", 100, 0}, {"c", 100, 50}}, []string{"c", "a"}},
-		"all alike":              {[]suspect{{"a", 100, 30}, {"b", 100, 33}, {"c", 100, 29}}, nil},
-		"the one with most load": {[]suspect{{"a", 1000, 100}, {"b", 50, 5}}, nil},
-		"too many to name":       {[]suspect{{"a", 9, 9}, {"b", 9, 9}, {"c", 9, 9}, {"d", 9, 9}, {"e", 9, 0}}, nil},
+		"the only backend":       {[]candidate{{"a", 100, 10}}, []string{"a"}},
+		"one of three":           {[]candidate{{"a", 100, 0}, {"b", 100, 100}, {"c", 100, 0}}, []string{"b"}},
+		"one, and some noise":    {[]candidate{{"a", 100, 2}, {"b", 100, 60}, {"c", 100, 1}}, []string{"b"}},
+		"two of three":           {[]candidate{{"a", 100, 40}, {"b", 100, 0}, {"c", 100, 50}}, []string{"c", "a"}},
+		"all alike":              {[]candidate{{"a", 100, 30}, {"b", 100, 33}, {"c", 100, 29}}, nil},
+		"the one with most load": {[]candidate{{"a", 1000, 100}, {"b", 50, 5}}, nil},
+		"too many to name":       {[]candidate{{"a", 9, 9}, {"b", 9, 9}, {"c", 9, 9}, {"d", 9, 9}, {"e", 9, 0}}, nil},
 	} {
 		var got []string
 		culprits, _ := splitCulprits(row.all)

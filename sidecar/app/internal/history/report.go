@@ -30,7 +30,7 @@ func (re Recent) AddTo(s *admin.Status) {
 	add := func(c *admin.ClusterStatus) {
 		r := report{cluster: c, window: re.Seconds.Window(c.Name), attempts: re.Attempts, overdue: overdue[c.Name], now: re.Now}
 		r.addStatistics()
-		problems = append(problems, r.waitingProblem(), r.failingProblem(), r.slowProblem())
+		problems = append(problems, r.waitingProblem(), r.failingProblem(), r.slowProblem(), r.suspectProblem())
 	}
 	var unrouted admin.ClusterStatus
 	add(&unrouted)
