@@ -122,6 +122,23 @@ func TestBackendThatRecoversInABurstGetsItsTurnAfterTheNextTick(t *testing.T) {
 	}
 }
 
+func TestSuspectsKeepTheirKeysInABurst(t *testing.T) {
+	c, addrs := largeCluster(1000, rand.New(rand.NewPCG(1, 2)))
+	owners := func() (all [2000]*Backend) {
+		for key := range all {
+			all[key] = c.PickKeyed(uint64(key), nil)
+		}
+		return all
+	}
+	before := owners()
+	for _, addr := range addrs[:2*calmChanges] {
+		c.SetState(addr, Suspect)
+	}
+	if c.burst.patches == 0 || owners() != before {
+		t.Errorf("keys have moved, or there was no burst: %d patches", c.burst.patches)
+	}
+}
+
 func TestRemoteClusterCountsItsBackendAsUsable(t *testing.T) {
 	if c := NewRemote("one", &Policy{}, &Remote{Host: "api.example.com"}); c.Usable() != 1 {
 		t.Errorf("%d are usable, want 1", c.Usable())

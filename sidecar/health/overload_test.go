@@ -31,6 +31,15 @@ func TestTimeoutsKeepNoBackendOutOfAnOverloadedCluster(t *testing.T) {
 			l.hangs(2)
 			l.wantState(t, 2, cluster.Down, "after the grace period")
 		},
+		"reports make no suspect during the grace period": func(t *testing.T) {
+			l, successes := reporting(t, standard(), 2)
+			l.hangs(2)
+			l.hangs(1)
+			successes.Add(1)
+			time.Sleep(2 * countInterval)
+			l.Receive(claim(2, 2, cluster.Down, ByEjection))
+			l.wantState(t, 2, cluster.Up, "after a peer has ejected it")
+		},
 		"a backend that stays silent gets no second grace period": func(t *testing.T) {
 			l, successes := reporting(t, standard(), 2)
 			l.hangs(2)

@@ -94,6 +94,29 @@ func TestReportsOfFailedRequests(t *testing.T) {
 			l.wantState(t, 1, cluster.Up, "after a response")
 			l.wantPublished(t, "10.0.0.1 down by traffic", "10.0.0.1 up by traffic")
 		},
+		"a request that fails postpones the probe": func(t *testing.T) {
+			l, _ := reporting(t, standard(), 2)
+			l.timesOut(1)
+			l.Receive(claim(1, 2, cluster.Down, ByTimeout))
+			time.Sleep(time.Second)
+			l.timesOut(1)
+			if time.Sleep(time.Second); l.probes.Load() > 0 {
+				t.Error("it probes a second after a timeout")
+			}
+		},
+		"a suspect is checked at the plain interval": func(t *testing.T) {
+			b, successes := &farEnd{}, new(atomic.Int64)
+			byDefault := shared(1, b)
+			byDefault.Passive, byDefault.Successes, byDefault.Stretch, byDefault.Fingerprint = standard(), successes.Load, true, 1
+			l := among(t, 500, byDefault, shared(2, &farEnd{}))
+			l.Share(map[uint32]int{1: 500})
+			time.Sleep(time.Minute)
+			before := len(b.begun())
+			l.Receive(claim(1, 2, cluster.Down, ByEjection))
+			if time.Sleep(time.Minute); len(b.begun())-before < 59 {
+				t.Errorf("%d checks in a minute", len(b.begun())-before)
+			}
+		},
 		"a refuted claim does not end a suspicion that also rests on reports": func(t *testing.T) {
 			l, _ := reporting(t, standard(), 2)
 			l.Receive(claim(1, 2, cluster.Down, ByEjection))

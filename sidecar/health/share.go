@@ -71,9 +71,9 @@ func (m *Monitor) isolated() bool {
 	return m.membership != nil && muteReasonFor(m.membership(), 0, 0, false) != ""
 }
 
-// applySharing brings the next check forward if the interval has become shorter. If a peer's claim has
-// caused that, it holds until the claim is withdrawn: our path may be broken too, even if a third sidecar
-// has refuted the claim.
+// applySharing brings the next check forward if the interval has become shorter, or to the plain interval if
+// peers accuse the target. That check is dropped only if their claims are withdrawn: our path may be broken
+// too, even if a third sidecar has refuted them.
 func (m *Monitor) applySharing(w *watch, now time.Time) {
 	c := &w.cadence
 	c.sharers = 1
@@ -113,7 +113,7 @@ func (w *watch) interval() time.Duration {
 		return min(t.Interval, reconnectInterval)
 	}
 	troubled := w.streak.Down || w.streak.Bad > 0 || w.pending || w.passive.stage == ejected || w.traffic.isStalled() ||
-		w.drained || t.Leaving || w.isAccused()
+		w.drained || t.Leaving
 	if !t.Stretch || t.Subject == (Subject{}) || troubled {
 		return t.Interval
 	}
