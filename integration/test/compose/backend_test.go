@@ -228,12 +228,10 @@ func TestIdleSidecarsLearnOfADeadBackendByGossip(t *testing.T) {
 	l.awaitMore(s, 100)
 	s.docker("kill", "app-b")
 	killed := time.Now()
-	var away time.Duration
-	for _, pair := range pairs {
-		away = s.awaitState(pair, "app-b:8080", "down").Sub(killed)
-	}
+	away := s.awaitAvoided("app-b:8080").Sub(killed)
 	expectWithin(t, turnAwayTogether, away, "the backend is out of rotation")
-	s.expectState("app-b:8080", "down")
+	s.expectState("app-b:8080", "down", "a")
+	s.expectState("app-b:8080", "suspect", "b", "c")
 	answers := l.stop()
 	answers.expectFine(t, 100)
 	report(t, "a backend is killed; only one sidecar has requests, health checks are rare", answers, e.account(answers), away, 0)

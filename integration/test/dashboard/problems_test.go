@@ -115,6 +115,28 @@ func TestABackendThatBecomesSlowIsAProblem(t *testing.T) {
 	p.wantQuiet(s.admin)
 }
 
+func TestABackendThatRemainsSuspectIsAProblem(t *testing.T) {
+	t.Parallel()
+	backends, one := newBackends(t, 2)
+	configuration := func(interval, join string) string {
+		return fmt.Sprintf("clusters: { one: { backends: %s, check: { interval: %s } } }\ngossip: { listen: GOSSIP, join: [%s], share_loopback: true }\n", one, interval, join)
+	}
+	peer := start(t, "peer", configuration("500ms", ""), "")
+	s := start(t, "shop", configuration("1h", fmt.Sprintf("%q", peer.gossip)), "")
+	p := open(t, s.link())
+	poll.Until(t, "the first checks have passed", func() bool {
+		out, _ := s.command("health", "--json").Output()
+		return strings.Count(string(out), "last checked") == len(backends)
+	})
+	backends[0].end()
+
+	p.awaitText("#problems li[data-state=warn]", "peers have reported failures of 1 backend of one")
+	p.awaitText("#problems .details", "Backend "+backends[0].address+" is suspect: peer says down.")
+	p.await(`document.title.startsWith('▲ one: backend suspect')`)
+	s.awaitStatus(`^problem: since [\d:]+, peers have reported failures`, `^one .* suspect .* peer says down$`)
+	p.wantQuiet(s.admin)
+}
+
 func TestTheBackendThatCausesAllErrorsIsNamed(t *testing.T) {
 	t.Parallel()
 	backends, one := newBackends(t, 3)
