@@ -40,6 +40,7 @@ type upstream struct {
 
 	framingInDoubt bool // another parser could find another end of the response
 	headWait       headWait
+	connectUntil   time.Duration // the end of minConnectWait, on the server's clock; 0 unless the attempt waits for a connection
 }
 
 // forwarding is a routed request on its way to a backend: the attempts so far, and the connection
@@ -198,7 +199,9 @@ func (x *forwarding) attempt(a dispatch.Attempt, tunnel bool) (dispatch.Failure,
 	x.summary.Phase, x.up.opaque = summary.Connecting, tunnel
 	x.followReload()
 	x.beginAttempt(a.Backend)
-	if err := x.connect(a.Backend, a.Fresh); err != nil {
+	err := x.connect(a.Backend, a.Fresh)
+	x.up.connectUntil = 0
+	if err != nil {
 		x.up.release()
 		return x.connectError(x.up.backend, err)
 	}

@@ -41,7 +41,8 @@ func (x *forwarding) mayWaitFor(limit time.Duration) (time.Duration, error) {
 	if x.halfClosed || x.upload.running && client.HungUp() {
 		x.beginHalfClose()
 	}
-	gone := client.Cancelled() || x.waiting.goneAt > 0 && now >= x.waiting.goneAt
+	goneAt := max(x.waiting.goneAt, x.up.connectUntil)
+	gone := client.Cancelled() || x.waiting.goneAt > 0 && now >= goneAt
 	switch {
 	case x.conn.Halted():
 		return 0, stream.ErrStopped
@@ -53,7 +54,7 @@ func (x *forwarding) mayWaitFor(limit time.Duration) (time.Duration, error) {
 		return 0, stream.ErrTimeout
 	}
 	if x.waiting.goneAt > 0 {
-		limit = min(limit, x.waiting.goneAt-now)
+		limit = min(limit, goneAt-now)
 	}
 	if x.deadline > 0 {
 		limit = min(limit, x.deadline-now)
@@ -81,6 +82,13 @@ func (x *forwarding) beginHalfClose() {
 	x.halfClosed = true
 	if x.waiting.goneAt == 0 {
 		x.waiting.goneAt = max(x.server.clock()+x.settings.Limits.HalfClose, 1)
+	}
+}
+
+// beginConnectWait starts minConnectWait for the current attempt, unless it runs already.
+func (x *forwarding) beginConnectWait() {
+	if x.up.connectUntil == 0 {
+		x.up.connectUntil = x.server.clock() + minConnectWait
 	}
 }
 

@@ -50,6 +50,11 @@ var waits = map[string]func(*testing.T) *sidecar{
 	},
 }
 
+// connecting are those of the waits that outlast a lost SYN.
+var connecting = map[string]bool{
+	"for a connection": true, "for a TLS handshake": true, "for the settings of a replica": true, "for the session of another request": true,
+}
+
 func TestEveryWaitEndsSoonAfterItsClientResets(t *testing.T) { testWaits(t, (*client).reset) }
 
 func TestEveryWaitEndsSoonAfterItsClientCloses(t *testing.T) { testWaits(t, (*client).close) }
@@ -75,6 +80,9 @@ func testWaits(t *testing.T, leave func(*client)) {
 				}
 				leave(c)
 				<-time.After(60 * time.Millisecond)
+				if connecting[name] {
+					<-time.After(1350 * time.Millisecond) // 1.5 s after the request
+				}
 				if sc.Active() != others || sc.Held() != 0 {
 					t.Errorf("%d requests are active and %d held, want %d and none", sc.Active(), sc.Held(), others)
 				}

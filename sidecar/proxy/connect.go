@@ -22,6 +22,10 @@ const (
 	// backend as well. The kernel repeats a lost SYN only after a second.
 	secondDialAfter = 500 * time.Millisecond
 
+	// minConnectWait is the time for which an attempt waits for its connection even if the client
+	// has left, so that one lost SYN does not lose the client's data.
+	minConnectWait = 1500 * time.Millisecond
+
 	// maxDial is longer than any attempt to connect.
 	maxDial = time.Hour
 
@@ -32,6 +36,7 @@ const (
 
 // dial connects to b, or to another backend if that is faster.
 func (x *forwarding) dial(b *cluster.Backend) error {
+	x.beginConnectWait()
 	first := x.newDialing(b)
 	if x.policy.Sidecars {
 		return x.dialReplica(first)

@@ -24,6 +24,7 @@ func (x *forwarding) connectShared(b *cluster.Backend) error {
 			break
 		}
 		if until.IsZero() {
+			x.beginConnectWait()
 			until = time.Now().Add(x.capTimeout(x.policy.Connect))
 		}
 		if other := x.awaitReplica(b, pending, until); other != nil {

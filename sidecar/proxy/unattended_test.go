@@ -122,6 +122,21 @@ func TestRequestOfAClientThatDisconnectsWaitsBrieflyForItsBackend(t *testing.T) 
 	}
 }
 
+func TestDataOfAClientThatDisconnectsOutlastsALostSYN(t *testing.T) {
+	t.Parallel()
+	for name, tunnel := range map[string]bool{"request": false, "tunnel": true} {
+		t.Run(name, func(t *testing.T) {
+			inMemory(t, func(t *testing.T) {
+				up := newUpstream(t, answers(ok))
+				time.AfterFunc(1100*time.Millisecond, memnet.Of(t).Silence(up.addr))
+				sc := newSidecar(t, to(up), func(s *setup) { s.tcp = tunnel })
+				dialRaw(t, sc.addr).send(postHello).fin()
+				until(t, "the request", func() bool { return len(up.requests()) == 1 })
+			})
+		})
+	}
+}
+
 func TestWriteThatGetsNoConnectionBeforeItsClientIsGoneIsLogged(t *testing.T) {
 	scenario(t, func(t *testing.T) {
 		log, logs := logged()
