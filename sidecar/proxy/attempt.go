@@ -158,8 +158,8 @@ func (x *forwarding) makeAttempts(tunnel bool) error {
 	}
 	for {
 		f, err := x.attempt(next, tunnel)
+		x.recordOutcome(f)
 		if f.Reason == dispatch.NoFailure {
-			x.up.backend.SetFailing(x.resp.Status >= http.StatusInternalServerError)
 			return nil
 		}
 		resent := x.dispatcher.Resends(f)

@@ -62,6 +62,7 @@ closes,ok                PUT:200000  -                  | a        502    -     
 closes,ok                POST:5      -                  | a        502    -                   a      a
 closes,ok                POST:5      hold               | a        502    -                   a      a
 closes,ok                GET         spent,failing      | a        502    -                   a      a
+closes,ok                GET         spent,failing,hold | a        502    -                   a      a
 closes,ok                GET         ntlm               | a        502    -                   a      a
 closes                   GET         -                  | a        502    -                   a      a
 closesOnce               GET         retries=0,patient  | aa       200    cut                 a      -

@@ -54,6 +54,7 @@ type pool struct {
 
 	sessions  sessionPool
 	protocols protocols
+	outcomes  outcomes
 
 	deviations atomic.Uint32 // http1.Deviations that were logged for this backend
 

@@ -1,7 +1,9 @@
 package proxy_test
 
 import (
+	"math/rand/v2"
 	"net/http"
+	"sync"
 	"testing"
 
 	"outrider/sidecar/cluster"
@@ -51,6 +53,38 @@ func TestRetriesStayWithinTheBudgetWhenAllBackendsFail(t *testing.T) {
 		}
 		const budget, beforeBothHaveFailed = requests/5 + 30, 1
 		if retried := len(a.requests()) + len(b.requests()) - requests; retried > budget+beforeBothHaveFailed {
+			t.Errorf("%d retries, but the budget is %d", retried, budget)
+		}
+	})
+}
+
+func TestRetriesStayWithinTheBudgetWhenAllBackendsFailOften(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		var mu sync.Mutex
+		random, attempts := rand.New(rand.NewPCG(1, 2)), 0
+		respond := func() string {
+			mu.Lock()
+			defer mu.Unlock()
+			attempts++
+			return []string{ok, unavailable}[random.IntN(2)]
+		}
+		var backends []*upstream
+		for range 5 {
+			backends = append(backends, newUpstream(t, func(c *far) {
+				for c.request() != nil {
+					c.write(respond())
+				}
+			}))
+		}
+		const requests = 1000
+		c := dialRaw(t, newSidecar(t, to(backends...), retryOn(503), retries(2)).addr)
+		for range requests {
+			c.send(getRoot).response()
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		const budget, beforeAllHaveFailedOften = requests/5 + 30, 5 * 15
+		if retried := attempts - requests; retried > budget+beforeAllHaveFailedOften {
 			t.Errorf("%d retries, but the budget is %d", retried, budget)
 		}
 	})

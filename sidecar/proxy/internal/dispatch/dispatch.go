@@ -109,9 +109,6 @@ const (
 
 // Next returns the attempt that follows a failure on b.
 func (d *Dispatcher) Next(b *cluster.Backend, f Failure) Attempt {
-	if f.Reason != ClientFailed {
-		b.SetFailing(true)
-	}
 	if f.declined() {
 		d.history.declined = true
 		if end := time.Now().Add(f.RetryAfter); end.After(d.notBefore) {
@@ -137,7 +134,7 @@ func (d *Dispatcher) situation() situation {
 	s := situation{
 		history: d.history, affinity: d.decision.Affinity, maxRetries: d.decision.Policy.Retries, service: d.decision.Policy.Sidecars,
 		mayWait: d.request.MayWait(), mayHold: d.holdLimit() > 0, timeLeft: math.MaxInt64,
-		retryAfter: max(time.Until(d.notBefore), 0), jitter: rand.Float64(),
+		retryAfter: max(time.Until(d.notBefore), 0), jitter: rand.Float64(), usable: d.decision.Cluster.Usable(),
 	}
 	if deadline := d.decision.Deadline; !deadline.IsZero() {
 		s.timeLeft = time.Until(deadline)
@@ -240,7 +237,7 @@ func (d *Dispatcher) pick() *cluster.Backend {
 	return d.request.Pick(&d.tried)
 }
 
-// pickWorking is pick for a backend whose last attempt has not failed. A request that belongs to a backend
+// pickWorking is pick for a backend that is not failing. A request that belongs to a backend
 // does not look past its next choice.
 func (d *Dispatcher) pickWorking() *cluster.Backend {
 	tried := d.tried

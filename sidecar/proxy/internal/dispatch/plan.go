@@ -32,11 +32,13 @@ func plan(f Failure, s situation) (steps []step) {
 	// Moving to the backend that has replaced an unreachable one multiplies no load.
 	when(f.Unreachable(), step{to: replacement})
 
-	// A request that two instances of the app have cut off probably crashes it, and waits for no third. One that
-	// may wait is sent again anyway, so the budget would only decide whether it gets that far.
+	// A request that two instances of the app have cut off probably crashes it, and waits for no third.
 	holds := safe && s.mayHold && f.Reason != LocalError && !f.declined() && (!s.sawRestart || !f.mayBeProcessed())
+
+	// The budget does not keep a request from that wait if the retry adds no load: the request was not sent, or
+	// would wait for the same backend.
 	price := retry
-	if holds {
+	if holds && (f.Phase == Connecting || s.usable <= 1) {
 		price = retryOutsideBudget
 	}
 
@@ -136,6 +138,7 @@ type situation struct {
 	history
 	affinity   Affinity
 	maxRetries int
+	usable     int           // backends of the cluster
 	service    bool          // the backends are the sidecars of a service
 	mayWait    bool          // see Request.MayWait
 	mayHold    bool          // the policy, too, lets the request wait for a usable backend
@@ -167,7 +170,7 @@ type target uint8
 
 const (
 	untried           target = iota // or else one on which only a connection has failed
-	untriedAndWorking               // one whose last attempt has not failed
+	untriedAndWorking               // one that is not failing
 	untriedOrSame                   // the one that has failed, if there is no other
 	same                            // the one that has failed
 	triedOrNot                      // any usable one, the one that has failed last; or else nextUsable
