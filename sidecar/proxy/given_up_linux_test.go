@@ -167,3 +167,29 @@ func TestADeadConnectionDoesNotDeliverAnAbandonedRequestLater(t *testing.T) {
 		})
 	}
 }
+
+func TestADeadConnectionDoesNotDeliverTheBytesOfAClosedTunnelLater(t *testing.T) {
+	t.Parallel()
+	backend := newPartitioned(t, false)
+	log, logs := logged()
+	sc := newSidecar(t, overTCP, at(addressOf(backend.Server)), logs)
+	c := dialRaw(t, sc.addr)
+	stillSends := backend.cut(t)
+	c.send(postHello).fin()
+	until(t, "the end of the sidecar's socket", func() bool { return !stillSends() })
+	if _, err := c.rest(); err == nil || losses(log) != 1 {
+		t.Errorf("the client got %v, and %d losses are logged", err, losses(log))
+	}
+}
+
+func TestAHalfClosedTunnelOutlastsASeeminglyDeadConnection(t *testing.T) {
+	t.Parallel()
+	backend := newPartitioned(t, false)
+	c := dialRaw(t, newSidecar(t, overTCP, at(addressOf(backend.Server))).addr)
+	expectOK(t, c.send(getRoot).response())
+	backend.cut(t)
+	c.send(postHello).fin()
+	<-time.After(2 * deliveryInterval) // the outage; the kernel repeats the data three times
+	backend.heal(t)
+	expectOK(t, c.response())
+}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"outrider/sidecar/http1"
+	"outrider/sidecar/http2"
 	"outrider/sidecar/proxy/internal/replay"
 	"outrider/sidecar/stream"
 	"outrider/sidecar/summary"
@@ -28,7 +29,8 @@ type tunnel struct {
 	halfOpen         atomic.Bool  // a direction has ended
 	broken           atomic.Bool  // a direction has ended with an error
 	sawFIN           atomic.Bool  // a side has closed its connection
-	stalled          atomic.Bool  // a write to the backend has not ended in time
+	stalled          atomic.Bool  // the backend has not taken the client's bytes in time
+	delivering       atomic.Bool  // the client has sent its FIN, and the backend's host lacks bytes before it
 	// failed is the connection that broke first; nil if the proxy has ended the tunnel.
 	failed atomic.Pointer[stream.Conn]
 }
@@ -128,7 +130,10 @@ func (d *direction) Relayed(n int, err error) {
 
 // Idle implements stream.Handler.
 func (d *direction) Idle() time.Duration {
-	if d.halfOpen.Load() {
+	switch {
+	case d.delivering.Load():
+		return min(d.left(), deliveryInterval)
+	case d.halfOpen.Load():
 		return min(d.left(), halfOpenCheck)
 	}
 	return d.left()
@@ -144,10 +149,27 @@ func (d *direction) Interrupted(err error) stream.Next {
 		return d.next(d.forwardInjected(err))
 	case !errors.Is(err, stream.ErrTimeout) || d.left() <= 0:
 		return d.next(d.readFailed(err))
+	case d.delivering.Load() && d.hasDeadPath():
+		d.stalled.Store(true)
+		return d.next(d.abort(d.from, errUndeliverable))
 	case d.halfOpen.Load() && d.limit-d.left() >= halfOpenCheck && d.to.Lost():
 		return d.next(io.EOF) // the peer had closed both directions
 	}
 	return stream.Keep
+}
+
+// hasDeadPath reports whether the last bytes of a client that has sent its FIN are to be discarded. The client may
+// still wait for a response, so they get as long as an HTTP/2 connection with waiting requests.
+func (t *tunnel) hasDeadPath() bool {
+	up := t.upward.to
+	switch up.Delivery() {
+	case stream.Delivered:
+		t.delivering.Store(false)
+		return false
+	case stream.Queued:
+		return false
+	}
+	return min(t.silence(), up.SinceAcknowledgment()) >= http2.DeadAfter
 }
 
 // forward writes the bytes that have arrived. An error ends the direction; io.EOF is its clean end.
@@ -245,6 +267,9 @@ func (d *direction) readFailed(err error) error {
 		return io.ErrUnexpectedEOF // the failed write has consumed the reset
 	}
 	d.sawFIN.Store(true)
+	if d == &d.upward { // before the FIN, which does no harm if it arrives late
+		d.delivering.Store(d.to.Delivery() != stream.Delivered)
+	}
 	if err := d.to.CloseWrite(); err != nil {
 		d.noteFailed(d.to, err)
 		return err
