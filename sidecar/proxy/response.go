@@ -105,9 +105,11 @@ func (x *exchange) keepsClient() bool {
 
 // canKeepAlive reports whether the client may send another request on this connection. A
 // client that has sent its FIN may have sent more requests before it.
-func (r *Request) canKeepAlive() bool {
-	more := !r.halfClosed || len(r.conn.Bytes()) > 0
-	return more && r.req.Persistent() && !r.client.mustEnd() && !r.client.isDrained()
+func (x *forwarding) canKeepAlive() bool {
+	if !x.req.Persistent() || x.client.mustEnd() || x.client.isDrained() {
+		return false
+	}
+	return !x.halfClosed || x.upload.running || len(x.conn.Bytes()) > 0 || x.conn.FillNow(stream.SmallBuffer)
 }
 
 // forwardBody copies the response body to the client. It writes everything that has

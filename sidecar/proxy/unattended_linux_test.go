@@ -77,3 +77,21 @@ func TestTunnelDeliversWhatItsClientSentBeforeAReset(t *testing.T) {
 		t.Errorf("the backend got %d of %d bytes", n, len(beyondSocket))
 	}
 }
+
+func TestPipelinedRequestInTheKernelIsServedAfterAFIN(t *testing.T) {
+	t.Parallel()
+	left := make(chan struct{})
+	up := newUpstream(t, func(c *far) {
+		for c.request() != nil {
+			c.await(left)
+			<-time.After(busyFor)
+			c.write(ok)
+		}
+	})
+	c := dialRaw(t, newSidecar(t, to(up), halfClose(never)).addr).send(postHello)
+	until(t, "the first request", func() bool { return len(up.requests()) == 1 })
+	c.send(postHello).fin()
+	close(left)
+	expectOK(t, c.response())
+	expectOK(t, c.response())
+}
