@@ -364,9 +364,6 @@ func (r *Request) repeatable() bool { return r.req.Idempotent(r.head) && r.body.
 // connectError returns the failure of an attempt that got no connection, and reports it.
 func (x *forwarding) connectError(b *cluster.Backend, err error) (dispatch.Failure, error) {
 	if isClientEnd(err) {
-		if x.expectsDelivery() {
-			x.server.warnOfLoss(b, errNotSent)
-		}
 		return dispatch.Failure{Reason: dispatch.ClientFailed}, clientGone(err)
 	}
 	if f := (dispatch.Failure{Reason: dispatch.ConnectFailure, Unprocessed: true, Replayable: true}); refusedStream(err) && x.dispatcher.Resends(f) {

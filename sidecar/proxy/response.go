@@ -303,7 +303,9 @@ func (x *forwarding) finishUpload() bool {
 		x.client.stream.Flush()
 	}
 	if x.upload.running && !x.waitsForContinue() {
-		x.upload.complete()
+		if err := x.upload.complete(); err != nil {
+			x.warnOfCutUpload(err)
+		}
 	}
 	x.upload.stop()
 	return x.requestSent

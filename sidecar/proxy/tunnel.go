@@ -360,7 +360,7 @@ func (t *tunnel) deliverRest() {
 		err = x.up.awaitArrival(x.policy.StreamIdle)
 	}
 	if err != nil {
-		x.server.warnOfLoss(x.up.backend, err)
+		x.warnOfLoss(err)
 	}
 }
 

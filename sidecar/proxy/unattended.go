@@ -6,22 +6,20 @@ import (
 	"net/http"
 	"time"
 
-	"outrider/sidecar/cluster"
 	"outrider/sidecar/stream"
 )
 
 // Senders such as ffmpeg and log shippers close their connection when their last write has succeeded, and never
 // learn of a loss. So what they have sent completely is delivered without them.
 
-var (
-	errNotTaken = errors.New("the backend has not taken the data in time")
-	errNotSent  = errors.New("there was no connection within limits.half_close")
-)
+// errDelivered tells the access log that nothing of a request was lost with its client.
+var errDelivered = errors.New("its request was delivered")
 
 // finishDelivery delivers the rest of a complete request if the attempt ends because its client has
 // disconnected. The connection or stream is closed afterwards, which tells the backend that.
 func (x *forwarding) finishDelivery(why error) {
-	if !x.owesDelivery(why) {
+	fault, isFault := errors.AsType[*Fault](why)
+	if !isFault || !x.owesDelivery(fault) {
 		return
 	}
 	complete, err := x.finishUnattendedUpload()
@@ -32,20 +30,22 @@ func (x *forwarding) finishDelivery(why error) {
 		err = x.up.awaitArrival(x.capTimeout(x.responseLimit()))
 	}
 	if err != nil {
-		x.server.warnOfLoss(x.up.backend, err)
+		x.warnOfLoss(err)
 		return
 	}
 	x.up.completed = true
+	if errors.Is(fault.Err, stream.ErrTimeout) { // only the wait for the response has ended
+		fault.Err = errDelivered
+	}
 	if x.policy.Sidecars && x.up.stream != nil {
 		x.up.stream.KeepRequest()
 	}
 }
 
 // owesDelivery reports whether an attempt that ends for this reason has to deliver its request, if that is complete.
-func (x *forwarding) owesDelivery(why error) bool {
-	fault, isFault := errors.AsType[*Fault](why)
+func (x *forwarding) owesDelivery(why *Fault) bool {
 	switch {
-	case !isFault || !fault.isClientGone() || x.up.conn == nil || x.up.backend == nil || x.up.opaque:
+	case !why.isClientGone() || x.up.conn == nil || x.up.backend == nil || x.up.opaque:
 		return false
 	case x.up.responded && x.resp.Status >= http.StatusBadRequest: // the backend has refused it
 		return false
@@ -140,9 +140,4 @@ func discardInput(up *stream.Conn, pause time.Duration) error {
 		time.Sleep(pause) // it sends no more, but may still read
 	}
 	return nil
-}
-
-// warnOfLoss logs that data of a client that is gone has not reached the backend.
-func (s *Server) warnOfLoss(b *cluster.Backend, err error) {
-	s.warn("cannot deliver everything that a client sent before it disconnected", b, err)
 }

@@ -17,6 +17,8 @@ import (
 	"outrider/integration/tools/memnet"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/netaddr"
+	"outrider/sidecar/proxy"
+	"outrider/sidecar/summary"
 )
 
 // departures are the ways in which a client ends its connection after a complete request.
@@ -137,16 +139,6 @@ func TestDataOfAClientThatDisconnectsOutlastsALostSYN(t *testing.T) {
 	}
 }
 
-func TestWriteThatGetsNoConnectionBeforeItsClientIsGoneIsLogged(t *testing.T) {
-	scenario(t, func(t *testing.T) {
-		log, logs := logged()
-		sc := newSidecar(t, at(deaf(t)), logs, halfClose(time.Millisecond))
-		dialRaw(t, sc.addr).send(postHello).fin()
-		until(t, "the warning", func() bool { return losses(log) == 1 })
-		sc.rest(t)
-	})
-}
-
 func TestRequestIsNotRetriedLongAfterItsClientHasLeft(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		late := frames(t, func(f *framer) {
@@ -203,4 +195,100 @@ func TestCallIsDeliveredWithoutItsClientUnlessItIsCancelled(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestDataThatFindsNoBackendBeforeItsClientIsGoneIsLogged(t *testing.T) {
+	t.Parallel()
+	for name, row := range map[string]struct {
+		tunnel bool
+		data   string
+		losses int
+	}{
+		"write":        {data: postHello, losses: 1},
+		"read":         {data: getRoot},
+		"line":         {tunnel: true, data: "line\n", losses: 1},
+		"a port check": {tunnel: true},
+	} {
+		for _, wait := range []string{"for a usable backend", "for a connection"} {
+			t.Run(name+", "+wait, func(t *testing.T) {
+				inMemory(t, func(t *testing.T) {
+					log, logs := logged()
+					backends := holds(never)
+					if wait == "for a connection" {
+						backends = at(deaf(t))
+					}
+					sc := newSidecar(t, backends, logs, func(s *setup) { s.tcp = row.tunnel })
+					c := dialRaw(t, sc.addr).send(row.data)
+					c.fin()
+					_, _ = c.rest()
+					sc.rest(t)
+					if losses(log) != row.losses {
+						t.Errorf("%d losses are logged, want %d", losses(log), row.losses)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestPipelinedWriteThatIsDroppedWithItsClientIsLogged(t *testing.T) {
+	t.Parallel()
+	for next, want := range map[string]int{postHello: 1, getRoot + postHello: 1, getRoot + getRoot: 0, "\r\n": 0} {
+		t.Run(fmt.Sprintf("%.40q", next), func(t *testing.T) {
+			inMemory(t, func(t *testing.T) {
+				log, logs := logged()
+				sc := newSidecar(t, to(newWaiting(t, nil)), logs)
+				c := dialRaw(t, sc.addr).send(postHello + next)
+				c.fin()
+				_, _ = c.rest()
+				if losses(log) != want {
+					t.Errorf("%d losses are logged, want %d", losses(log), want)
+				}
+			})
+		})
+	}
+}
+
+func TestUploadThatIsCutAfterASuccessIsLogged(t *testing.T) {
+	t.Parallel()
+	post := framings["length"](beyondWindow)
+	for name, row := range map[string]struct {
+		response, request string
+		losses            int
+	}{
+		"the backend stalls":       {ok, post, 1},
+		"the client breaks off":    {ok, post[:1000], 1},
+		"the backend has declined": {unavailable, post, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inMemory(t, func(t *testing.T) {
+				log, logs := logged()
+				sc := newSidecar(t, logs, to(newUpstream(t, func(c *far) {
+					c.readUntil("\r\n\r\n")
+					c.write(row.response)
+					c.await(nil)
+				})))
+				c := dialRaw(t, sc.addr).send(row.request)
+				c.response()
+				c.fin()
+				sc.rest(t)
+				if losses(log) != row.losses {
+					t.Errorf("%d losses are logged, want %d", losses(log), row.losses)
+				}
+			})
+		})
+	}
+}
+
+func TestReportSaysThatARequestWasDeliveredWithoutItsClient(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		reported := make(chan string, 1)
+		sc := newSidecar(t, to(newWaiting(t, nil)), func(s *setup) {
+			s.settings.OnDone = func(_ *proxy.Request, s *summary.Request) { reported <- s.Err.Error() }
+		})
+		dialRaw(t, sc.addr).send(postHello).fin()
+		if got := <-reported; got != "the client is gone: its request was delivered" {
+			t.Errorf("the report says %q", got)
+		}
+	})
 }

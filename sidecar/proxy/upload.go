@@ -283,8 +283,8 @@ func (u *upload) isTruncated() bool {
 // complete waits for the end of an upload whose response is complete. Many servers refuse
 // an upload early and read the rest: then both connections stay in use. complete gives up
 // when the backend reads nothing for lingerSilent, or the client sends nothing for
-// lingerTime.
-func (u *upload) complete() {
+// lingerTime. It returns an error if the backend has stalled, or the client has disconnected before the end.
+func (u *upload) complete() error {
 	ended := make(chan struct{})
 	u.x.server.loop.Go(func() {
 		u.task.Wait()
@@ -296,14 +296,17 @@ func (u *upload) complete() {
 	for {
 		select {
 		case <-ended:
-			return
+			if fault, ok := errors.AsType[*Fault](u.fault); ok && fault.isClientGone() {
+				return errBrokenOff
+			}
+			return nil
 		case <-ticker.C:
 		}
 		silent := u.idle.silence()
-		if silent >= lingerTime || silent >= lingerSilent && u.writing.Load() {
+		if writing := u.writing.Load(); silent >= lingerTime || silent >= lingerSilent && writing {
 			u.stop()
 			<-ended // the next upload reuses u.task
-			return
+			return notTakenUnless(!writing)
 		}
 	}
 }
