@@ -63,7 +63,7 @@ func (x *forwarding) mayWaitFor(limit time.Duration) (time.Duration, error) {
 }
 
 // noteClientEnd reports whether a wait has ended because the client has closed its connection, and notes that.
-// A reset counts like a FIN, since a client of TLS 1.3 causes one merely by closing with unread session tickets.
+// A reset counts like a FIN, since a client causes one merely by closing with unread input.
 func (x *forwarding) noteClientEnd(err error) bool {
 	if !isClientEnd(err) {
 		return false

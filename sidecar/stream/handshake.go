@@ -29,9 +29,11 @@ func (c *Conn) TLSState() (state tls.ConnectionState, ok bool) {
 // which replaces c.
 func (c *Conn) Handshake(limit time.Duration, config *tls.Config) (*Conn, tls.ConnectionState, error) {
 	t := c.transport.(*netConn)
-	over := tls.Server(c.loop.newWire(c.withUnread(t.net)), config)
+	ticket := &lateTicket{Conn: t.net}
+	over := tls.Server(c.loop.newWire(c.withUnread(ticket), ticket), config)
 	t.net = over
 	state, err := t.handshake(over, t.deadline(millis(limit)))
+	ticket.settled = true
 	if err == nil && state.Version >= tls.VersionTLS13 {
 		// The client has sent the last message. Without TCP_NODELAY it holds its request back until that is acknowledged.
 		acknowledge(t.raw)
@@ -60,7 +62,7 @@ type readAhead struct {
 }
 
 // NetConn returns the underlying connection.
-func (r *readAhead) NetConn() net.Conn { return r.Conn }
+func (r *readAhead) NetConn() net.Conn { return innermost(r.Conn) }
 
 func (r *readAhead) Read(p []byte) (int, error) {
 	if len(r.first) == 0 {

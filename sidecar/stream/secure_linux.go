@@ -94,7 +94,8 @@ func (s *secure) write(p []byte) error {
 type wire struct {
 	net.Conn
 	polled *polled
-	ending bool // only what needs no waiting is still written
+	ticket *lateTicket // below Conn
+	ending bool        // only what needs no waiting is still written
 }
 
 // NetConn returns the underlying connection during the handshake.
@@ -112,10 +113,14 @@ func (w *wire) Read(p []byte) (int, error) {
 }
 
 func (w *wire) Write(p []byte) (int, error) {
-	switch {
-	case w.polled == nil:
+	if w.polled == nil {
 		return w.Conn.Write(p)
-	case w.ending:
+	}
+	return w.ticket.writeAfterTicket(w.writePolled, p)
+}
+
+func (w *wire) writePolled(p []byte) (int, error) {
+	if w.ending {
 		return w.polled.writeRawNow(p)
 	}
 	v := storage{memory: p}
@@ -148,11 +153,11 @@ func (c *Conn) polledTLS() *tls.Conn {
 }
 
 // newWire returns the connection for the handshake of a server.
-func (l *Loop) newWire(nc net.Conn) net.Conn {
+func (l *Loop) newWire(nc net.Conn, ticket *lateTicket) net.Conn {
 	if l.poller == nil {
 		return nc
 	}
-	return &wire{Conn: nc}
+	return &wire{Conn: nc, ticket: ticket}
 }
 
 // moveToPoller continues with a connection in the poller after its TLS handshake. It returns t

@@ -39,7 +39,7 @@ func handDrivenTLS(t *testing.T) (*polled, *tls.Conn) {
 	t.Helper()
 	p, far := handDriven(t)
 	cert := testcert.New(testcert.Options{})
-	w := &wire{Conn: netConnOf(t, p.fd)}
+	w := &wire{Conn: netConnOf(t, p.fd), ticket: new(lateTicket)}
 	server := tls.Server(w, &tls.Config{Certificates: []tls.Certificate{cert.TLS}})
 	client := tls.Client(netConnOf(t, far), &tls.Config{RootCAs: cert.Pool(), ServerName: "localhost"})
 	accepted := make(chan error, 1)

@@ -7,7 +7,7 @@ import (
 	"net"
 )
 
-func (*Loop) newWire(nc net.Conn) net.Conn { return nc }
+func (*Loop) newWire(nc net.Conn, _ *lateTicket) net.Conn { return nc }
 
 func (t *netConn) moveToPoller(*tls.Conn) *Conn { return &t.Conn }
 
