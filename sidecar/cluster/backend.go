@@ -221,11 +221,11 @@ func (b *Backend) ResponseStarted(ok bool) {
 	}
 }
 
-// Failing reports whether the last attempt on the backend has failed. Unlike its state, that
-// keeps no request away: it says whether a retry there is likely to work.
+// Failing reports whether a retry on the backend is likely to fail. Unlike its state, that
+// keeps no request away.
 func (b *Backend) Failing() bool { return b.failing.Load() }
 
-// SetFailing records the result of an attempt.
+// SetFailing sets what Failing reports.
 func (b *Backend) SetFailing(failing bool) {
 	if b.failing.Load() != failing { // most calls change nothing, and a load is cheaper
 		b.failing.Store(failing)
