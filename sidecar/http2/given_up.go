@@ -75,24 +75,11 @@ func (s *Session) mustWithdraw() bool {
 func (s *Session) HasBystanders() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	silentFrom := s.silentFrom()
+	silentFrom := s.loop.Now() - s.conn.SinceAcknowledgment() + stream.Tick // the kernel's clock is coarse
 	return slices.ContainsFunc(s.open, func(st *Stream) bool {
 		// The data that is missing belongs to the last request, unless another one has been given up.
 		return st.begunAt <= silentFrom && (st.id != s.lastID || s.givenUp.lastID != 0)
 	})
-}
-
-// silentFrom returns the time after which the backend's host has acknowledged nothing.
-func (s *Session) silentFrom() time.Duration {
-	return s.loop.Now() - s.conn.SinceAcknowledgment() + stream.Tick // the kernel's clock is coarse
-}
-
-// Unacknowledged reports whether the backend's host has acknowledged nothing since the request began.
-func (st *Stream) Unacknowledged() bool {
-	s := st.session
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return st.begunAt > s.silentFrom()
 }
 
 // Arrived reports whether a request that was written completely needs its stream no longer in order to reach the

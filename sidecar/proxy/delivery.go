@@ -20,8 +20,8 @@ const (
 var errUndeliverable = errors.New("the backend has stopped acknowledging data on this connection")
 
 // leavesDeadConnection reports whether a request ends after so many answers in a row that it is undeliverable.
-// Only a reset of the connection withdraws it. If that would end requests that have arrived, a read leaves
-// without one. So does a write that has not arrived, unless it could arrive after its own retry.
+// Only a reset of the connection withdraws it. If that would end requests that have arrived, a read
+// leaves without one, and a write waits for longer, since it must not arrive after its retry.
 func (x *forwarding) leavesDeadConnection(answers int) bool {
 	switch {
 	case answers < maxUndeliverable:
@@ -29,7 +29,7 @@ func (x *forwarding) leavesDeadConnection(answers int) bool {
 	case x.up.stream == nil:
 		return true
 	case time.Duration(answers)*deliveryInterval < http2.DeadAfter && x.up.session.HasBystanders():
-		return x.onlyReads() || x.up.stream.Unacknowledged() && !x.req.Idempotent(x.head) && x.decision.React == nil
+		return x.onlyReads()
 	}
 	x.up.session.Close()
 	return true
