@@ -8,12 +8,13 @@ import (
 
 // lateTicket is a server's connection that holds the session ticket of TLS 1.3 back until the next write.
 //
-// crypto/tls sends the ticket together with its Finished message, and a client that never reads leaves it in its
-// socket. The close of that socket is then a reset, which discards what the client's kernel has not sent yet.
+// crypto/tls sends the ticket during the handshake, and a client that never reads leaves it in its socket.
+// The close of that socket is then a reset, which discards what the client's kernel has not sent yet.
 type lateTicket struct {
 	net.Conn
 	held    []byte
 	settled bool // no further ticket is held back
+	last    int  // size of the last record of the handshake so far
 }
 
 // NetConn returns the underlying connection.
@@ -23,7 +24,7 @@ func (l *lateTicket) Write(p []byte) (int, error) {
 	if l.settled {
 		return l.writeAfterTicket(l.Conn.Write, p)
 	}
-	end := endOfFinished(p)
+	end := l.startOfTicket(p)
 	if n, err := l.Conn.Write(p[:end]); err != nil || end == len(p) {
 		return n, err
 	}
@@ -51,16 +52,16 @@ const (
 	finishedSHA384 = recordHeader + 4 + 48 + 1 + 16
 )
 
-// endOfFinished returns where the ticket begins in records of a handshake; their length if there is none. The
-// records are encrypted, but a flight ends with a Finished message, or with that and a ticket, which is longer.
-func endOfFinished(records []byte) int {
-	for at, before := 0, 0; at+recordHeader <= len(records); {
-		size := recordHeader + int(binary.BigEndian.Uint16(records[at+3:]))
-		isLast := at+size == len(records)
-		if isLast && records[at] == encryptedRecord && size > finishedSHA384 && (before == finishedSHA256 || before == finishedSHA384) {
+// startOfTicket returns where the ticket begins in the next records of a handshake; their length if there is none.
+// The records are encrypted, but the server's last message is a Finished message, or else a ticket, which follows
+// that and is longer. If the client sends a certificate, the ticket is written separately.
+func (l *lateTicket) startOfTicket(records []byte) int {
+	for at := 0; at+recordHeader <= len(records); at += l.last {
+		followsFinished := l.last == finishedSHA256 || l.last == finishedSHA384
+		l.last = recordHeader + int(binary.BigEndian.Uint16(records[at+3:]))
+		if followsFinished && at+l.last == len(records) && records[at] == encryptedRecord && l.last > finishedSHA384 {
 			return at
 		}
-		at, before = at+size, size
 	}
 	return len(records)
 }

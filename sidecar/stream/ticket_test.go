@@ -37,14 +37,22 @@ func (c *counted) Write(p []byte) (int, error) {
 }
 
 func TestSessionTicketWaitsForTheFirstWriteAndResumes(t *testing.T) {
+	for _, auth := range []tls.ClientAuthType{tls.NoClientCert, tls.RequireAnyClientCert} {
+		t.Run(auth.String(), func(t *testing.T) { testLateTicket(t, auth) })
+	}
+}
+
+func testLateTicket(t *testing.T, auth tls.ClientAuthType) {
+	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer ln.Close()
 	cert := testcert.New(testcert.Options{})
-	serverConfig := &tls.Config{Certificates: []tls.Certificate{cert.TLS}}
+	serverConfig := &tls.Config{Certificates: []tls.Certificate{cert.TLS}, ClientAuth: auth}
 	clientConfig := &tls.Config{RootCAs: cert.Pool(), ServerName: "localhost", ClientSessionCache: tls.NewLRUClientSessionCache(1)}
+	clientConfig.Certificates = serverConfig.Certificates
 	for _, resumes := range []bool{false, true} {
 		dialed, err := net.Dial("tcp", ln.Addr().String())
 		if err != nil {
@@ -83,7 +91,7 @@ func TestOnlyARecordAfterAFinishedMessageIsHeldBack(t *testing.T) {
 		flight = append(flight, record(rapid.SampledFrom([]int{53, 69}).Draw(t, "Finished"))...)
 		ticket := record(rapid.IntRange(70, 255).Draw(t, "ticket"))
 		ticket = ticket[:rapid.SampledFrom([]int{0, len(ticket)}).Draw(t, "its length")]
-		if end := endOfFinished(append(bytes.Clone(flight), ticket...)); end != len(flight) {
+		if end := new(lateTicket).startOfTicket(append(bytes.Clone(flight), ticket...)); end != len(flight) {
 			t.Errorf("the flight ends at %d, want %d", end, len(flight))
 		}
 	})
