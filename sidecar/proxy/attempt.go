@@ -40,7 +40,7 @@ type upstream struct {
 
 	framingInDoubt bool // another parser could find another end of the response
 	headWait       headWait
-	connectUntil   time.Duration // the end of minConnectWait, on the server's clock; 0 unless the attempt waits for a connection
+	connectUntil   time.Duration // see beginConnectWait, on the server's clock; 0 unless the attempt waits for a connection
 }
 
 // forwarding is a routed request on its way to a backend: the attempts so far, and the connection

@@ -85,10 +85,16 @@ func (x *forwarding) beginHalfClose() {
 	}
 }
 
-// beginConnectWait starts minConnectWait for the current attempt, unless it runs already.
+// beginConnectWait starts the time for which the current attempt waits for its connection even without its
+// client, unless that runs already. The client of a TCP listener takes its connection for one to the backend, and
+// a close is how it ends a message. So there the attempt gets all its time.
 func (x *forwarding) beginConnectWait() {
+	wait := minConnectWait
+	if x.summary.TCP {
+		wait = max(wait, x.policy.Connect)
+	}
 	if x.up.connectUntil == 0 {
-		x.up.connectUntil = x.server.clock() + minConnectWait
+		x.up.connectUntil = x.server.clock() + wait
 	}
 }
 

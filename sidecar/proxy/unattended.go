@@ -22,6 +22,7 @@ func (x *forwarding) finishDelivery(why error) {
 	if !isFault || !x.owesDelivery(fault) {
 		return
 	}
+	x.up.release() // clients that have left must not fill the backend's slots for those that wait
 	complete, err := x.finishUnattendedUpload()
 	if !complete {
 		return

@@ -105,6 +105,21 @@ func TestUploadThatTheBackendNeverTakesEndsAtItsTimeoutAndIsLogged(t *testing.T)
 	}
 }
 
+func TestDeliveryWithoutAClientLeavesItsSlotToOthers(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		up := newUpstream(t, func(c *far) { c.await(nil) })
+		sc := newSidecar(t, to(up), streamIdle(20*time.Second), func(s *setup) { s.policy.MaxInFlight = 1 })
+		c := dialRaw(t, sc.addr).send(framings["length"](beyondWindow))
+		synctest.Wait()
+		c.reset()
+		<-time.After(5 * time.Second)
+		dialRaw(t, sc.addr).send(getRoot)
+		if synctest.Wait(); sc.Active() != 2 {
+			t.Errorf("%d requests are active, want the delivery and the new one", sc.Active())
+		}
+	})
+}
+
 func TestRequestOfAClientThatDisconnectsWaitsBrieflyForItsBackend(t *testing.T) {
 	t.Parallel()
 	for name, leave := range departures {
@@ -124,14 +139,14 @@ func TestRequestOfAClientThatDisconnectsWaitsBrieflyForItsBackend(t *testing.T) 
 	}
 }
 
-func TestDataOfAClientThatDisconnectsOutlastsALostSYN(t *testing.T) {
+func TestDataOfAClientThatDisconnectsOutlastsLostSYNs(t *testing.T) {
 	t.Parallel()
-	for name, tunnel := range map[string]bool{"request": false, "tunnel": true} {
+	for name, silence := range map[string]time.Duration{"request": 1100 * time.Millisecond, "tunnel": 3100 * time.Millisecond} {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T) {
 				up := newUpstream(t, answers(ok))
-				time.AfterFunc(1100*time.Millisecond, memnet.Of(t).Silence(up.addr))
-				sc := newSidecar(t, to(up), func(s *setup) { s.tcp = tunnel })
+				time.AfterFunc(silence, memnet.Of(t).Silence(up.addr))
+				sc := newSidecar(t, to(up), func(s *setup) { s.tcp, s.policy.Connect = name == "tunnel", 4*time.Second })
 				dialRaw(t, sc.addr).send(postHello).fin()
 				until(t, "the request", func() bool { return len(up.requests()) == 1 })
 			})
