@@ -305,7 +305,9 @@ func (x *forwarding) recordStatus(b *cluster.Backend) {
 func (x *forwarding) noteResponse(success bool) {
 	b := x.up.backend
 	x.up.responded = true
-	b.ResponseStarted(success)
+	if !x.up.released {
+		b.ResponseStarted(success)
+	}
 	if onSuccess := x.server.options.OnSuccess; success && b.State() == cluster.Trial && onSuccess != nil {
 		onSuccess(b)
 	}

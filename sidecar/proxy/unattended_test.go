@@ -73,6 +73,9 @@ func TestCompleteUploadIsDeliveredWithoutItsClient(t *testing.T) {
 						c := dialRaw(t, sc.addr).send(post(beyondWindow))
 						leave(c)
 						up.conn(0).expectGone()
+						if n := sc.cluster.Backends()[0].Counters().Waiting.Load(); n != 0 {
+							t.Errorf("%d requests count as waiting", n)
+						}
 						if got := up.requests(); len(got) != 1 || got[0].body != beyondWindow || losses(log) != 0 {
 							t.Errorf("the backend got %d bytes, and %d losses are logged", len(up.got()), losses(log))
 						}
@@ -232,7 +235,7 @@ func TestDataThatFindsNoBackendBeforeItsClientIsGoneIsLogged(t *testing.T) {
 					if wait == "for a connection" {
 						backends = at(deaf(t))
 					}
-					sc := newSidecar(t, backends, logs, func(s *setup) { s.tcp = row.tunnel })
+					sc := newSidecar(t, backends, logs, func(s *setup) { s.tcp, s.policy.Connect = row.tunnel, 4*time.Second })
 					c := dialRaw(t, sc.addr).send(row.data)
 					c.fin()
 					_, _ = c.rest()

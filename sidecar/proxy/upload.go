@@ -265,6 +265,7 @@ func (u *upload) checkClient() error {
 		return nil
 	}
 	if u.x.beginHalfClose(); !u.isTruncated() && !u.x.up.conn.Unreachable() {
+		u.x.up.release() // see finishDelivery
 		return nil
 	}
 	return clientGone(io.ErrUnexpectedEOF)
