@@ -32,6 +32,7 @@ func (c *Cluster) PickKeyed(key uint64, tried *Tried) *Backend {
 		return nil
 	}
 	if b := acquireBest(key, tried, policy, &r.preferred, &r.reserve); b != nil {
+		b.counters.Tied.Add(1)
 		return b
 	}
 	return acquireBest(key, tried, policy, &r.last)

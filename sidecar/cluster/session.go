@@ -31,6 +31,7 @@ func (c *Cluster) PickTagged(tag uint32, tried *Tried) (b *Backend, known bool) 
 		}
 		c.turn.Add(1) // counts requests, for the budget
 		c.Sessions.Kept.Add(1)
+		b.counters.Tied.Add(1)
 		if !b.acquire(c.policy.Load().limits()) {
 			tried.full = true
 			return nil, true

@@ -245,6 +245,23 @@ func TestAFleetLosesToAFrozenBackendWhatOneSidecarWould(t *testing.T) {
 	})
 }
 
+// The sessions alone send too few requests to eject the backend.
+func TestAFleetMovesTheSessionsOfAFrozenBackendAsItsSidecarsWouldAlone(t *testing.T) {
+	eachFleet(t, func(t *testing.T, size int, seed uint64) {
+		stuck := map[bool]int{}
+		for round := range uint64(max(1, 30/size)) {
+			for _, gossip := range []bool{false, true} {
+				sc := scenario{sidecars: size, backends: 2, rate: 2 * float64(size), sessions: 0.2, length: time.Minute, story: freezeFor(never)}
+				stuck[gossip] += simulate(t, sc, gossip, seed+round).stuck
+			}
+		}
+		t.Logf("%d requests of sessions have timed out alone, %d with gossip", stuck[false], stuck[true])
+		if stuck[true] > 2*stuck[false] {
+			t.Errorf("%d requests of sessions have timed out with gossip, and %d without", stuck[true], stuck[false])
+		}
+	})
+}
+
 // One of two backends pauses, and the other cannot bear all requests. A single run may lose more with gossip
 // or without, because the queues depend on chance, so the test compares the sums.
 func TestAnOverloadEndsAndGossipDoesNotAddToIt(t *testing.T) {

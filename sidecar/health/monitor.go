@@ -43,6 +43,8 @@ type Target struct {
 	Successes func() int64
 	// Waiting returns how many requests wait for a response; nil means none.
 	Waiting func() int64
+	// Tied returns how many requests a session or a key has sent to the backend so far; nil means none.
+	Tied func() int64
 	// Probe sends the next request to the backend, although it is a suspect. It must not block; may be nil.
 	Probe func()
 

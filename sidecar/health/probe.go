@@ -72,7 +72,7 @@ func (m *Monitor) probed(w *watch, err error, began, now time.Time) {
 	} else if w.suspicion.raised() {
 		w.suspicion.confirmed = true
 	}
-	if w.suspicion.raised() && w.suspicion.claim != "" {
-		w.suspicion.probeAt = m.turnToCheck(w, 2*probeStep, now) // on average, each sidecar waits half of its span
+	if s := &w.suspicion; s.raised() && s.claim != "" { // the wait doubles, since the user may have asked for rare checks
+		s.probeAt = m.turnToCheck(w, 2*probeStep, now.Add(now.Sub(s.since)))
 	}
 }

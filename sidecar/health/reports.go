@@ -29,6 +29,8 @@ type traffic struct {
 	counted   time.Time // when successes was read
 	succeeded time.Time // when successes was last found higher
 	waiting   time.Time // since when requests have been waiting, and none has succeeded; zero if not
+	tied      int64     // our requests that a session or a key has sent there
+	tiedAt    time.Time // when tied was last found higher
 	reported  time.Time // our last report of a failure
 
 	failed    time.Time // the last report of a failure, by any sidecar
@@ -62,6 +64,9 @@ func (t *traffic) count(target *Target, now time.Time) {
 		t.waiting = now
 	}
 	t.successes, t.counted = n, now
+	if target.Tied != nil && target.Tied() > t.tied {
+		t.tied, t.tiedAt = target.Tied(), now
+	}
 }
 
 // isStalled reports whether our requests wait for a backend that is silent.
@@ -107,7 +112,7 @@ func (m *Monitor) countTraffic(w *watch, now time.Time) {
 // reportAgainst describes the reports that make w a suspect; empty if there are too few, or if the cluster
 // cannot spare it. Once they have raised a suspicion, their age does not matter.
 func (m *Monitor) reportAgainst(w *watch, now time.Time) string {
-	if !w.target.sharesTraffic() || !w.traffic.isOpen(w.traffic.failed) || !m.hasBetter(w, now) {
+	if !w.target.sharesTraffic() || !w.traffic.isOpen(w.traffic.failed) || w.hasTiedRequests(now) || !m.hasBetter(w, now) {
 		return ""
 	}
 	if w.suspicion.reported() {
@@ -118,6 +123,25 @@ func (m *Monitor) reportAgainst(w *watch, now time.Time) string {
 		return ""
 	}
 	return peer + " says that requests fail"
+}
+
+// endOfReports returns why reportAgainst finds nothing any more.
+func (w *watch) endOfReports(now time.Time) string {
+	switch {
+	case !w.target.sharesTraffic():
+		return "its health is no longer shared"
+	case !w.traffic.isOpen(w.traffic.failed):
+		return "it responds to requests"
+	case w.hasTiedRequests(now):
+		return "a session or a hash key needs it, so requests here decide"
+	}
+	return "requests to the other backends fail, too"
+}
+
+// hasTiedRequests reports whether w gets requests that only an ejection would move. A suspicion would
+// delay that, because it keeps the other requests away, whose failures lead to the ejection.
+func (w *watch) hasTiedRequests(now time.Time) bool {
+	return now.Sub(w.traffic.tiedAt) < w.target.Passive.Window
 }
 
 // hasBetter reports whether another target than w is usable, and seems to respond. Moving requests from an

@@ -178,7 +178,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			time.Sleep(time.Minute)
 			l.want(t, "app-1:8080 suspect: web-2 says down")
 			l.wantPublished(t)
-			if probes := len(b.begun()) - before; probes < 20 || probes > 45 {
+			if probes := len(b.begun()) - before; probes < 3 || probes > 7 {
 				t.Errorf("%d probes in a minute from one of ten sidecars", probes)
 			}
 			if s := l.status(1); s.Suspicion != "web-2 says down" || s.Streak.Bad > 0 {
@@ -254,7 +254,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			l.down(1, 2)
 			time.Sleep(turns(2))
 			b.become(nil)
-			time.Sleep(2 * turns(2))
+			time.Sleep(5 * turns(2))
 			l.wantState(t, 1, cluster.Up, "after the blip")
 			l.down(1, 3)
 			l.wantState(t, 1, cluster.Suspect, "after the next claim")

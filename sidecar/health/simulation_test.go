@@ -54,6 +54,7 @@ type simulation struct {
 
 	t      *testing.T
 	failed int // requests
+	stuck  int // requests of sessions that have timed out
 	claims int
 }
 
@@ -162,7 +163,7 @@ func (s *simulation) targets(n *node) (all []Target) {
 		t.Interval, t.Stretch, t.Fingerprint = cmp.Or(s.interval, time.Second), s.interval == 0, 1
 		t.Passive, t.Successes, t.Waiting = standard(), b.Counters().Successes.Load, b.Counters().Waiting.Load
 		t.Passive.Majority, t.Passive.On = true, t.Passive.On|KindsOf(ConnectRefused)
-		t.Fall, t.Probe = cmp.Or(s.fall, t.Fall), b.Probe
+		t.Fall, t.Probe, t.Tied = cmp.Or(s.fall, t.Fall), b.Probe, b.Counters().Tied.Load
 		all = append(all, t)
 	}
 	return all
@@ -301,6 +302,9 @@ func (s *simulation) attempt(r *request) {
 	}
 	if takes > responseTimeout || b.erring || r.session != nil && r.session != backend {
 		s.failed++
+	}
+	if takes > responseTimeout && r.session == backend {
+		s.stuck++
 	}
 	s.after(min(takes, responseTimeout), func() {
 		if takes > responseTimeout {

@@ -58,7 +58,7 @@ func (m *Monitor) applySuspicion(w *watch, now time.Time) {
 	}
 	switch {
 	case s.grounds == grounds{} && s.raised():
-		s.end(m.refutation(w, was), now)
+		s.end(m.refutation(w, was, now), now)
 	case s.grounds == grounds{} || now.Before(s.holdUntil):
 	case !s.raised():
 		s.since, w.traffic.first = now, false
@@ -87,14 +87,11 @@ func (m *Monitor) claimAgainst(w *watch) string {
 }
 
 // refutation returns why the grounds of a suspicion no longer hold.
-func (m *Monitor) refutation(w *watch, was grounds) string {
+func (m *Monitor) refutation(w *watch, was grounds, now time.Time) string {
+	if was.claim == "" {
+		return w.endOfReports(now)
+	}
 	switch {
-	case was.claim == "" && !w.target.sharesTraffic():
-		return "its health is no longer shared"
-	case was.claim == "" && w.traffic.isOpen(w.traffic.failed):
-		return "requests to the other backends fail, too"
-	case was.claim == "":
-		return "it responds to requests"
 	case !m.received.down(w.target.Subject):
 		return "no peer says down any longer"
 	case w.passed.by == "":

@@ -61,6 +61,7 @@ func (r *Registry) targetsOf(u *Cluster) []health.Target {
 
 			Successes: b.Counters().Successes.Load,
 			Waiting:   b.Counters().Waiting.Load,
+			Tied:      b.Counters().Tied.Load,
 			Probe:     b.Probe,
 		}
 		if u.Config.Discovered {
