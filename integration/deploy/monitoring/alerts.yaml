@@ -125,8 +125,11 @@ groups:
           description: "Its requests get 503 (unless on_all_down is try). `outrider health` shows the reason for each backend."
 
       - alert: OutriderBackendSuspect
-        expr: sum by (instance, cluster) (outrider_cluster_backends{state="suspect"}) > 0
-        for: 1m
+        # Without requests, nothing can refute a suspicion.
+        expr: >-
+          sum by (instance, cluster) (outrider_cluster_backends{state="suspect"}) > 0
+            and sum by (instance, cluster) (rate(outrider_upstream_tries_total[2m])) > 0
+        for: 3m
         labels: { severity: warning }
         annotations:
           summary: "Cluster {{ $labels.cluster }} has a backend that peers report as failing, according to {{ $labels.instance }}"

@@ -256,13 +256,17 @@ tests:
               summary: "Cluster gone has no available backend, according to a:6190"
               description: "Its requests get 503 (unless on_all_down is try). `outrider health` shows the reason for each backend."
 
-  - name: a suspicion that lasts, and one that is refuted
+  - name: a suspicion that lasts, one that is refuted, and one without requests
     interval: 15s
     input_series:
-      - { series: 'outrider_cluster_backends{instance="a:6190",cluster="one",state="suspect"}', values: "0 1x10" }
-      - { series: 'outrider_cluster_backends{instance="a:6190",cluster="two",state="suspect"}', values: "0x6 1 1 0x3" }
+      - { series: 'outrider_cluster_backends{instance="a:6190",cluster="one",state="suspect"}', values: "0 1x20" }
+      - { series: 'outrider_cluster_backends{instance="a:6190",cluster="two",state="suspect"}', values: "0x14 1x6" }
+      - { series: 'outrider_cluster_backends{instance="a:6190",cluster="quiet",state="suspect"}', values: "0 1x20" }
+      - { series: 'outrider_upstream_tries_total{instance="a:6190",cluster="one",backend="10.0.0.7:80"}', values: "0+5x20" }
+      - { series: 'outrider_upstream_tries_total{instance="a:6190",cluster="two",backend="10.0.0.7:80"}', values: "0+5x20" }
+      - { series: 'outrider_upstream_tries_total{instance="a:6190",cluster="quiet",backend="10.0.0.7:80"}', values: "0 2x20" }
     alert_rule_test:
-      - eval_time: 2m
+      - eval_time: 4m
         alertname: OutriderBackendSuspect
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:6190", cluster: one }
