@@ -255,7 +255,7 @@ type Check struct {
 	Send, Expect string // tcp: bytes to send, and bytes that the response must contain
 
 	Path    string        // http
-	Host    string        // http: Host header field; "" = the cluster's Host, else the backend's address
+	Host    string        // http: Host header field; "" = the cluster's Host, else the backend's name
 	Headers []Header      // http: additional header fields, in configured order
 	Status  []StatusRange // http: status codes of a healthy backend
 	Body    string        // http: text that the body must contain; "" = any body

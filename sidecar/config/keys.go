@@ -194,7 +194,7 @@ func check(c *Check) section {
 		{name: "path", value: text(&c.Path, "path", "a path such as /healthz", "^/", checkPath), def: "/",
 			doc: "http: path and query of the GET request."},
 		{name: "host", value: text(&c.Host, "host", "a host name", "", checkCheckHost),
-			doc: "http: the Host header field. Default: the cluster's host, else the backend's address."},
+			doc: "http: the Host header field. Default: the cluster's host, else the backend as you have written it."},
 		{name: "headers", value: headers{into: &c.Headers},
 			doc: "http: additional header fields, as name: value."},
 		{name: "status", value: statusRanges(&c.Status), def: "200-399",
