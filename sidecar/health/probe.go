@@ -42,7 +42,7 @@ func (m *Monitor) turnToRequest(w *watch, now time.Time) time.Time {
 	period, fleet := w.target.Passive.For, time.Duration(w.cadence.sharers)
 	longest := max(period, maxEjection)
 	alone := min(max(now.Sub(w.suspicion.since), period/firstProbe), longest)
-	if w.traffic.first {
+	if w.suspicion.first {
 		return now.Add(min(alone, max(period, 2*enoughTimeouts*alone/fleet)))
 	}
 	return now.Add(m.random(2 * min(max(fleet*period, alone), longest)))

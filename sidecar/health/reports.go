@@ -36,7 +36,6 @@ type traffic struct {
 	failed    time.Time // the last report of a failure, by any sidecar
 	responded time.Time // the last report of a response, by any sidecar
 	refuteAt  time.Time // when we report a response; zero if we have none to report
-	first     bool      // we were among the first to report what the suspicion rests on
 }
 
 // isOpen reports whether the backend has been silent since before a failure at this time.

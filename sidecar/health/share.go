@@ -102,9 +102,6 @@ func (m *Monitor) checkRecovery(w *watch, now time.Time) {
 	}
 }
 
-// isAccused reports whether there are grounds for a suspicion, also during a hold-down.
-func (w *watch) isAccused() bool { return w.suspicion.grounds != grounds{} }
-
 // interval returns the time between two regular checks. Only the checks of a target that shows no
 // trouble are shared, so each sidecar notices a recovery as soon as it would alone.
 func (w *watch) interval() time.Duration {

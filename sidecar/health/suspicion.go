@@ -19,6 +19,7 @@ const (
 type suspicion struct {
 	grounds
 	since     time.Time // when it was raised; zero if there is none
+	first     bool      // we were among the first to report what it rests on
 	confirmed bool      // a check of our own has failed too, so the claim was not false
 	holdUntil time.Time // end of the hold-down
 	outcome   string    // why the last one has ended, for the operator
@@ -32,6 +33,9 @@ type grounds struct {
 }
 
 func (s *suspicion) raised() bool { return !s.since.IsZero() }
+
+// isAccused reports whether there are grounds for a suspicion, also during a hold-down.
+func (w *watch) isAccused() bool { return w.suspicion.grounds != grounds{} }
 
 // reported reports whether the suspicion rests on failed requests.
 func (s *suspicion) reported() bool { return s.raised() && s.report != "" }
@@ -57,14 +61,12 @@ func (m *Monitor) applySuspicion(w *watch, now time.Time) {
 		s.confirmed, s.holdUntil = true, time.Time{}
 	}
 	switch {
-	case s.grounds == grounds{} && s.raised():
+	case !w.isAccused() && s.raised():
 		s.end(m.refutation(w, was, now), now)
-	case s.grounds == grounds{} || now.Before(s.holdUntil):
-	case !s.raised():
-		s.since, w.traffic.first = now, false
-		fallthrough
-	case (s.claim == "") != (was.claim == ""): // another kind of probe is needed
-		w.traffic.first = w.traffic.first || w.counts(w.traffic.reported, now)
+	case !w.isAccused() || now.Before(s.holdUntil):
+	case !s.raised() || (s.claim == "") != (was.claim == ""): // the latter needs another kind of probe
+		s.since = cmp.Or(s.since, now)
+		s.first = s.first || w.counts(w.traffic.reported, now)
 		m.planProbe(w, now)
 	}
 }
