@@ -201,6 +201,14 @@ func TestAFleetSharesTheChecksOfAHealthyBackend(t *testing.T) {
 	})
 }
 
+func TestFlakyChecksDoNotEndTheSharingOfALargeFleet(t *testing.T) {
+	t.Parallel()
+	sc := scenario{sidecars: 600, backends: 1, http: true, length: 10 * time.Second, story: func(s *simulation) { s.servers[0].flaky = 0.03 }}
+	if got := float64(simulate(t, sc, true, 1).servers[0].checks) / sc.length.Seconds(); got > 45 {
+		t.Errorf("%.0f checks a second, and 20 without failures", got)
+	}
+}
+
 // The sidecars have no requests that could show the failure.
 func TestAFleetSoonAvoidsAFailedBackendAndTakesItBack(t *testing.T) {
 	eachFleet(t, func(t *testing.T, size int, seed uint64) {

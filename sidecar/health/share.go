@@ -80,17 +80,16 @@ func (m *Monitor) applySharing(w *watch, now time.Time) {
 	if w.target.Fingerprint != 0 {
 		c.sharers += m.sharing[w.target.Fingerprint]
 	}
-	within := func(interval time.Duration) time.Time {
-		return later(w.started.Add(interval), now.Add(m.random(interval)))
-	}
 	switch {
 	case w.target.Checker == nil, !w.streak.Down && !w.isAccused() && !m.received.down(w.target.Subject):
 		c.early = time.Time{}
 	case w.isAccused() && w.isStretched() && c.early.IsZero() && !w.checking:
-		c.early = within(w.target.Interval)
+		// The claim's observer goes first. In a large fleet, the checks after each flaky one would cause more claims.
+		wait := min(recheck+w.took, w.target.Interval/2)
+		c.early = later(w.started.Add(w.target.Interval), now.Add(wait+m.random(w.target.Interval-wait)))
 	}
 	if interval := w.interval(); w.isStretched() && interval < c.interval && !w.due.IsZero() && c.early.IsZero() {
-		c.interval, w.due = interval, earlier(w.due, within(interval))
+		c.interval, w.due = interval, earlier(w.due, later(w.started.Add(interval), now.Add(m.random(interval))))
 	}
 }
 
