@@ -87,7 +87,7 @@ func (x *forwarding) beginHalfClose() {
 
 // beginConnectWait starts the time for which the current attempt waits for its connection even without its
 // client, unless that runs already. The client of a TCP listener takes its connection for one to the backend, and
-// a close is how it ends a message. So there the attempt gets all its time.
+// may close it to end a message. So there the attempt gets all its time.
 func (x *forwarding) beginConnectWait() {
 	wait := minConnectWait
 	if x.summary.TCP {
