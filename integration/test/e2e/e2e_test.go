@@ -52,8 +52,8 @@ clusters: { one: { backends: [%q, %q], check: { type: tcp, interval: %s } } }
 	}
 
 	a.Close()
-	for _, s := range all {
-		s.awaitMetric(`outrider_cluster_backends{cluster="one",state="down"} 1`)
-		s.expect("/one/", "200 b /one/")
+	for i, state := range []string{"down", "suspect", "suspect"} {
+		all[i].awaitMetric(`outrider_cluster_backends{cluster="one",state="` + state + `"} 1`)
+		all[i].expect("/one/", "200 b /one/")
 	}
 }
