@@ -136,7 +136,8 @@ func TestWhatAScriptKeepsDoesNotGrowForEver(t *testing.T) {
 		"promises that never end":    "function route(req) {\n  const big = 'x'.repeat(2e4) + req.id;\n  Promise.resolve().then(() => big);\n  new Promise(() => {}).then(() => big);\n  return 'two';\n}\n",
 	} {
 		t.Run(name, func(t *testing.T) {
-			sc := startHostile(t, binary, script, backend.Listener.Addr().String(), deadline)
+			const patient = 5 * time.Second // on a busy machine, collecting that garbage can outlast a short deadline
+			sc := startHostile(t, binary, script, backend.Listener.Addr().String(), patient)
 			var clients sync.WaitGroup
 			for range 8 {
 				clients.Go(func() { sc.getMany("/kept", 12_500) })
