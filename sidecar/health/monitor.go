@@ -282,7 +282,7 @@ func (m *Monitor) Observe(key Key, ev Evidence) {
 	if !ev.OK {
 		m.reportFailure(w, ev, !wasEjected && w.passive.stage == ejected, now)
 	}
-	if !ev.OK && w.suspicion.reported() && w.suspicion.claim == "" {
+	if !ev.OK && w.suspicion.reported() && !w.suspicion.claimed() {
 		m.planProbe(w, now) // this request was as good as a probe
 	}
 	m.settle(w, "", now)

@@ -20,7 +20,7 @@ const (
 
 // planProbe sets this sidecar's next turn to probe a suspect.
 func (m *Monitor) planProbe(w *watch, now time.Time) {
-	if w.suspicion.claim != "" {
+	if w.suspicion.claimed() {
 		w.suspicion.probeAt = m.turnToCheck(w, probeStep, now)
 	} else {
 		w.suspicion.probeAt = m.turnToRequest(w, now)
@@ -35,27 +35,30 @@ func (m *Monitor) turnToCheck(w *watch, step time.Duration, now time.Time) time.
 }
 
 // turnToRequest returns the time of a probing request. Each may cost a user's request, so a fleet sends about
-// as many as its sidecars would send trial requests alone, whose ejections double. The first reporters, which
-// are known to get requests, send half of them, though not more than one in each Passive.For once that much
-// time has passed. All others together send about one in each Passive.For.
+// as many as its sidecars would send trial requests alone.
 func (m *Monitor) turnToRequest(w *watch, now time.Time) time.Time {
 	period, fleet := w.target.Passive.For, time.Duration(w.cadence.sharers)
 	longest := max(period, maxEjection)
+	// Waiting for as long as the suspicion has lasted doubles the wait, as ejections do.
 	alone := min(max(now.Sub(w.suspicion.since), period/firstProbe), longest)
 	if w.suspicion.first {
-		return now.Add(min(alone, max(period, 2*enoughTimeouts*alone/fleet)))
+		// The first reporters are known to get requests, so they send half of the fleet's probes.
+		forFleet := 2 * enoughTimeouts * alone / fleet
+		return now.Add(min(alone, max(period, forFleet)))
 	}
-	return now.Add(m.random(2 * min(max(fleet*period, alone), longest)))
+	// All others together send about one in each period.
+	average := min(max(fleet*period, alone), longest)
+	return now.Add(m.random(2 * average))
 }
 
 // mustProbe reports whether an extra check is due.
 func (w *watch) mustProbe(now time.Time) bool {
-	return w.suspicion.claim != "" && reached(w.suspicion.probeAt, now) && !w.probing && !w.checking && !w.waiting
+	return w.suspicion.claimed() && reached(w.suspicion.probeAt, now) && !w.probing && !w.checking && !w.waiting
 }
 
 // sendProbe has the next request go to a suspect, if it is time for that.
 func (m *Monitor) sendProbe(w *watch, now time.Time) {
-	if s := &w.suspicion; s.claim != "" || !reached(s.probeAt, now) {
+	if s := &w.suspicion; s.claimed() || !reached(s.probeAt, now) {
 		return
 	}
 	if w.target.Probe != nil {
@@ -72,7 +75,7 @@ func (m *Monitor) probed(w *watch, err error, began, now time.Time) {
 	} else if w.suspicion.raised() {
 		w.suspicion.confirmed = true
 	}
-	if s := &w.suspicion; s.raised() && s.claim != "" { // the wait doubles, since the user may have asked for rare checks
+	if s := &w.suspicion; s.raised() && s.claimed() { // the wait doubles, since the user may have asked for rare checks
 		s.probeAt = m.turnToCheck(w, 2*probeStep, now.Add(now.Sub(s.since)))
 	}
 }

@@ -71,25 +71,29 @@ func (m *Monitor) isolated() bool {
 	return m.membership != nil && muteReasonFor(m.membership(), 0, 0, false) != ""
 }
 
-// applySharing brings the next check forward if the interval has become shorter, or to the plain interval if
-// peers accuse the target. That check is dropped only if their claims are withdrawn: our path may be broken
-// too, even if a third sidecar has refuted them.
+// applySharing brings the next check forward if the interval has become shorter.
 func (m *Monitor) applySharing(w *watch, now time.Time) {
 	c := &w.cadence
 	c.sharers = 1
 	if w.target.Fingerprint != 0 {
 		c.sharers += m.sharing[w.target.Fingerprint]
 	}
-	switch {
+	m.checkAccused(w, now)
+	if interval := w.interval(); w.isStretched() && interval < c.interval && !w.due.IsZero() && c.early.IsZero() {
+		c.interval, w.due = interval, earlier(w.due, later(w.started.Add(interval), now.Add(m.random(interval))))
+	}
+}
+
+// checkAccused brings the next check forward to the plain interval if peers accuse the target. That check is
+// dropped only if their claims are withdrawn: our path may be broken too, even if a third sidecar has refuted them.
+func (m *Monitor) checkAccused(w *watch, now time.Time) {
+	switch c := &w.cadence; {
 	case w.target.Checker == nil, !w.streak.Down && !w.isAccused() && !m.received.down(w.target.Subject):
 		c.early = time.Time{}
 	case w.isAccused() && w.isStretched() && c.early.IsZero() && !w.checking:
 		// The claim's observer goes first. In a large fleet, the checks after each flaky one would cause more claims.
 		wait := min(recheck+w.took, w.target.Interval/2)
 		c.early = later(w.started.Add(w.target.Interval), now.Add(wait+m.random(w.target.Interval-wait)))
-	}
-	if interval := w.interval(); w.isStretched() && interval < c.interval && !w.due.IsZero() && c.early.IsZero() {
-		c.interval, w.due = interval, earlier(w.due, later(w.started.Add(interval), now.Add(m.random(interval))))
 	}
 }
 

@@ -32,6 +32,9 @@ type grounds struct {
 	report string // requests fail
 }
 
+// claimed reports whether a check could refute a part of the evidence. Probes are then checks, and else requests.
+func (g grounds) claimed() bool { return g.claim != "" }
+
 func (s *suspicion) raised() bool { return !s.since.IsZero() }
 
 // isAccused reports whether there are grounds for a suspicion, also during a hold-down.
@@ -57,14 +60,14 @@ func (m *Monitor) applySuspicion(w *watch, now time.Time) {
 	}
 	was := s.grounds
 	s.grounds = grounds{m.claimAgainst(w), m.reportAgainst(w, now)}
-	if s.claim != "" && w.streak.Bad > 0 {
+	if s.claimed() && w.streak.Bad > 0 {
 		s.confirmed, s.holdUntil = true, time.Time{}
 	}
 	switch {
 	case !w.isAccused() && s.raised():
 		s.end(m.refutation(w, was, now), now)
 	case !w.isAccused() || now.Before(s.holdUntil):
-	case !s.raised() || (s.claim == "") != (was.claim == ""): // the latter needs another kind of probe
+	case !s.raised() || s.claimed() != was.claimed(): // the latter needs another kind of probe
 		s.since = cmp.Or(s.since, now)
 		s.first = s.first || w.counts(w.traffic.reported, now)
 		m.planProbe(w, now)
@@ -90,7 +93,7 @@ func (m *Monitor) claimAgainst(w *watch) string {
 
 // refutation returns why the grounds of a suspicion no longer hold.
 func (m *Monitor) refutation(w *watch, was grounds, now time.Time) string {
-	if was.claim == "" {
+	if !was.claimed() {
 		return w.endOfReports(now)
 	}
 	switch {

@@ -142,7 +142,7 @@ func (w *watch) nextEvent(now time.Time) time.Time {
 		add(w.due)
 		add(w.cadence.early)
 	}
-	if s := &w.suspicion; s.claim == "" || !w.checking && !w.waiting && !w.probing {
+	if s := &w.suspicion; !s.claimed() || !w.checking && !w.waiting && !w.probing {
 		add(s.probeAt)
 	}
 	if w.isAccused() && !w.suspicion.raised() {

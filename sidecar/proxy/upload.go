@@ -307,7 +307,10 @@ func (u *upload) complete() error {
 		if writing := u.writing.Load(); silent >= lingerTime || silent >= lingerSilent && writing {
 			u.stop()
 			<-ended // the next upload reuses u.task
-			return notTakenUnless(!writing)
+			if writing {
+				return errNotTaken
+			}
+			return nil
 		}
 	}
 }

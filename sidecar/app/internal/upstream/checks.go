@@ -42,10 +42,11 @@ func (r *Registry) targetsOf(u *Cluster) []health.Target {
 		return nil // its end says nothing about its health
 	}
 	for _, b := range u.Backends() {
+		checker := u.checker(b)
 		t := health.Target{
 			Key:      keyOf(b),
 			Name:     b.String(),
-			Checker:  u.checker(b),
+			Checker:  checker,
 			Interval: u.Config.Check.Interval,
 			Timeout:  u.Config.Check.Timeout,
 			Jitter:   u.Config.Check.Jitter,
@@ -55,7 +56,7 @@ func (r *Registry) targetsOf(u *Cluster) []health.Target {
 			Pending:  b.State() == cluster.Pending,
 			Untried:  u.Total() > 1 || u.Config.Name == AppCluster && r.options.Identity != nil, // a replica is not ready before its app has passed a check
 			Passive:  passive(u.Config.Passive),
-			Subject:  r.subjectOf(u, b),
+			Subject:  r.subjectOf(u, b, checker),
 
 			Stretch: !u.Config.Check.Fixed,
 

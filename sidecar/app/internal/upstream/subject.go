@@ -12,14 +12,14 @@ import (
 )
 
 // subjectOf returns what claims about a backend and its check are called; zero if it is not shared.
-func (r *Registry) subjectOf(u *Cluster, b *cluster.Backend) health.Subject {
+func (r *Registry) subjectOf(u *Cluster, b *cluster.Backend, checker health.Checker) health.Subject {
 	s := health.Subject{Endpoint: r.options.Endpoint(u.Config, b.Addr().AddrPort())}
 	switch {
 	case s.Endpoint == health.Endpoint{}:
 	case u.Config.Discovered:
 		s.Kind, s.Path = health.ByHTTP, uint32(cluster.KeyOf("service"))
 	default:
-		s.Kind, s.Path = identify(u.checker(b), b.Address())
+		s.Kind, s.Path = identify(checker, b.Address())
 	}
 	return s
 }
@@ -31,9 +31,7 @@ func identify(checker health.Checker, address string) (health.ClaimKind, uint32)
 	var text string
 	switch c := checker.(type) {
 	case health.HTTP:
-		text = c.Path + " " + unless(c.Host == address, c.Host)
-		text += unless(c.BodyMatch == "" && slices.Equal(c.StatusRanges, []health.StatusRange{{From: 200, To: 399}}), fmt.Sprintln(c.StatusRanges, c.BodyMatch))
-		text += unless(len(c.Header) == 0, fmt.Sprintf("%q", c.Header)) + unless(!c.HTTP2, " h2") + c.Preface
+		text = describeHTTP(c, address)
 	case health.GRPC:
 		text = c.Host + "grpc " + c.Service
 	case health.TLS:
@@ -42,19 +40,32 @@ func identify(checker health.Checker, address string) (health.ClaimKind, uint32)
 		}
 		text = "tls " + c.Preface
 	case health.TCP:
-		text = unless(c.Send+c.Expect+c.Preface == "", "tcp "+c.Send+" "+c.Expect+c.Preface)
-	}
-	if text == "" {
+		if c.Send+c.Expect+c.Preface == "" {
+			return health.ByTCP, 0
+		}
+		text = "tcp " + c.Send + " " + c.Expect + c.Preface
+	default: // checks are off
 		return health.ByTCP, 0
 	}
 	return health.ByHTTP, uint32(cluster.KeyOf(text))
 }
 
-func unless(isDefault bool, text string) string {
-	if isDefault {
-		return ""
+// describeHTTP returns the path of a check, and whatever else differs from the defaults.
+func describeHTTP(c health.HTTP, address string) string {
+	text := c.Path + " "
+	if c.Host != address {
+		text += c.Host
 	}
-	return text
+	if c.BodyMatch != "" || !slices.Equal(c.StatusRanges, []health.StatusRange{{From: 200, To: 399}}) {
+		text += fmt.Sprintln(c.StatusRanges, c.BodyMatch)
+	}
+	if len(c.Header) > 0 {
+		text += fmt.Sprintf("%q", c.Header)
+	}
+	if c.HTTP2 {
+		text += " h2"
+	}
+	return text + c.Preface
 }
 
 // fingerprint returns a hash that is equal for sidecars that make the same checks of a cluster; 0 if it
