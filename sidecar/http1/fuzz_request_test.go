@@ -1,7 +1,6 @@
 package http1_test
 
 import (
-	"bytes"
 	"net/http"
 	"regexp"
 	"testing"
@@ -135,8 +134,8 @@ func sameRequest(t rapid.TB, ours *http1.Request, raw []byte, theirs *http.Reque
 func requestExcuses(r *http1.Request) []excuse {
 	badEscape := regexp.MustCompile("%([^0-9A-Fa-f]|.[^0-9A-Fa-f]|.?$)")
 	return append(headExcuses(),
-		excuse{"one empty line before a request line is to be ignored (RFC 9112, 2.2)", func(raw []byte, _ *http1.Head) bool {
-			return bytes.HasPrefix(raw, []byte("\r\n"))
+		excuse{"empty lines before a request line are to be ignored (RFC 9112, 2.2)", func(raw []byte, _ *http1.Head) bool {
+			return raw[0] == '\r' || raw[0] == '\n'
 		}},
 		excuse{"a percent sign that encodes nothing: the path is sent on as received, and never decoded here", func(raw []byte, _ *http1.Head) bool {
 			return badEscape.Match(r.Path.Of(raw))

@@ -89,7 +89,7 @@ func (h *Head) stop(buf []byte, lim Limits, fault error) error {
 	return h.lines.stop(buf, lim.Head, fault, ErrHeadTooLarge)
 }
 
-// parseStartLine reads the start line, or the one empty line that is accepted before it
+// parseStartLine reads the start line, or an empty line before it, which is ignored
 // (RFC 9112, 2.2). It reports whether it needs more bytes.
 func (h *Head) parseStartLine(buf []byte, m message) (more bool, err error) {
 	start := h.lines.at
@@ -98,11 +98,11 @@ func (h *Head) parseStartLine(buf []byte, m message) (more bool, err error) {
 		return true, nil
 	}
 	end := start + lf - 1
-	if end < start || buf[end] != '\r' {
+	if lf > 0 && buf[end] != '\r' {
 		return false, ErrBareLF
 	}
-	if end == 0 {
-		h.lines.at = 2
+	if end <= start {
+		h.lines.at = end + 2
 		return false, nil
 	}
 	if err := m.startLine(buf, start, end); err != nil {

@@ -84,11 +84,8 @@ func (r *Request) identifyRequest(buf []byte, err error) error {
 // looksLikeRequest checks the first byte before the line is complete, so that a client of
 // another protocol gets its error at once.
 func looksLikeRequest(c byte) error {
-	switch {
-	case c == '\r', classes[c]&isTchar != 0:
+	if c == '\r' || c == '\n' || classes[c]&isTchar != 0 {
 		return nil
-	case c == '\n':
-		return ErrBareLF
 	}
 	return ErrNotHTTP
 }

@@ -54,6 +54,8 @@ func TestValidRequestHeadsAreParsed(t *testing.T) {
 	}{
 		{"plain", "GET / HTTP/1.1\r\nHost: a\r\n\r\n", get(nil)},
 		{"one empty line before it", "\r\nGET / HTTP/1.1\r\nHost: a\r\n\r\n", get(nil)},
+		{"a bare LF before it", "\nGET / HTTP/1.1\r\nHost: a\r\n\r\n", get(nil)},
+		{"several empty lines before it", "\r\n\n\r\nGET / HTTP/1.1\r\nHost: a\r\n\r\n", get(nil)},
 		{"no blank behind the colon", "GET / HTTP/1.1\r\nHost:a\r\n\r\n", get(nil)},
 		{"blanks and tabs around a value", "GET / HTTP/1.1\r\nHost: \t a \t \r\n\r\n", get(nil)},
 		{"a field without a value", "GET / HTTP/1.1\r\nHost: a\r\nX:\r\nY: \t\r\n\r\n", get(nil)},
@@ -156,8 +158,6 @@ func TestRequestLinesThatBreakTheGrammarAreRefused(t *testing.T) {
 		want       error
 	}{
 		{"TLS", "\x16\x03\x01\x02", http1.ErrTLS},
-		{"a bare LF before it", "\nGET / HTTP/1.1", http1.ErrBareLF},
-		{"two empty lines before it", "\r\n\r\nGET / HTTP/1.1", http1.ErrRequestLine},
 		{"a bare CR before it", "\rGET / HTTP/1.1", http1.ErrRequestLine},
 		{"a blank before it", " GET / HTTP/1.1", http1.ErrNotHTTP},
 		{"a blank behind an empty line", "\r\n GET / HTTP/1.1", http1.ErrRequestLine},

@@ -121,7 +121,7 @@ func (c *client) noteAppRequest() {
 
 // noteWaiting records that the connection begins to wait for input.
 func (c *client) noteWaiting() {
-	hasPart := c.headDue != 0 && string(c.conn.Bytes()) != "\r\n" // some clients send an empty line after a body
+	hasPart := c.headDue != 0 && !onlyEmptyLines(c.conn.Bytes())
 	if stays := c.session != nil || hasPart; stays != c.drain.staysOpen.Load() {
 		c.drain.staysOpen.Store(stays)
 	}

@@ -1,11 +1,11 @@
 package proxy
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"net/http"
 	"strconv"
-	"strings"
 	"time"
 
 	"outrider/sidecar/http1"
@@ -79,10 +79,9 @@ func (r *Request) parseAgain(head []byte) error {
 	return err
 }
 
-// endIncompleteHead returns the error for a head whose rest did not arrive. An empty
-// line alone is not a request: some clients send one after a body (RFC 9112, 2.2).
+// endIncompleteHead returns the error for a head whose rest did not arrive.
 func (r *Request) endIncompleteHead(err error) error {
-	none := strings.HasPrefix("\r\n", string(r.conn.Bytes()))
+	none := onlyEmptyLines(r.conn.Bytes())
 	late := err == stream.ErrTimeout //nolint:errorlint // never wrapped
 	switch {
 	case late && r.server.loop.Now() < r.client.headDue:
@@ -96,6 +95,10 @@ func (r *Request) endIncompleteHead(err error) error {
 	}
 	return clientGone(err)
 }
+
+// onlyEmptyLines reports whether no request has begun in the input. Some clients send empty lines after
+// a request (RFC 9112, 2.2).
+func onlyEmptyLines(input []byte) bool { return len(bytes.TrimLeft(input, "\r\n")) == 0 }
 
 // forgetHead discards a head that is incomplete or invalid. Only whether the method is
 // HEAD still matters, since its response has no body.

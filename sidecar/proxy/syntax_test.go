@@ -70,7 +70,6 @@ func TestBadSyntaxIsRefused(t *testing.T) {
 		{"an absolute target and a bad Host", "GET http://a/ HTTP/1.1\r\nHost: u@b\r\n\r\n", 400},
 		{"an absolute target and two Hosts", "GET http://a/ HTTP/1.1\r\nHost: a\r\nHost: a\r\n\r\n", 400},
 
-		{"two empty lines in front", "\r\n\r\n" + with(""), 400},
 		{"HTTP/0.9", "GET /\r\n", 400},
 		{"HTTP/0.9 with fields", line("GET /"), 400},
 		{"a blank instead of a version", line("GET / "), 400},
@@ -311,6 +310,19 @@ func TestAnEmptyLineIsNotARequest(t *testing.T) {
 			t.Errorf("got %s", got.Status)
 		}
 		c.expectEnd()
+	})
+}
+
+func TestEmptyLinesBetweenRequestsGetNoResponse(t *testing.T) {
+	scenario(t, func(t *testing.T) {
+		s := newSidecar(t, to(newUpstream(t, answers(ok))))
+		for _, lines := range []string{"\n", "\r\n\n", "\r\n\r\n"} {
+			c := dialRaw(t, s.addr)
+			expectOK(t, c.send(postHello+lines).response())
+			expectOK(t, c.send(getRoot+lines).response())
+			c.fin()
+			c.expectEnd()
+		}
 	})
 }
 
