@@ -59,6 +59,9 @@ type Options struct {
 	// Memory is the available memory in bytes; 0 if unknown. Unless limits.buffers is set, it
 	// bounds the memory for requests.
 	Memory int64
+	// TotalMemory is the memory of the container or machine in bytes, including the app's share; 0 if
+	// unknown. It bounds the data that the kernel holds for clients that have left.
+	TotalMemory int64
 	// Processors adapts the number of processors to the work; the caller runs it. Optional.
 	Processors *procs.Governor
 	// Environment is that of the process. The app gets it, without the sidecar's own variables.

@@ -17,7 +17,7 @@ func (a *App) proxySettings(c *config.Config, to *observers) *proxy.Settings {
 		Name:                 processName(c.Name, a.process),
 		PublicName:           publicName(a.process),
 		Via:                  c.Via,
-		Limits:               proxyLimits(c, a.options.Memory),
+		Limits:               proxyLimits(c, a.options.Memory, a.options.TotalMemory),
 		Trusted:              c.TrustedProxies,
 		AlsoTrusts:           a.peers.Trust(c),
 		RemovePeer:           c.Service != nil,
@@ -80,7 +80,7 @@ const halfClosePause = 15 * time.Second
 
 // proxyLimits converts the limits. Unless configured, request buffers may use a quarter of the
 // available memory.
-func proxyLimits(c *config.Config, memory int64) proxy.Limits {
+func proxyLimits(c *config.Config, memory, total int64) proxy.Limits {
 	l := c.Limits
 	buffers := l.Buffers
 	if buffers == 0 {
@@ -90,7 +90,7 @@ func proxyLimits(c *config.Config, memory int64) proxy.Limits {
 		l.Connections = int(min(int64(l.Connections), memory/each))
 	}
 	return proxy.Limits{
-		Memory:      buffers,
+		Memory: buffers, Unsent: total / 4,
 		Connections: l.Connections, Head: int(l.Head), Fields: l.Fields,
 		ResponseHead: int(l.ResponseHead), ResponseFields: l.ResponseFields, Streams: l.Streams,
 		HeadTimeout: l.HeadTimeout, ClientIdle: l.ClientIdle, HalfClose: l.HalfClose, HalfClosePause: halfClosePause, Body: c.Script.Body,

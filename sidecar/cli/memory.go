@@ -16,8 +16,8 @@ const heapShare = 85 // percent
 // setMemoryLimit tells the garbage collector about the container's memory limit, which the
 // runtime does not read itself. GOMEMLIMIT in the environment takes precedence. It returns
 // the available memory in bytes: the limit or the sidecar's share of it, else the machine's
-// memory, or 0 if neither is known.
-func setMemoryLimit(log logrus.FieldLogger, withApp bool) int64 {
+// memory, or 0 if neither is known. total includes the share of the app.
+func setMemoryLimit(log logrus.FieldLogger, withApp bool) (own, total int64) {
 	container, _ := memlimit.FromCgroup() // 0 if there is no limit
 	machine, _ := memlimit.FromSystem()
 	limit, available := int64(container), int64(container)
@@ -31,7 +31,7 @@ func setMemoryLimit(log logrus.FieldLogger, withApp bool) int64 {
 		debug.SetMemoryLimit(available / 100 * heapShare)
 		log.WithFields(logrus.Fields{"limit": limit, "goal": available / 100 * heapShare}).Info("memory is kept below the container's limit")
 	}
-	return cmp.Or(available, int64(machine))
+	return cmp.Or(available, int64(machine)), cmp.Or(limit, int64(machine))
 }
 
 // shareBesideApp returns the part of a memory limit for a sidecar that shares it with the app.

@@ -77,7 +77,7 @@ func run(ctx context.Context, from *source, strict bool) (err error) {
 	}
 	tracer := openTracer(ctx, c.Name, log)
 	defer tracer.Close()
-	memory := setMemoryLimit(log, c.Process != nil)
+	memory, total := setMemoryLimit(log, c.Process != nil)
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
 	ctx, stop := context.WithCancel(ctx)
@@ -89,7 +89,7 @@ func run(ctx context.Context, from *source, strict bool) (err error) {
 	a, err = app.New(c, app.Options{
 		OnDone: followRequests(ctx, c, &tasks), Terminal: signals.terminal, Ports: ports, Processors: processors, Strict: strict,
 		Log: log, SetLog: func(c config.Log) { setLog(log.Logger, c) }, Requests: log.Logger, LogCounts: log.lines.Counts(), Version: version(), Load: from.load, Read: from.lastRead, Token: new(adminToken).load,
-		Tracer: tracer, Sockets: sockets, OnStage: func(s app.Stage) { notifySystemd(s, log) }, Memory: memory, Environment: os.Environ(), Stdout: stdout, StdoutIsTerminal: terminal.Is(os.Stdout),
+		Tracer: tracer, Sockets: sockets, OnStage: func(s app.Stage) { notifySystemd(s, log) }, Memory: memory, TotalMemory: total, Environment: os.Environ(), Stdout: stdout, StdoutIsTerminal: terminal.Is(os.Stdout),
 		OnOpen: func() error {
 			showDashboard(a)
 			tasks.Go(func() { feedWatchdog(alive, a, log) })

@@ -161,6 +161,16 @@ func (st *Stream) Received() bool {
 	return st.received
 }
 
+// Buffered returns the size of the buffers that hold unread input.
+func (st *Stream) Buffered() (size int) {
+	st.session.mu.Lock()
+	defer st.session.mu.Unlock()
+	for _, f := range st.in.filled {
+		size += len(f.buffer.B)
+	}
+	return size
+}
+
 // resetByPeer ends the stream. A backend may stop an upload after a complete response. The caller
 // holds the session's mu.
 func (st *Stream) resetByPeer(code code) {

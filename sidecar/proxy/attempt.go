@@ -10,6 +10,7 @@ import (
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
 	"outrider/sidecar/http2"
+	"outrider/sidecar/proxy/internal/backlog"
 	"outrider/sidecar/proxy/internal/dispatch"
 	"outrider/sidecar/proxy/internal/replay"
 	"outrider/sidecar/stream"
@@ -53,6 +54,7 @@ type forwarding struct {
 	failed      []*cluster.Backend  // those of them whose decision has ended in a failure
 	copyOf      []*cluster.Backend  // that have got the request of which this is a copy
 	dispatched  bool                // an attempt, for any decision, has begun to send the request
+	backlogged  *backlog.Delivery   // nil unless the request waits for the backend without its client
 	waiting     waiting
 	up          upstream
 	replay      replay.Buffer // the request as the backend gets it; owned by the upload while that runs

@@ -15,6 +15,7 @@ import (
 // The reasons for a loss.
 var (
 	errNotTaken  = errors.New("the backend has not taken the data in time")
+	errNoRoom    = errors.New("the backend has not taken the data, and other requests need the memory (limits.buffers, or the container's limit)")
 	errNotSent   = errors.New("there was no connection to a backend in time")
 	errPipelined = errors.New("a pipelined request was not sent")
 	errBrokenOff = errors.New("the upload broke off after an early response")

@@ -14,6 +14,7 @@ import (
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/internal/alarm"
 	"outrider/sidecar/internal/procs"
+	"outrider/sidecar/proxy/internal/backlog"
 	"outrider/sidecar/proxy/internal/replay"
 	"outrider/sidecar/stream"
 	"outrider/sidecar/warning"
@@ -95,6 +96,7 @@ type Server struct {
 	copyBytes    atomic.Int64             // that these take of the memory limit
 	asking       atomic.Int64             // the same for questions of routers, see Request.Ask
 	bodies       replay.Store
+	backlog      backlog.Backlog
 	parsed       parsedMemory
 	panics       atomic.Uint64
 	counts       counts
@@ -125,6 +127,9 @@ func (s *Server) Run(ctx context.Context) {
 	alarm.Every(ctx, time.Second, func() {
 		s.refreshDate()
 		s.pools.expire(s.loop.Now())
+		if s.streams.Load() > 0 {
+			s.loop.ExpireBlockedRelays()
+		}
 	})
 	tasks.Wait()
 }

@@ -80,6 +80,7 @@ type Limits struct {
 	HalfClosePause time.Duration // of a response that has begun, after the client's FIN
 	Streams        int           // at a time on a new HTTP/2 connection of a client; 0: 100
 	Body           int64         // bytes of a request body that are kept for another decision, see Decision.React
+	Unsent         int64         // bytes that the kernel may hold for clients that have left; 0: unlimited
 }
 
 func (l Limits) head() http1.Limits { return http1.Limits{Head: l.Head, Fields: l.Fields} }

@@ -29,10 +29,11 @@ type tunnel struct {
 	halfOpen         atomic.Bool  // a direction has ended
 	broken           atomic.Bool  // a direction has ended with an error
 	sawFIN           atomic.Bool  // a side has closed its connection
-	stalled          atomic.Bool  // the backend has not taken the client's bytes in time
 	delivering       atomic.Bool  // the client has sent its FIN, and the backend's host lacks bytes before it
 	// failed is the connection that broke first; nil if the proxy has ended the tunnel.
 	failed atomic.Pointer[stream.Conn]
+	// undelivered is why the client's last bytes were given up; nil if they were not.
+	undelivered atomic.Pointer[error]
 }
 
 // direction is the handler of one connection of a tunnel, whose input it writes to the other one.
@@ -150,8 +151,11 @@ func (d *direction) Interrupted(err error) stream.Next {
 	case !errors.Is(err, stream.ErrTimeout) || d.left() <= 0:
 		return d.next(d.readFailed(err))
 	case d.delivering.Load() && d.hasDeadPath():
-		d.stalled.Store(true)
+		d.giveUp(errNotTaken)
 		return d.next(d.abort(d.from, errUndeliverable))
+	case d.targetIsReset():
+		d.noteFailed(d.to, stream.ErrLost)
+		return d.next(stream.ErrLost)
 	case d.halfOpen.Load() && d.limit-d.left() >= halfOpenCheck && d.to.Lost():
 		return d.next(io.EOF) // the peer had closed both directions
 	}
@@ -213,7 +217,7 @@ func (d *direction) wrote(n int, err error) error {
 		}
 	case !d.noteFailed(d.to, err):
 		if d == &d.upward {
-			d.stalled.Store(true)
+			d.giveUp(errNotTaken)
 		}
 		d.stop()
 	}
@@ -264,7 +268,7 @@ func (d *direction) readFailed(err error) error {
 	case !errors.Is(err, io.EOF):
 		return d.abort(d.from, err)
 	case d.failed.Load() == d.from:
-		return io.ErrUnexpectedEOF // the failed write has consumed the reset
+		return d.abort(d.from, io.ErrUnexpectedEOF) // the failed write has consumed the reset
 	}
 	d.sawFIN.Store(true)
 	if d == &d.upward { // before the FIN, which does no harm if it arrives late
@@ -295,7 +299,9 @@ func (t *tunnel) noteFailed(c *stream.Conn, err error) bool {
 	if errors.Is(err, stream.ErrTimeout) || errors.Is(err, stream.ErrStopped) {
 		return false
 	}
-	t.failed.CompareAndSwap(nil, c)
+	if t.failed.CompareAndSwap(nil, c) {
+		t.touch() // the survivor's time begins
+	}
 	return true
 }
 
@@ -309,6 +315,9 @@ func (d *direction) next(err error) stream.Next {
 	}
 	if _, panicked := errors.AsType[*Fault](err); panicked {
 		d.stop()
+	}
+	if d.failed.Load() == d.to {
+		d.drainSurvivor()
 	}
 	d.from.Advance(len(d.from.Bytes()))
 	d.from.ReleaseBuffer()
@@ -342,51 +351,4 @@ func (t *tunnel) finish(x *exchange) bool {
 	x.dropUpstream()
 	x.report()
 	return true
-}
-
-// deliverRest lets the side that has not broken receive what the other one had sent, since the reset
-// that follows discards whatever the kernel still holds.
-func (t *tunnel) deliverRest() {
-	x, failed := t.x, t.failed.Load()
-	if failed == x.up.conn {
-		awaitDelivery(x.conn)
-	}
-	if failed != x.conn && !x.conn.HungUp() {
-		return
-	}
-	x.up.conn.Continue()
-	err := errNotTaken
-	if !t.stalled.Load() {
-		err = x.up.awaitArrival(x.policy.StreamIdle)
-	}
-	if err != nil {
-		x.warnOfLoss(err)
-	}
-}
-
-// awaitDelivery gives a slow client lingerSilent to receive what the backend sent before it broke.
-func awaitDelivery(client *stream.Conn) {
-	client.Continue()
-	for end := time.Now().Add(lingerSilent); time.Now().Before(end); time.Sleep(stream.Tick) { // no event announces it
-		if client.Delivery() == stream.Delivered || client.Lost() || client.Halted() {
-			return
-		}
-	}
-}
-
-// failedParty returns the side that broke the tunnel. Except after an upgrade or an injection, a reset
-// by the client or after a FIN is an ordinary end: programs close their sockets without reading the last
-// records of TLS.
-func (t *tunnel) failedParty() summary.Party {
-	s := &t.x.summary
-	lenient := s.Status != http.StatusSwitchingProtocols && s.Effects&summary.Injected == 0
-	switch failed := t.failed.Load(); {
-	case failed == nil:
-		return summary.ByProxy
-	case lenient && (failed == t.upward.from || t.sawFIN.Load()):
-		return summary.Completed
-	case failed == t.upward.from:
-		return summary.ByClient
-	}
-	return summary.ByBackend
 }

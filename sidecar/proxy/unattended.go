@@ -28,7 +28,8 @@ func (x *forwarding) finishDelivery(why error) {
 		return
 	}
 	if err == nil {
-		err = x.up.awaitArrival(x.capTimeout(x.responseLimit()))
+		x.releaseBody()
+		err = x.awaitArrival(x.capTimeout(x.responseLimit()))
 	}
 	if err != nil {
 		x.warnOfLoss(err)
@@ -73,7 +74,7 @@ func (x *forwarding) finishUnattendedUpload() (complete bool, err error) {
 		if x.timedOut() {
 			return true, errNotTaken
 		}
-		if err := discardInput(x.up.conn, maxArrivalCheck); err != nil {
+		if err := x.pauseDelivery(maxArrivalCheck, u.held()); err != nil {
 			return true, err
 		}
 	}
@@ -99,13 +100,22 @@ func (x *forwarding) awaitLastRead() {
 	_ = x.up.conn.Fill(stream.BodyBuffer, nil)
 }
 
+// releaseBody gives back the memory of a body that was written, and that no retry will need.
+func (x *forwarding) releaseBody() {
+	x.conn.ReleaseBuffer()
+	if x.decision.Mirror == nil {
+		x.replay.Release()
+	}
+}
+
 // maxArrivalCheck is the longest interval at which the kernel is asked about a delivery. No event announces its end.
 const maxArrivalCheck = 250 * time.Millisecond
 
 // awaitArrival waits until the backend's host has acknowledged everything that was written, for as long as it
 // acknowledges anything, and at most for limit.
-func (u *upstream) awaitArrival(limit time.Duration) error {
-	loop := u.conn.Loop()
+func (x *forwarding) awaitArrival(limit time.Duration) (err error) {
+	defer func() { x.leaveBacklog(err == nil) }()
+	u, loop := &x.up, x.server.loop
 	for end, pause := loop.Now()+limit, stream.Tick; !u.hasArrived(); pause = min(2*pause, maxArrivalCheck) {
 		switch {
 		case u.conn.Halted():
@@ -115,7 +125,7 @@ func (u *upstream) awaitArrival(limit time.Duration) error {
 		case loop.Now() >= end:
 			return errNotTaken
 		}
-		if err := discardInput(u.conn, pause); err != nil {
+		if err := x.pauseDelivery(pause, int64(x.replay.Len())); err != nil {
 			return err
 		}
 	}
@@ -129,16 +139,24 @@ func (u *upstream) hasArrived() bool {
 	return u.conn.Delivery() == stream.Delivered
 }
 
-// discardInput drops what a backend sends within a pause, since it may not read on before that is taken. It
-// fails if the path to the backend is dead.
-func discardInput(up *stream.Conn, pause time.Duration) error {
-	if up.Unreachable() {
+// pauseDelivery gives the backend a moment to read. It fails if the path to the backend is dead, or if other
+// requests need the delivery's memory; see stayInBacklog for held.
+func (x *forwarding) pauseDelivery(pause time.Duration, held int64) error {
+	if x.up.conn.Unreachable() {
 		return errUndeliverable
 	}
-	up.Advance(len(up.Bytes()))
-	up.SetReadLimit(pause)
-	if err := up.Fill(stream.BodyBuffer, nil); err != nil && !errors.Is(err, stream.ErrTimeout) && !errors.Is(err, stream.ErrStopped) {
+	if err := x.stayInBacklog(held); err != nil {
+		return err
+	}
+	discardInput(x.up.conn, pause)
+	return nil
+}
+
+// discardInput drops what a peer sends within a pause, since it may not read on before that is taken.
+func discardInput(c *stream.Conn, pause time.Duration) {
+	c.Advance(len(c.Bytes()))
+	c.SetReadLimit(pause)
+	if err := c.Fill(stream.BodyBuffer, nil); err != nil && !errors.Is(err, stream.ErrTimeout) && !errors.Is(err, stream.ErrStopped) {
 		time.Sleep(pause) // it sends no more, but may still read
 	}
-	return nil
 }

@@ -98,3 +98,20 @@ func TestPipelinedRequestInTheKernelIsServedAfterAFIN(t *testing.T) {
 	expectOK(t, c.response())
 	expectOK(t, c.response())
 }
+
+func TestDeliveryWhoseUnsentBytesExceedTheLimitIsDroppedAndLogged(t *testing.T) {
+	t.Parallel()
+	for name, tunnel := range map[string]bool{"request": false, "tunnel": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			log, logs := logged()
+			up := newUpstream(t, func(c *far) { c.await(nil) })
+			sc := newSidecar(t, to(up), logs, halfClose(time.Millisecond), streamIdle(never), func(s *setup) {
+				s.tcp, s.policy.Response, s.settings.Limits.Unsent = tunnel, never, 100_000
+			})
+			leaveAfter(t, sc, framings["length"](beyondSocket), (*client).reset)
+			until(t, "the loss is logged", func() bool { return losses(log) == 1 })
+			sc.rest(t)
+		})
+	}
+}

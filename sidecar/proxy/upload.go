@@ -28,6 +28,7 @@ type upload struct {
 	writing   atomic.Bool  // it waits for the backend
 	idle      idleTimer    // of both directions
 	missing   atomic.Int64 // bytes of a body with a length that were not read when the write began
+	keptSize  atomic.Int64 // bytes in x.replay when the write began
 	fault     error        // set if the client caused the end; valid after task.Wait
 }
 
@@ -189,6 +190,7 @@ func (u *upload) write(p []byte) bool {
 
 func (u *upload) beginWrite() {
 	u.missing.Store(u.x.body.Left() - int64(len(u.x.conn.Bytes())))
+	u.keptSize.Store(int64(u.x.replay.Len()))
 	u.writing.Store(true)
 }
 
@@ -264,7 +266,7 @@ func (u *upload) checkClient() error {
 	if !u.writing.Load() || !u.x.conn.HungUp() {
 		return nil
 	}
-	if u.x.beginHalfClose(); !u.isTruncated() && !u.x.up.conn.Unreachable() {
+	if u.x.beginHalfClose(); !u.isTruncated() && !u.x.up.conn.Unreachable() && u.x.stayInBacklog(u.held()) == nil {
 		u.x.up.release() // see finishDelivery
 		return nil
 	}
@@ -352,6 +354,7 @@ func (u *upload) stop() {
 		u.x.up.conn.Stop()
 	}
 	u.task.Wait()
+	u.x.leaveBacklog(u.x.requestSent)
 	u.x.conn.Continue()
 	if u.x.up.conn != nil {
 		u.x.up.conn.Continue()
@@ -363,6 +366,7 @@ func (u *upload) stop() {
 // The error is a fault of the client.
 func (u *upload) finished() error {
 	u.task.Wait()
+	u.x.leaveBacklog(u.x.requestSent)
 	u.running = false
 	if u.needless.Load() {
 		u.x.replay.Release()

@@ -57,6 +57,18 @@ func (l *Loop) LimitMemory(bytes int64, wait time.Duration) {
 // Waiting returns the number of connections that wait for memory to be served.
 func (l *Loop) Waiting() int { return int(l.admission.waiting.Load()) }
 
+// MemoryDemand returns the bytes that running and queued requests need together, and the time for which
+// the first one in the queue has waited.
+func (l *Loop) MemoryDemand() (bytes int64, waited time.Duration) {
+	a := &l.admission
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if len(a.queue) > 0 {
+		waited = time.Duration(l.alarm.Now()-a.queue[0].since) * time.Millisecond
+	}
+	return a.used() + int64(len(a.queue))*(requestCost+SmallBuffer+BodyBuffer), waited
+}
+
 // Reserve takes bytes from the memory limit for something that is neither a running
 // handler nor a lent buffer, until Release. It reports false if they do not fit.
 func (l *Loop) Reserve(bytes int64) bool {

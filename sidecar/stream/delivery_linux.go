@@ -58,18 +58,28 @@ func (t *polled) delivery() Delivery { return deliveryOf(t.fd) }
 // SinceAcknowledgment returns the time since the peer's kernel last acknowledged anything; 0 if that is
 // not known.
 func (c *Conn) SinceAcknowledgment() (since time.Duration) {
-	ask := func(fd int) {
+	c.askKernel(func(fd int) {
 		if info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO); err == nil {
 			since = time.Duration(info.Last_ack_recv) * time.Millisecond
 		}
-	}
+	})
+	return since
+}
+
+// Unacknowledged returns the number of written bytes that the kernel still holds; 0 if that is not known.
+func (c *Conn) Unacknowledged() (n int) {
+	c.askKernel(func(fd int) { n, _ = unix.IoctlGetInt(fd, unix.SIOCOUTQ) })
+	return n
+}
+
+// askKernel calls ask with the descriptor of the connection, if it has one of its own.
+func (c *Conn) askKernel(ask func(fd int)) {
 	switch t := c.transport.(type) {
 	case *polled:
 		ask(t.fd)
 	case *netConn:
 		withSocket(t.raw, ask)
 	}
-	return since
 }
 
 // acknowledge makes the kernel acknowledge what has arrived now, instead of after 40 ms.

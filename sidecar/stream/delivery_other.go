@@ -18,4 +18,7 @@ func socketDelivery(net.Conn) Delivery { return Delivered }
 // SinceAcknowledgment returns 0: only Linux knows more.
 func (*Conn) SinceAcknowledgment() time.Duration { return 0 }
 
+// Unacknowledged returns 0: only Linux knows more.
+func (*Conn) Unacknowledged() int { return 0 }
+
 func acknowledge(net.Conn) {}

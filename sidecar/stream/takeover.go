@@ -43,3 +43,18 @@ type Relay interface {
 	// Relayed reports a write to the target. Serve gets the bytes that were not written.
 	Relayed(n int, err error)
 }
+
+// ExpireBlockedRelays calls Expire for each connection of a Relay to which a write is waiting. The writer
+// does not read meanwhile, so only this Relay can notice that the writer's connection has broken.
+func (l *Loop) ExpireBlockedRelays() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, c := range l.conns {
+		if c.writeBy.Load() == 0 {
+			continue
+		}
+		if _, isRelay := c.handler.(Relay); isRelay {
+			c.Expire()
+		}
+	}
+}

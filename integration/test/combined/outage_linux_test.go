@@ -42,7 +42,7 @@ func TestBystandersOutlastAnOutageAmongClientsThatLeave(t *testing.T) {
 	defer scenarios.Wait()
 	for _, transport := range transports {
 		s := &scenario{setup: setup{versions: []version{{}}, bodyLimit: 1 << 20, cassetteMode: "auto"}}
-		s.set("limits.buffers: 1GiB", "log.access.mode: off")
+		s.set("limits.buffers: 16MiB", "log.access.mode: off")
 		if transport.apply != nil {
 			transport.apply(&s.setup)
 		}
