@@ -1,5 +1,5 @@
-// Outrider's built-in rule, which applies if no script is configured. The README in this
-// folder describes what a script can do.
+// The demo and docker-compose.yml run this script, and follow your edits. It starts out as
+// the built-in rule. The README in this folder describes what a script can do.
 function route(req) {
   return req.path.startsWith('/one/') ? 'one' : 'two';
 }

@@ -4,9 +4,9 @@ package scripts
 
 import "embed"
 
-// Default is the built-in rule, default.js.
+// Default is the built-in rule as a script. An edit of default.js does not change it.
 //
-//go:embed default.js
+//go:embed original/default.js
 var Default []byte
 
 // Types contains the type declarations of the script API, outrider.d.ts. They are in a

@@ -22,7 +22,7 @@ func clusters() []cases.Cluster {
 }
 
 func TestEveryExamplePassesItsTests(t *testing.T) {
-	scripts := []string{"default.js"}
+	var scripts []string
 	for _, pattern := range []string{"examples/*.js", "examples/*.ts"} {
 		found, err := filepath.Glob(pattern)
 		if err != nil {

@@ -103,7 +103,7 @@ func TestObserversAllocateNothingPerRequest(t *testing.T) {
 }
 
 func TestTheDefaultScriptAllocatesLittle(t *testing.T) {
-	script, err := filepath.Abs("../../scripts/default.js")
+	script, err := filepath.Abs("../../scripts/original/default.js")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -82,7 +82,7 @@ func outrider() contender {
 
 // scripted returns Outrider with the default script in a file.
 func scripted() contender {
-	return withScript(outrider(), "outrider+script", "Outrider, default script", "scripts/default.js")
+	return withScript(outrider(), "outrider+script", "Outrider, default script", "scripts/original/default.js")
 }
 
 func nginx() contender {
@@ -182,7 +182,7 @@ func variants() []contender {
 		with("no-log", "without the access log", variant{Log: "{ access: { mode: off } }"}),
 		with("log-1", "access log of 1 % to a file, and metrics", variant{Log: file("1%"), Status: true}),
 		with("log-all", "access log of all to a file, and metrics", variant{Log: file("100%"), Status: true}),
-		withScript(outrider(), "outrider+script", "with the default script", "scripts/default.js"),
+		withScript(outrider(), "outrider+script", "with the default script", "scripts/original/default.js"),
 	}
 }
 

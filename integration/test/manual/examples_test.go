@@ -1,6 +1,7 @@
 package manual_test
 
 import (
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -46,6 +47,28 @@ func TestTheExampleOfTheReadmeCausesNoWarning(t *testing.T) {
 	}
 	t.Chdir(folder)
 	runInProcess(t, "validate", "--strict")
+}
+
+func TestThePrintedCommandTestsEveryExampleScript(t *testing.T) {
+	command := regexp.MustCompile(`(?m)^go run \./sidecar (test .*) \S+$`).FindStringSubmatch(read(t, "scripts/examples/README.md"))
+	if command == nil {
+		t.Fatal("the index of the examples has no command that tests one")
+	}
+	scripts := exampleScripts(t)
+	t.Chdir(root)
+	for _, script := range scripts {
+		runInProcess(t, append(strings.Fields(command[1]), script)...)
+	}
+}
+
+// exampleScripts returns the paths of the example scripts, from the root.
+func exampleScripts(t *testing.T) []string {
+	t.Helper()
+	files, err := fs.Glob(os.DirFS(root), "scripts/examples/*.[jt]s")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("found %d scripts: %v", len(files), err)
+	}
+	return slices.DeleteFunc(files, func(file string) bool { return strings.Contains(file, ".test.") })
 }
 
 // writeExamples writes the files of a section, and reports whether Outrider reads one of them.

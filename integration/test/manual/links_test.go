@@ -1,7 +1,6 @@
 package manual_test
 
 import (
-	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -85,14 +84,10 @@ func TestTheIndexLinksToEveryPageOfTheManual(t *testing.T) {
 }
 
 func TestTheIndexOfExampleScriptsListsThemAll(t *testing.T) {
-	const folder, index = "scripts/examples/", "scripts/examples/README.md"
+	const index = "scripts/examples/README.md"
 	listed := page{index, parse(read(t, index))}.links()
-	scripts, err := fs.Glob(os.DirFS(root), folder+"*.[jt]s")
-	if err != nil || len(scripts) == 0 {
-		t.Fatalf("found %d scripts: %v", len(scripts), err)
-	}
-	for _, script := range scripts {
-		if !strings.Contains(script, ".test.") && !slices.Contains(listed, link{path: script}) {
+	for _, script := range exampleScripts(t) {
+		if !slices.Contains(listed, link{path: script}) {
 			t.Errorf("%s does not link to %s", index, script)
 		}
 	}

@@ -32,7 +32,7 @@ func check(t *testing.T, files ...string) string {
 }
 
 func TestTheTypesFitEveryScriptOfOurs(t *testing.T) {
-	plain := []string{"default.js"} // these share their globals: one by one
+	plain := []string{"original/default.js"} // these share their globals: one by one
 	modules := []string{"outrider.d.ts"}
 	for _, pattern := range []string{"examples/*.js", "examples/*.ts", "examples/*/*.ts"} {
 		found, err := fs.Glob(os.DirFS(folder), pattern)
