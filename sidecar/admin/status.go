@@ -93,6 +93,8 @@ type BackendStatus struct {
 	Unanswered   uint64        `json:"unanswered"`        // requests that the client or their own deadline ended before the response; likewise
 	Overdue      int           `json:"overdue,omitempty"` // requests that have been waiting for it far longer than usual
 	Recent       *RecentStatus `json:"recent,omitempty"`  // the last four minutes, if there were requests
+
+	FailedAttempts uint64 `json:"failed_attempts"` // attempts that failed in any way, whether or not they were retried
 }
 
 // ScriptStatus describes the active routing script.

@@ -17,7 +17,7 @@ func TestStatusIsTheJSONThatIsDocumented(t *testing.T) {
 		Listeners: []ListenerStatus{{Name: "main", Address: "127.0.0.1:6188"}, {Name: "in", Address: "127.0.0.1:8080", Cluster: "app"}},
 		Clusters: []ClusterStatus{{Name: "one", Usable: 1, Total: 2, Backends: []BackendStatus{
 			{Name: "app-a:8080", Address: "10.0.0.7:8080", State: "up", Requests: 12, InFlight: 1},
-			{Name: "app-b:8080", Address: "10.0.0.8:8080", State: "down", Since: since, Reason: "2x timeout after 1s", Requests: 5, Failures: 1, Retried: 3},
+			{Name: "app-b:8080", Address: "10.0.0.8:8080", State: "down", Since: since, Reason: "failed 2 times: timeout after 1s", Requests: 5, Failures: 1, Retried: 3},
 		}}, {Name: "two"}},
 		Script: &ScriptStatus{File: "route.js", Version: "1f3a", Decisions: map[string]uint64{"ok": 16, "default": 1},
 			Since: since, Previous: "0c7e", OnProbation: true},
@@ -57,20 +57,22 @@ func TestStatusIsTheJSONThatIsDocumented(t *testing.T) {
           "retried": 0,
           "in_flight": 1,
           "server_errors": 0,
-          "unanswered": 0
+          "unanswered": 0,
+          "failed_attempts": 0
         },
         {
           "name": "app-b:8080",
           "address": "10.0.0.8:8080",
           "state": "down",
           "since": "2026-01-02T03:04:05.6Z",
-          "reason": "2x timeout after 1s",
+          "reason": "failed 2 times: timeout after 1s",
           "requests": 5,
           "failures": 1,
           "retried": 3,
           "in_flight": 0,
           "server_errors": 0,
-          "unanswered": 0
+          "unanswered": 0,
+          "failed_attempts": 0
         }
       ]
     },

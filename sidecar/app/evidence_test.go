@@ -25,7 +25,7 @@ func TestFailedDialsTakeABackendOutBeforeItsNextCheck(t *testing.T) {
 		}
 		return s.state(one[0]) == "down"
 	})
-	out := s.log.await(t, one[0].addr+" out: 2x refused")
+	out := s.log.await(t, one[0].addr+" out: failed 2 times: refused")
 	if out.level != logrus.WarnLevel || out.fields["cluster"] != "one" || out.fields["usable"] != 1 || out.fields["total"] != 2 {
 		t.Errorf("the line is %+v", out)
 	}
@@ -49,7 +49,7 @@ func TestResponseTimeoutsCountAgainstTheBackend(t *testing.T) {
 			t.Errorf("got %+v", a)
 		}
 		s.awaitState(one[0], "down")
-		out := s.log.await(t, one[0].addr+" out: 2x timeout after 100ms")
+		out := s.log.await(t, one[0].addr+" out: failed 2 times: timeout after 100ms")
 		if out.fields["client_errors"] != uint64(1) || out.fields["retried"] != uint64(0) {
 			t.Errorf("what it cost the clients: %+v", out.fields)
 		}
@@ -148,7 +148,7 @@ func TestDeadBackendIsStillChecked(t *testing.T) {
 		one := newBackends(t, "one-a")
 		one[0].does(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) })
 		s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: http, path: /, interval: 30ms }\n", list(one...)))
-		s.log.await(t, one[0].addr+" out: 2x status 500")
+		s.log.await(t, one[0].addr+" out: failed 2 times: status 500")
 		one[0].does(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "well") })
 		s.awaitState(one[0], "up")
 		if a := s.get("/"); a.body != "well" {

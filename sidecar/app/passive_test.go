@@ -28,7 +28,9 @@ func TestUnresponsiveBackendIsEjectedAfterFiveFailedRequests(t *testing.T) {
 			s.awaitReady()
 			breaks(one[0])
 			s.failFiveTimes(one[0])
-			eventually(t, "it is out", func() bool { return len(s.log.all(one[0].addr+" out: 5x ", " in 1h0m0s, for 1s")) == 1 })
+			eventually(t, "it is out", func() bool {
+				return len(s.log.all(one[0].addr+" out: failed 5 times in 1h0m0s: ", "; ejected for 1s")) == 1
+			})
 			one[0].does(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("well")) })
 			eventually(t, "it is back", func() bool { return s.get("/").body == "well" })
 			s.log.await(t, one[0].addr+" on trial after 1s")

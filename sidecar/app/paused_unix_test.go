@@ -77,7 +77,7 @@ func TestAStoppedProcessLeavesAfterFiveClientErrorsAndComesBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.failFiveTimes(&backend{name: "the process", addr: addr})
-	s.log.await(t, addr+" out: 5x timeout")
+	s.log.await(t, addr+" out: failed 5 times in 1h0m0s: timeout")
 	if err := p.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}

@@ -72,7 +72,7 @@ func TestCallersCountTheFailuresOfAReplicasApp(t *testing.T) {
 						reason = b.Own.Reason
 					}
 				}
-				return failed >= 2 && (c.reason == "" || strings.Contains(reason, "x "+c.reason))
+				return failed >= 2 && (c.reason == "" || strings.Contains(reason, ": "+c.reason))
 			})
 			if c.reason == "" && reason != "" {
 				t.Errorf("the caller blames the replica: %s", reason)

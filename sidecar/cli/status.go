@@ -255,7 +255,7 @@ func printStatus(out io.Writer, s admin.Status, colours palette) error {
 	}
 	fmt.Fprintln(out)
 	t := new(table)
-	t.row("CLUSTER", "BACKEND", "STATE", "REQUESTS", "FAILURES", "RETRIED", "REASON")
+	t.row("CLUSTER", "BACKEND", "STATE", "REQUESTS", "FAILED ATTEMPTS", "RETRIED", "REASON")
 	counts := make(nameCounts)
 	for _, c := range s.Clusters {
 		for _, b := range c.Backends {
@@ -272,7 +272,7 @@ func printStatus(out io.Writer, s admin.Status, colours palette) error {
 		}
 		for _, b := range c.Backends {
 			state := shownState(c.Name, b.State, s.App)
-			t.row(c.Name, counts.label(c.Name, b.Name, b.Address), state, fmt.Sprint(b.Requests), fmt.Sprint(failuresOf(&b)), fmt.Sprint(b.Retried), reasonOf(b))
+			t.row(c.Name, counts.label(c.Name, b.Name, b.Address), state, fmt.Sprint(b.Requests), fmt.Sprint(failedAttempts(&b)), fmt.Sprint(b.Retried), reasonOf(b))
 			t.paintLast(2, func(text string) string { return colours.state(text, state) })
 		}
 	}
@@ -293,64 +293,55 @@ func printProblems(out io.Writer, s *admin.Status, colours palette) {
 	for _, w := range s.InjectedWaits {
 		requests := live.Count(w.Requests, "request", "requests")
 		if w.Cluster != "" {
-			requests += " to " + w.Cluster
+			requests += " to cluster " + w.Cluster
 		}
 		fmt.Fprintf(out, "held on purpose: %s (%s)\n", requests, terminal.Printable(w.Cause))
 	}
 }
 
 // printRecent prints the statistics of the clusters and backends that have had requests lately.
+// Backends have no client errors, because a retry may have hidden their failures from the client.
 func printRecent(out io.Writer, s *admin.Status, counts nameCounts) error {
 	t := new(table)
-	t.row("LAST 4 MINUTES", "REQUESTS", "FAILED", "P50", "P99")
-	row := func(name string, r *admin.RecentStatus) {
-		if r != nil {
-			t.row(name, fmt.Sprint(r.Requests), fmt.Sprint(r.Failed), admin.FormatMillis(r.P50), admin.FormatMillis(r.P99))
-		}
+	t.row("LAST 4 MINUTES", "REQUESTS", "FAILED ATTEMPTS", "CLIENT ERRORS", "P50", "P99")
+	row := func(name string, r *admin.RecentStatus, attempts, clientErrors string) {
+		t.row(name, fmt.Sprint(r.Requests), attempts, clientErrors, admin.FormatMillis(r.P50), admin.FormatMillis(r.P99))
 	}
 	for _, c := range s.Clusters {
 		if c.Recent == nil {
 			continue
 		}
-		row("cluster "+c.Name, c.Recent)
+		row("cluster "+c.Name, c.Recent, fmt.Sprint(recentFailedAttempts(&c)), fmt.Sprint(c.Recent.Failed))
 		for _, b := range c.Backends {
-			row("  "+counts.label(c.Name, b.Name, b.Address), b.Recent)
+			if b.Recent != nil {
+				row("  "+counts.label(c.Name, b.Name, b.Address), b.Recent, fmt.Sprint(b.Recent.Failed), "-")
+			}
 		}
 	}
-	row("no cluster", s.Unrouted)
+	if s.Unrouted != nil {
+		row("no cluster", s.Unrouted, "-", fmt.Sprint(s.Unrouted.Failed))
+	}
 	if len(t.rows) == 1 {
 		return nil
 	}
 	fmt.Fprintln(out)
-	if err := t.write(out); err != nil {
-		return err
-	}
-	explainFailed(out, s)
-	return nil
+	return t.write(out)
 }
 
-// explainFailed prints why the column FAILED has more than FAILURES, if it has.
-func explainFailed(out io.Writer, s *admin.Status) {
-	exceeds := func(r *admin.RecentStatus, failures uint64) bool { return r != nil && r.Failed > failures }
-	withoutBackend, retried := exceeds(s.Unrouted, 0), false
-	for _, c := range s.Clusters {
-		var failures uint64
-		for _, b := range c.Backends {
-			failures += failuresOf(&b)
-			retried = retried || exceeds(b.Recent, failuresOf(&b))
+func recentFailedAttempts(c *admin.ClusterStatus) (sum uint64) {
+	for _, b := range c.Backends {
+		if b.Recent != nil {
+			sum += b.Recent.Failed
 		}
-		withoutBackend = withoutBackend || exceeds(c.Recent, failures)
 	}
-	if withoutBackend {
-		fmt.Fprintln(out, "FAILED includes errors that no listed backend has caused, such as a 503 while all are down; FAILURES does not")
-	}
-	if retried {
-		fmt.Fprintln(out, "FAILED of a backend includes all attempts that were RETRIED; FAILURES only those with a server error")
-	}
+	return sum
 }
 
-// failuresOf returns the figure in the column FAILURES.
-func failuresOf(b *admin.BackendStatus) uint64 { return b.Failures + b.ServerErrors + b.Unanswered }
+// failedAttempts returns how many attempts have failed at a backend. An older sidecar does not report
+// that, so its other counters give a lower bound.
+func failedAttempts(b *admin.BackendStatus) uint64 {
+	return cmp.Or(b.FailedAttempts, b.Failures+b.Unanswered+max(b.ServerErrors, b.Retried))
+}
 
 // printApp prints the state of the app, if the sidecar runs it.
 func printApp(out io.Writer, a *admin.AppStatus, colours palette) {

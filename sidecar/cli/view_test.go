@@ -119,8 +119,7 @@ func TestStatusShowsADrainAndAClusterWithoutAnAddress(t *testing.T) {
 	}
 }
 
-func TestStatusExplainsWhyFailedExceedsFailures(t *testing.T) {
-	const noBackend, retried = "no listed backend has caused", "attempts that were RETRIED"
+func TestStatusTellsFailedAttemptsFromClientErrors(t *testing.T) {
 	failed, served := &admin.RecentStatus{Requests: 1, Failed: 1}, &admin.RecentStatus{Requests: 1}
 	with := func(recent *admin.RecentStatus, b admin.BackendStatus) admin.Status {
 		return admin.Status{Clusters: []admin.ClusterStatus{{Name: "one", Recent: recent, Backends: []admin.BackendStatus{b}}}}
@@ -129,20 +128,19 @@ func TestStatusExplainsWhyFailedExceedsFailures(t *testing.T) {
 		status admin.Status
 		want   string
 	}{
-		"all backends are down":  {with(failed, admin.BackendStatus{}), noBackend},
-		"the script has failed":  {admin.Status{Unrouted: failed}, noBackend},
-		"a retry has succeeded":  {with(served, admin.BackendStatus{Retried: 1, Recent: failed}), retried},
-		"the backend has failed": {with(failed, admin.BackendStatus{ServerErrors: 1, Recent: failed}), ""},
-		"nothing has failed":     {with(served, admin.BackendStatus{Recent: served}), ""},
+		"all backends are down": {with(failed, admin.BackendStatus{}), "cluster one 1 0 1 "},
+		"the script has failed": {admin.Status{Unrouted: failed}, "no cluster 1 - 1 "},
+		"a retry has succeeded": {with(served, admin.BackendStatus{Recent: failed}), "FAILED ATTEMPTS CLIENT ERRORS P50 P99 cluster one 1 1 0 "},
+		"the row of a backend":  {with(failed, admin.BackendStatus{Name: "a:80", Recent: failed}), "a:80 1 1 - "},
+		"the totals":            {with(nil, admin.BackendStatus{Requests: 9, FailedAttempts: 3, Retried: 2}), "FAILED ATTEMPTS RETRIED REASON one 9 3 2"},
+		"an older sidecar":      {with(nil, admin.BackendStatus{Requests: 9, Failures: 1, Retried: 2}), "one 9 3 2"},
 	} {
 		var out strings.Builder
 		if err := printStatus(&out, row.status, palette{}); err != nil {
 			t.Fatal(err)
 		}
-		for _, note := range []string{noBackend, retried} {
-			if strings.Contains(out.String(), note) != (note == row.want) {
-				t.Errorf("%s: status prints\n%s", name, &out)
-			}
+		if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), row.want) {
+			t.Errorf("%s: status lacks %q:\n%s", name, row.want, &out)
 		}
 	}
 }

@@ -30,3 +30,8 @@ type Counters struct {
 
 	_ [cacheLine]byte
 }
+
+// FailedAttempts returns the number of requests that have failed at the backend, whether or not they were retried.
+func (c *Counters) FailedAttempts() uint64 {
+	return c.RetriedOther.Load() + c.Failures.Load() + c.ServerErrors.Load() + c.Unanswered.Load()
+}

@@ -77,12 +77,12 @@ type Change struct {
 	Key
 	Name     string
 	From, To cluster.State
-	Reason   string        // "2x timeout after 1s", "web-2 says down"; often empty for a recovery
+	Reason   string        // "failed 2 times: timeout after 1s", "web-2 says down"; often empty for a recovery
 	After    time.Duration // time spent in From; after a trial that ends in Up, the whole time since it was last Up
 	First    bool          // it had been down since it was new, see Target.Unready
 }
 
-// String returns the log line: "app-b:8080 out: 2x timeout after 1s", and later
+// String returns the log line: "app-b:8080 out: failed 2 times: timeout after 1s", and later
 // "app-b:8080 back after 14.2s".
 func (c Change) String() string {
 	switch c.To {

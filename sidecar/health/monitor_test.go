@@ -153,7 +153,7 @@ func TestADeadBackendGoesOutAndComesBack(t *testing.T) {
 		b.become(refused())
 		began := time.Now()
 		time.Sleep(10 * time.Second)
-		m.want(t, "app-1:8080 out: 2x refused")
+		m.want(t, "app-1:8080 out: failed 2 times: refused")
 		if after := m.ejections[0].Sub(began); after > 1200*time.Millisecond {
 			t.Errorf("out after %v, want an interval, its jitter and the second look", after)
 		}
@@ -172,7 +172,7 @@ func TestABackendThatHasNeverAnsweredMayNotSpeakHTTP(t *testing.T) {
 		silence := withReason(&cause.Silent{Err: io.EOF}, 0)
 		m := monitor(t, target(1, &farEnd{err: silence}))
 		time.Sleep(5 * time.Second)
-		m.want(t, "app-1:8080 out: 2x closed without a full response; it may not speak HTTP: "+cause.NotHTTP)
+		m.want(t, "app-1:8080 out: failed 2 times: closed without a full response; it may not speak HTTP: "+cause.NotHTTP)
 	})
 	synctest.Test(t, func(t *testing.T) {
 		b := &farEnd{}
@@ -180,7 +180,7 @@ func TestABackendThatHasNeverAnsweredMayNotSpeakHTTP(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		b.become(withReason(&cause.Silent{Err: io.EOF}, 0))
 		time.Sleep(5 * time.Second)
-		m.want(t, "app-1:8080 out: 2x closed without a full response")
+		m.want(t, "app-1:8080 out: failed 2 times: closed without a full response")
 	})
 }
 
@@ -189,7 +189,7 @@ func TestASilentBackendGoesOutWithTheConfiguredTimeout(t *testing.T) {
 		b := &farEnd{takes: time.Hour}
 		m := monitor(t, target(1, b))
 		time.Sleep(5 * time.Second)
-		m.want(t, "app-1:8080 out: 2x timeout after 1s")
+		m.want(t, "app-1:8080 out: failed 2 times: timeout after 1s")
 	})
 }
 
@@ -245,7 +245,7 @@ func TestAFirstFailureIsCheckedAgainWithin100ms(t *testing.T) {
 		b.become(refused())
 		before := len(b.begun())
 		time.Sleep(10 * time.Minute)
-		m.want(t, "app-1:8080 out: 3x refused")
+		m.want(t, "app-1:8080 out: failed 3 times: refused")
 		checks := b.begun()[before:]
 		if gap := checks[1].Sub(checks[0]); gap <= 0 || gap > 100*time.Millisecond {
 			t.Errorf("checked again after %v", gap)
@@ -393,7 +393,7 @@ func TestASuccessfulCheckRefutesAFailedRequest(t *testing.T) {
 
 		m.Observe(key(1), Evidence{Source: FromTraffic, Reason: "reset"})
 		m.Observe(key(1), Evidence{Source: FromTraffic, Reason: "reset"})
-		m.want(t, "app-1:8080 out: 2x reset", "app-1:8080 back after 0s")
+		m.want(t, "app-1:8080 out: failed 2 times: reset", "app-1:8080 back after 0s")
 		m.Observe(key(7), Evidence{Reason: "of a target that nobody watches"})
 	})
 }
@@ -425,7 +425,7 @@ func TestASuccessfulRequestDoesNotRestoreACheckedTarget(t *testing.T) {
 		m := monitor(t, target(1, b))
 		time.Sleep(5 * time.Second)
 		m.Observe(key(1), Evidence{OK: true, Source: FromTraffic})
-		m.want(t, "app-1:8080 out: 2x refused")
+		m.want(t, "app-1:8080 out: failed 2 times: refused")
 	})
 }
 
@@ -464,7 +464,7 @@ func TestWithoutChecksRefusedConnectionsTakeATargetDownUntilOneSucceeds(t *testi
 		fail()
 		m.want(t)
 		fail()
-		m.want(t, "app-1:8080 out: 2x refused")
+		m.want(t, "app-1:8080 out: failed 2 times: refused")
 		fail() // a request that was in flight
 		time.Sleep(time.Minute)
 		if n := len(b.begun()); n < 59 || n > 61 {
@@ -553,7 +553,7 @@ func TestAReloadKeepsTheStates(t *testing.T) {
 		renamed.Name = "renamed:8080"
 		m.Set([]Target{target(3, fine), renamed})
 		time.Sleep(time.Second)
-		m.want(t, "app-1:8080 out: 2x refused")
+		m.want(t, "app-1:8080 out: failed 2 times: refused")
 		s := m.Snapshot()
 		if len(s) != 2 || s[0].Key != key(3) || s[1].Name != "renamed:8080" {
 			t.Fatalf("status %+v, want the new targets in their order", s)
@@ -573,11 +573,11 @@ func TestAReloadChecksTargetsThatAreDownAtOnce(t *testing.T) {
 		wrong.Interval = time.Hour
 		m := monitor(t, wrong)
 		time.Sleep(time.Minute)
-		m.want(t, "app-1:8080 out: 2x status 404")
+		m.want(t, "app-1:8080 out: failed 2 times: status 404")
 		fixed := target(1, &farEnd{})
 		fixed.Interval = time.Hour
 		m.Set([]Target{fixed})
-		m.want(t, "app-1:8080 out: 2x status 404", "app-1:8080 back after 59.9s")
+		m.want(t, "app-1:8080 out: failed 2 times: status 404", "app-1:8080 back after 59.9s")
 	})
 }
 
@@ -618,7 +618,7 @@ func TestATargetThatReturnsIsNew(t *testing.T) {
 			t.Error("the check of before counted")
 		}
 		time.Sleep(5 * time.Second)
-		m.want(t, "app-1:8080 out: 2x refused", "app-1:8080 out: 2x refused")
+		m.want(t, "app-1:8080 out: failed 2 times: refused", "app-1:8080 out: failed 2 times: refused")
 	})
 }
 
@@ -645,7 +645,7 @@ func TestChecksCanBeSwitchedOffAndOn(t *testing.T) {
 		b := &farEnd{err: refused(), takes: 10 * time.Millisecond}
 		m := monitor(t, target(1, b))
 		time.Sleep(10 * time.Second)
-		m.want(t, "app-1:8080 out: 2x refused")
+		m.want(t, "app-1:8080 out: failed 2 times: refused")
 
 		m.Set([]Target{unchecked(1, &farEnd{})})
 		time.Sleep(time.Second)
@@ -744,7 +744,7 @@ func TestARealBackendGoesOutAndComesBack(t *testing.T) {
 
 	awaitChecked(m)
 	backend.close()
-	if c := <-changes; c.String() != "app out: 2x refused" {
+	if c := <-changes; c.String() != "app out: failed 2 times: refused" {
 		t.Errorf("reported %q", c)
 	}
 	checkAfter, err := net.Listen("tcp", addr.String())

@@ -94,10 +94,10 @@ func (e *ejection) fail(p Passive, ev Evidence, now time.Time, mayEject func(cer
 	certain := e.uncertain.Before(e.failures[0].at)
 	switch {
 	case e.stage == onTrial:
-		e.eject(p, now, fmt.Sprintf("%s on trial", e.reasons()))
+		e.eject(p, now, e.reasons().describe(" on trial"))
 		e.refused = certain
 	case len(e.failures) >= p.Failures && mayEject(certain):
-		e.eject(p, now, fmt.Sprintf("%s in %v", e.reasons(), p.Window))
+		e.eject(p, now, e.reasons().describe(" in "+p.Window.String()))
 		e.refused = certain
 	case len(e.failures) >= p.Failures:
 		e.failures = e.failures[1:]
@@ -118,7 +118,7 @@ func (e *ejection) eject(p Passive, now time.Time, why string) {
 	}
 	e.duration = ejectionTime(p.For, e.ejections)
 	e.stage, e.until = ejected, now.Add(e.duration)
-	e.reason = fmt.Sprintf("%s, for %v", why, e.duration)
+	e.reason = fmt.Sprintf("%s; ejected for %v", why, e.duration)
 	e.ejections++
 	e.failures = nil
 }

@@ -227,7 +227,7 @@ func TestFailedRequestsEjectATargetWhateverChecksSay(t *testing.T) {
 			t.Errorf("green checks brought it back early: %v", got)
 		}
 		s := m.Snapshot()[0]
-		if s.Reason != "5x reset in 10s, for 10s" || time.Until(s.Until) != 500*time.Millisecond {
+		if s.Reason != "failed 5 times in 10s: reset; ejected for 10s" || time.Until(s.Until) != 500*time.Millisecond {
 			t.Errorf("status %+v", s)
 		}
 		time.Sleep(time.Second)
@@ -239,7 +239,7 @@ func TestFailedRequestsEjectATargetWhateverChecksSay(t *testing.T) {
 		if got := stateOf(m, keys[0]); got != cluster.Up {
 			t.Errorf("after a good response it is %v", got)
 		}
-		m.want(t, "app-0:8080 out: 5x reset in 10s, for 10s", "app-0:8080 on trial after 10s", "app-0:8080 back after 10.5s")
+		m.want(t, "app-0:8080 out: failed 5 times in 10s: reset; ejected for 10s", "app-0:8080 on trial after 10s", "app-0:8080 back after 10.5s")
 	})
 }
 
@@ -464,7 +464,7 @@ func TestAnEjectionNamesOnlyTheFailuresThatCount(t *testing.T) {
 		for range 5 {
 			e.fail(standard(), reset(), now, func(bool) bool { return true })
 		}
-		if e.reason != "5x reset in 10s, for 10s" {
+		if e.reason != "failed 5 times in 10s: reset; ejected for 10s" {
 			t.Errorf("%s: the reason is %q", name, e.reason)
 		}
 	}

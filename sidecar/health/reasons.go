@@ -8,34 +8,42 @@ import (
 // maxReasons limits how many different reasons a log line names.
 const maxReasons = 3
 
-// reasons lists why results in a row failed, in order. A reason that repeats is counted,
-// and only the last maxReasons are kept.
+// reasons lists why results in a row failed, in order. All failures are counted,
+// but only the last maxReasons reasons are kept.
 type reasons []counted
 
 type counted struct {
-	reason    string
-	ejections int
+	reason string
+	times  int
 }
 
 func (r reasons) add(reason string) reasons {
 	if last := len(r) - 1; last >= 0 && r[last].reason == reason {
-		r[last].ejections++
+		r[last].times++
 		return r
 	}
 	if len(r) == maxReasons {
+		r[1].times += r[0].times
 		r = append(r[:0], r[1:]...)
 	}
 	return append(r, counted{reason, 1})
 }
 
-// String formats the list: "refused, 2x timeout after 1s".
-func (r reasons) String() string {
-	said := make([]string, len(r))
+// String formats the list: "refused" for one failure, and "failed 3 times: refused, then reset" for more.
+func (r reasons) String() string { return r.describe("") }
+
+// describe is like String, and adds a phrase that says when the failures happened, such as " in 10s".
+func (r reasons) describe(when string) string {
+	total, names := 0, make([]string, len(r))
 	for i, c := range r {
-		said[i] = c.reason
-		if c.ejections > 1 {
-			said[i] = fmt.Sprintf("%dx %s", c.ejections, c.reason)
-		}
+		total, names[i] = total+c.times, c.reason
 	}
-	return strings.Join(said, ", ")
+	list := strings.Join(names, ", then ")
+	switch {
+	case total > 1:
+		return fmt.Sprintf("failed %d times%s: %s", total, when, list)
+	case when != "":
+		return fmt.Sprintf("failed once%s: %s", when, list)
+	}
+	return list
 }

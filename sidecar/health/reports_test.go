@@ -54,7 +54,7 @@ func TestReportsOfFailedRequests(t *testing.T) {
 			}
 			l.want(t, "app-1:8080 suspect: web-2 says that requests fail")
 			l.timesOut(1)
-			l.want(t, "app-1:8080 suspect: web-2 says that requests fail", "app-1:8080 out: 5x timeout in 10s, for 10s")
+			l.want(t, "app-1:8080 suspect: web-2 says that requests fail", "app-1:8080 out: failed 5 times in 10s: timeout; ejected for 10s")
 			l.wantPublished(t, "10.0.0.1 down by traffic", "10.0.0.1 down by traffic")
 		},
 		"an ejection makes a suspect until a peer gets a response": func(t *testing.T) {

@@ -130,7 +130,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			if gap := checks[1].Sub(checks[0]); gap > 100*time.Millisecond {
 				t.Errorf("looked at again after %v", gap)
 			}
-			l.want(t, "app-1:8080 out: 2x refused")
+			l.want(t, "app-1:8080 out: failed 2 times: refused")
 		},
 		"local evidence: a local error is no evidence and is not published": func(t *testing.T) {
 			b := &farEnd{}
@@ -576,7 +576,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			l.Observe(key(1), Evidence{Source: FromTraffic, Kind: ConnectRefused, Reason: "refused"})
 			l.Observe(key(1), Evidence{Source: FromTraffic, Kind: ConnectRefused, Reason: "refused"})
 			l.wantPublished(t)
-			l.want(t, "app-1:8080 out: 2x refused")
+			l.want(t, "app-1:8080 out: failed 2 times: refused")
 		},
 		"draining: the owner drains a backend and ends that": func(t *testing.T) {
 			l := among(t, 2, shared(1, &farEnd{}), shared(2, &farEnd{}))

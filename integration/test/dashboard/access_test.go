@@ -77,7 +77,7 @@ func TestEveryTextHasContrastAndEveryControlAName(t *testing.T) {
 	if told, err := s.command("override", "one", "--delay", "1ms", "--header", "x-test=1").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, told)
 	}
-	p.awaitText("#problems li", "1 of 2 backends of one is down")
+	p.awaitText("#problems li", "In cluster one, 1 of 2 backends is down")
 	p.awaitText(".failures li", "3 × no cluster")
 	check := func(what string) {
 		t.Helper()

@@ -78,7 +78,7 @@ func TestABackendThatHangsIsFoundAlsoIfItsClientsGiveUp(t *testing.T) {
 	for range 3 {
 		s.hangUp("/one/hang")
 	}
-	p.awaitText("#problems li", "of the requests to one have failed (3)")
+	p.awaitText("#problems li", "of the requests to cluster one have failed (3)")
 	p.awaitText(".failures li", "3 × one")
 	p.awaitText(".failures .pill", "gave up")
 	p.do(chromedp.Click("#problems li a"))

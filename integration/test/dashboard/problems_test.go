@@ -73,7 +73,7 @@ func TestRequestsThatHangAreAProblemWhileTheyWait(t *testing.T) {
 	p.awaitText("[data-cluster=two] .effects", "1 held on purpose (override 1: hang)")
 	giveUp := []func(){s.hold("/one/a/hang"), s.hold("/one/b/hang")}
 
-	p.awaitText("#problems li[data-state=bad]", "2 requests to one have been waiting far longer than usual")
+	p.awaitText("#problems li[data-state=bad]", "2 requests to cluster one have been waiting far longer than usual")
 	p.awaitText("#problems .details", "Backend "+backends[0].address+" has not responded to 2 requests.")
 	p.awaitText("#problems .details", "GET /one/b/hang")
 	p.await(`document.title.startsWith('✕ one is not responding')`)
@@ -83,7 +83,7 @@ func TestRequestsThatHangAreAProblemWhileTheyWait(t *testing.T) {
 	if n := eval[int](p, `document.querySelectorAll('#problems li').length`); n != 1 {
 		t.Errorf("there are %d problems: %s", n, eval[string](p, `document.querySelector('#problems').innerText`))
 	}
-	s.awaitStatus(`^problem: since [\d:]+, 2 requests to one have been waiting`, `^held on purpose: 1 request to two \(override 1: hang\)$`, `^one .* up .* 2 requests are overdue$`)
+	s.awaitStatus(`^problem: since [\d:]+, 2 requests to cluster one have been waiting`, `^held on purpose: 1 request to cluster two \(override 1: hang\)$`, `^one .* up .* 2 requests are overdue$`)
 	everySize(p, "overdue")
 
 	for _, end := range giveUp {
@@ -107,9 +107,9 @@ func TestABackendThatBecomesSlowIsAProblem(t *testing.T) {
 		s.ask("/one/slow")
 		return eval[bool](p, `document.title.startsWith('▲ one is slow')`)
 	})
-	p.awaitText("#problems li[data-state=warn]", "1 backend of one has been far slower than usual")
+	p.awaitText("#problems li[data-state=warn]", "1 backend in cluster one has been far slower than usual")
 	p.awaitText("#problems .details", "Backend "+backends[0].address+" took a median of")
-	s.awaitStatus(`^problem: since [\d:]+, 1 backend of one has been far slower than usual$`, `^  The usual median is `)
+	s.awaitStatus(`^problem: since [\d:]+, 1 backend in cluster one has been far slower than usual$`, `^  The usual median is `)
 	p.size(1400, "light")
 	p.shoot("slow")
 	p.wantQuiet(s.admin)
@@ -130,7 +130,7 @@ func TestABackendThatRemainsSuspectIsAProblem(t *testing.T) {
 	})
 	backends[0].end()
 
-	p.awaitText("#problems li[data-state=warn]", "peers have reported failures of 1 backend of one")
+	p.awaitText("#problems li[data-state=warn]", "peers have reported failures of 1 backend in cluster one")
 	p.awaitText("#problems .details", "Backend "+backends[0].address+" is suspect: peer says down.")
 	p.await(`document.title.startsWith('▲ one: backend suspect')`)
 	s.awaitStatus(`^problem: since [\d:]+, peers have reported failures`, `^one .* suspect .* peer says down$`)
@@ -152,7 +152,7 @@ func TestTheBackendThatCausesAllErrorsIsNamed(t *testing.T) {
 	p.awaitText("#problems .details", "Backend "+culprit.address+" failed 10 of its 10 requests.")
 	p.awaitText("#problems .details", "The other 2 backends failed 0 of")
 	p.await(cell(culprit.address, failedColumn) + ` === '10' && ` + cell(backends[0].address, failedColumn) + ` === '0'`)
-	s.awaitStatus(`^  Backend `+culprit.address+` failed 10 of its 10 requests`, `^one +`+culprit.address+` +up +10 +10 +0 +10 responses with a server error$`, `^cluster one +30 +10 `)
+	s.awaitStatus(`^  Backend `+culprit.address+` failed 10 of its 10 requests`, `^one +`+culprit.address+` +up +10 +10 +0 +10 responses with a server error$`, `^cluster one +30 +10 +10 `)
 	p.awaitText(".failures li", "the response has status 500 ("+culprit.address+")")
 	p.size(1400, "light")
 	p.shoot("culprit")
@@ -177,7 +177,7 @@ func TestAClusterShowsThePercentilesOfItsOnlyBackend(t *testing.T) {
 	p50, p99 := eval[string](p, cell(only, p50Column)), eval[string](p, cell(only, p99Column))
 	p.awaitText("[data-cluster=one] .legend", fmt.Sprintf("p99 %sp50 %s", p99, p50))
 	p.awaitText(".figure small", "one, p50 "+p50)
-	text := s.awaitStatus(`^cluster one +10 +1 `, `^one .* up +10 +1 +0 +1 request abandoned before the response$`)
+	text := s.awaitStatus(`^cluster one +10 +1 +1 `, `^one .* up +10 +1 +0 +1 request abandoned before the response$`)
 	rows := regexp.MustCompile(`(?m)^(?:cluster one|  `+only+`) +10 +1 +(.*)$`).FindAllStringSubmatch(text, -1)
 	if len(rows) != 2 || rows[0][1] != rows[1][1] {
 		t.Errorf("the percentiles differ:\n%s", text)

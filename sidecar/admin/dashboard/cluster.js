@@ -13,7 +13,7 @@ export function card(cluster) {
   const turns = el('span', { class: 'pill' });
   const requests = chart({
     label: 'requests/s', format: rate,
-    series: [{ name: 'all', kind: 'area', class: 'main' }, { name: 'failed', kind: 'area', class: 'bad' }],
+    series: [{ name: 'all', kind: 'area', class: 'main' }, { name: 'client errors', kind: 'area', class: 'bad' }],
   });
   const times = chart({
     label: 'latency', format: millis, least: 0.5,
@@ -24,7 +24,7 @@ export function card(cluster) {
   const table = el('table', { class: 'backends' },
     el('thead', null, el('tr', null, el('th', { scope: 'col' }, 'backend'), el('th', { scope: 'col', class: 'wide' }, el('span', { class: 'hide' }, 'requests over time')),
       el('th', { scope: 'col', class: 'n' }, 'req/s'), el('th', { scope: 'col', class: 'n' }, 'p50'), el('th', { scope: 'col', class: 'n wide' }, 'p99'),
-      el('th', { scope: 'col', class: 'n wide' }, 'open now'), el('th', { scope: 'col', class: 'n' }, 'failed'))));
+      el('th', { scope: 'col', class: 'n wide' }, 'open now'), el('th', { scope: 'col', class: 'n' }, 'failed attempts'))));
   const list = longTable({
     table, keyOf: (one) => one.address, make: (one) => backendRow(cluster.name, one),
     class: 'scroll', tabindex: '0', role: 'region', 'aria-label': `backends of ${cluster.name}`,

@@ -53,7 +53,7 @@ function backends({ name, backends: all, usable, total }) {
   const reasons = [...new Set(down.map((one) => one.reason))].filter(Boolean).slice(0, NAMED);
   return {
     key: `down ${name}`, state: usable === 0 ? 'bad' : 'warn', weight: down.length, title: usable === 0 ? `${name} is down` : `${name}: backend down`,
-    text: usable === 0 ? `${name} has no usable backend.` : `${count(down.length)} of ${plural(total, 'backend', 'backends')} of ${name} ${down.length === 1 ? 'is' : 'are'} down: ${list(down.map((one) => one.name))}.`,
+    text: usable === 0 ? `Cluster ${name} has no usable backend.` : `In cluster ${name}, ${count(down.length)} of ${plural(total, 'backend', 'backends')} ${down.length === 1 ? 'is' : 'are'} down: ${list(down.map((one) => one.name))}.`,
     details: reasons, link: ['Health', '#health'],
   };
 }

@@ -19,7 +19,7 @@ function figure(label) {
 }
 
 export function traffic() {
-  const all = { rate: figure('requests per second'), errors: figure('failed requests'), slow: figure('slowest cluster, p99'), backends: figure('usable backends now'), open: figure('active requests now') };
+  const all = { rate: figure('requests per second'), errors: figure('client errors'), slow: figure('slowest cluster, p99'), backends: figure('usable backends now'), open: figure('active requests now') };
   const covers = el('h1', { class: 'window' });
   const cards = el('div', { class: 'cards' });
   const many = clusterList();
@@ -54,7 +54,7 @@ function figures(all, status) {
   say(all.rate.note, plural(sum.requests, 'request', 'requests'));
   say(all.errors.value, share(failedOf(sum), sum.requests));
   mark(all.errors.node, 'data-state', failedOf(sum) ? 'bad' : null);
-  say(all.errors.note, failedOf(sum) ? `${count(sum.failed)} with a server error, ${count(sum.unanswered)} without a response` : 'server errors, or no response');
+  say(all.errors.note, failedOf(sum) ? `${count(sum.failed)} with a server error, ${count(sum.unanswered)} without a response` : 'requests that got a 5xx, or no response');
   const slowest = names.map((name) => ({ name, ...latencyOf(name) })).reduce((a, b) => (b.p99 > a.p99 ? b : a));
   say(all.slow.value, millis(slowest.p99));
   say(all.slow.note, slowest.p99 ? `${slowest.name || 'no cluster'}, p50 ${millis(slowest.p50)}` : 'no requests');
@@ -91,7 +91,7 @@ function clusterList() {
   const found = el('span', { class: 'muted', role: 'status' });
   const table = el('table', { class: 'clusters', role: 'grid', 'aria-label': 'clusters, those with problems first' },
     el('thead', null, el('tr', null, el('th', { scope: 'col' }, 'cluster'), el('th', { scope: 'col' }, 'backends'), el('th', { scope: 'col', class: 'wide' }, 'requests over time'),
-      el('th', { scope: 'col', class: 'n' }, 'req/s'), el('th', { scope: 'col', class: 'n' }, 'failed'), el('th', { scope: 'col', class: 'n wide' }, 'p99'))));
+      el('th', { scope: 'col', class: 'n' }, 'req/s'), el('th', { scope: 'col', class: 'n' }, 'client errors'), el('th', { scope: 'col', class: 'n wide' }, 'p99'))));
   let chosen = null; // name of the cluster that the user has selected
   const list = longTable({ table, keyOf: (one) => one.name, make: (one) => clusterRow(one, choose), class: 'scroll tall' });
   const none = el('p', { class: 'muted empty' }, 'No cluster matches.');

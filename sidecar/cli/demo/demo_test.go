@@ -186,7 +186,7 @@ func TestDemoServesEverythingItsIntroductionLists(t *testing.T) {
 	if told := s.get("slow", "/two-a"); told != "two-a: alive, but slow\n" {
 		t.Errorf("slow says %q", told)
 	}
-	s.awaits(`health two-a out: (2x )?timeout after 500ms`)
+	s.awaits(`health two-a out: (failed 2 times: )?timeout after 500ms`)
 	if told := s.get("kill", "/nobody"); !strings.Contains(told, "one-a, one-b, two-a, two-b") {
 		t.Errorf("an unknown backend is answered %q", told)
 	}

@@ -38,7 +38,7 @@ func countsOf(b *cluster.Backend) attemptCounts {
 	n := b.Counters()
 	retried := n.Retried.Load()
 	broken := n.RetriedOther.Load() + n.Failures.Load()
-	failed := broken + n.ServerErrors.Load() + n.Unanswered.Load()
+	failed := n.FailedAttempts()
 	tried := uint32(n.Requests.Load())
 	return attemptCounts{tried, tried - uint32(n.InFlight.Load()), uint32(failed), uint32(broken), uint32(retried)}
 }

@@ -52,7 +52,7 @@ func (r *report) failingProblem() *problem {
 	if lately := sumOf(lastOf(seconds, quietSeconds)); failuresOf(lately)*100 >= lately.Requests {
 		p.State = "bad"
 	}
-	p.Text = fmt.Sprintf("%s of the requests to %s have failed (%d)", percent(failed, sum.Requests), p.Cluster, failed)
+	p.Text = fmt.Sprintf("%s of the requests to cluster %s have failed (%d)", percent(failed, sum.Requests), p.Cluster, failed)
 	if p.Cluster == "" {
 		p.Text = fmt.Sprintf("%d requests have failed before a cluster was selected", failed)
 	}
@@ -185,9 +185,9 @@ func (r *report) waitingProblem() *problem {
 		p.State = "bad"
 	}
 	longest := r.now.Sub(p.Since).Truncate(time.Second)
-	p.Text = fmt.Sprintf("%d requests to %s have been waiting far longer than usual (up to %v)", p.Requests, p.Cluster, longest)
+	p.Text = fmt.Sprintf("%d requests to cluster %s have been waiting far longer than usual (up to %v)", p.Requests, p.Cluster, longest)
 	if p.Requests == 1 {
-		p.Text = fmt.Sprintf("1 request to %s has been waiting far longer than usual (%v)", p.Cluster, longest)
+		p.Text = fmt.Sprintf("1 request to cluster %s has been waiting far longer than usual (%v)", p.Cluster, longest)
 	}
 	r.nameAwaited(p)
 	if median := r.window.Latency.P50; median > 0 && overdueFactor*median < longest {

@@ -38,12 +38,12 @@ func TestFailuresAreAProblemUntilAQuietPeriodHasPassed(t *testing.T) {
 		seconds []telemetry.Second
 		want    string
 	}{
-		"now":                 {[]telemetry.Second{{Requests: 90}, failing}, "50% of the requests to one have failed (5)"},
-		"a moment ago":        {append([]telemetry.Second{failing}, quiet[1:]...), "50% of the requests to one have failed (5)"},
+		"now":                 {[]telemetry.Second{{Requests: 90}, failing}, "50% of the requests to cluster one have failed (5)"},
+		"a moment ago":        {append([]telemetry.Second{failing}, quiet[1:]...), "50% of the requests to cluster one have failed (5)"},
 		"over":                {append([]telemetry.Second{failing}, quiet...), ""},
 		"too few":             {[]telemetry.Second{{Requests: 2, Failed: 2}}, ""},
 		"a few clients leave": {[]telemetry.Second{{Requests: 1000, Unanswered: 20}}, ""},
-		"many clients leave":  {[]telemetry.Second{{Requests: 100, Unanswered: 8}}, "8.0% of the requests to one have failed (8)"},
+		"many clients leave":  {[]telemetry.Second{{Requests: 100, Unanswered: 8}}, "8.0% of the requests to cluster one have failed (8)"},
 	} {
 		r := report{cluster: &admin.ClusterStatus{Name: "one"}, window: telemetry.Window{Seconds: row.seconds}}
 		got := ""

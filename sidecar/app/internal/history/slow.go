@@ -28,9 +28,9 @@ func (r *report) slowProblem() *problem {
 		seconds, requests = max(seconds, b.Seconds), requests+int(b.Requests)
 	}
 	p := r.newProblem(admin.ProblemSlow, requests, r.now.Add(-time.Duration(seconds)*time.Second))
-	p.Text = fmt.Sprintf("%d backends of %s have been far slower than usual", len(slow), p.Cluster)
+	p.Text = fmt.Sprintf("%d backends in cluster %s have been far slower than usual", len(slow), p.Cluster)
 	if len(slow) == 1 {
-		p.Text = fmt.Sprintf("1 backend of %s has been far slower than usual", p.Cluster)
+		p.Text = fmt.Sprintf("1 backend in cluster %s has been far slower than usual", p.Cluster)
 	}
 	for _, b := range slow[:min(len(slow), maxNamed)] {
 		p.Backends = append(p.Backends, b.name)

@@ -92,7 +92,7 @@ func backendStatus(b *cluster.Backend, h health.Status) admin.BackendStatus {
 	return admin.BackendStatus{
 		Name: b.Name(), Address: b.Addr().String(), State: b.State().String(), Since: h.Since, Reason: cmp.Or(h.Suspicion, h.Reason),
 		Requests: n.Requests.Load(), Failures: n.Failures.Load(), Retried: n.Retried.Load(), InFlight: n.InFlight.Load(),
-		ServerErrors: n.ServerErrors.Load(), Unanswered: n.Unanswered.Load(),
+		ServerErrors: n.ServerErrors.Load(), Unanswered: n.Unanswered.Load(), FailedAttempts: n.FailedAttempts(),
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 
 func TestOwnEvidenceIncludesEjections(t *testing.T) {
 	t.Parallel()
-	const ejection = "5x timeout in 10s, for 10s"
+	const ejection = "failed 5 times in 10s: timeout; ejected for 10s"
 	until := time.Now()
 	for _, row := range []struct {
 		status health.Status
