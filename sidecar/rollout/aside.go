@@ -9,10 +9,18 @@ import (
 
 var errNoReturn = errors.New("the version did not return in time")
 
-// routeAside decides on a copy of a request on another goroutine, so that the caller can go on if
+// routeAside routes a copy of a request; see decideAside.
+func (s *version) routeAside(c requestCopy, r scripting.Request) scripting.Decision {
+	if d, returned := decideAside(s.route, s.limit(), c, r); returned {
+		return d
+	}
+	return s.fail(scripting.Timeout, errNoReturn)
+}
+
+// decideAside decides on a copy of a request on another goroutine, so that the caller can go on after the limit if
 // the call is stuck. Meanwhile the caller gets the inputs that the script asks for from r, as if the
 // version were the only one. Without r, the script has only the inputs in the copy.
-func (s *version) routeAside(c requestCopy, r scripting.Request) scripting.Decision {
+func decideAside(decide func(scripting.Request) scripting.Decision, limit time.Duration, c requestCopy, r scripting.Request) (_ scripting.Decision, returned bool) {
 	o := &original{work: make(chan func(scripting.Request)), gone: make(chan struct{})}
 	defer close(o.gone)
 	if r != nil {
@@ -20,23 +28,23 @@ func (s *version) routeAside(c requestCopy, r scripting.Request) scripting.Decis
 		prepareForAnotherVersion(r)
 	}
 	decided := make(chan scripting.Decision, 1)
-	go func() { decided <- s.route(&c) }()
+	go func() { decided <- decide(&c) }()
 	const steps = 16 // a pause of the process counts as one
-	ticker := time.NewTicker(s.limit() / steps)
+	ticker := time.NewTicker(limit / steps)
 	defer ticker.Stop()
 	for left := steps; left > 0; {
 		select {
 		case d := <-decided:
-			return d
+			return d, true
 		case work := <-o.work:
 			work(r)
-			ticker.Reset(s.limit() / steps)
+			ticker.Reset(limit / steps)
 			left = steps
 		case <-ticker.C:
 			left--
 		}
 	}
-	return s.fail(scripting.Timeout, errNoReturn)
+	return scripting.Decision{}, false
 }
 
 func prepareForAnotherVersion(r scripting.Request) {
@@ -48,7 +56,7 @@ func prepareForAnotherVersion(r scripting.Request) {
 	}
 }
 
-// An original is a request that waits in routeAside. Only its own goroutine may use the request.
+// An original is a request that waits in decideAside. Only its own goroutine may use the request.
 type original struct {
 	work chan func(scripting.Request)
 	gone chan struct{} // closed when it no longer waits

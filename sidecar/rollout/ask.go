@@ -97,14 +97,13 @@ func (v *Versions) Retrace(e *record.Entry) record.Replay {
 	}
 	config := v.routing.Load().active.config
 	options := config.Settings.scripting(&from.snapshot)
-	options.Log, options.Clusters, options.Workers = new(logCapture).logger(), config.Clusters, 1
-	options.TraceReturns, options.Patient = true, true
-	script, err := scripting.Load(from.snapshot.source(), options)
+	options.Clusters, options.TraceReturns = config.Clusters, true
+	script, err := scripting.LoadTrial(from.snapshot.source(), options)
 	if err != nil {
 		return record.Replay{}
 	}
 	defer script.Close()
-	again := e.Replay(script, config.Clusters)
+	again := e.ReplayIn(script, config.Clusters)
 	if record.Hidden(e.Decision.Rule + e.Decision.Error) { // their hashes cannot be repeated
 		again.Decision.Rule, again.Decision.Error = e.Decision.Rule, e.Decision.Error
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"outrider/scripting"
@@ -35,12 +34,16 @@ func (v *Versions) compare(next *version) comparison {
 	active := now.active
 	c := comparison{missing: next.newlyNamed(active.script.Missing())}
 	reference := now.reference()
-	if next.hash == active.hash { // only the configuration is on trial
+	if next.hash == active.hash { // only the configuration has changed
 		reference = active
 	}
+	nextTrial, activeTrial, referenceTrial := next.newTrial(), active.newTrial(), reference.newTrial()
+	defer nextTrial.close()
+	defer activeTrial.close()
+	defer referenceTrial.close()
 	entries := v.Decisions()
 	if active.hash == NoScript { // nothing was recorded, which is like a record without any part of the request
-		if replayed, _ := next.replay(new(record.Entry)); c.missing == nil && errors.Is(replayed.Err, scripting.ErrMissingVariable) {
+		if replayed, _ := nextTrial.replay(new(record.Entry)); c.missing == nil && errors.Is(replayed.Err, scripting.ErrMissingVariable) {
 			c.missing = replayed.Err
 		}
 	}
@@ -48,43 +51,20 @@ func (v *Versions) compare(next *version) comparison {
 	for i := len(entries) - 1; i >= 0 && time.Since(began) < compareLimit; i-- {
 		e := &entries[i]
 		if e.Version != active.hash {
-			e.Decision = e.Replay(active.script, active.config.Clusters).Decision
+			e.Decision = e.ReplayIn(activeTrial.script, active.config.Clusters).Decision
 		}
-		replayed, missing := next.replay(e)
+		replayed, missing := nextTrial.replay(e)
 		c.AddReplay(e, replayed)
 		if len(replayed.Unknown) == 0 && e.Version == active.hash {
 			c.weigh(failsClient(e.Decision), failsClient(replayed.Decision))
 		}
-		if missing != "" && active.serves(e, missing) {
+		if missing != "" && activeTrial.serves(e, missing) {
 			c.noteMissing(next, e, missing)
 		} else if failsForCertain(&replayed) {
-			c.noteFailure(reference, e, replayed.Decision)
+			c.noteFailure(referenceTrial, e, replayed.Decision)
 		}
 	}
 	return c
-}
-
-// replay repeats a recorded decision with the clusters of the version's configuration. It also returns the
-// cluster for lack of which the request fails; "" if there is none.
-func (s *version) replay(e *record.Entry) (replayed record.Replay, missing string) {
-	clusters, entry := &missingClusters{Clusters: s.config.Clusters}, *e
-	isRemoved := func(h record.Health) bool { return !hasCluster(s.config.Clusters, h.Name) }
-	entry.Clusters, entry.ClusterNames = slices.DeleteFunc(slices.Clone(e.Clusters), isRemoved), nil
-	replayed = entry.Replay(s.script, clusters)
-	sought, decided := clusters.all(), e.Decision.Cluster
-	switch {
-	case len(replayed.Unknown) == 0 && failsClient(replayed.Decision) && len(sought) > 0:
-		missing = sought[len(sought)-1]
-	case len(replayed.Unknown) > 0 && e.Version == s.hash && e.Decision.Outcome == scripting.OK.String() && decided != "" && !hasCluster(s.config.Clusters, decided):
-		missing = decided // it cannot be repeated, but the same code has chosen this cluster
-	}
-	return replayed, missing
-}
-
-// serves reports whether the version serves a recorded request that another one fails for lack of a cluster.
-func (s *version) serves(e *record.Entry, missing string) bool {
-	replayed, missingToo := s.replay(e)
-	return missingToo != missing && (len(replayed.Unknown) > 0 || !failsClient(replayed.Decision))
 }
 
 func (c *comparison) weigh(activeFails, nextFails bool) {
@@ -102,7 +82,7 @@ func (c *comparison) noteMissing(next *version, e *record.Entry, cluster string)
 	}
 }
 
-func (c *comparison) noteFailure(good *version, e *record.Entry, d record.Decision) {
+func (c *comparison) noteFailure(good *trial, e *record.Entry, d record.Decision) {
 	c.failures.add(e, d)
 	if replayed, _ := good.replay(e); failsClient(replayed.Decision) {
 		return

@@ -43,5 +43,7 @@ func (v *Versions) failuresOf(r *retained, c *Configuration, requests []requestC
 		return requests
 	}
 	defer v.retire(s)
-	return slices.DeleteFunc(slices.Clone(requests), func(request requestCopy) bool { return !s.routeAside(request, nil).Outcome.Failed() })
+	t := s.newTrial()
+	defer t.close()
+	return slices.DeleteFunc(slices.Clone(requests), func(request requestCopy) bool { return !t.repeat(request).Outcome.Failed() })
 }

@@ -86,8 +86,10 @@ func (r *routing) confirmsFailure() bool {
 	if timedOut == nil {
 		return true
 	}
+	t := r.active.newTrial()
+	defer t.close()
 	for range confirmCalls {
-		d := r.active.routeAside(*timedOut, nil)
+		d := t.repeat(*timedOut)
 		if errors.Is(d.Err, errNoReturn) {
 			break // each further call could occupy another core
 		}

@@ -6,8 +6,6 @@ import (
 	"io"
 	"slices"
 
-	"github.com/sirupsen/logrus"
-
 	"outrider/scripting"
 	"outrider/scripting/cases"
 	"outrider/scripting/record"
@@ -51,17 +49,15 @@ func ReplayDecisions(c *config.Config, file string, entries []record.Entry) (*Re
 		return nil, err
 	}
 	fleet := cases.NewSimulatedClusters(s.Clusters)
-	quiet := logrus.New()
-	quiet.SetOutput(io.Discard)
-	s.Options.Log, s.Options.Clusters, s.Options.Workers, s.Options.Patient = quiet, fleet, 1, true
-	script, err := scripting.Load(s.Source, s.Options)
+	s.Options.Clusters = fleet
+	script, err := scripting.LoadTrial(s.Source, s.Options)
 	if err != nil {
 		return nil, err
 	}
 	defer script.Close()
 	r := &Replay{Script: s.Source.Name, Version: script.Version()}
 	for i := range entries {
-		r.Moves.AddReplay(&entries[i], entries[i].Replay(script, fleet))
+		r.Moves.AddReplay(&entries[i], entries[i].ReplayIn(script, fleet))
 	}
 	return r, nil
 }

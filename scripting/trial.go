@@ -1,0 +1,62 @@
+package scripting
+
+import (
+	"io"
+
+	"github.com/sirupsen/logrus"
+)
+
+// A Trial runs a script for requests that no client waits for, such as recorded ones. It has a runtime
+// of its own, writes nothing to the log, and does not call [Options.OnCall]. It is meant for one call
+// at a time. The caller closes it.
+type Trial struct{ script *Script }
+
+// NewTrial returns a trial of the script, with the same options. It runs no code yet.
+func (s *Script) NewTrial() *Trial {
+	return newTrial(newScript(s.definition, s.options.forTrial()))
+}
+
+// LoadTrial is [Load] for a script that only runs in a trial. It needs no [Options.Log].
+func LoadTrial(src Source, opts Options) (*Trial, error) {
+	opts.Patient = true
+	s, err := Load(src, opts.forTrial())
+	if err != nil {
+		return nil, err
+	}
+	return newTrial(s), nil
+}
+
+func newTrial(s *Script) *Trial {
+	s.closed.Store(true) // a closed script replaces no runtime in the background; Prepare does that
+	return &Trial{s}
+}
+
+func (o Options) forTrial() Options {
+	silent := logrus.New()
+	silent.SetOutput(io.Discard)
+	o.Log, o.OnCall, o.Workers, o.MaxRuntimes = silent, nil, 1, 1
+	return o
+}
+
+// Prepare creates a runtime and runs the top-level code, unless the trial has a runtime. It has none at
+// first, and after a timeout.
+func (t *Trial) Prepare() error {
+	if rt := t.script.build(0); rt != nil {
+		return <-rt.built
+	}
+	return nil
+}
+
+// Decide is like [Script.RouteWith]. It calls Prepare, and fails if that does.
+func (t *Trial) Decide(r Request, m CallOptions) Decision {
+	if err := t.Prepare(); err != nil {
+		return t.script.fail(Exception, err)
+	}
+	return t.script.RouteWith(r, m)
+}
+
+// Version returns the version of the script.
+func (t *Trial) Version() string { return t.script.Version() }
+
+// Close waits for the trial's goroutines, and for a running call, which ends at its timeout.
+func (t *Trial) Close() { t.script.Close() }

@@ -1,0 +1,57 @@
+package rollout
+
+import (
+	"slices"
+	"time"
+
+	"outrider/scripting"
+	"outrider/scripting/record"
+)
+
+// A trial is a disposable copy of a version, which repeats requests. It has no access to the runtimes that serve.
+type trial struct {
+	script *scripting.Trial
+	hash   string
+	config *Configuration
+	limit  time.Duration // of one call
+}
+
+// newTrial returns a trial of the version. The caller closes it.
+func (s *version) newTrial() *trial { return &trial{s.script.NewTrial(), s.hash, s.config, s.limit()} }
+
+func (t *trial) close() { t.script.Close() }
+
+// repeat decides on a copy of a request again, with only the inputs in the copy. It returns even if the call is stuck.
+func (t *trial) repeat(c requestCopy) scripting.Decision {
+	if err := t.script.Prepare(); err != nil { // the limit does not cover the top-level code
+		return scripting.Decision{Outcome: scripting.Exception, Err: err}
+	}
+	decide := func(r scripting.Request) scripting.Decision { return t.script.Decide(r, scripting.CallOptions{}) }
+	if d, returned := decideAside(decide, t.limit, c, nil); returned {
+		return d
+	}
+	return scripting.Decision{Outcome: scripting.Timeout, Err: errNoReturn}
+}
+
+// replay repeats a recorded decision with the clusters of the version's configuration. It also returns the
+// cluster for lack of which the request fails; "" if there is none.
+func (t *trial) replay(e *record.Entry) (replayed record.Replay, missing string) {
+	clusters, entry := &missingClusters{Clusters: t.config.Clusters}, *e
+	isRemoved := func(h record.Health) bool { return !hasCluster(t.config.Clusters, h.Name) }
+	entry.Clusters, entry.ClusterNames = slices.DeleteFunc(slices.Clone(e.Clusters), isRemoved), nil
+	replayed = entry.ReplayIn(t.script, clusters)
+	sought, decided := clusters.all(), e.Decision.Cluster
+	switch {
+	case len(replayed.Unknown) == 0 && failsClient(replayed.Decision) && len(sought) > 0:
+		missing = sought[len(sought)-1]
+	case len(replayed.Unknown) > 0 && e.Version == t.hash && e.Decision.Outcome == scripting.OK.String() && decided != "" && !hasCluster(t.config.Clusters, decided):
+		missing = decided // it cannot be repeated, but the same code has chosen this cluster
+	}
+	return replayed, missing
+}
+
+// serves reports whether the version serves a recorded request that another one fails for lack of a cluster.
+func (t *trial) serves(e *record.Entry, missing string) bool {
+	replayed, missingToo := t.replay(e)
+	return missingToo != missing && (len(replayed.Unknown) > 0 || !failsClient(replayed.Decision))
+}
