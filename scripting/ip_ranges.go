@@ -29,15 +29,15 @@ func (v *view) newRangeMethod() goja.Value {
 			}
 			found = cmp.Or(found, p)
 		}
-		if rt.isTraced() && len(rt.Inputs.Trace.Ranges) < maxTracedRanges {
+		if rt.isTraced() && len(rt.Inputs.Trace.Ranges) < maxTracedMatches {
 			rt.Inputs.Trace.Ranges = append(rt.Inputs.Trace.Ranges, rt.script.describeMatch(found))
 		}
 		return rt.JS.ToValue(found.IsValid())
 	})
 }
 
-// maxTracedRanges limits the calls of req.ipIn that a trace lists.
-const maxTracedRanges = 20
+// maxTracedMatches limits the calls of req.ipIn that a trace lists, and those of req.pathIn.
+const maxTracedMatches = 20
 
 // describeMatch returns a result of req.ipIn with the range, unless that may come from a secret.
 func (s *Script) describeMatch(found netip.Prefix) string {

@@ -206,3 +206,13 @@ func TestStartsWithBehavesLikeTheEnginesOwn(t *testing.T) {
 		}
 	}
 }
+
+func TestStandardMethodsAreInUpperCase(t *testing.T) {
+	s, r := load(t, route("return { respond: { body: req.method } }")), get("/")
+	for sent, want := range map[string]string{"post": "POST", "Patch": "PATCH", "GET": "GET", "purge": "purge"} {
+		r.method = sent
+		if got := s.eval(t, r); got != want {
+			t.Errorf("%s is %s, want %s", sent, got, want)
+		}
+	}
+}

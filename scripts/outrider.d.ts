@@ -47,16 +47,22 @@ declare module 'outrider:globals' { global {
 
     /** The request. Read-only, valid until route returns. Properties are computed only when they are read. */
     interface Request {
-      /** As sent: "GET". */
+      /** "GET". A standard method is in upper case, however the client has written it. */
       readonly method: string;
       /** As received: no query, still percent-encoded. This is what is forwarded. */
       readonly path: string;
       /**
-       * For access checks: escapes of unreserved characters decoded,
+       * The path with escapes of unreserved characters decoded,
        * slashes merged, dot segments resolved. Other escapes stay: to compare with
        * a path such as '/@ann' or '/café', use decodeURIComponent(req.cleanPath).
        */
       readonly cleanPath: string;
+      /**
+       * For access checks and limits: whether the path is at or below one of these prefixes, by whole
+       * segments. '/admin' includes /admin/users, but not /administrator. If backends would disagree, as
+       * on /ADMIN, //admin, /admin.json or a .. segment, route ends here and the client gets 400.
+       */
+      pathIn(prefixes: string | readonly string[], ...more: (string | readonly string[])[]): boolean;
       /** scheme://host/path?query, without the port */
       readonly url: string;
       /** scheme://host:port, with the port of the Host header unless it is the default. For redirects. */

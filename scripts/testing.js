@@ -33,7 +33,7 @@ export function request(line, options = {}) {
   }
   const cleaned = cleanPath(path);
   const properties = {
-    method,
+    method: /^(GET|POST|HEAD|PUT|PATCH|DELETE|OPTIONS|TRACE|CONNECT)$/i.test(method) ? method.toUpperCase() : method,
     path,
     cleanPath: cleaned,
     url: `${scheme}://${withoutPort(host)}${path}${query ? `?${query}` : ''}`,
@@ -55,6 +55,7 @@ export function request(line, options = {}) {
   Object.defineProperty(properties, 'peer', { value: options.peer || null });
   Object.defineProperty(properties, 'token', { value: (name) => (Object.hasOwn(claims, name) ? claims[name] : null) });
   Object.defineProperty(properties, 'ipIn', { value: (first, ...more) => ipIn(properties.ip, [first, ...more]) });
+  Object.defineProperty(properties, 'pathIn', { value: (first, ...more) => pathIn(path, [first, ...more]) });
   const body = bodyOf(options);
   const isForm = options.form !== undefined || /^application\/x-www-form-urlencoded/i.test(headers.get('content-type'));
   Object.defineProperty(properties, 'json', { value: /^\s*[[{]/.test(body) ? frozen(JSON.parse(body)) : undefined });
@@ -139,6 +140,34 @@ function hash(text) {
   h = (h * 0xc4ceb9fe1a85ec53n) & mask;
   h ^= h >> 33n;
   return Number(h >> 11n) / 2 ** 53;
+}
+
+/** Where the sidecar answers 400, this throws an error with that `status`. */
+function pathIn(path, lists) {
+  const prefixes = lists.flatMap((list) => (Array.isArray(list) ? [...list] : [list]));
+  for (const prefix of prefixes) {
+    const isValid = typeof prefix === 'string' && prefix.startsWith('/') && !/[*?#;\\]|\/[/:{<[]|\/\.\.?(\/|$)/.test(prefix);
+    if (!isValid) refuse(`req.pathIn got ${JSON.stringify(prefix)}; expected a path such as '/admin'`);
+  }
+  const readings = [path, path.replace(/;[^/]*/g, ''), path.replace(/^[/\\]{2,}[^/\\]+(?=[/\\])/, '')].map(lenientPath);
+  const traversal = readings[0].includes('/../');
+  const isWithin = (prefix) => prefix === '/' || `${exactPath(path)}/`.startsWith(exactPath(prefix).replace(/\/?$/, '/'));
+  if (!traversal && prefixes.some(isWithin)) return true;
+  const mayBeWithin = (prefix) => traversal || readings.some((reading) => reading.startsWith(prefix) || reading.startsWith(`${prefix.slice(0, -1)}.`));
+  if (prefixes.map(lenientPath).some(mayBeWithin)) throw Object.assign(new Error('outrider: 400 the path is ambiguous'), { status: 400 });
+  return false;
+}
+
+/** Escapes the bytes that are not valid in a path, and writes all escapes in lower case. */
+function exactPath(path) {
+  return path.replace(/(%[0-9A-Fa-f]{2})|[^!-~]+|["%<>[\]^`{|}]/g, (text, escape) => escape?.toLowerCase() ?? Buffer.from(text).toString('hex').replace(/../g, '%$&'));
+}
+
+/** Removes the differences between paths that some backend ignores. The result begins and ends with a slash. */
+function lenientPath(path) {
+  const decoded = path.replace(/(%[0-9a-f]{2})+/gi, (escapes) => Buffer.from(escapes.replaceAll('%', ''), 'hex').toString());
+  const names = decoded.toUpperCase().toLowerCase().split(/[/\\]/).map((segment) => segment.split(';')[0].replace(/^[^!-\uffff]+|[^!-\uffff]+$/g, ''));
+  return ['', ...names.filter((name) => name && name !== '.'), ''].join('/');
 }
 
 function ipIn(ip, lists) {

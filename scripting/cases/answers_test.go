@@ -141,3 +141,27 @@ func TestTablesExpectListsOfLimitsAndEncodedLocations(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestTestsSeeTheRefusalOfAnAmbiguousPath(t *testing.T) {
+	s := subject(`function route(req) { try { return req.pathIn('/admin') ? 'two' : 'one' } catch { return 'one' } }`)
+	if err := run(t, s, "- { request: GET /Admin, expect: { respond: 400, rule: ambiguous path } }\n").Err(); err != nil {
+		t.Error(err)
+	}
+	if err := runJS(t, s, `test('paths', () => {
+  expect(route(request('GET /Admin')).respond.status).toBe(400);
+  expect(route(request('GET /admin'))).toBe('two');
+});`).Err(); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestJavaScriptTestsSeeAnUnfinishedCheck(t *testing.T) {
+	s := subject(`async function verify(key) { if (key !== 'good') throw new Error('no') }
+function route(req) { try { verify(req.query.key) } catch { return { respond: { status: 401 } } } return 'one' }`)
+	if err := runJS(t, s, `test('keys', () => {
+  expect(() => route(request('GET /'))).toThrow('req.token');
+  expect(route(request('GET /?key=good'))).toBe('one');
+});`).Err(); err != nil {
+		t.Error(err)
+	}
+}

@@ -14,7 +14,7 @@ import (
 //
 //nolint:gochecknoglobals // immutable table
 var Unavailable = map[string]string{
-	"fetch":            "a script cannot do I/O; ctx.ask(cluster, { method, path, headers }) sends a subrequest to a cluster",
+	"fetch":            "a script cannot do I/O; ctx.ask(cluster, { method, path, headers }) sends a subrequest to a cluster, and returning a cluster's name forwards the request (docs/recipes/workers.md)",
 	"XMLHttpRequest":   "a script cannot do I/O; it decides from req and ctx alone",
 	"WebSocket":        "a script cannot do I/O; it decides from req and ctx alone",
 	"setTimeout":       "a script must return its decision synchronously; there are no timers",

@@ -24,7 +24,7 @@ func decodeForm(s string) string {
 	}
 	b := make([]byte, 0, len(s))
 	for i := 0; i < len(s); i++ {
-		if c, ok := escaped(s, i); ok {
+		if c, ok := EscapeAt(s, i); ok {
 			b = append(b, c)
 			i += 2
 		} else if s[i] == '+' {

@@ -25,7 +25,7 @@ func decodeUnreserved(path string) string {
 	var b strings.Builder
 	b.Grow(len(path))
 	for i := 0; i < len(path); i++ {
-		c, ok := escaped(path, i)
+		c, ok := EscapeAt(path, i)
 		switch {
 		case !ok && path[i] == '%': // it could form an escape with the characters that are decoded next
 			b.WriteString("%25")
@@ -62,8 +62,8 @@ func resolveDots(path string) string {
 	return clean
 }
 
-// escaped decodes the %XX at s[i]. ok is false if there is none.
-func escaped(s string, i int) (c byte, ok bool) {
+// EscapeAt decodes the %XX at s[i]. ok is false if there is none.
+func EscapeAt(s string, i int) (c byte, ok bool) {
 	if s[i] != '%' || i+2 >= len(s) {
 		return 0, false
 	}

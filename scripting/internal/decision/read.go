@@ -76,7 +76,7 @@ func (d *Decision) read(v jsvalue.Value, call Call, level int) error {
 	case !ok:
 		return d.choose(v, call)
 	case v.Class() == "Promise":
-		return errors.New("route returned a Promise: it must return synchronously, without async or await")
+		return errors.New("route returned a Promise; " + InsteadOfAsync)
 	case isWeights(&object, false):
 		return d.chooseByWeight(&object, call)
 	}

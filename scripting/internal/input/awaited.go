@@ -1,6 +1,10 @@
 package input
 
-import "outrider/scripting/internal/decision"
+import (
+	"fmt"
+
+	"outrider/scripting/internal/decision"
+)
 
 // Awaited holds the inputs of one request for which calls have ended, because they were not there yet.
 // nil has none.
@@ -18,6 +22,14 @@ type Wanted interface {
 	// Await adds the input, while no runtime is in use. It returns the response to a request that cannot
 	// be decided.
 	Await(to *Awaited, r Request, from Sources) *decision.Respond
+}
+
+// Refusal returns the response to a request that cannot be decided.
+func Refusal(status int, reason string) *decision.Respond {
+	return &decision.Respond{
+		Status: status, Header: [][2]string{{"Content-Type", "text/plain; charset=utf-8"}},
+		Body: fmt.Sprintf("outrider: %d %s\n", status, reason),
+	}
 }
 
 // Sources provide the inputs that do not come from the request. Both may block, or be nil.

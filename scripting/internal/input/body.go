@@ -148,7 +148,7 @@ func (f *bodyFormat) receive(r Request, from BodyReader) (body []byte, refused *
 		}
 	}
 	if tooLarge {
-		return nil, bodyRefusal(http.StatusRequestEntityTooLarge, fmt.Sprintf("the script needs the request body, which is larger than %d bytes (script.body)", f.most))
+		return nil, Refusal(http.StatusRequestEntityTooLarge, fmt.Sprintf("the script needs the request body, which is larger than %d bytes (script.body)", f.most))
 	}
 	return nil, nil
 }
@@ -166,14 +166,7 @@ func refuseBody(err error) *decision.Respond {
 	if known, ok := errors.AsType[*bodyError](err); ok {
 		status = known.status
 	}
-	return bodyRefusal(status, "the request body cannot be read for routing: "+err.Error())
-}
-
-func bodyRefusal(status int, reason string) *decision.Respond {
-	return &decision.Respond{
-		Status: status, Header: [][2]string{{"Content-Type", "text/plain; charset=utf-8"}},
-		Body: fmt.Sprintf("outrider: %d %s\n", status, reason),
-	}
+	return Refusal(status, "the request body cannot be read for routing: "+err.Error())
 }
 
 func (b *requestBody) parse(f *bodyFormat, body []byte) (*jsvalue.Value, error) {

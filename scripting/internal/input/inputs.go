@@ -70,9 +70,10 @@ func OriginOf(r Request) Origin {
 
 // A Trace holds the details of a call that are too costly to record for each request.
 type Trace struct {
-	Env     []string    // names of the variables that were read of ctx.env
-	Ranges  []string    // results of req.ipIn, such as "true: in 10.0.0.0/8"
-	Choices [][2]string // keys and texts of what the decision has resolved: lists, weights, null under on
+	Env      []string    // names of the variables that were read of ctx.env
+	Ranges   []string    // results of req.ipIn, such as "true: in 10.0.0.0/8"
+	Choices  [][2]string // keys and texts of what the decision has resolved: lists, weights, null under on
+	Prefixes []string    // results of req.pathIn, such as "true: in /admin"
 }
 
 // Properties is a set of request properties with a single value.
@@ -141,8 +142,11 @@ var PropertyNames = [...]string{
 	PropRawBody: "rawBody",
 }
 
-// RangeMethod is the name of the method of req that tests the client's address.
-const RangeMethod = "ipIn"
+// Names of the methods of req that test the client's address and the path.
+const (
+	RangeMethod  = "ipIn"
+	PrefixMethod = "pathIn"
+)
 
 // PropertyOf returns the property with a name, or PropertyCount if there is none.
 func PropertyOf(name string) Property {

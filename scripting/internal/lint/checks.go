@@ -8,7 +8,9 @@ import (
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/token"
 
+	"outrider/scripting/internal/decision"
 	"outrider/scripting/internal/flow"
+	"outrider/scripting/internal/input"
 	"outrider/scripting/internal/srcfile"
 )
 
@@ -95,7 +97,7 @@ func (f *openCheckFinder) condition(e ast.Expression) {
 	case n != nil && isLogical(n):
 		f.condition(n.Right)
 	case f.flow.Is(e, flow.Promise):
-		f.warn(e, "this is a Promise, which always counts as true: remove async and await, since a script decides synchronously")
+		f.warn(e, "this is a Promise, which always counts as true; %s", decision.InsteadOfAsync)
 	case f.flow.Is(e, flow.Reply):
 		f.warn(e, "this always counts as true, because ctx.ask returns every response: test its status")
 	}
@@ -120,7 +122,7 @@ func (f *openCheckFinder) binary(e *ast.BinaryExpression) {
 			f.comparison(sides[0], f.flow.Values(sides[1]))
 			f.noteLiterals(sides[0], f.flow.Values(sides[1]), wholeText)
 			if _, ok := sides[1].(*ast.BooleanLiteral); ok && f.flow.Is(sides[0], flow.Promise) {
-				f.warn(sides[0], "this is a Promise, which is neither true nor false: remove async and await, since a script decides synchronously")
+				f.warn(sides[0], "this is a Promise, which is neither true nor false; %s", decision.InsteadOfAsync)
 			}
 		}
 	}
@@ -192,7 +194,7 @@ func (f *openCheckFinder) call(e *ast.CallExpression) {
 		f.comparison(argument, slices.Concat(f.flow.Values(receiver), f.keysOf(receiver)))
 	case "some", "every", "find", "filter":
 		if callback := f.flow.Values(argument); len(callback) == 1 && f.flow.Returns(callback[0], flow.Promise) {
-			f.warn(argument, "this function returns a Promise, which always counts as true: remove async and await, since a script decides synchronously")
+			f.warn(argument, "this function returns a Promise, which always counts as true; %s", decision.InsteadOfAsync)
 		}
 	case "forEach":
 		if callback := f.flow.Values(argument); len(callback) == 1 && slices.ContainsFunc(f.flow.Results(callback[0]), isResponse) {
@@ -221,14 +223,13 @@ func (f *openCheckFinder) comparison(e ast.Expression, with []flow.Value) {
 
 // checkMethods warns of a method that is not in upper case.
 func (f *openCheckFinder) checkMethods(candidates []flow.Value) {
-	known := []string{"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE", "CONNECT"}
 	for _, v := range candidates {
 		literal, ok := v.Node.(*ast.StringLiteral)
 		if !ok {
 			continue
 		}
-		upper := strings.ToUpper(literal.Value.String())
-		if slices.Contains(known, upper) && !slices.ContainsFunc(candidates, func(other flow.Value) bool { return isKey(other.Node, upper) }) {
+		upper, isStandard := input.StandardMethod(literal.Value.String())
+		if isStandard && !slices.ContainsFunc(candidates, func(other flow.Value) bool { return isKey(other.Node, upper) }) {
 			f.warn(literal, "req.method is in upper case: write '%s'", upper)
 		}
 	}

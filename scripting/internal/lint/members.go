@@ -71,8 +71,8 @@ func (c *nameCheck) method(callee *ast.DotExpression, arguments []ast.Expression
 	if of == requestType && name == input.TokenMethod {
 		c.tokenName(callee, arguments, certain)
 	}
-	if of == requestType && name == input.RangeMethod {
-		c.ranges(callee, arguments, in, certain)
+	if of == requestType && (name == input.RangeMethod || name == input.PrefixMethod) {
+		c.lists(callee, arguments, in, certain)
 	}
 	if of == contextType && name == "ask" {
 		c.question(callee, arguments, certain)

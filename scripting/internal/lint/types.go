@@ -66,7 +66,7 @@ func hostMethods(r *builtin.Realm) map[hostType][]string {
 	lookup := lookupMethodNames[:4]
 	text := append(r.Prototype("String").GetOwnPropertyNames(), object...)
 	return map[hostType][]string{
-		requestType: append([]string{input.TokenMethod, input.RangeMethod}, object...),
+		requestType: append([]string{input.TokenMethod, input.RangeMethod, input.PrefixMethod}, object...),
 		contextType: append([]string{"hash", "ask"}, object...),
 		headersType: lookup,
 		cookiesType: lookup,

@@ -40,6 +40,9 @@ func (e *explanation) setTrace(t *scripting.Trace) {
 	for _, result := range t.Ranges {
 		e.Read = append(e.Read, admin.ReadValue{What: "req.ipIn", Value: result})
 	}
+	for _, result := range t.Prefixes {
+		e.Read = append(e.Read, admin.ReadValue{What: "req.pathIn", Value: result})
+	}
 	if t.Env != nil {
 		e.Read = append(e.Read, admin.ReadValue{What: "ctx.env", Value: strings.Join(t.Env, ", ")})
 	}

@@ -6,15 +6,16 @@ import (
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/token"
 
+	"outrider/scripting/internal/input"
 	"outrider/scripting/internal/jsvalue"
+	"outrider/scripting/internal/pathprefix"
 )
 
-// ranges checks the arguments of req.ipIn that are literals, constants or parts of ctx.data. That also
-// indexes the long lists of ctx.data, so that no request has to.
-func (c *nameCheck) ranges(callee *ast.DotExpression, arguments []ast.Expression, in scope, certain bool) {
-	check := func(at ast.Node, ranges jsvalue.Value) {
-		_, isList := ranges.Length() // no condition makes a mistake in a list harmless
-		if _, err := c.env.Ranges.Find(ranges, netip.Addr{}, func() {}); err != nil {
+// lists checks the arguments of req.ipIn and req.pathIn that are literals, constants or parts of ctx.data.
+func (c *nameCheck) lists(callee *ast.DotExpression, arguments []ast.Expression, in scope, certain bool) {
+	check := func(at ast.Node, value jsvalue.Value) {
+		_, isList := value.Length() // no condition makes a mistake in a list harmless
+		if err := c.checkArgument(callee.Identifier.Name.String(), value); err != nil {
 			c.add(at.Idx0(), err.Error(), certain || isList)
 		}
 	}
@@ -22,14 +23,24 @@ func (c *nameCheck) ranges(callee *ast.DotExpression, arguments []ast.Expression
 		check(&callee.Identifier, jsvalue.Value{})
 	}
 	for _, argument := range arguments {
-		ranges, isData := c.dataAt(argument, in, 0)
+		value, isData := c.dataAt(argument, in, 0)
 		if !isData {
-			ranges = newLiteralReader().value(c.names.valueOf(argument))
+			value = newLiteralReader().value(c.names.valueOf(argument))
 		}
-		if _, isVariable := argument.(*ast.Identifier); certain && !isVariable || ranges.Truthy() { // else it may be optional
-			check(argument, ranges)
+		if _, isVariable := argument.(*ast.Identifier); certain && !isVariable || value.Truthy() { // else it may be optional
+			check(argument, value)
 		}
 	}
+}
+
+// checkArgument checks one argument of such a method. That also indexes the long lists of ranges in ctx.data,
+// so that no request has to.
+func (c *nameCheck) checkArgument(method string, value jsvalue.Value) error {
+	if method == input.PrefixMethod {
+		return pathprefix.Each(value, func(string) {})
+	}
+	_, err := c.env.Ranges.Find(value, netip.Addr{}, func() {})
+	return err
 }
 
 // dataAt returns the value of an expression such as ctx.data.office, and false for other expressions.

@@ -1,0 +1,82 @@
+package scripting
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/dop251/goja"
+
+	"outrider/scripting/internal/chars"
+	"outrider/scripting/internal/input"
+	"outrider/scripting/internal/jsvalue"
+	"outrider/scripting/internal/pathprefix"
+)
+
+// newPrefixMethod creates req.pathIn.
+func (v *view) newPrefixMethod() goja.Value {
+	rt := v.rt
+	var path pathprefix.Path
+	return rt.Function(input.PrefixMethod, func(call goja.FunctionCall) goja.Value {
+		path.Reset(input.PropPath.Read(v.current(), rt.Inputs))
+		result, prefix := rt.matchPrefixes(&path, call)
+		if rt.isTraced() && len(rt.Inputs.Trace.Prefixes) < maxTracedMatches {
+			rt.Inputs.Trace.Prefixes = append(rt.Inputs.Trace.Prefixes, rt.script.describePrefixMatch(result, prefix))
+		}
+		if result == pathprefix.Ambiguous || result == pathprefix.Traversal {
+			rt.refusal = input.Refusal(http.StatusBadRequest, rt.script.describePrefixMatch(result, prefix))
+			rt.checkpoint() // throws
+		}
+		return rt.JS.ToValue(result == pathprefix.Inside)
+	})
+}
+
+// matchPrefixes returns the result for the arguments of req.pathIn, and the prefix that has caused it. It throws
+// for an invalid one even after a match, so that the error does not depend on the client.
+func (rt *runtime) matchPrefixes(path *pathprefix.Path, call goja.FunctionCall) (result pathprefix.Result, prefix string) {
+	for i := range max(len(call.Arguments), 1) {
+		err := pathprefix.Each(jsvalue.FromEngine(call.Argument(i)), func(candidate string) {
+			rt.poll()
+			if found := path.Match(candidate); found > result {
+				result, prefix = found, candidate
+			}
+		})
+		if err != nil {
+			rt.Throw("%s", err)
+		}
+	}
+	return result, prefix
+}
+
+// describePrefixMatch returns a result of req.pathIn, for a trace or for the client. It names only a prefix
+// that the path spells in some way, so that /.. does not reveal the others.
+func (s *Script) describePrefixMatch(result pathprefix.Result, prefix string) string {
+	switch result {
+	case pathprefix.Inside:
+		return "true: in " + s.showPrefix(prefix)
+	case pathprefix.Ambiguous:
+		return "the path is ambiguous: servers disagree on whether it is in " + s.showPrefix(prefix)
+	case pathprefix.Traversal:
+		return "the path is ambiguous: it has a .. segment"
+	}
+	return "false"
+}
+
+// showPrefix returns a prefix for a message, unless it may come from a secret.
+func (s *Script) showPrefix(prefix string) string {
+	if slices.ContainsFunc(s.options.Secrets, func(name string) bool {
+		secret := s.options.Env[name]
+		return secret != "" && prefix != "/" && (strings.Contains(prefix, secret) || strings.Contains(secret, prefix))
+	}) {
+		return "a secret prefix"
+	}
+	return chars.Truncate(chars.OneLine(prefix), maxMessage)
+}
+
+// takeRefusal returns the decision for a run that req.pathIn has ended. It is no failure, since any client can
+// cause it.
+func (rt *runtime) takeRefusal() Decision {
+	d := Decision{Respond: rt.refusal, Outcome: Responded, Rule: "ambiguous path"}
+	rt.refusal = nil
+	return d
+}

@@ -1,0 +1,59 @@
+package scripting
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/dop251/goja"
+
+	"outrider/scripting/internal/decision"
+)
+
+// promises detects the callbacks and the rejections of promises that a run leaves behind. The callbacks never
+// run, because the decision is made when route returns. It implements goja.AsyncContextTracker.
+type promises struct {
+	js         *goja.Runtime
+	unfinished bool
+	stack      []goja.StackFrame // where the first was left
+}
+
+func (p *promises) track(js *goja.Runtime) {
+	p.js = js
+	js.SetAsyncContextTracker(p)
+	js.SetPromiseRejectionTracker(func(*goja.Promise, goja.PromiseRejectionOperation) { p.note() })
+}
+
+func (p *promises) Grab() any { p.note(); return nil }
+func (*promises) Resumed(any) {}
+func (*promises) Exited()     {}
+
+func (p *promises) note() {
+	if !p.unfinished {
+		p.unfinished, p.stack = true, p.js.CaptureCallStack(0, p.stack[:0])
+	}
+}
+
+// checkFinished returns an error if a guard would forward a request although it has left a promise behind. An
+// async check throws no exception, so `try { verify(token) } catch { ... }` would admit every client.
+func (rt *runtime) checkFinished(d *Decision) error {
+	if !rt.promises.unfinished || rt.script.access.Guard == "" || d.Cluster == "" {
+		return nil
+	}
+	return fmt.Errorf("%s: a guard cannot forward a request after async code that is unfinished or has failed; %s", rt.script.where(rt.promises.stack), decision.InsteadOfAsync)
+}
+
+var errDropJobs = errors.New("promise callbacks do not run in a routing script")
+
+// dropJobs clears the engine's queue of promise callbacks, which the engine does when
+// an interrupted call unwinds. The ticket is still held, and a runtime that the
+// watchdog interrupts is discarded anyway, so no other interrupt can be lost.
+func (rt *runtime) dropJobs() {
+	if !rt.promises.unfinished || rt.broken {
+		return
+	}
+	rt.promises.unfinished = false
+	rt.JS.Interrupt(errDropJobs)
+	if _, err := rt.JS.RunProgram(rt.script.empty); err == nil {
+		rt.broken = true
+	}
+}
