@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	lookupTimeout = 5 * time.Second
+	// lookupTimeout outlasts a silent first name server, which delays each name of the search list by 5 s.
+	lookupTimeout = time.Minute
 	lookupWait    = 250 * time.Millisecond // after which the addresses found so far are used
 )
 

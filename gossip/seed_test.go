@@ -1,0 +1,25 @@
+package gossip
+
+import (
+	"context"
+	"net/netip"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/sirupsen/logrus"
+)
+
+func TestALookupOutlastsASilentFirstNameServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const names, delay = 7, 5 * time.Second // six search domains, and the name itself
+		m := &Mesh{log: logrus.NewEntry(logrus.New())}
+		m.options.Resolve = func(ctx context.Context, _ string) ([]netip.Addr, error) {
+			time.Sleep(names * delay)
+			return []netip.Addr{netip.IPv6Loopback()}, ctx.Err()
+		}
+		if s := (&seed{host: "peers"}); !m.resolve(t.Context(), s) {
+			t.Errorf("no address was found: %s", s.fault)
+		}
+	})
+}
