@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"maps"
 	"net/netip"
 	"slices"
 	"time"
@@ -26,10 +27,14 @@ func (v dnsValue) compare(o dnsValue) int {
 		cmp.Compare(v.priority, o.priority), cmp.Compare(v.weight, o.weight))
 }
 
+// target returns the value without its priority and weight.
+func (v dnsValue) target() dnsValue { return dnsValue{addr: v.addr, host: v.host, port: v.port} }
+
 // answers derives the values in use from the DNS answers for one name. A failed lookup
 // changes nothing, so it is not reported here.
 type answers struct {
-	inUse []dnsValue // sorted
+	inUse  []dnsValue // sorted
+	origin string     // the name of the search list that the values come from
 
 	seen     map[dnsValue]time.Time // last answer that contained the value
 	last     time.Time              // last answer with values
@@ -47,6 +52,7 @@ func (a *answers) replace(values []dnsValue, now time.Time) {
 			a.rotating = now
 		}
 	}
+	a.forgetTargets(values)
 	for _, v := range values {
 		a.seen[v] = now
 	}
@@ -63,6 +69,19 @@ func (a *answers) replace(values []dnsValue, now time.Time) {
 	}
 	slices.SortFunc(a.inUse, dnsValue.compare)
 }
+
+// forgetTargets removes the targets of values from the earlier answers. Otherwise an SRV target
+// whose weight or priority changes would count as one value that has left and one that is new.
+func (a *answers) forgetTargets(values []dnsValue) {
+	named := make(map[dnsValue]bool, len(values))
+	for _, v := range values {
+		named[v.target()] = true
+	}
+	maps.DeleteFunc(a.seen, func(v dnsValue, _ time.Time) bool { return named[v.target()] })
+}
+
+// exists reports whether the last answer had values.
+func (a *answers) exists() bool { return len(a.inUse) > 0 && !a.missing }
 
 // miss applies the answer that the name does not exist. Its values stay in use until they
 // fail: servers that restart or replace a zone know no names for a moment.

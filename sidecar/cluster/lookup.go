@@ -19,7 +19,7 @@ type Lookup interface {
 }
 
 // recordType is a type of DNS records. Each has its own lookup: if one fails, the answer to
-// the other still counts, and the addresses of one family never replace those of the other.
+// the other still counts, and a host's addresses of one family never replace those of the other.
 type recordType uint8
 
 const (
@@ -34,23 +34,27 @@ type question struct {
 	kind recordType
 }
 
-// ask looks a question up. With confirm, the answer "no such host" is only believed if a
-// strict lookup confirms it: a normal one also gives it if one of the name's search domains
-// does not have the name and another one could not be asked.
-func (r *Resolver) ask(ctx context.Context, q question, confirm bool) ([]dnsValue, error) {
+// ask runs a search. If the search domains are left to the system, the answer "no such host" may
+// need a strict lookup to confirm it: a normal one also gives it if one of the domains does not
+// have the name and another one could not be asked.
+func (r *Resolver) ask(ctx context.Context, s search) finding {
 	select {
 	case r.lookups <- struct{}{}:
 		defer func() { <-r.lookups }()
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return finding{err: ctx.Err()}
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	values, err := q.lookUp(ctx, r.lookup)
-	if confirm && r.strict != nil && isMissing(err) {
-		return q.lookUp(ctx, r.strict)
+	names := []string{s.name}
+	if r.searchList != nil {
+		names = r.searchList(ctx, s.name)
 	}
-	return values, err
+	f := s.run(ctx, r.lookup, names)
+	if len(names) == 1 && s.confirm && r.strict != nil && isMissing(f.err) {
+		return s.run(ctx, r.strict, names)
+	}
+	return f
 }
 
 func (q question) lookUp(ctx context.Context, l Lookup) ([]dnsValue, error) {

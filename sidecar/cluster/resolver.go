@@ -37,6 +37,10 @@ type ResolverOptions struct {
 	Usable    func() bool                  // reports whether the cluster has a usable backend; nil means yes
 	OnMembers func([]Member)               // receives each new list of members, and may keep it
 	OnError   func(host string, err error) // receives the error when a host cannot be resolved, and nil when it can again; may be nil
+
+	// SearchList returns at least one name to try for a name, as SystemSearchList does. Any goroutine
+	// may call it. If it is nil, the search domains are left to Lookup.
+	SearchList func(ctx context.Context, name string) []string
 }
 
 // Resolver turns the configured names of a cluster's backends into members. It looks every
@@ -50,6 +54,7 @@ type ResolverOptions struct {
 // The methods may be called from any goroutine.
 type Resolver struct {
 	lookup, strict Lookup
+	searchList     func(context.Context, string) []string
 	lookups        Lookups
 	usable         func() bool
 	onMembers      func([]Member)
@@ -98,8 +103,7 @@ type source struct {
 
 type result struct {
 	record *record
-	values []dnsValue
-	err    error
+	finding
 }
 
 // NewResolver returns a Resolver without names.
@@ -107,6 +111,7 @@ func NewResolver(o ResolverOptions) *Resolver {
 	r := &Resolver{
 		lookup:     o.Lookup,
 		strict:     o.Strict,
+		searchList: o.SearchList,
 		lookups:    o.Lookups,
 		usable:     o.Usable,
 		onMembers:  o.OnMembers,
@@ -221,11 +226,11 @@ func (r *Resolver) Run(ctx context.Context) {
 	for {
 		r.serveOutage()
 		for _, rec := range r.begin(time.Now()) {
-			confirm := r.needsConfirmation(rec)
+			s := r.newSearch(rec)
 			lookups.Go(func() {
-				values, err := r.ask(ctx, rec.question, confirm)
+				found := r.ask(ctx, s)
 				select {
-				case r.results <- result{rec, values, err}:
+				case r.results <- result{rec, found}:
 				case <-ctx.Done():
 				}
 			})
@@ -345,15 +350,8 @@ func (r *Resolver) begin(now time.Time) []*record {
 // has values, or the name has none at all. Most names have no IPv6 address, and one lookup is
 // enough to find that again.
 func (r *Resolver) needsConfirmation(rec *record) bool {
-	if len(rec.inUse) > 0 || rec.kind == typeSRV {
-		return true
-	}
-	for _, kind := range r.family.recordTypes() {
-		if other := r.records[question{rec.name, kind}]; other != nil && len(other.inUse) > 0 {
-			return false
-		}
-	}
-	return true
+	other := r.otherFamily(rec)
+	return len(rec.inUse) > 0 || other == nil || len(other.inUse) == 0
 }
 
 // nextLookup returns the time until the next lookup. It reports false if only an event can
@@ -410,10 +408,13 @@ func (r *Resolver) handleResult(result result, now time.Time) {
 	if r.records[rec.question] != rec {
 		return // the name is no longer configured
 	}
+	if rec.err == nil && !r.adoptOrigin(rec, result.finding) {
+		rec.err = orMissing(rec.name, 0, nil)
+	}
 	switch {
-	case result.err == nil:
+	case rec.err == nil:
 		rec.replace(result.values, now)
-	case isMissing(result.err):
+	case isMissing(rec.err):
 		rec.miss()
 	}
 	if rec.kind == typeSRV {

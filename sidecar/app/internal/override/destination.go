@@ -34,7 +34,8 @@ func (s *Set) newDestination(ctx context.Context, address string) (*destination,
 	}
 	d := &destination{set: s, clusters: make(map[string]*cluster.Cluster)}
 	resolver := cluster.NewResolver(cluster.ResolverOptions{
-		Lookup: net.DefaultResolver, Lookups: s.options.Clusters.Lookups, OnMembers: d.setMembers,
+		Lookup: net.DefaultResolver, SearchList: cluster.SystemSearchList,
+		Lookups: s.options.Clusters.Lookups, OnMembers: d.setMembers,
 		OnError: func(_ string, err error) {
 			d.mu.Lock()
 			defer d.mu.Unlock()

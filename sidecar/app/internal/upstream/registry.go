@@ -175,18 +175,18 @@ func (r *Registry) startCluster(u *Cluster) {
 	c := u.Config
 	u.Cluster = cluster.New(c.Name, u.policy(), NewRand())
 	u.mirror, u.asked = newMirror(u, &r.copies), new(askedCounts)
-	lookup, strict := r.options.Lookup, cluster.Lookup(nil)
-	if lookup == nil {
-		lookup, strict = net.DefaultResolver, &net.Resolver{PreferGo: true, StrictErrors: true}
-	}
-	u.resolver = cluster.NewResolver(cluster.ResolverOptions{
-		Lookup:    lookup,
-		Strict:    strict,
+	o := cluster.ResolverOptions{
+		Lookup:    r.options.Lookup,
 		Lookups:   r.Lookups,
 		Usable:    func() bool { return u.Usable() > 0 },
 		OnMembers: func(members []cluster.Member) { r.resolved(u, members) },
 		OnError:   func(host string, err error) { r.logResolution(c.Name, host, err) },
-	})
+	}
+	if o.Lookup == nil {
+		o.Lookup, o.SearchList = net.DefaultResolver, cluster.SystemSearchList
+		o.Strict = &net.Resolver{PreferGo: true, StrictErrors: true}
+	}
+	u.resolver = cluster.NewResolver(o)
 }
 
 // Start applies the configuration to the resolvers, and starts those that do not run yet. It
