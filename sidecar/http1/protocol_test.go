@@ -28,7 +28,7 @@ func TestARequestOfAnotherProtocolIsRecognised(t *testing.T) {
 		"a method called SSH":       {"SSH /\r\n", http1.ErrRequestLine},
 		"another version of HTTP":   {"PRI * HTTP/3.0\r\n", http1.ErrVersion},
 		"a POST without a version":  {"POST /\r\n", http1.ErrRequestLine},
-		"what begins a line of two": {"\r\n\r\nQUIT", http1.ErrRequestLine},
+		"what begins a line of two": {"\r\n\r\nQUIT\r\n", http1.ErrRequestLine},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var r http1.Request

@@ -24,7 +24,7 @@ func TestAbandonedUploadsToAHungBackendKeepNoOtherRequestWaiting(t *testing.T) {
 			<-time.After(2 * time.Second)
 		}
 		began := time.Now()
-		expectOK(t, sc.ask(t, getRoot))
+		expectOK(t, sc.exchange(t, getRoot))
 		expectElapsed(t, began, 0, time.Millisecond)
 		if losses(log) == 0 || sc.Active() < 4 {
 			t.Errorf("%d losses are logged, and %d deliveries are left", losses(log), sc.Active())

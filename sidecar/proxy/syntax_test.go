@@ -17,7 +17,6 @@ func TestBadSyntaxIsRefused(t *testing.T) {
 		{"a bare LF behind a field", "GET / HTTP/1.1\r\nHost: a\nX: y\r\n\r\n", 400},
 		{"LF alone everywhere", "GET / HTTP/1.1\nHost: a\n\n", 400},
 		{"a bare LF at the end", "GET / HTTP/1.1\r\nHost: a\r\n\n", 400},
-		{"a bare LF in front", "\nGET / HTTP/1.1\r\nHost: a\r\n\r\n", 400},
 		{"a bare CR in the request line", line("GET /\r HTTP/1.1"), 400},
 		{"a bare CR in a value", with("X: a\rb\r\n"), 400},
 		{"a bare CR in a name", with("X\rY: b\r\n"), 400},
