@@ -47,6 +47,9 @@ type Explanation struct {
 	Then     string          `json:"then"`           // effect on the request, as a sentence
 	Exchange *Exchange       `json:"exchange,omitempty"`
 
+	Listener       string   `json:"listener,omitempty"`        // the listener that would receive the request
+	OtherListeners []string `json:"other_listeners,omitempty"` // the remaining listeners, if the question named none
+
 	Took     time.Duration `json:"took_ns,omitempty"`     // duration of the first call in a new runtime; later calls are faster
 	Deadline time.Duration `json:"deadline_ns,omitempty"` // time limit for a call (script.timeout)
 	Backends []Candidate   `json:"backends,omitempty"`

@@ -18,9 +18,9 @@ import (
 	"outrider/sidecar/config"
 )
 
-// registerWithAdmin adds the flags of a command that asks a running sidecar.
-func (s *source) registerWithAdmin(cmd *cobra.Command) {
-	s.register(cmd)
+// registerWithAdmin adds the flags of a command that asks a running sidecar; see registerOnly for used.
+func (s *source) registerWithAdmin(cmd *cobra.Command, used ...string) {
+	s.registerOnly(cmd, used...)
 	cmd.Flags().StringVar(&s.admin, "admin", "", "`HOST:PORT` of the sidecar's admin listener (default: admin.listen, else 127.0.0.1:6189)")
 }
 
@@ -112,8 +112,10 @@ func (s *source) askOnce(cmd *cobra.Command, query func(context.Context, *admin.
 // reportProblems prints the errors in the configuration, if there is one. The running sidecar
 // is not affected by them before it restarts.
 func (s *source) reportProblems(ctx context.Context, out io.Writer) {
+	for _, value := range s.flags { // only the sidecar's own flags count
+		*value = ""
+	}
 	files := s.given()
-	files.Flags = nil
 	if s.admin != "" || !config.FindAdmin(files).Found {
 		return
 	}

@@ -107,7 +107,11 @@ func suggestFlag(cmd *cobra.Command, err error) error {
 		return err
 	}
 	var names []string
-	cmd.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, "--"+f.Name) })
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			names = append(names, "--"+f.Name)
+		}
+	})
 	return fmt.Errorf("%w%s", err, cmp.Or(spelling.DidYouMean("--"+unknown.GetSpecifiedName(), names), fmt.Sprintf("; `%s --help` lists the flags", cmd.CommandPath())))
 }
 

@@ -61,7 +61,7 @@ Exit code 1 if a problem was found. Notes describe things that may be intentiona
 			return printFindings(cmd.OutOrStdout(), p.Run(cmd.Context()))
 		},
 	}
-	from.register(cmd)
+	from.registerOnly(cmd, routingFlags()...)
 	cmd.Flags().DurationVar(&patience, "patience", 10*time.Second, "the longest time to watch an idle connection")
 	return cmd
 }

@@ -53,7 +53,7 @@ and the variables name them only if they exist.`,
 			return o.run(cmd.OutOrStdout(), cmd.ErrOrStderr(), c)
 		},
 	}
-	from.register(cmd)
+	from.registerOnly(cmd)
 	cmd.Flags().StringVar(&o.host, "host", "", "the sidecar's `NAME` or IP address, for an app on another host or network")
 	cmd.Flags().BoolVar(&o.plain, "plain", false, "print NAME=value without quotes, as for docker run --env-file")
 	cmd.Flags().BoolVar(&o.prepare, "prepare", false, "also write outbound.ca_file, and the key in state_dir")

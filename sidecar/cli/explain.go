@@ -58,7 +58,7 @@ a traceparent. Apps have to pass X-Request-Id or traceparent on to their calls.`
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error { return x.run(cmd, args) },
 	}
-	x.from.registerWithAdmin(cmd)
+	x.from.registerWithAdmin(cmd, routingFlags()...)
 	cmd.Flags().StringArrayVarP(&x.headers, "header", "H", nil, "a request header, 'Name: value'; may be repeated")
 	cmd.Flags().StringVarP(&x.q.Spec.Body, "data", "d", "", "the request body, for scripts that read req.json, req.form or req.rawBody")
 	cmd.Flags().StringArrayVar(&x.replies, "ask", nil, "the response of a cluster to ctx.ask, since nothing is sent: auth=403, or 'auth={\"status\":200,\"json\":{...}}' (default 200); may be repeated")
@@ -95,6 +95,7 @@ func (x *explain) run(cmd *cobra.Command, args []string) error {
 
 func (x *explain) explanation(cmd *cobra.Command, args []string) (*admin.Explanation, error) {
 	if len(args) == 1 {
+		warnIgnoredExcept(cmd, "with the id of a past request", "json")
 		return x.askPast(cmd, args[0])
 	}
 	var err error
@@ -111,6 +112,7 @@ func (x *explain) explanation(cmd *cobra.Command, args []string) (*admin.Explana
 	}
 	e, asked := x.askRunning(cmd, args)
 	if asked == nil || !notRunning(asked) || x.from.admin != "" {
+		warnIgnored(cmd, "while a running sidecar answers; add --offline to use it", routingFlags()...)
 		return e, asked
 	}
 	if e, err = x.explainFiles(); err != nil {
@@ -223,6 +225,7 @@ func printExplanation(out io.Writer, e *admin.Explanation) error {
 	t := new(table)
 	line := func(name, format string, args ...any) { t.row(name, fmt.Sprintf(format, args...)) }
 	line("asked", "%s", e.Asked)
+	printListener(line, e)
 	printDecision(line, e)
 	printReads(line, e)
 	if e.Exchange != nil {
@@ -247,6 +250,16 @@ func printExplanation(out io.Writer, e *admin.Explanation) error {
 		}
 	}
 	return t.write(out)
+}
+
+// printListener prints the listener that would receive the request, and the alternatives if it was assumed.
+func printListener(line func(name, format string, args ...any), e *admin.Explanation) {
+	switch {
+	case len(e.OtherListeners) > 0:
+		line("listener", "%s (assumed; --listener selects another: %s)", e.Listener, strings.Join(e.OtherListeners, ", "))
+	case e.Listener != "":
+		line("listener", "%s", e.Listener)
+	}
 }
 
 // printDecision prints the decision and the script version, rule and line that made it.

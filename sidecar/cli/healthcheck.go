@@ -46,7 +46,7 @@ A sidecar that has lost its network (see outrider doctor) is not healthy.`,
 			return err
 		},
 	}
-	from.register(cmd)
+	from.registerOnly(cmd)
 	cmd.Flags().DurationVar(&timeout, "timeout", 2*time.Second, "how long to wait")
 	return cmd
 }

@@ -103,6 +103,7 @@ The running sidecar needs ` + "`admin: { overrides: true }`" + `, or ` + "`dev: 
 
 func (x *overrideArgs) run(cmd *cobra.Command, args []string) error {
 	if x.clear {
+		warnIgnoredExcept(cmd, "with --clear, which selects an override only by its ID", "clear", "json")
 		return x.end(cmd, strings.Join(args, ""))
 	}
 	wanted, err := x.override(strings.Join(args, ""))

@@ -38,6 +38,7 @@ longer roll it back by themselves; 1 if one refuses it or rolls it back, or afte
 		case !wanted:
 			return show(cmd, args)
 		}
+		warnIgnored(cmd, "with --wait", "interval")
 		return awaited.wait(cmd.Context(), cmd.OutOrStdout(), from.peers)
 	}
 	return cmd

@@ -47,7 +47,7 @@ If the new script reads something else, its decision on that request is unknown.
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return r.run(cmd) },
 	}
-	r.from.registerWithAdmin(cmd)
+	r.from.registerWithAdmin(cmd, scriptFlags()...)
 	cmd.Flags().StringVar(&r.dump, "from", "", "read a file written by --save instead of querying the running sidecar")
 	cmd.Flags().StringVar(&r.save, "save", "", "only write the recorded decisions to a file, one JSON object per line")
 	cmd.Flags().BoolVar(&r.strict, "strict", false, "exit code 1 if a request would go to another cluster")
@@ -66,6 +66,7 @@ func (r *replay) run(cmd *cobra.Command) error {
 		return fmt.Errorf("%s: %w", cmp.Or(r.dump, "the sidecar's response"), err)
 	}
 	if r.save != "" {
+		warnIgnoredExcept(cmd, "with --save, which replays nothing", "save", "from")
 		if err := os.WriteFile(r.save, lines, 0o600); err != nil {
 			return err
 		}

@@ -41,7 +41,11 @@ Headers, queries and bodies can be compared only where overrides are allowed.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if forget {
+				warnIgnoredExcept(cmd, "with --clear, which forgets all requests", "clear")
 				return from.askOnce(cmd, func(ctx context.Context, running *admin.Client) error { return running.ClearRequests(ctx) })
+			}
+			if !cmd.Flags().Changed("count") {
+				warnIgnored(cmd, "without --count", "timeout")
 			}
 			m, err := content.match()
 			if err != nil {

@@ -53,6 +53,19 @@ func flagName(key string) string {
 	return key
 }
 
+// scriptFlags returns the flags of `run` that change what the script decides.
+func scriptFlags() []string { return []string{"app", "default-cluster", "script"} }
+
+// routingFlags returns the flags of `run` that change where a request goes.
+func routingFlags() []string { return append(scriptFlags(), "listen") }
+
+// registerOnly is like register for a command on which only the named flags of `run` have an effect.
+func (s *source) registerOnly(cmd *cobra.Command, used ...string) {
+	s.register(cmd)
+	hideKeyFlags(cmd, used)
+}
+
+// register adds --config and the flags that set configuration keys.
 func (s *source) register(cmd *cobra.Command) {
 	s.flags = make(map[string]*string)
 	cmd.Flags().StringVarP(&s.file, "config", "c", "", "configuration file (default ./outrider.yaml, /etc/outrider/outrider.yaml)")

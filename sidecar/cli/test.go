@@ -44,6 +44,7 @@ name, route.test.yaml and route.test.js for route.js. Exit code 1 if a test fail
 			t.files = args
 			t.from.adopt(cmd.Context())
 			if t.record != "" {
+				warnIgnored(cmd, "with --record", "json", "watch")
 				return t.addRecorded(cmd.Context(), cmd.OutOrStdout())
 			}
 			if t.watch {
@@ -52,7 +53,7 @@ name, route.test.yaml and route.test.js for route.js. Exit code 1 if a test fail
 			return t.run(cmd.Context(), cmd.OutOrStdout())
 		},
 	}
-	t.from.register(cmd)
+	t.from.registerOnly(cmd, scriptFlags()...)
 	cmd.Flags().BoolVar(&t.asJSON, "json", false, "print JSON")
 	cmd.Flags().BoolVar(&t.watch, "watch", false, "run the tests again whenever a file changes, until Ctrl-C")
 	cmd.Flags().StringVar(&t.record, "record", "", "only add the running sidecar's decision on the request with this id to the table")

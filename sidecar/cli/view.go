@@ -48,6 +48,7 @@ func (v view) commandFor(from *source) *cobra.Command {
 			if every.on {
 				return every.run(cmd.Context(), cmd.OutOrStdout(), show)
 			}
+			warnIgnored(cmd, "without --watch", "interval")
 			err := show(cmd.Context(), cmd.OutOrStdout())
 			if err == nil {
 				from.reportProblems(cmd.Context(), cmd.ErrOrStderr())

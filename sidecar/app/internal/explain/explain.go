@@ -94,7 +94,10 @@ func (e *explanation) decide(sketch cases.RequestSpec, ask asker) error {
 	if err != nil {
 		return err
 	}
-	sketch.Listener = listener.Name
+	if sketch.Listener == "" {
+		e.OtherListeners = otherListeners(e.config, listener.Name)
+	}
+	e.Listener, sketch.Listener = listener.Name, listener.Name
 	if e.sketch = sketch; isOutbound(e.config, listener) {
 		return e.decideCall(ask)
 	}
@@ -159,6 +162,16 @@ func listenerOf(c *config.Config, name string) (config.Listener, error) {
 		return config.Listener{}, fmt.Errorf("there is no listener %q%s; the listeners are %s", name, spelling.DidYouMean(name, names), strings.Join(names, ", "))
 	}
 	return all[i], nil
+}
+
+// otherListeners returns the names of all listeners but the given one.
+func otherListeners(c *config.Config, name string) (others []string) {
+	for _, l := range c.Listeners() {
+		if l.Name != name {
+			others = append(others, l.Name)
+		}
+	}
+	return others
 }
 
 func isOutbound(c *config.Config, l config.Listener) bool {
