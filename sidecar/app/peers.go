@@ -35,11 +35,15 @@ func (a *App) versions() gossip.Info {
 	return i
 }
 
-// appAddresses returns the addresses of the app and of the listeners that forward to it.
+// appAddresses returns the addresses of the app and of the listeners that forward to it. If the app's
+// calls have a listener of their own, the script's other listeners are those in front of the app.
 func (a *App) appAddresses() []string {
-	all := []string{a.active.Load().config.App}
+	c := a.active.Load().config
+	all := []string{c.App}
+	separatesCalls := c.App != "" && slices.ContainsFunc(c.Listen, func(l config.Listener) bool { return l.FromApp })
 	for _, l := range a.listeners.Load().requests {
-		if l.Cluster == upstream.AppCluster && l.net != nil {
+		incoming := separatesCalls && l.Cluster == "" && !l.FromApp && !l.Service
+		if (incoming || l.Cluster == upstream.AppCluster) && l.net != nil {
 			all = append(all, addressOf(l.net))
 		}
 	}

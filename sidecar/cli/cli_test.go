@@ -46,7 +46,7 @@ func TestCommands(t *testing.T) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"cli": workers.cli, "ports": ports, "backend": backend, "get": get, "signal": signalSidecar,
-			"await": await, "expand": expand, "conforms": conforms, "json": isJSON,
+			"await": await, "expand": expand, "conforms": conforms, "json": isJSON, "replace": replace,
 		},
 	})
 }
@@ -146,6 +146,15 @@ func expand(ts *testscript.TestScript, _ bool, files []string) {
 		text := os.Expand(ts.ReadFile(file), ts.Getenv)
 		ts.Check(os.WriteFile(ts.MkAbs(file), []byte(text), 0o600))
 	}
+}
+
+// replace FILE PATTERN TEXT: replaces all matches of the pattern in the file, and fails if there is none.
+func replace(ts *testscript.TestScript, _ bool, args []string) {
+	text, pattern := ts.ReadFile(args[0]), regexp.MustCompile("(?m)"+args[1])
+	if !pattern.MatchString(text) {
+		ts.Fatalf("%s has no match for %s", args[0], args[1])
+	}
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(pattern.ReplaceAllString(text, args[2])), 0o600))
 }
 
 // json FILE: fails unless the file is JSON.

@@ -45,11 +45,12 @@ func writeOverride(ctx context.Context, out io.Writer, a composeOptions) error {
 	if err != nil {
 		return err
 	}
-	for _, folder := range folders {
+	for i, folder := range folders {
 		if err := folder.write(out); err != nil {
 			return err
 		}
 		override.Notes = append(override.Notes, folder.notes()...)
+		override.Bypass = append(override.Bypass, scriptBypasses(configOf(project.files[0], targets[i]))...)
 	}
 	up := "up -d"
 	if replaced, err := os.ReadFile(project.output); err == nil && override.Orphans(replaced) {
@@ -129,7 +130,7 @@ func printNotes(out io.Writer, notes, bypass []string) {
 		fmt.Fprintf(out, "note: %s\n", note)
 	}
 	if len(bypass) > 0 {
-		fmt.Fprintf(out, "\nthis traffic bypasses the sidecars:\n  %s\n", strings.Join(bypass, "\n  "))
+		fmt.Fprintf(out, "\nthis traffic bypasses the sidecars or their scripts:\n  %s\n", strings.Join(bypass, "\n  "))
 	}
 }
 

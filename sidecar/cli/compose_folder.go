@@ -15,8 +15,6 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"outrider/scripting/cases"
-	"outrider/scripts"
 	"outrider/sidecar/cli/compose"
 	"outrider/sidecar/config"
 )
@@ -27,9 +25,8 @@ type sidecarFolder struct {
 	path    string
 	config  []byte
 	keeps   bool // the existing outrider.yaml stays
-	service bool // the sidecar is one of --services
+	kind    scriptKind
 	scripts []starterFile
-	former  []starterFile // the scripts that init writes for the other kind of sidecar
 }
 
 func configOf(composeFile string, t compose.Target) string {
@@ -77,19 +74,16 @@ func (a composeOptions) sidecarFolders(project composeProject, targets []compose
 	var errs []error
 	for i, t := range targets {
 		file := configOf(project.files[0], t)
-		f := sidecarFolder{path: filepath.Dir(file), keeps: keepsConfig(file), service: a.services}
+		f := sidecarFolder{path: filepath.Dir(file), keeps: keepsConfig(file), kind: a.chooseScriptKind(file)}
 		var err error
-		if f.config, err = a.newConfig(file, t, override.Sidecars[i]); err != nil {
+		if f.config, err = a.newConfig(file, t, override.Sidecars[i], f.kind); err != nil {
 			return nil, err
 		}
-		if f.scripts, err = newScripts(a.services); err != nil {
+		if f.scripts, err = f.kind.files(); err != nil {
 			return nil, err
 		}
 		if t.Port == 0 { // a worker gets no calls to decide on
 			f.scripts = nil
-		}
-		if f.former, err = newScripts(!a.services); err != nil {
-			return nil, err
 		}
 		if f.keeps {
 			errs = append(errs, checkKept(file, override.Sidecars[i]))
@@ -99,7 +93,7 @@ func (a composeOptions) sidecarFolders(project composeProject, targets []compose
 	return folders, errors.Join(errs...)
 }
 
-func (a composeOptions) newConfig(file string, t compose.Target, s compose.Sidecar) ([]byte, error) {
+func (a composeOptions) newConfig(file string, t compose.Target, s compose.Sidecar, kind scriptKind) ([]byte, error) {
 	form := "beside"
 	switch {
 	case a.services:
@@ -116,26 +110,11 @@ func (a composeOptions) newConfig(file string, t compose.Target, s compose.Sidec
 		return nil, err
 	}
 	var text bytes.Buffer
-	err = page.Execute(&text, map[string]any{"Service": t.Service, "Port": t.Port, "In": compose.In, "Out": compose.Out, "Sidecar": s, "Outbound": c.Outbound != nil})
+	err = page.Execute(&text, map[string]any{
+		"Service": t.Service, "Port": t.Port, "In": compose.In, "Out": compose.Out, "Sidecar": s,
+		"Outbound": c.Outbound != nil, "SkipsScript": kind == scriptForCalls,
+	})
 	return text.Bytes(), err
-}
-
-func newScripts(services bool) ([]starterFile, error) {
-	form := "starter/beside/"
-	if services {
-		form = "starter/service/"
-	}
-	var files []starterFile
-	for _, from := range []string{form + "route.js", form + "route.test.yaml", "starter/jsconfig.json"} {
-		content, err := starter.ReadFile(from)
-		if err != nil {
-			return nil, err
-		}
-		files = append(files, starterFile{"scripts/" + filepath.Base(from), content})
-	}
-	files = append(files, starterFile{"scripts/tests.schema.json", cases.Schema()})
-	guide, err := scripts.Files.ReadFile("README.md")
-	return append(files, starterFile{"scripts/outrider.d.ts", scripts.Types}, starterFile{"scripts/README.md", guide}), err
 }
 
 // checkKept returns an error if a configuration that stays does not fit the override file. The names in
@@ -189,14 +168,11 @@ func (f sidecarFolder) write(out io.Writer) error {
 // isOutdated reports whether a script file is still as init wrote it for the other kind of sidecar. Its
 // tests would fail, and keep the sidecar from starting.
 func (f sidecarFolder) isOutdated(i int) bool {
-	if f.keeps && !f.service {
-		return false // the user may have kept the key service
+	file := filepath.Join(f.path, f.scripts[i].path)
+	if f.kind == scriptForService {
+		return scriptForAll.wrote(file) || scriptForCalls.wrote(file)
 	}
-	text, err := os.ReadFile(filepath.Join(f.path, f.scripts[i].path))
-	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
-	former := f.former[i].content
-	unlinked := bytes.TrimPrefix(former, []byte("# yaml-language-server: $schema=tests.schema.json\n")) // as earlier releases wrote it
-	return err == nil && (bytes.Equal(text, former) || bytes.Equal(text, unlinked)) && !bytes.Equal(text, f.scripts[i].content)
+	return !f.keeps && scriptForService.wrote(file) // a configuration that stays may still have the key service
 }
 
 // notes warns of files that only their owner can read, as after a strict umask.

@@ -29,10 +29,11 @@ The YAML files name their JSON Schemas, which are written next to them.
 Existing files are not changed unless --force is given.
 
 With --compose, add a sidecar to a service of your compose project instead: write an
-override file, and a folder outrider/SERVICE with
-configuration and script. Requests to the published port then go through the sidecar
-to PORT, on which the app listens in its container. The script routes the requests
-that the app sends to http://127.0.0.1:6188. Delete the override file to detach.
+override file, and a folder outrider/SERVICE with configuration and script. Requests
+to the published port then pass the script, which sends them to PORT, on which the app
+listens in its container. The script also routes the calls that the app sends to
+http://127.0.0.1:6188. The output lists the traffic that bypasses the script. Delete
+the override file to detach.
 
 With the command of the app as well, app and sidecar share one container: the
 sidecar starts the app, and listens on PORT in its place. The app has to listen on

@@ -40,6 +40,9 @@ func CheckScript(c *config.Config, log logrus.FieldLogger) error {
 	}
 	status := r.script.versions.Status()
 	describeFailures(log, &status, &c.Script)
+	if status.Access.Guard != "" {
+		describeUnguarded(log, c)
+	}
 	warnOfBypasses(log, c, status.Access.ReadsPeer)
 	return nil
 }
@@ -74,6 +77,18 @@ func suggestGuard(log logrus.FieldLogger, access scripting.Access) {
 		log.Infof("%s, and the script answers some requests itself: %s", access.ReadsCredential, advice)
 	case access.MayRefuse != "":
 		log.Infof("%s: %s", access.MayRefuse, advice)
+	}
+}
+
+// describeUnguarded logs which incoming requests a guard does not see. They may be intended, so it does not warn.
+func describeUnguarded(log logrus.FieldLogger, c *config.Config) {
+	for _, l := range c.Listen {
+		if l.Cluster != "" && !l.FromApp && (!l.TCP || l.Cluster == upstream.AppCluster) {
+			log.Infof("the guard does not see requests to the listener %q (%s), because that has `cluster: %s`", l.Name, l.Address, l.Cluster)
+		}
+	}
+	if c.App != "" {
+		log.Info("the guard does not see requests that reach the app directly, for example through a published port that leads to the app's own port")
 	}
 }
 

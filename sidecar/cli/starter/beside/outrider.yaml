@@ -4,15 +4,21 @@
 name: "{{ .Service }}"
 app: 127.0.0.1:{{ .Port }}
 
+{{ if .SkipsScript -}}
+# Incoming requests skip the script, because their listener has a cluster. Before you remove that,
+# let the script return 'app' if req.listener is 'in'.
+{{- else -}}
+# The script decides on the requests of both listeners, and tells them apart by req.listener.
+{{- end }}
 listen:
-  - { name: out, address: "127.0.0.1:{{ .Out }}", from_app: true }   # requests that {{ .Service }} sends to http://127.0.0.1:{{ .Out }}; the script routes them
-  - { name: in, address: ":{{ .In }}", cluster: app }               # requests to {{ .Service }}: the published port leads here
+  - { name: in, address: ":{{ .In }}"{{ if .SkipsScript }}, cluster: app{{ end }} }   # requests to {{ .Service }}: the published port leads here
+  - { name: out, address: "127.0.0.1:{{ .Out }}", from_app: true }   # the calls that {{ .Service }} sends to http://127.0.0.1:{{ .Out }}
 
 # A proxy for all HTTP and HTTPS calls of {{ .Service }}. Run `outrider init --compose ... --force` again
 # after you change this key, or add the first cassette: the variables are in the override file.
 {{ if not .Outbound }}#{{ end }}outbound: on
 
-script: { file: scripts/route.js, tests: scripts/route.test.yaml }
+script: { file: scripts/route.js, tests: scripts/route.test.yaml{{ if not .SkipsScript }}, on_error: fail{{ end }} }
 
 # The dashboard. Compose publishes this port on 127.0.0.1 of the host only.
 admin: { listen: ":{{ .Sidecar.Admin }}" }

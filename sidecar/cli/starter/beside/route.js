@@ -1,10 +1,22 @@
 /**
- * Returns the cluster for a request that the app sends to http://127.0.0.1:6188, or
- * null, which means 404. Clusters are in outrider.yaml. A saved change is active within a
- * second; if it does not load, the log names the line and the previous version stays
- * active. README.md next to this file documents the API.
+ * Decides on incoming requests, and on the calls that the app sends to http://127.0.0.1:6188.
+ * Listeners and clusters are in outrider.yaml. A saved change is active within a second; if it
+ * does not load, the log names the line and the previous version stays active.
+ * README.md next to this file documents the API.
  */
 export default defineRoute((req, ctx) => {
-  // if (req.path.startsWith('/orders/')) return 'orders';
-  return null;
+  if (req.listener === 'out' || req.listener === 'outbound') {
+    // The app's own calls. Rules for internal services belong here, where clients cannot use them.
+    // With a cluster `orders` in outrider.yaml:
+    // if (req.path.startsWith('/orders/')) return 'orders';
+    return null; // on the listener `out`, this means 404
+  }
+
+  // Incoming requests. Every client can reach a cluster that you return from here on.
+  // To keep clients out of /admin, however they spell it:
+  // const path = req.cleanPath;
+  // if (/%2F|%5C|%3B|[\\;]/.test(path)) return { respond: { status: 400 } };
+  // if (/^\/admin\b/i.test(path)) return { respond: { status: 403 } };
+  // return { cluster: 'app', path };
+  return 'app';
 });

@@ -11,14 +11,20 @@ app:               # its command is in the override file
 # Standard output belongs to {{ .Service }}.
 log: { access: { file: /dev/stderr } }
 
+{{ if .SkipsScript -}}
+# Incoming requests skip the script, because their listener has a cluster. Before you remove that,
+# let the script return 'app' if req.listener is 'in'.
+{{- else -}}
+# The script decides on the requests of both listeners, and tells them apart by req.listener.
+{{- end }}
 listen:
-  - { name: in, address: ":{{ .Port }}", cluster: app }               # the port that {{ .Service }} had; it gets another one as PORT
-  - { name: out, address: "127.0.0.1:{{ .Out }}", from_app: true }   # requests that {{ .Service }} sends to http://127.0.0.1:{{ .Out }}; the script routes them
+  - { name: in, address: ":{{ .Port }}"{{ if .SkipsScript }}, cluster: app{{ end }} }   # the port that {{ .Service }} had; it gets another one as PORT
+  - { name: out, address: "127.0.0.1:{{ .Out }}", from_app: true }   # the calls that {{ .Service }} sends to http://127.0.0.1:{{ .Out }}
 
 # A proxy for all HTTP and HTTPS calls of {{ .Service }}. The sidecar sets the variables when it starts {{ .Service }}.
 {{ if not .Outbound }}#{{ end }}outbound: on
 
-script: { file: scripts/route.js, tests: scripts/route.test.yaml }
+script: { file: scripts/route.js, tests: scripts/route.test.yaml{{ if not .SkipsScript }}, on_error: fail{{ end }} }
 {{- if .Sidecar.Dashboard }}
 
 # The dashboard. Compose publishes this port on 127.0.0.1 of the host only.
