@@ -368,7 +368,7 @@ func TestAFailedRequestCountsAndStartsACheckAtOnce(t *testing.T) {
 		b.become(refused())
 		before := len(b.begun())
 		m.Observe(key(1), Evidence{Source: FromTraffic, Reason: "reset"})
-		m.want(t, "app-1:8080 out: reset, refused")
+		m.want(t, "app-1:8080 out: failed 2 times: reset, then refused")
 		if now := b.begun(); len(now) != before+1 || !now[before].Equal(time.Now()) {
 			t.Error("the failed request did not start a check at once")
 		}
