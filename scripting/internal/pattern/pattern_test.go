@@ -2,6 +2,7 @@ package pattern
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -54,6 +55,43 @@ func TestAllMatchersFindTheSame(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestEveryASCIICharacterMatchesWithEachFlagAndMatcher(t *testing.T) {
+	for c := range rune(unicode.MaxASCII + 1) {
+		literal, below := string(c), max(c-2, 0)
+		if strings.ContainsRune(`^$\.*+?()[]{}|/`, c) {
+			literal = `\` + literal
+		}
+		for source, r := range map[string]span{
+			literal:                                  {c, c},
+			fmt.Sprintf(`\x%02x`, c):                 {c, c},
+			"[" + literal + "é]":                     {c, c},
+			fmt.Sprintf(`[\x%02x-\x%02x]`, c, c+2):   {c, c + 2},
+			fmt.Sprintf(`[\x%02x-\x%02x]`, below, c): {below, c},
+		} {
+			for _, flags := range []string{"", "g", "i", "m", "s", "u", "y", "iu", "gimsuy"} {
+				linear, backtracking := mustCompile(t, source, flags), mustCompile(t, "(?!é)"+source, flags)
+				if linear.linear == nil || backtracking.linear != nil {
+					t.Fatalf("%q with the flags %q does not reach both matchers", source, flags)
+				}
+				wantASCIIMatches(t, linear, r)
+				wantASCIIMatches(t, backtracking, r)
+			}
+		}
+	}
+}
+
+// wantASCIIMatches checks that a pattern matches the ASCII characters of a range, and no others.
+func wantASCIIMatches(t *testing.T, p *Pattern, r span) {
+	t.Helper()
+	s, has := newSearcher(), func(c rune) bool { return r.first <= c && c <= r.last }
+	for c := range rune(unicode.MaxASCII + 1) {
+		want := has(c) || p.IgnoreCase && (has(unicode.ToLower(c)) || has(unicode.ToUpper(c)))
+		if got, err := s.Find(p, textOf(string(c)), Start{Sticky: p.Sticky}); err != nil || (got != nil) != want {
+			t.Fatalf("%q with the flags %q in %q: got %v (%v), want a match: %v", p.Source, p.Letters, c, got, err, want)
+		}
+	}
 }
 
 func TestSkippingToAPrefixReadsTheTextAFewTimes(t *testing.T) {

@@ -87,7 +87,9 @@ func writeSet(b *strings.Builder, s set, surrogate string) {
 		switch {
 		case c >= firstSurrogate && c <= lastSurrogate:
 			fmt.Fprintf(b, surrogate, c)
-		case c < 0x80 && strings.ContainsRune(`\.+*?()|[]{}^$-`, c):
+		case c == '-': // with the flag u, regexp2 accepts \- only in a class
+			b.WriteString(`\x2d`)
+		case c < 0x80 && strings.ContainsRune(`\.+*?()|[]{}^$`, c):
 			b.WriteByte('\\')
 			fallthrough
 		default:
