@@ -56,8 +56,9 @@ func each(ranges jsvalue.Value, visit func(netip.Prefix)) error {
 const expected = "an address or a range such as '192.0.2.7', '10.0.0.0/8' or '2001:db8::/32'"
 
 // parse parses an address or a range. An IPv4-mapped one (RFC 4291 section 2.5.5.2) becomes IPv4, as
-// the addresses of clients do.
+// the addresses of clients do. White space around it is ignored.
 func parse(text string) (netip.Prefix, bool) {
+	text = strings.TrimSpace(text)
 	var p netip.Prefix
 	if strings.Contains(text, "/") {
 		p, _ = netip.ParsePrefix(text)

@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -54,8 +55,16 @@ func TestScanAndIndexAgreeWithPackageNet(t *testing.T) {
 	})
 }
 
+func TestWhiteSpaceAroundARangeIsIgnored(t *testing.T) {
+	for text, valid := range map[string]bool{" 10.0.0.0/8": true, "\t10.0.0.1\r\n": true, "10.0.0.0 /8": false, " ": false} {
+		if found, err := Scan(listOf(text), Client("10.0.0.1"), noPoll); found.IsValid() != valid || (err == nil) != valid {
+			t.Errorf("%q: got %v (%v)", text, found, err)
+		}
+	}
+}
+
 func FuzzARangeIsRefusedOrContainsItsAddress(f *testing.F) {
-	for _, seed := range []string{"10.0.0.0/8", "10.1.2.3/8", "::ffff:10.0.0.0/104", "::ffff:0:0/95", "fe80::1%eth0", "::/0", "1.2.3.4/33", ""} {
+	for _, seed := range []string{"10.0.0.0/8", "10.1.2.3/8", "::ffff:10.0.0.0/104", "::ffff:0:0/95", "fe80::1%eth0", "::/0", "1.2.3.4/33", "", " ::1\n"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
@@ -63,6 +72,7 @@ func FuzzARangeIsRefusedOrContainsItsAddress(f *testing.F) {
 		if err != nil {
 			return
 		}
+		text = strings.TrimSpace(text)
 		ip, _, err := net.ParseCIDR(text)
 		if err != nil {
 			ip = net.ParseIP(text)
