@@ -37,7 +37,8 @@ func TestPathRewriteKeepsTheQueryUnlessItSetsOne(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ path, target, want string }{
 		{"/new", "/old", "/new"}, {"/new", "/old?", "/new?"}, {"/new", "/old?a=b", "/new?a=b"}, {"/new?c=d", "/old?a=b", "/new?c=d"},
-		{"/new?", "/old?a=b", "/new?"}, {"", "/old?a=b", "/old?a=b"}, {"/n", "http://a/old?a=b", "/n?a=b"},
+		{"/new?", "/old?a=b", "/new"}, {"/new?q=why?", "/old", "/new?q=why?"}, {"", "/old?", "/old?"},
+		{"", "/old?a=b", "/old?a=b"}, {"/n", "http://a/old?a=b", "/n?a=b"},
 	} {
 		app := newUpstream(t, answers(ok))
 		s := newSidecar(t, to(app), deciding(proxy.Decision{Path: c.path}))

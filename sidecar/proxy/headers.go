@@ -98,13 +98,16 @@ func (x *routed) appendCookies(dst []byte) []byte {
 
 // appendTarget appends path and query, as received or as set by the router.
 func (x *routed) appendTarget(dst []byte) []byte {
-	path := x.decision.Path
+	path, query, replacesQuery := strings.Cut(x.decision.Path, "?")
 	if path == "" {
 		dst = append(dst, x.path()...)
 	} else {
 		dst = append(dst, path...)
 	}
-	if x.req.HasQuery && !strings.Contains(path, "?") {
+	if query != "" {
+		dst = append(dst, '?')
+		dst = append(dst, query...)
+	} else if x.req.HasQuery && !replacesQuery {
 		dst = append(dst, '?')
 		dst = append(dst, x.req.Query.Of(x.head)...)
 	}
