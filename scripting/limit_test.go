@@ -27,12 +27,14 @@ func TestInvalidLimitsFail(t *testing.T) {
 		"{ rate: '1/s', respond: { body: {} } }":    "limit.respond.body is an object",
 		"{ rate: '1/s', respond: { header: {} } }":  `limit.respond has the unknown key "header"; did you mean "headers"?`,
 		"{ rate: '1/s', respond: { headers: { 'Content-Length': 1 } } }": `limit.respond.headers sets "Content-Length"`,
-		"{ rate: '0/s' }":               "limit.rate is",
-		"{ rate: '10/s', burst: 0 }":    "limit.burst is the number 0",
-		"{ rate: '10/s', burst: 1.5 }":  "limit.burst is the number 1.5",
-		"{ rate: '10/s', key: true }":   "limit.key is the boolean true; expected a string or a number",
-		"{ rate: '10/s', fleet: 'no' }": "limit.fleet is the string",
-		"{ rate: '10/s', keys: 'a' }":   `limit has the unknown key "keys"; did you mean "key"?`,
+		"{ rate: '1/s', ipv6Prefix: 129 }":                               "limit.ipv6Prefix is the number 129; expected a whole number from 1 to 128",
+		"{ rate: '1/s', ipv6Prefix: '/64' }":                             "limit.ipv6Prefix is the string",
+		"{ rate: '0/s' }":                                                "limit.rate is",
+		"{ rate: '10/s', burst: 0 }":                                     "limit.burst is the number 0",
+		"{ rate: '10/s', burst: 1.5 }":                                   "limit.burst is the number 1.5",
+		"{ rate: '10/s', key: true }":                                    "limit.key is the boolean true; expected a string or a number",
+		"{ rate: '10/s', fleet: 'no' }":                                  "limit.fleet is the string",
+		"{ rate: '10/s', keys: 'a' }":                                    `limit has the unknown key "keys"; did you mean "key"?`,
 	} {
 		s := load(t, "function route() { return { cluster: 'one', limit: "+limit+" }; }")
 		if d := s.Route(get("/")); d.Outcome != BadReturn || !strings.Contains(d.Err.Error(), want) {

@@ -69,7 +69,7 @@ var decisionParts = []string{
 	"requestHeaders: <{ Host: <'a'>, B: <null> }>", "requestHeaders: <{ Host: <null> }>", "responseHeaders: <{ A: <[<'b'>]> }>", "responseHeaders: <{ Via: <'b'> }>",
 	"responseEdits: <[<{ ifStatus: <[<404>]>, ifContentType: <'text/'>, remove: <[<'A'>]>, location: <{ '/': <'/a/'> }>, cookieAttributes: <[<'Secure'>]>, set: <{ A: <1> }> }>]>",
 	"responseEdits: <{ cookieDomain: <{ a: <''> }>, cookiePath: <{ '/': <'/a'> }> }>", "responseEdits: <{ ifStatus: <404> }>", "responseEdits: <{ remove: <'*'> }>",
-	"limit: <[<{ rate: <'5/15min'>, key: <'k'>, burst: <2>, fleet: <true>, respond: <{ status: <503>, headers: <{ A: <'b'> }>, body: <''> }> }>]>", "limit: <{ burst: <2> }>",
+	"limit: <[<{ rate: <'5/15min'>, key: <'k'>, burst: <2>, fleet: <true>, ipv6Prefix: <64>, respond: <{ status: <503>, headers: <{ A: <'b'> }>, body: <''> }> }>]>", "limit: <{ burst: <2> }>",
 	"on: <{ 429: <'two'>, error: <{ respond: <{}> }>, '5xx': <null> }>", "on: <{ 99: <'two'> }>", "fault: <{ delay: <5>, rate: <1>, hang: <false> }>", "fault: <{ cut: <'1'> }>",
 }
 

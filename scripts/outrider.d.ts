@@ -287,6 +287,8 @@ declare module 'outrider:globals' { global {
       burst?: number;
       /** The rate applies across all sidecars: each allows its share. */
       fleet?: boolean;
+      /** Counts IPv6 clients by their network with this prefix length, usually 64. Also applies to a key that is an IPv6 address. */
+      ipv6Prefix?: number;
       /** Changes the refusal. The status is 400 to 599, by default 429; Retry-After stays unless headers replace it. */
       respond?: Respond;
     }

@@ -80,6 +80,26 @@ func TestWithoutAKeyTheClientsAddressIsLimited(t *testing.T) {
 	}
 }
 
+func TestALimitCountsIPv6ClientsByTheirNetworkOnRequest(t *testing.T) {
+	s, _ := scripted(t, `
+function route(req) {
+  const options = { '/64': { ipv6Prefix: 64 }, '/16': { ipv6Prefix: 16 }, '/key': { key: req.ip, ipv6Prefix: 64 } };
+  return { respond: { status: 200 }, rule: req.path, limit: { rate: '1/day', ...options[req.path] } };
+}`, "trusted_proxies: [127.0.0.1]\n")
+	clients := []string{"2001:db8::1", "2001:db8::8000:0:0:2", "2001:db8:0:1::1", "192.0.2.1", "192.0.2.2", "::ffff:192.0.2.3", "::ffff:192.0.2.4"}
+	for path, want := range map[string][]string{"/": nil, "/64": clients[1:2], "/key": clients[1:2], "/16": clients[1:3]} {
+		var refused []string
+		for _, client := range clients {
+			if s.ask(path, [2]string{"X-Forwarded-For", client}).status != http.StatusOK {
+				refused = append(refused, client)
+			}
+		}
+		if !slices.Equal(refused, want) {
+			t.Errorf("%s: refused %v, want %v", path, refused, want)
+		}
+	}
+}
+
 func TestSidecarsShareTheLimitOfAFleet(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "route.js")
 	writeFile(t, file, strings.Replace(limitedScript, "3/h", "6/h", 1))

@@ -98,7 +98,7 @@ var requestDimensions = []dimension[request]{
 		{"hashKey", 2, func(r *request) { r.effect("hashKey: req.path") }},
 		{"limit", 2, func(r *request) { r.limitTo("{ rate: '1/day' }") }},
 		{"limits with a refusal", 1, func(r *request) {
-			r.limitTo("[{ rate: '1000/s' }, req.ipIn('127.0.0.0/8', '::1') ? { rate: '1/2day', respond: { body: input } } : null]")
+			r.limitTo("[{ rate: '1000/s', ipv6Prefix: 64 }, req.ipIn('127.0.0.0/8', '::1') ? { rate: '1/2day', respond: { body: input } } : null]")
 		}},
 		{"timeout", 1, func(r *request) { r.effect("timeout: 2"); r.disturbed = true }},
 		{"delay", 2, func(r *request) { r.effect("fault: { delay: '15ms' }") }},

@@ -24,6 +24,8 @@ type Limit struct {
 	Fleet   bool     // the rate is that of all sidecars together
 	Refusal *Refusal // nil if the script gave none
 	Next    *Limit   // of a list, all of which must admit the request; nil after the last
+
+	IPv6Prefix int // IPv6 addresses that share this many leading bits count together; 0 if each counts alone
 }
 
 // A Refusal changes the response to a request beyond a limit. It is validated like [Respond].
@@ -37,7 +39,7 @@ type Refusal struct {
 //
 //nolint:gochecknoglobals // immutable tables
 var (
-	limitKeys = []string{"key", "rate", "burst", "fleet", "respond"}
+	limitKeys = []string{"key", "rate", "burst", "fleet", "ipv6Prefix", "respond"}
 	units     = map[string]time.Duration{"s": time.Second, "min": time.Minute, "h": time.Hour, "day": day}
 )
 
@@ -46,6 +48,7 @@ const (
 	maxLimit      = 1_000_000 // requests in a rate, and in a burst
 	longestPeriod = 31 * day
 	maxLimits     = 8 // in a list
+	ipv6Bits      = 128
 )
 
 // String describes one limit without its key, which may be a credential.
@@ -59,6 +62,9 @@ func (l *Limit) String() string {
 	}
 	if l.Key == "" {
 		text += ", per client address"
+	}
+	if l.IPv6Prefix != 0 {
+		text += ", IPv6 by /" + strconv.Itoa(l.IPv6Prefix)
 	}
 	return text
 }
@@ -105,7 +111,10 @@ func readLimit(v jsvalue.Value) (l *Limit, err error) {
 	if rate := object.Get("rate"); !l.setRate(rate.Text) && !rate.IsUnknown() {
 		return nil, fmt.Errorf("limit.rate is %s; expected a string such as '10/s', '100/15min', '1000/h' or '5000/day', with at most %d requests and %d days", rate.Describe(), maxLimit, longestPeriod/day)
 	}
-	if l.Burst, err = readBurst(object.Get("burst"), l.Count); err != nil {
+	if l.Burst, err = readCount("limit.burst", object.Get("burst"), l.Count, maxLimit); err != nil {
+		return nil, err
+	}
+	if l.IPv6Prefix, err = readCount("limit.ipv6Prefix", object.Get("ipv6Prefix"), 0, ipv6Bits); err != nil {
 		return nil, err
 	}
 	fleet := object.Get("fleet")
@@ -133,12 +142,13 @@ func (l *Limit) setRate(rate string) bool {
 	return true
 }
 
-func readBurst(v jsvalue.Value, byDefault int) (int, error) {
+// readCount reads an optional whole number from 1 to most.
+func readCount(name string, v jsvalue.Value, byDefault, most int) (int, error) {
 	if v.IsNothing() {
 		return byDefault, nil
 	}
-	if n := v.Number; v.Kind != jsvalue.KindNumber || n != math.Trunc(n) || n < 1 || n > maxLimit {
-		return 0, fmt.Errorf("limit.burst is %s; expected a whole number from 1 to %d", v.Describe(), maxLimit)
+	if n := v.Number; v.Kind != jsvalue.KindNumber || n != math.Trunc(n) || n < 1 || n > float64(most) {
+		return 0, fmt.Errorf("%s is %s; expected a whole number from 1 to %d", name, v.Describe(), most)
 	}
 	return int(v.Number), nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"net/netip"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -43,15 +44,28 @@ func (r *Limits) Check(request *proxy.Request, d *scripting.Decision) *proxy.Fau
 }
 
 func (r *Limits) bucket(request *proxy.Request, rule string, l *scripting.Limit) ratelimit.Bucket {
-	key := "key " + l.Key
+	key := "key " + ipv6Network(l.Key, l.IPv6Prefix)
 	if l.Key == "" {
-		key = "address " + request.IP() // a client cannot write this as a key
+		key = "address " + ipv6Network(request.IP(), l.IPv6Prefix) // a client cannot write this as a key
 	}
 	limit := ratelimit.Limit{Interval: l.Period / time.Duration(l.Count), Burst: l.Burst}
 	if l.Fleet {
 		limit = limit.Share(r.fleet())
 	}
 	return ratelimit.Bucket{Key: fmt.Sprintf("%q %s %d %s", rule, l.Rate, l.Burst, key), Limit: limit}
+}
+
+// ipv6Network returns the network with a prefix of this length if key is an IPv6 address. It returns
+// any other key as it is, and every key if bits is 0.
+func ipv6Network(key string, bits int) string {
+	if bits == 0 {
+		return key
+	}
+	addr, err := netip.ParseAddr(key)
+	if err != nil || addr.Unmap().Is4() {
+		return key
+	}
+	return netip.PrefixFrom(addr, bits).Masked().String()
 }
 
 // withRefusal applies the script's changes to the response of a limit; refusal may be nil.
