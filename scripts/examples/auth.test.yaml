@@ -2,10 +2,12 @@
 - { request: GET /cart, expect: { respond: { status: 401, headers: { WWW-Authenticate: Bearer } } } }
 - { request: GET /cart, token: { user: { sub: ann } }, expect: { cluster: one, requestHeaders: { X-User: ann } } }
 - { request: GET /admin/, token: { user: { sub: ann } }, ask: { two: 200 }, expect: one }
-- { request: GET /login/../admin/, token: { user: { sub: bob } }, ask: { two: 403 }, expect: { respond: 403 } }
+- { request: GET /admin/, token: { user: { sub: bob } }, ask: { two: 403 }, expect: { respond: 403 } }
+- { request: GET /login.css, expect: two }
+- { request: GET /login/../admin/, expect: { respond: 400 } }
 - { request: GET /admin/, token: { user: { sub: ann } }, ask: { two: 502 }, expect: { respond: 503 } }
 - { name: an encoded slash, request: GET /login/..%2fadmin/x, expect: { respond: 400 } }
 - { request: GET /admin%2Fx, token: { user: { sub: bob } }, expect: { respond: 400 } }
 - { request: GET /login/..;/admin/x, expect: { respond: 400 } }
-- { request: GET /ADMIN, token: { user: { sub: bob } }, ask: { two: 403 }, expect: { respond: 403 } }
-- { request: GET /admin/../cart, token: { user: { sub: bob } }, ask: { two: 403 }, expect: { cluster: one, path: /cart } }
+- { request: GET /ADMIN, token: { user: { sub: bob } }, ask: { two: 403 }, expect: { respond: 400 } }
+- { request: GET /admin/../cart, token: { user: { sub: bob } }, ask: { two: 403 }, expect: { respond: 400 } }

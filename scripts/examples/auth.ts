@@ -2,14 +2,12 @@
 // an authorization service about /admin. The apps need neither: they read the user from a header that
 // no client can set. See guard.js for the spellings of a path, and set script.guard: true.
 export default defineRoute((req, ctx) => {
-  const path = req.cleanPath;
-  if (/%2F|%5C|%3B|[\\;]/.test(path)) return { rule: 'ambiguous path', respond: { status: 400 } };
-  if (path.startsWith('/login/')) return { cluster: 'two', rule: 'login', path, requestHeaders: { 'X-User': null } };
+  if (req.pathIn('/login', '/login.css')) return { cluster: 'two', rule: 'login', requestHeaders: { 'X-User': null } };
   const user = req.token('user');
   if (!user) return { respond: { status: 401, headers: { 'WWW-Authenticate': 'Bearer' } }, rule: 'no valid token' };
-  if (/^\/admin\b/i.test(path)) {
-    const answer = ctx.ask('two', { path: '/may', headers: { 'X-User': user.sub, 'X-Action': `${req.method} ${path}` } });
+  if (req.pathIn('/admin')) {
+    const answer = ctx.ask('two', { path: '/may', headers: { 'X-User': user.sub, 'X-Action': `${req.method} ${req.cleanPath}` } });
     if (answer.status !== 200) return { respond: { status: answer.status < 500 ? 403 : 503 }, rule: 'not allowed' };
   }
-  return { cluster: 'one', rule: 'user', path, requestHeaders: { 'X-User': user.sub } };
+  return { cluster: 'one', rule: 'user', requestHeaders: { 'X-User': user.sub } };
 });

@@ -1,6 +1,6 @@
 // Forward authentication: cluster two, an oauth2-proxy with --reverse-proxy and --set-xauthrequest, is asked
 // about every request. For Authelia, ask /api/authz/forward-auth, take Remote-User, Remote-Name,
-// Remote-Email and Remote-Groups as the identity, and remove the two lines with /oauth2/. Set script.guard: true.
+// Remote-Email and Remote-Groups as the identity, and remove the two lines with /oauth2. Set script.guard: true.
 const CHECK = '/oauth2/auth';
 // List every header that the app trusts: a client can send any other one itself.
 const IDENTITY = [
@@ -17,7 +17,7 @@ export default defineRoute((req, ctx) => {
     'X-Forwarded-Uri': uri,
     'X-Real-IP': req.ip,
   };
-  if (req.path.startsWith('/oauth2/')) return { cluster: 'two', rule: 'sign-in', requestHeaders: original };
+  if (req.pathIn('/oauth2')) return { cluster: 'two', rule: 'sign-in', requestHeaders: original };
 
   const { status, headers } = ctx.ask('two', { path: CHECK, headers: { ...req.headers, ...original } });
   const cookies = headers.getSetCookie(); // of a session that was refreshed or has ended

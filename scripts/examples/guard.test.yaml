@@ -1,12 +1,12 @@
 - { request: GET /admin/users, expect: { respond: 403, rule: not for everybody } }
-- { request: GET /public/../admin, expect: { respond: 403 } }
-- { request: GET //admin, expect: { respond: 403 } }
-- { request: GET /%61dmin/users, expect: { respond: 403 } }
+- { request: GET /public/../admin, expect: { respond: 400 } }
+- { request: GET //admin, expect: { respond: 400 } }
+- { request: GET /%61dmin/users, expect: { respond: 400 } }
 - { request: GET /admin/users, ip: 10.0.0.5, expect: one }
 - { request: GET /admin/users, ip: "2001:db8:1::7", expect: one }
 - { request: GET /admin/users, ip: 10.0.0.16, expect: { respond: 403 } }
 - { request: GET /administration, expect: one }
 - { name: an encoded slash, request: GET /login/..%2fadmin/x, expect: { respond: 400 } }
 - { request: GET /public/..;/admin/x, expect: { respond: 400 } }
-- { request: GET /Admin.json, expect: { respond: 403 } }
-- { request: GET /admin/../x, expect: { cluster: one, path: /x } }
+- { request: GET /Admin.json, expect: { respond: 400 } }
+- { request: GET /admin/../x, expect: { respond: 400 } }

@@ -2,7 +2,7 @@
 // Requests beyond that get 429 with the time after which the next one may come.
 export default defineRoute((req) => {
   const team = req.headers.get('x-team');
-  if (!req.path.startsWith('/search/')) return 'one';
+  if (!req.pathIn('/search')) return 'one';
   if (!team) return { cluster: 'two', rule: 'visitors', limit: { rate: '10/min', burst: 3 } };
   return { cluster: 'two', rule: 'teams', limit: { key: team, rate: '100/min', fleet: true } };
 });

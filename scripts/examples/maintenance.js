@@ -1,6 +1,5 @@
 // A maintenance page for one part of the site, answered by the sidecar itself; those
 // who work on it come through. It is a notice, not an access check: for that, see guard.js.
-const CLOSED = /^(\/|%2F)+shop(\/|%2F|$)/i;
 const OPEN_FOR = ['192.0.2.10', '192.0.2.11'];
 
 const page = {
@@ -10,6 +9,6 @@ const page = {
 };
 
 export default defineRoute((req) => {
-  if (!CLOSED.test(req.cleanPath) || req.ipIn(OPEN_FOR)) return 'one';
+  if (!req.pathIn('/shop') || req.ipIn(OPEN_FOR)) return 'one';
   return { rule: 'maintenance', respond: page };
 });

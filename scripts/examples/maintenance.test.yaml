@@ -1,3 +1,3 @@
 - { request: GET /, expect: one }
 - { request: GET /shop/cart, ip: 192.0.2.10, expect: one }
-- { request: GET /x/../shop/cart, expect: { rule: maintenance, respond: { status: 503, headers: { Retry-After: "600" } } } }
+- { request: GET /shop/cart, expect: { rule: maintenance, respond: { status: 503, headers: { Retry-After: "600" } } } }

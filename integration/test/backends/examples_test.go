@@ -21,13 +21,13 @@ const app = express(), [host, port] = process.argv[1].split(':');
 const serve = (req, res) => res.send('protected');
 app.post(['/login', '/shop/users'], serve);
 app.use('/login', express.Router().post('/', serve));
-app.use(['/admin', '/refunds'], serve);
+app.use(['/admin', '/refunds', '/search'], serve);
 app.use((error, req, res, next) => res.sendStatus(400));
 app.listen(port, host);`
 	flaskApp = `import flask, logging, sys
 logging.getLogger('werkzeug').setLevel(logging.ERROR)
 app = flask.Flask('app')
-for rule in '/login /login/ /shop/users /admin /admin/ /admin/<path:rest> /refunds /refunds/ /refunds/<path:rest>'.split():
+for rule in '/login /login/ /shop/users /admin /admin/ /admin/<path:rest> /refunds /refunds/ /refunds/<path:rest> /search/<path:rest>'.split():
     app.add_url_rule(rule, rule, lambda rest=None: 'protected', methods=['POST'])
 app.run(*sys.argv[1].split(':'))`
 )
@@ -42,6 +42,7 @@ var protectingExamples = []struct{ file, name string }{
 	{"sidecar/cli/starter/service/route.js", "refunds"},
 	{"scripts/examples/guard.js", "admin"},
 	{"scripts/examples/auth.ts", "admin"},
+	{"scripts/examples/limits.ts", "search"},
 	{"scripts/examples/maintenance.js", "shop"},
 }
 
@@ -65,6 +66,9 @@ func TestExamplesProtectEverySpellingOfTheirPath(t *testing.T) {
 					if passed := reaching(t, s.addr, paths); passed != nil {
 						t.Errorf("%d paths get past the script, such as %q", len(passed), passed[:min(len(passed), 8)])
 					}
+					if _, body := sendRaw(t, "post", s.addr, "/"+example.name); body == "protected" {
+						t.Error("a method in lower case gets past the script")
+					}
 					if response, _ := getRaw(t, s.addr, "/login.css"); response.StatusCode != http.StatusNotFound {
 						t.Errorf("another path gets %d, not the app's 404", response.StatusCode)
 					}
@@ -78,7 +82,7 @@ func TestExamplesProtectEverySpellingOfTheirPath(t *testing.T) {
 func spellings(name string) (paths []string) {
 	for _, before := range []string{"/", "//", "/%2F", "/%2f/", "/./", "/x/../", "/x%2F..%2F", `/\`, "/;/", "http://test/"} {
 		for _, word := range []string{name, strings.ToUpper(name), fmt.Sprintf("%%%x%s", name[0], name[1:])} {
-			for _, after := range []string{"", "/", "//", "%2F", "?a", "#a", `\#`, ";a", "/users", "/users/", "%2Fusers", "/..", "/../x", "/%2e%2e/x", "/%ff"} {
+			for _, after := range []string{"", "/", "//", "%2F", "?a", "#a", `\#`, ";a", ".json", "%0A", "/users", "/users/", "%2Fusers", "/..", "/../x", "/%2e%2e/x", "/%ff"} {
 				paths = append(paths, before+word+after)
 			}
 		}
@@ -125,7 +129,8 @@ func inFrontOf(t *testing.T, app, script string) *sidecar {
 	for _, name := range []string{"beta", "web", "api", "shop", "auth", "one", "two"} {
 		rest += "\n  " + name + ": " + cluster
 	}
-	file := writeFile(t, "route.js", strings.ReplaceAll(script, "req.token('user')", "({ sub: 'ann' })"))
+	adapt := strings.NewReplacer("req.token('user')", "({ sub: 'ann' })", "/min'", "/day'") // no limit refills during the test
+	file := writeFile(t, "route.js", adapt.Replace(script))
 	data := writeFile(t, "data.json", `{ "blocked": [] }`)
 	return newSidecar(t, fmt.Sprintf("%s%s\ndefault_cluster: app\nscript: { file: %q, data: %q, timeout: 10s }", cluster, rest, file, data))
 }

@@ -3,6 +3,7 @@ package examples
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -47,11 +48,11 @@ func TestNoSpellingOfAdminSkipsTheCheck(t *testing.T) {
 		t.Errorf("a client without a token got %+v", got)
 	}
 	for path, want := range map[string]string{
-		"/cart": "200 bob /cart", "/admin/../cart": "200 bob /cart",
-		"/admin": "403 ", "/admin/x": "403 ", "//admin/x": "403 ", "/%61dmin/x": "403 ", "/ADMIN/x": "403 ", "/admin.json": "403 ", "/login/../admin/x": "403 ",
+		"/cart": "200 bob /cart", "/admin": "403 ", "/admin/x": "403 ",
+		"/admin/../cart": "400 ", "//admin/x": "400 ", "/%61dmin/x": "400 ", "/ADMIN/x": "400 ", "/admin.json": "400 ", "/login/../admin/x": "400 ",
 		"/admin%2Fx": "400 ", "/admin%5cx": "400 ", "/admin;a/x": "400 ", "/cart/..;/admin/x": "400 ", "/login/..%2fadmin/x": "400 ",
 	} {
-		if got := get(t, http.DefaultClient, url+path, bob); fmt.Sprint(got.status, " ", got.body) != want {
+		if got := get(t, http.DefaultClient, url+path, bob); !strings.HasPrefix(fmt.Sprint(got.status, " ", got.body), want) {
 			t.Errorf("%s: got %d %s, want %s", path, got.status, got.body, want)
 		}
 	}

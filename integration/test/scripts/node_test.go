@@ -5,9 +5,11 @@ package scripts
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -169,7 +171,25 @@ func drawn(number int) []sketch {
 // testing.js must return the same values as the sidecar for everything that a script
 // reads of a request.
 func TestTestingShowsWhatTheSidecarShows(t *testing.T) {
-	sketches := drawn(500)
+	compareWithSidecar(t, report, drawn(500))
+}
+
+func TestTestingMatchesPathsAndMethodsAsTheSidecarDoes(t *testing.T) {
+	path := rapid.SliceOfN(rapid.SampledFrom([]string{"a", "/", "a/", "A", "%61", "b", "%C3%a9", "%C3%89", ".", "..", "%2f", `\`, ";", "%20", "@", "%40", "%"}), 0, 5)
+	prefixes := []string{"/a", "/a/", "/a/a", "/a,/A", "/", "/é", "/%c3%A9", "/@", "/a a", "a", "/a/*", "/:a", "/a/.", "//"}
+	var sketches []sketch
+	for i := range 3000 {
+		line := []string{"GET", "post", "purge"}[i%3] + " /" + strings.Join(path.Example(i), "")
+		sketches = append(sketches, sketch{Line: line, Headers: map[string]string{"X-A": prefixes[i%len(prefixes)]}})
+	}
+	compareWithSidecar(t, `function seen(req) {
+  try { return req.method + req.pathIn(req.headers.get('x-a').split(',')); } catch (e) { return String(e.status ?? e.name); }
+}`, sketches)
+}
+
+// compareWithSidecar runs code that defines the function seen, both in Node and in the sidecar.
+func compareWithSidecar(t *testing.T, code string, sketches []sketch) {
+	t.Helper()
 	given, err := json.Marshal(sketches)
 	if err != nil {
 		t.Fatal(err)
@@ -177,7 +197,7 @@ func TestTestingShowsWhatTheSidecarShows(t *testing.T) {
 	folder := workplace(t, map[string]string{"sketches.json": string(given), "print.js": `
 import { readFileSync } from 'node:fs';
 import { request, context } from './testing.js';
-` + report + `
+` + code + `
 const sketches = JSON.parse(readFileSync('sketches.json', 'utf8'));
 console.log(JSON.stringify(sketches.map(({ line, headers, host }) => seen(request(line, { headers, host }), context()))));
 `})
@@ -189,17 +209,18 @@ console.log(JSON.stringify(sketches.map(({ line, headers, host }) => seen(reques
 	if err := json.Unmarshal(output, &theirs); err != nil {
 		t.Fatalf("%v\n%s", err, output)
 	}
-	for i, ours := range shownBySidecar(t, sketches) {
+	for i, ours := range shownBySidecar(t, code, sketches) {
 		if ours != theirs[i] {
 			t.Errorf("%+v\nsidecar: %s\ntesting: %s", sketches[i], ours, theirs[i])
 		}
 	}
 }
 
-func shownBySidecar(t *testing.T, sketches []sketch) []string {
+// shownBySidecar returns the results of seen, or the status where the sidecar refuses the request.
+func shownBySidecar(t *testing.T, code string, sketches []sketch) []string {
 	t.Helper()
 	bench, err := cases.NewHarness(cases.Subject{
-		Source:  scripting.Source{Name: "report.js", Code: []byte(report + "function route(req, ctx) { return { respond: { status: 200, body: seen(req, ctx) } }; }")},
+		Source:  scripting.Source{Name: "report.js", Code: []byte(code + "function route(req, ctx) { return { respond: { status: 200, body: seen(req, ctx) } }; }")},
 		Options: scripting.Options{Timeout: 5 * time.Second},
 	})
 	if err != nil {
@@ -222,7 +243,11 @@ func shownBySidecar(t *testing.T, sketches []sketch) []string {
 		if d.Respond == nil {
 			t.Fatal(fmt.Sprint(s, d, said))
 		}
-		all = append(all, d.Respond.Body)
+		if d.Respond.Status == http.StatusOK {
+			all = append(all, d.Respond.Body)
+		} else {
+			all = append(all, fmt.Sprint(d.Respond.Status))
+		}
 	}
 	return all
 }

@@ -73,6 +73,7 @@ func TestTheTypesFindWhatScriptsGetWrong(t *testing.T) {
 		{"return req.headers.get('a') ? 3 : 'one';", "is not assignable to parameter of type 'Route'"},
 		{"return { cluster: 'one', requestHeaders: { a: true } };", "is not assignable to parameter of type 'Route'"},
 		{"return { respond: { body: 3 } };", "is not assignable to parameter of type 'Route'"},
+		{"return req.pathIn(['/a'], /b/) ? 'one' : 'two';", "Argument of type 'RegExp' is not assignable"},
 		{"return req.ipIn(['::1'], 7) ? 'one' : 'two';", "Argument of type 'number' is not assignable"},
 		{"req.path = '/'; return 'one';", "Cannot assign to 'path' because it is a read-only property"},
 		{"return ctx.clusters.one.healty > 0 ? 'one' : 'two';", "Did you mean 'healthy'?"},

@@ -4,9 +4,6 @@
  * stays active. README.md next to this file documents the API.
  */
 export default defineRoute((req, ctx) => {
-  // const path = req.cleanPath;
-  // if (/%2F|%5C|%3B|[\\;]/.test(path)) return { respond: { status: 400 } };
-  // if (/^\/refunds\b/i.test(path) && req.peer !== 'shop') return { respond: { status: 403 } };
-  // return { cluster: 'app', path };
+  // if (req.pathIn('/refunds') && req.peer !== 'shop') return { respond: { status: 403 } };
   return 'app';
 });
