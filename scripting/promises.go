@@ -53,7 +53,7 @@ func (rt *runtime) dropJobs() {
 	}
 	rt.promises.unfinished = false
 	rt.JS.Interrupt(errDropJobs)
-	if _, err := rt.JS.RunProgram(rt.script.empty); err == nil {
-		rt.broken = true
-	}
+	_, interrupt := rt.JS.RunProgram(rt.script.empty)
+	_, err := rt.JS.RunProgram(rt.script.empty) // removes the call frame that an interrupted program leaves
+	rt.broken = interrupt == nil || err != nil
 }
