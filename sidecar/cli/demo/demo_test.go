@@ -36,6 +36,7 @@ type show struct {
 	folder string
 	screen screen
 	port   map[string]int // by the path that the introduction lists it with
+	header http.Header    // of the requests that get sends
 	end    func()
 }
 
@@ -93,7 +94,12 @@ func token(config.Admin) (app.Token, error) { return app.Token{Text: "open-sesam
 // get requests a path, at the port that the introduction lists for it.
 func (s *show) get(first, rest string) string {
 	s.t.Helper()
-	response, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d/%s%s", s.port[first], first, rest))
+	request, err := http.NewRequest(http.MethodGet, fmt.Sprintf("http://127.0.0.1:%d/%s%s", s.port[first], first, rest), nil)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	request.Header = s.header
+	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -213,6 +219,27 @@ func TestEditingTheScriptChangesTheRouting(t *testing.T) {
 	s.awaits(`route returns "three", which is not a cluster`)
 }
 
+func TestTheHintsOfTheScriptWorkWhenUncommented(t *testing.T) {
+	t.Parallel()
+	s := begin(t, t.TempDir(), demo.Ports{})
+	file := filepath.Join(s.folder, "route.js")
+	code, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	write(t, file, regexp.MustCompile(`(?m)// (.*;)$`).ReplaceAllString(string(code), "$1"))
+	s.port["teapot"] = s.port["one"]
+	s.eventually("the script answers /teapot", func() bool { return s.get("teapot", "") == "short and stout\n" })
+	s.eventually("/one/ still goes to one", func() bool { return strings.Contains(s.get("one", "/"), `"one-`) })
+
+	s.header = http.Header{"X-Beta": {"1"}}
+	s.eventually("the header leads to one", func() bool { return strings.Contains(s.get("two", "/"), `"one-`) })
+	s.header = nil
+
+	s.get("kill", "/one-a")
+	s.eventually("one is spared", func() bool { return strings.Contains(s.get("one", "/"), `"two-`) })
+}
+
 func TestEditingTheConfigurationChangesTheClusters(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
@@ -260,6 +287,7 @@ func TestDemoUsesAnExistingScript(t *testing.T) {
 }
 
 func TestACloneRunsTheDefaultScript(t *testing.T) {
+	t.Setenv("PATH", t.TempDir()) // Outrider is not installed
 	folder := t.TempDir()
 	if err := os.Mkdir(filepath.Join(folder, "scripts"), 0o700); err != nil {
 		t.Fatal(err)
@@ -267,6 +295,7 @@ func TestACloneRunsTheDefaultScript(t *testing.T) {
 	write(t, filepath.Join(folder, "scripts", "default.js"), string(scripts.Default))
 	s := begin(t, folder, demo.Ports{})
 	s.awaits(`edit .*scripts/default\.js +decides where each request goes`)
+	s.awaits(`go run \./sidecar status `)
 	if _, err := os.Stat(filepath.Join(folder, "route.js")); err == nil {
 		t.Error("route.js was written all the same")
 	}

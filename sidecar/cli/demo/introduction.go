@@ -56,7 +56,7 @@ func (e *environment) editingRows(files *project) string {
 	}
 	rows += e.row("", "changes take effect when you save")
 	if files.builtIn == nil && files.elsewhere == nil {
-		rows += e.row("outrider test", "runs the script's tests") + e.row("outrider validate", "checks both files")
+		rows += e.row(files.program()+" test", "runs the script's tests") + e.row(files.program()+" validate", "checks both files")
 	}
 	return rows
 }
@@ -64,13 +64,13 @@ func (e *environment) editingRows(files *project) string {
 // ask returns a command line that asks the first sidecar. It has the address, unless the command finds it.
 func (e *environment) ask(files *project, command string) string {
 	if number := e.sidecars[0].admin.number(); number != DefaultPorts().Admin[0] || files.builtIn != nil {
-		return fmt.Sprintf("outrider %s --admin %d", command, number)
+		return fmt.Sprintf("%s %s --admin %d", files.program(), command, number)
 	}
-	return "outrider " + command
+	return files.program() + " " + command
 }
 
 func (e *environment) row(command, meaning string) string {
-	return fmt.Sprintf("    %s  %s\n", e.out.Paint(live.Bold, fmt.Sprintf("%-34s", command)), meaning)
+	return fmt.Sprintf("    %s  %s\n", e.out.Paint(live.Bold, fmt.Sprintf("%-35s", command)), meaning)
 }
 
 func curl(p *port, path string) string { return fmt.Sprintf("curl localhost:%d%s", p.number(), path) }

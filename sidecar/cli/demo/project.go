@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"os/exec"
 	"strings"
 )
 
@@ -94,6 +95,14 @@ func (p *project) addConfig() error {
 // config returns the built-in configuration, for the script of the project.
 func (p *project) config() []byte {
 	return bytes.Replace(starterConfig, []byte(scriptName), []byte(p.script), 1)
+}
+
+// program returns the command that runs Outrider. The user of a clone may not have installed it.
+func (p *project) program() string {
+	if _, err := exec.LookPath("outrider"); err != nil && p.script == cloneScript {
+		return "go run ./sidecar"
+	}
+	return "outrider"
 }
 
 // create writes a file unless it exists.
