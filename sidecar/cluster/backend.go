@@ -41,6 +41,13 @@ func (s State) String() string {
 	return "unknown"
 }
 
+// Health is a state, with the details that decide a backend's share of the requests.
+type Health struct {
+	State State
+	Hung  bool // it is a Suspect because its requests fail, and so comes after all other backends
+	Cold  bool // it has been unreachable, and starts slowly even if it was never Down
+}
+
 // Backend is one address of a cluster. The pointer identifies it: it stays the same over
 // reloads and name resolution as long as cluster and address stay, so connection pools
 // can be keyed by it.
@@ -56,6 +63,7 @@ type Backend struct {
 	found   atomic.Pointer[netaddr.Addr] // see FoundAt; usually nil
 
 	failing atomic.Bool // see Failing
+	hung    atomic.Bool // see Health.Hung
 	probe   atomic.Bool // see Probe
 	trial   atomic.Bool // the slot of its trial is taken
 

@@ -175,7 +175,7 @@ func TestEveryBalanceKeepsTheRulesOfPick(t *testing.T) {
 		c := New("one", policy, rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0)))
 		c.SetMembers(members(weights...))
 		for i, s := range states {
-			c.SetState(at(i), s)
+			c.SetHealth(at(i), Health{State: s, Hung: s == Suspect && rapid.Bool().Draw(t, "hung")})
 		}
 		var under []*Backend
 		for range rapid.IntRange(1, 30).Draw(t, "requests") {
@@ -232,17 +232,22 @@ func openBackends(c *Cluster, policy *Policy, tried *Tried) map[*Backend]bool {
 // resort is the place of a backend in the order in which they are picked. A key
 // stays where it is while its backend is only suspect.
 func resort(c *Cluster, b *Backend, keyed bool) int {
-	staying, suspects := 0, 0
-	for _, other := range c.Backends() {
-		switch other.State() {
+	staying, suspects, hung := 0, 0, 0 // weights
+	for _, other := range c.members {
+		switch other.backend.State() {
 		case Up, Trial:
-			staying++
+			staying += other.weight
 		case Suspect:
-			staying++
-			suspects++
+			staying += other.weight
+			suspects += other.weight
+		}
+		if other.backend.hung.Load() {
+			hung += other.weight
 		}
 	}
 	switch {
+	case b.hung.Load() && hung < staying && !keyed:
+		return 3
 	case b.State() == Draining:
 		return 2
 	case b.State() == Suspect && 2*suspects <= staying && !keyed:

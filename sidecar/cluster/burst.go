@@ -77,7 +77,7 @@ func (c *Cluster) adopt(r *rotation) {
 		b.place = place{}
 		c.burst.count(b.latestState(), 1)
 	}
-	for _, s := range []*sequence{&r.preferred, &r.reserve, &r.last} {
+	for _, s := range []*sequence{&r.preferred, &r.reserve, &r.last, &r.hung} {
 		for i, b := range s.backends {
 			b.place = place{s, i}
 		}

@@ -207,23 +207,30 @@ func (c *Cluster) startSlow(b *Backend, joins bool, now time.Time) {
 
 // SetState sets the health of the backend at addr; other addresses are ignored. A new
 // backend that was Down, Pending or on Trial starts slowly, if the policy says so.
-func (c *Cluster) SetState(addr netaddr.Addr, s State) {
+func (c *Cluster) SetState(addr netaddr.Addr, s State) { c.SetHealth(addr, Health{State: s}) }
+
+// SetHealth is SetState with details.
+func (c *Cluster) SetHealth(addr netaddr.Addr, h Health) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
 	i, known := c.byAddr[addr]
-	if !known || c.members[i].backend.latestState() == s {
+	if !known {
 		return
 	}
 	b, now := c.members[i].backend, time.Now()
-	was := b.latestState()
-	if was == Down || was == Trial || was == Pending {
-		c.startSlow(b, s == Up || s == Suspect || s == Draining, now)
+	was, is := b.latestState(), h.State
+	if was == is && b.hung.Load() == h.Hung {
+		return
+	}
+	if was == Down || was == Trial || was == Pending || h.Cold {
+		c.startSlow(b, is == Up || is == Suspect || is == Draining, now)
 	}
 	b.changing.Store(&c.mu)
 	defer b.changing.Store(nil)
 	b.probe.Store(false)
-	b.state.Store(uint32(s))
+	b.hung.Store(h.Hung)
+	b.state.Store(uint32(is))
 	if !c.patch(b, was) {
 		c.rotate(now)
 	}
@@ -240,8 +247,8 @@ func (c *Cluster) BackendAt(addr netaddr.Addr) *Backend {
 }
 
 // Pick chooses the backend for a request by the policy's Balance, and never one that was
-// already tried. Suspects are chosen only for a probe, or after every other usable backend was
-// tried, unless more than half of the usable ones are suspect; draining backends come last. If
+// already tried. Apart from probes, backends that are up come first, then suspects, draining
+// backends, and hung ones; newRotation has the exceptions. If
 // none is usable, the policy decides between nil and a choice among all. Pick also
 // returns nil if every usable backend or MaxTries of them were tried.
 //
@@ -258,13 +265,19 @@ func (c *Cluster) Pick(tried *Tried) *Backend {
 	if b := r.reserve.pickProbe(tried, policy.limits()); b != nil {
 		return b
 	}
+	if b := r.hung.pickProbe(tried, policy.limits()); b != nil {
+		return b
+	}
 	if b := r.preferred.pick(d, tried, policy.limits()); b != nil {
 		return b
 	}
 	if b := r.reserve.pick(d, tried, policy.limits()); b != nil {
 		return b
 	}
-	return r.last.pick(d, tried, policy.limits())
+	if b := r.last.pick(d, tried, policy.limits()); b != nil {
+		return b
+	}
+	return r.hung.pick(d, tried, policy.limits())
 }
 
 // Acquire acquires a slot at a backend that already had this request, or that its client is tied to.

@@ -166,6 +166,33 @@ func TestSuspectsAreTheLastResort(t *testing.T) {
 	}
 }
 
+func TestSuspicionByChecksIsLiftedAboveHalfOfTheWeight(t *testing.T) {
+	up, suspect, hung := Health{}, Health{State: Suspect}, Health{State: Suspect, Hung: true}
+	for name, row := range map[string]struct {
+		weights []int
+		health  []Health
+		turns   []int // of 20
+	}{
+		"a large suspect":           {[]int{19, 1}, []Health{suspect, up}, []int{19, 1}},
+		"two small suspects":        {[]int{1, 1, 2}, []Health{suspect, suspect, up}, []int{0, 0, 20}},
+		"a large hung backend":      {[]int{19, 1}, []Health{hung, up}, []int{0, 20}},
+		"a suspect beside the hung": {[]int{1, 1, 1}, []Health{hung, suspect, up}, []int{0, 10, 10}},
+		"only a hung one is left":   {[]int{1, 1}, []Health{hung, {State: Down}}, []int{20, 0}},
+	} {
+		c := newCluster(t, row.weights...)
+		for i, h := range row.health {
+			c.SetState(at(i), h.State)
+			c.SetHealth(at(i), h)
+		}
+		turns := pick(c, 20)
+		for i, want := range row.turns {
+			if turns[at(i)] != want {
+				t.Errorf("%s: app-%d had %d turns, want %d", name, i, turns[at(i)], want)
+			}
+		}
+	}
+}
+
 func TestClaimsAboutMostOfAClusterChangeNothing(t *testing.T) {
 	c := newCluster(t, 1, 1, 1, 1)
 	for i := range 3 {

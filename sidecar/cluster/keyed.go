@@ -31,7 +31,7 @@ func (c *Cluster) PickKeyed(key uint64, tried *Tried) *Backend {
 	if tried.exhausted() || r.usable == 0 && !policy.TryWhenAllDown {
 		return nil
 	}
-	if b := acquireBest(key, tried, policy, &r.preferred, &r.reserve); b != nil {
+	if b := acquireBest(key, tried, policy, &r.preferred, &r.reserve, &r.hung); b != nil {
 		b.counters.Tied.Add(1)
 		return b
 	}

@@ -22,12 +22,14 @@ type rotation struct {
 	unchecked bool     // see Cluster.AwaitsFirstCheck
 	preferred sequence // first choice
 	reserve   sequence // suspects, for requests that tried all the preferred
-	last      sequence // draining backends and those of a higher priority number, for requests that tried all others
+	last      sequence // draining backends and those of a higher priority number, for requests that tried those too
+	hung      sequence // suspects whose requests fail, for requests that tried all others
 }
 
-// newRotation sorts the members by their state. If more than half of the usable backends
-// are suspects, they stay among the preferred: false claims about most of a cluster must
-// not move its load to the rest. Pending backends count as up if no other is usable, and
+// newRotation sorts the members by their state. If suspects have more than half of the usable
+// weight, those that are not hung stay among the preferred: false claims about most of a cluster must
+// not move its load to the rest. Hung backends are preferred only if their priority has no others, so
+// that failed requests eject them. Pending backends count as up if no other is usable, and
 // else as down. If no backend is usable, all are preferred, for clusters with TryWhenAllDown.
 func newRotation(shares []share) *rotation {
 	r := &rotation{members: make([]*Backend, 0, len(shares))}
@@ -50,20 +52,41 @@ func newRotation(shares []share) *rotation {
 	}
 	var behind []share
 	trusted, suspects, behind = byPriority(trusted, suspects)
-	staying := len(trusted) + len(suspects)
-	r.usable = staying + len(draining) + len(behind)
+	r.usable = len(trusted) + len(suspects) + len(draining) + len(behind)
+	responsive, hung := splitHung(suspects)
 	switch {
 	case r.usable == 0:
 		r.preferred = newSequence(shares)
 		return r
-	case 2*len(suspects) > staying:
-		r.preferred = newSequence(inOrder(shares, trusted, suspects))
+	case len(trusted)+len(responsive) == 0:
+		r.preferred, hung = newSequence(hung), nil
+	case totalWeight(suspects) > totalWeight(trusted):
+		r.preferred = newSequence(inOrder(shares, trusted, responsive))
 	default:
 		r.preferred = newSequence(trusted)
-		r.reserve = newSequence(suspects)
+		r.reserve = newSequence(responsive)
 	}
 	r.last = newSequence(append(behind, draining...))
+	r.hung = newSequence(hung)
 	return r
+}
+
+func splitHung(suspects []share) (responsive, hung []share) {
+	for _, s := range suspects {
+		if s.backend.hung.Load() {
+			hung = append(hung, s)
+		} else {
+			responsive = append(responsive, s)
+		}
+	}
+	return responsive, hung
+}
+
+func totalWeight(shares []share) (sum int) {
+	for _, s := range shares {
+		sum += s.weight
+	}
+	return sum
 }
 
 // byPriority keeps the members with the lowest priority number that is usable, and returns the

@@ -54,7 +54,7 @@ func (s *sequence) pickProbe(tried *Tried, l limits) *Backend {
 
 // offers reports whether a request may go to the i-th backend, if that has a free slot.
 func (s *sequence) offers(i int, tried *Tried) bool {
-	return !s.withdrawn[i].Load() && !tried.Has(s.backends[i])
+	return !s.withdrawn[i].Load() && !tried.excludes(s.backends[i])
 }
 
 // after acquires a slot at the first possible backend from position at on. A cycle can be

@@ -11,6 +11,7 @@ type Tried struct {
 	backends [MaxTries]*Backend
 	n        int
 	full     bool
+	skipHung bool
 }
 
 // Add remembers b. After MaxTries backends, Pick returns nil for this request: giving up is
@@ -28,6 +29,14 @@ func (t *Tried) Has(b *Backend) bool {
 		return false
 	}
 	return slices.Contains(t.backends[:t.n], b)
+}
+
+// SkipHung sets whether Pick and PickKeyed leave out hung backends too, because the request has a better
+// choice among those that were tried.
+func (t *Tried) SkipHung(skip bool) { t.skipHung = skip }
+
+func (t *Tried) excludes(b *Backend) bool {
+	return t != nil && (t.Has(b) || t.skipHung && b.hung.Load())
 }
 
 // All returns the backends that were tried.
