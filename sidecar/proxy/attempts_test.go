@@ -91,6 +91,16 @@ turnsAway:3,turnsAway:0  POST:5      h2,session         | aaaa     200    refuse
 turnsAway:1,refuses      POST:5      h2                 | aba      200    connect,refused     b      -
 turnsAway:9              POST:5      h2,retries=0       | aaaaaaa  502    refused*6           a      a
 
+# Peers say that a backend hangs. It comes after other suspects, and after one that has responded.
+refuses,hung,suspect     GET         -                  | ac       200    connect             a      -
+refuses,hung,ok          GET         key                | ac       200    connect             a      -
+refuses,hung             GET         -                  | ab       200    connect             a      -
+503,suspect              GET         on=503             | ab       200    status              -      -
+503,hung                 GET         on=503,retries=2   | aaa      503    status,status       -      -
+503,hung,refuses         GET         on=503,retries=2   | aca      503    connect,status      c      -
+stale,hung               GET         -                  | aa       200    stale               -      -
+turnsAway:1,hung         POST:5      h2                 | aa       200    refused             -      -
+
 # A request that no app has seen goes to any replica of a service.
 refuses,refuses,turnsAway:0 POST:5   service,retries=0,spent | abc 200    connect,connect     ab     -
 turnsAway:1,turnsAway:0  POST:5      service,session    | ab       200    refused             -      -
@@ -145,6 +155,11 @@ func (r *attemptsRow) run() string {
 		expectOK(r.t, r.sidecar.ask(r.t, "GET / HTTP/1.1\r\nHost: a\r\n"+r.fields+"\r\n"))
 		<-r.done
 		letIdle()
+	}
+	for i, b := range c.Backends() {
+		if is := r.backends[i]; is == "suspect" || is == "hung" {
+			c.SetHealth(b.Addr(), cluster.Health{State: cluster.Suspect, Hung: is == "hung"})
+		}
 	}
 	r.beginWithA()
 	for i, b := range c.Backends() {
@@ -249,7 +264,8 @@ func (r *attemptsRow) set(s *setup, setting string) {
 // beginWithA advances the balancer until it is the turn of the first backend.
 func (r *attemptsRow) beginWithA() {
 	c := r.sidecar.cluster
-	for last := c.Backends()[len(r.backends)-1]; ; {
+	last := c.Backends()[len(r.backends)-1]
+	for range r.backends { // a suspect may have no turn
 		b := c.Pick(nil)
 		if b.Release(false); b == last {
 			return
@@ -341,6 +357,8 @@ func behaving(t *testing.T, behavior string) netip.AddrPort {
 	return newUpstream(t, map[string]script{
 		"ok":      answers(ok),
 		"down":    answers(ok), // but the cluster is told otherwise
+		"suspect": answers(ok),
+		"hung":    answers(ok),
 		"503":     answers("HTTP/1.1 503 Busy\r\n" + lengthOf("busy")),
 		"garbles": answers("HTTP/1.1 503 Busy\r\nTransfer-Encoding: chunked\r\n\r\nno size\r\n"),
 		"closes":  func(c *far) { c.request() },

@@ -55,6 +55,7 @@ func (x *forwarding) Pick(tried *cluster.Tried) *cluster.Backend {
 // connections for a server that does not any more.
 func (x *forwarding) avoidStopping(b *cluster.Backend, tried cluster.Tried) *cluster.Backend {
 	tried.Add(b)
+	tried.SkipHung(true)
 	other := x.decision.Cluster.Pick(&tried)
 	switch {
 	case other == nil:

@@ -171,27 +171,22 @@ func (d *Dispatcher) reserve(to target, b *cluster.Backend, f Failure) (next *cl
 		if next = d.pickWorking(); next != nil && f.stale() {
 			d.stale = b // in case the other one fails
 		}
-	case untried:
-		if next = d.pick(); next == nil && d.stale != nil {
+	case untried, untriedNotHung:
+		if next = d.pickNotHung(); next == nil && d.stale != nil {
 			return d.again(d.stale), true
 		}
+		if next == nil && to == untried {
+			next = d.pick()
+		}
 	case untriedOrSame:
-		if next = d.pick(); next == nil {
+		if next = d.pickNotHung(); next == nil {
 			return d.again(b), false
 		}
 		d.stale = b // in case the other one fails
 	case same:
 		next = d.again(b)
 	case triedOrNot:
-		d.forgetTried()
-		d.tried.Add(b)
-		switch next = d.pick(); {
-		case next != nil:
-		case d.isUsable(b):
-			next = d.again(b)
-		default:
-			next = d.hold()
-		}
+		next = d.anyAfter(b)
 	case replacement:
 		next = d.replacementFor(b)
 	case nextUsable:
@@ -228,6 +223,7 @@ func (d *Dispatcher) pick() *cluster.Backend {
 		for _, b := range d.decision.Failed {
 			if d.decision.Cluster.Has(b) {
 				avoided.Add(b)
+				avoided.SkipHung(true)
 			}
 		}
 		if b := d.request.Pick(&avoided); b != nil {
@@ -237,13 +233,20 @@ func (d *Dispatcher) pick() *cluster.Backend {
 	return d.request.Pick(&d.tried)
 }
 
-// pickWorking is pick for a backend that is not failing. A request that belongs to a backend
+// pickNotHung is pick for a backend that is not hung, see cluster.Health.
+func (d *Dispatcher) pickNotHung() *cluster.Backend {
+	d.tried.SkipHung(true)
+	defer d.tried.SkipHung(false)
+	return d.pick()
+}
+
+// pickWorking is pickNotHung for a backend that is not failing. A request that belongs to a backend
 // does not look past its next choice.
 func (d *Dispatcher) pickWorking() *cluster.Backend {
 	tried := d.tried
 	defer func() { d.tried = tried }()
 	for {
-		b := d.pick()
+		b := d.pickNotHung()
 		if b == nil || !b.Failing() {
 			return b
 		}
@@ -252,6 +255,22 @@ func (d *Dispatcher) pickWorking() *cluster.Backend {
 		}
 		d.tried.Add(b)
 	}
+}
+
+// anyAfter reserves a slot on the target triedOrNot after a failure on b; nil if there is none.
+func (d *Dispatcher) anyAfter(b *cluster.Backend) *cluster.Backend {
+	d.forgetTried()
+	d.tried.Add(b)
+	if other := d.pickNotHung(); other != nil {
+		return other
+	}
+	if d.isUsable(b) {
+		return d.again(b)
+	}
+	if hung := d.pick(); hung != nil {
+		return hung
+	}
+	return d.hold()
 }
 
 // isUsable reports whether the cluster still sends requests to b.
@@ -301,7 +320,7 @@ func (d *Dispatcher) Alternative(slow *cluster.Backend) *cluster.Backend {
 	case usable > 1 && stays(), usable == 0 && d.decision.Policy.TryWhenAllDown:
 		return nil
 	case usable > 1:
-		return d.use(d.pick())
+		return d.use(d.pickNotHung())
 	}
 	// The last usable address may be that of a host that has vanished, and refuses nothing.
 	searched := d.searched

@@ -52,12 +52,13 @@ func plan(f Failure, s situation) (steps []step) {
 	moves := retries && (stale || !inSession)
 	when(moves, step{to: untriedAndWorking, cost: retryOutsideBudget, fresh: stale})
 	when(moves && stale, step{to: untriedOrSame, cost: price, fresh: true})
-	when(moves && !stale, step{to: untried, cost: price})
 
 	// A backend that has responded with a status of retry_on may do better in a moment. The pause has to
-	// leave as much time for the attempt.
+	// leave as much time for the attempt. Any untried backend goes before it, except a hung one.
 	pause := s.retryAfter + backoff(s.retries, s.jitter)
 	backsOff := retries && s.declined && s.mayWait && s.retryAfter <= maxRetryAfter && pause <= s.timeLeft/2
+	when(moves && !stale && !backsOff, step{to: untried, cost: price})
+	when(moves && !stale && backsOff, step{to: untriedNotHung, cost: price})
 	when(backsOff && inSession, step{to: same, cost: retry, pause: pause})
 	when(backsOff && !inSession, step{to: triedOrNot, cost: retry, pause: pause})
 
@@ -169,11 +170,12 @@ type step struct {
 type target uint8
 
 const (
-	untried           target = iota // or else one on which only a connection has failed
-	untriedAndWorking               // one that is not failing
-	untriedOrSame                   // the one that has failed, if there is no other
+	untried           target = iota // or else one on which only a connection has failed; a hung one comes last
+	untriedNotHung                  // the same, but never a hung one
+	untriedAndWorking               // one that is neither failing nor hung
+	untriedOrSame                   // the one that has failed, if all others are tried or hung
 	same                            // the one that has failed
-	triedOrNot                      // any usable one, the one that has failed last; or else nextUsable
+	triedOrNot                      // any usable one, the one that has failed last; or else a hung one, or nextUsable
 	replacement                     // another one, if the failed one has left the cluster or a search finds one
 	nextUsable                      // any, after waiting until one can take the request
 	nextUsableIfNone                // the same, unless an untried one could take it now
