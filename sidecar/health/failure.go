@@ -35,3 +35,9 @@ func isTransport(err error) bool {
 	_, ok := errors.AsType[*net.OpError](err)
 	return ok
 }
+
+// couldNotConnect reports whether a check has failed before it had a connection.
+func couldNotConnect(err error) bool {
+	op, ok := errors.AsType[*net.OpError](err)
+	return ok && op.Op == "dial"
+}

@@ -69,6 +69,14 @@ func blipThenErrors(s *simulation) {
 	s.after(2*time.Second, func() { s.servers[0].erring = true })
 }
 
+// besideAFrozenOne freezes the last backend, and begins a story once the sidecars have noticed that.
+func besideAFrozenOne(story func(*simulation)) func(*simulation) {
+	return func(s *simulation) {
+		s.servers[s.backends-1].freeze(never)
+		s.after(8*time.Second, func() { story(s) })
+	}
+}
+
 // lies has peers outside the fleet claim anything, about ten times a second.
 func lies(rng *rand.Rand) (lie func(*simulation)) {
 	return func(s *simulation) {
@@ -115,6 +123,12 @@ func scenarios(size int, rng *rand.Rand) map[string]scenario {
 		"frozen under load":            {backends: 2, requestCost: 11 * ms, story: freezeFor(between(2*time.Second, 4*time.Second))},
 		"frozen, beside a slow route":  {backends: 2, slowRoute: 0.1, story: freezeFor(never)},
 		"a slow route":                 {backends: 3, requestCost: 24 * ms, slowRoute: 0.05 + rng.Float64()/4},
+		"a restart, slow start":        {backends: 2, interval: rare, rise: 3, slowStart: time.Minute, story: during(outage, 1, kill)},
+		"a restart of the largest":     {backends: 3, weights: []int{8}, story: during(outage, 1, kill)},
+		"the largest is frozen":        {backends: 3, weights: []int{8}, story: freezeFor(never)},
+		"frozen, with retry_on":        {backends: 2, declined: 0.2, story: freezeFor(never)},
+		"frozen, and a blip":           {backends: 3, fall: 10, story: besideAFrozenOne(during(outage, 1, blip))},
+		"frozen, and a restart":        {backends: 3, story: besideAFrozenOne(during(outage, 1, kill))},
 		"an overload": {backends: 3, requestCost: 20 * ms, story: func(s *simulation) {
 			s.rate *= 3
 			s.after(outage, func() { s.rate /= 3 })
@@ -129,9 +143,9 @@ func scenarios(size int, rng *rand.Rand) map[string]scenario {
 	}
 }
 
-// In any scenario with honest peers, a fleet with gossip fails no more requests than the same fleet
+// In these scenarios with honest peers, a fleet with gossip fails no more requests than the same fleet
 // without, beyond noise.
-func TestAFleetIsNeverWorseOffThanItsSidecarsAlone(t *testing.T) {
+func TestAFleetFailsNoMoreRequestsThanItsSidecarsAlone(t *testing.T) {
 	eachFleet(t, func(t *testing.T, size int, seed uint64) {
 		for name, sc := range scenarios(size, rand.New(rand.NewPCG(seed, 0))) {
 			if !strings.Contains(name, *onlyScenarios) {
@@ -248,6 +262,50 @@ func TestAFleetLosesToAFrozenBackendWhatOneSidecarWould(t *testing.T) {
 			t.Logf("slow route %v: one sidecar loses %d requests, the fleet %d", slowRoute, one, fleet)
 			if float64(fleet) > 1.5*float64(one) {
 				t.Errorf("slow route %v: the fleet has lost %d requests, and one sidecar with all the traffic %d", slowRoute, fleet, one)
+			}
+		}
+	})
+}
+
+func TestAFleetKeepsAvoidingAFrozenBackendDuringASecondFault(t *testing.T) {
+	eachFleet(t, func(t *testing.T, size int, seed uint64) {
+		for name, sc := range map[string]scenario{
+			"a blip":    {backends: 3, fall: 10, story: during(3*time.Second, 1, blip)},
+			"a restart": {backends: 3, interval: 10 * time.Second, story: during(3*time.Second, 1, kill)},
+			"retry_on":  {backends: 2, story: func(s *simulation) { s.declined = 0.5 }},
+		} {
+			second := sc.story
+			sc.sidecars, sc.rate, sc.length = size, 30, 12*time.Second
+			sc.story = besideAFrozenOne(func(s *simulation) { s.failed = 0; second(s) })
+			if failed := simulate(t, sc, true, seed).failed; failed > 8 { // probes are lost
+				t.Errorf("%s: %d requests have failed", name, failed)
+			}
+		}
+	})
+}
+
+func TestAFleetDoesNotMoveItsLoadToASmallBackendForABlip(t *testing.T) {
+	eachFleet(t, func(t *testing.T, size int, seed uint64) {
+		sc := scenario{sidecars: size, backends: 2, weights: []int{19}, fall: 10, rate: 100, length: 4 * time.Second, story: during(never, 1, blip)}
+		s := simulate(t, sc, true, seed)
+		if large, small := s.servers[0], s.servers[1]; large.demoted == 0 || 5*small.requests > large.requests {
+			t.Errorf("%d and %d requests, and the large backend was suspect for %v", large.requests, small.requests, large.demoted)
+		}
+	})
+}
+
+// The outage lasts until each sidecar has had its turn to probe, or a scheduled check.
+func TestAFleetStartsABackendSlowlyAfterARestartButNotAfterABlip(t *testing.T) {
+	eachFleet(t, func(t *testing.T, size int, seed uint64) {
+		for restarts, fault := range map[bool]func(*simulatedBackend, bool){true: kill, false: blip} {
+			sc := scenario{sidecars: size, backends: 2, interval: 10 * time.Second, fall: 5, slowStart: time.Hour, rate: 100, length: 30 * time.Second}
+			sc.story = func(s *simulation) {
+				during(12*time.Second, 1, fault)(s)
+				s.after(24*time.Second, func() { s.servers[0].requests, s.servers[1].requests = 0, 0 })
+			}
+			s := simulate(t, sc, true, seed)
+			if got, other := s.servers[0].requests, s.servers[1].requests; got == 0 || (5*got < other) != restarts {
+				t.Errorf("restart %t: it got %d requests, and the other backend %d", restarts, got, other)
 			}
 		}
 	})

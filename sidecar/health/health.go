@@ -27,7 +27,8 @@
 //	+-- the verdict is down --------+                                |
 //	+-- its time is over, or a check of our own has failed ----------+
 //
-// A check that passes, here or at a peer, refutes a claim. A response refutes a report.
+// A check that passes, here or at a peer, refutes a claim. A response refutes a report. A suspect to
+// which we could not connect ourselves also needs Rise passed checks of our own, and then starts slowly.
 package health
 
 import (
@@ -72,7 +73,7 @@ type Evidence struct {
 	Reason string
 }
 
-// Change is a change of a backend's state.
+// Change is a change of a backend's state. If only Hung has changed, From and To are both Suspect.
 type Change struct {
 	Key
 	Name     string
@@ -80,6 +81,13 @@ type Change struct {
 	Reason   string        // "failed 2 times: timeout after 1s", "web-2 says down"; often empty for a recovery
 	After    time.Duration // time spent in From; after a trial that ends in Up, the whole time since it was last Up
 	First    bool          // it had been down since it was new, see Target.Unready
+	Hung     bool          // see cluster.Health
+	Cold     bool          // see cluster.Health
+}
+
+// Health returns the argument for cluster.Cluster.SetHealth.
+func (c Change) Health() cluster.Health {
+	return cluster.Health{State: c.To, Hung: c.Hung, Cold: c.Cold}
 }
 
 // String returns the log line: "app-b:8080 out: failed 2 times: timeout after 1s", and later

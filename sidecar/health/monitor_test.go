@@ -80,6 +80,7 @@ type monitoring struct {
 
 	mu        sync.Mutex
 	lines     []string
+	healths   []cluster.Health
 	ejections []time.Time
 	local     []string
 }
@@ -103,6 +104,7 @@ func monitor(t *testing.T, targets ...Target) *monitoring {
 func (m *monitoring) onChange(c Change) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.healths = append(m.healths, c.Health())
 	m.lines = append(m.lines, c.String())
 	m.ejections = append(m.ejections, time.Now())
 }

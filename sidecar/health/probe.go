@@ -70,12 +70,42 @@ func (m *Monitor) sendProbe(w *watch, now time.Time) {
 // probed records the result of an extra check.
 func (m *Monitor) probed(w *watch, err error, began, now time.Time) {
 	w.probing = false
-	if err == nil || cause.Local(err) {
-		m.refuteClaims(w, err == nil, began)
-	} else if w.suspicion.raised() {
-		w.suspicion.confirmed = true
-	}
 	if s := &w.suspicion; s.raised() && s.claimed() { // the wait doubles, since the user may have asked for rare checks
 		s.probeAt = m.turnToCheck(w, 2*probeStep, now.Add(now.Sub(s.since)))
 	}
+	m.judgeSuspect(w, err, began, now)
+}
+
+// judgeSuspect applies the result of a check or probe to the claims about w, and to its suspicion.
+//
+// A suspicion keeps away the requests whose failures would turn a restarting backend down. So a suspect that
+// accepts no connection returns as if it had been down: after Rise passed checks, and with a slow start.
+func (m *Monitor) judgeSuspect(w *watch, err error, began, now time.Time) {
+	s := &w.suspicion
+	switch {
+	case err == nil && s.unreachable && s.passes+1 < w.target.Rise:
+		s.passes++
+	case err == nil || cause.Local(err):
+		if s.unreachable {
+			s.unreachable, s.report = false, "" // old reports may be about the process before a restart
+		}
+		m.refuteClaims(w, err == nil, began)
+	case s.raised():
+		s.confirmed, s.passes = true, 0
+		if couldNotConnect(err) {
+			s.unreachable, w.cold = true, true
+		}
+	}
+	if s.unreachable && (err == nil || cause.Refused(err)) {
+		s.probeAt = w.turnToReconnect(now)
+	}
+}
+
+// turnToReconnect returns the time of the probe with which an unreachable suspect is checked as often as a backend
+// that is down; zero if the scheduled checks are enough for that.
+func (w *watch) turnToReconnect(now time.Time) time.Time {
+	if w.target.Interval <= reconnectInterval {
+		return time.Time{}
+	}
+	return now.Add(reconnectInterval)
 }

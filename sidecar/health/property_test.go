@@ -62,7 +62,7 @@ type observed struct {
 func (o *observed) change(c Change) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.cluster.SetState(c.Addr, c.To)
+	o.cluster.SetHealth(c.Addr, c.Health())
 	if e := o.current[c.Key]; e != nil {
 		e.to = time.Now()
 		o.episodes[c.Key] = append(o.episodes[c.Key], *e)

@@ -170,7 +170,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			strict := seldom(1, b)
 			strict.Fall = 1
 			l := among(t, 9, strict)
-			b.become(refused())
+			b.become(failure{reason: "status 503"})
 			before := len(b.begun())
 			for observer := range uint64(7) {
 				l.down(1, 2+observer)

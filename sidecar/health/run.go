@@ -194,9 +194,7 @@ func (m *Monitor) note(c check, err error) {
 		w.checking = false
 	default:
 		w.checked(err, now, m.rng.Float64())
-		if err == nil || w.local != "" {
-			m.refuteClaims(w, err == nil, w.started)
-		}
+		m.judgeSuspect(w, err, w.started, now)
 	}
 	m.answer(&w.demand.running)
 	m.serveDemand(w, now)

@@ -20,6 +20,10 @@ type scenario struct {
 	sidecars, backends int
 	interval           time.Duration // 0: the default, which sidecars share
 	fall               int           // 0: the default
+	rise               int           // 0: the default
+	weights            []int         // of the first backends; the others have 1
+	slowStart          time.Duration
+	declined           float64       // share of the requests whose first attempt gets a status of retry_on
 	http               bool          // checks need the backend's process; otherwise its kernel answers them
 	checkCost          time.Duration // a backend serves one check at a time, also those that have timed out
 	requestCost        time.Duration // and one request at a time
@@ -82,6 +86,7 @@ type simulatedBackend struct {
 	requestsBusy   time.Time
 
 	checks    int
+	requests  int           // that it has begun to work on
 	demoted   time.Duration // time in which it was not Up, summed over the nodes
 	ejections int
 	left      map[int]time.Time // by node: when it stopped being Up
@@ -103,10 +108,11 @@ func simulate(t *testing.T, sc scenario, gossip bool, seed uint64) *simulation {
 		s.began = time.Now().Add(warmUp + s.random(time.Second) + 3*sc.interval)
 		s.runUntil(s.began.Add(-2 * time.Second))
 		s.sendRequests()
+		every(time.Second, (*simulation).tick)(s)
 		s.runUntil(s.began)
 		s.failed, s.claims = 0, 0
 		for _, b := range s.servers {
-			b.checks, b.demoted, b.ejections = 0, 0, 0
+			b.checks, b.requests, b.demoted, b.ejections = 0, 0, 0, 0
 		}
 		if sc.story != nil {
 			sc.story(s)
@@ -144,11 +150,20 @@ func (s *simulation) addNode(id int, rng *rand.Rand) {
 	})
 }
 
+func (s *simulation) tick() {
+	for _, n := range s.nodes {
+		n.cluster.Tick()
+	}
+}
+
 func (s *simulation) newCluster(rng *rand.Rand) *cluster.Cluster {
-	c := cluster.New("one", &cluster.Policy{}, rng)
+	c := cluster.New("one", &cluster.Policy{SlowStart: s.slowStart}, rng)
 	var members []cluster.Member
 	for i := range s.backends {
 		members = append(members, cluster.Member{Addr: key(i).Addr})
+	}
+	for i, weight := range s.weights {
+		members[i].Weight = weight
 	}
 	c.SetMembers(members)
 	return c
@@ -164,6 +179,7 @@ func (s *simulation) targets(n *node) (all []Target) {
 		t.Passive, t.Successes, t.Waiting = standard(), b.Counters().Successes.Load, b.Counters().Waiting.Load
 		t.Passive.Majority, t.Passive.On = true, t.Passive.On|KindsOf(ConnectRefused)
 		t.Fall, t.Probe, t.Tied = cmp.Or(s.fall, t.Fall), b.Probe, b.Counters().Tied.Load
+		t.Rise = cmp.Or(s.rise, t.Rise)
 		all = append(all, t)
 	}
 	return all
@@ -174,7 +190,7 @@ func (s *simulation) serve(n *node) {
 	for _, c := range n.plan(time.Now()) {
 		takes, err := s.check(n, s.serverAt(c.key))
 		if takes > c.timeout {
-			takes, err = c.timeout, context.DeadlineExceeded
+			takes, err = c.timeout, cmp.Or(err, context.DeadlineExceeded)
 		}
 		began := time.Now()
 		s.after(takes, func() {
@@ -204,7 +220,7 @@ func (s *simulation) serverAt(k Key) *simulatedBackend {
 }
 
 func (s *simulation) changed(n *node, c Change) {
-	n.cluster.SetState(c.Addr, c.To)
+	n.cluster.SetHealth(c.Addr, c.Health())
 	b := s.serverAt(c.Key)
 	switch {
 	case c.From == cluster.Up:
@@ -225,10 +241,10 @@ func (s *simulation) check(n *node, b *simulatedBackend) (time.Duration, error) 
 	b.checks++
 	switch {
 	case b.unreachable != nil && b.unreachable(n.id):
-		return never, nil
+		return never, connectTimeout()
 	case b.killed:
 		return roundTrip, refused()
-	case !s.http:
+	case !s.http && !b.blip:
 		return roundTrip, nil
 	case b.failingChecks > 0, b.erring, b.blip, s.chance.Float64() < b.flaky:
 		b.failingChecks = max(b.failingChecks-1, 0)
@@ -253,6 +269,8 @@ type request struct {
 	*node
 	slow, stream bool
 	session      *cluster.Backend // nil if it has none
+	declined     bool             // its first response has a status of retry_on
+	responder    *cluster.Backend // has sent that response; nil before
 	tried        cluster.Tried
 }
 
@@ -263,7 +281,24 @@ func (r *request) pick() *cluster.Backend {
 			return b
 		}
 	}
-	return r.cluster.Pick(&r.tried)
+	if r.responder == nil {
+		return r.cluster.Pick(&r.tried)
+	}
+	return r.pickAfterStatus()
+}
+
+// pickAfterStatus chooses the backend for a retry because of retry_on.
+func (r *request) pickAfterStatus() *cluster.Backend {
+	responder, tried := r.responder, r.tried
+	r.responder = nil
+	if responder != r.session {
+		tried.SkipHung(true)
+		if b := r.cluster.Pick(&tried); b != nil {
+			return b
+		}
+	}
+	r.cluster.Acquire(responder)
+	return responder
 }
 
 func (s *simulation) sendRequests() {
@@ -274,11 +309,12 @@ func (s *simulation) sendRequests() {
 	if s.arrivals.Float64() < s.sessions {
 		r.session = r.cluster.Backends()[s.arrivals.IntN(s.backends)]
 	}
+	r.declined = s.declined > 0 && s.arrivals.Float64() < s.declined
 	s.attempt(&r)
 	s.after(time.Duration(s.arrivals.ExpFloat64()/s.rate*float64(time.Second)), s.sendRequests)
 }
 
-// attempt sends a request as the proxy does: it tries another backend only after a refused connection.
+// attempt sends a request as the proxy does: it retries only after a refused connection or a status of retry_on.
 func (s *simulation) attempt(r *request) {
 	n, backend := r.node, r.pick()
 	n.twin.comparePick(s.t, r, backend)
@@ -297,7 +333,15 @@ func (s *simulation) attempt(r *request) {
 		r.tried.Add(backend)
 		s.attempt(r)
 		return
+	case r.declined && !b.requestsBusy.After(time.Now()):
+		backend.ResponseStarted(true)
+		backend.Release(true)
+		r.declined, r.responder = false, backend
+		r.tried.Add(backend)
+		s.attempt(r)
+		return
 	default:
+		b.requests++
 		takes = enqueue(&b.requestsBusy, s.requestCost)
 	}
 	if takes > responseTimeout || b.erring || r.session != nil && r.session != backend {

@@ -11,13 +11,17 @@ func (w *watch) verdict() cluster.State { return verdict(w.streak, w.pending, w.
 // applyState updates the state of w, and queues the change if there is one. reason explains a recovery.
 func (m *Monitor) applyState(w *watch, reason string, now time.Time) {
 	to := ranked(w.verdict(), w.drained || w.target.Leaving, w.suspicion.raised())
-	if to == w.state {
+	hung := to == cluster.Suspect && w.suspicion.reported()
+	if to == w.state && hung == w.hung {
 		return
 	}
 	if to != cluster.Up || w.state == cluster.Suspect {
 		reason = m.why(w, to)
 	}
-	c := Change{Key: w.target.Key, Name: w.target.Name, From: w.state, To: to, Reason: reason, After: now.Sub(w.since)}
+	c := Change{Key: w.target.Key, Name: w.target.Name, From: w.state, To: to, Reason: reason, After: now.Sub(w.since), Hung: hung}
+	if to == cluster.Up {
+		c.Cold, w.cold = w.cold, false
+	}
 	if w.state == cluster.Trial && to == cluster.Up {
 		c.After = now.Sub(w.left)
 	}
@@ -27,7 +31,10 @@ func (m *Monitor) applyState(w *watch, reason string, now time.Time) {
 	if w.state == cluster.Up {
 		w.left = now
 	}
-	w.state, w.since = to, now
+	if to != w.state {
+		w.since = now
+	}
+	w.state, w.hung = to, hung
 	m.changes = append(m.changes, c)
 }
 

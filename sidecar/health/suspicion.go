@@ -24,6 +24,9 @@ type suspicion struct {
 	holdUntil time.Time // end of the hold-down
 	outcome   string    // why the last one has ended, for the operator
 	probeAt   time.Time // our turn for a probe; zero if there is none
+
+	unreachable bool // a check of our own could not connect, and fewer than Rise have passed since
+	passes      int  // of our checks in a row
 }
 
 // grounds holds the evidence against a target that nothing has refuted, as sentences for the operator.
@@ -55,7 +58,7 @@ func (s *suspicion) reason() string {
 func (m *Monitor) applySuspicion(w *watch, now time.Time) {
 	s := &w.suspicion
 	if w.verdict() != cluster.Up || w.target.Checker == nil {
-		*s = suspicion{}
+		*s, w.cold = suspicion{}, false
 		return
 	}
 	was := s.grounds
@@ -83,10 +86,14 @@ func (s *suspicion) end(outcome string, now time.Time) {
 	*s = next
 }
 
-// claimAgainst describes the oldest claim about w that no check has refuted; empty if there is none.
+// claimAgainst describes the oldest claim about w that no check has refuted, or else our own failure
+// to connect; empty if there is neither.
 func (m *Monitor) claimAgainst(w *watch) string {
 	if c, ok := m.received.oldestOpen(w.target.Subject, w.passed.at); ok {
 		return c.Peer + " says down"
+	}
+	if w.suspicion.unreachable {
+		return "a local check could not connect"
 	}
 	return ""
 }

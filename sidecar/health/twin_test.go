@@ -18,7 +18,7 @@ type twin struct {
 func (s *simulation) newTwin(n *node) *twin {
 	rng := rand.New(rand.NewPCG(1, 2))
 	tw := &twin{cluster: s.newCluster(rng)}
-	tw.Monitor = New(Options{Rand: rng, OnChange: func(c Change) { tw.cluster.SetState(c.Addr, c.To) }})
+	tw.Monitor = New(Options{Rand: rng, OnChange: func(c Change) { tw.cluster.SetHealth(c.Addr, c.Health()) }})
 	targets := s.targets(n)
 	for i := range targets {
 		targets[i].Subject, targets[i].Probe = Subject{}, nil

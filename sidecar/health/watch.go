@@ -53,6 +53,8 @@ type watch struct {
 	waiting  bool      // the check is due, and waits for a socket
 
 	state cluster.State
+	hung  bool // see cluster.Health
+	cold  bool // it has been an unreachable suspect since it was last Up
 	since time.Time
 	left  time.Time // when it stopped being Up; only valid while it is not
 

@@ -44,7 +44,7 @@ func skipped(b *cluster.Backend, u *Cluster) string {
 		}
 		return "it is down"
 	case cluster.Suspect:
-		return "it is suspect: used for its sessions and hash keys, for a rare probe, when no other backend is left, or when most are suspect"
+		return "it is suspect: used for its sessions and hash keys, for a rare probe, when no other backend is left, or when only its checks fail and suspects have most of the weight"
 	case cluster.Draining:
 		return "it is draining: used when no other backend is left"
 	case cluster.Trial:

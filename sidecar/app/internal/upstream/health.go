@@ -117,8 +117,12 @@ func (r *Registry) healthChanged(c health.Change) {
 	if u == nil {
 		return
 	}
+	if c.From == c.To { // only the order among the suspects changes
+		u.SetHealth(c.Addr, c.Health())
+		return
+	}
 	r.History.Add(c)
-	u.SetState(c.Addr, c.To)
+	u.SetHealth(c.Addr, c.Health())
 	if c.To == cluster.Up {
 		u.resolver.EndOutage()
 	}
