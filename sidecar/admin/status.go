@@ -69,11 +69,14 @@ type ClusterStatus struct {
 	Usable   int             `json:"usable"` // backends that are not down
 	Total    int             `json:"total"`
 	Backends []BackendStatus `json:"backends"`
-	Reason   string          `json:"reason,omitempty"`   // why it has no backend: "lookup orders: no such host"
+	Reason   string          `json:"reason,omitempty"`   // why it has no backend, or cannot read its folder: "lookup orders: no such host"
 	Cassette string          `json:"cassette,omitempty"` // the file that answers requests, and its mode: "cassettes/stripe.har (play)"
 	Service  bool            `json:"service,omitempty"`  // its backends are the replicas of a service
 	Release  string          `json:"release,omitempty"`  // Helm release within which the calls to that service stay
 	Recent   *RecentStatus   `json:"recent,omitempty"`   // the last four minutes, if there were requests
+
+	Folder         string `json:"folder,omitempty"`           // the directory whose files it serves
+	NeedsNoBackend bool   `json:"needs_no_backend,omitempty"` // a folder or a cassette answers all requests
 }
 
 // BackendStatus contains the verdict on a backend and its counters since the start of the

@@ -266,7 +266,14 @@ func printStatus(out io.Writer, s admin.Status, colours palette) error {
 		if c.Cassette != "" {
 			t.row(c.Name, "cassette "+terminal.Printable(c.Cassette), "", "", "", "", "")
 		}
-		if len(c.Backends) == 0 && (c.Cassette == "" || c.Reason != "") {
+		if c.Folder != "" {
+			state := "up"
+			if c.Reason != "" {
+				state = "down"
+			}
+			t.row(c.Name, "folder "+terminal.Printable(c.Folder), state, "", "", "", terminal.Printable(c.Reason))
+			t.paintLast(2, func(text string) string { return colours.state(text, state) })
+		} else if len(c.Backends) == 0 && (c.Cassette == "" || c.Reason != "") {
 			t.row(c.Name, "no address", "down", "", "", "", terminal.Printable(c.Reason))
 			t.paintLast(2, func(text string) string { return colours.state(text, "down") })
 		}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"outrider/sidecar/cassette"
+	"outrider/sidecar/internal/folder"
 	"outrider/sidecar/netaddr"
 	"outrider/sidecar/proxyproto"
 )
@@ -70,6 +71,12 @@ type Policy struct {
 	FirstCheck time.Duration
 
 	Cassette *cassette.Cassette // answers requests in place of the backends; nil if there is none
+	Folder   *folder.Folder     // likewise
+}
+
+// NeedsNoBackend reports whether a folder or a cassette answers all requests.
+func (p *Policy) NeedsNoBackend() bool {
+	return p.Folder != nil || p.Cassette != nil && p.Cassette.Mode() == cassette.Play
 }
 
 func (p *Policy) limits() limits {

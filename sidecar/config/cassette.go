@@ -114,9 +114,6 @@ func (u *validator) cassette(path string, c *Cluster) {
 		t.Mode, t.InCI = CassettePlay, true
 		u.note(path+".mode", "CI is set, so unknown requests are refused instead of forwarded and recorded")
 	}
-	if t.Plays() {
-		c.Check.Type = CheckOff
-	}
 	u.cassetteSecrets(path+".redact_env", t)
 }
 

@@ -172,6 +172,9 @@ type Cluster struct {
 	Intercept bool `json:",omitempty"` // end the TLS of tunnels to this cluster; never without Config.Outbound
 	OnlyTCP   bool `json:"-"`          // TCP listeners use it, and no listener sends it requests by default
 
+	Folder   string `json:",omitempty"` // directory that is served in place of Backends; "" = none
+	Fallback string `json:",omitempty"` // file below Folder for pages that do not exist; "" = none
+
 	// Discovered marks the cluster of a service in Service.Calls. It has neither Backends nor TLS: its
 	// backends are the replicas that gossip finds, and they speak mutual TLS.
 	Discovered bool `json:",omitempty"`

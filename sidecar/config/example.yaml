@@ -166,6 +166,9 @@ clusters:
   #  backends: ["127.0.0.1:8005"]
   #  protocol: h2c
   #  check: { type: grpc, service: shop.v1.Cart } # without service: the server as a whole
+  #site:                            # files in place of backends
+  #  folder: dist
+  #  fallback: index.html           # for pages that do not exist; default: 404
 
 #gossip:                            # share backend health with peers; without this section: no peers, no socket
 #  listen: ":6191"                  # UDP and TCP

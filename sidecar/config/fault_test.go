@@ -345,7 +345,7 @@ func TestKeysOfWebServersAreAnsweredWithWhatToDoInstead(t *testing.T) {
 	for text, want := range map[string]string{
 		"app: auto\ngzip: on\n":                   "gzip: unknown key; Outrider does not compress responses",
 		clusterOne("    compression: true\n"):     "leave that to the app, or to a web server",
-		"app: auto\nroot: /var/www\n":             "root: unknown key; Outrider serves no files",
+		"app: auto\nroot: /var/www\n":             "root: unknown key; a cluster serves files",
 		clusterOne("    tls: { root: ca.pem }\n"): "tls.root: unknown key\n",
 		"app: auto\nport: 80\n":                   `write listen: ":8080" for the port that clients connect to, or app: ":3000"`,
 		"app: { port: 80 }\n":                     `write address: "host:port"`,

@@ -13,8 +13,10 @@ func (s section) insteadOf(path, name string) string {
 		return "Outrider does not compress responses, but passes compressed ones on: " + webServer
 	case "root", "static", "file_server", "try_files":
 		if !strings.HasSuffix(path, "tls") { // there, root means a certificate
-			return "Outrider serves no files: " + webServer + ", which can be the backend of a cluster"
+			return "a cluster serves files: write clusters: { site: { folder: dist } }, and add fallback: index.html for a single-page app"
 		}
+	case "index", "autoindex", "browse":
+		return "a cluster with a folder serves the index.html of each directory, and never lists one"
 	case "port", "ports":
 		return s.insteadOfPort(path)
 	}

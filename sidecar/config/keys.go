@@ -114,6 +114,10 @@ func cluster(c *Cluster) section {
 	return section{example: `; write { backends: ["host:port"] }`, keys: []key{
 		{name: "backends", value: list[Backend]{into: &c.Backends, kind: "list of backends", item: func(b *Backend) value { return backend{into: b} }},
 			doc: "The servers: host:port, http(s)://host[:port], unix:/path/of/socket (relative to this file), srv:name for hosts and ports from SRV records, or { address, weight }. Required, except for `app` and called services."},
+		{name: "folder", value: text(&c.Folder, "path", "the path of a directory", "", checkNotEmpty),
+			doc: "A directory, relative to this file, whose files the cluster serves in place of backends. [Serve files](../guides/files.md)."},
+		{name: "fallback", value: text(&c.Fallback, "path", "a file such as index.html", "", checkFallback),
+			doc: "With `folder`: the file in it that answers requests for pages that do not exist, as a single-page app needs. Default: they get 404."},
 		{name: "resolve", value: resolve(&c.Resolve), doc: "How host names of backends are resolved."},
 		{name: "balance", value: choice(&c.Balance, []Balance{BalanceRoundRobin, BalanceLeastRequests, BalanceRandomTwo, BalanceHash}), def: "round_robin",
 			doc: "The load balancing algorithm; all respect weights. `round_robin` takes backends in turn, `least_requests` prefers one with fewer active requests to the next in turn, `random_two` takes the one with fewer active requests out of two random ones, `hash` always takes the same backend for the same `hash_key`. [How to choose](../guides/backends.md#load-balancing)."},

@@ -53,6 +53,7 @@ func (u *validator) validate() {
 	if file := &u.c.Log.Access.File; *file != AccessStdout {
 		*file = u.r.locate("log.access.file", *file, u.found)
 	}
+	u.folderContents()
 	if u.c.Shutdown.Drain == drainAuto {
 		u.c.Shutdown.Drain = 0
 		if u.c.App != "" {
@@ -193,6 +194,10 @@ func (u *validator) knownCluster(path, name string) {
 func (u *validator) cluster(c *Cluster) {
 	path := join("clusters", c.Name)
 	u.cassette(path, c)
+	u.folder(path, c)
+	if c.NeedsNoBackend() {
+		c.Check.Type = CheckOff
+	}
 	u.backends(path, c)
 	u.clusterTLS(path, c)
 	u.retries(path, c)
@@ -217,7 +222,7 @@ func (u *validator) cluster(c *Cluster) {
 }
 
 func (u *validator) backends(path string, c *Cluster) {
-	if len(c.Backends) == 0 && !c.Discovered && !c.Cassette.Plays() && u.readCleanly(path) {
+	if len(c.Backends) == 0 && !c.Discovered && !c.NeedsNoBackend() && u.readCleanly(path) {
 		u.r.fault(path+".backends", "a cluster needs a backend; write backends: [\"host:port\"]")
 	}
 	listed := make(map[string]bool, len(c.Backends))

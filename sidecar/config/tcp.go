@@ -24,6 +24,9 @@ func (u *validator) tcpListener(i int, l Listener) {
 	if u.r.isWritten(path + ".forwarded") {
 		u.r.fault(path+".forwarded", "a TCP listener adds no header fields; remove this key, and use send_proxy in the cluster to pass on the client's address")
 	}
+	if c := u.c.Cluster(l.Cluster); c != nil && c.Folder != "" {
+		u.r.fault(path+".cluster", "cluster %s is a folder, which answers only HTTP; remove protocol: tcp", c.Name)
+	}
 	if c := u.c.Cluster(l.Cluster); c != nil && c.Cassette.File != "" {
 		u.r.fault(path+".cluster", "cluster %s has a cassette, which records only HTTP; remove the cassette, or protocol: tcp", c.Name)
 	}

@@ -10,6 +10,7 @@ import (
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
 	"outrider/sidecar/http2"
+	"outrider/sidecar/internal/folder"
 	"outrider/sidecar/proxy/internal/backlog"
 	"outrider/sidecar/proxy/internal/dispatch"
 	"outrider/sidecar/proxy/internal/replay"
@@ -25,12 +26,13 @@ type upstream struct {
 	conn        *stream.Conn
 	backend     *cluster.Backend
 	pool        *pool
-	stream      *http2.Stream   // set if conn is an HTTP/2 stream
-	session     session         // the connection that carries it
-	pending     *pendingSession // that this attempt connects for other requests, too; may be nil
-	proxyHeader string          // PROXY protocol header sent first on the connection; empty if none
-	generation  uint32          // see pool
-	opaque      bool            // it is for a tunnel, and carries no HTTP of ours
+	file        *folder.Response // that conn carries; nil unless the cluster is a folder
+	stream      *http2.Stream    // set if conn is an HTTP/2 stream
+	session     session          // the connection that carries it
+	pending     *pendingSession  // that this attempt connects for other requests, too; may be nil
+	proxyHeader string           // PROXY protocol header sent first on the connection; empty if none
+	generation  uint32           // see pool
+	opaque      bool             // it is for a tunnel, and carries no HTTP of ours
 	reused      bool
 	dedicated   bool // only this client connection may use it
 	responded   bool // the response has started
@@ -79,11 +81,13 @@ func (x *forwarding) reset() {
 	x.dispatched, x.requestSent, x.sentContinue, x.notLive = false, false, false, nil
 }
 
-// forward sends the request to a backend and reads the response head, unless a cassette has it.
+// forward sends the request to a backend and reads the response head, unless a folder or a cassette has it.
 func (x *forwarding) forward() error {
 	switch err := x.prepare(); {
 	case err != nil:
 		return err
+	case x.policy.Folder != nil:
+		return x.serveFolder()
 	case x.tape.found != nil:
 		return x.play()
 	case x.policy.Protocol == cluster.HTTP1 && x.isGRPC():

@@ -12,9 +12,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"outrider/sidecar/cassette"
-	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
-	"outrider/sidecar/summary"
 )
 
 // tape is the part of an exchange that concerns the cassette of its cluster.
@@ -73,12 +71,6 @@ func (x *forwarding) miss(fault *Fault) *Fault {
 	x.reportUnrecorded(fault.Detail)
 	x.warnOfCassette("a cassette cannot answer a request", x.notLive)
 	return fault
-}
-
-// onlyPlays reports whether a cassette answers all requests to c, so that none reaches a backend.
-func onlyPlays(c *cluster.Cluster) bool {
-	tape := c.Policy().Cassette
-	return tape != nil && tape.Mode() == cassette.Play
 }
 
 // notRecorded returns the fault of a request that a cassette cannot answer.
@@ -178,11 +170,9 @@ func (x *forwarding) play() error {
 	c := x.policy.Cassette
 	p, err := newPlayback(x.tape.found, x.req.IsHead)
 	if err == nil {
-		p.open(x.server.loop, x.policy)
-		x.up, x.requestSent = upstream{conn: &p.Conn}, true
+		p.limitPauses(x.policy.StreamIdle / 2)
 		x.summary.Cassette = c.File()
-		x.reach(summary.Waiting)
-		_, err = x.awaitHead()
+		err = x.receiveLocal(&p.localConn, p)
 	}
 	if err != nil {
 		return x.miss(unplayable(fmt.Errorf("the cassette %s has a response that cannot be sent: %w", c.File(), err)))

@@ -6,14 +6,12 @@ import (
 	"time"
 
 	"outrider/sidecar/cassette"
-	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
-	"outrider/sidecar/stream"
 )
 
 // playback is a connection that carries a recorded response, in place of one to a backend.
 type playback struct {
-	stream.Virtual
+	localConn
 	parts []part
 	due   time.Time   // end of the current pause; zero if there is none
 	timer *time.Timer // of that pause
@@ -68,13 +66,11 @@ func newPlayback(r *cassette.Response, toHead bool) (*playback, error) {
 	return p, nil
 }
 
-// open makes the connection ready for reading. A pause never looks like a backend that hangs.
-func (p *playback) open(l *stream.Loop, policy *cluster.Policy) {
+// limitPauses shortens the pauses, so that none looks like a backend that hangs.
+func (p *playback) limitPauses(longest time.Duration) {
 	for i := range p.parts {
-		p.parts[i].pause = min(p.parts[i].pause, policy.StreamIdle/2)
+		p.parts[i].pause = min(p.parts[i].pause, longest)
 	}
-	p.Init(p, nil)
-	p.OpenInMemory(l)
 }
 
 // Receive implements stream.Carrier: it returns one part at a time.
@@ -102,14 +98,6 @@ func (p *playback) Receive(to []byte) (int, error) {
 }
 
 var errRecordedBreak = errors.New("the service aborted this response when it was recorded")
-
-var errPlayback = errors.New("cannot write a request to a recorded response")
-
-// Send implements stream.Carrier.
-func (*playback) Send([]byte) (int, error) { return 0, errPlayback }
-
-// CloseWrite implements stream.Carrier.
-func (*playback) CloseWrite() error { return nil }
 
 // End implements stream.Carrier.
 func (p *playback) End() {

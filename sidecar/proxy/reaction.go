@@ -29,7 +29,7 @@ func (x *exchange) react(err error) bool {
 	case errors.Is(x.dispatcher.Interrupted(), stream.ErrHalfClosed): // a late request could overwrite a newer one
 		x.summary.Note = fmt.Sprintf("the router has another decision for %s, but the client has left", resultName(status))
 		return false
-	case x.notLive != nil && !onlyPlays(cmp.Or(next.Cluster, x.decision.Cluster)):
+	case x.notLive != nil && !cmp.Or(next.Cluster, x.decision.Cluster).Policy().NeedsNoBackend():
 		x.summary.Note = fmt.Sprintf("the router has another decision for %s, but %v", resultName(status), x.notLive)
 		return false
 	case !x.canSendAgain():
@@ -73,6 +73,9 @@ func (x *exchange) result(err error) (status int, ok bool) {
 func (x *exchange) beginAgain() {
 	if x.selfCall {
 		x.endSelfCall()
+	}
+	if x.summary.Folder != "" {
+		x.summary.Folder, x.summary.Note = "", ""
 	}
 	x.resp.Reset()
 	x.tried, x.dispatcher = append(x.tried, x.dispatcher.Tried()...), dispatch.Dispatcher{}

@@ -101,7 +101,7 @@ func (x *forwarding) clientFraming(f http1.Framing) http1.Framing {
 // keepsClient reports whether the client connection can carry another request after this
 // response.
 func (x *exchange) keepsClient() bool {
-	return x.canKeepAlive() && x.respFrame.Kind != http1.UntilClose && !x.waitsForContinue()
+	return x.canKeepAlive() && x.respFrame.Kind != http1.UntilClose && !x.waitsForContinue() && !x.leavesBodyUnread()
 }
 
 // canKeepAlive reports whether the client may send another request on this connection. A
@@ -219,6 +219,9 @@ func (r *Request) write(p []byte) error {
 // readMoreBody waits for more of the response body.
 func (x *exchange) readMoreBody() error {
 	if !x.shapes() && x.tape.recording == nil {
+		if x.up.file != nil {
+			return x.sendFile()
+		}
 		if pipe := x.pipeFor(&x.respBody, x.up.conn, x.conn); pipe != nil {
 			return x.spliceBody(pipe)
 		}
@@ -294,6 +297,8 @@ func (x *exchange) bodyReadResult(err error) error {
 			x.endChunks(nil)
 		}
 		return nil
+	case x.up.file != nil:
+		return x.folderFailed(err)
 	case x.tape.found != nil:
 		return x.playedToBreak()
 	}

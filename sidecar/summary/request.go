@@ -21,6 +21,7 @@ type Request struct {
 
 	Backend  Backend  // that responded, or was tried last; zero if there was none
 	Cassette string   // HAR file that answered in place of a backend; empty if none did
+	Folder   string   // directory that did so; empty if none did
 	Attempts int      // attempts to send the request to a backend
 	Failed   []Failed // failed attempts in their order
 

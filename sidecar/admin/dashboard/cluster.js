@@ -9,6 +9,16 @@ import { attemptsOf, failedOf, latencyOf, overdueOf, state, totals, worstFirst }
 const FEW = 12; // up to this many backends keep the order of the configuration
 const QUIET = 5; // seconds without a request after which a backend that is down shows no rate
 
+// conditionOf returns 'ok', 'warn' or 'bad' for a cluster, and null for the requests that have none.
+export function conditionOf({ name, usable, total, needs_no_backend: needsNone, reason }) {
+  if (!name) return null;
+  if (needsNone) return reason ? 'bad' : 'ok';
+  return usable === 0 ? 'bad' : usable < total ? 'warn' : 'ok';
+}
+
+// withoutBackends describes a cluster that has no backends.
+export const withoutBackends = (cluster) => (cluster.folder ? 'folder' : cluster.needs_no_backend ? 'cassette' : 'empty');
+
 export function card(cluster) {
   const turns = el('span', { class: 'pill' });
   const requests = chart({
@@ -36,8 +46,8 @@ export function card(cluster) {
 
   function update(now) {
     const { name, backends, usable, total } = now;
-    say(turns, !name ? 'answered by the sidecar' : total === 0 ? 'empty' : usable === total ? `${count(total)} usable` : `${count(usable)} of ${count(total)} usable`);
-    mark(turns, 'data-state', !name ? null : usable === 0 ? 'bad' : usable < total ? 'warn' : 'ok');
+    say(turns, !name ? 'answered by the sidecar' : total === 0 ? withoutBackends(now) : usable === total ? `${count(total)} usable` : `${count(usable)} of ${count(total)} usable`);
+    mark(turns, 'data-state', conditionOf(now));
     const seconds = state.series.get(name) ?? [];
     const sum = totals([name]);
     const { p50, p99 } = latencyOf(name);
@@ -58,7 +68,7 @@ export function card(cluster) {
       const part = el('i', { 'data-state': one.state });
       return { node: part, update: (now) => { part.style.flexGrow = now.backends; } };
     });
-    empty.hidden = backends.length > 0 || !name || Boolean(now.cassette);
+    empty.hidden = backends.length > 0 || !name || Boolean(now.cassette || now.folder);
     list.scroll.hidden = backends.length === 0;
     list.update(backends.length <= FEW ? backends : worstFirst(backends));
   }
@@ -67,12 +77,13 @@ export function card(cluster) {
 
 // effectsOf returns what happened to requests besides their way to a backend. Most clusters have
 // none of it.
-function effectsOf({ name, cassette }, sum) {
+function effectsOf({ name, cassette, folder }, sum) {
   const overdue = overdueOf(name);
   const held = (state.snapshot.status.injected_waits ?? []).filter((one) => one.cluster === name);
   return [
     { key: 'overdue', n: overdue?.requests, state: overdue?.state, text: `${count(overdue?.requests)} overdue`, title: 'requests that have been waiting far longer than usual' },
     ...held.map(({ cause, requests }) => ({ key: cause, n: requests, text: `${count(requests)} held on purpose (${cause})`, title: 'a fault for a test holds these requests' })),
+    { key: 'folder', n: folder ? 1 : 0, text: `files of ${folder}`, title: 'the directory that answers requests' },
     { key: 'cassette', n: cassette ? 1 : 0, text: `cassette ${cassette}`, title: 'a file that answers requests, or that records responses' },
     { key: 'replayed', n: sum.replayed, text: `${count(sum.replayed)} answered by the cassette` },
     { key: 'limited', n: sum.limited, text: `${count(sum.limited)} over a limit`, title: 'rejected with status 429 because of a limit in the script' },

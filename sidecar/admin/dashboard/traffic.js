@@ -2,7 +2,7 @@
 // the card of the selected one.
 
 import { spark } from './chart.js';
-import { card } from './cluster.js';
+import { card, conditionOf, withoutBackends } from './cluster.js';
 import { el, keyed, mark, say } from './dom.js';
 import { explanation } from './explain.js';
 import { count, millis, plural, rate, share, windowName } from './format.js';
@@ -81,7 +81,7 @@ function summary(cluster) {
   const seconds = state.series.get(cluster.name) ?? [];
   const { name, usable, total } = cluster;
   const errors = seconds.reduce((sum, one) => sum + failedOf(one), 0);
-  return { ...cluster, seconds, errors, rank: name && usable === 0 ? 0 : problemsOf(name).length ? 1 : usable < total ? 2 : errors > 0 ? 3 : 4 };
+  return { ...cluster, seconds, errors, rank: conditionOf(cluster) === 'bad' ? 0 : problemsOf(name).length ? 1 : usable < total ? 2 : errors > 0 ? 3 : 4 };
 }
 
 // clusterList creates the list of clusters, with a filter, and the card of the selected one.
@@ -148,8 +148,8 @@ function clusterRow(cluster, choose) {
     const sum = totals([name]);
     mark(node, 'aria-selected', String(now.selected));
     mark(button, 'aria-pressed', String(now.selected));
-    say(usable, !name ? '–' : now.total === 0 ? 'empty' : `${count(now.usable)} / ${count(now.total)}`);
-    mark(usable, 'data-state', !name ? null : now.usable === 0 ? 'bad' : now.usable < now.total ? 'warn' : 'ok');
+    say(usable, !name ? '–' : now.total === 0 ? withoutBackends(now) : `${count(now.usable)} / ${count(now.total)}`);
+    mark(usable, 'data-state', conditionOf(now));
     line.update(now.seconds.map((one) => one.requests));
     say(cells.rate, rate(sum.rate));
     say(cells.errors, count(now.errors));

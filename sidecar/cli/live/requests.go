@@ -108,7 +108,9 @@ func (t *Requests) add(sidecar string, r *proxy.Request, s *summary.Request) {
 // line returns a line for a request, and a second one for notes that do not fit.
 func (t *Requests) line(sidecar string, r *proxy.Request, s *summary.Request) string {
 	target := "answered here"
-	if s.Attempts > 0 {
+	if s.Folder != "" {
+		target = s.Cluster + " -> folder"
+	} else if s.Attempts > 0 {
 		target = s.Cluster + " -> " + cmp.Or(t.names[s.Backend.Name], s.Backend.Name)
 	} else if s.Cluster != "" {
 		target = s.Cluster + " -> no backend"

@@ -235,6 +235,12 @@ func (e *explanation) conclude() {
 			"answered with 500 (script.on_error: fail)")
 		return
 	}
+	if c.Folder != "" {
+		if e.Then = "answered from the folder " + c.Folder; c.Fallback != "" {
+			e.Then += ", with " + c.Fallback + " for a page that does not exist"
+		}
+		return
+	}
 	if c.Cassette.File != "" {
 		e.Then = upstream.DescribeCassette(&c.Cassette)
 		return

@@ -188,6 +188,8 @@ func (e *explanation) recallExchange(f *history.Finished) {
 		e.Then = "the connection reached no backend"
 	case f.Status == 0:
 		e.Then = "the client got no response"
+	case f.Folder != "":
+		e.Then = fmt.Sprintf("answered from the folder %s: %s", f.Folder, answer)
 	case f.Cassette != "":
 		e.Then = fmt.Sprintf("answered from the cassette %s: %s", f.Cassette, answer)
 	case f.Backend.Name == "":

@@ -98,8 +98,8 @@ func (d *destination) insteadOf(c *cluster.Cluster) *cluster.Cluster {
 	}
 	policy := *c.Policy()
 	policy.Checked, policy.FirstCheck, policy.SlowStart, policy.TLS = false, 0, 0, nil
-	policy.Cassette = nil // it holds the responses of the real service
-	if policy.Sidecars {  // the destination is an app, and no replica will take its place
+	policy.Cassette, policy.Folder = nil, nil // they would answer in place of the destination
+	if policy.Sidecars {                      // the destination is an app, and no replica will take its place
 		policy.Sidecars, policy.Hold = false, 0
 	}
 	if policy.Protocol == cluster.Negotiated {

@@ -34,8 +34,8 @@ func (v *clusterView) Health(name string) (healthy, total int, ok bool) {
 	if u == nil {
 		return 0, 0, false
 	}
-	if u.Config.Cassette.Plays() {
-		return 1, 1, true // the cassette is always there
+	if u.Config.NeedsNoBackend() {
+		return 1, 1, true // the folder or the cassette counts as one backend
 	}
 	return u.Usable(), u.Total(), true
 }
@@ -57,6 +57,9 @@ func ClustersOf(c *config.Config) []cases.Cluster {
 		made := cases.Cluster{Name: cl.Name}
 		for _, b := range cl.Backends {
 			made.Backends = append(made.Backends, b.Address())
+		}
+		if cl.NeedsNoBackend() && made.Backends == nil { // see Health
+			made.Backends = []string{cmp.Or(cl.Folder, cl.Cassette.File)}
 		}
 		all = append(all, made)
 	}

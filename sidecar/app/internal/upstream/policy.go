@@ -6,6 +6,7 @@ import (
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/config"
 	"outrider/sidecar/credential"
+	"outrider/sidecar/internal/folder"
 )
 
 // policy returns the policy that the configuration asks for.
@@ -37,6 +38,9 @@ func (u *Cluster) policy() *cluster.Policy {
 		Protocol:            protocol(c),
 		Nonlocal:            u.nonlocal,
 		Cassette:            u.cassette,
+	}
+	if c.Folder != "" {
+		p.Folder = &folder.Folder{Dir: c.Folder, Fallback: c.Fallback}
 	}
 	if c.Check.Expect != "" { // the check may tell a primary from its replicas
 		p.FirstCheck = c.Check.Timeout
@@ -76,7 +80,7 @@ func statuses(ranges []config.StatusRange) *cluster.Statuses {
 
 func names(c config.Cluster) cluster.Names {
 	n := cluster.Names{Interval: c.Resolve.Interval}
-	if c.Cassette.Plays() {
+	if c.NeedsNoBackend() {
 		return n
 	}
 	switch c.Resolve.Family {

@@ -46,6 +46,7 @@ func (r *Registry) Status() []admin.ClusterStatus {
 	for _, name := range cs.Names {
 		u := cs.ByName[name]
 		c := admin.ClusterStatus{Name: name, Usable: u.Usable(), Total: u.Total(), Reason: u.whyEmpty(), Cassette: u.cassetteStatus(), Service: u.Config.Discovered}
+		c.Folder, c.NeedsNoBackend = u.Config.Folder, u.Config.NeedsNoBackend()
 		if c.Service {
 			c.Release = r.releases.confinedTo(name)
 		}
@@ -60,8 +61,13 @@ func (r *Registry) Status() []admin.ClusterStatus {
 	return all
 }
 
-// whyEmpty returns why the cluster has no backend; "" if it has some or needs none.
+// whyEmpty returns why the cluster has no backend, or no files; "" if it has some or needs none.
 func (u *Cluster) whyEmpty() string {
+	if f := u.Policy().Folder; f != nil {
+		if err := f.Check(); err != nil {
+			return err.Error()
+		}
+	}
 	if u.Total() == 0 && u.Config.Discovered {
 		return "gossip knows no replica of this service"
 	}

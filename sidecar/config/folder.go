@@ -1,0 +1,92 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+
+	"outrider/sidecar/internal/folder"
+)
+
+// NeedsNoBackend reports whether a folder or a cassette answers all requests to the cluster.
+func (c *Cluster) NeedsNoBackend() bool { return c.Folder != "" || c.Cassette.Plays() }
+
+// fallbackName returns the name of a fallback below its folder. Web servers write it with a slash.
+func fallbackName(s string) string { return strings.TrimPrefix(strings.TrimPrefix(s, "./"), "/") }
+
+func checkFallback(s string) error {
+	if name := fallbackName(s); name == "." || !fs.ValidPath(name) {
+		return errors.New("expected a file inside the folder, such as index.html")
+	}
+	return nil
+}
+
+// folder checks the keys of a cluster that is a folder.
+func (u *validator) folder(path string, c *Cluster) {
+	if c.Folder == "" {
+		if c.Fallback != "" && !u.r.isWritten(path+".folder") {
+			u.r.fault(path+".fallback", "fallback names a file of a folder; add folder, or remove this key. For a backup cluster, let the script return a list of clusters")
+		}
+		return
+	}
+	c.Folder, c.Fallback = u.r.locate(path+".folder", c.Folder, u.found), fallbackName(c.Fallback)
+	if c.Discovered || c.Name == "app" && (u.c.App != "" || u.c.Service != nil) {
+		u.r.fault(path+".folder", "cluster %s stands for the app or a service, so it needs backends; give the folder another name", c.Name)
+	}
+	u.refuseBackendKeys(path, cluster(c), "folder", "fallback", "intercept", "timeouts")
+	u.refuseBackendKeys(path+".timeouts", timeouts(&c.Timeouts), "stream_idle")
+}
+
+// refuseBackendKeys reports the keys of a section that are written, although a folder does not use them.
+func (u *validator) refuseBackendKeys(path string, s section, used ...string) {
+	for _, k := range s.keys {
+		if at := join(path, k.name); u.r.isWritten(at) && !slices.Contains(used, k.name) {
+			u.r.fault(at, "a folder has no backends, so this key would have no effect; remove it, or move it to another cluster")
+		}
+	}
+}
+
+// folderContents checks what the folders contain, once all paths are known. A missing folder is no
+// fault, since a build may create it later.
+func (u *validator) folderContents() {
+	for _, c := range u.c.Clusters {
+		if c.Folder == "" {
+			continue
+		}
+		path, f := join("clusters", c.Name)+".folder", folder.Folder{Dir: c.Folder, Fallback: c.Fallback}
+		private := u.privatePaths()
+		if i := slices.IndexFunc(private, f.Exposes); i >= 0 {
+			u.r.fault(path, "the folder contains %s, which any client could then download; keep the public files in a directory of their own", private[i])
+		}
+		if err := f.Check(); err != nil {
+			u.r.warnings = append(u.r.warnings, fmt.Sprintf("%s: %v; create it, and let the sidecar's user read it", path, err))
+		}
+	}
+}
+
+// privatePaths returns the files and directories of the configuration that no client may read.
+func (u *validator) privatePaths() []string {
+	c := u.c
+	all := []string{u.found.path, c.StateDir, c.Script.File, c.Script.Shadow.File, c.Admin.TokenFile}
+	if c.Log.Access.File != AccessStdout {
+		all = append(all, c.Log.Access.File)
+	}
+	if c.Gossip != nil {
+		all = append(all, c.Gossip.SecretFile)
+	}
+	for _, l := range c.Listen {
+		if l.TLS != nil {
+			for _, pair := range l.TLS.Certificates {
+				all = append(all, pair.Key)
+			}
+		}
+	}
+	for _, cl := range c.Clusters {
+		if all = append(all, cl.Cassette.File); cl.TLS != nil {
+			all = append(all, cl.TLS.Client.Key)
+		}
+	}
+	return slices.DeleteFunc(all, func(path string) bool { return path == "" })
+}

@@ -1,0 +1,36 @@
+package config
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestAMissingFolderIsOnlyAWarning(t *testing.T) {
+	t.Parallel()
+	c, err := loadText("clusters: { site: { folder: dist, fallback: /index.html, timeouts: { stream_idle: 1m } } }\n")
+	site := valid(t, c, err).Cluster("site")
+	if !site.NeedsNoBackend() || site.Fallback != "index.html" || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "cannot read the folder") {
+		t.Errorf("got %+v with the warnings %q", site, c.Warnings)
+	}
+}
+
+func TestMistakesAroundAFolderAreRefused(t *testing.T) {
+	t.Parallel()
+	const site = "clusters: { site: { folder: dist } }\n"
+	for text, want := range map[string]string{
+		`clusters: { site: { folder: dist, backends: ["a:1"] } }`:          "site.backends: a folder has no backends",
+		`clusters: { site: { folder: dist, timeouts: { response: 1s } } }`: "timeouts.response: a folder has no backends",
+		`clusters: { site: { folder: dist, fallback: ../index.html } }`:    "a file inside the folder",
+		`clusters: { site: { folder: dist, autoindex: on } }`:              "never lists one",
+		`clusters: { site: { backends: ["a:1"], fallback: spare } }`:       "fallback names a file of a folder",
+		`clusters: { site: { folder: . } }`:                                "outrider.yaml, which any client could then download",
+		"app: ':3000'\nclusters: { app: { folder: dist } }":                "give the folder another name",
+		site + "state_dir: dist/state":                                     "dist/state, which any client",
+		site + "admin: { token_file: dist/token }":                         "dist/token, which any client",
+		site + `listen: [{ address: ":1", protocol: tcp, cluster: site }]`: "answers only HTTP",
+	} {
+		if _, err := loadText(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v\nwant %s", text, err, want)
+		}
+	}
+}

@@ -1,0 +1,122 @@
+// Package folder answers requests with the files of a directory. It knows no connection: a [Response]
+// is the text that an HTTP/1.1 backend would send.
+//
+// [os.Root] confines every lookup to the directory, and [http.ServeContent] judges conditions and
+// ranges. Nothing is cached. The Go runtime tracks every system call made here, so a slow disk blocks
+// only the goroutine that waits for it.
+package folder
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"path"
+	"strings"
+	"sync/atomic"
+	"syscall"
+)
+
+// Folder is a directory whose files are served. Its methods may be called from any goroutine.
+type Folder struct {
+	Dir      string
+	Fallback string // file below Dir for pages that do not exist; empty if there is none
+
+	lookups atomic.Int64 // in progress
+}
+
+// maxLookups limits the requests that wait for one folder's disk, since each of them holds a thread.
+const maxLookups = 1024
+
+// Request is a request for a file.
+type Request struct {
+	Method       string
+	Target       string                   // escaped path and query, after any rewrite
+	ClientTarget func() string            // returns the same as the client has sent it
+	Header       func(name string) string // returns "" if there is no such field
+}
+
+func (q *Request) reads() bool { return q.Method == http.MethodGet || q.Method == http.MethodHead }
+
+// Respond returns the response to a request, which the caller has to close. It returns an error if
+// the system cannot tell whether the file exists.
+func (f *Folder) Respond(q *Request) (*Response, error) {
+	defer f.lookups.Add(-1)
+	if f.lookups.Add(1) > maxLookups {
+		return nil, fmt.Errorf("%d requests are already waiting for the disk", maxLookups)
+	}
+	r := newResponse(q)
+	root, err := f.openRoot()
+	if err != nil {
+		return r.refuse(err)
+	}
+	defer func() { _ = root.Close() }()
+
+	escaped, _, _ := strings.Cut(q.Target, "?")
+	found, err := find(root, escaped)
+	if isAbsent(err) && f.Fallback != "" && q.reads() {
+		r.varies = path.Ext(escaped) != ""
+		if !r.varies || strings.Contains(q.Header("Accept"), "text/html") {
+			found, err = f.openFallback(root)
+		}
+	}
+	if err != nil {
+		return r.refuse(err)
+	}
+	r.serve(q, &found)
+	return r, nil
+}
+
+// Check returns an error if the directory or its fallback cannot be read now.
+func (f *Folder) Check() error {
+	root, err := f.openRoot()
+	if err != nil {
+		return err
+	}
+	defer func() { _ = root.Close() }()
+	if f.Fallback == "" {
+		return nil
+	}
+	found, err := f.openFallback(root)
+	if err != nil {
+		return err
+	}
+	return found.Close()
+}
+
+// openRoot looks the directory up again, so that a deployment can replace it, or a link to it.
+func (f *Folder) openRoot() (*os.Root, error) {
+	root, err := os.OpenRoot(f.Dir)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the folder %s: %w", f.Dir, withoutPath(err))
+	}
+	return root, nil
+}
+
+func (f *Folder) openFallback(root *os.Root) (file, error) {
+	found, err := open(root, f.Fallback)
+	if err != nil {
+		return file{}, fmt.Errorf("cannot read the fallback %s in the folder %s: %w", f.Fallback, f.Dir, err)
+	}
+	return found, nil
+}
+
+// withoutPath removes the path from an error, because that of a request may contain a secret.
+func withoutPath(err error) error {
+	if inner, ok := errors.AsType[*fs.PathError](err); ok {
+		return inner.Err
+	}
+	return err
+}
+
+// statusFor returns the status of a failed lookup; false if the system has failed.
+func statusFor(err error) (int, bool) {
+	switch errno, _ := errors.AsType[syscall.Errno](err); errno {
+	case 0, syscall.ENOENT, syscall.ENOTDIR, syscall.ELOOP:
+		return http.StatusNotFound, true
+	case syscall.EACCES, syscall.EPERM:
+		return http.StatusForbidden, true
+	}
+	return 0, false
+}

@@ -1,0 +1,77 @@
+package folder
+
+import (
+	"net/url"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+// fileName returns the name below the folder for the path of a request. It refuses what it would
+// have to normalize, so that a script and the folder cannot mean different files.
+func fileName(escaped string) (string, error) {
+	name, err := url.PathUnescape(escaped)
+	switch {
+	case err != nil, !isPlain(escaped), !strings.HasPrefix(name, "/"), strings.Contains(name, "//"), strings.ContainsAny(name, "\\\x00"):
+		return "", errSpelling
+	case isHidden(name):
+		return "", errHidden
+	}
+	return name[1:], nil
+}
+
+// isPlain reports whether a path with valid escapes is ASCII, and escapes neither a slash nor an
+// unreserved character (RFC 3986, 2.3).
+func isPlain(escaped string) bool {
+	const neverEscaped = "/-._~0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+	for i := range len(escaped) {
+		if escaped[i] >= utf8.RuneSelf {
+			return false
+		}
+		if escaped[i] != '%' {
+			continue
+		}
+		if c, _ := strconv.ParseUint(escaped[i+1:i+3], 16, 8); strings.IndexByte(neverEscaped, byte(c)) >= 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// isHidden reports whether a name contains a dotfile or a dot segment. RFC 8615 needs the exception.
+func isHidden(name string) bool {
+	for segment := range strings.SplitSeq(name, "/") {
+		if strings.HasPrefix(segment, ".") && segment != ".well-known" {
+			return true
+		}
+	}
+	return false
+}
+
+// Exposes reports whether clients could download the file at path, or the files below it. Neither the
+// folder nor the file has to exist yet.
+func (f *Folder) Exposes(path string) bool {
+	dir := resolve(f.Dir)
+	link := filepath.Join(resolve(filepath.Dir(path)), filepath.Base(path)) // in a ConfigMap, its target is hidden
+	for _, place := range []string{link, resolve(path)} {
+		if name, err := filepath.Rel(dir, place); err == nil && (name == "." || !isHidden(name)) {
+			return true
+		}
+	}
+	return false
+}
+
+// resolve returns the absolute path, without links in the part of it that exists.
+func resolve(path string) string {
+	if absolute, err := filepath.Abs(path); err == nil {
+		path = absolute
+	}
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		return resolved
+	}
+	if parent := filepath.Dir(path); parent != path {
+		return filepath.Join(resolve(parent), filepath.Base(path))
+	}
+	return path
+}

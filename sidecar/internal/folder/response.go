@@ -1,0 +1,151 @@
+package folder
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"os"
+	"path"
+	"strconv"
+	"strings"
+)
+
+// Response is an HTTP/1.1 response, head and body. It reads its file as it is read itself.
+type Response struct {
+	Reason error // why no file was found; nil if one was
+
+	text         []byte   // that comes before the file's bytes
+	file         *os.File // nil if none was found
+	offset, left int64    // of the file's bytes that are still to be sent
+	toHead       bool     // it has no body
+	varies       bool     // another Accept field could have changed it
+}
+
+// usualHead is room for the head of a file, in bytes.
+const usualHead = 256
+
+var errShrunk = errors.New("the file became shorter while it was sent")
+
+func newResponse(q *Request) *Response {
+	return &Response{text: make([]byte, 0, usualHead), toHead: q.Method == http.MethodHead}
+}
+
+// NeedsAttention reports whether Reason is a mistake in the folder, and not in the request.
+func (r *Response) NeedsAttention() bool { return r.Reason != nil && !isAbsent(r.Reason) }
+
+// Read implements io.Reader.
+func (r *Response) Read(p []byte) (int, error) {
+	n := copy(p, r.text)
+	if r.text, p = r.text[n:], p[n:]; len(p) == 0 {
+		return n, nil
+	}
+	if r.left == 0 {
+		return n, io.EOF
+	}
+	read, err := r.file.ReadAt(p[:min(int64(len(p)), r.left)], r.offset)
+	if r.Skip(int64(read)); errors.Is(err, io.EOF) {
+		err = errShrunk
+	}
+	return n + read, withoutPath(err)
+}
+
+// Rest returns the part of the file that Read has not returned, for a caller that has read the head
+// and sends the rest itself.
+func (r *Response) Rest() (f *os.File, offset, length int64) { return r.file, r.offset, r.left }
+
+// Skip marks the first n bytes of Rest as sent.
+func (r *Response) Skip(n int64) { r.offset, r.left = r.offset+n, r.left-n }
+
+// Close closes the file.
+func (r *Response) Close() {
+	if r.file != nil {
+		r.file.Close()
+	}
+}
+
+// refuse completes the response to a failed lookup, unless the system has failed.
+func (r *Response) refuse(reason error) (*Response, error) {
+	status, ok := statusFor(reason)
+	if !ok {
+		return nil, reason
+	}
+	r.Reason = reason
+	r.withoutFile(status, "", "")
+	return r, nil
+}
+
+// serve completes the response for a file that exists, and takes the file over.
+func (r *Response) serve(q *Request, f *file) {
+	r.file = f.File
+	if !q.reads() {
+		r.withoutFile(http.StatusMethodNotAllowed, "Allow", "GET, HEAD")
+		return
+	}
+	if f.lacksSlash {
+		if location, ok := withSlash(q.ClientTarget()); ok {
+			r.withoutFile(http.StatusMovedPermanently, "Location", location)
+			return
+		}
+	}
+	if s := selectPart(q, f); s.status < http.StatusBadRequest {
+		r.withFile(f, s)
+	} else {
+		r.withoutFile(s.status, "Content-Range", s.contentRange)
+	}
+}
+
+// withSlash returns a reference to the target with a slash after its path; false if it has one. The
+// reference is relative, which keeps the port, and a prefix that a proxy has removed.
+func withSlash(target string) (string, bool) {
+	escaped, _, _ := strings.Cut(target, "?")
+	return "./" + path.Base(escaped) + "/" + target[len(escaped):], !strings.HasSuffix(escaped, "/")
+}
+
+func (r *Response) withFile(f *file, s selection) {
+	r.beginHead(s.status)
+	r.text = append(f.appendTag(append(r.text, "ETag: "...)), "\r\n"...)
+	kind := contentType(f.name)
+	if kind == html { // a cached page would name bundles that the next release removes
+		r.addField("Cache-Control", "no-cache")
+	}
+	if s.status == http.StatusNotModified {
+		r.text = append(r.text, "\r\n"...)
+		return
+	}
+	r.text = append(f.changed.UTC().AppendFormat(append(r.text, "Last-Modified: "...), http.TimeFormat), "\r\n"...)
+	r.addField("Accept-Ranges", "bytes")
+	r.addField("Content-Range", s.contentRange)
+	if r.endHead(kind, s.length); !r.toHead {
+		r.offset, r.left = s.offset, s.length
+	}
+}
+
+// withoutFile writes a response whose body only names the status, with one further field.
+func (r *Response) withoutFile(status int, name, value string) {
+	body := strconv.Itoa(status) + " " + http.StatusText(status) + "\n"
+	r.beginHead(status)
+	r.addField(name, value)
+	if r.endHead(plainText, int64(len(body))); !r.toHead {
+		r.text = append(r.text, body...)
+	}
+}
+
+func (r *Response) beginHead(status int) {
+	r.text = strconv.AppendInt(append(r.text, "HTTP/1.1 "...), int64(status), 10)
+	r.text = append(append(append(r.text, ' '), http.StatusText(status)...), "\r\n"...)
+	if r.varies {
+		r.addField("Vary", "Accept")
+	}
+}
+
+// addField adds a field unless its value is empty.
+func (r *Response) addField(name, value string) {
+	if value != "" {
+		r.text = append(append(append(append(r.text, name...), ": "...), value...), "\r\n"...)
+	}
+}
+
+func (r *Response) endHead(contentType string, length int64) {
+	r.addField("Content-Type", contentType)
+	r.text = append(strconv.AppendInt(append(r.text, "Content-Length: "...), length, 10), "\r\n\r\n"...)
+}
