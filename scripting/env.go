@@ -10,6 +10,7 @@ import (
 
 	"github.com/dop251/goja"
 
+	"outrider/scripting/internal/access"
 	"outrider/scripting/internal/chars"
 	"outrider/scripting/internal/flow"
 	"outrider/scripting/internal/jsvalue"
@@ -103,6 +104,19 @@ func (s *Script) warnOfEmpty() {
 			if value, isSet := s.options.Env[name]; isSet && value == "" && s.throttle.First("ctx.env."+name) {
 				s.log.Warnf("%s: ctx.env.%s is empty, and any client can send an empty key: list it in script.secrets, or write `|| ''` if it is no secret", s.source.Place(s.source.At(use.At.Idx0())), name)
 			}
+		}
+	}
+}
+
+// warnOfUnset warns of the variables of script.env that are not set, and without which a guard fails requests.
+// A script without secrets may still have its keys there, and those are rightly unset in a CI job.
+func (s *Script) warnOfUnset(graph *flow.Graph) {
+	if len(s.options.Secrets) == 0 {
+		return
+	}
+	for _, read := range access.Required(graph, s.uses) {
+		if _, isSet := s.options.Env[read.Name]; !isSet && s.isListed(read.Name) && s.throttle.First("ctx.env."+read.Name) {
+			s.log.Warnf("%s: ctx.env.%s is not set, so the guard fails requests here: set it, or give it a default with ?? if it is optional", s.source.Place(s.source.At(read.At.Idx0())), read.Name)
 		}
 	}
 }

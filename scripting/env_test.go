@@ -214,3 +214,29 @@ func TestAnUnlistedVariableCausesOneWarning(t *testing.T) {
 		t.Errorf("the log has:\n%s", got)
 	}
 }
+
+func TestAGuardWithSecretsWarnsOfAnUnsetVariableThatFailsRequests(t *testing.T) {
+	for use, fails := range map[string]bool{
+		"String(ctx.env.X)":                          true,
+		"req.headers.key === ctx.env.X":              true,
+		"ctx.env.X == req.headers.get('key')":        true,
+		"[ctx.env.X].includes(req.query.key)":        true,
+		"req.path.includes(ctx.env.X)":               true,
+		"req.path.length > Number(ctx.env.X)":        true,
+		"req.host === ctx.env.X":                     false,
+		"String(ctx.env.X ?? '')":                    false,
+		"ctx.env.X && btoa(ctx.env.X)":               false,
+		"!ctx.env.X || btoa(ctx.env.X)":              false,
+		"ctx.env.X !== undefined && btoa(ctx.env.X)": false,
+		"btoa(ctx.env.SET)":                          false,
+	} {
+		for _, secrets := range [][]string{{"KEY"}, nil} {
+			s := load(t, "function route(req, ctx) { return ("+use+") ? 'one' : 'two' }", oneWorker, func(o *Options) {
+				o.Guard, o.Secrets, o.ListedEnv, o.Env = new(true), secrets, []string{"X", "SET"}, map[string]string{"SET": "1"}
+			})
+			if warns := strings.Contains(s.messages(), "is not set"); warns != (fails && secrets != nil) || s.Route(get("/")).Outcome.Failed() != fails {
+				t.Errorf("%s with the secrets %q: %q, %s", use, secrets, s.messages(), wholeOf(s.Route(get("/"))))
+			}
+		}
+	}
+}

@@ -252,7 +252,7 @@ async function later() { return 'one'; }`)
 		`route.js:7:55: route returns "thre", which is not a cluster; did you mean "three"?`,
 		`route.js:10:52: returning this fails the request: respond.body is an object; expected a string (use JSON.stringify)`,
 		`route.js:10:56: returning this fails the request: respond has the unknown key "code"; expected one of status, headers, body`,
-		`route.js:11:33: returning this fails the request: this is a Promise, but route must return its decision synchronously`,
+		`route.js:11:33: returning this fails the request: this is a Promise; a script must decide synchronously`,
 		`route.js:12:33: returning this fails the request: this is a Promise`,
 		`route.js:13:35: returning this fails the request: the unknown key "status": write { respond: { status, headers, body } }`,
 		`route.js:13:48: returning this fails the request: the unknown key "text"`,

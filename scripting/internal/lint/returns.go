@@ -84,7 +84,7 @@ func (c *literalCollector) collectTargets(returned ast.Expression) {
 		}
 	case *ast.CallExpression, *ast.NewExpression:
 		if at, ok := c.promiseOf(e); ok {
-			c.found = append(c.found, Literal{At: at, Mistake: "this is a Promise, but route must return its decision synchronously"})
+			c.found = append(c.found, Literal{At: at, Mistake: "this is a Promise; " + decision.InsteadOfAsync})
 		}
 	case *ast.ArrayLiteral:
 		for _, element := range e.Value {
