@@ -27,12 +27,14 @@ type Access struct {
 	// script must let no request through.
 	Guard string
 	// MayRefuse is set if it can respond with another status from 300 to 499, which may or may not
-	// be an access check.
+	// be an access check. A permanent redirect is none, since browsers would remember it after the login.
 	MayRefuse string
 	// ReadsPeer is set if it reads req.peer, which only requests that pass the script are checked for.
 	ReadsPeer string
 	// ReadsCredential is set if it reads a cookie or a credential, and also has a respond.
 	ReadsCredential string
+	// AsksForLogin is set if it can respond with 401, even if it is declared to be no guard.
+	AsksForLogin string
 }
 
 // As returns the access of a script that the user has declared to be a guard, or to be none; nil declares nothing.
@@ -41,9 +43,9 @@ func (a Access) As(guard *bool) Access {
 	case guard == nil:
 		return a
 	case *guard:
-		return Access{Guard: "declared in the configuration", ReadsPeer: a.ReadsPeer}
+		return Access{Guard: "declared in the configuration", ReadsPeer: a.ReadsPeer, AsksForLogin: a.AsksForLogin}
 	}
-	return Access{ReadsPeer: a.ReadsPeer}
+	return Access{ReadsPeer: a.ReadsPeer, AsksForLogin: a.AsksForLogin}
 }
 
 // A scanner finds the Access of a script. In case of doubt the script is a guard.
@@ -65,6 +67,8 @@ func Scan(code *srcfile.File, body []ast.Statement, data jsvalue.Value, env map[
 	srcfile.Walk(body, scan.findPeer)
 	if scan.responding {
 		srcfile.Walk(body, scan.findCredential)
+	} else {
+		scan.AsksForLogin = "" // the number is not the status of a response
 	}
 	if scan.responding && scan.indirect {
 		for _, status := range scan.statuses {
@@ -123,7 +127,7 @@ func (a *scanner) visit(node any) bool {
 			a.guardAt(node, unknownStatus)
 		}
 	}
-	return a.Guard == ""
+	return true
 }
 
 // findPeer notes the first use of req.peer, also by destructuring.
@@ -252,7 +256,11 @@ func (a *scanner) data(v *jsvalue.Value) {
 
 // responds notes a status. Finding a place is too slow to do it for each row of a large table.
 func (a *scanner) responds(status int, place func() string) {
+	if status == http.StatusUnauthorized && a.AsksForLogin == "" {
+		a.AsksForLogin = place() + " responds with 401"
+	}
 	switch {
+	case status == http.StatusMovedPermanently, status == http.StatusPermanentRedirect:
 	case a.Guard == "" && refusesAccess(status):
 		a.guard(place(), fmt.Sprintf("responds with %d", status))
 	case a.Guard == "" && a.MayRefuse == "" && status >= 300 && status < 500:

@@ -44,7 +44,10 @@ func CheckScript(c *config.Config, log logrus.FieldLogger) error {
 		describeUnguarded(log, c)
 	}
 	warnOfBypasses(log, c, status.Access.ReadsPeer)
-	return nil
+	if status.Access.Guard == "" {
+		return nil
+	}
+	return describeStranger(log, c)
 }
 
 // describeFailures logs what happens to a request on which the script fails, and warns if it may
@@ -64,6 +67,9 @@ func describeFailures(log logrus.FieldLogger, s *rollout.Status, c *config.Scrip
 	default:
 		log.Infof("the script is not a guard; a request on which it fails %s, but while a new version is on probation, an earlier version decides it", result)
 		suggestGuard(log, access)
+		if access.AsksForLogin != "" && len(c.Secrets) == 0 { // with secrets, guard: false is a deliberate choice
+			log.Warnf("%s, but script.guard is false, so a client may get in by making the script fail; write script.guard: true", access.AsksForLogin)
+		}
 	}
 }
 
