@@ -302,3 +302,19 @@ func TestDrainNeedsAnApp(t *testing.T) {
 		}
 	}
 }
+
+func TestPeersAvoidTheScriptedListenerInFrontOfADrainedApp(t *testing.T) {
+	t.Parallel()
+	owner := startScript(t, "function route() { return 'app' }", fmt.Sprintf(`
+name: owner
+app: %q
+listen: [{ name: in, address: "127.0.0.1:0" }, { name: out, address: "127.0.0.1:0", from_app: true }]
+`, newBackend(t, "app").addr)+gossiping())
+	in := &backend{name: "the listener", addr: owner.Status().Listeners[0].Address}
+	peer := start(t, fmt.Sprintf("name: peer\nclusters: { one: { backends: %s } }\n", list(in, newBackend(t, "other")))+gossiping(owner.Peers().Self.Address))
+	acquainted(t, owner, peer)
+	if err := owner.Drain(); err != nil {
+		t.Fatal(err)
+	}
+	peer.awaitState(in, "draining")
+}

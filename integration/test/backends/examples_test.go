@@ -40,6 +40,7 @@ var protectingExamples = []struct{ file, name string }{
 	{"docs/guides/access.md", "admin"},
 	{"docs/guides/services.md", "refunds"},
 	{"sidecar/cli/starter/service/route.js", "refunds"},
+	{"sidecar/cli/starter/beside/route.js", "admin"},
 	{"scripts/examples/guard.js", "admin"},
 	{"scripts/examples/auth.ts", "admin"},
 	{"scripts/examples/limits.ts", "search"},
