@@ -85,13 +85,21 @@ func (r *Recording) End(trailer []Field) error {
 		return err
 	}
 	if !c.rules.findsLater(e, r.lookup()) {
-		c.mu.Lock()
-		c.warnOnce(e, `may not be found in a later run, because a value that counts as a credential was replaced where it has no name; `+
+		r.warn(e, `may not be found in a later run, because a value that counts as a credential was replaced where it has no name; `+
 			`put it in a variable of redact_env, or add "!NAME" to redact if it is not a secret, and record again`)
-		c.mu.Unlock()
+	}
+	if r.abandoned {
+		r.warn(e, fmt.Sprintf("was answered with %d after its client had left, as after a timeout; the cassette will answer it at once, "+
+			"so use `outrider override CLUSTER --hang` to test a timeout", r.response.Status))
 	}
 	r.kept = true
 	return c.add(e, r.lookup())
+}
+
+func (r *Recording) warn(e *entry, problem string) {
+	r.cassette.mu.Lock()
+	defer r.cassette.mu.Unlock()
+	r.cassette.warnOnce(e, problem)
 }
 
 // Kept reports whether End has given the exchange to the cassette, even if the file could not be written.

@@ -185,3 +185,19 @@ func TestAnAbandonedResponseDoesNotDisplaceThatOfALaterTest(t *testing.T) {
 	contentOf(t, c)
 	expect(t, open(t, Options{File: c.File(), Mode: Play}), get("/job"), "seen", "seen")
 }
+
+func TestRecordingAnAbandonedResponseCausesOneWarning(t *testing.T) {
+	t.Parallel()
+	var w warnings
+	c := open(t, Options{Mode: Record, Warn: w.add})
+	take(t, c, get("/patient"), nil, "done")
+	for range 2 {
+		r := c.Begin(get("/hasty"))
+		r.Head(200, "OK", nil, false)
+		r.Abandon()
+		if err := r.End(nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	w.expect(t, "GET /hasty was answered with 200 after its client had left")
+}
