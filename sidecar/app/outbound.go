@@ -2,7 +2,6 @@ package app
 
 import (
 	"net"
-	"net/netip"
 	"slices"
 
 	"outrider/sidecar/admin"
@@ -33,16 +32,21 @@ func (a *App) prepareOutbound(c *config.Config, e *listeners, cs *upstream.Set) 
 }
 
 // ownAddresses returns the TCP addresses that the sidecar listens on.
-func (a *App) ownAddresses() (all []netip.AddrPort) {
-	for _, socket := range a.listeners.Load().sockets() {
-		if tcp, ok := socket.Addr().(*net.TCPAddr); ok {
-			all = append(all, tcp.AddrPort())
+func (a *App) ownAddresses() (own outbound.OwnAddresses) {
+	all := a.listeners.Load()
+	for _, socket := range all.sockets() {
+		isIncoming := func(l *listener) bool { return l.net == socket && !l.FromApp && !l.TCP && !l.Service }
+		switch tcp, ok := socket.Addr().(*net.TCPAddr); {
+		case ok && slices.ContainsFunc(all.requests, isIncoming):
+			own.Incoming = append(own.Incoming, tcp.AddrPort())
+		case ok:
+			own.Internal = append(own.Internal, tcp.AddrPort())
 		}
 	}
 	if g := a.active.Load().config.Gossip; g != nil {
-		all = append(all, g.Listen)
+		own.Internal = append(own.Internal, g.Listen)
 	}
-	return all
+	return own
 }
 
 // reportedClusters returns the clusters that reports on requests can name now.

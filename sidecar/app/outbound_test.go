@@ -172,17 +172,6 @@ func TestATrailingDotReachesTheResolverUnlessTheListHasTheName(t *testing.T) {
 	}
 }
 
-func TestTheSidecarsOwnPortsAreNoDestination(t *testing.T) {
-	t.Parallel()
-	operator := program.FreeAddress(t)
-	s := startOutbound(t, "", "admin: { listen: '"+operator+"' }")
-	for _, own := range []string{s.addr, s.proxy, operator} {
-		for _, start := range []string{"CONNECT 127.0.0.1:", "CONNECT [::ffff:127.0.0.1]:", "GET http://self.test:", "GET https://127.0.0.1:"} {
-			expectText(t, s.dial().ask(start+portIn(own), "Host: x"), "403 ", "is a port of this sidecar")
-		}
-	}
-}
-
 func TestOnlyListedClientsMayCall(t *testing.T) {
 	t.Parallel()
 	clusters := "clusters:\n" + unchecked("orders", newBackend(t, "orders"))

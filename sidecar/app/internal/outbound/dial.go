@@ -17,13 +17,13 @@ import (
 
 // dial resolves a host once, and connects to one of its addresses. Each address is checked just before
 // it is used, so that no second answer of DNS can replace it.
-func (c *Calls) dial(ctx context.Context, host hostlist.Host, permission hostlist.Permission) (net.Conn, error) {
+func (c *Calls) dial(ctx context.Context, host hostlist.Host, check func(netip.AddrPort) error) (net.Conn, error) {
 	dialer := net.Dialer{Resolver: c.options.Resolver, Control: func(_, address string, _ syscall.RawConn) error {
 		addr, err := netip.ParseAddrPort(address)
 		if err != nil {
 			addr = netip.AddrPortFrom(netip.IPv4Unspecified(), host.Port) // package net may leave that one out
 		}
-		return c.checkAddress(host, addr, permission)
+		return check(addr)
 	}}
 	conn, err := dialer.DialContext(ctx, "tcp", host.String())
 	if lookup, ok := errors.AsType[*net.DNSError](err); ok && !cause.Local(err) {
@@ -32,11 +32,18 @@ func (c *Calls) dial(ctx context.Context, host hostlist.Host, permission hostlis
 	return conn, err
 }
 
-// checkAddress returns why a call must not connect to an address of its host; nil if it may.
-func (c *Calls) checkAddress(host hostlist.Host, addr netip.AddrPort, permission hostlist.Permission) error {
-	switch {
-	case reaches(addr, c.options.OwnAddresses(), isLocal):
-		return prohibited("%s is a port of this sidecar, which is never a destination", host)
+// maxOwnCalls limits the calls in progress to a host that leads back to this sidecar. An app that answers each
+// request with such a call needs any number. The limit leaves room for server-side rendering under load.
+const maxOwnCalls = 512
+
+// checkAddress returns why a call must not connect to an address of its host; nil if it may. active is the number
+// of calls to the host that are in progress.
+func (c *Calls) checkAddress(host hostlist.Host, addr netip.AddrPort, permission hostlist.Permission, active int64) error {
+	switch own := c.options.OwnAddresses(); {
+	case reaches(addr, own.Internal, isLocal):
+		return prohibited("%s is a port of this sidecar; the app can call only its listeners for incoming HTTP", host)
+	case active > maxOwnCalls && reaches(addr, own.Incoming, isLocal):
+		return endlessCalls(host)
 	case permission != hostlist.AnyAddress && !hostlist.IsPublic(addr.Addr()):
 		return prohibited("%s has the address %s, and a wildcard allows only public ones; add the host itself to outbound.allow", host, addr.Addr())
 	}
@@ -66,6 +73,13 @@ func isLocal(addr netip.Addr) bool {
 
 func prohibited(format string, args ...any) *proxy.Fault {
 	return &proxy.Fault{Status: http.StatusForbidden, Type: "destination_ip_prohibited", Detail: fmt.Sprintf(format, args...)}
+}
+
+func endlessCalls(host hostlist.Host) *proxy.Fault {
+	return &proxy.Fault{
+		Status: http.StatusLoopDetected, Type: "proxy_loop_detected",
+		Detail: fmt.Sprintf("the app is calling itself: %d of its calls to %s are in progress; if that is not a loop, add the host to no_proxy", maxOwnCalls, host),
+	}
 }
 
 func unresolved(host hostlist.Host, err *net.DNSError) *proxy.Fault {

@@ -32,11 +32,17 @@ type Options struct {
 	// Bundle returns the file that lets the app trust those certificates; "" if there is none.
 	Bundle func() string
 	// OwnAddresses returns those that the sidecar listens on.
-	OwnAddresses func() []netip.AddrPort
+	OwnAddresses func() OwnAddresses
 	// Forget closes the connections to a backend that is no longer used.
 	Forget func(*cluster.Backend)
 	// OnOtherPort is called for each call to the host of a cluster with a cassette on another port. Optional.
 	OnOtherPort func(cluster, host string)
+}
+
+// OwnAddresses are the TCP addresses that the sidecar listens on.
+type OwnAddresses struct {
+	Incoming []netip.AddrPort // of the listeners for incoming HTTP, which the app may call like any client
+	Internal []netip.AddrPort // all others
 }
 
 // Calls holds what outlasts a reload: the other hosts with their connections, and TLS sessions.

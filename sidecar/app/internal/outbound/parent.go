@@ -145,7 +145,12 @@ func isListener(resolver *net.Resolver, host hostlist.Host, listen string) bool 
 
 // dialParent connects to the parent itself.
 func (c *Calls) dialParent(ctx context.Context, p *parent) (net.Conn, error) {
-	conn, err := c.dial(ctx, p.host, hostlist.AnyAddress)
+	conn, err := c.dial(ctx, p.host, func(addr netip.AddrPort) error {
+		if own := c.options.OwnAddresses(); reaches(addr, own.Incoming, isLocal) || reaches(addr, own.Internal, isLocal) {
+			return prohibited("%s is a port of this sidecar, which cannot be its own parent proxy", p.host)
+		}
+		return nil
+	})
 	if err != nil {
 		return nil, p.failed(err)
 	}

@@ -4,6 +4,7 @@ import (
 	"container/list"
 	"context"
 	"net"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -89,8 +90,7 @@ func otherPolicy() *cluster.Policy {
 }
 
 func (c *Calls) newOtherHost(w way) *cluster.Cluster {
-	policy, r := otherPolicy(), c.newRemote(w)
-	r.Transparent = true
+	policy, r := otherPolicy(), &cluster.Remote{Transparent: true}
 	if w.secure {
 		policy.TLS, policy.Protocol = c.client.Clone(), cluster.Negotiated
 		policy.TLS.ServerName = w.host.Name
@@ -98,25 +98,33 @@ func (c *Calls) newOtherHost(w way) *cluster.Cluster {
 	if w.absolute {
 		r.ToProxy, r.ProxyAuthorization = true, w.parent.authorization
 	}
-	return cluster.NewRemote(admin.OtherHosts, policy, r)
+	return c.newRemote(admin.OtherHosts, policy, r, w)
 }
 
 func (c *Calls) newStandIn(w way) *cluster.Cluster {
-	return cluster.NewRemote(w.insteadOf.Name(), w.insteadOf.Policy(), c.newRemote(w))
+	return c.newRemote(w.insteadOf.Name(), w.insteadOf.Policy(), new(cluster.Remote), w)
 }
 
-func (c *Calls) newRemote(w way) *cluster.Remote {
+// newRemote completes r for a way, and returns its cluster.
+func (c *Calls) newRemote(name string, policy *cluster.Policy, r *cluster.Remote, w way) *cluster.Cluster {
+	r.Host = w.host.String()
+	made := cluster.NewRemote(name, policy, r)
+	r.Connect = func(ctx context.Context) (net.Conn, error) { return c.dialWay(ctx, w, made.Backends()[0]) }
+	return made
+}
+
+func (c *Calls) dialWay(ctx context.Context, w way, b *cluster.Backend) (net.Conn, error) {
+	switch {
+	case w.absolute:
+		return c.dialParent(ctx, w.parent)
+	case w.parent != nil:
+		return c.dialTunnel(ctx, w.parent, w.host)
+	}
 	lookedUp := w.host
 	if w.rooted {
 		lookedUp.Name += "."
 	}
-	return &cluster.Remote{Host: w.host.String(), Connect: func(ctx context.Context) (net.Conn, error) {
-		switch {
-		case w.parent == nil:
-			return c.dial(ctx, lookedUp, w.permission)
-		case w.absolute:
-			return c.dialParent(ctx, w.parent)
-		}
-		return c.dialTunnel(ctx, w.parent, w.host)
-	}}
+	return c.dial(ctx, lookedUp, func(addr netip.AddrPort) error {
+		return c.checkAddress(lookedUp, addr, w.permission, b.Counters().InFlight.Load())
+	})
 }
