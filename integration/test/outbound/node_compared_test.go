@@ -34,6 +34,9 @@ func TestNodeGivesTheSameResultsWithAndWithoutTheSidecar(t *testing.T) {
 		{"refusal in the lookup event", trusted, "refused 127.0.1."},
 		{"refusal by a lookup function", trusted, "refused"},
 		{"refusal as an unknown host", trusted, "unknown host"},
+		{"failed query", trusted, "queryA failed"},
+		{"failed query, trailing dot", trusted, "queryA failed"},
+		{"event of a failed lookup", trusted, "getaddrinfo ,,unknown.same.example"},
 		{"lookup function", trusted, charged},
 		{"name that only the app knows", trusted, charged},
 		{"peer", trusted, "peer 127.0.1."},
@@ -68,8 +71,8 @@ func TestNodeReachesAClusterWhoseNameDoesNotResolve(t *testing.T) {
 	p.env = append(p.env, debianModules)
 	const want = "orders/listener\norders/system\norders/cache\norders/silent\norders/forwarded\n" +
 		"outrider: calls such as those to orders:80 do not follow the option localAddress, because the sidecar opens their connections; to call a host directly, add it to no_proxy\n" +
-		"orders/bound\nrefused\n1 lookup\n"
-	if got := p.run("sh", "-c", `node "$0" 2>&1`, source(t, "testdata/node/unresolved.cjs")); got != want {
+		"orders/bound\nrefused\norders.node.example/query\nevents: error\n1 lookup\nevents: error,error,error,error\n"
+	if got := p.run("sh", "-c", `node --no-deprecation "$0" 2>&1`, source(t, "testdata/node/unresolved.cjs")); got != want {
 		t.Errorf("got:\n%swant:\n%s", got, want)
 	}
 }

@@ -56,7 +56,7 @@ func TestTheChildrenOfNodeUseTheSidecar(t *testing.T) {
 	want := strings.Join([]string{"as cross-env does", "execPath", "fork", "shell", "no other variable",
 		"script, own variables", "shell, own variables", "undefined variables", "env file", "worker", "worker with arguments", "worker with shared variables", ""}, ": "+ownOptions) +
 		"curl in a shell: through the sidecar\nmessages: arrive\nanother program: through the sidecar\nvisible: grpc_proxy\n" +
-		"default, as from dotenv: \"\"\nown proxy: http://own.example:3128\n"
+		"default, as from dotenv: \"http://own.example\"\nown proxy: http://own.example:3128\n"
 	if got := p.run("/usr/bin/node", source(t, "testdata/node/children.cjs")); got != want {
 		t.Errorf("got:\n%swant:\n%s", got, want)
 	}

@@ -30,7 +30,7 @@ func WarningFile(module string) string { return module + ".warnings" }
 // NodeModule returns the source of the CommonJS module that sends Node's calls through the sidecar.
 func NodeModule(c *config.Config) []byte {
 	restricted := c.Outbound != nil && c.Outbound.Allow != nil
-	settings, _ := json.Marshal(map[string]any{"clusters": clusterAddresses(c), "restricted": restricted}) // texts, numbers and booleans never fail
+	settings, _ := json.Marshal(map[string]any{"clusters": clusterAddresses(c), "services": serviceNames(c), "restricted": restricted}) // texts, numbers and booleans never fail
 	var parts []byte
 	files, _ := nodeParts.ReadDir("node") // embedded files can always be read
 	for _, file := range files {
@@ -98,6 +98,17 @@ func clusterAddresses(c *config.Config) []clusterAddress {
 		}
 	}
 	return all
+}
+
+// serviceNames returns the names of the services that the app calls.
+func serviceNames(c *config.Config) []string {
+	names := []string{}
+	for _, cluster := range c.Clusters {
+		if cluster.Discovered {
+			names = append(names, cluster.Name)
+		}
+	}
+	return names
 }
 
 // ShimPath returns PATH=value with the shim of a module first, and leaves the shim a link to the folder of

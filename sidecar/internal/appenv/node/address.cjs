@@ -3,8 +3,13 @@
 
 const net = require('net');
 
+const defaultPorts = new Map([['http:', 80], ['https:', 443]]);
+const socksPort = 1080;
+
 exports.addressOf = addressOf;
 exports.addressOfOrigin = addressOfOrigin;
+exports.addressOfProxy = addressOfProxy;
+exports.isSame = isSame;
 exports.format = format;
 exports.clusterAt = clusterAt;
 exports.isIntercepted = isIntercepted;
@@ -25,15 +30,38 @@ function addressOfOrigin(origin) {
   }
 }
 
+/**
+ * Returns the address in the value of a proxy variable; undefined if it has none.
+ * @param {string | undefined} value
+ * @param {string} scheme for a value without one
+ */
+function addressOfProxy(value, scheme) {
+  if (!value) return undefined;
+  try {
+    const { protocol, hostname, port } = new URL(value.includes('://') ? value : `${scheme}://${value}`);
+    return addressOf({ host: hostname, port: port || defaultPorts.get(protocol || '') || socksPort });
+  } catch (_) {
+    return undefined;
+  }
+}
+
 /** @param {Address} address */
 function format({ host, port }) {
   return `${net.isIP(host) === 6 ? `[${host}]` : encodeURIComponent(host)}:${port}`;
 }
 
 /** @param {Address} target */
-function clusterAt({ host, port }) {
+function clusterAt(target) {
+  return sidecar.clusters.find((cluster) => isSame(cluster, target));
+}
+
+/**
+ * @param {Address} a
+ * @param {Address} b
+ */
+function isSame(a, b) {
   const canonical = (/** @type {string} */ name) => name.replace(/\.$/, '').replace(/^(?:localhost|::1)$/, '127.0.0.1');
-  return sidecar.clusters.find((cluster) => cluster.port === port && canonical(cluster.host) === canonical(host));
+  return a.port === b.port && canonical(a.host) === canonical(b.host);
 }
 
 /** @param {Address | undefined} target */

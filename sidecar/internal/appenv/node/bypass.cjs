@@ -1,9 +1,10 @@
-// This part warns of each connection that stays direct, if it leads to a cluster or carries HTTP.
+// This part warns of each connection that stays direct, if it leads to a cluster or carries HTTP, and of the app's own proxies.
 'use strict';
 
 const http2 = require('http2');
 const { addressOf, clusterAt, format } = require('./address.cjs');
-const { isExempt, onlyTLS, proxy } = require('./variables.cjs');
+const { lacksTunnels } = require('./internals.cjs');
+const { isExempt, onlyTLS, proxy, variableNaming } = require('./variables.cjs');
 
 /** @typedef {{ target: Address, trace: Error }} Bypass a direct connection, and the stack that has opened it */
 
@@ -20,6 +21,7 @@ const reported = new Set();
 
 exports.noteDirect = noteDirect;
 exports.noteOwnProxy = noteOwnProxy;
+exports.noteProxyVariable = noteProxyVariable;
 exports.watchLayer = (/** @type {Socket} */ secured, /** @type {Socket} */ below) => watchDirect(secured, direct.get(below));
 exports.watchSessions = watchSessions;
 
@@ -43,6 +45,15 @@ function noteOwnProxy(address, path) {
   const target = addressOf({ host, port: port || (scheme === 'http' ? 80 : 443) });
   if (!host || !proxy || !clusterAt(target) || [proxy, target].map(format).includes(address)) return;
   report(bypassTo(target), `the app sends them to its own proxy, ${address}`);
+}
+
+/**
+ * Reports a connection to a proxy that the app has put into the variables. Even in a tunnel, the sidecar cannot see its calls.
+ * @param {Address} target
+ */
+function noteProxyVariable(target) {
+  const name = variableNaming(target);
+  if (name) report(bypassTo(target), `the app has named that proxy in ${name}; remove it there, and give it to the sidecar (docs/reference/outbound.md#a-parent-proxy)`, 'through');
 }
 
 /**
@@ -93,7 +104,7 @@ function reportIfDirect(socket) {
 
 /** @param {Socket} socket */
 function needsProxy(socket) {
-  return socket.encrypted || !onlyTLS;
+  return (socket.encrypted || !onlyTLS) && !lacksTunnels(Boolean(socket.encrypted)); // one warning covers those
 }
 
 /**
@@ -112,12 +123,13 @@ function bypassTo(target) {
  * Warns of a bypass. It does not use process.emitWarning, because many test scripts have --no-warnings.
  * @param {Bypass} bypass
  * @param {string} reason
+ * @param {'to' | 'through'} [relation] of the calls to the address
  */
-function report({ target, trace }, reason) {
+function report({ target, trace }, reason, relation = 'to') {
   const address = format(target);
   if (reported.has(address)) return;
   reported.add(address);
   const cluster = clusterAt(target);
   const [, client] = /[( ](?:file:\/\/)?(\/.*:\d+):\d+\)?$/m.exec(String(trace.stack)) || []; // the frames of this module name no file
-  warn(`outrider: calls to ${address}${cluster ? ` (cluster ${cluster.name})` : ''} bypass the sidecar, because ${reason}${client ? `; the client is at ${client}` : ''}`);
+  warn(`outrider: calls ${relation} ${address}${cluster ? ` (cluster ${cluster.name})` : ''} bypass the sidecar, because ${reason}${client ? `; the client is at ${client}` : ''}`);
 }

@@ -6,6 +6,8 @@ const children = require('child_process');
 const fs = require('fs');
 const paths = require('path');
 const threads = require('worker_threads');
+const { variablesOfFiles } = require('./envfile.cjs');
+const { reportMissing } = require('./internals.cjs');
 const { withVariables } = require('./variables.cjs');
 
 /**
@@ -17,25 +19,33 @@ const { withVariables } = require('./variables.cjs');
 
 const shimFolder = `${__filename}.bin`;
 const requireOption = /--require=(?:"((?:[^"\\]|\\.)*)"|(\S+))/g;
-const optionsInFile = /^[ \t]*(?:export[ \t]+)?NODE_OPTIONS[ \t]*=[ \t]*(?:"([^"]*)"|'([^']*)'|`([^`]*)`|([^#\r\n]*))/gm;
 
 exports.followChildren = followChildren;
 exports.nodeOptions = nodeOptions;
 
 function followChildren() {
   followProcesses();
+  followSynchronousProcesses();
   followWorkers();
   reportIgnoredFile();
 }
 
 function followProcesses() {
+  const calls = 'the calls of child processes other than Node';
   const { spawn } = children.ChildProcess.prototype; // every asynchronous function ends here
+  if (!spawn) return reportMissing('ChildProcess.prototype.spawn', calls);
   children.ChildProcess.prototype.spawn = function follow(/** @type {SpawnOptions} */ options) {
-    if (!options || !Array.isArray(options.envPairs)) return spawn.call(this, options);
+    if (!options || !Array.isArray(options.envPairs)) {
+      reportMissing('the option envPairs of ChildProcess.prototype.spawn', calls);
+      return spawn.call(this, options);
+    }
     const given = Object.fromEntries(options.envPairs.map((pair) => pair.split(/=(.*)/s)));
     const env = environmentOf({ program: options.file, args: options.args || [], cwd: options.cwd }, given);
     return spawn.call(this, { ...options, envPairs: Object.entries(env).map((pair) => pair.join('=')) });
   };
+}
+
+function followSynchronousProcesses() {
   for (const name of /** @type {const} */ (['spawnSync', 'execSync', 'execFileSync'])) {
     children[name] = new Proxy(children[name], {
       apply(run, self, [program, ...rest]) {
@@ -62,7 +72,7 @@ function followWorkers() {
 
 /** Warns if this process has started without the shim, and the variable has hidden the options of --env-file. */
 function reportIgnoredFile() {
-  const ignored = threads.isMainThread && optionsOfFiles({ program: 'node', args: process.execArgv });
+  const ignored = threads.isMainThread && variablesOfFiles({ args: process.execArgv }).NODE_OPTIONS;
   if (!ignored || !process.env.NODE_OPTIONS || withoutSidecars(process.env.NODE_OPTIONS)) return;
   warn(`outrider: Node ignores NODE_OPTIONS=${ignored} from --env-file, because the sidecar has set that variable; put these options on the command line`);
 }
@@ -90,7 +100,7 @@ function isNode({ program }) {
  * @param {Child} child
  */
 function nodeOptions(given, child) {
-  const all = isNode(child) && !withoutSidecars(given) ? `${given} ${optionsOfFiles(child)}`.trim() : given;
+  const all = isNode(child) && !withoutSidecars(given) ? `${given} ${variablesOfFiles(child).NODE_OPTIONS || ''}`.trim() : given;
   if (without(all, isThisModule) !== all.trim()) return all;
   return `--require="${__filename.replace(/["\\]/g, '\\$&')}" ${all}`.trim();
 }
@@ -112,28 +122,6 @@ function without(options, selects) {
 /** @param {string} path */
 function isThisModule(path) {
   return attempt(() => fs.realpathSync(path)) === __filename;
-}
-
-/**
- * Returns the last NODE_OPTIONS in the files that --env-file names; '' if they have none.
- * @param {Child} child
- */
-function optionsOfFiles({ args, cwd }) {
-  let options = '';
-  for (let i = 0; i < args.length && args[i] !== '--'; i++) {
-    const flag = /^--env-file(?:-if-exists)?(?:=(.*))?$/s.exec(args[i]);
-    const text = flag && attempt(() => readRegularFile(paths.resolve(cwd || '', flag[1] || args[i + 1])));
-    for (const found of (text || '').matchAll(optionsInFile)) options = found.slice(1).join('').trim();
-  }
-  return options;
-}
-
-/**
- * Leaves a pipe alone, because it can be read only once.
- * @param {string} path
- */
-function readRegularFile(path) {
-  return fs.statSync(path).isFile() ? fs.readFileSync(path, 'utf8') : '';
 }
 
 /**

@@ -46,13 +46,22 @@ function contentOfConnection(options) {
 /** Sets `expected` whenever http, https, http2 or undici, which implements fetch, opens a connection. */
 function watchClients() {
   separatePools();
+  watchAgents();
+  http2.connect = expecting(http2.connect, (origin) => ({ address: addressOfOrigin(origin), content: () => 'h2c' }));
+  watchUndici();
+}
+
+function watchAgents() {
+  if (!http.Agent.prototype.createSocket) return; // it is undocumented; without it, contentOfConnection goes by the options
   http.Agent.prototype.createSocket = expecting(http.Agent.prototype.createSocket, (request, options) => {
     const address = format(addressOf(options));
     if (!(request instanceof http.ClientRequest)) return { address, content: () => '' }; // an agent that connects in advance
     noteOwnProxy(address, request.path);
     return { address, content: () => contentOf(request.protocol, isFor(address, request.path, request.getHeader('host'))) };
   });
-  http2.connect = expecting(http2.connect, (origin) => ({ address: addressOfOrigin(origin), content: () => 'h2c' }));
+}
+
+function watchUndici() {
   if (parseInt(process.versions.node) < 16) return;
   const channels = ['client:beforeConnect', 'request:create'].map((name) => require('diagnostics_channel').channel(`undici:${name}`));
   Object.defineProperty(http, Symbol('outrider.channels'), { value: channels }); // Node 16 forgets channels that nothing refers to

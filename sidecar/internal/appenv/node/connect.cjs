@@ -6,8 +6,9 @@ const fs = require('fs');
 const net = require('net');
 const tls = require('tls');
 const { addressOf, format, isIntercepted } = require('./address.cjs');
-const { noteDirect, watchLayer } = require('./bypass.cjs');
+const { noteDirect, noteProxyVariable, watchLayer } = require('./bypass.cjs');
 const { contentOfConnection } = require('./clients.cjs');
+const { canTunnel } = require('./internals.cjs');
 const { lookupFor } = require('./lookup.cjs');
 const { divert } = require('./tunnel.cjs');
 const { bundle, isExempt, onlyTLS, proxy } = require('./variables.cjs');
@@ -22,6 +23,7 @@ function redirectConnections() {
   const connectSocket = net.Socket.prototype.connect;
   net.Socket.prototype.connect = function connect(/** @type {any[]} */ ...args) {
     const { options, listener } = normalize(Array.isArray(args[0]) ? args[0] : args);
+    if (isRemote(options)) noteProxyVariable(addressOf(options));
     const tunnel = tunnelFor(options, this.encrypted);
     if (!tunnel) {
       if (isRemote(options)) noteDirect(this, addressOf(options));
@@ -65,7 +67,8 @@ function tunnelFor(options, encrypted) {
   const target = addressOf(options);
   if (!proxy || onlyTLS && !encrypted || !isRemote(options) || isExempt(target)) return undefined;
   const content = contentOfConnection(options);
-  return content && { proxy, target, content: encrypted ? () => '' : content, addresses: [] };
+  if (!content || !canTunnel(proxy, Boolean(encrypted))) return undefined;
+  return { proxy, target, content: encrypted ? () => '' : content, addresses: [] };
 }
 
 /**

@@ -6,6 +6,11 @@ const net = require('net');
 const { clearTimeout, setImmediate, setTimeout } = require('timers'); // before a test can fake them
 const { addressOf, clusterAt } = require('./address.cjs');
 
+/**
+ * The result of a lookup. After an error there are no addresses, and the call goes on unless it is refused.
+ * @typedef {{ addresses?: string[], error?: Error, refused?: boolean }} Resolution
+ */
+
 const systemLookup = dns.lookup;
 /** The time in ms for which a call to a cluster waits for a name server, which it does not need. */
 const clusterLookupTimeout = 500;
@@ -26,7 +31,7 @@ exports.systemAddresses = systemAddresses;
 
 /**
  * Returns the option `lookup` for a socket with a tunnel. It sets tunnel.addresses, emits the event `lookup`
- * for each, and fails only if the app refuses the host.
+ * for each or for the error, and fails only if the app refuses the host.
  * @param {Socket} socket
  * @param {ConnectOptions} options
  * @param {Tunnel} tunnel
@@ -35,8 +40,9 @@ exports.systemAddresses = systemAddresses;
 function lookupFor(socket, options, tunnel) {
   return (host, hints, done) => setImmediate(() => { // by then, the client has added its listeners
     if (!options.lookup && !options.blockList && !socket.listenerCount('lookup')) return proceed(socket, preferred([]), done);
-    resolve(options, asksForAll(options) ? { ...hints, all: true } : hints, (refusal, addresses) => {
-      if (refusal) return done(refusal);
+    resolve(options, asksForAll(options) ? { ...hints, all: true } : hints, ({ addresses = [], error, refused }) => {
+      if (error && refused) return done(error); // Node emits the event
+      if (error && socket.connecting) socket.emit('lookup', error, undefined, undefined, host);
       tunnel.addresses = addresses;
       for (const address of addresses) if (socket.connecting) socket.emit('lookup', null, address, net.isIP(address), host);
       proceed(socket, preferred(addresses), done);
@@ -53,47 +59,51 @@ function asksForAll({ autoSelectFamily = net.getDefaultAutoSelectFamily && net.g
 }
 
 /**
- * Looks up the host of a connection as the app would. A name that cannot be resolved has no addresses.
+ * Looks up the host of a connection as the app would.
  * @param {ConnectOptions} options
  * @param {object} hints
- * @param {(refusal: Error | undefined, addresses: string[]) => void} done
+ * @param {(result: Resolution) => void} done
  */
 function resolve(options, hints, done) {
   const target = addressOf(options);
-  if (!options.lookup && clusterAt(target) && unanswered.has(target.host)) return done(undefined, []);
+  if (!options.lookup && clusterAt(target) && unanswered.has(target.host)) return done(timedOut(target.host));
   let waiting = true;
   /** @type {typeof done} */
-  const finish = (refusal, addresses) => {
+  const finish = (result) => {
     if (!waiting) return;
     waiting = false;
     clearTimeout(timer);
-    done(refusal, addresses);
+    done(result);
+  };
+  const fail = (/** @type {Error} */ error, /** @type {boolean} */ refused) => {
+    if (refused || !target.host.endsWith('.')) return finish({ error, refused });
+    resolve({ ...options, host: target.host.slice(0, -1) }, hints, finish); // the sidecar finds such a name in /etc/hosts, and Node does not
   };
   const timer = clusterAt(target) && setTimeout(() => {
     if (!options.lookup) unanswered.add(target.host);
-    finish(undefined, []);
+    finish(timedOut(target.host));
   }, clusterLookupTimeout);
   try {
     (options.lookup || sharedLookup)(target.host, hints, (error, found) => {
-      if (error) return isRefusal(error, target.host, (refused) => (refused ? finish(error, []) : withoutDot(options, hints, finish)));
+      if (error) return isRefusal(error, target, (refused) => fail(error, refused));
       unanswered.delete(target.host);
       const addresses = (Array.isArray(found) ? found.map((entry) => entry.address) : [String(found)]).filter(net.isIP);
-      finish(addresses.length ? undefined : new Error(`the app's lookup has returned no IP address for ${target.host}`), addresses);
+      if (addresses.length) finish({ addresses });
+      else fail(new Error(`the app's lookup has returned no IP address for ${target.host}`), true);
     });
   } catch (error) {
     if (!waiting) throw error; // of a listener
-    finish(/** @type {Error} */ (error), []);
+    fail(/** @type {Error} */ (error), true);
   }
 }
 
 /**
- * Repeats a failed lookup without the name's trailing dot. The sidecar finds such a name in /etc/hosts, and Node does not.
- * @type {typeof resolve}
+ * Returns the result of a lookup for which a call to a cluster does not wait any longer.
+ * @param {string} hostname
+ * @returns {Resolution}
  */
-function withoutDot(options, hints, done) {
-  const { host } = addressOf(options);
-  if (host.endsWith('.')) resolve({ ...options, host: host.slice(0, -1) }, hints, done);
-  else done(undefined, []);
+function timedOut(hostname) {
+  return { error: Object.assign(new Error(`the lookup of ${hostname} has taken more than ${clusterLookupTimeout} ms`), { code: 'EAI_AGAIN', hostname }) };
 }
 
 /**
@@ -112,14 +122,17 @@ function sharedLookup(host, hints, done) {
 }
 
 /**
- * Tells the app's refusal of a host from a failure of DNS. Both caches and guards make up the code ENOTFOUND.
+ * Tells whether the error of a lookup ends the call. A failure of DNS does so if the system resolves the name, because
+ * the sidecar would then connect to an address that the app has not checked. A cluster needs no DNS, but a guard
+ * may refuse it: both caches and guards make up the code ENOTFOUND.
  * @param {SystemError} error
- * @param {string} host
+ * @param {Address} target
  * @param {(refused: boolean) => void} done
  */
-function isRefusal(error, host, done) {
-  if (/^(?:getaddrinfo|query)/.test(error.syscall || '')) done(false);
-  else if (/^(?:ENOTFOUND|ENODATA|EAI_AGAIN)$/.test(error.code || '')) systemAddresses(host, (addresses) => done(addresses.length > 0));
+function isRefusal(error, target, done) {
+  const ofQuery = /^(?:getaddrinfo|query)/.test(error.syscall || '');
+  if (ofQuery && (clusterAt(target) || sidecar.services.includes(target.host))) done(false);
+  else if (ofQuery || /^(?:ENOTFOUND|ENODATA|EAI_AGAIN)$/.test(error.code || '')) systemAddresses(target.host, (addresses) => done(addresses.length > 0));
   else done(true);
 }
 

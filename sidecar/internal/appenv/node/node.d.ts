@@ -4,6 +4,8 @@
 /** What the module knows of the configuration. node.go puts this and the next three before the parts. */
 declare const sidecar: {
   clusters: { name: string; host: string; port: number; intercept: boolean }[];
+  /** The names of the called services, which are not among those clusters. */
+  services: string[];
   /** Whether outbound.allow is set. */
   restricted: boolean;
 };
@@ -99,7 +101,7 @@ interface Socket {
   encrypted?: boolean;
   connect(this: Socket, ...args: any[]): Socket;
   emit(event: string, ...args: unknown[]): boolean;
-  on(event: 'end' | 'close', listener: () => void): this;
+  on(event: 'end' | 'close' | 'error', listener: () => void): this;
   removeListener(event: 'end' | 'close', listener: () => void): this;
   listenerCount(event: string): number;
   push(chunk: Buffer): boolean;
@@ -211,7 +213,7 @@ declare module 'timers' {
 }
 
 declare module 'tls' {
-  const tls: { connect(...args: any[]): Socket };
+  const tls: { connect(...args: any[]): Socket; TLSSocket: new () => Socket };
   export = tls;
 }
 

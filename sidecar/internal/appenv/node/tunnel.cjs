@@ -1,5 +1,6 @@
 // This part opens a tunnel on the TCP handle of a socket, below TLS and below the libraries that mock sockets.
 // Node learns that the handle is connected only when the tunnel is open, so the socket behaves like any other.
+// internals.cjs checks each undocumented part of Node that is used here.
 'use strict';
 
 const net = require('net');

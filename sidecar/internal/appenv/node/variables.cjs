@@ -1,7 +1,8 @@
 // This part reads the sidecar's variables, hides those that name the proxy from the app, and gives them to its children.
 'use strict';
 
-const { addressOf, matches } = require('./address.cjs');
+const { addressOf, addressOfProxy, isSame, matches } = require('./address.cjs');
+const { variablesOfFiles } = require('./envfile.cjs');
 
 /**
  * The variable that stays in place of the hidden ones: "URL,NAME+NAME,MODULE". With it, Node finds the sidecar
@@ -13,8 +14,9 @@ const proxy = parseProxy(url);
 const noProxy = variable('no_proxy') || 'localhost,127.0.0.0/8,::1';
 const exempt = noProxy.toLowerCase().split(/[\s,]+/).filter(Boolean);
 const bundle = process.env.NODE_EXTRA_CA_CERTS;
-/** Clients fall back on these if the others are empty. npm gives its scripts the last one, from .npmrc. */
+/** Clients fall back on these if the others are unset. npm gives its scripts the last one, from .npmrc. */
 const fallbacks = ['all_proxy', 'ALL_PROXY', ...(process.env.npm_execpath && process.env.npm_config_proxy ? ['npm_config_proxy'] : [])];
+const hidden = [...names, ...fallbacks];
 const companions = Object.entries(process.env).filter(([name, value]) => value && (/^no_proxy$/i.test(name) || fallbacks.includes(name) || value === bundle));
 const recordValue = [url, names.join('+'), __filename].join();
 
@@ -24,16 +26,32 @@ exports.bundle = bundle;
 exports.onlyTLS = Boolean(proxy) && !names.some((name) => /^http_/i.test(name));
 exports.isExempt = (/** @type {Address} */ target) => exempt.some((entry) => matches(entry, target));
 exports.hideVariables = hideVariables;
+exports.variableNaming = variableNaming;
 exports.withVariables = withVariables;
 
-/** Leaves the variables empty, because libraries such as dotenv would fill those that are unset. */
+/** Deletes the variables, or gives them the values from --env-file that they would have without the sidecar. */
 function hideVariables() {
   if (!proxy) return;
-  for (const name of names) if (process.env[name] === url) process.env[name] = '';
-  for (const name of fallbacks) process.env[name] = '';
+  const ofFiles = variablesOfFiles({ args: process.execArgv });
+  for (const name of hidden.filter((name) => process.env[name] === url || fallbacks.includes(name))) {
+    if (name in ofFiles) process.env[name] = ofFiles[name];
+    else delete process.env[name];
+  }
   process.env[record] = recordValue;
   // gRPC resolves a name before it opens a socket, unless it has a proxy. No HTTP client reads this variable.
   if (!process.env.grpc_proxy && !variable('https_proxy')) process.env.grpc_proxy = url;
+}
+
+/**
+ * Returns the hidden variable in which the app has named an address as its own proxy, if there is one.
+ * @param {Address} target
+ */
+function variableNaming(target) {
+  if (!proxy || isSame(proxy, target)) return undefined;
+  return hidden.find((name) => {
+    const own = addressOfProxy(process.env[name], /^https/i.test(name) ? 'https' : 'http');
+    return own && isSame(own, target);
+  });
 }
 
 /**
@@ -45,7 +63,7 @@ function withVariables(given) {
   const own = {};
   for (const name in given) if (given[name] !== undefined) own[name] = given[name]; // as in Node, inherited properties count
   if (!proxy) return own;
-  for (const name of [...names, ...fallbacks]) if (own[name] === '') delete own[name];
+  for (const name of hidden) if (own[name] === '') delete own[name];
   if (own.grpc_proxy === url) delete own.grpc_proxy;
   const env = { ...own };
   for (const [name, value] of [...companions, ...names.map((name) => [name, url]), [record, recordValue]]) {

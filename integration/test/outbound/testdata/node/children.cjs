@@ -31,7 +31,7 @@ const starts = {
     return (await once(child, 'message'))[0];
   },
   'another program': () => execFileSync('/usr/bin/curl', ['-sS', 'https://children.node.example/'], { env: { ONLY: 'this' } }),
-  'visible': () => execFileSync(process.execPath, ['-p', 'Object.keys(process.env).filter((name) => /^(https?|all|grpc|npm_config)_proxy$/i.test(name) && process.env[name]).join()'], {
+  'visible': () => execFileSync(process.execPath, ['-p', 'Object.keys(process.env).filter((name) => /^(https?|all|grpc|npm_config)_proxy$/i.test(name)).join()'], {
     env: { ALL_PROXY: 'socks5://own.example', npm_execpath: 'npm', npm_config_proxy: 'http://own.example' },
   }),
   'default, as from dotenv': () => execFileSync(process.execPath, ['-p', 'JSON.stringify(process.env.HTTPS_PROXY ??= "http://own.example")']),

@@ -46,6 +46,13 @@ const agentWith = (options, watch = () => {}) => ({
   })(options),
 });
 
+/** @type {net.LookupFunction} */
+function failedQuery(host, _, done) {
+  const resolver = new dns.Resolver();
+  resolver.setServers(['127.0.0.1:9']); // nothing listens there
+  resolver.resolve4(host, (error) => done(Object.assign(error, { message: `${error.syscall} failed` })));
+}
+
 /** @type {Record<string, Setting>} */
 const settings = {
   'all clients': { clients: all },
@@ -82,6 +89,12 @@ const settings = {
   'refusal in the lookup event': agentWith({}, (socket) => socket.on('lookup', (_, address) => socket.destroy(new Error(`refused ${address}`)))),
   'refusal by a lookup function': agentWith({ lookup: (host, _, done) => done(new Error(`refused ${host}`)) }),
   'refusal as an unknown host': agentWith({ lookup: (_host, _, done) => done(Object.assign(new Error(), { code: 'ENOTFOUND' })) }),
+  'failed query': { ...agentWith({ lookup: failedQuery }), origins: origins.slice(0, 2) },
+  'failed query, trailing dot': { ...agentWith({ lookup: failedQuery }), origins: [`${origins[0]}.`] },
+  'event of a failed lookup': {
+    ...agentWith({}, (socket) => socket.on('lookup', (error, ...rest) => socket.destroy(new Error(`${error.syscall} ${rest}`)))),
+    origins: ['http://unknown.same.example', 'https://unknown.same.example'],
+  },
   'lookup function': agentWith({ lookup: dns.lookup }),
   'name that only the app knows': {
     ...agentWith({ lookup: (_, hints, done) => dns.lookup('plain.same.example', hints, done) }),

@@ -6,8 +6,15 @@ const axios = require('axios');
 /** @type {(lookup: import('node:net').LookupFunction) => object} */
 const lookingUp = (lookup) => ({ httpAgent: new Agent({ lookup }) });
 
+/** The results of the event `lookup`. */
+const events = [];
+/** @type {(url: string) => Promise<string>} */
+const watched = (url) => require('got')(url, { agent: { http: new Agent() } })
+  .on('request', (request) => request.on('socket', (socket) => socket.on('lookup', (error, address) => events.push(address ?? (error && 'error')))))
+  .text();
+
 (async () => {
-  console.log(await require('got')('http://orders/listener').text());
+  console.log(await watched('http://orders/listener'));
   for (const [path, options] of Object.entries({
     system: lookingUp(dns.lookup),
     cache: lookingUp((_host, _, done) => done(Object.assign(new Error(), { code: 'ENOTFOUND' }))),
@@ -19,8 +26,12 @@ const lookingUp = (lookup) => ({ httpAgent: new Agent({ lookup }) });
   const guard = lookingUp((host, hints, done) => dns.lookup(host, hints, (error) => done(error ?? new Error('refused'))));
   await axios('http://store.node.example./', guard).catch((error) => console.log(error.message));
 
+  dns.setServers(['127.0.0.1:9']); // nothing listens there
+  console.log((await axios('http://orders.node.example/query', lookingUp((host, _, done) => dns.resolve4(host, done)))).data);
+  console.log(`events: ${events.splice(0)}`);
+
   let lookups = 0;
   dns.lookup = () => lookups++; // a name server that never answers
-  for (let i = 0; i < 2; i++) await Promise.all([1, 2].map(() => require('got')('http://orders.node.example/', { agent: { http: new Agent() } })));
-  console.log(`${lookups} lookup`);
+  for (let i = 0; i < 2; i++) await Promise.all([1, 2].map(() => watched('http://orders.node.example/')));
+  console.log(`${lookups} lookup\nevents: ${events}`);
 })();
