@@ -1,13 +1,18 @@
 # Three apps with a sidecar each, and one without, in two clusters:
 #
-#   docker compose up --build         (or: docker-compose up --build)
-#   curl localhost:6188/one/          app-a and app-b take turns
-#   curl localhost:6188/anything      app-c and app-d
-#   docker compose exec sidecar-a /outrider dashboard     a link for your browser
+#   docker compose up --build       # or docker-compose, from 1.29 on
 #
-# The short way, app and sidecar in one container (it starts at the first request):
+# When the containers have started, try these in a second terminal. On a slow machine,
+# the sidecars need a few more seconds, for which curl waits by retrying.
 #
-#   docker compose --profile single up --detach single && curl localhost:6488/
+#   curl --retry 6 --retry-all-errors localhost:6188/one/        # app-a and app-b take turns
+#   curl --retry 6 --retry-all-errors localhost:6188/anything    # app-c and app-d
+#   docker compose exec sidecar-a /outrider dashboard            # a link for your browser
+#
+# The short way has app and sidecar in one container, and starts the app at the first request:
+#
+#   docker compose --profile single up --detach single
+#   curl --retry 6 --retry-all-errors localhost:6488/
 #
 # An edit of scripts/default.js is active within a second. More to try, and how to add
 # a sidecar to your own app: docs/guides/compose.md.
@@ -24,11 +29,10 @@ x-limits: &limits
 
 x-outrider: &outrider
   <<: *limits
-  image: ${OUTRIDER_IMAGE:-outrider}
-  build:
-    context: .
-    args:
-      GO_IMAGE: ${GO_IMAGE:-golang:1.26.8-alpine}
+  image: &outrider-image ${OUTRIDER_IMAGE:-outrider}
+  pull_policy: never
+  depends_on:
+    outrider-image: { condition: service_completed_successfully }
 
 x-secret: &secret
   <<: *outrider
@@ -57,18 +61,37 @@ x-sidecar: &sidecar
 
 x-app: &app
   <<: *limits
-  image: ${APP_IMAGE:-outrider-app}
-  build:
-    context: .
-    dockerfile: integration/app/Dockerfile
-    args:
-      GO_IMAGE: ${GO_IMAGE:-golang:1.26.8-alpine}
+  image: &app-image ${APP_IMAGE:-outrider-app}
+  pull_policy: never
+  depends_on:
+    app-image: { condition: service_completed_successfully }
   restart: unless-stopped
   environment:                          # its own sidecar; some clients read only one of the two
     HTTP_PROXY: http://127.0.0.1:6188
     http_proxy: http://127.0.0.1:6188
 
 services:
+  # These two build the images, and exit at once. The others depend on them, because
+  # Compose would build an image again for each service that has `build`.
+  outrider-image:
+    <<: *limits
+    image: *outrider-image
+    build:
+      context: .
+      args: &go { GO_IMAGE: "${GO_IMAGE:-golang:1.26.8-alpine}" }
+    command: ["version"]
+    healthcheck: { disable: true }
+    network_mode: none
+  app-image:
+    <<: *limits
+    image: *app-image
+    build:
+      context: .
+      dockerfile: integration/app/Dockerfile
+      args: *go
+    command: ["-help"]
+    network_mode: none
+
   gossip-key:                           # creates the shared key, once
     <<: *secret
     command: ["keygen", "--if-absent", "/var/lib/outrider/gossip.key"]
@@ -131,12 +154,10 @@ services:
     command: ["copy", "/var/lib/outrider"]
     volumes: ["program:/var/lib/outrider"]
   single:                               # the sidecar runs the app, and stops it when it is idle
-    <<: *limits
+    <<: *app
     profiles: [single]
-    image: ${APP_IMAGE:-outrider-app}
     entrypoint: ["/outrider/outrider", "run", "--", "/app"]
     command: ["-name", "single"]
-    restart: unless-stopped
     environment:
       OUTRIDER_APP: ":8080"
       OUTRIDER_APP__IDLE: 5m
@@ -145,6 +166,7 @@ services:
     volumes: ["program:/outrider:ro"]
     healthcheck: { test: ["CMD", "/outrider/outrider", "healthcheck"], interval: 2s }
     depends_on:
+      app-image: { condition: service_completed_successfully }
       program: { condition: service_completed_successfully }
 
 volumes:

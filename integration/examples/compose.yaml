@@ -7,28 +7,27 @@
 #
 # The service `payments` stands for the third party. Its responses are in
 # outrider/cassettes, so the tests also pass without it.
+#
+# Of the services that share an image, the first to start builds it. The others have
+# `pull_policy: never`, so that Compose does not look for it in a registry.
 
 x-outrider: &outrider
   image: ${OUTRIDER_IMAGE:-outrider}
-  build:
-    context: ../..
-    args: { GO_IMAGE: "${GO_IMAGE:-golang:1.26.8-alpine}" }
   user: &user ${SIDECAR_USER:-1000:1000}  # `id -u`:`id -g`, to write into the mounted folders
   read_only: true
   cap_drop: [ALL]
 
 x-payments: &payments
   image: ${PAYMENTS_IMAGE:-outrider-example-payments}
-  build:
-    context: .
-    dockerfile: apps/Dockerfile
-    args: { NAME: payments, GO_IMAGE: "${GO_IMAGE:-golang:1.26.8-alpine}" }
   user: *user
   volumes: ["./secrets:/secrets"]
 
 services:
   token:                                # creates the token with which the tests call the sidecar
     <<: *outrider
+    build:
+      context: ../..
+      args: { GO_IMAGE: "${GO_IMAGE:-golang:1.26.8-alpine}" }
     command: ["keygen", "--if-absent", "/secrets/token"]
     healthcheck: { disable: true }
     network_mode: none
@@ -36,6 +35,9 @@ services:
 
   ca:                                   # writes the certificates that the shop trusts, before it starts
     <<: *outrider
+    pull_policy: never
+    depends_on:
+      token: { condition: service_completed_successfully }
     command: ["env", "--prepare"]
     healthcheck: { disable: true }
     network_mode: none
@@ -43,6 +45,7 @@ services:
 
   sidecar:
     <<: *outrider
+    pull_policy: never
     depends_on:
       token: { condition: service_completed_successfully }
       ca: { condition: service_completed_successfully }
@@ -79,6 +82,7 @@ services:
   # With a real third party, your project has neither of these.
   payments:
     <<: *payments
+    pull_policy: never
     depends_on:
       payments-certificate: { condition: service_completed_successfully }
     networks:
@@ -86,5 +90,9 @@ services:
 
   payments-certificate:
     <<: *payments
+    build:
+      context: .
+      dockerfile: apps/Dockerfile
+      args: { NAME: payments, GO_IMAGE: "${GO_IMAGE:-golang:1.26.8-alpine}" }
     command: ["certificate"]
     network_mode: none

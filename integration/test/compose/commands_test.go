@@ -15,7 +15,7 @@ import (
 
 func TestEverydayCommandsWorkWithASeparateSidecar(t *testing.T) {
 	parallel(t)
-	e := newProject(t, bench.compose2, `services:
+	e := newProject(t, bench.compose2(t), `services:
   shop: { image: "${SHELL_IMAGE}", dns: [127.0.0.1], ports: ["127.0.0.1:0:8080"] }`)
 	e.init("--compose-v2", "--compose", "shop:8080")
 	e.compose(nil, "up", "--detach", "shop")
@@ -34,7 +34,7 @@ func TestEverydayCommandsWorkWithASeparateSidecar(t *testing.T) {
 
 func TestEverydayCommandsWorkInOneContainer(t *testing.T) {
 	parallel(t)
-	e := newProject(t, bench.compose2, `services:
+	e := newProject(t, bench.compose2(t), `services:
   shop: { image: "${SHELL_IMAGE}", dns: [127.0.0.1], ports: ["127.0.0.1:0:8080"] }`)
 	e.init("--compose-v2", "--compose", "shop:8080", "--", "sh", "-c", "exec /app -serve :$PORT")
 	e.compose(nil, "up", "outrider-program")

@@ -64,7 +64,7 @@ func newExample(t *testing.T) *example {
 	}
 	// Docker would pass the name of a removed container on to the host's DNS servers.
 	e.write("test.yaml", "services: { sidecar: { dns: [127.0.0.1] } }")
-	e.compose(nil, "build", "shop", "payments")
+	e.compose(nil, "build", "shop", "payments-certificate")
 	return e
 }
 

@@ -60,7 +60,7 @@ func newShop(t *testing.T, files ...string) *shop {
 		ids:    map[string]string{}, ports: map[string]string{},
 		backends: 5, // its own app, and two in each cluster
 	}
-	rule, err := os.ReadFile(filepath.Join(bench.top, "scripts/default.js"))
+	rule, err := os.ReadFile(filepath.Join(bench.top, "scripts/original/default.js"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +88,7 @@ func (s *shop) open() {
 func openShopWithCompose2(t *testing.T) *shop {
 	t.Helper()
 	s := newShop(t)
-	s.tool, s.env = bench.compose2, []string{"CHECK_INTERVAL=5s"}
+	s.tool, s.env = bench.compose2(t), []string{"CHECK_INTERVAL=5s"}
 	s.compose("up", "--wait", "--no-build")
 	s.awaitPeers()
 	s.awaitAllUp()
@@ -130,8 +130,8 @@ func (s *shop) close() {
 	s.compose("down", "--volumes", "--timeout", "0")
 }
 
-// composeTimeout is far longer than any compose command takes.
-const composeTimeout = 2 * time.Minute
+// composeTimeout is far longer than any compose command takes, even one that compiles the program.
+const composeTimeout = 5 * time.Minute
 
 func (s *shop) compose(arguments ...string) string {
 	s.t.Helper()

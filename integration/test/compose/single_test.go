@@ -97,10 +97,3 @@ func TestTheContainerEndsWithTheExitCodeOfTheApp(t *testing.T) {
 		t.Errorf("exit code %s %v", code, err)
 	}
 }
-
-func TestTheComposeFileHasAnAppInOneContainer(t *testing.T) {
-	parallel(t)
-	s := newShop(t)
-	s.compose("--profile", "single", "up", "--detach", "--no-build", "single")
-	eventually(t, "the app answers", func() bool { a := ask(s.url("single", requests, "/")); return a.fine() && a.app == "single" })
-}

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-func TestPathsUnderOneGoToClusterOneAndEverythingElseToTwo(t *testing.T) {
+func TestDefaultRuleChoosesTheClusterAndBackendsTakeTurns(t *testing.T) {
 	parallel(t)
-	s := openShopWithCompose2(t)
+	s := openShop(t)
 	for _, pair := range pairs {
 		for path, apps := range map[string][]string{
 			"/one/": {"app-a", "app-b"}, "/one/x?y=z": {"app-a", "app-b"},

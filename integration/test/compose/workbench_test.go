@@ -17,6 +17,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"testing"
 )
 
 // bench is the one on which all tests of this run work.
@@ -26,7 +27,6 @@ var bench *workbench
 type workbench struct {
 	top      string   // of the repository
 	compose  []string // the installed command: docker compose, or docker-compose
-	compose2 []string // the one that make compose2 builds
 	base     string   // what the images' builds start from
 	outrider string   // the images
 	app      string
@@ -50,10 +50,7 @@ func newWorkbench() (*workbench, error) {
 	if _, err := try("docker", "version", "--format", "{{.Server.Version}}"); err != nil {
 		return nil, fmt.Errorf(noEngine, err)
 	}
-	b := &workbench{top: top, compose2: []string{filepath.Join(top, ".build/compose2")}}
-	if _, err := try(b.compose2[0], "version"); err != nil {
-		return nil, fmt.Errorf("%w; build it with: make compose2", err)
-	}
+	b := &workbench{top: top}
 	switch {
 	case runs("docker", "compose", "version"):
 		b.compose = []string{"docker", "compose"}
@@ -68,6 +65,16 @@ func newWorkbench() (*workbench, error) {
 	return b, nil
 }
 
+// compose2 returns the command that make compose2 builds.
+func (b *workbench) compose2(t *testing.T) []string {
+	t.Helper()
+	file := filepath.Join(b.top, ".build/compose2")
+	if _, err := os.Stat(file); err != nil {
+		t.Fatalf("%v; build it with: make compose2", err)
+	}
+	return []string{file}
+}
+
 // build makes the images from the compose file as it is. They start from the image
 // in GO_IMAGE, from one made of this machine's own Go, or where that is not for
 // containers, from the one that the file names.
@@ -80,7 +87,7 @@ func (b *workbench) build() error {
 		}
 		b.base = strings.TrimSpace(string(made))
 	}
-	build := b.command(context.Background(), b.compose, nil, "-p", marked+strconv.Itoa(os.Getpid()), "build", "pair-a", "app-a")
+	build := b.command(context.Background(), b.compose, nil, "-p", marked+strconv.Itoa(os.Getpid()), "build")
 	if text, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w\n%s", strings.Join(build.Args, " "), err, text)
 	}
