@@ -1,0 +1,149 @@
+//go:build integration
+
+package readme_test
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
+	"outrider/scripts"
+)
+
+// root is the top folder of the repository.
+const root = "../../.."
+
+var binary string
+
+func TestMain(m *testing.M) { os.Exit(program.MainWithoutNetwork(m, &binary)) }
+
+func TestTheDemoRoutesByThePrintedScriptAndFollowsAnEdit(t *testing.T) {
+	r := newReader(t)
+	rule := r.find("(?s)```js default.js\n(.*?)```")
+	if !strings.HasSuffix(string(scripts.Default), rule) {
+		t.Errorf("this is not the default rule:\n%s", rule)
+	}
+	r.write("scripts/default.js", rule)
+	program.Serve(t, r.command("go run ./sidecar demo"))
+	r.await("curl localhost:6188/one/hello", "one-a", "one-b")
+	r.await("curl localhost:6188/hello", "two-a", "two-b")
+	r.write("scripts/default.js", strings.Replace(rule, "/one/", "/hello", 1))
+	r.await("curl localhost:6188/hello", "one-a", "one-b")
+}
+
+func TestTheSidecarAttachesToARunningApp(t *testing.T) {
+	r := newReader(t)
+	startApp(t)
+	program.Serve(t, r.command("outrider run --app 127.0.0.1:3000"))
+	r.await("curl localhost:6188/hello", "the app")
+}
+
+func TestTheRicherScriptPassesItsTestsAndFallsBackToTheApp(t *testing.T) {
+	r := newReader(t)
+	startApp(t)
+	for _, name := range []string{"route.js", "outrider.yaml", "route.test.yaml"} {
+		r.write(name, r.find("(?s)\n(?://|#) "+name+"\n(.*?)```"))
+	}
+	r.await("outrider test", "tests passed")
+	program.Serve(t, r.command("outrider run"))
+	r.await("curl -b tester=1 localhost:6188", "the app")
+}
+
+// go test passes if -run names a test that has been renamed.
+func TestMakeTestIntegrationNamesTestsThatExist(t *testing.T) {
+	r := newReader(t)
+	r.folder = root
+	dryRun := r.command("make test-integration")
+	dryRun.Env = append(dryRun.Env, "MAKEFLAGS=n")
+	recipe, err := dryRun.CombinedOutput()
+	names := regexp.MustCompile(`-run '(.+)'`).FindSubmatch(recipe)
+	if err != nil || names == nil {
+		t.Fatalf("it selects no tests: %v\n%s", err, recipe)
+	}
+	for name := range strings.SplitSeq(string(names[1]), "|") {
+		if err := exec.Command("grep", "-rqF", "func "+name+"(", "../compose").Run(); err != nil {
+			t.Errorf("the compose suite has no test %q: %v", name, err)
+		}
+	}
+}
+
+// reader follows the README in a folder.
+type reader struct {
+	t      *testing.T
+	readme string
+	folder string
+}
+
+func newReader(t *testing.T) *reader {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(root, "README.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", filepath.Dir(binary)+":"+os.Getenv("PATH"))
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
+	return &reader{t, string(text), t.TempDir()}
+}
+
+// find returns the first group of a pattern that the README must match.
+func (r *reader) find(pattern string) string {
+	r.t.Helper()
+	match := regexp.MustCompile(pattern).FindStringSubmatch(r.readme)
+	if match == nil {
+		r.t.Fatalf("nothing in the README matches %q", pattern)
+	}
+	return match[1]
+}
+
+func (r *reader) write(name, text string) {
+	r.t.Helper()
+	file := filepath.Join(r.folder, name)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600)); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+// command returns a command that the README must have on a line of its own. The built program takes
+// the place of go run, so that the test neither reads nor writes the files of a developer's own demo.
+func (r *reader) command(text string) *exec.Cmd {
+	r.t.Helper()
+	line := r.find(`(?m)^(` + regexp.QuoteMeta(text) + `(?: +#.*)?)$`)
+	command := exec.Command("sh", "-c", "exec "+strings.Replace(line, "go run ./sidecar", "outrider", 1))
+	command.Dir, command.Env = r.folder, os.Environ()
+	return command
+}
+
+// await repeats a command until it has succeeded with each of the texts in its output.
+func (r *reader) await(command string, texts ...string) {
+	r.t.Helper()
+	for _, text := range texts {
+		poll.UntilNil(r.t, func() error {
+			output, err := r.command(command).CombinedOutput()
+			if err != nil || !strings.Contains(string(output), text) {
+				return errors.Join(fmt.Errorf("%s: want %q, got:\n%s", command, text, output), err)
+			}
+			return nil
+		})
+	}
+}
+
+// startApp serves "the app" where the README expects the reader's app.
+func startApp(t *testing.T) {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:3000")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "the app") })}
+	go server.Serve(listener)
+	t.Cleanup(func() { server.Close() })
+}
