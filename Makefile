@@ -46,39 +46,22 @@ raced = $(filter-out $(if $(everything),$(OUTSIDE) $(SEQUENTIAL)),$(tested))
 # The suites of make test-all, in groups that can run on separate machines.
 RACE_SUITES      = race race-tls portable network alloc
 CONTAINER_SUITES = compose wire
-OTHER_SUITES     = backends dashboard examples outbound doctor scripts systemd http2 prometheus attach kubernetes tools chart release
+OTHER_SUITES     = backends dashboard examples readme outbound doctor scripts systemd http2 prometheus attach kubernetes tools chart release
 SUITES           = $(OTHER_SUITES) $(RACE_SUITES) $(CONTAINER_SUITES)
 
-.PHONY: build help install dist notices module demo setup program test test-unit test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth race-cache base-image compose2 faults picture fuzz lint soak scale balance bench simulate spread services-cost fmt
+# The tests of make compose that make test-integration runs.
+BASIC_TESTS = TestDefaultRuleChoosesTheClusterAndBackendsTakeTurns TestKilledBackendFailsNoRequestWithGossip \
+	TestEditOfTheMountedScriptTakesEffectUnderLoad TestIdleSidecarsLearnOfADeadBackendByGossip
+
+.PHONY: build help install dist notices module demo setup program test test-unit test-integration test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth race-cache base-image compose2 compose-tools faults picture fuzz lint soak scale balance bench simulate spread services-cost fmt
+
+##@ Everyday targets
 
 build: ## the command, as ./outrider
 	CGO_ENABLED=0 go build -trimpath -o outrider ./sidecar
 
-help: ## this list
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-14s %s\n", $$1, $$2 }' Makefile
-
-install: build ## the program with its manual, shell completion and systemd units; PREFIX, DESTDIR
-	PREFIX="$(PREFIX)" DESTDIR="$(DESTDIR)" integration/release/install.sh ./outrider
-
-dist: ## archives, packages, module lists and checksums in dist/; VERSION, PLATFORMS
-	integration/release/dist.sh
-
-notices: ## write THIRD_PARTY_NOTICES, after a change of go.mod
-	text=$$(integration/release/notices.sh) && printf '%s\n' "$$text" >THIRD_PARTY_NOTICES
-
-module: ## set the module path to the place of publication: MODULE=example.org/team/outrider, SECURITY_CONTACT
-	@go run ./integration/tools/module "$(MODULE)"
-
 demo: ## backends, sidecars and a script to edit, in one process
 	go run ./sidecar demo
-
-setup: ## install the tools of test-all and bench from Debian's packages, as root; TOOLS=tests, bench or cluster
-	@integration/setup.sh $(TOOLS)
-
-program:
-	CGO_ENABLED=0 go build -ldflags=-w -buildvcs=false -o "$(PROGRAM)" ./sidecar
-
-test $(SUITES) cluster forward-auth faults picture: program
 
 test: ## the tests that need only Go, as any user; PACKAGES, SEED, TESTFLAGS
 ifeq ($(everything),)
@@ -87,9 +70,39 @@ else
 	@$(TEST) $(PARALLEL) -skip '$(ALLOC)' $(KEEP_BINARIES) $(filter-out %/$(NAMESAKE),$(tested))
 	@$(TEST) ./$(NAMESAKE)
 endif
+	@echo "make test-integration (with Docker) tests docker-compose.yml in real containers."
 	@echo "make test-all (as root, after make setup) adds: $(SUITES)"
 
-test-unit: test ## another name for test
+test-integration: base-image ## routing, failover, a script edit and gossip in real containers; needs Go, and Docker with Compose
+	$(SUITE) -v -parallel 2 -timeout 30m -run '$(subst $() ,|,$(BASIC_TESTS))' ./integration/test/compose
+
+# golangci-lint includes go vet for this platform. Without cgo, it shares compiled packages with the tests.
+lint: export CGO_ENABLED = 0
+lint: ## go vet for each platform, the linters, and checks of the workflows and of scripts/default.js
+	go run ./integration/tools/comments
+	go run ./sidecar test -c scripts/examples/outrider.yaml --script scripts/default.js
+	$(ACTIONLINT) .github/workflows/*.yml integration/examples/workflow.yml
+	$(GOLANGCI_LINT) run $(PACKAGES)
+	GOOS=darwin go vet $(PACKAGES)
+	GOOS=darwin go build -ldflags=-w -o /dev/null ./sidecar
+	GOARCH=arm64 go vet $(PACKAGES)
+	GOARCH=arm64 go build -ldflags=-w -o /dev/null ./sidecar
+	@set -e; for module in test/kubernetes test/cluster test/attach test/dashboard test/examples test/http2 tools/compose2 measure/chart/plot; do (cd integration/$$module && $(GOLANGCI_LINT) run ./...); done
+
+fmt: ## format the Go files
+	gofmt -w $$(git ls-files '*.go')
+
+install: build ## the program with its manual, shell completion and systemd units; PREFIX, DESTDIR
+	PREFIX="$(PREFIX)" DESTDIR="$(DESTDIR)" integration/release/install.sh ./outrider
+
+help: ## this list
+	@awk -F ':.*## ' '/^##@ / { printf "%s%s:\n", gap, substr($$0, 5); gap = "\n" } \
+		/^[a-z0-9-]+:.*## / { printf "  %-17s %s\n", $$1, $$2 }' Makefile
+
+##@ All tests
+
+setup: ## install the tools of test-all and bench from Debian's packages, as root; TOOLS=tests, bench or cluster
+	@integration/setup.sh $(TOOLS)
 
 test-all: ## all suites that make test does not include; as root
 	@integration/needs.sh root tests dockerd
@@ -99,17 +112,17 @@ test-race: $(RACE_SUITES) ## the part of test-all that repeats tests with the ra
 test-containers: $(CONTAINER_SUITES) ## the part of test-all that needs Docker
 test-others: $(OTHER_SUITES) ## the rest of test-all
 
+test-unit: test ## another name for test
+
 suites:
 	@echo $(SUITES)
+
+##@ The suites of test-all
 
 # Property tests try 20 cases here, and 100 in make test.
 race: ## the tests of make test with the race detector, and the proxy's scenarios on real sockets; PACKAGES
 	@integration/needs.sh cc
 	@RAPID_CHECKS=20 TEST_TRANSPORT=$(if $(filter linux,$(shell go env GOOS)),poller,net) $(RACE) -timeout 20m -p 3 -parallel 4 -skip '$(ALLOC)' $(raced)
-
-race-cache: ## compile the tests of make race into the build cache, without linking or running them
-	@integration/needs.sh cc
-	@CGO_ENABLED=1 go list -race -test -export $(raced) >/dev/null
 
 race-tls: ## the proxy's tests over TLS, with the race detector
 	@integration/needs.sh cc
@@ -123,6 +136,19 @@ network: ## backends on ::1, and connections that lose all packets; as root
 	@integration/needs.sh root cc
 	$(RACE) -tags integration -run 'OverIPv6|DeadConnection' ./sidecar/app ./sidecar/cli/doctor ./sidecar/health ./sidecar/proxy
 
+alloc: ## allocations per request, and growth of the work with its size, without the race detector, which adds some
+	$(TEST) -run '$(ALLOC)' ./sidecar/app
+	TEST_TRANSPORT=tls $(TEST) -run Allocat ./sidecar/proxy
+	$(SUITE) ./integration/measure/scale
+
+compose: compose-tools base-image compose2 ## docker-compose.yml, with injected faults in real containers
+	$(SUITE) -v -parallel 3 -timeout 30m ./integration/test/compose
+
+# One attack runs at a time. Beside it, the sidecars of earlier ones return their memory.
+wire: ## the program under attack; run nothing else meanwhile
+	@integration/needs.sh docker dockerd slowhttptest
+	$(SUITE) -parallel 8 -timeout 10m ./integration/test/wire
+
 # Keep the admin tokens of these suites apart from those of other sidecars.
 # The other suites choose a folder for their tokens themselves.
 scripts backends examples: export XDG_RUNTIME_DIR = $(CURDIR)/.build/run
@@ -131,6 +157,18 @@ scripts: ## the types and helpers for script authors, in Node; harmful scripts
 	@integration/needs.sh node pyflakes tsc
 	/usr/bin/python3 -m pyflakes integration/examples/python
 	$(SUITE) ./integration/test/scripts ./scripting/internal/datetext ./scripting/internal/pattern
+
+backends: ## real servers as backends
+	@integration/needs.sh apache2 express flask nginx node postgresql python3 redis-server
+	$(SUITE) ./integration/test/backends
+
+examples: ## the example scripts between real clients and servers; as root; a separate module
+	@integration/needs.sh root ip unshare
+	cd integration/test/examples && $(TEST) -skip OAuth2Proxy ./...
+
+readme: ## the README's commands as they are printed, in a network namespace; as root
+	@integration/needs.sh root curl ip unshare
+	$(SUITE) ./integration/test/readme
 
 systemd: ## the unit files, with systemd-analyze
 	@integration/needs.sh systemd-analyze
@@ -143,15 +181,6 @@ tools: ## the programs behind the measurements and make dist
 kubernetes: ## the manifests and the Helm chart against the API's types and the program; a separate module
 	cd integration/test/kubernetes && $(TEST) ./...
 
-# Not in SUITES, because it builds Kubernetes. Only the command line sets these, never the environment.
-CONTEXT =
-LOAD    =
-RUN     =
-FLAGS   =
-cluster: ## the manifests on a real Kubernetes under load; as root, or with CONTEXT and LOAD; RUN, FLAGS
-	@integration/needs.sh $(if $(CONTEXT),kubectl,root cluster)
-	cd integration/test/cluster && $(TEST) -v -timeout 90m -run '$(RUN)' -context '$(CONTEXT)' -load '$(LOAD)' $(FLAGS)
-
 attach: ## the output of init --compose, read by compose; a separate module
 	@integration/needs.sh compose
 	cd integration/test/attach && $(TEST) ./...
@@ -159,21 +188,6 @@ attach: ## the output of init --compose, read by compose; a separate module
 dashboard: ## the dashboard in a real browser, with screenshots; a separate module
 	@integration/needs.sh chromium
 	cd integration/test/dashboard && $(TEST) ./...
-
-picture: ## the README's picture of the dashboard, after four minutes of requests; as root
-	@integration/needs.sh root chromium ip unshare
-	cd integration/test/dashboard && $(TEST) -run ReadmesPicture -picture-requests 12000 \
-		-exec "unshare --net sh -c 'ip link set lo up && exec \"\$$@\"' sh"
-	cp integration/test/dashboard/screenshots/readme.png docs/dashboard.png
-
-examples: ## the example scripts between real clients and servers; as root; a separate module
-	@integration/needs.sh root ip unshare
-	cd integration/test/examples && $(TEST) -skip OAuth2Proxy ./...
-
-# Not in SUITES, because it builds oauth2-proxy.
-forward-auth: ## the example of forward authentication with oauth2-proxy; as root
-	@integration/needs.sh root ip unshare
-	cd integration/test/examples && CGO_ENABLED=0 go build -o /dev/null tool && $(TEST) -run OAuth2Proxy ./...
 
 http2: ## the program against h2spec; a separate module
 	cd integration/test/http2 && $(TEST) ./...
@@ -197,34 +211,21 @@ prometheus: ## metrics, alert rules and the Grafana dashboard, with a real Prome
 	@integration/needs.sh root ip prometheus promtool unshare
 	$(SUITE) ./integration/test/prometheus
 
-# Built before the tests, whose time limit does not include it. If it fails, they say why.
-base-image: ## the image with Go from which make compose builds
-	@integration/needs.sh docker dockerd compose ip iptables nginx node pytest python3 redis-server requests
-	@test -n "$$GO_IMAGE" || integration/image.sh >/dev/null 2>&1 || true
+##@ Long tests, which test-all leaves out
 
-compose2: ## Docker Compose 2 as .build/compose2, for make compose; a separate module
-	cd integration/tools/compose2 && CGO_ENABLED=0 go build -buildvcs=false -o "$(CURDIR)/.build/compose2" \
-		-ldflags="-s -w -X $(COMPOSE2)/internal.Version=$$(go list -m -f '{{.Version}}' $(COMPOSE2))" $(COMPOSE2)/cmd
+# Not in SUITES, because it builds Kubernetes. Only the command line sets these, never the environment.
+CONTEXT =
+LOAD    =
+RUN     =
+FLAGS   =
+cluster: ## the manifests on a real Kubernetes under load; as root, or with CONTEXT and LOAD; RUN, FLAGS
+	@integration/needs.sh $(if $(CONTEXT),kubectl,root cluster)
+	cd integration/test/cluster && $(TEST) -v -timeout 90m -run '$(RUN)' -context '$(CONTEXT)' -load '$(LOAD)' $(FLAGS)
 
-compose: base-image compose2 ## docker-compose.yml, with injected faults in real containers
-	$(SUITE) -v -parallel 3 -timeout 30m ./integration/test/compose
-
-faults: base-image compose2 ## the same on a quiet machine: check reaction times, and write them into docs/measurements.md
-	FAULTS_REPORT=1 $(SUITE) -v -timeout 25m ./integration/test/compose
-
-backends: ## real servers as backends
-	@integration/needs.sh apache2 express flask nginx node postgresql python3 redis-server
-	$(SUITE) ./integration/test/backends
-
-# One attack runs at a time. Beside it, the sidecars of earlier ones return their memory.
-wire: ## the program under attack; run nothing else meanwhile
-	@integration/needs.sh docker dockerd slowhttptest
-	$(SUITE) -parallel 8 -timeout 10m ./integration/test/wire
-
-alloc: ## allocations per request, and growth of the work with its size, without the race detector, which adds some
-	$(TEST) -run '$(ALLOC)' ./sidecar/app
-	TEST_TRANSPORT=tls $(TEST) -run Allocat ./sidecar/proxy
-	$(SUITE) ./integration/measure/scale
+# Not in SUITES, because it builds oauth2-proxy.
+forward-auth: ## the example of forward authentication with oauth2-proxy; as root
+	@integration/needs.sh root ip unshare
+	cd integration/test/examples && CGO_ENABLED=0 go build -o /dev/null tool && $(TEST) -run OAuth2Proxy ./...
 
 fuzz: ## the tests with random seeds, and each fuzz target for FUZZTIME
 	$(MAKE) test SEED=
@@ -235,28 +236,25 @@ fuzz: ## the tests with random seeds, and each fuzz target for FUZZTIME
 		done; \
 	done
 
-# golangci-lint includes go vet for this platform. Without cgo, it shares compiled packages with the tests.
-lint: export CGO_ENABLED = 0
-lint: ## go vet for each platform, the linters, and the workflow's check
-	go run ./integration/tools/comments
-	$(ACTIONLINT) .github/workflows/*.yml integration/examples/workflow.yml
-	$(GOLANGCI_LINT) run $(PACKAGES)
-	GOOS=darwin go vet $(PACKAGES)
-	GOOS=darwin go build -ldflags=-w -o /dev/null ./sidecar
-	GOARCH=arm64 go vet $(PACKAGES)
-	GOARCH=arm64 go build -ldflags=-w -o /dev/null ./sidecar
-	@set -e; for module in test/kubernetes test/cluster test/attach test/dashboard test/examples test/http2 tools/compose2 measure/chart/plot; do (cd integration/$$module && $(GOLANGCI_LINT) run ./...); done
-
 soak: SEED =
 soak: ## all features under load, then in random combinations; ten minutes each, with the race detector
 	go run ./integration/measure/soak -for 10m
 	$(RACE) -timeout 20m ./integration/test/combined -for 10m
 
-scale: ## CPU time and memory at 1, 10 and 100 times the usual size
-	go run ./integration/measure/scale
-
 simulate: ## shared health with up to 1,000 sidecars, in fake time
 	go test ./sidecar/health -v -timeout 30m -run 'Fleet|Lying|OnlyTheOrder|SlowRoute|ChecksAlone|Overload' -large
+
+##@ Measurements
+
+bench: ## against nginx, HAProxy, Caddy, a net/http proxy and a bare relay
+	@integration/needs.sh bench
+	go run ./integration/measure/bench
+
+faults: compose-tools base-image compose2 ## the same on a quiet machine: check reaction times, and write them into docs/measurements.md
+	FAULTS_REPORT=1 $(SUITE) -v -timeout 25m ./integration/test/compose
+
+scale: ## CPU time and memory at 1, 10 and 100 times the usual size
+	go run ./integration/measure/scale
 
 spread: ## what 100 sidecars gain by gossip
 	go run ./integration/measure/spread -into docs/measurements.md
@@ -267,9 +265,43 @@ services-cost: ## 50 sidecars with services: their cost at rest, and how soon th
 balance: ## latencies with one slow backend, for each balancing policy
 	go run ./integration/measure/balance -into docs/measurements.md
 
-bench: ## against nginx, HAProxy, Caddy, a net/http proxy and a bare relay
-	@integration/needs.sh bench
-	go run ./integration/measure/bench
+##@ Releases
 
-fmt: ## format the Go files
-	gofmt -w $$(git ls-files '*.go')
+dist: ## archives, packages, module lists and checksums in dist/; VERSION, PLATFORMS
+	integration/release/dist.sh
+
+notices: ## write THIRD_PARTY_NOTICES, after a change of go.mod
+	text=$$(integration/release/notices.sh) && printf '%s\n' "$$text" >THIRD_PARTY_NOTICES
+
+module: ## set the module path to the place of publication: MODULE=example.org/team/outrider, SECURITY_CONTACT
+	@go run ./integration/tools/module "$(MODULE)"
+
+picture: ## the README's picture of the dashboard, after four minutes of requests; as root
+	@integration/needs.sh root chromium ip unshare
+	cd integration/test/dashboard && $(TEST) -run ReadmesPicture -picture-requests 12000 \
+		-exec "unshare --net sh -c 'ip link set lo up && exec \"\$$@\"' sh"
+	cp integration/test/dashboard/screenshots/readme.png docs/dashboard.png
+
+##@ Builds that the tests use
+
+program:
+	CGO_ENABLED=0 go build -ldflags=-w -buildvcs=false -o "$(PROGRAM)" ./sidecar
+
+test $(SUITES) cluster forward-auth faults picture: program
+
+race-cache: ## compile the tests of make race into the build cache, without linking or running them
+	@integration/needs.sh cc
+	@CGO_ENABLED=1 go list -race -test -export $(raced) >/dev/null
+
+# Built before the tests, whose time limit does not include it. If it fails, they say why.
+base-image: ## the image with Go from which make compose and make test-integration build
+	@integration/needs.sh docker dockerd compose
+	@echo "Preparing the images. The first time, that takes several minutes."
+	@test -n "$$GO_IMAGE" || integration/image.sh >/dev/null 2>&1 || true
+
+compose2: ## Docker Compose 2 as .build/compose2, for make compose; a separate module
+	cd integration/tools/compose2 && CGO_ENABLED=0 go build -buildvcs=false -o "$(CURDIR)/.build/compose2" \
+		-ldflags="-s -w -X $(COMPOSE2)/internal.Version=$$(go list -m -f '{{.Version}}' $(COMPOSE2))" $(COMPOSE2)/cmd
+
+compose-tools:
+	@integration/needs.sh curl ip iptables nginx node pytest python3 redis-server requests
