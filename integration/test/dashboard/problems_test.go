@@ -178,7 +178,7 @@ func TestAClusterShowsThePercentilesOfItsOnlyBackend(t *testing.T) {
 	p.awaitText("[data-cluster=one] .legend", fmt.Sprintf("p99 %sp50 %s", p99, p50))
 	p.awaitText(".figure small", "one, p50 "+p50)
 	text := s.awaitStatus(`^cluster one +10 +1 +1 `, `^one .* up +10 +1 +0 +1 request abandoned before the response$`)
-	rows := regexp.MustCompile(`(?m)^(?:cluster one|  `+only+`) +10 +1 +(.*)$`).FindAllStringSubmatch(text, -1)
+	rows := regexp.MustCompile(`(?m)^(?:cluster one|  `+only+`) +10 +1 +[1-] +(.*)$`).FindAllStringSubmatch(text, -1)
 	if len(rows) != 2 || rows[0][1] != rows[1][1] {
 		t.Errorf("the percentiles differ:\n%s", text)
 	}

@@ -55,7 +55,7 @@ function backends({ name, backends: all, usable, total, folder, reason }) {
   return {
     key: `down ${name}`, state: usable === 0 ? 'bad' : 'warn', weight: down.length, title: usable === 0 ? `${name} is down` : `${name}: backend down`,
     text: usable === 0 ? `Cluster ${name} has no usable backend.` : `In cluster ${name}, ${count(down.length)} of ${plural(total, 'backend', 'backends')} ${down.length === 1 ? 'is' : 'are'} down: ${list(down.map((one) => one.name))}.`,
-    details: reasons, link: ['Health', '#health'],
+    details: reasons.map((reason) => `Reason: ${reason}`), link: ['Health', '#health'],
   };
 }
 

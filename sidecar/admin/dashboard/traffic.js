@@ -54,7 +54,7 @@ function figures(all, status) {
   say(all.rate.note, plural(sum.requests, 'request', 'requests'));
   say(all.errors.value, share(failedOf(sum), sum.requests));
   mark(all.errors.node, 'data-state', failedOf(sum) ? 'bad' : null);
-  say(all.errors.note, failedOf(sum) ? `${count(sum.failed)} with a server error, ${count(sum.unanswered)} without a response` : 'requests that got a 5xx, or no response');
+  say(all.errors.note, failedOf(sum) ? `${count(sum.failed)} with a server error, ${count(sum.unanswered)} without a response` : 'got a 5xx, or no response');
   const slowest = names.map((name) => ({ name, ...latencyOf(name) })).reduce((a, b) => (b.p99 > a.p99 ? b : a));
   say(all.slow.value, millis(slowest.p99));
   say(all.slow.note, slowest.p99 ? `${slowest.name || 'no cluster'}, p50 ${millis(slowest.p50)}` : 'no requests');
