@@ -4,8 +4,6 @@ package stream
 
 import (
 	"errors"
-	"os"
-	"runtime"
 
 	"golang.org/x/sys/unix"
 )
@@ -14,18 +12,17 @@ import (
 // returns how many. Its error is that of a wait for the peer. Without one, the caller copies what
 // remains: all of it if the connection is encrypted or not in the poller. If sendfile has failed,
 // that copy shows whether the file or the connection is broken.
-func (c *Conn) WriteFile(f *os.File, offset, length int64) (written int64, err error) {
+func (c *Conn) WriteFile(fd int, offset, length int64) (written int64, err error) {
 	t, inPoller := c.transport.(*polled)
 	if !inPoller || t.secure != nil {
 		return 0, nil
 	}
-	defer runtime.KeepAlive(f)
 	for by := int64(0); written < length; {
 		if t.halted() {
 			return written, ErrStopped
 		}
 		// This call may wait for the disk, so it must not be a raw one.
-		n, err := unix.Sendfile(t.fd, int(f.Fd()), &offset, int(min(length-written, maxSplice)))
+		n, err := unix.Sendfile(t.fd, fd, &offset, int(min(length-written, maxSplice)))
 		switch {
 		case n > 0:
 			written, by = written+int64(n), 0

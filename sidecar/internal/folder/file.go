@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/fnv"
-	"os"
 	"strconv"
 	"strings"
 	"syscall"
@@ -15,7 +14,7 @@ import (
 
 // file is an open regular file.
 type file struct {
-	*os.File
+	*descriptor
 	name       string // below the folder
 	size       int64
 	inode      uint64
@@ -47,38 +46,38 @@ func isAbsent(err error) bool {
 }
 
 // find opens the file that the path of a request names.
-func find(root *os.Root, escaped string) (file, error) {
+func (f *Folder) find(escaped string) (file, error) {
 	name, err := fileName(escaped)
 	if err != nil {
 		return file{}, err
 	}
 	if strings.HasSuffix(escaped, "/") {
-		return open(root, name+index)
+		return f.open(name + index)
 	}
-	found, err := open(root, name)
+	found, err := f.open(name)
 	if errors.Is(err, errDirectory) {
-		found, err = open(root, name+"/"+index)
+		found, err = f.open(name + "/" + index)
 		found.lacksSlash = true
 	}
 	return found, err
 }
 
-func open(root *os.Root, name string) (file, error) {
-	opened, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK|syscall.O_NOCTTY, 0) // a FIFO would block
+func (f *Folder) open(name string) (file, error) {
+	opened, err := f.openInside(name)
 	if err != nil {
-		return file{}, openError(err)
+		return file{}, err
 	}
 	var stat unix.Stat_t
-	switch err = unix.Fstat(int(opened.Fd()), &stat); {
+	switch err = opened.stat(&stat); {
 	case err != nil:
 	case stat.Mode&unix.S_IFMT == unix.S_IFREG:
-		return file{File: opened, name: name, size: stat.Size, inode: stat.Ino, changed: time.Unix(stat.Ctim.Unix())}, nil
+		return file{descriptor: opened, name: name, size: stat.Size, inode: stat.Ino, changed: time.Unix(stat.Ctim.Unix())}, nil
 	case stat.Mode&unix.S_IFMT == unix.S_IFDIR:
 		err = errDirectory
 	default:
 		err = errSpecial
 	}
-	opened.Close()
+	opened.close()
 	return file{}, err
 }
 

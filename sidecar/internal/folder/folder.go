@@ -1,7 +1,7 @@
 // Package folder answers requests with the files of a directory. It knows no connection: a [Response]
 // is the text that an HTTP/1.1 backend would send.
 //
-// [os.Root] confines every lookup to the directory, and [http.ServeContent] judges conditions and
+// [os.Root] confines links to the directory, and [http.ServeContent] judges conditions and
 // ranges. Nothing is cached. The Go runtime tracks every system call made here, so a slow disk blocks
 // only the goroutine that waits for it.
 package folder
@@ -21,7 +21,7 @@ import (
 // Folder is a directory whose files are served. Its methods may be called from any goroutine.
 type Folder struct {
 	Dir      string
-	Fallback string // file below Dir for pages that do not exist; empty if there is none
+	Fallback string // clean name of the file below Dir for pages that do not exist; empty if there is none
 
 	lookups atomic.Int64 // in progress
 }
@@ -47,18 +47,12 @@ func (f *Folder) Respond(q *Request) (*Response, error) {
 		return nil, fmt.Errorf("%d requests are already waiting for the disk", maxLookups)
 	}
 	r := newResponse(q)
-	root, err := f.openRoot()
-	if err != nil {
-		return r.refuse(err)
-	}
-	defer func() { _ = root.Close() }()
-
 	escaped, _, _ := strings.Cut(q.Target, "?")
-	found, err := find(root, escaped)
+	found, err := f.find(escaped)
 	if isAbsent(err) && f.Fallback != "" && q.reads() {
 		r.varies = path.Ext(escaped) != ""
 		if !r.varies || strings.Contains(q.Header("Accept"), "text/html") {
-			found, err = f.openFallback(root)
+			found, err = f.openFallback()
 		}
 	}
 	if err != nil {
@@ -74,15 +68,16 @@ func (f *Folder) Check() error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = root.Close() }()
+	_ = root.Close()
 	if f.Fallback == "" {
 		return nil
 	}
-	found, err := f.openFallback(root)
+	found, err := f.openFallback()
 	if err != nil {
 		return err
 	}
-	return found.Close()
+	found.close()
+	return nil
 }
 
 // openRoot looks the directory up again, so that a deployment can replace it, or a link to it.
@@ -94,15 +89,15 @@ func (f *Folder) openRoot() (*os.Root, error) {
 	return root, nil
 }
 
-func (f *Folder) openFallback(root *os.Root) (file, error) {
-	found, err := open(root, f.Fallback)
+func (f *Folder) openFallback() (file, error) {
+	found, err := f.open(f.Fallback)
 	if err != nil {
 		return file{}, fmt.Errorf("cannot read the fallback %s in the folder %s: %w", f.Fallback, f.Dir, err)
 	}
 	return found, nil
 }
 
-// withoutPath removes the path from an error, because that of a request may contain a secret.
+// withoutPath removes the path from an error, for a message that already names it.
 func withoutPath(err error) error {
 	if inner, ok := errors.AsType[*fs.PathError](err); ok {
 		return inner.Err

@@ -260,3 +260,19 @@ func TestAFileThatShrinksEndsWithAnError(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestNoResponseLeavesADescriptorOpen(t *testing.T) {
+	f := newFolder(t, "docs/index.html")
+	must(t, os.Symlink("docs", f.Dir+"/link"))
+	openAfterRequests := func() int {
+		for _, line := range []string{"GET /docs/", "GET /docs", "HEAD /docs/", "PUT /docs/", "GET /link/", "GET /none"} {
+			ask(t, f, line)
+		}
+		all, err := filepath.Glob("/dev/fd/*")
+		must(t, err)
+		return len(all)
+	}
+	if before, after := openAfterRequests(), openAfterRequests(); before == 0 || after != before {
+		t.Errorf("%d descriptors have become %d", before, after)
+	}
+}

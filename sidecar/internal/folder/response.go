@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"os"
 	"path"
 	"strconv"
 	"strings"
@@ -14,11 +13,11 @@ import (
 type Response struct {
 	Reason error // why no file was found; nil if one was
 
-	text         []byte   // that comes before the file's bytes
-	file         *os.File // nil if none was found
-	offset, left int64    // of the file's bytes that are still to be sent
-	toHead       bool     // it has no body
-	varies       bool     // another Accept field could have changed it
+	text         []byte      // that comes before the file's bytes
+	file         *descriptor // nil if none was found
+	offset, left int64       // of the file's bytes that are still to be sent
+	toHead       bool        // it has no body
+	varies       bool        // another Accept field could have changed it
 }
 
 // usualHead is room for the head of a file, in bytes.
@@ -46,12 +45,17 @@ func (r *Response) Read(p []byte) (int, error) {
 	if r.Skip(int64(read)); errors.Is(err, io.EOF) {
 		err = errShrunk
 	}
-	return n + read, withoutPath(err)
+	return n + read, err
 }
 
 // Rest returns the part of the file that Read has not returned, for a caller that has read the head
-// and sends the rest itself.
-func (r *Response) Rest() (f *os.File, offset, length int64) { return r.file, r.offset, r.left }
+// and sends the rest itself. The descriptor is valid until Close.
+func (r *Response) Rest() (fd int, offset, length int64) {
+	if r.left == 0 {
+		return -1, 0, 0
+	}
+	return r.file.fd, r.offset, r.left
+}
 
 // Skip marks the first n bytes of Rest as sent.
 func (r *Response) Skip(n int64) { r.offset, r.left = r.offset+n, r.left-n }
@@ -59,7 +63,7 @@ func (r *Response) Skip(n int64) { r.offset, r.left = r.offset+n, r.left-n }
 // Close closes the file.
 func (r *Response) Close() {
 	if r.file != nil {
-		r.file.Close()
+		r.file.close()
 	}
 }
 
@@ -76,7 +80,7 @@ func (r *Response) refuse(reason error) (*Response, error) {
 
 // serve completes the response for a file that exists, and takes the file over.
 func (r *Response) serve(q *Request, f *file) {
-	r.file = f.File
+	r.file = f.descriptor
 	if !q.reads() {
 		r.withoutFile(http.StatusMethodNotAllowed, "Allow", "GET, HEAD")
 		return

@@ -21,7 +21,7 @@ func selectPart(q *Request, f *file) selection {
 		return selection{status: http.StatusOK, length: f.size}
 	}
 	head := headRecorder{header: http.Header{"Etag": {string(f.appendTag(nil))}, "Content-Type": nil}}
-	content := io.NewSectionReader(f.File, 0, f.size)
+	content := io.NewSectionReader(f.descriptor, 0, f.size)
 	http.ServeContent(&head, &http.Request{Method: http.MethodHead, Header: header}, "", f.changed, content)
 	s := selection{status: head.status, contentRange: head.header.Get("Content-Range")}
 	s.offset, _ = content.Seek(0, io.SeekCurrent)

@@ -1,0 +1,5 @@
+//go:build !linux
+
+package folder
+
+func openWithoutLinks(string) (fd int, ok bool) { return 0, false }
