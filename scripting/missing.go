@@ -7,7 +7,7 @@ import (
 	"outrider/scripting/internal/flow"
 )
 
-// A Missing is a name in the code that the configuration lacks, so that the calls which reach it fail.
+// A Missing is a name in the code that the configuration lacks.
 type Missing struct {
 	What    string // such as "cluster api", "token users" or "variable KEY"
 	Message string // with the position
@@ -18,11 +18,18 @@ type Missing struct {
 // the configuration that declares it a guard may be the one that is missing.
 func (s *Script) Missing() []Missing { return s.missing }
 
+// Unlisted returns all variables that the code names and the configuration does not list, however it uses them.
+func (s *Script) Unlisted() []Missing { return s.unlisted }
+
 func (s *Script) noteUnlisted(reads []flow.VariableRead) {
 	for _, read := range reads {
-		checksWith := func(use access.Use) bool { return slices.Contains(use.Variables, read.Name) }
-		if !s.isListed(read.Name) && slices.ContainsFunc(s.uses, checksWith) {
-			s.missing = append(s.missing, Missing{"variable " + read.Name, s.source.Place(s.source.At(read.At.Idx0())) + ": " + s.describeMissing(read.Name)})
+		if s.isListed(read.Name) {
+			continue
+		}
+		m := Missing{"variable " + read.Name, s.source.Place(s.source.At(read.At.Idx0())) + ": " + s.describeMissing(read.Name)}
+		s.unlisted = append(s.unlisted, m)
+		if slices.ContainsFunc(s.uses, func(use access.Use) bool { return slices.Contains(use.Variables, read.Name) }) {
+			s.missing = append(s.missing, m)
 		}
 	}
 }
