@@ -19,7 +19,7 @@ import (
 // script that was rolled back, and does not wait for this sidecar's turn. See Refresh.
 func (a *App) Reload(context.Context) error { return a.change(rollout.Manual, true) }
 
-// ForceReload is Reload even if the change would be held back.
+// ForceReload is Reload even if the change is blocked.
 func (a *App) ForceReload(context.Context) error { return a.change(rollout.Forced, true) }
 
 // Refresh is Reload after a signal. A version of the script that was rolled back stays inactive, and a
@@ -36,9 +36,8 @@ func (a *App) RefreshFiles(ctx context.Context) error {
 
 var errNotRunning = errors.New("the sidecar is starting or stopping: nothing was reloaded")
 
-// change activates as much of the files as works together: both halves, else the configuration with the
-// active script, else the script with the active configuration. Without readConfig, a configuration that
-// is active is left alone. While a staggered script waits for its turn, the configuration waits with it.
+// change offers the script the configuration in the files, and the active one if that is refused. Package rollout
+// decides what becomes active with each. Without readConfig, a configuration that is active is left alone.
 // All errors are logged.
 func (a *App) change(mode rollout.Mode, readConfig bool) error {
 	a.reloading.Lock()
@@ -61,16 +60,23 @@ func (a *App) change(mode rollout.Mode, readConfig bool) error {
 		return err
 	}
 	if err == nil && refused != nil {
-		return fmt.Errorf("%w\nthe configuration in the files is active, but not the script", refused)
+		return a.withStaleData(fmt.Errorf("%w\nthe configuration in the files is active, but not the script", refused))
 	}
 	if err == nil {
 		return nil
 	}
 	a.setReloadError(err)
 	a.log.WithError(err).Error("reload refused; keeping the running configuration")
-	// The operator has forced the pair, not the script with the old configuration.
-	if version, _ := a.changeScript(min(mode, rollout.Manual)); version != "" {
+	if version, _ := a.changeScript(mode); version != "" {
 		return fmt.Errorf("%w\nthe script in the files is active (%s), but not the configuration", err, version)
+	}
+	return a.withStaleData(err)
+}
+
+// withStaleData adds a warning to the error of a reload if the data in the files is not active.
+func (a *App) withStaleData(err error) error {
+	if script := a.active.Load().route.Versions(); script != nil {
+		return errors.Join(err, script.Status().StaleData)
 	}
 	return err
 }
@@ -83,19 +89,25 @@ func (a *App) changeBoth(mode rollout.Mode) (refused, err error) {
 	a.refusedFiles = rollout.Files{}
 	c, err := a.options.Load()
 	if err != nil {
+		a.noteRefusedSettings(rollout.Settings{})
 		return nil, err
 	}
-	var files rollout.Files
-	if c.Script.File != "" {
-		files = rollout.FilesOf(routing.ScriptSettings(c))
-	}
+	settings := routing.ScriptSettings(c)
+	files := rollout.FilesOf(settings)
 	if refused, err = a.activate(c, mode); err != nil {
 		a.refusedFiles = files
+		a.noteRefusedSettings(settings)
 		return nil, err
 	}
 	a.log.WithFields(logrus.Fields{"clusters": len(c.Clusters), "file": c.File}).Info("reloaded")
 	a.logNotes(c)
 	return refused, nil
+}
+
+func (a *App) noteRefusedSettings(s rollout.Settings) {
+	if script := a.active.Load().route.Versions(); script != nil {
+		script.ConfigurationRefused(s)
+	}
 }
 
 // changeScript activates the script in the files with the active configuration. It returns the version

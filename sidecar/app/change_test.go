@@ -139,7 +139,7 @@ func TestInvalidScriptOrConfigurationDoesNotBlockTheOther(t *testing.T) {
 	})
 }
 
-func TestChangeThatIsHeldBackSaysWhyAndCanBeForced(t *testing.T) {
+func TestChangeThatIsBlockedSaysWhyAndCanBeForced(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		p := startProject(t, routeTo("api0"))
 		p.write(p.configuration("api1", p.next))
@@ -223,14 +223,14 @@ func TestForcedReloadOfABrokenConfigurationDoesNotForceTheScript(t *testing.T) {
 	})
 }
 
-func TestFirstScriptIsHeldBackUntilItsClusterExists(t *testing.T) {
+func TestFirstScriptIsBlockedUntilItsClusterExists(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		p := startProject(t, routeTo("api1"))
 		p.write("clusters: { api0: { backends: " + list(p.first) + " } }\n")
 		pass(noticed)
 		p.write(p.configuration("api0", p.first))
 		pass(noticed)
-		if s := p.Status(); s.Script != nil || !strings.Contains(s.Config.Refused, "held back") {
+		if s := p.Status(); s.Script != nil || !strings.Contains(s.Config.Refused, "blocked") {
 			t.Errorf("the status is %+v, %+v", s.Script, s.Config)
 		}
 		writeFile(t, p.script, routeTo("api0"))
@@ -244,10 +244,40 @@ func TestHeldConfigurationIsTriedAgainAfterARollback(t *testing.T) {
 		writeFile(t, p.script, routeTo("api0"))
 		p.expect("first", "", "")
 		p.write(p.configuration("api1", p.next))
-		p.expect("first", "held back", "")
+		p.expect("first", "blocked", "")
 		if err := p.Rollback(""); err != nil {
 			t.Fatal(err)
 		}
 		p.expect("none", "", "rolled back")
+	})
+}
+
+func TestScriptWaitsForAVariableOnlyWhileTheConfigurationIsRefused(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		p := startProject(t, routeTo("api0"))
+		writeFile(t, p.script, "function route(req, ctx) { return { respond: { body: ctx.env.TEXT ?? 'default' } }; }")
+		p.write(p.configuration("api0", p.first) + "clusterz: {}")
+		p.expect("first", "clusterz", "ctx.env.TEXT is undefined")
+		p.write(p.configuration("api0", p.first))
+		p.expect("default", "", "")
+	})
+}
+
+func TestDataWaitsForAScriptThatOnlyTheRefusedConfigurationNames(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		const script = "function route(req, ctx) { return { respond: { body: 'the ' + ctx.data.text } }; }"
+		p, data := startProject(t, routeTo("api0")), filepath.Join(t.TempDir(), "data.json")
+		deploy := func(script, text string) {
+			writeFile(t, p.script, script)
+			writeFile(t, data, `{ "text": "`+text+`" }`)
+			p.write(strings.Replace(p.configuration("api0", p.first), "timeout:", "data: "+data+", timeout:", 1))
+		}
+		deploy(script, "first")
+		p.expect("the first", "", "")
+		p.script = filepath.Join(t.TempDir(), "other.js")
+		deploy(script+"(", "second")
+		p.expect("the first", "other.js:1:", "saved together")
+		deploy(script+";", "second")
+		p.expect("the second", "", "")
 	})
 }

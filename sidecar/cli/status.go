@@ -104,7 +104,7 @@ func reloadCommand() *cobra.Command {
 		},
 	}
 	from.registerWithAdmin(cmd)
-	cmd.Flags().BoolVar(&force, "force", false, "apply a change that is held back")
+	cmd.Flags().BoolVar(&force, "force", false, "apply a change that is blocked")
 	cmd.Flags().IntVar(&pid, "pid", 0, "reload by sending SIGHUP to the sidecar with this process id")
 	cmd.MarkFlagsMutuallyExclusive("force", "pid")
 	return cmd

@@ -17,7 +17,7 @@ type Mode uint8
 const (
 	Automatic Mode = iota // a file has changed, or a signal has arrived
 	Manual                // an operator asks for the files: no stagger, and code that was rolled back gets another chance
-	Forced                // as Manual, and the change is not held back
+	Forced                // as Manual, and it overrules what blocks the change
 )
 
 // A Candidate is a version that is ready to become active with a configuration.
@@ -29,6 +29,7 @@ type Candidate struct {
 	checked // its version is nil if the active one stays as it is
 
 	based   *routing      // what was active when it was built
+	turn    *turn         // for the code in the files; nil without a stagger
 	took    time.Duration // to build it
 	refused error         // see Refused
 }
@@ -40,9 +41,20 @@ type Candidate struct {
 func (v *Versions) PrepareWith(config Configuration, mode Mode) (*Candidate, error) {
 	v.changing.Lock()
 	defer v.changing.Unlock()
-	if err := cmp.Or(config.Settings.checkSecrets(), v.CheckGuard(config.Settings, mode)); err != nil {
-		return nil, err
-	}
+	v.refusedSettings = nil
+	return v.prepare(config, mode)
+}
+
+// ConfigurationRefused notes that the configuration in the files is not active, until the next PrepareWith. The script
+// may have been written for it, so Update is stricter meanwhile. s are its settings; zero if it cannot be read.
+func (v *Versions) ConfigurationRefused(s Settings) {
+	v.changing.Lock()
+	defer v.changing.Unlock()
+	v.refusedSettings = &s
+}
+
+// prepare is PrepareWith for a caller that holds changing.
+func (v *Versions) prepare(config Configuration, mode Mode) (*Candidate, error) {
 	v.updateShadow()
 	c := &Candidate{versions: v, config: &config, mode: mode}
 	if err := c.make(); err != nil {
@@ -55,7 +67,9 @@ func (v *Versions) PrepareWith(config Configuration, mode Mode) (*Candidate, err
 // Update activates the version in the files with the current configuration. It logs and returns the
 // reason if that version is refused.
 func (v *Versions) Update(mode Mode) error {
-	c, err := v.PrepareWith(v.configuration(), mode)
+	v.changing.Lock()
+	c, err := v.prepare(*v.config, mode)
+	v.changing.Unlock()
 	if err != nil {
 		return err
 	}
@@ -90,72 +104,77 @@ func (v *Versions) configuration() Configuration {
 	return *v.config
 }
 
-// make finds the version for the configuration. The caller holds changing.
+// make reads the files, and finds the version for the configuration. It returns an error if there is none. The caller
+// holds changing.
 func (c *Candidate) make() error {
-	v, s := c.versions, c.config.Settings
+	v := c.versions
 	v.options.beforeLongWork()
-	began := time.Now()
-	defer func() { c.took = time.Since(began) }()
+	began, before := time.Now(), v.save
 	c.based = v.routing.Load()
-	active := c.based.active
+	from, err := v.readFiles(c.config.Settings)
+	s := c.situation()
+	if err != nil {
+		s.found[allFiles] = err
+	}
+	o := c.choose(s, from)
+	c.took = time.Since(began)
+	c.remember(o, &s)
+	if v.save != before && cmp.Or(c.version, c.based.active).hash == c.based.active.hash { // otherwise Activate saves it
+		v.saveState()
+	}
+	if o.take == nothing {
+		return c.refused
+	}
+	return nil
+}
+
+// choose makes the checks that plan needs, and makes its choice the candidate.
+func (c *Candidate) choose(s situation, inFiles snapshot) outcome {
+	v, active := c.versions, c.based.active
+	sources := map[choice]snapshot{allFiles: inFiles, onlyData: v.withDataInFiles(active), activeVersion: active.snapshot}
+	results := make(map[choice]checked)
+	o := plan(s)
+	for o.take != nothing && !s.isChecked(o.take) {
+		results[o.take], s.found[o.take] = c.check(sources[o.take])
+		o = plan(s)
+	}
+	for other, result := range results {
+		if other != o.take {
+			v.retire(result.version)
+		}
+	}
+	c.checked, c.refused = results[o.take], o.reasons()
+	return o
+}
+
+// check runs the acceptance check, unless these files are active with the same settings.
+func (c *Candidate) check(from snapshot) (checked, error) {
+	v, active := c.versions, c.based.active
+	if from.hash() == active.hash && same(c.config.Settings, active.config.Settings) {
+		return checked{}, nil
+	}
+	return v.check(v.propose(from, c.config, c.mode))
+}
+
+// remember records what later changes need to know of an outcome, even if the candidate is dropped.
+func (c *Candidate) remember(o outcome, s *situation) {
+	v := c.versions
 	if v.turn != nil {
 		v.turn.awaited = nil
 	}
-	if c.refused = c.takeFiles(); c.refused == nil {
-		c.refused = c.stagger()
-	}
-	if c.refused == nil && c.mode != Automatic && v.inFiles.code == v.firstCode {
+	switch {
+	case o.take == allFiles && c.mode != Automatic && v.inFiles.code == v.firstCode:
 		v.vouchedFor.Store(true)
+	case o.script == nil:
+	case IsWaiting(o.script):
+		v.turn, c.turn.awaited = c.turn, c.config
+		v.log.WithFields(logrus.Fields{"script": c.based.active.name(), "version": v.inFiles.version}).Info(o.script.Error())
+	case errors.Is(o.script, s.failedAtPeer): // the ban outlasts that peer
+		v.bans, v.turn = v.bans.with(banIn(o.script)), nil
+		v.saveState()
+	default:
+		v.noteRefusal(c.config.Settings, o.script)
 	}
-	if c.refused == nil || IsWaiting(c.refused) {
-		return c.refused
-	}
-	v.noteRefusal(s, c.refused)
-	return c.keepCode(active)
-}
-
-// takeFiles makes the version in the files the candidate, or returns why it cannot be.
-func (c *Candidate) takeFiles() error {
-	c.checked = checked{}
-	from, err := c.versions.readFiles(c.config.Settings)
-	if err != nil {
-		return err
-	}
-	return c.take(from)
-}
-
-// keepCode makes the active code the candidate, after the files were refused. It returns an error if the
-// configuration cannot become active that way.
-func (c *Candidate) keepCode(active *version) error {
-	s := c.config.Settings
-	if !same(s, active.config.Settings) && (c.versions.inFiles.version == active.hash || s.File != active.config.Settings.File) {
-		return c.refused // the configuration asks for exactly what was refused
-	}
-	if err := c.checkListeners(); err != nil {
-		return fmt.Errorf("%w\n%w", c.refused, err)
-	}
-	if c.takeNewData(); c.version != nil {
-		return nil
-	}
-	if err := c.take(active.snapshot); err != nil {
-		return fmt.Errorf("%w\nthe active version %s does not work with the new configuration either: %w", c.refused, active.hash, err)
-	}
-	return nil
-}
-
-// take makes a state of the files the candidate, if it passes the acceptance check.
-func (c *Candidate) take(from snapshot) error {
-	v, active := c.versions, c.based.active
-	if from.hash() == active.hash && same(c.config.Settings, active.config.Settings) {
-		return nil
-	}
-	checked, err := v.check(v.propose(from, c.config, c.mode))
-	if err != nil {
-		v.retire(checked.version)
-		return err
-	}
-	c.checked = checked
-	return nil
 }
 
 // Refused returns why the version in the files is not the candidate; nil if it is.
@@ -180,9 +199,7 @@ func (c *Candidate) Activate() {
 	}
 	defer v.updateShadow()
 	v.keepDecisions(c.config.Settings.Record)
-	if c.refused != nil && !IsWaiting(c.refused) {
-		v.log.WithField("script", active.name()).Errorf("script refused, keeping %s: %v", cmp.Or(c.version, active).hash, c.refused)
-	}
+	c.logRefusal(cmp.Or(c.version, active))
 	switch {
 	case c.version == nil:
 		v.report(c.refused)
@@ -203,6 +220,21 @@ func (c *Candidate) Activate() {
 	}
 	v.log.WithFields(logrus.Fields{"script": c.version.name(), "version": c.version.hash}).
 		Infof("script %s active in %d ms%s", c.version.hash, c.took.Milliseconds(), c.details())
+}
+
+// logRefusal logs why the files do not become active, or that they are what is active again.
+func (c *Candidate) logRefusal(next *version) {
+	v := c.versions
+	log := v.log.WithField("script", next.name())
+	switch {
+	case IsWaiting(c.refused):
+		return
+	case c.refused != nil:
+		log.Errorf("script refused, keeping %s: %v", next.hash, errors.Join(c.refused, v.staleData(next)))
+	case v.filesDiffer && next.hash == c.based.active.hash:
+		log.WithField("version", next.hash).Infof("the files match the active script %s again", next.hash)
+	}
+	v.filesDiffer = c.refused != nil
 }
 
 func (c *Candidate) makeAgain() {

@@ -59,9 +59,10 @@ func (s *site) configure(mode rollout.Mode, clusters ...string) error {
 // byPath sends a request to the cluster that its path names.
 const byPath = "function route(req) { return req.path.slice(1) || 'one'; }"
 
-func TestChangeIsHeldBackWhileItNewlyNeedsWhatTheConfigurationLacks(t *testing.T) {
+func TestChangeIsBlockedWhileItNewlyNeedsWhatTheConfigurationLacks(t *testing.T) {
 	t.Parallel()
 	const table = "const to = { '/two': '%s' }; function route(req) { return to[req.path] ?? 'one'; }"
+	const optional = "function route(req, ctx) { return ctx.env.KEY ? { respond: { status: 401 } } : 'one'; }"
 	const secret = "function route(req) { return req.cookies.get('session') === 'a-long-secret' ? req.path.slice(1) : 'one'; }"
 	for name, c := range map[string]struct {
 		before, after string
@@ -76,6 +77,8 @@ func TestChangeIsHeldBackWhileItNewlyNeedsWhatTheConfigurationLacks(t *testing.T
 		"token":                      {always("one"), "function route(req) { if (req.path === '/x') req.token('users'); return 'one'; }", []string{"one"}, "the configuration has no tokens"},
 		"variable of a guard":        {always("one"), "function route(req, ctx) { return req.path === '/x' && req.headers.get('k') !== ctx.env.KEY ? { respond: { status: 401 } } : 'one'; }", []string{"one"}, "ctx.env.KEY is undefined"},
 		"variable of a login":        {always("one"), "function route(req, ctx) { return req.cookies.key === ctx.env.KEY ? 'one' : { respond: { status: 302 } }; }", []string{"one"}, "ctx.env.KEY is undefined"},
+		"tested variable of a guard": {always("one"), optional, []string{"one"}, "ctx.env.KEY is undefined"},
+		"variable already unlisted":  {optional, optional + "// edited", []string{"one"}, ""},
 		"other variable":             {always("one"), "function route(req, ctx) { return ctx.env.TO ?? 'one'; }", []string{"one"}, ""},
 		"computed name":              {fmt.Sprintf(table, "two"), fmt.Sprintf(table, "three"), []string{"one", "two"}, `/two needs "three"`},
 		"computed name, removed":     {byPath, byPath, []string{"one"}, `/two needs "two"`},
@@ -90,7 +93,7 @@ func TestChangeIsHeldBackWhileItNewlyNeedsWhatTheConfigurationLacks(t *testing.T
 			}
 			s.write(cmp.Or(c.after, c.before))
 			err := s.configure(rollout.Manual, c.clusters...)
-			if (err == nil) != (c.want == "") || err != nil && (!strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "held back")) {
+			if (err == nil) != (c.want == "") || err != nil && (!strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "blocked")) {
 				t.Fatalf("got %v, want %q", err, c.want)
 			}
 			must(t, s.configure(rollout.Forced, c.clusters...))
@@ -146,7 +149,7 @@ func TestAutomaticRollbackEndsWhenTheScriptGetsAnotherVariable(t *testing.T) {
 	s.expectVersions(edited, good)
 }
 
-func TestConfigurationUnderWhichMostRequestsWouldFailIsHeldBack(t *testing.T) {
+func TestConfigurationUnderWhichMostRequestsWouldFailIsBlocked(t *testing.T) {
 	t.Parallel()
 	s := open(t, "function route() { return null; }", func(with *setup) { with.settings.DefaultCluster = "one" })
 	for range 3 {

@@ -32,15 +32,13 @@ type comparison struct {
 func (v *Versions) compare(next *version) comparison {
 	now := v.routing.Load()
 	active := now.active
-	c := comparison{missing: next.newlyNamed(active.script.Missing())}
+	c := comparison{missing: next.newlyMissing(active)}
 	reference := now.reference()
-	if next.hash == active.hash { // only the configuration has changed
+	if next.code == active.code { // what this code fails already is no reason to block data or a configuration
 		reference = active
 	}
 	nextTrial, activeTrial, referenceTrial := next.newTrial(), active.newTrial(), reference.newTrial()
-	defer nextTrial.close()
-	defer activeTrial.close()
-	defer referenceTrial.close()
+	defer v.closeTrials(nextTrial, activeTrial, referenceTrial)
 	entries := v.Decisions()
 	if active.hash == NoScript { // nothing was recorded, which is like a record without any part of the request
 		if replayed, _ := nextTrial.replay(new(record.Entry)); c.missing == nil && errors.Is(replayed.Err, scripting.ErrMissingVariable) {
@@ -91,16 +89,16 @@ func (c *comparison) noteFailure(good *trial, e *record.Entry, d record.Decision
 	c.example = cmp.Or(c.example, failureOf(d))
 }
 
-// objection returns why a version with this result is held back, or nil.
+// objection returns why a version with this result is blocked, or nil.
 func (c *comparison) objection(next, active *version) error {
 	if c.missing != nil {
-		return &hold{c.missing, untilFilesAgree}
+		return &block{c.missing, untilFilesAgree}
 	}
 	if err := c.mostFail(next.name()); err != nil {
-		return &hold{why: err}
+		return &block{why: err}
 	}
 	if most := next.config.Settings.MaxMoved; next.hash != active.hash && c.Share() > most {
-		return &hold{why: fmt.Errorf("%s: %s; script.max_moved is %g%%", next.name(), c.String(), 100*most)}
+		return &block{why: fmt.Errorf("%s: %s; script.max_moved is %g%%", next.name(), c.String(), 100*most)}
 	}
 	return nil
 }

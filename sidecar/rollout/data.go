@@ -2,134 +2,98 @@ package rollout
 
 import (
 	"bytes"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"path/filepath"
-	"reflect"
 	"slices"
-
-	"outrider/scripting"
-	"outrider/sidecar/watch"
 )
 
-// This file lets the data move forward when the code stands still or goes back. Otherwise a key that was removed
-// from the data would keep working.
-
-// takeNewData makes the active code with the data in the files the candidate, after the files were refused. The
-// refusal then says what has become of the data.
-func (c *Candidate) takeNewData() {
-	v, s, from := c.versions, c.config.Settings, c.based.active.snapshot
-	if s.Data == "" || from.hash() == NoScript {
-		return
-	}
-	data, err := watch.ReadFile(s.Data, scripting.MaxData)
-	if err != nil || bytes.Equal(data, from.Data) {
-		return
-	}
-	old := from.Data
-	if from.Data = data; from.hash() == v.inFiles.version {
-		return // the refusal is about this data
-	}
-	if other := checkShape(old, data); other != nil {
-		err = c.mode.overrule(&hold{other, " until the script is accepted"})
-	}
-	if err == nil && c.mode == Automatic && v.wasDataRolledBack(data) {
-		err = errDataRolledBack
-	}
-	if err == nil {
-		err = c.take(from)
-	}
-	if err != nil {
-		c.refused = fmt.Errorf("%w\n%s has changed too, and stays inactive: %w", c.refused, filepath.Base(s.Data), err)
-	}
+// A dataFile is the file of script.data as it was last read. It is zero if there is none.
+type dataFile struct {
+	name    string
+	content []byte // nil if it cannot be read
 }
 
-// withCurrentData returns the version that a rollback to an earlier one activates: its code with the active data
-// if that works, and otherwise the earlier version with the reason. The caller holds changing, and uses or discards both.
-func (v *Versions) withCurrentData(earlier *version) (next *version, olderData error) {
-	active, from := v.routing.Load().active, earlier.snapshot
-	if earlier.hash == NoScript || bytes.Equal(from.Data, active.snapshot.Data) {
-		return earlier, nil
+// newData describes data in the files that the active code could get.
+type newData struct {
+	name       string
+	reshaped   error // see checkShape
+	rolledBack bool
+}
+
+// newData returns situation.data. The caller holds changing.
+func (v *Versions) newData(active *version) *newData {
+	old, data := active.snapshot.Data, v.data.content
+	if data == nil || active.hash == NoScript || bytes.Equal(data, old) || new(v.withDataInFiles(active)).hash() == v.inFiles.version {
+		return nil
 	}
-	if earlier.code == active.code {
+	return &newData{v.data.name, checkShape(old, data, active.script.PropertyNames()), v.wasDataRolledBack(data)}
+}
+
+// withDataInFiles returns the active code with the data in the files. The caller holds changing.
+func (v *Versions) withDataInFiles(active *version) snapshot {
+	from := active.snapshot
+	from.Data, from.Generation = v.data.content, v.save.Generation
+	return from
+}
+
+// staleData returns a warning if a version has other data than the files, else nil. The caller holds changing.
+func (v *Versions) staleData(s *version) error {
+	if v.data.name == "" || s.snapshot.Data == nil || bytes.Equal(s.snapshot.Data, v.data.content) {
+		return nil
+	}
+	return fmt.Errorf("the current %s is not active, so keys that were removed from it still work", v.data.name)
+}
+
+// withLatestData returns the version that a rollback to an earlier one activates: its code with the latest data of its
+// generation if that works, and otherwise the earlier version. olderData says why that lacks the active data; nil if
+// it has it. The caller holds changing, and uses or discards both versions.
+func (v *Versions) withLatestData(earlier *version) (next *version, olderData error) {
+	active := v.routing.Load().active
+	switch {
+	case earlier.hash == NoScript || bytes.Equal(earlier.snapshot.Data, active.snapshot.Data):
+		return earlier, nil
+	case earlier.code == active.code:
 		return earlier, fmt.Errorf("older data is back, and the code is unchanged: version %s differs from %s in its data", earlier.hash, active.hash)
 	}
-	from.Data = active.snapshot.Data
-	err := checkShape(earlier.snapshot.Data, from.Data)
-	if err == nil && v.wasDataRolledBack(from.Data) {
-		err = errDataRolledBack
-	}
-	if err == nil {
-		_, err = v.testChange(v.config.Settings, &from, v.config.Settings, &earlier.snapshot)
-	}
-	if err == nil {
-		next, err = v.loadRetained(v.config, newRetained(from))
-	}
-	if err == nil {
-		err = new(v.compare(next)).mostFail(next.name())
-	}
-	if err != nil {
-		v.retire(next)
+	next, err := v.withData(earlier, v.history.latestDataFor(earlier.retained).snapshot.Data)
+	switch {
+	case err != nil:
 		return earlier, fmt.Errorf("older data is back, because version %s does not work with the newer data: %w", earlier.hash, err)
+	case !bytes.Equal(next.snapshot.Data, active.snapshot.Data):
+		return next, fmt.Errorf("older data is back, because the data of version %s was saved together with other code than that of %s", active.hash, next.hash)
 	}
 	return next, nil
 }
 
-var errDataRolledBack = errors.New("it was rolled back")
+// withData returns the code of an earlier version with some data, or the reason why they do not work together.
+func (v *Versions) withData(earlier *version, data []byte) (*version, error) {
+	from := earlier.snapshot
+	if bytes.Equal(from.Data, data) {
+		return earlier, nil
+	}
+	if err := checkShape(from.Data, data, earlier.script.PropertyNames()); err != nil {
+		return nil, err
+	}
+	if v.wasDataRolledBack(data) {
+		return nil, errDataRolledBack
+	}
+	from.Data = data
+	if _, err := v.testChange(v.config.Settings, &from, v.config.Settings, &earlier.snapshot); err != nil {
+		return nil, err
+	}
+	next, err := v.loadRetained(v.config, newRetained(from))
+	if err != nil {
+		return nil, err
+	}
+	if err := new(v.compare(next)).mostFail(next.name()); err != nil {
+		v.retire(next)
+		return nil, err
+	}
+	return next, nil
+}
 
 // wasDataRolledBack reports whether data was rolled back by itself, with any code.
 func (v *Versions) wasDataRolledBack(data []byte) bool {
 	return slices.ContainsFunc(v.bans, func(b *ban) bool {
 		return b.Code == "" && v.history.last(func(r *retained) bool { return r.hash == b.Hash && bytes.Equal(r.snapshot.Data, data) }) != nil
 	})
-}
-
-// checkShape returns an error if new data may be meant for other code than the old data. It names no key, since
-// keys may be secrets.
-func checkShape(old, data []byte) error {
-	before, _ := parseJSON(old)
-	after, valid := parseJSON(data)
-	if !valid && data != nil {
-		return nil // loading it gives the position of the error
-	}
-	had, _ := before.(map[string]any)
-	has, _ := after.(map[string]any)
-	for key := range had {
-		if _, kept := has[key]; !kept {
-			return errors.New("it has lost a top-level key, which the older code may need")
-		}
-	}
-	if !sameTypes(before, after) {
-		return errors.New("one of its values has another type than the older code may expect")
-	}
-	return nil
-}
-
-func parseJSON(text []byte) (value any, valid bool) {
-	err := json.Unmarshal(bytes.TrimPrefix(text, []byte("\uFEFF")), &value)
-	return value, err == nil
-}
-
-// sameTypes reports whether two JSON values have the same types where both have a value. The first element stands
-// for an array, and null fits any type.
-func sameTypes(a, b any) bool {
-	if a == nil || b == nil {
-		return true
-	}
-	if reflect.TypeOf(a) != reflect.TypeOf(b) {
-		return false
-	}
-	switch a := a.(type) {
-	case []any:
-		b := b.([]any)
-		return len(a) == 0 || len(b) == 0 || sameTypes(a[0], b[0])
-	case map[string]any:
-		for key, value := range a {
-			if !sameTypes(value, b.(map[string]any)[key]) {
-				return false
-			}
-		}
-	}
-	return true
 }

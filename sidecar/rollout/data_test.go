@@ -51,6 +51,15 @@ func (s *keyedSite) saveCode(result string) error {
 	return s.Update(rollout.Automatic)
 }
 
+func (s *keyedSite) saveBoth(result, data string) error {
+	s.writeData(data)
+	return s.saveCode(result)
+}
+
+func (s *keyedSite) restart() {
+	s.site = open(s.t, "", s.setup, func(with *setup) { with.settings.File = s.file })
+}
+
 // ask returns the cluster for a key; "" if it is refused.
 func (s *keyedSite) ask(key string, client int) string {
 	d := s.Route(get{path: "/", ip: fmt.Sprint("192.0.2.", client), cookie: "session=" + key})
@@ -76,7 +85,7 @@ func TestNewDataBecomesActiveWhateverHappensToNewerCode(t *testing.T) {
 	t.Parallel()
 	for fate, prepare := range map[string]func(*keyedSite){
 		"does not parse":          func(s *keyedSite) { _ = s.saveCode("(") },
-		"is held back":            func(s *keyedSite) { _ = s.saveCode("'three'") },
+		"is blocked":              func(s *keyedSite) { _ = s.saveCode("'three'") },
 		"is rolled back":          func(s *keyedSite) { must(s.t, s.saveCode("ctx.data.none.x")); s.serveSeveralClients() },
 		"is rolled back manually": func(s *keyedSite) { must(s.t, s.saveCode("'two'")); must(s.t, s.Rollback("")) },
 	} {
@@ -89,7 +98,7 @@ func TestNewDataBecomesActiveWhateverHappensToNewerCode(t *testing.T) {
 			}
 			s.expect("one", "")
 			s.writeData(`{ "keys": [], "old": [] }`)
-			s.site = open(t, "function route( {", s.setup)
+			s.restart()
 			s.expect("", "")
 		})
 	}
@@ -112,10 +121,12 @@ func TestRollbackOfCodeKeepsTheCurrentDataIfThatWorks(t *testing.T) {
 		`{ "keys": [{ "key": "kept-key" }], "old": ["one"] }`: "one", `{ "keys": { "kept-key": 1 }, "old": ["one"] }`: "one",
 	} {
 		s := openKeyed(t, "ctx.data.old[0]")
+		first := s.Status().Version
 		s.serveSeveralClients()
 		s.write("function route(req) { return req.cookies.get('session') ? 'two' : 'one'; }")
+		must(t, s.Update(rollout.Automatic))
 		must(t, s.saveData(data))
-		must(t, s.Rollback(""))
+		must(t, s.Rollback(first))
 		s.expect("one", removed)
 		if now := s.Status(); (now.RollbackWarning != nil) != (removed != "") || strings.Contains(now.Fault.Error(), "older data is back") != (removed != "") {
 			t.Errorf("with %s the status says %v", data, now.Fault)
@@ -130,10 +141,11 @@ func TestRollbackOfCodeRestoresOlderDataIfATestNeedsIt(t *testing.T) {
 	write(`{ "to": "two" }`)
 	s := open(t, "function route(req, ctx) { return ctx.data.to; }", tested, option)
 	first := s.Status().Version
-	write(`{ "to": "one" }`)
 	s.write(always("two"))
 	must(t, s.Update(rollout.Automatic))
-	must(t, s.Rollback(""))
+	write(`{ "to": "one" }`)
+	must(t, s.Update(rollout.Automatic))
+	must(t, s.Rollback(first))
 	s.expectVersions(first)
 	expectError(t, s.Status().RollbackWarning, "1 of 1 test failed")
 }
@@ -217,4 +229,17 @@ func TestRemovingTheBusiestTenantCanBeForced(t *testing.T) {
 		}
 		s.Judge()
 	}
+}
+
+func TestFailuresOfTheActiveCodeDoNotBlockItsData(t *testing.T) {
+	t.Parallel()
+	write, option := withData(t)
+	s := open(t, always("one"), option, func(with *setup) { with.settings.Record = 100 })
+	s.write(brokenForSome)
+	must(t, s.Update(rollout.Automatic))
+	for range 10 {
+		s.serve(1, "/some/thing")
+	}
+	write("1")
+	must(t, s.Update(rollout.Automatic))
 }

@@ -44,6 +44,6 @@ func (v *Versions) failuresOf(r *retained, c *Configuration, requests []requestC
 	}
 	defer v.retire(s)
 	t := s.newTrial()
-	defer t.close()
+	defer v.closeTrials(t)
 	return slices.DeleteFunc(slices.Clone(requests), func(request requestCopy) bool { return !t.repeat(request).Outcome.Failed() })
 }

@@ -22,7 +22,7 @@ func (v *Versions) loadFallbacks(fits func(*Configuration) bool) (all []fallback
 	}
 	window := v.config.Settings.Probation.Window
 	for _, r := range v.history.fallbacks(time.Now(), window) {
-		if s := v.standIn(r, fits); s != nil {
+		if s := v.unlessUnlisted(v.standIn(r, fits)); s != nil {
 			all = append(all, fallback{s, r.fallbackUntil(window)})
 		}
 	}
@@ -63,6 +63,16 @@ func (v *Versions) standIn(r *retained, fits func(*Configuration) bool) *version
 	}
 	if r.guard = wasGuard || s.isGuard(); r.guard != s.isGuard() { // its check depended on the old configuration
 		v.retire(s)
+		return nil
+	}
+	return s
+}
+
+// unlessUnlisted returns an earlier version, or discards it and returns nil if it is a guard that names an unlisted
+// variable which the active version does not lack. s may be nil.
+func (v *Versions) unlessUnlisted(s *version) *version {
+	if s != nil && s.isGuard() && s.newlyUnlisted(v.routing.Load().active) != nil {
+		v.discard(s)
 		return nil
 	}
 	return s

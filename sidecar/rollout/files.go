@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"outrider/scripting"
@@ -53,16 +54,34 @@ func (f *Files) read(s Settings) (from snapshot, err error) {
 	return from, err
 }
 
-// readFiles returns the content of the files, and notes which version that is. The caller holds changing.
+// A reading is what the files contained at the last build.
+type reading struct {
+	files   Files
+	inFiles identity // of their version; zero if they contain none
+	data    dataFile
+	save    save
+}
+
+// readFiles returns the content of the files, and notes what they contain. The caller holds changing.
 func (v *Versions) readFiles(s Settings) (snapshot, error) {
 	from, err := v.files.read(s)
-	if v.inFiles = from.identity(); err != nil {
-		v.inFiles = identity{}
+	v.inFiles, v.data = identity{}, dataFile{}
+	if err == nil {
+		v.inFiles = from.identity()
 	}
+	if s.Data != "" {
+		v.data = dataFile{filepath.Base(s.Data), from.Data}
+	}
+	saved := from
+	if v.refusedSettings.namesOtherFiles(s) { // the user edits those
+		saved, _, _ = read(*v.refusedSettings, nil)
+	}
+	v.save = v.save.next(&saved, v.history)
+	from.Generation = v.save.Generation
 	return from, err
 }
 
-// read returns the content of the files and their names, these also after an error. text takes the
+// read returns the content of the files and their names; after an error, as much as is known. text takes the
 // place of the script's own file, unless it is nil.
 func read(s Settings, text []byte) (from snapshot, files []string, err error) {
 	if s.File == "" {
@@ -70,17 +89,22 @@ func read(s Settings, text []byte) (from snapshot, files []string, err error) {
 	}
 	b, err := bundle.Build(s.File, bundle.Options{Imports: s.Imports, Text: text})
 	files = append(b.Files, s.files()...)
+	from = snapshot{Name: b.Source.Name, Code: b.Source.Code, Map: b.Source.Map}
 	if err != nil {
+		from = snapshot{unbundled: hashOfSources(b.Files)}
 		if _, ofScript := errors.AsType[*scripting.LoadError](err); !ofScript {
 			err = fmt.Errorf("script.file: %w", err)
 		}
-		return from, files, err
 	}
-	from = snapshot{Name: b.Source.Name, Code: b.Source.Code, Map: b.Source.Map}
 	if s.Data != "" {
-		if from.Data, err = watch.ReadFile(s.Data, scripting.MaxData); err != nil {
-			return from, files, fmt.Errorf("script.data: %w", err)
+		if data, readErr := watch.ReadFile(s.Data, scripting.MaxData); readErr == nil {
+			from.Data = data
+		} else if err == nil {
+			err = fmt.Errorf("script.data: %w", readErr)
 		}
+	}
+	if err != nil {
+		return from, files, err
 	}
 	for _, file := range s.Tests {
 		text, err := watch.ReadFile(file, cases.MaxTable)
@@ -90,6 +114,24 @@ func read(s Settings, text []byte) (from snapshot, files []string, err error) {
 		from.Tests = append(from.Tests, text)
 	}
 	return from, files, nil
+}
+
+// hashOfSources returns a hash of the files' contents. It leaves out their paths, which a deployment may change.
+func hashOfSources(files []string) string {
+	parts := [][]byte{[]byte("sources")}
+	for _, file := range files {
+		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() { // opening a pipe could block
+			text, _ := watch.ReadFile(file, watch.MaxSize) // one that cannot be read counts as empty
+			parts = append(parts, text)
+		}
+	}
+	return hashOf(parts...)
+}
+
+// namesOtherFiles reports whether the settings have a script, and differ from others in its path or that of
+// the data. s may be nil.
+func (s *Settings) namesOtherFiles(other Settings) bool {
+	return s != nil && s.File != "" && (s.File != other.File || s.Data != other.Data)
 }
 
 // files returns the files named in the settings, except the script.

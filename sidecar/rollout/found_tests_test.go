@@ -81,7 +81,7 @@ func TestTestsForAnotherRunnerDoNotRefuseAChange(t *testing.T) {
 	s.await("the log names the file", func() bool { return s.log.count(`route.test.js imports "node:test"`) > 0 })
 }
 
-func TestConfigurationIsHeldBackOnlyByATestThatPassesWithoutIt(t *testing.T) {
+func TestConfigurationIsBlockedOnlyByATestThatPassesWithoutIt(t *testing.T) {
 	t.Parallel()
 	tests, option := besides(t)
 	must(t, replaceFile(tests, []byte("- { request: GET /, expect: two }\n- { request: GET /outdated, expect: one }\n")))

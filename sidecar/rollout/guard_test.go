@@ -102,7 +102,7 @@ func TestGuardThatLacksAVariableNamedLikeASecretWarns(t *testing.T) {
 	}
 }
 
-func TestGuardThatNeedsAnUnsetVariableIsHeldBackWhateverTheRecordsLack(t *testing.T) {
+func TestGuardThatNeedsAnUnsetVariableIsBlockedWhateverTheRecordsLack(t *testing.T) {
 	t.Parallel()
 	for check, held := range map[string]bool{
 		"req.headers.key !== ctx.env.KEY":                          true,
@@ -183,7 +183,7 @@ func TestRollbackFromAGuardToAVersionWithoutACheckWarns(t *testing.T) {
 	expectError(t, s.Status().RollbackWarning, "has not run as a guard")
 }
 
-func TestFirstScriptThatNeedsAnUnsetVariableIsHeldBack(t *testing.T) {
+func TestFirstScriptThatNeedsAnUnsetVariableIsBlocked(t *testing.T) {
 	t.Parallel()
 	var with setup
 	s := open(t, "", func(set *setup) { with, set.settings.File = *set, "" })
@@ -201,4 +201,13 @@ func TestVersionIsFailingIfItsFallbackFailsTheSameRequests(t *testing.T) {
 	if a := s.Announcement(); a.State != rollout.Failing || a.Failure != (rollout.Failure{}) {
 		t.Errorf("%+v", a)
 	}
+}
+
+func TestGuardWhoseVariableWasRenamedIsNoFallbackAfterARestart(t *testing.T) {
+	t.Parallel()
+	const script = "function route(req, ctx) { return ctx.env.OLD ? { respond: { status: 401 } } : 'one'; }"
+	keeps := keepsIn(t)
+	open(t, script, keeps, func(with *setup) { with.settings.Env = map[string]string{"OLD": "x"} })
+	s := open(t, strings.Replace(script, "OLD", "NEW", 1), keeps, func(with *setup) { with.settings.Env = map[string]string{"NEW": "x"} })
+	s.expectVersions(s.Status().Version)
 }

@@ -11,6 +11,7 @@ import (
 func (v *Versions) install(next *version) {
 	to, rules := &routing{active: next, since: time.Now()}, next.config.Settings.Probation
 	if known := v.history.reverted(next.hash); known != nil && known != next.retained {
+		known.snapshot.Generation = next.snapshot.Generation
 		next.retained = known
 	}
 	to.uncovered = newUncovered(next, to.since)

@@ -63,10 +63,27 @@ func hasCluster(among scripting.Clusters, name string) bool {
 	return ok
 }
 
-// newlyNamed returns an error if the code of a version names a cluster, token or variable that its
-// configuration lacks, and that was not missing before; else nil.
-func (s *version) newlyNamed(before []scripting.Missing) error {
-	for _, m := range s.script.Missing() {
+// newlyMissing returns an error if the code of a version needs a cluster, token or variable that its
+// configuration lacks, unless the active version lacks it too. A guard needs every variable that it names.
+func (s *version) newlyMissing(active *version) error {
+	if err := firstNew(s.script.Missing(), active.script.Missing()); err != nil || !s.isGuard() {
+		return err
+	}
+	return s.newlyUnlisted(active)
+}
+
+// newlyUnlisted returns an error if the code of a version names a variable that its configuration does not
+// list, unless the active version does so too. active is nil at a start.
+func (s *version) newlyUnlisted(active *version) error {
+	if active == nil {
+		return firstNew(s.script.Unlisted(), nil)
+	}
+	return firstNew(s.script.Unlisted(), active.script.Unlisted())
+}
+
+// firstNew returns the first name that was not missing before as an error; nil if there is none.
+func firstNew(now, before []scripting.Missing) error {
+	for _, m := range now {
 		if !slices.ContainsFunc(before, func(old scripting.Missing) bool { return old.What == m.What }) {
 			return errors.New(m.Message)
 		}
@@ -89,8 +106,8 @@ func (s *version) warnOfUnsetSecrets(log logrus.FieldLogger) {
 //
 // Deprecated: Start with settings that have no File, and add the script with PrepareWith, which makes all checks.
 func (v *Versions) HoldBack(mode Mode) error {
-	if missing := v.routing.Load().active.newlyNamed(nil); missing != nil && mode != Forced {
-		return &hold{missing, untilFilesAgree}
+	if missing := firstNew(v.routing.Load().active.script.Missing(), nil); missing != nil && mode != Forced {
+		return &block{missing, untilFilesAgree}
 	}
 	v.vouchedFor.Store(mode != Automatic)
 	return nil

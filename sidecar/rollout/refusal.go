@@ -13,23 +13,33 @@ import (
 type refusal struct {
 	Of  string `json:"of"` // see fingerprint
 	Why string `json:"why"`
+
+	Listed string `json:"listed,omitempty"` // see listedIn; empty in the files of older releases
 }
 
 func (r *refusal) Error() string {
 	return fmt.Sprintf("this version was refused before the restart, and `outrider reload` checks it again: %s", r.Why)
 }
 
+// applies reports whether the refusal was that of a version with these settings.
+func (r *refusal) applies(version string, s Settings) bool {
+	return r.Of == fingerprint(version, s) && (r.Listed == "" || r.Listed == listedIn(s))
+}
+
+// listedIn returns a hash of the names in script.env. The fingerprint has only those that are set.
+func listedIn(s Settings) string { return hashOf(fmt.Append(nil, s.ListedEnv)) }
+
 // noteRefusal saves why the version in the files was refused. The caller holds changing.
 func (v *Versions) noteRefusal(s Settings, why error) {
 	if !isBan(why) && v.options.StateDir != "" && v.inFiles.version != "" && v.inFiles.version != v.routing.Load().active.hash {
-		v.refusal = &refusal{fingerprint(v.inFiles.version, s), why.Error()}
+		v.refusal = &refusal{fingerprint(v.inFiles.version, s), why.Error(), listedIn(s)}
 		v.saveState()
 	}
 }
 
 // unlessRefused returns the version to start with: first, or the last one that worked and the reason.
 func (v *Versions) unlessRefused(first *version) (start *version, fault error) {
-	if v.refusal == nil || v.refusal.Of != fingerprint(first.hash, v.config.Settings) {
+	if v.refusal == nil || !v.refusal.applies(first.hash, v.config.Settings) {
 		return first, nil
 	}
 	old, _ := v.restore(v.refusal)

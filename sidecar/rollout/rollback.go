@@ -38,7 +38,7 @@ func (v *Versions) judge() {
 	case stuck == 0 && now.active.quarantined.Load():
 		v.endQuarantine(now.active)
 	case now.probation == nil:
-	case now.probation.hasFailed() && v.rollBackAutomatically(now.confirmsFailure, now.probation.reason()):
+	case now.probation.hasFailed() && v.rollBackAutomatically(v.confirmsFailure, now.probation.reason()):
 	case now.probation.isOver(time.Now()):
 		now.active.standing = trusted
 		v.use(&routing{active: now.active, since: now.since, uncovered: now.uncovered})
@@ -81,13 +81,14 @@ const confirmCalls = 5
 // confirmsFailure reports whether the version on probation is responsible for its timeouts,
 // unless its other failures suffice for a rollback. During a burst of requests, or on a busy
 // machine, correct versions run past their deadline as well, but not again and again.
-func (r *routing) confirmsFailure() bool {
+func (v *Versions) confirmsFailure() bool {
+	r := v.routing.Load()
 	timedOut := r.probation.timedOut()
 	if timedOut == nil {
 		return true
 	}
 	t := r.active.newTrial()
-	defer t.close()
+	defer v.closeTrials(t)
 	for range confirmCalls {
 		d := t.repeat(*timedOut)
 		if errors.Is(d.Err, errNoReturn) {
@@ -202,7 +203,7 @@ func (v *Versions) undoRollback(earlier *version) {
 // inPlaceOfActive returns the version that a rollback to an earlier one activates. The warning says whom that may
 // let in again; it is nil if there is no such risk.
 func (v *Versions) inPlaceOfActive(earlier *version) (next *version, warning error) {
-	next, warning = v.withCurrentData(earlier)
+	next, warning = v.withLatestData(earlier)
 	if active := v.routing.Load().active; active.isGuard() && !earlier.guard {
 		warning = errors.Join(warning, fmt.Errorf("version %s has not run as a guard, so it may let in the clients that %s kept out", earlier.hash, active.hash))
 	}
@@ -223,10 +224,11 @@ func (v *Versions) reportRollback(warning error) {
 		fault = banned
 	}
 	if warning != nil {
-		v.log.WithField("script", v.routing.Load().active.name()).Warn(warning.Error())
+		v.log.WithField("script", v.routing.Load().active.name()).Warn(errors.Join(warning, v.staleData(v.routing.Load().active)).Error())
 	}
 	if warning != nil && fault != nil { // otherwise the files ask for this version
 		fault = errors.Join(fault, rollbackWarning{warning})
 	}
+	v.filesDiffer = v.inFiles.version != v.routing.Load().active.hash
 	v.report(fault)
 }

@@ -18,6 +18,10 @@ type snapshot struct {
 	Data  []byte    `json:"data,omitempty"`
 	Tests [][]byte  `json:"tests,omitempty"`
 	Kept  time.Time `json:"kept"`
+
+	Generation int `json:"generation,omitempty"` // see save
+
+	unbundled string // hash of the sources if they cannot be bundled, so that there is no Code; else ""
 }
 
 // identity identifies a version and its code.

@@ -6,8 +6,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
-
-	"github.com/sirupsen/logrus"
 )
 
 // A Peer is another sidecar that may have the same script.
@@ -33,15 +31,28 @@ func (t *turn) at(c *Configuration) time.Time {
 	return t.began.Add(time.Duration(t.share * float64(c.Settings.Stagger)))
 }
 
+// checkTurn returns a waitError for the version in the files before a turn has come, and nil from then on.
+func (v *Versions) checkTurn(t *turn, c *Configuration) error {
+	if until := t.at(c); time.Now().Before(until) {
+		return &waitError{v.inFiles.version, until, v.staleData(v.routing.Load().active)}
+	}
+	return nil
+}
+
 // A waitError says that a version has passed all checks, and is activated later.
 type waitError struct {
 	version string
 	until   time.Time
+	stale   error // see staleData
 }
 
 func (w *waitError) Error() string {
-	return fmt.Sprintf("version %s waits for this sidecar's turn at %s (script.stagger), and so does any change of the configuration; "+
+	text := fmt.Sprintf("version %s waits for this sidecar's turn at %s (script.stagger), and so does any change of the configuration; "+
 		"`outrider reload` activates both now", w.version, w.until.Format(time.TimeOnly))
+	if w.stale != nil {
+		return text + "; until then " + w.stale.Error()
+	}
+	return text
 }
 
 // IsWaiting reports whether a change has failed only because it is not this sidecar's turn yet. Look
@@ -49,35 +60,6 @@ func (w *waitError) Error() string {
 func IsWaiting(err error) bool {
 	_, is := errors.AsType[*waitError](err)
 	return is
-}
-
-// stagger is the last check of a candidate. It returns a ban if its version has failed at a peer, a
-// waitError before this sidecar's turn, and otherwise nil. The caller holds changing.
-func (c *Candidate) stagger() error {
-	v := c.versions
-	if c.mode != Automatic || c.config.Settings.Stagger == 0 || c.version == nil || c.version.hash == c.based.active.hash || v.history.isGood(c.version.hash) {
-		return nil
-	}
-	err := v.holdBackForPeer(c.config)
-	if err == nil {
-		err = v.awaitTurn(c.config)
-	}
-	if err != nil {
-		v.retire(c.version)
-		c.version = nil
-	}
-	return err
-}
-
-// holdBackForPeer bans the version in the files if it has failed at a peer. The ban outlasts that peer.
-func (v *Versions) holdBackForPeer(c *Configuration) error {
-	b := v.banOfPeer(c)
-	if b == nil {
-		return nil
-	}
-	v.bans, v.turn = v.bans.with(b), nil
-	v.saveState()
-	return b
 }
 
 // banOfPeer returns a ban on the version in the files if it has failed at a peer, else nil. Code that is
@@ -100,17 +82,12 @@ func (v *Versions) banOfPeer(c *Configuration) *ban {
 	return nil
 }
 
-func (v *Versions) awaitTurn(c *Configuration) error {
-	if v.turn == nil || v.turn.code != v.inFiles.code {
-		v.turn = &turn{code: v.inFiles.code, began: time.Now(), share: v.shareOfStagger()}
+// turnOfFiles returns this sidecar's turn for the code in the files: the one that has begun, or else a new one.
+func (v *Versions) turnOfFiles() *turn {
+	if v.turn != nil && v.turn.code == v.inFiles.code {
+		return v.turn
 	}
-	wait := &waitError{v.inFiles.version, v.turn.at(c)}
-	if !time.Now().Before(wait.until) {
-		return nil
-	}
-	v.turn.awaited = c
-	v.log.WithFields(logrus.Fields{"script": v.routing.Load().active.name(), "version": wait.version}).Info(wait.Error())
-	return wait
+	return &turn{code: v.inFiles.code, began: time.Now(), share: v.shareOfStagger()}
 }
 
 // shareOfStagger spaces the ready sidecars of this script evenly. All of them compute

@@ -23,6 +23,7 @@ type state struct {
 	Active     string         `json:"active,omitempty"` // the active version
 	RolledBack bool           `json:"rolled_back,omitempty"`
 	Refusal    *refusal       `json:"refused_save,omitempty"`
+	Save       save           `json:"last_save,omitzero"`
 	Bans       bans           `json:"bans,omitempty"`
 	Versions   []savedVersion `json:"versions,omitempty"` // the history
 }
@@ -125,7 +126,7 @@ func (v *Versions) saveState() {
 		return
 	}
 	now := v.routing.Load()
-	s := state{Active: now.active.hash, RolledBack: v.wasRolledBack, Bans: v.bans, Refusal: v.refusal}
+	s := state{Active: now.active.hash, RolledBack: v.wasRolledBack, Bans: v.bans, Refusal: v.refusal, Save: v.save}
 	v.savedProgress = now.active.progress()
 	good := v.history.good()
 	if good != nil {

@@ -30,6 +30,7 @@ type Status struct {
 	Shadow      ShadowStatus
 
 	RollbackWarning error // the part of Fault that says whom a rollback may have let in again; nil if there is none
+	StaleData       error // the part of Fault that says that the data in the files is not active; nil if there is none
 }
 
 // VersionStatus describes a retained version.
@@ -48,6 +49,7 @@ type reported struct {
 	previous string
 	fault    error
 	waiting  error
+	stale    error // see Status.StaleData
 	versions []reportedVersion
 
 	// for Announcement
@@ -66,8 +68,8 @@ type reportedVersion struct {
 func (v *Versions) report(fault error) {
 	v.fault = fault
 	r := &reported{fault: fault, routing: v.routing.Load(), inFiles: v.inFiles.version, rolledBack: v.lastRollback()}
-	if IsWaiting(fault) {
-		r.fault, r.waiting = nil, fault
+	if r.stale = v.staleData(r.routing.active); IsWaiting(fault) {
+		r.fault, r.stale, r.waiting = nil, nil, fault
 	}
 	if previous := v.history.previous(); previous != nil && !v.wasRolledBack {
 		r.previous = previous.hash
@@ -83,17 +85,27 @@ func (v *Versions) report(fault error) {
 	}
 }
 
+// describeFault returns Status.Fault.
+func (r *reported) describeFault() error {
+	fault := r.fault
+	if fault == nil && r.state() == RolledBack {
+		fault = errors.New("a rollback has chosen another version; `outrider reload` activates the files")
+	}
+	return errors.Join(fault, r.stale)
+}
+
 // Status returns the current status. It does not block.
 func (v *Versions) Status() Status {
 	now, reported := v.routing.Load(), v.reported.Load()
 	s := Status{
 		File: now.active.config.Settings.File, Version: now.active.hash, Since: now.since, Previous: reported.previous,
-		OnProbation: now.probation != nil, Failing: now.failing(), Rollbacks: v.rollbacks.Load(), Fault: reported.fault, Waiting: reported.waiting,
+		OnProbation: now.probation != nil, Failing: now.failing(), Rollbacks: v.rollbacks.Load(),
+		Fault: reported.describeFault(), StaleData: reported.stale, Waiting: reported.waiting,
 		Access: now.active.script.Access(), OnError: cmp.Or(now.active.script.OnError(), "fail"),
 		Outcomes: now.active.calls.byOutcome(), Shadow: v.shadow.status(),
 	}
 	if warning, ok := errors.AsType[rollbackWarning](s.Fault); ok {
-		s.RollbackWarning = warning
+		s.RollbackWarning = errors.Join(warning, s.StaleData)
 	}
 	for _, fallback := range now.usableFallbacks() {
 		s.Fallback, s.Fallbacks = cmp.Or(s.Fallback, fallback.hash), append(s.Fallbacks, fallback.hash)

@@ -14,14 +14,14 @@ import (
 const testsLimit = 30 * time.Second
 
 // test runs the tests of a version that could become active, and returns the number of those that pass. Tests that
-// were found next to the script only guard changes. A change that leaves code and tests as they are is held back only
+// were found next to the script only guard changes. A change that leaves code and tests as they are is blocked only
 // by a test that passes without it.
 func (v *Versions) test(s Settings, from *snapshot) (int, error) {
 	active := v.routing.Load().active
 	if active != nil && from.codeHash() == active.code && slices.EqualFunc(from.Tests, active.snapshot.Tests, bytes.Equal) {
 		passed, err := v.testChange(s, from, active.config.Settings, &active.snapshot)
 		if err != nil {
-			return passed, &hold{err, " until the tests pass"}
+			return passed, &block{err, " until the tests pass"}
 		}
 		return passed, nil
 	}

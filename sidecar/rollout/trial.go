@@ -19,7 +19,12 @@ type trial struct {
 // newTrial returns a trial of the version. The caller closes it.
 func (s *version) newTrial() *trial { return &trial{s.script.NewTrial(), s.hash, s.config, s.limit()} }
 
-func (t *trial) close() { t.script.Close() }
+// closeTrials closes trials in the background. That waits for their watchdogs, and the caller may hold changing.
+func (v *Versions) closeTrials(all ...*trial) {
+	for _, t := range all {
+		v.tasks.Go(t.script.Close)
+	}
+}
 
 // repeat decides on a copy of a request again, with only the inputs in the copy. It returns even if the call is stuck.
 func (t *trial) repeat(c requestCopy) scripting.Decision {

@@ -4,7 +4,7 @@
 // A version is one state of all files: script, imports, data and tests. A new version is on
 // probation at first. If it fails on a request during that time, an earlier version
 // decides, unless the script is a declared guard; succession.go has the rules. Whatever may
-// become active passes the checks in accept.go.
+// become active passes the checks in accept.go, and plan.go decides by their results.
 package rollout
 
 import (
@@ -114,10 +114,13 @@ type Versions struct {
 	wasRolledBack bool     // since a version from the files became active
 	savedProgress progress // of the active version, as in state_dir
 	fault         error    // why the version in the files is not active; nil if it is
-	files         Files    // of the last build
-	inFiles       identity // of the version in the files; zero if they contain none
+	filesDiffer   bool     // the log has said so
 	wasFailing    bool     // at the last judgement
 	turn          *turn    // nil unless a staggered change is under way
+
+	refusedSettings *Settings // see ConfigurationRefused; nil if the configuration in the files was not refused
+
+	reading
 }
 
 // New activates the version in the files. If that does not work, it activates the last one
@@ -136,7 +139,7 @@ func New(o Options, s Settings) (*Versions, error) {
 		v.log.Error(err.Error())
 	}
 	v.history, v.bans, v.wasRolledBack, v.refusal = saved.history(), saved.bans(), saved.RolledBack, saved.Refusal
-	v.bans = v.bans.withoutUpdateFolders(v.history)
+	v.bans, v.save = v.bans.withoutUpdateFolders(v.history), saved.Save
 	first, fault := v.build()
 	v.bans.complete(v.inFiles, saved.Good)
 	if fault == nil {
@@ -150,7 +153,7 @@ func New(o Options, s Settings) (*Versions, error) {
 	v.firstCode = first.code
 	v.install(first)
 	if fault != nil {
-		fault = v.startWithNewData(fault)
+		fault, v.filesDiffer = v.startWithNewData(fault), true
 	}
 	v.report(fault)
 	v.saveState()
@@ -172,12 +175,17 @@ func (v *Versions) build() (*version, error) {
 	return checked.version, nil
 }
 
-// startWithNewData gives a restored version the data in the files. It returns why the files are not active.
+// startWithNewData gives a restored version the data in the files, if a reload would. It returns why the files are not active.
 func (v *Versions) startWithNewData(fault error) error {
-	c := Candidate{versions: v, config: v.config, based: v.routing.Load(), refused: fault}
-	if c.takeNewData(); c.version != nil {
+	c := Candidate{versions: v, config: v.config, based: v.routing.Load()}
+	s := c.situation()
+	s.found[allFiles] = fault
+	o := c.choose(s, snapshot{})
+	if c.version != nil {
 		v.install(c.version)
 		v.log.WithFields(logrus.Fields{"script": c.version.name(), "version": c.version.hash}).Infof("script %s is active: it has that code with the data in the files", c.version.hash)
+	} else if stale := v.staleData(c.based.active); stale != nil {
+		v.log.WithField("script", c.based.active.name()).Error(errors.Join(o.data, stale).Error())
 	}
 	return c.refused
 }
@@ -194,7 +202,7 @@ func (v *Versions) restore(why error) (*version, error) {
 	}
 	old, err := v.loadRetained(v.config, last)
 	if err != nil || last.failedOnProbation() {
-		if earlier := v.loadRestorable(nil); earlier != nil {
+		if earlier := v.unlessUnlisted(v.loadRestorable(nil)); earlier != nil {
 			v.retire(old)
 			old, err = earlier, nil
 		}

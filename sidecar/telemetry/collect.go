@@ -42,6 +42,7 @@ type State struct {
 	Script    string            // version of the active script; empty: the built-in rule
 	LoadOK    bool              // the newest version of the script is active; only relevant with a script
 	Failing   bool              // the active script keeps failing; only relevant with a script
+	DataStale bool              // the active script has other data than the files; only relevant with a script
 	Rollbacks uint64            // number of script rollbacks
 	ReloadOK  bool              // the last reload succeeded
 
@@ -207,6 +208,7 @@ var (
 	scriptInfo  = describe("script_info", "Version of the active routing script.", "version")
 	routing     = describe("script_duration_seconds", "Duration of a routing decision, including the wait for a script runtime.")
 	loadOK      = describe("script_last_load_successful", "Whether the newest version of the script is active (1), or was refused or rolled back (0).")
+	dataStale   = describe("script_data_stale", "Whether the current file of script.data is not active, so that removed keys still work (1).")
 	failing     = describe("script_failing", "Whether the active version of the script keeps failing, and no other version takes its place (1).")
 	rollbacks   = describe("script_rollbacks_total", "Script rollbacks, automatic and manual.")
 	reloadOK    = describe("config_last_reload_successful", "Whether the last reload succeeded (1) or was refused (0).")
@@ -223,7 +225,7 @@ func (*Metrics) Describe(to chan<- *prometheus.Desc) {
 		inFlight, retries, reactions, limited, mirrored, sessions, injected, overrides, exhausted, healthy, backends, cassettes, lateChecks, decisions, shadowed, rules, scriptInfo,
 		appState, appStarts, appStart,
 		tokens, keyFetches, asked, tcpConnections, tcpBytes,
-		routing, loadOK, failing, rollbacks, reloadOK, buildInfo, accessLines, accessLost, logLost,
+		routing, loadOK, failing, dataStale, rollbacks, reloadOK, buildInfo, accessLines, accessLost, logLost,
 		members, scripts, rejected, onlyTCP, downClaims,
 	} {
 		to <- d
@@ -413,6 +415,7 @@ func (c collection) scripts(s *State) {
 		c.gauge(scriptInfo, 1, s.Script)
 		c.boolean(loadOK, s.LoadOK)
 		c.boolean(failing, s.Failing)
+		c.boolean(dataStale, s.DataStale)
 		c.count(rollbacks, s.Rollbacks)
 	}
 	c.boolean(reloadOK, s.ReloadOK)

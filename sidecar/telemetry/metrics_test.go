@@ -22,7 +22,7 @@ import (
 
 func someState() State {
 	return State{
-		Version: "1.2.3", Clients: 4, Active: 2, Accepted: 10, Refused: 1, Evicted: 2, Panics: 0, Script: "ab12", LoadOK: true, Rollbacks: 6, ReloadOK: true,
+		Version: "1.2.3", Clients: 4, Active: 2, Accepted: 10, Refused: 1, Evicted: 2, Panics: 0, Script: "ab12", LoadOK: true, DataStale: true, Rollbacks: 6, ReloadOK: true,
 		Retries: map[string]uint64{"connect": 3}, Decisions: map[string]uint64{"ok": 7}, Access: new(logsink.Counts), Log: new(logsink.Counts), Exhausted: map[string]uint64{"one": 3, "two": 0},
 		Peers: &Peers{Serving: 2, Draining: 1, Scripts: 2, Rejected: map[string]uint64{"forged": 3}, OnlyTCP: 4, Claims: 5},
 		Backends: []Backend{
@@ -328,7 +328,10 @@ func TestScriptDurationAndFailuresAreExported(t *testing.T) {
 		# HELP outrider_script_rollbacks_total Script rollbacks, automatic and manual.
 		# TYPE outrider_script_rollbacks_total counter
 		outrider_script_rollbacks_total 6
-		`, "outrider_script_last_load_successful", "outrider_script_rollbacks_total")
+		# HELP outrider_script_data_stale Whether the current file of script.data is not active, so that removed keys still work (1).
+		# TYPE outrider_script_data_stale gauge
+		outrider_script_data_stale 1
+		`, "outrider_script_data_stale", "outrider_script_last_load_successful", "outrider_script_rollbacks_total")
 	registry := prometheus.NewPedanticRegistry()
 	registry.MustRegister(m)
 	families, err := registry.Gather()

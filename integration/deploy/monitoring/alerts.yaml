@@ -72,6 +72,14 @@ groups:
           summary: "{{ $labels.instance }} does not run its current script files"
           description: "The previous version stays active. `outrider status` shows why the new one was refused or rolled back."
 
+      - alert: OutriderScriptDataStale
+        expr: outrider_script_data_stale == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} does not use its current script data"
+          description: "Keys that were removed from the data still work. `outrider status` shows why it is not active."
+
       - alert: OutriderScriptTakenBack
         expr: increase(outrider_script_rollbacks_total[15m]) > 0
         labels: { severity: warning }

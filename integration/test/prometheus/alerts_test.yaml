@@ -167,6 +167,21 @@ tests:
               summary: "a:6190 does not run its current script files"
               description: "The previous version stays active. `outrider status` shows why the new one was refused or rolled back."
 
+  - name: data that waits for its code
+    interval: 15s
+    input_series:
+      - { series: 'outrider_script_data_stale{instance="a:6190"}', values: "0x20 1x20" }
+      - { series: 'outrider_script_data_stale{instance="b:6190"}', values: "0x40" }
+    alert_rule_test:
+      - { eval_time: 5m, alertname: OutriderScriptDataStale, exp_alerts: [] }
+      - eval_time: 8m
+        alertname: OutriderScriptDataStale
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: "a:6190" }
+            exp_annotations:
+              summary: "a:6190 does not use its current script data"
+              description: "Keys that were removed from the data still work. `outrider status` shows why it is not active."
+
   - name: a version that is rolled back
     interval: 15s
     input_series:

@@ -64,6 +64,7 @@ func (rs *Routes) AddMetrics(s *telemetry.State, r *Route) {
 	if script := r.script; script != nil {
 		now := script.versions.Status()
 		s.Script, s.LoadOK, s.Failing, s.Rollbacks = now.Version, now.Fault == nil, now.Failing, now.Rollbacks
+		s.DataStale = now.StaleData != nil
 		s.Shadow = shadowCounts(script.versions.ShadowCounts())
 	}
 }
