@@ -28,6 +28,7 @@ default_cluster: default
 script: { body: %dB, rollback: { window: 1h }, shadow: { sample: 100%% } }
 clusters:
 %s`, hopListeners, s.bodyLimit, hopClusters)
+	fmt.Fprintf(&text, "  %s: { folder: %[1]s, timeouts: { stream_idle: 1h } }\n", folderCluster)
 	cassettes := map[string]string{"taped": s.cassetteMode, "archive": "auto"}
 	names := map[string]string{} // of the backends, by that of the cluster
 	for _, name := range clusters {

@@ -36,6 +36,8 @@ var exchangeEvents = map[string]func(*exchange) bool{
 	"`on` chose another cluster":     func(x *exchange) bool { return x.response.cluster() == "spare" },
 	"an override diverted a request": func(x *exchange) bool { return x.response.cluster() == "staging" },
 	"a cassette responded":           func(x *exchange) bool { return x.response.cluster() == "taped" && len(x.arrived()) == 0 },
+	"a folder responded":             func(x *exchange) bool { return x.isFile && x.response.header.Get("Accept-Ranges") != "" },
+	"a folder passed a request on":   func(x *exchange) bool { return x.triesFolder() && x.response.cluster() != "" },
 	"a stalled call was covered":     func(x *exchange) bool { return x.stalled.Load() && x.response.cluster() != "" },
 	"a guard refused":                func(x *exchange) bool { return x.response.status == http.StatusForbidden },
 	"a guard failed":                 func(x *exchange) bool { return x.response.status == http.StatusInternalServerError },

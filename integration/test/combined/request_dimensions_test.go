@@ -35,6 +35,11 @@ var requestDimensions = []dimension[request]{
 		{"PUT", 3, func(r *request) { r.method = http.MethodPut }},
 		{"GET", 1, func(r *request) { r.method, r.upload = http.MethodGet, message{} }},
 	}},
+	{"folder", []choice[request]{
+		{"none", 7, nil},
+		{"has the file", 1, (*request).askForFile},
+		{"lacks the file", 4, func(r *request) { r.lacksFile = true }},
+	}},
 	{"expect", []choice[request]{
 		{"none", 7, nil},
 		{"100-continue", 1, func(r *request) { r.header.Set("Expect", "100-continue") }},

@@ -148,7 +148,7 @@ func (r *request) reactWith(cluster string) {
 // overloadBackend makes the first backend respond with 503.
 func (r *request) overloadBackend() {
 	switch r.backend.status = http.StatusServiceUnavailable; {
-	case r.stopped:
+	case r.stopped, r.isFile && r.divertedTo == "":
 	case r.retriesStatus() && len(r.upload.body)+len(r.header.Get("Authorization")) < surelyKept:
 	case r.retriesStatus():
 		r.allow(r.backend.status)

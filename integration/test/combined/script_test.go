@@ -20,6 +20,8 @@ type scriptPlan struct {
 	effects       []string // further keys of the decision
 	reacts        bool     // one of them is `on`
 	editsResponse bool     // one of them is editResponse
+	isFile        bool     // it selects the folder instead
+	lacksFile     bool     // see triesFolder
 	override      string   // keys of an override for the request, in JSON; empty: none
 }
 
@@ -108,5 +110,11 @@ func (p *scriptPlan) decision() string {
 		return fmt.Sprintf("{ respond: { status: %d, body: input }, %s }", http.StatusAccepted, strings.Join(effects, ", "))
 	}
 	keys := []string{"cluster: " + cmp.Or(p.selection, strconv.Quote(p.cluster)), reportInput}
+	switch {
+	case p.isFile:
+		keys[0] = "cluster: " + strconv.Quote(folderCluster)
+	case p.triesFolder():
+		return fmt.Sprintf("{ cluster: %q, on: { 404: { %s } } }", folderCluster, strings.Join(keys, ", "))
+	}
 	return "{ " + strings.Join(append(keys, p.effects...), ", ") + " }"
 }

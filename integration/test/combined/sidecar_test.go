@@ -73,6 +73,7 @@ func startSidecar(t *testing.T, scenario *scenario, b *backends, hook logrus.Hoo
 
 func (s *sidecar) writeFiles() {
 	s.writeConfiguration("")
+	s.writeFolder()
 	s.write("gossip.key", gossipKey)
 	s.write("keys.json", issuerKeys)
 	s.write("taped.har", emptyCassette)
@@ -147,6 +148,9 @@ func (s *sidecar) load() (*config.Config, error) {
 func (s *sidecar) addOverride(r *request) {
 	var o admin.Override
 	must(s.t, json.Unmarshal(fmt.Appendf(nil, `{ "match": { "cluster": %q, "path": %q }, %s }`, r.cluster, r.path(), r.override), &o))
+	if r.isFile {
+		o.Match.Cluster = folderCluster
+	}
 	name := admin.Values{"name": r.name}
 	o.Match.Query = name
 	switch {
