@@ -63,6 +63,7 @@ type site struct {
 	User          string       // whom nginx's workers run as; empty: the user that starts it
 	Everyday      bool         // HAProxy checks health as Outrider does, and Outrider has all its usual listeners
 	Metrics       string       // host:port for probes and metrics; empty: off
+	Folder        string       // served in place of backend one; empty: none
 	Outbound      string       // host:port of the outbound listener; empty: off
 	variant
 }

@@ -60,6 +60,10 @@ func docTables() []docTable {
 			},
 		},
 		{
+			name: "files", contenders: fileServers(), format: byLoad(cpu),
+			loads: []docLoad{{"file4k", "a file of 4 KiB"}, {"file1m", "a file of 1 MiB"}},
+		},
+		{
 			name: "calls", contenders: []contender{outrider(), nginx()}, format: byLoad(cpu, added),
 			loads: []docLoad{{"r300call", "300 calls a second"}, {"call", "full load"}},
 		},

@@ -67,6 +67,9 @@ func (b *bench) check(ctx context.Context, e entry, p *proxy) error {
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 
+	if b.file != "" {
+		return expect(ctx, client, b.url(p, target), "", b.file)
+	}
 	var sent counts
 	for _, path := range []string{"/one/", "/one/a?b=c", "/", "/two/", "/one", "/onerous/"} {
 		name, count := "two", &sent.two

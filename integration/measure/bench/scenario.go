@@ -16,6 +16,7 @@ type scenario struct {
 	workers     int    // cores, and worker processes or threads, of every proxy
 	bodyBytes   int    // of each answer
 	uploadBytes int    // of each request; 0: a GET
+	file        string // that the proxies serve themselves; empty: the backend answers
 	cookie      string // of each request; empty: none
 	unbuffered  bool   // nginx passes bodies on as they come, as the others do
 	clients     int    // connections that a proxy must be ready for
@@ -80,7 +81,7 @@ func scenarios() []scenario {
 		// The last: it fills the kernel's table of connections, where there is one, for two minutes.
 		{name: "fresh", title: "A new connection for each request", fresh: true, contenders: withoutFloor(central())},
 	}
-	all = slices.Insert(all, len(all)-2, slices.Concat(multiplexed(), tunnels(), calling())...)
+	all = slices.Insert(all, len(all)-2, slices.Concat(multiplexed(), tunnels(), calling(), files())...)
 	all = slices.Concat(everyday(), scripts(), beside(), all)
 	for i := range all {
 		all[i].fill()

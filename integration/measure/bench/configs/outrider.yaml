@@ -3,7 +3,11 @@
 listen: [{ address: "{{.Listen}}"{{with .Listener}}, {{.}}{{end}}{{with .TLS}}, tls: { certificates: [{ cert: "{{.Cert}}", key: "{{.Key}}" }] }{{end}} }]
 default_cluster: two
 clusters:
+{{- if .Folder}}
+  one: { folder: "{{.Folder}}" }
+{{- else}}
   one: { backends: ["{{.One}}"]{{with .Cluster}}, {{.}}{{end}}{{if .Calls}}, protocol: h2c{{end}} }
+{{- end}}
   two: { backends: ["{{.Two}}"]{{with .Cluster}}, {{.}}{{end}}{{if .Calls}}, protocol: h2c{{end}} }
 {{- with .Script}}
 script: { file: "{{.}}" }
