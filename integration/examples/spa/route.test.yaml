@@ -1,0 +1,3 @@
+- { request: POST /api/notes, expect: app }
+- { request: GET /notes/1, expect: site }
+- { request: GET /apiary, expect: site }
