@@ -86,6 +86,7 @@ func load(t testing.TB, code string, ring *record.Ring, clusters scripting.Clust
 
 const everything = `function route(req, ctx) {
   const to = ['one', 'two', 'three'];
+  if (req.pathIn('/' + 'p'.repeat(14), '/' + 'P'.repeat(15))) return 'three';
   switch (req.path.length % 14) {
     case 0: return to[Math.floor(Math.random() * 3)];
     case 1: return req.headers.get('X-A') === null ? 'one' : 'two';
@@ -108,7 +109,7 @@ func anyRequest() *rapid.Generator[testRequest] {
 	word := rapid.SampledFrom([]string{"", "x", "beta", "some-thing"})
 	return rapid.Custom(func(t *rapid.T) testRequest {
 		s := testRequest{
-			method: rapid.SampledFrom([]string{"GET", "POST"}).Draw(t, "method"),
+			method: rapid.SampledFrom([]string{"GET", "POST", "post"}).Draw(t, "method"),
 			path:   "/" + strings.Repeat("p", rapid.IntRange(0, 24).Draw(t, "path")),
 			query:  rapid.SampledFrom([]string{"", "q=x", "q=y&r=%20"}).Draw(t, "query"),
 			ip:     rapid.SampledFrom([]string{"192.0.2.1", "2001:db8::1"}).Draw(t, "ip"),

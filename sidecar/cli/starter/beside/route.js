@@ -14,9 +14,6 @@ export default defineRoute((req, ctx) => {
 
   // Incoming requests. Every client can reach a cluster that you return from here on.
   // To keep clients out of /admin, however they spell it:
-  // const path = req.cleanPath;
-  // if (/%2F|%5C|%3B|[\\;]/.test(path)) return { respond: { status: 400 } };
-  // if (/^\/admin\b/i.test(path)) return { respond: { status: 403 } };
-  // return { cluster: 'app', path };
+  // if (req.pathIn('/admin')) return { respond: { status: 403 } };
   return 'app';
 });
