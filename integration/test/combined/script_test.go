@@ -89,7 +89,7 @@ func (s *scenario) script(v version) string {
 }
 
 func (r *request) branch(statements string) string {
-	return fmt.Sprintf("if (req.path === %q) { %s }", r.path(), statements)
+	return fmt.Sprintf("if (req.pathIn(%q)) { %s }", r.path(), statements)
 }
 
 func (p *scriptPlan) statements(v version) string {
