@@ -17,6 +17,8 @@ func (c *Conn) WriteFile(fd int, offset, length int64) (written int64, err error
 	if !inPoller || t.secure != nil {
 		return 0, nil
 	}
+	t.cork(1)
+	defer t.cork(0)
 	for by := int64(0); written < length; {
 		if t.halted() {
 			return written, ErrStopped
@@ -40,3 +42,6 @@ func (c *Conn) WriteFile(fd int, offset, length int64) (written int64, err error
 	}
 	return written, nil
 }
+
+// cork makes TCP send only full packets while it is 1. It fails harmlessly on a Unix socket.
+func (t *polled) cork(on int) { _ = unix.SetsockoptInt(t.fd, unix.IPPROTO_TCP, unix.TCP_CORK, on) }

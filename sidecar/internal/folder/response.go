@@ -23,6 +23,9 @@ type Response struct {
 // usualHead is room for the head of a file, in bytes.
 const usualHead = 256
 
+// largeFile is the size from which Read returns the head alone, so that no byte of Rest is copied.
+const largeFile = 64 << 10
+
 var errShrunk = errors.New("the file became shorter while it was sent")
 
 func newResponse(q *Request) *Response {
@@ -35,7 +38,7 @@ func (r *Response) NeedsAttention() bool { return r.Reason != nil && !isAbsent(r
 // Read implements io.Reader.
 func (r *Response) Read(p []byte) (int, error) {
 	n := copy(p, r.text)
-	if r.text, p = r.text[n:], p[n:]; len(p) == 0 {
+	if r.text, p = r.text[n:], p[n:]; len(p) == 0 || n > 0 && r.left >= largeFile {
 		return n, nil
 	}
 	if r.left == 0 {
