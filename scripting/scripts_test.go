@@ -1,7 +1,7 @@
 package scripting
 
 import (
-	"io/fs"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -26,16 +26,16 @@ func TestDefaultScriptIsTheBuiltInRule(t *testing.T) {
 	}
 }
 
-// The table in the guide must match the one in the engine.
-func TestTheGuideListsUnavailableGlobals(t *testing.T) {
-	guide, err := fs.ReadFile(scripts.Files, "README.md")
+// The list in the reference must match the one in the engine.
+func TestTheReferenceListsUnavailableGlobals(t *testing.T) {
+	reference, err := os.ReadFile("../docs/reference/scripts.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	unlisted := []string{"setImmediate", "clearTimeout", "clearInterval"} // siblings of listed ones
 	for name := range builtin.Unavailable {
-		if !strings.Contains(string(guide), "`"+name+"`") && !slices.Contains(unlisted, name) {
-			t.Errorf("the guide does not list %s as unavailable", name)
+		if !strings.Contains(string(reference), "`"+name+"`") && !slices.Contains(unlisted, name) {
+			t.Errorf("the reference does not list %s as unavailable", name)
 		}
 	}
 }

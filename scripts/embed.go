@@ -22,7 +22,7 @@ var Types []byte
 var Testing []byte
 
 // Files contains all files by path: default.js, outrider.d.ts, testing.js, README.md and
-// examples/. README.md is generated from the manual; see integration/test/manual.
+// examples/.
 //
 //go:embed default.js outrider.d.ts testing.js README.md examples
 var Files embed.FS

@@ -9,8 +9,4 @@
 // the previous one.
 //
 // The recipes also run: real sidecars start with their files, on free ports, and get requests.
-//
-// scripts/README.md, which `outrider init` writes, is generated from the manual:
-//
-//	go test ./integration/test/manual -run ScriptAuthors -update
 package manual
