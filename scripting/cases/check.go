@@ -14,9 +14,9 @@ import (
 
 // A Failure is one difference between a decision and the expectation.
 type Failure struct {
-	What     string `json:"what"` // name of the key under expect
-	Expected string `json:"expected"`
-	Got      string `json:"got"`
+	What     string `json:"what"`     // name of the key under expect
+	Expected string `json:"expected"` // value that the case expects
+	Got      string `json:"got"`      // value that the script has produced
 }
 
 // check compares a decision with the expectation.

@@ -10,9 +10,9 @@ import (
 // A Position is a place in a file; line and column count from 1, the column in
 // characters.
 type Position struct {
-	File   string `json:"file"`
-	Line   int    `json:"line"`
-	Column int    `json:"column"`
+	File   string `json:"file"`   // name of the test file
+	Line   int    `json:"line"`   // line in that file, counted from 1
+	Column int    `json:"column"` // column in that line, counted from 1
 }
 
 // String is file:line:column.

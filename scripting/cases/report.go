@@ -13,7 +13,7 @@ import (
 type Report struct {
 	Script  string   `json:"script"`  // file name
 	Version string   `json:"version"` // version of the script
-	Cases   []Result `json:"cases"`
+	Cases   []Result `json:"cases"`   // result of each test case
 	Reached []string `json:"reached"` // clusters that were selected by a case
 	Never   []string `json:"never"`   // clusters that no case selected
 	Files   []string `json:"-"`       // all files that were read
@@ -25,10 +25,10 @@ type Report struct {
 type Result struct {
 	Position // of the case
 
-	Name     string        `json:"name"`
+	Name     string        `json:"name"`               // name of the case in reports
 	Failures []Failure     `json:"failures,omitempty"` // empty if the case passed
 	Console  []string      `json:"console,omitempty"`  // console output, such as "info: ..."
-	Took     time.Duration `json:"took_ns"`            // including loading the script
+	Took     time.Duration `json:"took_ns"`            // duration of the case, including loading the script
 }
 
 // Failed returns the number of failed cases.

@@ -15,9 +15,9 @@ type RewindStatus struct {
 
 // UnsavedStatus describes recorded requests that could not be written to their cassette.
 type UnsavedStatus struct {
-	File     string `json:"file"`
-	Requests int    `json:"requests"`
-	Reason   string `json:"reason"` // why the last write has failed
+	File     string `json:"file"`     // path of the cassette
+	Requests int    `json:"requests"` // number of recordings that are only in memory
+	Reason   string `json:"reason"`   // why the last write has failed
 }
 
 // rewindRoute returns the endpoint for [Options].Rewind.

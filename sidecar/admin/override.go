@@ -41,9 +41,9 @@ type Override struct {
 
 // OverrideStatus describes an override. GET /status has no values of headers or fields in Match.
 type OverrideStatus struct {
-	ID     int           `json:"id"`
-	Name   string        `json:"name"` // "override 3, 1 of 2 left", as in logs
-	Match  OverrideMatch `json:"match"`
+	ID     int           `json:"id"`     // number by which DELETE /overrides/ID ends it
+	Name   string        `json:"name"`   // "override 3, 1 of 2 left", as in logs
+	Match  OverrideMatch `json:"match"`  // conditions that a request must all meet
 	Effect string        `json:"effect"` // "respond 503", "delay 2s"
 	Used   int           `json:"used"`   // requests that it has changed
 	Times  int           `json:"times"`  // requests after which it ends; 0: any number
@@ -53,7 +53,7 @@ type OverrideStatus struct {
 // OverridesStatus is the response to GET and DELETE /overrides: the active overrides, or the ended
 // ones.
 type OverridesStatus struct {
-	Overrides []OverrideStatus `json:"overrides"`
+	Overrides []OverrideStatus `json:"overrides"` // the active overrides
 }
 
 // UnmarshalJSON implements json.Unmarshaler. The keys of the decision are not checked.

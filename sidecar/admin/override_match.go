@@ -13,9 +13,9 @@ import (
 
 // OverrideMatch selects requests. An empty field matches all.
 type OverrideMatch struct {
-	Cluster string            `json:"cluster,omitempty"` // that the script has selected
-	Host    string            `json:"host,omitempty"`    // of an outbound call; pattern, see MatchHost
-	Method  string            `json:"method,omitempty"`
+	Cluster string            `json:"cluster,omitempty"` // cluster that the script has selected
+	Host    string            `json:"host,omitempty"`    // host of an outbound call, or a pattern such as *.example.com
+	Method  string            `json:"method,omitempty"`  // HTTP method of the request
 	Path    string            `json:"path,omitempty"`    // pattern: * stands for any text
 	Headers map[string]string `json:"headers,omitempty"` // values by name; "*": any value
 	Query   Values            `json:"query,omitempty"`   // the same for parameters of the query

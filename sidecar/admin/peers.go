@@ -7,8 +7,8 @@ import (
 
 // PeersStatus is the response to GET /peers. New keys may be added; lists are never null.
 type PeersStatus struct {
-	Enabled  bool              `json:"enabled"` // false: gossip is off, and all other fields are empty
-	Self     PeerStatus        `json:"self"`
+	Enabled  bool              `json:"enabled"`  // false: gossip is off, and all other fields are empty
+	Self     PeerStatus        `json:"self"`     // the sidecar that was asked
 	Peers    []PeerStatus      `json:"peers"`    // live peers, sorted by name
 	Score    int               `json:"score"`    // health score of this sidecar's own gossip: 0 is healthy, 8 is the worst
 	OnlyTCP  uint64            `json:"only_tcp"` // pings that succeeded only over TCP, because UDP is blocked
@@ -19,16 +19,16 @@ type PeersStatus struct {
 
 // PeerStatus describes one sidecar.
 type PeerStatus struct {
-	Name     string    `json:"name"`
+	Name     string    `json:"name"`     // configured name of the sidecar, which need not be unique
 	ID       string    `json:"id"`       // name with a random suffix that changes at each start
 	Address  string    `json:"address"`  // address for gossip
-	Since    time.Time `json:"since"`    // time when it was first seen alive; for Self: start time
+	Since    time.Time `json:"since"`    // when a peer was first seen alive, or when this sidecar started
 	Version  string    `json:"version"`  // version of the program
 	Script   string    `json:"script"`   // version of its routing script; empty: the built-in rule
 	Config   string    `json:"config"`   // short hash of the configuration without instance-specific keys
 	Fronts   string    `json:"fronts"`   // address of its app; empty: none
 	Draining bool      `json:"draining"` // asks for no new requests to its app
-	Drift    []string  `json:"drift"`    // fields among version, script and config that differ from Self
+	Drift    []string  `json:"drift"`    // which of version, script and config differ from this sidecar's
 
 	Service Membership `json:"service,omitzero"` // absent: it belongs to none
 
@@ -68,11 +68,11 @@ type HealthStatus struct {
 // BackendHealth contains the verdict on a backend and its reasons. Ages are relative to the time
 // of the response.
 type BackendHealth struct {
-	Cluster   string        `json:"cluster"`
-	Name      string        `json:"name"`
-	Address   string        `json:"address"`
-	State     string        `json:"state"` // up, suspect, down, trial, draining or pending
-	For       Seconds       `json:"for_seconds"`
+	Cluster   string        `json:"cluster"`          // cluster that has the backend
+	Name      string        `json:"name"`             // address as configured, "app-a:8080"
+	Address   string        `json:"address"`          // address as resolved, "10.0.0.7:8080"
+	State     string        `json:"state"`            // up, suspect, down, trial, draining or pending
+	For       Seconds       `json:"for_seconds"`      // how long it has been in this state
 	Shared    bool          `json:"shared"`           // its address has the same meaning for all peers, so they exchange claims about it
 	Own       OwnEvidence   `json:"own"`              // results of this sidecar's own checks and requests
 	Claims    []ClaimStatus `json:"claims"`           // claims of peers, newest first
@@ -93,10 +93,10 @@ type OwnEvidence struct {
 
 // ClaimStatus is the claim of a peer about a backend.
 type ClaimStatus struct {
-	Peer  string  `json:"peer"`
-	State string  `json:"state"` // up, down or draining
-	Kind  string  `json:"kind"`  // source of the claim: tcp, tls, http, traffic or owner
-	Age   Seconds `json:"age_seconds"`
+	Peer  string  `json:"peer"`        // name of the sidecar that makes the claim
+	State string  `json:"state"`       // up, down or draining
+	Kind  string  `json:"kind"`        // source of the claim: tcp, tls, http, traffic or owner
+	Age   Seconds `json:"age_seconds"` // time since the peer made the claim
 }
 
 // DrainStatus is the response to POST /drain and POST /undrain.

@@ -32,7 +32,7 @@ type Recorder interface {
 
 // RequestsStatus is the response to GET /requests.
 type RequestsStatus struct {
-	Requests []TappedRequest `json:"requests"`         // that match, oldest first
+	Requests []TappedRequest `json:"requests"`         // finished requests that match, oldest first
 	Error    string          `json:"error,omitempty"`  // their number is not the expected one
 	Others   []TappedRequest `json:"others,omitempty"` // with an error: the last ones that do not match
 
@@ -44,14 +44,14 @@ type RequestsStatus struct {
 
 // ClosestRequest is a request that almost matches an assertion.
 type ClosestRequest struct {
-	ID          string   `json:"id"`
+	ID          string   `json:"id"`          // request id, for `outrider explain`
 	Request     string   `json:"request"`     // method and path
 	Differences []string `json:"differences"` // such as: json amount is "50", not "500"
 }
 
 // PendingRequest is a request that has not ended yet.
 type PendingRequest struct {
-	ID      string    `json:"id"`
+	ID      string    `json:"id"`      // request id, for `outrider explain`
 	Request string    `json:"request"` // method and path
 	At      time.Time `json:"at"`      // start time
 }

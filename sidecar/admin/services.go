@@ -11,12 +11,12 @@ import (
 // ServicesStatus is the response to GET /services. New keys may be added; lists are never null.
 type ServicesStatus struct {
 	Self     string          `json:"self"`     // service of this sidecar; empty: none
-	Services []ServiceStatus `json:"services"` // that a sidecar announces or this one calls, sorted by name
+	Services []ServiceStatus `json:"services"` // services that a sidecar announces or this one calls, sorted by name
 }
 
 // ServiceStatus describes a service.
 type ServiceStatus struct {
-	Name     string          `json:"name"`
+	Name     string          `json:"name"`     // name by which the service is called
 	Called   bool            `json:"called"`   // it is in this sidecar's service.calls, so its replicas are checked from here
 	Ready    int             `json:"ready"`    // replicas that take requests
 	Replicas []ReplicaStatus `json:"replicas"` // sorted by name
@@ -26,18 +26,18 @@ type ServiceStatus struct {
 
 // ReplicaStatus describes one sidecar of a service.
 type ReplicaStatus struct {
-	Name    string    `json:"name"`             // of the sidecar; empty if gossip has lost it
-	Address string    `json:"address"`          // of its service port
+	Name    string    `json:"name"`             // name of the sidecar; empty if gossip has lost it
+	Address string    `json:"address"`          // address of its service port
 	Self    bool      `json:"self"`             // it is this sidecar
 	State   string    `json:"state"`            // ready, unready, leaving, caller (it has no app) or down (by this sidecar's checks)
-	Reason  string    `json:"reason,omitempty"` // for the state, or what else is wrong
+	Reason  string    `json:"reason,omitempty"` // why it has this state, or what else is wrong
 	Since   time.Time `json:"since,omitzero"`   // when gossip first saw it
 }
 
 // Membership is the announcement of a sidecar about its service.
 type Membership struct {
-	Name    string `json:"name"`
-	Address string `json:"address"` // of its service port
+	Name    string `json:"name"`    // name by which the service is called
+	Address string `json:"address"` // address of its service port
 	State   string `json:"state"`   // ready, unready, leaving or caller (it has no app)
 
 	Release string `json:"release,omitempty"` // its Helm release, as NAMESPACE/NAME

@@ -11,18 +11,18 @@ import (
 // omitzero is always present. Lists are never null; `script` is null if
 // the built-in rule is active. Times are in RFC 3339 format.
 type Status struct {
-	Name      string           `json:"name"`
-	Version   string           `json:"version"` // version of the program
-	Uptime    Seconds          `json:"uptime_seconds"`
-	Ready     bool             `json:"ready"`
+	Name      string           `json:"name"`               // configured name of the sidecar, by default the host name
+	Version   string           `json:"version"`            // version of the program
+	Uptime    Seconds          `json:"uptime_seconds"`     // time since the sidecar started
+	Ready     bool             `json:"ready"`              // /readyz succeeds
 	Draining  bool             `json:"draining,omitempty"` // clients and peers are moved away from the app
-	Listeners []ListenerStatus `json:"listeners"`
-	Clusters  []ClusterStatus  `json:"clusters"`
-	Script    *ScriptStatus    `json:"script"`
-	App       *AppStatus       `json:"app,omitempty"` // absent: something else runs the app
-	Config    ConfigStatus     `json:"config"`
-	Clients   int              `json:"clients"` // open client connections
-	Active    int              `json:"active"`  // active requests
+	Listeners []ListenerStatus `json:"listeners"`          // where the sidecar accepts traffic
+	Clusters  []ClusterStatus  `json:"clusters"`           // all clusters, with the state of their backends
+	Script    *ScriptStatus    `json:"script"`             // the active routing script; null if there is none
+	App       *AppStatus       `json:"app,omitempty"`      // absent: something else runs the app
+	Config    ConfigStatus     `json:"config"`             // the active configuration, and the result of the last reload
+	Clients   int              `json:"clients"`            // open client connections
+	Active    int              `json:"active"`             // active requests
 
 	Overrides []OverrideStatus `json:"overrides,omitempty"` // temporary decisions that precede the script
 
@@ -37,7 +37,7 @@ type Status struct {
 
 // ListenerStatus describes a listener for requests.
 type ListenerStatus struct {
-	Name    string `json:"name"`
+	Name    string `json:"name"`          // name that scripts see as req.listener
 	Address string `json:"address"`       // bound address, "127.0.0.1:6188"
 	Cluster string `json:"cluster"`       // fixed cluster for all requests; empty: the script decides
 	TCP     bool   `json:"tcp,omitempty"` // it forwards connections, not requests
@@ -45,8 +45,8 @@ type ListenerStatus struct {
 
 // TokenStatus describes the keys by which one kind of token is verified.
 type TokenStatus struct {
-	Name      string    `json:"name"`
-	Keys      int       `json:"keys"`                // in use; 0: every token is refused
+	Name      string    `json:"name"`                // name that scripts pass to req.token
+	Keys      int       `json:"keys"`                // number of signing keys in use; with 0, every token is refused
 	Dropped   []string  `json:"dropped,omitempty"`   // why other signing keys of the issuer are not in use
 	FetchedAt time.Time `json:"fetched_at,omitzero"` // absent: no attempt has succeeded
 	Error     string    `json:"error,omitempty"`     // why the last attempt failed
@@ -65,10 +65,10 @@ type AppStatus struct {
 
 // ClusterStatus contains a cluster and its backends, in the order of the configuration.
 type ClusterStatus struct {
-	Name     string          `json:"name"`
-	Usable   int             `json:"usable"` // backends that are not down
-	Total    int             `json:"total"`
-	Backends []BackendStatus `json:"backends"`
+	Name     string          `json:"name"`               // name that a script returns to select it
+	Usable   int             `json:"usable"`             // backends that are not down
+	Total    int             `json:"total"`              // number of backends, including those that are down
+	Backends []BackendStatus `json:"backends"`           // one entry for each resolved address
 	Reason   string          `json:"reason,omitempty"`   // why it has no backend, or cannot read its folder: "lookup orders: no such host"
 	Cassette string          `json:"cassette,omitempty"` // the file that answers requests, and its mode: "cassettes/stripe.har (play)"
 	Service  bool            `json:"service,omitempty"`  // its backends are the replicas of a service
@@ -86,14 +86,14 @@ type BackendStatus struct {
 	Address  string    `json:"address"`        // as resolved, "10.0.0.7:8080"
 	State    string    `json:"state"`          // up, suspect, down, trial, draining or pending
 	Since    time.Time `json:"since,omitzero"` // start of this state; absent before the first verdict
-	Reason   string    `json:"reason"`         // of the last bad result; empty if there was none
+	Reason   string    `json:"reason"`         // cause of the last failed check or request; empty if there was none
 	Requests uint64    `json:"requests"`       // attempts, including retries
 	Failures uint64    `json:"failures"`       // requests that failed for the client because of this backend
 	Retried  uint64    `json:"retried"`        // failed attempts that were retried
-	InFlight int64     `json:"in_flight"`
+	InFlight int64     `json:"in_flight"`      // requests in progress at this backend
 
 	ServerErrors uint64        `json:"server_errors"`     // responses with status 500 or higher or a gRPC server error, which `failures` does not include
-	Unanswered   uint64        `json:"unanswered"`        // requests that the client or their own deadline ended before the response; likewise
+	Unanswered   uint64        `json:"unanswered"`        // requests that their client or deadline ended before the response, which `failures` does not include
 	Overdue      int           `json:"overdue,omitempty"` // requests that have been waiting for it far longer than usual
 	Recent       *RecentStatus `json:"recent,omitempty"`  // the last four minutes, if there were requests
 
@@ -102,7 +102,7 @@ type BackendStatus struct {
 
 // ScriptStatus describes the active routing script.
 type ScriptStatus struct {
-	File      string            `json:"file"`
+	File      string            `json:"file"`      // file from which the script was loaded
 	Version   string            `json:"version"`   // short hash of all its files
 	Decisions map[string]uint64 `json:"decisions"` // decisions of this version by outcome: "ok", "default", "exception"
 
@@ -132,63 +132,63 @@ type ScriptStatus struct {
 
 // VersionStatus describes a retained version of the routing script.
 type VersionStatus struct {
-	Version   string    `json:"version"`
+	Version   string    `json:"version"`              // short hash, which `outrider rollback` accepts
 	Since     time.Time `json:"since"`                // time of its last activation
 	State     string    `json:"state"`                // good, unproven (on probation, or replaced before its end), failed (on probation) or rolled back
 	Reason    string    `json:"reason"`               // why it was rolled back
 	Calls     uint64    `json:"calls"`                // decisions, including failed ones
 	Failed    uint64    `json:"failed"`               // of these, failures; also those where a fallback decided
 	ErrorRate float64   `json:"error_rate"`           // failed / calls; 0 without calls
-	LastError string    `json:"last_error,omitempty"` // of its last failed call since the start, with the position
+	LastError string    `json:"last_error,omitempty"` // error of its last failed call since the start, with the position
 }
 
 // ShadowStatus describes the shadow script. Its counters start when the version is loaded.
 type ShadowStatus struct {
-	File    string       `json:"file"`
+	File    string       `json:"file"`    // file from which the shadow script is loaded
 	Version string       `json:"version"` // empty: the file contains no working version
 	Fault   string       `json:"fault"`   // reason why it cannot be loaded
 	Asked   int          `json:"asked"`   // requests for which it was evaluated
 	Failed  int          `json:"failed"`  // of these, requests on which it failed
-	Moves   []MoveStatus `json:"moves"`   // most frequent first
+	Moves   []MoveStatus `json:"moves"`   // requests that it would send elsewhere, the most frequent first
 
 	Objection string `json:"objection,omitempty"` // why it would have been refused as the script, when it was loaded; empty: it would not
 }
 
 // MoveStatus counts requests that another version of the script would send to another cluster.
 type MoveStatus struct {
-	From     string   `json:"from"`
-	To       string   `json:"to"`
-	Requests int      `json:"requests"`
-	Samples  []string `json:"samples"` // up to three examples
+	From     string   `json:"from"`     // target that the active script has chosen
+	To       string   `json:"to"`       // target that the new script would choose
+	Requests int      `json:"requests"` // number of requests that would move in this way
+	Samples  []string `json:"samples"`  // up to three examples
 }
 
 // MirrorStatus counts the copies of requests for one cluster since the start.
 type MirrorStatus struct {
-	Cluster     string             `json:"cluster"`
+	Cluster     string             `json:"cluster"`     // cluster that gets the copies
 	Same        uint64             `json:"same"`        // responses with the status that the client got
-	Different   uint64             `json:"different"`   // with another one
+	Different   uint64             `json:"different"`   // responses with another status than the client got
 	Failed      uint64             `json:"failed"`      // copies without a response
 	Dropped     uint64             `json:"dropped"`     // not sent, because the mirror is slow or memory is short
 	Skipped     uint64             `json:"skipped"`     // not sent, because the body is too long, or no other backend than the request's is left
-	Differences []MirrorDifference `json:"differences"` // most frequent first
+	Differences []MirrorDifference `json:"differences"` // pairs of statuses that differed, the most frequent first
 }
 
 // MirrorDifference counts requests for which a mirror responded with another status.
 type MirrorDifference struct {
-	Status   int      `json:"status"`   // that the client got
-	Mirrored int      `json:"mirrored"` // that the mirror responded; 0: none
-	Requests int      `json:"requests"`
-	Samples  []string `json:"samples"` // up to three: method, path and request id
+	Status   int      `json:"status"`   // status that the client got
+	Mirrored int      `json:"mirrored"` // status that the copy got; 0 if it got no response
+	Requests int      `json:"requests"` // number of requests with this pair of statuses
+	Samples  []string `json:"samples"`  // up to three: method, path and request id
 }
 
 // ConfigStatus describes the active configuration.
 type ConfigStatus struct {
-	File            string    `json:"file"`                // empty: only the environment
+	File            string    `json:"file"`                // path of the configuration file; empty if there is none
 	Directory       string    `json:"directory,omitempty"` // working directory of the sidecar; relative paths start there
-	LoadedAt        time.Time `json:"loaded_at"`
-	LastReloadError string    `json:"last_reload_error"` // why the configuration or the script in the files is not active; empty: both are, or they wait
-	Refused         string    `json:"refused,omitempty"` // why the configuration in the files is not active; empty: it is, or it waits
-	Waiting         string    `json:"waiting,omitempty"` // when a configuration that adds the first script will be activated; empty: none waits
+	LoadedAt        time.Time `json:"loaded_at"`           // when the active configuration was loaded
+	LastReloadError string    `json:"last_reload_error"`   // why the configuration or the script in the files is not active; empty: both are, or they wait
+	Refused         string    `json:"refused,omitempty"`   // why the configuration in the files is not active; empty: it is, or it waits
+	Waiting         string    `json:"waiting,omitempty"`   // when a configuration that adds the first script will be activated; empty: none waits
 }
 
 // withEmptyLists replaces nil lists and maps by empty ones. It can modify the slices of s, which

@@ -79,23 +79,23 @@ type TapStatus struct {
 
 // TappedRequest is a finished request.
 type TappedRequest struct {
-	Serial    uint64      `json:"serial"`
-	At        time.Time   `json:"at"` // start time
-	ID        string      `json:"id"`
-	Method    string      `json:"method"`
-	Host      string      `json:"host,omitempty"` // and port, of an outbound call
-	Path      string      `json:"path"`
-	Cluster   string      `json:"cluster"` // empty: none was selected
-	Backend   string      `json:"backend"`
-	Status    int         `json:"status"`                // sent to the client; 0: none
-	GRPC      json.Number `json:"grpc_status,omitempty"` // that the client of a gRPC call got
-	End       string      `json:"end"`                   // the party that ended the request, and the phase
-	Rule      string      `json:"rule"`
-	Outcome   string      `json:"outcome"` // of the decision, unless it is the usual one
-	Version   string      `json:"version"` // version of the script
-	Took      float64     `json:"ms"`
+	Serial    uint64      `json:"serial"`                  // position in the order in which requests have ended
+	At        time.Time   `json:"at"`                      // start time
+	ID        string      `json:"id"`                      // request id, for `outrider explain`
+	Method    string      `json:"method"`                  // HTTP method of the request
+	Host      string      `json:"host,omitempty"`          // host and port of an outbound call
+	Path      string      `json:"path"`                    // path that the client has asked for
+	Cluster   string      `json:"cluster"`                 // empty: none was selected
+	Backend   string      `json:"backend"`                 // backend of the last attempt; empty if there was none
+	Status    int         `json:"status"`                  // sent to the client; 0: none
+	GRPC      json.Number `json:"grpc_status,omitempty"`   // that the client of a gRPC call got
+	End       string      `json:"end"`                     // the party that ended the request, and the phase
+	Rule      string      `json:"rule"`                    // the script's name for the reason of its decision
+	Outcome   string      `json:"outcome"`                 // outcome of the decision, unless it is the usual one
+	Version   string      `json:"version"`                 // version of the script
+	Took      float64     `json:"ms"`                      // duration of the whole request in milliseconds
 	Attempts  int         `json:"attempts"`                // attempts to send it to a backend
-	Override  string      `json:"override,omitempty"`      // that has changed the decision
+	Override  string      `json:"override,omitempty"`      // override that has changed the decision
 	Route     float64     `json:"route_ms,omitempty"`      // time that the script took; 0: not measured, like the following ones
 	Connect   float64     `json:"connect_ms,omitempty"`    // from the decision to the connection that was used
 	FirstByte float64     `json:"first_byte_ms,omitempty"` // from the start to the head of the response

@@ -103,6 +103,9 @@ With ` + "`--json`" + `, a command prints one JSON object on standard output. ` 
 		fmt.Fprintf(fields, "\n## %s\n\n| key | type | meaning |\n|---|---|---|\n", of.command)
 		fields.add(of.command, "", reflect.TypeOf(of.what))
 	}
+	for _, field := range fields.unexplained {
+		t.Errorf("%s needs a comment on its line, which explains its key in the manual", field)
+	}
 	return fields.String()
 }
 
@@ -112,6 +115,8 @@ type keys struct {
 
 	meaning map[string]string       // of "package.Type.Field"
 	listed  map[reflect.Type]string // where the page has the keys of a type
+
+	unexplained []string // fields without a comment
 }
 
 func (k *keys) add(command, prefix string, of reflect.Type) {
@@ -126,13 +131,16 @@ func (k *keys) add(command, prefix string, of reflect.Type) {
 		}
 		kind, inner, suffix := describe(field.Type)
 		meaning := k.meaning[of.String()+"."+field.Name]
+		if meaning == "" {
+			k.unexplained = append(k.unexplained, of.String()+"."+field.Name)
+		}
 		if options != "" {
 			kind = strings.TrimSuffix(kind, " or null")
-			meaning = strings.TrimLeft(meaning+"; may be left out", "; ")
+			meaning += "; may be left out"
 		}
 		place, listed := k.listed[inner]
 		if listed && inner != of {
-			meaning = strings.TrimLeft(meaning+"; has the keys of "+place, "; ")
+			meaning += "; has the keys of " + place
 		}
 		fmt.Fprintf(k, "| `%s` | %s | %s |\n", prefix+name, kind, strings.ReplaceAll(meaning, "|", `\|`))
 		if inner != nil && inner != of && !listed { // a type that contains itself has the same keys again

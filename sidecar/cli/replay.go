@@ -178,11 +178,11 @@ func (r *replay) print(out io.Writer, again *app.Replay) error {
 
 // movesReport is the result of a replay as JSON.
 type movesReport struct {
-	Script   string             `json:"script"`
-	Version  string             `json:"version"`
+	Script   string             `json:"script"`             // file of the script that was tried
+	Version  string             `json:"version"`            // version of that script
 	Compared int                `json:"compared"`           // decisions that were repeated
 	Moved    int                `json:"moved"`              // requests that would go to another cluster
-	Moves    []moveReport       `json:"moves"`              // the most frequent first
+	Moves    []moveReport       `json:"moves"`              // the moved requests by old and new target, the most frequent first
 	Unknown  int                `json:"unknown"`            // requests without a result: the script reads what was not recorded
 	Random   int                `json:"random,omitempty"`   // requests whose target chance decides: a weighted split
 	Expected map[string]float64 `json:"expected,omitempty"` // of these, the expected number for each target
@@ -190,10 +190,10 @@ type movesReport struct {
 }
 
 type moveReport struct {
-	From     string   `json:"from"`
-	To       string   `json:"to"`
-	Requests int      `json:"requests"`
-	Samples  []string `json:"samples"` // paths of some of them
+	From     string   `json:"from"`     // target of the recorded decision
+	To       string   `json:"to"`       // target that the script would choose
+	Requests int      `json:"requests"` // number of requests that would move in this way
+	Samples  []string `json:"samples"`  // paths of some of them
 }
 
 func replayReport(again *app.Replay) movesReport {
