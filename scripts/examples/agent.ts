@@ -2,7 +2,6 @@
 // hosts alone and adds their API keys, so that neither the agent nor a prompt can give them away.
 //
 //   outbound: { script: true, allow: [] }       # and the agent gets the variables of `outrider env`
-//   listen: 127.0.0.1:6188                      # whoever reaches this gets the keys added too
 //   script: { file: agent.ts, secrets: [SEARCH_KEY, TICKETS_KEY] }
 //   clusters:
 //     one: { backends: ["https://api.search.example"], intercept: true }
@@ -16,6 +15,9 @@ const HOSTS = new Map([
 ]);
 
 export default defineRoute((req, ctx) => {
+  // Only the agent's calls get the keys. If the agent also serves requests, return 'app' here.
+  if (req.listener !== 'outbound') return { respond: { status: 403 }, rule: 'incoming' };
+
   const host = HOSTS.get(req.host);
   if (!host) return { respond: { status: 403, body: `${req.host} is not among the allowed hosts\n` }, rule: 'unknown host' };
   if (!host.methods.includes(req.method)) return { respond: { status: 405 }, rule: 'method' };
