@@ -1,4 +1,4 @@
-# The make targets of .ci/run, in parallel jobs.
+# The make targets of .ci/run, in parallel jobs, and make test on macOS.
 name: CI
 
 on:
@@ -29,6 +29,21 @@ jobs:
           go-version-file: go.mod
           cache-dependency-path: "**/go.sum"
       - run: make ${{ matrix.target }}
+
+  macos:
+    name: make test on macOS
+    runs-on: macos-15
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+          cache-dependency-path: "**/go.sum"
+      - name: Add the second loopback address that tests listen on
+        run: sudo ifconfig lo0 alias 127.0.0.2 up
+      # The default folder is behind a symbolic link, and its path is too long for Unix sockets.
+      - run: TMPDIR=/private/tmp make test
 
   # These need root, Debian's packages, and Docker with the same files and addresses as the tests.
   suites:
