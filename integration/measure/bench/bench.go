@@ -290,6 +290,9 @@ func (b *bench) startOne(e entry) (*proxy, error) {
 		return nil, err
 	}
 	env := []string{"XDG_CONFIG_HOME=" + s.Dir, "XDG_RUNTIME_DIR=" + s.Dir} // for Caddy's configuration and Outrider's admin token
+	if e.program.name == nginx().program.name && e.script != "" {
+		env = append(env, keepHeap)
+	}
 	if !b.unpinned {
 		env = append(env, fmt.Sprintf("GOMAXPROCS=%d", b.workers))
 	}

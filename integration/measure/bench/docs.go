@@ -179,6 +179,9 @@ func headline(f finding) string {
 		for _, c := range t.versions {
 			row = append(row, whole(f.median(c, cpuOf))+" µs")
 		}
+		for len(row) < len(rows[0]) {
+			row = append(row, "-")
+		}
 		rows = append(rows, row)
 	}
 	return markdown(rows)

@@ -49,6 +49,9 @@ func TestTheReadmeAndTheChartRepeatTheTableOfScripts(t *testing.T) {
 	if got := headline(f); !strings.Contains(got, "| short script | 110 µs | 120 µs | 130 µs |\n") {
 		t.Errorf("the README has\n%s", got)
 	}
+	if got := headline(f); !strings.Contains(got, "| longer script that builds objects | 170 µs | - | - |") {
+		t.Errorf("for a script that only Outrider runs, the README has\n%s", got)
+	}
 	if got := scriptChart(f).Bars[1]; got.Title != "Outrider, short script" || got.Value != 110 || !got.Highlighted {
 		t.Errorf("the chart has %+v", got)
 	}

@@ -3,17 +3,21 @@ package main
 // cookie is sent with each request of the scenarios that compare scripts.
 const cookie = "theme=dark; group=test"
 
+// keepHeap is set for njs, which allocates a VM for each request. Without it, glibc keeps returning that
+// memory to the kernel and fetching it again, and the benchmark would count this against njs.
+const keepHeap = "MALLOC_TRIM_THRESHOLD_=67108864"
+
 // A task is what Outrider, nginx with njs and HAProxy with Lua each do by a script.
 type task struct {
 	title      string
-	documented bool         // in the README and the manual
-	versions   [3]contender // in that order
+	documented bool        // in the README and the manual
+	versions   []contender // in that order; some tasks have only the first
 }
 
 func tasks() []task {
 	const folder = "integration/measure/bench/configs/"
-	versions := func(name string, v variant) [3]contender {
-		all := [3]contender{
+	versions := func(name string, v variant) []contender {
+		all := []contender{
 			withScript(outrider(), "outrider+"+name, "Outrider, "+name, folder+name+".js"),
 			withScript(nginx(), "njs+"+name, "nginx + njs, "+name, folder+name+".nginx.js"),
 			withScript(haproxy(), "lua+"+name, "HAProxy + Lua, "+name, folder+name+".lua"),
@@ -24,9 +28,10 @@ func tasks() []task {
 		return all
 	}
 	return []task{
-		{"short script", true, [3]contender{scripted(), njs(), lua()}},
+		{"short script", true, []contender{scripted(), njs(), lua()}},
 		{"a loop over four prefixes", false, versions("loop", variant{})},
 		{"longer script", true, versions("typical", variant{Edits: true})},
+		{"longer script that builds objects", true, versions("typical-objects", variant{Edits: true})[:1]},
 	}
 }
 
@@ -34,7 +39,7 @@ func tasks() []task {
 func scriptContenders(of []task) []contender {
 	all := []contender{haproxy()}
 	for _, t := range of {
-		all = append(all, t.versions[:]...)
+		all = append(all, t.versions...)
 	}
 	return all
 }

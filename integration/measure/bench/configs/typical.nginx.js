@@ -1,4 +1,4 @@
-// typical.js for njs, which has no URL: nginx has parsed the path. nginx.conf sets the headers.
+// typical.js for njs. nginx.conf sets the headers.
 const ASSET = /\.(css|js|png|svg)$/, API = /^\/api\/v\d+\//, PAGE = /^\/one\/(\w*)/;
 
 function route(r) {
