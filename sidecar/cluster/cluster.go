@@ -70,6 +70,9 @@ type Policy struct {
 	// limits the time that a request waits while only such backends are left.
 	FirstCheck time.Duration
 
+	// Buffer collects a request body before a backend is chosen, and sends it with its length.
+	Buffer bool
+
 	Cassette *cassette.Cassette // answers requests in place of the backends; nil if there is none
 	Folder   *folder.Folder     // likewise
 }

@@ -79,6 +79,10 @@ type Listener struct {
 	// ProxyProtocol expects a PROXY protocol header at the start of each connection, and accepts
 	// connections only from TrustedProxies.
 	ProxyProtocol bool
+	// Compress encodes text responses with gzip.
+	Compress bool `json:",omitempty"`
+	// MaxBody is the size of the largest request body, in bytes; 0 = no limit.
+	MaxBody int64 `json:",omitempty"`
 	// FromApp marks the listener for the requests that the app next to this sidecar sends.
 	FromApp bool
 	// TCP forwards whole connections to Cluster, without reading them as HTTP.
@@ -169,6 +173,7 @@ type Cluster struct {
 	SendProxy SendProxy
 	TLS       *TLS // nil = cleartext
 	Cassette  Cassette
+	Buffer    bool `json:",omitempty"` // collect request bodies, and send them with a length
 	Intercept bool `json:",omitempty"` // end the TLS of tunnels to this cluster; never without Config.Outbound
 	OnlyTCP   bool `json:"-"`          // TCP listeners use it, and no listener sends it requests by default
 

@@ -34,6 +34,8 @@ listen: ":6188"                     # address for requests; or a list:
 #      client_ca: tls/clients.crt   # clients need a certificate from this CA; scripts see req.tls
 #      client_auth: require         # with client_ca: require | optional
 #    proxy_protocol: false          # true: expects a PROXY protocol header from trusted_proxies
+#    compress: false                # true: gzip for text responses
+#    max_body: 10MiB                # a larger request body gets 413; default: no limit
 #    from_app: false                # true: only the app next to this sidecar connects here
 #  - name: local
 #    address: unix:/run/outrider/http.sock   # relative paths start at this file
@@ -130,6 +132,7 @@ clusters:
     on_all_down: fail               # no usable backend: fail (503) | try | a time to wait, such as 10s
     protocol: auto                  # auto | h1 | h2 (TLS) | h2c (cleartext); gRPC needs HTTP/2
     upgrades: safe                  # any: also h2c and upgrades with a body, which Docker clients need
+    buffer: false                   # true: collect each request body, and send it with its length
     send_proxy: off                 # off | v1 | v2: PROXY protocol header for connections to backends
     tls: false                      # true | a section, as below
     #cassette:                      # records a third-party service in a file, and answers from it

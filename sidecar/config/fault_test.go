@@ -343,8 +343,8 @@ func TestRoutesInTheConfigurationAreReferredToTheScript(t *testing.T) {
 func TestKeysOfWebServersAreAnsweredWithWhatToDoInstead(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"app: auto\ngzip: on\n":                   "gzip: unknown key; Outrider does not compress responses",
-		clusterOne("    compression: true\n"):     "leave that to the app, or to a web server",
+		"app: auto\ngzip: on\n":                   "gzip: unknown key; a listener compresses text",
+		clusterOne("    compression: true\n"):     "compress: true }]",
 		"app: auto\nroot: /var/www\n":             "root: unknown key; a cluster serves files",
 		clusterOne("    tls: { root: ca.pem }\n"): "tls.root: unknown key\n",
 		"app: auto\nport: 80\n":                   `write listen: ":8080" for the port that clients connect to, or app: ":3000"`,

@@ -5,12 +5,17 @@ import "strings"
 // insteadOf returns what to do instead of writing a key that other proxies and web servers have; "" for
 // other keys.
 func (s section) insteadOf(path, name string) string {
-	const webServer = "leave that to the app, or to a web server such as nginx"
 	switch name {
 	case "routes", "route", "routing", "rules", "locations":
 		return "routes are in the script: write script: { file: route.js }, or let `outrider init` write an example"
-	case "gzip", "brotli", "compress", "compression", "encode":
-		return "Outrider does not compress responses, but passes compressed ones on: " + webServer
+	case "gzip", "gzip_types", "brotli", "zstd", "compress", "compression", "encode":
+		return `a listener compresses text, with gzip only: write listen: [{ address: ":8080", compress: true }]`
+	case "max_body", "client_max_body_size", "max_body_size", "body_limit", "request_body":
+		return `a listener limits request bodies: write listen: [{ address: ":8080", max_body: 10MiB }]`
+	case "buffer", "buffering", "proxy_request_buffering", "request_buffers":
+		if path != "limits" { // there, buffers was meant
+			return "a cluster buffers request bodies: write buffer: true in clusters.NAME"
+		}
 	case "root", "static", "file_server", "try_files":
 		if !strings.HasSuffix(path, "tls") { // there, root means a certificate
 			return "a cluster serves files: write clusters: { site: { folder: dist } }, and add fallback: index.html for a single-page app"

@@ -70,7 +70,7 @@ func script(s *Script) section {
 		{name: "record", value: number(&s.Record, 0, 1_000_000), def: "1000",
 			doc: "How many recent decisions are kept, with the data that the script read, for `explain` and to show the effect of a new version. 0 keeps none."},
 		{name: "body", value: size(&s.Body, 1<<10, 64<<20), def: "1MiB",
-			doc: "The largest request body that a script can read; a larger one gets 413. Also the largest body that is buffered for resending, if the decision has `on` or in case an HTTP/2 backend refuses the request. It counts towards limits.buffers. Other bodies are not buffered."},
+			doc: "The largest request body that a script can read; a larger one gets 413. Also the largest body that is held for a cluster with `buffer`, or for resending if the decision has `on` or in case an HTTP/2 backend refuses the request. It counts towards limits.buffers. Other bodies are not buffered."},
 		{name: "allow", value: allow(&s.Allow), doc: "Lifts restrictions on scripts."},
 	}}
 }
@@ -147,6 +147,8 @@ func cluster(c *Cluster) section {
 			doc: "The HTTP version for connections to backends: HTTP/1.1 (`h1`), HTTP/2 over TLS (`h2`) or in cleartext (`h2c`); gRPC needs HTTP/2. `auto` negotiates the version in the TLS handshake; without TLS, gRPC calls use HTTP/2, and all other requests HTTP/1.1. With `auto` only gRPC calls share a connection; with `h2` and `h2c` all requests do, and can affect each other."},
 		{name: "upgrades", value: choice(&c.Upgrades, []Upgrades{UpgradesSafe, UpgradesAny}), def: "safe",
 			doc: "Which protocol upgrades are forwarded. `safe`: to WebSocket and any other protocol except `h2c`, if the request has no body. `any`: all, as `docker exec` and `docker build` need them. After an upgrade to `h2c`, the client's later requests bypass the script, the limits and the access log."},
+		{name: "buffer", value: boolValue(&c.Buffer), def: "false",
+			doc: "Collects a request body of up to script.body before it contacts a backend, and sends it with Content-Length. [When to use it](../guides/bodies.md#buffer-uploads)."},
 		{name: "send_proxy", value: choice(&c.SendProxy, []SendProxy{SendProxyOff, SendProxyV1, SendProxyV2}), def: "off",
 			doc: "Starts each connection to a backend with a PROXY protocol header of this version, `v1` or `v2`, which contains the address of the client. Such a connection is used for one client connection only. Health checks send a header without a client address."},
 		{name: "tls", value: clusterTLS{into: &c.TLS},

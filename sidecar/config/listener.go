@@ -24,6 +24,10 @@ type listeners struct{ into *[]Listener }
 
 func (l listeners) read(r *reader, path string, n *node) {
 	*l.into = nil
+	if n.kind == kindMapping {
+		r.faults.add(n.at, path, `expected an address or a list, not a section; write listen: [{ address: ":8080" }], with the other keys beside address`)
+		return
+	}
 	if n.kind != kindList {
 		only := Listener{Name: defaultListener, Forwarded: ForwardedAppend, Mode: defaultSocketMode}
 		requestAddress(&only.Address).read(r, path, n)
@@ -63,6 +67,10 @@ func listenerKeys(l *Listener) section {
 			doc: "How forwarding headers such as X-Forwarded-For are set: `append` keeps and extends those of trusted_proxies and replaces others, `replace` replaces all, `off` passes all unchanged."},
 		{name: "tls", value: listenerTLS{into: &l.TLS},
 			doc: "Accepts TLS with these certificates. Without this section: cleartext."},
+		{name: "compress", value: boolValue(&l.Compress), def: "false",
+			doc: "[Compresses](../guides/bodies.md#compress-responses) text responses with gzip, for clients that accept it."},
+		{name: "max_body", value: size(&l.MaxBody, 1, 1<<40),
+			doc: "The largest request body; a larger one gets 413. Without this key there is no limit."},
 		{name: "from_app", value: boolValue(&l.FromApp), def: "false",
 			doc: "Marks the listener for outbound requests from the app next to this sidecar. The app may call itself, but beyond 64 concurrent calls of that kind, which suggests a loop, requests get 508."},
 		{name: "proxy_protocol", value: boolValue(&l.ProxyProtocol), def: "false",

@@ -44,6 +44,7 @@ func (u *validator) validate() {
 	u.tokens()
 	u.defaultCluster()
 	u.tcpClusters()
+	u.bufferedClusters()
 	u.gossip()
 	u.stagger()
 	u.serviceKey()

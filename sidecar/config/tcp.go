@@ -24,6 +24,11 @@ func (u *validator) tcpListener(i int, l Listener) {
 	if u.r.isWritten(path + ".forwarded") {
 		u.r.fault(path+".forwarded", "a TCP listener adds no header fields; remove this key, and use send_proxy in the cluster to pass on the client's address")
 	}
+	for _, key := range []string{"compress", "max_body"} {
+		if at := join(path, key); u.r.isWritten(at) {
+			u.r.fault(at, "a TCP listener does not read requests or responses; remove this key, or protocol: tcp")
+		}
+	}
 	if c := u.c.Cluster(l.Cluster); c != nil && c.Folder != "" {
 		u.r.fault(path+".cluster", "cluster %s is a folder, which answers only HTTP; remove protocol: tcp", c.Name)
 	}

@@ -1,5 +1,7 @@
 package http1
 
+import "strconv"
+
 // Body decodes a message body from the bytes of a connection. The zero value is a body
 // that has ended.
 type Body struct {
@@ -9,7 +11,9 @@ type Body struct {
 	extra int64 // see noteOverhead
 	lines lines // of the trailer section
 
-	trailerLimit int // bytes of the trailer section
+	trailerLimit int   // bytes of the trailer section
+	limit        int64 // bytes of data; 0 means no limit
+	taken        int64 // bytes of data that Next has returned
 
 	lenient bool // see StartLenient
 	// Deviations holds what was accepted in a lenient body although it breaks the grammar.
@@ -47,6 +51,20 @@ func (b *Body) Start(f Framing) {
 // Next may then need as many at once.
 func (b *Body) AllowTrailer(bytes int) { b.trailerLimit = max(maxTrailer, bytes) }
 
+// SetLimit limits the data of the body that was started, in bytes; 0 means no limit. Next returns no data
+// beyond it, and a longer body is never done.
+func (b *Body) SetLimit(bytes int64) { b.limit = bytes }
+
+// CheckLimit returns an *Error if the declared length, or the chunk sizes so far, exceed the limit.
+func (b *Body) CheckLimit() error {
+	if b.exceedsLimit() {
+		return &Error{Status: 413, Reason: "the request body is larger than " + strconv.FormatInt(b.limit, 10) + " bytes (max_body)"}
+	}
+	return nil
+}
+
+func (b *Body) exceedsLimit() bool { return b.limit > 0 && b.left > b.limit-b.taken }
+
 // Done reports whether the whole body was read.
 func (b *Body) Done() bool { return b.state == ended }
 
@@ -72,6 +90,8 @@ func (b *Body) Skip(n int) {
 // a syntax error is returned together with the error, after which the body is never done.
 func (b *Body) Next(buf []byte) (data []byte, n int, err error) {
 	switch {
+	case b.exceedsLimit():
+		return nil, 0, b.CheckLimit()
 	case b.state == ended || len(buf) == 0:
 		return nil, 0, nil
 	case b.kind == UntilClose:
@@ -98,6 +118,7 @@ func (b *Body) Close() bool {
 func (b *Body) takeData(buf []byte) []byte {
 	data := buf[:min(int64(len(buf)), b.left)]
 	b.left -= int64(len(data))
+	b.taken += int64(len(data))
 	return data
 }
 
@@ -112,8 +133,8 @@ func (b *Body) nextChunk(buf []byte) (data []byte, n int, err error) {
 		case atSize:
 			took, err = b.sizeLine(rest)
 		case inData:
-			if len(data) > 0 {
-				return data, n, nil
+			if len(data) > 0 || b.exceedsLimit() {
+				return data, n, b.CheckLimit()
 			}
 			data = b.takeData(rest)
 			took = len(data)

@@ -331,6 +331,9 @@ func (r *Request) Body() Framing {
 	return Framing{Kind: None, Declared: r.declared}
 }
 
+// SetLength makes Body return this length, for a chunked body that was read completely.
+func (r *Request) SetLength(n int64) { r.chunked, r.length, r.declared = false, n, true }
+
 // Idempotent reports whether the request may be repeated when the result of the first
 // attempt is unknown (RFC 9110, 9.2.2).
 func (r *Request) Idempotent(buf []byte) bool {

@@ -111,6 +111,17 @@ func (x *forwarding) prepare() error {
 	if x.listener.App == c {
 		x.client.noteAppRequest()
 	}
+	if err := x.body.CheckLimit(); err != nil {
+		return invalidBody(err)
+	}
+	if x.policy.Buffer && !x.isGRPC() {
+		if err := x.bufferBody(); err != nil {
+			return err
+		}
+	}
+	if x.compresses() {
+		x.untagConditions()
+	}
 	x.startTimeout()
 	if x.span != nil {
 		x.editTrace()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"outrider/sidecar/http1"
+	"outrider/sidecar/proxy/internal/compress"
 	"outrider/sidecar/stream"
 	"outrider/sidecar/summary"
 )
@@ -19,8 +20,9 @@ type exchange struct {
 	responseStarted bool // the head of the response to the client was written
 	respBody        http1.Body
 	respFrame       http1.Framing
-	trailerNames    []byte // trailer fields announced by the response head
-	hopByHopNames   []byte // trailer fields that the response's Connection header keeps on this hop
+	gzip            compress.Stream // inactive unless the response is compressed
+	trailerNames    []byte          // trailer fields announced by the response head
+	hopByHopNames   []byte          // trailer fields that the response's Connection header keeps on this hop
 	ending          ending
 	shaped          int64         // bytes of the response body, if the router limits it
 	tunnelIdle      time.Duration // see becomeTunnel
@@ -237,7 +239,7 @@ func (s *Server) finish(x *exchange) stream.Next {
 func (x *exchange) release() {
 	server := x.server
 	x.forwarding.reset()
-	x.responseStarted, x.ending, x.shaped = false, keepAlive, 0
+	x.responseStarted, x.ending, x.shaped, x.gzip = false, keepAlive, 0, compress.Stream{}
 	x.trailerNames, x.hopByHopNames = x.trailerNames[:0], x.hopByHopNames[:0]
 	server.exchanges.Put(x)
 }

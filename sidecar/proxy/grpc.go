@@ -35,6 +35,9 @@ func (f *Fault) grpcStatus() int {
 	if code := http2.ResetCode(f.Err); code != "" && f.Status == http.StatusBadGateway {
 		return grpcStatusOfReset(code)
 	}
+	if f.Status == http.StatusRequestEntityTooLarge && f.Type == "http_request_error" {
+		return grpcResourceExhausted
+	}
 	switch f.Status {
 	case http.StatusBadRequest, http.StatusInternalServerError, http.StatusLoopDetected:
 		return grpcInternal

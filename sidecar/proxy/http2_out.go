@@ -166,8 +166,10 @@ func refusedStream(err error) bool {
 
 // joinStreams tells the client's stream what the text of the response does not say about the
 // backend's.
-func (x *forwarding) joinStreams() {
-	x.client.stream.TakeLength(x.up.stream)
+func (x *exchange) joinStreams() {
+	if !x.gzip.Active() {
+		x.client.stream.TakeLength(x.up.stream)
+	}
 	if x.up.session.shared {
 		x.client.stream.ExpectCancel(0)
 	}

@@ -196,7 +196,7 @@ func (x *exchange) watchClient(limit time.Duration) error {
 // forwardShaped forwards a piece of the response body as the injection says.
 func (x *exchange) forwardShaped(data []byte) error {
 	return x.shape(data, &x.shaped, func(piece []byte) error {
-		x.out = appendBody(x.out, piece, x.respFrame.Kind)
+		x.appendData(piece)
 		return x.flush()
 	})
 }

@@ -31,6 +31,10 @@ type ListenerSettings struct {
 	// ProxyProtocol requires that each connection begins with a PROXY protocol header,
 	// before TLS, and comes from a trusted client. Others are closed.
 	ProxyProtocol bool
+	// Compress encodes text responses with gzip for the clients that accept it.
+	Compress bool
+	// MaxBody is the size of the largest request body, in bytes; 0 means no limit.
+	MaxBody int64
 	// Caller is the cluster of the program that sends all requests to this listener; nil if it
 	// has many clients. Requests of a program to itself are limited, see selfCalls.
 	Caller *cluster.Cluster

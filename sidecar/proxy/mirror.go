@@ -96,7 +96,7 @@ func (x *exchange) mirror(to *Mirror) {
 		to.OnDone(done)
 		return
 	}
-	body := x.replay.TakeBody()
+	body := x.framedAsReceived(x.replay.TakeBody())
 	size, s := int64(copyCost+len(x.head)+len(body)), x.server
 	if !s.beginCopy(to, size, x.settings.Limits.Memory/copiesShare) {
 		done.Result = CopyDropped

@@ -111,19 +111,27 @@ func (r *Request) readEarly(more func(part []byte) bool) error {
 
 // keepEarly appends a piece of the body. It reports false if that exceeds the memory limit.
 func (r *Request) keepEarly(data []byte) bool {
-	size := int64(len(r.early.content) + len(data))
-	if size > r.early.reserved {
-		grown := max(2*size, stream.SmallBuffer)
-		if framing := r.req.Body(); framing.Kind == http1.Length {
-			grown = min(grown, framing.Length)
-		}
-		if !r.server.bodies.Account.Reserve(grown-r.early.reserved, r.settings.Limits.Memory/keptShare) {
-			return false
-		}
-		r.early.reserved = grown
-		r.early.content = append(make([]byte, 0, grown), r.early.content...)
+	if !r.growEarly(int64(len(r.early.content) + len(data))) {
+		return false
 	}
 	r.early.content = append(r.early.content, data...)
+	return true
+}
+
+// growEarly makes room for size bytes of the body. It reports false if that exceeds the memory limit.
+func (r *Request) growEarly(size int64) bool {
+	if size <= r.early.reserved {
+		return true
+	}
+	grown := max(min(2*size, r.MaxBody()), size, stream.SmallBuffer)
+	if framing := r.req.Body(); framing.Kind == http1.Length {
+		grown = min(grown, framing.Length)
+	}
+	if !r.server.bodies.Account.Reserve(grown-r.early.reserved, r.settings.Limits.Memory/keptShare) {
+		return false
+	}
+	r.early.reserved = grown
+	r.early.content = append(make([]byte, 0, grown), r.early.content...)
 	return true
 }
 
@@ -140,7 +148,7 @@ func (r *Request) invite() error {
 	return r.write([]byte("HTTP/1.1 100 Continue\r\n\r\n"))
 }
 
-// invalidBody returns the fault of a request body that breaks the rules of HTTP.
+// invalidBody returns the fault of a request body that breaks the rules of HTTP or exceeds max_body.
 func invalidBody(err error) error {
 	if broken, ok := errors.AsType[*http1.Error](err); ok {
 		return badRequest(broken)

@@ -127,6 +127,9 @@ func (r *Request) rejectHead(err error) error {
 // admit checks a well-formed head before it is routed.
 func (r *Request) admit() error {
 	r.body.Start(r.req.Body())
+	if !r.client.inMemory {
+		r.body.SetLimit(r.listener.MaxBody)
+	}
 	r.makeID()
 	err := r.checkRoute()
 	r.req.Close = r.req.Close || r.client.stream != nil // it serves one exchange

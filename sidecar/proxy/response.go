@@ -20,12 +20,15 @@ const clientWriteLimit = 30 * time.Second
 // forwardResponse sends the response to the client: head, body, trailers.
 func (x *exchange) forwardResponse() error {
 	framing := x.resp.Body()
-	if x.client.stream != nil && x.up.stream != nil {
-		x.joinStreams()
-	}
 	x.respFrame = x.clientFraming(framing)
 	persistent := x.keepsClient()
 	x.out = x.appendResponseHead(x.out[:0], x.respFrame)
+	if x.compresses() {
+		x.chooseCoding()
+	}
+	if x.client.stream != nil && x.up.stream != nil {
+		x.joinStreams()
+	}
 	x.out = append(x.appendConnection(x.out, persistent), "\r\n"...)
 	if x.policy.Session.Exists() && x.up.backend != nil {
 		x.tagSession()
@@ -122,7 +125,7 @@ func (x *exchange) forwardBody() error {
 		if err != nil {
 			return x.invalidBody(err)
 		}
-		if n == 0 && x.tape.recording != nil && x.awaitStreamEnd() {
+		if n == 0 && (x.extendBatch() || x.tape.recording != nil && x.awaitStreamEnd()) {
 			continue
 		}
 		if n == 0 {
@@ -176,16 +179,28 @@ func (x *exchange) forwardData(data []byte) error {
 	if len(x.out) == 0 && x.respFrame.Kind != http1.Chunked {
 		return x.write(data)
 	}
-	if len(data) > 0 {
-		x.out = appendBody(x.out, data, x.respFrame.Kind)
-	}
-	if len(x.out) < stream.LargeBuffer/2 {
+	x.appendData(data)
+	if len(x.out) < stream.LargeBuffer/2 && !x.gzip.Full() {
 		return nil
 	}
 	return x.flush()
 }
 
+// appendData adds a piece of body to what the next flush writes.
+func (x *exchange) appendData(data []byte) {
+	switch {
+	case len(data) == 0:
+	case x.gzip.Active():
+		x.compressData(data)
+	default:
+		x.out = appendBody(x.out, data, x.respFrame.Kind)
+	}
+}
+
 func (x *exchange) endChunks(buf []byte) {
+	if x.gzip.Active() {
+		x.out = x.gzip.Finish(x.out)
+	}
 	if x.resp.Body().Kind != http1.Chunked {
 		x.out = append(x.out, "0\r\n\r\n"...)
 		return
@@ -196,6 +211,9 @@ func (x *exchange) endChunks(buf []byte) {
 
 // flush writes the pending bytes. The first ones are the head of the final response.
 func (x *exchange) flush() error {
+	if x.gzip.Pending() {
+		x.out = x.gzip.Flush(x.out)
+	}
 	if len(x.out) == 0 {
 		return nil
 	}
@@ -218,7 +236,7 @@ func (r *Request) write(p []byte) error {
 
 // readMoreBody waits for more of the response body.
 func (x *exchange) readMoreBody() error {
-	if !x.shapes() && x.tape.recording == nil {
+	if !x.shapes() && x.tape.recording == nil && !x.gzip.Active() {
 		if x.up.file != nil {
 			return x.sendFile()
 		}

@@ -15,6 +15,7 @@ import (
 	"outrider/sidecar/internal/alarm"
 	"outrider/sidecar/internal/procs"
 	"outrider/sidecar/proxy/internal/backlog"
+	"outrider/sidecar/proxy/internal/compress"
 	"outrider/sidecar/proxy/internal/replay"
 	"outrider/sidecar/stream"
 	"outrider/sidecar/warning"
@@ -96,6 +97,7 @@ type Server struct {
 	copyBytes    atomic.Int64             // that these take of the memory limit
 	asking       atomic.Int64             // the same for questions of routers, see Request.Ask
 	bodies       replay.Store
+	encoders     compress.Pool
 	backlog      backlog.Backlog
 	parsed       parsedMemory
 	panics       atomic.Uint64

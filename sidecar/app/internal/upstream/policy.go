@@ -36,6 +36,7 @@ func (u *Cluster) policy() *cluster.Policy {
 		SendProxy:           c.SendProxy.Version(),
 		AnyUpgrade:          c.Upgrades == config.UpgradesAny,
 		Protocol:            protocol(c),
+		Buffer:              c.Buffer,
 		Nonlocal:            u.nonlocal,
 		Cassette:            u.cassette,
 	}

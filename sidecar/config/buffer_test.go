@@ -1,0 +1,38 @@
+package config
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestABufferThatDoesLessThanItSeemsIsAWarning(t *testing.T) {
+	t.Parallel()
+	for keys, want := range map[string]string{
+		"max_body: 2MiB":               "413 above script.body (1MiB)",
+		"max_body: 1MiB":               "",
+		"max_body: 2MiB, cluster: web": "",
+		"protocol: tcp, cluster: api":  "are not buffered",
+	} {
+		c, err := loadText("listen: [{ address: ':1', " + keys + " }]\ndefault_cluster: web\nclusters: { api: { backends: ['a:1'], buffer: true }, web: { backends: ['b:1'] } }")
+		if got := strings.Join(valid(t, c, err).Warnings, "\n"); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", keys, got, want)
+		}
+	}
+}
+
+func TestMisplacedKeysForBodiesAreRefusedWithAdvice(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"max_body: 1MiB":                            "a listener limits request bodies",
+		"client_max_body_size: 1m":                  "a listener limits request bodies",
+		"buffer: true":                              "a cluster buffers request bodies",
+		"limits: { buffer: 1GiB }":                  `"buffers"`,
+		"listen: { address: ':1', compress: true }": "listen: [{ address",
+		"listen: [{ address: ':1', protocol: tcp, compress: true }]": "compress: a TCP listener",
+		"listen: [{ address: ':1', protocol: tcp, max_body: 1MiB }]": "max_body: a TCP listener",
+	} {
+		if _, err := loadText("app: ':3000'\n" + text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v\nwant %s", text, err, want)
+		}
+	}
+}

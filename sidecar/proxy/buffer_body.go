@@ -1,0 +1,73 @@
+package proxy
+
+import (
+	"fmt"
+
+	"outrider/sidecar/http1"
+	"outrider/sidecar/stream"
+)
+
+// bufferBody reads the request body before it occupies a backend, and gives a chunked one a length.
+func (x *forwarding) bufferBody() error {
+	framing := x.req.Body()
+	switch {
+	case framing.Kind == http1.Chunked:
+		x.early.err = x.bufferChunks()
+	case !x.body.Done() && framing.Length <= x.MaxBody():
+		x.early.err = x.bufferDeclared(framing.Length)
+	}
+	return x.early.err
+}
+
+// bufferChunks reads a whole chunked body, and drops its framing and its trailers.
+func (x *forwarding) bufferChunks() error {
+	if !x.takeBackBody() {
+		return outOfBuffers()
+	}
+	body, whole, err := x.wholeBody()
+	if err != nil {
+		return err
+	}
+	if !whole || int64(len(body)) > x.MaxBody() {
+		fault := bodyTooLarge(x.MaxBody())
+		fault.Detail += fmt.Sprintf(", so cluster %s cannot buffer it; send Content-Length, or raise that limit", x.decision.Cluster.Name())
+		return fault
+	}
+	x.req.SetLength(int64(len(body)))
+	x.early.end = nil
+	return nil
+}
+
+// bufferDeclared reads a body of this length as far as the memory limit allows. The rest can stream.
+func (x *forwarding) bufferDeclared(length int64) error {
+	hasRoom := func(part []byte) bool { return x.growEarly(min(int64(len(part))+stream.LargeBuffer, length)) }
+	if !x.takeBackBody() || !hasRoom(x.early.content) {
+		return nil
+	}
+	return x.readEarly(hasRoom)
+}
+
+// takeBackBody undoes adoptEarly for the part of the body that was read for an earlier decision. It reports
+// false, and changes nothing, if that exceeds the memory limit.
+func (x *forwarding) takeBackBody() bool {
+	if x.replay.Len() == 0 {
+		return true
+	}
+	if !x.keepEarly(x.sentBody()) {
+		return false
+	}
+	x.replay.Reset()
+	x.req.ExpectContinue = x.req.ExpectContinue && !x.sentContinue
+	return true
+}
+
+// framedAsReceived returns the body of x.replay with the framing that the client's head announces.
+func (r *Request) framedAsReceived(body []byte) []byte {
+	if _, chunked := r.req.Lookup(r.head, http1.TransferEncoding); !chunked || r.req.Body().Kind == http1.Chunked {
+		return body
+	}
+	if len(body) > 0 {
+		body = appendBody(nil, body, http1.Chunked)
+	}
+	return appendLastChunk(body, nil, nil, nil)
+}

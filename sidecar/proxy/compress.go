@@ -1,0 +1,86 @@
+package proxy
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"outrider/sidecar/cassette"
+	"outrider/sidecar/http1"
+	"outrider/sidecar/proxy/internal/compress"
+	"outrider/sidecar/stream"
+)
+
+// compresses reports whether the listener's compression applies. A subrequest shares the listener, but its
+// response never leaves the process.
+func (r *Request) compresses() bool { return r.listener.Compress && !r.client.inMemory }
+
+// acceptsGzip reports whether the client can take a compressed response. HTTP/1.0 has no chunks, so the
+// response would lose its framing.
+func (r *Request) acceptsGzip() bool {
+	codings, ok := r.Header("Accept-Encoding")
+	return ok && r.req.Minor > 0 && cassette.Accepts(codings, "gzip")
+}
+
+// untagConditions gives the cluster its own entity tags back, unless a match would confirm compressed bytes
+// to a client that gets plain ones.
+func (x *routed) untagConditions() {
+	if x.otherField("range") != nil {
+		return
+	}
+	for _, name := range [...]string{"If-Match", "If-None-Match", "If"} { // the last is WebDAV's
+		sent := x.editedHeader(name)
+		own := compress.Untag(sent)
+		if own == sent || name == "If-None-Match" && x.req.IsGet && !x.acceptsGzip() {
+			continue
+		}
+		edits := slices.DeleteFunc(slices.Clone(x.decision.RequestHeaders), func(e HeaderEdit) bool { return strings.EqualFold(e.Name, name) })
+		edits = append(edits, HeaderEdit{Name: name, Values: []string{own}})
+		x.decision.RequestHeaders = edits
+	}
+}
+
+// chooseCoding decides whether the response is compressed, and rewrites the head in x.out, which already
+// has the router's edits.
+func (x *exchange) chooseCoding() {
+	switch head := compress.Head(x.out); {
+	case x.resp.Status == http.StatusNotModified:
+		stored := ""
+		if !x.req.IsGet || x.acceptsGzip() {
+			stored, _ = x.Header("If-None-Match")
+		}
+		x.out = head.NotModified(stored)
+	case x.hasShortResponse() || x.isGRPC() || !head.Compressible():
+	case x.acceptsGzip():
+		x.out, x.respFrame = head.Varied().Encoded(), http1.Framing{Kind: http1.Chunked}
+		x.gzip = x.server.encoders.NewStream()
+	default:
+		x.out = head.Varied()
+	}
+}
+
+// hasShortResponse reports whether the response body is known to be too short for compression.
+func (x *forwarding) hasShortResponse() bool {
+	body := x.resp.Body()
+	if body.Kind == http1.Chunked && x.up.stream != nil && x.up.stream.DeclaredLength() >= 0 {
+		return x.up.stream.DeclaredLength() < compress.MinSize
+	}
+	return body.Kind == http1.None || body.Kind == http1.Length && body.Length < compress.MinSize
+}
+
+// compressData adds a piece of the body to the batch. A long body may never have to wait, so it must not
+// keep the only processor, nor let the upload count as idle.
+func (x *exchange) compressData(data []byte) {
+	if x.gzip.Add(data); x.gzip.Full() {
+		x.server.options.Processors.RaiseSoon()
+	}
+	if x.upload.running {
+		x.upload.idle.touch()
+	}
+}
+
+// extendBatch reads more of a compressed response without waiting, and reports whether there was any.
+// Larger batches compress better.
+func (x *exchange) extendBatch() bool {
+	return x.gzip.Pending() && x.up.conn.FillNow(stream.BodyBuffer)
+}

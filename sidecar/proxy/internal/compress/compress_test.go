@@ -1,0 +1,107 @@
+package compress
+
+import (
+	"bytes"
+	"compress/gzip"
+	"io"
+	"net/http/httputil"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+func TestFlushedInputCanBeDecodedAndHoldsNoEncoder(t *testing.T) {
+	t.Parallel()
+	var pool Pool
+	rapid.Check(t, func(t *rapid.T) {
+		streams := [2]Stream{pool.NewStream(), pool.NewStream()}
+		var plain, wire [2][]byte
+		for _, i := range rapid.SliceOfN(rapid.IntRange(0, 1), 0, 6).Draw(t, "turns") {
+			piece := bytes.Repeat(rapid.SliceOfN(rapid.Byte(), 0, 40).Draw(t, "text"), rapid.IntRange(1, 3000).Draw(t, "times"))
+			streams[i].Add(piece)
+			if plain[i] = append(plain[i], piece...); rapid.Bool().Draw(t, "more has arrived") {
+				continue
+			}
+			wire[i] = streams[i].Flush(wire[i])
+			if got, err := decode(wire[i]); err == nil || !bytes.Equal(got, plain[i]) || streams[i].Pending() {
+				t.Fatalf("before the end: %d of %d bytes, %v, pending: %t", len(got), len(plain[i]), err, streams[i].Pending())
+			}
+		}
+		for i := range streams {
+			if got, err := decode(streams[i].Finish(wire[i])); err != nil || !bytes.Equal(got, plain[i]) {
+				t.Fatalf("got %d of %d bytes, %v", len(got), len(plain[i]), err)
+			}
+		}
+	})
+}
+
+func decode(chunks []byte) ([]byte, error) {
+	r, err := gzip.NewReader(httputil.NewChunkedReader(strings.NewReader(string(chunks) + "0\r\n\r\n")))
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(r)
+}
+
+// head returns a head with the fields, which are separated by "|".
+func head(fields string) Head {
+	return Head("HTTP/1.1 200 OK\r\n" + strings.ReplaceAll(fields, "|", "\r\n") + "\r\n")
+}
+
+func TestOnlyTextThatMayChangeIsCompressible(t *testing.T) {
+	t.Parallel()
+	const html = "Content-Type: text/html|"
+	for fields, want := range map[string]bool{
+		"content-type:Application/JSON ; charset=utf-8":               true,
+		"Content-Type: image/svg+xml":                                 true,
+		"Content-Type: application/x-ndjson":                          true,
+		"Content-Type: application/javascript":                        true,
+		"Content-Type: application/wasm":                              true,
+		html + "Cache-Control: no-cache":                              true,
+		"X-Content-Type: text/html":                                   false,
+		"Content-Type: image/png":                                     false,
+		"Content-Type: text/event-stream; charset=utf-8":              false,
+		"Content-Type: application/grpc-web+json":                     false,
+		html + "Content-Encoding: br":                                 false,
+		html + "Content-Range: bytes 0-1/9":                           false,
+		html + "Repr-Digest: sha-256=:AA==:":                          false,
+		html + "Cache-Control: public|Cache-Control: a, No-Transform": false,
+	} {
+		if got := head(fields).Compressible(); got != want {
+			t.Errorf("%s: got %t", fields, got)
+		}
+	}
+}
+
+func TestHeadsDescribeWhatTheClientGets(t *testing.T) {
+	t.Parallel()
+	const encoded = "|Content-Encoding: gzip|Transfer-Encoding: chunked"
+	for want, got := range map[string]Head{
+		"A: b|Vary: Accept-Encoding":                    head("A: b").Varied(),
+		"vary: Origin, Accept-Encoding|A: b":            head("vary: Origin|A: b").Varied(),
+		"Vary: Origin|Vary: accept-encoding":            head("Vary: Origin|Vary: accept-encoding").Varied(),
+		"Vary: *":                                       head("Vary: *").Varied(),
+		`etag: W/"1-outrider-gzip" ` + encoded:          head(`Accept-Ranges: bytes|etag: W/"1" |Content-Length: 5`).Encoded(),
+		"ETag: 1-outrider-gzip" + encoded:               head("ETag: 1|Transfer-Encoding: chunked").Encoded(),
+		`ETag: "1-outrider-gzip"|Vary: Accept-Encoding`: head(`ETag: "1"`).NotModified(`"0", W/"1-outrider-gzip"`),
+		`ETag: "1"`:                     head(`ETag: "1"`).NotModified(`"1", "21-outrider-gzip"`),
+		"Vary: Cookie, Accept-Encoding": head("Vary: Cookie").NotModified(""),
+	} {
+		if !bytes.Equal(got, head(want)) {
+			t.Errorf("got %q, want %s", got, want)
+		}
+	}
+}
+
+func FuzzUntagRestoresTheBackendsTag(f *testing.F) {
+	for _, tag := range []string{`"a"`, `W/"a-gzip" `, "a", `"`, ""} {
+		f.Add(tag)
+	}
+	f.Fuzz(func(t *testing.T, tag string) {
+		sent := string(head("ETag: " + tag))
+		if got := Untag(string(Head(sent).tagged())); got != sent && Untag(sent) == sent {
+			t.Errorf("got %q, want %q", got, sent)
+		}
+	})
+}
