@@ -80,7 +80,7 @@ func (b backend) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func (b backend) respond(w http.ResponseWriter, plan backendPlan, m message, pause func()) error {
 	w.Header().Set(clusterHeader, b.cluster)
-	w.Header().Set("Content-Type", "application/octet-stream")
+	w.Header().Set("Content-Type", "application/wasm") // binary, and compressible
 	switch {
 	case plan.untilClose:
 		w.Header().Set("Transfer-Encoding", "identity") // tells net/http not to use chunks

@@ -17,8 +17,8 @@ func (s *setup) configuration(b *backends, sockets map[string]net.Listener) stri
 	var text strings.Builder
 	fmt.Fprintf(&text, `
 listen:
-  - { name: cleartext, address: "127.0.0.1:0" }
-  - { name: tls, address: "127.0.0.1:0", tls: { certificates: [{ cert: cert.pem, key: key.pem }] } }%s
+  - { name: cleartext, address: "127.0.0.1:0", %s }
+  - { name: tls, address: "127.0.0.1:0", %[1]s, tls: { certificates: [{ cert: cert.pem, key: key.pem }] } }%s
 outbound: { listen: "localhost:0", allow: [], script: true, ca_file: bundle.pem }
 status: { listen: "" }
 admin: { listen: "", overrides: true }
@@ -27,7 +27,7 @@ tokens: { user: { issuer: id, audience: shop, keys: keys.json } }
 default_cluster: default
 script: { body: %dB, rollback: { window: 1h }, shadow: { sample: 100%% } }
 clusters:
-%s`, hopListeners, s.bodyLimit, hopClusters)
+%s`, s.listenerKeys(), hopListeners, s.bodyLimit, hopClusters)
 	fmt.Fprintf(&text, "  %s: { folder: %[1]s, timeouts: { stream_idle: 1h } }\n", folderCluster)
 	cassettes := map[string]string{"taped": s.cassetteMode, "archive": "auto"}
 	names := map[string]string{} // of the backends, by that of the cluster
@@ -46,6 +46,7 @@ clusters:
     %s
 `, name, strings.Join(b.addresses[names[name]], `", "`), s.backendProtocol.clusterSetting())
 		fmt.Fprintf(&text, "    retry_on: [%s]\n", s.retryOn)
+		fmt.Fprintf(&text, "    buffer: %t\n", slices.Contains(s.buffered, names[name]))
 		if name == calledCluster {
 			fmt.Fprintf(&text, "    intercept: %t\n", s.intercepts)
 		}

@@ -42,7 +42,16 @@ var exchangeEvents = map[string]func(*exchange) bool{
 	"a guard refused":                func(x *exchange) bool { return x.response.status == http.StatusForbidden },
 	"a guard failed":                 func(x *exchange) bool { return x.response.status == http.StatusInternalServerError },
 	"a body exceeded script.body":    func(x *exchange) bool { return x.response.status == http.StatusRequestEntityTooLarge },
-	"a rate limit was reached":       func(x *exchange) bool { return x.response.status == http.StatusTooManyRequests },
+	"a body exceeded max_body": func(x *exchange) bool {
+		return x.exceedsMaxBody() && x.response.status == http.StatusRequestEntityTooLarge
+	},
+	"a chunked body was buffered": func(x *exchange) bool {
+		return x.upload.chunked && slices.Contains(x.setup.buffered, x.response.cluster())
+	},
+	"a response was compressed": func(x *exchange) bool {
+		return x.response.header.Get("Content-Encoding") != "" && x.response.err == nil
+	},
+	"a rate limit was reached": func(x *exchange) bool { return x.response.status == http.StatusTooManyRequests },
 }
 
 var scriptEvents = map[string]func(*admin.ScriptStatus) bool{

@@ -2,6 +2,7 @@ package combined
 
 import (
 	"bytes"
+	"compress/gzip"
 	"errors"
 	"fmt"
 	"io"
@@ -98,12 +99,18 @@ func (x *exchange) receiveResponse(r *http.Response, err error) {
 	if x.stalls != nil {
 		<-x.stalls
 	}
+	var body io.Reader = r.Body
+	if r.Header.Get("Content-Encoding") == "gzip" {
+		if body, x.response.err = gzip.NewReader(body); x.response.err != nil {
+			return
+		}
+	}
 	if x.leaves == duringDownload {
-		x.response.body, _ = io.ReadAll(io.LimitReader(r.Body, int64(len(x.download.body)/3)))
+		x.response.body, _ = io.ReadAll(io.LimitReader(body, int64(len(x.download.body)/3)))
 		x.response.err = errUnread
 		return
 	}
-	x.response.body, x.response.err = readAll(r.Body, len(x.download.body))
+	x.response.body, x.response.err = readAll(body, len(x.download.body))
 }
 
 // readAll is io.ReadAll with one allocation, which matters with the race detector.

@@ -23,6 +23,7 @@ var invariants = []struct {
 	{"a refused request never arrives", refusedNeverArrives},
 	{"a request is forwarded as the working script decides", decisionIsFollowed},
 	{"a response is edited by the decision that it answers", responseIsEdited},
+	{"max_body and buffer hold for every backend", bodyLimitsHold},
 	{"a request ends as expected", endsAsExpected},
 }
 
@@ -84,7 +85,7 @@ func postArrivesOnce(x *exchange) error {
 }
 
 func refusedNeverArrives(x *exchange) error {
-	refused := x.stopped || x.response.status/100 == 4
+	refused := x.stopped || x.response.status/100 == 4 && (!x.refusedLate || x.response.status != http.StatusRequestEntityTooLarge)
 	if arrivals := x.arrived(); refused && len(arrivals) > 0 {
 		return fmt.Errorf("cluster %s got it", arrivals[0].cluster)
 	}

@@ -44,6 +44,10 @@ var requestDimensions = []dimension[request]{
 		{"none", 7, nil},
 		{"100-continue", 1, func(r *request) { r.header.Set("Expect", "100-continue") }},
 	}},
+	{"accepted coding", []choice[request]{
+		{"none", 1, nil},
+		{"gzip", 2, func(r *request) { r.header.Set("Accept-Encoding", "gzip") }},
+	}},
 	{"request packets", packets(func(r *request) *message { return &r.upload })},
 	{"packets across the framing", []choice[request]{
 		{"none", 3, nil},

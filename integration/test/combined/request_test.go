@@ -25,10 +25,11 @@ type request struct {
 
 // An expectation says how a request may end.
 type expectation struct {
-	status    int
-	allowed   []int // other statuses, which depend on concurrent requests or on the active version
-	stopped   bool  // the sidecar responds, and no backend may get the request
-	disturbed bool  // it may also break visibly, or end with 502, 503 or 504
+	status      int
+	allowed     []int // other statuses, which depend on concurrent requests or on the active version
+	stopped     bool  // the sidecar responds, and no backend may get the request
+	disturbed   bool  // it may also break visibly, or end with 502, 503 or 504
+	refusedLate bool  // it may get 413 after a backend has got a part of it
 
 	inputValue  string   // what the script reads
 	backendPath string   // after a rewrite

@@ -25,7 +25,10 @@ type setup struct {
 	edits    []edit    // rename the cluster of the bystanders, while requests are in progress
 	renames  int       // begun so far
 
-	bodyLimit       int // script.body
+	bodyLimit       int      // script.body
+	maxBody         int      // 0: no limit
+	buffered        []string // clusters with `buffer`
+	compresses      bool
 	backendProtocol protocol
 	retryOn         string // of every cluster
 	cassetteMode    string
@@ -56,6 +59,7 @@ func newScenario(seed uint64) *scenario {
 		key := fmt.Sprint(seed, r.name)
 		r.random = newRand(key)
 		r.drawn = draw(key, requestDimensions, r)
+		r.expectBodyLimits()
 		s.requests = append(s.requests, r)
 	}
 	return s

@@ -60,6 +60,20 @@ var setupDimensions = []dimension[setup]{
 		{"100 kB", 4, func(s *setup) { s.bodyLimit = 100_000 }},
 		{"1 MiB", 1, func(s *setup) { s.bodyLimit = 1 << 20 }},
 	}},
+	{"max_body", []choice[setup]{
+		{"none", 4, nil},
+		{"script.body", 1, func(s *setup) { s.maxBody = s.bodyLimit }},
+		{"64 KiB", 1, func(s *setup) { s.maxBody = 64 << 10 }},
+	}},
+	{"buffer", []choice[setup]{
+		{"none", 3, nil},
+		{"all clusters", 1, func(s *setup) { s.buffered = clusters }},
+		{"only after `on`, and for copies", 1, func(s *setup) { s.buffered = []string{"spare", "archive", "mirror"} }},
+	}},
+	{"compress", []choice[setup]{
+		{"none", 1, nil},
+		{"gzip", 1, func(s *setup) { s.compresses = true }},
+	}},
 	{"limits.buffers", []choice[setup]{
 		{"ample", 9, func(s *setup) { s.set("limits.buffers: 1GiB") }},
 		{"scarce", 1, func(s *setup) { s.set("limits.buffers: 2MiB"); s.disturbed = true }},

@@ -58,15 +58,17 @@ func TestTheSinglePageAppNeedsOnlyItsSidecar(t *testing.T) {
 	p.awaitText("article", "And tea.")
 	p.wantQuiet(s.address)
 
-	for path, want := range map[string]string{"/api/notes": "200 null", "/assets/app.js": "200 null", "/assets/old.js": "404 null", "/outrider.yaml": "404 null"} {
+	for path, want := range map[string]string{"/api/notes": "200 gzip", "/assets/app.js": "200 gzip", "/assets/old.js": "404 null", "/outrider.yaml": "404 null"} {
 		if got := eval[string](p, fmt.Sprintf(`fetch(%q).then((r) => r.status + ' ' + r.headers.get('Content-Encoding'))`, path), awaitPromise); got != want {
 			t.Errorf("%s: got %s, want %s", path, got, want)
 		}
 	}
 	const revalidate = `fetch('/assets/app.js').then((r) => fetch(r.url, { headers: { 'If-None-Match': r.headers.get('ETag') } })).then((r) => r.status)`
 	if status := eval[int](p, revalidate, awaitPromise); status != 304 {
-		t.Errorf("a file that has not changed got %d", status)
+		t.Errorf("a compressed file that has not changed got %d", status)
 	}
+	save(`'Buy milk. '.repeat(7000)`)
+	p.awaitText("output", "too long")
 
 	s.put("public/index.html", "<h1>The next release</h1>")
 	p.do(chromedp.Navigate("http://" + s.address))

@@ -1,4 +1,5 @@
-// The API of the example keeps notes in memory. It leaves the files to the sidecar.
+// The API of the example keeps notes in memory. It leaves files, compression and the limit on request
+// bodies to the sidecar.
 package main
 
 import (
