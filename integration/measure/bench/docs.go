@@ -50,7 +50,7 @@ func docTables() []docTable {
 			},
 		},
 		{
-			name: "proxies", contenders: []contender{outrider(), nginx(), haproxy(), caddy()}, format: byProxy(cpu, rate, p50, p99),
+			name: "proxies", contenders: []contender{outrider(), nginx(), haproxy(), caddy(), reverseProxy()}, format: byProxy(cpu, rate, p50, p99),
 			loads: []docLoad{{"c32", "full load"}},
 		},
 		{
