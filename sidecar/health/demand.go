@@ -24,7 +24,7 @@ func (m *Monitor) CheckStarting(key Key) <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	w := m.watches[key]
-	if w == nil || w.state == cluster.Down && !w.isStarting() {
+	if w == nil || w.current.state == cluster.Down && !w.isStarting() {
 		return nil
 	}
 	if w.demand.next == nil {
@@ -41,9 +41,9 @@ func (m *Monitor) CheckStarting(key Key) <-chan struct{} {
 // check ends that.
 func (w *watch) isStarting() bool {
 	if w.streak.Down {
-		return w.refused && (w.target.Checker == nil || w.target.Rise <= 1)
+		return w.failures.refused && (w.target.Checker == nil || w.target.Rise <= 1)
 	}
-	return w.refused && w.needsConnection()
+	return w.failures.refused && w.needsConnection()
 }
 
 // serveDemand plans the check that requests wait for, or answers them if they need none.
@@ -52,9 +52,9 @@ func (m *Monitor) serveDemand(w *watch, now time.Time) {
 	case w.demand.next == nil:
 	case !w.isStarting():
 		m.answer(&w.demand.next)
-	case w.checking: // it began too early; its end leads here again
-	case w.lastBad.Kind == ConnectRefused:
-		w.checkAt(later(now, w.started.Add(demandInterval)))
+	case w.check.running: // it began too early; its end leads here again
+	case w.failures.last.Kind == ConnectRefused:
+		w.checkAt(later(now, w.check.started.Add(demandInterval)))
 	default:
 		w.checkSoon(now)
 	}

@@ -39,7 +39,7 @@ func (w *watch) tally() (t tally) {
 	if w.passive.isOut() && !w.passive.refused && !w.streak.Down {
 		t.endable = 1
 	}
-	if w.target.Checker != nil && w.ended.IsZero() && !w.target.Background {
+	if w.target.Checker != nil && w.check.ended.IsZero() && !w.target.Background {
 		t.unchecked = 1
 	}
 	return t

@@ -14,15 +14,32 @@ import (
 // Target describes a backend to monitor.
 type Target struct {
 	Key
-	Name     string        // for logs and display: "app-b:8080"
-	Checker  Checker       // nil disables checks, see Monitor.Observe
-	Connect  Checker       // tries to connect to a target without checks that is down; nil means TCP
-	Interval time.Duration // between the starts of two checks
-	Timeout  time.Duration // of one check
-	Jitter   float64       // random variation of the interval, as a fraction: 0.1 is +-10 %
-	Rise     int           // successful checks in a row until a backend that is down is up again; below 1 counts as 1
-	Fall     int           // failures in a row until a backend is down; below 1 counts as 1
-	Passive  Passive       // when failed requests alone eject the backend; the zero value: never
+	// Name identifies the backend in logs and in the status, as in "app-b:8080".
+	Name string
+
+	// Checks
+
+	// Checker checks the backend. If it is nil, requests decide; see [Monitor.Observe].
+	Checker Checker
+	// Connect finds out when a target without a Checker is back; nil means a TCP connection.
+	Connect Checker
+	// Interval is the time between the starts of two checks.
+	Interval time.Duration
+	// Timeout limits one check.
+	Timeout time.Duration
+	// Jitter varies the interval at random: 0.1 means up to 10 % in each direction.
+	Jitter float64
+
+	// Thresholds
+
+	// Rise is the number of passed checks in a row that bring a backend back. At least one is needed.
+	Rise int
+	// Fall is the number of failures in a row that take a backend out. At least one is needed.
+	Fall int
+	// Passive says when failed requests alone eject the backend. With the zero value they never do.
+	Passive Passive
+
+	// Starting and stopping
 
 	// Pending makes a new target wait for its first successful check.
 	Pending bool
@@ -31,12 +48,15 @@ type Target struct {
 	Untried bool
 	// Unready makes a new target down until it passes a check.
 	Unready bool
-	// Leaving makes the target draining, however many of its cluster are: it has said so itself.
+	// Leaving is set if the backend has announced that it stops. It is drained then, however many
+	// others of its cluster are draining.
 	Leaving bool
 	// FirstTimeout replaces a shorter Timeout until a check has succeeded.
 	FirstTimeout time.Duration
 	// Background keeps Monitor.Checked from waiting for the target.
 	Background bool
+
+	// Requests to the backend
 
 	// Successes returns how many requests have succeeded so far, for Passive.Majority; nil
 	// means none.
@@ -48,7 +68,10 @@ type Target struct {
 	// Probe sends the next request to the backend, although it is a suspect. It must not block; may be nil.
 	Probe func()
 
-	Subject Subject // identifies the backend in claims to and from peers; the zero value is not shared
+	// Sharing with peers
+
+	// Subject identifies the backend in claims. With the zero value, its health is not shared.
+	Subject Subject
 	// Fingerprint is equal for sidecars that make the same checks of the same cluster, see Monitor.Share.
 	// All targets of a cluster have the same one; 0 is none.
 	Fingerprint uint32
@@ -80,6 +103,7 @@ type Options struct {
 // schedule, and every event changes only the watch that it is about, and what is counted for
 // its cluster.
 type Monitor struct {
+	// These come from Options, and never change.
 	onChange     func(Change)
 	onLocalError func(string)
 	onLate       func(Delay)
@@ -88,34 +112,52 @@ type Monitor struct {
 	report       func(Subject, cluster.State)
 	membership   func() Membership
 	localPeers   bool
-	wake         chan struct{} // buffers one signal: there is work for Run before its alarm
 
-	delivering sync.Mutex // held during callbacks; locked before mu
+	// wake tells Run that there is work before its alarm. It buffers one signal.
+	wake chan struct{}
 
-	mu          sync.Mutex
-	rng         *rand.Rand
-	watches     map[Key]*watch
-	groups      map[string]*group // by cluster
-	order       []*group          // in the order of Set
-	schedule    schedule
-	alarm       time.Time // when Run wakes up by itself; zero if never
-	stranded    []*group  // for keepUsable
-	unchecked   int       // targets whose first check has not ended
-	sockets     sockets
-	endpoints   map[Endpoint][]*watch // shared targets by endpoint, without the TLS server name
-	outages     outages
-	received    peerClaims
-	sharing     map[uint32]int  // peers by fingerprint
-	ownClaims   map[Subject]int // what we publish as down, with the number of targets that justify it
-	outgoing    []claimUpdate   // waiting to be published
-	muteReason  string          // why the last failure was not published; empty if it was
-	changes     []Change        // waiting for OnChange
-	answered    []chan struct{} // to be closed after those, see demand
-	local       string          // waiting for OnLocalError
+	// delivering is held during callbacks, so that they run one at a time. It is locked before mu.
+	delivering sync.Mutex
+
+	// mu guards all fields below, and every watch.
+	mu  sync.Mutex
+	rng *rand.Rand
+
+	// Each target has a watch, and each cluster a group. order lists the groups as Set got them.
+	watches map[Key]*watch
+	groups  map[string]*group
+	order   []*group
+
+	// These tell Run what to do next.
+	schedule  schedule  // schedule orders the watches by their next event.
+	alarm     time.Time // Run wakes up at this time, unless it is zero.
+	stranded  []*group  // These have no usable target, so keepUsable ends an ejection.
+	unchecked int       // unchecked counts the targets whose first check has not ended.
+	sockets   sockets   // sockets queues the checks that are due.
+
+	// These hold what is shared with peers.
+	endpoints  map[Endpoint][]*watch // endpoints finds the targets that a claim may be about.
+	outages    outages               // outages counts the endpoints that began to fail together.
+	received   peerClaims            // received holds the claims of peers.
+	sharing    map[uint32]int        // sharing counts the peers with each Target.Fingerprint.
+	ownClaims  map[Subject]int       // ownClaims counts the targets behind each published failure.
+	outgoing   []claimUpdate         // These wait to be published.
+	muteReason string                // muteReason says why the last failure was not published, if it was not.
+
+	// Callbacks must not run under mu, so changes wait here for OnChange. After them, deliver closes
+	// the channels in answered, which releases the requests that wait for a check.
+	changes  []Change
+	answered []chan struct{}
+
+	// local holds an error for OnLocalError, which localErrors allows once a minute.
+	local       string
 	localErrors rate.Sometimes
-	late        uint64 // checks that began late
-	delay       *Delay // waiting for OnLate
-	delays      rate.Sometimes
+
+	// late counts the checks that began late. delay holds one for OnLate, which delays allows once
+	// a minute.
+	late   uint64
+	delay  *Delay
+	delays rate.Sometimes
 }
 
 // New returns a Monitor without targets.

@@ -44,7 +44,7 @@ func (o *outages) remove(w *watch, claims peerClaims) {
 	}
 }
 
-// update applies a change of w.failing, or of the claims about its endpoint.
+// update applies a change of w.failures.since, or of the claims about its endpoint.
 func (o *outages) update(w *watch, claims peerClaims) {
 	s := w.site
 	if s == nil {
@@ -52,8 +52,8 @@ func (o *outages) update(w *watch, claims peerClaims) {
 	}
 	var since, agreed time.Time
 	for _, w := range s.watches {
-		if !w.failing.IsZero() && (since.IsZero() || w.failing.Before(since)) {
-			since = w.failing
+		if !w.failures.since.IsZero() && (since.IsZero() || w.failures.since.Before(since)) {
+			since = w.failures.since
 		}
 	}
 	if !since.IsZero() && claims.anyDown(s.endpoint) {

@@ -31,7 +31,7 @@ func (m *Monitor) planProbe(w *watch, now time.Time) {
 // it repeats a failed check and may withdraw the claim. The others keep the backend busy for at most half
 // of the time.
 func (m *Monitor) turnToCheck(w *watch, step time.Duration, now time.Time) time.Time {
-	return now.Add(recheck + w.took + m.random(time.Duration(m.peers())*(step+2*w.took)))
+	return now.Add(recheck + w.check.took + m.random(time.Duration(m.peers())*(step+2*w.check.took)))
 }
 
 // turnToRequest returns the time of a probing request. Each may cost a user's request, so a fleet sends about
@@ -53,7 +53,7 @@ func (m *Monitor) turnToRequest(w *watch, now time.Time) time.Time {
 
 // mustProbe reports whether an extra check is due.
 func (w *watch) mustProbe(now time.Time) bool {
-	return w.suspicion.claimed() && reached(w.suspicion.probeAt, now) && !w.probing && !w.checking && !w.waiting
+	return w.suspicion.claimed() && reached(w.suspicion.probeAt, now) && !w.check.probing && !w.check.running && !w.check.waiting
 }
 
 // sendProbe has the next request go to a suspect, if it is time for that.
@@ -69,7 +69,7 @@ func (m *Monitor) sendProbe(w *watch, now time.Time) {
 
 // probed records the result of an extra check.
 func (m *Monitor) probed(w *watch, err error, began, now time.Time) {
-	w.probing = false
+	w.check.probing = false
 	if s := &w.suspicion; s.raised() && s.claimed() { // the wait doubles, since the user may have asked for rare checks
 		s.probeAt = m.turnToCheck(w, 2*probeStep, now.Add(now.Sub(s.since)))
 	}
@@ -93,7 +93,7 @@ func (m *Monitor) judgeSuspect(w *watch, err error, began, now time.Time) {
 	case s.raised():
 		s.confirmed, s.passes = true, 0
 		if couldNotConnect(err) {
-			s.unreachable, w.cold = true, true
+			s.unreachable, w.current.cold = true, true
 		}
 	}
 	if s.unreachable && (err == nil || cause.Refused(err)) {

@@ -42,6 +42,13 @@ func muteReasonFor(h Membership, failing, of int, agreed bool) string {
 	return ""
 }
 
+// ownClaim tracks this sidecar's claim that a target is down.
+type ownClaim struct {
+	subject     Subject   // subject is zero unless the claim is in force.
+	publishedAt time.Time // The claim was last published at this time.
+	confirmAt   time.Time // A peer's claim may be confirmed from then on. It is zero if there is none.
+}
+
 // claimUpdate is a claim to publish.
 type claimUpdate struct {
 	subject Subject
@@ -56,15 +63,15 @@ func (m *Monitor) publishClaims(w *watch, now time.Time) {
 		return
 	}
 	switch bad := w.target.Checker != nil && w.target.Subject != (Subject{}) && (w.streak.Down || w.streak.Bad > 0); {
-	case w.published == Subject{} && !bad:
-		w.confirm = time.Time{}
-	case w.published == Subject{}:
+	case w.claim.subject == Subject{} && !bad:
+		w.claim.confirmAt = time.Time{}
+	case w.claim.subject == Subject{}:
 		if !m.mayPublish(w, now) {
-			w.confirm = time.Time{} // otherwise all would confirm at once when a peer withdraws its claim
+			w.claim.confirmAt = time.Time{} // otherwise all would confirm at once when a peer withdraws its claim
 		} else if m.isFirstOrDue(w, now) {
 			m.claim(w, now)
 		}
-	case w.published.Endpoint != w.target.Subject.Endpoint, w.target.Checker == nil, !bad && w.streak.Good >= w.target.Rise:
+	case w.claim.subject.Endpoint != w.target.Subject.Endpoint, w.target.Checker == nil, !bad && w.streak.Good >= w.target.Rise:
 		m.retract(w)
 	}
 }
@@ -72,32 +79,32 @@ func (m *Monitor) publishClaims(w *watch, now time.Time) {
 // claim publishes that w is down. A failed connection makes the claim one by traffic, which
 // applies to all kinds of checks.
 func (m *Monitor) claim(w *watch, now time.Time) {
-	w.published, w.publishedAt = w.target.Subject, now
-	if w.lastBad.Source == FromTraffic {
-		w.published.Kind, w.published.Path = ByTraffic, 0
+	w.claim.subject, w.claim.publishedAt = w.target.Subject, now
+	if w.failures.last.Source == FromTraffic {
+		w.claim.subject.Kind, w.claim.subject.Path = ByTraffic, 0
 	}
-	if m.ownClaims[w.published]++; m.ownClaims[w.published] == 1 {
-		m.outgoing = append(m.outgoing, claimUpdate{w.published, cluster.Down, false})
+	if m.ownClaims[w.claim.subject]++; m.ownClaims[w.claim.subject] == 1 {
+		m.outgoing = append(m.outgoing, claimUpdate{w.claim.subject, cluster.Down, false})
 	}
 }
 
 // retract withdraws what was published because of w, unless another target at the same
 // endpoint still justifies it.
 func (m *Monitor) retract(w *watch) {
-	if w.published == (Subject{}) {
+	if w.claim.subject == (Subject{}) {
 		return
 	}
-	if m.ownClaims[w.published]--; m.ownClaims[w.published] <= 0 {
-		delete(m.ownClaims, w.published)
-		m.outgoing = append(m.outgoing, claimUpdate{w.published, cluster.Up, false})
+	if m.ownClaims[w.claim.subject]--; m.ownClaims[w.claim.subject] <= 0 {
+		delete(m.ownClaims, w.claim.subject)
+		m.outgoing = append(m.outgoing, claimUpdate{w.claim.subject, cluster.Up, false})
 	}
-	w.published = Subject{}
+	w.claim.subject = Subject{}
 }
 
 // mayPublish reports whether a claim about w is useful now. It is not if a peer's check has passed since
 // our last failed one began: the backend may have recovered.
 func (m *Monitor) mayPublish(w *watch, now time.Time) bool {
-	if now.Before(w.mayPublishAt()) || w.passed.by != "" && w.badFrom.Before(w.passed.at) {
+	if now.Before(w.mayPublishAt()) || w.passed.by != "" && w.failures.lastBegan.Before(w.passed.at) {
 		return false
 	}
 	failing, of, agreed := m.failingWith(w)
@@ -108,15 +115,15 @@ func (m *Monitor) mayPublish(w *watch, now time.Time) bool {
 // countAgreeing returns how many peers' claims are about the present failure of w. An older claim that
 // was refuted says nothing about it: that peer's own path may be broken.
 func (m *Monitor) countAgreeing(w *watch) int {
-	return m.received.countOpen(w.target.Subject, earlier(w.passed.at, w.failing))
+	return m.received.countOpen(w.target.Subject, earlier(w.passed.at, w.failures.since))
 }
 
 // mayPublishAt returns the earliest time for the next claim; zero if there was none.
 func (w *watch) mayPublishAt() time.Time {
-	if w.publishedAt.IsZero() {
+	if w.claim.publishedAt.IsZero() {
 		return time.Time{}
 	}
-	return w.publishedAt.Add(publishSpacing)
+	return w.claim.publishedAt.Add(publishSpacing)
 }
 
 // isFirstOrDue reports whether no peer has made the claim yet, or whether the delay before
@@ -125,10 +132,10 @@ func (m *Monitor) isFirstOrDue(w *watch, now time.Time) bool {
 	if m.countAgreeing(w) == 0 {
 		return true
 	}
-	if w.confirm.IsZero() {
-		w.confirm = now.Add(confirmDelay(m.peers(), m.rng.Float64()))
+	if w.claim.confirmAt.IsZero() {
+		w.claim.confirmAt = now.Add(confirmDelay(m.peers(), m.rng.Float64()))
 	}
-	return !now.Before(w.confirm)
+	return !now.Before(w.claim.confirmAt)
 }
 
 // confirmDelay returns the wait before a claim is confirmed, by the number of peers.
@@ -140,7 +147,7 @@ func confirmDelay(peers int, random float64) time.Duration {
 // failingWith counts the shared endpoints, and those that began to fail at about the same
 // time as w, and reports whether a peer says that one of them is down.
 func (m *Monitor) failingWith(w *watch) (failing, of int, agreed bool) {
-	return m.outages.failing.around(w.failing), len(m.outages.sites), m.outages.agreed.around(w.failing) > 0
+	return m.outages.failing.around(w.failures.since), len(m.outages.sites), m.outages.agreed.around(w.failures.since) > 0
 }
 
 // MuteReason returns why this sidecar did not publish the last failure that it saw, empty

@@ -77,7 +77,7 @@ func (m *Monitor) plan(now time.Time) []check {
 func (m *Monitor) beginCheck(w *watch, now time.Time) check {
 	c := check{watch: w, key: w.target.Key, timeout: cmp.Or(w.timeout(), reconnectInterval), sockets: m.sockets.take(w)}
 	if !w.isDue(now) {
-		w.probing, c.probe, c.Checker = true, now, w.target.patientChecker(w.patience.needed)
+		w.check.probing, c.probe, c.Checker = true, now, w.target.patientChecker(w.patience.needed)
 		return c
 	}
 	m.noteDelay(w, now)
@@ -188,19 +188,19 @@ func (m *Monitor) note(c check, err error) {
 		return
 	}
 	switch {
-	case w.target.Checker == nil && w.reconnecting:
+	case w.target.Checker == nil && w.check.reconnecting:
 		w.reconnected(err, now)
-	case w.target.Checker == nil || w.reconnecting: // checks were switched off or on meanwhile
-		w.checking = false
+	case w.target.Checker == nil || w.check.reconnecting: // checks were switched off or on meanwhile
+		w.check.running = false
 	default:
 		w.checked(err, now, m.rng.Float64())
-		m.judgeSuspect(w, err, w.started, now)
+		m.judgeSuspect(w, err, w.check.started, now)
 	}
 	m.answer(&w.demand.running)
 	m.serveDemand(w, now)
 	m.settle(w, "", now)
-	if w.local != "" {
-		m.localErrors.Do(func() { m.local = w.local })
+	if w.check.localError != "" {
+		m.localErrors.Do(func() { m.local = w.check.localError })
 	}
 }
 

@@ -79,8 +79,8 @@ func (m *Monitor) applySharing(w *watch, now time.Time) {
 		c.sharers += m.sharing[w.target.Fingerprint]
 	}
 	m.checkAccused(w, now)
-	if interval := w.interval(); w.isStretched() && interval < c.interval && !w.due.IsZero() && c.early.IsZero() {
-		c.interval, w.due = interval, earlier(w.due, later(w.started.Add(interval), now.Add(m.random(interval))))
+	if interval := w.interval(); w.isStretched() && interval < c.interval && !w.check.due.IsZero() && c.early.IsZero() {
+		c.interval, w.check.due = interval, earlier(w.check.due, later(w.check.started.Add(interval), now.Add(m.random(interval))))
 	}
 }
 
@@ -90,10 +90,10 @@ func (m *Monitor) checkAccused(w *watch, now time.Time) {
 	switch c := &w.cadence; {
 	case w.target.Checker == nil, !w.streak.Down && !w.isAccused() && !m.received.down(w.target.Subject):
 		c.early = time.Time{}
-	case w.isAccused() && w.isStretched() && c.early.IsZero() && !w.checking:
+	case w.isAccused() && w.isStretched() && c.early.IsZero() && !w.check.running:
 		// The claim's observer goes first. In a large fleet, the checks after each flaky one would cause more claims.
-		wait := min(recheck+w.took, w.target.Interval/2)
-		c.early = later(w.started.Add(w.target.Interval), now.Add(wait+m.random(w.target.Interval-wait)))
+		wait := min(recheck+w.check.took, w.target.Interval/2)
+		c.early = later(w.check.started.Add(w.target.Interval), now.Add(wait+m.random(w.target.Interval-wait)))
 	}
 }
 
@@ -128,12 +128,12 @@ func (w *watch) isStretched() bool { return w.target.Stretch && w.cadence.interv
 // the start, when the interval has grown, and after a check that all peers have made out of turn.
 func (w *watch) next(now time.Time, random float64) time.Time {
 	c, interval := &w.cadence, w.interval()
-	together := interval > w.target.Interval && (interval > c.interval+c.interval/4 || w.started.Before(c.due))
+	together := interval > w.target.Interval && (interval > c.interval+c.interval/4 || w.check.started.Before(c.due))
 	wait := float64(interval) * (1 + w.target.Jitter*(2*random-1))
 	if !c.spread || together {
 		wait = float64(interval) * random
 	}
-	c.interval, c.due = interval, later(w.started.Add(max(time.Duration(wait), min(recheck, interval))), now)
+	c.interval, c.due = interval, later(w.check.started.Add(max(time.Duration(wait), min(recheck, interval))), now)
 	return c.due
 }
 

@@ -13,7 +13,7 @@ type sockets struct {
 
 // enqueue adds a check that is due.
 func (s *sockets) enqueue(w *watch) {
-	w.waiting = true
+	w.check.waiting = true
 	s.waiting = append(s.waiting, w)
 }
 
@@ -34,7 +34,7 @@ func (s *sockets) next(now time.Time) *watch {
 	}
 	w := s.waiting[0]
 	s.waiting[0], s.waiting = nil, s.waiting[1:]
-	w.waiting = false
+	w.check.waiting = false
 	return w
 }
 
@@ -70,9 +70,9 @@ type Delay struct {
 // an interval has passed since it was due. The first check of a target is never late, because
 // at the start all of them are due at once.
 func (m *Monitor) noteDelay(w *watch, now time.Time) {
-	waited := m.sockets.full.After(w.due)
-	by := now.Sub(w.due)
-	if w.ended.IsZero() || !waited && by < w.target.Interval/2 {
+	waited := m.sockets.full.After(w.check.due)
+	by := now.Sub(w.check.due)
+	if w.check.ended.IsZero() || !waited && by < w.target.Interval/2 {
 		return
 	}
 	m.late++

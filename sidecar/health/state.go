@@ -6,35 +6,46 @@ import (
 	"outrider/sidecar/cluster"
 )
 
+// currentState holds the state of a target, and the history that its next Change reports.
+type currentState struct {
+	state cluster.State
+	hung  bool // The target is a suspect because its requests fail.
+
+	since   time.Time // The target entered the state at this time.
+	left    time.Time // If the target is not Up, it stopped being Up at this time.
+	cold    bool      // The target has been an unreachable suspect since it was last Up.
+	unready bool      // The target has been Down since it was added.
+}
+
 func (w *watch) verdict() cluster.State { return verdict(w.streak, w.pending, w.passive.stage) }
 
 // applyState updates the state of w, and queues the change if there is one. reason explains a recovery.
 func (m *Monitor) applyState(w *watch, reason string, now time.Time) {
 	to := ranked(w.verdict(), w.drained || w.target.Leaving, w.suspicion.raised())
 	hung := to == cluster.Suspect && w.suspicion.reported()
-	if to == w.state && hung == w.hung {
+	if to == w.current.state && hung == w.current.hung {
 		return
 	}
-	if to != cluster.Up || w.state == cluster.Suspect {
+	if to != cluster.Up || w.current.state == cluster.Suspect {
 		reason = m.why(w, to)
 	}
-	c := Change{Key: w.target.Key, Name: w.target.Name, From: w.state, To: to, Reason: reason, After: now.Sub(w.since), Hung: hung}
+	c := Change{Key: w.target.Key, Name: w.target.Name, From: w.current.state, To: to, Reason: reason, After: now.Sub(w.current.since), Hung: hung}
 	if to == cluster.Up {
-		c.Cold, w.cold = w.cold, false
+		c.Cold, w.current.cold = w.current.cold, false
 	}
-	if w.state == cluster.Trial && to == cluster.Up {
-		c.After = now.Sub(w.left)
+	if w.current.state == cluster.Trial && to == cluster.Up {
+		c.After = now.Sub(w.current.left)
 	}
-	if w.unready {
-		c.First, w.unready = true, false
+	if w.current.unready {
+		c.First, w.current.unready = true, false
 	}
-	if w.state == cluster.Up {
-		w.left = now
+	if w.current.state == cluster.Up {
+		w.current.left = now
 	}
-	if to != w.state {
-		w.since = now
+	if to != w.current.state {
+		w.current.since = now
 	}
-	w.state, w.hung = to, hung
+	w.current.state, w.current.hung = to, hung
 	m.changes = append(m.changes, c)
 }
 
@@ -49,10 +60,10 @@ func (m *Monitor) why(w *watch, to cluster.State) string {
 		return w.suspicion.outcome
 	case w.passive.stage == ejected && !w.streak.Down:
 		return w.passive.reason
-	case len(w.bad) == 0:
-		return w.lastBad.Reason
+	case len(w.failures.reasons) == 0:
+		return w.failures.last.Reason
 	}
-	return w.bad.String()
+	return w.failures.reasons.String()
 }
 
 // drainer returns the name of the peer that drains w, or "it".
@@ -68,11 +79,11 @@ func (m *Monitor) drainer(w *watch) string {
 func (w *watch) status() Status {
 	s := Status{
 		Key: w.target.Key, Name: w.target.Name,
-		State: w.state, Since: w.since,
-		Reason: w.lastBad.Reason, Source: w.lastBad.Source,
-		LastCheck: w.ended, LocalError: w.local,
+		State: w.current.state, Since: w.current.since,
+		Reason: w.failures.last.Reason, Source: w.failures.last.Source,
+		LastCheck: w.check.ended, LocalError: w.check.localError,
 		Streak:   w.streak,
-		Endpoint: w.target.Subject.Endpoint, Claimed: w.published != Subject{},
+		Endpoint: w.target.Subject.Endpoint, Claimed: w.claim.subject != Subject{},
 		Suspicion: w.suspicion.reason(), IgnoreUntil: w.suspicion.holdUntil,
 	}
 	if w.passive.stage == ejected {

@@ -58,7 +58,7 @@ func (s *suspicion) reason() string {
 func (m *Monitor) applySuspicion(w *watch, now time.Time) {
 	s := &w.suspicion
 	if w.verdict() != cluster.Up || w.target.Checker == nil {
-		*s, w.cold = suspicion{}, false
+		*s, w.current.cold = suspicion{}, false
 		return
 	}
 	was := s.grounds

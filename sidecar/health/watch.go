@@ -27,68 +27,94 @@ const (
 // watch holds the state of one target. Its methods do no I/O: the Monitor passes the
 // time and random numbers, and holds the lock.
 type watch struct {
-	target    Target
-	streak    Streak
-	passive   ejection
-	suspicion suspicion
-	traffic   traffic
-	timeouts  timeouts
-	cadence   cadence
-	patience  patience
-	passed    pass
-	drained   bool // its owner asks for no new requests
-	pending   bool // new, and no check has succeeded yet
-	unready   bool // it has been down since it was new
-	answered  bool // a check has succeeded
-	refused   bool // a connection was refused since the last success
-	demand    demand
-	bad       reasons // of the current failures in a row
-	ratio     ratio   // of failed requests to successful ones
+	target Target
 
-	group    *group
-	counted  tally     // what group.count contains for it
-	site     *site     // nil if it is not shared, or has no checks
-	wake     time.Time // next event in the schedule
-	position int       // in the schedule, from 1 on; 0 if it is not there
-	waiting  bool      // the check is due, and waits for a socket
+	// current is the result of all the evidence below. applyState updates it.
+	current currentState
 
-	state cluster.State
-	hung  bool // see cluster.Health
-	cold  bool // it has been an unreachable suspect since it was last Up
-	since time.Time
-	left  time.Time // when it stopped being Up; only valid while it is not
+	// The verdict depends on these three alone, which hold only this sidecar's own evidence.
+	streak  Streak   // streak counts the results of checks and connections in a row.
+	passive ejection // passive takes the target out after failed requests.
+	pending bool     // The target is new, and waits for a check to pass.
 
-	graceUntil time.Time // see overloadGrace
+	// failures explains the verdict to operators and peers.
+	failures failureHistory
 
-	lastBad   Evidence
-	lastBadAt time.Time // time of the last failure, or the start of a trial
-	badFrom   time.Time // when the check with that failure began; lastBadAt for a request
+	// These decide when and how the target is checked.
+	check    checkState
+	cadence  cadence  // cadence spaces the regular checks.
+	patience patience // patience says whether a check waits through a pause in the response.
+	demand   demand   // demand holds the requests that wait for a check.
 
-	checking     bool
-	probing      bool          // an extra check runs, perhaps beside a scheduled one
-	reconnecting bool          // the running check only tries to connect
-	due          time.Time     // next check, or next attempt to connect; zero if none
-	started      time.Time     // start of the last check
-	ended        time.Time     // end of the last check
-	took         time.Duration // by the last check that passed
-	checkAfter   time.Time     // while a check runs: start another one at this time; zero if none
-	stopped      bool          // a check failed, and fewer than Rise have succeeded since
-	local        string        // local error of the last check
+	// These follow the requests to the target.
+	traffic    traffic   // traffic holds what requests have shown, here and at peers.
+	ratio      ratio     // ratio compares failed requests with successful ones.
+	timeouts   timeouts  // timeouts counts the response timeouts since the last success.
+	graceUntil time.Time // Until then, timeouts eject nothing, because the cluster is overloaded.
 
-	failing     time.Time // start of the current failures in a row; zero if none
-	published   Subject   // what we tell the peers to be down; zero if nothing
-	publishedAt time.Time // when we published it last
-	confirm     time.Time // when we may confirm the claim of a peer; zero if there is none
+	// These hold what peers say and are told. Peers can move a target back in the rotation, but
+	// cannot take it out.
+	suspicion suspicion // suspicion follows from the failures that peers have seen.
+	passed    pass      // The last check that has passed refutes all earlier claims.
+	drained   bool      // The backend's owner asks for no new requests.
+	claim     ownClaim
+
+	// These place the watch in the Monitor's indexes, so that an event need not visit other watches.
+	group    *group    // group holds the targets of the same cluster.
+	counted  tally     // counted is this target's part of group.count.
+	site     *site     // site is nil unless the target is shared and has checks.
+	wake     time.Time // wake is the time of the next event in the schedule.
+	position int       // position counts from 1 in the schedule; 0 means not scheduled.
+}
+
+// checkState tracks the running check of a target, the next one, and the results of earlier ones.
+type checkState struct {
+	// These say what happens now.
+	waiting      bool // A check is due, and waits for a socket.
+	running      bool // A scheduled check runs.
+	reconnecting bool // That check only tries to connect, because the target has no Checker.
+	probing      bool // An extra check runs, perhaps beside the scheduled one.
+
+	// due is the time of the next check. A check that is requested while one runs is noted in
+	// again. Each is zero if there is no such check.
+	due   time.Time
+	again time.Time
+
+	// These describe the last check. localError is empty unless it failed because of this machine.
+	started    time.Time
+	ended      time.Time
+	localError string
+
+	// These sum up the checks so far.
+	everPassed bool          // At least one check has passed.
+	took       time.Duration // The last check that passed took this long.
+	recovering bool          // A check has failed, and fewer than Rise have passed since.
+}
+
+// failureHistory describes the recent failures of a target's checks and requests.
+type failureHistory struct {
+	// These describe the current failures in a row. A success clears them.
+	since   time.Time
+	reasons reasons
+	refused bool // At least one of them was a refused connection.
+
+	// last is the latest failure, and is kept after a success.
+	last Evidence
+
+	// The latest failure that counted towards Fall was recorded at lastAt, and its check started
+	// at lastBegan. For a failed request, the two are equal.
+	lastAt    time.Time
+	lastBegan time.Time
 }
 
 func newWatch(t Target, g *group, now time.Time) *watch {
-	w := &watch{since: now, pending: t.Pending, group: g}
+	w := &watch{current: currentState{since: now}, pending: t.Pending, group: g}
 	w.adopt(t, now)
 	if w.pending {
-		w.state = cluster.Pending
+		w.current.state = cluster.Pending
 	}
 	if t.Unready {
-		w.state, w.streak.Down, w.unready = cluster.Down, true, true
+		w.current.state, w.streak.Down, w.current.unready = cluster.Down, true, true
 	}
 	return w
 }
@@ -103,32 +129,32 @@ func (w *watch) adopt(t Target, now time.Time) {
 	w.pending = w.pending && t.Checker != nil
 	switch {
 	case t.Checker == nil && !w.needsConnection():
-		w.due = time.Time{}
-	case t.Checker == nil && (had || w.due.IsZero()):
-		w.due = now.Add(reconnectInterval)
+		w.check.due = time.Time{}
+	case t.Checker == nil && (had || w.check.due.IsZero()):
+		w.check.due = now.Add(reconnectInterval)
 	case t.Checker == nil:
-	case !had || w.state == cluster.Down:
+	case !had || w.current.state == cluster.Down:
 		w.checkSoon(now)
-	case !w.due.IsZero():
-		w.due = earlier(w.due, now.Add(w.interval()))
+	case !w.check.due.IsZero():
+		w.check.due = earlier(w.check.due, now.Add(w.interval()))
 	}
 }
 
 // checkSoon moves the next check to now, or to the earliest time that recheck allows.
 func (w *watch) checkSoon(now time.Time) {
 	soon := now
-	if spaced := w.started.Add(recheck); !w.started.IsZero() && spaced.After(now) {
+	if spaced := w.check.started.Add(recheck); !w.check.started.IsZero() && spaced.After(now) {
 		soon = spaced
 	}
-	if w.due.IsZero() {
-		w.due = soon
+	if w.check.due.IsZero() {
+		w.check.due = soon
 	}
-	w.due = earlier(w.due, soon)
+	w.check.due = earlier(w.check.due, soon)
 }
 
 // isDue reports whether a check is to start.
 func (w *watch) isDue(now time.Time) bool {
-	return (reached(w.due, now) || reached(w.cadence.early, now)) && !w.checking && !w.waiting
+	return (reached(w.check.due, now) || reached(w.cadence.early, now)) && !w.check.running && !w.check.waiting
 }
 
 // nextEvent returns when the watch needs attention again even if nothing else happens; zero if
@@ -140,11 +166,11 @@ func (w *watch) nextEvent(now time.Time) time.Time {
 			next = at
 		}
 	}
-	if !w.checking && !w.waiting {
-		add(w.due)
+	if !w.check.running && !w.check.waiting {
+		add(w.check.due)
 		add(w.cadence.early)
 	}
-	if s := &w.suspicion; !s.claimed() || !w.checking && !w.waiting && !w.probing {
+	if s := &w.suspicion; !s.claimed() || !w.check.running && !w.check.waiting && !w.check.probing {
 		add(s.probeAt)
 	}
 	if w.isAccused() && !w.suspicion.raised() {
@@ -156,7 +182,7 @@ func (w *watch) nextEvent(now time.Time) time.Time {
 	if w.target.comparesRequests() {
 		add(w.ratio.due(w.target.Passive.Window))
 	}
-	for _, at := range [...]time.Time{w.confirm, w.mayPublishAt()} {
+	for _, at := range [...]time.Time{w.claim.confirmAt, w.mayPublishAt()} {
 		if at.After(now) && w.streak.Bad > 0 {
 			add(at)
 		}
@@ -166,28 +192,28 @@ func (w *watch) nextEvent(now time.Time) time.Time {
 
 // begin marks a check as running.
 func (w *watch) begin(now time.Time) {
-	w.checking, w.started, w.due, w.checkAfter = true, now, time.Time{}, time.Time{}
+	w.check.running, w.check.started, w.check.due, w.check.again = true, now, time.Time{}, time.Time{}
 	w.cadence.early = time.Time{}
-	w.reconnecting = w.target.Checker == nil
+	w.check.reconnecting = w.target.Checker == nil
 	w.demand = demand{running: w.demand.next}
 }
 
 // needsConnection reports whether the target is out until a connection succeeds.
 func (w *watch) needsConnection() bool {
-	return w.streak.Down && (w.target.Checker == nil || w.lastBad.Kind == ConnectRefused) ||
+	return w.streak.Down && (w.target.Checker == nil || w.failures.last.Kind == ConnectRefused) ||
 		w.passive.stage == ejected && w.passive.refused
 }
 
 // reconnected records the result of an attempt to connect to a target without checks.
 func (w *watch) reconnected(err error, now time.Time) {
-	w.checking, w.ended = false, now
+	w.check.running, w.check.ended = false, now
 	switch {
 	case !w.needsConnection():
 	case err != nil:
-		w.due = later(w.started.Add(reconnectInterval), now)
+		w.check.due = later(w.check.started.Add(reconnectInterval), now)
 	default:
 		w.streak = Streak{Rise: w.streak.Rise, Fall: w.streak.Fall}
-		w.bad, w.failing, w.refused = nil, time.Time{}, false
+		w.failures.reasons, w.failures.since, w.failures.refused = nil, time.Time{}, false
 		if w.passive.refused {
 			w.passive.cancel()
 		}
@@ -197,39 +223,39 @@ func (w *watch) reconnected(err error, now time.Time) {
 // checked records the result of a check and plans the next one. random is uniformly
 // distributed in [0,1).
 func (w *watch) checked(err error, now time.Time, random float64) {
-	w.checking, w.ended = false, now
-	w.local = ""
-	w.patience.note(err, now.Sub(w.started), w.target.Timeout, now)
+	w.check.running, w.check.ended = false, now
+	w.check.localError = ""
+	w.patience.note(err, now.Sub(w.check.started), w.target.Timeout, now)
 	switch {
 	case err == nil:
-		w.pending, w.answered, w.took = false, true, now.Sub(w.started)
+		w.pending, w.check.everPassed, w.check.took = false, true, now.Sub(w.check.started)
 		w.take(Evidence{OK: true, Source: FromCheck}, now)
-		if w.stopped && !w.streak.Down && w.streak.Good >= w.target.Rise {
-			w.stopped = false
+		if w.check.recovering && !w.streak.Down && w.streak.Good >= w.target.Rise {
+			w.check.recovering = false
 			w.passive.endEarly()
 		}
 		if w.passive.stage == ejected && w.passive.refused {
 			w.passive.cancel()
 		}
 	case cause.Local(err):
-		w.local = cause.Of(err, 0)
+		w.check.localError = cause.Of(err, 0)
 	default:
-		w.stopped = true
-		w.pending = w.pending || w.target.Untried && !w.answered
+		w.check.recovering = true
+		w.pending = w.pending || w.target.Untried && !w.check.everPassed
 		w.take(Evidence{Source: FromCheck, Kind: kindOf(err), Reason: w.reason(err)}, now)
-		w.badFrom = w.started
+		w.failures.lastBegan = w.check.started
 	}
 	w.plan(now, random)
-	if !w.checkAfter.IsZero() {
-		w.due, w.checkAfter = earlier(w.due, w.checkAfter), time.Time{}
+	if !w.check.again.IsZero() {
+		w.check.due, w.check.again = earlier(w.check.due, w.check.again), time.Time{}
 	}
 }
 
 // plan sets the time of the next check after one that has ended.
 func (w *watch) plan(now time.Time, random float64) {
-	w.due = w.next(now, random)
-	if w.local == "" && w.first() {
-		w.due = now.Add(recheck/2 + time.Duration(random*float64(recheck/2)))
+	w.check.due = w.next(now, random)
+	if w.check.localError == "" && w.first() {
+		w.check.due = now.Add(recheck/2 + time.Duration(random*float64(recheck/2)))
 		return
 	}
 	w.cadence.spread = true
@@ -239,14 +265,14 @@ func (w *watch) plan(now time.Time, random float64) {
 // running started too early to count, so another one follows it.
 func (w *watch) checkAt(at time.Time) {
 	switch {
-	case w.checking && w.checkAfter.IsZero():
-		w.checkAfter = at
-	case w.checking:
-		w.checkAfter = earlier(w.checkAfter, at)
-	case w.due.IsZero():
-		w.due = at
+	case w.check.running && w.check.again.IsZero():
+		w.check.again = at
+	case w.check.running:
+		w.check.again = earlier(w.check.again, at)
+	case w.check.due.IsZero():
+		w.check.due = at
 	default:
-		w.due = earlier(w.due, at)
+		w.check.due = earlier(w.check.due, at)
 	}
 }
 
@@ -271,7 +297,7 @@ func (w *watch) reason(err error) string {
 
 // timeout returns the time limit of a check.
 func (w *watch) timeout() time.Duration {
-	if w.answered {
+	if w.check.everPassed {
 		return w.target.Timeout
 	}
 	return max(w.target.Timeout, w.target.FirstTimeout)
@@ -279,7 +305,7 @@ func (w *watch) timeout() time.Duration {
 
 // hasAnswered reports whether a check or a request has ever succeeded.
 func (w *watch) hasAnswered() bool {
-	return w.answered || w.target.successes() > 0
+	return w.check.everPassed || w.target.successes() > 0
 }
 
 // first reports whether the last result was a first failure, which a check has yet to
@@ -307,7 +333,7 @@ func (w *watch) observe(ev Evidence, now time.Time) {
 		w.observeReach(ev, now)
 	case w.streak.Down: // the request was in flight when the target went down
 	default:
-		w.lastBad = ev
+		w.failures.last = ev
 		if silent := ev.Kind == ConnectFailure || w.target.isTimeout(ev); silent && w.target.Checker != nil {
 			w.recheckNow(now) // which decides
 		}
@@ -316,7 +342,7 @@ func (w *watch) observe(ev Evidence, now time.Time) {
 
 // downByTimeouts reports whether requests that got no connection in time turned the target down.
 func (w *watch) downByTimeouts() bool {
-	return w.streak.Down && w.lastBad.Source == FromTraffic && w.lastBad.Kind == ConnectFailure
+	return w.streak.Down && w.failures.last.Source == FromTraffic && w.failures.last.Kind == ConnectFailure
 }
 
 // isSpare reports whether the cluster can do without the target.
@@ -360,41 +386,41 @@ func (w *watch) observeReach(ev Evidence, now time.Time) {
 	if w.streak.Down {
 		return // the request was in flight when the target went down, and we try to connect
 	}
-	if !ev.OK && now.Sub(w.lastBadAt) > failureMemory {
+	if !ev.OK && now.Sub(w.failures.lastAt) > failureMemory {
 		w.resetFailures()
 	}
 	w.take(ev, now)
 	if w.streak.Down {
-		w.due = now.Add(reconnectInterval)
+		w.check.due = now.Add(reconnectInterval)
 	}
 }
 
 // recheckNow starts a check, unless one is running.
 func (w *watch) recheckNow(now time.Time) {
-	if !w.checking {
+	if !w.check.running {
 		w.checkSoon(now)
 	}
 }
 
 // resetFailures forgets the current failures in a row.
 func (w *watch) resetFailures() {
-	w.streak.Bad, w.bad = 0, nil
+	w.streak.Bad, w.failures.reasons = 0, nil
 }
 
 // take adds a result to the streak.
 func (w *watch) take(ev Evidence, now time.Time) {
 	if ev.OK {
-		w.bad, w.failing = nil, time.Time{}
+		w.failures.reasons, w.failures.since = nil, time.Time{}
 	} else {
-		w.lastBad, w.lastBadAt, w.badFrom = ev, now, now
-		if w.failing.IsZero() {
-			w.failing = now
+		w.failures.last, w.failures.lastAt, w.failures.lastBegan = ev, now, now
+		if w.failures.since.IsZero() {
+			w.failures.since = now
 		}
 		if !w.streak.Down {
-			w.bad = w.bad.add(ev.Reason)
+			w.failures.reasons = w.failures.reasons.add(ev.Reason)
 		}
 	}
-	w.refused = !ev.OK && (w.refused || ev.Kind == ConnectRefused)
+	w.failures.refused = !ev.OK && (w.failures.refused || ev.Kind == ConnectRefused)
 	w.streak = w.streak.Next(ev.OK)
 }
 
