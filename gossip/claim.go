@@ -30,11 +30,11 @@ func (o Observer) String() string { return fmt.Sprintf("%016x", uint64(o)) }
 // wire format.
 type State uint8
 
-// What a claim can say.
+// A claim has one of these states.
 const (
-	Up       State = 1 // it works again; takes back the other two
-	Down     State = 2
-	Draining State = 3 // it works, but asks for no new requests
+	Up       State = 1 // The backend works again. This withdraws an earlier Down or Draining.
+	Down     State = 2 // The backend fails for the observer.
+	Draining State = 3 // The backend works, but should get no new requests.
 )
 
 func (s State) String() string {

@@ -27,70 +27,97 @@ const (
 // Mesh is this sidecar's membership in the gossip network. All methods may be called
 // from any goroutine, before, during and after Run.
 type Mesh struct {
+	// New sets these. keys is nil if packets are not encrypted.
 	options Options
 	log     logrus.FieldLogger
-	keys    *memberlist.Keyring // nil: plaintext
+	keys    *memberlist.Keyring
 	journal *journal
-	tune    func(*memberlist.Config) // changes the configuration in tests; may be nil
-	tick    time.Duration            // see tickInterval
 
-	source       func(netip.Addr) (netip.Addr, bool) // see sourceFor
-	silenceLimit time.Duration
+	// Tests replace these, to control timing and addresses.
+	tune         func(*memberlist.Config)            // If set, it edits memberlist's configuration.
+	tick         time.Duration                       // The default is tickInterval.
+	source       func(netip.Addr) (netip.Addr, bool) // The default is sourceFor.
+	silenceLimit time.Duration                       // The default is the constant of that name.
 
-	sockets *sockets                              // nil with a custom Transport; only Run uses it
-	events  *events                               // of current; only Run uses it
-	current atomic.Pointer[memberlist.Memberlist] // replaced when the address changes
-	lookups sync.WaitGroup
+	// When the address changes, Run replaces the current Memberlist and its events, and keeps the
+	// sockets. Only Run uses events and sockets; sockets is nil with a custom Transport.
+	sockets *sockets
+	events  *events
+	current atomic.Pointer[memberlist.Memberlist]
 
-	started   chan struct{} // closed when address and current are set
-	leave     chan struct{} // closed by Leave
-	over      chan struct{} // closed when Run returned
-	leaving   sync.Once
-	rejoin    chan struct{} // capacity 1, as all below: there are other entries to join
-	announce  chan struct{} // there is work for announceChanges,
-	fresh     chan struct{} // spread,
-	changed   chan struct{} // deliver,
-	repairs   chan struct{} // repair,
-	exchanges chan struct{} // exchangeFor,
-	contested chan struct{} // resolveConflicts
+	// These track the start and the end of Run.
+	lookups sync.WaitGroup // Run waits for these name lookups before it returns.
+	started chan struct{}  // started is closed once address and current are set.
+	leave   chan struct{}  // Leave closes it.
+	over    chan struct{}  // over is closed when Run returns.
+	leaving sync.Once      // leaving lets Leave be called more than once.
 
-	questions chan greeting         // for answerGreetings
-	silent    chan []netip.AddrPort // for joinSilent
+	// Each of these wakes one task of Run. It buffers one signal, so that the sender never blocks.
+	rejoin    chan struct{} // rejoin wakes join when the seeds have changed.
+	announce  chan struct{} // announce wakes announceChanges to publish info.
+	fresh     chan struct{} // fresh wakes spread to send new claims.
+	changed   chan struct{} // changed wakes deliver to call the Receiver.
+	repairs   chan struct{} // repairs wakes repair to make up for lost packets.
+	exchanges chan struct{} // exchanges wakes exchangeFor to exchange members with a peer.
+	contested chan struct{} // contested wakes resolveConflicts when two peers have one address.
 
-	arrival atomic.Pointer[time.Time] // of the last ping or acknowledgement at the announced address; nil before the first
+	// questions passes the greetings of peers to answerGreetings. silent passes the addresses that
+	// have not answered a greeting to joinSilent.
+	questions chan greeting
+	silent    chan []netip.AddrPort
 
-	backlog   atomic.Bool    // memberlist's own broadcasts have filled most of its latest packet
-	unreached rate.Sometimes // limits the warning that no packet has arrived
-	conflicts rate.Sometimes // limits the warning of two sidecars with one address
+	// arrival is the time of the last ping or acknowledgement that has reached the announced
+	// address, or nil before the first.
+	arrival atomic.Pointer[time.Time]
 
-	mu     sync.Mutex // never held while calling into memberlist, which calls back with locks of its own
-	store  *store
-	queue  *queue
-	peers  *peers
-	info   Info
-	toPush map[register]bool // new here and not pushed yet
-	toAsk  map[string]bool   // IDs of peers whose claims differ from ours
-	asked  map[string]uint64 // IDs of peers that requested our claims, with their digests
+	// backlog is set if memberlist's own broadcasts have filled most of its latest packet.
+	backlog atomic.Bool
 
+	// These limit the warnings that no packet has arrived, and that two sidecars have one address.
+	unreached rate.Sometimes
+	conflicts rate.Sometimes
+
+	// mu guards all fields below. It is never held during a call into memberlist, which calls back
+	// with locks of its own.
+	mu sync.Mutex
+
+	// These hold the replicated state, and the work that is left to replicate it.
+	store  *store            // store holds the claims of all sidecars.
+	queue  *queue            // queue holds the claims that are still being passed on.
+	peers  *peers            // peers holds the other members.
+	info   Info              // This sidecar announces it about itself.
+	toPush map[register]bool // These claims are new here, and have not been pushed yet.
+	toAsk  map[string]bool   // The peers with these IDs have claims that differ from the store.
+	asked  map[string]uint64 // The peers with these IDs and digests have requested the claims.
+
+	// Peers know this sidecar by its ID and its address, which change together.
 	id      string
 	address netip.AddrPort
 
-	seeds     []*seed // of Options.Join; SetJoin replaces them
-	lost      lostPeers
-	contacts  map[netip.AddrPort]*contact
-	seedPeers map[string]bool // IDs of the peers at addresses of seeds, as of the last lookup
-	seedsLost time.Time       // when the last of them was removed; at first the start
+	// These serve to find peers, at the start and after a partition.
+	seeds     []*seed                     // seeds come from Options.Join or SetJoin.
+	lost      lostPeers                   // These peers have disappeared without a farewell.
+	contacts  map[netip.AddrPort]*contact // Peers are looked for at these addresses.
+	seedPeers map[string]bool             // The peers with these IDs were seeds at the last lookup.
+	seedsLost time.Time                   // The last such peer was removed then, or New was called.
 
-	revision uint64 // counts the changes of info.Service
-	noticed  uint64 // the last revision that was sent as a notice
+	// revision counts the changes of info.Service. noticed is the last one that peers were sent directly.
+	revision uint64
+	noticed  uint64
 
-	departed  map[string]time.Time // by ID: the farewells of peers that memberlist still takes for alive
-	farewells [][]byte             // packets to pass on
+	// departed maps the ID of a peer to the time of its farewell, while memberlist still considers
+	// it alive. farewells holds the packets that pass this news on.
+	departed  map[string]time.Time
+	farewells [][]byte
 
+	// If pings keep showing that peers know other members, a full exchange with the peer at syncAt
+	// becomes due. exchanged is set once any full exchange has succeeded.
 	mismatches mismatches
-	syncAt     netip.AddrPort // where the next exchange of members is due; zero if none is
-	exchanged  bool           // all members and claims, at least once
-	rng        *rand.Rand
+	syncAt     netip.AddrPort
+	exchanged  bool
+
+	// rng chooses peers and varies intervals.
+	rng *rand.Rand
 }
 
 // New returns a Mesh. It opens no sockets before Run.

@@ -15,24 +15,51 @@ import (
 
 // Options configures a Mesh.
 type Options struct {
-	Name      string         // of this sidecar, for operators; need not be unique
-	Bind      netip.AddrPort // for UDP and TCP both; port 0: any that is free
-	Advertise netip.AddrPort // address announced to peers; zero: Bind, or a local address if that is unspecified; port 0: Bind's
-	Join      []string       // peers: "host:port" or "host", names or addresses; without a port: Bind's
-	Label     string         // of the network; meshes with different labels do not mix; at most 64 bytes
-	Keys      [][]byte       // 16, 24 or 32 bytes each: the first encrypts, all decrypt; none: plaintext
-	Insecure  bool           // allow plaintext beyond loopback
-	Info      Info
-	Receiver  Receiver              // may be nil
-	OnService func([]ServiceChange) // called like the methods of Receiver; may be nil
-	Log       logrus.FieldLogger
-	Rand      *rand.Rand    // owned by the Mesh; with the same seed on all sidecars, all would push to the same few peers
-	Transport Transport     // nil: UDP and TCP on Bind
-	Rejoin    time.Duration // interval of resolving Join; 0: 15 s
-	Resolve   func(ctx context.Context, host string) ([]netip.Addr, error)
-	// nil: the system's resolver. For a name that does not exist the error is a
-	// *net.DNSError that says so; then its former addresses are forgotten, after
-	// any other error they are kept.
+	// Membership
+
+	// Name identifies this sidecar to operators. It is required, but need not be unique.
+	Name string
+	// Bind is the address to listen on, for both UDP and TCP. Port 0 chooses a free one.
+	Bind netip.AddrPort
+	// Advertise is the address that peers are told. The default is Bind, or a local address if Bind
+	// is unspecified. Port 0 means the port of Bind.
+	Advertise netip.AddrPort
+	// Join lists the peers to contact first, as "host:port" or "host". The default port is that of Bind.
+	Join []string
+
+	// Admission
+
+	// Label names the network in at most 64 bytes. Meshes with different labels do not mix.
+	Label string
+	// Keys have 16, 24 or 32 bytes each. The first one encrypts, and all decrypt. Without keys,
+	// packets are sent in plaintext.
+	Keys [][]byte
+	// Insecure allows plaintext on other addresses than loopback.
+	Insecure bool
+
+	// News to and from peers
+
+	// Info describes this sidecar to its peers, until [Mesh.Announce] replaces it.
+	Info Info
+	// Receiver, if set, gets the claims of peers.
+	Receiver Receiver
+	// OnService, if set, gets the changes of the peers' services. The rules of [Receiver] apply.
+	OnService func([]ServiceChange)
+
+	// Environment
+
+	// Log is required.
+	Log logrus.FieldLogger
+	// Rand is required, and only the Mesh may use it. Seed it differently on each sidecar, or all
+	// will push their claims to the same few peers.
+	Rand *rand.Rand
+	// Transport, if set, replaces the sockets on Bind.
+	Transport Transport
+	// Rejoin is the interval at which the names in Join are resolved again; 0 means 15 s.
+	Rejoin time.Duration
+	// Resolve, if set, replaces the system's resolver. If it returns a *net.DNSError for a name that
+	// does not exist, the former addresses of that name are forgotten. Any other error keeps them.
+	Resolve func(ctx context.Context, host string) ([]netip.Addr, error)
 }
 
 // Transport carries packets and streams between sidecars. A custom one replaces Bind

@@ -52,26 +52,38 @@ type Health struct {
 // reloads and name resolution as long as cluster and address stay, so connection pools
 // can be keyed by it.
 type Backend struct {
+	// These identify the backend, and never change. If remote is set, it takes the place of addr.
+	// hash is derived from addr, so that all sidecars map keys and sessions to the same backend.
 	cluster string
 	addr    netaddr.Addr
-	remote  *Remote // in place of addr; usually nil
-	hash    uint64  // of addr
-	label   atomic.Pointer[label]
-	state   atomic.Uint32
-	retired atomic.Bool
-	dial    atomic.Pointer[addresses]
-	found   atomic.Pointer[netaddr.Addr] // see FoundAt; usually nil
+	remote  *Remote
+	hash    uint64
 
-	failing atomic.Bool // see Failing
-	hung    atomic.Bool // see Health.Hung
-	probe   atomic.Bool // see Probe
-	trial   atomic.Bool // the slot of its trial is taken
+	// Reloads and health changes write these while requests read them.
+	label   atomic.Pointer[label] // label holds the names for logs and metrics.
+	state   atomic.Uint32         // state holds a State.
+	retired atomic.Bool           // The backend is no longer configured.
 
-	changing atomic.Pointer[sync.Mutex] // the cluster's mu, while SetState holds it for this backend
+	// dial holds the addresses to connect to, in order. found is nil unless FoundAt has added one.
+	dial  atomic.Pointer[addresses]
+	found atomic.Pointer[netaddr.Addr]
 
-	ramp  time.Time // start of its slow start; zero if it has its full share; guarded by the cluster's mu
-	place place     // guarded by the cluster's mu
+	// These flags refine the state when a backend is chosen.
+	failing atomic.Bool // A retry here is likely to fail.
+	hung    atomic.Bool // It is a suspect whose requests fail, so it comes last.
+	probe   atomic.Bool // It gets the next request, although it is a suspect.
+	trial   atomic.Bool // It is on trial, and already has its one request.
 
+	// changing points to the cluster's mu while SetHealth changes this backend. State waits for
+	// that lock, so that it never reports a state that Pick does not apply yet.
+	changing atomic.Pointer[sync.Mutex]
+
+	// The cluster's mu guards the backend's share and place in the rotation. ramp is the time at
+	// which its slow start began, or zero if it has its full share.
+	ramp  time.Time
+	place place
+
+	// counters count its requests, for the limits, the balancer and metrics.
 	counters Counters
 }
 

@@ -20,46 +20,73 @@ import (
 // Policy configures how requests to a cluster are sent. It is replaced as a whole, and
 // never modified after it was passed to a Cluster.
 type Policy struct {
-	Connect      time.Duration // time limit for a connection
-	Response     time.Duration // time limit for the response head
-	StreamIdle   time.Duration // longest time without data inside a body
-	UpstreamIdle time.Duration // time after which an idle connection is closed
+	// Timeouts
 
-	// ResponseByDefault tells that Response is the default, which does not apply to gRPC
-	// calls.
+	// Connect limits the time to establish a connection.
+	Connect time.Duration
+	// Response limits the wait for the response head.
+	Response time.Duration
+	// StreamIdle limits the time without data inside a body.
+	StreamIdle time.Duration
+	// UpstreamIdle is the time after which an idle connection is closed.
+	UpstreamIdle time.Duration
+	// ResponseByDefault marks Response as the default, which does not apply to gRPC calls.
 	ResponseByDefault bool
-	// StreamIdleByDefault tells that StreamIdle is the default, which applies to no tunnel but an
-	// upgrade.
+	// StreamIdleByDefault marks StreamIdle as the default, which applies to a tunnel only if that
+	// began as an upgrade.
 	StreamIdleByDefault bool
 
-	Retries          int           // attempts after the first one, within the retry budget
-	RetryUnavailable bool          // retry gRPC calls that end with UNAVAILABLE
-	RetryStatuses    *Statuses     // responses after which a request that is safe to repeat is retried; nil means none
-	Balance          Balance       // how Pick chooses a backend
-	Key              KeySource     // for Hash
-	Session          Session       // by which backends recognise their sessions
-	MaxInFlight      int           // concurrent requests per backend; 0 means no limit
-	MaxWaiting       int           // those of them whose response has not started; 0 means no limit
-	Checked          bool          // backends have health checks: a new one waits for its first success
-	SlowStart        time.Duration // time in which a new or recovered backend reaches its full share
-	FailureStatuses  *Statuses     // responses that count as failures of the backend; nil means none
+	// Retries
 
-	Host     string      // Host header to send; empty keeps the client's
-	TLS      *tls.Config // nil means cleartext
-	Protocol Protocol    // with TLS, decides what ALPN offers
+	// Retries limits the attempts after the first one. The retry budget may allow fewer.
+	Retries int
+	// RetryUnavailable retries gRPC calls that end with UNAVAILABLE.
+	RetryUnavailable bool
+	// RetryStatuses cause a retry if the request is safe to repeat. It may be nil.
+	RetryStatuses *Statuses
 
+	// Load balancing
+
+	// Balance selects the algorithm of Pick.
+	Balance Balance
+	// Key names the part of a request by which Hash chooses a backend.
+	Key KeySource
+	// Session says where requests carry the id of a sticky session.
+	Session Session
+	// MaxInFlight limits the concurrent requests per backend; 0 means no limit.
+	MaxInFlight int
+	// MaxWaiting limits the requests per backend whose response has not started; 0 means no limit.
+	MaxWaiting int
+
+	// Health
+
+	// Checked is set if the backends have health checks. A new one then waits until it passes one.
+	Checked bool
+	// SlowStart is the time in which a new or recovered backend reaches its full share.
+	SlowStart time.Duration
+	// FailureStatuses count as failures of the backend. It may be nil.
+	FailureStatuses *Statuses
+
+	// Connections to backends
+
+	// Host replaces the client's Host header, unless it is empty.
+	Host string
+	// TLS encrypts the connections; nil means cleartext.
+	TLS *tls.Config
+	// Protocol selects the version of HTTP. With TLS, it decides what ALPN offers.
+	Protocol Protocol
 	// Sidecars tells that the backends are the sidecars of a service. Requests share HTTP/2 connections,
 	// and one that a replica has not processed goes to another without counting as a retry.
 	Sidecars bool
-
 	// Nonlocal tells that the backend runs on this host, and must not take its clients for local ones.
 	Nonlocal bool
-
 	// AnyUpgrade also forwards the upgrades of requests with a body, and those to h2c. After
 	// one to h2c, the client sends the backend requests that nothing here sees.
 	AnyUpgrade bool
+	// SendProxy is the version of the PROXY header that tells backends the client's address.
+	SendProxy proxyproto.Version
 
-	SendProxy proxyproto.Version // version of the PROXY header that tells backends the client's address
+	// When no backend is usable
 
 	// TryWhenAllDown sends requests to backends that are down if no other is left.
 	// Without it, such a request fails.
@@ -70,11 +97,17 @@ type Policy struct {
 	// limits the time that a request waits while only such backends are left.
 	FirstCheck time.Duration
 
+	// Request bodies
+
 	// Buffer collects a request body before a backend is chosen, and sends it with its length.
 	Buffer bool
 
-	Cassette *cassette.Cassette // answers requests in place of the backends; nil if there is none
-	Folder   *folder.Folder     // likewise
+	// Responses without a backend
+
+	// Cassette, if set, records the backends' responses or plays them back.
+	Cassette *cassette.Cassette
+	// Folder, if set, answers all requests with files.
+	Folder *folder.Folder
 }
 
 // NeedsNoBackend reports whether a folder or a cassette answers all requests.
@@ -110,29 +143,41 @@ type Member struct {
 // Cluster is a named group of backends. All methods may be called from any goroutine;
 // Pick and the methods that only read never wait for a lock.
 type Cluster struct {
-	name     string
-	remote   *Remote // nil if the backends have addresses
+	// These never change. remote is nil unless the backend is resolved for each connection.
+	name   string
+	remote *Remote
+
+	// Requests read these without a lock. The rotation orders the backends for Pick. A burst of
+	// health changes patches it instead of rebuilding it, and only usable counts those patches.
+	// pause is nil unless the backends are stopped on purpose.
 	policy   atomic.Pointer[Policy]
 	rotation atomic.Pointer[rotation]
-	usable   atomic.Int64          // unlike that of the rotation, it includes patches
-	pause    atomic.Pointer[Pause] // nil if there is none
+	usable   atomic.Int64
+	pause    atomic.Pointer[Pause]
 
+	// turn counts requests, and is the balancer's position across rotations. Every request writes
+	// it, so it has a cache line to itself.
 	_    [cacheLine]byte
-	turn atomic.Uint64 // counts requests; kept when the rotation changes
+	turn atomic.Uint64
 	_    [cacheLine]byte
 
+	// The budget limits retries to a share of the requests. It measures time from created.
 	created        time.Time
 	budget         budget
 	retriesRefused atomic.Uint64
-	Sessions       SessionCounts
-	meter          atomic.Pointer[meter] // nil until Load is called
 
-	mu      sync.Mutex // serialises changes of the rotation; guards what follows
+	// Sessions counts the requests of sticky sessions.
+	Sessions SessionCounts
+	// meter measures recent requests. It is nil until the first call of Load.
+	meter atomic.Pointer[meter]
+
+	// mu serialises changes of the rotation, and guards the fields from which it is built.
+	mu      sync.Mutex
 	members []share
-	byAddr  map[netaddr.Addr]int // index into members
-	burst   burst
-	steps   []int         // slow start of each member in the present rotation
-	changed chan struct{} // see Changed; nil if nobody waits
+	byAddr  map[netaddr.Addr]int // byAddr maps an address to its index in members.
+	burst   burst                // burst counts recent changes of health.
+	steps   []int                // steps say how far each member is in its slow start.
+	changed chan struct{}        // The next change closes it. It is nil until Changed is called.
 }
 
 // New returns a cluster without members. Its first turn is random, so that sidecars that

@@ -15,17 +15,32 @@ import (
 // [Request] is received, routed, forwarded, and gets a response. The methods of a layer use only
 // the state up to it. The Server reuses finished exchanges, so that a request allocates nothing.
 type exchange struct {
+	// forwarding holds the earlier layers: the request, its decision, and the attempts to send it.
 	forwarding
 
-	responseStarted bool // the head of the response to the client was written
-	respBody        http1.Body
-	respFrame       http1.Framing
-	gzip            compress.Stream // inactive unless the response is compressed
-	trailerNames    []byte          // trailer fields announced by the response head
-	hopByHopNames   []byte          // trailer fields that the response's Connection header keeps on this hop
-	ending          ending
-	shaped          int64         // bytes of the response body, if the router limits it
-	tunnelIdle      time.Duration // see becomeTunnel
+	// responseStarted is set once the response head has been written to the client.
+	responseStarted bool
+
+	// respBody reads the backend's response body. respFrame says how it is framed for the client.
+	respBody  http1.Body
+	respFrame http1.Framing
+
+	// gzip is inactive unless the response is compressed.
+	gzip compress.Stream
+
+	// The response head announces the trailer fields in trailerNames. Its Connection header names
+	// those in hopByHopNames, which are not forwarded.
+	trailerNames  []byte
+	hopByHopNames []byte
+
+	// ending tells Server.finish what to do with the client connection.
+	ending ending
+
+	// shaped counts the bytes of the response body if the router limits that body.
+	shaped int64
+
+	// tunnelIdle is the idle timeout after the exchange has become a tunnel.
+	tunnelIdle time.Duration
 }
 
 // ending says what happens to the client connection after the exchange.

@@ -26,38 +26,48 @@ const maxRequestID = 128
 // Request is a request as the client sent it, and what was read and written on the client's
 // connection. Its exported methods are for a Router; all strings that they return are copies.
 type Request struct {
+	// These say where the request has arrived. It keeps the settings that were in force then, even
+	// over a reload. trusted is set if the client is a trusted proxy.
 	server   *Server
 	client   *client
-	conn     *stream.Conn      // client connection
-	settings *Settings         // those in force when the exchange began
-	listener *ListenerSettings // likewise, of the listener
-	trusted  bool              // the client is a trusted proxy
+	conn     *stream.Conn
+	settings *Settings
+	listener *ListenerSettings
+	trusted  bool
 
-	head    []byte // in a borrowed buffer
+	// The head is read into headBuf, which is borrowed, and parsed into req.
+	head    []byte
 	headBuf *stream.Buffer
 	req     http1.Request
-	id      [requestIDSize]byte
-	hops    hops
-	upgrade []byte     // protocols of the Upgrade field that are forwarded, part of head; set once the cluster is known
-	body    http1.Body // what is still to be read of it
+	id      [requestIDSize]byte // id holds the request id.
+	hops    hops                // hops holds the Max-Forwards of an OPTIONS request.
+	upgrade []byte              // upgrade holds the Upgrade protocols to forward, once the cluster is known.
+	body    http1.Body          // body reads what is left of the request body.
 
-	destination Destination // zero unless the listener is a forward proxy
+	// destination is zero unless the listener is a forward proxy.
+	destination Destination
 
-	ticket    ticket    // of the running Route call, until it is redeemed
-	abandoned bool      // the watchdog took the exchange away from its Route call
-	watched   *exchange // that the ticket is for
-	early     readBody
-	waited    time.Duration       // by the router, for inputs
-	parsed    int64               // see ReserveParsed
-	memo      atomic.Pointer[any] // of the router, which may still run when the watchdog copies it
+	// A running Route call holds a ticket for the watched exchange. If the call is stuck, the
+	// watchdog takes that exchange away from it, and the request is abandoned.
+	ticket    ticket
+	abandoned bool
+	watched   *exchange
 
-	halfClosed bool // the client has closed its connection, or only its sending side
+	// These hold what the router has read and used.
+	early  readBody            // This part of the body was read for the decision.
+	waited time.Duration       // The router has waited this long for inputs.
+	parsed int64               // ReserveParsed has taken this many bytes.
+	memo   atomic.Pointer[any] // The router owns it, and may still run when the watchdog copies it.
 
-	summary summary.Request // every step adds to it; complete after summarise
-	started time.Duration   // on the server's clock; set only if the request is observed
-	steps   steps
-	span    Span    // nil if the request is not traced
-	capture Capture // nil without Settings.Capture
+	// halfClosed is set once the client has closed its connection, or only its sending side.
+	halfClosed bool
+
+	// These report on the request.
+	summary summary.Request // Every step adds to it, and summarise completes it.
+	started time.Duration   // started is on the server's clock, and is set only if the request is observed.
+	steps   steps           // steps holds the time at which each step began.
+	span    Span            // span is nil unless the request is traced.
+	capture Capture         // capture is nil without Settings.Capture.
 }
 
 // reset returns borrowed buffers.

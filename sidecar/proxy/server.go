@@ -56,52 +56,74 @@ type Options struct {
 
 // Server is the proxy: any number of listeners that share the upstream connection pools.
 type Server struct {
-	options    Options
-	settings   atomic.Pointer[Settings]
-	silent     atomic.Pointer[Settings] // the same without everything that reports on requests
-	loop       *stream.Loop
-	pools      pools
-	injectable injectable
-	watchdog   *watchdog
-	exchanges  sync.Pool
+	// Options are fixed, and Set replaces the settings as a whole. Control connections between
+	// sidecars use silent, a copy of the settings that does not report their requests.
+	options  Options
+	settings atomic.Pointer[Settings]
+	silent   atomic.Pointer[Settings]
 
+	// All listeners share these parts.
+	loop       *stream.Loop // loop carries the connections to clients and backends.
+	pools      pools        // pools keep connections to backends for reuse.
+	injectable injectable   // injectable holds the tunnels that Options.Inject can affect.
+	watchdog   *watchdog    // watchdog takes over a request whose Route call is stuck.
+
+	// Finished exchanges and HTTP/2 streams are reused, so that a request does not allocate them.
+	exchanges                      sync.Pool
 	clientStreams, upstreamStreams sync.Pool
-	warnings                       *warning.Log
-	clientWarnings                 *warning.Log // separate, so that warnings about clients cannot displace those about backends
-	started                        time.Time
-	date                           atomic.Pointer[string]
 
-	listenersMu    sync.Mutex // guards the fields below
+	// Warnings about clients have their own log, so that they cannot displace those about backends.
+	warnings       *warning.Log
+	clientWarnings *warning.Log
+
+	// started is the origin of clock. date holds the Date header, which Run renews every second.
+	started time.Time
+	date    atomic.Pointer[string]
+
+	// listenersMu guards the open listeners. Once closedToNew is set, no further one is opened.
+	listenersMu    sync.Mutex
 	boundListeners []boundListener
-	closedToNew    bool // no further listener is opened
+	closedToNew    bool
 
-	sessionsMu sync.Mutex       // guards sessions
-	sessions   map[*client]bool // that speak HTTP/2
+	// sessionsMu guards the set of clients that speak HTTP/2.
+	sessionsMu sync.Mutex
+	sessions   map[*client]bool
 
-	serving      atomic.Int64 // listeners that still accept connections
-	clients      atomic.Int64
-	lastClients  atomic.Int64  // of these, those of listeners that close last
-	lastAccepted atomic.Uint64 // connections that such listeners have accepted
-	handshakes   atomic.Int64  // active TLS handshakes with clients
+	// Limits, metrics and Shutdown read these counts of listeners and client connections.
+	serving      atomic.Int64  // listeners that still accept connections
+	clients      atomic.Int64  // open client connections
+	lastClients  atomic.Int64  // open connections of the listeners that close last
+	lastAccepted atomic.Uint64 // all connections that those listeners have accepted
+	handshakes   atomic.Int64  // TLS handshakes in progress
 	lingering    atomic.Int64  // clients that have their response but may still be sending
-	active       atomic.Int64  // active exchanges, including tunnels
-	streams      atomic.Int64  // of these, tunnels and event streams
-	held         atomic.Int64  // requests that wait for a backend
-	selfCalls    atomic.Int64  // active requests that return to the program that sent them
-	draining     atomic.Bool
-	closing      atomic.Bool              // listeners that close last are drained, too
-	appDrain     atomic.Pointer[appDrain] // nil if there is none
-	keptBodies   atomic.Int64             // bytes of request bodies that are kept for another decision
-	lateDials    atomic.Int64             // attempts to connect that no request waits for
-	copies       atomic.Int64             // copies of requests that are being sent, see Mirror
-	copyBytes    atomic.Int64             // that these take of the memory limit
-	asking       atomic.Int64             // the same for questions of routers, see Request.Ask
-	bodies       replay.Store
-	encoders     compress.Pool
-	backlog      backlog.Backlog
-	parsed       parsedMemory
-	panics       atomic.Uint64
-	counts       counts
+
+	// These count the requests in progress.
+	active    atomic.Int64 // all exchanges, including tunnels
+	streams   atomic.Int64 // tunnels and event streams
+	held      atomic.Int64 // requests that wait for a backend
+	selfCalls atomic.Int64 // requests that return to the program that sent them
+
+	// A shutdown has stages. While draining is set, each response closes its connection. closing
+	// extends that to the listeners that close last. appDrain is nil unless the app's clients
+	// are being moved to other replicas.
+	draining atomic.Bool
+	closing  atomic.Bool
+	appDrain atomic.Pointer[appDrain]
+
+	// These account for the memory and the background work that requests cause.
+	keptBodies atomic.Int64    // bytes of request bodies that are kept for another decision
+	lateDials  atomic.Int64    // attempts to connect that no request waits for
+	copies     atomic.Int64    // mirrored requests in progress
+	copyBytes  atomic.Int64    // bytes reserved for mirrored requests
+	asking     atomic.Int64    // bytes reserved for the subrequests of Request.Ask
+	bodies     replay.Store    // requests that are kept for a retry
+	encoders   compress.Pool   // gzip encoders that responses share
+	backlog    backlog.Backlog // data that waits for a backend after its client has left
+	parsed     parsedMemory    // request bodies that routers have parsed
+
+	// These count events since the start.
+	panics atomic.Uint64
+	counts counts
 }
 
 // New returns a Server. It starts nothing; see Run and Serve.
