@@ -33,17 +33,21 @@ func (v *Versions) compare(next *version) comparison {
 	now := v.routing.Load()
 	active := now.active
 	c := comparison{missing: next.newlyMissing(active)}
-	reference := now.reference()
-	if next.code == active.code { // what this code fails already is no reason to block data or a configuration
-		reference = active
+	nextTrial, activeTrial := next.newTrial(), active.newTrial()
+	defer v.closeTrials(nextTrial, activeTrial)
+	referenceTrial := activeTrial // what the active code fails already is no reason to block data or a configuration
+	if reference := now.reference(); reference != active && next.code != active.code {
+		referenceTrial = reference.newTrial()
+		defer v.closeTrials(referenceTrial)
 	}
-	nextTrial, activeTrial, referenceTrial := next.newTrial(), active.newTrial(), reference.newTrial()
-	defer v.closeTrials(nextTrial, activeTrial, referenceTrial)
 	entries := v.Decisions()
 	if active.hash == NoScript { // nothing was recorded, which is like a record without any part of the request
 		if replayed, _ := nextTrial.replay(new(record.Entry)); c.missing == nil && errors.Is(replayed.Err, scripting.ErrMissingVariable) {
 			c.missing = replayed.Err
 		}
+	}
+	if len(entries) > 0 { // with large data or little CPU, this alone could use up the time
+		prepareTrials(nextTrial, activeTrial, referenceTrial)
 	}
 	began := time.Now()
 	for i := len(entries) - 1; i >= 0 && time.Since(began) < compareLimit; i-- {

@@ -19,6 +19,13 @@ type trial struct {
 // newTrial returns a trial of the version. The caller closes it.
 func (s *version) newTrial() *trial { return &trial{s.script.NewTrial(), s.hash, s.config, s.limit()} }
 
+// prepareTrials creates the runtimes of trials ahead of their first calls.
+func prepareTrials(all ...*trial) {
+	for _, t := range all {
+		_ = t.script.Prepare() // a call tries again, and reports the error
+	}
+}
+
 // closeTrials closes trials in the background. That waits for their watchdogs, and the caller may hold changing.
 func (v *Versions) closeTrials(all ...*trial) {
 	for _, t := range all {
