@@ -72,11 +72,14 @@ func (v *Versions) readFiles(s Settings) (snapshot, error) {
 	if s.Data != "" {
 		v.data = dataFile{filepath.Base(s.Data), from.Data}
 	}
-	saved := from
-	if v.refusedSettings.namesOtherFiles(s) { // the user edits those
-		saved, _, _ = read(*v.refusedSettings, nil)
+	switch {
+	case v.refusedSettings.namesOtherFiles(s): // the user edits those
+		edited, _, _ := read(*v.refusedSettings, nil)
+		v.save = v.save.next(&edited, v.history)
+	case s.Data != "" && from.Data == nil: // whether the data has changed is known only when it is back
+	default:
+		v.save = v.save.next(&from, v.history)
 	}
-	v.save = v.save.next(&saved, v.history)
 	from.Generation = v.save.Generation
 	return from, err
 }

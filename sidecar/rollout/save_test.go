@@ -1,6 +1,7 @@
 package rollout_test
 
 import (
+	"os"
 	"testing"
 
 	"outrider/sidecar/rollout"
@@ -72,6 +73,23 @@ func TestUndoingARefusedSaveIsLoggedAndLeavesNoTie(t *testing.T) {
 	}
 	_, _ = s.saveCode("("), s.saveData(oneKey)
 	s.expect("one", "")
+}
+
+func TestDeploymentThatFirstRemovesTheFilesTiesOnlyDataThatHasChanged(t *testing.T) {
+	t.Parallel()
+	for data, afterRevoking := range map[string]string{bothKeys: "", oneKey: "one"} {
+		s := openKeyed(t, "'one'")
+		var with setup
+		s.setup(&with)
+		must(t, os.Remove(s.file))
+		must(t, os.Remove(with.settings.Data))
+		expectError(t, s.Update(rollout.Automatic), "script.file")
+		expectError(t, s.saveCode("'two'"), "script.data")
+		must(t, s.saveData(data))
+		must(t, s.Rollback(""))
+		_ = s.saveData(noKeys)
+		s.expect(afterRevoking, afterRevoking)
+	}
 }
 
 func TestOnlyDataOfTheSameSaveIsHeldBackWithStaggeredCode(t *testing.T) {
