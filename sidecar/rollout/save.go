@@ -30,7 +30,7 @@ func (last save) next(read *snapshot, h history) save {
 	switch {
 	case now.hasContentOf(active): // an edit that was undone leaves no trace
 		return active
-	case now.Code != last.Code && now.Data != last.Data:
+	case now.differsInBoth(last):
 		now.Generation = max(last.Generation, h.lastGeneration()) + 1
 	default:
 		now.Generation = last.Generation
@@ -42,9 +42,24 @@ func (last save) hasContentOf(other save) bool {
 	return last.Code == other.Code && last.Data == other.Data
 }
 
+func (last save) differsInBoth(other save) bool {
+	return last.Code != other.Code && last.Data != other.Data
+}
+
 // isTied reports whether the data belongs to other code than that of the active version.
 func (last save) isTied(active *retained) bool {
 	return last.Generation != active.snapshot.Generation && last.Code != active.code
+}
+
+// inferGenerations is for the history of a release that did not record saves. It takes each version for one save.
+func (h history) inferGenerations() {
+	for i := 1; i < len(h); i++ {
+		before, now := &h[i-1].snapshot, &h[i].snapshot
+		now.Generation = before.Generation
+		if saveOf(now).differsInBoth(saveOf(before)) {
+			now.Generation++
+		}
+	}
 }
 
 func (h history) lastGeneration() (n int) {

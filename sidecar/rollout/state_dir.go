@@ -85,6 +85,9 @@ func (s *state) history() history {
 		r.since, r.standing = s.Good.Kept, trusted
 		all = append(all, r)
 	}
+	if s.Save == (save{}) {
+		all.inferGenerations()
+	}
 	return all
 }
 

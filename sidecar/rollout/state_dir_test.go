@@ -71,6 +71,24 @@ func TestOldStateDoesNotRenewTheWindowOfAGuard(t *testing.T) {
 	}
 }
 
+// testdata/no-saves.json was written by release 1.0. A key was removed from bothKeys, and then one save changed
+// the code and removed the other key.
+func TestOldStateTiesDataThatChangedWithTheCode(t *testing.T) {
+	t.Parallel()
+	saved, err := os.ReadFile(filepath.Join("testdata", "no-saves.json"))
+	must(t, err)
+	write, option := withData(t)
+	write(noKeys)
+	s := keyedSite{site: open(t, keyed("'two'"), option, func(with *setup) {
+		with.options.StateDir = t.TempDir()
+		must(t, replaceFile(filepath.Join(with.options.StateDir, "script.json"), saved))
+	})}
+	versions := s.Status().Versions
+	must(t, s.Rollback(versions[len(versions)-1].Version))
+	s.expect("one", "")
+	expectError(t, s.Status().RollbackWarning, "saved together")
+}
+
 // Earlier releases wrote the folder of a ConfigMap's update into the code, and thus into the hash of a ban.
 func TestOldBanOfAModuleInAConfigMapStaysInForce(t *testing.T) {
 	t.Parallel()
