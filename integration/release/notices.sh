@@ -3,7 +3,7 @@
 # license is unknown, or is not in the list below. `make notices` writes the result to THIRD_PARTY_NOTICES.
 set -eu
 cd "$(dirname "$0")/../.."
-allowed=Apache-2.0,BSD-2-Clause,BSD-3-Clause,ISC,LicenseRef-MIT-Lucent,MIT,MPL-2.0
+allowed=Apache-2.0,BSD-2-Clause,BSD-3-Clause,CC0-1.0,ISC,LicenseRef-MIT-Lucent,MIT,MPL-2.0
 export CGO_ENABLED=0 GOFLAGS=-tags=grpcnotrace LC_ALL=C
 
 work=$(mktemp -d)

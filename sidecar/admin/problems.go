@@ -6,12 +6,13 @@ import (
 )
 
 // ProblemStatus describes requests to one cluster that fail or take far longer than usual, or
-// backends of it that remain suspect or belong to several Helm releases. It contains no data from clients.
+// backends of it that remain suspect or belong to several Helm releases, or a certificate that cannot be
+// obtained. It contains no data from clients.
 type ProblemStatus struct {
-	Kind     string    `json:"kind"`     // waiting, failing, slow, suspect or shared
+	Kind     string    `json:"kind"`     // waiting, failing, slow, suspect, shared or certificate
 	State    string    `json:"state"`    // bad or warn
 	Cluster  string    `json:"cluster"`  // empty: none was selected
-	Since    time.Time `json:"since"`    // start of the oldest wait, the first failure in the last four minutes, the first slow response, the suspicion, or the sharing
+	Since    time.Time `json:"since"`    // start of the oldest wait, the first failure in the last four minutes, the first slow response, the suspicion, the sharing, or the trouble with a certificate
 	Requests int       `json:"requests"` // number of affected requests
 	Backends []string  `json:"backends"` // names of up to three backends that cause it; empty if none stands out
 	Text     string    `json:"text"`     // what has been happening since then, as a clause
@@ -27,6 +28,8 @@ const (
 	ProblemSlow    = "slow"
 	ProblemSuspect = "suspect"
 	ProblemShared  = "shared"
+
+	ProblemCertificate = "certificate"
 )
 
 // InjectedWait counts requests that are held on purpose, by a hang or a long delay for a test.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,6 +25,7 @@ import (
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/config"
 	"outrider/sidecar/health"
+	"outrider/sidecar/internal/acme"
 	"outrider/sidecar/internal/alarm"
 	"outrider/sidecar/internal/identity"
 	"outrider/sidecar/internal/procs"
@@ -89,6 +91,9 @@ type Options struct {
 	// PollFiles makes the sidecar find changed files without file system events. With
 	// this, Listen and Dial, it can run in the fake time of testing/synctest.
 	PollFiles bool
+	// RenewCheckInterval is how often the certificates of tls.acme are checked; 0: every ten minutes. A
+	// certificate with less than five intervals left is always due.
+	RenewCheckInterval time.Duration
 	// Sockets are inherited sockets. They take precedence over Listen.
 	Sockets Sockets
 	// OnStage is called when the sidecar enters a stage, one call at a time. Optional.
@@ -124,6 +129,7 @@ type App struct {
 	clusters     *upstream.Registry
 	routes       *routing.Routes
 	overrides    *override.Set
+	acme         *acme.Certificates
 	peers        *peering.Peers         // nil without gossip
 	own          *supervisor.Supervisor // nil unless the sidecar runs the app
 	identity     *identity.Identity     // nil without a service
@@ -186,6 +192,7 @@ func New(c *config.Config, o Options) (*App, error) {
 	}
 	a := &App{options: o, log: o.Log, process: newProcess(), history: telemetry.NewHistory(), readiness: make(chan struct{}, 1)}
 	a.interception.keepsWarnings = o.Strict
+	a.acme = acme.New(acme.Options{Log: a.log, Folder: filepath.Join(c.StateDir, "acme"), RenewCheckInterval: o.RenewCheckInterval})
 	var err error
 	if a.identity, err = newIdentity(c); err != nil {
 		return nil, err
@@ -392,6 +399,7 @@ func (a *App) drain(reason error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), shutdown.Grace)
 	defer cancel()
+	a.stopOrdering()
 	a.stopAccepting()
 	a.own.Stop(ctx, shutdown.Grace)
 	a.proxy.Shutdown(ctx)

@@ -25,6 +25,7 @@ type listener struct {
 	proxy       *proxy.Listener
 	net         net.Listener         // nil until opened
 	sharesPort  bool                 // see config.Config.SharesPort
+	challenges  bool                 // see config.Config.AnswersChallenges
 	credentials *credential.Reloader // nil for cleartext
 	rules       *outbound.Rules      // nil unless it is the forward proxy
 }
@@ -40,11 +41,11 @@ type listeners struct {
 func (a *App) newListeners(c *config.Config, now *listeners, to *observers) (*listeners, error) {
 	next := new(listeners)
 	for _, l := range c.Listeners() {
-		secure, err := serverCredentials(&l)
+		secure, err := a.serverCredentials(&l)
 		if err != nil {
 			return nil, fmt.Errorf("listener %s: %w", l.Name, err)
 		}
-		made := &listener{Listener: l, credentials: secure, sharesPort: c.SharesPort(l)}
+		made := &listener{Listener: l, credentials: secure, sharesPort: c.SharesPort(l), challenges: c.AnswersChallenges(l)}
 		if old := now.listenerAt(l.Address, next); old != nil && (old.credentials == nil) == (secure == nil) && old.TCP == l.TCP && old.Service == l.Service {
 			made.proxy, made.net = old.proxy, old.net
 		}
@@ -91,6 +92,9 @@ func (a *App) listenerSettings(l *listener, r *routing.Route, cs *upstream.Set) 
 	t.Router = a.overrides.Router(t.Router)
 	if a.own.Sleeps() && !l.TCP {
 		t.Router = a.own.Router(t.Router)
+	}
+	if l.challenges {
+		t.Router = challengeRouter{t.Router}
 	}
 	return t
 }
@@ -259,6 +263,7 @@ func (e *listeners) logNew(before *listeners, log logrus.FieldLogger) {
 
 // startListeners starts the listeners that are not served yet, and updates the others.
 func (a *App) startListeners(e *listeners, r *routing.Route, cs *upstream.Set) {
+	a.acme.Manage(e.acmeNames())
 	for _, l := range e.requests {
 		if l.proxy != nil {
 			l.proxy.Set(a.listenerSettings(l, r, cs))

@@ -80,6 +80,7 @@ func (a *App) Status() admin.Status {
 	s.Tokens = a.routes.TokenStatus()
 	s.App = a.own.Status()
 	s.Clusters, s.Problems = a.clusters.Status(), a.clusters.SharedCalls()
+	s.Problems = append(s.Problems, a.certificateProblems()...)
 	s.Overrides = a.overrides.PublicStatus()
 	at := time.Now()
 	history.Recent{Seconds: a.history, Attempts: &a.attempts, Waiting: a.waits.All(at), Now: at}.AddTo(&s)

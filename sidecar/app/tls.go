@@ -14,7 +14,7 @@ import (
 const credentialInterval = time.Second
 
 // serverCredentials loads the certificates of a listener; nil for cleartext.
-func serverCredentials(l *config.Listener) (*credential.Reloader, error) {
+func (a *App) serverCredentials(l *config.Listener) (*credential.Reloader, error) {
 	t := l.TLS
 	if t == nil {
 		return nil, nil
@@ -26,7 +26,7 @@ func serverCredentials(l *config.Listener) (*credential.Reloader, error) {
 	return credential.NewReloader(credential.Server{
 		Pairs: t.Certificates, MinVersion: t.MinVersion.Number(),
 		ClientCA: t.ClientCA, Optional: t.ClientAuth == config.ClientAuthOptional,
-		Protocols: protocols,
+		Protocols: protocols, GetCertificate: a.acmeCertificate(t),
 	})
 }
 
@@ -88,9 +88,17 @@ func (a *App) certificates() []telemetry.Certificate {
 			all = append(all, telemetry.Certificate{Kind: of, Name: name, File: pairs[i].Cert, NotAfter: pair.Leaf.NotAfter})
 		}
 	}
+	obtained := a.acme.Status()
 	for _, l := range a.listeners.Load().requests {
 		if l.TLS != nil {
 			add("listener", l.Name, l.credentials, l.TLS.Certificates...)
+		}
+		if c := l.ACME(); c != nil {
+			for _, name := range c.Names {
+				if s := obtained[name]; !s.NotAfter.IsZero() {
+					all = append(all, telemetry.Certificate{Kind: "listener", Name: l.Name, File: s.File, NotAfter: s.NotAfter})
+				}
+			}
 		}
 	}
 	cs := a.clusters.Current()

@@ -30,6 +30,12 @@ listen: ":6188"                     # address for requests; or a list:
 #      certificates:                # chosen by the requested name (SNI); default: the first
 #        - cert: tls/shop.crt       # with intermediate certificates
 #          key: tls/shop.key
+#      acme:                        # obtains and renews certificates; needs state_dir and the public port 80
+#        names: [shop.example]
+#        accept_terms: true         # agrees to the authority's terms of service
+#        directory: https://ca.example/directory   # default: Let's Encrypt
+#        ca: system                 # or a PEM file, for connections to the directory
+#        email: admin@shop.example
 #      min_version: "1.2"           # 1.2 | 1.3
 #      client_ca: tls/clients.crt   # clients need a certificate from this CA; scripts see req.tls
 #      client_auth: require         # with client_ca: require | optional

@@ -36,6 +36,7 @@ func (u *validator) validate() {
 		u.noCluster()
 	}
 	u.listeners()
+	u.acme()
 	for i := range u.c.Clusters {
 		u.cluster(&u.c.Clusters[i])
 	}

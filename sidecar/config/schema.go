@@ -63,9 +63,9 @@ func orVariable(form schema) schema {
 	return schema{"anyOf": []schema{form, variable()}}
 }
 
-// require returns the schema of a section with a required key.
-func require(s schema, key string) schema {
+// require returns the schema of a section with required keys.
+func require(s schema, keys ...string) schema {
 	s["type"] = "object"
-	s["required"] = []string{key}
+	s["required"] = keys
 	return s
 }

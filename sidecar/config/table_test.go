@@ -57,6 +57,8 @@ func inside(v value) (section, string, bool) {
 		return tokenKeys(new(Token)), ".<name>", true
 	case listeners:
 		return listenerKeys(new(Listener)), "[]", true
+	case acme:
+		return v.section(), "", true
 	case listenerTLS:
 		return v.section(), "", true
 	case list[credential.Pair]:

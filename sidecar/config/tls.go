@@ -12,6 +12,7 @@ import (
 // ListenerTLS configures TLS for a listener.
 type ListenerTLS struct {
 	Certificates []credential.Pair // the first one is the default
+	ACME         *ACME             // nil = all certificates come from files
 	MinVersion   TLSVersion
 	ClientCA     string // path of a PEM file; "" = client certificates are not requested
 	ClientAuth   ClientAuth
@@ -59,21 +60,27 @@ func (t listenerTLS) read(r *reader, path string, n *node) {
 	made := new(ListenerTLS)
 	*t.into = made
 	listenerTLSKeys(made).read(r, path, n)
-	if n.kind == kindMapping && n.get("certificates") == nil {
-		r.faults.add(n.at, path, "a certificate is missing; write certificates: [{ cert: tls.crt, key: tls.key }]")
+	if n.kind == kindMapping && n.get("certificates") == nil && n.get("acme") == nil {
+		r.faults.add(n.at, path, "a certificate is missing; write certificates: [{ cert: tls.crt, key: tls.key }], or acme: { names: [shop.example], accept_terms: true }")
 	}
 }
 
 func (t listenerTLS) section() section { return listenerTLSKeys(new(ListenerTLS)) }
 
-func (t listenerTLS) schema() schema { return require(t.section().schema(), "certificates") }
+func (t listenerTLS) schema() schema {
+	s := t.section().schema()
+	s["anyOf"] = []schema{require(schema{}, "certificates"), require(schema{}, "acme")}
+	return s
+}
 
 func (t listenerTLS) describe() string { return "section" }
 
 func listenerTLSKeys(t *ListenerTLS) section {
 	return section{example: "; write tls: { certificates: [{ cert: tls.crt, key: tls.key }] }", keys: []key{
 		{name: "certificates", value: list[credential.Pair]{into: &t.Certificates, kind: "list of certificates", item: func(p *credential.Pair) value { return pairKeys(p) }},
-			doc: "The certificates of this listener. A client gets the first one that matches the requested name (SNI), or else the first in the list. Required."},
+			doc: "The certificates of this listener. A client gets the first one that matches the requested name (SNI), or else the first in the list. Required without `acme`."},
+		{name: "acme", value: acme{into: &t.ACME},
+			doc: "Obtains and renews certificates automatically. Needs `state_dir`, and a cleartext HTTP listener that the public port 80 reaches."},
 		{name: "min_version", value: choice(&t.MinVersion, []TLSVersion{TLS12, TLS13}), def: "1.2",
 			doc: "The oldest accepted version of TLS."},
 		{name: "client_ca", value: text(&t.ClientCA, "path", "a path", "", checkNotEmpty),

@@ -12,6 +12,8 @@ type Server struct {
 	ClientCA   string // PEM file with CA certificates for client certificates; empty: none is requested
 	Optional   bool   // clients may connect without a certificate
 	Protocols  []string
+	// GetCertificate is asked first; Pairs apply if it returns nil. Optional.
+	GetCertificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
 }
 
 // Files returns the files that Load reads.
@@ -29,7 +31,7 @@ func (s Server) Files() []string {
 // Load reads the files and returns the TLS configuration. Session tickets from an earlier Load
 // are not accepted, so that each client is verified again with the new files.
 func (s Server) Load() (*tls.Config, error) {
-	c := &tls.Config{MinVersion: s.MinVersion, NextProtos: s.Protocols}
+	c := &tls.Config{MinVersion: s.MinVersion, NextProtos: s.Protocols, GetCertificate: s.GetCertificate}
 	now := time.Now()
 	for _, p := range s.Pairs {
 		pair, err := p.Load(now)

@@ -54,6 +54,9 @@ func newSite(t *testing.T, p page, addresses ...string) *site {
 func (s *site) put(name, text string) { write(s.t, filepath.Join(s.folder, name), []byte(text)) }
 
 func (s *site) command(name string, arguments ...string) *exec.Cmd {
+	if text, _ := os.ReadFile(filepath.Join(s.folder, "outrider.yaml")); strings.Contains(string(text), "accept_terms") {
+		s.t.Fatal("this example would order a certificate; run it in integration/test/acme, which cannot reach a real authority")
+	}
 	command := exec.Command(name, arguments...)
 	command.Dir, command.Env = s.folder, append(os.Environ(), s.variables...)
 	return command
@@ -154,13 +157,20 @@ func TestTheRecipeForBasicAuthenticationAdmitsOnlyThePassword(t *testing.T) {
 	}
 }
 
-func TestTheRecipeForHTTPSRedirectsAndPassesChallenges(t *testing.T) {
+func TestTheRecipeForCertbotRedirectsAndPassesChallenges(t *testing.T) {
 	t.Parallel()
 	plain, secure, acme := program.FreeAddress(t), program.FreeAddress(t), program.FreeAddress(t)
 	s := newSite(t, recipe(t, "https"), "127.0.0.1:3000", backend(t, "app"), "127.0.0.1:8888", acme, ":80", plain, ":443", secure)
 	certificate := testcert.New(testcert.Options{})
 	s.put("tls.crt", string(certificate.CertPEM))
 	s.put("tls.key", string(certificate.KeyPEM))
+	_, rule, _ := strings.Cut(read(t, "docs/recipes/https.md"), "Begin the script's function with `")
+	rule, _, _ = strings.Cut(rule, "`")
+	script, err := os.ReadFile(filepath.Join(s.folder, "route.js"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.put("route.js", strings.Replace(string(script), "=> {", "=> {"+rule, 1))
 	s.start()
 
 	c := client{t, &tls.Config{RootCAs: certificate.Pool(), ServerName: "localhost"}}

@@ -36,6 +36,7 @@ function reported({ kind, state: how, over, cluster, since, text, details }, now
   const common = { key: `${kind} ${cluster}`, state: how, over, weight: Number.MAX_SAFE_INTEGER }; // they keep their order
   if (kind === 'slow') return { ...common, title: `${cluster} is slow`, text: `Since ${clock(since)}, ${text}.`, details };
   if (kind === 'shared') return { ...common, title: `${cluster} is in several releases`, text: `Since ${clock(since)}, ${text}.`, details };
+  if (kind === 'certificate') return { ...common, key: text, title: 'a certificate is needed', text: `Since ${clock(since)}, ${text}.`, details };
   if (kind === 'suspect') return { ...common, title: `${cluster}: backend suspect`, text: `Since ${clock(since)}, ${text}.`, details, link: ['Health', '#health'] };
   if (kind === 'waiting') {
     return { ...common, title: `${cluster} is ${how === 'bad' ? 'not responding' : 'slow'}`, text: `Since ${clock(since)}, ${text}.`, details: [...details, ...examplesOf(cluster)] };

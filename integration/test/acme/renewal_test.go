@@ -1,0 +1,122 @@
+package acme
+
+import (
+	"context"
+	"os"
+	"regexp"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/sirupsen/logrus"
+
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
+	"outrider/sidecar/app"
+	"outrider/sidecar/config"
+)
+
+// startInProcess runs a sidecar that checks its certificates often, and returns a function that stops it.
+// No two tests may use it with the same name.
+func (s *site) startInProcess() (stop func()) {
+	c, err := config.Load(config.Source{File: s.path("outrider.yaml"), Hostname: "test", Files: config.Files{ReadFile: os.ReadFile, Stat: os.Stat}})
+	check(s.t, err)
+	log := logrus.New()
+	log.Out = new(program.Log)
+	sidecar, err := app.New(c, app.Options{Log: log, RenewCheckInterval: 200 * time.Millisecond})
+	check(s.t, err)
+	ctx, cancel := context.WithCancel(s.t.Context())
+	var ended atomic.Bool
+	go func() {
+		if err := sidecar.Run(ctx); err != nil || s.t.Failed() {
+			s.t.Errorf("error: %v; log:\n%s", err, log.Out)
+		}
+		ended.Store(true)
+	}()
+	stop = func() {
+		cancel()
+		poll.Until(s.t, "the sidecar stops", ended.Load)
+	}
+	s.t.Cleanup(stop)
+	return stop
+}
+
+func TestRenewalsUnderLoadFailNoHandshake(t *testing.T) {
+	const name = "load.example"
+	s := newSite(t, long)
+	s.edit(shop, name)
+	s.authority.urges.Store(true)
+	s.startInProcess()
+	current := s.await(name, nil)
+
+	var clients sync.WaitGroup
+	var done atomic.Bool
+	defer clients.Wait()
+	defer done.Store(true)
+	for range 2 {
+		clients.Go(func() {
+			for !done.Load() {
+				if _, err := s.handshake(name); err != nil {
+					t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	for range 3 {
+		current = s.await(name, current)
+	}
+}
+
+func TestRenewalWorksAfterEmailHasChanged(t *testing.T) {
+	s := newSite(t, alwaysDue)
+	s.edit("names:", "email: old@shop.example, names:")
+	s.start()
+	first := s.await(shop, nil)
+	accounts := s.authority.accounts.Load()
+	s.edit("old@", "new@")
+	s.await(shop, first)
+	s.wantOrders(2)
+	if s.authority.accounts.Load() == accounts {
+		t.Error("the authority has not learned the new address")
+	}
+}
+
+func TestTheOldCertificateIsServedDuringAnOutage(t *testing.T) {
+	s := newSite(t, alwaysDue)
+	first := s.obtain()
+	s.authority.down.Store(true)
+	p := s.start()
+	s.awaitProblem("shop.example has been unable to get a new certificate", "The current one is valid until")
+	s.wantServed(first)
+	check(t, p.Stop())
+
+	s.authority.down.Store(false)
+	s.start()
+	s.await(shop, first)
+	s.wantNoProblem()
+}
+
+func TestAHungRenewalDoesNotDelayShutdown(t *testing.T) {
+	s := newSite(t, alwaysDue)
+	first := s.obtain()
+	s.authority.hangsAt.Store("/")
+	p := s.start()
+	poll.Until(t, "the renewal hangs", func() bool { return s.authority.hanging.Load() > 0 })
+	s.wantServed(first)
+	check(t, p.Stop())
+}
+
+func TestAHungRequestForRenewalAdviceDoesNotDelayShutdown(t *testing.T) {
+	s := newSite(t, long)
+	first := s.obtain()
+	metadata := s.stored(shop + "/*.json")
+	stale := regexp.MustCompile(`("_retryAfter": *")\d+-\d+-\d+`).ReplaceAllString(read(t, metadata), "${1}2000-01-01")
+	check(t, os.WriteFile(metadata, []byte(stale), 0o600))
+	s.authority.hangsAt.Store("/")
+	stop := s.startInProcess()
+	poll.Until(t, "the request hangs", func() bool { return s.authority.hanging.Load() > 0 })
+	s.wantServed(first)
+	stop()
+}

@@ -1,0 +1,122 @@
+// Package acme obtains and renews certificates with certmagic, by HTTP-01 challenges (RFC 8555, 8.3).
+//
+// certmagic keeps pending challenges and renewal jobs for the whole process, by name. So sidecars that
+// share a process, as in tests, need different names.
+package acme
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"net/netip"
+	"sync/atomic"
+	"time"
+
+	"github.com/caddyserver/certmagic"
+	"github.com/sirupsen/logrus"
+)
+
+// Certificates keeps one certificate for each of a set of names. Calls of Manage and Stop must not
+// overlap; the other methods can be called at any time.
+type Certificates struct {
+	options Options
+	locks   locks
+	domains atomic.Pointer[map[string]*domain]
+	stopped bool
+}
+
+// Options are the settings that all names share.
+type Options struct {
+	Log                logrus.FieldLogger
+	Folder             string        // for accounts, keys and certificates; no other process may use it
+	RenewCheckInterval time.Duration // 0: ten minutes
+}
+
+// Settings say how the certificate of a name is ordered.
+type Settings struct {
+	Directory string         // URL of the authority
+	Roots     *x509.CertPool // for connections to the authority; nil: those of the system
+	Email     string         // optional
+	// Listener is an open socket that serves Challenge. certmagic tries to listen there, and does without
+	// a server of its own because the address is taken.
+	Listener netip.AddrPort
+}
+
+func (s Settings) equal(o Settings) bool {
+	return s.Directory == o.Directory && s.Email == o.Email && s.Listener == o.Listener && s.Roots.Equal(o.Roots)
+}
+
+// New returns an empty set.
+func New(o Options) *Certificates {
+	c := &Certificates{options: o}
+	c.domains.Store(new(map[string]*domain))
+	return c
+}
+
+// Manage replaces the set of names. It loads stored certificates before it returns, and orders missing
+// and due ones in the background. The files of removed names stay.
+func (c *Certificates) Manage(names map[string]Settings) {
+	if c.stopped {
+		return
+	}
+	before, next := *c.domains.Load(), make(map[string]*domain)
+	for name, d := range before {
+		if s, stays := names[name]; stays && s.equal(d.settings) {
+			next[name] = d
+		} else {
+			d.stop()
+		}
+	}
+	for name, s := range names {
+		if next[name] == nil {
+			next[name] = c.startDomain(name, s)
+		}
+	}
+	c.domains.Store(&next)
+}
+
+// Stop ends all orders and renewals for good, without waiting for the authority. The certificates
+// remain available.
+func (c *Certificates) Stop() {
+	c.stopped = true
+	for _, d := range *c.domains.Load() {
+		d.stop()
+	}
+}
+
+// Certificate returns the certificate of a name, or nil if it has none. It never causes an order.
+func (c *Certificates) Certificate(name string) *tls.Certificate {
+	if d := (*c.domains.Load())[name]; d != nil {
+		return d.certificate()
+	}
+	return nil
+}
+
+// Status describes the certificate of a name.
+type Status struct {
+	File     string    // of the certificate; it may not exist yet
+	NotAfter time.Time // zero without a certificate
+	Reason   string    // why ordering or storing fails; empty if neither does
+	Since    time.Time // when the failures began, or else when the name was added
+	Paused   time.Time // the end of the pause after failed orders; zero if there is none
+}
+
+// Status returns the status of each name.
+func (c *Certificates) Status() map[string]Status {
+	all := make(map[string]Status)
+	for name, d := range *c.domains.Load() {
+		all[name] = d.status()
+	}
+	return all
+}
+
+// ChallengePrefix begins the path of every challenge.
+const ChallengePrefix = "/.well-known/acme-challenge/"
+
+// Challenge returns the response body for a request, or false if it is for no pending challenge.
+func Challenge(host, path string) (string, bool) {
+	pending, ok := certmagic.GetACMEChallenge(host)
+	if !ok || path != pending.HTTP01ResourcePath() {
+		return "", false
+	}
+	return pending.KeyAuthorization, true
+}
