@@ -46,7 +46,7 @@ raced = $(filter-out $(if $(everything),$(OUTSIDE) $(SEQUENTIAL)),$(tested))
 # The suites of make test-all, in groups that can run on separate machines.
 RACE_SUITES      = race race-tls portable network alloc
 CONTAINER_SUITES = compose wire
-OTHER_SUITES     = backends dashboard examples readme outbound doctor scripts systemd http2 prometheus attach kubernetes tools chart release
+OTHER_SUITES     = backends dashboard examples readme outbound doctor scripts systemd http2 acme prometheus attach kubernetes tools chart release
 SUITES           = $(OTHER_SUITES) $(RACE_SUITES) $(CONTAINER_SUITES)
 
 # The tests of make compose that make test-integration runs.
@@ -87,7 +87,7 @@ lint: ## go vet for each platform, the linters, and checks of the workflows and 
 	GOOS=darwin go build -ldflags=-w -o /dev/null ./sidecar
 	GOARCH=arm64 go vet $(PACKAGES)
 	GOARCH=arm64 go build -ldflags=-w -o /dev/null ./sidecar
-	@set -e; for module in test/kubernetes test/cluster test/attach test/dashboard test/examples test/http2 tools/compose2 measure/chart/plot; do (cd integration/$$module && $(GOLANGCI_LINT) run ./...); done
+	@set -e; for module in test/kubernetes test/cluster test/attach test/dashboard test/examples test/http2 test/acme tools/compose2 measure/chart/plot; do (cd integration/$$module && $(GOLANGCI_LINT) run ./...); done
 
 fmt: ## format the Go files
 	gofmt -w $$(git ls-files '*.go')
@@ -191,6 +191,10 @@ dashboard: ## the dashboard in a real browser, with screenshots; a separate modu
 
 http2: ## the program against h2spec; a separate module
 	cd integration/test/http2 && $(TEST) ./...
+
+acme: ## automatic certificates against pebble, in a network namespace; as root; a separate module
+	@integration/needs.sh root ip unshare
+	cd integration/test/acme && $(TEST) -parallel 8 ./...
 
 chart: ## the charts of the benchmarks; a separate module
 	cd integration/measure/chart/plot && $(TEST) ./...

@@ -174,4 +174,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: "It is {{ $labels.file }} of {{ $labels.of }} {{ $labels.name }}. Replace the file; the sidecar reloads it automatically."
+          description: "It is {{ $labels.file }} of {{ $labels.of }} {{ $labels.name }}. Replace the file; the sidecar reloads it automatically. With tls.acme, outrider status says why the renewal fails."

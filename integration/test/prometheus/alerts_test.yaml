@@ -347,4 +347,4 @@ tests:
           - exp_labels: { severity: warning, instance: "a:6190", of: listener, name: main, file: /certs/tls.crt }
             exp_annotations:
               summary: "A certificate of a:6190 expires in 10d 0h 0m 0s"
-              description: "It is /certs/tls.crt of listener main. Replace the file; the sidecar reloads it automatically."
+              description: "It is /certs/tls.crt of listener main. Replace the file; the sidecar reloads it automatically. With tls.acme, outrider status says why the renewal fails."
