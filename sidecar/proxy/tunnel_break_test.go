@@ -63,6 +63,22 @@ func TestBackendThatWritesBeforeItReadsGetsTheRestOfACrashedClient(t *testing.T)
 	})
 }
 
+func TestHungBackendHasTheIdleTimeoutAfterItsClientsCrash(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		log, logs := logged()
+		sc := newSidecar(t, overTCP, to(newUpstream(t, func(c *far) { c.await(nil) })), logs, func(s *setup) {
+			s.policy.StreamIdle, s.policy.StreamIdleByDefault = time.Minute, true
+		})
+		c := dialRaw(t, sc.addr).send(beyondWindow)
+		synctest.Wait()
+		c.reset()
+		<-time.After(time.Minute + 2*time.Second)
+		if losses(log) != 1 {
+			t.Errorf("%d losses are logged", losses(log))
+		}
+	})
+}
+
 func TestCleanCloseStartsNoLimitForASlowClient(t *testing.T) {
 	t.Parallel()
 	for name, halfCloses := range map[string]bool{"of the backend": false, "of both sides": true} {
