@@ -17,12 +17,8 @@ func (x *forwarding) stayInBacklog(held int64) error {
 	loop, limits := x.server.loop, &x.server.settings.Load().Limits
 	unread, _ := x.conn.Unread()
 	size := backlog.Size{Buffers: deliveryCost + held, Unsent: int64(unread + x.up.conn.Unacknowledged())}
-	demand, waited := loop.MemoryDemand()
-	memory := backlog.Memory{
-		Limit:  backlog.Size{Buffers: limits.Memory, Unsent: limits.Unsent},
-		Demand: demand,
-		Urgent: waited > limits.HeadTimeout/2,
-	}
+	memory := backlog.Memory{Limit: backlog.Size{Buffers: limits.Memory, Unsent: limits.Unsent}}
+	memory.Demand, memory.Urgent = loop.MemoryDemand()
 	if !x.server.backlog.Keep(x.backlogged, size, memory, loop.Now()) {
 		return errNoRoom
 	}

@@ -1,6 +1,7 @@
 package proxy_test
 
 import (
+	"net/http"
 	"testing"
 	"time"
 )
@@ -32,23 +33,59 @@ func TestAbandonedUploadsToAHungBackendKeepNoOtherRequestWaiting(t *testing.T) {
 	})
 }
 
+// slowWorker takes one request in each interval.
+func slowWorker(interval time.Duration) func(*far) {
+	turns := time.Tick(interval)
+	return func(c *far) {
+		<-turns
+		c.request()
+		c.write(ok)
+	}
+}
+
+// sendBurst starts n uploads whose clients wait neither for each other nor for a response.
+func sendBurst(t *testing.T, sc *sidecar, n int) {
+	t.Helper()
+	upload := framings["length"](beyondWindow)
+	for range n {
+		c := dialRaw(t, sc.addr)
+		go func() { c.send(upload).close() }()
+		<-time.After(10 * time.Millisecond)
+	}
+}
+
 func TestBurstThatQueuesAtAWorkingBackendArrivesAlthoughMemoryIsShort(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
-		const burst = 24
-		turns := time.Tick(400 * time.Millisecond)
-		up := newUpstream(t, func(c *far) {
-			<-turns
-			c.request()
-			c.write(ok)
-		})
+		const burst = 34 // the last ones wait for most of the head timeout
+		up := newUpstream(t, slowWorker(400*time.Millisecond))
 		log, logs := logged()
 		sc := newSidecar(t, to(up), logs, scarceMemory, streamIdle(time.Hour))
-		for range burst {
-			dialRaw(t, sc.addr).send(framings["length"](beyondWindow)).close()
-		}
+		sendBurst(t, sc, burst)
 		<-time.After(time.Minute)
 		if got := len(up.requests()); got != burst || losses(log) != 0 {
 			t.Errorf("%d of %d requests have arrived, and %d losses are logged", got, burst, losses(log))
 		}
+	})
+}
+
+func TestBacklogThatDrainsTooSlowlyGivesWayBeforeARequestIsRefused(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		work := slowWorker(1500 * time.Millisecond)
+		up := newUpstream(t, func(c *far) {
+			if method, _ := c.in.Peek(3); string(method) == http.MethodGet {
+				c.request()
+				c.write(ok)
+				return
+			}
+			work(c)
+		})
+		log, logs := logged()
+		sc := newSidecar(t, to(up), logs, scarceMemory, streamIdle(time.Hour))
+		sendBurst(t, sc, 25)
+		expectOK(t, sc.ask(t, getRoot))
+		if losses(log) == 0 {
+			t.Error("no loss is logged")
+		}
+		<-time.After(time.Minute)
 	})
 }

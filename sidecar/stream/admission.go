@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"sort"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -57,16 +58,18 @@ func (l *Loop) LimitMemory(bytes int64, wait time.Duration) {
 // Waiting returns the number of connections that wait for memory to be served.
 func (l *Loop) Waiting() int { return int(l.admission.waiting.Load()) }
 
-// MemoryDemand returns the bytes that running and queued requests need together, and the time for which
-// the first one in the queue has waited.
-func (l *Loop) MemoryDemand() (bytes int64, waited time.Duration) {
+// MemoryDemand returns the bytes that running and queued requests need together. Of the queued ones, urgent
+// counts only those that have used up nine tenths of their time; it is 0 if there are none.
+func (l *Loop) MemoryDemand() (total, urgent int64) {
+	const each = requestCost + SmallBuffer + BodyBuffer
 	a := &l.admission
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if len(a.queue) > 0 {
-		waited = time.Duration(l.alarm.Now()-a.queue[0].since) * time.Millisecond
+	cutoff := l.alarm.Now() - a.maxWait.Load()*9/10
+	if late := sort.Search(len(a.queue), func(i int) bool { return a.queue[i].since > cutoff }); late > 0 {
+		urgent = a.used() + int64(late)*each
 	}
-	return a.used() + int64(len(a.queue))*(requestCost+SmallBuffer+BodyBuffer), waited
+	return a.used() + int64(len(a.queue))*each, urgent
 }
 
 // Reserve takes bytes from the memory limit for something that is neither a running

@@ -38,8 +38,8 @@ type Memory struct {
 	Limit Size
 	// Demand is the size of the buffers that running and queued requests need, including deliveries.
 	Demand int64
-	// Urgent means that a queued request cannot wait for the backlog to drain.
-	Urgent bool
+	// Urgent is Demand without the queued requests that can wait for the backlog to drain; 0 if all can.
+	Urgent int64
 }
 
 const (
@@ -76,16 +76,21 @@ func (b *Backlog) Keep(d *Delivery, size Size, m Memory, now time.Duration) bool
 // excess returns the memory that deliveries have to give up; 0 or less if there is none.
 func (b *Backlog) excess(m Memory, now time.Duration) (excess Size) {
 	var kept Size
+	var released int64 // by the owners of dropped deliveries, in a moment
 	for d := range b.waiting {
 		if d.dropped {
-			m.Demand -= d.size.Buffers // its owner is about to release them
+			released += d.size.Buffers
 			continue
 		}
 		kept.Buffers += d.size.Buffers
 		kept.Unsent += d.size.Unsent
 	}
-	if limit := m.Limit.Buffers; limit > 0 && (m.Urgent || now-b.drainedAt >= stuckAfter) {
-		excess.Buffers = min(kept.Buffers-limit/share, m.Demand+limit/headroom-limit)
+	if limit := m.Limit.Buffers; limit > 0 {
+		needed := m.Urgent
+		if now-b.drainedAt >= stuckAfter {
+			needed = m.Demand + limit/headroom
+		}
+		excess.Buffers = min(kept.Buffers-limit/share, needed-released-limit)
 	}
 	if limit := m.Limit.Unsent; limit > 0 {
 		excess.Unsent = kept.Unsent - limit
