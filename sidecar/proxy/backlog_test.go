@@ -10,7 +10,7 @@ func scarceMemory(s *setup) {
 	s.settings.Limits.Memory, s.settings.Limits.HeadTimeout = 1<<20, 10*time.Second
 }
 
-func TestAbandonedUploadsToAHungBackendKeepNoOtherRequestWaiting(t *testing.T) {
+func TestAbandonedUploadsToAHungBackendGiveWayToOtherRequests(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		up := newUpstream(t, func(c *far) {
 			if c.readUntil(" ") == "GET " {
@@ -26,7 +26,7 @@ func TestAbandonedUploadsToAHungBackendKeepNoOtherRequestWaiting(t *testing.T) {
 		}
 		began := time.Now()
 		expectOK(t, sc.exchange(t, getRoot))
-		expectElapsed(t, began, 0, time.Millisecond)
+		expectElapsed(t, began, 0, 2*time.Second)
 		if losses(log) == 0 || sc.Active() < 4 {
 			t.Errorf("%d losses are logged, and %d deliveries are left", losses(log), sc.Active())
 		}
@@ -87,5 +87,20 @@ func TestBacklogThatDrainsTooSlowlyGivesWayBeforeARequestIsRefused(t *testing.T)
 			t.Error("no loss is logged")
 		}
 		<-time.After(time.Minute)
+	})
+}
+
+func TestDeliveriesThatFillTheMemoryStayWhileNoRequestLacksIt(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		const burst = 16 // so many are admitted however small the limit is
+		up := newUpstream(t, func(c *far) {
+			<-time.After(20 * time.Second)
+			c.request()
+		})
+		sendBurst(t, newSidecar(t, to(up), scarceMemory, streamIdle(time.Hour)), burst)
+		<-time.After(time.Minute)
+		if got := len(up.requests()); got != burst {
+			t.Errorf("%d of %d requests have arrived", got, burst)
+		}
 	})
 }

@@ -23,6 +23,9 @@ const minIdleBytes = 1 << 20
 // takes memory, too.
 const maxTimeoutsPerTick = 64
 
+// shortAfterRefusal is the time for which MemoryDemand reports a reservation that did not fit.
+const shortAfterRefusal = 2 * time.Second
+
 // admission limits the memory that all running handlers take together. A connection with a
 // new request that does not fit waits in a queue, without a goroutine or a buffer, until a
 // running handler returns. Running handlers are never interrupted. The zero value has no
@@ -35,6 +38,7 @@ type admission struct {
 	active, waiting atomic.Int64
 	idle            atomic.Int64 // reserved by ReserveIdle
 	promised        atomic.Int64 // by Promise
+	shortUntil      atomic.Int64 // on the loop's clock; set when Reserve fails
 
 	mu    sync.Mutex // guards queue
 	queue []queued   // oldest first
@@ -58,13 +62,17 @@ func (l *Loop) LimitMemory(bytes int64, wait time.Duration) {
 // Waiting returns the number of connections that wait for memory to be served.
 func (l *Loop) Waiting() int { return int(l.admission.waiting.Load()) }
 
-// MemoryDemand returns the bytes that running and queued requests need together. Of the queued ones, urgent
-// counts only those that have used up nine tenths of their time; it is 0 if there are none.
+// MemoryDemand returns the bytes that running and queued requests need together; 0 unless one is queued, or
+// has just been refused a reservation. Of the queued ones, urgent counts only those that have used up nine tenths
+// of their time; it is 0 if there are none.
 func (l *Loop) MemoryDemand() (total, urgent int64) {
 	const each = requestCost + SmallBuffer + BodyBuffer
 	a := &l.admission
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if len(a.queue) == 0 && l.alarm.Now() >= a.shortUntil.Load() {
+		return 0, 0
+	}
 	cutoff := l.alarm.Now() - a.maxWait.Load()*9/10
 	if late := sort.Search(len(a.queue), func(i int) bool { return a.queue[i].since > cutoff }); late > 0 {
 		urgent = a.used() + int64(late)*each
@@ -76,6 +84,7 @@ func (l *Loop) MemoryDemand() (total, urgent int64) {
 // handler nor a lent buffer, until Release. It reports false if they do not fit.
 func (l *Loop) Reserve(bytes int64) bool {
 	if !l.admission.fits(bytes) {
+		l.admission.shortUntil.Store(l.alarm.Now() + millis(shortAfterRefusal))
 		return false
 	}
 	l.buffers.lent.Add(bytes)

@@ -36,7 +36,8 @@ type Size struct {
 type Memory struct {
 	// Limit has the buffers that all requests may take, and the unsent bytes that deliveries may. 0 is no limit.
 	Limit Size
-	// Demand is the size of the buffers that running and queued requests need, including deliveries.
+	// Demand is the size of the buffers that running and queued requests need, including deliveries; 0 if
+	// no request lacks memory.
 	Demand int64
 	// Urgent is Demand without the queued requests that can wait for the backlog to drain; 0 if all can.
 	Urgent int64
@@ -45,8 +46,7 @@ type Memory struct {
 const (
 	// share is the part of the buffers that deliveries may always keep, a quarter.
 	share = 4
-	// headroom is the part of the buffers that deliveries leave to the next requests, an eighth. A request
-	// whose body a script reads cannot wait for memory.
+	// headroom is the part of the buffers that stuck deliveries free for the next requests, an eighth.
 	headroom = 8
 	// stuckAfter is the time without an arrival after which the backlog is no longer expected to drain.
 	stuckAfter = 2 * time.Second
