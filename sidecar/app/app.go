@@ -91,7 +91,7 @@ type Options struct {
 	// PollFiles makes the sidecar find changed files without file system events. With
 	// this, Listen and Dial, it can run in the fake time of testing/synctest.
 	PollFiles bool
-	// RenewCheckInterval is how often the certificates of tls.acme are checked; 0: every ten minutes. A
+	// RenewCheckInterval is the time between checks of the certificates of tls.acme; 0: ten minutes. A
 	// certificate with less than five intervals left is always due.
 	RenewCheckInterval time.Duration
 	// Sockets are inherited sockets. They take precedence over Listen.
