@@ -20,6 +20,19 @@ func TestABufferThatDoesLessThanItSeemsIsAWarning(t *testing.T) {
 	}
 }
 
+func TestTheAdviceForABufferCanBeFollowed(t *testing.T) {
+	t.Parallel()
+	const text = "listen: [{ address: ':1', max_body: 100MiB }]\napp: ':3000'\nclusters: { app: { buffer: true } }\n"
+	c, err := loadText(text)
+	if got := strings.Join(valid(t, c, err).Warnings, "\n"); !strings.Contains(got, "raise script.body to 64MiB") {
+		t.Errorf("got %q", got)
+	}
+	c, err = loadText(text + "script: { body: 64MiB }")
+	if got := valid(t, c, err).Warnings; len(got) > 0 {
+		t.Errorf("after following the advice: got %q", got)
+	}
+}
+
 func TestMisplacedKeysForBodiesAreRefusedWithAdvice(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
