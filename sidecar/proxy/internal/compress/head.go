@@ -37,9 +37,8 @@ func compressibleType(contentType string) bool {
 	if subtype == "event-stream" || strings.HasPrefix(subtype, "grpc") || strings.HasPrefix(subtype, "connect+") {
 		return false
 	}
-	return kind == "text" || slices.ContainsFunc([]string{"json", "xml", "javascript", "wasm"}, func(format string) bool {
-		return strings.HasSuffix(subtype, format)
-	})
+	formats := []string{"json", "xml", "yaml", "javascript", "wasm", "ttf", "otf", "icon"}
+	return kind == "text" || slices.ContainsFunc(formats, func(format string) bool { return strings.HasSuffix(subtype, format) })
 }
 
 // Varied returns the head with Accept-Encoding in Vary. It extends an existing field, since some caches
