@@ -34,11 +34,13 @@ func (p *promises) note() {
 }
 
 // checkFinished returns an error if a guard would forward a request although it has left a promise behind. An
-// async check throws no exception, so `try { verify(token) } catch { ... }` would admit every client.
+// async check throws no exception, so `try { verify(token) } catch { ... }` would admit every client. A
+// decision without a cluster counts too, because outbound calls and calls to a service need none.
 func (rt *runtime) checkFinished(d *Decision) error {
-	if !rt.promises.unfinished || rt.script.access.Guard == "" || d.Cluster == "" {
+	if !rt.promises.unfinished || rt.script.access.Guard == "" || d.Respond != nil {
 		return nil
 	}
+	rt.broken = true // the script may have cached the credential as valid
 	return fmt.Errorf("%s: a guard cannot forward a request after async code that is unfinished or has failed; %s", rt.script.where(rt.promises.stack), decision.InsteadOfAsync)
 }
 

@@ -30,3 +30,17 @@ function route(req) {
 		}
 	}
 }
+
+func TestAnUnfinishedCheckFailsOnEveryAttempt(t *testing.T) {
+	for name, body := range map[string]string{
+		"no cluster":   "verify()",
+		"cached token": "if (!valid.has(req.path)) { verify(); valid.add(req.path) } return 'one'",
+	} {
+		s := load(t, "const valid = new Set(), verify = async () => { throw new Error('no') };"+route(body), oneWorker, func(o *Options) { o.Guard = new(true) })
+		for attempt := range 3 {
+			if d := s.Route(get("/")); d.Outcome != Exception || !strings.Contains(d.Err.Error(), "req.token") {
+				t.Errorf("%s, attempt %d: %s", name, attempt, wholeOf(d))
+			}
+		}
+	}
+}
