@@ -44,9 +44,10 @@ func describeStranger(log logrus.FieldLogger, c *config.Config) error {
 	return nil
 }
 
-// strangerRequest returns that request, on the first listener that leads to the script.
+// strangerRequest returns that request, on the first listener that leads to the script. It uses HTTPS,
+// because many scripts redirect other requests before they check anything.
 func strangerRequest(c *config.Config) (*cases.Request, error) {
-	spec := cases.RequestSpec{Line: "GET /", IP: strangerIP}
+	spec := cases.RequestSpec{Line: "GET https://localhost/", IP: strangerIP}
 	if i := slices.IndexFunc(c.Listen, func(l config.Listener) bool { return l.Cluster == "" }); i >= 0 {
 		spec.Listener = c.Listen[i].Name
 	}
