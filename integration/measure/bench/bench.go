@@ -363,9 +363,9 @@ func (b *bench) load(ctx context.Context, p *proxy, d time.Duration) (load, erro
 		return load{}, err
 	}
 	return shoot(ctx, b.wrk, aim{
-		url: b.url(p, target), duration: d, connections: b.connections,
+		url: b.url(p, b.path()), duration: d, connections: b.connections,
 		cores: b.layout.load, threads: min(b.workers, b.connections, len(b.layout.load)),
-		script: script, fresh: b.fresh, cookie: b.cookie,
+		script: script, fresh: b.fresh, cookie: b.cookie, gzip: b.gzip,
 	})
 }
 

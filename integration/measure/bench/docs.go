@@ -61,7 +61,7 @@ func docTables() []docTable {
 		},
 		{
 			name: "files", contenders: fileServers(), format: byLoad(cpu),
-			loads: []docLoad{{"file4k", "a file of 4 KiB"}, {"file1m", "a file of 1 MiB"}},
+			loads: []docLoad{{"file4k", "a file of 4 KiB"}, {"file1m", "a file of 1 MiB"}, {"gzip20k", "20 KiB of JSON, with gzip"}},
 		},
 		{
 			name: "calls", contenders: []contender{outrider(), nginx()}, format: byLoad(cpu, added),

@@ -68,7 +68,7 @@ func (b *bench) check(ctx context.Context, e entry, p *proxy) error {
 	}
 
 	if b.file != "" {
-		return expect(ctx, client, b.url(p, target), "", b.file)
+		return expect(ctx, client, b.url(p, b.path()), "", b.file)
 	}
 	var sent counts
 	for _, path := range []string{"/one/", "/one/a?b=c", "/", "/two/", "/one", "/onerous/"} {
@@ -115,6 +115,9 @@ func expect(ctx context.Context, client *http.Client, url, upload, body string) 
 	}
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("check: %s answers %s, not 200: %.200q", url, response.Status, got)
+	}
+	if strings.HasSuffix(url, ".json") && !response.Uncompressed {
+		return fmt.Errorf("check: %s is not compressed", url)
 	}
 	if string(got) != body {
 		return fmt.Errorf("check: %s answers %d bytes %.200q, not the %d bytes %.200q", url, len(got), got, len(body), body)

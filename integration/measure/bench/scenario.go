@@ -17,6 +17,7 @@ type scenario struct {
 	bodyBytes   int    // of each answer
 	uploadBytes int    // of each request; 0: a GET
 	file        string // that the proxies serve themselves; empty: the backend answers
+	gzip        bool   // the proxies compress that file
 	cookie      string // of each request; empty: none
 	unbuffered  bool   // nginx passes bodies on as they come, as the others do
 	clients     int    // connections that a proxy must be ready for

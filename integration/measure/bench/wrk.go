@@ -28,6 +28,7 @@ type aim struct {
 	threads     int
 	script      string // Lua; empty: none
 	cookie      string // empty: none
+	gzip        bool   // requests accept it
 	fresh       bool   // a connection for each request
 }
 
@@ -44,6 +45,9 @@ func shoot(ctx context.Context, wrk string, a aim) (load, error) {
 	}
 	if a.cookie != "" {
 		arguments = append(arguments, "--header", "Cookie: "+a.cookie)
+	}
+	if a.gzip {
+		arguments = append(arguments, "--header", "Accept-Encoding: gzip")
 	}
 	if a.fresh {
 		arguments = append(arguments, "--header", "Connection: close")

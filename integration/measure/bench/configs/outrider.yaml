@@ -1,6 +1,6 @@
 # Outrider as it comes: health checks, timeouts and retries have their defaults. The listeners that no
 # client of the benchmark asks are off, except under everyday load.
-listen: [{ address: "{{.Listen}}"{{with .Listener}}, {{.}}{{end}}{{with .TLS}}, tls: { certificates: [{ cert: "{{.Cert}}", key: "{{.Key}}" }] }{{end}} }]
+listen: [{ address: "{{.Listen}}"{{if .Gzip}}, compress: true{{end}}{{with .Listener}}, {{.}}{{end}}{{with .TLS}}, tls: { certificates: [{ cert: "{{.Cert}}", key: "{{.Key}}" }] }{{end}} }]
 default_cluster: two
 clusters:
 {{- if .Folder}}
