@@ -80,7 +80,7 @@ func (x *exchange) compressData(data []byte) {
 }
 
 // extendBatch reads more of a compressed response without waiting, and reports whether there was any.
-// Larger batches compress better.
+// Larger batches compress better, and the first one shares a write with the head.
 func (x *exchange) extendBatch() bool {
-	return x.gzip.Pending() && x.up.conn.FillNow(stream.BodyBuffer)
+	return x.gzip.Active() && (x.gzip.Pending() || !x.responseStarted) && x.up.conn.FillNow(stream.BodyBuffer)
 }

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	level     = 4
+	level     = 1        // level 4 takes a quarter more time, and saves about 6 % of the output
 	batchSize = 64 << 10 // of input; larger batches hardly compress better
 
 	gzipHeader = "\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\xff" // deflate, without a name or a time
