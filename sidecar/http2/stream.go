@@ -111,12 +111,12 @@ func (st *Stream) receive(b []byte) {
 
 // endInput notes that the peer has sent everything. The caller holds the session's mu.
 func (st *Stream) endInput(trailer []byte) {
+	if s := st.session; st.sent && !s.client { // curl 7.88 notices the end of the stream only with another frame
+		s.out.frame(pingFrame, 0, 0, s.alive.ping(s.loop.Now())...)
+	}
 	switch {
 	case st.length > 0 && st.sent: // curl ends its body early when it has the response
 		st.received, st.end = true, io.ErrUnexpectedEOF
-		if s := st.session; !s.client { // and 7.88 notices the end of the stream only with another frame
-			s.out.frame(pingFrame, 0, 0, s.alive.ping(s.loop.Now())...)
-		}
 		st.SignalReadable()
 		return
 	case st.length > 0:

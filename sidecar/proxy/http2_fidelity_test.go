@@ -113,3 +113,28 @@ func TestUploadsThatABackendRefusesWithoutReadingEnd(t *testing.T) {
 		}
 	}
 }
+
+// Without such a frame, curl 7.88 waits until the connection closes.
+func TestAFrameFollowsAnUploadThatEndsAfterItsResponse(t *testing.T) {
+	t.Parallel()
+	f := openFrames(t, beforeFrames(t, func(f *framer, id uint32) { f.answer(id, "early") }).addr)
+	_ = f.head(1, false, ":method", "POST", ":scheme", "http", ":authority", "a", ":path", "/")
+	_ = f.WriteData(1, false, []byte("part"))
+	for ended := false; ; {
+		frame, err := f.ReadFrame()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if ping, is := frame.(*http2.PingFrame); is && ping.IsAck() {
+			t.Fatal("no frame has followed the end of the upload")
+		}
+		if ended {
+			return
+		}
+		if data, is := frame.(*http2.DataFrame); is && data.StreamEnded() {
+			ended = true
+			_ = f.WriteData(1, true, nil)
+			_ = f.WritePing(false, [8]byte{})
+		}
+	}
+}
