@@ -98,12 +98,13 @@ func TestTheOldCertificateIsServedDuringAnOutage(t *testing.T) {
 	s.wantNoProblem()
 }
 
-func TestAHungRenewalDoesNotDelayShutdown(t *testing.T) {
+func TestHungOrdersOfSeveralNamesDoNotDelayShutdown(t *testing.T) {
 	s := newSite(t, alwaysDue)
 	first := s.obtain()
+	s.edit(shop, shop+", a.example, b.example, c.example, d.example, e.example")
 	s.authority.hangsAt.Store("/")
 	p := s.start()
-	poll.Until(t, "the renewal hangs", func() bool { return s.authority.hanging.Load() > 0 })
+	poll.Until(t, "an order hangs", func() bool { return s.authority.hanging.Load() > 0 })
 	s.wantServed(first)
 	check(t, p.Stop())
 }

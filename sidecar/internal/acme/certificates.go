@@ -8,6 +8,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"net/netip"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -62,10 +63,9 @@ func (c *Certificates) Manage(names map[string]Settings) {
 	for name, d := range before {
 		if s, stays := names[name]; stays && s.equal(d.settings) {
 			next[name] = d
-		} else {
-			d.stop()
 		}
 	}
+	c.stopExcept(next)
 	for name, s := range names {
 		if next[name] == nil {
 			next[name] = c.startDomain(name, s)
@@ -78,9 +78,19 @@ func (c *Certificates) Manage(names map[string]Settings) {
 // remain available.
 func (c *Certificates) Stop() {
 	c.stopped = true
-	for _, d := range *c.domains.Load() {
-		d.stop()
+	c.stopExcept(nil)
+}
+
+// stopExcept stops the other domains all at once. One may be waiting for the request of another, because
+// the ACME client fetches directories under a process-wide mutex.
+func (c *Certificates) stopExcept(kept map[string]*domain) {
+	var stopping sync.WaitGroup
+	for name, d := range *c.domains.Load() {
+		if kept[name] == nil {
+			stopping.Go(d.stop)
+		}
 	}
+	stopping.Wait()
 }
 
 // Certificate returns the certificate of a name, or nil if it has none. It never causes an order.
