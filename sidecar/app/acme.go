@@ -53,13 +53,22 @@ func (a *App) acmeCertificate(t *config.ListenerTLS) func(*tls.ClientHelloInfo) 
 		return nil
 	}
 	return func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+		var candidates []string
 		switch name := strings.ToLower(hello.ServerName); {
 		case slices.Contains(t.ACME.Names, name):
-			return a.acme.Certificate(name), nil
+			candidates = []string{name}
 		case len(t.Certificates) == 0:
-			return a.acme.Certificate(t.ACME.Names[0]), nil
+			candidates = t.ACME.Names
 		}
-		return nil, nil
+		for _, name := range candidates {
+			if c := a.acme.Certificate(name); c != nil {
+				return c, nil
+			}
+		}
+		if len(t.Certificates) == 0 {
+			return nil, fmt.Errorf("%s has no certificate yet; outrider status shows why", candidates[0])
+		}
+		return nil, nil // crypto/tls chooses among the files
 	}
 }
 

@@ -71,6 +71,20 @@ func TestWrongNamesAreReportedAndBlockNoOther(t *testing.T) {
 	s.awaitProblem(refused+" has been unable to get a certificate", "(rejectedIdentifier)", "connection refused")
 }
 
+func TestAWrongFirstNameFailsOnlyItsOwnHandshakes(t *testing.T) {
+	s := newSite(t, long)
+	s.obtain()
+	s.edit(shop, refused+", "+shop)
+	p := s.start()
+	if _, err := s.handshake(refused); err == nil {
+		t.Error("a name without a certificate is served")
+	}
+	poll.Until(t, "the log gives the cause", func() bool { return strings.Contains(p.Log.String(), refused+" has no certificate yet") })
+	if _, err := s.handshake("unlisted.example"); err == nil || !strings.Contains(err.Error(), "valid for shop.example") {
+		t.Errorf("an unlisted name does not get the only certificate: %v", err)
+	}
+}
+
 func TestARestartLoopOrdersARefusedNameThreeTimes(t *testing.T) {
 	s := newSite(t, long)
 	s.edit(shop, refused)
