@@ -36,7 +36,7 @@ func TestClientThatWritesBeforeItReadsLearnsOfItsBackendsCrash(t *testing.T) {
 func TestSilentClientHasFiveSecondsAfterItsBackendsCrash(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		sc := newSidecar(t, overTCP, to(newUpstream(t, crashesAfterItsReplies)), streamIdle(time.Hour))
-		dialRaw(t, sc.addr)
+		dialRaw(t, sc.addr).send("query") // over TLS, the first write makes the handshake
 		<-time.After(time.Minute)
 		began := time.Now()
 		sc.rest(t)
