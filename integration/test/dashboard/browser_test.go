@@ -94,6 +94,15 @@ func (p *page) do(actions ...chromedp.Action) {
 	}
 }
 
+// navigateBy runs actions that make the browser load a page, and waits until it has loaded. An expression
+// that is evaluated earlier can fail, because its page goes away.
+func (p *page) navigateBy(actions ...chromedp.Action) {
+	p.t.Helper()
+	if _, err := chromedp.RunResponse(p.ctx, actions...); err != nil {
+		p.t.Fatalf("%v\nthe browser says %q", err, p.wrong)
+	}
+}
+
 // eval returns the value of a JavaScript expression.
 func eval[T any](p *page, expression string, options ...chromedp.EvaluateOption) (value T) {
 	p.t.Helper()

@@ -407,7 +407,7 @@ func TestDashboardOffLoopbackRequiresSignIn(t *testing.T) {
 	p.awaitText(".letin", "can be reached from other hosts")
 	p.awaitText("#live", "signed out")
 	p.shoot("signed out")
-	p.do(chromedp.SetValue(".letin input", "a-token"), chromedp.Click(".letin button"))
+	p.navigateBy(chromedp.SetValue(".letin input", "a-token"), chromedp.Click(".letin button"))
 	p.awaitText("#live", "live")
 	p.awaitText("[data-cluster=one] .pill", "1 usable")
 
