@@ -109,6 +109,23 @@ func TestHungOrdersOfSeveralNamesDoNotDelayShutdown(t *testing.T) {
 	check(t, p.Stop())
 }
 
+func TestAHungOrderDoesNotDelayAReloadThatRemovesAnotherName(t *testing.T) {
+	s := newSite(t, alwaysDue)
+	s.obtain()
+	s.authority.hangsAt.Store("/")
+	s.start()
+	poll.Until(t, "an order hangs", func() bool { return s.authority.hanging.Load() > 0 })
+	for _, name := range []string{"a.example", "b.example", "c.example"} {
+		s.edit(shop, shop+", "+name)
+		s.run("reload")
+		s.edit(", "+name, "")
+		s.run("reload")
+	}
+	if n := s.authority.hanging.Load(); n != 1 {
+		t.Errorf("the authority has got %d requests, so a reload has waited for the first to time out", n)
+	}
+}
+
 func TestAHungRequestForRenewalAdviceDoesNotDelayShutdown(t *testing.T) {
 	s := newSite(t, long)
 	first := s.obtain()

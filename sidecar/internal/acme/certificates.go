@@ -8,7 +8,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"net/netip"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +21,7 @@ type Certificates struct {
 	options Options
 	locks   locks
 	domains atomic.Pointer[map[string]*domain]
+	retired map[string]*domain // were told to stop, and may still be stopping
 	stopped bool
 }
 
@@ -48,7 +48,7 @@ func (s Settings) equal(o Settings) bool {
 
 // New returns an empty set.
 func New(o Options) *Certificates {
-	c := &Certificates{options: o}
+	c := &Certificates{options: o, retired: make(map[string]*domain)}
 	c.domains.Store(new(map[string]*domain))
 	return c
 }
@@ -65,7 +65,10 @@ func (c *Certificates) Manage(names map[string]Settings) {
 			next[name] = d
 		}
 	}
-	c.stopExcept(next)
+	c.retireExcept(next)
+	for name := range names {
+		c.awaitRetired(name) // its successor uses the same files
+	}
 	for name, s := range names {
 		if next[name] == nil {
 			next[name] = c.startDomain(name, s)
@@ -78,19 +81,29 @@ func (c *Certificates) Manage(names map[string]Settings) {
 // remain available.
 func (c *Certificates) Stop() {
 	c.stopped = true
-	c.stopExcept(nil)
+	c.retireExcept(nil)
+	for name := range c.retired {
+		c.awaitRetired(name)
+	}
 }
 
-// stopExcept stops the other domains all at once. One may be waiting for the request of another, because
-// the ACME client fetches directories under a process-wide mutex.
-func (c *Certificates) stopExcept(kept map[string]*domain) {
-	var stopping sync.WaitGroup
+// retireExcept begins to stop the other domains. It does not wait, because the ACME client fetches
+// directories under a process-wide mutex: a domain cannot stop while the request of another one hangs.
+func (c *Certificates) retireExcept(kept map[string]*domain) {
 	for name, d := range *c.domains.Load() {
 		if kept[name] == nil {
-			stopping.Go(d.stop)
+			c.retired[name] = d
+			go d.stop()
 		}
 	}
-	stopping.Wait()
+}
+
+// awaitRetired waits until the retired domain of a name, if there is one, has stopped.
+func (c *Certificates) awaitRetired(name string) {
+	if d := c.retired[name]; d != nil {
+		d.stop()
+		delete(c.retired, name)
+	}
 }
 
 // Certificate returns the certificate of a name, or nil if it has none. It never causes an order.
