@@ -17,13 +17,15 @@ var clusters = []string{"web", "app", "unreliable", "taped", "spare", "archive",
 
 // backends are the servers of all clusters.
 type backends struct {
+	refusing    string              // an address that refuses connections
 	addresses   map[string][]string // by cluster
 	connections atomic.Int64        // that are open
 }
 
 func startBackends(t *testing.T, p protocol, traffic *traffic) *backends {
-	b := &backends{addresses: map[string][]string{"unreliable": {program.FreeAddress(t)}}} // refuses connections
-	for _, name := range append([]string{"web", "unreliable"}, clusters...) {              // a second backend, for retries
+	refusing := program.FreeAddress(t)
+	b := &backends{refusing: refusing, addresses: map[string][]string{"unreliable": {refusing}}}
+	for _, name := range append([]string{"web", "unreliable"}, clusters...) { // a second backend, for retries
 		var handler http.Handler = backend{name, traffic}
 		if name == "auth" {
 			handler = http.HandlerFunc(serveAuthorization)

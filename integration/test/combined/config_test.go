@@ -27,7 +27,7 @@ tokens: { user: { issuer: id, audience: shop, keys: keys.json } }
 default_cluster: default
 script: { body: %dB, rollback: { window: 1h }, shadow: { sample: 100%% } }
 clusters:
-%s`, s.listenerKeys(), hopListeners, s.bodyLimit, hopClusters)
+%s`, s.listenerKeys(), hopListeners+s.acmeConfiguration(b), s.bodyLimit, hopClusters)
 	fmt.Fprintf(&text, "  %s: { folder: %[1]s, timeouts: { stream_idle: 1h } }\n", folderCluster)
 	cassettes := map[string]string{"taped": s.cassetteMode, "archive": "auto"}
 	names := map[string]string{} // of the backends, by that of the cluster
@@ -61,6 +61,17 @@ clusters:
 		fmt.Fprintf(&text, "app: %q\n", b.addresses["app"][0])
 	}
 	return text.String()
+}
+
+// acmeConfiguration continues the list of listeners with one whose authority refuses connections. Each
+// request on the cleartext listener then passes the check for challenges.
+func (s *setup) acmeConfiguration(b *backends) string {
+	if !s.answersChallenges {
+		return ""
+	}
+	return fmt.Sprintf(`
+  - { name: acme, address: "127.0.0.1:0", tls: { acme: { names: [shop.example], accept_terms: true, directory: "https://%s/dir" } } }
+state_dir: state`, b.refusing)
 }
 
 const emptyCassette = `{ "log": { "version": "1.2", "entries": [] } }`

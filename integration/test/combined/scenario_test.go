@@ -25,18 +25,19 @@ type setup struct {
 	edits    []edit    // rename the cluster of the bystanders, while requests are in progress
 	renames  int       // begun so far
 
-	bodyLimit       int      // script.body
-	maxBody         int      // 0: no limit
-	buffered        []string // clusters with `buffer`
-	compresses      bool
-	backendProtocol protocol
-	retryOn         string // of every cluster
-	cassetteMode    string
-	intercepts      bool     // the outbound listener ends TLS; otherwise it inspects tunnels for cleartext
-	hop             *tcpHop  // nil: clients connect directly
-	called          bool     // cleartext clients go through a caller, see startCaller
-	drains          bool     // the usual cluster is app, and a drain begins during each request
-	settings        []string // further keys of the configuration, such as "limits.buffers: 2MiB"
+	bodyLimit         int      // script.body
+	maxBody           int      // 0: no limit
+	buffered          []string // clusters with `buffer`
+	compresses        bool
+	answersChallenges bool // a listener has tls.acme
+	backendProtocol   protocol
+	retryOn           string // of every cluster
+	cassetteMode      string
+	intercepts        bool     // the outbound listener ends TLS; otherwise it inspects tunnels for cleartext
+	hop               *tcpHop  // nil: clients connect directly
+	called            bool     // cleartext clients go through a caller, see startCaller
+	drains            bool     // the usual cluster is app, and a drain begins during each request
+	settings          []string // further keys of the configuration, such as "limits.buffers: 2MiB"
 
 	disturbed bool // all requests are, see expectation
 }

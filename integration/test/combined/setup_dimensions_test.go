@@ -74,6 +74,10 @@ var setupDimensions = []dimension[setup]{
 		{"none", 1, nil},
 		{"gzip", 1, func(s *setup) { s.compresses = true }},
 	}},
+	{"tls.acme", []choice[setup]{
+		{"none", 3, nil},
+		{"with the authority down", 1, func(s *setup) { s.answersChallenges = true }},
+	}},
 	{"limits.buffers", []choice[setup]{
 		{"ample", 9, func(s *setup) { s.set("limits.buffers: 1GiB") }},
 		{"scarce", 1, func(s *setup) { s.set("limits.buffers: 2MiB"); s.disturbed = true }},
