@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -177,7 +178,8 @@ func TestRolledBackVersionDoesNotBlockNewSettings(t *testing.T) {
 
 const readsAHeader = "function route(req) { return req.headers.get('x-stuck') ?? 'two'; }"
 
-// A stuckRequest blocks when a script reads x-stuck, like a built-in function that cannot be interrupted.
+// A stuckRequest spins when a script reads x-stuck, like a built-in function that cannot be interrupted. If it
+// used no CPU time, the watchdog could not tell it from a call that a busy machine has paused.
 type stuckRequest struct {
 	get
 
@@ -185,8 +187,13 @@ type stuckRequest struct {
 }
 
 func (r stuckRequest) Header(name string) (string, bool) {
-	if name == "x-stuck" {
-		<-r.release
+	for name == "x-stuck" {
+		select {
+		case <-r.release:
+			return "", false
+		default:
+			runtime.Gosched()
+		}
 	}
 	return "", false
 }
