@@ -53,6 +53,7 @@ func (a *App) change(mode rollout.Mode, readConfig bool) error {
 	a.options.Processors.Raise()
 	a.setStage(Reloading)
 	defer a.setStage(Serving)
+	before := a.scriptVersion()
 	refused, err := a.changeBoth(mode)
 	defer func() { a.refusedWith = a.scriptVersion() }()
 	if a.configWaits = rollout.IsWaiting(err); a.configWaits {
@@ -60,6 +61,9 @@ func (a *App) change(mode rollout.Mode, readConfig bool) error {
 		return err
 	}
 	if err == nil && refused != nil {
+		if now := a.scriptVersion(); now != before {
+			refused = fmt.Errorf("%w\nthe earlier code now runs with the data in the files, as version %s", refused, now)
+		}
 		return a.withStaleData(fmt.Errorf("%w\nthe configuration in the files is active, but not the script", refused))
 	}
 	if err == nil {

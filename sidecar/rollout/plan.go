@@ -67,7 +67,7 @@ func (s *situation) againstFiles() error {
 func (s *situation) againstData(script error) error {
 	switch {
 	case s.tied && isBan(script): // a forced reload would activate the code too
-		return fmt.Errorf("%w; correct that code, or restore the earlier code and data, and edit them", errTied)
+		return fmt.Errorf("%w; correct the code in the files, or restore the earlier code and data, and edit them", errTied)
 	case s.tied && s.mode != Forced:
 		return &block{errTied, untilScriptIsActive}
 	case s.data.reshaped != nil && s.mode != Forced:
@@ -87,7 +87,7 @@ func (s *situation) isChecked(c choice) bool {
 }
 
 var (
-	errTied           = errors.New("it was saved together with other code")
+	errTied           = errors.New("it was saved together with other code, and the active code may misread it")
 	errPartOfSave     = errors.New("code and data were saved together, and only the refused configuration names both files; correct what it was refused for")
 	errDataRolledBack = errors.New("it was rolled back")
 )
