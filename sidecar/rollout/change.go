@@ -206,7 +206,6 @@ func (c *Candidate) Activate() {
 		return
 	case c.version.hash == active.hash:
 		v.renew(c.version)
-		v.report(c.refused)
 	default:
 		if c.refused == nil {
 			v.wasRolledBack, v.refusal = false, nil
@@ -215,9 +214,9 @@ func (c *Candidate) Activate() {
 			c.version.standing = trusted // the data was forced, and a fallback would undo that
 		}
 		v.install(c.version)
-		v.report(c.refused)
-		v.saveState()
 	}
+	v.report(c.refused)
+	v.saveState()
 	v.log.WithFields(logrus.Fields{"script": c.version.name(), "version": c.version.hash}).
 		Infof("script %s active in %d ms%s", c.version.hash, c.took.Milliseconds(), c.details())
 }

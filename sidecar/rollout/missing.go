@@ -66,7 +66,7 @@ func hasCluster(among scripting.Clusters, name string) bool {
 // newlyMissing returns an error if the code of a version needs a cluster, token or variable that its
 // configuration lacks, unless the active version lacks it too. A guard needs every variable that it names.
 func (s *version) newlyMissing(active *version) error {
-	if err := firstNew(s.script.Missing(), active.script.Missing()); err != nil || !s.isGuard() {
+	if err := firstNew(s.script.Missing(), namesOf(active.script.Missing())); err != nil || !s.isGuard() {
 		return err
 	}
 	return s.newlyUnlisted(active)
@@ -78,17 +78,35 @@ func (s *version) newlyUnlisted(active *version) error {
 	if active == nil {
 		return firstNew(s.script.Unlisted(), nil)
 	}
-	return firstNew(s.script.Unlisted(), active.script.Unlisted())
+	return firstNew(s.script.Unlisted(), namesOf(active.script.Unlisted()))
+}
+
+// unlistedSince returns an error if a restored guard names a variable that was listed before the restart, and
+// no longer is. It may then skip its check.
+func (s *version) unlistedSince(saved *state) error {
+	if saved.Unlisted == nil || !s.guard && !s.isGuard() {
+		return nil
+	}
+	return firstNew(s.script.Unlisted(), saved.Unlisted)
 }
 
 // firstNew returns the first name that was not missing before as an error; nil if there is none.
-func firstNew(now, before []scripting.Missing) error {
+func firstNew(now []scripting.Missing, before []string) error {
 	for _, m := range now {
-		if !slices.ContainsFunc(before, func(old scripting.Missing) bool { return old.What == m.What }) {
+		if !slices.Contains(before, m.What) {
 			return errors.New(m.Message)
 		}
 	}
 	return nil
+}
+
+// namesOf returns what is missing, without the messages. The result is never nil.
+func namesOf(missing []scripting.Missing) []string {
+	names := make([]string, len(missing))
+	for i, m := range missing {
+		names[i] = m.What
+	}
+	return names
 }
 
 // warnOfUnsetSecrets warns if a guard lacks a variable that looks like a secret. Its code may then use a

@@ -38,11 +38,11 @@ func (v *Versions) noteRefusal(s Settings, why error) {
 }
 
 // unlessRefused returns the version to start with: first, or the last one that worked and the reason.
-func (v *Versions) unlessRefused(first *version) (start *version, fault error) {
+func (v *Versions) unlessRefused(first *version, saved *state) (start *version, fault error) {
 	if v.refusal == nil || !v.refusal.applies(first.hash, v.config.Settings) {
 		return first, nil
 	}
-	old, _ := v.restore(v.refusal)
+	old, _ := v.restore(v.refusal, saved)
 	if old == nil {
 		return first, nil
 	}

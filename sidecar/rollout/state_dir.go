@@ -26,6 +26,8 @@ type state struct {
 	Save       save           `json:"last_save,omitzero"`
 	Bans       bans           `json:"bans,omitempty"`
 	Versions   []savedVersion `json:"versions,omitempty"` // the history
+
+	Unlisted []string `json:"unlisted"` // the variables that the active version lacks; nil in the files of older releases
 }
 
 // A savedVersion is a version of the history.
@@ -130,6 +132,7 @@ func (v *Versions) saveState() {
 	}
 	now := v.routing.Load()
 	s := state{Active: now.active.hash, RolledBack: v.wasRolledBack, Bans: v.bans, Refusal: v.refusal, Save: v.save}
+	s.Unlisted = namesOf(now.active.script.Unlisted())
 	v.savedProgress = now.active.progress()
 	good := v.history.good()
 	if good != nil {

@@ -143,8 +143,8 @@ func New(o Options, s Settings) (*Versions, error) {
 	first, fault := v.build()
 	v.bans.complete(v.inFiles, saved.Good)
 	if fault == nil {
-		first, fault = v.unlessRefused(first)
-	} else if first, err = v.restore(fault); err != nil {
+		first, fault = v.unlessRefused(first, &saved)
+	} else if first, err = v.restore(fault, &saved); err != nil {
 		return nil, err
 	}
 	if before := v.history.active(); before != nil && before.hash == first.hash && before.standing != rolledBack {
@@ -192,7 +192,7 @@ func (v *Versions) startWithNewData(fault error) error {
 
 // restore returns the last version that worked, from state_dir, or the reason why the files
 // failed.
-func (v *Versions) restore(why error) (*version, error) {
+func (v *Versions) restore(why error, saved *state) (*version, error) {
 	last := v.history.active()
 	if last == nil {
 		return nil, why
@@ -209,6 +209,10 @@ func (v *Versions) restore(why error) (*version, error) {
 	}
 	if err != nil {
 		return nil, errors.Join(why, fmt.Errorf("state_dir: the last good version no longer loads: %w", err))
+	}
+	if lost := old.unlistedSince(saved); lost != nil {
+		v.retire(old)
+		return nil, errors.Join(why, fmt.Errorf("state_dir: the last good version is a guard, and has lost a variable: %w", lost))
 	}
 	v.log.Errorf("script refused, the last good version %s of %s is active: %v", old.hash, old.since.Format(time.DateTime), why)
 	return old, nil
