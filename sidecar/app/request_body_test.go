@@ -155,6 +155,19 @@ func TestBufferStreamsADeclaredBodyIfMemoryIsShort(t *testing.T) {
 	}
 }
 
+func TestAChunkedBodyCanUseAllMemoryForBodiesAndNoMore(t *testing.T) {
+	t.Parallel()
+	api := newBackend(t, "api")
+	api.does(reportLength)
+	upload := func(size, status int, text string) {
+		s := startScript(t, "function route() { return 'api'; }", "limits: { buffers: 2MiB }\nclusters: { api: { buffer: true, backends: "+list(api)+" } }\n")
+		f := front{sidecar: s, t: t, client: s.client}
+		f.want(f.open("POST", "/", chunkedBody(size)), status, text)
+	}
+	upload(524_288, 200, "read 524288 of 524288.")
+	upload(524_289, 413, "524288 bytes (a quarter of limits.buffers)")
+}
+
 func TestBufferLeavesTheCopyForAMirrorIntact(t *testing.T) {
 	t.Parallel()
 	var intact atomic.Int32

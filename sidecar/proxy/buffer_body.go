@@ -25,11 +25,14 @@ func (x *forwarding) bufferChunks() error {
 		return outOfBuffers()
 	}
 	body, whole, err := x.wholeBody()
+	if x.early.neverFits {
+		return bodyTooLarge(x.memoryForBodies(), "a quarter of limits.buffers")
+	}
 	if err != nil {
 		return err
 	}
 	if !whole || int64(len(body)) > x.MaxBody() {
-		fault := bodyTooLarge(x.MaxBody())
+		fault := bodyTooLarge(x.MaxBody(), "script.body")
 		fault.Detail += fmt.Sprintf(", so cluster %s cannot buffer it; send Content-Length, or raise that limit", x.decision.Cluster.Name())
 		return fault
 	}
@@ -40,7 +43,10 @@ func (x *forwarding) bufferChunks() error {
 
 // bufferDeclared reads a body of this length as far as the memory limit allows. The rest can stream.
 func (x *forwarding) bufferDeclared(length int64) error {
-	hasRoom := func(part []byte) bool { return x.growEarly(min(int64(len(part))+stream.LargeBuffer, length)) }
+	hasRoom := func(part []byte) bool {
+		size := min(int64(len(part))+stream.LargeBuffer, length)
+		return x.growEarly(size, size)
+	}
 	if !x.takeBackBody() || !hasRoom(x.early.content) {
 		return nil
 	}

@@ -13,7 +13,7 @@ func (x *forwarding) replayLimit() replay.Limit {
 	if x.policy.Sidecars {
 		body = max(body, minKeptForReplica)
 	}
-	l := replay.Limit{Store: &x.server.bodies, Size: body + int64(len(x.head)) + replay.Free, Share: x.settings.Limits.Memory / keptShare}
+	l := replay.Limit{Store: &x.server.bodies, Size: body + int64(len(x.head)) + replay.Free, Share: x.memoryForBodies()}
 	switch {
 	case x.keepsBody():
 	case x.up.stream != nil: // also the start of a longer body: a refusal comes early
@@ -27,6 +27,8 @@ func (x *forwarding) replayLimit() replay.Limit {
 // keptShare is the part of the memory limit that kept bodies may take, a quarter: slow requests
 // with large bodies must not keep others waiting.
 const keptShare = 4
+
+func (r *Request) memoryForBodies() int64 { return r.settings.Limits.Memory / keptShare }
 
 // savesBody reports whether the rest of the request body is kept, however long a retry may be,
 // because another decision or a copy may follow.

@@ -12,10 +12,11 @@ import (
 
 // readBody is a part of the request body that was read before the request was routed.
 type readBody struct {
-	content  []byte
-	end      []byte // the last chunk with its trailers, if the body is chunked and complete
-	reserved int64  // part of the memory limit that content takes
-	err      error  // why reading failed; the body cannot be forwarded then
+	content   []byte
+	end       []byte // the last chunk with its trailers, if the body is chunked and complete
+	reserved  int64  // part of the memory limit that content takes
+	err       error  // why reading failed; the body cannot be forwarded then
+	neverFits bool   // the body alone exceeds the memory for bodies, so a retry would fail too
 }
 
 // ReadBody reads the request body until it is complete, or until more returns false for the part
@@ -94,7 +95,7 @@ func (r *Request) readEarly(more func(part []byte) bool) error {
 		case len(data) > 0 && !more(r.early.content):
 			return nil
 		case int64(len(r.early.content)) > r.MaxBody():
-			return bodyTooLarge(r.MaxBody())
+			return bodyTooLarge(r.MaxBody(), "script.body")
 		case n > 0:
 			continue
 		}
@@ -111,23 +112,28 @@ func (r *Request) readEarly(more func(part []byte) bool) error {
 
 // keepEarly appends a piece of the body. It reports false if that exceeds the memory limit.
 func (r *Request) keepEarly(data []byte) bool {
-	if !r.growEarly(int64(len(r.early.content) + len(data))) {
-		return false
+	size := int64(len(r.early.content) + len(data))
+	for spare := size; !r.growEarly(size, spare); spare /= 2 {
+		if spare == 0 {
+			r.early.neverFits = size > r.memoryForBodies()
+			return false
+		}
 	}
 	r.early.content = append(r.early.content, data...)
 	return true
 }
 
-// growEarly makes room for size bytes of the body. It reports false if that exceeds the memory limit.
-func (r *Request) growEarly(size int64) bool {
+// growEarly makes room for size bytes of the body, and for up to spare more if it has to allocate. It reports
+// false if that exceeds the memory limit.
+func (r *Request) growEarly(size, spare int64) bool {
 	if size <= r.early.reserved {
 		return true
 	}
-	grown := max(min(2*size, r.MaxBody()), size, stream.SmallBuffer)
+	grown := max(min(size+spare, r.MaxBody()), size, stream.SmallBuffer)
 	if framing := r.req.Body(); framing.Kind == http1.Length {
 		grown = min(grown, framing.Length)
 	}
-	if !r.server.bodies.Account.Reserve(grown-r.early.reserved, r.settings.Limits.Memory/keptShare) {
+	if !r.server.bodies.Account.Reserve(grown-r.early.reserved, r.memoryForBodies()) {
 		return false
 	}
 	r.early.reserved = grown
@@ -156,10 +162,10 @@ func invalidBody(err error) error {
 	return err
 }
 
-func bodyTooLarge(limit int64) *Fault {
+func bodyTooLarge(limit int64, key string) *Fault {
 	return &Fault{
 		Status: http.StatusRequestEntityTooLarge, Type: "http_request_error", CloseClient: true,
-		Detail: fmt.Sprintf("the request body is larger than %d bytes (script.body)", limit),
+		Detail: fmt.Sprintf("the request body is larger than %d bytes (%s)", limit, key),
 	}
 }
 
