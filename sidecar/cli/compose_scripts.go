@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -90,5 +91,14 @@ func (k scriptKind) wrote(file string) bool {
 	text, err := os.ReadFile(file)
 	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
 	unlinked := bytes.TrimPrefix(original, []byte("# yaml-language-server: $schema=tests.schema.json\n")) // as earlier releases wrote it
-	return err == nil && (bytes.Equal(text, original) || bytes.Equal(text, unlinked))
+	return err == nil && (bytes.Equal(text, original) || bytes.Equal(text, unlinked) || kindOfEarlierScript(text) == k)
+}
+
+// kindOfEarlierScript recognizes the scripts of earlier releases that have changed since. It returns "" for other texts.
+func kindOfEarlierScript(text []byte) scriptKind {
+	switch fmt.Sprintf("%.8x", sha256.Sum256(text)) {
+	case "46e6b2ec8f2e9db5", "0c5409448d495007":
+		return scriptForService
+	}
+	return ""
 }
