@@ -20,6 +20,7 @@ RUN ["go", "mod", "download"]
 ARG CGO_ENABLED=0
 ARG GOFLAGS="-trimpath -buildvcs=false"
 COPY . .
+COPY scripts/original/default.js scripts/
 ARG VERSION=
 ARG REVISION=
 ARG TARGETOS
