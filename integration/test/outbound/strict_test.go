@@ -52,6 +52,8 @@ func TestAProxyThatANodeAppPutsIntoTheVariablesAppliesAndIsReported(t *testing.T
 	const warning = "calls through proxy.node.example:80" + named + "HTTP_PROXY"
 	p.expectStrict("far.example/x\nfar.example/x\n", warning, "node", "-e", "process.env.HTTP_PROXY ??= 'http://ann:secret@proxy.node.example';"+call+call)
 	p.expectStrict("far.example/x\n", warning, "node", "--env-file=test.env", "-e", call)
+	p.expectStrict("", warning, "node", "--env-file=test.env", "-e", "child_process.execFileSync('curl', ['--version'])")
+	p.expectStrict("", "", "node", "--env-file=test.env", "-e", "child_process.execFileSync('curl', ['--version'], { env: { PATH: process.env.PATH } })")
 	p.expectStrict("", "calls through localhost:1080"+named+"all_proxy", "node", "-e", "process.env.all_proxy ??= 'socks5://localhost'; net.connect(1080).on('error', () => {})")
 	p.expectStrict("200\n", "", "node", "-e", "process.env.HTTPS_PROXY ??= 'http://unused.example'; structuredClone(process.env);"+
 		"fetch('http://proxy.node.example').then((r) => console.log(r.status))")

@@ -6,9 +6,10 @@ const children = require('child_process');
 const fs = require('fs');
 const paths = require('path');
 const threads = require('worker_threads');
+const { noteProxyVariable } = require('./bypass.cjs');
 const { variablesOfFiles } = require('./envfile.cjs');
 const { reportMissing } = require('./internals.cjs');
-const { withVariables } = require('./variables.cjs');
+const { inheritedProxies, withVariables } = require('./variables.cjs');
 
 /**
  * @typedef {object} Child
@@ -85,7 +86,9 @@ function reportIgnoredFile() {
 function environmentOf(child, given) {
   const env = withVariables(given);
   env.NODE_OPTIONS = nodeOptions(String(env.NODE_OPTIONS || ''), child);
-  if (env.PATH && !isNode(child)) env.PATH = withShim(String(env.PATH), child);
+  if (isNode(child)) return env;
+  inheritedProxies(env).forEach(noteProxyVariable); // only Node reports its connections itself
+  if (env.PATH) env.PATH = withShim(String(env.PATH), child);
   return env;
 }
 

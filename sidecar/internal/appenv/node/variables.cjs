@@ -26,6 +26,7 @@ exports.bundle = bundle;
 exports.onlyTLS = Boolean(proxy) && !names.some((name) => /^http_/i.test(name));
 exports.isExempt = (/** @type {Address} */ target) => exempt.some((entry) => matches(entry, target));
 exports.hideVariables = hideVariables;
+exports.inheritedProxies = inheritedProxies;
 exports.variableNaming = variableNaming;
 exports.withVariables = withVariables;
 
@@ -49,9 +50,22 @@ function hideVariables() {
 function variableNaming(target) {
   if (!proxy || isSame(proxy, target)) return undefined;
   return hidden.find((name) => {
-    const own = addressOfProxy(process.env[name], /^https/i.test(name) ? 'https' : 'http');
+    const own = proxyIn(name);
     return own && isSame(own, target);
   });
+}
+
+/**
+ * Returns the proxies in the app's variables that a child inherits in place of the sidecar.
+ * @param {Environment} env of the child
+ */
+function inheritedProxies(env) {
+  return names.filter((name) => env[name] === process.env[name]).flatMap((name) => proxyIn(name) || []);
+}
+
+/** @param {string} name */
+function proxyIn(name) {
+  return addressOfProxy(process.env[name], /^https/i.test(name) ? 'https' : 'http');
 }
 
 /**
