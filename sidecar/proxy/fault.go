@@ -78,7 +78,7 @@ func requestTooSlow(limit time.Duration, key string) *Fault {
 func loopDetected(via string) *Fault {
 	return &Fault{
 		Status: http.StatusLoopDetected, Type: "proxy_loop_detected",
-		Detail: "this request has already passed through " + via + ": a cluster leads back to this sidecar",
+		Detail: "this request has already passed through " + via + ": a cluster leads back to this sidecar, or an app has copied the header X-Outrider-Via into its call",
 	}
 }
 

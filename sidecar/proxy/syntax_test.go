@@ -343,7 +343,7 @@ func TestProxyResponsesNameTheSidecarAndTheReason(t *testing.T) {
 		},
 		"a loop": {
 			request: "GET / HTTP/1.1\r\nHost: a\r\nVia: 1.1 sidecar-under-test\r\n\r\n", status: "508 Loop Detected",
-			proxyStatus: `sidecar-under-test; error=proxy_loop_detected; details="this request has already passed through sidecar-under-test: a cluster leads back to this sidecar"`,
+			proxyStatus: `sidecar-under-test; error=proxy_loop_detected; details="this request has already passed through sidecar-under-test: a cluster leads back to this sidecar, or an app has copied the header X-Outrider-Via into its call"`,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -154,7 +154,7 @@ func why(s admin.BackendHealth, result string) string {
 func ownResult(h health.Status) string {
 	switch ejected := !h.Until.IsZero(); {
 	case h.Streak.Bad > 1 && !ejected: // the reason of an ejection has its own count
-		return fmt.Sprintf("failing here (%d x %s)", h.Streak.Bad, h.Reason)
+		return fmt.Sprintf("failing here (%s, %d times)", h.Reason, h.Streak.Bad)
 	case h.Streak.Bad > 0 || h.Streak.Down || ejected:
 		return fmt.Sprintf("failing here (%s)", h.Reason)
 	case h.State == cluster.Trial:

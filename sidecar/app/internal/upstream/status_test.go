@@ -17,7 +17,7 @@ func TestOwnEvidenceIncludesEjections(t *testing.T) {
 		want   string
 	}{
 		{health.Status{State: cluster.Up, Reason: "reset"}, "no failures here"},
-		{health.Status{State: cluster.Down, Reason: "refused", Streak: health.Streak{Bad: 2, Down: true}}, "failing here (2 x refused)"},
+		{health.Status{State: cluster.Down, Reason: "refused", Streak: health.Streak{Bad: 2, Down: true}}, "failing here (refused, 2 times)"},
 		{health.Status{State: cluster.Down, Reason: ejection, Until: until}, "failing here (" + ejection + ")"},
 		{health.Status{State: cluster.Down, Reason: ejection, Until: until, Streak: health.Streak{Bad: 2}}, "failing here (" + ejection + ")"},
 		{health.Status{State: cluster.Trial, Reason: "reset"}, "the next request decides"},
