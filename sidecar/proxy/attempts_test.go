@@ -122,11 +122,18 @@ func runAttempts(t *testing.T, table string) {
 			continue
 		}
 		words := strings.Fields(given)
-		subscenario(t, strings.Join(words, " "), func(t *testing.T) {
-			row := attemptsRow{t: t, backends: strings.Split(words[0], ","), request: words[1], settings: strings.Split(words[2], ",")}
-			if got, want := row.run(), strings.Join(strings.Fields(want), " "); got != want {
-				t.Errorf("got  %s\nwant %s", got, want)
-			}
+		row := attemptsRow{backends: strings.Split(words[0], ","), request: words[1], settings: strings.Split(words[2], ",")}
+		run := scenario
+		if row.has("spent") { // in real time, the budget refills while a busy machine delays the request
+			run = inMemory
+		}
+		t.Run(strings.Join(words, " "), func(t *testing.T) {
+			run(t, func(t *testing.T) {
+				row.t = t
+				if got, want := row.run(), strings.Join(strings.Fields(want), " "); got != want {
+					t.Errorf("got  %s\nwant %s", got, want)
+				}
+			})
 		})
 	}
 }
