@@ -1,5 +1,5 @@
-// The demo and docker-compose.yml run this script, and follow your edits. It starts out as
-// the built-in rule. The README in this folder describes what a script can do.
+// The built-in rule. Edit scripts/default.js, which the demo and docker-compose.yml follow;
+// tests and images use the copy in scripts/original. scripts/README.md describes the API.
 function route(req) {
   return req.path.startsWith('/one/') ? 'one' : 'two';
 }

@@ -1,5 +1,5 @@
-// The built-in rule as a script. Tests and benchmarks use this copy, so that you can edit
-// ../default.js as you like.
+// The built-in rule. Edit scripts/default.js, which the demo and docker-compose.yml follow;
+// tests and images use the copy in scripts/original. scripts/README.md describes the API.
 function route(req) {
   return req.path.startsWith('/one/') ? 'one' : 'two';
 }

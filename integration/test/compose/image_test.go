@@ -93,10 +93,13 @@ func TestProgramInTheImageIsReproducible(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	again := filepath.Join(t.TempDir(), "outrider")
+	folder := t.TempDir()
+	again := filepath.Join(folder, "outrider")
+	// As in the image, an edit of the default script does not count.
+	place(t, folder, "overlay.json", `{"Replace": {"scripts/default.js": "scripts/original/default.js"}}`)
 	build := exec.Command("go", "run", "./integration/release/build", again)
 	build.Dir = bench.top
-	build.Env = append(os.Environ(), "TARGETOS=linux", "GOTOOLCHAIN="+info.GoVersion)
+	build.Env = append(os.Environ(), "TARGETOS=linux", "GOTOOLCHAIN="+info.GoVersion, "GOFLAGS=-overlay="+filepath.Join(folder, "overlay.json"))
 	if text, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}
