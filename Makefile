@@ -92,7 +92,8 @@ lint: ## go vet for each platform, the linters, and checks of the workflows and 
 fmt: ## format the Go files
 	gofmt -w $$(git ls-files '*.go')
 
-install: build ## the program with its manual, shell completion and systemd units; PREFIX, DESTDIR
+# Under sudo, PATH often lacks Go. The program of an earlier make build is installed then.
+install: $(if $(shell command -v go || true),build) ## the program with its manual, shell completion and systemd units; PREFIX, DESTDIR
 	PREFIX="$(PREFIX)" DESTDIR="$(DESTDIR)" integration/release/install.sh ./outrider
 
 help: ## this list

@@ -5,10 +5,22 @@
 set -eu
 program=$1
 here=${2:-$1}
-prefix=${PREFIX:-/usr/local}
-root=${DESTDIR:-}$prefix
 source=$(dirname "$0")/../..
 units=$source/integration/deploy/systemd
+
+fail() {
+	echo "$*" >&2
+	exit 1
+}
+
+# expand_tilde prints a path with the home folder in place of ~, which zsh and dash leave in PREFIX=~/.local.
+expand_tilde() {
+	case $1 in
+	\~ | \~/*) printf '%s\n' "${HOME:?}${1#?}" ;;
+	\~*) fail "your shell has not expanded $1: write the full path" ;;
+	*) printf '%s\n' "$1" ;;
+	esac
+}
 
 # put MODE FILE writes its input to FILE.
 put() {
@@ -30,11 +42,11 @@ copy() {
 	done
 }
 
+prefix=$(expand_tilde "${PREFIX:-/usr/local}")
+root=$(expand_tilde "${DESTDIR:-}")$prefix
+[ -f "$program" ] || fail "$program does not exist: run make build first, as a user who has Go on the PATH"
 mkdir -p "$root/bin" 2>/dev/null || true
-[ -w "$root/bin" ] || {
-	echo "$root/bin is not writable: run this as root, or choose another folder: make install PREFIX=~/.local" >&2
-	exit 1
-}
+[ -w "$root/bin" ] || fail "$root/bin is not writable: run sudo make install, or choose another folder: make install PREFIX=~/.local"
 put 755 "$root/bin/outrider" <"$program"
 "$here" man | put 644 "$root/share/man/man1/outrider.1"
 # The paths stay as in the source, so that links work.
@@ -44,8 +56,10 @@ copy integration/examples share/outrider/app-tests go node python workflow.yml
 "$here" completion bash | put 644 "$root/share/bash-completion/completions/outrider"
 "$here" completion zsh | put 644 "$root/share/zsh/site-functions/_outrider"
 "$here" completion fish | put 644 "$root/share/fish/vendor_completions.d/outrider.fish"
-if [ "${GOOS:-$(go env GOOS)}" = linux ]; then
+case ${GOOS:-$(uname -s)} in
+[Ll]inux)
 	for unit in outrider.service outrider.socket; do
 		sed "s,/usr/local/bin/,$prefix/bin/," "$units/$unit" | put 644 "$root/lib/systemd/system/$unit"
 	done
-fi
+	;;
+esac
