@@ -2,6 +2,8 @@
 
 GOLANGCI_LINT = go run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 ACTIONLINT    = go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+GOVULNCHECK   = go run golang.org/x/vuln/cmd/govulncheck@v1.10.0
+LAST_RELEASE  = b73e8bf6
 COMPOSE2      = github.com/docker/compose/v2
 PACKAGES      = ./...
 FUZZTIME     ?= 60s
@@ -53,7 +55,7 @@ SUITES           = $(OTHER_SUITES) $(RACE_SUITES) $(CONTAINER_SUITES)
 BASIC_TESTS = TestDefaultRuleChoosesTheClusterAndBackendsTakeTurns TestKilledBackendFailsNoRequestWithGossip \
 	TestEditOfTheMountedScriptTakesEffectUnderLoad TestIdleSidecarsLearnOfADeadBackendByGossip
 
-.PHONY: build help install dist notices module demo setup program test test-unit test-integration test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth race-cache base-image compose2 compose-tools faults picture fuzz lint soak scale balance bench simulate spread services-cost fmt
+.PHONY: build help install dist apidiff vulnerabilities notices module demo setup program test test-unit test-integration test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth race-cache base-image compose2 compose-tools faults picture fuzz lint soak scale balance bench simulate spread services-cost fmt
 
 ##@ Everyday targets
 
@@ -274,6 +276,12 @@ balance: ## latencies with one slow backend, for each balancing policy
 
 dist: ## archives, packages, module lists and checksums in dist/; VERSION, PLATFORMS
 	integration/release/dist.sh
+
+apidiff: ## check that the Go API is compatible with that of LAST_RELEASE
+	integration/release/apidiff.sh $(LAST_RELEASE)
+
+vulnerabilities: ## look for known vulnerabilities in the code that the program calls; needs the Internet
+	$(GOVULNCHECK) ./sidecar
 
 notices: ## write THIRD_PARTY_NOTICES, after a change of go.mod
 	text=$$(integration/release/notices.sh) && printf '%s\n' "$$text" >THIRD_PARTY_NOTICES
