@@ -40,12 +40,12 @@ type Bundle struct {
 // as it is remains unchanged. An error in the author's code is a [*scripting.LoadError]
 // with file, line and column.
 func Build(entry string, o Options) (Bundle, error) {
-	path, err := filepath.Abs(entry)
+	at, err := locate(entry)
 	if err != nil {
 		return Bundle{}, err
 	}
-	path = withoutUpdateFolder(path)
-	b := &build{entry: path, name: filepath.Base(path), tests: o.Tests, files: []string{path}}
+	path := at.entry
+	b := &build{location: at, name: filepath.Base(path), tests: o.Tests, files: []string{path}}
 	if err := b.allowDirs(o.Imports); err != nil {
 		return b.bundle(), err
 	}
@@ -112,29 +112,36 @@ func readFile(path string) ([]byte, error) {
 
 // A build is the state of one call of Build.
 type build struct {
-	entry, name string
-	tests       bool
-	dirs        []string // directories from which files may be read
-	files       []string
-	source      scripting.Source
-	mu          sync.Mutex // guards files and the fields below: esbuild reads many files at once
-	fileError   error      // error in a file that was read
-	empty       []string   // names of the author's files without content
-	packages    []string   // paths of package.json that have been checked
+	location
+
+	name   string
+	tests  bool
+	source scripting.Source
+	// dirs are the directories from which files may be read.
+	dirs []string
+
+	// mu guards the fields below, because esbuild reads many files at once.
+	mu    sync.Mutex
+	files []string
+	// fileError is an error in a file that was read.
+	fileError error
+	// empty lists the names of the author's files that have no content.
+	empty []string
+	// packages lists the package.json files that have been checked.
+	packages []string
 }
 
 func (b *build) bundle() Bundle {
+	for i, file := range b.files {
+		b.files[i] = b.asGiven(file)
+	}
 	slices.Sort(b.files)
 	return Bundle{Source: b.source, Files: slices.Compact(b.files)}
 }
 
-// allowDirs collects the directories from which files may be read, as given and with
-// symbolic links resolved.
+// allowDirs collects the directories from which files may be read, with symbolic links resolved.
 func (b *build) allowDirs(more []string) error {
-	b.dirs = append(b.dirs, filepath.Dir(b.entry))
-	if resolved, err := filepath.EvalSymlinks(b.entry); err == nil {
-		b.dirs = append(b.dirs, filepath.Dir(resolved))
-	}
+	b.dirs = []string{filepath.Dir(b.entry), filepath.Dir(b.target)}
 	for _, dir := range more {
 		resolved, err := filepath.EvalSymlinks(dir)
 		if err == nil {
@@ -143,13 +150,7 @@ func (b *build) allowDirs(more []string) error {
 		if err != nil {
 			return fmt.Errorf("script.allow.imports: %w", err)
 		}
-		b.dirs = append(b.dirs, resolved)
-	}
-	if resolved, err := filepath.EvalSymlinks(filepath.Dir(b.entry)); err == nil {
-		b.dirs = append(b.dirs, resolved)
-	}
-	for i, dir := range b.dirs {
-		b.dirs[i] = withoutUpdateFolder(dir)
+		b.dirs = append(b.dirs, withoutUpdateFolder(resolved))
 	}
 	return nil
 }
@@ -177,7 +178,7 @@ func (b *build) run(text string) error {
 func (b *build) esbuild(text string) (found bool, err error) {
 	result := api.Build(api.BuildOptions{
 		EntryPoints:   []string{b.entry},
-		AbsWorkingDir: filepath.Dir(b.entry),
+		AbsWorkingDir: b.dir,
 		Outfile:       b.name + ".bundle.js",
 		Bundle:        true,
 		Write:         false,

@@ -13,20 +13,23 @@ import (
 
 // An Import is a module that a file imports or requires.
 type Import struct {
-	Name    string // as written
-	Path    string // absolute, for a relative Name; it may lack the extension
-	Builtin bool   // only another runtime provides it: "fs", "node:test", "bun:test", a URL
+	// Name is the module as the file writes it.
+	Name string
+	// Path is the absolute path of a relative Name. It may lack the extension.
+	Path string
+	// Builtin is set if only another runtime provides the module, as for "fs", "node:test" or a URL.
+	Builtin bool
 }
 
 // ListImports returns the imports of a file and of the files that it imports by a relative path, sorted
 // by name. The modules need not exist. A file that cannot be read or parsed has none; [Build] says why.
 func ListImports(entry string) []Import {
-	path, err := filepath.Abs(entry)
+	at, err := locate(entry)
 	if err != nil {
 		return nil
 	}
-	b := &build{entry: path, name: filepath.Base(path)}
-	code, err := readFile(path)
+	b := &build{location: at, name: filepath.Base(at.entry)}
+	code, err := readFile(at.entry)
 	if err != nil || b.allowDirs(nil) != nil {
 		return nil
 	}
@@ -52,7 +55,7 @@ func (b *build) scan(text string) []Import {
 		return api.OnResolveResult{External: found.Path == ""}, nil
 	}
 	api.Build(api.BuildOptions{
-		EntryPoints: []string{b.entry}, AbsWorkingDir: filepath.Dir(b.entry), Bundle: true,
+		EntryPoints: []string{b.entry}, AbsWorkingDir: b.dir, Bundle: true,
 		Platform: api.PlatformNeutral, LogLevel: api.LogLevelSilent, TsconfigRaw: "{}",
 		Plugins: []api.Plugin{{Name: "outrider", Setup: func(p api.PluginBuild) {
 			p.OnResolve(api.OnResolveOptions{Filter: `.*`}, collect)
@@ -65,7 +68,7 @@ func (b *build) scan(text string) []Import {
 
 func (b *build) describeImport(name, from string) Import {
 	if strings.HasPrefix(name, ".") {
-		return Import{Name: name, Path: filepath.Join(from, name)}
+		return Import{Name: name, Path: b.asGiven(filepath.Join(from, name))}
 	}
 	if isProvided(name, from) {
 		return Import{Name: name}

@@ -56,7 +56,7 @@ func (b *build) load(path, entry string) (string, error) {
 	b.mu.Lock()
 	b.files = append(b.files, path)
 	b.mu.Unlock()
-	if resolved, err := filepath.EvalSymlinks(b.entry); path == b.entry || err == nil && path == withoutUpdateFolder(resolved) {
+	if path == b.entry || path == b.target {
 		return entry, nil
 	}
 	if !b.mayRead(path) {
@@ -146,21 +146,12 @@ func withAncestors(dir string) []string {
 	return all
 }
 
-// displayName returns the name of a file for messages: its path relative to the
-// script's directory, as in the source map.
-func (b *build) displayName(path string) string {
-	if rest, err := filepath.Rel(filepath.Dir(b.entry), path); err == nil {
-		return filepath.ToSlash(rest)
-	}
-	return path
-}
-
 // loadError converts a message of esbuild.
 func (b *build) loadError(m *api.Message) *scripting.LoadError {
 	e := &scripting.LoadError{File: b.name, Message: explainMessage(m.Text)}
 	at := m.Location
 	if name, ok := unresolvedImport(m.Text); ok && at != nil {
-		b.watchMissingImport(name, filepath.Join(filepath.Dir(b.entry), filepath.Dir(at.File)))
+		b.watchMissingImport(name, filepath.Join(b.dir, filepath.Dir(at.File)))
 	}
 	for _, note := range m.Notes {
 		if at == nil {
