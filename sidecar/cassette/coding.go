@@ -9,26 +9,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"outrider/sidecar/internal/coding"
 )
 
 // Accepts reports whether the value of Accept-Encoding allows a content coding (RFC 9110, 12.5.3).
-// An empty one allows none: clients that send no such field rarely decode anything.
-func Accepts(acceptEncoding, coding string) bool {
-	canonical := func(name string) string { return strings.TrimPrefix(strings.ToLower(strings.TrimSpace(name)), "x-") }
-	others := false
-	for item := range strings.SplitSeq(acceptEncoding, ",") {
-		name, parameter, _ := strings.Cut(item, ";")
-		_, weight, _ := strings.Cut(parameter, "=")
-		q, err := strconv.ParseFloat(strings.TrimSpace(weight), 64)
-		switch allowed := err != nil || q > 0; canonical(name) {
-		case canonical(coding):
-			return allowed
-		case "*":
-			others = allowed
-		}
-	}
-	return others
-}
+// An empty one allows none.
+func Accepts(acceptEncoding, name string) bool { return coding.Accepts(acceptEncoding, name) }
 
 // compression returns the part of Content-Encoding that changes the body, in lower case. It leaves out
 // the labels that services and object stores put there, and that clients ignore.

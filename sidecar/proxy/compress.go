@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"outrider/sidecar/cassette"
 	"outrider/sidecar/http1"
+	"outrider/sidecar/internal/coding"
 	"outrider/sidecar/proxy/internal/compress"
 	"outrider/sidecar/stream"
 )
@@ -19,7 +19,7 @@ func (r *Request) compresses() bool { return r.listener.Compress && !r.client.in
 // response would lose its framing.
 func (r *Request) acceptsGzip() bool {
 	codings, ok := r.Header("Accept-Encoding")
-	return ok && r.req.Minor > 0 && cassette.Accepts(codings, "gzip")
+	return ok && r.req.Minor > 0 && coding.Accepts(codings, "gzip")
 }
 
 // untagConditions gives the cluster its own entity tags back, unless a match would confirm compressed bytes
@@ -53,7 +53,7 @@ func (x *exchange) chooseCoding() {
 	case x.hasShortResponse() || x.isGRPC() || !head.Compressible():
 	case x.acceptsGzip():
 		x.out, x.respFrame = head.Varied().Encoded(), http1.Framing{Kind: http1.Chunked}
-		x.gzip = x.server.encoders.NewStream()
+		x.filters = &gzipFilter{bodyFilter: x.filters, x: x, gzip: x.server.encoders.NewStream()}
 	default:
 		x.out = head.Varied()
 	}
@@ -68,19 +68,43 @@ func (x *forwarding) hasShortResponse() bool {
 	return body.Kind == http1.None || body.Kind == http1.Length && body.Length < compress.MinSize
 }
 
-// compressData adds a piece of the body to the batch. A long body may never have to wait, so it must not
-// keep the only processor, nor let the upload count as idle.
-func (x *exchange) compressData(data []byte) {
-	if x.gzip.Add(data); x.gzip.Full() {
-		x.server.options.Processors.RaiseSoon()
-	}
-	if x.upload.running {
-		x.upload.idle.touch()
-	}
+// gzipFilter compresses a body in batches. It appends its chunks to exchange.out, so only the framer may
+// follow it.
+type gzipFilter struct {
+	bodyFilter
+	x    *exchange
+	gzip compress.Stream
 }
 
-// extendBatch reads more of a compressed response without waiting, and reports whether there was any.
-// Larger batches compress better, and the first one shares a write with the head.
-func (x *exchange) extendBatch() bool {
-	return x.gzip.Active() && (x.gzip.Pending() || !x.responseStarted) && x.up.conn.FillNow(stream.BodyBuffer)
+// write adds data to the batch. A long body may never have to wait, so it must not keep the only
+// processor, nor let the upload count as idle.
+func (f *gzipFilter) write(data []byte) error {
+	if len(data) == 0 {
+		return nil
+	}
+	if f.x.upload.running {
+		f.x.upload.idle.touch()
+	}
+	if f.gzip.Add(data); !f.gzip.Full() {
+		return nil
+	}
+	f.x.server.options.Processors.RaiseSoon()
+	return f.flush()
+}
+
+// readAhead never waits. Larger batches compress better, and the first one shares a write with the head.
+func (f *gzipFilter) readAhead() bool {
+	return (f.gzip.Pending() || !f.x.responseStarted) && f.x.up.conn.FillNow(stream.BodyBuffer)
+}
+
+func (f *gzipFilter) flush() error {
+	if f.gzip.Pending() {
+		f.x.out = f.gzip.Flush(f.x.out)
+	}
+	return f.bodyFilter.flush()
+}
+
+func (f *gzipFilter) end() {
+	f.x.out = f.gzip.Finish(f.x.out)
+	f.bodyFilter.end()
 }

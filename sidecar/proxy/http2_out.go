@@ -166,8 +166,8 @@ func refusedStream(err error) bool {
 
 // joinStreams tells the client's stream what the text of the response does not say about the
 // backend's.
-func (x *exchange) joinStreams() {
-	if !x.gzip.Active() {
+func (x *exchange) joinStreams(sameLength bool) {
+	if sameLength {
 		x.client.stream.TakeLength(x.up.stream)
 	}
 	if x.up.session.shared {

@@ -8,21 +8,31 @@ import (
 	"sync/atomic"
 	"time"
 
+	"outrider/sidecar/http1"
 	"outrider/sidecar/stream"
 	"outrider/sidecar/summary"
 )
 
 // Injection is a failure that the router wants for a test. It never counts against a backend.
 type Injection struct {
-	Delay  time.Duration // for which the response is held; the request is forwarded at once
-	Jitter time.Duration // up to this much more, at random
-	Rate   int64         // bytes of the response body per second; 0: no limit
-	Cut    int64         // bytes of the response body after which the connection breaks; -1: never
-	Reset  bool          // reset the connection instead of a response
-	Hang   bool          // never respond
-	Text   string        // describes it
-	By     string        // who wants it, for messages; empty: the script
-	Until  time.Time     // when a tunnel asks Options.Inject about it again; zero: never
+	// Delay is how long the response is held. The request is forwarded at once.
+	Delay time.Duration
+	// Jitter is the longest random time that is added to Delay.
+	Jitter time.Duration
+	// Rate limits the response body, in bytes per second. Zero means no limit.
+	Rate int64
+	// Cut breaks the connection after this many bytes of the response body. With -1, it never breaks.
+	Cut int64
+	// Reset resets the connection instead of responding.
+	Reset bool
+	// Hang leaves the request without a response.
+	Hang bool
+	// Text describes the failure.
+	Text string
+	// By names the source of the failure in messages. Empty means the script.
+	By string
+	// Until is when a tunnel asks Options.Inject again. Zero means never.
+	Until time.Time
 }
 
 // longestHang ends a request that gets no response although its client waits.
@@ -193,12 +203,10 @@ func (x *exchange) watchClient(limit time.Duration) error {
 	return io.EOF
 }
 
-// forwardShaped forwards a piece of the response body as the injection says.
-func (x *exchange) forwardShaped(data []byte) error {
-	return x.shape(data, &x.shaped, func(piece []byte) error {
-		x.appendData(piece)
-		return x.flush()
-	})
+// shapes reports whether the response body is limited or cut.
+func (x *exchange) shapes() bool {
+	i := x.decision.Inject
+	return i != nil && (i.Rate > 0 || i.Cut >= 0)
 }
 
 // respondShaped sends the response in x.out, whose body has this size, as the injection says.
@@ -207,21 +215,33 @@ func (x *exchange) respondShaped(body int) error {
 	if err := x.write(head); err != nil {
 		return err
 	}
-	x.out = nil
-	return x.shape(rest, &x.shaped, x.write)
+	x.out, x.respFrame = nil, http1.Framing{} // rest is already framed
+	shaper := shapingFilter{bodyFilter: bodyFramer{x}, x: x}
+	return shaper.write(rest)
 }
 
-// shape writes a part of the response body as the injection says. passed is what came before.
-func (x *exchange) shape(data []byte, passed *int64, write func([]byte) error) error {
-	i := x.decision.Inject
-	cut := i.Cut >= 0 && *passed+int64(len(data)) >= i.Cut
+// shapingFilter slows a response body down, or cuts it, as the injection says.
+type shapingFilter struct {
+	bodyFilter
+	x *exchange
+
+	// passed counts the bytes of the body so far.
+	passed int64
+}
+
+func (f *shapingFilter) write(data []byte) error {
+	x, i := f.x, f.x.decision.Inject
+	cut := i.Cut >= 0 && f.passed+int64(len(data)) >= i.Cut
 	if cut {
-		data = data[:i.Cut-*passed]
+		data = data[:i.Cut-f.passed]
 	}
-	*passed += int64(len(data))
+	f.passed += int64(len(data))
 	for len(data) > 0 {
 		n := i.perTick(len(data))
-		if err := write(data[:n]); err != nil {
+		if err := f.bodyFilter.write(data[:n]); err != nil {
+			return err
+		}
+		if err := f.flush(); err != nil {
 			return err
 		}
 		if data = data[n:]; i.Rate > 0 {
@@ -233,7 +253,7 @@ func (x *exchange) shape(data []byte, passed *int64, write func([]byte) error) e
 		}
 	}
 	if cut {
-		if err := x.flush(); err != nil {
+		if err := f.flush(); err != nil {
 			return err
 		}
 		x.server.counts.injections.cut.Add(1)

@@ -32,3 +32,14 @@ func (x *forwarding) receiveLocal(c *localConn, carrier stream.Carrier) error {
 // leavesBodyUnread reports whether the response came without a backend, before the end of the request
 // body. The client may never send the rest.
 func (x *forwarding) leavesBodyUnread() bool { return x.up.backend == nil && !x.requestSent }
+
+// sourceFailed returns the fault of a response body that cannot be read to its end.
+func (x *exchange) sourceFailed(err error) error {
+	switch {
+	case x.up.file != nil:
+		return x.folderFailed(err)
+	case x.tape.found != nil:
+		return x.playedToBreak()
+	}
+	return x.bodyTruncated(err)
+}

@@ -12,6 +12,33 @@ import (
 	"outrider/sidecar/summary"
 )
 
+// recordingFilter adds a response body to the recording of its exchange. It is the first filter, and leaves
+// the chain when the recording is complete or too large.
+type recordingFilter struct {
+	bodyFilter
+	x *exchange
+}
+
+func (f *recordingFilter) write(data []byte) error {
+	if f.x.recordBody(data, f.x.up.conn.Bytes()); f.x.tape.recording == nil {
+		f.x.filters = f.bodyFilter
+	}
+	return f.bodyFilter.write(data)
+}
+
+func (f *recordingFilter) readAhead() bool { return f.bodyFilter.readAhead() || f.x.awaitStreamEnd() }
+
+// end records a response that has no body, or whose body ends with its connection.
+func (f *recordingFilter) end() {
+	f.x.endRecording(nil)
+	f.bodyFilter.end()
+}
+
+func (f *recordingFilter) abort(why error) {
+	f.bodyFilter.abort(why)
+	f.x.recordWithoutClient(why)
+}
+
 // aheadWait limits the wait for a response that is recorded while its client does not get it. It may have no end.
 const aheadWait = 2 * time.Second
 
@@ -22,6 +49,7 @@ func (x *exchange) recordAhead() {
 		return
 	}
 	x.startResponseBody()
+	x.recordHead()
 	x.recordFrom(x.resp.Size)
 }
 
@@ -84,8 +112,8 @@ func (x *exchange) readAhead(end time.Duration) error {
 }
 
 // recordHead adds the response head to the recording.
-func (x *exchange) recordHead(framing http1.Framing) {
-	buf := x.responseHead()
+func (x *exchange) recordHead() {
+	buf, framing := x.responseHead(), x.resp.Body()
 	var fields []cassette.Field
 	for _, f := range x.resp.Fields {
 		name := f.Name.Of(buf)

@@ -3,9 +3,9 @@ package compress
 import (
 	"bytes"
 	"slices"
-	"strings"
 
 	"outrider/sidecar/http1"
+	"outrider/sidecar/internal/coding"
 )
 
 // MinSize is the length of the shortest body that is worth compressing, in bytes.
@@ -20,7 +20,7 @@ func (h Head) Compressible() bool {
 	for line := range bytes.Lines(h) {
 		switch name, value := splitField(line); {
 		case isOneOf(name, "content-type"):
-			if typed = compressibleType(string(value)); !typed {
+			if typed = coding.Compressible(string(value)); !typed {
 				return false
 			}
 		case isOneOf(name, "content-encoding", "content-range", "content-digest", "repr-digest", "digest", "content-md5"),
@@ -29,16 +29,6 @@ func (h Head) Compressible() bool {
 		}
 	}
 	return typed
-}
-
-func compressibleType(contentType string) bool {
-	mediaType, _, _ := strings.Cut(contentType, ";")
-	kind, subtype, _ := strings.Cut(strings.ToLower(strings.TrimSpace(mediaType)), "/")
-	if subtype == "event-stream" || strings.HasPrefix(subtype, "grpc") || strings.HasPrefix(subtype, "connect+") {
-		return false
-	}
-	formats := []string{"json", "xml", "yaml", "javascript", "wasm", "ttf", "otf", "icon"}
-	return kind == "text" || slices.ContainsFunc(formats, func(format string) bool { return strings.HasSuffix(subtype, format) })
 }
 
 // Varied returns the head with Accept-Encoding in Vary. It extends an existing field, since some caches
