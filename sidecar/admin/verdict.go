@@ -11,15 +11,15 @@ import (
 type tally struct {
 	want    *assertion
 	status  RequestsStatus
-	last    uint64    // serial number of the last request that was compared
-	cleared time.Time // as at the first look
-	nearest int       // distance of status.Closest
-	doubt   error     // why more finished requests may match than status has; else nil
+	last    uint64    // last is the serial number of the last request that was compared.
+	cleared time.Time // cleared is when the record was last cleared before the assertion began.
+	nearest int       // nearest is the distance of status.Closest.
+	doubt   error     // doubt says why more finished requests may match than status has, or is nil.
 
-	// Of the requests in progress at the last look:
-	certain  int   // those that match however they end
-	unlisted int   // those of which too little is known
-	tunnel   error // names a tunnel that may carry matching requests; else nil
+	// These describe the requests that were in progress at the last look.
+	certain  int   // certain counts those that match however they end.
+	unlisted int   // unlisted counts those of which too little is known.
+	tunnel   error // tunnel names a tunnel that may carry matching requests, or is nil.
 }
 
 var (
@@ -130,7 +130,10 @@ func (t *tally) verdict(over bool) (*RequestsStatus, error) {
 
 func (t *tally) passed() *RequestsStatus {
 	s := &RequestsStatus{Requests: orEmpty(t.status.Requests), InProgress: t.status.InProgress}
-	if doubt := cmp.Or(t.doubt, t.tunnel); doubt != nil {
+	switch doubt := cmp.Or(t.doubt, t.tunnel); {
+	case t.want.Count == "" && errors.Is(doubt, errOverflow): // a list needs no advice on tests
+		s.Incomplete = "older requests are no longer kept; script.record sets how many are"
+	case doubt != nil:
 		s.Incomplete = doubt.Error()
 	}
 	return s

@@ -122,7 +122,7 @@ func TestLostRequestsAreAnErrorIfTheyCouldChangeTheVerdict(t *testing.T) {
 	s.send("/charges", "", "")
 	const lost = "has lost requests"
 	s.expect(map[string]string{
-		"count=1&path=/charges": lost, "count=0&path=/refunds": lost, "count=2%2B&path=/charges": lost, "path=/charges": lost,
+		"count=1&path=/charges": lost, "count=0&path=/refunds": lost, "count=2%2B&path=/charges": lost, "path=/charges": "older requests are no longer kept",
 		"count=0&path=/charges": "1, expected: 0", "count=1&path=/charges&since=" + since: passes,
 	})
 	if found, err := s.api.Requests(t.Context(), url.Values{"count": {"20+"}}); err != nil || found.Error != "" {
