@@ -25,7 +25,7 @@ func TestFailedDialsTakeABackendOutBeforeItsNextCheck(t *testing.T) {
 		}
 		return s.state(one[0]) == "down"
 	})
-	out := s.log.await(t, one[0].addr+" out: failed 2 times: refused")
+	out := s.log.await(t, one[0].addr+" out: failed 2 times: connection refused")
 	if out.level != logrus.WarnLevel || out.fields["cluster"] != "one" || out.fields["usable"] != 1 || out.fields["total"] != 2 {
 		t.Errorf("the line is %+v", out)
 	}

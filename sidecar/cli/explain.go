@@ -16,6 +16,7 @@ import (
 	"outrider/scripting/cases"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
+	"outrider/sidecar/cause"
 	"outrider/sidecar/cli/terminal"
 )
 
@@ -246,7 +247,7 @@ func printExplanation(out io.Writer, e *admin.Explanation) error {
 			line("", "  skipped: %s", b.Skip)
 		}
 		if b.Why != "" {
-			line("", "  %s", b.Why)
+			line("", "  %s", cause.SpellOut(b.Why))
 		}
 	}
 	return t.write(out)
@@ -311,7 +312,7 @@ func printAttempts(line func(name, format string, args ...any), x *admin.Exchang
 	}
 	for _, a := range x.Attempts {
 		if a.Failure != "" {
-			line("try", "%s  failed after %g ms: %s", located(a.Backend, a.Resolved), a.After, a.Failure)
+			line("try", "%s  failed after %g ms: %s", located(a.Backend, a.Resolved), a.After, cause.SpellOut(a.Failure))
 			continue
 		}
 		line("try", "%s  %s", located(a.Backend, a.Resolved), success)

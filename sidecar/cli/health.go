@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"outrider/sidecar/admin"
+	"outrider/sidecar/cause"
 )
 
 func healthCommand() *cobra.Command {
@@ -39,7 +40,7 @@ func printHealth(out io.Writer, s admin.HealthStatus, colours palette) error {
 		for _, peer := range s.Peers {
 			cells = append(cells, peerClaim(b, peer))
 		}
-		t.row(append(cells, b.Why)...)
+		t.row(append(cells, cause.SpellOut(b.Why))...)
 		t.paintLast(2, func(text string) string { return colours.state(text, state) })
 		for i, cell := range cells[3:] {
 			t.paintLast(3+i, func(text string) string { return colours.state(text, cell) })

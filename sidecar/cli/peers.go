@@ -20,8 +20,8 @@ func peersCommand() *cobra.Command {
 		use:   "peers",
 		short: "Show the peers and any differences in version or configuration",
 		long: `Show the sidecars that this one gossips with. An asterisk marks a version, script
-or configuration that differs from this sidecar's. FILES shows what has become of the
-script in each sidecar's files.
+or configuration that differs from this sidecar's. SCRIPT IN FILES shows what has
+become of the script in each sidecar's files.
 
 --wait ends a deployment job. Exit code 0 when all sidecars run the version and can no
 longer roll it back by themselves; 1 if one refuses it or rolls it back, or after --timeout.`,
@@ -59,7 +59,7 @@ func printPeers(out io.Writer, s admin.PeersStatus, colours palette) error {
 		return err
 	}
 	t := new(table)
-	t.row("NAME", "ADDRESS", "SINCE", "VERSION", "SCRIPT", "CONFIG", "FRONTS", "STATE", "FILES")
+	t.row("SIDECAR", "ADDRESS", "UPTIME", "VERSION", "SCRIPT", "CONFIGURATION", "APP", "STATE", "SCRIPT IN FILES")
 	for i, p := range append([]admin.PeerStatus{s.Self}, s.Peers...) {
 		state := "here"
 		if i > 0 {

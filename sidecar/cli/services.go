@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"outrider/sidecar/admin"
+	"outrider/sidecar/cause"
 )
 
 func servicesCommand() *cobra.Command {
@@ -77,5 +78,5 @@ func describeReplica(r admin.ReplicaStatus) string {
 	if r.Self {
 		state += " (this sidecar)"
 	}
-	return strings.TrimSuffix(state+": "+r.Reason, ": ")
+	return strings.TrimSuffix(state+": "+cause.SpellOut(r.Reason), ": ")
 }

@@ -19,7 +19,7 @@ func TestServicesAreListedWithTheirReplicas(t *testing.T) {
 	const want = `SERVICE  READY  REPLICA   ADDRESS        SINCE  STATE
 edge     -      e         10.0.0.1:6192  -      caller (this sidecar)
 orders   1/2    o\x1b[2J  10.0.0.2:6192  -      ready
-                -         10.0.0.3:6192  -      down: refused
+                -         10.0.0.3:6192  -      down: connection refused
 stock    0/0    -         -              -      missing: it is in service.calls, but no sidecar announces it
 `
 	if err != nil || out.String() != want {

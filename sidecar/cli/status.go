@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"outrider/sidecar/admin"
+	"outrider/sidecar/cause"
 	"outrider/sidecar/cli/live"
 	"outrider/sidecar/cli/terminal"
 )
@@ -279,7 +280,7 @@ func printStatus(out io.Writer, s admin.Status, colours palette) error {
 		}
 		for _, b := range c.Backends {
 			state := shownState(c.Name, b.State, s.App)
-			t.row(c.Name, counts.label(c.Name, b.Name, b.Address), state, fmt.Sprint(b.Requests), fmt.Sprint(failedAttempts(&b)), fmt.Sprint(b.Retried), reasonOf(b))
+			t.row(c.Name, counts.label(c.Name, b.Name, b.Address), state, fmt.Sprint(b.Requests), fmt.Sprint(failedAttempts(&b)), fmt.Sprint(b.Retried), cause.SpellOut(reasonOf(b)))
 			t.paintLast(2, func(text string) string { return colours.state(text, state) })
 		}
 	}
@@ -307,12 +308,12 @@ func printProblems(out io.Writer, s *admin.Status, colours palette) {
 }
 
 // printRecent prints the statistics of the clusters and backends that have had requests lately.
-// Backends have no client errors, because a retry may have hidden their failures from the client.
+// Backends have no failed requests, because a retry may have hidden their failures from the client.
 func printRecent(out io.Writer, s *admin.Status, counts nameCounts) error {
 	t := new(table)
-	t.row("LAST 4 MINUTES", "REQUESTS", "FAILED ATTEMPTS", "CLIENT ERRORS", "P50", "P99")
-	row := func(name string, r *admin.RecentStatus, attempts, clientErrors string) {
-		t.row(name, fmt.Sprint(r.Requests), attempts, clientErrors, admin.FormatMillis(r.P50), admin.FormatMillis(r.P99))
+	t.row("LAST 4 MINUTES", "REQUESTS", "FAILED ATTEMPTS", "FAILED REQUESTS", "P50", "P99")
+	row := func(name string, r *admin.RecentStatus, attempts, failedRequests string) {
+		t.row(name, fmt.Sprint(r.Requests), attempts, failedRequests, admin.FormatMillis(r.P50), admin.FormatMillis(r.P99))
 	}
 	for _, c := range s.Clusters {
 		if c.Recent == nil {
@@ -366,7 +367,7 @@ func printApp(out io.Writer, a *admin.AppStatus, colours palette) {
 		fmt.Fprintf(out, "  %s", live.Count(a.FailedStarts, "failed start", "failed starts"))
 	}
 	if a.Reason != "" && a.State != "asleep" { // the signal that stops an idle app would read like a crash
-		fmt.Fprintf(out, ": %s", terminal.Printable(a.Reason))
+		fmt.Fprintf(out, ": %s", terminal.Printable(cause.SpellOut(a.Reason)))
 	}
 	fmt.Fprintln(out)
 }

@@ -2,7 +2,7 @@
 
 import { chart, spark } from './chart.js';
 import { el, keyed, mark, say } from './dom.js';
-import { count, millis, plural, rate, since, span } from './format.js';
+import { count, millis, plural, rate, since, span, spellOut } from './format.js';
 import { longTable } from './rows.js';
 import { attemptsOf, failedOf, latencyOf, overdueOf, state, totals, worstFirst } from './state.js';
 
@@ -23,7 +23,7 @@ export function card(cluster) {
   const turns = el('span', { class: 'pill' });
   const requests = chart({
     label: 'requests/s', format: rate,
-    series: [{ name: 'all', kind: 'area', class: 'main' }, { name: 'client errors', kind: 'area', class: 'bad' }],
+    series: [{ name: 'all', kind: 'area', class: 'main' }, { name: 'failed requests', kind: 'area', class: 'bad' }],
   });
   const times = chart({
     label: 'latency', format: millis, least: 0.5,
@@ -98,7 +98,7 @@ function describeApp({ state: now, since: start, starts, failed_starts: failed, 
   const time = since(start, Date.parse(state.snapshot.at));
   const what = now === 'failed' || now === 'ended' ? `The app ${now} ${time} ago` : `The app has been ${now} for ${time}`;
   return [what, plural(starts, 'start', 'starts') + (failed ? `, ${count(failed)} failed` : ''),
-    starts ? `the last one took ${span(took)}` : '', reason].filter(Boolean).join('; ');
+    starts ? `the last one took ${span(took)}` : '', spellOut(reason)].filter(Boolean).join('; ');
 }
 
 // sharesOf counts the backends in each state.
@@ -111,7 +111,7 @@ function sharesOf(backends) {
 // noteOn says why a backend is not up, or that it keeps requests waiting although it is.
 function noteOn({ state: now, since: start, reason, overdue }) {
   if (now === 'up') return overdue ? `${plural(overdue, 'request is', 'requests are')} overdue` : '';
-  return `${now}${start ? ` for ${since(start, Date.parse(state.snapshot.at))}` : ''}${reason ? `: ${reason}` : ''}`;
+  return `${now}${start ? ` for ${since(start, Date.parse(state.snapshot.at))}` : ''}${reason ? `: ${spellOut(reason)}` : ''}`;
 }
 
 // isOutOfUse reports whether a backend is down and gets no requests, so that its mean rate would mislead.

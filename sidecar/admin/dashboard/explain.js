@@ -2,7 +2,7 @@
 
 import { get } from './api.js';
 import { el, say } from './dom.js';
-import { clock, endOf, millis, plural, statusOf } from './format.js';
+import { clock, endOf, millis, plural, spellOut, statusOf } from './format.js';
 import { overrideForm } from './overrides.js';
 
 const part = (name, ...content) => el('div', null, el('h3', null, name), ...content);
@@ -25,7 +25,7 @@ function decision(e) {
 
 function attempts({ attempts: all, tcp }) {
   const success = tcp ? 'accepted' : 'responded';
-  return part('Attempts', el('ol', null, ...all.map((a) => el('li', null, `${a.backend} ${a.failure ? `failed: ${a.failure}` : success}`,
+  return part('Attempts', el('ol', null, ...all.map((a) => el('li', null, `${a.backend} ${a.failure ? `failed: ${spellOut(a.failure)}` : success}`,
     el('span', { class: 'muted' }, tcp && !a.failure ? '' : ` after ${millis(a.after_ms)}`)))));
 }
 
@@ -35,7 +35,7 @@ function outcome(e, x) {
 }
 
 function backends(all) {
-  return part('Backends at that time', el('ul', { class: 'plain' }, ...all.map((b) => el('li', null, el('i', { class: 'dot', 'data-state': b.state }), el('b', null, b.address), ` ${b.state}`, el('small', { class: 'muted' }, b.why ?? '')))));
+  return part('Backends at that time', el('ul', { class: 'plain' }, ...all.map((b) => el('li', null, el('i', { class: 'dot', 'data-state': b.state }), el('b', null, b.address), ` ${b.state}`, el('small', { class: 'muted' }, spellOut(b.why))))));
 }
 
 function parts(e) {

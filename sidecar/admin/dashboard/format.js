@@ -55,3 +55,6 @@ export function statusOf({ status, end, failed_despite_status: failed, tcp }) {
   if (status === 0) return end?.startsWith('client/') ? { text: 'gave up', state: 'warn' } : { text: 'none', state: 'bad' };
   return { text: String(status), state: status >= 500 || failed ? 'bad' : status >= 400 ? 'warn' : 'ok' };
 }
+
+// spellOut turns the reason "refused" into "connection refused", as cause.SpellOut does for the commands.
+export const spellOut = (text = '') => text.replace(/(^|: |\(|then )refused($|[,;)])/g, '$1connection refused$2');

@@ -1,7 +1,7 @@
 // Health: the state of every backend, as each sidecar reports it.
 
 import { el, keyed, mark, say } from './dom.js';
-import { count, span } from './format.js';
+import { count, span, spellOut } from './format.js';
 import { longTable } from './rows.js';
 import { worstFirst } from './state.js';
 import { tipFor } from './tip.js';
@@ -122,18 +122,18 @@ function cell() {
 // says returns the state of a backend in the given column, and the reasons.
 function says(backend, column) {
   if (column.key === 'verdict') {
-    const lines = [`${backend.name} has been ${backend.state} for ${span(backend.for_seconds)}`, backend.why, ...remarks(backend)];
+    const lines = [`${backend.name} has been ${backend.state} for ${span(backend.for_seconds)}`, spellOut(backend.why), ...remarks(backend)];
     if (!backend.shared) lines.push('Its address is only valid on this host, so peers exchange no claims about it.');
     return { state: backend.state, word: backend.state, lines };
   }
   if (column.key === 'own') {
     const { own } = backend;
     const checked = own.checked_seconds_ago < 0 ? 'not checked yet' : `checked ${span(own.checked_seconds_ago)} ago`;
-    const bad = `${own.bad > 1 ? `${own.bad} times ` : ''}${own.reason}`;
+    const bad = `${own.bad > 1 ? `${own.bad} times ` : ''}${spellOut(own.reason)}`;
     return {
       state: own.well ? 'up' : own.bad > 1 || backend.state === 'down' ? 'down' : 'suspect', word: own.well ? 'healthy' : bad,
       lines: [own.well ? 'Healthy according to this sidecar' : `This sidecar: ${bad}`, own.well ? checked : `source: ${own.source}; ${checked}`,
-        own.well && own.reason ? `last failure: ${own.reason}` : ''],
+        own.well && own.reason ? `last failure: ${spellOut(own.reason)}` : ''],
     };
   }
   const claim = backend.claims.find((one) => one.peer === column.peer);

@@ -1,7 +1,7 @@
 // Peers: the other sidecars, grouped by service, and how their versions differ from this one.
 
 import { el, keyed, mark, say } from './dom.js';
-import { count, plural, since } from './format.js';
+import { count, plural, since, spellOut } from './format.js';
 
 const columns = [['alive', 'uptime'], ['version', 'version'], ['script', 'script'], ['files', 'script in files'], ['config', 'configuration'], ['fronts', 'app']];
 const mono = new Set(['script', 'config', 'fronts']);
@@ -97,7 +97,7 @@ function peerRow(peer) {
     update(one) {
       since_ = one.since;
       say(name, one.name);
-      say(note, [one.self && 'this sidecar', one.replica?.address ?? one.address, one.replica?.reason].filter(Boolean).join(', '));
+      say(note, [one.self && 'this sidecar', one.replica?.address ?? one.address, spellOut(one.replica?.reason)].filter(Boolean).join(', '));
       const word = one.replica?.state ?? (one.draining ? 'draining' : 'ready');
       state.hidden = word === 'ready' || word === 'caller';
       say(state, word);

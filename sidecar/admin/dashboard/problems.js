@@ -2,7 +2,7 @@
 // one is in the title of the tab.
 
 import { el, keyed, mark, say } from './dom.js';
-import { clock, count, plural } from './format.js';
+import { clock, count, plural, spellOut } from './format.js';
 import { state, WINDOW } from './state.js';
 
 const SHOWN = 5;
@@ -56,7 +56,7 @@ function backends({ name, backends: all, usable, total, folder, reason }) {
   return {
     key: `down ${name}`, state: usable === 0 ? 'bad' : 'warn', weight: down.length, title: usable === 0 ? `${name} is down` : `${name}: backend down`,
     text: usable === 0 ? `Cluster ${name} has no usable backend.` : `In cluster ${name}, ${count(down.length)} of ${plural(total, 'backend', 'backends')} ${down.length === 1 ? 'is' : 'are'} down: ${list(down.map((one) => one.name))}.`,
-    details: reasons.map((reason) => `Reason: ${reason}`), link: ['Health', '#health'],
+    details: reasons.map((reason) => `Reason: ${spellOut(reason)}`), link: ['Health', '#health'],
   };
 }
 
@@ -94,7 +94,7 @@ function notApplied(config, script) {
 function others({ config, app, script }) {
   const all = [];
   if (app && (app.state === 'failed' || app.state === 'ended')) {
-    all.push({ key: 'app', state: 'bad', title: 'the app is not running', text: 'The app is not running.', details: [app.reason] });
+    all.push({ key: 'app', state: 'bad', title: 'the app is not running', text: 'The app is not running.', details: [spellOut(app.reason)] });
   }
   if (config.last_reload_error) {
     const details = [config.refused, script?.refused].filter(Boolean);

@@ -19,7 +19,7 @@ function figure(label) {
 }
 
 export function traffic() {
-  const all = { rate: figure('requests per second'), errors: figure('client errors'), slow: figure('slowest cluster, p99'), backends: figure('usable backends now'), open: figure('active requests now') };
+  const all = { rate: figure('requests per second'), errors: figure('failed requests'), slow: figure('slowest cluster, p99'), backends: figure('usable backends now'), open: figure('active requests now') };
   const covers = el('h1', { class: 'window' });
   const cards = el('div', { class: 'cards' });
   const many = clusterList();
@@ -91,7 +91,7 @@ function clusterList() {
   const found = el('span', { class: 'muted', role: 'status' });
   const table = el('table', { class: 'clusters', role: 'grid', 'aria-label': 'clusters, those with problems first' },
     el('thead', null, el('tr', null, el('th', { scope: 'col' }, 'cluster'), el('th', { scope: 'col' }, 'backends'), el('th', { scope: 'col', class: 'wide' }, 'requests over time'),
-      el('th', { scope: 'col', class: 'n' }, 'req/s'), el('th', { scope: 'col', class: 'n' }, 'client errors'), el('th', { scope: 'col', class: 'n wide' }, 'p99'))));
+      el('th', { scope: 'col', class: 'n' }, 'req/s'), el('th', { scope: 'col', class: 'n' }, 'failed requests'), el('th', { scope: 'col', class: 'n wide' }, 'p99'))));
   let chosen = null; // name of the cluster that the user has selected
   const list = longTable({ table, keyOf: (one) => one.name, make: (one) => clusterRow(one, choose), class: 'scroll tall' });
   const none = el('p', { class: 'muted empty' }, 'No cluster matches.');

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"outrider/sidecar/admin"
+	"outrider/sidecar/cause"
 	"outrider/sidecar/cli/terminal"
 	"outrider/sidecar/config"
 	"outrider/sidecar/internal/identity"
@@ -78,7 +79,7 @@ func (p Checkup) calls() (found []Finding) {
 				"start it, or compare the name with its service.name; `outrider peers` lists the sidecars that gossip has found"))
 		case i >= 0:
 			down := s.Replicas[i]
-			found = append(found, p.wrong(key, terminal.Printable(fmt.Sprintf("the replica of %s at %s cannot be used: %s", s.Name, down.Address, down.Reason)),
+			found = append(found, p.wrong(key, terminal.Printable(fmt.Sprintf("the replica of %s at %s cannot be used: %s", s.Name, down.Address, cause.SpellOut(down.Reason))),
 				"if it is running, open that TCP port between the sidecars; `outrider services` lists all replicas"))
 		case s.Ready == 0:
 			found = append(found, p.wrong(key, "no replica of "+s.Name+" is ready",

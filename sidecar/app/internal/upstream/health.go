@@ -142,9 +142,9 @@ func (r *Registry) healthChanged(c health.Change) {
 		"usable": u.Usable(), "total": u.Total(),
 	})
 	if c.To == cluster.Down {
-		entry.Warn(c.String())
+		entry.Warn(cause.SpellOut(c.String()))
 	} else {
-		entry.Info(c.String())
+		entry.Info(cause.SpellOut(c.String()))
 	}
 	if r.options.Health.OnChange != nil {
 		r.options.Health.OnChange(c)
