@@ -15,7 +15,7 @@ import (
 type Pair struct{ Cert, Key string }
 
 // Load reads the files and checks that the certificate is valid at the time now. The error names
-// the file.
+// the file. If only its dates are wrong, the certificate is returned with the error.
 func (p Pair) Load(now time.Time) (tls.Certificate, error) {
 	cert, err := read(p.Cert)
 	if err != nil {
@@ -35,6 +35,11 @@ func (p Pair) Parse(cert, key []byte, now time.Time) (tls.Certificate, error) {
 		return tls.Certificate{}, p.explain(err)
 	}
 	return pair, p.checkValidity(&pair, now)
+}
+
+// ValidAt reports whether a time is within the dates of a certificate, whose Leaf must be set.
+func ValidAt(c *tls.Certificate, at time.Time) bool {
+	return !at.Before(c.Leaf.NotBefore) && !at.After(c.Leaf.NotAfter)
 }
 
 // checkValidity rejects a certificate that has expired or is not valid yet.

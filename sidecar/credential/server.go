@@ -7,12 +7,12 @@ import (
 
 // Server configures TLS for a listener.
 type Server struct {
-	Pairs      []Pair // a client gets the first one for the requested name (SNI), else the first
-	MinVersion uint16 // minimum TLS version
-	ClientCA   string // PEM file with CA certificates for client certificates; empty: none is requested
-	Optional   bool   // clients may connect without a certificate
+	Pairs      []Pair // A client gets the first one for the requested name (SNI), or else the first.
+	MinVersion uint16
+	ClientCA   string // This PEM file verifies client certificates. Without it, none is requested.
+	Optional   bool   // Clients may connect without a certificate.
 	Protocols  []string
-	// GetCertificate is asked first; Pairs apply if it returns nil. Optional.
+	// GetCertificate is asked first if it is set. Pairs apply if it returns nil.
 	GetCertificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
 }
 
@@ -52,4 +52,27 @@ func (s Server) Load() (*tls.Config, error) {
 		c.ClientAuth = tls.VerifyClientCertIfGiven
 	}
 	return c, nil
+}
+
+type getCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error)
+
+// preferValid wraps get, which may be nil, so that a certificate that is not valid now gives way to a
+// valid one from the files that suits the client.
+func preferValid(get getCertificate, files []tls.Certificate) getCertificate {
+	if get == nil {
+		return nil
+	}
+	return func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+		c, err := get(hello)
+		now := time.Now()
+		if c == nil || c.Leaf == nil || ValidAt(c, now) {
+			return c, err
+		}
+		for i := range files {
+			if file := &files[i]; ValidAt(file, now) && hello.SupportsCertificate(file) == nil {
+				return file, err
+			}
+		}
+		return c, err
+	}
 }
