@@ -31,7 +31,7 @@ type record struct {
 	Count  int       `json:"count"`
 	Since  time.Time `json:"since"`
 	Last   time.Time `json:"last"`
-	Reason string    `json:"reason,omitempty"` // of the last failure
+	Reason string    `json:"reason,omitempty"` // It explains the last failure.
 }
 
 // wait returns the time until the next order is allowed. A clock that was set back does not prolong it.
@@ -50,15 +50,20 @@ func (a *attempts) load(ctx context.Context) {
 	}
 }
 
-// begin waits until an order is allowed, and counts it in advance, so that a crash cannot hide it.
-func (a *attempts) begin(ctx context.Context) error {
-	r := a.current()
-	if err := sleep(ctx, r.wait()); err != nil {
+// await waits until an order is allowed. It returns an error if the order could not be counted.
+func (a *attempts) await(ctx context.Context) error {
+	if err := sleep(ctx, a.current().wait()); err != nil {
 		return err
 	}
+	return a.store(ctx, a.current())
+}
+
+// count records an order before its first request is sent, so that a crash cannot hide it.
+func (a *attempts) count(ctx context.Context) {
+	r := a.current()
 	r.Count++
 	r.Since, r.Last = cmp.Or(r.Since, time.Now()), time.Now()
-	return a.store(ctx, r)
+	_ = a.store(ctx, r) // the storage reports its errors
 }
 
 func (a *attempts) fail(ctx context.Context, reason string) {

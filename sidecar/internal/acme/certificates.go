@@ -13,6 +13,8 @@ import (
 
 	"github.com/caddyserver/certmagic"
 	"github.com/sirupsen/logrus"
+
+	"outrider/sidecar/credential"
 )
 
 // Certificates keeps one certificate for each of a set of names. Calls of Manage and Stop must not
@@ -21,22 +23,22 @@ type Certificates struct {
 	options Options
 	locks   locks
 	domains atomic.Pointer[map[string]*domain]
-	retired map[string]*domain // were told to stop, and may still be stopping
+	retired map[string]*domain // These were told to stop, and may still be stopping.
 	stopped bool
 }
 
 // Options are the settings that all names share.
 type Options struct {
 	Log                logrus.FieldLogger
-	Folder             string        // for accounts, keys and certificates; no other process may use it
-	RenewCheckInterval time.Duration // 0: ten minutes
+	Folder             string        // It holds accounts, keys and certificates. No other process may use it.
+	RenewCheckInterval time.Duration // The default is ten minutes.
 }
 
 // Settings say how the certificate of a name is ordered.
 type Settings struct {
-	Directory string         // URL of the authority
-	Roots     *x509.CertPool // for connections to the authority; nil: those of the system
-	Email     string         // optional
+	Directory string         // This is the URL of the authority.
+	Roots     *x509.CertPool // They verify connections to the authority. Nil means those of the system.
+	Email     string         // It is optional.
 	// Listener is an open socket that serves Challenge. certmagic tries to listen there, and does without
 	// a server of its own because the address is taken.
 	Listener netip.AddrPort
@@ -106,21 +108,32 @@ func (c *Certificates) awaitRetired(name string) {
 	}
 }
 
-// Certificate returns the certificate of a name, or nil if it has none. It never causes an order.
-func (c *Certificates) Certificate(name string) *tls.Certificate {
-	if d := (*c.domains.Load())[name]; d != nil {
-		return d.certificate()
+// Certificate returns the first valid certificate of the names, or else the first invalid one, or nil if
+// they have none. It never causes an order.
+func (c *Certificates) Certificate(names ...string) (best *tls.Certificate) {
+	for _, name := range names {
+		if d := (*c.domains.Load())[name]; d != nil {
+			best = prefer(best, d.certificate())
+		}
 	}
-	return nil
+	return best
+}
+
+// prefer returns first, unless it is nil or only second is valid.
+func prefer(first, second *tls.Certificate) *tls.Certificate {
+	if first == nil || second != nil && !credential.ValidAt(first, time.Now()) && credential.ValidAt(second, time.Now()) {
+		return second
+	}
+	return first
 }
 
 // Status describes the certificate of a name.
 type Status struct {
-	File     string    // of the certificate; it may not exist yet
-	NotAfter time.Time // zero without a certificate
-	Reason   string    // why ordering or storing fails; empty if neither does
-	Since    time.Time // when the failures began, or else when the name was added
-	Paused   time.Time // the end of the pause after failed orders; zero if there is none
+	File     string    // The certificate's file may not exist yet.
+	NotAfter time.Time // It is zero without a certificate.
+	Reason   string    // It says why ordering or storing fails, and is empty if neither does.
+	Since    time.Time // The failures began at this time, or else the name was added.
+	Paused   time.Time // The pause after failed orders ends at this time; it is zero without one.
 }
 
 // Status returns the status of each name.

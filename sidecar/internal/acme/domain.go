@@ -24,13 +24,13 @@ type domain struct {
 	settings Settings
 	log      logrus.FieldLogger
 	started  time.Time
-	previous *tls.Certificate // from earlier settings, served until there is a new one; may be nil
+	previous *tls.Certificate // Earlier settings may have left it. It is served until there is a new one.
 
 	cache   *certmagic.Cache
 	config  *certmagic.Config
 	issuer  *issuer
 	storage *storage
-	stop    func() // returns when nothing writes the name's files any more
+	stop    func() // It returns when nothing writes the name's files any more.
 }
 
 func (c *Certificates) startDomain(name string, s Settings) *domain {
@@ -126,7 +126,7 @@ func (d *domain) onEvent(ctx context.Context, event string, data map[string]any)
 
 func (d *domain) certificate() *tls.Certificate {
 	if all := d.cache.AllMatchingCertificates(d.name); len(all) > 0 {
-		return &all[len(all)-1].Certificate
+		return prefer(&all[len(all)-1].Certificate, d.previous)
 	}
 	return d.previous
 }

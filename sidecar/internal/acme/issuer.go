@@ -5,8 +5,10 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net/http/httptrace"
 	"path"
 	"strings"
+	"sync"
 
 	"github.com/caddyserver/certmagic"
 	protocol "github.com/mholt/acmez/v3/acme"
@@ -19,6 +21,8 @@ type issuer struct {
 	*certmagic.ACMEIssuer
 	lifetime context.Context
 	attempts *attempts
+	storage  certmagic.Storage
+	hasEmail bool
 }
 
 func newIssuer(lifetime context.Context, c *certmagic.Config, name string, s Settings) *issuer {
@@ -30,19 +34,33 @@ func newIssuer(lifetime context.Context, c *certmagic.Config, name string, s Set
 		ListenHost: s.Listener.Addr().Unmap().String(), AltHTTPPort: int(s.Listener.Port()),
 		DisableTLSALPNChallenge: true, DisableDistributedSolvers: true,
 	})
+	if s.Email == "" {
+		inner.NewAccountFunc = withoutContact
+	}
 	key := path.Join("attempts", certmagic.StorageKeys.Safe(inner.IssuerKey()), name+".json")
-	return &issuer{inner, lifetime, &attempts{storage: c.Storage, key: key}}
+	return &issuer{ACMEIssuer: inner, lifetime: lifetime, attempts: &attempts{storage: c.Storage, key: key}, storage: c.Storage, hasEmail: s.Email != ""}
 }
 
-// Issue implements certmagic.Issuer.
+// PreCheck implements certmagic.PreChecker, and chooses the account for an order. Given no Email, certmagic
+// would guess one: any that this process has used before, or the name of an empty folder.
+func (i *issuer) PreCheck(ctx context.Context, names []string, interactive bool) error {
+	if !i.hasEmail {
+		i.Email = storedAccount(ctx, i.storage, i.IssuerKey())
+	}
+	return i.ACMEIssuer.PreCheck(ctx, names, interactive)
+}
+
+// Issue implements certmagic.Issuer. An order counts once it has a verified connection to the authority.
 func (i *issuer) Issue(ctx context.Context, csr *x509.CertificateRequest) (*certmagic.IssuedCertificate, error) {
 	if i.AltHTTPPort == 0 { // certmagic would open port 80
 		return nil, errors.New("no cleartext HTTP listener has a TCP port for the authority's challenge")
 	}
-	if err := i.attempts.begin(ctx); err != nil {
+	if err := i.attempts.await(ctx); err != nil {
 		return nil, err
 	}
-	return i.ACMEIssuer.Issue(ctx, csr)
+	count := sync.OnceFunc(func() { i.attempts.count(ctx) })
+	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { count() }}
+	return i.ACMEIssuer.Issue(httptrace.WithClientTrace(ctx, trace), csr)
 }
 
 // GetRenewalInfo implements certmagic.RenewalInfoGetter. It ignores the context of the cache, which

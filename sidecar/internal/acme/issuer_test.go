@@ -26,9 +26,10 @@ func TestThePauseSurvivesRestartsAndEndsWithACertificate(t *testing.T) {
 				a = &attempts{storage: files, key: "shop.example.json"}
 				a.load(t.Context())
 				start := time.Now()
-				if err := a.begin(t.Context()); err != nil || time.Since(start) != want {
+				if err := a.await(t.Context()); err != nil || time.Since(start) != want {
 					t.Fatalf("order %d waited for %v, want %v; error: %v", i+1, time.Since(start), want, err)
 				}
+				a.count(t.Context())
 			}
 			a.reset(t.Context())
 		}

@@ -1,0 +1,229 @@
+package acme
+
+import (
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/sirupsen/logrus"
+	"github.com/sirupsen/logrus/hooks/test"
+
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/testcert"
+)
+
+// site manages one name, with an authority of its own.
+type site struct {
+	*Certificates
+	t            *testing.T
+	authority    *authority
+	settings     Settings
+	name, folder string
+	log          *test.Hook
+}
+
+func newSite(t *testing.T) *site {
+	t.Parallel()
+	a := newAuthority(t)
+	return &site{t: t, authority: a, settings: a.settings(), name: strings.ToLower(rand.Text()) + ".example", folder: filepath.Join(t.TempDir(), "acme")}
+}
+
+// start begins with only the stored files, like a new process.
+func (s *site) start() {
+	if s.Certificates != nil {
+		s.Stop()
+	}
+	log, hook := test.NewNullLogger()
+	s.Certificates, s.log = New(Options{Log: log, Folder: s.folder}), hook
+	s.t.Cleanup(s.Stop)
+	s.reload()
+}
+
+func (s *site) reload() { s.Manage(map[string]Settings{s.name: s.settings}) }
+
+// await waits for a certificate other than old, which may be nil.
+func (s *site) await(old *x509.Certificate) *x509.Certificate {
+	s.t.Helper()
+	poll.Until(s.t, "there is a new certificate", func() bool {
+		c := s.Certificate(s.name)
+		return c != nil && !c.Leaf.Equal(old)
+	})
+	return s.Certificate(s.name).Leaf
+}
+
+// awaitFailure waits for an error in the log, and checks the reason in the status.
+func (s *site) awaitFailure(reason string) Status {
+	s.t.Helper()
+	poll.Until(s.t, "an error is logged", func() bool {
+		return slices.ContainsFunc(s.log.AllEntries(), func(e *logrus.Entry) bool { return e.Level == logrus.ErrorLevel })
+	})
+	status := s.Status()[s.name]
+	if !strings.Contains(status.Reason, reason) || status.Since.IsZero() {
+		s.t.Fatalf("status: %+v, want the reason %q", status, reason)
+	}
+	return status
+}
+
+func (s *site) files(pattern string) []string {
+	s.t.Helper()
+	files, _ := filepath.Glob(filepath.Join(s.folder, pattern))
+	if len(files) == 0 {
+		s.t.Fatalf("no file matches %s", pattern)
+	}
+	return files
+}
+
+func (s *site) remove(pattern string) {
+	s.t.Helper()
+	for _, file := range s.files(pattern) {
+		check(s.t, os.RemoveAll(file))
+	}
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestACertificateSurvivesRestartsAndTheRemovalOfItsName(t *testing.T) {
+	s := newSite(t)
+	s.start()
+	first := s.await(nil)
+	if got := s.Status()[s.name]; got.Reason != "" || !got.NotAfter.Equal(first.NotAfter) || got.File != s.files("certificates/*/*/*.crt")[0] {
+		t.Errorf("status: %+v", got)
+	}
+	s.Manage(nil)
+	if s.Certificate(s.name) != nil || len(s.Status()) != 0 {
+		t.Error("a removed name is still served")
+	}
+	for i, step := range []func(){s.reload, s.reload, s.start} {
+		step()
+		if c := s.Certificate("unknown.example", s.name); c == nil || !c.Leaf.Equal(first) || s.authority.orders.Load() != 1 {
+			t.Errorf("step %d has lost the certificate, or ordered another", i+1)
+		}
+	}
+}
+
+func TestADueCertificateIsRenewed(t *testing.T) {
+	s := newSite(t)
+	s.authority.short.Store(true)
+	s.start()
+	first := s.await(nil)
+	s.start()
+	s.await(first)
+	s.authority.wantContacts(t, "")
+}
+
+func TestACertificateStaysUntilAnotherAuthorityHasIssuedOne(t *testing.T) {
+	s, other := newSite(t), newAuthority(t)
+	s.start()
+	first := s.await(nil)
+	other.refuses.Store(true)
+	s.settings = other.settings()
+	s.reload()
+	if got := s.awaitFailure("not allowed (rejectedIdentifier)"); !got.NotAfter.Equal(first.NotAfter) {
+		t.Errorf("status: %+v", got)
+	}
+}
+
+func TestTheThirdRefusedOrderCausesAPause(t *testing.T) {
+	s := newSite(t)
+	s.authority.refuses.Store(true)
+	for i := 1; i <= freeAttempts; i++ {
+		s.start()
+		if got := s.awaitFailure("rejectedIdentifier"); got.Paused.IsZero() != (i < freeAttempts) {
+			t.Errorf("after order %d: %+v", i, got)
+		}
+	}
+}
+
+func TestAttemptsThatNeverReachedTheAuthorityCauseNoPause(t *testing.T) {
+	s := newSite(t)
+	right := s.settings
+	s.settings.Roots = x509.NewCertPool()
+	for range freeAttempts {
+		s.start()
+		s.awaitFailure("x509")
+	}
+	s.settings = right
+	s.reload()
+	s.await(nil)
+	if got := s.Status()[s.name]; got.Reason != "" {
+		t.Errorf("status: %+v", got)
+	}
+}
+
+func TestARemovedEmailIsNotSentAgain(t *testing.T) {
+	s := newSite(t)
+	s.settings.Email = "admin@shop.invalid"
+	s.start()
+	s.awaitFailure("invalidContact")
+	s.settings.Email = ""
+	s.reload()
+	s.await(nil)
+	s.authority.wantContacts(t, "mailto:admin@shop.invalid", "")
+}
+
+func TestWithoutAnEmailAStoredAccountIsUsedIfItIsComplete(t *testing.T) {
+	s := newSite(t)
+	s.settings.Email = "Admin+TLS@shop.example"
+	s.start()
+	s.await(nil)
+	s.settings.Email = ""
+	orderAgain := func() {
+		s.Stop()
+		s.remove("certificates")
+		s.start()
+		s.await(nil)
+	}
+	orderAgain()
+	want := []string{"mailto:admin+tls@shop.example"}
+	s.authority.wantContacts(t, want...)
+	for _, lost := range []string{"*.json", "*"} {
+		s.remove("acme/*/users/*/" + lost)
+		orderAgain()
+		orderAgain()
+		want = append(want, "")
+		s.authority.wantContacts(t, want...)
+	}
+}
+
+func TestDamagedFilesAreSetAside(t *testing.T) {
+	s := newSite(t)
+	s.start()
+	first := s.await(nil)
+	check(t, os.WriteFile(s.files("certificates/*/*/*.key")[0], []byte("damaged"), 0o600))
+	s.start()
+	s.await(first)
+	s.files("certificates/*/*.damaged-*/*.key")
+}
+
+func TestNothingIsOrderedWithoutAUsableFolder(t *testing.T) {
+	s := newSite(t)
+	check(t, os.WriteFile(s.folder, nil, 0o600))
+	s.start()
+	s.awaitFailure("state_dir cannot be used")
+	s.authority.wantContacts(t)
+}
+
+func TestAValidCertificateIsPreferred(t *testing.T) {
+	issue := func(left time.Duration) *tls.Certificate {
+		return &testcert.New(testcert.Options{NotAfter: time.Now().Add(left)}).TLS
+	}
+	valid, expired := issue(time.Hour), issue(-time.Hour)
+	for i, row := range []struct{ first, second, want *tls.Certificate }{
+		{nil, expired, expired}, {expired, nil, expired}, {expired, valid, valid}, {valid, issue(time.Hour), valid}, {expired, issue(-time.Hour), expired},
+	} {
+		if prefer(row.first, row.second) != row.want {
+			t.Errorf("row %d gets the other certificate", i+1)
+		}
+	}
+}
