@@ -13,11 +13,11 @@ import (
 
 // ACME configures the certificates that a listener obtains from a certificate authority.
 type ACME struct {
-	Names       []string // in lower case, without a final dot
+	Names       []string // They are in lower case, without a final dot.
 	AcceptTerms bool
-	Directory   string         // URL of the authority
-	CA          string         // path of a PEM file for connections to Directory; "" = the system's roots
-	Roots       *x509.CertPool // the contents of CA
+	Directory   string         // This is the URL of the authority.
+	CA          string         // This PEM file verifies Directory. Without it, the system's roots do.
+	Roots       *x509.CertPool // These are the contents of CA.
 	Email       string
 }
 
@@ -29,9 +29,10 @@ func (l Listener) ACME() *ACME {
 	return l.TLS.ACME
 }
 
-// AnswersChallenges reports whether a listener answers the challenges of an ACME authority.
+// AnswersChallenges reports whether a listener answers the challenges of an ACME authority. Those
+// with TLS do too, because the authority follows a redirect to HTTPS.
 func (c *Config) AnswersChallenges(l Listener) bool {
-	return l.TLS == nil && !l.TCP && !l.FromApp && slices.Contains(c.Listen, l) &&
+	return !l.TCP && !l.FromApp && slices.Contains(c.Listen, l) &&
 		slices.ContainsFunc(c.Listen, func(other Listener) bool { return other.ACME() != nil })
 }
 
@@ -115,7 +116,7 @@ func (u *validator) acme() {
 		if u.c.StateDir == "" {
 			u.r.fault(path, "state_dir is missing, so every start would order new certificates; set it to a directory that survives restarts")
 		}
-		if !slices.ContainsFunc(u.c.Listen, func(l Listener) bool { return u.c.AnswersChallenges(l) && !isSocket(l.Address) }) {
+		if !slices.ContainsFunc(u.c.Listen, func(l Listener) bool { return l.TLS == nil && u.c.AnswersChallenges(l) && !isSocket(l.Address) }) {
 			u.r.fault(path, "no cleartext HTTP listener can answer the authority's challenges; add one that the public port 80 reaches, such as { name: http, address: \":80\" }")
 		}
 	}

@@ -10,14 +10,14 @@ func withACME(section, otherListener string) string {
 	return "state_dir: state\nlisten:\n- { name: https, address: ':443', tls: { acme: " + section + " } }\n- " + otherListener + "\n" + clusterOne("")
 }
 
-func TestACMENamesAreNormalizedAndOnlyCleartextListenersAnswerChallenges(t *testing.T) {
+func TestACMENamesAreNormalizedAndOnlyInboundListenersAnswerChallenges(t *testing.T) {
 	c, err := loadText(withACME("{ names: [Shop.Example.], accept_terms: true }", "{ address: ':8080' }") + "\noutbound: true\n")
 	c = valid(t, c, err)
 	if a := c.Listen[0].ACME(); !slices.Equal(a.Names, []string{"shop.example"}) || a.Roots != nil || !strings.Contains(a.Directory, "//acme-v02.api.letsencrypt.org/") {
 		t.Errorf("got %+v", a)
 	}
 	for _, l := range c.Listeners() {
-		if got := c.AnswersChallenges(l); got != (l.Address == ":8080") {
+		if got := c.AnswersChallenges(l); got != (l.Address == ":8080" || l.Address == ":443") {
 			t.Errorf("listener %s answers challenges: %v", l.Name, got)
 		}
 	}

@@ -18,36 +18,37 @@ import (
 // Config is the complete configuration: all defaults are filled in and all references between its
 // parts are checked. It does not change after [Load].
 type Config struct {
-	File           string   // path of the file; "" if there is none
-	Name           string   // name of this sidecar
-	App            string   // host:port of the app next to this sidecar; "" = none
-	Process        *Process // runs the app; nil = something else does
+	File           string   // It is empty if there is no file.
+	Name           string   // This is the sidecar's name.
+	App            string   // This is the host:port of the app next to this sidecar, if there is one.
+	Process        *Process // It is nil unless the sidecar runs the app.
 	Listen         []Listener
-	Outbound       *Outbound `json:",omitempty"` // nil = no forward proxy
-	Service        *Service  `json:",omitempty"` // nil = no service port and no calls by name
-	DefaultCluster string    // cluster for requests that the script leaves undecided; "" = none, they get 404
-	StateDir       string    // directory that keeps the last working script; "" = none
+	Outbound       *Outbound `json:",omitempty"` // It is nil without a forward proxy.
+	Service        *Service  `json:",omitempty"` // If it is nil, there is no service port, and no calls by name.
+	DefaultCluster string    // It gets the requests that the script leaves undecided. Without it, they get 404.
+	StateDir       string    // This optional directory keeps the last working script.
 	Script         Script
-	Clusters       []Cluster // in the order of the file, then app, then those from the environment
-	Tokens         []Token   // in the order of the file
-	Gossip         *Gossip   // nil = no peers and no gossip socket
+	Clusters       []Cluster // Those of the file come first, then app, then those from the environment.
+	Tokens         []Token   // They are in the order of the file.
+	Gossip         *Gossip   // If it is nil, there are no peers and no gossip socket.
 	TrustedProxies []netip.Prefix
-	TrustPeers     bool // also trust the addresses of peers
-	TrustUnix      bool // also trust clients on Unix sockets
+	TrustPeers     bool // The addresses of peers are trusted too.
+	TrustUnix      bool // Clients on Unix sockets are trusted too.
 	AmbiguousPaths AmbiguousPaths
-	Via            bool // add a Via header field to requests
+	Via            bool // Requests get a Via header field.
 	Limits         Limits
 	Status         Status
 	Admin          Admin
 	Log            Log
 	Shutdown       Shutdown
 	Dev            bool
-	Notes          []string // hints for the operator that need no change; one sentence each
-	Warnings       []string // like Notes, for what should be changed
+	Notes          []string // Each is a sentence for the operator that calls for no change.
+	Warnings       []string // They are like Notes, for what should be changed.
 
 	settings []Setting
-	appOnAll bool    // see AppOnAllAddresses
-	process  Process // as read, before it is known whether there is a command
+	pairs    []checkedPair
+	appOnAll bool    // See AppOnAllAddresses.
+	process  Process // It is read before it is known whether there is a command.
 }
 
 // Cluster returns the cluster called name, or nil.
@@ -70,12 +71,12 @@ func (c *Config) ClusterNames() []string {
 
 // Listener is one address that accepts requests.
 type Listener struct {
-	Name      string      // req.listener in scripts
-	Address   string      // for net.Listen, or "unix:" and a path
-	Mode      fs.FileMode // of a Unix socket
-	Cluster   string      // cluster for all requests, without asking the script; "" = the script decides
+	Name      string      // Scripts see it as req.listener.
+	Address   string      // It is an address for net.Listen, or "unix:" and a path.
+	Mode      fs.FileMode // It applies to a Unix socket.
+	Cluster   string      // If it is set, it gets all requests, and the script is not asked.
 	Forwarded Forwarded
-	TLS       *ListenerTLS // nil = cleartext
+	TLS       *ListenerTLS // It is nil for cleartext.
 	// ProxyProtocol expects a PROXY protocol header at the start of each connection, and accepts
 	// connections only from TrustedProxies.
 	ProxyProtocol bool
@@ -104,47 +105,47 @@ const (
 
 // Script configures the routing script.
 type Script struct {
-	File    string        // path, relative to the working directory or absolute; "" = the built-in rule
-	Timeout time.Duration // for one call
-	OnError string        // OnErrorFail or the name of a cluster; never ""
-	Tests   []string      // paths of test tables that the script must pass; nil: those next to the script, empty: none
+	File    string        // The path is absolute or relative to the working directory. Without it, the built-in rule applies.
+	Timeout time.Duration // It limits one call.
+	OnError string        // It is OnErrorFail or the name of a cluster, and never empty.
+	Tests   []string      // The script must pass these files. Nil means those next to the script, and an empty list none.
 
-	OnErrorImplied bool // OnError was taken from default_cluster, and does not apply to a script that checks access
+	OnErrorImplied bool // OnError was taken from default_cluster, and does not apply to a script that checks access.
 
-	Data      string            // path of the file for ctx.data; "" = none
-	Env       []string          // names of the variables for ctx.env
-	EnvValues map[string]string // values of those variables in Env and Secrets that are set; nil if there are none
+	Data      string            // This optional file becomes ctx.data.
+	Env       []string          // These variables are in ctx.env.
+	EnvValues map[string]string // It has those variables of Env and Secrets that are set, and is nil without any.
 
-	Secrets []string `json:",omitzero"` // names of further variables for ctx.env, which a sidecar must have
-	Guard   *bool    `json:",omitzero"` // whether the script checks access, as the user has declared it; nil if not declared
+	Secrets []string `json:",omitzero"` // These variables are in ctx.env too, and a sidecar must have them.
+	Guard   *bool    `json:",omitzero"` // It is nil unless the user has declared whether the script checks access.
 
 	Allow    Allow
 	Shadow   Shadow
 	Rollback Rollback
-	MaxMoved float64 // largest share of the recorded requests that a new version may send elsewhere, 0 to 1
-	Record   int     // number of decisions to keep
-	Body     int64   // bytes of a request body that are kept for the script's decisions
+	MaxMoved float64 // A new version may send this share of the recorded requests elsewhere, from 0 to 1.
+	Record   int     // This many decisions are kept.
+	Body     int64   // This many bytes of a request body are kept for the script's decisions.
 
-	Stagger time.Duration `json:",omitzero"` // over which sidecars spread the activation of a new version; 0: none
+	Stagger time.Duration `json:",omitzero"` // Sidecars spread the activation of a new version over this time.
 }
 
 // Shadow configures a script that is evaluated for comparison and never routes.
 type Shadow struct {
-	File   string  // path; "" = none
-	Sample float64 // share of the requests, 0 to 1
+	File   string  // It is empty without a shadow script.
+	Sample float64 // This is a share of the requests, from 0 to 1.
 }
 
 // Allow lifts restrictions on scripts.
 type Allow struct {
-	Imports      []string // directories, relative to the working directory or absolute
-	Backtracking bool     // allow regular expressions that need backtracking
+	Imports      []string // These directories are absolute or relative to the working directory.
+	Backtracking bool     // Regular expressions may use backtracking.
 }
 
 // Rollback says when a new version of the script is rolled back automatically.
 type Rollback struct {
-	ErrorRate float64 // share of failed calls, 0 to 1
+	ErrorRate float64 // This is the share of failed calls, from 0 to 1.
 	MinErrors int
-	Window    time.Duration // minimum time on probation
+	Window    time.Duration // Probation takes at least this time.
 }
 
 // OnErrorFail is the value of Script.OnError that answers 500. No cluster can have this name.
@@ -156,29 +157,29 @@ type Cluster struct {
 	Backends  []Backend
 	Resolve   Resolve
 	Balance   Balance
-	HashKey   HashKey // for BalanceHash
+	HashKey   HashKey // It applies to BalanceHash.
 	Sticky    Sticky
 	Check     Check
 	Timeouts  Timeouts
 	Passive   Passive
-	SlowStart time.Duration // time over which the share of a new or recovered backend grows; 0 = at once
-	InFlight  int           // maximum number of concurrent requests to one backend; 0 = no limit
-	Waiting   int           // maximum number of them whose response has not started; 0 = no limit
-	Retries   int           // additional attempts after the first
-	RetryOn   []RetryOn     // failures that are retried although the backend may have processed the request
-	Host      string        // Host header field sent upstream; "" = the client's
+	SlowStart time.Duration // The share of a new or recovered backend grows over this time.
+	InFlight  int           // It limits concurrent requests to one backend, unless it is 0.
+	Waiting   int           // It limits those whose response has not started, unless it is 0.
+	Retries   int           // This many attempts may follow the first.
+	RetryOn   []RetryOn     // These failures are retried although the backend may have processed the request.
+	Host      string        // If it is set, it replaces the client's Host header field.
 	OnAllDown OnAllDown
 	Protocol  Protocol
 	Upgrades  Upgrades
 	SendProxy SendProxy
-	TLS       *TLS // nil = cleartext
+	TLS       *TLS // It is nil for cleartext.
 	Cassette  Cassette
-	Buffer    bool `json:",omitempty"` // collect request bodies, and send them with a length
-	Intercept bool `json:",omitempty"` // end the TLS of tunnels to this cluster; never without Config.Outbound
-	OnlyTCP   bool `json:"-"`          // TCP listeners use it, and no listener sends it requests by default
+	Buffer    bool `json:",omitempty"` // Request bodies are collected, and sent with a length.
+	Intercept bool `json:",omitempty"` // The sidecar ends the TLS of tunnels to this cluster. That needs Config.Outbound.
+	OnlyTCP   bool `json:"-"`          // TCP listeners use it, and no listener sends it requests by default.
 
-	Folder   string `json:",omitempty"` // directory that is served in place of Backends; "" = none
-	Fallback string `json:",omitempty"` // file below Folder for pages that do not exist; "" = none
+	Folder   string `json:",omitempty"` // If it is set, this directory is served in place of Backends.
+	Fallback string `json:",omitempty"` // This optional file below Folder is served for pages that do not exist.
 
 	// Discovered marks the cluster of a service in Service.Calls. It has neither Backends nor TLS: its
 	// backends are the replicas that gossip finds, and they speak mutual TLS.
@@ -187,11 +188,11 @@ type Cluster struct {
 
 // Backend is one server of a cluster.
 type Backend struct {
-	Host   string // host name in lower case, or IP address without brackets
-	Port   uint16 // 0 if SRV records of Host name hosts and ports
-	Socket string // path of a Unix domain socket, in place of Host and Port
+	Host   string // It is a host name in lower case, or an IP address without brackets.
+	Port   uint16 // It is 0 if SRV records of Host name hosts and ports.
+	Socket string // This path of a Unix domain socket takes the place of Host and Port.
 	Weight int
-	Raw    string // as written in the configuration
+	Raw    string // This is the text in the configuration.
 }
 
 // SRVPrefix marks a backend whose hosts and ports are in SRV records.
@@ -256,23 +257,23 @@ type Check struct {
 	Type     CheckType
 	Interval time.Duration
 	Timeout  time.Duration
-	Rise     int     // consecutive successes before a backend is up
-	Fall     int     // consecutive failures before a backend is down
-	Jitter   float64 // share of the interval, 0 to 0.5
+	Rise     int     // A backend is up after this many consecutive successes.
+	Fall     int     // A backend is down after this many consecutive failures.
+	Jitter   float64 // This is a share of the interval, from 0 to 0.5.
 
-	Send, Expect string // tcp: bytes to send, and bytes that the response must contain
+	Send, Expect string // A TCP check sends the first, and the response must contain the second.
 
-	Path    string        // http
-	Host    string        // http: Host header field; "" = the cluster's Host, else the backend's name
-	Headers []Header      // http: additional header fields, in configured order
-	Status  []StatusRange // http: status codes of a healthy backend
-	Body    string        // http: text that the body must contain; "" = any body
+	Path    string        // An HTTP check requests this path.
+	Host    string        // Its Host header field defaults to the cluster's Host, or else the backend's name.
+	Headers []Header      // It also sends these header fields, in this order.
+	Status  []StatusRange // A healthy backend answers it with one of these codes.
+	Body    string        // The response body must contain this text.
 
-	Service string // grpc: name of the service; "" = the server as a whole
+	Service string // A gRPC check asks about this service, or without one about the whole server.
 
-	ByDefault bool `json:"-"` // the configuration has no check for the cluster
-	IfSeveral bool `json:"-"` // it applies only while the cluster has several addresses
-	Fixed     bool `json:"-"` // the configuration sets Interval, so it does not grow with the number of peers
+	ByDefault bool `json:"-"` // The configuration has no check for the cluster.
+	IfSeveral bool `json:"-"` // The check applies only while the cluster has several addresses.
+	Fixed     bool `json:"-"` // The configuration sets Interval, so it does not grow with the number of peers.
 }
 
 // CheckType selects the kind of health check.
@@ -307,12 +308,12 @@ func (s StatusRange) String() string {
 // Timeouts limit the phases of a request to a backend.
 type Timeouts struct {
 	Connect      time.Duration
-	Response     time.Duration // until the response head is complete
-	StreamIdle   time.Duration // between two reads of a body or a tunnel
-	UpstreamIdle time.Duration // how long an unused connection stays in the pool
+	Response     time.Duration // It runs until the response head is complete.
+	StreamIdle   time.Duration // It runs between two reads of a body or a tunnel.
+	UpstreamIdle time.Duration // An unused connection stays in the pool for this time.
 
-	ResponseByDefault   bool // Response is not set in the configuration
-	StreamIdleByDefault bool `json:"-"` // likewise
+	ResponseByDefault   bool // Response is not set in the configuration.
+	StreamIdleByDefault bool `json:"-"` // StreamIdle is not set in the configuration.
 }
 
 // OnAllDown selects what happens when a cluster has no usable backend: one of the values below,
@@ -384,14 +385,14 @@ const (
 
 // TLS configures encrypted connections to a cluster.
 type TLS struct {
-	ServerName         string         // for SNI and certificate verification; never "" unless InsecureSkipVerify
-	CA                 string         // path of a PEM file; "" = the system's root certificates
-	Roots              *x509.CertPool // certificates in CA; nil = the system's root certificates
+	ServerName         string         // It serves for SNI and verification, and is empty only with InsecureSkipVerify.
+	CA                 string         // This PEM file verifies backends. Without it, the system's roots do.
+	Roots              *x509.CertPool // These are the contents of CA, or nil without it.
 	InsecureSkipVerify bool
-	Client             credential.Pair // client certificate; the zero value = none
+	Client             credential.Pair // It is the zero value without a client certificate.
 	MinVersion         TLSVersion
-	LegacyCiphers      bool // also offer cipher suites that crypto/tls considers insecure
-	Legacy             bool // allow renegotiation; implies LegacyCiphers, and TLS10 unless MinVersion is set
+	LegacyCiphers      bool // Cipher suites that crypto/tls considers insecure are offered too.
+	Legacy             bool // It allows renegotiation, and implies LegacyCiphers, and TLS10 unless MinVersion is set.
 }
 
 // AmbiguousPaths selects what happens to request paths that two parsers could interpret
@@ -406,38 +407,38 @@ const (
 
 // Limits protect the sidecar from overload by its clients.
 type Limits struct {
-	Connections    int           // concurrent client connections
-	Backlog        int           // length of a listener's accept queue
-	Buffers        int64         // memory for all active requests in bytes; 0 = a quarter of the available memory
-	Head           int64         // maximum size of a request head in bytes
-	Fields         int           // maximum number of header fields in a request
-	ResponseHead   int64         // maximum size of a response head in bytes; at least Head applies
-	Streams        int           // maximum number of concurrent requests on one HTTP/2 connection of a client
-	ResponseFields int           // maximum number of header fields in a response; at least Fields applies
-	HeadTimeout    time.Duration // from the first byte of a request head to its end
-	ClientIdle     time.Duration // between two requests
-	HalfClose      time.Duration // time for a response to begin after the client has closed its sending side
+	Connections    int           // It limits concurrent client connections.
+	Backlog        int           // This is the length of a listener's accept queue.
+	Buffers        int64         // All active requests share this many bytes. With 0, they get a quarter of the available memory.
+	Head           int64         // It limits the bytes of a request head.
+	Fields         int           // It limits the header fields of a request.
+	ResponseHead   int64         // It limits the bytes of a response head, unless Head is larger.
+	Streams        int           // It limits concurrent requests on one HTTP/2 connection of a client.
+	ResponseFields int           // It limits the header fields of a response, unless Fields is larger.
+	HeadTimeout    time.Duration // It runs from the first byte of a request head to its end.
+	ClientIdle     time.Duration // It runs between two requests.
+	HalfClose      time.Duration // A response has this time to begin after the client has closed its sending side.
 }
 
 // Status configures the listener for probes and metrics.
 type Status struct {
-	Listen     string     // "" = off
-	DrainToken DrainToken // for GET /drain; "" = none
+	Listen     string     // It is empty if the listener is off.
+	DrainToken DrainToken // This optional token is for GET /drain.
 }
 
 // Admin configures the listener of the admin API.
 type Admin struct {
-	Listen    string   // "" = off
-	TokenFile string   // path; "" = no token
-	Hosts     []string // additional accepted Host header fields, in lower case
-	Edit      bool     // allow saving the script through the API
-	Overrides bool     // allow temporary decisions that precede the script
-	Pprof     bool     // serve Go's profiles
+	Listen    string   // It is empty if the listener is off.
+	TokenFile string   // It is empty if no token is configured.
+	Hosts     []string // These Host header fields, in lower case, are accepted too.
+	Edit      bool     // The API may save the script.
+	Overrides bool     // Temporary decisions may precede the script.
+	Pprof     bool     // Go's profiles are served.
 }
 
 // Log configures the program log and the access log.
 type Log struct {
-	Level  string // error, warn, info or debug
+	Level  string // It is error, warn, info or debug.
 	Format LogFormat
 	Access AccessLog
 }
@@ -445,8 +446,8 @@ type Log struct {
 // AccessLog selects the requests to log and the destination.
 type AccessLog struct {
 	Mode   AccessMode
-	Sample float64 // share of successful requests, 0 to 1, for AccessAll
-	File   string  // path; AccessStdout = standard output
+	Sample float64 // AccessAll logs this share of successful requests, from 0 to 1.
+	File   string  // It is a path, or AccessStdout for standard output.
 }
 
 // AccessStdout is the value of AccessLog.File for standard output.
@@ -474,6 +475,6 @@ const (
 
 // Shutdown limits the time for a graceful shutdown.
 type Shutdown struct {
-	Drain time.Duration // `auto` is already resolved: 2s with an app, else 0
-	Grace time.Duration // for active requests, after the drain
+	Drain time.Duration // The value `auto` has already become 2s with an app, or else 0.
+	Grace time.Duration // Active requests get this time after the drain.
 }

@@ -11,25 +11,28 @@ import (
 
 // Source contains all inputs of a configuration.
 type Source struct {
-	File     string   // path from -c; "" = search for a file
-	Env      []string // NAME=value, as os.Environ gives it
-	Flags    []Flag   // other flags that set a key
-	Hostname string   // default for name
-	Command  []string // runs the app; nil = app.command decides
+	File     string   // This is the path from -c. Without it, Load searches for a file.
+	Env      []string // Each is NAME=value, as os.Environ gives it.
+	Flags    []Flag   // These are the other flags that set a key.
+	Hostname string   // It is the default for name.
+	Command  []string // It runs the app. If it is nil, app.command decides.
 	// FreePort returns a port for the app that is none of the given ones. Nil: the first such port,
 	// free or not.
 	FreePort func(taken []uint16) (uint16, error)
 	// HostAddress returns an address of this host other than loopback, for app.address *:port. Nil, or
 	// an invalid address: localhost is used.
 	HostAddress func() netip.Addr
+	// AllowInvalidDates accepts certificates of listeners and clusters that have expired or are not valid
+	// yet. [Config.CheckDates] reports them.
+	AllowInvalidDates bool
 
 	Files Files
 }
 
 // Flag is a value given on the command line.
 type Flag struct {
-	Name  string // as typed, for error messages: "--listen"
-	Key   string // the key to set: "listen", "log.level"
+	Name  string // Error messages show it as typed, such as "--listen".
+	Key   string // The flag sets this key, such as "log.level".
 	Value string
 }
 
@@ -56,7 +59,7 @@ func LoadPlaces(src Source) (*Config, Places, error) {
 func (w *input) config(src Source) *Config {
 	c := &Config{File: w.found.path, Name: src.Hostname}
 	root(c).read(w.r, "", w.root)
-	rules := validator{r: w.r, c: c, found: w.found, lookup: w.env.lookup, choosePort: src.FreePort, hostAddress: src.HostAddress}
+	rules := validator{r: w.r, c: c, found: w.found, lookup: w.env.lookup, choosePort: src.FreePort, hostAddress: src.HostAddress, allowInvalidDates: src.AllowInvalidDates}
 	rules.validate()
 	c.Notes, c.Warnings = slices.Concat(w.notes, rules.notes), w.r.warnings
 	c.settings = w.r.settings
@@ -94,11 +97,11 @@ func StatusListen(src Source) (string, error) {
 
 // AdminAccess describes how commands reach the running sidecar.
 type AdminAccess struct {
-	Listen    string // "" = off
-	TokenFile string // "" = the token that the sidecar has generated
-	File      string // the configuration file; "" if there is none
-	Found     bool   // there is a file, or a variable or flag that sets a key
-	Unclear   bool   // a fault hides admin.listen in the file, and Listen is the default
+	Listen    string // It is empty if the listener is off.
+	TokenFile string // Without it, the token that the sidecar has generated applies.
+	File      string // This is the configuration file, if there is one.
+	Found     bool   // There is a file, or a variable or flag that sets a key.
+	Unclear   bool   // A fault hides admin.listen in the file, and Listen is the default.
 }
 
 // FindAdmin returns the address and the token file of the admin listener. It ignores faults in all

@@ -19,11 +19,13 @@ type validator struct {
 	r      *reader
 	c      *Config
 	found  *configFile
-	lookup func(name string) (string, bool) // reads an environment variable
+	lookup func(name string) (string, bool) // It reads an environment variable.
 	notes  []string
 
-	hostAddress func() netip.Addr                    // see Source.HostAddress
-	choosePort  func(taken []uint16) (uint16, error) // see Source.FreePort
+	// These fields come from the Source.
+	hostAddress       func() netip.Addr
+	choosePort        func(taken []uint16) (uint16, error)
+	allowInvalidDates bool
 }
 
 func (u *validator) validate() {

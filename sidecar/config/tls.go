@@ -11,10 +11,10 @@ import (
 
 // ListenerTLS configures TLS for a listener.
 type ListenerTLS struct {
-	Certificates []credential.Pair // the first one is the default
-	ACME         *ACME             // nil = all certificates come from files
+	Certificates []credential.Pair // The first valid one is the default.
+	ACME         *ACME             // It is nil if all certificates come from files.
 	MinVersion   TLSVersion
-	ClientCA     string // path of a PEM file; "" = client certificates are not requested
+	ClientCA     string // This is the path of a PEM file. Without it, client certificates are not requested.
 	ClientAuth   ClientAuth
 }
 
@@ -78,7 +78,7 @@ func (t listenerTLS) describe() string { return "section" }
 func listenerTLSKeys(t *ListenerTLS) section {
 	return section{example: "; write tls: { certificates: [{ cert: tls.crt, key: tls.key }] }", keys: []key{
 		{name: "certificates", value: list[credential.Pair]{into: &t.Certificates, kind: "list of certificates", item: func(p *credential.Pair) value { return pairKeys(p) }},
-			doc: "The certificates of this listener. A client gets the first one that matches the requested name (SNI), or else the first in the list. Required without `acme`."},
+			doc: "The certificates of this listener. A client gets the first one that matches the requested name (SNI), or else the first in the list. Valid ones come before the others. Required without `acme`."},
 		{name: "acme", value: acme{into: &t.ACME},
 			doc: "Obtains and renews certificates automatically. Needs `state_dir`, and a cleartext HTTP listener that the public port 80 reaches."},
 		{name: "min_version", value: choice(&t.MinVersion, []TLSVersion{TLS12, TLS13}), def: "1.2",
@@ -136,9 +136,15 @@ func (u *validator) pair(path, cert, key string, p *credential.Pair) {
 		}
 		pem = append(pem, data)
 	}
-	if _, err := p.Parse(pem[0], pem[1], time.Now()); err != nil {
-		u.r.fault(join(path, cert), "%v", err)
+	checked, at := checkedPair{Pair: *p}, join(path, cert)
+	switch parsed, err := p.Parse(pem[0], pem[1], time.Now()); {
+	case err == nil:
+	case parsed.Leaf != nil && u.allowInvalidDates:
+		checked.dates.add(u.r.at(at), at, "%v", err)
+	default:
+		u.r.fault(at, "%v", err)
 	}
+	u.c.pairs = append(u.c.pairs, checked)
 }
 
 // certPool returns the certificates in a file, or nil after reporting a fault.

@@ -1,0 +1,25 @@
+package config
+
+import (
+	"slices"
+
+	"outrider/sidecar/credential"
+)
+
+// checkedPair is a pair of a listener or a cluster.
+type checkedPair struct {
+	credential.Pair
+	dates faults // It has the fault that Source.AllowInvalidDates has let pass, if there is one.
+}
+
+// CheckDates returns the faults that [Source.AllowInvalidDates] has let pass, as an [*Error]. It leaves
+// out the pairs whose paths are also in running, which may be nil.
+func (c *Config) CheckDates(running *Config) error {
+	var found faults
+	for _, p := range c.pairs {
+		if running == nil || !slices.ContainsFunc(running.pairs, func(old checkedPair) bool { return old.Pair == p.Pair }) {
+			found.list = append(found.list, p.dates.list...)
+		}
+	}
+	return found.err()
+}
