@@ -15,18 +15,15 @@ const openFlags = unix.O_RDONLY | unix.O_NONBLOCK | unix.O_NOCTTY | unix.O_CLOEX
 // two system calls.
 type descriptor struct {
 	fd    int
-	owner *os.File // nil unless os.Root has opened it
+	owner *os.File // owner is nil unless os.Root has opened the file.
 }
 
-// openInside opens a name without dot segments, and never leaves the folder. Only a link could lead
-// out, so os.Root, which takes two system calls for each directory, is not needed for a path without any.
-func (f *Folder) openInside(name string) (*descriptor, error) {
-	if fd, ok := openWithoutLinks(f.Dir + "/" + name); ok {
-		return &descriptor{fd: fd}, nil
-	}
-	root, err := f.openRoot()
+// openInRoot is openInside for any system. It takes two system calls for each directory on the way, and
+// needs the permission to list them.
+func (f *Folder) openInRoot(name string) (*descriptor, error) {
+	root, err := os.OpenRoot(f.Dir)
 	if err != nil {
-		return nil, err
+		return nil, f.unreadable(err)
 	}
 	defer func() { _ = root.Close() }()
 	opened, err := root.OpenFile(name, openFlags, 0)

@@ -2,4 +2,5 @@
 
 package folder
 
-func openWithoutLinks(string) (fd int, ok bool) { return 0, false }
+// openInside opens a name, and never leaves the folder.
+func (f *Folder) openInside(name string) (*descriptor, error) { return f.openInRoot(name) }

@@ -1,13 +1,9 @@
 package folder
 
 import (
-	"encoding/binary"
 	"errors"
-	"hash/fnv"
-	"strconv"
 	"strings"
 	"syscall"
-	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -15,11 +11,14 @@ import (
 // file is an open regular file.
 type file struct {
 	*descriptor
-	name       string // below the folder
-	size       int64
-	inode      uint64
-	changed    time.Time // unlike the modification time, a reproducible build cannot set it
-	lacksSlash bool      // it is the index of a directory whose path came without the final slash
+	Version
+
+	// name is the file's path below the folder.
+	name        string
+	contentType string
+
+	// lacksSlash is set for the index of a directory that was requested without the final slash.
+	lacksSlash bool
 }
 
 // index is the file that a directory serves.
@@ -71,7 +70,7 @@ func (f *Folder) open(name string) (file, error) {
 	switch err = opened.stat(&stat); {
 	case err != nil:
 	case stat.Mode&unix.S_IFMT == unix.S_IFREG:
-		return file{descriptor: opened, name: name, size: stat.Size, inode: stat.Ino, changed: time.Unix(stat.Ctim.Unix())}, nil
+		return file{descriptor: opened, Version: versionOf(&stat), name: name, contentType: contentType(name)}, nil
 	case stat.Mode&unix.S_IFMT == unix.S_IFDIR:
 		err = errDirectory
 	default:
@@ -84,7 +83,7 @@ func (f *Folder) open(name string) (file, error) {
 func openError(err error) error {
 	errno, _ := errors.AsType[syscall.Errno](err)
 	switch errno {
-	case 0: // os.Root has refused the path, with an error that it does not export
+	case 0, syscall.EXDEV: // os.Root refuses such a path with an error that it does not export
 		return errOutside
 	case syscall.ENOENT, syscall.ENOTDIR, syscall.ENAMETOOLONG, syscall.EILSEQ, syscall.EINVAL:
 		return errMissing
@@ -92,16 +91,4 @@ func openError(err error) error {
 		return errSpecial
 	}
 	return errno
-}
-
-// appendTag appends the entity tag. The inode tells files apart that were written in the same tick
-// of the clock, and that a script or a link serves at one URL.
-func (f *file) appendTag(dst []byte) []byte {
-	var identity [24]byte
-	binary.BigEndian.PutUint64(identity[:], f.inode)
-	binary.BigEndian.PutUint64(identity[8:], uint64(f.size))
-	binary.BigEndian.PutUint64(identity[16:], uint64(f.changed.UnixNano()))
-	hash := fnv.New64a()
-	_, _ = hash.Write(identity[:])
-	return append(strconv.AppendUint(append(dst, '"'), hash.Sum64(), 16), '"')
 }

@@ -1,7 +1,7 @@
 // Package folder answers requests with the files of a directory. It knows no connection: a [Response]
 // is the text that an HTTP/1.1 backend would send.
 //
-// [os.Root] confines links to the directory, and [http.ServeContent] judges conditions and
+// The kernel or [os.Root] confines links to the directory, and [http.ServeContent] judges conditions and
 // ranges. Nothing is cached. The Go runtime tracks every system call made here, so a slow disk blocks
 // only the goroutine that waits for it.
 package folder
@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"io/fs"
 	"net/http"
-	"os"
 	"path"
 	"strings"
 	"sync/atomic"
@@ -21,9 +20,9 @@ import (
 // Folder is a directory whose files are served. Its methods may be called from any goroutine.
 type Folder struct {
 	Dir      string
-	Fallback string // clean name of the file below Dir for pages that do not exist; empty if there is none
+	Fallback string // Fallback names the file below Dir for pages that do not exist. It may be empty.
 
-	lookups atomic.Int64 // in progress
+	lookups atomic.Int64 // lookups counts the calls of Respond that are in progress.
 }
 
 // maxLookups limits the requests that wait for one folder's disk, since each of them holds a thread.
@@ -32,9 +31,9 @@ const maxLookups = 1024
 // Request is a request for a file.
 type Request struct {
 	Method       string
-	Target       string                   // escaped path and query, after any rewrite
-	ClientTarget func() string            // returns the same as the client has sent it
-	Header       func(name string) string // returns "" if there is no such field
+	Target       string                   // Target is the escaped path and query, after any rewrite.
+	ClientTarget func() string            // ClientTarget returns them as the client has sent them.
+	Header       func(name string) string // Header returns "" if there is no such field.
 }
 
 func (q *Request) reads() bool { return q.Method == http.MethodGet || q.Method == http.MethodHead }
@@ -64,11 +63,11 @@ func (f *Folder) Respond(q *Request) (*Response, error) {
 
 // Check returns an error if the directory or its fallback cannot be read now.
 func (f *Folder) Check() error {
-	root, err := f.openRoot()
+	top, err := f.openInside(".")
 	if err != nil {
 		return err
 	}
-	_ = root.Close()
+	top.close()
 	if f.Fallback == "" {
 		return nil
 	}
@@ -80,13 +79,9 @@ func (f *Folder) Check() error {
 	return nil
 }
 
-// openRoot looks the directory up again, so that a deployment can replace it, or a link to it.
-func (f *Folder) openRoot() (*os.Root, error) {
-	root, err := os.OpenRoot(f.Dir)
-	if err != nil {
-		return nil, fmt.Errorf("cannot read the folder %s: %w", f.Dir, withoutPath(err))
-	}
-	return root, nil
+// unreadable returns the error for a failure to open the directory itself.
+func (f *Folder) unreadable(err error) error {
+	return fmt.Errorf("cannot read the folder %s: %w", f.Dir, withoutPath(err))
 }
 
 func (f *Folder) openFallback() (file, error) {

@@ -11,13 +11,21 @@ import (
 
 // Response is an HTTP/1.1 response, head and body. It reads its file as it is read itself.
 type Response struct {
-	Reason error // why no file was found; nil if one was
+	// Reason says why no file was found, and is nil if one was.
+	Reason error
 
-	text         []byte      // that comes before the file's bytes
-	file         *descriptor // nil if none was found
-	offset, left int64       // of the file's bytes that are still to be sent
-	toHead       bool        // it has no body
-	varies       bool        // another Accept field could have changed it
+	// text is sent before the bytes of the file.
+	text []byte
+
+	// file is nil if none was found. Its next left bytes, from offset on, are still to be sent.
+	file         *descriptor
+	offset, left int64
+
+	// whole is the version of the file if the body is all of it, and otherwise zero.
+	whole Version
+
+	toHead bool // toHead is set for a response to HEAD, which has no body.
+	varies bool // varies is set if another Accept field could have changed the response.
 }
 
 // usualHead is room for the head of a file, in bytes.
@@ -111,19 +119,21 @@ func withSlash(target string) (string, bool) {
 func (r *Response) withFile(f *file, s selection) {
 	r.beginHead(s.status)
 	r.text = append(f.appendTag(append(r.text, "ETag: "...)), "\r\n"...)
-	kind := contentType(f.name)
-	if kind == html { // a cached page would name bundles that the next release removes
+	if f.contentType == html { // a cached page would name bundles that the next release removes
 		r.addField("Cache-Control", "no-cache")
 	}
 	if s.status == http.StatusNotModified {
 		r.text = append(r.text, "\r\n"...)
 		return
 	}
-	r.text = append(f.changed.UTC().AppendFormat(append(r.text, "Last-Modified: "...), http.TimeFormat), "\r\n"...)
+	r.text = append(f.lastModified().AppendFormat(append(r.text, "Last-Modified: "...), http.TimeFormat), "\r\n"...)
 	r.addField("Accept-Ranges", "bytes")
 	r.addField("Content-Range", s.contentRange)
-	if r.endHead(kind, s.length); !r.toHead {
+	if r.endHead(f.contentType, s.length); !r.toHead {
 		r.offset, r.left = s.offset, s.length
+	}
+	if r.left == f.size {
+		r.whole = f.Version
 	}
 }
 
