@@ -27,17 +27,26 @@ import (
 
 // Options are the dependencies of a Registry. One that is never started needs only Log.
 type Options struct {
-	Log        logrus.FieldLogger
-	Go         func(task func())                                    // starts a task that the sidecar waits for
-	Checking   bool                                                 // cassettes are not opened
-	Health     health.Options                                       // of the monitor; OnChange is optional, and the other callbacks are replaced
-	Forget     func(*cluster.Backend)                               // closes the connections to a backend that has left
-	Endpoint   func(config.Cluster, netip.AddrPort) health.Endpoint // returns a backend's identity among peers
+	Log logrus.FieldLogger
+	// Go starts a task that the sidecar waits for.
+	Go func(task func())
+	// Checking is set if the configuration is only checked, so cassettes are not opened.
+	Checking bool
+	// Health configures the monitor. Its OnChange is optional, and the other callbacks are replaced.
+	Health health.Options
+	// Forget closes the connections to a backend that has left.
+	Forget func(*cluster.Backend)
+	// Endpoint returns a backend's identity among peers.
+	Endpoint   func(config.Cluster, netip.AddrPort) health.Endpoint
 	AppRunning func() bool
-	Identity   *identity.Identity // nil without a service
-	Lookup     cluster.Lookup     // nil: the system's resolver
-	Names      map[string]string  // of backends, by configured address; optional
-	Dial       dialFunc           // connects for health checks; nil: the operating system
+	// Identity is nil without a service.
+	Identity *identity.Identity
+	// Lookup replaces the system's resolver, unless it is nil.
+	Lookup cluster.Lookup
+	// Names maps the configured addresses of backends to their names. It may be nil.
+	Names map[string]string
+	// Dial replaces the system's network for health checks, unless it is nil.
+	Dial dialFunc
 }
 
 type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
@@ -46,11 +55,11 @@ type dialFunc = func(ctx context.Context, network, address string) (net.Conn, er
 type Registry struct {
 	Monitor *health.Monitor
 	History history.Health
-	Lookups cluster.Lookups // of all clusters
+	Lookups cluster.Lookups // All clusters share this limit.
 
 	options   Options
 	current   atomic.Pointer[Set]
-	members   sync.Mutex // serialises changes of cluster members; guards replicas
+	members   sync.Mutex // members serialises changes of cluster members, and guards replicas.
 	replicas  replicas
 	releases  *releases
 	incidents incidents
@@ -77,7 +86,8 @@ func (r *Registry) Use(next *Set) {
 	before := r.Current()
 	next.Removed = maps.Clone(before.ByName)
 	maps.DeleteFunc(next.Removed, func(name string, _ *Cluster) bool { return next.ByName[name] != nil })
-	for _, u := range next.ByName {
+	for name, u := range next.ByName {
+		u.added = before.ByName[name] == nil
 		r.secure(u)
 	}
 	r.current.Store(next)
@@ -95,8 +105,8 @@ const AppCluster = "app"
 // after a reload stays the same object.
 type Set struct {
 	ByName  map[string]*Cluster
-	Names   []string            // in the order of the configuration
-	Removed map[string]*Cluster // by the last reload
+	Names   []string            // Names has the order of the configuration.
+	Removed map[string]*Cluster // The last reload has removed these clusters.
 }
 
 // Find returns the cluster of this name, or nil. It also finds a cluster that the last reload
@@ -120,17 +130,18 @@ func (cs *Set) Backends() (all []*cluster.Backend) {
 type Cluster struct {
 	*cluster.Cluster
 	Config      config.Cluster
-	Credentials *credential.Reloader // nil for cleartext
-	serviceTLS  serviceTLS           // empty unless it is a called service
+	Credentials *credential.Reloader // Credentials is nil for cleartext.
+	serviceTLS  serviceTLS           // serviceTLS is empty unless the cluster is a called service.
 	mirror      *mirror
 	asked       *askedCounts
 	resolver    *cluster.Resolver
-	stop        context.CancelFunc // stops the resolver; nil before start
-	cassette    *cassette.Cassette // nil if there is none
-	dial        dialFunc           // see Options.Dial
+	stop        context.CancelFunc // stop ends the resolver. It is nil before Start.
+	cassette    *cassette.Cassette // cassette is nil if the cluster has none.
+	dial        dialFunc           // dial is Options.Dial.
 
-	startedByOthers bool // it is the app next to this sidecar, which does not run it
-	nonlocal        bool // see cluster.Policy.Nonlocal
+	added           bool // The last reload has added the cluster.
+	startedByOthers bool // It is the app next to this sidecar, which does not run it.
+	nonlocal        bool // nonlocal becomes cluster.Policy.Nonlocal.
 }
 
 // Prepare creates the clusters of c. It reuses the current ones that have the same name.
@@ -190,7 +201,7 @@ func (r *Registry) startCluster(u *Cluster) {
 }
 
 // Start applies the configuration to the resolvers, and starts those that do not run yet. It
-// returns when the names are resolved, or after resolveWait.
+// returns when the names are resolved, or the time to wait for them is over.
 func (r *Registry) Start(ctx context.Context) {
 	cs := r.Current()
 	for _, name := range cs.Names {
@@ -209,19 +220,25 @@ func (r *Registry) Start(ctx context.Context) {
 	cs.awaitMembers()
 }
 
-// resolveWait limits how long a start or reload waits for DNS.
-const resolveWait = time.Second
+// These limit how long a start or reload waits for DNS. A cluster that a reload adds gets more time: it
+// has no earlier backends, and the previous routes keep serving meanwhile.
+const (
+	resolveWait      = time.Second
+	addedClusterWait = 5 * time.Second
+)
 
 // awaitMembers waits until the names of all clusters are resolved, so that the first requests
 // find backends.
 func (cs *Set) awaitMembers() {
-	enough := time.NewTimer(resolveWait)
-	defer enough.Stop()
-	for _, name := range cs.Names {
+	began := time.Now()
+	for _, u := range cs.ByName {
+		limit := resolveWait
+		if u.added {
+			limit = addedClusterWait
+		}
 		select {
-		case <-cs.ByName[name].resolver.Settled():
-		case <-enough.C:
-			return
+		case <-u.resolver.Settled():
+		case <-time.After(limit - time.Since(began)):
 		}
 	}
 }
