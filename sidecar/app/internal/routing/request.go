@@ -65,6 +65,14 @@ func (s scriptRequest) memo() scriptMemo {
 	return memo
 }
 
+// dropMemo releases the memo once the request is decided. It refers to versions of the script and
+// their data, which a stream would otherwise keep in memory for as long as it is open.
+func (s scriptRequest) dropMemo() {
+	if s.Memo() != nil { // SetMemo allocates
+		s.SetMemo(nil)
+	}
+}
+
 // Answered implements rollout.Informed.
 func (s scriptRequest) Answered() []scripting.Answered { return s.memo().answered }
 

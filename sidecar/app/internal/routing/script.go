@@ -18,13 +18,20 @@ import (
 
 // scriptRouter routes requests by the active version of the user's script.
 type scriptRouter struct {
-	routes     *Routes
-	versions   *rollout.Versions
-	outbound   bool            // see Route.OutboundRouter
-	app        *proxy.Decision // see Route.ServiceRouter; nil for other listeners
+	routes   *Routes
+	versions *rollout.Versions
+
+	// outbound is set if the router decides the app's own calls, see Route.OutboundRouter.
+	outbound bool
+
+	// app replaces default_cluster on the service port, and is nil for other listeners. With
+	// appOnError, it also gets the requests on which the script fails.
+	app        *proxy.Decision
 	appOnError bool
-	stop       context.CancelFunc // nil before run
-	stopped    chan struct{}
+
+	// stop ends the task that run has started, which then closes stopped. It is nil before run.
+	stop    context.CancelFunc
+	stopped chan struct{}
 }
 
 // decisions counts routing decisions by outcome.
@@ -132,6 +139,7 @@ func (r *scriptRouter) Overdue(request *proxy.Request) proxy.Decision {
 
 // decision counts the decision of a version, and converts it.
 func (r *scriptRouter) decision(request *proxy.Request, d rollout.Decision) proxy.Decision {
+	scriptRequest{request}.dropMemo()
 	r.versions.Count(&d)
 	r.routes.decisions[d.Outcome].Add(1)
 	if d.Covered != nil {
