@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -27,11 +26,20 @@ const (
 // have two seconds to finish before their contexts are cancelled. All goroutines have ended when
 // it returns. The error is nil if ctx was the reason.
 func Serve(ctx context.Context, ln net.Listener, h http.Handler, log logrus.FieldLogger) error {
-	var open sync.WaitGroup // connections
-	server := newServer(withShutdown(h, ctx.Done()), log, &open)
+	return ServeAtMost(ctx, ln, h, log, maxConnections)
+}
+
+// ServeAtMost is like Serve with a lower limit on connections, if limit is between 1 and the usual 512.
+// At the limit, a new connection closes the one that has been idle for the longest time.
+func ServeAtMost(ctx context.Context, ln net.Listener, h http.Handler, log logrus.FieldLogger, limit int) error {
+	conns := &connections{limit: maxConnections}
+	if limit > 0 {
+		conns.limit = min(limit, maxConnections)
+	}
+	server := newServer(withShutdown(h, ctx.Done()), log, conns)
 	ended := make(chan error, 1)
-	open.Go(func() { ended <- server.Serve(persistentListener{ln}) })
-	defer open.Wait()
+	conns.open.Go(func() { ended <- server.Serve(persistentListener{ln}) })
+	defer conns.open.Wait()
 
 	select {
 	case err := <-ended:
@@ -66,7 +74,7 @@ type temporaryError struct{ error }
 func (temporaryError) Temporary() bool { return true }
 func (temporaryError) Timeout() bool   { return false }
 
-func newServer(h http.Handler, log logrus.FieldLogger, open *sync.WaitGroup) *http.Server {
+func newServer(h http.Handler, log logrus.FieldLogger, conns *connections) *http.Server {
 	return &http.Server{
 		Handler:           withBodyTimeout(h),
 		ReadHeaderTimeout: headTimeout,
@@ -74,7 +82,7 @@ func newServer(h http.Handler, log logrus.FieldLogger, open *sync.WaitGroup) *ht
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHead,
 		ErrorLog:          errorLog(log),
-		ConnState:         trackConnections(open),
+		ConnState:         conns.track,
 
 		DisableGeneralOptionsHandler: true,
 	}
@@ -89,19 +97,6 @@ func withBodyTimeout(h http.Handler) http.Handler {
 		}
 		h.ServeHTTP(w, r)
 	})
-}
-
-// trackConnections counts open connections, because http.Server.Close does not wait for their
-// goroutines.
-func trackConnections(open *sync.WaitGroup) func(net.Conn, http.ConnState) {
-	return func(_ net.Conn, state http.ConnState) {
-		switch state {
-		case http.StateNew:
-			open.Add(1)
-		case http.StateClosed, http.StateHijacked:
-			open.Done()
-		}
-	}
 }
 
 // shutdown stops accepting connections, and gives active requests time to finish.

@@ -18,16 +18,16 @@ import (
 
 // adminListener serves operators: the status or the admin endpoints.
 type adminListener struct {
-	key     string // "status" or "admin", the section of the configuration
+	key     string // It is "status" or "admin", the section of the configuration.
 	address string
 	handler http.Handler
-	net     net.Listener // nil until it is open
+	net     net.Listener // It is nil until it is open.
 
-	token    Token                // accepted by the handler
-	lock     *admin.TokenVerifier // checks the same token on proxied requests, for debug headers
-	sessions *admin.Sessions      // of browsers that logged in with a link; see Dashboard
-	admin    config.Admin         // the settings that handler was built from
-	server   *adminServer         // nil until it is started
+	token    Token                // The handler accepts this token.
+	lock     *admin.TokenVerifier // It checks the same token on proxied requests, for debug headers.
+	sessions *admin.Sessions      // These belong to browsers that logged in with a link; see Dashboard.
+	admin    config.Admin         // The handler was built from these settings.
+	server   *adminServer         // It is nil until it is started.
 }
 
 // adminServer is a running admin listener. A reload replaces its handler, not its socket.
@@ -103,6 +103,9 @@ func (a *App) openAdminListener(d *adminListener) (net.Listener, error) {
 	return ln, nil
 }
 
+// adminShare is the part of the file descriptors that the status or the admin listener may use: an eighth.
+const adminShare = 8
+
 // startAdminListener starts to serve, or replaces the handler of a listener that is being
 // served.
 func (a *App) startAdminListener(d *adminListener) {
@@ -115,7 +118,7 @@ func (a *App) startAdminListener(d *adminListener) {
 	d.server.handler.Store(&d.handler)
 	a.tasks.Go(func() {
 		defer stop()
-		if err := admin.Serve(ctx, d.net, d.server, a.log); err != nil {
+		if err := admin.ServeAtMost(ctx, d.net, d.server, a.log, maxOpenFiles()/adminShare); err != nil {
 			a.log.WithFields(logrus.Fields{"listener": d.key, logrus.ErrorKey: err}).Error("a listener has stopped")
 		}
 	})
