@@ -15,14 +15,14 @@ import (
 
 // TLS describes the encryption of a client connection.
 type TLS struct {
-	Version    string // "1.3"
-	ServerName string // requested by the client (SNI); may be empty
+	Version    string // An example is "1.3".
+	ServerName string // The client has requested this name (SNI), which may be empty.
 	// Subject is the subject of the client's verified certificate, such as
 	// "CN=web,O=shop"; empty if the client sent none.
 	Subject string
-	Names   []string // DNS names and URIs of that certificate
-	Emails  []string // its email addresses
-	IPs     []string // its IP addresses
+	Names   []string // These are the DNS names and URIs of that certificate.
+	Emails  []string // These are its email addresses.
+	IPs     []string // These are its IP addresses.
 }
 
 // newTLS describes a connection; verified tells whether the client has proven a certificate.
@@ -104,7 +104,8 @@ func (s *Server) rejectTLS(conn *stream.Conn) {
 	s.linger(conn, false)
 }
 
-// endFailedHandshake closes a client connection after a failed handshake and logs why.
+// endFailedHandshake closes a client connection after a failed handshake and logs why. Warnings are
+// limited per listener, because scanners reach a public port from any number of addresses.
 func (s *Server) endFailedHandshake(c *client, err error) {
 	defer c.Gone()
 	defer c.conn.Close()
@@ -113,12 +114,13 @@ func (s *Server) endFailedHandshake(c *client, err error) {
 		s.warnOfDistrust(c, err)
 		return
 	}
-	fields := logrus.Fields{"client": c.ip, "listener": c.listener.Settings().Name}
+	listener := c.listener.Settings().Name
+	fields := logrus.Fields{"client": c.ip, "listener": listener}
 	if broken, ok := errors.AsType[tls.RecordHeaderError](err); ok && broken.Conn != nil {
 		if looksLikeText(broken.RecordHeader) && !c.listener.isTCP() {
 			s.answerCleartext(broken.Conn)
 		}
-		s.clientWarnings.Warn("cleartext "+c.ip, fields, "a client speaks cleartext to a listener that speaks TLS")
+		s.clientWarnings.Warn("cleartext "+listener, fields, "a client speaks cleartext to a listener that speaks TLS")
 		return
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, stream.ErrStopped) {
@@ -128,7 +130,7 @@ func (s *Server) endFailedHandshake(c *client, err error) {
 	if c.listener.Settings().Service != nil {
 		fields["hint"] = "the service port is only for sidecars with the same gossip key and label"
 	}
-	s.clientWarnings.Warn("handshake "+c.ip, fields, "the TLS handshake with a client failed")
+	s.clientWarnings.Warn("handshake "+listener, fields, "the TLS handshake with a client failed")
 }
 
 // looksLikeText reports whether the first bytes of a connection could begin an HTTP
