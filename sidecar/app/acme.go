@@ -30,10 +30,18 @@ func (e *listeners) acmeNames() map[string]acme.Settings {
 	return names
 }
 
-// challengeAddress returns the first TCP address at which challenges are answered.
+// automaticNames returns the names of tls.acme, if there are any.
+func automaticNames(t *config.ListenerTLS) []string {
+	if t.ACME == nil {
+		return nil
+	}
+	return t.ACME.Names
+}
+
+// challengeAddress returns the first TCP address at which challenges are answered in cleartext.
 func (e *listeners) challengeAddress() netip.AddrPort {
 	for _, l := range e.requests {
-		if address, ok := l.net.Addr().(*net.TCPAddr); ok && l.challenges {
+		if address, ok := l.net.Addr().(*net.TCPAddr); ok && l.challenges && l.TLS == nil {
 			return address.AddrPort()
 		}
 	}
@@ -60,10 +68,8 @@ func (a *App) acmeCertificate(t *config.ListenerTLS) func(*tls.ClientHelloInfo) 
 		case len(t.Certificates) == 0:
 			candidates = t.ACME.Names
 		}
-		for _, name := range candidates {
-			if c := a.acme.Certificate(name); c != nil {
-				return c, nil
-			}
+		if c := a.acme.Certificate(candidates...); c != nil {
+			return c, nil
 		}
 		if len(t.Certificates) == 0 {
 			return nil, fmt.Errorf("%s has no certificate yet; outrider status shows why", candidates[0])

@@ -130,22 +130,23 @@ type App struct {
 	routes       *routing.Routes
 	overrides    *override.Set
 	acme         *acme.Certificates
-	peers        *peering.Peers         // nil without gossip
-	own          *supervisor.Supervisor // nil unless the sidecar runs the app
-	identity     *identity.Identity     // nil without a service
+	pairDates    pairDates
+	peers        *peering.Peers         // It is nil without gossip.
+	own          *supervisor.Supervisor // It is nil unless the sidecar runs the app.
+	identity     *identity.Identity     // It is nil without a service.
 	interception interception
 	arrivals     outbound.Arrivals
 	gaps         gaps
-	readiness    chan struct{} // capacity 1; see readinessChanged
-	process      uint32        // distinguishes processes of the same name
+	readiness    chan struct{} // Its capacity is 1; see readinessChanged.
+	process      uint32        // It distinguishes processes of the same name.
 	started      time.Time
 	ready        atomic.Bool
 	shuttingDown atomic.Bool
 
-	stages   sync.Mutex // serialises OnStage; guards stopping
+	stages   sync.Mutex // It serialises OnStage, and guards stopping.
 	stopping bool
 
-	draining sync.Mutex // serialises Drain and Undrain
+	draining sync.Mutex // It serialises Drain and Undrain.
 
 	listeners atomic.Pointer[listeners]
 	observers atomic.Pointer[observers]
@@ -155,25 +156,25 @@ type App struct {
 	waits     history.Waits
 
 	active atomic.Pointer[active]
-	tasks  sync.WaitGroup // all goroutines that Run started
+	tasks  sync.WaitGroup // It counts all goroutines that Run started.
 
-	reloading sync.Mutex           // serialises reloads; guards the fields below
-	ctx       context.Context      // of the tasks; nil before and after Run
-	accessLog *telemetry.AccessLog // nil if it was never on
-	calls     *outbound.Calls      // nil if outbound was never on
+	reloading sync.Mutex           // It serialises reloads, and guards the fields below.
+	ctx       context.Context      // It ends the tasks, and is nil before and after Run.
+	accessLog *telemetry.AccessLog // It is nil if the access log was never on.
+	calls     *outbound.Calls      // It is nil if outbound was never on.
 
-	refusedFiles rollout.Files // of the script that a refused configuration names; it may not be the active one
-	refusedWith  string        // the version of the script that was active then
-	configWaits  bool          // the configuration in the files waits for the script's turn
+	refusedFiles rollout.Files // A refused configuration names this script, which may not be the active one.
+	refusedWith  string        // This version of the script was active then.
+	configWaits  bool          // The configuration in the files waits for the script's turn.
 }
 
 // active is the state that a reload replaces as a whole.
 type active struct {
 	config      *config.Config
-	fingerprint string // of the configuration, for peers to compare
+	fingerprint string // Peers compare their configurations by it.
 	route       *routing.Route
 	loaded      time.Time
-	reloadError error // why the configuration in the files is not this one; nil if it is
+	reloadError error // It says why the configuration in the files is not this one, and is nil if it is.
 }
 
 // New creates a sidecar. It loads the routing script and opens no sockets.
@@ -312,6 +313,7 @@ func (a *App) start(ctx context.Context) {
 	a.reloading.Lock()
 	defer a.reloading.Unlock()
 	a.ctx = ctx
+	a.pairDates.check(a.pairOwners(), a.log)
 	a.overrides.Start(ctx)
 	a.tasks.Go(func() { a.proxy.Run(ctx) })
 	a.tasks.Go(func() { a.clusters.Monitor.Run(ctx) })

@@ -92,6 +92,9 @@ func (a *App) configIsPending() bool { return a.configWaits || a.active.Load().r
 func (a *App) changeBoth(mode rollout.Mode) (refused, err error) {
 	a.refusedFiles = rollout.Files{}
 	c, err := a.options.Load()
+	if err == nil {
+		err = c.CheckDates(a.active.Load().config)
+	}
 	if err != nil {
 		a.noteRefusedSettings(rollout.Settings{})
 		return nil, err

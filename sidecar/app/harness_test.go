@@ -55,12 +55,12 @@ const seldom = "check: { type: tcp, interval: 1h, timeout: 1s }"
 type sidecar struct {
 	*app.App
 	t    testing.TB
-	file string // configuration file
+	file string // This is the configuration file.
 	log  *logbook
-	addr string // of the first listener
-	end  func() // stops the sidecar and waits for it
+	addr string // The first listener has this address.
+	end  func() // It stops the sidecar and waits for it.
 
-	client *http.Client // not shared: its connections end with the test
+	client *http.Client // It is not shared, so its connections end with the test.
 }
 
 type option func(*app.Options)
@@ -169,7 +169,7 @@ func (s *sidecar) text() string {
 }
 
 func (s *sidecar) load() (*config.Config, error) {
-	return config.Load(config.Source{File: s.file, Hostname: "test", Env: []string{"STAGE=beta", "BACKEND_TOKEN=env-secret"}})
+	return config.Load(config.Source{File: s.file, Hostname: "test", AllowInvalidDates: true, Env: []string{"STAGE=beta", "BACKEND_TOKEN=env-secret"}})
 }
 
 // awaitReady waits for the first round of checks.
@@ -275,13 +275,13 @@ type backend struct {
 	addr string
 
 	handler atomic.Pointer[http.HandlerFunc]
-	served  atomic.Int64 // requests
+	served  atomic.Int64 // It counts requests.
 
 	server *http.Server
 	tasks  sync.WaitGroup
 
-	mu    sync.Mutex // guards conns
-	conns int        // accepted in total
+	mu    sync.Mutex // It guards conns.
+	conns int        // It counts all accepted connections.
 }
 
 func newBackend(t testing.TB, name string) *backend {
@@ -380,7 +380,7 @@ func twoClusters(one, two []*backend, also string) string {
 // logbook records the log of a sidecar.
 type logbook struct {
 	logger *logrus.Logger
-	mu     sync.Mutex // guards lines
+	mu     sync.Mutex // It guards lines.
 	lines  []line
 }
 

@@ -23,17 +23,17 @@ import (
 type listener struct {
 	config.Listener
 	proxy       *proxy.Listener
-	net         net.Listener         // nil until opened
-	sharesPort  bool                 // see config.Config.SharesPort
-	challenges  bool                 // see config.Config.AnswersChallenges
-	credentials *credential.Reloader // nil for cleartext
-	rules       *outbound.Rules      // nil unless it is the forward proxy
+	net         net.Listener         // It is nil until it is open.
+	sharesPort  bool                 // See config.Config.SharesPort.
+	challenges  bool                 // See config.Config.AnswersChallenges.
+	credentials *credential.Reloader // It is nil for cleartext.
+	rules       *outbound.Rules      // Only the forward proxy has rules.
 }
 
 // listeners are all listening sockets of the sidecar. A reload replaces them as a whole.
 type listeners struct {
 	requests []*listener
-	admin    []*adminListener // for operators
+	admin    []*adminListener // These serve operators.
 }
 
 // newListeners creates the listeners of a configuration. It reuses those of now that have the
@@ -41,7 +41,7 @@ type listeners struct {
 func (a *App) newListeners(c *config.Config, now *listeners, to *observers) (*listeners, error) {
 	next := new(listeners)
 	for _, l := range c.Listeners() {
-		secure, err := a.serverCredentials(&l)
+		secure, err := a.serverCredentials(&l, now)
 		if err != nil {
 			return nil, fmt.Errorf("listener %s: %w", l.Name, err)
 		}

@@ -166,7 +166,7 @@ clusters: { one: { backends: %s, %s } }
 	if !strings.Contains(fmt.Sprint(told.fields["error"]), "tls.crt expired on ") {
 		t.Errorf("told %v", told.fields)
 	}
-	if err := s.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), "tls.crt expired on ") {
+	if err := s.Reload(t.Context()); err != nil {
 		t.Errorf("a reload with an expired certificate: %v", err)
 	}
 	if name := servedName(t, s.addr, "", nil); name != "second.test" {

@@ -16,7 +16,7 @@ import (
 func (a *App) serviceReady() bool {
 	app := a.clusters.Current().ByName[upstream.AppCluster]
 	switch {
-	case app == nil || a.Ready() != nil:
+	case app == nil || a.readyForCalls() != nil:
 		return false
 	case !a.own.Running():
 		return a.own.Sleeps()

@@ -1,8 +1,10 @@
 package app
 
 import (
+	"cmp"
 	"errors"
 	"os"
+	"slices"
 	"time"
 
 	"outrider/sidecar/admin"
@@ -18,7 +20,10 @@ var errStopping = errors.New("stopping")
 
 // Ready implements admin.Sidecar. Once ready, the sidecar stays ready until it stops, cannot start
 // its app, or learns that peers have rolled its first script back: a backend that fails must not make the app unready.
-func (a *App) Ready() error {
+func (a *App) Ready() error { return cmp.Or(a.readyForCalls(), a.pairDates.ready()) }
+
+// readyForCalls is Ready for the service port, which has a certificate of its own.
+func (a *App) readyForCalls() error {
 	if a.shuttingDown.Load() {
 		return errStopping
 	}
@@ -80,7 +85,7 @@ func (a *App) Status() admin.Status {
 	s.Tokens = a.routes.TokenStatus()
 	s.App = a.own.Status()
 	s.Clusters, s.Problems = a.clusters.Status(), a.clusters.SharedCalls()
-	s.Problems = append(s.Problems, a.certificateProblems()...)
+	s.Problems = slices.Concat(s.Problems, a.pairProblems(), a.certificateProblems())
 	s.Overrides = a.overrides.PublicStatus()
 	at := time.Now()
 	history.Recent{Seconds: a.history, Attempts: &a.attempts, Waiting: a.waits.All(at), Now: at}.AddTo(&s)

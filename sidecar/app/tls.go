@@ -1,20 +1,21 @@
 package app
 
 import (
+	"slices"
 	"time"
 
 	"github.com/sirupsen/logrus"
 
 	"outrider/sidecar/config"
 	"outrider/sidecar/credential"
-	"outrider/sidecar/telemetry"
 )
 
 // credentialInterval is the interval at which certificate files are checked for changes.
 const credentialInterval = time.Second
 
-// serverCredentials loads the certificates of a listener; nil for cleartext.
-func (a *App) serverCredentials(l *config.Listener) (*credential.Reloader, error) {
+// serverCredentials loads the certificates of a listener; nil for cleartext. If nothing has changed for
+// a listener of now, it keeps its credentials, and so its clients keep their sessions.
+func (a *App) serverCredentials(l *config.Listener, now *listeners) (*credential.Reloader, error) {
 	t := l.TLS
 	if t == nil {
 		return nil, nil
@@ -23,11 +24,30 @@ func (a *App) serverCredentials(l *config.Listener) (*credential.Reloader, error
 	if l.TCP {
 		protocols = nil
 	}
-	return credential.NewReloader(credential.Server{
+	var earlier []*credential.Reloader
+	for _, old := range now.requests {
+		earlier = append(earlier, old.credentials)
+	}
+	next, err := credential.Follow(credential.Server{
 		Pairs: t.Certificates, MinVersion: t.MinVersion.Number(),
 		ClientCA: t.ClientCA, Optional: t.ClientAuth == config.ClientAuthOptional,
 		Protocols: protocols, GetCertificate: a.acmeCertificate(t),
-	})
+	}, earlier...)
+	if err != nil {
+		return nil, err
+	}
+	for _, old := range now.requests {
+		if old.Name == l.Name && old.TCP == l.TCP && old.TLS != nil && sameTLS(old.TLS, t) && next.SameCertificates(old.credentials) {
+			return old.credentials, nil
+		}
+	}
+	return next, nil
+}
+
+// sameTLS reports whether all settings that serverCredentials uses are equal.
+func sameTLS(a, b *config.ListenerTLS) bool {
+	return a.MinVersion == b.MinVersion && a.ClientCA == b.ClientCA && a.ClientAuth == b.ClientAuth &&
+		slices.Equal(a.Certificates, b.Certificates) && slices.Equal(automaticNames(a), automaticNames(b))
 }
 
 // lookAtCredentials applies changed certificates, keys and authorities.
@@ -49,6 +69,7 @@ func (a *App) lookAtCredentials() {
 	if changed {
 		a.clusters.RefreshChecks()
 	}
+	a.pairDates.check(a.pairOwners(), a.log)
 }
 
 // checkCredentials reloads changed files, and reports whether there were any.
@@ -57,10 +78,10 @@ func (a *App) checkCredentials(k *credential.Reloader, whose logrus.Fields) bool
 		return false
 	}
 	changed, err := k.Refresh()
-	switch {
-	case err != nil:
+	if err != nil {
 		a.log.WithFields(whose).WithError(err).Error("the new certificates are invalid; keeping the old ones")
-	case changed:
+	}
+	if changed {
 		a.log.WithFields(whose).WithField("not_after", firstExpiry(k).UTC().Format(time.RFC3339)).Info("new certificates are in use")
 	}
 	return changed
@@ -75,37 +96,4 @@ func firstExpiry(k *credential.Reloader) time.Time {
 		}
 	}
 	return first
-}
-
-// certificates returns the metrics of all server and client certificates.
-func (a *App) certificates() []telemetry.Certificate {
-	var all []telemetry.Certificate
-	add := func(of, name string, k *credential.Reloader, pairs ...credential.Pair) {
-		if k == nil {
-			return
-		}
-		for i, pair := range k.Current().Certificates {
-			all = append(all, telemetry.Certificate{Kind: of, Name: name, File: pairs[i].Cert, NotAfter: pair.Leaf.NotAfter})
-		}
-	}
-	obtained := a.acme.Status()
-	for _, l := range a.listeners.Load().requests {
-		if l.TLS != nil {
-			add("listener", l.Name, l.credentials, l.TLS.Certificates...)
-		}
-		if c := l.ACME(); c != nil {
-			for _, name := range c.Names {
-				if s := obtained[name]; !s.NotAfter.IsZero() {
-					all = append(all, telemetry.Certificate{Kind: "listener", Name: l.Name, File: s.File, NotAfter: s.NotAfter})
-				}
-			}
-		}
-	}
-	cs := a.clusters.Current()
-	for _, name := range cs.Names {
-		if u := cs.ByName[name]; u.Config.TLS != nil {
-			add("cluster", name, u.Credentials, u.Config.TLS.Client)
-		}
-	}
-	return all
 }

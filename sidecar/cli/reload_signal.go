@@ -32,6 +32,9 @@ func reloadBySignal(cmd *cobra.Command, from *source, pid int) error {
 	if err != nil {
 		return err
 	}
+	if err := c.CheckDates(nil); err != nil {
+		fmt.Fprintf(cmd.OutOrStdout(), "warning: the sidecar refuses this reload unless it already uses these paths:\n%v\n", err)
+	}
 	return validate(cmd.Context(), cmd.OutOrStdout(), c, false)
 }
 

@@ -20,12 +20,14 @@ import (
 // the environment, and in the file that these name.
 type source struct {
 	file  string
-	flags map[string]*string // by configuration key
-	admin string             // --admin: address of the running sidecar's admin listener
+	flags map[string]*string // Its keys are those of the configuration.
+	admin string             // This is --admin, the address of the running sidecar's admin listener.
 	read  atomic.Pointer[watch.Reads]
 
-	command  []string                             // runs the app; nil if the configuration decides
-	freePort func(taken []uint16) (uint16, error) // see config.Source
+	checksDates bool // A certificate that has expired or is not valid yet is an error.
+
+	command  []string                             // It runs the app, and is nil if the configuration decides.
+	freePort func(taken []uint16) (uint16, error) // See config.Source.
 }
 
 // keyFlags returns the usage of each flag that sets a configuration key, by that key.
@@ -117,6 +119,7 @@ func (s *source) load() (*config.Config, error) {
 	defer s.read.Store(read)
 	given := s.given()
 	given.Files.ReadFile, given.Files.Check = read.ReadFile, read.Check
+	given.AllowInvalidDates = !s.checksDates
 	return config.Load(given)
 }
 

@@ -16,7 +16,7 @@ import (
 )
 
 func validateCommand() *cobra.Command {
-	var from source
+	from := source{checksDates: true}
 	var strict, scriptVersion bool
 	cmd := &cobra.Command{
 		Use:   "validate [FILE]",

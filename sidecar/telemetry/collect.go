@@ -12,11 +12,11 @@ import (
 
 // State contains current values and counters that other packages maintain.
 type State struct {
-	Version string // version of the program
+	Version string // This is the program's version.
 
-	Clients  int // open connections
-	Active   int // active requests and tunnels
-	Held     int // of these, requests that wait for a usable backend
+	Clients  int // It counts open connections.
+	Active   int // It counts active requests and tunnels.
+	Held     int // This many of them wait for a usable backend.
 	Accepted uint64
 	Refused  uint64
 	Evicted  uint64
@@ -27,41 +27,41 @@ type State struct {
 	// with one from an untrusted client.
 	ProxyProtocolRefused uint64
 
-	Retries   map[string]uint64 // by reason
+	Retries   map[string]uint64 // They are counted by reason.
 	Reactions []Reaction
-	Limited   map[string]uint64 // requests that the script limits, by result
-	Sessions  []Sessions        // of clusters that have them
-	Mirrored  []Mirrored        // of clusters that get copies of requests
-	Tokens    []Tokens          // that the script may ask for
-	Asked     []Asked           // clusters that the script has asked
-	Injected  map[string]uint64 // failures that the script or an override causes for tests, by kind
-	Overrides int               // active overrides
-	Exhausted map[string]uint64 // retries that the retry budget did not allow, by cluster
-	Decisions map[string]uint64 // of scripts, by outcome
-	Shadow    map[string]uint64 // evaluations of the shadow script, by result; nil: none
-	Script    string            // version of the active script; empty: the built-in rule
-	LoadOK    bool              // the newest version of the script is active; only relevant with a script
-	Failing   bool              // the active script keeps failing; only relevant with a script
-	DataStale bool              // the active script has other data than the files; only relevant with a script
-	Rollbacks uint64            // number of script rollbacks
-	ReloadOK  bool              // the last reload succeeded
+	Limited   map[string]uint64 // Requests that the script limits are counted by result.
+	Sessions  []Sessions        // Each cluster with sessions has an entry.
+	Mirrored  []Mirrored        // Each cluster that gets copies of requests has an entry.
+	Tokens    []Tokens          // The script may ask for these tokens.
+	Asked     []Asked           // The script has asked these clusters.
+	Injected  map[string]uint64 // Failures that the script or an override causes for tests are counted by kind.
+	Overrides int               // It counts active overrides.
+	Exhausted map[string]uint64 // Retries that the retry budget did not allow are counted by cluster.
+	Decisions map[string]uint64 // Decisions of scripts are counted by outcome.
+	Shadow    map[string]uint64 // Evaluations of the shadow script are counted by result. It is nil without one.
+	Script    string            // This is the active script's version, or empty for the built-in rule.
+	LoadOK    bool              // If there is a script, its newest version is active.
+	Failing   bool              // The active script keeps failing.
+	DataStale bool              // The active script has other data than the files.
+	Rollbacks uint64            // It counts rollbacks of the script.
+	ReloadOK  bool              // The last reload succeeded.
 
-	Certificates []Certificate // certificates of listeners, and client certificates of clusters
+	Certificates []Certificate // Listeners and clusters present these.
 
-	Cassettes  map[string]string // the mode, by cluster
+	Cassettes  map[string]string // It has the mode of each cluster's cassette.
 	Backends   []Backend
-	LateChecks uint64          // health checks that began late
-	Access     *logsink.Counts // nil: the access log is off
-	Log        *logsink.Counts // of the program log; nil: unknown
-	Peers      *Peers          // nil: gossip is off
-	App        *OwnApp         // nil: the sidecar does not run the app
+	LateChecks uint64          // It counts health checks that began late.
+	Access     *logsink.Counts // It is nil if the access log is off.
+	Log        *logsink.Counts // It describes the program log, and is nil if that is unknown.
+	Peers      *Peers          // It is nil if gossip is off.
+	App        *OwnApp         // It is nil unless the sidecar runs the app.
 }
 
 // OwnApp describes the app that the sidecar runs.
 type OwnApp struct {
-	State                string // one of appStates
+	State                string // It is one of appStates.
 	Starts, FailedStarts uint64
-	Start                time.Duration // duration of the last successful start
+	Start                time.Duration // The last successful start took this time.
 }
 
 // appStates returns the states of an app.
@@ -71,9 +71,9 @@ func appStates() []string {
 
 // Reaction counts the responses with one status for which the script had another decision.
 type Reaction struct {
-	Response string // a status, or "error" if no backend responded
-	Done     uint64 // the other decision was carried out
-	Refused  uint64 // it was not, because the body was too long to be sent again
+	Response string // It is a status, or "error" if no backend responded.
+	Done     uint64 // The other decision was carried out.
+	Refused  uint64 // It was not, because the body was too long to be sent again.
 }
 
 // Mirrored counts the copies of requests for a cluster by their result.
@@ -98,31 +98,32 @@ type Asked struct {
 // Sessions counts the requests of sessions of a cluster.
 type Sessions struct {
 	Cluster    string
-	Kept, Lost uint64 // sent to the backend that created the session, or to another one
+	Kept, Lost uint64 // Requests went to the backend that created the session, or to another one.
 }
 
 // Certificate is a certificate that the sidecar presents.
 type Certificate struct {
-	Kind     string // "listener" or "cluster"
-	Name     string // name of the listener or cluster
-	File     string // path
-	NotAfter time.Time
+	Kind     string // It is "listener" or "cluster".
+	Name     string // This is the name of the listener or cluster.
+	File     string
+	NotAfter time.Time // It is zero until an automatic certificate has been obtained.
+	Domain   string    // Only an automatic certificate has one.
 }
 
 // Backend contains the state and the counters of one backend.
 type Backend struct {
 	Cluster string
 	Address string
-	State   string // one of states
-	Checks  bool   // healthy according to own checks and connection attempts
-	Passive bool   // not taken out of rotation by failed requests
+	State   string // It is one of states.
+	Checks  bool   // The sidecar's own checks and connection attempts find it healthy.
+	Passive bool   // Failed requests have not taken it out of rotation.
 
-	Tries    uint64 // attempts, including retries
-	Failures uint64 // requests that failed for the client because of this backend
-	Retried  uint64 // failed attempts that were retried
+	Tries    uint64 // It counts attempts, including retries.
+	Failures uint64 // It counts requests that failed for the client because of this backend.
+	Retried  uint64 // It counts failed attempts that were retried.
 	InFlight int64
 
-	TCPSent, TCPReceived uint64 // bytes, on connections of TCP listeners
+	TCPSent, TCPReceived uint64 // They count bytes on connections of TCP listeners.
 }
 
 // states returns the possible states of a backend.
@@ -163,6 +164,7 @@ var (
 	tlsFailures          = describe("tls_handshake_failures_total", "Client connections that failed in the TLS handshake.")
 	proxyProtocolRefused = describe("proxy_protocol_refused_total", "Client connections refused because the PROXY protocol header was missing or invalid, or the client is not trusted.")
 	notAfter             = describe("tls_not_after_seconds", "Expiry time of a certificate that the sidecar presents, in seconds since 1970.", "of", "name", "file")
+	certificateMissing   = describe("tls_certificate_missing", "1 if a name of tls.acme has no certificate from the authority, or only an expired one.", "listener", "domain")
 
 	tries    = describe("upstream_tries_total", "Attempts to send a request to the backend, including retries.", "cluster", "backend")
 	failures = describe("upstream_failures_total", "Requests that failed for the client because of the backend.", "cluster", "backend")
@@ -221,7 +223,8 @@ var (
 // Describe implements prometheus.Collector.
 func (*Metrics) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		requests, failedRequests, grpcCalls, durations, latency, received, sent, interrupted, active, held, processors, clients, accepted, refused, evicted, panics, tlsFailures, proxyProtocolRefused, notAfter, tries, failures, retried,
+		requests, failedRequests, grpcCalls, durations, latency, received, sent, interrupted, active, held, processors, clients, accepted, refused, evicted, panics, tlsFailures, proxyProtocolRefused,
+		notAfter, certificateMissing, tries, failures, retried,
 		inFlight, retries, reactions, limited, mirrored, sessions, injected, overrides, exhausted, healthy, backends, cassettes, lateChecks, decisions, shadowed, rules, scriptInfo,
 		appState, appStarts, appStart,
 		tokens, keyFetches, asked, tcpConnections, tcpBytes,
@@ -336,7 +339,12 @@ func (c collection) process(s *State) {
 	c.count(tlsFailures, s.TLSFailures)
 	c.count(proxyProtocolRefused, s.ProxyProtocolRefused)
 	for _, cert := range s.Certificates {
-		c.gauge(notAfter, float64(cert.NotAfter.Unix()), cert.Kind, cert.Name, cert.File)
+		if !cert.NotAfter.IsZero() {
+			c.gauge(notAfter, float64(cert.NotAfter.Unix()), cert.Kind, cert.Name, cert.File)
+		}
+		if cert.Domain != "" {
+			c.boolean(certificateMissing, time.Now().After(cert.NotAfter), cert.Name, cert.Domain)
+		}
 	}
 	for reason, n := range s.Retries {
 		c.count(retries, n, reason)

@@ -121,7 +121,7 @@ func clientCredentials(t *config.TLS, p cluster.Protocol) (*credential.Reloader,
 	if t == nil {
 		return nil, nil
 	}
-	return credential.NewReloader(t.Credentials(alpnProtocols(p)...))
+	return credential.Follow(t.Credentials(alpnProtocols(p)...))
 }
 
 // alpnProtocols returns the protocols to offer by ALPN in TLS handshakes.
