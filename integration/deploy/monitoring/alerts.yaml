@@ -173,5 +173,13 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          summary: "A certificate of {{ $labels.instance }} {{ if lt $value 0.0 }}has expired{{ else }}expires in {{ $value | humanizeDuration }}{{ end }}"
           description: "It is {{ $labels.file }} of {{ $labels.of }} {{ $labels.name }}. Replace the file; the sidecar reloads it automatically. With tls.acme, outrider status says why the renewal fails."
+
+      - alert: OutriderCertificateMissing
+        expr: outrider_tls_certificate_missing == 1
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot get a certificate for {{ $labels.domain }}"
+          description: "Clients cannot connect to that name, unless a file in tls.certificates covers it. `outrider status` shows the reason."

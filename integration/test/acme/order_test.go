@@ -69,6 +69,13 @@ func TestWrongNamesAreReportedAndBlockNoOther(t *testing.T) {
 	s.start()
 	s.await(shop, nil)
 	s.awaitProblem(refused+" has been unable to get a certificate", "(rejectedIdentifier)", "connection refused")
+	_, metrics := get(s.status, "/metrics")
+	for name, missing := range map[string]int{shop: 0, refused: 1} {
+		want := fmt.Sprintf(`outrider_tls_certificate_missing{domain=%q,listener="https"} %d`, name, missing)
+		if !strings.Contains(metrics, want) || strings.Contains(metrics, name+".crt") != (missing == 0) {
+			t.Errorf("want %s, and an expiry time only with a certificate:\n%s", want, metrics)
+		}
+	}
 }
 
 func TestAWrongFirstNameFailsOnlyItsOwnHandshakes(t *testing.T) {

@@ -1,6 +1,8 @@
 package acme
 
 import (
+	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -9,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
 	"outrider/integration/tools/testcert"
 )
 
@@ -21,11 +25,38 @@ func examples(t *testing.T, line string) []string {
 	return blocks
 }
 
-func TestTheRecipeGetsACertificateDespiteItsRedirect(t *testing.T) {
+// socket opens the socket of one of the recipe's units as systemd does, but on a port that is higher by
+// one: another test needs port 80 closed.
+func socket(t *testing.T, unit string) (file *os.File, name, address string) {
+	var port int
+	_, err := fmt.Sscanf(examples(t, "# /etc/systemd/system/"+unit)[0], "[Socket]\nListenStream=%d\nFileDescriptorName=%s", &port, &name)
+	check(t, err)
+	listener, err := net.ListenTCP("tcp", &net.TCPAddr{Port: port + 1})
+	check(t, err)
+	defer listener.Close()
+	file, err = listener.File()
+	check(t, err)
+	t.Cleanup(func() { file.Close() })
+	return file, name, fmt.Sprintf("127.0.0.1:%d", port+1)
+}
+
+func TestTheRecipeGetsACertificateWithItsSocketsAndWithoutPrivileges(t *testing.T) {
 	s := newSite(t, long)
+	files, names := make([]*os.File, 2), make([]string, 2)
+	files[0], names[0], s.plain = socket(t, "outrider.socket")
+	files[1], names[1], s.secure = socket(t, "outrider-https.socket")
+	s.authority = newAuthority(t, s.plain, long)
 	s.write("route.js", examples(t, "// route.js")[0])
-	s.configure(strings.NewReplacer(":80", s.plain, ":443", s.secure, "/var/lib/outrider", "state", "route.js", "route.js, timeout: 5s").Replace(examples(t, "# outrider.yaml")[0]))
-	s.start()
+	s.configure(strings.NewReplacer("status:", "#", "/var/lib/outrider", "state", "route.js", "route.js, timeout: 5s").Replace(examples(t, "# outrider.yaml")[0]))
+
+	output(t, exec.Command("install", binary, s.path("outrider")))
+	check(t, os.Chmod(filepath.Dir(s.folder), 0o755))
+	check(t, os.Chown(s.folder, 65532, 65532))
+	run := exec.Command("sh", "-c", "LISTEN_PID=$$ exec ./outrider run")
+	run.Dir, run.ExtraFiles, run.SysProcAttr = s.folder, files, &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65532, Gid: 65532}}
+	run.Env = []string{"XDG_RUNTIME_DIR=" + s.folder, "LISTEN_FDS=2", "LISTEN_FDNAMES=" + strings.Join(names, ":")}
+	p := program.Start(t, run)
+	poll.Until(t, "the sidecar serves", func() bool { return strings.Contains(p.Log.String(), "serving requests") })
 	s.await(shop, nil)
 	if status, _ := get(s.plain, "/cart"); status != http.StatusPermanentRedirect {
 		t.Errorf("a cleartext request gets %d", status)

@@ -2,6 +2,11 @@ package acme
 
 import (
 	"context"
+	"crypto/tls"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"regexp"
 	"sync"
@@ -81,6 +86,20 @@ func TestRenewalWorksAfterEmailHasChanged(t *testing.T) {
 	if s.authority.accounts.Load() == accounts {
 		t.Error("the authority has not learned the new address")
 	}
+}
+
+func TestRenewalWorksBehindACDNThatConnectsWithTLS(t *testing.T) {
+	s := newSite(t, alwaysDue)
+	first := s.obtain()
+	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "https", Host: s.secure})
+	forward.Transport = &http.Transport{TLSClientConfig: &tls.Config{ServerName: shop, RootCAs: s.authority.roots}, ForceAttemptHTTP2: true}
+	cdn, err := net.Listen("tcp", s.plain)
+	check(t, err)
+	defer cdn.Close()
+	go http.Serve(cdn, forward)
+	s.edit(s.plain, program.FreeAddress(t))
+	s.start()
+	s.await(shop, first)
 }
 
 func TestTheOldCertificateIsServedDuringAnOutage(t *testing.T) {

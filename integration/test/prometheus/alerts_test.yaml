@@ -335,6 +335,29 @@ tests:
               summary: "The retry budget of cluster one is exhausted on a:6190"
               description: "More than a fifth of its requests fail. Further failures are returned to the clients without a retry, to avoid additional load during an outage."
 
+  - name: an expired certificate, a name that gets none, and one that gets it late
+    interval: 1m
+    input_series:
+      - { series: 'outrider_tls_not_after_seconds{instance="a:6190",of="listener",name="main",file="/certs/tls.crt"}', values: "60x40" }
+      - { series: 'outrider_tls_certificate_missing{instance="a:6190",listener="main",domain="blog.example"}', values: "1x40" }
+      - { series: 'outrider_tls_certificate_missing{instance="a:6190",listener="main",domain="shop.example"}', values: "1x20 0x20" }
+    alert_rule_test:
+      - { eval_time: 20m, alertname: OutriderCertificateMissing, exp_alerts: [] }
+      - eval_time: 35m
+        alertname: OutriderCertificateMissing
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: "a:6190", listener: main, domain: blog.example }
+            exp_annotations:
+              summary: "a:6190 cannot get a certificate for blog.example"
+              description: "Clients cannot connect to that name, unless a file in tls.certificates covers it. `outrider status` shows the reason."
+      - eval_time: 10m
+        alertname: OutriderCertificateExpires
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: "a:6190", of: listener, name: main, file: /certs/tls.crt }
+            exp_annotations:
+              summary: "A certificate of a:6190 has expired"
+              description: "It is /certs/tls.crt of listener main. Replace the file; the sidecar reloads it automatically. With tls.acme, outrider status says why the renewal fails."
+
   - name: a certificate that nobody renews, and one that is good for long
     interval: 1m
     input_series:
