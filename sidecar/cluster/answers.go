@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -16,7 +17,7 @@ const rotationWindow = 30 * time.Second
 // dnsValue is the content of one DNS record: an address, or the target of an SRV record.
 type dnsValue struct {
 	addr     netip.Addr
-	host     string // of an SRV record, with port, priority and weight
+	host     string // Only SRV records have this field and the following ones.
 	port     uint16
 	priority uint16
 	weight   uint16
@@ -30,16 +31,19 @@ func (v dnsValue) compare(o dnsValue) int {
 // target returns the value without its priority and weight.
 func (v dnsValue) target() dnsValue { return dnsValue{addr: v.addr, host: v.host, port: v.port} }
 
-// answers derives the values in use from the DNS answers for one name. A failed lookup
-// changes nothing, so it is not reported here.
+// answers derives the values in use from the DNS answers for one name.
 type answers struct {
-	inUse  []dnsValue // sorted
-	origin string     // the name of the search list that the values come from
+	inUse  []dnsValue // The values in use are sorted.
+	origin string     // The values come from this name of the search list.
 
-	seen     map[dnsValue]time.Time // last answer that contained the value
-	last     time.Time              // last answer with values
-	rotating time.Time              // last answer with a value that had left; zero if there was none
-	missing  bool                   // the last answer was that the name does not exist
+	// seen holds the time of the last answer with each value, and last that of the last answer with
+	// any. rotating is the time at which a value that had left last returned, or zero.
+	seen     map[dnsValue]time.Time
+	last     time.Time
+	rotating time.Time
+
+	missing     bool // The last answer was that the name does not exist.
+	unconfirmed bool // The values may have a new owner, so each is dropped when it fails.
 }
 
 // replace applies an answer with values.
@@ -56,7 +60,7 @@ func (a *answers) replace(values []dnsValue, now time.Time) {
 	for _, v := range values {
 		a.seen[v] = now
 	}
-	a.last, a.missing = now, false
+	a.last, a.missing, a.unconfirmed = now, false, false
 	rotates := !a.rotating.IsZero() && now.Sub(a.rotating) <= rotationWindow
 	a.inUse = a.inUse[:0:0]
 	for v, seen := range a.seen {
@@ -85,13 +89,23 @@ func (a *answers) exists() bool { return len(a.inUse) > 0 && !a.missing }
 
 // miss applies the answer that the name does not exist. Its values stay in use until they
 // fail: servers that restart or replace a zone know no names for a moment.
-func (a *answers) miss() { a.missing = true }
+func (a *answers) miss() { a.missing, a.unconfirmed = true, true }
+
+// lookupFailed applies a lookup that has ended with an error. That changes nothing, unless the origin
+// has no dot and so may be a container. Docker forwards the name of a stopped container to the host's
+// name server, which may fail for it or be unreachable. The name does not count as missing, because
+// an error must not move it to another search domain.
+func (a *answers) lookupFailed() {
+	if !strings.Contains(strings.TrimSuffix(a.origin, "."), ".") {
+		a.unconfirmed = true
+	}
+}
 
 // fail handles a failed check or connection. It reports whether the value is no longer in
 // use, because DNS does not name it any more: another host may have inherited the address.
 func (a *answers) fail(v dnsValue) bool {
 	i := slices.Index(a.inUse, v)
-	if !a.missing || i < 0 {
+	if !a.unconfirmed || i < 0 {
 		return false
 	}
 	a.inUse = slices.Delete(slices.Clone(a.inUse), i, i+1)

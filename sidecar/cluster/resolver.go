@@ -31,12 +31,18 @@ func NewLookups() Lookups { return make(Lookups, maxLookups) }
 // ResolverOptions holds what a Resolver needs. Run calls the functions one at a time, and
 // they must not block for long; any goroutine may call Usable.
 type ResolverOptions struct {
-	Lookup    Lookup
-	Strict    Lookup                       // confirms that a name does not exist, by failing if any server does; may be nil
-	Lookups   Lookups                      // shared with other resolvers; nil means a limit of its own
-	Usable    func() bool                  // reports whether the cluster has a usable backend; nil means yes
-	OnMembers func([]Member)               // receives each new list of members, and may keep it
-	OnError   func(host string, err error) // receives the error when a host cannot be resolved, and nil when it can again; may be nil
+	// Lookup resolves the names.
+	Lookup Lookup
+	// Strict confirms that a name does not exist, by failing if any server does. It may be nil.
+	Strict Lookup
+	// Lookups is shared with other resolvers. If it is nil, the resolver has a limit of its own.
+	Lookups Lookups
+	// Usable reports whether the cluster has a usable backend. If it is nil, that is assumed.
+	Usable func() bool
+	// OnMembers receives each new list of members, and may keep it.
+	OnMembers func([]Member)
+	// OnError receives the error when a host cannot be resolved, and nil when it can again. It may be nil.
+	OnError func(host string, err error)
 
 	// SearchList returns at least one name to try for a name, as SystemSearchList does. Any goroutine
 	// may call it. If it is nil, the search domains are left to Lookup.
@@ -48,8 +54,9 @@ type ResolverOptions struct {
 // backend is usable.
 //
 // An answer with addresses replaces the known ones at once; only if the answers rotate, those
-// of the last 30 s count together. A failed lookup changes nothing, however long it lasts.
-// When a name no longer exists, its addresses stay until a check or connection fails.
+// of the last 30 s count together. When a name no longer exists, its addresses stay until a check
+// or connection fails. The same holds while lookups fail for a name that was found without a dot,
+// as a container's is. Other failed lookups change nothing, however long they last.
 //
 // The methods may be called from any goroutine.
 type Resolver struct {
@@ -60,25 +67,25 @@ type Resolver struct {
 	onMembers      func([]Member)
 	onError        func(string, error)
 
-	wake       chan struct{} // buffers one signal: the fields below mu changed
+	wake       chan struct{} // wake buffers one signal that the fields below mu have changed.
 	results    chan result
 	firstRound chan struct{}
 
 	mu       sync.Mutex
-	wanted   *resolution           // from the last Set, until Run adopts it
-	settled  chan struct{}         // closed when the names of the last Set are resolved; nil if they are
-	failed   map[netaddr.Addr]bool // members that failed; true if their names are to be looked up now
-	hurried  bool                  // all names are to be looked up now
-	hasNames bool                  // the last Set has names to look up
-	outage   *outage               // the last one; nil if there was none
-	errs     []error               // see Errors
+	wanted   *resolution           // wanted holds the names of the last Set until Run adopts them.
+	settled  chan struct{}         // settled is closed and set to nil once those names are resolved.
+	failed   map[netaddr.Addr]bool // These members have failed. A true value asks for a lookup now.
+	hurried  bool                  // All names are to be looked up now.
+	hasNames bool                  // The last Set has names to look up.
+	outage   *outage               // outage is the latest outage, or nil.
+	errs     []error               // errs is what Errors returns.
 
 	// Only Run uses the fields below.
 	resolution
 	records   map[question]*record
-	running   int                       // lookups
-	failing   map[string]error          // names that were reported to OnError, with the last error
-	sources   map[netaddr.Addr][]source // records behind each member
+	running   int                       // running counts the lookups in progress.
+	failing   map[string]error          // failing holds the last error of each name that OnError was told about.
+	sources   map[netaddr.Addr][]source // sources holds the records that each member comes from.
 	published []Member
 }
 
@@ -87,12 +94,12 @@ type record struct {
 	question
 	answers
 
-	due        time.Time // next lookup
-	lastLookup time.Time // start of the last lookup
+	due        time.Time // The next lookup starts at this time.
+	lastLookup time.Time // The last lookup started at this time.
 	lookingUp  bool
-	soon       bool  // while a lookup runs: another one is to follow it soon
-	resolved   bool  // a lookup has ended
-	err        error // of the last lookup
+	soon       bool  // Another lookup is to follow the running one soon.
+	resolved   bool  // At least one lookup has ended.
+	err        error // err is the error of the last lookup.
 }
 
 // source is the value of a record that a member comes from.
@@ -416,6 +423,8 @@ func (r *Resolver) handleResult(result result, now time.Time) {
 		rec.replace(result.values, now)
 	case isMissing(rec.err):
 		rec.miss()
+	default:
+		rec.lookupFailed()
 	}
 	if rec.kind == typeSRV {
 		r.updateRecords(now)

@@ -333,6 +333,36 @@ func TestServerFailureIsNotTreatedAsAMissingHost(t *testing.T) {
 	})
 }
 
+func TestWhileLookupsFailOnlyTheFailedAddressesOfANameWithoutADotAreDropped(t *testing.T) {
+	both := []string{"10.0.0.1:80", "10.0.0.2:80"}
+	for origin, want := range map[string][]string{"shop": both[1:], "shop.": both[1:], "shop.office.test.": both} {
+		t.Run(origin, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var dns answering
+				dns.set(nil, "10.0.0.1", "10.0.0.2")
+				searchList := func(context.Context, string) []string { return []string{origin} }
+				r := resolveWith(t, ResolverOptions{Lookup: dns.lookup(), SearchList: searchList}, every(5*time.Second, "shop:80"))
+				failFirst := func() {
+					time.Sleep(time.Minute)
+					r.want(t, both...)
+					r.CheckFailed(netaddr.TCP(netip.MustParseAddrPort(both[0])))
+					synctest.Wait()
+				}
+				synctest.Wait()
+				dns.set(&net.DNSError{Err: "server misbehaving", IsTemporary: true})
+				failFirst()
+				r.want(t, want...)
+
+				dns.set(nil, "10.0.0.1", "10.0.0.2")
+				failFirst()
+				if !slices.Equal(r.now(), both) {
+					t.Errorf("members %v, although DNS names both again", r.now())
+				}
+			})
+		})
+	}
+}
+
 func TestRotatingAnswersCountTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var dns answering
