@@ -91,13 +91,15 @@ turnsAway:3,turnsAway:0  POST:5      h2,session         | aaaa     200    refuse
 turnsAway:1,refuses      POST:5      h2                 | aba      200    connect,refused     b      -
 turnsAway:9              POST:5      h2,retries=0       | aaaaaaa  502    refused*6           a      a
 
-# Peers say that a backend hangs. It comes after other suspects, and after one that has responded.
+# Peers say that a backend hangs. It comes after other suspects, and gets no request that another has declined.
 refuses,hung,suspect     GET         -                  | ac       200    connect             a      -
 refuses,hung,ok          GET         key                | ac       200    connect             a      -
 refuses,hung             GET         -                  | ab       200    connect             a      -
 503,suspect              GET         on=503             | ab       200    status              -      -
 503,hung                 GET         on=503,retries=2   | aaa      503    status,status       -      -
 503,hung,refuses         GET         on=503,retries=2   | aca      503    connect,status      c      -
+later,hung               GET         on=503             | a        503    -                   -      -
+later,hung,suspect       GET         on=503             | ac       200    status              -      -
 stale,hung               GET         -                  | aa       200    stale               -      -
 turnsAway:1,hung         POST:5      h2                 | aa       200    refused             -      -
 
@@ -147,9 +149,9 @@ type attemptsRow struct {
 
 	sidecar  *sidecar
 	decision proxy.Decision
-	fields   string // of the request
+	fields   string // The request has these header fields.
 	blamed   failures
-	done     chan []string // addresses of the attempts, and the status
+	done     chan []string // done receives the status and the addresses of the attempts.
 }
 
 func (r *attemptsRow) has(setting string) bool { return slices.Contains(r.settings, setting) }
@@ -367,6 +369,7 @@ func behaving(t *testing.T, behavior string) netip.AddrPort {
 		"suspect": answers(ok),
 		"hung":    answers(ok),
 		"503":     answers("HTTP/1.1 503 Busy\r\n" + lengthOf("busy")),
+		"later":   answers("HTTP/1.1 503 Busy\r\nRetry-After: 30\r\n" + lengthOf("busy")),
 		"garbles": answers("HTTP/1.1 503 Busy\r\nTransfer-Encoding: chunked\r\n\r\nno size\r\n"),
 		"closes":  func(c *far) { c.request() },
 		"begins":  func(c *far) { c.request(); c.write("HTTP/1.1 2") },

@@ -33,8 +33,8 @@ type Decision struct {
 	Cluster  *cluster.Cluster
 	Policy   *cluster.Policy
 	Affinity Affinity
-	Tag      uint32    // of the backend that knows the session, if Affinity is Session
-	Deadline time.Time // zero if the request has none
+	Tag      uint32    // If Affinity is Session, Tag identifies the backend that knows the session.
+	Deadline time.Time // Deadline is zero if the request has none.
 	// Failed are backends that have failed the request under earlier decisions. They come last.
 	Failed []*cluster.Backend
 }
@@ -58,13 +58,13 @@ type Dispatcher struct {
 	history  history
 
 	tried       cluster.Tried
-	earlier     []*cluster.Backend // tried before the request waited, and allowed again
-	stale       *cluster.Backend   // only a connection to it has failed; it may be tried again on a new one
+	earlier     []*cluster.Backend // These were tried before the request waited, and are allowed again.
+	stale       *cluster.Backend   // Only a connection to this backend has failed, so a new one may be tried.
 	searched    bool
-	cutOff      bool      // a backend had got the request, and failed
-	notBefore   time.Time // the end of the longest Failure.RetryAfter
+	cutOff      bool      // A backend has failed after it received the request.
+	notBefore   time.Time // The longest Failure.RetryAfter ends at this time.
 	heldSince   time.Time
-	interrupted error // of the last wait
+	interrupted error // The last wait has ended with this error.
 }
 
 // Begin starts a decision, and forgets the one before.
@@ -92,9 +92,9 @@ func (d *Dispatcher) First() *cluster.Backend {
 
 // Attempt describes the next attempt, or why there is none.
 type Attempt struct {
-	Backend *cluster.Backend // nil if nothing follows
-	Fresh   bool             // it needs a new connection
-	Refusal Refusal          // why there is no backend
+	Backend *cluster.Backend // Backend is nil if no attempt follows.
+	Fresh   bool             // The attempt needs a new connection.
+	Refusal Refusal          // Refusal says why there is no backend.
 }
 
 // Refusal says why no attempt follows a failure.
@@ -267,8 +267,9 @@ func (d *Dispatcher) anyAfter(b *cluster.Backend) *cluster.Backend {
 	if d.isUsable(b) {
 		return d.again(b)
 	}
-	if hung := d.pick(); hung != nil {
-		return hung
+	if hung := d.pick(); hung != nil { // hold would choose it
+		hung.Release(false)
+		return nil
 	}
 	return d.hold()
 }

@@ -54,11 +54,12 @@ func plan(f Failure, s situation) (steps []step) {
 	when(moves && stale, step{to: untriedOrSame, cost: price, fresh: true})
 
 	// A backend that has responded with a status of retry_on may do better in a moment. The pause has to
-	// leave as much time for the attempt. Any untried backend goes before it, except a hung one.
+	// leave as much time for the attempt. Any untried backend goes before it. A hung one is never tried,
+	// because the response at hand is better than a timeout.
 	pause := s.retryAfter + backoff(s.retries, s.jitter)
 	backsOff := retries && s.declined && s.mayWait && s.retryAfter <= maxRetryAfter && pause <= s.timeLeft/2
-	when(moves && !stale && !backsOff, step{to: untried, cost: price})
-	when(moves && !stale && backsOff, step{to: untriedNotHung, cost: price})
+	when(moves && !stale && !s.declined, step{to: untried, cost: price})
+	when(moves && !stale && s.declined, step{to: untriedNotHung, cost: price})
 	when(backsOff && inSession, step{to: same, cost: retry, pause: pause})
 	when(backsOff && !inSession, step{to: triedOrNot, cost: retry, pause: pause})
 
@@ -139,31 +140,31 @@ type situation struct {
 	history
 	affinity   Affinity
 	maxRetries int
-	usable     int           // backends of the cluster
-	service    bool          // the backends are the sidecars of a service
-	mayWait    bool          // see Request.MayWait
-	mayHold    bool          // the policy, too, lets the request wait for a usable backend
-	retryAfter time.Duration // what is left of the longest Failure.RetryAfter
-	jitter     float64       // random, from 0 to 1
-	timeLeft   time.Duration // until its deadline
+	usable     int           // The cluster has this many usable backends.
+	service    bool          // The backends are the sidecars of a service.
+	mayWait    bool          // mayWait is the result of Request.MayWait.
+	mayHold    bool          // The policy, too, lets the request wait for a usable backend.
+	retryAfter time.Duration // This much is left of the longest Failure.RetryAfter.
+	jitter     float64       // jitter is a random number from 0 to 1.
+	timeLeft   time.Duration // This much is left until the request's deadline.
 }
 
 // history records the attempts of the request under the present decision.
 type history struct {
-	retries    int  // attempts that count for the limit of the policy
-	resends    int  // attempts after HTTP/2 has turned the request away
-	rejected   bool // see Failure.Rejected
-	declined   bool // see Failure.declined
-	sawRestart bool // a backend has cut the request off, which then waited for the app to start again
+	retries    int  // These attempts count for the limit of the policy.
+	resends    int  // These attempts were made because HTTP/2 had turned the request away.
+	rejected   bool // An attempt has ended with Failure.Rejected.
+	declined   bool // A backend has sent a response that the policy wants retried.
+	sawRestart bool // A backend has cut the request off, which then waited for the app to start again.
 }
 
 // step is one way to continue after a failure.
 type step struct {
 	to     target
 	cost   cost
-	fresh  bool          // no pooled connection is used
-	pause  time.Duration // before the backend is chosen
-	orElse Refusal       // if this is the last step, and it yields no backend
+	fresh  bool          // No pooled connection is used.
+	pause  time.Duration // The request waits this long before the backend is chosen.
+	orElse Refusal       // orElse is the result if this is the last step, and it yields no backend.
 }
 
 // target says which backend a step takes.
@@ -175,7 +176,7 @@ const (
 	untriedAndWorking               // one that is neither failing nor hung
 	untriedOrSame                   // the one that has failed, if all others are tried or hung
 	same                            // the one that has failed
-	triedOrNot                      // any usable one, the one that has failed last; or else a hung one, or nextUsable
+	triedOrNot                      // any usable one that is not hung, the one that has failed last; or else nextUsable
 	replacement                     // another one, if the failed one has left the cluster or a search finds one
 	nextUsable                      // any, after waiting until one can take the request
 	nextUsableIfNone                // the same, unless an untried one could take it now
