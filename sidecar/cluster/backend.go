@@ -44,8 +44,8 @@ func (s State) String() string {
 // Health is a state, with the details that decide a backend's share of the requests.
 type Health struct {
 	State State
-	Hung  bool // it is a Suspect because its requests fail, and so comes after all other backends
-	Cold  bool // it has been unreachable, and starts slowly even if it was never Down
+	Hung  bool // The backend is a Suspect because its requests fail, and so comes after all others.
+	Cold  bool // The backend has been unreachable, and starts slowly even if it was never Down.
 }
 
 // Backend is one address of a cluster. The pointer identifies it: it stays the same over
@@ -73,6 +73,9 @@ type Backend struct {
 	hung    atomic.Bool // It is a suspect whose requests fail, so it comes last.
 	probe   atomic.Bool // It gets the next request, although it is a suspect.
 	trial   atomic.Bool // It is on trial, and already has its one request.
+
+	// streak counts the attempts that have failed since the last one that succeeded.
+	streak atomic.Uint64
 
 	// changing points to the cluster's mu while SetHealth changes this backend. State waits for
 	// that lock, so that it never reports a state that Pick does not apply yet.
@@ -169,7 +172,7 @@ func (b *Backend) Counters() *Counters { return &b.counters }
 // limits holds the numbers of requests that one backend may have at a time; 0 means no limit.
 type limits struct {
 	inFlight int64
-	waiting  int64 // until the response starts
+	waiting  int64 // A request counts as waiting until its response starts.
 }
 
 // admit is acquire for a request that could go to any backend. One on trial admits the next such request

@@ -19,16 +19,20 @@ func (s share) part(step int) share { return share{s.backend, s.weight * step, s
 type rotation struct {
 	members   []*Backend
 	usable    int
-	unchecked bool     // see Cluster.AwaitsFirstCheck
-	preferred sequence // first choice
-	reserve   sequence // suspects, for requests that tried all the preferred
-	last      sequence // draining backends and those of a higher priority number, for requests that tried those too
-	hung      sequence // suspects whose requests fail, for requests that tried all others
+	unchecked bool // unchecked is what Cluster.AwaitsFirstCheck reports.
+
+	// A request goes to the first of these sequences that has a backend for it.
+	preferred sequence
+	reserve   sequence // reserve holds the suspects that are neither preferred nor hung.
+	last      sequence // last holds draining backends, and those with a higher priority number.
+	hung      sequence // hung holds the suspects whose requests fail, according to peers.
 }
 
 // newRotation sorts the members by their state. If suspects have more than half of the usable
-// weight, those that are not hung stay among the preferred: false claims about most of a cluster must
-// not move its load to the rest. Hung backends are preferred only if their priority has no others, so
+// weight, they stay among the preferred, unless they are hung or keep failing here: false claims about
+// most of a cluster must not move its load to the rest.
+//
+// Hung backends are preferred only if their priority has no others, so
 // that failed requests eject them. Pending backends count as up if no other is usable, and
 // else as down. If no backend is usable, all are preferred, for clusters with TryWhenAllDown.
 func newRotation(shares []share) *rotation {
@@ -53,15 +57,19 @@ func newRotation(shares []share) *rotation {
 	var behind []share
 	trusted, suspects, behind = byPriority(trusted, suspects)
 	r.usable = len(trusted) + len(suspects) + len(draining) + len(behind)
-	responsive, hung := splitHung(suspects)
+	responsive, hung := split(suspects, func(b *Backend) bool { return b.hung.Load() })
 	switch {
 	case r.usable == 0:
 		r.preferred = newSequence(shares)
 		return r
 	case len(trusted)+len(responsive) == 0:
 		r.preferred, hung = newSequence(hung), nil
+	case len(trusted) == 0:
+		r.preferred = newSequence(responsive)
 	case totalWeight(suspects) > totalWeight(trusted):
-		r.preferred = newSequence(inOrder(shares, trusted, responsive))
+		working, failing := split(responsive, (*Backend).keepsFailing)
+		r.preferred = newSequence(inOrder(shares, trusted, working))
+		r.reserve = newSequence(failing)
 	default:
 		r.preferred = newSequence(trusted)
 		r.reserve = newSequence(responsive)
@@ -71,15 +79,16 @@ func newRotation(shares []share) *rotation {
 	return r
 }
 
-func splitHung(suspects []share) (responsive, hung []share) {
-	for _, s := range suspects {
-		if s.backend.hung.Load() {
-			hung = append(hung, s)
+// split separates the shares whose backends match from the others.
+func split(shares []share, matches func(*Backend) bool) (others, matching []share) {
+	for _, s := range shares {
+		if matches(s.backend) {
+			matching = append(matching, s)
 		} else {
-			responsive = append(responsive, s)
+			others = append(others, s)
 		}
 	}
-	return responsive, hung
+	return others, matching
 }
 
 func totalWeight(shares []share) (sum int) {

@@ -29,10 +29,12 @@ func (o *outcomes) add(failed bool) (failing bool) {
 	return failed || bits.OnesCount32(after) > maxRecentFailures
 }
 
-// recordOutcome updates whether the backend of an attempt is failing, which decides if a retry on it needs the budget.
+// recordOutcome updates whether the backend of an attempt is failing, which decides if a retry on it needs the
+// budget, and if it keeps its share as a suspect.
 func (x *forwarding) recordOutcome(f dispatch.Failure) {
 	if f.Reason != dispatch.ClientFailed {
 		failed := f.Reason != dispatch.NoFailure || x.resp.Status >= http.StatusInternalServerError
 		x.up.backend.SetFailing(x.up.pool.outcomes.add(failed))
+		x.decision.Cluster.RecordAttempt(x.up.backend, failed)
 	}
 }
