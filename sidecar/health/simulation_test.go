@@ -18,22 +18,22 @@ import (
 // the defaults of the configuration.
 type scenario struct {
 	sidecars, backends int
-	interval           time.Duration // 0: the default, which sidecars share
-	fall               int           // 0: the default
-	rise               int           // 0: the default
-	weights            []int         // of the first backends; the others have 1
+	interval           time.Duration // Zero means the default, with which sidecars share the checks.
+	fall               int           // Zero means the default.
+	rise               int           // Zero means the default.
+	weights            []int         // The first backends have these weights, and the others 1.
 	slowStart          time.Duration
-	declined           float64       // share of the requests whose first attempt gets a status of retry_on
-	http               bool          // checks need the backend's process; otherwise its kernel answers them
-	checkCost          time.Duration // a backend serves one check at a time, also those that have timed out
-	requestCost        time.Duration // and one request at a time
-	rate               float64       // requests per second, of all sidecars together
-	slowRoute          float64       // share of the requests that time out on any backend
-	sessions           float64       // share of the requests that belong to a session on one backend
-	streams            float64       // share of the responses that never end
-	loss               float64       // share of the claims that only a repair delivers
-	length             time.Duration // after the warm-up
-	twins              bool          // each node has a twin
+	declined           float64       // This share of the first attempts gets a status of retry_on.
+	http               bool          // Checks need the backend's process. Otherwise its kernel answers them.
+	checkCost          time.Duration // A backend serves one check at a time, also those that have timed out.
+	requestCost        time.Duration // A backend serves one request at a time.
+	rate               float64       // All sidecars together get this many requests a second.
+	slowRoute          float64       // This share of the requests times out on any backend.
+	sessions           float64       // This share of the requests belongs to a session on one backend.
+	streams            float64       // This share of the responses never ends.
+	loss               float64       // Only a repair delivers this share of the claims.
+	length             time.Duration // The simulation runs this long after the warm-up.
+	twins              bool          // Each node has a twin.
 	story              func(*simulation)
 }
 
@@ -52,13 +52,13 @@ type simulation struct {
 	servers  []*simulatedBackend
 	events   events
 	planned  int
-	arrivals *rand.Rand // of requests: the same with and without gossip
+	arrivals *rand.Rand // Requests arrive alike with and without gossip.
 	chance   *rand.Rand
-	began    time.Time // end of the warm-up
+	began    time.Time // The warm-up ends at this time.
 
 	t      *testing.T
-	failed int // requests
-	stuck  int // requests of sessions that have timed out
+	failed int // This many requests have failed.
+	stuck  int // This many requests of sessions have timed out.
 	claims int
 }
 
@@ -70,7 +70,7 @@ type node struct {
 	membership Membership
 	wakeAt     time.Time
 	latest     map[Subject]*sentClaim
-	twin       *twin // nil without scenario.twins
+	twin       *twin // twin is nil without scenario.twins.
 }
 
 type sentClaim struct{ state cluster.State }
@@ -78,19 +78,19 @@ type sentClaim struct{ state cluster.State }
 // simulatedBackend has the faults of a backend, and counts what happens to it.
 type simulatedBackend struct {
 	killed, erring bool
-	blip           bool                // checks fail, but requests do not
-	unreachable    func(node int) bool // nil: every node reaches it
-	failingChecks  int                 // the next ones
-	flaky          float64             // share of the checks that fail
-	checksBusy     time.Time           // until then
+	blip           bool                // Checks fail, but requests do not.
+	unreachable    func(node int) bool // If this is nil, every node reaches the backend.
+	failingChecks  int                 // This many of the next checks fail.
+	flaky          float64             // This share of the checks fails.
+	checksBusy     time.Time           // Checks queue until this time.
 	requestsBusy   time.Time
 
 	checks    int
-	requests  int           // that it has begun to work on
-	demoted   time.Duration // time in which it was not Up, summed over the nodes
+	requests  int           // The backend has begun to work on this many requests.
+	demoted   time.Duration // It was not Up for this long, summed over the nodes.
 	ejections int
-	left      map[int]time.Time // by node: when it stopped being Up
-	returned  time.Time         // when the last node took it back
+	left      map[int]time.Time // left holds the time at which it stopped being Up at each node.
+	returned  time.Time         // The last node took it back at this time.
 }
 
 // simulate runs a scenario to its end.
@@ -268,9 +268,9 @@ func (b *simulatedBackend) freeze(d time.Duration) {
 type request struct {
 	*node
 	slow, stream bool
-	session      *cluster.Backend // nil if it has none
-	declined     bool             // its first response has a status of retry_on
-	responder    *cluster.Backend // has sent that response; nil before
+	session      *cluster.Backend // session is nil if the request has none.
+	declined     bool             // Its first response has a status of retry_on.
+	responder    *cluster.Backend // responder has sent that response, and is nil before.
 	tried        cluster.Tried
 }
 
@@ -328,12 +328,14 @@ func (s *simulation) attempt(r *request) {
 	switch {
 	case b.unreachable != nil && b.unreachable(n.id), r.slow && !b.killed: // on a connection from the pool
 	case b.killed:
+		n.cluster.RecordAttempt(backend, true)
 		backend.Release(false)
 		observe(Evidence{Kind: ConnectRefused, Reason: "refused"})
 		r.tried.Add(backend)
 		s.attempt(r)
 		return
 	case r.declined && !b.requestsBusy.After(time.Now()):
+		n.cluster.RecordAttempt(backend, true)
 		backend.ResponseStarted(true)
 		backend.Release(true)
 		r.declined, r.responder = false, backend
@@ -351,6 +353,7 @@ func (s *simulation) attempt(r *request) {
 		s.stuck++
 	}
 	s.after(min(takes, responseTimeout), func() {
+		n.cluster.RecordAttempt(backend, takes > responseTimeout || b.erring)
 		if takes > responseTimeout {
 			backend.Release(false)
 			observe(Evidence{Kind: ResponseTimeout, Reason: "timeout"})
