@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"outrider/integration/tools/program"
 )
 
 func TestReloadThatChangesTheAppsEnvironmentIsRefused(t *testing.T) {
@@ -41,5 +43,21 @@ func TestReloadThatChangesTheAppsEnvironmentIsRefused(t *testing.T) {
 				t.Errorf("got %v, want %q", err, row.want)
 			}
 		})
+	}
+}
+
+func TestTemporaryFilesOfTheAppAreLockedAgainstCleanersAndRemovedAtTheEnd(t *testing.T) {
+	temporary := t.TempDir()
+	t.Setenv("TMPDIR", temporary)
+	s := start(t, withApp(t, "")+"outbound: { listen: 'localhost:0' }\nclusters: { one: { backends: ['127.0.0.1:1'], check: { type: off }, intercept: true } }\n")
+	for _, name := range []string{"outrider-ca.pem", "outrider-ca.p12", "proxy.cjs"} {
+		found, _ := filepath.Glob(filepath.Join(temporary, "*", name))
+		if len(found) != 1 || !program.IsLocked(t, filepath.Dir(found[0])) {
+			t.Errorf("%s is not in one locked folder: %v", name, found)
+		}
+	}
+	s.end()
+	if left, _ := filepath.Glob(filepath.Join(temporary, "outrider-*")); len(left) > 0 {
+		t.Errorf("%v are left behind", left)
 	}
 }

@@ -11,19 +11,27 @@ import (
 	"outrider/sidecar/config"
 	"outrider/sidecar/internal/appenv"
 	"outrider/sidecar/internal/authority"
+	"outrider/sidecar/internal/tempfolder"
 )
 
 // interception holds what the sidecar needs to end the TLS of the app's calls, and the files for the app.
-// While the sidecar serves, only module and temporary change, on the goroutine that starts the app.
+// While the sidecar serves, only module, cleanups and warningFiles change, on the goroutine that starts the app.
 type interception struct {
-	authority *authority.Authority // nil if the first configuration needed none
-	bundle    string               // absolute path of the certificates that the app trusts; "" if there is no file
-	atStart   bool                 // the first configuration intercepts a cluster, so an app that the sidecar runs gets the bundle
+	// authority is nil if the first configuration needed none.
+	authority *authority.Authority
+	// atStart is set if the first configuration intercepts a cluster. An app that the sidecar runs then gets the bundle.
+	atStart bool
 
-	module, trustStore string   // absolute paths of the files for Node and Java; "" if there is none
-	temporary          []string // the files and folders that the sidecar removes when it ends
-	keepsWarnings      bool     // the module for an app that the sidecar runs also writes its warnings to a file
-	warningFiles       []string // those files
+	// These are the absolute paths of the certificates that the app trusts, and of the files for Node
+	// and Java. Each is empty if there is no such file.
+	bundle, module, trustStore string
+
+	// Each of these functions removes a temporary folder when the sidecar ends.
+	cleanups []func()
+
+	// With keepsWarnings, the module for an app that the sidecar runs also writes its warnings to warningFiles.
+	keepsWarnings bool
+	warningFiles  []string
 }
 
 // certificateFor returns the certificate for an intercepted host. It may be called from any goroutine.
@@ -105,19 +113,19 @@ func (i *interception) writeBundle(path string, trusted []string) (int, error) {
 	// An earlier bundle may contain an authority that is gone.
 	bundle, others := i.authority.Bundle(slices.DeleteFunc(trusted, func(file string) bool { return isSameFile(file, path) }))
 	var err error
-	if i.bundle, err = i.publish(path, "outrider-ca-*.pem", bundle); err != nil {
+	if i.bundle, err = i.publish(path, "outrider-ca.pem", bundle); err != nil {
 		return others, fmt.Errorf("the certificates for the app cannot be written: %w; set outbound.ca_file to a path in a writable directory", err)
 	}
 	return others, nil
 }
 
-// publish writes a file for the app, or a temporary one with such a name if path is empty. It returns the
+// publish writes a file for the app, or a temporary one with this name if path is empty. It returns the
 // absolute path.
 func (i *interception) publish(path, name string, content []byte) (_ string, err error) {
 	if path != "" {
 		err = authority.Publish(path, content)
 	} else if path, err = authority.PublishTemporary(name, content, temporaryDirs()...); err == nil {
-		i.temporary = append(i.temporary, path)
+		i.keepUntilClose(filepath.Dir(path))
 	}
 	if err != nil {
 		return "", err
@@ -128,6 +136,15 @@ func (i *interception) publish(path, name string, content []byte) (_ string, err
 // temporaryDirs returns the places for temporary files. The second is writable in a read-only container.
 func temporaryDirs() []string { return []string{os.TempDir(), "/dev/shm"} }
 
+// keepUntilClose protects a temporary folder from cleaners, and has close remove it.
+func (i *interception) keepUntilClose(folder string) {
+	release := tempfolder.Keep(folder)
+	i.cleanups = append(i.cleanups, func() {
+		release()
+		_ = os.RemoveAll(folder) // nothing secret is left if this fails
+	})
+}
+
 func isSameFile(a, b string) bool {
 	first, errA := os.Stat(a)
 	second, errB := os.Stat(b)
@@ -135,7 +152,7 @@ func isSameFile(a, b string) bool {
 }
 
 func (i *interception) close() {
-	for _, path := range i.temporary {
-		_ = os.RemoveAll(path) // nothing secret is left if this fails
+	for _, cleanup := range i.cleanups {
+		cleanup()
 	}
 }

@@ -34,7 +34,7 @@ func (i *interception) openRuntimes(c *config.Config, environment []string) (war
 	}
 	roots, err := i.javaRoots(c, environment)
 	if err == nil {
-		i.trustStore, err = i.publish(store, "outrider-ca-*.p12", i.authority.TrustStore(roots))
+		i.trustStore, err = i.publish(store, "outrider-ca.p12", i.authority.TrustStore(roots))
 	}
 	if err != nil {
 		warnings = append(warnings, fmt.Sprintf("a Java app gets no trust store for intercepted clusters: %v%s", err, withoutRuntimes))
@@ -44,21 +44,15 @@ func (i *interception) openRuntimes(c *config.Config, environment []string) (war
 
 // publishModule writes the module for Node with its shim, into a temporary folder if path is empty.
 func (i *interception) publishModule(path string, c *config.Config) (err error) {
-	if path == "" {
-		folder, err := authority.TemporaryFolder("outrider-node-*", temporaryDirs()...)
-		if err != nil {
-			return err
-		}
-		i.temporary, path = append(i.temporary, folder), filepath.Join(folder, "proxy.cjs")
-		if i.keepsWarnings {
-			i.warningFiles = append(i.warningFiles, appenv.WarningFile(path))
-			_ = os.WriteFile(appenv.WarningFile(path), nil, 0o600) // moduleWarnings reports a missing file
-		}
+	if i.module, err = i.publish(path, "proxy.cjs", appenv.NodeModule(c)); err != nil {
+		return err
 	}
-	if i.module, err = i.publish(path, "", appenv.NodeModule(c)); err == nil {
-		_ = authority.PublishProgram(appenv.ShimFile(i.module), []byte(appenv.NodeShim)) // the module warns when it misses the shim
+	if path == "" && i.keepsWarnings {
+		i.warningFiles = append(i.warningFiles, appenv.WarningFile(i.module))
+		_ = os.WriteFile(appenv.WarningFile(i.module), nil, 0o600) // moduleWarnings reports a missing file
 	}
-	return err
+	_ = authority.PublishProgram(appenv.ShimFile(i.module), []byte(appenv.NodeShim)) // the module warns when it misses the shim
+	return nil
 }
 
 // currentModule returns the path of the module for an app that starts now; "" if there is none. Node does

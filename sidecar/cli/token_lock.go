@@ -3,16 +3,26 @@ package cli
 import (
 	"errors"
 	"os"
+	"path/filepath"
 	"sync"
 	"syscall"
 	"time"
+
+	"outrider/sidecar/internal/tempfolder"
 )
 
 // tokenLocks holds a lock (flock(2)) on the token file of each open admin listener. The kernel
 // releases it however the process ends, so it tells commands which files are current.
 type tokenLocks struct {
 	mu    sync.Mutex
-	files map[string]*os.File // by admin.listen
+	files map[string]*lockedToken // The key is the value of admin.listen.
+}
+
+// lockedToken is a locked token file, whose folder is protected from cleaners of temporary files.
+type lockedToken struct {
+	*os.File
+
+	releaseFolder func()
 }
 
 // A command that tests the lock holds it for a moment.
@@ -36,9 +46,9 @@ func (l *tokenLocks) hold(listen, path string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.files == nil {
-		l.files = make(map[string]*os.File)
+		l.files = make(map[string]*lockedToken)
 	}
-	l.files[listen] = file
+	l.files[listen] = &lockedToken{file, tempfolder.Keep(filepath.Dir(path))}
 }
 
 // release unlocks the token file of a listener, and returns its path; "" if it held none, or if a
@@ -51,6 +61,7 @@ func (l *tokenLocks) release(listen string) (unused string) {
 		return ""
 	}
 	_ = file.Close()
+	file.releaseFolder()
 	delete(l.files, listen)
 	for _, other := range l.files {
 		if other.Name() == file.Name() {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
@@ -25,6 +27,16 @@ func TestATokenFileExistsOnlyWhileItsListenerIsOpen(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(ownTokenDir(), tokenFile("2"))); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the file is not gone: %v", err)
 	}
+}
+
+func TestTheFolderOfATokenIsLockedAgainstCleaners(t *testing.T) {
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
+	token := publishFor(t, new(adminToken), tokenAddress)
+	if !program.IsLocked(t, ownTokenDir()) {
+		t.Error("the folder is not locked")
+	}
+	token.Withdraw()
+	poll.Until(t, "the lock is released", func() bool { return !program.IsLocked(t, ownTokenDir()) })
 }
 
 func TestThePortOfATokenFileWithoutALockIsNotListed(t *testing.T) {

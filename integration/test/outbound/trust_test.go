@@ -58,11 +58,11 @@ func TestAReadOnlySystemKeepsItsRootsAndGetsNoKey(t *testing.T) {
 	p.configure("state_dir: state\n" + `outbound: { listen: "127.0.0.1:0" }`)
 	p.env = append(p.env, "CURL_CA_BUNDLE=mocks.pem", "TMPDIR=/proc")
 	got := strings.Fields(p.run("sh", "-ec", `curl -fsS https://private.example/; echo "$CURL_CA_BUNDLE"; ! grep -r "PRIVATE KEY" "$CURL_CA_BUNDLE" .`))
-	if len(got) != 2 || got[0] != "private.example" || filepath.Dir(got[1]) != "/dev/shm" {
+	if len(got) != 2 || got[0] != "private.example" || !strings.HasPrefix(got[1], "/dev/shm/") {
 		t.Fatal(got)
 	}
-	if _, err := os.Stat(got[1]); err == nil {
-		t.Errorf("%s is left behind", got[1])
+	if _, err := os.Stat(filepath.Dir(got[1])); err == nil {
+		t.Errorf("the folder of %s is left behind", got[1])
 	}
 }
 

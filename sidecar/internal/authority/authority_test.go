@@ -111,10 +111,12 @@ func TestABundleHasOtherRootsOnceAndNoKey(t *testing.T) {
 	}
 }
 
-func TestATemporaryFileGoesToTheFirstWritableDirectory(t *testing.T) {
+func TestATemporaryFileGetsAFolderInTheFirstWritableDirectory(t *testing.T) {
 	dir := t.TempDir()
-	path := must(PublishTemporary("outrider-ca-*.pem", []byte("text"), filepath.Join(dir, "missing"), dir))
-	if filepath.Dir(path) != dir || must(os.Stat(path)).Mode() != publicMode {
-		t.Errorf("got %s with mode %s", path, must(os.Stat(path)).Mode())
+	path := must(PublishTemporary("ca.pem", []byte("text"), filepath.Join(dir, "missing"), dir))
+	folder := filepath.Dir(path)
+	mode, folderMode := must(os.Stat(path)).Mode(), must(os.Stat(folder)).Mode().Perm()
+	if filepath.Dir(folder) != dir || mode != publicMode || folderMode != programMode {
+		t.Errorf("got %s with mode %s, in a folder with mode %s", path, mode, folderMode)
 	}
 }

@@ -47,29 +47,29 @@ func makeExecutable(path string) error {
 	return os.Chmod(path, programMode)
 }
 
-// TemporaryFolder creates a folder for the app's files, as PublishTemporary does a file.
-func TemporaryFolder(name string, dirs ...string) (string, error) {
-	var errs []error
-	for _, dir := range dirs {
-		path, err := os.MkdirTemp(dir, name)
-		if err == nil {
-			return path, os.Chmod(path, programMode)
-		}
-		errs = append(errs, err)
-	}
-	return "", errors.Join(errs...)
-}
-
-// PublishTemporary writes a new file for the app into the first of the directories that is writable, and
-// returns its path. A random text replaces the * in its name.
+// PublishTemporary writes a file for the app into a new folder, and returns the path of the file. It uses
+// the first of the directories in which that succeeds.
 func PublishTemporary(name string, content []byte, dirs ...string) (string, error) {
 	var errs []error
 	for _, dir := range dirs {
-		path, err := atomicfile.CreateTemp(dir, name, content, publicMode)
+		path, err := publishInNewFolder(dir, name, content)
 		if err == nil {
 			return path, nil
 		}
 		errs = append(errs, err)
 	}
 	return "", errors.Join(errs...)
+}
+
+func publishInNewFolder(dir, name string, content []byte) (string, error) {
+	folder, err := os.MkdirTemp(dir, "outrider-app-*")
+	if err != nil {
+		return "", err
+	}
+	path := filepath.Join(folder, name)
+	if err := errors.Join(makeExecutable(folder), Publish(path, content)); err != nil {
+		_ = os.RemoveAll(folder)
+		return "", err
+	}
+	return path, nil
 }
