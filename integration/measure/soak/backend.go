@@ -29,9 +29,9 @@ const (
 // backend is a server whose request and response bodies carry checksums.
 type backend struct {
 	address string
-	http2   bool // as well, in cleartext
+	http2   bool // The backend also speaks HTTP/2, in cleartext.
 	mood    atomic.Int32
-	server  *http.Server // nil: it is down
+	server  *http.Server // server is nil while the backend is down.
 }
 
 func (b *backend) start() error {
@@ -39,6 +39,7 @@ func (b *backend) start() error {
 	if err != nil {
 		return fmt.Errorf("a backend: %w", err)
 	}
+	b.address = ln.Addr().String() // the system may have chosen the port
 	b.server = &http.Server{Handler: http.HandlerFunc(b.serve), Protocols: new(http.Protocols)}
 	b.server.Protocols.SetHTTP1(true)
 	b.server.Protocols.SetUnencryptedHTTP2(b.http2)
@@ -72,6 +73,10 @@ func (b *backend) serve(w http.ResponseWriter, r *http.Request) {
 		_, _ = w.Write(make([]byte, rand.IntN(100_000)))
 		w.(http.Flusher).Flush()
 		panic(http.ErrAbortHandler)
+	}
+	if r.URL.Path == streamPath {
+		serveStream(w, r)
+		return
 	}
 	if r.Method == http.MethodPost {
 		take(w, r.Body)

@@ -43,7 +43,7 @@ type client struct {
 	stage *stage
 	by    protocol
 	http  *http.Client
-	small bool // it asks for ten bytes, and uploads nothing
+	small bool // The client asks for ten bytes, and uploads nothing.
 }
 
 func (s *stage) newClient(by protocol) *client {
@@ -63,6 +63,33 @@ func (c *client) work(ctx context.Context) {
 		}
 	}
 	c.http.CloseIdleConnections()
+}
+
+// expectSuccess sends requests with a pause between them, and reports each one that fails.
+func (c *client) expectSuccess(ctx context.Context, pause time.Duration) {
+	defer c.http.CloseIdleConnections()
+	for ; ctx.Err() == nil; time.Sleep(pause) {
+		request, sum := c.request(context.WithoutCancel(ctx))
+		if err := c.succeed(request, sum); err != nil {
+			c.stage.tally.accuse("%s %s by %s is lost without a fault: %v", request.Method, request.URL, c.by.name, err)
+		}
+		if rand.IntN(20) == 0 { // a new connection meets the latest certificate
+			c.http.CloseIdleConnections()
+		}
+	}
+}
+
+func (c *client) succeed(request *http.Request, sum string) error {
+	answer, err := c.http.Do(request)
+	if err != nil {
+		return err
+	}
+	defer answer.Body.Close()
+	c.count(fmt.Sprint(answer.StatusCode))
+	if answer.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s (%s)", answer.Status, answer.Header.Get("Proxy-Status"))
+	}
+	return c.judge(answer, sum)
 }
 
 func (c *client) address() string {

@@ -22,7 +22,7 @@ import (
 type sidecar struct {
 	stage                                      *stage
 	name                                       string
-	plain, secure, side, status, admin, gossip string // addresses
+	plain, secure, side, status, admin, gossip string // These are the addresses of its ports.
 	log                                        *os.File
 	process                                    *exec.Cmd
 }
@@ -62,6 +62,14 @@ func (s *sidecar) stop() {
 	}
 }
 
+// kill ends the process at once, if it runs.
+func (s *sidecar) kill() {
+	if s.process != nil && s.process.Process != nil && s.process.ProcessState == nil {
+		_ = s.process.Process.Kill()
+		_ = s.process.Wait()
+	}
+}
+
 // awaitReady waits until the sidecar is ready.
 func (s *sidecar) awaitReady() error {
 	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
@@ -83,6 +91,27 @@ func (s *sidecar) look() {
 			_ = answer.Body.Close()
 		}
 	}
+}
+
+const adminToken = "token-of-the-soak-test"
+
+// callAdmin sends a request to the admin API of a sidecar that has adminToken.
+func (s *sidecar) callAdmin(method, path string) error {
+	request, err := http.NewRequest(method, "http://"+s.admin+path, http.NoBody)
+	if err != nil {
+		return err
+	}
+	request.Header.Set("Authorization", "Bearer "+adminToken)
+	answer, err := (&http.Client{Timeout: patience}).Do(request)
+	if err != nil {
+		return err
+	}
+	defer answer.Body.Close()
+	text, err := io.ReadAll(answer.Body)
+	if answer.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s answers %s to %s: %s", s.name, answer.Status, path, text)
+	}
+	return err
 }
 
 // metrics returns the values of all metrics, by their names with labels.

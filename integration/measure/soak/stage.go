@@ -22,11 +22,11 @@ import (
 type stage struct {
 	folder, binary string
 	tally          *tally
-	backends       []*backend // two for each cluster
+	backends       []*backend // Each cluster has two backends.
 	sidecars       []*sidecar
-	held           int // goroutines of a sidecar before the first request
+	held           int // A sidecar had this many goroutines before the first request.
 	descriptors    int
-	turn           sync.RWMutex // see withOthers
+	turn           sync.RWMutex // A calm phase holds turn, so that the other clients wait.
 }
 
 func newStage(folder, binary string, t *tally) *stage {
@@ -77,10 +77,7 @@ func (s *stage) open() error {
 // kill ends all processes that still run.
 func (s *stage) kill() {
 	for _, one := range s.sidecars {
-		if one.process != nil && one.process.ProcessState == nil {
-			_ = one.process.Process.Kill()
-			_ = one.process.Wait()
-		}
+		one.kill()
 	}
 	for _, b := range s.backends {
 		b.stop()
@@ -98,9 +95,13 @@ func (s *stage) gossip() []string {
 
 // certify writes a new certificate and its key into the file that the listeners use.
 func (s *stage) certify() error {
-	text := testcert.New(testcert.Options{}).PEM()
-	path := filepath.Join(s.folder, "cert.pem")
-	return errors.Join(os.WriteFile(path+".new", text, 0o600), os.Rename(path+".new", path))
+	return s.save("cert.pem", string(testcert.New(testcert.Options{}).PEM()))
+}
+
+// save replaces a file in one step.
+func (s *stage) save(name, text string) error {
+	path := filepath.Join(s.folder, name)
+	return errors.Join(os.WriteFile(path+".new", []byte(text), 0o600), os.Rename(path+".new", path))
 }
 
 // rage runs all clients while backends and sidecars change and fail, with calm phases in between.
