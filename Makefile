@@ -244,8 +244,9 @@ fuzz: ## the tests with random seeds, and each fuzz target for FUZZTIME
 	done
 
 soak: SEED =
-soak: ## all features under load, then in random combinations; ten minutes each, with the race detector
+soak: ## faults under load, growth under constant change, and features in random combinations; ten minutes each, with the race detector
 	go run ./integration/measure/soak -for 10m
+	go run ./integration/measure/soak -aging -for 10m
 	$(RACE) -timeout 20m ./integration/test/combined -for 10m
 
 simulate: ## shared health with up to 1,000 sidecars, in fake time

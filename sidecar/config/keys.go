@@ -172,7 +172,7 @@ func sticky(s *Sticky) section {
 func resolve(r *Resolve) section {
 	return section{keys: []key{
 		{name: "interval", value: duration(&r.Interval, 100*time.Millisecond, time.Hour), def: "5s",
-			doc: "How often host names are resolved again. This also happens after a failed connection attempt, and every second while the cluster has no usable backend. An answer replaces the addresses at once; a DNS failure keeps them."},
+			doc: "How often host names are resolved again. This also happens after a failed connection attempt, and every second while the cluster has no usable backend. An answer replaces the addresses at once; after a DNS failure, those that work stay in use."},
 		{name: "family", value: choice(&r.Family, []Family{FamilyAuto, FamilyIPv4, FamilyIPv6}), def: "auto",
 			doc: "The address family to use; `auto` uses the one that can be reached if a name, such as localhost, has both."},
 	}}
