@@ -116,12 +116,18 @@ func protocol(c config.Cluster) cluster.Protocol {
 }
 
 // clientCredentials loads the TLS settings for connections to a cluster's backends; nil for
-// cleartext.
-func clientCredentials(t *config.TLS, p cluster.Protocol) (*credential.Reloader, error) {
+// cleartext. The running clusters are nil at the start.
+func clientCredentials(t *config.TLS, p cluster.Protocol, running *Set) (*credential.Reloader, error) {
 	if t == nil {
 		return nil, nil
 	}
-	return credential.Follow(t.Credentials(alpnProtocols(p)...))
+	var earlier []*credential.Reloader
+	if running != nil {
+		for _, name := range running.Names {
+			earlier = append(earlier, running.ByName[name].Credentials)
+		}
+	}
+	return credential.Follow(t.Credentials(alpnProtocols(p)...), earlier...)
 }
 
 // alpnProtocols returns the protocols to offer by ALPN in TLS handshakes.

@@ -159,7 +159,7 @@ func (r *Registry) Prepare(c *config.Config) (*Set, error) {
 			return nil, fmt.Errorf("cluster %s changes between configured backends and service.calls, which requires a restart", cc.Name)
 		}
 		if !sameTLS(u.Config.TLS, cc.TLS) || protocol(u.Config) != protocol(cc) {
-			secure, err := clientCredentials(cc.TLS, protocol(cc))
+			secure, err := clientCredentials(cc.TLS, protocol(cc), before)
 			if err != nil {
 				return nil, fmt.Errorf("cluster %s: %w", cc.Name, err)
 			}
