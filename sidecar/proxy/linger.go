@@ -25,10 +25,11 @@ const idleGap = 2 * time.Second
 // linger sends a FIN, discards what the client still sends, and closes the connection. An
 // immediate close would cause a reset, which can destroy the response before the client
 // has read it (RFC 9112, 9.6). uploading tells that a request body is still arriving.
+// The rejected clients of one cluster must not take the memory that is reserved for the others.
 func (s *Server) linger(c *stream.Conn, uploading bool) {
 	defer c.Close()
 	defer s.lingering.Add(-1)
-	if s.lingering.Add(1) > maxLingering || c.CloseWrite() != nil {
+	if s.lingering.Add(1) > maxLingering || s.loop.ReserveIsLow() || c.CloseWrite() != nil {
 		return
 	}
 	for p := newPatience(c, uploading); p.next(); {
@@ -67,7 +68,7 @@ func (r *Request) skipBodyWith(p patience) bool {
 // patience limits the reads from a client that has its response.
 type patience struct {
 	conn   *stream.Conn
-	until  time.Duration // on the loop's clock
+	until  time.Duration // until is on the loop's clock.
 	silent time.Duration
 }
 

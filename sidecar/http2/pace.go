@@ -1,0 +1,53 @@
+package http2
+
+import "outrider/sidecar/stream"
+
+// Admitter is a handler of a stream that may postpone a request without a body.
+type Admitter interface {
+	// Admit reports whether the stream starts now. Otherwise the handler has taken it over. The task
+	// that reads the connection calls it.
+	Admit() bool
+}
+
+// Backlogged returns the number of streams that wait for the socket. Any goroutine may call it.
+//
+// A stream that waits for a window does not count, because a client may want all response heads before it
+// takes any body.
+func (s *Session) Backlogged() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.flushing {
+		return 0
+	}
+	stalled := 1 // the stream whose data is being written
+	for _, st := range s.open {
+		if st.blocked && st.window > 0 {
+			stalled++
+		}
+	}
+	return stalled
+}
+
+// Writable reports whether Send would take data, or fail. If not, SignalWritable follows.
+func (st *Stream) Writable() bool {
+	s := st.session
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	st.blocked = st.reset == nil && st.room() <= 0
+	return !st.blocked
+}
+
+// room returns the most data that the stream's next frame may have. The caller holds the session's mu.
+func (st *Stream) room() int { return min(st.window, st.session.room()) }
+
+// room returns the most data that the next frame of any stream may have. While memory is short, only one
+// small buffer is filled ahead for a client. The caller holds mu.
+func (s *Session) room() int {
+	switch {
+	case !s.client && s.loop.MemoryIsShort():
+		return min(s.window, stream.BodyBuffer-frameHeader-s.out.size)
+	case s.flushing && s.out.size >= maxOutput:
+		return 0
+	}
+	return min(s.window, maxFrameSize)
+}

@@ -1,0 +1,102 @@
+package proxy
+
+import (
+	"bytes"
+	"time"
+	"unsafe"
+
+	"github.com/sirupsen/logrus"
+
+	"outrider/sidecar/http1"
+	"outrider/sidecar/proxy/internal/replay"
+	"outrider/sidecar/stream"
+)
+
+// bulkhead is the place of a request in its cluster's part of the memory limit.
+type bulkhead struct {
+	// party is nil unless the request counts for a cluster.
+	party *stream.Party
+	// deposit is the number of bytes that are reserved for buffers that the request has not borrowed yet.
+	deposit int64
+}
+
+// joinCluster counts the request for its cluster, until leaveCluster. It reports false if the request has to
+// wait for memory. Another task continues the exchange then.
+func (x *exchange) joinCluster() bool {
+	d := &x.decision
+	if d.Cluster == nil || d.Fault != nil || d.Respond != nil {
+		return true
+	}
+	x.bulkhead = bulkhead{party: &d.Cluster.Requests, deposit: stream.BodyBuffer}
+	if x.isUpload() {
+		x.bulkhead = bulkhead{party: &d.Cluster.Uploads, deposit: 2 * stream.BodyBuffer}
+	}
+	if x.bulkhead.party.Join(x.server.loop, x.bulkhead.deposit) {
+		return true
+	}
+	x.waitForMemory()
+	return false
+}
+
+// isUpload reports whether the request body may exceed one buffer. A gRPC call has no length, but is mostly small.
+func (x *exchange) isUpload() bool {
+	body := x.req.Body()
+	return body.Length > stream.BodyBuffer || body.Kind == http1.Chunked && !x.isGRPC()
+}
+
+// waitForMemory frees all that the exchange does not need yet, and hands it to its party.
+func (x *exchange) waitForMemory() {
+	x.headBuf.Abandon() // what was parsed may still point into it
+	x.head, x.headBuf = bytes.Clone(x.head), nil
+	x.out, x.upload.buf, x.replay = nil, nil, replay.Buffer{}
+	grows := x.client.stream != nil && !x.client.stream.Received()
+	x.bulkhead.party.Wait(stream.Waiter{
+		Conn:      x.conn,
+		Size:      int64(unsafe.Sizeof(*x)) + 2*int64(len(x.head)), // the head and its parsed fields
+		Deposit:   x.bulkhead.deposit,
+		Refusable: grows || x.onlyReads(),
+		Grows:     grows,
+		Resume:    func() stream.Next { return x.client.carryOut(x, (*exchange).resumeAfterWait) },
+	})
+}
+
+// resumeAfterWait proxies a request that has waited for memory, or rejects it if it has got none.
+func (x *exchange) resumeAfterWait() bool {
+	if x.conn.AdmissionTimedOut() {
+		x.returnDeposit()
+		x.warnOfRefusal()
+		x.decision.Fault, x.decision.Inject = outOfBuffers(), nil
+		x.req.Close = true // its connection takes memory too
+	}
+	return x.handleAdmitted()
+}
+
+func (x *forwarding) warnOfRefusal() {
+	c := x.decision.Cluster
+	waiting, _ := c.WaitingForMemory()
+	fields := logrus.Fields{"cluster": c.Name(), "limit": x.settings.Limits.Memory, "waiting": waiting}
+	x.server.warnings.Warn("limits.buffers "+c.Name(), fields, tooMany)
+	if x.conn.HungUp() && x.expectsDelivery() {
+		x.warnOfLoss(errNotSent)
+	}
+}
+
+// returnDeposit is called when the request borrows its buffers, or begins a wait in which it needs none.
+func (x *forwarding) returnDeposit() {
+	if b := &x.bulkhead; b.deposit > 0 {
+		x.server.loop.Release(b.deposit)
+		b.deposit = 0
+	}
+}
+
+func (x *forwarding) leaveCluster() {
+	if b := &x.bulkhead; b.party != nil {
+		x.returnDeposit()
+		b.party.Leave()
+		b.party = nil
+	}
+}
+
+// WaitingForMemory returns the number of requests that wait for memory before they can be routed, and
+// since when. Each cluster counts its own.
+func (s *Server) WaitingForMemory() (requests int, since time.Time) { return s.loop.Queued() }

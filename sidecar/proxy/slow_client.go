@@ -1,0 +1,68 @@
+package proxy
+
+import (
+	"bytes"
+	"unsafe"
+
+	"outrider/sidecar/http1"
+	"outrider/sidecar/stream"
+)
+
+// Admit implements http2.Admitter: it paces the GETs of a connection. Other sidecars and trusted proxies
+// are exempt, because their connections carry the requests of many clients.
+func (c *client) Admit() bool {
+	st, carrier := c.stream, c.stream.carrier
+	if c.peer != nil || !bytes.HasPrefix(st.Bytes(), []byte("GET ")) || carrier.trustedBy(c.server.settings.Load()) {
+		return true
+	}
+	if carrier.pacer == nil {
+		carrier.pacer = c.server.loop.NewPacer(carrier.session.Backlogged)
+	}
+	if c.pacer = carrier.pacer; c.pacer.Join(c.conn) {
+		return true
+	}
+	c.pacer.Wait(stream.Download{Conn: c.conn, Size: int64(unsafe.Sizeof(*st)), Important: holdsUpPage(st.Bytes()), Refuse: c.refuseStream})
+	return false
+}
+
+// holdsUpPage reports whether a browser asks for something other than an image, such as a script at the end of a page.
+// The head comes from HTTP/2, so its names are in lower case.
+func holdsUpPage(head []byte) bool {
+	_, destination, found := bytes.Cut(head, []byte("\r\nsec-fetch-dest: "))
+	return found && !bytes.HasPrefix(destination, []byte("image\r"))
+}
+
+// refuseStream ends a stream that its pacer has not started. The client may send the request again.
+func (c *client) refuseStream() {
+	if !c.conn.Lost() {
+		c.server.warnOutOfMemory()
+	}
+	c.pacer = nil
+	c.stream.Refuse()
+	c.stream.Discard()
+}
+
+// leavePacer lets the next stream of the connection start.
+func (c *client) leavePacer() {
+	if c.stream != nil && c.pacer != nil {
+		c.pacer.Leave(c.conn)
+		c.pacer = nil
+	}
+}
+
+// awaitRoom waits, without a buffer, until an HTTP/2 client takes more of a body with a length. Other bodies
+// are read on, since their end needs no room.
+func (x *exchange) awaitRoom() error {
+	st := x.client.stream
+	if st == nil || x.resp.Body().Kind != http1.Length || st.Writable() {
+		return nil
+	}
+	x.up.conn.ReleaseBuffer()
+	if len(x.out) == 0 && x.server.loop.MemoryIsShort() {
+		x.out = nil
+	}
+	if err := st.AwaitWritable(st.Writable); err != nil {
+		return clientGone(err)
+	}
+	return nil
+}

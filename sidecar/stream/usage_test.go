@@ -1,0 +1,70 @@
+package stream
+
+import (
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+func TestStalledPartiesLeaveRoomForAnotherOne(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		u := usage{limit: rapid.Int64Range(16<<20, 64<<20).Draw(t, "limit")}
+		for range rapid.IntRange(1, 4).Draw(t, "stalled parties") {
+			for running := int64(0); u.admitsToParty(running); running++ {
+				u.used += usualCost
+				u.active++
+			}
+			if u.used < u.limit {
+				t.Fatalf("a party waits below the limit: %+v", u)
+			}
+		}
+		u.idle = rapid.Int64Range(0, u.maxIdle()).Draw(t, "connections that arrive later")
+		u.used += u.idle
+		if !u.admitsUnrouted(0) || !u.admitsToParty(2) {
+			t.Fatalf("a small party waits: %+v", u)
+		}
+	})
+}
+
+func TestUnroutedRequestsWaitWhenTheReserveOrTheRoomToWaitIsFull(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		usage   usage
+		waiting int64
+		admits  bool
+	}{
+		"no limit":            {usage{used: 900, active: minActive}, 400, true},
+		"in the reserve":      {usage{limit: 800, used: 899, active: minActive}, 399, true},
+		"beyond the reserve":  {usage{limit: 800, used: 900, active: minActive}, 0, false},
+		"no room to wait":     {usage{limit: 800, used: 800, active: minActive}, 400, false},
+		"hardly any requests": {usage{limit: 800, used: 900, active: minActive - 1}, 400, true},
+	} {
+		if got := c.usage.admitsUnrouted(c.waiting); got != c.admits {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+func TestRequestsAreRefusedEarlyOnlyIfTheyEndangerOtherParties(t *testing.T) {
+	t.Parallel()
+	const mib = 1 << 20
+	read, upload := Waiter{Refusable: true}, Waiter{Refusable: true, Grows: true}
+	for name, c := range map[string]struct {
+		waiter              Waiter
+		used, idle, waiting int64
+		refused             bool
+	}{
+		"nothing runs out":           {upload, 16, 7, 7, false},
+		"the room to wait does":      {read, 16, 0, 8, true},
+		"connections do":             {read, 16, 8, 0, true},
+		"its body takes the reserve": {upload, 17, 0, 0, true},
+		"others take the reserve":    {read, 17, 0, 0, false},
+		"its data could be lost":     {Waiter{}, 30, 8, 8, false},
+	} {
+		u := usage{limit: 16 * mib, used: c.used * mib, idle: c.idle * mib}
+		if got := u.refusesEarly(&c.waiter, c.waiting*mib); got != c.refused {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
