@@ -299,7 +299,7 @@ func limits(l *Limits) section {
 		{name: "backlog", value: number(&l.Backlog, 1, 1<<20), def: "4096",
 			doc: "The length of a listener's accept queue; the system may allow less (Linux: net.core.somaxconn)."},
 		{name: "buffers", value: sizeOrAuto(&l.Buffers, 1<<20, 1<<40), def: "auto",
-			doc: "The maximum memory for all active requests. Beyond it, new requests wait for up to head_timeout and then get 503. auto: a quarter of the container's memory limit, or of the machine's memory. With app.command, the limit is the sidecar's share of it."},
+			doc: "The memory for all active requests. When it is used up, new requests of the clusters that hold much of it wait for up to head_timeout and then get 503. auto: a quarter of the container's memory limit, or of the machine's memory. With app.command, the limit is the sidecar's share of it."},
 		{name: "head", value: size(&l.Head, 1<<10, 16<<20), def: "64KiB",
 			doc: "The maximum size of a request head; larger ones get 431."},
 		{name: "fields", value: number(&l.Fields, 1, 10_000), def: "128",
