@@ -55,7 +55,7 @@ SUITES           = $(OTHER_SUITES) $(RACE_SUITES) $(CONTAINER_SUITES)
 BASIC_TESTS = TestDefaultRuleChoosesTheClusterAndBackendsTakeTurns TestKilledBackendFailsNoRequestWithGossip \
 	TestEditOfTheMountedScriptTakesEffectUnderLoad TestIdleSidecarsLearnOfADeadBackendByGossip
 
-.PHONY: build help install dist apidiff vulnerabilities notices module demo setup program test test-unit test-integration test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth race-cache base-image compose2 compose-tools faults picture fuzz lint soak scale balance bench simulate spread services-cost fmt
+.PHONY: build help install dist apidiff vulnerabilities notices module demo setup program test test-unit test-integration test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth race-cache base-image compose2 compose-tools faults picture fuzz lint soak scale balance visitors bench simulate spread services-cost fmt
 
 ##@ Everyday targets
 
@@ -272,6 +272,10 @@ services-cost: ## 50 sidecars with services: their cost at rest, and how soon th
 
 balance: ## latencies with one slow backend, for each balancing policy
 	go run ./integration/measure/balance -into docs/measurements.md
+
+visitors: ## another client beside slow visitors, in a container of 64 MiB and with nginx
+	@integration/needs.sh docker dockerd h2load nginx
+	go run ./integration/measure/visitors -into docs/measurements.md
 
 ##@ Releases
 

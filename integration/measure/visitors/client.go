@@ -1,0 +1,94 @@
+package main
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"net"
+	"net/http"
+	"syscall"
+	"time"
+
+	"golang.org/x/net/http2"
+)
+
+// slowRate is the speed of a slow link, 2 Mbit/s, in bytes per second.
+const slowRate = 250_000
+
+// A link is a connection that reads at slowRate until a time.
+type link struct {
+	net.Conn
+	slowUntil time.Time
+}
+
+func (l link) Read(p []byte) (int, error) {
+	n, err := l.Conn.Read(p)
+	if time.Now().Before(l.slowUntil) {
+		time.Sleep(time.Duration(n) * time.Second / slowRate)
+	}
+	return n, err
+}
+
+// likeTheInternet gives a socket the usual size of packets and a small window. With those of loopback,
+// the kernel would take megabytes off the server.
+func likeTheInternet(_, _ string, c syscall.RawConn) error {
+	var failed error
+	err := c.Control(func(fd uintptr) {
+		failed = errors.Join(
+			syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUF, 64<<10),
+			syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, syscall.TCP_MAXSEG, 1400))
+	})
+	return errors.Join(err, failed)
+}
+
+// connect opens an HTTP/2 connection, which repeats no request.
+func (s *site) connect(ctx context.Context, address string, slowUntil time.Time) (*http2.ClientConn, error) {
+	tcp, err := (&net.Dialer{Control: likeTheInternet}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	secure := tls.Client(link{tcp, slowUntil}, &tls.Config{ServerName: "localhost", RootCAs: s.certificate.Pool(), NextProtos: []string{"h2"}})
+	if err := secure.HandshakeContext(ctx); err != nil {
+		return nil, errors.Join(err, tcp.Close())
+	}
+	return new(http2.Transport).NewClientConn(secure)
+}
+
+// get returns an error unless the whole file arrives.
+func (s *site) get(ctx context.Context, c *http2.ClientConn, target string) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://localhost"+target, http.NoBody)
+	if err != nil {
+		return err
+	}
+	response, err := c.RoundTrip(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	sum := crc32.NewIEEE()
+	if _, err := io.Copy(sum, response.Body); err != nil {
+		return err
+	}
+	if sum.Sum32() != crc32.ChecksumIEEE(s.files[request.URL.Path]) {
+		return fmt.Errorf("GET %s: %s with another body", target, response.Status)
+	}
+	return nil
+}
+
+// pagePatience is the time after which the client of a page gives up.
+const pagePatience = 2 * time.Second
+
+// getPage gets the small page on a new connection.
+func (s *site) getPage(ctx context.Context, address string) error {
+	ctx, cancel := context.WithTimeout(ctx, pagePatience)
+	defer cancel()
+	c, err := s.connect(ctx, address, time.Time{})
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return s.get(ctx, c, pagePath)
+}

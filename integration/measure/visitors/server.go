@@ -1,0 +1,128 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"outrider/integration/tools/program"
+)
+
+// A contender is a build of Outrider, or nginx if it has no binary.
+type contender struct{ name, binary string }
+
+// A server is a running contender, with one address for each source.
+type server struct {
+	addresses map[source]string
+	pid       string
+	stop      func()
+}
+
+const outriderConfig = `listen:
+  - { name: folder, address: %q, cluster: folder, tls: { certificates: [{ cert: tls.pem, key: tls.pem }] } }
+  - { name: app, address: %q, cluster: gallery, tls: { certificates: [{ cert: tls.pem, key: tls.pem }] } }
+status: { listen: "" }
+admin: { listen: "" }
+log: { access: { mode: off } }
+default_cluster: gallery
+clusters: { folder: { folder: public }, gallery: { backends: [%q], check: { type: "off" } } }
+`
+
+const nginxConfig = `daemon off; master_process off; pid nginx.pid;
+events { worker_connections 16000; }
+http {
+  access_log off; keepalive_requests 1000000; proxy_temp_path proxy; client_body_temp_path body;
+  ssl_certificate tls.pem; ssl_certificate_key tls.pem; ssl_protocols TLSv1.3;
+  server { listen %s ssl http2; root public; }
+  server { listen %s ssl http2; location / { proxy_pass http://app; proxy_http_version 1.1; proxy_set_header Connection ""; proxy_max_temp_file_size 0; } }
+  upstream app { server %s; keepalive 1000; }
+}
+`
+
+// start returns a server that answers.
+func (s *site) start(ctx context.Context, c contender) (*server, error) {
+	first, err1 := program.Address()
+	second, err2 := program.Address()
+	backend := s.app.Listener.Addr().String()
+	err := errors.Join(err1, err2,
+		s.write("outrider.yaml", fmt.Appendf(nil, outriderConfig, first, second, backend)),
+		s.write("nginx.conf", fmt.Appendf(nil, nginxConfig, first, second, backend)))
+	if err != nil {
+		return nil, err
+	}
+	v := &server{addresses: map[source]string{folder: first, app: second}, stop: func() {}}
+	if c.binary == "" {
+		err = v.runNginx(ctx, s)
+	} else {
+		err = v.runContainer(ctx, s, c.binary)
+	}
+	if err == nil {
+		err = s.await(ctx, second)
+	}
+	if err != nil {
+		v.stop()
+		return nil, fmt.Errorf("start %s: %w", c.name, err)
+	}
+	return v, nil
+}
+
+func (v *server) runNginx(ctx context.Context, s *site) error {
+	nginx := exec.CommandContext(ctx, "prlimit", "--nofile=16000", "nginx", "-p", s.dir, "-c", "nginx.conf", "-e", "stderr")
+	nginx.Stderr = os.Stderr
+	if err := nginx.Start(); err != nil {
+		return err
+	}
+	v.pid, v.stop = strconv.Itoa(nginx.Process.Pid), func() { _, _ = nginx.Process.Kill(), nginx.Wait() }
+	return nil
+}
+
+// runContainer gives the container a copy of the configuration, which the next server does not overwrite.
+func (v *server) runContainer(ctx context.Context, s *site, binary string) error {
+	config := strings.ReplaceAll(v.addresses[app], ":", "-") + ".yaml"
+	binary, err := filepath.Abs(binary)
+	if err := errors.Join(err, os.Rename(filepath.Join(s.dir, "outrider.yaml"), filepath.Join(s.dir, config))); err != nil {
+		return err
+	}
+	id, err := output(ctx, "docker", "run", "--detach", "--network", "host", "--memory", "64m", "--memory-swap", "64m",
+		"--ulimit", "nofile=16000", "--volume", binary+":/outrider:ro", "--volume", s.dir+":/site:ro", s.image, "/outrider", "run", "-c", "/site/"+config)
+	if err != nil {
+		return err
+	}
+	v.stop = func() { _, _ = output(context.WithoutCancel(ctx), "docker", "rm", "--force", id) }
+	v.pid, err = output(ctx, "docker", "inspect", "--format", "{{.State.Pid}}", id)
+	return err
+}
+
+func (s *site) await(ctx context.Context, address string) error {
+	for began := time.Now(); ; time.Sleep(50 * time.Millisecond) {
+		if err := s.getPage(ctx, address); err == nil || ctx.Err() != nil || time.Since(began) > 20*time.Second {
+			return err
+		}
+	}
+}
+
+// privateMemory returns RssAnon in KiB; 0 if the process has ended.
+func (v *server) privateMemory() (kib int) {
+	status, _ := os.ReadFile("/proc/" + v.pid + "/status")
+	_, value, _ := strings.Cut(string(status), "RssAnon:")
+	_, _ = fmt.Sscan(value, &kib)
+	return kib
+}
+
+// cpuTime returns the time for which the server's threads have run.
+func (v *server) cpuTime() (total time.Duration) {
+	threads, _ := filepath.Glob("/proc/" + v.pid + "/task/*/schedstat")
+	for _, file := range threads {
+		var ran time.Duration
+		text, _ := os.ReadFile(file)
+		_, _ = fmt.Sscan(string(text), &ran)
+		total += ran
+	}
+	return total
+}
