@@ -17,12 +17,12 @@ type key struct {
 	name     string
 	required bool
 	value    value
-	doc      string // description
+	doc      string // doc describes the key in the JSON Schema.
 }
 
 // A value describes the values that a key accepts.
 type value struct {
-	read   func(*text, ast.Node) // adds an error for an invalid value
+	read   func(*text, ast.Node) // read adds an error if the value is invalid.
 	schema schema
 }
 
@@ -61,7 +61,7 @@ func rowKeys(r *Row) []key {
 		{name: "ask", value: replies(&r.Replies), doc: "The clusters' responses to ctx.ask: a status, or { status, headers, json }. Default: 200."},
 		{name: "now", value: timeValue(&r.Now), doc: "ctx.now and the time of Date: as 2026-01-31T12:00:00Z, or in milliseconds since 1970. Default: the current time."},
 		{name: "seed", value: seed(&r.Seed), doc: "The seed for Math.random: a positive integer. Default: 1."},
-		{name: "expect", required: true, value: expectation(&r.Expect), doc: "The expected decision: a cluster, or a section."},
+		{name: "expect", required: true, value: expectation(&r.Expect), doc: "The expected decision: a cluster, or a section. {} accepts any decision, as long as the script does not fail."},
 	})
 }
 

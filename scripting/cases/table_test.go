@@ -27,7 +27,7 @@ func TestErrorsInATableHaveAPositionAndASolution(t *testing.T) {
 		{"- request: GET /\n  expect: { respond: 20 }", `2:22: "20" is not a status; write a number from 200 to 599`},
 		{"- request: GET /\n  expect: { outcome: execption }", `there is no outcome "execption"; did you mean "exception"?`},
 		{"- request: GET /\n  expect: [one]", "expected a cluster here, or a section such as { respond: 404 }, not a list"},
-		{"- request: GET /\n  expect: {}", "expected a cluster here"},
+		{"- request: GET /\n  expect: []", "expected a cluster here"},
 		{"- request: GET /\n  expect:", "expected a cluster here, or a section such as { respond: 404 }, not nothing"},
 		{"- request: GET /\n  expect: { cluster: [] }", "the list is empty"},
 		{"- request: [GET, /]\n  expect: one", "1:12: expected text here, not a list"},

@@ -398,7 +398,7 @@ func expectation(into *Expectation) value {
 				return
 			}
 			m, ok := n.(*ast.MappingNode)
-			if !ok || len(m.Values) == 0 {
+			if !ok {
 				t.add(n, "expected a cluster here, or a section such as { respond: 404 }, not %s", kindOf(n))
 				return
 			}

@@ -24,7 +24,7 @@ import (
 type sidecarFolder struct {
 	path    string
 	config  []byte
-	keeps   bool // the existing outrider.yaml stays
+	keeps   bool // keeps is true if the existing outrider.yaml stays.
 	kind    scriptKind
 	scripts []starterFile
 }
@@ -165,10 +165,13 @@ func (f sidecarFolder) write(out io.Writer) error {
 	return err
 }
 
-// isOutdated reports whether a script file is still as init wrote it for the other kind of sidecar. Its
-// tests would fail, and keep the sidecar from starting.
+// isOutdated reports whether a script file is still as init wrote it in an earlier release, or for
+// another kind of sidecar.
 func (f sidecarFolder) isOutdated(i int) bool {
 	file := filepath.Join(f.path, f.scripts[i].path)
+	if f.kind.wroteEarlier(file) {
+		return true
+	}
 	if f.kind == scriptForService {
 		return scriptForAll.wrote(file) || scriptForCalls.wrote(file)
 	}

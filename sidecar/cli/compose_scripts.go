@@ -82,23 +82,31 @@ func (k scriptKind) files() ([]starterFile, error) {
 	return append(files, starterFile{"scripts/outrider.d.ts", scripts.Types}, starterFile{"scripts/README.md", guide}), err
 }
 
-// wrote reports whether a file is the unedited script of this kind, or its unedited tests.
+// wrote reports whether a file is the unedited script of this kind, or its unedited tests, from any release.
 func (k scriptKind) wrote(file string) bool {
 	original, err := starter.ReadFile(string(k) + filepath.Base(file))
 	if err != nil {
 		return false
 	}
 	text, err := os.ReadFile(file)
-	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
-	unlinked := bytes.TrimPrefix(original, []byte("# yaml-language-server: $schema=tests.schema.json\n")) // as earlier releases wrote it
-	return err == nil && (bytes.Equal(text, original) || bytes.Equal(text, unlinked) || kindOfEarlierScript(text) == k)
+	return err == nil && fingerprint(text) == fingerprint(original) || k.wroteEarlier(file)
 }
 
-// kindOfEarlierScript recognizes the scripts of earlier releases that have changed since. It returns "" for other texts.
-func kindOfEarlierScript(text []byte) scriptKind {
-	switch fmt.Sprintf("%.8x", sha256.Sum256(text)) {
-	case "46e6b2ec8f2e9db5", "0c5409448d495007":
-		return scriptForService
+// wroteEarlier reports whether a file is an unedited script or test of this kind that has changed since its release.
+func (k scriptKind) wroteEarlier(file string) bool {
+	earlier := map[scriptKind][]string{
+		scriptForAll:     {"33e718b2dee86722"},
+		scriptForCalls:   {"95f53e20caf6ba90"},
+		scriptForService: {"46e6b2ec8f2e9db5", "0c5409448d495007", "d66c268e002a2f56"},
 	}
-	return ""
+	text, err := os.ReadFile(file)
+	return err == nil && slices.Contains(earlier[k], fingerprint(text))
+}
+
+// fingerprint identifies the text of a starter file. It ignores line endings, which git may convert, and the
+// link to the schema, which not all releases have written.
+func fingerprint(text []byte) string {
+	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
+	text = bytes.TrimPrefix(text, []byte("# yaml-language-server: $schema=tests.schema.json\n"))
+	return fmt.Sprintf("%.8x", sha256.Sum256(text))
 }

@@ -1,5 +1,7 @@
 # yaml-language-server: $schema=tests.schema.json
-# Sample requests with the cluster that route.js must choose; `outrider test` runs them.
-# "Testing a script" in README.md next to this file documents the format.
-- { name: the app serves the home page, request: GET /, expect: app }
+# Sample requests with the decision that route.js must make; `outrider test` runs them.
+# The sidecar refuses a script that fails one. "Testing a script" in README.md next to
+# this file documents the format. `expect: {}` accepts any decision, so add a case for
+# each rule that you write.
+- { name: the script does not fail on the home page, request: GET /, expect: {} }
 #- { request: GET /api/orders, expect: api }
