@@ -190,7 +190,7 @@ func commandGroups() []commandGroup {
 			statusCommand(), dashboardCommand(), healthCommand(), peersCommand(), servicesCommand(), doctorCommand(), drainCommand(), undrainCommand(), keygenCommand(),
 		}},
 		{"Test an app", []*cobra.Command{overrideCommand(), overridesCommand(), requestsCommand(), rewindCommand(), envCommand(), tokenCommand()}},
-		{"Run in containers", []*cobra.Command{healthcheckCommand(), copyCommand(), holdCommand()}},
+		{"Run in containers", []*cobra.Command{imageCommand(), healthcheckCommand(), copyCommand(), holdCommand()}},
 		{setUpGroup, []*cobra.Command{typesCommand(), schemaCommand(), manCommand(), versionCommand()}},
 	}
 }
