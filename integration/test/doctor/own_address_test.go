@@ -10,13 +10,16 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"runtime"
+	"strings"
 	"sync/atomic"
 	"testing"
 
 	"golang.org/x/sys/unix"
 
 	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
 )
 
 // inside runs f in the namespace, where the sockets that it opens stay.
@@ -118,5 +121,28 @@ func TestAnAppOnLoopbackStaysPrivate(t *testing.T) {
 	poll.UntilNil(t, func() (err error) { got, err = n.get("127.0.0.1:6188"); return err })
 	if got[0] != '5' {
 		t.Errorf("got %q, want a failure", got)
+	}
+}
+
+func TestAnAppOnItsContainersAddressIsDiagnosed(t *testing.T) {
+	const cause, remedy = "the app listens on 198.18.77.2:8000, but not on 127.0.0.1:8000", `app: "*:8000"`
+	n := newNamespace(t)
+	dir := folder(t, map[string]string{"outrider.yaml": "app: 127.0.0.1:8000"})
+	sidecar := program.Serve(t, n.command(dir, "run"))
+	poll.Until(t, "the app is down", func() bool { return strings.Contains(sidecar.Log.String(), "refused") })
+	n.serve("198.18.77.2:8000")
+	poll.Until(t, "the log has the remedy", func() bool { return strings.Contains(sidecar.Log.String(), "*:8000") })
+	for _, command := range []string{"status", "doctor"} {
+		if output, _ := n.outrider(dir, command); !strings.Contains(output, cause) || !strings.Contains(output, remedy) {
+			t.Errorf("%s does not explain it:\n%s", command, output)
+		}
+	}
+
+	if err := os.WriteFile(filepath.Join(dir, "outrider.yaml"), []byte(remedy), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	poll.Until(t, "the remedy works", func() bool { got, _ := n.get("127.0.0.1:6188"); return strings.HasPrefix(got, "200 ") })
+	if count := strings.Count(sidecar.Log.String(), cause); count != 1 {
+		t.Errorf("the log names the cause %d times", count)
 	}
 }

@@ -11,15 +11,16 @@ import (
 
 	"outrider/sidecar/admin"
 	"outrider/sidecar/config"
+	"outrider/sidecar/internal/hostaddr"
 )
 
 // Finding is a problem or a note, with the line to change.
 type Finding struct {
 	Severity Severity
-	Where    string // file, line and column, or a variable; "" if no setting is the cause
-	Key      string // the setting there, such as clusters.one.backends[0]; may be ""
-	What     string // what is wrong
-	Remedy   string // what to do
+	Where    string // Where is a position in a file, or a variable. It is empty if no setting is the cause.
+	Key      string // Key is the setting there, such as clusters.one.backends[0]. It may be empty.
+	What     string // What says what is wrong.
+	Remedy   string // Remedy says what to do.
 }
 
 // Severity separates problems from notes.
@@ -70,7 +71,7 @@ func (p Checkup) Run(ctx context.Context) []Finding {
 		func(context.Context) []Finding { return p.calls() },
 		func(context.Context) []Finding { return p.takenPort() },
 		p.returningCalls,
-		func(ctx context.Context) []Finding { return p.openApp(ctx, networkAddresses()) },
+		func(ctx context.Context) []Finding { return p.openApp(ctx, hostaddr.All()) },
 		func(ctx context.Context) []Finding { return p.backends(ctx, net.DefaultResolver) },
 		func(ctx context.Context) []Finding { return p.peers(ctx, net.DefaultResolver) },
 	}

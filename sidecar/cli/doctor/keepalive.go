@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"outrider/sidecar/config"
+	"outrider/sidecar/internal/hostaddr"
 	"outrider/sidecar/netaddr"
 	"outrider/sidecar/proxyproto"
 )
@@ -27,6 +28,11 @@ import (
 func (p Checkup) keepAlive(ctx context.Context, c config.Cluster, b config.Backend, key string, address netaddr.Addr) []Finding {
 	conn, err := dial(ctx, c, address)
 	if err != nil {
+		if c.Name == "app" && p.Config.AppHasOwnLocalPort() {
+			if m, found := hostaddr.FindMismatch(address.AddrPort()); found {
+				return []Finding{p.wrong("app", m.Cause, m.Remedy)}
+			}
+		}
 		return []Finding{p.unreachable(ctx, key, b, address, err)}
 	}
 	defer func() { _ = conn.Close() }()

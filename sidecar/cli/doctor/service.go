@@ -16,6 +16,7 @@ import (
 	"outrider/sidecar/cause"
 	"outrider/sidecar/cli/terminal"
 	"outrider/sidecar/config"
+	"outrider/sidecar/internal/hostaddr"
 	"outrider/sidecar/internal/identity"
 )
 
@@ -148,21 +149,4 @@ func (p Checkup) takenPort() []Finding {
 
 // HostAddress returns the first address at which other hosts can reach this one, IPv4 if there is one. It
 // is invalid if there is none.
-func HostAddress() netip.Addr {
-	all := networkAddresses()
-	if len(all) == 0 {
-		return netip.Addr{}
-	}
-	return all[max(slices.IndexFunc(all, netip.Addr.Is4), 0)]
-}
-
-// networkAddresses returns the addresses at which other hosts can reach this one.
-func networkAddresses() (all []netip.Addr) {
-	networks, _ := net.InterfaceAddrs() // without them there is nothing to check
-	for _, network := range networks {
-		if prefix, err := netip.ParsePrefix(network.String()); err == nil && prefix.Addr().IsGlobalUnicast() {
-			all = append(all, prefix.Addr().Unmap())
-		}
-	}
-	return all
-}
+func HostAddress() netip.Addr { return hostaddr.First() }

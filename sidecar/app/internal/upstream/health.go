@@ -19,12 +19,12 @@ const incidentGap = 10 * time.Second
 // incidents count the failed and retried requests of backends in trouble, so that one log line
 // can report them.
 type incidents struct {
-	mu   sync.Mutex // guards open
+	mu   sync.Mutex // mu guards open.
 	open map[*cluster.Backend]*incident
 }
 
 type incident struct {
-	failures, retried uint64 // the backend's counters when the incident began
+	failures, retried uint64 // These are the backend's counters when the incident began.
 	last              time.Time
 	out               bool
 }
@@ -151,10 +151,14 @@ func (r *Registry) healthChanged(c health.Change) {
 	}
 }
 
-// checkFailed reports a failed check to the resolver: the backend's name may no longer exist.
+// checkFailed reports a failed check to the resolver: the backend's name may no longer exist. If the
+// backend is the app, it may listen on another address.
 func (r *Registry) checkFailed(key health.Key) {
 	if u := r.Current().ByName[key.Cluster]; u != nil {
 		u.resolver.CheckFailed(key.Addr)
+		if u.hasOwnLocalPort {
+			r.diagnoseApp(key.Addr)
+		}
 	}
 }
 

@@ -63,6 +63,7 @@ type Registry struct {
 	replicas  replicas
 	releases  *releases
 	incidents incidents
+	diagnosis appDiagnosis
 	copies    recentCopies
 	cassettes cassettes
 }
@@ -141,6 +142,7 @@ type Cluster struct {
 
 	added           bool // The last reload has added the cluster.
 	startedByOthers bool // It is the app next to this sidecar, which does not run it.
+	hasOwnLocalPort bool // hasOwnLocalPort is true for the app if config.Config.AppHasOwnLocalPort is.
 	nonlocal        bool // nonlocal becomes cluster.Policy.Nonlocal.
 }
 
@@ -167,6 +169,7 @@ func (r *Registry) Prepare(c *config.Config) (*Set, error) {
 		}
 		before := u.Config
 		u.Config, u.startedByOthers = cc, cc.Name == AppCluster && c.App != "" && c.Process == nil
+		u.hasOwnLocalPort = cc.Name == AppCluster && c.AppHasOwnLocalPort()
 		u.nonlocal = cc.Name == AppCluster && c.AppOnAllAddresses()
 		r.secure(u)
 		if !r.options.Checking {

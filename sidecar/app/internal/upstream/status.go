@@ -54,7 +54,9 @@ func (r *Registry) Status() []admin.ClusterStatus {
 			c.Reason += " in the Helm release " + c.Release
 		}
 		for _, b := range u.Backends() {
-			c.Backends = append(c.Backends, backendStatus(b, known[keyOf(b)]))
+			s := backendStatus(b, known[keyOf(b)])
+			s.Reason = r.diagnosis.explain(b, s.Reason)
+			c.Backends = append(c.Backends, s)
 		}
 		all = append(all, c)
 	}
