@@ -89,7 +89,7 @@ services:
       context: .
       dockerfile: integration/app/Dockerfile
       args: *go
-    command: ["-help"]
+    command: ["-exit"]
     network_mode: none
 
   gossip-key:                           # creates the shared key, once

@@ -6,17 +6,30 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"net/http"
 	"os"
 	"os/signal"
 	"sync"
 	"syscall"
+	"time"
 )
 
 func main() {
 	name := flag.String("name", "app", "what it says that it is")
 	serve := flag.String("serve", ":8080", "address of the app")
 	control := flag.String("control", ":8081", "address of those who tell it how to behave")
+	exit := flag.Bool("exit", false, "exit at once, for a service that only builds the image")
+	await := flag.String("await", "", "exit as soon as this URL responds with 200, as a test would")
 	flag.Parse()
+	if *exit {
+		return
+	}
+	if *await != "" {
+		for !responds(*await) {
+			time.Sleep(100 * time.Millisecond)
+		}
+		return
+	}
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -24,6 +37,12 @@ func main() {
 		fmt.Fprintf(os.Stderr, "app: %v\n", err)
 		os.Exit(1)
 	}
+}
+
+// responds reports whether a GET of the URL gets 200.
+func responds(url string) bool {
+	response, err := (&http.Client{Timeout: 5 * time.Second}).Get(url)
+	return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
 }
 
 // run serves until ctx is done.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,20 +10,20 @@ import (
 	"strings"
 
 	"outrider/sidecar/cli/compose"
+	"outrider/sidecar/cli/internal/image"
 )
 
 // composeOptions are the flags of `outrider init --compose`.
 type composeOptions struct {
-	targets  []string // SERVICE:PORT
-	command  []string // of the app; nil: app and sidecar have a container each, unless services is set
-	services bool     // the targets find and call each other
-	files    []string // the compose files; nil finds them as compose does
-	output   string   // the override file; "" is next to the compose file
-	legacy   bool     // for docker-compose 1.x
-	current  bool     // for Docker Compose 2.24.4 or newer; if neither is set, for the installed version
-	force    bool     // replace the override file
-
-	outbound bool // a new configuration has the outbound listener
+	targets  []string // Each target has the form SERVICE:PORT.
+	command  []string // command starts the app. Without it and without services, the sidecar gets its own container.
+	services bool     // services lets the targets find and call each other.
+	files    []string // files are the compose files. If there are none, init finds them as compose does.
+	output   string   // output is the override file. By default, it is next to the compose file.
+	legacy   bool     // legacy writes the file for docker-compose 1.x instead of the installed version.
+	current  bool     // current writes it for Docker Compose 2.24.4 or newer.
+	force    bool     // force replaces the override file.
+	outbound bool     // outbound gives a new configuration the outbound listener.
 }
 
 // writeOverride writes the override file, and the files that the sidecars need into a
@@ -144,7 +145,7 @@ func (a composeOptions) printNextSteps(out io.Writer, project composeProject, ta
 			moved = append(moved, t.Service)
 		}
 	}
-	fmt.Fprint(out, "\nnext, with an image called outrider (or OUTRIDER_IMAGE=...):\n")
+	fmt.Fprintf(out, "\nnext:\n  %s\n", imageStep(project.variables["OUTRIDER_IMAGE"]))
 	if len(moved) > 0 {
 		fmt.Fprintf(out, "  %s stop %s      its ports and names move to another container\n", attached, strings.Join(moved, " "))
 	}
@@ -166,7 +167,38 @@ func (a composeOptions) printNextSteps(out io.Writer, project composeProject, ta
 			fmt.Fprintf(out, "  %s status      the dashboard is not published\n", sidecar)
 		}
 	}
+	if override.AbortsTestRuns() {
+		fmt.Fprintf(out, "if a service such as `tests` runs your tests, name it and all that it needs, or a container that prepares a volume ends the run:\n"+
+			"  %s up --exit-code-from tests %s\n", attached, strings.Join(a.testedServices(targets), " "))
+	}
 	fmt.Fprintf(out, `to detach, delete %s and run:
   %s up -d --remove-orphans
 `, project.output, project.detached())
+}
+
+// imageStep returns the command that provides the sidecar's image, with its purpose. The name may be empty.
+func imageStep(name string) string {
+	name = cmp.Or(name, "outrider")
+	switch _, err := image.Program(); {
+	case strings.Contains(name, "/"):
+		return "docker pull " + name + "      gets the sidecar's image, unless you have it"
+	case err == nil:
+		return "outrider image | docker build -t " + name + " -      builds the sidecar's image, unless you have it in this version"
+	}
+	return "docker build -t " + name + " CLONE      builds the sidecar's image; CLONE is the folder or URL of Outrider's repository"
+}
+
+// testedServices returns the services that a test run has to name. An app that owns its network does not start
+// its sidecar.
+func (a composeOptions) testedServices(targets []compose.Target) []string {
+	names := []string{"tests"}
+	for _, t := range targets {
+		if t.Service != "tests" {
+			names = append(names, t.Service)
+		}
+		if !a.sharesContainer() {
+			names = append(names, t.Sidecar())
+		}
+	}
+	return names
 }

@@ -21,10 +21,10 @@ import (
 // example is a running copy of the project in integration/examples.
 type example struct {
 	t       *testing.T
-	tool    []string // the compose command
+	tool    []string // tool is the compose command.
 	project string
 	folder  string
-	files   []string // of compose, in folder
+	files   []string // files are the compose files in folder.
 	env     []string
 }
 
@@ -109,8 +109,8 @@ func (e *example) compose(env []string, arguments ...string) {
 	}
 }
 
-// init runs outrider init, and adds its override file to the project.
-func (e *example) init(arguments ...string) {
+// init runs outrider init, and adds its override file to the project. It returns the output.
+func (e *example) init(arguments ...string) string {
 	e.t.Helper()
 	binary, err := program.Build(e.t.TempDir())
 	if err != nil {
@@ -118,10 +118,12 @@ func (e *example) init(arguments ...string) {
 	}
 	command := exec.Command(binary, append([]string{"init"}, arguments...)...)
 	command.Dir, command.Env = e.folder, append(os.Environ(), e.env...)
-	if text, err := command.CombinedOutput(); err != nil {
+	text, err := command.CombinedOutput()
+	if err != nil {
 		e.t.Fatalf("init: %v\n%s", err, text)
 	}
 	e.files = append(e.files, "compose.override.yaml")
+	return string(text)
 }
 
 // container returns the id of a service's container.

@@ -34,6 +34,11 @@ func (p *project) inboundBypass(t Target, s *service) string {
 	return fmt.Sprintf("calls of %s to %s:%d; they pass the sidecar at %[2]s:%[4]d, or unchanged with --services", callers, t.Service, t.Port, In)
 }
 
+// newPortBypass describes the calls that reach an app whose former port the sidecar has taken.
+func newPortBypass(t Target) string {
+	return fmt.Sprintf("calls of other containers to the new port of %s, which it gets as PORT; to prevent them, let the app listen on 127.0.0.1", t.Service)
+}
+
 func outboundBypass(t Target) string {
 	return fmt.Sprintf("the calls that %s makes, except those to 127.0.0.1:%d; --outbound includes them", t.Service, Out)
 }

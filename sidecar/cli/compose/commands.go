@@ -17,6 +17,21 @@ func (p *project) pullNotes() []string {
 	return []string{"`pull` fails while the sidecar's image is in no registry; add --ignore-pull-failures, or push the image to yours, and name it in OUTRIDER_IMAGE"}
 }
 
+// AbortsTestRuns reports whether the file has an attached container that prepares a volume. Its exit ends
+// `up --exit-code-from`, unless that command names the services to start.
+func (o *Override) AbortsTestRuns() bool {
+	services := firstDocument(o.Text).section("services")
+	for _, name := range services.keys() {
+		needs := services.section(name).section("depends_on")
+		for _, need := range needs.keys() {
+			if textOf(needs.get(need, "condition")) == "service_completed_successfully" && !services.section(need).has("attach") {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // commandNote describes a sidecar in a separate container.
 func (m plan) commandNote() string {
 	if m.form == Joined {

@@ -55,6 +55,7 @@ func Inside(file string, text []byte, t Target, o Options) (*Override, error) {
 		keys, sidecar.Dashboard = keys.with("ports", []any{published}), true
 	}
 	bypass := publishedBypass(s, slices.DeleteFunc(s.published(), func(b binding) bool { return b.leadsTo(t.Port) }))
+	bypass = append(bypass, newPortBypass(t))
 	if o.Outbound[t.Service] == nil {
 		bypass = append(bypass, outboundBypass(t))
 	}

@@ -8,7 +8,7 @@ import (
 // provider is a service that runs once, and puts a file into the volume of the same name.
 type provider struct {
 	name    string
-	folder  string // where apps mount the volume
+	folder  string // folder is where apps mount the volume.
 	command []string
 	comment string
 }
@@ -39,6 +39,9 @@ services:`)
 		keys := mapping{}.with("image", "${OUTRIDER_IMAGE:-outrider}").with("command", verbatim(v.command)).
 			with("volumes", []any{v.name + ":" + stateFolder}).with("network_mode", "none").
 			with("healthcheck", mapping{}.with("disable", literal("true")))
+		if !o.Legacy { // `up --exit-code-from` stops the project when an attached container exits
+			keys = keys.with("attach", literal("false"))
+		}
 		text.WriteString("\n  # " + v.comment + block(mapping{}.with(v.name, keys), "  ") + "\n")
 		volumes = volumes.with(v.name, nil)
 	}

@@ -20,7 +20,7 @@ func write(plans []plan, o Options) ([]byte, error) {
 	}
 	var text bytes.Buffer
 	err = page.Execute(&text, map[string]any{
-		"Plans": plans, "Folder": o.Folder, "Header": header(names, o),
+		"Plans": plans, "Folder": o.Folder, "Header": header(names, o), "Legacy": o.Legacy,
 		"SharesFiles": slices.ContainsFunc(plans, plan.SharesFiles),
 		"Resets":      slices.ContainsFunc(plans, func(p plan) bool { return len(p.reset) > 0 }),
 	})
@@ -158,6 +158,9 @@ services:
   {{ .Authority }}:
     image: ${OUTRIDER_IMAGE:-outrider}
     command: [env, --prepare]
+{{- if not $.Legacy }}
+    attach: false # its exit must not end "up --exit-code-from"
+{{- end }}
     network_mode: none
     volumes: ["{{ $.Folder }}/{{ .Service }}:/etc/outrider:ro"{{ .SidecarVolumes }}]
     environment:{{ .SidecarVariables }}
