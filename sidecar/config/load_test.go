@@ -280,10 +280,11 @@ func TestTheDefaultClusterIsNeverGuessedAmongSeveral(t *testing.T) {
 	}{
 		{two("a"), "a", "fail", 0},
 		{two("one", "two"), "two", "fail", 0},
-		{two("a", "b"), "", "fail", 1},
+		{two("a", "b"), "", "fail", 0},
+		{two("one", "b"), "", "fail", 1},
 		{two("a", "b") + "default_cluster: b\n", "b", "b", 0},
 		{two("a", "b") + "default_cluster: b\nscript: { on_error: fail }\n", "b", "fail", 0},
-		{two("a", "b") + "script: { on_error: a }\n", "", "a", 1},
+		{two("a", "b") + "script: { on_error: a }\n", "", "a", 0},
 		{two("one", "two") + "script: { file: route.js }\n", "", "fail", 0},
 		{two("one") + "script: { file: route.js }\n", "one", "fail", 0},
 		{two("a", "b") + "listen: [{ address: \":80\", cluster: a }]\n", "", "fail", 0},

@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"outrider/scripting/spelling"
 )
@@ -11,16 +12,16 @@ import (
 type key struct {
 	name  string
 	value value
-	def   string // default, as written in a file; "" = none, or explained in doc
-	doc   string // meaning, in one or two sentences
+	def   string // def is the default, as written in a file. It is empty if there is none, or if doc explains it.
+	doc   string // doc gives the meaning in one or two sentences.
 
-	variable bool // can only be set by an environment variable
+	variable bool // variable is true if only an environment variable can set the key.
 }
 
 // section is a mapping with a fixed set of keys.
 type section struct {
 	keys    []key
-	example string // hint for a single value in place of the section
+	example string // example is the hint for a user who has written a single value in place of the section.
 }
 
 func (s section) has(name string) bool {
@@ -46,7 +47,7 @@ func (s section) reportUnknownKeys(r *reader, path string, n *node) {
 	}
 }
 
-// hint suggests the key or the section that was probably meant.
+// hint suggests the key or the section that was probably meant, or else lists the keys.
 func (s section) hint(path, name string) string {
 	if advice := s.insteadOf(path, name); advice != "" {
 		return "; " + advice
@@ -62,7 +63,13 @@ func (s section) hint(path, name string) string {
 	if root(new(Config)).has(name) && path != "" {
 		return fmt.Sprintf("; %s belongs at the top level of the file", name)
 	}
-	return ""
+	var valid []string
+	for _, k := range s.keys {
+		if !k.variable {
+			valid = append(valid, k.name)
+		}
+	}
+	return "; valid keys are " + strings.Join(valid, ", ")
 }
 
 // fill reads every key, and uses the default for those that are not set.
