@@ -26,7 +26,7 @@ type environment struct {
 // port is a listener that reserves a port until a server uses it.
 type port struct {
 	net  net.Listener
-	busy int // the preferred port, if it was in use; else 0
+	busy int // busy is the preferred port if that was in use, and 0 otherwise.
 }
 
 func (p *port) address() string { return p.net.Addr().String() }
@@ -141,7 +141,7 @@ func (e *environment) serveControl(w http.ResponseWriter, r *http.Request) {
 	action, name, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
 	b := e.find(name)
 	if b == nil {
-		http.Error(w, "try /kill/one-a, /slow/one-a or /revive/one-a; the backends are one-a, one-b, two-a, two-b", http.StatusNotFound)
+		http.Error(w, "try /kill/one-a, /slow/two-a or /revive/one-a; the backends are one-a, one-b, two-a, two-b", http.StatusNotFound)
 		return
 	}
 	switch action {

@@ -8,9 +8,10 @@ script: { file: route.js, tests: [] }
 clusters:
   one:
     backends: ["127.0.0.1:6101", "127.0.0.1:6102"]
-    check: { type: http, path: /healthz, interval: 500ms, timeout: 500ms }
+    check: { type: tcp, interval: 500ms, timeout: 500ms }
   two:
     backends: ["127.0.0.1:6201", "127.0.0.1:6202"]
+    # Unlike a TCP check, an HTTP check also notices a backend that has become slow.
     check: { type: http, path: /healthz, interval: 500ms, timeout: 500ms }
 default_cluster: two
 
