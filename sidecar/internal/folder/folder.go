@@ -23,6 +23,7 @@ type Folder struct {
 	Fallback string // Fallback names the file below Dir for pages that do not exist. It may be empty.
 
 	lookups atomic.Int64 // lookups counts the calls of Respond that are in progress.
+	prober  prober
 }
 
 // maxLookups limits the requests that wait for one folder's disk, since each of them holds a thread.
