@@ -12,17 +12,17 @@ type bodyFilter interface {
 	// write takes the next piece of the body, which may be empty, and is valid only during the call.
 	write(data []byte) error
 
-	// readAhead is called when all that has arrived has been written. A filter that wants more of the body
-	// before the next flush reads it into the connection's buffer, and returns true.
+	// readAhead is called when all that has arrived has been written. A filter may read or skip more of the
+	// body before the next flush, and then returns true.
 	readAhead() bool
 
 	// flush sends the client all that has been written, before the exchange waits for more.
 	flush() error
 
-	// end follows the last write of a complete body. It leaves the remaining output in exchange.out.
-	end()
+	// end follows the last write of a complete body. It sends the client the rest of the response.
+	end() error
 
-	// abort is called if the response fails, before or after end.
+	// abort is called if the response fails, even if it fails in end.
 	abort(why error)
 }
 
@@ -72,7 +72,7 @@ func (bodyFramer) readAhead() bool { return false }
 
 func (f bodyFramer) flush() error { return f.x.flush() }
 
-func (f bodyFramer) end() {
+func (f bodyFramer) end() error {
 	switch x := f.x; {
 	case x.respFrame.Kind != http1.Chunked:
 	case x.resp.Body().Kind != http1.Chunked:
@@ -82,6 +82,7 @@ func (f bodyFramer) end() {
 		x.noteGRPCStatus(x.respBody.Trailer, buf)
 		x.out = appendLastChunk(x.out, x.respBody.Trailer, x.passesTrailer, buf)
 	}
+	return f.flush()
 }
 
 func (bodyFramer) abort(error) {}

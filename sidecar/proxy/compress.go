@@ -8,7 +8,6 @@ import (
 	"outrider/sidecar/http1"
 	"outrider/sidecar/internal/coding"
 	"outrider/sidecar/proxy/internal/compress"
-	"outrider/sidecar/stream"
 )
 
 // compresses reports whether the listener's compression applies. A subrequest shares the listener, but its
@@ -53,7 +52,7 @@ func (x *exchange) chooseCoding() {
 	case x.hasShortResponse() || x.isGRPC() || !head.Compressible():
 	case x.acceptsGzip():
 		x.out, x.respFrame = head.Varied().Encoded(), http1.Framing{Kind: http1.Chunked}
-		x.filters = &gzipFilter{bodyFilter: x.filters, x: x, gzip: x.server.encoders.NewStream()}
+		x.filters = x.newGzipFilter()
 	default:
 		x.out = head.Varied()
 	}
@@ -66,45 +65,4 @@ func (x *forwarding) hasShortResponse() bool {
 		return x.up.stream.DeclaredLength() < compress.MinSize
 	}
 	return body.Kind == http1.None || body.Kind == http1.Length && body.Length < compress.MinSize
-}
-
-// gzipFilter compresses a body in batches. It appends its chunks to exchange.out, so only the framer may
-// follow it.
-type gzipFilter struct {
-	bodyFilter
-	x    *exchange
-	gzip compress.Stream
-}
-
-// write adds data to the batch. A long body may never have to wait, so it must not keep the only
-// processor, nor let the upload count as idle.
-func (f *gzipFilter) write(data []byte) error {
-	if len(data) == 0 {
-		return nil
-	}
-	if f.x.upload.running {
-		f.x.upload.idle.touch()
-	}
-	if f.gzip.Add(data); !f.gzip.Full() {
-		return nil
-	}
-	f.x.server.options.Processors.RaiseSoon()
-	return f.flush()
-}
-
-// readAhead never waits. Larger batches compress better, and the first one shares a write with the head.
-func (f *gzipFilter) readAhead() bool {
-	return (f.gzip.Pending() || !f.x.responseStarted) && f.x.up.conn.FillNow(stream.BodyBuffer)
-}
-
-func (f *gzipFilter) flush() error {
-	if f.gzip.Pending() {
-		f.x.out = f.gzip.Flush(f.x.out)
-	}
-	return f.bodyFilter.flush()
-}
-
-func (f *gzipFilter) end() {
-	f.x.out = f.gzip.Finish(f.x.out)
-	f.bodyFilter.end()
 }

@@ -29,9 +29,9 @@ func (f *recordingFilter) write(data []byte) error {
 func (f *recordingFilter) readAhead() bool { return f.bodyFilter.readAhead() || f.x.awaitStreamEnd() }
 
 // end records a response that has no body, or whose body ends with its connection.
-func (f *recordingFilter) end() {
+func (f *recordingFilter) end() error {
 	f.x.endRecording(nil)
-	f.bodyFilter.end()
+	return f.bodyFilter.end()
 }
 
 func (f *recordingFilter) abort(why error) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,6 +14,7 @@ import (
 
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/internal/alarm"
+	"outrider/sidecar/internal/folder"
 	"outrider/sidecar/internal/procs"
 	"outrider/sidecar/proxy/internal/backlog"
 	"outrider/sidecar/proxy/internal/compress"
@@ -117,9 +119,12 @@ type Server struct {
 	copyBytes  atomic.Int64    // bytes reserved for mirrored requests
 	asking     atomic.Int64    // bytes reserved for the subrequests of Request.Ask
 	bodies     replay.Store    // requests that are kept for a retry
-	encoders   compress.Pool   // gzip encoders that responses share
 	backlog    backlog.Backlog // data that waits for a backend after its client has left
 	parsed     parsedMemory    // request bodies that routers have parsed
+
+	// Responses share the gzip encoders, and the compressed files of all folders.
+	encoders  *compress.Pool
+	gzipCache *compress.Cache[folder.Version]
 
 	// These count events since the start.
 	panics atomic.Uint64
@@ -138,6 +143,7 @@ func New(o Options, settings *Settings) *Server {
 	}
 	s.pools.loop, s.pools.onStopping = s.loop, o.OnStopping
 	s.bodies.Account = bodyAccount{s}
+	s.encoders, s.gzipCache = compress.NewPool(runtime.GOMAXPROCS(0)), compress.NewCache[folder.Version](s.loop)
 	s.Set(settings)
 	s.refreshDate()
 	return s
@@ -155,6 +161,7 @@ func (s *Server) Run(ctx context.Context) {
 			s.loop.ExpireBlockedRelays()
 		}
 	})
+	s.gzipCache.SetLimit(0)
 	tasks.Wait()
 }
 

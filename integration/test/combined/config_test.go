@@ -27,7 +27,7 @@ tokens: { user: { issuer: id, audience: shop, keys: keys.json } }
 default_cluster: default
 script: { body: %dB, rollback: { window: 1h }, shadow: { sample: 100%% } }
 clusters:
-%s`, s.listenerKeys(), hopListeners+s.acmeConfiguration(b), s.bodyLimit, hopClusters)
+%s`, s.listenerKeys(), hopListeners+s.warmingListener()+s.acmeConfiguration(b), s.bodyLimit, hopClusters)
 	fmt.Fprintf(&text, "  %s: { folder: %[1]s, timeouts: { stream_idle: 1h } }\n", folderCluster)
 	cassettes := map[string]string{"taped": s.cassetteMode, "archive": "auto"}
 	names := map[string]string{} // of the backends, by that of the cluster

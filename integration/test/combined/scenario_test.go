@@ -29,6 +29,7 @@ type setup struct {
 	maxBody           int      // 0: no limit
 	buffered          []string // clusters with `buffer`
 	compresses        bool
+	warmsCache        bool // The files of the folder are compressed before the traffic begins.
 	answersChallenges bool // a listener has tls.acme
 	backendProtocol   protocol
 	retryOn           string // of every cluster
@@ -56,14 +57,18 @@ func newScenario(seed uint64) *scenario {
 	s := &scenario{seed: seed}
 	s.drawn = draw(fmt.Sprint(seed), setupDimensions, &s.setup)
 	for i := range requestsPerScenario {
-		r := newRequest(&s.setup, fmt.Sprintf("r%d", i))
-		key := fmt.Sprint(seed, r.name)
-		r.random = newRand(key)
-		r.drawn = draw(key, requestDimensions, r)
-		r.expectBodyLimits()
-		s.requests = append(s.requests, r)
+		s.requests = append(s.requests, s.drawRequest(fmt.Sprintf("r%d", i)))
 	}
 	return s
+}
+
+func (s *scenario) drawRequest(name string) *request {
+	r := newRequest(&s.setup, name)
+	key := fmt.Sprint(s.seed, r.name)
+	r.random = newRand(key)
+	r.drawn = draw(key, requestDimensions, r)
+	r.expectBodyLimits()
+	return r
 }
 
 func (s *scenario) String() string {

@@ -51,6 +51,9 @@ func startSidecar(t *testing.T, scenario *scenario, b *backends, hook logrus.Hoo
 	s.roots = certificate.Pool()
 	s.roots.AppendCertsFromPEM(bundle)
 	poll.Until(t, "the sidecar is ready", func() bool { return s.Ready() == nil })
+	if scenario.warmsCache {
+		s.warmCache()
+	}
 	if scenario.called {
 		s.startCaller(hook)
 	}

@@ -7,31 +7,43 @@ import (
 	"net/http/httputil"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"pgregory.net/rapid"
 )
 
-func TestFlushedInputCanBeDecodedAndHoldsNoEncoder(t *testing.T) {
+func TestEachBatchCanBeDecodedAndHoldsNoEncoder(t *testing.T) {
 	t.Parallel()
-	var pool Pool
+	pool := NewPool(1)
 	rapid.Check(t, func(t *rapid.T) {
 		streams := [2]Stream{pool.NewStream(), pool.NewStream()}
 		var plain, wire [2][]byte
 		for _, i := range rapid.SliceOfN(rapid.IntRange(0, 1), 0, 6).Draw(t, "turns") {
 			piece := bytes.Repeat(rapid.SliceOfN(rapid.Byte(), 0, 40).Draw(t, "text"), rapid.IntRange(1, 3000).Draw(t, "times"))
-			streams[i].Add(piece)
-			if plain[i] = append(plain[i], piece...); rapid.Bool().Draw(t, "more has arrived") {
-				continue
-			}
-			wire[i] = streams[i].Flush(wire[i])
-			if got, err := decode(wire[i]); err == nil || !bytes.Equal(got, plain[i]) || streams[i].Pending() {
-				t.Fatalf("before the end: %d of %d bytes, %v, pending: %t", len(got), len(plain[i]), err, streams[i].Pending())
+			plain[i], wire[i] = append(plain[i], piece...), streams[i].Encode(wire[i], piece, false)
+			if got, err := decode(wire[i]); err == nil || !bytes.Equal(got, plain[i]) || len(pool.lent) > 0 {
+				t.Fatalf("before the end: %d of %d bytes, %v, %d encoders lent", len(got), len(plain[i]), err, len(pool.lent))
 			}
 		}
 		for i := range streams {
-			if got, err := decode(streams[i].Finish(wire[i])); err != nil || !bytes.Equal(got, plain[i]) {
+			if got, err := decode(streams[i].Encode(wire[i], nil, true)); err != nil || !bytes.Equal(got, plain[i]) {
 				t.Fatalf("got %d of %d bytes, %v", len(got), len(plain[i]), err)
 			}
+		}
+	})
+}
+
+func TestAStreamWaitsWhileAllEncodersAreBusy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		pool, wire := NewPool(1), make(chan []byte, 1)
+		busy, stream := pool.borrow(), pool.NewStream()
+		go func() { wire <- stream.Encode(nil, []byte("text"), true) }()
+		if synctest.Wait(); len(wire) > 0 {
+			t.Error("the stream got a second encoder")
+		}
+		pool.giveBack(busy)
+		if got, err := decode(<-wire); string(got) != "text" || err != nil {
+			t.Errorf("got %q, %v", got, err)
 		}
 	})
 }

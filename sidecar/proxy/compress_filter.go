@@ -1,0 +1,145 @@
+package proxy
+
+import (
+	"cmp"
+	"time"
+
+	"outrider/sidecar/proxy/internal/compress"
+	"outrider/sidecar/stream"
+)
+
+// newGzipFilter returns the filter that compresses the response. Its output is already in chunks, so only
+// the framer may follow it.
+func (x *exchange) newGzipFilter() bodyFilter {
+	if result := x.cachedGzip(); result != nil {
+		return &cachedGzipFilter{bodyFilter: x.filters, x: x, result: result}
+	}
+	return &gzipFilter{bodyFilter: x.filters, x: x, gzip: x.server.encoders.NewStream()}
+}
+
+// gzipFilter collects what has arrived of a body into batches, and compresses each.
+type gzipFilter struct {
+	bodyFilter
+	x    *exchange
+	gzip compress.Stream
+
+	// batch is the filled part of buffer. Both are nil while the exchange waits for the network.
+	buffer *stream.Buffer
+	batch  []byte
+}
+
+// write adds data to the batch. A long body may never have to wait, so it must not keep the only
+// processor, nor let the upload count as idle.
+func (f *gzipFilter) write(data []byte) error {
+	if f.x.upload.running {
+		f.x.upload.idle.touch()
+	}
+	for len(data) > 0 {
+		if f.buffer == nil {
+			f.beginBatch()
+		}
+		n := min(len(data), cap(f.batch)-len(f.batch))
+		if f.batch, data = append(f.batch, data[:n]...), data[n:]; len(f.batch) == cap(f.batch) {
+			f.x.server.options.Processors.RaiseSoon()
+			if err := f.flush(); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// readAhead never waits. Larger batches compress better, and the first one shares a write with the head.
+func (f *gzipFilter) readAhead() bool {
+	return (f.buffer != nil || !f.x.responseStarted) && f.x.up.conn.FillNow(stream.BodyBuffer)
+}
+
+func (f *gzipFilter) flush() error {
+	if f.buffer != nil {
+		f.x.out = f.gzip.Encode(f.x.out, f.batch, false)
+		f.dropBatch()
+	}
+	return f.bodyFilter.flush()
+}
+
+func (f *gzipFilter) end() error {
+	f.x.out = f.gzip.Encode(f.x.out, f.batch, true)
+	f.dropBatch()
+	return f.bodyFilter.end()
+}
+
+func (f *gzipFilter) abort(error) { f.dropBatch() }
+
+func (f *gzipFilter) beginBatch() {
+	loop, size := f.x.server.loop, stream.LargeBuffer // larger batches hardly compress better
+	if loop.MemoryIsShort() {
+		size = stream.BodyBuffer
+	}
+	f.buffer = loop.Buffers().Lend(size)
+	f.batch = f.buffer.B[:0]
+}
+
+func (f *gzipFilter) dropBatch() {
+	f.buffer.Release()
+	f.buffer, f.batch = nil, nil
+}
+
+// gzipCacheSize returns the part of the memory limit that compressed files may take.
+func (l *Limits) gzipCacheSize() int64 {
+	const share, withoutLimit = 8, 256 << 20
+	return cmp.Or(l.Memory, withoutLimit) / share
+}
+
+// cachedGzip returns the compressed body if it is a file that the cache has, and otherwise nil. An injected
+// fault needs the plain bytes, which it counts.
+func (x *exchange) cachedGzip() *compress.Result {
+	if x.up.file == nil || x.shapes() {
+		return nil
+	}
+	now := time.Now()
+	version, ok := x.up.file.Version(now)
+	if !ok {
+		return nil
+	}
+	return x.server.gzipCache.Get(version, x.up.file, now)
+}
+
+// cachedGzipFilter skips the body of a file, and sends the cached result in its place.
+type cachedGzipFilter struct {
+	bodyFilter
+	x *exchange
+
+	// result is nil once it has been released.
+	result *compress.Result
+}
+
+func (*cachedGzipFilter) write([]byte) error { return nil }
+
+func (f *cachedGzipFilter) readAhead() bool {
+	f.x.respBody.Skip(int(f.x.respBody.Left()))
+	f.x.up.conn.ReleaseBuffer()
+	return true
+}
+
+// end writes straight from the cache, so a slow client holds no copy. Only a short body joins the head.
+func (f *cachedGzipFilter) end() error {
+	defer f.release()
+	x, chunks := f.x, f.result.Chunks
+	if len(chunks[0]) < stream.BodyBuffer {
+		x.out, chunks = append(x.out, chunks[0]...), chunks[1:]
+	}
+	err := x.flush()
+	for ; err == nil && len(chunks) > 0; chunks = chunks[1:] {
+		err = x.write(chunks[0])
+	}
+	return err
+}
+
+func (f *cachedGzipFilter) abort(error) { f.release() }
+
+func (f *cachedGzipFilter) release() {
+	if f.result != nil {
+		f.x.server.gzipCache.Release(f.result)
+		f.result = nil
+	}
+}
