@@ -66,7 +66,7 @@ func (r *Registry) Status() []admin.ClusterStatus {
 // whyEmpty returns why the cluster has no backend, or no files; "" if it has some or needs none.
 func (u *Cluster) whyEmpty() string {
 	if f := u.Policy().Folder; f != nil {
-		if err := f.Check(); err != nil {
+		if err := f.Probe(); err != nil {
 			return err.Error()
 		}
 	}
