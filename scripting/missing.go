@@ -9,8 +9,10 @@ import (
 
 // A Missing is a name in the code that the configuration lacks.
 type Missing struct {
-	What    string // such as "cluster api", "token users" or "variable KEY"
-	Message string // with the position
+	// What is the kind and the name, such as "cluster api", "token users" or "variable KEY".
+	What string
+	// Message describes the mistake, with its position.
+	Message string
 }
 
 // Missing returns the literal names of clusters and tokens that did not exist when the script was loaded, and

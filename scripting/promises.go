@@ -14,7 +14,8 @@ import (
 type promises struct {
 	js         *goja.Runtime
 	unfinished bool
-	stack      []goja.StackFrame // where the first was left
+	// stack says where the first promise was left behind.
+	stack []goja.StackFrame
 }
 
 func (p *promises) track(js *goja.Runtime) {

@@ -13,9 +13,11 @@ type proposal struct {
 	mode   Mode
 	bans   bans
 
-	configRefused bool // see situation
+	// configRefused is described in situation.
+	configRefused bool
 
-	trial logrus.FieldLogger // the log of a draft or a shadow script; nil if the version will route requests
+	// trial is the log of a draft or a shadow script. It is nil if the version will route requests.
+	trial logrus.FieldLogger
 }
 
 // propose returns a proposal under the bans in force. The caller holds changing.
@@ -25,9 +27,11 @@ func (v *Versions) propose(from snapshot, c *Configuration, mode Mode) proposal 
 
 // checked holds the results of the checks, as far as they were made.
 type checked struct {
-	version  *version // nil if it was not loaded
+	// version is nil if it was not loaded.
+	version  *version
 	compared comparison
-	tests    int // number of tests passed
+	// tests is the number of tests that have passed.
+	tests int
 }
 
 // check is the acceptance check of a start, a reload, a draft and a shadow script. It changes nothing, and returns

@@ -19,12 +19,17 @@ const (
 type comparison struct {
 	record.Moves
 
-	failing  int      // requests on which the new version fails, and the last good one does not
-	example  string   // of such a failure
-	failures Failures // all of the new version
-	missing  error    // says what the new version needs and its configuration lacks, unless the active one lacks it too; else nil
+	// failing counts the requests on which the new version fails, and the last good one does not.
+	failing int
+	// example describes one such failure.
+	example string
+	// failures holds all failures of the new version.
+	failures Failures
+	// missing says what the new version needs and its configuration lacks, unless the active one lacks it too.
+	missing error
 
-	mended, broken int // of the requests that the active version has decided, those that only it fails, and only the new one
+	// mended counts the requests that only the active version fails, and broken those that only the new one fails.
+	mended, broken int
 }
 
 // compare checks a version against its configuration, and repeats the recorded decisions with it, the

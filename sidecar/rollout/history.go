@@ -29,18 +29,26 @@ const (
 type retained struct {
 	snapshot snapshot
 	hash     string
-	code     string // hash of the code alone
-	calls    *callCounts
+	// code is the hash of the code alone.
+	code  string
+	calls *callCounts
 
-	lastError atomic.Pointer[string] // of its last failed call; nil if there was none
+	// lastError is the error of the last failed call, or nil.
+	lastError atomic.Pointer[string]
 
-	// guarded by Versions.changing
-	since    time.Time     // last activation
-	replaced time.Time     // end of that activation; zero while it is active
-	window   time.Duration // as configured at that end; zero if unknown
+	// Versions.changing guards the fields below.
+
+	// since is the time of the last activation.
+	since time.Time
+	// replaced is the end of that activation. It is zero while the version is active.
+	replaced time.Time
+	// window is the rollback window that was configured at that end, or zero if it is unknown.
+	window   time.Duration
 	standing standing
-	why      string // it was rolled back
-	guard    bool   // see scripting.Access
+	// why is the reason for which the version was rolled back.
+	why string
+	// guard is set if the version checks access; see scripting.Access.
+	guard bool
 }
 
 func newRetained(from snapshot) *retained {

@@ -24,7 +24,8 @@ const (
 type missingClusters struct {
 	scripting.Clusters
 
-	mu    sync.Mutex // guards names
+	// mu guards names.
+	mu    sync.Mutex
 	names []string
 }
 

@@ -17,31 +17,38 @@ import (
 
 // A state is the file in state_dir. Fields are only ever added.
 type state struct {
-	Good    *snapshot `json:"good"`              // the last good version
-	Refused *ban      `json:"refused,omitempty"` // the latest ban; older releases know no others
+	// Good is the last good version.
+	Good *snapshot `json:"good"`
+	// Refused is the latest ban. Older releases know no others.
+	Refused *ban `json:"refused,omitempty"`
 
-	Active     string         `json:"active,omitempty"` // the active version
-	RolledBack bool           `json:"rolled_back,omitempty"`
-	Refusal    *refusal       `json:"refused_save,omitempty"`
-	Save       save           `json:"last_save,omitzero"`
-	Bans       bans           `json:"bans,omitempty"`
-	Versions   []savedVersion `json:"versions,omitempty"` // the history
+	// Active is the name of the active version.
+	Active     string   `json:"active,omitempty"`
+	RolledBack bool     `json:"rolled_back,omitempty"`
+	Refusal    *refusal `json:"refused_save,omitempty"`
+	Save       save     `json:"last_save,omitzero"`
+	Bans       bans     `json:"bans,omitempty"`
+	// Versions is the history.
+	Versions []savedVersion `json:"versions,omitempty"`
 
-	Unlisted []string `json:"unlisted"` // the variables that the active version lacks; nil in the files of older releases
+	// Unlisted has the variables that the active version lacks. It is nil in the files of older releases.
+	Unlisted []string `json:"unlisted"`
 }
 
 // A savedVersion is a version of the history.
 type savedVersion struct {
-	Hash     string            `json:"version"`
-	Since    time.Time         `json:"since"`
-	Saved    time.Time         `json:"saved,omitzero"` // of releases without Replaced
+	Hash  string    `json:"version"`
+	Since time.Time `json:"since"`
+	// Saved was written by releases that had no Replaced.
+	Saved    time.Time         `json:"saved,omitzero"`
 	Replaced time.Time         `json:"replaced,omitzero"`
 	Window   time.Duration     `json:"window,omitzero"`
 	Guard    bool              `json:"guard,omitempty"`
 	State    standing          `json:"state"`
 	Why      string            `json:"why,omitempty"`
 	Outcomes map[string]uint64 `json:"outcomes,omitempty"`
-	Snapshot *snapshot         `json:"snapshot,omitempty"` // absent for the last good version
+	// Snapshot is absent for the last good version.
+	Snapshot *snapshot `json:"snapshot,omitempty"`
 }
 
 const stateFile = "script.json"

@@ -11,37 +11,55 @@ import (
 
 // Status describes the versions.
 type Status struct {
-	File        string
-	Version     string
-	Since       time.Time
-	Previous    string // the version that a rollback would activate; "" if there is none
+	File    string
+	Version string
+	Since   time.Time
+	// Previous is the version that a rollback would activate, if there is one.
+	Previous    string
 	OnProbation bool
-	Failing     bool             // it keeps failing, and no other version takes its place
-	Fallback    string           // the version that decides when the active one fails on probation; else ""
-	Fallbacks   []string         // Fallback, and the versions that decide when that fails too
-	Access      scripting.Access // of the active version
-	OnError     string           // what applies to it: "fail" or a cluster
-	Rollbacks   uint64           // versions rolled back since the start
-	Fault       error            // why the version in the files is not active, unless it only waits
-	Waiting     error            // says when the version in the files will be activated; nil unless it waits
-	NeedsEngine string           // always ""
+	// Failing is set if the version keeps failing, and no other one takes its place.
+	Failing bool
+	// Fallback is the version that decides when the active one fails on probation, if there is one.
+	Fallback string
+	// Fallbacks lists Fallback, and the versions that decide when that fails too.
+	Fallbacks []string
+	// Access describes the access checks of the active version.
+	Access scripting.Access
+	// OnError is what applies when no version can decide: "fail" or a cluster.
+	OnError string
+	// Rollbacks counts the versions that were rolled back since the start.
+	Rollbacks uint64
+	// Fault says why the version in the files is not active, unless it only waits.
+	Fault error
+	// Waiting says when the version in the files will be activated. It is nil unless that version waits.
+	Waiting error
+	// NeedsEngine is always empty.
+	NeedsEngine string
 	Outcomes    map[string]uint64
-	Versions    []VersionStatus // retained ones, the active one first, then the latest
-	Shadow      ShadowStatus
+	// Versions lists the retained versions, from the active one to the oldest.
+	Versions []VersionStatus
+	Shadow   ShadowStatus
 
-	RollbackWarning error // the part of Fault that says whom a rollback may have let in again; nil if there is none
-	StaleData       error // the part of Fault that says that the data in the files is not active; nil if there is none
+	// RollbackWarning says whom a rollback may have let in again, and whether a restart would undo it. It may be nil.
+	RollbackWarning error
+	// StaleData is the part of Fault that says that the data in the files is not active, or nil.
+	StaleData error
 }
 
 // VersionStatus describes a retained version.
 type VersionStatus struct {
 	Version string
-	Since   time.Time // last activation
-	State   string    // "good", "unproven", "failed" or "rolled back"
-	Why     string    // it was rolled back
-	Calls   uint64
-	Failed  uint64 // included in Calls; also those where another version decided instead
-	Error   string // of the last failed call, with its position; "" if there was none since the start
+	// Since is the time of the last activation.
+	Since time.Time
+	// State is "good", "unproven", "failed" or "rolled back".
+	State string
+	// Why is the reason for which the version was rolled back.
+	Why   string
+	Calls uint64
+	// Failed counts the calls that have failed, even if another version decided instead.
+	Failed uint64
+	// Error is that of the last failed call since the start, with its position.
+	Error string
 }
 
 // reported is the part of Status that changes only with the versions.
@@ -49,10 +67,11 @@ type reported struct {
 	previous string
 	fault    error
 	waiting  error
-	stale    error // see Status.StaleData
+	// stale is Status.StaleData.
+	stale    error
 	versions []reportedVersion
 
-	// for Announcement
+	// Announcement needs the fields below.
 	routing    *routing
 	inFiles    string
 	rolledBack Failure

@@ -12,16 +12,20 @@ import (
 
 // A version is one state of the script's files, loaded with one configuration and ready to route.
 type version struct {
-	*retained // its entry in the history
+	// retained is the version's entry in the history.
+	*retained
 
 	script *scripting.Script
 	config *Configuration
 	mask   func(string) string
 
-	soughtMissing *missingClusters // that its calls have looked for
+	// soughtMissing notes the unknown clusters that calls have looked for.
+	soughtMissing *missingClusters
 
-	quarantined   atomic.Bool // not called, because too many calls did not end
-	irreplaceable atomic.Bool // it has failed, but the version before it does not work with config
+	// quarantined is set while the version is not called, because too many calls did not end.
+	quarantined atomic.Bool
+	// irreplaceable is set if the version has failed, but the one before it does not work with config.
+	irreplaceable atomic.Bool
 }
 
 func (s *version) name() string { return s.snapshot.Name }

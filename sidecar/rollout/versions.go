@@ -28,7 +28,8 @@ type Options struct {
 	Log       logrus.FieldLogger
 	Clusters  scripting.Clusters
 	Listeners []string
-	StateDir  string // for the last good version; "" for none
+	// StateDir is where the versions are stored. If it is empty, they are not stored.
+	StateDir string
 
 	// TokenVerifier, VerifyToken and Ask are those of scripting.Options; optional.
 	TokenVerifier scripting.TokenVerifier
@@ -67,58 +68,90 @@ func (o *Options) peers() []Peer {
 // Settings are the settings of the script. They belong to a version, which keeps those that it
 // was built with.
 type Settings struct {
-	File           string            // path of the script; "" for the version NoScript
-	Imports        []string          // other directories that it may import from
-	Backtracking   bool              // allow regular expressions that need backtracking
-	Data           string            // path of the JSON file for ctx.data; "" for none
-	Env            map[string]string // ctx.env
-	ListedEnv      []string          // the names in script.env, including those that are not set
-	Tokens         []string          // names for req.token
-	Tests          []string          // paths of the test tables that a version must pass; nil: those next to the script
-	Clusters       []cases.Cluster   // as configured, for the tests and the checks at load
-	Timeout        time.Duration
-	OnError        string // "fail" or a cluster
-	OnErrorImplied bool   // see scripting.Options
-	DefaultCluster string // "" for none
+	// File is the path of the script. It is empty for the version NoScript.
+	File string
+	// Imports are other directories that the script may import from.
+	Imports []string
+	// Backtracking allows regular expressions that need backtracking.
+	Backtracking bool
+	// Data is the path of the JSON file for ctx.data, if there is one.
+	Data string
+	// Env holds the values of ctx.env.
+	Env map[string]string
+	// ListedEnv has the names in script.env, including those that are not set.
+	ListedEnv []string
+	// Tokens are the names that req.token accepts.
+	Tokens []string
+	// Tests are the test files that a version must pass. If it is nil, those next to the script are used.
+	Tests []string
+	// Clusters are the configured clusters, for the tests and the checks at load.
+	Clusters []cases.Cluster
+	Timeout  time.Duration
+	// OnError is "fail" or a cluster.
+	OnError string
+	// OnErrorImplied is described in scripting.Options.
+	OnErrorImplied bool
+	// DefaultCluster is empty if there is none.
+	DefaultCluster string
 	Probation      ProbationRules
 	Shadow         Shadowing
-	Record         int     // number of decisions to keep
-	MaxMoved       float64 // share of the recorded requests that a new version may send elsewhere, 0 to 1
+	// Record is the number of decisions to keep.
+	Record int
+	// MaxMoved is the share of the recorded requests that a new version may send elsewhere, from 0 to 1.
+	MaxMoved float64
 
-	Stagger time.Duration // over which sidecars spread the activation of a new version; 0: none
+	// Stagger is the time over which sidecars spread the activation of a new version.
+	Stagger time.Duration
 
-	Secrets []string // names in Env that must have a value
-	Guard   *bool    // see scripting.Options
+	// Secrets are the names in Env that must have a value.
+	Secrets []string
+	// Guard is described in scripting.Options.
+	Guard *bool
 }
 
 // Versions holds the versions of one script. It is safe for concurrent use.
 type Versions struct {
-	options   Options
-	log       logrus.FieldLogger
-	routing   atomic.Pointer[routing]
-	reported  atomic.Pointer[reported]
-	judgeNow  chan struct{}               // asks Supervise to judge the active version
-	tasks     sync.WaitGroup              // versions that are being closed
-	records   atomic.Pointer[record.Ring] // nil if none are kept
-	shadow    *shadow
-	rollbacks atomic.Uint64 // versions rolled back
+	options  Options
+	log      logrus.FieldLogger
+	routing  atomic.Pointer[routing]
+	reported atomic.Pointer[reported]
+	// judgeNow asks Supervise to judge the active version.
+	judgeNow chan struct{}
+	// tasks counts the versions that are being closed.
+	tasks sync.WaitGroup
+	// records is nil if no decisions are kept.
+	records atomic.Pointer[record.Ring]
+	shadow  *shadow
+	// rollbacks counts the versions that were rolled back.
+	rollbacks atomic.Uint64
 
-	firstCode  string      // hash of the code that was active at the start; see Doubt
-	vouchedFor atomic.Bool // that code has proven itself here, or an operator has asked for it
+	// firstCode is the hash of the code that was active at the start; see Doubt.
+	firstCode string
+	// vouchedFor is set once that code has proven itself here, or an operator has asked for it.
+	vouchedFor atomic.Bool
 
-	changing      sync.Mutex // serialises changes; guards the fields below
-	config        *Configuration
-	history       history
-	bans          bans
-	refusal       *refusal // nil if no save was refused since the last one that became active
-	wasRolledBack bool     // since a version from the files became active
-	savedProgress progress // of the active version, as in state_dir
-	fault         error    // why the version in the files is not active; nil if it is
-	filesDiffer   bool     // the log has said so
-	wasFailing    bool     // at the last judgement
-	turn          *turn    // nil unless a staggered change is under way
+	// changing serialises changes, and guards the fields below.
+	changing sync.Mutex
+	config   *Configuration
+	history  history
+	bans     bans
+	// refusal is nil if no save was refused since the last one that became active.
+	refusal *refusal
+	// wasRolledBack is set from a rollback until a version from the files becomes active.
+	wasRolledBack bool
+	// savedProgress is the progress of the active version when the state was last saved.
+	savedProgress progress
+	// fault says why the version in the files is not active. It is nil if that version is active.
+	fault error
+	// filesDiffer is set once the log has said that the files are not active.
+	filesDiffer bool
+	// wasFailing is set if the active version was failing at the last judgement.
+	wasFailing bool
+	// turn is nil unless a staggered change is under way.
+	turn *turn
 
-	refusedSettings *Settings // see ConfigurationRefused; nil if the configuration in the files was not refused
+	// refusedSettings is nil unless the configuration in the files was refused; see ConfigurationRefused.
+	refusedSettings *Settings
 
 	reading
 }
