@@ -23,8 +23,14 @@ func (s *Script) Missing() []Missing { return s.missing }
 // Unlisted returns all variables that the code names and the configuration does not list, however it uses them.
 func (s *Script) Unlisted() []Missing { return s.unlisted }
 
+// Variables returns the names of all variables that the code spells out, whether or not they are listed.
+func (s *Script) Variables() []string { return slices.Clone(s.variables) }
+
 func (s *Script) noteUnlisted(reads []flow.VariableRead) {
 	for _, read := range reads {
+		if !slices.Contains(s.variables, read.Name) {
+			s.variables = append(s.variables, read.Name)
+		}
 		if s.isListed(read.Name) {
 			continue
 		}

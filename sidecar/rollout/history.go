@@ -49,6 +49,8 @@ type retained struct {
 	why string
 	// guard is set if the version checks access; see scripting.Access.
 	guard bool
+	// neverSet lists the variables for which the code is known never to have had a value while it was active.
+	neverSet []string
 }
 
 func newRetained(from snapshot) *retained {

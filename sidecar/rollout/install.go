@@ -17,6 +17,7 @@ func (v *Versions) install(next *version) {
 	to.uncovered = newUncovered(next, to.since)
 	first := len(v.history) == 0
 	next.guard = next.isGuard()
+	v.history.noteVariables(next)
 	v.history = v.history.activate(next.retained, to.since, rules.Window)
 	if next.standing != trusted {
 		to.fallbacks = v.loadFallbacks(v.hasNoRemovedCluster) // with the settings that they have worked with
@@ -41,6 +42,7 @@ func (v *Versions) renew(next *version) {
 	if next != to.active {
 		next.retained, to.active = to.active.retained, next
 		next.guard = next.isGuard()
+		v.history.noteVariables(next)
 	}
 	if to.probation != nil {
 		to.fallbacks = v.loadFallbacks(v.isCurrent)

@@ -67,28 +67,13 @@ func hasCluster(among scripting.Clusters, name string) bool {
 // newlyMissing returns an error if the code of a version needs a cluster, token or variable that its
 // configuration lacks, unless the active version lacks it too. A guard needs every variable that it names.
 func (s *version) newlyMissing(active *version) error {
-	if err := firstNew(s.script.Missing(), namesOf(active.script.Missing())); err != nil || !s.isGuard() {
+	if err := firstNew(s.script.Missing(), append(s.dispensable(active), namesOf(active.script.Missing())...)); err != nil {
 		return err
 	}
-	return s.newlyUnlisted(active)
-}
-
-// newlyUnlisted returns an error if the code of a version names a variable that its configuration does not
-// list, unless the active version does so too. active is nil at a start.
-func (s *version) newlyUnlisted(active *version) error {
-	if active == nil {
-		return firstNew(s.script.Unlisted(), nil)
+	if s.isGuard() {
+		return s.newlyUnlisted(active)
 	}
-	return firstNew(s.script.Unlisted(), namesOf(active.script.Unlisted()))
-}
-
-// unlistedSince returns an error if a restored guard names a variable that was listed before the restart, and
-// no longer is. It may then skip its check.
-func (s *version) unlistedSince(saved *state) error {
-	if saved.Unlisted == nil || !s.guard && !s.isGuard() {
-		return nil
-	}
-	return firstNew(s.script.Unlisted(), saved.Unlisted)
+	return s.halfRenamedSecret(active)
 }
 
 // firstNew returns the first name that was not missing before as an error; nil if there is none.
@@ -114,7 +99,7 @@ func namesOf(missing []scripting.Missing) []string {
 // default, or skip the check.
 func (s *version) warnOfUnsetSecrets(log logrus.FieldLogger) {
 	for _, name := range s.config.Settings.ListedEnv {
-		if _, isSet := s.config.Settings.Env[name]; !isSet && s.isGuard() && record.NamesSecret(name) {
+		if !s.config.Settings.isSet(name) && s.isGuard() && record.NamesSecret(name) {
 			log.WithField("script", s.name()).Warnf("the guard runs without the variable %s; unless that is optional, list it in script.secrets, so that no sidecar starts without it", name)
 		}
 	}

@@ -1,7 +1,10 @@
 package rollout
 
 import (
+	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"outrider/scripting/cases"
@@ -11,14 +14,22 @@ import (
 // A refusal is the last save that did not become active. It is part of the files in state_dir: at a
 // start there are no recorded requests, and tests next to the script only warn, so the save would pass.
 type refusal struct {
-	Of  string `json:"of"` // see fingerprint
+	// Of is the fingerprint of the version with its settings and tests.
+	Of  string `json:"of"`
 	Why string `json:"why"`
 
-	Listed string `json:"listed,omitempty"` // see listedIn; empty in the files of older releases
+	// The files of older releases lack the fields below.
+
+	// Listed is the result of listedIn.
+	Listed string `json:"listed,omitempty"`
+	// Version is the name of the refused version.
+	Version string `json:"version,omitempty"`
+	// Set has the names of the variables that had a value.
+	Set []string `json:"set,omitempty"`
 }
 
-func (r *refusal) Error() string {
-	return fmt.Sprintf("this version was refused before the restart, and `outrider reload` checks it again: %s", r.Why)
+func newRefusal(version string, s Settings, why error) *refusal {
+	return &refusal{Of: fingerprint(version, s), Why: why.Error(), Listed: listedIn(s), Version: version, Set: slices.Sorted(maps.Keys(s.Env))}
 }
 
 // applies reports whether the refusal was that of a version with these settings.
@@ -32,22 +43,59 @@ func listedIn(s Settings) string { return hashOf(fmt.Append(nil, s.ListedEnv)) }
 // noteRefusal saves why the version in the files was refused. The caller holds changing.
 func (v *Versions) noteRefusal(s Settings, why error) {
 	if !isBan(why) && v.options.StateDir != "" && v.inFiles.version != "" && v.inFiles.version != v.routing.Load().active.hash {
-		v.refusal = &refusal{fingerprint(v.inFiles.version, s), why.Error(), listedIn(s)}
+		v.refusal = newRefusal(v.inFiles.version, s, why)
 		v.saveState()
 	}
 }
 
 // unlessRefused returns the version to start with: first, or the last one that worked and the reason.
 func (v *Versions) unlessRefused(first *version, saved *state) (start *version, fault error) {
-	if v.refusal == nil || !v.refusal.applies(first.hash, v.config.Settings) {
+	s := v.startSituation(first)
+	against, needsCheck := planStart(s)
+	if needsCheck {
+		s.recheck = v.recheck(first)
+		against, _ = planStart(s)
+	}
+	if against == nil {
 		return first, nil
 	}
-	old, _ := v.restore(v.refusal, saved)
-	if old == nil {
+	fault = fmt.Errorf("this version was refused before the restart, and `outrider reload` checks it again: %w", against)
+	old, _ := v.restore(fault, saved)
+	if old == nil { // a refusal never prevents a start
 		return first, nil
+	}
+	if s.unchanged {
+		v.refusal = newRefusal(first.hash, v.config.Settings, against) // adds what an older release has not stored
 	}
 	v.retire(first)
-	return old, v.refusal
+	return old, fault
+}
+
+// startSituation collects the inputs of planStart, except the recheck.
+func (v *Versions) startSituation(first *version) startSituation {
+	r, settings, stored := v.refusal, v.config.Settings, v.history.active()
+	if r == nil || stored == nil || stored.hash == first.hash {
+		return startSituation{}
+	}
+	isGained := func(name string) bool { return settings.isSet(name) && !slices.Contains(r.Set, name) }
+	return startSituation{
+		refusal:        errors.New(r.Why),
+		unchanged:      r.applies(first.hash, settings),
+		edited:         first.hash != r.Version,
+		newCode:        first.code != stored.code,
+		gainedVariable: slices.ContainsFunc(first.script.Variables(), isGained),
+	}
+}
+
+// recheck loads the stored version, and compares the refused one with it.
+func (v *Versions) recheck(refused *version) *recheck {
+	stored, err := v.loadRetained(v.config, v.history.active())
+	defer v.retire(stored)
+	if err != nil || stored.newlyMissing(refused) != nil {
+		return &recheck{}
+	}
+	_, broken := v.testChange(v.config.Settings, &refused.snapshot, v.config.Settings, &stored.snapshot)
+	return &recheck{storedFits: true, brokenTest: broken, halfRenamedSecret: refused.halfRenamedSecret(stored)}
 }
 
 // fingerprint identifies a version together with the settings and the tests that judge it. It is

@@ -133,15 +133,29 @@ func (v *Versions) Rollback(name string) error {
 		return fmt.Errorf("version %s no longer loads: %w", to.hash, err)
 	}
 	defer v.discard(next)
-	if name == "" {
-		if unfit := new(v.compare(next)).againstRollback(); unfit != nil {
-			return fmt.Errorf("version %s does not work with the current configuration: %w (restore the earlier configuration first, or insist with `outrider rollback %[1]s`)", to.hash, unfit)
-		}
+	if err := v.checkRollback(next, name != ""); err != nil {
+		return err
 	}
 	if to.standing == rolledBack {
 		v.undoRollback(next)
 	} else {
 		v.rollBack(next, errByHand, lack{}, nil)
+	}
+	return nil
+}
+
+// checkRollback returns why an operator cannot restore an earlier version, or nil. Naming the version overrules
+// every reason, except that a guard looks for a secret under its old name.
+func (v *Versions) checkRollback(earlier *version, named bool) error {
+	active := v.routing.Load().active
+	if earlier.isGuard() && earlier.newlyUnlisted(active) != nil && (!named || earlier.halfRenamedSecret(active) != nil) {
+		return fmt.Errorf("%w; to go back to it, restore its script, its configuration and the values of its variables, and restart the sidecar", earlier.mayAdmitEveryone(active))
+	}
+	if named {
+		return nil
+	}
+	if unfit := new(v.compare(earlier)).againstRollback(); unfit != nil {
+		return fmt.Errorf("version %s does not work with the current configuration: %w (restore the earlier configuration first, or insist with `outrider rollback %[1]s`)", earlier.hash, unfit)
 	}
 	return nil
 }
@@ -204,10 +218,11 @@ func (v *Versions) undoRollback(earlier *version) {
 // let in again; it is nil if there is no such risk.
 func (v *Versions) inPlaceOfActive(earlier *version) (next *version, warning error) {
 	next, warning = v.withLatestData(earlier)
-	if active := v.routing.Load().active; active.isGuard() && !earlier.guard {
+	active := v.routing.Load().active
+	if active.isGuard() && !earlier.guard {
 		warning = errors.Join(warning, fmt.Errorf("version %s has not run as a guard, so it may let in the clients that %s kept out", earlier.hash, active.hash))
 	}
-	return next, warning
+	return next, errors.Join(warning, earlier.mayAdmitEveryone(active))
 }
 
 // A rollbackWarning is the warning of inPlaceOfActive within Status.Fault.

@@ -49,6 +49,8 @@ type savedVersion struct {
 	Outcomes map[string]uint64 `json:"outcomes,omitempty"`
 	// Snapshot is absent for the last good version.
 	Snapshot *snapshot `json:"snapshot,omitempty"`
+	// NeverSet is absent in the files of older releases, whose code may thus have had any variable.
+	NeverSet []string `json:"never_set,omitempty"`
 }
 
 const stateFile = "script.json"
@@ -84,7 +86,7 @@ func (s *state) history() history {
 		if from != nil {
 			r := newRetained(*from)
 			r.since, r.replaced, r.standing, r.why, r.guard = one.Since, s.replaced(i), one.State, one.Why, one.Guard
-			r.window = one.Window
+			r.window, r.neverSet = one.Window, one.NeverSet
 			r.calls.set(one.Outcomes)
 			all = append(all, r)
 		}
@@ -150,7 +152,10 @@ func (v *Versions) saveState() {
 		s.Refused = v.bans[n-1]
 	}
 	for _, r := range v.history {
-		one := savedVersion{Hash: r.hash, Since: r.since, Replaced: r.replaced, Window: r.window, Guard: r.guard, State: r.standing, Why: r.why, Outcomes: r.calls.byOutcome()}
+		one := savedVersion{
+			Hash: r.hash, Since: r.since, Replaced: r.replaced, Window: r.window, Guard: r.guard,
+			State: r.standing, Why: r.why, Outcomes: r.calls.byOutcome(), NeverSet: r.neverSet,
+		}
 		if r != good {
 			one.Snapshot = &r.snapshot
 		}
