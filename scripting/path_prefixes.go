@@ -13,6 +13,9 @@ import (
 	"outrider/scripting/internal/pathprefix"
 )
 
+// RuleAmbiguousPath is the rule of the decision with which req.pathIn refuses a path.
+const RuleAmbiguousPath = "ambiguous path"
+
 // newPrefixMethod creates req.pathIn.
 func (v *view) newPrefixMethod() goja.Value {
 	rt := v.rt
@@ -37,6 +40,9 @@ func (rt *runtime) matchPrefixes(path *pathprefix.Path, call goja.FunctionCall) 
 	for i := range max(len(call.Arguments), 1) {
 		err := pathprefix.Each(jsvalue.FromEngine(call.Argument(i)), func(candidate string) {
 			rt.poll()
+			if o := rt.script.observed; o != nil {
+				o.Prefixes = append(o.Prefixes, Prefix{Path: candidate, Secret: rt.script.isSecretPrefix(candidate)})
+			}
 			if found := path.Match(candidate); found > result {
 				result, prefix = found, candidate
 			}
@@ -64,19 +70,23 @@ func (s *Script) describePrefixMatch(result pathprefix.Result, prefix string) st
 
 // showPrefix returns a prefix for a message, unless it may come from a secret.
 func (s *Script) showPrefix(prefix string) string {
-	if slices.ContainsFunc(s.options.Secrets, func(name string) bool {
-		secret := s.options.Env[name]
-		return secret != "" && prefix != "/" && (strings.Contains(prefix, secret) || strings.Contains(secret, prefix))
-	}) {
+	if s.isSecretPrefix(prefix) {
 		return "a secret prefix"
 	}
 	return chars.Truncate(chars.OneLine(prefix), maxMessage)
 }
 
+func (s *Script) isSecretPrefix(prefix string) bool {
+	return slices.ContainsFunc(s.options.Secrets, func(name string) bool {
+		secret := s.options.Env[name]
+		return secret != "" && prefix != "/" && (strings.Contains(prefix, secret) || strings.Contains(secret, prefix))
+	})
+}
+
 // takeRefusal returns the decision for a run that req.pathIn has ended. It is no failure, since any client can
 // cause it.
 func (rt *runtime) takeRefusal() Decision {
-	d := Decision{Respond: rt.refusal, Outcome: Responded, Rule: "ambiguous path"}
+	d := Decision{Respond: rt.refusal, Outcome: Responded, Rule: RuleAmbiguousPath}
 	rt.refusal = nil
 	return d
 }

@@ -38,10 +38,20 @@ func (p *promises) note() {
 // async check throws no exception, so `try { verify(token) } catch { ... }` would admit every client. A
 // decision without a cluster counts too, because outbound calls and calls to a service need none.
 func (rt *runtime) checkFinished(d *Decision) error {
-	if !rt.promises.unfinished || rt.script.access.Guard == "" || d.Respond != nil {
+	if !rt.promises.unfinished || rt.script.access.Guard == "" {
+		return nil
+	}
+	if o := rt.script.observed; o != nil {
+		o.Unfinished = rt.unfinishedError()
+	}
+	if d.Respond != nil {
 		return nil
 	}
 	rt.broken = true // the script may have cached the credential as valid
+	return rt.unfinishedError()
+}
+
+func (rt *runtime) unfinishedError() error {
 	return fmt.Errorf("%s: a guard cannot forward a request after async code that is unfinished or has failed; %s", rt.script.where(rt.promises.stack), decision.InsteadOfAsync)
 }
 

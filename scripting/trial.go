@@ -55,6 +55,31 @@ func (t *Trial) Decide(r Request, m CallOptions) Decision {
 	return t.script.RouteWith(r, m)
 }
 
+// An Observation is a decision together with what the script has done on the way to it.
+type Observation struct {
+	Decision Decision
+	// Prefixes lists the arguments of req.pathIn in order, with repetitions.
+	Prefixes []Prefix
+	// Unfinished says where the call has left async code behind. It is nil if there is none.
+	Unfinished error
+}
+
+// A Prefix is an argument of req.pathIn.
+type Prefix struct {
+	Path string
+	// Secret is set if the path may come from a secret, and so must not be shown.
+	Secret bool
+}
+
+// Observe is like Decide, and also returns what the script has done.
+func (t *Trial) Observe(r Request, m CallOptions) Observation {
+	var o Observation
+	t.script.observed = &o
+	defer func() { t.script.observed = nil }()
+	o.Decision = t.Decide(r, m)
+	return o
+}
+
 // Version returns the version of the script.
 func (t *Trial) Version() string { return t.script.Version() }
 
