@@ -7,12 +7,13 @@ import (
 
 // ProblemStatus describes requests to one cluster that fail or take far longer than usual, or
 // backends of it that remain suspect or belong to several Helm releases, or a certificate that cannot be
-// obtained. It contains no data from clients.
+// obtained. It can also be about the tests or the stored state of the script.
+// It contains no data from clients.
 type ProblemStatus struct {
-	Kind     string    `json:"kind"`     // waiting, failing, slow, suspect, shared or certificate
+	Kind     string    `json:"kind"`     // waiting, failing, slow, suspect, shared, certificate or script
 	State    string    `json:"state"`    // bad or warn
 	Cluster  string    `json:"cluster"`  // empty: none was selected
-	Since    time.Time `json:"since"`    // start of the oldest wait, the first failure in the last four minutes, the first slow response, the suspicion, the sharing, or the trouble with a certificate
+	Since    time.Time `json:"since"`    // start of the oldest wait, the first failure in the last four minutes, the first slow response, the suspicion, the sharing, or the trouble with a certificate or the script
 	Requests int       `json:"requests"` // number of affected requests
 	Backends []string  `json:"backends"` // names of up to three backends that cause it; empty if none stands out
 	Text     string    `json:"text"`     // what has been happening since then, as a clause
@@ -30,6 +31,7 @@ const (
 	ProblemShared  = "shared"
 
 	ProblemCertificate = "certificate"
+	ProblemScript      = "script"
 )
 
 // InjectedWait counts requests that are held on purpose, by a hang or a long delay for a test.

@@ -399,6 +399,9 @@ func (a *App) drain(reason error) {
 	if !errors.Is(reason, ErrAppEnded) {
 		a.awaitIdle(shutdown.Drain)
 	}
+	if script := a.active.Load().route.Versions(); script != nil {
+		script.FlushState()
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), shutdown.Grace)
 	defer cancel()
 	a.stopOrdering()

@@ -97,6 +97,7 @@ func reloadCommand() *cobra.Command {
 				}
 				fmt.Fprintln(cmd.OutOrStdout(), "reloaded")
 				now, err := running.Status(ctx)
+				printReloadWarning(cmd.OutOrStdout(), now.Script)
 				if err == nil && now.Config.LastReloadError != "" {
 					return errors.New("the script was not changed: " + now.Config.LastReloadError)
 				}
@@ -109,6 +110,13 @@ func reloadCommand() *cobra.Command {
 	cmd.Flags().IntVar(&pid, "pid", 0, "reload by sending SIGHUP to the sidecar with this process id")
 	cmd.MarkFlagsMutuallyExclusive("force", "pid")
 	return cmd
+}
+
+// printReloadWarning prints the warning with which the script became active, if there is one. s may be nil.
+func printReloadWarning(out io.Writer, s *admin.ScriptStatus) {
+	if s != nil && s.ReloadWarning != "" {
+		fmt.Fprintln(out, "warning:", terminal.Printable(s.ReloadWarning))
+	}
 }
 
 // printShadow prints the decisions of the shadow script that differ, if there is one.

@@ -54,11 +54,14 @@ func (v *Versions) check(p proposal) (c checked, err error) {
 	}
 	if active != nil {
 		c.compared = v.compare(c.version)
+		if c.version.warning = c.compared.manyAmbiguous(c.version.name()); c.version.warning != nil {
+			options.Log.WithField("script", c.version.name()).Warn(c.version.warning.Error())
+		}
 		if p.configRefused { // that configuration may list the variable, or declare the script a guard
 			c.compared.missing = cmp.Or(c.compared.missing, c.version.newlyUnlisted(active))
 		}
 	}
-	if c.tests, err = v.test(p.config.Settings, &p.from); err == nil && active != nil {
+	if c.tests, err = v.test(c.version); err == nil && active != nil {
 		err = c.compared.objection(c.version, active)
 	}
 	return c, err

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/http"
 	"time"
 
 	"outrider/scripting"
@@ -13,6 +14,7 @@ import (
 const (
 	compareLimit = time.Second // for repeating recorded decisions
 	minFailing   = 3           // failing requests that are necessary to refuse a version: fewer prove little
+	minAmbiguous = 0.01        // share of the requests that req.pathIn must refuse for a warning: scanners cause a few
 )
 
 // A comparison is the result of repeating recorded decisions with a new version.
@@ -30,6 +32,11 @@ type comparison struct {
 
 	// mended counts the requests that only the active version fails, and broken those that only the new one fails.
 	mended, broken int
+
+	// ambiguous counts the requests that the active version serves, and that req.pathIn would answer with 400.
+	ambiguous int
+	// ambiguousExample names one of them.
+	ambiguousExample string
 }
 
 // compare checks a version against its configuration, and repeats the recorded decisions with it, the
@@ -62,6 +69,7 @@ func (v *Versions) compare(next *version) comparison {
 		}
 		replayed, missing := nextTrial.replay(e)
 		c.AddReplay(e, replayed)
+		c.noteAmbiguous(e, replayed.Decision)
 		if len(replayed.Unknown) == 0 && e.Version == active.hash {
 			c.weigh(failsClient(e.Decision), failsClient(replayed.Decision))
 		}
@@ -79,6 +87,13 @@ func (c *comparison) weigh(activeFails, nextFails bool) {
 		c.mended++
 	} else if nextFails && !activeFails {
 		c.broken++
+	}
+}
+
+func (c *comparison) noteAmbiguous(e *record.Entry, d record.Decision) {
+	if d.Rule == scripting.RuleAmbiguousPath && e.Decision.Status < http.StatusBadRequest && !failsClient(e.Decision) {
+		c.ambiguous++
+		c.ambiguousExample = cmp.Or(c.ambiguousExample, e.Label())
 	}
 }
 
@@ -126,6 +141,16 @@ func (c *comparison) mostFail(name string) error {
 		return fmt.Errorf("%s: %d of the last %d requests would fail, for example: %s", name, c.failing, c.Compared, c.example)
 	}
 	return nil
+}
+
+// manyAmbiguous returns a warning if req.pathIn would refuse many requests that are served now, else nil. It blocks
+// nothing, because the change may be meant to stop just those requests.
+func (c *comparison) manyAmbiguous(name string) error {
+	if c.ambiguous < minFailing || float64(c.ambiguous) < minAmbiguous*float64(c.Compared) {
+		return nil
+	}
+	return fmt.Errorf("%s: req.pathIn would answer %d of the last %d requests with 400, for example %q; if your clients need such a path, pass it to the same call of req.pathIn (docs/troubleshooting.md)",
+		name, c.ambiguous, c.Compared, c.ambiguousExample)
 }
 
 // failsForCertain reports whether a request fails although the record may lack some of its parts. A guard

@@ -8,14 +8,16 @@ import (
 
 // A dataFile is the file of script.data as it was last read. It is zero if there is none.
 type dataFile struct {
-	name    string
-	content []byte // nil if it cannot be read
+	name string
+	// content is nil if the file cannot be read.
+	content []byte
 }
 
 // newData describes data in the files that the active code could get.
 type newData struct {
-	name       string
-	reshaped   error // see checkShape
+	name string
+	// reshaped is the result of checkShape.
+	reshaped   error
 	rolledBack bool
 }
 
@@ -77,7 +79,7 @@ func (v *Versions) withData(earlier *version, data []byte) (*version, error) {
 		return nil, errDataRolledBack
 	}
 	from.Data = data
-	if _, err := v.testChange(v.config.Settings, &from, v.config.Settings, &earlier.snapshot); err != nil {
+	if err := v.testChange(&from, &earlier.snapshot); err != nil {
 		return nil, err
 	}
 	next, err := v.loadRetained(v.config, newRetained(from))

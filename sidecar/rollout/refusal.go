@@ -94,8 +94,7 @@ func (v *Versions) recheck(refused *version) *recheck {
 	if err != nil || stored.newlyMissing(refused) != nil {
 		return &recheck{}
 	}
-	_, broken := v.testChange(v.config.Settings, &refused.snapshot, v.config.Settings, &stored.snapshot)
-	return &recheck{storedFits: true, brokenTest: broken, halfRenamedSecret: refused.halfRenamedSecret(stored)}
+	return &recheck{storedFits: true, brokenTest: v.testChange(&refused.snapshot, &stored.snapshot), halfRenamedSecret: refused.halfRenamedSecret(stored)}
 }
 
 // fingerprint identifies a version together with the settings and the tests that judge it. It is

@@ -9,7 +9,7 @@ import (
 	"outrider/sidecar/watch"
 )
 
-// Supervise judges the active version and runs the shadow script, until ctx is done. The caller watches
+// Supervise judges and tests the active version and runs the shadow script, until ctx is done. The caller watches
 // the files with Look.
 func (v *Versions) Supervise(ctx context.Context) {
 	var beside sync.WaitGroup
@@ -18,7 +18,7 @@ func (v *Versions) Supervise(ctx context.Context) {
 	v.updateShadow()
 	v.changing.Unlock()
 	beside.Go(func() { v.shadow.run(ctx) })
-	beside.Go(func() { v.checkFoundTests(ctx) })
+	beside.Go(func() { v.watchTests(ctx) })
 	tick := time.NewTimer(alarm.Next(time.Second))
 	defer tick.Stop()
 	var doubt Doubt

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"outrider/scripting"
-	"outrider/sidecar/internal/atomicfile"
 )
 
 // A state is the file in state_dir. Fields are only ever added.
@@ -127,9 +126,9 @@ func (r *retained) progress() progress {
 }
 
 // saveProgress saves the state if the calls of the active version have changed whether it is a
-// fallback after a restart.
+// fallback after a restart, or if a failed save is due again.
 func (v *Versions) saveProgress() {
-	if v.routing.Load().active.progress() != v.savedProgress {
+	if v.routing.Load().active.progress() != v.savedProgress || hasEnded(v.retrySaveAt, time.Now()) {
 		v.saveState()
 	}
 }
@@ -161,24 +160,7 @@ func (v *Versions) saveState() {
 		}
 		s.Versions = append(s.Versions, one)
 	}
-	if err := s.write(v.options.StateDir); err != nil {
-		v.log.Error(err.Error())
-	}
-}
-
-// write replaces the file atomically.
-func (s *state) write(dir string) error {
-	text, err := json.Marshal(s)
-	if err == nil {
-		err = os.MkdirAll(dir, 0o700)
-	}
-	if err == nil {
-		err = atomicfile.Write(filepath.Join(dir, stateFile), text, 0o600)
-	}
-	if err != nil {
-		return fmt.Errorf("state_dir: cannot save the script: %w", err)
-	}
-	return nil
+	v.store(&s)
 }
 
 // set restores counts by the names of their outcomes.

@@ -3,6 +3,7 @@ package rollout
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -44,6 +45,19 @@ type Status struct {
 	RollbackWarning error
 	// StaleData is the part of Fault that says that the data in the files is not active, or nil.
 	StaleData error
+	// ReloadWarning says which recorded requests the active version no longer serves, or is nil.
+	ReloadWarning error
+
+	// FailedTests is nil unless the active version fails the tests in the files.
+	FailedTests *Problem
+	// Unsaved is nil unless the last attempt to write state_dir has failed.
+	Unsaved *Problem
+}
+
+// A Problem is an error that lasts.
+type Problem struct {
+	Since time.Time
+	Err   error
 }
 
 // VersionStatus describes a retained version.
@@ -71,6 +85,9 @@ type reported struct {
 	stale    error
 	versions []reportedVersion
 
+	// afterRollback is set if a rollback has chosen the active version.
+	afterRollback bool
+
 	// Announcement needs the fields below.
 	routing    *routing
 	inFiles    string
@@ -87,6 +104,7 @@ type reportedVersion struct {
 func (v *Versions) report(fault error) {
 	v.fault = fault
 	r := &reported{fault: fault, routing: v.routing.Load(), inFiles: v.inFiles.version, rolledBack: v.lastRollback()}
+	r.afterRollback = v.wasRolledBack
 	if r.stale = v.staleData(r.routing.active); IsWaiting(fault) {
 		r.fault, r.stale, r.waiting = nil, nil, fault
 	}
@@ -99,6 +117,7 @@ func (v *Versions) report(fault error) {
 		})
 	}
 	v.reported.Store(r)
+	wake(v.testNow)
 	if v.options.OnChange != nil {
 		v.options.OnChange()
 	}
@@ -122,9 +141,13 @@ func (v *Versions) Status() Status {
 		Fault: reported.describeFault(), StaleData: reported.stale, Waiting: reported.waiting,
 		Access: now.active.script.Access(), OnError: cmp.Or(now.active.script.OnError(), "fail"),
 		Outcomes: now.active.calls.byOutcome(), Shadow: v.shadow.status(),
+		ReloadWarning: now.active.warning, FailedTests: v.failedTests.Load(), Unsaved: v.unsaved.Load(),
 	}
 	if warning, ok := errors.AsType[rollbackWarning](s.Fault); ok {
 		s.RollbackWarning = errors.Join(warning, s.StaleData)
+	}
+	if s.Unsaved != nil && reported.afterRollback {
+		s.RollbackWarning = errors.Join(s.RollbackWarning, fmt.Errorf("a restart may undo this rollback until it is stored, which the sidecar keeps trying: %w", s.Unsaved.Err))
 	}
 	for _, fallback := range now.usableFallbacks() {
 		s.Fallback, s.Fallbacks = cmp.Or(s.Fallback, fallback.hash), append(s.Fallbacks, fallback.hash)

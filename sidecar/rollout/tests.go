@@ -16,34 +16,34 @@ const testsLimit = 30 * time.Second
 // test runs the tests of a version that could become active, and returns the number of those that pass. Tests that
 // were found next to the script only guard changes. A change that leaves code and tests as they are is blocked only
 // by a test that passes without it.
-func (v *Versions) test(s Settings, from *snapshot) (int, error) {
-	active := v.routing.Load().active
-	if active != nil && from.codeHash() == active.code && slices.EqualFunc(from.Tests, active.snapshot.Tests, bytes.Equal) {
-		passed, err := v.testChange(s, from, active.config.Settings, &active.snapshot)
-		if err != nil {
-			return passed, &block{err, " until the tests pass"}
-		}
-		return passed, nil
+func (v *Versions) test(next *version) (int, error) {
+	s, active := next.config.Settings, v.routing.Load().active
+	if active == nil && s.Tests == nil {
+		return 0, nil
 	}
-	files := s.Tests
-	if active != nil {
-		files = v.testFiles(s)
+	tests, files := digestTests(s), v.testFiles(s)
+	report, err := runTests(context.Background(), files, s, &next.snapshot)
+	passed := len(report.Cases) - report.Failed()
+	switch {
+	case err == nil:
+		next.passedTests = tests
+	case active == nil || next.code != active.code || !slices.EqualFunc(next.snapshot.Tests, active.snapshot.Tests, bytes.Equal):
+		return passed, err
+	case breaksTest(report, files, active.config.Settings, &active.snapshot):
+		return passed, &block{err, " until the tests pass"}
 	}
-	report, err := runTests(context.Background(), files, s, from)
-	return len(report.Cases) - report.Failed(), err
+	return passed, nil
 }
 
-// testChange returns the number of tests that pass, and an error if one fails that passes with the old
-// settings and files.
-func (v *Versions) testChange(s Settings, from *snapshot, oldSettings Settings, old *snapshot) (int, error) {
+// testChange returns an error if a test fails that passes with the old files, both with the current settings. The
+// caller holds changing.
+func (v *Versions) testChange(from, old *snapshot) error {
+	s := v.config.Settings
 	files := v.testFiles(s)
-	report, err := runTests(context.Background(), files, s, from)
-	if err != nil {
-		if before, _ := runTests(context.Background(), files, oldSettings, old); !breaksTest(before, report) {
-			err = nil
-		}
+	if report, err := runTests(context.Background(), files, s, from); err != nil && breaksTest(report, files, s, old) {
+		return err
 	}
-	return len(report.Cases) - report.Failed(), err
+	return nil
 }
 
 // testFiles returns the files of script.tests, or else those next to the script.
@@ -54,8 +54,9 @@ func (v *Versions) testFiles(s Settings) []string {
 	return v.findTests(s.File)
 }
 
-// breaksTest reports whether a test that has passed before does not pass now.
-func breaksTest(before, now *cases.Report) bool {
+// breaksTest reports whether a test that passes with the old settings and files does not pass now.
+func breaksTest(now *cases.Report, files []string, oldSettings Settings, old *snapshot) bool {
+	before, _ := runTests(context.Background(), files, oldSettings, old)
 	for i, was := range before.Cases {
 		if was.Failures == nil && (i >= len(now.Cases) || now.Cases[i].Failures != nil) {
 			return true
@@ -89,18 +90,4 @@ func runTests(ctx context.Context, files []string, s Settings, from *snapshot) (
 		return new(cases.Report), err
 	}
 	return report, s.secrets().Masker().Err(report.Err())
-}
-
-// checkFoundTests runs the tests next to the script that is active at the start, and warns
-// if they fail. They cannot prevent the start.
-func (v *Versions) checkFoundTests(ctx context.Context) {
-	active := v.routing.Load().active
-	if active.config.Settings.Tests != nil {
-		return
-	}
-	files := v.findTests(active.config.Settings.File)
-	if _, err := runTests(ctx, files, active.config.Settings, &active.snapshot); err != nil && ctx.Err() == nil {
-		v.log.WithField("script", active.name()).
-			Warnf("the tests in %s fail; the script runs anyway, but changes of its code are refused until they pass (`script.tests: []` turns them off): %v", files[0], err)
-	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"outrider/scripting"
 	"outrider/scripting/cases"
+	"outrider/sidecar/watch"
 )
 
 // A version is one state of the script's files, loaded with one configuration and ready to route.
@@ -21,6 +22,12 @@ type version struct {
 
 	// soughtMissing notes the unknown clusters that calls have looked for.
 	soughtMissing *missingClusters
+
+	// warning is Status.ReloadWarning.
+	warning error
+	// passedTests is the hash of the test files that the version has last passed. Once the version is active, only
+	// testActive uses it.
+	passedTests watch.Digest
 
 	// quarantined is set while the version is not called, because too many calls did not end.
 	quarantined atomic.Bool

@@ -4,7 +4,7 @@
 // A version is one state of all files: script, imports, data and tests. A new version is on
 // probation at first. If it fails on a request during that time, an earlier version
 // decides, unless the script is a declared guard; succession.go has the rules. Whatever may
-// become active passes the checks in accept.go, and plan.go decides by their results.
+// become active passes the checks in accept.go, and plan.go and plan_start.go decide by their results.
 package rollout
 
 import (
@@ -117,6 +117,8 @@ type Versions struct {
 	reported atomic.Pointer[reported]
 	// judgeNow asks Supervise to judge the active version.
 	judgeNow chan struct{}
+	// testNow asks Supervise to run the tests with the active version.
+	testNow chan struct{}
 	// tasks counts the versions that are being closed.
 	tasks sync.WaitGroup
 	// records is nil if no decisions are kept.
@@ -124,6 +126,9 @@ type Versions struct {
 	shadow  *shadow
 	// rollbacks counts the versions that were rolled back.
 	rollbacks atomic.Uint64
+
+	// failedTests and unsaved are described in Status.
+	failedTests, unsaved atomic.Pointer[Problem]
 
 	// firstCode is the hash of the code that was active at the start; see Doubt.
 	firstCode string
@@ -141,6 +146,8 @@ type Versions struct {
 	wasRolledBack bool
 	// savedProgress is the progress of the active version when the state was last saved.
 	savedProgress progress
+	// retrySaveAt is when a failed save of the state is due again. It is zero if there is none to retry.
+	retrySaveAt time.Time
 	// fault says why the version in the files is not active. It is nil if that version is active.
 	fault error
 	// filesDiffer is set once the log has said that the files are not active.
@@ -162,11 +169,12 @@ func New(o Options, s Settings) (*Versions, error) {
 	if err := s.checkSecrets(); err != nil && !o.Check {
 		return nil, err
 	}
-	v := &Versions{options: o, log: o.Log, judgeNow: make(chan struct{}, 1)}
+	v := &Versions{options: o, log: o.Log, judgeNow: make(chan struct{}, 1), testNow: make(chan struct{}, 1)}
 	v.config = &Configuration{Settings: s, Listeners: o.Listeners, Clusters: o.Clusters, TokenVerifier: o.TokenVerifier, Ask: o.Ask}
 	v.routing.Store(new(routing))
 	v.shadow = newShadow(o.Log)
 	v.keepDecisions(s.Record)
+	removeUnfinishedCopies(o.StateDir)
 	saved, err := readState(o.StateDir)
 	if err != nil {
 		v.log.Error(err.Error())
@@ -264,15 +272,18 @@ func (v *Versions) UnknownClusters() []string {
 }
 
 // requestJudgement makes Supervise judge the active version, without waiting for it.
-func (v *Versions) requestJudgement() {
+func (v *Versions) requestJudgement() { wake(v.judgeNow) }
+
+func wake(task chan<- struct{}) {
 	select {
-	case v.judgeNow <- struct{}{}:
+	case task <- struct{}{}:
 	default: // already requested
 	}
 }
 
 // Close waits until all versions are closed. Supervise must have returned.
 func (v *Versions) Close() {
+	v.FlushState()
 	v.changing.Lock()
 	defer v.changing.Unlock()
 	v.saveProgress()

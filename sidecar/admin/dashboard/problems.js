@@ -37,6 +37,7 @@ function reported({ kind, state: how, over, cluster, since, text, details }, now
   if (kind === 'slow') return { ...common, title: `${cluster} is slow`, text: `Since ${clock(since)}, ${text}.`, details };
   if (kind === 'shared') return { ...common, title: `${cluster} is in several releases`, text: `Since ${clock(since)}, ${text}.`, details };
   if (kind === 'certificate') return { ...common, key: text, title: 'a certificate is needed', text: `Since ${clock(since)}, ${text}.`, details };
+  if (kind === 'script') return { ...common, key: text, title: 'the script needs attention', text: `Since ${clock(since)}, ${text}.`, details, link: ['Script', '#script'] };
   if (kind === 'suspect') return { ...common, title: `${cluster}: backend suspect`, text: `Since ${clock(since)}, ${text}.`, details, link: ['Health', '#health'] };
   if (kind === 'waiting') {
     return { ...common, title: `${cluster} is ${how === 'bad' ? 'not responding' : 'slow'}`, text: `Since ${clock(since)}, ${text}.`, details: [...details, ...examplesOf(cluster)] };

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"regexp"
 	"strconv"
+	"strings"
 
 	"outrider/scripting"
 	"outrider/scripting/record"
@@ -22,6 +23,9 @@ func ScriptStatus(script *rollout.Versions) *admin.ScriptStatus {
 	if s.RollbackWarning != nil {
 		status.RollbackWarning = s.RollbackWarning.Error()
 	}
+	if s.ReloadWarning != nil {
+		status.ReloadWarning = s.ReloadWarning.Error()
+	}
 	if s.Waiting != nil {
 		status.Waiting = s.Waiting.Error()
 	}
@@ -35,6 +39,31 @@ func ScriptStatus(script *rollout.Versions) *admin.ScriptStatus {
 		status.Shadow = shadowStatus(&s.Shadow)
 	}
 	return status
+}
+
+// Problems returns the problems of the script that no failed request shows.
+func (r *Route) Problems() (all []admin.ProblemStatus) {
+	if r.script == nil {
+		return nil
+	}
+	s := r.script.versions.Status()
+	if s.FailedTests != nil {
+		all = append(all, scriptProblem(s.FailedTests, "the active script fails its tests",
+			"It serves requests anyway. Correct the script, or the tests if they are outdated."))
+	}
+	if s.Unsaved != nil {
+		all = append(all, scriptProblem(s.Unsaved, "state_dir cannot be written",
+			"The sidecar keeps trying. Until it succeeds, a restart may undo a rollback or a refusal."))
+	}
+	return all
+}
+
+func scriptProblem(p *rollout.Problem, text, advice string) admin.ProblemStatus {
+	var details []string
+	for line := range strings.Lines(p.Err.Error()) {
+		details = append(details, strings.TrimSpace(line))
+	}
+	return admin.ProblemStatus{Kind: admin.ProblemScript, State: "warn", Since: p.Since, Backends: []string{}, Text: text, Details: append(details, advice)}
 }
 
 func versionStatus(v rollout.VersionStatus) admin.VersionStatus {

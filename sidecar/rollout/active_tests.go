@@ -1,0 +1,63 @@
+package rollout
+
+import (
+	"context"
+	"time"
+
+	"outrider/scripting/cases"
+	"outrider/sidecar/watch"
+)
+
+// watchTests keeps Status.FailedTests up to date, until ctx is done. A version can be active although it fails its
+// tests: after a start, a forced reload, a rollback, or an edit of the tests.
+func (v *Versions) watchTests(ctx context.Context) {
+	for {
+		select {
+		case <-v.testNow:
+			v.testActive(ctx)
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// testActive runs the tests in the files with the active version, unless it has passed them.
+func (v *Versions) testActive(ctx context.Context) {
+	now := v.reported.Load()
+	if now.waiting != nil { // the tests are meant for the version that waits
+		return
+	}
+	active := now.routing.active
+	s := active.config.Settings
+	if tests := digestTests(s); tests != active.passedTests {
+		files := v.testFiles(s)
+		_, err := runTests(ctx, files, s, &active.snapshot)
+		if ctx.Err() != nil {
+			return
+		}
+		if err != nil {
+			v.noteFailedTests(active, files[0], err)
+			return
+		}
+		active.passedTests = tests
+	}
+	v.failedTests.Store(nil)
+}
+
+func (v *Versions) noteFailedTests(active *version, file string, err error) {
+	if before := v.failedTests.Load(); before != nil {
+		v.failedTests.Store(&Problem{Since: before.Since, Err: err})
+		return
+	}
+	v.failedTests.Store(&Problem{Since: time.Now(), Err: err})
+	v.log.WithField("script", active.name()).
+		Warnf("the tests in %s fail; the script runs anyway, but changes of its code are refused until they pass (`script.tests: []` turns them off): %v", file, err)
+}
+
+// digestTests returns a hash of the test files.
+func digestTests(s Settings) watch.Digest {
+	if s.Tests == nil {
+		return watch.DigestFiles(cases.FindTests(s.File))
+	}
+	return watch.DigestFiles(s.Tests)
+}

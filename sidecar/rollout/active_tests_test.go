@@ -1,0 +1,21 @@
+package rollout_test
+
+import "testing"
+
+func TestStatusSaysWhetherTheActiveVersionFailsItsTests(t *testing.T) {
+	t.Parallel()
+	tests, option := besides(t)
+	s := open(t, always("one"), option).watched()
+	fails := func() bool { return s.Status().FailedTests != nil }
+	passes := func() bool { return !fails() }
+	s.await("they fail after the start", fails)
+	expectError(t, s.Status().FailedTests.Err, "expected two, got one")
+	s.write(always("two"))
+	s.await("the corrected script passes", passes)
+	must(t, s.Rollback(""))
+	s.await("they fail after a rollback", fails)
+	must(t, replaceFile(tests, []byte("- { request: GET /, expect: one }\n")))
+	s.await("the corrected test passes", passes)
+	must(t, replaceFile(tests, []byte("- { request: GET /x, expect: two }\n")))
+	s.await("a new test fails", fails)
+}

@@ -1,0 +1,28 @@
+package rollout_test
+
+import "testing"
+
+func TestReloadWarnsIfPathInRefusesManyRequestsThatWereServed(t *testing.T) {
+	t.Parallel()
+	serve := func(n int, path string) step {
+		return func(d *deployment) {
+			for range n {
+				d.serve(1, path)
+			}
+		}
+	}
+	warns := func(says string) step { return func(d *deployment) { d.expectResult(d.Status().ReloadWarning, says) } }
+	before, after := refuseIf("req.path.startsWith('/orders') && key"), refuseIf("req.pathIn('/orders') && key")
+	play(t, map[string][]step{
+		"many": {
+			before, starts(""), serve(9, "/orders.json"), serve(1, "/orders/7"), after, reloads(""),
+			warns(`9 of the last 10 requests with 400, for example "/orders.json"`), logs(1, "req.pathIn would"), gets("/orders.json", "", "400"),
+			refuseIf("req.pathIn('/orders', '/orders.json') && key"), reloads(""), warns(""), gets("/orders.json", "", "one"),
+		},
+		"two": {before, starts(""), serve(2, "/orders.json"), after, reloads(""), warns("")},
+		"a small share": {
+			func(d *deployment) { d.with.Record = 1000 }, before, starts(""), serve(3, "/orders.php"), serve(400, "/"), after, reloads(""), warns(""),
+		},
+		"refused before": {refuseIf("req.path !== '/'"), starts(""), serve(9, "/orders.json"), after, reloads(""), warns("")},
+	})
+}

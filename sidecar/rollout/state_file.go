@@ -1,0 +1,95 @@
+package rollout
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"outrider/sidecar/internal/atomicfile"
+)
+
+const (
+	// copyPrefix begins the name of the state file while it is being written.
+	copyPrefix = ".outrider-script-"
+	// retryPause is the least pause after a failed write, as a multiple of its duration. The state can have many
+	// megabytes, and its folder may never become writable.
+	retryPause = 50
+)
+
+// store writes the state. If that fails, a later judgement tries again. The caller holds changing.
+func (v *Versions) store(s *state) {
+	began := time.Now()
+	err := s.write(v.options.StateDir)
+	if err == nil {
+		v.retrySaveAt = time.Time{}
+		if v.unsaved.Swap(nil) != nil {
+			v.log.Info("state_dir: the script is saved again")
+		}
+		return
+	}
+	v.retrySaveAt = time.Now().Add(min(retryPause*time.Since(began), time.Minute))
+	err = fmt.Errorf("state_dir: cannot save the script: %w", err)
+	if v.unsaved.CompareAndSwap(nil, &Problem{Since: began, Err: err}) {
+		v.log.Error(err.Error())
+	}
+}
+
+// FlushState makes a last attempt to write state_dir, if an earlier one has failed. A sidecar calls it before it closes
+// its ports, because its successor may read and write that folder from then on.
+func (v *Versions) FlushState() {
+	v.changing.Lock()
+	defer v.changing.Unlock()
+	if !v.retrySaveAt.IsZero() {
+		v.saveState()
+		v.retrySaveAt = time.Time{}
+	}
+}
+
+// write replaces the file atomically.
+func (s *state) write(dir string) error {
+	text, err := json.Marshal(s)
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	written, err := atomicfile.CreateTemp(dir, copyPrefix, text, 0o600)
+	if err != nil {
+		return err
+	}
+	if err = os.Rename(written, filepath.Join(dir, stateFile)); err != nil {
+		_ = os.Remove(written)
+	}
+	return err
+}
+
+// removeUnfinishedCopies removes what a sidecar has left that was killed while it wrote the state.
+func removeUnfinishedCopies(dir string) {
+	entries, _ := os.ReadDir(dir) // the first save reports a folder that is not usable
+	for _, entry := range entries {
+		path := filepath.Join(dir, entry.Name())
+		if entry.Type().IsRegular() && (strings.HasPrefix(entry.Name(), copyPrefix) || isCopyOfOlderRelease(path)) {
+			_ = os.Remove(path)
+		}
+	}
+}
+
+// isCopyOfOlderRelease recognizes a copy by its content, since it was named like Outrider's other temporary files.
+func isCopyOfOlderRelease(path string) bool {
+	const beginning = `{"good":`
+	if !strings.HasPrefix(filepath.Base(path), ".outrider-") {
+		return false
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = file.Close() }()
+	text, err := io.ReadAll(io.LimitReader(file, int64(len(beginning))))
+	return err == nil && string(text) == beginning
+}
