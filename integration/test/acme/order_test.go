@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/testcert"
@@ -140,6 +141,15 @@ func TestFilesServeTheNamesThatHaveNoCertificateFromTheAuthority(t *testing.T) {
 	s.start()
 	s.await(shop, nil)
 	s.wantServed(own.TLS.Leaf)
+}
+
+func TestAnExpiredFileDoesNotKeepAListenerWithACMEFromBecomingReady(t *testing.T) {
+	s := newSite(t, long)
+	s.write("own.pem", string(testcert.New(testcert.Options{Name: shop, NotAfter: time.Now().Add(-time.Hour)}).PEM()))
+	s.edit("acme:", "certificates: [{ cert: own.pem, key: own.pem }], acme:")
+	s.start()
+	s.await(shop, nil)
+	s.awaitProblem("own.pem expired on")
 }
 
 func TestAKeyThatDoesNotMatchIsSetAside(t *testing.T) {
