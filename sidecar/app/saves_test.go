@@ -19,7 +19,7 @@ func TestNoSequenceOfSavesRollbacksAndRestartsOpensAProtectedPath(t *testing.T) 
 		runInMemory(t, fmt.Sprint(i), func(t *testing.T) {
 			defer pass(noticed) // a goroutine of esbuild outlasts each build
 			o := newOperator(t, rand.New(rand.NewPCG(first, uint64(i))))
-			steps := []func(){o.deploy, o.deploy, o.editCode, o.editData, o.editData, o.renameVariable, o.editConfiguration, o.rollBack, o.rollBack, o.reload, o.restart}
+			steps := []func(){o.deploy, o.deploy, o.editCode, o.editData, o.editData, o.renameVariable, o.renameVariable, o.editConfiguration, o.rollBack, o.rollBack, o.reload, o.restart, o.restart}
 			for range 25 {
 				steps[o.random.IntN(len(steps))]()
 				o.checkProperties()
@@ -37,22 +37,36 @@ type operator struct {
 	backend  *backend
 	stagger  string
 	contents projectFiles
+	// listKey is the key that lists the variable: env or secrets.
+	listKey string
+	// variables has the variable that each edit of the code names.
+	variables map[int]string
 
-	rolledBack bool // since the last edit of the code, or the last reload
+	// rolledBack is set from a rollback until the next edit of the code, or the next reload.
+	rolledBack bool
 }
 
 type projectFiles struct {
-	level      int    // of protected paths; code and data must agree on it
-	code, data int    // count the edits
-	mistake    string // in the code; "" for none
-	variable   string // that the code names
-	listed     string // in the configuration
-	typo       string // in the configuration; "" for none
+	// settings counts the edits of a setting that has nothing to do with access.
+	settings int
+	// level marks the protected paths. Code and data must agree on it.
+	level int
+	// code and data count the edits.
+	code, data int
+	// mistake is a faulty line of the code, if there is one.
+	mistake string
+	// variable is the one that the code names.
+	variable string
+	// listed is the variable in the configuration.
+	listed string
+	// typo is a faulty line of the configuration, if there is one.
+	typo string
 }
 
 func newOperator(t *testing.T, random *rand.Rand) *operator {
 	o := &operator{sidecar: &sidecar{t: t}, random: random, dir: t.TempDir(), backend: newBackend(t, "app")}
 	o.stagger, o.contents = o.pick("0s", "0s", "2s"), projectFiles{variable: "STAGE", listed: "STAGE"}
+	o.listKey, o.variables = o.pick("env", "secrets"), make(map[int]string)
 	o.writeScript()
 	o.sidecar = start(t, o.configuration())
 	return o
@@ -61,12 +75,13 @@ func newOperator(t *testing.T, random *rand.Rand) *operator {
 func (o *operator) pick(among ...string) string { return among[o.random.IntN(len(among))] }
 
 func (o *operator) configuration() string {
-	return fmt.Sprintf("state_dir: %[1]s/state\nscript: { file: %[1]s/route.js, data: %[1]s/data.json, env: [%s], stagger: %s, timeout: 10s }\nclusters: { web: { backends: %s } }\n%s",
-		o.dir, o.contents.listed, o.stagger, list(o.backend), o.contents.typo)
+	return fmt.Sprintf("state_dir: %[1]s/state\nscript: { file: %[1]s/route.js, data: %[1]s/data.json, %s: [%s], stagger: %s, timeout: 10s, record: %d }\nclusters: { web: { backends: %s } }\n%s",
+		o.dir, o.listKey, o.contents.listed, o.stagger, 1000+o.contents.settings, list(o.backend), o.contents.typo)
 }
 
 func (o *operator) writeScript() {
 	f := o.contents
+	o.variables[f.code] = f.variable
 	writeFile(o.t, filepath.Join(o.dir, "data.json"), fmt.Sprintf(`{ "levels": { "/admin": %d }, "edit": %d }`, f.level, f.data))
 	writeFile(o.t, filepath.Join(o.dir, "route.js"), fmt.Sprintf(`function route(req, ctx) {
   if (ctx.env.%s && ctx.data.levels[req.path] === %d) return { respond: { status: 401 } };
@@ -143,18 +158,27 @@ func (o *operator) reload() {
 	o.checkReport(fmt.Sprint(err), err != nil)
 }
 
-// restart may deploy while the sidecar is down. It needs the active configuration, since a start only warns of an
-// unlisted variable.
+// restart may change a setting or deploy while the sidecar is down, whatever is refused or waits.
 func (o *operator) restart() {
-	if s := o.Status(); s.Config.Refused != "" || s.Script.Waiting != "" || o.contents.variable != o.contents.listed {
-		return
-	}
+	code, _ := o.active()
+	f := &o.contents
 	o.client.CloseIdleConnections()
 	o.end()
-	if o.random.IntN(3) == 0 {
+	f.typo = "" // no sidecar starts with an invalid configuration
+	switch {
+	case f.listed != o.variables[code] && (f.mistake != "" || o.rolledBack || f.variable != f.listed):
+		// The stored guard cannot step in, and a start only warns of an unlisted variable.
+		o.changeCode()
+		f.mistake, f.variable = "", f.listed
+	case f.variable != f.listed && o.listKey == "env": // with other settings, it would count as an option
+	case f.variable != f.listed:
+		f.settings++
+	case o.random.IntN(3) == 0 && f.listed == o.variables[code]:
 		o.changeCodeAndData()
-		o.writeScript()
+	default:
+		f.settings++
 	}
+	o.writeScript()
 	o.t.Logf("restart: %+v", o.contents)
 	o.sidecar = start(o.t, o.configuration())
 }
