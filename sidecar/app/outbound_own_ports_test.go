@@ -62,7 +62,9 @@ func TestAnAppThatCallsItsPublicAddressWithoutEndIsStopped(t *testing.T) {
 	if got := depth.Load(); got != 1+512 {
 		t.Errorf("the app got %d requests, want the client's and 512 of its own", got)
 	}
-	expectText(t, s.dial().ask("GET http://"+s.addr, "Host: x", "X-Outrider-Via: "+s.get("/via").body), "508 ")
+	via := "X-Outrider-Via: " + s.get("/via").body
+	expectText(t, s.dial().ask("GET http://"+s.addr, "Host: x", via, via), "200 ")
+	expectText(t, s.dial().ask("GET http://"+s.addr, "Host: x", via, via, via), "508 ")
 }
 
 func TestAListenerOfTheSidecarIsNoParentProxy(t *testing.T) {

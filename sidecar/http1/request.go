@@ -18,17 +18,17 @@ const (
 type Request struct {
 	Head
 	Method Span
-	Target Span // as received, without a fragment
-	Path   Span // without the query; empty if an absolute form has no path
-	Query  Span // what follows the first '?'; valid if HasQuery
+	Target Span // Target is as received, without a fragment.
+	Path   Span // Path excludes the query. It is empty if an absolute form has no path.
+	Query  Span // Query follows the first '?'. It is valid if HasQuery is true.
 	// Authority is the host and port that the request is for: from the target if that is
 	// absolute, else from the Host field. It is empty in an HTTP/1.0 request with neither.
 	Authority Span
 	Form      Form
 	HasQuery  bool
-	IsHead    bool // the method is HEAD, so the response has no body
+	IsHead    bool // IsHead is true if the method is HEAD, so the response has no body.
 	IsGet     bool
-	Secure    bool // the target is absolute, and its scheme demands TLS
+	Secure    bool // Secure is true if the target is absolute, and its scheme demands TLS.
 
 	// AcceptConnect is set before Parse by a forward proxy. Path and Authority of a CONNECT request are
 	// its target. It also permits ws:// and wss:// in absolute form, which Python's aiohttp sends.
@@ -46,8 +46,8 @@ type Request struct {
 	ExpectContinue bool
 
 	hasHost   bool
-	zone      Span   // in the Host field, such as %eth0; empty if there is none
-	targetEnd uint32 // including the fragment
+	zone      Span   // zone is the IPv6 zone in the Host field, such as %eth0, if there is one.
+	targetEnd uint32 // targetEnd is the end of the target, including the fragment.
 }
 
 // Reset clears the head but keeps its memory.
@@ -349,22 +349,29 @@ func (r *Request) Idempotent(buf []byte) bool {
 
 // PassedBy reports whether a proxy of this name has already forwarded the request: whether
 // an X-Outrider-Via or Via field (RFC 9110, 7.6.3) contains it.
-func (r *Request) PassedBy(buf []byte, name string) bool {
+func (r *Request) PassedBy(buf []byte, name string) bool { return r.Passes(buf, name) > 0 }
+
+// Passes returns how often a proxy of this name has forwarded the request. A proxy that writes both
+// X-Outrider-Via and Via counts once for each pass.
+func (r *Request) Passes(buf []byte, name string) int {
+	var own, standard int
 	for _, f := range r.Fields {
 		if f.ID != Via && f.ID != XOutriderVia {
 			continue
 		}
 		for hop := range Tokens(f.Value.Of(buf)) {
+			count := &own
 			if f.ID == Via {
+				count = &standard
 				_, hop = cutBlank(hop) // after the protocol
 				hop, _ = cutBlank(hop)
 			}
 			if len(hop) > 0 && string(hop) == name {
-				return true
+				*count++
 			}
 		}
 	}
-	return false
+	return max(own, standard)
 }
 
 // cutBlank splits b at the first run of blanks.

@@ -61,12 +61,18 @@ func (r *Request) requestFraming() http1.Framing {
 	return f
 }
 
-// appendVia appends our name, by which we recognise a loop, to X-Outrider-Via. The standard
+// appendVia appends our name, by which we recognise a loop, to X-Outrider-Via. All names go
+// on one line, because an app that copies its headers into a map would lose the others. The standard
 // Via field (RFC 9110, 7.6.3) is optional, since nginx, IIS and others do not compress
 // responses to requests that have one.
 func (r *Request) appendVia(dst []byte) []byte {
-	dst = append(append(dst, "X-Outrider-Via: "...), r.settings.Name...)
-	dst = append(dst, "\r\n"...)
+	dst = append(dst, "X-Outrider-Via: "...)
+	for _, f := range r.req.Fields {
+		if f.ID == http1.XOutriderVia && len(f.Value.Of(r.head)) > 0 {
+			dst = append(append(dst, f.Value.Of(r.head)...), ", "...)
+		}
+	}
+	dst = append(append(dst, r.settings.Name...), "\r\n"...)
 	if !r.settings.Via {
 		return dst
 	}
@@ -179,7 +185,7 @@ func (r *Request) dropsRequestField(id http1.FieldID, nominated bool) bool {
 		return nominated || r.req.Cookies > 1
 	case http1.MaxForwards:
 		return nominated || r.hops.counted
-	case http1.Via, http1.XOutriderVia:
+	case http1.Via:
 		return false
 	case http1.Expect:
 		return !r.req.ExpectContinue

@@ -132,8 +132,8 @@ func TestConnectionHeaderCannotRemoveProxyHeaders(t *testing.T) {
 	t.Run("a length", func(t *testing.T) {
 		r := sent(t, post("Via: 1.1 b\r\nX-Outrider-Via: b\r\nX-Forwarded-Port: 1\r\nX-Real-IP: 2\r\nX-Request-Id: mine\r\nX-Forwarded-For: 192.0.2.1\r\nX-Forwarded-Proto: https\r\nX-Forwarded-Host: b\r\nContent-Length: 5\r\nConnection: "+names+"\r\n", "hello"), trusting)
 		want := []string{
-			"Host: a", "Via: 1.1 b", "X-Outrider-Via: b", "X-Forwarded-Port: 1", "X-Real-IP: 2", "X-Forwarded-Proto: https", "X-Forwarded-Host: b",
-			"X-Forwarded-For: 192.0.2.1, 127.0.0.1", "X-Outrider-Via: sidecar-under-test", "X-Request-Id: mine", "Content-Length: 5",
+			"Host: a", "Via: 1.1 b", "X-Forwarded-Port: 1", "X-Real-IP: 2", "X-Forwarded-Proto: https", "X-Forwarded-Host: b",
+			"X-Forwarded-For: 192.0.2.1, 127.0.0.1", "X-Outrider-Via: b, sidecar-under-test", "X-Request-Id: mine", "Content-Length: 5",
 		}
 		if got := fieldsOf(r.raw); !slices.Equal(got, want) || r.body != "hello" {
 			t.Errorf("the upstream got\n%q with %q, want\n%q", got, r.body, want)
@@ -228,10 +228,10 @@ func TestViaIsOptionalAndNamesEveryHop(t *testing.T) {
 	}
 }
 
-func TestTheNamesOfAllSidecarsAreForwarded(t *testing.T) {
+func TestTheNamesOfAllSidecarsAreForwardedOnOneLine(t *testing.T) {
 	t.Parallel()
 	r := sent(t, get("X-Outrider-Via: other\r\nx-outrider-via: sidecar-under-test-2\r\n"))
-	if got := strings.Join(r.Header["X-Outrider-Via"], ","); got != "other,sidecar-under-test-2,sidecar-under-test" {
+	if got := strings.Join(r.Header["X-Outrider-Via"], "\n"); got != "other, sidecar-under-test-2, sidecar-under-test" {
 		t.Errorf("the upstream got %q", r.raw)
 	}
 }

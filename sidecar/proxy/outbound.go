@@ -223,5 +223,5 @@ func (r *Request) dropsTransparentField(id http1.FieldID, nominated bool) bool {
 	if id == http1.XRequestID || id == http1.Alias {
 		return nominated
 	}
-	return r.dropsRequestField(id, nominated)
+	return id != http1.XOutriderVia && r.dropsRequestField(id, nominated)
 }

@@ -157,10 +157,7 @@ func (r *Request) checkRoute() error {
 	if r.listener.Call || r.listener.Service != nil {
 		return r.countSidecars()
 	}
-	if r.req.PassedBy(r.head, r.settings.Name) {
-		return loopDetected(r.settings.publicName())
-	}
-	return nil
+	return r.countPasses()
 }
 
 // hops holds the Max-Forwards of an OPTIONS request (RFC 9110, 7.6.2). For other
