@@ -89,6 +89,9 @@ func echo(name string) http.Handler {
 		}
 		w.Header().Set("Backend", name)
 		w.Header().Set("Target", r.RequestURI)
+		if to := r.Header.Get("Redirect-To"); to != "" {
+			http.Redirect(w, r, to, http.StatusFound)
+		}
 	})
 }
 
@@ -199,6 +202,11 @@ func TestTheRecipeForNginxDoesWhatItsLocationsSay(t *testing.T) {
 	url := "http://" + address
 	c.want(url+"/old", nil, 301, headers{"Location": "/new"})
 	c.want(url+"/x/../api/orders?id=7", headers{"X-Real-IP": "192.0.2.1"}, 200, headers{"Backend": "api", "Target": "/orders?id=7", "Got-X-Real-IP": "127.0.0.1"})
+	for _, origin := range []string{"", url} {
+		c.want(url+"/api/orders", headers{"Redirect-To": origin + "/orders/"}, 302, headers{"Location": origin + "/api/orders/"})
+	}
+	c.want(url+"/api/%7Eann", nil, 200, headers{"Target": "/~ann"})
+	c.want(url+"/%7Eann", nil, 200, headers{"Target": "/%7Eann"})
 	c.want(url+"/apiary", nil, 200, headers{"Backend": "web", "X-Frame-Options": "DENY"})
 	for range 6 { // the form does not count
 		c.want(url+"/login", nil, 200, headers{"Backend": "web"})
