@@ -43,6 +43,7 @@ func CheckScript(c *config.Config, log logrus.FieldLogger) error {
 	if status.Access.Guard != "" {
 		describeUnguarded(log, c)
 	}
+	warnOfServedFiles(log, c)
 	warnOfBypasses(log, c, status.Access.ReadsPeer)
 	if status.Access.Guard == "" {
 		return nil
