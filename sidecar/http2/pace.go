@@ -2,6 +2,9 @@ package http2
 
 import "outrider/sidecar/stream"
 
+// InitialWindow is the number of bytes that a peer may send on a new stream before any of them is read.
+const InitialWindow = streamWindow
+
 // Admitter is a handler of a stream that may postpone a request without a body.
 type Admitter interface {
 	// Admit reports whether the stream starts now. Otherwise the handler has taken it over. The task

@@ -92,7 +92,7 @@ func (x *forwarding) returnDeposit() {
 func (x *forwarding) leaveCluster() {
 	if b := &x.bulkhead; b.party != nil {
 		x.returnDeposit()
-		b.party.Leave()
+		b.party.Leave(x.server.loop)
 		b.party = nil
 	}
 }

@@ -106,6 +106,9 @@ func (x *forwarding) openStream(s session) bool {
 		st.WantTrailer()
 	}
 	x.up.conn, x.up.stream, x.up.session, x.up.reused = &st.Conn, st, s, reused
+	if x.client.pacer != nil {
+		x.server.loop.ExpectReadAhead(http2.InitialWindow)
+	}
 	x.up.generation = s.generation
 	return true
 }

@@ -2,6 +2,7 @@ package proxy_test
 
 import (
 	"fmt"
+	"net/http"
 	"net/netip"
 	"strings"
 	"sync"
@@ -9,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/net/http2"
+
+	"outrider/sidecar/cluster"
 )
 
 // newGallery returns a sidecar with 2 MiB, whose app has photos, long polls, endless videos and short pages.
@@ -114,6 +117,24 @@ func TestSlowVisitorsGetAllPhotosAndDelayNoOtherClientOfTheirApp(t *testing.T) {
 		}
 		first.expect(first.complete, 22*time.Second, photos) // the link needs 24 s
 		second.expect(second.complete, 0, photos)
+	})
+}
+
+func TestSlowVisitorOfAnHTTP2BackendLeavesRoomForItsWindows(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		photo, ln := make([]byte, 300_000), listen(t)
+		backend := &http.Server{Protocols: new(http.Protocols), Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(photo) })}
+		backend.Protocols.SetUnencryptedHTTP2(true)
+		go func() { _ = backend.Serve(ln) }()
+		defer backend.Close()
+		sc := newSidecar(t, at(netip.MustParseAddrPort(ln.Addr().String())), policy(func(p *cluster.Policy) { p.Protocol = cluster.HTTP2 }),
+			func(s *setup) { s.settings.Limits.Memory = 8 << 20 })
+		v := newVisitor(t, sc)
+		v.expect(v.complete, 2*time.Second, v.get(1, "/"))
+		v.get(100, "/photo")
+		if <-time.After(2 * time.Second); sc.Buffered() > 4<<20 {
+			t.Errorf("one visitor holds %d KiB", sc.Buffered()>>10)
+		}
 	})
 }
 

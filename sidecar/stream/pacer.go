@@ -61,6 +61,8 @@ type Download struct {
 type pacers struct {
 	// These count the waiting requests and their bytes.
 	waiting, size atomic.Int64
+	// readAhead is the argument of ExpectReadAhead.
+	readAhead atomic.Int64
 
 	// mu guards set.
 	mu  sync.Mutex
@@ -82,6 +84,10 @@ const (
 func (l *Loop) NewPacer(stalled func() int) *Pacer {
 	return &Pacer{admission: &l.admission, stalled: stalled}
 }
+
+// ExpectReadAhead tells all pacers that a download may hold so many more bytes, which its backend sends
+// without waiting for the client. They decide before routing, so from now on they assume that of every download.
+func (l *Loop) ExpectReadAhead(bytes int64) { l.admission.pacers.readAhead.Store(bytes) }
 
 // Join counts the request on c until Leave, and lets the caller start it. It reports false if the request has to Wait.
 func (p *Pacer) Join(c *Conn) bool {

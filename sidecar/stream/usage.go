@@ -4,6 +4,8 @@ package stream
 const (
 	// reserveShare lies above the limit, and serves the parties that hold little.
 	reserveShare = 8
+	// overdraftShare lies above the reserve. Beyond it, no request is routed.
+	overdraftShare = 4
 	// waitingShare is what the requests that wait for a Party may take besides the limit. Those that
 	// wait for a Pacer may take as much again.
 	waitingShare = 2
@@ -16,24 +18,32 @@ const (
 // usualCost estimates the memory of a running request with its buffers, in bytes.
 const usualCost = requestCost + SmallBuffer + BodyBuffer
 
-// minDownloads may run on a connection however short memory is.
-const minDownloads = 2
+// So many requests may run on a paced connection, and in a party, however short memory is.
+const (
+	minDownloads = 2
+	minMembers   = 4
+)
 
 // usage is a snapshot of the memory that requests take. Its methods are the rules for sharing that
 // memory, as pure functions.
 type usage struct {
-	limit  int64 // limit is in bytes, and 0 if there is none.
-	used   int64 // used counts the bytes of running handlers, lent buffers and reservations.
-	idle   int64 // idle is the part of used that connections have reserved for their lifetime.
-	queued int64 // queued is the part of used that holds the input of requests in the common queue.
-	active int64 // active counts the running handlers.
+	limit     int64 // limit is in bytes, and 0 if there is none.
+	used      int64 // used counts the bytes of running handlers, lent buffers and reservations.
+	idle      int64 // idle is the part of used that connections have reserved for their lifetime.
+	queued    int64 // queued is the part of used that holds the input of requests in the common queue.
+	active    int64 // active counts the running handlers.
+	members   int64 // members counts those whose request has joined a party.
+	readAhead int64 // A download may hold this many bytes besides usualCost.
 }
 
 func (a *admission) usage() usage {
 	if a.loop.ended.Load() {
 		return usage{} // nothing may wait for a loop that has stopped
 	}
-	return usage{limit: a.bytes.Load(), used: a.used(), idle: a.idle.Load(), queued: a.queuedInput.Load(), active: a.active.Load()}
+	return usage{
+		limit: a.bytes.Load(), used: a.used(), idle: a.idle.Load(), queued: a.queuedInput.Load(),
+		active: a.active.Load(), members: a.parties.members.Load(), readAhead: a.pacers.readAhead.Load(),
+	}
 }
 
 // withoutCaller returns the usage without the running handler that asks.
@@ -53,7 +63,12 @@ func (u usage) maxIdle() int64 { return max(u.limit/2, minIdleBytes) }
 // admitsUnrouted reports whether a request may start whose party is not known yet. It may use the reserve,
 // as long as there is room for it to wait afterwards. waiting is the size of the requests that wait for a party.
 func (u usage) admitsUnrouted(waiting int64) bool {
-	return u.limit == 0 || u.active < minActive || u.free() > 0 && u.hasRoomToWait(waiting)
+	if u.limit == 0 || u.active < minActive {
+		return true
+	}
+	// Requests can grow after their start, until they fill the reserve too. A few are still routed then.
+	few := u.active-u.members < minActive && u.free() > -u.limit/overdraftShare
+	return (u.free() > 0 || few) && u.hasRoomToWait(waiting)
 }
 
 // admitsToParty reports whether a party that runs so many requests may start another one. In the
@@ -62,17 +77,17 @@ func (u usage) admitsToParty(running int64) bool {
 	if u.limit == 0 || u.used < u.limit || u.active < minActive {
 		return true
 	}
-	return running == 0 || running*usualCost < u.free()
+	return running < minMembers || running*usualCost < u.free()
 }
 
-// isPlentiful reports whether memory would be plentiful even after so many more requests had started.
+// isPlentiful reports whether memory would be plentiful even after so many more downloads had started.
 func (u usage) isPlentiful(requests int) bool {
-	return u.limit == 0 || u.used+int64(requests)*usualCost < u.limit/plentyShare
+	return u.limit == 0 || u.used+int64(requests)*(usualCost+u.readAhead) < u.limit/plentyShare
 }
 
 // downloads returns how many downloads a slow client may run at a time, unless memory is plentiful.
 func (u usage) downloads() int {
-	return int(max(minDownloads, (u.limit-u.used)/slowClientShare/usualCost))
+	return int(max(minDownloads, (u.limit-u.used)/slowClientShare/(usualCost+u.readAhead)))
 }
 
 // hasRoomToWait reports whether another request may wait beside those that take so many bytes.

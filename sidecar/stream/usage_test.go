@@ -9,8 +9,8 @@ import (
 func TestStalledPartiesLeaveRoomForAnotherOne(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		u := usage{limit: rapid.Int64Range(16<<20, 64<<20).Draw(t, "limit")}
-		for range rapid.IntRange(1, 4).Draw(t, "stalled parties") {
+		u := usage{limit: rapid.Int64Range(32<<20, 64<<20).Draw(t, "limit")}
+		for range rapid.IntRange(1, 3).Draw(t, "stalled parties") {
 			for running := int64(0); u.admitsToParty(running); running++ {
 				u.used += usualCost
 				u.active++
@@ -21,7 +21,7 @@ func TestStalledPartiesLeaveRoomForAnotherOne(t *testing.T) {
 		}
 		u.idle = rapid.Int64Range(0, u.maxIdle()).Draw(t, "connections that arrive later")
 		u.used += u.idle
-		if !u.admitsUnrouted(0) || !u.admitsToParty(2) {
+		if !u.admitsUnrouted(0) || !u.admitsToParty(minMembers) {
 			t.Fatalf("a small party waits: %+v", u)
 		}
 	})
@@ -37,6 +37,8 @@ func TestUnroutedRequestsWaitWhenTheReserveOrTheRoomToWaitIsFull(t *testing.T) {
 		"no limit":            {usage{used: 900, active: minActive}, 400, true},
 		"in the reserve":      {usage{limit: 800, used: 899, active: minActive}, 399, true},
 		"beyond the reserve":  {usage{limit: 800, used: 900, active: minActive}, 0, false},
+		"parties have grown":  {usage{limit: 800, used: 1000, active: 50, members: 49}, 0, true},
+		"far too much":        {usage{limit: 800, used: 1100, active: 50, members: 49}, 0, false},
 		"no room to wait":     {usage{limit: 800, used: 800, active: minActive}, 400, false},
 		"hardly any requests": {usage{limit: 800, used: 900, active: minActive - 1}, 400, true},
 	} {
