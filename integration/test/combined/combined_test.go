@@ -19,25 +19,31 @@ const fixedSeeds = 30
 // Scenarios run one at a time, because sockets and goroutines are counted for the whole process.
 func TestFeaturesInCombination(t *testing.T) {
 	covered := newCoverage()
-	run := func(seed uint64) {
-		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { runScenario(t, newScenario(seed), covered) })
+	fixed := forSeeds(t, fixedSeeds, func(t *testing.T, seed uint64) { runScenario(t, newScenario(seed), covered) })
+	if fixed && !t.Failed() && covered.scenarios == fixedSeeds { // -run may select fewer
+		covered.check(t)
 	}
+	t.Log(covered)
+}
+
+// forSeeds runs a subtest for each seed that the flags select. Without flags it uses the seeds from 1 to n,
+// and reports true.
+func forSeeds(t *testing.T, n uint64, test func(*testing.T, uint64)) (fixed bool) {
+	run := func(seed uint64) { t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { test(t, seed) }) }
 	switch {
 	case *onlySeed != 0:
 		run(*onlySeed)
 	case *duration > 0:
-		for end := time.Now().Add(*duration); time.Now().Before(end) && !t.Failed(); {
+		for end := time.Now().Add(*duration / 2); time.Now().Before(end) && !t.Failed(); { // two tests share the time
 			run(1 + rand.Uint64N(1e12))
 		}
 	default:
-		for seed := uint64(1); seed <= fixedSeeds && !t.Failed(); seed++ {
+		for seed := uint64(1); seed <= n && !t.Failed(); seed++ {
 			run(seed)
 		}
-		if !t.Failed() && covered.scenarios == fixedSeeds { // -run may select fewer
-			covered.check(t)
-		}
+		return true
 	}
-	t.Log(covered)
+	return false
 }
 
 func runScenario(t *testing.T, s *scenario, covered *coverage) {

@@ -18,6 +18,9 @@
 // On Linux, a second test checks these invariants through an outage of the network to the backends, for each
 // transport. Bystanders wait for responses and hold streams open, while other clients abort, vanish or do not read.
 //
+// Another test gives the drawn setups little memory, and one party that stalls with more than that: a hung
+// backend, unfinished uploads, or visitors that do not read. Bystanders must be served, and all memory returned.
+//
 // # Running it
 //
 //	go test -race ./integration/test/combined                       # fixed seeds
