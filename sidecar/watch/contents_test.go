@@ -35,6 +35,7 @@ func TestFilesAreReadAgainOnlyAfterAChange(t *testing.T) {
 		if reads < len(files) {
 			t.Fatalf("%d of %d files were read at first", reads, len(files))
 		}
+		all := reads // includes the folder, under two names if its path has a symbolic link
 		for _, step := range []struct {
 			name    string
 			act     func()
@@ -44,7 +45,7 @@ func TestFilesAreReadAgainOnlyAfterAChange(t *testing.T) {
 			{"nothing", func() {}, 0, false},
 			{"another content", func() { must(t, os.WriteFile(files[7], []byte("longer"), 0o600)) }, 1, true},
 			{"the old content", func() { must(t, os.WriteFile(files[7], []byte("old"), 0o600)) }, 1, false},
-			{"a minute", func() { time.Sleep(time.Minute) }, len(files) + 1, false},
+			{"a minute", func() { time.Sleep(time.Minute) }, all, false},
 		} {
 			reads = 0
 			step.act()
