@@ -19,18 +19,18 @@ type Mirror struct {
 	// block.
 	OnDone func(Copied)
 
-	copies atomic.Int64 // in progress
+	copies atomic.Int64 // copies counts the copies in progress.
 }
 
 // Copied is the result of mirroring one request.
 type Copied struct {
 	Result       CopyResult
-	ID           string // of the request
-	UID          uint64 // see Request.UID
+	ID           string // ID is the id of the request.
+	UID          uint64 // UID is the result of Request.UID.
 	Method, Path string
-	Status       int   // that the client got
-	Mirrored     int   // that the mirror responded; 0 for none
-	Err          error // why it did not respond
+	Status       int   // Status is the status that the client got.
+	Mirrored     int   // Mirrored is the mirror's status, or 0 if it did not respond.
+	Err          error // Err says why the mirror did not respond.
 }
 
 // CopyResult says what became of a copy.
@@ -106,13 +106,23 @@ func (x *exchange) mirror(to *Mirror) {
 	copied := x.newSubrequest(x.copiedHead(), body)
 	copied.discards, copied.most, copied.until = true, copiedResponse, s.clock()+copyTime
 	reached := append(x.dispatcher.Tried(), x.tried...)
-	d := Decision{Cluster: to.Cluster, Timeout: x.decision.Timeout, RequestHeaders: x.decision.RequestHeaders, Path: x.decision.Path, HashKey: x.decision.HashKey}
+	d := x.decision.forMirror(to)
 	s.loop.Go(func() {
 		done.Mirrored, done.Err = copied.send(&d, reached)
 		s.endCopy(to, size)
 		done.compare()
 		to.OnDone(done)
 	})
+}
+
+// forMirror returns the decision for a copy. The copy is forwarded like the request itself, but
+// nothing that concerns the client's response or the reports applies to it.
+func (d Decision) forMirror(to *Mirror) Decision {
+	d.Cluster, d.Mirror = to.Cluster, nil
+	d.Respond, d.Fault, d.Inject, d.React = nil, nil, nil, nil
+	d.ResponseHeaders, d.EditResponse = nil, nil
+	d.Outcome, d.Rule, d.Version, d.Override, d.OverrideID = "", "", "", "", 0
+	return d
 }
 
 // compare sets the result of a copy that was sent.

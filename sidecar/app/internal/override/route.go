@@ -1,12 +1,10 @@
 package override
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"outrider/scripting"
 	"outrider/sidecar/app/internal/routing"
 	"outrider/sidecar/proxy"
 )
@@ -149,20 +147,7 @@ func (s *Set) apply(request subject, o *override, d proxy.Decision) proxy.Decisi
 	if d.Cluster != nil && o.destination != nil {
 		d.Cluster = o.destination.insteadOf(d.Cluster)
 	}
-	if change.Path != "" {
-		d.Path = change.Path
-	}
-	if change.HashKey != "" {
-		d.HashKey = change.HashKey
-	}
-	if change.Timeout != 0 {
-		d.Timeout = change.Timeout
-	}
-	d.RequestHeaders = mergeEdits(d.RequestHeaders, change.RequestHeaders)
-	d.ResponseHeaders = mergeEdits(d.ResponseHeaders, change.ResponseHeaders)
-	if change.ResponseEdits != nil {
-		d.EditResponse = chainEdits(d.EditResponse, change.ResponseEdits.Apply)
-	}
+	routing.Apply(&d, change)
 	if change.Limit != nil && d.Fault == nil && d.Respond == nil {
 		limited := *change
 		limited.Rule = "override " + strconv.Itoa(o.id)
@@ -206,29 +191,5 @@ func (s *Set) watchReactions(request subject, d *proxy.Decision) {
 		}
 		s.watchReactions(request, &next)
 		return &next
-	}
-}
-
-// mergeEdits returns the edits of before, with those of after in place of edits of the same field.
-func mergeEdits(before, after []proxy.HeaderEdit) []proxy.HeaderEdit {
-	if len(after) == 0 {
-		return before
-	}
-	kept := slices.DeleteFunc(slices.Clone(before), func(one proxy.HeaderEdit) bool {
-		return slices.ContainsFunc(after, func(other scripting.HeaderEdit) bool { return strings.EqualFold(one.Name, other.Name) })
-	})
-	return append(kept, after...)
-}
-
-// A responseEditor is a proxy.Decision.EditResponse.
-type responseEditor = func(status int, header [][2]string, host string) [][2]string
-
-// chainEdits returns a function that applies both; before may be nil.
-func chainEdits(before, after responseEditor) responseEditor {
-	if before == nil {
-		return after
-	}
-	return func(status int, header [][2]string, host string) [][2]string {
-		return after(status, before(status, header, host), host)
 	}
 }

@@ -161,19 +161,13 @@ type decider struct {
 
 // proxyDecision converts a decision of the script.
 func (r *scriptRouter) proxyDecision(request *proxy.Request, d *scripting.Decision, by decider) proxy.Decision {
-	decision := proxy.Decision{
-		Version: by.version, Rule: cmp.Or(d.MaskedRule, d.Rule),
-		RequestHeaders: d.RequestHeaders, ResponseHeaders: d.ResponseHeaders,
-		Path: d.Path, HashKey: d.HashKey, Timeout: d.Timeout,
-	}
+	decision := proxy.Decision{Version: by.version, Rule: cmp.Or(d.MaskedRule, d.Rule)}
+	Apply(&decision, d)
 	if d.Outcome != scripting.OK {
 		decision.Outcome = d.Outcome.String()
 	}
 	if d.Fault != nil {
 		decision.Inject = Injection(d.Fault, "")
-	}
-	if d.ResponseEdits != nil {
-		decision.EditResponse = d.ResponseEdits.Apply
 	}
 	if d.On != nil {
 		decision.React = r.reactions(request, *d, by)
