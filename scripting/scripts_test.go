@@ -1,12 +1,16 @@
 package scripting
 
 import (
+	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"outrider/integration/tools/control"
 	"outrider/scripting/internal/builtin"
+	"outrider/scripting/internal/decision"
 	"outrider/scripts"
 )
 
@@ -33,9 +37,31 @@ func TestTheReferenceListsUnavailableGlobals(t *testing.T) {
 		t.Fatal(err)
 	}
 	unlisted := []string{"setImmediate", "clearTimeout", "clearInterval"} // siblings of listed ones
-	for name := range builtin.Unavailable {
-		if !strings.Contains(string(reference), "`"+name+"`") && !slices.Contains(unlisted, name) {
-			t.Errorf("the reference does not list %s as unavailable", name)
+	control.Run(t, func(t testing.TB) {
+		for name := range builtin.Unavailable {
+			if !strings.Contains(control.Input(t, "scripts.md", string(reference)), "`"+name+"`") && !slices.Contains(unlisted, name) {
+				t.Errorf("the reference does not list %s as unavailable", name)
+			}
 		}
-	}
+	}, control.Fault{In: "scripts.md", Old: "`fetch`", Report: "does not list fetch"})
+}
+
+func TestEveryKeyOfADecisionHasATypeAndIsInTheReference(t *testing.T) {
+	control.Run(t, func(t testing.TB) {
+		for file, form := range map[string]string{"scripts/outrider.d.ts": `(?m)^ +%s\??: `, "docs/reference/scripts.md": "`%s[`:]"} {
+			content, err := os.ReadFile("../" + file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			text := control.Input(t, file, string(content))
+			for _, key := range decision.Keys {
+				if !regexp.MustCompile(fmt.Sprintf(form, key)).MatchString(text) {
+					t.Errorf("%s lacks the key %s", file, key)
+				}
+			}
+		}
+	},
+		control.Fault{In: "outrider.d.ts", Old: "hashKey?:", Report: "lacks the key hashKey"},
+		control.Fault{In: "scripts.md", Old: "`hashKey", Report: "lacks the key hashKey"},
+	)
 }

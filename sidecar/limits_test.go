@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"outrider/integration/tools/control"
 )
 
 const limitsPage = "docs/reference/limits.md"
@@ -16,37 +18,41 @@ var quoted = regexp.MustCompile("`([^`]+)`")
 
 func TestTheProgramPrintsTheMessagesThatThePageOfLimitsQuotes(t *testing.T) {
 	program := sources(t, "sidecar", "scripting", "gossip")
-	for _, row := range rows(t, limitsPage) {
-		for _, message := range quoted.FindAllStringSubmatch(row[len(row)-1], -1) {
-			constant := strings.Split(strings.Trim(strings.TrimPrefix(message[1], "outrider_"), "… "), "…")
-			for i := range constant {
-				constant[i] = regexp.QuoteMeta(constant[i])
-			}
-			if !regexp.MustCompile(strings.Join(constant, ".*")).MatchString(program) {
-				t.Errorf("%s: nothing in the program prints %q", limitsPage, message[1])
+	control.Run(t, func(t testing.TB) {
+		for _, row := range rows(t, limitsPage) {
+			for _, message := range quoted.FindAllStringSubmatch(row[len(row)-1], -1) {
+				constant := strings.Split(strings.Trim(strings.TrimPrefix(message[1], "outrider_"), "… "), "…")
+				for i := range constant {
+					constant[i] = regexp.QuoteMeta(constant[i])
+				}
+				if !regexp.MustCompile(strings.Join(constant, ".*")).MatchString(program) {
+					t.Errorf("%s: nothing in the program prints %q", limitsPage, message[1])
+				}
 			}
 		}
-	}
+	}, control.Fault{In: limitsPage, New: "| a limit | 1 | `a planted message of … bytes` |\n", Report: "a planted message"})
 }
 
 func TestThePageOfLimitsHasTheDefaultsOfTheReference(t *testing.T) {
-	defaults := make(map[string]string)
-	for section := range strings.SplitSeq(read(t, "docs/reference/configuration.md"), "\n## ") {
-		name, table, _ := strings.Cut(section, "\n")
-		name = strings.TrimPrefix(name+".", "clusters.<name>.")
-		for _, key := range regexp.MustCompile("(?m)^\\| `(\\w+)` \\| .*? \\| (`.*?`) \\|").FindAllStringSubmatch(table, -1) {
-			defaults["`"+name+key[1]+"`"] = key[2]
+	control.Run(t, func(t testing.TB) {
+		defaults := make(map[string]string)
+		for section := range strings.SplitSeq(read(t, "docs/reference/configuration.md"), "\n## ") {
+			name, table, _ := strings.Cut(section, "\n")
+			name = strings.TrimPrefix(name+".", "clusters.<name>.")
+			for _, key := range regexp.MustCompile("(?m)^\\| `(\\w+)` \\| .*? \\| (`.*?`) \\|").FindAllStringSubmatch(table, -1) {
+				defaults["`"+name+key[1]+"`"] = key[2]
+			}
 		}
-	}
-	for _, row := range rows(t, limitsPage) {
-		if value, key := row[1], row[2]; strings.HasPrefix(value, "`") && defaults[key] != value {
-			t.Errorf("%s: the default of %s is %q, not %s", limitsPage, key, defaults[key], value)
+		for _, row := range rows(t, limitsPage) {
+			if value, key := row[1], row[2]; strings.HasPrefix(value, "`") && defaults[key] != value {
+				t.Errorf("%s: the default of %s is %q, not %s", limitsPage, key, defaults[key], value)
+			}
 		}
-	}
+	}, control.Fault{In: "configuration.md", Old: "`64KiB`", New: "`63KiB`", Report: "63KiB"})
 }
 
 // rows returns the cells of all tables on a page.
-func rows(t *testing.T, page string) (all [][]string) {
+func rows(t testing.TB, page string) (all [][]string) {
 	t.Helper()
 	for line := range strings.Lines(read(t, page)) {
 		if !strings.HasPrefix(line, "| ") {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"outrider/integration/tools/control"
 )
 
 // root is the top folder of the repository.
@@ -21,33 +23,40 @@ const (
 
 func TestEveryTestOfTheThreatModelExists(t *testing.T) {
 	there := testsOf(t, root)
-	for _, tests := range testsByClaim(t) {
-		for _, name := range tests {
-			if !there[name] {
-				t.Errorf("%s: %s no longer exists; name the test that shows the claim now, or remove the claim", evidence, name)
+	control.Run(t, func(t testing.TB) {
+		for _, tests := range testsByClaim(t) {
+			for _, name := range tests {
+				if !there[name] {
+					t.Errorf("%s: %s no longer exists; name the test that shows the claim now, or remove the claim", evidence, name)
+				}
 			}
 		}
-	}
+	}, control.Fault{In: evidence, New: "A claim => TestPlanted\n", Report: "TestPlanted no longer exists"})
 }
 
 func TestEveryClaimOfTheThreatModelHasATest(t *testing.T) {
-	untested := claims(t)
-	all := slices.Clone(untested)
-	for beginning := range testsByClaim(t) {
-		differs := func(claim string) bool { return !strings.HasPrefix(claim, beginning) }
-		matches := slices.DeleteFunc(slices.Clone(all), differs)
-		if len(matches) != 1 {
-			t.Errorf("%s: %d claims of %s begin with %q; want one", evidence, len(matches), threatModel, beginning)
+	control.Run(t, func(t testing.TB) {
+		untested := claims(t)
+		all := slices.Clone(untested)
+		for beginning := range testsByClaim(t) {
+			differs := func(claim string) bool { return !strings.HasPrefix(claim, beginning) }
+			matches := slices.DeleteFunc(slices.Clone(all), differs)
+			if len(matches) != 1 {
+				t.Errorf("%s: %d claims of %s begin with %q; want one", evidence, len(matches), threatModel, beginning)
+			}
+			untested = slices.DeleteFunc(untested, func(claim string) bool { return !differs(claim) })
 		}
-		untested = slices.DeleteFunc(untested, func(claim string) bool { return !differs(claim) })
-	}
-	for _, claim := range untested {
-		t.Errorf("%s names no test for %q", evidence, claim)
-	}
+		for _, claim := range untested {
+			t.Errorf("%s names no test for %q", evidence, claim)
+		}
+	},
+		control.Fault{In: evidence, New: "A planted claim => TestPlanted\n", Report: "0 claims"},
+		control.Fault{In: threatModel, Old: "## What is protected\n", New: "## What is protected\n- A planted claim\n", Report: "names no test"},
+	)
 }
 
 // claims returns the list items and table rows that say what is protected.
-func claims(t *testing.T) (all []string) {
+func claims(t testing.TB) (all []string) {
 	t.Helper()
 	_, section, _ := strings.Cut(read(t, threatModel), "\n## What is protected\n")
 	section = strings.ReplaceAll(section, "| limit | protects |\n", "")
@@ -61,7 +70,7 @@ func claims(t *testing.T) (all []string) {
 }
 
 // testsByClaim returns the names of the tests by the first words of their claim.
-func testsByClaim(t *testing.T) map[string][]string {
+func testsByClaim(t testing.TB) map[string][]string {
 	t.Helper()
 	all := make(map[string][]string)
 	for _, line := range regexp.MustCompile(`(?m)^([^#\n].*) => (\w.*)`).FindAllStringSubmatch(read(t, evidence), -1) {
@@ -74,18 +83,20 @@ func testsByClaim(t *testing.T) map[string][]string {
 }
 
 func TestTheThreatModelTellsWhatEachLimitProtects(t *testing.T) {
-	page := read(t, threatModel)
-	_, limits, _ := strings.Cut(read(t, "docs/reference/configuration.md"), "\n## limits\n")
-	limits, _, _ = strings.Cut(limits, "\n## ")
-	keys := regexp.MustCompile("(?m)^\\| `([a-z_]+)` \\|").FindAllStringSubmatch(limits, -1)
-	if len(keys) == 0 {
-		t.Fatal("no limits are found in the reference")
-	}
-	for _, key := range keys {
-		if !strings.Contains(page, "`limits."+key[1]+"`") {
-			t.Errorf("%s does not say what limits.%s protects", threatModel, key[1])
+	control.Run(t, func(t testing.TB) {
+		page := read(t, threatModel)
+		_, limits, _ := strings.Cut(read(t, "docs/reference/configuration.md"), "\n## limits\n")
+		limits, _, _ = strings.Cut(limits, "\n## ")
+		keys := regexp.MustCompile("(?m)^\\| `([a-z_]+)` \\|").FindAllStringSubmatch(limits, -1)
+		if len(keys) == 0 {
+			t.Fatal("no limits are found in the reference")
 		}
-	}
+		for _, key := range keys {
+			if !strings.Contains(page, "`limits."+key[1]+"`") {
+				t.Errorf("%s does not say what limits.%s protects", threatModel, key[1])
+			}
+		}
+	}, control.Fault{In: threatModel, Old: "`limits.head`", Report: "what limits.head protects"})
 }
 
 // testsOf are the names of all tests below a folder, of whatever module.
@@ -109,11 +120,11 @@ func testsOf(t *testing.T, dir string) map[string]bool {
 }
 
 // read is a file of the repository.
-func read(t *testing.T, path string) string {
+func read(t testing.TB, path string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, path))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return string(text)
+	return control.Input(t, path, string(text))
 }

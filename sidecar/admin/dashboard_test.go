@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"outrider/integration/tools/control"
 )
 
 func TestThePagesComeWithoutATokenUnderAStrictPolicy(t *testing.T) {
@@ -46,27 +48,34 @@ func TestThePagesCreateNoMarkupFromTextAndLoadNothingFromElsewhere(t *testing.T)
 	risky := regexp.MustCompile(`innerHTML|outerHTML|insertAdjacentHTML|document\.write|DOMParser|createContextualFragment|\beval\b|new Function|srcdoc|setHTML|javascript:`)
 	inline := regexp.MustCompile(`<[^>]* (on\w+|style)=|<script[^>]*>[^<]|<style`)
 	elsewhere := regexp.MustCompile(`(https?:)?//[a-z0-9.-]+\.[a-z]{2,}`)
-	err := fs.WalkDir(dashboardFiles, "dashboard", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
+	control.Run(t, func(t testing.TB) {
+		err := fs.WalkDir(dashboardFiles, "dashboard", func(name string, entry fs.DirEntry, err error) error {
+			if err != nil || entry.IsDir() {
+				return err
+			}
+			text, err := dashboardFiles.ReadFile(name)
+			text = []byte(control.Input(t, name, string(text)))
+			if found := risky.Find(text); found != nil {
+				t.Errorf("%s has %q", name, found)
+			}
+			if strings.HasSuffix(name, ".html") {
+				if found := inline.Find(text); found != nil {
+					t.Errorf("%s has %q, which the policy forbids", name, found)
+				}
+			}
+			for _, found := range elsewhere.FindAll(text, -1) {
+				if !strings.Contains(string(found), "www.w3.org") { // the XML namespace of SVG
+					t.Errorf("%s names %q", name, found)
+				}
+			}
 			return err
+		})
+		if err != nil {
+			t.Fatal(err)
 		}
-		text, err := dashboardFiles.ReadFile(name)
-		if found := risky.Find(text); found != nil {
-			t.Errorf("%s has %q", name, found)
-		}
-		if strings.HasSuffix(name, ".html") {
-			if found := inline.Find(text); found != nil {
-				t.Errorf("%s has %q, which the policy forbids", name, found)
-			}
-		}
-		for _, found := range elsewhere.FindAll(text, -1) {
-			if !strings.Contains(string(found), "www.w3.org") { // the XML namespace of SVG
-				t.Errorf("%s names %q", name, found)
-			}
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	},
+		control.Fault{In: "main.js", New: "node.innerHTML = text;", Report: "innerHTML"},
+		control.Fault{In: "index.html", New: "<p onclick=run()>", Report: "onclick"},
+		control.Fault{In: "style.css", New: "@import url(https://fonts.example/a.css);", Report: "fonts.example"},
+	)
 }

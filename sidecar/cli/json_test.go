@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/control"
 	"outrider/scripting/cases"
 	"outrider/sidecar/admin"
 )
@@ -30,21 +31,36 @@ func TestTheKeysOfJSONAreDocumentedAndOnlyEverAdded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	now := jsonPage(t)
+	if *update {
+		now := jsonPage(t)
+		if expectKeysStay(t, string(before), now); t.Failed() {
+			return
+		}
+		before = []byte(now)
+		if err := os.WriteFile(page, before, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	control.Run(t, func(t testing.TB) {
+		documented, now := control.Input(t, page, string(before)), jsonPage(t)
+		if expectKeysStay(t, documented, now); !t.Failed() && now != documented {
+			t.Errorf("%s is not up to date: go test ./sidecar/cli -run JSON -update", page)
+		}
+	},
+		control.Fault{In: page, Old: "`forward.hashKey`", New: "`forward.planted`", Report: "forward.planted was removed"},
+		control.Fault{In: page, Old: "`forward.hashKey` | text", New: "`forward.hashKey` | number", Report: "forward.hashKey was removed or has another type"},
+		control.Fault{In: page, Old: "| `forward.hashKey`", Report: "not up to date"},
+	)
+}
+
+// expectKeysStay checks that the new version of the page has all keys of the old one.
+func expectKeysStay(t testing.TB, before, now string) {
+	t.Helper()
 	present := keysIn(now)
-	for key, kind := range keysIn(string(before)) {
+	for key, kind := range keysIn(before) {
 		if present[key] != kind {
 			t.Errorf("%s was removed or has another type: programs read it, so keys are only ever added", key)
 		}
-	}
-	if t.Failed() || now == string(before) {
-		return
-	}
-	if !*update {
-		t.Fatalf("%s is not up to date: go test ./sidecar/cli -run JSON -update", page)
-	}
-	if err := os.WriteFile(page, []byte(now), 0o600); err != nil {
-		t.Fatal(err)
 	}
 }
 
@@ -83,7 +99,7 @@ func copyKeys(all map[string]string, from, to string) {
 	}
 }
 
-func jsonPage(t *testing.T) string {
+func jsonPage(t testing.TB) string {
 	t.Helper()
 	fields := &keys{listed: make(map[reflect.Type]string), meaning: meanings(t, filepath.Join("..", "admin"), ".", filepath.Join("..", "..", "scripting", "cases"))}
 	fields.WriteString(`# JSON output
@@ -185,7 +201,7 @@ func describe(t reflect.Type) (kind string, inner reflect.Type, suffix string) {
 
 // meanings returns the comments next to the fields of all types in these folders, by
 // "package.Type.Field".
-func meanings(t *testing.T, folders ...string) map[string]string {
+func meanings(t testing.TB, folders ...string) map[string]string {
 	t.Helper()
 	all := make(map[string]string)
 	for _, folder := range folders {

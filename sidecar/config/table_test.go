@@ -15,6 +15,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/google/jsonschema-go/jsonschema"
 
+	"outrider/integration/tools/control"
 	"outrider/sidecar/credential"
 )
 
@@ -76,11 +77,13 @@ func tablePaths() []string {
 }
 
 func TestEveryKeyHasADescription(t *testing.T) {
-	walk(root(new(Config)), "", func(path string, k key) {
-		if !strings.HasSuffix(k.doc, ".") {
-			t.Errorf("%s: %q is not a sentence", path, k.doc)
-		}
-	})
+	control.Run(t, func(t testing.TB) {
+		walk(root(new(Config)), "", func(path string, k key) {
+			if !strings.HasSuffix(control.Input(t, path, k.doc), ".") {
+				t.Errorf("%s: %q is not a sentence", path, k.doc)
+			}
+		})
+	}, control.Fault{In: "clusters.<name>.hash_key", Old: ".", Report: "clusters.<name>.hash_key"})
 }
 
 func compiled(t testing.TB) *jsonschema.Resolved {
@@ -98,18 +101,20 @@ func compiled(t testing.TB) *jsonschema.Resolved {
 
 func TestSchemaHoldsTheKeysOfTheTable(t *testing.T) {
 	compiled(t)
-	var s map[string]any
-	if err := json.Unmarshal(Schema(), &s); err != nil {
-		t.Fatal(err)
-	}
-	var paths []string
-	schemaPaths(s, "", &paths)
-	want := tablePaths()
-	slices.Sort(want)
-	slices.Sort(paths)
-	if !slices.Equal(paths, want) {
-		t.Errorf("schema and table differ:\nschema %v\ntable  %v", paths, want)
-	}
+	control.Run(t, func(t testing.TB) {
+		var s map[string]any
+		if err := json.Unmarshal([]byte(control.Input(t, "schema", string(Schema()))), &s); err != nil {
+			t.Fatal(err)
+		}
+		var paths []string
+		schemaPaths(s, "", &paths)
+		want := tablePaths()
+		slices.Sort(want)
+		slices.Sort(paths)
+		if !slices.Equal(paths, want) {
+			t.Errorf("schema and table differ:\nschema %v\ntable  %v", paths, want)
+		}
+	}, control.Fault{In: "schema", Old: "hash_key", New: "planted", Report: "clusters.<name>.planted"})
 }
 
 // schemaPaths collects the properties of a schema, with paths like those of walk.
@@ -162,20 +167,22 @@ clusters:
 
 func TestExampleHoldsEveryKeyOfTheTable(t *testing.T) {
 	text := uncommented()
-	var document any
-	if err := yaml.Unmarshal([]byte(text), &document); err != nil {
-		t.Fatalf("%v\n%s", err, text)
-	}
-	found := map[string]bool{}
-	documentPaths(document, "", found)
-	for _, path := range tablePaths() {
-		if !found[path] {
-			t.Errorf("%s is missing in the example", path)
+	control.Run(t, func(t testing.TB) {
+		var document any
+		if err := yaml.Unmarshal([]byte(control.Input(t, "example", text)), &document); err != nil {
+			t.Fatalf("%v\n%s", err, text)
 		}
-	}
-	if err := compiled(t).Validate(document); err != nil {
-		t.Error(err)
-	}
+		found := map[string]bool{}
+		documentPaths(document, "", found)
+		for _, path := range tablePaths() {
+			if !found[path] {
+				t.Errorf("%s is missing in the example", path)
+			}
+		}
+		if err := compiled(t).Validate(document); err != nil {
+			t.Error(err)
+		}
+	}, control.Fault{In: "example", Old: "hash_key:", New: "#", Report: "clusters.<name>.hash_key is missing"})
 	shop := newPair(t, "shop", time.Now().Add(time.Hour))
 	d := disk{files: fstest.MapFS{"outrider.yaml": {Data: []byte(text)}, "scripts/route.js": {Data: []byte("function route() {}")}, "scripts/route.test.yaml": {}, "scripts/data.json": {}, "secrets/gossip": {Data: []byte(someKey)}, "keys/ci.json": {},
 		"tls/shop.crt": {Data: shop.cert}, "tls/shop.key": {Data: shop.key}, "tls/clients.crt": {Data: shop.cert}, "tls/own.crt": {Data: shop.cert}, "tls/own.key": {Data: shop.key}}}
@@ -210,10 +217,12 @@ func TestReferenceIsUpToDate(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	got, err := os.ReadFile(file)
-	if err != nil || string(got) != want {
-		t.Errorf("%s is out of date (%v); run go test ./sidecar/config -run Reference -update", file, err)
-	}
+	control.Run(t, func(t testing.TB) {
+		got, err := os.ReadFile(file)
+		if err != nil || control.Input(t, file, string(got)) != want {
+			t.Errorf("%s is out of date (%v); run go test ./sidecar/config -run Reference -update", file, err)
+		}
+	}, control.Fault{In: file, Old: "`hash_key`", Report: "out of date"})
 }
 
 // reference returns the content of the page.

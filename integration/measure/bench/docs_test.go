@@ -5,6 +5,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"outrider/integration/tools/control"
 )
 
 // sampleFindings returns findings for a table in which each contender takes 10 µs more than the one before.
@@ -33,15 +35,17 @@ func TestEveryTableHasItsFiguresAndItsPlaceInTheManual(t *testing.T) {
 		"files":     "| a file of 4 KiB | 100 / 110 / 120 | 0.83 (0.83 to 0.83) |",
 		"calls":     "| full load | 100 / 110 |  | 0.91 (0.91 to 0.91) |",
 	}
-	for _, table := range docTables() {
-		got := table.format(sampleFindings(table))
-		if !strings.Contains(got, "\n"+rows[table.name]+"\n") {
-			t.Errorf("%s lacks the row %q:\n%s", table.name, rows[table.name], got)
+	control.Run(t, func(t testing.TB) {
+		for _, table := range docTables() {
+			got := table.format(sampleFindings(table))
+			if !strings.Contains(got, "\n"+rows[table.name]+"\n") {
+				t.Errorf("%s lacks the row %q:\n%s", table.name, rows[table.name], got)
+			}
+			if head, _, _ := strings.Cut(got, "\n"); !strings.Contains(control.Input(t, "measurements.md", string(page)), "<!-- measured: "+table.name+" -->\n"+head) {
+				t.Errorf("the manual has no table %s with the head %s", table.name, head)
+			}
 		}
-		if head, _, _ := strings.Cut(got, "\n"); !strings.Contains(string(page), "<!-- measured: "+table.name+" -->\n"+head) {
-			t.Errorf("the manual has no table %s with the head %s", table.name, head)
-		}
-	}
+	}, control.Fault{In: "measurements.md", Old: "measured: files", Report: "no table files"})
 }
 
 func TestTheReadmeAndTheChartRepeatTheTableOfScripts(t *testing.T) {

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"outrider/integration/tools/control"
 )
 
 var (
@@ -31,38 +33,45 @@ func (p page) commandLines() (all []string) {
 
 // With --help, the program checks the command, its flags and their values, and does nothing else.
 func TestCommandLinesParse(t *testing.T) {
-	var lines []string
-	for _, p := range pages(t) {
-		lines = append(lines, p.commandLines()...)
-	}
-	if !slices.Contains(lines, "drain --wait 3s") {
-		t.Fatalf("command lines are not recognized: %q", lines)
-	}
-	slices.Sort(lines)
-	t.Chdir(t.TempDir())
-	for _, line := range slices.Compact(lines) {
-		words := shellWord.FindAllString(line, -1)
-		for i := range words {
-			words[i] = strings.Trim(words[i], `'"`)
+	control.Run(t, func(t testing.TB) {
+		var lines []string
+		for _, p := range pages(t) {
+			lines = append(lines, p.commandLines()...)
 		}
-		runInProcess(t, slices.Insert(words, 1, "--help")...)
-	}
+		if !slices.Contains(lines, "drain --wait 3s") {
+			t.Fatalf("command lines are not recognized: %q", lines)
+		}
+		slices.Sort(lines)
+		t.Chdir(t.TempDir())
+		for _, line := range slices.Compact(lines) {
+			words := shellWord.FindAllString(line, -1)
+			for i := range words {
+				words[i] = strings.Trim(words[i], `'"`)
+			}
+			runInProcess(t, slices.Insert(words, 1, "--help")...)
+		}
+	},
+		control.Fault{In: "docs/architecture.md", New: "`outrider drain --planted`\n", Report: "--planted"},
+		control.Fault{In: "docs/architecture.md", New: "```sh\noutrider drain --wait planted\n```\n", Report: "--wait planted"},
+	)
 }
 
 func TestTheReferenceListsEveryCommandInTheGroupOfTheHelp(t *testing.T) {
 	const reference = "docs/reference/commands.md"
-	text := read(t, reference)
 	groups := regexp.MustCompile(`(?m)^(.+):\n((?:  [a-z]+  .*\n)+)`).FindAllStringSubmatch(run(t, root, nil, binary, "--help"), -1)
 	if len(groups) == 0 {
 		t.Fatal("the help lists no commands")
 	}
-	for _, group := range groups {
-		_, table, _ := strings.Cut(text, "| "+strings.ToLower(group[1])+" |")
-		table, _, _ = strings.Cut(table, "\n\n")
-		for line := range strings.Lines(group[2]) {
-			if name := strings.Fields(line)[0]; !strings.Contains(table, "`"+name+"`") {
-				t.Errorf("%s does not list %s under %q", reference, name, group[1])
+	control.Run(t, func(t testing.TB) {
+		text := read(t, reference)
+		for _, group := range groups {
+			_, table, _ := strings.Cut(text, "| "+strings.ToLower(group[1])+" |")
+			table, _, _ = strings.Cut(table, "\n\n")
+			for line := range strings.Lines(group[2]) {
+				if name := strings.Fields(line)[0]; !strings.Contains(table, "`"+name+"`") {
+					t.Errorf("%s does not list %s under %q", reference, name, group[1])
+				}
 			}
 		}
-	}
+	}, control.Fault{In: reference, Old: "`drain`", Report: "does not list drain"})
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"outrider/integration/tools/control"
 	"outrider/integration/tools/testcert"
 	"outrider/sidecar/cli"
 )
@@ -28,41 +29,62 @@ func (b block) file() string {
 func TestExamplesAreValidAndPassTheirTests(t *testing.T) {
 	for _, p := range pages(t) {
 		t.Run(p.path, func(t *testing.T) {
-			folder := folderWithKeys(t)
-			t.Chdir(folder)
-			for _, s := range p.sections {
-				if writeExamples(t, folder, s) {
-					t.Logf("section %q", s.heading)
-					runInProcess(t, "validate")
-				}
-			}
+			validateExamples(t, p)
 		})
 	}
 }
 
-func TestTheExampleOfTheReadmeCausesNoWarning(t *testing.T) {
-	folder := t.TempDir()
-	for _, s := range parse(read(t, "README.md")) {
-		writeExamples(t, folder, s)
-	}
+func TestFaultyExamplesAreReported(t *testing.T) {
+	const path = "docs/guides/routing.md"
+	control.Run(t, func(t testing.TB) {
+		validateExamples(t, page{path, parse(read(t, path))})
+	},
+		control.Fault{In: path, Old: "clusters:", New: "planted:", Report: "planted"},
+		control.Fault{In: path, New: "```js\nplanted\n```\n", Report: "does not name its file"},
+		control.Fault{In: path, Old: "expect: {", New: "expect: { hashKey: planted,", Report: "planted"},
+	)
+}
+
+// validateExamples validates the files of a page after each section that changes them.
+func validateExamples(t testing.TB, p page) {
+	t.Helper()
+	folder := folderWithKeys(t)
 	t.Chdir(folder)
-	runInProcess(t, "validate", "--strict")
+	for _, s := range p.sections {
+		if writeExamples(t, folder, s) {
+			t.Logf("section %q", s.heading)
+			runInProcess(t, "validate")
+		}
+	}
+}
+
+func TestTheExampleOfTheReadmeCausesNoWarning(t *testing.T) {
+	control.Run(t, func(t testing.TB) {
+		folder := t.TempDir()
+		for _, s := range parse(read(t, "README.md")) {
+			writeExamples(t, folder, s)
+		}
+		t.Chdir(folder)
+		runInProcess(t, "validate", "--strict")
+	}, control.Fault{In: "README.md", Old: "req.method === 'POST'", New: "req.method === 'post'", Report: "warning"})
 }
 
 func TestThePrintedCommandTestsEveryExampleScript(t *testing.T) {
-	command := regexp.MustCompile(`(?m)^go run \./sidecar (test .*) \S+$`).FindStringSubmatch(read(t, "scripts/examples/README.md"))
-	if command == nil {
-		t.Fatal("the index of the examples has no command that tests one")
-	}
-	scripts := exampleScripts(t)
-	t.Chdir(root)
-	for _, script := range scripts {
-		runInProcess(t, append(strings.Fields(command[1]), script)...)
-	}
+	control.Run(t, func(t testing.TB) {
+		command := regexp.MustCompile(`(?m)^go run \./sidecar (test .*) \S+$`).FindStringSubmatch(read(t, "scripts/examples/README.md"))
+		if command == nil {
+			t.Fatal("the index of the examples has no command that tests one")
+		}
+		scripts := exampleScripts(t)
+		t.Chdir(root)
+		for _, script := range scripts {
+			runInProcess(t, append(strings.Fields(command[1]), script)...)
+		}
+	}, control.Fault{In: "examples/README.md", Old: "examples/outrider.yaml", New: "examples/planted.yaml", Report: "planted.yaml"})
 }
 
 // exampleScripts returns the paths of the example scripts, from the root.
-func exampleScripts(t *testing.T) []string {
+func exampleScripts(t testing.TB) []string {
 	t.Helper()
 	files, err := fs.Glob(os.DirFS(root), "scripts/examples/*.[jt]s")
 	if err != nil || len(files) == 0 {
@@ -72,7 +94,7 @@ func exampleScripts(t *testing.T) []string {
 }
 
 // writeExamples writes the files of a section, and reports whether Outrider reads one of them.
-func writeExamples(t *testing.T, folder string, s section) (changed bool) {
+func writeExamples(t testing.TB, folder string, s section) (changed bool) {
 	t.Helper()
 	for _, b := range s.blocks {
 		if !slices.Contains([]string{"yaml", "js", "ts", "json"}, b.language()) {
@@ -91,7 +113,7 @@ func writeExamples(t *testing.T, folder string, s section) (changed bool) {
 	return changed
 }
 
-func removeTests(t *testing.T, folder string) {
+func removeTests(t testing.TB, folder string) {
 	t.Helper()
 	for _, name := range []string{"route.test.yaml", "route.test.js"} {
 		if err := os.RemoveAll(filepath.Join(folder, name)); err != nil {
@@ -101,7 +123,7 @@ func removeTests(t *testing.T, folder string) {
 }
 
 // folderWithKeys returns a folder with the secrets that examples refer to.
-func folderWithKeys(t *testing.T) string {
+func folderWithKeys(t testing.TB) string {
 	t.Helper()
 	folder, certificate := t.TempDir(), testcert.New(testcert.Options{})
 	write(t, filepath.Join(folder, "tls.crt"), certificate.CertPEM)
@@ -111,7 +133,7 @@ func folderWithKeys(t *testing.T) string {
 	return folder
 }
 
-func write(t *testing.T, path string, content []byte) {
+func write(t testing.TB, path string, content []byte) {
 	t.Helper()
 	if err := os.WriteFile(path, content, 0o600); err != nil {
 		t.Fatal(err)
@@ -120,7 +142,7 @@ func write(t *testing.T, path string, content []byte) {
 
 // runInProcess runs a command of the program that must succeed. That takes a fraction of the time of starting
 // the program, but replaces the standard output of the process, so the test must not be parallel.
-func runInProcess(t *testing.T, arguments ...string) {
+func runInProcess(t testing.TB, arguments ...string) {
 	t.Helper()
 	output, err := os.Create(filepath.Join(t.TempDir(), "output"))
 	if err != nil {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"outrider/integration/tools/control"
 )
 
 var linkTarget = regexp.MustCompile(`\]\(([^)\s]+)\)`)
@@ -44,67 +46,80 @@ func exists(path string) bool {
 }
 
 func TestLinksLeadToFilesAndHeadings(t *testing.T) {
-	all := pages(t)
-	anchors := make(map[link]bool)
-	for _, p := range all {
-		for _, s := range p.sections {
-			anchors[link{p.path, anchorOf(s.heading)}] = true
-		}
-	}
-	for _, p := range all {
-		for _, to := range p.links() {
-			if !exists(to.path) {
-				t.Errorf("%s links to %s, which does not exist", p.path, to.path)
-			} else if to.anchor != "" && !anchors[to] {
-				t.Errorf("%s links to %s, which has no heading #%s", p.path, to.path, to.anchor)
+	control.Run(t, func(t testing.TB) {
+		all := pages(t)
+		anchors := make(map[link]bool)
+		for _, p := range all {
+			for _, s := range p.sections {
+				anchors[link{p.path, anchorOf(s.heading)}] = true
 			}
 		}
-	}
+		for _, p := range all {
+			for _, to := range p.links() {
+				if !exists(to.path) {
+					t.Errorf("%s links to %s, which does not exist", p.path, to.path)
+				} else if to.anchor != "" && !anchors[to] {
+					t.Errorf("%s links to %s, which has no heading #%s", p.path, to.path, to.anchor)
+				}
+			}
+		}
+	},
+		control.Fault{In: "docs/architecture.md", New: "[a link](planted.md)\n", Report: "docs/planted.md, which does not exist"},
+		control.Fault{In: "docs/architecture.md", New: "[a link](README.md#planted)\n", Report: "no heading #planted"},
+	)
 }
 
 func TestNamedSourcePathsExist(t *testing.T) {
-	sourcePath := regexp.MustCompile("`((?:docs|sidecar|scripting|gossip|integration)/[\\w./-]+|\\w+/[\\w/]+\\.go)`")
-	for _, p := range pages(t) {
-		for _, named := range p.find(sourcePath) {
-			if !exists(named) && !exists("sidecar/"+named) && !exists(path.Join(path.Dir(p.path), named)) {
-				t.Errorf("%s names %s, which does not exist", p.path, named)
+	control.Run(t, func(t testing.TB) {
+		sourcePath := regexp.MustCompile("`((?:docs|sidecar|scripting|gossip|integration)/[\\w./-]+|\\w+/[\\w/]+\\.go)`")
+		for _, p := range pages(t) {
+			for _, named := range p.find(sourcePath) {
+				if !exists(named) && !exists("sidecar/"+named) && !exists(path.Join(path.Dir(p.path), named)) {
+					t.Errorf("%s names %s, which does not exist", p.path, named)
+				}
 			}
 		}
-	}
+	}, control.Fault{In: "docs/architecture.md", New: "`proxy/planted.go`\n", Report: "names proxy/planted.go"})
 }
 
 func TestTheIndexLinksToEveryPageOfTheManual(t *testing.T) {
 	const index = "docs/README.md"
-	listed := page{index, parse(read(t, index))}.links()
-	for _, p := range pages(t) {
-		if strings.HasPrefix(p.path, "docs/") && p.path != index && !slices.Contains(listed, link{path: p.path}) {
-			t.Errorf("%s does not link to %s", index, p.path)
+	control.Run(t, func(t testing.TB) {
+		listed := page{index, parse(read(t, index))}.links()
+		for _, p := range pages(t) {
+			if strings.HasPrefix(p.path, "docs/") && p.path != index && !slices.Contains(listed, link{path: p.path}) {
+				t.Errorf("%s does not link to %s", index, p.path)
+			}
 		}
-	}
+	}, control.Fault{In: index, Old: "(architecture.md)", Report: "does not link to docs/architecture.md"})
 }
 
 func TestTheIndexOfExampleScriptsListsThemAll(t *testing.T) {
 	const index = "scripts/examples/README.md"
-	listed := page{index, parse(read(t, index))}.links()
-	for _, script := range exampleScripts(t) {
-		if !slices.Contains(listed, link{path: script}) {
-			t.Errorf("%s does not link to %s", index, script)
+	control.Run(t, func(t testing.TB) {
+		listed := page{index, parse(read(t, index))}.links()
+		for _, script := range exampleScripts(t) {
+			if !slices.Contains(listed, link{path: script}) {
+				t.Errorf("%s does not link to %s", index, script)
+			}
 		}
-	}
+	}, control.Fault{In: index, Old: "(weighted.js)", Report: "does not link to scripts/examples/weighted.js"})
 }
 
 func TestLinksOfTheManualWorkWhereItIsInstalled(t *testing.T) {
 	t.Parallel()
 	prefix := t.TempDir()
 	run(t, root, []string{"PREFIX=" + prefix, "DESTDIR="}, "sh", "integration/release/install.sh", binary)
-	for _, p := range pages(t) {
-		if !strings.HasPrefix(p.path, "docs/") {
-			continue
-		}
-		for _, to := range append(p.links(), link{path: p.path}) {
-			if _, err := os.Stat(filepath.Join(prefix, "share/doc/outrider", to.path)); err != nil {
-				t.Errorf("%s needs %s, which is not installed; name it by its path instead of a link", p.path, to.path)
+	control.Run(t, func(t testing.TB) {
+		for _, p := range pages(t) {
+			if !strings.HasPrefix(p.path, "docs/") {
+				continue
+			}
+			for _, to := range append(p.links(), link{path: p.path}) {
+				if _, err := os.Stat(filepath.Join(prefix, "share/doc/outrider", to.path)); err != nil {
+					t.Errorf("%s needs %s, which is not installed; name it by its path instead of a link", p.path, to.path)
+				}
 			}
 		}
-	}
+	}, control.Fault{In: "docs/architecture.md", New: "[a link](../go.mod)\n", Report: "needs go.mod"})
 }

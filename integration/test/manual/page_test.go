@@ -8,12 +8,13 @@ import (
 	"strings"
 	"testing"
 
+	"outrider/integration/tools/control"
 	"outrider/integration/tools/program"
 	"outrider/integration/tools/scripttest"
 )
 
-// root is the top folder of the repository.
-const root = "../../.."
+// root is the top folder of the repository. It is absolute, because tests change the working directory.
+var root, _ = filepath.Abs("../../..")
 
 var binary string
 
@@ -53,7 +54,7 @@ var (
 )
 
 // pages returns all Markdown files of the repository.
-func pages(t *testing.T) (all []page) {
+func pages(t testing.TB) (all []page) {
 	t.Helper()
 	err := fs.WalkDir(os.DirFS(root), ".", func(path string, entry fs.DirEntry, err error) error {
 		switch {
@@ -105,11 +106,11 @@ func (p page) find(pattern *regexp.Regexp) (all []string) {
 }
 
 // read returns a file of the repository.
-func read(t *testing.T, path string) string {
+func read(t testing.TB, path string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, path))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return string(text)
+	return control.Input(t, path, string(text))
 }

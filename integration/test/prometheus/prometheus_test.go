@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/control"
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
 	"outrider/integration/tools/testcert"
@@ -35,13 +36,13 @@ func promtool(t *testing.T, in io.Reader, args ...string) (told string, err erro
 	return string(text), err
 }
 
-func read(t *testing.T, path string) string {
+func read(t testing.TB, path string) string {
 	t.Helper()
 	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return string(text)
+	return control.Input(t, path, string(text))
 }
 
 func TestEachAlertFiresWhenItShouldAndNotBefore(t *testing.T) {
@@ -51,16 +52,21 @@ func TestEachAlertFiresWhenItShouldAndNotBefore(t *testing.T) {
 			t.Errorf("promtool %s: %v\n%s", strings.Join(args, " "), err, told)
 		}
 	}
-	tests, listed := read(t, "alerts_test.yaml"), read(t, guide)
-	for _, alert := range regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(read(t, rules), -1) {
-		fires := regexp.MustCompile(`alertname: ` + alert[1] + `\n\s+exp_alerts:\n\s+- exp_labels`)
-		if !fires.MatchString(tests) {
-			t.Errorf("no test makes %s fire", alert[1])
+	control.Run(t, func(t testing.TB) {
+		tests, listed := read(t, "alerts_test.yaml"), read(t, guide)
+		for _, alert := range regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(read(t, rules), -1) {
+			fires := regexp.MustCompile(`alertname: ` + alert[1] + `\n\s+exp_alerts:\n\s+- exp_labels`)
+			if !fires.MatchString(tests) {
+				t.Errorf("no test makes %s fire", alert[1])
+			}
+			if !strings.Contains(listed, "`"+alert[1]+"`") {
+				t.Errorf("docs/guides/monitoring.md does not list %s", alert[1])
+			}
 		}
-		if !strings.Contains(listed, "`"+alert[1]+"`") {
-			t.Errorf("docs/guides/monitoring.md does not list %s", alert[1])
-		}
-	}
+	},
+		control.Fault{In: rules, Old: "- alert: ", New: "- alert: Planted", Report: "no test makes Planted"},
+		control.Fault{In: rules, Old: "- alert: ", New: "- alert: Planted", Report: "does not list Planted"},
+	)
 }
 
 func TestPrometheusTakesTheMetricsOfASidecar(t *testing.T) {
@@ -69,20 +75,25 @@ func TestPrometheusTakesTheMetricsOfASidecar(t *testing.T) {
 	if told, err := promtool(t, strings.NewReader(page), "check", "metrics"); err != nil || told != "" {
 		t.Errorf("promtool check metrics: %v\n%s", err, told)
 	}
-	for _, name := range regexp.MustCompile(`outrider_\w+`).FindAllString(read(t, rules), -1) {
-		if !strings.Contains(page, "\n"+name) {
-			t.Errorf("the alerts go by %s, which a sidecar does not tell", name)
+	control.Run(t, func(t testing.TB) {
+		for _, name := range regexp.MustCompile(`outrider_\w+`).FindAllString(read(t, rules), -1) {
+			if !strings.Contains(page, "\n"+name) {
+				t.Errorf("the alerts go by %s, which a sidecar does not tell", name)
+			}
 		}
-	}
-	if want := `outrider_cassette_info{cluster="played",mode="play"} 1`; !strings.Contains(page, want) {
-		t.Errorf("the metrics lack %s", want)
-	}
-	documented := read(t, "../../../docs/reference/telemetry.md")
-	for _, kind := range regexp.MustCompile(`# TYPE (outrider_\w+)`).FindAllStringSubmatch(page, -1) {
-		if !isDocumented(documented, kind[1]) {
-			t.Errorf("docs/reference/telemetry.md does not list %s", kind[1])
+		if want := `outrider_cassette_info{cluster="played",mode="play"} 1`; !strings.Contains(page, want) {
+			t.Errorf("the metrics lack %s", want)
 		}
-	}
+		documented := read(t, "../../../docs/reference/telemetry.md")
+		for _, kind := range regexp.MustCompile(`# TYPE (outrider_\w+)`).FindAllStringSubmatch(control.Input(t, "metrics", page), -1) {
+			if !isDocumented(documented, kind[1]) {
+				t.Errorf("docs/reference/telemetry.md does not list %s", kind[1])
+			}
+		}
+	},
+		control.Fault{In: rules, Old: "outrider_", New: "outrider_planted_", Report: "go by outrider_planted_"},
+		control.Fault{In: "metrics", New: "# TYPE outrider_planted_total counter\n", Report: "does not list outrider_planted_total"},
+	)
 }
 
 // isDocumented reports whether the table contains a metric, either by its full name or as a

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"outrider/integration/tools/control"
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
 	"outrider/scripts"
@@ -69,11 +70,13 @@ func TestMakeTestIntegrationNamesTestsThatExist(t *testing.T) {
 	if err != nil || names == nil {
 		t.Fatalf("it selects no tests: %v\n%s", err, recipe)
 	}
-	for name := range strings.SplitSeq(string(names[1]), "|") {
-		if err := exec.Command("grep", "-rqF", "func "+name+"(", "../compose").Run(); err != nil {
-			t.Errorf("the compose suite has no test %q: %v", name, err)
+	control.Run(t, func(t testing.TB) {
+		for name := range strings.SplitSeq(control.Input(t, "names", string(names[1])), "|") {
+			if err := exec.Command("grep", "-rqF", "func "+name+"(", "../compose").Run(); err != nil {
+				t.Errorf("the compose suite has no test %q: %v", name, err)
+			}
 		}
-	}
+	}, control.Fault{In: "names", New: "TestPlanted|", Report: "TestPlanted"})
 }
 
 // reader follows the README in a folder.

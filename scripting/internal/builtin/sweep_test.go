@@ -10,6 +10,7 @@ import (
 	"github.com/dop251/goja"
 	"github.com/dop251/goja/parser"
 
+	"outrider/integration/tools/control"
 	"outrider/scripting/internal/jsvalue"
 	"outrider/scripting/internal/rewrite"
 )
@@ -21,24 +22,27 @@ var sweepJS string
 // too, and a slice that grows allocates several times its final size.
 func TestNoBuiltInAllocatesMuchWithoutACheckpoint(t *testing.T) {
 	const memory, most = 512 << 10, 3 * 512 << 10
-	m, calls := newMeter(memory), 0
-	tree := jsvalue.MustValue(parser.ParseFile(nil, "sweep.js", sweepJS, 0))
-	rewrite.Script(tree)
-	rewrite.Patterns(tree)
-	list, _ := goja.AssertFunction(jsvalue.MustValue(m.JS.RunProgram(jsvalue.MustValue(goja.CompileAST(tree, true)))))
-	m.JS.ForOf(invoke(list, goja.Undefined(), m.JS.ToValue(memory), m.nodeExports()), func(v goja.Value) bool {
-		row := v.(*goja.Object)
-		if calls++; m.measure(row) > most {
-			runtime.GC() // Go may have counted earlier allocations late
-			if used := m.measure(row); used > most {
-				t.Errorf("%s allocates %d times the limit", row.Get("0"), used/memory)
+	control.Run(t, func(t testing.TB) {
+		m, calls := newMeter(memory), 0
+		wasteful := func() goja.ArrayBuffer { return m.JS.NewArrayBuffer(make([]byte, 2*most)) } // only the control visits it
+		tree := jsvalue.MustValue(parser.ParseFile(nil, "sweep.js", control.Input(t, "sweep.js", sweepJS), 0))
+		rewrite.Script(tree)
+		rewrite.Patterns(tree)
+		list, _ := goja.AssertFunction(jsvalue.MustValue(m.JS.RunProgram(jsvalue.MustValue(goja.CompileAST(tree, true)))))
+		m.JS.ForOf(invoke(list, goja.Undefined(), m.JS.ToValue(memory), m.nodeExports(), m.JS.ToValue(wasteful)), func(v goja.Value) bool {
+			row := v.(*goja.Object)
+			if calls++; m.measure(row) > most {
+				runtime.GC() // Go may have counted earlier allocations late
+				if used := m.measure(row); used > most {
+					t.Errorf("%s allocates %d times the limit", row.Get("0"), used/memory)
+				}
 			}
+			return true
+		})
+		if calls < 10_000 {
+			t.Errorf("only %d calls", calls)
 		}
-		return true
-	})
-	if calls < 10_000 {
-		t.Errorf("only %d calls", calls)
-	}
+	}, control.Fault{In: "sweep.js", Old: "{ globalThis, node,", New: "{ planted: { wasteful: arguments[2] },", Report: ".planted.wasteful"})
 }
 
 // A meter is a realm that ends a call at a checkpoint, as the watchdog does, if it has allocated too much or
