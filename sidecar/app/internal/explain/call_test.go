@@ -3,15 +3,21 @@ package explain
 import (
 	"encoding/json"
 	"errors"
+	"maps"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+	"testing/cryptotest"
 	"time"
 
+	"outrider/integration/tools/control"
 	"outrider/scripting"
 	"outrider/scripting/cases"
 	"outrider/scripting/record"
+	"outrider/sidecar/app/internal/routing"
+	"outrider/sidecar/proxy"
 )
 
 type call struct {
@@ -20,7 +26,7 @@ type call struct {
 }
 
 // fullCall returns a call in which every field is set, and for each field a function that changes it.
-func fullCall(t *testing.T) (*call, map[string]func()) {
+func fullCall(t testing.TB) (*call, map[string]func()) {
 	const text = "text"
 	c, changes := new(call), make(map[string]func())
 	isJSON := regexp.MustCompile(`\.(JSON|Form|Claims|Answer)$`)
@@ -38,6 +44,8 @@ func fullCall(t *testing.T) (*call, map[string]func()) {
 			set(time.Unix(1, 0), time.Unix(2, 0))
 		case v.Type() == reflect.TypeFor[error]():
 			set(errors.New(text), errors.New("other"))
+		case path == ".Inputs.Secrets": // it must not hide the other texts
+			set([]string{"secret"}, []string{"other"})
 		case isJSON.MatchString(path):
 			set(`{"json":"`+text+`"}`, `{"json":"other"}`)
 		case kind == reflect.String && strings.HasSuffix(path, "Names"):
@@ -77,42 +85,113 @@ func (c *call) entry(secrets ...string) *record.Entry {
 	return &ring.Entries()[0]
 }
 
-func asJSON(v any) string {
-	text, _ := json.Marshal(v)
+func asJSON(t testing.TB, v any) string {
+	t.Helper()
+	text, err := json.Marshal(v)
+	if err != nil {
+		t.Fatal(err)
+	}
 	return string(text)
 }
 
+// A view is one form in which a call is passed on or shown.
+type view struct {
+	name   string
+	file   string   // A new field needs a change in this file.
+	leaves []string // These patterns match the fields that it leaves out on purpose.
+	of     func(*call) any
+}
+
+// unrecorded matches the fields that no record has.
+var unrecorded = []string{
+	`Period`, `MaskedRule`, `On.Decision.(Err|Outcome)`, // They follow from other fields.
+	`SameTable`,                    // The replacements of a table are listed one by one.
+	`(Body)?Missing`,               // They describe a replay.
+	`Inputs.(Place|Trace|Origin)`,  // The script cannot read them.
+	`Inputs.(Secrets|RandomBytes)`, // They only say what to hide.
+}
+
+var views = []view{
+	{"the proxy", "sidecar/app/internal/routing/apply.go", []string{
+		`Inputs`,
+		`Decision.(Cluster|Mirror|Limit|On|Rule|MaskedRule|Outcome|Err)`, // They need a router, which package app tests.
+		`ResponseEdits.\w+`, // The proxy gets them as one function.
+	}, asForwarded},
+	{"the record", "scripting/record", unrecorded, func(c *call) any { return c.entry() }},
+	{"explain", "sidecar/app/internal/explain/call.go", unrecorded, asExplained},
+	{"a test table", "scripting/cases/table.go", append([]string{
+		`Inputs.(Scheme|TLS.ServerName)`, // They follow from TLS and Host.
+		`Tokens.Refusal`,                 // The case has no token, and a note says why.
+		// Tables have no keys for the rest.
+		`Decision.(Err|On|ResponseEdits)`, `Limit(.Next)?.(Count|Burst|Fleet|IPv6Prefix|Refusal)`,
+		`Inputs.(UUIDs|RawBodySize|TLS.Version|Asked.(Method|Path)|ClusterNames|Clusters.(Total|Known))`,
+	}, unrecorded...), asRows},
+}
+
+func asForwarded(c *call) any {
+	d := proxy.Decision{Respond: routing.ResponseOf(c.Decision.Respond), Inject: routing.Injection(c.Decision.Fault, "")}
+	d.Inject.Text = "" // it describes all fields of the fault, even those that are dropped
+	routing.Apply(&d, &c.Decision)
+	fields := make(map[string]any)
+	for field, value := range reflect.ValueOf(d).Fields() {
+		if value.Kind() != reflect.Func {
+			fields[field.Name] = value.Interface()
+		}
+	}
+	return fields
+}
+
+func asExplained(c *call) any {
+	var refused, valid explanation
+	entry := c.entry()
+	refused.setCall(entry)
+	entry.Read.Tokens[0].Refusal = "" // the claims of a refused token are never shown
+	valid.setCall(entry)
+	return []any{refused.Explanation, valid.Explanation}
+}
+
+func asRows(c *call) any {
+	e := c.entry()
+	first, _ := cases.RowOf(e, nil)
+	e.Decision.Status, e.Read.Form = 0, nil // they exclude the cluster and req.json
+	second, _ := cases.RowOf(e, nil)
+	return []cases.Row{first, second}
+}
+
+// dropped returns the fields whose change makes no difference to the view, although it should.
+func (v view) dropped(t *testing.T) (fields []string) {
+	show := func(c *call) string {
+		cryptotest.SetGlobalRandom(t, 1) // with a random key for the hashes, all records would differ
+		return asJSON(t, v.of(c))
+	}
+	unchanged, all := fullCall(t)
+	before, left := show(unchanged), regexp.MustCompile(`\.(`+strings.Join(v.leaves, "|")+`)(\.|$)`)
+	for _, field := range slices.DeleteFunc(slices.Sorted(maps.Keys(all)), left.MatchString) {
+		c, changes := fullCall(t)
+		if changes[field](); show(c) == before {
+			fields = append(fields, field)
+		}
+	}
+	return fields
+}
+
 func TestNoFieldOfACallIsDropped(t *testing.T) {
-	// These follow from other fields, or describe a replay.
-	const derived = `Limit(.Next)?.Period|Missing$|MaskedRule|Inputs.(Place|Trace|Origin|Secrets)|On.Decision.(Err|Outcome)`
-	for _, view := range []struct {
-		name, without string
-		of            func(*record.Entry) any
-	}{
-		{"the record", derived, func(e *record.Entry) any { return e }},
-		{"explain", derived, func(entry *record.Entry) any {
-			var e explanation
-			e.setCall(entry)
-			return e.Explanation
-		}},
-		{
-			"a test table", // has no keys for these; Scheme and ServerName follow from TLS and Host
-			derived + `|Decision.(Err|On|ResponseEdits|Limit(.Next)?.(Count|Burst|Fleet|Refusal))|Inputs.(UUIDs|RawBodySize|Scheme|TLS.(Version|ServerName|Names)|Asked.*(Method|Path)|ClusterNames|Clusters.(Total|Known))`,
-			func(e *record.Entry) any {
-				first, _ := cases.RowOf(e, nil)
-				e.Decision.Status, e.Read.Form = 0, nil // they exclude the cluster and req.json
-				second, _ := cases.RowOf(e, nil)
-				return []cases.Row{first, second}
-			},
-		},
-	} {
-		unchanged, fields := fullCall(t)
-		before, without := asJSON(view.of(unchanged.entry())), regexp.MustCompile(view.without)
-		for field := range fields {
-			c, changes := fullCall(t)
-			if changes[field](); asJSON(view.of(c.entry())) == before && !without.MatchString(field) {
-				t.Errorf("%s drops %s", view.name, field)
-			}
+	for _, v := range views {
+		for _, field := range v.dropped(t) {
+			t.Errorf("%s drops %s; add it in %s", v.name, field, v.file)
+		}
+	}
+}
+
+func TestAFieldThatAViewDropsIsFound(t *testing.T) {
+	for _, v := range views {
+		faulty := v
+		faulty.of = func(c *call) any {
+			c.Decision.HashKey = ""
+			return v.of(c)
+		}
+		if got := faulty.dropped(t); !slices.Contains(got, ".Decision.HashKey") {
+			t.Errorf("%s drops the hash key, but the test finds only %q", v.name, got)
 		}
 	}
 }
@@ -121,10 +200,13 @@ func TestNoFieldOfACallShowsASecret(t *testing.T) {
 	// These are names, or checked against the configuration or a grammar.
 	public := regexp.MustCompile(`\.(Names?|\w+Names|Cluster|Mirror|Rate|Method|Scheme|IP|Listener|Peer|TLS\.\w+)$`)
 	_, fields := fullCall(t)
-	for field := range fields {
-		c, changes := fullCall(t)
-		if changes[field](); strings.Contains(asJSON(c.entry("other")), "other") && !public.MatchString(field) {
-			t.Errorf("%s is recorded with a secret", field)
+	control.Run(t, func(t testing.TB) {
+		secret := control.Input(t, "secret", "other")
+		for field := range fields {
+			c, changes := fullCall(t)
+			if changes[field](); strings.Contains(asJSON(t, c.entry(secret)), "other") && !public.MatchString(field) {
+				t.Errorf("%s is recorded with a secret; hide it in scripting/record", field)
+			}
 		}
-	}
+	}, control.Fault{In: "secret", Old: "other", New: "unknown", Report: ".Decision.HashKey is recorded"})
 }
