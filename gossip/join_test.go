@@ -146,3 +146,19 @@ func TestPeersReachableOnlyOverTCPAreCounted(t *testing.T) {
 	loopback.lose(1)
 	poll.Until(t, "somebody sees that UDP is blocked", func() bool { return nodes[0].OnlyTCP()+nodes[1].OnlyTCP() > 0 })
 }
+
+func TestSeedsAreResolvedAgainAtTheGivenInterval(t *testing.T) {
+	onHost(t, func(t *testing.T, h *host) {
+		seed, dns := h.start(1, nil)[0], new(zone)
+		dns.set(nil, seed.Address().Addr().String())
+		o := h.options(1, "peers")
+		o.Resolve, o.Rejoin = dns.resolve, 2*time.Second
+		acquaintedWithin(t, time.Second, seed, run(t, o, nil))
+		time.Sleep(time.Minute)
+		before := dns.questions()
+		time.Sleep(10 * o.Rejoin)
+		if n := dns.questions() - before; n < 10 || n > 13 { // jitter shortens each interval by up to a fifth
+			t.Errorf("%d lookups in 10 intervals", n)
+		}
+	})
+}

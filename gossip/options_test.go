@@ -52,6 +52,7 @@ func TestAdvertisedAddressIsReachableByPeers(t *testing.T) {
 		"a private one first":    {[]string{"127.0.0.1/8", "8.8.8.8/24", "10.1.2.3/16"}, true, "10.1.2.3"},
 		"else a public one":      {[]string{"127.0.0.1/8", "169.254.1.1/16", "8.8.8.8/24"}, true, "8.8.8.8"},
 		"IPv6 where it is bound": {[]string{"::1/128", "fe80::1/64", "fd00::7/64"}, false, "fd00::7"},
+		"the first public one":   {[]string{"192.0.2.1/24", "198.51.100.1/24"}, true, "192.0.2.1"},
 		"no IPv6 for IPv4":       {[]string{"127.0.0.1/8", "fd00::7/64"}, true, ""},
 		"loopback is none":       {[]string{"127.0.0.1/8", "::1/128"}, false, ""},
 	}

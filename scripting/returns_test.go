@@ -1,6 +1,9 @@
 package scripting
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 func TestInputsContainThePositionOfTheReturnStatement(t *testing.T) {
 	const code = `
@@ -41,5 +44,17 @@ func TestAnArrowFunctionReturnsAtItsExpression(t *testing.T) {
 	})
 	if d := s.Route(get("/x")); d.Cluster != "one" || place != "route.js:2:3" {
 		t.Errorf("%+v at %q", d, place)
+	}
+}
+
+func TestTraceHasTheChoicesOfReactions(t *testing.T) {
+	var choices [][2]string
+	s := load(t, "const route = () => ({ cluster: 'one', on: { 404: null, 429: ['two', 'one'] } });", func(o *Options) {
+		o.TraceReturns = true
+		o.OnCall = func(n *Inputs, _ Decision) { choices = n.Trace.Choices }
+	})
+	s.Route(get("/"))
+	if want := [][2]string{{"on.404", "keep the response"}, {"on.429.choice", "[ 'two', 'one' ]"}}; !slices.Equal(choices, want) {
+		t.Errorf("got %q, want %q", choices, want)
 	}
 }

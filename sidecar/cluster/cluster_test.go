@@ -532,3 +532,12 @@ func TestPickFollowsAStateAsSoonAsItCanBeSeen(t *testing.T) {
 		}
 	}
 }
+
+func TestMemberThatJoinsUnreadyGetsNoRequests(t *testing.T) {
+	c, all := newCluster(t, 1), members(1, 1)
+	all[1].Unready = true
+	c.SetMembers(all)
+	if turns := pick(c, 10); turns[at(0)] != 10 {
+		t.Errorf("turns %v, want all for the ready member", turns)
+	}
+}

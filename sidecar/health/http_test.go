@@ -1,9 +1,13 @@
 package health
 
 import (
+	"net"
 	"net/netip"
+	"strings"
 	"testing"
+	"time"
 
+	"outrider/sidecar/cause"
 	"outrider/sidecar/netaddr"
 )
 
@@ -18,5 +22,19 @@ func TestTheHostOfACheckHasAnIPv6AddressInBrackets(t *testing.T) {
 		if request.Host != want {
 			t.Errorf("%s: got %s, want %s", host, request.Host, want)
 		}
+	}
+}
+
+func TestOnlyABackendThatClosesInSilenceIsSuspectedOfAnotherProtocol(t *testing.T) {
+	t.Parallel()
+	conn, backend := net.Pipe()
+	defer conn.Close()
+	_ = conn.SetReadDeadline(time.Unix(1, 0))
+	if _, err := head(conn, nil); cause.Of(err, 0) != "timeout" {
+		t.Errorf("a slow backend: %v", err)
+	}
+	_ = backend.Close()
+	if _, err := head(conn, nil); !strings.Contains(cause.Of(err, 0), cause.NotHTTP) {
+		t.Errorf("a backend that closes the connection: %v", err)
 	}
 }
