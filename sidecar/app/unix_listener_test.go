@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/program"
 	"outrider/sidecar/app"
 	"outrider/sidecar/proxyproto"
 )
@@ -43,7 +44,7 @@ func TestAClientOnAUnixSocketHasNoAddressToForward(t *testing.T) {
 		"[192.0.2.0/24]": `[] []`,
 	} {
 		b := newForwardedTeller(t)
-		path := filepath.Join(t.TempDir(), "o.sock")
+		path := filepath.Join(program.SocketFolder(t), "o.sock")
 		s := start(t, fmt.Sprintf("listen: %q\ntrusted_proxies: %s\nclusters: { one: { backends: [%q] } }\n", "unix:"+path, trusted, b.addr))
 		s.throughSocket(path)
 		if a := s.get("/"); a.body != `[] []` {
@@ -62,7 +63,7 @@ func TestAClientOnAUnixSocketHasNoAddressToForward(t *testing.T) {
 
 func TestAUnixSocketTakesTheClientFromThePROXYHeader(t *testing.T) {
 	b := newForwardedTeller(t)
-	path := filepath.Join(t.TempDir(), "o.sock")
+	path := filepath.Join(program.SocketFolder(t), "o.sock")
 	start(t, fmt.Sprintf("listen: [{ address: %q, proxy_protocol: true }]\ntrusted_proxies: [unix]\nclusters: { one: { backends: [%q] } }\n", "unix:"+path, b.addr))
 	conn, err := net.Dial("unix", path)
 	if err != nil {
@@ -81,7 +82,7 @@ func TestAUnixSocketTakesTheClientFromThePROXYHeader(t *testing.T) {
 func TestAReloadAddsAndRemovesListenersOnUnixSockets(t *testing.T) {
 	t.Parallel()
 	b := newBackend(t, "one-a")
-	dir := t.TempDir()
+	dir := program.SocketFolder(t)
 	first, second := filepath.Join(dir, "first:80"), filepath.Join(dir, "second")
 	configure := func(path, mode string) string {
 		return fmt.Sprintf("listen: [{ address: %q, mode: %q }]\nclusters: { one: { backends: [%q] } }\n", "unix:"+path, mode, b.addr)
@@ -114,7 +115,7 @@ func TestAReloadAddsAndRemovesListenersOnUnixSockets(t *testing.T) {
 }
 
 func TestAUnixSocketSpeaksTLS(t *testing.T) {
-	ca, dir := newAuthority(t), t.TempDir()
+	ca, dir := newAuthority(t), program.SocketFolder(t)
 	cert, key := ca.issue(dir, "shop.test", time.Now().Add(time.Hour))
 	path := filepath.Join(dir, "o.sock")
 	start(t, fmt.Sprintf("listen: [{ address: %q, tls: { certificates: [{ cert: %s, key: %s }] } }]\nclusters: { one: { backends: [%q] } }\n",
@@ -133,7 +134,7 @@ func TestAUnixSocketSpeaksTLS(t *testing.T) {
 }
 
 func TestPeersDoNotLearnTheAddressOfAUnixSocket(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "o:80") // looks like a host and a port
+	path := filepath.Join(program.SocketFolder(t), "o:80") // looks like a host and a port
 	s := start(t, fmt.Sprintf("listen: [{ address: %q, cluster: app }]\nclusters: { app: { backends: [%q] } }\ngossip: { listen: \"127.0.0.1:0\" }\n", "unix:"+path, newBackend(t, "one-a").addr))
 	if fronts := s.Peers().Self.Fronts; fronts != "" {
 		t.Errorf("the peers learn of %s", fronts)
@@ -142,7 +143,7 @@ func TestPeersDoNotLearnTheAddressOfAUnixSocket(t *testing.T) {
 
 func TestAnInheritedUnixSocketStaysOpen(t *testing.T) {
 	t.Parallel()
-	path := filepath.Join(t.TempDir(), "o.sock")
+	path := filepath.Join(program.SocketFolder(t), "o.sock")
 	ln, err := net.ListenUnix("unix", &net.UnixAddr{Name: path, Net: "unix"})
 	if err != nil {
 		t.Fatal(err)

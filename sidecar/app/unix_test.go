@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"outrider/integration/tools/program"
 )
 
 // newUnixApp serves HTTP on a Unix domain socket.
@@ -25,7 +27,7 @@ func TestABackendOnAUnixSocketIsCheckedAndServesRequests(t *testing.T) {
 	t.Parallel()
 	for _, check := range []string{"tcp", "http"} {
 		t.Run(check, func(t *testing.T) {
-			path := filepath.Join(t.TempDir(), "app.sock")
+			path := filepath.Join(program.SocketFolder(t), "app.sock")
 			s := start(t, fmt.Sprintf("app: %q\nclusters: { app: { check: { type: %s, interval: 50ms } } }\n", "unix:"+path, check))
 			out := s.log.await(t, "unix:"+path+" out:")
 			if !strings.Contains(out.message, "no such file or directory") {

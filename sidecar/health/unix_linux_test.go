@@ -10,13 +10,14 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/program"
 	"outrider/sidecar/cause"
 	"outrider/sidecar/netaddr"
 )
 
 // A server that accepts slowly is busy, not down.
 func TestACheckWaitsForRoomInTheQueueOfAUnixSocket(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "s")
+	path := filepath.Join(program.SocketFolder(t), "s")
 	ln, err := net.ListenUnix("unix", &net.UnixAddr{Name: path, Net: "unix"})
 	if err != nil {
 		t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"outrider/integration/tools/program"
 	"outrider/sidecar/socketfile"
 )
 
@@ -46,7 +47,7 @@ func exists(path string) bool {
 }
 
 func TestASocketHasItsModeWhateverTheUmask(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "s")
+	path := filepath.Join(program.SocketFolder(t), "s")
 	ln := open(t, path)
 	for _, want := range []fs.FileMode{mode, 0o622} {
 		if err := ln.SetMode(want); err != nil {
@@ -62,7 +63,7 @@ func TestASocketHasItsModeWhateverTheUmask(t *testing.T) {
 }
 
 func TestASocketThatACrashLeftIsReplaced(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "s")
+	path := filepath.Join(program.SocketFolder(t), "s")
 	leaveStale(t, path)
 	open(t, path)
 	conn, err := net.Dial("unix", path)
@@ -73,7 +74,7 @@ func TestASocketThatACrashLeftIsReplaced(t *testing.T) {
 }
 
 func TestLiveSocketOrOtherFileIsNotReplaced(t *testing.T) {
-	dir := t.TempDir()
+	dir := program.SocketFolder(t)
 	used, file, link := filepath.Join(dir, "used"), filepath.Join(dir, "file"), filepath.Join(dir, "link")
 	open(t, used)
 	if err := errors.Join(os.WriteFile(file, []byte("data"), 0o600), os.Symlink(used, link)); err != nil {
@@ -104,7 +105,7 @@ func TestLiveSocketOrOtherFileIsNotReplaced(t *testing.T) {
 }
 
 func TestCloseKeepsTheSocketOfTheNextProcess(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "s")
+	path := filepath.Join(program.SocketFolder(t), "s")
 	old := open(t, path)
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
@@ -118,7 +119,7 @@ func TestCloseKeepsTheSocketOfTheNextProcess(t *testing.T) {
 }
 
 func TestOnlyOneOfManyReplacesAStaleSocket(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "s")
+	path := filepath.Join(program.SocketFolder(t), "s")
 	for range 20 {
 		leaveStale(t, path)
 		var tasks sync.WaitGroup

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/program"
 	"outrider/sidecar/cause"
 	"outrider/sidecar/netaddr"
 	"outrider/sidecar/stream"
@@ -17,7 +18,7 @@ import (
 // listenUnix returns a listener on a Unix domain socket, and its address.
 func listenUnix(t *testing.T) (*net.UnixListener, netaddr.Addr) {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "s")
+	path := filepath.Join(program.SocketFolder(t), "s")
 	ln, err := net.ListenUnix("unix", &net.UnixAddr{Name: path, Net: "unix"})
 	if err != nil {
 		t.Fatal(err)
@@ -62,7 +63,7 @@ func TestADialReachesAUnixSocket(t *testing.T) {
 
 func TestADialOfAMissingUnixSocketFails(t *testing.T) {
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
-		missing := filepath.Join(t.TempDir(), "missing")
+		missing := filepath.Join(program.SocketFolder(t), "missing")
 		c, err := l.Dial(stream.Target{Addr: netaddr.Unix(missing)}, patience).Wait(patience, nil)
 		op, ok := errors.AsType[*net.OpError](err)
 		if !ok || !errors.Is(err, syscall.ENOENT) || op.Addr.String() != missing {

@@ -49,7 +49,7 @@ type activator struct {
 
 func newActivator(t *testing.T, name string) *activator {
 	t.Helper()
-	a := &activator{t: t, folder: t.TempDir(), name: name}
+	a := &activator{t: t, folder: program.SocketFolder(t), name: name}
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/program"
 	"outrider/sidecar/config"
 )
 
@@ -378,7 +379,7 @@ func closedPort(t *testing.T) string {
 }
 
 func TestUnusableUnixSocketIsAnError(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "o.sock")
+	path := filepath.Join(program.SocketFolder(t), "o.sock")
 	p := checkup(t, fmt.Sprintf("listen: %q\nstatus: { listen: \"\" }\nadmin: { listen: \"\" }\n%s", "unix:"+path, clusterOne("127.0.0.1:9")))
 	expectNothing(t, p.ports(t.Context()))
 	ln, err := net.Listen("unix", path)
