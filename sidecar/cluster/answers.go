@@ -44,6 +44,9 @@ type answers struct {
 
 	missing     bool // The last answer was that the name does not exist.
 	unconfirmed bool // The values may have a new owner, so each is dropped when it fails.
+
+	// failed holds the values that have failed since the last answer with values.
+	failed map[dnsValue]bool
 }
 
 // replace applies an answer with values.
@@ -51,6 +54,7 @@ func (a *answers) replace(values []dnsValue, now time.Time) {
 	if a.seen == nil {
 		a.seen = map[dnsValue]time.Time{}
 	}
+	a.failed = map[dnsValue]bool{}
 	for _, v := range values {
 		if seen, known := a.seen[v]; known && seen.Before(a.last) && now.Sub(seen) <= rotationWindow {
 			a.rotating = now
@@ -96,8 +100,12 @@ func (a *answers) miss() { a.missing, a.unconfirmed = true, true }
 // name server, which may fail for it or be unreachable. The name does not count as missing, because
 // an error must not move it to another search domain.
 func (a *answers) lookupFailed() {
-	if !strings.Contains(strings.TrimSuffix(a.origin, "."), ".") {
-		a.unconfirmed = true
+	if strings.Contains(strings.TrimSuffix(a.origin, "."), ".") {
+		return
+	}
+	a.unconfirmed = true
+	for v := range a.failed { // during a slow lookup, the next owner may have begun to pass the checks
+		a.fail(v)
 	}
 }
 
@@ -105,7 +113,11 @@ func (a *answers) lookupFailed() {
 // use, because DNS does not name it any more: another host may have inherited the address.
 func (a *answers) fail(v dnsValue) bool {
 	i := slices.Index(a.inUse, v)
-	if !a.unconfirmed || i < 0 {
+	if i < 0 {
+		return false
+	}
+	if !a.unconfirmed {
+		a.failed[v] = true
 		return false
 	}
 	a.inUse = slices.Delete(slices.Clone(a.inUse), i, i+1)

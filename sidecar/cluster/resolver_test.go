@@ -363,6 +363,21 @@ func TestWhileLookupsFailOnlyTheFailedAddressesOfANameWithoutADotAreDropped(t *t
 	}
 }
 
+func TestAFailedLookupDropsTheAddressesOfAContainerThatHaveFailedSinceTheLastAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var dns answering
+		dns.set(nil, "10.0.0.1", "10.0.0.2")
+		r := resolve(t, dns.lookup(), every(5*time.Second, "shop:80"))
+		for _, addr := range []string{"10.0.0.1:80", "10.0.0.2:80"} {
+			time.Sleep(6 * time.Second)
+			r.CheckFailed(netaddr.TCP(netip.MustParseAddrPort(addr)))
+		}
+		dns.set(context.DeadlineExceeded)
+		time.Sleep(time.Minute)
+		r.want(t, "10.0.0.1:80")
+	})
+}
+
 func TestRotatingAnswersCountTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var dns answering
