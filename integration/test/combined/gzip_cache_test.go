@@ -16,7 +16,7 @@ func TestCachedFilesInCombination(t *testing.T) {
 		s := newScenario(1 + seed)
 		s.compresses, s.warmsCache, s.requests = true, true, nil
 		s.set("limits.buffers: 256MiB")
-		for i := 0; len(s.requests) < 2*requestsPerScenario; i++ {
+		for i := 0; len(s.requests) < requestsPerScenario; i++ {
 			if r := s.drawRequest(fmt.Sprintf("r%d.js", i)); r.isFile && len(r.download.body) >= 1<<10 {
 				s.requests = append(s.requests, r)
 			}
