@@ -55,8 +55,13 @@ func TestTheRicherScriptPassesItsTestsAndFallsBackToTheApp(t *testing.T) {
 		r.write(name, r.find("(?s)\n(?://|#) "+name+"\n(.*?)```"))
 	}
 	r.await("outrider test", "tests passed")
+	validate := exec.Command(binary, "validate", "--strict")
+	validate.Dir = r.folder
+	if output, err := validate.CombinedOutput(); err != nil || regexp.MustCompile(`route\.js:\d|note:`).Match(output) {
+		t.Errorf("validate has advice: %v\n%s", err, output)
+	}
 	program.Serve(t, r.command("outrider run"))
-	r.await("curl -b tester=1 localhost:6188", "the app")
+	r.await("curl -H x-beta:1 localhost:6188", "the app")
 }
 
 // go test passes if -run names a test that has been renamed.
