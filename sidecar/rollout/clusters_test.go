@@ -177,3 +177,18 @@ func TestVersionThatWouldFailMoreRequestsIsNotRestored(t *testing.T) {
 		t.Errorf("a rollback by hand: %v", err)
 	}
 }
+
+func TestVersionThatWouldFailFewerRequestsIsRestored(t *testing.T) {
+	t.Parallel()
+	s := open(t, "function route(req) { return req.path === '/new' ? 7 : 'one'; }")
+	old := s.Status().Version
+	s.write(brokenForSome)
+	must(t, s.Update(rollout.Automatic))
+	for range 3 {
+		s.serve(1, "/new")
+	}
+	s.failOften()
+	if now := s.Status().Version; now != old {
+		t.Errorf("%s is active, want %s\n%s", now, old, s.log)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -303,5 +304,33 @@ func TestFrequentSavesOfDataDoNotHideFaultyCode(t *testing.T) {
 	s.expectVersions(s.Status().Version, good)
 	if d := s.serve(1, "/some/thing"); d.Covered != nil || d.Outcome.Failed() {
 		t.Errorf("the faulty code is still active: %+v", d)
+	}
+}
+
+// prepared is a request that notes the announcement of a long call.
+type prepared struct {
+	get
+
+	announced atomic.Bool
+}
+
+func (p *prepared) BeforeLongCall() { p.announced.Store(true) }
+
+func TestRequestIsToldBeforeItWaitsForAFallback(t *testing.T) {
+	t.Parallel()
+	s := open(t, always("one"))
+	s.save(brokenForSome)
+	r := &prepared{get: from(1, "/some/thing")}
+	if d := s.Route(r); d.Cluster != "one" || !r.announced.Load() {
+		t.Errorf("the fallback decides %s; the wait was announced: %t", name(d), r.announced.Load())
+	}
+}
+
+func TestFallbackKeepsTheVariablesThatItHasWorkedWith(t *testing.T) {
+	t.Parallel()
+	s := open(t, "function route(req, ctx) { return ctx.env.TO; }", func(with *setup) { with.settings.Env = map[string]string{"TO": "one"} })
+	s.save(brokenForSome, func(with *rollout.Settings) { with.Env = map[string]string{"TO": "two"} })
+	if got := s.decides("/some/thing"); got != "one" {
+		t.Errorf("the fallback decides %s", got)
 	}
 }
