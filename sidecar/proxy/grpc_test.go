@@ -531,3 +531,16 @@ func TestABackendWithoutHTTP2IsNotBlamedForGRPCCalls(t *testing.T) {
 		})
 	}
 }
+
+func TestRoutersTimeoutAppliesToACallWithoutADeadline(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		sc := beforeFrames(t, func(*framer, uint32) {})
+		sc.reroute(decided{proxy.Decision{Cluster: sc.cluster, Timeout: 3 * time.Second}})
+		f, began := openFrames(t, sc.addr), time.Now()
+		f.beginCall(1, true)
+		if got := f.hear(1); got.field("grpc-status") != "4" {
+			t.Errorf("got %+v, want DEADLINE_EXCEEDED", got)
+		}
+		expectElapsed(t, began, 3*time.Second, time.Second)
+	})
+}

@@ -138,3 +138,15 @@ func TestAFrameFollowsAnUploadThatEndsAfterItsResponse(t *testing.T) {
 		}
 	}
 }
+
+func TestStreamWithoutABodyGetsALengthIfItsMethodNeedsOne(t *testing.T) {
+	t.Parallel()
+	for method, want := range map[string]bool{"POST": true, "PUT": true, "PATCH": true, "GET": false} {
+		up := newUpstream(t, answers(ok))
+		f := openFrames(t, newSidecar(t, to(up)).addr)
+		_ = f.head(1, true, ":method", method, ":scheme", "http", ":authority", "a", ":path", "/")
+		if got := f.hear(1); got.data != "ok" || strings.Contains(strings.ToLower(up.got()), "content-length: 0\r\n") != want {
+			t.Errorf("the backend got %q, and the client %+v", up.got(), got)
+		}
+	}
+}

@@ -1,7 +1,11 @@
 package proxy_test
 
 import (
+	"fmt"
+	"io"
+	"strings"
 	"testing"
+	"time"
 
 	"outrider/sidecar/proxy"
 )
@@ -44,4 +48,27 @@ func TestUnreadBytesAfterTheLastRequestDoNotResetItsResponse(t *testing.T) {
 		}
 		c.expectEnd()
 	}
+}
+
+func TestUploadGoesOnWhileTheBackendReadsSlowlyAfterItsResponse(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		const part, parts = 128 << 10, 16
+		result := make(chan string, 1)
+		up := newUpstream(t, func(c *far) {
+			c.readUntil("\r\n\r\n")
+			c.write(ok)
+			var err error
+			for i := 0; i < parts && err == nil; i++ {
+				time.Sleep(1100 * time.Millisecond)
+				_, err = io.CopyN(io.Discard, c.in, part)
+			}
+			result <- fmt.Sprint(err)
+		})
+		c := dialRaw(t, newSidecar(t, to(up)).addr)
+		go c.send("PUT / HTTP/1.1\r\nHost: a\r\n" + lengthOf(strings.Repeat("x", parts*part)))
+		expectOK(t, c.response())
+		if got := heard(t, result); got != "<nil>" {
+			t.Errorf("the backend did not get the whole body: %s", got)
+		}
+	})
 }

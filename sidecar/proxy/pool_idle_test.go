@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"math/rand/v2"
+	"net"
 	"net/netip"
 	"testing"
 	"testing/synctest"
@@ -121,4 +122,15 @@ func TestRequestsThatCannotBeRepeatedAvoidABackendThatSeemsToStop(t *testing.T) 
 			}
 		}
 	})
+}
+
+func TestEndOfAConnectionThatARequestHasTakenIsNotNotedTwice(t *testing.T) {
+	p, stopping := poolOf()
+	p.keepsIdle.Store(true)
+	near, far := net.Pipe()
+	defer far.Close()
+	p.evict(stream.NewNetLoop().AdoptNet(near))
+	if *stopping != 0 || p.lastEnd != 0 {
+		t.Errorf("the pool has noted an end at %v, and reported %d stops", p.lastEnd, *stopping)
+	}
 }

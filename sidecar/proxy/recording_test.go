@@ -3,6 +3,7 @@ package proxy_test
 import (
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -170,6 +171,57 @@ func TestAResponseThatNoClientHasWaitedForPlaysOnlyIfThereIsNoOther(t *testing.T
 					t.Errorf("played %q, want %q", got, c.want)
 				}
 			})
+		})
+	}
+}
+
+func TestRecordingAsksForAReadableCodingOnlyIfTheClientNamesOne(t *testing.T) {
+	t.Parallel()
+	for field, want := range map[string]string{"": "", "Accept-Encoding: br\r\n": "identity", "Accept-Encoding: br, gzip\r\n": "gzip"} {
+		up := newUpstream(t, answers(ok))
+		expectOK(t, newSidecar(t, to(up), recordedIn(t, har(t), cassette.Auto)).ask(t, get(field)))
+		if got := up.requests()[0].Header.Get("Accept-Encoding"); got != want {
+			t.Errorf("for %q, the service is asked for %q, want %q", field, got, want)
+		}
+	}
+}
+
+func TestUnreachableServiceIsNotReportedAsAnIncompleteResponse(t *testing.T) {
+	t.Parallel()
+	reasons := make(chan string, 1)
+	s := newSidecar(t, at(refusing(t)), recordedIn(t, har(t), cassette.Auto), func(s *setup) {
+		s.options.OnUnrecorded = func(_, _, reason string) { reasons <- reason }
+	})
+	s.ask(t, getRoot)
+	if reason := heard(t, reasons); strings.Contains(reason, "incomplete") || !strings.Contains(reason, "refused") {
+		t.Errorf("the reason is %q", reason)
+	}
+}
+
+func TestCassetteTellsWhichSideHasEndedAnEventStream(t *testing.T) {
+	for side, byClient := range map[string]bool{"client": true, "service": false} {
+		subscenario(t, side, func(t *testing.T) {
+			up := newUpstream(t, func(c *far) {
+				c.request()
+				c.write("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n9\r\ndata: 1\n\n\r\n")
+				_ = c.awaitClose()
+			})
+			file := har(t)
+			s := newSidecar(t, to(up), recordedIn(t, file, cassette.Auto))
+			c := dialRaw(t, s.addr).send(getRoot)
+			c.head()
+			c.expect("9\r\ndata: 1\n\n")
+			if byClient {
+				c.reset()
+			} else {
+				up.conn(0).close()
+			}
+			s.rest(t)
+			flush(t, s)
+			text, err := os.ReadFile(file)
+			if !strings.Contains(string(text), `"_truncated"`) || strings.Contains(string(text), `"_interrupted"`) != byClient {
+				t.Errorf("the cassette is %s (%v)", text, err)
+			}
 		})
 	}
 }

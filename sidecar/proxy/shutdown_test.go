@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"golang.org/x/net/http2"
 )
 
 // shutDown begins a graceful shutdown with a time limit.
@@ -242,4 +244,22 @@ func TestShutdownLeaksNothing(t *testing.T) {
 	if err := goleak.Find(before); err != nil {
 		t.Error(err)
 	}
+}
+
+func TestDrainAsksAnIdleHTTP2ClientToReconnect(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		sc := newSidecar(t)
+		f := openFrames(t, sc.addr)
+		time.Sleep(time.Second)
+		sc.Drain()
+		for {
+			frame, err := f.ReadFrame()
+			if err != nil {
+				t.Fatalf("no GOAWAY: %v", err)
+			}
+			if frame.Header().Type == http2.FrameGoAway {
+				return
+			}
+		}
+	})
 }

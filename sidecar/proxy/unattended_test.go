@@ -310,3 +310,24 @@ func TestReportSaysThatARequestWasDeliveredWithoutItsClient(t *testing.T) {
 		}
 	})
 }
+
+func TestUnreadDataOfAStreamCountsForTheBacklog(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		held := make(chan int64, 2)
+		sc := newSidecar(t, routed(asked{route: func(r *proxy.Request) proxy.Decision {
+			_ = r.Wait(func() error { time.Sleep(time.Second); return nil })
+			held <- r.HeldByUpload()
+			return says("ok")
+		}}))
+		for _, size := range []int{0, 16_000} {
+			f := openFrames(t, sc.addr)
+			f.beginCall(1, false)
+			time.Sleep(time.Millisecond)
+			_ = f.WriteData(1, false, make([]byte, size))
+			f.hear(1)
+		}
+		if without, with := <-held, <-held; with-without < 16_000 {
+			t.Errorf("the upload counts as %d bytes with unread data, and %d without", with, without)
+		}
+	})
+}
