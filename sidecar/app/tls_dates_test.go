@@ -3,6 +3,7 @@ package app_test
 import (
 	"crypto/tls"
 	"fmt"
+	"net/http"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -124,6 +125,17 @@ func TestASidecarThatStartsWithoutAValidPairIsUnreadyUntilItHasOne(t *testing.T)
 		}
 		s.wantProblem("bad", "expired on")
 	})
+}
+
+func TestAReplicaWithoutAValidPairStillTakesCallsOfOtherServices(t *testing.T) {
+	t.Parallel()
+	p, orders := newPairFile(t, "shop.test"), &servicePort{keyFile: filepath.Join(t.TempDir(), "key")}
+	p.write(-time.Hour, -time.Minute)
+	orders.writeKeys(t, 1)
+	orders.sidecar = start(t, listenerWith(p)+fmt.Sprintf("app: %s\ndefault_cluster: app\nservice: { name: orders, listen: '127.0.0.1:0' }\ngossip: { listen: '127.0.0.1:0', secret_file: %q }",
+		newBackend(t, "orders-a").addr, orders.keyFile))
+	wantParts(t, portSend(t, orders.client, http.MethodGet, "http://"+callerOf(t, orders), http.Header{}), "200 orders-a")
+	wantParts(t, fmt.Sprint(orders.Ready()), "has no valid certificate")
 }
 
 func TestAReloadNeverReplacesAValidPairWithAnInvalidOne(t *testing.T) {

@@ -27,7 +27,7 @@ type Reloader struct {
 	pairs     []activePair
 	rest      Source // It loads everything except the pairs.
 	restFiles watchedFiles
-	base      *tls.Config // This is what rest has loaded.
+	base      *tls.Config // It holds the last result of rest.
 }
 
 // NewReloader loads the source. Changes take effect when Refresh is called.

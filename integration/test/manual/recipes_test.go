@@ -121,6 +121,7 @@ func (c client) want(url string, sent headers, status int, want headers) {
 	for name, value := range sent {
 		request.Header.Set(name, value)
 	}
+	request.Host = sent["Host"]
 	response, err := (&http.Transport{TLSClientConfig: c.tls, DisableKeepAlives: true}).RoundTrip(request)
 	if err != nil {
 		c.t.Fatal(err)
@@ -177,7 +178,8 @@ func TestTheRecipeForCertbotRedirectsAndPassesChallenges(t *testing.T) {
 	s.start()
 
 	c := client{t, &tls.Config{RootCAs: certificate.Pool(), ServerName: "localhost"}}
-	c.want("http://"+plain+"/cart?item=7", headers{"X-Forwarded-Proto": "https"}, 308, headers{"Location": "https://127.0.0.1/cart?item=7"})
+	c.want("http://"+plain+"/cart?item=7", headers{"Host": "Shop.Example:80", "X-Forwarded-Proto": "https"}, 308, headers{"Location": "https://shop.example/cart?item=7"})
+	c.want("http://"+plain+"/cart", headers{"Host": "shop.123"}, 421, headers{"Location": ""})
 	c.want("https://"+secure+"/cart", nil, 200, headers{"Backend": "app", "Got-X-Forwarded-Proto": "https", "Strict-Transport-Security": "max-age=86400"})
 
 	challenge := "http://" + plain + "/.well-known/acme-challenge/x"

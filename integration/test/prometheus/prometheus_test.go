@@ -113,21 +113,24 @@ func isDocumented(text, name string) bool {
 }
 
 // metricsOf returns the metrics of a sidecar with a failing script, unreachable backends, a
-// certificate, a cassette and gossip.
+// certificate, an unreachable authority, a cassette and gossip.
 func metricsOf(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	requests, status := program.FreeAddress(t), program.FreeAddress(t)
 	write(t, filepath.Join(dir, "route.js"), "function route(req) { if (req.path === '/x') throw new Error('x'); return { cluster: 'one', rule: 'all' }; }")
 	write(t, filepath.Join(dir, "outrider.yaml"), fmt.Sprintf(`
-listen: [{ address: %q }, { name: secure, address: "127.0.0.1:0", tls: { certificates: [{ cert: own.crt, key: own.key }] } }]
+listen:
+  - { address: %q }
+  - { name: secure, address: "127.0.0.1:0", tls: { certificates: [{ cert: own.crt, key: own.key }], acme: { names: [shop.example], accept_terms: true, directory: "https://%s/dir" } } }
+state_dir: state
 script: { file: route.js, shadow: { file: route.js, sample: 100%% } }
 clusters: { one: { backends: [%q] }, played: { cassette: { file: empty.har, mode: play } } }
 gossip: { listen: "127.0.0.1:0" }
 status: { listen: %q }
 admin: { listen: "" }
 log: { access: { mode: all, file: access.log } }
-`, requests, program.FreeAddress(t), status))
+`, requests, program.FreeAddress(t), program.FreeAddress(t), status))
 	write(t, filepath.Join(dir, "empty.har"), `{ "log": { "version": "1.2", "entries": [] } }`)
 	certify(t, filepath.Join(dir, "own.crt"), filepath.Join(dir, "own.key"))
 	t.Cleanup(program.Start(t, outrider(dir, "run")).Kill)
