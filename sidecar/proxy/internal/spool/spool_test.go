@@ -1,0 +1,102 @@
+package spool
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+func write(t *testing.T, f *File, text string, want error) {
+	t.Helper()
+	if _, err := f.Write([]byte(text)); !errors.Is(err, want) {
+		t.Fatalf("writing %q: got %v, want %v", text, err, want)
+	}
+}
+
+func TestFilesShareTheBudgetUntilTheyAreReleased(t *testing.T) {
+	t.Parallel()
+	s, o := NewStore(func(f func()) { f() }), Options{Dir: filepath.Join(t.TempDir(), "new"), Budget: 5}
+	a, b := s.NewFile(o), s.NewFile(o)
+	defer b.Release()
+	write(t, a, "abc", nil)
+	refused := s.NewFile(o)
+	write(t, refused, "x", nil)
+	write(t, refused, "yz", ErrBudget)
+	write(t, b, "12", nil)
+	refused.Release()
+	file := a.file
+	a.Release()
+	a.Release()
+	if err := file.Close(); !errors.Is(err, os.ErrClosed) {
+		t.Errorf("a released file is still open: %v", err)
+	}
+	write(t, b, "345", nil)
+	got := make([]byte, b.Size())
+	if _, err := b.ReadAt(got, 0); err != nil || string(got) != "12345" {
+		t.Errorf("got %q, %v", got, err)
+	}
+	write(t, b, "6", ErrBudget)
+}
+
+func TestFilesShareThePageCache(t *testing.T) {
+	t.Parallel()
+	s, o := NewStore(func(f func()) { f() }), Options{Dir: t.TempDir(), Budget: maxCached}
+	large, other := s.NewFile(o), s.NewFile(o)
+	defer large.Release()
+	defer other.Release()
+	write(t, large, string(make([]byte, maxCached/2)), nil)
+	alone := large.flushed
+	write(t, other, "a", nil)
+	write(t, large, "a", nil)
+	if alone != 0 || large.flushed != large.Size() {
+		t.Errorf("flushed %d bytes alone, and %d beside another file", alone, large.flushed)
+	}
+}
+
+func TestFilesHaveNoNames(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	for _, way := range []func(string) (*os.File, error){create, createAndUnlink} {
+		file, err := way(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if names, err := os.ReadDir(dir); len(names) > 0 || err != nil {
+			t.Errorf("got %v, %v", names, err)
+		}
+		file.Close()
+	}
+}
+
+func TestSpaceIsLeftForState(t *testing.T) {
+	t.Parallel()
+	disk := &unix.Statfs_t{Blocks: 1 << 20, Bsize: 4096, Bavail: spare/4096 + 1}
+	if !hasRoom(disk, 4096) || hasRoom(disk, 4097) {
+		t.Error("want room for exactly one block")
+	}
+	if !hasRoom(new(unix.Statfs_t), 1) {
+		t.Error("a file system without sizes counts as full")
+	}
+}
+
+func TestAHungDiskRefusesFurtherWritesAndDelaysNoRelease(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := NewStore(func(f func()) { go f() })
+		f := s.NewFile(Options{Dir: t.TempDir(), Budget: 5, Wait: time.Minute})
+		write(t, f, "a", nil)
+		for range maxCalls {
+			s.beginCall(0)
+		}
+		write(t, f, "b", ErrSlow)
+		f.Release()
+		time.AfterFunc(time.Second, s.endCall)
+		write(t, f, "12345", nil)
+		f.Release()
+	})
+}
