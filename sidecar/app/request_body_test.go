@@ -1,18 +1,12 @@
 package app_test
 
 import (
-	"bufio"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
-	"sync/atomic"
 	"testing"
-	"time"
-
-	"outrider/integration/tools/poll"
 )
 
 // front is a sidecar that compresses, and limits bodies to 200 kB. It holds 100 kB of them.
@@ -20,10 +14,10 @@ type front struct {
 	*sidecar
 	t      *testing.T
 	client *http.Client
-	dir    string // of the cluster site
+	dir    string // dir is the folder of the cluster site.
 }
 
-// withFront runs a test for each pair of protocols. The handler serves the clusters api and buffered.
+// withFront runs a test for each pair of protocols. The handler serves the cluster api.
 func withFront(t *testing.T, decision string, handler http.HandlerFunc, test func(*testing.T, front)) {
 	t.Helper()
 	serve := func() string {
@@ -43,8 +37,7 @@ script: { timeout: 10s, body: 100000B }
 clusters:
   site: { folder: %q }
   api: { backends: [%q], protocol: %s }
-  buffered: { backends: [%q], protocol: %[3]s, buffer: true }
-`, dir, serve(), protocol, serve()))
+`, dir, serve(), protocol))
 		t.Run("http1 to "+protocol, func(t *testing.T) { test(t, front{s, t, s.client, dir}) })
 		t.Run("h2c to "+protocol, func(t *testing.T) { test(t, front{s, t, overHTTP2(t), dir}) })
 	}
@@ -106,77 +99,19 @@ func TestMaxBodyRefusesLongerBodiesWithTheHeadersOfTheDecision(t *testing.T) {
 	})
 }
 
-func TestBufferGivesAChunkedBodyALength(t *testing.T) {
-	t.Parallel()
-	const decision = `({ '/after-folder': { cluster: 'site', on: { 404: 'buffered' } }, '/streamed': 'api',
-		'/after-backend': { cluster: 'api', path: '/missing', on: { 404: { cluster: 'buffered', path: '/' } } } })[req.path] ?? 'buffered'`
-	withFront(t, decision, func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/missing" {
-			w.WriteHeader(http.StatusNotFound)
-			return
-		}
-		reportLength(w, r)
-	}, func(_ *testing.T, f front) {
-		for _, path := range []string{"/", "/after-folder", "/after-backend"} {
-			for _, size := range []int{0, 5, 100_000} {
-				f.want(f.open("POST", path, chunkedBody(size)), 200, fmt.Sprintf("read %d of %[1]d.", size))
-			}
-			f.want(f.open("POST", path, chunkedBody(100_001)), 413, "(script.body), so cluster buffered cannot")
-			f.want(f.open("POST", path, declaredBody(100_001)), 200, "read 100001 of 100001.")
-		}
-		f.want(f.open("POST", "/streamed", chunkedBody(5)), 200, "read 5 of -1.")
-		if r := f.open("POST", "/", chunkedBody(5), "Content-Type", "application/grpc"); r.ProtoMajor == 2 {
-			f.want(r, 200, "read 5 of -1.")
-		}
-	})
-}
-
-func TestBufferKeepsAnUnfinishedUploadFromTheBackend(t *testing.T) {
-	t.Parallel()
-	withFront(t, "'buffered'", func(http.ResponseWriter, *http.Request) { t.Error("the backend got the request") }, func(t *testing.T, f front) {
-		c, err := net.Dial("tcp", f.addr)
-		succeed(t, err)
-		defer c.Close()
-		c.SetDeadline(time.Now().Add(patience))
-		io.WriteString(c, "PUT / HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nContent-Length: 5\r\n\r\n")
-		if line, err := bufio.NewReader(c).ReadString('\n'); !strings.Contains(line, "100 Continue") {
-			t.Errorf("got %q, %v", line, err)
-		}
-	})
-}
-
-func TestBufferStreamsADeclaredBodyIfMemoryIsShort(t *testing.T) {
+func TestTheKeysForBufferingReachTheProxy(t *testing.T) {
 	t.Parallel()
 	api := newBackend(t, "api")
 	api.does(reportLength)
-	s := startScript(t, "function route() { return 'api'; }", "limits: { buffers: 2MiB }\nclusters: { api: { buffer: true, backends: "+list(api)+" } }\n")
-	if _, got := s.call(t, s.client, "POST", "/", randomText(1_000_000)); got != "read 1000000 of 1000000." {
-		t.Error(got)
+	s := startScript(t, "function route() { return { cluster: 'site', on: { 404: 'api' } }; }", fmt.Sprintf(`
+state_dir: %q
+limits: { disk_buffers: 1MiB }
+script: { timeout: 10s, body: 1KiB }
+clusters: { site: { folder: %q }, api: { buffer: true, backends: %s } }
+`, t.TempDir(), t.TempDir(), list(api)))
+	f := front{sidecar: s, t: t, client: s.client}
+	f.want(f.open("POST", "/", chunkedBody(500_000)), 200, "read 500000 of 500000.")
+	if r := f.sendVerbatim(t, "PUT /", "Content-Length: 2000000\r\n"); r.StatusCode != 413 {
+		t.Errorf("a body above the budget got %d", r.StatusCode)
 	}
-}
-
-func TestAChunkedBodyCanUseAllMemoryForBodiesAndNoMore(t *testing.T) {
-	t.Parallel()
-	api := newBackend(t, "api")
-	api.does(reportLength)
-	upload := func(size, status int, text string) {
-		s := startScript(t, "function route() { return 'api'; }", "limits: { buffers: 2MiB }\nclusters: { api: { buffer: true, backends: "+list(api)+" } }\n")
-		f := front{sidecar: s, t: t, client: s.client}
-		f.want(f.open("POST", "/", chunkedBody(size)), status, text)
-	}
-	upload(524_288, 200, "read 524288 of 524288.")
-	upload(524_289, 413, "524288 bytes (a quarter of limits.buffers)")
-}
-
-func TestBufferLeavesTheCopyForAMirrorIntact(t *testing.T) {
-	t.Parallel()
-	var intact atomic.Int32
-	withFront(t, "{ cluster: 'buffered', mirror: 'api' }", func(_ http.ResponseWriter, r *http.Request) {
-		if body, err := io.ReadAll(r.Body); err == nil && string(body) == randomText(500) {
-			intact.Add(1)
-		}
-	}, func(t *testing.T, f front) {
-		f.want(f.open("POST", "/", chunkedBody(500)), 200, "")
-		poll.Until(t, "both clusters have the body", func() bool { return intact.CompareAndSwap(2, 0) })
-	})
 }

@@ -90,7 +90,7 @@ func proxyLimits(c *config.Config, memory, total int64) proxy.Limits {
 		l.Connections = int(min(int64(l.Connections), memory/each))
 	}
 	return proxy.Limits{
-		Memory: buffers, Unsent: total / 4,
+		Memory: buffers, Unsent: total / 4, Disk: l.DiskBuffers, DiskDir: c.StateDir,
 		Connections: l.Connections, Head: int(l.Head), Fields: l.Fields,
 		ResponseHead: int(l.ResponseHead), ResponseFields: l.ResponseFields, Streams: l.Streams,
 		HeadTimeout: l.HeadTimeout, ClientIdle: l.ClientIdle, HalfClose: l.HalfClose, HalfClosePause: halfClosePause, Body: c.Script.Body,

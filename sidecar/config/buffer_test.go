@@ -33,6 +33,26 @@ func TestTheAdviceForABufferCanBeFollowed(t *testing.T) {
 	}
 }
 
+func TestDiskBuffersNeedADirectoryAndAClusterThatBuffers(t *testing.T) {
+	t.Parallel()
+	const text = "listen: [{ address: ':1', max_body: 100MiB }]\napp: ':3000'\n"
+	const buffers = "\nclusters: { app: { buffer: true } }"
+	if _, err := loadText(text + "limits: { disk_buffers: 1GiB }" + buffers); err == nil || !strings.Contains(err.Error(), "state_dir is missing") {
+		t.Errorf("without state_dir: got %v", err)
+	}
+	for keys, want := range map[string]string{
+		"{ disk_buffers: off }":              "",
+		"{ disk_buffers: 1GiB }":             "no cluster buffers",
+		"{ disk_buffers: 100MiB }" + buffers: "",
+		"{ disk_buffers: 99MiB }" + buffers:  "413 above limits.disk_buffers (99MiB)",
+	} {
+		c, err := loadText(text + "state_dir: state\nlimits: " + keys)
+		if got := strings.Join(valid(t, c, err).Warnings, "\n"); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", keys, got, want)
+		}
+	}
+}
+
 func TestMisplacedKeysForBodiesAreRefusedWithAdvice(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{

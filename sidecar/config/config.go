@@ -418,6 +418,9 @@ type Limits struct {
 	HeadTimeout    time.Duration // It runs from the first byte of a request head to its end.
 	ClientIdle     time.Duration // It runs between two requests.
 	HalfClose      time.Duration // A response has this time to begin after the client has closed its sending side.
+
+	// DiskBuffers limits the bytes of buffered request bodies in StateDir; 0 means that none is kept there.
+	DiskBuffers int64 `json:",omitzero"`
 }
 
 // Status configures the listener for probes and metrics.

@@ -198,6 +198,7 @@ limits:
   streams: 100                      # concurrent requests on one HTTP/2 client connection
   backlog: 4096                     # length of the accept queue; the system may allow less
   buffers: auto                     # memory for all active requests; auto = a quarter of the available memory
+  disk_buffers: off                 # space in state_dir for uploads that `buffer` cannot hold in memory
   head: 64KiB
   fields: 128
   response_head: 256KiB             # limits for responses; if head or fields is larger, that applies

@@ -35,13 +35,13 @@ type container interface {
 // reader fills a Config from nodes and collects faults.
 type reader struct {
 	faults  faults
-	written map[string]position // positions of all keys that are set, by path
+	written map[string]position // written has the positions of all keys that are set, by path.
 
 	warnings []string
 	files    files
-	file     *document // nil if there is no file
+	file     *document // file is nil if there is none.
 
-	settings []Setting // all values that were read, in the order of the table
+	settings []Setting // settings has all values that were read, in the order of the table.
 }
 
 // fault reports an error in the key at path. Its position is that of the key, or of the nearest
@@ -82,8 +82,8 @@ func join(path, key string) string {
 // scalar reads a single value.
 type scalar[T any] struct {
 	into    *T
-	kind    string // for the documentation: "duration, 10ms to 1h"
-	want    string // for error messages: "a duration such as 500ms or 2s"
+	kind    string // The documentation shows kind, such as "duration, 10ms to 1h".
+	want    string // Error messages show want, such as "a duration such as 500ms or 2s".
 	accepts []scalarType
 	parse   func(string) (T, error)
 	form    schema
@@ -276,15 +276,15 @@ func size(into *int64, low, high int64) value {
 		}}
 }
 
-// sizeOrAuto reads a size, or auto, which is stored as 0.
-func sizeOrAuto(into *int64, low, high int64) value {
+// sizeOr reads a size, or a word that is stored as 0.
+func sizeOr(word string, into *int64, low, high int64) value {
 	inner := size(into, low, high).(scalar[int64])
 	parse := inner.parse
-	inner.kind = "auto, or " + inner.kind
-	inner.want = "auto or a size such as 64MiB"
-	inner.form = schema{"anyOf": []schema{{"const": "auto"}, inner.form}}
+	inner.kind = word + ", or " + inner.kind
+	inner.want = word + " or a size such as 64MiB"
+	inner.form = schema{"anyOf": []schema{{"const": word}, inner.form}}
 	inner.parse = func(s string) (int64, error) {
-		if s == "auto" {
+		if s == word {
 			return 0, nil
 		}
 		return parse(s)
@@ -369,7 +369,7 @@ func choice[T ~string](into *T, options []T, later ...T) value {
 type list[T any] struct {
 	into *[]T
 	item func(*T) value
-	kind string // "list of addresses"
+	kind string // The documentation shows kind, such as "list of addresses".
 }
 
 func (l list[T]) read(r *reader, path string, n *node) {

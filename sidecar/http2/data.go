@@ -1,10 +1,12 @@
 package http2
 
+import "time"
+
 // data is a DATA frame whose payload is arriving. It is passed on as it comes, since a full
 // frame does not fit a usual buffer.
 type data struct {
 	stream        uint32
-	left, padding int // bytes of data and of padding that are still missing
+	left, padding int // This many bytes of data and of padding are still missing.
 	ends          bool
 }
 
@@ -96,10 +98,20 @@ func (s *Session) isForgiven(id uint32) bool {
 	return false
 }
 
+// LastSessionData returns when a client last sent DATA for any stream of the session, on the loop's clock.
+func (st *Stream) LastSessionData() time.Duration {
+	st.session.mu.Lock()
+	defer st.session.mu.Unlock()
+	return st.session.lastData
+}
+
 // receive passes a piece of data on to its stream. With last, the frame is complete.
 func (s *Session) receive(d data, b []byte, last bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if len(b) > 0 && !s.client {
+		s.lastData = s.loop.Now()
+	}
 	st := s.find(d.stream)
 	if st == nil || st.reset != nil || st.received {
 		return

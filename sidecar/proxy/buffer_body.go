@@ -11,9 +11,12 @@ import (
 func (x *forwarding) bufferBody() error {
 	framing := x.req.Body()
 	switch {
+	case framing.Kind != http1.Chunked && x.body.Done():
+	case x.settings.Limits.Disk > 0:
+		x.early.err = x.bufferWithDisk()
 	case framing.Kind == http1.Chunked:
 		x.early.err = x.bufferChunks()
-	case !x.body.Done() && framing.Length <= x.MaxBody():
+	case framing.Length <= x.MaxBody():
 		x.early.err = x.bufferDeclared(framing.Length)
 	}
 	return x.early.err
@@ -62,9 +65,14 @@ func (x *forwarding) takeBackBody() bool {
 	if !x.keepEarly(x.sentBody()) {
 		return false
 	}
+	x.forgetSent()
+	return true
+}
+
+// forgetSent drops the request as it was sent for an earlier decision.
+func (x *forwarding) forgetSent() {
 	x.replay.Reset()
 	x.req.ExpectContinue = x.req.ExpectContinue && !x.sentContinue
-	return true
 }
 
 // framedAsReceived returns the body of x.replay with the framing that the client's head announces.

@@ -17,10 +17,10 @@ import (
 
 // tape is the part of an exchange that concerns the cassette of its cluster.
 type tape struct {
-	found      *cassette.Response  // answers the request in place of a backend
-	recording  *cassette.Recording // of the exchange with the backend; nil if found is set
-	reached    bool                // an attempt may have reached the service
-	awaitedEnd bool                // see awaitStreamEnd
+	found      *cassette.Response  // found answers the request in place of a backend.
+	recording  *cassette.Recording // recording records the exchange with the backend; it is nil if found is set.
+	reached    bool                // An attempt may have reached the service.
+	awaitedEnd bool                // awaitStreamEnd has already waited.
 }
 
 // consultCassette looks the request up in the cassette of its cluster. A request that is not
@@ -99,6 +99,12 @@ func (x *forwarding) checkRecordable(c *cassette.Cassette) error {
 // wholeBody returns the request body. It returns false if the body is longer than Limits.Body; the
 // rest follows when the request is forwarded.
 func (x *forwarding) wholeBody() (body []byte, whole bool, err error) {
+	if file := x.replay.File(); file != nil {
+		if file.Size() <= x.MaxBody() {
+			return nil, false, outOfBuffers()
+		}
+		return nil, false, nil
+	}
 	if x.replay.Len() > 0 { // it was sent to another cluster
 		return x.sentBody(), x.replay.Intact() && x.body.Done(), nil
 	}

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/netaddr"
@@ -169,6 +170,8 @@ type balanced struct {
 func (r balanced) Pick(tried *cluster.Tried) *cluster.Backend { return r.cluster.Pick(tried) }
 
 func (balanced) MayWait() bool { return false }
+
+func (balanced) TimeLeft() time.Duration { return time.Hour }
 
 // dispatched returns the action that follows a failure in a cluster of two backends.
 func dispatched(f dispatch.Failure, retries string) string {

@@ -181,7 +181,7 @@ func (x *exchange) joinStreams(sameLength bool) {
 // expectDeadline spares a client that resets its calls at their deadline, which it reaches just before
 // we do. Otherwise a slow backend would cost the client its connection, with all other calls on it.
 func (x *forwarding) expectDeadline() {
-	if x.deadline > 0 && x.up.session.shared && x.client.stream != nil {
-		x.client.stream.ExpectCancel(x.deadline - x.server.clock() - x.timeout/2)
+	if x.timeout > 0 && x.up.session.shared && x.client.stream != nil {
+		x.client.stream.ExpectCancel(x.deadline() - x.server.clock() - x.timeout/2)
 	}
 }

@@ -48,7 +48,7 @@ const (
 // Limits for copies.
 const (
 	maxCopies      = 128         // in progress to one mirror
-	copiesShare    = 8           // the part of the memory limit that all copies may take
+	copiesShare    = 8           // the part of the memory limit, and of the disk, that all copies may take
 	copyCost       = 24 << 10    // memory for one copy besides its content, in bytes
 	copiedResponse = 16 << 20    // bytes of its response that are read
 	copyTime       = time.Minute // for its whole response
@@ -96,14 +96,20 @@ func (x *exchange) mirror(to *Mirror) {
 		to.OnDone(done)
 		return
 	}
-	body := x.framedAsReceived(x.replay.TakeBody())
-	size, s := int64(copyCost+len(x.head)+len(body)), x.server
-	if !s.beginCopy(to, size, x.settings.Limits.Memory/copiesShare) {
+	var body []byte
+	file := x.replay.TakeFile()
+	if file == nil {
+		body = x.framedAsReceived(x.replay.TakeBody())
+	}
+	size, s := copySize{memory: int64(copyCost + len(x.head) + len(body)), disk: file.Size()}, x.server
+	if !s.beginCopy(to, size, &x.settings.Limits) {
+		file.Release()
 		done.Result = CopyDropped
 		to.OnDone(done)
 		return
 	}
 	copied := x.newSubrequest(x.copiedHead(), body)
+	copied.file = file
 	copied.discards, copied.most, copied.until = true, copiedResponse, s.clock()+copyTime
 	reached := append(x.dispatcher.Tried(), x.tried...)
 	d := x.decision.forMirror(to)
@@ -149,19 +155,24 @@ func (x *exchange) copiedHead() []byte {
 	return append(append(x.appendHost(head), "\r\n"...), x.head[line:]...)
 }
 
-// beginCopy takes the place and the memory for a copy. All copies together may take most bytes, or any
-// number if that is 0. It reports false if there is no room.
-func (s *Server) beginCopy(to *Mirror, size, most int64) bool {
-	if to.copies.Add(1) <= maxCopies && s.reserveShare(&s.copyBytes, size, most) {
+// copySize counts the bytes that a copy takes.
+type copySize struct{ memory, disk int64 }
+
+// beginCopy takes the place, the memory and the share of the disk for a copy. It reports false if there is no room.
+func (s *Server) beginCopy(to *Mirror, size copySize, limits *Limits) bool {
+	fitsDisk := s.copiesOnDisk.Add(size.disk) <= limits.Disk/copiesShare || size.disk == 0
+	if to.copies.Add(1) <= maxCopies && fitsDisk && s.reserveShare(&s.copyBytes, size.memory, limits.Memory/copiesShare) {
 		s.copies.Add(1)
 		return true
 	}
+	s.copiesOnDisk.Add(-size.disk)
 	to.copies.Add(-1)
 	return false
 }
 
-func (s *Server) endCopy(to *Mirror, size int64) {
-	s.releaseShare(&s.copyBytes, size)
+func (s *Server) endCopy(to *Mirror, size copySize) {
+	s.releaseShare(&s.copyBytes, size.memory)
+	s.copiesOnDisk.Add(-size.disk)
 	to.copies.Add(-1)
 	s.copies.Add(-1)
 }

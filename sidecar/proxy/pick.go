@@ -1,6 +1,9 @@
 package proxy
 
 import (
+	"math"
+	"time"
+
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/proxy/internal/dispatch"
 )
@@ -16,13 +19,18 @@ func (x *forwarding) beginDispatch() {
 	case x.client.dedicated != nil:
 		d.Affinity = dispatch.Connection
 	}
-	if x.deadline > 0 {
-		d.Deadline = x.server.started.Add(x.deadline)
-	}
 	x.dispatcher.Begin(x, d)
 	if x.isCopy() {
 		x.avoid(x.copyOf)
 	}
+}
+
+// TimeLeft implements dispatch.Request.
+func (x *forwarding) TimeLeft() time.Duration {
+	if x.timeout == 0 {
+		return math.MaxInt64
+	}
+	return x.deadline() - x.server.clock()
 }
 
 // Pick implements dispatch.Request.

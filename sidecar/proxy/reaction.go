@@ -79,7 +79,7 @@ func (x *exchange) beginAgain() {
 	}
 	x.resp.Reset()
 	x.tried, x.dispatcher = append(x.tried, x.dispatcher.Tried()...), dispatch.Dispatcher{}
-	x.up, x.deadline, x.timeout, x.affinity, x.tape = upstream{}, 0, 0, stickySession{}, tape{}
+	x.up, x.timeout, x.affinity, x.tape = upstream{}, 0, stickySession{}, tape{}
 	x.requestSent, x.summary.Phase = false, summary.Connecting
 }
 
@@ -105,9 +105,9 @@ func (c *reactionCounts) add(status int, done bool) {
 
 // ReactionCount is the number of responses with one status for which the router had another decision.
 type ReactionCount struct {
-	Response string // a status, or "error" if there was no response
-	Done     uint64 // the other decision was carried out
-	Refused  uint64 // the body was too long to be sent again
+	Response string // Response is a status, or "error" if there was no response.
+	Done     uint64 // The other decision was carried out this many times.
+	Refused  uint64 // The body was too long to be sent again this many times.
 }
 
 func (c *reactionCounts) all() []ReactionCount {

@@ -13,10 +13,10 @@ import (
 // readBody is a part of the request body that was read before the request was routed.
 type readBody struct {
 	content   []byte
-	end       []byte // the last chunk with its trailers, if the body is chunked and complete
-	reserved  int64  // part of the memory limit that content takes
-	err       error  // why reading failed; the body cannot be forwarded then
-	neverFits bool   // the body alone exceeds the memory for bodies, so a retry would fail too
+	end       []byte // end holds the last chunk with its trailers, if the body is chunked and complete.
+	reserved  int64  // The content takes this much of the memory limit.
+	err       error  // err says why reading failed; the body cannot be forwarded then.
+	neverFits bool   // The body alone exceeds the memory for bodies, so a retry would fail too.
 }
 
 // ReadBody reads the request body until it is complete, or until more returns false for the part
@@ -77,37 +77,75 @@ func (r *Request) MaxBody() int64 { return r.settings.Limits.Body }
 
 // readEarly moves the body to r.early.
 func (r *Request) readEarly(more func(part []byte) bool) error {
-	r.conn.SetReadLimit(r.settings.Limits.HeadTimeout)
+	return r.readPieces(func(piece []byte) (bool, error) {
+		switch {
+		case !r.keepEarly(piece):
+			return false, outOfBuffers()
+		case len(piece) > 0 && !more(r.early.content):
+			return false, nil
+		case int64(len(r.early.content)) > r.MaxBody():
+			return false, bodyTooLarge(r.MaxBody(), "script.body")
+		}
+		return true, nil
+	})
+}
+
+// readPieces passes the body to take, until that fails or returns false. A piece may be empty.
+func (r *Request) readPieces(take func(piece []byte) (more bool, err error)) error {
 	for !r.body.Done() {
 		data, n, err := r.nextBody()
 		if err != nil {
 			return invalidBody(err)
 		}
-		kept := r.keepEarly(data)
+		more, err := take(data)
 		if r.body.Done() && r.req.Body().Kind == http1.Chunked {
 			r.early.end = r.appendRequestEnd(nil)
 		}
 		r.conn.Advance(n)
 		r.summary.Received += int64(n)
 		switch {
-		case !kept:
-			return outOfBuffers()
-		case len(data) > 0 && !more(r.early.content):
-			return nil
-		case int64(len(r.early.content)) > r.MaxBody():
-			return bodyTooLarge(r.MaxBody(), "script.body")
+		case err != nil || !more:
+			return err
 		case n > 0:
 			continue
 		}
 		if err := r.invite(); err != nil {
 			return err
 		}
-		if err := r.conn.Fill(stream.BodyBuffer, nil); err != nil {
-			return r.earlyFault(err)
+		if err := r.awaitPiece(); err != nil {
+			return err
 		}
 	}
 	r.conn.ReleaseBuffer()
 	return nil
+}
+
+// maxTurnWait limits how long an HTTP/2 stream waits for data while others on its connection get some.
+const maxTurnWait = 5 * time.Minute
+
+// awaitPiece waits for more of the body, until the client's connection has carried none for Limits.HeadTimeout.
+// The streams of an HTTP/2 connection take turns, so data for any of them counts.
+func (r *Request) awaitPiece() error {
+	limit, began := r.settings.Limits.HeadTimeout, r.server.loop.Now()
+	for left := limit; ; {
+		r.conn.SetReadLimit(left)
+		switch err := r.conn.Fill(stream.BodyBuffer, nil); {
+		case err == nil:
+			return nil
+		case err != stream.ErrTimeout: //nolint:errorlint // never wrapped
+			return clientGone(err)
+		}
+		now, lastData := r.server.loop.Now(), began
+		if st := r.client.stream; st != nil {
+			lastData = max(began, st.LastSessionData())
+		}
+		if lastData == began || now >= lastData+limit {
+			return requestTooSlow(limit, "limits.head_timeout")
+		}
+		if left = min(lastData+limit, began+maxTurnWait) - now; left <= 0 {
+			return requestTooSlow(max(limit, maxTurnWait), "only other streams of the connection had data")
+		}
+	}
 }
 
 // keepEarly appends a piece of the body. It reports false if that exceeds the memory limit.
@@ -167,13 +205,6 @@ func bodyTooLarge(limit int64, key string) *Fault {
 		Status: http.StatusRequestEntityTooLarge, Type: "http_request_error", CloseClient: true,
 		Detail: fmt.Sprintf("the request body is larger than %d bytes (%s)", limit, key),
 	}
-}
-
-func (r *Request) earlyFault(err error) error {
-	if err == stream.ErrTimeout { //nolint:errorlint // never wrapped
-		return requestTooSlow(r.settings.Limits.HeadTimeout, "limits.head_timeout")
-	}
-	return clientGone(err)
 }
 
 // adoptEarly moves what ReadBody has read to x.replay, with its part of the memory limit.

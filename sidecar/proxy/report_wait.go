@@ -22,7 +22,7 @@ func (x *forwarding) reportBackendWait() {
 	if !x.mayReportWait() {
 		return
 	}
-	openEnded := x.isGRPC() && x.deadline == 0 || bytes.HasPrefix(x.otherField("accept"), []byte("text/event-stream"))
+	openEnded := x.isGRPC() && x.timeout == 0 || bytes.HasPrefix(x.otherField("accept"), []byte("text/event-stream"))
 	x.reportWait(summary.Wait{Backend: identify(x.up.backend), OpenEnded: openEnded}, longWait)
 }
 

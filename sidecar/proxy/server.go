@@ -19,6 +19,7 @@ import (
 	"outrider/sidecar/proxy/internal/backlog"
 	"outrider/sidecar/proxy/internal/compress"
 	"outrider/sidecar/proxy/internal/replay"
+	"outrider/sidecar/proxy/internal/spool"
 	"outrider/sidecar/stream"
 	"outrider/sidecar/warning"
 )
@@ -78,6 +79,9 @@ type Server struct {
 	warnings       *warning.Log
 	clientWarnings *warning.Log
 
+	// shortTimeouts maps the name of a cluster to the timeout that warnOfLongTimeout has logged for it.
+	shortTimeouts sync.Map
+
 	// started is the origin of clock. date holds the Date header, which Run renews every second.
 	started time.Time
 	date    atomic.Pointer[string]
@@ -92,18 +96,18 @@ type Server struct {
 	sessions   map[*client]bool
 
 	// Limits, metrics and Shutdown read these counts of listeners and client connections.
-	serving      atomic.Int64  // listeners that still accept connections
-	clients      atomic.Int64  // open client connections
-	lastClients  atomic.Int64  // open connections of the listeners that close last
-	lastAccepted atomic.Uint64 // all connections that those listeners have accepted
-	handshakes   atomic.Int64  // TLS handshakes in progress
-	lingering    atomic.Int64  // clients that have their response but may still be sending
+	serving      atomic.Int64  // serving counts listeners that still accept connections.
+	clients      atomic.Int64  // clients counts open client connections.
+	lastClients  atomic.Int64  // lastClients counts open connections of the listeners that close last.
+	lastAccepted atomic.Uint64 // lastAccepted counts all connections that those listeners have accepted.
+	handshakes   atomic.Int64  // handshakes counts TLS handshakes in progress.
+	lingering    atomic.Int64  // lingering counts clients that have their response but may still be sending.
 
 	// These count the requests in progress.
-	active    atomic.Int64 // all exchanges, including tunnels
-	streams   atomic.Int64 // tunnels and event streams
-	held      atomic.Int64 // requests that wait for a backend
-	selfCalls atomic.Int64 // requests that return to the program that sent them
+	active    atomic.Int64 // active counts all exchanges, including tunnels.
+	streams   atomic.Int64 // streams counts tunnels and event streams.
+	held      atomic.Int64 // held counts requests that wait for a backend.
+	selfCalls atomic.Int64 // selfCalls counts requests that return to the program that sent them.
 
 	// A shutdown has stages. While draining is set, each response closes its connection. closing
 	// extends that to the listeners that close last. appDrain is nil unless the app's clients
@@ -113,18 +117,22 @@ type Server struct {
 	appDrain atomic.Pointer[appDrain]
 
 	// These account for the memory and the background work that requests cause.
-	keptBodies atomic.Int64    // bytes of request bodies that are kept for another decision
-	lateDials  atomic.Int64    // attempts to connect that no request waits for
-	copies     atomic.Int64    // mirrored requests in progress
-	copyBytes  atomic.Int64    // bytes reserved for mirrored requests
-	asking     atomic.Int64    // bytes reserved for the subrequests of Request.Ask
-	bodies     replay.Store    // requests that are kept for a retry
-	backlog    backlog.Backlog // data that waits for a backend after its client has left
-	parsed     parsedMemory    // request bodies that routers have parsed
+	keptBodies atomic.Int64    // keptBodies counts bytes of request bodies that are kept for another decision.
+	lateDials  atomic.Int64    // lateDials counts attempts to connect that no request waits for.
+	copies     atomic.Int64    // copies counts mirrored requests in progress.
+	copyBytes  atomic.Int64    // copyBytes counts bytes reserved for mirrored requests.
+	asking     atomic.Int64    // asking counts bytes reserved for the subrequests of Request.Ask.
+	bodies     replay.Store    // bodies accounts for requests that are kept for a retry.
+	backlog    backlog.Backlog // backlog accounts for data that waits for a backend after its client has left.
+	parsed     parsedMemory    // parsed accounts for request bodies that routers have parsed.
 
 	// Responses share the gzip encoders, and the compressed files of all folders.
 	encoders  *compress.Pool
 	gzipCache *compress.Cache[folder.Version]
+
+	// disk holds the buffered bodies that do not fit in memory. Mirrored requests have copiesOnDisk bytes of it.
+	disk         *spool.Store
+	copiesOnDisk atomic.Int64
 
 	// These count events since the start.
 	panics atomic.Uint64
@@ -144,6 +152,7 @@ func New(o Options, settings *Settings) *Server {
 	s.pools.loop, s.pools.onStopping = s.loop, o.OnStopping
 	s.bodies.Account = bodyAccount{s}
 	s.encoders, s.gzipCache = compress.NewPool(runtime.GOMAXPROCS(0)), compress.NewCache[folder.Version](s.loop)
+	s.disk = spool.NewStore(s.loop.Go)
 	s.Set(settings)
 	s.refreshDate()
 	return s

@@ -68,19 +68,29 @@ type Settings struct {
 
 // Limits restrict what clients can use of a Server.
 type Limits struct {
-	Connections    int           // open client connections; one more replaces a connection that waits for a request, or gets a 503
-	Memory         int64         // bytes of buffers; without room a new exchange waits up to HeadTimeout, then gets a 503. 0: unlimited
-	Head           int           // bytes in a head
-	Fields         int           // fields in a head
-	ResponseHead   int           // bytes in a response head
-	ResponseFields int           // fields in a response head
-	HeadTimeout    time.Duration // from the first byte of a head to its last
-	ClientIdle     time.Duration // between two exchanges
-	HalfClose      time.Duration // from the client's FIN or reset to a connection, and to the start of the response
-	HalfClosePause time.Duration // of a response that has begun, after the client's FIN
-	Streams        int           // at a time on a new HTTP/2 connection of a client; 0: 100
-	Body           int64         // bytes of a request body that are kept for another decision, see Decision.React
-	Unsent         int64         // bytes that the kernel may hold for clients that have left; 0: unlimited
+	// Connections limits the open client connections. One more replaces a connection that waits for a
+	// request, or gets a 503.
+	Connections int
+	// Memory limits the bytes of buffers, unless it is 0. Without room, a new exchange waits up to
+	// HeadTimeout, and then gets a 503.
+	Memory int64
+
+	Head           int           // Head limits the bytes in a request head.
+	Fields         int           // Fields limits the fields in a request head.
+	ResponseHead   int           // ResponseHead limits the bytes in a response head.
+	ResponseFields int           // ResponseFields limits the fields in a response head.
+	HeadTimeout    time.Duration // HeadTimeout runs from the first byte of a head to its last.
+	ClientIdle     time.Duration // ClientIdle runs between two exchanges.
+	HalfClose      time.Duration // HalfClose runs from the client's FIN or reset to a connection, and to the start of the response.
+	HalfClosePause time.Duration // After the client's FIN, a response that has begun may pause this long.
+	Streams        int           // A client may open this many streams at a time on a new HTTP/2 connection; 0 means 100.
+	Body           int64         // This many bytes of a request body are kept for another decision; see Decision.React.
+	Unsent         int64         // The kernel may hold this many bytes for clients that have left; 0 means any number.
+
+	// Disk limits the bytes of all buffered bodies that do not fit in memory, and are kept in the
+	// directory DiskDir. With 0, none is kept there.
+	Disk    int64
+	DiskDir string
 }
 
 func (l Limits) head() http1.Limits { return http1.Limits{Head: l.Head, Fields: l.Fields} }

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"outrider/sidecar/cluster"
+	"outrider/sidecar/http1"
+	"outrider/sidecar/proxy/internal/spool"
 	"outrider/sidecar/stream"
 )
 
@@ -14,14 +16,15 @@ import (
 type subrequest struct {
 	stream.Virtual
 	client client
-	id     [requestIDSize]byte // unless the head contains one
-	unsent [2][]byte           // head and body, as HTTP/1.1
+	id     [requestIDSize]byte // id applies unless the head contains one.
+	unsent [2][]byte           // unsent holds the head and the body, as HTTP/1.1.
+	file   *spool.File         // file holds the body instead, if that is on disk.
 
-	response []byte        // as HTTP/1.1, if it is kept
-	discards bool          // it is not kept
-	taken    int64         // bytes of the response so far
-	most     int64         // bytes of the response that are taken
-	until    time.Duration // when the client gives up, on the server's clock
+	response []byte // response holds the response as HTTP/1.1, unless discards is set.
+	discards bool
+	taken    int64         // taken counts the bytes of the response so far.
+	most     int64         // The client takes at most this many bytes.
+	until    time.Duration // The client gives up at this time, on the server's clock.
 }
 
 // errTakesNoMore ends a response that is too long for a subrequest.
@@ -52,6 +55,7 @@ func (sub *subrequest) send(d *Decision, copyOf []*cluster.Backend) (status int,
 		sub.Close()
 	}()
 	x.settings = s.silent.Load()
+	x.replay.SetFile(sub.file)
 	if err := s.contained(func() error { x.runSubrequest(sub.id, d, copyOf); return nil }); err != nil {
 		x.dropUpstream()
 		return 0, err // the exchange is in an unknown state, and is not reused
@@ -69,6 +73,10 @@ func (x *exchange) runSubrequest(id [requestIDSize]byte, d *Decision, copyOf []*
 	if err == nil {
 		x.id, x.decision, x.copyOf = id, *d, copyOf
 		x.req.ExpectContinue = false // the whole body is there
+		if file := x.replay.File(); file != nil {
+			x.req.SetLength(file.Size())
+			x.body.Start(http1.Framing{})
+		}
 		err = x.carryOutDecision()
 	}
 	if err != nil {

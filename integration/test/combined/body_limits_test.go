@@ -22,9 +22,18 @@ func (r *request) exceedsMaxBody() bool {
 	return limited && len(r.upload.body) > r.setup.maxBody
 }
 
+const diskBuffers = "limits.disk_buffers: 1GiB"
+
+func (s *setup) bufferOnDisk(clusters ...string) {
+	s.buffered = clusters
+	s.set(diskBuffers)
+}
+
+func (s *setup) hasDisk() bool { return slices.Contains(s.settings, diskBuffers) }
+
 // exceedsBuffer reports whether the request may reach a cluster that cannot buffer its body.
 func (r *request) exceedsBuffer() bool {
-	return r.upload.chunked && r.exceedsBodyLimit() && slices.ContainsFunc(r.setup.buffered, func(cluster string) bool {
+	return r.upload.chunked && r.exceedsBodyLimit() && !r.setup.hasDisk() && slices.ContainsFunc(r.setup.buffered, func(cluster string) bool {
 		return cluster == r.cluster || slices.Contains(r.alsoTo, cluster)
 	})
 }

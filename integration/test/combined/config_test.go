@@ -54,6 +54,9 @@ clusters:
 			fmt.Fprintf(&text, "    cassette: { file: %s.har, mode: %s }\n", name, mode)
 		}
 	}
+	if s.answersChallenges || s.hasDisk() {
+		text.WriteString("state_dir: state\n")
+	}
 	if s.called {
 		text.WriteString(serviceConfiguration("name: called", ""))
 	}
@@ -70,8 +73,7 @@ func (s *setup) acmeConfiguration(b *backends) string {
 		return ""
 	}
 	return fmt.Sprintf(`
-  - { name: acme, address: "127.0.0.1:0", tls: { acme: { names: [shop.example], accept_terms: true, directory: "https://%s/dir" } } }
-state_dir: state`, b.refusing)
+  - { name: acme, address: "127.0.0.1:0", tls: { acme: { names: [shop.example], accept_terms: true, directory: "https://%s/dir" } } }`, b.refusing)
 }
 
 const emptyCassette = `{ "log": { "version": "1.2", "entries": [] } }`

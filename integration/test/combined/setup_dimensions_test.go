@@ -69,6 +69,8 @@ var setupDimensions = []dimension[setup]{
 		{"none", 3, nil},
 		{"all clusters", 1, func(s *setup) { s.buffered = clusters }},
 		{"only after `on`, and for copies", 1, func(s *setup) { s.buffered = []string{"spare", "archive", "mirror"} }},
+		{"all clusters, with a disk", 1, func(s *setup) { s.bufferOnDisk(clusters...) }},
+		{"only after `on`, and for copies, with a disk", 1, func(s *setup) { s.bufferOnDisk("spare", "archive", "mirror") }},
 	}},
 	{"compress", []choice[setup]{
 		{"none", 1, nil},

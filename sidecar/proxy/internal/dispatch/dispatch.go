@@ -3,7 +3,6 @@
 package dispatch
 
 import (
-	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -17,6 +16,8 @@ type Request interface {
 	Pick(*cluster.Tried) *cluster.Backend
 	// MayWait reports whether the request may wait for a backend to become usable.
 	MayWait() bool
+	// TimeLeft returns the rest of the request's own timeout, or the longest duration if it has none.
+	TimeLeft() time.Duration
 	// Search starts lookups and checks that may find a backend. Each channel is closed when one has ended.
 	Search(*cluster.Tried) []<-chan struct{}
 	// Await waits until a or b, which may be nil, is closed, or the limit has passed. An error means that
@@ -33,8 +34,7 @@ type Decision struct {
 	Cluster  *cluster.Cluster
 	Policy   *cluster.Policy
 	Affinity Affinity
-	Tag      uint32    // If Affinity is Session, Tag identifies the backend that knows the session.
-	Deadline time.Time // Deadline is zero if the request has none.
+	Tag      uint32 // If Affinity is Session, Tag identifies the backend that knows the session.
 	// Failed are backends that have failed the request under earlier decisions. They come last.
 	Failed []*cluster.Backend
 }
@@ -133,11 +133,8 @@ func (d *Dispatcher) Next(b *cluster.Backend, f Failure) Attempt {
 func (d *Dispatcher) situation() situation {
 	s := situation{
 		history: d.history, affinity: d.decision.Affinity, maxRetries: d.decision.Policy.Retries, service: d.decision.Policy.Sidecars,
-		mayWait: d.request.MayWait(), mayHold: d.holdLimit() > 0, timeLeft: math.MaxInt64,
+		mayWait: d.request.MayWait(), mayHold: d.holdLimit() > 0, timeLeft: d.request.TimeLeft(),
 		retryAfter: max(time.Until(d.notBefore), 0), jitter: rand.Float64(), usable: d.decision.Cluster.Usable(),
-	}
-	if deadline := d.decision.Deadline; !deadline.IsZero() {
-		s.timeLeft = time.Until(deadline)
 	}
 	return s
 }

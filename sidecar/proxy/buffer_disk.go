@@ -1,0 +1,137 @@
+package proxy
+
+import (
+	"bufio"
+	"errors"
+	"net/http"
+	"syscall"
+
+	"github.com/sirupsen/logrus"
+
+	"outrider/sidecar/proxy/internal/spool"
+	"outrider/sidecar/stream"
+)
+
+// bufferWithDisk reads the whole request body. It leaves it in x.early if it fits in memory, and otherwise
+// in a file of x.replay.
+func (x *forwarding) bufferWithDisk() error {
+	c := collector{x: x, size: int64(len(x.early.content))}
+	if err := c.collect(); err != nil {
+		c.file.Release() // other uploads need the space before this client has its response
+		return err
+	}
+	x.req.SetLength(c.size)
+	x.early.end = nil
+	x.replay.SetFile(c.file)
+	return nil
+}
+
+// collector keeps a request body in memory while it fits there, and then moves it to a file.
+type collector struct {
+	x    *forwarding
+	size int64         // size counts the bytes of the body so far.
+	file *spool.File   // file is nil while the body is in memory.
+	out  *bufio.Writer // out joins small chunks on their way to the file.
+}
+
+// collect reads the body, beginning with the part that was read for an earlier decision.
+func (c *collector) collect() error {
+	earlier := c.x.sentBody()
+	c.x.forgetSent()
+	if err := c.add(earlier); err != nil {
+		return err
+	}
+	err := c.x.readPieces(func(piece []byte) (bool, error) { return true, c.add(piece) })
+	if err != nil || c.file == nil {
+		return err
+	}
+	return c.x.diskFault(c.out.Flush())
+}
+
+// add appends a piece of the body.
+func (c *collector) add(piece []byte) error {
+	x := c.x
+	c.size += int64(len(piece))
+	least := max(c.size, x.req.Body().Length)
+	if most := max(x.settings.Limits.Disk, x.longestInMemory()); least > most {
+		return bodyTooLarge(x.settings.Limits.Disk, "limits.disk_buffers")
+	}
+	if c.file == nil {
+		if c.keepInMemory(piece, least) {
+			return nil
+		}
+		if err := c.moveToFile(); err != nil {
+			return err
+		}
+	}
+	_, err := c.out.Write(piece)
+	return x.diskFault(err)
+}
+
+// keepInMemory appends a piece of a body that has at least this length. It reports false if that does not fit.
+func (c *collector) keepInMemory(piece []byte, least int64) bool {
+	x := c.x
+	if least <= x.longestInMemory() && x.keepEarly(piece) {
+		return true
+	}
+	if least > stream.BodyBuffer {
+		return false
+	}
+	x.early.content = append(x.early.content, piece...) // a login must not depend on the room that uploads leave
+	return true
+}
+
+func (c *collector) moveToFile() error {
+	x, limits := c.x, &c.x.settings.Limits
+	c.file = x.server.disk.NewFile(spool.Options{Dir: limits.DiskDir, Budget: limits.Disk, Wait: limits.HeadTimeout})
+	c.out = bufio.NewWriterSize(c.file, stream.SmallBuffer)
+	start := x.early.content
+	defer x.releaseEarly()
+	_, err := c.out.Write(start)
+	return x.diskFault(err)
+}
+
+// longestInMemory returns the length of the longest body that fits in memory while no other one is there.
+func (r *Request) longestInMemory() int64 {
+	if all := r.memoryForBodies(); all > 0 {
+		return min(all, r.MaxBody())
+	}
+	return r.MaxBody()
+}
+
+// diskFault logs an error of a body's file, and returns the fault; nil if err is nil. The detail goes to the
+// client, so it names no directory.
+func (x *forwarding) diskFault(err error) error {
+	if err == nil {
+		return nil
+	}
+	const message = "cannot buffer a request body"
+	reason := "the file in state_dir is unusable"
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
+		reason = "state_dir: " + errno.Error()
+	} else if errors.Is(err, spool.ErrBudget) || errors.Is(err, spool.ErrFull) || errors.Is(err, spool.ErrSlow) {
+		reason = err.Error()
+	}
+	x.server.warnings.Warn(message+reason, logrus.Fields{"cluster": x.decision.Cluster.Name(), "reason": err.Error()}, message)
+	return &Fault{
+		Status: http.StatusServiceUnavailable, Type: "proxy_internal_response", RetryAfter: true,
+		Detail: message + ": " + reason, Err: err,
+	}
+}
+
+// writeFile sends a body from the disk, and reports whether the backend has accepted all of it.
+func (u *upload) writeFile(file *spool.File) (bool, error) {
+	buf := u.x.server.loop.Buffers().Lend(stream.BodyBuffer)
+	defer buf.Release()
+	for sent := int64(0); sent < file.Size(); {
+		piece := buf.B[:min(int64(len(buf.B)), file.Size()-sent)]
+		if _, err := file.ReadAt(piece, sent); err != nil {
+			return false, u.x.diskFault(err)
+		}
+		if u.received(); !u.write(piece) {
+			return false, nil
+		}
+		sent += int64(len(piece))
+	}
+	return true, nil
+}

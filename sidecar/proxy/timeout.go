@@ -1,0 +1,76 @@
+package proxy
+
+import (
+	"time"
+
+	"github.com/sirupsen/logrus"
+)
+
+// startTimeout sets the deadline of the request: the timeout that the router chose, or the
+// one that a gRPC client announces if that is shorter.
+func (x *forwarding) startTimeout() {
+	x.timeout = x.decision.Timeout
+	if x.timeout > 0 && x.timeout > x.responseLimit() && !x.isCopy() {
+		x.warnOfLongTimeout()
+	}
+	isCall := x.isGRPC()
+	if isCall {
+		announced, ok := parseGRPCTimeout(string(x.otherField("grpc-timeout")))
+		if ok && (x.timeout == 0 || announced < x.timeout) {
+			x.timeout = announced
+		}
+	}
+	x.restarts = x.timeout > 0 && !isCall
+	if x.timeout > 0 {
+		x.due.Store(int64(x.server.clock() + x.timeout))
+	}
+}
+
+// warnOfLongTimeout logs that the cluster's limit ends a wait before the decision's timeout does. It does
+// so once for each cluster, and again after that limit has changed.
+func (x *routed) warnOfLongTimeout() {
+	if x.policy.NeedsNoBackend() {
+		return
+	}
+	name, limit := x.decision.Cluster.Name(), x.responseLimit()
+	if logged, _ := x.server.shortTimeouts.Swap(name, limit); logged == limit {
+		return
+	}
+	x.server.options.Log.WithFields(logrus.Fields{"cluster": name, "timeout": x.timeout.String(), "cluster_timeout": limit.String()}).
+		Warn("a decision's timeout cannot extend the cluster's; raise timeouts.response of the cluster")
+}
+
+// restartTimeout starts the timeout again after a piece of the request body, unless it has expired. The
+// upload's task calls it.
+func (x *routed) restartTimeout() {
+	if x.restarts && !x.timedOut() {
+		x.due.Store(int64(x.server.clock() + x.timeout))
+	}
+}
+
+// deadline returns when the request's own timeout expires, on the server's clock; 0 if it has none.
+func (x *routed) deadline() time.Duration {
+	if x.timeout <= 0 {
+		return 0
+	}
+	return time.Duration(x.due.Load())
+}
+
+// timedOut reports whether the request's own timeout has expired.
+func (x *routed) timedOut() bool { return x.timeout > 0 && x.server.clock() >= x.deadline() }
+
+// capTimeout returns limit, or the rest of the request's own timeout if that is shorter.
+func (x *routed) capTimeout(limit time.Duration) time.Duration {
+	if x.timeout <= 0 {
+		return limit
+	}
+	return max(min(limit, x.deadline()-x.server.clock()), time.Millisecond)
+}
+
+// sendLimit returns how long the backend may take to accept a piece of the request.
+func (x *routed) sendLimit() time.Duration {
+	if x.restarts {
+		return min(x.policy.StreamIdle, x.timeout)
+	}
+	return x.capTimeout(x.policy.StreamIdle)
+}
