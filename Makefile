@@ -135,9 +135,9 @@ portable: ## the proxy with the network code that macOS gets, in cleartext and o
 	TEST_TRANSPORT=net $(TEST) $(PARALLEL) -tags portable ./sidecar/proxy ./sidecar/stream ./sidecar/http2 ./sidecar/health
 	TEST_TRANSPORT=tls $(TEST) $(PARALLEL) -tags portable ./sidecar/proxy
 
-network: ## backends on ::1, and connections that lose all packets; as root
+network: ## backends on ::1 and on further loopback addresses, and connections that lose all packets; as root
 	@integration/needs.sh root cc
-	$(RACE) -tags integration -run 'OverIPv6|DeadConnection' ./sidecar/app ./sidecar/cli/doctor ./sidecar/health ./sidecar/proxy
+	$(RACE) -tags integration -run 'OverIPv6|OnOtherAddresses|DeadConnection' ./gossip ./integration/test/e2e ./sidecar/app ./sidecar/cli/doctor ./sidecar/health ./sidecar/proxy
 
 alloc: ## allocations per request, and growth of the work with its size, without the race detector, which adds some
 	$(TEST) -run '$(ALLOC)' ./sidecar/app

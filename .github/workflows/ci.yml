@@ -42,10 +42,7 @@ jobs:
         with:
           go-version-file: go.mod
           cache-dependency-path: "**/go.sum"
-      - name: Add the second loopback address that tests listen on
-        run: sudo ifconfig lo0 alias 127.0.0.2 up
-      # The default folder is behind a symbolic link, and its path is too long for Unix sockets.
-      - run: TMPDIR=/private/tmp make test
+      - run: make test
 
   # These need root, Debian's packages, and Docker with the same files and addresses as the tests.
   suites:

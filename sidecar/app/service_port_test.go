@@ -6,14 +6,12 @@ import (
 	"encoding/base64"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptrace"
 	"path/filepath"
 	"strings"
 	"testing"
 
-	"outrider/integration/tools/program"
 	"outrider/sidecar/admin"
 	serviceid "outrider/sidecar/internal/identity"
 )
@@ -277,15 +275,4 @@ func TestAReloadChangesCallsButNotTheServicesName(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantParts(t, portSend(t, p.client, http.MethodGet, "http://"+p.Addresses()[2], nil), "503 ", "stock")
-}
-
-func TestACallSharesItsPortWithAListenerOnAllAddresses(t *testing.T) {
-	t.Parallel()
-	_, port, _ := net.SplitHostPort(program.FreeAddress(t))
-	p := startServicePort(t, "", fmt.Sprintf(`
-listen: ":%s"
-service: { name: orders, listen: "127.0.0.1:0", calls: { stock: "127.0.0.1:%[1]s" } }
-clusters: { stock: { on_all_down: fail } }`, port))
-	wantParts(t, portSend(t, p.client, http.MethodGet, "http://127.0.0.1:"+port, nil), "503 ", "stock")
-	wantParts(t, portSend(t, p.client, http.MethodGet, "http://127.61.0.9:"+port, nil), "200 ")
 }

@@ -300,19 +300,6 @@ func TestAnAppOnAnotherPortIsNamed(t *testing.T) {
 	h.awaitLog(other)
 }
 
-func TestAnAppOnOneAddressOfTheHostIsServed(t *testing.T) {
-	h := newHost(t, "")
-	_, port, _ := net.SplitHostPort(program.FreeAddress(t))
-	settings := `app: { address: ":` + port + `" }` + "\n"
-	h.write("outrider.yaml", settings)
-	h.run("APP_HOST=127.0.0.77 exec " + app + " server")
-	h.awaitReady()
-	h.write("outrider.yaml", settings+"clusters: { app: { check: { type: http, path: / } } }")
-	h.signal(syscall.SIGHUP)
-	h.awaitLog("reloaded")
-	h.expect("/", "200 app")
-}
-
 func TestAfterInitTheAppIsServedAndCommandsAcceptItsFiles(t *testing.T) {
 	h := newHost(t, "")
 	succeed := func(arguments ...string) {
