@@ -17,7 +17,7 @@ func TestOnlyLastingGrowthFailsARun(t *testing.T) {
 		wrong int64
 	}{
 		"a peak":      {[]usage{{99 << 20, 500, 500}}, 0},
-		"heap":        {steady(usage{20 << 20, 50, 50}), 1},
+		"heap":        {steady(usage{30 << 20, 50, 50}), 1},
 		"goroutines":  {steady(usage{10 << 20, 500, 50}), 1},
 		"descriptors": {steady(usage{10 << 20, 50, 500}), 1},
 	} {

@@ -38,7 +38,7 @@ func (s *stage) calm(ctx context.Context) {
 	}
 }
 
-// withOthers calls f outside of calm phases.
+// withOthers calls f outside of calm phases and measurements.
 func (s *stage) withOthers(f func()) {
 	s.turn.RLock()
 	defer s.turn.RUnlock()

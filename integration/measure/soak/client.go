@@ -69,10 +69,12 @@ func (c *client) work(ctx context.Context) {
 func (c *client) expectSuccess(ctx context.Context, pause time.Duration) {
 	defer c.http.CloseIdleConnections()
 	for ; ctx.Err() == nil; time.Sleep(pause) {
-		request, sum := c.request(context.WithoutCancel(ctx))
-		if err := c.succeed(request, sum); err != nil {
-			c.stage.tally.accuse("%s %s by %s is lost without a fault: %v", request.Method, request.URL, c.by.name, err)
-		}
+		c.stage.withOthers(func() {
+			request, sum := c.request(context.WithoutCancel(ctx))
+			if err := c.succeed(request, sum); err != nil {
+				c.stage.tally.accuse("%s %s by %s is lost without a fault: %v", request.Method, request.URL, c.by.name, err)
+			}
+		})
 		if rand.IntN(20) == 0 { // a new connection meets the latest certificate
 			c.http.CloseIdleConnections()
 		}

@@ -6,10 +6,10 @@ import (
 )
 
 const (
-	// maxHeapGrowth leaves room for the histories of a sidecar, which fill long after the warm-up.
-	maxHeapGrowth = 8 << 20
+	// maxHeapGrowth leaves room for histories and reused buffers, which fill long after the warm-up.
+	maxHeapGrowth = 12 << 20
 
-	// The lowest of this many samples counts, because a request or a check may be in progress during each.
+	// The lowest of this many samples counts, because a reload or a check may be in progress during each.
 	samplesCompared = 5
 )
 
@@ -20,7 +20,10 @@ func (u usage) String() string {
 	return fmt.Sprintf("%.1f MiB of heap, %d goroutines and %d descriptors", float64(u.heap)/(1<<20), u.goroutines, u.descriptors)
 }
 
+// usage takes a sample. The clients wait meanwhile, so that their buffers and garbage do not count.
 func (s *sidecar) usage() (usage, error) {
+	s.stage.turn.Lock()
+	defer s.stage.turn.Unlock()
 	for range 2 { // the second collection empties the pools
 		if err := s.callAdmin(http.MethodGet, "/debug/pprof/heap?gc=1"); err != nil {
 			return usage{}, err

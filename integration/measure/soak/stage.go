@@ -26,7 +26,7 @@ type stage struct {
 	sidecars       []*sidecar
 	held           int // A sidecar had this many goroutines before the first request.
 	descriptors    int
-	turn           sync.RWMutex // A calm phase holds turn, so that the other clients wait.
+	turn           sync.RWMutex // Clients wait while a calm phase or a measurement holds turn.
 }
 
 func newStage(folder, binary string, t *tally) *stage {
