@@ -78,7 +78,7 @@ type Resolver struct {
 	hurried  bool                  // All names are to be looked up now.
 	hasNames bool                  // The last Set has names to look up.
 	outage   *outage               // outage is the latest outage, or nil.
-	errs     []error               // errs is what Errors returns.
+	errs     []error               // Errors returns a copy of errs.
 
 	// Only Run uses the fields below.
 	resolution

@@ -19,7 +19,7 @@ func (s share) part(step int) share { return share{s.backend, s.weight * step, s
 type rotation struct {
 	members   []*Backend
 	usable    int
-	unchecked bool // unchecked is what Cluster.AwaitsFirstCheck reports.
+	unchecked bool // Cluster.AwaitsFirstCheck reports this value.
 
 	// A request goes to the first of these sequences that has a backend for it.
 	preferred sequence

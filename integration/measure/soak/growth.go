@@ -13,7 +13,7 @@ const (
 	samplesCompared = 5
 )
 
-// usage is what a sidecar holds at one time. The heap is in bytes, after a garbage collection.
+// usage counts the resources of a sidecar at one time. The heap is in bytes, after a garbage collection.
 type usage struct{ heap, goroutines, descriptors int }
 
 func (u usage) String() string {
