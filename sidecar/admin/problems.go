@@ -10,7 +10,7 @@ import (
 // obtained. It can also be about the tests or the stored state of the script.
 // It contains no data from clients.
 type ProblemStatus struct {
-	Kind     string    `json:"kind"`     // waiting, failing, slow, suspect, shared, certificate or script
+	Kind     string    `json:"kind"`     // waiting, memory, failing, slow, suspect, shared, certificate or script
 	State    string    `json:"state"`    // bad or warn
 	Cluster  string    `json:"cluster"`  // empty: none was selected
 	Since    time.Time `json:"since"`    // start of the oldest wait, the first failure in the last four minutes, the first slow response, the suspicion, the sharing, or the trouble with a certificate or the script
@@ -25,6 +25,7 @@ type ProblemStatus struct {
 // The kinds of problems.
 const (
 	ProblemWaiting = "waiting"
+	ProblemMemory  = "memory"
 	ProblemFailing = "failing"
 	ProblemSlow    = "slow"
 	ProblemSuspect = "suspect"

@@ -1,7 +1,10 @@
 package app
 
 import (
+	"fmt"
 	"time"
+
+	"outrider/sidecar/admin"
 )
 
 // A memoryWait describes the requests of one cluster that wait for limits.buffers. The cluster is empty
@@ -31,4 +34,23 @@ func (a *App) waitingForMemory() map[string]int {
 		counts[w.cluster] = w.requests
 	}
 	return counts
+}
+
+// memoryProblems returns a problem for each cluster whose requests wait.
+func (a *App) memoryProblems() (problems []admin.ProblemStatus) {
+	for _, w := range a.memoryWaits() {
+		if w.requests == 0 {
+			continue
+		}
+		who := "requests to cluster " + w.cluster
+		if w.cluster == "" {
+			who = "requests to all clusters"
+		}
+		problems = append(problems, admin.ProblemStatus{
+			Kind: admin.ProblemMemory, State: "bad", Cluster: w.cluster, Since: w.since, Requests: w.requests, Backends: []string{},
+			Text:    fmt.Sprintf("%s have been waiting for memory (%d now)", who, w.requests),
+			Details: []string{"Unless a backend or a disk hangs, raise limits.buffers. By default it is a quarter of the sidecar's memory."},
+		})
+	}
+	return problems
 }

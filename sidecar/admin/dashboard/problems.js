@@ -35,6 +35,7 @@ function examplesOf(cluster) {
 function reported({ kind, state: how, over, cluster, since, text, details }, now) {
   const common = { key: `${kind} ${cluster}`, state: how, over, weight: Number.MAX_SAFE_INTEGER }; // they keep their order
   if (kind === 'slow') return { ...common, title: `${cluster} is slow`, text: `Since ${clock(since)}, ${text}.`, details };
+  if (kind === 'memory') return { ...common, title: `${cluster || 'the sidecar'} is waiting for memory`, text: `Since ${clock(since)}, ${text}.`, details };
   if (kind === 'shared') return { ...common, title: `${cluster} is in several releases`, text: `Since ${clock(since)}, ${text}.`, details };
   if (kind === 'certificate') return { ...common, key: text, title: 'a certificate is needed', text: `Since ${clock(since)}, ${text}.`, details };
   if (kind === 'script') return { ...common, key: text, title: 'the script needs attention', text: `Since ${clock(since)}, ${text}.`, details, link: ['Script', '#script'] };
