@@ -157,7 +157,7 @@ var (
 	active     = describe("requests_active", "Active requests and tunnels.")
 	processors = describe("processors", "Processors that the sidecar uses now: one while that is enough, unless GOMAXPROCS is set.")
 	held       = describe("requests_waiting_for_backend", "Active requests that are waiting because no backend is usable (on_all_down).")
-	queued     = describe("requests_waiting_for_memory", "Requests that are waiting because limits.buffers is reached. The cluster is empty before routing.", "cluster")
+	starved    = describe("requests_waiting_for_memory", "Requests that are waiting because limits.buffers is reached. The cluster is empty before routing.", "cluster")
 	clients    = describe("client_connections", "Open client connections.")
 	accepted   = describe("client_connections_accepted_total", "Accepted client connections.")
 	refused    = describe("client_connections_refused_total", "Client connections refused because of limits.connections.")
@@ -226,7 +226,7 @@ var (
 // Describe implements prometheus.Collector.
 func (*Metrics) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		requests, failedRequests, grpcCalls, durations, latency, received, sent, interrupted, active, held, queued, processors, clients, accepted, refused, evicted, panics, tlsFailures, proxyProtocolRefused,
+		requests, failedRequests, grpcCalls, durations, latency, received, sent, interrupted, active, held, starved, processors, clients, accepted, refused, evicted, panics, tlsFailures, proxyProtocolRefused,
 		notAfter, certificateMissing, tries, failures, retried,
 		inFlight, retries, reactions, limited, mirrored, sessions, injected, overrides, exhausted, healthy, backends, cassettes, lateChecks, decisions, shadowed, rules, scriptInfo,
 		appState, appStarts, appStart,
@@ -334,7 +334,7 @@ func (c collection) process(s *State) {
 	c.gauge(active, float64(s.Active))
 	c.gauge(held, float64(s.Held))
 	for cluster, n := range s.WaitingForMemory {
-		c.gauge(queued, float64(n), cluster)
+		c.gauge(starved, float64(n), cluster)
 	}
 	c.gauge(processors, float64(runtime.GOMAXPROCS(0)))
 	c.gauge(clients, float64(s.Clients))
