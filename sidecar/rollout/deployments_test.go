@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"outrider/scripting/cases"
 	"outrider/sidecar/rollout"
@@ -346,6 +347,17 @@ func TestRollbackSaysThatAGuardWithoutItsVariableMayLetEveryoneIn(t *testing.T) 
 		"a removed flag": {
 			listing("KEY=k1", "DEBUG=1"), refuseIf(optionalKey, readsFlag), starts(""), listing("KEY=k1", ""), locksOut, starts(""),
 			rollsBack(risk), rollsBackToFirst(""), rollbackWarns(risk), gets("/", "k1", "one"),
+		},
+		"it was rolled back before": {
+			listing("", "DEBUG=1"), refuseIf("key"), starts(""), refuseIf("!key", readsFlag), reloads(""),
+			func(d *deployment) { d.first = d.Status().Version }, rollsBack(""),
+			listing("", ""), refuseIf("key"), reloads(""), rollsBackToFirst(""), rollbackWarns(risk),
+		},
+		"the files wait for their turn": {
+			listing("", "DEBUG=1"), keyList(`"k1"`), refuseIf("!key", readsFlag), starts(""),
+			func(d *deployment) { d.with.Stagger = 1e6 * time.Hour }, listing("", ""), keyList(`"k2"`), refuseIf("key"), reloads(""),
+			refuseIf("!key"), func(d *deployment) { d.expectResult(d.Update(rollout.Automatic), "waits") },
+			rollsBackToFirst(""), rollbackWarns(risk), func(d *deployment) { d.expectResult(d.Status().Waiting, "removed from it still work") },
 		},
 		"a retired key": {
 			listing("OLD=k0 KEY=k1", ""), refuseIf("![ctx.env.OLD, ctx.env.KEY].includes(key)"), starts(""), listing("KEY=k1", ""), locksOut, starts(""),

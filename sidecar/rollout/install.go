@@ -32,6 +32,7 @@ func (v *Versions) install(next *version) {
 		}
 	}
 	v.bans = v.bans.lift(next.snapshot.identity())
+	v.rollbackWarning = nil
 	v.use(to)
 }
 

@@ -225,9 +225,6 @@ func (v *Versions) inPlaceOfActive(earlier *version) (next *version, warning err
 	return next, errors.Join(warning, earlier.mayAdmitEveryone(active))
 }
 
-// A rollbackWarning is the warning of inPlaceOfActive within Status.Fault.
-type rollbackWarning struct{ error }
-
 // reportRollback updates Status after another version than the one in the files was
 // activated. warning may be nil.
 func (v *Versions) reportRollback(warning error) {
@@ -241,9 +238,10 @@ func (v *Versions) reportRollback(warning error) {
 	if warning != nil {
 		v.log.WithField("script", v.routing.Load().active.name()).Warn(errors.Join(warning, v.staleData(v.routing.Load().active)).Error())
 	}
-	if warning != nil && fault != nil { // otherwise the files ask for this version
-		fault = errors.Join(fault, rollbackWarning{warning})
+	if w, ok := errors.AsType[*waitError](fault); ok { // the rollback may have changed the active data
+		fault = &waitError{w.version, w.until, v.staleData(v.routing.Load().active)}
 	}
+	v.rollbackWarning = warning
 	v.filesDiffer = v.inFiles.version != v.routing.Load().active.hash
 	v.report(fault)
 }

@@ -26,7 +26,7 @@ type Status struct {
 	Fallbacks []string
 	// Access describes the access checks of the active version.
 	Access scripting.Access
-	// OnError is what applies when no version can decide: "fail" or a cluster.
+	// OnError applies when no version can decide: "fail" or a cluster.
 	OnError string
 	// Rollbacks counts the versions that were rolled back since the start.
 	Rollbacks uint64
@@ -87,6 +87,8 @@ type reported struct {
 
 	// afterRollback is set if a rollback has chosen the active version.
 	afterRollback bool
+	// rollbackWarning is nil unless that rollback has had a warning, and the files contain another version.
+	rollbackWarning error
 
 	// Announcement needs the fields below.
 	routing    *routing
@@ -105,7 +107,11 @@ func (v *Versions) report(fault error) {
 	v.fault = fault
 	r := &reported{fault: fault, routing: v.routing.Load(), inFiles: v.inFiles.version, rolledBack: v.lastRollback()}
 	r.afterRollback = v.wasRolledBack
-	if r.stale = v.staleData(r.routing.active); IsWaiting(fault) {
+	r.stale = v.staleData(r.routing.active)
+	if v.rollbackWarning != nil && r.inFiles != r.routing.active.hash {
+		r.rollbackWarning = errors.Join(v.rollbackWarning, r.stale)
+	}
+	if IsWaiting(fault) {
 		r.fault, r.stale, r.waiting = nil, nil, fault
 	}
 	if previous := v.history.previous(); previous != nil && !v.wasRolledBack {
@@ -129,6 +135,9 @@ func (r *reported) describeFault() error {
 	if fault == nil && r.state() == RolledBack {
 		fault = errors.New("a rollback has chosen another version; `outrider reload` activates the files")
 	}
+	if fault != nil && r.rollbackWarning != nil { // it includes stale
+		return errors.Join(fault, r.rollbackWarning)
+	}
 	return errors.Join(fault, r.stale)
 }
 
@@ -141,10 +150,8 @@ func (v *Versions) Status() Status {
 		Fault: reported.describeFault(), StaleData: reported.stale, Waiting: reported.waiting,
 		Access: now.active.script.Access(), OnError: cmp.Or(now.active.script.OnError(), "fail"),
 		Outcomes: now.active.calls.byOutcome(), Shadow: v.shadow.status(),
-		ReloadWarning: now.active.warning, FailedTests: v.failedTests.Load(), Unsaved: v.unsaved.Load(),
-	}
-	if warning, ok := errors.AsType[rollbackWarning](s.Fault); ok {
-		s.RollbackWarning = errors.Join(warning, s.StaleData)
+		RollbackWarning: reported.rollbackWarning, ReloadWarning: now.active.warning,
+		FailedTests: v.failedTests.Load(), Unsaved: v.unsaved.Load(),
 	}
 	if s.Unsaved != nil && reported.afterRollback {
 		s.RollbackWarning = errors.Join(s.RollbackWarning, fmt.Errorf("a restart may undo this rollback until it is stored, which the sidecar keeps trying: %w", s.Unsaved.Err))

@@ -28,7 +28,7 @@ type Options struct {
 	Log       logrus.FieldLogger
 	Clusters  scripting.Clusters
 	Listeners []string
-	// StateDir is where the versions are stored. If it is empty, they are not stored.
+	// StateDir is the folder in which the versions are stored. If it is empty, they are not stored.
 	StateDir string
 
 	// TokenVerifier, VerifyToken and Ask are those of scripting.Options; optional.
@@ -144,9 +144,11 @@ type Versions struct {
 	refusal *refusal
 	// wasRolledBack is set from a rollback until a version from the files becomes active.
 	wasRolledBack bool
+	// rollbackWarning says whom the rollback to the active version may have let in again, or is nil.
+	rollbackWarning error
 	// savedProgress is the progress of the active version when the state was last saved.
 	savedProgress progress
-	// retrySaveAt is when a failed save of the state is due again. It is zero if there is none to retry.
+	// retrySaveAt is the time at which a failed save of the state is due again. It is zero if there is none to retry.
 	retrySaveAt time.Time
 	// fault says why the version in the files is not active. It is nil if that version is active.
 	fault error
