@@ -50,7 +50,7 @@ func mergedProjects() map[string]map[string]string {
 // init reads a project with its own code. What it writes has to fit the project as Docker Compose reads it.
 func TestAMergedProjectChangesOnlyAsIntended(t *testing.T) {
 	for name, files := range mergedProjects() {
-		for _, form := range []string{"--compose-v2", "--compose-v1", "--services"} {
+		for _, form := range []string{"--compose-v2", "--compose-v1", "--compose-v2 --services", "--compose-v1 --services"} {
 			t.Run(name+" "+form, func(t *testing.T) {
 				dir := t.TempDir()
 				for file, text := range files {
@@ -60,12 +60,12 @@ func TestAMergedProjectChangesOnlyAsIntended(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				said, err := initIn(t, dir, form, "--compose=shop:3000", "--compose=orders:8080")
+				said, err := initIn(t, dir, strings.Fields(form+" --compose=shop:3000 --compose=orders:8080")...)
 				if err != nil {
 					t.Fatalf("%v\n%s", err, said)
 				}
 				compare(t, dir, before, said, "shop", "orders")
-				if _, err := os.Stat(filepath.Join(dir, "shop")); form != "--compose-v2" && err != nil { // 1.x has neither !reset nor include
+				if _, err := os.Stat(filepath.Join(dir, "shop")); strings.HasPrefix(form, "--compose-v1") && err != nil { // 1.x lacks !reset, attach and include
 					command := compose(append(printedFiles(said), "--profile", "web", "config", "--quiet")...)
 					command.Dir = dir
 					if text, err := command.CombinedOutput(); err != nil {

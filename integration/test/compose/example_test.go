@@ -194,7 +194,7 @@ func TestInitGivesAnAppItsProxyVariablesAndCertificates(t *testing.T) {
 	e.write("outrider/shop/outrider.yaml", `{ app: "127.0.0.1:3000", listen: ":6187", outbound: { allow: [] },
   clusters: { payments: { backends: ["https://api.payments.example"], cassette: { file: payments.har, mode: play } } } }`)
 	if _, err := try("docker", "run", "--rm", "--network", "none", "--user", fmt.Sprintf("%d:%d", os.Getuid(), os.Getgid()), "--volume", e.folder+":/etc/outrider",
-		bench.outrider, "init", "--compose", "shop:3000", "--output", "test.yaml"); err != nil {
+		bench.outrider, "init", "--compose-v1", "--compose", "shop:3000", "--output", "test.yaml"); err != nil {
 		t.Fatal(err)
 	}
 	e.write("test.yaml", strings.Replace(e.read("test.yaml"), `ports:

@@ -22,16 +22,19 @@ func write(plans []plan, o Options) ([]byte, error) {
 	err = page.Execute(&text, map[string]any{
 		"Plans": plans, "Folder": o.Folder, "Header": header(names, o), "Legacy": o.Legacy,
 		"SharesFiles": slices.ContainsFunc(plans, plan.SharesFiles),
-		"Resets":      slices.ContainsFunc(plans, func(p plan) bool { return len(p.reset) > 0 }),
 	})
 	return text.Bytes(), err
 }
 
 // header returns the first lines of an override file.
 func header(services []string, o Options) string {
-	return fmt.Sprintf(`# Adds an Outrider sidecar to %s. Compose reads this file after the project's own.
+	text := fmt.Sprintf(`# Adds an Outrider sidecar to %s. Compose reads this file after the project's own.
 # To detach, delete it and run: %s up -d --remove-orphans
 `, strings.Join(services, ", "), strings.NewReplacer("\n", " ", "\r", " ").Replace(o.command()))
+	if !o.Legacy {
+		text += "#\n# Written for Docker Compose 2.24.4 or newer. For an older one, create it with --compose-v1.\n"
+	}
+	return text
 }
 
 // IsOverride reports whether a text is that of an override file from this package, in any version.
@@ -108,10 +111,6 @@ func (m plan) Owner() string {
 }
 
 const layout = `{{ .Header }}
-{{- if .Resets }}#
-# Needs Docker Compose 2.24.4 or newer, because of !reset. For docker-compose 1.x create it
-# with --compose-v1.
-{{ end }}
 services:
 {{- range .Plans }}
 {{- if .Held }}
