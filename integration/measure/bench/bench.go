@@ -26,21 +26,21 @@ const (
 // bench measures contenders.
 type bench struct {
 	options
-	dir      string // for configurations, logs and programs
+	dir      string // dir holds configurations, logs and programs.
 	progress io.Writer
 	machine  machine
 	shop     workshop
 
 	wrk, wrkVersion string
 	backendProgram  string
-	callee          string // the backend of calls
+	callee          string // callee is the backend of calls.
 	certificate     certificate
 
-	scenario // what is measured now
+	scenario // This scenario is being measured.
 	layout   layout
 	entries  []entry
 	backend  *backend
-	pace     float64 // requests per second; set by the scenario that has one
+	pace     float64 // pace is the fixed rate of a scenario that has one, in requests per second.
 }
 
 // entry is a contender with its program at hand.
@@ -52,25 +52,27 @@ type entry struct {
 
 // measurement is one contender in one round.
 type measurement struct {
-	cpu      float64 // microseconds per request, of all threads of all its processes
-	rate     float64 // requests per second
-	p50, p99 time.Duration
-	p999     time.Duration // 0: not known
-	resident int64         // bytes, right after the load
-	busy     float64       // share of its cores' time that it used
+	cpu        float64 // cpu is the time of all its threads and processes, in microseconds per request.
+	rate       float64 // rate is in requests per second.
+	p50, p99   time.Duration
+	p999       time.Duration // p999 is zero if it is unknown.
+	resident   int64         // resident is its memory right after the load, in bytes.
+	busy       float64       // busy is the share of its cores' time that it used.
+	compressed int           // compressed is the size of a body with gzip, in bytes.
 
-	millicores float64       // milliseconds of CPU time per second
-	wakeups    float64       // per second, of all threads
-	private    int64         // bytes that no file backs, right after the load
-	added50    time.Duration // to p50, compared with the same load sent straight to the backend
-	added99    time.Duration
+	millicores float64 // millicores are milliseconds of CPU time per second.
+	wakeups    float64 // wakeups counts those of all threads, per second.
+	private    int64   // private is the part of resident that no file backs.
 
-	burdens int           // long computations beside the load
-	slowest time.Duration // of the requests beside them
-	first   time.Duration // the slowest request beside the first long computation
+	// The proxy adds this much to p50 and p99, compared with the same load sent straight to the backend.
+	added50, added99 time.Duration
 
-	connections   int     // that rested; 0: not asked
-	perConnection float64 // bytes that one of them adds
+	burdens int           // burdens counts the long computations beside the load.
+	slowest time.Duration // slowest is the longest request beside any of them.
+	first   time.Duration // first is the longest request beside the first of them.
+
+	connections   int     // connections counts the idle connections, if the scenario has any.
+	perConnection float64 // perConnection is the memory that each of them adds, in bytes.
 }
 
 // results are the measurements of each contender, in the order of the entries; one per round.

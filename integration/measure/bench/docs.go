@@ -18,10 +18,10 @@ const scriptsTable = "scripts"
 
 // A docTable is a table of docs/measurements.md.
 type docTable struct {
-	name       string // on the command line, and in its mark on the page
+	name       string // name selects it on the command line, and marks it on the page.
 	loads      []docLoad
 	contenders []contender
-	format     func([]finding) string // gets one finding for each load
+	format     func([]finding) string // format gets one finding for each load.
 }
 
 // A docLoad is a scenario with its title in the manual.
@@ -60,8 +60,11 @@ func docTables() []docTable {
 			},
 		},
 		{
-			name: "files", contenders: fileServers(), format: byLoad(cpu),
-			loads: []docLoad{{"file4k", "a file of 4 KiB"}, {"file1m", "a file of 1 MiB"}, {"gzip20k", "20 KiB of JSON, with gzip"}},
+			name: "files", contenders: fileServers(), format: byLoad(cpu, sizeColumn()),
+			loads: []docLoad{
+				{"file4k", "a file of 4 KiB"}, {"file1m", "a file of 1 MiB"}, {"gzip20k", "20 KiB of JSON, with gzip"},
+				{"bundle", "a bundle of 800 kB, with gzip, HTTP/2 and TLS"},
+			},
 		},
 		{
 			name: "calls", contenders: []contender{outrider(), nginx()}, format: byLoad(cpu, added),

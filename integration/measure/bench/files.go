@@ -1,8 +1,7 @@
 package main
 
 import (
-	"fmt"
-	"math/rand/v2"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,42 +9,30 @@ import (
 
 // files returns the scenarios in which the proxies serve a file, and the backend gets nothing.
 func files() []scenario {
-	of := func(name, title, content string) scenario {
-		s := scenario{name: name, title: title, bodyBytes: len(content), file: content, contenders: fileServers(), view: loadView()}
-		s.view.baselines = []string{"nginx", "caddy"}
-		s.furnish = func(at *site) error { return at.publish(target, content) }
-		return s
-	}
-	compressed := of("gzip20k", "A JSON file of 20 KiB, with gzip", orders(20<<10))
-	compressed.gzip = true
-	compressed.furnish = func(at *site) error {
-		at.Gzip = true
-		return at.publish(compressed.path(), compressed.file)
+	bundle := gzipScenario("bundle", "800 kB of JavaScript with gzip, over HTTP/2 with TLS; nginx has a prepared .gz", ".js", minified(800*kilobyte))
+	bundle.encrypted, bundle.streams, bundle.perConnection = true, true, 1
+	bundle.connections = 8 // few responses are then unfinished, and so uncounted, when a round ends
+	furnish := bundle.furnish
+	bundle.furnish = func(at *site) error {
+		return errors.Join(furnish(at), at.publish(bundle.path()+".gz", precompressed(bundle.file)))
 	}
 	return []scenario{
-		of("file4k", "A file of 4 KiB", strings.Repeat(".", 4<<10)), of("file1m", "A file of 1 MiB", strings.Repeat(".", 1<<20)), compressed,
+		fileScenario("file4k", "A file of 4 KiB", strings.Repeat(".", 4<<10)),
+		fileScenario("file1m", "A file of 1 MiB", strings.Repeat(".", 1<<20)),
+		gzipScenario("gzip20k", "A JSON file of 20 KiB, with gzip", ".json", orders(20<<10)),
+		bundle,
 	}
 }
 
-// orders returns a JSON list of about this size, with repeated keys and varying values. It is always the same.
-func orders(size int) string {
-	random := rand.New(rand.NewPCG(1, 1)) //nolint:gosec // sample data
-	states := []string{"open", "paid", "shipped", "returned"}
-	text := []byte("[")
-	for id := 1; len(text) < size; id++ {
-		text = fmt.Appendf(text, `{"id":%d,"customer":"%08x","state":%q,"total":%.2f,"currency":"EUR"},`,
-			id, random.Uint32(), states[random.IntN(len(states))], 500*random.Float64())
-	}
-	return string(text[:len(text)-1]) + "]"
+func fileScenario(name, title, content string) scenario {
+	s := scenario{name: name, title: title, bodyBytes: len(content), file: content, contenders: fileServers(), view: loadView()}
+	s.view.baselines = []string{"nginx", "caddy"}
+	s.furnish = func(at *site) error { return at.publish(target, content) }
+	return s
 }
 
-// path returns what the load asks for. The extension gives a file a type that is compressed.
-func (s *scenario) path() string {
-	if s.gzip {
-		return target + ".json"
-	}
-	return target
-}
+// path returns what the load asks for.
+func (s *scenario) path() string { return target + s.extension }
 
 func fileServers() []contender { return []contender{outrider(), caddy(), nginx()} }
 

@@ -15,10 +15,11 @@ import (
 // proxy is a running contender.
 type proxy struct {
 	*process
-	address string // host:port
-	streams string // the same for HTTP/2
-	site    site
-	callee  *proxy // the second proxy of a call; usually nil
+	// address is its host and port, and streams is the same for HTTP/2.
+	address, streams string
+	site             site
+	// callee is the second proxy of a call, and usually nil.
+	callee *proxy
 }
 
 // freeAddress returns a free loopback address. Another program could take it before the
@@ -115,9 +116,6 @@ func expect(ctx context.Context, client *http.Client, url, upload, body string) 
 	}
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("check: %s answers %s, not 200: %.200q", url, response.Status, got)
-	}
-	if strings.HasSuffix(url, ".json") && !response.Uncompressed {
-		return fmt.Errorf("check: %s is not compressed", url)
 	}
 	if string(got) != body {
 		return fmt.Errorf("check: %s answers %d bytes %.200q, not the %d bytes %.200q", url, len(got), got, len(body), body)

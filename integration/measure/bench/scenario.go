@@ -10,35 +10,40 @@ import (
 
 // scenario is one kind of load, and what is read off each contender under it.
 type scenario struct {
-	name        string // on the command line
-	title       string // of its table
-	connections int    // of the load generator
-	workers     int    // cores, and worker processes or threads, of every proxy
-	bodyBytes   int    // of each answer
-	uploadBytes int    // of each request; 0: a GET
-	file        string // that the proxies serve themselves; empty: the backend answers
-	gzip        bool   // the proxies compress that file
-	cookie      string // of each request; empty: none
-	unbuffered  bool   // nginx passes bodies on as they come, as the others do
-	clients     int    // connections that a proxy must be ready for
-	fresh       bool   // each request has a connection of its own
-	upgrades    bool   // requests ask for WebSocket
-	encrypted   bool   // clients speak TLS
-	streams     bool   // clients speak HTTP/2
-	calls       bool   // backends speak HTTP/2, in cleartext
-	sockets     bool   // backends listen on Unix domain sockets
-	unpinned    bool   // every program has all cores, and GOMAXPROCS is unset
-	everyday    bool   // see site.Everyday
+	// name selects it on the command line, and title heads its table.
+	name, title string
+	// The load generator opens connections. A proxy must be ready for as many as clients says.
+	connections, clients int
+	// workers is the number of cores of each proxy, and of its worker processes or threads.
+	workers int
+	// These are the sizes of each response and request body. A request without one is a GET.
+	bodyBytes, uploadBytes int
+	// file is the content that the proxies serve themselves, under a name with this extension. If it is
+	// empty, the backend answers.
+	file, extension string
+	// cookie is sent with each request, unless it is empty.
+	cookie string
 
-	rate          int           // requests per second that arrive at random, under everyday load
-	delay         time.Duration // of each answer of the backend
-	peers         int           // of each Outrider, by gossip
-	perConnection int           // requests at a time on each connection of HTTP/2; connections is their sum
+	gzip       bool // The proxies compress the file.
+	unbuffered bool // nginx passes bodies on as they come, as the others do.
+	fresh      bool // Each request has a connection of its own.
+	upgrades   bool // Requests ask for WebSocket.
+	encrypted  bool // Clients speak TLS.
+	streams    bool // Clients speak HTTP/2.
+	calls      bool // Backends speak HTTP/2, in cleartext.
+	sockets    bool // Backends listen on Unix domain sockets.
+	unpinned   bool // Every program has all cores, and GOMAXPROCS is unset.
+	everyday   bool // See site.Everyday.
+
+	rate          int           // Under everyday load, this many requests arrive per second, at random.
+	delay         time.Duration // The backend takes this long for each response.
+	peers         int           // Each Outrider has this many gossip peers.
+	perConnection int           // Each HTTP/2 connection carries this many requests at a time; connections is their sum.
 
 	contenders []contender
-	conduct    func(*bench, context.Context) (results, error) // all rounds
-	furnish    func(*site) error                              // completes a contender's site before it starts; nil: nothing
-	before     func(*bench, context.Context) error            // of each round; nil: nothing
+	conduct    func(*bench, context.Context) (results, error) // conduct runs all rounds.
+	furnish    func(*site) error                              // furnish completes a contender's site, and may be nil.
+	before     func(*bench, context.Context) error            // before runs before each round, and may be nil.
 	measure    func(*bench, context.Context, *proxy) (measurement, error)
 	view       view
 }

@@ -34,11 +34,14 @@ func (b *bench) multiplex(ctx context.Context, p *proxy) (measurement, error) {
 		if b.calls {
 			command = append(command, "-H", "content-type: application/grpc", "-H", "te: trailers")
 		}
+		if b.gzip {
+			command = append(command, "-H", "accept-encoding: gzip")
+		}
 		scheme := "http://"
 		if b.encrypted {
 			scheme = "https://"
 		}
-		text, err := output(ctx, "taskset", append(command, scheme+p.streams+target)...)
+		text, err := output(ctx, "taskset", append(command, scheme+p.streams+b.path())...)
 		if err != nil {
 			return load{}, fmt.Errorf("h2load: %w\n%s", err, text)
 		}
