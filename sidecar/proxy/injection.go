@@ -15,7 +15,7 @@ import (
 
 // Injection is a failure that the router wants for a test. It never counts against a backend.
 type Injection struct {
-	// Delay is how long the response is held. The request is forwarded at once.
+	// Delay is the time for which the response is held. The request is forwarded at once.
 	Delay time.Duration
 	// Jitter is the longest random time that is added to Delay.
 	Jitter time.Duration
@@ -31,7 +31,7 @@ type Injection struct {
 	Text string
 	// By names the source of the failure in messages. Empty means the script.
 	By string
-	// Until is when a tunnel asks Options.Inject again. Zero means never.
+	// Until is the time at which a tunnel asks Options.Inject again. Zero means never.
 	Until time.Time
 }
 

@@ -60,7 +60,7 @@ type Cache[K Key] struct {
 	requests, jobs int
 }
 
-// entry is what a Cache knows about one file.
+// entry holds the popularity and the result of one file.
 type entry struct {
 	// hits counts the recent requests, and lastHit is the time of the last one.
 	hits    int
