@@ -12,7 +12,7 @@ type tally struct {
 	want    *assertion
 	status  RequestsStatus
 	last    uint64    // last is the serial number of the last request that was compared.
-	cleared time.Time // cleared is when the record was last cleared before the assertion began.
+	cleared time.Time // cleared is the time at which the record was last cleared before the assertion began.
 	nearest int       // nearest is the distance of status.Closest.
 	doubt   error     // doubt says why more finished requests may match than status has, or is nil.
 
