@@ -87,11 +87,12 @@ func (a *App) checkCredentials(k *credential.Reloader, whose logrus.Fields) bool
 	return changed
 }
 
-// firstExpiry returns when the first certificate expires; zero without certificates.
+// firstExpiry returns when the first certificate expires; zero without certificates. It skips invalid ones,
+// which follow the valid ones: their date would suggest that a renewal has failed.
 func firstExpiry(k *credential.Reloader) time.Time {
 	var first time.Time
 	for _, pair := range k.Current().Certificates {
-		if at := pair.Leaf.NotAfter; first.IsZero() || at.Before(first) {
+		if at := pair.Leaf.NotAfter; first.IsZero() || at.Before(first) && credential.ValidAt(&pair, time.Now()) {
 			first = at
 		}
 	}

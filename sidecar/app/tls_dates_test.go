@@ -99,6 +99,7 @@ func TestAnExpiredPairStopsNeitherTheStartNorReloadsNorOtherRenewals(t *testing.
 		second := shop.write(0, 2*time.Hour)
 		<-time.After(3 * time.Second)
 		s.visitTLS(shop.name, second, nil)
+		wantParts(t, fmt.Sprint(s.log.await(t, "new certificates are in use").fields["not_after"]), second.TLS.Leaf.NotAfter.Format(time.RFC3339))
 		third := shop.write(0, 3*time.Hour)
 		s.reloadReplacing()
 		s.visitTLS(shop.name, third, nil)
