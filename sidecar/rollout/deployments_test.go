@@ -195,6 +195,10 @@ func TestOtherSettingsDoNotEndARefusal(t *testing.T) {
 			listing("KEY=k1", ""), refuseIf(optionalKey), starts(""), refuseIf(optionalNewKey), reloads("NEW"),
 			listing("KEY=k2", ""), starts(""), gets("/", "", "401"), reportsFault("does not read the secret KEY"),
 		},
+		"the stored version has always lacked a cluster": {
+			listing("KEY=k1", ""), refuseIf(adminNeedsKey, "if (key === 'dev') return 'none';"), testCase(adminIsClosed), starts(""),
+			refuseIf(misspeltAdmin), reloads("test failed"), listing("KEY=k2", ""), starts(""), gets("/admin", "", "401"),
+		},
 		"an upgrade, and then a new password": {
 			listing("KEY=k1", ""), refuseIf(adminNeedsKey), testCase(adminIsClosed), starts(""),
 			refuseIf(misspeltAdmin), reloads("test failed"), asRelease11, starts(""),

@@ -65,9 +65,10 @@ func hasCluster(among scripting.Clusters, name string) bool {
 }
 
 // newlyMissing returns an error if the code of a version needs a cluster, token or variable that its
-// configuration lacks, unless the active version lacks it too. A guard needs every variable that it names.
-func (s *version) newlyMissing(active *version) error {
-	if err := firstNew(s.script.Missing(), append(s.dispensable(active), namesOf(active.script.Missing())...)); err != nil {
+// configuration lacks, unless the active version lacks it too, or it is excused. A guard needs every variable
+// that it names.
+func (s *version) newlyMissing(active *version, excused ...string) error {
+	if err := firstNew(s.script.Missing(), slices.Concat(excused, s.dispensable(active), namesOf(active.script.Missing()))); err != nil {
 		return err
 	}
 	if s.isGuard() {

@@ -26,10 +26,15 @@ type refusal struct {
 	Version string `json:"version,omitempty"`
 	// Set has the names of the variables that had a value.
 	Set []string `json:"set,omitempty"`
+	// Lacked has the names that the active version already needed in vain, in the form of namesOf.
+	Lacked []string `json:"lacked,omitempty"`
 }
 
-func newRefusal(version string, s Settings, why error) *refusal {
-	return &refusal{Of: fingerprint(version, s), Why: why.Error(), Listed: listedIn(s), Version: version, Set: slices.Sorted(maps.Keys(s.Env))}
+func newRefusal(refused string, s Settings, active *version, why error) *refusal {
+	return &refusal{
+		Of: fingerprint(refused, s), Why: why.Error(), Listed: listedIn(s),
+		Version: refused, Set: slices.Sorted(maps.Keys(s.Env)), Lacked: namesOf(active.script.Missing()),
+	}
 }
 
 // applies reports whether the refusal was that of a version with these settings.
@@ -43,7 +48,7 @@ func listedIn(s Settings) string { return hashOf(fmt.Append(nil, s.ListedEnv)) }
 // noteRefusal saves why the version in the files was refused. The caller holds changing.
 func (v *Versions) noteRefusal(s Settings, why error) {
 	if !isBan(why) && v.options.StateDir != "" && v.inFiles.version != "" && v.inFiles.version != v.routing.Load().active.hash {
-		v.refusal = newRefusal(v.inFiles.version, s, why)
+		v.refusal = newRefusal(v.inFiles.version, s, v.routing.Load().active, why)
 		v.saveState()
 	}
 }
@@ -65,7 +70,7 @@ func (v *Versions) unlessRefused(first *version, saved *state) (start *version, 
 		return first, nil
 	}
 	if s.unchanged {
-		v.refusal = newRefusal(first.hash, v.config.Settings, against) // adds what an older release has not stored
+		v.refusal = newRefusal(first.hash, v.config.Settings, old, against) // adds what an older release has not stored
 	}
 	v.retire(first)
 	return old, fault
@@ -91,7 +96,7 @@ func (v *Versions) startSituation(first *version) startSituation {
 func (v *Versions) recheck(refused *version) *recheck {
 	stored, err := v.loadRetained(v.config, v.history.active())
 	defer v.retire(stored)
-	if err != nil || stored.newlyMissing(refused) != nil {
+	if err != nil || stored.newlyMissing(refused, v.refusal.Lacked...) != nil {
 		return &recheck{}
 	}
 	return &recheck{storedFits: true, brokenTest: v.testChange(&refused.snapshot, &stored.snapshot), halfRenamedSecret: refused.halfRenamedSecret(stored)}
