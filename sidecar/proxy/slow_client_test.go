@@ -21,6 +21,9 @@ func newGallery(t *testing.T, options ...option) *sidecar {
 	up := newUpstream(t, func(c *far) {
 		for r := c.request(); r != nil; r = c.request() {
 			switch strings.Fields(r.raw)[1] {
+			case "/rendered":
+				<-time.After(100 * time.Millisecond)
+				fallthrough
 			case "/photo":
 				c.write(fmt.Sprintf("HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s", len(photo), photo))
 			case "/video":
@@ -117,6 +120,19 @@ func TestSlowVisitorsGetAllPhotosAndDelayNoOtherClientOfTheirApp(t *testing.T) {
 		}
 		first.expect(first.complete, 22*time.Second, photos) // the link needs 24 s
 		second.expect(second.complete, 0, photos)
+	})
+}
+
+func TestThirtySlowVisitorsOfAnAppThatTakes100msFitInto16MiB(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		sc := newGallery(t, func(s *setup) { s.settings.Limits.Memory = 16 << 20 })
+		for i := range 50 {
+			if i < 30 {
+				newVisitor(t, sc).get(100, "/rendered")
+			}
+			<-time.After(100 * time.Millisecond)
+			expectServedAtOnce(t, sc, getRoot)
+		}
 	})
 }
 

@@ -15,7 +15,7 @@ import (
 // limit begins small, and doubles for as long as the responses do not pile up, like TCP's slow start.
 //
 // Requests start in the order of their arrival, with two additions:
-//   - An express lane of the same size serves important requests and latecomers, so that a click does not wait
+//   - An express lane with one more place serves important requests and latecomers, so that a click does not wait
 //     for all the photos of a page.
 //   - When the request that started last ends, or has run for the loop's longest wait, the next one starts. So
 //     responses that never end cannot block the queue.
@@ -164,7 +164,7 @@ func (p *Pacer) admit() {
 		p.latest, p.arrivedAt, p.startedAt = d.Conn, d.since, d.Conn.loop.alarm.Now()
 		p.start(0)
 	}
-	for len(p.queue) > 0 && len(p.express) < p.admission.usage().downloads() {
+	for len(p.queue) > 0 && len(p.express) <= p.admission.usage().downloads() {
 		i := p.nextExpress()
 		if i < 0 {
 			return

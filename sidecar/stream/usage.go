@@ -12,17 +12,14 @@ const (
 	// plentyShare is the usage up to which no connection is paced.
 	plentyShare = 4
 	// slowClientShare is the part of the free memory that the downloads of one slow client may take.
-	slowClientShare = 32
+	slowClientShare = 64
 )
 
 // usualCost estimates the memory of a running request with its buffers, in bytes.
 const usualCost = requestCost + SmallBuffer + BodyBuffer
 
-// So many requests may run on a paced connection, and in a party, however short memory is.
-const (
-	minDownloads = 2
-	minMembers   = 4
-)
+// minMembers requests may run in a party however short memory is.
+const minMembers = 4
 
 // usage is a snapshot of the memory that requests take. Its methods are the rules for sharing that
 // memory, as pure functions.
@@ -87,7 +84,7 @@ func (u usage) isPlentiful(requests int) bool {
 
 // downloads returns how many downloads a slow client may run at a time, unless memory is plentiful.
 func (u usage) downloads() int {
-	return int(max(minDownloads, (u.limit-u.used)/slowClientShare/(usualCost+u.readAhead)))
+	return int(max(1, (u.limit-u.used)/slowClientShare/(usualCost+u.readAhead)))
 }
 
 // hasRoomToWait reports whether another request may wait beside those that take so many bytes.
