@@ -101,9 +101,26 @@ seccompProfile: { type: RuntimeDefault }
 - name: outrider-secret
   secret: { secretName: {{ quote .values.secretName }}, defaultMode: 0444 }
 - name: outrider-state
-  emptyDir: { sizeLimit: 16Mi }
+  emptyDir: { sizeLimit: {{ add 16 (include "outrider.diskBuffers" .) }}Mi }
 - name: outrider-runtime
   emptyDir: { medium: Memory, sizeLimit: 1Mi }
+{{- end }}
+
+{{/* outrider.diskBuffers prints limits.disk_buffers in MiB, rounded up. */}}
+{{- define "outrider.diskBuffers" }}
+  {{- $size := ((.settings.config).limits).disk_buffers }}
+  {{- if kindIs "invalid" $size }}{{ $size = "off" }}{{ end }}
+  {{- range .settings.env }}
+    {{- if eq .name "OUTRIDER_LIMITS__DISK_BUFFERS" }}{{ $size = .value | default "a reference" }}{{ end }}
+  {{- end }}
+  {{- $size = toString $size }}
+  {{- if regexMatch "^[0-9]{1,9}([KMG]i)?B$" $size }}
+    {{- $unit := get (dict "B" 1 "KiB" 1024 "MiB" 1048576 "GiB" 1073741824) (regexFind "[^0-9]+" $size) }}
+    {{- div (regexFind "[0-9]+" $size | atoi | mul $unit | add 1048575) 1048576 }}
+  {{- else if eq $size "off" }}0
+  {{- else }}
+    {{- include "outrider.fail" (list . (printf "limits.disk_buffers is %s; write a size such as 512MiB or 1GiB, because it also sets the size of the sidecar's volume" $size)) }}
+  {{- end }}
 {{- end }}
 
 {{/*
