@@ -113,7 +113,7 @@ func kindOf(k proxy.FailureKind) health.Kind {
 // healthChanged applies a change to the rotation; nothing else does. The monitor calls it for
 // one change at a time.
 func (r *Registry) healthChanged(c health.Change) {
-	u := r.Current().ByName[c.Cluster]
+	u := r.Current().Find(c.Cluster)
 	if u == nil {
 		return
 	}

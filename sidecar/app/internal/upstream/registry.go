@@ -111,7 +111,7 @@ type Set struct {
 }
 
 // Find returns the cluster of this name, or nil. It also finds a cluster that the last reload
-// removed, because an override may have selected it before the reload.
+// removed: the previous routes use it until that reload ends, and an override may have selected it.
 func (cs *Set) Find(name string) *Cluster {
 	if u := cs.ByName[name]; u != nil {
 		return u

@@ -34,17 +34,7 @@ func (slowDNS) LookupNetIP(ctx context.Context, network, host string) ([]netip.A
 
 func TestOnlyAClusterThatAReloadAddsGetsFiveSecondsForItsLookup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var tasks sync.WaitGroup
-		t.Cleanup(tasks.Wait)
-		log := logrus.New()
-		log.SetOutput(t.Output())
-		r, err := New(withCluster(t, "blue", "slow.test"), Options{
-			Log: log, Go: tasks.Go, Lookup: slowDNS{},
-			Endpoint: func(config.Cluster, netip.AddrPort) health.Endpoint { return health.Endpoint{} },
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := newRegistry(t, withCluster(t, "blue", "slow.test"))
 		expectStart := func(wait time.Duration, backends int) {
 			t.Helper()
 			began := time.Now()
@@ -69,6 +59,41 @@ func TestOnlyAClusterThatAReloadAddsGetsFiveSecondsForItsLookup(t *testing.T) {
 		use("red", "other.test")
 		expectStart(time.Second, 0)
 	})
+}
+
+func TestARemovedClusterStillFollowsTheHealthOfItsBackends(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRegistry(t, withCluster(t, "blue", "127.0.0.1"))
+		r.Start(t.Context())
+		b := r.Current().Backends()[0]
+		next, err := r.Prepare(withCluster(t, "green", "slow.test"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Use(next)
+
+		r.healthChanged(health.Change{Key: keyOf(b), From: b.State(), To: cluster.Down})
+		if b.State() != cluster.Down {
+			t.Errorf("the backend is %v, want it down: the previous routes still use its cluster", b.State())
+		}
+	})
+}
+
+// newRegistry returns a registry that resolves names with slowDNS.
+func newRegistry(t *testing.T, c *config.Config) *Registry {
+	t.Helper()
+	var tasks sync.WaitGroup
+	t.Cleanup(tasks.Wait)
+	log := logrus.New()
+	log.SetOutput(t.Output())
+	r, err := New(c, Options{
+		Log: log, Go: tasks.Go, Lookup: slowDNS{},
+		Endpoint: func(config.Cluster, netip.AddrPort) health.Endpoint { return health.Endpoint{} },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
 }
 
 // withCluster returns a configuration that has one cluster with one host.
