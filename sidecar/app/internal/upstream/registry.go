@@ -290,7 +290,7 @@ func (r *Registry) checkMembers(name string) {
 func (r *Registry) logResolution(name, host string, err error) {
 	entry := r.options.Log.WithFields(logrus.Fields{"cluster": name, "host": host})
 	if err != nil {
-		entry.WithError(err).Warn("a backend's name cannot be resolved; its last addresses stay in use")
+		entry.WithError(err).Warn("a backend's name cannot be resolved; its last addresses stay in use while they work")
 		return
 	}
 	entry.Info("a backend's name can be resolved again")
