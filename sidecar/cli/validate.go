@@ -98,8 +98,12 @@ func validate(ctx context.Context, out io.Writer, c *config.Config, strict bool)
 	for _, skipped := range tested.Skipped {
 		fmt.Fprintf(out, "note: %s\n", skipped)
 	}
-	if n := int(warned.Load()); strict && n > 0 {
-		return fmt.Errorf("%s, and --strict allows none", count(n, "warning"))
+	verdict := "is fine"
+	if n := int(warned.Load()); n > 0 {
+		if strict {
+			return fmt.Errorf("%s, and --strict allows none", count(n, "warning"))
+		}
+		verdict = "loads, but with " + count(n, "warning")
 	}
 	file := c.File
 	if file == "" {
@@ -112,7 +116,7 @@ func validate(ctx context.Context, out io.Writer, c *config.Config, strict bool)
 	if n := len(tested.Cases); n > 0 {
 		script += ", " + count(n, "test")
 	}
-	fmt.Fprintf(out, "%s is fine: %s, %s, %s\n", file, count(len(c.Listeners()), "listener"), count(len(c.Clusters), "cluster"), script)
+	fmt.Fprintf(out, "%s %s: %s, %s, %s\n", file, verdict, count(len(c.Listeners()), "listener"), count(len(c.Clusters), "cluster"), script)
 	return nil
 }
 
