@@ -18,8 +18,7 @@ func (s *setup) listenerKeys() string {
 // exceedsMaxBody reports whether the body is too long for its listener. The outbound listener and the
 // service port have no limit.
 func (r *request) exceedsMaxBody() bool {
-	limited := r.setup.maxBody > 0 && !r.protocol.outbound && (r.protocol.tls || !r.setup.called)
-	return limited && len(r.upload.body) > r.setup.maxBody
+	return r.setup.maxBody > 0 && r.usesPublicListener() && len(r.upload.body) > r.setup.maxBody
 }
 
 const diskBuffers = "limits.disk_buffers: 1GiB"

@@ -15,8 +15,8 @@ import (
 // because nothing does.
 type coverage struct {
 	scenarios   int
-	requests    int // without those of bystanders
-	succeeded   int // of these, undisturbed ones with a backend's 200
+	requests    int // requests leaves out those of bystanders.
+	succeeded   int // This many of them were undisturbed, and got a backend's 200.
 	drawn, seen map[string]int
 }
 
@@ -51,7 +51,9 @@ var exchangeEvents = map[string]func(*exchange) bool{
 	"a response was compressed": func(x *exchange) bool {
 		return x.response.header.Get("Content-Encoding") != "" && x.response.err == nil
 	},
-	"a rate limit was reached": func(x *exchange) bool { return x.response.status == http.StatusTooManyRequests },
+	"the app served a repeated pass": func(x *exchange) bool { return x.isRepeatedPass() && x.response.cluster() == "app" },
+	"a loop was ended":               func(x *exchange) bool { return x.response.status == http.StatusLoopDetected },
+	"a rate limit was reached":       func(x *exchange) bool { return x.response.status == http.StatusTooManyRequests },
 }
 
 var scriptEvents = map[string]func(*admin.ScriptStatus) bool{

@@ -9,6 +9,7 @@
 //   - A client gets exactly the backend's bytes, or a visibly broken response.
 //   - A POST arrives at most once, unless the script asks for more.
 //   - A request that the guard refuses never arrives.
+//   - A request that comes back to the sidecar is forwarded only to the app, and each pass is counted.
 //   - No backend gets more than max_body, and one of a buffering cluster always gets a length.
 //   - An undisturbed request, such as a bystander's, ends as the script has decided.
 //   - No edit of script and configuration fails a request, and files that agree become active.

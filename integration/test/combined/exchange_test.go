@@ -19,13 +19,14 @@ const exchangeHeader = "X-Exchange"
 type exchange struct {
 	*request
 	id       string
+	via      []string // The client sends these lines of viaHeader.
 	response response
 
-	stalled atomic.Bool // logHook has blocked a call of the script
-	routed  event       // a backend has the request, or the client its result
-	hanging event       // a backend has read the request and does not respond, or not completely
+	stalled atomic.Bool // logHook has blocked a call of the script.
+	routed  event       // A backend has the request, or the client its result.
+	hanging event       // A backend has read the request and does not respond, or not completely.
 
-	mu       sync.Mutex // guards arrivals
+	mu       sync.Mutex // mu guards arrivals.
 	arrivals []arrival
 }
 
@@ -33,12 +34,12 @@ type exchange struct {
 type received struct {
 	header http.Header
 	body   []byte
-	err    error // nil if the message looked complete
+	err    error // err is nil if the message looked complete.
 }
 
 type response struct {
 	received
-	status int // 0: none
+	status int // status is 0 if no response has arrived.
 }
 
 // An arrival is a request at a backend.
@@ -66,6 +67,7 @@ func (x *exchange) requestHeader() http.Header {
 	h := x.header.Clone()
 	h.Set(exchangeHeader, x.id)
 	h.Set("Content-Type", x.format.contentType)
+	h[viaHeader] = x.via
 	return h
 }
 

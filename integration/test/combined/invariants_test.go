@@ -24,6 +24,7 @@ var invariants = []struct {
 	{"a request is forwarded as the working script decides", decisionIsFollowed},
 	{"a response is edited by the decision that it answers", responseIsEdited},
 	{"max_body and buffer hold for every backend", bodyLimitsHold},
+	{"a repeated pass leads only to the app, and is counted", repeatedPassIsCounted},
 	{"a request ends as expected", endsAsExpected},
 }
 

@@ -20,6 +20,13 @@ var requestDimensions = []dimension[request]{
 		{"incoming", 3, nil},
 		{"outbound", 1, func(r *request) { r.protocol.outbound = !r.protocol.tls || r.setup.intercepts }},
 	}},
+	{"earlier passes", []choice[request]{
+		{"none", 34, nil},
+		{"one, for the app", 2, func(r *request) { r.comeBack(1, "app") }},
+		{"two, for the app", 2, func(r *request) { r.comeBack(2, "app") }},
+		{"three, for the app", 1, func(r *request) { r.comeBack(3, "app") }},
+		{"one, for another cluster", 1, func(r *request) { r.comeBack(1, "web") }},
+	}},
 	{"body", []choice[request]{
 		{"JSON", 3, func(r *request) { r.format = jsonFormat }},
 		{"form", 1, func(r *request) { r.format = formFormat }},

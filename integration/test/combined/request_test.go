@@ -13,28 +13,29 @@ type request struct {
 	name   string
 	setup  *setup
 	drawn  labels
-	random *rand.Rand // for the details of choices
+	random *rand.Rand // random decides the details of choices.
 
 	clientPlan
 	scriptPlan
 	backend          backendPlan
 	upload, download message
-	resets           bool // a side that breaks off resets its TCP connection
+	resets           bool // A side that breaks off resets its TCP connection.
+	passes           int  // The request has passed the sidecar this often before.
 	expectation
 }
 
 // An expectation says how a request may end.
 type expectation struct {
 	status      int
-	allowed     []int // other statuses, which depend on concurrent requests or on the active version
-	stopped     bool  // the sidecar responds, and no backend may get the request
-	disturbed   bool  // it may also break visibly, or end with 502, 503 or 504
-	refusedLate bool  // it may get 413 after a backend has got a part of it
+	allowed     []int // These other statuses depend on concurrent requests or on the active version.
+	stopped     bool  // The sidecar responds, and no backend may get the request.
+	disturbed   bool  // It may also break visibly, or end with 502, 503 or 504.
+	refusedLate bool  // It may get 413 after a backend has got a part of it.
 
-	inputValue  string   // what the script reads
-	backendPath string   // after a rewrite
-	divertedTo  string   // cluster that takes the place of the script's; empty: none
-	alsoTo      []string // further clusters to which the script sends it
+	inputValue  string   // The script reads this value.
+	backendPath string   // This is the path after a rewrite.
+	divertedTo  string   // If set, this cluster takes the place of the script's.
+	alsoTo      []string // The script also sends the request to these clusters.
 }
 
 // newRequest returns a small POST that nothing disturbs.
@@ -57,6 +58,11 @@ func (r *request) query() string { return "?name=" + r.name }
 
 func (r *request) String() string {
 	return fmt.Sprintf("%s (up %v, down %v) %v", r.name, r.upload, r.download, r.drawn)
+}
+
+// usesPublicListener reports whether the request arrives neither at the outbound listener nor at the service port.
+func (r *request) usesPublicListener() bool {
+	return !r.protocol.outbound && (r.protocol.tls || !r.setup.called)
 }
 
 // stopWith expects a response of the sidecar itself, unless an earlier step has stopped the request.

@@ -19,28 +19,28 @@ type setup struct {
 	drawn labels
 
 	guard    guard
-	prologue string    // first statements of the script
-	versions []version // the sidecar starts with the first one; the others are saved in this order
-	shadow   *version  // nil: none
-	edits    []edit    // rename the cluster of the bystanders, while requests are in progress
-	renames  int       // begun so far
+	prologue string    // The script begins with these statements.
+	versions []version // The sidecar starts with the first one. The others are saved in this order.
+	shadow   *version  // shadow is nil if there is no shadow script.
+	edits    []edit    // edits rename the cluster of the bystanders, while requests are in progress.
+	renames  int       // This many renames have begun.
 
-	bodyLimit         int      // script.body
-	maxBody           int      // 0: no limit
-	buffered          []string // clusters with `buffer`
+	bodyLimit         int      // bodyLimit is script.body.
+	maxBody           int      // maxBody is 0 if there is no limit.
+	buffered          []string // These clusters have `buffer`.
 	compresses        bool
 	warmsCache        bool // The files of the folder are compressed before the traffic begins.
-	answersChallenges bool // a listener has tls.acme
+	answersChallenges bool // A listener has tls.acme.
 	backendProtocol   protocol
-	retryOn           string // of every cluster
+	retryOn           string // retryOn applies to every cluster.
 	cassetteMode      string
-	intercepts        bool     // the outbound listener ends TLS; otherwise it inspects tunnels for cleartext
-	hop               *tcpHop  // nil: clients connect directly
-	called            bool     // cleartext clients go through a caller, see startCaller
-	drains            bool     // the usual cluster is app, and a drain begins during each request
-	settings          []string // further keys of the configuration, such as "limits.buffers: 2MiB"
+	intercepts        bool     // The outbound listener ends TLS. Otherwise it inspects tunnels for cleartext.
+	hop               *tcpHop  // hop is nil if clients connect directly.
+	called            bool     // Cleartext clients go through a caller; see startCaller.
+	drains            bool     // The usual cluster is app, and a drain begins during each request.
+	settings          []string // These are further keys of the configuration, such as "limits.buffers: 2MiB".
 
-	disturbed bool // all requests are, see expectation
+	disturbed bool // All requests are disturbed; see expectation.
 }
 
 func (s *setup) set(settings ...string) { s.settings = append(s.settings, settings...) }
@@ -68,6 +68,7 @@ func (s *scenario) drawRequest(name string) *request {
 	r.random = newRand(key)
 	r.drawn = draw(key, requestDimensions, r)
 	r.expectBodyLimits()
+	r.expectPasses()
 	return r
 }
 

@@ -13,11 +13,12 @@ const concurrency = 4
 
 // traffic sends the requests of a scenario and keeps their exchanges.
 type traffic struct {
-	t       *testing.T
-	sidecar *sidecar
-	pacer   pacer
+	t           *testing.T
+	sidecar     *sidecar
+	sidecarName string // sidecarName is set by learnName.
+	pacer       pacer
 
-	mu        sync.Mutex // guards exchanges
+	mu        sync.Mutex // mu guards exchanges.
 	exchanges []*exchange
 }
 
@@ -37,6 +38,7 @@ func (tr *traffic) run(s *scenario, to *sidecar) {
 			tr.sendAlone(tr.begin(bystander, "after a save"))
 		}
 	}
+	tr.learnName(bystander)
 
 	var clients sync.WaitGroup
 	defer clients.Wait()
@@ -115,6 +117,7 @@ func (tr *traffic) begin(r *request, id string) *exchange {
 	tr.mu.Lock()
 	defer tr.mu.Unlock()
 	x := newExchange(r, id)
+	x.via = slices.Repeat([]string{tr.sidecarName}, r.passes)
 	tr.exchanges = append(tr.exchanges, x)
 	return x
 }
