@@ -8,7 +8,7 @@ import (
 // provider is a service that runs once, and puts a file into the volume of the same name.
 type provider struct {
 	name    string
-	folder  string // folder is where apps mount the volume.
+	folder  string // Apps mount the volume on this folder.
 	command []string
 	comment string
 }
