@@ -7,33 +7,41 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/sirupsen/logrus"
+
 	"outrider/integration/tools/seed"
 )
 
 func TestScriptReloadsUnderLoadFailNoRequestAndLeakNothing(t *testing.T) {
 	s, file := scripted(t, `function route() { return 'one'; }`, "limits: { client_idle: 1h }\nscript: { timeout: 10s, record: 20 }\n") // each reload replays the record
+
+	// The test keeps every line of the log in memory, which would look like a leak.
+	s.log.logger.SetLevel(logrus.WarnLevel)
 	kept := dial(t, s)
 	if a := kept.get("/"); a.body != "one-a" {
 		t.Fatalf("got %+v", a)
 	}
-	before := liveHeap()
 	var sent atomic.Int64
-	stop := load(t, s, "/", &sent)
-	for i := range seed.Cases(100) {
-		writeFile(t, file, fmt.Sprintf("function route() { return '%s'; } // %d", []string{"one", "two"}[i%2], i))
-		if err := s.Reload(t.Context()); err != nil {
-			t.Fatal(err)
+	heapAfter := func(reloads int) uint64 {
+		stop := load(t, s, "/", &sent)
+		for i := range reloads {
+			writeFile(t, file, fmt.Sprintf("function route() { return '%s'; } // %d of %d", []string{"one", "two"}[i%2], i, reloads))
+			if err := s.Reload(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			awaitMore(t, &sent)
 		}
-		awaitMore(t, &sent)
+		stop()
+		s.client.CloseIdleConnections()
+		eventually(t, "nothing runs for the versions of before", func() bool { return goroutinesIn("outrider/scripting.") <= 2 })
+		return liveHeap()
 	}
-	stop()
+	before := heapAfter(10) // these fill the history, and load the fallbacks
+	if live := heapAfter(seed.Cases(100)); live > before+3<<20 {
+		t.Errorf("%d KiB are in use, %d KiB before", live>>10, before>>10)
+	}
 	if a := kept.get("/"); a.body != "two-a" {
 		t.Errorf("a connection from before is answered %+v", a)
-	}
-	s.client.CloseIdleConnections()
-	eventually(t, "nothing runs for the versions of before", func() bool { return goroutinesIn("outrider/scripting.") <= 2 })
-	if live := liveHeap(); live > before+before/2+2<<20 {
-		t.Errorf("%d KiB are in use, %d KiB before", live>>10, before>>10)
 	}
 }
 
