@@ -13,7 +13,7 @@ import (
 type idleTimer struct {
 	loop  *stream.Loop
 	limit time.Duration
-	used  atomic.Int64 // time of the last byte, on the loop's clock
+	used  atomic.Int64 // The last byte passed at this time, on the loop's clock
 }
 
 func (t *idleTimer) start(loop *stream.Loop, limit time.Duration) {
@@ -22,6 +22,13 @@ func (t *idleTimer) start(loop *stream.Loop, limit time.Duration) {
 }
 
 func (t *idleTimer) touch() { t.used.Store(int64(t.loop.Now())) }
+
+// touchAt is touch for an earlier time, on the loop's clock. A later touch prevails.
+func (t *idleTimer) touchAt(at time.Duration) {
+	if used := t.used.Load(); int64(at) > used {
+		t.used.CompareAndSwap(used, int64(at))
+	}
+}
 
 // left returns how long both directions may stay silent from now on.
 func (t *idleTimer) left() time.Duration { return t.limit - t.silence() }

@@ -40,11 +40,11 @@ func (x *routed) warnOfLongTimeout() {
 		Warn("a decision's timeout cannot extend the cluster's; raise timeouts.response of the cluster")
 }
 
-// restartTimeout starts the timeout again after a piece of the request body, unless it has expired. The
-// upload's task calls it.
-func (x *routed) restartTimeout() {
+// restartTimeout starts the timeout again from data that the client sent so long ago, unless it has expired.
+// The upload's task calls it.
+func (x *routed) restartTimeout(ago time.Duration) {
 	if x.restarts && !x.timedOut() {
-		x.due.Store(int64(x.server.clock() + x.timeout))
+		x.due.Store(int64(max(x.deadline(), x.server.clock()-ago+x.timeout)))
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"outrider/sidecar/cluster"
@@ -21,6 +22,45 @@ func TestEachPieceOfAnUploadRestartsTheTimeout(t *testing.T) {
 			expectElapsed(t, began, 12*time.Second, time.Second)
 		}
 	})
+}
+
+func TestAnUnbufferedUploadWaitsForItsTurn(t *testing.T) {
+	t.Parallel()
+	timeout, idle := deciding(proxy.Decision{Timeout: 10 * time.Second}), streamIdle(10*time.Second)
+	for name, c := range map[string]struct {
+		limit               option
+		length              int64
+		otherPieces, status int
+		want                time.Duration
+	}{
+		"timeout until data ends":      {timeout, 1 << 20, 5, 504, 35 * time.Second},
+		"timeout for five minutes":     {timeout, 1 << 20, 70, 504, 5 * time.Minute},
+		"stream_idle until data ends":  {idle, 1 << 20, 5, 408, 35 * time.Second},
+		"stream_idle for five minutes": {idle, 1 << 20, 70, 408, 5 * time.Minute},
+		"not without a length":         {idle, -1, 5, 408, 10 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inMemory(t, func(t *testing.T) {
+				app := serving(t, func(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(io.Discard, r.Body) })
+				sc := newSidecar(t, at(app), streamIdle(time.Hour), c.limit)
+				client, other, began := newHTTP2Client(t), make(chan int, 1), time.Now()
+				go func() { other <- statusOfUpload(t, client, sc, &trickle{c.otherPieces, 5 * time.Second}) }()
+				synctest.Wait()
+				silent, _ := io.Pipe()
+				request := newRequest2(t, http.MethodPost, "http://"+sc.addr, silent).WithContext(t.Context())
+				request.ContentLength = c.length
+				r, err := client.Transport.RoundTrip(request)
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer r.Body.Close()
+				expectElapsed(t, began, c.want, time.Second)
+				if steady := <-other; r.StatusCode != c.status || steady != 200 {
+					t.Errorf("the silent stream got %d, and the steady one %d", r.StatusCode, steady)
+				}
+			})
+		})
+	}
 }
 
 func TestTheTimeoutDoesNotCutABodyFromTheDiskThatTheBackendReads(t *testing.T) {
