@@ -13,8 +13,8 @@ type Response struct {
 	Deviations Deviations
 
 	repair repair
-	// Faults of framing fields that were accepted so far: they matter only if there is a body.
-	lengthFault error // irrelevant if the body is chunked
+	// These are faults of framing fields that were accepted so far. They matter only if there is a body.
+	lengthFault error // lengthFault is irrelevant if the body is chunked.
 	codingFault error
 }
 
@@ -163,6 +163,9 @@ func lengthAllowed(status int) bool { return status >= 200 && status != 204 }
 func (r *Response) ForbiddenBody() bool {
 	return !lengthAllowed(r.Status) && (r.chunked || r.length > 0)
 }
+
+// SetLength makes Body return this length, whatever the head says.
+func (r *Response) SetLength(n int64) { r.chunked, r.length, r.declared = false, n, true }
 
 // Body returns the framing of the response's body. For responses to HEAD and with status
 // 304, Declared and Length describe the body that a GET would have returned.

@@ -12,8 +12,8 @@ import (
 // Question is a request that the router sends to a cluster in order to decide. It has no body.
 type Question struct {
 	Method string
-	Target string      // path and query
-	Header [][2]string // may contain a Host
+	Target string      // Target holds the path and the query.
+	Header [][2]string // Header may contain a Host.
 }
 
 const (
@@ -63,6 +63,20 @@ func (r *Request) ask(to *cluster.Cluster, q Question) []byte {
 		return s.faultResponse(&Fault{Status: http.StatusBadGateway, Type: "proxy_internal_error", Detail: "no response from cluster " + to.Name()})
 	}
 	return sub.response
+}
+
+// dropDelegatedBody ends the response to a subrequest after its head if it has X-Accel-Redirect. Since nginx
+// reads no further, apps announce the length of the file that they name, and send nothing.
+func (x *forwarding) dropDelegatedBody() {
+	if body := x.resp.Body(); body.Kind != http1.Length || body.Length == 0 {
+		return
+	}
+	for _, f := range x.resp.Fields {
+		if equalFold(f.Name.Of(x.responseHead()), "x-accel-redirect") {
+			x.resp.SetLength(0)
+			x.up.framingInDoubt = true
+		}
+	}
 }
 
 // appendQuestion appends the head of a question. It belongs to the request: it has the same id and trace, comes

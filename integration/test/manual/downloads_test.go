@@ -21,6 +21,9 @@ func TestTheRecipeForDownloadsServesOnlyWhatTheAppNames(t *testing.T) {
 		} else if file := r.FormValue("file"); file != "" {
 			w.Header().Set("X-Accel-Redirect", file)
 			w.Header().Set("Content-Disposition", disposition)
+			if r.Form.Has("sized") { // django-sendfile announces the file's length, and sends no body
+				w.Header().Set("Content-Length", "5")
+			}
 		}
 	}))
 	t.Cleanup(app.Close)
@@ -50,6 +53,11 @@ func TestTheRecipeForDownloadsServesOnlyWhatTheAppNames(t *testing.T) {
 	want(link("/protected/../route.js"), ann, 404, headers{"Content-Disposition": ""})
 	want(link("/elsewhere/a.pdf"), ann, 502, nil)
 	want(link(""), ann, 502, nil)
+	want(link(file)+"&sized", ann, 200, headers{"Content-Length": "5"})
+	s.put("protected/#1 100%.pdf", "123")
+	want(link("/protected/#1 100%.pdf"), ann, 200, headers{"Content-Length": "3"})
+	want(origin+"/download", ann, 200, nil)
+	want(origin+"/download.css", ann, 200, nil)
 
 	head := httptest.NewRequestWithContext(t.Context(), http.MethodHead, link(file), http.NoBody)
 	head.Header.Set("Cookie", "user=ann")
