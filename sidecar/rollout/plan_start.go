@@ -8,18 +8,18 @@ import "cmp"
 //
 // A start is more lenient than a reload on purpose. It is the only way to give a script a new variable, and keeping
 // the stored version would also keep the keys that an edit has revoked.
-func planStart(s startSituation) (against error, needsCheck bool) {
+func planStart(s startSituation) (needsCheck bool, against error) {
 	switch {
 	case s.refusal == nil || s.unchanged:
-		return s.refusal, false
+		return false, s.refusal
 	case s.edited || !s.newCode || s.gainedVariable:
-		return nil, false
+		return false, nil
 	case s.recheck == nil:
-		return nil, true
+		return true, nil
 	case !s.recheck.storedFits: // the configuration is meant for the files
-		return nil, false
+		return false, nil
 	}
-	return cmp.Or(s.recheck.brokenTest, s.recheck.halfRenamedSecret), false
+	return false, cmp.Or(s.recheck.brokenTest, s.recheck.halfRenamedSecret)
 }
 
 // A startSituation holds the inputs of planStart.

@@ -56,10 +56,10 @@ func (v *Versions) noteRefusal(s Settings, why error) {
 // unlessRefused returns the version to start with: first, or the last one that worked and the reason.
 func (v *Versions) unlessRefused(first *version, saved *state) (start *version, fault error) {
 	s := v.startSituation(first)
-	against, needsCheck := planStart(s)
+	needsCheck, against := planStart(s)
 	if needsCheck {
 		s.recheck = v.recheck(first)
-		against, _ = planStart(s)
+		_, against = planStart(s)
 	}
 	if against == nil {
 		return first, nil
