@@ -11,8 +11,6 @@ import (
 	"net/http"
 	"syscall"
 	"time"
-
-	"golang.org/x/net/http2"
 )
 
 // slowRate is the speed of a slow link, 2 Mbit/s, in bytes per second.
@@ -45,20 +43,24 @@ func likeTheInternet(_, _ string, c syscall.RawConn) error {
 }
 
 // connect opens an HTTP/2 connection, which repeats no request.
-func (s *site) connect(ctx context.Context, address string, slowUntil time.Time) (*http2.ClientConn, error) {
-	tcp, err := (&net.Dialer{Control: likeTheInternet}).DialContext(ctx, "tcp", address)
-	if err != nil {
-		return nil, err
+func (s *site) connect(ctx context.Context, address string, slowUntil time.Time) (*http.ClientConn, error) {
+	transport := http.Transport{
+		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+			tcp, err := (&net.Dialer{Control: likeTheInternet}).DialContext(ctx, network, address)
+			if err != nil {
+				return nil, err
+			}
+			return link{tcp, slowUntil}, nil
+		},
+		TLSClientConfig: &tls.Config{ServerName: "localhost", RootCAs: s.certificate.Pool()},
+		Protocols:       new(http.Protocols),
 	}
-	secure := tls.Client(link{tcp, slowUntil}, &tls.Config{ServerName: "localhost", RootCAs: s.certificate.Pool(), NextProtos: []string{"h2"}})
-	if err := secure.HandshakeContext(ctx); err != nil {
-		return nil, errors.Join(err, tcp.Close())
-	}
-	return new(http2.Transport).NewClientConn(secure)
+	transport.Protocols.SetHTTP2(true)
+	return transport.NewClientConn(ctx, "https", address)
 }
 
 // get returns an error unless the whole file arrives.
-func (s *site) get(ctx context.Context, c *http2.ClientConn, target string) error {
+func (s *site) get(ctx context.Context, c *http.ClientConn, target string) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://localhost"+target, http.NoBody)
 	if err != nil {
 		return err
@@ -89,6 +91,6 @@ func (s *site) getPage(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
+	defer func() { _ = c.Close() }()
 	return s.get(ctx, c, pagePath)
 }

@@ -82,7 +82,7 @@ func (s *site) visit(ctx context.Context, address string, slowUntil time.Time, a
 	if err != nil {
 		return
 	}
-	defer c.Close()
+	defer func() { _ = c.Close() }()
 	var photos sync.WaitGroup
 	defer photos.Wait()
 	for i := range photosPerVisitor {
