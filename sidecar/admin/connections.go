@@ -15,9 +15,9 @@ const maxConnections = 512
 // refusing new ones, which would keep probes out.
 type connections struct {
 	limit int
-	open  sync.WaitGroup // It counts their goroutines, for which http.Server.Close does not wait.
+	open  sync.WaitGroup // open counts the connections' goroutines, since http.Server.Close does not wait for them.
 
-	mu     sync.Mutex // It guards both lists, in which the oldest connection comes first.
+	mu     sync.Mutex // mu guards both lists, in which the oldest connection comes first.
 	idle   []net.Conn // These wait for a complete request head.
 	active []net.Conn
 }

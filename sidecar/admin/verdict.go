@@ -13,8 +13,8 @@ type tally struct {
 	status  RequestsStatus
 	last    uint64    // last is the serial number of the last request that was compared.
 	cleared time.Time // cleared is the time at which the record was last cleared before the assertion began.
-	nearest int       // nearest is the distance of status.Closest.
-	doubt   error     // doubt says why more finished requests may match than status has, or is nil.
+	nearest int       // nearest says how much status.Closest differs from the assertion.
+	doubt   error     // doubt says why status may lack some finished requests that match. It may be nil.
 
 	// These describe the requests that were in progress at the last look.
 	certain  int   // certain counts those that match however they end.

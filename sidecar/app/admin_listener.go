@@ -18,16 +18,16 @@ import (
 
 // adminListener serves operators: the status or the admin endpoints.
 type adminListener struct {
-	key     string // It is "status" or "admin", the section of the configuration.
+	key     string // key is "status" or "admin", the section of the configuration.
 	address string
 	handler http.Handler
-	net     net.Listener // It is nil until it is open.
+	net     net.Listener // net is nil until it is open.
 
 	token    Token                // The handler accepts this token.
-	lock     *admin.TokenVerifier // It checks the same token on proxied requests, for debug headers.
+	lock     *admin.TokenVerifier // lock checks the same token on proxied requests, for debug headers.
 	sessions *admin.Sessions      // These belong to browsers that logged in with a link; see Dashboard.
 	admin    config.Admin         // The handler was built from these settings.
-	server   *adminServer         // It is nil until it is started.
+	server   *adminServer         // server is nil until it is started.
 }
 
 // adminServer is a running admin listener. A reload replaces its handler, not its socket.
@@ -44,12 +44,12 @@ func (s *adminServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // Token authorises requests to the admin listener.
 type Token struct {
 	Text string
-	// Local is a second token, for the command line of this machine. Optional.
+	// Local is a second token, for the command line of this machine. It is optional.
 	Local string
-	// Publish writes the token to the place where the command line looks for it. It is called
-	// after the listener was opened. After an error the sidecar runs on. Optional.
+	// Publish writes the token to the place where the command line looks for it. It is called after the listener was
+	// opened. After an error the sidecar runs on. It may be nil.
 	Publish func() error
-	// Withdraw is called when a reload closes the listener, and when the sidecar ends. Optional.
+	// Withdraw is called when a reload closes the listener, and when the sidecar ends. It may be nil.
 	Withdraw func()
 }
 

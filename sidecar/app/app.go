@@ -47,10 +47,10 @@ type Options struct {
 	// Load reads the configuration again for a reload.
 	Load func() (*config.Config, error)
 	// Read returns the files that the configuration was last read from. The sidecar reloads when one of them
-	// changes. Nil: only the files of the script are watched.
+	// changes. If it is nil, only the files of the script are watched.
 	Read func() *watch.Reads
-	// Token returns the token of the admin listener; a reload calls it again. Nil: there is no
-	// token. See admin.token_file in the configuration.
+	// Token returns the token of the admin listener; a reload calls it again. If it is nil, there is no token. See
+	// admin.token_file in the configuration.
 	Token func(config.Admin) (Token, error)
 	// Stdout receives the access log unless it has a file; nil discards it.
 	Stdout           io.Writer
@@ -58,56 +58,57 @@ type Options struct {
 	// Strict makes Run fail at its end if a cassette has neither played nor recorded a request, or if calls
 	// may have bypassed the sidecar.
 	Strict bool
-	// Memory is the available memory in bytes; 0 if unknown. Unless limits.buffers is set, it
-	// bounds the memory for requests.
+	// Memory is the available memory in bytes, or 0 if that is unknown. Unless limits.buffers is set, it bounds the
+	// memory for requests.
 	Memory int64
-	// TotalMemory is the memory of the container or machine in bytes, including the app's share; 0 if
+	// TotalMemory is the memory of the container or machine in bytes, including the app's share, or 0 if that is
 	// unknown. It bounds the data that the kernel holds for clients that have left.
 	TotalMemory int64
-	// Processors adapts the number of processors to the work; the caller runs it. Optional.
+	// Processors adapts the number of processors to the work; the caller runs it. It may be nil.
 	Processors *procs.Governor
 	// Environment is that of the process. The app gets it, without the sidecar's own variables.
 	Environment []string
 	// Terminal is shared with the app, and Ports reserves its address. Both are optional.
 	Terminal *process.Terminal
 	Ports    *process.Ports
-	// OnDone is called after each request; see proxy.Settings. Optional.
+	// OnDone is called after each request; see proxy.Settings. It may be nil.
 	OnDone func(*proxy.Request, *summary.Request)
-	// Requests receives a line for each request while its level is debug. Optional.
+	// Requests receives a line for each request while its level is debug. It may be nil.
 	Requests *logrus.Logger
-	// LogCounts contains the number of lines that Log has lost. Optional.
+	// LogCounts contains the number of lines that Log has lost. It may be nil.
 	LogCounts *logsink.Counts
-	// SetLog applies new log settings to Log and Requests. Optional.
+	// SetLog applies new log settings to Log and Requests. It may be nil.
 	SetLog func(config.Log)
-	// Tracer records spans. Optional.
+	// Tracer records spans. It may be nil.
 	Tracer *trace.Tracer
-	// OnChange is called when the health of a backend changes. Optional.
+	// OnChange is called when the health of a backend changes. It may be nil.
 	OnChange func(health.Change)
-	// Listen opens the listener of this name ("status" and "admin" are names as well). Nil:
-	// TCP.
+	// Listen opens the listener of this name ("status" and "admin" are names as well). If it is nil, the sidecar
+	// listens on TCP.
 	Listen func(name, address string) (net.Listener, error)
-	// Dial connects to backends, for requests and health checks. Nil: the operating system does.
+	// Dial connects to backends, for requests and health checks. If it is nil, the operating system does.
 	Dial stream.DialFunc
 	// PollFiles makes the sidecar find changed files without file system events. With
 	// this, Listen and Dial, it can run in the fake time of testing/synctest.
 	PollFiles bool
-	// RenewCheckInterval is the time between checks of the certificates of tls.acme; 0: ten minutes. A
+	// RenewCheckInterval is the time between checks of the certificates of tls.acme. The default is ten minutes. A
 	// certificate with less than five intervals left is always due.
 	RenewCheckInterval time.Duration
 	// Sockets are inherited sockets. They take precedence over Listen.
 	Sockets Sockets
-	// OnStage is called when the sidecar enters a stage, one call at a time. Optional.
+	// OnStage is called when the sidecar enters a stage, one call at a time. It may be nil.
 	OnStage func(Stage)
-	// Resolver looks up the hosts that the app calls and that are no clusters; nil: the system's.
+	// Resolver looks up the hosts that the app calls and that are no clusters. If it is nil, the system's resolver
+	// does.
 	Resolver *net.Resolver
-	// Transport carries gossip packets; nil: UDP and TCP.
+	// Transport carries gossip packets. If it is nil, they go over UDP and TCP.
 	Transport gossip.Transport
-	// Lookup resolves the names of the clusters' backends; nil: the system's resolver.
+	// Lookup resolves the names of the clusters' backends. If it is nil, the system's resolver does.
 	Lookup cluster.Lookup
-	// BackendNames has names for backends that the configuration lists by IP address and port. Optional.
+	// BackendNames has names for backends that the configuration lists by IP address and port. It may be nil.
 	BackendNames map[string]string
-	// OnOpen is called by Run when all listeners are open and before they are served; an error
-	// ends Run. Addresses may be called from then on. Optional.
+	// OnOpen is called by Run when all listeners are open and before they are served; an error ends Run. Addresses
+	// may be called from then on. It may be nil.
 	OnOpen func() error
 }
 
@@ -131,22 +132,22 @@ type App struct {
 	overrides    *override.Set
 	acme         *acme.Certificates
 	pairDates    pairDates
-	peers        *peering.Peers         // It is nil without gossip.
-	own          *supervisor.Supervisor // It is nil unless the sidecar runs the app.
-	identity     *identity.Identity     // It is nil without a service.
+	peers        *peering.Peers         // peers is nil without gossip.
+	own          *supervisor.Supervisor // own supervises the app. It is nil unless the sidecar runs the app.
+	identity     *identity.Identity     // identity is nil without a service.
 	interception interception
 	arrivals     outbound.Arrivals
 	gaps         gaps
-	readiness    chan struct{} // Its capacity is 1; see readinessChanged.
-	process      uint32        // It distinguishes processes of the same name.
+	readiness    chan struct{} // readiness buffers one signal that wakes announceReadiness.
+	process      uint32        // process distinguishes processes of the same name.
 	started      time.Time
 	ready        atomic.Bool
 	shuttingDown atomic.Bool
 
-	stages   sync.Mutex // It serialises OnStage, and guards stopping.
+	stages   sync.Mutex // stages serialises OnStage, and guards stopping.
 	stopping bool
 
-	draining sync.Mutex // It serialises Drain and Undrain.
+	draining sync.Mutex // draining serialises Drain and Undrain.
 
 	listeners atomic.Pointer[listeners]
 	observers atomic.Pointer[observers]
@@ -156,12 +157,12 @@ type App struct {
 	waits     history.Waits
 
 	active atomic.Pointer[active]
-	tasks  sync.WaitGroup // It counts all goroutines that Run started.
+	tasks  sync.WaitGroup // tasks counts all goroutines that Run started.
 
-	reloading sync.Mutex           // It serialises reloads, and guards the fields below.
-	ctx       context.Context      // It ends the tasks, and is nil before and after Run.
-	accessLog *telemetry.AccessLog // It is nil if the access log was never on.
-	calls     *outbound.Calls      // It is nil if outbound was never on.
+	reloading sync.Mutex           // reloading serialises reloads, and guards the fields below.
+	ctx       context.Context      // ctx ends the tasks, and is nil before and after Run.
+	accessLog *telemetry.AccessLog // accessLog is nil if the access log was never on.
+	calls     *outbound.Calls      // calls is nil if outbound was never on.
 
 	refusedFiles rollout.Files // A refused configuration names this script, which may not be the active one.
 	refusedWith  string        // This version of the script was active then.
@@ -174,7 +175,7 @@ type active struct {
 	fingerprint string // Peers compare their configurations by it.
 	route       *routing.Route
 	loaded      time.Time
-	reloadError error // It says why the configuration in the files is not this one, and is nil if it is.
+	reloadError error // reloadError says why the configuration in the files is not active. It is nil if that is active.
 }
 
 // New creates a sidecar. It loads the routing script and opens no sockets.

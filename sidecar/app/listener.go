@@ -23,10 +23,10 @@ import (
 type listener struct {
 	config.Listener
 	proxy       *proxy.Listener
-	net         net.Listener         // It is nil until it is open.
-	sharesPort  bool                 // See config.Config.SharesPort.
-	challenges  bool                 // See config.Config.AnswersChallenges.
-	credentials *credential.Reloader // It is nil for cleartext.
+	net         net.Listener         // net is nil until it is open.
+	sharesPort  bool                 // Another listener has the same port on another address.
+	challenges  bool                 // The listener answers the challenges of an ACME authority.
+	credentials *credential.Reloader // credentials is nil for cleartext.
 	rules       *outbound.Rules      // Only the forward proxy has rules.
 }
 

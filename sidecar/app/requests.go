@@ -19,14 +19,14 @@ type observer = func(*proxy.Request, *summary.Request)
 
 // observers receive each finished request. A reload replaces them as a whole.
 type observers struct {
-	metrics  *telemetry.Metrics     // nil if no listener serves them
-	access   *telemetry.AccessLog   // nil if off
-	recent   *history.Requests      // nil if script.record is 0
-	errors   *history.Errors        // likewise, and without a service
-	onDone   observer               // Options.OnDone
-	requests observer               // the debug log; nil at other levels
-	idle     *supervisor.Supervisor // nil unless the app is stopped when idle
-	arrivals *outbound.Arrivals     // nil without outbound calls and cassettes
+	metrics  *telemetry.Metrics     // metrics is nil if no listener serves them.
+	access   *telemetry.AccessLog   // access is nil if the access log is off.
+	recent   *history.Requests      // recent is nil if script.record is 0.
+	errors   *history.Errors        // errors is nil if recent is, or if there is no service.
+	onDone   observer               // onDone is the callback from Options, and may be nil.
+	requests observer               // requests logs each request. It is nil unless the log level is debug.
+	idle     *supervisor.Supervisor // idle is nil unless the app is stopped when it is idle.
+	arrivals *outbound.Arrivals     // arrivals is nil if there are neither outbound calls nor cassettes.
 }
 
 // newObservers creates the observers of a configuration. It reuses the metrics and the recent

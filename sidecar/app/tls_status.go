@@ -38,7 +38,7 @@ func (a *App) pairOwners() (all []pairOwner) {
 
 // pairDates reports the pairs in use that have expired or are not valid yet.
 type pairDates struct {
-	unready atomic.Pointer[error]      // It is nil until the first check.
+	unready atomic.Pointer[error]      // unready holds the result of ready. It is nil until the first check.
 	logged  map[*x509.Certificate]bool // These certificates were invalid at the last check.
 }
 

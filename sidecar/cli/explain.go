@@ -28,7 +28,7 @@ type explain struct {
 	replies []string
 	offline bool
 	asJSON  bool
-	asked   bool // the running sidecar has answered
+	asked   bool // The running sidecar has answered the question.
 }
 
 func explainCommand() *cobra.Command {

@@ -20,14 +20,14 @@ import (
 // the environment, and in the file that these name.
 type source struct {
 	file  string
-	flags map[string]*string // Its keys are those of the configuration.
-	admin string             // This is --admin, the address of the running sidecar's admin listener.
+	flags map[string]*string // flags holds the value of each flag, by the configuration key that it sets.
+	admin string             // admin is --admin, the address of the running sidecar's admin listener.
 	read  atomic.Pointer[watch.Reads]
 
 	checksDates bool // A certificate that has expired or is not valid yet is an error.
 
-	command  []string                             // It runs the app, and is nil if the configuration decides.
-	freePort func(taken []uint16) (uint16, error) // See config.Source.
+	command  []string                             // command runs the app, and is nil if the configuration decides.
+	freePort func(taken []uint16) (uint16, error) // freePort finds a port for the app.
 }
 
 // keyFlags returns the usage of each flag that sets a configuration key, by that key.

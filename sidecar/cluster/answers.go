@@ -36,8 +36,8 @@ type answers struct {
 	inUse  []dnsValue // The values in use are sorted.
 	origin string     // The values come from this name of the search list.
 
-	// seen holds the time of the last answer with each value, and last that of the last answer with
-	// any. rotating is the time at which a value that had left last returned, or zero.
+	// seen says when DNS last named each value, and last says when it last named any. rotating says when a value
+	// last came back after it had disappeared. It is zero if none has.
 	seen     map[dnsValue]time.Time
 	last     time.Time
 	rotating time.Time

@@ -70,9 +70,9 @@ type Backend struct {
 
 	// These flags refine the state when a backend is chosen.
 	failing atomic.Bool // A retry here is likely to fail.
-	hung    atomic.Bool // It is a suspect whose requests fail, so it comes last.
-	probe   atomic.Bool // It gets the next request, although it is a suspect.
-	trial   atomic.Bool // It is on trial, and already has its one request.
+	hung    atomic.Bool // The backend is a suspect whose requests fail, so it comes last.
+	probe   atomic.Bool // The backend gets the next request, although it is a suspect.
+	trial   atomic.Bool // The backend is on trial, and already has its one request.
 
 	// streak counts the attempts that have failed since the last one that succeeded.
 	streak atomic.Uint64

@@ -19,7 +19,7 @@ func (s share) part(step int) share { return share{s.backend, s.weight * step, s
 type rotation struct {
 	members   []*Backend
 	usable    int
-	unchecked bool // Cluster.AwaitsFirstCheck reports this value.
+	unchecked bool // No backend is chosen, because all that are not down await their first check.
 
 	// A request goes to the first of these sequences that has a backend for it.
 	preferred sequence

@@ -13,9 +13,9 @@ import (
 
 // ACME configures the certificates that a listener obtains from a certificate authority.
 type ACME struct {
-	Names       []string // They are in lower case, without a final dot.
+	Names       []string // Names are in lower case, without a final dot.
 	AcceptTerms bool
-	Directory   string         // This is the URL of the authority.
+	Directory   string         // Directory is the URL of the authority.
 	CA          string         // This PEM file verifies Directory. Without it, the system's roots do.
 	Roots       *x509.CertPool // These are the contents of CA.
 	Email       string

@@ -9,7 +9,7 @@ import (
 // checkedPair is a pair of a listener or a cluster.
 type checkedPair struct {
 	credential.Pair
-	dates faults // It has the fault that Source.AllowInvalidDates has let pass, if there is one.
+	dates faults // dates holds the error of a certificate that was accepted despite its invalid dates.
 }
 
 // CheckDates returns the faults that [Source.AllowInvalidDates] has let pass, as an [*Error]. It leaves

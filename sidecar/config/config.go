@@ -18,18 +18,18 @@ import (
 // Config is the complete configuration: all defaults are filled in and all references between its
 // parts are checked. It does not change after [Load].
 type Config struct {
-	File           string   // It is empty if there is no file.
-	Name           string   // This is the sidecar's name.
-	App            string   // This is the host:port of the app next to this sidecar, if there is one.
-	Process        *Process // It is nil unless the sidecar runs the app.
+	File           string   // File is empty if there is no file.
+	Name           string   // Name is the sidecar's name.
+	App            string   // App is the host:port of the app next to this sidecar, if there is one.
+	Process        *Process // Process is nil unless the sidecar runs the app.
 	Listen         []Listener
-	Outbound       *Outbound `json:",omitempty"` // It is nil without a forward proxy.
-	Service        *Service  `json:",omitempty"` // If it is nil, there is no service port, and no calls by name.
-	DefaultCluster string    // It gets the requests that the script leaves undecided. Without it, they get 404.
+	Outbound       *Outbound `json:",omitempty"` // Outbound is nil without a forward proxy.
+	Service        *Service  `json:",omitempty"` // Without Service, there is no service port, and the app cannot call services by name.
+	DefaultCluster string    // DefaultCluster gets the requests that the script leaves undecided. Without it, they get 404.
 	StateDir       string    // This optional directory keeps the last working script.
 	Script         Script
-	Clusters       []Cluster // Those of the file come first, then app, then those from the environment.
-	Tokens         []Token   // They are in the order of the file.
+	Clusters       []Cluster // The clusters of the file come first, then app, then those from the environment.
+	Tokens         []Token   // Tokens are in the order of the file.
 	Gossip         *Gossip   // If it is nil, there are no peers and no gossip socket.
 	TrustedProxies []netip.Prefix
 	TrustPeers     bool // The addresses of peers are trusted too.
@@ -42,13 +42,13 @@ type Config struct {
 	Log            Log
 	Shutdown       Shutdown
 	Dev            bool
-	Notes          []string // Each is a sentence for the operator that calls for no change.
-	Warnings       []string // They are like Notes, for what should be changed.
+	Notes          []string // Notes are sentences for the operator that call for no change.
+	Warnings       []string // Warnings tell the operator what should be changed.
 
 	settings []Setting
 	pairs    []checkedPair
-	appOnAll bool    // See AppOnAllAddresses.
-	process  Process // It is read before it is known whether there is a command.
+	appOnAll bool    // The app's address was written as *:port.
+	process  Process // process holds the app's settings until it is known whether there is a command.
 }
 
 // Cluster returns the cluster called name, or nil.
@@ -72,11 +72,11 @@ func (c *Config) ClusterNames() []string {
 // Listener is one address that accepts requests.
 type Listener struct {
 	Name      string      // Scripts see it as req.listener.
-	Address   string      // It is an address for net.Listen, or "unix:" and a path.
-	Mode      fs.FileMode // It applies to a Unix socket.
+	Address   string      // Address is an address for net.Listen, or "unix:" and a path.
+	Mode      fs.FileMode // Mode holds the permissions of a Unix socket.
 	Cluster   string      // If it is set, it gets all requests, and the script is not asked.
 	Forwarded Forwarded
-	TLS       *ListenerTLS // It is nil for cleartext.
+	TLS       *ListenerTLS // TLS is nil for cleartext.
 	// ProxyProtocol expects a PROXY protocol header at the start of each connection, and accepts
 	// connections only from TrustedProxies.
 	ProxyProtocol bool
@@ -106,18 +106,18 @@ const (
 // Script configures the routing script.
 type Script struct {
 	File    string        // The path is absolute or relative to the working directory. Without it, the built-in rule applies.
-	Timeout time.Duration // It limits one call.
-	OnError string        // It is OnErrorFail or the name of a cluster, and never empty.
+	Timeout time.Duration // Timeout limits one call.
+	OnError string        // OnError is OnErrorFail or the name of a cluster, and never empty.
 	Tests   []string      // The script must pass these files. Nil means those next to the script, and an empty list none.
 
 	OnErrorImplied bool // OnError was taken from default_cluster, and does not apply to a script that checks access.
 
 	Data      string            // This optional file becomes ctx.data.
 	Env       []string          // These variables are in ctx.env.
-	EnvValues map[string]string // It has those variables of Env and Secrets that are set, and is nil without any.
+	EnvValues map[string]string // EnvValues has those variables of Env and Secrets that are set, and is nil without any.
 
 	Secrets []string `json:",omitzero"` // These variables are in ctx.env too, and a sidecar must have them.
-	Guard   *bool    `json:",omitzero"` // It is nil unless the user has declared whether the script checks access.
+	Guard   *bool    `json:",omitzero"` // Guard is nil unless the user has declared whether the script checks access.
 
 	Allow    Allow
 	Shadow   Shadow
@@ -131,8 +131,8 @@ type Script struct {
 
 // Shadow configures a script that is evaluated for comparison and never routes.
 type Shadow struct {
-	File   string  // It is empty without a shadow script.
-	Sample float64 // This is a share of the requests, from 0 to 1.
+	File   string  // File is empty without a shadow script.
+	Sample float64 // The shadow script runs on this share of the requests, from 0 to 1.
 }
 
 // Allow lifts restrictions on scripts.
@@ -143,7 +143,7 @@ type Allow struct {
 
 // Rollback says when a new version of the script is rolled back automatically.
 type Rollback struct {
-	ErrorRate float64 // This is the share of failed calls, from 0 to 1.
+	ErrorRate float64 // ErrorRate is the share of failed calls, from 0 to 1.
 	MinErrors int
 	Window    time.Duration // Probation takes at least this time.
 }
@@ -157,14 +157,14 @@ type Cluster struct {
 	Backends  []Backend
 	Resolve   Resolve
 	Balance   Balance
-	HashKey   HashKey // It applies to BalanceHash.
+	HashKey   HashKey // HashKey applies to BalanceHash.
 	Sticky    Sticky
 	Check     Check
 	Timeouts  Timeouts
 	Passive   Passive
 	SlowStart time.Duration // The share of a new or recovered backend grows over this time.
-	InFlight  int           // It limits concurrent requests to one backend, unless it is 0.
-	Waiting   int           // It limits those whose response has not started, unless it is 0.
+	InFlight  int           // InFlight limits concurrent requests to one backend, unless it is 0.
+	Waiting   int           // Waiting limits the requests whose response has not started, unless it is 0.
 	Retries   int           // This many attempts may follow the first.
 	RetryOn   []RetryOn     // These failures are retried although the backend may have processed the request.
 	Host      string        // If it is set, it replaces the client's Host header field.
@@ -172,11 +172,11 @@ type Cluster struct {
 	Protocol  Protocol
 	Upgrades  Upgrades
 	SendProxy SendProxy
-	TLS       *TLS // It is nil for cleartext.
+	TLS       *TLS // TLS is nil for cleartext.
 	Cassette  Cassette
 	Buffer    bool `json:",omitempty"` // Request bodies are collected, and sent with a length.
 	Intercept bool `json:",omitempty"` // The sidecar ends the TLS of tunnels to this cluster. That needs Config.Outbound.
-	OnlyTCP   bool `json:"-"`          // TCP listeners use it, and no listener sends it requests by default.
+	OnlyTCP   bool `json:"-"`          // TCP listeners use the cluster, and no listener sends it requests by default.
 
 	Folder   string `json:",omitempty"` // If it is set, this directory is served in place of Backends.
 	Fallback string `json:",omitempty"` // This optional file below Folder is served for pages that do not exist.
@@ -188,11 +188,11 @@ type Cluster struct {
 
 // Backend is one server of a cluster.
 type Backend struct {
-	Host   string // It is a host name in lower case, or an IP address without brackets.
-	Port   uint16 // It is 0 if SRV records of Host name hosts and ports.
+	Host   string // Host is a name in lower case, or an IP address without brackets.
+	Port   uint16 // Port is 0 if the hosts and ports come from the SRV records of Host.
 	Socket string // This path of a Unix domain socket takes the place of Host and Port.
 	Weight int
-	Raw    string // This is the text in the configuration.
+	Raw    string // Raw is the text in the configuration.
 }
 
 // SRVPrefix marks a backend whose hosts and ports are in SRV records.
@@ -259,14 +259,14 @@ type Check struct {
 	Timeout  time.Duration
 	Rise     int     // A backend is up after this many consecutive successes.
 	Fall     int     // A backend is down after this many consecutive failures.
-	Jitter   float64 // This is a share of the interval, from 0 to 0.5.
+	Jitter   float64 // The time of a check varies by this share of the interval, from 0 to 0.5.
 
 	Send, Expect string // A TCP check sends the first, and the response must contain the second.
 
 	Path    string        // An HTTP check requests this path.
-	Host    string        // Its Host header field defaults to the cluster's Host, or else the backend's name.
-	Headers []Header      // It also sends these header fields, in this order.
-	Status  []StatusRange // A healthy backend answers it with one of these codes.
+	Host    string        // The check's Host header defaults to the cluster's Host, or else the backend's name.
+	Headers []Header      // The check also sends these header fields, in this order.
+	Status  []StatusRange // A healthy backend answers with one of these codes.
 	Body    string        // The response body must contain this text.
 
 	Service string // A gRPC check asks about this service, or without one about the whole server.
@@ -308,8 +308,8 @@ func (s StatusRange) String() string {
 // Timeouts limit the phases of a request to a backend.
 type Timeouts struct {
 	Connect      time.Duration
-	Response     time.Duration // It runs until the response head is complete.
-	StreamIdle   time.Duration // It runs between two reads of a body or a tunnel.
+	Response     time.Duration // Response limits the wait for the complete response head.
+	StreamIdle   time.Duration // StreamIdle limits the time between two reads of a body or a tunnel.
 	UpstreamIdle time.Duration // An unused connection stays in the pool for this time.
 
 	ResponseByDefault   bool // Response is not set in the configuration.
@@ -385,14 +385,14 @@ const (
 
 // TLS configures encrypted connections to a cluster.
 type TLS struct {
-	ServerName         string         // It serves for SNI and verification, and is empty only with InsecureSkipVerify.
+	ServerName         string         // ServerName serves for SNI and verification, and is empty only with InsecureSkipVerify.
 	CA                 string         // This PEM file verifies backends. Without it, the system's roots do.
 	Roots              *x509.CertPool // These are the contents of CA, or nil without it.
 	InsecureSkipVerify bool
-	Client             credential.Pair // It is the zero value without a client certificate.
+	Client             credential.Pair // Client is the zero value without a client certificate.
 	MinVersion         TLSVersion
 	LegacyCiphers      bool // Cipher suites that crypto/tls considers insecure are offered too.
-	Legacy             bool // It allows renegotiation, and implies LegacyCiphers, and TLS10 unless MinVersion is set.
+	Legacy             bool // Legacy allows renegotiation and implies LegacyCiphers. It also allows TLS10, unless MinVersion is set.
 }
 
 // AmbiguousPaths selects what happens to request paths that two parsers could interpret
@@ -407,16 +407,16 @@ const (
 
 // Limits protect the sidecar from overload by its clients.
 type Limits struct {
-	Connections    int           // It limits concurrent client connections.
-	Backlog        int           // This is the length of a listener's accept queue.
+	Connections    int           // Connections limits concurrent client connections.
+	Backlog        int           // Backlog is the length of a listener's accept queue.
 	Buffers        int64         // All active requests share this many bytes. With 0, they get a quarter of the available memory.
-	Head           int64         // It limits the bytes of a request head.
-	Fields         int           // It limits the header fields of a request.
-	ResponseHead   int64         // It limits the bytes of a response head, unless Head is larger.
-	Streams        int           // It limits concurrent requests on one HTTP/2 connection of a client.
-	ResponseFields int           // It limits the header fields of a response, unless Fields is larger.
-	HeadTimeout    time.Duration // It runs from the first byte of a request head to its end.
-	ClientIdle     time.Duration // It runs between two requests.
+	Head           int64         // Head limits the bytes of a request head.
+	Fields         int           // Fields limits the header fields of a request.
+	ResponseHead   int64         // ResponseHead limits the bytes of a response head, unless Head is larger.
+	Streams        int           // Streams limits concurrent requests on one HTTP/2 connection of a client.
+	ResponseFields int           // ResponseFields limits the header fields of a response, unless Fields is larger.
+	HeadTimeout    time.Duration // HeadTimeout runs from the first byte of a request head to its end.
+	ClientIdle     time.Duration // ClientIdle limits the time between two requests.
 	HalfClose      time.Duration // A response has this time to begin after the client has closed its sending side.
 
 	// DiskBuffers limits the bytes of buffered request bodies in StateDir; 0 means that none is kept there.
@@ -425,15 +425,15 @@ type Limits struct {
 
 // Status configures the listener for probes and metrics.
 type Status struct {
-	Listen     string     // It is empty if the listener is off.
+	Listen     string     // Listen is empty if the listener is off.
 	DrainToken DrainToken // This optional token is for GET /drain.
 }
 
 // Admin configures the listener of the admin API.
 type Admin struct {
-	Listen    string   // It is empty if the listener is off.
-	TokenFile string   // It is empty if no token is configured.
-	Hosts     []string // These Host header fields, in lower case, are accepted too.
+	Listen    string   // Listen is empty if the listener is off.
+	TokenFile string   // TokenFile is empty if no token is configured.
+	Hosts     []string // Requests may also name these hosts, which are in lower case.
 	Edit      bool     // The API may save the script.
 	Overrides bool     // Temporary decisions may precede the script.
 	Pprof     bool     // Go's profiles are served.
@@ -441,7 +441,7 @@ type Admin struct {
 
 // Log configures the program log and the access log.
 type Log struct {
-	Level  string // It is error, warn, info or debug.
+	Level  string // Level is error, warn, info or debug.
 	Format LogFormat
 	Access AccessLog
 }
@@ -450,7 +450,7 @@ type Log struct {
 type AccessLog struct {
 	Mode   AccessMode
 	Sample float64 // AccessAll logs this share of successful requests, from 0 to 1.
-	File   string  // It is a path, or AccessStdout for standard output.
+	File   string  // File is a path, or AccessStdout for standard output.
 }
 
 // AccessStdout is the value of AccessLog.File for standard output.

@@ -11,16 +11,16 @@ import (
 
 // Source contains all inputs of a configuration.
 type Source struct {
-	File     string   // This is the path from -c. Without it, Load searches for a file.
-	Env      []string // Each is NAME=value, as os.Environ gives it.
+	File     string   // File is the path from -c. Without it, Load searches for a file.
+	Env      []string // Each entry has the form NAME=value, as os.Environ gives it.
 	Flags    []Flag   // These are the other flags that set a key.
-	Hostname string   // It is the default for name.
-	Command  []string // It runs the app. If it is nil, app.command decides.
-	// FreePort returns a port for the app that is none of the given ones. Nil: the first such port,
-	// free or not.
+	Hostname string   // Hostname is the default for name.
+	Command  []string // Command runs the app. If it is nil, app.command decides.
+	// FreePort returns a port for the app that is none of the given ones. If it is nil, the first such port is used,
+	// even if it is not free.
 	FreePort func(taken []uint16) (uint16, error)
-	// HostAddress returns an address of this host other than loopback, for app.address *:port. Nil, or
-	// an invalid address: localhost is used.
+	// HostAddress returns an address of this host other than loopback, for app.address *:port. If it is nil or
+	// returns an invalid address, localhost is used.
 	HostAddress func() netip.Addr
 	// AllowInvalidDates accepts certificates of listeners and clusters that have expired or are not valid
 	// yet. [Config.CheckDates] reports them.
@@ -97,9 +97,9 @@ func StatusListen(src Source) (string, error) {
 
 // AdminAccess describes how commands reach the running sidecar.
 type AdminAccess struct {
-	Listen    string // It is empty if the listener is off.
+	Listen    string // Listen is empty if the listener is off.
 	TokenFile string // Without it, the token that the sidecar has generated applies.
-	File      string // This is the configuration file, if there is one.
+	File      string // File is the configuration file, if there is one.
 	Found     bool   // There is a file, or a variable or flag that sets a key.
 	Unclear   bool   // A fault hides admin.listen in the file, and Listen is the default.
 }

@@ -19,7 +19,7 @@ type validator struct {
 	r      *reader
 	c      *Config
 	found  *configFile
-	lookup func(name string) (string, bool) // It reads an environment variable.
+	lookup func(name string) (string, bool) // lookup reads an environment variable.
 	notes  []string
 
 	// These fields come from the Source.

@@ -12,9 +12,9 @@ import (
 // ListenerTLS configures TLS for a listener.
 type ListenerTLS struct {
 	Certificates []credential.Pair // The first valid one is the default.
-	ACME         *ACME             // It is nil if all certificates come from files.
+	ACME         *ACME             // ACME is nil if all certificates come from files.
 	MinVersion   TLSVersion
-	ClientCA     string // This is the path of a PEM file. Without it, client certificates are not requested.
+	ClientCA     string // ClientCA is the path of a PEM file. Without it, client certificates are not requested.
 	ClientAuth   ClientAuth
 }
 

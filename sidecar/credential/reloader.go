@@ -23,11 +23,11 @@ type Reloader struct {
 	current atomic.Pointer[tls.Config]
 	status  atomic.Pointer[[]PairStatus]
 
-	mu        sync.Mutex // It serializes Refresh, and guards the fields below.
+	mu        sync.Mutex // mu serializes Refresh, and guards the fields below.
 	pairs     []activePair
-	rest      Source // It loads everything except the pairs.
+	rest      Source // rest loads everything except the pairs.
 	restFiles watchedFiles
-	base      *tls.Config // It holds the last result of rest.
+	base      *tls.Config // base holds what rest has loaded last.
 }
 
 // NewReloader loads the source. Changes take effect when Refresh is called.
@@ -100,8 +100,8 @@ func (k *Reloader) Current() *tls.Config { return k.current.Load() }
 type PairStatus struct {
 	Pair    Pair
 	Leaf    *x509.Certificate // This certificate is in use.
-	Invalid error             // It is set if Leaf has expired or is not valid yet.
-	Refused error             // It says why newer files are not in use, and is nil if there are none.
+	Invalid error             // Invalid is set if Leaf has expired or is not valid yet.
+	Refused error             // Refused says why newer files are not in use, and is nil if there are none.
 	Since   time.Time         // Invalid or Refused has been set since this time.
 }
 

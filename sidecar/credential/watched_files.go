@@ -10,7 +10,7 @@ type watchedFiles struct {
 	paths   []string
 	seen    []fs.FileInfo
 	failed  bool  // The last load has failed.
-	refused error // This is the last error, once the same files have failed twice.
+	refused error // refused is the last error, once the same files have failed twice.
 }
 
 // watchFiles must precede the first load, so that no change is missed.

@@ -91,7 +91,7 @@ type Options struct {
 
 	Publish    func(Subject, cluster.State) // sends a claim to the peers; nil without peers
 	Report     func(Subject, cluster.State) // sends a claim that is not repeated, even if it equals the last one; may be nil
-	Membership func() Membership            // returns the number and health of the peers; must not call the Monitor; nil if Publish is nil
+	Membership func() Membership            // returns the number and health of the peers; must not call the Monitor. It is nil if Publish is nil
 	LocalPeers bool                         // all peers run on this host: they may drain backends on loopback
 }
 
@@ -149,12 +149,13 @@ type Monitor struct {
 	changes  []Change
 	answered []chan struct{}
 
-	// local holds an error for OnLocalError, which localErrors allows once a minute.
+	// local is an error message that waits to be passed to OnLocalError. localErrors limits those reports to one a
+	// minute.
 	local       string
 	localErrors rate.Sometimes
 
-	// late counts the checks that began late. delay holds one for OnLate, which delays allows once
-	// a minute.
+	// late counts the checks that began late. delay describes a late check that has yet to be reported to OnLate.
+	// delays limits those reports to one a minute.
 	late   uint64
 	delay  *Delay
 	delays rate.Sometimes

@@ -13,7 +13,7 @@ import (
 type idleTimer struct {
 	loop  *stream.Loop
 	limit time.Duration
-	used  atomic.Int64 // The last byte passed at this time, on the loop's clock
+	used  atomic.Int64 // The last byte passed at this time, on the loop's clock.
 }
 
 func (t *idleTimer) start(loop *stream.Loop, limit time.Duration) {

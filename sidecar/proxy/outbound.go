@@ -18,7 +18,7 @@ import (
 type Outbound struct {
 	// Clients lists the networks that may call; nil permits all.
 	Clients []netip.Prefix
-	// RoutesByPath tells that the Router may look at paths, so that Settings.RefuseAmbiguousPaths applies.
+	// RoutesByPath is set if the Router may look at paths, so that Settings.RefuseAmbiguousPaths applies.
 	RoutesByPath bool
 	// Connect decides on a CONNECT request, which the Router does not see. It is called on the exchange's task.
 	Connect func(Destination) Tunnel
@@ -28,7 +28,7 @@ type Outbound struct {
 type Destination struct {
 	hostlist.Host
 	Form CallForm
-	// Rooted tells that the name ended in a dot, which keeps a resolver from trying its search domains.
+	// Rooted is set if the name ended in a dot, which keeps a resolver from trying its search domains.
 	Rooted bool
 }
 

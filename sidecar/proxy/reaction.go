@@ -107,7 +107,7 @@ func (c *reactionCounts) add(status int, done bool) {
 type ReactionCount struct {
 	Response string // Response is a status, or "error" if there was no response.
 	Done     uint64 // The other decision was carried out this many times.
-	Refused  uint64 // The body was too long to be sent again this many times.
+	Refused  uint64 // Refused counts the requests whose body was too long to be sent again.
 }
 
 func (c *reactionCounts) all() []ReactionCount {

@@ -32,28 +32,26 @@ type Options struct {
 	// before.
 	Loop *stream.Loop
 
-	// Processors learns of the work, and of long computations before they begin. Optional.
+	// Processors learns of the work, and of long computations before they begin. It may be nil.
 	Processors *procs.Governor
 
-	// OnFailure is called for each attempt that failed because of the backend, even if a
-	// retry hid the failure from the client. It runs on the exchange's task and must not
-	// block. Optional.
+	// OnFailure is called for each attempt that failed because of the backend, even if a retry hid the failure from
+	// the client. It runs on the exchange's task and must not block. It may be nil.
 	OnFailure func(b *cluster.Backend, f Failure)
-	// OnSuccess is called for each response of a backend in its trial phase. It must not
-	// block. Optional.
+	// OnSuccess is called for each response of a backend in its trial phase. It may be nil, and must not block.
 	OnSuccess func(b *cluster.Backend)
-	// OnStopping is called when a backend closes idle connections in a way that means that it
-	// is stopping. Optional.
+	// OnStopping is called when a backend closes idle connections in a way that means that it is stopping. It may be
+	// nil.
 	OnStopping func(b *cluster.Backend)
-	// OnUnrecorded is called for each request that the cassette in this file has neither played nor
-	// recorded, with its method and path. It must not block. Optional.
+	// OnUnrecorded is called for each request that the cassette in this file has neither played nor recorded, with
+	// its method and path. It may be nil, and must not block.
 	OnUnrecorded func(file, request, reason string)
-	// Inject updates Inject and Override of the decision on a tunnel that is no upgrade: when it
-	// opens, in ReviewTunnels, and once Injection.Until has passed. It must not block. Optional.
+	// Inject updates Inject and Override of the decision on a tunnel that is no upgrade: when it opens, in
+	// ReviewTunnels, and once Injection.Until has passed. It may be nil, and must not block.
 	Inject func(*Request, *Decision)
-	// OnNoBackend is called for a request that no backend of c can take, apart from those it has tried.
-	// It may start searches for one, and returns a channel for each, which is closed when c has its
-	// result. It must not block. Optional.
+	// OnNoBackend is called for a request that no backend of c can take, apart from those it has tried. It may start
+	// searches for one, and returns a channel for each, which is closed when c has its result. It may be nil, and
+	// must not block.
 	OnNoBackend func(c *cluster.Cluster, tried *cluster.Tried) []<-chan struct{}
 }
 

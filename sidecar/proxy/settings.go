@@ -26,8 +26,8 @@ type Settings struct {
 
 	// Trusted lists the clients whose forwarding fields are kept, see Forwarded.
 	Trusted []netip.Prefix
-	// AlsoTrusts reports whether a client outside Trusted is trusted; optional. It is
-	// called once per connection and setting change, and must not block.
+	// AlsoTrusts reports whether a client outside Trusted is trusted. It may be nil. It is called once per
+	// connection and setting change, and must not block.
 	AlsoTrusts func(netip.Addr) bool
 	// TrustsUnix also trusts the clients on Unix domain sockets.
 	TrustsUnix bool
@@ -40,26 +40,25 @@ type Settings struct {
 	// OnDone is called after each exchange, on its task, and must not block. The request and
 	// its summary are valid until it returns. Without OnDone and Trace nothing is measured.
 	OnDone func(*Request, *summary.Request)
-	// OnWait is called when a request has waited for a second, and returns the function that is called
-	// when the wait ends; it has succeeded if a backend responded with a status below 500, or became
-	// usable. Neither may block. Optional.
+	// OnWait is called when a request has waited for a second, and returns the function that is called when the wait
+	// ends; it has succeeded if a backend responded with a status below 500, or became usable. Neither may block.
+	// OnWait may be nil.
 	OnWait func(summary.Wait) (ended func(succeeded bool))
 	// CheckPaths are the paths of health checks, see Request.IsHealthCheck.
 	CheckPaths []string
-	// Hide returns a path, a query with its "?", or both, without secrets, for summaries and logs. Optional.
+	// Hide returns a path, a query with its "?", or both, without secrets, for summaries and logs. It may be nil.
 	Hide func(target string) string
-	// Capture is called for each valid request before it is routed, and must not block; optional.
+	// Capture is called for each valid request before it is routed, and must not block. It may be nil.
 	Capture func(*Request) Capture
 	// Steps measures the duration of each step for OnDone and Trace.
 	Steps bool
 
-	// Trace starts a span for a request with the given traceparent and tracestate;
-	// optional. It must not block.
+	// Trace starts a span for a request with the given traceparent and tracestate. It may be nil, and must not
+	// block.
 	Trace func(method, traceparent, tracestate string) Span
 
-	// MayExplain reports whether a client that sends X-Outrider-Explain with this value
-	// may see the routing decision; optional. The field is never forwarded. It must not
-	// block.
+	// MayExplain reports whether a client that sends X-Outrider-Explain with this value may see the routing
+	// decision. It may be nil. The field is never forwarded. It must not block.
 	MayExplain func(value []byte) bool
 	// ServerTiming adds the durations of the steps to each final response (W3C
 	// Server-Timing). It needs Steps.

@@ -15,10 +15,10 @@ import (
 
 // TLS describes the encryption of a client connection.
 type TLS struct {
-	Version    string // An example is "1.3".
+	Version    string // Version is the version of TLS, such as "1.3".
 	ServerName string // The client has requested this name (SNI), which may be empty.
-	// Subject is the subject of the client's verified certificate, such as
-	// "CN=web,O=shop"; empty if the client sent none.
+	// Subject is the subject of the client's verified certificate, such as "CN=web,O=shop". It is empty if the
+	// client sent none.
 	Subject string
 	Names   []string // These are the DNS names and URIs of that certificate.
 	Emails  []string // These are its email addresses.

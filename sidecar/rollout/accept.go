@@ -13,7 +13,7 @@ type proposal struct {
 	mode   Mode
 	bans   bans
 
-	// configRefused is described in situation.
+	// configRefused is set if config is the active configuration, because the one in the files was refused.
 	configRefused bool
 
 	// trial is the log of a draft or a shadow script. It is nil if the version will route requests.

@@ -16,7 +16,7 @@ type dataFile struct {
 // newData describes data in the files that the active code could get.
 type newData struct {
 	name string
-	// reshaped is the result of checkShape.
+	// reshaped says how the data's shape differs from that of the old data. It is nil if it does not.
 	reshaped   error
 	rolledBack bool
 }

@@ -81,7 +81,7 @@ type reported struct {
 	previous string
 	fault    error
 	waiting  error
-	// stale is Status.StaleData.
+	// stale says that the data in the files is not active, or is nil.
 	stale    error
 	versions []reportedVersion
 

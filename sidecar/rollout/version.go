@@ -23,7 +23,7 @@ type version struct {
 	// soughtMissing notes the unknown clusters that calls have looked for.
 	soughtMissing *missingClusters
 
-	// warning is Status.ReloadWarning.
+	// warning says which recorded requests this version no longer serves, or is nil.
 	warning error
 	// passedTests is the hash of the test files that the version has last passed. Once the version is active, only
 	// testActive uses it.

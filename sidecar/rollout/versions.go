@@ -31,20 +31,20 @@ type Options struct {
 	// StateDir is the folder in which the versions are stored. If it is empty, they are not stored.
 	StateDir string
 
-	// TokenVerifier, VerifyToken and Ask are those of scripting.Options; optional.
+	// TokenVerifier, VerifyToken and Ask are passed on to scripting.Options. Each may be nil.
 	TokenVerifier scripting.TokenVerifier
 	VerifyToken   func(name, authorization string) (claims string)
 	Ask           func(scripting.Request, scripting.Question) (answer string, refused *scripting.Respond)
 
-	// BeforeLongWork is called before a version is built, and as scripting.Options says. Optional.
+	// BeforeLongWork is called before a version is built, and as scripting.Options says. It may be nil.
 	BeforeLongWork func()
 
-	// Peers returns the sidecars that may have the same script, and ID names this one among them. Peers is
-	// called from any goroutine, and must not block. Nil: there is no gossip.
+	// Peers returns the sidecars that may have the same script, and ID names this one among them. Peers is called
+	// from any goroutine, and must not block. It is nil without gossip.
 	Peers func() []Peer
 	ID    string
 
-	// OnChange is called when the Announcement may have changed. It must not block. Optional.
+	// OnChange is called when the Announcement may have changed. It may be nil, and must not block.
 	OnChange func()
 
 	// Check makes New refuse a script that fails on every request, as changes always do. A
@@ -89,7 +89,7 @@ type Settings struct {
 	Timeout  time.Duration
 	// OnError is "fail" or a cluster.
 	OnError string
-	// OnErrorImplied is described in scripting.Options.
+	// OnErrorImplied is set if OnError is only a default. It then does not apply to a guard.
 	OnErrorImplied bool
 	// DefaultCluster is empty if there is none.
 	DefaultCluster string
@@ -105,7 +105,7 @@ type Settings struct {
 
 	// Secrets are the names in Env that must have a value.
 	Secrets []string
-	// Guard is described in scripting.Options.
+	// Guard declares whether the script checks access. If it is nil, the code decides.
 	Guard *bool
 }
 
@@ -127,7 +127,7 @@ type Versions struct {
 	// rollbacks counts the versions that were rolled back.
 	rollbacks atomic.Uint64
 
-	// failedTests and unsaved are described in Status.
+	// failedTests says why the active version fails its tests, and unsaved why state_dir cannot be written.
 	failedTests, unsaved atomic.Pointer[Problem]
 
 	// firstCode is the hash of the code that was active at the start; see Doubt.

@@ -12,10 +12,10 @@ import (
 
 // State contains current values and counters that other packages maintain.
 type State struct {
-	Version string // This is the program's version.
+	Version string // Version is the program's version.
 
-	Clients  int // It counts open connections.
-	Active   int // It counts active requests and tunnels.
+	Clients  int // Clients counts open connections.
+	Active   int // Active counts active requests and tunnels.
 	Held     int // This many of them wait for a usable backend.
 	Accepted uint64
 	Refused  uint64
@@ -29,7 +29,7 @@ type State struct {
 	// WaitingForMemory counts the requests that wait for limits.buffers, by cluster.
 	WaitingForMemory map[string]int
 
-	Retries   map[string]uint64 // They are counted by reason.
+	Retries   map[string]uint64 // Retries are counted by reason.
 	Reactions []Reaction
 	Limited   map[string]uint64 // Requests that the script limits are counted by result.
 	Sessions  []Sessions        // Each cluster with sessions has an entry.
@@ -37,31 +37,31 @@ type State struct {
 	Tokens    []Tokens          // The script may ask for these tokens.
 	Asked     []Asked           // The script has asked these clusters.
 	Injected  map[string]uint64 // Failures that the script or an override causes for tests are counted by kind.
-	Overrides int               // It counts active overrides.
+	Overrides int               // Overrides counts active overrides.
 	Exhausted map[string]uint64 // Retries that the retry budget did not allow are counted by cluster.
 	Decisions map[string]uint64 // Decisions of scripts are counted by outcome.
 	Shadow    map[string]uint64 // Evaluations of the shadow script are counted by result. It is nil without one.
-	Script    string            // This is the active script's version, or empty for the built-in rule.
+	Script    string            // Script is the active script's version, or empty for the built-in rule.
 	LoadOK    bool              // If there is a script, its newest version is active.
 	Failing   bool              // The active script keeps failing.
 	DataStale bool              // The active script has other data than the files.
-	Rollbacks uint64            // It counts rollbacks of the script.
+	Rollbacks uint64            // Rollbacks counts rollbacks of the script.
 	ReloadOK  bool              // The last reload succeeded.
 
 	Certificates []Certificate // Listeners and clusters present these.
 
-	Cassettes  map[string]string // It has the mode of each cluster's cassette.
+	Cassettes  map[string]string // Cassettes has the mode of each cluster's cassette.
 	Backends   []Backend
-	LateChecks uint64          // It counts health checks that began late.
-	Access     *logsink.Counts // It is nil if the access log is off.
-	Log        *logsink.Counts // It describes the program log, and is nil if that is unknown.
-	Peers      *Peers          // It is nil if gossip is off.
-	App        *OwnApp         // It is nil unless the sidecar runs the app.
+	LateChecks uint64          // LateChecks counts health checks that began late.
+	Access     *logsink.Counts // Access is nil if the access log is off.
+	Log        *logsink.Counts // Log describes the program log, and is nil if that is unknown.
+	Peers      *Peers          // Peers is nil if gossip is off.
+	App        *OwnApp         // App is nil unless the sidecar runs the app.
 }
 
 // OwnApp describes the app that the sidecar runs.
 type OwnApp struct {
-	State                string // It is one of appStates.
+	State                string // State is one of appStates.
 	Starts, FailedStarts uint64
 	Start                time.Duration // The last successful start took this time.
 }
@@ -73,9 +73,9 @@ func appStates() []string {
 
 // Reaction counts the responses with one status for which the script had another decision.
 type Reaction struct {
-	Response string // It is a status, or "error" if no backend responded.
-	Done     uint64 // The other decision was carried out.
-	Refused  uint64 // It was not, because the body was too long to be sent again.
+	Response string // Response is a status, or "error" if no backend responded.
+	Done     uint64 // Done counts the requests for which the other decision was carried out.
+	Refused  uint64 // Refused counts the requests whose body was too long to be sent again.
 }
 
 // Mirrored counts the copies of requests for a cluster by their result.
@@ -100,15 +100,15 @@ type Asked struct {
 // Sessions counts the requests of sessions of a cluster.
 type Sessions struct {
 	Cluster    string
-	Kept, Lost uint64 // Requests went to the backend that created the session, or to another one.
+	Kept, Lost uint64 // Kept counts the requests that reached their session's backend, and Lost the others.
 }
 
 // Certificate is a certificate that the sidecar presents.
 type Certificate struct {
-	Kind     string // It is "listener" or "cluster".
-	Name     string // This is the name of the listener or cluster.
+	Kind     string // Kind is "listener" or "cluster".
+	Name     string // Name identifies the listener or cluster.
 	File     string
-	NotAfter time.Time // It is zero until an automatic certificate has been obtained.
+	NotAfter time.Time // NotAfter is zero until an automatic certificate has been obtained.
 	Domain   string    // Only an automatic certificate has one.
 }
 
@@ -116,16 +116,16 @@ type Certificate struct {
 type Backend struct {
 	Cluster string
 	Address string
-	State   string // It is one of states.
+	State   string // State is one of states.
 	Checks  bool   // The sidecar's own checks and connection attempts find it healthy.
 	Passive bool   // Failed requests have not taken it out of rotation.
 
-	Tries    uint64 // It counts attempts, including retries.
-	Failures uint64 // It counts requests that failed for the client because of this backend.
-	Retried  uint64 // It counts failed attempts that were retried.
+	Tries    uint64 // Tries counts attempts, including retries.
+	Failures uint64 // Failures counts requests that failed for the client because of this backend.
+	Retried  uint64 // Retried counts failed attempts that were retried.
 	InFlight int64
 
-	TCPSent, TCPReceived uint64 // They count bytes on connections of TCP listeners.
+	TCPSent, TCPReceived uint64 // These count bytes on connections of TCP listeners.
 }
 
 // states returns the possible states of a backend.

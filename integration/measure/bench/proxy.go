@@ -15,7 +15,7 @@ import (
 // proxy is a running contender.
 type proxy struct {
 	*process
-	// address is its host and port, and streams is the same for HTTP/2.
+	// address is the proxy's host and port. Clients that speak HTTP/2 connect to streams instead.
 	address, streams string
 	site             site
 	// callee is the second proxy of a call, and usually nil.

@@ -33,7 +33,7 @@ type scenario struct {
 	calls      bool // Backends speak HTTP/2, in cleartext.
 	sockets    bool // Backends listen on Unix domain sockets.
 	unpinned   bool // Every program has all cores, and GOMAXPROCS is unset.
-	everyday   bool // See site.Everyday.
+	everyday   bool // HAProxy checks health as Outrider does, and Outrider has all its usual listeners.
 
 	rate          int           // Under everyday load, this many requests arrive per second, at random.
 	delay         time.Duration // The backend takes this long for each response.

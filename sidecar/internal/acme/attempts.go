@@ -31,7 +31,7 @@ type record struct {
 	Count  int       `json:"count"`
 	Since  time.Time `json:"since"`
 	Last   time.Time `json:"last"`
-	Reason string    `json:"reason,omitempty"` // It explains the last failure.
+	Reason string    `json:"reason,omitempty"` // Reason explains the last failure.
 }
 
 // wait returns the time until the next order is allowed. A clock that was set back does not prolong it.

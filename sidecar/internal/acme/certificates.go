@@ -30,15 +30,15 @@ type Certificates struct {
 // Options are the settings that all names share.
 type Options struct {
 	Log                logrus.FieldLogger
-	Folder             string        // It holds accounts, keys and certificates. No other process may use it.
+	Folder             string        // Folder holds accounts, keys and certificates. No other process may use it.
 	RenewCheckInterval time.Duration // The default is ten minutes.
 }
 
 // Settings say how the certificate of a name is ordered.
 type Settings struct {
-	Directory string         // This is the URL of the authority.
-	Roots     *x509.CertPool // They verify connections to the authority. Nil means those of the system.
-	Email     string         // It is optional.
+	Directory string         // Directory is the URL of the authority.
+	Roots     *x509.CertPool // Roots verify connections to the authority. If it is nil, the system's roots do.
+	Email     string         // Email is optional.
 	// Listener is an open socket that serves Challenge. certmagic tries to listen there, and does without
 	// a server of its own because the address is taken.
 	Listener netip.AddrPort
@@ -130,9 +130,9 @@ func prefer(first, second *tls.Certificate) *tls.Certificate {
 // Status describes the certificate of a name.
 type Status struct {
 	File     string    // The certificate's file may not exist yet.
-	NotAfter time.Time // It is zero without a certificate.
-	Reason   string    // It says why ordering or storing fails, and is empty if neither does.
-	Since    time.Time // The failures began at this time, or else the name was added.
+	NotAfter time.Time // NotAfter is zero without a certificate.
+	Reason   string    // Reason says why ordering or storing fails, and is empty if neither does.
+	Since    time.Time // Since says when the failures began or, without any, when the name was added.
 	Paused   time.Time // The pause after failed orders ends at this time; it is zero without one.
 }
 

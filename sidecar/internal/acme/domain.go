@@ -24,13 +24,13 @@ type domain struct {
 	settings Settings
 	log      logrus.FieldLogger
 	started  time.Time
-	previous *tls.Certificate // Earlier settings may have left it. It is served until there is a new one.
+	previous *tls.Certificate // previous comes from earlier settings, and is served until there is a new certificate.
 
 	cache   *certmagic.Cache
 	config  *certmagic.Config
 	issuer  *issuer
 	storage *storage
-	stop    func() // It returns when nothing writes the name's files any more.
+	stop    func() // stop returns when nothing writes the name's files any more.
 }
 
 func (c *Certificates) startDomain(name string, s Settings) *domain {

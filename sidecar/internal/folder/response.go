@@ -17,7 +17,7 @@ type Response struct {
 	// text is sent before the bytes of the file.
 	text []byte
 
-	// file is nil if none was found. Its next left bytes, from offset on, are still to be sent.
+	// file is nil if none was found. The part that is still to be sent begins at offset, and left is its length.
 	file         *descriptor
 	offset, left int64
 

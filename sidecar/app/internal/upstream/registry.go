@@ -138,12 +138,12 @@ type Cluster struct {
 	resolver    *cluster.Resolver
 	stop        context.CancelFunc // stop ends the resolver. It is nil before Start.
 	cassette    *cassette.Cassette // cassette is nil if the cluster has none.
-	dial        dialFunc           // dial is Options.Dial.
+	dial        dialFunc           // dial connects for health checks. If it is nil, the system does.
 
 	added           bool // The last reload has added the cluster.
-	startedByOthers bool // It is the app next to this sidecar, which does not run it.
-	hasOwnLocalPort bool // hasOwnLocalPort is true for the app if config.Config.AppHasOwnLocalPort is.
-	nonlocal        bool // nonlocal becomes cluster.Policy.Nonlocal.
+	startedByOthers bool // The cluster is the app next to this sidecar, which does not run it.
+	hasOwnLocalPort bool // The cluster is such an app on this host, and no listener has its port.
+	nonlocal        bool // The backend runs on this host, and must not take its clients for local ones.
 }
 
 // Prepare creates the clusters of c. It reuses the current ones that have the same name.

@@ -142,7 +142,7 @@ type situation struct {
 	maxRetries int
 	usable     int           // The cluster has this many usable backends.
 	service    bool          // The backends are the sidecars of a service.
-	mayWait    bool          // mayWait is the result of Request.MayWait.
+	mayWait    bool          // The request itself allows a wait; see Request.MayWait.
 	mayHold    bool          // The policy, too, lets the request wait for a usable backend.
 	retryAfter time.Duration // This much is left of the longest Failure.RetryAfter.
 	jitter     float64       // jitter is a random number from 0 to 1.
