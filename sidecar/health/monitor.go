@@ -65,7 +65,7 @@ type Target struct {
 	Waiting func() int64
 	// Tied returns how many requests a session or a key has sent to the backend so far; nil means none.
 	Tied func() int64
-	// Probe sends the next request to the backend, although it is a suspect. It must not block; may be nil.
+	// Probe sends the next request to the backend, although it is a suspect. It may be nil, and must not block.
 	Probe func()
 
 	// Sharing with peers
@@ -82,17 +82,28 @@ type Target struct {
 // Options holds a Monitor's callbacks and settings. Run calls OnChange, OnLocalError, OnLate,
 // Publish and Report one at a time; they may block for a moment, and must not call Set.
 type Options struct {
-	OnChange     func(Change)        // receives every state change, in order
-	OnLocalError func(reason string) // receives why a check could not be made on this machine ("too many open files"), at most once a minute; may be nil
-	OnLate       func(Delay)         // receives a check that began late, at most once a minute; may be nil
-	OnFailure    func(Key)           // called after every failed check, by many goroutines at once; must not block; may be nil
-	Rand         *rand.Rand          // used by the Monitor alone from now on
-	Sockets      int                 // limit of the sockets that checks use at the same time; 0 means none
+	// OnChange receives every change of state, in order.
+	OnChange func(Change)
+	// OnLocalError is told why this machine could not make a check, such as "too many open files". It is
+	// called at most once a minute, and may be nil.
+	OnLocalError func(reason string)
+	// OnLate is told of a check that began late, at most once a minute. It may be nil.
+	OnLate func(Delay)
+	// OnFailure is called after every failed check, by many goroutines at once. It may be nil, and must not block.
+	OnFailure func(Key)
+	// Rand belongs to the Monitor from now on, so the caller must not use it.
+	Rand *rand.Rand
+	// Sockets limits the sockets that checks use at the same time, unless it is 0.
+	Sockets int
 
-	Publish    func(Subject, cluster.State) // sends a claim to the peers; nil without peers
-	Report     func(Subject, cluster.State) // sends a claim that is not repeated, even if it equals the last one; may be nil
-	Membership func() Membership            // returns the number and health of the peers; must not call the Monitor. It is nil if Publish is nil
-	LocalPeers bool                         // all peers run on this host: they may drain backends on loopback
+	// Publish sends a claim to the peers. It is nil if there are none.
+	Publish func(Subject, cluster.State)
+	// Report sends a claim once, even if it equals the last one. It may be nil.
+	Report func(Subject, cluster.State)
+	// Membership returns the number and health of the peers, and must not call the Monitor. It is nil if Publish is.
+	Membership func() Membership
+	// LocalPeers is set if all peers run on this host. They may then drain backends on loopback.
+	LocalPeers bool
 }
 
 // Monitor checks each target at its interval, evaluates the results together with

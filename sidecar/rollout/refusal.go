@@ -20,13 +20,13 @@ type refusal struct {
 
 	// The files of older releases lack the fields below.
 
-	// Listed is the result of listedIn.
+	// Listed is a hash of the names in script.env.
 	Listed string `json:"listed,omitempty"`
 	// Version is the name of the refused version.
 	Version string `json:"version,omitempty"`
 	// Set has the names of the variables that had a value.
 	Set []string `json:"set,omitempty"`
-	// Lacked has the names that the active version already needed in vain, in the form of namesOf.
+	// Lacked lists what the active version needed and its configuration lacked, in the form of namesOf.
 	Lacked []string `json:"lacked,omitempty"`
 }
 
