@@ -42,6 +42,13 @@ func (c *client) refuseStream() {
 	c.stream.Discard()
 }
 
+// beginDownload tells the pacer of a response, unless that is an event stream, which is silent most of the time.
+func (x *exchange) beginDownload() {
+	if c := x.client; c.stream != nil && c.pacer != nil && (x.resp.Body().Kind == http1.Length || !x.isEventStream()) {
+		c.pacer.BeginDownload(c.conn)
+	}
+}
+
 // leavePacer lets the next stream of the connection start.
 func (c *client) leavePacer() {
 	if c.stream != nil && c.pacer != nil {

@@ -21,6 +21,9 @@ func newGallery(t *testing.T, options ...option) *sidecar {
 	up := newUpstream(t, func(c *far) {
 		for r := c.request(); r != nil; r = c.request() {
 			switch strings.Fields(r.raw)[1] {
+			case "/resized":
+				<-time.After(500 * time.Millisecond)
+				fallthrough
 			case "/rendered":
 				<-time.After(100 * time.Millisecond)
 				fallthrough
@@ -32,6 +35,10 @@ func newGallery(t *testing.T, options ...option) *sidecar {
 					_, err = fmt.Fprint(c.nc, photo)
 				}
 				return
+			case "/events":
+				c.write("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\ndata: 1\n\n")
+			case "/watch":
+				c.write("HTTP/1.1 200 OK\r\n\r\n{}\n")
 			case "/poll":
 			default:
 				c.write(ok)
@@ -224,5 +231,52 @@ func TestDownloadsBeyondTheRoomToWaitAreRefusedAsUnprocessed(t *testing.T) {
 		photos := slow.get(300, "/photo", "cookie", strings.Repeat("c", 3500))
 		slow.expect(slow.refused, 3*time.Second, photos[280:])
 		other.expect(other.complete, 5*time.Second, other.get(10, "/photo"))
+	})
+}
+
+func TestClickPassesThePhotosBesideRequestsThatNeverEnd(t *testing.T) {
+	for path, limit := range map[string]time.Duration{"/events": 3 * time.Second, "/poll": 3 * time.Second, "/watch": 13 * time.Second} {
+		t.Run(path, func(t *testing.T) {
+			inMemory(t, func(t *testing.T) {
+				v := newVisitor(t, newGallery(t, func(s *setup) { s.settings.Limits.HeadTimeout = 10 * time.Second }))
+				v.get(80, "/photo", "sec-fetch-dest", "image")
+				<-time.After(time.Second)
+				v.get(4, path, "sec-fetch-dest", "empty")
+				<-time.After(time.Second)
+				v.expect(v.complete, limit, v.get(1, "/next", "sec-fetch-dest", "document"))
+			})
+		})
+	}
+}
+
+func TestClickPassesTheDownloadsThatAScriptHasStarted(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		v := newVisitor(t, newGallery(t))
+		v.get(80, "/photo", "sec-fetch-dest", "empty")
+		<-time.After(time.Second)
+		v.expect(v.complete, 4*time.Second, v.get(1, "/next", "sec-fetch-dest", "document"))
+	})
+}
+
+func TestLongPollsAndEventStreamsHoldNoRequestBackOnAFullLink(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		v := newVisitor(t, newGallery(t, func(s *setup) { s.settings.Limits.HeadTimeout = 10 * time.Second }))
+		v.get(1, "/video")
+		<-time.After(time.Second)
+		v.get(10, "/poll")
+		v.get(5, "/events")
+		v.expect(v.complete, 5*time.Second, v.get(1, "/api"))
+	})
+}
+
+func TestSlowAppDoesNotEndThePacingOfItsVisitor(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		sc := newGallery(t)
+		v := newVisitor(t, sc)
+		v.get(10, "/photo")
+		v.get(90, "/resized")
+		if <-time.After(20 * time.Second); sc.Active() > 12 {
+			t.Errorf("%d requests run", sc.Active())
+		}
 	})
 }

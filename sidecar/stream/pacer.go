@@ -14,11 +14,10 @@ import (
 // A request does not show whether it is a download or a long poll, nor a connection how fast it is. So the
 // limit begins small, and doubles for as long as the responses do not pile up, like TCP's slow start.
 //
-// Requests start in the order of their arrival, with two additions:
-//   - An express lane with one more place serves important requests and latecomers, so that a click does not wait
-//     for all the photos of a page.
-//   - When the request that started last ends, or has run for the loop's longest wait, the next one starts. So
-//     responses that never end cannot block the queue.
+// Requests start in the order of their arrival. Three lanes let some start beyond the limit:
+//   - The main lane has one place for the oldest request, so responses that never end cannot block the queue.
+//   - One express lane serves important requests, so that a script does not wait for all the photos of its page.
+//   - Another one serves latecomers, such as a click while the page loads.
 //
 // Any goroutine may use a Pacer.
 type Pacer struct {
@@ -28,12 +27,11 @@ type Pacer struct {
 	// mu guards the fields below. It is taken before admission.mu and pacers.mu. Times are on the loop's clock.
 	mu      sync.Mutex
 	queue   []Download // The queue begins with the oldest request.
-	running int        // running counts the requests outside the express lane.
-	express []*Conn    // These requests run in the express lane.
+	running int        // running counts the requests that have started and not ended.
 
-	// These describe the request that started last outside the express lane. latest is nil once it has ended.
-	latest               *Conn
-	arrivedAt, startedAt int64
+	main, important, late lane
+	// The request that started last in the main lane arrived at this time.
+	arrivedAt int64
 
 	// The client has earned a window of so many requests by keeping up. Its credit is the time for which it
 	// has kept up, less the time for which it has not, as of sampledAt.
@@ -94,14 +92,15 @@ func (p *Pacer) Join(c *Conn) bool {
 	now := c.loop.alarm.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.queue) > 0 || !p.hasRoom() {
+	if len(p.queue) > 0 || !p.hasRoom(now) {
 		return false
 	}
-	if p.running == 0 && now-p.startedAt > millis(windowLifetime) {
+	if p.running == 0 && now-p.main.startedAt > millis(windowLifetime) {
 		p.window, p.credit = 0, 0
 	}
 	p.running++
-	p.latest, p.arrivedAt, p.startedAt = c, now, now
+	p.arrivedAt = now
+	p.main.add(c, 1, now)
 	return true
 }
 
@@ -128,24 +127,39 @@ func (p *Pacer) Wait(d Download) {
 	p.admit()
 }
 
+// BeginDownload notes that the request on c has got a response that may fill the link.
+func (p *Pacer) BeginDownload(c *Conn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if l, i := p.find(c); l != nil {
+		l.runners[i].downloading = true
+	}
+}
+
 // Leave ends the request on c.
 func (p *Pacer) Leave(c *Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if i := slices.Index(p.express, c); i >= 0 {
-		p.express = slices.Delete(p.express, i, i+1)
-	} else {
-		p.running--
-	}
-	if p.latest == c {
-		p.latest = nil
+	p.running--
+	if l, i := p.find(c); l != nil {
+		l.runners = slices.Delete(l.runners, i, i+1)
 	}
 	p.admit()
 }
 
+// find returns the lane of the request on c and its position there, or nil. The caller holds mu.
+func (p *Pacer) find(c *Conn) (*lane, int) {
+	for _, l := range []*lane{&p.main, &p.important, &p.late} {
+		if i := l.index(c); i >= 0 {
+			return l, i
+		}
+	}
+	return nil, 0
+}
+
 // hasRoom reports whether the oldest request may start. The caller holds mu.
-func (p *Pacer) hasRoom() bool {
-	if p.latest == nil || p.running < p.window {
+func (p *Pacer) hasRoom(now int64) bool {
+	if p.running < p.window || p.main.hasRoom(1, now, p.admission.maxWait.Load()) {
 		return true
 	}
 	u := p.admission.usage()
@@ -154,32 +168,44 @@ func (p *Pacer) hasRoom() bool {
 
 // admit starts the requests whose turn it is. The caller holds mu.
 func (p *Pacer) admit() {
-	for len(p.queue) > 0 && p.hasRoom() {
+	if len(p.queue) == 0 {
+		return
+	}
+	now := p.admission.loop.alarm.Now()
+	for len(p.queue) > 0 && p.hasRoom(now) {
 		d := p.queue[0]
 		if d.Conn.Lost() {
 			p.refuse(0)
 			continue
 		}
-		p.running++
-		p.latest, p.arrivedAt, p.startedAt = d.Conn, d.since, d.Conn.loop.alarm.Now()
+		p.arrivedAt = d.since
+		p.main.add(d.Conn, 1, now)
 		p.start(0)
 	}
-	for len(p.queue) > 0 && len(p.express) <= p.admission.usage().downloads() {
-		i := p.nextExpress()
+	p.admitExpress(&p.important, p.oldestImportant, now)
+	p.admitExpress(&p.late, p.newestLatecomer, now)
+}
+
+// admitExpress fills an express lane with the requests that next picks from the queue. The caller holds mu.
+func (p *Pacer) admitExpress(l *lane, next func() int, now int64) {
+	places := p.admission.usage().downloads() + 1
+	for len(p.queue) > 0 && l.hasRoom(places, now, p.admission.maxWait.Load()) {
+		i := next()
 		if i < 0 {
 			return
 		}
-		p.express = append(p.express, p.queue[i].Conn)
+		l.add(p.queue[i].Conn, places, now)
 		p.start(i)
 	}
 }
 
-// nextExpress returns the index of the oldest important request, or else that of the newest latecomer;
-// -1 if there is neither. The caller holds mu.
-func (p *Pacer) nextExpress() int {
-	if i := slices.IndexFunc(p.queue, func(d Download) bool { return d.Important && !d.Conn.Lost() }); i >= 0 {
-		return i
-	}
+// oldestImportant returns an index in the queue, or -1. The caller holds mu.
+func (p *Pacer) oldestImportant() int {
+	return slices.IndexFunc(p.queue, func(d Download) bool { return d.Important && !d.Conn.Lost() })
+}
+
+// newestLatecomer returns an index in the queue, or -1. The caller holds mu.
+func (p *Pacer) newestLatecomer() int {
 	last := len(p.queue) - 1
 	if d := p.queue[last]; d.since-p.arrivedAt > millis(burstTime) && !d.Conn.Lost() {
 		return last
@@ -196,9 +222,6 @@ func (p *Pacer) sweep(now int64, refusals int) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.adapt(keepsUp, now)
-	if now-p.startedAt >= a.maxWait.Load() {
-		p.latest = nil
-	}
 	slow := p.credit <= -millis(paceInterval)
 	for i := len(p.queue) - 1; i >= 0 && refusals > 0; i-- {
 		if d := p.queue[i]; d.Conn.Lost() || slow && !d.Important && u.isCrowded(a.pacers.size.Load()) {
@@ -230,6 +253,7 @@ func (p *Pacer) adapt(keepsUp bool, now int64) {
 
 // start serves a request of the queue. The caller holds mu.
 func (p *Pacer) start(i int) {
+	p.running++
 	p.admission.start(p.queue[i].Conn)
 	p.remove(i)
 }

@@ -6,10 +6,10 @@ const (
 	reserveShare = 8
 	// overdraftShare lies above the reserve. Beyond it, no request is routed.
 	overdraftShare = 4
-	// waitingShare is what the requests that wait for a Party may take besides the limit. Those that
+	// waitingShare limits what the requests that wait for a Party may take besides the limit. Those that
 	// wait for a Pacer may take as much again.
 	waitingShare = 2
-	// plentyShare is the usage up to which no connection is paced.
+	// plentyShare is the part of what idle connections leave that requests may take before any is paced.
 	plentyShare = 4
 	// slowClientShare is the part of the free memory that the downloads of one slow client may take.
 	slowClientShare = 64
@@ -79,7 +79,7 @@ func (u usage) admitsToParty(running int64) bool {
 
 // isPlentiful reports whether memory would be plentiful even after so many more downloads had started.
 func (u usage) isPlentiful(requests int) bool {
-	return u.limit == 0 || u.used+int64(requests)*(usualCost+u.readAhead) < u.limit/plentyShare
+	return u.limit == 0 || u.used-u.idle+int64(requests)*(usualCost+u.readAhead) < (u.limit-u.idle)/plentyShare
 }
 
 // downloads returns how many downloads a slow client may run at a time, unless memory is plentiful.
