@@ -51,7 +51,7 @@ func (s *source) ask(ctx context.Context, query func(context.Context, *admin.Cli
 type target struct {
 	address string
 	token   string
-	noToken error // why there is no token; many requests are allowed without one
+	noToken error // noToken says why there is no token. Many requests are allowed without one.
 }
 
 func (t target) ask(ctx context.Context, query func(context.Context, *admin.Client) error) error {
@@ -122,16 +122,42 @@ func (s *source) reportProblems(ctx context.Context, out io.Writer) {
 	if s.adopt(ctx); config.FindAdmin(files).File == "" {
 		s.adoptFrom(s.runningConfig(ctx))
 	}
-	if _, err := s.load(); err != nil {
+	ctx, cancel := context.WithTimeout(ctx, fileCheckTimeout)
+	defer cancel()
+	if _, err := loadInTime(ctx, s.load); errors.Is(err, errDiskHangs) {
+		fmt.Fprintf(out, "\nnote: the files were not checked for errors: %v\n", err)
+	} else if err != nil {
 		fmt.Fprintf(out, "\nnote: the files have errors; the running sidecar keeps its last valid configuration:\n%v\n", err)
+	}
+}
+
+// fileCheckTimeout limits the wait for a disk that hangs, such as that of a folder.
+const fileCheckTimeout = 3 * time.Second
+
+var errDiskHangs = errors.New("a disk did not answer in time")
+
+// loadInTime returns the result of load, or errDiskHangs if ctx ends first.
+func loadInTime(ctx context.Context, load func() (*config.Config, error)) (*config.Config, error) {
+	var c *config.Config
+	var err error
+	loaded := make(chan struct{})
+	go func() { // a system call cannot be interrupted, so the command exits without it
+		c, err = load()
+		close(loaded)
+	}()
+	select {
+	case <-loaded:
+		return c, err
+	case <-ctx.Done():
+		return nil, errDiskHangs
 	}
 }
 
 // runningSidecar is a sidecar on this machine that has published a token.
 type runningSidecar struct {
-	address string // of its admin listener
+	address string // Its admin listener has this address.
 	name    string
-	file    string // its configuration; "" if there is none
+	file    string // file is its configuration, or empty if it has none.
 }
 
 func (r runningSidecar) target() target {

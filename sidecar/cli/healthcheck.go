@@ -37,7 +37,10 @@ A sidecar that has lost its network (see outrider doctor) is not healthy.`,
 			if err != nil && guessed != nil {
 				return fmt.Errorf("%w\nstatus.listen could not be read from the configuration:\n%w", err, guessed)
 			}
-			if c, faulty := from.load(); err == nil && faulty == nil {
+			if err != nil {
+				return err
+			}
+			if c, faulty := loadInTime(ctx, from.load); faulty == nil {
 				err = doctor.CheckNetwork(c)
 			}
 			if err == nil {
