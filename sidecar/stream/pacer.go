@@ -33,8 +33,8 @@ type Pacer struct {
 	// The request that started last in the main lane arrived at this time.
 	arrivedAt int64
 
-	// The client has earned a window of so many requests by keeping up. Its credit is the time for which it
-	// has kept up, less the time for which it has not, as of sampledAt.
+	// window is the number of concurrent requests that the client has earned by keeping up. credit is the time for
+	// which it has kept up, less the time for which it has not, as of sampledAt.
 	window            int
 	credit, sampledAt int64
 }
@@ -59,7 +59,7 @@ type Download struct {
 type pacers struct {
 	// These count the waiting requests and their bytes.
 	waiting, size atomic.Int64
-	// readAhead is the argument of ExpectReadAhead.
+	// readAhead is the number of bytes that a backend may send without waiting for the client.
 	readAhead atomic.Int64
 
 	// mu guards set.
