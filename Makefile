@@ -135,9 +135,9 @@ portable: ## the proxy with the network code that macOS gets, in cleartext and o
 	TEST_TRANSPORT=net $(TEST) $(PARALLEL) -tags portable ./sidecar/proxy ./sidecar/stream ./sidecar/http2 ./sidecar/health
 	TEST_TRANSPORT=tls $(TEST) $(PARALLEL) -tags portable ./sidecar/proxy
 
-network: ## backends on ::1 and on further loopback addresses, and connections that lose all packets; as root
-	@integration/needs.sh root cc
-	$(RACE) -tags integration -run 'OverIPv6|OnOtherAddresses|DeadConnection' ./gossip ./integration/test/e2e ./sidecar/app ./sidecar/cli/doctor ./sidecar/health ./sidecar/proxy
+network: ## backends on ::1 and on further loopback addresses, connections that lose all packets, and a hung volume; as root
+	@integration/needs.sh root cc fusepy
+	$(RACE) -tags integration -run 'OverIPv6|OnOtherAddresses|DeadConnection|HungVolume' ./gossip ./integration/test/e2e ./sidecar/app ./sidecar/cli/doctor ./sidecar/health ./sidecar/proxy
 
 alloc: ## allocations per request, and growth of the work with its size, without the race detector, which adds some
 	$(TEST) -run '$(ALLOC)' ./sidecar/app

@@ -4,11 +4,17 @@ package app_test
 
 import (
 	"fmt"
+	"io"
 	"net"
 	"net/http"
+	"net/netip"
+	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"outrider/integration/tools/program"
+	"outrider/sidecar/app"
 )
 
 func TestACallSharesItsPortWithAListenerOnOtherAddresses(t *testing.T) {
@@ -20,4 +26,127 @@ service: { name: orders, listen: "127.0.0.1:0", calls: { stock: "127.0.0.1:%[1]s
 clusters: { stock: { on_all_down: fail } }`, port))
 	wantParts(t, portSend(t, p.client, http.MethodGet, "http://127.0.0.1:"+port, nil), "503 ", "stock")
 	wantParts(t, portSend(t, p.client, http.MethodGet, "http://127.61.0.9:"+port, nil), "200 ")
+}
+
+// startCaller returns a sidecar that knows one pod, and a function that starts another one on the same
+// port. In settings, PORT stands for that port.
+func startCaller(t *testing.T, settings string) (s *sidecar, dns *headless, first *backend, next func() *backend) {
+	t.Helper()
+	first = newBackend(t, "first")
+	last := netip.MustParseAddrPort(first.addr)
+	dns = &headless{port: last.Port()}
+	dns.names(first)
+	settings = strings.ReplaceAll(settings, "PORT", fmt.Sprint(last.Port()))
+	s = start(t, fmt.Sprintf("clusters: { orders: { resolve: { interval: 1h }, %s } }\n", settings), func(o *app.Options) { o.Lookup = dns })
+	s.awaitReady()
+	return s, dns, first, func() *backend {
+		last = netip.AddrPortFrom(last.Addr().Next(), last.Port())
+		b := &backend{t: t, name: last.String(), addr: last.String()}
+		b.does(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Connection", "close") // a POST on a connection that is closing would be lost
+			_, _ = io.WriteString(w, b.name)
+		})
+		b.revive()
+		t.Cleanup(b.die)
+		return b
+	}
+}
+
+func TestReplacementsOnOtherAddressesLoseNoRequest(t *testing.T) {
+	t.Parallel()
+	const named = "backends: ['orders.test:PORT'], "
+	for _, c := range []struct {
+		name, settings string
+		lingers        bool // DNS still names the old address
+	}{
+		{"with checks", named + seldom, false},
+		{"without checks", named + "check: { type: 'off' }", false},
+		{"without retries", named + seldom + ", retries: 0", false},
+		{"trying backends that are down", named + seldom + ", on_all_down: try", false},
+		{"SRV", "backends: ['srv:orders.test'], " + seldom, false},
+		{"beside the old address", named + "check: { type: tcp, interval: 1h, fall: 100 }, passive: 'off'", true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			s, dns, old, next := startCaller(t, c.settings)
+			clients := 100 // more than the retry budget allows
+			if c.lingers {
+				clients = 1
+			}
+			for range 3 {
+				eventually(t, "the requests reach the new address", func() bool {
+					successor := next()
+					if dns.names(successor); c.lingers {
+						dns.names(old, successor)
+					}
+					old.die()
+					old = successor
+					served := s.postsSucceed(clients, successor.name)
+					s.awaitState(successor, "up")
+					return served
+				})
+			}
+		})
+	}
+}
+
+// vanish makes the address of b drop connection attempts, as that of a deleted pod does.
+func (b *backend) vanish() {
+	b.t.Helper()
+	b.die()
+	ln, err := net.Listen("tcp", b.addr)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	b.t.Cleanup(func() { _ = ln.Close() })
+	raw, _ := ln.(*net.TCPListener).SyscallConn()
+	if failed := raw.Control(func(fd uintptr) { err = syscall.Listen(int(fd), 0) }); failed != nil || err != nil {
+		b.t.Fatal(failed, err)
+	}
+	filler, err := net.Dial("tcp", b.addr) // a backlog of 0 has room for one
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	b.t.Cleanup(func() { _ = filler.Close() })
+}
+
+func TestARequestIsTriedOnOtherAddressesIfOneHasVanished(t *testing.T) {
+	t.Parallel()
+	for _, balance := range []string{"round_robin", "hash, hash_key: client"} {
+		t.Run(balance, func(t *testing.T) {
+			t.Parallel()
+			s, dns, old, next := startCaller(t, "backends: ['orders.test:PORT'], check: { type: 'off' }, timeouts: { connect: 1m }, balance: "+balance)
+			successor := next()
+			old.vanish()
+			dns.names(successor)
+			if a := s.get("/"); a.body != successor.name {
+				t.Errorf("%d %q", a.status, a.body)
+			}
+		})
+	}
+}
+
+func TestEachOutageCostsOneLookupOfBackendsOnOtherAddresses(t *testing.T) {
+	t.Parallel()
+	s, dns, old, next := startCaller(t, "backends: ['orders.test:PORT'], "+seldom)
+	began, before := time.Now(), dns.lookups.Load()
+	old.die()
+	for range 100 {
+		if a := s.get("/"); a.status < http.StatusBadGateway {
+			t.Fatalf("status %d without a backend", a.status)
+		}
+	}
+	if n, regular := dns.lookups.Load()-before, int64(time.Since(began)/time.Second)+1; n > 1+regular {
+		t.Errorf("%d lookups in %v", n, time.Since(began))
+	}
+
+	old.revive()
+	eventually(t, "a replacement after the outage loses nothing", func() bool {
+		s.awaitState(old, "up")
+		successor := next()
+		dns.names(successor)
+		old.die()
+		old = successor
+		return s.postsSucceed(1, successor.name)
+	})
 }

@@ -9,11 +9,9 @@ import (
 	"net/http"
 	"os"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
-	"outrider/integration/tools/poll"
 	"outrider/scripting/cases"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
@@ -142,30 +140,6 @@ func TestALinkOutOfAFolderIsLoggedWithAdvice(t *testing.T) {
 	if got := fmt.Sprint(s.log.await(t, "a folder cannot serve a file")); !strings.Contains(got, "a link is absolute or leads out of the folder") {
 		t.Errorf("the log says %s", got)
 	}
-}
-
-// A FIFO in place of the directory blocks the lookup in the kernel, as a slow disk does.
-func TestAFolderThatHangsDelaysNoOtherStream(t *testing.T) {
-	t.Parallel()
-	s, dir := startSite(t, "req.path === '/api' ? 'api' : (console.log('asking the disk'), 'site')")
-	succeed(t, os.RemoveAll(dir))
-	succeed(t, syscall.Mkfifo(dir, 0o600))
-	client, ended := overHTTP2(t), make(chan struct{})
-	go func() {
-		defer close(ended)
-		if r, err := client.Get("http://" + s.addr); err == nil {
-			r.Body.Close()
-		}
-	}()
-	s.log.await(t, "asking the disk")
-	if status, _ := s.call(t, client, "GET", "/api", ""); status != 200 {
-		t.Errorf("got %d", status)
-	}
-	poll.Until(t, "the lookup is still waiting", func() bool {
-		writer, err := os.OpenFile(dir, os.O_WRONLY|syscall.O_NONBLOCK, 0) // fails without a reader
-		return err == nil && writer.Close() == nil
-	})
-	<-ended
 }
 
 func TestStatusAndExplainDescribeAFolder(t *testing.T) {
