@@ -195,9 +195,11 @@ func (s *source) findSame(all []runningSidecar) *runningSidecar {
 	if s.admin != "" || file == "" {
 		return nil
 	}
-	path, err := filepath.Abs(file)
-	all = slices.DeleteFunc(slices.Clone(all), func(r runningSidecar) bool { return r.file != path })
-	if err != nil || len(all) != 1 {
+	// The folder may be behind a link. Sidecars in different folders may link to one file, though.
+	all = slices.DeleteFunc(slices.Clone(all), func(r runningSidecar) bool {
+		return filepath.Base(r.file) != filepath.Base(file) || !samePath(filepath.Dir(r.file), filepath.Dir(file))
+	})
+	if len(all) != 1 {
 		return nil
 	}
 	return &all[0]
