@@ -26,18 +26,24 @@ const (
 // compare-and-swap on its ticket. `recent` remembers the last runtime used on each processor:
 // its memory is likely in that core's cache, and two cores rarely compete for the same one.
 //
-// Requests that find no idle runtime wait in a queue. A call that ends passes its runtime to
-// the first of them.
+// Requests that find no idle runtime wait in a queue. A call that ends wakes the first of them, but
+// does not reserve the runtime for it. On busy processors that request may not run for a long time, and
+// all others would queue up behind a runtime that does nothing (a lock convoy).
 type pool struct {
-	slots     []atomic.Pointer[runtime]
-	highest   atomic.Int32 // number of slots that have ever been used
+	slots []atomic.Pointer[runtime]
+	// highest is the number of slots that have ever been used.
+	highest   atomic.Int32
 	permanent int
-	recent    sync.Pool // of *runtime; a hint, may return retired runtimes
-	waiting   atomic.Int32
-	building  atomic.Int32
+	// recent is only a hint, and may return retired runtimes.
+	recent   sync.Pool
+	waiting  atomic.Int32
+	building atomic.Int32
 
-	mu    sync.Mutex
-	queue []chan *runtime // of the waiting requests; each channel has room for one
+	mu sync.Mutex
+	// queue holds the channel that wakes each waiting request.
+	queue []chan struct{}
+	// grown is the last time at which a waiting request was due to add a runtime.
+	grown time.Time
 }
 
 func (p *pool) init(permanent, maximum int) {
@@ -68,13 +74,11 @@ func maxRuntimes(data int) int {
 // acquire reserves a runtime for one call. It returns nil if none becomes idle within the
 // timeout of the script.
 func (s *Script) acquire() *runtime {
-	if s.pool.waiting.Load() == 0 {
-		if rt, _ := s.pool.recent.Get().(*runtime); rt != nil && rt.ticket.begin() {
-			return rt
-		}
-		if rt := s.pool.scan(); rt != nil {
-			return rt
-		}
+	if rt, _ := s.pool.recent.Get().(*runtime); rt != nil && rt.ticket.begin() {
+		return rt
+	}
+	if rt := s.pool.scan(); rt != nil {
+		return rt
 	}
 	return s.waitForRuntime()
 }
@@ -91,18 +95,11 @@ func (p *pool) scan() *runtime {
 // waitForRuntime queues for a runtime, and has further ones created meanwhile.
 func (s *Script) waitForRuntime() *runtime {
 	p := &s.pool
-	p.waiting.Add(1) // before the scan: a call that ends afterwards sees it
-	defer p.waiting.Add(-1)
-	turn := make(chan *runtime, 1)
-	p.mu.Lock()
-	if len(p.queue) == 0 {
-		if rt := p.scan(); rt != nil {
-			p.mu.Unlock()
-			return rt
-		}
+	turn := p.join() // before the scan: a call that ends afterwards sees it
+	defer p.leave(turn)
+	if rt := p.scan(); rt != nil {
+		return rt
 	}
-	p.queue = append(p.queue, turn)
-	p.mu.Unlock()
 	if p.count() < goruntime.GOMAXPROCS(0) {
 		s.grow()
 	}
@@ -112,37 +109,58 @@ func (s *Script) waitForRuntime() *runtime {
 	defer more.Stop()
 	watch := stopwatch{time.Now(), s.options.processTime()}
 	for left := s.options.Timeout; ; {
+		ticked := false
 		select {
-		case rt := <-turn:
-			return rt
+		case <-turn:
 		case <-more.C:
+			ticked = true
+		}
+		if rt := p.scan(); rt != nil { // also at a tick, since the requests ahead may be waiting for a processor
+			return rt
+		}
+		if !ticked {
+			continue
 		}
 		elapsed, _ := watch.lap(time.Now(), s.options.processTime(), step)
 		if left -= min(elapsed, step); left < step/2 {
-			return p.leave(turn)
+			return nil
 		}
-		if p.isFirst(turn) {
+		if p.isDueToGrow(turn, step) {
 			s.grow()
 		}
 	}
 }
 
-func (p *pool) isFirst(turn chan *runtime) bool {
+// join adds a request to the queue, and returns the channel that wakes it.
+func (p *pool) join() chan struct{} {
+	turn := make(chan struct{}, 1)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.queue) > 0 && p.queue[0] == turn
+	p.queue = append(p.queue, turn)
+	p.waiting.Add(1)
+	return turn
 }
 
-// leave removes a request from the queue. It returns a runtime if one was passed on in the
-// meantime.
-func (p *pool) leave(turn chan *runtime) *runtime {
+// isDueToGrow reports whether a waiting request should add a runtime. That is up to the first one, but
+// another takes over after an interval, since the first may be waiting for a processor.
+func (p *pool) isDueToGrow(turn chan struct{}, interval time.Duration) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if i := slices.Index(p.queue, turn); i >= 0 {
-		p.queue = slices.Delete(p.queue, i, i+1)
-		return nil
+	due := p.queue[0] == turn || time.Since(p.grown) >= interval
+	if due {
+		p.grown = time.Now()
 	}
-	return <-turn
+	return due
+}
+
+// leave removes a request from the queue. It wakes the next one, since another runtime may be idle.
+func (p *pool) leave(turn chan struct{}) {
+	p.mu.Lock()
+	i := slices.Index(p.queue, turn)
+	p.queue = slices.Delete(p.queue, i, i+1)
+	p.waiting.Add(-1)
+	p.mu.Unlock()
+	p.wakeFirst()
 }
 
 // count returns the number of runtimes, including those that are being created.
@@ -166,22 +184,12 @@ func (p *pool) isBusy() bool {
 	return false
 }
 
-// pass gives idle runtimes to waiting requests.
-func (p *pool) pass() {
-	for p.waiting.Load() > 0 {
-		p.mu.Lock()
-		var rt *runtime
-		if len(p.queue) > 0 {
-			rt = p.scan()
-		}
-		if rt != nil {
-			p.queue[0] <- rt
-			p.queue = slices.Delete(p.queue, 0, 1)
-		}
-		p.mu.Unlock()
-		if rt == nil {
-			return
-		}
+// wakeFirst makes the first waiting request look for an idle runtime.
+func (p *pool) wakeFirst() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.queue) > 0 && len(p.queue[0]) == 0 {
+		p.queue[0] <- struct{}{}
 	}
 }
 
@@ -197,7 +205,7 @@ func (s *Script) release(rt *runtime) bool {
 		return false
 	}
 	if s.pool.waiting.Load() > 0 {
-		s.pool.pass()
+		s.pool.wakeFirst()
 	} else if rt.slot < s.pool.permanent { // others are used only when needed, so that they become idle
 		s.pool.recent.Put(rt)
 	}
@@ -302,6 +310,6 @@ func (s *Script) finishBuild(rt *runtime) {
 func (s *Script) built(rt *runtime, err error) {
 	s.pool.building.Add(-1) // before Load returns: requests that wait compare their number with it
 	rt.built <- err
-	s.pool.pass()
+	s.pool.wakeFirst()
 	s.taskGroup.done()
 }
