@@ -48,6 +48,18 @@ func TestAStreamWaitsWhileAllEncodersAreBusy(t *testing.T) {
 	})
 }
 
+func TestOthersRunBeforeALongBatchButCannotTakeItsEncoder(t *testing.T) {
+	t.Parallel()
+	for size, want := range map[int]int{longBatch - 1: 0, longBatch: 1} {
+		pool, yields := NewPool(1), 0
+		pool.yield = func() { yields += len(pool.lent) }
+		stream := pool.NewStream()
+		if stream.Encode(nil, make([]byte, size), true); yields != want {
+			t.Errorf("%d bytes: %d yields with the encoder, want %d", size, yields, want)
+		}
+	}
+}
+
 func decode(chunks []byte) ([]byte, error) {
 	r, err := gzip.NewReader(httputil.NewChunkedReader(strings.NewReader(string(chunks) + "0\r\n\r\n")))
 	if err != nil {

@@ -2,14 +2,16 @@
 // their bodies.
 //
 // No response owns an encoder, which takes about a megabyte. A [Stream] borrows one for a batch of bytes that
-// have arrived, and only while it computes. Each batch is deflated by itself and ends on a byte boundary, so
-// the batches together are one gzip member (RFC 1952). A [Cache] spares popular files that work.
+// have arrived, and never across a read or a write.
+// Each batch is deflated by itself and ends on a byte boundary, so the batches together are one gzip
+// member (RFC 1952). A [Cache] spares popular files that work.
 package compress
 
 import (
 	"bytes"
 	"encoding/binary"
 	"hash/crc32"
+	"runtime"
 	"sync"
 
 	"github.com/klauspost/compress/flate"
@@ -19,6 +21,9 @@ import (
 
 const (
 	streamLevel = 1 // level 4 takes a quarter more time, and saves about 6 % of the output
+
+	// Other goroutines run before a batch of this many bytes. For a smaller one, yielding would cost too much.
+	longBatch = 16 << 10
 
 	gzipHeader = "\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\xff" // deflate, without a name or a time
 )
@@ -36,6 +41,11 @@ type Stream struct {
 func (s *Stream) Encode(dst, batch []byte, last bool) []byte {
 	e := s.pool.borrow()
 	defer s.pool.giveBack(e)
+	if len(batch) >= longBatch {
+		// Go runs a woken goroutine next, so streams that pass an encoder on would starve preempted scripts.
+		// The stream keeps its encoder meanwhile, so that the others stay out of the scheduler's queue.
+		s.pool.yield()
+	}
 	if !s.begun {
 		e.out.WriteString(gzipHeader)
 	}
@@ -60,6 +70,8 @@ type Pool struct {
 	// lent holds one element for each encoder in use.
 	lent chan struct{}
 	idle sync.Pool
+	// yield is runtime.Gosched, except in tests.
+	yield func()
 }
 
 // encoder writes to memory, so none of its writes can fail.
@@ -69,7 +81,9 @@ type encoder struct {
 }
 
 // NewPool returns a pool that lends at most this many encoders at a time. Any goroutine may use it.
-func NewPool(encoders int) *Pool { return &Pool{lent: make(chan struct{}, encoders)} }
+func NewPool(encoders int) *Pool {
+	return &Pool{lent: make(chan struct{}, encoders), yield: runtime.Gosched}
+}
 
 // NewStream returns the stream for one body.
 func (p *Pool) NewStream() Stream { return Stream{pool: p} }
