@@ -13,10 +13,13 @@ func (x *forwarding) bufferBody() error {
 	switch {
 	case framing.Kind != http1.Chunked && x.body.Done():
 	case x.settings.Limits.Disk > 0:
+		x.returnDeposit()
 		x.early.err = x.bufferWithDisk()
 	case framing.Kind == http1.Chunked:
+		x.returnDeposit()
 		x.early.err = x.bufferChunks()
 	case framing.Length <= x.MaxBody():
+		x.returnDeposit()
 		x.early.err = x.bufferDeclared(framing.Length)
 	}
 	return x.early.err

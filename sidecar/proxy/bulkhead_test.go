@@ -8,6 +8,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"outrider/sidecar/cluster"
 	"outrider/sidecar/proxy"
 )
 
@@ -96,5 +97,18 @@ func TestReadsOfAHungClusterAreRefusedEarlyBeforeTheyBlockOthers(t *testing.T) {
 		close(recovers)
 		expectFault(t, reads[0].response(), http.StatusServiceUnavailable, "proxy_internal_response")
 		expectOK(t, write.response())
+	})
+}
+
+func TestUploadsThatWaitForAConnectionLeaveRoomForTheirBuffers(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		over := make(chan struct{})
+		defer close(over)
+		silent := newUpstream(t, func(c *far) { c.await(over) })
+		sc := newSidecar(t, to(silent), scarceMemory, policy(func(p *cluster.Policy) { p.Protocol, p.Buffer = cluster.HTTP2, true }))
+		sendEvery(t, time.Millisecond, sc, 40, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 9000000\r\n\r\nstart")
+		if waiting, _ := sc.cluster.WaitingForMemory(); waiting < 20 {
+			t.Errorf("%d uploads have started in 1 MiB", 40-waiting)
+		}
 	})
 }

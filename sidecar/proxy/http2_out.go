@@ -50,11 +50,11 @@ func (x *forwarding) connectShared(b *cluster.Backend) error {
 // awaitSession waits for a session that another request connects. It reports false if that fails or takes
 // too long, and returns the errors of Await.
 func (x *forwarding) awaitSession(p *pendingSession, until time.Time) (ready bool, err error) {
-	if err := x.Await(p.dialed, nil, time.Until(until)); err != nil || !isClosed(p.dialed) || p.session == nil {
+	if err := x.awaitWithDeposit(p.dialed, nil, time.Until(until)); err != nil || !isClosed(p.dialed) || p.session == nil {
 		return false, err
 	}
 	greeting := p.session.Greeting()
-	err = x.Await(greeting, nil, time.Until(until))
+	err = x.awaitWithDeposit(greeting, nil, time.Until(until))
 	return err == nil && isClosed(greeting) && p.session.Greeted(), err
 }
 
