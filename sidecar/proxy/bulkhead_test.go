@@ -24,7 +24,7 @@ func besideHealthy(t *testing.T, recovers <-chan struct{}, options ...option) *s
 			c.write(ok)
 		}
 	})
-	sc := newSidecar(t, append([]option{to(hung), scarceMemory}, options...)...)
+	sc := newSidecar(t, append([]option{to(hung), scarceMemory, inCleartext}, options...)...)
 	healthy := newCluster("healthy", *sc.cluster.Policy(), newUpstream(t, answers(ok)).addr)
 	sc.reroute(asked{route: func(r *proxy.Request) proxy.Decision {
 		if r.Path() == "/healthy" {
@@ -34,6 +34,9 @@ func besideHealthy(t *testing.T, recovers <-chan struct{}, options ...option) *s
 	}})
 	return sc
 }
+
+// inCleartext is for tests with more connections than scarceMemory allows with TLS.
+func inCleartext(s *setup) { s.cleartext = true }
 
 // sendEvery sends a request on each of n new connections, with a pause after each.
 func sendEvery(t *testing.T, pause time.Duration, sc *sidecar, n int, request string) (clients []*client) {

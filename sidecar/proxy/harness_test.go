@@ -41,6 +41,7 @@ type setup struct {
 	settings  proxy.Settings
 	forwarded proxy.Forwarded
 	awaits    bool // expects PROXY protocol headers
+	cleartext bool // The listener has no TLS, whatever the transport.
 	tcp       bool // the listener forwards connections
 	policy    cluster.Policy
 	router    proxy.Router // nil: all requests go to one cluster of the backends, called "app"
@@ -80,7 +81,7 @@ func newSidecar(t testing.TB, options ...option) *sidecar {
 	sc := &sidecar{Server: proxy.New(s.options, &s.settings), listener: proxy.NewListener(proxy.ListenerSettings{Name: "test", Forwarded: s.forwarded, ProxyProtocol: s.awaits, Router: s.router, TCP: s.tcp}), cluster: app}
 	ln := listen(t)
 	sc.addr = ln.Addr().String()
-	if *transport == "tls" && !s.awaits { // the PROXY protocol header comes before TLS
+	if *transport == "tls" && !s.cleartext && !s.awaits { // the PROXY protocol header comes before TLS
 		sc.listener = encrypting(t, sc.listener, ln)
 	}
 

@@ -60,7 +60,11 @@ type visitor struct {
 
 func newVisitor(t *testing.T, sc *sidecar) *visitor {
 	t.Helper()
-	nc := dialRaw(t, sc.addr).send(http2.ClientPreface).nc
+	nc, err := dial(sc.addr, http2.NextProtoTLS)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, _ = fmt.Fprint(nc, http2.ClientPreface)
 	v := &visitor{framer: &framer{t, nc, http2.NewFramer(nc, nc)}, next: 1}
 	v.answered, v.complete, v.refused = map[uint32]bool{}, map[uint32]bool{}, map[uint32]bool{}
 	v.allow(1 << 30)
