@@ -38,6 +38,7 @@ func TestAnUnbufferedUploadWaitsForItsTurn(t *testing.T) {
 		"stream_idle until data ends":  {idle, 1 << 20, 5, 408, 35 * time.Second},
 		"stream_idle for five minutes": {idle, 1 << 20, 70, 408, 5 * time.Minute},
 		"not without a length":         {idle, -1, 5, 408, 10 * time.Second},
+		"not behind a load balancer":   {func(s *setup) { timeout(s); trusting(s) }, 1 << 20, 5, 504, 10 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T) {
