@@ -2,7 +2,7 @@
 
 import { get, isLetIn, lookAgain } from './api.js';
 import { el, keyed, mark, say } from './dom.js';
-import { clock, count, statusOf, windowName } from './format.js';
+import { clock, count, spellOut, statusOf, windowName } from './format.js';
 import { covered, state } from './state.js';
 
 let off = ''; // why there are no failures
@@ -83,7 +83,7 @@ export function changeList() {
       };
       keyed(rows, changes.slice(0, 20).map((one) => ({ ...one, key: keyOf(one) })), (one) => one.key, (one) => ({
         node: el('li', { 'data-state': one.state }, el('time', { class: 'muted', datetime: one.at }, clock(one.at)), el('i', { class: 'dot', 'data-state': { ok: 'up', warn: 'suspect', bad: 'down' }[one.state] }),
-          el('span', null, one.cluster && el('b', null, `${one.cluster} `), one.text)),
+          el('span', null, one.cluster && el('b', null, `${one.cluster} `), spellOut(one.text))),
       }));
     },
   };
