@@ -31,8 +31,16 @@ func backend(t *testing.T, h http.HandlerFunc) string {
 
 func ok(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "ok\n") }
 
-// many opens n connections and sends the same bytes on each.
+// many is sendOnEach, and waits until the sidecar holds all the connections.
 func many(t *testing.T, sc *sidecar, n int, say string) []net.Conn {
+	t.Helper()
+	all := sendOnEach(t, sc, n, say)
+	poll.Until(t, "all of them", func() bool { return sc.files() >= n })
+	return all
+}
+
+// sendOnEach opens n connections and sends the same bytes on each.
+func sendOnEach(t *testing.T, sc *sidecar, n int, say string) []net.Conn {
 	t.Helper()
 	all := make([]net.Conn, n)
 	for i := range all {
@@ -41,7 +49,6 @@ func many(t *testing.T, sc *sidecar, n int, say string) []net.Conn {
 			t.Fatal(err)
 		}
 	}
-	poll.Until(t, "all of them", func() bool { return sc.files() >= n })
 	return all
 }
 

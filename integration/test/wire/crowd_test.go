@@ -60,7 +60,7 @@ func TestAContainerOf64MiBAnswersTenThousandClientsAtOnce(t *testing.T) {
 			defer letGo() // whatever fails: the backend has to end
 			c := contain(t, modestBackend(t, slowOrLarge(gate)), "head_timeout: 3s", small)
 			before := c.holds()
-			all := many(t, c.sidecar, crowd, say)
+			all := sendOnEach(t, c.sidecar, crowd, say) // the first may get their 503 before the last connect
 			beside := answers(t, c.addr, enough)
 			letGo()
 			got := tally{}
