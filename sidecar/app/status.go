@@ -105,3 +105,6 @@ func (now *active) fault() error {
 func (a *App) Health() admin.HealthStatus {
 	return admin.HealthStatus{Self: a.active.Load().config.Name, Peers: a.peers.Names(), Silence: a.clusters.Monitor.MuteReason(), App: a.own.Status(), Backends: a.clusters.Health()}
 }
+
+// Clients returns the number of open client connections.
+func (a *App) Clients() int { return a.proxy.Clients() }

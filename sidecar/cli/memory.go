@@ -2,11 +2,16 @@ package cli
 
 import (
 	"cmp"
+	"context"
+	"math"
 	"os"
+	"runtime"
 	"runtime/debug"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/sirupsen/logrus"
+
+	"outrider/sidecar/stream"
 )
 
 // heapShare is the part of the memory limit that the garbage collector keeps the process
@@ -32,6 +37,31 @@ func setMemoryLimit(log logrus.FieldLogger, withApp bool) (own, total int64) {
 		log.WithFields(logrus.Fields{"limit": limit, "goal": available / 100 * heapShare}).Info("memory is kept below the container's limit")
 	}
 	return cmp.Or(available, int64(machine)), cmp.Or(limit, int64(machine))
+}
+
+// leaveRoomForSockets lowers the limit that setMemoryLimit has derived, by the kernel's memory for the clients'
+// sockets, until ctx ends. Otherwise garbage and thousands of sockets together exceed the container's limit.
+// It looks after each collection, so it does not wake an idle sidecar.
+func leaveRoomForSockets(ctx context.Context, clients func() int) {
+	goal := debug.SetMemoryLimit(-1)
+	if goal == math.MaxInt64 || os.Getenv("GOMEMLIMIT") != "" {
+		return
+	}
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-nextCollection():
+			debug.SetMemoryLimit(max(goal/2, goal-int64(clients())*stream.SocketCost))
+		}
+	}
+}
+
+// nextCollection returns a channel that is closed after the next garbage collection.
+func nextCollection() <-chan struct{} {
+	done := make(chan struct{})
+	runtime.AddCleanup(new(*byte), func(c chan struct{}) { close(c) }, done) // small objects without pointers share a slot
+	return done
 }
 
 // shareBesideApp returns the part of a memory limit for a sidecar that shares it with the app.

@@ -105,6 +105,9 @@ func run(ctx context.Context, from *source, strict bool) (err error) {
 	}
 	tasks.Go(func() { processors.Run(ctx) })
 	tasks.Go(func() { new(scavenger).run(ctx) })
+	if c.Process == nil { // beside an app, the sidecar's share is far below the container's limit
+		tasks.Go(func() { leaveRoomForSockets(ctx, a.Clients) })
+	}
 	return signals.run(ctx, a)
 }
 

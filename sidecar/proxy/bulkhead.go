@@ -52,12 +52,21 @@ func (x *exchange) waitForMemory() {
 	grows := x.client.stream != nil && !x.client.stream.Received()
 	x.bulkhead.party.Wait(stream.Waiter{
 		Conn:      x.conn,
-		Size:      int64(unsafe.Sizeof(*x)) + 2*int64(len(x.head)), // the head and its parsed fields
+		Size:      x.sizeWhileWaiting(),
 		Deposit:   x.bulkhead.deposit,
 		Refusable: grows || x.onlyReads(),
 		Grows:     grows,
 		Resume:    func() stream.Next { return x.client.carryOut(x, (*exchange).resumeAfterWait) },
 	})
+}
+
+// sizeWhileWaiting returns the bytes that a waiting request keeps in use.
+func (x *exchange) sizeWhileWaiting() int64 {
+	size := int64(unsafe.Sizeof(*x)) + 2*int64(len(x.head)) // the head and its parsed fields
+	if x.client.stream == nil {
+		size += stream.SocketCost
+	}
+	return size
 }
 
 // resumeAfterWait proxies a request that has waited for memory, or rejects it if it has got none.
