@@ -44,7 +44,9 @@ func TestChangedTestsCreateANewVersion(t *testing.T) {
 	must(t, replaceFile(at.settings.Tests[0], []byte("- { request: GET /, expect: two }\n")))
 	s.await("another version", func() bool { return s.Status().Version != before })
 	must(t, replaceFile(at.settings.Tests[0], []byte("- { request: GET /, expct: two }\n")))
-	s.await("tests that are none are refused by their line", func() bool { return s.log.count("route.test.yaml:1:21: ") == 1 })
+	s.await("tests that are none are refused by their line", func() bool {
+		return s.log.count("script refused") == 1 && s.log.count("route.test.yaml:1:21: ") > 0
+	})
 }
 
 func TestAScriptThatFailsItsNamedTestsDoesNotStart(t *testing.T) {
