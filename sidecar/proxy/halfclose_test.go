@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"outrider/integration/tools/memnet"
 )
 
 // The loss of the client cancels the exchange with the backend, at any point.
@@ -169,7 +171,8 @@ func TestEveryRequestBeforeAFINIsAnswered(t *testing.T) {
 		for i := range 3 {
 			a := c.response()
 			expectOK(t, a)
-			if last := i == 2; a.Close != last {
+			// In real time, a busy machine may notice the FIN only after the last response.
+			if last := i == 2; a.Close != last && (!last || memnet.Of(t) != nil) {
 				t.Errorf("response %d says close: %v", i, a.Close)
 			}
 		}
