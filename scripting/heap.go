@@ -2,8 +2,6 @@ package scripting
 
 import (
 	"errors"
-	"math"
-	"runtime/debug"
 	"runtime/metrics"
 	"sync/atomic"
 )
@@ -35,12 +33,7 @@ const memoryAllowed = "the limit is 128 MiB, or a quarter of the sidecar's memor
 
 var errMemory = errors.New("the call uses too much memory: " + memoryAllowed)
 
-func (h *heap) init() {
-	h.growth = maxHeapGrowth
-	if limit := debug.SetMemoryLimit(-1); limit < math.MaxInt64 {
-		h.growth = min(h.growth, uint64(limit)/memoryShare)
-	}
-}
+func (h *heap) init(limit int64) { h.growth = min(maxHeapGrowth, uint64(limit)/memoryShare) }
 
 func readMetric(name string) uint64 {
 	sample := []metrics.Sample{{Name: name}}

@@ -3,7 +3,6 @@ package scripting
 import (
 	"math"
 	goruntime "runtime"
-	"runtime/debug"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -63,9 +62,9 @@ const (
 
 // maxRuntimes returns how many runtimes a script may have: as many as fit into a part of the
 // process's memory limit.
-func maxRuntimes(data int) int {
+func maxRuntimes(limit int64, data int) int {
 	budget := int64(defaultBudget)
-	if limit := debug.SetMemoryLimit(-1); limit < math.MaxInt64 {
+	if limit < math.MaxInt64 {
 		budget = limit / budgetDivisor
 	}
 	return int(min(max(budget/int64(runtimeMemory+data*dataMemory), leastRuntimes), mostRuntimes))

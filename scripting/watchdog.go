@@ -58,7 +58,7 @@ var errDeadline = errors.New("deadline")
 
 func (w *watchdog) init(o Options, slots int) {
 	w.timeout, w.processTime = o.Timeout, o.processTime
-	w.heap.init()
+	w.heap.init(o.MemoryLimit)
 	w.tick = min(max(o.Timeout/20, time.Millisecond), longestTick)
 	w.observed = make([]observation, slots)
 }

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
 	"outrider/sidecar/admin"
 )
@@ -309,5 +310,20 @@ func TestADraftIsSavedThroughTheAdminListener(t *testing.T) {
 	}
 	if text, err := os.ReadFile(file); err != nil || string(text) != "function route() { return 'two'; }" {
 		t.Errorf("the file holds %q %v", text, err)
+	}
+}
+
+// The program lowers the garbage collector's limit while many clients are connected.
+func TestAScriptLoadedAmongManyClientsGetsItsWholeShareOfMemory(t *testing.T) {
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(400e6))
+	s, file := scripted(t, "function route() { return 'one'; }", "")
+	debug.SetMemoryLimit(200e6)
+	writeFile(t, file, `function route() {
+  const s = 'x'.repeat(1e6);
+  try { (s + s + s).split(''); } catch (e) { return { respond: { status: 200, body: e.message } }; }
+}`)
+	poll.Until(t, "the new script responds", func() bool { return strings.Contains(s.get("/").body, "too large") })
+	if got := s.get("/").body; !strings.Contains(got, " 100000000 bytes") {
+		t.Errorf("got %q, want a quarter of the limit at the start", got)
 	}
 }

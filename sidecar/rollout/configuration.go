@@ -41,7 +41,7 @@ func (s Settings) scripting(from *snapshot) scripting.Options {
 		s.Guard = nil
 	}
 	return scripting.Options{
-		Guard: s.Guard, Secrets: s.Secrets, MaskConsole: s.declaredSecrets().MaskValues(),
+		Guard: s.Guard, Secrets: s.Secrets, MaskConsole: s.declaredSecrets().MaskValues(), MemoryLimit: s.MemoryLimit,
 		Timeout: s.Timeout, OnError: s.OnError, OnErrorImplied: s.OnErrorImplied, DefaultCluster: s.DefaultCluster,
 		Version: from.hash(), Data: from.Data, DataName: filepath.Base(s.Data), Env: s.Env, ListedEnv: s.ListedEnv, Backtracking: s.Backtracking, Tokens: s.Tokens,
 	}

@@ -107,6 +107,9 @@ type Settings struct {
 	Secrets []string
 	// Guard declares whether the script checks access. If it is nil, the code decides.
 	Guard *bool
+
+	// MemoryLimit is passed on to scripting.Options.
+	MemoryLimit int64
 }
 
 // Versions holds the versions of one script. It is safe for concurrent use.

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"runtime/debug"
 	"sync/atomic"
 	"time"
 
@@ -45,11 +46,16 @@ type Routes struct {
 	warnings  *warning.Log
 	decisions decisions
 	tokens    atomic.Pointer[Tokens]
+
+	// memoryLimit is the garbage collector's limit at the start. That limit falls while many clients are
+	// connected, which must not shrink the share of a script that is loaded meanwhile.
+	memoryLimit int64
 }
 
 // New returns Routes without tokens.
 func New(o Options) *Routes {
 	rs := &Routes{options: o, warnings: warning.New(o.Log), Limits: Limits{buckets: ratelimit.NewTable(), fleet: o.Fleet}}
+	rs.memoryLimit = debug.SetMemoryLimit(-1)
 	rs.tokens.Store(new(Tokens))
 	return rs
 }

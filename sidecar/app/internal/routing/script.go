@@ -65,9 +65,11 @@ func (rs *Routes) newScript(c Configuration) (*scriptRouter, error) {
 // forScript returns what a version of the script is loaded with.
 func (rs *Routes) forScript(c Configuration) rollout.Configuration {
 	clusters := &clusterView{own: c.Clusters, registry: rs.options.Clusters}
+	settings := ScriptSettings(c.Config)
+	settings.MemoryLimit = rs.memoryLimit
 	return rollout.Configuration{
 		Listeners: scriptedListeners(c.Config),
-		Settings:  ScriptSettings(c.Config), Clusters: clusters, Ask: clusters.ask, TokenVerifier: tokenVerifier{own: c.Tokens, current: &rs.tokens},
+		Settings:  settings, Clusters: clusters, Ask: clusters.ask, TokenVerifier: tokenVerifier{own: c.Tokens, current: &rs.tokens},
 	}
 }
 
