@@ -1,11 +1,59 @@
 package cli
 
-import "testing"
+import (
+	"fmt"
+	"math"
+	"runtime"
+	"runtime/debug"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"outrider/integration/tools/poll"
+)
 
 func TestBesideAnAppTheSidecarPlansWithASmallShareOfTheLimit(t *testing.T) {
 	for limit, want := range map[int64]int64{0: 0, 24: 24, 128: 32, 256: 32, 4096: 512} {
 		if got := shareBesideApp(limit<<20) >> 20; got != want {
 			t.Errorf("the share of %d MiB is %d MiB, want %d", limit, got, want)
+		}
+	}
+}
+
+// collectBelow sets the garbage collector's limit until the end of the test.
+func collectBelow(t *testing.T, limit int64) {
+	before := debug.SetMemoryLimit(limit)
+	t.Cleanup(func() { debug.SetMemoryLimit(before) })
+}
+
+func TestClientsLowerTheCollectorsLimitByAtMostHalfUntilTheyLeave(t *testing.T) {
+	t.Setenv("GOMEMLIMIT", "")
+	collectBelow(t, 1024<<20)
+	var clients atomic.Int64
+	var running sync.WaitGroup
+	running.Go(func() { leaveRoomForSockets(t.Context(), func() int { return int(clients.Load()) }) })
+	t.Cleanup(running.Wait)
+	for _, step := range []struct{ clients, mebibytes int64 }{{10240, 1004}, {1e6, 512}, {0, 1024}} {
+		clients.Store(step.clients)
+		poll.Until(t, fmt.Sprintf("%d clients leave %d MiB", step.clients, step.mebibytes), func() bool {
+			runtime.GC()
+			return debug.SetMemoryLimit(-1) == step.mebibytes<<20
+		})
+	}
+}
+
+func TestClientsNeitherLowerGOMEMLIMITNorCreateALimit(t *testing.T) {
+	for variable, limit := range map[string]int64{"1GiB": 1 << 30, "": math.MaxInt64} {
+		t.Setenv("GOMEMLIMIT", variable)
+		collectBelow(t, limit)
+		var returned atomic.Bool
+		go func() {
+			leaveRoomForSockets(t.Context(), func() int { return 1000 })
+			returned.Store(true)
+		}()
+		poll.Until(t, "the limit is left alone with GOMEMLIMIT="+variable, returned.Load)
+		if got := debug.SetMemoryLimit(-1); got != limit {
+			t.Errorf("with GOMEMLIMIT=%s, the limit is %d, want %d", variable, got, limit)
 		}
 	}
 }
