@@ -12,6 +12,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"outrider/integration/tools/control"
 )
 
 func run(t *testing.T, name string, arguments ...string) string {
@@ -115,7 +117,10 @@ func TestTheNoticesCoverTheLinkedModules(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, &problems)
 	}
-	if strings.TrimSpace(string(notices)) != strings.TrimSpace(run(t, "cat", "../../THIRD_PARTY_NOTICES")) {
-		t.Error("THIRD_PARTY_NOTICES is out of date: run make notices")
-	}
+	committed := run(t, "cat", "../../THIRD_PARTY_NOTICES")
+	control.Run(t, func(t testing.TB) {
+		if strings.TrimSpace(string(notices)) != strings.TrimSpace(control.Input(t, "notices", committed)) {
+			t.Error("THIRD_PARTY_NOTICES is out of date: run make notices")
+		}
+	}, control.Fault{In: "notices", Old: "github.com/hashicorp/memberlist v", Report: "out of date"})
 }

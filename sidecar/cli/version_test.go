@@ -6,6 +6,8 @@ import (
 	"runtime/debug"
 	"strings"
 	"testing"
+
+	"outrider/integration/tools/control"
 )
 
 func TestEveryBuildIsIdentifiedByItsTagAndCommit(t *testing.T) {
@@ -52,7 +54,10 @@ func TestTheLabelOfTheImageHasTheVersionOfTheSource(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := `image.version="${VERSION:-` + strings.TrimSpace(sourceVersion) + `}"`; !strings.Contains(string(text), want) {
-		t.Errorf("the Dockerfile differs from version.txt: it needs %s", want)
-	}
+	want := `image.version="${VERSION:-` + strings.TrimSpace(sourceVersion) + `}"`
+	control.Run(t, func(t testing.TB) {
+		if !strings.Contains(control.Input(t, "Dockerfile", string(text)), want) {
+			t.Errorf("the Dockerfile differs from version.txt: it needs %s", want)
+		}
+	}, control.Fault{In: "Dockerfile", Old: "${VERSION:-", New: "${VERSION:-9", Report: "differs"})
 }

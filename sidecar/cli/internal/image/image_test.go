@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"outrider/integration/tools/control"
 )
 
 func TestSettingsAreThoseOfTheRepositorysDockerfile(t *testing.T) {
@@ -20,14 +22,17 @@ func TestSettingsAreThoseOfTheRepositorysDockerfile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	settings := func(text []byte) []string {
-		_, stage, _ := strings.Cut(string(text), "FROM scratch")
+	settings := func(text string) []string {
+		_, stage, _ := strings.Cut(text, "FROM scratch")
 		stage = strings.NewReplacer("--from=build ", "", "/out/", "").Replace(stage)
 		return regexp.MustCompile(`(?m)^(COPY --chown|ENV|USER|WORKDIR|EXPOSE|HEALTHCHECK|ENTRYPOINT|CMD|STOPSIGNAL|VOLUME).*`).FindAllString(stage, -1)
 	}
-	if got, want := settings(dockerfile), settings(original); len(want) == 0 || !slices.Equal(got, want) {
-		t.Errorf("got  %q\nwant %q", got, want)
-	}
+	control.Run(t, func(t testing.TB) {
+		got, want := settings(string(dockerfile)), settings(control.Input(t, "Dockerfile", string(original)))
+		if !slices.Equal(got, want) {
+			t.Errorf("got  %q\nwant %q", got, want)
+		}
+	}, control.Fault{In: "Dockerfile", Old: "\nUSER ", New: "\nENV PLANTED=1\nUSER ", Report: "PLANTED"})
 }
 
 func TestContextHasTheFilesOfAnInstallation(t *testing.T) {
