@@ -4,11 +4,15 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
+	"io/fs"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -46,6 +50,8 @@ func (s *site) start() {
 }
 
 func (s *site) reload() { s.Manage(map[string]Settings{s.name: s.settings}) }
+
+func (s *site) domain() *domain { return (*s.domains.Load())[s.name] }
 
 // await waits for a certificate other than old, which may be nil.
 func (s *site) await(old *x509.Certificate) *x509.Certificate {
@@ -112,6 +118,49 @@ func TestACertificateSurvivesRestartsAndTheRemovalOfItsName(t *testing.T) {
 	}
 }
 
+func TestObtainingEndsAsSoonAsTheCertificateIsStored(t *testing.T) {
+	s := newSite(t)
+	s.start()
+	s.await(nil)
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		s.domain().obtain(t.Context(), fs.ErrNotExist)
+		if waited := time.Since(began); waited != 0 {
+			t.Errorf("it went on for %v", waited)
+		}
+	})
+}
+
+func TestAReloadLeavesAnUnchangedNameRunning(t *testing.T) {
+	s := newSite(t)
+	s.start()
+	s.await(nil)
+	before := s.Status()[s.name]
+	s.reload()
+	if got := s.Status()[s.name]; got != before {
+		t.Errorf("status: %+v, want %+v", got, before)
+	}
+}
+
+func TestStopWaitsForFilesThatAreBeingSavedAndIsFinal(t *testing.T) {
+	s := newSite(t)
+	s.start()
+	s.await(nil)
+	files := s.domain().storage
+	check(t, files.Lock(t.Context(), "renewal"))
+	go func() {
+		<-files.lifetime.Done()
+		_ = files.Store(t.Context(), "renewed", []byte("certificate")) // the test looks for the file
+		s.locks.release("renewal")
+	}()
+	s.Stop()
+	s.files("renewed")
+	s.Manage(nil)
+	if s.Certificate(s.name) == nil {
+		t.Error("a reload after Stop has changed the names")
+	}
+}
+
 func TestADueCertificateIsRenewed(t *testing.T) {
 	s := newSite(t)
 	s.authority.short.Store(true)
@@ -142,6 +191,35 @@ func TestTheThirdRefusedOrderCausesAPause(t *testing.T) {
 		if got := s.awaitFailure("rejectedIdentifier"); got.Paused.IsZero() != (i < freeAttempts) {
 			t.Errorf("after order %d: %+v", i, got)
 		}
+	}
+}
+
+func TestANewCertificateEndsTheFailuresEvenIfItIsDue(t *testing.T) {
+	s := newSite(t)
+	s.authority.short.Store(true)
+	s.authority.refuses.Store(true)
+	s.start()
+	s.awaitFailure("rejectedIdentifier")
+	s.authority.refuses.Store(false)
+	s.start()
+	s.await(nil)
+	if got := s.Status()[s.name]; got.Reason != "" {
+		t.Errorf("status: %+v", got)
+	}
+}
+
+// A crash can come after a certificate is saved, and before its failed orders are forgotten.
+func TestAStoredCertificateEndsThePause(t *testing.T) {
+	s := newSite(t)
+	s.start()
+	s.await(nil)
+	s.Stop()
+	for range freeAttempts {
+		s.domain().issuer.attempts.count(t.Context())
+	}
+	s.start()
+	if got := s.Status()[s.name]; !got.Paused.IsZero() {
+		t.Errorf("status: %+v", got)
 	}
 }
 
@@ -211,6 +289,35 @@ func TestNothingIsOrderedWithoutAUsableFolder(t *testing.T) {
 	check(t, os.WriteFile(s.folder, nil, 0o600))
 	s.start()
 	s.awaitFailure("state_dir cannot be used")
+	s.authority.wantContacts(t)
+}
+
+func TestDamagedFilesThatCannotBeMovedDoNotCountAsMissing(t *testing.T) {
+	s := newSite(t)
+	check(t, os.WriteFile(s.folder, nil, 0o600))
+	s.start()
+	if err := s.domain().setAside(errors.New("damaged")); err == nil || errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("got %v, want the error of the move", err)
+	}
+}
+
+func TestAnOrderThatCannotBeCountedIsNotSent(t *testing.T) {
+	s := newSite(t)
+	check(t, os.Mkdir(s.folder, 0o700))
+	check(t, os.WriteFile(filepath.Join(s.folder, "attempts"), nil, 0o600))
+	s.start()
+	poll.Until(t, "the attempt ends", func() bool {
+		return slices.ContainsFunc(s.log.AllEntries(), func(e *logrus.Entry) bool { return strings.Contains(e.Message, "obtain") })
+	})
+	s.authority.wantContacts(t)
+}
+
+func TestNothingIsOrderedWithoutAPortForTheChallenge(t *testing.T) {
+	s := newSite(t)
+	s.authority.refuses.Store(true) // so that a fault cannot open port 80
+	s.settings.Listener = netip.AddrPort{}
+	s.start()
+	s.awaitFailure("no cleartext HTTP listener")
 	s.authority.wantContacts(t)
 }
 

@@ -1,6 +1,8 @@
 package acme
 
 import (
+	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -32,6 +34,18 @@ func TestThePauseSurvivesRestartsAndEndsWithACertificate(t *testing.T) {
 				a.count(t.Context())
 			}
 			a.reset(t.Context())
+		}
+	})
+}
+
+func TestAnInterruptedPauseAllowsNoOrder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := &attempts{storage: &certmagic.FileStorage{Path: t.TempDir()}, key: "shop.example.json"}
+		a.set(record{Count: freeAttempts, Last: time.Now()})
+		ctx, cancel := context.WithTimeout(t.Context(), pause/2)
+		defer cancel()
+		if err := a.await(ctx); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got %v, want the error of the context", err)
 		}
 	})
 }
