@@ -7,6 +7,7 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
+	"runtime/metrics"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/sirupsen/logrus"
@@ -52,9 +53,34 @@ func leaveRoomForSockets(ctx context.Context, clients func() int) {
 		case <-ctx.Done():
 			return
 		case <-nextCollection():
-			debug.SetMemoryLimit(max(goal/2, goal-int64(clients())*stream.SocketCost))
+			debug.SetMemoryLimit(limitBesideSockets(goal, neededMemory(), clients()))
 		}
 	}
+}
+
+// garbageShare is the part of the collector's goal that stays available for garbage however many sockets
+// there are, a sixteenth.
+const garbageShare = 16
+
+// limitBesideSockets returns the collector's limit. It stays above the needed memory, since a lower limit
+// frees nothing, and only makes the collector run all the time.
+func limitBesideSockets(goal, needed int64, clients int) int64 {
+	return min(goal, max(goal-int64(clients)*stream.SocketCost, needed+goal/garbageShare))
+}
+
+// neededMemory returns the bytes that count for the collector's limit, and that the last collection could not free.
+func neededMemory() int64 {
+	samples := []metrics.Sample{
+		{Name: "/memory/classes/total:bytes"},
+		{Name: "/memory/classes/heap/released:bytes"},
+		{Name: "/memory/classes/heap/free:bytes"},
+		{Name: "/memory/classes/heap/objects:bytes"},
+		{Name: "/gc/heap/live:bytes"},
+	}
+	metrics.Read(samples)
+	size := func(i int) int64 { return int64(samples[i].Value.Uint64()) }
+	total, released, free, objects, live := size(0), size(1), size(2), size(3), size(4)
+	return total - released - free - objects + live
 }
 
 // nextCollection returns a channel that is closed after the next garbage collection.

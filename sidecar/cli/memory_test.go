@@ -26,19 +26,41 @@ func collectBelow(t *testing.T, limit int64) {
 	t.Cleanup(func() { debug.SetMemoryLimit(before) })
 }
 
-func TestClientsLowerTheCollectorsLimitByAtMostHalfUntilTheyLeave(t *testing.T) {
+func TestClientsLowerTheCollectorsLimitUntilTheyLeave(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", "")
 	collectBelow(t, 1024<<20)
 	var clients atomic.Int64
 	var running sync.WaitGroup
 	running.Go(func() { leaveRoomForSockets(t.Context(), func() int { return int(clients.Load()) }) })
 	t.Cleanup(running.Wait)
-	for _, step := range []struct{ clients, mebibytes int64 }{{10240, 1004}, {1e6, 512}, {0, 1024}} {
+	for _, step := range []struct{ clients, mebibytes int64 }{{10240, 1004}, {0, 1024}} {
 		clients.Store(step.clients)
 		poll.Until(t, fmt.Sprintf("%d clients leave %d MiB", step.clients, step.mebibytes), func() bool {
 			runtime.GC()
 			return debug.SetMemoryLimit(-1) == step.mebibytes<<20
 		})
+	}
+}
+
+func TestSocketsLeaveRoomForGarbageWithinTheGoal(t *testing.T) {
+	for needed, want := range map[int64]int64{10: 44, 40: 44, 50: 54, 62: 64, 90: 64} {
+		if got := limitBesideSockets(64<<20, needed<<20, 10240) >> 20; got != want {
+			t.Errorf("with %d MiB in use, the limit is %d MiB, want %d", needed, got, want)
+		}
+	}
+}
+
+func TestNeededMemoryCountsLiveObjectsButNoGarbage(t *testing.T) {
+	const size = 256 << 20 // far more than other tests leave behind
+	kept := make([]byte, size)
+	runtime.GC()
+	with := neededMemory()
+	runtime.KeepAlive(kept)
+	runtime.GC()
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
+	runtime.KeepAlive(make([]byte, size))
+	if without := neededMemory(); with < size || without > with-size/2 {
+		t.Errorf("%d MiB with a live object, %d MiB with as much garbage", with>>20, without>>20)
 	}
 }
 
