@@ -54,6 +54,12 @@ func (u usage) withoutCaller() usage {
 // arrive after the limit is reached would use up the reserve. Nor does the common queue, which would block itself.
 func (u usage) free() int64 { return u.limit + u.limit/reserveShare - (u.used - u.idle - u.queued) }
 
+// reservable returns what a running request may still reserve. A burst fills the reserve with requests that are
+// only being routed, and that wait without that memory a moment later, so up to a reserve of them does not count.
+func (u usage) reservable() int64 {
+	return u.free() + min(max(u.active-u.members, 0)*requestCost, u.limit/reserveShare)
+}
+
 // maxIdle returns the memory that connections may reserve.
 func (u usage) maxIdle() int64 { return max(u.limit/2, minIdleBytes) }
 

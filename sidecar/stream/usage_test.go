@@ -71,6 +71,24 @@ func TestRequestsAreRefusedEarlyOnlyIfTheyEndangerOtherParties(t *testing.T) {
 	}
 }
 
+func TestABurstThatIsBeingRoutedLeavesTheReserveToReservations(t *testing.T) {
+	t.Parallel()
+	u := usage{limit: 16 << 20, used: 16 << 20, active: 370, members: 370}
+	for u.admitsUnrouted(0) {
+		u.used += requestCost
+		u.active++
+	}
+	if got := u.reservable(); got < 2<<20-requestCost {
+		t.Errorf("%d bytes of the reserve are left", got)
+	}
+	if u.members = 0; u.reservable() > 2<<20 {
+		t.Errorf("requests that are never routed leave %d bytes, more than the reserve", u.reservable())
+	}
+	if u.members = u.active; u.reservable() > 0 {
+		t.Errorf("routed requests leave %d bytes of a full reserve", u.reservable())
+	}
+}
+
 func TestIdleConnectionsAloneLeaveMemoryPlentiful(t *testing.T) {
 	u := usage{limit: 16 << 20, used: 5 << 20, idle: 5 << 20}
 	if !u.isPlentiful(50) || u.isPlentiful(70) {
