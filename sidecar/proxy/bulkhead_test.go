@@ -3,13 +3,16 @@ package proxy_test
 import (
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/sirupsen/logrus"
+	"golang.org/x/net/http2"
 
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/proxy"
+	"outrider/sidecar/stream"
 )
 
 const getHealthy = "GET /healthy HTTP/1.1\r\nHost: a\r\n\r\n"
@@ -98,9 +101,58 @@ func TestReadsOfAHungClusterAreRefusedEarlyBeforeTheyBlockOthers(t *testing.T) {
 		reads := sendEvery(t, 20*time.Millisecond, sc, 400, getRoot)
 		expectServedAtOnce(t, sc, getHealthy)
 		close(recovers)
-		expectFault(t, reads[0].response(), http.StatusServiceUnavailable, "proxy_internal_response")
 		expectOK(t, write.response())
+		if !slices.ContainsFunc(reads, func(c *client) bool { return c.response().StatusCode == http.StatusServiceUnavailable }) {
+			t.Error("no read was refused")
+		}
 	})
+}
+
+// getWithCookie is so large that 50 of them fill the room to wait of scarceMemory.
+var getWithCookie = "GET / HTTP/1.1\r\nHost: a\r\nCookie: " + strings.Repeat("c", 3500) + "\r\n\r\n"
+
+func TestBurstThatASlowBackendCanServeInTimeIsNotRefused(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		slow := newUpstream(t, func(c *far) {
+			for c.request() != nil {
+				<-time.After(2300 * time.Millisecond)
+				c.write(ok)
+			}
+		})
+		sc := newSidecar(t, to(slow), scarceMemory, inCleartext)
+		for _, c := range sendEvery(t, time.Millisecond, sc, 90, getWithCookie) {
+			expectOK(t, c.response())
+		}
+	})
+}
+
+func TestReadsOfAStalledClusterMakeRoomOnceOtherWorkWasRefused(t *testing.T) {
+	for name, refuse := range map[string]func(*testing.T, *sidecar, *stream.Loop){
+		"a reservation": func(_ *testing.T, _ *sidecar, l *stream.Loop) { l.Reserve(1 << 20) },
+		"a connection":  func(t *testing.T, sc *sidecar, _ *stream.Loop) { dialRaw(t, sc.addr).send(http2.ClientPreface) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inMemory(t, func(t *testing.T) {
+				recovers := make(chan struct{})
+				defer close(recovers)
+				var loop *stream.Loop
+				sc := besideHealthy(t, recovers, func(s *setup) { loop = s.options.Loop })
+				reads := sendEvery(t, time.Millisecond, sc, 40, getRoot)
+				if !loop.ReserveIdle(1 << 20) { // all that connections may take
+					t.Fatal("connections have taken memory")
+				}
+				defer loop.ReleaseIdle(1 << 20)
+				<-time.After(3 * time.Second)
+				if loop.Waiting() == 0 {
+					t.Fatal("the reads were refused before anything lacked memory")
+				}
+				began := time.Now()
+				refuse(t, sc, loop)
+				expectFault(t, reads[len(reads)-1].response(), http.StatusServiceUnavailable, "proxy_internal_response")
+				expectElapsed(t, began, 0, 2*stream.Tick)
+			})
+		})
+	}
 }
 
 func TestUploadsThatWaitForAConnectionLeaveRoomForTheirBuffers(t *testing.T) {

@@ -90,7 +90,7 @@ func (c *client) NewStream() *http2.Stream {
 }
 
 // Refused implements http2.Host.
-func (c *client) Refused() { c.server.warnOutOfMemory() }
+func (c *client) Refused() { c.server.noteOutOfMemory() }
 
 // Close implements http2.Host.
 func (c *client) Close(why error) {
@@ -107,7 +107,8 @@ func (c *client) Close(why error) {
 	c.Gone()
 }
 
-// warnOutOfMemory logs that requests wait or are refused for lack of memory.
-func (s *Server) warnOutOfMemory() {
+// noteOutOfMemory tells the loop and the operator that a request or a connection was refused for lack of memory.
+func (s *Server) noteOutOfMemory() {
+	s.loop.NoteOutOfMemory()
 	s.warnings.Warn("limits.buffers", logrus.Fields{"limit": s.settings.Load().Limits.Memory, "waiting": s.loop.Waiting()}, tooMany)
 }

@@ -289,7 +289,7 @@ func (s *Server) overloaded(c *client) {
 		Status: http.StatusServiceUnavailable, Type: "proxy_internal_response", RetryAfter: true,
 		Detail: tooMany,
 	}
-	s.warnOutOfMemory()
+	s.noteOutOfMemory()
 	if c.listener.isTCP() { // it has waited with its PROXY protocol header
 		c.conn.Abort()
 		return

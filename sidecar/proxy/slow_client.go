@@ -35,7 +35,7 @@ func holdsUpPage(head []byte) bool {
 // refuseStream ends a stream that its pacer has not started. The client may send the request again.
 func (c *client) refuseStream() {
 	if !c.conn.Lost() {
-		c.server.warnOutOfMemory()
+		c.server.noteOutOfMemory()
 	}
 	c.pacer = nil
 	c.stream.Refuse()

@@ -152,7 +152,7 @@ func (t *tunnel) cut(i *Injection) error {
 func (t *tunnel) shed() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.x.server.warnOutOfMemory()
+	t.x.server.noteOutOfMemory()
 	t.fault = &Fault{Type: "proxy_internal_response", ResetClient: true, Detail: "too many connections hold bytes for an override (limits.buffers)"}
 	t.stop()
 	return stream.ErrStopped
