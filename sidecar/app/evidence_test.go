@@ -30,7 +30,7 @@ func TestFailedDialsTakeABackendOutBeforeItsNextCheck(t *testing.T) {
 		t.Errorf("the line is %+v", out)
 	}
 	if errors := out.fields["client_errors"]; errors != uint64(0) {
-		t.Errorf("it tells of %v client errors", errors)
+		t.Errorf("it tells of %v failed requests", errors)
 	}
 }
 

@@ -42,7 +42,7 @@ func TestUnresponsiveBackendIsEjectedAfterFiveFailedRequests(t *testing.T) {
 // a request to a healthy backend may time out, too.
 func (s *sidecar) failFiveTimes(b *backend) {
 	s.t.Helper()
-	eventually(s.t, "five client errors", func() bool {
+	eventually(s.t, "five failed requests", func() bool {
 		s.get("/")
 		s.awaitIdle()
 		return statusOf(s, b).Failures == 5
