@@ -2,11 +2,13 @@ package proxy
 
 import (
 	"bytes"
+	"sync/atomic"
 	"time"
 	"unsafe"
 
 	"github.com/sirupsen/logrus"
 
+	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
 	"outrider/sidecar/proxy/internal/replay"
 	"outrider/sidecar/stream"
@@ -27,6 +29,7 @@ func (x *exchange) joinCluster() bool {
 	if d.Cluster == nil || d.Fault != nil || d.Respond != nil {
 		return true
 	}
+	x.server.noteUseOf(d.Cluster)
 	x.bulkhead = bulkhead{party: &d.Cluster.Requests, deposit: stream.BodyBuffer}
 	if x.isUpload() {
 		x.bulkhead = bulkhead{party: &d.Cluster.Uploads, deposit: 2 * stream.BodyBuffer}
@@ -36,6 +39,27 @@ func (x *exchange) joinCluster() bool {
 	}
 	x.waitForMemory()
 	return false
+}
+
+// clusterUse tells whether requests go to several clusters.
+type clusterUse struct {
+	// latest is the cluster of the latest request.
+	latest atomic.Pointer[cluster.Cluster]
+	// Several clusters count as in use until this time, on the server's clock.
+	severalUntil atomic.Int64
+}
+
+// inUseFor is the time for which a cluster counts as in use after requests have turned to another one.
+const inUseFor = time.Minute
+
+func (s *Server) noteUseOf(c *cluster.Cluster) {
+	if use := &s.clusterUse; use.latest.Load() != c && use.latest.Swap(c) != nil {
+		use.severalUntil.Store(int64(s.clock() + inUseFor))
+	}
+}
+
+func (s *Server) usesSeveralClusters() bool {
+	return int64(s.clock()) < s.clusterUse.severalUntil.Load()
 }
 
 // isUpload reports whether the request body may exceed one buffer. A gRPC call has no length, but is mostly small.
@@ -51,12 +75,13 @@ func (x *exchange) waitForMemory() {
 	x.out, x.upload.buf, x.replay = nil, nil, replay.Buffer{}
 	grows := x.client.stream != nil && !x.client.stream.Received()
 	x.bulkhead.party.Wait(stream.Waiter{
-		Conn:      x.conn,
-		Size:      x.sizeWhileWaiting(),
-		Deposit:   x.bulkhead.deposit,
-		Refusable: grows || x.onlyReads(),
-		Grows:     grows,
-		Resume:    func() stream.Next { return x.client.carryOut(x, (*exchange).resumeAfterWait) },
+		Conn:          x.conn,
+		Size:          x.sizeWhileWaiting(),
+		Deposit:       x.bulkhead.deposit,
+		Refusable:     grows || x.onlyReads(),
+		Grows:         grows,
+		HasBystanders: x.server.usesSeveralClusters(),
+		Resume:        func() stream.Next { return x.client.carryOut(x, (*exchange).resumeAfterWait) },
 	})
 }
 

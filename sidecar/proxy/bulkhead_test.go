@@ -27,7 +27,13 @@ func besideHealthy(t *testing.T, recovers <-chan struct{}, options ...option) *s
 			c.write(ok)
 		}
 	})
-	sc := newSidecar(t, append([]option{to(hung), scarceMemory, inCleartext}, options...)...)
+	return withHealthyCluster(t, hung, options...)
+}
+
+// withHealthyCluster is besideHealthy for any backend.
+func withHealthyCluster(t *testing.T, backend *upstream, options ...option) *sidecar {
+	t.Helper()
+	sc := newSidecar(t, append([]option{to(backend), scarceMemory, inCleartext}, options...)...)
 	healthy := newCluster("healthy", *sc.cluster.Policy(), newUpstream(t, answers(ok)).addr)
 	sc.reroute(asked{route: func(r *proxy.Request) proxy.Decision {
 		if r.Path() == "/healthy" {
@@ -96,6 +102,7 @@ func TestReadsOfAHungClusterAreRefusedEarlyBeforeTheyBlockOthers(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		recovers := make(chan struct{})
 		sc := besideHealthy(t, recovers)
+		expectServedAtOnce(t, sc, getHealthy)
 		sendEvery(t, time.Millisecond, sc, 40, getRoot)
 		write := dialRaw(t, sc.addr).send(framings["length"]("an order"))
 		reads := sendEvery(t, 20*time.Millisecond, sc, 400, getRoot)
@@ -106,6 +113,29 @@ func TestReadsOfAHungClusterAreRefusedEarlyBeforeTheyBlockOthers(t *testing.T) {
 			t.Error("no read was refused")
 		}
 	})
+}
+
+func TestPauseOfTheOnlyClusterInUseLosesNoRequest(t *testing.T) {
+	for name, before := range map[string]func(*testing.T, *sidecar){
+		"no other was ever used": func(*testing.T, *sidecar) {},
+		"another was used a minute ago": func(t *testing.T, sc *sidecar) {
+			expectServedAtOnce(t, sc, getHealthy)
+			sendEvery(t, time.Minute, sc, 1, getRoot)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inMemory(t, func(t *testing.T) {
+				recovers := make(chan struct{})
+				sc := besideHealthy(t, recovers)
+				before(t, sc)
+				reads := sendEvery(t, 20*time.Millisecond, sc, 400, getRoot)
+				close(recovers)
+				for _, c := range reads {
+					expectOK(t, c.response())
+				}
+			})
+		})
+	}
 }
 
 // getWithCookie is so large that 50 of them fill the room to wait of scarceMemory.
@@ -119,7 +149,8 @@ func TestBurstThatASlowBackendCanServeInTimeIsNotRefused(t *testing.T) {
 				c.write(ok)
 			}
 		})
-		sc := newSidecar(t, to(slow), scarceMemory, inCleartext)
+		sc := withHealthyCluster(t, slow)
+		expectServedAtOnce(t, sc, getHealthy)
 		for _, c := range sendEvery(t, time.Millisecond, sc, 90, getWithCookie) {
 			expectOK(t, c.response())
 		}

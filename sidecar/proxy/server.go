@@ -123,6 +123,7 @@ type Server struct {
 	bodies     replay.Store    // bodies accounts for requests that are kept for a retry.
 	backlog    backlog.Backlog // backlog accounts for data that waits for a backend after its client has left.
 	parsed     parsedMemory    // parsed accounts for request bodies that routers have parsed.
+	clusterUse clusterUse      // clusterUse tells whether a cluster that waits for memory can delay others.
 
 	// Responses share the gzip encoders, and the compressed files of all folders.
 	encoders  *compress.Pool

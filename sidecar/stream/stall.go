@@ -25,15 +25,18 @@ func (a *admission) stallOf(p *Party, now int64) stall {
 	}
 }
 
-// expectsLoss reports whether work will be lost even if a request keeps its place behind so many others. A slow
-// backend looks like a hung one at first, so it assumes that the running requests end now, and that later ones
-// take as long.
-func (s stall) expectsLoss(waited, ahead int64) bool {
-	if s.length < millis(partyStall) {
+// givesWay reports whether a request that waits behind so many others may be refused to make room. A slow or
+// paused backend looks like a hung one at first. So until work is lost anyway, the request gives way only to
+// bystanders, and only if its turn would come too late at the pace of the running requests.
+func (s stall) givesWay(waited, ahead int64, hasBystanders bool) bool {
+	switch {
+	case s.length < millis(partyStall):
 		return false
+	case s.ranOut || s.length >= s.maxWait:
+		return true
 	}
 	rounds := ahead / max(s.running, 1)
-	return s.ranOut || s.length >= s.maxWait || waited+rounds*s.length >= s.maxWait
+	return hasBystanders && waited+rounds*s.length >= s.maxWait
 }
 
 // NoteOutOfMemory records that work was refused for lack of memory. The requests of stalled parties then make room.
