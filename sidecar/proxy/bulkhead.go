@@ -17,9 +17,26 @@ import (
 // bulkhead is the place of a request in its cluster's part of the memory limit.
 type bulkhead struct {
 	// party is nil unless the request counts for a cluster.
-	party *stream.Party
-	// deposit is the number of bytes that are reserved for buffers that the request has not borrowed yet.
-	deposit int64
+	party   *stream.Party
+	deposit deposit
+}
+
+// A deposit is a number of bytes that are reserved for buffers that a task has not borrowed yet.
+type deposit int64
+
+// release is called when the task borrows its buffers, or begins a wait in which it needs none.
+func (d *deposit) release(l *stream.Loop) {
+	if *d > 0 {
+		l.Release(int64(*d))
+		*d = 0
+	}
+}
+
+// splitForUpload takes out what the buffer for the response does not need.
+func (d *deposit) splitForUpload() deposit {
+	part := max(*d-stream.BodyBuffer, 0)
+	*d -= part
+	return part
 }
 
 // joinCluster counts the request for its cluster, until leaveCluster. It reports false if the request has to
@@ -34,7 +51,7 @@ func (x *exchange) joinCluster() bool {
 	if x.isUpload() {
 		x.bulkhead = bulkhead{party: &d.Cluster.Uploads, deposit: 2 * stream.BodyBuffer}
 	}
-	if x.bulkhead.party.Join(x.server.loop, x.bulkhead.deposit) {
+	if x.bulkhead.party.Join(x.server.loop, int64(x.bulkhead.deposit)) {
 		return true
 	}
 	x.waitForMemory()
@@ -77,7 +94,7 @@ func (x *exchange) waitForMemory() {
 	x.bulkhead.party.Wait(stream.Waiter{
 		Conn:          x.conn,
 		Size:          x.sizeWhileWaiting(),
-		Deposit:       x.bulkhead.deposit,
+		Deposit:       int64(x.bulkhead.deposit),
 		Refusable:     grows || x.onlyReads(),
 		Grows:         grows,
 		HasBystanders: x.server.usesSeveralClusters(),
@@ -115,13 +132,7 @@ func (x *forwarding) warnOfRefusal() {
 	}
 }
 
-// returnDeposit is called when the request borrows its buffers, or begins a wait in which it needs none.
-func (x *forwarding) returnDeposit() {
-	if b := &x.bulkhead; b.deposit > 0 {
-		x.server.loop.Release(b.deposit)
-		b.deposit = 0
-	}
-}
+func (x *forwarding) returnDeposit() { x.bulkhead.deposit.release(x.server.loop) }
 
 func (x *forwarding) leaveCluster() {
 	if b := &x.bulkhead; b.party != nil {

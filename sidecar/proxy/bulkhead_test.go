@@ -198,3 +198,18 @@ func TestUploadsThatWaitForAConnectionLeaveRoomForTheirBuffers(t *testing.T) {
 		}
 	})
 }
+
+func TestUploadsThatWaitForTheirBackendLeaveRoomForTheirBuffers(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		over := make(chan struct{})
+		defer close(over)
+		var greeting strings.Builder
+		http2.NewFramer(&greeting, nil).WriteSettings(http2.Setting{ID: http2.SettingInitialWindowSize, Val: 0})
+		full := newUpstream(t, func(c *far) { c.write(greeting.String()); c.await(over) })
+		sc := newSidecar(t, to(full), scarceMemory, speaking(cluster.HTTP2))
+		sendEvery(t, time.Millisecond, sc, 40, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 9000000\r\n\r\nstart")
+		if waiting, _ := sc.cluster.WaitingForMemory(); waiting < 20 {
+			t.Errorf("%d uploads have started in 1 MiB", 40-waiting)
+		}
+	})
+}
