@@ -18,6 +18,7 @@ type client interface {
 	send(*exchange) bool
 	close()
 	LocalAddr() net.Addr
+	RemoteAddr() net.Addr
 }
 
 // A clientPlan says how a request is sent.

@@ -95,7 +95,9 @@ func (o *outage) run(network []string) {
 		o.beginWaiting(p, shared[p])
 	}
 
-	restore := dropPackets(o.t, network...)
+	restore := dropPackets(o.t, func(local, remote string) bool {
+		return slices.Contains(network, local) || slices.Contains(network, remote)
+	})
 	for _, p := range clientProtocols {
 		o.abandonRequests(p, shared[p])
 	}
@@ -124,7 +126,7 @@ func (o *outage) beginWaiting(p protocol, shared client) {
 	if c := o.connect(x); c != nil {
 		o.clients.Go(func() { c.send(x) })
 		o.await(x.hanging)
-		restore := dropPackets(o.t, c.LocalAddr().String())
+		restore := dropPackets(o.t, between(c.LocalAddr().String(), c.RemoteAddr().String()))
 		o.clients.Go(func() {
 			<-o.over
 			restore() // else the sidecar would keep the connection for minutes
@@ -184,18 +186,23 @@ func (o *outage) await(e event) {
 	}
 }
 
-// dropPackets makes the present connections of this process from and to the addresses lose all that arrives, until restore is
-// called. It demands a higher time to live than any packet has, which needs no privileges.
-func dropPackets(t *testing.T, addresses ...string) (restore func()) {
-	setMinTTL(t, addresses, 255)
-	return func() { setMinTTL(t, addresses, 0) }
+// A socketFilter selects sockets by their two addresses.
+type socketFilter func(local, remote string) bool
+
+// between selects both ends of one connection. The client's address alone does not identify it, because the
+// kernel gives the same port to connections with different destinations.
+func between(a, b string) socketFilter {
+	return func(local, remote string) bool { return local == a && remote == b || local == b && remote == a }
 }
 
-func setMinTTL(t *testing.T, addresses []string, ttl int) {
-	listed := func(a unix.Sockaddr, _ error) bool {
-		in, ok := a.(*unix.SockaddrInet4)
-		return ok && slices.Contains(addresses, netip.AddrPortFrom(netip.AddrFrom4(in.Addr), uint16(in.Port)).String())
-	}
+// dropPackets makes the selected sockets that this process has now lose all that arrives, until restore is
+// called. It demands a higher time to live than any packet has, which needs no privileges.
+func dropPackets(t *testing.T, selects socketFilter) (restore func()) {
+	setMinTTL(t, selects, 255)
+	return func() { setMinTTL(t, selects, 0) }
+}
+
+func setMinTTL(t *testing.T, selects socketFilter, ttl int) {
 	entries, err := os.ReadDir("/dev/fd")
 	must(t, err)
 	for _, entry := range entries {
@@ -204,9 +211,18 @@ func setMinTTL(t *testing.T, addresses []string, ttl int) {
 		if err != nil {
 			continue
 		}
-		if peer, err := unix.Getpeername(fd); err == nil && (listed(peer, nil) || listed(unix.Getsockname(fd))) {
+		if remote := addressText(unix.Getpeername(fd)); remote != "" && selects(addressText(unix.Getsockname(fd)), remote) {
 			must(t, unix.SetsockoptInt(fd, unix.IPPROTO_IP, unix.IP_MINTTL, ttl))
 		}
 		unix.Close(fd)
 	}
+}
+
+// addressText returns an IPv4 address with its port, and "" for anything else.
+func addressText(a unix.Sockaddr, _ error) string {
+	in, ok := a.(*unix.SockaddrInet4)
+	if !ok {
+		return ""
+	}
+	return netip.AddrPortFrom(netip.AddrFrom4(in.Addr), uint16(in.Port)).String()
 }
