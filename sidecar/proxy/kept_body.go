@@ -7,7 +7,7 @@ func (x *forwarding) keepsBody() bool { return x.decision.React != nil || x.deci
 
 // replayLimit returns how much of the request is kept: a body of Limits.Body bytes in small chunks, and a
 // head, if the decision needs it or an HTTP/2 backend may refuse the stream. The latter holds for every
-// large request, so those get only half of keptShare.
+// large request, so those get only half of keptShare, and leave the rest of a low reserve to other clusters.
 func (x *forwarding) replayLimit() replay.Limit {
 	body := x.settings.Limits.Body
 	if x.policy.Sidecars {
@@ -16,7 +16,7 @@ func (x *forwarding) replayLimit() replay.Limit {
 	l := replay.Limit{Store: &x.server.bodies, Size: body + int64(len(x.head)) + replay.Free, Share: x.memoryForBodies()}
 	switch {
 	case x.keepsBody():
-	case x.up.stream != nil: // also the start of a longer body: a refusal comes early
+	case x.up.stream != nil && !x.server.loop.ReserveIsLow(): // also the start of a longer body: a refusal comes early
 		l.Share, l.Routine, l.Coming = l.Share/2, true, x.body.Left()
 	default:
 		l.Size = replay.Free

@@ -60,3 +60,22 @@ func TestOnlyAQuarterOfAShareIsGuaranteed(t *testing.T) {
 		})
 	}
 }
+
+func TestUploadIsNotKeptForAnHTTP2BackendWhileTheReserveIsLow(t *testing.T) {
+	for name, c := range map[string]struct {
+		start  func(*testing.T, ...option) *sidecar
+		status int
+	}{
+		"plenty of memory": {func(t *testing.T, o ...option) *sidecar { return newSidecar(t, o...) }, http.StatusOK},
+		"no reserve":       {withoutReserve, http.StatusBadGateway},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inMemory(t, func(t *testing.T) {
+				sc := c.start(t, at(behaving(t, "turnsAway:1")), speaking(cluster.HTTP2))
+				if got := sc.ask(t, framings["length"](strings.Repeat("b", 100_000))); got.StatusCode != c.status {
+					t.Errorf("got %s after the backend has refused the stream, want %d", got.Status, c.status)
+				}
+			})
+		})
+	}
+}
