@@ -17,8 +17,8 @@
 // handshakes, TLS to backends, and all connections on other systems use a [net.Conn]
 // (net.go). A [Virtual] is a connection inside another one, or in memory.
 //
-// The loop also limits the memory of requests (admission.go). A [Party] and a [Pacer] keep a stalled
-// backend or a slow client from taking all of it.
+// The loop starts a handler only when its memory budget allows that (admission.go). The internal
+// package budget has the rules.
 //
 // The build tag portable selects the code of other systems on Linux, so that it can be tested there.
 package stream

@@ -54,7 +54,7 @@ func (l *Loop) StartUpstream(c *Conn, h Multiplexer) {
 	switch {
 	case c.transport.idle():
 	case c.transport.signalsClose():
-		l.admission.start(c) // it has input already
+		l.admit(c) // it has input already
 	default:
 		go c.serveAll()
 	}

@@ -14,7 +14,7 @@ func (p *poller) passOrRelay(e *unix.EpollEvent) {
 	if idle == nil || idle.multiplexed && idle.transport.(*polled).relay(p.relayed[:]) {
 		return
 	}
-	p.loop.admission.start(idle)
+	p.loop.admit(idle)
 }
 
 // relay writes the input of an idle connection, which the caller owns, to the target of its Relay. It

@@ -45,9 +45,9 @@ func (ws *workers) start(t task) {
 func (w *worker) work(ws *workers) {
 	for t := range w.next {
 		if t.conn != nil {
-			admission := &t.conn.loop.admission // a Virtual may be used again before serveAll returns
+			b := t.conn.loop.budget() // a Virtual may be used again before serveAll returns
 			t.conn.serveAll()
-			admission.done()
+			b.Done()
 		} else {
 			t.f()
 		}

@@ -1,11 +1,11 @@
-package stream
+package budget
 
 import "slices"
 
 // lane has a few places for the running requests of a Pacer. A request holds a place while it is new, and
 // while it downloads. In between it only waits for its backend, as a long poll does, and leaves the link to others.
 //
-// All times are on the loop's clock.
+// All times are on the budget's clock.
 type lane struct {
 	runners   []runner // The oldest request comes first.
 	startedAt int64    // A request last started in the lane at this time.
@@ -13,7 +13,7 @@ type lane struct {
 
 // runner is a request in a lane.
 type runner struct {
-	conn        *Conn
+	conn        Conn
 	startedAt   int64
 	downloading bool
 }
@@ -39,7 +39,7 @@ func (l *lane) hasRoom(places int, now, maxWait int64) bool {
 }
 
 // add gives a place to the request on c. If none is free, the oldest holders lose theirs and run on outside the lane.
-func (l *lane) add(c *Conn, places int, now int64) {
+func (l *lane) add(c Conn, places int, now int64) {
 	for range l.taken(now) + 1 - places {
 		i := slices.IndexFunc(l.runners, func(r runner) bool { return r.holdsPlace(now) })
 		l.runners = slices.Delete(l.runners, i, i+1)
@@ -48,6 +48,6 @@ func (l *lane) add(c *Conn, places int, now int64) {
 }
 
 // index returns the position of the request on c, or -1 if it is not in the lane.
-func (l *lane) index(c *Conn) int {
+func (l *lane) index(c Conn) int {
 	return slices.IndexFunc(l.runners, func(r runner) bool { return r.conn == c })
 }

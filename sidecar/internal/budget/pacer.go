@@ -1,4 +1,4 @@
-package stream
+package budget
 
 import (
 	"maps"
@@ -21,10 +21,10 @@ import (
 //
 // Any goroutine may use a Pacer.
 type Pacer struct {
-	admission *admission
-	stalled   func() int
+	budget  *Budget
+	stalled func() int
 
-	// mu guards the fields below. It is taken before admission.mu and pacers.mu. Times are on the loop's clock.
+	// mu guards the fields below. It is taken before queue.mu and pacers.mu. Times are on the budget's clock.
 	mu      sync.Mutex
 	queue   []Download // The queue begins with the oldest request.
 	running int        // running counts the requests that have started and not ended.
@@ -42,7 +42,7 @@ type Pacer struct {
 // Download is a request that waits for its Pacer.
 type Download struct {
 	// Conn is the request's stream, which has been opened and not started.
-	Conn *Conn
+	Conn Conn
 	// Size is the number of bytes that the request holds besides the input of Conn.
 	Size int64
 	// Important lets it pass the requests that have arrived together with it.
@@ -51,11 +51,11 @@ type Download struct {
 	// too many wait. It has to close Conn, and must not call Leave.
 	Refuse func()
 
-	// since is the start of the wait, on the loop's clock.
+	// since is the start of the wait, on the budget's clock.
 	since int64
 }
 
-// pacers holds the pacers of a loop that have waiting requests.
+// pacers holds the pacers of a budget that have waiting requests.
 type pacers struct {
 	// These count the waiting requests and their bytes.
 	waiting, size atomic.Int64
@@ -78,18 +78,18 @@ const (
 )
 
 // NewPacer returns the pacer of a connection. stalled returns the number of responses that wait for its
-// socket. The loop calls it, so it must not block.
-func (l *Loop) NewPacer(stalled func() int) *Pacer {
-	return &Pacer{admission: &l.admission, stalled: stalled}
+// socket. Sweep calls it, so it must not block.
+func (b *Budget) NewPacer(stalled func() int) *Pacer {
+	return &Pacer{budget: b, stalled: stalled}
 }
 
 // ExpectReadAhead tells all pacers that a download may hold so many more bytes, which its backend sends
 // without waiting for the client. They decide before routing, so from now on they assume that of every download.
-func (l *Loop) ExpectReadAhead(bytes int64) { l.admission.pacers.readAhead.Store(bytes) }
+func (b *Budget) ExpectReadAhead(bytes int64) { b.pacers.readAhead.Store(bytes) }
 
 // Join counts the request on c until Leave, and lets the caller start it. It reports false if the request has to Wait.
-func (p *Pacer) Join(c *Conn) bool {
-	now := c.loop.alarm.Now()
+func (p *Pacer) Join(c Conn) bool {
+	now := p.budget.alarm.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.queue) > 0 || !p.hasRoom(now) {
@@ -107,28 +107,28 @@ func (p *Pacer) Join(c *Conn) bool {
 // Wait takes over a request that could not Join, and starts it in its turn, as a member of p. It refuses
 // the request if too many wait already.
 func (p *Pacer) Wait(d Download) {
-	a := p.admission
-	if !a.usage().hasRoomToWait(a.pacers.size.Load()) {
-		a.loop.Go(d.Refuse)
+	b := p.budget
+	if !b.usage().hasRoomToWait(b.pacers.size.Load()) {
+		b.host.Go(d.Refuse)
 		return
 	}
-	d.Size += d.Conn.compactInput()
-	d.since = a.loop.alarm.Now()
+	d.Size += b.host.CompactInput(d.Conn)
+	d.since = b.alarm.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.queue) == 0 {
 		p.sampledAt = d.since
-		a.pacers.add(p)
+		b.pacers.add(p)
 	}
 	p.queue = append(p.queue, d)
-	a.pacers.waiting.Add(1)
-	a.pacers.size.Add(d.Size)
-	a.loop.alarm.Advance(nextTick(d.since))
+	b.pacers.waiting.Add(1)
+	b.pacers.size.Add(d.Size)
+	b.sweepSoon(d.since)
 	p.admit()
 }
 
 // BeginDownload notes that the request on c has got a response that may fill the link.
-func (p *Pacer) BeginDownload(c *Conn) {
+func (p *Pacer) BeginDownload(c Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if l, i := p.find(c); l != nil {
@@ -137,7 +137,7 @@ func (p *Pacer) BeginDownload(c *Conn) {
 }
 
 // Leave ends the request on c.
-func (p *Pacer) Leave(c *Conn) {
+func (p *Pacer) Leave(c Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.running--
@@ -148,7 +148,7 @@ func (p *Pacer) Leave(c *Conn) {
 }
 
 // find returns the lane of the request on c and its position there, or nil. The caller holds mu.
-func (p *Pacer) find(c *Conn) (*lane, int) {
+func (p *Pacer) find(c Conn) (*lane, int) {
 	for _, l := range []*lane{&p.main, &p.important, &p.late} {
 		if i := l.index(c); i >= 0 {
 			return l, i
@@ -159,10 +159,10 @@ func (p *Pacer) find(c *Conn) (*lane, int) {
 
 // hasRoom reports whether the oldest request may start. The caller holds mu.
 func (p *Pacer) hasRoom(now int64) bool {
-	if p.running < p.window || p.main.hasRoom(1, now, p.admission.maxWait.Load()) {
+	if p.running < p.window || p.main.hasRoom(1, now, p.budget.maxWait.Load()) {
 		return true
 	}
-	u := p.admission.usage()
+	u := p.budget.usage()
 	return u.isPlentiful(p.running) || p.running < u.downloads() // those that have just joined take no memory yet
 }
 
@@ -171,7 +171,7 @@ func (p *Pacer) admit() {
 	if len(p.queue) == 0 {
 		return
 	}
-	now := p.admission.loop.alarm.Now()
+	now := p.budget.alarm.Now()
 	for len(p.queue) > 0 && p.hasRoom(now) {
 		d := p.queue[0]
 		if d.Conn.Lost() {
@@ -188,8 +188,8 @@ func (p *Pacer) admit() {
 
 // admitExpress fills an express lane with the requests that next picks from the queue. The caller holds mu.
 func (p *Pacer) admitExpress(l *lane, next func() int, now int64) {
-	places := p.admission.usage().downloads() + 1
-	for len(p.queue) > 0 && l.hasRoom(places, now, p.admission.maxWait.Load()) {
+	places := p.budget.usage().downloads() + 1
+	for len(p.queue) > 0 && l.hasRoom(places, now, p.budget.maxWait.Load()) {
 		i := next()
 		if i < 0 {
 			return
@@ -216,15 +216,15 @@ func (p *Pacer) newestLatecomer() int {
 // sweep adapts the window, and ends the waits that need not or must not go on. It refuses at most so many
 // requests, and returns how many more it could have refused.
 func (p *Pacer) sweep(now int64, refusals int) int {
-	a := p.admission
-	u := a.usage()
+	b := p.budget
+	u := b.usage()
 	keepsUp := p.stalled() < u.downloads()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.adapt(keepsUp, now)
 	slow := p.credit <= -millis(paceInterval)
 	for i := len(p.queue) - 1; i >= 0 && refusals > 0; i-- {
-		if d := p.queue[i]; d.Conn.Lost() || slow && !d.Important && u.isCrowded(a.pacers.size.Load()) {
+		if d := p.queue[i]; d.Conn.Lost() || slow && !d.Important && u.isCrowded(b.pacers.size.Load()) {
 			p.refuse(i)
 			refusals--
 		}
@@ -254,18 +254,18 @@ func (p *Pacer) adapt(keepsUp bool, now int64) {
 // start serves a request of the queue. The caller holds mu.
 func (p *Pacer) start(i int) {
 	p.running++
-	p.admission.start(p.queue[i].Conn)
+	p.budget.Start(p.queue[i].Conn)
 	p.remove(i)
 }
 
 // refuse ends a request of the queue. The caller holds mu.
 func (p *Pacer) refuse(i int) {
-	p.admission.loop.Go(p.queue[i].Refuse)
+	p.budget.host.Go(p.queue[i].Refuse)
 	p.remove(i)
 }
 
 func (p *Pacer) remove(i int) {
-	ps := &p.admission.pacers
+	ps := &p.budget.pacers
 	ps.waiting.Add(-1)
 	ps.size.Add(-p.queue[i].Size)
 	if p.queue = slices.Delete(p.queue, i, i+1); len(p.queue) == 0 {
@@ -294,7 +294,7 @@ func (ps *pacers) sweep(now int64) {
 	ps.mu.Lock()
 	all := slices.Collect(maps.Keys(ps.set))
 	ps.mu.Unlock()
-	refusals := maxTimeoutsPerTick
+	refusals := maxRefusalsPerTick
 	for _, p := range all {
 		refusals = p.sweep(now, refusals)
 	}

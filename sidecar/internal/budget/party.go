@@ -1,4 +1,4 @@
-package stream
+package budget
 
 import (
 	"slices"
@@ -11,7 +11,7 @@ import (
 // is reached, a party that holds little is served from a reserve. The requests of one that holds much wait
 // without a goroutine, and delay no other party.
 //
-// The zero value is ready for use with one Loop. Any goroutine may use it.
+// The zero value is ready for use with one Budget. Any goroutine may use it.
 type Party struct {
 	running, waiting atomic.Int64
 
@@ -22,7 +22,7 @@ type Party struct {
 	waitsSince atomic.Int64
 
 	// parties.mu guards these. The queue begins with the oldest request, and startedAt is the time
-	// at which a request last started, on the loop's clock.
+	// at which a request last started, on the budget's clock.
 	queue     []Waiter
 	startedAt int64
 }
@@ -30,7 +30,7 @@ type Party struct {
 // Waiter is a request that waits for its party.
 type Waiter struct {
 	// Conn is the client's connection.
-	Conn *Conn
+	Conn Conn
 	// Size is the number of bytes that the request holds besides the input of Conn.
 	Size int64
 	// Deposit is reserved when the request continues, as with Join.
@@ -41,50 +41,50 @@ type Waiter struct {
 	Grows bool
 	// HasBystanders says that other parties are in use, whose requests it could delay.
 	HasBystanders bool
-	// Resume continues the request in a new task, in place of Handler.Serve.
-	Resume func() Next
+	// Resume continues the request in a new task, in place of its handler. It reports whether that task
+	// still owns the connection, for the next request.
+	Resume func() bool
 
-	// since is the start of the wait, on the loop's clock.
+	// since is the start of the wait, on the budget's clock.
 	since int64
 }
 
-// parties holds the parties of a loop that have waiting requests.
+// parties holds the parties of a budget that have waiting requests.
 type parties struct {
 	// These count the waiting requests and their bytes.
 	waiting, size atomic.Int64
 	// members counts the running requests of all parties.
 	members atomic.Int64
-	// ranOutAt is the time of the last NoteOutOfMemory, on the loop's clock.
+	// ranOutAt is the time of the last NoteOutOfMemory, on the budget's clock.
 	ranOutAt atomic.Int64
 
-	// mu guards list. It is taken before admission.mu.
+	// mu guards list. It is taken before queue.mu.
 	mu   sync.Mutex
 	list []*Party
 }
 
 // Join adds the request of the calling handler to p, until Leave. It reports false if the request has to Wait.
 // Otherwise it reserves deposit bytes for the buffers that the request is about to borrow, so that a burst
-// cannot overrun the reserve. The caller returns them with Loop.Release.
-func (p *Party) Join(l *Loop, deposit int64) bool {
-	if p.waiting.Load() > 0 || !l.admission.usage().withoutCaller().admitsToParty(p.running.Load()) {
+// cannot overrun the reserve. The caller returns them with Budget.Release.
+func (p *Party) Join(b *Budget, deposit int64) bool {
+	if p.waiting.Load() > 0 || !b.usage().withoutCaller().admitsToParty(p.running.Load()) {
 		return false
 	}
 	p.running.Add(1)
-	l.admission.parties.members.Add(1)
+	b.parties.members.Add(1)
 	if !p.joined.Load() {
 		p.joined.Store(true)
 	}
-	l.buffers.lent.Add(deposit)
+	b.Charge(deposit)
 	return true
 }
 
-// Wait takes over a request that could not Join, whose handler has to return Done. The request resumes as a
-// member of p when there is memory for it, or else with AdmissionTimedOut set.
-func (p *Party) Wait(w Waiter) {
-	l := w.Conn.loop
-	ps, now := &l.admission.parties, l.alarm.Now()
-	w.Size += w.Conn.compactInput()
-	w.since = now - int64(w.Conn.queuedFor)
+// Wait takes over a request that could not Join, whose handler has to return at once. The request resumes as a
+// member of p when there is memory for it, or else with Ticket.TimedOut set.
+func (p *Party) Wait(b *Budget, w Waiter) {
+	ps, now := &b.parties, b.alarm.Now()
+	w.Size += b.host.CompactInput(w.Conn)
+	w.since = now - int64(b.host.Ticket(w.Conn).Waited)
 
 	ps.mu.Lock()
 	if len(p.queue) == 0 {
@@ -100,14 +100,14 @@ func (p *Party) Wait(w Waiter) {
 	ps.size.Add(w.Size)
 	ps.mu.Unlock()
 
-	l.alarm.Advance(nextTick(now))
-	l.admission.admitParties() // the last running handler may have returned meanwhile
+	b.sweepSoon(now)
+	b.admitParties() // the last running handler may have returned meanwhile
 }
 
 // Leave ends a request of p.
-func (p *Party) Leave(l *Loop) {
+func (p *Party) Leave(b *Budget) {
 	p.running.Add(-1)
-	l.admission.parties.members.Add(-1)
+	b.parties.members.Add(-1)
 }
 
 // Waiting returns the number of requests that wait for memory. If there are any, some have been waiting
@@ -117,8 +117,8 @@ func (p *Party) Waiting() (requests int, since time.Time) {
 }
 
 // admitParties gives free memory to waiting requests, first to the party that runs the fewest.
-func (a *admission) admitParties() {
-	ps := &a.parties
+func (b *Budget) admitParties() {
+	ps := &b.parties
 	if ps.waiting.Load() == 0 {
 		return
 	}
@@ -126,7 +126,7 @@ func (a *admission) admitParties() {
 	defer ps.mu.Unlock()
 	for len(ps.list) > 0 {
 		p := slices.MinFunc(ps.list, func(p, q *Party) int { return int(p.running.Load() - q.running.Load()) })
-		if !a.usage().admitsToParty(p.running.Load()) {
+		if !b.usage().admitsToParty(p.running.Load()) {
 			return
 		}
 		w := p.queue[0]
@@ -134,29 +134,29 @@ func (a *admission) admitParties() {
 		if p.queue = p.queue[1:]; len(p.queue) == 0 {
 			ps.forgetEmpty()
 		}
-		p.startedAt = a.loop.alarm.Now()
-		a.resume(p, w)
+		p.startedAt = b.alarm.Now()
+		b.resume(p, w)
 	}
 }
 
 // refuseOverdue resumes the requests that may wait no longer, so that their handlers reject them.
-func (a *admission) refuseOverdue(now int64) {
-	ps := &a.parties
+func (b *Budget) refuseOverdue(now int64) {
+	ps := &b.parties
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
-	u, refusals := a.usage(), 0
+	u, refusals := b.usage(), 0
 	for _, p := range ps.list {
-		s, ahead := a.stallOf(p, now), int64(0)
+		s, ahead := b.stallOf(p, now), int64(0)
 		p.queue = slices.DeleteFunc(p.queue, func(w Waiter) bool {
 			waited := now - w.since
-			overdue := waited >= s.maxWait || s.givesWay(waited, ahead, w.HasBystanders) && u.refusesEarly(&w, ps.size.Load()+a.pacers.size.Load())
-			if !overdue || refusals == maxTimeoutsPerTick {
+			overdue := waited >= s.maxWait || s.givesWay(waited, ahead, w.HasBystanders) && u.refusesEarly(&w, ps.size.Load()+b.pacers.size.Load())
+			if !overdue || refusals == maxRefusalsPerTick {
 				ahead++
 				return false
 			}
 			refusals++
-			w.Conn.admissionTimedOut = true
-			a.resume(p, w)
+			b.host.Ticket(w.Conn).TimedOut = true
+			b.resume(p, w)
 			return true
 		})
 	}
@@ -174,31 +174,19 @@ func (ps *parties) forgetEmpty() {
 }
 
 // resume continues a request that was taken from the queue of p.
-func (a *admission) resume(p *Party, w Waiter) {
+func (b *Budget) resume(p *Party, w Waiter) {
 	p.running.Add(1)
 	p.waiting.Add(-1)
-	a.active.Add(1)
-	a.parties.members.Add(1)
-	a.loop.buffers.lent.Add(w.Deposit)
-	a.parties.size.Add(-w.Size)
-	a.loop.Go(func() {
-		next := w.Resume()
-		a.done()
-		if next != Done {
-			w.Conn.serveNext()
+	b.active.Add(1)
+	b.parties.members.Add(1)
+	b.Charge(w.Deposit)
+	b.parties.size.Add(-w.Size)
+	b.host.Go(func() {
+		owned := w.Resume()
+		b.Done()
+		if owned {
+			b.host.ServeNext(w.Conn)
 		}
 	})
-	a.parties.waiting.Add(-1) // only now, so that Loop.Busy never misses the request
-}
-
-// serveNext continues with a connection after a resumed request. Its next request needs admission again.
-func (c *Conn) serveNext() {
-	c.wantsMore, c.admissionTimedOut, c.queuedFor = false, false, 0
-	switch {
-	case !c.awaitNext():
-	case c.transport.signalsClose():
-		c.loop.admission.start(c)
-	default:
-		c.serveAll()
-	}
+	b.parties.waiting.Add(-1) // only now, so that the request always counts either as waiting or as a task
 }

@@ -1,25 +1,21 @@
-package stream
+package budget
 
-// These are parts of the memory limit, as divisors.
 const (
-	// reserveShare lies above the limit, and serves the parties that hold little.
-	reserveShare = 8
-	// overdraftShare lies above the reserve. Beyond it, no request is routed.
-	overdraftShare = 4
-	// waitingShare limits what the requests that wait for a Party may take besides the limit. Those that
-	// wait for a Pacer may take as much again.
-	waitingShare = 2
-	// plentyShare is the part of what idle connections leave that requests may take before any is paced.
-	plentyShare = 4
-	// slowClientShare is the part of the free memory that the downloads of one slow client may take.
-	slowClientShare = 64
+	// requestCost estimates the memory, in bytes, that one running handler takes besides lent
+	// buffers: its stack, the handler's own data and the upstream connection.
+	requestCost = 24 << 10
+	// UsualBuffers is the size of the two buffers that a request usually holds, for a head and for a body.
+	UsualBuffers = (4 + 16) << 10
+	// UsualCost estimates the memory of a running request with its buffers, in bytes.
+	UsualCost = requestCost + UsualBuffers
 )
 
-// usualCost estimates the memory of a running request with its buffers, in bytes.
-const usualCost = requestCost + SmallBuffer + BodyBuffer
-
-// minMembers requests may run in a party however short memory is.
-const minMembers = 4
+// These apply however small the memory limit is.
+const (
+	minActive    = 16      // So many handlers may run at the same time.
+	minMembers   = 4       // So many requests may run in each party.
+	minIdleBytes = 1 << 20 // ReserveIdle may take so many bytes.
+)
 
 // usage is a snapshot of the memory that requests take. Its methods are the rules for sharing that
 // memory, as pure functions.
@@ -30,18 +26,21 @@ type usage struct {
 	queued    int64 // queued is the part of used that holds the input of requests in the common queue.
 	active    int64 // active counts the running handlers.
 	members   int64 // members counts those whose request has joined a party.
-	readAhead int64 // A download may hold this many bytes besides usualCost.
+	readAhead int64 // A download may hold this many bytes besides UsualCost.
 }
 
-func (a *admission) usage() usage {
-	if a.loop.ended.Load() {
+func (b *Budget) usage() usage {
+	if b.stopped.Load() {
 		return usage{} // nothing may wait for a loop that has stopped
 	}
 	return usage{
-		limit: a.bytes.Load(), used: a.used(), idle: a.idle.Load(), queued: a.queuedInput.Load(),
-		active: a.active.Load(), members: a.parties.members.Load(), readAhead: a.pacers.readAhead.Load(),
+		limit: b.limit.Load(), used: b.used(), idle: b.idle.Load(), queued: b.queue.input.Load(),
+		active: b.active.Load(), members: b.parties.members.Load(), readAhead: b.pacers.readAhead.Load(),
 	}
 }
+
+// used returns the bytes of running handlers, lent buffers and reservations.
+func (b *Budget) used() int64 { return b.active.Load()*requestCost + b.lent.Load() }
 
 // withoutCaller returns the usage without the running handler that asks.
 func (u usage) withoutCaller() usage {
@@ -52,16 +51,16 @@ func (u usage) withoutCaller() usage {
 
 // free returns what requests have left of the limit and its reserve. Connections do not count, since those that
 // arrive after the limit is reached would use up the reserve. Nor does the common queue, which would block itself.
-func (u usage) free() int64 { return u.limit + u.limit/reserveShare - (u.used - u.idle - u.queued) }
+func (u usage) free() int64 { return u.limit + u.limit/reserveDivisor - (u.used - u.idle - u.queued) }
 
 // reservable returns what a running request may still reserve. A burst fills the reserve with requests that are
 // only being routed, and that wait without that memory a moment later, so up to a reserve of them does not count.
 func (u usage) reservable() int64 {
-	return u.free() + min(max(u.active-u.members, 0)*requestCost, u.limit/reserveShare)
+	return u.free() + min(max(u.active-u.members, 0)*requestCost, u.limit/reserveDivisor)
 }
 
 // maxIdle returns the memory that connections may reserve.
-func (u usage) maxIdle() int64 { return max(u.limit/2, minIdleBytes) }
+func (u usage) maxIdle() int64 { return max(u.limit/idleDivisor, minIdleBytes) }
 
 // admitsUnrouted reports whether a request may start whose party is not known yet. It may use the reserve,
 // as long as there is room for it to wait afterwards. waiting is the size of the requests that wait for a party.
@@ -70,7 +69,7 @@ func (u usage) admitsUnrouted(waiting int64) bool {
 		return true
 	}
 	// Requests can grow after their start, until they fill the reserve too. A few are still routed then.
-	few := u.active-u.members < minActive && u.free() > -u.limit/overdraftShare
+	few := u.active-u.members < minActive && u.free() > -u.limit/overdraftDivisor
 	return (u.free() > 0 || few) && u.hasRoomToWait(waiting)
 }
 
@@ -80,26 +79,28 @@ func (u usage) admitsToParty(running int64) bool {
 	if u.limit == 0 || u.used < u.limit || u.active < minActive {
 		return true
 	}
-	return running < minMembers || running*usualCost < u.free()
+	return running < minMembers || running*UsualCost < u.free()
 }
 
 // isPlentiful reports whether memory would be plentiful even after so many more downloads had started.
 func (u usage) isPlentiful(requests int) bool {
-	return u.limit == 0 || u.used-u.idle+int64(requests)*(usualCost+u.readAhead) < (u.limit-u.idle)/plentyShare
+	return u.limit == 0 || u.used-u.idle+int64(requests)*(UsualCost+u.readAhead) < (u.limit-u.idle)/plentyDivisor
 }
 
 // downloads returns how many downloads a slow client may run at a time, unless memory is plentiful.
 func (u usage) downloads() int {
-	return int(max(1, (u.limit-u.used)/slowClientShare/(usualCost+u.readAhead)))
+	return int(max(1, (u.limit-u.used)/slowClientDivisor/(UsualCost+u.readAhead)))
 }
 
 // hasRoomToWait reports whether another request may wait beside those that take so many bytes.
 func (u usage) hasRoomToWait(waiting int64) bool {
-	return u.limit == 0 || waiting < u.limit/waitingShare
+	return u.limit == 0 || waiting < u.limit/waitingDivisor
 }
 
 // isCrowded reports whether waiting requests of this size have nearly used up their room.
-func (u usage) isCrowded(waiting int64) bool { return !u.hasRoomToWait(waiting + waiting/8) }
+func (u usage) isCrowded(waiting int64) bool {
+	return !u.hasRoomToWait(waiting + waiting/marginDivisor)
+}
 
 // refusesEarly reports whether a request of a stalled party is refused before its time is up, because other parties
 // will soon lack the room to wait, the memory for a connection, or the reserve. waiting is the size of all that wait.
@@ -107,19 +108,33 @@ func (u usage) refusesEarly(w *Waiter, waiting int64) bool {
 	if u.limit == 0 || !w.Refusable {
 		return false
 	}
-	return u.isCrowded(waiting) || u.idle+u.idle/8 >= u.maxIdle() || w.Grows && u.reserveIsLow()
+	return u.isCrowded(waiting) || u.idle+u.idle/marginDivisor >= u.maxIdle() || w.Grows && u.reserveIsLow()
 }
 
-func (u usage) reserveIsLow() bool { return u.limit != 0 && u.free() <= u.limit/reserveShare/2 }
+func (u usage) reserveIsLow() bool {
+	return u.limit != 0 && u.free() <= u.limit/reserveDivisor/lowReserveDivisor
+}
 
 // ReserveIsLow reports whether other requests than the caller's take the whole memory limit, and half of its
 // reserve. Optional waits should then be left out.
-func (l *Loop) ReserveIsLow() bool { return l.admission.usage().withoutCaller().reserveIsLow() }
+func (b *Budget) ReserveIsLow() bool { return b.usage().withoutCaller().reserveIsLow() }
 
-// MemoryIsShort reports whether requests take over half of the memory that idle connections leave them.
+// IsShort reports whether requests take over half of the memory that idle connections leave them.
 // Transfers should then use small buffers.
-func (l *Loop) MemoryIsShort() bool {
-	a := &l.admission
-	limit := a.bytes.Load()
-	return limit != 0 && 2*a.used() > limit+a.idle.Load()
+func (b *Budget) IsShort() bool {
+	limit, idle := b.limit.Load(), b.idle.Load()
+	return limit != 0 && b.used()-idle > (limit-idle)/shortDivisor
+}
+
+// Fits reports whether this many more bytes stay within the limit.
+func (b *Budget) Fits(bytes int64) bool {
+	limit := b.limit.Load()
+	return limit == 0 || b.used()+bytes <= limit
+}
+
+// Overcommitted reports whether requests take so much more than the memory limit that work has
+// to be refused, not only queued.
+func (b *Budget) Overcommitted() bool {
+	u := b.usage()
+	return u.limit != 0 && u.used-u.idle > u.limit+u.limit/overcommitDivisor
 }

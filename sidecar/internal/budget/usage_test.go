@@ -1,4 +1,4 @@
-package stream
+package budget
 
 import (
 	"testing"
@@ -12,7 +12,7 @@ func TestStalledPartiesLeaveRoomForAnotherOne(t *testing.T) {
 		u := usage{limit: rapid.Int64Range(32<<20, 64<<20).Draw(t, "limit")}
 		for range rapid.IntRange(1, 3).Draw(t, "stalled parties") {
 			for running := int64(0); u.admitsToParty(running); running++ {
-				u.used += usualCost
+				u.used += UsualCost
 				u.active++
 			}
 			if u.used < u.limit {

@@ -1,4 +1,4 @@
-package stream
+package budget
 
 import "time"
 
@@ -18,10 +18,10 @@ type stall struct {
 const partyStall = 2 * time.Second
 
 // stallOf returns the current stall of p. The caller holds parties.mu.
-func (a *admission) stallOf(p *Party, now int64) stall {
+func (b *Budget) stallOf(p *Party, now int64) stall {
 	return stall{
-		length: now - p.startedAt, running: p.running.Load(), maxWait: a.maxWait.Load(),
-		ranOut: a.parties.ranOutAt.Load() > p.startedAt,
+		length: now - p.startedAt, running: p.running.Load(), maxWait: b.maxWait.Load(),
+		ranOut: b.parties.ranOutAt.Load() > p.startedAt,
 	}
 }
 
@@ -40,4 +40,4 @@ func (s stall) givesWay(waited, ahead int64, hasBystanders bool) bool {
 }
 
 // NoteOutOfMemory records that work was refused for lack of memory. The requests of stalled parties then make room.
-func (l *Loop) NoteOutOfMemory() { l.admission.parties.ranOutAt.Store(l.alarm.Now()) }
+func (b *Budget) NoteOutOfMemory() { b.parties.ranOutAt.Store(b.alarm.Now()) }

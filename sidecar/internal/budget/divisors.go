@@ -1,0 +1,37 @@
+package budget
+
+// These constants divide the memory limit, unless their comment names another whole. They have the order of
+// docs/reference/limits.md, which states most of them to users.
+
+// The bulkheads.
+const (
+	// The reserve lies above the limit, and serves the parties that hold little.
+	reserveDivisor = 8
+	// The reserve is low when only this part of it is left.
+	lowReserveDivisor = 2
+	// The overdraft lies above the reserve. Beyond it, no request is routed.
+	overdraftDivisor = 4
+	// When requests exceed the limit by this part, new work is refused instead of queued.
+	overcommitDivisor = 4
+	// The requests that wait for a Party may take this part besides the limit. Those that wait for a Pacer
+	// may take as much again.
+	waitingDivisor = 2
+	// A room is nearly full if it would overflow after growing by this part.
+	marginDivisor = 8
+)
+
+// Connections, and their pace.
+const (
+	// Idle connections may reserve this part.
+	idleDivisor = 2
+	// Memory is short when requests take over this part of what idle connections leave.
+	shortDivisor = 2
+	// Requests may take this part of what idle connections leave before any is paced.
+	plentyDivisor = 4
+	// The downloads of one slow client may take this part of the free memory.
+	slowClientDivisor = 64
+	// Peers may be promised this part. That stays below Overcommitted even if they all send at once.
+	promisedDivisor = 8
+	// One peer gets this part of the promises that the others have left.
+	onePeerDivisor = 3
+)
