@@ -5,12 +5,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/stream"
 )
 
 // unconnected returns the session of a client. No budget refills while the clock of synctest stands still.
 func unconnected() *Session {
-	s := &Session{loop: stream.NewNetLoop(), lastID: 1}
+	l := stream.NewNetLoop()
+	s := &Session{loop: l, budget: budget.Of(l), lastID: 1}
 	s.out.buffers, s.writing.buffers = s.loop.Buffers(), s.loop.Buffers()
 	return s
 }

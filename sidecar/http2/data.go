@@ -116,7 +116,7 @@ func (s *Session) receive(d data, b []byte, last bool) {
 	if st == nil || st.reset != nil || st.received {
 		return
 	}
-	if s.loop.Overcommitted() && len(b) > 0 {
+	if s.budget.Overcommitted() && len(b) > 0 {
 		if s.client {
 			st.lose(errNoMemory) // the backend is not to blame
 		}

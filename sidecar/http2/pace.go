@@ -47,7 +47,7 @@ func (st *Stream) room() int { return min(st.window, st.session.room()) }
 // small buffer is filled ahead for a client. The caller holds mu.
 func (s *Session) room() int {
 	switch {
-	case !s.client && s.loop.MemoryIsShort():
+	case !s.client && s.budget.IsShort():
 		return min(s.window, stream.BodyBuffer-frameHeader-s.out.size)
 	case s.flushing && s.out.size >= maxOutput:
 		return 0

@@ -24,17 +24,17 @@ type reader struct {
 	credit   int           // bytes to be given back to that window
 	pingedAt uint64        // bytes of DATA that we had sent when the last PING arrived
 
-	useless, abrupt, cheap budget // see their limits
+	useless, abrupt, cheap floodBudget // see their limits
 }
 
-// budget limits how often something may happen: burst times at once, and perSecond in the long run.
-type budget struct {
+// floodBudget limits how often something may happen: burst times at once, and perSecond in the long run.
+type floodBudget struct {
 	used int
 	at   time.Duration
 }
 
 // spend reports false if the budget is exhausted.
-func (b *budget) spend(now time.Duration, burst, perSecond int) bool {
+func (b *floodBudget) spend(now time.Duration, burst, perSecond int) bool {
 	if back := int((now - b.at) * time.Duration(perSecond) / time.Second); back > 0 {
 		b.used, b.at = max(0, b.used-back), now
 	}
@@ -201,7 +201,7 @@ func (s *Session) countReset() error {
 	return s.spendReset(&s.reader.abrupt, max(abruptBurst, s.maxStreams), abruptRate)
 }
 
-func (s *Session) spendReset(from *budget, burst, perSecond int) error {
+func (s *Session) spendReset(from *floodBudget, burst, perSecond int) error {
 	if s.client || s.anyResets || from.spend(s.loop.Now(), burst, perSecond) {
 		return nil
 	}

@@ -64,7 +64,7 @@ func (s *Session) refusal(q *requestReader) (code, error) {
 		return protocolError, s.countReset()
 	case len(s.open) >= s.maxStreams && (len(s.open) >= 2*s.maxStreams || s.active() >= s.maxStreams):
 		return refusedStream, nil
-	case s.loop.Overcommitted():
+	case s.budget.Overcommitted():
 		s.host.Refused()
 		return refusedStream, nil
 	}

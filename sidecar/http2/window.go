@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"outrider/sidecar/stream"
+	"outrider/sidecar/internal/budget"
 )
 
 // Bytes that a peer may send ahead.
@@ -19,7 +19,7 @@ const (
 // time and the rate at which the stream is read. Like that of QUIC it needs no PING, which gRPC
 // servers limit. The zero value has the size streamWindow.
 type receiveWindow struct {
-	grown  int       // beyond streamWindow; promised by the loop
+	grown  int       // beyond streamWindow; promised by the budget
 	unread int       // bytes of DATA that have arrived
 	credit int       // bytes that were read and not yet given back
 	since  time.Time // when reading these began; zero while they are few
@@ -47,7 +47,7 @@ func (w *receiveWindow) read(bytes int) bool {
 }
 
 // update adapts the size, and returns the increment for WINDOW_UPDATE.
-func (w *receiveWindow) update(memory *stream.Loop, roundTrip time.Duration, now time.Time) int {
+func (w *receiveWindow) update(memory *budget.Budget, roundTrip time.Duration, now time.Time) int {
 	rate := float64(w.credit) / float64(max(now.Sub(w.since), 1))
 	wanted := int(min(rate*float64(windowRoundTrips*cmp.Or(roundTrip, assumedRoundTrip)), maxStreamWindow))
 	change := 0
@@ -63,7 +63,7 @@ func (w *receiveWindow) update(memory *stream.Loop, roundTrip time.Duration, now
 	return increment
 }
 
-func (w *receiveWindow) release(memory *stream.Loop) {
+func (w *receiveWindow) release(memory *budget.Budget) {
 	if w.grown > 0 {
 		memory.Withdraw(int64(w.grown))
 	}

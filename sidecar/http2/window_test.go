@@ -4,23 +4,24 @@ import (
 	"testing"
 	"time"
 
+	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/stream"
 )
 
 // transfer reads from a window at a rate in bytes per second, for some updates. It returns how much
 // the peer may send more than before.
-func transfer(w *receiveWindow, l *stream.Loop, rate int, roundTrip time.Duration, updates int) (granted int) {
+func transfer(w *receiveWindow, memory *budget.Budget, rate int, roundTrip time.Duration, updates int) (granted int) {
 	for range updates {
 		half := w.size() / 2
 		w.unread += half
 		w.read(half)
-		granted += w.update(l, roundTrip, w.since.Add(time.Duration(half)*time.Second/time.Duration(rate))) - half
+		granted += w.update(memory, roundTrip, w.since.Add(time.Duration(half)*time.Second/time.Duration(rate))) - half
 	}
 	return granted
 }
 
 func TestAWindowFollowsTheBandwidthDelayProduct(t *testing.T) {
-	w, l, granted := new(receiveWindow), stream.NewNetLoop(), streamWindow
+	w, memory, granted := new(receiveWindow), budget.Of(stream.NewNetLoop()), streamWindow
 	for _, step := range []struct {
 		name                 string
 		rate                 int
@@ -32,7 +33,7 @@ func TestAWindowFollowsTheBandwidthDelayProduct(t *testing.T) {
 		{"a fast line", 1e9, 50 * time.Millisecond, 1, maxStreamWindow, maxStreamWindow},
 		{"a slow reader", 100e3, 50 * time.Millisecond, 20, streamWindow, streamWindow},
 	} {
-		granted += transfer(w, l, step.rate, step.roundTrip, step.updates)
+		granted += transfer(w, memory, step.rate, step.roundTrip, step.updates)
 		if granted != w.size() || granted < step.least || granted > step.most {
 			t.Errorf("with %s the window has %d bytes, and the peer knows of %d", step.name, w.size(), granted)
 		}
@@ -41,18 +42,18 @@ func TestAWindowFollowsTheBandwidthDelayProduct(t *testing.T) {
 
 func TestAllWindowsTogetherGrowWithinTheMemoryLimit(t *testing.T) {
 	const limit = 64 << 20
-	l := stream.NewNetLoop()
-	l.LimitMemory(limit, time.Second)
+	memory := budget.Of(stream.NewNetLoop())
+	memory.SetLimit(limit, time.Second)
 	for range 2 { // the second round gets what the first has given back
 		windows, total := make([]receiveWindow, 20), 0
 		for i := range windows {
-			total += transfer(&windows[i], l, 1e9, 50*time.Millisecond, 3)
+			total += transfer(&windows[i], memory, 1e9, 50*time.Millisecond, 3)
 		}
 		if total < limit/16 || total > limit/8 || windows[2].grown < limit/64 {
 			t.Errorf("the windows have grown by %d bytes", total)
 		}
 		for i := range windows {
-			windows[i].release(l)
+			windows[i].release(memory)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
+	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/proxy/internal/replay"
 	"outrider/sidecar/stream"
 )
@@ -17,7 +18,7 @@ import (
 // bulkhead is the place of a request in its cluster's part of the memory limit.
 type bulkhead struct {
 	// party is nil unless the request counts for a cluster.
-	party   *stream.Party
+	party   *budget.Party
 	deposit deposit
 }
 
@@ -25,9 +26,9 @@ type bulkhead struct {
 type deposit int64
 
 // release is called when the task borrows its buffers, or begins a wait in which it needs none.
-func (d *deposit) release(l *stream.Loop) {
+func (d *deposit) release(b *budget.Budget) {
 	if *d > 0 {
-		l.Release(int64(*d))
+		b.Release(int64(*d))
 		*d = 0
 	}
 }
@@ -47,15 +48,20 @@ func (x *exchange) joinCluster() bool {
 		return true
 	}
 	x.server.noteUseOf(d.Cluster)
-	x.bulkhead = bulkhead{party: &d.Cluster.Requests, deposit: stream.BodyBuffer}
+	requests, uploads := partiesOf(d.Cluster)
+	x.bulkhead = bulkhead{party: requests, deposit: stream.BodyBuffer}
 	if x.isUpload() {
-		x.bulkhead = bulkhead{party: &d.Cluster.Uploads, deposit: 2 * stream.BodyBuffer}
+		x.bulkhead = bulkhead{party: uploads, deposit: 2 * stream.BodyBuffer}
 	}
-	if x.bulkhead.party.Join(x.server.loop, int64(x.bulkhead.deposit)) {
+	if x.bulkhead.party.Join(x.server.budget, int64(x.bulkhead.deposit)) {
 		return true
 	}
 	x.waitForMemory()
 	return false
+}
+
+func partiesOf(c *cluster.Cluster) (requests, uploads *budget.Party) {
+	return (*budget.Party)(&c.Requests), (*budget.Party)(&c.Uploads) //nolint:staticcheck // deprecated only for other modules
 }
 
 // clusterUse tells whether requests go to several clusters.
@@ -91,14 +97,14 @@ func (x *exchange) waitForMemory() {
 	x.head, x.headBuf = bytes.Clone(x.head), nil
 	x.out, x.upload.buf, x.replay = nil, nil, replay.Buffer{}
 	grows := x.client.stream != nil && !x.client.stream.Received()
-	x.bulkhead.party.Wait(stream.Waiter{
+	x.bulkhead.party.Wait(x.server.budget, budget.Waiter{
 		Conn:          x.conn,
 		Size:          x.sizeWhileWaiting(),
 		Deposit:       int64(x.bulkhead.deposit),
 		Refusable:     grows || x.onlyReads(),
 		Grows:         grows,
 		HasBystanders: x.server.usesSeveralClusters(),
-		Resume:        func() stream.Next { return x.client.carryOut(x, (*exchange).resumeAfterWait) },
+		Resume:        func() bool { return x.client.carryOut(x, (*exchange).resumeAfterWait) != stream.Done },
 	})
 }
 
@@ -132,16 +138,16 @@ func (x *forwarding) warnOfRefusal() {
 	}
 }
 
-func (x *forwarding) returnDeposit() { x.bulkhead.deposit.release(x.server.loop) }
+func (x *forwarding) returnDeposit() { x.bulkhead.deposit.release(x.server.budget) }
 
 func (x *forwarding) leaveCluster() {
 	if b := &x.bulkhead; b.party != nil {
 		x.returnDeposit()
-		b.party.Leave(x.server.loop)
+		b.party.Leave(x.server.budget)
 		b.party = nil
 	}
 }
 
 // WaitingForMemory returns the number of requests that wait for memory before they can be routed, and
 // since when. Each cluster counts its own.
-func (s *Server) WaitingForMemory() (requests int, since time.Time) { return s.loop.Queued() }
+func (s *Server) WaitingForMemory() (requests int, since time.Time) { return s.budget.Queued() }

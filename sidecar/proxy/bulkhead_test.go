@@ -11,6 +11,7 @@ import (
 	"golang.org/x/net/http2"
 
 	"outrider/sidecar/cluster"
+	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/proxy"
 	"outrider/sidecar/stream"
 )
@@ -158,27 +159,27 @@ func TestBurstThatASlowBackendCanServeInTimeIsNotRefused(t *testing.T) {
 }
 
 func TestReadsOfAStalledClusterMakeRoomOnceOtherWorkWasRefused(t *testing.T) {
-	for name, refuse := range map[string]func(*testing.T, *sidecar, *stream.Loop){
-		"a reservation": func(_ *testing.T, _ *sidecar, l *stream.Loop) { l.Reserve(1 << 20) },
-		"a connection":  func(t *testing.T, sc *sidecar, _ *stream.Loop) { dialRaw(t, sc.addr).send(http2.ClientPreface) },
+	for name, refuse := range map[string]func(*testing.T, *sidecar, *budget.Budget){
+		"a reservation": func(_ *testing.T, _ *sidecar, b *budget.Budget) { b.Reserve(1 << 20) },
+		"a connection":  func(t *testing.T, sc *sidecar, _ *budget.Budget) { dialRaw(t, sc.addr).send(http2.ClientPreface) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T) {
 				recovers := make(chan struct{})
 				defer close(recovers)
-				var loop *stream.Loop
-				sc := besideHealthy(t, recovers, func(s *setup) { loop = s.options.Loop })
+				var memory *budget.Budget
+				sc := besideHealthy(t, recovers, func(s *setup) { memory = budget.Of(s.options.Loop) })
 				reads := sendEvery(t, time.Millisecond, sc, 40, getRoot)
-				if !loop.ReserveIdle(1 << 20) { // all that connections may take
+				if !memory.ReserveIdle(1 << 20) { // all that connections may take
 					t.Fatal("connections have taken memory")
 				}
-				defer loop.ReleaseIdle(1 << 20)
+				defer memory.ReleaseIdle(1 << 20)
 				<-time.After(3 * time.Second)
-				if loop.Waiting() == 0 {
+				if memory.Waiting() == 0 {
 					t.Fatal("the reads were refused before anything lacked memory")
 				}
 				began := time.Now()
-				refuse(t, sc, loop)
+				refuse(t, sc, memory)
 				expectFault(t, reads[len(reads)-1].response(), http.StatusServiceUnavailable, "proxy_internal_response")
 				expectElapsed(t, began, 0, 2*stream.Tick)
 			})

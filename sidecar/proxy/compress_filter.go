@@ -71,11 +71,11 @@ func (f *gzipFilter) end() error {
 func (f *gzipFilter) abort(error) { f.dropBatch() }
 
 func (f *gzipFilter) beginBatch() {
-	loop, size := f.x.server.loop, stream.LargeBuffer // larger batches hardly compress better
-	if loop.MemoryIsShort() {
+	s, size := f.x.server, stream.LargeBuffer // larger batches hardly compress better
+	if s.budget.IsShort() {
 		size = stream.BodyBuffer
 	}
-	f.buffer = loop.Buffers().Lend(size)
+	f.buffer = s.loop.Buffers().Lend(size)
 	f.batch = f.buffer.B[:0]
 }
 

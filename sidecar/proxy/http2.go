@@ -109,6 +109,6 @@ func (c *client) Close(why error) {
 
 // noteOutOfMemory tells the loop and the operator that a request or a connection was refused for lack of memory.
 func (s *Server) noteOutOfMemory() {
-	s.loop.NoteOutOfMemory()
-	s.warnings.Warn("limits.buffers", logrus.Fields{"limit": s.settings.Load().Limits.Memory, "waiting": s.loop.Waiting()}, tooMany)
+	s.budget.NoteOutOfMemory()
+	s.warnings.Warn("limits.buffers", logrus.Fields{"limit": s.settings.Load().Limits.Memory, "waiting": s.budget.Waiting()}, tooMany)
 }

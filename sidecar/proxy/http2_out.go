@@ -107,7 +107,7 @@ func (x *forwarding) openStream(s session) bool {
 	}
 	x.up.conn, x.up.stream, x.up.session, x.up.reused = &st.Conn, st, s, reused
 	if x.client.pacer != nil {
-		x.server.loop.ExpectReadAhead(http2.InitialWindow)
+		x.server.budget.ExpectReadAhead(http2.InitialWindow)
 	}
 	x.up.generation = s.generation
 	return true

@@ -16,7 +16,7 @@ func (x *forwarding) replayLimit() replay.Limit {
 	l := replay.Limit{Store: &x.server.bodies, Size: body + int64(len(x.head)) + replay.Free, Share: x.memoryForBodies()}
 	switch {
 	case x.keepsBody():
-	case x.up.stream != nil && !x.server.loop.ReserveIsLow(): // also the start of a longer body: a refusal comes early
+	case x.up.stream != nil && !x.server.budget.ReserveIsLow(): // also the start of a longer body: a refusal comes early
 		l.Share, l.Routine, l.Coming = l.Share/2, true, x.body.Left()
 	default:
 		l.Size = replay.Free

@@ -29,7 +29,7 @@ const idleGap = 2 * time.Second
 func (s *Server) linger(c *stream.Conn, uploading bool) {
 	defer c.Close()
 	defer s.lingering.Add(-1)
-	if s.lingering.Add(1) > maxLingering || s.loop.ReserveIsLow() || c.CloseWrite() != nil {
+	if s.lingering.Add(1) > maxLingering || s.budget.ReserveIsLow() || c.CloseWrite() != nil {
 		return
 	}
 	for p := newPatience(c, uploading); p.next(); {

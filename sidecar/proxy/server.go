@@ -14,6 +14,7 @@ import (
 
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/internal/alarm"
+	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/internal/folder"
 	"outrider/sidecar/internal/procs"
 	"outrider/sidecar/proxy/internal/backlog"
@@ -65,9 +66,10 @@ type Server struct {
 
 	// All listeners share these parts.
 	loop       *stream.Loop // loop carries the connections to clients and backends.
-	pools      pools        // pools keep connections to backends for reuse.
-	injectable injectable   // injectable holds the tunnels that Options.Inject can affect.
-	watchdog   *watchdog    // watchdog takes over a request whose Route call is stuck.
+	budget     *budget.Budget
+	pools      pools      // pools keep connections to backends for reuse.
+	injectable injectable // injectable holds the tunnels that Options.Inject can affect.
+	watchdog   *watchdog  // watchdog takes over a request whose Route call is stuck.
 
 	// Finished exchanges and HTTP/2 streams are reused, so that a request does not allocate them.
 	exchanges                      sync.Pool
@@ -145,12 +147,12 @@ func New(o Options, settings *Settings) *Server {
 	}
 	o.Loop.Govern(o.Processors)
 	s := &Server{
-		options: o, loop: o.Loop, watchdog: newWatchdog(),
+		options: o, loop: o.Loop, budget: budget.Of(o.Loop), watchdog: newWatchdog(),
 		warnings: warning.New(o.Log), clientWarnings: warning.New(o.Log), started: time.Now(), sessions: make(map[*client]bool),
 	}
 	s.pools.loop, s.pools.onStopping = s.loop, o.OnStopping
 	s.bodies.Account = bodyAccount{s}
-	s.encoders, s.gzipCache = compress.NewPool(runtime.GOMAXPROCS(0)), compress.NewCache[folder.Version](s.loop)
+	s.encoders, s.gzipCache = compress.NewPool(runtime.GOMAXPROCS(0)), compress.NewCache[folder.Version](s.budget)
 	s.disk = spool.NewStore(s.loop.Go)
 	s.Set(settings)
 	s.refreshDate()

@@ -122,7 +122,7 @@ func withLimit(err error, l http1.Limits, keys string) error {
 
 // Set replaces the settings. The caller must not change them afterwards.
 func (s *Server) Set(settings *Settings) {
-	s.loop.LimitMemory(settings.Limits.Memory, settings.Limits.HeadTimeout)
+	s.budget.SetLimit(settings.Limits.Memory, settings.Limits.HeadTimeout)
 	s.gzipCache.SetLimit(settings.Limits.gzipCacheSize())
 	silent := *settings
 	silent.OnDone, silent.Capture, silent.Trace, silent.MayExplain, silent.Steps, silent.ServerTiming = nil, nil, nil, nil, false, false

@@ -11,10 +11,10 @@ const guaranteedPart = 4
 func (s *Server) reserveShare(taken *atomic.Int64, bytes, most int64) bool {
 	total := taken.Add(bytes)
 	if total <= most/guaranteedPart {
-		s.loop.Charge(bytes)
+		s.budget.Charge(bytes)
 		return true
 	}
-	if (total <= most || most == 0) && s.loop.Reserve(bytes) {
+	if (total <= most || most == 0) && s.budget.Reserve(bytes) {
 		return true
 	}
 	taken.Add(-bytes)
@@ -23,5 +23,5 @@ func (s *Server) reserveShare(taken *atomic.Int64, bytes, most int64) bool {
 
 func (s *Server) releaseShare(taken *atomic.Int64, bytes int64) {
 	taken.Add(-bytes)
-	s.loop.Release(bytes)
+	s.budget.Release(bytes)
 }

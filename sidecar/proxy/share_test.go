@@ -7,18 +7,18 @@ import (
 	"testing"
 
 	"outrider/sidecar/cluster"
+	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/proxy"
-	"outrider/sidecar/stream"
 )
 
 // withoutReserve returns a sidecar of 4 MiB, whose other requests have grown beyond that limit and its reserve.
 func withoutReserve(t *testing.T, options ...option) *sidecar {
 	t.Helper()
-	var loop *stream.Loop
-	sc := newSidecar(t, append(options, func(s *setup) { loop, s.settings.Limits.Memory = s.options.Loop, 4<<20 })...)
+	var memory *budget.Budget
+	sc := newSidecar(t, append(options, func(s *setup) { memory, s.settings.Limits.Memory = budget.Of(s.options.Loop), 4<<20 })...)
 	const grown = 4<<20 + 700<<10
-	loop.Charge(grown)
-	t.Cleanup(func() { loop.Release(grown) })
+	memory.Charge(grown)
+	t.Cleanup(func() { memory.Release(grown) })
 	return sc
 }
 

@@ -5,7 +5,7 @@ import (
 	"unsafe"
 
 	"outrider/sidecar/http1"
-	"outrider/sidecar/stream"
+	"outrider/sidecar/internal/budget"
 )
 
 // Admit implements http2.Admitter: it paces the GETs of a connection. Other sidecars and trusted proxies
@@ -16,12 +16,12 @@ func (c *client) Admit() bool {
 		return true
 	}
 	if carrier.pacer == nil {
-		carrier.pacer = c.server.loop.NewPacer(carrier.session.Backlogged)
+		carrier.pacer = c.server.budget.NewPacer(carrier.session.Backlogged)
 	}
 	if c.pacer = carrier.pacer; c.pacer.Join(c.conn) {
 		return true
 	}
-	c.pacer.Wait(stream.Download{Conn: c.conn, Size: int64(unsafe.Sizeof(*st)), Important: holdsUpPage(st.Bytes()), Refuse: c.refuseStream})
+	c.pacer.Wait(budget.Download{Conn: c.conn, Size: int64(unsafe.Sizeof(*st)), Important: holdsUpPage(st.Bytes()), Refuse: c.refuseStream})
 	return false
 }
 
@@ -65,7 +65,7 @@ func (x *exchange) awaitRoom() error {
 		return nil
 	}
 	x.up.conn.ReleaseBuffer()
-	if len(x.out) == 0 && x.server.loop.MemoryIsShort() {
+	if len(x.out) == 0 && x.server.budget.IsShort() {
 		x.out = nil
 	}
 	if err := st.AwaitWritable(st.Writable); err != nil {

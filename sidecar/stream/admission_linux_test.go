@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"outrider/integration/tools/poll"
+	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/stream"
 )
 
@@ -50,7 +51,7 @@ func (m *blockedHandlers) handler(c *stream.Conn) *handler {
 func startBlocked(t *testing.T, n int, waitFor time.Duration) (*stream.Loop, *blockedHandlers, []*stream.Conn) {
 	t.Helper()
 	l := stream.NewLoop()
-	l.LimitMemory(1, waitFor)
+	budget.Of(l).SetLimit(1, waitFor)
 	running(t, l)
 	m := &blockedHandlers{letGo: make(chan struct{})}
 	var all []*stream.Conn
@@ -66,14 +67,14 @@ func startBlocked(t *testing.T, n int, waitFor time.Duration) (*stream.Loop, *bl
 func TestRequestsBeyondTheMemoryLimitWaitAndAreServedLater(t *testing.T) {
 	const n = 5 * minActive
 	l, m, _ := startBlocked(t, n, time.Hour)
-	poll.Until(t, "all to have begun or to wait", func() bool { return int(m.running.Load())+l.Waiting() == n })
+	poll.Until(t, "all to have begun or to wait", func() bool { return int(m.running.Load())+budget.Of(l).Waiting() == n })
 	if most := m.most.Load(); most != minActive {
 		t.Errorf("%d calls went on at once, want %d", most, minActive)
 	}
 	close(m.letGo)
 	poll.Until(t, "all to be served", func() bool { return m.served.Load() == n && l.Busy() == 0 })
-	if most := m.most.Load(); most > minActive || l.Waiting() != 0 || m.late.Load() != 0 {
-		t.Errorf("%d at once, %d still wait, %d late", most, l.Waiting(), m.late.Load())
+	if most := m.most.Load(); most > minActive || budget.Of(l).Waiting() != 0 || m.late.Load() != 0 {
+		t.Errorf("%d at once, %d still wait, %d late", most, budget.Of(l).Waiting(), m.late.Load())
 	}
 }
 
@@ -81,8 +82,8 @@ func TestARequestThatWaitsTooLongForMemoryIsMarked(t *testing.T) {
 	const n = 3 * minActive
 	l, m, _ := startBlocked(t, n, brief)
 	poll.Until(t, "those that wait to be turned away", func() bool { return m.late.Load() == n-minActive })
-	if l.Waiting() != 0 || m.running.Load() != minActive {
-		t.Errorf("%d wait and %d go on", l.Waiting(), m.running.Load())
+	if budget.Of(l).Waiting() != 0 || m.running.Load() != minActive {
+		t.Errorf("%d wait and %d go on", budget.Of(l).Waiting(), m.running.Load())
 	}
 	close(m.letGo)
 	poll.Until(t, "the others to be served", func() bool { return m.served.Load() == minActive && l.Busy() == 0 })
@@ -105,9 +106,9 @@ func TestWithoutAMemoryLimitNoRequestWaits(t *testing.T) {
 func TestStopAllAdmitsAllWaitingRequests(t *testing.T) {
 	const n = 3 * minActive
 	l, m, _ := startBlocked(t, n, time.Hour)
-	poll.Until(t, "all to have begun or to wait", func() bool { return int(m.running.Load())+l.Waiting() == n })
+	poll.Until(t, "all to have begun or to wait", func() bool { return int(m.running.Load())+budget.Of(l).Waiting() == n })
 	l.StopAll()
-	poll.Until(t, "all to have begun", func() bool { return l.Waiting() == 0 && m.running.Load() == n })
+	poll.Until(t, "all to have begun", func() bool { return budget.Of(l).Waiting() == 0 && m.running.Load() == n })
 	close(m.letGo)
 	poll.Until(t, "the end of all tasks", func() bool { return l.Busy() == 0 })
 }

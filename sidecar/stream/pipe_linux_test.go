@@ -13,6 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/stream"
 )
 
@@ -152,7 +153,7 @@ func TestThePipeCapacityCountsAsLentUntilRelease(t *testing.T) {
 func TestNoMorePipesAreLentThanTheMemoryLimitAllows(t *testing.T) {
 	const pipes = 5
 	l := stream.NewLoop()
-	l.LimitMemory(pipes*64<<10, patience)
+	budget.Of(l).SetLimit(pipes*64<<10, patience)
 	running(t, l)
 	from, to, _, _ := bothEnds(t, l)
 	var lent []*stream.Pipe

@@ -13,14 +13,14 @@ const (
 	budgetSaved  = budgetWindow*time.Second - budgetPause // how many of those can accumulate
 )
 
-// budget limits the retries of a cluster, so that they do not multiply the load in an
+// retryBudget limits the retries of a cluster, so that they do not multiply the load in an
 // outage. Over the last ten seconds, retries are at most a fifth of the requests. Beyond
 // that, three a second are allowed, of which thirty can accumulate. In any time t there
 // are at most 1.2 x requests + 3/s x t + 30 attempts.
 //
 // Requests without a retry cost nothing here: the cluster's turns count them. The zero
 // value is valid for a cluster that has had no request.
-type budget struct {
+type retryBudget struct {
 	spent atomic.Int64 // all retries so far
 	// debt is budgetShare x spent - requests at the start of the window: a single number,
 	// so that both parts are from the same moment.
@@ -32,7 +32,7 @@ type budget struct {
 }
 
 // begin starts the budget at the given number of requests.
-func (b *budget) begin(requests uint64) {
+func (b *retryBudget) begin(requests uint64) {
 	b.debt.Store(-int64(requests))
 	for i := range b.marks {
 		b.marks[i] = -int64(requests)
@@ -40,7 +40,7 @@ func (b *budget) begin(requests uint64) {
 }
 
 // tick moves the window by one second.
-func (b *budget) tick(requests uint64) {
+func (b *retryBudget) tick(requests uint64) {
 	b.debt.Store(b.marks[b.at])
 	b.marks[b.at] = budgetShare*b.spent.Load() - int64(requests)
 	b.at = (b.at + 1) % budgetWindow
@@ -48,7 +48,7 @@ func (b *budget) tick(requests uint64) {
 
 // spend takes one retry and reports whether there was one. now is the time since any fixed
 // moment.
-func (b *budget) spend(requests uint64, now time.Duration) bool {
+func (b *retryBudget) spend(requests uint64, now time.Duration) bool {
 	for {
 		spent := b.spent.Load()
 		if budgetShare*(spent+1)-int64(requests) > b.debt.Load() {
