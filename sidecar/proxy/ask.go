@@ -16,10 +16,8 @@ type Question struct {
 	Header [][2]string // Header may contain a Host.
 }
 
-const (
-	askShare = 4        // the part of the memory limit that questions may take, with the requests that wait for them
-	askCost  = 48 << 10 // memory for one question and its request, in bytes, without the question's fields
-)
+// askCost is the memory for one question and its request, in bytes, without the question's fields.
+const askCost = 48 << 10
 
 // Ask sends a question to a cluster, within the cluster's timeouts, and returns the response as HTTP/1.1. If
 // there is none, that is the one that a client would get. Only Route may call it, and has to end after an
@@ -44,13 +42,13 @@ func (r *Request) ask(to *cluster.Cluster, q Question) []byte {
 	for _, h := range q.Header {
 		cost += int64(len(h[0]) + len(h[1]))
 	}
-	if !s.reserveShare(&s.asking, cost, limits.Memory/askShare) {
+	if !s.budget.Subrequests.Reserve(cost) {
 		return s.faultResponse(&Fault{
 			Status: http.StatusServiceUnavailable, Type: "proxy_internal_response", RetryAfter: true,
 			Detail: fmt.Sprintf("too many subrequests are waiting for responses; this one was for cluster %s (limits.buffers)", to.Name()),
 		})
 	}
-	defer s.releaseShare(&s.asking, cost)
+	defer s.budget.Subrequests.Release(cost)
 	var edits []HeaderEdit
 	q.Header, edits = r.splitQuestionFields(q.Header)
 	sub := r.newSubrequest(r.appendQuestion(nil, &q), nil)

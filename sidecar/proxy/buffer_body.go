@@ -32,7 +32,7 @@ func (x *forwarding) bufferChunks() error {
 	}
 	body, whole, err := x.wholeBody()
 	if x.early.neverFits {
-		return bodyTooLarge(x.memoryForBodies(), "a quarter of limits.buffers")
+		return bodyTooLarge(x.server.budget.Bodies.Size(), "a quarter of limits.buffers")
 	}
 	if err != nil {
 		return err

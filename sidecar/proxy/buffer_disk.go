@@ -93,7 +93,7 @@ func (c *collector) moveToFile() error {
 
 // longestInMemory returns the length of the longest body that fits in memory while no other one is there.
 func (r *Request) longestInMemory() int64 {
-	if all := r.memoryForBodies(); all > 0 {
+	if all := r.server.budget.Bodies.Size(); all > 0 {
 		return min(all, r.MaxBody())
 	}
 	return r.MaxBody()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/proxy/internal/compress"
 	"outrider/sidecar/stream"
 )
@@ -86,8 +87,8 @@ func (f *gzipFilter) dropBatch() {
 
 // gzipCacheSize returns the part of the memory limit that compressed files may take.
 func (l *Limits) gzipCacheSize() int64 {
-	const share, withoutLimit = 8, 256 << 20
-	return cmp.Or(l.Memory, withoutLimit) / share
+	const withoutLimit = 256 << 20
+	return cmp.Or(l.Memory, withoutLimit) / budget.CacheDivisor
 }
 
 // cachedGzip returns the compressed body if it is a file that the cache has, and otherwise nil. An injected

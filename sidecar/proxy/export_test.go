@@ -4,7 +4,7 @@ package proxy
 func (s *Server) InjectableTunnels() int { return len(s.injectable.list()) }
 
 // KeptBodies returns the bytes that kept request bodies take of the memory limit.
-func (s *Server) KeptBodies() int64 { return s.keptBodies.Load() }
+func (s *Server) KeptBodies() int64 { return s.budget.Bodies.Taken() }
 
 // PlansSweep reports whether the drain of the app will look at the connections again.
 func (s *Server) PlansSweep() bool { return s.appDrain.Load().planned.Load() }

@@ -1,34 +1,31 @@
 package proxy
 
-import "outrider/sidecar/proxy/internal/replay"
+import (
+	"outrider/sidecar/internal/budget"
+	"outrider/sidecar/proxy/internal/replay"
+)
 
 // keepsBody reports whether the decision needs the request body after the response.
 func (x *forwarding) keepsBody() bool { return x.decision.React != nil || x.decision.Mirror != nil }
 
 // replayLimit returns how much of the request is kept: a body of Limits.Body bytes in small chunks, and a
 // head, if the decision needs it or an HTTP/2 backend may refuse the stream. The latter holds for every
-// large request, so those get only half of keptShare, and leave the rest of a low reserve to other clusters.
+// large request, so those get only half of the share, and leave the rest of a low reserve to other clusters.
 func (x *forwarding) replayLimit() replay.Limit {
 	body := x.settings.Limits.Body
 	if x.policy.Sidecars {
 		body = max(body, minKeptForReplica)
 	}
-	l := replay.Limit{Store: &x.server.bodies, Size: body + int64(len(x.head)) + replay.Free, Share: x.memoryForBodies()}
+	l := replay.Limit{Store: &x.server.bodies, Size: body + int64(len(x.head)) + replay.Free, Share: x.server.budget.Bodies.Size()}
 	switch {
 	case x.keepsBody():
 	case x.up.stream != nil && !x.server.budget.ReserveIsLow(): // also the start of a longer body: a refusal comes early
-		l.Share, l.Routine, l.Coming = l.Share/2, true, x.body.Left()
+		l.Share, l.Routine, l.Coming = l.Share/budget.ResendDivisor, true, x.body.Left()
 	default:
 		l.Size = replay.Free
 	}
 	return l
 }
-
-// keptShare is the part of the memory limit that kept bodies may take, a quarter: slow requests
-// with large bodies must not keep others waiting.
-const keptShare = 4
-
-func (r *Request) memoryForBodies() int64 { return r.settings.Limits.Memory / keptShare }
 
 // savesBody reports whether the rest of the request body is kept, however long a retry may be,
 // because another decision or a copy may follow.
@@ -67,12 +64,3 @@ func (x *forwarding) forgetBody() {
 		x.replay.Release()
 	}
 }
-
-// bodyAccount is the replay.Account of a server.
-type bodyAccount struct{ server *Server }
-
-func (a bodyAccount) Reserve(bytes, most int64) bool {
-	return a.server.reserveShare(&a.server.keptBodies, bytes, most)
-}
-
-func (a bodyAccount) Release(bytes int64) { a.server.releaseShare(&a.server.keptBodies, bytes) }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"outrider/sidecar/cluster"
+	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/stream"
 )
 
@@ -48,7 +49,6 @@ const (
 // Limits for copies.
 const (
 	maxCopies      = 128         // in progress to one mirror
-	copiesShare    = 8           // the part of the memory limit, and of the disk, that all copies may take
 	copyCost       = 24 << 10    // memory for one copy besides its content, in bytes
 	copiedResponse = 16 << 20    // bytes of its response that are read
 	copyTime       = time.Minute // for its whole response
@@ -160,8 +160,8 @@ type copySize struct{ memory, disk int64 }
 
 // beginCopy takes the place, the memory and the share of the disk for a copy. It reports false if there is no room.
 func (s *Server) beginCopy(to *Mirror, size copySize, limits *Limits) bool {
-	fitsDisk := s.copiesOnDisk.Add(size.disk) <= limits.Disk/copiesShare || size.disk == 0
-	if to.copies.Add(1) <= maxCopies && fitsDisk && s.reserveShare(&s.copyBytes, size.memory, limits.Memory/copiesShare) {
+	fitsDisk := s.copiesOnDisk.Add(size.disk) <= limits.Disk/budget.CopiesDivisor || size.disk == 0
+	if to.copies.Add(1) <= maxCopies && fitsDisk && s.budget.Copies.Reserve(size.memory) {
 		s.copies.Add(1)
 		return true
 	}
@@ -171,7 +171,7 @@ func (s *Server) beginCopy(to *Mirror, size copySize, limits *Limits) bool {
 }
 
 func (s *Server) endCopy(to *Mirror, size copySize) {
-	s.releaseShare(&s.copyBytes, size.memory)
+	s.budget.Copies.Release(size.memory)
 	s.copiesOnDisk.Add(-size.disk)
 	to.copies.Add(-1)
 	s.copies.Add(-1)

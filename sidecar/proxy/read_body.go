@@ -153,7 +153,7 @@ func (r *Request) keepEarly(data []byte) bool {
 	size := int64(len(r.early.content) + len(data))
 	for spare := size; !r.growEarly(size, spare); spare /= 2 {
 		if spare == 0 {
-			r.early.neverFits = size > r.memoryForBodies()
+			r.early.neverFits = size > r.server.budget.Bodies.Size()
 			return false
 		}
 	}
@@ -171,7 +171,7 @@ func (r *Request) growEarly(size, spare int64) bool {
 	if framing := r.req.Body(); framing.Kind == http1.Length {
 		grown = min(grown, framing.Length)
 	}
-	if !r.server.bodies.Account.Reserve(grown-r.early.reserved, r.memoryForBodies()) {
+	if !r.server.budget.Bodies.Reserve(grown - r.early.reserved) {
 		return false
 	}
 	r.early.reserved = grown

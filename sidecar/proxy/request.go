@@ -89,7 +89,7 @@ func (r *Request) reset() {
 
 func (r *Request) releaseEarly() {
 	if r.early.reserved > 0 {
-		r.server.bodies.Account.Release(r.early.reserved)
+		r.server.budget.Bodies.Release(r.early.reserved)
 	}
 	r.early = readBody{}
 }

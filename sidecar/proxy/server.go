@@ -117,14 +117,11 @@ type Server struct {
 	appDrain atomic.Pointer[appDrain]
 
 	// These account for the memory and the background work that requests cause.
-	keptBodies atomic.Int64    // keptBodies counts bytes of request bodies that are kept for another decision.
 	lateDials  atomic.Int64    // lateDials counts attempts to connect that no request waits for.
 	copies     atomic.Int64    // copies counts mirrored requests in progress.
-	copyBytes  atomic.Int64    // copyBytes counts bytes reserved for mirrored requests.
-	asking     atomic.Int64    // asking counts bytes reserved for the subrequests of Request.Ask.
 	bodies     replay.Store    // bodies accounts for requests that are kept for a retry.
 	backlog    backlog.Backlog // backlog accounts for data that waits for a backend after its client has left.
-	parsed     parsedMemory    // parsed accounts for request bodies that routers have parsed.
+	parsed     parsedQueue     // parsed has the requests that wait for memory to parse their body.
 	clusterUse clusterUse      // clusterUse tells whether a cluster that waits for memory can delay others.
 
 	// Responses share the gzip encoders, and the compressed files of all folders.
@@ -151,7 +148,7 @@ func New(o Options, settings *Settings) *Server {
 		warnings: warning.New(o.Log), clientWarnings: warning.New(o.Log), started: time.Now(), sessions: make(map[*client]bool),
 	}
 	s.pools.loop, s.pools.onStopping = s.loop, o.OnStopping
-	s.bodies.Account = bodyAccount{s}
+	s.bodies.Account = &s.budget.Bodies
 	s.encoders, s.gzipCache = compress.NewPool(runtime.GOMAXPROCS(0)), compress.NewCache[folder.Version](s.budget)
 	s.disk = spool.NewStore(s.loop.Go)
 	s.Set(settings)

@@ -20,6 +20,8 @@ import (
 // Budget limits the memory that the requests of one event loop take together. It has no limit until
 // SetLimit is called. Any goroutine may use it.
 type Budget struct {
+	Shares
+
 	host  Host
 	alarm *alarm.Alarm  // All times are milliseconds on this alarm's clock.
 	lent  *atomic.Int64 // lent counts the bytes of the host's buffers, and of reservations.
@@ -42,6 +44,7 @@ type Budget struct {
 // calls Sweep when the alarm rings.
 func (b *Budget) Init(h Host, a *alarm.Alarm, lent *atomic.Int64) {
 	b.host, b.alarm, b.lent = h, a, lent
+	b.Shares.init(b)
 }
 
 // SetLimit limits the memory that requests take together to about this many bytes; 0 means no limit. A

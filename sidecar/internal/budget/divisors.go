@@ -3,6 +3,24 @@ package budget
 // These constants divide the memory limit, unless their comment names another whole. They have the order of
 // docs/reference/limits.md, which states most of them to users.
 
+// The shares.
+const (
+	// Slow requests with large bodies must not keep others waiting.
+	bodiesDivisor = 4
+	// Parsed bodies can be many times as large as their text, but last only until the decision.
+	parsedDivisor = 2
+	// ResendDivisor gives this part of the share of bodies to those that are kept only because an HTTP/2 backend
+	// may refuse their stream. That holds for every large request to such a backend.
+	ResendDivisor = 2
+	// Subrequests wait for a service that may hang.
+	subrequestsDivisor = 4
+	// CopiesDivisor applies to the disk, too.
+	CopiesDivisor = 8
+	// This part of each share is available whatever other requests hold. A stalled cluster can use up the
+	// reserve, and a script still needs a subrequest or a body to route the requests of others.
+	guaranteedDivisor = 4
+)
+
 // The bulkheads.
 const (
 	// The reserve lies above the limit, and serves the parties that hold little.
@@ -34,4 +52,14 @@ const (
 	promisedDivisor = 8
 	// One peer gets this part of the promises that the others have left.
 	onePeerDivisor = 3
+)
+
+// Memory that no client waits for.
+const (
+	// DeliveriesDivisor gives the part that data may always keep after its client has left.
+	DeliveriesDivisor = 4
+	// HeadroomDivisor gives the part that such deliveries free for the next requests when they are stuck.
+	HeadroomDivisor = 8
+	// CacheDivisor gives the part for compressed files.
+	CacheDivisor = 8
 )

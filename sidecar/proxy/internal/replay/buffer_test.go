@@ -9,7 +9,7 @@ import (
 // ledger is an Account for one goroutine.
 type ledger struct{ taken int64 }
 
-func (l *ledger) Reserve(bytes, most int64) bool {
+func (l *ledger) ReserveWithin(bytes, most int64) bool {
 	if most > 0 && l.taken+bytes > most {
 		return false
 	}

@@ -1,0 +1,54 @@
+package budget
+
+import "sync/atomic"
+
+// Shares are the parts of the memory limit for what requests keep besides their buffers.
+type Shares struct {
+	Bodies      Share // Bodies are read for a router, buffered, or kept to be sent again.
+	Parsed      Share // Parsed holds the bodies that routers have parsed.
+	Subrequests Share // Subrequests count with the requests that wait for them.
+	Copies      Share // Copies are requests to a mirror.
+}
+
+func (s *Shares) init(b *Budget) {
+	s.Bodies = Share{budget: b, divisor: bodiesDivisor}
+	s.Parsed = Share{budget: b, divisor: parsedDivisor}
+	s.Subrequests = Share{budget: b, divisor: subrequestsDivisor}
+	s.Copies = Share{budget: b, divisor: CopiesDivisor}
+}
+
+// Share limits one use of memory to a part of the limit. Any goroutine may use it.
+type Share struct {
+	budget  *Budget
+	divisor int64
+	taken   atomic.Int64
+}
+
+// Size returns the bytes that the share has in total; 0 if there is no limit.
+func (s *Share) Size() int64 { return s.budget.limit.Load() / s.divisor }
+
+// Taken returns the bytes that are reserved.
+func (s *Share) Taken() int64 { return s.taken.Load() }
+
+// Reserve takes bytes from the share and from the memory limit, until Release. It reports false if they do not fit.
+func (s *Share) Reserve(bytes int64) bool { return s.ReserveWithin(bytes, s.Size()) }
+
+// ReserveWithin is Reserve as if the share had this size; 0 means no limit.
+func (s *Share) ReserveWithin(bytes, size int64) bool {
+	total := s.taken.Add(bytes)
+	if total <= size/guaranteedDivisor {
+		s.budget.Charge(bytes)
+		return true
+	}
+	if (total <= size || size == 0) && s.budget.Reserve(bytes) {
+		return true
+	}
+	s.taken.Add(-bytes)
+	return false
+}
+
+// Release gives back what Reserve took.
+func (s *Share) Release(bytes int64) {
+	s.taken.Add(-bytes)
+	s.budget.Release(bytes)
+}
