@@ -1,7 +1,5 @@
 package http2
 
-import "outrider/sidecar/stream"
-
 // InitialWindow is the number of bytes that a peer may send on a new stream before any of them is read.
 const InitialWindow = streamWindow
 
@@ -38,19 +36,4 @@ func (st *Stream) Writable() bool {
 	defer s.mu.Unlock()
 	st.blocked = st.reset == nil && st.room() <= 0
 	return !st.blocked
-}
-
-// room returns the most data that the stream's next frame may have. The caller holds the session's mu.
-func (st *Stream) room() int { return min(st.window, st.session.room()) }
-
-// room returns the most data that the next frame of any stream may have. While memory is short, only one
-// small buffer is filled ahead for a client. The caller holds mu.
-func (s *Session) room() int {
-	switch {
-	case !s.client && s.budget.IsShort():
-		return min(s.window, stream.BodyBuffer-frameHeader-s.out.size)
-	case s.flushing && s.out.size >= maxOutput:
-		return 0
-	}
-	return min(s.window, maxFrameSize)
 }

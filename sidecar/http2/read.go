@@ -367,8 +367,7 @@ func (s *Session) readWindowUpdate(f frame, payload []byte) error {
 		return s.refuseFrame(f.stream, windowError(more))
 	}
 	if st.blocked {
-		st.blocked = false
-		st.SignalWritable()
+		st.unblock()
 	}
 	return nil
 }
