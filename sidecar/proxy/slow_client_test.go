@@ -12,7 +12,11 @@ import (
 	"golang.org/x/net/http2"
 
 	"outrider/sidecar/cluster"
+	"outrider/sidecar/internal/budget"
 )
+
+// halfOfGallery is the number of requests that take half of a gallery's memory, and so start without pacing.
+const halfOfGallery = 1 << 20 / budget.UsualCost
 
 // newGallery returns a sidecar with 2 MiB, whose app has photos, long polls, endless videos and short pages.
 func newGallery(t *testing.T, options ...option) *sidecar {
@@ -126,7 +130,7 @@ func TestSlowVisitorsGetAllPhotosAndDelayNoOtherClientOfTheirApp(t *testing.T) {
 		second.get(60, "/photo")
 		<-time.After(3 * time.Second)
 		expectServedAtOnce(t, sc, getRoot)
-		if sc.Active() > 20 {
+		if sc.Active() > halfOfGallery+4 { // the other visitor and the express lanes
 			t.Errorf("%d requests run", sc.Active())
 		}
 		first.expect(first.complete, 22*time.Second, photos) // the link needs 24 s
@@ -279,7 +283,7 @@ func TestSlowAppDoesNotEndThePacingOfItsVisitor(t *testing.T) {
 		v := newVisitor(t, sc)
 		v.get(10, "/photo")
 		v.get(90, "/resized")
-		if <-time.After(20 * time.Second); sc.Active() > 12 {
+		if <-time.After(20 * time.Second); sc.Active() > halfOfGallery+8 { // and those that start while the app works
 			t.Errorf("%d requests run", sc.Active())
 		}
 	})

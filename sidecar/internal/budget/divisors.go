@@ -34,7 +34,7 @@ const (
 	// The requests that wait for a Party may take this part besides the limit. Those that wait for a Pacer
 	// may take as much again.
 	waitingDivisor = 2
-	// A room is nearly full if it would overflow after growing by this part.
+	// A room counts as full when only about this part of it is left.
 	marginDivisor = 8
 )
 
@@ -42,10 +42,9 @@ const (
 const (
 	// Idle connections may reserve this part.
 	idleDivisor = 2
-	// Memory is short when requests take over this part of what idle connections leave.
-	shortDivisor = 2
-	// Requests may take this part of what idle connections leave before any is paced.
-	plentyDivisor = 4
+	// Memory is plentiful while requests take at most this part of what idle connections leave. Above that it is
+	// short: slow clients are paced, and transfers use small buffers.
+	plentyDivisor = 2
 	// The downloads of one slow client may take this part of the free memory.
 	slowClientDivisor = 64
 	// Peers may be promised this part. That stays below Overcommitted even if they all send at once.

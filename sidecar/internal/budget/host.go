@@ -29,12 +29,15 @@ type Conn interface {
 	Lost() bool
 }
 
-// Ticket records how a request has waited for memory.
+// Ticket is the budget's record of one request.
 type Ticket struct {
 	// Waited is its time in the common queue, in milliseconds.
 	Waited int32
 	// TimedOut says that it gets no memory, so its handler has to reject it.
 	TimedOut bool
+
+	// downloading is set from Pacer.BeginDownload until Leave. That pacer's lock guards it.
+	downloading bool
 }
 
 // Holder gives a Budget to the type that embeds it. It has no exported names, so the packages of this

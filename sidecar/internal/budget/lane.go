@@ -13,13 +13,12 @@ type lane struct {
 
 // runner is a request in a lane.
 type runner struct {
-	conn        Conn
-	startedAt   int64
-	downloading bool
+	ticket    *Ticket
+	startedAt int64
 }
 
 func (r runner) holdsPlace(now int64) bool {
-	return r.downloading || now-r.startedAt < millis(paceInterval)
+	return r.ticket.downloading || now-r.startedAt < millis(paceInterval)
 }
 
 // taken returns the number of places that are held.
@@ -38,16 +37,18 @@ func (l *lane) hasRoom(places int, now, maxWait int64) bool {
 	return l.taken(now) < places || now-l.startedAt >= maxWait
 }
 
-// add gives a place to the request on c. If none is free, the oldest holders lose theirs and run on outside the lane.
-func (l *lane) add(c Conn, places int, now int64) {
+// add gives a place to a request. If none is free, the oldest holders lose theirs and run on outside the lane.
+func (l *lane) add(t *Ticket, places int, now int64) {
 	for range l.taken(now) + 1 - places {
 		i := slices.IndexFunc(l.runners, func(r runner) bool { return r.holdsPlace(now) })
 		l.runners = slices.Delete(l.runners, i, i+1)
 	}
-	l.runners, l.startedAt = append(l.runners, runner{conn: c, startedAt: now}), now
+	l.runners, l.startedAt = append(l.runners, runner{ticket: t, startedAt: now}), now
 }
 
-// index returns the position of the request on c, or -1 if it is not in the lane.
-func (l *lane) index(c Conn) int {
-	return slices.IndexFunc(l.runners, func(r runner) bool { return r.conn == c })
+// remove takes a request out of the lane, if it is there.
+func (l *lane) remove(t *Ticket) {
+	if i := slices.IndexFunc(l.runners, func(r runner) bool { return r.ticket == t }); i >= 0 {
+		l.runners = slices.Delete(l.runners, i, i+1)
+	}
 }

@@ -8,8 +8,11 @@ import (
 	"time"
 )
 
-// Pacer limits the downloads that run at a time on one multiplexed connection, unless memory is plentiful.
-// A slow link is full with a few of them, and further ones would only hold memory for longer.
+// Pacer limits the downloads that run at a time on one multiplexed connection. A slow link is full with a few
+// of them, and further ones would only hold memory for longer.
+//
+// It is a rule for crowds. While requests take at most half of the memory, no request waits. Above that,
+// none waits for over a second if all that wait would fit.
 //
 // A request does not show whether it is a download or a long poll, nor a connection how fast it is. So the
 // limit begins small, and doubles for as long as the responses do not pile up, like TCP's slow start.
@@ -25,9 +28,9 @@ type Pacer struct {
 	stalled func() int
 
 	// mu guards the fields below. It is taken before queue.mu and pacers.mu. Times are on the budget's clock.
-	mu      sync.Mutex
-	queue   []Download // The queue begins with the oldest request.
-	running int        // running counts the requests that have started and not ended.
+	mu    sync.Mutex
+	queue []Download // The queue begins with the oldest request.
+	load
 
 	main, important, late lane
 	// The request that started last in the main lane arrived at this time.
@@ -71,6 +74,9 @@ const (
 	// paceInterval is the time for which a client has to keep up before its window doubles. Most apps answer
 	// sooner, so a slow link shows before that.
 	paceInterval = 160 * time.Millisecond
+	// patience is the time after which a request starts if all that wait would fit. A sudden crowd shows before
+	// that. It leaves time for the next sweep within a second.
+	patience = 950 * time.Millisecond
 	// burstTime is the time within which requests count as sent together.
 	burstTime = 250 * time.Millisecond
 	// windowLifetime is the time after the last start at which a connection without requests loses its window.
@@ -92,7 +98,7 @@ func (p *Pacer) Join(c Conn) bool {
 	now := p.budget.alarm.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.queue) > 0 || !p.hasRoom(now) {
+	if len(p.queue) > 0 || !p.hasRoom(now, 0) {
 		return false
 	}
 	if p.running == 0 && now-p.main.startedAt > millis(windowLifetime) {
@@ -100,7 +106,7 @@ func (p *Pacer) Join(c Conn) bool {
 	}
 	p.running++
 	p.arrivedAt = now
-	p.main.add(c, 1, now)
+	p.main.add(p.budget.host.Ticket(c), 1, now)
 	return true
 }
 
@@ -129,41 +135,39 @@ func (p *Pacer) Wait(d Download) {
 
 // BeginDownload notes that the request on c has got a response that may fill the link.
 func (p *Pacer) BeginDownload(c Conn) {
+	t := p.budget.host.Ticket(c)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if l, i := p.find(c); l != nil {
-		l.runners[i].downloading = true
+	if !t.downloading {
+		t.downloading = true
+		p.downloading++
 	}
 }
 
 // Leave ends the request on c.
 func (p *Pacer) Leave(c Conn) {
+	t := p.budget.host.Ticket(c)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.running--
-	if l, i := p.find(c); l != nil {
-		l.runners = slices.Delete(l.runners, i, i+1)
+	if t.downloading {
+		t.downloading = false
+		p.downloading--
 	}
+	p.main.remove(t)
+	p.important.remove(t)
+	p.late.remove(t)
 	p.admit()
 }
 
-// find returns the lane of the request on c and its position there, or nil. The caller holds mu.
-func (p *Pacer) find(c Conn) (*lane, int) {
-	for _, l := range []*lane{&p.main, &p.important, &p.late} {
-		if i := l.index(c); i >= 0 {
-			return l, i
-		}
-	}
-	return nil, 0
-}
-
-// hasRoom reports whether the oldest request may start. The caller holds mu.
-func (p *Pacer) hasRoom(now int64) bool {
-	if p.running < p.window || p.main.hasRoom(1, now, p.budget.maxWait.Load()) {
+// hasRoom reports whether a request that has waited so long may start. The caller holds mu.
+func (p *Pacer) hasRoom(now, waited int64) bool {
+	b := p.budget
+	if p.running < p.window || p.main.hasRoom(1, now, b.maxWait.Load()) {
 		return true
 	}
-	u := p.budget.usage()
-	return u.isPlentiful(p.running) || p.running < u.downloads() // those that have just joined take no memory yet
+	u := b.usage()
+	return u.isPlentiful(p.load) || p.running < u.downloads() || waited >= millis(patience) && u.fitsAll(p.load, b.pacers.waiting.Load())
 }
 
 // admit starts the requests whose turn it is. The caller holds mu.
@@ -172,14 +176,14 @@ func (p *Pacer) admit() {
 		return
 	}
 	now := p.budget.alarm.Now()
-	for len(p.queue) > 0 && p.hasRoom(now) {
+	for len(p.queue) > 0 && p.hasRoom(now, now-p.queue[0].since) {
 		d := p.queue[0]
 		if d.Conn.Lost() {
 			p.refuse(0)
 			continue
 		}
 		p.arrivedAt = d.since
-		p.main.add(d.Conn, 1, now)
+		p.main.add(p.budget.host.Ticket(d.Conn), 1, now)
 		p.start(0)
 	}
 	p.admitExpress(&p.important, p.oldestImportant, now)
@@ -194,7 +198,7 @@ func (p *Pacer) admitExpress(l *lane, next func() int, now int64) {
 		if i < 0 {
 			return
 		}
-		l.add(p.queue[i].Conn, places, now)
+		l.add(p.budget.host.Ticket(p.queue[i].Conn), places, now)
 		p.start(i)
 	}
 }

@@ -82,9 +82,29 @@ func (u usage) admitsToParty(running int64) bool {
 	return running < minMembers || running*UsualCost < u.free()
 }
 
-// isPlentiful reports whether memory would be plentiful even after so many more downloads had started.
-func (u usage) isPlentiful(requests int) bool {
-	return u.limit == 0 || u.used-u.idle+int64(requests)*(UsualCost+u.readAhead) < (u.limit-u.idle)/plentyDivisor
+// load counts the requests of one Pacer.
+type load struct {
+	running     int // running counts the requests that have started and not ended.
+	downloading int // downloading counts those of them whose response has begun and may fill the link.
+}
+
+// demand returns what all requests take once those of one pacer have read ahead. Each counts once. What has
+// been lent lags behind a burst, and an estimate misses what is unusual, so the larger of the two applies.
+func (u usage) demand(l load) int64 {
+	measured := u.used - u.idle + int64(l.running-l.downloading)*u.readAhead
+	estimated := u.active*UsualCost + int64(l.running)*u.readAhead
+	return max(measured, estimated)
+}
+
+// isPlentiful reports whether requests take at most half of what idle connections leave.
+func (u usage) isPlentiful(l load) bool {
+	return u.limit == 0 || u.demand(l) <= (u.limit-u.idle)/plentyDivisor
+}
+
+// fitsAll reports whether so many more downloads would leave a margin of what idle connections leave.
+func (u usage) fitsAll(l load, downloads int64) bool {
+	room := u.limit - u.idle
+	return u.demand(l)+downloads*(UsualCost+u.readAhead) <= room-room/marginDivisor
 }
 
 // downloads returns how many downloads a slow client may run at a time, unless memory is plentiful.
@@ -123,7 +143,7 @@ func (b *Budget) ReserveIsLow() bool { return b.usage().withoutCaller().reserveI
 // Transfers should then use small buffers.
 func (b *Budget) IsShort() bool {
 	limit, idle := b.limit.Load(), b.idle.Load()
-	return limit != 0 && b.used()-idle > (limit-idle)/shortDivisor
+	return limit != 0 && b.used()-idle > (limit-idle)/plentyDivisor
 }
 
 // Fits reports whether this many more bytes stay within the limit.

@@ -88,10 +88,3 @@ func TestABurstThatIsBeingRoutedLeavesTheReserveToReservations(t *testing.T) {
 		t.Errorf("routed requests leave %d bytes of a full reserve", u.reservable())
 	}
 }
-
-func TestIdleConnectionsAloneLeaveMemoryPlentiful(t *testing.T) {
-	u := usage{limit: 16 << 20, used: 5 << 20, idle: 5 << 20}
-	if !u.isPlentiful(50) || u.isPlentiful(70) {
-		t.Errorf("plentiful for 50 requests: %t, for 70: %t", u.isPlentiful(50), u.isPlentiful(70))
-	}
-}
