@@ -55,12 +55,12 @@ type burst struct {
 	requests int
 }
 
-// These sizes are stated in the manual, or follow from it.
+// These are the most bytes that each thing takes.
 const (
 	dayRequest    = 44 << 10  // a running request
-	dayReadAhead  = 128 << 10 // what an HTTP/2 backend may send ahead
+	dayReadAhead  = 144 << 10 // what an HTTP/2 backend may send ahead, and the part of a buffer that was already read
 	dayConnection = 32 << 10  // an idle connection with TLS and HTTP/2
-	dayOutput     = 96 << 10  // the buffers of an HTTP/2 connection whose link is full
+	dayOutput     = 256 << 10 // the buffers of an HTTP/2 connection whose link is full
 	dayUpload     = 30_000    // the body of an upload
 )
 
@@ -70,12 +70,13 @@ const (
 )
 
 func drawDay(r *rand.Rand) day {
-	d := day{memory: int64(8+r.IntN(9)) << 20, protocol: cluster.HTTP1, buffered: r.IntN(2) == 0}
+	d := day{memory: int64(12+r.IntN(9)) << 20, protocol: cluster.HTTP1, buffered: r.IntN(2) == 0}
 	if r.IntN(3) == 0 {
 		d.protocol = cluster.HTTP2
 	}
 	paths := []string{"/events", "/poll", "/download", "/download", "/small", "/upload"}
-	var idle, taken, bodies int64
+	var idle, bodies int64
+	taken := int64(dayOutput) // for a connection to the backend
 	fits := func(requests, connections int64) bool { return taken+requests <= (d.memory-idle-connections)/2 }
 	for fits(dayOutput+d.cost("/upload"), 2*dayConnection) {
 		c := dayClient{http2: r.IntN(4) > 0}

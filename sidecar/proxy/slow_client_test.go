@@ -151,21 +151,30 @@ func TestThirtySlowVisitorsOfAnAppThatTakes100msFitInto16MiB(t *testing.T) {
 	})
 }
 
-func TestSlowVisitorOfAnHTTP2BackendLeavesRoomForItsWindows(t *testing.T) {
+func TestSlowVisitorsOfAnHTTP2BackendLeaveRoomForItsWindows(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		photo, ln := make([]byte, 300_000), listen(t)
-		backend := &http.Server{Protocols: new(http.Protocols), Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(photo) })}
+		backend := &http.Server{Protocols: new(http.Protocols), Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path != "/photo" {
+				_, _ = fmt.Fprint(w, "ok")
+				return
+			}
+			<-time.After(100 * time.Millisecond)
+			_, _ = w.Write(photo)
+		})}
 		backend.Protocols.SetUnencryptedHTTP2(true)
 		go func() { _ = backend.Serve(ln) }()
 		defer backend.Close()
 		sc := newSidecar(t, at(netip.MustParseAddrPort(ln.Addr().String())), policy(func(p *cluster.Policy) { p.Protocol = cluster.HTTP2 }),
-			func(s *setup) { s.settings.Limits.Memory = 8 << 20 })
+			func(s *setup) { s.settings.Limits.Memory = 16 << 20 })
 		v := newVisitor(t, sc)
-		v.expect(v.complete, 2*time.Second, v.get(1, "/"))
-		v.get(100, "/photo")
-		if <-time.After(2 * time.Second); sc.Buffered() > 4<<20 {
-			t.Errorf("one visitor holds %d KiB", sc.Buffered()>>10)
+		v.expect(v.answered, time.Second, v.get(1, "/"))
+		for range 3 {
+			newVisitor(t, sc).get(100, "/photo")
+			<-time.After(10 * time.Millisecond)
 		}
+		<-time.After(2 * time.Second)
+		expectServedAtOnce(t, sc, getRoot)
 	})
 }
 

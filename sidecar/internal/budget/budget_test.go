@@ -122,11 +122,11 @@ func (m *model) expectZero(t *rapid.T) {
 		"used": m.used(), "active": m.active.Load(), "idle": m.idle.Load(), "promised": m.promised.Load(), "bodies": m.Bodies.Taken(),
 		"held": int64(m.Held()), "queued input": m.queue.input.Load(), "queue": int64(len(m.queue.list)),
 		"members": m.parties.members.Load(), "size for parties": m.parties.size.Load(), "parties": int64(len(m.parties.list)),
-		"size for pacers": m.pacers.size.Load(), "pacers": int64(len(m.pacers.set)),
+		"read-ahead": m.pacers.readAhead.expected(m.clock.Now()), "size for pacers": m.pacers.size.Load(), "pacers": int64(len(m.pacers.set)),
 	}
 	for i, v := range m.visitors {
 		p, party := v.pacer, &m.clusters[i]
-		counters["in a pacer"] |= int64(p.running | p.downloading | len(p.queue))
+		counters["in a pacer"] |= int64(p.running | len(p.queue))
 		counters["in a lane"] |= int64(len(p.main.runners) | len(p.important.runners) | len(p.late.runners))
 		counters["in a party"] |= party.running.Load() | party.waiting.Load() | int64(len(party.queue))
 	}

@@ -36,8 +36,10 @@ type Ticket struct {
 	// TimedOut says that it gets no memory, so its handler has to reject it.
 	TimedOut bool
 
-	// downloading is set from Pacer.BeginDownload until Leave. That pacer's lock guards it.
+	// The lock of the request's Pacer guards these. downloading is set from BeginDownload until Leave. period
+	// is that in which its read-ahead was counted, or 0.
 	downloading bool
+	period      int32
 }
 
 // Holder gives a Budget to the type that embeds it. It has no exported names, so the packages of this

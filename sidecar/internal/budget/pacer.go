@@ -28,9 +28,9 @@ type Pacer struct {
 	stalled func() int
 
 	// mu guards the fields below. It is taken before queue.mu and pacers.mu. Times are on the budget's clock.
-	mu    sync.Mutex
-	queue []Download // The queue begins with the oldest request.
-	load
+	mu      sync.Mutex
+	queue   []Download // The queue begins with the oldest request.
+	running int        // running counts the requests that have started and not ended.
 
 	main, important, late lane
 	// The request that started last in the main lane arrived at this time.
@@ -62,8 +62,8 @@ type Download struct {
 type pacers struct {
 	// These count the waiting requests and their bytes.
 	waiting, size atomic.Int64
-	// readAhead is the number of bytes that a backend may send without waiting for the client.
-	readAhead atomic.Int64
+
+	readAhead readAhead
 
 	// mu guards set.
 	mu  sync.Mutex
@@ -89,10 +89,6 @@ func (b *Budget) NewPacer(stalled func() int) *Pacer {
 	return &Pacer{budget: b, stalled: stalled}
 }
 
-// ExpectReadAhead tells all pacers that a download may hold so many more bytes, which its backend sends
-// without waiting for the client. They decide before routing, so from now on they assume that of every download.
-func (b *Budget) ExpectReadAhead(bytes int64) { b.pacers.readAhead.Store(bytes) }
-
 // Join counts the request on c until Leave, and lets the caller start it. It reports false if the request has to Wait.
 func (p *Pacer) Join(c Conn) bool {
 	now := p.budget.alarm.Now()
@@ -104,9 +100,8 @@ func (p *Pacer) Join(c Conn) bool {
 	if p.running == 0 && now-p.main.startedAt > millis(windowLifetime) {
 		p.window, p.credit = 0, 0
 	}
-	p.running++
 	p.arrivedAt = now
-	p.main.add(p.budget.host.Ticket(c), 1, now)
+	p.enter(c, &p.main, 1, now)
 	return true
 }
 
@@ -138,10 +133,8 @@ func (p *Pacer) BeginDownload(c Conn) {
 	t := p.budget.host.Ticket(c)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !t.downloading {
-		t.downloading = true
-		p.downloading++
-	}
+	t.downloading = true
+	p.budget.pacers.readAhead.forget(t)
 }
 
 // Leave ends the request on c.
@@ -150,10 +143,8 @@ func (p *Pacer) Leave(c Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.running--
-	if t.downloading {
-		t.downloading = false
-		p.downloading--
-	}
+	t.downloading = false
+	p.budget.pacers.readAhead.forget(t)
 	p.main.remove(t)
 	p.important.remove(t)
 	p.late.remove(t)
@@ -167,7 +158,8 @@ func (p *Pacer) hasRoom(now, waited int64) bool {
 		return true
 	}
 	u := b.usage()
-	return u.isPlentiful(p.load) || p.running < u.downloads() || waited >= millis(patience) && u.fitsAll(p.load, b.pacers.waiting.Load())
+	demand := u.demand(p.running, b.pacers.readAhead.expected(now))
+	return u.isPlentiful(demand) || p.running < u.downloads() || waited >= millis(patience) && u.fitsAll(demand, b.pacers.waiting.Load())
 }
 
 // admit starts the requests whose turn it is. The caller holds mu.
@@ -183,7 +175,7 @@ func (p *Pacer) admit() {
 			continue
 		}
 		p.arrivedAt = d.since
-		p.main.add(p.budget.host.Ticket(d.Conn), 1, now)
+		p.enter(d.Conn, &p.main, 1, now)
 		p.start(0)
 	}
 	p.admitExpress(&p.important, p.oldestImportant, now)
@@ -198,7 +190,7 @@ func (p *Pacer) admitExpress(l *lane, next func() int, now int64) {
 		if i < 0 {
 			return
 		}
-		l.add(p.budget.host.Ticket(p.queue[i].Conn), places, now)
+		p.enter(p.queue[i].Conn, l, places, now)
 		p.start(i)
 	}
 }
@@ -255,9 +247,16 @@ func (p *Pacer) adapt(keepsUp bool, now int64) {
 	}
 }
 
+// enter counts a request that is about to start in a lane with so many places. The caller holds mu.
+func (p *Pacer) enter(c Conn, l *lane, places int, now int64) {
+	t := p.budget.host.Ticket(c)
+	p.running++
+	l.add(t, places, now)
+	p.budget.pacers.readAhead.expect(t, now)
+}
+
 // start serves a request of the queue. The caller holds mu.
 func (p *Pacer) start(i int) {
-	p.running++
 	p.budget.Start(p.queue[i].Conn)
 	p.remove(i)
 }

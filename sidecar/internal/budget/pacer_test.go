@@ -105,6 +105,34 @@ func TestReadAheadCountsOnceBeforeAndAfterItArrives(t *testing.T) {
 	})
 }
 
+func TestReadAheadOfOtherVisitorsIsExpectedUntilItIsUnlikely(t *testing.T) {
+	const readAhead, others = 128 << 10, 40
+	const besideThem, withoutTheirs = 8*mib/(UsualCost+readAhead) + 1 - others, (8*mib-others*UsualCost)/(UsualCost+readAhead) + 1
+	for name, c := range map[string]struct {
+		after    time.Duration
+		answered bool
+		starts   int
+	}{
+		"they have just started":       {0, false, besideThem},
+		"their app is slow":            {readAheadPeriod, false, besideThem},
+		"they are long polls":          {2 * readAheadPeriod, false, withoutTheirs},
+		"little has come at once":      {0, true, withoutTheirs},
+		"little has come after a wait": {readAheadPeriod, true, withoutTheirs},
+	} {
+		withLimit(t, 16*mib, func(t *testing.T, h *host) {
+			h.ExpectReadAhead(readAhead)
+			other := h.newVisitor()
+			theirs := other.get(others)
+			h.pass(c.after)
+			h.finish(other.get(1)...)
+			if c.answered {
+				other.respond(theirs...)
+			}
+			expectRunning(t, name, h.newVisitor().get(100), c.starts)
+		})
+	}
+}
+
 func TestNoRequestWaitsOverASecondIfAllThatWaitWouldFit(t *testing.T) {
 	const room = 14 * mib / UsualCost
 	for name, c := range map[string]struct{ own, others, starts int }{

@@ -35,7 +35,7 @@ func (b *Budget) usage() usage {
 	}
 	return usage{
 		limit: b.limit.Load(), used: b.used(), idle: b.idle.Load(), queued: b.queue.input.Load(),
-		active: b.active.Load(), members: b.parties.members.Load(), readAhead: b.pacers.readAhead.Load(),
+		active: b.active.Load(), members: b.parties.members.Load(), readAhead: b.pacers.readAhead.each.Load(),
 	}
 }
 
@@ -82,29 +82,24 @@ func (u usage) admitsToParty(running int64) bool {
 	return running < minMembers || running*UsualCost < u.free()
 }
 
-// load counts the requests of one Pacer.
-type load struct {
-	running     int // running counts the requests that have started and not ended.
-	downloading int // downloading counts those of them whose response has begun and may fill the link.
-}
-
-// demand returns what all requests take once those of one pacer have read ahead. Each counts once. What has
-// been lent lags behind a burst, and an estimate misses what is unusual, so the larger of the two applies.
-func (u usage) demand(l load) int64 {
-	measured := u.used - u.idle + int64(l.running-l.downloading)*u.readAhead
-	estimated := u.active*UsualCost + int64(l.running)*u.readAhead
+// demand returns what all requests will take, for a pacer that runs so many of them. expected is the read-ahead
+// that has not arrived yet. Each request counts once. What is lent lags behind a burst, and an estimate misses
+// what is unusual, so the larger of the two applies.
+func (u usage) demand(running int, expected int64) int64 {
+	measured := u.used - u.idle + expected
+	estimated := u.active*UsualCost + max(expected, int64(running)*u.readAhead)
 	return max(measured, estimated)
 }
 
-// isPlentiful reports whether requests take at most half of what idle connections leave.
-func (u usage) isPlentiful(l load) bool {
-	return u.limit == 0 || u.demand(l) <= (u.limit-u.idle)/plentyDivisor
+// isPlentiful reports whether a demand is at most half of what idle connections leave.
+func (u usage) isPlentiful(demand int64) bool {
+	return u.limit == 0 || demand <= (u.limit-u.idle)/plentyDivisor
 }
 
-// fitsAll reports whether so many more downloads would leave a margin of what idle connections leave.
-func (u usage) fitsAll(l load, downloads int64) bool {
+// fitsAll reports whether a demand and so many more downloads would leave a margin of what idle connections leave.
+func (u usage) fitsAll(demand, downloads int64) bool {
 	room := u.limit - u.idle
-	return u.demand(l)+downloads*(UsualCost+u.readAhead) <= room-room/marginDivisor
+	return demand+downloads*(UsualCost+u.readAhead) <= room-room/marginDivisor
 }
 
 // downloads returns how many downloads a slow client may run at a time, unless memory is plentiful.
