@@ -45,8 +45,9 @@ spec:
                 port: 6190
                 httpHeaders: [{ name: Authorization, value: Bearer unset }] # kustomization.yaml sets it
           resources:
+            # The request covers an ordinary day. The limit leaves room for open streams and slow visitors.
             requests: { cpu: 50m, memory: 64Mi }
-            limits: { memory: 64Mi } # no CPU limit: throttling the proxy delays every request
+            limits: { memory: 256Mi } # no CPU limit: throttling the proxy delays every request
           securityContext:
             runAsUser: 65532
             runAsGroup: 65532

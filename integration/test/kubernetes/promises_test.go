@@ -334,12 +334,20 @@ func TestContainersHaveNoUnnecessaryPrivileges(t *testing.T) {
 				may.Capabilities == nil || !slices.Equal(may.Capabilities.Drop, []corev1.Capability{"ALL"}) || len(may.Capabilities.Add) > 0 {
 				t.Errorf("%s has too many privileges: %+v", c.Name, may)
 			}
-			if c.Resources.Requests.Memory().IsZero() || !c.Resources.Requests.Memory().Equal(*c.Resources.Limits.Memory()) {
-				t.Errorf("%s: the memory request differs from the limit", c.Name)
+			if c.Resources.Requests.Memory().IsZero() || c.Resources.Limits.Memory().IsZero() {
+				t.Errorf("%s: want a memory request and a limit", c.Name)
 			}
 			if c.Resources.Requests.Cpu().IsZero() || !c.Resources.Limits.Cpu().IsZero() {
 				t.Errorf("%s: want a CPU request and no CPU limit", c.Name)
 			}
+		}
+	})
+}
+
+func TestSidecarsHaveRoomAboveTheirMemoryRequest(t *testing.T) {
+	forEachDeployment(t, func(t *testing.T, m *manifests) {
+		if r := m.sidecar().Resources; r.Requests.Memory().String() != "64Mi" || r.Limits.Memory().String() != "256Mi" {
+			t.Errorf("the sidecar requests %v of %v", r.Requests.Memory(), r.Limits.Memory())
 		}
 	})
 }
