@@ -273,7 +273,7 @@ services-cost: ## 50 sidecars with services: their cost at rest, and how soon th
 balance: ## latencies with one slow backend, for each balancing policy
 	go run ./integration/measure/balance -into docs/measurements.md
 
-visitors: ## another client beside slow visitors, in a container of 64 MiB and with nginx
+visitors: ## ordinary clients beside event streams and slow visitors, in a container of 64 MiB and with nginx
 	@integration/needs.sh docker dockerd h2load nginx
 	go run ./integration/measure/visitors -into docs/measurements.md
 

@@ -16,16 +16,22 @@ import (
 // slowRate is the speed of a slow link, 2 Mbit/s, in bytes per second.
 const slowRate = 250_000
 
-// A link is a connection that reads at slowRate until a time.
+// A speed limits a link to so many bytes per second until a time. The zero value is no limit.
+type speed struct {
+	rate  int
+	until time.Time
+}
+
+// A link is a connection that reads at a speed.
 type link struct {
 	net.Conn
-	slowUntil time.Time
+	speed speed
 }
 
 func (l link) Read(p []byte) (int, error) {
 	n, err := l.Conn.Read(p)
-	if time.Now().Before(l.slowUntil) {
-		time.Sleep(time.Duration(n) * time.Second / slowRate)
+	if time.Now().Before(l.speed.until) {
+		time.Sleep(time.Duration(n) * time.Second / time.Duration(l.speed.rate))
 	}
 	return n, err
 }
@@ -43,14 +49,14 @@ func likeTheInternet(_, _ string, c syscall.RawConn) error {
 }
 
 // connect opens an HTTP/2 connection, which repeats no request.
-func (s *site) connect(ctx context.Context, address string, slowUntil time.Time) (*http.ClientConn, error) {
+func (s *site) connect(ctx context.Context, address string, limit speed) (*http.ClientConn, error) {
 	transport := http.Transport{
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 			tcp, err := (&net.Dialer{Control: likeTheInternet}).DialContext(ctx, network, address)
 			if err != nil {
 				return nil, err
 			}
-			return link{tcp, slowUntil}, nil
+			return link{tcp, limit}, nil
 		},
 		TLSClientConfig: &tls.Config{ServerName: "localhost", RootCAs: s.certificate.Pool()},
 		Protocols:       new(http.Protocols),
@@ -61,11 +67,7 @@ func (s *site) connect(ctx context.Context, address string, slowUntil time.Time)
 
 // get returns an error unless the whole file arrives.
 func (s *site) get(ctx context.Context, c *http.ClientConn, target string) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://localhost"+target, http.NoBody)
-	if err != nil {
-		return err
-	}
-	response, err := c.RoundTrip(request)
+	response, err := send(ctx, c, target)
 	if err != nil {
 		return err
 	}
@@ -74,10 +76,19 @@ func (s *site) get(ctx context.Context, c *http.ClientConn, target string) error
 	if _, err := io.Copy(sum, response.Body); err != nil {
 		return err
 	}
-	if sum.Sum32() != crc32.ChecksumIEEE(s.files[request.URL.Path]) {
+	if sum.Sum32() != crc32.ChecksumIEEE(s.files[response.Request.URL.Path]) {
 		return fmt.Errorf("GET %s: %s with another body", target, response.Status)
 	}
 	return nil
+}
+
+// send returns the response to a GET as soon as its head has arrived.
+func send(ctx context.Context, c *http.ClientConn, target string) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://localhost"+target, http.NoBody)
+	if err != nil {
+		return nil, err
+	}
+	return c.RoundTrip(request)
 }
 
 // pagePatience is the time after which the client of a page gives up.
@@ -87,7 +98,7 @@ const pagePatience = 2 * time.Second
 func (s *site) getPage(ctx context.Context, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, pagePatience)
 	defer cancel()
-	c, err := s.connect(ctx, address, time.Time{})
+	c, err := s.connect(ctx, address, speed{})
 	if err != nil {
 		return err
 	}

@@ -30,7 +30,7 @@ func (s *site) compareCrowds(ctx context.Context, contenders []contender, slow t
 	var table strings.Builder
 	out = io.MultiWriter(out, &table)
 	fmt.Fprint(out, "| slow visitors | server | another client: p50 | slowest | failed | photos that arrive | private memory |\n|---|---|--:|--:|--:|--:|--:|\n")
-	for _, cr := range []crowd{{30, folder, slow}, {30, app, slow}, {100, folder, slow}, {100, app, slow}} {
+	for _, cr := range []crowd{{30, folder, slow}, {30, app, slow}, {60, folder, slow}, {60, app, slow}, {100, app, slow}} {
 		for _, c := range contenders {
 			v, err := s.start(ctx, c)
 			if err != nil {
@@ -78,7 +78,7 @@ func (s *site) measureCrowd(ctx context.Context, v *server, cr crowd) string {
 
 // visit asks for all photos at once, and counts those that arrive.
 func (s *site) visit(ctx context.Context, address string, slowUntil time.Time, arrived *atomic.Int64) {
-	c, err := s.connect(ctx, address, slowUntil)
+	c, err := s.connect(ctx, address, speed{slowRate, slowUntil})
 	if err != nil {
 		return
 	}

@@ -1,14 +1,14 @@
 // Command visitors measures what slow visitors of a photo gallery do to another client, and what the
-// protection against them costs fast clients. Outrider runs with TLS in a container of 64 MiB, beside nginx
-// without a limit. The command prints Markdown tables. It needs Linux, Docker, nginx and h2load.
+// protection against them costs ordinary and fast clients. Outrider runs with TLS in a container of 64 MiB, beside
+// nginx without a limit. The command prints Markdown tables. It needs Linux, Docker, nginx and h2load.
 //
 //	go run ./integration/measure/visitors -before /usr/local/bin/outrider
 package main
 
 import (
 	"context"
-	"errors"
 	"flag"
+	"fmt"
 	"io"
 	"os"
 	"time"
@@ -34,14 +34,9 @@ func parse(arguments []string, to io.Writer) (options, error) {
 	flags.DurationVar(&o.delay, "delay", 100*time.Millisecond, "the time in which the app answers a visitor")
 	flags.IntVar(&o.rounds, "rounds", 5, "rounds with fast clients; 0 leaves them out")
 	flags.StringVar(&o.before, "before", "", "an earlier, statically linked Outrider to compare with")
-	flags.StringVar(&o.into, "into", "", "the page that gets the table of the slow visitors")
-	if err := flags.Parse(arguments); err != nil {
-		return o, err
-	}
-	if o.slow <= 0 && (o.rounds <= 0 || o.into != "") {
-		return o, errors.New("-slow 0 needs at least one round, and no -into")
-	}
-	return o, nil
+	flags.StringVar(&o.into, "into", "", "the page that gets the tables of the ordinary day and the slow visitors")
+	err := flags.Parse(arguments)
+	return o, err
 }
 
 func run(ctx context.Context, arguments []string, out, progress io.Writer) error {
@@ -72,12 +67,24 @@ func run(ctx context.Context, arguments []string, out, progress io.Writer) error
 			return err
 		}
 	}
-	if o.slow <= 0 {
-		return nil
+	table, err := s.compareDays(ctx, contenders, out)
+	if err == nil {
+		err = o.publish("ordinary-day", table)
 	}
-	table, err := s.compareCrowds(ctx, contenders, o.slow, out)
-	if err != nil || o.into == "" {
+	if err != nil || o.slow <= 0 {
 		return err
 	}
-	return figures.Write(o.into, "visitors", table)
+	fmt.Fprintln(out)
+	if table, err = s.compareCrowds(ctx, contenders, o.slow, out); err != nil {
+		return err
+	}
+	return o.publish("visitors", table)
+}
+
+// publish writes a table into the page, if there is one.
+func (o *options) publish(name, table string) error {
+	if o.into == "" {
+		return nil
+	}
+	return figures.Write(o.into, name, table)
 }

@@ -25,13 +25,18 @@ type server struct {
 }
 
 const outriderConfig = `listen:
-  - { name: folder, address: %q, cluster: folder, tls: { certificates: [{ cert: tls.pem, key: tls.pem }] } }
-  - { name: app, address: %q, cluster: gallery, tls: { certificates: [{ cert: tls.pem, key: tls.pem }] } }
+  - { name: folder, address: %[1]q, cluster: folder, tls: { certificates: [{ cert: tls.pem, key: tls.pem }] } }
+  - { name: app, address: %[2]q, cluster: gallery, tls: { certificates: [{ cert: tls.pem, key: tls.pem }] } }
+  - { name: http2, address: %[3]q, cluster: http2, tls: { certificates: [{ cert: tls.pem, key: tls.pem }] } }
+  - { name: cleartext, address: %[4]q, cluster: gallery }
 status: { listen: "" }
 admin: { listen: "" }
 log: { access: { mode: off } }
 default_cluster: gallery
-clusters: { folder: { folder: public }, gallery: { backends: [%q], check: { type: "off" } } }
+clusters:
+  folder: { folder: public }
+  gallery: { backends: [%[5]q], check: { type: "off" } }
+  http2: { backends: [%[5]q], check: { type: "off" }, protocol: h2c }
 `
 
 const nginxConfig = `daemon off; master_process off; pid nginx.pid;
@@ -40,30 +45,36 @@ http {
   access_log off; keepalive_requests 1000000; proxy_temp_path proxy; client_body_temp_path body;
   ssl_certificate tls.pem; ssl_certificate_key tls.pem; ssl_protocols TLSv1.3;
   server { listen %s ssl http2; root public; }
-  server { listen %s ssl http2; location / { proxy_pass http://app; proxy_http_version 1.1; proxy_set_header Connection ""; proxy_max_temp_file_size 0; } }
+  server { listen %s ssl http2; listen %s ssl http2; listen %s; location / { proxy_pass http://app; proxy_http_version 1.1; proxy_set_header Connection ""; proxy_max_temp_file_size 0; } }
   upstream app { server %s; keepalive 1000; }
 }
 `
 
 // start returns a server that answers.
 func (s *site) start(ctx context.Context, c contender) (*server, error) {
-	first, err1 := program.Address()
-	second, err2 := program.Address()
-	backend := s.app.Listener.Addr().String()
-	err := errors.Join(err1, err2,
-		s.write("outrider.yaml", fmt.Appendf(nil, outriderConfig, first, second, backend)),
-		s.write("nginx.conf", fmt.Appendf(nil, nginxConfig, first, second, backend)))
+	v := &server{addresses: map[source]string{}, stop: func() {}}
+	var addresses []any
+	for _, from := range []source{folder, app, http2App, cleartext} {
+		address, err := program.Address()
+		if err != nil {
+			return nil, err
+		}
+		v.addresses[from], addresses = address, append(addresses, address)
+	}
+	addresses = append(addresses, s.app.Listener.Addr().String())
+	err := errors.Join(
+		s.write("outrider.yaml", fmt.Appendf(nil, outriderConfig, addresses...)),
+		s.write("nginx.conf", fmt.Appendf(nil, nginxConfig, addresses...)))
 	if err != nil {
 		return nil, err
 	}
-	v := &server{addresses: map[source]string{folder: first, app: second}, stop: func() {}}
 	if c.binary == "" {
 		err = v.runNginx(ctx, s)
 	} else {
 		err = v.runContainer(ctx, s, c.binary)
 	}
 	if err == nil {
-		err = s.await(ctx, second)
+		err = s.await(ctx, v.addresses[app])
 	}
 	if err != nil {
 		v.stop()

@@ -30,19 +30,29 @@ type site struct {
 const (
 	photoPath = "/photo.jpg"
 	pagePath  = "/page.txt"
+
+	// Only the app has these.
+	videoPath  = "/video.mp4"
+	itemPath   = "/item"
+	eventsPath = "/events"
 )
 
-// A source says where a server gets the gallery from.
+// itemTime is the time that the app needs for an item.
+const itemTime = 300 * time.Millisecond
+
+// A source says how a server gets the gallery and offers it. All but cleartext have TLS.
 type source string
 
 const (
-	folder source = "folder"
-	app    source = "app"
+	folder    source = "folder"
+	app       source = "app"
+	http2App  source = "HTTP/2 app"
+	cleartext source = "app without TLS"
 )
 
 func openSite(ctx context.Context, dir string, delay time.Duration) (*site, error) {
 	s := &site{dir: dir, image: filepath.Base(dir), certificate: testcert.New(testcert.Options{}), delay: delay}
-	s.files = map[string][]byte{photoPath: make([]byte, 400_000), pagePath: []byte("a small page\n")}
+	s.files = map[string][]byte{photoPath: make([]byte, 400_000), pagePath: []byte("a small page\n"), videoPath: make([]byte, 40<<20), itemPath: make([]byte, 3000)}
 	_, _ = rand.Read(s.files[photoPath])
 	err := errors.Join(
 		os.Mkdir(filepath.Join(dir, "public"), 0o755),
@@ -56,7 +66,11 @@ func openSite(ctx context.Context, dir string, delay time.Duration) (*site, erro
 	if _, err := output(ctx, "docker", "import", filepath.Join(dir, "empty.tar"), s.image); err != nil {
 		return nil, err
 	}
-	s.app = httptest.NewServer(s)
+	s.app = httptest.NewUnstartedServer(s)
+	s.app.Config.Protocols = new(http.Protocols)
+	s.app.Config.Protocols.SetHTTP1(true)
+	s.app.Config.Protocols.SetUnencryptedHTTP2(true)
+	s.app.Start()
 	return s, nil
 }
 
@@ -65,12 +79,27 @@ func (s *site) write(name string, content []byte) error {
 }
 
 func (s *site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.URL.RawQuery != "" {
+	switch {
+	case r.URL.Path == eventsPath:
+		serveEvents(w, r)
+		return
+	case r.URL.Path == itemPath:
+		time.Sleep(itemTime)
+	case r.URL.RawQuery != "":
 		time.Sleep(s.delay)
 	}
 	body := s.files[r.URL.Path]
 	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	_, _ = w.Write(body)
+}
+
+// serveEvents sends one event, and then stays silent.
+func serveEvents(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Content-Type", "text/event-stream")
+	w.Header().Set("X-Accel-Buffering", "no")
+	fmt.Fprint(w, "data: 1\n\n")
+	_ = http.NewResponseController(w).Flush()
+	<-r.Context().Done()
 }
 
 func (s *site) close() {
