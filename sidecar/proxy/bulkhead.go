@@ -61,7 +61,7 @@ func (x *exchange) joinCluster() bool {
 }
 
 func partiesOf(c *cluster.Cluster) (requests, uploads *budget.Party) {
-	return (*budget.Party)(&c.Requests), (*budget.Party)(&c.Uploads) //nolint:staticcheck // deprecated only for other modules
+	return (*budget.Party)(&c.Requests), (*budget.Party)(&c.Uploads)
 }
 
 // clusterUse tells whether requests go to several clusters.
