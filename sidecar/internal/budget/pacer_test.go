@@ -105,6 +105,16 @@ func TestReadAheadCountsOnceBeforeAndAfterItArrives(t *testing.T) {
 	})
 }
 
+func TestReadAheadOfAVisitorsOwnDownloadsCountsBetweenTheirHeadsAndTheirData(t *testing.T) {
+	const readAhead = 128 << 10
+	withLimit(t, 16*mib, func(t *testing.T, h *host) {
+		h.ExpectReadAhead(readAhead)
+		photos := h.newVisitor().download(100)
+		h.pass(tick)
+		expectRunning(t, "after a sweep", photos, 8*mib/(UsualCost+readAhead)+1)
+	})
+}
+
 func TestReadAheadOfOtherVisitorsIsExpectedUntilItIsUnlikely(t *testing.T) {
 	const readAhead, others = 128 << 10, 40
 	const besideThem, withoutTheirs = 8*mib/(UsualCost+readAhead) + 1 - others, (8*mib-others*UsualCost)/(UsualCost+readAhead) + 1
@@ -261,14 +271,17 @@ func TestSlowClientsGiveUpTheirNewestDownloadsWhenTheRoomToWaitIsFull(t *testing
 		crowded(t, func(t *testing.T, v *visitor) {
 			v.keepsUp = keepsUp
 			photos := v.download(1)
-			for range 130 {
-				photos = append(photos, v.send(Download{Size: 64<<10 - 512}))
+			for range 2 { // they fill the express lane
+				v.respond(v.send(Download{Important: true}))
+			}
+			for i := range 130 {
+				photos = append(photos, v.send(Download{Size: 64<<10 - 512, Important: i == 126}))
 			}
 			if v.settle(); photos[128].refused || !photos[129].refused {
 				t.Fatal("half of the limit does not have room for exactly 128 requests")
 			}
 			v.pass(paceInterval)
-			if photos[128].refused != wantsRefusals || photos[100].refused {
+			if photos[128].refused != wantsRefusals || photos[127].refused || photos[100].refused {
 				t.Errorf("keeps up %t: %d requests are left", keepsUp, v.Held())
 			}
 		})

@@ -57,6 +57,18 @@ func TestFullPartyWaitsWhileAnotherIsServedFromTheReserve(t *testing.T) {
 	})
 }
 
+func TestNewRequestDoesNotPassThoseThatWaitForItsParty(t *testing.T) {
+	withLimit(t, 16*mib, func(t *testing.T, h *host) {
+		var p Party
+		h.occupy(&p, full)
+		first := h.route(&p, Waiter{})
+		h.buffers.Add(-mib) // buffers return without a word
+		second := h.route(&p, Waiter{})
+		h.settle()
+		h.expectStartedLast(t, "after the second has arrived", first, second)
+	})
+}
+
 func TestFreeMemoryGoesFirstToThePartyThatRunsTheFewest(t *testing.T) {
 	withLimit(t, 16*mib, func(t *testing.T, h *host) {
 		var large, small Party
