@@ -65,6 +65,9 @@ func TestNewRequestDoesNotPassThoseThatWaitForItsParty(t *testing.T) {
 		h.buffers.Add(-mib) // buffers return without a word
 		second := h.route(&p, Waiter{})
 		h.settle()
+		if !first.resumed || !second.resumed {
+			t.Fatalf("resumed: the first %t, the second %t", first.resumed, second.resumed)
+		}
 		h.expectStartedLast(t, "after the second has arrived", first, second)
 	})
 }
