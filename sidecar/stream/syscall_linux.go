@@ -4,7 +4,6 @@ package stream
 
 import (
 	"net/netip"
-	"runtime"
 	"syscall"
 	"unsafe"
 
@@ -147,9 +146,5 @@ func localAddr(fd int) netip.AddrPort {
 	return sa.addrPort()
 }
 
-// yieldThread lets another thread have the core, if the process has another that runs goroutines.
-func yieldThread() {
-	if runtime.GOMAXPROCS(0) > 1 {
-		_, _, _ = syscall.RawSyscall(unix.SYS_SCHED_YIELD, 0, 0, 0)
-	}
-}
+// yieldThread lets another thread have the core.
+func yieldThread() { _, _, _ = syscall.RawSyscall(unix.SYS_SCHED_YIELD, 0, 0, 0) }

@@ -12,9 +12,9 @@ const (
 	yieldPause = 100
 )
 
-// A Yielder lets the other threads of a busy process have their turn. If there are more running threads than cores,
-// the kernel may put two on one core. One then does all new work for a whole time slice, some 4 ms, while the other
-// waits in the middle of a request. A Yielder belongs to one goroutine at a time.
+// A Yielder lets other threads have their turn: those of the process, and those of its app and clients. If there are
+// more running threads than cores, the kernel may put two on one core. One then runs for a whole time slice, some
+// 4 ms, while the other waits in the middle of a request. A Yielder belongs to one goroutine at a time.
 type Yielder struct {
 	Yield func() // gives up the rest of the thread's time slice
 
