@@ -23,9 +23,23 @@ func processTime() time.Duration {
 	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }
 
-// hasExecuted reports whether a call has executed for a time since the observation. Measuring each
-// call would cost too much, so this is an estimate: between two ticks, each call has an equal share of the CPU
-// time that the process has used.
+// crowd is the number of runnable goroutines from which a preempted call may spend its whole timeout in the
+// run queue, as when a client opens a thousand connections.
+const crowd = 128
+
+func runnableGoroutines() uint64 { return readMetric("/sched/goroutines/runnable:goroutines") }
+
+// shareOfCall returns each call's part of the CPU time that the process has used between two ticks. Measuring
+// each call would cost too much, so the calls get equal parts, as do the goroutines of a crowd.
+func (s *Script) shareOfCall(used time.Duration) time.Duration {
+	parts := max(s.watchdog.calls, 1)
+	if waiting := int(s.options.runnable()); waiting >= crowd {
+		parts = max(parts, waiting)
+	}
+	return used / time.Duration(parts)
+}
+
+// hasExecuted reports whether a call has executed for a time since the observation, as shareOfCall estimates it.
 func (s *Script) hasExecuted(last *observation, limit, age time.Duration) bool {
 	if age < limit {
 		return false

@@ -8,15 +8,18 @@ import (
 
 func TestTimeoutCountsOnlyExecutionTime(t *testing.T) {
 	for _, row := range []struct {
-		name  string
-		share time.Duration // the part of the time in which the process executes, as a divisor
-		calls int
-		want  time.Duration
+		name     string
+		share    time.Duration // the part of the time in which the process executes, as a divisor
+		calls    int
+		runnable uint64
+		want     time.Duration
 	}{
-		{"a processor for the call", 1, 1, 100 * time.Millisecond},
-		{"half a processor", 2, 1, 200 * time.Millisecond},
-		{"one processor for two calls", 1, 2, 200 * time.Millisecond},
-		{"a call that is blocked", 1000, 1, 300 * time.Millisecond},
+		{"a processor for the call", 1, 1, 0, 100 * time.Millisecond},
+		{"half a processor", 2, 1, 0, 200 * time.Millisecond},
+		{"one processor for two calls", 1, 2, 0, 200 * time.Millisecond},
+		{"a call that is blocked", 1000, 1, 0, 300 * time.Millisecond},
+		{"a few other requests", 1, 1, 10, 100 * time.Millisecond},
+		{"behind a crowd of other requests", 1, 1, 900, 300 * time.Millisecond},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -24,6 +27,7 @@ func TestTimeoutCountsOnlyExecutionTime(t *testing.T) {
 				s := load(t, readsHeader, shortDeadline, func(o *Options) {
 					o.Workers = row.calls
 					o.processTime = func() time.Duration { return time.Since(started) / row.share }
+					o.runnable = func() uint64 { return row.runnable }
 				})
 				defer s.Close()
 				var blocked []*blockedRequest

@@ -119,7 +119,7 @@ func (s *Script) disarm(now time.Time) bool {
 // one has started since the last tick.
 func (s *Script) checkRuntimes(now time.Time) (busy, called bool) {
 	calls, used := 0, s.watchdog.processTime()
-	share := (used - s.watchdog.stopwatch.used) / time.Duration(max(s.watchdog.calls, 1))
+	share := s.shareOfCall(used - s.watchdog.stopwatch.used)
 	_, paused := s.watchdog.stopwatch.lap(now, used, s.watchdog.tick)
 	for i := range s.pool.highest.Load() {
 		rt := s.pool.slots[i].Load()
