@@ -299,7 +299,7 @@ func (b *bench) startOne(e entry) (*proxy, error) {
 		env = append(env, fmt.Sprintf("GOMAXPROCS=%d", b.workers))
 	}
 	p, err := start(launch{
-		name: e.name, path: e.path, arguments: e.arguments(s), cores: b.layout.proxy,
+		name: e.name, path: e.path, arguments: e.arguments(s), cores: b.layout.proxy, quota: b.quota,
 		log: filepath.Join(s.Dir, "log"), env: env,
 	})
 	if err != nil {

@@ -152,7 +152,7 @@ func jsonDocument(size int) (string, int) {
 }
 
 func besideView() view {
-	return view{title: "p99 ms", figure: func(m measurement) float64 { return m.p99.Seconds() * 1e3 }, format: "%.2f", columns: []column{
+	return view{title: "p99 ms", figure: p99Of, format: "%.2f", columns: []column{
 		{"p50", func(m measurement) float64 { return float64(m.p50) }, microseconds},
 		{"slowest", func(m measurement) float64 { return float64(m.slowest) }, microseconds},
 		{"long computations", func(m measurement) float64 { return float64(m.burdens) }, whole},

@@ -10,17 +10,19 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
 // client sends requests as an app does: each when it is due, on a pooled connection, or on a new one if
 // all are busy. Its connections last from one round to the next.
 type client struct {
-	transport *http.Transport
-	origin    string // scheme://host:port
-	cookie    string // empty: none
-	call      bool   // requests are unary gRPC calls
-	want      string // the body of each response, and the message of each call
+	pools  []*http.Transport // take turns, so that there are at least as many connections
+	turn   atomic.Uint32
+	origin string // scheme://host:port
+	cookie string // empty: none
+	call   bool   // requests are unary gRPC calls
+	want   string // the body of each response, and the message of each call
 }
 
 // clientOf returns a client that speaks the scenario's protocol to a proxy.
@@ -41,17 +43,32 @@ func (b *bench) newClient(origin string, streams bool) *client {
 	protocols.SetHTTP1(!streams)
 	protocols.SetHTTP2(streams)
 	protocols.SetUnencryptedHTTP2(streams)
-	c := &client{origin: origin, cookie: b.cookie, call: b.calls, want: b.backend.body("one"), transport: &http.Transport{
-		Protocols: protocols, DisableCompression: true, MaxIdleConnsPerHost: b.clients,
-		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // the benchmark made the certificate
-	}}
+	c := &client{origin: origin, cookie: b.cookie, call: b.calls, want: b.backend.body("one")}
+	for range max(1, b.pool) {
+		c.pools = append(c.pools, &http.Transport{
+			Protocols: protocols, DisableCompression: true, MaxIdleConnsPerHost: b.clients,
+			TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // the benchmark made the certificate
+		})
+	}
 	if c.call {
 		c.want = "\x00\x00\x00\x00\x7b" + strings.Repeat(".", 0x7b)
 	}
 	return c
 }
 
-func (c *client) close() { c.transport.CloseIdleConnections() }
+func (c *client) nextPool() *http.Transport { return c.pools[int(c.turn.Add(1))%len(c.pools)] }
+
+func (c *client) close() {
+	for _, pool := range c.pools {
+		pool.CloseIdleConnections()
+	}
+}
+
+// reopen closes all connections, and opens them again with one request each, all at once.
+func (c *client) reopen(ctx context.Context) error {
+	c.close()
+	return atOnce(len(c.pools), func(int) error { return c.ask(ctx) })
+}
 
 // arrivals returns the sorted times at which requests are due: a Poisson process, given that it has
 // exactly the expected number of them, so that all contenders get the same number.
@@ -119,7 +136,7 @@ func (c *client) expect(ctx context.Context, path, upload, want string) error {
 	if c.cookie != "" {
 		request.Header.Set("Cookie", c.cookie)
 	}
-	response, err := c.transport.RoundTrip(request)
+	response, err := c.nextPool().RoundTrip(request)
 	if err != nil {
 		return fmt.Errorf("ask for %s: %w", path, err)
 	}

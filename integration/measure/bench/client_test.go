@@ -2,10 +2,12 @@ package main
 
 import (
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -53,6 +55,33 @@ func TestClientEndsAtAResponseFromTheWrongBackend(t *testing.T) {
 	c := clientFor(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "two") })
 	if _, err := c.arrive(t.Context(), 100, time.Minute); err == nil || !strings.Contains(err.Error(), `"two"`) {
 		t.Errorf("got %v, want the wrong body", err)
+	}
+}
+
+func TestClientSpreadsRequestsOverItsPoolAndReopensIt(t *testing.T) {
+	const pool = 5
+	var mu sync.Mutex
+	requests := make(map[string]int) // by connection
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		mu.Lock()
+		defer mu.Unlock()
+		requests[r.RemoteAddr]++
+		io.WriteString(w, "one")
+	}))
+	defer server.Close()
+	b := &bench{scenario: scenario{pool: pool}, backend: &backend{bodyBytes: len("one")}}
+	c := b.newClient(server.URL, false)
+	defer c.close()
+	if err := inTurns(2*pool, func(int) error { return c.ask(t.Context()) }); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.reopen(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	mu.Lock()
+	defer mu.Unlock()
+	if got := slices.Sorted(maps.Values(requests)); !slices.Equal(got, []int{1, 1, 1, 1, 1, 2, 2, 2, 2, 2}) {
+		t.Errorf("the connections have carried %v requests", got)
 	}
 }
 

@@ -35,19 +35,25 @@ func docTables() []docTable {
 		private = column{"private MiB", privateOf, mebibytes}
 		rate    = column{"requests/s", func(m measurement) float64 { return m.rate }, whole}
 		p50     = column{"p50 ms", func(m measurement) float64 { return m.p50.Seconds() * 1e3 }, tenths}
-		p99     = column{"p99 ms", func(m measurement) float64 { return m.p99.Seconds() * 1e3 }, tenths}
+		p99     = column{"p99 ms", p99Of, tenths}
+		wakeups = column{"wake-ups/s", wakeupsOf, whole}
+		added99 = column{"added to p99, ms", func(m measurement) float64 { return added99Of(m) / 1e6 }, tenths}
 	)
 	return []docTable{
 		{
 			name: scriptsTable, contenders: scriptContenders(documentedTasks()), format: byScript,
-			loads: []docLoad{{"r300scripts", "300 requests a second"}, {"c32scripts", "full load"}},
+			loads: []docLoad{{"r2000scripts", "2,000 requests a second"}, {"c32scripts", "full load"}},
 		},
 		{
 			name: "everyday", contenders: []contender{scripted(), nginx(), haproxy()}, format: byLoad(cores, added, private),
 			loads: []docLoad{
 				{"rest", "idle, one connection open"}, {"restgossip", "idle, three gossip peers"}, {"r20", "20 requests a second"},
-				{"r300tls", "300 a second, TLS"}, {"r2000", "2,000 a second"},
+				{"r300tls", "300 a second, TLS"},
 			},
+		},
+		{
+			name: "busy", contenders: []contender{scripted(), nginx(), haproxy()}, format: byLoad(cpu, wakeups, added99),
+			loads: []docLoad{{"r8000", "8,000 a second"}, {"r8000quota", "8,000 a second, with a quota of 0.5 CPU"}},
 		},
 		{
 			name: "proxies", contenders: []contender{outrider(), nginx(), haproxy(), caddy(), reverseProxy()}, format: byProxy(cpu, rate, p50, p99),
@@ -157,26 +163,26 @@ func byProxy(columns ...column) func([]finding) string {
 	}
 }
 
-// byScript formats a row for each script in each proxy, with two columns for each load.
+// byScript formats a row for each script in each proxy, with two columns for each load, and p99 of the last.
 func byScript(loads []finding) string {
 	head := []string{"proxy and script"}
 	for _, f := range loads {
 		head = append(head, f.stage.title+": µs", "× HAProxy")
 	}
-	rows := [][]string{head}
+	rows := [][]string{append(head, "p99 ms")}
 	for _, c := range documentedScripts() {
 		row := []string{c.title}
 		for _, f := range loads {
 			row = append(row, whole(f.median(c, cpuOf)), f.multiple(c, haproxy()))
 		}
-		rows = append(rows, row)
+		rows = append(rows, append(row, tenths(loads[len(loads)-1].median(c, p99Of))))
 	}
 	return markdown(rows)
 }
 
 // headline formats the table of the README.
 func headline(f finding) string {
-	rows := [][]string{append([]string{"CPU time per request, at " + f.stage.title}, scriptedProxies()...)}
+	rows := [][]string{{"CPU time per request, at " + f.stage.title, "Outrider", "nginx (njs)", "HAProxy (Lua)"}}
 	for _, t := range documentedTasks() {
 		row := []string{t.title}
 		for _, c := range t.versions {
@@ -203,16 +209,15 @@ func documentedTasks() []task {
 	return slices.DeleteFunc(tasks(), func(t task) bool { return !t.documented })
 }
 
-// scriptedProxies returns the titles of a task's versions.
-func scriptedProxies() []string { return []string{"Outrider", "nginx with njs", "HAProxy with Lua"} }
-
 // documentedScripts returns the contenders of the table of scripts, with their titles in the manual.
-func documentedScripts() []contender {
-	all := []contender{haproxy()}
-	all[0].title += ", no script"
+func documentedScripts() (all []contender) {
+	proxies, languages := []string{"Outrider", "nginx", "HAProxy"}, []string{"", " with njs", " with Lua"}
 	for _, t := range documentedTasks() {
 		for i, c := range t.versions {
-			c.title = scriptedProxies()[i] + ", " + t.title
+			if c.title = proxies[i]; c.script != "" {
+				c.title += languages[i]
+			}
+			c.title += ", " + t.title
 			all = append(all, c)
 		}
 	}

@@ -28,8 +28,9 @@ func TestEveryTableHasItsFiguresAndItsPlaceInTheManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	rows := map[string]string{
-		"scripts":   "| Outrider, short script | 110 | 1.10 (1.10 to 1.10) | 110 | 1.10 (1.10 to 1.10) |",
+		"scripts":   "| Outrider, short script | 130 | 1.08 (1.08 to 1.08) | 130 | 1.08 (1.08 to 1.08) | 0.0 |",
 		"everyday":  "| idle, one connection open | 30.0 / 33.0 / 36.0 |  |  | 0.83 (0.83 to 0.83) |",
+		"busy":      "| 8,000 a second | 100 / 110 / 120 |  |  | 0.83 (0.83 to 0.83) |",
 		"proxies":   "| HAProxy | 120 | 0 | 0.0 | 0.0 | 1 |",
 		"protocols": "| a WebSocket echo | 100 / 110 / 120 | 0.83 (0.83 to 0.83) |",
 		"files":     "| a file of 4 KiB | 100 / 110 / 120 |  | 0.83 (0.83 to 0.83) |",
@@ -50,13 +51,13 @@ func TestEveryTableHasItsFiguresAndItsPlaceInTheManual(t *testing.T) {
 
 func TestTheReadmeAndTheChartRepeatTheTableOfScripts(t *testing.T) {
 	f := sampleFindings(docTables()[0])[0]
-	if got := headline(f); !strings.Contains(got, "| short script | 110 µs | 120 µs | 130 µs |\n") {
+	if got := headline(f); !strings.Contains(got, "| no script | 100 µs | 110 µs | 120 µs |\n| short script | 130 µs | 140 µs | 150 µs |\n") {
 		t.Errorf("the README has\n%s", got)
 	}
-	if got := headline(f); !strings.Contains(got, "| longer script that builds objects | 170 µs | - | - |") {
+	if got := headline(f); !strings.Contains(got, "| longer script that builds objects | 190 µs | - | - |") {
 		t.Errorf("for a script that only Outrider runs, the README has\n%s", got)
 	}
-	if got := scriptChart(f).Bars[1]; got.Title != "Outrider, short script" || got.Value != 110 || !got.Highlighted {
+	if got := scriptChart(f).Bars[3]; got.Title != "Outrider, short script" || got.Value != 130 || !got.Highlighted {
 		t.Errorf("the chart has %+v", got)
 	}
 }

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"runtime"
 	"slices"
 	"time"
 )
@@ -15,6 +17,11 @@ const (
 	// measured at once, and sparseStretch times as long, since so little happens in a second.
 	sparseRate    = 20
 	sparseStretch = 3
+
+	// A busy service has busyPool client connections. They are reopened afterReopening before a measurement,
+	// which shows whether a proxy gets over such a burst.
+	busyPool       = 900
+	afterReopening = 250 * time.Millisecond
 )
 
 // everyday returns the scenarios of a sidecar that is mostly idle, sees all cores, and waits for its app.
@@ -23,7 +30,9 @@ func everyday() []scenario {
 		{name: "rest", title: "Idle, one connection open"},
 		{name: "r20", title: "20 requests a second", rate: 20},
 		{name: "r300", title: "300 requests a second", rate: 300},
-		{name: "r2000", title: "2,000 requests a second", rate: 2000, connections: 64},
+		busyService(scenario{name: "r2000", title: "2,000 requests a second", rate: 2000}),
+		busyService(scenario{name: "r8000", title: "8,000 requests a second", rate: 8000, delay: appDelay / 4}),
+		busyService(scenario{name: "r8000quota", title: "8,000 a second, half a CPU", rate: 8000, delay: appDelay / 4, quota: 0.5}),
 		{name: "restgossip", title: "Idle, three gossip peers", peers: 3},
 		{name: "r300gossip", title: "300 a second, three gossip peers", rate: 300, peers: 3},
 		{name: "r300tls", title: "300 a second, TLS", rate: 300, encrypted: true},
@@ -32,11 +41,20 @@ func everyday() []scenario {
 	}
 	for i := range all {
 		s := &all[i]
-		s.everyday, s.unpinned, s.delay = true, true, appDelay
-		s.contenders = []contender{scripted(), nginx(), haproxy()}
+		s.everyday, s.unpinned, s.delay = true, true, cmp.Or(s.delay, appDelay)
+		if s.contenders == nil {
+			s.contenders = []contender{scripted(), nginx(), haproxy()}
+		}
 		s.conduct, s.view = (*bench).spendDay, everydayView(s.rate)
 	}
 	return all
+}
+
+// busyService gives a scenario many connections, and Outrider with and without scripts.
+func busyService(s scenario) scenario {
+	s.pool, s.connections, s.cookie = busyPool, 64, cookie
+	s.contenders = []contender{outrider(), scripted(), buildingObjects(), nginx(), haproxy()}
+	return s
 }
 
 // spendDay measures all rounds with the same processes.
@@ -80,11 +98,18 @@ func (b *bench) everydayRound(ctx context.Context, runners []runner, direct *cli
 	var base latencies
 	err = schedule(loads, func(i int) (err error) {
 		if i == len(runners) {
-			base, err = direct.arrive(ctx, b.rate, d)
-		} else if measured[i], err = runners[i].observe(ctx, b.rate, d); err != nil {
-			err = fmt.Errorf("%s: %w", runners[i].name, err)
+			if err = b.reopenPool(ctx, direct); err == nil {
+				base, err = direct.arrive(ctx, b.rate, d)
+			}
+			return err
 		}
-		return err
+		if err = b.reopenPool(ctx, runners[i].client); err == nil {
+			measured[i], err = runners[i].observe(ctx, b.rate, d)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", runners[i].name, err)
+		}
+		return nil
 	})
 	if err != nil {
 		return nil, err
@@ -93,7 +118,7 @@ func (b *bench) everydayRound(ctx context.Context, runners []runner, direct *cli
 	if err != nil {
 		return nil, err
 	}
-	if got, sent := after.since(before), loads*len(base); got != (counts{one: sent}) {
+	if got, sent := after.since(before), loads*(b.pool+len(base)); got != (counts{one: sent}) {
 		return nil, fmt.Errorf("sent %d requests for one, the backends counted %d for one and %d for two", sent, got.one, got.two)
 	}
 	if p50 := base.at(0.5); p50 > b.delay+b.delay/10 {
@@ -115,6 +140,18 @@ func keepOpen(ctx context.Context, runners []runner) error {
 		}
 	}
 	return pause(ctx, warmup)
+}
+
+// reopenPool closes and reopens the client's connections, if the scenario has a pool.
+func (b *bench) reopenPool(ctx context.Context, c *client) error {
+	if b.pool == 0 {
+		return nil
+	}
+	if err := c.reopen(ctx); err != nil {
+		return fmt.Errorf("reopen the connections: %w", err)
+	}
+	runtime.GC() // with so many connections, a collection during the load would delay the clients by tens of milliseconds
+	return pause(ctx, afterReopening)
 }
 
 // observe reads the runner's clocks before and after d of random arrivals.
@@ -159,7 +196,7 @@ func everydayView(rate int) view {
 	v.columns = slices.Insert(v.columns, 1,
 		column{"CPU us/request", cpuOf, whole},
 		column{"added to p50", addedOf, microseconds},
-		column{"added to p99", func(m measurement) float64 { return float64(m.added99) }, microseconds},
+		column{"added to p99", added99Of, microseconds},
 	)
 	return v
 }
@@ -167,3 +204,4 @@ func everydayView(rate int) view {
 func wakeupsOf(m measurement) float64 { return m.wakeups }
 func privateOf(m measurement) float64 { return float64(m.private) }
 func addedOf(m measurement) float64   { return float64(m.added50) }
+func added99Of(m measurement) float64 { return float64(m.added99) }

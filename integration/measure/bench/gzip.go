@@ -52,7 +52,7 @@ func (b *bench) compressedSize(ctx context.Context, p *proxy) (int, error) {
 		return 0, err
 	}
 	request.Header.Set("Accept-Encoding", "gzip")
-	response, err := c.transport.RoundTrip(request)
+	response, err := c.nextPool().RoundTrip(request)
 	if err != nil {
 		return 0, err
 	}

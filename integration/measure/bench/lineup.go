@@ -52,6 +52,27 @@ func (b *bench) lineUp(ctx context.Context, do func([]runner) error) (err error)
 	return do(runners)
 }
 
+// takeTurnsSettled is takeTurns with the same processes in all rounds, so that it does not measure their start.
+func (b *bench) takeTurnsSettled(ctx context.Context) (results, error) {
+	all := make(results, len(b.entries))
+	return all, b.lineUp(ctx, func(runners []runner) error {
+		return inTurns(b.rounds*len(runners), func(turn int) error {
+			i := turn % len(runners)
+			ctx, cancel := limit(ctx, b.duration+warmup)
+			defer cancel()
+			if _, err := b.load(ctx, runners[i].proxy, warmup); err != nil {
+				return fmt.Errorf("%s: warm-up: %w", runners[i].name, err)
+			}
+			m, err := b.measure(b, ctx, runners[i].proxy)
+			if err != nil {
+				return fmt.Errorf("%s: %w", runners[i].name, err)
+			}
+			b.note(all, i, m)
+			return nil
+		})
+	})
+}
+
 // settle warms up all runners at once. They share the scenario's rate, so that the machine stays calm.
 func (b *bench) settle(ctx context.Context, runners []runner) error {
 	d := settling

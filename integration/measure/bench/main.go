@@ -48,6 +48,10 @@ func run(ctx context.Context, arguments []string, table, progress io.Writer) err
 			return err
 		}
 		all, err := stage.run(ctx)
+		if errors.Is(err, errNoQuota) && o.docs == nil && len(o.scenarios) > 1 {
+			bench.say("%s is left out: %v", s.name, err)
+			continue
+		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}

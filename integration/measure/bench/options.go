@@ -99,7 +99,7 @@ func (o *options) only(names string) error {
 
 // known refuses names that no contender has.
 func known(names []string) error {
-	all := slices.Concat(namesOf(contenders()), namesOf(variants()), namesOf(intercepting()[1:]), namesOf(scriptContenders(tasks())[4:]))
+	all := slices.Concat(namesOf(contenders()), namesOf(variants()), namesOf(intercepting()[1:]), namesOf(scriptContenders(tasks())[6:]))
 	for _, name := range names {
 		if !slices.Contains(all, name) {
 			return fmt.Errorf("-contenders: %q is not known; there are %s", name, strings.Join(all, ", "))

@@ -27,6 +27,7 @@ type launch struct {
 	path      string
 	arguments []string
 	cores     []int
+	quota     float64 // in cores; 0: none
 	log       string
 	env       []string // on top of PATH and HOME
 	stdin     *os.File // nil: nothing to read
@@ -41,7 +42,16 @@ func start(l launch) (*process, error) {
 	defer log.Close()
 
 	// taskset binds itself and then becomes the program: the pid stays.
-	command := exec.Command("taskset", append([]string{"-c", listOf(l.cores), l.path}, l.arguments...)...)
+	words := append([]string{"taskset", "-c", listOf(l.cores), l.path}, l.arguments...)
+	removeCgroup := func() {}
+	if l.quota > 0 {
+		group, err := newQuota(cgroups, l.quota)
+		if err != nil {
+			return nil, err
+		}
+		words, removeCgroup = inCgroup(group, words), func() { _ = os.Remove(group) }
+	}
+	command := exec.Command(words[0], words[1:]...)
 	command.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME")}, l.env...)
 	command.SysProcAttr = own()
 	command.Stderr = log
@@ -53,11 +63,13 @@ func start(l launch) (*process, error) {
 		command.Stdin = l.stdin
 	}
 	if err := command.Start(); err != nil {
+		removeCgroup()
 		return nil, fmt.Errorf("start %s: %w", l.name, err)
 	}
 	p := &process{name: l.name, log: l.log, command: command, ended: make(chan struct{})}
 	go func() {
 		defer close(p.ended)
+		defer removeCgroup()
 		_ = command.Wait() // how it ended is asked of ProcessState, by those who care
 	}()
 	return p, nil

@@ -47,6 +47,12 @@ func (b *bench) conditions() string {
 	if b.unpinned {
 		cores += ", GOMAXPROCS unset"
 	}
+	if b.quota > 0 {
+		cores += fmt.Sprintf(", a quota of %v CPU", b.quota)
+	}
+	if b.pool > 0 {
+		cores = fmt.Sprintf("%d connections, just reopened; %s", b.pool, cores)
+	}
 	if b.everyday {
 		return fmt.Sprintf("Random arrivals: %d a second, answers: %d bytes after %v; %s", b.rate, b.bodyBytes, b.delay, cores)
 	}

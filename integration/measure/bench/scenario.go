@@ -36,6 +36,8 @@ type scenario struct {
 	everyday   bool // HAProxy checks health as Outrider does, and Outrider has all its usual listeners.
 
 	rate          int           // Under everyday load, this many requests arrive per second, at random.
+	pool          int           // The clients spread them over this many connections; 0 means as few as possible.
+	quota         float64       // Each proxy may use this share of a core; 0 means no limit.
 	delay         time.Duration // The backend takes this long for each response.
 	peers         int           // Each Outrider has this many gossip peers.
 	perConnection int           // Each HTTP/2 connection carries this many requests at a time; connections is their sum.
@@ -111,6 +113,9 @@ func (s *scenario) fill() {
 	}
 	if s.contenders == nil {
 		s.contenders = central()
+	}
+	if s.conduct == nil && s.unpinned {
+		s.conduct = (*bench).takeTurnsSettled
 	}
 	if s.conduct == nil {
 		s.conduct = (*bench).takeTurns

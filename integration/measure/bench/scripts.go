@@ -15,29 +15,34 @@ type task struct {
 }
 
 func tasks() []task {
-	const folder = "integration/measure/bench/configs/"
-	versions := func(name string, v variant) []contender {
-		all := []contender{
-			withScript(outrider(), "outrider+"+name, "Outrider, "+name, folder+name+".js"),
-			withScript(nginx(), "njs+"+name, "nginx + njs, "+name, folder+name+".nginx.js"),
-			withScript(haproxy(), "lua+"+name, "HAProxy + Lua, "+name, folder+name+".lua"),
-		}
-		for i := range all {
-			all[i].variant = v
-		}
-		return all
-	}
 	return []task{
+		{"no script", true, []contender{outrider(), nginx(), haproxy()}},
 		{"short script", true, []contender{scripted(), njs(), lua()}},
-		{"a loop over four prefixes", false, versions("loop", variant{})},
-		{"longer script", true, versions("typical", variant{Edits: true})},
-		{"longer script that builds objects", true, versions("typical-objects", variant{Edits: true})[:1]},
+		{"a loop over four prefixes", false, versionsOf("loop", variant{})},
+		{"longer script", true, versionsOf("typical", variant{Edits: true})},
+		{"longer script that builds objects", true, []contender{buildingObjects()}},
 	}
 }
 
-// scriptContenders returns all versions of the tasks, and HAProxy without a script as their baseline.
-func scriptContenders(of []task) []contender {
-	all := []contender{haproxy()}
+// versionsOf returns the three proxies, each with its version of a script in configs.
+func versionsOf(name string, v variant) []contender {
+	const folder = "integration/measure/bench/configs/"
+	all := []contender{
+		withScript(outrider(), "outrider+"+name, "Outrider, "+name, folder+name+".js"),
+		withScript(nginx(), "njs+"+name, "nginx + njs, "+name, folder+name+".nginx.js"),
+		withScript(haproxy(), "lua+"+name, "HAProxy + Lua, "+name, folder+name+".lua"),
+	}
+	for i := range all {
+		all[i].variant = v
+	}
+	return all
+}
+
+// buildingObjects returns Outrider with a script that builds a URL and a decision object in each call.
+func buildingObjects() contender { return versionsOf("typical-objects", variant{Edits: true})[0] }
+
+// scriptContenders returns all versions of the tasks.
+func scriptContenders(of []task) (all []contender) {
 	for _, t := range of {
 		all = append(all, t.versions...)
 	}
@@ -46,12 +51,14 @@ func scriptContenders(of []task) []contender {
 
 // scripts returns the scenarios that compare scripts, under everyday and under full load.
 func scripts() []scenario {
-	const rate = 300
+	const rate = 2000
+	atRate := busyService(scenario{
+		name: "r2000scripts", title: "Scripts, 2,000 requests a second", rate: rate,
+		everyday: true, unpinned: true, delay: appDelay, conduct: (*bench).spendDay, view: everydayView(rate),
+	})
+	atRate.contenders = scriptContenders(tasks())
 	return []scenario{
-		{
-			name: "r300scripts", title: "Scripts, 300 requests a second", rate: rate, cookie: cookie, contenders: scriptContenders(tasks()),
-			everyday: true, unpinned: true, delay: appDelay, conduct: (*bench).spendDay, view: everydayView(rate),
-		},
+		atRate,
 		{name: "c32scripts", title: "Scripts, 32 connections, nothing pinned", cookie: cookie, contenders: scriptContenders(tasks()), unpinned: true},
 	}
 }
