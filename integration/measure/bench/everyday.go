@@ -53,7 +53,10 @@ func everyday() []scenario {
 // busyService gives a scenario many connections, and Outrider with and without scripts.
 func busyService(s scenario) scenario {
 	s.pool, s.connections, s.cookie = busyPool, 64, cookie
-	s.contenders = []contender{outrider(), scripted(), buildingObjects(), nginx(), haproxy()}
+	s.contenders = []contender{outrider(), scripted(), nginx(), haproxy()}
+	if s.quota == 0 { // the script needs more than the quota, so its requests would pile up until they fail
+		s.contenders = slices.Insert(s.contenders, 2, buildingObjects())
+	}
 	return s
 }
 
