@@ -5,10 +5,17 @@ import "outrider/sidecar/stream"
 // room returns the most data that the stream's next frame may have. The caller holds the session's mu.
 func (st *Stream) room() int {
 	s := st.session
-	if st.id == s.turn {
+	if st.id == s.turn || st.hasShortMessage() {
 		return min(st.window, s.window, stream.BodyBuffer-frameHeader)
 	}
 	return min(st.window, s.room())
+}
+
+// hasShortMessage reports whether the stream is about to send a few more bytes, such as an event, and has no other
+// data in the output. They need not wait for a turn. That does not hold for its first data, or a client that reads
+// nothing could fill the output with small responses. The caller holds the session's mu.
+func (st *Stream) hasShortMessage() bool {
+	return st.writer.data > 0 && st.writer.data <= stream.TinyBuffer && st.sentAt > 0 && st.sentAt <= st.session.takenAt
 }
 
 // room returns the most data that the next frame of any stream may have. While memory is short, only one

@@ -37,3 +37,26 @@ func TestNewestAndLongestWaitingStreamTakeTurnsEvenIfAnotherAlwaysRunsFirst(t *t
 		}
 	}
 }
+
+func TestOneShortMessageOfAStreamPassesTheDownloadsInEachWrite(t *testing.T) {
+	s := unconnected()
+	s.window, s.flushing = maxWindow, true
+	video, events := &Stream{session: s, id: 1, window: maxWindow}, &Stream{session: s, id: 3, window: maxWindow}
+	send := func(st *Stream, size int) bool {
+		st.writer.data = size
+		return st.sendData(make([]byte, size)) == size
+	}
+	send(events, 1)
+	for write := range 2 {
+		s.takeOutput()
+		for full := false; !full; {
+			full = !send(video, maxFrameSize)
+		}
+		if long, first, second := send(events, 513), send(events, 512), send(events, 1); long || !first || second {
+			t.Errorf("write %d has taken a long message: %t, a short one: %t, another: %t", write, long, first, second)
+		}
+	}
+	if send(&Stream{session: s, id: 5, window: maxWindow}, 1) {
+		t.Error("a new response has passed")
+	}
+}
