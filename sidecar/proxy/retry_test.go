@@ -323,6 +323,7 @@ func TestResponseTimeoutIs504AndCountsAgainstTheBackend(t *testing.T) {
 		if errs := told.all(); len(errs) != 2 || cause.Of(errs[0], 0) != "timeout after 100ms (timeouts.response)" {
 			t.Errorf("OnFailure got %v, want a timeout for each request", errs)
 		}
+		until(t, "the backend to accept a second connection", func() bool { return up.accepted() >= 2 })
 		if n := up.accepted(); n != 2 {
 			t.Errorf("%d connections, want 2: silence is no reason to ask again, and no connection to use again", n)
 		}
