@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	largest    = 45_000_000 // bytes
+	largest    = 50_000_000 // bytes
 	recordFile = "image-size"
 )
 
