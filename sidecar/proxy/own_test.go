@@ -28,10 +28,8 @@ func fixed(d proxy.Decision) func(*testing.T) []option {
 }
 
 // backed sets up one backend and short timeouts.
-func backed(addr func(*testing.T) netip.AddrPort) func(*testing.T) []option {
-	return func(t *testing.T) []option {
-		return []option{at(addr(t)), func(s *setup) { s.policy.Response = 50 * time.Millisecond }}
-	}
+func backed(addr func(*testing.T) netip.AddrPort, more ...option) func(*testing.T) []option {
+	return func(t *testing.T) []option { return append([]option{at(addr(t))}, more...) }
 }
 
 func playing(play script) func(*testing.T) netip.AddrPort {
@@ -49,6 +47,7 @@ func TestEveryProxyResponseHasAProxyStatus(t *testing.T) {
 	alone := func(*testing.T) []option {
 		return []option{limited(func(l *proxy.Limits) { l.HeadTimeout, l.Head, l.Fields = 500*time.Millisecond, 4<<10, 20 })}
 	}
+	impatient := func(s *setup) { s.policy.Response = 50 * time.Millisecond }
 	for name, row := range map[string]struct {
 		sidecar func(*testing.T) []option
 		request string
@@ -76,7 +75,7 @@ func TestEveryProxyResponseHasAProxyStatus(t *testing.T) {
 		"refused":               {backed(func(t *testing.T) netip.AddrPort { return refusing(t) }), getRoot, 502, "error=connection_refused"},
 		"cut":                   {backed(playing(walksOff)), getRoot, 502, "error=http_response_incomplete"},
 		"garbage":               {backed(playing(answers("SSH-2.0-x\r\n"))), getRoot, 502, "error=http_protocol_error"},
-		"no answer":             {backed(playing(hangs)), getRoot, 504, "error=http_response_timeout"},
+		"no answer":             {backed(playing(hangs), impatient), getRoot, 504, "error=http_response_timeout"},
 		"the request's timeout": {overdueAfter(50 * time.Millisecond), getRoot, 504, "error=http_response_timeout"},
 	} {
 		t.Run(name, func(t *testing.T) {
