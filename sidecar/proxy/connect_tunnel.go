@@ -207,7 +207,7 @@ func (s *Server) intercept(c *client) {
 		return
 	}
 	c.conn = conn
-	s.loop.Go(func() { s.serveTLS(c) })
+	s.startTLS(c)
 }
 
 // warnOfDistrust logs a failed handshake inside a tunnel. Clients that reject a certificate send

@@ -62,7 +62,7 @@ func (c *client) acceptProxyHeader(header *proxyproto.Header) stream.Next {
 	}
 	switch {
 	case c.listener.usesTLS():
-		c.server.loop.Go(func() { c.server.serveTLS(c) })
+		c.server.startTLS(c)
 	case c.listener.isTCP():
 		c.start()
 	default:

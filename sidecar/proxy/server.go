@@ -238,7 +238,7 @@ func (s *Server) accept(conn *stream.Conn, l *Listener) {
 	case l.settings.Load().ProxyProtocol:
 		s.awaitProxyHeader(s.newClient(conn, l))
 	case l.usesTLS():
-		s.loop.Go(func() { s.serveTLS(s.newClient(conn, l)) })
+		s.startTLS(s.newClient(conn, l))
 	default:
 		s.newClient(conn, l).start()
 	}

@@ -1,17 +1,22 @@
 package proxy_test
 
 import (
+	"bufio"
 	"context"
+	"crypto/tls"
 	"io"
 	"net"
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.uber.org/goleak"
 
 	"golang.org/x/net/http2"
+
+	"outrider/integration/tools/memnet"
 )
 
 // shutDown begins a graceful shutdown with a time limit.
@@ -79,45 +84,56 @@ func TestDrainClosesConnectionsButAcceptsNewOnes(t *testing.T) {
 	expectOK(t, old.send(getRoot).response())
 	sc.Drain()
 	for _, c := range []*client{old, dialRaw(t, sc.addr)} {
-		a := c.send(getRoot).response()
-		if expectOK(t, a); !a.Close {
-			t.Error("the response does not say that the connection ends")
-		}
-		c.expectEnd()
+		expectLastResponse(t, c)
 	}
 }
 
-// The client may be sending its next request when the shutdown begins. A busy machine may
-// delay it for too long, so there are several attempts.
+// A client that has just connected, or has just got a response, may be sending a request.
 func TestShutdownAnswersRequestsThatWereAlreadySent(t *testing.T) {
-	scenario(t, func(t *testing.T) {
-		up := newUpstream(t, answers(ok))
-		for range 10 {
-			sc := newSidecar(t, to(up))
-			used, fresh := dialRaw(t, sc.addr), dialRaw(t, sc.addr)
-			expectOK(t, used.send(getRoot).response())
-			until(t, "both clients", func() bool { return sc.Clients() == 2 })
-			over := shutDown(t, sc, patience)
-			until(t, "nobody is let in any more", func() bool {
-				nc, err := net.Dial("tcp", sc.addr)
-				if err == nil {
-					_ = nc.Close()
-				}
-				return err != nil
-			})
-			first, errFirst := used.send(getRoot).rest()
-			second, errSecond := fresh.send(getRoot).rest()
-			<-over
-			last := func(answer string) bool {
-				return strings.Contains(answer, "200 OK") && strings.Contains(answer, "Connection: close")
-			}
-			if errFirst == nil && errSecond == nil && last(first) && last(second) {
-				return
-			}
-			t.Logf("they got %q (%v) and %q (%v)", first, errFirst, second, errSecond)
+	inMemory(t, func(t *testing.T) {
+		sc := newSidecar(t, to(newUpstream(t, answers(ok))))
+		used, fresh := dialRaw(t, sc.addr), dialRaw(t, sc.addr)
+		expectOK(t, used.send(getRoot).response())
+		synctest.Wait()
+		over := shutDown(t, sc, patience)
+		<-time.After(200 * time.Millisecond)
+		for _, c := range []*client{used, fresh} {
+			expectLastResponse(t, c)
 		}
-		t.Error("whoever was about to send is not answered")
+		<-over
 	})
+}
+
+// The client pauses for longer than a shutdown waits for idle connections.
+func TestShutdownWaitsForAHandshakeThatHasBegun(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		sc := newSidecar(t, to(newUpstream(t, answers(ok))))
+		ln := listen(t)
+		listener := encrypting(t, sc.listener, ln)
+		go func() { _ = sc.Serve(ln, listener) }()
+		nc, err := memnet.Of(t).Dial(t.Context(), "tcp", ln.Addr().String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		over := shutDown(t, sc, patience)
+		<-time.After(900 * time.Millisecond)
+		secure := tls.Client(nc, &tls.Config{InsecureSkipVerify: true})
+		c := &client{raw: raw{t, secure}, in: bufio.NewReader(secure)}
+		expectLastResponse(t, c)
+		c.close()
+		<-over
+	})
+}
+
+// expectLastResponse sends a request, and expects a response that announces the end of the connection.
+func expectLastResponse(t *testing.T, c *client) {
+	t.Helper()
+	a := c.send(getRoot).response()
+	if expectOK(t, a); !a.Close {
+		t.Error("the response does not say that the connection ends")
+	}
+	c.expectEnd()
 }
 
 func TestShutdownLetsABodyFinish(t *testing.T) {

@@ -54,16 +54,24 @@ const tlsMemory = 24 << 10
 // connections on one processor.
 const handshakeBurst = 4
 
+// startTLS runs serveTLS on a task of its own. The handshake counts from now on, or a shutdown
+// would miss a client whose task has not run yet.
+func (s *Server) startTLS(c *client) {
+	s.handshakes.Add(1)
+	s.loop.Go(func() { s.serveTLS(c) })
+}
+
 // serveTLS performs the TLS handshake of a client connection and starts to serve
 // HTTP/1.1 or HTTP/2 on it.
 func (s *Server) serveTLS(c *client) {
 	if !c.reserve(tlsMemory) {
+		s.handshakes.Add(-1)
 		s.counts.refused.Add(1)
 		c.Gone()
 		s.rejectTLS(c.conn)
 		return
 	}
-	if s.handshakes.Add(1) >= handshakeBurst {
+	if s.handshakes.Load() >= handshakeBurst {
 		s.options.Processors.Raise()
 	}
 	renewal := c.listener.renewals.Load()

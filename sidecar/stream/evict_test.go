@@ -106,3 +106,15 @@ func TestBusyAndNewConnectionsAreNotEvicted(t *testing.T) {
 		leave(t, l, f)
 	})
 }
+
+func TestIdleCountsOnlyConnectionsThatHaveJustBecomeIdle(t *testing.T) {
+	overBoth(t, func(t *testing.T, l *stream.Loop) {
+		c, f := pair(t, l)
+		l.Start(c, echoing(c, 100))
+		f.send("x")
+		f.expect("x")
+		poll.Until(t, "the connection to be idle", func() bool { return l.Idle(time.Hour) == 1 })
+		poll.Until(t, "its idle time to pass a millisecond", func() bool { return l.Idle(time.Millisecond) == 0 })
+		leave(t, l, f)
+	})
+}
