@@ -69,21 +69,20 @@ func TestThousandWebSocketsStaySeparateAndLeakNoResources(t *testing.T) {
 	const tunnels = 1000
 	sc := start(t, backend(t, webSocketEcho), setup{})
 	tasks, idle := sc.goroutines(), sc.rss()
-	var took []int // MiB, by each thousand
 	attacked(t, sc, func(o *others) {
-		for range 3 {
+		for round := range 3 { // so that a leak of 6 KiB for each tunnel exceeds keptMemory
 			all := open(t, sc, tunnels)
 			o.meanwhile()
-			took = append(took, sc.rss()-idle)
+			took := sc.rss() - idle
 			t.Logf("each takes %.1f goroutines and, with what was used before, %.1f KiB",
-				float64(sc.goroutines()-tasks)/tunnels, float64(took[len(took)-1])*1024/tunnels)
+				float64(sc.goroutines()-tasks)/tunnels, float64(took)*1024/tunnels)
+			if round == 0 && took > 48 { // later rounds add garbage that waits for a collection
+				t.Errorf("the tunnels took %d MiB", took)
+			}
 			each(t, all, func(_ int, c **websocket.Conn) error { return (*c).Close(websocket.StatusNormalClosure, "") })
 			poll.Until(t, "the tunnels to end", func() bool { return sc.files() < tunnels/10 }) // max_in_flight counts them
 		}
 	})
-	if took[0] > 48 || took[2] > took[0]+16 {
-		t.Errorf("they took %d MiB in turn", took)
-	}
 }
 
 // open opens n tunnels and sends a message through each.
