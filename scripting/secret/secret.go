@@ -111,18 +111,9 @@ func equalsAny(name []byte, words []string) bool {
 }
 
 func endsWithAny(name []byte, words []string) bool {
-	last := name[len(name)-1]
-	return slices.ContainsFunc(words, func(word string) bool { return word[len(word)-1] == last && bytes.HasSuffix(name, []byte(word)) })
+	return slices.ContainsFunc(words, func(word string) bool { return bytes.HasSuffix(name, []byte(word)) })
 }
 
-// containsAny searches only for words whose first and last bytes are in the name, since it runs for each header
-// and cookie that a script reads.
 func containsAny(name []byte, words []string) bool {
-	var has [256]bool
-	for _, c := range name {
-		has[c] = true
-	}
-	return slices.ContainsFunc(words, func(word string) bool {
-		return has[word[0]] && has[word[len(word)-1]] && bytes.Contains(name, []byte(word))
-	})
+	return slices.ContainsFunc(words, func(word string) bool { return len(word) <= len(name) && bytes.Contains(name, []byte(word)) })
 }
