@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"strings"
 	"testing"
 
 	"outrider/sidecar/app"
@@ -179,6 +180,28 @@ func BenchmarkTracing(b *testing.B) {
 			b.Cleanup(tracer.Close)
 			s := start(b, fmt.Sprintf("log: { access: { mode: off } }\nclusters:\n  one:\n    backends: [%q]\n    check: { type: off }\n", bareBackend(b)),
 				func(o *app.Options) { o.Tracer = tracer })
+			s.log.logger.SetOutput(io.Discard)
+			ask := asker(b, s.addr)
+			b.ReportAllocs()
+			for b.Loop() {
+				ask()
+			}
+		})
+	}
+}
+
+// BenchmarkSubrequest measures a request whose script asks another server, which is included.
+func BenchmarkSubrequest(b *testing.B) {
+	const script = "function route(req, ctx) { return ctx.ask('two', { path: '/may' }).status === 200 ? 'one' : 'none'; }"
+	for _, row := range []struct{ name, body string }{
+		{"no body", ""},
+		{"JSON", `{"user":"ann","roles":["admin","editor"]}`},
+		{"a page", strings.Repeat("<p>Sign in</p>\n", 500)},
+	} {
+		b.Run(row.name, func(b *testing.B) {
+			two := newBackend(b, "two")
+			two.does(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, row.body) })
+			s := startScript(b, script, fmt.Sprintf("clusters:\n  one: { backends: [%q], check: { type: off } }\n  two: { backends: [%q], check: { type: off } }\n", bareBackend(b), two.addr))
 			s.log.logger.SetOutput(io.Discard)
 			ask := asker(b, s.addr)
 			b.ReportAllocs()
