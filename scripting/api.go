@@ -107,6 +107,11 @@ func NewAnswer(status int, header http.Header, body []byte) string {
 	return input.NewAnswer(status, header, body)
 }
 
+// NewAnswerWithBody is like [NewAnswer], but a script can also read a body that is not JSON. The result is not JSON.
+func NewAnswerWithBody(status int, header http.Header, body []byte) string {
+	return input.NewAnswerWithBody(status, header, body)
+}
+
 // WithLoad returns clusters with the given load, by name.
 func WithLoad(c Clusters, load map[string]ClusterLoad) Clusters { return input.WithLoad(c, load) }
 

@@ -22,9 +22,9 @@ func (rt *runtime) ask(call goja.FunctionCall) goja.Value {
 	if err != nil {
 		rt.Throw("ctx.ask: %s", err.Error())
 	}
-	answer, ok := rt.state.Ask(q)
-	if !ok {
-		rt.Throw("ctx.ask: a script can make at most %d subrequests per request", MaxQuestions)
+	answer, err := rt.state.Ask(q)
+	if err != nil {
+		rt.Throw("ctx.ask: %s", err.Error())
 	}
 	return rt.newReply(answer)
 }
@@ -43,7 +43,7 @@ func (rt *runtime) readQuestion(to, options goja.Value) (q Question, err error) 
 	}
 	object, ok := options.(*goja.Object)
 	if !ok || object.ClassName() != "Object" {
-		return q, fmt.Errorf("the second argument is %s; expected { method, path, headers }", jsvalue.Describe(options))
+		return q, fmt.Errorf("the second argument is %s; expected { method, path, headers, body }", jsvalue.Describe(options))
 	}
 	for _, key := range object.Keys() {
 		if !slices.Contains(input.QuestionKeys, key) {
@@ -60,8 +60,36 @@ func (rt *runtime) readQuestion(to, options goja.Value) (q Question, err error) 
 			return q, err
 		}
 	}
-	q.Headers, err = decision.ReadSubrequestHeaders(jsvalue.FromEngine(object.Get("headers")), rt.clientSent)
+	if q.Headers, err = decision.ReadSubrequestHeaders(jsvalue.FromEngine(object.Get("headers")), rt.clientSent); err != nil {
+		return q, err
+	}
+	if body := object.Get("body"); !jsvalue.IsNothing(body) {
+		q.Headers = slices.DeleteFunc(q.Headers, isContentEncoding)
+		q.Body, err = readQuestionBody(body, q.Method)
+	}
 	return q, err
+}
+
+// isContentEncoding finds the header that a copy of req.headers may have for the client's body. It is never true
+// of a string.
+func isContentEncoding(header [2]string) bool {
+	return strings.EqualFold(header[0], "content-encoding")
+}
+
+// readQuestionBody reads the option body. Its errors do not quote the text, which may hold a token.
+func readQuestionBody(body goja.Value, method string) (string, error) {
+	text, ok := body.(goja.String)
+	switch {
+	case strings.EqualFold(method, http.MethodGet) || strings.EqualFold(method, http.MethodHead):
+		return "", fmt.Errorf("a subrequest with the method %s cannot have a body; write method: 'POST'", method)
+	case !ok:
+		return "", fmt.Errorf("body is %s; expected a string, as from JSON.stringify(data) or new URLSearchParams(fields).toString()", jsvalue.Describe(body))
+	case text.Length() <= input.MaxQuestionBody: // a longer one is not worth converting
+		if encoded := text.String(); len(encoded) <= input.MaxQuestionBody {
+			return encoded, nil
+		}
+	}
+	return "", fmt.Errorf("body is too large; the limit is %d bytes of UTF-8", input.MaxQuestionBody)
 }
 
 // clientSent reports whether the request has a header. That is not recorded: it matters only for headers that the
@@ -75,23 +103,29 @@ func (rt *runtime) clientSent(name string) bool {
 }
 
 // newReply creates the result of ctx.ask.
-func (rt *runtime) newReply(answer *jsvalue.Value) goja.Value {
-	record, ok := answer.Ref.(*jsvalue.Object)
+func (rt *runtime) newReply(answer *input.Answer) goja.Value {
+	record, ok := answer.Value.Ref.(*jsvalue.Object)
 	if !ok {
-		return rt.DataValue(answer)
+		return rt.DataValue(&answer.Value)
 	}
-	var headers goja.Value
+	var made struct{ headers, text goja.Value }
 	return rt.DataObject(record, func(key string) goja.Value {
-		if key != "headers" {
-			return nil
-		}
-		if headers == nil {
-			value, _ := record.Get(key)
-			if fields, ok := value.Ref.(*jsvalue.Object); ok {
-				headers = rt.DataObject(fields, replyHeaders{rt, fields}.property)
+		switch key {
+		case "headers":
+			if made.headers == nil {
+				value, _ := record.Get(key)
+				if fields, ok := value.Ref.(*jsvalue.Object); ok {
+					made.headers = rt.DataObject(fields, replyHeaders{rt, fields}.property)
+				}
 			}
+			return made.headers
+		case "text":
+			if made.text == nil {
+				made.text = rt.Text(answer.Text())
+			}
+			return made.text
 		}
-		return headers
+		return nil
 	})
 }
 

@@ -128,7 +128,8 @@
     const replies = {};
     for (const [name, reply] of Object.entries(options.ask || {})) {
       const whole = typeof reply === 'number' ? { status: reply } : reply;
-      only('ask', whole, ['status', 'headers', 'json']);
+      only('ask', whole, ['status', 'headers', 'json', 'text']);
+      if (whole.text !== undefined && typeof whole.text !== 'string') throw new TypeError(`ask: text is ${describeValue(whole.text)}; expected a string`);
       const headers = Object.entries(whole.headers || {}).map(([field, values]) => [field.toLowerCase(), listOf(values).map(String)]);
       replies[name] = JSON.stringify({ status: 200, ...whole, headers: Object.fromEntries(headers) });
     }

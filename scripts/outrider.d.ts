@@ -161,8 +161,10 @@ declare module 'outrider:globals' { global {
        * Sends a subrequest to a cluster and returns its response; at most two per request. If no
        * backend responds, the status is the one that a client would get: 502, 503 or 504.
        * headers may begin with `...req.headers`; framing and hop-by-hop headers are omitted.
+       * body has at most 64 KiB, and needs a method such as 'POST' and your own Content-Type.
+       * A subrequest must be safe to repeat.
        */
-      ask(cluster: string, question?: { method?: string; path?: string; headers?: { readonly [name: string]: string | number | URL | null | undefined } | ReadonlyMap<string, string | number | URL | null | undefined> | Lookup }): Reply;
+      ask(cluster: string, question?: { method?: string; path?: string; headers?: { readonly [name: string]: string | number | URL | null | undefined } | ReadonlyMap<string, string | number | URL | null | undefined> | Lookup; body?: string | null }): Reply;
       /** Maps a string uniformly to [0,1): the same on every sidecar, platform and version. */
       hash(text: string): number;
       /** The parsed JSON of the script.data file, frozen. Reading it throws if there is none. */
@@ -185,6 +187,8 @@ declare module 'outrider:globals' { global {
       } & { readonly [name: string]: string | undefined };
       /** The body, if it is JSON. */
       readonly json: any;
+      /** The body; empty if there is none. It is not enumerable, and records have only its hash. */
+      readonly text: string;
     }
 
     interface Cluster {

@@ -68,7 +68,7 @@ export function request(line, options = {}) {
  * Returns a context for route. Other runners do not know your configuration: list the
  * clusters that the script reads, with the number or the addresses of their backends.
  *
- * @param {{ clusters?: Record<string, number | string[]>, down?: string | string[], load?: Record<string, { errors?: number, latency?: number, inFlight?: number }>, ask?: Record<string, number | { status?: number, headers?: Record<string, string | string[]>, json?: any }>, data?: any, env?: Record<string, string>, now?: number | string | Date }} [options]
+ * @param {{ clusters?: Record<string, number | string[]>, down?: string | string[], load?: Record<string, { errors?: number, latency?: number, inFlight?: number }>, ask?: Record<string, number | { status?: number, headers?: Record<string, string | string[]>, json?: any, text?: string }>, data?: any, env?: Record<string, string>, now?: number | string | Date }} [options]
  */
 export function context(options = {}) {
   only('context', options, ['clusters', 'down', 'load', 'ask', 'data', 'env', 'now']);
@@ -247,9 +247,16 @@ function cleanPath(path) {
   return `/${kept.join('/')}${folder ? '/' : ''}`;
 }
 
-/** Creates the result of ctx.ask from a status, or from { status, headers, json }. */
+/** Creates the result of ctx.ask from a status, or from { status, headers, json, text }. */
 function replyOf(given) {
-  const reply = { status: 200, ...(typeof given === 'number' ? { status: given } : given) };
+  const { text, ...reply } = { status: 200, ...(typeof given === 'number' ? { status: given } : given) };
+  if (text !== undefined && reply.json === undefined) {
+    try {
+      reply.json = JSON.parse(text);
+    } catch {
+      // Such a body has only a text.
+    }
+  }
   const fields = new Map(Object.entries(reply.headers || {}).map(([name, values]) => [name.toLowerCase(), [].concat(values).map(String)]));
   const get = (name) => fields.get(String(name).toLowerCase())?.join(', ') ?? null;
   const headers = Object.defineProperties(Object.fromEntries([...fields.keys()].map((name) => [name, get(name)])), {
@@ -257,7 +264,8 @@ function replyOf(given) {
     has: { value: (name) => get(name) !== null },
     getSetCookie: { value: () => [...(fields.get('set-cookie') || [])] },
   });
-  return Object.freeze({ ...frozen(reply), headers: Object.freeze(headers) });
+  const result = { ...frozen(reply), headers: Object.freeze(headers) };
+  return Object.freeze(Object.defineProperty(result, 'text', { value: text ?? JSON.stringify(reply.json) ?? '' }));
 }
 
 function parseCookies(header) {

@@ -165,3 +165,23 @@ function route(req) { try { verify(req.query.key) } catch { return { respond: { 
 		t.Error(err)
 	}
 }
+
+func TestTestsGiveTheTextOfAResponse(t *testing.T) {
+	s := subject("function route(req, ctx) { const r = ctx.ask('two'); return { respond: { body: `${r.text} ${r.json?.a}` } }; }")
+	for _, report := range []*cases.Report{run(t, s, `
+- { request: GET /, expect: { respond: { body: " undefined" } } }
+- { request: GET /, ask: { two: { text: a=1 } }, expect: { respond: { body: a=1 undefined } } }
+- { request: GET /, ask: { two: { text: '{"a": 1}' } }, expect: { respond: { body: '{"a": 1} 1' } } }
+- { request: GET /, ask: { two: { json: { a: 1 } } }, expect: { respond: { body: '{"a":1} 1' } } }
+`), runJS(t, s, `
+const bodyFor = (two) => route(request('GET /'), context({ ask: { two } })).respond.body;
+test('a text', () => expect(bodyFor({ text: 'a=1' })).toBe('a=1 undefined'));
+test('JSON as a text', () => expect(bodyFor({ text: '{"a": 1}' })).toBe('{"a": 1} 1'));
+test('JSON', () => expect(bodyFor({ json: { a: 1 } })).toBe('{"a":1} 1'));
+test('a number', () => expect(() => bodyFor({ text: 1 })).toThrow('expected a string'));
+`)} {
+		if err := report.Err(); err != nil {
+			t.Error(err)
+		}
+	}
+}

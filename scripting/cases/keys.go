@@ -58,7 +58,7 @@ func rowKeys(r *Row) []key {
 		{name: "load", value: load(&r.Load), doc: "The load of clusters: { canary: { errors: 0.05, latency: 0.2, inFlight: 3 } }. Default: 0."},
 		{name: "answer", value: answers(&r.Answers), doc: "The clusters' responses, in the order in which they are tried: a status, or error for no response. The resulting decision is compared. Default: 200."},
 		{name: "backendHeaders", value: fields(&r.BackendHeaders), doc: "Header fields of the backend's response, for clientHeaders; a list for repeated ones."},
-		{name: "ask", value: replies(&r.Replies), doc: "The clusters' responses to ctx.ask: a status, or { status, headers, json }. Default: 200."},
+		{name: "ask", value: replies(&r.Replies), doc: "The clusters' responses to ctx.ask: a status, or { status, headers, json, text }. Default: 200."},
 		{name: "now", value: timeValue(&r.Now), doc: "ctx.now and the time of Date: as 2026-01-31T12:00:00Z, or in milliseconds since 1970. Default: the current time."},
 		{name: "seed", value: seed(&r.Seed), doc: "The seed for Math.random: a positive integer. Default: 1."},
 		{name: "expect", required: true, value: expectation(&r.Expect), doc: "The expected decision: a cluster, or a section. {} accepts any decision, as long as the script does not fail."},
@@ -97,7 +97,8 @@ func replyKeys(r *reply) []key {
 	return []key{
 		{name: "status", value: status(&r.status), doc: "200 to 599. Default: 200."},
 		{name: "headers", value: fields(&r.headers), doc: "Response headers; a list for repeated ones, such as Set-Cookie."},
-		{name: "json", value: jsonValue(&r.json), doc: "The body."},
+		{name: "json", value: jsonValue(&r.json), doc: "The body, as a value. Default: the parsed text, if that is JSON."},
+		{name: "text", value: optionalText(&r.text), doc: "The body, as a text. Default: the text of json."},
 	}
 }
 

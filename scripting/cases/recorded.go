@@ -112,7 +112,7 @@ func RowOf(e *record.Entry, clusters []Cluster) (row Row, hidden []string) {
 		row.Now = e.At.Truncate(time.Millisecond)
 	}
 	for _, asked := range e.Read.Asked {
-		put(&row.Replies, asked.Cluster, replyOf(asked.Answer))
+		put(&row.Replies, asked.Cluster, replyOf(asked))
 	}
 	for _, h := range e.Clusters {
 		if h.Healthy == 0 && !h.Missing {
@@ -191,9 +191,9 @@ func formOf(recorded *string) (string, bool) {
 }
 
 // replyOf converts a recorded answer of ctx.ask for a table.
-func replyOf(recorded string) string {
-	var answer jsonReply
-	if json.Unmarshal([]byte(unreadParts.ReplaceAllString(recorded, "")), &answer) != nil || answer.Status == 0 {
+func replyOf(recorded record.Asked) string {
+	answer := jsonReply{Text: recorded.Text}
+	if json.Unmarshal([]byte(unreadParts.ReplaceAllString(recorded.Answer, "")), &answer) != nil || answer.Status == 0 {
 		answer.Status = http.StatusOK // the script did not read it
 	}
 	return answer.answer()

@@ -3,6 +3,7 @@ package cases
 import (
 	"encoding/json"
 	"net/http"
+	"strings"
 
 	"outrider/scripting"
 )
@@ -12,6 +13,7 @@ type jsonReply struct {
 	Status  int                     `json:"status"`
 	Headers map[string]headerValues `json:"headers"`
 	JSON    json.RawMessage         `json:"json"`
+	Text    *string                 `json:"text"`
 }
 
 // answer returns the reply as ctx.ask takes it.
@@ -20,7 +22,16 @@ func (r *jsonReply) answer() string {
 	for name, values := range r.Headers {
 		header[name] = values
 	}
-	return scripting.NewAnswer(r.Status, header, r.JSON)
+	return withText(scripting.NewAnswer(r.Status, header, r.JSON), r.Text)
+}
+
+// withText adds the key text to an answer, unless text is nil. The answer remains JSON, so a table can hold it.
+func withText(answer string, text *string) string {
+	if text == nil {
+		return answer
+	}
+	quoted, _ := json.Marshal(*text) // cannot fail for a string
+	return strings.TrimSuffix(answer, "}") + `,"text":` + string(quoted) + "}"
 }
 
 // headerValues are written as a string, or as a list of them.

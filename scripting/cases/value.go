@@ -162,6 +162,7 @@ type reply struct {
 	status  int
 	headers []Header
 	json    json.RawMessage
+	text    *string
 }
 
 // replies reads the responses of clusters to ctx.ask.
@@ -180,7 +181,7 @@ func replies(into *map[string]string) value {
 			for _, f := range r.headers {
 				header.Add(f.Name, f.Value)
 			}
-			(*into)[name] = scripting.NewAnswer(r.status, header, r.json)
+			(*into)[name] = withText(scripting.NewAnswer(r.status, header, r.json), r.text)
 		})
 	}}
 }

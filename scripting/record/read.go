@@ -49,6 +49,8 @@ type Asked struct {
 	Method  string `json:"method"`
 	Path    string `json:"path"`   // hashes in place of credentials in the query
 	Answer  string `json:"answer"` // what the script read of it, as JSON
+
+	Text *string `json:"text,omitempty"` // a hash of the response's text, if the script read that
 }
 
 // Field is a header or a cookie that was read.
@@ -98,7 +100,7 @@ func readOf(n *scripting.Inputs) Read {
 		r.Tokens = append(r.Tokens, Token{t.Name, t.Claims, t.Refusal})
 	}
 	for _, a := range n.Asked {
-		r.Asked = append(r.Asked, Asked{a.Cluster, a.Method, a.Path, a.Answer})
+		r.Asked = append(r.Asked, Asked{a.Cluster, a.Method, a.Path, a.Answer, a.Text})
 	}
 	for _, h := range n.Headers {
 		r.Headers = withField(r.Headers, strings.ToLower(h.Name), h)
@@ -157,6 +159,7 @@ func (e *Entry) Inputs() []Input {
 	}
 	for _, a := range r.Asked {
 		add(true, "ctx.ask('"+a.Cluster+"') "+a.Method+" "+a.Path, a.Answer, false)
+		add(a.Text != nil, nameOfText(a.Cluster), valueOf(a.Text), false)
 	}
 	for _, f := range r.Headers {
 		add(true, "req.headers['"+f.Name+"']", f.Value, f.Absent)
@@ -175,6 +178,9 @@ func (e *Entry) Inputs() []Input {
 	add(len(e.UUIDs) > 0, "crypto.randomUUID", strings.Join(e.UUIDs, ", "), false)
 	return all
 }
+
+// nameOfText returns the name of the input that is the text of a cluster's response.
+func nameOfText(cluster string) string { return "ctx.ask('" + cluster + "').text" }
 
 // Request returns the request as far as it was recorded.
 func (e *Entry) Request() scripting.Request { return request{e} }

@@ -323,6 +323,9 @@ func (m *Masker) inputs(n *scripting.Inputs) {
 		}
 		for i, a := range n.Asked {
 			n.Asked[i].Path, n.Asked[i].Answer = m.target(a.Path), m.document(a.Answer)
+			if a.Text != nil {
+				n.Asked[i].Text = new(m.responseText(*a.Text))
+			}
 		}
 		if n.Has&(scripting.ReadQuery|scripting.ReadJSON|scripting.ReadForm) != 0 {
 			n.RawQuery, n.JSON, n.Form = m.query(n.RawQuery), m.document(n.JSON), m.document(n.Form)
@@ -334,6 +337,15 @@ func (m *Masker) inputs(n *scripting.Inputs) {
 			return
 		}
 	}
+}
+
+// responseText returns the hash of the text of a response to ctx.ask. It remembers only the whole text, and no short
+// one: "allow" must not hide the rule "allowed".
+func (m *Masker) responseText(text string) string {
+	if trimmed := strings.TrimSpace(text); len(trimmed) >= minPart && !isHash(text) {
+		m.remember(trimmed)
+	}
+	return m.key.hash(text)
 }
 
 // isTokenProtocol reports whether a WebSocket client sends a token as a subprotocol, which is the only

@@ -88,7 +88,7 @@ func (e *Entry) replay(decide decider, now scripting.Clusters, seed uint64) (rep
 }
 
 // answers returns a function that gives the recorded answer to a question, or "" if it was not asked.
-// Headers are not recorded, so questions that differ only in them get their answers in order.
+// Headers and bodies are not recorded, so questions that differ only in them get their answers in order.
 func (e *Entry) answers() func(scripting.Question) string {
 	unused := slices.Clone(e.Read.Asked)
 	return func(q scripting.Question) string {
@@ -135,6 +135,9 @@ func (e *Entry) unknown(n *scripting.Inputs) []string {
 	for _, a := range n.Asked {
 		if a.Missing {
 			all = append(all, "ctx.ask('"+a.Cluster+"')")
+		}
+		if a.Text != nil {
+			all = append(all, nameOfText(a.Cluster))
 		}
 	}
 	for _, c := range n.Clusters {

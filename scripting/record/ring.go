@@ -166,7 +166,7 @@ func (s *slot) resize() int64 {
 		size += len(n.Tokens[i].Name) + len(n.Tokens[i].Claims) + len(n.Tokens[i].Refusal)
 	}
 	for i := range n.Asked {
-		size += len(n.Asked[i].Cluster) + len(n.Asked[i].Method) + len(n.Asked[i].Path) + len(n.Asked[i].Answer)
+		size += len(n.Asked[i].Cluster) + len(n.Asked[i].Method) + len(n.Asked[i].Path) + len(n.Asked[i].Answer) + len(valueOf(n.Asked[i].Text))
 	}
 	lists := [][]string{n.HeaderNames, n.CookieNames, n.UUIDs, nil, nil, nil}
 	if n.TLS != nil {

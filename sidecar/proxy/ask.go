@@ -9,14 +9,15 @@ import (
 	"outrider/sidecar/http1"
 )
 
-// Question is a request that the router sends to a cluster in order to decide. It has no body.
+// Question is a request that the router sends to a cluster in order to decide.
 type Question struct {
 	Method string
 	Target string      // Target holds the path and the query.
 	Header [][2]string // Header may contain a Host.
+	Body   string      // Body is sent with its length, which Header must not state.
 }
 
-// askCost is the memory for one question and its request, in bytes, without the question's fields.
+// askCost is the memory for one question and its request, in bytes, without the question's fields and body.
 const askCost = 48 << 10
 
 // Ask sends a question to a cluster, within the cluster's timeouts, and returns the response as HTTP/1.1. If
@@ -38,7 +39,7 @@ func (r *Request) ask(to *cluster.Cluster, q Question) []byte {
 			Detail: fmt.Sprintf("the header %s has different values in its spellings with hyphens and with underscores", name),
 		})
 	}
-	cost := int64(askCost)
+	cost := int64(askCost + len(q.Body))
 	for _, h := range q.Header {
 		cost += int64(len(h[0]) + len(h[1]))
 	}
@@ -51,7 +52,7 @@ func (r *Request) ask(to *cluster.Cluster, q Question) []byte {
 	defer s.budget.Subrequests.Release(cost)
 	var edits []HeaderEdit
 	q.Header, edits = r.splitQuestionFields(q.Header)
-	sub := r.newSubrequest(r.appendQuestion(nil, &q), nil)
+	sub := r.newSubrequest(r.appendQuestion(nil, &q), []byte(q.Body))
 	if r.body.Done() && !r.halfClosed {
 		sub.client.waits = r.conn
 	}
@@ -115,6 +116,9 @@ func (r *Request) appendQuestion(dst []byte, q *Question) []byte {
 	}
 	for _, h := range q.Header {
 		dst = append(dst, h[0]+": "+h[1]+"\r\n"...)
+	}
+	if q.Body != "" {
+		dst = fmt.Appendf(dst, "Content-Length: %d\r\n", len(q.Body))
 	}
 	return append(dst, "\r\n"...)
 }

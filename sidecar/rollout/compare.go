@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
 
 	"outrider/scripting"
@@ -64,11 +66,17 @@ func (v *Versions) compare(next *version) comparison {
 	began := time.Now()
 	for i := len(entries) - 1; i >= 0 && time.Since(began) < compareLimit; i-- {
 		e := &entries[i]
+		var texts []string // on which the active version's decision depends
 		if e.Version != active.hash {
-			e.Decision = e.ReplayIn(activeTrial.script, active.config.Clusters).Decision
+			current := e.ReplayIn(activeTrial.script, active.config.Clusters)
+			e.Decision, texts = current.Decision, responseTexts(current.Unknown)
 		}
 		replayed, missing := nextTrial.replay(e)
-		c.AddReplay(e, replayed)
+		counted := replayed
+		if len(counted.Unknown) == 0 {
+			counted.Unknown = texts
+		}
+		c.AddReplay(e, counted)
 		c.noteAmbiguous(e, replayed.Decision)
 		if len(replayed.Unknown) == 0 && e.Version == active.hash {
 			c.weigh(failsClient(e.Decision), failsClient(replayed.Decision))
@@ -80,6 +88,11 @@ func (v *Versions) compare(next *version) comparison {
 		}
 	}
 	return c
+}
+
+// responseTexts returns those unknown inputs that are the text of a response to ctx.ask.
+func responseTexts(unknown []string) []string {
+	return slices.DeleteFunc(unknown, func(input string) bool { return !strings.HasSuffix(input, "').text") })
 }
 
 func (c *comparison) weigh(activeFails, nextFails bool) {

@@ -1,6 +1,11 @@
 package rollout_test
 
-import "testing"
+import (
+	"testing"
+
+	"outrider/scripting"
+	"outrider/sidecar/rollout"
+)
 
 func TestReloadWarnsIfPathInRefusesManyRequestsThatWereServed(t *testing.T) {
 	t.Parallel()
@@ -25,4 +30,24 @@ func TestReloadWarnsIfPathInRefusesManyRequestsThatWereServed(t *testing.T) {
 		},
 		"refused before": {refuseIf("req.path !== '/'"), starts(""), serve(9, "/orders.json"), after, reloads(""), warns("")},
 	})
+}
+
+func TestVersionThatReadsTheTextOfAResponseNeitherFailsNorMovesRecordedRequests(t *testing.T) {
+	t.Parallel()
+	asking := func(condition string) string {
+		return "function route(req, ctx) { const r = ctx.ask('two'); if (!(" + condition + ")) throw new Error('nonsense'); return 'one'; }"
+	}
+	s := open(t, asking("r.status === 200"), func(with *setup) {
+		with.settings.MaxMoved = 0
+		with.options.Ask = func(scripting.Request, scripting.Question) (string, *scripting.Respond) {
+			return scripting.NewAnswerWithBody(200, nil, []byte("yes")), nil
+		}
+	})
+	for range 10 {
+		s.decides("/")
+	}
+	for _, condition := range []string{"r.text === 'yes'", "r.status < 300"} { // the second is compared with the first
+		s.write(asking(condition))
+		must(t, s.Update(rollout.Manual))
+	}
 }

@@ -82,7 +82,7 @@ func (c *requestCopy) ReserveParsed(bytes int64) *scripting.Respond {
 }
 
 // ask implements scripting.Options.Ask. A question that another version has sent for the request,
-// with the same headers, is not sent again.
+// with the same headers and body, is not sent again.
 func (c *Configuration) ask(r scripting.Request, q scripting.Question) (answer string, refused *scripting.Respond) {
 	if c.Ask == nil {
 		return "", nil

@@ -4,7 +4,9 @@ import (
 	"crypto/ed25519"
 	"encoding/base64"
 	"fmt"
+	"io"
 	"net/http"
+	"net/url"
 	"strings"
 )
 
@@ -20,6 +22,7 @@ type guard struct {
 
 const (
 	readCredentials = "const credentials = req.headers.get('authorization').trim(); "
+	formHeader      = "headers: { 'Content-Type': 'application/x-www-form-urlencoded' }"
 	refuse          = " return { respond: { status: 403 } };"
 )
 
@@ -34,6 +37,15 @@ var (
 		statusForHugeToken: http.StatusInternalServerError,
 		wrongSubrequest:    fmt.Sprintf("ctx.ask('auth', { headers: { Authorization: req.headers.get('authorization') === %q ? 'none' : %[1]q } }); ", validToken),
 	}
+	// postingGuard sends a body that is larger than the smallest script.body and max_body.
+	postingGuard = guard{
+		code: readCredentials + "const reply = ctx.ask('auth', { method: 'POST', path: '/introspect', " + formHeader + ", " +
+			"body: `padding=${'x'.repeat(30000)}&token=${encodeURIComponent(credentials)}` }); " +
+			"if (reply.status >= 500) return { respond: { status: 503 } }; if (reply.text !== 'active\\n')" + refuse,
+		statusForHugeToken: http.StatusForbidden,
+		wrongSubrequest: fmt.Sprintf("ctx.ask('auth', { method: 'POST', path: '/introspect', %s, body: req.headers.get('authorization') === %q ? 'token=none' : %q }); ",
+			formHeader, validToken, "token="+url.QueryEscape(validToken)),
+	}
 	forwardingGuard = guard{
 		code: readCredentials + "const reply = ctx.ask('auth', { path: '/forward', headers: { ...req.headers, 'X-Forwarded-Host': 'shop.test' } }); " +
 			"if (reply.status >= 500) return { respond: { status: 503 } }; if (reply.status !== 200 || reply.headers.getSetCookie().length !== 2)" + refuse,
@@ -41,8 +53,14 @@ var (
 	}
 )
 
-// serveAuthorization is the service that askingGuard and forwardingGuard ask.
+// serveAuthorization is the service that the guards ask.
 func serveAuthorization(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path == "/introspect" {
+		if r.ContentLength > 0 && r.PostFormValue("token") == validToken {
+			_, _ = io.WriteString(w, "active\n")
+		}
+		return
+	}
 	if r.URL.Path == "/forward" && r.Header.Get("X-Forwarded-Host") == "shop.test" {
 		w.WriteHeader(http.StatusEarlyHints)
 		w.Header()["Set-Cookie"] = []string{"a=1", "b=2"}

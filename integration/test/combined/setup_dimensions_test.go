@@ -9,6 +9,7 @@ var setupDimensions = []dimension[setup]{
 		{"header", 1, func(s *setup) { s.guard = headerGuard }},
 		{"req.token", 1, func(s *setup) { s.guard = tokenGuard }},
 		{"ctx.ask", 2, func(s *setup) { s.guard = askingGuard }},
+		{"ctx.ask with a body", 2, func(s *setup) { s.guard = postingGuard }},
 		{"forward authentication", 1, func(s *setup) { s.guard = forwardingGuard }},
 	}},
 	{"calls", []choice[setup]{

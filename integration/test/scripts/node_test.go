@@ -67,6 +67,11 @@ test('the context', () => {
   assert.deepEqual([ctx.data.a[0], ctx.env.STAGE, ctx.now], [1, 'test', 1769860800000]);
   assert.throws(() => { ctx.data.a.push(2); }, TypeError);
 });
+test('the text of a response', () => {
+  const reply = (auth) => context({ ask: { auth } }).ask('auth');
+  assert.deepEqual([reply(200).text, reply({ text: 'no' }).text, reply({ json: [1] }).text], ['', 'no', '[1]']);
+  assert.deepEqual([reply({ text: '[1]' }).json, Object.keys(reply({ text: 'no' }))], [[1], ['status', 'headers']]);
+});
 test('invalid arguments', () => {
   assert.throws(() => { request('GET /').path = '/x'; }, /req is read-only: cannot set req.path/);
   assert.throws(() => { request('GET /').headers.a = 'x'; }, /req.headers is read-only/);

@@ -1,16 +1,13 @@
 package input
 
 import (
-	"encoding/json"
+	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"outrider/scripting/internal/chars"
 	"outrider/scripting/internal/decision"
-	"outrider/scripting/internal/jsvalue"
 	"outrider/scripting/spelling"
 )
 
@@ -20,14 +17,17 @@ type Question struct {
 	Method  string
 	Path    string      // with the query
 	Headers [][2]string // valid for a request
+	Body    string      // at most MaxQuestionBody bytes
 }
 
 // Equal reports whether two questions are the same request, so that one answer serves both.
 func (q *Question) Equal(other *Question) bool {
-	return q.Cluster == other.Cluster && q.Method == other.Method && q.Path == other.Path && slices.Equal(q.Headers, other.Headers)
+	return q.Cluster == other.Cluster && q.Method == other.Method && q.Path == other.Path && q.Body == other.Body && slices.Equal(q.Headers, other.Headers)
 }
 
-// Answered is a question with its answer as JSON: { status, headers, json }; "" if it is not known.
+// Answered is a question with its answer; "" if that is not known. An answer is either the result of
+// [NewAnswerWithBody], or JSON: { status, headers, json, text }. If that has only one of json and text, the other one
+// follows from it.
 type Answered struct {
 	Question
 
@@ -37,77 +37,39 @@ type Answered struct {
 // MaxQuestions limits the questions for one request.
 const MaxQuestions = 2
 
+// MaxQuestionBody limits the body of a question, in bytes.
+const MaxQuestionBody = 64 << 10
+
 // QuestionKeys are the options of ctx.ask.
 //
 //nolint:gochecknoglobals // immutable table
-var QuestionKeys = []string{"method", "path", "headers"}
+var QuestionKeys = []string{"method", "path", "headers", "body"}
 
-// NewAnswer returns an answer as JSON. Names of headers are in lower case. Repeated ones are joined, except
-// for Set-Cookie, which becomes a list (RFC 9110 section 5.3). A body that is not JSON is left out.
-func NewAnswer(status int, header http.Header, body []byte) string {
-	answer := struct {
-		Status  int             `json:"status"`
-		Headers map[string]any  `json:"headers"`
-		JSON    json.RawMessage `json:"json,omitempty"`
-	}{Status: status, Headers: make(map[string]any)}
-	for name, values := range header {
-		texts := make([]string, len(values))
-		for i, value := range values {
-			texts[i] = headerText(value)
-		}
-		if name = strings.ToLower(name); name == "set-cookie" && len(texts) > 1 {
-			answer.Headers[name] = texts
-		} else {
-			answer.Headers[name] = strings.Join(texts, ", ")
-		}
-	}
-	if json.Valid(body) && chars.JSONDepth(string(body)) < jsvalue.MaxDepth {
-		answer.JSON = body
-	}
-	text, err := json.Marshal(answer)
-	if err != nil {
-		return fmt.Sprintf(`{"status":%d,"headers":{}}`, status)
-	}
-	return string(text)
-}
-
-// headerText returns the value of a header in UTF-8. Any other value counts as Latin-1, which Node and Python
-// send: replacement characters would give different users the same name.
-func headerText(value string) string {
-	if utf8.ValidString(value) {
-		return value
-	}
-	text := make([]rune, len(value))
-	for i := range text {
-		text[i] = rune(value[i])
-	}
-	return string(text)
-}
-
-// Ask returns the answer to a question, and false if there are too many questions. It ends the call if
+// Ask returns the answer to a question, or an error if there are too many questions. It ends the call if
 // there is no answer yet.
-func (s *State) Ask(q Question) (answer *jsvalue.Value, ok bool) {
+func (s *State) Ask(q Question) (*Answer, error) {
 	switch known := s.Awaited.answerTo(&q); {
 	case known != nil:
-		return &known.answer, true
+		return known, nil
 	case s.Awaited != nil && len(s.Awaited.answers) == MaxQuestions:
-		return nil, false
+		return nil, tooManyQuestions(&q)
 	}
 	panic(&wantedAnswer{q})
 }
 
-// An awaitedAnswer is the answer to a question of the script.
-type awaitedAnswer struct {
-	question Question
-	answer   jsvalue.Value
-	missing  bool // the record lacks what the script has read
+func tooManyQuestions(last *Question) error {
+	message := fmt.Sprintf("a script can make at most %d subrequests per request", MaxQuestions)
+	if last.Body != "" {
+		message += "; route runs again after each one, and a body that changes between these runs counts as another subrequest"
+	}
+	return errors.New(message)
 }
 
-func (a *Awaited) answerTo(q *Question) *awaitedAnswer {
+func (a *Awaited) answerTo(q *Question) *Answer {
 	if a == nil {
 		return nil
 	}
-	same := func(b *awaitedAnswer) bool { return b.question.Equal(q) }
+	same := func(b *Answer) bool { return b.question.Equal(q) }
 	if i := slices.IndexFunc(a.answers, same); i >= 0 {
 		return a.answers[i]
 	}
@@ -115,16 +77,17 @@ func (a *Awaited) answerTo(q *Question) *awaitedAnswer {
 }
 
 // add adds an answer. Without one, the status is 0.
-func (a *Awaited) add(q Question, answer string) *awaitedAnswer {
-	known := &awaitedAnswer{question: q, missing: answer == ""}
+func (a *Awaited) add(q Question, answer string) {
+	known := &Answer{question: q, missing: answer == ""}
 	if known.missing {
 		answer = `{"status":0,"headers":{}}`
 	}
-	if v, err := parseJSON([]byte(answer), &known.missing); err == nil {
-		known.answer = *v
+	var document []byte
+	document, known.body = splitAnswer(answer)
+	if v, err := parseJSON(document, &known.missing); err == nil {
+		known.Value = *v
 	}
 	a.answers = append(a.answers, known)
-	return known
 }
 
 // A wantedAnswer is a question that a call has asked.
@@ -143,23 +106,24 @@ func (w *wantedAnswer) Await(to *Awaited, r Request, from Sources) *decision.Res
 
 // UnknownQuestionKey describes an option that ctx.ask does not have.
 func UnknownQuestionKey(key string) string {
-	if key == "body" || key == "json" {
-		return "a subrequest cannot have a body; pass the data in path or headers"
+	if key == "json" {
+		return `there is no option "json"; write body: JSON.stringify(...), with a method such as 'POST' and a Content-Type`
 	}
 	return fmt.Sprintf("there is no option %q%s; expected one of %s", chars.ShortName(key), spelling.DidYouMean(key, QuestionKeys), strings.Join(QuestionKeys, ", "))
 }
 
-// AskedQuestion is a question that a call has asked. Its headers are not recorded.
+// AskedQuestion is a question that a call has asked. Its headers and its body are not recorded.
 type AskedQuestion struct {
 	Cluster, Method, Path string
-	Answer                string // what the script read of it, as JSON
-	Missing               bool   // a record lacks what the script read
+	Answer                string  // what the script read of it, as JSON
+	Text                  *string // nil unless the script read the text; a record has only its hash
+	Missing               bool    // a record lacks what the script read
 }
 
 // addAnswers records what the call has read of answers.
 func (n *Inputs) addAnswers(a *Awaited) {
 	for _, known := range a.answers {
 		q := &known.question
-		n.Asked = append(n.Asked, AskedQuestion{Cluster: q.Cluster, Method: q.Method, Path: q.Path, Answer: known.answer.ReadParts(), Missing: known.missing})
+		n.Asked = append(n.Asked, AskedQuestion{Cluster: q.Cluster, Method: q.Method, Path: q.Path, Answer: known.Value.ReadParts(), Text: known.text, Missing: known.missing})
 	}
 }

@@ -12,7 +12,7 @@ type Awaited struct {
 	requestBody
 
 	tokens  []*awaitedToken
-	answers []*awaitedAnswer
+	answers []*Answer
 	health  []ClusterHealth // that earlier runs have seen
 }
 

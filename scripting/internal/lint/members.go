@@ -103,7 +103,7 @@ func (c *nameCheck) addMissing(kind string, name *ast.StringLiteral, message str
 // question checks the arguments of ctx.ask in the source.
 func (c *nameCheck) question(callee *ast.DotExpression, arguments []ast.Expression, certain bool) {
 	if len(arguments) == 0 {
-		c.add(callee.Identifier.Idx, "ctx.ask takes a cluster name and { method, path, headers }", certain)
+		c.add(callee.Identifier.Idx, "ctx.ask takes a cluster name and { method, path, headers, body }", certain)
 		return
 	}
 	if name, ok := arguments[0].(*ast.StringLiteral); ok {

@@ -17,7 +17,7 @@ func (v *clusterView) ask(r scripting.Request, q scripting.Question) (answer str
 	if !ok || to == nil {
 		return "", nil
 	}
-	raw, err := request.Request.Ask(to.Cluster, proxy.Question{Method: q.Method, Target: q.Path, Header: q.Headers})
+	raw, err := request.Request.Ask(to.Cluster, proxy.Question{Method: q.Method, Target: q.Path, Header: q.Headers, Body: q.Body})
 	if err != nil {
 		return "", refusal(err)
 	}
@@ -40,7 +40,7 @@ func readAnswer(raw []byte, method string) (status int, answer string) {
 	if err != nil {
 		return noAnswer()
 	}
-	return response.StatusCode, scripting.NewAnswer(response.StatusCode, response.Header, body)
+	return response.StatusCode, scripting.NewAnswerWithBody(response.StatusCode, response.Header, body)
 }
 
 // readFinalResponse skips interim responses, such as 103 Early Hints.
@@ -55,5 +55,5 @@ func readFinalResponse(from *bufio.Reader, method string) (*http.Response, error
 }
 
 func noAnswer() (status int, answer string) {
-	return http.StatusBadGateway, scripting.NewAnswer(http.StatusBadGateway, nil, nil)
+	return http.StatusBadGateway, scripting.NewAnswerWithBody(http.StatusBadGateway, nil, nil)
 }
