@@ -2,6 +2,7 @@ package scripts_test
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -53,7 +54,7 @@ func TestEveryExamplePassesItsTests(t *testing.T) {
 			if err := report.Err(); err != nil {
 				t.Error(err)
 			}
-			if len(report.Never) > 0 && filepath.Base(script) != "guard.js" && filepath.Base(script) != "maintenance.js" {
+			if len(report.Never) > 0 && !slices.Contains([]string{"guard.js", "maintenance.js", "policy.ts"}, filepath.Base(script)) {
 				t.Errorf("its tests never reach %v", report.Never)
 			}
 		})

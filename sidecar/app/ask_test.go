@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -165,4 +166,50 @@ func TestSubrequestIsCancelledWhenItsClientDisconnects(t *testing.T) {
 	eventually(t, "the question is asked", func() bool { return two.served.Load() == 1 })
 	_ = w.conn.Close()
 	eventually(t, "the request has ended", func() bool { return s.Status().Active == 0 })
+}
+
+// The tables of the example cannot give its two subrequests different responses.
+func TestPolicyExampleAdmitsOnlyIfBothServersAgree(t *testing.T) {
+	script, err := filepath.Abs("../../scripts/examples/policy.ts")
+	if err != nil {
+		t.Fatal(err)
+	}
+	source, err := os.ReadFile(script)
+	if err != nil {
+		t.Fatal(err)
+	}
+	script = filepath.Join(t.TempDir(), "route.ts")
+	writeFile(t, script, strings.ReplaceAll(string(source), "TWO_KEY", "BACKEND_TOKEN"))
+	two := newBackend(t, "two")
+	s := start(t, twoClusters(newBackends(t, "one"), []*backend{two}, seldom)+fmt.Sprintf("script: { file: %q, timeout: 10s, secrets: [BACKEND_TOKEN] }\n", script))
+	s.awaitReady()
+	const active, allowed, down = `{"active":true,"sub":"ann"}`, `{"result":true}`, "down"
+	for _, c := range []struct {
+		introspection, policy string
+		want                  int
+	}{
+		{active, allowed, 200}, {active, `{"result":false}`, 403}, {`{"active":false}`, allowed, 401},
+		{down, allowed, 503}, {"<html>", allowed, 503}, {"null", allowed, 503},
+		{active, down, 503}, {active, "true", 503}, {active, `{"result":"false"}`, 503},
+	} {
+		two.does(func(w http.ResponseWriter, r *http.Request) {
+			body, _ := io.ReadAll(r.Body)
+			response := map[string]string{
+				"POST /oauth2/introspect application/x-www-form-urlencoded token=a%2Bb":                         c.introspection,
+				`POST /v1/data/shop/allow application/json {"input":{"user":"ann","method":"GET","path":"/x"}}`: c.policy,
+			}[fmt.Sprintf("%s %s %s %s", r.Method, r.URL, r.Header.Get("Content-Type"), body)]
+			if response == down {
+				panic(http.ErrAbortHandler)
+			}
+			_, _ = io.WriteString(w, response)
+		})
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+s.addr+"/x", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		request.Header.Set("Authorization", "Bearer a+b")
+		if a, err := s.do(request); err != nil || a.status != c.want {
+			t.Errorf("%s, %s: got %d %s, want %d; %v", c.introspection, c.policy, a.status, a.body, c.want, err)
+		}
+	}
 }
