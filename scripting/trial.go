@@ -60,11 +60,14 @@ type Observation struct {
 	Decision Decision
 	// Prefixes lists the arguments of req.pathIn in order, with repetitions.
 	Prefixes []Prefix
+	// Compared lists the paths that the code compares with that of a request by other means, as in
+	// req.path.startsWith('/admin'), whether or not this call has got there. It may have repetitions.
+	Compared []Prefix
 	// Unfinished says where the call has left async code behind. It is nil if there is none.
 	Unfinished error
 }
 
-// A Prefix is an argument of req.pathIn.
+// A Prefix is an argument of req.pathIn, or another text that the path is compared with.
 type Prefix struct {
 	Path string
 	// Secret is set if the path may come from a secret, and so must not be shown.
@@ -77,6 +80,9 @@ func (t *Trial) Observe(r Request, m CallOptions) Observation {
 	t.script.observed = &o
 	defer func() { t.script.observed = nil }()
 	o.Decision = t.Decide(r, m)
+	for _, path := range t.script.comparedPaths {
+		o.Compared = append(o.Compared, Prefix{Path: path, Secret: t.script.isSecretPrefix(path)})
+	}
 	return o
 }
 

@@ -26,7 +26,8 @@ type openCheckFinder struct {
 	warnings []Warning
 }
 
-func findOpenChecks(s *srcfile.File, graph *flow.Graph) []Warning {
+// findOpenChecks returns the warnings, and the value of [Findings.Paths].
+func findOpenChecks(s *srcfile.File, graph *flow.Graph) (warnings []Warning, paths []string) {
 	f := &openCheckFinder{
 		source: s, flow: graph,
 		paired: make(map[ast.Expression]bool), reused: make(map[ast.Node]bool), reported: make(map[ast.Node]bool),
@@ -37,7 +38,7 @@ func findOpenChecks(s *srcfile.File, graph *flow.Graph) []Warning {
 	f.checkLiterals()
 	f.checkPaths()
 	slices.SortStableFunc(f.warnings, func(a, b Warning) int { return a.At.Compare(b.At) })
-	return f.warnings
+	return f.warnings, f.comparedPaths()
 }
 
 // warn reports a place in the author's own files, once.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -38,6 +39,19 @@ func (f *openCheckFinder) notePaths(path ast.Expression, with []flow.Value) {
 		}
 		f.paths = append(f.paths, p)
 	}
+}
+
+// comparedPaths returns the value of [Findings.Paths].
+func (f *openCheckFinder) comparedPaths() (texts []string) {
+	for _, l := range f.literals {
+		if l.property == flow.Path {
+			texts = append(texts, l.Value.String())
+		}
+	}
+	for _, p := range f.paths {
+		texts = append(texts, p.required...)
+	}
+	return slices.DeleteFunc(texts, func(text string) bool { return !strings.HasPrefix(text, "/") })
 }
 
 // literalsIn returns the runs of plain characters in a regular expression; nil if it needs backtracking.

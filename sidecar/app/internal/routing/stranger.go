@@ -25,8 +25,9 @@ const (
 	maxPrefixes = 50
 )
 
-// describeStranger logs what a guard decides for a client without credentials: at /, at an unknown path, and at each
-// prefix that it passes to req.pathIn in any of these calls. No result is a warning, since the page may be public.
+// describeStranger logs what a guard decides for a client without credentials: at /, at an unknown path, at each
+// prefix that it passes to req.pathIn in any of these calls, and at each text that its code compares with the path.
+// No result is a warning, since the page may be public.
 func describeStranger(log logrus.FieldLogger, c *config.Config) error {
 	subject, err := rollout.Subject(ScriptSettings(c))
 	if err != nil {
@@ -58,9 +59,13 @@ func (s *stranger) visitAll() error {
 	paths := []scripting.Prefix{{Path: "/"}, {Path: unknownPath}}
 	limit, incomplete := len(paths)+maxPrefixes, false
 	for i := 0; i < len(paths); i++ { // the list grows
-		found, err := s.visit(paths[i])
+		o, err := s.visit(paths[i])
 		if err != nil {
 			return err
+		}
+		found := o.Prefixes
+		if i == len(paths)-1 { // these come last, so that a table of redirects leaves room for the prefixes
+			found = append(found, slices.DeleteFunc(o.Compared, cannotBeAPath)...)
 		}
 		for _, prefix := range found {
 			switch {
@@ -73,13 +78,15 @@ func (s *stranger) visitAll() error {
 		}
 	}
 	if incomplete {
-		s.log.Infof("only the first %d prefixes of req.pathIn were tried; write tests for the others", maxPrefixes)
+		s.log.Infof("only the first %d prefixes and paths of the script were tried; write tests for the others", maxPrefixes)
 	}
 	return nil
 }
 
-// visit logs the result for one path, and returns the prefixes that the script has compared it with.
-func (s *stranger) visit(at scripting.Prefix) ([]scripting.Prefix, error) {
+func cannotBeAPath(text scripting.Prefix) bool { return strings.ContainsAny(text.Path, "?#") }
+
+// visit logs the result for one path, and returns what the script has done.
+func (s *stranger) visit(at scripting.Prefix) (*scripting.Observation, error) {
 	shown := escapePath(s.mask(at.Path))
 	if at.Secret {
 		shown = "(a secret prefix)"
@@ -98,7 +105,7 @@ func (s *stranger) visit(at scripting.Prefix) ([]scripting.Prefix, error) {
 		s.warned = append(s.warned, o.Unfinished.Error())
 		s.log.Warn(o.Unfinished.Error())
 	}
-	return o.Prefixes, nil
+	return &o, nil
 }
 
 // escapePath returns a prefix as a client would send it. Escapes that it already has stay as they are.
