@@ -19,6 +19,7 @@ import (
 type Files struct {
 	script   string
 	names    []string
+	tests    []string // the test files that existed when the files were last complete
 	contents watch.Contents
 	seen     watch.Digest // from before the read, so that a change during it is noticed
 }
@@ -29,20 +30,25 @@ func FilesOf(s Settings) (f Files) {
 	return f
 }
 
-// Look is a [watch.Source].
+// Look is a [watch.Source]. A test that has vanished counts as missing, like the script: a deployment that copies
+// the files anew may bring it last.
 func (f *Files) Look() (watch.Snapshot, []string) {
 	if f.script == "" {
 		return watch.Snapshot{}, nil
 	}
 	now := f.contents.DigestDirs(f.names)
-	_, err := os.Stat(f.script)
-	return watch.Snapshot{Digest: now, Changed: now != f.seen, Missing: errors.Is(err, fs.ErrNotExist)}, f.names
+	missing := isAbsent(f.script) || slices.ContainsFunc(f.tests, isAbsent)
+	return watch.Snapshot{Digest: now, Changed: now != f.seen, Missing: missing}, f.names
+}
+
+func isAbsent(file string) bool {
+	_, err := os.Stat(file)
+	return errors.Is(err, fs.ErrNotExist)
 }
 
 // read returns the content of the files. It reads them again if they change meanwhile, since the
 // result could mix two saves.
 func (f *Files) read(s Settings) (from snapshot, err error) {
-	f.script = s.File
 	for range 3 {
 		before := f.names
 		f.seen = f.contents.DigestDirs(before)
@@ -51,6 +57,10 @@ func (f *Files) read(s Settings) (from snapshot, err error) {
 			break
 		}
 	}
+	if err == nil || f.script != s.File { // after an error, the rest of a deployment may still arrive
+		f.tests = slices.DeleteFunc(s.allTests(), isAbsent)
+	}
+	f.script = s.File
 	return from, err
 }
 
@@ -139,14 +149,19 @@ func (s *Settings) namesOtherFiles(other Settings) bool {
 
 // files returns the files named in the settings, except the script.
 func (s Settings) files() []string {
-	files := slices.Clone(s.Tests)
-	if s.Tests == nil {
-		files = cases.FindTests(s.File)
-	}
+	files := s.allTests()
 	if s.Data != "" {
 		files = append(files, s.Data)
 	}
 	return files
+}
+
+// allTests returns the files of script.tests, or else all tests next to the script, also those for other runners.
+func (s Settings) allTests() []string {
+	if s.Tests == nil {
+		return cases.FindTests(s.File)
+	}
+	return slices.Clone(s.Tests)
 }
 
 // Subject returns the script in the files for tests and explanations outside a sidecar, with
