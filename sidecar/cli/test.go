@@ -11,11 +11,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sirupsen/logrus"
 	"github.com/spf13/cobra"
 
+	"outrider/scripting"
 	"outrider/scripting/cases"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
+	"outrider/sidecar/internal/straytest"
 	"outrider/sidecar/watch"
 )
 
@@ -27,6 +30,8 @@ type testRun struct {
 	watch  bool
 	read   []string // files that the last complete run has read
 	record string   // id of a recorded request
+
+	warnings io.Writer // apart from the report, which may be JSON
 }
 
 func testCommand() *cobra.Command {
@@ -41,7 +46,7 @@ from the configuration. Nothing is started; each case says which backends are do
 Without FILE: the files in script.tests, else those next to the script that have its
 name, route.test.yaml and route.test.js for route.js. Exit code 1 if a test fails.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			t.files = args
+			t.files, t.warnings = args, cmd.ErrOrStderr()
 			t.from.adopt(cmd.Context())
 			if t.record != "" {
 				warnIgnored(cmd, "with --record", "json", "watch")
@@ -160,6 +165,9 @@ func (t *testRun) run(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+	if warning := straytest.Warning(c.Script.File, c.Script.Tests); warning != "" && isGuard(c) {
+		fmt.Fprintf(t.warnings, "warning: %s\n", warning)
+	}
 	files, skipped, err := t.filesFor(c)
 	if err != nil {
 		return err
@@ -174,6 +182,23 @@ func (t *testRun) run(ctx context.Context, out io.Writer) error {
 	}
 	t.read, report.Skipped = report.Files, skipped
 	return t.print(out, report)
+}
+
+// isGuard reports whether the configuration has a script that loads, and is a guard.
+func isGuard(c *config.Config) bool {
+	s, err := app.Subject(c)
+	if err != nil {
+		return false
+	}
+	silent := logrus.New()
+	silent.SetOutput(io.Discard)
+	s.Options.Log, s.Options.Clusters, s.Options.Workers, s.Options.Patient = silent, cases.NewSimulatedClusters(s.Clusters), 1, true
+	script, err := scripting.Load(s.Source, s.Options)
+	if err != nil {
+		return false
+	}
+	defer script.Close()
+	return script.Access().Guard != ""
 }
 
 func (t *testRun) filesFor(c *config.Config) (files []string, skipped []cases.ForeignTest, err error) {

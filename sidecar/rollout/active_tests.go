@@ -4,21 +4,40 @@ import (
 	"context"
 	"time"
 
-	"outrider/scripting/cases"
+	"outrider/sidecar/internal/straytest"
 	"outrider/sidecar/watch"
 )
 
 // watchTests keeps Status.FailedTests up to date, until ctx is done. A version can be active although it fails its
 // tests: after a start, a forced reload, a rollback, or an edit of the tests.
 func (v *Versions) watchTests(ctx context.Context) {
+	var warned strayTests
 	for {
 		select {
 		case <-v.testNow:
+			warned = v.warnOfStrayTests(warned)
 			v.testActive(ctx)
 		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+// strayTests holds the warning for one version about tests that do not run; "" if there is none.
+type strayTests struct{ version, warning string }
+
+// warnOfStrayTests warns of test files that seem to be meant for an active guard without tests, unless that was
+// the last warning.
+func (v *Versions) warnOfStrayTests(last strayTests) strayTests {
+	active := v.reported.Load().routing.active
+	now := strayTests{version: active.hash}
+	if s := active.config.Settings; active.isGuard() {
+		now.warning = straytest.Warning(s.File, s.Tests)
+	}
+	if now.warning != "" && now != last {
+		v.log.WithField("script", active.name()).Warn(now.warning)
+	}
+	return now
 }
 
 // testActive runs the tests in the files with the active version, unless it has passed them.
@@ -56,8 +75,5 @@ func (v *Versions) noteFailedTests(active *version, file string, err error) {
 
 // digestTests returns a hash of the test files.
 func digestTests(s Settings) watch.Digest {
-	if s.Tests == nil {
-		return watch.DigestFiles(cases.FindTests(s.File))
-	}
-	return watch.DigestFiles(s.Tests)
+	return watch.DigestFiles(s.allTests())
 }

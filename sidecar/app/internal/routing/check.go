@@ -7,8 +7,10 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"outrider/scripting"
+	"outrider/scripting/cases"
 	"outrider/sidecar/app/internal/upstream"
 	"outrider/sidecar/config"
+	"outrider/sidecar/internal/straytest"
 	"outrider/sidecar/rollout"
 )
 
@@ -42,6 +44,7 @@ func CheckScript(c *config.Config, log logrus.FieldLogger) error {
 	describeFailures(log, &status, &c.Script)
 	if status.Access.Guard != "" {
 		describeUnguarded(log, c)
+		describeMissingTests(log, &c.Script)
 	}
 	warnOfServedFiles(log, c)
 	warnOfBypasses(log, c, status.Access.ReadsPeer)
@@ -96,6 +99,22 @@ func describeUnguarded(log logrus.FieldLogger, c *config.Config) {
 	}
 	if c.App != "" {
 		log.Info("the guard does not see requests that reach the app directly, for example through a published port that leads to the app's own port")
+	}
+}
+
+// describeMissingTests logs why a guard has no tests, if it has none.
+func describeMissingTests(log logrus.FieldLogger, c *config.Script) {
+	if c.Tests != nil {
+		if len(c.Tests) == 0 {
+			log.Info("the guard has no tests, because script.tests is empty")
+		}
+		return
+	}
+	if own, _ := cases.FindOwnTests(c.File); len(own) == 0 {
+		log.Infof("the guard has no tests: there is no %s; a test that a stranger is refused keeps a mistaken change inactive", cases.TestNames(c.File)[0])
+	}
+	if warning := straytest.Warning(c.File, c.Tests); warning != "" {
+		log.Warn(warning)
 	}
 }
 
