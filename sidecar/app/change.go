@@ -71,10 +71,11 @@ func (a *App) change(mode rollout.Mode, readConfig bool) error {
 	}
 	a.setReloadError(err)
 	a.log.WithError(err).Error("reload refused; keeping the running configuration")
-	if version, _ := a.changeScript(mode); version != "" {
+	version, refused := a.changeScript(mode)
+	if version != "" {
 		return fmt.Errorf("%w\nthe script in the files is active (%s), but not the configuration", err, version)
 	}
-	return a.withStaleData(err)
+	return a.withStaleData(withScriptRefusal(err, refused))
 }
 
 // withStaleData adds a warning to the error of a reload if the data in the files is not active.
@@ -104,7 +105,7 @@ func (a *App) changeBoth(mode rollout.Mode) (refused, err error) {
 	if refused, err = a.activate(c, mode); err != nil {
 		a.refusedFiles = files
 		a.noteRefusedSettings(settings)
-		return nil, err
+		return nil, a.withFailedTests(err, c)
 	}
 	a.log.WithFields(logrus.Fields{"clusters": len(c.Clusters), "file": c.File}).Info("reloaded")
 	a.logNotes(c)

@@ -2,6 +2,7 @@ package app
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -18,10 +19,8 @@ import (
 // succeeded. refused says why the script in the files was not activated with it; nil if it was.
 // If c is valid, but has to wait for its script, only its gossip settings apply.
 func (a *App) activate(c *config.Config, mode rollout.Mode) (refused, err error) {
-	if err := needsRestart(a.active.Load().config, c); err != nil {
-		return nil, err
-	}
-	if err := a.outboundNeedsRestart(a.active.Load().config, c); err != nil {
+	running := a.active.Load().config
+	if err := errors.Join(needsRestart(running, c), a.outboundNeedsRestart(running, c)); err != nil {
 		return nil, err
 	}
 	before := a.clusters.Current()
@@ -37,8 +36,8 @@ func (a *App) activate(c *config.Config, mode rollout.Mode) (refused, err error)
 	return r.apply(), nil
 }
 
-// needsRestart returns an error that names the setting that cannot change at runtime, or nil.
-func needsRestart(old, c *config.Config) error {
+// needsRestart returns an error that names the settings that cannot change at runtime, or nil.
+func needsRestart(old, c *config.Config) (err error) {
 	for _, part := range []struct {
 		key     string
 		changed bool
@@ -50,10 +49,10 @@ func needsRestart(old, c *config.Config) error {
 		{"app", (old.Process != nil || c.Process != nil) && (old.App != c.App || !reflect.DeepEqual(old.Process, c.Process))}, // its process runs
 	} {
 		if part.changed {
-			return fmt.Errorf("`%s` has changed, which requires a restart", part.key)
+			err = errors.Join(err, fmt.Errorf("`%s` has changed, which requires a restart", part.key))
 		}
 	}
-	return nil
+	return err
 }
 
 // reload changes the running configuration in two phases: prepare and apply.

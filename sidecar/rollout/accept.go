@@ -61,8 +61,8 @@ func (v *Versions) check(p proposal) (c checked, err error) {
 			c.compared.missing = cmp.Or(c.compared.missing, c.version.newlyUnlisted(active))
 		}
 	}
-	if c.tests, err = v.test(c.version); err == nil && active != nil {
-		err = c.compared.objection(c.version, active)
+	if c.tests, err = v.test(c.version); active != nil {
+		err = firstOf(err, c.compared.objection(c.version, active))
 	}
 	return c, err
 }

@@ -128,16 +128,17 @@ func (c *comparison) noteFailure(good *trial, e *record.Entry, d record.Decision
 
 // objection returns why a version with this result is blocked, or nil.
 func (c *comparison) objection(next, active *version) error {
+	var reasons []error
 	if c.missing != nil {
-		return &block{c.missing, untilFilesAgree}
+		reasons = append(reasons, &block{c.missing, untilFilesAgree})
 	}
 	if err := c.mostFail(next.name()); err != nil {
-		return &block{why: err}
+		reasons = append(reasons, &block{why: err})
 	}
 	if most := next.config.Settings.MaxMoved; next.hash != active.hash && c.Share() > most {
-		return &block{why: fmt.Errorf("%s: %s; script.max_moved is %g%%", next.name(), c.String(), 100*most)}
+		reasons = append(reasons, &block{why: fmt.Errorf("%s: %s; script.max_moved is %g%%", next.name(), c.String(), 100*most)})
 	}
-	return nil
+	return firstOf(reasons...)
 }
 
 // againstRollback returns why an earlier version with this result must not be restored, or nil.

@@ -1,13 +1,18 @@
 package rollout_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"outrider/scripting/cases"
 	"outrider/sidecar/rollout"
+	"outrider/sidecar/watch"
 )
 
 // besides returns a setup with tests next to the script. They require that / goes to the
@@ -102,4 +107,82 @@ func TestConfigurationIsBlockedOnlyByATestThatPassesWithoutIt(t *testing.T) {
 	with.settings.DefaultCluster = "one"
 	expectError(t, change(rollout.Manual), "expected two, got one")
 	must(t, change(rollout.Forced))
+}
+
+func TestATestThatHasVanishedIsAwaitedForTwoSeconds(t *testing.T) {
+	t.Parallel()
+	for name, emptyFor := range map[string]time.Duration{"a deployment copies at once": 0, "it builds first": time.Minute} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				tests, option := besides(t)
+				s := open(t, always("two"), option)
+				var watcher sync.WaitGroup
+				t.Cleanup(watcher.Wait)
+				watcher.Go(func() { watch.Polling().Run(t.Context(), func() { _ = s.Update(rollout.Automatic) }, s.Look) })
+				expectAfter := func(d time.Duration, want string) {
+					t.Helper()
+					<-time.After(d)
+					if synctest.Wait(); s.decides("/") != want {
+						t.Fatalf("it decides %s, want %s\n%s", s.decides("/"), want, s.log)
+					}
+				}
+				expectAfter(time.Second, "two")
+
+				must(t, errors.Join(os.Remove(tests), os.Remove(s.file)))
+				expectAfter(emptyFor, "two")
+				s.write(always("one"))
+				expectAfter(1900*time.Millisecond, "two")
+				must(t, replaceFile(tests, []byte("- { request: GET /, expect: two }\n")))
+				expectAfter(time.Minute, "two")
+
+				must(t, os.Remove(tests)) // for good; polling takes up to a second to notice that
+				expectAfter(1900*time.Millisecond, "two")
+				expectAfter(1200*time.Millisecond, "one")
+				s.write(always("two"))
+				expectAfter(1200*time.Millisecond, "two")
+			})
+		})
+	}
+}
+
+func TestLogNamesTestsThatAGuardDoesNotRun(t *testing.T) {
+	t.Parallel()
+	const warning = "the guard has no tests"
+	guard := func(cluster string) string {
+		return "function route(req) { return req.path === '/admin' ? { respond: { status: 401 } } : '" + cluster + "'; }"
+	}
+	synctest.Test(t, func(t *testing.T) {
+		tests, option := besides(t)
+		s := open(t, always("two"), option, func(with *setup) { with.settings.File = filepath.Join(filepath.Dir(tests), "auth.js") })
+		var supervisor sync.WaitGroup
+		t.Cleanup(supervisor.Wait)
+		supervisor.Go(func() { s.Supervise(t.Context()) })
+		for _, step := range []struct {
+			script   string
+			warnings int
+		}{{always("two"), 0}, {guard("two"), 1}, {guard("two"), 1}, {guard("one"), 2}} { // the last one would fail the test
+			s.write(step.script)
+			must(t, s.Update(rollout.Manual))
+			if synctest.Wait(); s.log.count(warning) != step.warnings || s.log.count(tests) != step.warnings {
+				t.Fatalf("want %d warnings after %s:\n%s", step.warnings, step.script, s.log)
+			}
+		}
+	})
+}
+
+func TestFailedTestHidesNoOtherReasonAndCannotBeForced(t *testing.T) {
+	t.Parallel()
+	_, option := besides(t)
+	s := open(t, always("two"), option, func(with *setup) { with.settings.MaxMoved = 0.1 })
+	s.decides("/")
+	s.write("function route(req) { if (Math.PI < 3) return 'four'; return 'one'; }")
+	for _, mode := range []rollout.Mode{rollout.Manual, rollout.Forced} {
+		err := s.Update(mode)
+		for _, reason := range []string{"1 of 1 test failed", `"four", which is not a cluster`, "script.max_moved is 10%"} {
+			expectError(t, err, reason)
+		}
+		if strings.Contains(err.Error(), "--force") || s.decides("/") != "two" {
+			t.Errorf("it decides %s after: %v", s.decides("/"), err)
+		}
+	}
 }

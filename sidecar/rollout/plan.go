@@ -13,7 +13,7 @@ func plan(s situation) outcome {
 	if s.configRefused {
 		s.mode = min(s.mode, Manual) // the operator has forced the script with another configuration
 	}
-	if err := cmp.Or(s.unsetSecrets, s.mode.overrule(s.droppedGuard)); err != nil {
+	if err := firstOf(s.unsetSecrets, s.mode.overrule(s.droppedGuard)); err != nil {
 		return outcome{config: err}
 	}
 
@@ -162,6 +162,24 @@ func (b *block) Error() string {
 }
 
 func (b *block) Unwrap() error { return b.why }
+
+// firstOf returns the first error that is not nil, with the texts of the later ones, so that the operator sees
+// every reason. Unlike with errors.Join, the first one alone decides whether the change can be forced.
+func firstOf(reasons ...error) (first error) {
+	for _, next := range reasons {
+		switch b, isBlock := errors.AsType[*block](first); {
+		case first == nil || next == nil:
+			first = cmp.Or(first, next)
+		case isBlock:
+			first = &block{withTextOf(b.why, next), b.until}
+		default:
+			first = withTextOf(first, next)
+		}
+	}
+	return first
+}
+
+func withTextOf(err, next error) error { return fmt.Errorf("%w\n%s", err, withoutRemedy(next).Error()) }
 
 // overrule returns nil for a block of a forced change, and otherwise err.
 func (m Mode) overrule(err error) error {
