@@ -59,8 +59,9 @@ func NewAnswer(status int, header http.Header, body []byte) string {
 	return string(text)
 }
 
+// isReadableJSON reports whether a script gets a body as json. For an empty one, json.Valid would allocate an error.
 func isReadableJSON(body []byte) bool {
-	return json.Valid(body) && chars.JSONDepth(string(body)) < jsvalue.MaxDepth
+	return len(body) > 0 && json.Valid(body) && chars.JSONDepth(string(body)) < jsvalue.MaxDepth
 }
 
 // bodySeparator precedes the body in an answer. JSON cannot contain it.
