@@ -27,7 +27,7 @@ func (v *view) newPrefixMethod() goja.Value {
 			rt.Inputs.Trace.Prefixes = append(rt.Inputs.Trace.Prefixes, rt.script.describePrefixMatch(result, prefix))
 		}
 		if result == pathprefix.Ambiguous || result == pathprefix.Traversal {
-			rt.warnOfRefusal(result, prefix)
+			rt.warnOfRefusal(v.current(), result, prefix)
 			rt.refusal = input.Refusal(http.StatusBadRequest, rt.script.describePrefixMatch(result, prefix))
 			rt.checkpoint() // throws
 		}

@@ -32,8 +32,8 @@ func (l *loggedRefusals) add(prefix string) (isDue, isLast bool) {
 
 // warnOfRefusal logs that req.pathIn answers a real request with 400. It gives the request's id in place of the path,
 // which may hold a credential.
-func (rt *runtime) warnOfRefusal(result pathprefix.Result, prefix string) {
-	s, r := rt.script, rt.view.current()
+func (rt *runtime) warnOfRefusal(r Request, result pathprefix.Result, prefix string) {
+	s := rt.script
 	if input.OriginOf(r) == (Origin{}) {
 		return
 	}
