@@ -8,7 +8,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"outrider/sidecar/proxy/internal/spool"
+	"outrider/sidecar/internal/spool"
 	"outrider/sidecar/stream"
 )
 

@@ -17,10 +17,10 @@ import (
 	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/internal/folder"
 	"outrider/sidecar/internal/procs"
+	"outrider/sidecar/internal/spool"
 	"outrider/sidecar/proxy/internal/backlog"
 	"outrider/sidecar/proxy/internal/compress"
 	"outrider/sidecar/proxy/internal/replay"
-	"outrider/sidecar/proxy/internal/spool"
 	"outrider/sidecar/stream"
 	"outrider/sidecar/warning"
 )

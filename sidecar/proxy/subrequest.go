@@ -6,7 +6,7 @@ import (
 
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
-	"outrider/sidecar/proxy/internal/spool"
+	"outrider/sidecar/internal/spool"
 	"outrider/sidecar/stream"
 )
 

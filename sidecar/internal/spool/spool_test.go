@@ -43,18 +43,42 @@ func TestFilesShareTheBudgetUntilTheyAreReleased(t *testing.T) {
 	write(t, b, "6", ErrBudget)
 }
 
-func TestFilesShareThePageCache(t *testing.T) {
+func TestAFileTakesTheSpaceOfAsManyGivenUpFilesAsItNeeds(t *testing.T) {
 	t.Parallel()
-	s, o := NewStore(func(f func()) { f() }), Options{Dir: t.TempDir(), Budget: maxCached}
-	large, other := s.NewFile(o), s.NewFile(o)
-	defer large.Release()
-	defer other.Release()
-	write(t, large, string(make([]byte, maxCached/2)), nil)
-	alone := large.flushed
-	write(t, other, "a", nil)
-	write(t, large, "a", nil)
-	if alone != 0 || large.flushed != large.Size() {
-		t.Errorf("flushed %d bytes alone, and %d beside another file", alone, large.flushed)
+	var givenUp []*File
+	s, o := NewStore(func(f func()) { f() }), Options{Dir: t.TempDir(), Budget: 6, Reclaim: func() (f *File) {
+		if len(givenUp) > 0 {
+			f, givenUp = givenUp[0], givenUp[1:]
+		}
+		return f
+	}}
+	for range 3 {
+		f := s.NewFile(o)
+		write(t, f, "12", nil)
+		givenUp = append(givenUp, f)
+	}
+	first, f := givenUp[0].file, s.NewFile(o)
+	defer f.Release()
+	write(t, f, "abc", nil)
+	if err := first.Close(); len(givenUp) != 1 || s.Used() != 5 || !errors.Is(err, os.ErrClosed) {
+		t.Errorf("%d files and %d bytes are left, and closing the first again returns %v", len(givenUp), s.Used(), err)
+	}
+	write(t, f, "defg", ErrBudget)
+}
+
+func TestCheckDirJudgesTheNearestFolderThatExists(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if err := CheckDir(dir + "/a/b"); err != nil {
+		t.Error(err)
+	}
+	if names, _ := os.ReadDir(dir); len(names) > 0 {
+		t.Errorf("it has created %v", names)
+	}
+	for _, blocked := range []string{os.DevNull, os.DevNull + "/state"} {
+		if err := CheckDir(blocked); !errors.Is(err, unix.ENOTDIR) {
+			t.Errorf("%s: got %v", blocked, err)
+		}
 	}
 }
 

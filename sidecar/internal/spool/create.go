@@ -3,6 +3,7 @@ package spool
 import (
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 
@@ -18,6 +19,21 @@ func create(dir string) (*os.File, error) {
 		return file, nil
 	}
 	return createAndUnlink(dir)
+}
+
+// CheckDir returns an error if this process could create no file in dir, or could not create dir. It changes nothing.
+func CheckDir(dir string) error {
+	for {
+		err := unix.Faccessat(unix.AT_FDCWD, dir+"/.", unix.W_OK|unix.X_OK, unix.AT_EACCESS)
+		if err == nil {
+			return nil
+		}
+		parent := filepath.Dir(dir)
+		if !errors.Is(err, unix.ENOENT) || parent == dir {
+			return fmt.Errorf("cannot write to %s: %w", dir, err)
+		}
+		dir = parent
+	}
 }
 
 // createAndUnlink is createNameless for file systems that require a name.
