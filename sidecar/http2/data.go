@@ -117,9 +117,7 @@ func (s *Session) receive(d data, b []byte, last bool) {
 		return
 	}
 	if s.budget.Overcommitted() && len(b) > 0 {
-		if s.client {
-			st.lose(errNoMemory) // the backend is not to blame
-		}
+		st.lose(errNoMemory) // the peer is not to blame
 		st.refuse(enhanceYourCalm)
 		s.host.Refused()
 		return

@@ -1,6 +1,6 @@
 package http2
 
-// InitialWindow is the number of bytes that a peer may send on a new stream before any of them is read.
+// InitialWindow is the number of bytes that a backend may send on a new stream before any of them is read.
 const InitialWindow = streamWindow
 
 // Admitter is a handler of a stream that may postpone a request without a body.

@@ -10,16 +10,28 @@ import (
 // Bytes that a peer may send ahead.
 const (
 	streamWindow    = 128 << 10 // on a new stream
+	minUploadWindow = 32 << 10  // on a new stream of a client, if memory is small
+	defaultWindow   = 1<<16 - 1 // on a new stream, before the peer has our SETTINGS
 	maxStreamWindow = 16 << 20
 	// connectionWindow is given back on receipt, so it limits only what is on the wire.
 	connectionWindow = 64 << 20
 )
 
+// uploadWindow returns the window of a client's new streams. A window cannot be taken back, so those of
+// a burst have to fit into memory while a disk or a backend pauses.
+func uploadWindow(memory *budget.Budget) int {
+	if share := memory.Limit() / budget.UploadWindowDivisor; share > 0 {
+		return int(min(max(share, minUploadWindow), streamWindow))
+	}
+	return streamWindow
+}
+
 // A receiveWindow is the flow-control window of a stream. It follows the product of the round-trip
 // time and the rate at which the stream is read. Like that of QUIC it needs no PING, which gRPC
-// servers limit. The zero value has the size streamWindow.
+// servers limit.
 type receiveWindow struct {
-	grown  int       // beyond streamWindow; promised by the budget
+	first  int       // the size in our SETTINGS
+	grown  int       // beyond first; promised by the budget
 	unread int       // bytes of DATA that have arrived
 	credit int       // bytes that were read and not yet given back
 	since  time.Time // when reading these began; zero while they are few
@@ -28,22 +40,24 @@ type receiveWindow struct {
 const (
 	windowRoundTrips = 4                     // of reading that a window holds
 	assumedRoundTrip = 50 * time.Millisecond // of a peer whose data precedes its acknowledgement of SETTINGS
-	timedFrom        = 16 << 10              // bytes of credit from which the clock is read
+	timedDivisor     = 8                     // the clock is read when the credit is this part of the first size
 )
 
-func (w *receiveWindow) size() int { return streamWindow + w.grown }
+func (w *receiveWindow) size() int { return w.first + w.grown }
 
 // allows reports whether the peer may send this many bytes now.
-func (w *receiveWindow) allows(bytes int) bool { return w.credit+w.unread+bytes <= w.size() }
+func (w *receiveWindow) allows(bytes int) bool {
+	return w.credit+w.unread+bytes <= max(w.size(), defaultWindow)
+}
 
 // read notes that bytes were read, and reports whether it is time for an update.
 func (w *receiveWindow) read(bytes int) bool {
 	bytes = min(bytes, w.unread) // the text may be longer than the data
 	w.unread -= bytes
-	if w.credit += bytes; w.credit >= timedFrom && w.since.IsZero() {
+	if w.credit += bytes; w.credit >= w.first/timedDivisor && w.since.IsZero() {
 		w.since = time.Now()
 	}
-	return w.credit >= w.size()/2-1 // a client may send 64 KiB less one byte before it has our SETTINGS
+	return w.credit >= w.size()/2-1 // defaultWindow has to be enough for half of streamWindow
 }
 
 // update adapts the size, and returns the increment for WINDOW_UPDATE.

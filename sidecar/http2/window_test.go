@@ -21,7 +21,7 @@ func transfer(w *receiveWindow, memory *budget.Budget, rate int, roundTrip time.
 }
 
 func TestAWindowFollowsTheBandwidthDelayProduct(t *testing.T) {
-	w, memory, granted := new(receiveWindow), budget.Of(stream.NewNetLoop()), streamWindow
+	w, memory, granted := &receiveWindow{first: streamWindow}, budget.Of(stream.NewNetLoop()), streamWindow
 	for _, step := range []struct {
 		name                 string
 		rate                 int
@@ -47,9 +47,10 @@ func TestAllWindowsTogetherGrowWithinTheMemoryLimit(t *testing.T) {
 	for range 2 { // the second round gets what the first has given back
 		windows, total := make([]receiveWindow, 20), 0
 		for i := range windows {
+			windows[i].first = streamWindow
 			total += transfer(&windows[i], memory, 1e9, 50*time.Millisecond, 3)
 		}
-		if total < limit/16 || total > limit/8 || windows[2].grown < limit/64 {
+		if total < limit/16 || total > limit/6 || windows[2].grown < limit/64 {
 			t.Errorf("the windows have grown by %d bytes", total)
 		}
 		for i := range windows {

@@ -61,6 +61,14 @@ func clientGone(err error) *Fault {
 // isClientGone reports whether clientGone has made the fault.
 func (f *Fault) isClientGone() bool { return f.Type == "connection_terminated" && f.Status == 0 }
 
+// streamReset returns the fault of an HTTP/2 stream that the proxy has reset for lack of memory.
+func streamReset(err error) *Fault {
+	return &Fault{
+		Type: "proxy_internal_response", Err: err, CloseClient: true,
+		Detail: "the sidecar has reset the stream, because it had no memory for its data (limits.buffers)",
+	}
+}
+
 // badRequest returns the fault of a malformed request.
 func badRequest(err *http1.Error) *Fault {
 	return &Fault{Status: err.Status, Type: "http_request_error", Detail: err.Reason, CloseClient: true}
@@ -213,6 +221,9 @@ func (x *exchange) fail(err error) {
 	if !errors.As(err, &fault) {
 		fault = &Fault{Status: 500, Type: "proxy_internal_error", Detail: "internal error in the proxy", Err: err, CloseClient: true}
 		x.server.options.Log.WithError(err).Error("unexpected error while proxying a request")
+	}
+	if st := x.client.stream; st != nil && fault.isClientGone() && st.resetForMemory() {
+		fault = streamReset(fault.Err)
 	}
 	x.summary.Err, x.summary.ErrorType, x.summary.By = fault, fault.Type, fault.endedBy()
 	x.interruptRecording(x.summary.By, fault.Detail)

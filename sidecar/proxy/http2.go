@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -23,6 +24,12 @@ type clientStream struct {
 	http2.Stream
 	client  client
 	carrier *client // the connection
+}
+
+// resetForMemory reports whether the session has reset the stream for lack of memory.
+func (st *clientStream) resetForMemory() bool {
+	_, err := st.Receive(nil) // takes nothing, and returns why the input has ended
+	return errors.Is(err, syscall.ENOMEM)
 }
 
 // beginHTTP2 makes c serve HTTP/2 from now on. It reports false if there is no memory, and closes

@@ -54,6 +54,9 @@ func (b *Budget) SetLimit(bytes int64, maxWait time.Duration) {
 	b.maxWait.Store(millis(maxWait))
 }
 
+// Limit returns the bytes that SetLimit has set.
+func (b *Budget) Limit() int64 { return b.limit.Load() }
+
 // millis rounds up, so that no wait ends early.
 func millis(d time.Duration) int64 {
 	return int64((max(d, 0) + time.Millisecond - 1) / time.Millisecond)

@@ -47,8 +47,10 @@ const (
 	plentyDivisor = 2
 	// The downloads of one slow client may take this part of the free memory.
 	slowClientDivisor = 64
-	// Peers may be promised this part. That stays below Overcommitted even if they all send at once.
-	promisedDivisor = 8
+	// UploadWindowDivisor gives the part that a client may send ahead on a new HTTP/2 stream.
+	UploadWindowDivisor = 512
+	// Peers may be promised this part besides. That stays below Overcommitted even if they all send at once.
+	promisedDivisor = 6
 	// One peer gets this part of the promises that the others have left.
 	onePeerDivisor = 3
 )

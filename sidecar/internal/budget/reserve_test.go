@@ -51,12 +51,12 @@ func TestIdleConnectionsGetHalfOfTheLimit(t *testing.T) {
 }
 
 func TestEachPeerIsPromisedAThirdOfWhatOthersLeave(t *testing.T) {
-	withLimit(t, 72*mib, func(t *testing.T, h *host) {
-		first := h.Promise(0, 72*mib)
-		if again, second := h.Promise(first, mib), h.Promise(0, 72*mib); first != 3*mib || again != 0 || second != 2*mib {
+	withLimit(t, 54*mib, func(t *testing.T, h *host) {
+		first := h.Promise(0, 54*mib)
+		if again, second := h.Promise(first, mib), h.Promise(0, 54*mib); first != 3*mib || again != 0 || second != 2*mib {
 			t.Errorf("the first peer gets %d and %d bytes, the second %d", first, again, second)
 		}
-		h.Charge(72*mib - 100)
+		h.Charge(54*mib - 100)
 		if got := h.Promise(0, mib); got != 100 {
 			t.Errorf("with 100 bytes left, a peer gets %d", got)
 		}
