@@ -384,6 +384,7 @@ func (a *App) logNotes(c *config.Config) {
 		a.log.Warn(warning)
 	}
 	a.logBypassedClusters(c)
+	a.logUnwritableDisk(c)
 	for _, note := range c.Notes {
 		a.log.Info(note)
 	}

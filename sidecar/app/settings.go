@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"outrider/sidecar/config"
+	"outrider/sidecar/internal/spool"
 	"outrider/sidecar/proxy"
 )
 
@@ -89,11 +90,29 @@ func proxyLimits(c *config.Config, memory, total int64) proxy.Limits {
 	if each := memoryPerConnection(c); each > 0 && memory > 0 && !c.IsSet("limits.connections") {
 		l.Connections = int(min(int64(l.Connections), memory/each))
 	}
+	diskPause := defaultDiskPause
+	if c.IsSet("limits.head_timeout") {
+		diskPause = l.HeadTimeout
+	}
 	return proxy.Limits{
-		Memory: buffers, Unsent: total / 4, Disk: l.DiskBuffers, DiskDir: c.StateDir,
+		Memory: buffers, Unsent: total / 4, Disk: l.DiskBuffers, DiskDir: c.StateDir, DiskPause: diskPause,
 		Connections: l.Connections, Head: int(l.Head), Fields: l.Fields,
 		ResponseHead: int(l.ResponseHead), ResponseFields: l.ResponseFields, Streams: l.Streams,
 		HeadTimeout: l.HeadTimeout, ClientIdle: l.ClientIdle, HalfClose: l.HalfClose, HalfClosePause: halfClosePause, Body: c.Script.Body,
+	}
+}
+
+// defaultDiskPause is the pause that nginx allows in an upload.
+const defaultDiskPause = time.Minute
+
+// logUnwritableDisk warns if uploads need state_dir, and cannot be kept there. That is no error in the
+// configuration, which is often validated by another user.
+func (a *App) logUnwritableDisk(c *config.Config) {
+	if c.Limits.DiskBuffers == 0 {
+		return
+	}
+	if err := spool.CheckDir(c.StateDir); err != nil {
+		a.log.WithField("reason", err.Error()).Warn("uploads that need limits.disk_buffers will get 503; make state_dir writable for this user")
 	}
 }
 

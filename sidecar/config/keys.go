@@ -311,7 +311,7 @@ func limits(l *Limits) section {
 		{name: "response_fields", value: number(&l.ResponseFields, 1, 10_000), def: "1000",
 			doc: "The maximum number of header fields in a response from a backend; more become a 502. If fields is larger, that applies to responses, too."},
 		{name: "head_timeout", value: duration(&l.HeadTimeout, time.Millisecond, time.Hour), def: "10s",
-			doc: "The time limit for a client to send a request head, or the next part of a body that is buffered or read by the script; after it, the client gets 408."},
+			doc: "The time limit for a client to send a request head, or the next part of a body that is buffered or read by the script; after it, the client gets 408. Unless this key is set, a body on disk [may pause for longer](protocols.md#bodies-on-disk)."},
 		{name: "client_idle", value: duration(&l.ClientIdle, time.Millisecond, 24*time.Hour), def: "75s",
 			doc: "How long a client connection may be idle between requests."},
 		{name: "half_close", value: duration(&l.HalfClose, 0, time.Hour), def: "1s",

@@ -41,11 +41,32 @@ func (c *collector) collect() error {
 	if err := c.add(earlier); err != nil {
 		return err
 	}
-	err := c.x.readPieces(func(piece []byte) (bool, error) { return true, c.add(piece) })
+	err := c.x.readPieces(c.await, func(piece []byte) (bool, error) { return true, c.add(piece) })
 	if err != nil || c.file == nil {
 		return err
 	}
 	return c.x.diskFault(c.out.Flush())
+}
+
+// await waits for the next piece. A body on the disk costs little memory, so its client may pause for longer.
+func (c *collector) await() error {
+	x, limits := c.x, &c.x.settings.Limits
+	if c.file == nil || limits.DiskPause <= limits.HeadTimeout {
+		return x.awaitPiece()
+	}
+	if err := x.awaitData(limits.HeadTimeout); !errors.Is(err, errSilent) {
+		return err
+	}
+	upload := x.server.paused.add(x.client, c.file)
+	if x.server.budget.Waiting() > 0 {
+		x.server.paused.evictAll()
+	}
+	err := x.awaitData(limits.DiskPause - limits.HeadTimeout)
+	if evicted := x.server.paused.remove(upload); evicted {
+		c.file = nil
+		return uploadEvicted(limits.HeadTimeout)
+	}
+	return silenceAs(err, limits.DiskPause, "the default for a body on disk; limits.head_timeout replaces it")
 }
 
 // add appends a piece of the body.
@@ -83,7 +104,9 @@ func (c *collector) keepInMemory(piece []byte, least int64) bool {
 
 func (c *collector) moveToFile() error {
 	x, limits := c.x, &c.x.settings.Limits
-	c.file = x.server.disk.NewFile(spool.Options{Dir: limits.DiskDir, Budget: limits.Disk, Wait: limits.HeadTimeout})
+	c.file = x.server.disk.NewFile(spool.Options{
+		Dir: limits.DiskDir, Budget: limits.Disk, Wait: limits.HeadTimeout, Reclaim: x.server.paused.takeOldest,
+	})
 	c.out = bufio.NewWriterSize(c.file, stream.SmallBuffer)
 	start := x.early.content
 	defer x.releaseEarly()

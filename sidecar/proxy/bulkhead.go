@@ -93,6 +93,7 @@ func (x *exchange) isUpload() bool {
 
 // waitForMemory frees all that the exchange does not need yet, and hands it to its party.
 func (x *exchange) waitForMemory() {
+	x.server.paused.evictAll()
 	x.headBuf.Abandon() // what was parsed may still point into it
 	x.head, x.headBuf = bytes.Clone(x.head), nil
 	x.out, x.upload.buf, x.replay = nil, nil, replay.Buffer{}

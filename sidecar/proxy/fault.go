@@ -251,8 +251,12 @@ func (x *exchange) respondFault(f *Fault) {
 		x.summary.GRPC = strconv.Itoa(f.grpcStatus())
 	}
 	x.out = x.server.appendFaultFor(x.out[:0], f, &x.forwarding, persistent)
-	x.ending = keepAlive
-	if !persistent {
+	switch {
+	case persistent:
+		x.ending = keepAlive
+	case errors.Is(f.Err, errEvicted): // lingering would keep what it has to give up
+		x.ending = closeNow
+	default:
 		x.ending = lingeringClose
 	}
 	if x.write(x.out) != nil {

@@ -77,7 +77,7 @@ func (r *Request) MaxBody() int64 { return r.settings.Limits.Body }
 
 // readEarly moves the body to r.early.
 func (r *Request) readEarly(more func(part []byte) bool) error {
-	return r.readPieces(func(piece []byte) (bool, error) {
+	return r.readPieces(r.awaitPiece, func(piece []byte) (bool, error) {
 		switch {
 		case !r.keepEarly(piece):
 			return false, outOfBuffers()
@@ -90,8 +90,9 @@ func (r *Request) readEarly(more func(part []byte) bool) error {
 	})
 }
 
-// readPieces passes the body to take, until that fails or returns false. A piece may be empty.
-func (r *Request) readPieces(take func(piece []byte) (more bool, err error)) error {
+// readPieces passes the body to take, until that fails or returns false. A piece may be empty. await waits for
+// the next one.
+func (r *Request) readPieces(await func() error, take func(piece []byte) (more bool, err error)) error {
 	for !r.body.Done() {
 		data, n, err := r.nextBody()
 		if err != nil {
@@ -112,7 +113,7 @@ func (r *Request) readPieces(take func(piece []byte) (more bool, err error)) err
 		if err := r.invite(); err != nil {
 			return err
 		}
-		if err := r.awaitPiece(); err != nil {
+		if err := await(); err != nil {
 			return err
 		}
 	}
@@ -123,10 +124,27 @@ func (r *Request) readPieces(take func(piece []byte) (more bool, err error)) err
 // maxTurnWait limits how long an HTTP/2 stream waits for data while others on its connection get some.
 const maxTurnWait = 5 * time.Minute
 
-// awaitPiece waits for more of the body, until the client's connection has carried none for Limits.HeadTimeout.
-// The streams of an HTTP/2 connection take turns, so data for any of them counts.
+// errSilent means that the client's connection has carried no part of a body for some time.
+var errSilent = errors.New("the client has sent nothing")
+
+// awaitPiece waits for more of the body, for up to Limits.HeadTimeout.
 func (r *Request) awaitPiece() error {
-	limit, began := r.settings.Limits.HeadTimeout, r.server.loop.Now()
+	limit := r.settings.Limits.HeadTimeout
+	return silenceAs(r.awaitData(limit), limit, "limits.head_timeout")
+}
+
+// silenceAs replaces errSilent with the fault that names the limit.
+func silenceAs(err error, limit time.Duration, key string) error {
+	if errors.Is(err, errSilent) {
+		return requestTooSlow(limit, key)
+	}
+	return err
+}
+
+// awaitData waits for more of the body. It returns errSilent when the client's connection has carried none for
+// the time limit. The streams of an HTTP/2 connection take turns, so data for any of them counts.
+func (r *Request) awaitData(limit time.Duration) error {
+	began := r.server.loop.Now()
 	for left := limit; ; {
 		r.conn.SetReadLimit(left)
 		switch err := r.conn.Fill(stream.BodyBuffer, nil); {
@@ -140,7 +158,7 @@ func (r *Request) awaitPiece() error {
 			lastData = max(began, st.LastSessionData())
 		}
 		if lastData == began || now >= lastData+limit {
-			return requestTooSlow(limit, "limits.head_timeout")
+			return errSilent
 		}
 		if left = min(lastData+limit, began+maxTurnWait) - now; left <= 0 {
 			return requestTooSlow(max(limit, maxTurnWait), "only other streams of the connection had data")

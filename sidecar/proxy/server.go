@@ -131,6 +131,7 @@ type Server struct {
 	// disk holds the buffered bodies that do not fit in memory. Mirrored requests have copiesOnDisk bytes of it.
 	disk         *spool.Store
 	copiesOnDisk atomic.Int64
+	paused       pausedUploads
 
 	// These count events since the start.
 	panics atomic.Uint64
@@ -197,6 +198,9 @@ func (s *Server) Active() int { return int(s.active.Load()) }
 // Buffered returns the bytes that buffers and reservations take of the memory limit.
 func (s *Server) Buffered() int64 { return s.loop.Buffers().Lent() }
 
+// BufferedOnDisk returns the bytes that request bodies take of Limits.Disk.
+func (s *Server) BufferedOnDisk() int64 { return s.disk.Used() }
+
 // Serve accepts connections from ln and routes their requests by l, until StopAccepting or
 // Close. It takes ownership of ln.
 func (s *Server) Serve(ln net.Listener, l *Listener) error {
@@ -253,10 +257,11 @@ const evictAfter = time.Second
 
 // evictIdle closes the client connection that has been without a complete request for the
 // longest time, to make room for another. Otherwise clients that send nothing, or half a
-// head, could block all others. It reports false if no connection can be closed.
+// head, could block all others. If there is none, it ends a paused upload. It reports false
+// if it has found neither.
 func (s *Server) evictIdle(short string) bool {
 	if !s.loop.Evict(evictAfter) {
-		return false
+		return s.paused.evict()
 	}
 	s.counts.evicted.Add(1)
 	s.warnings.Warn("evict "+short, logrus.Fields{"short_of": short, "clients": s.Clients()},

@@ -90,6 +90,8 @@ type Limits struct {
 	// directory DiskDir. With 0, none is kept there.
 	Disk    int64
 	DiskDir string
+	// DiskPause replaces a shorter HeadTimeout between two parts of a body on the disk, while there is room.
+	DiskPause time.Duration
 }
 
 func (l Limits) head() http1.Limits { return http1.Limits{Head: l.Head, Fields: l.Fields} }
