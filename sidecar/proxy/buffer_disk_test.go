@@ -125,3 +125,19 @@ func TestACassetteDoesNotTakeABodyOnDiskForAnEmptyOne(t *testing.T) {
 	u, dir := uploader{t, browse(t), cluster.HTTP1}, t.TempDir()
 	u.putWhole(u.sidecar(at(u.backend(reportLength)), onDisk(dir, heldOnDisk), recordedIn(t, dir+"/app.har", cassette.Auto)), 0, heldOnDisk)
 }
+
+func TestAnUploadThatItsClientBreaksOffIsNotLoggedAsALoss(t *testing.T) {
+	for name, leave := range departures {
+		t.Run(name, func(t *testing.T) {
+			inMemory(t, func(t *testing.T) {
+				log, logs := logged()
+				sc := newSidecar(t, to(newUpstream(t, answers(ok))), logs, buffering, onDisk(t.TempDir(), heldOnDisk))
+				leave(beginUpload(t, sc, 200_000, heldOnDisk))
+				leave(beginUpload(t, sc, 10, 20))
+				if synctest.Wait(); sc.Active() != 0 || sc.BufferedOnDisk() != 0 || losses(log) != 0 {
+					t.Errorf("%d requests and %d bytes are left, and %d losses were logged", sc.Active(), sc.BufferedOnDisk(), losses(log))
+				}
+			})
+		})
+	}
+}

@@ -40,11 +40,19 @@ func (x *forwarding) warnOfLoss(err error) {
 func (x *exchange) warnOfUnsent() {
 	switch {
 	case !x.halfClosed && !x.conn.HungUp():
+	case x.brokeOffEarlyBody():
 	case x.summary.Phase == summary.Connecting && x.policy != nil && x.hasDataToDeliver():
 		x.warnOfLoss(errNotSent)
 	case x.ending == noAnswer && x.hasPipelinedWrite():
 		x.warnOfLoss(errPipelined)
 	}
+}
+
+// brokeOffEarlyBody reports whether the client has left in the middle of a body that the proxy was collecting. It
+// knows that its request is incomplete.
+func (x *exchange) brokeOffEarlyBody() bool {
+	fault, ok := errors.AsType[*Fault](x.early.err)
+	return ok && fault.isClientGone()
 }
 
 // hasDataToDeliver reports whether a client that has disconnected has sent a write, or any byte for a tunnel.
