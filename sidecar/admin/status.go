@@ -24,6 +24,8 @@ type Status struct {
 	Clients   int              `json:"clients"`            // open client connections
 	Active    int              `json:"active"`             // active requests
 
+	DiskBuffers *DiskStatus `json:"disk_buffers,omitempty"` // absent: limits.disk_buffers is off
+
 	Overrides []OverrideStatus `json:"overrides,omitempty"` // temporary decisions that precede the script
 
 	Tokens []TokenStatus `json:"tokens,omitempty"` // the issuers' keys for req.token
@@ -33,6 +35,12 @@ type Status struct {
 	Problems      []ProblemStatus `json:"problems,omitempty"`       // requests that fail or are overdue, the worst first
 	InjectedWaits []InjectedWait  `json:"injected_waits,omitempty"` // requests that a fault for a test holds; they are no problem
 	Unrouted      *RecentStatus   `json:"unrouted,omitempty"`       // requests without a cluster in the last four minutes
+}
+
+// DiskStatus describes the space for buffered request bodies.
+type DiskStatus struct {
+	Used  int64 `json:"used_bytes"`  // bytes of the bodies that are on disk now
+	Limit int64 `json:"limit_bytes"` // limits.disk_buffers
 }
 
 // ListenerStatus describes a listener for requests.

@@ -241,6 +241,10 @@ func printStatus(out io.Writer, s admin.Status, colours palette) error {
 	if s.Draining {
 		fmt.Fprintln(out, "draining: clients and peers are moved away from the app, until `outrider undrain`")
 	}
+	if d := s.DiskBuffers; d != nil {
+		const mib = 1 << 20
+		fmt.Fprintf(out, "disk buffers  %.1f of %.0f MiB used\n", float64(d.Used)/mib, float64(d.Limit)/mib)
+	}
 	printProblems(out, &s, colours)
 	printApp(out, s.App, colours)
 	if s.Script != nil {

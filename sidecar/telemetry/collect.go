@@ -28,6 +28,8 @@ type State struct {
 	ProxyProtocolRefused uint64
 	// WaitingForMemory counts the requests that wait for limits.buffers, by cluster.
 	WaitingForMemory map[string]int
+	// DiskUsed counts the bytes of request bodies on disk. DiskLimit is limits.disk_buffers, or 0 if that is off.
+	DiskUsed, DiskLimit int64
 
 	Retries   map[string]uint64 // Retries are counted by reason.
 	Reactions []Reaction
@@ -158,6 +160,8 @@ var (
 	processors = describe("processors", "Processors that the sidecar uses now: one while that is enough, unless GOMAXPROCS is set.")
 	held       = describe("requests_waiting_for_backend", "Active requests that are waiting because no backend is usable (on_all_down).")
 	starved    = describe("requests_waiting_for_memory", "Requests that are waiting because limits.buffers is reached. The cluster is empty before routing.", "cluster")
+	diskUsed   = describe("disk_buffers_used_bytes", "Bytes of request bodies that are buffered on disk.")
+	diskLimit  = describe("disk_buffers_limit_bytes", "The value of limits.disk_buffers.")
 	clients    = describe("client_connections", "Open client connections.")
 	accepted   = describe("client_connections_accepted_total", "Accepted client connections.")
 	refused    = describe("client_connections_refused_total", "Client connections refused because of limits.connections.")
@@ -226,7 +230,7 @@ var (
 // Describe implements prometheus.Collector.
 func (*Metrics) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		requests, failedRequests, grpcCalls, durations, latency, received, sent, interrupted, active, held, starved, processors, clients, accepted, refused, evicted, panics, tlsFailures, proxyProtocolRefused,
+		requests, failedRequests, grpcCalls, durations, latency, received, sent, interrupted, active, held, starved, diskUsed, diskLimit, processors, clients, accepted, refused, evicted, panics, tlsFailures, proxyProtocolRefused,
 		notAfter, certificateMissing, tries, failures, retried,
 		inFlight, retries, reactions, limited, mirrored, sessions, injected, overrides, exhausted, healthy, backends, cassettes, lateChecks, decisions, shadowed, rules, scriptInfo,
 		appState, appStarts, appStart,
@@ -335,6 +339,10 @@ func (c collection) process(s *State) {
 	c.gauge(held, float64(s.Held))
 	for cluster, n := range s.WaitingForMemory {
 		c.gauge(starved, float64(n), cluster)
+	}
+	if s.DiskLimit > 0 {
+		c.gauge(diskUsed, float64(s.DiskUsed))
+		c.gauge(diskLimit, float64(s.DiskLimit))
 	}
 	c.gauge(processors, float64(runtime.GOMAXPROCS(0)))
 	c.gauge(clients, float64(s.Clients))

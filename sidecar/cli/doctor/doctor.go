@@ -66,6 +66,7 @@ func (p Checkup) Run(ctx context.Context) []Finding {
 	}
 	checks := []func(context.Context) []Finding{
 		func(context.Context) []Finding { return p.mounts() },
+		func(context.Context) []Finding { return p.disk() },
 		p.ports,
 		p.tokens,
 		func(context.Context) []Finding { return p.calls() },
