@@ -15,7 +15,7 @@ const enterFlags = unix.O_PATH | unix.O_DIRECTORY | unix.O_CLOEXEC
 func (f *Folder) openInside(name string) (*descriptor, error) {
 	fd, err := unix.Openat2(unix.AT_FDCWD, f.Dir+"/"+name, &unix.OpenHow{Flags: openFlags, Resolve: unix.RESOLVE_NO_SYMLINKS})
 	if err == nil {
-		return &descriptor{fd: fd}, nil
+		return &descriptor{fd: fd, direct: true}, nil
 	}
 	dir, err := openAt(unix.AT_FDCWD, f.Dir+"/.", enterFlags, 0) // the dot requires the permission to enter it
 	switch {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -16,6 +17,8 @@ type file struct {
 	// name is the file's path below the folder.
 	name        string
 	contentType string
+
+	validators
 
 	// lacksSlash is set for the index of a directory that was requested without the final slash.
 	lacksSlash bool
@@ -70,7 +73,9 @@ func (f *Folder) open(name string) (file, error) {
 	switch err = opened.stat(&stat); {
 	case err != nil:
 	case stat.Mode&unix.S_IFMT == unix.S_IFREG:
-		return file{descriptor: opened, Version: versionOf(&stat), name: name, contentType: contentType(name)}, nil
+		found := file{descriptor: opened, Version: versionOf(&stat), name: name, contentType: contentType(name)}
+		found.chooseValidators(f.Dir, time.Unix(stat.Mtim.Unix()), time.Now())
+		return found, nil
 	case stat.Mode&unix.S_IFMT == unix.S_IFDIR:
 		err = errDirectory
 	default:

@@ -47,6 +47,7 @@ func (f *Folder) Respond(q *Request) (*Response, error) {
 		return nil, fmt.Errorf("%d requests are already waiting for the disk", maxLookups)
 	}
 	r := newResponse(q)
+	r.dir = f.Dir
 	escaped, _, _ := strings.Cut(q.Target, "?")
 	found, err := f.find(escaped)
 	if isAbsent(err) && f.Fallback != "" && q.reads() {

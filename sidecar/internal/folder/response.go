@@ -7,6 +7,7 @@ import (
 	"path"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // Response is an HTTP/1.1 response, head and body. It reads its file as it is read itself.
@@ -23,6 +24,10 @@ type Response struct {
 
 	// whole is the version of the file if the body is all of it, and otherwise zero.
 	whole Version
+
+	// These describe the file, whatever part of it is sent. Only dir is set for an error or a redirect.
+	dir, name, contentType string
+	size                   int64
 
 	toHead bool // toHead is set for a response to HEAD, which has no body.
 	varies bool // varies is set if another Accept field could have changed the response.
@@ -42,6 +47,12 @@ func newResponse(q *Request) *Response {
 
 // NeedsAttention reports whether Reason is a mistake in the folder, and not in the request.
 func (r *Response) NeedsAttention() bool { return r.Reason != nil && !isAbsent(r.Reason) }
+
+// Path returns the path by which the file was found.
+func (r *Response) Path() string { return r.dir + "/" + r.name }
+
+// Representation returns the type and the length of the whole file, which the head of a 304 lacks.
+func (r *Response) Representation() (contentType string, size int64) { return r.contentType, r.size }
 
 // Read implements io.Reader.
 func (r *Response) Read(p []byte) (int, error) {
@@ -117,6 +128,7 @@ func withSlash(target string) (string, bool) {
 }
 
 func (r *Response) withFile(f *file, s selection) {
+	r.name, r.contentType, r.size = f.name, f.contentType, f.size
 	r.beginHead(s.status)
 	r.text = append(f.appendTag(append(r.text, "ETag: "...)), "\r\n"...)
 	if f.contentType == html { // a cached page would name bundles that the next release removes
@@ -126,7 +138,8 @@ func (r *Response) withFile(f *file, s selection) {
 		r.text = append(r.text, "\r\n"...)
 		return
 	}
-	r.text = append(f.lastModified().AppendFormat(append(r.text, "Last-Modified: "...), http.TimeFormat), "\r\n"...)
+	r.addDate("Date", f.date) // the proxy's own lags by up to a second
+	r.addDate("Last-Modified", f.lastModified)
 	r.addField("Accept-Ranges", "bytes")
 	r.addField("Content-Range", s.contentRange)
 	if r.endHead(f.contentType, s.length); !r.toHead {
@@ -160,6 +173,10 @@ func (r *Response) addField(name, value string) {
 	if value != "" {
 		r.text = append(append(append(append(r.text, name...), ": "...), value...), "\r\n"...)
 	}
+}
+
+func (r *Response) addDate(name string, t time.Time) {
+	r.text = append(t.UTC().AppendFormat(append(append(r.text, name...), ": "...), http.TimeFormat), "\r\n"...)
 }
 
 func (r *Response) endHead(contentType string, length int64) {

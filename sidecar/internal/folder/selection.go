@@ -22,7 +22,7 @@ func selectPart(q *Request, f *file) selection {
 	}
 	head := headRecorder{header: http.Header{"Etag": {string(f.appendTag(nil))}, "Content-Type": nil}}
 	content := io.NewSectionReader(f.descriptor, 0, f.size)
-	http.ServeContent(&head, &http.Request{Method: http.MethodHead, Header: header}, "", f.lastModified(), content)
+	http.ServeContent(&head, &http.Request{Method: http.MethodHead, Header: header}, "", f.lastModified, content)
 	s := selection{status: head.status, contentRange: head.header.Get("Content-Range")}
 	s.offset, _ = content.Seek(0, io.SeekCurrent)
 	s.length, _ = strconv.ParseInt(head.header.Get("Content-Length"), 10, 64)
@@ -35,7 +35,7 @@ func conditions(q *Request, f *file) (header http.Header) {
 		switch value := q.Header(name); {
 		case value == "":
 		case name == "Range" && (strings.Contains(value, ",") || !strings.HasPrefix(value, "bytes=")): // may be ignored (RFC 9110, 14.2)
-		case name == "If-Modified-Since" && value != f.lastModified().Format(http.TimeFormat): // a rollback brings older files
+		case name == "If-Modified-Since" && value != f.lastModified.Format(http.TimeFormat): // a rollback brings older files
 		case header == nil:
 			header = http.Header{name: {value}}
 		default:

@@ -3,9 +3,13 @@ package folder
 import (
 	"encoding/binary"
 	"hash/fnv"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"outrider/sidecar/internal/coding"
 )
@@ -17,9 +21,21 @@ const (
 	// firstRealTime is the start of 2001, in Unix time. Reproducible builds give the files of every
 	// release the same earlier date.
 	firstRealTime = 978307200
+
+	// provisionalFor is the time for which a file could be written again, and keep its modification time in seconds.
+	provisionalFor = 2 * time.Second
 )
 
-// sharesValidators reports whether the ETag and Last-Modified of the file depend only on what a copy
+// validators holds what a client can compare with its copy of a file.
+type validators struct {
+	// date is the time of the response, and lastModified is never later.
+	date, lastModified time.Time
+	// sharedName is the name from which every replica derives the same ETag. If it is empty, the tag is derived
+	// from the change time and the inode.
+	sharedName string
+}
+
+// sharesValidators reports whether the ETag and Last-Modified of the file should depend only on what a copy
 // preserves. A client that fetches it in parts can then get them from different replicas. For other
 // files it matters more that no change goes unnoticed.
 func (f *file) sharesValidators() bool {
@@ -27,19 +43,48 @@ func (f *file) sharesValidators() bool {
 	return f.modified >= firstRealTime && (isMedia || f.size >= minDownload && !coding.Compressible(f.contentType))
 }
 
-func (f *file) lastModified() time.Time {
+// chooseValidators sets the validators of a file in dir.
+func (f *file) chooseValidators(dir string, modified, now time.Time) {
+	f.validators = validators{date: now, lastModified: time.Unix(0, f.changed)}
 	if f.sharesValidators() {
-		return time.Unix(f.modified, 0).UTC()
+		age := now.Sub(modified)
+		if age >= 0 {
+			f.lastModified = modified
+		}
+		if age < 0 || age >= provisionalFor {
+			f.sharedName = f.resolvedName(dir)
+		}
 	}
-	return time.Unix(0, f.changed).UTC()
+	if f.lastModified.After(now) { // RFC 9110, 8.8.2.1
+		f.lastModified = now
+	}
+	f.lastModified = f.lastModified.UTC()
+}
+
+// resolvedName returns the name that the path of the file leads to, below the directory that dir leads to. It
+// leaves out segments such as "..2024_05_01", by which a volume of Kubernetes differs from its replicas. It
+// returns "" if the path no longer leads to the file.
+func (f *file) resolvedName(dir string) string {
+	if f.direct {
+		return f.name
+	}
+	dir = resolve(dir)
+	target := resolve(filepath.Join(dir, f.name))
+	name, inside := strings.CutPrefix(target, strings.TrimSuffix(dir, "/")+"/")
+	var stat unix.Stat_t
+	if !inside || unix.Lstat(target, &stat) != nil || versionOf(&stat) != f.Version {
+		return ""
+	}
+	ofVolume := func(segment string) bool { return strings.HasPrefix(segment, "..") }
+	return strings.Join(slices.DeleteFunc(strings.Split(name, "/"), ofVolume), "/")
 }
 
 // appendTag appends the entity tag. The name or the inode tells files apart that were written in the same
 // tick of the clock, and that a script serves at one URL.
 func (f *file) appendTag(dst []byte) []byte {
 	hash, inode, when := fnv.New64a(), f.inode, f.changed
-	if f.sharesValidators() {
-		_, _ = hash.Write([]byte(f.name))
+	if f.sharedName != "" {
+		_, _ = hash.Write([]byte(f.sharedName))
 		inode, when = 0, f.modified
 	}
 	var identity [24]byte
