@@ -165,6 +165,7 @@ func (s *Server) Run(ctx context.Context) {
 	alarm.Every(ctx, time.Second, func() {
 		s.refreshDate()
 		s.pools.expire(s.loop.Now())
+		s.gzipCache.Expire(time.Now())
 		if s.streams.Load() > 0 {
 			s.loop.ExpireBlockedRelays()
 		}

@@ -19,6 +19,9 @@ const (
 	// the previous release do.
 	staleAfter = time.Minute
 
+	// unusedAfter is the time without a request after which a file is forgotten.
+	unusedAfter = 5 * time.Minute
+
 	// maxJobs limits the files that are open while they wait to be compressed.
 	maxJobs = 32
 
@@ -37,6 +40,8 @@ type Key interface {
 type File interface {
 	// Reopen returns the content, for another goroutine. It must not block.
 	Reopen() (io.ReadCloser, error)
+	// Path returns the name that stays the same when the file is replaced.
+	Path() string
 }
 
 // Account is the memory limit that a Cache shares with others. Any goroutine may call it.
@@ -54,6 +59,8 @@ type Cache[K Key] struct {
 	// mu guards the rest, the entries, and the users of each result.
 	mu      sync.Mutex
 	entries map[K]*entry
+	// latest has the key of the entry that each path has brought in.
+	latest map[string]K
 	// used counts the bytes of all results, including evicted ones that are still being sent.
 	used int64
 	// requests counts the calls of Get, and jobs the entries that are pending.
@@ -62,6 +69,7 @@ type Cache[K Key] struct {
 
 // entry holds the popularity and the result of one file.
 type entry struct {
+	path string
 	// hits counts the recent requests, and lastHit is the time of the last one.
 	hits    int
 	lastHit time.Time
@@ -71,11 +79,13 @@ type entry struct {
 	result *Result
 	// pending is set while a job exists for the file, and tried once there has been one.
 	pending, tried bool
+	// forgotten is set when the entry has left the cache, so that a job keeps no result.
+	forgotten bool
 }
 
 // NewCache returns a cache that keeps nothing until SetLimit is called.
 func NewCache[K Key](account Account) *Cache[K] {
-	return &Cache[K]{builder: builder{account: account}, entries: make(map[K]*entry)}
+	return &Cache[K]{builder: builder{account: account}, entries: make(map[K]*entry), latest: make(map[string]K)}
 }
 
 // SetLimit sets the memory for results, in bytes, and evicts what exceeds it. Zero also ends all jobs at
@@ -101,8 +111,7 @@ func (c *Cache[K]) Get(key K, file File, now time.Time) *Result {
 	}
 	e := c.entries[key]
 	if e == nil {
-		e = &entry{size: overhead + key.Size()/bestRatio}
-		c.entries[key] = e
+		e = c.add(key, file.Path())
 	}
 	e.hits, e.lastHit = e.hits+1, now
 	if e.result != nil {
@@ -125,10 +134,40 @@ func (c *Cache[K]) Release(r *Result) {
 	c.release(r)
 }
 
+// Expire forgets the files that have had no request for unusedAfter.
+func (c *Cache[K]) Expire(now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for key, e := range c.entries {
+		if now.Sub(e.lastHit) >= unusedAfter {
+			c.forget(key)
+		}
+	}
+}
+
+// add returns a new entry, which replaces that of an earlier file with this path.
+func (c *Cache[K]) add(key K, path string) *entry {
+	if earlier, ok := c.latest[path]; ok {
+		c.forget(earlier)
+	}
+	e := &entry{path: path, size: overhead + key.Size()/bestRatio}
+	c.entries[key], c.latest[path] = e, key
+	return e
+}
+
+func (c *Cache[K]) forget(key K) {
+	e := c.entries[key]
+	if e.forgotten = true; e.result != nil {
+		c.evict(e)
+	}
+	delete(c.entries, key)
+	delete(c.latest, e.path)
+}
+
 func (c *Cache[K]) age() {
 	for key, e := range c.entries {
 		if e.hits /= 2; e.hits == 0 && e.result == nil && !e.pending {
-			delete(c.entries, key)
+			c.forget(key)
 		}
 	}
 }
@@ -167,7 +206,7 @@ func (c *Cache[K]) runJob(e *entry, content io.ReadCloser) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e.pending, e.size, c.jobs = false, max(e.size, r.size), c.jobs-1
-	if complete {
+	if complete = complete && !e.forgotten; complete {
 		e.size = r.size
 		c.makeRoom(e)
 	}

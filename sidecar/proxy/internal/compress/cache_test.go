@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"math/rand/v2"
+	"strconv"
 	"sync/atomic"
 	"testing"
 	"testing/iotest"
@@ -34,6 +35,8 @@ type site struct {
 	// started counts the jobs, and next is the content for the next one.
 	started int
 	next    io.Reader
+	// path is that of the last request. Files with the same id have the same one.
+	path string
 }
 
 func newSite(t *testing.T, limit int64) *site {
@@ -63,6 +66,8 @@ func (s *site) Reopen() (io.ReadCloser, error) {
 	}{s.next, s}, nil
 }
 
+func (s *site) Path() string { return s.path }
+
 func (s *site) Close() error {
 	s.open.Add(-1)
 	return nil
@@ -78,7 +83,7 @@ func (s *site) settle() {
 
 func (s *site) get(f sample) *Result {
 	defer s.settle()
-	s.next = f.content()
+	s.next, s.path = f.content(), strconv.Itoa(f.id)
 	return s.Get(f, s, s.now)
 }
 
@@ -98,6 +103,48 @@ func TestAFileIsCompressedOnceAfterItsSecondRequest(t *testing.T) {
 	s, f := newSite(t, 1<<20), sample{1, 300_000}
 	if s.ask(f, 2) || !s.ask(f, 1) || !s.ask(f, 2*agingPeriod) || s.started != 1 {
 		t.Errorf("the cache did not answer from the third request on, with %d jobs", s.started)
+	}
+}
+
+func TestAReplacedFileIsFreedAtTheFirstRequestForTheNewOne(t *testing.T) {
+	t.Parallel()
+	s, old, other := newSite(t, 16<<20), sample{1, 300_000}, sample{2, 1000}
+	s.ask(other, 2)
+	before := s.reserved.Load()
+	s.ask(old, 2)
+	sending := s.get(old)
+	s.ask(sample{1, 300_001}, 1)
+	if s.reserved.Load() == before {
+		t.Error("the result was freed while it was sent")
+	}
+	if s.Release(sending); s.reserved.Load() != before || !s.ask(other, 1) {
+		t.Errorf("%d bytes are reserved, and the other file takes %d", s.reserved.Load(), before)
+	}
+}
+
+func TestAFileThatIsReplacedDuringItsJobLeavesNoResult(t *testing.T) {
+	t.Parallel()
+	s, old := newSite(t, 1<<20), sample{1, 1000}
+	s.ask(old, 1)
+	content, disk := io.Pipe()
+	s.next = content
+	s.Get(old, s, s.now)
+	s.Get(sample{1, 1001}, s, s.now)
+	_ = disk.Close()
+	if s.settle(); s.started != 1 || s.reserved.Load() != 0 {
+		t.Errorf("after %d jobs, %d bytes are reserved", s.started, s.reserved.Load())
+	}
+}
+
+func TestAFileWithoutRequestsIsForgottenAfterFiveMinutes(t *testing.T) {
+	t.Parallel()
+	s, f := newSite(t, 1<<20), sample{1, 1000}
+	s.ask(f, 2)
+	if s.Expire(s.now.Add(5*time.Minute - 1)); !s.ask(f, 1) {
+		t.Error("it was forgotten early")
+	}
+	if s.Expire(s.now.Add(5 * time.Minute)); s.reserved.Load() != 0 || len(s.entries)+len(s.latest) > 0 {
+		t.Errorf("%d bytes and %d entries are left", s.reserved.Load(), len(s.entries))
 	}
 }
 
@@ -180,6 +227,7 @@ func TestAHungDiskDelaysNoRequestAndHoldsFewFiles(t *testing.T) {
 	defer disk.Close()
 	s.next = hung
 	for i := range 6 * maxJobs {
+		s.path = strconv.Itoa(1 + i/3)
 		s.Get(sample{1 + i/3, 10}, s, s.now)
 	}
 	if s.Release(s.Get(sample{0, 10}, s, s.now)); s.open.Load() != maxJobs {
