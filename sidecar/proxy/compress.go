@@ -48,7 +48,13 @@ func (x *exchange) chooseCoding() {
 		if !x.req.IsGet || x.acceptsGzip() {
 			stored, _ = x.Header("If-None-Match")
 		}
-		x.out = head.NotModified(stored)
+		var whole compress.Whole
+		if x.up.file != nil {
+			whole.Type, whole.Size = x.up.file.Representation()
+		}
+		x.out = head.NotModified(stored, whole)
+	case x.resp.Status == http.StatusPartialContent:
+		x.out = head.Partial()
 	case x.hasShortResponse() || x.isGRPC() || !head.Compressible():
 	case x.acceptsGzip():
 		x.out, x.respFrame = head.Varied().Encoded(), http1.Framing{Kind: http1.Chunked}

@@ -139,7 +139,14 @@ func TestCompressionKeepsConditionsAndRangesRight(t *testing.T) {
 				}
 			}
 			f.want(f.open("GET", path, "If-None-Match", tag, "Accept-Encoding", "identity"), 200, text)
-			f.want(f.open("GET", path, "Range", "bytes=9-", "Accept-Encoding", "gzip"), 206, text[9:])
+			for _, r := range []*http.Response{
+				f.want(f.open("GET", path, "Range", "bytes=9-", "Accept-Encoding", "gzip"), 206, text[9:]),
+				f.want(f.open("GET", path, "If-None-Match", plain.Header.Get("ETag"), "Accept-Encoding", "identity"), 304, ""),
+			} {
+				if r.Header.Get("Vary") != "Accept-Encoding" {
+					t.Errorf("%s: the %d has %v", path, r.StatusCode, r.Header)
+				}
+			}
 			f.want(f.open("GET", path, "Range", "bytes=9-", "If-Range", tag), 200, text)
 			f.want(f.open("GET", path, "Range", "bytes=9-", "If-Match", tag), 412, "")
 			if r := f.open("HEAD", path, "Accept-Encoding", "gzip"); r.ContentLength != int64(len(text)) {
@@ -149,6 +156,16 @@ func TestCompressionKeepsConditionsAndRangesRight(t *testing.T) {
 		f.want(f.open("PUT", "/", "If-Match", tag), 200, "")
 		f.want(f.open("PUT", "/", "If-Match", strings.Replace(tag, "1", "0", 1)), 412, "")
 	})
+}
+
+func TestA304ForAFileThatIsNeverCompressedHasNoVary(t *testing.T) {
+	t.Parallel()
+	f := newCompressing(t, 1)
+	f.publish("too short")
+	tag := f.want(f.open("GET", "/file.txt"), 200, "").Header.Get("ETag")
+	if r := f.want(f.open("GET", "/file.txt", "If-None-Match", tag, "Accept-Encoding", "identity"), 304, ""); r.Header.Get("Vary") != "" {
+		t.Errorf("got %v", r.Header)
+	}
 }
 
 func TestCompressionDelaysNoStreamAndKeepsItsEnd(t *testing.T) {

@@ -113,12 +113,51 @@ func TestHeadsDescribeWhatTheClientGets(t *testing.T) {
 		"Vary: *":                                       head("Vary: *").Varied(),
 		`etag: W/"1-outrider-gzip" ` + encoded:          head(`Accept-Ranges: bytes|etag: W/"1" |Content-Length: 5`).Encoded(),
 		"ETag: 1-outrider-gzip" + encoded:               head("ETag: 1|Transfer-Encoding: chunked").Encoded(),
-		`ETag: "1-outrider-gzip"|Vary: Accept-Encoding`: head(`ETag: "1"`).NotModified(`"0", W/"1-outrider-gzip"`),
-		`ETag: "1"`:                     head(`ETag: "1"`).NotModified(`"1", "21-outrider-gzip"`),
-		"Vary: Cookie, Accept-Encoding": head("Vary: Cookie").NotModified(""),
+		`ETag: "1-outrider-gzip"|Vary: Accept-Encoding`: head(`ETag: "1"`).NotModified(`"0", W/"1-outrider-gzip"`, Whole{}),
 	} {
 		if !bytes.Equal(got, head(want)) {
 			t.Errorf("got %q, want %s", got, want)
+		}
+	}
+}
+
+func TestAPartialResponseHasTheVaryOfTheWholeOne(t *testing.T) {
+	t.Parallel()
+	for fields, varies := range map[string]bool{
+		"Content-Type: text/css|Content-Range: bytes 0-1/1024":                       true,
+		"Content-Type: text/css|Content-Range: bytes 0-1/*":                          true,
+		"Content-Type: text/css|Content-Range: bytes 0-1/1023":                       false,
+		"Content-Type: video/mp4|Content-Range: bytes 0-1/9000":                      false,
+		"Content-Type: text/css|Content-Range: bytes 0-1/9000|Content-Encoding: br":  false,
+		"Content-Type: multipart/byteranges; boundary=a":                             true,
+		"Content-Type: multipart/byteranges; boundary=a|Cache-Control: no-transform": false,
+	} {
+		if got := head(fields).Partial(); bytes.Contains(got, []byte("Accept-Encoding")) != varies {
+			t.Errorf("got %q", got)
+		}
+	}
+}
+
+func TestA304HasTheVaryOfTheWholeResponseAsFarAsThatIsKnown(t *testing.T) {
+	t.Parallel()
+	for _, row := range []struct {
+		fields, stored string
+		whole          Whole
+		varies         bool
+	}{
+		{`ETag: "1"`, "", Whole{"text/css", MinSize}, true},
+		{`ETag: "1"`, `"1"`, Whole{"text/css", MinSize}, true},
+		{`ETag: "1"`, "", Whole{"text/css", MinSize - 1}, false},
+		{"Vary: Accept", "", Whole{"image/png", MinSize}, false},
+		{"Content-Type: image/png", "", Whole{"text/css", MinSize}, false},
+		{"Cache-Control: no-transform", "", Whole{}, false},
+		{`ETag: "1"`, "", Whole{}, true},
+		{`ETag: "1"`, `"1", "21-outrider-gzip"`, Whole{}, false},
+		{`ETag: "1"|Vary: Cookie`, `"1"`, Whole{}, true},
+	} {
+		got := head(row.fields).NotModified(row.stored, row.whole)
+		if bytes.Contains(got, []byte("Accept-Encoding")) != row.varies || bytes.Contains(got, []byte(tagSuffix)) {
+			t.Errorf("%v: got %q", row, got)
 		}
 	}
 }

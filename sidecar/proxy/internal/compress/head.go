@@ -23,12 +23,17 @@ func (h Head) Compressible() bool {
 			if typed = coding.Compressible(string(value)); !typed {
 				return false
 			}
-		case isOneOf(name, "content-encoding", "content-range", "content-digest", "repr-digest", "digest", "content-md5"),
-			isOneOf(name, "cache-control") && lists(value, "no-transform"):
+		case isOneOf(name, "content-range"), forbidsCoding(name, value):
 			return false
 		}
 	}
 	return typed
+}
+
+// forbidsCoding reports whether a field keeps a proxy from encoding the content.
+func forbidsCoding(name, value []byte) bool {
+	return isOneOf(name, "content-encoding", "content-digest", "repr-digest", "digest", "content-md5") ||
+		isOneOf(name, "cache-control") && lists(value, "no-transform")
 }
 
 // Varied returns the head with Accept-Encoding in Vary. It extends an existing field, since some caches
