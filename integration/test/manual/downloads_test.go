@@ -50,7 +50,15 @@ func TestTheRecipeForDownloadsServesOnlyWhatTheAppNames(t *testing.T) {
 	want(link(file), headers{"Cookie": "user=ann", "Range": "bytes=3-"}, 206, headers{"Content-Length": "2"})
 	want(link(file), headers{"X-Accel-Redirect": file}, 302, headers{"Location": "/login", "Set-Cookie": "method=GET"})
 	want(origin+file, ann, 200, headers{"Content-Length": "0"})
-	want(link("/protected/../route.js"), ann, 404, headers{"Content-Disposition": ""})
+	run(t, s.folder, nil, "mkdir", "protected/~ann", "protected/bob")
+	s.put("protected/~ann/%2e", "1234")
+	for _, spelling := range []string{"/protected/~ann/%252e", "//protected///%7Eann/%252e", "%2Fprotected%2f%7e%61nn/%2F%252e"} {
+		want(link(spelling), ann, 200, headers{"Content-Length": "4"})
+	}
+	for _, up := range []string{"/../", "/%2e%2E/", "%2F..%2F", "//.%2e//", "/%252e%252e/", `/..\`} {
+		want(link("/protected/bob"+up+"~ann/%252e"), ann, 404, headers{"Content-Disposition": ""})
+	}
+	want(link("/protected/../route.js"), ann, 404, nil)
 	want(link("/elsewhere/a.pdf"), ann, 502, nil)
 	want(link(""), ann, 502, nil)
 	want(link(file)+"&sized", ann, 200, headers{"Content-Length": "5"})
