@@ -138,6 +138,7 @@ type App struct {
 	interception interception
 	arrivals     outbound.Arrivals
 	gaps         gaps
+	captures     captures
 	readiness    chan struct{} // readiness buffers one signal that wakes announceReadiness.
 	process      uint32        // process distinguishes processes of the same name.
 	started      time.Time
@@ -194,6 +195,7 @@ func New(c *config.Config, o Options) (*App, error) {
 	}
 	a := &App{options: o, log: o.Log, process: newProcess(), history: telemetry.NewHistory(), readiness: make(chan struct{}, 1)}
 	a.interception.keepsWarnings = o.Strict
+	a.captures.changed = make(chan struct{}, 1)
 	a.acme = acme.New(acme.Options{Log: a.log, Folder: filepath.Join(c.StateDir, "acme"), RenewCheckInterval: o.RenewCheckInterval})
 	var err error
 	if a.identity, err = newIdentity(c); err != nil {
@@ -327,6 +329,7 @@ func (a *App) start(ctx context.Context) {
 	}
 	a.clusters.Start(ctx)
 	a.startListeners(a.listeners.Load(), a.active.Load().route, a.clusters.Current())
+	a.tasks.Go(func() { a.followApp(ctx) })
 	if a.own != nil {
 		a.tasks.Go(func() { a.own.Run(ctx) })
 	}

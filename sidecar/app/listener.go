@@ -272,6 +272,7 @@ func (a *App) startListeners(e *listeners, r *routing.Route, cs *upstream.Set) {
 		l.proxy = proxy.NewListener(a.listenerSettings(l, r, cs))
 		a.tasks.Go(func() { a.serve(l) })
 	}
+	a.setCaptures(e)
 	for _, d := range e.admin {
 		a.startAdminListener(d)
 	}

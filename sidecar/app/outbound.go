@@ -34,8 +34,8 @@ func (a *App) prepareOutbound(c *config.Config, e *listeners, cs *upstream.Set) 
 // ownAddresses returns the TCP addresses that the sidecar listens on.
 func (a *App) ownAddresses() (own outbound.OwnAddresses) {
 	all := a.listeners.Load()
-	for _, socket := range all.sockets() {
-		isIncoming := func(l *listener) bool { return l.net == socket && !l.FromApp && !l.TCP && !l.Service }
+	add := func(socket, of net.Listener) {
+		isIncoming := func(l *listener) bool { return l.net == of && !l.FromApp && !l.TCP && !l.Service }
 		switch tcp, ok := socket.Addr().(*net.TCPAddr); {
 		case ok && slices.ContainsFunc(all.requests, isIncoming):
 			own.Incoming = append(own.Incoming, tcp.AddrPort())
@@ -43,6 +43,14 @@ func (a *App) ownAddresses() (own outbound.OwnAddresses) {
 			own.Internal = append(own.Internal, tcp.AddrPort())
 		}
 	}
+	for _, socket := range all.sockets() {
+		add(socket, socket)
+	}
+	a.captures.each(func(c *capture) {
+		if c.net != nil {
+			add(c.net, c.of.net)
+		}
+	})
 	if g := a.active.Load().config.Gossip; g != nil {
 		own.Internal = append(own.Internal, g.Listen)
 	}

@@ -14,14 +14,19 @@ import (
 
 // serviceReady reports whether this replica takes requests of other services. A sleeping app is ready.
 func (a *App) serviceReady() bool {
-	app := a.clusters.Current().ByName[upstream.AppCluster]
 	switch {
-	case app == nil || a.readyForCalls() != nil:
+	case a.clusters.Current().ByName[upstream.AppCluster] == nil || a.readyForCalls() != nil:
 		return false
 	case !a.own.Running():
 		return a.own.Sleeps()
 	}
-	return slices.ContainsFunc(app.Backends(), func(b *cluster.Backend) bool { return b.State() != cluster.Down && b.State() != cluster.Pending })
+	return a.appIsUsable()
+}
+
+// appIsUsable reports whether there is an app, and its health lets it take requests.
+func (a *App) appIsUsable() bool {
+	app := a.clusters.Current().ByName[upstream.AppCluster]
+	return app != nil && slices.ContainsFunc(app.Backends(), func(b *cluster.Backend) bool { return b.State() != cluster.Down && b.State() != cluster.Pending })
 }
 
 // announcedService returns what this sidecar tells its peers about its service.
@@ -44,6 +49,7 @@ func (a *App) announcedService() gossip.Service {
 func (a *App) healthChanged(c health.Change) {
 	if c.Cluster == upstream.AppCluster {
 		a.readinessChanged()
+		a.captures.wake()
 	}
 	if a.options.OnChange != nil {
 		a.options.OnChange(c)

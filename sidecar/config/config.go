@@ -84,6 +84,8 @@ type Listener struct {
 	Compress bool `json:",omitempty"`
 	// MaxBody is the size of the largest request body, in bytes; 0 = no limit.
 	MaxBody int64 `json:",omitempty"`
+	// Capture is a second address, which accepts connections only while the app is up; "" = none.
+	Capture string `json:",omitempty"`
 	// FromApp marks the listener for the requests that the app next to this sidecar sends.
 	FromApp bool
 	// TCP forwards whole connections to Cluster, without reading them as HTTP.

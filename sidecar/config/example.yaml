@@ -42,6 +42,7 @@ listen: ":6188"                     # address for requests; or a list:
 #    proxy_protocol: false          # true: expects a PROXY protocol header from trusted_proxies
 #    compress: false                # true: gzip for text responses
 #    max_body: 10MiB                # a larger request body gets 413; default: no limit
+#    capture: ""                    # a second address, open only while the app is up; see init --capture
 #    from_app: false                # true: only the app next to this sidecar connects here
 #  - name: local
 #    address: unix:/run/outrider/http.sock   # relative paths start at this file

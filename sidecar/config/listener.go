@@ -71,11 +71,26 @@ func listenerKeys(l *Listener) section {
 			doc: "[Compresses](../guides/bodies.md#compress-responses) text responses with gzip, for clients that accept it."},
 		{name: "max_body", value: size(&l.MaxBody, 1, 1<<40),
 			doc: "The largest request body; a larger one gets 413. Without this key there is no limit."},
+		{name: "capture", value: optionalAddress(&l.Capture),
+			doc: "A second address of this listener, which accepts connections only while `app` is up. [`init --capture`](compose.md#capture) redirects the app's port to it."},
 		{name: "from_app", value: boolValue(&l.FromApp), def: "false",
 			doc: "Marks the listener for outbound requests from the app next to this sidecar. The app may call itself, but beyond 64 concurrent calls of that kind, which suggests a loop, requests get 508."},
 		{name: "proxy_protocol", value: boolValue(&l.ProxyProtocol), def: "false",
 			doc: "Expects a PROXY protocol header, version 1 or 2, at the start of each connection, before TLS, and uses the client address in it. Only connections from trusted_proxies are accepted; others, and those without the header, are closed."},
 	}}
+}
+
+// capture checks a listener that has a capture address.
+func (u *validator) capture(path string, l Listener) {
+	switch {
+	case u.hasFault("app"):
+	case u.c.Process != nil:
+		u.r.fault(path, "a sidecar that runs the app can listen on the app's former port itself; remove this key, and write that port as address")
+	case u.c.App == "":
+		u.r.fault(path, "this address is open only while the app is up, and there is no app; write app: \"127.0.0.1:3000\", or remove this key")
+	case l.FromApp:
+		u.r.fault(path, "this would open the listener for the app's own calls to other clients; move this key to the listener for incoming requests")
+	}
 }
 
 func (l listeners) schema() schema {

@@ -120,6 +120,11 @@ func (u *validator) sockets() []socket {
 	for i, l := range u.c.Listen {
 		sockets = append(sockets, socket{u.listenerKey(i), l.Address})
 	}
+	for i, l := range u.c.Listen {
+		if l.Capture != "" {
+			sockets = append(sockets, socket{fmt.Sprintf("listen[%d].capture", i), l.Capture})
+		}
+	}
 	sockets = append(sockets, socket{"status.listen", u.c.Status.Listen}, socket{"admin.listen", u.c.Admin.Listen})
 	if o := u.c.Outbound; o != nil {
 		sockets = append(sockets, socket{"outbound.listen", o.Listen})
@@ -163,6 +168,9 @@ func (u *validator) listeners() {
 		u.knownCluster(fmt.Sprintf("listen[%d].cluster", i), l.Cluster)
 		if l.TCP {
 			u.tcpListener(i, l)
+		}
+		if l.Capture != "" {
+			u.capture(fmt.Sprintf("listen[%d].capture", i), l)
 		}
 		if l.TLS != nil {
 			u.listenerTLS(fmt.Sprintf("listen[%d].tls", i), l.TLS)
@@ -243,6 +251,9 @@ func (u *validator) backends(path string, c *Cluster) {
 		for _, l := range u.c.Listeners() {
 			if b.Host != "" && !l.Call && connectsTo(b.Host, b.Port, l.Address) || (b.Socket != "" || l.Call) && address == l.Address {
 				u.r.fault(at, "%s is this sidecar's own listener %q (%s), so requests would loop; write the address of the server, or change the listener", b.Address(), l.Name, l.Address)
+			}
+			if b.Host != "" && connectsTo(b.Host, b.Port, l.Capture) {
+				u.r.fault(at, "%s is the capture address of this sidecar's own listener %q, so requests would loop; write the address of the server", b.Address(), l.Name)
 			}
 		}
 	}

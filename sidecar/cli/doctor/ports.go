@@ -39,6 +39,9 @@ func (p Checkup) sockets() []socket {
 			network, address = "unix", path
 		}
 		sockets = append(sockets, socket{fmt.Sprintf("listen[%d].address", i), network, address})
+		if l.Capture != "" {
+			sockets = append(sockets, socket{fmt.Sprintf("listen[%d].capture", i), "tcp", l.Capture})
+		}
 	}
 	if a := p.Config.Status.Listen; a != "" {
 		sockets = append(sockets, socket{"status.listen", "tcp", a})

@@ -1,0 +1,148 @@
+package app_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/coder/websocket"
+
+	"outrider/integration/tools/program"
+)
+
+func capturing(name, address string, own *backend, check string) string {
+	return fmt.Sprintf("app: %q\nlisten: [{ name: %s, address: '127.0.0.1:0', capture: %q }]\nclusters: { app: { %s } }\n", own.addr, name, address, check)
+}
+
+func accepts(address string) bool {
+	conn, err := net.Dial("tcp", address)
+	return err == nil && conn.Close() == nil
+}
+
+func awaitRefusal(t *testing.T, address string) {
+	t.Helper()
+	eventually(t, address+" refuses connections", func() bool {
+		conn, err := net.Dial("tcp", address)
+		if err == nil {
+			_ = conn.Close()
+		}
+		return errors.Is(err, syscall.ECONNREFUSED)
+	})
+}
+
+func TestACaptureAddressIsOpenOnlyWhileTheAppIsUp(t *testing.T) {
+	t.Parallel()
+	for _, check := range []string{quick, seldom, "check: { type: 'off' }"} {
+		t.Run(check, func(t *testing.T) {
+			t.Parallel()
+			own, address := newBackend(t, "app"), program.FreeAddress(t)
+			own.die()
+			s := start(t, capturing("in", address, own, check))
+			unavailable := func() bool { return s.get("/").status == http.StatusServiceUnavailable }
+			for round := range 3 {
+				eventually(t, "the app is out", unavailable)
+				awaitRefusal(t, address)
+				if opened := len(s.log.all("serving captured requests")); opened > round {
+					t.Fatalf("it has opened %d times for %d starts of the app", opened, round)
+				}
+				own.revive()
+				eventually(t, "the address opens", func() bool { return accepts(address) })
+				expectText(t, call(s.client, "http://"+address), "200 app")
+				own.die()
+			}
+		})
+	}
+}
+
+func TestACaptureAddressFollowsTheSettingsOfItsListener(t *testing.T) {
+	t.Parallel()
+	own, address, other := newBackend(t, "app"), program.FreeAddress(t), program.FreeAddress(t)
+	s := startScript(t, "function route(req) { return { respond: { status: 200, body: req.listener + ' ' + req.ip } }; }", capturing("in", address, own, quick))
+	reload := func(from, to string) {
+		t.Helper()
+		s.write(strings.Replace(s.text(), from, to, 1))
+		if err := s.Reload(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	eventually(t, "the address opens", func() bool { return accepts(address) })
+	expectText(t, call(s.client, "http://"+address), "200 in 127.0.0.1")
+
+	reload("name: in", "name: renamed")
+	expectText(t, call(s.client, "http://"+address), "200 renamed")
+
+	reload(address, other)
+	awaitRefusal(t, address)
+	eventually(t, "the new address opens", func() bool { return accepts(other) })
+	s.client.CloseIdleConnections()
+	s.end()
+	awaitRefusal(t, other)
+}
+
+func TestClosingACaptureAddressEndsNoRequest(t *testing.T) {
+	t.Parallel()
+	own, address := newBackend(t, "app"), program.FreeAddress(t)
+	arrived, finish := make(chan struct{}, 2), make(chan struct{})
+	healthy, fail := context.WithCancel(t.Context())
+	defer fail()
+	own.does(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/healthz":
+			if healthy.Err() != nil {
+				w.WriteHeader(http.StatusServiceUnavailable)
+			}
+		case "/socket":
+			if conn, err := websocket.Accept(w, r, nil); err == nil {
+				defer conn.CloseNow()
+				kind, text, _ := conn.Read(t.Context())
+				_ = conn.Write(t.Context(), kind, text)
+			}
+		default:
+			arrived <- struct{}{}
+			select {
+			case <-finish:
+				_, _ = io.WriteString(w, "finished")
+			case <-t.Context().Done():
+			}
+		}
+	})
+	s := start(t, capturing("in", address, own, "check: { type: http, path: /healthz, interval: 50ms, timeout: 10s }"))
+	eventually(t, "the address opens", func() bool { return accepts(address) })
+	socket, _, err := websocket.Dial(t.Context(), "ws://"+address+"/socket", nil) //nolint:bodyclose // the library does that
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer socket.CloseNow()
+	answers := make(chan string, 2)
+	for _, client := range []*http.Client{s.client, overHTTP2(t)} {
+		go func() { answers <- call(client, "http://"+address+"/slow") }()
+		<-arrived
+	}
+
+	fail()
+	awaitRefusal(t, address)
+	s.log.await(t, "refusing captured connections")
+	close(finish)
+	expectText(t, <-answers, "200 finished")
+	expectText(t, <-answers, "200 finished")
+	err = socket.Write(t.Context(), websocket.MessageText, []byte("still open"))
+	if _, text, failed := socket.Read(t.Context()); string(text) != "still open" {
+		t.Errorf("the WebSocket answers %q: %v", text, errors.Join(err, failed))
+	}
+}
+
+func TestACaptureAddressInUseIsReportedAndTakenOnceItIsFree(t *testing.T) {
+	t.Parallel()
+	own, squatter := newBackend(t, "app"), newBackend(t, "squatter")
+	s := start(t, capturing("in", squatter.addr, own, quick))
+	s.log.await(t, "the capture address cannot be opened")
+	squatter.die()
+	s.log.await(t, "serving captured requests")
+	expectText(t, call(s.client, "http://"+squatter.addr), "200 app")
+}
