@@ -24,6 +24,9 @@ type composeOptions struct {
 	current  bool     // current writes it for Docker Compose 2.24.4 or newer.
 	force    bool     // force replaces the override file.
 	outbound bool     // outbound gives a new configuration the outbound listener.
+	capture  *bool    // capture redirects the ports of the apps. If it is nil, each keeps what it has.
+
+	captured map[string]int // captured is the result of capturePorts.
 }
 
 // writeOverride writes the override file, and the files that the sidecars need into a
@@ -36,6 +39,9 @@ func writeOverride(ctx context.Context, out io.Writer, a composeOptions) error {
 	tool := a.tool(ctx)
 	project, err := a.findProject(tool)
 	if err != nil {
+		return err
+	}
+	if a.captured, err = a.capturePorts(project, targets); err != nil {
 		return err
 	}
 	override, err := a.override(ctx, project, targets)
@@ -111,7 +117,7 @@ func (a composeOptions) override(ctx context.Context, project composeProject, ta
 	o := compose.Options{
 		Legacy: !project.tool.removesKeys(), Underscores: project.tool.isBefore(2, 8, 0), Command: project.detached(), Folder: "./outrider",
 		Files: project.files[1:], Variables: project.variables, App: a.command, Admin: adminPorts(file, targets),
-		ShareHost: true, Earlier: earlierFiles(project),
+		ShareHost: true, Capture: a.captured, Earlier: earlierFiles(project),
 		Inspect: func(name string) (compose.Image, error) { return inspectImage(ctx, name) },
 	}
 	if o.Outbound, err = a.outboundListeners(file, targets); err != nil {

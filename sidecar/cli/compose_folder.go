@@ -112,7 +112,7 @@ func (a composeOptions) newConfig(file string, t compose.Target, s compose.Sidec
 	var text bytes.Buffer
 	err = page.Execute(&text, map[string]any{
 		"Service": t.Service, "Port": t.Port, "In": compose.In, "Out": compose.Out, "Sidecar": s,
-		"Outbound": c.Outbound != nil, "SkipsScript": kind == scriptForCalls,
+		"Outbound": c.Outbound != nil, "SkipsScript": kind == scriptForCalls, "Capture": a.captured[t.Service],
 	})
 	return text.Bytes(), err
 }

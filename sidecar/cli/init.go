@@ -35,6 +35,9 @@ listens in its container. The script also routes the calls that the app sends to
 http://127.0.0.1:6188. The output lists the traffic that bypasses the script. Delete
 the override file to detach.
 
+With --capture, the connections of other containers to SERVICE:PORT pass the script
+too, so your tests do without a change. One container gets NET_ADMIN for that.
+
 With the command of the app as well, app and sidecar share one container: the
 sidecar starts the app, and listens on PORT in its place. The app has to listen on
 the port in the variable PORT.
@@ -48,6 +51,7 @@ With --outbound, or if the sidecar's outrider.yaml already has the key outbound,
 app also gets the variables that send all its HTTP and HTTPS calls through the sidecar.`,
 		Example: `  outrider init
   outrider init --compose shop:3000
+  outrider init --compose shop:3000 --capture
   outrider init --compose shop:3000 -- node app.js
   outrider init --compose shop:3000 --compose orders:8080 --services
   outrider init --compose shop:3000 --compose orders:8080 -f deploy/compose.yaml`,
@@ -58,6 +62,7 @@ app also gets the variables that send all its HTTP and HTTPS calls through the s
 			if len(args) > 1 {
 				return fmt.Errorf("%q: only one folder can be given", args[1])
 			}
+			a.capture = givenSwitch(cmd, "capture")
 			if len(a.targets) > 0 {
 				if len(args) > 0 {
 					return fmt.Errorf("%q: with --compose everything is written next to the compose file, which -f names", args[0])
@@ -68,8 +73,8 @@ app also gets the variables that send all its HTTP and HTTPS calls through the s
 			if len(a.command) > 0 {
 				return errors.New("a command requires its service: --compose SERVICE:PORT -- COMMAND")
 			}
-			if len(a.files) > 0 || a.services || a.output != "" || a.legacy || a.current || a.outbound {
-				return errors.New("-f, --services, --output, --outbound, --compose-v1 and --compose-v2 require --compose SERVICE:PORT")
+			if len(a.files) > 0 || a.services || a.output != "" || a.legacy || a.current || a.outbound || a.capture != nil {
+				return errors.New("-f, --services, --output, --outbound, --capture, --compose-v1 and --compose-v2 require --compose SERVICE:PORT")
 			}
 			folder := "."
 			if len(args) > 0 {
@@ -84,10 +89,20 @@ app also gets the variables that send all its HTTP and HTTPS calls through the s
 	cmd.Flags().StringArrayVarP(&a.files, "file", "f", nil, "a compose file; may be repeated (default: those that compose would read)")
 	cmd.Flags().StringVarP(&a.output, "output", "o", "", "the override file (default: the one that compose reads automatically, unless the project has its own)")
 	cmd.Flags().BoolVar(&a.outbound, "outbound", false, "with --compose: send the app's HTTP and HTTPS calls through the sidecar")
+	cmd.Flags().Bool("capture", false, "with --compose: other containers' connections to PORT pass the sidecar; stays on until --capture=false")
 	cmd.Flags().BoolVar(&a.legacy, "compose-v1", false, "for docker-compose 1.x (default: for the compose that is installed)")
 	cmd.Flags().BoolVar(&a.current, "compose-v2", false, "for Docker Compose 2.24.4 or newer")
 	cmd.MarkFlagsMutuallyExclusive("compose-v1", "compose-v2")
 	return cmd
+}
+
+// givenSwitch returns the value of a boolean flag; nil if it is not on the command line.
+func givenSwitch(cmd *cobra.Command, name string) *bool {
+	if !cmd.Flags().Changed(name) {
+		return nil
+	}
+	on, _ := cmd.Flags().GetBool(name) // it is one of the command's
+	return &on
 }
 
 func writeStarter(out io.Writer, folder string, force bool) error {

@@ -26,12 +26,22 @@ func publishedBypass(s *service, direct []binding) []string {
 }
 
 // inboundBypass describes the calls that reach an app next to its sidecar.
-func (p *project) inboundBypass(t Target, s *service) string {
+func (p *project) inboundBypass(m plan, s *service) string {
+	if m.capture != 0 {
+		return fmt.Sprintf("calls to ports of %s other than %d, and its calls to itself", m.Service, m.Port)
+	}
 	callers := "other containers"
 	if known := p.callers(s, nil); len(known) > 0 {
 		callers += ", such as " + strings.Join(known, ", ") + ","
 	}
-	return fmt.Sprintf("calls of %s to %s:%d; they pass the sidecar at %[2]s:%[4]d, or unchanged with --services", callers, t.Service, t.Port, In)
+	unchanged := "--capture"
+	switch {
+	case m.needsReset:
+		unchanged = "--services, or with --capture and Docker Compose 2.24.4 or newer"
+	case m.form == Joined:
+		unchanged = "--services"
+	}
+	return fmt.Sprintf("calls of %s to %s:%d; they pass the sidecar at %[2]s:%[4]d, or unchanged with %s", callers, m.Service, m.Port, In, unchanged)
 }
 
 // newPortBypass describes the calls that reach an app whose former port the sidecar has taken.

@@ -82,6 +82,8 @@ type Options struct {
 	Folder string
 	// Outbound has the outbound listener of each service whose sidecar has one.
 	Outbound map[string]*Outbound
+	// Capture has, for each service whose port [Make] redirects, the port of its listener's key capture.
+	Capture map[string]int
 	// Admin has the admin port of each service whose sidecar is configured already.
 	Admin map[string]int
 	// ShareHost lets several projects run on one host: the published ports of sidecars depend on the
@@ -141,12 +143,18 @@ func Make(file string, text []byte, targets []Target, o Options) (*Override, err
 	admins := p.adminPorts(o)
 	err = p.each(targets, func(t Target, s *service) error {
 		m, err := p.plan(t, s, o)
+		if err == nil {
+			err = m.checkCapture(s)
+		}
 		if err != nil {
 			return err
 		}
 		result.Sidecars = append(result.Sidecars, Sidecar{Admin: m.publish(admins), Dashboard: true})
 		m.notes = append(m.notes, localClients(t), m.commandNote())
-		result.Bypass = append(append(result.Bypass, m.bypass...), p.inboundBypass(t, s))
+		if m.capture != 0 {
+			m.notes = append(m.notes, captureNotes(t)...)
+		}
+		result.Bypass = append(append(result.Bypass, m.bypass...), p.inboundBypass(m, s))
 		if outbound := o.Outbound[t.Service]; outbound != nil {
 			m.notes = append(m.notes, s.unreadFiles...)
 			image, unknown := p.image(s, o)

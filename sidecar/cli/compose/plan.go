@@ -9,16 +9,19 @@ import (
 // plan describes how one service gets a sidecar in a separate container.
 type plan struct {
 	Target
-	form      Form
-	why       string   // why the form is Joined
-	moved     mapping  // keys that move to the holder
-	reset     []string // keys to remove from the service
-	profiles  any
-	published string // the entry of ports that leads to the sidecar, if it joins
-	admin     string // the entry of ports for the dashboard
-	url       string // of the sidecar, from the host
-	notes     []string
-	bypass    []string
+	form       Form
+	legacy     bool     // see Options.Legacy
+	why        string   // why the form is Joined
+	needsReset bool     // the form is Joined only because compose cannot remove keys
+	capture    int      // the port to which that of the app is redirected; 0 for none
+	moved      mapping  // keys that move to the holder
+	reset      []string // keys to remove from the service
+	profiles   any
+	published  string // the entry of ports that leads to the sidecar, if it joins
+	admin      string // the entry of ports for the dashboard
+	url        string // of the sidecar, from the host
+	notes      []string
+	bypass     []string
 
 	outbound                       *Outbound // nil if the sidecar has no such listener
 	appVariables, sidecarVariables []string  // NAME=value
@@ -34,7 +37,7 @@ func (p *project) plan(t Target, s *service, o Options) (plan, error) {
 	if err := p.checkAttachable(t, s); err != nil {
 		return plan{}, err
 	}
-	made := plan{Target: t, profiles: s.get("profiles")}
+	made := plan{Target: t, profiles: s.get("profiles"), legacy: o.Legacy, capture: o.Capture[t.Service]}
 	if made.why = p.whyJoined(s); made.why != "" {
 		return made.joined(s), nil
 	}
@@ -51,6 +54,7 @@ func (p *project) plan(t Target, s *service, o Options) (plan, error) {
 	}
 	if o.Legacy && len(made.reset) > 0 {
 		made.why = fmt.Sprintf("docker-compose 1.x cannot remove %s from %s", strings.Join(made.reset, ", "), t.Service)
+		made.needsReset = true
 		return made.joined(s), nil
 	}
 	made.moved = made.moved.with("networks", networksWithNames(s))
@@ -147,8 +151,14 @@ func (m *plan) movePorts(s *service) {
 		moved, ok := s.redirect(port, m.Port, In)
 		if ports = append(ports, moved); ok {
 			through = append(through, s.bindings(port)...)
-		} else {
-			direct = append(direct, s.bindings(port)...)
+			continue
+		}
+		for _, b := range s.bindings(port) {
+			if m.capture != 0 && b.leadsTo(m.Port) { // in a range, for example
+				through = append(through, b)
+			} else {
+				direct = append(direct, b)
+			}
 		}
 	}
 	m.moved, m.url, m.bypass = m.moved.with("ports", ports), urlOf(through, m.Port), publishedBypass(s, direct)

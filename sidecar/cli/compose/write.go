@@ -86,6 +86,9 @@ func (m plan) AppSettings() string {
 	if m.outbound != nil {
 		keys = keys.with("environment", asMapping(m.appVariables))
 	}
+	if m.capture != 0 {
+		first = append(first, m.afterRedirect())
+	}
 	if m.form == Holder {
 		first = append(first, condition(m.Sidecar(), "service_started"))
 	}
@@ -100,6 +103,18 @@ func (m plan) AppSettings() string {
 		return ""
 	}
 	return block(keys, "    ")
+}
+
+// SidecarNeeds returns the key depends_on of the sidecar; "" if it needs none.
+func (m plan) SidecarNeeds() string {
+	var first mapping
+	if m.capture != 0 {
+		first = append(first, m.afterRedirect())
+	}
+	if len(first) == 0 {
+		return ""
+	}
+	return block(mapping{}.with("depends_on", first), "    ")
 }
 
 // Owner returns the service whose network namespace the sidecar joins.
@@ -119,8 +134,19 @@ services:
   # would lose it whenever the other restarts.
   {{ .Holder }}:
     image: ${OUTRIDER_IMAGE:-outrider}
+{{- if .Redirect }}
+    # Leads other containers' connections to the sidecar. To end that: outrider init ... --force --capture=false
+    command: [hold, --redirect, "{{ .Redirect }}"]{{ .Moved }}
+    user: "0"
+    read_only: true
+    cap_drop: [ALL]
+    cap_add: [NET_ADMIN]
+    security_opt: ["no-new-privileges:true"]
+    healthcheck: { test: [CMD, /outrider, hold, --check], interval: 2s, timeout: 30s } # the app waits for it
+{{- else }}
     command: [hold]{{ .Moved }}
     healthcheck: { test: [CMD, /outrider, version], interval: 5s, timeout: 30s } # "up --wait" fails on a disabled one
+{{- end }}
     restart: unless-stopped{{ .Profiles }}
 
   {{ .Key }}:
@@ -141,7 +167,7 @@ services:
 {{ end }}
   {{ .Sidecar }}:
     image: ${OUTRIDER_IMAGE:-outrider}
-    network_mode: "service:{{ .Owner }}"
+    network_mode: "service:{{ .Owner }}"{{ .SidecarNeeds }}
     volumes: ["{{ $.Folder }}/{{ .Service }}:/etc/outrider:ro"{{ .SidecarVolumes }}]
     environment:
       CI: "${CI:-}" # in CI, cassettes record nothing{{ .SidecarVariables }}

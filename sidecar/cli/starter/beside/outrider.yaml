@@ -11,7 +11,7 @@ app: 127.0.0.1:{{ .Port }}
 # The script decides on the requests of both listeners, and tells them apart by req.listener.
 {{- end }}
 listen:
-  - { name: in, address: ":{{ .In }}"{{ if .SkipsScript }}, cluster: app{{ end }} }   # requests to {{ .Service }}; the override file shows which port leads here
+  - { name: in, address: ":{{ .In }}"{{ if .SkipsScript }}, cluster: app{{ end }}{{ with .Capture }}, capture: ":{{ . }}"{{ end }} }   # requests to {{ .Service }}; the override file shows which port leads here
   - { name: out, address: "127.0.0.1:{{ .Out }}", from_app: true }   # the calls that {{ .Service }} sends to http://127.0.0.1:{{ .Out }}
 
 # A proxy for all HTTP and HTTPS calls of {{ .Service }}. Run `outrider init --compose ... --force` again
