@@ -25,6 +25,7 @@ type composeOptions struct {
 	force    bool     // force replaces the override file.
 	outbound bool     // outbound gives a new configuration the outbound listener.
 	capture  *bool    // capture redirects the ports of the apps. If it is nil, each keeps what it has.
+	gossip   *bool    // gossip lets separate sidecars share health. If it is nil, the project keeps what it has.
 
 	captured map[string]int // captured is the result of capturePorts.
 }
@@ -123,6 +124,9 @@ func (a composeOptions) override(ctx context.Context, project composeProject, ta
 	if o.Outbound, err = a.outboundListeners(file, targets); err != nil {
 		return nil, err
 	}
+	if o.Gossip, err = a.gossips(project); err != nil {
+		return nil, err
+	}
 	switch {
 	case a.services:
 		return compose.Services(file, text, targets, o)
@@ -130,6 +134,18 @@ func (a composeOptions) override(ctx context.Context, project composeProject, ta
 		return compose.Inside(file, text, targets[0], o)
 	}
 	return compose.Make(file, text, targets, o)
+}
+
+// gossips reports whether separate sidecars share health.
+func (a composeOptions) gossips(project composeProject) (bool, error) {
+	on := orEarlier(a.gossip, project.hadGossip())
+	switch {
+	case a.services && !orEarlier(a.gossip, true):
+		return false, errors.New("--gossip=false does not work with --services, whose sidecars find each other by gossip; leave out one of the two")
+	case on && len(a.command) > 0:
+		return false, errors.New("a command after -- gives only one service a sidecar, which has no peer to share health with; leave out the command, or write --gossip=false")
+	}
+	return on, nil
 }
 
 func printNotes(out io.Writer, notes, bypass []string) {

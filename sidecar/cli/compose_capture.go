@@ -21,7 +21,7 @@ func (a composeOptions) capturePorts(project composeProject, targets []compose.T
 	for _, t := range targets {
 		file := configOf(project.files[0], t)
 		l := capturingListener(file)
-		if !orEarlier(a.capture, l.Capture != "" || project.earlierMentions(t.Holder(), "command", "--redirect")) {
+		if !orEarlier(a.capture, l.Capture != "" || project.wasCaptured(t)) {
 			if l.Capture != "" && keepsConfig(file) {
 				return nil, fmt.Errorf("--capture=false: %s has your edits, and is not changed; remove the key capture from its listener %q, and run this command again", file, l.Name)
 			}
@@ -37,14 +37,6 @@ func (a composeOptions) capturePorts(project composeProject, targets []compose.T
 		ports[t.Service] = port
 	}
 	return ports, nil
-}
-
-// orEarlier returns the value of a flag if it was given, and else the setting of an earlier run.
-func orEarlier(flag *bool, earlier bool) bool {
-	if flag == nil {
-		return earlier
-	}
-	return *flag
 }
 
 // capturingListener returns the first listener of a configuration file that has the key capture, or the zero value.

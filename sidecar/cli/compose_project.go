@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
 	"outrider/sidecar/cli/compose"
 )
 
@@ -118,15 +116,6 @@ func (p composeProject) checkOutput(force bool) error {
 func isOurOverride(path string) bool {
 	text, err := os.ReadFile(path)
 	return err == nil && compose.IsOverride(text)
-}
-
-// earlierMentions reports whether a key of a service contains a text, in the override file that init replaces.
-func (p composeProject) earlierMentions(service, key, text string) bool {
-	var earlier struct{ Services map[string]map[string]any }
-	if content, err := os.ReadFile(p.output); err != nil || yaml.Unmarshal(content, &earlier) != nil {
-		return false
-	}
-	return strings.Contains(fmt.Sprint(earlier.Services[service][key]), text)
 }
 
 func exists(path string) bool {

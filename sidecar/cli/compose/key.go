@@ -18,7 +18,7 @@ const (
 )
 
 func keyProvider(folder string) provider {
-	return provider{"outrider-key", folder, []string{"keygen", "--group-readable", "--if-absent", stateFolder + keyFile}, "Creates the key of all sidecars, once. Their certificates are derived from it."}
+	return provider{"outrider-key", folder, []string{"keygen", "--group-readable", "--if-absent", stateFolder + keyFile}, "Creates the gossip key of all sidecars, once."}
 }
 
 // placeKey returns the folder on which the member mounts the key. The key stays where it was if it can,

@@ -84,6 +84,8 @@ type Options struct {
 	Outbound map[string]*Outbound
 	// Capture has, for each service whose port [Make] redirects, the port of its listener's key capture.
 	Capture map[string]int
+	// Gossip lets the sidecars of [Make] share health.
+	Gossip bool
 	// Admin has the admin port of each service whose sidecar is configured already.
 	Admin map[string]int
 	// ShareHost lets several projects run on one host: the published ports of sidecars depend on the
@@ -138,11 +140,15 @@ func Make(file string, text []byte, targets []Target, o Options) (*Override, err
 	if err != nil {
 		return nil, err
 	}
+	g, err := p.planGossip(targets, o)
+	if err != nil {
+		return nil, err
+	}
 	result := &Override{Forms: map[string]Form{}}
 	var plans []plan
 	admins := p.adminPorts(o)
 	err = p.each(targets, func(t Target, s *service) error {
-		m, err := p.plan(t, s, o)
+		m, err := p.plan(t, s, g, o)
 		if err == nil {
 			err = m.checkCapture(s)
 		}

@@ -23,6 +23,7 @@ type plan struct {
 	notes      []string
 	bypass     []string
 
+	gossip                         *gossip   // nil without gossip
 	outbound                       *Outbound // nil if the sidecar has no such listener
 	appVariables, sidecarVariables []string  // NAME=value
 }
@@ -33,11 +34,11 @@ func movable() []string {
 	return []string{"ports", "expose", "networks", "hostname", "domainname", "extra_hosts", "dns", "dns_search", "dns_opt", "mac_address"}
 }
 
-func (p *project) plan(t Target, s *service, o Options) (plan, error) {
+func (p *project) plan(t Target, s *service, g *gossip, o Options) (plan, error) {
 	if err := p.checkAttachable(t, s); err != nil {
 		return plan{}, err
 	}
-	made := plan{Target: t, profiles: s.get("profiles"), legacy: o.Legacy, capture: o.Capture[t.Service]}
+	made := plan{Target: t, profiles: s.get("profiles"), legacy: o.Legacy, capture: o.Capture[t.Service], gossip: g}
 	if made.why = p.whyJoined(s); made.why != "" {
 		return made.joined(s), nil
 	}
@@ -57,7 +58,7 @@ func (p *project) plan(t Target, s *service, o Options) (plan, error) {
 		made.needsReset = true
 		return made.joined(s), nil
 	}
-	made.moved = made.moved.with("networks", networksWithNames(s))
+	made.moved = made.moved.with("networks", networksWithNames(s, g))
 	made.movePorts(s)
 	return made, p.checkCopy(s, made.moved)
 }
@@ -129,15 +130,15 @@ func (s *service) linkAliases(linked string) []string {
 const gossipAlias = "outrider"
 
 // networksWithNames returns the networks of the service, with its names in them as aliases.
-func networksWithNames(s *service) mapping {
-	names := []any{s.name, gossipAlias}
+func networksWithNames(s *service, g *gossip) mapping {
+	names := []any{s.name}
 	if container := s.text("container_name"); container != "" && container != s.name {
-		names = []any{s.name, s.get("container_name"), gossipAlias}
+		names = append(names, s.get("container_name"))
 	}
 	var networks mapping
 	for _, name := range s.networks() {
 		settings := s.section("networks").section(name)
-		networks = networks.with(name, settings.with("aliases", mergeValues(settings.get("aliases"), names)))
+		networks = networks.with(name, settings.with("aliases", mergeValues(settings.get("aliases"), slices.Concat(names, g.aliases(name)))))
 	}
 	return networks
 }

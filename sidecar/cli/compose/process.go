@@ -169,8 +169,8 @@ func (r *process) attach(o Options, needs ...provider) mapping {
 	var volumes []any
 	var first mapping
 	for _, need := range needs {
-		volumes = append(volumes, need.name+":"+need.folder+":ro")
-		first = append(first, condition(need.name, "service_completed_successfully"))
+		volumes = append(volumes, need.mount())
+		first = append(first, need.done())
 	}
 	return r.keys.with("volumes", append(volumes, o.Folder+"/"+r.Service+":/etc/outrider:ro")).with("depends_on", first)
 }

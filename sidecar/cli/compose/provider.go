@@ -17,6 +17,23 @@ func programProvider() provider {
 	return provider{"outrider-program", "/outrider", []string{"copy", stateFolder}, "Copies the sidecar's program into a volume, so that no image has to change."}
 }
 
+// definition returns the provider as an entry of services, with its comment.
+func (v provider) definition(o Options) string {
+	keys := mapping{}.with("image", "${OUTRIDER_IMAGE:-outrider}").with("command", verbatim(v.command)).
+		with("volumes", []any{v.name + ":" + stateFolder}).with("network_mode", "none").
+		with("healthcheck", mapping{}.with("disable", literal("true")))
+	if !o.Legacy { // `up --exit-code-from` stops the project when an attached container exits
+		keys = keys.with("attach", literal("false"))
+	}
+	return "\n  # " + v.comment + block(mapping{}.with(v.name, keys), "  ") + "\n"
+}
+
+// mount returns the entry of volumes for a container that reads the provider's file.
+func (v provider) mount() string { return v.name + ":" + v.folder + ":ro" }
+
+// done returns the entry of depends_on for such a container.
+func (v provider) done() entry { return condition(v.name, "service_completed_successfully") }
+
 // checkProviders returns an error if the project uses the name of a provider for something else.
 func (p *project) checkProviders(providers ...provider) error {
 	for _, v := range providers {
@@ -36,13 +53,7 @@ func writeShared(o Options, providers []provider, services mapping) []byte {
 services:`)
 	var volumes mapping
 	for _, v := range providers {
-		keys := mapping{}.with("image", "${OUTRIDER_IMAGE:-outrider}").with("command", verbatim(v.command)).
-			with("volumes", []any{v.name + ":" + stateFolder}).with("network_mode", "none").
-			with("healthcheck", mapping{}.with("disable", literal("true")))
-		if !o.Legacy { // `up --exit-code-from` stops the project when an attached container exits
-			keys = keys.with("attach", literal("false"))
-		}
-		text.WriteString("\n  # " + v.comment + block(mapping{}.with(v.name, keys), "  ") + "\n")
+		text.WriteString(v.definition(o))
 		volumes = volumes.with(v.name, nil)
 	}
 	for _, s := range services {

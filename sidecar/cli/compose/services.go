@@ -24,7 +24,11 @@ func Services(file string, text []byte, targets []Target, o Options) (*Override,
 	if err != nil {
 		return nil, err
 	}
-	network, join, err := p.meetingPoint(members)
+	var named []*service
+	for _, m := range members {
+		named = append(named, m.service)
+	}
+	network, join, err := p.meetingPoint(named)
 	if err != nil {
 		return nil, err
 	}
@@ -137,14 +141,14 @@ func (r *process) otherProtocol() string {
 	return notHTTP[r.Port]
 }
 
-// meetingPoint returns a network of all members, and the name that resolves to them there. A sidecar
+// meetingPoint returns a network of all the services, and the name that resolves to them there. A sidecar
 // announces one address: the one from which it reaches that name.
-func (p *project) meetingPoint(members []*member) (network, join string, err error) {
-	common := members[0].service.networks()
+func (p *project) meetingPoint(services []*service) (network, join string, err error) {
+	common := services[0].networks()
 	var each []string
-	for _, m := range members {
-		common = slices.DeleteFunc(common, func(n string) bool { return !slices.Contains(m.service.networks(), n) })
-		each = append(each, fmt.Sprintf("%s is in %s", m.Service, strings.Join(m.service.networks(), " and ")))
+	for _, s := range services {
+		common = slices.DeleteFunc(common, func(n string) bool { return !slices.Contains(s.networks(), n) })
+		each = append(each, fmt.Sprintf("%s is in %s", s.name, strings.Join(s.networks(), " and ")))
 	}
 	if len(common) == 0 {
 		return "", "", fmt.Errorf("the services have no network in common (%s), but each sidecar announces one address to all others; add one network to all of them, or name fewer services", strings.Join(each, "; "))

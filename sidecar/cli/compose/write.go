@@ -18,11 +18,22 @@ func write(plans []plan, o Options) ([]byte, error) {
 	for _, p := range plans {
 		names = append(names, p.Service)
 	}
+	var key string
+	var volumes mapping
+	if o.Gossip {
+		v := keyProvider(keyFolder)
+		key, volumes = v.definition(o), volumes.with(v.name, nil)
+	}
+	for _, p := range plans {
+		if p.SharesFiles() {
+			volumes = volumes.with(p.Sidecar(), nil).with(p.Authority(), nil)
+		}
+	}
 	var text bytes.Buffer
-	err = page.Execute(&text, map[string]any{
-		"Plans": plans, "Folder": o.Folder, "Header": header(names, o), "Legacy": o.Legacy,
-		"SharesFiles": slices.ContainsFunc(plans, plan.SharesFiles),
-	})
+	err = page.Execute(&text, map[string]any{"Plans": plans, "Folder": o.Folder, "Header": header(names, o), "Legacy": o.Legacy, "Key": key})
+	if len(volumes) > 0 {
+		text.WriteString("\nvolumes:" + block(volumes, "  ") + "\n")
+	}
 	return text.Bytes(), err
 }
 
@@ -86,6 +97,9 @@ func (m plan) AppSettings() string {
 	if m.outbound != nil {
 		keys = keys.with("environment", asMapping(m.appVariables))
 	}
+	if m.gossip != nil && m.form == Joined {
+		keys = keys.with("networks", mapping{}.with(m.gossip.network, mapping{}.with("aliases", []any{m.gossip.join})))
+	}
 	if m.capture != 0 {
 		first = append(first, m.afterRedirect())
 	}
@@ -110,6 +124,9 @@ func (m plan) SidecarNeeds() string {
 	var first mapping
 	if m.capture != 0 {
 		first = append(first, m.afterRedirect())
+	}
+	if m.gossip != nil {
+		first = append(first, keyProvider(keyFolder).done())
 	}
 	if len(first) == 0 {
 		return ""
@@ -168,9 +185,9 @@ services:
   {{ .Sidecar }}:
     image: ${OUTRIDER_IMAGE:-outrider}
     network_mode: "service:{{ .Owner }}"{{ .SidecarNeeds }}
-    volumes: ["{{ $.Folder }}/{{ .Service }}:/etc/outrider:ro"{{ .SidecarVolumes }}]
+    volumes: ["{{ $.Folder }}/{{ .Service }}:/etc/outrider:ro"{{ .SidecarVolumes }}{{ .KeyVolume }}]
     environment:
-      CI: "${CI:-}" # in CI, cassettes record nothing{{ .SidecarVariables }}
+      CI: "${CI:-}" # in CI, cassettes record nothing{{ .SidecarVariables }}{{ .GossipVariables }}
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
@@ -194,11 +211,4 @@ services:
     cap_drop: [ALL]{{ .Profiles }}
 {{- end }}
 {{ end -}}
-{{ if .SharesFiles }}
-volumes:
-{{- range .Plans }}{{ if .SharesFiles }}
-  {{ .Sidecar }}:
-  {{ .Authority }}:
-{{- end }}{{ end }}
-{{ end -}}
-`
+{{ .Key }}`

@@ -29,7 +29,5 @@ admin: { listen: ":{{ .Sidecar.Admin }}" }
 #    backends: ["orders:8080"]
 #    check: { type: http, path: /healthz }
 
-# The sidecars share which backends are down. They need one common key, created by: outrider keygen
-#gossip:
-#  join: ["outrider:6191"]
-#  secret_file: /run/secrets/gossip
+# Sidecars that list the same backend can tell each other when it is down. To turn that on, run
+# `outrider init --compose ... --force --gossip`, which puts the settings into the override file.
