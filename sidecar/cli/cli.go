@@ -146,9 +146,11 @@ func rootCommand() *cobra.Command {
 		Use:   "outrider",
 		Short: "A sidecar proxy that routes requests with your JavaScript",
 		Long: `Outrider runs next to an app. It proxies HTTP to clusters of backends, checks
-their health, and runs your routing script to pick a cluster for each request.
+their health, and calls your JavaScript function route(req) to pick a cluster for
+each request.
 
 To get started, run: outrider demo
+To attach a sidecar to a Docker Compose project: outrider init --compose SERVICE:PORT
 
 The manual begins at docs/README.md, in the source and in share/doc/outrider of an
 installation, such as /usr/share/doc/outrider.`,

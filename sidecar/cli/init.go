@@ -22,7 +22,7 @@ func initCommand() *cobra.Command {
 	var a composeOptions
 	cmd := &cobra.Command{
 		Use:   "init [FOLDER] | init --compose SERVICE:PORT [--services | -- COMMAND...]",
-		Short: "Write a starter configuration and routing script",
+		Short: "Write a starter configuration and script, or attach sidecars to a Compose project",
 		Long: `Write a short outrider.yaml, outrider.example.yaml with every key and its default,
 and scripts/ with a routing script, its tests, the types for editors, and a guide.
 The YAML files name their JSON Schemas, which are written next to them.
