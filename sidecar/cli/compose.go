@@ -1,16 +1,15 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"outrider/sidecar/cli/compose"
-	"outrider/sidecar/cli/internal/image"
 )
 
 // composeOptions are the flags of `outrider init --compose`.
@@ -54,22 +53,20 @@ func writeOverride(ctx context.Context, out io.Writer, a composeOptions) error {
 		return err
 	}
 	for i, folder := range folders {
-		if err := folder.write(out); err != nil {
+		if err := folder.write(); err != nil {
 			return err
 		}
-		override.Notes = append(override.Notes, folder.notes()...)
 		override.Bypass = append(override.Bypass, scriptBypasses(configOf(project.files[0], targets[i]))...)
 	}
-	up := "up -d"
-	if replaced, err := os.ReadFile(project.output); err == nil && override.Orphans(replaced) {
-		up += " --remove-orphans"
-	}
+	r := composeReport{composeOptions: a, project: project, named: targets, override: override, folders: folders}
+	r.replaced, _ = os.ReadFile(project.output) // none at first
 	// Last: compose reads it as soon as it exists.
-	if err := writeGenerated(out, project.output, override.Text); err != nil {
+	backups, err := writeGenerated(project.output, override.Text)
+	if err != nil {
 		return err
 	}
-	printNotes(out, append(override.Notes, project.notes()...), override.Bypass)
-	a.printNextSteps(out, project, targets, override, up)
+	override.Notes = slices.Concat(backups, project.notes(), override.Notes)
+	r.print(out)
 	return nil
 }
 
@@ -146,81 +143,4 @@ func (a composeOptions) gossips(project composeProject) (bool, error) {
 		return false, errors.New("a command after -- gives only one service a sidecar, which has no peer to share health with; leave out the command, or write --gossip=false")
 	}
 	return on, nil
-}
-
-func printNotes(out io.Writer, notes, bypass []string) {
-	for _, note := range notes {
-		fmt.Fprintf(out, "note: %s\n", note)
-	}
-	if len(bypass) > 0 {
-		fmt.Fprintf(out, "\nthis traffic bypasses the sidecars or their scripts:\n  %s\n", strings.Join(bypass, "\n  "))
-	}
-}
-
-// printNextSteps prints the commands that attach and detach the sidecars, and where they can be
-// reached.
-func (a composeOptions) printNextSteps(out io.Writer, project composeProject, targets []compose.Target, override *compose.Override, up string) {
-	attached := project.attached()
-	var moved []string
-	for _, t := range targets {
-		if override.Forms[t.Service] == compose.Holder {
-			moved = append(moved, t.Service)
-		}
-	}
-	fmt.Fprintf(out, "\nnext:\n  %s\n", imageStep(project.variables["OUTRIDER_IMAGE"]))
-	if len(moved) > 0 {
-		fmt.Fprintf(out, "  %s stop %s      its ports and names move to another container\n", attached, strings.Join(moved, " "))
-	}
-	fmt.Fprintf(out, "  %s %s\nthen:\n", attached, up)
-	for i, t := range targets {
-		sidecar := fmt.Sprintf("%s exec %s /outrider", attached, t.Sidecar())
-		if a.sharesContainer() {
-			sidecar = fmt.Sprintf("%s exec %s /outrider/outrider", attached, t.Service)
-		}
-		switch {
-		case a.services && i == 0:
-			fmt.Fprintf(out, "  %s services      lists the services and their replicas\n", sidecar)
-		case !a.services && override.URLs[i] != "":
-			fmt.Fprintf(out, "  curl %s/      goes through the sidecar to %s\n", override.URLs[i], t.Service)
-		}
-		if override.Sidecars[i].Dashboard {
-			fmt.Fprintf(out, "  %s dashboard      prints a link for your browser\n", sidecar)
-		} else if !a.services {
-			fmt.Fprintf(out, "  %s status      the dashboard is not published\n", sidecar)
-		}
-	}
-	if override.AbortsTestRuns() {
-		fmt.Fprintf(out, "if a service such as `tests` runs your tests, name it and all that it needs, or a container that prepares a volume ends the run:\n"+
-			"  %s up --exit-code-from tests %s\n", attached, strings.Join(a.testedServices(targets), " "))
-	}
-	fmt.Fprintf(out, `to detach, delete %s and run:
-  %s up -d --remove-orphans
-`, project.output, project.detached())
-}
-
-// imageStep returns the command that provides the sidecar's image, with its purpose. The name may be empty.
-func imageStep(name string) string {
-	name = cmp.Or(name, "outrider")
-	switch _, err := image.Program(); {
-	case strings.Contains(name, "/"):
-		return "docker pull " + name + "      gets the sidecar's image, unless you have it"
-	case err == nil:
-		return "outrider image | docker build -t " + name + " -      builds the sidecar's image, unless you have it in this version"
-	}
-	return "docker build -t " + name + " CLONE      builds the sidecar's image; CLONE is the folder or URL of Outrider's repository"
-}
-
-// testedServices returns the services that a test run has to name. An app that owns its network does not start
-// its sidecar.
-func (a composeOptions) testedServices(targets []compose.Target) []string {
-	names := []string{"tests"}
-	for _, t := range targets {
-		if t.Service != "tests" {
-			names = append(names, t.Service)
-		}
-		if !a.sharesContainer() {
-			names = append(names, t.Sidecar())
-		}
-	}
-	return names
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net"
 	"os"
@@ -149,18 +148,16 @@ func checkKept(file string, s compose.Sidecar) error {
 	return nil
 }
 
-func (f sidecarFolder) write(out io.Writer) error {
+func (f sidecarFolder) write() error {
 	var err error
-	if f.keeps {
-		err = writeAll(out, f.path, []starterFile{{"outrider.yaml", f.config}}, false)
-	} else {
-		err = writeGenerated(out, filepath.Join(f.path, "outrider.yaml"), f.config)
+	if !f.keeps {
+		_, err = writeGenerated(filepath.Join(f.path, "outrider.yaml"), f.config) // it has no edits to keep
 	}
 	if err == nil { // a new configuration may have keys that an older schema lacks
-		err = writeAll(out, f.path, []starterFile{{"outrider.schema.json", config.Schema()}}, !f.keeps)
+		_, err = write(filepath.Join(f.path, "outrider.schema.json"), config.Schema(), !f.keeps)
 	}
 	for i := 0; err == nil && i < len(f.scripts); i++ {
-		err = writeAll(out, f.path, f.scripts[i:i+1], f.isOutdated(i))
+		_, err = write(filepath.Join(f.path, f.scripts[i].path), f.scripts[i].content, f.isOutdated(i))
 	}
 	return err
 }
@@ -178,12 +175,23 @@ func (f sidecarFolder) isOutdated(i int) bool {
 	return !f.keeps && scriptForService.wrote(file) // a configuration that stays may still have the key service
 }
 
-// notes warns of files that only their owner can read, as after a strict umask.
-func (f sidecarFolder) notes() []string {
-	for _, name := range []string{".", "outrider.yaml", "scripts", "scripts/route.js"} {
-		if info, err := os.Stat(filepath.Join(f.path, name)); err == nil && info.Mode()&0o004 == 0 {
-			return []string{fmt.Sprintf("a sidecar that runs as another user cannot read %s; allow it with: chmod -R a+rX %[1]s", f.path)}
+// inputs returns the paths that the sidecar has to read, once the folder is written: those that are as init
+// wrote them, and those that the user has edited.
+func (f sidecarFolder) inputs() (written, edited []string) {
+	written = []string{f.path}
+	add := func(name string, isEdited bool) {
+		if path := filepath.Join(f.path, name); isEdited {
+			edited = append(edited, path)
+		} else {
+			written = append(written, path)
 		}
 	}
-	return nil
+	add("outrider.yaml", f.keeps)
+	if len(f.scripts) > 0 {
+		add("scripts", false)
+		for _, name := range []string{"scripts/route.js", "scripts/route.test.yaml"} {
+			add(name, !f.kind.wrote(filepath.Join(f.path, name)))
+		}
+	}
+	return written, edited
 }

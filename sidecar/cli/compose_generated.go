@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 )
@@ -25,11 +24,12 @@ func isUnedited(text []byte) bool {
 	return bytes.Equal(text, withChecksum(before))
 }
 
-// writeGenerated writes a file with its checksum. If it replaces an edited one, it keeps a copy.
-func writeGenerated(out io.Writer, path string, text []byte) error {
+// writeGenerated writes a file with its checksum. If it replaces an edited one, it keeps a copy, and
+// returns a note that says so.
+func writeGenerated(path string, text []byte) (notes []string, err error) {
 	old, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
+		return nil, err
 	}
 	if len(old) > 0 && !isUnedited(old) {
 		backup := path + ".bak"
@@ -37,13 +37,10 @@ func writeGenerated(out io.Writer, path string, text []byte) error {
 			backup = fmt.Sprintf("%s.%d.bak", path, i)
 		}
 		if err := os.WriteFile(backup, old, 0o600); err != nil { //nolint:gosec // next to the file that the user named
-			return err
+			return nil, err
 		}
-		fmt.Fprintf(out, "%s keeps the previous %s, which may have your edits\n", backup, path)
+		notes = []string{fmt.Sprintf("%s keeps the previous %s, which may have your edits", backup, path)}
 	}
-	told, err := write(path, withChecksum(text), true)
-	if err == nil {
-		fmt.Fprintln(out, told)
-	}
-	return err
+	_, err = write(path, withChecksum(text), true)
+	return notes, err
 }

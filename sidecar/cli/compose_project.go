@@ -153,12 +153,17 @@ func (p composeProject) command(files, defaults []string) string {
 		return command
 	}
 	for _, file := range files {
-		if !regexp.MustCompile(`^[\w./-]+$`).MatchString(file) {
-			file = "'" + strings.ReplaceAll(file, "'", `'\''`) + "'"
-		}
-		command += " -f " + file
+		command += " -f " + shellPath(file)
 	}
 	return command
+}
+
+// shellPath returns a path as one word of a command line.
+func shellPath(path string) string {
+	if regexp.MustCompile(`^[\w./-]+$`).MatchString(path) {
+		return path
+	}
+	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
 }
 
 func (p composeProject) notes() []string {

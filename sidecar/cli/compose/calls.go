@@ -71,7 +71,7 @@ func (m *member) noteLostCalls(o Options) {
 		return !address.IsValid() || slices.Contains(m.calls, Call{name, address})
 	})
 	if len(lost) > 0 && !earlier.Stays {
-		m.note("if %s is running, its calls to %s fail from now until it is recreated; run the `up` command below at once", m.Service, strings.Join(lost, ", "))
+		m.note("if %s is running, its calls to %s fail from now until it is recreated; run the `up` command above at once", m.Service, strings.Join(lost, ", "))
 	}
 }
 

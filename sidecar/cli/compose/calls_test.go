@@ -95,7 +95,8 @@ func TestInitSaysWhatChangesForCalls(t *testing.T) {
 	t.Parallel()
 	files := map[string]string{"compose.yaml": "services: { shop: {}, orders: {}, helper: { network_mode: 'service:shop' } }"}
 	_, result := attachServices(t, files, Options{}, Target{"shop", 80}, Target{"orders", 81})
-	expectLines(t, result.Notes, "helper shares the network of shop", "no longer listen on these ports: 81", "list them under expose", "clusters.app.timeouts", "Require local")
+	expectLines(t, result.Notes, "helper shares the network of shop", "no longer listen on these ports: 81", "Require local")
+	expectComments(t, result, "list them under expose", "clusters.app.timeouts")
 }
 
 func TestAWebServerInFrontOfPHPIsAService(t *testing.T) {

@@ -32,11 +32,13 @@ func (o *Override) AbortsTestRuns() bool {
 	return false
 }
 
-// commandNote describes a sidecar in a separate container.
-func (m plan) commandNote() string {
-	if m.form == Joined {
-		return fmt.Sprintf("`up -d %s` does not start the sidecar, which has to start after the app; `up -d %s` starts both", m.Service, m.Sidecar())
-	}
+// startNote describes a sidecar that joins the network of its app.
+func (m plan) startNote() string {
+	return fmt.Sprintf("`up -d %s` does not start the sidecar, which has to start after the app; `up -d %s` starts both", m.Service, m.Sidecar())
+}
+
+// noDepsNote describes an app whose network a holder owns.
+func (m plan) noDepsNote() string {
 	return fmt.Sprintf("with --no-deps, `run` and `up` of %s work only while %s runs, which owns its network; first run `up -d --no-recreate %s`", m.Service, m.Holder(), m.Sidecar())
 }
 
@@ -47,8 +49,13 @@ func (p *project) providerNotes(targets []Target, providers ...provider) []strin
 		names = append(names, v.name)
 	}
 	notes := []string{fmt.Sprintf("with --no-deps, `run` and `up` fail in a project that has never been up, because the sidecar's program comes from a volume; first run `up %s`", strings.Join(names, " "))}
-	if !slices.ContainsFunc(targets, func(t Target) bool { return len(p.service(t.Service).profiles()) == 0 }) {
-		notes = append(notes, fmt.Sprintf("while the profiles of all apps with a sidecar are off, `up --wait` takes the exit of %s for a failure; name the services to start", names[0]))
+	return append(notes, p.profileNotes(targets, providers[0])...)
+}
+
+// profileNotes describes a provider that may start without a container that waits for it.
+func (p *project) profileNotes(targets []Target, v provider) []string {
+	if slices.ContainsFunc(targets, func(t Target) bool { return len(p.service(t.Service).profiles()) == 0 }) {
+		return nil
 	}
-	return notes
+	return []string{fmt.Sprintf("while the profiles of all apps with a sidecar are off, `up --wait` takes the exit of %s for a failure; name the services to start", v.name)}
 }

@@ -101,7 +101,7 @@ func TestUnusedTimeoutOfAHealthCheckIsNamed(t *testing.T) {
 	t.Parallel()
 	project := shopWith("healthcheck: { test: [CMD, check], timeout: 2s }")
 	_, result := attachServices(t, project, Options{Inspect: images(Image{Cmd: []string{"serve"}})}, Target{"shop", 80})
-	expectLines(t, result.Notes, "does not use the health check's timeout")
+	expectComments(t, result, "does not use the health check's timeout")
 }
 
 func TestATightMemoryLimitIsNamed(t *testing.T) {
@@ -136,6 +136,6 @@ func TestTwoProjectsPublishDifferentPorts(t *testing.T) {
 				t.Errorf("no variable changes %s", port)
 			}
 		}
-		expectLines(t, result.Notes, "SHOP_DASHBOARD_PORT, SHOP_SIDECAR_PORT")
+		expectComments(t, result, "SHOP_DASHBOARD_PORT, SHOP_SIDECAR_PORT")
 	}
 }

@@ -51,7 +51,7 @@ func Inside(file string, text []byte, t Target, o Options) (*Override, error) {
 		var published string
 		admins := p.adminPorts(o)
 		sidecar.Admin, published = admins.choose(t.Service)
-		r.notes = append(r.notes, admins.notes()...)
+		r.comments = append(r.comments, admins.notes()...)
 		keys, sidecar.Dashboard = keys.with("ports", []any{published}), true
 	}
 	bypass := publishedBypass(s, slices.DeleteFunc(s.published(), func(b binding) bool { return b.leadsTo(t.Port) }))
@@ -59,11 +59,11 @@ func Inside(file string, text []byte, t Target, o Options) (*Override, error) {
 	if o.Outbound[t.Service] == nil {
 		bypass = append(bypass, outboundBypass(t))
 	}
+	comments := slices.Concat(r.comments, p.providerNotes([]Target{t}, programProvider()), p.pullNotes())
 	return &Override{
-		Text:  writeShared(o, []provider{programProvider()}, mapping{}.with(t.Service, keys)),
+		Text:  writeShared(o, []provider{programProvider()}, mapping{}.with(t.Service, keys), comments),
 		Forms: map[string]Form{t.Service: Joined}, URLs: []string{urlOf(s.published(), t.Port)},
-		Notes:  slices.Concat(r.notes, p.providerNotes([]Target{t}, programProvider()), p.pullNotes()),
-		Bypass: bypass, Sidecars: []Sidecar{sidecar},
+		Notes: r.notes, Bypass: bypass, Sidecars: []Sidecar{sidecar}, comments: comments,
 	}, nil
 }
 

@@ -118,6 +118,8 @@ type Override struct {
 	Sidecars []Sidecar       // one for each target
 	Notes    []string        // for the user, one line each
 	Bypass   []string        // the traffic that passes no sidecar, one line each
+
+	comments []string // notes on rare commands and cases, at the top of Text
 }
 
 // Sidecar holds what the configuration of a sidecar needs to match the override file.
@@ -156,7 +158,12 @@ func Make(file string, text []byte, targets []Target, o Options) (*Override, err
 			return err
 		}
 		result.Sidecars = append(result.Sidecars, Sidecar{Admin: m.publish(admins), Dashboard: true})
-		m.notes = append(m.notes, localClients(t), m.commandNote())
+		m.notes = append(m.notes, localClients(t))
+		if m.form == Joined {
+			m.notes = append(m.notes, m.startNote())
+		} else {
+			result.comments = append(result.comments, m.noDepsNote())
+		}
 		if m.capture != 0 {
 			m.notes = append(m.notes, captureNotes(t)...)
 		}
@@ -180,8 +187,12 @@ func Make(file string, text []byte, targets []Target, o Options) (*Override, err
 	if err != nil {
 		return nil, err
 	}
-	result.Notes = slices.Concat(result.Notes, admins.notes(), p.pullNotes())
-	result.Text, err = write(plans, o)
+	if g != nil {
+		result.Notes = append(result.Notes, "sidecars that list the same backend under clusters now share its health; --gossip stays on until you run init with --force --gossip=false")
+		result.comments = append(result.comments, p.profileNotes(targets, keyProvider(keyFolder))...)
+	}
+	result.comments = slices.Concat(result.comments, admins.notes(), p.pullNotes())
+	result.Text, err = write(plans, result.comments, o)
 	return result, err
 }
 

@@ -69,7 +69,7 @@ func TestTheHolderGetsAllKeysOfTheNetwork(t *testing.T) {
 	if got := sprint(services["shop-outrider"]["profiles"]); got != "[web]" {
 		t.Errorf("the sidecar's profiles: %s", got)
 	}
-	if len(result.Notes) != 3 || !strings.Contains(result.Notes[0], "reach shop from 127.0.0.1") {
+	if len(result.Notes) != 1 || !strings.Contains(result.Notes[0], "reach shop from 127.0.0.1") {
 		t.Errorf("notes: %q", result.Notes)
 	}
 }

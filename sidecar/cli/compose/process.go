@@ -19,6 +19,7 @@ type process struct {
 	keys      mapping       // for the override file
 	words     []string      // the app's command line, with the values of variables
 	notes     []string
+	comments  []string // notes that only the override file has
 }
 
 // programPath is the sidecar's program in the container of an app.
@@ -54,6 +55,10 @@ func (p *project) process(t Target, s *service, o Options) (*process, error) {
 
 func (r *process) note(format string, args ...any) {
 	r.notes = append(r.notes, fmt.Sprintf(format, args...))
+}
+
+func (r *process) comment(format string, args ...any) {
+	r.comments = append(r.comments, fmt.Sprintf(format, args...))
 }
 
 // setVariable adds a variable to the service's environment.

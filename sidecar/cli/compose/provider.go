@@ -45,9 +45,9 @@ func (p *project) checkProviders(providers ...provider) error {
 }
 
 // writeShared returns an override file for sidecars in the containers of their apps.
-func writeShared(o Options, providers []provider, services mapping) []byte {
+func writeShared(o Options, providers []provider, services mapping, comments []string) []byte {
 	var text strings.Builder
-	text.WriteString(header(services.keys(), o) + `#
+	text.WriteString(header(services.keys(), comments, o) + `#
 # Entrypoints, and commands of images, are copied here. After you change one, run outrider init again with --force.
 
 services:`)

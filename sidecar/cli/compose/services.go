@@ -65,18 +65,22 @@ func Services(file string, text []byte, targets []Target, o Options) (*Override,
 		result.Forms[m.Service] = Joined
 		result.URLs = append(result.URLs, urlOf(m.service.published(), m.Port))
 		result.Notes, result.Sidecars = append(result.Notes, m.notes...), append(result.Sidecars, sidecar)
+		result.comments = append(result.comments, m.comments...)
 	}
 	if len(members) > 1 {
 		result.Notes = append(result.Notes, "among these services, a name now leads only to the port that you named for it, and only cleartext HTTP and gRPC get through",
-			"that port accepts connections at once, so a script that waits for it no longer waits; use depends_on with condition: service_healthy",
+			"a script that waits for such a port no longer waits, a call to a service that is not running waits up to 60s, and a caller's own sticky sessions have no effect; "+
+				"the override file has the remedies",
+			"calls come from the container's own address; if an app listens on that alone, a rule such as Apache's `Require local` admits them, so let it listen on 0.0.0.0")
+		result.comments = append(result.comments,
+			"the port of another service accepts connections at once, so a script that waits for it no longer waits; use depends_on with condition: service_healthy",
 			"an app cannot listen on the port of a service that it calls; if an app has further ports, list them under expose, and run init again",
 			"a call to a service that is not running no longer fails at once, but waits up to 60s for it to start; if a caller can do without it, write clusters.NAME.on_all_down: "+optionalWait+" in the caller's outrider.yaml",
 			"the sidecar now chooses the replica, so a caller's own balancing, such as nginx's ip_hash, has no effect; to keep a session on one replica, set clusters.NAME.sticky, or balance: hash with a header as hash_key, in the caller's outrider.yaml",
-			"a call fails if the app takes over 60s to respond, or a stream is silent for 5m; to allow more, set clusters.app.timeouts for the called service",
-			"calls come from the container's own address; if an app listens on that alone, a rule such as Apache's `Require local` admits them, so let it listen on 0.0.0.0")
+			"a call fails if the app takes over 60s to respond, or a stream is silent for 5m; to allow more, set clusters.app.timeouts for the called service")
 	}
-	result.Notes = slices.Concat(result.Notes, admins.notes(), p.providerNotes(targets, providers...), p.pullNotes())
-	result.Text, result.Bypass = writeShared(o, providers, services), p.meshBypass(members, targets)
+	result.comments = slices.Concat(result.comments, admins.notes(), p.providerNotes(targets, providers...), p.pullNotes())
+	result.Text, result.Bypass = writeShared(o, providers, services, result.comments), p.meshBypass(members, targets)
 	return result, nil
 }
 

@@ -155,7 +155,8 @@ networks: { front: , back: , other: }
 	if got := sprint(result.Sidecars[1].Calls); got != "[{shop 127.61.0.2:8000}]" {
 		t.Errorf("the calls of orders: %s", got)
 	}
-	expectLines(t, result.Notes, "no longer reach these ports of shop by its name: 9000", "ip_hash, has no effect")
+	expectLines(t, result.Notes, "no longer reach these ports of shop by its name: 9000")
+	expectComments(t, result, "ip_hash, has no effect")
 	expectLines(t, result.Bypass, "calls of stock to shop, because its extra_hosts", "calls of stock to orders, because stock has port 3000 too",
 		"calls of worker to orders", "shop publishes as 80:8000", "can still reach shop:8000, orders:3000, stock:3000 directly", "resolver 127.0.0.11")
 }

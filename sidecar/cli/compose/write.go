@@ -9,7 +9,7 @@ import (
 )
 
 // write returns the text of the override file.
-func write(plans []plan, o Options) ([]byte, error) {
+func write(plans []plan, comments []string, o Options) ([]byte, error) {
 	page, err := template.New("override").Parse(layout)
 	if err != nil {
 		return nil, err
@@ -30,7 +30,7 @@ func write(plans []plan, o Options) ([]byte, error) {
 		}
 	}
 	var text bytes.Buffer
-	err = page.Execute(&text, map[string]any{"Plans": plans, "Folder": o.Folder, "Header": header(names, o), "Legacy": o.Legacy, "Key": key})
+	err = page.Execute(&text, map[string]any{"Plans": plans, "Folder": o.Folder, "Header": header(names, comments, o), "Legacy": o.Legacy, "Key": key})
 	if len(volumes) > 0 {
 		text.WriteString("\nvolumes:" + block(volumes, "  ") + "\n")
 	}
@@ -38,14 +38,34 @@ func write(plans []plan, o Options) ([]byte, error) {
 }
 
 // header returns the first lines of an override file.
-func header(services []string, o Options) string {
+func header(services, comments []string, o Options) string {
 	text := fmt.Sprintf(`# Adds an Outrider sidecar to %s. Compose reads this file after the project's own.
 # To detach, delete it and run: %s up -d --remove-orphans
 `, strings.Join(services, ", "), strings.NewReplacer("\n", " ", "\r", " ").Replace(o.command()))
 	if !o.Legacy {
 		text += "#\n# Written for Docker Compose 2.24.4 or newer. For an older one, create it with --compose-v1.\n"
 	}
+	if len(comments) > 0 {
+		text += "#\n# What works differently now:\n"
+	}
+	for _, comment := range comments {
+		text += listItem(comment)
+	}
 	return text
+}
+
+// listItem returns a text as an item of a list in a comment, in lines that fit an editor.
+func listItem(text string) string {
+	const width = 110
+	var lines string
+	line := "# -"
+	for word := range strings.FieldsSeq(text) {
+		if len(line)+len(word) >= width {
+			lines, line = lines+line+"\n", "#  "
+		}
+		line += " " + word
+	}
+	return lines + line + "\n"
 }
 
 // IsOverride reports whether a text is that of an override file from this package, in any version.
