@@ -41,6 +41,28 @@ func TestTheDemoRoutesByThePrintedScriptAndFollowsAnEdit(t *testing.T) {
 	r.await("curl localhost:6188/hello", "one-a", "one-b")
 }
 
+func TestTheFirstConfigurationBalancesChecksAndGossips(t *testing.T) {
+	r := newReader(t)
+	r.write("default.js", r.find("(?s)```js default.js\n(.*?)```"))
+	r.write("outrider.yaml", r.find("(?s)\n# outrider.yaml\n(.*?)```"))
+	var backends []*http.Server
+	for i := range 4 {
+		host := fmt.Sprint("10.0.0.", i+1)
+		r.awaitLine("ip address replace "+host+"/32 dev lo", "") // in the network namespace of this test
+		backends = append(backends, serve(t, host+":8080", host))
+	}
+	r.awaitLine("outrider keygen --if-absent gossip.key && outrider validate --strict", "is fine")
+	program.Serve(t, r.shell("exec outrider run"))
+	second := r.shell("exec outrider run --listen :6288")
+	second.Env = append(second.Env, "OUTRIDER_NAME=second", "OUTRIDER_GOSSIP__LISTEN=:6291", "OUTRIDER_ADMIN__LISTEN=127.0.0.1:6289", "OUTRIDER_STATUS__LISTEN=:6290")
+	program.Serve(t, second)
+	r.await("curl localhost:6188/one/hello", "10.0.0.1", "10.0.0.2")
+	r.await("curl localhost:6188/hello", "10.0.0.3", "10.0.0.4")
+	r.awaitLine("outrider peers", "second")
+	backends[1].Close()
+	r.awaitLine("outrider status | grep 10.0.0.2", "down") // without a request
+}
+
 func TestTheSidecarAttachesToARunningApp(t *testing.T) {
 	r := newReader(t)
 	startApp(t)
@@ -52,7 +74,7 @@ func TestTheRicherScriptPassesItsTestsAndFallsBackToTheApp(t *testing.T) {
 	r := newReader(t)
 	startApp(t)
 	for _, name := range []string{"route.js", "outrider.yaml", "route.test.yaml"} {
-		r.write(name, r.find("(?s)\n(?://|#) "+name+"\n(.*?)```"))
+		r.write(name, r.find("(?s)## Write your own rules.*?\n(?://|#) "+name+"\n(.*?)```"))
 	}
 	r.await("outrider test", "tests passed")
 	validate := exec.Command(binary, "validate", "--strict")
@@ -125,7 +147,12 @@ func (r *reader) write(name, text string) {
 func (r *reader) command(text string) *exec.Cmd {
 	r.t.Helper()
 	line := r.find(`(?m)^(` + regexp.QuoteMeta(text) + `(?: +#.*)?)$`)
-	command := exec.Command("sh", "-c", "exec "+strings.Replace(line, "go run ./sidecar", "outrider", 1))
+	return r.shell("exec " + strings.Replace(line, "go run ./sidecar", "outrider", 1))
+}
+
+// shell returns any command line, to be run in the reader's folder.
+func (r *reader) shell(line string) *exec.Cmd {
+	command := exec.Command("sh", "-c", line)
 	command.Dir, command.Env = r.folder, os.Environ()
 	return command
 }
@@ -134,24 +161,37 @@ func (r *reader) command(text string) *exec.Cmd {
 func (r *reader) await(command string, texts ...string) {
 	r.t.Helper()
 	for _, text := range texts {
-		poll.UntilNil(r.t, func() error {
-			output, err := r.command(command).CombinedOutput()
-			if err != nil || !strings.Contains(string(output), text) {
-				return errors.Join(fmt.Errorf("%s: want %q, got:\n%s", command, text, output), err)
-			}
-			return nil
-		})
+		r.awaitLine(r.command(command).Args[2], text)
 	}
+}
+
+// awaitLine is await for a command line that the README does not have.
+func (r *reader) awaitLine(line, text string) {
+	r.t.Helper()
+	poll.UntilNil(r.t, func() error {
+		output, err := r.shell(line).CombinedOutput()
+		if err != nil || !strings.Contains(string(output), text) {
+			return errors.Join(fmt.Errorf("%s: want %q, got:\n%s", line, text, output), err)
+		}
+		return nil
+	})
 }
 
 // startApp serves "the app" where the README expects the reader's app.
 func startApp(t *testing.T) {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:3000")
+	serve(t, "127.0.0.1:3000", "the app")
+}
+
+// serve answers every request with a text, until the test ends.
+func serve(t *testing.T, address, text string) *http.Server {
+	t.Helper()
+	listener, err := net.Listen("tcp", address)
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "the app") })}
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, text) })}
 	go server.Serve(listener)
 	t.Cleanup(func() { server.Close() })
+	return server
 }
