@@ -146,3 +146,11 @@ func TestACaptureAddressInUseIsReportedAndTakenOnceItIsFree(t *testing.T) {
 	s.log.await(t, "serving captured requests")
 	expectText(t, call(s.client, "http://"+squatter.addr), "200 app")
 }
+
+func TestTheCaptureAddressOfAnInternalListenerIsNoDestination(t *testing.T) {
+	t.Parallel()
+	address := program.FreeAddress(t)
+	s := startOutbound(t, "", fmt.Sprintf("app: %q\nlisten: [{ address: '127.0.0.1:0', protocol: tcp, cluster: app, capture: %q }]\n", newBackend(t, "app").addr, address))
+	s.log.await(t, "serving captured requests")
+	expectText(t, s.dial().ask("CONNECT "+address, "Host: x"), "403 ", "is a port of this sidecar")
+}

@@ -46,26 +46,27 @@ func header(services, comments []string, o Options) string {
 		text += "#\n# Written for Docker Compose 2.24.4 or newer. For an older one, create it with --compose-v1.\n"
 	}
 	if len(comments) > 0 {
-		text += "#\n# What works differently now:\n"
-	}
-	for _, comment := range comments {
-		text += listItem(comment)
+		text += "#\n# What works differently now:\n" + commentList(comments)
 	}
 	return text
 }
 
-// listItem returns a text as an item of a list in a comment, in lines that fit an editor.
-func listItem(text string) string {
+// commentList returns texts as a list in a comment, in lines that fit an editor.
+func commentList(texts []string) string {
 	const width = 110
-	var lines string
-	line := "# -"
-	for word := range strings.FieldsSeq(text) {
-		if len(line)+len(word) >= width {
-			lines, line = lines+line+"\n", "#  "
+	var list strings.Builder
+	for _, text := range texts {
+		line := []string{"# -"}
+		for word := range strings.FieldsSeq(text) {
+			if len(strings.Join(line, " "))+len(word) >= width {
+				fmt.Fprintln(&list, strings.Join(line, " "))
+				line = []string{"#  "}
+			}
+			line = append(line, word)
 		}
-		line += " " + word
+		fmt.Fprintln(&list, strings.Join(line, " "))
 	}
-	return lines + line + "\n"
+	return list.String()
 }
 
 // IsOverride reports whether a text is that of an override file from this package, in any version.

@@ -12,7 +12,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log"
 	"net/http"
 	"os"
 	"syscall"
@@ -27,15 +26,18 @@ import (
 )
 
 func main() {
+	var err error
 	switch verb, address := os.Args[1], os.Args[2]; verb {
 	case "serve":
-		log.Fatal(serve(address))
+		err = serve(address)
 	case "ask":
-		if err := ask(address); err != nil {
-			log.Fatal(err)
-		}
+		err = ask(address)
 	default:
 		watch(address, verb == "keep")
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
 	}
 }
 
@@ -111,7 +113,7 @@ func overWebSocket(ctx context.Context, address string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	defer conn.CloseNow()
+	defer func() { _ = conn.CloseNow() }()
 	_, message, err := conn.Read(ctx)
 	return string(message), err
 }
@@ -121,7 +123,7 @@ func overGRPC(ctx context.Context, address string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	defer conn.Close()
+	defer func() { _ = conn.Close() }()
 	var header metadata.MD
 	_, err = grpc_health_v1.NewHealthClient(conn).Check(ctx, new(grpc_health_v1.HealthCheckRequest), grpc.Header(&header))
 	return cmp.Or(header.Get("X-Seen")...), err
