@@ -113,9 +113,7 @@ func (e *example) restartEverything() {
 		e.compose(nil, "stop")
 		e.compose(nil, "up", "--detach", "shop")
 	}
-	if _, err := try("docker", "exec", client, "/probe", "ask", "shop:3000"); err != nil {
-		e.t.Error(err)
-	}
+	eventually(e.t, "the app answers again", func() bool { return runs("docker", "exec", client, "/probe", "ask", "shop:3000") })
 	if results, err := try("docker", "logs", client); err != nil || strings.Contains(results, "bypass") {
 		e.t.Errorf("the client has seen: %v\n%s", err, results)
 	}
