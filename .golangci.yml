@@ -103,7 +103,7 @@ linters:
       - path: _test\.go$
         linters: [depguard]
         text: "import 'log'"
-      - path: ^integration/(app|measure|release|tools/(command|comments|program)|test/cluster/(pause|workload)|test/kubernetes/render|test/compose/poison)/
+      - path: ^integration/(app|measure|release|tools/(command|comments|program)|test/cluster/(pause|workload)|test/kubernetes/render|test/compose/(poison|probe))/
         linters: [forbidigo, depguard]
         text: "only the command line touches|import 'log'"
 
