@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"text/template"
@@ -194,4 +195,18 @@ func (f sidecarFolder) inputs() (written, edited []string) {
 		}
 	}
 	return written, edited
+}
+
+// additions returns what the user has put beside the script, and that may import or read: code, data and folders.
+func (f sidecarFolder) additions() (paths []string) {
+	entries, _ := os.ReadDir(filepath.Join(f.path, "scripts")) // none for a sidecar without a script
+	for _, e := range entries {
+		name := "scripts/" + e.Name()
+		isOurs := slices.ContainsFunc(f.scripts, func(s starterFile) bool { return s.path == name })
+		isInput := e.IsDir() || slices.Contains([]string{".js", ".mjs", ".cjs", ".ts", ".mts", ".cts", ".json"}, filepath.Ext(name))
+		if isInput && !isOurs && !strings.HasPrefix(e.Name(), ".") {
+			paths = append(paths, filepath.Join(f.path, name))
+		}
+	}
+	return paths
 }

@@ -74,11 +74,14 @@ func (r composeReport) steps() []string {
 }
 
 // permissionSteps returns what lets a sidecar read its files as another user, if a strict umask prevents that.
-// The command leaves out edited files, because they may hold a secret.
+// The command leaves out edited and added files, because they may hold a secret.
 func (r composeReport) permissionSteps() (steps []string) {
 	written, edited := r.inputs()
 	if closed := closedToOthers(written); closed != "" {
 		steps = append(steps, "chmod a+rX "+closed+"      or a sidecar that runs as another user cannot start")
+	}
+	for _, f := range r.folders {
+		edited = append(edited, f.additions()...)
 	}
 	if closed := closedToOthers(edited); closed != "" {
 		user := "the sidecar's user, 65532,"
