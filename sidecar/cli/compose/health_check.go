@@ -33,7 +33,7 @@ func (m *member) useHealthCheck() {
 	}
 	m.setVariable("OUTRIDER_APP__READY", list)
 	m.note("a replica of %s gets no calls until its health check has passed once; if that check is broken, it gets none", m.Service)
-	m.comment("the sidecar runs the health check of %s as soon as that listens; if a failed check stops the app, write app.ready: [] in its outrider.yaml, and run init again", m.Service)
+	m.note("the sidecar runs the health check of %s as soon as that listens; if a failed check stops the app, write app.ready: [] in its outrider.yaml, and run init again", m.Service)
 	if m.service.text("healthcheck", "timeout") != "" {
 		m.comment("the sidecar of %s does not use the health check's timeout; it ends a check that hangs after app.start", m.Service)
 	}

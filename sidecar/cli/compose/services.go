@@ -69,8 +69,8 @@ func Services(file string, text []byte, targets []Target, o Options) (*Override,
 	}
 	if len(members) > 1 {
 		result.Notes = append(result.Notes, "among these services, a name now leads only to the port that you named for it, and only cleartext HTTP and gRPC get through",
-			"a script that waits for such a port no longer waits, a call to a service that is not running waits up to 60s, and a caller's own sticky sessions have no effect; "+
-				"the override file has the remedies",
+			"a script that waits for such a port no longer waits, a call to a service that is not running waits up to 60s, and a caller's own sticky sessions have no effect",
+			"a call fails if the app takes over 60s to respond, and an app cannot listen on the port of a service that it calls; the override file has remedies for all these",
 			"calls come from the container's own address; if an app listens on that alone, a rule such as Apache's `Require local` admits them, so let it listen on 0.0.0.0")
 		result.comments = append(result.comments,
 			"the port of another service accepts connections at once, so a script that waits for it no longer waits; use depends_on with condition: service_healthy",
