@@ -27,6 +27,7 @@ import (
 	"outrider/sidecar/health"
 	"outrider/sidecar/internal/acme"
 	"outrider/sidecar/internal/alarm"
+	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/internal/identity"
 	"outrider/sidecar/internal/procs"
 	"outrider/sidecar/logsink"
@@ -127,6 +128,7 @@ type App struct {
 	options      Options
 	log          logrus.FieldLogger
 	proxy        *proxy.Server
+	budget       *budget.Budget
 	clusters     *upstream.Registry
 	routes       *routing.Routes
 	overrides    *override.Set
@@ -224,8 +226,11 @@ func New(c *config.Config, o Options) (*App, error) {
 	to := a.newObservers(c, a.accessLog, new(observers))
 	to.setClusters(clusterLabels(c, c.ClusterNames()))
 	a.observers.Store(to)
+	loop := newLoop(o.Dial)
+	a.budget = budget.Of(loop)
+	a.allowForReadAhead(c)
 	a.proxy = proxy.New(proxy.Options{
-		Log: o.Log, Loop: newLoop(o.Dial), Processors: o.Processors, Inject: a.overrides.Inject,
+		Log: o.Log, Loop: loop, Processors: o.Processors, Inject: a.overrides.Inject,
 		OnFailure: a.clusters.BackendFailed, OnSuccess: a.clusters.BackendAnswered, OnStopping: a.clusters.BackendStopping,
 		OnNoBackend: a.clusters.FindBackend, OnUnrecorded: a.gaps.addUnrecorded,
 	}, a.proxySettings(c, to))

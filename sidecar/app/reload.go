@@ -187,6 +187,7 @@ func (r *reload) apply() (refused error) {
 		r.observers.recent.Restart(size)
 	}
 	a.observers.Store(r.observers)
+	a.allowForReadAhead(r.config)
 	a.proxy.Set(a.proxySettings(r.config, r.observers))
 	route, refused := r.route.Activate(a.ctx)
 	old := a.active.Swap(newActive(r.config, route))

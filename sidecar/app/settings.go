@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"outrider/sidecar/config"
+	"outrider/sidecar/http2"
 	"outrider/sidecar/internal/spool"
 	"outrider/sidecar/proxy"
 )
@@ -104,6 +105,16 @@ func proxyLimits(c *config.Config, memory, total int64) proxy.Limits {
 
 // defaultDiskPause is the pause that nginx allows in an upload.
 const defaultDiskPause = time.Minute
+
+// allowForReadAhead tells the memory budget if a cluster serves downloads over HTTP/2.
+func (a *App) allowForReadAhead(c *config.Config) {
+	speaksHTTP2 := func(c config.Cluster) bool {
+		return c.Protocol == config.ProtocolH2 || c.Protocol == config.ProtocolH2C
+	}
+	if slices.ContainsFunc(c.Clusters, speaksHTTP2) {
+		a.budget.AllowForReadAhead(http2.InitialWindow)
+	}
+}
 
 // logUnwritableDisk warns if uploads need state_dir, and cannot be kept there. That is no error in the
 // configuration, which is often validated by another user.

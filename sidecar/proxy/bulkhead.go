@@ -48,6 +48,7 @@ func (x *exchange) joinCluster() bool {
 		return true
 	}
 	x.server.noteUseOf(d.Cluster)
+	x.excludeReadAhead(d.Cluster)
 	requests, uploads := partiesOf(d.Cluster)
 	x.bulkhead = bulkhead{party: requests, deposit: stream.BodyBuffer}
 	if x.isUpload() {

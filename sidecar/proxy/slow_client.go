@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"unsafe"
 
+	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
 	"outrider/sidecar/internal/budget"
 )
@@ -40,6 +41,15 @@ func (c *client) refuseStream() {
 	c.pacer = nil
 	c.stream.Refuse()
 	c.stream.Discard()
+}
+
+// excludeReadAhead tells the pacer if the request goes to a cluster that does not serve it over HTTP/2.
+func (x *exchange) excludeReadAhead(to *cluster.Cluster) {
+	if c := x.client; c.stream != nil && c.pacer != nil {
+		if p := to.Policy().Protocol; p != cluster.HTTP2 && p != cluster.Negotiated {
+			c.pacer.ExcludeReadAhead(c.conn)
+		}
+	}
 }
 
 // beginDownload tells the pacer of a response, unless that is an event stream, which is silent most of the time.

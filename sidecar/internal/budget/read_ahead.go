@@ -10,8 +10,10 @@ import (
 // each paced request until its download begins, because visitors who arrive together would otherwise all find
 // the same memory free. A request without a download after one or two periods is taken for a long poll.
 type readAhead struct {
-	// each is the number of bytes for one download. While it is 0, no request is counted.
+	// each is the number of bytes for one download, once a download has had such a backend.
 	each atomic.Int64
+	// possible is the number of bytes for one counted request. While it is 0, none is counted.
+	possible atomic.Int64
 
 	// mu guards the counts of the requests that have started in the latest period, and in the one before.
 	mu               sync.Mutex
@@ -23,11 +25,30 @@ const readAheadPeriod = time.Second
 
 // ExpectReadAhead tells all pacers that a download may hold so many more bytes, which its backend sends
 // without waiting for the client. They decide before routing, so from now on they assume that of every download.
-func (b *Budget) ExpectReadAhead(bytes int64) { b.pacers.readAhead.each.Store(bytes) }
+func (b *Budget) ExpectReadAhead(bytes int64) {
+	b.AllowForReadAhead(bytes)
+	b.pacers.readAhead.each.Store(bytes)
+}
+
+// AllowForReadAhead prepares the pacers for a first burst to such a backend, which they would otherwise start
+// whole. They assume the bytes of a request only until Pacer.ExcludeReadAhead.
+func (b *Budget) AllowForReadAhead(bytes int64) { b.pacers.readAhead.possible.Store(bytes) }
+
+// ExcludeReadAhead notes that the request on c has been routed to a backend that sends nothing ahead.
+func (p *Pacer) ExcludeReadAhead(c Conn) {
+	r := &p.budget.pacers.readAhead
+	if r.possible.Load() == 0 {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	r.forget(p.budget.host.Ticket(c))
+	p.admit()
+}
 
 // expect counts a request that starts.
 func (r *readAhead) expect(t *Ticket, now int64) {
-	if r.each.Load() == 0 {
+	if r.possible.Load() == 0 {
 		return
 	}
 	r.mu.Lock()
@@ -55,7 +76,7 @@ func (r *readAhead) forget(t *Ticket) {
 
 // expected returns the bytes that the counted requests may still get.
 func (r *readAhead) expected(now int64) int64 {
-	each := r.each.Load()
+	each := r.possible.Load()
 	if each == 0 {
 		return 0
 	}
