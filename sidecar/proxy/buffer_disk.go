@@ -92,7 +92,8 @@ func (c *collector) add(piece []byte) error {
 // keepInMemory appends a piece of a body that has at least this length. It reports false if that does not fit.
 func (c *collector) keepInMemory(piece []byte, least int64) bool {
 	x := c.x
-	if least <= x.longestInMemory() && x.keepEarly(piece) {
+	leavesRoom := x.client.stream != nil && x.server.budget.IsShort() // for the windows of HTTP/2, which cannot wait
+	if least <= x.longestInMemory() && !leavesRoom && x.keepEarly(piece) {
 		return true
 	}
 	if least > stream.BodyBuffer {

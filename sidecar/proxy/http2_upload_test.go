@@ -76,3 +76,18 @@ func TestAStreamThatIsResetForLackOfMemoryDoesNotBlameItsClient(t *testing.T) {
 		}
 	})
 }
+
+func TestABodyOverHTTP2GoesToTheDiskWhileMemoryIsShort(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		sc, status := pauseUploads(t, 15), make(chan int)
+		before := sc.BufferedOnDisk()
+		rest, more := io.Pipe()
+		go func() { status <- statusOfUpload(t, newHTTP2Client(t), sc, io.MultiReader(withLength(50_000), rest)) }()
+		if <-time.After(time.Second); sc.BufferedOnDisk() < before+40_000 {
+			t.Errorf("%d of its bytes are on disk", sc.BufferedOnDisk()-before)
+		}
+		if _ = more.Close(); <-status != http.StatusOK {
+			t.Error("it has not arrived")
+		}
+	})
+}
