@@ -133,6 +133,8 @@ func (r *Response) withFile(f *file, s selection) {
 	r.text = append(f.appendTag(append(r.text, "ETag: "...)), "\r\n"...)
 	if f.contentType == html { // a cached page would name bundles that the next release removes
 		r.addField("Cache-Control", "no-cache")
+	} else if f.isProvisional() { // a cache that keeps files in parts could not combine this one with later ones
+		r.addField("Cache-Control", "max-age=1")
 	}
 	if s.status == http.StatusNotModified {
 		r.text = append(r.text, "\r\n"...)

@@ -61,6 +61,9 @@ func (f *file) chooseValidators(dir string, modified, now time.Time) {
 	f.lastModified = f.lastModified.UTC()
 }
 
+// isProvisional reports whether the file will get another tag although it stays the same.
+func (f *file) isProvisional() bool { return f.sharedName == "" && f.sharesValidators() }
+
 // resolvedName returns the name that the path of the file leads to, below the directory that dir leads to. It
 // leaves out segments such as "..2024_05_01", by which a volume of Kubernetes differs from its replicas. It
 // returns "" if the path no longer leads to the file.
