@@ -8,6 +8,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"outrider/sidecar/app/internal/routing"
+	"outrider/sidecar/config"
 	"outrider/sidecar/rollout"
 )
 
@@ -54,7 +55,7 @@ func (a *App) change(mode rollout.Mode, readConfig bool) error {
 	a.setStage(Reloading)
 	defer a.setStage(Serving)
 	before := a.scriptVersion()
-	refused, err := a.changeBoth(mode)
+	c, refused, err := a.changeBoth(mode)
 	defer func() { a.refusedWith = a.scriptVersion() }()
 	if a.configWaits = rollout.IsWaiting(err); a.configWaits {
 		a.setReloadError(nil)
@@ -72,10 +73,16 @@ func (a *App) change(mode rollout.Mode, readConfig bool) error {
 	a.setReloadError(err)
 	a.log.WithError(err).Error("reload refused; keeping the running configuration")
 	version, refused := a.changeScript(mode)
+	switch {
+	case c == nil:
+		err = withScriptRefusal(err, refused)
+	case mode != rollout.Automatic: // the next save, which may revoke a key, would wait for these tests
+		err = a.withFailedTests(err, c)
+	}
 	if version != "" {
 		return fmt.Errorf("%w\nthe script in the files is active (%s), but not the configuration", err, version)
 	}
-	return a.withStaleData(withScriptRefusal(err, refused))
+	return a.withStaleData(err)
 }
 
 // withStaleData adds a warning to the error of a reload if the data in the files is not active.
@@ -89,27 +96,27 @@ func (a *App) withStaleData(err error) error {
 // configIsPending reports whether the configuration in the files was refused or waits. The caller holds reloading.
 func (a *App) configIsPending() bool { return a.configWaits || a.active.Load().reloadError != nil }
 
-// changeBoth activates the configuration in the files; see activate.
-func (a *App) changeBoth(mode rollout.Mode) (refused, err error) {
+// changeBoth activates the configuration in the files; see activate. c is nil if it is invalid.
+func (a *App) changeBoth(mode rollout.Mode) (c *config.Config, refused, err error) {
 	a.refusedFiles = rollout.Files{}
-	c, err := a.options.Load()
+	c, err = a.options.Load()
 	if err == nil {
 		err = c.CheckDates(a.active.Load().config)
 	}
 	if err != nil {
 		a.noteRefusedSettings(rollout.Settings{})
-		return nil, err
+		return nil, nil, err
 	}
 	settings := routing.ScriptSettings(c)
 	files := rollout.FilesOf(settings)
 	if refused, err = a.activate(c, mode); err != nil {
 		a.refusedFiles = files
 		a.noteRefusedSettings(settings)
-		return nil, a.withFailedTests(err, c)
+		return c, nil, err
 	}
 	a.log.WithFields(logrus.Fields{"clusters": len(c.Clusters), "file": c.File}).Info("reloaded")
 	a.logNotes(c)
-	return refused, nil
+	return c, refused, nil
 }
 
 func (a *App) noteRefusedSettings(s rollout.Settings) {

@@ -18,9 +18,6 @@ const refusedTestsLimit = 30 * time.Second
 // withFailedTests adds to the refusal of a configuration that its script fails its tests. That refusal may have come
 // before the tests, and may advise a restart, at which those beside the script only warn.
 func (a *App) withFailedTests(refusal error, c *config.Config) error {
-	if rollout.IsWaiting(refusal) {
-		return refusal
-	}
 	ctx, cancel := context.WithTimeout(a.ctx, refusedTestsLimit)
 	defer cancel()
 	report, err := TestScript(ctx, c)
@@ -38,7 +35,7 @@ func (a *App) withFailedTests(refusal error, c *config.Config) error {
 	return fmt.Errorf("%w\nthe script does not pass its tests with the new configuration either: %s", refusal, failure)
 }
 
-// withScriptRefusal adds to the refusal of a configuration why the running one does not get the script in the
+// withScriptRefusal adds to the refusal of an invalid configuration why the running one does not get the script in the
 // files. script may be nil.
 func withScriptRefusal(refusal, script error) error {
 	if reason := newLines(script, refusal); reason != "" && !rollout.IsWaiting(script) {

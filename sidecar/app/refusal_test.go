@@ -9,7 +9,7 @@ import (
 
 func TestReloadGivesEveryReasonForARefusal(t *testing.T) {
 	const (
-		closed = "function route(req) { return req.pathIn('/admin') ? { respond: { status: 401 } } : 'api0'; }"
+		closed = "function route(req, ctx) { return req.pathIn('/admin') ? { respond: { status: 401 } } : 'api0'; }"
 		open   = "function route(req) { return req.pathIn('/amdin') ? { respond: { status: 401 } } : 'api0'; }"
 		failed = "GET /admin: respond: expected a response 401"
 		advice = "correct that before you restart"
@@ -24,6 +24,7 @@ func TestReloadGivesEveryReasonForARefusal(t *testing.T) {
 		"an invalid configuration":   {"route", open, "", "clusterz: {}", []string{"clusterz: unknown key", failed}},
 		"a syntax error":             {"route", "function route( {", "secrets: [UNSET]", "", []string{"no value for UNSET", "SyntaxError"}},
 		"only the script":            {"route", strings.Replace(open, "api0", "api9", 1), "", "", []string{`"api9", which is not a cluster`, "1 of 1 test failed"}},
+		"a correct use of a secret":  {"route", strings.Replace(closed, "'api0'", "ctx.env.UNSET ? 'api0' : null", 1), "secrets: [UNSET]", "", []string{"no value for UNSET"}},
 		"only the configuration":     {"route", closed, "secrets: [UNSET]", "", []string{"no value for UNSET"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -41,7 +42,7 @@ func TestReloadGivesEveryReasonForARefusal(t *testing.T) {
 					t.Errorf("the reload does not say %q once: %s", want, said)
 				}
 			}
-			if status := s.get("/admin").status; status != 401 || c.script == closed && strings.Contains(said, "\n") {
+			if status := s.get("/admin").status; status != 401 || len(c.want) == 1 && strings.Contains(said, "\n") {
 				t.Errorf("/admin gets %d, and the reload says %s", status, said)
 			}
 		})
