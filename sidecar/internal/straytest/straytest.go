@@ -5,10 +5,10 @@
 package straytest
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -76,9 +76,20 @@ func hasOtherOwner(stem, script string) bool {
 // that it also finds one with a mistake.
 func testsARoute(file string) bool {
 	text, _ := watch.ReadFile(file, cases.MaxTable) // one that cannot be read counts as empty
-	has := func(word string) bool { return bytes.Contains(text, []byte(word)) }
-	return strings.HasPrefix(filepath.Base(file), "route.test.") || has("request") && has("expect") && isTable(file) || has("route(")
+	switch {
+	case strings.HasPrefix(filepath.Base(file), "route.test."):
+		return true
+	case isTable(file):
+		return requestKey.Match(text) && expectKey.Match(text)
+	}
+	return routeCall.Match(text)
 }
+
+var (
+	requestKey = regexp.MustCompile(`\brequest"?:`)
+	expectKey  = regexp.MustCompile(`\bexpect"?:`)
+	routeCall  = regexp.MustCompile(`(^|[^.\w])route\(`) // not page.route of a browser's test
+)
 
 func isTable(file string) bool { return filepath.Ext(file) == ".yaml" || filepath.Ext(file) == ".yml" }
 

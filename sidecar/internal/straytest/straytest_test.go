@@ -45,7 +45,7 @@ func TestWarningNamesTheTestsThatDoNotRun(t *testing.T) {
 		"the guard has tests":      {files{"auth.js": "", "auth.test.yaml": table, "route.test.yaml": table}, ""},
 		"another script owns it":   {files{"auth.js": "", "route.ts": "", "route.test.yaml": table}, ""},
 		"it is for another runner": {files{"auth.js": "", "route.test.js": "import 'vitest'; route()"}, ""},
-		"it is for something else": {files{"auth.js": "", "docker-compose.test.yml": "services: {}", "api.test.js": "expect(request())", "route.test.md": table}, ""},
+		"it is for something else": {files{"auth.js": "", "docker-compose.test.yml": "command: pip install requests pexpect", "api.test.js": "expect(request()); page.route(a)", "route.test.md": table}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.files.write(t)
