@@ -76,7 +76,7 @@ func NewAnswerWithBody(status int, header http.Header, body []byte) string {
 // splitAnswer returns the JSON of an answer's status, headers and json, and its body. See [Answered] for its forms.
 func splitAnswer(answer string) (document []byte, body string) {
 	if head, body, found := strings.Cut(answer, bodySeparator); found {
-		if !isReadableJSON([]byte(body)) {
+		if !mayBeJSON(body) || !isReadableJSON([]byte(body)) {
 			return []byte(head), body
 		}
 		return []byte(strings.TrimSuffix(head, "}") + `,"json":` + body + "}"), body
@@ -95,6 +95,12 @@ func splitAnswer(answer string) (document []byte, body string) {
 	}
 	document, _ = json.Marshal(given) // cannot fail for what was JSON
 	return document, body
+}
+
+// mayBeJSON judges a text by its first character, which saves a page of HTML from being copied.
+func mayBeJSON(text string) bool {
+	text = strings.TrimLeft(text, " \t\r\n")
+	return text != "" && strings.IndexByte(`{["-0123456789tfn`, text[0]) >= 0
 }
 
 // decodeText returns the value of a header, or a body, in UTF-8. Any other one counts as Latin-1, which Node and Python
