@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"outrider/sidecar/internal/straytest"
@@ -24,21 +25,29 @@ func (v *Versions) watchTests(ctx context.Context) {
 }
 
 // strayTests holds the warning for one version about tests that do not run; "" if there is none.
-type strayTests struct{ version, warning string }
+type strayTests struct {
+	version, warning string
+	hasTests         bool
+}
 
 // warnOfStrayTests warns of test files that seem to be meant for an active guard without tests, unless that was
-// the last warning.
+// the last warning. It also warns when the tests of a guard have vanished.
 func (v *Versions) warnOfStrayTests(last strayTests) strayTests {
 	active := v.reported.Load().routing.active
 	now := strayTests{version: active.hash}
 	if s := active.config.Settings; active.isGuard() {
-		now.warning = straytest.Warning(s.File, s.Tests)
+		now.warning, now.hasTests = straytest.Warning(s.File, s.Tests), s.Tests != nil || slices.ContainsFunc(s.allTests(), isPresent)
 	}
-	if now.warning != "" && now != last {
-		v.log.WithField("script", active.name()).Warn(now.warning)
+	switch log := v.log.WithField("script", active.name()); {
+	case now.warning != "" && now != last:
+		log.Warn(now.warning)
+	case last.hasTests && !now.hasTests && active.isGuard():
+		log.Warn("the tests of the guard have vanished, so its changes become active untested")
 	}
 	return now
 }
+
+func isPresent(file string) bool { return !isAbsent(file) }
 
 // testActive runs the tests in the files with the active version, unless it has passed them.
 func (v *Versions) testActive(ctx context.Context) {

@@ -170,6 +170,25 @@ func TestLogNamesTestsThatAGuardDoesNotRun(t *testing.T) {
 	})
 }
 
+func TestLogSaysOnceThatTheTestsOfAGuardHaveVanished(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		tests, option := besides(t)
+		s := open(t, "function route(req) { return req.path === '/admin' ? { respond: { status: 401 } } : 'two'; }", option)
+		var supervisor sync.WaitGroup
+		t.Cleanup(supervisor.Wait)
+		supervisor.Go(func() { s.Supervise(t.Context()) })
+		<-time.After(time.Second)
+		must(t, os.Remove(tests))
+		for range 2 {
+			must(t, s.Update(rollout.Manual))
+			if <-time.After(time.Second); s.log.count("the tests of the guard have vanished") != 1 {
+				t.Fatalf("the log is:\n%s", s.log)
+			}
+		}
+	})
+}
+
 func TestFailedTestHidesNoOtherReasonAndCannotBeForced(t *testing.T) {
 	t.Parallel()
 	_, option := besides(t)
