@@ -1,80 +1,77 @@
 package proxy_test
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/proxy"
 	"outrider/sidecar/summary"
 )
 
-// uploadDuringPause sends a hundred photos on each connection to a sidecar with the memory of a container of 64 MiB,
-// which reads none of them for four seconds. It returns the number that arrived, and the faults of the others.
-func uploadDuringPause(t *testing.T, connections int) (arrived int, faults []string) {
-	var mu sync.Mutex // guards the results
-	sc := newSidecar(t, at(serving(t, reportLength)), buffering, onDisk(t.TempDir(), 1<<30), func(s *setup) {
-		s.settings.Limits.Memory = 16 << 20
-		s.settings.OnDone = func(_ *proxy.Request, done *summary.Request) {
-			mu.Lock()
-			defer mu.Unlock()
-			if done.Err != nil {
-				faults = append(faults, done.Err.Error())
-			}
-		}
-	})
-	resume := time.Now().Add(4 * time.Second)
-	sc.reroute(asked{route: func(r *proxy.Request) proxy.Decision {
-		if r.Method() == http.MethodPut {
-			<-time.After(time.Until(resume))
-		}
-		return proxy.Decision{Cluster: sc.cluster}
-	}})
-	var uploads sync.WaitGroup
-	for range connections {
-		client := newHTTP2Client(t)
-		ask2(t, client, newRequest2(t, http.MethodGet, "http://"+sc.addr, nil))
-		for range 100 {
-			uploads.Go(func() {
-				r, err := client.Do(newRequest2(t, http.MethodPut, "http://"+sc.addr, withLength(150_000)))
-				if err != nil {
-					return
-				}
-				defer r.Body.Close()
-				body, _ := io.ReadAll(r.Body)
-				mu.Lock()
-				defer mu.Unlock()
-				if string(body) == "read 150000 of 150000." {
-					arrived++
-				}
-			})
-		}
-	}
-	uploads.Wait()
-	<-time.After(time.Second)
-	mu.Lock()
-	defer mu.Unlock()
-	return arrived, faults
-}
-
+// The sidecar has the memory of a container of 64 MiB, and reads no upload for four seconds.
 func TestTwoHundredUploadsOverHTTP2WaitOutAPauseIn64MiB(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
-		if arrived, faults := uploadDuringPause(t, 2); arrived != 200 {
-			t.Errorf("%d have arrived; %.300q", arrived, faults)
+		sc := newSidecar(t, at(serving(t, reportLength)), buffering, onDisk(t.TempDir(), 1<<30), limited(func(l *proxy.Limits) { l.Memory = 16 << 20 }))
+		resume := time.Now().Add(4 * time.Second)
+		sc.reroute(asked{route: func(r *proxy.Request) proxy.Decision {
+			if r.Method() == http.MethodPut {
+				<-time.After(time.Until(resume))
+			}
+			return proxy.Decision{Cluster: sc.cluster}
+		}})
+		var uploads sync.WaitGroup
+		var arrived atomic.Int32
+		for range 2 {
+			client := newHTTP2Client(t)
+			ask2(t, client, newRequest2(t, http.MethodGet, "http://"+sc.addr, nil))
+			for range 100 {
+				uploads.Go(func() {
+					r, err := client.Do(newRequest2(t, http.MethodPut, "http://"+sc.addr, withLength(150_000)))
+					if err != nil {
+						return
+					}
+					defer r.Body.Close()
+					if body, _ := io.ReadAll(r.Body); string(body) == "read 150000 of 150000." {
+						arrived.Add(1)
+					}
+				})
+			}
+		}
+		if uploads.Wait(); arrived.Load() != 200 {
+			t.Errorf("%d have arrived", arrived.Load())
 		}
 	})
 }
 
 func TestAStreamThatIsResetForLackOfMemoryDoesNotBlameItsClient(t *testing.T) {
-	inMemory(t, func(t *testing.T) {
-		_, faults := uploadDuringPause(t, 4)
-		if all := strings.Join(faults, "\n"); !strings.Contains(all, "no memory for its data (limits.buffers)") || strings.Contains(all, "the client is gone") {
-			t.Errorf("the faults are %.500s", all)
-		}
-	})
+	for name, buffers := range map[string]bool{"buffered": true, "streamed": false} {
+		t.Run(name, func(t *testing.T) {
+			inMemory(t, func(t *testing.T) {
+				var memory *budget.Budget
+				logged := make(chan string, 1)
+				sc := newSidecar(t, at(serving(t, reportLength)), func(s *setup) {
+					memory, s.policy.Buffer, s.settings.Limits.Memory = budget.Of(s.options.Loop), buffers, 16<<20
+					s.settings.OnDone = func(_ *proxy.Request, done *summary.Request) { logged <- fmt.Sprint(done.Err) }
+				})
+				f := dialFrames(t, sc.addr)
+				_ = f.head(1, false, ":method", "PUT", ":scheme", "http", ":authority", "a", ":path", "/", "content-length", "20")
+				<-time.After(time.Second)
+				memory.Charge(32 << 20)
+				defer memory.Release(32 << 20)
+				_ = f.WriteData(1, false, make([]byte, 10))
+				if got := <-logged; !strings.Contains(got, "no memory for its data (limits.buffers)") {
+					t.Errorf("the fault is: %s", got)
+				}
+			})
+		})
+	}
 }
 
 func TestABodyOverHTTP2GoesToTheDiskWhileMemoryIsShort(t *testing.T) {

@@ -12,10 +12,13 @@ import (
 	"outrider/sidecar/proxy"
 )
 
-// newPatientSidecar returns a sidecar that buffers on disk, with the default times for pauses.
+// newPatientSidecar returns a sidecar that buffers on disk, with the default times for pauses. It has no
+// TLS, which would change what its limits allow.
 func newPatientSidecar(t *testing.T, options ...option) *sidecar {
-	times := limited(func(l *proxy.Limits) { l.HeadTimeout, l.DiskPause = 10*time.Second, time.Minute })
-	return newSidecar(t, append([]option{at(serving(t, reportLength)), buffering, onDisk(t.TempDir(), heldOnDisk), times}, options...)...)
+	patient := func(s *setup) {
+		s.settings.Limits.HeadTimeout, s.settings.Limits.DiskPause, s.cleartext = 10*time.Second, time.Minute, true
+	}
+	return newSidecar(t, append([]option{at(serving(t, reportLength)), buffering, onDisk(t.TempDir(), heldOnDisk), patient}, options...)...)
 }
 
 // pausedAt is the number of bytes after which an upload of twice that length pauses.
