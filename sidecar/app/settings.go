@@ -108,8 +108,8 @@ const defaultDiskPause = time.Minute
 
 // allowForReadAhead tells the memory budget if a cluster serves downloads over HTTP/2.
 func (a *App) allowForReadAhead(c *config.Config) {
-	speaksHTTP2 := func(c config.Cluster) bool {
-		return c.Protocol == config.ProtocolH2 || c.Protocol == config.ProtocolH2C
+	speaksHTTP2 := func(to config.Cluster) bool {
+		return to.Protocol == config.ProtocolH2 || to.Protocol == config.ProtocolH2C
 	}
 	if slices.ContainsFunc(c.Clusters, speaksHTTP2) {
 		a.budget.AllowForReadAhead(http2.InitialWindow)

@@ -2,7 +2,6 @@ package rollout
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"outrider/sidecar/internal/straytest"
@@ -12,11 +11,11 @@ import (
 // watchTests keeps Status.FailedTests up to date, until ctx is done. A version can be active although it fails its
 // tests: after a start, a forced reload, a rollback, or an edit of the tests.
 func (v *Versions) watchTests(ctx context.Context) {
-	var warned strayTests
+	var last guardTests
 	for {
 		select {
 		case <-v.testNow:
-			warned = v.warnOfStrayTests(warned)
+			last = v.warnOfMissingTests(last)
 			v.testActive(ctx)
 		case <-ctx.Done():
 			return
@@ -24,19 +23,20 @@ func (v *Versions) watchTests(ctx context.Context) {
 	}
 }
 
-// strayTests holds the warning for one version about tests that do not run; "" if there is none.
-type strayTests struct {
-	version, warning string
-	hasTests         bool
+// guardTests describes the tests of one version, if that is a guard.
+type guardTests struct {
+	version  string
+	hasTests bool
+	warning  string // warning names test files that do not run. It is empty if there are none.
 }
 
-// warnOfStrayTests warns of test files that seem to be meant for an active guard without tests, unless that was
+// warnOfMissingTests warns of test files that seem to be meant for an active guard without tests, unless that was
 // the last warning. It also warns when the tests of a guard have vanished.
-func (v *Versions) warnOfStrayTests(last strayTests) strayTests {
+func (v *Versions) warnOfMissingTests(last guardTests) guardTests {
 	active := v.reported.Load().routing.active
-	now := strayTests{version: active.hash}
+	now := guardTests{version: active.hash}
 	if s := active.config.Settings; active.isGuard() {
-		now.warning, now.hasTests = straytest.Warning(s.File, s.Tests), s.Tests != nil || slices.ContainsFunc(s.allTests(), isPresent)
+		now.warning, now.hasTests = straytest.Warning(s.File, s.Tests), s.Tests != nil || len(s.allTests()) > 0
 	}
 	switch log := v.log.WithField("script", active.name()); {
 	case now.warning != "" && now != last:
@@ -46,8 +46,6 @@ func (v *Versions) warnOfStrayTests(last strayTests) strayTests {
 	}
 	return now
 }
-
-func isPresent(file string) bool { return !isAbsent(file) }
 
 // testActive runs the tests in the files with the active version, unless it has passed them.
 func (v *Versions) testActive(ctx context.Context) {

@@ -18,11 +18,11 @@ func write(plans []plan, comments []string, o Options) ([]byte, error) {
 	for _, p := range plans {
 		names = append(names, p.Service)
 	}
-	var key string
+	var keyService string
 	var volumes mapping
 	if o.Gossip {
 		v := keyProvider(keyFolder)
-		key, volumes = v.definition(o), volumes.with(v.name, nil)
+		keyService, volumes = v.definition(o), volumes.with(v.name, nil)
 	}
 	for _, p := range plans {
 		if p.SharesFiles() {
@@ -30,7 +30,7 @@ func write(plans []plan, comments []string, o Options) ([]byte, error) {
 		}
 	}
 	var text bytes.Buffer
-	err = page.Execute(&text, map[string]any{"Plans": plans, "Folder": o.Folder, "Header": header(names, comments, o), "Legacy": o.Legacy, "Key": key})
+	err = page.Execute(&text, map[string]any{"Plans": plans, "Folder": o.Folder, "Header": header(names, comments, o), "Legacy": o.Legacy, "KeyProvider": keyService})
 	if len(volumes) > 0 {
 		text.WriteString("\nvolumes:" + block(volumes, "  ") + "\n")
 	}
@@ -232,4 +232,4 @@ services:
     cap_drop: [ALL]{{ .Profiles }}
 {{- end }}
 {{ end -}}
-{{ .Key }}`
+{{ .KeyProvider }}`
