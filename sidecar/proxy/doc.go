@@ -3,11 +3,11 @@
 // layers in the same order: Request, routed, forwarding, exchange.
 //
 // One task carries out an exchange from the first byte to the last, in straight-line
-// code on top of [stream.Conn]; [http1] parses and writes the messages. Two activities
-// run on tasks of their own: the upload of a request body that is longer than what
-// arrived with its head (upload.go), and the second direction of an upgraded connection
-// (tunnel.go). README.md describes how connections work and which part owns which
-// buffer.
+// code on top of [stream.Conn]; [http1] parses and writes the messages. Work that runs
+// beside it, or outlasts it, has tasks of its own. Examples are the upload of a request
+// body that is longer than what arrived with its head (upload.go), the copy for a mirror
+// (mirror.go), and an attempt to connect that its request has abandoned (connect.go).
+// README.md describes how connections work and which part owns which buffer.
 //
 // Every error becomes a [Fault]. One function, exchange.fail, decides whether the
 // client gets an error response, a reset that shows the truncation, or nothing.
