@@ -24,5 +24,8 @@ func flush(file *os.File) error {
 	})
 }
 
+// inMemory reports whether the files of a file system count as the container's memory.
+func inMemory(disk *unix.Statfs_t) bool { return disk.Type == unix.TMPFS_MAGIC }
+
 // blockSize returns the unit of the disk's free blocks. Bsize is only the preferred size of a transfer.
 func blockSize(disk *unix.Statfs_t) float64 { return float64(cmp.Or(disk.Frsize, disk.Bsize)) }

@@ -1,4 +1,4 @@
-// Package spool keeps request bodies on disk, within a budget. Its files have no names, so the system
+// Package spool keeps bodies on disk, within a budget. Its files have no names, so the system
 // frees their space even if the process is killed.
 package spool
 
@@ -70,30 +70,39 @@ func (s *Store) NewFile(o Options) *File { return &File{store: s, options: o} }
 
 // Write appends p, and blocks while the disk works. After an error, the file can only be released.
 func (f *File) Write(p []byte) (int, error) {
+	if err := f.writeAt(p, f.size, f.claim); err != nil {
+		return 0, err
+	}
+	return len(p), nil
+}
+
+// writeAt writes p at an offset up to the file's size. It calls claim for the bytes by which the file grows.
+func (f *File) writeAt(p []byte, offset int64, claim func(bytes int64) error) error {
 	if !f.store.beginCall(f.options.Wait) {
-		return 0, ErrSlow
+		return ErrSlow
 	}
 	defer f.store.endCall()
 	if f.file == nil {
 		created, err := create(f.options.Dir)
 		if err != nil {
-			return 0, err
+			return err
 		}
 		f.file = &cachedFile{File: created}
 	}
-	offset := f.size
-	if err := f.claim(len(p)); err != nil {
-		return 0, err
+	if growth := offset + int64(len(p)) - f.size; growth > 0 {
+		if err := claim(growth); err != nil {
+			return err
+		}
 	}
 	if _, err := f.file.WriteAt(p, offset); err != nil {
-		return 0, err
+		return err
 	}
 	f.store.cache.add(f.file, int64(len(p)))
-	return len(p), f.file.flushError()
+	return f.file.flushError()
 }
 
 // claim takes space for more bytes. If there is none, the file gives up its part of the budget.
-func (f *File) claim(bytes int) error {
+func (f *File) claim(bytes int64) error {
 	s := f.store
 	full := f.diskIsFull(bytes) // outside the lock, since a network volume takes a round trip
 	s.claiming.Lock()
@@ -101,12 +110,12 @@ func (f *File) claim(bytes int) error {
 	for {
 		var lack error
 		switch {
-		case s.used.Load()+int64(bytes) > f.options.Budget:
+		case s.used.Load()+bytes > f.options.Budget:
 			lack = ErrBudget
 		case full && f.diskIsFull(bytes):
 			lack = ErrFull
 		default:
-			f.resize(f.size + int64(bytes))
+			f.resize(f.size + bytes)
 			return nil
 		}
 		if !f.reclaim() {
@@ -114,6 +123,21 @@ func (f *File) claim(bytes int) error {
 			return lack
 		}
 	}
+}
+
+// claimHalf takes space for more bytes if all files then use at most half of the budget, and half of the disk's room.
+func (f *File) claimHalf(bytes int64) error {
+	s := f.store
+	if f.diskIsFull(s.used.Load() + 2*bytes) {
+		return ErrFull
+	}
+	s.claiming.Lock()
+	defer s.claiming.Unlock()
+	if s.used.Load()+bytes > f.options.Budget/2 {
+		return ErrBudget
+	}
+	f.resize(f.size + bytes)
+	return nil
 }
 
 func (f *File) resize(size int64) {
@@ -136,13 +160,13 @@ func (f *File) reclaim() bool {
 	return true
 }
 
-func (f *File) diskIsFull(bytes int) bool {
+func (f *File) diskIsFull(bytes int64) bool {
 	var disk unix.Statfs_t
 	return unix.Fstatfs(int(f.file.Fd()), &disk) == nil && !hasRoom(&disk, bytes)
 }
 
 // hasRoom reports whether the spare space remains after a write of this size. Some file systems report no sizes.
-func hasRoom(disk *unix.Statfs_t, size int) bool {
+func hasRoom(disk *unix.Statfs_t, size int64) bool {
 	return disk.Blocks == 0 || float64(disk.Bavail)*blockSize(disk) >= float64(spare+size)
 }
 
