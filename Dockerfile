@@ -1,6 +1,6 @@
 # An image that holds only the sidecar. Configure it with OUTRIDER_* variables or with
-# a folder mounted on /etc/outrider. It writes nothing to the image, so it runs with
-# --read-only and as any user.
+# a folder mounted on /etc/outrider. It does not have to write to the image, so it runs
+# with --read-only and as any user.
 #
 #   docker build -t outrider .                  # or the URL of the git repository instead of the dot
 #   docker run --rm -it -p 127.0.0.1:6187-6190:6187-6190 -p 127.0.0.1:6288:6288 -p 127.0.0.1:6388:6388 outrider demo
@@ -34,6 +34,8 @@ COPY LICENSE THIRD_PARTY_NOTICES /licenses/
 COPY --from=build --chown=65532:65532 /out/folder /etc/outrider
 COPY --from=build --chown=65532:65532 /out/folder /var/lib/outrider
 COPY --from=build --chown=65532:65532 /out/folder /var/lib/outrider-ca
+# For the uploads and responses of PHP. If it is not writable, TMPDIR takes its place.
+COPY --from=build --chown=65532:65532 /out/folder /var/tmp
 # Writable in every container: a sidecar without admin.token_file writes its generated
 # token there.
 ENV TMPDIR=/dev/shm

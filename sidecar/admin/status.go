@@ -24,7 +24,7 @@ type Status struct {
 	Clients   int              `json:"clients"`            // open client connections
 	Active    int              `json:"active"`             // active requests
 
-	DiskBuffers *DiskStatus `json:"disk_buffers,omitempty"` // absent: limits.disk_buffers is off
+	DiskBuffers *DiskStatus `json:"disk_buffers,omitempty"` // absent: no body is kept on disk
 
 	Overrides []OverrideStatus `json:"overrides,omitempty"` // temporary decisions that precede the script
 
@@ -37,10 +37,10 @@ type Status struct {
 	Unrouted      *RecentStatus   `json:"unrouted,omitempty"`       // requests without a cluster in the last four minutes
 }
 
-// DiskStatus describes the space for buffered request bodies.
+// DiskStatus describes the space for buffered bodies.
 type DiskStatus struct {
 	Used  int64 `json:"used_bytes"`  // bytes of the bodies that are on disk now
-	Limit int64 `json:"limit_bytes"` // limits.disk_buffers
+	Limit int64 `json:"limit_bytes"` // limits.disk_buffers, or the room in the temporary directory
 }
 
 // ListenerStatus describes a listener for requests.

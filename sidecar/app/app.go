@@ -154,6 +154,7 @@ type App struct {
 
 	listeners atomic.Pointer[listeners]
 	observers atomic.Pointer[observers]
+	diskLimit atomic.Int64 // Bodies may take this many bytes on disk.
 	history   *telemetry.History
 	attempts  history.Attempts
 	changes   history.Changes
@@ -229,11 +230,13 @@ func New(c *config.Config, o Options) (*App, error) {
 	loop := newLoop(o.Dial)
 	a.budget = budget.Of(loop)
 	a.allowForReadAhead(c)
+	settings := a.proxySettings(c, to)
+	a.noteDiskLimit(settings)
 	a.proxy = proxy.New(proxy.Options{
 		Log: o.Log, Loop: loop, Processors: o.Processors, Inject: a.overrides.Inject,
 		OnFailure: a.clusters.BackendFailed, OnSuccess: a.clusters.BackendAnswered, OnStopping: a.clusters.BackendStopping,
 		OnNoBackend: a.clusters.FindBackend, OnUnrecorded: a.gaps.addUnrecorded,
-	}, a.proxySettings(c, to))
+	}, settings)
 	if a.own != nil {
 		a.own.Hold()
 	}

@@ -188,7 +188,9 @@ func (r *reload) apply() (refused error) {
 	}
 	a.observers.Store(r.observers)
 	a.allowForReadAhead(r.config)
-	a.proxy.Set(a.proxySettings(r.config, r.observers))
+	settings := a.proxySettings(r.config, r.observers)
+	a.noteDiskLimit(settings)
+	a.proxy.Set(settings)
 	route, refused := r.route.Activate(a.ctx)
 	old := a.active.Swap(newActive(r.config, route))
 	r.swapListeners(route)

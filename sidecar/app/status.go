@@ -63,7 +63,7 @@ func (a *App) Status() admin.Status {
 		Active:   a.proxy.Active(),
 		Unsaved:  a.clusters.Unsaved(),
 	}
-	if limit := now.config.Limits.DiskBuffers; limit > 0 {
+	if limit := a.diskLimit.Load(); limit > 0 {
 		s.DiskBuffers = &admin.DiskStatus{Used: a.proxy.BufferedOnDisk(), Limit: limit}
 	}
 	s.Config.Directory, _ = os.Getwd() // "" if it was deleted

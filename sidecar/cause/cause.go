@@ -24,10 +24,7 @@ const maxText = 120
 // limit that applied; 0 leaves it out. An error with a method `Cause() string` names
 // its own reason.
 func Of(err error, allowed time.Duration) string {
-	if known, ok := errors.AsType[interface {
-		error
-		Cause() string
-	}](err); ok {
+	if known, ok := errors.AsType[described](err); ok {
 		return known.Cause()
 	}
 	switch {
@@ -52,6 +49,12 @@ func Of(err error, allowed time.Duration) string {
 		return reason
 	}
 	return plain(err)
+}
+
+// described is an error that has its own short reason.
+type described interface {
+	error
+	Cause() string
 }
 
 // Local reports whether err was caused by this process or machine, and so says nothing

@@ -279,7 +279,7 @@ func printStatus(out io.Writer, s admin.Status, colours palette) error {
 		if c.Cassette != "" {
 			t.row(c.Name, "cassette "+terminal.Printable(c.Cassette), "", "", "", "", "")
 		}
-		if c.Folder != "" {
+		if c.Folder != "" && (c.NeedsNoBackend || len(c.Backends) > 0) {
 			state := "up"
 			if c.Reason != "" {
 				state = "down"

@@ -29,7 +29,9 @@ func (u *validator) tcpListener(i int, l Listener) {
 			u.r.fault(at, "a TCP listener does not read requests or responses; remove this key, or protocol: tcp")
 		}
 	}
-	if c := u.c.Cluster(l.Cluster); c != nil && c.Folder != "" {
+	if c := u.c.Cluster(l.Cluster); c != nil && c.PHP != nil {
+		u.r.fault(path+".cluster", "cluster %s has php, and any client of a TCP listener could run any file there; remove protocol: tcp", c.Name)
+	} else if c != nil && c.Folder != "" {
 		u.r.fault(path+".cluster", "cluster %s is a folder, which answers only HTTP; remove protocol: tcp", c.Name)
 	}
 	if c := u.c.Cluster(l.Cluster); c != nil && c.Cassette.File != "" {

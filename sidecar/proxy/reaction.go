@@ -78,6 +78,7 @@ func (x *exchange) beginAgain() {
 		x.summary.Folder, x.summary.Note = "", ""
 	}
 	x.resp.Reset()
+	x.php.reset()
 	x.tried, x.dispatcher = append(x.tried, x.dispatcher.Tried()...), dispatch.Dispatcher{}
 	x.up, x.timeout, x.affinity, x.tape = upstream{}, 0, stickySession{}, tape{}
 	x.requestSent, x.summary.Phase = false, summary.Connecting

@@ -199,7 +199,7 @@ func (s *Server) Active() int { return int(s.active.Load()) }
 // Buffered returns the bytes that buffers and reservations take of the memory limit.
 func (s *Server) Buffered() int64 { return s.loop.Buffers().Lent() }
 
-// BufferedOnDisk returns the bytes that request bodies take of Limits.Disk.
+// BufferedOnDisk returns the bytes that bodies take of Limits.Disk or Limits.Temporary.
 func (s *Server) BufferedOnDisk() int64 { return s.disk.Used() }
 
 // Serve accepts connections from ln and routes their requests by l, until StopAccepting or

@@ -28,7 +28,7 @@ type State struct {
 	ProxyProtocolRefused uint64
 	// WaitingForMemory counts the requests that wait for limits.buffers, by cluster.
 	WaitingForMemory map[string]int
-	// DiskUsed counts the bytes of request bodies on disk. DiskLimit is limits.disk_buffers, or 0 if that is off.
+	// DiskUsed counts the bytes of bodies on disk, and DiskLimit is the room for them; 0 if none is kept there.
 	DiskUsed, DiskLimit int64
 
 	Retries   map[string]uint64 // Retries are counted by reason.
@@ -160,8 +160,8 @@ var (
 	processors = describe("processors", "Processors that the sidecar uses now: one while that is enough, unless GOMAXPROCS is set.")
 	held       = describe("requests_waiting_for_backend", "Active requests that are waiting because no backend is usable (on_all_down).")
 	starved    = describe("requests_waiting_for_memory", "Requests that are waiting because limits.buffers is reached. The cluster is empty before routing.", "cluster")
-	diskUsed   = describe("disk_buffers_used_bytes", "Bytes of request bodies that are buffered on disk.")
-	diskLimit  = describe("disk_buffers_limit_bytes", "The value of limits.disk_buffers.")
+	diskUsed   = describe("disk_buffers_used_bytes", "Bytes of bodies that are buffered on disk.")
+	diskLimit  = describe("disk_buffers_limit_bytes", "The value of limits.disk_buffers, or the room for bodies in the temporary directory.")
 	clients    = describe("client_connections", "Open client connections.")
 	accepted   = describe("client_connections_accepted_total", "Accepted client connections.")
 	refused    = describe("client_connections_refused_total", "Client connections refused because of limits.connections.")

@@ -17,7 +17,7 @@ export function conditionOf({ name, usable, total, needs_no_backend: needsNone, 
 }
 
 // withoutBackends describes a cluster that has no backends.
-export const withoutBackends = (cluster) => (cluster.folder ? 'folder' : cluster.needs_no_backend ? 'cassette' : 'empty');
+export const withoutBackends = (cluster) => (!cluster.needs_no_backend ? 'empty' : cluster.folder ? 'folder' : 'cassette');
 
 export function card(cluster) {
   const turns = el('span', { class: 'pill' });

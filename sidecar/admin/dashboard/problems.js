@@ -50,8 +50,8 @@ function reported({ kind, state: how, over, cluster, since, text, details }, now
   };
 }
 
-function backends({ name, backends: all, usable, total, folder, reason }) {
-  if (folder && reason) return { key: `down ${name}`, state: 'bad', weight: 1, title: `${name} is down`, text: `Cluster ${name} ${reason}.`, details: [] };
+function backends({ name, backends: all, usable, total, folder, reason, needs_no_backend: needsNone }) {
+  if (folder && reason && (total > 0 || needsNone)) return { key: `down ${name}`, state: 'bad', weight: 1, title: `${name} is down`, text: `Cluster ${name} ${reason}.`, details: [] };
   const down = all.filter((one) => one.state === 'down');
   if (down.length === 0) return null;
   const reasons = [...new Set(down.map((one) => one.reason))].filter(Boolean).slice(0, NAMED);

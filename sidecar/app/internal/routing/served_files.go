@@ -19,7 +19,7 @@ func warnOfServedFiles(log logrus.FieldLogger, c *config.Config) {
 	}
 	for _, file := range scriptFiles(c) {
 		for _, cluster := range c.Clusters {
-			if f := (&folder.Folder{Dir: cluster.Folder}); f.Dir != "" && f.Exposes(file) {
+			if f := (&folder.Folder{Dir: cluster.Folder, Links: cluster.Links}); f.Dir != "" && f.Exposes(file) {
 				log.Warnf("clusters.%s.folder: clients can download %s, which belongs to the script and may hold keys; move it out of the folder, or give the script its own copy if it is public", cluster.Name, file)
 			}
 		}

@@ -170,7 +170,7 @@ func (r *Registry) Prepare(c *config.Config) (*Set, error) {
 		before := u.Config
 		u.Config, u.startedByOthers = cc, cc.Name == AppCluster && c.App != "" && c.Process == nil
 		u.hasOwnLocalPort = cc.Name == AppCluster && c.AppHasOwnLocalPort()
-		u.nonlocal = cc.Name == AppCluster && c.AppOnAllAddresses()
+		u.nonlocal = cc.Name == AppCluster && c.AppOnAllAddresses() && cc.PHP == nil // PHP is told the client's address
 		r.secure(u)
 		if !r.options.Checking {
 			if err := r.openCassette(u, before); err != nil {

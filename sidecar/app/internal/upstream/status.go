@@ -10,6 +10,7 @@ import (
 	"outrider/sidecar/admin"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/health"
+	"outrider/sidecar/internal/folder"
 	"outrider/sidecar/telemetry"
 )
 
@@ -65,7 +66,7 @@ func (r *Registry) Status() []admin.ClusterStatus {
 
 // whyEmpty returns why the cluster has no backend, or no files; "" if it has some or needs none.
 func (u *Cluster) whyEmpty() string {
-	if f := u.Policy().Folder; f != nil {
+	if f := u.files(); f != nil {
 		if err := f.Probe(); err != nil {
 			return err.Error()
 		}
@@ -81,6 +82,15 @@ func (u *Cluster) whyEmpty() string {
 		reasons = append(reasons, err.Error())
 	}
 	return cmp.Or(strings.Join(reasons, "; "), "DNS has not answered yet")
+}
+
+// files returns the folder whose state the status shows; nil if there is none. With PHP, a lack of backends comes first.
+func (u *Cluster) files() *folder.Folder {
+	p := u.Policy()
+	if p.PHP != nil && u.Total() > 0 {
+		return p.PHP.Files
+	}
+	return p.Folder
 }
 
 // health returns the state of the health monitor for each backend.

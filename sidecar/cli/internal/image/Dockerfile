@@ -4,6 +4,7 @@ COPY root /
 COPY --chown=65532:65532 folder /etc/outrider
 COPY --chown=65532:65532 folder /var/lib/outrider
 COPY --chown=65532:65532 folder /var/lib/outrider-ca
+COPY --chown=65532:65532 folder /var/tmp
 ENV TMPDIR=/dev/shm
 USER 65532:65532
 WORKDIR /etc/outrider

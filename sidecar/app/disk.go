@@ -1,0 +1,37 @@
+package app
+
+import (
+	"outrider/sidecar/config"
+	"outrider/sidecar/internal/spool"
+	"outrider/sidecar/proxy"
+)
+
+// temporarySpace returns where bodies are kept without limits.disk_buffers. That is not state_dir, whose volume
+// may be small.
+func temporarySpace(c *config.Config, total int64) spool.Space {
+	if !c.BuffersInTemporaryDir() {
+		return spool.Space{}
+	}
+	return spool.Temporary(total)
+}
+
+// noteDiskLimit keeps the room that these settings give bodies on disk, for reports.
+func (a *App) noteDiskLimit(s *proxy.Settings) {
+	a.diskLimit.Store(max(s.Limits.Disk, s.Limits.Temporary.Size))
+}
+
+// logUnwritableDisk warns if bodies need a directory, and cannot be kept there. That is no error in the
+// configuration, which is often validated by another user.
+func (a *App) logUnwritableDisk(c *config.Config) {
+	dir, message := c.StateDir, "uploads that need limits.disk_buffers will get 503; make state_dir writable for this user"
+	switch {
+	case c.BuffersInTemporaryDir():
+		dir = spool.Temporary(0).Dir
+		message = "large uploads to PHP will get 503, and responses are not buffered; set TMPDIR to a writable directory, or set state_dir and limits.disk_buffers"
+	case c.Limits.DiskBuffers == 0:
+		return
+	}
+	if err := spool.CheckDir(dir); err != nil {
+		a.log.WithField("reason", err.Error()).Warn(message)
+	}
+}
