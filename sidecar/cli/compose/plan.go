@@ -35,6 +35,9 @@ func movable() []string {
 }
 
 func (p *project) plan(t Target, s *service, g *gossip, o Options) (plan, error) {
+	if err := p.checkNotPHP(t, s, o); err != nil {
+		return plan{}, err
+	}
 	if err := p.checkAttachable(t, s); err != nil {
 		return plan{}, err
 	}

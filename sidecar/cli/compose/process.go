@@ -28,6 +28,9 @@ const programPath = "/outrider/outrider"
 // process puts the sidecar in front of the entrypoint of a service. The command stays separate, so that
 // `compose run SERVICE COMMAND` replaces only that.
 func (p *project) process(t Target, s *service, o Options) (*process, error) {
+	if err := p.checkNotPHP(t, s, o); err != nil {
+		return nil, err
+	}
 	r := &process{Target: t, service: s, kept: o.Earlier.kept(t.Service)}
 	var unknown error
 	r.image, unknown = p.image(s, o)
@@ -98,18 +101,18 @@ func (r *process) start(app []string) error {
 	if entrypoint == nil {
 		entrypoint = verbatim(r.image.Entrypoint)
 	}
-	if slices.Equal(r.split(entrypoint), []string{""}) { // Docker's way to remove an entrypoint
+	if slices.Equal(s.split(entrypoint), []string{""}) { // Docker's way to remove an entrypoint
 		entrypoint = []any{}
 	}
 	if len(app) > 0 {
-		if first := r.split(entrypoint); len(first) > 0 && startsApp(first, len(r.split(command)) > 0, app) {
+		if first := s.split(entrypoint); len(first) > 0 && startsApp(first, len(s.split(command)) > 0, app) {
 			r.note("the command after -- replaces the entrypoint of %s, which starts the app itself", r.Service)
 			entrypoint = []any{}
 		}
 		command = verbatim(app)
 		written = command
 	}
-	if r.words = append(r.split(entrypoint), r.split(command)...); len(r.words) == 0 {
+	if r.words = append(s.split(entrypoint), s.split(command)...); len(r.words) == 0 {
 		return s.errorAt("command", "neither it nor its image has a command that can be read; write one under command")
 	}
 	if err := r.checkProgram(); err != nil {
@@ -153,12 +156,12 @@ func (r *process) isEmpty(value any) bool {
 }
 
 // split returns the words of an entrypoint or command.
-func (r *process) split(value any) []string {
+func (s *service) split(value any) []string {
 	if line, ok := value.(string); ok {
-		words, _ := shellwords.Parse(r.service.resolve(line)) // none if compose would refuse it
+		words, _ := shellwords.Parse(s.resolve(line)) // none if compose would refuse it
 		return words
 	}
-	return r.service.resolveAll(value)
+	return s.resolveAll(value)
 }
 
 // startsApp reports whether an entrypoint is the app, and not a wrapper that runs its arguments.

@@ -210,7 +210,7 @@ func TestServicesThatCannotFindEachOtherAreRefused(t *testing.T) {
 		{"    entrypoint: /outrider/outrider run", 80, "it already runs through a sidecar"},
 		{"  outrider-key: { image: x }", 80, "compose.yaml:5: outrider-key: a service with this name already exists"},
 		{"", 5432, "port 5432 is that of PostgreSQL"},
-		{"    command: sh -c 'migrate && /usr/sbin/php-fpm8.2 -F'", 9000, "port 9000 is that of FastCGI"},
+		{"    command: sh -c '/usr/sbin/php-fpm8.2 -D && nginx'", 9000, "port 9000 is that of FastCGI"},
 		{"", 6192, "sidecars call each other on port 6192"},
 	} {
 		_, err := Services("compose.yaml", []byte(shop(c.keys)), []Target{{"shop", c.port}, {"orders", 81}}, Options{Inspect: images(Image{Cmd: []string{"a"}})})
