@@ -48,7 +48,7 @@ raced = $(filter-out $(if $(everything),$(OUTSIDE) $(SEQUENTIAL)),$(tested))
 # The suites of make test-all, in groups that can run on separate machines.
 RACE_SUITES      = race race-tls portable network alloc
 CONTAINER_SUITES = compose wire
-OTHER_SUITES     = backends dashboard examples readme outbound doctor scripts systemd http2 acme prometheus attach kubernetes tools chart release
+OTHER_SUITES     = backends dashboard examples readme outbound php doctor scripts systemd http2 acme prometheus attach kubernetes tools chart release
 SUITES           = $(OTHER_SUITES) $(RACE_SUITES) $(CONTAINER_SUITES)
 
 # The tests of make compose that make test-integration runs.
@@ -210,6 +210,10 @@ outbound: ## real clients under run --, recorded and played in a network namespa
 	@integration/needs.sh root axios boto3 curl git got ip javac nock node npm request requests tsc undici unshare
 	$(SUITE) ./integration/test/outbound
 
+php: ## WordPress and WebDAV on PHP-FPM, and slow downloads from gunicorn, in a network namespace; as root
+	@integration/needs.sh root gunicorn ip mariadbd php-fpm sabre-dav unshare wordpress
+	$(SUITE) -parallel 4 ./integration/test/php
+
 release: ## every way to install: packages on a copy of this Debian system, go install; as root
 	@integration/needs.sh root curl git ip rpm unshare
 	$(SUITE) -timeout 20m ./integration/release ./integration/tools/module
@@ -322,4 +326,4 @@ compose2: ## Docker Compose 2 as .build/compose2, for make compose; a separate m
 		-ldflags="-s -w -X $(COMPOSE2)/internal.Version=$$(go list -m -f '{{.Version}}' $(COMPOSE2))" $(COMPOSE2)/cmd
 
 compose-tools:
-	@integration/needs.sh curl ip iptables nginx node pytest python3 redis-server requests
+	@integration/needs.sh curl ip iptables nginx node php-fpm pytest python3 redis-server requests

@@ -35,6 +35,7 @@ keep_from_boot() {
 	command -v update-rc.d >/dev/null || return 0
 	for package in "$@"; do
 		service=${package%-server}
+		[ "$package" != php-fpm ] || service=$(basename /etc/init.d/php*-fpm)
 		if [ -e "/etc/init.d/$service" ]; then
 			update-rc.d "$service" disable >/dev/null 2>&1 || say "could not disable $service: it may start at the next boot"
 		fi

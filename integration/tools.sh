@@ -8,8 +8,8 @@ PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 expand() {
 	for name in "$@"; do
 		case $name in
-		tests) echo apache2 axios boto3 cc chromium compose curl docker express flask fusepy git got ip iptables javac nginx nock node npm postgresql prometheus promtool pyflakes pytest python3 redis-server request requests rpm slowhttptest systemd-analyze taskset tsc undici unshare ;;
-		bench) echo caddy cc h2load haproxy nginx njs taskset wrk ;;
+		tests) echo apache2 axios boto3 cc chromium compose curl docker express flask fusepy git got gunicorn ip iptables javac mariadbd nginx nock node npm php-fpm postgresql prometheus promtool pyflakes pytest python3 redis-server request requests rpm sabre-dav slowhttptest systemd-analyze taskset tsc undici unshare wordpress ;;
+		bench) echo caddy cc h2load haproxy nginx njs php-fpm taskset wrk ;;
 		cluster) echo cni containerd curl etcd flock ip iptables nsenter openssl unshare ;;
 		*) echo "$name" ;;
 		esac
@@ -25,6 +25,9 @@ is_installed() {
 	iptables) [ -n "${IPTABLES_IMAGE:-}" ] || command -v iptables ;;
 	postgresql) ls /usr/lib/postgresql/*/bin/postgres ;;
 	njs) [ -e /usr/lib/nginx/modules/ngx_http_js_module.so ] ;;
+	php-fpm) ls /usr/sbin/php-fpm* ;;
+	sabre-dav) [ -e /usr/share/php/Sabre/DAV ] ;;
+	wordpress) [ -e /usr/share/wordpress/index.php ] && [ -e /usr/share/wordpress/wp-content/themes/twentytwentythree ] ;;
 	*) command -v "$1" ;;
 	esac >/dev/null 2>&1
 }
@@ -51,12 +54,16 @@ packages_of() {
 		ip) package=iproute2 ;;
 		javac) package=default-jdk-headless ;;
 		kubectl) package=kubernetes-client ;;
+		mariadbd) package=mariadb-server-core ;;
 		njs) package=libnginx-mod-http-js ;;
 		node) package=nodejs ;;
 		prometheus | promtool) package=prometheus ;;
+		sabre-dav) package=php-sabre-dav ;;
 		systemd-analyze) package=systemd ;;
 		flock | nsenter | taskset | unshare) package=util-linux ;;
 		tsc) package=node-typescript ;;
+		# Unless php and php-fpm are named, apt adds PHP to Apache, and changes its process model.
+		wordpress) package="php-fpm php wordpress wordpress-theme-twentytwentythree" ;;
 		*) package=$tool ;;
 		esac
 		printf ' %s' "$package"
