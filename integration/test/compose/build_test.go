@@ -17,7 +17,7 @@ import (
 // Compose builds an image for each service that has `build`, and looks in a registry for one that
 // none of the services that it starts has built yet.
 func TestOneServiceBuildsEachImageAndItsUsersDependOnIt(t *testing.T) {
-	for _, file := range []string{"docker-compose.yml", "integration/examples/compose.yaml", "integration/examples/services/compose.yaml"} {
+	for _, file := range []string{"docker-compose.yml", "integration/examples/compose.yaml", "integration/examples/services/compose.yaml", "integration/examples/php/compose.yaml"} {
 		var project struct{ Services declaredServices }
 		if err := yaml.Unmarshal([]byte(readSource(t, file)), &project); err != nil || len(project.Services) == 0 {
 			t.Fatalf("%s has %d services: %v", file, len(project.Services), err)
