@@ -151,6 +151,9 @@ func (b *bench) needed() []string {
 		if s.perConnection > 0 && !slices.Contains(names, "h2load") {
 			names = append(names, "h2load")
 		}
+		if s.php {
+			names = append(names, phpProgram())
+		}
 		for _, c := range s.contenders {
 			if c.program.system() && !slices.Contains(names, c.program.name) {
 				names = append(names, c.program.name)

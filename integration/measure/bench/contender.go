@@ -64,6 +64,7 @@ type site struct {
 	Everyday      bool         // HAProxy checks health as Outrider does, and Outrider has all its usual listeners
 	Metrics       string       // host:port for probes and metrics; empty: off
 	Folder        string       // served in place of backend one; empty: none
+	PHP           string       // the socket of PHP-FPM, which runs index.php in Folder; empty: none
 	Gzip          bool         // JSON is compressed, at each proxy's default level
 	Outbound      string       // host:port of the outbound listener; empty: off
 	variant

@@ -72,6 +72,7 @@ func docTables() []docTable {
 				{"bundle", "a bundle of 800 kB, with gzip, HTTP/2 and TLS"},
 			},
 		},
+		{name: "php", contenders: fileServers(), format: byLoad(cpu, rate), loads: []docLoad{{"php", "a PHP page of 2 kB"}}},
 		{
 			name: "calls", contenders: []contender{outrider(), nginx()}, format: byLoad(cpu, added),
 			loads: []docLoad{{"r300call", "300 calls a second"}, {"call", "full load"}},

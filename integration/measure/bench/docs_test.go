@@ -34,6 +34,7 @@ func TestEveryTableHasItsFiguresAndItsPlaceInTheManual(t *testing.T) {
 		"proxies":   "| HAProxy | 120 | 0 | 0.0 | 0.0 | 1 |",
 		"protocols": "| a WebSocket echo | 100 / 110 / 120 | 0.83 (0.83 to 0.83) |",
 		"files":     "| a file of 4 KiB | 100 / 110 / 120 |  | 0.83 (0.83 to 0.83) |",
+		"php":       "| a PHP page of 2 kB | 100 / 110 / 120 |  | 0.83 (0.83 to 0.83) |",
 		"calls":     "| full load | 100 / 110 |  | 0.91 (0.91 to 0.91) |",
 	}
 	control.Run(t, func(t testing.TB) {

@@ -34,14 +34,17 @@ func freeAddress() (string, error) {
 }
 
 // ready returns when the proxy accepts connections.
-func (p *proxy) ready(ctx context.Context) error {
+func (p *proxy) ready(ctx context.Context) error { return p.accepts(ctx, "tcp4", p.address) }
+
+// accepts returns when the process accepts connections on an address.
+func (p *process) accepts(ctx context.Context, network, address string) error {
 	const limit = 10 * time.Second
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("nothing accepts connections on %s after %v", p.address, limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("nothing accepts connections on %s after %v", address, limit))
 	defer cancel()
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		if c, err := net.Dial("tcp4", p.address); err == nil {
+		if c, err := net.Dial(network, address); err == nil {
 			return c.Close()
 		}
 		select {

@@ -25,6 +25,7 @@ type scenario struct {
 	cookie string
 
 	gzip       bool // The proxies compress the file.
+	php        bool // PHP-FPM generates the file.
 	unbuffered bool // nginx passes bodies on as they come, as the others do.
 	fresh      bool // Each request has a connection of its own.
 	upgrades   bool // Requests ask for WebSocket.
@@ -89,7 +90,7 @@ func scenarios() []scenario {
 		// The last: it fills the kernel's table of connections, where there is one, for two minutes.
 		{name: "fresh", title: "A new connection for each request", fresh: true, contenders: withoutFloor(central())},
 	}
-	all = slices.Insert(all, len(all)-2, slices.Concat(multiplexed(), tunnels(), calling(), files())...)
+	all = slices.Insert(all, len(all)-2, slices.Concat(multiplexed(), tunnels(), calling(), files(), []scenario{phpScenario()})...)
 	all = slices.Concat(everyday(), scripts(), beside(), all)
 	for i := range all {
 		all[i].fill()

@@ -3,7 +3,9 @@
 listen: [{ address: "{{.Listen}}"{{if .Gzip}}, compress: true{{end}}{{with .Listener}}, {{.}}{{end}}{{with .TLS}}, tls: { certificates: [{ cert: "{{.Cert}}", key: "{{.Key}}" }] }{{end}} }]
 default_cluster: two
 clusters:
-{{- if .Folder}}
+{{- if .PHP}}
+  one: { backends: ["unix:{{.PHP}}"], folder: "{{.Folder}}", fallback: index.php, php: true }
+{{- else if .Folder}}
   one: { folder: "{{.Folder}}" }
 {{- else}}
   one: { backends: ["{{.One}}"]{{with .Cluster}}, {{.}}{{end}}{{if .Calls}}, protocol: h2c{{end}} }
