@@ -28,7 +28,7 @@ type Receiver interface {
 type Queue struct {
 	store   *Store
 	options Options
-	loop    *stream.Loop
+	buffers *stream.Buffers
 	to      Receiver
 
 	ending   bool // Close follows the next writes.
@@ -50,8 +50,8 @@ type Queue struct {
 }
 
 // NewQueue returns a queue that the caller has to close.
-func (s *Store) NewQueue(in Space, loop *stream.Loop, to Receiver) *Queue {
-	return &Queue{store: s, options: Options{Dir: in.Dir, Budget: in.Size, Wait: patience}, loop: loop, to: to}
+func (s *Store) NewQueue(in Space, buffers *stream.Buffers, to Receiver) *Queue {
+	return &Queue{store: s, options: Options{Dir: in.Dir, Budget: in.Size, Wait: patience}, buffers: buffers, to: to}
 }
 
 // ExpectEnd announces that Close follows the next writes at once, so that a short response needs no task.
@@ -86,7 +86,7 @@ func (q *Queue) isEmpty() bool { return !q.sending && q.held == nil && q.file ==
 func (q *Queue) sendOrHold(p []byte) {
 	var sent int
 	if sent, q.err = q.to.SendNow(p); q.err == nil && sent < len(p) {
-		q.held = q.loop.Buffers().Lend(len(p) - sent)
+		q.held = q.buffers.Lend(len(p) - sent)
 		q.heldSize = copy(q.held.B, p[sent:])
 	}
 }
@@ -127,7 +127,7 @@ func (q *Queue) start() {
 		return
 	}
 	q.sending = true
-	q.loop.Go(func() {
+	q.store.start(func() {
 		q.mu.Lock()
 		defer q.mu.Unlock()
 		q.drain()
@@ -185,7 +185,7 @@ func (q *Queue) next() (buffer *stream.Buffer, size int, err error) {
 	if !ok {
 		return nil, 0, nil
 	}
-	buffer = q.loop.Buffers().Lend(p.size)
+	buffer = q.buffers.Lend(p.size)
 	_, err = q.file.ReadAt(buffer.B[:p.size], p.offset) // with the lock, since the writer may overwrite it next
 	q.wake()
 	return buffer, p.size, err

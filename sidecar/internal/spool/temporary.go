@@ -21,17 +21,16 @@ const (
 // Temporary returns the space for bodies if the operator has chosen none. memory is the size of the container,
 // or 0 if that is unknown.
 func Temporary(memory int64) Space {
-	dir := os.TempDir()
-	if dir == "/tmp" || dir == "/dev/shm" { // any other one is the operator's choice
-		dir = preferDisk(dir, "/var/tmp")
-	}
+	dir := chooseDir(os.TempDir(), isWritableDisk)
 	return Space{dir, sizeOf(fileSystemOf(dir), memory)}
 }
 
-// preferDisk returns other if it is writable and on a disk, while dir is not.
-func preferDisk(dir, other string) string {
-	if !isWritableDisk(dir) && isWritableDisk(other) {
-		return other
+// chooseDir returns the directory for large files in place of a default one that lies in memory, or is read-only.
+// Any other one is the operator's choice.
+func chooseDir(dir string, isWritableDisk func(string) bool) string {
+	const forLargeFiles = "/var/tmp"
+	if (dir == "/tmp" || dir == "/dev/shm") && !isWritableDisk(dir) && isWritableDisk(forLargeFiles) {
+		return forLargeFiles
 	}
 	return dir
 }
