@@ -140,6 +140,7 @@ clusters:
     protocol: auto                  # auto | h1 | h2 (TLS) | h2c (cleartext); gRPC needs HTTP/2
     upgrades: safe                  # any: also h2c and upgrades with a body, which Docker clients need
     buffer: false                   # true: collect each request body, and send it with its length
+    buffer_responses: false         # true: keep on disk what a slow client has not taken yet; default with php
     send_proxy: off                 # off | v1 | v2: PROXY protocol header for connections to backends
     tls: false                      # true | a section, as below
     #cassette:                      # records a third-party service in a file, and answers from it
@@ -179,6 +180,14 @@ clusters:
   #site:                            # files in place of backends
   #  folder: dist
   #  fallback: index.html           # for pages that do not exist; default: 404
+  #  links: [storage]               # further directories into which its links may lead
+  #blog:                            # the backends are PHP-FPM
+  #  backends: ["127.0.0.1:9000"]
+  #  folder: public
+  #  fallback: index.php
+  #  php:                           # or true
+  #    run: [cron.php]              # what runs besides fallback: names, "*.php", admin/
+  #    root: /var/www/html/public   # where PHP sees the files; default: folder
 
 #gossip:                            # share backend health with peers; without this section: no peers, no socket
 #  listen: ":6191"                  # UDP and TCP

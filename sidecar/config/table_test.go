@@ -48,7 +48,9 @@ func inside(v value) (section, string, bool) {
 		return v.section(), "", true
 	case service:
 		return v.section(), "", true
-	case clusterTLS:
+	case toggle[PHP]:
+		return v.section(), "", true
+	case toggle[TLS]:
 		return v.section(), "", true
 	case gossip:
 		return v.section(), "", true
