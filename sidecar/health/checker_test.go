@@ -281,7 +281,7 @@ func TestHTTPCheck(t *testing.T) {
 		{"body cut off", HTTP{BodyMatch: "ready"}, answering(t, "HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\nrea").addr(), ample, "closed without a full response"},
 		{"endless head", HTTP{}, answering(t, "HTTP/1.1 200 OK\r\nA: "+strings.Repeat("x", 100<<10)).addr(), ample, "response head too long: the limit is 64 KiB"},
 		{"no HTTP", HTTP{}, answering(t, "220 mail ready\r\n\r\n").addr(), ample, "no HTTP response"},
-		{"nothing", HTTP{}, answering(t, "").addr(), ample, "closed without a full response; it may not speak HTTP: " + cause.NotHTTP},
+		{"nothing", HTTP{}, answering(t, "").addr(), ample, (&cause.Silent{Err: io.EOF}).Error()},
 		{"silence", HTTP{}, silent(t).addr(), short, "timeout"},
 		{"refused", HTTP{}, nobody(t), ample, "refused"},
 	} {

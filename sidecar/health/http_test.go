@@ -34,7 +34,7 @@ func TestOnlyABackendThatClosesInSilenceIsSuspectedOfAnotherProtocol(t *testing.
 		t.Errorf("a slow backend: %v", err)
 	}
 	_ = backend.Close()
-	if _, err := head(conn, nil); !strings.Contains(cause.Of(err, 0), cause.NotHTTP) {
+	if _, err := head(conn, nil); !strings.Contains(cause.Of(err, 0), "needs php: true") {
 		t.Errorf("a backend that closes the connection: %v", err)
 	}
 }

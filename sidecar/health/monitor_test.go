@@ -174,7 +174,7 @@ func TestABackendThatHasNeverAnsweredMayNotSpeakHTTP(t *testing.T) {
 		silence := withReason(&cause.Silent{Err: io.EOF}, 0)
 		m := monitor(t, target(1, &farEnd{err: silence}))
 		time.Sleep(5 * time.Second)
-		m.want(t, "app-1:8080 out: failed 2 times: closed without a full response; it may not speak HTTP: "+cause.NotHTTP)
+		m.want(t, "app-1:8080 out: failed 2 times: "+silence.Error())
 	})
 	synctest.Test(t, func(t *testing.T) {
 		b := &farEnd{}

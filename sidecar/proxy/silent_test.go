@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"outrider/sidecar/cause"
 )
 
 func TestTheLogSaysThatABackendWithoutAnyResponseMayNotSpeakHTTP(t *testing.T) {
@@ -19,7 +18,7 @@ func TestTheLogSaysThatABackendWithoutAnyResponseMayNotSpeakHTTP(t *testing.T) {
 	s := newSidecar(t, to(up), retries(0), record)
 	hints := func() (n int) {
 		for _, e := range log.AllEntries() {
-			if e.Message == "a backend is closing connections without responding" && strings.Contains(e.Data["reason"].(string), cause.NotHTTP) {
+			if e.Message == "a backend is closing connections without responding" && strings.Contains(e.Data["reason"].(string), "needs php: true") {
 				n++
 			}
 		}

@@ -32,6 +32,9 @@ func startBackends(t *testing.T, p protocol, traffic *traffic) *backends {
 		}
 		b.addresses[name] = append(b.addresses[name], b.serve(t, p, handler))
 	}
+	for range 2 {
+		b.addresses[phpCluster] = append(b.addresses[phpCluster], b.servePHP(t, backend{phpCluster, traffic}))
+	}
 	return b
 }
 

@@ -29,6 +29,7 @@ script: { body: %dB, rollback: { window: 1h }, shadow: { sample: 100%% } }
 clusters:
 %s`, s.listenerKeys(), hopListeners+s.warmingListener()+s.acmeConfiguration(b), s.bodyLimit, hopClusters)
 	fmt.Fprintf(&text, "  %s: { folder: %[1]s, timeouts: { stream_idle: 1h } }\n", folderCluster)
+	text.WriteString(b.phpConfiguration(s))
 	cassettes := map[string]string{"taped": s.cassetteMode, "archive": "auto"}
 	names := map[string]string{} // of the backends, by that of the cluster
 	for _, name := range clusters {
@@ -47,6 +48,7 @@ clusters:
 `, name, strings.Join(b.addresses[names[name]], `", "`), s.backendProtocol.clusterSetting())
 		fmt.Fprintf(&text, "    retry_on: [%s]\n", s.retryOn)
 		fmt.Fprintf(&text, "    buffer: %t\n", slices.Contains(s.buffered, names[name]))
+		fmt.Fprintf(&text, "    buffer_responses: %t\n", s.buffersResponses)
 		if name == calledCluster {
 			fmt.Fprintf(&text, "    intercept: %t\n", s.intercepts)
 		}

@@ -37,6 +37,7 @@ var exchangeEvents = map[string]func(*exchange) bool{
 	"an override diverted a request": func(x *exchange) bool { return x.response.cluster() == "staging" },
 	"a cassette responded":           func(x *exchange) bool { return x.response.cluster() == "taped" && len(x.arrived()) == 0 },
 	"a folder responded":             func(x *exchange) bool { return x.isFile && x.response.header.Get("Accept-Ranges") != "" },
+	"PHP responded":                  func(x *exchange) bool { return x.response.cluster() == phpCluster && x.response.err == nil },
 	"a folder passed a request on":   func(x *exchange) bool { return x.triesFolder() && x.response.cluster() != "" },
 	"a stalled call was covered":     func(x *exchange) bool { return x.stalled.Load() && x.response.cluster() != "" },
 	"a guard refused":                func(x *exchange) bool { return x.response.status == http.StatusForbidden },

@@ -11,6 +11,7 @@
 //   - A request that the guard refuses never arrives.
 //   - A request that comes back to the sidecar is forwarded only to the app, and each pass is counted.
 //   - No backend gets more than max_body, and one of a buffering cluster always gets a length.
+//   - PHP gets a whole body, or no request.
 //   - An undisturbed request, such as a bystander's, ends as the script has decided.
 //   - No edit of script and configuration fails a request, and files that agree become active.
 //   - Assertions see exactly the client's bytes, or know that they lack some.
@@ -21,6 +22,8 @@
 //
 // Another test gives the drawn setups little memory, and one party that stalls with more than that: a hung
 // backend, unfinished uploads, or visitors that do not read. Bystanders must be served, and all memory returned.
+//
+// A third lets clients stall in large downloads from clusters with buffer_responses. The backends must finish.
 //
 // # Running it
 //

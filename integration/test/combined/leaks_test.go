@@ -46,6 +46,7 @@ func countSocketsAndPipes(t *testing.T) (n int) {
 // because a shutdown ends requests by force.
 func (s *sidecar) awaitIdle() {
 	poll.Until(s.t, "no request is active", func() bool { return s.Status().Active == 0 })
+	poll.Until(s.t, "no body is on disk", func() bool { disk := s.Status().DiskBuffers; return disk == nil || disk.Used == 0 })
 	poll.Until(s.t, "no client connection is open", func() bool { return s.Status().Clients == 0 })
 	poll.Until(s.t, "no backend has a request in flight", func() bool {
 		for _, c := range s.Status().Clusters {

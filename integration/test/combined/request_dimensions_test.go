@@ -108,6 +108,10 @@ var requestDimensions = []dimension[request]{
 			r.disturbed = r.disturbed || r.setup.cassetteMode == "play"
 		}},
 	}},
+	{"PHP", []choice[request]{
+		{"none", 2, nil},
+		{"in place of the usual cluster", 1, (*request).usePHP},
+	}},
 	{"effect", []choice[request]{
 		{"none", 16, nil},
 		{"path", 3, func(r *request) { r.backendPath = "/rewritten/" + r.name; r.effect("path: %q", r.backendPath) }},

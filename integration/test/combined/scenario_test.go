@@ -28,6 +28,7 @@ type setup struct {
 	bodyLimit         int      // bodyLimit is script.body.
 	maxBody           int      // maxBody is 0 if there is no limit.
 	buffered          []string // These clusters have `buffer`.
+	buffersResponses  bool     // All clusters have `buffer_responses`, not only that of PHP.
 	compresses        bool
 	warmsCache        bool // The files of the folder are compressed before the traffic begins.
 	answersChallenges bool // A listener has tls.acme.

@@ -73,6 +73,10 @@ var setupDimensions = []dimension[setup]{
 		{"all clusters, with a disk", 1, func(s *setup) { s.bufferOnDisk(clusters...) }},
 		{"only after `on`, and for copies, with a disk", 1, func(s *setup) { s.bufferOnDisk("spare", "archive", "mirror") }},
 	}},
+	{"buffer_responses", []choice[setup]{
+		{"none", 1, nil},
+		{"all clusters", 1, func(s *setup) { s.buffersResponses = true }},
+	}},
 	{"compress", []choice[setup]{
 		{"none", 1, nil},
 		{"gzip", 1, func(s *setup) { s.compresses = true }},
