@@ -10,3 +10,12 @@ func TestAStateDirThatCannotHoldUploadsIsReported(t *testing.T) {
 	expectNothing(t, checkup(t, buffers+t.TempDir()+"/new"+disk).disk())
 	expectNothing(t, checkup(t, buffers+"/dev/null/state").disk())
 }
+
+func TestATemporaryDirectoryThatCannotHoldBodiesIsReported(t *testing.T) {
+	php, plain := checkup(t, clusterOne("127.0.0.1:1", "php: { root: /srv }")), checkup(t, clusterOne("127.0.0.1:1"))
+	t.Setenv("TMPDIR", t.TempDir())
+	expectNothing(t, php.disk())
+	t.Setenv("TMPDIR", "/dev/null/tmp")
+	expect(t, php.disk(), Wrong, "cannot write to /dev/null/tmp", "TMPDIR", "state_dir and limits.disk_buffers")
+	expectNothing(t, plain.disk())
+}

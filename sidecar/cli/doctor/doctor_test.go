@@ -139,9 +139,12 @@ func TestTLSBackendIsProbedOverTLS(t *testing.T) {
 
 func TestABackendThatSpeaksNoHTTPIsNamed(t *testing.T) {
 	fastCGI := answering(t, "\x01\x09\x00\x00\x00\x00\x00\x00", "\x01\x0a\x00\x00\x00\x00\x00\x00")
-	expect(t, checkup(t, clusterOne(fastCGI)).backends(t.Context(), names{}), Wrong, "speaks FastCGI, as PHP-FPM does", "web server in front of it")
+	expect(t, checkup(t, clusterOne(fastCGI)).backends(t.Context(), names{}), Wrong, "speaks FastCGI, as PHP-FPM does", "add php: true")
+	const php = "php: { root: /srv }"
+	expectNothing(t, checkup(t, clusterOne(fastCGI, php)).backends(t.Context(), names{}))
 	uwsgi := answering(t, "\x01\x00", "\x01\x00")
 	expect(t, checkup(t, clusterOne(uwsgi)).backends(t.Context(), names{}), Wrong, "closes the connection without a response", "--http-socket")
+	expect(t, checkup(t, clusterOne(uwsgi, php)).backends(t.Context(), names{}), Wrong, "does not answer in FastCGI", "listen.allowed_clients")
 }
 
 // answering starts a server that knows one request, and closes the connection of all others.
