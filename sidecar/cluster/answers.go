@@ -42,11 +42,11 @@ type answers struct {
 	last     time.Time
 	rotating time.Time
 
-	missing     bool // The last answer was that the name does not exist.
-	unconfirmed bool // The values may have a new owner, so each is dropped when it fails.
+	missing     bool // The last answer was that the name does not exist, so each value is dropped when it fails.
+	unconfirmed bool // The name may be that of a stopped container, so each value is dropped when it is unreachable.
 
-	// failed holds the values that have failed since the last answer with values.
-	failed map[dnsValue]bool
+	// unreachable holds the values to which a connection has failed since the last answer with values.
+	unreachable map[dnsValue]bool
 }
 
 // replace applies an answer with values.
@@ -54,7 +54,7 @@ func (a *answers) replace(values []dnsValue, now time.Time) {
 	if a.seen == nil {
 		a.seen = map[dnsValue]time.Time{}
 	}
-	a.failed = map[dnsValue]bool{}
+	a.unreachable = map[dnsValue]bool{}
 	for _, v := range values {
 		if seen, known := a.seen[v]; known && seen.Before(a.last) && now.Sub(seen) <= rotationWindow {
 			a.rotating = now
@@ -93,7 +93,7 @@ func (a *answers) exists() bool { return len(a.inUse) > 0 && !a.missing }
 
 // miss applies the answer that the name does not exist. Its values stay in use until they
 // fail: servers that restart or replace a zone know no names for a moment.
-func (a *answers) miss() { a.missing, a.unconfirmed = true, true }
+func (a *answers) miss() { a.missing = true }
 
 // lookupFailed applies a lookup that has ended with an error. That changes nothing, unless the origin
 // has no dot and so may be a container. Docker forwards the name of a stopped container to the host's
@@ -104,20 +104,27 @@ func (a *answers) lookupFailed() {
 		return
 	}
 	a.unconfirmed = true
-	for v := range a.failed { // during a slow lookup, the next owner may have begun to pass the checks
-		a.fail(v)
+	for v := range a.unreachable { // during a slow lookup, the next owner may have begun to pass the checks
+		a.drop(v)
 	}
 }
 
-// fail handles a failed check or connection. It reports whether the value is no longer in
+// fail handles a failed check or request. It reports whether the value is no longer in
 // use, because DNS does not name it any more: another host may have inherited the address.
-func (a *answers) fail(v dnsValue) bool {
+func (a *answers) fail(v dnsValue, f failure) bool {
+	if a.missing || a.unconfirmed && f.unreachable {
+		return a.drop(v)
+	}
+	if f.unreachable && slices.Contains(a.inUse, v) {
+		a.unreachable[v] = true
+	}
+	return false
+}
+
+// drop takes a value out of use until DNS names it again. It reports whether the value was in use.
+func (a *answers) drop(v dnsValue) bool {
 	i := slices.Index(a.inUse, v)
 	if i < 0 {
-		return false
-	}
-	if !a.unconfirmed {
-		a.failed[v] = true
 		return false
 	}
 	a.inUse = slices.Delete(slices.Clone(a.inUse), i, i+1)

@@ -55,8 +55,9 @@ type ResolverOptions struct {
 //
 // An answer with addresses replaces the known ones at once; only if the answers rotate, those
 // of the last 30 s count together. When a name no longer exists, its addresses stay until a check
-// or connection fails. The same holds while lookups fail for a name that was found without a dot,
-// as a container's is. Other failed lookups change nothing, however long they last.
+// or request fails. While lookups fail for a name that was found without a dot, as a container's is,
+// its addresses stay until a connection to them cannot be made. Other failed lookups change nothing,
+// however long they last.
 //
 // The methods may be called from any goroutine.
 type Resolver struct {
@@ -72,13 +73,13 @@ type Resolver struct {
 	firstRound chan struct{}
 
 	mu       sync.Mutex
-	wanted   *resolution           // wanted holds the names of the last Set until Run adopts them.
-	settled  chan struct{}         // settled is closed and set to nil once those names are resolved.
-	failed   map[netaddr.Addr]bool // These members have failed. A true value asks for a lookup now.
-	hurried  bool                  // All names are to be looked up now.
-	hasNames bool                  // The last Set has names to look up.
-	outage   *outage               // outage is the latest outage, or nil.
-	errs     []error               // Errors returns a copy of errs.
+	wanted   *resolution              // wanted holds the names of the last Set until Run adopts them.
+	settled  chan struct{}            // settled is closed and set to nil once those names are resolved.
+	failed   map[netaddr.Addr]failure // These members have failed.
+	hurried  bool                     // All names are to be looked up now.
+	hasNames bool                     // The last Set has names to look up.
+	outage   *outage                  // outage is the latest outage, or nil.
+	errs     []error                  // Errors returns a copy of errs.
 
 	// Only Run uses the fields below.
 	resolution
@@ -126,7 +127,7 @@ func NewResolver(o ResolverOptions) *Resolver {
 		wake:       make(chan struct{}, 1),
 		results:    make(chan result),
 		firstRound: make(chan struct{}),
-		failed:     map[netaddr.Addr]bool{},
+		failed:     map[netaddr.Addr]failure{},
 		records:    map[question]*record{},
 		failing:    map[string]error{},
 	}
@@ -180,23 +181,6 @@ func (r *Resolver) settle() {
 		close(r.settled)
 		r.settled = nil
 	}
-}
-
-// CheckFailed reports that a check of the member at addr failed. If its name no longer
-// exists, the member is removed.
-func (r *Resolver) CheckFailed(addr netaddr.Addr) {
-	r.signal(func() {
-		if _, known := r.failed[addr]; !known {
-			r.failed[addr] = false
-		}
-	})
-}
-
-// ConnectionFailed reports that a connection to the member at addr failed, perhaps because
-// it moved: CheckFailed, and a lookup of its name. Both methods never block and may be
-// called on every failure; a name is looked up at most once a second.
-func (r *Resolver) ConnectionFailed(addr netaddr.Addr) {
-	r.signal(func() { r.failed[addr] = true })
 }
 
 // Hurry looks all names up now: the cluster has no usable backend left.
@@ -263,7 +247,7 @@ func (r *Resolver) Run(ctx context.Context) {
 func (r *Resolver) handleSignals(now time.Time) {
 	r.mu.Lock()
 	wanted, failed, hurried := r.wanted, r.failed, r.hurried
-	r.wanted, r.failed, r.hurried = nil, map[netaddr.Addr]bool{}, false
+	r.wanted, r.failed, r.hurried = nil, map[netaddr.Addr]failure{}, false
 	r.mu.Unlock()
 
 	changed := wanted != nil
@@ -271,10 +255,10 @@ func (r *Resolver) handleSignals(now time.Time) {
 		r.resolution = *wanted
 		r.updateRecords(now)
 	}
-	for addr, lookUp := range failed {
+	for addr, f := range failed {
 		for _, s := range r.sources[addr] {
-			changed = s.record.fail(s.value) || changed
-			if lookUp {
+			changed = s.record.fail(s.value, f) || changed
+			if f.lookUp {
 				s.record.hurry()
 			}
 		}

@@ -333,7 +333,7 @@ func TestServerFailureIsNotTreatedAsAMissingHost(t *testing.T) {
 	})
 }
 
-func TestWhileLookupsFailOnlyTheFailedAddressesOfANameWithoutADotAreDropped(t *testing.T) {
+func TestWhileLookupsFailOnlyTheUnreachableAddressesOfANameWithoutADotAreDropped(t *testing.T) {
 	both := []string{"10.0.0.1:80", "10.0.0.2:80"}
 	for origin, want := range map[string][]string{"shop": both[1:], "shop.": both[1:], "shop.office.test.": both} {
 		t.Run(origin, func(t *testing.T) {
@@ -345,7 +345,7 @@ func TestWhileLookupsFailOnlyTheFailedAddressesOfANameWithoutADotAreDropped(t *t
 				failFirst := func() {
 					time.Sleep(time.Minute)
 					r.want(t, both...)
-					r.CheckFailed(netaddr.TCP(netip.MustParseAddrPort(both[0])))
+					r.CheckCouldNotConnect(netaddr.TCP(netip.MustParseAddrPort(both[0])))
 					synctest.Wait()
 				}
 				synctest.Wait()
@@ -363,14 +363,14 @@ func TestWhileLookupsFailOnlyTheFailedAddressesOfANameWithoutADotAreDropped(t *t
 	}
 }
 
-func TestAFailedLookupDropsTheAddressesOfAContainerThatHaveFailedSinceTheLastAnswer(t *testing.T) {
+func TestAFailedLookupDropsTheAddressesOfAContainerThatWereUnreachableSinceTheLastAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var dns answering
 		dns.set(nil, "10.0.0.1", "10.0.0.2")
 		r := resolve(t, dns.lookup(), every(5*time.Second, "shop:80"))
 		for _, addr := range []string{"10.0.0.1:80", "10.0.0.2:80"} {
 			time.Sleep(6 * time.Second)
-			r.CheckFailed(netaddr.TCP(netip.MustParseAddrPort(addr)))
+			r.CheckCouldNotConnect(netaddr.TCP(netip.MustParseAddrPort(addr)))
 		}
 		dns.set(context.DeadlineExceeded)
 		time.Sleep(time.Minute)

@@ -91,6 +91,8 @@ type Options struct {
 	OnLate func(Delay)
 	// OnFailure is called after every failed check, by many goroutines at once. It may be nil, and must not block.
 	OnFailure func(Key)
+	// OnUnreachable is like OnFailure, and follows it if the check got no connection.
+	OnUnreachable func(Key)
 	// Rand belongs to the Monitor from now on, so the caller must not use it.
 	Rand *rand.Rand
 	// Sockets limits the sockets that checks use at the same time, unless it is 0.
@@ -115,14 +117,15 @@ type Options struct {
 // its cluster.
 type Monitor struct {
 	// These come from Options, and never change.
-	onChange     func(Change)
-	onLocalError func(string)
-	onLate       func(Delay)
-	onFailure    func(Key)
-	publish      func(Subject, cluster.State)
-	report       func(Subject, cluster.State)
-	membership   func() Membership
-	localPeers   bool
+	onChange      func(Change)
+	onLocalError  func(string)
+	onLate        func(Delay)
+	onFailure     func(Key)
+	onUnreachable func(Key)
+	publish       func(Subject, cluster.State)
+	report        func(Subject, cluster.State)
+	membership    func() Membership
+	localPeers    bool
 
 	// wake tells Run that there is work before its alarm. It buffers one signal.
 	wake chan struct{}
@@ -175,25 +178,26 @@ type Monitor struct {
 // New returns a Monitor without targets.
 func New(o Options) *Monitor {
 	return &Monitor{
-		onChange:     o.OnChange,
-		onLocalError: o.OnLocalError,
-		onLate:       o.OnLate,
-		onFailure:    o.OnFailure,
-		publish:      o.Publish,
-		report:       o.Report,
-		membership:   o.Membership,
-		localPeers:   o.LocalPeers,
-		received:     peerClaims{},
-		ownClaims:    map[Subject]int{},
-		sockets:      sockets{limit: o.Sockets},
-		wake:         make(chan struct{}, 1),
-		rng:          o.Rand,
-		watches:      map[Key]*watch{},
-		groups:       map[string]*group{},
-		endpoints:    map[Endpoint][]*watch{},
-		outages:      outages{sites: map[Endpoint]*site{}},
-		localErrors:  rate.Sometimes{Interval: time.Minute},
-		delays:       rate.Sometimes{Interval: time.Minute},
+		onChange:      o.OnChange,
+		onLocalError:  o.OnLocalError,
+		onLate:        o.OnLate,
+		onFailure:     o.OnFailure,
+		onUnreachable: o.OnUnreachable,
+		publish:       o.Publish,
+		report:        o.Report,
+		membership:    o.Membership,
+		localPeers:    o.LocalPeers,
+		received:      peerClaims{},
+		ownClaims:     map[Subject]int{},
+		sockets:       sockets{limit: o.Sockets},
+		wake:          make(chan struct{}, 1),
+		rng:           o.Rand,
+		watches:       map[Key]*watch{},
+		groups:        map[string]*group{},
+		endpoints:     map[Endpoint][]*watch{},
+		outages:       outages{sites: map[Endpoint]*site{}},
+		localErrors:   rate.Sometimes{Interval: time.Minute},
+		delays:        rate.Sometimes{Interval: time.Minute},
 	}
 }
 

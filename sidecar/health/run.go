@@ -154,8 +154,8 @@ func (m *Monitor) check(ctx context.Context, c check) {
 
 // finish records the result of a check, unless the target was removed meanwhile.
 func (m *Monitor) finish(ctx context.Context, c check, err error) {
-	if err != nil && !cause.Local(err) && m.onFailure != nil {
-		m.onFailure(c.key)
+	if err != nil && !cause.Local(err) {
+		m.announceFailure(c.key, err)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -164,6 +164,15 @@ func (m *Monitor) finish(ctx context.Context, c check, err error) {
 		m.note(c, err)
 	}
 	m.notify()
+}
+
+func (m *Monitor) announceFailure(key Key, err error) {
+	if m.onFailure != nil {
+		m.onFailure(key)
+	}
+	if m.onUnreachable != nil && couldNotConnect(err) {
+		m.onUnreachable(key)
+	}
 }
 
 // checker returns the check to run now.

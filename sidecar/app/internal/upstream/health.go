@@ -1,6 +1,7 @@
 package upstream
 
 import (
+	"errors"
 	"sync"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/health"
 	"outrider/sidecar/proxy"
+	"outrider/sidecar/stream"
 )
 
 // incidentGap is the maximum time between two failures of one incident, while the backend
@@ -83,8 +85,19 @@ func (r *Registry) BackendFailed(b *cluster.Backend, f proxy.Failure) {
 		Kind:   kindOf(f.Kind),
 		Reason: cause.Of(f.Err, 0),
 	})
-	if f.Kind == proxy.RefusedConnect || f.Kind == proxy.FailedConnect || f.Kind == proxy.FailedTimeout {
-		r.Current().resolveAgain(b)
+	if u := r.Current().ByName[b.ClusterName()]; u != nil {
+		u.resolveAgain(b, f)
+	}
+}
+
+// resolveAgain reports a failure to the resolver if the backend may have moved. After a failed TLS
+// handshake, as after a timeout, a server is still listening at the address.
+func (u *Cluster) resolveAgain(b *cluster.Backend, f proxy.Failure) {
+	switch _, handshake := errors.AsType[*stream.HandshakeError](f.Err); {
+	case handshake, f.Kind == proxy.FailedTimeout:
+		u.resolver.RequestFailed(b.Addr())
+	case f.Kind == proxy.RefusedConnect, f.Kind == proxy.FailedConnect:
+		u.resolver.ConnectionFailed(b.Addr())
 	}
 }
 
@@ -159,6 +172,12 @@ func (r *Registry) checkFailed(key health.Key) {
 		if u.hasOwnLocalPort {
 			r.diagnoseApp(key.Addr)
 		}
+	}
+}
+
+func (r *Registry) checkCouldNotConnect(key health.Key) {
+	if u := r.Current().ByName[key.Cluster]; u != nil {
+		u.resolver.CheckCouldNotConnect(key.Addr)
 	}
 }
 

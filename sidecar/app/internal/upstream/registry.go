@@ -72,7 +72,8 @@ type Registry struct {
 func New(c *config.Config, o Options) (*Registry, error) {
 	r := &Registry{options: o, Lookups: cluster.NewLookups(), replicas: replicas{}, releases: newReleases(c.Service, o.Log)}
 	h := o.Health
-	h.OnChange, h.OnLocalError, h.OnLate, h.OnFailure, h.Rand = r.healthChanged, r.logSkippedCheck, r.logLateCheck, r.checkFailed, NewRand()
+	h.OnChange, h.OnLocalError, h.OnLate, h.Rand = r.healthChanged, r.logSkippedCheck, r.logLateCheck, NewRand()
+	h.OnFailure, h.OnUnreachable = r.checkFailed, r.checkCouldNotConnect
 	r.Monitor = health.New(h)
 	first, err := r.Prepare(c)
 	r.current.Store(first)
@@ -294,13 +295,6 @@ func (r *Registry) logResolution(name, host string, err error) {
 		return
 	}
 	entry.Info("a backend's name can be resolved again")
-}
-
-// resolveAgain resolves the backend's name now, ahead of schedule.
-func (cs *Set) resolveAgain(b *cluster.Backend) {
-	if u := cs.ByName[b.ClusterName()]; u != nil {
-		u.resolver.ConnectionFailed(b.Addr())
-	}
 }
 
 // RemovalDelay is the time for which a removed cluster is still checked, for requests that were

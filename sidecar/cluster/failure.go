@@ -1,0 +1,38 @@
+package cluster
+
+import "outrider/sidecar/netaddr"
+
+// failure is what the resolver needs to know about the failed checks and requests of a member.
+type failure struct {
+	unreachable bool // A connection could not be made, so the address may be free for another host.
+	lookUp      bool // The member's name is to be looked up now.
+}
+
+// CheckFailed reports that a check of the member at addr failed. If its name no longer exists, the
+// member is removed. Like the other methods that report a failure, it never blocks, and may be called
+// on every failure.
+func (r *Resolver) CheckFailed(addr netaddr.Addr) { r.report(addr, failure{}) }
+
+// CheckCouldNotConnect is CheckFailed for a check that got no connection. The member is also removed
+// if its name is a container's, and cannot be looked up.
+func (r *Resolver) CheckCouldNotConnect(addr netaddr.Addr) {
+	r.report(addr, failure{unreachable: true})
+}
+
+// RequestFailed reports that a request failed after it had connected, perhaps because the member moved:
+// CheckFailed, and a lookup of its name. A name is looked up at most once a second.
+func (r *Resolver) RequestFailed(addr netaddr.Addr) { r.report(addr, failure{lookUp: true}) }
+
+// ConnectionFailed reports that a request got no connection to the member at addr: CheckCouldNotConnect,
+// and a lookup of its name.
+func (r *Resolver) ConnectionFailed(addr netaddr.Addr) {
+	r.report(addr, failure{unreachable: true, lookUp: true})
+}
+
+// report adds f to the failures of a member that Run has not seen yet.
+func (r *Resolver) report(addr netaddr.Addr, f failure) {
+	r.signal(func() {
+		before := r.failed[addr]
+		r.failed[addr] = failure{unreachable: f.unreachable || before.unreachable, lookUp: f.lookUp || before.lookUp}
+	})
+}
