@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+
+	"outrider/sidecar/internal/srv"
 )
 
 // lookupTimeout ends a lookup without an answer, which counts as failed.
@@ -57,10 +59,11 @@ func (r *Resolver) ask(ctx context.Context, s search) finding {
 	return f
 }
 
+// lookUp returns the values of a name. With srv.ErrInvalidTarget, it returns the valid ones.
 func (q question) lookUp(ctx context.Context, l Lookup) ([]dnsValue, error) {
 	var values []dnsValue
 	if q.kind == typeSRV {
-		_, targets, err := l.LookupSRV(ctx, "", "", q.name)
+		targets, err := srv.Targets(ctx, l, q.name)
 		for _, t := range targets {
 			values = append(values, dnsValue{host: strings.ToLower(t.Target), port: t.Port, priority: t.Priority, weight: t.Weight})
 		}

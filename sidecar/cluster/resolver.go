@@ -41,7 +41,8 @@ type ResolverOptions struct {
 	Usable func() bool
 	// OnMembers receives each new list of members, and may keep it.
 	OnMembers func([]Member)
-	// OnError receives the error when a host cannot be resolved, and nil when it can again. It may be nil.
+	// OnError receives the error when a host cannot be resolved, and nil when it can again. It
+	// also receives one when the SRV records of a name begin to include invalid targets. It may be nil.
 	OnError func(host string, err error)
 
 	// SearchList returns at least one name to try for a name, as SystemSearchList does. Any goroutine
@@ -99,6 +100,7 @@ type record struct {
 	lastLookup time.Time // The last lookup started at this time.
 	lookingUp  bool
 	soon       bool  // Another lookup is to follow the running one soon.
+	warned     bool  // The last answer had invalid targets, and OnError was told.
 	resolved   bool  // At least one lookup has ended.
 	err        error // err is the error of the last lookup.
 }
@@ -414,6 +416,17 @@ func (r *Resolver) handleResult(result result, now time.Time) {
 		r.updateRecords(now)
 	}
 	r.reportErrors(rec.name)
+	if rec.err == nil {
+		r.warnOnce(rec, result.warning)
+	}
+}
+
+// warnOnce passes the warning about an answer to OnError, unless the previous answer had one too.
+func (r *Resolver) warnOnce(rec *record, warning error) {
+	if warning != nil && !rec.warned {
+		r.onError(rec.name, warning)
+	}
+	rec.warned = warning != nil
 }
 
 // reportErrors tells OnError when a name can no longer be resolved, and when it can again.

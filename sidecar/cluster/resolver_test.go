@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"outrider/integration/tools/poll"
+	"outrider/sidecar/internal/srv"
 	"outrider/sidecar/netaddr"
 
 	"go.uber.org/goleak"
@@ -458,6 +459,30 @@ func TestSRVRecordsNameHostsAndPorts(t *testing.T) {
 	r.want(t, "10.0.0.2:9001")
 	if err := r.Set(often("srv:orders.test:80")); err == nil {
 		t.Error("a port next to srv: is accepted")
+	}
+}
+
+func TestAnInvalidSRVTargetIsReportedOnceAndHidesNoOther(t *testing.T) {
+	z := serveZone(t)
+	z.answer("a.node.test", "10.0.0.1")
+	z.target("orders.test", 1, 1, 8001, "a.node.test")
+	z.target("orders.test", 1, 1, 8001, "10.0.0.4")
+	r := resolve(t, z.resolver(), often("srv:orders.test"))
+	r.want(t, "10.0.0.1:8001")
+	z.target("orders.test", 1, 1, 8002, "a.node.test")
+	r.want(t, "10.0.0.1:8001", "10.0.0.1:8002")
+	if told := r.told(); !slices.Equal(told, []string{"orders.test: " + srv.ErrInvalidTarget.Error()}) || len(r.Errors()) > 0 {
+		t.Errorf("told %q, with the errors %v; want one warning", told, r.Errors())
+	}
+}
+
+func TestANameWithOnlyInvalidSRVTargetsCannotBeResolved(t *testing.T) {
+	z := serveZone(t)
+	z.target("orders.test", 1, 1, 8001, "10.0.0.4")
+	r := resolve(t, z.resolver(), often("srv:orders.test"))
+	<-r.FirstRound()
+	if errs := r.Errors(); len(errs) != 1 || !strings.Contains(errs[0].Error(), "invalid names") {
+		t.Errorf("errors: %v", errs)
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"outrider/sidecar/internal/srv"
 )
 
 // searchPatience is the time after which a search looks up all its remaining names at once. A silent
@@ -27,6 +29,7 @@ type search struct {
 type finding struct {
 	values  []dnsValue
 	err     error
+	warning error    // why the values are only a part of the answer
 	origin  string   // the name that has the values
 	skipped []string // the names before it in the search list
 }
@@ -67,8 +70,12 @@ func (s search) run(ctx context.Context, l Lookup, names []string) finding {
 			i, done := len(started), make(chan finding, 1)
 			started = append(started, done)
 			lookups.Go(func() {
-				values, err := question{names[i], s.kind}.lookUp(ctx, l)
-				done <- finding{values: values, err: err, origin: names[i], skipped: names[:i]}
+				f := finding{origin: names[i], skipped: names[:i]}
+				f.values, f.err = question{names[i], s.kind}.lookUp(ctx, l)
+				if errors.Is(f.err, srv.ErrInvalidTarget) {
+					f.warning, f.err = f.err, nil
+				}
+				done <- f
 			})
 		}
 	}

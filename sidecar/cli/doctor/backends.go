@@ -67,7 +67,7 @@ func firstTarget(ctx context.Context, lookup Lookup, name string) (*net.SRV, err
 	if err == nil && len(targets) == 0 {
 		err = &net.DNSError{Err: "no SRV records", Name: name, IsNotFound: true}
 	}
-	if err != nil {
+	if len(targets) == 0 { // an invalid target causes an error beside the valid ones
 		return nil, err
 	}
 	return targets[0], nil

@@ -4,6 +4,7 @@ package upstream
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -23,6 +24,7 @@ import (
 	"outrider/sidecar/credential"
 	"outrider/sidecar/health"
 	"outrider/sidecar/internal/identity"
+	"outrider/sidecar/internal/srv"
 )
 
 // Options are the dependencies of a Registry. One that is never started needs only Log.
@@ -290,11 +292,14 @@ func (r *Registry) checkMembers(name string) {
 
 func (r *Registry) logResolution(name, host string, err error) {
 	entry := r.options.Log.WithFields(logrus.Fields{"cluster": name, "host": host})
-	if err != nil {
+	switch {
+	case errors.Is(err, srv.ErrInvalidTarget):
+		entry.WithError(err).Warn("some SRV records of a backend are invalid; only the others are used")
+	case err != nil:
 		entry.WithError(err).Warn("a backend's name cannot be resolved; its last addresses stay in use while they work")
-		return
+	default:
+		entry.Info("a backend's name can be resolved again")
 	}
-	entry.Info("a backend's name can be resolved again")
 }
 
 // RemovalDelay is the time for which a removed cluster is still checked, for requests that were

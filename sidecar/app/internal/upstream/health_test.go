@@ -1,0 +1,102 @@
+package upstream
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"os"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/sirupsen/logrus/hooks/test"
+
+	"outrider/sidecar/cluster"
+	"outrider/sidecar/config"
+	"outrider/sidecar/health"
+	"outrider/sidecar/netaddr"
+	"outrider/sidecar/proxy"
+	"outrider/sidecar/stream"
+)
+
+// failingDNS answers its first lookup of IPv4 addresses, and fails for all later ones.
+type failingDNS struct {
+	cluster.Lookup
+	answered atomic.Bool
+}
+
+func (d *failingDNS) LookupNetIP(_ context.Context, network, _ string) ([]netip.Addr, error) {
+	if network != "ip4" || d.answered.Swap(true) {
+		return nil, errors.New("server misbehaving")
+	}
+	return []netip.Addr{netip.MustParseAddr("127.0.0.1")}, nil
+}
+
+// duringDNSOutage returns a registry whose only backend is a container that DNS has stopped naming.
+func duringDNSOutage(t *testing.T) (*Registry, *cluster.Backend) {
+	t.Helper()
+	var tasks sync.WaitGroup
+	t.Cleanup(tasks.Wait)
+	log, _ := test.NewNullLogger()
+	r, err := New(withCluster(t, "shop", "shop"), Options{
+		Log: log, Go: tasks.Go, Lookup: new(failingDNS), Forget: func(*cluster.Backend) {},
+		Endpoint: func(config.Cluster, netip.AddrPort) health.Endpoint { return health.Endpoint{} },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Start(t.Context())
+	time.Sleep(time.Minute)
+	return r, r.Current().Backends()[0]
+}
+
+func TestDuringADNSOutageOnlyARequestThatCannotConnectRetiresAContainer(t *testing.T) {
+	for name, row := range map[string]struct {
+		proxy.Failure
+		retires bool
+	}{
+		"refused":          {proxy.Failure{Kind: proxy.RefusedConnect, Err: syscall.ECONNREFUSED}, true},
+		"connect timeout":  {proxy.Failure{Kind: proxy.FailedConnect, Err: os.ErrDeadlineExceeded}, true},
+		"slow handshake":   {proxy.Failure{Kind: proxy.FailedConnect, Err: &stream.HandshakeError{Err: os.ErrDeadlineExceeded}}, false},
+		"response timeout": {proxy.Failure{Kind: proxy.FailedTimeout, Err: os.ErrDeadlineExceeded}, false},
+		"reset":            {proxy.Failure{Kind: proxy.FailedReset, Err: syscall.ECONNRESET}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r, b := duringDNSOutage(t)
+				r.BackendFailed(b, row.Failure)
+				synctest.Wait()
+				if retired := len(r.Current().Backends()) == 0; retired != row.retires {
+					t.Errorf("retired: %v", retired)
+				}
+			})
+		})
+	}
+}
+
+// failingCheck is a health check that ends with its error.
+type failingCheck struct{ error }
+
+func (c failingCheck) Check(context.Context, netaddr.Addr) error { return c.error }
+
+func TestDuringADNSOutageOnlyACheckThatCannotConnectRetiresAContainer(t *testing.T) {
+	for err, retires := range map[error]bool{
+		&net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}:   true,
+		&net.OpError{Op: "read", Err: os.ErrDeadlineExceeded}: false,
+		errors.New("status 503"):                              false,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r, b := duringDNSOutage(t)
+			r.Monitor.Set([]health.Target{{Key: keyOf(b), Checker: failingCheck{err}, Interval: time.Second, Timeout: time.Second, Rise: 1, Fall: 3}})
+			r.options.Go(func() { r.Monitor.Run(t.Context()) })
+			time.Sleep(time.Minute)
+			if retired := len(r.Current().Backends()) == 0; retired != retires {
+				t.Errorf("after %v, retired: %v", err, retired)
+			}
+		})
+	}
+}
