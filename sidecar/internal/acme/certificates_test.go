@@ -44,6 +44,7 @@ func (s *site) start() {
 		s.Stop()
 	}
 	log, hook := test.NewNullLogger()
+	log.SetLevel(logrus.DebugLevel)
 	s.Certificates, s.log = New(Options{Log: log, Folder: s.folder}), hook
 	s.t.Cleanup(s.Stop)
 	s.reload()
@@ -169,6 +170,56 @@ func TestADueCertificateIsRenewed(t *testing.T) {
 	s.start()
 	s.await(first)
 	s.authority.wantContacts(t, "")
+}
+
+// failRenewal leaves a due certificate whose renewal has failed, both at the start and in a regular check.
+func (s *site) failRenewal() *x509.Certificate {
+	s.t.Helper()
+	s.authority.short.Store(true)
+	s.start()
+	first := s.await(nil)
+	s.authority.short.Store(false)
+	s.authority.refuses.Store(true)
+	s.start()
+	s.awaitFailure("rejectedIdentifier")
+	check(s.t, s.domain().cache.RenewManagedCertificates(s.t.Context()))
+	poll.Until(s.t, "the regular check has failed", func() bool {
+		return slices.ContainsFunc(s.log.AllEntries(), func(e *logrus.Entry) bool { return e.Message == "acme: job failed" })
+	})
+	s.authority.refuses.Store(false)
+	return first
+}
+
+func TestOnlyAReloadThatChangesTheSettingsRepeatsAFailedRenewal(t *testing.T) {
+	s := newSite(t)
+	first := s.failRenewal()
+	failed := s.domain()
+	if s.reload(); s.domain() != failed {
+		t.Error("an unchanged reload has started the name again")
+	}
+	s.settings.Email = "admin@shop.example"
+	s.reload()
+	s.await(first)
+	poll.Until(t, "the cache has dropped the old certificate", func() bool { return len(s.domain().cache.AllMatchingCertificates(s.name)) == 1 })
+	if got := s.Status()[s.name]; got.Reason != "" || s.authority.orders.Load() != 4 {
+		t.Errorf("after %d orders, want 4: %+v", s.authority.orders.Load(), got)
+	}
+}
+
+func TestChangedSettingsDoNotLiftTheLimitOnOrders(t *testing.T) {
+	s := newSite(t)
+	s.failRenewal()
+	s.domain().issuer.attempts.count(t.Context())
+	s.settings.Email = "admin@shop.example"
+	s.log.Reset()
+	s.reload()
+	poll.Until(t, "the renewal begins", func() bool {
+		return slices.ContainsFunc(s.log.AllEntries(), func(e *logrus.Entry) bool { return e.Message == "acme: renewing certificate" })
+	})
+	s.Stop()
+	if got := s.Status()[s.name]; got.Paused.IsZero() || s.authority.orders.Load() != 3 {
+		t.Errorf("after %d orders, want 3: %+v", s.authority.orders.Load(), got)
+	}
 }
 
 func TestACertificateStaysUntilAnotherAuthorityHasIssuedOne(t *testing.T) {

@@ -99,8 +99,31 @@ func (d *domain) obtain(ctx context.Context, err error) {
 			return
 		}
 	}
-	if err := d.cache.RenewManagedCertificates(ctx); err != nil {
+	d.renewIfDue(ctx)
+}
+
+// renewIfDue makes the first check of a stored certificate. It renews a due one itself, because the cache
+// would still wait after a renewal that has failed with earlier settings: certmagic keeps that backoff for
+// the whole process.
+func (d *domain) renewIfDue(ctx context.Context) {
+	for _, stored := range d.cache.AllMatchingCertificates(d.name) {
+		// RenewCertSync makes one attempt. onEvent and the storage report its errors.
+		if stored.NeedsRenewal(d.config) {
+			if d.config.RenewCertSync(ctx, d.name, false) == nil {
+				d.replace(ctx, stored)
+			}
+			return
+		}
+	}
+	if err := d.cache.RenewManagedCertificates(ctx); err != nil { // the authority may advise an early renewal
 		d.log.WithError(err).Error("cannot check whether the certificate is due for renewal")
+	}
+}
+
+// replace puts the stored certificate into the cache in place of old. If that fails, the next check does it.
+func (d *domain) replace(ctx context.Context, old certmagic.Certificate) {
+	if renewed, err := d.config.CacheManagedCertificate(ctx, d.name); err == nil && renewed.Hash() != old.Hash() {
+		d.cache.Remove([]string{old.Hash()})
 	}
 }
 
