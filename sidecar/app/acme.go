@@ -106,11 +106,10 @@ func challengeResponse(r *proxy.Request) *proxy.Respond {
 	return &proxy.Respond{Status: http.StatusOK, Header: [][2]string{{"Content-Type", "text/plain"}}, Body: body}
 }
 
-// certificateProblems describes the names that have no certificate, or cannot renew it.
-func (a *App) certificateProblems() (problems []admin.ProblemStatus) {
-	all := a.acme.Status()
+// certificateProblems describes the names that have no valid certificate, or cannot renew it.
+func certificateProblems(all map[string]acme.Status) (problems []admin.ProblemStatus) {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if s := all[name]; s.Reason != "" || s.NotAfter.IsZero() {
+		if s := all[name]; s.Reason != "" || !time.Now().Before(s.NotAfter) {
 			problems = append(problems, certificateProblem(name, s))
 		}
 	}
@@ -119,8 +118,13 @@ func (a *App) certificateProblems() (problems []admin.ProblemStatus) {
 
 func certificateProblem(name string, s acme.Status) admin.ProblemStatus {
 	p := admin.ProblemStatus{Kind: admin.ProblemCertificate, State: "warn", Since: s.Since, Backends: []string{}, Details: []string{}}
-	if s.Reason == "" {
+	if s.Reason == "" && s.NotAfter.IsZero() {
 		p.Text = name + " has been waiting for its first certificate"
+		return p
+	}
+	if s.Reason == "" { // no renewal has failed, but the host may have been asleep
+		p.State, p.Since, p.Text = "bad", s.NotAfter, name+" has been waiting for the renewal of its expired certificate"
+		p.Details = append(p.Details, "The next check renews it, and a restart does so at once.")
 		return p
 	}
 	p.Text = name + " has been unable to get a new certificate"
