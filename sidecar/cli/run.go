@@ -71,6 +71,7 @@ func run(ctx context.Context, from *source, strict bool) (err error) {
 	stdout, stderr := standardStreams()
 	log := newLog(stderr, c.Log)
 	defer log.close()
+	defer captureStandardLog(log)()
 	sockets, err := passedSockets()
 	if err != nil {
 		return err
