@@ -46,10 +46,10 @@ func Load(src Source) (*Config, error) {
 func LoadPlaces(src Source) (*Config, Places, error) {
 	w := collect(src)
 	if !w.found.usable {
-		return nil, Places{}, w.r.faults.err()
+		return nil, Places{}, w.err()
 	}
 	c := w.config(src)
-	if err := w.r.faults.err(); err != nil {
+	if err := w.err(); err != nil {
 		return nil, Places{}, err
 	}
 	return c, Places{w.r}, nil
@@ -71,14 +71,14 @@ func (w *input) config(src Source) *Config {
 func LoadOutbound(src Source) (*Config, error) {
 	w := collect(src)
 	if !w.found.usable {
-		return nil, w.r.faults.err()
+		return nil, w.err()
 	}
 	c := w.config(src)
 	matters := func(f Fault) bool {
 		return strings.HasPrefix(f.Path, "outbound") || f.Path == "state_dir" || strings.HasSuffix(f.Path, ".intercept")
 	}
 	if slices.ContainsFunc(w.r.faults.list, matters) || w.root.get("outbound").isBroken() || w.root.get("state_dir").isBroken() {
-		return nil, w.r.faults.err()
+		return nil, w.err()
 	}
 	return c, nil
 }
@@ -89,7 +89,7 @@ func StatusListen(src Source) (string, error) {
 	w := collectSection(src, "status")
 	var c Config
 	root(&c).read(w.r, "", w.root)
-	if err := w.r.faults.err(); err != nil && c.Status.Listen == "" || !w.found.usable {
+	if err := w.err(); err != nil && c.Status.Listen == "" || !w.found.usable {
 		return cmp.Or(c.Status.Listen, defaultStatusListen), err
 	}
 	return c.Status.Listen, nil
@@ -129,6 +129,12 @@ type input struct {
 	found *configFile
 	root  *node
 	notes []string
+}
+
+// err returns all faults as an [*Error], or nil.
+func (w *input) err() error {
+	w.explainNoBreakSpaces()
+	return w.r.faults.err()
 }
 
 func collect(src Source) input {

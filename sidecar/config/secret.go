@@ -127,8 +127,8 @@ func (r *reader) rejectSecret(root *node) {
 
 // Patterns for the text after the keys secret and drain_token, and for the value of secret_file.
 var (
-	shownSecret = regexp.MustCompile(`\b(?:secret|drain_token)["']?[ \t]*:[ \t]*(.*)`)
-	shownFile   = regexp.MustCompile(`\bsecret_file["']?[ \t]*:[ \t]*["']?([^"', \t}]*)`)
+	shownSecret = regexp.MustCompile(`\b(?:secret|drain_token)["']?[\t\p{Zs}]*:[\t\p{Zs}]*(.*)`)
+	shownFile   = regexp.MustCompile(`\bsecret_file["']?[\t\p{Zs}]*:[\t\p{Zs}]*["']?([^"',\t\p{Zs}}]*)`)
 )
 
 // masked replaces a secret in a line with asterisks, without changing the length of the line.
