@@ -286,7 +286,7 @@ visitors: ## ordinary clients beside event streams and slow visitors, in a conta
 dist: ## archives, packages, module lists and checksums in dist/; VERSION, PLATFORMS
 	integration/release/dist.sh
 
-apidiff: ## check that the Go API is compatible with that of LAST_RELEASE
+apidiff: ## check that the Go API is compatible with that of LAST_RELEASE, and has only listed additions
 	integration/release/apidiff.sh $(LAST_RELEASE)
 
 vulnerabilities: ## look for known vulnerabilities in the code that the program calls; needs the Internet
