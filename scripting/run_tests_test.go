@@ -3,6 +3,7 @@ package scripting
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -39,4 +40,28 @@ func TestEndlessTestFailsWithItsDeadline(t *testing.T) {
 	if why := failureOfTest(t, s, "for (;;);"); !strings.Contains(why, "ran past its deadline of 200ms") {
 		t.Errorf("the failure is %q", why)
 	}
+}
+
+// slowHost gives every test a request whose headers take some time to read.
+type slowHost struct {
+	rootHost
+	read time.Duration
+}
+
+func (h slowHost) Request(TestRequest) (Request, error) {
+	return &limitedRequest{req: get("/"), onRead: func() { pass(h.read) }}, nil
+}
+
+// Each call has its own deadline.
+func TestATestMayCallRouteManyTimes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := load(t, "function route(req) { return req.headers.get('x') ?? 'one'; }", shortDeadline)
+		defer s.Close()
+		file := Source{Name: "route.test.js", Code: []byte("test('a', () => { for (let i = 0; i < 20; i++) route(request('GET /')); });")}
+		var result TestResult
+		err := s.RunTests(t.Context(), file, slowHost{rootHost{s.options.Clusters}, s.options.Timeout / 2}, func(r TestResult) { result = r })
+		if err != nil || result.Failure != nil || result.Took != 10*s.options.Timeout {
+			t.Errorf("after %v: %v, %+v", result.Took, err, result.Failure)
+		}
+	})
 }

@@ -173,24 +173,6 @@ test('after', () => expect(route(request('GET /'))).toBe('one'));
 	mustContain(t, text(t, report), "route.test.js:3:36", "got      route.js:3:", "ran past its deadline of 100ms", "route.test.js:4:")
 }
 
-// Each call has its own deadline.
-func TestATestMayCallRouteManyTimes(t *testing.T) {
-	s := subject(`
-function route(req) {
-  let sum = 0;
-  for (let i = 0; i < 2000; i++) sum += i;
-  return 'one';
-}`)
-	s.Options.Timeout = 300 * time.Millisecond
-	report := runJS(t, s, `test('for longer than the deadline', () => { for (let i = 0; i < 240; i++) route(request('GET /')); });`)
-	if err := report.Err(); err != nil {
-		t.Error(text(t, report))
-	}
-	if took := report.Cases[0].Took; took < s.Options.Timeout {
-		t.Logf("this machine is too fast to show it: %v", took)
-	}
-}
-
 func TestATestFileThatCannotBeLoadedIsAnErrorWithItsPosition(t *testing.T) {
 	for tests, says := range map[string]string{
 		"test('x', () => {":       "route.test.js:1:18: SyntaxError",

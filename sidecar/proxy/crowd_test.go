@@ -3,6 +3,8 @@ package proxy_test
 import (
 	"net/http"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"outrider/sidecar/proxy"
 )
@@ -25,4 +27,29 @@ func TestIdleTLSClientsAreEvictedAtTheMemoryLimit(t *testing.T) {
 	if sc.Counts().Evicted == 0 {
 		t.Error("none was closed for the others")
 	}
+}
+
+// In fake time, the whole crowd has connected before the first of its requests has waited for too long.
+func TestACrowdIsHeldAtOnceAndEachOfItsClientsGetsAResponse(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		const crowd, wait = 500, 3 * time.Second
+		letGo := make(chan struct{})
+		sc := newSidecar(t, to(newWaiting(t, letGo)), limited(func(l *proxy.Limits) { l.Memory, l.HeadTimeout = 4<<20, wait }))
+		var all []*client
+		for range crowd {
+			all = append(all, dialRaw(t, sc.addr).send(getRoot))
+		}
+		if synctest.Wait(); sc.Clients() != crowd {
+			t.Fatalf("the sidecar holds %d of %d clients", sc.Clients(), crowd)
+		}
+		<-time.After(2 * wait)
+		close(letGo)
+		got := map[int]int{}
+		for _, c := range all {
+			got[c.response().StatusCode]++
+		}
+		if len(got) != 2 || got[http.StatusOK] == 0 || got[http.StatusServiceUnavailable] == 0 {
+			t.Errorf("the statuses are %v, want 200 and 503", got)
+		}
+	})
 }

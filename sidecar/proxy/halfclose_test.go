@@ -7,8 +7,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"outrider/integration/tools/memnet"
 )
 
 // The loss of the client cancels the exchange with the backend, at any point.
@@ -155,7 +153,7 @@ func TestHalfCloseCancelsAResponseThatDoesNotBegin(t *testing.T) {
 }
 
 func TestEveryRequestBeforeAFINIsAnswered(t *testing.T) {
-	scenario(t, func(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
 		up := newUpstream(t, func(c *far) {
 			pause := time.NewTimer(0)
 			defer pause.Stop()
@@ -171,8 +169,7 @@ func TestEveryRequestBeforeAFINIsAnswered(t *testing.T) {
 		for i := range 3 {
 			a := c.response()
 			expectOK(t, a)
-			// In real time, a busy machine may notice the FIN only after the last response.
-			if last := i == 2; a.Close != last && (!last || memnet.Of(t) != nil) {
+			if last := i == 2; a.Close != last {
 				t.Errorf("response %d says close: %v", i, a.Close)
 			}
 		}

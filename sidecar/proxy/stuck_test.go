@@ -190,42 +190,37 @@ func TestManyStuckRoutesDoNotDelayLaterRequests(t *testing.T) {
 	expectBody(t, c.send(free).response(), "on time")
 }
 
+// The routes return at every millisecond around the limit, and so also just when the watchdog looks.
 func TestARouteThatReturnsAtItsLimitIsAnsweredOnce(t *testing.T) {
-	t.Parallel()
-	const limit = 20 * time.Millisecond
-	var late, inTime atomic.Int32
-	router := asked{limit: limit, overdue: func() proxy.Decision { late.Add(1); return says("answer") }}
-	router.route = func(r *proxy.Request) proxy.Decision {
-		pause := time.NewTimer(limit + 5*time.Millisecond) // the watchdog checks every 10 to 20 ms
-		defer pause.Stop()
-		<-pause.C
-		if r.InTime() {
-			inTime.Add(1)
-		}
-		return says("answer")
-	}
-	sc := newSidecar(t, routed(router))
-	var clients sync.WaitGroup
-	for range 20 {
-		clients.Go(func() {
-			c := dialRaw(t, sc.addr)
-			for range 20 {
-				if a := c.send(free).response(); a.body != "answer" {
-					t.Errorf("got %q", a.body)
-				}
+	inMemory(t, func(t *testing.T) {
+		const limit, clients, requests = 20 * time.Millisecond, 60, 5
+		var late, inTime atomic.Int32
+		router := asked{limit: limit, overdue: func() proxy.Decision { late.Add(1); return says("answer") }}
+		router.route = func(r *proxy.Request) proxy.Decision {
+			pause, _ := time.ParseDuration(r.RawQuery())
+			if <-time.After(pause); r.InTime() {
+				inTime.Add(1)
 			}
-			c.fin()
-			c.expectEnd()
-		})
-	}
-	clients.Wait()
-	sc.rest(t)
-	if n := late.Load() + inTime.Load(); n != 400 {
-		t.Errorf("%d decisions for 400 requests", n)
-	}
-	if n := late.Load(); n == 0 || n == 400 {
-		t.Logf("%d of 400 routes were late: the race was not met", n)
-	}
+			return says("answer")
+		}
+		sc := newSidecar(t, routed(router))
+		var sending sync.WaitGroup
+		for i := range clients {
+			sending.Go(func() {
+				c, pause := dialRaw(t, sc.addr), limit+time.Duration(i-1)*time.Millisecond
+				for range requests {
+					expectBody(t, c.send("GET /?"+pause.String()+" HTTP/1.1\r\nHost: a\r\n\r\n").response(), "answer")
+				}
+				c.fin()
+				c.expectEnd()
+			})
+		}
+		sending.Wait()
+		<-time.After(time.Second) // the late routes return
+		if l, n := late.Load(), inTime.Load(); l == 0 || n == 0 || l+n != clients*requests {
+			t.Errorf("%d late decisions and %d in time, want some of each, and %d together", l, n, clients*requests)
+		}
+	})
 }
 
 func TestOverdueRequestIsDecidedByItsOriginalRouter(t *testing.T) {
