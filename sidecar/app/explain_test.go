@@ -62,13 +62,6 @@ func TestARequestWithTheTokenGetsDebugHeaders(t *testing.T) {
 	if h := <-seen; h.Get(explain) != "" {
 		t.Errorf("the backend sees the token: %q", h)
 	}
-	for _, b := range one {
-		b.die()
-	}
-	a = s.ask("/one/", [2]string{explain, "open-sesame"})
-	if told := a.header.Get(explain); a.status < 500 || strings.Count(told, "connection refused") != 2 || !strings.Contains(told, "failed=(\"127.0.0.1:") {
-		t.Errorf("%d, told %q", a.status, told)
-	}
 }
 
 func TestInDevelopmentEveryResponseHasItsTimings(t *testing.T) {

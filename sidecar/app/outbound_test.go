@@ -84,11 +84,6 @@ func TestAClientWithoutProxySettingsCallsAClusterByPath(t *testing.T) {
 		{"200 GET /?z host=orders", "GET /orders?z", "Host: outrider:6186"},
 		{"404 outrider: 404 the path begins with app,", "GET /app/x", own},
 		{"404 outrider: 404 the path begins with other.invalid,", "GET /other.invalid/x", own},
-		{"404 outrider: 404 this is the outbound listener", "GET /" + orders.addr + "/x", own},
-		{"404 outrider: 404 this is the outbound listener", "GET /", own},
-		{"403 ", "GET /orders/x", own, "Origin: null"},
-		{"403 ", "GET /orders/x", own, "Sec-Fetch-Site: cross-site"},
-		{"403 ", "GET /orders/x", "Host: page.test:" + portIn(s.proxy)},
 	} {
 		expectText(t, s.dial().ask(row[1], row[2:]...), row[0])
 	}

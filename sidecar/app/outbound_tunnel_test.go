@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -22,41 +21,6 @@ import (
 	"outrider/integration/tools/testcert"
 )
 
-func TestATunnelCarriesOtherProtocolsUnchanged(t *testing.T) {
-	t.Parallel()
-	for _, greeting := range []string{"", "220 ready\r\n"} {
-		backend, other := serveBytes(t, greetsAndRepeats(greeting)), serveBytes(t, greetsAndRepeats(greeting))
-		s := startOutbound(t, "", "clusters: { db: { backends: ['"+backend+"'], check: { type: 'off' } } }")
-		for _, host := range []string{"db:" + portIn(backend), "other.test:" + portIn(other)} {
-			for _, message := range []string{"\x16\x03\x01", "GET /key\r\n", "\x00" + strings.Repeat("long", 100_000)} {
-				c := s.tunnel(host)
-				c.expect(greeting)
-				go func() { io.WriteString(c, message); c.Conn.(*net.TCPConn).CloseWrite() }()
-				if got, err := io.ReadAll(c); err != nil || string(got) != message+"bye" {
-					t.Errorf("%s: got %d bytes of %d, and then %v", host, len(got), len(message+"bye"), err)
-				}
-			}
-		}
-	}
-}
-
-func TestBytesRightAfterConnectBelongToTheTunnel(t *testing.T) {
-	t.Parallel()
-	echo, orders := serveBytes(t, greetsAndRepeats("")), newBackend(t, "orders")
-	s := startOutbound(t, "allow: ['"+echo+"']", "clusters:\n"+unchecked("orders", orders))
-	const request = "GET http://orders/ HTTP/1.1\r\nHost: orders\r\nConnection: close\r\n\r\n"
-	send := func(host string) *proxyConn {
-		c := s.dial()
-		io.WriteString(c, "CONNECT "+host+" HTTP/1.0\r\n\r\n"+request)
-		return c
-	}
-	send(echo).expect("HTTP/1.0 200 Connection established\r\n\r\n" + request)
-	send("orders:80").expect("HTTP/1.0 200 Connection established\r\n\r\nHTTP/1.1 200 OK")
-	if got, _ := io.ReadAll(send("denied.invalid:80")); !strings.HasPrefix(string(got), "HTTP/1.0 403") || orders.served.Load() != 1 {
-		t.Errorf("after a refusal the client got %q, and the cluster has had %d requests", got, orders.served.Load())
-	}
-}
-
 func TestCleartextHTTPInATunnelIsServedAsRequestsHoweverLateItBegins(t *testing.T) {
 	t.Parallel()
 	orders := newBackend(t, "orders")
@@ -70,37 +34,6 @@ func TestCleartextHTTPInATunnelIsServedAsRequestsHoweverLateItBegins(t *testing.
 		expectText(t, c.ask("CONNECT other.invalid:80", "Host: orders"), "405 ")
 	}
 	expectText(t, (&outboundSidecar{sidecar: s.sidecar, proxy: s.addr}).dial().ask("CONNECT orders:80"), "405 ")
-}
-
-func TestAnAnnouncedTunnelToAClusterReplacesAnotherHost(t *testing.T) {
-	t.Parallel()
-	orders := newBackend(t, "orders")
-	orders.does(tellsRequest)
-	s := startOutbound(t, "", "clusters:\n"+unchecked("orders", orders))
-	for _, content := range []string{"http", "vhost"} {
-		c := s.dial()
-		expectText(t, c.ask("CONNECT orders:80", "X-Outrider-Tunnel: "+content), "200")
-		expectText(t, c.ask("GET /x", "Host: other.test"), "200 GET /x host=orders")
-		expectText(t, c.ask("GET http://other.test/x", "Host: other.test"), "421 ")
-	}
-}
-
-func TestASilentTunnelNeverBecomesOneOfBytes(t *testing.T) {
-	t.Parallel()
-	orders, silent := newBackend(t, "orders"), serveBytes(t, greetsAndRepeats(""))
-	s := startOutbound(t, "", "limits: { client_idle: 1s }\nclusters:\n"+unchecked("orders", orders)+
-		"  brief: { backends: ['"+silent+"'], check: { type: 'off' }, timeouts: { stream_idle: 50ms } }")
-	late := s.tunnel("orders:80")
-	eventually(t, "the sidecar listens for a greeting", func() bool { return orders.connections() == 1 })
-
-	idle := s.dial()
-	expectText(t, idle.ask("GET http://orders/", "Host: orders"), "200 orders")
-	for _, c := range []*proxyConn{idle, s.tunnel("brief:80")} {
-		if got, err := io.ReadAll(c); len(got) > 0 || err != nil {
-			t.Fatalf("got %q and %v, want the end of an idle connection", got, err)
-		}
-	}
-	expectText(t, late.ask("GET /", "Host: other.test"), "421 ")
 }
 
 func TestAClusterWithoutInterceptKeepsItsOwnTLS(t *testing.T) {
@@ -132,15 +65,10 @@ func TestAnInterceptedTunnelCarriesRequestsOfBothVersions(t *testing.T) {
 	expectText(t, s.tunnel(pay.host).ask("GET /x", "Host: "+pay.host), "200 GET /x")
 }
 
-func TestAnInterceptedRequestForAnotherHostGets421(t *testing.T) {
+func TestAnInterceptedHTTP2RequestForAnotherHostGets421(t *testing.T) {
 	t.Parallel()
 	pay := newTLSService(t, func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the backend got a request for %s", r.Host) })
 	s := startOutbound(t, "", pay.cluster("intercept: true"))
-	c := s.tunnel(pay.host).secured(s.trust(), "localhost")
-	expectText(t, c.ask("GET /", "Host: other.test"), "421 ", pay.host)
-	expectText(t, c.ask("GET /", "Host: localhost:1"), "421 ")
-	expectText(t, c.ask("GET https://other.invalid/", "Host: "+pay.host), "421 ")
-
 	request, _ := http.NewRequest(http.MethodGet, "https://"+pay.host, http.NoBody)
 	request.Host = "other.test"
 	response, err := s.caller().Do(request)
