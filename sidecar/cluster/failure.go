@@ -2,7 +2,7 @@ package cluster
 
 import "outrider/sidecar/netaddr"
 
-// failure is what the resolver needs to know about the failed checks and requests of a member.
+// failure sums up the failed checks and requests of a member.
 type failure struct {
 	unreachable bool // A connection could not be made, so the address may be free for another host.
 	lookUp      bool // The member's name is to be looked up now.

@@ -68,6 +68,9 @@ func TestRequestsAreRefusedEarlyOnlyIfTheyEndangerOtherParties(t *testing.T) {
 		if got := u.refusesEarly(&c.waiter, c.waiting*mib); got != c.refused {
 			t.Errorf("%s: got %t", name, got)
 		}
+		if u.limit = 0; u.refusesEarly(&c.waiter, c.waiting*mib) {
+			t.Errorf("%s: refused although a reload has removed the limit", name)
+		}
 	}
 }
 
