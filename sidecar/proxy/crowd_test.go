@@ -34,7 +34,10 @@ func TestACrowdIsHeldAtOnceAndEachOfItsClientsGetsAResponse(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		const crowd, wait = 500, 3 * time.Second
 		letGo := make(chan struct{})
-		sc := newSidecar(t, to(newWaiting(t, letGo)), limited(func(l *proxy.Limits) { l.Memory, l.HeadTimeout = 4<<20, wait }))
+		sc := newSidecar(t, to(newWaiting(t, letGo)), func(s *setup) {
+			s.cleartext = true // so many TLS connections would not fit
+			s.settings.Limits.Memory, s.settings.Limits.HeadTimeout = 4<<20, wait
+		})
 		var all []*client
 		for range crowd {
 			all = append(all, dialRaw(t, sc.addr).send(getRoot))
