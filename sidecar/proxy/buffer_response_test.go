@@ -12,10 +12,11 @@ import (
 
 	"outrider/integration/tools/memnet"
 	"outrider/sidecar/cluster"
+	"outrider/sidecar/proxy"
 )
 
-// export is longer than the network and the windows of HTTP/2 hold.
-func export() string { return strings.Repeat(uploadText()[:1<<20-1], 6) }
+// export is longer than the network holds.
+func export() string { return uploadText()[:6*memnet.Window] }
 
 func bufferingResponses(dir string, size int64) option {
 	return func(s *setup) {
@@ -71,7 +72,9 @@ func expectNothingKept(t *testing.T, sc *sidecar) {
 
 func TestAStalledClientFreesItsBackendAndGetsEverything(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
-		for _, client := range []*http.Client{browse(t), newHTTP2Client(t)} {
+		smallWindow := newHTTP2Client(t)
+		smallWindow.Transport.(*http.Transport).HTTP2 = &http.HTTP2Config{MaxReceiveBufferPerStream: 64 << 10}
+		for _, client := range []*http.Client{browse(t), smallWindow} {
 			for _, fields := range []string{"", "Content-Length: " + strconv.Itoa(len(export())) + "\r\n", "X-Accel-Buffering: yes\r\n"} {
 				app, done := exporting(t, fields)
 				sc := newSidecar(t, to(app), bufferingResponses(t.TempDir(), 64<<20))
@@ -154,18 +157,22 @@ func TestAClientThatLeavesOrNeverReadsFreesTheDisk(t *testing.T) {
 			c.write("HTTP/1.1 200 OK\r\n\r\n" + export())
 			_ = c.awaitClose()
 		}
-		for _, leaves := range []bool{true, false} {
-			complete, _ := exporting(t, "")
-			for _, app := range []*upstream{complete, newUpstream(t, pauses)} {
-				sc := newSidecar(t, to(app), bufferingResponses(t.TempDir(), 64<<20), streamIdle(5*time.Second))
-				if body := stall(t, browse(t), sc); leaves {
-					body.Close()
-					time.Sleep(100 * time.Millisecond)
-				} else {
-					time.Sleep(11 * time.Second)
-				}
-				expectNothingKept(t, sc)
+		for _, c := range []struct {
+			leave func(*client)
+			limit option
+		}{
+			{(*client).reset, streamIdle(5 * time.Second)},
+			{func(*client) {}, streamIdle(5 * time.Second)},
+			{(*client).fin, limited(func(l *proxy.Limits) { l.HalfClosePause = 5 * time.Second })},
+		} {
+			sc := newSidecar(t, to(newUpstream(t, pauses)), bufferingResponses(t.TempDir(), 64<<20), c.limit)
+			client := dialRaw(t, sc.addr).send(getRoot)
+			if time.Sleep(time.Second); sc.BufferedOnDisk() == 0 {
+				t.Error("nothing is on disk")
 			}
+			c.leave(client)
+			time.Sleep(11 * time.Second)
+			expectNothingKept(t, sc)
 		}
 	})
 }
