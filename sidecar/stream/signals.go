@@ -10,6 +10,7 @@ const (
 	finished
 	broken
 	cancelled
+	established // connect has succeeded at once, as it does for a Unix socket
 	readWaits
 	writeWaits
 )
