@@ -167,12 +167,14 @@ func TestAFileThatCannotBeExaminedIsWithheld(t *testing.T) {
 func TestTheRootFollowsALinkThatADeploymentReplaces(t *testing.T) {
 	t.Parallel()
 	dir := newDir(t, "1/index.php", "2/index.php")
-	s := NewSite(Options{Dir: dir + "/current"})
+	s := NewSite(Options{Dir: dir + "/current", Fallback: "index.php"})
 	for _, release := range []string{"1", "2"} {
 		must(t, os.Symlink(release, dir+"/next"))
 		must(t, os.Rename(dir+"/next", dir+"/current"))
-		if p, err := s.Preview("GET", "/"); err != nil || p.Path() != dir+"/"+release+"/index.php" {
-			t.Errorf("release %s: got %+v, %v", release, p, err)
+		for _, path := range []string{"/", "/cart"} {
+			if p, err := s.Preview("GET", path); err != nil || p.Path() != dir+"/"+release+"/index.php" {
+				t.Errorf("%s in release %s: got %+v, %v", path, release, p, err)
+			}
 		}
 	}
 }
