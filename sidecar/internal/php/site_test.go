@@ -139,10 +139,13 @@ func TestWithoutTheFilesOnlyNamesRun(t *testing.T) {
 func TestSourceIsWithheldByItsNameOrItsFirstBytes(t *testing.T) {
 	t.Parallel()
 	withheld := []string{
-		"a.PHP=x", "a.php5=x", "a.phtml=x", "a.phar=x", "a.inc=x", "a.inc~=x", "a.php~=x", "a.php.=x", "a.php.bak=x", "a.inc.html=x", "a.php.txt=x",
-		"a.old", "a.txt", "a", "b.module=\xef\xbb\xbf<?PHP", "c.cgi=#!/usr/bin/env php\n<?php",
+		"a.PHP=x", "a.php5=x", "a.phtml=x", "a.phar=x", "a.inc=x", "a.inc~=x", "a.php~=x", "a.php.=x", "a.php.bak=x", "a.inc.html=x", "a.php.txt=x", "a.php_old=x", "a.php.gz=x",
+		"a.old", "a.phpbak", "a.txt", "a", "b.module=\xef\xbb\xbf<?PHP", "c.cgi=#!/usr/bin/env php\n<?php",
 	}
-	sent := []string{"mode.php.js", "php.css", "a.php.css", "a.php.png", "phpinfo.txt=text", "a.include=x", "guide.html", "late.txt=" + strings.Repeat(" ", 128) + source}
+	sent := []string{
+		"mode.php.js", "php.css", "a.php.css", "a.php.png", "acme.inc.pdf", "learn.php.mp4", "city.pharmacy.zip=x", "learn.phpunit.html=x",
+		"phpinfo.txt=text", "a.include=x", "guide.html", "late.txt=" + strings.Repeat(" ", 128) + source,
+	}
 	rows := map[string]string{}
 	for want, files := range map[string][]string{"404 PHP source": withheld, "200": sent} {
 		for _, file := range files {

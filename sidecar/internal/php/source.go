@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -37,14 +38,19 @@ func withhold(name, contentType string, content io.ReaderAt) error {
 }
 
 func isAsset(contentType string) bool {
-	return strings.HasPrefix(contentType, "image/") || strings.HasPrefix(contentType, "text/css") || strings.HasPrefix(contentType, "text/javascript")
+	return slices.ContainsFunc([]string{"image/", "audio/", "video/", "application/pdf", "text/css", "text/javascript"}, func(prefix string) bool {
+		return strings.HasPrefix(contentType, prefix)
+	})
 }
 
 // hasSourceExtension also finds the copies that editors and people leave, such as settings.php~ and db.inc.old.
+// Further letters make another word, as in city.pharmacy.zip.
 func hasSourceExtension(name string) bool {
 	_, extensions, _ := strings.Cut(strings.ToLower(path.Base(name)), ".")
 	for part := range strings.SplitSeq(extensions, ".") {
-		if strings.HasPrefix(part, "php") || strings.HasPrefix(part, "pht") || strings.HasPrefix(part, "phar") || strings.TrimRight(part, "~# ") == "inc" {
+		rest := strings.TrimLeft(part, "abcdefghijklmnopqrstuvwxyz")
+		switch strings.TrimSuffix(part, rest) {
+		case "php", "phps", "phpt", "pht", "phtm", "phtml", "phar", "inc":
 			return true
 		}
 	}
