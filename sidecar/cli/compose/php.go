@@ -1,7 +1,6 @@
 package compose
 
 import (
-	"maps"
 	"os"
 	"path"
 	"regexp"
@@ -27,24 +26,34 @@ func (c configuration) hasPHP() bool {
 	})
 }
 
-// listensAsPHP reports whether PHP-FPM is the only server of a service. Its port is no evidence: it can be
-// changed, and HTTP servers use 9000 too.
+// fpmPort is the usual port of PHP-FPM. Alone it is no evidence, because HTTP servers use it too.
+const fpmPort = 9000
+
+// listensAsPHP reports whether PHP-FPM is known to listen on the target's port. A start script could run an HTTP
+// server beside it, and an image's name proves little, so those count only for its usual port.
 func (p *project) listensAsPHP(t Target, s *service, o Options) bool {
 	image, unknown := p.image(s, o)
 	words := p.startWords(s, image, o.App)
 	if len(words) == 0 {
-		return unknown != nil && !s.has("build") && isNamedFPM(s.text("image"))
+		return t.Port == fpmPort && unknown != nil && !s.has("build") && isNamedFPM(s.text("image"))
 	}
 	commands := shellCommands(words)
 	if len(commands) == 0 || !slices.ContainsFunc(commands[len(commands)-1], isFPM) || slices.ContainsFunc(slices.Concat(commands...), isWebServer) {
 		return false
 	}
-	if isFPM(words[0]) || len(words) > 1 && path.Base(words[0]) == "docker-php-entrypoint" && isFPM(words[1]) {
-		return true
+	runsAlone := isFPM(words[0]) || len(words) > 1 && path.Base(words[0]) == "docker-php-entrypoint" && isFPM(words[1])
+	return runsAlone || t.Port == fpmPort
+}
+
+// doubtAboutPHP returns a note if the target has the port of PHP-FPM, and its command cannot be known.
+func (p *project) doubtAboutPHP(t Target, s *service, o Options) []string {
+	if t.Port != fpmPort || o.Earlier.kept(t.Service).hasPHP() {
+		return nil
 	}
-	// A start script could start a web server before PHP-FPM.
-	declared := s.declaredPorts(slices.Collect(maps.Keys(image.ExposedPorts))...)
-	return !declared[t.Port] || !slices.Contains([]int{80, 8000, 8080}, t.Port)
+	if image, unknown := p.image(s, o); unknown == nil || len(p.startWords(s, image, o.App)) > 0 {
+		return nil
+	}
+	return []string{"the image of " + t.Service + " could not be examined; if it runs PHP-FPM, this sidecar cannot work, and docs/guides/php.md shows one that does"}
 }
 
 // startWords returns the entrypoint and command of a service, with the values of variables; nil if they depend

@@ -38,13 +38,13 @@ func TestPHPFPMIsRefusedWithTheNameOfItsGuide(t *testing.T) {
 		{"build: .", officialPHP(), 9074},
 		{"image: shop, ports: ['8080:80']", officialPHP(), 80},
 		{"image: shop, command: [-d, memory_limit=1G]", officialPHP(), 9000},
-		{"image: shop", &Image{Entrypoint: []string{"docker-entrypoint.sh"}, Cmd: []string{"php-fpm"}}, 80},
+		{"image: shop", &Image{Entrypoint: []string{"docker-entrypoint.sh"}, Cmd: []string{"php-fpm"}}, 9000},
 		{"image: shop", &Image{Entrypoint: []string{"/usr/sbin/php-fpm83", "-F"}}, 9001},
-		{"image: shop", &Image{Cmd: []string{"/bin/sh", "-c", "cron && exec $SERVER 2>&1\n"}, Env: []string{"SERVER=php-fpm"}}, 9001},
-		{"image: shop, command: sh -c 'migrate && /usr/sbin/php-fpm8.2 -F'", nil, 9000},
+		{"image: shop", &Image{Cmd: []string{"/bin/sh", "-c", "cron && exec $SERVER 2>&1\n"}, Env: []string{"SERVER=php-fpm"}}, 9000},
+		{"image: shop, command: sh -c 'migrate && /usr/sbin/php-fpm8.2 -F; '", nil, 9000},
 		{"image: shop, entrypoint: php-fpm, expose: [8080]", nil, 8080},
 		{"image: 'php:8-fpm'", nil, 9000},
-		{"image: 'wordpress:fpm', command: -F", nil, 9001},
+		{"image: 'wordpress:fpm', command: -F", nil, 9000},
 		{"image: 'registry.example:5000/nextcloud:31-fpm-alpine'", nil, 9000},
 		{"image: bitnami/php-fpm", nil, 9000},
 	} {
@@ -70,7 +70,9 @@ func TestHTTPServersAreNotTakenForPHPFPM(t *testing.T) {
 		{"image: shop, command: sh -c 'php-fpm -D; ./serve'", officialPHP(), 3000},
 		{"image: shop, command: sh -c 'nginx && php-fpm'", officialPHP(), 81},
 		{"image: shop, command: sh -c 'service apache2 start; php-fpm'", officialPHP(), 81},
+		{"image: shop, command: sh -c 'php artisan serve --port 8001 & php-fpm'", officialPHP(), 8001},
 		{"image: shop", script, 80},
+		{"image: shop", script, 8081},
 		{"image: shop, ports: ['80:8080']", script, 8080},
 		{"image: shop", officialPHP(), 0},
 	} {
@@ -90,6 +92,22 @@ func TestTheNameOfAnAbsentImageCountsOnlyIfItIsClear(t *testing.T) {
 	} {
 		if err := inEachForm(keys, nil, 9000, Earlier{})["separate"]; err != nil {
 			t.Errorf("%s: %v", keys, err)
+		}
+	}
+}
+
+func TestAnAbsentImageOnThePortOfPHPFPMGetsANote(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		keys  string
+		port  int
+		noted bool
+	}{
+		{"build: .", 9000, true}, {"build: ., command: serve", 9000, false}, {"build: .", 3000, false}, {"image: hipages/php-fpm_exporter", 9253, false},
+	} {
+		result, err := Make("compose.yaml", []byte("services:\n  shop: { "+c.keys+" }"), []Target{{"shop", c.port}}, Options{})
+		if err != nil || strings.Contains(strings.Join(result.Notes, "\n"), "docs/guides/php.md") != c.noted {
+			t.Errorf("%+v: got %+v, %v", c, result, err)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func (p *project) plan(t Target, s *service, g *gossip, o Options) (plan, error)
 	if err := p.checkAttachable(t, s); err != nil {
 		return plan{}, err
 	}
-	made := plan{Target: t, profiles: s.get("profiles"), legacy: o.Legacy, capture: o.Capture[t.Service], gossip: g}
+	made := plan{Target: t, profiles: s.get("profiles"), legacy: o.Legacy, capture: o.Capture[t.Service], gossip: g, notes: p.doubtAboutPHP(t, s, o)}
 	if made.why = p.whyJoined(s); made.why != "" {
 		return made.joined(s), nil
 	}

@@ -138,7 +138,7 @@ func (p *project) checkMember(t Target, s *service) error {
 
 // otherProtocol returns the protocol of the app's port if that is known not to be cleartext HTTP, or "".
 func (r *process) otherProtocol() string {
-	if r.Port == 9000 && strings.Contains(r.commandLine(), "php-fpm") && !r.kept.hasPHP() { // beside a web server, whose port was meant
+	if r.Port == fpmPort && strings.Contains(r.commandLine(), "php-fpm") && !r.kept.hasPHP() { // beside a web server, whose port was meant
 		return "FastCGI"
 	}
 	notHTTP := map[int]string{25: "SMTP", 1433: "SQL Server", 3306: "MySQL", 5432: "PostgreSQL", 5672: "AMQP", 6379: "Redis", 9092: "Kafka", 11211: "memcached", 27017: "MongoDB", 443: "TLS"}
