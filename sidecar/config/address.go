@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"outrider/sidecar/netaddr"
 )
 
 const addressExample = `an address such as ":6188"`
@@ -90,6 +92,9 @@ func addressFault(s string) error {
 	}
 	if _, rest, isURL := strings.Cut(s, "://"); isURL {
 		return fmt.Errorf("%q is a URL; write host:port, such as %q", s, strings.TrimSuffix(rest, "/"))
+	}
+	if strings.HasPrefix(s, "/") {
+		return fmt.Errorf("%q is not an address; write host:port, or %q for a Unix socket", s, netaddr.UnixPrefix+s)
 	}
 	return fmt.Errorf("%q is not an address; write host:port", s)
 }

@@ -95,7 +95,7 @@ func TestInvalidYAMLIsReportedWithItsPosition(t *testing.T) {
 		{"duplicate", "dev: true\ndev: false\n" + clusterOne(""), `outrider.yaml:2:1: the key "dev" appears twice (first on line 1); remove one of them`},
 		{"two documents", clusterOne("---\n" + clusterOne("")), "outrider.yaml:5:1: a second document begins here; a file can contain only one configuration: remove the line ---"},
 		{"tag", "name: !!str x\n" + clusterOne(""), "outrider.yaml:1:7: tags and complex keys are not supported; write a plain value"},
-		{"alias", "name: *x\n" + clusterOne(""), "outrider.yaml:1:7: *x: there is no anchor &x before this alias"},
+		{"alias", "name: *x\n" + clusterOne(""), "outrider.yaml:1:7: *x: there is no anchor &x before this alias; put quotes around text that begins with *"},
 		{"list", "- a\n", "outrider.yaml:1:1: a configuration consists of `key: value` lines, but this is a list; `outrider init` writes an example"},
 		{"UTF-16", "\xff\xfen\x00a\x00", "outrider.yaml:1:1: this is not UTF-8 text; save the file as UTF-8"},
 		{"latin 1", "name: caf\xe9\n", "outrider.yaml:1:10: this is not UTF-8 text; save the file as UTF-8"},

@@ -6,9 +6,9 @@ import (
 	"unicode/utf8"
 )
 
-// noBreakSpace matches a line up to a no-break space in its indentation, or after one of its keys. YAML
+// noBreakSpace matches a line up to a no-break space in its indentation, or next to one of its keys. YAML
 // takes that character for a letter, although it looks like a space.
-var noBreakSpace = regexp.MustCompile(`^(?:[ \t-]*|(?:[ \t-]*|[^#]*?[{,] *)["']?[\w.*/-]+["']? *(?:: *)?)([\x{a0}\x{2007}\x{202f}])`)
+var noBreakSpace = regexp.MustCompile(`^(?:[ \t-]*|[^#]*?[{,] *)(?:["']?[\w.*/-]+["']? *(?:: *)?)?([\x{a0}\x{2007}\x{202f}])`)
 
 // explainNoBreakSpaces replaces the faults that no-break spaces have caused with one that names the character.
 // Text may contain it on purpose, so a file that is YAML needs a fault on such a line.

@@ -20,6 +20,8 @@ func TestANoBreakSpaceNextToAKeyIsNamedWithItsPlace(t *testing.T) {
 		clusterOne("    retries: ~2\n"):                           {"4:14"},
 		clusterOne("    check:\n      type:~http\n"):              {"5:12"},
 		clusterOne("    check: { path: /ü, type:~http }\n"):       {"4:29"},
+		clusterOne("    check: {~type: http }\n"):                 {"4:13"},
+		clusterOne("    check: { path: /a,~type: http }\n"):       {"4:23"},
 		"app: localhost:3000\nlisten:\n  - address:~localhost:80": {"3:13"},
 	} {
 		_, err := loadText(pasted(text))

@@ -184,7 +184,7 @@ func (y *yamlText) alias(a *ast.AliasNode, depth int) *node {
 	name := a.Value.GetToken().Value
 	target, ok := y.anchors[name]
 	if !ok {
-		y.add(a, "*%s: there is no anchor &%s before this alias", name, name)
+		y.add(a, "*%s: there is no anchor &%s before this alias; put quotes around text that begins with *", name, name)
 		return broken(y.start(a))
 	}
 	return y.build(target, depth+1)

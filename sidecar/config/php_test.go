@@ -2,6 +2,7 @@ package config
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -31,6 +32,14 @@ func TestPHPNeedsBackendsAndBuffersResponsesByDefault(t *testing.T) {
 	}
 }
 
+func TestPHPIsToldAnAbsolutePath(t *testing.T) {
+	t.Parallel()
+	site := (&Cluster{Folder: "public", PHP: new(PHP)}).Site()
+	if p, err := site.Preview("GET", "/"); err != nil || !filepath.IsAbs(site.Dir()) || !filepath.IsAbs(p.Root) {
+		t.Errorf("got %+v in %s, %v", p, site.Dir(), err)
+	}
+}
+
 func TestTheTemporaryDirectoryIsUsedOnlyWithoutAnotherChoice(t *testing.T) {
 	t.Parallel()
 	const buffers = `clusters: { a: { backends: ["a:1"], buffer_responses: true } }` + "\n"
@@ -57,7 +66,9 @@ func TestMistakesAroundPHPAreRefused(t *testing.T) {
 		`backends: ["http://a:1"], folder: PUBLIC, php: true`:            "speaks FastCGI, not HTTP",
 		`PHP, php: { run: [/index.php] }`:                                "without a slash at the start",
 		`PHP, php: true, check: { type: grpc }`:                          "gRPC needs HTTP/2",
-		`PHP, php: true, links: [.]`:                                     "outrider.yaml, which any client could then download",
+		`PHP, php: true, links: [.]`:                                     "a.links: a directory of links contains",
+		`PHP, php: { run: [*.php] }`:                                     "put quotes around",
+		`backends: [/run/php.sock], folder: PUBLIC, php: true`:           `"unix:/run/php.sock"`,
 		`PHP, php: true, timeouts: { upstream_idle: 1s }`:                "upstream_idle: PHP gets a new connection",
 	}
 	for _, key := range []string{"protocol: h1", "tls: true", "send_proxy: v1", "upgrades: any", "cassette: { file: a.har }", "buffer: true"} {
