@@ -396,6 +396,7 @@ func (a *App) logNotes(c *config.Config) {
 	}
 	a.logBypassedClusters(c)
 	a.logUnwritableDisk(c)
+	a.logSmallTemporaryDir(c)
 	for _, note := range c.Notes {
 		a.log.Info(note)
 	}

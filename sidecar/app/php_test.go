@@ -88,3 +88,13 @@ func TestASidecarStartsAndWarnsIfPHPCannotUseTheTemporaryDirectory(t *testing.T)
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestASidecarWarnsIfMaxBodyExceedsTheTemporaryDirectory(t *testing.T) {
+	t.Parallel()
+	const warning = "uploads to PHP will get 413 below max_body, because the temporary directory is too small; set state_dir and limits.disk_buffers"
+	s := start(t, `listen: [{ name: small, address: "127.0.0.1:0", max_body: 1MiB }, { name: large, address: "127.0.0.1:0", max_body: 2GiB }]`+"\n"+newPHPApp(t).cluster(""))
+	s.awaitReady()
+	if got := s.log.all(warning); len(got) != 1 || got[0].fields["listener"] != "large" {
+		t.Errorf("got %v", got)
+	}
+}
