@@ -2,6 +2,7 @@ package folder
 
 import (
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"testing"
@@ -42,9 +43,40 @@ func TestHasTellsAbsenceFromIgnorance(t *testing.T) {
 			t.Errorf("%s: got %t, %v", name, got, err)
 		}
 	}
+	if got, err := (&Folder{Dir: f.Dir + "/none"}).Has("page"); got || err == nil {
+		t.Errorf("without the folder: got %t, %v", got, err)
+	}
 	f.lookups.Add(maxLookups)
 	_, resolving := f.Resolved()
 	if _, err := f.Has("a/page"); !errors.Is(err, errBusy) || !errors.Is(resolving, errBusy) || f.lookups.Load() != maxLookups {
 		t.Errorf("beside a hung disk: got %v and %v, with %d lookups", err, resolving, f.lookups.Load())
+	}
+}
+
+func TestResolvedFollowsALinkToTheFolder(t *testing.T) {
+	t.Parallel()
+	dir := resolve(newFolder(t, "page").Dir)
+	must(t, os.Symlink(dir, dir+"-link"))
+	for _, f := range []*Folder{{Dir: dir}, {Dir: dir + "-link"}} {
+		r, err := f.Respond(newRequest("GET /none"))
+		must(t, err)
+		if got, err := f.Resolved(); got != dir || err != nil || !r.Absent() || r.MetNoLink() != hasNoLinks(f.Dir) {
+			t.Errorf("%s: got %s, %v, and for a missing file %v", f.Dir, got, err, r.Reason)
+		}
+	}
+}
+
+func TestAnotherIndexComesAfterTheUsualOneAndCanBeWithheld(t *testing.T) {
+	t.Parallel()
+	f := newFolder(t, "a/index.html", "a/other", "b/other", "c/other")
+	f.OtherIndex, f.Withhold = "other", func(name, _ string, _ io.ReaderAt) error {
+		if name == "c/other" {
+			return errors.New("withheld")
+		}
+		return nil
+	}
+	check(t, f, []row{{line: "GET /a/", status: 200, body: "a/index.html"}, {line: "GET /b/", status: 200, body: "b/other"}, {line: "GET /c", status: 301}})
+	if got := ask(t, f, "GET /c/"); got.status != 404 || !got.warns {
+		t.Errorf("got %+v", got)
 	}
 }

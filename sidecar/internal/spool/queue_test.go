@@ -229,4 +229,8 @@ func TestTinyWritesKeepTheListShort(t *testing.T) {
 	if len(r.pieces) != 3 {
 		t.Errorf("the list has %d pieces", len(r.pieces))
 	}
+	wrapped := ring{[]piece{{100, 1}}}
+	if wrapped.add(piece{0, 1}); len(wrapped.pieces) != 2 {
+		t.Errorf("pieces that are apart were joined: %v", wrapped.pieces)
+	}
 }
