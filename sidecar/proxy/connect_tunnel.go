@@ -112,6 +112,9 @@ func (x *exchange) connectOpaque() error {
 		x.captureDecision()
 	}
 	x.policy = x.decision.Cluster.Policy()
+	if x.policy.PHP != nil {
+		return noTunnelToPHP(x.decision.Cluster.Name())
+	}
 	if x.policy.TLS != nil {
 		x.policy = new(*x.policy)
 		x.policy.TLS, x.policy.Protocol = nil, cluster.HTTP1

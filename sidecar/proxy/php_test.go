@@ -351,3 +351,15 @@ func TestARequestIsNotSentAfterAReloadHasSwitchedPHP(t *testing.T) {
 		}
 	})
 }
+
+func TestATunnelCarriesNoFastCGIToPHP(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		app := newUpstream(t, phpAnswers(phpOK))
+		opaque := newTunnelProxy(t, proxy.Tunnel{}, app.addr, withPHP(t))
+		expectRefusal(t, dialRaw(t, opaque.addr).send(connectTo("orders:80", "")).response(), http.StatusForbidden, "may carry only HTTP")
+		inspected := newTunnelProxy(t, proxy.Tunnel{Inspect: true}, app.addr, withPHP(t))
+		if got, _ := inspected.tunnel(t, "").send(fastcgi.End).rest(); got != "" || app.accepted() > 0 {
+			t.Errorf("the client got %q, and PHP %q", got, app.got())
+		}
+	})
+}

@@ -3,7 +3,6 @@ package proxy_test
 import (
 	"strings"
 	"testing"
-
 )
 
 func TestTheLogSaysThatABackendWithoutAnyResponseMayNotSpeakHTTP(t *testing.T) {
