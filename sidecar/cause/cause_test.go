@@ -83,3 +83,12 @@ func TestALongTextIsClipped(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestSilenceGetsAGuessUnlessItsCauseIsKnown(t *testing.T) {
+	if got := cause.Of(&cause.Silent{Err: syscall.ECONNRESET}, 0); !strings.HasPrefix(got, "reset; it may not speak HTTP") {
+		t.Errorf("after a reset: got %q", got)
+	}
+	if got := cause.Of(&cause.Silent{Err: errors.Join(known{}, io.EOF)}, 0); got != "what it knows itself" {
+		t.Errorf("with a known cause: got %q", got)
+	}
+}

@@ -14,6 +14,7 @@ func TestANoBreakSpaceNextToAKeyIsNamedWithItsPlace(t *testing.T) {
 		"app:~localhost:3000\n":                                   {"1:5"},
 		"name: web\napp:~localhost:3000\n":                        {"2:5"},
 		"name:~web\napp:~localhost:3000\n":                        {"1:6", "2:5"},
+		"name:~web\n\n# the app\napp: localhost:3000\n":           {"1:6"},
 		"app~: localhost:3000\n":                                  {"1:4"},
 		"app:~\n  address: localhost:3000\n":                      {"1:5"},
 		"app:\n~~address: localhost:3000\n":                       {"2:1"},

@@ -40,6 +40,13 @@ func TestPHPIsToldAnAbsolutePath(t *testing.T) {
 	}
 }
 
+func TestPHPWithoutAFolderServesNoFiles(t *testing.T) {
+	t.Parallel()
+	if site := (&Cluster{PHP: &PHP{Root: "/srv"}}).Site(); site.Files != nil {
+		t.Errorf("it serves %s", site.Dir())
+	}
+}
+
 func TestTheTemporaryDirectoryIsUsedOnlyWithoutAnotherChoice(t *testing.T) {
 	t.Parallel()
 	const buffers = `clusters: { a: { backends: ["a:1"], buffer_responses: true } }` + "\n"
@@ -92,6 +99,7 @@ func TestWhatPHPWillNotDoAsWrittenCausesAWarning(t *testing.T) {
 	for text, want := range map[string]string{
 		"clusters: { a: { PHP, php: { run: [corn.php] } } }":                                   "has no corn.php",
 		"clusters: { a: { PHP, php: { run: [cron.php], root: /srv } } }":                       "",
+		`clusters: { a: { backends: ["a:1"], php: { root: /srv, run: [a.php, b.php/] } } }`:    "",
 		app + ", b: { folder: PUBLIC } }":                                                      "b.folder: it overlaps the PHP files of cluster a",
 		app + ", b: { folder: PUBLIC/build } }":                                                "b.folder: it overlaps",
 		app + ", b: { folder: PUBLIC/.. } }":                                                   "b.folder: it overlaps",

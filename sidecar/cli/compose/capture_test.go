@@ -35,6 +35,15 @@ func TestWithCaptureTheAppAndItsSidecarWaitForTheRule(t *testing.T) {
 	}
 }
 
+func TestOnlyWithCaptureTheNotesNameItsPrivileges(t *testing.T) {
+	t.Parallel()
+	for o, want := range map[*Options]bool{new(withCapture(false)): true, {}: false} {
+		if _, result := override(t, "services:\n  shop: { image: shop }", *o, Target{"shop", 3000}); strings.Contains(sprint(result.Notes), "as root with NET_ADMIN") != want {
+			t.Errorf("with %v the notes are %q", o.Capture, result.Notes)
+		}
+	}
+}
+
 func TestWithCaptureAPortInARangeIsNoBypass(t *testing.T) {
 	t.Parallel()
 	const project = "services:\n  shop: { image: shop, ports: ['8000-8001:3000-3001'] }"

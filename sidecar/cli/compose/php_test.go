@@ -84,6 +84,13 @@ func TestHTTPServersAreNotTakenForPHPFPM(t *testing.T) {
 	}
 }
 
+func TestAWebServerBesidePHPFPMMayHaveItsUsualPort(t *testing.T) {
+	t.Parallel()
+	if err := inEachForm("image: shop, command: sh -c 'nginx && php-fpm'", officialPHP(), 9000, Earlier{})["separate"]; err != nil {
+		t.Error(err)
+	}
+}
+
 func TestTheNameOfAnAbsentImageCountsOnlyIfItIsClear(t *testing.T) {
 	t.Parallel()
 	for _, keys := range []string{
@@ -109,6 +116,14 @@ func TestAnAbsentImageOnThePortOfPHPFPMGetsANote(t *testing.T) {
 		if err != nil || strings.Contains(strings.Join(result.Notes, "\n"), "docs/guides/php.md") != c.noted {
 			t.Errorf("%+v: got %+v, %v", c, result, err)
 		}
+	}
+}
+
+func TestAnExaminedImageWithoutACommandGetsNoNoteAboutPHP(t *testing.T) {
+	t.Parallel()
+	_, result := override(t, "services:\n  shop: { image: shop }", Options{Inspect: images(Image{})}, Target{"shop", 9000})
+	if strings.Contains(sprint(result.Notes), "PHP") {
+		t.Errorf("the notes are %q", result.Notes)
 	}
 }
 

@@ -224,9 +224,19 @@ func TestLinksAreFollowedOnlyInsideTheFolder(t *testing.T) {
 
 func TestAMissingFolderOrFallbackNeedsAttention(t *testing.T) {
 	dir := newFolder(t, "file").Dir
-	for _, f := range []*Folder{{Dir: dir + "/none"}, {Dir: dir + "/file"}, {Dir: dir, Fallback: "none.html"}} {
+	for _, f := range []*Folder{{Dir: dir + "/none"}, {Dir: dir + "/none", Links: []string{dir}}, {Dir: dir + "/file"}, {Dir: dir, Fallback: "none.html"}} {
 		if got := ask(t, f, "GET /"); got.status != 404 || !got.warns || f.Check() == nil {
 			t.Errorf("%s: got %+v, and the check says %v", f.Dir, got, f.Check())
+		}
+	}
+}
+
+func TestA404WithoutAnotherReasonMeansAMissingFile(t *testing.T) {
+	withoutIndex, err := newFolder(t, "assets/app.js").Respond(newRequest("GET /assets/"))
+	must(t, err)
+	for _, r := range []*Response{withoutIndex, NotFound(newRequest("GET /"), nil)} {
+		if !r.Absent() || !errors.Is(r.Reason, errMissing) {
+			t.Errorf("the reason is %v", r.Reason)
 		}
 	}
 }

@@ -30,6 +30,7 @@ func TestLinksMayLeadOnlyIntoListedDirectories(t *testing.T) {
 			t.Errorf("%s: got %d, want %d", path, got.status, want)
 		}
 	}
+	check(t, f, []row{{line: "GET /all/none", status: 404}}) // a missing file needs no attention, wherever it would be
 	if !f.Exposes(storage+"/public/cat") || f.Exposes(storage+"/keys") {
 		t.Error("Exposes disagrees with what is served")
 	}

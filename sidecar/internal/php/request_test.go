@@ -101,6 +101,16 @@ func TestARequestOfAnySizeArrivesWhole(t *testing.T) {
 	})
 }
 
+func TestALargeBufferIsNotKeptForTheNextRequest(t *testing.T) {
+	t.Parallel()
+	var translator Translator
+	translator.Reset(Call{Program: home})
+	must(t, translator.Encode([]byte("GET /"+strings.Repeat("a", MaxHead/2)+" HTTP/1.1\r\n\r\n"), new(bytes.Buffer)))
+	if translator.Reset(Call{}); cap(translator.sending.wire) >= MaxHead/2 {
+		t.Errorf("%d bytes are kept", cap(translator.sending.wire))
+	}
+}
+
 func TestAHeadThatCouldSpanRecordsIsNotSent(t *testing.T) {
 	t.Parallel()
 	for _, head := range []string{"GET / HTTP/1.1\r\n", "GET /" + strings.Repeat("a", MaxHead) + " HTTP/1.1\r\n\r\n"} {

@@ -167,6 +167,38 @@ func TestAFileThatCannotBeExaminedIsWithheld(t *testing.T) {
 	}
 }
 
+// whileBusy calls test while as many lookups as the folder allows are in progress. The site needs a page as its fallback.
+func whileBusy(s *Site, test func()) {
+	r, err := s.Files.Respond(&folder.Request{Method: http.MethodGet, Target: "/none.png", Header: func(string) string {
+		whileBusy(s, test)
+		return ""
+	}})
+	if err != nil {
+		test()
+		return
+	}
+	r.Close()
+}
+
+func TestBesideAHungDiskNothingRunsAndNothingCountsAsMissing(t *testing.T) {
+	t.Parallel()
+	s := NewSite(Options{Dir: newDir(t, "index.php"), Fallback: "index.html"})
+	whileBusy(s, func() {
+		const reason = "waiting for the disk"
+		for _, path := range []string{"/index.php", "/cart"} {
+			if p, err := s.Preview("GET", path); p != nil || !strings.Contains(fmt.Sprint(err), reason) {
+				t.Errorf("%s: got %+v, %v", path, p, err)
+			}
+		}
+		conn := Check{s, "/"}.Translate(nil)
+		_, writing := io.WriteString(conn, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
+		_, reading := io.ReadAll(conn)
+		if !strings.Contains(fmt.Sprint(writing), reason) || !strings.Contains(fmt.Sprint(reading), reason) || s.Missing() != nil {
+			t.Errorf("a check gets %v and %v, and %q are missing", writing, reading, s.Missing())
+		}
+	})
+}
+
 func TestTheRootFollowsALinkThatADeploymentReplaces(t *testing.T) {
 	t.Parallel()
 	dir := newDir(t, "1/index.php", "2/index.php")
@@ -197,6 +229,7 @@ func TestARewriteHidesTheProgramOnlyIfItBringsInItsName(t *testing.T) {
 		{"/wiki/Cats", "/w/index.php?title=Cats"}: true, {"/wiki/100%", "/w/index.php/100%25"}: true,
 		{"/v1/cart", "/cart"}: false, {"/v1/cart", "/cart?from=/index.php"}: false,
 		{"/v1/w/index.php", "/w/index.php"}: false, {"/v1/w/%69ndex.php", "/w/index.php"}: false,
+		{"/100%/index.php", "/w/index.php"}: false,
 	} {
 		if got := p.IsHiddenBy(paths[0], paths[1]); got != want {
 			t.Errorf("%q: got %t", paths, got)

@@ -22,6 +22,7 @@ type receiver struct {
 	pause func() time.Duration
 	now   int   // SendNow takes this many bytes.
 	err   error // Send returns it.
+	gone  error // SendNow returns it.
 
 	noRoom []error
 
@@ -43,7 +44,7 @@ func (r *receiver) SendNow(p []byte) (int, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.got = append(r.got, p[:min(r.now, len(p))]...)
-	return min(r.now, len(p)), nil
+	return min(r.now, len(p)), r.gone
 }
 
 func (r *receiver) NoRoom(reason error) { r.noRoom = append(r.noRoom, reason) }
@@ -164,6 +165,17 @@ func TestAFailedSendEndsTheWriterAndFreesEverything(t *testing.T) {
 		writeAll(t, q, 11)
 		if err := q.Write([]byte("waits")); !errors.Is(err, to.err) || !errors.Is(q.Close(), to.err) || to.received() != 10_000 {
 			t.Errorf("got %v after %d bytes", err, to.received())
+		}
+	})
+}
+
+func TestNothingIsKeptForAReceiverThatHasGone(t *testing.T) {
+	t.Parallel()
+	to := pausing(0)
+	to.gone = io.ErrClosedPipe
+	withQueue(t, Space{os.DevNull, 200_000}, to, func(t *testing.T, q *Queue) {
+		if err := q.Write([]byte("late")); !errors.Is(err, to.gone) || !errors.Is(q.Close(), to.gone) {
+			t.Errorf("got %v", err)
 		}
 	})
 }

@@ -97,6 +97,32 @@ func TestFilesHaveNoNames(t *testing.T) {
 	}
 }
 
+func TestAFileThatCannotBeCreatedIsAnError(t *testing.T) {
+	t.Parallel()
+	if _, err := createAndUnlink(os.DevNull); !errors.Is(err, unix.ENOTDIR) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestAWriteThatTheSystemRefusesIsAnError(t *testing.T) {
+	t.Parallel()
+	f := NewStore(func(f func()) { f() }).NewFile(Options{Dir: t.TempDir(), Budget: 5})
+	defer f.Release()
+	write(t, f, "a", nil)
+	if err := f.file.Close(); err != nil {
+		t.Fatal(err)
+	}
+	write(t, f, "b", os.ErrClosed)
+}
+
+func TestANilFileIsEmptyAndMayBeReleased(t *testing.T) {
+	t.Parallel()
+	var f *File
+	if f.Release(); f.Size() != 0 {
+		t.Errorf("it has %d bytes", f.Size())
+	}
+}
+
 func TestSpaceIsLeftForState(t *testing.T) {
 	t.Parallel()
 	disk := &unix.Statfs_t{Blocks: 1 << 20, Bsize: 4096, Bavail: spare/4096 + 1}
