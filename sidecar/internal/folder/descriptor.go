@@ -16,8 +16,8 @@ const openFlags = unix.O_RDONLY | unix.O_NONBLOCK | unix.O_NOCTTY | unix.O_CLOEX
 type descriptor struct {
 	fd    int
 	owner *os.File // owner is nil unless os.Root has opened the file.
-	// direct is set if the path of the file is known to have no link.
-	direct bool
+	// resolved is the file's name without links, below the folder or one of its Links; "" if that is not known.
+	resolved string
 }
 
 // openInRoot is openInside for any system. It takes two system calls for each directory on the way, and

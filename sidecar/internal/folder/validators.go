@@ -68,8 +68,8 @@ func (f *file) isProvisional() bool { return f.sharedName == "" && f.sharesValid
 // leaves out segments such as "..2024_05_01", by which a volume of Kubernetes differs from its replicas. It
 // returns "" if the path no longer leads to the file.
 func (f *file) resolvedName(dir string) string {
-	if f.direct {
-		return f.name
+	if f.resolved != "" {
+		return f.resolved
 	}
 	dir = resolve(dir)
 	target := resolve(filepath.Join(dir, f.name))

@@ -90,6 +90,18 @@ func TestASharedTagFollowsALinkToItsTarget(t *testing.T) {
 	}
 }
 
+func TestASharedTagFollowsALinkIntoAnotherDirectory(t *testing.T) {
+	storage := twoImages(t, "")
+	f := &Folder{Dir: t.TempDir(), Links: []string{storage.Dir}}
+	for _, name := range []string{"/one.bin", "/two.bin"} {
+		must(t, os.Symlink(storage.Dir+name, f.Dir+"/latest.bin"))
+		if got, want := tagOf(t, f, "/latest.bin"), tagOf(t, storage, name); got != want {
+			t.Errorf("%s has the tag %s, want %s", name, got, want)
+		}
+		must(t, os.Remove(f.Dir+"/latest.bin"))
+	}
+}
+
 func TestCopiesReleasesAndVolumesHaveTheReleasedTag(t *testing.T) {
 	release := twoImages(t, "")
 	current := &Folder{Dir: t.TempDir() + "/current"}
