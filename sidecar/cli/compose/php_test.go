@@ -110,7 +110,7 @@ func TestAnAbsentImageOnThePortOfPHPFPMGetsANote(t *testing.T) {
 		port  int
 		noted bool
 	}{
-		{"build: .", 9000, true}, {"build: ., command: serve", 9000, false}, {"build: .", 3000, false}, {"image: hipages/php-fpm_exporter", 9253, false},
+		{"build: .", 9000, true}, {"build: ., network_mode: bridge", 9000, true}, {"build: ., command: serve", 9000, false}, {"build: .", 3000, false}, {"image: hipages/php-fpm_exporter", 9253, false},
 	} {
 		result, err := Make("compose.yaml", []byte("services:\n  shop: { "+c.keys+" }"), []Target{{"shop", c.port}}, Options{})
 		if err != nil || strings.Contains(strings.Join(result.Notes, "\n"), "docs/guides/php.md") != c.noted {

@@ -69,7 +69,7 @@ func (p *project) plan(t Target, s *service, g *gossip, o Options) (plan, error)
 // joined returns the plan without a holder, with a note that gives the reason.
 func (m plan) joined(s *service) plan {
 	m.form, m.moved, m.reset = Joined, nil, nil
-	m.notes = []string{fmt.Sprintf("the sidecar joins the network of %s, since %s", m.Service, m.why)}
+	m.notes = append(m.notes, fmt.Sprintf("the sidecar joins the network of %s, since %s", m.Service, m.why))
 	m.bypass = publishedBypass(s, s.published())
 	return m
 }
