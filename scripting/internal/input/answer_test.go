@@ -23,3 +23,25 @@ func TestAnAnswerGivesAScriptItsBodyAsTextAndIfPossibleAsJSON(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAnswerJoinsRepeatedHeadersExceptCookiesAndReadsLatin1(t *testing.T) {
+	for want, header := range map[string]http.Header{
+		`"vary":"a, b"`:              {"Vary": {"a", "b"}},
+		`"set-cookie":"a=1"`:         {"Set-Cookie": {"a=1"}},
+		`"set-cookie":["a=1","b=2"]`: {"Set-Cookie": {"a=1", "b=2"}},
+		`"x-utf8":"Zoë"`:             {"X-Utf8": {"Zoë"}},
+		`"x-latin1":"Zoë"`:           {"X-Latin1": {"Zo\xeb"}},
+	} {
+		if got := NewAnswer(http.StatusOK, header, nil); got != `{"status":200,"headers":{`+want+"}}" {
+			t.Errorf("got %s, want the header %s", got, want)
+		}
+	}
+}
+
+func TestAnAnswerLeavesOutABodyThatIsNotJSON(t *testing.T) {
+	for body, want := range map[string]string{"[1]": `,"json":[1]}`, "<html>": "}"} {
+		if got := NewAnswer(http.StatusOK, http.Header{"A": {"b"}}, []byte(body)); got != `{"status":200,"headers":{"a":"b"}`+want {
+			t.Errorf("%s gives %s", body, got)
+		}
+	}
+}

@@ -134,3 +134,16 @@ func TestStalledPartyGivesUpItsRoomToWaitEarly(t *testing.T) {
 		})
 	}
 }
+
+func TestOverdueRequestsOfAPartyAreRejectedAFewAtATime(t *testing.T) {
+	withLimit(t, 16*mib, func(t *testing.T, h *host) {
+		var hung Party
+		h.occupy(&hung, 2*full)
+		for range maxRefusalsPerTick + 1 {
+			h.route(&hung, Waiter{})
+		}
+		if h.pass(maxWait); h.Waiting() != 1 {
+			t.Errorf("%d requests are left for the next tick, want 1", h.Waiting())
+		}
+	})
+}

@@ -14,6 +14,9 @@ func TestWithoutALimitNoRequestWaits(t *testing.T) {
 		if !h.Fits(1<<40) || h.IsShort() || h.Overcommitted() || h.ReserveIsLow() || h.Sweep(0) != alarm.Never {
 			t.Error("memory is said to be scarce")
 		}
+		if got := h.Promise(0, mib); got != mib || !h.ReserveIdle(1<<40) {
+			t.Errorf("a peer is promised %d bytes, or a connection is refused", got)
+		}
 	})
 }
 

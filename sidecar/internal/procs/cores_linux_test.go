@@ -2,6 +2,7 @@ package procs
 
 import (
 	"fmt"
+	"os"
 	"testing"
 	"time"
 
@@ -40,6 +41,17 @@ func TestOnlyTheCoresOfTheCpusetCount(t *testing.T) {
 		if got := parseCoreTimes(c.stat, &allowed); got != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}
+	}
+}
+
+func TestTheCoresOfThisProcessAreKnownIfTheKernelListsThem(t *testing.T) {
+	var allowed unix.CPUSet
+	if err := unix.SchedGetaffinity(0, &allowed); err != nil {
+		t.Fatal(err)
+	}
+	stat, _ := os.ReadFile("/proc/stat") // a sandbox may hide it
+	if got, want := readCoreTimes().count, parseCoreTimes(string(stat), &allowed).count; got != want {
+		t.Errorf("got the times of %d cores, want %d", got, want)
 	}
 }
 

@@ -18,6 +18,7 @@ type process struct {
 	one      atomic.Bool
 	heap     atomic.Uint64
 	switches atomic.Int32
+	readings atomic.Int32  // of its CPU time
 	withAll  time.Duration // time for which it has run with all processors
 
 	mu    sync.Mutex // guards cpu and cores
@@ -61,6 +62,7 @@ func calm(t *testing.T) *process {
 }
 
 func (p *process) cpuTime() time.Duration {
+	p.readings.Add(1)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.cpu
@@ -185,6 +187,28 @@ func TestBurstsAndHalfACPUOfQuotaAddNoProcessors(t *testing.T) {
 		}
 		if p.withAll > 0 {
 			t.Errorf("it had all processors for %v", p.withAll)
+		}
+	})
+}
+
+func TestOrdinaryLoadCostsFewSystemCalls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := calm(t)
+		readingsInASecond := func(each pace) int32 {
+			p.readings.Store(0)
+			p.runOn(host{cores: 64, one: each, all: each}, time.Second)
+			return p.readings.Load()
+		}
+		if n := readingsInASecond(pace{batch: largeBatch - 1}); n > 0 {
+			t.Errorf("%d readings for small batches", n)
+		}
+		light := pace{share: 0.2, work: sampleEvery}
+		if n := readingsInASecond(light); n > int32(time.Second/window) {
+			t.Errorf("%d readings on one processor, want at most one per window", n)
+		}
+		p.Raise()
+		if n := readingsInASecond(light); n > 2 {
+			t.Errorf("%d readings on all processors, want one at the start and one per second", n)
 		}
 	})
 }

@@ -100,3 +100,23 @@ func TestDuringADNSOutageOnlyACheckThatCannotConnectRetiresAContainer(t *testing
 		})
 	}
 }
+
+func TestLateFailuresOfARemovedClusterLeaveItsSuccessorAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRegistry(t, withCluster(t, "blue", "127.0.0.1"))
+		r.Start(t.Context())
+		b := r.Current().Backends()[0]
+		next, err := r.Prepare(withCluster(t, "green", "127.0.0.1"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Use(next)
+		r.Start(t.Context())
+
+		r.BackendFailed(b, proxy.Failure{Kind: proxy.RefusedConnect, Err: syscall.ECONNREFUSED})
+		r.checkCouldNotConnect(keyOf(b))
+		if synctest.Wait(); len(r.Current().Backends()) != 1 {
+			t.Error("the new cluster has lost its backend")
+		}
+	})
+}

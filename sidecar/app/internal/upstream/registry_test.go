@@ -99,8 +99,13 @@ func newRegistry(t *testing.T, c *config.Config) *Registry {
 // withCluster returns a configuration that has one cluster with one host.
 func withCluster(t *testing.T, name, host string) *config.Config {
 	t.Helper()
+	return configOf(t, fmt.Sprintf("clusters: { %s: { backends: ['%s:1'] } }", name, host))
+}
+
+func configOf(t *testing.T, text string) *config.Config {
+	t.Helper()
 	file := filepath.Join(t.TempDir(), "outrider.yaml")
-	if err := os.WriteFile(file, fmt.Appendf(nil, "clusters: { %s: { backends: ['%s:1'] } }", name, host), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	c, err := config.Load(config.Source{File: file, Hostname: "test"})

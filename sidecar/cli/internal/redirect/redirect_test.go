@@ -18,7 +18,7 @@ func TestParseReadsAnyTwoDifferentPorts(t *testing.T) {
 }
 
 func TestParseRefusesOtherTexts(t *testing.T) {
-	for _, text := range []string{"", "3000", "3000:", ":6185", "3000:6185:1", "3000:6185x", "70000:6185", "-1:6185", "http:6185"} {
+	for _, text := range []string{"", "3000", "3000:", "3000:3000", ":6185", "3000:6185:1", "3000:6185x", "70000:6185", "-1:6185", "http:6185"} {
 		if rule, err := Parse(text); err == nil {
 			t.Errorf("%q is read as %v", text, rule)
 		}
