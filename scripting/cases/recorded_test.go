@@ -60,6 +60,7 @@ func TestARecordedCasePasses(t *testing.T) {
 		"req.json?.model === '<big>' && req.json.n > 1", "req.form?.plan === 'a b'", "req.token('user')?.sub === 'ann'",
 		"[req.tls?.names, req.tls?.emails, req.tls?.ips].join(' ') === 'web.test,spiffe://a/b ann@web.test ::1'",
 		"ctx.clusters.one.healthy === 1", "ctx.ask('two', { path: '/' }).json?.a", "ctx.ask('two').json?.token", "ctx.ask('two').text",
+		"ctx.ask('two').status === 403",
 	} {
 		spec := fullRequest()
 		if strings.Contains(condition, "req.form") {

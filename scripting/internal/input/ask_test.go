@@ -6,11 +6,11 @@ import (
 	"testing"
 )
 
-func TestAScriptReadsTheTextOfAnAnswerWithoutItsByteOrderMark(t *testing.T) {
+func TestAScriptGetsAnAnswerAndItsTextWithoutAByteOrderMark(t *testing.T) {
 	s, q := &State{Awaited: new(Awaited)}, Question{Cluster: "auth"}
 	s.Awaited.add(q, NewAnswerWithBody(http.StatusOK, nil, []byte("\uFEFFZoë")))
 	answer, err := s.Ask(q)
-	if err != nil || answer.Text() != "Zoë" {
+	if err != nil || answer.Value.IsNothing() || answer.Text() != "Zoë" {
 		t.Errorf("got %+v, %v", answer, err)
 	}
 }

@@ -143,6 +143,20 @@ func TestReadAheadOfOtherVisitorsIsExpectedUntilItIsUnlikely(t *testing.T) {
 	}
 }
 
+func TestPossibleReadAheadIsAssumedOnlyUntilRoutingExcludesIt(t *testing.T) {
+	const readAhead = 128 << 10
+	withLimit(t, 16*mib, func(t *testing.T, h *host) {
+		h.AllowForReadAhead(readAhead)
+		v := h.newVisitor()
+		all := v.get(100)
+		expectRunning(t, "before routing", all, 8*mib/(UsualCost+readAhead)+1)
+		for _, r := range all {
+			v.pacer.ExcludeReadAhead(r)
+		}
+		expectRunning(t, "after routing", all, 100)
+	})
+}
+
 func TestNoRequestWaitsOverASecondIfAllThatWaitWouldFit(t *testing.T) {
 	const room = 14 * mib / UsualCost
 	for name, c := range map[string]struct{ own, others, starts int }{
@@ -238,7 +252,14 @@ func TestWindowDoublesWhileTheClientKeepsUp(t *testing.T) {
 }
 
 func TestIdleConnectionLosesItsWindow(t *testing.T) {
-	for pause, want := range map[time.Duration]int{windowLifetime - time.Second: 8, windowLifetime + time.Second: 1} {
+	for name, c := range map[string]struct {
+		pause            time.Duration
+		stillRun, starts int
+	}{
+		"after a short pause":    {windowLifetime - time.Second, 0, 8},
+		"after a long pause":     {windowLifetime + time.Second, 0, 1},
+		"beside a long download": {windowLifetime + time.Second, 1, 7},
+	} {
 		crowded(t, func(t *testing.T, v *visitor) {
 			v.keepsUp = true
 			first := v.download(8)
@@ -246,9 +267,9 @@ func TestIdleConnectionLosesItsWindow(t *testing.T) {
 				v.pass(paceInterval)
 				v.respond(first...)
 			}
-			v.finish(first...)
-			v.pass(pause)
-			expectRunning(t, "after "+pause.String(), v.download(40), want)
+			v.finish(first[c.stillRun:]...)
+			v.pass(c.pause)
+			expectRunning(t, name, v.download(40), c.starts)
 		})
 	}
 }
@@ -286,4 +307,37 @@ func TestSlowClientsGiveUpTheirNewestDownloadsWhenTheRoomToWaitIsFull(t *testing
 			}
 		})
 	}
+}
+
+func TestCancelledLatecomerNeverStarts(t *testing.T) {
+	crowded(t, func(t *testing.T, v *visitor) {
+		v.download(40)
+		v.pass(burstTime + 2*tick)
+		clicks := v.download(3)
+		clicks[2].lost = true
+		v.finish(clicks[0])
+		expectRunning(t, "in the free place of the lane", clicks[2:], 0)
+	})
+}
+
+func TestNewDownloadDoesNotPassThoseThatWait(t *testing.T) {
+	crowded(t, func(t *testing.T, v *visitor) {
+		earlier := v.get(2)
+		<-time.After(paceInterval) // the first leaves its place between two sweeps
+		v.get(1)
+		v.expectStartedLast(t, "after a third has arrived", earlier...)
+	})
+}
+
+func TestArrivalsDoNotDelayTheGrowthOfTheWindow(t *testing.T) {
+	crowded(t, func(t *testing.T, v *visitor) {
+		v.keepsUp = true
+		photos := v.download(40)
+		for range 2 {
+			<-time.After(paceInterval/2 - tick)
+			v.get(1)
+			v.pass(tick)
+		}
+		expectRunning(t, "on a fast link", photos, 2)
+	})
 }

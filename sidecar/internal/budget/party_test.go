@@ -147,3 +147,21 @@ func TestOverdueRequestsOfAPartyAreRejectedAFewAtATime(t *testing.T) {
 		}
 	})
 }
+
+func TestArrivalsDoNotHideTheStallOfAParty(t *testing.T) {
+	withLimit(t, 16*mib, func(t *testing.T, h *host) {
+		var hung Party
+		h.occupy(&hung, full)
+		for range 4 {
+			for range 320 {
+				h.route(&hung, Waiter{Size: 6 << 10, Refusable: true})
+			}
+			h.pass(tick)
+			h.NoteOutOfMemory()
+			h.pass(time.Second)
+		}
+		if h.Waiting() == 4*320 {
+			t.Error("no request has given way")
+		}
+	})
+}

@@ -91,3 +91,12 @@ func TestABurstThatIsBeingRoutedLeavesTheReserveToReservations(t *testing.T) {
 		t.Errorf("routed requests leave %d bytes of a full reserve", u.reservable())
 	}
 }
+
+func TestAFewRequestsRunHoweverSmallTheLimitIs(t *testing.T) {
+	t.Parallel()
+	for active, admits := range map[int64]bool{minActive - 1: true, minActive: false} {
+		if u := (usage{limit: 1, used: active * UsualCost, active: active}); u.admitsToParty(active) != admits {
+			t.Errorf("beside %d requests: got %t", active, !admits)
+		}
+	}
+}

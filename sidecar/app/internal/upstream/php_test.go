@@ -10,18 +10,20 @@ import (
 	"testing/synctest"
 )
 
-func TestAPHPClusterIsCheckedByFastCGI(t *testing.T) {
-	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer listener.Close()
-	go func() { _ = fcgi.Serve(listener, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})) }()
-	r := newRegistry(t, configOf(t, "clusters: { shop: { backends: ['"+listener.Addr().String()+"'], php: { root: /srv }, check: { type: http, path: /ping } } }"))
-	r.Start(t.Context())
-	b := r.Current().Backends()[0]
-	if err := r.Current().ByName["shop"].Readiness(b).Check(t.Context(), b.Addr()); err != nil {
-		t.Error(err)
+func TestOnlyAPHPClusterIsCheckedByFastCGI(t *testing.T) {
+	for keys, serve := range map[string]func(net.Listener, http.Handler) error{"php: { root: /srv }": fcgi.Serve, "": http.Serve} {
+		listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = listener.Close() })
+		go func() { _ = serve(listener, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})) }()
+		r := newRegistry(t, configOf(t, "clusters: { shop: { backends: ['"+listener.Addr().String()+"'], check: { type: http, path: /ping }, "+keys+" } }"))
+		r.Start(t.Context())
+		b := r.Current().Backends()[0]
+		if err := r.Current().ByName["shop"].Readiness(b).Check(t.Context(), b.Addr()); err != nil {
+			t.Errorf("with %q: %v", keys, err)
+		}
 	}
 }
 

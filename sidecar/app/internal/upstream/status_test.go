@@ -2,6 +2,7 @@ package upstream
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"outrider/sidecar/cluster"
@@ -26,4 +27,14 @@ func TestOwnEvidenceIncludesEjections(t *testing.T) {
 			t.Errorf("%+v: got %q, want %q", row.status, got, row.want)
 		}
 	}
+}
+
+func TestStatusFindsNoLackInAClusterWithBackends(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRegistry(t, withCluster(t, "blue", "127.0.0.1"))
+		r.Start(t.Context())
+		if got := r.Current().ByName["blue"].whyEmpty(); got != "" {
+			t.Error(got)
+		}
+	})
 }

@@ -219,6 +219,21 @@ func TestAFailedJobKeepsNothingAndIsRepeatedLater(t *testing.T) {
 	}
 }
 
+func TestAFailedJobEvictsNoOtherResult(t *testing.T) {
+	t.Parallel()
+	s, kept, broken := newSite(t, 300_000), sample{1, 200_000}, sample{2, 200_000}
+	s.ask(kept, payback)
+	s.now, s.path = s.now.Add(staleAfter), "broken"
+	for range payback {
+		s.next = io.MultiReader(broken.content(), iotest.ErrReader(io.ErrUnexpectedEOF))
+		s.Get(broken, s, s.now)
+		s.settle()
+	}
+	if s.started != 2 || !s.ask(kept, 1) {
+		t.Errorf("after %d jobs, %d bytes are reserved", s.started, s.reserved.Load())
+	}
+}
+
 func TestAHungDiskDelaysNoRequestAndHoldsFewFiles(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 1<<20)
