@@ -31,8 +31,7 @@ func newRear(t *testing.T, far *backend) *rear {
 	return r
 }
 
-func (r *rear) restart() {
-	r.now.end()
+func (r *rear) startAgain() {
 	r.now = start(r.t, r.text, func(o *app.Options) {
 		o.Listen = func(_, address string) (ln net.Listener, err error) {
 			eventually(r.t, "the port is free", func() bool { ln, err = net.Listen("tcp", address); return err == nil })
@@ -96,7 +95,10 @@ func TestRollingRestartsFailNoRequest(t *testing.T) {
 	stop := press(t, front.addr, 4)
 	for i := range seed.Cases(8) {
 		r := rears[i%2]
-		r.restart()
+		r.now.end()
+		// Otherwise the front could learn of this outage only during that of the other backend.
+		eventually(t, "the front has taken it out", func() bool { return front.stateAt(r.now.addr) == "down" })
+		r.startAgain()
 		eventually(t, "the front sends requests to it again", func() bool {
 			return t.Failed() || r.now.Ready() == nil && front.stateAt(r.now.addr) == "up" && r.now.requests() > 0
 		})
