@@ -40,10 +40,11 @@ func (r *rear) startAgain() {
 	})
 }
 
-// press sends requests without pause until stop. Some are POSTs, which must not be retried.
-func press(t *testing.T, address string, clients int) (stop func() (sent int64)) {
+// press sends requests without pause until stop. Some are POSTs, which must not be retried. settle waits until
+// the requests in progress have ended.
+func press(t *testing.T, address string, clients int) (settle func(), stop func() (sent int64)) {
 	ctx, cancel := context.WithCancel(context.Background())
-	var sent atomic.Int64
+	sent := make([]atomic.Int64, clients)
 	var tasks sync.WaitGroup
 	transport := &http.Transport{MaxIdleConnsPerHost: clients}
 	client := &http.Client{Timeout: patience, Transport: transport}
@@ -53,15 +54,24 @@ func press(t *testing.T, address string, clients int) (stop func() (sent int64))
 				if err := send(client, address, n%2 == 0); err != nil {
 					t.Errorf("client %d, request %d: %v", i, n, err)
 				}
-				sent.Add(1)
+				sent[i].Add(1)
 			}
 		})
 	}
-	return func() int64 {
+	settle = func() {
+		for i := range sent {
+			before := sent[i].Load()
+			eventually(t, "a client has its response", func() bool { return t.Failed() || sent[i].Load() > before })
+		}
+	}
+	return settle, func() (all int64) {
 		cancel()
 		tasks.Wait()
 		transport.CloseIdleConnections()
-		return sent.Load()
+		for i := range sent {
+			all += sent[i].Load()
+		}
+		return all
 	}
 }
 
@@ -92,17 +102,18 @@ func TestRollingRestartsFailNoRequest(t *testing.T) {
 	rears := []*rear{newRear(t, far), newRear(t, far)}
 	front := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: [%q, %q]\n    %s\n    passive: { on: [reset] }\n", rears[0].now.addr, rears[1].now.addr, quick))
 	front.awaitReady()
-	stop := press(t, front.addr, 4)
+	settle, stop := press(t, front.addr, 4)
 	for i := range seed.Cases(8) {
 		r := rears[i%2]
 		r.now.end()
 		// Otherwise the front could learn of this outage only during that of the other backend.
 		eventually(t, "the front has taken it out", func() bool { return front.stateAt(r.now.addr) == "down" })
+		settle()
 		r.startAgain()
 		eventually(t, "the front sends requests to it again", func() bool {
 			return t.Failed() || r.now.Ready() == nil && front.stateAt(r.now.addr) == "up" && r.now.requests() > 0
 		})
-		if t.Failed() {
+		if settle(); t.Failed() { // a request that lasts through both outages would fail rightly
 			break
 		}
 	}
