@@ -282,12 +282,19 @@ func dial(t *testing.T, addr string, i int) net.Conn {
 // read: larger ones would use up the machine's memory for TCP.
 const modest = 64 << 10
 
+// segment is the size of a packet on an ordinary network, in bytes. With that of loopback, the kernel gives
+// the sidecar a send buffer of megabytes for each client.
+const segment = 1400
+
 func dialModestly(t *testing.T, addr string, i int) net.Conn {
 	t.Helper()
 	return dialBy(t, addr, i, func(_, _ string, raw syscall.RawConn) error {
 		var failed error
 		err := raw.Control(func(fd uintptr) {
-			failed = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUF, modest)
+			failed = errors.Join(
+				syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUF, modest),
+				syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, syscall.TCP_MAXSEG, segment),
+			)
 		})
 		return errors.Join(err, failed)
 	})
