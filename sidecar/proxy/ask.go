@@ -70,11 +70,9 @@ func (x *forwarding) dropDelegatedBody() {
 	if body := x.resp.Body(); body.Kind != http1.Length || body.Length == 0 {
 		return
 	}
-	for _, f := range x.resp.Fields {
-		if equalFold(f.Name.Of(x.responseHead()), "x-accel-redirect") {
-			x.resp.SetLength(0)
-			x.up.framingInDoubt = true
-		}
+	if _, found := x.responseField("x-accel-redirect"); found {
+		x.resp.SetLength(0)
+		x.up.framingInDoubt = true
 	}
 }
 

@@ -182,13 +182,8 @@ func (x *forwarding) isUnavailable() bool {
 	if !x.isGRPC() || x.resp.Body().Kind != http1.None {
 		return false
 	}
-	buf := x.responseHead()
-	for _, f := range x.resp.Fields {
-		if equalFold(f.Name.Of(buf), "grpc-status") {
-			return string(f.Value.Of(buf)) == strconv.Itoa(grpcUnavailable)
-		}
-	}
-	return false
+	status, _ := x.responseField("grpc-status")
+	return string(status) == strconv.Itoa(grpcUnavailable)
 }
 
 // unavailableFailure describes a response with the gRPC status UNAVAILABLE. The status does

@@ -10,11 +10,6 @@ func (s *Server) Ordinary() int { return int(s.active.Load() - s.streams.Load())
 
 // isEventStream reports whether the response is an event stream, which may never end.
 func (x *exchange) isEventStream() bool {
-	head := x.responseHead()
-	for _, f := range x.resp.Fields {
-		if equalFold(f.Name.Of(head), "content-type") {
-			return bytes.HasPrefix(bytes.ToLower(f.Value.Of(head)), []byte("text/event-stream"))
-		}
-	}
-	return false
+	contentType, _ := x.responseField("content-type")
+	return bytes.HasPrefix(bytes.ToLower(contentType), []byte("text/event-stream"))
 }
