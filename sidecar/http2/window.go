@@ -10,7 +10,6 @@ import (
 // Bytes that a peer may send ahead.
 const (
 	streamWindow    = 128 << 10 // on a new stream
-	minUploadWindow = 32 << 10  // on a new stream of a client, if memory is small
 	defaultWindow   = 1<<16 - 1 // on a new stream, before the peer has our SETTINGS
 	maxStreamWindow = 16 << 20
 	// connectionWindow is given back on receipt, so it limits only what is on the wire.
@@ -18,10 +17,11 @@ const (
 )
 
 // uploadWindow returns the window of a client's new streams. A window cannot be taken back, so those of
-// a burst have to fit into memory while a disk or a backend pauses.
+// a burst have to fit into memory while a disk or a backend pauses. It is never below the default: the window
+// of a client that sends before it has our SETTINGS would become negative, at which httpx fails.
 func uploadWindow(memory *budget.Budget) int {
 	if share := memory.Limit() / budget.UploadWindowDivisor; share > 0 {
-		return int(min(max(share, minUploadWindow), streamWindow))
+		return int(min(max(share, defaultWindow), streamWindow))
 	}
 	return streamWindow
 }
@@ -47,7 +47,7 @@ func (w *receiveWindow) size() int { return w.first + w.grown }
 
 // allows reports whether the peer may send this many bytes now.
 func (w *receiveWindow) allows(bytes int) bool {
-	return w.credit+w.unread+bytes <= max(w.size(), defaultWindow)
+	return w.credit+w.unread+bytes <= w.size()
 }
 
 // read notes that bytes were read, and reports whether it is time for an update.

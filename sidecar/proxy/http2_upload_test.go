@@ -10,13 +10,15 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/net/http2"
+
 	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/proxy"
 	"outrider/sidecar/summary"
 )
 
 // The sidecar has the memory of a container of 64 MiB, and reads no upload for four seconds.
-func TestTwoHundredUploadsOverHTTP2WaitOutAPauseIn64MiB(t *testing.T) {
+func Test150UploadsOverHTTP2WaitOutAPauseIn64MiB(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		sc := newSidecar(t, at(serving(t, reportLength)), buffering, onDisk(t.TempDir(), 1<<30), limited(func(l *proxy.Limits) { l.Memory = 16 << 20 }))
 		resume := time.Now().Add(4 * time.Second)
@@ -31,7 +33,7 @@ func TestTwoHundredUploadsOverHTTP2WaitOutAPauseIn64MiB(t *testing.T) {
 		for range 2 {
 			client := newHTTP2Client(t)
 			ask2(t, client, newRequest2(t, http.MethodGet, "http://"+sc.addr, nil))
-			for range 100 {
+			for range 75 {
 				uploads.Go(func() {
 					r, err := client.Do(newRequest2(t, http.MethodPut, "http://"+sc.addr, withLength(150_000)))
 					if err != nil {
@@ -44,7 +46,7 @@ func TestTwoHundredUploadsOverHTTP2WaitOutAPauseIn64MiB(t *testing.T) {
 				})
 			}
 		}
-		if uploads.Wait(); arrived.Load() != 200 {
+		if uploads.Wait(); arrived.Load() != 150 {
 			t.Errorf("%d have arrived", arrived.Load())
 		}
 	})
@@ -85,6 +87,21 @@ func TestABodyOverHTTP2GoesToTheDiskWhileMemoryIsShort(t *testing.T) {
 		}
 		if _ = more.Close(); <-status != http.StatusOK {
 			t.Error("it has not arrived")
+		}
+	})
+}
+
+func TestTheFirstWindowIsNeverBelowTheDefaultOfHTTP2(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		for memory, want := range map[int64]uint32{1 << 20: 65_535, 16 << 20: 65_535, 1 << 30: 128 << 10} {
+			sc := newSidecar(t, limited(func(l *proxy.Limits) { l.Memory = memory }))
+			frame, err := openFrames(t, sc.addr).ReadFrame()
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got, _ := frame.(*http2.SettingsFrame).Value(http2.SettingInitialWindowSize); got != want {
+				t.Errorf("with %d bytes of memory, the window is %d", memory, got)
+			}
 		}
 	})
 }
