@@ -171,3 +171,26 @@ func TestStatusAndExplainDescribeAFolder(t *testing.T) {
 		t.Errorf("without the directory: got %+v", site)
 	}
 }
+
+func TestAProvisionalTagLeavesCacheControlToTheScript(t *testing.T) {
+	for edit, want := range map[string][2]string{
+		"": {"no-cache", ""},
+		"responseEdits: { default: { 'cache-control': 'private' } }":                {"private", "private"},
+		"responseEdits: { ifStatus: 206, default: { 'Cache-Control': 'private' } }": {"no-cache", ""},
+		"responseHeaders: { 'Cache-Control': 'no-store' }":                          {"no-store", "no-store"},
+	} {
+		t.Run(edit, func(t *testing.T) {
+			inMemory(t, func(t *testing.T) {
+				time.Sleep(2 * 365 * 24 * time.Hour) // fake time begins in 2000, whose modification times do not count
+				s, dir := startSite(t, "{ cluster: 'site', "+edit+" }")
+				writeFile(t, dir+"/call.mp3", "hello")
+				for i, age := range []time.Duration{0, time.Minute} {
+					succeed(t, os.Chtimes(dir+"/call.mp3", time.Time{}, time.Now().Add(-age)))
+					if a := s.get("/call.mp3"); a.body != "hello" || strings.Join(a.header["Cache-Control"], ", ") != want[i] {
+						t.Errorf("at the age of %v: got %+v, want Cache-Control %q", age, a, want[i])
+					}
+				}
+			})
+		})
+	}
+}

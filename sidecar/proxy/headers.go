@@ -242,7 +242,8 @@ func (x *forwarding) appendResponseHead(dst []byte, f http1.Framing) []byte {
 	}
 	dst = appendEdits(dst, edits)
 	if final {
-		dst = x.appendDebugHeaders(x.editFields(dst, start, x.resp.Status))
+		dst = x.editFields(dst, start, x.resp.Status)
+		dst = x.appendDebugHeaders(x.markProvisional(dst, start))
 	}
 	if f.Kind == http1.Chunked {
 		dst = appendTrailerField(dst, &x.resp.Head, buf)

@@ -133,8 +133,8 @@ func TestATagIsProvisionalJustAfterAModification(t *testing.T) {
 			t.Errorf("after %v the tags are %s and %s", after, first.appendTag(nil), second.appendTag(nil))
 		}
 		r := new(Response)
-		if r.withFile(first, selection{status: http.StatusOK}); bytes.Contains(r.text, []byte("Cache-Control: max-age=1\r\n")) == shared {
-			t.Errorf("after %v the head is %s", after, r.text)
+		if r.withFile(first, selection{status: http.StatusOK}); r.HasProvisionalTag() == shared {
+			t.Errorf("after %v the response has a provisional tag: %v", after, shared)
 		}
 	}
 }
