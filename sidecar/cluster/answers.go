@@ -42,11 +42,12 @@ type answers struct {
 	last     time.Time
 	rotating time.Time
 
-	missing     bool // The last answer was that the name does not exist, so each value is dropped when it fails.
-	unconfirmed bool // The name may be that of a stopped container, so each value is dropped when it is unreachable.
+	missing bool // The last answer was that the name does not exist.
 
-	// unreachable holds the values to which a connection has failed since the last answer with values.
-	unreachable map[dnsValue]bool
+	// failed holds the worst failure of each value since the last answer with values. A further failure drops
+	// its value if it is worse than tolerated.
+	failed    map[dnsValue]severity
+	tolerated severity
 }
 
 // replace applies an answer with values.
@@ -54,7 +55,7 @@ func (a *answers) replace(values []dnsValue, now time.Time) {
 	if a.seen == nil {
 		a.seen = map[dnsValue]time.Time{}
 	}
-	a.unreachable = map[dnsValue]bool{}
+	a.failed = map[dnsValue]severity{}
 	for _, v := range values {
 		if seen, known := a.seen[v]; known && seen.Before(a.last) && now.Sub(seen) <= rotationWindow {
 			a.rotating = now
@@ -64,7 +65,7 @@ func (a *answers) replace(values []dnsValue, now time.Time) {
 	for _, v := range values {
 		a.seen[v] = now
 	}
-	a.last, a.missing, a.unconfirmed = now, false, false
+	a.last, a.missing, a.tolerated = now, false, noConnection
 	rotates := !a.rotating.IsZero() && now.Sub(a.rotating) <= rotationWindow
 	a.inUse = a.inUse[:0:0]
 	for v, seen := range a.seen {
@@ -93,30 +94,49 @@ func (a *answers) exists() bool { return len(a.inUse) > 0 && !a.missing }
 
 // miss applies the answer that the name does not exist. Its values stay in use until they
 // fail: servers that restart or replace a zone know no names for a moment.
-func (a *answers) miss() { a.missing = true }
+func (a *answers) miss(byDocker bool) {
+	a.doubt(byDocker)
+	a.missing, a.tolerated = true, noFailure
+}
 
-// lookupFailed applies a lookup that has ended with an error. That changes nothing, unless the origin
-// has no dot and so may be a container. Docker forwards the name of a stopped container to the host's
+// lookupFailed applies a lookup that has ended with an error. That changes nothing, unless the name
+// may be a container's. Docker forwards the name of a stopped container to the host's
 // name server, which may fail for it or be unreachable. The name does not count as missing, because
 // an error must not move it to another search domain.
-func (a *answers) lookupFailed() {
-	if strings.Contains(strings.TrimSuffix(a.origin, "."), ".") {
-		return
+func (a *answers) lookupFailed(byDocker bool) {
+	if a.mayBeContainer() {
+		a.doubt(byDocker)
 	}
-	a.unconfirmed = true
-	for v := range a.unreachable { // during a slow lookup, the next owner may have begun to pass the checks
-		a.drop(v)
+}
+
+// mayBeContainer reports whether the name was found without a dot, and so without a search domain.
+func (a *answers) mayBeContainer() bool {
+	return !strings.Contains(strings.TrimSuffix(a.origin, "."), ".")
+}
+
+// doubt stops tolerating failed connections. Earlier ones count too, because the next owner of an address may pass the
+// checks by now. Docker's name server answers for every running container, so there any failure counts.
+func (a *answers) doubt(byDocker bool) {
+	tolerated := badResponse
+	if byDocker && a.mayBeContainer() {
+		tolerated = noFailure
 	}
+	for v, worst := range a.failed {
+		if worst > tolerated {
+			a.drop(v)
+		}
+	}
+	a.tolerated = min(a.tolerated, tolerated)
 }
 
 // fail handles a failed check or request. It reports whether the value is no longer in
 // use, because DNS does not name it any more: another host may have inherited the address.
 func (a *answers) fail(v dnsValue, f failure) bool {
-	if a.missing || a.unconfirmed && f.unreachable {
+	if f.severity > a.tolerated {
 		return a.drop(v)
 	}
-	if f.unreachable && slices.Contains(a.inUse, v) {
-		a.unreachable[v] = true
+	if slices.Contains(a.inUse, v) {
+		a.failed[v] = max(a.failed[v], f.severity)
 	}
 	return false
 }

@@ -54,8 +54,9 @@ func (r *Resolver) ask(ctx context.Context, s search) finding {
 	}
 	f := s.run(ctx, r.lookup, names)
 	if len(names) == 1 && s.confirm && r.strict != nil && isMissing(f.err) {
-		return s.run(ctx, r.strict, names)
+		f = s.run(ctx, r.strict, names)
 	}
+	f.byDocker = f.err != nil && r.resolvConf != "" && asksDocker(r.resolvConf)
 	return f
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"net"
 	"slices"
 	"sync"
 	"time"
@@ -57,13 +58,15 @@ type ResolverOptions struct {
 // An answer with addresses replaces the known ones at once; only if the answers rotate, those
 // of the last 30 s count together. When a name no longer exists, its addresses stay until a check
 // or request fails. While lookups fail for a name that was found without a dot, as a container's is,
-// its addresses stay until a connection to them cannot be made. Other failed lookups change nothing,
+// its addresses stay until a connection to them cannot be made, or under Docker's name server until
+// any failure. Failed connections since the last answer count too. Other failed lookups change nothing,
 // however long they last.
 //
 // The methods may be called from any goroutine.
 type Resolver struct {
 	lookup, strict Lookup
 	searchList     func(context.Context, string) []string
+	resolvConf     string // This file names the servers of lookup. It is empty if they are unknown.
 	lookups        Lookups
 	usable         func() bool
 	onMembers      func([]Member)
@@ -132,6 +135,9 @@ func NewResolver(o ResolverOptions) *Resolver {
 		failed:     map[netaddr.Addr]failure{},
 		records:    map[question]*record{},
 		failing:    map[string]error{},
+	}
+	if o.Lookup == net.DefaultResolver {
+		r.resolvConf = systemResolvConf
 	}
 	if r.lookups == nil {
 		r.lookups = NewLookups()
@@ -408,9 +414,9 @@ func (r *Resolver) handleResult(result result, now time.Time) {
 	case rec.err == nil:
 		rec.replace(result.values, now)
 	case isMissing(rec.err):
-		rec.miss()
+		rec.miss(result.byDocker)
 	default:
-		rec.lookupFailed()
+		rec.lookupFailed(result.byDocker)
 	}
 	if rec.kind == typeSRV {
 		r.updateRecords(now)

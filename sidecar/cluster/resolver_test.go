@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -39,11 +41,14 @@ func resolve(t *testing.T, lookup Lookup, names Names) *resolving {
 	return resolveWith(t, ResolverOptions{Lookup: lookup}, names)
 }
 
-func resolveWith(t *testing.T, o ResolverOptions, names Names) *resolving {
+func resolveWith(t *testing.T, o ResolverOptions, names Names, prepare ...func(*Resolver)) *resolving {
 	t.Helper()
 	r := &resolving{}
 	o.OnMembers, o.OnError = r.onMembers, r.onError
 	r.Resolver = NewResolver(o)
+	for _, change := range prepare {
+		change(r.Resolver)
+	}
 	if err := r.Set(names); err != nil {
 		t.Fatal(err)
 	}
@@ -377,6 +382,72 @@ func TestAFailedLookupDropsTheAddressesOfAContainerThatWereUnreachableSinceTheLa
 		time.Sleep(time.Minute)
 		r.want(t, "10.0.0.1:80")
 	})
+}
+
+func TestWhichFailuresRetireAnAddressThatDNSDoesNotConfirm(t *testing.T) {
+	const docker, other, member = "127.0.0.11", "10.0.0.53", "10.0.0.1:80"
+	missing, broken := &net.DNSError{Err: "missing", IsNotFound: true}, &net.DNSError{Err: "broken", IsTemporary: true}
+	// The steps are: a check gets 503 or is refused; the lookups fail, or succeed.
+	for _, c := range []struct {
+		server, origin string
+		err            error
+		steps          string
+		retired        bool
+	}{
+		{other, "shop.test.", missing, "refused fail", true},
+		{other, "shop.test.", missing, "refused 503 fail", true},
+		{other, "shop.test.", missing, "refused succeed fail", false},
+		{other, "shop.test.", missing, "fail 503", true},
+		{other, "shop", missing, "503 fail", false},
+		{other, "shop", broken, "503 fail 503", false},
+		{docker, "shop", missing, "503 fail", true},
+		{docker, "shop.", broken, "503 fail", true},
+		{docker, "shop", broken, "fail 503", true},
+		{docker, "shop", broken, "503 succeed fail", false},
+		{docker, "shop", broken, "fail succeed 503", false},
+		{docker, "shop.test.", missing, "503 fail", false},
+		{docker, "shop.test.", broken, "refused fail refused", false},
+	} {
+		t.Run(fmt.Sprint(c), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				conf := filepath.Join(t.TempDir(), "resolv.conf")
+				if err := os.WriteFile(conf, []byte("nameserver "+c.server), 0o600); err != nil {
+					t.Fatal(err)
+				}
+				var dns answering
+				dns.set(nil, "10.0.0.1")
+				o := ResolverOptions{Lookup: dns.lookup(), SearchList: func(context.Context, string) []string { return []string{c.origin} }}
+				r := resolveWith(t, o, every(5*time.Second, "shop:80"), func(r *Resolver) { r.resolvConf = conf })
+				addr := netaddr.TCP(netip.MustParseAddrPort(member))
+				for step := range strings.FieldsSeq("succeed " + c.steps) {
+					switch step {
+					case "503":
+						r.CheckFailed(addr)
+					case "refused":
+						r.CheckCouldNotConnect(addr)
+					case "fail":
+						dns.set(c.err)
+						time.Sleep(11 * time.Second)
+					case "succeed":
+						dns.set(nil, "10.0.0.1")
+						time.Sleep(11 * time.Second)
+					}
+					synctest.Wait()
+				}
+				if slices.Contains(r.now(), member) == c.retired {
+					t.Errorf("the members are %v", r.now())
+				}
+			})
+		})
+	}
+}
+
+func TestOnlyTheSystemsResolverFollowsResolvConf(t *testing.T) {
+	for lookup, want := range map[Lookup]string{net.DefaultResolver: "/etc/resolv.conf", new(net.Resolver): ""} {
+		if got := NewResolver(ResolverOptions{Lookup: lookup}).resolvConf; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
 }
 
 func TestRotatingAnswersCountTogether(t *testing.T) {

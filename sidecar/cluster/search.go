@@ -27,11 +27,12 @@ type search struct {
 
 // finding is the result of a search.
 type finding struct {
-	values  []dnsValue
-	err     error
-	warning error    // why the values are only a part of the answer
-	origin  string   // the name that has the values
-	skipped []string // the names before it in the search list
+	values   []dnsValue
+	err      error
+	warning  error    // why the values are only a part of the answer
+	origin   string   // the name that has the values
+	skipped  []string // the names before it in the search list
+	byDocker bool     // err comes from Docker's name server
 }
 
 // newSearch returns the search for the next lookup of a record.

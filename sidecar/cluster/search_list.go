@@ -10,13 +10,15 @@ import (
 	"github.com/miekg/dns"
 )
 
+const systemResolvConf = "/etc/resolv.conf"
+
 // SystemSearchList returns the names that the system's resolver tries for a name, in their order.
 // Only on Linux does resolv.conf tell them; elsewhere the search is left to the system.
 func SystemSearchList(ctx context.Context, name string) []string {
 	if runtime.GOOS != "linux" {
 		return []string{name}
 	}
-	return searchList(ctx, "/etc/resolv.conf", name)
+	return searchList(ctx, systemResolvConf, name)
 }
 
 // searchList applies the search domains and ndots of a resolv.conf. The name as written comes last,
@@ -33,6 +35,15 @@ func searchList(ctx context.Context, resolvConf, name string) []string {
 		return []string{name}
 	}
 	return names
+}
+
+// dockerNameServer is the address at which a container reaches Docker's embedded name server.
+const dockerNameServer = "127.0.0.11"
+
+// asksDocker reports whether Docker's name server is the first in a resolv.conf.
+func asksDocker(resolvConf string) bool {
+	conf, err := dns.ClientConfigFromFile(resolvConf)
+	return err == nil && slices.Index(conf.Servers, dockerNameServer) == 0
 }
 
 // inHostsFile reports whether a name resolves without a name server.
