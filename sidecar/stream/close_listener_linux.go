@@ -23,19 +23,25 @@ type pendingConn struct {
 // and the shutdown.
 func acceptPending(raw syscall.RawConn) (arrived []pendingConn) {
 	_ = raw.Control(func(fd uintptr) {
-		for {
-			conn, from, errno := acceptFD(int(fd))
-			switch errno {
-			case 0:
-				arrived = append(arrived, pendingConn{conn, from})
-			case syscall.EINTR, syscall.ECONNABORTED:
-			default:
-				_ = unix.Shutdown(int(fd), unix.SHUT_RDWR)
-				return
-			}
-		}
+		arrived = acceptAll(arrived, int(fd))
+		_ = unix.Shutdown(int(fd), unix.SHUT_RDWR)
+		arrived = acceptAll(arrived, int(fd)) // a Unix socket keeps those that came in between
 	})
 	return arrived
+}
+
+// acceptAll appends the connections in the accept queue.
+func acceptAll(arrived []pendingConn, fd int) []pendingConn {
+	for {
+		conn, from, errno := acceptFD(fd)
+		switch errno {
+		case 0:
+			arrived = append(arrived, pendingConn{conn, from})
+		case syscall.EINTR, syscall.ECONNABORTED:
+		default:
+			return arrived
+		}
+	}
 }
 
 // acceptPendingNet is acceptPending for connections that are used as a net.Conn.

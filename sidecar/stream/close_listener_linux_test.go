@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"outrider/integration/tools/program"
 )
 
 func TestAClosedListenerStillReturnsItsAcceptQueue(t *testing.T) {
@@ -93,5 +95,41 @@ func TestConnectionsToASharedListenerStayInItsQueue(t *testing.T) {
 	}
 	if err := ln.Close(); err != nil && !errors.Is(err, syscall.EINVAL) {
 		t.Error(err)
+	}
+}
+
+func TestAClosingUnixListenerReturnsEveryClientThatHasConnected(t *testing.T) {
+	l, path := polling(t), program.SocketFolder(t)+"/s"
+	for range 300 {
+		ln, err := net.Listen("unix", path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		d, err := l.Listen(ln)
+		if err != nil {
+			t.Fatal(err)
+		}
+		connected := make(chan int)
+		go func() {
+			n := 0
+			for ; n < 50; n++ {
+				nc, err := net.Dial("unix", path)
+				if err != nil {
+					break
+				}
+				_ = nc.Close()
+			}
+			connected <- n
+		}()
+		accepted := 0
+		for c, err := d.Accept(); err == nil; c, err = d.Accept() {
+			c.Close()
+			if accepted++; accepted == 3 {
+				_ = d.Close()
+			}
+		}
+		if n := <-connected; n != accepted {
+			t.Fatalf("%d clients have connected, and %d were accepted", n, accepted)
+		}
 	}
 }
