@@ -409,8 +409,12 @@ func (a *App) drain(reason error) {
 	a.peers.Announce()
 	a.peers.Drain()
 	a.log.WithFields(logrus.Fields{"reason": reason.Error(), "drain": shutdown.Drain.String(), "grace": shutdown.Grace.String()}).Info("stopping")
+	appEnded := errors.Is(reason, ErrAppEnded)
+	if appEnded { // before Drain, this waits for no request, which the app could not answer anyway
+		a.stopAccepting(context.Background())
+	}
 	a.proxy.Drain()
-	if !errors.Is(reason, ErrAppEnded) {
+	if !appEnded {
 		a.awaitIdle(shutdown.Drain)
 	}
 	if script := a.active.Load().route.Versions(); script != nil {
@@ -418,24 +422,35 @@ func (a *App) drain(reason error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), shutdown.Grace)
 	defer cancel()
+	requests, cancelRequests := context.WithTimeout(ctx, shutdown.Grace/2) // the app needs the rest to stop
+	defer cancelRequests()
 	a.stopOrdering()
-	a.stopAccepting()
-	a.own.Stop(ctx, shutdown.Grace)
+	a.stopAccepting(requests)
+	a.own.AwaitRequests(requests)
+	a.own.Stop(ctx)
 	a.proxy.Shutdown(ctx)
 	a.overrides.Stop()
 }
 
-// stopAccepting refuses new connections, except those of an app that is still to be stopped: it may
-// have requests of its own to send.
-func (a *App) stopAccepting() {
-	if a.own == nil {
-		return // Shutdown follows at once
-	}
-	for _, l := range a.listeners.Load().requests {
-		if !l.FromApp && !l.proxy.Settings().ClosesLast {
-			a.proxy.Close(l.proxy)
+// stopAccepting closes the listeners of visitors, all at the same time, and waits for that until ctx is done. Those
+// of the app stay open: it may have requests of its own to send.
+func (a *App) stopAccepting(ctx context.Context) {
+	var closing sync.WaitGroup
+	stop := func(of *listener, l *proxy.Listener) {
+		if l != nil && !of.FromApp && !l.Settings().ClosesLast {
+			closing.Go(func() { a.proxy.Close(l) })
 		}
 	}
+	for _, l := range a.listeners.Load().requests {
+		stop(l, l.proxy)
+	}
+	a.captures.each(func(c *capture) { stop(c.of, c.proxy) })
+	ctx, closed := context.WithCancel(ctx)
+	a.tasks.Go(func() {
+		closing.Wait()
+		closed()
+	})
+	<-ctx.Done()
 }
 
 // idleFor is the time without any client after which the sidecar may stop. Without it,

@@ -389,3 +389,19 @@ func TestRequestsWaitUntilTheReadyCommandSucceeds(t *testing.T) {
 		t.Errorf("after the command has succeeded: %+v", a)
 	}
 }
+
+func TestNoConnectionOutlastsTheAppAtAStop(t *testing.T) {
+	t.Parallel()
+	s := startEnding(t, withApp(t, "")+"shutdown: { drain: 0, grace: 1m }\n")
+	s.awaitApp("running")
+	conn, err := net.Dial("tcp", s.addr)
+	succeed(t, err)
+	defer conn.Close()
+	eventually(t, "it is accepted", func() bool { return s.Clients() == 1 })
+	s.stop()
+	eventually(t, "the app stops", func() bool { state, _ := s.appState(); return state != "running" })
+	_, _ = io.WriteString(conn, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n\r\n")
+	if response, _ := io.ReadAll(conn); len(response) > 0 {
+		t.Errorf("the connection was still open, and got %q", response)
+	}
+}

@@ -60,7 +60,7 @@ func (s *Server) closeFirst(ctx context.Context) {
 	defer cancel()
 	until(sending, gone)
 	for _, l := range first {
-		s.Close(l)
+		s.closeAtOnce(l)
 	}
 	until(ctx, gone)
 }

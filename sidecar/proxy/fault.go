@@ -254,7 +254,7 @@ func (x *exchange) respondFault(f *Fault) {
 	switch {
 	case persistent:
 		x.ending = keepAlive
-	case errors.Is(f.Err, errEvicted): // lingering would keep what it has to give up
+	case errors.Is(f.Err, errEvicted), errors.Is(f.Err, errEvictedAtStop): // lingering would keep what it has to give up
 		x.ending = closeNow
 	default:
 		x.ending = lingeringClose

@@ -52,14 +52,24 @@ func (s *Server) beginHTTP2(c *client) bool {
 
 // goAway tells the selected HTTP/2 clients to open no further streams.
 func (s *Server) goAway(which func(*client) bool) {
-	s.sessionsMu.Lock()
-	all := slices.Collect(maps.Keys(s.sessions))
-	s.sessionsMu.Unlock()
-	for _, c := range all {
+	for _, c := range s.http2Clients() {
 		if which(c) {
 			c.session.GoAway()
 		}
 	}
+}
+
+func (s *Server) http2Clients() []*client {
+	s.sessionsMu.Lock()
+	defer s.sessionsMu.Unlock()
+	return slices.Collect(maps.Keys(s.sessions))
+}
+
+// speaksHTTP2 reports whether c has a session. Any goroutine may call it.
+func (s *Server) speaksHTTP2(c *client) bool {
+	s.sessionsMu.Lock()
+	defer s.sessionsMu.Unlock()
+	return s.sessions[c]
 }
 
 // Interrupted implements stream.Multiplexer for HTTP/2.

@@ -15,6 +15,8 @@ type Listener struct {
 	settings atomic.Pointer[ListenerSettings]
 	closed   atomic.Bool
 	renewals atomic.Uint64 // calls of Server.Renew
+	serving  atomic.Int32  // calls of Server.Serve that still accept connections
+	arrived  atomic.Int64  // time of the last noteArrival, on the server's clock; 0 if there was none
 	isUnix   bool          // accepts connections on a Unix domain socket; set before the first one
 
 	warnedOfForwarded atomic.Pointer[Settings] // the settings for which warnOfForwarded has logged
@@ -72,6 +74,7 @@ func (l *Listener) Settings() ListenerSettings { return *l.settings.Load() }
 // boundListener pairs a listener with the socket that it accepts connections from.
 type boundListener struct {
 	listener *Listener
+	socket   net.Listener
 	accepts  stream.Listener
 }
 
@@ -89,8 +92,9 @@ func (s *Server) open(ln net.Listener, l *Listener) (stream.Listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listen on %s: %w", ln.Addr(), err)
 	}
-	s.boundListeners = append(s.boundListeners, boundListener{l, accepts})
+	s.boundListeners = append(s.boundListeners, boundListener{l, ln, accepts})
 	s.serving.Add(1)
+	l.serving.Add(1)
 	return accepts, nil
 }
 
@@ -108,23 +112,39 @@ func (l *Listener) usesTLS() bool { return l.settings.Load().TLS != nil }
 func (l *Listener) isTCP() bool { return l.settings.Load().TCP }
 
 // Close closes a listener. New connections are refused, running requests finish, and
-// connections close as soon as they are idle.
+// connections close as soon as they are idle. After Drain, it first waits a moment for the
+// requests that may be on their way.
 func (s *Server) Close(l *Listener) {
+	if s.draining.Load() && !l.closed.Load() {
+		s.awaitArrivals(l)
+	}
+	s.closeAtOnce(l)
+}
+
+func (s *Server) closeAtOnce(l *Listener) {
 	l.closed.Store(true)
-	s.listenersMu.Lock()
-	s.closeListeners(func(of *Listener) bool { return of == l })
-	s.listenersMu.Unlock()
-	s.goAway(func(c *client) bool { return c.listener == l })
+	s.closeSocket(l)
+	s.goAway(l.owns)
 	s.endIdle(l)
 }
 
-// endIdle closes the idle connections of a listener.
+// closeSocket ends Serve for a listener, once that has accepted the connections in the queue.
+func (s *Server) closeSocket(l *Listener) {
+	s.listenersMu.Lock()
+	defer s.listenersMu.Unlock()
+	s.closeListeners(func(of *Listener) bool { return of == l })
+}
+
+// endIdle closes the idle connections of a listener. An HTTP/2 session closes its own after GOAWAY, once the client
+// has all of its last response.
 func (s *Server) endIdle(l *Listener) {
 	s.loop.EndIdle(func(h stream.Handler) bool {
 		c, ok := h.(*client)
-		return ok && c.listener == l
+		return ok && l.owns(c) && !s.speaksHTTP2(c)
 	})
 }
+
+func (l *Listener) owns(c *client) bool { return c.listener == l }
 
 // StopAccepting closes all listeners; new connections are refused.
 func (s *Server) StopAccepting() {

@@ -12,7 +12,8 @@ import (
 )
 
 // pausedUploads holds the uploads on disk that have been silent for Limits.HeadTimeout. They may go on waiting
-// only while no other request needs their disk space, memory or connection. Any goroutine may use it.
+// only while no other request needs their disk space, memory or connection, and the server does not stop. Any
+// goroutine may use it.
 type pausedUploads struct {
 	count atomic.Int64 // count is the length of all, for callers that do not take the lock.
 
@@ -62,7 +63,7 @@ func (p *pausedUploads) makeRoom(memory *budget.Budget) {
 	}
 }
 
-// evictAll is called when a request waits for memory.
+// evictAll is called when a request waits for memory, or the server stops.
 func (p *pausedUploads) evictAll() {
 	for p.count.Load() > 0 {
 		p.evict()
@@ -94,12 +95,19 @@ func (p *pausedUploads) delete(i int) {
 	p.count.Add(-1)
 }
 
-var errEvicted = errors.New("other requests need the room")
+var (
+	errEvicted       = errors.New("other requests need the room")
+	errEvictedAtStop = errors.New("the sidecar is stopping")
+)
 
 // uploadEvicted returns the fault of an upload that has given way after this time.
-func uploadEvicted(silence time.Duration) *Fault {
-	fault := requestTooSlow(silence, "limits.head_timeout, because "+errEvicted.Error())
-	fault.Err = errEvicted
+func (s *Server) uploadEvicted(silence time.Duration) *Fault {
+	reason := errEvicted
+	if s.draining.Load() {
+		reason = errEvictedAtStop
+	}
+	fault := requestTooSlow(silence, "limits.head_timeout, because "+reason.Error())
+	fault.Err = reason
 	return fault
 }
 

@@ -166,3 +166,35 @@ func TestAStreamThatGivesWayGets408(t *testing.T) {
 		expectElapsed(t, began, 0, time.Second)
 	})
 }
+
+func TestAStopWaitsForNoUploadBeyondTheHeadTimeout(t *testing.T) {
+	for silent, wait := range map[time.Duration]time.Duration{17 * time.Second: 0, 7 * time.Second: 3 * time.Second} {
+		t.Run(silent.String(), func(t *testing.T) {
+			inMemory(t, func(t *testing.T) {
+				sc := newPatientSidecar(t)
+				c := pauseUpload(t, sc)
+				<-time.After(silent)
+				began := time.Now()
+				<-shutDown(t, sc, 8*time.Second)
+				expectElapsed(t, began, wait, time.Second/2)
+				expectRefusal(t, c.response(), 408, "the sidecar is stopping")
+			})
+		})
+	}
+}
+
+func TestADrainOfTheAppLeavesPausedUploadsAlone(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		sc := newPatientSidecar(t)
+		settings := sc.listener.Settings()
+		settings.App, settings.OnlyApp = sc.cluster, true
+		sc.listener.Set(settings)
+		before := pauseUpload(t, sc)
+		<-time.After(17 * time.Second)
+		sc.DrainApp()
+		after := pauseUpload(t, sc)
+		<-time.After(17 * time.Second)
+		finishUpload(t, before)
+		finishUpload(t, after)
+	})
+}

@@ -213,6 +213,7 @@ func (s *Server) Serve(ln net.Listener, l *Listener) error {
 		return err
 	}
 	defer s.serving.Add(-1)
+	defer l.serving.Add(-1)
 	for pause := time.Duration(0); ; {
 		conn, err := listener.Accept()
 		switch {
@@ -239,6 +240,7 @@ func (s *Server) accept(conn *stream.Conn, l *Listener) {
 	}
 	s.clients.Add(1)
 	s.counts.accepted.Add(1)
+	s.noteArrival(l)
 	switch {
 	case l.settings.Load().ProxyProtocol:
 		s.awaitProxyHeader(s.newClient(conn, l))
@@ -311,11 +313,12 @@ func (s *Server) rejectWith(conn *stream.Conn, fault *Fault) {
 	s.linger(conn, false)
 }
 
-// Drain asks clients to reconnect: from now on each response closes its connection. New
-// connections are still accepted.
+// Drain begins a stop, and cannot be undone. It asks clients to reconnect: from now on each response closes its
+// connection, and no upload may pause beyond Limits.HeadTimeout. New connections are still accepted.
 func (s *Server) Drain() {
 	if !s.draining.Swap(true) {
 		s.goAway((*client).mustEnd)
+		s.paused.evictAll()
 	}
 }
 
@@ -377,4 +380,11 @@ func until(ctx context.Context, holds func() bool) bool {
 		}
 	}
 	return true
+}
+
+// within is until with a time limit.
+func within(limit time.Duration, holds func() bool) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	defer cancel()
+	return until(ctx, holds)
 }

@@ -85,6 +85,7 @@ func (s *Server) serveTLS(c *client) {
 		if c.session != nil && c.isOutdated() { // Renew has missed it
 			c.session.GoAway()
 		}
+		s.noteArrival(c.listener)
 		c.start()
 	}
 	s.handshakes.Add(-1)

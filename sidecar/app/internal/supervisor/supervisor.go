@@ -262,21 +262,26 @@ func (s *Supervisor) Result(requested bool) error {
 	return nil
 }
 
-// Stop stops the app when its last ordinary request has ended, and after half of the grace period
-// at the latest. ctx is done when that is over.
-func (s *Supervisor) Stop(ctx context.Context, grace time.Duration) {
+// AwaitRequests waits until the app, if there is one, has no ordinary request in progress, or until ctx is done.
+// Streams do not count, because they end only when the app ends them.
+func (s *Supervisor) AwaitRequests(ctx context.Context) {
 	if s == nil {
 		return
 	}
-	latest, cancel := context.WithTimeout(ctx, grace/2)
-	defer cancel()
 	look := time.NewTicker(5 * time.Millisecond)
 	defer look.Stop()
-	for s.options.Ordinary() && latest.Err() == nil {
+	for s.options.Ordinary() && ctx.Err() == nil {
 		select {
 		case <-look.C:
-		case <-latest.Done():
+		case <-ctx.Done():
 		}
+	}
+}
+
+// Stop ends the app for good, if there is one.
+func (s *Supervisor) Stop(ctx context.Context) {
+	if s == nil {
+		return
 	}
 	s.mu.Lock()
 	s.closed = true
