@@ -408,7 +408,7 @@ func TestWhichFailuresRetireAnAddressThatDNSDoesNotConfirm(t *testing.T) {
 		{docker, "shop.test.", missing, "503 fail", false},
 		{docker, "shop.test.", broken, "refused fail refused", false},
 	} {
-		t.Run(fmt.Sprint(c), func(t *testing.T) {
+		t.Run(fmt.Sprintf("%s, %s, %v, %s", c.server, c.origin, c.err, c.steps), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				conf := filepath.Join(t.TempDir(), "resolv.conf")
 				if err := os.WriteFile(conf, []byte("nameserver "+c.server), 0o600); err != nil {

@@ -103,8 +103,9 @@ func TestAStopAwaitsAStreamThatCrossesItsGoAway(t *testing.T) {
 
 func TestAStopDoesNotWaitForAClientThatHasLongBeenIdle(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
-		sc := newSidecar(t)
+		sc := newSidecar(t, to(newUpstream(t, answers(ok))))
 		idle := dialRaw(t, sc.addr)
+		expectOK(t, idle.send(getRoot).response())
 		<-time.After(time.Second)
 		began := time.Now()
 		sc.Drain()
