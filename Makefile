@@ -48,14 +48,14 @@ raced = $(filter-out $(if $(everything),$(OUTSIDE) $(SEQUENTIAL)),$(tested))
 # The suites of make test-all, in groups that can run on separate machines.
 RACE_SUITES      = race race-tls portable network alloc
 CONTAINER_SUITES = compose wire
-OTHER_SUITES     = backends dashboard examples readme outbound php doctor scripts systemd http2 acme prometheus attach kubernetes tools chart release
+OTHER_SUITES     = backends clients dashboard examples readme outbound php doctor scripts systemd http2 acme prometheus attach kubernetes tools chart release
 SUITES           = $(OTHER_SUITES) $(RACE_SUITES) $(CONTAINER_SUITES)
 
 # The tests of make compose that make test-integration runs.
 BASIC_TESTS = TestDefaultRuleChoosesTheClusterAndBackendsTakeTurns TestKilledBackendFailsNoRequestWithGossip \
 	TestEditOfTheMountedScriptTakesEffectUnderLoad TestIdleSidecarsLearnOfADeadBackendByGossip
 
-.PHONY: build help install dist apidiff vulnerabilities notices module demo setup program test test-unit test-integration test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth race-cache base-image compose2 compose-tools faults picture fuzz lint soak scale balance visitors bench simulate spread services-cost fmt
+.PHONY: build help install dist apidiff vulnerabilities notices module demo setup program test test-unit test-integration test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth race-cache base-image compose2 compose-tools faults picture fuzz lint soak scale balance visitors stops bench simulate spread services-cost fmt
 
 ##@ Everyday targets
 
@@ -164,6 +164,10 @@ scripts: ## the types and helpers for script authors, in Node; harmful scripts
 backends: ## real servers as backends
 	@integration/needs.sh apache2 express flask nginx node postgresql python3 redis-server
 	$(SUITE) ./integration/test/backends
+
+clients: ## real HTTP/2 clients, in a network namespace; as root
+	@integration/needs.sh root chromium curl h2 httpx ip javac node unshare
+	$(SUITE) ./integration/test/clients
 
 examples: ## the example scripts between real clients and servers; as root; a separate module
 	@integration/needs.sh root ip unshare
@@ -280,6 +284,10 @@ balance: ## latencies with one slow backend, for each balancing policy
 visitors: ## ordinary clients beside event streams and slow visitors, in a container of 64 MiB and with nginx
 	@integration/needs.sh docker dockerd h2load nginx
 	go run ./integration/measure/visitors -into docs/measurements.md
+
+stops: ## the POSTs that rolling restarts lose, beside nginx and HAProxy; as root
+	@integration/needs.sh root haproxy ip nginx unshare
+	go run ./integration/measure/stops -into docs/measurements.md
 
 ##@ Releases
 

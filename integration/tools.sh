@@ -8,8 +8,8 @@ PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 expand() {
 	for name in "$@"; do
 		case $name in
-		tests) echo apache2 axios boto3 cc chromium compose curl docker express flask fusepy git got gunicorn ip iptables javac mariadbd nginx nock node npm php-fpm postgresql prometheus promtool pyflakes pytest python3 redis-server request requests rpm sabre-dav slowhttptest systemd-analyze taskset tsc undici unshare wordpress ;;
-		bench) echo caddy cc h2load haproxy nginx njs php-fpm taskset wrk ;;
+		tests) echo apache2 axios boto3 cc chromium compose curl docker express flask fusepy git got gunicorn h2 httpx ip iptables javac mariadbd nginx nock node npm php-fpm postgresql prometheus promtool pyflakes pytest python3 redis-server request requests rpm sabre-dav slowhttptest systemd-analyze taskset tsc undici unshare wordpress ;;
+		bench) echo caddy cc h2load haproxy ip nginx njs php-fpm taskset unshare wrk ;;
 		cluster) echo cni containerd curl etcd flock ip iptables nsenter openssl unshare ;;
 		*) echo "$name" ;;
 		esac
@@ -20,7 +20,7 @@ is_installed() {
 	case $1 in
 	axios | express | got | nock | request | undici) [ -e "/usr/share/nodejs/$1" ] ;;
 	cni) [ -e /usr/lib/cni/bridge ] ;;
-	boto3 | flask | fusepy | pyflakes | pytest | requests) /usr/bin/python3 -c "import $1" ;;
+	boto3 | flask | fusepy | h2 | httpx | pyflakes | pytest | requests) /usr/bin/python3 -c "import $1" ;;
 	compose) docker compose version || command -v docker-compose ;;
 	iptables) [ -n "${IPTABLES_IMAGE:-}" ] || command -v iptables ;;
 	postgresql) ls /usr/lib/postgresql/*/bin/postgres ;;
@@ -43,7 +43,7 @@ missing() {
 packages_of() {
 	for tool in "$@"; do
 		case $tool in
-		boto3 | flask | fusepy | pyflakes | pytest | requests) package=python3-$tool ;;
+		boto3 | flask | fusepy | h2 | httpx | pyflakes | pytest | requests) package=python3-$tool ;;
 		axios | express | got | nock | request | undici) package=node-$tool ;;
 		cc) package="gcc libc6-dev" ;;
 		cni) package=containernetworking-plugins ;;
