@@ -14,6 +14,10 @@ const (
 	ResendDivisor = 2
 	// Subrequests wait for a service that may hang.
 	subrequestsDivisor = 4
+	// SmallResponsesDivisor gives the part of that share which the waiting responses of a cluster leave to others.
+	SmallResponsesDivisor = 4
+	// Large responses to subrequests get this part for their text, and as much again for their parsed form.
+	responsesDivisor = 4
 	// CopiesDivisor applies to the disk, too.
 	CopiesDivisor = 8
 	// This part of each share is available whatever other requests hold. A stalled cluster can use up the

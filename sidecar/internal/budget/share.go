@@ -8,6 +8,9 @@ type Shares struct {
 	Parsed      Share // Parsed holds the bodies that routers have parsed.
 	Subrequests Share // Subrequests count with the requests that wait for them.
 	Copies      Share // Copies are requests to a mirror.
+
+	Responses       QueuedShare // Responses holds the large responses to subrequests, with a queue for each cluster.
+	ParsedResponses QueuedShare // ParsedResponses is held only while a script runs, so one queue is enough.
 }
 
 func (s *Shares) init(b *Budget) {
@@ -15,6 +18,8 @@ func (s *Shares) init(b *Budget) {
 	s.Parsed = Share{budget: b, divisor: parsedDivisor}
 	s.Subrequests = Share{budget: b, divisor: subrequestsDivisor}
 	s.Copies = Share{budget: b, divisor: CopiesDivisor}
+	s.Responses = QueuedShare{budget: b, divisor: responsesDivisor, guaranteed: minMembers, queues: map[string][]*Claim{}}
+	s.ParsedResponses = QueuedShare{budget: b, divisor: responsesDivisor, guaranteed: 1, computes: true, queues: map[string][]*Claim{}}
 }
 
 // Share limits one use of memory to a part of the limit. Any goroutine may use it.
