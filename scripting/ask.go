@@ -119,6 +119,10 @@ func (rt *runtime) newReply(answer *input.Answer) goja.Value {
 				}
 			}
 			return made.headers
+		case "json":
+			if answer.NeedsParsing() {
+				rt.parse(answer)
+			}
 		case "text":
 			if made.text == nil {
 				made.text = rt.Text(answer.Text())
@@ -127,6 +131,18 @@ func (rt *runtime) newReply(answer *input.Answer) goja.Value {
 		}
 		return nil
 	})
+}
+
+// parse parses a large answer. That is not the script's work, so the call's time and memory count from zero afterwards.
+func (rt *runtime) parse(answer *input.Answer) {
+	defer rt.abortIfWanted()
+	rt.becomeLong()
+	if !rt.ticket.beginParsing() {
+		rt.poll()
+		rt.Throw("the request has ended")
+	}
+	defer rt.ticket.endParsing()
+	answer.Parse(rt.view.request)
 }
 
 // replyHeaders are the headers in the result of ctx.ask. Each is a string, or a list if it is repeated.

@@ -71,7 +71,7 @@ func maxRuntimes(limit int64, data int) int {
 }
 
 // acquire reserves a runtime for one call. It returns nil if none becomes idle within the
-// timeout of the script.
+// timeout of the script, not counting the time in which a runtime parses an input.
 func (s *Script) acquire() *runtime {
 	if rt, _ := s.pool.recent.Get().(*runtime); rt != nil && rt.ticket.begin() {
 		return rt
@@ -121,7 +121,10 @@ func (s *Script) waitForRuntime() *runtime {
 			continue
 		}
 		elapsed, _ := watch.lap(time.Now(), s.options.processTime(), step)
-		if left -= min(elapsed, step); left < step/2 {
+		if !p.isParsing() {
+			left -= min(elapsed, step)
+		}
+		if left < step/2 {
 			return nil
 		}
 		if p.isDueToGrow(turn, step) {
@@ -174,9 +177,13 @@ func (p *pool) count() int {
 }
 
 // isBusy reports whether a runtime is in use or being created.
-func (p *pool) isBusy() bool {
+func (p *pool) isBusy() bool { return p.has(func(is phase) bool { return is != idle }) }
+
+func (p *pool) isParsing() bool { return p.has(func(is phase) bool { return is == parsing }) }
+
+func (p *pool) has(match func(phase) bool) bool {
 	for i := range p.highest.Load() {
-		if rt := p.slots[i].Load(); rt != nil && phaseOf(rt.ticket.state.Load()) != idle {
+		if rt := p.slots[i].Load(); rt != nil && match(phaseOf(rt.ticket.state.Load())) {
 			return true
 		}
 	}

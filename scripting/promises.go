@@ -57,11 +57,11 @@ func (rt *runtime) unfinishedError() error {
 
 var errDropJobs = errors.New("promise callbacks do not run in a routing script")
 
-// dropJobs clears the engine's queue of promise callbacks, which the engine does when
+// clearEngine clears the engine's stack, and its queue of promise callbacks, which the engine does when
 // an interrupted call unwinds. The ticket is still held, and a runtime that the
 // watchdog interrupts is discarded anyway, so no other interrupt can be lost.
-func (rt *runtime) dropJobs() {
-	if !rt.promises.unfinished || rt.broken {
+func (rt *runtime) clearEngine() {
+	if rt.broken {
 		return
 	}
 	rt.promises.unfinished = false

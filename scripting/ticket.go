@@ -9,6 +9,7 @@ import "sync/atomic"
 //	preparing -> running                         created, now running the script's top-level code
 //	idle -> running -> idle                      the call ended in time
 //	        running -> running                   the owner starts another call with a new deadline
+//	        running -> parsing -> running        the same, after parsing an input, to which no limit applies
 //	        running -> interrupted -> retired    interrupted by the watchdog; the call ended afterwards
 //	        running -> interrupted -> abandoned  the call did not end; the watchdog gave the runtime up
 //	idle -> retired                              an unused spare
@@ -25,6 +26,7 @@ const (
 	preparing phase = iota
 	idle
 	running
+	parsing
 	interrupted
 	abandoned
 	retired
@@ -54,6 +56,15 @@ func (t *ticket) restart() bool {
 	state := t.state.Load()
 	return phaseOf(state) == running && t.state.CompareAndSwap(state, (state|phaseMask)+1+uint64(running))
 }
+
+// beginParsing keeps the watchdog from interrupting the call, until endParsing. It returns false if that has already happened.
+func (t *ticket) beginParsing() bool {
+	state := t.state.Load()
+	return phaseOf(state) == running && t.move(state, parsing)
+}
+
+// endParsing continues the call with a new deadline.
+func (t *ticket) endParsing() { t.state.Store((t.state.Load() | phaseMask) + 1 + uint64(running)) }
 
 // end makes the runtime idle again. It returns false if the watchdog has interrupted
 // the call; the caller must then retire the runtime.

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 	"unicode/utf8"
+	"unsafe"
 
 	"outrider/scripting/internal/chars"
 	"outrider/scripting/internal/jsvalue"
@@ -20,6 +21,15 @@ type Answer struct {
 	body     string
 	text     *string // nil until the script reads it
 	missing  bool    // the record lacks what the script has read
+
+	large  *largeJSON // nil if Value is complete from the start
+	parsed bool       // Parse has completed it
+}
+
+func (a *Answer) setValue(document []byte) {
+	if v, err := parseJSON(document, &a.missing); err == nil {
+		a.Value = *v
+	}
 }
 
 // Text returns the body as a text, and notes that the script has read it.
@@ -49,7 +59,7 @@ func NewAnswer(status int, header http.Header, body []byte) string {
 			answer.Headers[name] = strings.Join(texts, ", ")
 		}
 	}
-	if isReadableJSON(body) {
+	if isReadableJSON(string(body)) {
 		answer.JSON = body
 	}
 	text, err := json.Marshal(answer)
@@ -59,10 +69,13 @@ func NewAnswer(status int, header http.Header, body []byte) string {
 	return string(text)
 }
 
-// isReadableJSON reports whether a script gets a body as json. For an empty one, json.Valid would allocate an error.
-func isReadableJSON(body []byte) bool {
-	return len(body) > 0 && json.Valid(body) && chars.JSONDepth(string(body)) < jsvalue.MaxDepth
+// isReadableJSON reports whether a script gets a body as json.
+func isReadableJSON(body string) bool {
+	return mayBeJSON(body) && json.Valid(readOnlyBytes(body)) && chars.JSONDepth(body) < jsvalue.MaxDepth
 }
+
+// readOnlyBytes returns the bytes of a text without copying them.
+func readOnlyBytes(text string) []byte { return unsafe.Slice(unsafe.StringData(text), len(text)) }
 
 // bodySeparator precedes the body in an answer. JSON cannot contain it.
 const bodySeparator = "\x00"
@@ -76,10 +89,10 @@ func NewAnswerWithBody(status int, header http.Header, body []byte) string {
 // splitAnswer returns the JSON of an answer's status, headers and json, and its body. See [Answered] for its forms.
 func splitAnswer(answer string) (document []byte, body string) {
 	if head, body, found := strings.Cut(answer, bodySeparator); found {
-		if !mayBeJSON(body) || !isReadableJSON([]byte(body)) {
+		if !isReadableJSON(body) {
 			return []byte(head), body
 		}
-		return []byte(strings.TrimSuffix(head, "}") + `,"json":` + body + "}"), body
+		return withJSON(head, body), body
 	}
 	var given struct {
 		Status  json.RawMessage `json:"status,omitempty"`
@@ -90,14 +103,19 @@ func splitAnswer(answer string) (document []byte, body string) {
 	if json.Unmarshal([]byte(answer), &given) != nil || given.Text == nil {
 		return []byte(answer), string(given.JSON)
 	}
-	if body, given.Text = *given.Text, nil; given.JSON == nil && isReadableJSON([]byte(body)) {
+	if body, given.Text = *given.Text, nil; given.JSON == nil && isReadableJSON(body) {
 		given.JSON = []byte(body)
 	}
 	document, _ = json.Marshal(given) // cannot fail for what was JSON
 	return document, body
 }
 
-// mayBeJSON judges a text by its first character, which saves a page of HTML from being copied.
+// withJSON adds the property json to the JSON of an answer's head.
+func withJSON(head, value string) []byte {
+	return []byte(strings.TrimSuffix(head, "}") + `,"json":` + value + "}")
+}
+
+// mayBeJSON judges a text by its first character, which saves json.Valid from allocating an error.
 func mayBeJSON(text string) bool {
 	text = strings.TrimLeft(text, " \t\r\n")
 	return text != "" && strings.IndexByte(`{["-0123456789tfn`, text[0]) >= 0

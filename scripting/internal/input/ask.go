@@ -83,10 +83,12 @@ func (a *Awaited) add(q Question, answer string) {
 		answer = `{"status":0,"headers":{}}`
 	}
 	var document []byte
-	document, known.body = splitAnswer(answer)
-	if v, err := parseJSON(document, &known.missing); err == nil {
-		known.Value = *v
+	if known.large, known.body = splitLargeJSON(answer); known.large != nil {
+		document = known.large.document
+	} else {
+		document, known.body = splitAnswer(answer)
 	}
+	known.setValue(document)
 	a.answers = append(a.answers, known)
 }
 

@@ -24,6 +24,18 @@ type Wanted interface {
 	Await(to *Awaited, r Request, from Sources) *decision.Respond
 }
 
+// Await gets an input for the next run. If the request cannot be decided, it returns the response, and the rule
+// that logs show for it.
+func (a *Awaited) Await(wanted Wanted, r Request, from Sources) (refused *decision.Respond, rule string) {
+	a.releaseAnswers(r)
+	if refused = wanted.Await(a, r, from); refused == nil {
+		refused = a.reserveAnswers(r)
+	} else if _, asks := wanted.(*wantedAnswer); !asks {
+		return refused, "request body"
+	}
+	return refused, "subrequest"
+}
+
 // Refusal returns the response to a request that cannot be decided.
 func Refusal(status int, reason string) *decision.Respond {
 	return &decision.Respond{

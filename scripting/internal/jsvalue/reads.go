@@ -19,8 +19,8 @@ type partsRead struct {
 // not exist.
 const unreadKey = "..."
 
-// unreadObject stands in a record for a value of which nothing is known.
-const unreadObject = `{"` + unreadKey + `":[]}`
+// UnreadObject stands in a record for a value of which nothing is known.
+const UnreadObject = `{"` + unreadKey + `":[]}`
 
 // Recording is part of the call, and must not use up its time: a body of which the script has read
 // more than maxRecorded bytes is not recorded. Each value counts as recordedValue bytes and its text.
@@ -56,7 +56,7 @@ func (v *Value) ReadParts() string {
 		return ""
 	}
 	if v.recordedSize(0) > maxRecorded {
-		return unreadObject
+		return UnreadObject
 	}
 	var b strings.Builder
 	v.writeParts(&b)
@@ -125,7 +125,7 @@ func (o *Object) writeParts(b *strings.Builder) {
 		if isRead {
 			o.Values[i].writeParts(b)
 		} else {
-			b.WriteString(unreadObject)
+			b.WriteString(UnreadObject)
 		}
 	}
 	if hidden && !o.reads.listed {
