@@ -7,6 +7,7 @@ import (
 
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
+	"outrider/sidecar/internal/budget"
 )
 
 // Question is a request that the router sends to a cluster in order to decide.
@@ -22,22 +23,23 @@ const askCost = 48 << 10
 
 // Ask sends a question to a cluster, within the cluster's timeouts, and returns the response as HTTP/1.1. If
 // there is none, that is the one that a client would get. Only Route may call it, and has to end after an
-// error. Time in Ask does not count for Router.Limit.
+// error. Time in Ask does not count for Router.Limit. A large response takes its memory until Route returns.
+// It waits for that up to Limits.HeadTimeout, and then Ask fails.
 func (r *Request) Ask(to *cluster.Cluster, q Question) (response []byte, err error) {
-	err = r.Wait(func() error {
-		response = r.ask(to, q)
-		return nil
+	err = r.Wait(func() (err error) {
+		response, err = r.ask(to, q)
+		return err
 	})
 	return response, err
 }
 
-func (r *Request) ask(to *cluster.Cluster, q Question) []byte {
+func (r *Request) ask(to *cluster.Cluster, q Question) ([]byte, error) {
 	s, limits := r.server, &r.settings.Limits
 	if name := ambiguousField(q.Header); name != "" {
 		return s.faultResponse(&Fault{
 			Status: http.StatusBadRequest, Type: "http_request_error",
 			Detail: fmt.Sprintf("the header %s has different values in its spellings with hyphens and with underscores", name),
-		})
+		}), nil
 	}
 	cost := int64(askCost + len(q.Body))
 	for _, h := range q.Header {
@@ -47,7 +49,7 @@ func (r *Request) ask(to *cluster.Cluster, q Question) []byte {
 		return s.faultResponse(&Fault{
 			Status: http.StatusServiceUnavailable, Type: "proxy_internal_response", RetryAfter: true,
 			Detail: fmt.Sprintf("too many subrequests are waiting for responses; this one was for cluster %s (limits.buffers)", to.Name()),
-		})
+		}), nil
 	}
 	defer s.budget.Subrequests.Release(cost)
 	var edits []HeaderEdit
@@ -58,10 +60,14 @@ func (r *Request) ask(to *cluster.Cluster, q Question) []byte {
 	}
 	policy := to.Policy()
 	sub.most, sub.until = limits.Body+int64(limits.responseHead().Head), s.clock()+policy.Hold+policy.Connect+policy.Response
-	if _, err := sub.send(&Decision{Cluster: to, RequestHeaders: edits}, nil); err != nil && len(sub.response) == 0 {
-		return s.faultResponse(&Fault{Status: http.StatusBadGateway, Type: "proxy_internal_error", Detail: "no response from cluster " + to.Name()})
+	sub.client.asked, sub.claim = sub, &budget.ClaimsOf(r).Received
+	switch _, err := sub.send(&Decision{Cluster: to, RequestHeaders: edits}, nil); {
+	case sub.noRoom:
+		return nil, budget.ErrNoRoom
+	case err != nil && len(sub.response) == 0:
+		return s.faultResponse(&Fault{Status: http.StatusBadGateway, Type: "proxy_internal_error", Detail: "no response from cluster " + to.Name()}), nil
 	}
-	return sub.response
+	return sub.response, nil
 }
 
 // dropDelegatedBody ends the response to a subrequest after its head if it has X-Accel-Redirect. Since nginx

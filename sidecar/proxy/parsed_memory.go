@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"outrider/sidecar/internal/budget"
 )
 
 // parsedQueue lets requests wait for the share of parsed bodies.
@@ -60,8 +62,9 @@ func (r *Request) takeParsed(bytes int64) (released <-chan struct{}, err error) 
 	return q.released, nil
 }
 
-// ReleaseParsed gives back what ReserveParsed has taken, before Route returns.
+// ReleaseParsed gives back what ReserveParsed has taken, and the memory of parsed responses, before Route returns.
 func (r *Request) ReleaseParsed() {
+	budget.ClaimsOf(r).Parsed.Release()
 	if r.parsed == 0 {
 		return
 	}

@@ -26,6 +26,8 @@ const maxRequestID = 128
 // Request is a request as the client sent it, and what was read and written on the client's
 // connection. Its exported methods are for a Router; all strings that they return are copies.
 type Request struct {
+	claimHolder //nolint:unused // budget.ClaimsOf uses its method
+
 	// These say where the request has arrived. It keeps the settings that were in force then, even
 	// over a reload. trusted is set if the client is a trusted proxy.
 	server   *Server

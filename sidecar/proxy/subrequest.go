@@ -6,6 +6,7 @@ import (
 
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
+	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/internal/spool"
 	"outrider/sidecar/stream"
 )
@@ -25,6 +26,9 @@ type subrequest struct {
 	taken    int64         // taken counts the bytes of the response so far.
 	most     int64         // The client takes at most this many bytes.
 	until    time.Duration // The client gives up at this time, on the server's clock.
+
+	claim  *budget.Claim // claim takes the memory for a large response, unless discards is set.
+	noRoom bool          // The response was given up for lack of memory.
 }
 
 // errTakesNoMore ends a response that is too long for a subrequest.

@@ -35,6 +35,15 @@ func copyRequest(r scripting.Request) requestCopy {
 	return c
 }
 
+// size returns the bytes of the body, and of the responses to subrequests.
+func (c *requestCopy) size() int64 {
+	size := len(c.body)
+	for i := range c.answered {
+		size += len(c.answered[i].Answer)
+	}
+	return int64(size)
+}
+
 // MaxBody implements scripting.BodyReader.
 func (c *requestCopy) MaxBody() int64 { return c.most }
 
@@ -76,6 +85,21 @@ func (c *requestCopy) ReserveParsed(bytes int64) *scripting.Respond {
 	return c.fetch(func(r scripting.Request) *scripting.Respond {
 		if limiter, ok := r.(scripting.MemoryLimiter); ok {
 			return limiter.ReserveParsed(bytes)
+		}
+		return nil
+	})
+}
+
+// ReserveAnswers is like ReserveParsed, for the large responses to subrequests.
+func (c *requestCopy) ReserveAnswers(bytes int64) *scripting.Respond {
+	if c.original == nil {
+		return nil
+	}
+	return c.fetch(func(r scripting.Request) *scripting.Respond {
+		if limiter, ok := r.(interface {
+			ReserveAnswers(int64) *scripting.Respond
+		}); ok {
+			return limiter.ReserveAnswers(bytes)
 		}
 		return nil
 	})

@@ -24,7 +24,7 @@ type Shadowing struct {
 
 const (
 	shadowQueue       = 256         // requests that may wait for the shadow; others are dropped
-	shadowBodies      = 4 << 20     // bytes of their bodies at which the queue is full
+	shadowBodies      = 4 << 20     // bytes of their bodies, and of the responses to their subrequests, at which the queue is full
 	shadowLogInterval = time.Minute // how often changed results are logged
 )
 
@@ -35,7 +35,7 @@ type shadow struct {
 	log    logrus.FieldLogger
 	on     atomic.Pointer[version] // nil for none
 	queue  chan shadowJob
-	queued atomic.Int64 // bytes of the bodies in queue
+	queued atomic.Int64 // the size of the requests in queue
 	counts ShadowCounts
 
 	// guarded by Versions.changing
@@ -84,7 +84,7 @@ func (s *shadow) offer(r scripting.Request, d *scripting.Decision) {
 	if !on.script.ReadsBody() {
 		request.body = nil
 	}
-	size := int64(len(request.body))
+	size := request.size()
 	if s.queued.Add(size)-size > shadowBodies {
 		s.drop(size)
 		return
@@ -111,7 +111,7 @@ func (s *shadow) run(ctx context.Context) {
 		select {
 		case one := <-s.queue:
 			s.ask(one)
-			s.queued.Add(-int64(len(one.request.body)))
+			s.queued.Add(-one.request.size())
 		case <-tell.C:
 			now := s.status()
 			if n := now.Moves.Moved + now.Failed; n > 0 && (now.Version != told.Version || n != told.Moves.Moved+told.Failed) {

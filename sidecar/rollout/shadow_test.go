@@ -3,8 +3,10 @@ package rollout_test
 import (
 	"cmp"
 	"path/filepath"
+	"strings"
 	"testing"
 
+	"outrider/scripting"
 	"outrider/scripting/record"
 	"outrider/sidecar/rollout"
 )
@@ -96,6 +98,26 @@ func TestAShadowThatHangsDelaysNoRequest(t *testing.T) {
 	}
 	if n := s.ShadowCounts().Dropped.Load(); n < 1000 {
 		t.Errorf("only %d of 2,000 were dropped while the shadow hung", n)
+	}
+}
+
+// informed is a request whose subrequest has got 1 MiB.
+type informed struct{ get }
+
+func (informed) Answered() []scripting.Answered {
+	return []scripting.Answered{{Answer: strings.Repeat("x", 1<<20)}}
+}
+
+func TestResponsesToSubrequestsFillTheQueueOfTheShadow(t *testing.T) {
+	t.Parallel()
+	_, option := withShadow(t, `function route(req, ctx) { return ctx.clusters[['han', 'gs'].join('')]; }`)
+	s := open(t, always("one"), option, func(with *setup) { with.options.Clusters = hangingClusters{release: t.Context().Done()} }).watched()
+	s.awaitShadow("")
+	for range 8 {
+		s.Route(informed{})
+	}
+	if n := s.ShadowCounts().Dropped.Load(); n != 3 {
+		t.Errorf("%d of 8 were dropped, want 3", n)
 	}
 }
 

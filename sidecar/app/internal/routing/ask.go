@@ -3,6 +3,7 @@ package routing
 import (
 	"bufio"
 	"bytes"
+	"errors"
 	"io"
 	"net/http"
 
@@ -29,18 +30,31 @@ func (v *clusterView) ask(r scripting.Request, q scripting.Question) (answer str
 	return answer, nil
 }
 
-// readAnswer converts a response to the value of ctx.ask. One that is not complete counts as none.
+// readAnswer converts a response to the value of ctx.ask. One that is not complete counts as none. It overwrites raw.
 func readAnswer(raw []byte, method string) (status int, answer string) {
 	response, err := readFinalResponse(bufio.NewReader(bytes.NewReader(raw)), method)
 	if err != nil {
 		return noAnswer()
 	}
 	defer func() { _ = response.Body.Close() }()
-	body, err := io.ReadAll(response.Body)
+	body, err := readInPlace(response.Body, raw)
 	if err != nil {
 		return noAnswer()
 	}
 	return response.StatusCode, scripting.NewAnswerWithBody(response.StatusCode, response.Header, body)
+}
+
+// readInPlace moves a body to the start of the message from which it is read. It is shorter than that, and so
+// overwrites only what has been read.
+func readInPlace(body io.Reader, message []byte) ([]byte, error) {
+	for size := 0; ; {
+		n, err := body.Read(message[size:])
+		if size += n; errors.Is(err, io.EOF) {
+			return message[:size], nil
+		} else if err != nil {
+			return nil, err
+		}
+	}
 }
 
 // readFinalResponse skips interim responses, such as 103 Early Hints.

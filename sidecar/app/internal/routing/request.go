@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"outrider/scripting"
+	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/proxy"
 )
 
@@ -39,10 +40,22 @@ func (s scriptRequest) ReserveParsed(bytes int64) *scripting.Respond {
 	return refusal(s.Request.ReserveParsed(bytes))
 }
 
+// ReserveAnswers sets the memory that the script may take to parse the large responses to its subrequests.
+func (s scriptRequest) ReserveAnswers(bytes int64) *scripting.Respond {
+	claims := budget.ClaimsOf(s.Request)
+	if claims.Parsed.Release(); bytes == 0 {
+		return nil
+	}
+	return refusal(s.Request.Wait(func() error { return claims.ReserveParsed(bytes) }))
+}
+
 // refusal returns the response to a request whose inputs are not available; nil if err is.
 func refusal(err error) *scripting.Respond {
 	if err == nil {
 		return nil
+	}
+	if errors.Is(err, budget.ErrNoRoom) {
+		err = &proxy.Fault{Status: http.StatusServiceUnavailable, Detail: err.Error(), RetryAfter: true}
 	}
 	refused := &scripting.Respond{Status: http.StatusBadRequest, Body: "outrider: " + err.Error() + "\n"}
 	if fault, ok := errors.AsType[*proxy.Fault](err); ok && fault.Status != 0 {
