@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/sirupsen/logrus"
 )
 
 // listingRights responds with JSON whose parsed form takes about 5 MiB.
@@ -45,6 +47,43 @@ func TestClientGets503IfNoRoomComesForAResponse(t *testing.T) {
 	first.Go(func() { _, _ = s.try("/") })
 	eventually(t, "the first request holds its response", func() bool { return one.served.Load() == 1 })
 	if a := s.get("/"); a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" || !strings.Contains(a.body, "limits.buffers") {
+		t.Errorf("got %d %s", a.status, a.body)
+	}
+}
+
+// holdingHook blocks a script in console.log('hold me'), until release is closed.
+type holdingHook struct{ reached, release chan struct{} }
+
+func (holdingHook) Levels() []logrus.Level { return logrus.AllLevels }
+
+func (h holdingHook) Fire(e *logrus.Entry) error {
+	if strings.Contains(e.Message, "hold me") {
+		close(h.reached)
+		<-h.release
+	}
+	return nil
+}
+
+func TestClientGets503WhileAFallbackVersionHoldsTheRoomForParsing(t *testing.T) {
+	const script = "function route(req, ctx) { %s if (ctx.ask('two', { path: req.path }).json?.path === '/first') console.log('hold me'); return 'one' }"
+	two := newBackend(t, "two")
+	two.does(listingRights)
+	s := startScript(t, fmt.Sprintf(script, ""), twoClusters(newBackends(t, "one"), []*backend{two}, seldom)+"limits: { buffers: 4MiB, head_timeout: 1s }\nscript: { timeout: 10s }\n")
+	c, err := s.load()
+	if err != nil {
+		t.Fatal(err)
+	}
+	version := s.Status().Script.Version
+	writeFile(t, c.Script.File, fmt.Sprintf(script, "if (req.path === '/first') throw new Error('a bug');"))
+	eventually(t, "the new version is active", func() bool { return s.Status().Script.Version != version })
+	hook := holdingHook{make(chan struct{}), make(chan struct{})}
+	s.log.logger.AddHook(hook)
+	var first sync.WaitGroup
+	defer first.Wait()
+	defer close(hook.release)
+	first.Go(func() { _, _ = s.try("/first") })
+	<-hook.reached
+	if a := s.get("/second"); a.status != http.StatusServiceUnavailable || !strings.Contains(a.body, "limits.buffers") {
 		t.Errorf("got %d %s", a.status, a.body)
 	}
 }

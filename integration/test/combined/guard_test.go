@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 )
 
@@ -46,6 +47,13 @@ var (
 		wrongSubrequest: fmt.Sprintf("ctx.ask('auth', { method: 'POST', path: '/introspect', %s, body: req.headers.get('authorization') === %q ? 'token=none' : %q }); ",
 			formHeader, validToken, "token="+url.QueryEscape(validToken)),
 	}
+	// listingGuard gets two responses that need a claim, one with a length and one without.
+	listingGuard = guard{
+		code: readCredentials + "for (const path of ['/rights', '/rights?length']) { const reply = ctx.ask('auth', { path, headers: { Authorization: credentials } }); " +
+			"if (reply.status >= 500) return { respond: { status: 503 } }; if (reply.json?.denied)" + refuse + " }",
+		statusForHugeToken: http.StatusForbidden,
+		wrongSubrequest:    "ctx.ask('auth', { path: '/rights' }).json; ",
+	}
 	forwardingGuard = guard{
 		code: readCredentials + "const reply = ctx.ask('auth', { path: '/forward', headers: { ...req.headers, 'X-Forwarded-Host': 'shop.test' } }); " +
 			"if (reply.status >= 500) return { respond: { status: 503 } }; if (reply.status !== 200 || reply.headers.getSetCookie().length !== 2)" + refuse,
@@ -59,6 +67,14 @@ func serveAuthorization(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength > 0 && r.PostFormValue("token") == validToken {
 			_, _ = io.WriteString(w, "active\n")
 		}
+		return
+	}
+	if r.URL.Path == "/rights" {
+		body := fmt.Sprintf(`{"rights":[%s{}],"denied":%t}`, strings.Repeat(`{"may":"read whatever is on the shelves of this shop"},`, 1300), r.Header.Get("Authorization") != validToken)
+		if r.URL.RawQuery == "length" {
+			w.Header().Set("Content-Length", strconv.Itoa(len(body)))
+		}
+		_, _ = io.WriteString(w, body)
 		return
 	}
 	if r.URL.Path == "/forward" && r.Header.Get("X-Forwarded-Host") == "shop.test" {

@@ -10,6 +10,7 @@ var setupDimensions = []dimension[setup]{
 		{"req.token", 1, func(s *setup) { s.guard = tokenGuard }},
 		{"ctx.ask", 2, func(s *setup) { s.guard = askingGuard }},
 		{"ctx.ask with a body", 2, func(s *setup) { s.guard = postingGuard }},
+		{"ctx.ask with large responses", 1, func(s *setup) { s.guard = listingGuard }},
 		{"forward authentication", 1, func(s *setup) { s.guard = forwardingGuard }},
 	}},
 	{"calls", []choice[setup]{
