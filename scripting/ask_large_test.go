@@ -44,7 +44,7 @@ func (r *reservingRequest) Wait(f func()) (refused *Respond) {
 
 func TestLargeResponseReadsLikeASmallOne(t *testing.T) {
 	nested := func(depth int) string { return strings.Repeat("[", depth) + strings.Repeat("]", depth) }
-	for _, body := range []string{`{"a":[1],"b":2}`, "null", "7", `{"a":`, "<p>", "\"Zo\xeb\"", "\uFEFF{}", nested(99), nested(100)} {
+	for _, body := range []string{`{"a":[1],"b":2}`, "null", "7", `{"a":`, "<p>", "\"Zo\xeb\xeb\"", "\uFEFF{}", nested(99), nested(100)} {
 		for _, code := range []string{"r.json?.a", "r", "{ ...r }", "Object.keys(r)", "'json' in r", "structuredClone(r)", "r.json === r.json", "r.text.trim()"} {
 			read := func(body string) string {
 				return load(t, "function route(req, ctx) { const r = ctx.ask('two'); return { respond: { body: JSON.stringify(["+code+"]) } } }", answering(body)).eval(t, get("/"))

@@ -10,7 +10,7 @@ import (
 )
 
 // claimHolder is embedded under this name so that it is no part of the public API.
-type claimHolder = budget.ClaimHolder
+type claimHolder = budget.ClaimHolder //nolint:unused // budget.ClaimsOf uses its method
 
 const (
 	// smallResponse is the size, in bytes, up to which the body of a subrequest's response needs no claim.

@@ -116,7 +116,7 @@ func (s *QueuedShare) remove(c *Claim) {
 	}
 }
 
-// Claims are what a request holds for the large responses to its subrequests.
+// Claims holds the memory of one request for the large responses to its subrequests.
 type Claims struct {
 	Budget   *Budget
 	Received Claim // Received belongs to Shares.Responses.
