@@ -24,7 +24,8 @@ type Status struct {
 	Clients   int              `json:"clients"`            // open client connections
 	Active    int              `json:"active"`             // active requests
 
-	DiskBuffers *DiskStatus `json:"disk_buffers,omitempty"` // absent: no body is kept on disk
+	DiskBuffers   *DiskStatus   `json:"disk_buffers,omitempty"`   // absent: no body is kept on disk
+	SocketBuffers *SocketStatus `json:"socket_buffers,omitempty"` // absent: there is no memory limit of cgroup v2
 
 	Overrides []OverrideStatus `json:"overrides,omitempty"` // temporary decisions that precede the script
 
@@ -41,6 +42,13 @@ type Status struct {
 type DiskStatus struct {
 	Used  int64 `json:"used_bytes"`  // bytes of the bodies that are on disk now
 	Limit int64 `json:"limit_bytes"` // limits.disk_buffers, or the room in the temporary directory
+}
+
+// SocketStatus describes the kernel's memory for the data in sockets.
+type SocketStatus struct {
+	Used    int64 `json:"used_bytes"`         // bytes in all sockets of the container
+	Limit   int64 `json:"memory_limit_bytes"` // the container's memory limit
+	Bounded bool  `json:"bounded"`            // long transfers get small buffers
 }
 
 // ListenerStatus describes a listener for requests.

@@ -30,6 +30,7 @@ import (
 	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/internal/identity"
 	"outrider/sidecar/internal/procs"
+	"outrider/sidecar/internal/sockmem"
 	"outrider/sidecar/logsink"
 	"outrider/sidecar/process"
 	"outrider/sidecar/proxy"
@@ -65,6 +66,8 @@ type Options struct {
 	// TotalMemory is the memory of the container or machine in bytes, including the app's share, or 0 if that is
 	// unknown. It bounds the data that the kernel holds for clients that have left.
 	TotalMemory int64
+	// SocketMemory bounds the buffers of sockets when they take too much of the memory limit. It may be nil.
+	SocketMemory *sockmem.Limiter
 	// Processors adapts the number of processors to the work; the caller runs it. It may be nil.
 	Processors *procs.Governor
 	// Environment is that of the process. The app gets it, without the sidecar's own variables.
@@ -228,6 +231,7 @@ func New(c *config.Config, o Options) (*App, error) {
 	to.setClusters(clusterLabels(c, c.ClusterNames()))
 	a.observers.Store(to)
 	loop := newLoop(o.Dial)
+	loop.LimitSocketMemory(o.SocketMemory)
 	a.budget = budget.Of(loop)
 	a.allowForReadAhead(c)
 	settings := a.proxySettings(c, to)
@@ -500,6 +504,7 @@ func (a *App) tick() {
 		u.Tick()
 	}
 	a.peers.Tick()
+	a.options.SocketMemory.Tick()
 	a.clusters.ForgetLostReplicas(time.Now())
 	a.overrides.Expire()
 	a.waits.Tick(a.observers.Load().recent, time.Now())

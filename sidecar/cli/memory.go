@@ -12,6 +12,8 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/sirupsen/logrus"
 
+	"outrider/sidecar/internal/cgroup"
+	"outrider/sidecar/internal/sockmem"
 	"outrider/sidecar/stream"
 )
 
@@ -40,10 +42,20 @@ func setMemoryLimit(log logrus.FieldLogger, withApp bool) (own, total int64) {
 	return cmp.Or(available, int64(machine)), cmp.Or(limit, int64(machine))
 }
 
+// newSocketLimiter returns nil unless limit is that of a cgroup v2. It judges by the whole container, since the
+// kernel does not count the sockets of an app apart.
+func newSocketLimiter(limit int64, log logrus.FieldLogger) (_ *sockmem.Limiter, closeCgroup func()) {
+	group := cgroup.Open("/", limit)
+	if group == nil {
+		return nil, func() {}
+	}
+	return sockmem.New(limit, group.SocketMemory, log), group.Close
+}
+
 // leaveRoomForSockets lowers the limit that setMemoryLimit has derived, by the kernel's memory for the clients'
-// sockets, until ctx ends. Otherwise garbage and thousands of sockets together exceed the container's limit.
+// sockets and for buffered data, until ctx ends. Otherwise garbage and sockets together exceed the container's limit.
 // It looks after each collection, so it does not wake an idle sidecar.
-func leaveRoomForSockets(ctx context.Context, clients func() int) {
+func leaveRoomForSockets(ctx context.Context, clients func() int, buffers *sockmem.Limiter) {
 	goal := debug.SetMemoryLimit(-1)
 	if goal == math.MaxInt64 || os.Getenv("GOMEMLIMIT") != "" {
 		return
@@ -53,7 +65,8 @@ func leaveRoomForSockets(ctx context.Context, clients func() int) {
 		case <-ctx.Done():
 			return
 		case <-nextCollection():
-			debug.SetMemoryLimit(limitBesideSockets(goal, neededMemory(), clients()))
+			sockets := int64(clients())*stream.SocketCost + buffers.Usage().Used
+			debug.SetMemoryLimit(limitBesideSockets(goal, neededMemory(), sockets))
 		}
 	}
 }
@@ -64,8 +77,8 @@ const garbageShare = 16
 
 // limitBesideSockets returns the collector's limit. It stays above the needed memory, since a lower limit
 // frees nothing, and only makes the collector run all the time.
-func limitBesideSockets(goal, needed int64, clients int) int64 {
-	return min(goal, max(goal-int64(clients)*stream.SocketCost, needed+goal/garbageShare))
+func limitBesideSockets(goal, needed, sockets int64) int64 {
+	return min(goal, max(goal-sockets, needed+goal/garbageShare))
 }
 
 // neededMemory returns the bytes that count for the collector's limit, and that the last collection could not free.

@@ -9,7 +9,10 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/sirupsen/logrus"
+
 	"outrider/integration/tools/poll"
+	"outrider/sidecar/internal/sockmem"
 )
 
 func TestBesideAnAppTheSidecarPlansWithASmallShareOfTheLimit(t *testing.T) {
@@ -26,15 +29,17 @@ func collectBelow(t *testing.T, limit int64) {
 	t.Cleanup(func() { debug.SetMemoryLimit(before) })
 }
 
-func TestClientsLowerTheCollectorsLimitUntilTheyLeave(t *testing.T) {
+func TestClientsAndTheirDataLowerTheCollectorsLimitUntilTheyLeave(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", "")
 	collectBelow(t, 1024<<20)
-	var clients atomic.Int64
+	var clients, data atomic.Int64
+	buffers := sockmem.New(1200<<20, data.Load, logrus.New())
 	var running sync.WaitGroup
-	running.Go(func() { leaveRoomForSockets(t.Context(), func() int { return int(clients.Load()) }) })
+	running.Go(func() { leaveRoomForSockets(t.Context(), func() int { return int(clients.Load()) }, buffers) })
 	t.Cleanup(running.Wait)
-	for _, step := range []struct{ clients, mebibytes int64 }{{10240, 1004}, {0, 1024}} {
+	for _, step := range []struct{ clients, data, mebibytes int64 }{{10240, 0, 1004}, {10240, 100, 904}, {0, 0, 1024}} {
 		clients.Store(step.clients)
+		data.Store(step.data << 20)
 		poll.Until(t, fmt.Sprintf("%d clients leave %d MiB", step.clients, step.mebibytes), func() bool {
 			runtime.GC()
 			return debug.SetMemoryLimit(-1) == step.mebibytes<<20
@@ -44,7 +49,7 @@ func TestClientsLowerTheCollectorsLimitUntilTheyLeave(t *testing.T) {
 
 func TestSocketsLeaveRoomForGarbageWithinTheGoal(t *testing.T) {
 	for needed, want := range map[int64]int64{10: 44, 40: 44, 50: 54, 62: 64, 90: 64} {
-		if got := limitBesideSockets(64<<20, needed<<20, 10240) >> 20; got != want {
+		if got := limitBesideSockets(64<<20, needed<<20, 20<<20) >> 20; got != want {
 			t.Errorf("with %d MiB in use, the limit is %d MiB, want %d", needed, got, want)
 		}
 	}
@@ -70,7 +75,7 @@ func TestClientsNeitherLowerGOMEMLIMITNorCreateALimit(t *testing.T) {
 		collectBelow(t, limit)
 		var returned atomic.Bool
 		go func() {
-			leaveRoomForSockets(t.Context(), func() int { return 1000 })
+			leaveRoomForSockets(t.Context(), func() int { return 1000 }, nil)
 			returned.Store(true)
 		}()
 		poll.Until(t, "the limit is left alone with GOMEMLIMIT="+variable, returned.Load)

@@ -79,6 +79,8 @@ func run(ctx context.Context, from *source, strict bool) (err error) {
 	tracer := openTracer(ctx, c.Name, log)
 	defer tracer.Close()
 	memory, total := setMemoryLimit(log, c.Process != nil)
+	socketMemory, closeCgroup := newSocketLimiter(total, log)
+	defer closeCgroup()
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
 	ctx, stop := context.WithCancel(ctx)
@@ -90,7 +92,7 @@ func run(ctx context.Context, from *source, strict bool) (err error) {
 	a, err = app.New(c, app.Options{
 		OnDone: followRequests(ctx, c, &tasks), Terminal: signals.terminal, Ports: ports, Processors: processors, Strict: strict,
 		Log: log, SetLog: func(c config.Log) { setLog(log.Logger, c) }, Requests: log.Logger, LogCounts: log.lines.Counts(), Version: version(), Load: from.load, Read: from.lastRead, Token: new(adminToken).load,
-		Tracer: tracer, Sockets: sockets, OnStage: func(s app.Stage) { notifySystemd(s, log) }, Memory: memory, TotalMemory: total, Environment: os.Environ(), Stdout: stdout, StdoutIsTerminal: terminal.Is(os.Stdout),
+		Tracer: tracer, Sockets: sockets, OnStage: func(s app.Stage) { notifySystemd(s, log) }, Memory: memory, TotalMemory: total, SocketMemory: socketMemory, Environment: os.Environ(), Stdout: stdout, StdoutIsTerminal: terminal.Is(os.Stdout),
 		OnOpen: func() error {
 			showDashboard(a)
 			tasks.Go(func() { feedWatchdog(alive, a, log) })
@@ -107,7 +109,7 @@ func run(ctx context.Context, from *source, strict bool) (err error) {
 	tasks.Go(func() { processors.Run(ctx) })
 	tasks.Go(func() { new(scavenger).run(ctx) })
 	if c.Process == nil { // beside an app, the sidecar's share is far below the container's limit
-		tasks.Go(func() { leaveRoomForSockets(ctx, a.Clients) })
+		tasks.Go(func() { leaveRoomForSockets(ctx, a.Clients, socketMemory) })
 	}
 	return signals.run(ctx, a)
 }

@@ -236,15 +236,26 @@ func printVersions(out io.Writer, s *admin.ScriptStatus) error {
 	return t.write(out)
 }
 
+func printBuffers(out io.Writer, s *admin.Status) {
+	const mib = 1 << 20
+	if d := s.DiskBuffers; d != nil {
+		fmt.Fprintf(out, "disk buffers  %.1f of %.0f MiB used\n", float64(d.Used)/mib, float64(d.Limit)/mib)
+	}
+	if b := s.SocketBuffers; b != nil {
+		fmt.Fprintf(out, "socket buffers  %.1f of the container's %.0f MiB", float64(b.Used)/mib, float64(b.Limit)/mib)
+		if b.Bounded {
+			fmt.Fprint(out, "; bounded, which can slow down long transfers: more memory helps")
+		}
+		fmt.Fprintln(out)
+	}
+}
+
 func printStatus(out io.Writer, s admin.Status, colours palette) error {
 	fmt.Fprintf(out, "%s  up %s  clients %d  active %d\n", s.Name, time.Duration(s.Uptime).Round(time.Second), s.Clients, s.Active)
 	if s.Draining {
 		fmt.Fprintln(out, "draining: clients and peers are moved away from the app, until `outrider undrain`")
 	}
-	if d := s.DiskBuffers; d != nil {
-		const mib = 1 << 20
-		fmt.Fprintf(out, "disk buffers  %.1f of %.0f MiB used\n", float64(d.Used)/mib, float64(d.Limit)/mib)
-	}
+	printBuffers(out, &s)
 	printProblems(out, &s, colours)
 	printApp(out, s.App, colours)
 	if s.Script != nil {

@@ -21,4 +21,6 @@ func (*Conn) SinceAcknowledgment() time.Duration { return 0 }
 // Unacknowledged returns 0: only Linux knows more.
 func (*Conn) Unacknowledged() int { return 0 }
 
+func (*Conn) askKernel(func(fd int)) {}
+
 func acknowledge(net.Conn) {}

@@ -17,6 +17,7 @@ func (c *Conn) WriteFile(fd int, offset, length int64) (written int64, err error
 	if !inPoller || t.secure != nil {
 		return 0, nil
 	}
+	c.expectOutput(length)
 	t.cork(1)
 	defer t.cork(0)
 	for by := int64(0); written < length; {
@@ -29,6 +30,7 @@ func (c *Conn) WriteFile(fd int, offset, length int64) (written int64, err error
 		case n > 0:
 			written, by = written+int64(n), 0
 			c.loop.governor.NoteWork()
+			c.countOutput(n)
 		case !errors.Is(err, unix.EAGAIN):
 			return written, nil
 		case t.flags.And(^writable)&writable == 0: // or the edge may have come since the call

@@ -14,8 +14,8 @@ type Multiplexer interface {
 const inUse = -1
 
 // Multiplex tells the loop that the handler is a Multiplexer. It is served even if the memory
-// limit is reached, since running exchanges may wait for what it reads.
-func (c *Conn) Multiplex() { c.multiplexed = true }
+// limit is reached, since running exchanges may wait for what it reads. So its protocol needs flow control.
+func (c *Conn) Multiplex() { c.multiplexed, c.flowControlled = true, true }
 
 // BeginUse keeps the connection from being closed as an idle one although it waits for input.
 // Only its owner may call it.

@@ -111,7 +111,7 @@ func (t *netConn) readNow(p []byte) (int, error) {
 	if t.peek.noInput() {
 		return 0, nil
 	}
-	n, err := t.net.Read(p)
+	n, err := t.receive(p)
 	if n > 0 {
 		return n, nil
 	}
@@ -125,12 +125,18 @@ func (t *netConn) tryRead(p []byte, other *Conn, by int64) (n int, seen, err err
 	t.watch.arm(&t.Conn, other)
 	// An interruption before the call began could not wake it.
 	if err = t.readInterrupted(by); err == nil {
-		n, err = t.net.Read(p)
+		n, err = t.receive(p)
 	}
 	seen = t.watch.disarm(other)
 	t.reading.end(t.raw.SetReadDeadline)
 	t.readBy.Store(0)
 	return n, seen, err
+}
+
+func (t *netConn) receive(p []byte) (int, error) {
+	n, err := t.net.Read(p)
+	t.countInput(n)
+	return n, err
 }
 
 // readInterrupted is interrupted, and also returns ErrStopped after StopIdle.
@@ -150,6 +156,7 @@ func (t *netConn) write(p []byte) error {
 	for len(p) > 0 {
 		by := t.deadline(t.writeLimit)
 		n, err := t.tryWrite(p[:min(len(p), BodyBuffer)], by)
+		t.countOutput(n)
 		p = p[n:]
 		switch {
 		case err == nil:
@@ -213,7 +220,7 @@ func (t *netConn) readAhead(waiting *Conn) error {
 	c := &t.Conn
 	for c.readErr == nil && c.w-c.r < maxReadAhead {
 		c.grow(c.w - c.r + 1)
-		n, err := t.net.Read(c.buf.B[c.w:])
+		n, err := t.receive(c.buf.B[c.w:])
 		c.w += n
 		switch {
 		case err == nil:

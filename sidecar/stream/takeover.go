@@ -9,8 +9,7 @@ func (c *Conn) TakeOver(h Multiplexer) {
 		return
 	}
 	c.setHandler(h)
-	c.wantsMore = false
-	c.Multiplex()
+	c.wantsMore, c.multiplexed = false, true
 	c.BeginUse()
 	c.Resume(func() Next { return Keep })
 }

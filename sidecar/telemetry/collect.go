@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"outrider/sidecar/internal/sockmem"
 	"outrider/sidecar/logsink"
 )
 
@@ -30,6 +31,8 @@ type State struct {
 	WaitingForMemory map[string]int
 	// DiskUsed counts the bytes of bodies on disk, and DiskLimit is the room for them; 0 if none is kept there.
 	DiskUsed, DiskLimit int64
+	// SocketMemory is zero unless socket buffers count for a memory limit.
+	SocketMemory sockmem.Usage
 
 	Retries   map[string]uint64 // Retries are counted by reason.
 	Reactions []Reaction
@@ -162,6 +165,8 @@ var (
 	starved    = describe("requests_waiting_for_memory", "Requests that are waiting because limits.buffers is reached. The cluster is empty before routing.", "cluster")
 	diskUsed   = describe("disk_buffers_used_bytes", "Bytes of bodies that are buffered on disk.")
 	diskLimit  = describe("disk_buffers_limit_bytes", "The value of limits.disk_buffers, or the room for bodies in the temporary directory.")
+	socketUsed = describe("socket_buffers_used_bytes", "Bytes in the container's sockets, which cgroup v2 charges to its memory limit.")
+	bounded    = describe("socket_buffers_bounded", "1 while long transfers get small socket buffers, to keep the memory limit.")
 	clients    = describe("client_connections", "Open client connections.")
 	accepted   = describe("client_connections_accepted_total", "Accepted client connections.")
 	refused    = describe("client_connections_refused_total", "Client connections refused because of limits.connections.")
@@ -230,7 +235,7 @@ var (
 // Describe implements prometheus.Collector.
 func (*Metrics) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		requests, failedRequests, grpcCalls, durations, latency, received, sent, interrupted, active, held, starved, diskUsed, diskLimit, processors, clients, accepted, refused, evicted, panics, tlsFailures, proxyProtocolRefused,
+		requests, failedRequests, grpcCalls, durations, latency, received, sent, interrupted, active, held, starved, diskUsed, diskLimit, socketUsed, bounded, processors, clients, accepted, refused, evicted, panics, tlsFailures, proxyProtocolRefused,
 		notAfter, certificateMissing, tries, failures, retried,
 		inFlight, retries, reactions, limited, mirrored, sessions, injected, overrides, exhausted, healthy, backends, cassettes, lateChecks, decisions, shadowed, rules, scriptInfo,
 		appState, appStarts, appStart,
@@ -343,6 +348,10 @@ func (c collection) process(s *State) {
 	if s.DiskLimit > 0 {
 		c.gauge(diskUsed, float64(s.DiskUsed))
 		c.gauge(diskLimit, float64(s.DiskLimit))
+	}
+	if u := s.SocketMemory; u.Limit > 0 {
+		c.gauge(socketUsed, float64(u.Used))
+		c.boolean(bounded, u.Bounded)
 	}
 	c.gauge(processors, float64(runtime.GOMAXPROCS(0)))
 	c.gauge(clients, float64(s.Clients))
