@@ -48,14 +48,14 @@ raced = $(filter-out $(if $(everything),$(OUTSIDE) $(SEQUENTIAL)),$(tested))
 # The suites of make test-all, in groups that can run on separate machines.
 RACE_SUITES      = race race-tls portable network alloc
 CONTAINER_SUITES = compose wire
-OTHER_SUITES     = backends clients dashboard examples readme outbound php doctor scripts systemd http2 acme prometheus attach kubernetes tools chart release
+OTHER_SUITES     = backends clients dashboard examples readme outbound php doctor scripts systemd http2 acme prometheus attach kubernetes tools chart release memory
 SUITES           = $(OTHER_SUITES) $(RACE_SUITES) $(CONTAINER_SUITES)
 
 # The tests of make compose that make test-integration runs.
 BASIC_TESTS = TestDefaultRuleChoosesTheClusterAndBackendsTakeTurns TestKilledBackendFailsNoRequestWithGossip \
 	TestEditOfTheMountedScriptTakesEffectUnderLoad TestIdleSidecarsLearnOfADeadBackendByGossip
 
-.PHONY: build help install dist apidiff vulnerabilities notices module demo setup program test test-unit test-integration test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth race-cache base-image compose2 compose-tools faults picture fuzz lint soak scale balance visitors stops bench simulate spread services-cost fmt
+.PHONY: build help install dist apidiff vulnerabilities notices module demo setup program test test-unit test-integration test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth race-cache base-image compose2 compose-tools faults picture fuzz lint soak scale balance capacity visitors stops bench simulate spread services-cost fmt
 
 ##@ Everyday targets
 
@@ -226,6 +226,13 @@ prometheus: ## metrics, alert rules and the Grafana dashboard, with a real Prome
 	@integration/needs.sh root ip prometheus promtool unshare
 	$(SUITE) ./integration/test/prometheus
 
+# Only the command line sets this, to the folder of another unpacked package.
+KERNEL = $(shell . integration/tools.sh && echo $$kernel_folder)
+IN_MACHINE = integration/needs.sh cpio ip kernel mke2fs qemu-system-x86_64 && \
+	cd integration/test/memory && $(SUITE) -v -timeout 60m $(FLAGS) -kernel '$(KERNEL)'
+memory: ## slow transfers under a memory limit of cgroup v2, in an emulated machine; KERNEL, RUN, FLAGS
+	$(IN_MACHINE) -run '$(RUN)' -skip Capacity
+
 ##@ Long tests, which test-all leaves out
 
 # Not in SUITES, because it builds Kubernetes. Only the command line sets these, never the environment.
@@ -289,6 +296,9 @@ stops: ## the POSTs that rolling restarts lose, beside nginx and HAProxy; as roo
 	@integration/needs.sh root haproxy ip nginx unshare
 	go run ./integration/measure/stops -into docs/measurements.md
 
+capacity: ## the manual's table for choosing a memory limit, in the machine of make memory; KERNEL, RUN, FLAGS
+	$(IN_MACHINE) -run 'Capacity/$(RUN)'
+
 ##@ Releases
 
 dist: ## archives, packages, module lists and checksums in dist/; VERSION, PLATFORMS
@@ -317,7 +327,7 @@ picture: ## the README's picture of the dashboard, after four minutes of request
 program:
 	CGO_ENABLED=0 go build -ldflags=-w -buildvcs=false -o "$(PROGRAM)" ./sidecar
 
-test $(SUITES) cluster forward-auth faults picture: program
+test $(SUITES) cluster forward-auth faults picture capacity: program
 
 race-cache: ## compile the tests of make race into the build cache, without linking or running them
 	@integration/needs.sh cc

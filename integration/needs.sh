@@ -21,6 +21,7 @@ for need in "$@"; do
 	esac
 done
 # shellcheck disable=SC2086 # a list of words
-[ -z "$tools" ] || fail "not installed:$tools. Run \`$setup\` as root, or install these Debian packages:$(packages_of $tools)"
+packages=$(packages_of $tools)
+[ -z "$tools" ] || fail "not installed:$tools. Run \`$setup\` as root${packages:+, or install these Debian packages:$packages}"
 [ $status = 0 ] || echo "\`make test\` needs only Go." >&2
 exit $status

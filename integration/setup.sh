@@ -42,9 +42,26 @@ keep_from_boot() {
 	done
 }
 
-# shellcheck disable=SC2046 # a list of words
-packages=$(packages_of $(missing "$@"))
-if [ -z "$packages" ]; then
+# Installing the kernel's package would change what this machine boots.
+unpack_kernel() (
+	package=$(apt-cache depends linux-image-cloud-amd64 2>/dev/null | sed -n 's/^ *Depends: \(linux-image-.*\)/\1/p')
+	if [ -z "$package" ]; then
+		say "this system has no package linux-image-cloud-amd64; make memory needs Debian on amd64"
+		return
+	fi
+	rm -rf "$kernel_folder" "$kernel_folder.new"
+	install -d -o _apt "$kernel_folder.new"
+	cd "$kernel_folder.new"
+	apt-get download -qq "$package"
+	dpkg-deb --extract ./*.deb files
+	mv files "$kernel_folder"
+	rm -r "$kernel_folder.new"
+)
+
+tools=$(missing "$@")
+# shellcheck disable=SC2086 # a list of words
+packages=$(packages_of $tools)
+if [ -z "$tools" ]; then
 	say "all tools are installed"
 	exit 0
 fi
@@ -53,14 +70,15 @@ if ! command -v apt-get >/dev/null; then
 	exit 1
 fi
 if [ "$(id -u)" -ne 0 ]; then
-	say "run this as root, to install:$packages"
+	say "run this as root, to install:$tools"
 	exit 1
 fi
 
-say "installing$packages"
+say "installing$tools"
 forbid_starting
 apt-get update -qq
 # shellcheck disable=SC2086 # a list of words
 DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $packages >/dev/null
 # shellcheck disable=SC2086
 keep_from_boot $packages
+case "$tools " in *" kernel "*) unpack_kernel ;; esac

@@ -4,11 +4,14 @@
 # Servers and network tools are in sbin, which an ordinary user's PATH may lack.
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 
+# setup.sh unpacks Debian's kernel here, for the virtual machine of make memory.
+kernel_folder=/var/cache/outrider-tests/kernel
+
 # expand prints its arguments, with the groups `tests`, `bench` and `cluster` replaced by their tools.
 expand() {
 	for name in "$@"; do
 		case $name in
-		tests) echo apache2 axios boto3 cc chromium compose curl docker express flask fusepy git got gunicorn h2 httpx ip iptables javac mariadbd nginx nock node npm php-fpm postgresql prometheus promtool pyflakes pytest python3 redis-server request requests rpm sabre-dav slowhttptest systemd-analyze taskset tsc undici unshare wordpress ;;
+		tests) echo apache2 axios boto3 cc chromium compose cpio curl docker express flask fusepy git got gunicorn h2 httpx ip iptables javac kernel mariadbd mke2fs nginx nock node npm php-fpm postgresql prometheus promtool pyflakes pytest python3 qemu-system-x86_64 redis-server request requests rpm sabre-dav slowhttptest systemd-analyze taskset tsc undici unshare wordpress ;;
 		bench) echo caddy cc h2load haproxy ip nginx njs php-fpm taskset unshare wrk ;;
 		cluster) echo cni containerd curl etcd flock ip iptables nsenter openssl unshare ;;
 		*) echo "$name" ;;
@@ -23,6 +26,7 @@ is_installed() {
 	boto3 | flask | fusepy | h2 | httpx | pyflakes | pytest | requests) /usr/bin/python3 -c "import $1" ;;
 	compose) docker compose version || command -v docker-compose ;;
 	iptables) [ -n "${IPTABLES_IMAGE:-}" ] || command -v iptables ;;
+	kernel) ls "$kernel_folder"/boot/vmlinuz-* ;;
 	postgresql) ls /usr/lib/postgresql/*/bin/postgres ;;
 	njs) [ -e /usr/lib/nginx/modules/ngx_http_js_module.so ] ;;
 	php-fpm) ls /usr/sbin/php-fpm* ;;
@@ -53,11 +57,14 @@ packages_of() {
 		h2load) package=nghttp2-client ;;
 		ip) package=iproute2 ;;
 		javac) package=default-jdk-headless ;;
+		kernel) continue ;; # it is never installed
 		kubectl) package=kubernetes-client ;;
 		mariadbd) package=mariadb-server-core ;;
+		mke2fs) package=e2fsprogs ;;
 		njs) package=libnginx-mod-http-js ;;
 		node) package=nodejs ;;
 		prometheus | promtool) package=prometheus ;;
+		qemu-system-x86_64) package=qemu-system-x86 ;;
 		sabre-dav) package=php-sabre-dav ;;
 		systemd-analyze) package=systemd ;;
 		flock | nsenter | taskset | unshare) package=util-linux ;;

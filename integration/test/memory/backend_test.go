@@ -1,0 +1,98 @@
+//go:build integration && linux
+
+package memory
+
+import (
+	"bytes"
+	"crypto/rand"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"outrider/integration/tools/testcert"
+)
+
+const backendAddress, tlsBackendAddress = "127.0.0.1:9000", "127.0.0.1:9443"
+
+// sizes has the length of each file. A large one exceeds all buffers on its way together.
+var sizes = map[string]int{"/page": 20_000, "/photo": 400_000, "/large": 24_000_000}
+
+var (
+	content     []byte // each file is a prefix of it
+	certificate = testcert.New(testcert.Options{Name: "127.0.0.1"})
+)
+
+// writeContent writes the files twice: into memory for the backend, and on the disk for a folder.
+func writeContent() {
+	block := make([]byte, 100_003) // no buffer has a multiple of this size, so a lost piece shows
+	rand.Read(block)
+	content = bytes.Repeat(block, sizes["/large"]/len(block)+1)[:sizes["/large"]]
+	for _, dir := range []string{"/site", disk + "/site"} {
+		must(os.Mkdir(dir, 0o755))
+		for name, size := range sizes {
+			must(os.WriteFile(dir+name, content[:size], 0o644))
+		}
+	}
+	write("/site.pem", string(certificate.PEM()))
+}
+
+// backend serves the files, event streams and WebSockets, and receives uploads.
+type backend struct {
+	receivers sync.Map // the receiver of each upload, by its query
+}
+
+func startBackend(t testing.TB) *backend {
+	b := new(backend)
+	server := &http.Server{Handler: b, Protocols: new(http.Protocols), ErrorLog: log.New(io.Discard, "", 0)}
+	server.Protocols.SetHTTP1(true)
+	server.Protocols.SetUnencryptedHTTP2(true)
+	plain, err := net.Listen("tcp", backendAddress)
+	must(err)
+	secure, err := net.Listen("tcp", tlsBackendAddress)
+	must(err)
+	go server.Serve(plain)
+	go server.ServeTLS(secure, "/site.pem", "/site.pem")
+	t.Cleanup(func() { server.Close() })
+	return b
+}
+
+// runApp is the backend as a process that the sidecar runs.
+func runApp() { log.Fatal(http.ListenAndServe("127.0.0.1:"+os.Getenv("PORT"), new(backend))) }
+
+func (b *backend) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	switch r.URL.Path {
+	case "/upload":
+		receive, _ := b.receivers.Load(r.URL.RawQuery)
+		if err := receive.(receiver)(r.Body); err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+		}
+	case "/rights": // 800 kB
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprint(w, "[", strings.Repeat(`{"role":"reader","document":"reports/2026/summary-of-the-quarter.pdf","id":12345},`, 9750), "{}]")
+	case "/events":
+		w.Header().Set("Content-Type", "text/event-stream")
+		fmt.Fprint(w, "data: hello\n\n")
+		http.NewResponseController(w).Flush()
+		<-r.Context().Done()
+	case "/websocket":
+		conn, input, _ := http.NewResponseController(w).Hijack()
+		defer conn.Close()
+		fmt.Fprint(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
+		input.ReadByte()
+	default:
+		if size, exists := sizes[r.URL.Path]; exists {
+			file, err := os.Open("/site" + r.URL.Path)
+			must(err)
+			defer file.Close()
+			w.Header().Set("Content-Length", strconv.Itoa(size))
+			io.CopyN(w, file, int64(size))
+		}
+	}
+}

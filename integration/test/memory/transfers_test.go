@@ -1,0 +1,122 @@
+//go:build integration && linux
+
+package memory
+
+import (
+	"io"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// video is what a player loads before it pauses. The kernel has enlarged the buffers by then.
+const video = 3_000_000
+
+func TestSlowTransfersKeepTheLimit(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		setup
+		crowd
+	}{
+		{"downloads", setup{}, crowd{size: 100, atOnce: 30}},
+		{"paused downloads", setup{}, crowd{size: 100, atOnce: 30, pauseAfter: video}},
+		{"uploads", setup{}, crowd{size: 100, atOnce: 30, uploads: true}},
+		{"distant uploads", setup{}, crowd{size: 100, uploads: true, from: distant, pauseAfter: 500_000}},
+		{"256 MiB", setup{limit: 256}, crowd{size: 300, atOnce: 30}},
+		{"TLS clients", setup{url: tlsURL}, crowd{size: 30}},
+		{"TLS backend", setup{cluster: tlsBackend}, crowd{size: 30}},
+		{"HTTP2 backend", setup{cluster: http2Backend}, crowd{size: 30, atOnce: 30}},
+		{"HTTP2 uploads", setup{}, crowd{size: 30, atOnce: 30, uploads: true, http2: true}},
+		{"folder", setup{cluster: folder}, crowd{size: 30, atOnce: 30}},
+		{"buffered responses", setup{cluster: buffered}, crowd{size: 30, atOnce: 30}},
+		{"TCP listener", setup{url: tcpURL}, crowd{size: 30, atOnce: 30}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := startSidecar(t, c.setup)
+			s.serveBystander(t)
+			c.gather(t, s)
+		})
+	}
+}
+
+func TestPhotoVisitorsKeepTheLimit(t *testing.T) {
+	s := startSidecar(t, setup{url: tlsURL})
+	s.serveBystander(t)
+	visit(t, s, 30)
+}
+
+// A sidecar gives up a backend that acknowledges nothing, so a bound must not make the kernel drop packets for long.
+func TestCallerDoesNotTakeABoundedSidecarForDead(t *testing.T) {
+	s := startSidecar(t, setup{limit: 128})
+	s.url = startCaller(t)
+	crowd{size: 16, gap: time.Second / 2, uploads: true, pauseAfter: 1}.gather(t, s)
+}
+
+func TestBoundsLastOnlyAsLongAsTheCrowd(t *testing.T) {
+	s := startSidecar(t, setup{})
+	sender := newClient(t.Context(), distant, s.url)
+	var conn net.Conn // the sender keeps it throughout
+	sender.wrapConnections(func(c net.Conn) net.Conn { conn = c; return c })
+	upload := func() time.Duration {
+		began := time.Now()
+		if err := sender.upload("/site/large", s.backend, whole("/large")); err != nil {
+			t.Fatal(err)
+		}
+		return time.Since(began).Round(time.Millisecond)
+	}
+	before := upload()
+	expectBounded(t, false)
+
+	others := crowd{size: 12, pauseAfter: video}.gather(t, s)
+	expectBounded(t, true)
+	if used := metric(t, "outrider_socket_buffers_used_bytes"); used < 4*mib || !strings.Contains(s.log.String(), "more memory helps") {
+		t.Errorf("the log or the metric does not show the crowd; the metric is %d", used)
+	}
+	during := upload()
+
+	others.leave()
+	wait(t.Context(), 3*time.Second)
+	after := upload()
+	expectBounded(t, false)
+	t.Logf("a distant upload takes %v before the crowd, %v during it, and %v after it", before, during, after)
+	if window := offeredWindow(conn); window < mib {
+		t.Errorf("after the crowd, the sidecar offers a window of only %d bytes", window)
+	}
+}
+
+func offeredWindow(conn net.Conn) (bytes uint32) {
+	socket, err := conn.(*net.TCPConn).SyscallConn()
+	must(err)
+	must(socket.Control(func(fd uintptr) {
+		info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+		must(err)
+		bytes = info.Snd_wnd
+	}))
+	return bytes
+}
+
+func expectBounded(t *testing.T, want bool) {
+	t.Helper()
+	status, err := outrider("status").CombinedOutput()
+	if err != nil || !strings.Contains(string(status), "of the container's 64 MiB") || strings.Contains(string(status), "bounded") != want {
+		t.Errorf("want bounded: %v; status says: %s%v", want, status, err)
+	}
+	if got := metric(t, "outrider_socket_buffers_bounded"); (got == 1) != want {
+		t.Errorf("want bounded: %v; the metric is %d", want, got)
+	}
+}
+
+func metric(t *testing.T, name string) int {
+	var text strings.Builder
+	err := newClient(t.Context(), near, statusURL).get("/metrics", nil, func(body io.Reader) error {
+		_, err := io.Copy(&text, body)
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return number(text.String(), name)
+}

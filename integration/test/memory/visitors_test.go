@@ -1,0 +1,54 @@
+//go:build integration && linux
+
+package memory
+
+import (
+	"context"
+	"io"
+	"net"
+	"net/http"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// visit lets browsers on slow links ask for 100 photos each, and stays until they have two each on average.
+func visit(t *testing.T, s *sidecar, visitors int) {
+	u := newUsers(t)
+	var photos atomic.Int64
+	for range visitors {
+		browser := newBrowser(u.ctx, s.url)
+		u.start(func() error {
+			err := browser.get("/page", nil, whole("/page"))
+			for range 100 {
+				u.start(func() error {
+					return browser.get("/photo", http.Header{"Sec-Fetch-Dest": {"image"}}, counted(&photos, whole("/photo")))
+				})
+			}
+			return err
+		})
+		u.stay(100 * time.Millisecond)
+	}
+	if *finishAll {
+		u.stay(time.Duration(100*sizes["/photo"]/slowRate) * time.Second)
+		u.await("photos have arrived", &photos, 100*visitors)
+	}
+	u.await("photos have arrived", &photos, 2*visitors)
+}
+
+// newBrowser returns a client with one slow HTTP/2 connection, and with the large windows of a browser.
+func newBrowser(ctx context.Context, url string) client {
+	c := newClient(ctx, near, url)
+	c.Protocols, c.MaxConnsPerHost = new(http.Protocols), 1
+	c.Protocols.SetHTTP2(true)
+	c.HTTP2 = &http.HTTP2Config{MaxReceiveBufferPerStream: 4*mib - 1, MaxReadFrameSize: 16 << 10}
+	c.wrapConnections(func(conn net.Conn) net.Conn { return slowConn{conn, throttle(ctx, conn)} })
+	return c
+}
+
+type slowConn struct {
+	net.Conn
+	input io.Reader
+}
+
+func (c slowConn) Read(p []byte) (int, error) { return c.input.Read(p) }
