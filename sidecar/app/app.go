@@ -66,8 +66,9 @@ type Options struct {
 	// TotalMemory is the memory of the container or machine in bytes, including the app's share, or 0 if that is
 	// unknown. It bounds the data that the kernel holds for clients that have left.
 	TotalMemory int64
-	// SocketMemory bounds the buffers of sockets when they take too much of the memory limit. It may be nil.
-	SocketMemory *sockmem.Limiter
+	// SocketMemory returns the bytes in socket buffers that count for TotalMemory. The sidecar bounds its own
+	// buffers when that is too much. It is nil if they do not count.
+	SocketMemory func() int64
 	// Processors adapts the number of processors to the work; the caller runs it. It may be nil.
 	Processors *procs.Governor
 	// Environment is that of the process. The app gets it, without the sidecar's own variables.
@@ -132,6 +133,7 @@ type App struct {
 	log          logrus.FieldLogger
 	proxy        *proxy.Server
 	budget       *budget.Budget
+	socketMemory *sockmem.Limiter // socketMemory is nil without Options.SocketMemory.
 	clusters     *upstream.Registry
 	routes       *routing.Routes
 	overrides    *override.Set
@@ -231,7 +233,10 @@ func New(c *config.Config, o Options) (*App, error) {
 	to.setClusters(clusterLabels(c, c.ClusterNames()))
 	a.observers.Store(to)
 	loop := newLoop(o.Dial)
-	loop.LimitSocketMemory(o.SocketMemory)
+	if o.SocketMemory != nil {
+		a.socketMemory = sockmem.New(o.TotalMemory, o.SocketMemory, o.Log)
+		loop.LimitSocketMemory(a.socketMemory)
+	}
 	a.budget = budget.Of(loop)
 	a.allowForReadAhead(c)
 	settings := a.proxySettings(c, to)
@@ -504,7 +509,7 @@ func (a *App) tick() {
 		u.Tick()
 	}
 	a.peers.Tick()
-	a.options.SocketMemory.Tick()
+	a.socketMemory.Tick()
 	a.clusters.ForgetLostReplicas(time.Now())
 	a.overrides.Expire()
 	a.waits.Tick(a.observers.Load().recent, time.Now())

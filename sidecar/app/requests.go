@@ -194,7 +194,7 @@ func (a *App) state() telemetry.State {
 	s := telemetry.State{
 		Version: a.options.Version,
 		Clients: a.proxy.Clients(), Active: a.proxy.Active(), Held: a.proxy.Held(), WaitingForMemory: a.waitingForMemory(),
-		DiskUsed: a.proxy.BufferedOnDisk(), DiskLimit: a.diskLimit.Load(), SocketMemory: a.options.SocketMemory.Usage(),
+		DiskUsed: a.proxy.BufferedOnDisk(), DiskLimit: a.diskLimit.Load(), SocketMemory: a.socketMemory.Usage(),
 		Accepted: counts.Accepted, Refused: counts.Refused, Evicted: counts.Evicted, Panics: counts.Panics,
 		TLSFailures: counts.TLSFailures, ProxyProtocolRefused: counts.ProxyProtocolRefused, Certificates: a.certificates(),
 		Retries: make(map[string]uint64), ReloadOK: now.fault() == nil,

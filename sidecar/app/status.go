@@ -66,7 +66,7 @@ func (a *App) Status() admin.Status {
 	if limit := a.diskLimit.Load(); limit > 0 {
 		s.DiskBuffers = &admin.DiskStatus{Used: a.proxy.BufferedOnDisk(), Limit: limit}
 	}
-	if u := a.options.SocketMemory.Usage(); u.Limit > 0 {
+	if u := a.socketMemory.Usage(); u.Limit > 0 {
 		s.SocketBuffers = &admin.SocketStatus{Used: u.Used, Limit: u.Limit, Bounded: u.Bounded}
 	}
 	s.Config.Directory, _ = os.Getwd() // "" if it was deleted

@@ -12,8 +12,6 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/sirupsen/logrus"
 
-	"outrider/sidecar/internal/cgroup"
-	"outrider/sidecar/internal/sockmem"
 	"outrider/sidecar/stream"
 )
 
@@ -42,20 +40,10 @@ func setMemoryLimit(log logrus.FieldLogger, withApp bool) (own, total int64) {
 	return cmp.Or(available, int64(machine)), cmp.Or(limit, int64(machine))
 }
 
-// newSocketLimiter returns nil unless limit is that of a cgroup v2. It judges by the whole container, since the
-// kernel does not count the sockets of an app apart.
-func newSocketLimiter(limit int64, log logrus.FieldLogger) (_ *sockmem.Limiter, closeCgroup func()) {
-	group := cgroup.Open("/", limit)
-	if group == nil {
-		return nil, func() {}
-	}
-	return sockmem.New(limit, group.SocketMemory, log), group.Close
-}
-
 // leaveRoomForSockets lowers the limit that setMemoryLimit has derived, by the kernel's memory for the clients'
 // sockets and for buffered data, until ctx ends. Otherwise garbage and sockets together exceed the container's limit.
 // It looks after each collection, so it does not wake an idle sidecar.
-func leaveRoomForSockets(ctx context.Context, clients func() int, buffers *sockmem.Limiter) {
+func leaveRoomForSockets(ctx context.Context, clients func() int, buffered func() int64) {
 	goal := debug.SetMemoryLimit(-1)
 	if goal == math.MaxInt64 || os.Getenv("GOMEMLIMIT") != "" {
 		return
@@ -65,7 +53,10 @@ func leaveRoomForSockets(ctx context.Context, clients func() int, buffers *sockm
 		case <-ctx.Done():
 			return
 		case <-nextCollection():
-			sockets := int64(clients())*stream.SocketCost + buffers.Usage().Used
+			sockets := int64(clients()) * stream.SocketCost
+			if buffered != nil {
+				sockets += buffered()
+			}
 			debug.SetMemoryLimit(limitBesideSockets(goal, neededMemory(), sockets))
 		}
 	}

@@ -9,10 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/sirupsen/logrus"
-
 	"outrider/integration/tools/poll"
-	"outrider/sidecar/internal/sockmem"
 )
 
 func TestBesideAnAppTheSidecarPlansWithASmallShareOfTheLimit(t *testing.T) {
@@ -33,9 +30,8 @@ func TestClientsAndTheirDataLowerTheCollectorsLimitUntilTheyLeave(t *testing.T) 
 	t.Setenv("GOMEMLIMIT", "")
 	collectBelow(t, 1024<<20)
 	var clients, data atomic.Int64
-	buffers := sockmem.New(1200<<20, data.Load, logrus.New())
 	var running sync.WaitGroup
-	running.Go(func() { leaveRoomForSockets(t.Context(), func() int { return int(clients.Load()) }, buffers) })
+	running.Go(func() { leaveRoomForSockets(t.Context(), func() int { return int(clients.Load()) }, data.Load) })
 	t.Cleanup(running.Wait)
 	for _, step := range []struct{ clients, data, mebibytes int64 }{{10240, 0, 1004}, {10240, 100, 904}, {0, 0, 1024}} {
 		clients.Store(step.clients)

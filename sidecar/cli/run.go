@@ -13,6 +13,7 @@ import (
 	"outrider/sidecar/cli/live"
 	"outrider/sidecar/cli/terminal"
 	"outrider/sidecar/config"
+	"outrider/sidecar/internal/cgroup"
 	"outrider/sidecar/internal/procs"
 	"outrider/sidecar/logsink"
 	"outrider/sidecar/process"
@@ -79,8 +80,11 @@ func run(ctx context.Context, from *source, strict bool) (err error) {
 	tracer := openTracer(ctx, c.Name, log)
 	defer tracer.Close()
 	memory, total := setMemoryLimit(log, c.Process != nil)
-	socketMemory, closeCgroup := newSocketLimiter(total, log)
-	defer closeCgroup()
+	var socketMemory func() int64
+	if group := cgroup.Open("/", total); group != nil {
+		defer group.Close()
+		socketMemory = group.SocketMemory
+	}
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
 	ctx, stop := context.WithCancel(ctx)

@@ -34,6 +34,7 @@ type setup struct {
 	answersChallenges bool // A listener has tls.acme.
 	backendProtocol   protocol
 	retryOn           string // retryOn applies to every cluster.
+	socketUsage       socketUsage
 	cassetteMode      string
 	intercepts        bool     // The outbound listener ends TLS. Otherwise it inspects tunnels for cleartext.
 	hop               *tcpHop  // hop is nil if clients connect directly.

@@ -128,6 +128,11 @@ var setupDimensions = []dimension[setup]{
 		{"off", 1, func(s *setup) { s.set("log.access.mode: off") }},
 		{"all", 1, func(s *setup) { s.set("log.access.mode: all") }},
 	}},
+	{"socket buffers", []choice[setup]{
+		{"not counted", 2, nil},
+		{"bounded", 1, func(s *setup) { s.socketUsage = socketUsage{30} }},
+		{"bounded at times", 1, func(s *setup) { s.socketUsage = socketUsage{50, 0, 30} }},
+	}},
 }
 
 const noRollback = "script.rollback.error_rate: 100%"

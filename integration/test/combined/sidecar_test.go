@@ -121,7 +121,9 @@ func (s *sidecar) run(hook logrus.Hook) {
 	log.SetOutput(s.t.Output())
 	log.AddHook(hook)
 	opened := make(chan struct{})
-	s.App, err = app.New(c, app.Options{Log: log, Load: s.load, Listen: s.listen, OnOpen: func() error { close(opened); return nil }})
+	options := app.Options{Log: log, Load: s.load, Listen: s.listen, OnOpen: func() error { close(opened); return nil }}
+	s.scenario.socketUsage.apply(&options)
+	s.App, err = app.New(c, options)
 	must(s.t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)

@@ -20,7 +20,7 @@ func TestCapacity(t *testing.T) {
 		load      func(*testing.T, *sidecar, int)
 		counts    [len(columns)]int
 	}{
-		{"connections", plainURL, keepOpen("/", nil), [...]int{8000, 19000, 4000}},
+		{"connections", plainURL, keepOpen("/", nil), [...]int{10000, 19000, 4000}},
 		{"TLS connections", tlsURL, keepOpen("/", nil), [...]int{250, 1000, 125}},
 		{"event streams", plainURL, keepOpen("/events", nil), [...]int{350, 1400, 175}},
 		{"WebSockets", plainURL, keepOpen("/websocket", http.Header{"Connection": {"Upgrade"}, "Upgrade": {"websocket"}}), [...]int{3000, 12000, 3000}},

@@ -1,0 +1,162 @@
+package sockmem
+
+import (
+	"net"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/sirupsen/logrus/hooks/test"
+	"golang.org/x/sys/unix"
+)
+
+// container is a Limiter whose usage the test sets.
+type container struct {
+	*Limiter
+	t     *testing.T
+	usage int64
+	log   *test.Hook
+}
+
+func newContainer(t *testing.T) *container {
+	log, hook := test.NewNullLogger()
+	c := &container{t: t, log: hook}
+	c.Limiter = New(limit, func() int64 { return c.usage }, log)
+	return c
+}
+
+// reach sets the usage, and lets traffic cause a check.
+func (c *container) reach(usage int64) {
+	c.usage = usage
+	s := c.connect()
+	c.CountOutput(s, &s.meter, 4*mib)
+}
+
+func (c *container) receive(s *socket, n int) *socket {
+	c.CountInput(s, &s.meter, n)
+	return s
+}
+
+func (c *container) connect() *socket {
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.t.Cleanup(func() { ln.Close() })
+	conn, err := net.Dial("tcp", ln.Addr().String())
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.t.Cleanup(func() { conn.Close() })
+	raw, _ := conn.(*net.TCPConn).SyscallConn()
+	return &socket{raw: raw}
+}
+
+// enlarged returns a socket in a long transfer, with a receive buffer of at least size bytes.
+func (c *container) enlarged(size int) *socket {
+	s := c.connect()
+	s.Control(func(fd int) { growReceiveBuffer(fd, size) })
+	return c.receive(s, beginning)
+}
+
+type socket struct {
+	raw   syscall.RawConn
+	meter Meter
+	http2 bool
+}
+
+func (s *socket) Control(f func(int))  { s.raw.Control(func(fd uintptr) { f(int(fd)) }) }
+func (s *socket) FlowControlled() bool { return s.http2 }
+func (s *socket) size() int            { return s.option(unix.SOL_SOCKET, unix.SO_RCVBUF) }
+
+func (s *socket) option(level, name int) (value int) {
+	s.Control(func(fd int) { value, _ = unix.GetsockoptInt(fd, level, name) })
+	return value
+}
+
+type bounds struct{ input, output bool }
+
+func (c *container) expect(what string, s *socket, want bounds) {
+	c.t.Helper()
+	got := bounds{s.option(unix.SOL_SOCKET, unix.SO_BUF_LOCK) != 0, s.option(unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT) != 0}
+	if got != want {
+		c.t.Errorf("%s has the bounds %+v, want %+v", what, got, want)
+	}
+}
+
+func TestSocketsAreBoundedOnlyAboveAQuarter(t *testing.T) {
+	c := newContainer(t)
+	blocked, idle, closed, file := c.enlarged(mib), c.receive(c.connect(), 100), c.enlarged(mib), c.connect()
+	c.Forget(&closed.meter)
+	c.reach(limit / 4)
+	c.expect("a transfer on an ordinary day", blocked, bounds{})
+
+	c.reach(limit/4 + 1)
+	c.expect("a blocked transfer", blocked, bounds{true, true})
+	c.expect("an idle connection", idle, bounds{})
+	c.expect("a closed one", c.receive(closed, mib), bounds{})
+	c.expect("a new one", c.receive(c.connect(), 1), bounds{true, true})
+	c.ExpectOutput(file, &file.meter, mib)
+	c.expect("one that is about to get a file", file, bounds{true, true})
+	if lines := c.log.AllEntries(); len(lines) != 1 || !strings.Contains(lines[0].Message, "more memory helps") {
+		t.Errorf("the log has %v", lines)
+	}
+}
+
+func TestInputLosesItsBoundWhenHTTP2Begins(t *testing.T) {
+	c := newContainer(t)
+	c.reach(limit / 2)
+	s := c.receive(c.connect(), 100)
+	s.http2 = true
+	c.expect("an HTTP/2 connection", c.receive(s, longTransfer), bounds{output: true})
+}
+
+func TestBuffersShrinkOnlyWithoutRoomForThem(t *testing.T) {
+	c := newContainer(t)
+	small, large := c.enlarged(mib/2), c.enlarged(mib)
+	before := small.size()
+	c.reach(24*mib - int64(large.size()))
+	if small.size() != before || large.size() > largestReceive {
+		t.Errorf("the buffers have %d and %d bytes, want %d and a bounded size", small.size(), large.size(), before)
+	}
+	if c.reach(25 * mib); small.size() > initialReceive {
+		t.Errorf("under critical pressure, a buffer has %d bytes", small.size())
+	}
+}
+
+func TestBufferGrowsBackInStepWithItsTransfer(t *testing.T) {
+	c := newContainer(t)
+	s := c.enlarged(mib)
+	before := s.size()
+	c.reach(limit / 2)
+	c.usage = 0
+	c.Tick()
+	c.expect("a transfer after the crowd", c.receive(s, longTransfer), bounds{})
+	if s.size() > largestReceive {
+		t.Errorf("the buffer has %d bytes at once", s.size())
+	}
+	c.receive(s, mib)
+	if mark := s.option(unix.SOL_SOCKET, unix.SO_RCVLOWAT); s.size() < before || mark != 1 {
+		t.Errorf("the buffer has %d of its %d bytes, and the low-water mark %d", s.size(), before, mark)
+	}
+}
+
+func TestBurstOnLoopbackBeginsWithFixedBuffers(t *testing.T) {
+	c := newContainer(t)
+	begin := func() *socket { return c.receive(c.connect(), longTransfer) }
+	var early *socket
+	for range 8 {
+		early = begin()
+		c.expect("an early transfer", early, bounds{})
+	}
+	requests := c.connect()
+	for range 100 {
+		c.receive(requests, 1000)
+	}
+	c.expect("a connection with small requests", requests, bounds{})
+	late := begin()
+	c.expect("a late transfer", late, bounds{input: true})
+	c.expect("its continuation", c.receive(late, beginning), bounds{})
+	c.Forget(&early.meter)
+	c.expect("the successor of a closed one", begin(), bounds{})
+}
