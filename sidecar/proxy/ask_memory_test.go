@@ -61,6 +61,7 @@ func newCrowdedSidecar(t *testing.T, up *upstream) crowdedSidecar {
 			}
 			d = says(bodySizeOf(raw))
 		}
+		_, _, _ = r.ReadBody(func([]byte) bool { return true })
 		return d
 	}})
 	others := make([]budget.Claim, 4)
@@ -113,6 +114,20 @@ func TestRequestsWithTwoResponsesAboveTheShareTakeTurnsBeyondTheClustersTimeouts
 		for _, c := range clients {
 			expectBody(t, c.response(), "600000")
 		}
+	})
+}
+
+func TestSlowUploadDoesNotHoldUpOtherLargeResponses(t *testing.T) {
+	withoutRoom(t, func(t *testing.T, sc crowdedSidecar) {
+		sc.release()
+		slow := dialRaw(t, sc.addr).send("POST /500000 HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\na")
+		synctest.Wait()
+		began := time.Now()
+		expectBody(t, sc.begin(t, "/500000").response(), "500000")
+		if took := time.Since(began); took != 0 {
+			t.Errorf("the other request has waited for %v", took)
+		}
+		expectBody(t, slow.send("b").response(), "500000")
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"outrider/sidecar/http1"
+	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/stream"
 )
 
@@ -30,6 +31,9 @@ func (r *Request) ReadBody(more func(part []byte) bool) (body []byte, complete b
 		return r.early.content, r.body.Done(), nil
 	}
 	err = r.Wait(func() error {
+		responses := &budget.ClaimsOf(r).Received
+		responses.SetPaused(true)
+		defer responses.SetPaused(false)
 		r.early.err = r.readEarly(more)
 		return r.early.err
 	})

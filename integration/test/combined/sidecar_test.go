@@ -122,7 +122,9 @@ func (s *sidecar) run(hook logrus.Hook) {
 	log.AddHook(hook)
 	opened := make(chan struct{})
 	options := app.Options{Log: log, Load: s.load, Listen: s.listen, OnOpen: func() error { close(opened); return nil }}
-	s.scenario.socketUsage.apply(&options)
+	if s.scenario != nil { // a caller has none
+		s.scenario.socketUsage.apply(&options)
+	}
 	s.App, err = app.New(c, options)
 	must(s.t, err)
 	ctx, cancel := context.WithCancel(context.Background())

@@ -20,6 +20,7 @@ type Claim struct {
 	held    int64
 	charged int64         // charged is the part of held that is taken from the memory limit.
 	wanted  int64         // wanted is 0 unless the claim waits.
+	paused  bool          // paused is set while the request waits for its client.
 	granted chan struct{} // granted is closed when it has got what it wanted.
 }
 
@@ -58,12 +59,16 @@ func (s *QueuedShare) admit(queue []*Claim) {
 		queue = queue[:min(len(queue), max(runtime.GOMAXPROCS(0), minMembers))]
 	}
 	size, blocked := limit/s.divisor, false
-	for i, c := range queue {
-		if c.wanted == 0 {
+	place := 0
+	for _, c := range queue {
+		if c.paused && s.taken <= limit {
+			continue
+		}
+		if place++; c.wanted == 0 {
 			continue
 		}
 		room := max(0, min(size-s.taken, limit-s.budget.used()))
-		guaranteed := i == 0 || i < s.guaranteed && c.held+c.wanted <= size
+		guaranteed := place == 1 || place <= s.guaranteed && c.held+c.wanted <= size
 		if limit == 0 || guaranteed || !blocked && c.wanted <= room {
 			s.grant(c, room)
 		} else {
@@ -92,6 +97,19 @@ func (c *Claim) WaitingBefore() (claims int) {
 		}
 	}
 	return claims
+}
+
+// SetPaused says whether the request waits for its client, which may take long. It then keeps its memory, but
+// yields its place among the first claims, unless the claims already hold more than the whole limit.
+func (c *Claim) SetPaused(paused bool) {
+	s := c.share
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c.paused = paused
+	s.admit(s.queues[c.queue])
 }
 
 // Release gives back all that the claim holds, and ends its wait.

@@ -51,6 +51,15 @@ func TestStalledQueueLeavesAnotherItsFirstClaims(t *testing.T) {
 	expectHeld(t, healthy, 5, 5, 5, 5, 5)
 }
 
+func TestPausedClaimsYieldTheirPlacesUpToTheLimit(t *testing.T) {
+	claims := claimsFor(&newHost(400).Responses, "", 150, 150, 150, 150)
+	claims[0].SetPaused(true)
+	expectHeld(t, claims, 150, 150, 0, 0)
+	claims[1].SetPaused(true)
+	claims[2].SetPaused(true)
+	expectHeld(t, claims, 150, 150, 150, 0)
+}
+
 func TestClaimsLeaveTheReserveToOthers(t *testing.T) {
 	h := newHost(400)
 	h.Charge(395)
