@@ -55,12 +55,17 @@ func leaveRoomForSockets(ctx context.Context, clients func() int, buffered func(
 		case <-nextCollection():
 			sockets := int64(clients()) * stream.SocketCost
 			if buffered != nil {
-				sockets += buffered()
+				sockets += withRoomForCode(buffered())
 			}
 			debug.SetMemoryLimit(limitBesideSockets(goal, neededMemory(), sockets))
 		}
 	}
 }
+
+// withRoomForCode returns the room to leave for buffered bytes, which is up to 8 MiB more. They keep growing
+// between collections. In a small container they would evict the program's code, and scripts would miss their
+// deadlines while the kernel reads it again.
+func withRoomForCode(buffered int64) int64 { return buffered + min(buffered, 8<<20) }
 
 // garbageShare is the part of the collector's goal that stays available for garbage however many sockets
 // there are, a sixteenth.

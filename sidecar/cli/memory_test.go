@@ -33,7 +33,7 @@ func TestClientsAndTheirDataLowerTheCollectorsLimitUntilTheyLeave(t *testing.T) 
 	var running sync.WaitGroup
 	running.Go(func() { leaveRoomForSockets(t.Context(), func() int { return int(clients.Load()) }, data.Load) })
 	t.Cleanup(running.Wait)
-	for _, step := range []struct{ clients, data, mebibytes int64 }{{10240, 0, 1004}, {10240, 100, 904}, {0, 0, 1024}} {
+	for _, step := range []struct{ clients, data, mebibytes int64 }{{10240, 0, 1004}, {10240, 1, 1002}, {10240, 100, 896}, {0, 0, 1024}} {
 		clients.Store(step.clients)
 		data.Store(step.data << 20)
 		poll.Until(t, fmt.Sprintf("%d clients leave %d MiB", step.clients, step.mebibytes), func() bool {

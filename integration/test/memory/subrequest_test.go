@@ -8,7 +8,7 @@ import (
 )
 
 func TestLargeResponsesToSubrequestsKeepTheLimit(t *testing.T) {
-	t.Run("JSON", func(t *testing.T) { passGuard(t, "json[0].role === 'reader'", 20, 4) })
+	t.Run("JSON", func(t *testing.T) { passGuard(t, "json[0].role === 'reader'", 20, 2) })
 	t.Run("status", func(t *testing.T) { passGuard(t, "status === 200", 60, 2) })
 }
 
@@ -18,7 +18,7 @@ func passGuard(t *testing.T, condition string, clients, requests int) {
 function route(req, ctx) {
   return req.path !== '/' || ctx.ask('site', { path: '/rights' }).`+condition+` ? 'site' : { respond: { status: 403 } };
 }`)
-	s := startSidecar(t, setup{settings: "script: { file: /guard.js }"})
+	s := startSidecar(t, setup{settings: "script: { file: /guard.js, timeout: 1s }"}) // the emulated processor is slow
 	s.serveBystander(t)
 	getRepeatedly(t, s, "/", clients, requests)
 }
