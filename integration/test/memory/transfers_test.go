@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// video is what a player loads before it pauses. The kernel has enlarged the buffers by then.
+// video is the number of bytes that a player loads before it pauses. The kernel has enlarged the buffers by then.
 const video = 3_000_000
 
 func TestSlowTransfersKeepTheLimit(t *testing.T) {

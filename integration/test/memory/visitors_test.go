@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// visit lets browsers on slow links ask for 100 photos each, and stays until they have two each on average.
+// visit lets browsers on slow links ask for 100 photos each, and stays until they have five each on average.
 func visit(t *testing.T, s *sidecar, visitors int) {
 	u := newUsers(t)
 	var photos atomic.Int64
@@ -33,7 +33,7 @@ func visit(t *testing.T, s *sidecar, visitors int) {
 		u.stay(time.Duration(100*sizes["/photo"]/slowRate) * time.Second)
 		u.await("photos have arrived", &photos, 100*visitors)
 	}
-	u.await("photos have arrived", &photos, 2*visitors)
+	u.await("photos have arrived", &photos, 5*visitors)
 }
 
 // newBrowser returns a client with one slow HTTP/2 connection, and with the large windows of a browser.

@@ -18,7 +18,7 @@ type buffers struct {
 	restoreTo, restored int
 }
 
-// receiveBuffer is what the kernel says about the input of a TCP socket.
+// receiveBuffer describes the input of a TCP socket.
 type receiveBuffer struct {
 	size, free int
 	segment    int           // the largest that the peer may send

@@ -29,7 +29,7 @@ func newContainer(t *testing.T) *container {
 func (c *container) reach(usage int64) {
 	c.usage = usage
 	s := c.connect()
-	c.CountOutput(s, &s.meter, 4*mib)
+	c.CountOutput(s, &s.meter, 8*mib)
 }
 
 func (c *container) receive(s *socket, n int) *socket {

@@ -26,9 +26,9 @@ func (p pressure) next(used, limit int64) pressure {
 // spare returns how many more bytes sockets may take before the pressure is critical.
 func spare(used, limit int64) int64 { return limit/8*3 - used }
 
-// checkAfter returns how many bytes may pass through sockets before their usage is read again. That is only a
-// part of the room below the first bound, since receive buffers also fill without the sidecar's help.
-func checkAfter(used, limit int64) int64 { return max((limit/4-used)/4, limit/64) }
+// checkAfter returns how many bytes may pass through sockets before their usage is read again. That is only
+// half of the room below the first bound, since receive buffers also fill without the sidecar's help.
+func checkAfter(used, limit int64) int64 { return max((limit/4-used)/2, limit/64) }
 
 // largestBurst returns how many transfers may begin at once with buffers that the kernel can enlarge.
 func largestBurst(limit int64) int64 { return limit / (8 << 20) }

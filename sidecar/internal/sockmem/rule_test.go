@@ -23,7 +23,7 @@ func TestPressureEndsWellBelowItsBeginning(t *testing.T) {
 }
 
 func TestChecksGetMoreFrequentNearTheBound(t *testing.T) {
-	for used, want := range map[int64]int64{0: 4, 8: 2, 15: 1, 60: 1} {
+	for used, want := range map[int64]int64{0: 8, 8: 4, 15: 1, 60: 1} {
 		if got := checkAfter(used*mib, limit); got != want*mib {
 			t.Errorf("at %d MiB, the next check is after %d bytes, want %d MiB", used, got, want)
 		}
