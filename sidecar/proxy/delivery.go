@@ -15,6 +15,9 @@ import (
 const (
 	deliveryInterval = time.Second
 	maxUndeliverable = 4
+	// A backend that is short of memory drops the packets of an upload until it has read what it holds. A sidecar
+	// with bounded socket buffers does that. This allows for TCP's eighth retransmission, after 51 s.
+	maxUndeliverableUpload = 55
 )
 
 var errUndeliverable = errors.New("the backend has stopped acknowledging data on this connection")
@@ -27,12 +30,17 @@ func (x *forwarding) leavesDeadConnection(answers int) bool {
 	case answers < maxUndeliverable:
 		return false
 	case x.up.stream == nil:
-		return true
+		return answers >= maxUndeliverableUpload || !x.amidLongUpload()
 	case time.Duration(answers)*deliveryInterval < http2.DeadAfter && x.up.session.HasBystanders():
 		return x.onlyReads()
 	}
 	x.up.session.Close()
 	return true
+}
+
+// amidLongUpload reports whether the backend has acknowledged a part of a body that cannot be sent again.
+func (x *forwarding) amidLongUpload() bool {
+	return x.upload.forgotten.Load() && x.up.conn.SinceAcknowledgment() < x.server.loop.Now()-x.upload.began+stream.Tick
 }
 
 // onlyReads reports whether it does no harm if the request arrives late, or never.
