@@ -10,7 +10,7 @@ func BenchmarkOrdinaryDay(b *testing.B) {
 	for _, c := range []struct {
 		name, path        string
 		clients, requests int
-	}{{"empty", "/", 8, 500}, {"page", "/page", 8, 250}, {"photo", "/photo", 16, 25}, {"large", "/large", 1, 8}} {
+	}{{"empty", "/", 8, 500}, {"page", "/page", 8, 250}, {"photo", "/photo", 16, 25}, {"large", "/large", 1, 8}, {"four large", "/large", 4, 2}} {
 		b.Run(c.name, func(b *testing.B) {
 			s := startSidecar(b, setup{})
 			before := s.cpuTime()

@@ -63,10 +63,9 @@ func (u *users) leave() { u.cancel(nil) }
 // crowd describes transfers of the large file whose receivers are slower than their senders.
 type crowd struct {
 	size       int
-	atOnce     int           // so many begin together; the others follow one by one
-	gap        time.Duration // between those; 0 means 20 ms
-	uploads    bool          // the backend receives, and not the client
-	pauseAfter int           // a receiver reads these bytes fast, and then pauses; 0: it reads slowly from the start
+	atOnce     int  // so many begin together; the others follow one by one
+	uploads    bool // the backend receives, and not the client
+	pauseAfter int  // a receiver reads these bytes fast, and then pauses; 0: it reads slowly from the start
 	from       string
 	http2      bool
 }
@@ -86,7 +85,7 @@ func (c crowd) gather(t *testing.T, s *sidecar) *users {
 			finishing++
 		}
 		if i >= c.atOnce {
-			u.stay(cmp.Or(c.gap, 20*time.Millisecond))
+			u.stay(20 * time.Millisecond)
 		}
 		u.start(func() error {
 			err := c.transfer(u.ctx, s, func(body io.Reader) error {

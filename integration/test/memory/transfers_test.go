@@ -42,17 +42,26 @@ func TestSlowTransfersKeepTheLimit(t *testing.T) {
 	}
 }
 
+func TestBurstOnPooledConnectionsKeepsTheLimit(t *testing.T) {
+	s := startSidecar(t, setup{})
+	getRepeatedly(t, s, "/photo", 30, 4)
+	s.serveBystander(t)
+	crowd{size: 30, atOnce: 30}.gather(t, s)
+}
+
 func TestPhotoVisitorsKeepTheLimit(t *testing.T) {
 	s := startSidecar(t, setup{url: tlsURL})
 	s.serveBystander(t)
 	visit(t, s, 30)
 }
 
-// A sidecar gives up a backend that acknowledges nothing, so a bound must not make the kernel drop packets for long.
+// A sidecar gives up a backend that acknowledges nothing, and a buffer that shrinks drops packets.
 func TestCallerDoesNotTakeABoundedSidecarForDead(t *testing.T) {
-	s := startSidecar(t, setup{limit: 128})
+	s := startSidecar(t, setup{})
+	must(run("ip", "link", "set", "lo", "mtu", "1500")) // as between two pods
+	t.Cleanup(func() { must(run("ip", "link", "set", "lo", "mtu", "65536")) })
 	s.url = startCaller(t)
-	crowd{size: 16, gap: time.Second / 2, uploads: true, pauseAfter: 1}.gather(t, s)
+	crowd{size: 6, atOnce: 6, uploads: true, pauseAfter: video}.gather(t, s)
 }
 
 func TestBoundsLastOnlyAsLongAsTheCrowd(t *testing.T) {

@@ -44,7 +44,7 @@ func openWithLimit(dir string, limit int64) *Group {
 // SocketMemory returns the bytes in the socket buffers of all processes of the group; 0 if they cannot be read.
 func (g *Group) SocketMemory() int64 {
 	var head [512]byte // sock is among the first ten lines
-	n, _ := g.stat.ReadAt(head[:], 0)
+	n := readHead(g.stat, head[:])
 	text, _ := value(head[:n], "sock ")
 	used, _ := strconv.ParseUint(string(text), 10, 63)
 	return int64(used)

@@ -12,8 +12,7 @@ type buffers struct {
 	socket         Socket
 	flowControlled bool
 	input, output  pressure // the bounds of these pressures are set
-	hasBegun       bool     // it has had a long transfer
-	beginning      int      // bytes until the socket leaves the burst
+	sizing         sizing
 	// After the pressure, the receive buffer grows to restoreTo. So far, it has got room for restored bytes.
 	restoreTo, restored int
 }
@@ -29,9 +28,12 @@ type receiveBuffer struct {
 func (b *buffers) fit(p pressure, moved int) {
 	b.fitOutput(p)
 	switch {
-	case b.flowControlled, p == none && b.beginning == 0:
+	case b.flowControlled, p == none && b.sizing != fixed:
 		b.restoreInput(moved)
-	case p != none && p != b.input:
+	case p == b.input:
+	case p == none:
+		b.fixInput()
+	default:
 		b.boundInput(p, b.inspect(), false)
 	}
 }
@@ -87,6 +89,16 @@ func (b *buffers) boundInput(p pressure, now receiveBuffer, keepSize bool) {
 			resizeReceiveBuffer(fd, size)
 		}
 		b.restoreTo, b.restored = max(b.restoreTo, now.size, 2*size), 0
+	})
+}
+
+// fixInput gives the receive buffer its size on loopback. One that is larger already only stops growing.
+func (b *buffers) fixInput() {
+	b.input = none
+	b.socket.Control(func(fd int) {
+		if inspectReceiveBuffer(fd).size < largestReceive || !lockReceiveBuffer(fd) {
+			resizeReceiveBuffer(fd, largestReceive)
+		}
 	})
 }
 

@@ -26,7 +26,7 @@ type Limiter struct {
 	mu         sync.Mutex // guards the fields below; held while the options of a socket change
 	pressure   pressure
 	untilCheck int64
-	burst      burst
+	loopback   loopback
 	sockets    map[*Meter]*buffers
 }
 
@@ -75,9 +75,9 @@ func (l *Limiter) CountOutput(s Socket, m *Meter, n int) {
 	}
 }
 
-// count bounds a new socket at its first byte, before the kernel has offered its sender a large window.
+// count tracks a socket early if it may need a bound, before the kernel has offered its sender a large window.
 func (l *Limiter) count(s Socket, m *Meter, n int, bulkInput bool) {
-	if m.unreported.Add(uint32(n)) >= longTransfer || l.bounding.Load() && m.state.Load() == untracked {
+	if m.unreported.Add(uint32(n)) >= longTransfer || (bulkInput || l.bounding.Load()) && m.state.Load() == untracked {
 		l.adjust(s, m, bulkInput)
 	}
 }
@@ -101,11 +101,10 @@ func (l *Limiter) adjust(s Socket, m *Meter, bulkInput bool) {
 		return
 	}
 	b.flowControlled = s.FlowControlled()
-	if bulkInput && l.pressure == none {
-		l.burst.join(b, l.limit)
+	if bulkInput {
+		l.loopback.add(b, l.limit)
 	}
 	moved := int(m.unreported.Swap(0))
-	l.burst.advance(b, moved)
 	if l.untilCheck -= int64(moved); l.untilCheck <= 0 {
 		l.check()
 	}
@@ -135,7 +134,7 @@ func (l *Limiter) Forget(m *Meter) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.burst.leave(l.sockets[m])
+	l.loopback.remove(l.sockets[m])
 	delete(l.sockets, m)
 }
 

@@ -56,7 +56,7 @@ func (c *container) connect() *socket {
 func (c *container) enlarged(size int) *socket {
 	s := c.connect()
 	s.Control(func(fd int) { growReceiveBuffer(fd, size) })
-	return c.receive(s, beginning)
+	return c.receive(s, longTransfer)
 }
 
 type socket struct {
@@ -141,22 +141,23 @@ func TestBufferGrowsBackInStepWithItsTransfer(t *testing.T) {
 	}
 }
 
-func TestBurstOnLoopbackBeginsWithFixedBuffers(t *testing.T) {
+func TestOnlyAFewBuffersOnLoopbackCanGrow(t *testing.T) {
 	c := newContainer(t)
-	begin := func() *socket { return c.receive(c.connect(), longTransfer) }
-	var early *socket
-	for range 8 {
-		early = begin()
-		c.expect("an early transfer", early, bounds{})
-	}
+	begin := func() *socket { return c.receive(c.connect(), largeSegment) }
+	first, second, third := begin(), begin(), begin()
+	c.expect("the second transfer", second, bounds{})
+	c.expect("the third", third, bounds{input: true})
 	requests := c.connect()
 	for range 100 {
 		c.receive(requests, 1000)
 	}
 	c.expect("a connection with small requests", requests, bounds{})
-	late := begin()
-	c.expect("a late transfer", late, bounds{input: true})
-	c.expect("its continuation", c.receive(late, beginning), bounds{})
-	c.Forget(&early.meter)
+	c.Forget(&first.meter)
 	c.expect("the successor of a closed one", begin(), bounds{})
+
+	c.reach(limit / 2)
+	c.reach(0)
+	if c.receive(third, mib); third.size() != largestReceive {
+		t.Errorf("after a crowd, a fixed buffer has %d bytes", third.size())
+	}
 }

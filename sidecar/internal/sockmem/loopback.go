@@ -1,42 +1,44 @@
 package sockmem
 
-// burst counts the sockets on loopback that are beginning their first long transfer.
+// loopback counts the sockets on loopback whose receive buffers the kernel may enlarge.
 //
-// Segments are so large there that the kernel enlarges a receive buffer to megabytes after the first 100 kB. The
-// sender fills it in a millisecond, without any help from the sidecar. A few dozen would exceed the memory limit
-// between two checks, so those beyond largestBurst keep their size for a while. If their receivers are slow, the
-// send buffers have raised the pressure by then.
-type burst struct{ size int64 }
+// Segments are so large there that such a buffer has megabytes after the first 100 kB, and keeps them in a pool.
+// The sender fills it in a millisecond, without any help from the sidecar, so a dozen could exceed the memory limit
+// between two checks. Those beyond mostAutotuned therefore get a fixed size, which is enough for so short a way.
+type loopback struct{ autotuned int64 }
+
+// largeSegment is a size in bytes that only the segments of loopback reach.
+const largeSegment = 16 << 10
+
+// sizing says how a receive buffer gets its size without pressure.
+type sizing uint8
 
 const (
-	largeSegment = 16 << 10  // only loopback has such segments
-	beginning    = 512 << 10 // a socket belongs to the burst for this many bytes
+	undecided sizing = iota // the socket has not received much at once
+	exempt                  // it is not on loopback, or has flow control
+	autotuned
+	fixed
 )
 
-// join adds a socket that receives much data, unless it has joined before.
-func (u *burst) join(b *buffers, limit int64) {
-	if b.hasBegun {
-		return
-	}
-	b.hasBegun = true
-	now := b.inspect()
-	if now.segment < largeSegment || b.flowControlled {
-		return
-	}
-	b.beginning = beginning
-	if u.size++; u.size > largestBurst(limit) {
-		b.boundInput(high, now, true)
-	}
-}
-
-// advance notes that a socket has moved n bytes, and removes it after its beginning.
-func (u *burst) advance(b *buffers, n int) {
-	if b.beginning == 0 {
-		return
-	}
-	if b.beginning = max(b.beginning-n, 0); b.beginning == 0 {
-		u.size--
+// add decides about a socket that receives much data, unless that has happened before.
+func (l *loopback) add(b *buffers, limit int64) {
+	switch {
+	case b.sizing != undecided:
+	case b.flowControlled || b.inspect().segment < largeSegment:
+		b.sizing = exempt
+	case l.autotuned < mostAutotuned(limit):
+		b.sizing = autotuned
+		l.autotuned++
+	default:
+		b.sizing = fixed
+		if b.input == none {
+			b.fixInput()
+		}
 	}
 }
 
-func (u *burst) leave(b *buffers) { u.advance(b, beginning) }
+func (l *loopback) remove(b *buffers) {
+	if b.sizing == autotuned {
+		l.autotuned--
+	}
+}

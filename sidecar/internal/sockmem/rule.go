@@ -10,14 +10,14 @@ const (
 )
 
 // next returns the pressure when sockets take used bytes of a memory limit. Each state ends well below its
-// beginning, because the bounds themselves lower the usage.
+// beginning, because the bounds themselves lower the usage. A sixth of 64 MiB is more than one paused transfer holds.
 func (p pressure) next(used, limit int64) pressure {
 	switch {
 	case spare(used, limit) < 0:
 		return critical
 	case used > limit/4:
 		return max(p, high)
-	case used >= limit/16:
+	case used >= limit/6:
 		return min(p, high)
 	}
 	return none
@@ -30,8 +30,8 @@ func spare(used, limit int64) int64 { return limit/8*3 - used }
 // half of the room below the first bound, since receive buffers also fill without the sidecar's help.
 func checkAfter(used, limit int64) int64 { return max((limit/4-used)/2, limit/64) }
 
-// largestBurst returns how many transfers may begin at once with buffers that the kernel can enlarge.
-func largestBurst(limit int64) int64 { return limit / (8 << 20) }
+// mostAutotuned returns how many sockets on loopback may have receive buffers that the kernel enlarges.
+func mostAutotuned(limit int64) int64 { return limit / (32 << 20) }
 
 // The sizes of bounded buffers, in bytes.
 const (

@@ -9,12 +9,12 @@ const mib, limit = 1 << 20, 64 << 20
 
 func TestPressureEndsWellBelowItsBeginning(t *testing.T) {
 	for used, want := range map[int64][3]pressure{ // after none, high and critical
-		4*mib - 1:  {none, none, none},
-		4 * mib:    {none, high, high},
-		16 * mib:   {none, high, high},
-		16*mib + 1: {high, high, critical},
-		24 * mib:   {high, high, critical},
-		24*mib + 1: {critical, critical, critical},
+		limit/6 - 1: {none, none, none},
+		limit / 6:   {none, high, high},
+		16 * mib:    {none, high, high},
+		16*mib + 1:  {high, high, critical},
+		24 * mib:    {high, high, critical},
+		24*mib + 1:  {critical, critical, critical},
 	} {
 		if got := [3]pressure{none.next(used, limit), high.next(used, limit), critical.next(used, limit)}; got != want {
 			t.Errorf("%d bytes lead to %v, want %v", used, got, want)
