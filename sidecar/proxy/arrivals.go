@@ -46,12 +46,21 @@ func connectGrace(socket net.Listener) time.Duration {
 // expectsFirstRequest reports whether a new client may be about to send a request. It looks at the stages of a
 // connection in their order, so that it misses none that moves on meanwhile.
 func (s *Server) expectsFirstRequest(l *Listener) bool {
-	if l.serving.Load() > 0 || l.usesTLS() && s.handshakes.Load() > 0 {
+	if l.serving.Load() > 0 || l.usesTLS() && s.expectsHandshake() {
 		return true
 	}
 	open, _ := s.Visitors()
 	return open > 0 && s.arrivedWithin(l, idleGrace)
 }
+
+// expectsHandshake reports whether a TLS handshake is in progress for which a stop still waits.
+func (s *Server) expectsHandshake() bool {
+	return s.handshakes.Load() > 0 && int64(s.clock()) < s.handshakesDue.Load()
+}
+
+// renewHandshakeGrace is called when a TLS handshake begins or a TLS listener closes. All steps of a stop share
+// this deadline.
+func (s *Server) renewHandshakeGrace() { s.handshakesDue.Store(int64(s.clock() + handshakeGrace)) }
 
 // expectsNextRequest reports whether a client may be sending a request before it has learnt that it should leave.
 func (s *Server) expectsNextRequest(l *Listener) bool {

@@ -114,3 +114,22 @@ func TestAStopDoesNotWaitForAClientThatHasLongBeenIdle(t *testing.T) {
 		expectElapsed(t, began, 0, 20*time.Millisecond)
 	})
 }
+
+func TestAStopGivesASilentTLSClientItsGraceOnlyOnce(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		sc, ln := newSidecar(t), listen(t)
+		listener := encrypting(t, sc.listener, ln)
+		go func() { _ = sc.Serve(ln, listener) }()
+		silent, err := memnet.Of(t).Dial(t.Context(), "tcp", ln.Addr().String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer silent.Close()
+		<-time.After(2 * time.Second)
+		began := time.Now()
+		sc.Drain()
+		sc.Close(listener)
+		sc.Shutdown(within(t))
+		expectElapsed(t, began, time.Second, 1100*time.Millisecond)
+	})
+}

@@ -162,6 +162,9 @@ func (s *Server) closeListeners(which func(*Listener) bool) {
 			left = append(left, d)
 			continue
 		}
+		if d.listener.usesTLS() {
+			s.renewHandshakeGrace()
+		}
 		_ = d.accepts.Close()
 	}
 	s.boundListeners = left

@@ -116,6 +116,9 @@ type Server struct {
 	closing  atomic.Bool
 	appDrain atomic.Pointer[appDrain]
 
+	// A stop waits for TLS handshakes until this time, on the server's clock.
+	handshakesDue atomic.Int64
+
 	// These account for the memory and the background work that requests cause.
 	lateDials  atomic.Int64    // lateDials counts attempts to connect that no request waits for.
 	copies     atomic.Int64    // copies counts mirrored requests in progress.
@@ -357,7 +360,7 @@ func (s *Server) drainAccepted(ctx context.Context) {
 	until(ctx, silent)
 	ctx, cancel := context.WithTimeout(ctx, handshakeGrace)
 	defer cancel()
-	until(ctx, func() bool { return s.handshakes.Load() == 0 && silent() })
+	until(ctx, func() bool { return !s.expectsHandshake() && silent() })
 }
 
 // waitIdle waits until no exchange is active, and reports whether that happened before ctx

@@ -57,6 +57,7 @@ const handshakeBurst = 4
 // startTLS runs serveTLS on a task of its own. The handshake counts from now on, or a shutdown
 // would miss a client whose task has not run yet.
 func (s *Server) startTLS(c *client) {
+	s.renewHandshakeGrace()
 	s.handshakes.Add(1)
 	s.loop.Go(func() { s.serveTLS(c) })
 }
