@@ -24,7 +24,7 @@ type reader struct {
 	credit   int           // bytes to be given back to that window
 	pingedAt uint64        // bytes of DATA that we had sent when the last PING arrived
 
-	useless, abrupt, cheap floodBudget // see their limits
+	useless, abrupt, cheap, backpressure floodBudget // see their limits
 }
 
 // floodBudget limits how often something may happen: burst times at once, and perSecond in the long run.
@@ -68,6 +68,12 @@ func (s *Session) readFrames() (more bool, err error) {
 	for frames := 0; more; frames++ {
 		if frames == maxBatch {
 			return true, nil
+		}
+		if s.needsBackpressure() {
+			if len(r.begun) > 0 {
+				return true, nil // they free no memory until they are started
+			}
+			s.applyBackpressure()
 		}
 		used, err := s.readFrame(s.conn.Bytes())
 		if s.conn.Advance(used); err != nil {

@@ -1,8 +1,11 @@
 package proxy_test
 
 import (
+	"bytes"
+	"context"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"sync"
@@ -28,28 +31,51 @@ func Test150UploadsOverHTTP2WaitOutAPauseIn64MiB(t *testing.T) {
 			}
 			return proxy.Decision{Cluster: sc.cluster}
 		}})
-		var uploads sync.WaitGroup
-		var arrived atomic.Int32
-		for range 2 {
-			client := newHTTP2Client(t)
-			ask2(t, client, newRequest2(t, http.MethodGet, "http://"+sc.addr, nil))
-			for range 75 {
-				uploads.Go(func() {
-					r, err := client.Do(newRequest2(t, http.MethodPut, "http://"+sc.addr, withLength(150_000)))
-					if err != nil {
-						return
-					}
-					defer r.Body.Close()
-					if body, _ := io.ReadAll(r.Body); string(body) == "read 150000 of 150000." {
-						arrived.Add(1)
-					}
-				})
-			}
-		}
-		if uploads.Wait(); arrived.Load() != 150 {
-			t.Errorf("%d have arrived", arrived.Load())
+		if arrived := uploadOnTwoConnections(t, sc, 75, 150_000); arrived != 150 {
+			t.Errorf("%d have arrived", arrived)
 		}
 	})
+}
+
+// The backend's short delay stands for a sidecar that reads its clients before its handlers get a processor.
+func TestABurstOf200UploadsOverHTTP2ArrivesIn64MiB(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		resume := time.Now().Add(100 * time.Millisecond)
+		backend := serving(t, func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodPut {
+				<-time.After(time.Until(resume))
+			}
+			reportLength(w, r)
+		})
+		sc := newSidecar(t, at(backend), limited(func(l *proxy.Limits) { l.Memory = 16 << 20 }))
+		if arrived := uploadOnTwoConnections(t, sc, 100, 600_000); arrived != 200 {
+			t.Errorf("%d have arrived", arrived)
+		}
+	})
+}
+
+// uploadOnTwoConnections sends so many parallel uploads on each, and returns how many have arrived.
+func uploadOnTwoConnections(t *testing.T, sc *sidecar, each, size int) int32 {
+	var uploads sync.WaitGroup
+	var arrived atomic.Int32
+	for range 2 {
+		client := newQueueingClient(t)
+		ask2(t, client, newRequest2(t, http.MethodGet, "http://"+sc.addr, nil))
+		for range each {
+			uploads.Go(func() {
+				r, err := client.Do(newRequest2(t, http.MethodPut, "http://"+sc.addr, withLength(size)))
+				if err != nil {
+					return
+				}
+				defer r.Body.Close()
+				if body, _ := io.ReadAll(r.Body); string(body) == fmt.Sprintf("read %d of %[1]d.", size) {
+					arrived.Add(1)
+				}
+			})
+		}
+	}
+	uploads.Wait()
+	return arrived.Load()
 }
 
 func TestAStreamThatIsResetForLackOfMemoryDoesNotBlameItsClient(t *testing.T) {
@@ -104,4 +130,43 @@ func TestTheFirstWindowIsNeverBelowTheDefaultOfHTTP2(t *testing.T) {
 			}
 		}
 	})
+}
+
+// newQueueingClient returns an HTTP/2 client whose writes do not block. Its other streams would wait for a mutex
+// meanwhile, which stops fake time.
+func newQueueingClient(t *testing.T) *http.Client {
+	transport := &http.Transport{Protocols: new(http.Protocols)}
+	transport.Protocols.SetUnencryptedHTTP2(true)
+	transport.DialContext = func(ctx context.Context, network, addr string) (net.Conn, error) {
+		nc, err := dialling(http2.NextProtoTLS)(ctx, network, addr)
+		if err != nil {
+			return nil, err
+		}
+		c := queueingConn{nc, make(chan []byte, 1<<14)}
+		go c.run(t.Context())
+		return c, nil
+	}
+	return &http.Client{Transport: transport}
+}
+
+type queueingConn struct {
+	net.Conn
+	queue chan []byte
+}
+
+func (c queueingConn) Write(p []byte) (int, error) {
+	c.queue <- bytes.Clone(p)
+	return len(p), nil
+}
+
+func (c queueingConn) run(ctx context.Context) {
+	defer c.Close()
+	for {
+		select {
+		case p := <-c.queue:
+			_, _ = c.Conn.Write(p)
+		case <-ctx.Done():
+			return
+		}
+	}
 }

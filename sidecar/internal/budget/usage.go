@@ -147,6 +147,16 @@ func (b *Budget) Fits(bytes int64) bool {
 	return limit == 0 || b.used()+bytes <= limit
 }
 
+// IsInBurst reports whether requests have used up the limit and its reserve, although a window of this size for
+// each of them would not overcommit it. That also bounds what their sockets hold while they are not read.
+func (b *Budget) IsInBurst(window int64) bool {
+	u := b.usage()
+	if u.limit == 0 || u.used-u.idle < u.limit+u.limit/reserveDivisor {
+		return false
+	}
+	return (u.active+int64(b.Waiting()))*window <= u.limit+u.limit/overcommitDivisor
+}
+
 // Overcommitted reports whether requests take so much more than the memory limit that work has
 // to be refused, not only queued.
 func (b *Budget) Overcommitted() bool {
