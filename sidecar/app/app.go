@@ -29,6 +29,7 @@ import (
 	"outrider/sidecar/internal/alarm"
 	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/internal/identity"
+	"outrider/sidecar/internal/ownapp"
 	"outrider/sidecar/internal/procs"
 	"outrider/sidecar/internal/sockmem"
 	"outrider/sidecar/logsink"
@@ -444,6 +445,7 @@ func (a *App) drain(reason error) {
 // stopAccepting closes the listeners of visitors, all at the same time, and waits for that until ctx is done. Those
 // of the app stay open: it may have requests of its own to send.
 func (a *App) stopAccepting(ctx context.Context) {
+	ownapp.Of(a.proxy).Store(a.own != nil)
 	var closing sync.WaitGroup
 	stop := func(of *listener, l *proxy.Listener) {
 		if l != nil && !of.FromApp && !l.Settings().ClosesLast {

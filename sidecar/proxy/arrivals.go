@@ -19,6 +19,7 @@ func (s *Server) awaitArrivals(l *Listener) {
 	}
 	s.closeSocket(l)
 	within(handshakeGrace+idleGrace, func() bool { return !s.expectsFirstRequest(l) })
+	s.deferGoAway(l)
 	s.goAway(l.owns) // Drain has not reached those that connected after it
 	within(idleGrace, func() bool { return !s.expectsNextRequest(l) })
 }

@@ -50,10 +50,10 @@ func (s *Server) beginHTTP2(c *client) bool {
 	return true
 }
 
-// goAway tells the selected HTTP/2 clients to open no further streams.
+// goAway tells the selected HTTP/2 clients to open no further streams, unless deferGoAway applies to them.
 func (s *Server) goAway(which func(*client) bool) {
 	for _, c := range s.http2Clients() {
-		if which(c) {
+		if which(c) && !c.goAwayDeferred.Load() {
 			c.session.GoAway()
 		}
 	}
@@ -85,7 +85,7 @@ func (c *client) HeadTimeout() time.Duration { return c.server.settings.Load().L
 
 // IdleTimeout implements http2.Host.
 func (c *client) IdleTimeout() time.Duration {
-	if c.listener.closed.Load() {
+	if c.listener.closed.Load() && !c.goAwayDeferred.Load() {
 		return idleAfterClose
 	}
 	return c.server.settings.Load().Limits.ClientIdle
@@ -93,6 +93,10 @@ func (c *client) IdleTimeout() time.Duration {
 
 // NewStream implements http2.Host.
 func (c *client) NewStream() *http2.Stream {
+	if c.goAwayDeferred.Load() {
+		c.goAwayDeferred.Store(false)
+		c.server.loop.Go(c.session.GoAway) // the caller holds the session's lock
+	}
 	st, _ := c.server.clientStreams.Get().(*clientStream)
 	if st == nil {
 		st = new(clientStream)

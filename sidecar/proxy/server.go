@@ -58,6 +58,8 @@ type Options struct {
 
 // Server is the proxy: any number of listeners that share the upstream connection pools.
 type Server struct {
+	ownAppHolder //nolint:unused // ownapp.Of uses its method
+
 	// Options are fixed, and Set replaces the settings as a whole. Control connections between
 	// sidecars use silent, a copy of the settings that does not report their requests.
 	options  Options
@@ -329,6 +331,7 @@ func (s *Server) Drain() {
 // the rest by force when ctx is done.
 func (s *Server) Shutdown(ctx context.Context) {
 	s.Drain()
+	s.awaitDeferredGoAways(ctx)
 	s.closeFirst(ctx)
 	s.closing.Store(true)
 	s.goAway(func(c *client) bool { return c.closesLast })
