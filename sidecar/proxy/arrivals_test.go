@@ -130,6 +130,6 @@ func TestAStopGivesASilentTLSClientItsGraceOnlyOnce(t *testing.T) {
 		sc.Drain()
 		sc.Close(listener)
 		sc.Shutdown(within(t))
-		expectElapsed(t, began, time.Second, 1100*time.Millisecond)
+		expectElapsed(t, began, time.Second, 100*time.Millisecond)
 	})
 }
