@@ -12,6 +12,7 @@ type buffers struct {
 	socket         Socket
 	flowControlled bool
 	input, output  pressure // the bounds of these pressures are set
+	dense          bool     // see receiveBuffer
 	sizing         sizing
 	// After the pressure, the receive buffer grows to restoreTo. So far, it has got room for restored bytes.
 	restoreTo, restored int
@@ -22,13 +23,16 @@ type receiveBuffer struct {
 	size, free int
 	segment    int           // the largest that the peer may send
 	roundTrip  time.Duration // the shortest so far
+	// dense says that the smallest size is enough on loopback: the kernel hasDenseBuffers, and this one was
+	// never enlarged, which would have let the sender enlarge its segments.
+	dense bool
 }
 
 // fit sets or lifts the bounds of a socket that has just moved some bytes.
 func (b *buffers) fit(p pressure, moved int) {
 	b.fitOutput(p)
 	switch {
-	case b.flowControlled, p == none && b.sizing != fixed:
+	case b.flowControlled, p == none && b.sizing.fixedSize() == 0:
 		b.restoreInput(moved)
 	case p == b.input:
 	case p == none:
@@ -74,6 +78,8 @@ func (b *buffers) fitOutput(p pressure) {
 // inspect returns the zero value unless the socket is one of TCP.
 func (b *buffers) inspect() (r receiveBuffer) {
 	b.socket.Control(func(fd int) { r = inspectReceiveBuffer(fd) })
+	b.dense = b.dense && r.size <= initialReceive
+	r.dense = b.dense
 	return r
 }
 
@@ -96,8 +102,8 @@ func (b *buffers) boundInput(p pressure, now receiveBuffer, keepSize bool) {
 func (b *buffers) fixInput() {
 	b.input = none
 	b.socket.Control(func(fd int) {
-		if inspectReceiveBuffer(fd).size < largestReceive || !lockReceiveBuffer(fd) {
-			resizeReceiveBuffer(fd, largestReceive)
+		if size := b.sizing.fixedSize(); inspectReceiveBuffer(fd).size < size || !lockReceiveBuffer(fd) {
+			resizeReceiveBuffer(fd, size)
 		}
 	})
 }

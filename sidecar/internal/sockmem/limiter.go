@@ -20,6 +20,7 @@ import (
 type Limiter struct {
 	limit    int64
 	used     func() int64
+	dense    bool
 	warnings *warning.Log
 	bounding atomic.Bool // pressure is not none
 
@@ -32,7 +33,7 @@ type Limiter struct {
 
 // New returns a limiter for a container with a memory limit. used returns the bytes in its sockets.
 func New(limit int64, used func() int64, log logrus.FieldLogger) *Limiter {
-	return &Limiter{limit: limit, used: used, warnings: warning.New(log), sockets: make(map[*Meter]*buffers)}
+	return &Limiter{limit: limit, used: used, dense: hasDenseBuffers(kernelRelease()), warnings: warning.New(log), sockets: make(map[*Meter]*buffers)}
 }
 
 // Socket is a connection whose buffers can be bounded. Its methods must neither block nor call the Limiter.
@@ -47,6 +48,7 @@ type Socket interface {
 // Meter counts the bytes of one socket. The zero value is ready to use.
 type Meter struct {
 	unreported atomic.Uint32
+	streak     atomic.Uint32 // bytes of input since the last output
 	state      atomic.Uint32
 }
 
@@ -64,6 +66,7 @@ const longTransfer = 32 << 10
 // CountInput notes that n bytes were read from a socket.
 func (l *Limiter) CountInput(s Socket, m *Meter, n int) {
 	if l != nil {
+		m.streak.Add(uint32(n))
 		l.count(s, m, n, n >= largeSegment)
 	}
 }
@@ -71,6 +74,7 @@ func (l *Limiter) CountInput(s Socket, m *Meter, n int) {
 // CountOutput notes that n bytes were written to a socket.
 func (l *Limiter) CountOutput(s Socket, m *Meter, n int) {
 	if l != nil {
+		m.streak.Store(0)
 		l.count(s, m, n, false)
 	}
 }
@@ -94,19 +98,23 @@ func (l *Limiter) adjust(s Socket, m *Meter, bulkInput bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if m.state.CompareAndSwap(untracked, tracked) {
-		l.sockets[m] = &buffers{socket: s}
+		l.sockets[m] = &buffers{socket: s, dense: l.dense}
 	}
 	b := l.sockets[m]
 	if b == nil { // it is closed
 		return
 	}
 	b.flowControlled = s.FlowControlled()
-	if bulkInput {
+	if bulkInput && b.sizing == undecided {
 		l.loopback.add(b, l.limit)
+		l.untilCheck -= initialReceive // its sender is about to fill the buffer
 	}
 	moved := int(m.unreported.Swap(0))
 	if l.untilCheck -= int64(moved); l.untilCheck <= 0 {
 		l.check()
+	}
+	if l.pressure == none && m.streak.Load() >= provenStreak {
+		l.loopback.release(b)
 	}
 	b.fit(l.pressure, moved)
 }

@@ -119,7 +119,7 @@ func TestBuffersShrinkOnlyWithoutRoomForThem(t *testing.T) {
 	if small.size() != before || large.size() > largestReceive {
 		t.Errorf("the buffers have %d and %d bytes, want %d and a bounded size", small.size(), large.size(), before)
 	}
-	if c.reach(25 * mib); small.size() > initialReceive {
+	if c.reach(25 * mib); small.size() > initialReceive || small.size() <= smallestReceive {
 		t.Errorf("under critical pressure, a buffer has %d bytes", small.size())
 	}
 }
@@ -154,10 +154,30 @@ func TestOnlyAFewBuffersOnLoopbackCanGrow(t *testing.T) {
 	c.expect("a connection with small requests", requests, bounds{})
 	c.Forget(&first.meter)
 	c.expect("the successor of a closed one", begin(), bounds{})
+	for range 7 {
+		begin()
+	}
+	if late := begin(); late.size() != max(requests.size(), initialReceive) {
+		t.Errorf("the eleventh buffer has %d bytes", late.size())
+	}
 
 	c.reach(limit / 2)
 	c.reach(0)
 	if c.receive(third, mib); third.size() != largestReceive {
 		t.Errorf("after a crowd, a fixed buffer has %d bytes", third.size())
 	}
+}
+
+func TestOneLargeTransferReleasesAFixedBuffer(t *testing.T) {
+	c := newContainer(t)
+	var s *socket
+	for range 3 {
+		s = c.receive(c.connect(), largeSegment)
+	}
+	for range 20 {
+		c.CountOutput(s, &s.meter, 100)
+		c.receive(s, mib)
+	}
+	c.expect("a connection with many responses", s, bounds{input: true})
+	c.expect("one with a large response", c.receive(s, provenStreak), bounds{})
 }

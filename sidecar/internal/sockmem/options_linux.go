@@ -43,5 +43,11 @@ func growReceiveBuffer(fd, n int) int {
 	return size
 }
 
+func kernelRelease() string {
+	var system unix.Utsname
+	_ = unix.Uname(&system)
+	return unix.ByteSliceToString(system.Release[:])
+}
+
 // set ignores errors: the connection works without the option, and a Unix socket refuses those of TCP.
 func set(fd, level, option, value int) { _ = unix.SetsockoptInt(fd, level, option, value) }

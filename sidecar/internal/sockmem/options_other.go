@@ -10,3 +10,4 @@ func resizeReceiveBuffer(_, _ int)           {}
 func lockReceiveBuffer(int) bool             { return false }
 func unlockReceiveBuffer(int)                {}
 func growReceiveBuffer(_, _ int) int         { return 0 }
+func kernelRelease() string                  { return "" }

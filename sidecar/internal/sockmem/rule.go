@@ -1,5 +1,7 @@
 package sockmem
 
+import "fmt"
+
 // pressure says how much of the container's memory the sockets take.
 type pressure uint8
 
@@ -30,13 +32,10 @@ func spare(used, limit int64) int64 { return limit/8*3 - used }
 // half of the room below the first bound, since receive buffers also fill without the sidecar's help.
 func checkAfter(used, limit int64) int64 { return max((limit/4-used)/2, limit/64) }
 
-// mostAutotuned returns how many sockets on loopback may have receive buffers that the kernel enlarges.
-func mostAutotuned(limit int64) int64 { return limit / (32 << 20) }
-
 // The sizes of bounded buffers, in bytes.
 const (
 	mostUnsent      = 32 << 10
-	smallestReceive = 64 << 10
+	smallestReceive = 72 << 10
 	initialReceive  = 128 << 10 // the default of net.ipv4.tcp_rmem
 	largestReceive  = 416 << 10 // what the default of net.core.rmem_max allows
 )
@@ -50,10 +49,21 @@ func (p pressure) unsentBound() int {
 }
 
 // receiveBound returns the size of a bounded receive buffer. A sender can fill it only once in a round trip.
-// Without room for two segments, which have 64 KiB on loopback, it would move only at each probe of the window.
+// It stalls unless the window has room for a segment, which has up to 64 KiB on loopback.
 func (p pressure) receiveBound(r receiveBuffer) int {
-	if p == critical {
+	switch {
+	case p == critical && r.dense:
+		return smallestReceive
+	case p == critical:
 		return max(smallestReceive, 2*r.segment)
 	}
-	return int(min(initialReceive+smallestReceive*r.roundTrip.Milliseconds(), largestReceive))
+	return int(min(initialReceive+initialReceive/2*r.roundTrip.Milliseconds(), largestReceive))
+}
+
+// hasDenseBuffers reports whether a release of Linux offers nearly all of a receive buffer as its window. Before
+// 6.6, that is half.
+func hasDenseBuffers(release string) bool {
+	var major, minor int
+	_, _ = fmt.Sscanf(release, "%d.%d", &major, &minor)
+	return major > 6 || major == 6 && minor >= 6
 }

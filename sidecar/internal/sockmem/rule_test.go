@@ -39,11 +39,19 @@ func TestReceiveBoundDependsOnDistanceAndSegments(t *testing.T) {
 		{high, 0, 1448, 128},
 		{high, 2 * time.Millisecond, 1448, 256},
 		{high, time.Hour, 1448, 416},
-		{critical, time.Second, 1448, 64},
+		{critical, time.Second, 1448, 72},
 		{critical, 0, 64 << 10, 128},
 	} {
 		if got := c.pressure.receiveBound(receiveBuffer{roundTrip: c.roundTrip, segment: c.segment}); got != c.kib<<10 {
 			t.Errorf("%+v: got %d bytes", c, got)
+		}
+	}
+}
+
+func TestNewerKernelsNeedSmallerBuffersOnLoopback(t *testing.T) {
+	for release, kib := range map[string]int{"": 128, "5.15.0-1": 128, "6.5.9": 128, "6.6.0": 72, "6.12.1+deb12": 72, "7.0": 72} {
+		if got := critical.receiveBound(receiveBuffer{segment: 64 << 10, dense: hasDenseBuffers(release)}); got != kib<<10 {
+			t.Errorf("Linux %q: got %d bytes, want %d KiB", release, got, kib)
 		}
 	}
 }
