@@ -111,11 +111,6 @@ function lockedOut() {
   $('main').replaceChildren(form);
 }
 
-addEventListener('hashchange', () => {
-  if (location.hash.startsWith('#in=')) enterByLink().then(() => location.reload());
-  else show();
-});
-
 document.addEventListener('visibilitychange', listen);
 
 addEventListener('keydown', (event) => {
@@ -137,3 +132,9 @@ const refused = await enterByLink();
 show();
 if (refused) $('main').before(el('p', { class: 'notice', role: 'alert' }, refused[0].toUpperCase() + refused.slice(1)));
 listen();
+
+// A view that opened before the sign-in has ended would keep asking for one.
+addEventListener('hashchange', () => {
+  if (location.hash.startsWith('#in=')) enterByLink().then(() => location.reload());
+  else show();
+});
