@@ -128,6 +128,7 @@ func TestAStopGivesASilentTLSClientItsGraceOnlyOnce(t *testing.T) {
 		<-time.After(2 * time.Second)
 		began := time.Now()
 		sc.Drain()
+		go sc.Close(sc.listener) // a stop closes all listeners at once, and this one may have TLS too
 		sc.Close(listener)
 		sc.Shutdown(within(t))
 		expectElapsed(t, began, time.Second, 100*time.Millisecond)

@@ -77,6 +77,7 @@ func drawDay(r *rand.Rand) day {
 	paths := []string{"/events", "/poll", "/download", "/download", "/small", "/upload"}
 	var idle, bodies int64
 	taken := int64(dayOutput) // for a connection to the backend
+	taken += d.cost("/small") // exactly at half, scheduling decides whether the last request is paced
 	fits := func(requests, connections int64) bool { return taken+requests <= (d.memory-idle-connections)/2 }
 	for fits(dayOutput+d.cost("/upload"), 2*dayConnection) {
 		c := dayClient{http2: r.IntN(4) > 0}
