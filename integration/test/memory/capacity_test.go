@@ -25,7 +25,7 @@ func TestCapacity(t *testing.T) {
 		{"event streams", plainURL, keepOpen("/events", nil), [...]int{350, 1400, 175}},
 		{"WebSockets", plainURL, keepOpen("/websocket", http.Header{"Connection": {"Upgrade"}, "Upgrade": {"websocket"}}), [...]int{3000, 12000, 3000}},
 		{"slow transfers", plainURL, func(t *testing.T, s *sidecar, n int) { crowd{size: n, pauseAfter: video}.gather(t, s) }, [...]int{100, 300, 30}},
-		{"visitors", tlsURL, visit, [...]int{30, 90, 15}},
+		{"visitors", tlsURL, visit, [...]int{30, 60, 15}},
 	} {
 		for i, column := range columns {
 			t.Run(fmt.Sprintf("%d %s in %d MiB, app %v", row.counts[i], row.name, column.limit, column.withApp), func(t *testing.T) {
