@@ -77,7 +77,9 @@ func drawDay(r *rand.Rand) day {
 	paths := []string{"/events", "/poll", "/download", "/download", "/small", "/upload"}
 	var idle, bodies int64
 	taken := int64(dayOutput) // for a connection to the backend
-	taken += d.cost("/small") // exactly at half, scheduling decides whether the last request is paced
+	if d.protocol == cluster.HTTP2 {
+		taken += d.memory / 6 // the windows of the backend may grow by this much
+	}
 	fits := func(requests, connections int64) bool { return taken+requests <= (d.memory-idle-connections)/2 }
 	for fits(dayOutput+d.cost("/upload"), 2*dayConnection) {
 		c := dayClient{http2: r.IntN(4) > 0}
