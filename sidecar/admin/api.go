@@ -12,6 +12,8 @@ type Options struct {
 	Sidecar Sidecar
 	// Rewind rewinds the cassettes of clusters, or all without any. It is called concurrently. Optional.
 	Rewind func(clusters ...string) (RewindStatus, error)
+	// Verify judges the script by the requests so far. It is called concurrently, and may read files. Optional.
+	Verify func() Verification
 
 	Token string   // for write requests; empty rejects all of them
 	Hosts []string // names, or name:port, that are accepted as Host in addition to localhost
@@ -66,6 +68,9 @@ func Handler(o Options) http.Handler {
 	a.routes = append(a.routes, dashboardRoutes()...)
 	if o.Rewind != nil {
 		a.routes = append(a.routes, rewindRoute(o.Rewind))
+	}
+	if o.Verify != nil {
+		a.routes = append(a.routes, verifyRoute(o.Verify))
 	}
 	if o.Pprof {
 		a.routes = append(a.routes, pprofRoutes()...)

@@ -13,6 +13,7 @@
 //	GET  /services         a [ServicesStatus]
 //	GET  /config           a [ConfigText], without possible secrets
 //	GET  /traffic          a [TrafficStatus]
+//	GET  /verify           a [Verification]
 //	GET  /events           a [Snapshot] every second, the same one for all clients
 //	GET  /tap              *  [TapStatus] events with finished requests
 //	GET  /requests         *  a [RequestsStatus] of the recorded requests that the parameters select:

@@ -20,12 +20,7 @@ func (a *App) follow(ctx context.Context) {
 	w := a.newWatch()
 	defer w.Close()
 	var contents watch.Contents
-	configuration := func() (watch.Snapshot, []string) {
-		if a.options.Read == nil {
-			return watch.Snapshot{}, nil
-		}
-		return a.options.Read().Look(&contents)
-	}
+	configuration := func() (watch.Snapshot, []string) { return a.lookAtConfiguration(&contents) }
 	apply := func() {
 		now, _ := configuration()
 		_ = a.change(rollout.Automatic, now.Changed) // it logs its errors
@@ -42,6 +37,13 @@ func (a *App) newWatch() *watch.Watch {
 		a.log.WithError(err).Warn("file system notifications are unavailable; changed files take a little longer to be noticed")
 	}
 	return w
+}
+
+func (a *App) lookAtConfiguration(contents *watch.Contents) (watch.Snapshot, []string) {
+	if a.options.Read == nil {
+		return watch.Snapshot{}, nil
+	}
+	return a.options.Read().Look(contents)
 }
 
 func (a *App) lookAtScript() (watch.Snapshot, []string) {

@@ -191,7 +191,7 @@ func commandGroups() []commandGroup {
 		{"Operate", []*cobra.Command{
 			statusCommand(), dashboardCommand(), healthCommand(), peersCommand(), servicesCommand(), doctorCommand(), drainCommand(), undrainCommand(), keygenCommand(),
 		}},
-		{"Test an app", []*cobra.Command{overrideCommand(), overridesCommand(), requestsCommand(), rewindCommand(), envCommand(), tokenCommand()}},
+		{"Test an app", []*cobra.Command{overrideCommand(), overridesCommand(), requestsCommand(), verifyCommand(), rewindCommand(), envCommand(), tokenCommand()}},
 		{"Run in containers", []*cobra.Command{imageCommand(), healthcheckCommand(), copyCommand(), holdCommand()}},
 		{setUpGroup, []*cobra.Command{typesCommand(), schemaCommand(), manCommand(), versionCommand()}},
 	}

@@ -106,7 +106,7 @@ func jsonPage(t testing.TB) string {
 
 <!-- Generated from the types by: go test ./sidecar/cli -run JSON -update -->
 
-With ` + "`--json`" + `, a command prints one JSON object on standard output. ` + "`status`, `health`, `peers`, `services`, `explain`, `overrides` and `requests`" + ` print the response of the
+With ` + "`--json`" + `, a command prints one JSON object on standard output. ` + "`status`, `health`, `peers`, `services`, `explain`, `overrides`, `requests` and `verify`" + ` print the response of the
 [admin API](admin-api.md). **Keys are only ever added**, and keep their type. Times are RFC 3339. An empty list is ` + "`[]`" + `, unless it may be left out.
 `)
 	for _, of := range []struct {
@@ -114,7 +114,7 @@ With ` + "`--json`" + `, a command prints one JSON object on standard output. ` 
 		what    any
 	}{
 		{"status", admin.Status{}}, {"health", admin.HealthStatus{}}, {"peers", admin.PeersStatus{}}, {"services", admin.ServicesStatus{}}, {"explain", admin.Explanation{}},
-		{"overrides", admin.OverridesStatus{}}, {"requests", admin.RequestsStatus{}}, {"replay", movesReport{}}, {"test", cases.Report{}},
+		{"overrides", admin.OverridesStatus{}}, {"requests", admin.RequestsStatus{}}, {"verify", admin.Verification{}}, {"replay", movesReport{}}, {"test", cases.Report{}},
 	} {
 		fmt.Fprintf(fields, "\n## %s\n\n| key | type | meaning |\n|---|---|---|\n", of.command)
 		fields.add(of.command, "", reflect.TypeOf(of.what))

@@ -35,6 +35,8 @@ type retained struct {
 
 	// lastError is the error of the last failed call, or nil.
 	lastError atomic.Pointer[string]
+	// activation is nil until the version becomes active in this process.
+	activation atomic.Pointer[activation]
 
 	// Versions.changing guards the fields below.
 
@@ -58,7 +60,10 @@ func newRetained(from snapshot) *retained {
 }
 
 // count counts a call. err is the reason if it failed.
-func (r *retained) count(o scripting.Outcome, err error) {
+func (r *retained) count(o scripting.Outcome, err error, healthCheck bool) {
+	if a := r.activation.Load(); a != nil {
+		a.counter(healthCheck).count(o.Failed(), err)
+	}
 	if isVersionsFault(o) && err != nil {
 		r.lastError.Store(new(err.Error()))
 	}

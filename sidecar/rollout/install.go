@@ -14,6 +14,7 @@ func (v *Versions) install(next *version) {
 		known.snapshot.Generation = next.snapshot.Generation
 		next.retained = known
 	}
+	next.activation.Store(new(activation))
 	to.uncovered = newUncovered(next, to.since)
 	first := len(v.history) == 0
 	next.guard = next.isGuard()

@@ -52,6 +52,9 @@ type Status struct {
 	FailedTests *Problem
 	// Unsaved is nil unless the last attempt to write state_dir has failed.
 	Unsaved *Problem
+
+	// Requests and HealthChecks count the calls of the active version.
+	Requests, HealthChecks Activity
 }
 
 // A Problem is an error that lasts.
@@ -153,6 +156,8 @@ func (v *Versions) Status() Status {
 		RollbackWarning: reported.rollbackWarning, ReloadWarning: now.active.warning,
 		FailedTests: v.failedTests.Load(), Unsaved: v.unsaved.Load(),
 	}
+	calls := now.active.activation.Load()
+	s.Requests, s.HealthChecks = calls.requests.activity(), calls.healthChecks.activity()
 	if s.Unsaved != nil && reported.afterRollback {
 		s.RollbackWarning = errors.Join(s.RollbackWarning, fmt.Errorf("a restart may undo this rollback until it is stored, which the sidecar keeps trying: %w", s.Unsaved.Err))
 	}

@@ -142,6 +142,7 @@ func (r *scriptRouter) Overdue(request *proxy.Request) proxy.Decision {
 // decision counts the decision of a version, and converts it.
 func (r *scriptRouter) decision(request *proxy.Request, d rollout.Decision) proxy.Decision {
 	scriptRequest{request}.dropMemo()
+	d.HealthCheck = request.IsHealthCheck()
 	r.versions.Count(&d)
 	r.routes.decisions[d.Outcome].Add(1)
 	if d.Covered != nil {

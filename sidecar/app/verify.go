@@ -1,0 +1,69 @@
+package app
+
+import (
+	"fmt"
+
+	"outrider/sidecar/admin"
+	"outrider/sidecar/rollout"
+	"outrider/sidecar/watch"
+)
+
+// verify returns whether the script in the files has passed the requests so far. It waits for a reload in progress.
+func (a *App) verify() (v admin.Verification) {
+	a.reloading.Lock()
+	defer a.reloading.Unlock()
+	var script rollout.Status
+	if versions := a.active.Load().route.Versions(); versions != nil {
+		script = versions.Status()
+	}
+	if why := a.whyFilesAreInactive(&script); why != "" {
+		v.Reasons = append(v.Reasons, why)
+	}
+	if script.Version != "" && script.Version != rollout.NoScript {
+		v.File, v.Version, v.Requests, v.Failed = script.File, script.Version, script.Requests.Calls, script.Requests.Failed
+		v.Warnings = scriptWarnings(&script)
+	}
+	switch {
+	case v.Failed > 0:
+		v.Reasons = append(v.Reasons, describeFailures(v.Version, script.Requests, "requests")+
+			"\nthe count begins again when you change the script or restart the sidecar")
+	case v.Reasons != nil:
+	case v.Version == "":
+		v.Reasons = append(v.Reasons, "the sidecar has no script; set script.file")
+	case v.Requests == 0:
+		v.Reasons = append(v.Reasons, fmt.Sprintf("script %s has decided no request since it became active; "+
+			"run the tests first, and check that their requests pass this sidecar (health checks do not count)", v.Version))
+	}
+	v.OK = v.Reasons == nil
+	return v
+}
+
+// whyFilesAreInactive returns "" if configuration, script and data are active as they are in the files. The caller
+// holds reloading.
+func (a *App) whyFilesAreInactive(script *rollout.Status) string {
+	configuration, _ := a.lookAtConfiguration(new(watch.Contents))
+	code, _ := a.lookAtScript()
+	switch fault := a.active.Load().fault(); {
+	case configuration.Changed || code.Changed:
+		return "the files have changed since the sidecar read them; run `outrider reload`, and then the tests again"
+	case fault != nil:
+		return fmt.Sprintf("the files are not active: %v", fault)
+	case a.configWaits || script.Waiting != nil:
+		return "the files wait for this sidecar's turn (script.stagger); run `outrider reload`, and then the tests again"
+	}
+	return ""
+}
+
+func scriptWarnings(script *rollout.Status) (all []string) {
+	if script.HealthChecks.Failed > 0 {
+		all = append(all, describeFailures(script.Version, script.HealthChecks, "health checks"))
+	}
+	if script.FailedTests != nil {
+		all = append(all, fmt.Sprintf("script %s fails its own tests: %v", script.Version, script.FailedTests.Err))
+	}
+	return all
+}
+
+func describeFailures(version string, a rollout.Activity, calls string) string {
+	return fmt.Sprintf("script %s has failed on %d of %d %s, most recently with: %s", version, a.Failed, a.Calls, calls, a.Error)
+}
