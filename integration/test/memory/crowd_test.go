@@ -68,6 +68,7 @@ type crowd struct {
 	pauseAfter int  // a receiver reads these bytes fast, and then pauses; 0: it reads slowly from the start
 	from       string
 	http2      bool
+	allStay    bool // no transfer finishes
 }
 
 // gather starts the transfers, and lets their buffers fill. It then expects the first and the last one to finish
@@ -80,7 +81,7 @@ func (c crowd) gather(t *testing.T, s *sidecar) *users {
 	finishing := 0
 	for i := range c.size {
 		slowDuring := u.ctx
-		if *finishAll || i == 0 || i == c.size-1 {
+		if !c.allStay && (*finishAll || i == 0 || i == c.size-1) {
 			slowDuring = patience
 			finishing++
 		}
