@@ -3,30 +3,56 @@
 (function (host) {
   'use strict';
 
+  const isObject = (value) => typeof value === 'object' && value !== null;
+  const classOf = (value) => Object.prototype.toString.call(value).slice('[object '.length, -1);
+
+  // Shows the contents that JSON leaves out.
+  const withContents = (_, value) => (['Map', 'Set', 'URLSearchParams'].includes(classOf(value)) ? { [classOf(value)]: [...value] } : value);
+
   const describeValue = (value) => {
     if (typeof value === 'string') return JSON.stringify(value);
     if (typeof value === 'function') return value.name ? `the function ${value.name}` : 'a function';
     if (typeof value !== 'object' || value === null) return Object.is(value, -0) ? '-0' : String(value);
-    if (value instanceof RegExp || value instanceof Error || value instanceof Date) return String(value);
-    return JSON.stringify(value);
+    if (value instanceof RegExp || value instanceof Error) return String(value);
+    return JSON.stringify(value, withContents);
   };
 
-  // Compares deeply. A property that is undefined counts as absent.
-  const equal = (a, b) => {
+  // Compares the entries of two Maps or Sets in any order, as Jest does.
+  const sameEntries = (a, b, same) => {
+    const hasAll = (from, to, fits) => [...from.entries()].every(([key, value]) => {
+      if (to.has(key) && (classOf(to) === 'Set' || fits(value, to.get(key)))) return true;
+      return isObject(key) && [...to.entries()].some((other) => fits([key, value], other));
+    });
+    return a.size === b.size && hasAll(a, b, same) && hasAll(b, a, (x, y) => same(y, x));
+  };
+
+  const sameText = (a, b) => String(a) === String(b);
+
+  // These classes keep their contents outside their properties.
+  const contentComparisons = new Map([
+    ['Map', sameEntries],
+    ['Set', sameEntries],
+    ['Date', (a, b) => Object.is(a.getTime(), b.getTime())],
+    ['URL', sameText],
+    ['URLSearchParams', sameText],
+  ]);
+
+  // Compares deeply, and uses same for the parts. A property that is undefined counts as absent.
+  const equal = (a, b, same = equal) => {
     if (Object.is(a, b)) return true;
-    if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
-    if (Array.isArray(a) !== Array.isArray(b)) return false;
-    if (a instanceof RegExp || a instanceof Date || a instanceof Error) {
-      return Object.getPrototypeOf(a) === Object.getPrototypeOf(b) && String(a) === String(b);
-    }
+    if (!isObject(a) || !isObject(b) || Array.isArray(a) !== Array.isArray(b)) return false;
+    const sameContents = contentComparisons.get(classOf(a)) ?? contentComparisons.get(classOf(b));
+    if (sameContents) return classOf(a) === classOf(b) && sameContents(a, b, same);
+    if (a instanceof RegExp || a instanceof Error) return Object.getPrototypeOf(a) === Object.getPrototypeOf(b) && sameText(a, b);
     if (Array.isArray(a) && a.length !== b.length) return false;
-    return Object.keys({ ...a, ...b }).every((key) => equal(a[key], b[key]));
+    return Object.keys({ ...a, ...b }).every((key) => same(a[key], b[key]));
   };
 
   // Reports whether whole contains every property of part, at every depth.
   const matches = (whole, part) => {
-    if (typeof part !== 'object' || part === null || Array.isArray(part)) return equal(whole, part);
-    return typeof whole === 'object' && whole !== null && Object.keys(part).every((key) => matches(whole[key], part[key]));
+    if (!isObject(part) || Array.isArray(part) || contentComparisons.has(classOf(part))) return equal(whole, part, matches);
+    if (part instanceof RegExp || part instanceof Error) return equal(whole, part);
+    return isObject(whole) && Object.keys(part).every((key) => matches(whole[key], part[key]));
   };
 
   const thrownBy = (f) => {

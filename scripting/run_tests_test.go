@@ -65,3 +65,42 @@ func TestATestMayCallRouteManyTimes(t *testing.T) {
 		}
 	})
 }
+
+func TestMatchersCompareTheContentsOfBuiltInClasses(t *testing.T) {
+	s := load(t, "function route() { return 'one'; }")
+	for _, c := range []struct {
+		got, want      string
+		equal, matches bool
+	}{
+		{"new Map([['a', 1], ['b', [2]]])", "new Map([['b', [2]], ['a', 1]])", true, true},
+		{"new Map([[{ a: 1 }, 1]])", "new Map([[{ a: 1 }, 1]])", true, true},
+		{"new Map([['a', 1]])", "new Map([['a', 2]])", false, false},
+		{"new Map([['a', undefined]])", "new Map([['b', undefined]])", false, false},
+		{"new Map([['a', 1]])", "new Map()", false, false},
+		{"[new Map([['a', { x: 1, y: 2 }]])]", "[new Map([['a', { x: 1 }]])]", false, true},
+		{"{}", "new Map([['a', 1]])", false, false},
+		{"new Set([1, {}])", "new Set([{}, 1])", true, true},
+		{"new Set([[1], [1]])", "new Set([[1], [2]])", false, false},
+		{"new Set()", "new Map()", false, false},
+		{"new Date(1)", "new Date(1)", true, true},
+		{"new Date(1)", "new Date(2)", false, false},
+		{"new URL('https://A.example')", "new URL('https://a.example/')", true, true},
+		{"new URL('https://a.example/x')", "new URL('https://a.example/y')", false, false},
+		{"new URL('https://a.example/x')", "{ pathname: '/x' }", false, true},
+		{"new URLSearchParams('a=b%20c')", "new URLSearchParams({ a: 'b c' })", true, true},
+		{"new URLSearchParams('a=1')", "new URLSearchParams('a=2')", false, false},
+	} {
+		for matcher, holds := range map[string]bool{"toEqual": c.equal, "toMatchObject": c.matches} {
+			if !holds {
+				matcher = "not." + matcher
+			}
+			claim := "expect({ v: " + c.got + " })." + matcher + "({ v: " + c.want + " })"
+			if why := failureOfTest(t, s, claim); why != "" {
+				t.Errorf("%s fails with %s", claim, why)
+			}
+		}
+	}
+	if why := failureOfTest(t, s, "expect(new Map([['a', 1]])).toEqual(new Map())"); why != `{"Map":[["a",1]]}` {
+		t.Errorf("the failure shows %s", why)
+	}
+}
