@@ -12,7 +12,7 @@ import (
 // findWarnings finds code that runs but may not do what its author expects: writes to variables
 // that outlive the request, header edits that `on` loses, and paths through route without a return.
 func findWarnings(s *srcfile.File, body []ast.Statement, route ast.Expression) []Warning {
-	warnings := append(findOuterWrites(s, body), findLostEdits(s, body)...)
+	warnings := slices.Concat(findOuterWrites(s, body), findCountingMaps(s, body, route), findLostEdits(s, body))
 	if block, ok := srcfile.FunctionOf(route).Body.(*ast.BlockStatement); ok && !srcfile.AlwaysReturns(block) {
 		at := route.Idx0()
 		if f, ok := route.(*ast.FunctionLiteral); ok && f.Name != nil {
@@ -85,8 +85,7 @@ func findWrites(s *srcfile.File, function any, outer map[string]bool) []Warning 
 	var found []Warning
 	for _, id := range writes {
 		if name := id.Name.String(); outer[name] && !own[name] {
-			found = append(found, Warning{At: s.At(id.Idx),
-				Message: "`" + name + "` outlives the request: each runtime has its own copy, and a reload resets it, so do not use it as a counter"})
+			found = append(found, counterWarning(s, id))
 		}
 	}
 	return found
