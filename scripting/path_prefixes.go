@@ -2,12 +2,9 @@ package scripting
 
 import (
 	"net/http"
-	"slices"
-	"strings"
 
 	"github.com/dop251/goja"
 
-	"outrider/scripting/internal/chars"
 	"outrider/scripting/internal/input"
 	"outrider/scripting/internal/jsvalue"
 	"outrider/scripting/internal/pathprefix"
@@ -24,11 +21,11 @@ func (v *view) newPrefixMethod() goja.Value {
 		path.Reset(input.PropPath.Read(v.current(), rt.Inputs))
 		result, prefix := rt.matchPrefixes(&path, call)
 		if rt.isTraced() && len(rt.Inputs.Trace.Prefixes) < maxTracedMatches {
-			rt.Inputs.Trace.Prefixes = append(rt.Inputs.Trace.Prefixes, rt.script.describePrefixMatch(result, prefix))
+			rt.Inputs.Trace.Prefixes = append(rt.Inputs.Trace.Prefixes, describePrefixMatch(result, rt.script.showPrefix(prefix)))
 		}
 		if result == pathprefix.Ambiguous || result == pathprefix.Traversal {
 			rt.warnOfRefusal(v.current(), result, prefix)
-			rt.refusal = input.Refusal(http.StatusBadRequest, rt.script.describePrefixMatch(result, prefix))
+			rt.refusal = input.Refusal(http.StatusBadRequest, describePrefixMatch(result, rt.script.publicPrefix(prefix)))
 			rt.checkpoint() // throws
 		}
 		return rt.JS.ToValue(result == pathprefix.Inside)
@@ -42,7 +39,7 @@ func (rt *runtime) matchPrefixes(path *pathprefix.Path, call goja.FunctionCall) 
 		err := pathprefix.Each(jsvalue.FromEngine(call.Argument(i)), func(candidate string) {
 			rt.poll()
 			if o := rt.script.observed; o != nil {
-				o.Prefixes = append(o.Prefixes, Prefix{Path: candidate, Secret: rt.script.isSecretPrefix(candidate)})
+				o.Prefixes = append(o.Prefixes, rt.script.observedPrefix(candidate))
 			}
 			if found := path.Match(candidate); found > result {
 				result, prefix = found, candidate
@@ -57,31 +54,16 @@ func (rt *runtime) matchPrefixes(path *pathprefix.Path, call goja.FunctionCall) 
 
 // describePrefixMatch returns a result of req.pathIn, for a trace or for the client. It names only a prefix
 // that the path spells in some way, so that /.. does not reveal the others.
-func (s *Script) describePrefixMatch(result pathprefix.Result, prefix string) string {
+func describePrefixMatch(result pathprefix.Result, prefix string) string {
 	switch result {
 	case pathprefix.Inside:
-		return "true: in " + s.showPrefix(prefix)
+		return "true: in " + prefix
 	case pathprefix.Ambiguous:
-		return "the path is ambiguous: servers disagree on whether it is in " + s.showPrefix(prefix)
+		return "the path is ambiguous: servers disagree on whether it is in " + prefix
 	case pathprefix.Traversal:
 		return "the path is ambiguous: it has a .. segment"
 	}
 	return "false"
-}
-
-// showPrefix returns a prefix for a message, unless it may come from a secret.
-func (s *Script) showPrefix(prefix string) string {
-	if s.isSecretPrefix(prefix) {
-		return "a secret prefix"
-	}
-	return chars.Truncate(chars.OneLine(prefix), maxMessage)
-}
-
-func (s *Script) isSecretPrefix(prefix string) bool {
-	return slices.ContainsFunc(s.options.Secrets, func(name string) bool {
-		secret := s.options.Env[name]
-		return secret != "" && prefix != "/" && (strings.Contains(prefix, secret) || strings.Contains(secret, prefix))
-	})
 }
 
 // takeRefusal returns the decision for a run that req.pathIn has ended. It is no failure, since any client can

@@ -1,7 +1,6 @@
 package scripting
 
 import (
-	"bytes"
 	"slices"
 	"sync"
 
@@ -46,7 +45,7 @@ func (rt *runtime) warnOfRefusal(r Request, result pathprefix.Result, prefix str
 	}
 	reason := "has a .. segment"
 	if result == pathprefix.Ambiguous {
-		reason = "resembles " + s.prefixForLog(prefix) + "; if your clients need that path, pass it to the same call (docs/troubleshooting.md)"
+		reason = "resembles " + s.publicPrefix(prefix) + "; if your clients need that path, pass it to the same call (docs/troubleshooting.md)"
 	}
 	omitted := "further ones like it"
 	if isLast {
@@ -54,13 +53,4 @@ func (rt *runtime) warnOfRefusal(r Request, result pathprefix.Result, prefix str
 	}
 	s.log.WithField("id", r.ID()).Warnf("%s: req.pathIn has answered 400 to an ambiguous path that %s; %s are not logged",
 		s.where(rt.JS.CaptureCallStack(0, nil)), reason, omitted)
-}
-
-// prefixForLog returns a prefix only if the code or the data spells it out. Any other one may derive from a secret,
-// for example as its hash, or from a credential of the request.
-func (s *Script) prefixForLog(prefix string) string {
-	if !s.literals[prefix] && !bytes.Contains(s.options.Data, []byte(prefix)) {
-		return "a computed prefix"
-	}
-	return s.showPrefix(prefix)
 }

@@ -39,7 +39,7 @@ func TestLogOfRefusedPathsIsLimited(t *testing.T) {
 	}
 }
 
-func TestLogNamesNoPrefixThatMayComeFromASecret(t *testing.T) {
+func TestNoPrefixIsShownThatMayComeFromASecret(t *testing.T) {
 	for prefix, path := range map[string]string{
 		"'/hook/' + ctx.env.KEY":               "/hook/Sesame.json",
 		"'/hook/Sesame'":                       "/hook/Sesame.json",
@@ -50,9 +50,31 @@ func TestLogNamesNoPrefixThatMayComeFromASecret(t *testing.T) {
 		s := load(t, "function route(req, ctx) { req.pathIn("+prefix+"); return 'one' }", func(o *Options) {
 			o.Env, o.Secrets = map[string]string{"KEY": "Sesame", "OTHER": "barley"}, []string{"KEY"}
 		})
-		s.Route(fromClient{get(path)})
+		if body := s.Route(fromClient{get(path)}).Respond.Body; strings.Contains(body, "/hook") {
+			t.Errorf("%s: the client gets %s", prefix, body)
+		}
+		if seen := firstPrefixOf(s); !seen.Secret {
+			t.Errorf("%s: a trial shows %s", prefix, seen.Path)
+		}
 		if logged := s.messages(); !strings.Contains(logged, "answered 400") || strings.Contains(logged, "/hook") {
 			t.Errorf("%s: %s", prefix, logged)
 		}
 	}
+}
+
+func TestTrialShowsPrefixesThatCannotComeFromASecret(t *testing.T) {
+	for prefix, env := range map[string]map[string]string{
+		"'/a'": {"KEY": "k"}, "ctx.data['/b']": {"KEY": "k"}, "Object.keys(ctx.data)": {"KEY": "k"}, "'/A'.toLowerCase()": nil,
+	} {
+		s := load(t, "function route(req, ctx) { req.pathIn("+prefix+"); return 'one' }", withData(`{"/b": ["\/a"]}`), func(o *Options) { o.Env = env })
+		if firstPrefixOf(s).Secret {
+			t.Errorf("%s is hidden", prefix)
+		}
+	}
+}
+
+func firstPrefixOf(s *loadedScript) Prefix {
+	trial := s.NewTrial()
+	defer trial.Close()
+	return trial.Observe(get("/"), CallOptions{}).Prefixes[0]
 }

@@ -89,7 +89,7 @@ func cannotBeAPath(text scripting.Prefix) bool { return strings.ContainsAny(text
 func (s *stranger) visit(at scripting.Prefix) (*scripting.Observation, error) {
 	shown := escapePath(s.mask(at.Path))
 	if at.Secret {
-		shown = "(a secret prefix)"
+		shown = "(a secret or computed prefix)"
 	}
 	request, err := strangerRequest(s.config, escapePath(at.Path))
 	if err != nil {
@@ -100,7 +100,7 @@ func (s *stranger) visit(at scripting.Prefix) (*scripting.Observation, error) {
 		assumption = "if ctx.ask returns 401, "
 		return scripting.NewAnswer(http.StatusUnauthorized, nil, nil)
 	}})
-	s.log.Infof("%sGET %s without credentials %s", assumption, shown, describeResult(&o.Decision))
+	s.log.Infof("%sGET %s without credentials %s", assumption, shown, describeResult(&o.Decision, at.Secret))
 	if o.Unfinished != nil && !slices.Contains(s.warned, o.Unfinished.Error()) {
 		s.warned = append(s.warned, o.Unfinished.Error())
 		s.log.Warn(o.Unfinished.Error())
@@ -132,7 +132,8 @@ func strangerRequest(c *config.Config, path string) (*cases.Request, error) {
 	return cases.NewRequest(spec)
 }
 
-func describeResult(d *scripting.Decision) string {
+// describeResult leaves out the error for a secret path, which it may quote.
+func describeResult(d *scripting.Decision, secret bool) string {
 	result := "gets 404"
 	switch {
 	case d.Cluster != "":
@@ -141,6 +142,9 @@ func describeResult(d *scripting.Decision) string {
 		result = fmt.Sprintf("gets %d", d.Respond.Status)
 	case d.Err != nil:
 		result = "gets 500"
+	}
+	if d.Err != nil && secret {
+		return result + ", because the script fails"
 	}
 	if d.Err != nil {
 		return fmt.Sprintf("%s, because the script fails: %v", result, d.Err)
