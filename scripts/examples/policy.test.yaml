@@ -4,7 +4,7 @@
   request: GET /x/../orders
   headers: { Authorization: Bearer abc }
   env: { TWO_KEY: a2V5 }
-  ask: { two: { json: { active: true, sub: ann, result: true } } }
+  ask: { two: { json: { active: true, aud: shop, sub: ann, result: true } } }
   expect: { cluster: one, path: /orders, requestHeaders: { X-User: ann } }
 - name: the token has expired
   request: GET /orders
@@ -12,17 +12,23 @@
   env: { TWO_KEY: a2V5 }
   ask: { two: { json: { active: false, result: true } } }
   expect: { respond: 401 }
+- name: the token is for another app
+  request: GET /orders
+  headers: { Authorization: Bearer abc }
+  env: { TWO_KEY: a2V5 }
+  ask: { two: { json: { active: true, aud: workshop, sub: ann, result: true } } }
+  expect: { respond: 401 }
 - name: the policy refuses
   request: GET /orders
   headers: { Authorization: Bearer abc }
   env: { TWO_KEY: a2V5 }
-  ask: { two: { json: { active: true, sub: bob, result: false } } }
+  ask: { two: { json: { active: true, aud: shop, sub: bob, result: false } } }
   expect: { respond: 403 }
 - name: an encoded slash
   request: GET /orders%2F7
   headers: { Authorization: Bearer abc }
   env: { TWO_KEY: a2V5 }
-  ask: { two: { json: { active: true, sub: ann, result: true } } }
+  ask: { two: { json: { active: true, aud: shop, sub: ann, result: true } } }
   expect: { respond: 400 }
 - name: introspection is down
   request: GET /orders
@@ -46,11 +52,11 @@
   request: GET /orders
   headers: { Authorization: Bearer abc }
   env: { TWO_KEY: a2V5 }
-  ask: { two: { json: { active: true, sub: ann } } }
+  ask: { two: { json: { active: true, aud: shop, sub: ann } } }
   expect: { respond: 503, rule: the policy has no result }
 - name: the policy answers nonsense
   request: GET /orders
   headers: { Authorization: Bearer abc }
   env: { TWO_KEY: a2V5 }
-  ask: { two: { json: { active: true, sub: ann, result: { allow: false } } } }
+  ask: { two: { json: { active: true, aud: shop, sub: ann, result: { allow: false } } } }
   expect: { respond: 503, rule: the policy has no result }

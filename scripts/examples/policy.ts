@@ -2,6 +2,7 @@
 // Agent says what that user may do. Both are in the cluster two here; give each its own cluster.
 // Give the policy a `default allow := false`: without a result, the client gets 503.
 // TWO_KEY is the Base64 of the sidecar's "client-id:secret". List it in script.secrets.
+const audience = 'shop'; // the name under which the issuer knows this app
 const unavailable = (rule: string) => ({ respond: { status: 503 }, rule });
 const noToken = { respond: { status: 401, headers: { 'WWW-Authenticate': 'Bearer' } }, rule: 'no valid token' };
 
@@ -19,6 +20,8 @@ export default defineRoute((req, ctx) => {
   const user = introspection.status === 200 ? introspection.json : undefined;
   if (user?.active === false) return noToken;
   if (user?.active !== true || typeof user.sub !== 'string' || user.sub === '') return unavailable('introspection has failed');
+  // A token for another app of the same issuer is active too.
+  if (![user.aud].flat().includes(audience)) return noToken;
 
   // The app gets the path that the policy has seen. Servers disagree on encoded slashes, backslashes and semicolons.
   const path = req.cleanPath;

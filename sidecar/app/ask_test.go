@@ -183,12 +183,13 @@ func TestPolicyExampleAdmitsOnlyIfBothServersAgree(t *testing.T) {
 	two := newBackend(t, "two")
 	s := start(t, twoClusters(newBackends(t, "one"), []*backend{two}, seldom)+fmt.Sprintf("script: { file: %q, timeout: 10s, secrets: [BACKEND_TOKEN] }\n", script))
 	s.awaitReady()
-	const active, allowed, down = `{"active":true,"sub":"ann"}`, `{"result":true}`, "down"
+	const active, allowed, down = `{"active":true,"aud":["mail","shop"],"sub":"ann"}`, `{"result":true}`, "down"
 	for _, c := range []struct {
 		introspection, policy string
 		want                  int
 	}{
 		{active, allowed, 200}, {active, `{"result":false}`, 403}, {`{"active":false}`, allowed, 401},
+		{`{"active":true,"sub":"ann"}`, allowed, 401},
 		{down, allowed, 503}, {"<html>", allowed, 503}, {"null", allowed, 503},
 		{active, down, 503}, {active, "true", 503}, {active, `{"result":"false"}`, 503},
 	} {
