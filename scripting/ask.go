@@ -51,7 +51,7 @@ func (rt *runtime) readQuestion(to, options goja.Value) (q Question, err error) 
 		}
 	}
 	if method := object.Get("method"); !jsvalue.IsNothing(method) {
-		if q.Method = method.String(); !httpguts.ValidHeaderFieldName(q.Method) {
+		if q.Method, _ = input.StandardMethod(method.String()); !httpguts.ValidHeaderFieldName(q.Method) {
 			return q, fmt.Errorf("method is %s; expected a method such as 'GET'", jsvalue.Describe(method))
 		}
 	}
@@ -80,7 +80,7 @@ func isContentEncoding(header [2]string) bool {
 func readQuestionBody(body goja.Value, method string) (string, error) {
 	text, ok := body.(goja.String)
 	switch {
-	case strings.EqualFold(method, http.MethodGet) || strings.EqualFold(method, http.MethodHead):
+	case method == http.MethodGet || method == http.MethodHead:
 		return "", fmt.Errorf("a subrequest with the method %s cannot have a body; write method: 'POST'", method)
 	case !ok:
 		return "", fmt.Errorf("body is %s; expected a string, as from JSON.stringify(data) or new URLSearchParams(fields).toString()", jsvalue.Describe(body))
@@ -100,103 +100,4 @@ func (rt *runtime) clientSent(name string) bool {
 	}
 	_, found := rt.view.current().Header(name)
 	return found
-}
-
-// newReply creates the result of ctx.ask.
-func (rt *runtime) newReply(answer *input.Answer) goja.Value {
-	record, ok := answer.Value.Ref.(*jsvalue.Object)
-	if !ok {
-		return rt.DataValue(&answer.Value)
-	}
-	var made struct{ headers, text goja.Value }
-	return rt.DataObject(record, func(key string) goja.Value {
-		switch key {
-		case "headers":
-			if made.headers == nil {
-				value, _ := record.Get(key)
-				if fields, ok := value.Ref.(*jsvalue.Object); ok {
-					made.headers = rt.DataObject(fields, replyHeaders{rt, fields}.property)
-				}
-			}
-			return made.headers
-		case "json":
-			if answer.NeedsParsing() {
-				rt.parse(answer)
-			}
-		case "text":
-			if made.text == nil {
-				made.text = rt.Text(answer.Text())
-			}
-			return made.text
-		}
-		return nil
-	})
-}
-
-// parse parses a large answer. That is not the script's work, so the call's time and memory count from zero afterwards.
-func (rt *runtime) parse(answer *input.Answer) {
-	defer rt.abortIfWanted()
-	rt.becomeLong()
-	if !rt.ticket.beginParsing() {
-		rt.poll()
-		rt.Throw("the request has ended")
-	}
-	defer rt.ticket.endParsing()
-	answer.Parse(rt.view.request)
-}
-
-// replyHeaders are the headers in the result of ctx.ask. Each is a string, or a list if it is repeated.
-type replyHeaders struct {
-	rt     *runtime
-	fields *jsvalue.Object
-}
-
-// property returns a method, or the value of a header; nil if there is neither.
-func (h replyHeaders) property(key string) goja.Value {
-	switch key {
-	case "get":
-		return h.rt.Function(key, func(call goja.FunctionCall) goja.Value {
-			if value := h.joined(call.Argument(0).String()); value != nil {
-				return value
-			}
-			return goja.Null()
-		})
-	case "has":
-		return h.rt.Function(key, func(call goja.FunctionCall) goja.Value {
-			return h.rt.JS.ToValue(h.values(call.Argument(0).String()) != nil)
-		})
-	case "getSetCookie":
-		return h.rt.Function(key, func(goja.FunctionCall) goja.Value {
-			var cookies []any
-			for _, cookie := range h.values("set-cookie") {
-				cookies = append(cookies, h.rt.Text(cookie))
-			}
-			return h.rt.JS.NewArray(cookies...)
-		})
-	}
-	if key != strings.ToLower(key) {
-		return nil
-	}
-	return h.joined(key)
-}
-
-// joined returns the values of a header as one string, or nil if it is absent.
-func (h replyHeaders) joined(name string) goja.Value {
-	values := h.values(name)
-	if values == nil {
-		return nil
-	}
-	return h.rt.Text(strings.Join(values, ", "))
-}
-
-func (h replyHeaders) values(name string) (values []string) {
-	value, found := h.fields.Get(strings.ToLower(name))
-	if list, ok := value.Ref.(*jsvalue.List); ok {
-		for _, item := range list.Items {
-			values = append(values, item.Text)
-		}
-	} else if found {
-		values = []string{value.Text}
-	}
-	return values
 }

@@ -21,7 +21,7 @@ func TestSubrequestHasABody(t *testing.T) {
 		{code: "post('x'.repeat(65537))", thrown: "body is too large; the limit is 65536 bytes"},
 		{code: "post('é'.repeat(32769))", thrown: "body is too large"},
 		{code: "ctx.ask('two', { body: 'a' })", thrown: "the method GET cannot have a body; write method: 'POST'"},
-		{code: "post('', { method: 'head' })", thrown: "the method head cannot have a body"},
+		{code: "post('', { method: 'head' })", thrown: "the method HEAD cannot have a body"},
 		{code: "post({ a: 1 })", thrown: "body is an object; expected a string, as from JSON.stringify"},
 		{code: "post(String(++runs))", thrown: "a body that changes between these runs", sent: []string{"1", "2"}},
 	} {

@@ -78,7 +78,7 @@ func TestSubrequestResponseHeadersHaveMethods(t *testing.T) {
 		}
 	}
 	for code, want := range map[string]string{
-		`h.get('X-User'), h['x-user'], h['X-User'], String(h.get('none'))`: "ann|ann||null",
+		`h.get('X-User'), h['x-user'], h['X-User'], String(h.get('none'))`: "ann|ann|ann|null",
 		`h.has('X-USER'), h.has('none'), h.hasOwnProperty('x-user')`:       "true|false|true",
 		`...h.getSetCookie()`:                   "a=1; Expires=Thu, 01 Jan 2032|b=2",
 		`h['set-cookie']`:                       "a=1; Expires=Thu, 01 Jan 2032, b=2",

@@ -93,7 +93,7 @@ func (e *Entry) answers() func(scripting.Question) string {
 	unused := slices.Clone(e.Read.Asked)
 	return func(q scripting.Question) string {
 		for i, a := range unused {
-			if a.Cluster == q.Cluster && a.Method == q.Method && a.Path == q.Path {
+			if a.Cluster == q.Cluster && strings.EqualFold(a.Method, q.Method) && a.Path == q.Path {
 				unused = slices.Delete(unused, i, i+1)
 				return a.Answer
 			}

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/sirupsen/logrus"
+
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
 	"outrider/sidecar/internal/budget"
@@ -61,7 +63,12 @@ func (r *Request) ask(to *cluster.Cluster, q Question) ([]byte, error) {
 	policy := to.Policy()
 	sub.most, sub.until = limits.Body+int64(limits.responseHead().Head), s.clock()+policy.Hold+policy.Connect+policy.Response
 	sub.client.asked, sub.claim = sub, &budget.ClaimsOf(r).Received
-	switch _, err := sub.send(&Decision{Cluster: to, RequestHeaders: edits}, nil); {
+	_, err := sub.send(&Decision{Cluster: to, RequestHeaders: edits}, nil)
+	if sub.taken > sub.most {
+		s.warnings.Warn("too large "+to.Name(), logrus.Fields{"cluster": to.Name(), "limit": limits.Body},
+			"the response to a subrequest is too large, so the script gets 502; raise script.body, or ask for less")
+	}
+	switch {
 	case sub.noRoom:
 		return nil, budget.ErrNoRoom
 	case err != nil && len(sub.response) == 0:

@@ -1,6 +1,8 @@
 package builtin
 
 import (
+	"strings"
+
 	"github.com/dop251/goja"
 
 	"outrider/scripting/internal/chars"
@@ -16,7 +18,8 @@ type dataObject struct {
 	record *jsvalue.Object
 	made   []*goja.Object // for the values that are lists or records; nil until one is read
 
-	computed func(key string) goja.Value // see DataObject; may be nil
+	computed  func(key string) goja.Value // see DataObject; may be nil
+	foldsCase bool                        // see DataHeaders
 }
 
 // A dataList is an array of ctx.data. It implements goja.DynamicArray.
@@ -46,6 +49,11 @@ func (r *Realm) DataObject(record *jsvalue.Object, computed func(key string) goj
 	return r.JS.NewDynamicObject(&dataObject{realm: r, record: record, computed: computed})
 }
 
+// DataHeaders is DataObject for keys in lower case, which `in` finds in any case. computed returns all values.
+func (r *Realm) DataHeaders(record *jsvalue.Object, computed func(key string) goja.Value) goja.Value {
+	return r.JS.NewDynamicObject(&dataObject{realm: r, record: record, computed: computed, foldsCase: true})
+}
+
 // DataList returns the list behind a result of [Realm.DataValue], and false for other values.
 func DataList(value goja.Value) (jsvalue.Value, bool) {
 	if object, ok := value.(*goja.Object); ok && object.ExportType() == dataListType {
@@ -71,7 +79,7 @@ func (r *Realm) child(values []jsvalue.Value, i int, made *[]*goja.Object) goja.
 
 func (d *dataObject) Get(key string) goja.Value {
 	if d.computed != nil {
-		if value := d.computed(key); value != nil {
+		if value := d.computed(key); value != nil || d.foldsCase {
 			return value
 		}
 	}
@@ -82,6 +90,9 @@ func (d *dataObject) Get(key string) goja.Value {
 }
 
 func (d *dataObject) Has(key string) bool {
+	if d.foldsCase {
+		key = strings.ToLower(key)
+	}
 	_, ok := d.record.Find(key)
 	return ok
 }

@@ -37,7 +37,7 @@ func readPartial(object *jsvalue.Members) (d Decision, err error) {
 			return d, errors.New(strings.TrimPrefix(UnknownKey(key), "the ") + " in a decision")
 		}
 	}
-	if err := d.readForward(object, nil); err != nil {
+	if err := d.readForward(object, anyCall{}); err != nil {
 		return d, err
 	}
 	if d.Rule, d.Fault, err = readCommon(object); err != nil {
@@ -53,7 +53,7 @@ func readPartial(object *jsvalue.Members) (d Decision, err error) {
 		if key, found := otherKey(object, []string{"respond", "rule", "fault"}); found {
 			return d, fmt.Errorf("respond and %s are mutually exclusive: %[1]s requires a cluster", key)
 		}
-		err = d.readRespond(respond)
+		err = d.readRespond(respond, anyCall{})
 	}
 	return d, err
 }

@@ -166,7 +166,7 @@ func readRefusal(v jsvalue.Value) (r *Refusal, err error) {
 	if r.Status, err = readStatus(object.Get("status"), http.StatusTooManyRequests, http.StatusBadRequest); err != nil {
 		return nil, err
 	}
-	if r.Headers, err = readResponseHeaders("respond.headers", object.Get("headers")); err != nil {
+	if r.Headers, err = readResponseHeaders("respond.headers", object.Get("headers"), anyCall{}); err != nil {
 		return nil, err
 	}
 	if body := object.Get("body"); !body.IsNothing() {

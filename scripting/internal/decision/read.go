@@ -34,6 +34,10 @@ type Call interface {
 	HasListedHeaders() bool
 	// Header returns one of those headers as the script sees it; false if there is none.
 	Header(name string) (string, bool)
+	// AnswerHeaders returns nil if the script has not used the headers of a subrequest's response.
+	AnswerHeaders() AnswerHeaders
+	// Texts returns the cache for the bodies of responses, or nil.
+	Texts() *jsvalue.TextCache
 }
 
 // Read fills an empty decision from the value that route has returned. After an error, only its
@@ -54,6 +58,8 @@ func (anyCall) Random() float64              { return 0 }
 func (anyCall) DefaultCluster() string       { return "" }
 func (anyCall) HasListedHeaders() bool       { return false }
 func (anyCall) Header(string) (string, bool) { return "", false }
+func (anyCall) AnswerHeaders() AnswerHeaders { return nil }
+func (anyCall) Texts() *jsvalue.TextCache    { return nil }
 
 // read reads a decision that may be nested in others under `on`; level counts from 1.
 func (d *Decision) read(v jsvalue.Value, call Call, level int) error {
@@ -101,7 +107,7 @@ func (d *Decision) readObject(object *jsvalue.Members, call Call, level int) err
 	d.Rule, d.Fault = rule, fault
 
 	if cluster.IsNothing() && (!cluster.IsUnknown() || !respond.IsNothing()) {
-		return d.readAnswer(object, respond)
+		return d.readAnswer(object, respond, call)
 	}
 	if err := d.readForward(object, call); err != nil {
 		return err
@@ -116,19 +122,19 @@ func (d *Decision) readObject(object *jsvalue.Members, call Call, level int) err
 }
 
 // readAnswer reads a decision with respond.
-func (d *Decision) readAnswer(object *jsvalue.Members, respond jsvalue.Value) error {
+func (d *Decision) readAnswer(object *jsvalue.Members, respond jsvalue.Value, call Call) error {
 	if key, found := otherKey(object, answerKeys); found {
 		return fmt.Errorf("route returned an object with respond and %s, which requires a cluster", key)
 	}
 	if len(object.Keys) > 1 { // most have only respond
-		if err := d.readResponseParts(object); err != nil {
+		if err := d.readResponseParts(object, call); err != nil {
 			return err
 		}
 	}
 	if respond.IsUnknown() {
 		return nil
 	}
-	return d.readRespond(respond)
+	return d.readRespond(respond, call)
 }
 
 // UnknownKey describes a key that decisions do not have.
@@ -165,12 +171,12 @@ func otherKey(object *jsvalue.Members, allowed []string) (string, bool) {
 	return "", false
 }
 
-// readForward reads the properties that accompany a cluster. call is nil if no script has made them.
+// readForward reads the properties that accompany a cluster.
 func (d *Decision) readForward(object *jsvalue.Members, call Call) (err error) {
 	if d.RequestHeaders, err = readRequestHeaders(object.Get("requestHeaders"), call); err != nil {
 		return err
 	}
-	if err := d.readResponseParts(object); err != nil {
+	if err := d.readResponseParts(object, call); err != nil {
 		return err
 	}
 	if d.Path, err = ReadPath(object.Get("path")); err != nil {
@@ -184,8 +190,8 @@ func (d *Decision) readForward(object *jsvalue.Members, call Call) (err error) {
 }
 
 // readResponseParts reads the properties that apply to any response, a backend's or the script's own.
-func (d *Decision) readResponseParts(object *jsvalue.Members) (err error) {
-	if d.ResponseHeaders, err = readResponseHeaders("responseHeaders", object.Get("responseHeaders")); err != nil {
+func (d *Decision) readResponseParts(object *jsvalue.Members, call Call) (err error) {
+	if d.ResponseHeaders, err = readResponseHeaders("responseHeaders", object.Get("responseHeaders"), call); err != nil {
 		return err
 	}
 	if d.ResponseEdits, err = readResponseEdits(object.Get("responseEdits")); err != nil {

@@ -20,7 +20,7 @@ func readRequestHeaders(v jsvalue.Value, call Call) ([]HeaderEdit, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s %w", key, err)
 	}
-	if call == nil || !call.HasListedHeaders() {
+	if !call.HasListedHeaders() {
 		return readEdits(key, &table, false, func(string) bool { return true })
 	}
 	var copies []HeaderEdit

@@ -16,7 +16,7 @@ import (
 //nolint:gochecknoglobals // immutable table
 var respondKeys = []string{"status", "headers", "body"}
 
-func (d *Decision) readRespond(v jsvalue.Value) error {
+func (d *Decision) readRespond(v jsvalue.Value, call Call) error {
 	object, err := respondMembers(v)
 	if err != nil {
 		return err
@@ -25,10 +25,10 @@ func (d *Decision) readRespond(v jsvalue.Value) error {
 	if d.Respond.Status, err = readStatus(object.Get("status"), http.StatusOK, http.StatusOK); err != nil {
 		return err
 	}
-	if d.Respond.Header, err = readHeader(object.Get("headers")); err != nil {
+	if d.Respond.Header, err = readHeader(object.Get("headers"), call); err != nil {
 		return err
 	}
-	d.Respond.Body, err = readBody(object.Get("body"))
+	d.Respond.Body, err = readBody(object.GetCached("body", call.Texts()))
 	return err
 }
 
@@ -70,11 +70,11 @@ func readBody(v jsvalue.Value) (string, error) {
 	return v.Text, nil
 }
 
-func readHeader(v jsvalue.Value) ([][2]string, error) {
+func readHeader(v jsvalue.Value, call Call) ([][2]string, error) {
 	if v.IsNothing() {
 		return nil, nil
 	}
-	table, err := readHeaderTable(v, "an object of strings")
+	table, err := readResponseTable(v, "an object of strings", call)
 	if err != nil {
 		return nil, fmt.Errorf("respond.headers %w", err)
 	}

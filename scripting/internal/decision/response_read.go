@@ -178,7 +178,7 @@ func (a Action) read(v jsvalue.Value) ([]ResponseEdit, error) {
 
 // readHeaders reads a table of headers. null removes a header under set, and means nothing elsewhere.
 func (a Action) readHeaders(key string, v jsvalue.Value) (all []ResponseEdit, err error) {
-	headers, err := readResponseHeaders(key, v)
+	headers, err := readResponseHeaders(key, v, anyCall{})
 	for _, h := range headers {
 		if h.Values != nil {
 			all = append(all, ResponseEdit{Action: a, Name: h.Name, Values: h.Values})

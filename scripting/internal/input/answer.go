@@ -16,6 +16,8 @@ import (
 type Answer struct {
 	// Value has the properties status, headers and json, and notes which of them are read.
 	Value jsvalue.Value
+	// StatusRead is set when the script reads the status.
+	StatusRead bool
 
 	question Question
 	body     string

@@ -76,6 +76,19 @@ func (a *Awaited) answerTo(q *Question) *Answer {
 	return nil
 }
 
+// UncheckedTexts returns the clusters of the answers whose text was read, but not their status. a may be nil.
+func (a *Awaited) UncheckedTexts() (clusters []string) {
+	if a == nil {
+		return nil
+	}
+	for _, known := range a.answers {
+		if known.text != nil && !known.StatusRead {
+			clusters = append(clusters, known.question.Cluster)
+		}
+	}
+	return clusters
+}
+
 // add adds an answer. Without one, the status is 0.
 func (a *Awaited) add(q Question, answer string) {
 	known := &Answer{question: q, missing: answer == ""}

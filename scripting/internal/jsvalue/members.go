@@ -101,6 +101,14 @@ func (m *Members) Get(key string) Value {
 	return Value{}
 }
 
+// GetCached is Get for a value that may be a long constant string. cache may be nil.
+func (m *Members) GetCached(key string, cache *TextCache) Value {
+	if m.object == nil || cache == nil {
+		return m.Get(key)
+	}
+	return cache.fromEngine(m.object.Get(key))
+}
+
 // At returns the value of the key at a position.
 func (m *Members) At(i int) Value {
 	if m.object != nil {

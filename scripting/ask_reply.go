@@ -1,0 +1,153 @@
+package scripting
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/dop251/goja"
+
+	"outrider/scripting/internal/chars"
+	"outrider/scripting/internal/decision"
+	"outrider/scripting/internal/input"
+	"outrider/scripting/internal/jsvalue"
+)
+
+// newReply creates the result of ctx.ask.
+func (rt *runtime) newReply(answer *input.Answer) goja.Value {
+	record, ok := answer.Value.Ref.(*jsvalue.Object)
+	if !ok {
+		return rt.DataValue(&answer.Value)
+	}
+	var made struct{ headers, text goja.Value }
+	return rt.DataObject(record, func(key string) goja.Value {
+		switch key {
+		case "status":
+			answer.StatusRead = true
+		case "headers":
+			rt.trackAnswerHeaders()
+			if made.headers == nil {
+				value, _ := record.Get(key)
+				if fields, ok := value.Ref.(*jsvalue.Object); ok {
+					made.headers = rt.DataHeaders(fields, replyHeaders{rt, fields}.property)
+				}
+			}
+			return made.headers
+		case "json":
+			if answer.NeedsParsing() {
+				rt.parse(answer)
+			}
+		case "text":
+			if made.text == nil {
+				made.text = rt.Text(answer.Text())
+			}
+			return made.text
+		default:
+			rt.warnOfReplyProperty(key)
+		}
+		return nil
+	})
+}
+
+// replyHints has the right names for the properties of responses in Node, fetch and axios.
+//
+//nolint:gochecknoglobals // immutable table
+var replyHints = map[string]string{
+	"statusCode": "write status", "statusText": "write status", "ok": "write status === 200",
+	"body": "write text or json", "data": "write json or text",
+}
+
+// warnOfReplyProperty warns once about each property that the result of ctx.ask does not have.
+func (rt *runtime) warnOfReplyProperty(key string) {
+	if s := rt.script; !isReadByEngine(key) && s.throttle.First("reply."+key) {
+		s.log.Warnf("%s: the script reads %s of the response to ctx.ask, which does not exist: %s", s.where(rt.JS.CaptureCallStack(0, nil)),
+			chars.ShortName(chars.OneLine(key)), cmp.Or(replyHints[key], "it has status, headers, json and text"))
+	}
+}
+
+// warnOfUncheckedText warns once for each cluster whose text a call has read without the status.
+func (rt *runtime) warnOfUncheckedText() {
+	for _, cluster := range rt.state.Awaited.UncheckedTexts() {
+		if s := rt.script; s.throttle.First("text of " + cluster) {
+			s.log.Warnf("%s: the script reads the text of ctx.ask(%q), but not its status; check that first, since the text is an error page while the cluster is down",
+				s.source.Name, cluster)
+		}
+	}
+}
+
+// trackAnswerHeaders returns the headers of responses that the call has read so far.
+func (rt *runtime) trackAnswerHeaders() decision.AnswerHeaders {
+	if rt.answerHeaders == nil {
+		rt.answerHeaders = make(decision.AnswerHeaders)
+	}
+	return rt.answerHeaders
+}
+
+// parse parses a large answer. That is not the script's work, so the call's time and memory count from zero afterwards.
+func (rt *runtime) parse(answer *input.Answer) {
+	defer rt.abortIfWanted()
+	rt.becomeLong()
+	if !rt.ticket.beginParsing() {
+		rt.poll()
+		rt.Throw("the request has ended")
+	}
+	defer rt.ticket.endParsing()
+	answer.Parse(rt.view.request)
+}
+
+// replyHeaders are the headers in the result of ctx.ask. Each is a string, or a list if it is repeated.
+type replyHeaders struct {
+	rt     *runtime
+	fields *jsvalue.Object
+}
+
+// property returns a method, or the value of a header; nil if there is neither.
+func (h replyHeaders) property(key string) goja.Value {
+	switch key {
+	case "get":
+		return h.rt.Function(key, func(call goja.FunctionCall) goja.Value {
+			if value := h.joined(call.Argument(0).String()); value != nil {
+				return value
+			}
+			return goja.Null()
+		})
+	case "has":
+		return h.rt.Function(key, func(call goja.FunctionCall) goja.Value {
+			return h.rt.JS.ToValue(h.values(call.Argument(0).String()) != nil)
+		})
+	case "getSetCookie":
+		return h.rt.Function(key, func(goja.FunctionCall) goja.Value {
+			var cookies []any
+			for _, cookie := range h.values("set-cookie") {
+				cookies = append(cookies, h.rt.Text(cookie))
+			}
+			return h.rt.JS.NewArray(cookies...)
+		})
+	}
+	if key != strings.ToLower(key) && isReadByEngine(key) {
+		return nil
+	}
+	return h.joined(key)
+}
+
+// joined returns the values of a header as one string, or nil if it is absent.
+func (h replyHeaders) joined(name string) goja.Value {
+	values := h.values(name)
+	if values == nil {
+		return nil
+	}
+	name, text := strings.ToLower(name), strings.Join(values, ", ")
+	h.rt.trackAnswerHeaders()[[2]string{name, text}], _ = h.fields.Get(name)
+	return h.rt.Text(text)
+}
+
+func (h replyHeaders) values(name string) (values []string) {
+	value, found := h.fields.Get(strings.ToLower(name))
+	if list, ok := value.Ref.(*jsvalue.List); ok {
+		for _, item := range list.Items {
+			values = append(values, item.Text)
+		}
+	} else if found {
+		values = []string{value.Text}
+	}
+	return values
+}

@@ -1,0 +1,42 @@
+package decision
+
+import (
+	"slices"
+	"strings"
+
+	"outrider/scripting/internal/jsvalue"
+)
+
+// AnswerHeaders holds the headers that a call has read from the responses to its subrequests. A key is the name in
+// lower case, and the string that the script got. The value is that string, or the list of the fields behind it.
+type AnswerHeaders map[[2]string]jsvalue.Value
+
+// readResponseTable is readHeaderTable for the client's response, which may begin with a copy of a subrequest's
+// headers. The copies lose their framing, yield to the script's own spelling of a name, and keep each cookie in a
+// field of its own.
+func readResponseTable(v jsvalue.Value, takes string, call Call) (jsvalue.Members, error) {
+	table, err := readHeaderTable(v, takes)
+	if err != nil || call.AnswerHeaders() == nil {
+		return table, err
+	}
+	kept := new(jsvalue.Object)
+	for i, name := range table.Keys {
+		value := table.At(i)
+		if original, isCopy := call.AnswerHeaders()[[2]string{strings.ToLower(name), value.Text}]; isCopy && value.Kind == jsvalue.KindText {
+			if isConnectionHeader(name) || isReplaced(&table, name) {
+				continue
+			}
+			value = original
+		}
+		kept.Keys, kept.Values = append(kept.Keys, name), append(kept.Values, value)
+	}
+	table, _ = jsvalue.Value{Kind: jsvalue.KindObject, Ref: kept}.Members()
+	return table, nil
+}
+
+// isReplaced reports whether a table has another spelling of a name in lower case. A further cookie replaces none.
+func isReplaced(table *jsvalue.Members, name string) bool {
+	return name == strings.ToLower(name) && slices.ContainsFunc(table.Keys, func(other string) bool {
+		return other != name && strings.EqualFold(other, name) && (name != "set-cookie" || table.Get(other).Kind == jsvalue.KindNull)
+	})
+}

@@ -1,0 +1,27 @@
+package jsvalue
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"unicode/utf16"
+
+	"github.com/dop251/goja"
+)
+
+func TestTextCacheKeepsTextsApartWithinItsLimit(t *testing.T) {
+	var cache TextCache
+	for i := range 40 {
+		text := fmt.Sprintf("%02d", i) + strings.Repeat("é", []int{10_000, 10_000, 10_000, maxTextCache / 3}[i%4])
+		if got := cache.fromEngine(goja.StringFromUTF16(utf16.Encode([]rune(text)))); got.Text != text {
+			t.Fatalf("got %.5s for %.5s", got.Text, text)
+		}
+		held := 0
+		for id, text := range cache.texts {
+			held += 2*id.length + len(text)
+		}
+		if held == 0 || held > maxTextCache {
+			t.Fatalf("the cache holds %d bytes after text %d", held, i)
+		}
+	}
+}
