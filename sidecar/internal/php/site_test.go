@@ -104,6 +104,18 @@ func TestTheNameOfTheEntryFileDoesNotLeadPastAGuard(t *testing.T) {
 	})
 }
 
+func TestDoubledSlashBeforeAListedFileRunsNoFile(t *testing.T) {
+	t.Parallel()
+	dir := newDir(t, "app.php", "index.php", "notify.php", "admin/index.php", "admin/dav.php")
+	expect(t, NewSite(Options{Dir: dir, Fallback: "app.php", Run: []string{"*.php", "admin/"}}), map[string]string{
+		"POST //notify.php?a=1": "404 would run notify.php", "GET /admin///dav.php/a": "404 doubled slash", "GET /admin//": "404 doubled slash",
+
+		"GET //": "runs app.php", "GET //cart": "runs app.php", "GET //absent.php": "runs app.php", "GET /admin/dav.php//a": "runs admin/dav.php //a",
+		"GET /preview/https://a.example/notify.php": "runs app.php", "GET /notify.php?to=//a": "runs notify.php",
+	})
+	expect(t, NewSite(Options{Dir: dir, Fallback: "admin/index.php"}), map[string]string{"GET /admin//": "runs admin/index.php"})
+}
+
 func TestEachKindOfEntryCoversItsFiles(t *testing.T) {
 	t.Parallel()
 	dir := newDir(t, "login.php", "admin/index.php", "admin/a/b.php", "administer/c.php", "lib/d.php", "api/v1.php", "cat.jpg=cat", "node.php/readme.txt=text")
@@ -141,10 +153,12 @@ func TestSourceIsWithheldByItsNameOrItsFirstBytes(t *testing.T) {
 	withheld := []string{
 		"a.PHP=x", "a.php5=x", "a.phtml=x", "a.phar=x", "a.inc=x", "a.inc~=x", "a.php~=x", "a.php.=x", "a.php.bak=x", "a.inc.html=x", "a.php.txt=x", "a.php_old=x", "a.php.gz=x",
 		"a.old", "a.phpbak", "a.txt", "a", "b.module=\xef\xbb\xbf<?PHP", "c.cgi=#!/usr/bin/env php\n<?php",
+		"a.html", "a.css", "a.svg", "a.xml=\xef\xbb\xbf\r\n<?PHP", "a.json=<?=$a", "short.old=<?\n$a", "late.html=" + strings.Repeat(" ", 126) + source,
 	}
 	sent := []string{
-		"mode.php.js", "php.css", "a.php.css", "a.php.png", "acme.inc.pdf", "learn.php.mp4", "city.pharmacy.zip=x", "learn.phpunit.html=x",
-		"phpinfo.txt=text", "a.include=x", "guide.html", "late.txt=" + strings.Repeat(" ", 128) + source,
+		"mode.php.js=x", "php.css=x", "a.php.css=x", "a.php.png=x", "acme.inc.pdf=x", "learn.php.mp4=x", "city.pharmacy.zip=x", "learn.phpunit.html=x",
+		"phpinfo.txt=text", "a.include=x", "guide.html=<p>" + source, "late.txt=" + strings.Repeat("x", 128) + source,
+		"feed.xml=<?xml version", "track.gpx=<?xml version", "empty.html=", "two.html=<?",
 	}
 	rows := map[string]string{}
 	for want, files := range map[string][]string{"404 PHP source": withheld, "200": sent} {

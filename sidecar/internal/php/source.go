@@ -19,22 +19,48 @@ func withhold(name, contentType string, content io.ReaderAt) error {
 	switch {
 	case IsProgram(name):
 		return errUnlisted
-	case isAsset(contentType): // such as mode.php.js
-		return nil
-	case hasSourceExtension(name):
+	case !isAsset(contentType) && hasSourceExtension(name): // an asset may be called mode.php.js
 		return errSource
-	case contentType != "application/octet-stream" && !strings.HasPrefix(contentType, "text/plain"):
-		return nil
 	}
-	var start [128]byte // room for a byte order mark, or the line that names an interpreter
-	n, err := content.ReadAt(start[:], 0)
-	if err != nil && !errors.Is(err, io.EOF) {
+	start, err := readStart(content, searchedBytes)
+	if err == nil && len(start) == searchedBytes && len(skipSpace(start)) < len(longTag) {
+		start, err = readStart(content, mostLeadingSpace)
+	}
+	if err != nil {
 		return err
 	}
-	if bytes.Contains(bytes.ToLower(start[:n]), []byte("<?php")) {
+	isPlain := contentType == "application/octet-stream" || strings.HasPrefix(contentType, "text/plain")
+	if beginsWithTag(skipSpace(start)) || isPlain && bytes.Contains(bytes.ToLower(start[:min(len(start), searchedBytes)]), []byte(longTag)) {
 		return errSource
 	}
 	return nil
+}
+
+const (
+	searchedBytes    = 128 // room for the line that names an interpreter
+	mostLeadingSpace = 4 << 10
+	longTag          = "<?php"
+	whiteSpace       = " \t\r\n"
+)
+
+func readStart(content io.ReaderAt, size int) ([]byte, error) {
+	start := make([]byte, size)
+	n, err := content.ReadAt(start, 0)
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return start[:n], err
+}
+
+// skipSpace removes leading white space and byte order marks.
+func skipSpace(text []byte) []byte { return bytes.TrimLeft(text, whiteSpace+"\uFEFF") }
+
+// beginsWithTag reports whether a text begins with <?php, <?=, or <? before white space.
+func beginsWithTag(text []byte) bool {
+	if rest, ok := bytes.CutPrefix(text, []byte("<?")); ok && bytes.IndexAny(rest, "="+whiteSpace) == 0 {
+		return true
+	}
+	return is(text[:min(len(text), len(longTag))], longTag)
 }
 
 func isAsset(contentType string) bool {
