@@ -75,6 +75,12 @@ func (x *routed) appendForwardedFor(dst []byte, trusted bool) []byte {
 	start := len(dst)
 	dst = append(dst, "X-Forwarded-For: "...)
 	first := len(dst)
+	if trusted && x.policy.PHP != nil {
+		// PHP gets the visitor as REMOTE_ADDR. An app that trusts that address would take the last other one for the visitor.
+		if visitor := x.IP(); visitor != x.client.ip {
+			return append(append(dst, visitor...), "\r\n"...)
+		}
+	}
 	if trusted {
 		dst = x.appendValues(dst, http1.XForwardedFor, listSeparator)
 	}

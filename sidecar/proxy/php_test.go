@@ -116,6 +116,29 @@ func TestPHPLearnsOfTheClientAndUsesOneConnectionForEachRequest(t *testing.T) {
 	})
 }
 
+func TestPHPGetsOnlyTheVisitorAsForwardedFor(t *testing.T) {
+	const chain = "192.0.2.1, 198.51.100.7, 127.0.0.5"
+	own := deciding(proxy.Decision{RequestHeaders: []proxy.HeaderEdit{{Name: "X-Forwarded-For", Values: []string{"a, b"}}}})
+	inMemory(t, func(t *testing.T) {
+		for _, c := range []struct {
+			with       option
+			sent, want string
+		}{
+			{forwarding(proxy.Append), chain, "198.51.100.7"},
+			{forwarding(proxy.Append), "unknown", "unknown, 127.0.0.1"},
+			{forwarding(proxy.Replace), chain, "127.0.0.1"},
+			{forwarding(proxy.Off), chain, chain},
+			{own, chain, "a, b"},
+		} {
+			app, runs := recordingPHP(t, 0)
+			expectOK(t, newSidecar(t, to(app), withPHP(t), trusting, c.with).ask(t, get("X-Forwarded-For: "+c.sent+"\r\n")))
+			if got := (<-runs).variables["HTTP_X_FORWARDED_FOR"]; got != c.want {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+		}
+	})
+}
+
 func TestPHPSeesTheClientsTargetOnlyIfARewriteNamesTheProgram(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		for path, want := range map[string]string{"/cart": "/cart?a=b", "/index.php?title=Cats": "/wiki/Cats?a=b"} {
