@@ -87,3 +87,13 @@ func TestClientGets503WhileAFallbackVersionHoldsTheRoomForParsing(t *testing.T) 
 		t.Errorf("got %d %s", a.status, a.body)
 	}
 }
+
+func TestResponseThatIsTooLargeGetsItsReasonInTheLog(t *testing.T) {
+	two := newBackend(t, "two")
+	two.does(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, 2<<20)) })
+	s := startScript(t, "function route(req, ctx) { return { respond: { status: ctx.ask('two').status } } }", twoClusters(newBackends(t, "one"), []*backend{two}, seldom))
+	if a := s.get("/"); a.status != http.StatusBadGateway {
+		t.Errorf("got %d", a.status)
+	}
+	s.log.await(t, "too large", "script.body")
+}
