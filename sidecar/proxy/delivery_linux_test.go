@@ -97,6 +97,19 @@ func TestDeadConnectionsAreReplaced(t *testing.T) {
 	}
 }
 
+// The response timeout does not apply to an upload, but divides the wait into parts.
+func TestUploadLeavesADeadConnectionWhateverTheResponseTimeout(t *testing.T) {
+	t.Parallel()
+	sc := acrossFirewall(t, cluster.HTTP1)
+	short := *sc.cluster.Policy()
+	short.Response = 3 * deliveryInterval
+	sc.cluster.SetPolicy(&short)
+	c := dialRaw(t, sc.addr).send("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\nhalf")
+	if a := c.response(); a.StatusCode != http.StatusBadGateway {
+		t.Errorf("got %s", a.Status)
+	}
+}
+
 // Without this, clients that wait for less than a second would keep a dead HTTP/2 connection
 // in use.
 func TestADeadConnectionIsReplacedAlthoughItsClientsGiveUpEarly(t *testing.T) {
