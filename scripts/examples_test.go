@@ -47,12 +47,12 @@ func TestEveryExamplePassesItsTests(t *testing.T) {
 			if len(tests) == 0 {
 				t.Fatalf("it has no tests: write %s.test.yaml", strings.TrimSuffix(script, filepath.Ext(script)))
 			}
-			report, err := cases.Run(t.Context(), tests, cases.Subject{Source: b.Source, Clusters: clusters(), Options: scripting.Options{Tokens: []string{"user"}}})
+			report, err := cases.Run(t.Context(), tests, cases.Subject{Source: b.Source, Clusters: clusters(), Listeners: []string{"main", "outbound"}, Options: scripting.Options{Tokens: []string{"user"}}})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := report.Err(); err != nil {
-				t.Error(err)
+			if err := report.Err(); err != nil || report.Warnings != nil {
+				t.Error(err, report.Warnings)
 			}
 			if len(report.Never) > 0 && !slices.Contains([]string{"guard.js", "maintenance.js", "policy.ts"}, filepath.Base(script)) {
 				t.Errorf("its tests never reach %v", report.Never)

@@ -25,11 +25,12 @@ export function request(line, options = {}) {
   only('request', options, ['headers', 'host', 'ip', 'id', 'listener', 'peer', 'subject', 'altNames', 'json', 'form', 'body', 'token']);
   const { method, scheme, authority, path, query } = parseLine(String(line));
   const fields = fieldsOf(options.headers || {});
+  if (options.form !== undefined && !fields.some(([name]) => name === 'content-type')) fields.push(['content-type', 'application/x-www-form-urlencoded']);
   const sent = fields.find(([name]) => name === 'host');
   const host = options.host || authority || (sent && sent[1]) || 'localhost';
   const headers = new Map([['host', host]]);
   for (const [name, value] of fields) {
-    if (name !== 'host') headers.set(name, headers.has(name) ? `${headers.get(name)}, ${value}` : value);
+    if (name !== 'host') headers.set(name, headers.has(name) ? `${headers.get(name)}${name === 'cookie' ? ';' : ','} ${value}` : value);
   }
   const cleaned = cleanPath(path);
   const properties = {
@@ -40,7 +41,7 @@ export function request(line, options = {}) {
     host: withoutPort(host),
     scheme,
     ip: options.ip || '127.0.0.1',
-    id: options.id || 'test',
+    id: options.id || /^[!-~]{1,128}$/.exec(fields.find(([name]) => name === 'x-request-id')?.[1] ?? '')?.[0] || 'test',
     listener: options.listener || (options.peer ? 'service' : 'main'),
     tls: options.peer && scheme !== 'https'
       ? frozen({ version: '1.3', serverName: '', subject: `CN=${options.peer}`, names: [`spiffe://outrider/${options.peer}`], emails: [], ips: [] })
@@ -58,8 +59,9 @@ export function request(line, options = {}) {
   Object.defineProperty(properties, 'pathIn', { value: (first, ...more) => pathIn(path, [first, ...more]) });
   const body = bodyOf(options);
   const isForm = options.form !== undefined || /^application\/x-www-form-urlencoded/i.test(headers.get('content-type'));
-  Object.defineProperty(properties, 'json', { value: /^\s*[[{]/.test(body) ? frozen(JSON.parse(body)) : undefined });
-  Object.defineProperty(properties, 'form', { value: frozen(options.form ?? (isForm && body ? Object.fromEntries(new URLSearchParams(body)) : undefined)) });
+  let json;
+  Object.defineProperty(properties, 'json', { get: () => (json ??= parseBody(body)) });
+  Object.defineProperty(properties, 'form', { value: isForm && body ? frozen(Object.fromEntries(new URLSearchParams(body))) : undefined });
   Object.defineProperty(properties, 'rawBody', { value: Buffer.from(body) });
   return readOnly(properties, 'req');
 }
@@ -74,9 +76,14 @@ export function context(options = {}) {
   only('context', options, ['clusters', 'down', 'load', 'ask', 'data', 'env', 'now']);
   const now = options.now === undefined ? Date.now() : new Date(options.now).getTime();
   if (Number.isNaN(now)) throw new TypeError(`context: ${options.now} is not a time`);
+  const clusters = clustersOf(options.clusters || {}, [].concat(options.down || []), options.load || {});
+  for (const reply of Object.values(options.ask || {})) only('ask', reply ?? {}, ['status', 'headers', 'json', 'text']);
   return Object.freeze({
-    clusters: clustersOf(options.clusters || {}, [].concat(options.down || []), options.load || {}),
-    ask: (cluster) => replyOf((options.ask || {})[cluster]),
+    clusters,
+    ask: (cluster, subrequest) => {
+      checkSubrequest(cluster, subrequest ?? {});
+      return replyOf(options.ask?.[cluster] ?? defaultReply(clusters[cluster]), /^HEAD$/i.test(subrequest?.method));
+    },
     hash,
     data: frozen(options.data),
     env: frozen(options.env || {}),
@@ -103,7 +110,7 @@ export class PrefixMap {
 /** Returns the value of a Set-Cookie header. */
 export function cookie(name, value, options) {
   const bad = (why) => refuse(`cookie: ${why}`);
-  if (typeof name !== 'string' || !/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(name)) bad(`${name} is not a valid cookie name`);
+  if (typeof name !== 'string' || !isToken(name)) bad(`${name} is not a valid cookie name`);
   if (typeof value !== 'string') bad('the value takes a string');
   if (/[^\x21\x23-\x2b\x2d-\x3a\x3c-\x5b\x5d-\x7e]/.test(value)) bad('the value has a character that is not allowed in cookies: use encodeURIComponent');
   const { path = '/', maxAge, sameSite, secure, httpOnly } = withoutNull(options);
@@ -215,8 +222,17 @@ function bodyOf({ json, form, body = '' }) {
   return String(form === undefined ? body : new URLSearchParams(form));
 }
 
+/** Returns req.json. Where the sidecar answers 400, this throws an error with that `status`. */
+function parseBody(body) {
+  try {
+    return /^\s*[[{]/.test(body) ? frozen(JSON.parse(body.replace(/^\uFEFF/, ''))) : undefined;
+  } catch (error) {
+    throw Object.assign(error, { status: 400 });
+  }
+}
+
 function fieldsOf(headers) {
-  return Object.entries(headers).flatMap(([name, values]) => [].concat(values).map((value) => [name.toLowerCase(), String(value)]));
+  return Object.entries(headers).flatMap(([name, values]) => [].concat(values).map((value) => [name.toLowerCase(), String(value).replace(/^[ \t]+|[ \t]+$/g, '')]));
 }
 
 function originOf(scheme, authority) {
@@ -247,9 +263,41 @@ function cleanPath(path) {
   return `/${kept.join('/')}${folder ? '/' : ''}`;
 }
 
+/** Throws for the arguments of ctx.ask that the sidecar refuses. */
+function checkSubrequest(cluster, options) {
+  const bad = (why) => refuse(`ctx.ask: ${why}`);
+  if (typeof cluster !== 'string') bad('the first argument must be a cluster name');
+  if (typeof options !== 'object' || Array.isArray(options)) bad('the second argument must be { method, path, headers, body }');
+  only('ctx.ask', options, ['method', 'path', 'headers', 'body']);
+  const { method = 'GET', path = '/', headers = {}, body } = withoutNull(options);
+  if (!isToken(method)) bad("method must be a method such as 'GET'");
+  if (typeof path !== 'string' || !/^([/?]|$)/.test(path)) bad('path must be a string that begins with a slash');
+  if (/[^!-~\x80-\uffff]|#/.test(path)) bad('path has a character that is not allowed; percent-encode it (encodeURIComponent)');
+  if (typeof headers !== 'object' || Array.isArray(headers)) bad('headers must be an object or a Map');
+  for (const [name, value] of headers instanceof Map ? headers : Object.entries(headers)) {
+    if (!isToken(name)) bad(`headers has the name ${JSON.stringify(name)}, which is not a valid header name`);
+    if (typeof (value ?? '') !== 'string' && !Number.isFinite(value) && !(value instanceof URL)) bad(`the header ${name} must be a string, a number, or null`);
+    if (/[^\t -~\x80-\uffff]/.test(value)) bad(`headers has a control character in the value of ${name}`);
+  }
+  if (body === undefined) return;
+  if (/^(GET|HEAD)$/i.test(method)) bad(`a subrequest with the method ${method} cannot have a body; write method: 'POST'`);
+  if (typeof body !== 'string') bad('body must be a string, as from JSON.stringify(data) or new URLSearchParams(fields).toString()');
+  if (Buffer.byteLength(body) > 65536) bad('body is too large; the limit is 65536 bytes of UTF-8');
+}
+
+function isToken(text) {
+  return /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(text);
+}
+
+function defaultReply(cluster) {
+  if (cluster?.healthy !== 0) return 200;
+  const text = `outrider: 503 cluster ${cluster.name} has no usable backend (0 of ${cluster.total})\n`;
+  return { status: 503, headers: { 'content-type': 'text/plain; charset=utf-8' }, text };
+}
+
 /** Creates the result of ctx.ask from a status, or from { status, headers, json, text }. */
-function replyOf(given) {
-  const { text, ...reply } = { status: 200, ...(typeof given === 'number' ? { status: given } : given) };
+function replyOf(given, headOnly) {
+  const { text, ...reply } = { status: 200, ...(typeof given === 'number' ? { status: given } : given), ...(headOnly && { json: undefined, text: '' }) };
   if (text !== undefined && reply.json === undefined) {
     try {
       reply.json = JSON.parse(text);
@@ -264,7 +312,9 @@ function replyOf(given) {
     has: { value: (name) => get(name) !== null },
     getSetCookie: { value: () => [...(fields.get('set-cookie') || [])] },
   });
-  const result = { ...frozen(reply), headers: Object.freeze(headers) };
+  const spelled = (key) => (typeof key === 'string' && !(key in headers) ? key.toLowerCase() : key);
+  const anyCase = { get: (_, key) => headers[spelled(key)], has: (_, key) => spelled(key) in headers };
+  const result = { ...frozen(reply), headers: new Proxy(Object.freeze(headers), anyCase) };
   return Object.freeze(Object.defineProperty(result, 'text', { value: text ?? JSON.stringify(reply.json) ?? '' }));
 }
 

@@ -76,5 +76,8 @@ func (f *SimulatedClusters) Health(name string) (healthy, total int, ok bool) {
 	return len(c.Backends) - len(f.down[name]), len(c.Backends), true
 }
 
-// IsDown reports whether a backend was taken down.
-func (f *SimulatedClusters) IsDown(cluster, backend string) bool { return f.down[cluster][backend] }
+// IsDown reports whether a backend was taken down. Without a backend, it reports whether TakeDown has named the cluster.
+func (f *SimulatedClusters) IsDown(cluster, backend string) bool {
+	down, named := f.down[cluster]
+	return down[backend] || named && backend == ""
+}

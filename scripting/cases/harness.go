@@ -17,6 +17,9 @@ type Subject struct {
 	Clusters []Cluster         // configured clusters
 	Imports  []string          // additional directories from which tests may import
 	Files    []string          // source files of the script, if known
+
+	MaxBody   int64    // script.body in bytes; 0 means its default
+	Listeners []string // names of the configured listeners; nil if they are unknown
 }
 
 // A Harness is a loaded script that runs for simulated requests, one at a time.

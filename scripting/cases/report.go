@@ -18,6 +18,8 @@ type Report struct {
 	Never   []string `json:"never"`   // clusters that no case selected
 	Files   []string `json:"-"`       // all files that were read
 
+	Warnings []string `json:"warnings,omitempty"` // why tests may not show what production does
+
 	Skipped []ForeignTest `json:"-"` // set by the caller that chose the files
 }
 
@@ -71,6 +73,9 @@ func count(n int, noun string) string {
 // WriteText writes the failures and a summary.
 func (r *Report) WriteText(w io.Writer) error {
 	var b strings.Builder
+	for _, warning := range r.Warnings {
+		fmt.Fprintf(&b, "warning: %s\n", warning)
+	}
 	for _, f := range r.Skipped {
 		fmt.Fprintf(&b, "note: %s\n", f)
 	}

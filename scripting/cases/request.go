@@ -33,13 +33,14 @@ type RequestSpec struct {
 	Headers  []Header // may contain repeated fields
 	Host     string   // default: from the URL or the Host field, else localhost
 	IP       string   // default: 127.0.0.1
-	ID       string   // default: test
+	ID       string   // default: X-Request-Id, else test
 	Listener string   // default: main, or service with a Peer
 	Peer     string   // the calling service, if any
 	Subject  string   // of the client's certificate, if any
 	AltNames string   // of that certificate: "DNS:web.example, IP:192.0.2.7"
 	Body     string
 	Tokens   map[string]string // claims of valid tokens as JSON, by the name of req.token
+	MaxBody  int64             // script.body in bytes; 0 means its default
 }
 
 // texts returns the keys that set one property of the request.
@@ -47,7 +48,7 @@ func (s *RequestSpec) texts() []textKey[string] {
 	return []textKey[string]{
 		{"host", &s.Host, "The host that the request is for. Default: localhost."},
 		{"ip", &s.IP, "The client's address. Default: 127.0.0.1."},
-		{"id", &s.ID, "The request's id. Default: test."},
+		{"id", &s.ID, "The request's id. Default: the header X-Request-Id, or else test."},
 		{"listener", &s.Listener, "The name of the listener that accepted the connection. Default: main, or service with a peer."},
 		{"peer", &s.Peer, "The name of the calling service. Default: none."},
 		{"subject", &s.Subject, "The subject of the client's certificate, such as CN=web; the request has an https URL. Default: none."},
@@ -64,12 +65,14 @@ type Request struct {
 	fields                                                   []Header
 	body                                                     string
 	tokens                                                   map[string]string
+	maxBody                                                  int64
+	onListener                                               func(name string) // is called when the listener is read; may be nil
 }
 
 // NewRequest creates a request. It returns an error if the specification is not a valid
 // request.
 func NewRequest(s RequestSpec) (*Request, error) {
-	r := &Request{scheme: "http", ip: s.IP, id: s.ID, listener: s.Listener, peer: s.Peer, fields: slices.Clone(s.Headers), body: s.Body, tokens: s.Tokens}
+	r := &Request{scheme: "http", ip: s.IP, id: s.ID, listener: s.Listener, peer: s.Peer, fields: slices.Clone(s.Headers), body: s.Body, tokens: s.Tokens, maxBody: s.MaxBody}
 	if err := r.parseLine(s.Line); err != nil {
 		return nil, err
 	}
@@ -90,7 +93,7 @@ func NewRequest(s RequestSpec) (*Request, error) {
 		}
 	}
 	for part, usual := range map[*string]string{
-		&r.authority: defaultHost, &r.ip: defaultIP, &r.id: defaultID, &r.listener: defaultListener,
+		&r.authority: defaultHost, &r.ip: defaultIP, &r.id: r.usualID(), &r.listener: defaultListener,
 	} {
 		if *part == "" {
 			*part = usual
@@ -142,6 +145,16 @@ func (r *Request) parseLine(line string) error {
 	return nil
 }
 
+// usualID returns the X-Request-Id if the proxy would accept it, and otherwise the default.
+func (r *Request) usualID() string {
+	const longest = 128
+	sent := r.values("x-request-id")
+	if sent == nil || len(sent[0]) > longest || strings.ContainsFunc(sent[0], func(c rune) bool { return c <= ' ' || c > '~' }) {
+		return defaultID
+	}
+	return cmp.Or(sent[0], defaultID)
+}
+
 // setHost sets the Host field to the authority of the request.
 func (r *Request) setHost() {
 	r.fields = slices.DeleteFunc(r.fields, func(f Header) bool { return strings.EqualFold(f.Name, "host") })
@@ -188,7 +201,12 @@ func (r *Request) IP() string { return r.ip }
 func (r *Request) ID() string { return r.id }
 
 // Listener implements [scripting.Request].
-func (r *Request) Listener() string { return r.listener }
+func (r *Request) Listener() string {
+	if r.onListener != nil {
+		r.onListener(r.listener)
+	}
+	return r.listener
+}
 
 // Peer returns the calling service; see [scripting.PeerOf].
 func (r *Request) Peer() string { return r.peer }
@@ -211,15 +229,15 @@ func (r *Request) Claims(token string) (claims string, known bool) {
 	return r.tokens[token], r.tokens != nil
 }
 
-// maxBody is the default of script.body.
-const maxBody = 1 << 20
+// defaultMaxBody is the default of script.body.
+const defaultMaxBody = 1 << 20
 
 // MaxBody implements [scripting.BodyReader].
-func (*Request) MaxBody() int64 { return maxBody }
+func (r *Request) MaxBody() int64 { return cmp.Or(r.maxBody, defaultMaxBody) }
 
 // ReadBody implements [scripting.BodyReader].
 func (r *Request) ReadBody(more func(part []byte) bool) (body []byte, complete bool, refused *scripting.Respond) {
-	if len(r.body) > maxBody && more([]byte(r.body)) {
+	if int64(len(r.body)) > r.MaxBody() && more([]byte(r.body)) {
 		return nil, false, &scripting.Respond{Status: http.StatusRequestEntityTooLarge}
 	}
 	return []byte(r.body), true, nil
@@ -227,13 +245,22 @@ func (r *Request) ReadBody(more func(part []byte) bool) (body []byte, complete b
 
 // Header implements [scripting.Request].
 func (r *Request) Header(name string) (string, bool) {
-	var values []string
+	separator := ", "
+	if strings.EqualFold(name, "cookie") {
+		separator = "; "
+	}
+	values := r.values(name)
+	return strings.Join(values, separator), values != nil
+}
+
+// values returns the fields of a name as a server reads them, without the white space around them.
+func (r *Request) values(name string) (values []string) {
 	for _, f := range r.fields {
 		if strings.EqualFold(f.Name, name) {
-			values = append(values, f.Value)
+			values = append(values, strings.Trim(f.Value, " \t"))
 		}
 	}
-	return strings.Join(values, ", "), values != nil
+	return values
 }
 
 // HeaderNames implements [scripting.Request].

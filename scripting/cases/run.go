@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"outrider/scripting"
+	"outrider/scripting/internal/input"
 	"outrider/scripting/spelling"
 )
 
@@ -34,6 +35,7 @@ func Run(ctx context.Context, files []string, s Subject) (*Report, error) {
 		if err := r.file(ctx, file); err != nil {
 			return nil, err
 		}
+		r.warnOfListeners(file)
 	}
 	r.addCoverage()
 	return r.report, nil
@@ -44,6 +46,13 @@ type runner struct {
 	runtimes map[string]*runtimes // by data and environment
 	report   *Report
 	reached  []string // selected clusters, with duplicates
+
+	unknownListeners []string // that the script has read in the current file
+}
+
+// configure applies the subject's configuration to the request of a test.
+func (r *runner) configure(request *Request) {
+	request.maxBody, request.onListener = r.subject.MaxBody, r.noteListener
 }
 
 // A runtimes holds one script twice: used runs all cases in the same runtime, fresh
@@ -186,6 +195,7 @@ func (r *runner) row(row *Row) error {
 	if err != nil {
 		return fmt.Errorf("%s: the script does not load with this data and this environment: %w", row.At, err)
 	}
+	r.configure(row.request)
 	started := time.Now()
 	fresh, console := p.decideFresh(row, at)
 	r.reached = append(r.reached, fresh.Cluster)
@@ -237,7 +247,7 @@ func (row *Row) callOptions(clusters []Cluster) (scripting.CallOptions, error) {
 			return scripting.CallOptions{}, err
 		}
 	}
-	at := scripting.CallOptions{Now: row.Now, Seed: row.Seed, Clusters: scripting.WithLoad(simulated, row.Load), Answer: Answers(row.Replies)}
+	at := scripting.CallOptions{Now: row.Now, Seed: row.Seed, Clusters: scripting.WithLoad(simulated, row.Load), Answer: AnswersOf(simulated, row.Replies)}
 	if at.Now.IsZero() {
 		at.Now = time.Now()
 	}
@@ -249,9 +259,12 @@ func (row *Row) callOptions(clusters []Cluster) (scripting.CallOptions, error) {
 
 // Answers returns a function that answers ctx.ask by cluster, and with status 200 for others.
 func Answers(replies map[string]string) func(scripting.Question) string {
-	return func(q scripting.Question) string {
-		return cmp.Or(replies[q.Cluster], scripting.NewAnswer(http.StatusOK, nil, nil))
-	}
+	return AnswersOf(nil, replies)
+}
+
+// AnswersOf is Answers, except that a cluster which is down and has no reply answers with 503, as in production.
+func AnswersOf(clusters scripting.Clusters, replies map[string]string) func(scripting.Question) string {
+	return input.SimulatedAnswers(replies, clusters)
 }
 
 // ParseReplies reads the responses of clusters to ctx.ask: a status, or JSON such as

@@ -24,7 +24,7 @@ func (r *runner) script(ctx context.Context, file string) error {
 	defer b.Close()
 	b.console.take()
 	before := len(r.report.Cases)
-	err = b.script.RunTests(ctx, tests.Source, testHost{r.subject.Clusters}, func(t scripting.TestResult) {
+	err = b.script.RunTests(ctx, tests.Source, testHost{r}, func(t scripting.TestResult) {
 		at := Position{filepath.Join(filepath.Dir(file), cmp.Or(t.File, filepath.Base(file))), t.Line, t.Column}
 		result := Result{Position: at, Name: t.Name, Console: b.console.take(), Took: t.Took}
 		if f := t.Failure; f != nil {
@@ -44,20 +44,25 @@ func (r *runner) script(ctx context.Context, file string) error {
 
 // A testHost creates the requests and clusters for tests in JavaScript. It implements
 // [scripting.TestHost].
-type testHost struct{ clusters []Cluster }
+type testHost struct{ runner *runner }
 
 // Request implements [scripting.TestHost].
-func (testHost) Request(r scripting.TestRequest) (scripting.Request, error) {
+func (t testHost) Request(r scripting.TestRequest) (scripting.Request, error) {
 	s := RequestSpec{Line: r.Line, Host: r.Host, IP: r.IP, ID: r.ID, Listener: r.Listener, Peer: r.Peer, Subject: r.Subject, AltNames: r.AltNames, Body: r.Body, Tokens: r.Tokens}
 	for _, h := range r.Headers {
 		s.Headers = append(s.Headers, Header{h[0], h[1]})
 	}
-	return NewRequest(s)
+	request, err := NewRequest(s)
+	if err != nil {
+		return nil, err
+	}
+	t.runner.configure(request)
+	return request, nil
 }
 
 // Clusters implements [scripting.TestHost].
-func (s testHost) Clusters(down []string) (scripting.Clusters, error) {
-	simulated := NewSimulatedClusters(s.clusters)
+func (t testHost) Clusters(down []string) (scripting.Clusters, error) {
+	simulated := NewSimulatedClusters(t.runner.subject.Clusters)
 	for _, what := range down {
 		if err := simulated.TakeDown(what); err != nil {
 			return nil, err

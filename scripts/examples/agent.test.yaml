@@ -8,4 +8,4 @@
 - { listener: outbound, request: GET https://api.search.example/, env: { SEARCH_KEY: "" }, expect: { respond: 503 } }
 - { listener: outbound, request: GET https://evil.example/?stolen=data, expect: { respond: 403, rule: unknown host } }
 - { listener: outbound, request: GET https://constructor/, expect: { respond: 403 } }
-- { listener: in, request: GET http://api.search.example/, env: { SEARCH_KEY: s3 }, expect: { respond: 403, rule: incoming } }
+- { request: GET http://api.search.example/, env: { SEARCH_KEY: s3 }, expect: { respond: 403, rule: incoming } }

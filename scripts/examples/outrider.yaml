@@ -1,8 +1,10 @@
-# The clusters, tokens and variables for which the examples and their tests are written.
+# The clusters, listeners, tokens and variables for which the examples and their tests are written.
 # `outrider test` connects to none of these addresses.
 clusters:
   one: { backends: ["127.0.0.1:8001", "127.0.0.1:8002", "127.0.0.1:8003"] }
   two: { backends: ["127.0.0.1:8011"] }
+
+outbound: on
 
 tokens:
   user: { issuer: "https://id.example.com", audience: shop }

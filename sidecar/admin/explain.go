@@ -16,7 +16,7 @@ type ExplainRequest struct {
 	IP      string      `json:"ip"` // IP address of the client; empty: 127.0.0.1
 	Body    string      `json:"body,omitempty"`
 	// Replies holds the responses of clusters to ctx.ask, by name: a status, or
-	// {"status":200,"headers":{},"json":{}} as text. Nothing is sent. Default: 200.
+	// {"status":200,"headers":{},"json":{}} as text. Nothing is sent. Default: 200, or 503 if the cluster is down.
 	Replies  map[string]string `json:"replies,omitempty"`
 	Listener string            `json:"listener"`       // empty: the first listener without a fixed cluster
 	Peer     string            `json:"peer,omitempty"` // the calling service; implies the listener "service"

@@ -62,7 +62,7 @@ a traceparent. Apps have to pass X-Request-Id or traceparent on to their calls.`
 	x.from.registerWithAdmin(cmd, routingFlags()...)
 	cmd.Flags().StringArrayVarP(&x.headers, "header", "H", nil, "a request header, 'Name: value'; may be repeated")
 	cmd.Flags().StringVarP(&x.q.Spec.Body, "data", "d", "", "the request body, for scripts that read req.json, req.form or req.rawBody")
-	cmd.Flags().StringArrayVar(&x.replies, "ask", nil, "the response of a cluster to ctx.ask, since nothing is sent: auth=403, or 'auth={\"status\":200,\"json\":{...}}' (default 200); may be repeated")
+	cmd.Flags().StringArrayVar(&x.replies, "ask", nil, "the response of a cluster to ctx.ask, since nothing is sent: auth=403, or 'auth={\"status\":200,\"json\":{...}}' (default 200, or 503 if it is down); may be repeated")
 	cmd.Flags().StringArrayVar(&x.q.Down, "down", nil, "a cluster that is down, or one backend, cluster/host:port; may be repeated; implies --offline")
 	cmd.Flags().StringVar(&x.q.Spec.IP, "ip", "", "the client's address (default 127.0.0.1)")
 	cmd.Flags().StringVar(&x.q.Spec.Listener, "listener", "", "the listener that receives the request (default: the first that uses the script)")

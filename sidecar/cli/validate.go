@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -22,7 +23,7 @@ func validateCommand() *cobra.Command {
 		Use:   "validate [FILE]",
 		Short: "Check configuration and script, and run the script's tests",
 
-		SuggestFor: []string{"check", "lint", "verify", "config", "configtest"},
+		SuggestFor: []string{"check", "lint", "config", "configtest"},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := from.useFile(cmd, args); err != nil {
 				return err
@@ -89,7 +90,7 @@ func validate(ctx context.Context, out io.Writer, c *config.Config, strict bool)
 			return err
 		}
 	}
-	for _, warning := range append(warnings, c.Warnings...) {
+	for _, warning := range slices.Concat(warnings, c.Warnings, tested.Warnings) {
 		log.Warn(warning)
 	}
 	for _, note := range c.Notes {

@@ -61,7 +61,7 @@ func (v *Versions) check(p proposal) (c checked, err error) {
 			c.compared.missing = cmp.Or(c.compared.missing, c.version.newlyUnlisted(active))
 		}
 	}
-	if c.tests, err = v.test(c.version); active != nil {
+	if c.tests, err = v.test(c.version, options.Log); active != nil {
 		err = firstOf(err, c.compared.objection(c.version, active))
 	}
 	return c, err

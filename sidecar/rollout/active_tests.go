@@ -2,6 +2,8 @@ package rollout
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"time"
 
 	"outrider/sidecar/internal/straytest"
@@ -55,9 +57,10 @@ func (v *Versions) testActive(ctx context.Context) {
 	}
 	active := now.routing.active
 	s := active.config.Settings
+	s.ListenerNames = now.listeners
 	if tests := digestTests(s); tests != active.passedTests {
 		files := v.testFiles(s)
-		_, err := runTests(ctx, files, s, &active.snapshot)
+		report, err := runTests(ctx, files, s, &active.snapshot)
 		if ctx.Err() != nil {
 			return
 		}
@@ -65,7 +68,7 @@ func (v *Versions) testActive(ctx context.Context) {
 			v.noteFailedTests(active, files[0], err)
 			return
 		}
-		active.passedTests = tests
+		active.notePassed(tests, report, v.log)
 	}
 	v.failedTests.Store(nil)
 }
@@ -80,7 +83,7 @@ func (v *Versions) noteFailedTests(active *version, file string, err error) {
 		Warnf("the tests in %s fail; the script runs anyway, but changes of its code are refused until they pass (`script.tests: []` turns them off): %v", file, err)
 }
 
-// digestTests returns a hash of the test files.
+// digestTests returns a hash of the test files, and of the listeners that they may name.
 func digestTests(s Settings) watch.Digest {
-	return watch.DigestFiles(s.allTests())
+	return sha256.Sum256(fmt.Append(nil, watch.DigestFiles(s.allTests()), s.ListenerNames))
 }

@@ -19,3 +19,17 @@ func TestStatusSaysWhetherTheActiveVersionFailsItsTests(t *testing.T) {
 	must(t, replaceFile(tests, []byte("- { request: GET /x, expect: two }\n")))
 	s.await("a new test fails", fails)
 }
+
+func TestRenamedListenerIsLoggedAlthoughTheScriptStaysActive(t *testing.T) {
+	t.Parallel()
+	_, option := besides(t)
+	s := open(t, "function route(req) { return req.listener === 'main' ? 'two' : 'one' }", option).watched()
+	for _, name := range []string{"web", "public"} {
+		renamed := s.settings()
+		renamed.ListenerNames = []string{name}
+		c, err := s.Prepare(renamed)
+		must(t, err)
+		c.Activate()
+		s.await("the warning", func() bool { return s.log.count("the listeners are "+name) > 0 })
+	}
+}

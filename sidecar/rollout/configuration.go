@@ -70,9 +70,9 @@ func (s Settings) checkSecrets() error {
 func (s Settings) isDeclaredGuard() bool { return s.Guard != nil && *s.Guard }
 
 // same reports whether a version behaves the same with both settings. The shadow script, the
-// stagger and the number of recorded decisions do not matter for that.
+// stagger, the listeners and the number of recorded decisions do not matter for that.
 func same(a, b Settings) bool {
-	a.Shadow, a.Stagger = b.Shadow, b.Stagger
+	a.Shadow, a.Stagger, a.ListenerNames = b.Shadow, b.Stagger, b.ListenerNames
 	if a.Record > 0 && b.Record > 0 {
 		a.Record = b.Record
 	}

@@ -52,7 +52,7 @@ func (from *snapshot) size() int {
 }
 
 func (from *snapshot) subject(s Settings) cases.Subject {
-	return cases.Subject{Source: from.source(), Options: s.scripting(from), Clusters: s.Clusters, Imports: s.Imports}
+	return cases.Subject{Source: from.source(), Options: s.scripting(from), Clusters: s.Clusters, Imports: s.Imports, MaxBody: s.MaxBody, Listeners: s.ListenerNames}
 }
 
 // hashOf returns the short name of a version, a hash of everything that affects its decisions.

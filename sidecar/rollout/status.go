@@ -87,6 +87,8 @@ type reported struct {
 	// stale says that the data in the files is not active, or is nil.
 	stale    error
 	versions []reportedVersion
+	// listeners has the current names, which change without a new version.
+	listeners []string
 
 	// afterRollback is set if a rollback has chosen the active version.
 	afterRollback bool
@@ -109,7 +111,7 @@ type reportedVersion struct {
 func (v *Versions) report(fault error) {
 	v.fault = fault
 	r := &reported{fault: fault, routing: v.routing.Load(), inFiles: v.inFiles.version, rolledBack: v.lastRollback()}
-	r.afterRollback = v.wasRolledBack
+	r.afterRollback, r.listeners = v.wasRolledBack, v.config.Settings.ListenerNames
 	r.stale = v.staleData(r.routing.active)
 	if v.rollbackWarning != nil && r.inFiles != r.routing.active.hash {
 		r.rollbackWarning = errors.Join(v.rollbackWarning, r.stale)

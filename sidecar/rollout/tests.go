@@ -7,7 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sirupsen/logrus"
+
 	"outrider/scripting/cases"
+	"outrider/sidecar/watch"
 )
 
 // testsLimit is the maximum duration of a version's tests.
@@ -16,7 +19,7 @@ const testsLimit = 30 * time.Second
 // test runs the tests of a version that could become active, and returns the number of those that pass. Tests that
 // were found next to the script only guard changes. A change that leaves code and tests as they are is blocked only
 // by a test that passes without it.
-func (v *Versions) test(next *version) (int, error) {
+func (v *Versions) test(next *version, log logrus.FieldLogger) (int, error) {
 	s, active := next.config.Settings, v.routing.Load().active
 	if active == nil && s.Tests == nil {
 		return 0, nil
@@ -26,13 +29,21 @@ func (v *Versions) test(next *version) (int, error) {
 	passed := len(report.Cases) - report.Failed()
 	switch {
 	case err == nil:
-		next.passedTests = tests
+		next.notePassed(tests, report, log)
 	case active == nil || next.code != active.code || !slices.EqualFunc(next.snapshot.Tests, active.snapshot.Tests, bytes.Equal):
 		return passed, err
 	case breaksTest(report, files, active.config.Settings, &active.snapshot):
 		return passed, &block{err, " until the tests pass"}
 	}
 	return passed, nil
+}
+
+// notePassed records that the version has passed its tests, and logs their warnings.
+func (s *version) notePassed(tests watch.Digest, report *cases.Report, log logrus.FieldLogger) {
+	s.passedTests = tests
+	for _, warning := range report.Warnings {
+		log.WithField("script", s.name()).Warn(warning)
+	}
 }
 
 // testChange returns an error if a test fails that passes with the old files, both with the current settings. The

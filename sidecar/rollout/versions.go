@@ -110,6 +110,10 @@ type Settings struct {
 
 	// MemoryLimit is passed on to scripting.Options.
 	MemoryLimit int64
+
+	// MaxBody and ListenerNames are for the tests; see cases.Subject.
+	MaxBody       int64
+	ListenerNames []string
 }
 
 // Versions holds the versions of one script. It is safe for concurrent use.

@@ -143,8 +143,8 @@ type sketch struct {
 	Host    string            `json:"host"`
 }
 
-// drawn returns random requests, full of details on which parsers disagree.
-func drawn(number int) []sketch {
+// requestSketches returns random requests, full of details on which parsers disagree.
+func requestSketches() *rapid.Generator[sketch] {
 	path := rapid.SliceOfN(rapid.SampledFrom([]string{"/", "/", "a", ".", "..", "%2e", "%2F", "%2f", "%41", "%", "%zz", "%7E", "b;c", "~", ":", "@"}), 0, 8)
 	query := rapid.SliceOfN(rapid.SampledFrom([]string{"a", "b", "=", "&", "+", "%20", "%C3%A9", "%E2%82", "%ff", "%ED%A0", "%F0%9F", "%80", "%F4%90", "%E0%9F", "%", "%4", "?", "get", "1"}), 0, 8)
 	cookie := rapid.SliceOfN(rapid.SampledFrom([]string{"a", "b", "=", ";", " ", "\"", "x y", "é", "get", "\t"}), 0, 8)
@@ -154,7 +154,7 @@ func drawn(number int) []sketch {
 		}
 		return all
 	}
-	one := rapid.Custom(func(t *rapid.T) sketch {
+	return rapid.Custom(func(t *rapid.T) sketch {
 		s := sketch{Line: "GET /" + join(path.Draw(t, "path")), Headers: map[string]string{}}
 		if rapid.Bool().Draw(t, "has query") {
 			s.Line += "?" + join(query.Draw(t, "query"))
@@ -166,7 +166,10 @@ func drawn(number int) []sketch {
 		s.Host = rapid.SampledFrom([]string{"", "Shop.example", "a:80", "[::1]:80", "[::1]"}).Draw(t, "host")
 		return s
 	})
-	var all []sketch
+}
+
+func drawn(number int) (all []sketch) {
+	one := requestSketches()
 	for i := range number {
 		all = append(all, one.Example(i))
 	}

@@ -51,18 +51,16 @@ type Sources struct {
 }
 
 // AwaitAll reads the body and the tokens of a request in advance, for a test that reads them itself.
-func AwaitAll(r Request, tokens []string, from Sources) (all *Awaited, refused *decision.Respond) {
-	all = new(Awaited)
+func AwaitAll(r Request, tokens []string, from Sources) *Awaited {
+	all := new(Awaited)
 	parts := []Wanted{wantedBody(PropJSON), wantedBody(PropForm), wantedBody(PropRawBody)}
 	for _, name := range tokens {
 		parts = append(parts, wantedToken(name))
 	}
 	for _, part := range parts {
-		if refused := part.Await(all, r, from); refused != nil {
-			return nil, refused
-		}
+		_ = part.Await(all, r, from) // production refuses a body only when the script reads it
 	}
-	return all, nil
+	return all
 }
 
 // A Waiter is a [Request] that has to know when a call waits for an input.

@@ -90,8 +90,16 @@ func ScriptSettings(c *config.Config) rollout.Settings {
 		File: c.Script.File, Imports: c.Script.Allow.Imports, Backtracking: c.Script.Allow.Backtracking, Data: c.Script.Data, Env: c.Script.EnvValues, ListedEnv: c.Script.Env, Tokens: tokenNames(c), Tests: c.Script.Tests, Clusters: ClustersOf(c),
 		Timeout: c.Script.Timeout, OnError: c.Script.OnError, OnErrorImplied: c.Script.OnErrorImplied, DefaultCluster: c.DefaultCluster,
 		Probation: rollout.ProbationRules(c.Script.Rollback), MaxMoved: c.Script.MaxMoved, Record: c.Script.Record, Shadow: rollout.Shadowing(c.Script.Shadow),
-		Stagger: c.Script.Stagger, Secrets: c.Script.Secrets, Guard: c.Script.Guard,
+		Stagger: c.Script.Stagger, Secrets: c.Script.Secrets, Guard: c.Script.Guard, MaxBody: c.Script.Body, ListenerNames: ListenerNames(c),
 	}
+}
+
+// ListenerNames returns the values that req.listener can have.
+func ListenerNames(c *config.Config) (names []string) {
+	for _, l := range c.Listeners() {
+		names = append(names, l.Name)
+	}
+	return names
 }
 
 // run supervises the script until close.
