@@ -84,9 +84,9 @@ func (s *succession) step(random *rand.Rand, guards float64) {
 	case "save":
 		s.save(random.Float64() < guards)
 	case "work":
-		active.count(scripting.OK, nil)
+		active.count(scripting.OK, nil, false)
 	case "fail":
-		active.count(scripting.Exception, nil)
+		active.count(scripting.Exception, nil, false)
 		s.proven = s.model[random.IntN(len(s.model))].retained
 	case "wait":
 		s.now = s.now.Add(time.Duration(random.IntN(3)) * testWindow / 3)
