@@ -15,11 +15,11 @@ import (
 	"outrider/sidecar/stream"
 )
 
-// bulkhead is the place of a request in its cluster's part of the memory limit.
-type bulkhead struct {
-	// party is nil unless the request counts for a cluster.
-	party   *budget.Party
-	deposit deposit
+// admission is the place of a request in its cluster's part of the memory limit.
+type admission struct {
+	// bulkhead is nil unless the request counts for a cluster.
+	bulkhead *budget.Bulkhead
+	deposit  deposit
 }
 
 // A deposit is a number of bytes that are reserved for buffers that a task has not borrowed yet.
@@ -49,20 +49,20 @@ func (x *exchange) joinCluster() bool {
 	}
 	x.server.noteUseOf(d.Cluster)
 	x.excludeReadAhead(d.Cluster)
-	requests, uploads := partiesOf(d.Cluster)
-	x.bulkhead = bulkhead{party: requests, deposit: stream.BodyBuffer}
+	requests, uploads := bulkheadsOf(d.Cluster)
+	x.admission = admission{bulkhead: requests, deposit: stream.BodyBuffer}
 	if x.isUpload() {
-		x.bulkhead = bulkhead{party: uploads, deposit: 2 * stream.BodyBuffer}
+		x.admission = admission{bulkhead: uploads, deposit: 2 * stream.BodyBuffer}
 	}
-	if x.bulkhead.party.Join(x.server.budget, int64(x.bulkhead.deposit)) {
+	if x.admission.bulkhead.Join(x.server.budget, int64(x.admission.deposit)) {
 		return true
 	}
 	x.waitForMemory()
 	return false
 }
 
-func partiesOf(c *cluster.Cluster) (requests, uploads *budget.Party) {
-	return (*budget.Party)(&c.Requests), (*budget.Party)(&c.Uploads)
+func bulkheadsOf(c *cluster.Cluster) (requests, uploads *budget.Bulkhead) {
+	return (*budget.Bulkhead)(&c.Requests), (*budget.Bulkhead)(&c.Uploads)
 }
 
 // clusterUse tells whether requests go to several clusters.
@@ -92,17 +92,17 @@ func (x *exchange) isUpload() bool {
 	return body.Length > stream.BodyBuffer || body.Kind == http1.Chunked && !x.isGRPC()
 }
 
-// waitForMemory frees all that the exchange does not need yet, and hands it to its party.
+// waitForMemory frees all that the exchange does not need yet, and hands it to its bulkhead.
 func (x *exchange) waitForMemory() {
 	x.server.paused.evictAll()
 	x.headBuf.Abandon() // what was parsed may still point into it
 	x.head, x.headBuf = bytes.Clone(x.head), nil
 	x.out, x.upload.buf, x.replay = nil, nil, replay.Buffer{}
 	grows := x.client.stream != nil && !x.client.stream.Received()
-	x.bulkhead.party.Wait(x.server.budget, budget.Waiter{
+	x.admission.bulkhead.Wait(x.server.budget, budget.Waiter{
 		Conn:          x.conn,
 		Size:          x.sizeWhileWaiting(),
-		Deposit:       int64(x.bulkhead.deposit),
+		Deposit:       int64(x.admission.deposit),
 		Refusable:     grows || x.onlyReads(),
 		Grows:         grows,
 		HasBystanders: x.server.usesSeveralClusters(),
@@ -140,13 +140,13 @@ func (x *forwarding) warnOfRefusal() {
 	}
 }
 
-func (x *forwarding) returnDeposit() { x.bulkhead.deposit.release(x.server.budget) }
+func (x *forwarding) returnDeposit() { x.admission.deposit.release(x.server.budget) }
 
 func (x *forwarding) leaveCluster() {
-	if b := &x.bulkhead; b.party != nil {
+	if b := &x.admission; b.bulkhead != nil {
 		x.returnDeposit()
-		b.party.Leave(x.server.budget)
-		b.party = nil
+		b.bulkhead.Leave(x.server.budget)
+		b.bulkhead = nil
 	}
 }
 

@@ -95,7 +95,7 @@ func (l *Loop) NoteOutOfMemory() { l.budget().NoteOutOfMemory() }
 // ready for use with one Loop.
 //
 // Deprecated: the memory budget is internal.
-type Party budget.Party
+type Party budget.Bulkhead
 
 // Waiter is a request that waits for its party.
 //
@@ -115,14 +115,14 @@ type Waiter struct {
 //
 // Deprecated: the memory budget is internal.
 func (p *Party) Join(l *Loop, deposit int64) bool {
-	return (*budget.Party)(p).Join(l.budget(), deposit)
+	return (*budget.Bulkhead)(p).Join(l.budget(), deposit)
 }
 
 // Wait takes over a request that could not Join, whose handler has to return Done.
 //
 // Deprecated: the memory budget is internal.
 func (p *Party) Wait(w Waiter) {
-	(*budget.Party)(p).Wait(w.Conn.loop.budget(), budget.Waiter{
+	(*budget.Bulkhead)(p).Wait(w.Conn.loop.budget(), budget.Waiter{
 		Conn: w.Conn, Size: w.Size, Deposit: w.Deposit, Refusable: w.Refusable, Grows: w.Grows, HasBystanders: w.HasBystanders,
 		Resume: func() bool { return w.Resume() != Done },
 	})
@@ -131,12 +131,12 @@ func (p *Party) Wait(w Waiter) {
 // Leave ends a request of p.
 //
 // Deprecated: the memory budget is internal.
-func (p *Party) Leave(l *Loop) { (*budget.Party)(p).Leave(l.budget()) }
+func (p *Party) Leave(l *Loop) { (*budget.Bulkhead)(p).Leave(l.budget()) }
 
 // Waiting returns the number of requests that wait for memory, and since when some do.
 //
 // Deprecated: the memory budget is internal. Use cluster.Cluster.WaitingForMemory.
-func (p *Party) Waiting() (requests int, since time.Time) { return (*budget.Party)(p).Waiting() }
+func (p *Party) Waiting() (requests int, since time.Time) { return (*budget.Bulkhead)(p).Waiting() }
 
 // Pacer limits the downloads that run at a time on one multiplexed connection.
 //

@@ -5,7 +5,7 @@
 //
 //  1. The [Pacer] of its connection holds it while the client is too slow for more downloads.
 //  2. The common queue holds it while there is not even the memory to read and route it.
-//  3. Its [Party] holds it while the limit is reached and that party holds much.
+//  3. Its [Bulkhead] holds it while the limit is reached and that bulkhead holds much.
 //
 // usage.go has the rules as pure functions, and divisors.go has the parts of the limit that they use.
 package budget
@@ -35,9 +35,9 @@ type Budget struct {
 	promised   atomic.Int64 // Promise has granted this many bytes.
 	shortUntil atomic.Int64 // A failed Reserve counts as a shortage until this time.
 
-	pacers  pacers
-	queue   queue
-	parties parties
+	pacers    pacers
+	queue     queue
+	bulkheads bulkheads
 }
 
 // Init connects the budget to its host, before any other call. The host counts its buffers in lent, and
@@ -64,7 +64,7 @@ func millis(d time.Duration) int64 {
 
 // Waiting returns the number of requests that wait for memory. Those that a Pacer holds wait for their
 // client, and do not count.
-func (b *Budget) Waiting() int { return int(b.queue.waiting.Load() + b.parties.waiting.Load()) }
+func (b *Budget) Waiting() int { return int(b.queue.waiting.Load() + b.bulkheads.waiting.Load()) }
 
 // Held returns the number of all requests that wait, including those that a Pacer holds.
 func (b *Budget) Held() int { return int(b.pacers.waiting.Load()) + b.Waiting() }
@@ -81,7 +81,7 @@ func (b *Budget) Sweep(now int64) int64 {
 		return alarm.Never
 	}
 	b.pacers.sweep(now)
-	b.admitParties()
+	b.admitBulkheads()
 	b.refuseOverdue(now)
 	b.admitQueued()
 	b.expireQueued(now)
@@ -95,6 +95,6 @@ func (b *Budget) sweepSoon(now int64) { b.alarm.Advance(b.host.NextTick(now)) }
 func (b *Budget) Stop() {
 	b.stopped.Store(true)
 	b.pacers.sweep(b.alarm.Now())
-	b.admitParties()
+	b.admitBulkheads()
 	b.admitQueued()
 }

@@ -34,7 +34,7 @@ func TestAllCountersReturnToZeroAfterAnySequenceOfCalls(t *testing.T) {
 type model struct {
 	*host
 	visitors []*visitor
-	clusters [2]Party
+	clusters [2]Bulkhead
 	requests []*request
 	undo     []func() // undo ends the reservations.
 }
@@ -53,14 +53,14 @@ func (m *model) download(t *rapid.T) {
 	}
 }
 
-// advance takes some running requests one step further: to their party, to their response, or to their end.
+// advance takes some running requests one step further: to their bulkhead, to their response, or to their end.
 func (m *model) advance(t *rapid.T) {
-	p := &m.clusters[rapid.IntRange(0, 1).Draw(t, "party")]
+	p := &m.clusters[rapid.IntRange(0, 1).Draw(t, "bulkhead")]
 	w := Waiter{Size: rapid.Int64Range(0, 20_000).Draw(t, "size"), Refusable: rapid.Bool().Draw(t, "refusable"), HasBystanders: true}
 	for _, r := range m.some(t) {
 		switch {
 		case !r.running:
-		case r.party == nil && !r.ticket.TimedOut:
+		case r.bulkhead == nil && !r.ticket.TimedOut:
 			m.join(r, p, w)
 		case r.pacer != nil && !r.ticket.downloading:
 			r.pacer.BeginDownload(r)
@@ -121,14 +121,14 @@ func (m *model) expectZero(t *rapid.T) {
 	counters := map[string]int64{
 		"used": m.used(), "active": m.active.Load(), "idle": m.idle.Load(), "promised": m.promised.Load(), "bodies": m.Bodies.Taken(),
 		"held": int64(m.Held()), "queued input": m.queue.input.Load(), "queue": int64(len(m.queue.list)),
-		"members": m.parties.members.Load(), "size for parties": m.parties.size.Load(), "parties": int64(len(m.parties.list)),
+		"members": m.bulkheads.members.Load(), "size for bulkheads": m.bulkheads.size.Load(), "bulkheads": int64(len(m.bulkheads.list)),
 		"read-ahead": m.pacers.readAhead.expected(m.clock.Now()), "size for pacers": m.pacers.size.Load(), "pacers": int64(len(m.pacers.set)),
 	}
 	for i, v := range m.visitors {
-		p, party := v.pacer, &m.clusters[i]
+		p, bulkhead := v.pacer, &m.clusters[i]
 		counters["in a pacer"] |= int64(p.running | len(p.queue))
 		counters["in a lane"] |= int64(len(p.main.runners) | len(p.important.runners) | len(p.late.runners))
-		counters["in a party"] |= party.running.Load() | party.waiting.Load() | int64(len(party.queue))
+		counters["in a bulkhead"] |= bulkhead.running.Load() | bulkhead.waiting.Load() | int64(len(bulkhead.queue))
 	}
 	for name, n := range counters {
 		if n != 0 {

@@ -27,7 +27,7 @@ const (
 
 // The bulkheads.
 const (
-	// The reserve lies above the limit, and serves the parties that hold little.
+	// The reserve lies above the limit, and serves the bulkheads that hold little.
 	reserveDivisor = 8
 	// The reserve is low when only this part of it is left.
 	lowReserveDivisor = 2
@@ -35,7 +35,7 @@ const (
 	overdraftDivisor = 4
 	// When requests exceed the limit by this part, new work is refused instead of queued.
 	overcommitDivisor = 4
-	// The requests that wait for a Party may take this part besides the limit. Those that wait for a Pacer
+	// The requests that wait for a Bulkhead may take this part besides the limit. Those that wait for a Pacer
 	// may take as much again.
 	waitingDivisor = 2
 	// A room counts as full when only about this part of it is left.

@@ -36,7 +36,7 @@ type request struct {
 	running             bool
 	hasBuffers          bool
 	resumed, servedNext bool
-	party               *Party
+	bulkhead            *Bulkhead
 	pacer               *Pacer
 }
 
@@ -117,12 +117,12 @@ func (h *host) start(n int) (all []*request) {
 	return all
 }
 
-// occupy runs so many requests of a party whatever the limit is, each with its usual buffers.
-func (h *host) occupy(p *Party, n int) (all []*request) {
+// occupy runs so many requests of a bulkhead whatever the limit is, each with its usual buffers.
+func (h *host) occupy(p *Bulkhead, n int) (all []*request) {
 	limit := h.limit.Swap(0)
 	defer h.limit.Store(limit)
 	for range n {
-		r := &request{party: p, hasBuffers: true}
+		r := &request{bulkhead: p, hasBuffers: true}
 		h.StartNow(r)
 		p.Join(h.Budget, UsualBuffers)
 		all = append(all, r)
@@ -137,13 +137,13 @@ func (h *host) finish(all ...*request) {
 		if r.hasBuffers {
 			h.Release(UsualBuffers)
 		}
-		if r.party != nil {
-			r.party.Leave(h.Budget)
+		if r.bulkhead != nil {
+			r.bulkhead.Leave(h.Budget)
 		}
 		if r.pacer != nil {
 			r.pacer.Leave(r)
 		}
-		r.running, r.hasBuffers, r.party, r.pacer = false, false, nil, nil
+		r.running, r.hasBuffers, r.bulkhead, r.pacer = false, false, nil, nil
 		h.Done()
 	}
 }

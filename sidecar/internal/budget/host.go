@@ -18,7 +18,7 @@ type Host interface {
 	// bytes that the input then takes outside the limit.
 	CompactInput(c Conn) int64
 
-	// ServeNext continues with c after a request that a Party has resumed. It is the exception to the
+	// ServeNext continues with c after a request that a Bulkhead has resumed. It is the exception to the
 	// rule above: the request's own task calls it, without a lock.
 	ServeNext(c Conn)
 }

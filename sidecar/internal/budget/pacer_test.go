@@ -67,7 +67,7 @@ const half = 8 * mib / UsualCost
 func crowded(t *testing.T, test func(*testing.T, *visitor)) {
 	t.Helper()
 	withLimit(t, 16*mib, func(t *testing.T, h *host) {
-		h.occupy(new(Party), 310)
+		h.occupy(new(Bulkhead), 310)
 		test(t, h.newVisitor())
 	})
 }
@@ -84,7 +84,7 @@ func TestPacingBeginsAtHalfOfWhatIdleConnectionsLeave(t *testing.T) {
 		"with read-ahead":      {readAhead: 128 << 10, starts: 8*mib/(UsualCost+128<<10) + 1},
 	} {
 		withLimit(t, 16*mib, func(t *testing.T, h *host) {
-			h.occupy(new(Party), c.others)
+			h.occupy(new(Bulkhead), c.others)
 			h.ReserveIdle(c.idle)
 			h.ExpectReadAhead(c.readAhead)
 			expectRunning(t, name, h.newVisitor().get(200), c.starts)
@@ -166,7 +166,7 @@ func TestNoRequestWaitsOverASecondIfAllThatWaitWouldFit(t *testing.T) {
 		"another visitor waits with many":  {own: 60, others: 100, starts: 2},
 	} {
 		withLimit(t, 16*mib, func(t *testing.T, h *host) {
-			h.occupy(new(Party), 200)
+			h.occupy(new(Bulkhead), 200)
 			h.pass(tick)
 			photos := h.newVisitor().download(c.own)
 			h.newVisitor().download(c.others)

@@ -54,7 +54,7 @@ func (b *Budget) Await(c Conn) {
 // Done notes that a handler has returned, and admits others in its place.
 func (b *Budget) Done() {
 	b.active.Add(-1)
-	b.admitParties()
+	b.admitBulkheads()
 	if b.queue.waiting.Load() > 0 {
 		b.admitQueued()
 	}
@@ -65,7 +65,7 @@ func (b *Budget) Admits() bool {
 	return b.limit.Load() == 0 || b.queue.waiting.Load() == 0 && b.hasRoomToRoute()
 }
 
-func (b *Budget) hasRoomToRoute() bool { return b.usage().admitsUnrouted(b.parties.size.Load()) }
+func (b *Budget) hasRoomToRoute() bool { return b.usage().admitsUnrouted(b.bulkheads.size.Load()) }
 
 // Queued returns the number of requests in the common queue, and since when the oldest one waits.
 func (b *Budget) Queued() (requests int, since time.Time) {

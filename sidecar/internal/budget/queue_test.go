@@ -103,7 +103,7 @@ func TestAwaitBlocksItsTaskUntilThereIsMemory(t *testing.T) {
 
 func TestStopStartsTheRequestsInAllThreePlaces(t *testing.T) {
 	withLimit(t, mib, func(t *testing.T, h *host) {
-		var p Party
+		var p Bulkhead
 		h.occupy(&p, 40)
 		parked, v := h.route(&p, Waiter{}), h.newVisitor()
 		all := append(v.get(5), h.start(5)...)
@@ -114,7 +114,7 @@ func TestStopStartsTheRequestsInAllThreePlaces(t *testing.T) {
 		h.settle()
 		expectRunning(t, "after Stop", append(all, h.start(5)...), 15)
 		if !parked.resumed || parked.ticket.TimedOut || h.Held() != 0 {
-			t.Errorf("%d requests are held; that of the party: %+v", h.Held(), parked)
+			t.Errorf("%d requests are held; that of the bulkhead: %+v", h.Held(), parked)
 		}
 	})
 }

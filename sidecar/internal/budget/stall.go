@@ -2,9 +2,9 @@ package budget
 
 import "time"
 
-// A stall is the time since a party last started a request. Its times are in milliseconds.
+// A stall is the time since a bulkhead last started a request. Its times are in milliseconds.
 type stall struct {
-	// length is the least time that each of the party's running requests has taken so far.
+	// length is the least time that each of the bulkhead's running requests has taken so far.
 	length int64
 	// running counts those requests.
 	running int64
@@ -14,14 +14,14 @@ type stall struct {
 	ranOut bool
 }
 
-// partyStall is the time without a start after which a party counts as stalled, not as busy.
-const partyStall = 2 * time.Second
+// bulkheadStall is the time without a start after which a bulkhead counts as stalled, not as busy.
+const bulkheadStall = 2 * time.Second
 
-// stallOf returns the current stall of p. The caller holds parties.mu.
-func (b *Budget) stallOf(p *Party, now int64) stall {
+// stallOf returns the current stall of h. The caller holds bulkheads.mu.
+func (b *Budget) stallOf(h *Bulkhead, now int64) stall {
 	return stall{
-		length: now - p.startedAt, running: p.running.Load(), maxWait: b.maxWait.Load(),
-		ranOut: b.parties.ranOutAt.Load() > p.startedAt,
+		length: now - h.startedAt, running: h.running.Load(), maxWait: b.maxWait.Load(),
+		ranOut: b.bulkheads.ranOutAt.Load() > h.startedAt,
 	}
 }
 
@@ -30,7 +30,7 @@ func (b *Budget) stallOf(p *Party, now int64) stall {
 // bystanders, and only if its turn would come too late at the pace of the running requests.
 func (s stall) givesWay(waited, ahead int64, hasBystanders bool) bool {
 	switch {
-	case s.length < millis(partyStall):
+	case s.length < millis(bulkheadStall):
 		return false
 	case s.ranOut || s.length >= s.maxWait:
 		return true
@@ -39,5 +39,5 @@ func (s stall) givesWay(waited, ahead int64, hasBystanders bool) bool {
 	return hasBystanders && waited+rounds*s.length >= s.maxWait
 }
 
-// NoteOutOfMemory records that work was refused for lack of memory. The requests of stalled parties then make room.
-func (b *Budget) NoteOutOfMemory() { b.parties.ranOutAt.Store(b.alarm.Now()) }
+// NoteOutOfMemory records that work was refused for lack of memory. The requests of stalled bulkheads then make room.
+func (b *Budget) NoteOutOfMemory() { b.bulkheads.ranOutAt.Store(b.alarm.Now()) }

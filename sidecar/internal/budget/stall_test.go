@@ -9,7 +9,7 @@ func TestARequestGivesWayOnlyIfWaitingCannotServeEveryone(t *testing.T) {
 		ranOut                bool
 		alone, withBystanders bool
 	}{
-		"the party is only busy":          {length: 1999, waited: 9000, ahead: 5000, ranOut: true},
+		"the bulkhead is only busy":       {length: 1999, waited: 9000, ahead: 5000, ranOut: true},
 		"its turn can come in time":       {length: 2400, waited: 2400, ahead: 399},
 		"one more round is too late":      {length: 2400, waited: 2400, ahead: 400, withBystanders: true},
 		"it has only just arrived":        {length: 2400, ahead: 400},

@@ -13,7 +13,7 @@ const (
 // These apply however small the memory limit is.
 const (
 	minActive    = 16      // So many handlers may run at the same time.
-	minMembers   = 4       // So many requests may run in each party.
+	minMembers   = 4       // So many requests may run in each bulkhead.
 	minIdleBytes = 1 << 20 // ReserveIdle may take so many bytes.
 )
 
@@ -25,7 +25,7 @@ type usage struct {
 	idle      int64 // idle is the part of used that connections have reserved for their lifetime.
 	queued    int64 // queued is the part of used that holds the input of requests in the common queue.
 	active    int64 // active counts the running handlers.
-	members   int64 // members counts those whose request has joined a party.
+	members   int64 // members counts those whose request has joined a bulkhead.
 	readAhead int64 // A download may hold this many bytes besides UsualCost.
 }
 
@@ -35,7 +35,7 @@ func (b *Budget) usage() usage {
 	}
 	return usage{
 		limit: b.limit.Load(), used: b.used(), idle: b.idle.Load(), queued: b.queue.input.Load(),
-		active: b.active.Load(), members: b.parties.members.Load(), readAhead: b.pacers.readAhead.each.Load(),
+		active: b.active.Load(), members: b.bulkheads.members.Load(), readAhead: b.pacers.readAhead.each.Load(),
 	}
 }
 
@@ -62,8 +62,8 @@ func (u usage) reservable() int64 {
 // maxIdle returns the memory that connections may reserve.
 func (u usage) maxIdle() int64 { return max(u.limit/idleDivisor, minIdleBytes) }
 
-// admitsUnrouted reports whether a request may start whose party is not known yet. It may use the reserve,
-// as long as there is room for it to wait afterwards. waiting is the size of the requests that wait for a party.
+// admitsUnrouted reports whether a request may start whose bulkhead is not known yet. It may use the reserve,
+// as long as there is room for it to wait afterwards. waiting is the size of the requests that wait for a bulkhead.
 func (u usage) admitsUnrouted(waiting int64) bool {
 	if u.limit == 0 || u.active < minActive {
 		return true
@@ -73,9 +73,9 @@ func (u usage) admitsUnrouted(waiting int64) bool {
 	return (u.free() > 0 || few) && u.hasRoomToWait(waiting)
 }
 
-// admitsToParty reports whether a party that runs so many requests may start another one. In the
-// reserve, it must hold less than is free, so it always leaves something for the next party.
-func (u usage) admitsToParty(running int64) bool {
+// admitsToBulkhead reports whether a bulkhead that runs so many requests may start another one. In the
+// reserve, it must hold less than is free, so it always leaves something for the next bulkhead.
+func (u usage) admitsToBulkhead(running int64) bool {
 	if u.limit == 0 || u.used < u.limit || u.active < minActive {
 		return true
 	}
@@ -117,7 +117,7 @@ func (u usage) isCrowded(waiting int64) bool {
 	return !u.hasRoomToWait(waiting + waiting/marginDivisor)
 }
 
-// refusesEarly reports whether a request of a stalled party is refused before its time is up, because other parties
+// refusesEarly reports whether a request of a stalled bulkhead is refused before its time is up, because other bulkheads
 // will soon lack the room to wait, the memory for a connection, or the reserve. waiting is the size of all that wait.
 func (u usage) refusesEarly(w *Waiter, waiting int64) bool {
 	if u.limit == 0 || !w.Refusable {

@@ -6,23 +6,23 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestStalledPartiesLeaveRoomForAnotherOne(t *testing.T) {
+func TestStalledBulkheadsLeaveRoomForAnotherOne(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		u := usage{limit: rapid.Int64Range(32<<20, 64<<20).Draw(t, "limit")}
-		for range rapid.IntRange(1, 3).Draw(t, "stalled parties") {
-			for running := int64(0); u.admitsToParty(running); running++ {
+		for range rapid.IntRange(1, 3).Draw(t, "stalled bulkheads") {
+			for running := int64(0); u.admitsToBulkhead(running); running++ {
 				u.used += UsualCost
 				u.active++
 			}
 			if u.used < u.limit {
-				t.Fatalf("a party waits below the limit: %+v", u)
+				t.Fatalf("a bulkhead waits below the limit: %+v", u)
 			}
 		}
 		u.idle = rapid.Int64Range(0, u.maxIdle()).Draw(t, "connections that arrive later")
 		u.used += u.idle
-		if !u.admitsUnrouted(0) || !u.admitsToParty(minMembers) {
-			t.Fatalf("a small party waits: %+v", u)
+		if !u.admitsUnrouted(0) || !u.admitsToBulkhead(minMembers) {
+			t.Fatalf("a small bulkhead waits: %+v", u)
 		}
 	})
 }
@@ -34,13 +34,13 @@ func TestUnroutedRequestsWaitWhenTheReserveOrTheRoomToWaitIsFull(t *testing.T) {
 		waiting int64
 		admits  bool
 	}{
-		"no limit":            {usage{used: 900, active: minActive}, 400, true},
-		"in the reserve":      {usage{limit: 800, used: 899, active: minActive}, 399, true},
-		"beyond the reserve":  {usage{limit: 800, used: 900, active: minActive}, 0, false},
-		"parties have grown":  {usage{limit: 800, used: 1000, active: 50, members: 49}, 0, true},
-		"far too much":        {usage{limit: 800, used: 1100, active: 50, members: 49}, 0, false},
-		"no room to wait":     {usage{limit: 800, used: 800, active: minActive}, 400, false},
-		"hardly any requests": {usage{limit: 800, used: 900, active: minActive - 1}, 400, true},
+		"no limit":             {usage{used: 900, active: minActive}, 400, true},
+		"in the reserve":       {usage{limit: 800, used: 899, active: minActive}, 399, true},
+		"beyond the reserve":   {usage{limit: 800, used: 900, active: minActive}, 0, false},
+		"bulkheads have grown": {usage{limit: 800, used: 1000, active: 50, members: 49}, 0, true},
+		"far too much":         {usage{limit: 800, used: 1100, active: 50, members: 49}, 0, false},
+		"no room to wait":      {usage{limit: 800, used: 800, active: minActive}, 400, false},
+		"hardly any requests":  {usage{limit: 800, used: 900, active: minActive - 1}, 400, true},
 	} {
 		if got := c.usage.admitsUnrouted(c.waiting); got != c.admits {
 			t.Errorf("%s: got %t", name, got)
@@ -48,7 +48,7 @@ func TestUnroutedRequestsWaitWhenTheReserveOrTheRoomToWaitIsFull(t *testing.T) {
 	}
 }
 
-func TestRequestsAreRefusedEarlyOnlyIfTheyEndangerOtherParties(t *testing.T) {
+func TestRequestsAreRefusedEarlyOnlyIfTheyEndangerOtherBulkheads(t *testing.T) {
 	t.Parallel()
 	const mib = 1 << 20
 	read, upload := Waiter{Refusable: true}, Waiter{Refusable: true, Grows: true}
@@ -95,7 +95,7 @@ func TestABurstThatIsBeingRoutedLeavesTheReserveToReservations(t *testing.T) {
 func TestAFewRequestsRunHoweverSmallTheLimitIs(t *testing.T) {
 	t.Parallel()
 	for active, admits := range map[int64]bool{minActive - 1: true, minActive: false} {
-		if u := (usage{limit: 1, used: active * UsualCost, active: active}); u.admitsToParty(active) != admits {
+		if u := (usage{limit: 1, used: active * UsualCost, active: active}); u.admitsToBulkhead(active) != admits {
 			t.Errorf("beside %d requests: got %t", active, !admits)
 		}
 	}

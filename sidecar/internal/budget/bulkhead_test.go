@@ -6,7 +6,7 @@ import (
 )
 
 // route starts a request whatever the limit is, and lets it join p or wait for it.
-func (h *host) route(p *Party, w Waiter) *request {
+func (h *host) route(p *Bulkhead, w Waiter) *request {
 	r := h.newRequest()
 	h.StartNow(r)
 	h.join(r, p, w)
@@ -14,9 +14,9 @@ func (h *host) route(p *Party, w Waiter) *request {
 }
 
 // join continues a running request as the proxy does after routing. One that has to wait ends as soon as it resumes.
-func (h *host) join(r *request, p *Party, w Waiter) {
+func (h *host) join(r *request, p *Bulkhead, w Waiter) {
 	if p.Join(h.Budget, UsualBuffers) {
-		r.party, r.hasBuffers = p, true
+		r.bulkhead, r.hasBuffers = p, true
 		return
 	}
 	w.Conn, w.Deposit, r.running = r, UsualBuffers, false
@@ -33,12 +33,12 @@ func (h *host) join(r *request, p *Party, w Waiter) {
 	h.Done()
 }
 
-// full is the number of requests that take a limit of 16 MiB and so much of its reserve that their party has to wait.
+// full is the number of requests that take a limit of 16 MiB and so much of its reserve that their bulkhead has to wait.
 const full = 16*mib/UsualCost + 1
 
-func TestFullPartyWaitsWhileAnotherIsServedFromTheReserve(t *testing.T) {
+func TestFullBulkheadWaitsWhileAnotherIsServedFromTheReserve(t *testing.T) {
 	withLimit(t, 16*mib, func(t *testing.T, h *host) {
-		var hung, healthy Party
+		var hung, healthy Bulkhead
 		members, began := h.occupy(&hung, full), time.Now()
 		first := h.route(&hung, Waiter{})
 		h.pass(time.Second)
@@ -47,7 +47,7 @@ func TestFullPartyWaitsWhileAnotherIsServedFromTheReserve(t *testing.T) {
 			t.Fatalf("%d requests wait since %v, for %d bytes", n, since, h.Contended())
 		}
 		bystander := h.route(&healthy, Waiter{})
-		expectRunning(t, "of the other party", []*request{bystander}, 1)
+		expectRunning(t, "of the other bulkhead", []*request{bystander}, 1)
 		h.finish(bystander, members[0])
 		h.settle()
 		h.expectStartedLast(t, "in place of a member", first, second)
@@ -57,9 +57,9 @@ func TestFullPartyWaitsWhileAnotherIsServedFromTheReserve(t *testing.T) {
 	})
 }
 
-func TestNewRequestDoesNotPassThoseThatWaitForItsParty(t *testing.T) {
+func TestNewRequestDoesNotPassThoseThatWaitForItsBulkhead(t *testing.T) {
 	withLimit(t, 16*mib, func(t *testing.T, h *host) {
-		var p Party
+		var p Bulkhead
 		h.occupy(&p, full)
 		first := h.route(&p, Waiter{})
 		h.buffers.Add(-mib) // buffers return without a word
@@ -72,9 +72,9 @@ func TestNewRequestDoesNotPassThoseThatWaitForItsParty(t *testing.T) {
 	})
 }
 
-func TestFreeMemoryGoesFirstToThePartyThatRunsTheFewest(t *testing.T) {
+func TestFreeMemoryGoesFirstToTheBulkheadThatRunsTheFewest(t *testing.T) {
 	withLimit(t, 16*mib, func(t *testing.T, h *host) {
-		var large, small Party
+		var large, small Bulkhead
 		members := h.occupy(&large, full-60)
 		h.occupy(&small, 60)
 		earlier, later := h.route(&large, Waiter{}), h.route(&small, Waiter{})
@@ -84,9 +84,9 @@ func TestFreeMemoryGoesFirstToThePartyThatRunsTheFewest(t *testing.T) {
 	})
 }
 
-func TestTimeInTheCommonQueueCountsTowardsTheWaitForAParty(t *testing.T) {
+func TestTimeInTheCommonQueueCountsTowardsTheWaitForABulkhead(t *testing.T) {
 	withLimit(t, 16*mib, func(t *testing.T, h *host) {
-		var hung Party
+		var hung Bulkhead
 		h.occupy(&hung, full)
 		r := &request{ticket: Ticket{Waited: 3000}}
 		h.StartNow(r)
@@ -100,7 +100,7 @@ func TestTimeInTheCommonQueueCountsTowardsTheWaitForAParty(t *testing.T) {
 	})
 }
 
-func TestStalledPartyGivesUpItsRoomToWaitEarly(t *testing.T) {
+func TestStalledBulkheadGivesUpItsRoomToWaitEarly(t *testing.T) {
 	read, write := Waiter{Size: 8 << 10, Refusable: true, HasBystanders: true}, Waiter{Size: 8 << 10, HasBystanders: true}
 	lone := Waiter{Size: 8 << 10, Refusable: true}
 	for name, c := range map[string]struct {
@@ -111,11 +111,11 @@ func TestStalledPartyGivesUpItsRoomToWaitEarly(t *testing.T) {
 		"reads crowd out bystanders":  {read, 950, false, true},
 		"there is room for them":      {read, 800, false, false},
 		"writes could be lost":        {write, 950, true, false},
-		"no other party is in use":    {lone, 950, false, false},
+		"no other bulkhead is in use": {lone, 950, false, false},
 		"other work has been refused": {lone, 950, true, true},
 	} {
 		withLimit(t, 16*mib, func(t *testing.T, h *host) {
-			var hung Party
+			var hung Bulkhead
 			h.occupy(&hung, full)
 			for range c.requests {
 				h.route(&hung, c.waiter)
@@ -124,20 +124,20 @@ func TestStalledPartyGivesUpItsRoomToWaitEarly(t *testing.T) {
 			if c.ranOut && h.Reserve(16*mib) {
 				t.Fatal("a full budget has granted a reservation")
 			}
-			if h.pass(partyStall - 2*tick); h.Waiting() != c.requests {
-				t.Fatalf("%s: only %d requests wait before the party counts as stalled", name, h.Waiting())
+			if h.pass(bulkheadStall - 2*tick); h.Waiting() != c.requests {
+				t.Fatalf("%s: only %d requests wait before the bulkhead counts as stalled", name, h.Waiting())
 			}
 			h.pass(2 * time.Second)
-			if crowded := h.usage().isCrowded(h.parties.size.Load()); h.Waiting() < c.requests != c.givesWay || c.givesWay && (crowded || h.Waiting() < 800) {
+			if crowded := h.usage().isCrowded(h.bulkheads.size.Load()); h.Waiting() < c.requests != c.givesWay || c.givesWay && (crowded || h.Waiting() < 800) {
 				t.Errorf("%s: %d of %d requests still wait; crowded %t", name, h.Waiting(), c.requests, crowded)
 			}
 		})
 	}
 }
 
-func TestOverdueRequestsOfAPartyAreRejectedAFewAtATime(t *testing.T) {
+func TestOverdueRequestsOfABulkheadAreRejectedAFewAtATime(t *testing.T) {
 	withLimit(t, 16*mib, func(t *testing.T, h *host) {
-		var hung Party
+		var hung Bulkhead
 		h.occupy(&hung, 2*full)
 		for range maxRefusalsPerTick + 1 {
 			h.route(&hung, Waiter{})
@@ -148,9 +148,9 @@ func TestOverdueRequestsOfAPartyAreRejectedAFewAtATime(t *testing.T) {
 	})
 }
 
-func TestArrivalsDoNotHideTheStallOfAParty(t *testing.T) {
+func TestArrivalsDoNotHideTheStallOfABulkhead(t *testing.T) {
 	withLimit(t, 16*mib, func(t *testing.T, h *host) {
-		var hung Party
+		var hung Bulkhead
 		h.occupy(&hung, full)
 		for range 4 {
 			for range 320 {
