@@ -39,7 +39,7 @@ func (a *App) Evidence(after uint64) (admin.Evidence, error) {
 	if t == nil {
 		return admin.Evidence{}, errNotRecorded
 	}
-	unlisted := a.uncaptured() // first, so that a request that ends now is not missed
+	unlisted := a.untracked() // first, so that a request that ends now is not missed
 	e := t.Evidence(after)
 	e.Clusters, e.Unlisted = append([]string{}, a.reportedClusters()...), unlisted
 	e.Bypass = func(cluster, host string) string {
@@ -61,9 +61,9 @@ func (a *App) Evidence(after uint64) (admin.Evidence, error) {
 	return e, nil
 }
 
-// uncaptured counts the requests in progress by cluster, unless they are captured. Those that are at no
+// untracked counts the requests in progress by cluster, unless they are tracked. Those that are at no
 // backend have the key "".
-func (a *App) uncaptured() map[string]int {
+func (a *App) untracked() map[string]int {
 	if a.MayOverride() {
 		return nil
 	}

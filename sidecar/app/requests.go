@@ -120,8 +120,8 @@ func (to *observers) setClusters(clusters []string) {
 	}
 }
 
-// capture returns proxy.Settings.Capture. Only a sidecar for tests pays for it.
-func (to *observers) capture(c *config.Config) func(*proxy.Request) proxy.Capture {
+// tracker returns proxy.Settings.Capture. Only a sidecar for tests pays for it.
+func (to *observers) tracker(c *config.Config) func(*proxy.Request) proxy.Capture {
 	if to.recent == nil || !mayOverride(c) {
 		return nil
 	}

@@ -23,40 +23,40 @@ type Capture interface {
 const MaxCaptured = 64 << 10
 
 // Capture returns the result of Settings.Capture, or nil.
-func (r *Request) Capture() Capture { return r.capture }
+func (r *Request) Capture() Capture { return r.tracker }
 
-func (r *Request) beginCapture() {
-	r.capture = r.settings.Capture(r)
-	r.capture.Body(nil, r.body.Done())
+func (r *Request) beginTracking() {
+	r.tracker = r.settings.Capture(r)
+	r.tracker.Body(nil, r.body.Done())
 }
 
-func (x *routed) captureDecision() {
+func (x *routed) trackDecision() {
 	name := ""
 	if c := x.decision.Cluster; c != nil {
 		name = c.Name()
 	}
-	x.capture.Routed(name)
+	x.tracker.Routed(name)
 }
 
 // nextBody returns the next piece of the body that has arrived, and its size with framing.
 func (r *Request) nextBody() (data []byte, n int, err error) {
 	data, n, err = r.body.Next(r.conn.Bytes())
-	if r.capture != nil && err == nil {
-		r.capture.Body(data, r.body.Done())
+	if r.tracker != nil && err == nil {
+		r.tracker.Body(data, r.body.Done())
 	}
 	return data, n, err
 }
 
-// captureWait limits the wait for a body that only the Capture needs.
-const captureWait = time.Second
+// trackerWait limits the wait for a body that only the Capture needs.
+const trackerWait = time.Second
 
-// captureRest reads the body of a request that was decided without it, before its connection is
+// trackRest reads the body of a request that was decided without it, before its connection is
 // closed. Many clients send the body apart from the head.
-func (x *exchange) captureRest() {
+func (x *exchange) trackRest() {
 	closes := x.ending == lingeringClose || x.ending == reset
 	answeredHere := x.decision.Respond != nil || x.summary.Answered || !x.responseStarted
 	sends := !x.req.ExpectContinue && !x.isGRPC() && x.early.err == nil && x.summary.By != summary.ByClient
 	if closes && answeredHere && sends && x.body.Left() <= MaxCaptured {
-		x.skipBodyWith(patience{x.conn, x.server.loop.Now() + captureWait, captureWait})
+		x.skipBodyWith(patience{x.conn, x.server.loop.Now() + trackerWait, trackerWait})
 	}
 }

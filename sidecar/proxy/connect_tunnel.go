@@ -60,8 +60,8 @@ func (x *exchange) serveConnect() {
 		x.report()
 	case carriesRequests:
 		x.dropUpstream()
-		if x.capture != nil {
-			x.capture.Abandon()
+		if x.tracker != nil {
+			x.tracker.Abandon()
 		}
 		announced, _ := x.Header(tunnelContentField)
 		toCluster := t.Inspect || t.Intercept != nil
@@ -108,8 +108,8 @@ func (x *exchange) confirmTunnel() error {
 // connectOpaque connects to a backend without the cluster's TLS, since the client brings its own.
 func (x *exchange) connectOpaque() error {
 	if x.settings.Capture != nil {
-		x.beginCapture()
-		x.captureDecision()
+		x.beginTracking()
+		x.trackDecision()
 	}
 	x.policy = x.decision.Cluster.Policy()
 	if x.policy.PHP != nil {

@@ -69,7 +69,7 @@ type Request struct {
 	started time.Duration   // started is on the server's clock, and is set only if the request is observed.
 	steps   steps           // steps holds the time at which each step began.
 	span    Span            // span is nil unless the request is traced.
-	capture Capture         // capture is nil without Settings.Capture.
+	tracker Capture         // tracker is nil without Settings.Capture.
 }
 
 // reset returns borrowed buffers.
@@ -80,7 +80,7 @@ func (r *Request) reset() {
 	r.client, r.conn, r.head, r.headBuf, r.upgrade = nil, nil, nil, nil, nil
 	r.settings, r.listener, r.trusted, r.halfClosed = nil, nil, false, false
 	r.destination = Destination{}
-	r.hops, r.span, r.capture, r.steps, r.waited = hops{}, nil, nil, steps{}, 0
+	r.hops, r.span, r.tracker, r.steps, r.waited = hops{}, nil, nil, steps{}, 0
 	if r.memo.Load() != nil {
 		r.memo.Store(nil)
 	}

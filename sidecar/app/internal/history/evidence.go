@@ -17,10 +17,10 @@ type boundary struct {
 	lost    time.Time // requests that began earlier may be missing
 }
 
-// Evidence returns the requests after a serial number, or all for 0, and those in progress. A captured
+// Evidence returns the requests after a serial number, or all for 0, and those in progress. A tracked
 // request is in exactly one of the lists.
 func (t *Requests) Evidence(after uint64) admin.Evidence {
-	v, inProgress := t.viewWithCaptures()
+	v, inProgress := t.viewWithTrackers()
 	e := admin.Evidence{Last: v.last, Cleared: v.start.cleared, Lost: v.start.lost, InProgress: inProgress}
 	lost, checksLost := v.visit(after, func(f *requestRecord) { e.Finished = append(e.Finished, t.seen(f)) })
 	if !lost.IsZero() {
@@ -36,13 +36,13 @@ func (t *Requests) Evidence(after uint64) admin.Evidence {
 	return e
 }
 
-// viewWithCaptures returns the snapshot, and the requests that are in progress at the same moment.
-func (t *Requests) viewWithCaptures() (v snapshot, inProgress []admin.SeenRequest) {
+// viewWithTrackers returns the snapshot, and the requests that are in progress at the same moment.
+func (t *Requests) viewWithTrackers() (v snapshot, inProgress []admin.SeenRequest) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.captures.mu.Lock()
-	defer t.captures.mu.Unlock()
-	for c := range t.captures.open {
+	t.trackers.mu.Lock()
+	defer t.trackers.mu.Unlock()
+	for c := range t.trackers.open {
 		inProgress = append(inProgress, c.seen())
 	}
 	return t.snapshot, inProgress
@@ -56,11 +56,11 @@ func (t *Requests) seen(f *requestRecord) admin.SeenRequest {
 		s.Clusters = nil
 		s.Content = &match.Content{Header: func(string) (string, bool) { return "", false }}
 	}
-	if f.capture != nil {
-		t.captures.mu.Lock()
-		defer t.captures.mu.Unlock()
-		captured := f.capture.seen()
-		s.Clusters, s.Content = captured.Clusters, captured.Content
+	if f.tracker != nil {
+		t.trackers.mu.Lock()
+		defer t.trackers.mu.Unlock()
+		tracked := f.tracker.seen()
+		s.Clusters, s.Content = tracked.Clusters, tracked.Content
 	}
 	return s
 }

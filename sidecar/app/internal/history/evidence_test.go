@@ -10,8 +10,8 @@ import (
 	"outrider/sidecar/summary"
 )
 
-func (t *Requests) beginForTest() *capture {
-	return t.captures.begin(&capture{content: match.Content{Cut: errBodyUnread}}, fieldCost)
+func (t *Requests) beginForTest() *tracker {
+	return t.trackers.begin(&tracker{content: match.Content{Cut: errBodyUnread}}, fieldCost)
 }
 
 func TestARequestIsAlwaysEitherInProgressOrFinished(t *testing.T) {
@@ -47,11 +47,11 @@ func TestContentIsLimitedAndLeavesWithItsRequest(t *testing.T) {
 			ring.Add(&summary.Request{Status: 200}, c)
 		}
 		all := ring.Evidence(0).Finished
-		if ring.captures.size > min(maxContents, size*len(body)) || (all[0].Content == nil) != (size == 600) || all[size-1].Content == nil {
-			t.Errorf("a record of %d keeps %d bytes of %d requests", size, ring.captures.size, ring.captures.kept.Len())
+		if ring.trackers.size > min(maxContents, size*len(body)) || (all[0].Content == nil) != (size == 600) || all[size-1].Content == nil {
+			t.Errorf("a record of %d keeps %d bytes of %d requests", size, ring.trackers.size, ring.trackers.kept.Len())
 		}
-		if ring.Clear(); ring.captures.size != 0 {
-			t.Errorf("%d bytes are left after Clear", ring.captures.size)
+		if ring.Clear(); ring.trackers.size != 0 {
+			t.Errorf("%d bytes are left after Clear", ring.trackers.size)
 		}
 	}
 }
@@ -61,8 +61,8 @@ func TestARequestInProgressOutlastsARestartOfTheRecord(t *testing.T) {
 	ring.Add(request("finished", "/", 200), ring.beginForTest())
 	open := ring.beginForTest()
 	ring.Restart(5)
-	if e := ring.Evidence(0); len(e.InProgress) != 1 || len(e.Finished) != 0 || e.Lost.IsZero() || ring.captures.size != fieldCost {
-		t.Errorf("after the restart: %+v, with %d bytes", e, ring.captures.size)
+	if e := ring.Evidence(0); len(e.InProgress) != 1 || len(e.Finished) != 0 || e.Lost.IsZero() || ring.trackers.size != fieldCost {
+		t.Errorf("after the restart: %+v, with %d bytes", e, ring.trackers.size)
 	}
 	s := request("open", "/", 200)
 	s.Start = time.Now()

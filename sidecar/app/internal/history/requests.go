@@ -19,9 +19,9 @@ import (
 // failed.
 type Requests struct {
 	failures recentFailures
-	captures captures
+	trackers trackers
 
-	mu sync.Mutex // guards the snapshot; taken before the lock of a slot, and that before captures.mu
+	mu sync.Mutex // guards the snapshot; taken before the lock of a slot, and that before trackers.mu
 	snapshot
 }
 
@@ -69,29 +69,29 @@ func (t *Requests) Restart(size int) {
 	before.forget()
 }
 
-// Add records a finished request. captured is the result of Capture, or nil.
-func (t *Requests) Add(s *summary.Request, captured proxy.Capture) {
+// Add records a finished request. tracked is the result of Capture, or nil.
+func (t *Requests) Add(s *summary.Request, tracked proxy.Capture) {
 	now := time.Now()
 	if failed(s) {
 		t.failures.add(s, now)
 	}
-	c, _ := captured.(*capture)
+	c, _ := tracked.(*tracker)
 	f := t.claim(s, c)
 	defer f.mu.Unlock()
-	f.capture.Abandon()
-	f.capture, f.recorded = c, now
+	f.tracker.Abandon()
+	f.tracker, f.recorded = c, now
 	f.keep(s)
 }
 
 // claim numbers a request and returns its slot, locked. In the same step c, which may be nil, is no
 // longer in progress.
-func (t *Requests) claim(s *summary.Request, c *capture) *requestRecord {
+func (t *Requests) claim(s *summary.Request, c *tracker) *requestRecord {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if c != nil {
-		t.captures.mu.Lock()
-		delete(t.captures.open, c)
-		t.captures.mu.Unlock()
+		t.trackers.mu.Lock()
+		delete(t.trackers.open, c)
+		t.trackers.mu.Unlock()
 	}
 	t.last++
 	return t.ringFor(s).claim(t.last)
@@ -190,8 +190,8 @@ func (t *Requests) Clear() {
 // forget empties the records, and frees their content.
 func (v *snapshot) forget() {
 	v.visit(0, func(f *requestRecord) {
-		f.capture.Abandon()
-		f.capture, f.Finished = nil, Finished{}
+		f.tracker.Abandon()
+		f.tracker, f.Finished = nil, Finished{}
 	})
 }
 

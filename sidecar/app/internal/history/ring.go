@@ -18,7 +18,7 @@ type requestRecord struct {
 	mu       sync.Mutex // guards the fields below
 	previous uint64     // serial number of the record before it in the ring
 	recorded time.Time  // shortly after the end of the request
-	capture  *capture   // nil if the request was not captured
+	tracker  *tracker   // nil if the request was not tracked
 	Finished            // its Serial is 0 if the slot is empty
 }
 

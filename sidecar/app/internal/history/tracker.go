@@ -22,23 +22,23 @@ var (
 	errBodyLong   = errors.New("its body is larger than 64 KiB")
 )
 
-// captures holds the requests in progress, and limits the memory for the content of requests.
-type captures struct {
-	mu   sync.Mutex // guards the fields below, and those of each capture
-	open map[*capture]struct{}
-	kept list.List // of the captures that have their content, oldest first
+// trackers holds the requests in progress, and limits the memory for the content of requests.
+type trackers struct {
+	mu   sync.Mutex // guards the fields below, and those of each tracker
+	open map[*tracker]struct{}
+	kept list.List // of the trackers that have their content, oldest first
 	size int       // of that content
 }
 
-// A capture holds what assertions know of a request besides its summary. It implements proxy.Capture.
-type capture struct {
-	all      *captures
+// A tracker holds what assertions know of a request besides its summary. It implements proxy.Capture.
+type tracker struct {
+	all      *trackers
 	head     admin.TappedRequest
 	sentPath string
 	clusters []string
 	content  match.Content // its body is only appended to, so a copy stays valid
 	size     int
-	place    *list.Element // in captures.kept; nil once the content is dropped
+	place    *list.Element // in trackers.kept; nil once the content is dropped
 }
 
 // Capture notes a request in progress, and keeps its content. See proxy.Settings.Capture.
@@ -53,18 +53,18 @@ func (t *Requests) Capture(r *proxy.Request) proxy.Capture {
 	if to := r.Destination(); to.Form != 0 {
 		head.Host = to.String()
 	}
-	return t.captures.begin(&capture{head: head, sentPath: path, content: match.Content{Query: query, Cut: errBodyUnread, Header: func(name string) (string, bool) {
+	return t.trackers.begin(&tracker{head: head, sentPath: path, content: match.Content{Query: query, Cut: errBodyUnread, Header: func(name string) (string, bool) {
 		value, present := header[strings.ToLower(name)]
 		return value, present
 	}}}, size)
 }
 
 // begin adds a request whose content has this size so far.
-func (cs *captures) begin(c *capture, size int) *capture {
+func (cs *trackers) begin(c *tracker, size int) *tracker {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	if cs.open == nil {
-		cs.open = make(map[*capture]struct{})
+		cs.open = make(map[*tracker]struct{})
 	}
 	cs.open[c] = struct{}{}
 	c.all, c.place = cs, cs.kept.PushBack(c)
@@ -73,7 +73,7 @@ func (cs *captures) begin(c *capture, size int) *capture {
 }
 
 // Body implements proxy.Capture.
-func (c *capture) Body(piece []byte, last bool) {
+func (c *tracker) Body(piece []byte, last bool) {
 	c.all.mu.Lock()
 	defer c.all.mu.Unlock()
 	if !errors.Is(c.content.Cut, errBodyUnread) {
@@ -91,14 +91,14 @@ func (c *capture) Body(piece []byte, last bool) {
 }
 
 // Routed implements proxy.Capture.
-func (c *capture) Routed(cluster string) {
+func (c *tracker) Routed(cluster string) {
 	c.all.mu.Lock()
 	defer c.all.mu.Unlock()
 	c.head.Cluster, c.clusters = cluster, append(c.clusters, cluster)
 }
 
 // Abandon implements proxy.Capture. It also forgets a request that leaves the record; c may be nil.
-func (c *capture) Abandon() {
+func (c *tracker) Abandon() {
 	if c == nil {
 		return
 	}
@@ -109,15 +109,15 @@ func (c *capture) Abandon() {
 }
 
 // grow accounts for more content, at the cost of the oldest. The caller holds the lock.
-func (c *capture) grow(by int) {
+func (c *tracker) grow(by int) {
 	c.size += by
 	for c.all.size += by; c.all.size > maxContents; {
-		c.all.kept.Front().Value.(*capture).dropContent()
+		c.all.kept.Front().Value.(*tracker).dropContent()
 	}
 }
 
 // dropContent frees the content. The caller holds the lock.
-func (c *capture) dropContent() {
+func (c *tracker) dropContent() {
 	if c.place != nil {
 		c.all.kept.Remove(c.place)
 		c.all.size -= c.size
@@ -126,7 +126,7 @@ func (c *capture) dropContent() {
 }
 
 // seen returns what is known of the request now. The caller holds the lock.
-func (c *capture) seen() admin.SeenRequest {
+func (c *tracker) seen() admin.SeenRequest {
 	s := admin.SeenRequest{TappedRequest: c.head, Clusters: slices.Clip(c.clusters), SentPath: c.sentPath, PathCut: len(c.sentPath) == maxRecordedPath}
 	if c.place != nil {
 		s.Content = new(c.content)
