@@ -19,7 +19,6 @@ import (
 const deadline = 2 * time.Second
 
 func TestMain(m *testing.M) {
-	scripttest.AllowLongTimeouts()
 	scripttest.CollectLessOften()
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/dlclark/regexp2/v2.runClock"))
 }

@@ -22,7 +22,6 @@ import (
 	"outrider/integration/tools/memnet"
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
-	"outrider/integration/tools/scripttest"
 	"outrider/scripting/record"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
@@ -37,7 +36,6 @@ func TestMain(m *testing.M) {
 		beApp()
 		return
 	}
-	scripttest.AllowLongTimeouts()
 	// A probe of memberlist outlasts its shutdown.
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
 }

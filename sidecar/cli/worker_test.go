@@ -10,8 +10,6 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
-
-	"outrider/integration/tools/scripttest"
 )
 
 // A worker is a process that runs commands in turn, because starting the program takes longer than most
@@ -100,7 +98,6 @@ func variablesOf(ts *testscript.TestScript) []string {
 
 // serveCalls is the worker's main function.
 func serveCalls() {
-	scripttest.AllowLongTimeouts()
 	calls, results := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	for calls.More() {
 		var call workerCall

@@ -20,7 +20,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	scripttest.AllowLongTimeouts()
 	scripttest.CollectLessOften()
 	goleak.VerifyTestMain(m)
 }

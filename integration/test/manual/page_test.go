@@ -19,7 +19,6 @@ var root, _ = filepath.Abs("../../..")
 var binary string
 
 func TestMain(m *testing.M) {
-	scripttest.AllowLongTimeouts()
 	scripttest.CollectLessOften()
 	os.Exit(program.Main(m, &binary))
 }
