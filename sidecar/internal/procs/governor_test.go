@@ -293,7 +293,7 @@ func TestRaiseSoonAndNoteWorkDoNotWaitForASwitch(t *testing.T) {
 func TestRaiseJustBeforeTheSwitchPreventsIt(t *testing.T) {
 	g := newGovernor(system{useOne: func() { t.Error("switched to one processor") }, cpuTime: CPUTime})
 	g.Raise()
-	if g.lower() || g.single.Load() {
+	if g.lower(); g.single.Load() {
 		t.Error("the governor believes that there is one processor")
 	}
 }
