@@ -172,8 +172,10 @@ func (f Files) isInKubernetesVolume(path string) bool {
 
 // isLentByGroup reports whether another user's file is open just enough for this process to read it
 // as a member of its group. Kubernetes mounts a Secret that way for a pod with fsGroup.
+// The group of Outrider's image counts even for the file's owner: `init --compose` shares its key through it.
 func isLentByGroup(mode fs.FileMode, uid, gid int) bool {
-	const beyondGroupRead = 0o037
+	const beyondGroupRead, imageUser = 0o037, 65532
 	groups, _ := os.Getgroups() // without them, the primary group still counts
-	return mode.Perm()&beyondGroupRead == 0 && uid != os.Geteuid() && (gid == os.Getegid() || slices.Contains(groups, gid))
+	isBorrower := uid != os.Geteuid() && (gid == os.Getegid() || slices.Contains(groups, gid))
+	return mode.Perm()&beyondGroupRead == 0 && (isBorrower || uid == imageUser && gid == imageUser)
 }

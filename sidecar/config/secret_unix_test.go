@@ -21,6 +21,8 @@ func TestASecretThatIsReadThroughItsGroupNeedsNoChmod(t *testing.T) {
 	}{
 		{"a Secret with fsGroup", 0o440, stranger, group, false},
 		{"an administrator's file", 0o640, stranger, group, false},
+		{"the key of init --gossip", 0o640, 65532, 65532, false},
+		{"that key, readable by all", 0o644, 65532, 65532, true},
 		{"readable by all", 0o444, stranger, group, true},
 		{"writable by the group", 0o660, stranger, group, true},
 		{"another group", 0o440, stranger, stranger, true},
