@@ -36,7 +36,7 @@ func (p *project) inboundBypass(m plan, s *service) string {
 	}
 	unchanged := "--capture"
 	switch {
-	case m.needsReset:
+	case m.needsNewer:
 		unchanged = "--services, or with --capture and Docker Compose 2.24.4 or newer"
 	case m.form == Joined:
 		unchanged = "--services"

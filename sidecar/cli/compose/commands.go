@@ -37,9 +37,37 @@ func (m plan) startNote() string {
 	return fmt.Sprintf("`up -d %s` does not start the sidecar, which has to start after the app; `up -d %s` starts both", m.Service, m.Sidecar())
 }
 
-// noDepsNote describes an app whose network a holder owns.
-func (m plan) noDepsNote() string {
-	return fmt.Sprintf("with --no-deps, `run` and `up` of %s work only while %s runs, which owns its network; first run `up -d --no-recreate %s`", m.Service, m.Holder(), m.Sidecar())
+// commandNotes describes an app with a separate sidecar.
+func (m plan) commandNotes() []string {
+	if m.form == Joined {
+		return []string{
+			fmt.Sprintf("`port %s` with the app's port shows an address that bypasses the sidecar; use `port %[1]s %d`", m.Service, In),
+			fmt.Sprintf("a container of `run %s` has no sidecar on 127.0.0.1; use `exec %[1]s`", m.Service),
+			fmt.Sprintf("`up --scale %s=2` fails, because the sidecar's published ports are taken; for replicas, run init with --services", m.Service),
+		}
+	}
+	notes := []string{
+		fmt.Sprintf("`port %s` finds no port; use `port %s %d` for that of the app, and the same service for the others", m.Service, m.Holder(), In),
+		fmt.Sprintf("`run %s` shares the app's network, so its calls to the app bypass the script, even with --capture; call %[1]s:%d, or run tests as another service", m.Service, In),
+		fmt.Sprintf("`run -p` fails for %s; list the port under its ports, run init again, and leave out -p", m.Service),
+		fmt.Sprintf("`up --scale %s=2` exits with 0, but the second app finds its port taken; for replicas, run init with --services --capture=false", m.Service),
+		fmt.Sprintf("with --no-deps, `run` and `up` of %s work only while %s runs, which owns its network; first run `up -d --no-recreate %s`", m.Service, m.Holder(), m.Sidecar()),
+		fmt.Sprintf("an `up` that recreates %s but not the app, as after a new image, cuts the app off; run `up -d --force-recreate`", m.Holder()),
+	}
+	if !m.legacy {
+		return notes
+	}
+	return append(notes,
+		fmt.Sprintf("with docker-compose 1.x, `run %s` fails while the app runs; use `exec %[1]s`", m.Service),
+		"with docker-compose 1.x, `restart` can leave app and sidecar stopped; run `up -d` afterwards")
+}
+
+// scaleNotes describes an app whose own container publishes the only dashboard.
+func (a *adminPorts) scaleNotes(t Target) []string {
+	if len(a.variables) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("`up --scale %s=2` fails, because the dashboard's port is taken; set %s=0", t.Service, a.variables[0])}
 }
 
 // providerNotes describes sidecars in the containers of their apps.

@@ -11,13 +11,14 @@ func TestTheAppStartsItsSeparateSidecarUnlessItOwnsTheNetwork(t *testing.T) {
 	if got := sprint(services["shop"]["depends_on"]); got != "map[shop-outrider:map[condition:service_started]]" {
 		t.Errorf("depends_on: %s", got)
 	}
-	expectComments(t, result, "only while shop-network runs")
+	expectComments(t, result, "only while shop-network runs", "`port shop-network 6187`", "`run shop`", "`run -p`", "--scale")
 
 	services, result = override(t, shop("    ports: [80]"), Options{Legacy: true}, Target{"shop", 80})
 	if got := services["shop"]["depends_on"]; got != nil {
 		t.Errorf("a cycle: depends_on %v", got)
 	}
 	expectLines(t, result.Notes, "`up -d shop-outrider` starts both")
+	expectComments(t, result, "`port shop 6187`", "`exec shop`", "--scale")
 }
 
 // commentsOf returns the comments at the top of an override file, as one line.

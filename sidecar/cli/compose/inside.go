@@ -52,6 +52,7 @@ func Inside(file string, text []byte, t Target, o Options) (*Override, error) {
 		admins := p.adminPorts(o)
 		sidecar.Admin, published = admins.choose(t.Service)
 		r.comments = append(r.comments, admins.notes()...)
+		r.comments = append(r.comments, admins.scaleNotes(t)...)
 		keys, sidecar.Dashboard = keys.with("ports", []any{published}), true
 	}
 	bypass := publishedBypass(s, slices.DeleteFunc(s.published(), func(b binding) bool { return b.leadsTo(t.Port) }))

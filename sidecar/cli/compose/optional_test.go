@@ -23,7 +23,7 @@ func TestCallsToAnOptionalServiceWaitBriefly(t *testing.T) {
 		if got := sprint(result.Sidecars[0].OnAllDown); got != want {
 			t.Errorf("%q: %s, want %s", keys, got, want)
 		}
-		expectLines(t, result.Notes, "waits up to 60s", "calls of orders wait only 2s")
+		expectLines(t, result.Notes, "waits up to 60s", "wait only 2s", "orders")
 	}
 }
 

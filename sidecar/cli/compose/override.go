@@ -148,6 +148,7 @@ func Make(file string, text []byte, targets []Target, o Options) (*Override, err
 	}
 	result := &Override{Forms: map[string]Form{}}
 	var plans []plan
+	var notes, comments, bypass serviceNotes
 	admins := p.adminPorts(o)
 	err = p.each(targets, func(t Target, s *service) error {
 		m, err := p.plan(t, s, g, o)
@@ -161,13 +162,12 @@ func Make(file string, text []byte, targets []Target, o Options) (*Override, err
 		m.notes = append(m.notes, localClients(t))
 		if m.form == Joined {
 			m.notes = append(m.notes, m.startNote())
-		} else {
-			result.comments = append(result.comments, m.noDepsNote())
 		}
+		comments.add(t.Service, m.commandNotes()...)
 		if m.capture != 0 {
 			m.notes = append(m.notes, captureNotes(t)...)
 		}
-		result.Bypass = append(append(result.Bypass, m.bypass...), p.inboundBypass(m, s))
+		bypass.add(t.Service, append(m.bypass, p.inboundBypass(m, s))...)
 		if outbound := o.Outbound[t.Service]; outbound != nil {
 			m.notes = append(m.notes, s.unreadFiles...)
 			image, unknown := p.image(s, o)
@@ -176,17 +176,18 @@ func Make(file string, text []byte, targets []Target, o Options) (*Override, err
 			}
 			m.useOutbound(outbound, p.environment(s, image))
 		} else {
-			result.Bypass = append(result.Bypass, outboundBypass(t))
+			bypass.add(t.Service, outboundBypass(t))
 		}
 		plans = append(plans, m)
 		result.Forms[t.Service] = m.form
 		result.URLs = append(result.URLs, m.url)
-		result.Notes = append(result.Notes, m.notes...)
+		notes.add(t.Service, m.notes...)
 		return p.checkCopy(s, asMapping(append(m.appVariables, m.sidecarVariables...)))
 	})
 	if err != nil {
 		return nil, err
 	}
+	result.Notes, result.comments, result.Bypass = notes.lines(), comments.lines(), bypass.lines()
 	if g != nil {
 		result.Notes = append(result.Notes, "sidecars that list the same backend under clusters now share its health; --gossip stays on until you run init with --force --gossip=false")
 		result.comments = append(result.comments, p.profileNotes(targets, keyProvider(keyFolder))...)

@@ -92,9 +92,9 @@ func TestAPortThatLeadsToTheAppLeadsToTheSidecar(t *testing.T) {
 }
 
 func TestAServiceWithoutNetworksIsHeldInTheDefaultOne(t *testing.T) {
-	for _, legacy := range []bool{false, true} {
+	for legacy, names := range map[bool]string{true: "shop", false: "shop ${COMPOSE_PROJECT_NAME}-shop-1 ${COMPOSE_PROJECT_NAME}_shop_1"} {
 		services, result := override(t, shop(""), Options{Legacy: legacy}, Target{"shop", 3000})
-		if got := sprint(services["shop-network"]["networks"]); got != "map[default:map[aliases:[shop outrider]]]" {
+		if got := sprint(services["shop-network"]["networks"]); got != "map[default:map[aliases:["+names+" outrider]]]" {
 			t.Errorf("networks: %s", got)
 		}
 		if strings.Contains(string(result.Text), "!reset") {

@@ -12,10 +12,11 @@ type plan struct {
 	form       Form
 	legacy     bool     // see Options.Legacy
 	why        string   // why the form is Joined
-	needsReset bool     // the form is Joined only because compose cannot remove keys
+	needsNewer bool     // the form is Joined only because compose is too old
 	capture    int      // the port to which that of the app is redirected; 0 for none
 	moved      mapping  // keys that move to the holder
 	reset      []string // keys to remove from the service
+	needs      mapping  // the entries of depends_on that replace its links
 	profiles   any
 	published  string // the entry of ports that leads to the sidecar, if it joins
 	admin      string // the entry of ports for the dashboard
@@ -58,12 +59,17 @@ func (p *project) plan(t Target, s *service, g *gossip, o Options) (plan, error)
 	}
 	if o.Legacy && len(made.reset) > 0 {
 		made.why = fmt.Sprintf("docker-compose 1.x cannot remove %s from %s", strings.Join(made.reset, ", "), t.Service)
-		made.needsReset = true
+		made.needsNewer = true
 		return made.joined(s), nil
 	}
-	made.moved = made.moved.with("networks", networksWithNames(s, g))
+	if linkers := p.brokenLinkers(s, o.Legacy); len(linkers) > 0 {
+		made.why = fmt.Sprintf("%s links to %s, and with docker-compose 1.x that link cannot lead to another container (write depends_on in place of links)", strings.Join(linkers, ", "), t.Service)
+		made.needsNewer = true
+		return made.joined(s), nil
+	}
+	made.moved, made.needs = made.moved.with("networks", networksWithNames(s, g, o.Legacy)), s.linkDependencies()
 	made.movePorts(s)
-	return made, p.checkCopy(s, made.moved)
+	return made, p.checkCopy(s, []any{made.moved.without("networks"), s.get("networks"), s.get("container_name")})
 }
 
 // joined returns the plan without a holder, with a note that gives the reason.
@@ -118,26 +124,13 @@ func (p *project) whyJoined(s *service) string {
 	return ""
 }
 
-// linkAliases returns the other names that the links of the service give to a service, as written.
-func (s *service) linkAliases(linked string) []string {
-	var aliases []string
-	for _, link := range scalars(s.get("links")) {
-		if name, alias, renamed := strings.Cut(link, ":"); renamed && name == linked && alias != linked {
-			aliases = append(aliases, alias)
-		}
-	}
-	return aliases
-}
-
 // gossipAlias is the name by which sidecars find each other.
 const gossipAlias = "outrider"
 
 // networksWithNames returns the networks of the service, with its names in them as aliases.
-func networksWithNames(s *service, g *gossip) mapping {
-	names := []any{s.name}
-	if container := s.text("container_name"); container != "" && container != s.name {
-		names = append(names, s.get("container_name"))
-	}
+// Those of its container are always among them, because a file that init has not read may link to it.
+func networksWithNames(s *service, g *gossip, legacy bool) mapping {
+	names := append([]any{s.name}, s.containerNames(legacy)...)
 	var networks mapping
 	for _, name := range s.networks() {
 		settings := s.section("networks").section(name)

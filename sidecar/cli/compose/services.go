@@ -34,6 +34,7 @@ func Services(file string, text []byte, targets []Target, o Options) (*Override,
 	}
 	result := &Override{Forms: map[string]Form{}}
 	var services mapping
+	var notes, comments serviceNotes
 	admins := p.adminPorts(o)
 	for _, m := range members {
 		hosts := p.connect(m, members, o.Outbound[m.Service] != nil)
@@ -64,9 +65,11 @@ func Services(file string, text []byte, targets []Target, o Options) (*Override,
 		services = services.with(m.Service, keys)
 		result.Forms[m.Service] = Joined
 		result.URLs = append(result.URLs, urlOf(m.service.published(), m.Port))
-		result.Notes, result.Sidecars = append(result.Notes, m.notes...), append(result.Sidecars, sidecar)
-		result.comments = append(result.comments, m.comments...)
+		result.Sidecars = append(result.Sidecars, sidecar)
+		notes.add(m.Service, m.notes...)
+		comments.add(m.Service, m.comments...)
 	}
+	result.Notes, result.comments = notes.lines(), comments.lines()
 	if len(members) > 1 {
 		result.Notes = append(result.Notes, "among these services, a name now leads only to the port that you named for it, and only cleartext HTTP and gRPC get through",
 			"a script that waits for such a port no longer waits, a call to a service that is not running waits up to 60s, and a caller's own sticky sessions have no effect",

@@ -39,7 +39,7 @@ func write(plans []plan, comments []string, o Options) ([]byte, error) {
 
 // header returns the first lines of an override file.
 func header(services, comments []string, o Options) string {
-	text := fmt.Sprintf(`# Adds an Outrider sidecar to %s. Compose reads this file after the project's own.
+	text := fmt.Sprintf(`# Adds an Outrider sidecar to %s. Compose reads this file after the project's own; with -f, name it too.
 # To detach, delete it and run: %s up -d --remove-orphans
 `, strings.Join(services, ", "), strings.NewReplacer("\n", " ", "\r", " ").Replace(o.command()))
 	if !o.Legacy {
@@ -125,7 +125,7 @@ func (m plan) AppSettings() string {
 		first = append(first, m.afterRedirect())
 	}
 	if m.form == Holder {
-		first = append(first, condition(m.Sidecar(), "service_started"))
+		first = append(append(first, condition(m.Sidecar(), "service_started")), m.needs...)
 	}
 	if m.SharesFiles() {
 		first = append(first, condition(m.Authority(), "service_completed_successfully"))
