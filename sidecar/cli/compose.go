@@ -58,7 +58,7 @@ func writeOverride(ctx context.Context, out io.Writer, a composeOptions) error {
 		}
 		override.Bypass = append(override.Bypass, scriptBypasses(configOf(project.files[0], targets[i]))...)
 	}
-	r := composeReport{composeOptions: a, project: project, named: targets, override: override, folders: folders}
+	r := composeReport{composeOptions: a, project: project, named: targets, override: override, folders: folders, removed: a.leftOut(project)}
 	r.replaced, _ = os.ReadFile(project.output) // none at first
 	// Last: compose reads it as soon as it exists.
 	backups, err := writeGenerated(project.output, override.Text)
@@ -103,8 +103,27 @@ func (a composeOptions) tool(ctx context.Context) composeTool {
 	return findCompose(ctx)
 }
 
+// sidecarForm is a way to attach sidecars, and the folder of its files in [starter].
+type sidecarForm string
+
+const (
+	formBeside  sidecarForm = "beside"
+	formInside  sidecarForm = "inside"
+	formService sidecarForm = "service"
+)
+
+func (a composeOptions) form() sidecarForm {
+	switch {
+	case a.services:
+		return formService
+	case len(a.command) > 0:
+		return formInside
+	}
+	return formBeside
+}
+
 // sharesContainer reports whether the sidecars run in the containers of their apps.
-func (a composeOptions) sharesContainer() bool { return a.services || len(a.command) > 0 }
+func (a composeOptions) sharesContainer() bool { return a.form() != formBeside }
 
 func (a composeOptions) override(ctx context.Context, project composeProject, targets []compose.Target) (*compose.Override, error) {
 	file := project.files[0]
@@ -124,13 +143,20 @@ func (a composeOptions) override(ctx context.Context, project composeProject, ta
 	if o.Gossip, err = a.gossips(project); err != nil {
 		return nil, err
 	}
-	switch {
-	case a.services:
-		return compose.Services(file, text, targets, o)
-	case len(a.command) > 0:
-		return compose.Inside(file, text, targets[0], o)
+	var override *compose.Override
+	switch a.form() {
+	case formService:
+		override, err = compose.Services(file, text, targets, o)
+	case formInside:
+		override, err = compose.Inside(file, text, targets[0], o)
+	case formBeside:
+		override, err = compose.Make(file, text, targets, o)
 	}
-	return compose.Make(file, text, targets, o)
+	if err != nil {
+		return nil, err
+	}
+	override.Text = a.inEffect(o).withCommands(override.Text, project)
+	return override, nil
 }
 
 // gossips reports whether separate sidecars share health.

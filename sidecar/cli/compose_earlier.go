@@ -2,7 +2,10 @@ package cli
 
 import (
 	"fmt"
+	"maps"
 	"os"
+	"regexp"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -19,7 +22,7 @@ func orEarlier(flag *bool, earlier bool) bool {
 }
 
 // earlierService is a service in the override file that init replaces.
-type earlierService struct{ Command, Environment any }
+type earlierService struct{ Command, Environment, Volumes any }
 
 // earlierServices returns none if there is no such file, or if it is not valid.
 func (p composeProject) earlierServices() map[string]earlierService {
@@ -43,4 +46,54 @@ func (p composeProject) hadGossip() bool {
 		}
 	}
 	return false
+}
+
+// earlierSidecar is a sidecar in the override file that init replaces.
+type earlierSidecar struct {
+	service string
+	form    sidecarForm
+}
+
+// earlierSidecars finds the sidecars by the names of their containers, or by the volume with their program.
+func (p composeProject) earlierSidecars() (sidecars []earlierSidecar) {
+	services := p.earlierServices()
+	for _, name := range slices.Sorted(maps.Keys(services)) {
+		volumes := fmt.Sprint(services[name].Volumes)
+		runsApp := name != "outrider-program" && strings.Contains(volumes, "outrider-program:")
+		switch app, isSeparate := strings.CutSuffix(name, compose.Target{}.Sidecar()); {
+		case runsApp && strings.Contains(volumes, "outrider-key:"):
+			sidecars = append(sidecars, earlierSidecar{name, formService})
+		case runsApp:
+			sidecars = append(sidecars, earlierSidecar{name, formInside})
+		case isSeparate:
+			sidecars = append(sidecars, earlierSidecar{app, formBeside})
+		}
+	}
+	return sidecars
+}
+
+// target returns the value of --compose for the sidecar, with the word PORT if its configuration names none.
+func (s earlierSidecar) target(p composeProject) string {
+	address := readAttached(configOf(p.files[0], compose.Target{Service: s.service})).App
+	if keys, ok := address.(map[string]any); ok {
+		address = keys["address"]
+	}
+	if address == "none" { // a worker
+		return s.service
+	}
+	if port := regexp.MustCompile(`(?:^|:)(\d+)$`).FindStringSubmatch(fmt.Sprint(address)); port != nil {
+		return s.service + ":" + port[1]
+	}
+	return s.service + ":PORT"
+}
+
+// attachedConfig holds keys of an attached sidecar's outrider.yaml, as they are written.
+type attachedConfig struct{ App, Service any }
+
+// readAttached returns the zero value for a file that is missing or not valid.
+func readAttached(file string) (c attachedConfig) {
+	if text, err := os.ReadFile(file); err == nil {
+		_ = yaml.Unmarshal(text, &c)
+	}
+	return c
 }

@@ -94,14 +94,7 @@ func (a composeOptions) sidecarFolders(project composeProject, targets []compose
 }
 
 func (a composeOptions) newConfig(file string, t compose.Target, s compose.Sidecar, kind scriptKind) ([]byte, error) {
-	form := "beside"
-	switch {
-	case a.services:
-		form = "service"
-	case len(a.command) > 0:
-		form = "inside"
-	}
-	page, err := template.ParseFS(starter, "starter/"+form+"/outrider.yaml")
+	page, err := template.ParseFS(starter, "starter/"+string(a.form())+"/outrider.yaml")
 	if err != nil {
 		return nil, err
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -37,10 +36,13 @@ func (a composeOptions) findProject(tool composeTool) (p composeProject, err err
 		return p, fmt.Errorf("no compose file found (%s); specify one with -f", strings.Join(tool.fileNames(), ", "))
 	}
 	p.output = cmp.Or(a.output, p.defaultOutput())
-	if err := p.checkOutput(a.force); err != nil {
+	if err := p.checkOutput(); err != nil {
 		return p, err
 	}
 	p.files = slices.DeleteFunc(slices.Clone(p.files), func(file string) bool { return samePath(file, p.output) })
+	if exists(p.output) && !a.force {
+		return p, a.refuseToReplace(p)
+	}
 	return p, nil
 }
 
@@ -95,13 +97,11 @@ func (p composeProject) defaultOutput() string {
 }
 
 // checkOutput returns an error if the override file would take the place of another file.
-func (p composeProject) checkOutput(force bool) error {
+func (p composeProject) checkOutput() error {
 	i := slices.IndexFunc(p.files, func(file string) bool { return samePath(file, p.output) })
 	switch {
 	case i == 0 || i > 0 && exists(p.output) && !isOurOverride(p.output):
 		return fmt.Errorf("%s is one of the project's own files, and is never overwritten; choose another name with --output FILE", p.output)
-	case exists(p.output) && !force:
-		return fmt.Errorf("%s already exists; overwrite it with --force, or write another file with --output FILE and pass it to compose with -f", p.output)
 	case !slices.Contains(overrideNames(), filepath.Base(p.output)):
 		return nil
 	}
@@ -153,17 +153,9 @@ func (p composeProject) command(files, defaults []string) string {
 		return command
 	}
 	for _, file := range files {
-		command += " -f " + shellPath(file)
+		command += " -f " + shellArgument(file)
 	}
 	return command
-}
-
-// shellPath returns a path as one word of a command line.
-func shellPath(path string) string {
-	if regexp.MustCompile(`^[\w./-]+$`).MatchString(path) {
-		return path
-	}
-	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
 }
 
 func (p composeProject) notes() []string {

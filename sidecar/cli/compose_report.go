@@ -21,16 +21,21 @@ type composeReport struct {
 	folders  []sidecarFolder // one for each target
 	override *compose.Override
 	replaced []byte // the earlier override file; nil if there was none
+	removed  []earlierSidecar
 }
 
 // print prints what the user has to do, and then what the user should know.
 func (r composeReport) print(out io.Writer) {
+	if len(r.removed) > 0 {
+		fmt.Fprintf(out, "warning: this removes %s, along with any access checks; if you did not mean to, run init again with --compose for every service\n", sidecarsOf(r.removed))
+	}
 	folder := r.folders[0].path
 	if len(r.folders) > 1 {
 		folder = filepath.Dir(folder)
 	}
 	printList(out, fmt.Sprintf("%s and %s/ written; next:", r.project.output, folder), r.steps())
 	printList(out, "then:", r.checks())
+	fmt.Fprintf(out, "commit %s and %s/; a compose command with -f, as in CI, skips the sidecars unless it has -f %s too\n", r.project.output, folder, shellArgument(r.project.output))
 	if r.override.AbortsTestRuns() {
 		printList(out, "if a service such as `tests` runs your tests, name it and all that it needs, or a container that prepares a volume ends the run:",
 			[]string{fmt.Sprintf("%s up --exit-code-from tests %s", r.project.attached(), strings.Join(r.testedServices(), " "))})
@@ -56,7 +61,8 @@ func printList(out io.Writer, heading string, lines []string) {
 
 // steps returns the commands that attach the sidecars.
 func (r composeReport) steps() []string {
-	steps := append(r.permissionSteps(), imageStep(r.project.variables["OUTRIDER_IMAGE"]))
+	command, purpose := imageStep(r.project.variables["OUTRIDER_IMAGE"])
+	steps := append(r.permissionSteps(), command+"      "+purpose)
 	var moved []string
 	for _, t := range r.named {
 		if r.override.Forms[t.Service] == compose.Holder {
@@ -115,7 +121,7 @@ func closedToOthers(paths []string) string {
 			needed = 0o005
 		}
 		if info.Mode()&needed != needed {
-			closed = append(closed, shellPath(path))
+			closed = append(closed, shellArgument(path))
 		}
 	}
 	return strings.Join(closed, " ")
@@ -144,15 +150,15 @@ func (r composeReport) checks() (lines []string) {
 }
 
 // imageStep returns the command that provides the sidecar's image, with its purpose. The name may be empty.
-func imageStep(name string) string {
-	name = cmp.Or(name, "outrider")
+func imageStep(name string) (command, purpose string) {
+	name = shellArgument(cmp.Or(name, "outrider"))
 	switch _, err := image.Program(); {
 	case strings.Contains(name, "/"):
-		return "docker pull " + name + "      gets the sidecar's image, unless you have it"
+		return "docker pull " + name, "gets the sidecar's image, unless you have it"
 	case err == nil:
-		return "outrider image | docker build -t " + name + " -      builds the sidecar's image, unless you have it in this version"
+		return "outrider image | docker build -t " + name + " -", "builds the sidecar's image, unless you have it in this version"
 	}
-	return "docker build -t " + name + " CLONE      builds the sidecar's image; CLONE is the folder or URL of Outrider's repository"
+	return "docker build -t " + name + " CLONE", "builds the sidecar's image; CLONE is the folder or URL of Outrider's repository"
 }
 
 // testedServices returns the services that a test run has to name. An app that owns its network does not start

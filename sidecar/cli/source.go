@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -19,6 +20,7 @@ import (
 // source finds the configuration by the flags that all commands share which need one, by
 // the environment, and in the file that these name.
 type source struct {
+	cmd   *cobra.Command // cmd has the flags; it is nil before register.
 	file  string
 	flags map[string]*string // flags holds the value of each flag, by the configuration key that it sets.
 	admin string             // admin is --admin, the address of the running sidecar's admin listener.
@@ -69,7 +71,7 @@ func (s *source) registerOnly(cmd *cobra.Command, used ...string) {
 
 // register adds --config and the flags that set configuration keys.
 func (s *source) register(cmd *cobra.Command) {
-	s.flags = make(map[string]*string)
+	s.cmd, s.flags = cmd, make(map[string]*string)
 	cmd.Flags().StringVarP(&s.file, "config", "c", "", "configuration file (default ./outrider.yaml, /etc/outrider/outrider.yaml)")
 	for key, usage := range keyFlags() {
 		s.flags[key] = cmd.Flags().String(flagName(key), "", usage)
@@ -108,7 +110,7 @@ func suggestDash(cmd *cobra.Command, args []string) string {
 func (s *source) config() (*config.Config, error) {
 	c, err := s.load()
 	if err != nil {
-		return nil, fmt.Errorf("the configuration is not usable:\n%w", err)
+		return nil, cmp.Or(suggestAttached(s.cmd, err), fmt.Errorf("the configuration is not usable:\n%w", err))
 	}
 	return c, nil
 }
