@@ -47,17 +47,19 @@ func (m plan) commandNotes() []string {
 		}
 	}
 	notes := []string{
-		fmt.Sprintf("`port %s` finds no port; use `port %s %d` for that of the app, and the same service for the others", m.Service, m.Holder(), In),
 		fmt.Sprintf("`run %s` shares the app's network, so its calls to the app bypass the script, even with --capture; call %[1]s:%d, or run tests as another service", m.Service, In),
-		fmt.Sprintf("`run -p` fails for %s; list the port under its ports, run init again, and leave out -p", m.Service),
 		fmt.Sprintf("`up --scale %s=2` exits with 0, but the second app finds its port taken; for replicas, run init with --services --capture=false", m.Service),
 		fmt.Sprintf("with --no-deps, `run` and `up` of %s work only while %s runs, which owns its network; first run `up -d --no-recreate %s`", m.Service, m.Holder(), m.Sidecar()),
 		fmt.Sprintf("an `up` that recreates %s but not the app, as after a new image, cuts the app off; run `up -d --force-recreate`", m.Holder()),
 	}
+	if slices.Contains(m.reset, "ports") {
+		notes = append(notes, fmt.Sprintf("`port %s` finds no port, because %s has them all; for that of the app, use `port %[2]s %d`", m.Service, m.Holder(), In))
+	}
 	if !m.legacy {
-		return notes
+		return append(notes, fmt.Sprintf("`run -p` fails for %s; list the port under its ports, run init again, and leave out -p", m.Service))
 	}
 	return append(notes,
+		fmt.Sprintf("`run -p` fails for %s; list the port under its ports, run init again with --capture=false, and use `exec %[1]s`", m.Service),
 		fmt.Sprintf("with docker-compose 1.x, `run %s` fails while the app runs; use `exec %[1]s`", m.Service),
 		"with docker-compose 1.x, `restart` can leave app and sidecar stopped; run `up -d` afterwards")
 }
