@@ -5,20 +5,22 @@ package compose_test
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 	"testing"
 )
 
-// With docker-compose 1.x, shop owns its network, and admin does not.
-func TestAttachedSidecarsShareHealthWithTheFlagGossip(t *testing.T) {
+// With docker-compose 1.x, shop owns its network because of the link to it, and admin does not.
+func TestAttachedSidecarsKeepLinksAndShareHealthWithTheFlagGossip(t *testing.T) {
 	parallel(t)
 	for version, tool := range map[string][]string{"v1": bench.compose, "v2": bench.compose2(t)} {
 		t.Run(version, func(t *testing.T) {
 			parallel(t)
 			e := newProject(t, tool, `services:
-  shop: { image: "${SHELL_IMAGE}", expose: ["8080"] }
-  admin: { image: "${SHELL_IMAGE}" }
+  shop: { image: "${SHELL_IMAGE}" }
+  tests: { image: "${SHELL_IMAGE}", dns: [127.0.0.1], links: [shop, admin], profiles: [tests] }
+  admin: { image: "${SHELL_IMAGE}", container_name: "${ADMIN_NAME}" }
   orders: { image: "${SHELL_IMAGE}" }`)
-			e.env = append(e.env, "SHOP_SIDECAR_PORT=0", "ADMIN_DASHBOARD_PORT=0")
+			e.env = append(e.env, "SHOP_SIDECAR_PORT=0", "ADMIN_DASHBOARD_PORT=0", "ADMIN_NAME="+e.project+"-named")
 			e.compose(nil, "up", "--detach", "orders")
 			orders := inspect(t, e.container("orders"), "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}") + ":8080"
 			e.init("--compose-"+version, "--compose", "shop:8080", "--compose", "admin:8080", "--gossip")
@@ -32,6 +34,10 @@ func TestAttachedSidecarsShareHealthWithTheFlagGossip(t *testing.T) {
 					var known struct{ Peers []struct{} }
 					return e.inquire(sidecar, "peers", &known) && len(known.Peers) == 1 && e.stateOf(sidecar, orders) == "up"
 				})
+			}
+			e.compose(nil, "run", "--rm", "-T", "tests", "sh", "-c", "/app -await http://shop:6187/ && /app -await http://admin:6187/")
+			if log, err := e.try(nil, "logs", "shop-outrider"); err != nil || strings.Contains(log, "chmod") {
+				t.Errorf("the sidecar objects to the key that init has made: %v\n%s", err, log)
 			}
 			e.compose(nil, "kill", "orders")
 			eventually(t, "the sidecar that does not check learns of it", func() bool {

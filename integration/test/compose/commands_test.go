@@ -16,12 +16,17 @@ import (
 func TestEverydayCommandsWorkWithASeparateSidecar(t *testing.T) {
 	parallel(t)
 	e := newProject(t, bench.compose2(t), `services:
-  shop: { image: "${SHELL_IMAGE}", dns: [127.0.0.1], ports: ["127.0.0.1:0:8080"] }`)
+  shop: { image: "${SHELL_IMAGE}", dns: [127.0.0.1], ports: ["127.0.0.1:0:8080", "127.0.0.1:0:9000"] }`)
 	e.init("--compose-v2", "--compose", "shop:8080")
 	e.compose(nil, "up", "--detach", "shop")
 	e.awaitApp("shop-network", "6187")
 	e.compose(nil, "up", "--wait")
 	e.runsAJob("shop")
+	if address, err := e.try(nil, "port", "shop-network", "6187"); err != nil || !ask("http://"+strings.TrimSpace(address)).fine() {
+		t.Errorf("port: %v\n%s", err, address)
+	}
+	e.compose(nil, "run", "--rm", "--no-deps", "-T", "shop", "/app", "-await", "http://shop:6187/")
+	e.servesFromAOneOffContainer()
 
 	started := inspect(t, e.container("shop"), "{{.State.Status}} {{.State.StartedAt}}")
 	e.compose(nil, "restart", "shop-outrider")
@@ -41,6 +46,7 @@ func TestEverydayCommandsWorkInOneContainer(t *testing.T) {
 	e.runsAJob("shop")
 	e.compose(nil, "up", "--wait")
 	e.awaitApp("shop", "8080")
+	e.compose(nil, "up", "--detach", "--no-deps", "--scale", "shop=2", "shop")
 }
 
 // The tutorial's test has the same form with Compose 2.
@@ -107,4 +113,13 @@ func (e *example) runsAJob(service string) {
 	if text, err := e.try(nil, "run", "--rm", "--no-deps", "-T", service, "sh", "-c", "echo job $((6*7))"); err != nil || !strings.Contains(text, "job 42") {
 		e.t.Errorf("run --no-deps: %v\n%s", err, text)
 	}
+}
+
+// servesFromAOneOffContainer does what `run -p` would do, with a port that the project lists.
+func (e *example) servesFromAOneOffContainer() {
+	e.t.Helper()
+	name := e.project + "-one-off"
+	e.compose(nil, "run", "--detach", "--no-deps", "--name", name, "shop", "/app", "-serve", ":9000", "-control", ":9001")
+	defer runs("docker", "rm", "--force", name)
+	e.awaitApp("shop-network", "9000")
 }

@@ -1,0 +1,100 @@
+//go:build integration && linux
+
+package compose_test
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"outrider/integration/tools/program"
+)
+
+// The edit passes the script's own tests, which ask for / alone.
+func TestTheCommandsOfTheGuideFailForAScriptThatThrows(t *testing.T) {
+	parallel(t)
+	attach, test := commandsOfTheGuide(t)
+	for name, tool := range map[string][]string{"the installed compose": bench.compose, "Compose 2": bench.compose2(t)} {
+		t.Run(name, func(t *testing.T) {
+			parallel(t)
+			e := newProject(t, tool, `services:
+  shop: { image: "${SHELL_IMAGE}", command: [/app, -serve, ":3000"] }
+  tests:
+    image: "${SHELL_IMAGE}"
+    dns: [127.0.0.1]
+    depends_on: [shop]
+    command: [sh, -c, "/app -await http://shop:3000/cart && echo tested $$((6*7))"]`)
+			shell := e.shell()
+			if text, err := shell(attach); err != nil {
+				t.Fatalf("%v\n%s", err, text)
+			}
+			e.files = append(e.files, "compose.override.yaml")
+			eventually(t, "the sidecar runs", func() bool { return e.inquire("shop-outrider", "status", new(view)) })
+
+			const script = "outrider/shop/scripts/route.js"
+			starter := e.read(script)
+			addRule := func(condition string) {
+				e.write(script, strings.Replace(starter, "  return 'app';", "  if (req.path === '/cart' && "+condition+") return null;\n  return 'app';", 1))
+			}
+			addRule("req.headers.get('x-plan').startsWith('free')")
+			text, err := shell(test)
+			if _, afterTests, _ := strings.Cut(text, "tested 42"); err == nil || !strings.Contains(afterTests, "route.js:") {
+				t.Errorf("want green tests, and then a failure with the script's line: %v\n%s", err, text)
+			}
+			addRule("req.headers.get('x-plan')?.startsWith('free')")
+			if text, err := shell(test); err != nil {
+				t.Errorf("after the repair: %v\n%s", err, text)
+			}
+		})
+	}
+}
+
+// commandsOfTheGuide returns the first two blocks of commands in the guide on Compose.
+func commandsOfTheGuide(t *testing.T) (attach, test string) {
+	t.Helper()
+	page, err := os.ReadFile(filepath.Join(bench.top, "docs/guides/compose.md"))
+	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), 2)
+	if len(blocks) < 2 {
+		t.Fatalf("the guide has no two blocks of commands: %v", err)
+	}
+	return blocks[0][1], blocks[1][1]
+}
+
+// composePlugin is a docker command whose `docker compose` is the program in COMPOSE.
+const composePlugin = `#!/bin/sh
+PATH=${PATH#*:}
+[ "$1" = compose ] || exec docker "$@"
+shift
+exec $COMPOSE "$@"
+`
+
+// shell returns a function that runs commands of the guide in the project's folder, with the project's compose.
+// The image gets a name of this run, and docker-compose 1.x gets the variant that a comment gives for it.
+func (e *example) shell() func(commands string) (string, error) {
+	e.t.Helper()
+	bin, image := e.t.TempDir(), e.project+":guide"
+	if err := os.WriteFile(filepath.Join(bin, "docker"), []byte(composePlugin), 0o755); err != nil {
+		e.t.Fatal(err)
+	}
+	if _, err := program.Build(bin); err != nil {
+		e.t.Fatal(err)
+	}
+	env := append([]string{
+		"PATH=" + bin + ":" + os.Getenv("PATH"), "COMPOSE=" + strings.Join(e.tool, " "), "COMPOSE_PROJECT_NAME=" + e.project, "OUTRIDER_IMAGE=" + image,
+	}, e.env...)
+	return func(commands string) (string, error) {
+		commands = strings.ReplaceAll(commands, "-t outrider ", "-t "+image+" ")
+		if e.tool[0] == "docker-compose" {
+			commands = regexp.MustCompile(`up .*# with docker-compose 1\.x: `).ReplaceAllString(commands, "")
+		}
+		ctx, cancel := context.WithTimeout(e.t.Context(), composeTimeout)
+		defer cancel()
+		command := bench.command(ctx, []string{"sh", "-ec"}, env, commands)
+		command.Dir = e.folder
+		text, err := command.CombinedOutput()
+		return string(text), err
+	}
+}
