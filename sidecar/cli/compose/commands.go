@@ -61,6 +61,7 @@ func (m plan) commandNotes() []string {
 	return append(notes,
 		fmt.Sprintf("`run -p` fails for %s; list the port under its ports, run init again with --capture=false, and use `exec %[1]s`", m.Service),
 		fmt.Sprintf("with docker-compose 1.x, `run %s` fails while the app runs; use `exec %[1]s`", m.Service),
+		fmt.Sprintf("links to %s in a file that init has not read may not resolve; write depends_on in their place", m.Service),
 		"with docker-compose 1.x, `restart` can leave app and sidecar stopped; run `up -d` afterwards")
 }
 
