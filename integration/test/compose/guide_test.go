@@ -76,7 +76,9 @@ exec $COMPOSE "$@"
 func (e *example) shell() func(commands string) (string, error) {
 	e.t.Helper()
 	bin, image := e.t.TempDir(), e.project+":guide"
-	if err := os.WriteFile(filepath.Join(bin, "docker"), []byte(composePlugin), 0o755); err != nil {
+	place(e.t, bin, "docker.txt", composePlugin)
+	// In another process: a fork of this one could hold the file open, and then it cannot be run.
+	if _, err := try("install", filepath.Join(bin, "docker.txt"), filepath.Join(bin, "docker")); err != nil {
 		e.t.Fatal(err)
 	}
 	if _, err := program.Build(bin); err != nil {
