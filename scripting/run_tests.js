@@ -19,11 +19,15 @@
 
   // Compares the entries of two Maps or Sets in any order, as Jest does.
   const sameEntries = (a, b, same) => {
-    const hasAll = (from, to, fits) => [...from.entries()].every(([key, value]) => {
-      if (to.has(key) && (classOf(to) === 'Set' || fits(value, to.get(key)))) return true;
-      return isObject(key) && [...to.entries()].some((other) => fits([key, value], other));
-    });
-    return a.size === b.size && hasAll(a, b, same) && hasAll(b, a, (x, y) => same(y, x));
+    const entriesOf = (all) => [...all].map((entry) => (classOf(all) === 'Set' ? [entry] : entry));
+    const unmatched = new Map(entriesOf(b));
+    const keyFor = (key, value) => {
+      for (const other of isObject(key) ? unmatched.keys() : [key]) {
+        if (unmatched.has(other) && same(key, other) && same(value, unmatched.get(other))) return other;
+      }
+      return {}; // which is no key
+    };
+    return a.size === b.size && entriesOf(a).every(([key, value]) => unmatched.delete(keyFor(key, value)));
   };
 
   const sameText = (a, b) => String(a) === String(b);
@@ -50,10 +54,12 @@
 
   // Reports whether whole contains every property of part, at every depth.
   const matches = (whole, part) => {
-    if (!isObject(part) || Array.isArray(part) || contentComparisons.has(classOf(part))) return equal(whole, part, matches);
-    if (part instanceof RegExp || part instanceof Error) return equal(whole, part);
+    if (!isObject(part) || Array.isArray(part) || contentComparisons.has(classOf(part))) return matchesWhole(whole, part);
     return isObject(whole) && Object.keys(part).every((key) => matches(whole[key], part[key]));
   };
+
+  // An object in an array has to be equal. One in a Map or a Set may match in part, as in Jest.
+  const matchesWhole = (whole, part) => equal(whole, part, contentComparisons.has(classOf(part)) ? matches : matchesWhole);
 
   const thrownBy = (f) => {
     if (typeof f !== 'function') throw new TypeError('toThrow takes a function: expect(() => route(...)).toThrow()');

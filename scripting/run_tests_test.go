@@ -78,6 +78,7 @@ func TestMatchersCompareTheContentsOfBuiltInClasses(t *testing.T) {
 		{"new Map([['a', undefined]])", "new Map([['b', undefined]])", false, false},
 		{"new Map([['a', 1]])", "new Map()", false, false},
 		{"[new Map([['a', { x: 1, y: 2 }]])]", "[new Map([['a', { x: 1 }]])]", false, true},
+		{"[{ x: 1, y: 2 }]", "[{ x: 1 }]", false, false},
 		{"{}", "new Map([['a', 1]])", false, false},
 		{"new Set([1, {}])", "new Set([{}, 1])", true, true},
 		{"new Set([[1], [1]])", "new Set([[1], [2]])", false, false},
