@@ -59,13 +59,18 @@ func topLevelMaps(body []ast.Statement) map[string]bool {
 	return names
 }
 
-// respondsWith429 reports whether the number is a property's value or an argument, as in refuse(429). A key of
-// `on` and a comparison are about a backend's status.
+// respondsWith429 reports whether the number is a value or an argument, as in refuse(429). A key of `on` and a
+// comparison are about a backend's status, and under `limit` the sidecar counts.
 func respondsWith429(body []ast.Statement) (found bool) {
 	srcfile.Walk(body, func(node any) bool {
 		switch node := node.(type) {
 		case *ast.PropertyKeyed:
+			if key, ok := node.Key.(*ast.StringLiteral); ok && key.Value == "limit" {
+				return false
+			}
 			found = found || mayBe429(node.Value)
+		case *ast.Binding:
+			found = found || mayBe429(node.Initializer)
 		case *ast.CallExpression:
 			found = found || slices.ContainsFunc(node.ArgumentList, mayBe429)
 		}
