@@ -56,6 +56,10 @@ func TestHeadersOfAResponseCanBePassedOnToTheClient(t *testing.T) {
 	if len(d.ResponseHeaders) != 2 || len(d.ResponseHeaders[0].Values) != 2 {
 		t.Errorf("responseHeaders: %v, %v", d.ResponseHeaders, d.Err)
 	}
+	d = loadWithRefusal(t, "return { cluster: 'one', responseEdits: { append: r.headers }, limit: { rate: '1/s', respond: { headers: r.headers } } }").Route(get("/"))
+	if d.Err != nil || len(d.ResponseEdits[0].Values) != 2 {
+		t.Errorf("responseEdits: %v, %v", d.ResponseEdits, d.Err)
+	}
 }
 
 func TestScriptsOwnFramingHeaderIsAnErrorBesideACopy(t *testing.T) {

@@ -70,17 +70,17 @@ func (l *Limit) String() string {
 }
 
 // readLimits reads the value of limit: an object, or a list of objects and nulls.
-func readLimits(v jsvalue.Value) (first *Limit, err error) {
+func readLimits(v jsvalue.Value, call Call) (first *Limit, err error) {
 	length, isList := v.Length()
 	if !isList {
-		return readLimit(v)
+		return readLimit(v, call)
 	}
 	if length > maxLimits {
 		return nil, fmt.Errorf("limit is a list of %d; a list can have at most %d", length, maxLimits)
 	}
 	var last *Limit
 	for i := range length {
-		switch l, err := readLimit(v.Item(i)); {
+		switch l, err := readLimit(v.Item(i), call); {
 		case err != nil:
 			return nil, fmt.Errorf("%w (at index %d of the list)", err, i)
 		case l == nil:
@@ -93,7 +93,7 @@ func readLimits(v jsvalue.Value) (first *Limit, err error) {
 	return first, nil
 }
 
-func readLimit(v jsvalue.Value) (l *Limit, err error) {
+func readLimit(v jsvalue.Value, call Call) (l *Limit, err error) {
 	if v.IsNothing() {
 		return nil, nil
 	}
@@ -122,7 +122,7 @@ func readLimit(v jsvalue.Value) (l *Limit, err error) {
 		return nil, fmt.Errorf("limit.fleet is %s; expected true or false", fleet.Describe())
 	}
 	l.Fleet = fleet.Truthy()
-	if l.Refusal, err = readRefusal(object.Get("respond")); err != nil {
+	if l.Refusal, err = readRefusal(object.Get("respond"), call); err != nil {
 		return nil, fmt.Errorf("limit.%w", err)
 	}
 	return l, nil
@@ -154,7 +154,7 @@ func readCount(name string, v jsvalue.Value, byDefault, most int) (int, error) {
 }
 
 // readRefusal reads the value of respond in a limit.
-func readRefusal(v jsvalue.Value) (r *Refusal, err error) {
+func readRefusal(v jsvalue.Value, call Call) (r *Refusal, err error) {
 	if v.IsNothing() {
 		return nil, nil
 	}
@@ -166,10 +166,10 @@ func readRefusal(v jsvalue.Value) (r *Refusal, err error) {
 	if r.Status, err = readStatus(object.Get("status"), http.StatusTooManyRequests, http.StatusBadRequest); err != nil {
 		return nil, err
 	}
-	if r.Headers, err = readResponseHeaders("respond.headers", object.Get("headers"), anyCall{}); err != nil {
+	if r.Headers, err = readResponseHeaders("respond.headers", object.Get("headers"), call); err != nil {
 		return nil, err
 	}
-	if body := object.Get("body"); !body.IsNothing() {
+	if body := object.GetCached("body", call.Texts()); !body.IsNothing() {
 		r.Body = new(string)
 		*r.Body, err = readBody(body)
 	}

@@ -194,10 +194,10 @@ func (d *Decision) readResponseParts(object *jsvalue.Members, call Call) (err er
 	if d.ResponseHeaders, err = readResponseHeaders("responseHeaders", object.Get("responseHeaders"), call); err != nil {
 		return err
 	}
-	if d.ResponseEdits, err = readResponseEdits(object.Get("responseEdits")); err != nil {
+	if d.ResponseEdits, err = readResponseEdits(object.Get("responseEdits"), call); err != nil {
 		return err
 	}
-	d.Limit, err = readLimits(object.Get("limit"))
+	d.Limit, err = readLimits(object.Get("limit"), call)
 	return err
 }
 

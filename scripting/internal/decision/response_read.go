@@ -35,7 +35,7 @@ func unknownResponseEditKey(key string) string {
 }
 
 // readResponseEdits reads an object, or a list of objects and nulls.
-func readResponseEdits(v jsvalue.Value) (all ResponseEdits, err error) {
+func readResponseEdits(v jsvalue.Value, call Call) (all ResponseEdits, err error) {
 	if v.IsNothing() {
 		return nil, nil
 	}
@@ -44,7 +44,7 @@ func readResponseEdits(v jsvalue.Value) (all ResponseEdits, err error) {
 		if item.IsNothing() {
 			continue
 		}
-		if all, err = appendResponseEdits(all, item); err != nil {
+		if all, err = appendResponseEdits(all, item, call); err != nil {
 			return nil, err
 		}
 		if err := all.checkSize(); err != nil {
@@ -88,7 +88,7 @@ func oneOrMore(key string, v jsvalue.Value) ([]jsvalue.Value, error) {
 }
 
 // appendResponseEdits appends the edits of one object.
-func appendResponseEdits(all ResponseEdits, v jsvalue.Value) (ResponseEdits, error) {
+func appendResponseEdits(all ResponseEdits, v jsvalue.Value, call Call) (ResponseEdits, error) {
 	if v.Class() != "Object" {
 		return nil, fmt.Errorf("responseEdits has %s; expected an object such as { ifStatus: '5xx', set: { 'Cache-Control': 'no-store' } }", v.Describe())
 	}
@@ -105,7 +105,7 @@ func appendResponseEdits(all ResponseEdits, v jsvalue.Value) (ResponseEdits, err
 		return nil, err
 	}
 	for action := range actionCount {
-		edits, err := action.read(object.Get(action.String()))
+		edits, err := action.read(object.Get(action.String()), call)
 		if err != nil {
 			return nil, err
 		}
@@ -155,7 +155,7 @@ func mediaTypePrefix(text string) (string, bool) {
 }
 
 // read reads the value of the action's key.
-func (a Action) read(v jsvalue.Value) ([]ResponseEdit, error) {
+func (a Action) read(v jsvalue.Value, call Call) ([]ResponseEdit, error) {
 	if v.IsNothing() {
 		return nil, nil
 	}
@@ -173,12 +173,12 @@ func (a Action) read(v jsvalue.Value) ([]ResponseEdit, error) {
 	case ReplaceLocation, ReplaceCookiePath, ReplaceCookieDomain:
 		return a.readReplacements(key, v)
 	}
-	return a.readHeaders(key, v)
+	return a.readHeaders(key, v, call)
 }
 
 // readHeaders reads a table of headers. null removes a header under set, and means nothing elsewhere.
-func (a Action) readHeaders(key string, v jsvalue.Value) (all []ResponseEdit, err error) {
-	headers, err := readResponseHeaders(key, v, anyCall{})
+func (a Action) readHeaders(key string, v jsvalue.Value, call Call) (all []ResponseEdit, err error) {
+	headers, err := readResponseHeaders(key, v, call)
 	for _, h := range headers {
 		if h.Values != nil {
 			all = append(all, ResponseEdit{Action: a, Name: h.Name, Values: h.Values})

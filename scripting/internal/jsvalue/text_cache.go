@@ -2,6 +2,9 @@ package jsvalue
 
 import (
 	"reflect"
+	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
 	"unsafe"
 
 	"github.com/dop251/goja"
@@ -38,10 +41,31 @@ func (c *TextCache) fromEngine(v goja.Value) Value {
 	id := textID{units.UnsafePointer(), units.Len()}
 	text, known := c.texts[id]
 	if !known {
-		text = s.String()
+		text = toUTF8(s.ToString().(goja.String))
 		c.add(id, text, 2*units.Cap()+len(text))
 	}
 	return Value{Kind: KindText, Text: text, Ref: v}
+}
+
+// toUTF8 is s.String() without the engine's detour through a slice of runes, for the pages that are not constant.
+func toUTF8(s goja.String) string {
+	var text strings.Builder
+	length := s.Length()
+	text.Grow(length + length/8)
+	for i := 0; i < length; i++ {
+		c := rune(s.CharAt(i))
+		if c < utf8.RuneSelf {
+			text.WriteByte(byte(c))
+			continue
+		}
+		if utf16.IsSurrogate(c) && i+1 < length {
+			if c = utf16.DecodeRune(c, rune(s.CharAt(i+1))); c != utf8.RuneError {
+				i++
+			}
+		}
+		text.WriteRune(c)
+	}
+	return text.String()
 }
 
 // add empties a full cache. The constants among its texts return with their next use.

@@ -7,6 +7,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/dop251/goja"
+	"pgregory.net/rapid"
 )
 
 func TestTextCacheKeepsTextsApartWithinItsLimit(t *testing.T) {
@@ -24,4 +25,13 @@ func TestTextCacheKeepsTextsApartWithinItsLimit(t *testing.T) {
 			t.Fatalf("the cache holds %d bytes after text %d", held, i)
 		}
 	}
+}
+
+func TestTextIsConvertedAsByTheEngine(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := goja.StringFromUTF16(rapid.SliceOf(rapid.SampledFrom([]uint16{'a', 0x80, '€', 0xd83d, 0xde00, 0xfffd})).Draw(t, "units"))
+		if got := toUTF8(s); got != s.String() {
+			t.Fatalf("got %q, want %q", got, s.String())
+		}
+	})
 }
