@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"outrider/scripting/internal/input"
 )
 
 // whileWaiting calls f for each subrequest.
@@ -182,7 +184,7 @@ function route(req) { if (req.path === '/') [...(function* () { yield f() })()];
 
 func TestMockedSubrequestAlsoCausesARerun(t *testing.T) {
 	s := load(t, "let runs = 0; function route(req, ctx) { runs++; ctx.ask('two'); return { respond: { body: String(runs) } } }", oneWorker)
-	if d := s.RouteWith(get("/"), CallOptions{Answer: answersOf(nil)}); d.Err != nil || d.Respond.Body != "2" {
+	if d := s.RouteWith(get("/"), CallOptions{Answer: input.SimulatedAnswers(nil)}); d.Err != nil || d.Respond.Body != "2" {
 		t.Errorf("%v %v", d.Respond, d.Err)
 	}
 }

@@ -2,9 +2,12 @@ package cases
 
 import (
 	"fmt"
+	"maps"
+	"net/http"
 	"slices"
 	"strings"
 
+	"outrider/scripting"
 	"outrider/scripting/spelling"
 )
 
@@ -12,6 +15,8 @@ import (
 type Cluster struct {
 	Name     string
 	Backends []string // host:port, as written in the configuration
+
+	TriesWhenDown bool // on_all_down is try, so a backend that fails its checks may still answer
 }
 
 // SimulatedClusters are clusters with simulated health: every backend is usable until
@@ -76,8 +81,18 @@ func (f *SimulatedClusters) Health(name string) (healthy, total int, ok bool) {
 	return len(c.Backends) - len(f.down[name]), len(c.Backends), true
 }
 
-// IsDown reports whether a backend was taken down. Without a backend, it reports whether TakeDown has named the cluster.
-func (f *SimulatedClusters) IsDown(cluster, backend string) bool {
-	down, named := f.down[cluster]
-	return down[backend] || named && backend == ""
+// IsDown reports whether a backend was taken down.
+func (f *SimulatedClusters) IsDown(cluster, backend string) bool { return f.down[cluster][backend] }
+
+// Answers is like the function [Answers], except that a cluster which is down gives the sidecar's 503 by default.
+func (f *SimulatedClusters) Answers(replies map[string]string) func(scripting.Question) string {
+	all := make(map[string]string)
+	for name := range f.down {
+		if healthy, total, _ := f.Health(name); healthy == 0 && !f.find(name).TriesWhenDown {
+			head := scripting.NewAnswer(http.StatusServiceUnavailable, http.Header{"Content-Type": {"text/plain; charset=utf-8"}}, nil)
+			all[name] = withText(head, new(fmt.Sprintf("outrider: 503 cluster %s has no usable backend (0 of %d)\n", name, total)))
+		}
+	}
+	maps.Copy(all, replies)
+	return Answers(all)
 }

@@ -47,7 +47,8 @@ func (r *Report) Failed() int {
 // maxShownFailures limits the failed cases in an error message.
 const maxShownFailures = 3
 
-// Err returns nil if every case passed, or an error that describes the first failures.
+// Err returns nil if every case passed, or an error that describes the first failures. It ends with the
+// warnings, which may explain them.
 func (r *Report) Err() error {
 	failed := r.Failed()
 	if failed == 0 {
@@ -60,7 +61,7 @@ func (r *Report) Err() error {
 			lines = append(lines, fmt.Sprintf("%s: %s: %s: expected %s, got %s", c.Position, c.Name, f.What, f.Expected, f.Got))
 		}
 	}
-	return errors.New(strings.Join(lines, "\n  "))
+	return errors.New(strings.Join(append(lines, r.Warnings...), "\n  "))
 }
 
 func count(n int, noun string) string {

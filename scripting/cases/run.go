@@ -247,7 +247,7 @@ func (row *Row) callOptions(clusters []Cluster) (scripting.CallOptions, error) {
 			return scripting.CallOptions{}, err
 		}
 	}
-	at := scripting.CallOptions{Now: row.Now, Seed: row.Seed, Clusters: scripting.WithLoad(simulated, row.Load), Answer: AnswersOf(simulated, row.Replies)}
+	at := scripting.CallOptions{Now: row.Now, Seed: row.Seed, Clusters: scripting.WithLoad(simulated, row.Load), Answer: simulated.Answers(row.Replies)}
 	if at.Now.IsZero() {
 		at.Now = time.Now()
 	}
@@ -259,12 +259,7 @@ func (row *Row) callOptions(clusters []Cluster) (scripting.CallOptions, error) {
 
 // Answers returns a function that answers ctx.ask by cluster, and with status 200 for others.
 func Answers(replies map[string]string) func(scripting.Question) string {
-	return AnswersOf(nil, replies)
-}
-
-// AnswersOf is Answers, except that a cluster which is down and has no reply answers with 503, as in production.
-func AnswersOf(clusters scripting.Clusters, replies map[string]string) func(scripting.Question) string {
-	return input.SimulatedAnswers(replies, clusters)
+	return input.SimulatedAnswers(replies)
 }
 
 // ParseReplies reads the responses of clusters to ctx.ask: a status, or JSON such as

@@ -25,9 +25,10 @@ func TestRenamedListenerIsLoggedAlthoughTheScriptStaysActive(t *testing.T) {
 	_, option := besides(t)
 	s := open(t, "function route(req) { return req.listener === 'main' ? 'two' : 'one' }", option).watched()
 	for _, name := range []string{"web", "public"} {
-		renamed := s.settings()
-		renamed.ListenerNames = []string{name}
-		c, err := s.Prepare(renamed)
+		renamed := setup{settings: s.settings()}
+		option(&renamed)
+		renamed.settings.ListenerNames = []string{name}
+		c, err := s.Prepare(renamed.settings)
 		must(t, err)
 		c.Activate()
 		s.await("the warning", func() bool { return s.log.count("the listeners are "+name) > 0 })

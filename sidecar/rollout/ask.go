@@ -74,12 +74,23 @@ func (a *Answer) route(bench *cases.Harness, r scripting.Request, m scripting.Ca
 }
 
 // Ask runs the active version on a hypothetical request with the current state of the
-// clusters. replies answer ctx.ask, see cases.AnswersOf. See the function of the same name.
+// clusters. replies answer ctx.ask, see cases.Answers. See the function of the same name.
 func (v *Versions) Ask(r scripting.Request, replies map[string]string) (*Answer, error) {
 	active := v.routing.Load().active
 	subject := active.snapshot.subject(active.config.Settings)
 	subject.Options.TokenVerifier, subject.Options.VerifyToken = active.config.TokenVerifier, v.options.VerifyToken
-	return Ask(subject, r, scripting.CallOptions{Clusters: active.config.Clusters, Answer: cases.AnswersOf(active.config.Clusters, replies)})
+	return Ask(subject, r, scripting.CallOptions{Clusters: active.config.Clusters, Answer: active.config.simulatedClusters().Answers(replies)})
+}
+
+// simulatedClusters returns the configured clusters. Those that now have no usable backend are down.
+func (c *Configuration) simulatedClusters() *cases.SimulatedClusters {
+	simulated := cases.NewSimulatedClusters(c.Settings.Clusters)
+	for _, name := range simulated.Names() {
+		if healthy, _, _ := c.Clusters.Health(name); healthy == 0 {
+			_ = simulated.TakeDown(name) // it exists
+		}
+	}
+	return simulated
 }
 
 // Place returns where the script returned a recorded decision, as file:line:column. It is
