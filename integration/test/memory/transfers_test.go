@@ -80,7 +80,7 @@ func TestBoundsLastOnlyAsLongAsTheCrowd(t *testing.T) {
 	expectBounded(t, false)
 
 	// Clients that read on would empty the large buffers, and the bounds could end before they leave.
-	others := crowd{size: 12, pauseAfter: 1, allStay: true}.gather(t, s)
+	others := crowd{size: 40, pauseAfter: 1, allStay: true}.gather(t, s)
 	expectBounded(t, true)
 	if used := metric(t, "outrider_socket_buffers_used_bytes"); used < 4*mib || !strings.Contains(s.log.String(), "more memory helps") {
 		t.Errorf("the log or the metric does not show the crowd; the metric is %d", used)
