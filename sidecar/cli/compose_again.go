@@ -75,6 +75,7 @@ func (a composeOptions) refuseToReplace(project composeProject) error {
 // adviceToKeep names the command that attaches the targets, and keeps the sidecars that they leave out.
 func (a composeOptions) adviceToKeep(project composeProject, lost []earlierSidecar) string {
 	form := lost[0].form // a file has only one
+	a.current = a.current || !a.legacy && project.wasForNewerCompose()
 	if form == formService && len(a.command) == 0 && !orEarlier(a.capture, false) {
 		a.services = true
 	}

@@ -48,6 +48,13 @@ func (p composeProject) hadGossip() bool {
 	return false
 }
 
+// wasForNewerCompose reports whether the earlier override file removes keys. Written for docker-compose 1.x, it
+// would leave the app's published ports to the app, past the script.
+func (p composeProject) wasForNewerCompose() bool {
+	text, _ := os.ReadFile(p.output) // none at first
+	return strings.Contains(string(text), ": !reset")
+}
+
 // earlierSidecar is a sidecar in the override file that init replaces.
 type earlierSidecar struct {
 	service string

@@ -37,18 +37,20 @@ func (m plan) startNote() string {
 	return fmt.Sprintf("`up -d %s` does not start the sidecar, which has to start after the app; `up -d %s` starts both", m.Service, m.Sidecar())
 }
 
+const servicesCost = ", but the script then sees only calls from services that have a sidecar"
+
 // commandNotes describes an app with a separate sidecar.
 func (m plan) commandNotes() []string {
 	if m.form == Joined {
 		return []string{
 			fmt.Sprintf("`port %s` with the app's port shows an address that bypasses the sidecar; use `port %[1]s %d`", m.Service, In),
 			fmt.Sprintf("a container of `run %s` has no sidecar on 127.0.0.1; use `exec %[1]s`", m.Service),
-			fmt.Sprintf("`up --scale %s=2` fails, because the sidecar's published ports are taken; for replicas, run init with --services", m.Service),
+			fmt.Sprintf("`up --scale %s=2` fails, because the sidecar's published ports are taken; for replicas, run init with --services"+servicesCost, m.Service),
 		}
 	}
 	notes := []string{
 		fmt.Sprintf("`run %s` shares the app's network, so its calls to the app bypass the script, even with --capture; call %[1]s:%d, or run tests as another service", m.Service, In),
-		fmt.Sprintf("`up --scale %s=2` exits with 0, but the second app finds its port taken; for replicas, run init with --services --capture=false", m.Service),
+		fmt.Sprintf("`up --scale %s=2` exits with 0, but the second app finds its port taken; for replicas, run init with --services --capture=false"+servicesCost, m.Service),
 		fmt.Sprintf("with --no-deps, `run` and `up` of %s work only while %s runs, which owns its network; first run `up -d --no-recreate %s`", m.Service, m.Holder(), m.Sidecar()),
 		fmt.Sprintf("an `up` that recreates %s but not the app, as after a new image, cuts the app off; run `up -d --force-recreate`", m.Holder()),
 	}
