@@ -105,7 +105,11 @@ func (v *Versions) recheck(refused *version) *recheck {
 // fingerprint identifies a version together with the settings and the tests that judge it. It is
 // stored, so its text must not depend on the fields that Settings gains.
 func fingerprint(version string, s Settings) string {
-	settings := fmt.Sprintln(s.File, s.Imports, s.Backtracking, s.Data, s.Env, s.Tokens, s.Tests, s.Clusters, s.Timeout,
+	var clusters []string
+	for _, c := range s.Clusters {
+		clusters = append(clusters, fmt.Sprintf("{%s %v}", c.Name, c.Backends))
+	}
+	settings := fmt.Sprintln(s.File, s.Imports, s.Backtracking, s.Data, s.Env, s.Tokens, s.Tests, clusters, s.Timeout,
 		s.OnError, s.OnErrorImplied, s.DefaultCluster, s.Probation, s.Shadow, s.Record, s.MaxMoved)
 	if s.Guard != nil {
 		settings += fmt.Sprintln(*s.Guard, s.Secrets)
