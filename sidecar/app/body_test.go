@@ -7,10 +7,10 @@ import (
 	"io"
 	"mime/multipart"
 	"net/http"
-	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 	"unicode/utf16"
 )
 
@@ -135,43 +135,49 @@ func (z zeros) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// A file passes while it is still being sent, and slow clients keep no other waiting.
-func TestSlowBodiesBlockNoRequestAndLargeUploadsAreStreamed(t *testing.T) {
-	s := startEchoing(t, byModel, "limits: { head_timeout: 500ms }\n")
-	slow := make([]*wire, 50)
-	for i := range slow {
-		slow[i] = dial(t, s)
-		if _, err := io.WriteString(slow[i].conn, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\n{\"model\":"); err != nil {
-			t.Fatal(err)
+func TestSlowBodiesBlockNoRequest(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		s := startEchoing(t, byModel, "limits: { head_timeout: 10s }\n")
+		slow := make([]*wire, 50)
+		for i := range slow {
+			slow[i] = dial(t, s)
+			if _, err := io.WriteString(slow[i].conn, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\n{\"model\":"); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	if a := s.get("/"); a.header.Get("X-Backend") != "one" {
-		t.Errorf("another request got %+v", a)
-	}
-	for _, w := range slow {
-		if a := w.read("POST"); a.status != http.StatusRequestTimeout {
-			t.Errorf("a slow client got %d", a.status)
+		began := time.Now()
+		if a := s.get("/"); a.header.Get("X-Backend") != "one" || time.Since(began) > time.Second {
+			t.Errorf("another request got %+v after %v", a, time.Since(began))
 		}
-	}
+		for _, w := range slow {
+			if a := w.read("POST"); a.status != http.StatusRequestTimeout {
+				t.Errorf("a slow client got %d", a.status)
+			}
+		}
+	})
+}
 
+func TestLargeUploadsAreStreamed(t *testing.T) {
+	if !inOwnProcess(t) {
+		return
+	}
 	const size = 64 << 20
 	sink := newBackend(t, "sink")
-	var arrived atomic.Int64
+	var arrived, during atomic.Int64
 	sink.does(func(_ http.ResponseWriter, r *http.Request) {
-		n, _ := io.Copy(io.Discard, r.Body)
-		arrived.Add(n)
+		most, _ := io.CopyN(io.Discard, r.Body, size*3/4)
+		during.Store(liveHeap())
+		rest, _ := io.Copy(io.Discard, r.Body)
+		arrived.Add(most + rest)
 	})
-	s = startScript(t, byModel, twoClusters([]*backend{sink}, []*backend{sink}, seldom))
-	var before, during runtime.MemStats
-	runtime.GC()
-	runtime.ReadMemStats(&before)
+	s := startScript(t, byModel, twoClusters([]*backend{sink}, []*backend{sink}, seldom))
+	before := liveHeap()
 	response, err := s.client.Post("http://"+s.addr+"/", "application/json", io.LimitReader(zeros{new(atomic.Int64)}, size))
 	if err != nil {
 		t.Fatal(err)
 	}
 	_ = response.Body.Close()
-	runtime.ReadMemStats(&during)
-	if grown := int64(during.HeapInuse) - int64(before.HeapInuse); arrived.Load() != size || grown > 32<<20 {
+	if grown := during.Load() - before; arrived.Load() != size || grown > 32<<20 {
 		t.Errorf("%d bytes arrived, memory grew by %d MiB", arrived.Load(), grown>>20)
 	}
 }

@@ -36,8 +36,9 @@ func TestMain(m *testing.M) {
 		beApp()
 		return
 	}
-	// A probe of memberlist outlasts its shutdown.
-	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
+	// A probe of memberlist outlasts its shutdown, and the clock of regexp2 its last match.
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"),
+		goleak.IgnoreAnyFunction("github.com/dlclark/regexp2/v2.runClock"))
 }
 
 // patience is the deadline of all polling.

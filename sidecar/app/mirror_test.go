@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -143,24 +142,23 @@ func TestResponsesOfAMirrorThatDifferAreCountedAndShown(t *testing.T) {
 }
 
 func TestHangingMirrorAffectsOnlyMirroredRequests(t *testing.T) {
+	if !inOwnProcess(t) {
+		return
+	}
 	two, release := newBackend(t, "two"), make(chan struct{})
 	defer close(release)
 	two.does(func(http.ResponseWriter, *http.Request) { <-release })
 	s := startScript(t, mirrored, twoClusters(newBackends(t, "one"), []*backend{two}, seldom+"\n    timeouts: { response: 1h }"))
 	const requests, size = 400, 200 << 10
 	body := strings.Repeat("x", size)
-	var before, after runtime.MemStats
-	runtime.GC()
-	runtime.ReadMemStats(&before)
+	before := liveHeap()
 	for range requests {
 		if a := post(t, s.client, "http://"+s.addr+"/", body, false); a.status != 200 || a.body != "one" {
 			t.Fatalf("got %d %s", a.status, a.body)
 		}
 	}
 	eventually(t, "128 copies are in progress, and the others dropped", func() bool { return s.mirrorOf().Dropped == requests-128 && s.Status().Active == 128 })
-	runtime.GC()
-	runtime.ReadMemStats(&after)
-	if grown := int64(after.HeapInuse) - int64(before.HeapInuse); grown > 128*2*size+16<<20 {
+	if grown := liveHeap() - before; grown > 128*2*size+16<<20 {
 		t.Errorf("memory grew by %d MiB", grown>>20)
 	}
 	var ended atomic.Bool

@@ -4,13 +4,14 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 )
 
-// This test measures the heap of the process, so it does not run in parallel.
 func TestOpenStreamsDoNotKeepOldVersionsOfTheDataInMemory(t *testing.T) {
+	if !inOwnProcess(t) {
+		return
+	}
 	const size, warmUp, updates = 1 << 20, 12, 12
 	b := newBackend(t, "events")
 	b.does(func(w http.ResponseWriter, r *http.Request) {
@@ -26,7 +27,7 @@ func TestOpenStreamsDoNotKeepOldVersionsOfTheDataInMemory(t *testing.T) {
 		return { cluster: ctx.data.cluster, requestHeaders: { key: ctx.data.key }, responseHeaders: { version: ctx.data.version }, on: { 503: "one" } };
 	}`, fmt.Sprintf("script: { data: %q, timeout: 10s }\nclusters: { one: { backends: %s } }\n", data, list(b)))
 
-	var before int
+	var before int64
 	for n := 1; n <= warmUp+updates; n++ {
 		writeData(n)
 		if err := s.Reload(t.Context()); err != nil {
@@ -41,18 +42,10 @@ func TestOpenStreamsDoNotKeepOldVersionsOfTheDataInMemory(t *testing.T) {
 			t.Fatalf("version %q has routed stream %d", got, n)
 		}
 		if n == warmUp { // the versions that are kept for a rollback exist by now
-			before = heapAfterCollection()
+			before = liveHeap()
 		}
 	}
-	if growth := heapAfterCollection() - before; growth > updates*size/2 {
+	if growth := liveHeap() - before; growth > updates*size/2 {
 		t.Errorf("the heap has grown by %d KiB in %d updates", growth>>10, updates)
 	}
-}
-
-func heapAfterCollection() int {
-	runtime.GC()
-	runtime.GC() // the second one empties the pools
-	var stats runtime.MemStats
-	runtime.ReadMemStats(&stats)
-	return int(stats.HeapAlloc)
 }

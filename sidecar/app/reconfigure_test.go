@@ -336,6 +336,9 @@ func (d *draft) text(r *rand.Rand) (configuration string, broken bool) {
 }
 
 func TestRandomConfigurationReloadsFailNoRequestAndLeakNothing(t *testing.T) {
+	if !inOwnProcess(t) {
+		return
+	}
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -350,7 +353,7 @@ func TestRandomConfigurationReloadsFailNoRequestAndLeakNothing(t *testing.T) {
 	s := start(t, settled)
 	s.awaitReady()
 	var sent atomic.Int64
-	settle := func() (descriptors, goroutines int, heap uint64) {
+	settle := func() (descriptors, goroutines int, heap int64) {
 		s.reload(settled)
 		s.client.CloseIdleConnections()
 		eventually(t, "no client", func() bool { return s.Status().Clients == 0 })
@@ -383,7 +386,7 @@ func TestRandomConfigurationReloadsFailNoRequestAndLeakNothing(t *testing.T) {
 	stopTwo()
 	t.Logf("%d reloads and %d refusals under %d requests", good, refused, sent.Load())
 	var filesNow, goroutinesNow int
-	var heapNow uint64
+	var heapNow int64
 	eventually(t, "as many descriptors and goroutines as before", func() bool {
 		filesNow, goroutinesNow, heapNow = settle()
 		return filesNow <= files+2 && goroutinesNow <= goroutines+4

@@ -2,8 +2,6 @@ package app_test
 
 import (
 	"fmt"
-	"runtime"
-	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -13,6 +11,9 @@ import (
 )
 
 func TestScriptReloadsUnderLoadFailNoRequestAndLeakNothing(t *testing.T) {
+	if !inOwnProcess(t) {
+		return
+	}
 	s, file := scripted(t, `function route() { return 'one'; }`, "limits: { client_idle: 1h }\nscript: { timeout: 10s, record: 20 }\n") // each reload replays the record
 
 	// The test keeps every line of the log in memory, which would look like a leak.
@@ -22,7 +23,7 @@ func TestScriptReloadsUnderLoadFailNoRequestAndLeakNothing(t *testing.T) {
 		t.Fatalf("got %+v", a)
 	}
 	var sent atomic.Int64
-	heapAfter := func(reloads int) uint64 {
+	heapAfter := func(reloads int) int64 {
 		stop := load(t, s, "/", &sent)
 		for i := range reloads {
 			writeFile(t, file, fmt.Sprintf("function route() { return '%s'; } // %d of %d", []string{"one", "two"}[i%2], i, reloads))
@@ -43,32 +44,6 @@ func TestScriptReloadsUnderLoadFailNoRequestAndLeakNothing(t *testing.T) {
 	if a := kept.get("/"); a.body != "two-a" {
 		t.Errorf("a connection from before is answered %+v", a)
 	}
-}
-
-// goroutinesIn returns the number of goroutines whose stack names a package or a function.
-func goroutinesIn(name string) int {
-	stacks := make([]byte, 64<<10)
-	size := runtime.Stack(stacks, true)
-	for size == len(stacks) {
-		stacks = make([]byte, 4*size)
-		size = runtime.Stack(stacks, true)
-	}
-	n := 0
-	for one := range strings.SplitSeq(string(stacks[:size]), "\n\n") {
-		if strings.Contains(one, name) {
-			n++
-		}
-	}
-	return n
-}
-
-// liveHeap returns the memory in use, in bytes.
-func liveHeap() uint64 {
-	runtime.GC()
-	runtime.GC() // what a sync.Pool holds survives one collection
-	var m runtime.MemStats
-	runtime.ReadMemStats(&m)
-	return m.HeapAlloc
 }
 
 func TestScriptExceptionFallsBackToThePreviousVersion(t *testing.T) {

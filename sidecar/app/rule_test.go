@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/memnet"
 	"outrider/integration/tools/seed"
 	"outrider/scripts"
 )
@@ -81,7 +82,7 @@ type wire struct {
 
 func dial(t testing.TB, s *sidecar) *wire {
 	t.Helper()
-	conn, err := net.Dial("tcp", s.addr)
+	conn, err := memnet.Of(t).Dial(t.Context(), "tcp", s.addr)
 	if err != nil {
 		t.Fatal(err)
 	}

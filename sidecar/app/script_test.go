@@ -1,6 +1,7 @@
 package app_test
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net"
@@ -8,11 +9,12 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime/debug"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/sirupsen/logrus"
 
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
@@ -159,24 +161,37 @@ func TestAFailedScriptGoesToTheClusterOfOnError(t *testing.T) {
 	}
 }
 
-// stuck returns a script that compiles a pattern for several times its timeout, which cannot be interrupted.
-func stuck() string {
-	classes := 1000
-	if build, ok := debug.ReadBuildInfo(); ok && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
-		classes /= 5 // each takes more than five times as long
-	}
-	return fmt.Sprintf(`
+// stuck is a script that a blockingHook holds in a built-in function.
+const stuck = `
 function route(req) {
   if (req.path !== '/stuck') return 'two';
-  RegExp('[b-\uffff]'.repeat(%d), 'i');
+  console.log('block');
   return 'one';
-}`, classes)
+}`
+
+// A blockingHook blocks the call that logs "block" until the channel is closed.
+type blockingHook <-chan struct{}
+
+func (blockingHook) Levels() []logrus.Level { return logrus.AllLevels }
+
+func (h blockingHook) Fire(e *logrus.Entry) error {
+	if e.Message == "script says: block" {
+		<-h
+	}
+	return nil
 }
 
 func TestRequestIsAnsweredWhileItsScriptIsUninterruptible(t *testing.T) {
+	t.Parallel()
 	for onError, want := range map[string]answer{"fail": {status: 500}, "two": {status: 200, body: "two-a"}} {
 		t.Run(onError, func(t *testing.T) {
-			s, _ := scripted(t, stuck(), fmt.Sprintf("script: { timeout: 50ms, on_error: %s }\n", onError))
+			if !inOwnProcess(t) {
+				return
+			}
+			s, _ := scripted(t, stuck, fmt.Sprintf("script: { timeout: 200ms, on_error: %s }\n", onError))
+			blocked, release := context.WithCancel(t.Context())
+			defer release()
+			s.log.logger.AddHook(blockingHook(blocked.Done()))
 			w := dial(t, s)
 			a := w.get("/stuck")
 			if a.status != want.status || want.body != "" && a.body != want.body {
@@ -190,6 +205,7 @@ func TestRequestIsAnsweredWhileItsScriptIsUninterruptible(t *testing.T) {
 			if a := w.get("/"); a.body != "two-a" {
 				t.Errorf("the next request on the same connection: %+v", a)
 			}
+			release()
 			eventually(t, "the call has returned", func() bool { return goroutinesIn("(*scriptRouter).Route") == 0 })
 			if got := s.Status().Script.Decisions; len(got) != 2 || got["timeout"] != 1 || got["ok"] != 1 {
 				t.Errorf("the two requests were counted as %v", got)

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/program"
 	"outrider/sidecar/cause"
 )
 
@@ -53,12 +54,7 @@ func (known) Error() string { return "long" }
 func (known) Cause() string { return "what it knows itself" }
 
 func refused(t *testing.T) error {
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_ = ln.Close()
-	_, err = net.Dial("tcp", ln.Addr().String())
+	_, err := net.Dial("tcp", program.FreeAddress(t))
 	return err
 }
 

@@ -79,11 +79,13 @@ func TestEveryProxyResponseHasAProxyStatus(t *testing.T) {
 		"the request's timeout": {overdueAfter(50 * time.Millisecond), getRoot, 504, "error=http_response_timeout"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := newSidecar(t, row.sidecar(t)...).exchange(t, row.request)
-			status := got.Header.Get("Proxy-Status")
-			if got.StatusCode != row.status || !strings.HasPrefix(status, "sidecar-under-test; ") || !strings.Contains(status, row.want) {
-				t.Errorf("got %s with Proxy-Status %q, want %d with %s", got.Status, status, row.status, row.want)
-			}
+			inMemory(t, func(t *testing.T) {
+				got := newSidecar(t, row.sidecar(t)...).exchange(t, row.request)
+				status := got.Header.Get("Proxy-Status")
+				if got.StatusCode != row.status || !strings.HasPrefix(status, "sidecar-under-test; ") || !strings.Contains(status, row.want) {
+					t.Errorf("got %s with Proxy-Status %q, want %d with %s", got.Status, status, row.status, row.want)
+				}
+			})
 		})
 	}
 }

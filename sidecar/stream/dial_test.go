@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/program"
 	"outrider/integration/tools/testcert"
 	"outrider/sidecar/cause"
 	"outrider/sidecar/netaddr"
@@ -20,11 +21,10 @@ func idleAddr(ln net.Listener) netaddr.Addr { return netaddr.TCP(ln.Addr().(*net
 
 func TestRefusedDialReturnsConnectionRefused(t *testing.T) {
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
-		ln := listen(t)
-		_ = ln.Close()
-		c, err := l.Dial(stream.Target{Addr: idleAddr(ln)}, patience).Wait(patience, nil)
+		addr := program.FreeAddress(t)
+		c, err := l.Dial(stream.Target{Addr: netaddr.TCP(netip.MustParseAddrPort(addr))}, patience).Wait(patience, nil)
 		var op *net.OpError
-		if !errors.Is(err, syscall.ECONNREFUSED) || !errors.As(err, &op) || op.Addr.String() != ln.Addr().String() {
+		if !errors.Is(err, syscall.ECONNREFUSED) || !errors.As(err, &op) || op.Addr.String() != addr {
 			t.Errorf("got %v, %v", c, err)
 		}
 	})

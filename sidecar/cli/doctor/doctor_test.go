@@ -172,7 +172,7 @@ func answering(t *testing.T, request, response string) (address string) {
 }
 
 func TestUnreachableBackendIsAnError(t *testing.T) {
-	expect(t, checkup(t, clusterOne(closedPort(t))).backends(t.Context(), names{}), Wrong,
+	expect(t, checkup(t, clusterOne(program.FreeAddress(t))).backends(t.Context(), names{}), Wrong,
 		"clusters.one.backends[0]", "cannot be reached", "connection refused")
 }
 
@@ -315,7 +315,7 @@ func TestDroppedUDPIsAnError(t *testing.T) {
 }
 
 func TestPeerThatHasNotStartedIsNoted(t *testing.T) {
-	expect(t, checkup(t, peerConfig(closedPort(t))).peers(t.Context(), names{}), Note, "no sidecar listens on")
+	expect(t, checkup(t, peerConfig(program.FreeAddress(t))).peers(t.Context(), names{}), Note, "no sidecar listens on")
 }
 
 func TestUnresolvableJoinNameIsAnError(t *testing.T) {
@@ -354,7 +354,7 @@ func TestANetworkIsNeededUnlessAllAddressesAreLoopback(t *testing.T) {
 }
 
 func TestTheReasonIsTheInnermostError(t *testing.T) {
-	_, err := net.Dial("tcp", closedPort(t))
+	_, err := net.Dial("tcp", program.FreeAddress(t))
 	if got := reason(fmt.Errorf("dial: %w", err)); got != "connection refused" {
 		t.Errorf("%q", got)
 	}
@@ -371,14 +371,6 @@ func listen(t *testing.T) net.Listener {
 	}
 	t.Cleanup(func() { _ = ln.Close() })
 	return ln
-}
-
-// closedPort returns an address that nothing listens on.
-func closedPort(t *testing.T) string {
-	t.Helper()
-	ln := listen(t)
-	_ = ln.Close()
-	return ln.Addr().String()
 }
 
 func TestUnusableUnixSocketIsAnError(t *testing.T) {
