@@ -8,8 +8,8 @@ COMPOSE2      = github.com/docker/compose/v2
 PACKAGES      = ./...
 FUZZTIME     ?= 60s
 TOOLS         = tests bench
-# The seed of property tests. make fuzz and make soak use random ones.
-SEED          = 1
+# Replaces the fixed seed of property tests. 0 means random ones, as in make fuzz and make soak.
+SEED          =
 
 # Servers and network tools are in sbin, which an ordinary user's PATH may lack.
 export PATH := $(PATH):/usr/local/sbin:/usr/sbin:/sbin
@@ -26,17 +26,15 @@ SUITE = $(TEST) -tags integration
 # Most tests wait for sockets and timers, so more of them run at once than there are cores.
 PARALLEL = -p 6 -parallel 8
 
-# The packages of make test, the slowest first. make tools tests the measurements.
+# The packages of make test, the slowest first.
 SLOWEST = ./sidecar/app ./integration/test/services ./sidecar/proxy ./scripting ./sidecar/rollout ./integration/test/combined ./sidecar/cli
 HAS_TESTS = {{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}
 everything = $(filter ./...,$(PACKAGES))
-tested = $(if $(everything),$(shell go list -e -f '$(HAS_TESTS)' $(SLOWEST) ./... | grep -v /integration/measure/),$(PACKAGES))
+tested = $(if $(everything),$(shell go list -e -f '$(HAS_TESTS)' $(SLOWEST) ./...),$(PACKAGES))
 # Go's build cache has no test binaries, but go test does not link again those that are up to date in this folder.
 KEEP_BINARIES = -o "$(CURDIR)/.build/tests/" -ldflags='-s -w'
 # Its binary would have the same name there as that of sidecar/app.
 NAMESAKE = integration/app
-# These are slow, and need a quiet process. make alloc runs them.
-ALLOC = ^(TestObserversAllocateNothingPerRequest|TestTheDefaultScriptAllocatesLittle)$$
 # These only drive the built program, in which the race detector of a test sees nothing.
 OUTSIDE = $(addprefix %/integration/test/,e2e manual services systemd)
 # Nor does it in these, whose code and tests share no memory between goroutines.
@@ -67,9 +65,9 @@ demo: ## backends, sidecars and a script to edit, in one process
 
 test: ## the tests that need only Go, as any user; PACKAGES, SEED, TESTFLAGS
 ifeq ($(everything),)
-	@$(TEST) $(PARALLEL) -skip '$(ALLOC)' $(tested)
+	@$(TEST) $(PARALLEL) $(tested)
 else
-	@$(TEST) $(PARALLEL) -skip '$(ALLOC)' $(KEEP_BINARIES) $(filter-out %/$(NAMESAKE),$(tested))
+	@$(TEST) $(PARALLEL) $(KEEP_BINARIES) $(filter-out %/$(NAMESAKE),$(tested))
 	@$(TEST) ./$(NAMESAKE)
 endif
 	@echo "make test-integration (with Docker) tests docker-compose.yml in real containers."
@@ -125,7 +123,7 @@ suites:
 # Property tests try 20 cases here, and 100 in make test.
 race: ## the tests of make test with the race detector, and the proxy's scenarios on real sockets; PACKAGES
 	@integration/needs.sh cc
-	@RAPID_CHECKS=20 TEST_TRANSPORT=$(if $(filter linux,$(shell go env GOOS)),poller,net) $(RACE) -timeout 20m -p 3 -parallel 4 -skip '$(ALLOC)' $(raced)
+	@RAPID_CHECKS=20 TEST_TRANSPORT=$(if $(filter linux,$(shell go env GOOS)),poller,net) $(RACE) -timeout 20m -p 3 -parallel 4 $(raced)
 
 race-tls: ## the proxy's tests over TLS, with the race detector
 	@integration/needs.sh cc
@@ -140,7 +138,7 @@ network: ## backends on ::1 and on further loopback addresses, connections that 
 	$(RACE) -tags integration -run 'OverIPv6|OnOtherAddresses|DeadConnection|HungVolume' ./gossip ./integration/test/e2e ./sidecar/app ./sidecar/cli/doctor ./sidecar/health ./sidecar/proxy
 
 alloc: ## allocations per request, and growth of the work with its size, without the race detector, which adds some
-	$(TEST) -run '$(ALLOC)' ./sidecar/app
+	$(SUITE) -run Allocate ./sidecar/app
 	TEST_TRANSPORT=tls $(TEST) -run Allocat ./sidecar/proxy
 	$(SUITE) ./integration/measure/scale
 
@@ -250,7 +248,7 @@ forward-auth: ## the example of forward authentication with oauth2-proxy; as roo
 	cd integration/test/examples && CGO_ENABLED=0 go build -o /dev/null tool && $(TEST) -run OAuth2Proxy ./...
 
 fuzz: ## the tests with random seeds, and each fuzz target for FUZZTIME
-	$(MAKE) test SEED=
+	$(MAKE) test SEED=0
 	@set -e; for package in $$(go list $(PACKAGES)); do \
 		for target in $$(go test -list '^Fuzz' $$package | grep '^Fuzz' || true); do \
 			echo "== $$package $$target"; \
@@ -258,7 +256,7 @@ fuzz: ## the tests with random seeds, and each fuzz target for FUZZTIME
 		done; \
 	done
 
-soak: SEED =
+soak: SEED = 0
 soak: ## faults under load, growth under constant change, and features in random combinations; ten minutes each, with the race detector
 	go run ./integration/measure/soak -for 10m
 	go run ./integration/measure/soak -aging -for 10m

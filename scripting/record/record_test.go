@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
 
+	_ "outrider/integration/tools/seed"
 	"outrider/scripting"
 	"outrider/scripting/record"
 )

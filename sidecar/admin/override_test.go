@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	_ "outrider/integration/tools/seed"
 )
 
 // lab is the part of far for tests of apps.

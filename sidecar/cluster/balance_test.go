@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	_ "outrider/integration/tools/seed"
 	"outrider/sidecar/netaddr"
 
 	"pgregory.net/rapid"

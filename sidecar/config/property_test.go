@@ -15,6 +15,8 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"pgregory.net/rapid"
+
+	_ "outrider/integration/tools/seed"
 )
 
 func milliseconds(low, high int) *rapid.Generator[time.Duration] {

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/net/http2/hpack"
 	"pgregory.net/rapid"
 
+	_ "outrider/integration/tools/seed"
 	own "outrider/sidecar/hpack"
 	"outrider/sidecar/http1"
 	"outrider/sidecar/stream"

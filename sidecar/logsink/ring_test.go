@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "outrider/integration/tools/seed"
 )
 
 func (r *ring) put(line string) bool {

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "outrider/integration/tools/seed"
 	"outrider/sidecar/internal/alarm"
 )
 

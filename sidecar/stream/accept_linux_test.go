@@ -5,6 +5,7 @@ package stream
 import (
 	"context"
 	"encoding/binary"
+	"math/rand"
 	"net"
 	"net/netip"
 	"sync"
@@ -12,6 +13,7 @@ import (
 	"testing/quick"
 	"time"
 
+	"outrider/integration/tools/seed"
 	"outrider/sidecar/netaddr"
 
 	"golang.org/x/sys/unix"
@@ -148,7 +150,7 @@ func TestSockaddrRoundTrips(t *testing.T) {
 		}
 		return true
 	}
-	if err := quick.Check(same, nil); err != nil {
+	if err := quick.Check(same, &quick.Config{Rand: rand.New(rand.NewSource(int64(seed.Of(t))))}); err != nil {
 		t.Error(err)
 	}
 }

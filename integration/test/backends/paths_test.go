@@ -19,6 +19,7 @@ import (
 	"pgregory.net/rapid"
 
 	"outrider/integration/tools/program"
+	_ "outrider/integration/tools/seed"
 )
 
 // pathGuard follows the manual's rules for a check of a path, and tells the client which path it has checked.

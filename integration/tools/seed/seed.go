@@ -1,26 +1,41 @@
-// Package seed gives tests with a random generator of their own the same seed as those that use rapid.
+// Package seed gives tests with random input a fixed seed, so that they cannot fail a change by chance.
+// Importing it does the same for rapid. RAPID_SEED chooses another seed, or a random one if it is 0.
 package seed
 
 import (
+	"flag"
 	"math/rand/v2"
 	"os"
 	"strconv"
 	"testing"
+
+	_ "pgregory.net/rapid" // defines rapidFlag
 )
 
-// fixed returns the value of RAPID_SEED.
-func fixed() string { return os.Getenv("RAPID_SEED") } //nolint:forbidigo // only tests call this
+const (
+	rapidFlag   = "rapid.seed"
+	defaultSeed = 1
+)
 
-// Of returns the value of RAPID_SEED, which make test sets, or else a random seed. It logs how to
-// repeat the test.
+//nolint:gochecknoinits,forbidigo // rapid takes its seed only from a flag, which the command line may still change
+func init() {
+	if os.Getenv("RAPID_SEED") != "" {
+		return
+	}
+	if err := flag.Set(rapidFlag, strconv.Itoa(defaultSeed)); err != nil {
+		panic(err)
+	}
+}
+
+// chosen returns the seed of rapid; 0 means a random one.
+func chosen() uint64 { return flag.Lookup(rapidFlag).Value.(flag.Getter).Get().(uint64) }
+
+// Of returns the seed for a test, and logs how to repeat the test.
 func Of(t testing.TB) uint64 {
 	t.Helper()
-	seed := rand.Uint64()
-	if text := fixed(); text != "" {
-		var err error
-		if seed, err = strconv.ParseUint(text, 10, 64); err != nil {
-			t.Fatalf("RAPID_SEED must be a number: %v", err)
-		}
+	seed := chosen()
+	if seed == 0 {
+		seed = rand.Uint64()
 	}
 	t.Logf("RAPID_SEED=%d repeats this test", seed)
 	return seed
@@ -32,10 +47,10 @@ func Rand(t testing.TB) *rand.Rand {
 	return rand.New(rand.NewPCG(Of(t), 0))
 }
 
-// Cases returns how many random cases a test tries: n with a fixed seed, and ten times as many with a
-// random one, as in make fuzz.
+// Cases returns how many random cases a test tries: n with the default seed, and ten times as many with
+// any other, so that the seed of a failure in make fuzz reaches the same case.
 func Cases(n int) int {
-	if fixed() == "" {
+	if chosen() != defaultSeed {
 		return 10 * n
 	}
 	return n

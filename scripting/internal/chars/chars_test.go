@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "outrider/integration/tools/seed"
 )
 
 func TestHashNeverChanges(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "outrider/integration/tools/seed"
 	"outrider/scripting/internal/jsvalue"
 )
 

@@ -14,6 +14,8 @@ import (
 	"github.com/dlclark/regexp2/v2/syntax"
 	"github.com/dop251/goja"
 	"pgregory.net/rapid"
+
+	_ "outrider/integration/tools/seed"
 )
 
 func textOf(s string) goja.String { return goja.StringFromUTF16(utf16.Encode([]rune(s))) }

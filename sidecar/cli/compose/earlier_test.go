@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "outrider/integration/tools/seed"
 )
 
 // The first run is that of a release that numbered the addresses.

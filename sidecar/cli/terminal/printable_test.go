@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "outrider/integration/tools/seed"
 	"outrider/sidecar/cli/terminal"
 )
 

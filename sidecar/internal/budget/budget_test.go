@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	_ "outrider/integration/tools/seed"
 )
 
 func TestAllCountersReturnToZeroAfterAnySequenceOfCalls(t *testing.T) {

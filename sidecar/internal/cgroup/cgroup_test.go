@@ -8,6 +8,8 @@ import (
 	"testing/fstest"
 
 	"pgregory.net/rapid"
+
+	_ "outrider/integration/tools/seed"
 )
 
 func TestGroupIsTheOneWithTheLimit(t *testing.T) {

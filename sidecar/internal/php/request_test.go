@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"outrider/integration/tools/fastcgi"
+	_ "outrider/integration/tools/seed"
 )
 
 var home = &Program{Root: "/srv", Name: "index.php"}

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 	"pgregory.net/rapid"
 
+	_ "outrider/integration/tools/seed"
 	"outrider/sidecar/stream"
 )
 

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "outrider/integration/tools/seed"
 	"outrider/sidecar/summary"
 	"outrider/sidecar/telemetry"
 )

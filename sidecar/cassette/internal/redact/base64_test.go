@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "outrider/integration/tools/seed"
 )
 
 func TestOnlyAListedSecretChangesInsideBase64(t *testing.T) {

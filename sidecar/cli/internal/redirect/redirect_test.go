@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "outrider/integration/tools/seed"
 )
 
 func TestParseReadsAnyTwoDifferentPorts(t *testing.T) {

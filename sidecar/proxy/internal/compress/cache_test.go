@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"outrider/integration/tools/poll"
+	_ "outrider/integration/tools/seed"
 )
 
 // sample is a file of random bytes, so its result is a little larger than it is.

@@ -1,0 +1,5 @@
+//go:build integration
+
+package scripts
+
+import _ "outrider/integration/tools/seed"
