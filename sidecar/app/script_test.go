@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"runtime/debug"
 	"strings"
 	"sync/atomic"
@@ -161,22 +162,23 @@ func TestAFailedScriptGoesToTheClusterOfOnError(t *testing.T) {
 	}
 }
 
-// stuck is a script that a blockingHook holds in a built-in function.
+// stuck is a script that a spinningHook holds in a built-in function.
 const stuck = `
 function route(req) {
   if (req.path !== '/stuck') return 'two';
-  console.log('block');
+  console.log('spin');
   return 'one';
 }`
 
-// A blockingHook blocks the call that logs "block" until the channel is closed.
-type blockingHook <-chan struct{}
+// A spinningHook holds the call that logs "spin" until its context ends. If it used no CPU time, the
+// watchdog could not tell it from a call that a busy machine has paused.
+type spinningHook struct{ until context.Context }
 
-func (blockingHook) Levels() []logrus.Level { return logrus.AllLevels }
+func (spinningHook) Levels() []logrus.Level { return logrus.AllLevels }
 
-func (h blockingHook) Fire(e *logrus.Entry) error {
-	if e.Message == "script says: block" {
-		<-h
+func (h spinningHook) Fire(e *logrus.Entry) error {
+	for e.Message == "script says: spin" && h.until.Err() == nil {
+		runtime.Gosched()
 	}
 	return nil
 }
@@ -189,9 +191,9 @@ func TestRequestIsAnsweredWhileItsScriptIsUninterruptible(t *testing.T) {
 				return
 			}
 			s, _ := scripted(t, stuck, fmt.Sprintf("script: { timeout: 200ms, on_error: %s }\n", onError))
-			blocked, release := context.WithCancel(t.Context())
+			held, release := context.WithCancel(t.Context())
 			defer release()
-			s.log.logger.AddHook(blockingHook(blocked.Done()))
+			s.log.logger.AddHook(spinningHook{held})
 			w := dial(t, s)
 			a := w.get("/stuck")
 			if a.status != want.status || want.body != "" && a.body != want.body {

@@ -45,7 +45,10 @@ func TestEveryProxyResponseHasAProxyStatus(t *testing.T) {
 		anything = "GET / HTTP/1.1\r\nHost: a\r\n"
 	)
 	alone := func(*testing.T) []option {
-		return []option{limited(func(l *proxy.Limits) { l.HeadTimeout, l.Head, l.Fields = 500*time.Millisecond, 4<<10, 20 })}
+		return []option{limited(func(l *proxy.Limits) { l.Head, l.Fields = 4<<10, 20 })}
+	}
+	headTimeout := func(*testing.T) []option {
+		return []option{limited(func(l *proxy.Limits) { l.HeadTimeout = 10 * time.Second })}
 	}
 	impatient := func(s *setup) { s.policy.Response = 50 * time.Millisecond }
 	for name, row := range map[string]struct {
@@ -59,7 +62,7 @@ func TestEveryProxyResponseHasAProxyStatus(t *testing.T) {
 		"TLS":                   {alone, "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", 400, invalid},
 		"TRACE":                 {alone, "TRACE / HTTP/1.1\r\nHost: a\r\n\r\n", 405, invalid},
 		"CONNECT":               {alone, "CONNECT a:1 HTTP/1.1\r\nHost: a:1\r\n\r\n", 405, invalid},
-		"half a head":           {alone, anything, 408, invalid},
+		"half a head":           {headTimeout, anything, 408, invalid},
 		"a long target":         {alone, "GET /" + strings.Repeat("a", 5<<10), 414, invalid},
 		"an expectation":        {alone, anything + "Expect: more\r\n\r\n", 417, invalid},
 		"a large head":          {alone, anything + "X: " + strings.Repeat("a", 5<<10), 431, invalid},
@@ -78,15 +81,18 @@ func TestEveryProxyResponseHasAProxyStatus(t *testing.T) {
 		"no answer":             {backed(playing(hangs), impatient), getRoot, 504, "error=http_response_timeout"},
 		"the request's timeout": {overdueAfter(50 * time.Millisecond), getRoot, 504, "error=http_response_timeout"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			inMemory(t, func(t *testing.T) {
-				got := newSidecar(t, row.sidecar(t)...).exchange(t, row.request)
-				status := got.Header.Get("Proxy-Status")
-				if got.StatusCode != row.status || !strings.HasPrefix(status, "sidecar-under-test; ") || !strings.Contains(status, row.want) {
-					t.Errorf("got %s with Proxy-Status %q, want %d with %s", got.Status, status, row.status, row.want)
-				}
-			})
-		})
+		test := func(t *testing.T) {
+			got := newSidecar(t, row.sidecar(t)...).exchange(t, row.request)
+			status := got.Header.Get("Proxy-Status")
+			if got.StatusCode != row.status || !strings.HasPrefix(status, "sidecar-under-test; ") || !strings.Contains(status, row.want) {
+				t.Errorf("got %s with Proxy-Status %q, want %d with %s", got.Status, status, row.status, row.want)
+			}
+		}
+		if row.status == http.StatusRequestTimeout || row.status == http.StatusGatewayTimeout {
+			t.Run(name, func(t *testing.T) { inMemory(t, test) })
+		} else {
+			t.Run(name, test)
+		}
 	}
 }
 
