@@ -49,6 +49,9 @@ CONTAINER_SUITES = compose wire
 OTHER_SUITES     = backends clients dashboard examples readme outbound php doctor scripts systemd http2 acme prometheus attach kubernetes tools chart release memory
 SUITES           = $(OTHER_SUITES) $(RACE_SUITES) $(CONTAINER_SUITES)
 
+# make test tries a sample of each sweep, and these try all inputs.
+$(SUITES) fuzz soak simulate: export TEST_SWEEP = 1
+
 # The tests of make compose that make test-integration runs.
 BASIC_TESTS = TestDefaultRuleChoosesTheClusterAndBackendsTakeTurns TestKilledBackendFailsNoRequestWithGossip \
 	TestEditOfTheMountedScriptTakesEffectUnderLoad TestIdleSidecarsLearnOfADeadBackendByGossip
@@ -137,9 +140,10 @@ network: ## backends on ::1 and on further loopback addresses, connections that 
 	@integration/needs.sh root cc fusepy
 	$(RACE) -tags integration -run 'OverIPv6|OnOtherAddresses|DeadConnection|HungVolume' ./gossip ./integration/test/e2e ./sidecar/app ./sidecar/cli/doctor ./sidecar/health ./sidecar/proxy
 
-alloc: ## allocations per request, and growth of the work with its size, without the race detector, which adds some
+alloc: ## allocations of requests and built-in functions, and growth of the work with its size, without the race detector, which adds some
 	$(SUITE) -run Allocate ./sidecar/app
 	TEST_TRANSPORT=tls $(TEST) -run Allocat ./sidecar/proxy
+	$(TEST) -run Allocat ./scripting/internal/builtin
 	$(SUITE) ./integration/measure/scale
 
 compose: compose-tools base-image compose2 ## docker-compose.yml, with injected faults in real containers

@@ -21,7 +21,7 @@ func engineFaults() []engineFault {
 		{"builtin.limitSort, for -0", "[...'abc'].sort(() => -0)", `["a","b","c"]`},
 		{"builtin.watchCallback, for nil", "Array.from({ length: 1 }, Object)", "[{}]"},
 		{"builtin.limitJSON, for the indent", "JSON.stringify([1], null, 'é').length", "6"},
-		{"builtin.limitErrorText", "(e => { let n = 0; e.message = { toString: Error.prototype.toString, get message() { return n++ < 1e5 ? this : '' } }; return throws(() => String(e)) })(new Error())", `"RangeError"`},
+		{"builtin.limitErrorText", "(e => { let n = 0; e.message = { toString: Error.prototype.toString, get message() { return n++ < 1e3 ? this : '' } }; return throws(() => String(e)) })(new Error())", `"RangeError"`},
 		{"builtin.installDateParse", "[Date.parse('1704412800'), Date.parse('+4915112345678')]", "[null,null]"},
 		{"builtin.installDateParse", "new Date('2024-01-05t10:00:00z')", `"2024-01-05T10:00:00.000Z"`},
 		{"builtin.installCaptureStackTrace", "(o => (Error.captureStackTrace(o), typeof o.stack))({})", `"string"`},

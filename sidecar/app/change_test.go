@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"outrider/integration/tools/seed"
+	"outrider/integration/tools/sweep"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
@@ -95,7 +96,7 @@ func TestRenamingAClusterInBothFilesFailsNoRequest(t *testing.T) {
 						}
 					}
 				}
-				for i := range seed.Cases(12) {
+				for i := range seed.Cases(sweep.Size(4, 12)) {
 					serve(noticed)
 					name := fmt.Sprint("api", i+1)
 					saves := []func(string){

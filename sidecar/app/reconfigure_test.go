@@ -17,6 +17,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"outrider/integration/tools/seed"
+	"outrider/integration/tools/sweep"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
 )
@@ -368,7 +369,7 @@ func TestRandomConfigurationReloadsFailNoRequestAndLeakNothing(t *testing.T) {
 	stopOne, stopTwo := load(t, s, "/one/", &sent), load(t, s, "/", &sent)
 	r := seed.Rand(t)
 	good, refused := 0, 0
-	for range seed.Cases(100) {
+	for range seed.Cases(sweep.Size(30, 100)) {
 		text, broken := d.text(r)
 		s.write(text)
 		err := s.Reload(t.Context())

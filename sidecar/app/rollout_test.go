@@ -8,6 +8,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"outrider/integration/tools/seed"
+	"outrider/integration/tools/sweep"
 )
 
 func TestScriptReloadsUnderLoadFailNoRequestAndLeakNothing(t *testing.T) {
@@ -38,7 +39,7 @@ func TestScriptReloadsUnderLoadFailNoRequestAndLeakNothing(t *testing.T) {
 		return liveHeap()
 	}
 	before := heapAfter(10) // these fill the history, and load the fallbacks
-	if live := heapAfter(seed.Cases(100)); live > before+3<<20 {
+	if live := heapAfter(seed.Cases(sweep.Size(30, 100))); live > before+3<<20 {
 		t.Errorf("%d KiB are in use, %d KiB before", live>>10, before>>10)
 	}
 	if a := kept.get("/"); a.body != "two-a" {

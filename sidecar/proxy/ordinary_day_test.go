@@ -12,11 +12,12 @@ import (
 	"time"
 
 	"outrider/integration/tools/memnet"
+	"outrider/integration/tools/sweep"
 	"outrider/sidecar/cluster"
 )
 
 func TestEveryRequestStartsAsWithoutALimitWhileRequestsTakeHalfOfTheMemory(t *testing.T) {
-	for seed := range uint64(24) {
+	for seed := range sweep.Size[uint64](4, 24) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
 			d := drawDay(rand.New(rand.NewPCG(seed, 0)))

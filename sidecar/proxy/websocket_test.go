@@ -19,6 +19,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"outrider/integration/tools/sweep"
 	"outrider/sidecar/cluster"
 )
 
@@ -342,8 +343,10 @@ func TestProxyIsTransparentToWebSocketFrames(t *testing.T) {
 	t.Parallel()
 	far := &farSocket{saw: make(chan string, 1)}
 	direct, through := far.ways(t)
-	for name, v := range conversations() {
-		for how, deliver := range deliveries() {
+	all, manners := conversations(), slices.Sorted(maps.Keys(deliveries()))
+	for i, name := range slices.Sorted(maps.Keys(all)) {
+		for _, how := range sweep.Size([]string{manners[i%len(manners)]}, manners) {
+			v, deliver := all[name], deliveries()[how]
 			t.Run(name+" "+how, func(t *testing.T) {
 				want := converse(t, direct, v, deliver) + far.said(t)
 				if closed := strings.Contains(want, "client: 88 "); !strings.Contains(want, closedWith(v.closes)) || closed != (v.closes >= 0) {

@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"outrider/integration/tools/sweep"
 )
 
 var (
@@ -13,14 +15,14 @@ var (
 	duration = flag.Duration("for", 0, "run scenarios with fresh seeds for this long")
 )
 
-// fixedSeeds is the number of scenarios without flags: just enough to draw every row.
+// fixedSeeds is the number of scenarios in a full sweep: just enough to draw every row.
 const fixedSeeds = 30
 
 // Scenarios run one at a time, because sockets and goroutines are counted for the whole process.
 func TestFeaturesInCombination(t *testing.T) {
 	covered := newCoverage()
-	fixed := forSeeds(t, fixedSeeds, func(t *testing.T, seed uint64) { runScenario(t, newScenario(seed), covered) })
-	if fixed && !t.Failed() && covered.scenarios == fixedSeeds { // -run may select fewer
+	fixed := forSeeds(t, sweep.Size[uint64](6, fixedSeeds), func(t *testing.T, seed uint64) { runScenario(t, newScenario(seed), covered) })
+	if fixed && !t.Failed() && covered.scenarios == fixedSeeds { // a sample or -run selects fewer
 		covered.check(t)
 	}
 	t.Log(covered)

@@ -27,7 +27,8 @@
 //
 // # Running it
 //
-//	go test -race ./integration/test/combined                       # fixed seeds
+//	go test -race ./integration/test/combined                       # a sample of the fixed seeds
+//	TEST_SWEEP=1 go test -race ./integration/test/combined          # all of them
 //	go test -race ./integration/test/combined -timeout 0 -for 10m   # fresh seeds
 //	go test -race ./integration/test/combined -seed 17 -count 20    # one scenario
 //
@@ -42,6 +43,6 @@
 //	{"timeout", 1, func(r *request) { r.effect("timeout: 20"); r.disturbed = true }},
 //
 // Rows of one dimension exclude each other; a feature that combines with all of them is a new
-// dimension. If the feature promises something new, add a row to invariants as well. The test fails
+// dimension. If the feature promises something new, add a row to invariants as well. A full sweep fails
 // if the fixed seeds never draw a row.
 package combined

@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"outrider/integration/tools/poll"
+	"outrider/integration/tools/sweep"
 )
 
 // A file has to be a second old to be cached, which is too long a wait for every scenario. These have only
 // requests for such files.
 func TestCachedFilesInCombination(t *testing.T) {
-	for seed := range uint64(2) {
+	for seed := range sweep.Size[uint64](1, 2) {
 		s := newScenario(1 + seed)
 		s.compresses, s.warmsCache, s.requests = true, true, nil
 		s.set("limits.buffers: 256MiB")

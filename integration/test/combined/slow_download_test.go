@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"outrider/integration/tools/poll"
+	"outrider/integration/tools/sweep"
 	"outrider/sidecar/admin"
 )
 
@@ -15,7 +16,7 @@ import (
 func TestStalledDownloadsFreeTheirBackendsAndArriveWhole(t *testing.T) {
 	export := make([]byte, 12<<20) // more than sockets and windows hold, also with gzip
 	rand.NewChaCha8([32]byte{}).Read(export)
-	forSeeds(t, 4, func(t *testing.T, seed uint64) {
+	forSeeds(t, sweep.Size[uint64](1, 4), func(t *testing.T, seed uint64) {
 		s := newScenario(seed)
 		s.versions, s.edits, s.disturbed, s.buffersResponses = []version{{}}, nil, false, true
 		s.set("limits.buffers: 16MiB")

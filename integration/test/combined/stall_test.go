@@ -13,6 +13,7 @@ import (
 	"golang.org/x/net/http2/hpack"
 
 	"outrider/integration/tools/poll"
+	"outrider/integration/tools/sweep"
 )
 
 // A stall is a party that would take more than all of limits.buffers. Its clients read nothing.
@@ -34,7 +35,7 @@ var stalledParties = []stall{
 const stalledCluster = "staging"
 
 func TestBystandersAreServedBesideAStalledParty(t *testing.T) {
-	forSeeds(t, 2*uint64(len(stalledParties)), func(t *testing.T, seed uint64) {
+	forSeeds(t, uint64(sweep.Size(1, 2)*len(stalledParties)), func(t *testing.T, seed uint64) {
 		s, party := newScenario(seed), stalledParties[seed%uint64(len(stalledParties))]
 		s.requests, s.versions, s.maxBody, s.disturbed = nil, []version{{}}, 0, false
 		if strings.HasPrefix(party.text, http2.ClientPreface) {

@@ -11,6 +11,7 @@ import (
 	"github.com/dop251/goja/parser"
 
 	"outrider/integration/tools/control"
+	"outrider/integration/tools/sweep"
 	"outrider/scripting/internal/jsvalue"
 	"outrider/scripting/internal/rewrite"
 )
@@ -22,6 +23,7 @@ var sweepJS string
 // too, and a slice that grows allocates several times its final size.
 func TestNoBuiltInAllocatesMuchWithoutACheckpoint(t *testing.T) {
 	const memory, most = 512 << 10, 3 * 512 << 10
+	every := sweep.Size(13, 1) // a prime, so that the sample has all forms of calls
 	control.Run(t, func(t testing.TB) {
 		m, calls := newMeter(memory), 0
 		wasteful := func() goja.ArrayBuffer { return m.JS.NewArrayBuffer(make([]byte, 2*most)) } // only the control visits it
@@ -31,7 +33,7 @@ func TestNoBuiltInAllocatesMuchWithoutACheckpoint(t *testing.T) {
 		list, _ := goja.AssertFunction(jsvalue.MustValue(m.JS.RunProgram(jsvalue.MustValue(goja.CompileAST(tree, true)))))
 		m.JS.ForOf(invoke(list, goja.Undefined(), m.JS.ToValue(memory), m.nodeExports(), m.JS.ToValue(wasteful)), func(v goja.Value) bool {
 			row := v.(*goja.Object)
-			if calls++; m.measure(row) > most {
+			if calls++; calls%every == 0 && m.measure(row) > most {
 				runtime.GC() // Go may have counted earlier allocations late
 				if used := m.measure(row); used > most {
 					t.Errorf("%s allocates %d times the limit", row.Get("0"), used/memory)
