@@ -3,6 +3,7 @@ package gossip
 import (
 	"context"
 	"errors"
+	"flag"
 	"hash/maphash"
 	"io"
 	"log"
@@ -24,6 +25,7 @@ import (
 // A probe under way outlives memberlist's Shutdown by up to its interval, times 8
 // where the machine is slow.
 func TestMain(m *testing.M) {
+	_ = flag.Set("test.parallel", "8") // as in make test, because most tests wait
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
 }
 

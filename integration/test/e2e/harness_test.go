@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"flag"
 	"fmt"
 	"io"
 	"net"
@@ -21,6 +22,7 @@ import (
 var binary string // the real program
 
 func TestMain(m *testing.M) {
+	_ = flag.Set("test.parallel", "8") // as in make test, because most tests wait
 	if len(os.Args) > 1 && os.Args[1] == asApp {
 		beApp(os.Args[2])
 	}

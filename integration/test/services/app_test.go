@@ -3,6 +3,7 @@ package services
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"hash/crc32"
 	"io"
@@ -20,6 +21,7 @@ var binary string
 
 // TestMain also is the app that the sidecars run.
 func TestMain(m *testing.M) {
+	_ = flag.Set("test.parallel", "8") // as in make test, because most tests wait
 	if name := os.Getenv("APP_NAME"); name != "" {
 		if err := runApp(name); err != nil {
 			fmt.Fprintln(os.Stderr, err)
