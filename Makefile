@@ -38,7 +38,7 @@ NAMESAKE = integration/app
 # These only drive the built program, in which the race detector of a test sees nothing.
 OUTSIDE = $(addprefix %/integration/test/,e2e manual services systemd)
 # Nor does it in these, whose code and tests share no memory between goroutines.
-SEQUENTIAL = $(addprefix %/,sidecar $(addprefix integration/tools/,comments module) \
+SEQUENTIAL = $(addprefix %/,sidecar $(addprefix integration/tools/,comments module seed) \
 	$(addprefix scripting/,excerpt secret spelling yamltext internal/builtin internal/chars internal/jsvalue internal/rewrite internal/srcfile) \
 	$(addprefix sidecar/,cli/compose cli/terminal config http1 netaddr proxyproto internal/appenv internal/hostlist internal/match))
 raced = $(filter-out $(if $(everything),$(OUTSIDE) $(SEQUENTIAL)),$(tested))

@@ -165,10 +165,13 @@ func TestLargeUploadsAreStreamed(t *testing.T) {
 	sink := newBackend(t, "sink")
 	var arrived, during atomic.Int64
 	sink.does(func(_ http.ResponseWriter, r *http.Request) {
-		most, _ := io.CopyN(io.Discard, r.Body, size*3/4)
-		during.Store(liveHeap())
-		rest, _ := io.Copy(io.Discard, r.Body)
-		arrived.Add(most + rest)
+		for {
+			during.Store(max(during.Load(), liveHeap()))
+			n, err := io.CopyN(io.Discard, r.Body, size/4)
+			if arrived.Add(n); err != nil {
+				return
+			}
+		}
 	})
 	s := startScript(t, byModel, twoClusters([]*backend{sink}, []*backend{sink}, seldom))
 	before := liveHeap()

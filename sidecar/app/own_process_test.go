@@ -27,7 +27,7 @@ func inOwnProcess(t *testing.T) bool {
 		t.Fatal(err)
 	}
 	test := exec.Command(binary, "-test.v", "-test.run=^"+strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^")+"$")
-	for _, name := range []string{"test.timeout", "test.gocoverdir"} {
+	for _, name := range []string{"test.timeout", "test.gocoverdir", "rapid.seed"} {
 		test.Args = append(test.Args, "-"+name+"="+flag.Lookup(name).Value.String())
 	}
 	test.Env = append(os.Environ(), onlyTest+"="+t.Name())
