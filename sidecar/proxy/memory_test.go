@@ -38,6 +38,16 @@ func subscenario(t *testing.T, name string, test func(t *testing.T)) {
 	t.Run(name, func(t *testing.T) { scenario(t, test) })
 }
 
+// runRow runs a row of a table as a subtest: in memory if it waits for a timeout, and otherwise on real sockets.
+func runRow(t *testing.T, name string, timesOut bool, test func(t *testing.T)) {
+	t.Helper()
+	if timesOut {
+		t.Run(name, func(t *testing.T) { inMemory(t, test) })
+		return
+	}
+	t.Run(name, test)
+}
+
 // networks holds the *memnet.Network of each reserved address in memory.
 var networks sync.Map
 

@@ -88,11 +88,7 @@ func TestEveryProxyResponseHasAProxyStatus(t *testing.T) {
 				t.Errorf("got %s with Proxy-Status %q, want %d with %s", got.Status, status, row.status, row.want)
 			}
 		}
-		if row.status == http.StatusRequestTimeout || row.status == http.StatusGatewayTimeout {
-			t.Run(name, func(t *testing.T) { inMemory(t, test) })
-		} else {
-			t.Run(name, test)
-		}
+		runRow(t, name, row.status == http.StatusRequestTimeout || row.status == http.StatusGatewayTimeout, test)
 	}
 }
 

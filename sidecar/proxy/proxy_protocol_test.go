@@ -106,7 +106,7 @@ func TestConnectionsWithoutAProxyProtocolHeaderAreRefusedAndLoggedOnce(t *testin
 		"half a header, slowly": {proxyHeader2[:20], false, []option{trusting, short}, "the PROXY protocol header is incomplete: timeout"},
 		"a stranger":            {proxyHeader1 + getRoot, false, nil, "its address is not in trusted_proxies"},
 	} {
-		t.Run(name, func(t *testing.T) {
+		test := func(t *testing.T) {
 			app := newUpstream(t, answers(ok))
 			hook, log := logged()
 			s := newSidecar(t, append(row.options, to(app), expectsProxyHeader, log)...)
@@ -126,7 +126,8 @@ func TestConnectionsWithoutAProxyProtocolHeaderAreRefusedAndLoggedOnce(t *testin
 			if n := s.Counts().ProxyProtocolRefused; n != 2 || app.accepted() > 0 {
 				t.Errorf("%d are counted, and the upstream got %q", n, app.got())
 			}
-		})
+		}
+		runRow(t, name, strings.HasSuffix(row.reason, "timeout"), test)
 	}
 }
 
