@@ -175,16 +175,21 @@ declare module 'outrider:globals' { global {
       readonly now: number;
     }
 
+    /** Properties work in any letter case, and are listed in lower case; repeated headers are joined by ", ". */
+    type ReplyHeaders = ReplyHeaderMethods & { readonly [name: string]: string | undefined };
+
+    /** As the headers of a response, this type stands for a copy: { ...reply.headers }. */
+    interface ReplyHeaderMethods {
+      /** The value of a name in any case, or null if there is none. */
+      get(name: string): string | null;
+      has(name: string): boolean;
+      /** Each Set-Cookie header by itself, for responseHeaders or respond.headers. */
+      getSetCookie(): string[];
+    }
+
     interface Reply {
       readonly status: number;
-      /** Properties have lower-case names; repeated headers are joined by ", ". */
-      readonly headers: {
-        /** The value of a name in any case, or null if there is none. */
-        get(name: string): string | null;
-        has(name: string): boolean;
-        /** Each Set-Cookie header by itself, for responseHeaders or respond.headers. */
-        getSetCookie(): string[];
-      } & { readonly [name: string]: string | undefined };
+      readonly headers: ReplyHeaders;
       /** The body, if it is JSON. */
       readonly json: any;
       /** The body; empty if there is none. It is not enumerable, and records have only its hash. */
@@ -222,7 +227,7 @@ declare module 'outrider:globals' { global {
     /** What can go with a cluster and with respond. */
     interface Common {
       /** Set on the response to the client, or removed (null). Set-Cookie is added to what the backend sets. */
-      responseHeaders?: { readonly [name: string]: string | number | URL | readonly (string | number | URL)[] | null } | ReadonlyMap<string, string | number | URL | readonly (string | number | URL)[] | null>;
+      responseHeaders?: { readonly [name: string]: string | number | URL | readonly (string | number | URL)[] | null } | ReadonlyMap<string, string | number | URL | readonly (string | number | URL)[] | null> | ReplyHeaderMethods;
       /** Changes to the response headers that depend on the response. They follow responseHeaders, in their order. */
       responseEdits?: ResponseEdit | readonly (ResponseEdit | null | undefined)[] | null;
       /** A rate limit, or up to 8 that all apply; requests above one get 429, and count for none. */
@@ -326,7 +331,7 @@ declare module 'outrider:globals' { global {
       /** 200 to 599; default 200. */
       status?: number;
       /** A list repeats a header; null and an empty list omit it. */
-      headers?: { [name: string]: string | number | URL | readonly (string | number | URL)[] | null } | ReadonlyMap<string, string | number | URL | readonly (string | number | URL)[] | null>;
+      headers?: { [name: string]: string | number | URL | readonly (string | number | URL)[] | null } | ReadonlyMap<string, string | number | URL | readonly (string | number | URL)[] | null> | ReplyHeaderMethods;
       /** At most 64 KiB. */
       body?: string;
     }

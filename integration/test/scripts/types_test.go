@@ -101,3 +101,15 @@ func TestTheTypesFindWhatScriptsGetWrong(t *testing.T) {
 		}
 	}
 }
+
+func TestTypesAllowPassingOnTheHeadersOfASubrequest(t *testing.T) {
+	folder := workplace(t, map[string]string{"route.ts": `
+export default defineRoute((req, ctx) => {
+  const { status, headers } = ctx.ask('auth');
+  if (status === 200) return { cluster: 'one', responseHeaders: { ...headers } };
+  return { respond: { status, headers: { ...headers, 'X-Reason': 'login' } } };
+});`})
+	if faults := check(t, "outrider.d.ts", filepath.Join(folder, "route.ts")); faults != "" {
+		t.Error(faults)
+	}
+}
