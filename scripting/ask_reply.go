@@ -24,7 +24,7 @@ func (rt *runtime) newReply(answer *input.Answer) goja.Value {
 		case "status":
 			answer.StatusRead = true
 		case "headers":
-			rt.trackAnswerHeaders()
+			rt.trackAnswerHeaders() // the script may return them without reading one
 			if made.headers == nil {
 				value, _ := record.Get(key)
 				if fields, ok := value.Ref.(*jsvalue.Object); ok {
@@ -136,7 +136,7 @@ func (h replyHeaders) joined(name string) goja.Value {
 		return nil
 	}
 	name, text := strings.ToLower(name), strings.Join(values, ", ")
-	h.rt.trackAnswerHeaders()[[2]string{name, text}], _ = h.fields.Get(name)
+	h.rt.trackAnswerHeaders()[decision.AnswerHeader{Name: name, Text: text}], _ = h.fields.Get(name)
 	return h.rt.Text(text)
 }
 

@@ -12,7 +12,7 @@
   const describeValue = (value) => {
     if (typeof value === 'string') return JSON.stringify(value);
     if (typeof value === 'function') return value.name ? `the function ${value.name}` : 'a function';
-    if (typeof value !== 'object' || value === null) return Object.is(value, -0) ? '-0' : String(value);
+    if (!isObject(value)) return Object.is(value, -0) ? '-0' : String(value);
     if (value instanceof RegExp || value instanceof Error) return String(value);
     return JSON.stringify(value, withContents);
   };
@@ -117,7 +117,7 @@
   };
 
   const only = (what, options, known) => {
-    if (options === null || typeof options !== 'object') throw new TypeError(`${what} takes an object of options`);
+    if (!isObject(options)) throw new TypeError(`${what} takes an object of options`);
     for (const key of Object.keys(options)) {
       if (!known.includes(key)) throw new TypeError(`${what} has no option ${JSON.stringify(key)}; expected one of ${known.join(', ')}`);
     }
@@ -169,7 +169,7 @@
   };
 
   const freeze = (value) => {
-    if (typeof value === 'object' && value !== null) Object.values(value).forEach(freeze);
+    if (isObject(value)) Object.values(value).forEach(freeze);
     return Object.freeze(value);
   };
 

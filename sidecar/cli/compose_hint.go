@@ -16,8 +16,11 @@ import (
 // suggestAttached returns an error that repeats the command with the configuration of each attached sidecar,
 // if err says that there is no configuration and `init --compose` has run in this folder. Otherwise it returns nil.
 func suggestAttached(cmd *cobra.Command, err error) error {
+	if cmd == nil || cmd.Name() == "run" || !isNoConfiguration(err) {
+		return nil
+	}
 	files, _ := filepath.Glob(filepath.Join("outrider", "*", "outrider.yaml")) // the pattern is valid
-	if cmd == nil || cmd.Name() == "run" || len(files) == 0 || !isNoConfiguration(err) {
+	if len(files) == 0 {
 		return nil
 	}
 	var lines []string

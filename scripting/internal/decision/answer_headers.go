@@ -7,9 +7,12 @@ import (
 	"outrider/scripting/internal/jsvalue"
 )
 
-// AnswerHeaders holds the headers that a call has read from the responses to its subrequests. A key is the name in
-// lower case, and the string that the script got. The value is that string, or the list of the fields behind it.
-type AnswerHeaders map[[2]string]jsvalue.Value
+// AnswerHeaders holds the headers that a call has read from the responses to its subrequests. Each value is a
+// string, or the list of the fields that were joined for the script.
+type AnswerHeaders map[AnswerHeader]jsvalue.Value
+
+// An AnswerHeader is a name in lower case, and the text that the script got for it.
+type AnswerHeader struct{ Name, Text string }
 
 // readResponseTable is readHeaderTable for the client's response, which may begin with a copy of a subrequest's
 // headers. The copies lose their framing, yield to the script's own spelling of a name, and keep each cookie in a
@@ -22,7 +25,7 @@ func readResponseTable(v jsvalue.Value, takes string, call Call) (jsvalue.Member
 	kept := new(jsvalue.Object)
 	for i, name := range table.Keys {
 		value := table.At(i)
-		if original, isCopy := call.AnswerHeaders()[[2]string{strings.ToLower(name), value.Text}]; isCopy && value.Kind == jsvalue.KindText {
+		if original, isCopy := call.AnswerHeaders()[AnswerHeader{strings.ToLower(name), value.Text}]; isCopy && value.Kind == jsvalue.KindText {
 			if isConnectionHeader(name) || isReplaced(&table, name) {
 				continue
 			}
