@@ -77,7 +77,7 @@ func (a app) section() section {
 	p := &a.into.process
 	return section{example: `; write app: 127.0.0.1:8080, or app: { command: ["node", "app.js"] }`, keys: []key{
 		{name: "address", value: a.address(),
-			doc: "The address of the app. With a command, the app receives the port as PORT. `auto` is the first free port from 3000 up with a command, where it is the default, and port 3000 without one. With `\"*:3000\"`, the sidecar connects through the host's network address, so that the app does not take requests for local ones, and neither sets nor changes PORT. `none` is for a worker, which takes no requests."},
+			doc: "The address of the app. With a command, the app receives the port as PORT. `auto` is the first free port from 3000 up with a command, where it is the default, and port 3000 without one. With `\"*:3000\"`, [requests do not look local](app.md#port-and-environment) to the app. `none` is for a worker, which takes no requests."},
 		{name: "command", value: command(&p.Command),
 			doc: "The command that runs the app; no shell is involved. The sidecar starts the app and exits when it does, with the same exit code. `outrider run -- node app.js` sets this key. `${PORT}` expands to the app's port. Empty: the sidecar does not start the app."},
 		{name: "idle", value: duration(&p.Idle, 0, 7*24*time.Hour), def: "0",
@@ -96,7 +96,7 @@ func (a app) section() section {
 			doc: "What SIGHUP does: `reload` reloads the sidecar's files, and `forward` passes the signal to the app instead."},
 		{name: "checks", value: list[string]{into: &p.Checks, kind: "list of paths", item: func(s *string) value {
 			return text(s, "path", "a path such as /healthz", `^/`, checkPath)
-		}}, doc: "Paths of health checks. They do not keep the app running: while it is stopped, the sidecar repeats the app's last response, and starts the app only if that response was a failure. The checks of sidecars, Kubernetes and common load balancers are recognised without this list."},
+		}}, doc: "Paths of health checks. Like [those that the sidecar recognizes](app.md#health-checks-of-a-sleeping-app), they do not keep the app running."},
 	}}
 }
 

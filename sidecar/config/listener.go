@@ -74,7 +74,7 @@ func listenerKeys(l *Listener) section {
 		{name: "capture", value: optionalAddress(&l.Capture),
 			doc: "A second address of this listener, which accepts connections only while `app` is up. [`init --capture`](compose.md#capture) redirects the app's port to it."},
 		{name: "from_app", value: boolValue(&l.FromApp), def: "false",
-			doc: "Marks the listener for outbound requests from the app next to this sidecar. The app may call itself, but beyond 64 concurrent calls of that kind, which suggests a loop, requests get 508."},
+			doc: "Marks the listener for outbound requests from the app next to this sidecar."},
 		{name: "proxy_protocol", value: boolValue(&l.ProxyProtocol), def: "false",
 			doc: "Expects a PROXY protocol header, version 1 or 2, at the start of each connection, before TLS, and uses the client address in it. Only connections from trusted_proxies are accepted; others, and those without the header, are closed."},
 	}}
