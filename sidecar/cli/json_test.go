@@ -48,7 +48,7 @@ func TestTheKeysOfJSONAreDocumentedAndOnlyEverAdded(t *testing.T) {
 		}
 	},
 		control.Fault{In: page, Old: "`forward.hashKey`", New: "`forward.planted`", Report: "forward.planted was removed"},
-		control.Fault{In: page, Old: "`forward.hashKey` | text", New: "`forward.hashKey` | number", Report: "forward.hashKey was removed or has another type"},
+		control.Fault{In: page, Old: "`forward.hashKey`? | text", New: "`forward.hashKey`? | number", Report: "forward.hashKey was removed or has another type"},
 		control.Fault{In: page, Old: "| `forward.hashKey`", Report: "not up to date"},
 	)
 }
@@ -65,7 +65,7 @@ func expectKeysStay(t testing.TB, before, now string) {
 }
 
 var (
-	keyRow   = regexp.MustCompile("^\\| `(.+?)` \\| (.+?) \\|")
+	keyRow   = regexp.MustCompile("^\\| `(.+?)`\\?? \\| (.+?) \\|")
 	sameKeys = regexp.MustCompile("has the keys of `(.+?)` in `(.+?)`")
 	// elements removes from a key what its parents' types say already.
 	elements = strings.NewReplacer("[]", "", ".*", "")
@@ -107,7 +107,7 @@ func jsonPage(t testing.TB) string {
 <!-- Generated from the types by: go test ./sidecar/cli -run JSON -update -->
 
 With ` + "`--json`" + `, a command prints one JSON object on standard output. ` + "`status`, `health`, `peers`, `services`, `explain`, `overrides`, `requests` and `verify`" + ` print the response of the
-[admin API](admin-api.md). **Keys are only ever added**, and keep their type. Times are RFC 3339. An empty list is ` + "`[]`" + `, unless it may be left out.
+[admin API](admin-api.md). **Keys are only ever added**, and keep their type. Times are RFC 3339. A key with a question mark may be left out; otherwise an empty list is ` + "`[]`" + `.
 `)
 	for _, of := range []struct {
 		command string
@@ -150,15 +150,15 @@ func (k *keys) add(command, prefix string, of reflect.Type) {
 		if meaning == "" {
 			k.unexplained = append(k.unexplained, of.String()+"."+field.Name)
 		}
+		optional := ""
 		if options != "" {
-			kind = strings.TrimSuffix(kind, " or null")
-			meaning += "; may be left out"
+			kind, optional = strings.TrimSuffix(kind, " or null"), "?"
 		}
 		place, listed := k.listed[inner]
 		if listed && inner != of {
 			meaning += "; has the keys of " + place
 		}
-		fmt.Fprintf(k, "| `%s` | %s | %s |\n", prefix+name, kind, strings.ReplaceAll(meaning, "|", `\|`))
+		fmt.Fprintf(k, "| `%s`%s | %s | %s |\n", prefix+name, optional, kind, strings.ReplaceAll(meaning, "|", `\|`))
 		if inner != nil && inner != of && !listed { // a type that contains itself has the same keys again
 			k.listed[inner] = fmt.Sprintf("`%s` in `%s`", prefix+name+suffix, command)
 			k.add(command, prefix+name+suffix+".", inner)
