@@ -3,13 +3,19 @@ package figures
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
-func TestOnlyTheNamedPartIsReplaced(t *testing.T) {
+func TestOnlyTheNamedPartIsReplacedAndGetsTheVersion(t *testing.T) {
+	version, err := os.ReadFile("../../../sidecar/cli/version.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	caption := "*Measured with Outrider " + strings.TrimSpace(string(version)) + ".*\n"
 	const other, begin = "<!-- measured: other -->\nkept\n<!-- end -->\n", "<!-- measured: cpu -->\n"
 	for before, want := range map[string]string{
-		other + begin + "old\n<!-- end -->\n" + other: other + begin + "new\n<!-- end -->\n" + other,
+		other + begin + "old\n<!-- end -->\n" + other: other + begin + "new\n\n" + caption + "<!-- end -->\n" + other,
 
 		other:         other,
 		other + begin: other + begin,

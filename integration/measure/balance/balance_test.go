@@ -28,8 +28,8 @@ func TestEveryBalanceIsMeasuredAndKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	kept, err := os.ReadFile(file)
-	if want := "before\n" + beginMark + out.String() + endMark + "after\n"; err != nil || string(kept) != want {
-		t.Errorf("kept %q (%v), want %q", kept, err, want)
+	if want := "before\n" + beginMark + out.String(); err != nil || !strings.HasPrefix(string(kept), want) || !strings.HasSuffix(string(kept), ".*\n"+endMark+"after\n") {
+		t.Errorf("kept %q (%v), want %q, the version and the rest of the page", kept, err, want)
 	}
 	for _, balance := range balances() {
 		if !strings.Contains(out.String(), "| `"+balance+"` | ") {
