@@ -30,7 +30,7 @@ type docLoad struct{ scenario, title string }
 func docTables() []docTable {
 	var (
 		cpu     = column{"CPU µs/request", cpuOf, whole}
-		cores   = column{"millicores", func(m measurement) float64 { return m.millicores }, tenths}
+		cores   = column{"millicores", millicoresOf, tenths}
 		added   = column{"added to p50, µs", func(m measurement) float64 { return addedOf(m) / 1e3 }, whole}
 		private = column{"private MiB", privateOf, mebibytes}
 		rate    = column{"requests/s", func(m measurement) float64 { return m.rate }, whole}
@@ -132,18 +132,17 @@ func writeDocs(ctx context.Context, root string, tables []docTable, findings []f
 }
 
 // byLoad returns the format with a row for each load. A cell has the figures of all contenders, and the
-// first contender is compared with the last.
+// first contender is compared with the baseline.
 func byLoad(columns ...column) func([]finding) string {
 	return func(loads []finding) string {
-		entries := loads[0].stage.entries
-		ours, base := entries[0].contender, entries[len(entries)-1].contender
+		ours, base := loads[0].stage.entries[0].contender, loads[0].baseline()
 		rows := [][]string{append(heads("load", columns), "Outrider's CPU × "+base.title)}
 		for _, f := range loads {
 			row := []string{f.stage.title}
 			for _, c := range columns {
 				row = append(row, f.medians(c))
 			}
-			rows = append(rows, append(row, f.multiple(ours, base)))
+			rows = append(rows, append(row, f.multiple(ours)))
 		}
 		return markdown(rows)
 	}
@@ -158,7 +157,7 @@ func byProxy(columns ...column) func([]finding) string {
 			for _, c := range columns {
 				row = append(row, c.format(f.median(e.contender, c.figure)))
 			}
-			rows = append(rows, append(row, f.multiple(e.contender, haproxy())))
+			rows = append(rows, append(row, f.multiple(e.contender)))
 		}
 		return markdown(rows)
 	}
@@ -174,7 +173,7 @@ func byScript(loads []finding) string {
 	for _, c := range documentedScripts() {
 		row := []string{c.title}
 		for _, f := range loads {
-			row = append(row, whole(f.median(c, cpuOf)), f.multiple(c, haproxy()))
+			row = append(row, whole(f.median(c, cpuOf)), f.multiple(c))
 		}
 		rows = append(rows, append(row, tenths(loads[len(loads)-1].median(c, p99Of))))
 	}
@@ -228,7 +227,32 @@ func documentedScripts() (all []contender) {
 func (f finding) roundsOf(c contender) []measurement { return f.all[indexOf(f.stage.entries, c.name)] }
 
 func (f finding) median(c contender, figure func(measurement) float64) float64 {
-	return spreadOf(each(f.roundsOf(c), figure)).median
+	return spreadOf(each(normalized(f.roundsOf(c), f.roundsOf(f.baseline())), figure)).median
+}
+
+// baseline returns the contender with which the others are compared: HAProxy, or else the last one.
+func (f finding) baseline() contender {
+	entries := f.stage.entries
+	if i := indexOf(entries, haproxy().name); i >= 0 {
+		return entries[i].contender
+	}
+	return entries[len(entries)-1].contender
+}
+
+// normalized scales the CPU time of each round as if the baseline had taken its median in it. Otherwise the medians
+// could come from rounds of different speed, and rank the contenders differently than their ratios do.
+func normalized(rounds, baseline []measurement) []measurement {
+	scaled := func(i int, figure func(measurement) float64) float64 {
+		if figure(baseline[i]) == 0 { // the scenario does not measure it
+			return figure(rounds[i])
+		}
+		return figure(rounds[i]) / figure(baseline[i]) * spreadOf(each(baseline, figure)).median
+	}
+	result := slices.Clone(rounds)
+	for i := range result {
+		result[i].cpu, result[i].millicores = scaled(i, cpuOf), scaled(i, millicoresOf)
+	}
+	return result
 }
 
 // medians formats a figure of all contenders as one cell; "" if the scenario does not measure it.
@@ -245,7 +269,8 @@ func (f finding) medians(c column) string {
 	return strings.Join(cells, " / ")
 }
 
-func (f finding) multiple(c, base contender) string {
+func (f finding) multiple(c contender) string {
+	base := f.baseline()
 	if c.name == base.name {
 		return "1"
 	}

@@ -65,6 +65,19 @@ func TestTheReadmeAndTheChartRepeatTheTableOfScripts(t *testing.T) {
 	}
 }
 
+func TestTimesAndRatiosRankAlikeWhenTheMachineChangesItsSpeed(t *testing.T) {
+	f := finding{stage: &bench{scenario: scenario{view: loadView()}}, all: results{
+		{{cpu: 22}, {cpu: 23}, {cpu: 33}},
+		{{cpu: 18}, {cpu: 27}, {cpu: 27}},
+		{{cpu: 20}, {cpu: 30}, {cpu: 30}},
+	}}
+	f.stage.entries = []entry{{contender: outrider()}, {contender: nginx()}, {contender: haproxy()}}
+	got := byProxy(column{"µs", cpuOf, whole})([]finding{f})
+	if want := "| Outrider | 33 | 1.10 (0.77 to 1.10) |\n| nginx | 27 | 0.90 (0.90 to 0.90) |\n| HAProxy | 30 | 1 |"; !strings.Contains(got, want) {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
 func TestDocsRefusesUnknownTablesAndOtherSelections(t *testing.T) {
 	for _, arguments := range []string{"-docs c32", "-docs all -scenario c32", "-docs all -contenders nginx", "-docs all -before old"} {
 		if _, err := parseOptions(strings.Fields(arguments), io.Discard); err == nil || !strings.HasPrefix(err.Error(), "-docs") {

@@ -188,7 +188,7 @@ func (r runner) observe(ctx context.Context, rate int, d time.Duration) (measure
 
 func everydayView(rate int) view {
 	v := view{
-		title: "CPU ms/s", figure: func(m measurement) float64 { return m.millicores }, format: "%.2f",
+		title: "CPU ms/s", figure: millicoresOf, format: "%.2f",
 		baselines: []string{"haproxy", "nginx"},
 		columns:   []column{{"wake-ups/s", wakeupsOf, whole}, {"private MiB", privateOf, mebibytes}},
 	}

@@ -19,6 +19,7 @@ func tasks() []task {
 		{"no script", true, []contender{outrider(), nginx(), haproxy()}},
 		{"short script", true, []contender{scripted(), njs(), lua()}},
 		{"a loop over four prefixes", false, versionsOf("loop", variant{})},
+		{"short script that sets two headers", false, versionsOf("headers", variant{})[:1]},
 		{"longer script", true, versionsOf("typical", variant{Edits: true})},
 		{"longer script that builds objects", true, []contender{buildingObjects()}},
 	}

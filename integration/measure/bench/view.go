@@ -62,9 +62,10 @@ func featureView() view {
 
 func peers() []string { return []string{"nginx", "haproxy", "relay"} }
 
-func cpuOf(m measurement) float64      { return m.cpu }
-func p99Of(m measurement) float64      { return m.p99.Seconds() * 1e3 }
-func residentOf(m measurement) float64 { return float64(m.resident) }
+func cpuOf(m measurement) float64        { return m.cpu }
+func millicoresOf(m measurement) float64 { return m.millicores }
+func p99Of(m measurement) float64        { return m.p99.Seconds() * 1e3 }
+func residentOf(m measurement) float64   { return float64(m.resident) }
 
 func whole(f float64) string     { return fmt.Sprintf("%.0f", f) }
 func tenths(f float64) string    { return fmt.Sprintf("%.1f", f) }
