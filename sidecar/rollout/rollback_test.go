@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"outrider/scripting"
@@ -178,8 +178,8 @@ func TestRolledBackVersionDoesNotBlockNewSettings(t *testing.T) {
 
 const readsAHeader = "function route(req) { return req.headers.get('x-stuck') ?? 'two'; }"
 
-// A stuckRequest spins when a script reads x-stuck, like a built-in function that cannot be interrupted. If it
-// used no CPU time, the watchdog could not tell it from a call that a busy machine has paused.
+// A stuckRequest blocks when a script reads x-stuck, like a built-in function that cannot be interrupted. It needs
+// fake time: the watchdog could not tell it from a call that a busy machine has paused.
 type stuckRequest struct {
 	get
 
@@ -187,13 +187,8 @@ type stuckRequest struct {
 }
 
 func (r stuckRequest) Header(name string) (string, bool) {
-	for name == "x-stuck" {
-		select {
-		case <-r.release:
-			return "", false
-		default:
-			runtime.Gosched()
-		}
+	if name == "x-stuck" {
+		<-r.release
 	}
 	return "", false
 }
@@ -218,47 +213,55 @@ func (s *site) startStuckCalls() (release func()) {
 }
 
 func TestVersionWithStuckCallsIsRolledBack(t *testing.T) {
-	s := open(t, always("one"), func(with *setup) { with.settings.Timeout = 20 * time.Millisecond }).watched()
-	before := s.Status().Version
-	s.write(readsAHeader)
-	s.awaitNew(before)
-	s.startStuckCalls()
-	s.await("the version before is back", func() bool {
-		s.Judge()
-		return s.Status().Version == before
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := open(t, always("one"), func(with *setup) { with.settings.Timeout = 20 * time.Millisecond })
+		before := s.Status().Version
+		s.save(readsAHeader)
+		s.startStuckCalls()
+		s.await("the version before is back", func() bool {
+			s.Judge()
+			return s.Status().Version == before
+		})
 	})
 }
 
 func TestOnlyVersionIsDisabledIfItsCallsAreStuck(t *testing.T) {
-	s := open(t, readsAHeader, func(with *setup) {
-		with.settings.Timeout = 20 * time.Millisecond
-		with.settings.OnError = "one"
-	}).watched()
-	s.startStuckCalls()
-	s.await("the log says that it is disabled", func() bool {
-		s.Judge()
-		return s.log.count("is disabled") == 1
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := open(t, readsAHeader, func(with *setup) {
+			with.settings.Timeout = 20 * time.Millisecond
+			with.settings.OnError = "one"
+		})
+		s.startStuckCalls()
+		s.await("the log says that it is disabled", func() bool {
+			s.Judge()
+			return s.log.count("is disabled") == 1
+		})
+		if d := s.Route(from(1, "/")); d.Outcome != scripting.Busy || d.Cluster != "one" {
+			t.Errorf("it is still called: %+v", d)
+		}
+		s.save(always("two"))
+		s.awaitDecision("two")
 	})
-	if d := s.Route(from(1, "/")); d.Outcome != scripting.Busy || d.Cluster != "one" {
-		t.Errorf("it is still called: %+v", d)
-	}
-	s.write(always("two"))
-	s.awaitDecision("two")
 }
 
 func TestDisabledVersionIsEnabledOnceItsCallsHaveReturned(t *testing.T) {
-	s := open(t, readsAHeader, func(with *setup) { with.settings.Timeout = 20 * time.Millisecond })
-	release := s.startStuckCalls()
-	s.await("the log says that it is disabled", func() bool {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := open(t, readsAHeader, func(with *setup) { with.settings.Timeout = 20 * time.Millisecond })
+		release := s.startStuckCalls()
+		s.await("the log says that it is disabled", func() bool {
+			s.Judge()
+			return s.log.count("is disabled") == 1
+		})
+		release()
 		s.Judge()
-		return s.log.count("is disabled") == 1
+		if s.log.count("is enabled again") != 1 {
+			t.Fatal("the script is still disabled")
+		}
+		s.awaitDecision("two")
 	})
-	release()
-	s.Judge()
-	if s.log.count("is enabled again") != 1 {
-		t.Fatal("the script is still disabled")
-	}
-	s.awaitDecision("two")
 }
 
 func TestTheLastGoodVersionOutlivesARestart(t *testing.T) {
