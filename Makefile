@@ -41,16 +41,18 @@ OUTSIDE = $(addprefix %/integration/test/,e2e manual services systemd)
 SEQUENTIAL = $(addprefix %/,sidecar $(addprefix integration/tools/,comments module seed) \
 	$(addprefix scripting/,excerpt secret spelling yamltext internal/builtin internal/chars internal/jsvalue internal/rewrite internal/srcfile) \
 	$(addprefix sidecar/,cli/compose cli/terminal config http1 netaddr proxyproto internal/appenv internal/hostlist internal/match))
+# Each of its inputs runs other features side by side, so the race detector gets them all.
+COMBINED = integration/test/combined
 raced = $(filter-out $(if $(everything),$(OUTSIDE) $(SEQUENTIAL)),$(tested))
 
 # The suites of make test-all, in groups that can run on separate machines.
-RACE_SUITES      = race race-tls portable network alloc
+RACE_SUITES      = sweep race race-tls portable network alloc
 CONTAINER_SUITES = compose wire
 OTHER_SUITES     = backends clients dashboard examples readme outbound php doctor scripts systemd http2 acme prometheus attach kubernetes tools chart release memory
 SUITES           = $(OTHER_SUITES) $(RACE_SUITES) $(CONTAINER_SUITES)
 
-# make test tries a sample of each sweep, and these try all inputs.
-$(SUITES) fuzz soak simulate: export TEST_SWEEP = 1
+# make test and the race detector get a sample of each sweep, and these try all inputs.
+$(filter-out race race-tls,$(SUITES)) fuzz soak simulate: export TEST_SWEEP = 1
 
 # The tests of make compose that make test-integration runs.
 BASIC_TESTS = TestDefaultRuleChoosesTheClusterAndBackendsTakeTurns TestKilledBackendFailsNoRequestWithGossip \
@@ -112,7 +114,7 @@ test-all: ## all suites that make test does not include; as root
 	@integration/needs.sh root tests dockerd
 	$(MAKE) -j1 --keep-going $(SUITES)
 
-test-race: $(RACE_SUITES) ## the part of test-all that repeats tests with the race detector and other transports
+test-race: $(RACE_SUITES) ## the part of test-all that repeats tests with all inputs, the race detector and other transports
 test-containers: $(CONTAINER_SUITES) ## the part of test-all that needs Docker
 test-others: $(OTHER_SUITES) ## the rest of test-all
 
@@ -123,10 +125,13 @@ suites:
 
 ##@ The suites of test-all
 
-# Property tests try 20 cases here, and 100 in make test.
+sweep: ## the tests of make test with all their inputs; PACKAGES
+	@$(MAKE) --no-print-directory test
+
 race: ## the tests of make test with the race detector, and the proxy's scenarios on real sockets; PACKAGES
 	@integration/needs.sh cc
-	@RAPID_CHECKS=20 TEST_TRANSPORT=$(if $(filter linux,$(shell go env GOOS)),poller,net) $(RACE) -timeout 20m -p 3 -parallel 4 $(raced)
+	@TEST_TRANSPORT=$(if $(filter linux,$(shell go env GOOS)),poller,net) $(RACE) -timeout 20m -p 3 -parallel 4 $(filter-out %/$(COMBINED),$(raced))
+	$(if $(filter %/$(COMBINED),$(raced)),TEST_SWEEP=1 $(RACE) -timeout 20m ./$(COMBINED))
 
 race-tls: ## the proxy's tests over TLS, with the race detector
 	@integration/needs.sh cc

@@ -1,5 +1,6 @@
 // Package seed gives tests with random input a fixed seed, so that they cannot fail a change by chance.
 // Importing it does the same for rapid. RAPID_SEED chooses another seed, or a random one if it is 0.
+// With the fixed seed, rapid tries all its cases only in a full sweep.
 package seed
 
 import (
@@ -10,19 +11,30 @@ import (
 	"testing"
 
 	_ "pgregory.net/rapid" // defines rapidFlag
+
+	"outrider/integration/tools/sweep"
 )
 
 const (
-	rapidFlag   = "rapid.seed"
-	defaultSeed = 1
+	rapidFlag    = "rapid.seed"
+	defaultSeed  = 1
+	sampleChecks = 20
 )
 
-//nolint:gochecknoinits,forbidigo // rapid takes its seed only from a flag, which the command line may still change
+//nolint:gochecknoinits // rapid takes its settings only from flags, which the command line may still change
 func init() {
-	if os.Getenv("RAPID_SEED") != "" {
+	setDefault(rapidFlag, "RAPID_SEED", defaultSeed)
+	if !sweep.Full() && chosen() == defaultSeed {
+		setDefault("rapid.checks", "RAPID_CHECKS", sampleChecks)
+	}
+}
+
+// setDefault sets a flag, unless rapid has taken it from a variable.
+func setDefault(name, variable string, value int) {
+	if os.Getenv(variable) != "" { //nolint:forbidigo // only tests import this package
 		return
 	}
-	if err := flag.Set(rapidFlag, strconv.Itoa(defaultSeed)); err != nil {
+	if err := flag.Set(name, strconv.Itoa(value)); err != nil {
 		panic(err)
 	}
 }

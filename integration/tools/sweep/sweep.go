@@ -1,5 +1,5 @@
 // Package sweep keeps go test quick where a test repeats one check for many inputs. Such a test tries a
-// sample, unless TEST_SWEEP is set, as it is in every suite of make test-all.
+// sample, unless TEST_SWEEP is set, as it is in make sweep.
 package sweep
 
 import "os"
@@ -13,4 +13,12 @@ func Size[T any](sample, full T) T {
 		return full
 	}
 	return sample
+}
+
+// Every returns all inputs in a full sweep, and otherwise every nth, beginning with the first.
+func Every[T any](n int, inputs []T) (chosen []T) {
+	for i := 0; i < len(inputs); i += Size(n, 1) {
+		chosen = append(chosen, inputs[i])
+	}
+	return chosen
 }
