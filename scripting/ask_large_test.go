@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/sweep"
 )
 
 func answering(body string) func(*Options) {
@@ -45,9 +47,9 @@ func (r *reservingRequest) Wait(f func()) (refused *Respond) {
 func TestLargeResponseReadsLikeASmallOne(t *testing.T) {
 	nested := func(depth int) string { return strings.Repeat("[", depth) + strings.Repeat("]", depth) }
 	for _, body := range []string{`{"a":[1],"b":2}`, "null", "7", `{"a":`, "<p>", "\"Zo\xeb\xeb\"", "\uFEFF{}", nested(99), nested(100)} {
-		for _, code := range []string{"r.json?.a", "r", "{ ...r }", "Object.keys(r)", "'json' in r", "structuredClone(r)", "r.json === r.json", "r.text.trim()"} {
+		for _, code := range sweep.Every(2, []string{"r.json?.a", "r", "{ ...r }", "Object.keys(r)", "'json' in r", "structuredClone(r)", "r.json === r.json", "r.text.trim()"}) {
 			read := func(body string) string {
-				return load(t, "function route(req, ctx) { const r = ctx.ask('two'); return { respond: { body: JSON.stringify(["+code+"]) } } }", answering(body)).eval(t, get("/"))
+				return load(t, "function route(req, ctx) { const r = ctx.ask('two'); return { respond: { body: JSON.stringify(["+code+"]) } } }", answering(body), oneWorker).eval(t, get("/"))
 			}
 			if small, large := read(body), read(body+strings.Repeat(" ", 64<<10)); small != large {
 				t.Errorf("%s of %q: got %s, want %s", code, body, large, small)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/sweep"
 	"outrider/scripting/internal/jsvalue"
 	"outrider/scripting/internal/srcfile"
 )
@@ -140,19 +141,19 @@ func TestDeepNestingIsRejectedBeforeParsing(t *testing.T) {
 }
 
 func TestNestingJustBelowTheLimitIsAccepted(t *testing.T) {
-	for name, code := range map[string]string{
-		"brackets":  "let x = " + strings.Repeat("[", srcfile.MaxBrackets-2) + strings.Repeat("]", srcfile.MaxBrackets-2),
-		"blocks":    strings.Repeat("{", srcfile.MaxBrackets-2) + strings.Repeat("}", srcfile.MaxBrackets-2),
-		"unary":     "let x = " + strings.Repeat("!", srcfile.MaxChain-10) + "1",
-		"plus":      "let x = 1" + strings.Repeat("+1", srcfile.MaxChain-10),
-		"members":   "let f = () => a" + strings.Repeat(".b", srcfile.MaxChain-10),
-		"ternaries": "let x = 1" + strings.Repeat("?1:1", srcfile.MaxChain/2-10),
-		"else ifs":  strings.Repeat("if(1){}else ", srcfile.MaxChain/6) + "{}",
-		"arrows":    "let x = " + strings.Repeat("a=>", srcfile.MaxChain/2-10) + "1",
-	} {
-		_, err := tryLoad(t, code+";\nfunction route() { return 'one'; }", func(o *Options) { o.Workers = 1 })
+	for _, row := range sweep.Every(2, []struct{ name, code string }{
+		{"brackets", "let x = " + strings.Repeat("[", srcfile.MaxBrackets-2) + strings.Repeat("]", srcfile.MaxBrackets-2)},
+		{"blocks", strings.Repeat("{", srcfile.MaxBrackets-2) + strings.Repeat("}", srcfile.MaxBrackets-2)},
+		{"unary", "let x = " + strings.Repeat("!", srcfile.MaxChain-10) + "1"},
+		{"plus", "let x = 1" + strings.Repeat("+1", srcfile.MaxChain-10)},
+		{"members", "let f = () => a" + strings.Repeat(".b", srcfile.MaxChain-10)},
+		{"ternaries", "let x = 1" + strings.Repeat("?1:1", srcfile.MaxChain/2-10)},
+		{"else ifs", strings.Repeat("if(1){}else ", srcfile.MaxChain/6) + "{}"},
+		{"arrows", "let x = " + strings.Repeat("a=>", srcfile.MaxChain/2-10) + "1"},
+	}) {
+		_, err := tryLoad(t, row.code+";\nfunction route() { return 'one'; }", func(o *Options) { o.Workers = 1 })
 		if err != nil && strings.Contains(err.Error(), "nested too deeply") {
-			t.Errorf("%s: %.200v", name, err)
+			t.Errorf("%s: %.200v", row.name, err)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/sweep"
 	"outrider/scripting"
 	"outrider/scripting/cases"
 	"outrider/scripting/record"
@@ -53,7 +54,7 @@ func fullRequest() cases.RequestSpec {
 }
 
 func TestARecordedCasePasses(t *testing.T) {
-	for _, condition := range []string{
+	for _, condition := range sweep.Every(2, []string{
 		"Object.keys(req.cookies).includes('wp_7')", "Object.keys(req.headers).includes('x-beta')", "req.cookies.Tier === 'gold'",
 		"req.headers.get('X-Beta') + req.headers.get('x-beta') === '11'", "req.headers.get('host') === 'shop:8443'",
 		"req.id === 'r7'", "req.tls?.subject === 'CN=web'", "ctx.now > 5", "req.query.beta", "req.headers.get('authorization')",
@@ -61,7 +62,7 @@ func TestARecordedCasePasses(t *testing.T) {
 		"[req.tls?.names, req.tls?.emails, req.tls?.ips].join(' ') === 'web.test,spiffe://a/b ann@web.test ::1'",
 		"ctx.clusters.one.healthy === 1", "ctx.ask('two', { path: '/' }).json?.a", "ctx.ask('two').json?.token", "ctx.ask('two').text",
 		"ctx.ask('two').status === 403",
-	} {
+	}) {
 		spec := fullRequest()
 		if strings.Contains(condition, "req.form") {
 			spec.Body, spec.Headers = "plan=a+b&other=1", []cases.Header{{Name: "Content-Type", Value: "application/x-www-form-urlencoded"}}

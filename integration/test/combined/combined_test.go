@@ -21,7 +21,7 @@ const fixedSeeds = 30
 // Scenarios run one at a time, because sockets and goroutines are counted for the whole process.
 func TestFeaturesInCombination(t *testing.T) {
 	covered := newCoverage()
-	fixed := forSeeds(t, sweep.Size[uint64](6, fixedSeeds), func(t *testing.T, seed uint64) { runScenario(t, newScenario(seed), covered) })
+	fixed := forSeeds(t, sweep.Size[uint64](4, fixedSeeds), func(t *testing.T, seed uint64) { runScenario(t, newScenario(seed), covered) })
 	if fixed && !t.Failed() && covered.scenarios == fixedSeeds { // a sample or -run selects fewer
 		covered.check(t)
 	}

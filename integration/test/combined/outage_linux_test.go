@@ -41,7 +41,7 @@ func TestBystandersOutlastAnOutageAmongClientsThatLeave(t *testing.T) {
 	checkLeaksAtEnd(t)
 	var scenarios sync.WaitGroup
 	defer scenarios.Wait()
-	for _, transport := range transports[:sweep.Size(3, len(transports))] {
+	for _, transport := range transports[:sweep.Size(2, len(transports))] {
 		s := &scenario{setup: setup{versions: []version{{}}, bodyLimit: 1 << 20, cassetteMode: "auto"}}
 		s.set("limits.buffers: 16MiB", "log.access.mode: off")
 		if transport.apply != nil {
