@@ -18,6 +18,7 @@ function route(req, ctx) {
 
 // Sessions that hold tokens with many groups are split into cookies of 4 KB.
 func TestLargeSessionsPassForwardAuthentication(t *testing.T) {
+	t.Parallel()
 	var cookies []string
 	for i := range 8 {
 		cookies = append(cookies, fmt.Sprintf("session_%d=%s", i, strings.Repeat("s", 4000)))

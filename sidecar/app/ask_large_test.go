@@ -17,6 +17,7 @@ func listingRights(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestCrowdReadsTwoResponsesThatEachExceedTheShareWhenParsed(t *testing.T) {
+	t.Parallel()
 	const script = `function route(req, ctx) {
   const path = end => ctx.ask('two', { path: req.path + end }).json.path;
   return { respond: { body: path('a') + path('b') } };
@@ -36,6 +37,7 @@ func TestCrowdReadsTwoResponsesThatEachExceedTheShareWhenParsed(t *testing.T) {
 }
 
 func TestClientGets503IfNoRoomComesForAResponse(t *testing.T) {
+	t.Parallel()
 	const script = "function route(req, ctx) { try { ctx.ask('two'); ctx.ask('one') } finally { return { respond: { status: 200 } } } }"
 	one, two, hang := newBackend(t, "one"), newBackend(t, "two"), make(chan struct{})
 	one.does(func(http.ResponseWriter, *http.Request) { <-hang })
@@ -65,6 +67,7 @@ func (h holdingHook) Fire(e *logrus.Entry) error {
 }
 
 func TestClientGets503WhileAFallbackVersionHoldsTheRoomForParsing(t *testing.T) {
+	t.Parallel()
 	const script = "function route(req, ctx) { %s if (ctx.ask('two', { path: req.path }).json?.path === '/first') console.log('hold me'); return 'one' }"
 	two := newBackend(t, "two")
 	two.does(listingRights)
@@ -89,6 +92,7 @@ func TestClientGets503WhileAFallbackVersionHoldsTheRoomForParsing(t *testing.T) 
 }
 
 func TestResponseThatIsTooLargeGetsItsReasonInTheLog(t *testing.T) {
+	t.Parallel()
 	two := newBackend(t, "two")
 	two.does(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, 2<<20)) })
 	s := startScript(t, "function route(req, ctx) { return { respond: { status: ctx.ask('two').status } } }", twoClusters(newBackends(t, "one"), []*backend{two}, seldom))

@@ -56,6 +56,7 @@ func (s *sidecar) askWith(client *http.Client, path, token string) answer {
 }
 
 func TestScriptSendsASubrequestToAnotherCluster(t *testing.T) {
+	t.Parallel()
 	one, two := newBackend(t, "one"), newBackend(t, "two")
 	one.does(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -88,6 +89,7 @@ func TestScriptSendsASubrequestToAnotherCluster(t *testing.T) {
 }
 
 func TestReplayAndShadowSendNoSubrequests(t *testing.T) {
+	t.Parallel()
 	two := newBackend(t, "two")
 	two.does(authorizing)
 	next := filepath.Join(t.TempDir(), "next.js")
@@ -113,6 +115,7 @@ func TestReplayAndShadowSendNoSubrequests(t *testing.T) {
 
 // A cluster that does not answer keeps only the requests waiting for which it was asked, and a part of these.
 func TestHangingSharedSubrequestDoesNotDelayOtherRequests(t *testing.T) {
+	t.Parallel()
 	two, hang := newBackend(t, "two"), make(chan struct{})
 	release := sync.OnceFunc(func() { close(hang) })
 	two.does(func(http.ResponseWriter, *http.Request) { <-hang })
@@ -139,6 +142,7 @@ func TestHangingSharedSubrequestDoesNotDelayOtherRequests(t *testing.T) {
 }
 
 func TestFallbackVersionCanSendASubrequest(t *testing.T) {
+	t.Parallel()
 	two := newBackend(t, "two")
 	two.does(authorizing)
 	s := startScript(t, asking, twoClusters(newBackends(t, "one"), []*backend{two}, seldom))
@@ -155,6 +159,7 @@ func TestFallbackVersionCanSendASubrequest(t *testing.T) {
 }
 
 func TestSubrequestIsCancelledWhenItsClientDisconnects(t *testing.T) {
+	t.Parallel()
 	two, release := newBackend(t, "two"), make(chan struct{})
 	defer close(release)
 	two.does(func(http.ResponseWriter, *http.Request) { <-release })
@@ -170,6 +175,7 @@ func TestSubrequestIsCancelledWhenItsClientDisconnects(t *testing.T) {
 
 // The tables of the example cannot give its two subrequests different responses.
 func TestPolicyExampleAdmitsOnlyIfBothServersAgree(t *testing.T) {
+	t.Parallel()
 	script, err := filepath.Abs("../../scripts/examples/policy.ts")
 	if err != nil {
 		t.Fatal(err)

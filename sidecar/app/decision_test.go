@@ -96,6 +96,7 @@ func TestEveryKindOfDecisionIsApplied(t *testing.T) {
 }
 
 func TestAScriptsKeyStaysOnOneBackend(t *testing.T) {
+	t.Parallel()
 	s := manyForms(t, "")
 	homes := make(map[string]int)
 	for i := range 30 {

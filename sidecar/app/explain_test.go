@@ -130,6 +130,7 @@ func recalled(s *sidecar, id string) (e *admin.Explanation, is bool) {
 }
 
 func TestAHypotheticalRequestIsExplainedWithEachCandidateBackend(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a", "one-b")
 	s := start(t, twoClusters(one, newBackends(t, "two-a"), quick))
 	s.awaitReady()
@@ -186,6 +187,7 @@ func TestABackendThatIsConfiguredByNameIsExplainedWithItsAddress(t *testing.T) {
 }
 
 func TestAHypotheticalRequestIsNeitherCountedNorRecorded(t *testing.T) {
+	t.Parallel()
 	s, _ := scripted(t, "function route(req) {\n  return req.headers.get('authorization') ? 'one' : 'two';\n}", "")
 	e, err := s.Explain(admin.ExplainRequest{Method: "GET", URL: "/", Headers: [][2]string{{"Authorization", "Bearer very-secret"}}})
 	if err != nil {
@@ -203,6 +205,7 @@ func TestAHypotheticalRequestIsNeitherCountedNorRecorded(t *testing.T) {
 }
 
 func TestCredentialsThatAScriptSetsAreExplainedAsHashes(t *testing.T) {
+	t.Parallel()
 	s, _ := scripted(t, `function route(req, ctx) {
   const user = req.cookies.get('id');
   return {

@@ -61,6 +61,7 @@ func TestFailuresAreGroupedByReasonWithWhatTheyHaveInCommon(t *testing.T) {
 }
 
 func TestWithoutARecordFailuresAreUnknown(t *testing.T) {
+	t.Parallel()
 	s := start(t, twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom)+"script: { record: 0 }\n")
 	if _, err := s.Failures(); err == nil || !strings.Contains(err.Error(), "script.record") {
 		t.Errorf("the error is %v", err)

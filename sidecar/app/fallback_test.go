@@ -29,6 +29,7 @@ func (s *sidecar) put(path, body string) answer {
 const neverRollBack = "script: { timeout: 10s, record: 0, body: 16KiB, rollback: { error_rate: 100%, window: 1h } }\n"
 
 func TestAFallbackReadsTheBodyAsIfItRanAlone(t *testing.T) {
+	t.Parallel()
 	s := startEchoing(t, byModel, neverRollBack)
 	var file strings.Builder
 	for i := range 20000 {
@@ -48,6 +49,7 @@ func TestAFallbackReadsTheBodyAsIfItRanAlone(t *testing.T) {
 }
 
 func TestAFallbackGetsTheResponseToItsOwnSubrequest(t *testing.T) {
+	t.Parallel()
 	auth := newBackend(t, "auth")
 	auth.does(authorizing)
 	s := startScript(t, asking, twoClusters(newBackends(t, "one"), []*backend{auth}, seldom)+neverRollBack)
@@ -60,6 +62,7 @@ func TestAFallbackGetsTheResponseToItsOwnSubrequest(t *testing.T) {
 }
 
 func TestFailingGuardFailsClosedDespiteADefaultCluster(t *testing.T) {
+	t.Parallel()
 	s, _ := scripted(t, asking, "default_cluster: one\n")
 	if a := s.askWith(s.client, "/", strings.Repeat("x", 17000)); a.status != http.StatusInternalServerError {
 		t.Errorf("got %d %s", a.status, a.body)
@@ -70,6 +73,7 @@ func TestFailingGuardFailsClosedDespiteADefaultCluster(t *testing.T) {
 }
 
 func TestBodyParsingWaitsForMemory(t *testing.T) {
+	t.Parallel()
 	s := startEchoing(t, byModel, "limits: { buffers: 16MiB, head_timeout: 1m }\n")
 	numbers := func(n int) string { return "[" + strings.Repeat("1,", n) + "1]" }
 	var clients sync.WaitGroup

@@ -14,6 +14,7 @@ import (
 )
 
 func TestDelayDoesNotTreatHTTP2EndStreamAsAHalfClose(t *testing.T) {
+	t.Parallel()
 	s := startScript(t, faulty, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), seldom)+"limits: { half_close: 1ms }\n")
 	s.client = overHTTP2(t)
 	if a := s.get("/delay"); a.status != http.StatusOK {

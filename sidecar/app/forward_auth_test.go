@@ -43,6 +43,7 @@ func startForwardAuthentication(t *testing.T, more string) *sidecar {
 }
 
 func TestClientCannotForgeForwardingHeadersOfASubrequest(t *testing.T) {
+	t.Parallel()
 	stranger, proxy := startForwardAuthentication(t, ""), startForwardAuthentication(t, "trusted_proxies: [127.0.0.1]\n")
 	for _, c := range []struct{ name, sent, own, fromStranger, fromProxy string }{
 		{"X-Forwarded-Proto", "", "https", "https", "https"},
@@ -78,6 +79,7 @@ func TestClientCannotForgeForwardingHeadersOfASubrequest(t *testing.T) {
 }
 
 func TestASubrequestWithTheClientsHeadersHasNoBodyAndOneCookieField(t *testing.T) {
+	t.Parallel()
 	s := startForwardAuthentication(t, "")
 	for protocol, client := range map[string]*http.Client{"HTTP/1.1": s.client, "HTTP/2": overHTTP2(t)} {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+s.addr+"/Content-Length/Expect/Cookie", strings.NewReader("body"))
@@ -97,6 +99,7 @@ func TestASubrequestWithTheClientsHeadersHasNoBodyAndOneCookieField(t *testing.T
 }
 
 func TestSubrequestCookiesReachTheClientSeparatelyAndAreNotRecorded(t *testing.T) {
+	t.Parallel()
 	s := startForwardAuthentication(t, "")
 	want := []string{"a=secret-1; Expires=Thu, 01 Jan 2032 00:00:00 GMT", "b=secret-2"}
 	for refresh, status := range map[string]int{"accepted": http.StatusOK, "refused": http.StatusUnauthorized} {
@@ -115,6 +118,7 @@ func TestSubrequestCookiesReachTheClientSeparatelyAndAreNotRecorded(t *testing.T
 
 // The proxy's errors have status 200 for gRPC clients, which a script would take for permission.
 func TestASubrequestWithTheHeadersOfAGRPCCallFailsWithAStatus(t *testing.T) {
+	t.Parallel()
 	service := newBackend(t, "two")
 	service.does(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	s := startScript(t, `function route(req, ctx) {

@@ -8,6 +8,7 @@ import (
 )
 
 func TestAHeaderEditRemovesTheUnderscoreSpelling(t *testing.T) {
+	t.Parallel()
 	b := newBackend(t, "one")
 	b.does(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, r.Header.Values("X-User-Id"), r.Header.Values("X_User-Id"), r.Header.Values("X_Role"), r.Header.Values("X_Other"))
@@ -22,6 +23,7 @@ func TestAHeaderEditRemovesTheUnderscoreSpelling(t *testing.T) {
 }
 
 func TestTheSidecarsOwnErrorsCarryResponseHeaders(t *testing.T) {
+	t.Parallel()
 	b := newBackend(t, "one")
 	s := startScript(t, `function route() {
   const responseHeaders = { 'Access-Control-Allow-Origin': '*', 'Retry-After': 9, 'Cache-Control': 'max-age=600', 'Content-Type': 'text/html' };

@@ -10,6 +10,7 @@ import (
 
 // The backend speaks HTTP/2, whose windows are smaller than the buffers of a loopback socket.
 func TestABackendCanEchoALongBodyThatTheScriptHasRead(t *testing.T) {
+	t.Parallel()
 	echo := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.Copy(w, r.Body) }))
 	echo.Config.Protocols = new(http.Protocols)
 	echo.Config.Protocols.SetUnencryptedHTTP2(true)

@@ -86,6 +86,7 @@ func TestADrainingSidecarStillServesWhileUnready(t *testing.T) {
 }
 
 func TestRequestIsAbortedAfterTheGracePeriod(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	hang(one[0])
 	s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    %s\nshutdown: { grace: 100ms }\n", list(one...), seldom))
@@ -102,6 +103,7 @@ func TestRequestIsAbortedAfterTheGracePeriod(t *testing.T) {
 
 // With many clusters it takes a moment until all names are resolved.
 func TestFirstRequestAfterStartFindsABackend(t *testing.T) {
+	t.Parallel()
 	far := newBackends(t, "far")
 	many := func(prefix string) string {
 		text := fmt.Sprintf("listen: [{ address: '127.0.0.1:0', cluster: %s99 }]\nclusters:\n", prefix)
@@ -135,6 +137,7 @@ func TestFirstRequestAfterStartFindsABackend(t *testing.T) {
 }
 
 func TestClusterAddedByAReloadHasBackendsImmediately(t *testing.T) {
+	t.Parallel()
 	far := newBackends(t, "far")
 	some := func(n int) string {
 		text := "clusters:\n"
@@ -254,6 +257,7 @@ func TestRunEndsWhenOnOpenFails(t *testing.T) {
 }
 
 func TestStatusAndAdminListeners(t *testing.T) {
+	t.Parallel()
 	ports := freeAddresses(t, 2)
 	status, operator := ports[0], ports[1]
 	one, two := newBackends(t, "one-a"), newBackends(t, "two-a")

@@ -50,6 +50,7 @@ func countOf(statuses []int, status int) (n int) {
 }
 
 func TestRequestsBeyondALimitGet429(t *testing.T) {
+	t.Parallel()
 	page := new(status)
 	s := startScript(t, limitedScript, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), seldom)+withStatus, page.option)
 	for name, client := range map[string]*http.Client{"/1": s.client, "/2": overHTTP2(t)} {
@@ -71,6 +72,7 @@ func TestRequestsBeyondALimitGet429(t *testing.T) {
 
 // A client without the header shares no bucket with others, and cannot use that of an address.
 func TestWithoutAKeyTheClientsAddressIsLimited(t *testing.T) {
+	t.Parallel()
 	s := startScript(t, limitedScript, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), seldom))
 	if statuses, _ := s.askAs(s.client, "/", "127.0.0.1", 4); countOf(statuses, 429) != 1 {
 		t.Errorf("with the address as the key: %v", statuses)
@@ -81,6 +83,7 @@ func TestWithoutAKeyTheClientsAddressIsLimited(t *testing.T) {
 }
 
 func TestALimitCountsIPv6ClientsByTheirNetworkOnRequest(t *testing.T) {
+	t.Parallel()
 	s, _ := scripted(t, `
 function route(req) {
   const options = { '/64': { ipv6Prefix: 64 }, '/16': { ipv6Prefix: 16 }, '/key': { key: req.ip, ipv6Prefix: 64 } };
@@ -101,6 +104,7 @@ function route(req) {
 }
 
 func TestSidecarsShareTheLimitOfAFleet(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "route.js")
 	writeFile(t, file, strings.Replace(limitedScript, "3/h", "6/h", 1))
 	all := startPeers(t, same(twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), seldom)+fmt.Sprintf("script: { file: %q, timeout: 10s }\n", file)), "web-1", "web-2")
@@ -134,6 +138,7 @@ func startCombining(t *testing.T) *sidecar {
 }
 
 func TestALimitAndHeaderEditsApplyToTheScriptsOwnResponse(t *testing.T) {
+	t.Parallel()
 	s := startCombining(t)
 	for _, step := range []struct {
 		team   string
@@ -147,6 +152,7 @@ func TestALimitAndHeaderEditsApplyToTheScriptsOwnResponse(t *testing.T) {
 }
 
 func TestARequestThatOneLimitRefusesCountsForNoOther(t *testing.T) {
+	t.Parallel()
 	s := startCombining(t)
 	statuses, last := s.askAs(s.client, "/list", "red", 5)
 	if policy := last.Header.Get("RateLimit-Policy"); countOf(statuses, 200) != 1 || policy != `"default";q=1;w=900` {
@@ -160,6 +166,7 @@ func TestARequestThatOneLimitRefusesCountsForNoOther(t *testing.T) {
 }
 
 func TestALimitHasItsOwnRefusalToWhichOnDoesNotReact(t *testing.T) {
+	t.Parallel()
 	s := startCombining(t)
 	s.askAs(s.client, "/own", "", 1)
 	for _, client := range []*http.Client{s.client, overHTTP2(t)} {

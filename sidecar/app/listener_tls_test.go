@@ -65,6 +65,7 @@ func servedName(t testing.TB, addr, name string, pool *x509.CertPool) string {
 }
 
 func TestListenerSelectsItsCertificateBySNI(t *testing.T) {
+	t.Parallel()
 	one := newBackend(t, "one-a")
 	one.does(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, r.Header.Get("X-Forwarded-Proto")) })
 	ca, dir := newAuthority(t), t.TempDir()
@@ -92,6 +93,7 @@ clusters: { one: { backends: %s, %s } }
 }
 
 func TestTLSSessionIsResumed(t *testing.T) {
+	t.Parallel()
 	one := newBackend(t, "one-a")
 	ca := newAuthority(t)
 	cert, key := ca.issue(t.TempDir(), "shop.test", time.Now().Add(time.Hour))
@@ -177,6 +179,7 @@ clusters: { one: { backends: %s, %s } }
 }
 
 func TestClientsNeedACertificateOfTheRightAuthority(t *testing.T) {
+	t.Parallel()
 	one := newBackend(t, "one-a")
 	ours, theirs, dir := newAuthority(t), newAuthority(t), t.TempDir()
 	cert, key := ours.issue(dir, "shop.test", time.Now().Add(time.Hour))
@@ -242,6 +245,7 @@ func TestClientsNeedACertificateOfTheRightAuthority(t *testing.T) {
 }
 
 func TestACleartextRequestToATLSListenerGetsAnErrorThatSaysSo(t *testing.T) {
+	t.Parallel()
 	one := newBackend(t, "one-a")
 	cert, key := newAuthority(t).issue(t.TempDir(), "shop.test", time.Now().Add(time.Hour))
 	s := start(t, fmt.Sprintf(`
@@ -299,6 +303,7 @@ clusters: { one: { backends: %s, %s } }
 }
 
 func TestClientsThatNeverFinishTheirHandshakeAreEvicted(t *testing.T) {
+	t.Parallel()
 	const limit = 8
 	one, authority := newBackend(t, "one-a"), newAuthority(t)
 	cert, key := authority.issue(t.TempDir(), "shop.test", time.Now().Add(time.Hour))

@@ -17,6 +17,7 @@ function route(req, ctx) {
 
 // The canary fails every request. Its own failures end its traffic, and no client notices any.
 func TestAScriptSuspendsACanaryThatFails(t *testing.T) {
+	t.Parallel()
 	one, two := newBackend(t, "one-a"), newBackend(t, "two-a")
 	two.does(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(500) })
 	s := startScript(t, judgingScript, twoClusters([]*backend{one}, []*backend{two}, seldom))

@@ -107,6 +107,7 @@ func (s *sidecar) mirrorOf() (m admin.MirrorStatus) {
 }
 
 func TestResponsesOfAMirrorThatDifferAreCountedAndShown(t *testing.T) {
+	t.Parallel()
 	two := newBackend(t, "two")
 	two.does(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/v2/bad" {
@@ -188,6 +189,7 @@ func TestACopyNeverGoesToTheBackendOfTheRequest(t *testing.T) {
 }
 
 func TestRequestThatCannotBeMirroredIsStillForwarded(t *testing.T) {
+	t.Parallel()
 	two := newBackend(t, "two")
 	s := startScript(t, mirrored, twoClusters(newBackends(t, "one"), []*backend{two}, seldom))
 	if a := post(t, s.client, "http://"+s.addr+"/", strings.Repeat("x", 3<<20), true); a.status != 200 {

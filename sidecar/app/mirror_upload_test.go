@@ -11,6 +11,7 @@ import (
 
 // The race detector reports it if the mirror looks at the body while the upload still runs.
 func TestAnUploadWhoseResponseBreaksOffIsNotMirrored(t *testing.T) {
+	t.Parallel()
 	one := newBackend(t, "one-a")
 	one.does(func(w http.ResponseWriter, r *http.Request) {
 		c := http.NewResponseController(w)

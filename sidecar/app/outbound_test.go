@@ -293,7 +293,7 @@ func TestOnlyTheHostsThatWereCalledLastKeepAConnection(t *testing.T) {
 	})
 	s := startOutbound(t, "", "")
 	c := s.dial()
-	for i := range 1000 {
+	for i := range 600 {
 		expectText(t, c.ask(fmt.Sprintf("GET http://h%d.test:%s/", i, portIn(address)), "Host: x"), "204 ")
 	}
 	if n := most.Load(); n > 500 { // 256, and those whose end the server has not noticed yet

@@ -68,6 +68,7 @@ func (s *sidecar) with(client *http.Client, path, name, value string) (answer, e
 }
 
 func TestFiftyConcurrentTestsWithTheirOwnFaultsDoNotAffectEachOther(t *testing.T) {
+	t.Parallel()
 	s := startLab(t, "")
 	var tests sync.WaitGroup
 	for i := range 50 {
@@ -96,6 +97,7 @@ func TestFiftyConcurrentTestsWithTheirOwnFaultsDoNotAffectEachOther(t *testing.T
 }
 
 func TestTheNumberOfRequestsIsExactUnderConcurrency(t *testing.T) {
+	t.Parallel()
 	s := startLab(t, "")
 	for _, match := range []string{`{"cluster": "one"}`, `{"path": "/x*"}`} {
 		s.override(`{"match": ` + match + `, "respond": {"status": 503}, "times": 37}`)
@@ -135,6 +137,7 @@ func TestAnOverrideAppliesToTheNextRequestOnAnOpenConnection(t *testing.T) {
 }
 
 func TestTheNewestOverrideThatMatchesChangesTheDecision(t *testing.T) {
+	t.Parallel()
 	s := startLab(t, "")
 	one := newBackend(t, "laptop")
 	one.does(func(w http.ResponseWriter, r *http.Request) {
@@ -175,6 +178,7 @@ func TestTheNewestOverrideThatMatchesChangesTheDecision(t *testing.T) {
 }
 
 func TestTheScriptReactsToTheStatusOfAnOverriddenCluster(t *testing.T) {
+	t.Parallel()
 	s := startLab(t, "")
 	s.override(`{"match": {"cluster": "one"}, "respond": {"status": 503}}`)
 	if a := s.get("/on/a"); a.status != 200 || a.body != "two-a" {
@@ -252,6 +256,7 @@ func TestRequestsToAnotherAddressShareConnectionsUntilTheOverrideEnds(t *testing
 }
 
 func TestEveryReportNamesTheOverride(t *testing.T) {
+	t.Parallel()
 	log := filepath.Join(t.TempDir(), "access.log")
 	s := startLab(t, "log: { access: { mode: all, file: '"+log+"' } }\n")
 	s.override(`{"match": {"cluster": "one", "headers": {"authorization": "hunter2"}}, "fault": {"delay": "1ms"}, "times": 2}`)
@@ -346,6 +351,7 @@ func TestAnOverrideAppliesAlsoWhenTheScriptIsTooSlow(t *testing.T) {
 }
 
 func TestInvalidOverridesAreExplained(t *testing.T) {
+	t.Parallel()
 	s := startLab(t, "")
 	for text, words := range map[string]string{
 		`{}`:                                   "this override has no effect",

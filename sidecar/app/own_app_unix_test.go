@@ -211,6 +211,7 @@ func TestAnOpenStreamKeepsTheAppAwake(t *testing.T) {
 }
 
 func TestTheSidecarEndsWithTheExitCodeOfTheApp(t *testing.T) {
+	t.Parallel()
 	s := startEnding(t, withApp(t, ""))
 	go func() { _, _ = s.try("/exit?code=3") }()
 	var ended *app.ExitError
@@ -243,6 +244,7 @@ func startEnding(t *testing.T, configuration string) *ending {
 
 // The app learns of the stop while a stream is open, and an ordinary request still finishes.
 func TestAnOpenStreamDoesNotDelayTheEndOfTheApp(t *testing.T) {
+	t.Parallel()
 	s := startEnding(t, withApp(t, "")+"shutdown: { drain: 0, grace: 1m }\n")
 	stream, err := s.client.Get("http://" + s.addr + "/events")
 	if err != nil {
@@ -282,6 +284,7 @@ func TestAnOpenStreamDoesNotDelayTheEndOfTheApp(t *testing.T) {
 
 // Requests that may be repeated do not notice that the app restarts, however it ends.
 func TestNoRequestFailsWhileTheAppRestarts(t *testing.T) {
+	t.Parallel()
 	s := start(t, withApp(t, "restart: always"))
 	s.awaitReady()
 	ctx, stop := context.WithCancel(t.Context())
@@ -345,6 +348,7 @@ func TestAnAppThatIgnoresItsPortIsReported(t *testing.T) {
 }
 
 func TestAnotherProcessOnThePortOfTheAppIsReported(t *testing.T) {
+	t.Parallel()
 	other := newBackends(t, "other")
 	s := startEnding(t, fmt.Sprintf("app: { address: %q, command: [sleep, '100'] }\n", other[0].addr))
 	if err := <-s.ended; err == nil || !strings.Contains(err.Error(), "another process already listens on "+other[0].addr) {

@@ -152,6 +152,7 @@ func TestOpenStreamsDoNotCountAsWaiting(t *testing.T) {
 
 // Every request fails at every backend, so each would use all its retries.
 func TestAnOutageIsNotMultipliedByRetries(t *testing.T) {
+	t.Parallel()
 	const requests = 300
 	all := newBackends(t, "one-a", "one-b", "one-c", "one-d")
 	s := start(t, fmt.Sprintf(`clusters:

@@ -148,6 +148,7 @@ func poison(t *testing.T, victim *sidecar) *gossip.Mesh {
 }
 
 func TestAPeerThatClaimsEverythingIsDownRemovesNoBackend(t *testing.T) {
+	t.Parallel()
 	one, two := newBackends(t, "one-a", "one-b", "one-c"), newBackends(t, "two-a")
 	s := start(t, twoClusters(one, two, quick)+gossiping())
 	s.awaitReady()

@@ -103,6 +103,7 @@ func (b *introductory) times(h proxyproto.Header) int {
 }
 
 func TestProxyProtocolHeaderPrecedesTLSOnBothSides(t *testing.T) {
+	t.Parallel()
 	ca, dir := newAuthority(t), t.TempDir()
 	cert, key := ca.issue(dir, "shop.test", time.Now().Add(time.Hour))
 	far := newIntroductory(t, &tls.Config{Certificates: []tls.Certificate{ca.certificate("app.test", time.Now().Add(time.Hour))}})

@@ -17,6 +17,7 @@ function route(req) {
 
 // A provider refuses every second request.
 func TestNoClientNoticesAProviderThatRefusesRequests(t *testing.T) {
+	t.Parallel()
 	const requests, clients = 200, 20
 	page := new(status)
 	var asked atomic.Int64

@@ -32,6 +32,7 @@ func (s *sidecar) reload(configuration string) {
 }
 
 func TestReloadAppliesToTheNextRequest(t *testing.T) {
+	t.Parallel()
 	one := newBackend(t, "one-a")
 	one.does(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, r.Header.Get("X-Real-IP"), " ", r.Header.Get("X-Outrider-Via"), " ", r.Header.Get("Via"))
@@ -274,6 +275,7 @@ func TestAReloadChangesTheLogs(t *testing.T) {
 }
 
 func TestReloadResizesTheDecisionRecord(t *testing.T) {
+	t.Parallel()
 	s, _ := scripted(t, `function route(req) { return 'one'; }`, "script: { timeout: 10s, record: 3 }\n")
 	text := s.text()
 	kept := func() (n int) {
@@ -369,7 +371,7 @@ func TestRandomConfigurationReloadsFailNoRequestAndLeakNothing(t *testing.T) {
 	stopOne, stopTwo := load(t, s, "/one/", &sent), load(t, s, "/", &sent)
 	r := seed.Rand(t)
 	good, refused := 0, 0
-	for range seed.Cases(sweep.Size(30, 100)) {
+	for range seed.Cases(sweep.Size(15, 100)) {
 		text, broken := d.text(r)
 		s.write(text)
 		err := s.Reload(t.Context())

@@ -46,6 +46,7 @@ func describe(all []admin.Explanation) string {
 }
 
 func TestEachRequestWithTheSameIDHasItsOwnDecisionAndResult(t *testing.T) {
+	t.Parallel()
 	app, stock, proceed := newBackend(t, "app"), newBackend(t, "stock"), make(chan struct{})
 	stock.does(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInsufficientStorage) })
 	app.does(func(w http.ResponseWriter, r *http.Request) {
@@ -78,6 +79,7 @@ func TestEachRequestWithTheSameIDHasItsOwnDecisionAndResult(t *testing.T) {
 }
 
 func TestAnIDThatIsSentEveryTimeExplainsTheLastHundredRequests(t *testing.T) {
+	t.Parallel()
 	s := start(t, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), seldom))
 	s.awaitReady()
 	for range 103 {
@@ -89,6 +91,7 @@ func TestAnIDThatIsSentEveryTimeExplainsTheLastHundredRequests(t *testing.T) {
 }
 
 func TestHealthChecksDisplaceNeitherARequestNorItsDecision(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	one[0].does(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok") })
 	s := startScript(t, byFirstSegment, twoClusters(one, newBackends(t, "two-a"), seldom)+withAdmin+"script: { record: 3, timeout: 10s }\n")

@@ -9,6 +9,7 @@ import (
 )
 
 func TestARecordedCaseKeepsThePortOfItsHost(t *testing.T) {
+	t.Parallel()
 	for _, scheme := range []string{"http", "https"} {
 		row, _ := app.RowOf(&record.Entry{Read: record.Read{Scheme: &scheme, Host: new("shop"), Headers: []record.Field{{Name: "host", Value: "Shop:8443"}}}})
 		r, err := cases.NewRequest(row.Spec)

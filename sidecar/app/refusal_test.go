@@ -8,6 +8,7 @@ import (
 )
 
 func TestReloadGivesEveryReasonForARefusal(t *testing.T) {
+	t.Parallel()
 	const (
 		closed = "function route(req, ctx) { return req.pathIn('/admin') ? { respond: { status: 401 } } : 'api0'; }"
 		open   = "function route(req) { return req.pathIn('/amdin') ? { respond: { status: 401 } } : 'api0'; }"

@@ -132,6 +132,7 @@ func clusterNames(s *sidecar) string {
 }
 
 func TestAReloadAddsAndRemovesClustersAndBackends(t *testing.T) {
+	t.Parallel()
 	one, two := newBackends(t, "one-a", "one-b"), newBackends(t, "two-a")
 	s := start(t, twoClusters(one, two, quick))
 	s.awaitReady()
@@ -194,6 +195,7 @@ func TestAReloadReplacesTheScriptToo(t *testing.T) {
 }
 
 func TestABrokenFileChangesNothing(t *testing.T) {
+	t.Parallel()
 	one, two := newBackends(t, "one-a"), newBackends(t, "two-a")
 	s := start(t, twoClusters(one, two, seldom))
 	s.awaitReady()
@@ -238,6 +240,7 @@ func TestABrokenFileChangesNothing(t *testing.T) {
 }
 
 func TestAConfigurationThatVanishesChangesNothing(t *testing.T) {
+	t.Parallel()
 	one, two := newBackends(t, "one-a"), newBackends(t, "two-a")
 	s := start(t, twoClusters(one, two, seldom))
 	s.awaitReady()
@@ -303,6 +306,7 @@ func TestReloadNamesAndRefusesKeysThatNeedARestart(t *testing.T) {
 }
 
 func TestAReloadOutsideOfRunIsRefused(t *testing.T) {
+	t.Parallel()
 	s := start(t, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), quick))
 	s.end()
 	if err := s.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), "starting or stopping") {

@@ -9,6 +9,7 @@ import (
 )
 
 func TestRequestsContinueWhenTheDiskIsFull(t *testing.T) {
+	t.Parallel()
 	page := new(status)
 	one := newBackends(t, "one-a")
 	s := start(t, withStatus+fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    %s\nlog: { access: { mode: all, file: /dev/full } }\n", list(one...), seldom), page.option)

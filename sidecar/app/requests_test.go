@@ -268,6 +268,7 @@ func TestTheAccessLogFollowsItsMode(t *testing.T) {
 }
 
 func TestAnAccessLogThatCannotBeOpenedPreventsTheStart(t *testing.T) {
+	t.Parallel()
 	one := newBackends(t, "one-a")
 	file := filepath.Join(t.TempDir(), "missing", "access.log")
 	s := &sidecar{t: t, file: filepath.Join(t.TempDir(), "outrider.yaml"), log: newLogbook(t)}
@@ -287,6 +288,7 @@ func TestAnAccessLogThatCannotBeOpenedPreventsTheStart(t *testing.T) {
 
 // A writer that blocks for ever, like a pipe that is not read.
 func TestRequestsContinueWhenTheAccessLogIsNotRead(t *testing.T) {
+	t.Parallel()
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -299,8 +301,8 @@ func TestRequestsContinueWhenTheAccessLogIsNotRead(t *testing.T) {
 	var clients sync.WaitGroup
 	for range 4 {
 		clients.Go(func() {
-			for range 2000 {
-				if a, err := s.try("/" + strings.Repeat("x", 200)); err != nil || a.body != "one-a" {
+			for range 600 { // together more than the 4 MiB of long lines that the log queues
+				if a, err := s.try("/" + strings.Repeat("x", 2000)); err != nil || a.body != "one-a" {
 					t.Errorf("got %+v (%v)", a, err)
 					return
 				}

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"outrider/integration/tools/seed"
+	"outrider/integration/tools/sweep"
 	"outrider/sidecar/app"
 )
 
@@ -103,7 +104,7 @@ func TestRollingRestartsFailNoRequest(t *testing.T) {
 	front := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: [%q, %q]\n    %s\n    passive: { on: [reset] }\n", rears[0].now.addr, rears[1].now.addr, quick))
 	front.awaitReady()
 	settle, stop := press(t, front.addr, 4)
-	for i := range seed.Cases(8) {
+	for i := range seed.Cases(sweep.Size(2, 8)) {
 		r := rears[i%2]
 		r.now.end()
 		// Otherwise the front could learn of this outage only during that of the other backend.

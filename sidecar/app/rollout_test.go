@@ -48,6 +48,7 @@ func TestScriptReloadsUnderLoadFailNoRequestAndLeakNothing(t *testing.T) {
 }
 
 func TestScriptExceptionFallsBackToThePreviousVersion(t *testing.T) {
+	t.Parallel()
 	s, file := scripted(t, `function route() { return 'one'; }`, "")
 	before := s.Status().Script.Version
 	writeFile(t, file, `function route(req) { return req.path === '/bad' ? req.no.thing : 'two'; }`)
@@ -83,6 +84,7 @@ func TestEndlessLoopOnProbationFallsBackToThePreviousVersion(t *testing.T) {
 }
 
 func TestARollbackWithoutAScriptIsRefused(t *testing.T) {
+	t.Parallel()
 	s := start(t, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), quick))
 	if err := s.Rollback(""); err == nil {
 		t.Error("it was not")

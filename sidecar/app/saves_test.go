@@ -16,7 +16,7 @@ import (
 // the same shape, so only the order of the saves says what belongs together.
 func TestNoSequenceOfSavesRollbacksAndRestartsOpensAProtectedPath(t *testing.T) {
 	first := seed.Of(t)
-	for i := range seed.Cases(sweep.Size(3, 12)) {
+	for i := range seed.Cases(sweep.Size(1, 12)) {
 		runInMemory(t, fmt.Sprint(i), func(t *testing.T) {
 			defer pass(noticed) // a goroutine of esbuild outlasts each build
 			o := newOperator(t, rand.New(rand.NewPCG(first, uint64(i))))

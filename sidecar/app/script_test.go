@@ -127,6 +127,7 @@ func TestScriptResultDeterminesTheResponse(t *testing.T) {
 }
 
 func TestAListFallsBackToTheFirstClusterWithABackend(t *testing.T) {
+	t.Parallel()
 	s, _ := scripted(t, `function route() { return ['one', 'two']; }`, "")
 	if a := s.get("/"); a.body != "one-a" {
 		t.Fatalf("got %+v", a)
@@ -184,12 +185,12 @@ func (h spinningHook) Fire(e *logrus.Entry) error {
 }
 
 func TestRequestIsAnsweredWhileItsScriptIsUninterruptible(t *testing.T) {
-	t.Parallel()
+	if !inOwnProcess(t) {
+		return
+	}
 	for onError, want := range map[string]answer{"fail": {status: 500}, "two": {status: 200, body: "two-a"}} {
 		t.Run(onError, func(t *testing.T) {
-			if !inOwnProcess(t) {
-				return
-			}
+			t.Parallel() // the watchdog waits for CPU time of the process, to which both calls add
 			s, _ := scripted(t, stuck, fmt.Sprintf("script: { timeout: 200ms, on_error: %s }\n", onError))
 			held, release := context.WithCancel(t.Context())
 			defer release()
@@ -217,6 +218,7 @@ func TestRequestIsAnsweredWhileItsScriptIsUninterruptible(t *testing.T) {
 }
 
 func TestAnEditedScriptIsActiveSoonAndNoRequestFails(t *testing.T) {
+	t.Parallel()
 	s, file := scripted(t, `function route() { return 'one'; }`, "")
 	var sent atomic.Int64
 	stop := load(t, s, "/", &sent)
@@ -280,7 +282,7 @@ func TestScriptGoroutinesEndWhenRunReturns(t *testing.T) {
 }
 
 func TestARequestThatWaitsInTheScriptDoesNotDelayOthers(t *testing.T) {
-	s, _ := scripted(t, everyOutcome, "script: { timeout: 1s }\n")
+	s, _ := scripted(t, everyOutcome, "script: { timeout: 300ms }\n")
 	looping, err := net.Dial("tcp", s.addr)
 	if err != nil {
 		t.Fatal(err)
@@ -303,6 +305,7 @@ func TestARequestThatWaitsInTheScriptDoesNotDelayOthers(t *testing.T) {
 }
 
 func TestADraftIsSavedThroughTheAdminListener(t *testing.T) {
+	t.Parallel()
 	s, file := scripted(t, "function route() { return 'one'; }", "")
 	if a := s.get("/"); a.body != "one-a" {
 		t.Fatalf("%+v", a)

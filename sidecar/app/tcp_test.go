@@ -71,6 +71,7 @@ func (s *session) expect(backend string) *session {
 }
 
 func TestAClusterOfTCPListenersIsCheckedOnlyIfItHasSeveralBackendsOrAsksForIt(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct {
 		backends int
 		also     string
@@ -93,6 +94,7 @@ func TestAClusterOfTCPListenersIsCheckedOnlyIfItHasSeveralBackendsOrAsksForIt(t 
 }
 
 func TestNewTCPConnectionsAvoidABackendThatIsDown(t *testing.T) {
+	t.Parallel()
 	backends := newBackends(t, "a", "b")
 	s := start(t, tcpTo(quick, backends...))
 	s.awaitReady()
@@ -111,6 +113,7 @@ func TestNewTCPConnectionsAvoidABackendThatIsDown(t *testing.T) {
 }
 
 func TestATCPConnectionWaitsForAnUncheckedBackendThatRestarts(t *testing.T) {
+	t.Parallel()
 	b := newBackend(t, "a")
 	s := start(t, tcpTo("on_all_down: 1m", b))
 	b.die()
@@ -123,6 +126,7 @@ func TestATCPConnectionWaitsForAnUncheckedBackendThatRestarts(t *testing.T) {
 }
 
 func TestAReloadLeavesOpenTCPConnectionsAlone(t *testing.T) {
+	t.Parallel()
 	backends := newBackends(t, "a", "b")
 	s := start(t, tcpTo("", backends[0]))
 	open := openSession(t, s.addr).expect("a")
@@ -142,6 +146,7 @@ func TestAReloadLeavesOpenTCPConnectionsAlone(t *testing.T) {
 }
 
 func TestPeersLearnOfABackendThatRefusesTCPConnections(t *testing.T) {
+	t.Parallel()
 	backends := newBackends(t, "a", "b")
 	all := startPeers(t, same(tcpTo(seldom, backends...)), "web-1", "web-2")
 	backends[0].die()
@@ -153,6 +158,7 @@ func TestPeersLearnOfABackendThatRefusesTCPConnections(t *testing.T) {
 }
 
 func TestATCPListenerOnLoopbackServesTheAppUntilItsLastRequestEnds(t *testing.T) {
+	t.Parallel()
 	web, begun, finish := newBackend(t, "web"), make(chan struct{}), make(chan struct{})
 	web.does(func(_ http.ResponseWriter, r *http.Request) {
 		close(begun)
@@ -189,6 +195,7 @@ func TestATCPListenerOnLoopbackServesTheAppUntilItsLastRequestEnds(t *testing.T)
 }
 
 func TestAnHTTPListenerDoesNotUseADatabaseByDefault(t *testing.T) {
+	t.Parallel()
 	b := newBackend(t, "a")
 	s := start(t, strings.Replace(tcpTo("", b), "listen: [", "listen: [{ name: web, address: '127.0.0.1:0' }, ", 1))
 	if got := s.get("/"); got.status != http.StatusNotFound || b.connections() != 0 {
@@ -197,6 +204,7 @@ func TestAnHTTPListenerDoesNotUseADatabaseByDefault(t *testing.T) {
 }
 
 func TestOnlyAnOverrideThatNamesItsClusterAppliesToATCPConnection(t *testing.T) {
+	t.Parallel()
 	s := start(t, tcpTo("", newBackend(t, "a")))
 	open := openSession(t, s.addr).expect("a")
 	s.override(`{"fault": {"reset": true}}`)
@@ -207,6 +215,7 @@ func TestOnlyAnOverrideThatNamesItsClusterAppliesToATCPConnection(t *testing.T) 
 }
 
 func TestAnOverrideThatNeedsRequestsIsRefusedForAClusterOfTCPListeners(t *testing.T) {
+	t.Parallel()
 	s := start(t, tcpTo("", newBackend(t, "a")))
 	for text, want := range map[string]string{
 		`{"match": {"cluster": "db"}, "respond": {"status": 503}}`:           "a response cannot apply",
@@ -220,6 +229,7 @@ func TestAnOverrideThatNeedsRequestsIsRefusedForAClusterOfTCPListeners(t *testin
 }
 
 func TestAUsedUpOverrideStaysOnItsTCPConnectionUntilItIsCleared(t *testing.T) {
+	t.Parallel()
 	b := newBackend(t, "a")
 	s := start(t, tcpTo("", b))
 	hit := openSession(t, s.addr).expect("a")
@@ -238,6 +248,7 @@ func TestAUsedUpOverrideStaysOnItsTCPConnectionUntilItIsCleared(t *testing.T) {
 }
 
 func TestAnOverrideSendsNewTCPConnectionsElsewhere(t *testing.T) {
+	t.Parallel()
 	backends := newBackends(t, "a", "b")
 	s := start(t, tcpTo("", backends[0]))
 	open := openSession(t, s.addr).expect("a")
@@ -273,6 +284,7 @@ func TestTheNewestOverrideAppliesToTCPConnectionsAlsoIfItHasNoFault(t *testing.T
 }
 
 func TestATCPConnectionIsReportedApartFromRequests(t *testing.T) {
+	t.Parallel()
 	b, log := newBackend(t, "a"), filepath.Join(t.TempDir(), "access.log")
 	var page status
 	s := start(t, tcpTo("", b)+withStatus+fmt.Sprintf("log: { format: json, access: { mode: all, file: %q } }\n", log), page.option)
@@ -307,6 +319,7 @@ func TestATCPConnectionIsReportedApartFromRequests(t *testing.T) {
 }
 
 func TestExplainDistinguishesTCPConnectionsFromRequests(t *testing.T) {
+	t.Parallel()
 	b := newBackend(t, "a")
 	both := strings.Replace(tcpTo("", b), "db }]", "db }, { name: web, address: '127.0.0.1:0', cluster: shop }]", 1)
 	s := start(t, both+"\n  shop: { backends: "+list(b)+" }\n")
@@ -332,6 +345,7 @@ func TestExplainDistinguishesTCPConnectionsFromRequests(t *testing.T) {
 }
 
 func TestTheMemoryLimitAllows64TCPConnectionsForEachMiB(t *testing.T) {
+	t.Parallel()
 	s := start(t, tcpTo("", newBackend(t, "a"))+"\nlimits: { buffers: 16MiB }\n", func(o *app.Options) { o.Memory = 1 << 20 })
 	for range 64 {
 		openSession(t, s.addr).expect("a")

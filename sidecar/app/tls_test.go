@@ -104,6 +104,7 @@ func TestTLSUpstreamVerifiesTheBackend(t *testing.T) {
 }
 
 func TestChecksOverTLSDoTheHandshake(t *testing.T) {
+	t.Parallel()
 	ours, theirs := newAuthority(t), newAuthority(t)
 	later := time.Now().Add(time.Hour)
 	good, bad := newSecure(t, ours.certificate("backend.test", later)), newSecure(t, theirs.certificate("backend.test", later))

@@ -106,6 +106,7 @@ func (s *sidecar) as(client *http.Client, path, authorization string) answer {
 }
 
 func TestAScriptDecidesByTheClaimsOfAToken(t *testing.T) {
+	t.Parallel()
 	i := newIdentity(t)
 	one, two := newBackend(t, "one"), newBackend(t, "two")
 	for _, b := range []*backend{one, two} {
@@ -134,6 +135,7 @@ func TestAScriptDecidesByTheClaimsOfAToken(t *testing.T) {
 }
 
 func TestReplayUsesRecordedClaimsWithoutCallingTheIssuer(t *testing.T) {
+	t.Parallel()
 	i := newIdentity(t)
 	s := startScript(t, byToken, twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom)+i.configuration())
 	s.as(s.client, "/x", i.token("ann", "admin"))
@@ -190,6 +192,7 @@ func TestUnknownKeysCostOneLookup(t *testing.T) {
 }
 
 func TestAReloadChangesTokens(t *testing.T) {
+	t.Parallel()
 	i, other := newIdentity(t), newIdentity(t)
 	s := startScript(t, byToken, twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom)+i.configuration())
 	if a := s.as(s.client, "/", other.token("ann", "")); a.status != 401 {
@@ -205,6 +208,7 @@ func TestAReloadChangesTokens(t *testing.T) {
 }
 
 func TestATokenComesOnlyFromItsHeaderOrCookie(t *testing.T) {
+	t.Parallel()
 	i := newIdentity(t)
 	bearer := i.token("ann", "")
 	bare := strings.TrimPrefix(bearer, "Bearer ")
@@ -239,6 +243,7 @@ func TestATokenComesOnlyFromItsHeaderOrCookie(t *testing.T) {
 }
 
 func TestExplainAndStatusReportMissingKeys(t *testing.T) {
+	t.Parallel()
 	i := newIdentity(t)
 	i.down.Store(true)
 	s := startScript(t, byToken, twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom)+i.configuration())
@@ -256,6 +261,7 @@ func TestExplainAndStatusReportMissingKeys(t *testing.T) {
 }
 
 func TestAReloadKeepsKnownKeys(t *testing.T) {
+	t.Parallel()
 	i := newIdentity(t)
 	s := startScript(t, byToken, twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom)+i.configuration())
 	eventually(t, "the keys are fetched", func() bool { return s.Status().Tokens[0].Keys == 1 })

@@ -236,9 +236,11 @@ func TestTraceHeadersPassThroughWithoutTracing(t *testing.T) {
 func TestAMissingCollectorDelaysNoRequest(t *testing.T) {
 	far := newBackend(t, "far")
 	t.Setenv("OTEL_EXPORTER_OTLP_TIMEOUT", "200")
+	t.Setenv("OTEL_BSP_MAX_QUEUE_SIZE", "100")
+	t.Setenv("OTEL_BSP_MAX_EXPORT_BATCH_SIZE", "25")
 	var told atomic.Int64
 	s, flush := traced(t, "http://"+freeAddresses(t, 1)[0], fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    check: { type: off }\n", list(far)), func(error) { told.Add(1) })
-	for range 3000 { // more than the queue holds
+	for range 150 { // more than the queue holds
 		if a := s.get("/"); a.body != "far" {
 			t.Fatalf("got %+v", a)
 		}

@@ -49,6 +49,7 @@ func TestTheTapShowsTheRequestsThatHaveEnded(t *testing.T) {
 }
 
 func TestTapKeepsTheNewestRequestsAndCountsMissedOnes(t *testing.T) {
+	t.Parallel()
 	s := start(t, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), seldom)+"admin: { listen: '127.0.0.1:0' }\n")
 	s.awaitReady()
 	// Another process may still send requests to this port, which it has used before. They are recorded too.
@@ -106,6 +107,7 @@ func TestTrafficIsCountedPerSecondAndPerBackend(t *testing.T) {
 }
 
 func TestTheDashboardsLinkLetsABrowserInAcrossAReload(t *testing.T) {
+	t.Parallel()
 	configuration := twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), seldom)
 	s := start(t, configuration+"admin: { listen: '127.0.0.1:0' }\n")
 	s.awaitReady()
@@ -135,6 +137,7 @@ func TestTheDashboardsLinkLetsABrowserInAcrossAReload(t *testing.T) {
 }
 
 func TestWithoutAnAdminListenerThereIsNoLink(t *testing.T) {
+	t.Parallel()
 	s := start(t, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), seldom))
 	if link := s.Dashboard(); link != "" {
 		t.Errorf("there is %q", link)

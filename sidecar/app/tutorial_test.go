@@ -26,6 +26,7 @@ func TestPathsUnderOneGoToClusterOneAndEverythingElseToTwo(t *testing.T) {
 }
 
 func TestWhenABackendDiesTheOthersServeAllAndNoRequestFails(t *testing.T) {
+	t.Parallel()
 	one, two := newBackends(t, "one-a", "one-b", "one-c"), newBackends(t, "two-a")
 	s := start(t, twoClusters(one, two, quick))
 	s.awaitReady()

@@ -62,6 +62,7 @@ func TestAClientOnAUnixSocketHasNoAddressToForward(t *testing.T) {
 }
 
 func TestAUnixSocketTakesTheClientFromThePROXYHeader(t *testing.T) {
+	t.Parallel()
 	b := newForwardedTeller(t)
 	path := filepath.Join(program.SocketFolder(t), "o.sock")
 	start(t, fmt.Sprintf("listen: [{ address: %q, proxy_protocol: true }]\ntrusted_proxies: [unix]\nclusters: { one: { backends: [%q] } }\n", "unix:"+path, b.addr))
@@ -115,6 +116,7 @@ func TestAReloadAddsAndRemovesListenersOnUnixSockets(t *testing.T) {
 }
 
 func TestAUnixSocketSpeaksTLS(t *testing.T) {
+	t.Parallel()
 	ca, dir := newAuthority(t), program.SocketFolder(t)
 	cert, key := ca.issue(dir, "shop.test", time.Now().Add(time.Hour))
 	path := filepath.Join(dir, "o.sock")
@@ -134,6 +136,7 @@ func TestAUnixSocketSpeaksTLS(t *testing.T) {
 }
 
 func TestPeersDoNotLearnTheAddressOfAUnixSocket(t *testing.T) {
+	t.Parallel()
 	path := filepath.Join(program.SocketFolder(t), "o:80") // looks like a host and a port
 	s := start(t, fmt.Sprintf("listen: [{ address: %q, cluster: app }]\nclusters: { app: { backends: [%q] } }\ngossip: { listen: \"127.0.0.1:0\" }\n", "unix:"+path, newBackend(t, "one-a").addr))
 	if fronts := s.Peers().Self.Fronts; fronts != "" {
