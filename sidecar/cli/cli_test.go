@@ -46,7 +46,7 @@ func TestCommands(t *testing.T) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"cli": workers.cli, "ports": ports, "backend": backend, "get": get, "signal": signalSidecar,
-			"await": await, "expand": expand, "conforms": conforms, "json": isJSON, "replace": replace,
+			"await": await, "expand": expand, "conforms": conforms, "json": isJSON, "replace": replace, "tokenfile": useTokenFile,
 		},
 	})
 }
@@ -68,6 +68,14 @@ func ports(ts *testscript.TestScript, _ bool, names []string) {
 		ts.Defer(release)
 		ts.Setenv(name, strconv.Itoa(int(address.Port())))
 	}
+}
+
+// tokenfile: sets admin.token_file. Without it, each command searches all processes of the machine for the
+// sidecar's token, which takes longer than the rest of the command.
+func useTokenFile(ts *testscript.TestScript, _ bool, _ []string) {
+	file := ts.MkAbs("admin.token")
+	ts.Check(os.WriteFile(file, []byte("open-sesame\n"), 0o600))
+	ts.Setenv("OUTRIDER_ADMIN__TOKEN_FILE", file)
 }
 
 // backend PORT TEXT: answers every request with the text until the script ends.

@@ -52,7 +52,7 @@ func TestSocketsLeaveRoomForGarbageWithinTheGoal(t *testing.T) {
 }
 
 func TestNeededMemoryCountsLiveObjectsButNoGarbage(t *testing.T) {
-	const size = 256 << 20 // far more than other tests leave behind
+	const size = 64 << 20 // far more than other tests leave behind
 	kept := make([]byte, size)
 	runtime.GC()
 	with := neededMemory()

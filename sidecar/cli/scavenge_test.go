@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"runtime"
 	"testing"
 	"time"
 )
@@ -47,10 +48,8 @@ func TestFootprintReflectsAllocations(t *testing.T) {
 	t.Parallel()
 	before := currentFootprint()
 	kept := make([]byte, 64<<20)
-	for i := range kept {
-		kept[i] = 1
-	}
 	after := currentFootprint()
+	runtime.KeepAlive(kept)
 	if after.allocated-before.allocated < uint64(len(kept)) || after.held < uint64(len(kept)) {
 		t.Errorf("64 MiB more made %+v out of %+v", after, before)
 	}

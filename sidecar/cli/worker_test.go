@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"reflect"
 	"strings"
 	"sync"
 	"testing"
@@ -90,10 +91,14 @@ func (p *workerPool) start(ts *testscript.TestScript) *worker {
 	return &worker{json.NewEncoder(calls), json.NewDecoder(results)}
 }
 
-// variablesOf returns the script's environment, which testscript gives only to programs.
+// variablesOf returns the script's environment, which testscript gives only to programs. Starting env to
+// print it would take longer than most commands, so this reads the unexported field.
 func variablesOf(ts *testscript.TestScript) []string {
-	ts.Check(ts.Exec("env"))
-	return strings.Split(strings.TrimSuffix(ts.ReadFile("stdout"), "\n"), "\n")
+	var variables []string
+	for _, variable := range reflect.ValueOf(ts).Elem().FieldByName("env").Seq2() {
+		variables = append(variables, variable.String())
+	}
+	return append(variables, "PWD="+ts.MkAbs("."))
 }
 
 // serveCalls is the worker's main function.
