@@ -1,6 +1,7 @@
 package proxy_test
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -27,9 +28,20 @@ func inChunks(size int) io.Reader   { return io.MultiReader(withLength(size)) }
 
 // reportLength responds with the real and the declared length of an intact body.
 func reportLength(w http.ResponseWriter, r *http.Request) {
-	if body, err := io.ReadAll(r.Body); err == nil && strings.HasPrefix(uploadText(), string(body)) {
-		fmt.Fprintf(w, "read %d of %d.", len(body), r.ContentLength)
+	if n, err := io.Copy(&textChecker{uploadText()}, r.Body); err == nil {
+		fmt.Fprintf(w, "read %d of %d.", n, r.ContentLength)
 	}
+}
+
+// A textChecker is a writer that accepts only the next bytes of a text.
+type textChecker struct{ rest string }
+
+func (c *textChecker) Write(p []byte) (int, error) {
+	if len(p) > len(c.rest) || c.rest[:len(p)] != string(p) {
+		return 0, errors.New("the bytes differ from the text")
+	}
+	c.rest = c.rest[len(p):]
+	return len(p), nil
 }
 
 // uploader has a client and backends for one pair of protocols.

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/sirupsen/logrus"
+
+	"outrider/integration/tools/sweep"
 )
 
 // dice turns the fuzzer's bytes into choices. After the last byte every choice is the
@@ -233,7 +235,7 @@ func over(t *testing.T, test func(t *testing.T)) {
 // upstream request has its own response in order, and that nothing is served after a
 // malformed request.
 func FuzzRequestStreams(f *testing.F) {
-	for i := range 48 {
+	for i := range sweep.Size(16, 48) {
 		f.Add(seed(i))
 	}
 	f.Fuzz(func(t *testing.T, choices []byte) {

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"outrider/integration/tools/sweep"
 )
 
 // response returns a random, often invalid response to the i-th request, sometimes
@@ -114,7 +116,7 @@ func finalOf(ref *reference, wire, method string) (*message, error) {
 // FuzzResponseStreams checks that the client gets the backend's response, a 502 or a
 // visible truncation, and never a part of another response.
 func FuzzResponseStreams(f *testing.F) {
-	for i := range 48 {
+	for i := range sweep.Size(16, 48) {
 		f.Add(seed(100 + i))
 	}
 	f.Fuzz(func(t *testing.T, choices []byte) {

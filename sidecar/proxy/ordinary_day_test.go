@@ -17,7 +17,7 @@ import (
 )
 
 func TestEveryRequestStartsAsWithoutALimitWhileRequestsTakeHalfOfTheMemory(t *testing.T) {
-	for seed := range sweep.Size[uint64](4, 24) {
+	for seed := range sweep.Size[uint64](2, 24) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
 			d := drawDay(rand.New(rand.NewPCG(seed, 0)))

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/tools/sweep"
 )
 
 // speech holds the bytes that one end of a tunnel sends: some pieces, then a FIN.
@@ -118,7 +120,8 @@ func TestTunnelCarriesArbitraryBytesInBothDirections(t *testing.T) {
 }
 
 func speechOf(rt *rapid.T, whose string) speech {
-	sizes := rapid.SliceOfN(rapid.OneOf(rapid.IntRange(1, 600), rapid.SampledFrom([]int{4096, 16383, 16384, 16385, 100_000, 300_000})), 0, 6).Draw(rt, whose+" says")
+	large := sweep.Size([]int{4096, 16383, 16384, 16385, 70_000}, []int{4096, 16383, 16384, 16385, 100_000, 300_000})
+	sizes := rapid.SliceOfN(rapid.OneOf(rapid.IntRange(1, 600), rapid.SampledFrom(large)), 0, 6).Draw(rt, whose+" says")
 	var s speech
 	for i, n := range sizes {
 		s.pieces = append(s.pieces, strings.Repeat(string(rune('a'+i)), n))

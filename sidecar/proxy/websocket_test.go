@@ -408,8 +408,10 @@ func TestSubprotocolsAndExtensionsAreNegotiatedBetweenTheEnds(t *testing.T) {
 		"not compressed": websocket.CompressionDisabled, "compressed each": websocket.CompressionNoContextTakeover,
 		"compressed": websocket.CompressionContextTakeover,
 	}
-	for name, mode := range modes {
-		for _, offer := range [][]string{nil, {"chat"}, {"unknown"}, {"superchat", "chat"}} {
+	names := slices.Sorted(maps.Keys(modes))
+	for i, offer := range [][]string{nil, {"chat"}, {"unknown"}, {"superchat", "chat"}} {
+		for _, name := range sweep.Size([]string{names[i%len(names)]}, names) {
+			mode := modes[name]
 			t.Run(fmt.Sprint(name, offer), func(t *testing.T) {
 				o := websocket.DialOptions{Subprotocols: offer, CompressionMode: mode}
 				want := withoutNoise(dialogue(t, direct, o) + far.said(t))

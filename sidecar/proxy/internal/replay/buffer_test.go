@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"math/rand/v2"
 	"testing"
+
+	"outrider/integration/tools/sweep"
 )
 
 // ledger is an Account for one goroutine.
@@ -32,7 +34,7 @@ func TestABufferHoldsTheWholeRequestOrSaysThatItDoesNot(t *testing.T) {
 	store := &Store{Account: account}
 	var buffers [2]Buffer
 	large, broken := 0, 0
-	for range 200 {
+	for range sweep.Size(40, 200) {
 		limit := Limit{Store: store, Size: random.Int64N(8 * Free), Share: random.Int64N(3) * 4 * Free, Routine: random.IntN(2) == 0, Coming: random.Int64N(4 * Free)}
 		var heads, bodies [2][]byte
 		for range 30 {
