@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"testing"
 
+	"outrider/integration/tools/sweep"
 	"outrider/sidecar/netaddr"
 )
 
@@ -22,8 +23,9 @@ func largeCluster(n int, rng *rand.Rand) (*Cluster, []netaddr.Addr) {
 	return c, addrs
 }
 
-func TestTenThousandBackendsThatChangeTogetherNeedFewRotations(t *testing.T) {
-	const n, most = 10_000, 160
+func TestThousandsOfBackendsThatChangeTogetherNeedFewRotations(t *testing.T) {
+	const most = 160
+	n := sweep.Size(2000, 10_000)
 	for name, row := range map[string]struct {
 		states []State
 		spared int
@@ -54,7 +56,7 @@ func TestTenThousandBackendsThatChangeTogetherNeedFewRotations(t *testing.T) {
 
 func TestPatchedRotationCountsAndPicksOnlyUsableBackends(t *testing.T) {
 	patches := 0
-	for seed := range uint64(20) {
+	for seed := range sweep.Size[uint64](4, 20) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		c, addrs := largeCluster(100, rng)
 		for range 6 {

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/sweep"
 	"outrider/sidecar/netaddr"
 
 	"pgregory.net/rapid"
@@ -87,7 +88,7 @@ func TestMoreWeightMovesKeysToThatBackendAlone(t *testing.T) {
 func TestAReturningBackendGetsItsKeysLittleByLittle(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		weights := rapid.SliceOfN(rapid.IntRange(1, 9), 2, 8).Draw(rt, "weights")
-		slow := time.Duration(rapid.IntRange(2, 60).Draw(rt, "slow start")) * time.Second
+		slow := time.Duration(rapid.IntRange(2, sweep.Size(8, 60)).Draw(rt, "slow start")) * time.Second
 		synctest.Test(t, func(*testing.T) {
 			c := newCluster(t, weights...)
 			c.SetPolicy(&Policy{Balance: Hash, SlowStart: slow})

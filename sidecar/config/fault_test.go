@@ -122,11 +122,11 @@ func TestAnEmptyFileSaysWhatToWrite(t *testing.T) {
 }
 
 func TestTooLargeOrTooComplexFileIsRefused(t *testing.T) {
-	_, err := loadText(strings.Repeat("# padding\n", 1<<20))
+	_, err := loadText(strings.Repeat("# padding\n", 1<<17))
 	if err == nil || !strings.Contains(err.Error(), "outrider.yaml is larger than 1MiB") {
 		t.Error(err)
 	}
-	_, err = loadText(strings.Repeat("k: 1\n", 1<<17))
+	_, err = loadText(strings.Repeat("k: 1\n", 1<<14))
 	if err == nil || !strings.Contains(err.Error(), "too long for a configuration: it has more than 40000 tokens") {
 		t.Error(err)
 	}

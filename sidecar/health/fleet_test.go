@@ -41,6 +41,21 @@ func eachFleetWith(t *testing.T, seeds []uint64, property func(t *testing.T, siz
 	}
 }
 
+// sampledScenarios returns all scenarios in a sweep, and if -scenarios or -large is set. Otherwise fleets of odd
+// size get one half of them, and those of even size the other.
+func sampledScenarios(size int, rng *rand.Rand) map[string]scenario {
+	all := scenarios(size, rng)
+	if sweep.Full() || *onlyScenarios != "" || *largeFleets {
+		return all
+	}
+	for i, name := range slices.Sorted(maps.Keys(all)) {
+		if i%2 != size%2 {
+			delete(all, name)
+		}
+	}
+	return all
+}
+
 // during applies a fault to the first n backends, and ends it after a while.
 func during(d time.Duration, n int, set func(b *simulatedBackend, on bool)) func(*simulation) {
 	return func(s *simulation) {
@@ -153,7 +168,7 @@ func scenarios(size int, rng *rand.Rand) map[string]scenario {
 // without, beyond noise.
 func TestAFleetFailsNoMoreRequestsThanItsSidecarsAlone(t *testing.T) {
 	eachFleet(t, func(t *testing.T, size int, seed uint64) {
-		for name, sc := range scenarios(size, rand.New(rand.NewPCG(seed, 0))) {
+		for name, sc := range sampledScenarios(size, rand.New(rand.NewPCG(seed, 0))) {
 			if !strings.Contains(name, *onlyScenarios) {
 				continue
 			}
@@ -174,7 +189,7 @@ func TestAFleetFailsNoMoreRequestsThanItsSidecarsAlone(t *testing.T) {
 func TestPeersChangeOnlyTheOrderOfBackends(t *testing.T) {
 	eachFleet(t, func(t *testing.T, size int, seed uint64) {
 		rng := rand.New(rand.NewPCG(seed, 0))
-		all := scenarios(size, rng)
+		all := sampledScenarios(size, rng)
 		for _, name := range slices.Sorted(maps.Keys(all)) {
 			sc := all[name]
 			sc.sidecars, sc.rate, sc.length, sc.twins = size, []float64{3, 100}[rng.IntN(2)], 20*time.Second, true

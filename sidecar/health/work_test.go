@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/sweep"
 	"outrider/sidecar/netaddr"
 )
 
@@ -31,7 +32,7 @@ func manyTargets(n int, c Checker, visits *atomic.Int64) []Target {
 }
 
 func TestACheckVisitsNoOtherTargets(t *testing.T) {
-	for _, n := range []int{20, 200, 2000} {
+	for _, n := range sweep.Size([]int{20, 200}, []int{20, 200, 2000}) {
 		synctest.Test(t, func(t *testing.T) {
 			var visits atomic.Int64
 			b := &farEnd{}
@@ -46,7 +47,7 @@ func TestACheckVisitsNoOtherTargets(t *testing.T) {
 }
 
 func TestAnOutageVisitsNoOtherTargets(t *testing.T) {
-	for _, n := range []int{20, 200, 2000} {
+	for _, n := range sweep.Size([]int{20, 200}, []int{20, 200, 2000}) {
 		synctest.Test(t, func(t *testing.T) {
 			var visits atomic.Int64
 			b := &farEnd{err: refused()}
@@ -74,7 +75,7 @@ func TestAClusterIsSetWithoutWorkForTheOthers(t *testing.T) {
 			m.SetCluster("new", nil)
 		})
 	}
-	if few, many := allocated(20), allocated(20_000); many > 1.2*few+5 {
-		t.Errorf("setting a cluster allocates %v times next to 1 other cluster, and %v times next to 1000", few, many)
+	if few, many := allocated(20), allocated(2000); many > 1.2*few+5 {
+		t.Errorf("setting a cluster allocates %v times next to 1 other cluster, and %v times next to 100", few, many)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/net/http2"
 
 	"outrider/integration/tools/poll"
+	"outrider/integration/tools/sweep"
 )
 
 func randomBody(r *rand.Rand) []byte {
@@ -27,7 +28,7 @@ func TestManyStreamsShareAConnectionAndItsWindows(t *testing.T) {
 	for i := range 40 {
 		clients.Go(func() {
 			random := rand.New(rand.NewPCG(1, uint64(i)))
-			for range 15 {
+			for range sweep.Size(3, 15) {
 				sent := randomBody(random)
 				if err := expectEcho(session, sent); err != nil {
 					t.Error(err)

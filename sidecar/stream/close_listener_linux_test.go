@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/sweep"
 )
 
 func TestAClosedListenerStillReturnsItsAcceptQueue(t *testing.T) {
@@ -100,7 +101,7 @@ func TestConnectionsToASharedListenerStayInItsQueue(t *testing.T) {
 
 func TestAClosingUnixListenerReturnsEveryClientThatHasConnected(t *testing.T) {
 	l, path := polling(t), program.SocketFolder(t)+"/s"
-	for range 300 {
+	for range sweep.Size(50, 300) {
 		ln, err := net.Listen("unix", path)
 		if err != nil {
 			t.Fatal(err)

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"outrider/integration/tools/sweep"
 )
 
 // handDriven returns a connection whose events only the test delivers, and the descriptor
@@ -144,7 +146,7 @@ func hesitate() {
 
 // A byte that arrives while the connection is being parked or taken back must be noticed.
 func TestAnEdgeDuringParkOrUnparkIsNoticed(t *testing.T) {
-	const times = 20000
+	times := sweep.Size[int64](4000, 20000)
 	p, far := handDriven(t)
 	event := newDuel(t, times, func() {
 		_, _ = unix.Write(far, []byte("x"))

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"outrider/integration/tools/sweep"
 	"outrider/sidecar/summary"
 )
 
@@ -23,7 +24,7 @@ func TestPercentilesAreThoseOfAllRequestsInTheWindow(t *testing.T) {
 		}
 		var samples []sample
 		now := 0
-		for range rapid.IntRange(1, 60).Draw(t, "requests") {
+		for range rapid.IntRange(1, sweep.Size(15, 60)).Draw(t, "requests") {
 			s := sample{now, rapid.SampledFrom([]string{"a", "b", ""}).Draw(t, "backend"), time.Duration(rapid.Int64Range(1e6, 6e10).Draw(t, "took"))}
 			samples = append(samples, s)
 			m.Count(&summary.Request{Cluster: "one", Status: 200, Backend: summary.Backend{Address: s.backend}, Times: summary.Times{Total: s.took}})

@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"testing"
 
+	"outrider/integration/tools/sweep"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/internal/hostlist"
 )
@@ -24,7 +25,7 @@ func TestAnAddressReachesAListenerOnAllInterfaces(t *testing.T) {
 }
 
 func TestManyHostsTakeBoundedMemory(t *testing.T) {
-	const hosts = 100_000
+	hosts := sweep.Size(20_000, 100_000)
 	retired := 0
 	c := New(Options{Forget: func(b *cluster.Backend) {
 		if b.Remote().Retired() {
