@@ -12,7 +12,7 @@ func TestOpenStreamsDoNotKeepOldVersionsOfTheDataInMemory(t *testing.T) {
 	if !inOwnProcess(t) {
 		return
 	}
-	const size, warmUp, updates = 256 << 10, 12, 12
+	const size, warmUp, updates = 512 << 10, 12, 12
 	b := newBackend(t, "events")
 	b.does(func(w http.ResponseWriter, r *http.Request) {
 		w.(http.Flusher).Flush()
