@@ -16,13 +16,14 @@ import (
 func TestWatchRunsTheTestsAtEveryChange(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
+	draft := filepath.Join(t.TempDir(), "draft") // in the watched folder, it would be a change of its own
 	save := func(name, content string) {
 		t.Helper()
 		path := filepath.Join(folder, name)
-		if err := os.WriteFile(path+"~", []byte(content), 0o600); err != nil {
+		if err := os.WriteFile(draft, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.Rename(path+"~", path); err != nil { // as editors do
+		if err := os.Rename(draft, path); err != nil { // as editors do
 			t.Fatal(err)
 		}
 	}
