@@ -21,13 +21,13 @@ PROGRAM = $(CURDIR)/.build/outrider
 GO_TEST = $(if $(SEED),RAPID_SEED=$(SEED)) TEST_PROGRAM="$(PROGRAM)" go test -count=1 -vet=off $(TESTFLAGS)
 TEST = CGO_ENABLED=0 $(GO_TEST)
 RACE = CGO_ENABLED=1 $(GO_TEST) -race
-# Tests that need more than Go, or a machine to themselves, have the build tag integration.
+# Tests that need more than Go, many processes, or a machine to themselves, have the build tag integration.
 SUITE = $(TEST) -tags integration
 # Most tests wait for sockets and timers, so more of them run at once than there are cores.
 PARALLEL = -p 6 -parallel 8
 
 # The packages of make test, the slowest first.
-SLOWEST = ./sidecar/app ./integration/test/services ./sidecar/proxy ./scripting ./sidecar/rollout ./integration/test/combined ./sidecar/cli
+SLOWEST = ./sidecar/app ./sidecar/proxy ./scripting ./sidecar/rollout ./integration/test/combined ./sidecar/cli
 HAS_TESTS = {{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}
 everything = $(filter ./...,$(PACKAGES))
 tested = $(if $(everything),$(shell go list -e -f '$(HAS_TESTS)' $(SLOWEST) ./...),$(PACKAGES))
@@ -36,7 +36,7 @@ KEEP_BINARIES = -o "$(CURDIR)/.build/tests/" -ldflags='-s -w'
 # Its binary would have the same name there as that of sidecar/app.
 NAMESAKE = integration/app
 # These only drive the built program, in which the race detector of a test sees nothing.
-OUTSIDE = $(addprefix %/integration/test/,e2e manual services systemd)
+OUTSIDE = $(addprefix %/integration/test/,e2e manual systemd)
 # Nor does it in these, whose code and tests share no memory between goroutines.
 SEQUENTIAL = $(addprefix %/,sidecar $(addprefix integration/tools/,comments module seed) \
 	$(addprefix scripting/,excerpt secret spelling yamltext internal/builtin internal/chars internal/jsvalue internal/rewrite internal/srcfile) \
@@ -48,7 +48,7 @@ raced = $(filter-out $(if $(everything),$(OUTSIDE) $(SEQUENTIAL)),$(tested))
 # The suites of make test-all, in groups that can run on separate machines.
 RACE_SUITES      = sweep race race-tls portable network alloc
 CONTAINER_SUITES = compose wire
-OTHER_SUITES     = backends clients dashboard examples readme outbound php doctor scripts systemd http2 acme prometheus attach kubernetes tools chart release memory
+OTHER_SUITES     = services backends clients dashboard examples readme outbound php doctor scripts systemd http2 acme prometheus attach kubernetes tools chart release memory
 SUITES           = $(OTHER_SUITES) $(RACE_SUITES) $(CONTAINER_SUITES)
 
 # make test and the race detector get a sample of each sweep, and these try all inputs.
@@ -168,6 +168,9 @@ scripts: ## the types and helpers for script authors, in Node; harmful scripts
 	/usr/bin/python3 -m pyflakes integration/examples/python
 	$(SUITE) ./integration/test/scripts ./scripting/internal/datetext ./scripting/internal/pattern
 
+services: ## calls between real sidecars while their replicas start, stop and die
+	$(SUITE) ./integration/test/services
+
 backends: ## real servers as backends
 	@integration/needs.sh apache2 express flask nginx node postgresql python3 redis-server
 	$(SUITE) ./integration/test/backends
@@ -257,7 +260,7 @@ forward-auth: ## the example of forward authentication with oauth2-proxy; as roo
 	cd integration/test/examples && CGO_ENABLED=0 go build -o /dev/null tool && $(TEST) -run OAuth2Proxy ./...
 
 fuzz: ## the tests with random seeds, and each fuzz target for FUZZTIME
-	$(MAKE) test SEED=0
+	$(MAKE) test $(if $(everything),services) SEED=0
 	@set -e; for package in $$(go list $(PACKAGES)); do \
 		for target in $$(go test -list '^Fuzz' $$package | grep '^Fuzz' || true); do \
 			echo "== $$package $$target"; \

@@ -42,7 +42,7 @@ jobs:
         with:
           go-version-file: go.mod
           cache-dependency-path: "**/go.sum"
-      - run: make test
+      - run: make test services
 
   # These need root, Debian's packages, and Docker with the same files and addresses as the tests.
   suites:

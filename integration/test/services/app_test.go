@@ -1,3 +1,5 @@
+//go:build integration
+
 package services
 
 import (
@@ -21,7 +23,7 @@ var binary string
 
 // TestMain also is the app that the sidecars run.
 func TestMain(m *testing.M) {
-	_ = flag.Set("test.parallel", "8") // as in make test, because most tests wait
+	_ = flag.Set("test.parallel", "8") // most tests wait
 	if name := os.Getenv("APP_NAME"); name != "" {
 		if err := runApp(name); err != nil {
 			fmt.Fprintln(os.Stderr, err)

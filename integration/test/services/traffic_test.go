@@ -1,3 +1,5 @@
+//go:build integration
+
 package services
 
 import (
@@ -14,7 +16,6 @@ import (
 
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/seed"
-	"outrider/integration/tools/sweep"
 )
 
 var client = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}, Timeout: 2 * time.Minute}
@@ -44,7 +45,7 @@ func (s *sidecar) send(method, target string, body []byte) (http.Header, error) 
 	return response.Header, nil
 }
 
-// traffic is a stream of GETs and of POSTs from several clients. Bodies have up to 1 MiB in a full sweep.
+// traffic is a stream of GETs and of POSTs up to 1 MiB from several clients.
 type traffic struct {
 	from    *sidecar
 	pace    *time.Ticker // each tick lets one client send a request
@@ -71,7 +72,7 @@ func (s *sidecar) startTraffic() *traffic {
 			for i := 0; !tr.stopped.Load() && s.group.t.Context().Err() == nil; i++ {
 				method, size := http.MethodGet, 0
 				if rng.IntN(3) > 0 {
-					method, size = http.MethodPost, 1<<rng.IntN(sweep.Size(18, 21))-rng.IntN(2)
+					method, size = http.MethodPost, 1<<rng.IntN(21)-rng.IntN(2)
 				}
 				if _, err := s.send(method, fmt.Sprintf("/?id=%d.%d", c, i), content[:size]); err != nil {
 					tr.mu.Lock()
