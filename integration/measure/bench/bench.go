@@ -273,7 +273,7 @@ func (b *bench) startOne(e entry) (*proxy, error) {
 		Listen: listen, ListenStreams: streams, One: b.backend.one, Two: b.backend.two,
 		Workers: b.workers, Connections: max(64, 8*b.connections), Clients: b.clients,
 		Unbuffered: b.unbuffered, Upgrades: b.upgrades, Streams: b.streams, Calls: b.calls, variant: e.variant,
-		Dir: filepath.Join(b.dir, e.name+".d"), User: workerUser(), Everyday: b.everyday,
+		Dir: filepath.Join(b.dir, b.name+"-"+e.name+".d"), User: workerUser(), Everyday: b.everyday,
 	}
 	if b.encrypted {
 		s.TLS = &b.certificate
