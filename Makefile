@@ -26,8 +26,9 @@ SUITE = $(TEST) -tags integration
 # Most tests wait for sockets and timers, so more of them run at once than there are cores.
 PARALLEL = -p 6 -parallel 8
 
-# The packages of make test, the slowest first.
-SLOWEST = ./sidecar/app ./sidecar/proxy ./scripting ./sidecar/rollout ./integration/test/combined ./sidecar/cli
+# The packages of make test. Those that compute or wait for longest come first, so that no core idles at the end.
+SLOWEST = ./scripting ./sidecar/app ./sidecar/proxy ./sidecar/rollout ./integration/test/combined ./sidecar/cli \
+	./gossip ./integration/test/e2e ./integration/test/manual ./sidecar/stream ./sidecar/cli/demo ./sidecar/admin ./sidecar/health ./sidecar/jwt
 HAS_TESTS = {{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}
 everything = $(filter ./...,$(PACKAGES))
 tested = $(if $(everything),$(shell go list -e -f '$(HAS_TESTS)' $(SLOWEST) ./...),$(PACKAGES))
