@@ -204,6 +204,7 @@ func TestAReloadMovesAndChangesTheAdminListeners(t *testing.T) {
 		t.Errorf("with the old token %d, with the new one %d", old, now)
 	}
 	s.get("/")
+	s.awaitIdle() // a request is counted after its response
 	s.reload(fmt.Sprintf("status: { listen: %q }\nadmin: { listen: %q, token_file: %q }\n", at[2], at[3], token) + clusters)
 	if got := ask(at[3], "/decisions", "second"); got != 404 {
 		t.Errorf("at the new address: %d", got)
