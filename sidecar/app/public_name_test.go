@@ -12,14 +12,14 @@ func TestResponsesOfTheSidecarDoNotRevealItsName(t *testing.T) {
 	b := newBackend(t, "one")
 	b.does(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, r.Header.Get("X-Outrider-Via")) })
 	const script = `export default (req) => (req.path === '/private' ? { respond: { status: 403 } } : 'one');`
-	s := startScript(t, script, twoClusters([]*backend{b}, []*backend{b}, seldom)+"name: db7.internal\n")
+	s := startScript(t, script, twoClusters([]*backend{b}, []*backend{b}, seldom)+"name: store7.internal\n")
 	ask := func(method, path, fields string) answer {
 		w := dial(t, s)
 		fmt.Fprintf(w.conn, "%s %s HTTP/1.1\r\nHost: shop\r\n%s\r\n", method, path, fields)
 		return w.read(method)
 	}
 	via := ask("GET", "/", "").body
-	process, ok := strings.CutPrefix(via, "outrider-db7.internal-")
+	process, ok := strings.CutPrefix(via, "outrider-store7.internal-")
 	if !ok {
 		t.Fatalf("the backend got X-Outrider-Via: %s", via)
 	}
@@ -30,7 +30,7 @@ func TestResponsesOfTheSidecarDoNotRevealItsName(t *testing.T) {
 		"a malformed request":   ask("GET", "/", "no colon\r\n"),
 		"a loop":                ask("GET", "/", loop),
 	} {
-		if !strings.HasPrefix(a.header.Get("Proxy-Status"), "outrider-"+process+"; ") || strings.Contains(fmt.Sprint(a.header, a.body), "db7") {
+		if !strings.HasPrefix(a.header.Get("Proxy-Status"), "outrider-"+process+"; ") || strings.Contains(fmt.Sprint(a.header, a.body), "store7") {
 			t.Errorf("%s: got %v %s", kind, a.header, a.body)
 		}
 	}
