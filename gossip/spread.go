@@ -136,14 +136,14 @@ func (m *Mesh) deliver(ctx context.Context) {
 			continue
 		case <-m.changed:
 		}
-		for _, takeReports := range m.takeReports() {
+		for _, r := range m.takeReports() {
 			if m.options.Receiver == nil {
 				continue
 			}
-			if takeReports.withdrawn {
-				m.options.Receiver.Withdraw(takeReports.claim.Observer, takeReports.claim.Key)
+			if r.withdrawn {
+				m.options.Receiver.Withdraw(r.claim.Observer, r.claim.Key)
 			} else {
-				m.options.Receiver.Receive(takeReports.from, takeReports.claim)
+				m.options.Receiver.Receive(r.from, r.claim)
 			}
 		}
 	}

@@ -104,15 +104,15 @@ func (s *store) merge(c Claim, now time.Time) (outcome, Reason) {
 	if before != nil && c.Seq <= before.claim.Seq {
 		return known, ""
 	}
-	takeReports := repeated
+	result := repeated
 	if before == nil || before.claim.State != c.State {
-		takeReports = changed
+		result = changed
 	}
 	s.put(from, c, now)
 	if from.claims[c.Key] == nil {
 		return known, "" // evicted at once: the observer's other claims are newer
 	}
-	return takeReports, ""
+	return result, ""
 }
 
 // own classifies a received claim that carries our own observer ID.
