@@ -53,7 +53,7 @@ func (f *Fault) String() string {
 }
 
 // readFault reads the value of fault.
-func readFault(v jsvalue.Value) (*Fault, error) {
+func readFault(v jsvalue.Value, call Call) (*Fault, error) {
 	if v.IsNothing() {
 		return nil, nil
 	}
@@ -61,6 +61,7 @@ func readFault(v jsvalue.Value) (*Fault, error) {
 	if !ok {
 		return nil, fmt.Errorf("fault is %s; expected an object such as { delay: '2s' }", v.Describe())
 	}
+	call.WarnOfMap("fault", v)
 	f := &Fault{Cut: -1}
 	for _, key := range object.Keys {
 		if err := f.set(key, object.Get(key)); err != nil {

@@ -40,7 +40,7 @@ func readPartial(object *jsvalue.Members) (d Decision, err error) {
 	if err := d.readForward(object, anyCall{}); err != nil {
 		return d, err
 	}
-	if d.Rule, d.Fault, err = readCommon(object); err != nil {
+	if d.Rule, d.Fault, err = readCommon(object, anyCall{}); err != nil {
 		return d, err
 	}
 	if cluster := object.Get("cluster"); !cluster.IsNothing() {

@@ -112,6 +112,7 @@ func readReactions(v jsvalue.Value, call Call, level int) ([]Reaction, error) {
 	case len(object.Keys) > MaxReactions:
 		return nil, fmt.Errorf("on has %d decisions; the limit is %d", len(object.Keys), MaxReactions)
 	}
+	call.WarnOfMap("on", v)
 	var reactions []Reaction
 	kept := make([]ResponseClass, 0, MaxReactions)
 	for i, key := range object.Keys {

@@ -38,6 +38,8 @@ type Call interface {
 	AnswerHeaders() AnswerHeaders
 	// Texts returns the cache for the bodies of responses, or nil.
 	Texts() *jsvalue.TextCache
+	// WarnOfMap reports a Map in place of an object whose keys are all optional, where it counts as empty.
+	WarnOfMap(place string, v jsvalue.Value)
 }
 
 // Read fills an empty decision from the value that route has returned. After an error, only its
@@ -53,13 +55,14 @@ func Check(literal jsvalue.Value) error { return Read(new(Decision), literal, an
 // anyCall is a [Call] in which every cluster exists.
 type anyCall struct{}
 
-func (anyCall) Usable(string) (bool, error)  { return true, nil }
-func (anyCall) Random() float64              { return 0 }
-func (anyCall) DefaultCluster() string       { return "" }
-func (anyCall) HasListedHeaders() bool       { return false }
-func (anyCall) Header(string) (string, bool) { return "", false }
-func (anyCall) AnswerHeaders() AnswerHeaders { return nil }
-func (anyCall) Texts() *jsvalue.TextCache    { return nil }
+func (anyCall) Usable(string) (bool, error)     { return true, nil }
+func (anyCall) Random() float64                 { return 0 }
+func (anyCall) DefaultCluster() string          { return "" }
+func (anyCall) HasListedHeaders() bool          { return false }
+func (anyCall) Header(string) (string, bool)    { return "", false }
+func (anyCall) AnswerHeaders() AnswerHeaders    { return nil }
+func (anyCall) Texts() *jsvalue.TextCache       { return nil }
+func (anyCall) WarnOfMap(string, jsvalue.Value) {}
 
 // read reads a decision that may be nested in others under `on`; level counts from 1.
 func (d *Decision) read(v jsvalue.Value, call Call, level int) error {
@@ -93,7 +96,7 @@ func (d *Decision) readObject(object *jsvalue.Members, call Call, level int) err
 	if key, found := object.UnknownKey(Keys); found {
 		return fmt.Errorf("route returned an object with %s", UnknownKey(key))
 	}
-	rule, fault, err := readCommon(object)
+	rule, fault, err := readCommon(object, call)
 	if err != nil {
 		return err
 	}
@@ -152,12 +155,12 @@ func UnknownKey(key string) string {
 }
 
 // readCommon reads the properties that go with a cluster and with a response.
-func readCommon(object *jsvalue.Members) (rule string, fault *Fault, err error) {
+func readCommon(object *jsvalue.Members, call Call) (rule string, fault *Fault, err error) {
 	v := object.Get("rule")
 	if !v.IsNothing() && v.Kind != jsvalue.KindText {
 		return "", nil, fmt.Errorf("route returned an object whose rule is %s; expected a string", v.Describe())
 	}
-	fault, err = readFault(object.Get("fault"))
+	fault, err = readFault(object.Get("fault"), call)
 	return chars.Truncate(chars.OneLine(v.Text), MaxRule-len("...")), fault, err
 }
 
