@@ -425,6 +425,7 @@ func (a *App) drain(reason error) {
 	}
 	a.proxy.Drain()
 	if !appEnded {
+		defer a.peers.AwaitDrain(time.Now(), shutdown.Drain)
 		a.awaitIdle(shutdown.Drain)
 	}
 	if script := a.active.Load().route.Versions(); script != nil {

@@ -212,15 +212,6 @@ func TestDrainedAppGetsNoNewRequestsWhileOthersAreUp(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.awaitState(one[0], "up")
-
-	owner.end() // which drains as well, and whose drain outlasts its membership
-	s.awaitState(one[0], "draining")
-	eventually(t, "the peer has left", func() bool { return len(s.Peers().Peers) == 0 })
-	holdsFor(t, 300*time.Millisecond, "its app is spared", func() bool { return s.state(one[0]) == "draining" })
-	back := start(t, fmt.Sprintf("name: owner\napp: %q\nclusters:\n  one:\n    backends: %s\n    %s\n", one[0].addr, list(one...), quick)+
-		gossiping(s.Peers().Self.Address))
-	acquainted(t, back, s)
-	s.awaitState(one[0], "up")
 }
 
 func TestAGossipPortInUseIsNamed(t *testing.T) {

@@ -30,6 +30,17 @@ func (p *Peers) Drain() {
 	p.options.Log.WithField("peers", p.mesh.Size()).Info("draining: the peers are asked to send no new requests to this sidecar's app")
 }
 
+// drainSpread is the time in which a drain reaches all peers, even if some packets are lost.
+const drainSpread = 250 * time.Millisecond
+
+// AwaitDrain waits until a drain has had time to spread, and for limit after it began at most. Peers ignore
+// a drain that reaches them after the sidecar has left.
+func (p *Peers) AwaitDrain(began time.Time, limit time.Duration) {
+	if p.Draining() && p.mesh.Size() > 0 {
+		time.Sleep(min(drainSpread, limit) - time.Since(began))
+	}
+}
+
 // Undrain withdraws Drain.
 func (p *Peers) Undrain() {
 	if p == nil {
