@@ -425,7 +425,7 @@ func (a *App) drain(reason error) {
 	}
 	a.proxy.Drain()
 	if !appEnded {
-		defer a.peers.AwaitDrain(time.Now(), shutdown.Drain)
+		defer a.peers.AwaitDrain(shutdown.Drain) // last, so that it does not delay the app's stop
 		a.awaitIdle(shutdown.Drain)
 	}
 	if script := a.active.Load().route.Versions(); script != nil {

@@ -21,6 +21,9 @@ func (p *Peers) Drain() {
 		return
 	}
 	p.mu.Lock()
+	if p.drained == nil {
+		p.drainedSince = time.Now()
+	}
 	p.drained = ours
 	p.mu.Unlock()
 	for _, s := range ours {
@@ -33,12 +36,16 @@ func (p *Peers) Drain() {
 // drainSpread is the time in which a drain reaches all peers, even if some packets are lost.
 const drainSpread = 250 * time.Millisecond
 
-// AwaitDrain waits until a drain has had time to spread, and for limit after it began at most. Peers ignore
+// AwaitDrain waits until a drain has had time to spread, or is as old as limit. Peers ignore
 // a drain that reaches them after the sidecar has left.
-func (p *Peers) AwaitDrain(began time.Time, limit time.Duration) {
-	if p.Draining() && p.mesh.Size() > 0 {
-		time.Sleep(min(drainSpread, limit) - time.Since(began))
+func (p *Peers) AwaitDrain(limit time.Duration) {
+	if !p.Draining() || p.mesh.Size() == 0 {
+		return
 	}
+	p.mu.Lock()
+	age := time.Since(p.drainedSince)
+	p.mu.Unlock()
+	time.Sleep(min(drainSpread, limit) - age)
 }
 
 // Undrain withdraws Drain.

@@ -54,7 +54,8 @@ type Peers struct {
 
 	mu            sync.Mutex // guards the fields below
 	peak          peakPeers
-	drained       []health.Subject                // the addresses announced as draining; nil if none
+	drained       []health.Subject // the addresses announced as draining; nil if none
+	drainedSince  time.Time
 	lastingDrains map[health.Subject]lastingDrain // of peers that have left
 }
 
