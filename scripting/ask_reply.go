@@ -10,6 +10,7 @@ import (
 	"outrider/scripting/internal/decision"
 	"outrider/scripting/internal/input"
 	"outrider/scripting/internal/jsvalue"
+	"outrider/scripting/internal/mistake"
 )
 
 // newReply creates the result of ctx.ask.
@@ -59,7 +60,7 @@ var replyHints = map[string]string{
 // warnOfReplyProperty warns once about each property that the result of ctx.ask does not have.
 func (rt *runtime) warnOfReplyProperty(key string) {
 	if s := rt.script; !isReadByEngine(key) && s.throttle.First("reply."+key) {
-		s.log.Warnf("%s: the script reads %s of the response to ctx.ask, which does not exist: %s", s.where(rt.JS.CaptureCallStack(0, nil)),
+		mistake.Warnf(s.log, "%s: the script reads %s of the response to ctx.ask, which does not exist: %s", s.where(rt.JS.CaptureCallStack(0, nil)),
 			chars.ShortName(chars.OneLine(key)), cmp.Or(replyHints[key], "it has status, headers, json and text"))
 	}
 }
@@ -68,7 +69,7 @@ func (rt *runtime) warnOfReplyProperty(key string) {
 func (rt *runtime) warnOfUncheckedText() {
 	for _, cluster := range rt.state.Awaited.UncheckedTexts() {
 		if s := rt.script; s.throttle.First("text of " + cluster) {
-			s.log.Warnf("%s: the script reads the text of ctx.ask(%q), but not its status; check that first, since the text is an error page while the cluster is down",
+			mistake.Warnf(s.log, "%s: the script reads the text of ctx.ask(%q), but not its status; check that first, since the text is an error page while the cluster is down",
 				s.source.Name, cluster)
 		}
 	}

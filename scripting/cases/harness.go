@@ -2,12 +2,14 @@ package cases
 
 import (
 	"io"
+	"slices"
 	"strings"
 	"sync"
 
 	"github.com/sirupsen/logrus"
 
 	"outrider/scripting"
+	"outrider/scripting/internal/mistake"
 )
 
 // A Subject is a script under test with its production settings.
@@ -77,8 +79,9 @@ const maxTries = 1000
 
 // logLines collects log messages. It implements logrus.Hook.
 type logLines struct {
-	mu   sync.Mutex
-	kept []string
+	mu       sync.Mutex
+	kept     []string
+	mistakes []string
 }
 
 // Levels implements logrus.Hook.
@@ -89,6 +92,9 @@ func (l *logLines) Fire(e *logrus.Entry) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.kept = append(l.kept, e.Level.String()+": "+strings.TrimPrefix(e.Message, "script says: "))
+	if mistake.Is(e) {
+		l.mistakes = append(l.mistakes, e.Message)
+	}
 	return nil
 }
 
@@ -99,4 +105,15 @@ func (l *logLines) take() []string {
 	kept := l.kept
 	l.kept = nil
 	return kept
+}
+
+// reportMistakes adds the warnings about wrong code that a report does not have yet.
+func (l *logLines) reportMistakes(r *Report) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, message := range l.mistakes {
+		if !slices.Contains(r.mistakes, message) {
+			r.mistakes = append(r.mistakes, message)
+		}
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 )
@@ -21,6 +22,8 @@ type Report struct {
 	Warnings []string `json:"warnings,omitempty"` // why tests may not show what production does
 
 	Skipped []ForeignTest `json:"-"` // set by the caller that chose the files
+
+	mistakes []string // the warnings in Console that the text shows even if their case passes
 }
 
 // A Result is the result of one case.
@@ -74,7 +77,7 @@ func count(n int, noun string) string {
 // WriteText writes the failures and a summary.
 func (r *Report) WriteText(w io.Writer) error {
 	var b strings.Builder
-	for _, warning := range r.Warnings {
+	for _, warning := range slices.Concat(r.Warnings, r.mistakes) {
 		fmt.Fprintf(&b, "warning: %s\n", warning)
 	}
 	for _, f := range r.Skipped {

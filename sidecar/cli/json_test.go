@@ -138,7 +138,7 @@ type keys struct {
 func (k *keys) add(command, prefix string, of reflect.Type) {
 	for field := range of.Fields() {
 		name, options, _ := strings.Cut(field.Tag.Get("json"), ",")
-		if name == "-" {
+		if name == "-" || !field.IsExported() && !field.Anonymous {
 			continue
 		}
 		if field.Anonymous {
