@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/memberlist"
+	"github.com/hashicorp/memberlist" //nolint:depguard // only for its network in memory
 
 	"outrider/gossip"
 	"outrider/integration/tools/memnet"
