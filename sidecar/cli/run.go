@@ -72,7 +72,7 @@ func run(ctx context.Context, from *source, strict bool) (err error) {
 	stdout, stderr := standardStreams()
 	log := newLog(stderr, c.Log)
 	defer log.close()
-	defer captureStandardLog(log)()
+	defer forwardStandardLog(log)()
 	sockets, err := passedSockets()
 	if err != nil {
 		return err

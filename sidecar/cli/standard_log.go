@@ -7,9 +7,9 @@ import (
 	"github.com/sirupsen/logrus"
 )
 
-// captureStandardLog turns what libraries write to Go's standard log into warnings, until restore is
+// forwardStandardLog turns what libraries write to Go's standard log into warnings, until restore is
 // called. That log belongs to the process, so only a command may take it over, as it does with signals.
-func captureStandardLog(to logrus.FieldLogger) (restore func()) {
+func forwardStandardLog(to logrus.FieldLogger) (restore func()) {
 	output, flags := log.Writer(), log.Flags()
 	log.SetOutput(libraryLog{to})
 	log.SetFlags(0)

@@ -13,7 +13,7 @@ func TestTheStandardLogArrivesInTheProgramsFormatUntilItIsRestored(t *testing.T)
 	output, flags := log.Writer(), log.Flags()
 	var written bytes.Buffer
 	program := newLog(&written, config.Log{Level: "info", Format: config.LogJSON})
-	restore := captureStandardLog(program)
+	restore := forwardStandardLog(program)
 	log.Printf("panic: worker\nstack")
 	restore()
 	program.close()

@@ -118,14 +118,14 @@ func (c workerCall) run() (result workerResult) {
 		name, value, _ := strings.Cut(variable, "=")
 		must(os.Setenv(name, value))
 	}
-	result.Stdout = capture(&os.Stdout, func() {
-		result.Stderr = capture(&os.Stderr, func() { result.Code = Run(c.Args) })
+	result.Stdout = outputOf(&os.Stdout, func() {
+		result.Stderr = outputOf(&os.Stderr, func() { result.Code = Run(c.Args) })
 	})
 	return result
 }
 
-// capture returns what f writes to a standard stream.
-func capture(stream **os.File, f func()) []byte {
+// outputOf returns what f writes to a standard stream.
+func outputOf(stream **os.File, f func()) []byte {
 	reader, writer, err := os.Pipe()
 	must(err)
 	defer reader.Close()
