@@ -51,6 +51,8 @@ linters:
           msg: log by the logger that is handed in
         - pattern: ^os\.(Exit|Getenv|LookupEnv|Environ)$
           msg: only the command line touches the process's environment and end
+        - pattern: ^(synctest\.Test|rapid\.SyncTest)$
+          msg: use package faketime, or the race detector can crash
     nolintlint:
       require-explanation: true
       require-specific: true
@@ -95,6 +97,9 @@ linters:
       - path: ^sidecar/(main|outrider/main|cli/[a-z_]+)\.go$
         linters: [forbidigo]
         text: "only the command line touches"
+      - path: ^integration/tools/faketime/
+        linters: [forbidigo]
+        text: "use package faketime"
       - path: _test\.go$
         linters: [gochecknoglobals, errcheck, unparam]
       - path: _test\.go$

@@ -6,11 +6,11 @@ import (
 	"net/netip"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/memberlist"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/poll"
 )
 
@@ -91,7 +91,7 @@ func TestTheRouteToADeadSeedDoesNotKeepAWrongAddress(t *testing.T) {
 
 func TestASidecarHearsItsPeersOnlyWhilePacketsArrive(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		m, err := New(options("a"))
 		if err != nil {
 			t.Fatal(err)

@@ -4,14 +4,15 @@ import (
 	"context"
 	"net/netip"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/sirupsen/logrus"
+
+	"outrider/integration/tools/faketime"
 )
 
 func TestALookupOutlastsASilentFirstNameServer(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		const names, delay = 7, 5 * time.Second // six search domains, and the name itself
 		m := &Mesh{log: logrus.NewEntry(logrus.New())}
 		m.options.Resolve = func(ctx context.Context, _ string) ([]netip.Addr, error) {

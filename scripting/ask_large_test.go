@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/sweep"
 )
 
@@ -115,7 +115,7 @@ func TestScriptCannotGoOnWithoutTheJSONOfALargeResponse(t *testing.T) {
 }
 
 func TestParsingUsesUpNeitherTheCallsLimitsNorAnothersWaitForARuntime(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s := load(t, "function route(req, ctx) { return ctx.ask('two').json.user && 'one' }", answering(manyRights()), func(o *Options) {
 			o.Workers, o.MaxRuntimes, o.Timeout, o.MemoryLimit = 1, 1, 100*time.Millisecond, 4<<20
 		})

@@ -6,8 +6,9 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 // A limitedRequest is a request whose caller limits the time, as the proxy does. Reading a header calls a
@@ -51,7 +52,7 @@ func (r *loadedScript) attention(t *testing.T, request *req, onRead func()) (arm
 }
 
 func TestShortCallsLeaveTheWatchdogAsleep(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s := load(t, route(`for (const p of ['/a', '/b']) /^(.)/.exec(new URL(req.url).pathname.replace(/\/+/g, p)); return 'one';`), oneWorker)
 		for range 3 * callsPerHeapCheck {
 			if armed, long := s.attention(t, get("/x"), nil); armed || long {
@@ -62,7 +63,7 @@ func TestShortCallsLeaveTheWatchdogAsleep(t *testing.T) {
 }
 
 func TestOnlyCPUBoundCallsRequestMoreProcessors(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var cpu fakeCPU
 		several := load(t, route("for (const h of 'abcd') req.headers.get(h); return 'one';"), oneWorker, cpu.option)
 		once := load(t, route("req.headers.get('a'); return 'one';"), oneWorker, cpu.option)
@@ -135,7 +136,7 @@ func TestNestedBuiltInCallsStopAtTheMemoryLimit(t *testing.T) {
 }
 
 func TestOverdueMakesTheWatchdogReplaceAStuckRuntime(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s := load(t, route("req.headers.get('a'); return 'one';"), shortDeadline, oneWorker)
 		pass(time.Second)
 		d := s.Route(&limitedRequest{req: get("/"), onRead: func() {
@@ -150,7 +151,7 @@ func TestOverdueMakesTheWatchdogReplaceAStuckRuntime(t *testing.T) {
 }
 
 func TestAPauseOfTheProcessDoesNotCountForTheTimeout(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s := load(t, route("req.headers.get('a'); return 'one';"), oneWorker, new(fakeCPU).option)
 		pass(time.Second)
 		s.takeOverWatchdog(t) // the test makes the ticks
@@ -167,7 +168,7 @@ func TestAPauseOfTheProcessDoesNotCountForTheTimeout(t *testing.T) {
 }
 
 func TestOnlyALateCallYieldsItsProcessor(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		yields := 0
 		const loop = "for (let i = 0; i < 1e4; i++);"
 		s := load(t, route("'x'.repeat(1e5); req.headers.get('a');"+loop+"return 'one';"), oneWorker, new(fakeCPU).option, func(o *Options) {
@@ -185,7 +186,7 @@ func TestOnlyALateCallYieldsItsProcessor(t *testing.T) {
 func TestOnlyANewStringOfTheMemoryLimitStopsTheCallWithoutATick(t *testing.T) {
 	const limit = 8 << 20
 	for body, want := range map[string]error{"try { s += s } catch {}": errMemory, "`${s}${s}`;": errMemory, "String(s);": nil} {
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			before := debug.SetMemoryLimit(memoryShare * limit)
 			s := load(t, route("let s = req.headers.get('a'); "+body+" return 'one';"), oneWorker)
 			debug.SetMemoryLimit(before)

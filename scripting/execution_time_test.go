@@ -4,6 +4,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 func TestTimeoutCountsOnlyExecutionTime(t *testing.T) {
@@ -22,7 +24,7 @@ func TestTimeoutCountsOnlyExecutionTime(t *testing.T) {
 		{"behind a crowd of other requests", 1, 1, 900, 300 * time.Millisecond},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			faketime.Test(t, func(t *testing.T) {
 				started := time.Now()
 				s := load(t, readsHeader, shortDeadline, func(o *Options) {
 					o.Workers = row.calls
@@ -53,7 +55,7 @@ func TestTimeoutCountsOnlyExecutionTime(t *testing.T) {
 
 // Saturated processors delay the ticks. If that prolonged the calls, they would pile up.
 func TestLateTicksDoNotProlongCalls(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		const calls, between = 8, deadline / 10
 		var cpu fakeCPU
 		s := load(t, readsHeader, cpu.option, func(o *Options) { o.Workers = calls })
@@ -76,7 +78,7 @@ func TestLateTicksDoNotProlongCalls(t *testing.T) {
 }
 
 func TestTheLastCallOfABurstIsNotChargedForTheOthers(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		const calls = 4
 		var cpu fakeCPU
 		s := load(t, readsHeader, cpu.option, func(o *Options) { o.Workers = calls })

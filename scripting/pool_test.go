@@ -5,10 +5,12 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 func TestAWaitingRequestWithoutAProcessorBlocksNoOther(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s := load(t, readsHeader, shortDeadline, func(o *Options) { o.MaxRuntimes = 1 })
 		defer s.Close()
 		rt := s.acquire()
@@ -30,7 +32,7 @@ func TestAWaitingRequestWithoutAProcessorBlocksNoOther(t *testing.T) {
 }
 
 func TestThePoolGrowsWhileTheFirstWaitingRequestHasNoProcessor(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		processors := goruntime.GOMAXPROCS(0) // up to this number, the pool grows without a wait
 		s := load(t, readsHeader, shortDeadline, func(o *Options) { o.Workers, o.MaxRuntimes = processors, processors+1 })
 		defer s.Close()
@@ -48,7 +50,7 @@ func TestThePoolGrowsWhileTheFirstWaitingRequestHasNoProcessor(t *testing.T) {
 }
 
 func TestRuntimesThatBecomeIdleTogetherAllGetARequest(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s := load(t, readsHeader, shortDeadline, func(o *Options) { o.Workers, o.MaxRuntimes = 2, 2 })
 		defer s.Close()
 		held := []*runtime{s.acquire(), s.acquire()}

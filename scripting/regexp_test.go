@@ -4,8 +4,9 @@ import (
 	goruntime "runtime"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 func mayBacktrack(o *Options) { o.Backtracking = true }
@@ -52,7 +53,7 @@ func TestAStickySearchDoesNotTryLaterPositions(t *testing.T) {
 }
 
 func TestABacktrackingSearchDoesNotCountAsStuck(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s := load(t, route("req.headers.get('a'); return 'one';"), shortDeadline, oneWorker)
 		rt := s.runtimes()[0]
 		d := s.Route(&limitedRequest{req: get("/"), onRead: func() {
@@ -66,7 +67,7 @@ func TestABacktrackingSearchDoesNotCountAsStuck(t *testing.T) {
 }
 
 func TestAThrottledSearchGetsLongerAttempts(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var cpu fakeCPU
 		s := load(t, route("req.headers.get('a'); return 'one';"), oneWorker, patient, cpu.option)
 		rt, attempts := s.runtimes()[0], 0
@@ -85,7 +86,7 @@ func TestAThrottledSearchGetsLongerAttempts(t *testing.T) {
 }
 
 func TestOnePauseDoesNotProlongTheNextAttempt(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var cpu fakeCPU
 		var limits []time.Duration
 		s := load(t, route("req.headers.get('a'); return 'one';"), oneWorker, patient, cpu.option)
@@ -104,7 +105,7 @@ func TestOnePauseDoesNotProlongTheNextAttempt(t *testing.T) {
 }
 
 func TestASearchThatAllocatesGetsShorterAttempts(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var cpu fakeCPU
 		var kept []byte
 		var longest time.Duration

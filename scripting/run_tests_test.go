@@ -3,8 +3,9 @@ package scripting
 import (
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 // rootHost gives every test a request for the path /.
@@ -54,7 +55,7 @@ func (h slowHost) Request(TestRequest) (Request, error) {
 
 // Each call has its own deadline.
 func TestATestMayCallRouteManyTimes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s := load(t, "function route(req) { return req.headers.get('x') ?? 'one'; }", shortDeadline)
 		defer s.Close()
 		file := Source{Name: "route.test.js", Code: []byte("test('a', () => { for (let i = 0; i < 20; i++) route(request('GET /')); });")}

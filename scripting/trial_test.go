@@ -5,8 +5,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 const countsCalls = `
@@ -57,7 +58,7 @@ func TestATrialOfABrokenScriptCannotBeLoaded(t *testing.T) {
 }
 
 func TestATrialFailsIfItsTopLevelCodeDoes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s := load(t, "if (new Date().getFullYear() > 2000) throw new Error('too late');"+countsCalls)
 		defer s.Close()
 		pass(2 * 365 * 24 * time.Hour)

@@ -3,12 +3,13 @@ package throttle
 import (
 	"fmt"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 func TestAMessageIsDueOncePerInterval(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		m := New(time.Minute)
 		expect := func(key string, skipped int, due bool) {
 			t.Helper()
@@ -28,7 +29,7 @@ func TestAMessageIsDueOncePerInterval(t *testing.T) {
 }
 
 func TestFirstIsTrueOncePerKey(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		m := New(time.Minute)
 		if !m.First("a") || m.First("a") || !m.First("b") {
 			t.Error("not only the first one is")
@@ -41,7 +42,7 @@ func TestFirstIsTrueOncePerKey(t *testing.T) {
 }
 
 func TestAFloodOfDifferentMessagesIsLimited(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		m := New(time.Minute)
 		m.First("for ever")
 		flood := func(name string) (logged int) {

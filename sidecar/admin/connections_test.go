@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 func TestAtTheLimitOldConnectionsMakeRoomForNewOnes(t *testing.T) {
@@ -33,7 +35,7 @@ func TestAtTheLimitOldConnectionsMakeRoomForNewOnes(t *testing.T) {
 		"none is idle":    {stall, []int{0, 1}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			faketime.Test(t, func(t *testing.T) {
 				s := newPiped(t, &far{})
 				defer s.stop()
 				var all []net.Conn

@@ -19,6 +19,7 @@ import (
 	"github.com/sirupsen/logrus"
 	"github.com/sirupsen/logrus/hooks/test"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/poll"
 )
 
@@ -113,7 +114,7 @@ func TestAnActiveRequestIsCompletedBeforeTheServerEnds(t *testing.T) {
 // The tests below use fake time, and therefore pipes instead of real sockets.
 
 func TestARequestThatDoesNotEndIsCutOffAfterTheGrace(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var cause error
 		sidecar := &far{reload: func(ctx context.Context) error {
 			<-ctx.Done()
@@ -151,7 +152,7 @@ func TestASlowClientIsDisconnected(t *testing.T) {
 		{"nothing more", "GET /status HTTP/1.1\r\nHost: localhost\r\n\r\n", idleTimeout},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			faketime.Test(t, func(t *testing.T) {
 				s := newPiped(t, &far{})
 				conn := s.dial()
 				defer conn.Close()
@@ -169,7 +170,7 @@ func TestASlowClientIsDisconnected(t *testing.T) {
 
 func TestALongReloadOutlivesTheTimeoutOfItsBody(t *testing.T) {
 	for _, body := range []string{"", "{}"} {
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			sidecar := &far{reload: func(ctx context.Context) error {
 				select {
 				case <-time.After(3 * bodyTimeout):

@@ -6,8 +6,9 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 // enterBy signs in a browser with a one-time code, and returns its cookie and key.
@@ -62,7 +63,7 @@ func TestALinkSignsInOneBrowserOnce(t *testing.T) {
 }
 
 func TestALinkIsGoodForAnHour(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s := NewSessions()
 		early, late := s.Invite(), s.Invite()
 		time.Sleep(time.Hour - time.Second)
@@ -77,7 +78,7 @@ func TestALinkIsGoodForAnHour(t *testing.T) {
 }
 
 func TestNewLinksAndSessionsReplaceTheOldest(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s := NewSessions()
 		first := s.Invite()
 		for range maxInvites {
@@ -149,7 +150,7 @@ func TestAKeyIsWorthlessWithoutItsCookie(t *testing.T) {
 }
 
 func TestASessionEndsAfterTwelveHours(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s := NewSessions()
 		cookie, _ := s.create()
 		r, err := http.NewRequest(http.MethodGet, "http://localhost:6189/script", nil)

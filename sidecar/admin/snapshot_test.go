@@ -5,8 +5,9 @@ import (
 	"encoding/json"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 // countingSidecar counts the snapshots that are made of it. Each second of its life is a second
@@ -37,7 +38,7 @@ func (s *countingSidecar) Traffic(after uint64) TrafficStatus {
 }
 
 func TestAllViewersShareOneSnapshotPerSecond(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		const viewers, seconds = 200, 10
 		sidecar := &countingSidecar{began: time.Now()}
 		shared := &snapshots{sidecar: sidecar}
@@ -74,7 +75,7 @@ func TestAllViewersShareOneSnapshotPerSecond(t *testing.T) {
 }
 
 func TestASlowViewerMissesNoTraffic(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		sidecar := &countingSidecar{began: time.Now()}
 		shared := &snapshots{sidecar: sidecar}
 		got := func(last uint64) (int, uint64) {

@@ -6,8 +6,9 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 // expect checks the answers to a request that is sent once for each.
@@ -44,7 +45,7 @@ func restarted(t *testing.T, c *Cassette) *Cassette {
 
 func TestRepeatsAreRecordedUntilARewindOrAMinuteWithoutRequests(t *testing.T) {
 	for answers, end := range map[string]func(*Cassette){"new running done done": (*Cassette).Rewind, "done done": func(*Cassette) { time.Sleep(maxIdle) }} {
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			c := open(t, Options{})
 			for _, state := range []string{"new", "running", "done"} {
 				time.Sleep(maxIdle - time.Second)
@@ -60,7 +61,7 @@ func TestRepeatsAreRecordedUntilARewindOrAMinuteWithoutRequests(t *testing.T) {
 }
 
 func TestRepeatsEndAtTheLimitWithOneWarning(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		warnings := 0
 		c := open(t, Options{Warn: func(error) { warnings++ }})
 		for i := range maxRepeats {

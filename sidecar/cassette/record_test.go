@@ -9,10 +9,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/tools/faketime"
 )
 
 // The client knows each value by itself, and the service may also return it as a credential.
@@ -115,7 +116,7 @@ func TestAnETagDoesNotLetACredentialBeGuessed(t *testing.T) {
 func TestAPlayedCookieLivesAsLongAsTheRecordedOne(t *testing.T) {
 	t.Parallel()
 	for _, date := range []string{"Sat, 01 Jan 2000 00:00:00 GMT", "unreadable"} {
-		synctest.Test(t, func(t *testing.T) { // begins at that time
+		faketime.Test(t, func(t *testing.T) { // begins at that time
 			c := open(t, Options{})
 			want := map[string]string{
 				"a=b; Expires=Sat, 01 Jan 2000 01:00:00 GMT; Path=/": "a=b; Expires=Mon, 03 Jan 2000 01:00:00 GMT; Path=/",

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"io/fs"
 	"testing"
-	"testing/synctest"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/config"
 )
 
 func TestCheckOfTheFilesGivesUpOnAHungDisk(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), fileCheckTimeout)
 		defer cancel()
 		hang := func() (*config.Config, error) { <-t.Context().Done(); return nil, fs.ErrClosed }

@@ -4,9 +4,9 @@ import (
 	"context"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/rollout"
 )
@@ -52,7 +52,7 @@ func TestPeersWaitEndsWithTheDeployment(t *testing.T) {
 		"too few are left":        {peer: seconds{stale, nil}, flags: deployment{count: 2}, after: 60, fails: "--count asks for 2"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			faketime.Test(t, func(t *testing.T) {
 				d, began := c.flags, time.Now()
 				d.version, d.timeout, d.count = version, time.Minute, max(1, d.count)
 				err := d.wait(t.Context(), t.Output(), func(context.Context) (admin.PeersStatus, error) {

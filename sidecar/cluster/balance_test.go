@@ -5,9 +5,9 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	_ "outrider/integration/tools/seed"
 	"outrider/sidecar/netaddr"
 
@@ -260,7 +260,7 @@ func resort(c *Cluster, b *Backend, keyed bool) int {
 func TestEveryBalanceStartsAReturningBackendSlowly(t *testing.T) {
 	for name, balance := range balances() {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			faketime.Test(t, func(t *testing.T) {
 				const picks = 20_000
 				c := balanced(balance, 1, 1, 1)
 				c.SetPolicy(&Policy{Balance: balance, SlowStart: 20 * time.Second})

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/netaddr"
 )
 
@@ -25,7 +26,7 @@ func TestWhatAFailureMeansForAContainersName(t *testing.T) {
 	} {
 		// fail reports the failure between two changes of DNS, and returns whether the address was dropped.
 		fail := func(t *testing.T, before, after func(*answering)) (dropped bool) {
-			synctest.Test(t, func(t *testing.T) {
+			faketime.Test(t, func(t *testing.T) {
 				var dns answering
 				dns.set(nil, "10.0.0.1")
 				r := resolve(t, dns.lookup(), every(time.Minute, "shop:80"))

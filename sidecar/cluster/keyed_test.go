@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strconv"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/sweep"
 	"outrider/sidecar/netaddr"
 
@@ -89,7 +89,7 @@ func TestAReturningBackendGetsItsKeysLittleByLittle(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		weights := rapid.SliceOfN(rapid.IntRange(1, 9), 2, 8).Draw(rt, "weights")
 		slow := time.Duration(rapid.IntRange(2, sweep.Size(8, 60)).Draw(rt, "slow start")) * time.Second
-		synctest.Test(t, func(*testing.T) {
+		faketime.Test(t, func(*testing.T) {
 			c := newCluster(t, weights...)
 			c.SetPolicy(&Policy{Balance: Hash, SlowStart: slow})
 			const keys = 2000

@@ -7,8 +7,9 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 // onePod returns a resolver that has just looked up a name with one address. Lookups take this long.
@@ -28,7 +29,7 @@ func onePod(t *testing.T, takes time.Duration, usable bool) (*resolving, *answer
 func stranded() bool { return true }
 
 func TestRequestsInAnOutageShareOneLookup(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		r, dns := onePod(t, 10*time.Millisecond, true)
 		began, first := time.Now(), r.LookUpForOutage(stranded)
 		time.Sleep(time.Millisecond)
@@ -50,7 +51,7 @@ func TestRequestsInAnOutageShareOneLookup(t *testing.T) {
 }
 
 func TestALookupFromBeforeTheOutageDoesNotCount(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		r, dns := onePod(t, 50*time.Millisecond, true)
 		time.Sleep(time.Hour + time.Millisecond) // a regular lookup is getting the old address
 		dns.set(nil, "10.0.0.2")
@@ -62,7 +63,7 @@ func TestALookupFromBeforeTheOutageDoesNotCount(t *testing.T) {
 }
 
 func TestASlowLookupDelaysOnlyTheFirstRequestsOfAnOutage(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		r, _ := onePod(t, 5*time.Second, false)
 		began := time.Now()
 		<-r.LookUpForOutage(stranded)
@@ -82,7 +83,7 @@ func TestAnOutageLastsUntilABackendWorks(t *testing.T) {
 		{"a backend stayed in, and requests no longer fail", true, true, func(*resolving) { time.Sleep(time.Minute) }},
 		{"no request came", false, false, func(*resolving) { time.Sleep(time.Minute) }},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			r, _ := onePod(t, time.Millisecond, c.usable)
 			<-r.LookUpForOutage(stranded)
 			c.then(r)
@@ -94,7 +95,7 @@ func TestAnOutageLastsUntilABackendWorks(t *testing.T) {
 }
 
 func TestALateRequestDoesNotUseUpTheLookupOfTheNextOutage(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		r, dns := onePod(t, time.Millisecond, false)
 		dns.set(nil, "10.0.0.2")
 		<-r.LookUpForOutage(stranded)
@@ -107,7 +108,7 @@ func TestALateRequestDoesNotUseUpTheLookupOfTheNextOutage(t *testing.T) {
 }
 
 func TestAShortOutageIsOverWhenChecksFindTheNextOne(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var down atomic.Bool
 		dns := new(answering)
 		dns.set(nil, "10.0.0.1")
@@ -123,7 +124,7 @@ func TestAShortOutageIsOverWhenChecksFindTheNextOne(t *testing.T) {
 }
 
 func TestChangingDeadAddressesCauseNoLookupFlood(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		r, dns := onePod(t, time.Millisecond, true)
 		began := time.Now()
 		for i := range 11 {

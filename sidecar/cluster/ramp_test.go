@@ -4,10 +4,11 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/tools/faketime"
 )
 
 func TestAReturningBackendsShareGrowsLinearly(t *testing.T) {
@@ -15,7 +16,7 @@ func TestAReturningBackendsShareGrowsLinearly(t *testing.T) {
 		weights := rapid.SliceOfN(rapid.IntRange(1, 9), 2, 5).Draw(rt, "weights")
 		slow := time.Duration(rapid.IntRange(2, 60).Draw(rt, "slow start")) * time.Second
 		joins := rapid.Bool().Draw(rt, "is new")
-		synctest.Test(t, func(*testing.T) {
+		faketime.Test(t, func(*testing.T) {
 			c := newCluster(t, weights...)
 			c.SetPolicy(&Policy{SlowStart: slow})
 			if joins {

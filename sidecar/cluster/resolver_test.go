@@ -16,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/poll"
 	"outrider/sidecar/internal/srv"
 	"outrider/sidecar/netaddr"
@@ -227,7 +228,7 @@ func notFound(host string) error {
 }
 
 func TestIPAddressesAndLocalhostAreNeverLookedUp(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		never := lookup(func(_ context.Context, _, host string) ([]netip.Addr, error) {
 			t.Errorf("asked for %q", host)
 			return nil, notFound(host)
@@ -298,7 +299,7 @@ func (a *answering) lookup() lookup {
 }
 
 func TestTheAddressesOfAMissingHostStayUntilTheyFail(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var dns answering
 		dns.set(nil, "10.0.0.1", "10.0.0.2")
 		r := resolve(t, dns.lookup(), every(5*time.Second, "app.test:80"))
@@ -320,7 +321,7 @@ func TestTheAddressesOfAMissingHostStayUntilTheyFail(t *testing.T) {
 }
 
 func TestServerFailureIsNotTreatedAsAMissingHost(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var dns, strict answering
 		dns.set(nil, "10.0.0.1")
 		r := resolveWith(t, ResolverOptions{Lookup: dns.lookup(), Strict: strict.lookup()}, every(5*time.Second, "app.test:80"))
@@ -343,7 +344,7 @@ func TestWhileLookupsFailOnlyTheUnreachableAddressesOfANameWithoutADotAreDropped
 	both := []string{"10.0.0.1:80", "10.0.0.2:80"}
 	for origin, want := range map[string][]string{"shop": both[1:], "shop.": both[1:], "shop.office.test.": both} {
 		t.Run(origin, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			faketime.Test(t, func(t *testing.T) {
 				var dns answering
 				dns.set(nil, "10.0.0.1", "10.0.0.2")
 				searchList := func(context.Context, string) []string { return []string{origin} }
@@ -370,7 +371,7 @@ func TestWhileLookupsFailOnlyTheUnreachableAddressesOfANameWithoutADotAreDropped
 }
 
 func TestAFailedLookupDropsTheAddressesOfAContainerThatWereUnreachableSinceTheLastAnswer(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var dns answering
 		dns.set(nil, "10.0.0.1", "10.0.0.2")
 		r := resolve(t, dns.lookup(), every(5*time.Second, "shop:80"))
@@ -409,7 +410,7 @@ func TestWhichFailuresRetireAnAddressThatDNSDoesNotConfirm(t *testing.T) {
 		{docker, "shop.test.", broken, "refused fail refused", false},
 	} {
 		t.Run(fmt.Sprintf("%s, %s, %v, %s", c.server, c.origin, c.err, c.steps), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			faketime.Test(t, func(t *testing.T) {
 				conf := filepath.Join(t.TempDir(), "resolv.conf")
 				if err := os.WriteFile(conf, []byte("nameserver "+c.server), 0o600); err != nil {
 					t.Fatal(err)
@@ -451,7 +452,7 @@ func TestOnlyTheSystemsResolverFollowsResolvConf(t *testing.T) {
 }
 
 func TestRotatingAnswersCountTogether(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var dns answering
 		dns.set(nil, "10.0.0.1", "10.0.0.2")
 		r := resolve(t, dns.lookup(), every(5*time.Second, "app.test:80"))
@@ -477,7 +478,7 @@ func TestRotatingAnswersCountTogether(t *testing.T) {
 }
 
 func TestWithoutAUsableBackendNamesAreLookedUpEverySecond(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var dns answering
 		var usable atomic.Bool
 		usable.Store(true)
@@ -501,7 +502,7 @@ func TestWithoutAUsableBackendNamesAreLookedUpEverySecond(t *testing.T) {
 }
 
 func TestAFailureDuringALookupStartsAnotherOne(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var asked atomic.Int32
 		r := resolve(t, lookup(func(context.Context, string, string) ([]netip.Addr, error) {
 			n := asked.Add(1)
@@ -558,7 +559,7 @@ func TestANameWithOnlyInvalidSRVTargetsCannotBeResolved(t *testing.T) {
 }
 
 func TestUnansweredLookupsKeepTheAddresses(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var silent atomic.Bool
 		var lastLookup atomic.Int32
 		r := resolve(t, lookup(func(ctx context.Context, _, _ string) ([]netip.Addr, error) {
@@ -584,7 +585,7 @@ func TestUnansweredLookupsKeepTheAddresses(t *testing.T) {
 
 func TestOneFailingFamilyDoesNotHideTheOther(t *testing.T) {
 	for _, failing := range []string{"ip4", "ip6"} {
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			names := every(time.Second, "app.test:80")
 			names.Family = AnyFamily
 			r := resolve(t, lookup(func(ctx context.Context, network, _ string) ([]netip.Addr, error) {
@@ -602,7 +603,7 @@ func TestOneFailingFamilyDoesNotHideTheOther(t *testing.T) {
 }
 
 func TestAFailedConnectionStartsALookupAtMostOnceASecond(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var lastLookup []time.Duration
 		created := time.Now()
 		r := resolve(t, lookup(func(context.Context, string, string) ([]netip.Addr, error) {
@@ -625,7 +626,7 @@ func TestAFailedConnectionStartsALookupAtMostOnceASecond(t *testing.T) {
 }
 
 func TestAFailedConnectionNeverPostponesALookup(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var lastLookup atomic.Int32
 		r := resolve(t, lookup(func(context.Context, string, string) ([]netip.Addr, error) {
 			lastLookup.Add(1)
@@ -642,7 +643,7 @@ func TestAFailedConnectionNeverPostponesALookup(t *testing.T) {
 }
 
 func TestChangingTheAddressFamilyStartsALookup(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		r := resolve(t, lookup(func(_ context.Context, network, _ string) ([]netip.Addr, error) {
 			if network == "ip6" {
 				return []netip.Addr{netip.MustParseAddr("fd00::1")}, nil
@@ -663,7 +664,7 @@ func TestChangingTheAddressFamilyStartsALookup(t *testing.T) {
 }
 
 func TestAReloadLeavesNoGapAndAsksOnlyForWhatIsNew(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		lastLookup := map[string]int{}
 		var mu sync.Mutex
 		r := resolve(t, lookup(func(_ context.Context, _, host string) ([]netip.Addr, error) {
@@ -727,7 +728,7 @@ func (s *slowServer) lookUp(context.Context, string, string) ([]netip.Addr, erro
 }
 
 func TestASlowServerDelaysManyNamesNoLongerThanOne(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s := &slowServer{takes: 3 * time.Second}
 		var all []string
 		for i := range 50 {
@@ -745,7 +746,7 @@ func TestASlowServerDelaysManyNamesNoLongerThanOne(t *testing.T) {
 }
 
 func TestAllResolversShareOneLimit(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s, shared := &slowServer{takes: time.Second}, NewLookups()
 		var all []*resolving
 		for cluster := range 50 {
@@ -765,7 +766,7 @@ func TestAllResolversShareOneLimit(t *testing.T) {
 }
 
 func TestRunWaitsForItsLookups(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		over := false
 		r := resolve(t, lookup(func(ctx context.Context, _, _ string) ([]netip.Addr, error) {
 			<-ctx.Done()

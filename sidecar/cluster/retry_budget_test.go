@@ -5,10 +5,11 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/tools/faketime"
 )
 
 // Whatever fails and whenever: tries are at most 1.2 x requests + 3/s x t + 30.
@@ -17,7 +18,7 @@ func TestRetriesDoNotMultiplyAnOutage(t *testing.T) {
 		seconds := rapid.SliceOfN(rapid.SampledFrom([]int{0, 1, 7, 50, 1000}), 1, 60).Draw(rt, "requests in each second")
 		failing := rapid.SliceOfN(rapid.IntRange(0, 100), len(seconds), len(seconds)).Draw(rt, "percent that fail")
 		retries := rapid.IntRange(1, 10).Draw(rt, "retries")
-		synctest.Test(t, func(*testing.T) {
+		faketime.Test(t, func(*testing.T) {
 			c := New("one", &Policy{}, rand.New(rand.NewPCG(1, rapid.Uint64().Draw(rt, "seed"))))
 			c.SetMembers(members(1, 1))
 			rng := rand.New(rand.NewPCG(3, 4))
@@ -49,7 +50,7 @@ func TestRetriesDoNotMultiplyAnOutage(t *testing.T) {
 
 // A busy cluster that was well for long has saved no more than ten seconds allow.
 func TestUnusedRetriesExpireAfterTenSeconds(t *testing.T) {
-	synctest.Test(t, func(*testing.T) {
+	faketime.Test(t, func(*testing.T) {
 		c := newCluster(t, 1)
 		for range 60 { // 60,000 requests, and a second each
 			for range 1000 {
@@ -74,7 +75,7 @@ func TestUnusedRetriesExpireAfterTenSeconds(t *testing.T) {
 }
 
 func TestAQuietClusterMayAlwaysRetryThreeTimesASecond(t *testing.T) {
-	synctest.Test(t, func(*testing.T) {
+	faketime.Test(t, func(*testing.T) {
 		c := newCluster(t, 1)
 		for c.MayRetry() {
 		}

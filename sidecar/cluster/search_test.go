@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/net/dns/dnsmessage"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/netaddr"
 )
 
@@ -98,7 +99,7 @@ func TestAddressesComeFromOneNameOfTheSearchList(t *testing.T) {
 	} {
 		for _, slower := range []string{"ip4", "ip6"} {
 			t.Run(name+"/"+slower+" is slower", func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) {
+				faketime.Test(t, func(t *testing.T) {
 					d := domains{delay: map[string]time.Duration{slower: 10 * time.Millisecond}}
 					r := d.resolve(t, steps[0].replies)
 					for _, s := range steps {
@@ -116,7 +117,7 @@ func TestAddressesComeFromOneNameOfTheSearchList(t *testing.T) {
 
 func TestALaterSearchDomainIsNeverUsedAndAskedOnlyAtFirst(t *testing.T) {
 	for _, slower := range []string{"ip4", "ip6"} {
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			d := domains{delay: map[string]time.Duration{slower: 10 * time.Millisecond}}
 			both := replies{"a4": "10.0.0.1", "b6": "fd00::2"}
 			r := d.resolve(t, both)
@@ -132,7 +133,7 @@ func TestALaterSearchDomainIsNeverUsedAndAskedOnlyAtFirst(t *testing.T) {
 }
 
 func TestSilentAAAAQueriesDelayNoUpdate(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		d := domains{delay: map[string]time.Duration{"ip6": time.Hour}}
 		r := d.resolve(t, replies{"b4": "10.0.0.1"})
 		time.Sleep(time.Millisecond)
@@ -145,7 +146,7 @@ func TestSilentAAAAQueriesDelayNoUpdate(t *testing.T) {
 }
 
 func TestASearchOutlastsASilentFirstNameServer(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		d := domains{delay: map[string]time.Duration{"ip4": 5 * time.Second, "ip6": 5 * time.Second}}
 		r := d.resolve(t, replies{"c4": "10.0.0.1"})
 		<-r.FirstRound()
@@ -156,7 +157,7 @@ func TestASearchOutlastsASilentFirstNameServer(t *testing.T) {
 }
 
 func TestOnlyTheNameThatAnsweredLastDecidesWhetherAHostIsMissing(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var d domains
 		r := d.resolve(t, replies{"b4": "10.0.0.1"})
 		<-r.FirstRound()

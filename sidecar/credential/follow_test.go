@@ -4,9 +4,9 @@ import (
 	"crypto/tls"
 	"os"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/testcert"
 	"outrider/sidecar/credential"
 )
@@ -88,7 +88,7 @@ func TestAnUnusableFileIsTriedAgainAlthoughItLooksUnchanged(t *testing.T) {
 }
 
 func TestAnExpiredAutomaticCertificateGivesWayToAValidFileForItsName(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		automatic := &testcert.New(testcert.Options{Name: "shop.test", NotAfter: time.Now().Add(time.Hour)}).TLS
 		k := follow(t, credential.Server{
 			Pairs:          []credential.Pair{newPlace(t).publishFor("blog.test", 0, 9*time.Hour).pair, newPlace(t).publishFor("shop.test", 0, 3*time.Hour).pair},

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 )
 
@@ -23,7 +24,7 @@ func failing(t *testing.T, err error, rise int) (*monitoring, *farEnd) {
 
 func TestChecksOnDemandAreSharedAndSpaced(t *testing.T) {
 	for spacing, err := range map[time.Duration]error{demandInterval: refused(), recheck: errors.New("status 503")} {
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			m, app := failing(t, refused(), 1)
 			app.become(err)
 			<-m.CheckStarting(key(1))
@@ -41,7 +42,7 @@ func TestChecksOnDemandAreSharedAndSpaced(t *testing.T) {
 }
 
 func TestACheckThatBeganEarlierDoesNotAnswerADemand(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		m, app := failing(t, refused(), 1)
 		<-m.CheckStarting(key(1))
 		app.slow(30 * time.Millisecond)
@@ -57,7 +58,7 @@ func TestACheckThatBeganEarlierDoesNotAnswerADemand(t *testing.T) {
 }
 
 func TestOnlyATargetThatOneCheckCanBringBackIsCheckedOnDemand(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		if m, _ := failing(t, refused(), 2); m.CheckStarting(key(1)) != nil {
 			t.Error("checks on demand would hurry through rise")
 		}
@@ -73,7 +74,7 @@ func TestOnlyATargetThatOneCheckCanBringBackIsCheckedOnDemand(t *testing.T) {
 }
 
 func TestRemovingATargetAnswersItsDemands(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		m, _ := failing(t, refused(), 1)
 		<-m.CheckStarting(key(1))
 		waiting := m.CheckStarting(key(1))

@@ -1,7 +1,6 @@
 package health
 
 import (
-	"runtime"
 	"testing"
 	"time"
 
@@ -10,10 +9,7 @@ import (
 	"outrider/sidecar/cluster"
 )
 
-// On several processors the race detector crashes now and then if goroutines of the same synctest
-// bubble look at their timers at the same time: the Go runtime gives all of them the same context.
 func TestMain(m *testing.M) {
-	runtime.GOMAXPROCS(1)
 	goleak.VerifyTestMain(m)
 }
 

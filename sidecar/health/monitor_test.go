@@ -19,6 +19,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cause"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/netaddr"
@@ -146,7 +147,7 @@ func refused() error {
 }
 
 func TestADeadBackendGoesOutAndComesBack(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{}
 		m := monitor(t, target(1, b))
 		time.Sleep(10 * time.Second)
@@ -170,13 +171,13 @@ func TestADeadBackendGoesOutAndComesBack(t *testing.T) {
 }
 
 func TestABackendThatHasNeverAnsweredMayNotSpeakHTTP(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		silence := withReason(&cause.Silent{Err: io.EOF}, 0)
 		m := monitor(t, target(1, &farEnd{err: silence}))
 		time.Sleep(5 * time.Second)
 		m.want(t, "app-1:8080 out: failed 2 times: "+silence.Error())
 	})
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{}
 		m := monitor(t, target(1, b))
 		time.Sleep(5 * time.Second)
@@ -187,7 +188,7 @@ func TestABackendThatHasNeverAnsweredMayNotSpeakHTTP(t *testing.T) {
 }
 
 func TestASilentBackendGoesOutWithTheConfiguredTimeout(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{takes: time.Hour}
 		m := monitor(t, target(1, b))
 		time.Sleep(5 * time.Second)
@@ -203,7 +204,7 @@ func awaitChecked(m *Monitor) {
 }
 
 func TestTheFirstChecksBeginAtOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{takes: 300 * time.Millisecond}
 		bad := &farEnd{err: refused()}
 		off := target(3, nil)
@@ -238,7 +239,7 @@ func TestTargetsThatAreNotCheckedAreNotWaitedFor(t *testing.T) {
 }
 
 func TestAFirstFailureIsCheckedAgainWithin100ms(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{}
 		slow := target(1, b)
 		slow.Interval, slow.Fall = time.Minute, 3
@@ -259,7 +260,7 @@ func TestAFirstFailureIsCheckedAgainWithin100ms(t *testing.T) {
 }
 
 func TestChecksKeepTheirIntervalAndItsJitter(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{takes: 50 * time.Millisecond}
 		monitor(t, target(1, b))
 		time.Sleep(200 * time.Second)
@@ -282,7 +283,7 @@ func TestChecksKeepTheirIntervalAndItsJitter(t *testing.T) {
 }
 
 func TestChecksSpreadAfterTheStart(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{}
 		var targets []Target
 		for i := range 100 {
@@ -307,7 +308,7 @@ func TestChecksSpreadAfterTheStart(t *testing.T) {
 }
 
 func TestChecksThatHangDelayNoOthers(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		hanging, fine := &farEnd{takes: time.Hour}, &farEnd{}
 		targets := []Target{target(0, fine)}
 		for i := range 200 {
@@ -325,7 +326,7 @@ func TestChecksThatHangDelayNoOthers(t *testing.T) {
 }
 
 func TestChecksThatWaitForASocketAreLate(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{takes: 500 * time.Millisecond}
 		var targets []Target
 		for i := range 100 {
@@ -360,7 +361,7 @@ func TestChecksThatWaitForASocketAreLate(t *testing.T) {
 }
 
 func TestAFailedRequestCountsAndStartsACheckAtOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{}
 		slow := target(1, b)
 		slow.Interval = time.Hour
@@ -381,7 +382,7 @@ func TestAFailedRequestCountsAndStartsACheckAtOnce(t *testing.T) {
 }
 
 func TestASuccessfulCheckRefutesAFailedRequest(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{}
 		slow := target(1, b)
 		slow.Interval = time.Hour
@@ -401,7 +402,7 @@ func TestASuccessfulCheckRefutesAFailedRequest(t *testing.T) {
 }
 
 func TestManyFailedRequestsCauseFewChecks(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{}
 		slow := target(1, b)
 		slow.Interval = time.Hour
@@ -422,7 +423,7 @@ func TestManyFailedRequestsCauseFewChecks(t *testing.T) {
 }
 
 func TestASuccessfulRequestDoesNotRestoreACheckedTarget(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{err: refused()}
 		m := monitor(t, target(1, b))
 		time.Sleep(5 * time.Second)
@@ -432,7 +433,7 @@ func TestASuccessfulRequestDoesNotRestoreACheckedTarget(t *testing.T) {
 }
 
 func TestLocalErrorsAreNoEvidence(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{err: withReason(&net.OpError{Op: "dial", Err: os.NewSyscallError("socket", syscall.EMFILE)}, 0)}
 		m := monitor(t, target(1, b), target(2, b))
 		time.Sleep(90 * time.Second)
@@ -459,7 +460,7 @@ func unchecked(i int, b *farEnd) Target {
 }
 
 func TestWithoutChecksRefusedConnectionsTakeATargetDownUntilOneSucceeds(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{err: refused()}
 		m := monitor(t, unchecked(1, b))
 		fail := func() { m.Observe(key(1), Evidence{Source: FromTraffic, Kind: ConnectRefused, Reason: "refused"}) }
@@ -486,7 +487,7 @@ func TestWithoutChecksRefusedConnectionsTakeATargetDownUntilOneSucceeds(t *testi
 }
 
 func TestWithoutChecksFailuresAreForgottenInTime(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		m := monitor(t, target(1, nil))
 		for range 10 {
 			m.Observe(key(1), Evidence{Source: FromTraffic, Reason: "refused"})
@@ -497,7 +498,7 @@ func TestWithoutChecksFailuresAreForgottenInTime(t *testing.T) {
 }
 
 func TestAnUntriedTargetIsPendingOnlyIfItsFirstCheckFails(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		unwell := failure{reason: "status 503"}
 		loading, good := &farEnd{err: unwell}, &farEnd{}
 		one, other := target(1, loading), target(2, good)
@@ -517,7 +518,7 @@ func TestAnUntriedTargetIsPendingOnlyIfItsFirstCheckFails(t *testing.T) {
 }
 
 func TestAPendingTargetIsUpAfterItsFirstSuccessfulCheck(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		loading := &farEnd{err: failure{reason: "status 503"}}
 		one, other := target(1, loading), target(2, &farEnd{err: refused()})
 		one.Pending, other.Pending, one.Fall = true, true, 100
@@ -545,7 +546,7 @@ func TestAPendingTargetIsUpAfterItsFirstSuccessfulCheck(t *testing.T) {
 }
 
 func TestAReloadKeepsTheStates(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		dead, fine := &farEnd{err: refused()}, &farEnd{}
 		m := monitor(t, target(1, dead), target(2, fine))
 		time.Sleep(10 * time.Second)
@@ -570,7 +571,7 @@ func TestAReloadKeepsTheStates(t *testing.T) {
 }
 
 func TestAReloadChecksTargetsThatAreDownAtOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		wrong := target(1, &farEnd{err: failure{reason: "status 404"}})
 		wrong.Interval = time.Hour
 		m := monitor(t, wrong)
@@ -584,7 +585,7 @@ func TestAReloadChecksTargetsThatAreDownAtOnce(t *testing.T) {
 }
 
 func TestAShorterIntervalTakesEffectAtOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{}
 		slow := target(1, b)
 		slow.Interval = time.Hour
@@ -600,7 +601,7 @@ func TestAShorterIntervalTakesEffectAtOnce(t *testing.T) {
 }
 
 func TestATargetThatReturnsIsNew(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{err: refused()}
 		m := monitor(t, target(1, b))
 		time.Sleep(10 * time.Second)
@@ -625,7 +626,7 @@ func TestATargetThatReturnsIsNew(t *testing.T) {
 }
 
 func TestNoChangeIsReportedForARemovedTarget(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		reason := 0
 		m := New(Options{OnChange: func(Change) { reason++ }, Rand: rand.New(rand.NewPCG(1, 2))})
 		m.Set([]Target{target(1, nil)})
@@ -643,7 +644,7 @@ func TestNoChangeIsReportedForARemovedTarget(t *testing.T) {
 }
 
 func TestChecksCanBeSwitchedOffAndOn(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{err: refused(), takes: 10 * time.Millisecond}
 		m := monitor(t, target(1, b))
 		time.Sleep(10 * time.Second)
@@ -668,7 +669,7 @@ func TestChecksCanBeSwitchedOffAndOn(t *testing.T) {
 }
 
 func TestTheResultOfACheckIsDroppedWhenChecksAreSwitchedOff(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		once := target(1, &farEnd{err: refused(), takes: 100 * time.Millisecond})
 		once.Fall = 1
 		m := monitor(t, once)
@@ -684,7 +685,7 @@ func TestTheResultOfACheckIsDroppedWhenChecksAreSwitchedOff(t *testing.T) {
 }
 
 func TestRunEndsWithItsChecks(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{takes: time.Hour}
 		m := monitor(t, target(1, b), target(2, b))
 		synctest.Wait()
@@ -779,7 +780,7 @@ func TestDeadlineAndCancellationAreToldApart(t *testing.T) {
 }
 
 func TestTheTargetsOfOneClusterAreReplacedAlone(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		in := func(cluster string, target Target) Target {
 			target.Cluster = cluster
 			return target

@@ -2,9 +2,9 @@ package health
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 )
 
@@ -89,6 +89,6 @@ func TestTimeoutsKeepNoBackendOutOfAnOverloadedCluster(t *testing.T) {
 			l.wantState(t, 1, cluster.Down, "after more timeouts of the other")
 		},
 	} {
-		t.Run(name, func(t *testing.T) { synctest.Test(t, story) })
+		t.Run(name, func(t *testing.T) { faketime.Test(t, story) })
 	}
 }

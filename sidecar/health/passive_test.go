@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 )
 
@@ -57,7 +58,7 @@ func TestOnlyRefusedConnectionsTakeTheLastUsableTargetOut(t *testing.T) {
 	everything := standard()
 	everything.MaxOut, everything.On = 1, KindsOf(ConnectRefused, ConnectFailure, ResponseTimeout, ConnectionReset, FailureStatus)
 	for _, kind := range []Kind{ConnectFailure, ResponseTimeout, ConnectionReset, FailureStatus} {
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			m, keys := requestsOnly(t, everything, 2)
 			for range 100 {
 				for _, k := range keys {
@@ -73,7 +74,7 @@ func TestOnlyRefusedConnectionsTakeTheLastUsableTargetOut(t *testing.T) {
 			}
 		})
 	}
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		m, keys := requestsOnly(t, everything, 1)
 		for range 2 {
 			m.Observe(keys[0], Evidence{Source: FromTraffic, Kind: ConnectRefused, Reason: "refused"})
@@ -85,7 +86,7 @@ func TestOnlyRefusedConnectionsTakeTheLastUsableTargetOut(t *testing.T) {
 }
 
 func TestAnEjectionEndsWhenNoOtherTargetIsUsable(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		m, keys := watching(t, standard(), 2)
 		for range 5 {
 			m.Observe(keys[0], reset())
@@ -104,7 +105,7 @@ func TestAnEjectionEndsWhenNoOtherTargetIsUsable(t *testing.T) {
 }
 
 func TestResponseTimeoutsCountForPassiveOnly(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		for _, p := range []Passive{{}, standard()} {
 			m, keys := requestsOnly(t, p, 2)
 			for range 4 {
@@ -122,7 +123,7 @@ func TestResponseTimeoutsCountForPassiveOnly(t *testing.T) {
 }
 
 func TestATargetIsEjectedOnlyIfFailuresOutnumberSuccesses(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var successes atomic.Int64
 		compared := standard()
 		compared.Majority = true
@@ -153,7 +154,7 @@ func TestATargetIsEjectedOnlyIfFailuresOutnumberSuccesses(t *testing.T) {
 }
 
 func TestATargetThatHangsIsEjectedDespiteEarlierSuccesses(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var successes atomic.Int64
 		compared := standard()
 		compared.Majority = true
@@ -181,7 +182,7 @@ func TestATargetThatHangsIsEjectedDespiteEarlierSuccesses(t *testing.T) {
 }
 
 func TestATargetThatRefusesConnectionsIsCheckedEverySecond(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{}
 		seldom := target(1, b)
 		seldom.Interval = time.Minute
@@ -199,7 +200,7 @@ func TestATargetThatRefusesConnectionsIsCheckedEverySecond(t *testing.T) {
 }
 
 func TestLateFailuresDoNotHideWhyATargetIsDown(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		m := monitor(t, target(1, &farEnd{err: refused()}), target(2, &farEnd{}))
 		time.Sleep(5 * time.Second)
 		m.Observe(key(1), Evidence{Source: FromTraffic, Kind: ResponseTimeout, Reason: "timeout after 30s"})
@@ -210,7 +211,7 @@ func TestLateFailuresDoNotHideWhyATargetIsDown(t *testing.T) {
 }
 
 func TestFailedRequestsEjectATargetWhateverChecksSay(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		m, keys := watching(t, standard(), 2)
 		for i := range 5 {
 			if got := stateOf(m, keys[0]); got != cluster.Up {
@@ -249,7 +250,7 @@ func TestChecksThatSawARestartEndAnEjectionEarly(t *testing.T) {
 		restarts time.Duration // time without a listener
 	}{{"too short for two checks", 50 * time.Millisecond}, {"out by checks as well", 3 * time.Second}} {
 		t.Run(row.what, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			faketime.Test(t, func(t *testing.T) {
 				far := &farEnd{}
 				one, two := target(0, far), target(1, &farEnd{})
 				one.Passive, two.Passive = standard(), standard()
@@ -278,7 +279,7 @@ func TestChecksThatSawARestartEndAnEjectionEarly(t *testing.T) {
 }
 
 func TestFailuresBeforeARestartDoNotCountAfterIt(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		far := &farEnd{}
 		one, two := target(0, far), target(1, &farEnd{})
 		one.Passive, two.Passive = standard(), standard()
@@ -298,7 +299,7 @@ func TestFailuresBeforeARestartDoNotCountAfterIt(t *testing.T) {
 }
 
 func TestAFailedTrialDoublesTheEjectionUpToALimit(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		m, keys := watching(t, standard(), 2)
 		for range 5 {
 			m.Observe(keys[0], reset())
@@ -342,7 +343,7 @@ func TestTheDoublingEndsAfterAHealthyTime(t *testing.T) {
 func TestOnlyConfiguredKindsOfFailuresCount(t *testing.T) {
 	p := standard()
 	p.On = KindsOf(ResponseTimeout)
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		m, keys := watching(t, p, 2)
 		for range 50 {
 			m.Observe(keys[0], reset())
@@ -355,7 +356,7 @@ func TestOnlyConfiguredKindsOfFailuresCount(t *testing.T) {
 }
 
 func TestAReloadWithPassiveOffEndsEjections(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		m, keys := watching(t, standard(), 2)
 		for range 5 {
 			m.Observe(keys[0], reset())
@@ -387,7 +388,7 @@ func TestRequestsNeverEjectMoreThanMaxOut(t *testing.T) {
 		p.MaxOut = float64(rapid.IntRange(0, 100).Draw(rt, "max out")) / 100
 		n := rapid.IntRange(1, 8).Draw(rt, "targets")
 		events := rapid.SliceOfN(rapid.IntRange(0, 99), 1, 300).Draw(rt, "events")
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			m, keys := watching(t, p, n)
 			defer m.stop()
 			for _, e := range events {
@@ -414,7 +415,7 @@ func TestRequestsNeverEjectMoreThanMaxOut(t *testing.T) {
 }
 
 func TestAnEjectedTargetThatDiesNoLongerCountsForMaxOut(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		m, keys := requestsOnly(t, standard(), 3)
 		for range standard().Failures {
 			m.Observe(keys[0], reset())

@@ -6,9 +6,9 @@ import (
 	"net"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 )
 
@@ -38,7 +38,7 @@ func pausingTarget(pause time.Duration, role *atomic.Value) Target {
 
 func TestAServerThatPausesInItsResponseAndClosesAtFINPassesItsChecks(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var role atomic.Value
 		role.Store("primary")
 		m := monitor(t, pausingTarget(300*time.Millisecond, &role))
@@ -56,7 +56,7 @@ func TestAServerThatPausesInItsResponseAndClosesAtFINPassesItsChecks(t *testing.
 
 func TestAWrongResponseEjectsABackendWithoutWaitingForTheTimeout(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var role atomic.Value
 		role.Store("replica")
 		m := monitor(t, pausingTarget(0, &role))

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 )
 
@@ -24,7 +25,7 @@ func (f *farEnd) awaitCheck() {
 }
 
 func TestReportsMakeASuspectHungUntilItRestarts(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		b := &farEnd{}
 		first := seldom(1, b)
 		first.Passive, first.Successes = standard(), func() int64 { return 0 }
@@ -56,7 +57,7 @@ func TestAnUnreachableSuspectReturnsAfterRiseChecksOfOurOwn(t *testing.T) {
 		"a wrong status":           {failure{reason: "status 503"}, time.Hour, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			faketime.Test(t, func(t *testing.T) {
 				b := &farEnd{}
 				careful := shared(1, b)
 				careful.Interval, careful.Rise, careful.Fall = row.interval, 3, 10

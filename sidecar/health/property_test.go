@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/seed"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/netaddr"
@@ -40,7 +41,7 @@ func histories(t *testing.T, n int, property func(*testing.T, *rand.Rand)) {
 	t.Helper()
 	for _, seed := range seeds(t, n) {
 		t.Run(fmt.Sprintf("RULE_SEED=%d", seed), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { property(t, rand.New(rand.NewPCG(seed, 1))) })
+			faketime.Test(t, func(t *testing.T) { property(t, rand.New(rand.NewPCG(seed, 1))) })
 		})
 	}
 }

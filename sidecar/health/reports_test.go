@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 )
 
@@ -195,6 +196,6 @@ func TestReportsOfFailedRequests(t *testing.T) {
 			}
 		},
 	} {
-		t.Run(name, func(t *testing.T) { synctest.Test(t, story) })
+		t.Run(name, func(t *testing.T) { faketime.Test(t, story) })
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 )
 
@@ -641,7 +642,7 @@ func TestTheRuleOfSharedHealth(t *testing.T) {
 			}
 		},
 	} {
-		t.Run(name, func(t *testing.T) { synctest.Test(t, story) })
+		t.Run(name, func(t *testing.T) { faketime.Test(t, story) })
 	}
 }
 

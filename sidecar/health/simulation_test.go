@@ -8,9 +8,9 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 )
 
@@ -97,7 +97,7 @@ type simulatedBackend struct {
 func simulate(t *testing.T, sc scenario, gossip bool, seed uint64) *simulation {
 	t.Helper()
 	s := &simulation{scenario: sc, gossip: gossip, arrivals: rand.New(rand.NewPCG(seed, 1)), chance: rand.New(rand.NewPCG(seed, 2))}
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s.t = t
 		for range sc.backends {
 			s.servers = append(s.servers, &simulatedBackend{left: map[int]time.Time{}})

@@ -1,7 +1,3 @@
-//go:build !race
-
-// Thousands of goroutines that end at the same fake time can crash the runtime of the race detector.
-
 package health
 
 import (
@@ -10,9 +6,9 @@ import (
 	"net/netip"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/sweep"
 	"outrider/sidecar/netaddr"
 )
@@ -33,7 +29,7 @@ func manyTargets(n int, c Checker, visits *atomic.Int64) []Target {
 
 func TestACheckVisitsNoOtherTargets(t *testing.T) {
 	for _, n := range sweep.Size([]int{20, 200}, []int{20, 200, 2000}) {
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			var visits atomic.Int64
 			b := &farEnd{}
 			monitor(t, manyTargets(n, b, &visits)...)
@@ -48,7 +44,7 @@ func TestACheckVisitsNoOtherTargets(t *testing.T) {
 
 func TestAnOutageVisitsNoOtherTargets(t *testing.T) {
 	for _, n := range sweep.Size([]int{20, 200}, []int{20, 200, 2000}) {
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			var visits atomic.Int64
 			b := &farEnd{err: refused()}
 			m := monitor(t, manyTargets(n, b, &visits)...)

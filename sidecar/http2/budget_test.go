@@ -2,9 +2,9 @@ package http2
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/stream"
 )
@@ -18,7 +18,7 @@ func unconnected() *Session {
 }
 
 func TestAPingAfterDataIsNoFlood(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s := unconnected()
 		ping := func() error {
 			s.takeOutput()
@@ -41,7 +41,7 @@ func TestAPingAfterDataIsNoFlood(t *testing.T) {
 }
 
 func TestOnlyAResetThatIsExpectedHasTheLargerBudget(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		for after, want := range map[time.Duration]int{-time.Hour: cheapBurst, 0: cheapBurst, time.Hour: abruptBurst} {
 			s := unconnected()
 			st := &Stream{session: s, id: 1, reset: errClosed}

@@ -14,6 +14,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/poll"
 )
 
@@ -61,7 +62,7 @@ func TestLinesAreWrittenInOrderAndAllOfThemAtTheEnd(t *testing.T) {
 }
 
 func TestBlockedOutputDelaysNoWriterAndIsReportedAfterwards(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var g gate
 		var w *Writer
 		w, end := start(t, Stream(&g), Options{SelfReporting: true, Lost: func(l Loss) { fmt.Fprintf(w, "%d lost\n", l.Dropped) }})
@@ -86,7 +87,7 @@ func TestBlockedOutputDelaysNoWriterAndIsReportedAfterwards(t *testing.T) {
 }
 
 func TestABlockedOutputCanBeReplaced(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		r, blocked := io.Pipe()
 		w, end := start(t, Stream(blocked), Options{})
 		fmt.Fprintln(w, "for the blocked output")
@@ -109,7 +110,7 @@ func TestABlockedOutputCanBeReplaced(t *testing.T) {
 }
 
 func TestABlockedOutputDelaysTheEndByFlushTimeOnly(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		r, blocked := io.Pipe()
 		w, end := start(t, Stream(blocked), Options{})
 		fmt.Fprintln(w, "x")
@@ -125,7 +126,7 @@ func TestABlockedOutputDelaysTheEndByFlushTimeOnly(t *testing.T) {
 
 // A slow reader accepts each batch within a short time, but not all of them.
 func TestASlowOutputDelaysTheEndByFlushTimeOnly(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		w, end := start(t, Stream(slow{}), Options{})
 		for range ringLines {
 			fmt.Fprintln(w, strings.Repeat("x", 500))

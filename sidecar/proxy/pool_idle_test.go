@@ -5,9 +5,9 @@ import (
 	"net"
 	"net/netip"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
 	"outrider/sidecar/netaddr"
@@ -85,7 +85,7 @@ func TestClosingAllIdleConnectionsMarksABackendAsStopping(t *testing.T) {
 }
 
 func TestRequestsThatCannotBeRepeatedAvoidABackendThatSeemsToStop(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		c := cluster.New("app", new(cluster.Policy), rand.New(rand.NewPCG(1, 2)))
 		c.SetMembers([]cluster.Member{{Addr: netaddr.TCP(netip.MustParseAddrPort("127.0.0.1:1"))}, {Addr: netaddr.TCP(netip.MustParseAddrPort("127.0.0.1:2"))}})
 		s := &Server{loop: stream.NewNetLoop()}

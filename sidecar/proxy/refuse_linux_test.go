@@ -8,11 +8,11 @@ import (
 	"net"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
 	"outrider/sidecar/stream"
@@ -83,7 +83,7 @@ func TestAStopKeepsOnlyItsOwnSocketOpenAndOnlyAfterARecentClient(t *testing.T) {
 			if c.shared {
 				socket = stream.Shared{Socket: tcp}
 			}
-			synctest.Test(t, func(t *testing.T) {
+			faketime.Test(t, func(t *testing.T) {
 				s, l := &Server{loop: new(stream.Loop), started: time.Now()}, NewListener(ListenerSettings{})
 				s.boundListeners = []boundListener{{l, socket, s.loop.ListenTLS(socket)}}
 				s.noteArrival(l)

@@ -6,11 +6,11 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"pgregory.net/rapid"
 
+	"outrider/integration/tools/faketime"
 	_ "outrider/integration/tools/seed"
 	"outrider/sidecar/internal/alarm"
 )
@@ -144,7 +144,7 @@ func TestTheWatchdogSleepsBesideRoutesThatAreStuckForEver(t *testing.T) {
 func TestAPauseOfTheProcessLeavesARouteHalfOfItsLimit(t *testing.T) {
 	const limit = 640 * time.Millisecond
 	for pause, want := range map[int64]int64{0: 641, 600: 920, 5000: 5320} {
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			g, takenAt := newWatchdog(), int64(0)
 			g.issue(new(exchange), limit)
 			for now := pause; now != alarm.Never; {

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/scripting/cases"
 	"outrider/sidecar/rollout"
 	"outrider/sidecar/watch"
@@ -113,7 +114,7 @@ func TestATestThatHasVanishedIsAwaitedForTwoSeconds(t *testing.T) {
 	t.Parallel()
 	for name, emptyFor := range map[string]time.Duration{"a deployment copies at once": 0, "it builds first": time.Minute} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			faketime.Test(t, func(t *testing.T) {
 				tests, option := besides(t)
 				s := open(t, always("two"), option)
 				var watcher sync.WaitGroup
@@ -151,7 +152,7 @@ func TestLogNamesTestsThatAGuardDoesNotRun(t *testing.T) {
 	guard := func(cluster string) string {
 		return "function route(req) { return req.path === '/admin' ? { respond: { status: 401 } } : '" + cluster + "'; }"
 	}
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		tests, option := besides(t)
 		s := open(t, always("two"), option, func(with *setup) { with.settings.File = filepath.Join(filepath.Dir(tests), "auth.js") })
 		var supervisor sync.WaitGroup
@@ -172,7 +173,7 @@ func TestLogNamesTestsThatAGuardDoesNotRun(t *testing.T) {
 
 func TestLogSaysOnceThatTheTestsOfAGuardHaveVanished(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		tests, option := besides(t)
 		s := open(t, "function route(req) { return req.path === '/admin' ? { respond: { status: 401 } } : 'two'; }", option)
 		var supervisor sync.WaitGroup

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/scripting"
 	"outrider/sidecar/rollout"
 )
@@ -214,7 +214,7 @@ func (s *site) startStuckCalls() (release func()) {
 
 func TestVersionWithStuckCallsIsRolledBack(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s := open(t, always("one"), func(with *setup) { with.settings.Timeout = 20 * time.Millisecond })
 		before := s.Status().Version
 		s.save(readsAHeader)
@@ -228,7 +228,7 @@ func TestVersionWithStuckCallsIsRolledBack(t *testing.T) {
 
 func TestOnlyVersionIsDisabledIfItsCallsAreStuck(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s := open(t, readsAHeader, func(with *setup) {
 			with.settings.Timeout = 20 * time.Millisecond
 			with.settings.OnError = "one"
@@ -248,7 +248,7 @@ func TestOnlyVersionIsDisabledIfItsCallsAreStuck(t *testing.T) {
 
 func TestDisabledVersionIsEnabledOnceItsCallsHaveReturned(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s := open(t, readsAHeader, func(with *setup) { with.settings.Timeout = 20 * time.Millisecond })
 		release := s.startStuckCalls()
 		s.await("the log says that it is disabled", func() bool {

@@ -14,13 +14,15 @@ import (
 
 	"golang.org/x/sys/unix"
 	"pgregory.net/rapid"
+
+	"outrider/integration/tools/faketime"
 )
 
 // The events come from the kernel, but the test collects and delivers them one by one, as
 // late as possible. A simple model of the connection (bytes in flight, how it ended, who
 // owns it) tells what may happen.
 func TestThePollerKeepsItsContract(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		const times = 5 // the default number
 		for range times {
 			rapid.Check(bubbled{t}, explore)
@@ -54,7 +56,7 @@ func explore(rt *rapid.T) {
 
 // An edge without input wakes an idle connection, whose idle time must go on.
 func TestSpuriousEventDoesNotExtendTheIdleTimeout(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		rapid.Check(bubbled{t}, func(rt *rapid.T) {
 			m := newModel(rt)
 			defer m.close()

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"net"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/poll"
 )
 
@@ -14,7 +14,7 @@ import (
 func TestAfterAPauseOtherTasksRunBeforeAWaitTimesOut(t *testing.T) {
 	for name, want := range map[string]error{"input": nil, "silence": ErrTimeout} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			faketime.Test(t, func(t *testing.T) {
 				l := NewNetLoop()
 				c, far := piped(t, l)
 				c.SetReadLimit(time.Second)

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 // These races are too short to happen by chance, so the tests take the steps of both sides
@@ -44,7 +46,7 @@ func piped(t *testing.T, l *Loop) (*Conn, net.Conn) {
 }
 
 func TestStopIdleBeforeTheReadHasBegun(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		l := NewNetLoop()
 		c, _ := piped(t, l)
 		h := &recorder{idle: time.Hour}
@@ -60,7 +62,7 @@ func TestStopIdleBeforeTheReadHasBegun(t *testing.T) {
 }
 
 func TestAWakeUpThatComesTooLateLeavesNoDeadline(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		c, far := piped(t, NewNetLoop())
 		c.readBy.Store(1)
 		c.writeBy.Store(1)
@@ -81,7 +83,7 @@ func TestAWakeUpThatComesTooLateLeavesNoDeadline(t *testing.T) {
 // An expired deadline breaks a TLS connection, so a late wake-up for one write must not
 // hit the next.
 func TestStaleWakeUpDoesNotEndAWrite(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		c, far := piped(t, NewNetLoop())
 		written := make(chan error, 1)
 		go func() { written <- c.Write([]byte("x")) }()
@@ -102,7 +104,7 @@ func TestStaleWakeUpDoesNotEndAWrite(t *testing.T) {
 
 // A read that is woken without a reason continues, with the same deadline.
 func TestReadIgnoresSpuriousWakeUpsUntilItsTimeout(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		l := NewNetLoop()
 		c, _ := piped(t, l)
 		c.SetReadLimit(3 * Tick)
@@ -129,7 +131,7 @@ func TestReadIgnoresSpuriousWakeUpsUntilItsTimeout(t *testing.T) {
 // The loop starts the watch of a wait that has lasted for a tick, and not that of a
 // later wait, which may watch another connection.
 func TestTheLoopStartsTheWatchOfALongWait(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		l := NewNetLoop()
 		waiting, _ := piped(t, l)
 		first, _ := piped(t, l)
@@ -216,7 +218,7 @@ func sweeps(t *testing.T, l *Loop) (until func(time.Duration) []time.Duration) {
 }
 
 func TestTheLoopSleepsUntilTheEarliestDeadline(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		l := NewNetLoop()
 		until := sweeps(t, l)
 		for _, limit := range []time.Duration{30 * time.Second, 5 * time.Second} {
@@ -237,7 +239,7 @@ func TestTheLoopSleepsUntilTheEarliestDeadline(t *testing.T) {
 
 // A task that was held up, as on a busy machine, begins its wait long after the last event.
 func TestWaitThatBeginsAfterAPauseGetsItsFullTimeout(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		l := NewNetLoop()
 		go l.Run(t.Context())
 		c, _ := piped(t, l)

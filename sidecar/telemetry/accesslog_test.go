@@ -10,13 +10,13 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/sirupsen/logrus"
 	logtest "github.com/sirupsen/logrus/hooks/test"
 	"go.uber.org/goleak"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/poll"
 	"outrider/sidecar/summary"
 )
@@ -181,7 +181,7 @@ func TestWritingALineAllocatesNothing(t *testing.T) {
 
 func TestInAnOutageFurtherFailuresAreCountedPerCluster(t *testing.T) {
 	for _, text := range []bool{false, true} {
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			var written bytes.Buffer
 			l := run(t, AccessOptions{Text: text, File: "-", Stdout: &written})
 			for range 3 {

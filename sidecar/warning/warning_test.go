@@ -2,17 +2,17 @@ package warning_test
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/sirupsen/logrus"
 	"github.com/sirupsen/logrus/hooks/test"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/warning"
 )
 
 func TestAWarningIsLoggedAtOnceAndRepetitionsAreCounted(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		log, written := test.NewNullLogger()
 		w := warning.New(log)
 		for range 5 {

@@ -8,9 +8,9 @@ import (
 	"runtime"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/watch"
 )
 
@@ -21,7 +21,7 @@ func TestFilesAreReadAgainOnlyAfterAChange(t *testing.T) {
 		files = append(files, filepath.Join(folder, fmt.Sprint(i)))
 		must(t, os.WriteFile(files[i], []byte("old"), 0o600))
 	}
-	synctest.Test(t, func(t *testing.T) { // for fake time, which starts in the past
+	faketime.Test(t, func(t *testing.T) { // for fake time, which starts in the past
 		info, err := os.Stat(files[0])
 		must(t, err)
 		time.Sleep(time.Until(info.ModTime().Add(time.Hour)))

@@ -4,10 +4,10 @@
 package memnet
 
 import (
-	"runtime"
 	"sync"
 	"testing"
-	"testing/synctest"
+
+	"outrider/integration/tools/faketime"
 )
 
 var networks sync.Map //nolint:gochecknoglobals // by testing.TB, so that helpers need no further argument
@@ -16,10 +16,7 @@ var networks sync.Map //nolint:gochecknoglobals // by testing.TB, so that helper
 // every bubble, test cannot call t.Run or t.Parallel: call those first.
 func Test(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
-	if raceDetector {
-		defer oneProcessor.acquire()()
-	}
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		networks.Store(t, New())
 		t.Cleanup(func() { networks.Delete(t) })
 		test(t)
@@ -32,30 +29,4 @@ func Of(t testing.TB) *Network {
 	found, _ := networks.Load(t)
 	n, _ := found.(*Network)
 	return n
-}
-
-// The race detector can crash if goroutines of one bubble run timers on several processors at
-// once, because the Go runtime gives all of them the same race context.
-var oneProcessor processorLimit //nolint:gochecknoglobals // GOMAXPROCS belongs to the process
-
-// processorLimit keeps GOMAXPROCS at 1 while it has holders.
-type processorLimit struct {
-	mu      sync.Mutex // guards the fields below
-	holders int
-	before  int
-}
-
-func (l *processorLimit) acquire() (release func()) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.holders++; l.holders == 1 {
-		l.before = runtime.GOMAXPROCS(1)
-	}
-	return func() {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		if l.holders--; l.holders == 0 {
-			runtime.GOMAXPROCS(l.before)
-		}
-	}
 }

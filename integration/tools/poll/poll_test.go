@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/poll"
 )
 
@@ -17,7 +17,7 @@ func (*recorder) Helper() {}
 func (r *recorder) Fatalf(format string, args ...any) { r.failure = fmt.Sprintf(format, args...) }
 
 func TestAConditionThatNeverHoldsFailsTheTest(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var r recorder
 		poll.Until(&r, "it is ready", func() bool { return false })
 		if want := "not within 1m0s: it is ready"; r.failure != want {
@@ -31,7 +31,7 @@ func TestAConditionThatNeverHoldsFailsTheTest(t *testing.T) {
 }
 
 func TestAConditionIsCheckedAgainAfterAPauseBeyondTheLimit(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		calls := 0
 		if !poll.Within(time.Second, func() bool { time.Sleep(time.Hour); calls++; return calls == 2 }) {
 			t.Errorf("gave up after %d calls", calls)

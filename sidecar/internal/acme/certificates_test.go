@@ -12,12 +12,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/sirupsen/logrus"
 	"github.com/sirupsen/logrus/hooks/test"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/testcert"
 )
@@ -123,7 +123,7 @@ func TestObtainingEndsAsSoonAsTheCertificateIsStored(t *testing.T) {
 	s := newSite(t)
 	s.start()
 	s.await(nil)
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		began := time.Now()
 		s.domain().obtain(t.Context(), fs.ErrNotExist)
 		if waited := time.Since(began); waited != 0 {

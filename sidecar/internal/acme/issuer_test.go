@@ -4,10 +4,11 @@ import (
 	"context"
 	"errors"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/caddyserver/certmagic"
+
+	"outrider/integration/tools/faketime"
 )
 
 // An issuer connects only when it is asked for a certificate, which this test never does.
@@ -20,7 +21,7 @@ func TestRetriesStayWithTheDefaultAuthority(t *testing.T) {
 }
 
 func TestThePauseSurvivesRestartsAndEndsWithACertificate(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		files := &certmagic.FileStorage{Path: t.TempDir()}
 		for range 2 {
 			var a *attempts
@@ -39,7 +40,7 @@ func TestThePauseSurvivesRestartsAndEndsWithACertificate(t *testing.T) {
 }
 
 func TestAnInterruptedPauseAllowsNoOrder(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		a := &attempts{storage: &certmagic.FileStorage{Path: t.TempDir()}, key: "shop.example.json"}
 		a.set(record{Count: freeAttempts, Last: time.Now()})
 		ctx, cancel := context.WithTimeout(t.Context(), pause/2)

@@ -3,12 +3,13 @@ package acme
 import (
 	"context"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 func TestALockIsAwaitedUntilItsReleaseOrTheEndOfTheContext(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var l locks
 		first, second, began := new(storage), new(storage), time.Now()
 		wantElapsed := func(want time.Duration) {

@@ -4,14 +4,15 @@ import (
 	"errors"
 	"io/fs"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/sirupsen/logrus/hooks/test"
+
+	"outrider/integration/tools/faketime"
 )
 
 func TestASeriesOfStorageErrorsIsLoggedOnceAndKeepsItsStart(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		log, hook := test.NewNullLogger()
 		s := newStorage(t.Context(), t.TempDir(), new(locks), log)
 		for series := 1; series <= 2; series++ {

@@ -5,14 +5,14 @@ import (
 	"slices"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/internal/alarm"
 )
 
 func TestWaitReturnsAtTheEarliestDeadlineAndForgetsTheOthers(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		a := alarm.New()
 		for _, deadline := range []int64{alarm.Never - 1, 500, 40, 300, alarm.Never} {
 			a.Advance(deadline)
@@ -37,7 +37,7 @@ func TestWaitReturnsAtTheEarliestDeadlineAndForgetsTheOthers(t *testing.T) {
 }
 
 func TestJobsThatStartAtDifferentTimesRunTogether(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		began := time.Now()
 		ctx, cancel := context.WithTimeout(t.Context(), 4500*time.Millisecond)
 		defer cancel()

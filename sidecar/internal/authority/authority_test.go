@@ -9,8 +9,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 func must[T any](value T, err error) T {
@@ -45,7 +46,7 @@ func TestACertificateIsValidForItsHostAlone(t *testing.T) {
 }
 
 func TestACertificateIsReusedAndReplacedBeforeItExpires(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		a := must(New())
 		first := must(a.Certificate("a.example"))
 		if must(a.Certificate("A.example.")) != first {

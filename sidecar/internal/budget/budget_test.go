@@ -7,13 +7,14 @@ import (
 
 	"pgregory.net/rapid"
 
+	"outrider/integration/tools/faketime"
 	_ "outrider/integration/tools/seed"
 )
 
 func TestAllCountersReturnToZeroAfterAnySequenceOfCalls(t *testing.T) {
 	limits := rapid.SampledFrom([]int64{0, 1 << 10, mib, 4 * mib})
 	rapid.Check(t, func(t *rapid.T) {
-		rapid.SyncTest(t, func(t *rapid.T) {
+		faketime.Property(t, func(t *rapid.T) {
 			m := &model{host: newHost(limits.Draw(t, "limit"))}
 			m.visitors = []*visitor{m.newVisitor(), m.newVisitor()}
 			t.Repeat(map[string]func(*rapid.T){

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/internal/alarm"
 )
 
@@ -72,7 +72,7 @@ func newHost(limit int64) *host {
 // withLimit runs a test in fake time, some time after the start of the clock.
 func withLimit(t *testing.T, limit int64, test func(*testing.T, *host)) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		h := newHost(limit)
 		h.pass(time.Minute)
 		test(t, h)

@@ -6,11 +6,13 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 func TestProbesOfAHungDiskWaitOnceAndNoticeItsRecovery(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var p prober
 		recovers, began := make(chan struct{}), time.Now()
 		for range 3 {

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/poll"
 )
 
@@ -105,7 +106,7 @@ func (p *process) runOn(h host, length time.Duration) {
 }
 
 func TestProcessorsFollowTheLoad(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		p := calm(t)
 		for _, step := range []struct {
 			length time.Duration
@@ -153,7 +154,7 @@ func TestLastingLoadGetsTheProcessorsThatHelpIt(t *testing.T) {
 		"counters that stand still":           {host{cores: 64, frozen: true, one: pace{1, 0, 10, 0}, all: pace{1.1, 0, 10, 0}}, always},
 		"idle time that runs backwards":       {host{cores: 64, one: pace{1, -1, 10, 0}, all: pace{1.1, -1, 10, 0}}, always},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			const length = 30 * time.Second
 			p := calm(t)
 			p.runOn(c.host, length)
@@ -165,7 +166,7 @@ func TestLastingLoadGetsTheProcessorsThatHelpIt(t *testing.T) {
 }
 
 func TestProcessorsAreGivenBackWhenOthersTakeTheCores(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		p := calm(t)
 		p.run(time.Second, 1)
 		p.runOn(host{cores: 64, one: pace{1, 0, 10, 0}, all: pace{1.1, 0, 10, 0}}, 6*time.Second)
@@ -179,7 +180,7 @@ func TestProcessorsAreGivenBackWhenOthersTakeTheCores(t *testing.T) {
 }
 
 func TestBurstsAndHalfACPUOfQuotaAddNoProcessors(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		p := calm(t)
 		for range 50 {
 			p.runOn(host{cores: 64, one: pace{1, 63, 10, 256}}, 50*time.Millisecond)
@@ -192,7 +193,7 @@ func TestBurstsAndHalfACPUOfQuotaAddNoProcessors(t *testing.T) {
 }
 
 func TestOrdinaryLoadCostsFewSystemCalls(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		p := calm(t)
 		readingsInASecond := func(each pace) int32 {
 			p.readings.Store(0)
@@ -214,7 +215,7 @@ func TestOrdinaryLoadCostsFewSystemCalls(t *testing.T) {
 }
 
 func TestSaturationAfterALongSilenceIsNoticedWithin200ms(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		p := calm(t)
 		<-time.After(time.Hour)
 		if p.run(200*time.Millisecond, 1); p.one.Load() {
@@ -226,7 +227,7 @@ func TestSaturationAfterALongSilenceIsNoticedWithin200ms(t *testing.T) {
 func TestRaiseSoonCutsALookOrATrialShortAndHolds(t *testing.T) {
 	busy := host{cores: 2, one: pace{1, 0, 10, 0}, all: pace{1, 0, 10, 0}}
 	for _, after := range []time.Duration{lookTime, lookTime + trialTime, lookTime + 2*trialTime} {
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			p := calm(t)
 			p.runOn(busy, after)
 			p.RaiseSoon()
@@ -239,7 +240,7 @@ func TestRaiseSoonCutsALookOrATrialShortAndHolds(t *testing.T) {
 }
 
 func TestRaiseActsAtOnceAndHoldsWhileItIsRepeated(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		p := calm(t)
 		for range 10 {
 			if p.Raise(); p.one.Load() {
@@ -257,7 +258,7 @@ func TestRaiseActsAtOnceAndHoldsWhileItIsRepeated(t *testing.T) {
 }
 
 func TestALargeHeapKeepsTheProcessors(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		p := calm(t)
 		p.Raise()
 		p.heap.Store(200 << 20)
@@ -272,7 +273,7 @@ func TestALargeHeapKeepsTheProcessors(t *testing.T) {
 }
 
 func TestRaiseSoonAndNoteWorkDoNotWaitForASwitch(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		p := calm(t)
 		collected, useDefault := make(chan struct{}), p.system.useDefault
 		p.system.useDefault = func() {

@@ -2,8 +2,9 @@ package procs
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 func TestOnlyABusyThreadYieldsAndOnlyWhileThatIsCheap(t *testing.T) {
@@ -16,7 +17,7 @@ func TestOnlyABusyThreadYieldsAndOnlyWhileThatIsCheap(t *testing.T) {
 		"full load":          {yieldEvents, 0, 990, 1000},
 		"beside a busy loop": {yieldEvents, 4 * time.Millisecond, 2, 3},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			yields := 0
 			y := Yielder{Yield: func() { yields++; <-time.After(c.yieldTakes) }}
 			for end := time.Now().Add(time.Second); time.Now().Before(end); <-time.After(time.Millisecond) {

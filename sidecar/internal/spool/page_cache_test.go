@@ -6,10 +6,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"outrider/integration/tools/faketime"
 )
 
 // slowDisk is a store whose flushes take flushTime.
@@ -28,7 +29,7 @@ const flushTime = 20 * time.Millisecond
 
 func onSlowDisk(t *testing.T, test func(*testing.T, *slowDisk)) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var tasks sync.WaitGroup
 		t.Cleanup(tasks.Wait)
 		d := &slowDisk{Store: NewStore(tasks.Go), t: t, dir: t.TempDir(), flushes: make(map[*os.File]int)}

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 	"pgregory.net/rapid"
 
+	"outrider/integration/tools/faketime"
 	_ "outrider/integration/tools/seed"
 	"outrider/sidecar/stream"
 )
@@ -63,7 +64,7 @@ func pausing(d time.Duration) *receiver {
 // withQueue runs a test in fake time, and checks that its queue leaves nothing behind.
 func withQueue(t *testing.T, in Space, to *receiver, test func(*testing.T, *Queue)) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		var buffers stream.Buffers
 		store := NewStore(func(f func()) { go f() })
 		test(t, store.NewQueue(in, &buffers, to))

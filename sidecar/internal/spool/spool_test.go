@@ -5,10 +5,11 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"outrider/integration/tools/faketime"
 )
 
 func write(t *testing.T, f *File, text string, want error) {
@@ -136,7 +137,7 @@ func TestSpaceIsLeftForState(t *testing.T) {
 
 func TestAHungDiskRefusesFurtherWritesAndDelaysNoRelease(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		s := NewStore(func(f func()) { go f() })
 		f := s.NewFile(Options{Dir: t.TempDir(), Budget: 5, Wait: time.Minute})
 		write(t, f, "a", nil)

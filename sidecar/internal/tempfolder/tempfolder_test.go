@@ -5,11 +5,11 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/program"
 )
 
@@ -27,7 +27,7 @@ func TestAFolderIsLockedUntilItsLastUserReleasesIt(t *testing.T) {
 }
 
 func TestTimesAreRefreshedOnlyInsideTheFolder(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		folder, began := t.TempDir(), time.Now()
 		inside, outside := filepath.Join(folder, "bin", "node"), filepath.Join(t.TempDir(), "other")
 		err := errors.Join(os.Mkdir(filepath.Dir(inside), 0o700), os.Symlink(outside, filepath.Join(folder, "link")))

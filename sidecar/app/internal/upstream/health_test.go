@@ -15,6 +15,7 @@ import (
 
 	"github.com/sirupsen/logrus/hooks/test"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/config"
 	"outrider/sidecar/health"
@@ -66,7 +67,7 @@ func TestDuringADNSOutageOnlyARequestThatCannotConnectRetiresAContainer(t *testi
 		"reset":            {proxy.Failure{Kind: proxy.FailedReset, Err: syscall.ECONNRESET}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			faketime.Test(t, func(t *testing.T) {
 				r, b := duringDNSOutage(t)
 				r.BackendFailed(b, row.Failure)
 				synctest.Wait()
@@ -89,7 +90,7 @@ func TestDuringADNSOutageOnlyACheckThatCannotConnectRetiresAContainer(t *testing
 		&net.OpError{Op: "read", Err: os.ErrDeadlineExceeded}: false,
 		errors.New("status 503"):                              false,
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			r, b := duringDNSOutage(t)
 			r.Monitor.Set([]health.Target{{Key: keyOf(b), Checker: failingCheck{err}, Interval: time.Second, Timeout: time.Second, Rise: 1, Fall: 3}})
 			r.options.Go(func() { r.Monitor.Run(t.Context()) })
@@ -102,7 +103,7 @@ func TestDuringADNSOutageOnlyACheckThatCannotConnectRetiresAContainer(t *testing
 }
 
 func TestLateFailuresOfARemovedClusterLeaveItsSuccessorAlone(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		r := newRegistry(t, withCluster(t, "blue", "127.0.0.1"))
 		r.Start(t.Context())
 		b := r.Current().Backends()[0]

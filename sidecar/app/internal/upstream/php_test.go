@@ -7,7 +7,8 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"testing/synctest"
+
+	"outrider/integration/tools/faketime"
 )
 
 func TestOnlyAPHPClusterIsCheckedByFastCGI(t *testing.T) {
@@ -46,7 +47,7 @@ func TestStatusShowsALackOfBackendsBeforeAMissingFolder(t *testing.T) {
 		"php: true, backends: ['127.0.0.1:1']":   "cannot read the folder",
 		"php: true, backends: ['silent.test:1']": "DNS has not answered yet",
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			dir := t.TempDir()
 			r := newRegistry(t, configOf(t, "clusters: { shop: { folder: "+dir+", "+keys+" } }"))
 			r.Start(t.Context())

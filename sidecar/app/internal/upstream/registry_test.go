@@ -8,11 +8,11 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/sirupsen/logrus"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/config"
 	"outrider/sidecar/health"
@@ -33,7 +33,7 @@ func (slowDNS) LookupNetIP(ctx context.Context, network, host string) ([]netip.A
 }
 
 func TestOnlyAClusterThatAReloadAddsGetsFiveSecondsForItsLookup(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		r := newRegistry(t, withCluster(t, "blue", "slow.test"))
 		expectStart := func(wait time.Duration, backends int) {
 			t.Helper()
@@ -62,7 +62,7 @@ func TestOnlyAClusterThatAReloadAddsGetsFiveSecondsForItsLookup(t *testing.T) {
 }
 
 func TestARemovedClusterStillFollowsTheHealthOfItsBackends(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		r := newRegistry(t, withCluster(t, "blue", "127.0.0.1"))
 		r.Start(t.Context())
 		b := r.Current().Backends()[0]

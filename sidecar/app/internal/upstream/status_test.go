@@ -2,9 +2,9 @@ package upstream
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/health"
 )
@@ -30,7 +30,7 @@ func TestOwnEvidenceIncludesEjections(t *testing.T) {
 }
 
 func TestStatusFindsNoLackInAClusterWithBackends(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		r := newRegistry(t, withCluster(t, "blue", "127.0.0.1"))
 		r.Start(t.Context())
 		if got := r.Current().ByName["blue"].whyEmpty(); got != "" {

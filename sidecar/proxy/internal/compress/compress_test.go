@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/tools/faketime"
 )
 
 func TestEachBatchCanBeDecodedAndHoldsNoEncoder(t *testing.T) {
@@ -34,7 +36,7 @@ func TestEachBatchCanBeDecodedAndHoldsNoEncoder(t *testing.T) {
 }
 
 func TestAStreamWaitsWhileAllEncodersAreBusy(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		pool, wire := NewPool(1), make(chan []byte, 1)
 		busy, stream := pool.borrow(), pool.NewStream()
 		go func() { wire <- stream.Encode(nil, []byte("text"), true) }()

@@ -1,5 +1,5 @@
 //go:build race
 
-package memnet
+package faketime
 
 const raceDetector = true
