@@ -26,7 +26,7 @@ const askCost = 48 << 10
 // Ask sends a question to a cluster, within the cluster's timeouts, and returns the response as HTTP/1.1. If
 // there is none, that is the one that a client would get. Only Route may call it, and has to end after an
 // error. Time in Ask does not count for Router.Limit. A large response takes its memory until Route returns.
-// It waits for that up to Limits.HeadTimeout, and then Ask fails.
+// It waits for that up to Limits.HeadTimeout, and then Ask fails. The question itself waits up to a second for memory.
 func (r *Request) Ask(to *cluster.Cluster, q Question) (response []byte, err error) {
 	err = r.Wait(func() (err error) {
 		response, err = r.ask(to, q)
@@ -47,13 +47,14 @@ func (r *Request) ask(to *cluster.Cluster, q Question) ([]byte, error) {
 	for _, h := range q.Header {
 		cost += int64(len(h[0]) + len(h[1]))
 	}
-	if !s.budget.Subrequests.Reserve(cost) {
+	if !s.budget.Subrequests.Reserve(to.Name(), cost) {
 		return s.faultResponse(&Fault{
 			Status: http.StatusServiceUnavailable, Type: "proxy_internal_response", RetryAfter: true,
 			Detail: fmt.Sprintf("too many subrequests are waiting for responses; this one was for cluster %s (limits.buffers)", to.Name()),
 		}), nil
 	}
-	defer s.budget.Subrequests.Release(cost)
+	answered := false
+	defer func() { s.budget.Subrequests.Release(to.Name(), cost, answered) }()
 	var edits []HeaderEdit
 	q.Header, edits = r.splitQuestionFields(q.Header)
 	sub := r.newSubrequest(r.appendQuestion(nil, &q), []byte(q.Body))
@@ -64,6 +65,7 @@ func (r *Request) ask(to *cluster.Cluster, q Question) ([]byte, error) {
 	sub.most, sub.until = limits.Body+int64(limits.responseHead().Head), s.clock()+policy.Hold+policy.Connect+policy.Response
 	sub.client.asked, sub.claim = sub, &budget.ClaimsOf(r).Received
 	_, err := sub.send(&Decision{Cluster: to, RequestHeaders: edits}, nil)
+	answered = err == nil
 	if sub.taken > sub.most {
 		s.warnings.Warn("too large "+to.Name(), logrus.Fields{"cluster": to.Name(), "limit": limits.Body},
 			"the response to a subrequest is too large, so the script gets 502; raise script.body, or ask for less")

@@ -153,3 +153,35 @@ func TestResponseStopsWaitingWhenItsClientHasLeft(t *testing.T) {
 		}
 	})
 }
+
+func TestSubrequestsBeyondTheShareWaitWhileTheirServiceAnswers(t *testing.T) {
+	const fitting = 8 << 20 / 4 / (48 << 10)
+	for delay, want := range map[time.Duration]int{20 * time.Millisecond: 100, 600 * time.Millisecond: 2 * fitting, 2 * time.Second: fitting} {
+		t.Run(delay.String(), func(t *testing.T) {
+			inMemory(t, func(t *testing.T) {
+				up := newUpstream(t, func(c *far) {
+					for c.request() != nil {
+						<-time.After(delay)
+						c.write(ok)
+					}
+				})
+				sc := newSidecar(t, to(up), func(s *setup) { s.settings.Limits.Memory = 8 << 20 })
+				sc.reroute(asked{route: func(r *proxy.Request) proxy.Decision {
+					response, _ := r.Ask(sc.cluster, proxy.Question{Method: "GET", Target: "/me"})
+					return says(string(response))
+				}})
+				var clients []*client
+				for range 100 {
+					clients = append(clients, dialRaw(t, sc.addr).send(getRoot))
+				}
+				got := map[string]int{}
+				for _, c := range clients {
+					got[strings.Fields(c.response().body)[1]]++
+				}
+				if got["200"] != want || got["503"] != 100-want {
+					t.Errorf("with responses after %v, the router got %v; want %d times 200", delay, got, want)
+				}
+			})
+		})
+	}
+}

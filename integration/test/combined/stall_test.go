@@ -29,6 +29,7 @@ var stalledParties = []stall{
 	{"a backend hangs", 200, "GET /stalled/page HTTP/1.1\r\nHost: a\r\n\r\n", 200},
 	{"uploads stop halfway", 200, "POST /stalled/file HTTP/1.1\r\nHost: a\r\nContent-Length: 9000000\r\n\r\n" + strings.Repeat("u", 10_000), 200},
 	{"visitors do not read", 2, photoRequests(100), 4},
+	{"subrequests exceed their share", 60, "GET /asking HTTP/1.1\r\nHost: a\r\n\r\n", 40},
 }
 
 // stalledCluster gets the requests of the stalled party.
@@ -40,6 +41,12 @@ func TestBystandersAreServedBesideAStalledParty(t *testing.T) {
 		s.requests, s.versions, s.maxBody, s.disturbed = nil, []version{{}}, 0, false
 		if strings.HasPrefix(party.text, http2.ClientPreface) {
 			s.backendProtocol = protocol{tls: s.backendProtocol.tls} // on a busy machine, the windows of an HTTP/2 backend can overrun so small a limit
+		}
+		if strings.Contains(party.text, "/asking") {
+			if strings.Contains(s.guard.code, "ctx.ask") { // the bystanders would need the same share
+				s.guard = tokenGuard
+			}
+			s.prologue += fmt.Sprintf("if (req.path === '/asking') { ctx.ask(%q); return %[1]q; }", stalledCluster)
 		}
 		s.prologue += fmt.Sprintf("if (req.pathIn('/stalled')) return %q;", stalledCluster)
 		s.set("limits.buffers: 4MiB", "log.access.mode: off")

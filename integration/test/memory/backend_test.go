@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"outrider/integration/tools/testcert"
 )
@@ -76,6 +77,8 @@ func (b *backend) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "/rights": // 800 kB
 		w.Header().Set("Content-Type", "application/json")
 		fmt.Fprint(w, "[", strings.Repeat(`{"role":"reader","document":"reports/2026/summary-of-the-quarter.pdf","id":12345},`, 9750), "{}]")
+	case "/session":
+		wait(r.Context(), 20*time.Millisecond)
 	case "/events":
 		w.Header().Set("Content-Type", "text/event-stream")
 		fmt.Fprint(w, "data: hello\n\n")

@@ -3,6 +3,7 @@
 package memory
 
 import (
+	"net/http"
 	"sync/atomic"
 	"testing"
 )
@@ -37,4 +38,40 @@ func getRepeatedly(t testing.TB, s *sidecar, path string, clients, requests int)
 		})
 	}
 	u.await("requests are served", &served, clients*requests)
+}
+
+func TestGalleriesBehindALoginLoadWholeAndKeepTheLimit(t *testing.T) {
+	write("/guard.js", `
+function route(req, ctx) {
+  return !req.headers.get('cookie') || ctx.ask('site', { path: '/session' }).status === 200 ? 'site' : { respond: { status: 403 } };
+}`)
+	s := startSidecar(t, setup{url: tlsURL, settings: "script: { file: /guard.js, timeout: 1s }"})
+	if got := openGalleries(t, s, 2); got != 200 {
+		t.Errorf("two visitors got %d of 200 thumbnails", got)
+	}
+	t.Logf("thirty visitors got %d of 3000 thumbnails", openGalleries(t, s, 30))
+	awaitPage(t, s.url)
+}
+
+// openGalleries lets browsers ask for 100 thumbnails each, all at once, and returns how many arrive.
+func openGalleries(t *testing.T, s *sidecar, visitors int) int64 {
+	u := newUsers(t)
+	defer u.leave()
+	var browsers []client
+	for range visitors {
+		browser := newBrowser(u.ctx, s.url)
+		if err := browser.get("/page", nil, whole("/page")); err != nil {
+			t.Fatal(err)
+		}
+		browsers = append(browsers, browser)
+	}
+	var ended, arrived atomic.Int64
+	for i := range 100 * visitors {
+		go func() {
+			defer ended.Add(1)
+			browsers[i/100].get("/page", http.Header{"Cookie": {"session=1"}}, counted(&arrived, whole("/page")))
+		}()
+	}
+	u.await("requests have ended", &ended, 100*visitors)
+	return arrived.Load()
 }

@@ -17,7 +17,7 @@ func visit(t *testing.T, s *sidecar, visitors int) {
 	u := newUsers(t)
 	var photos atomic.Int64
 	for range visitors {
-		browser := newBrowser(u.ctx, s.url)
+		browser := newSlowBrowser(u.ctx, s.url)
 		u.start(func() error {
 			err := browser.get("/page", nil, whole("/page"))
 			for range 100 {
@@ -36,13 +36,19 @@ func visit(t *testing.T, s *sidecar, visitors int) {
 	u.await("photos have arrived", &photos, 5*visitors)
 }
 
-// newBrowser returns a client with one slow HTTP/2 connection, and with the large windows of a browser.
+// newSlowBrowser returns a browser on a slow link.
+func newSlowBrowser(ctx context.Context, url string) client {
+	c := newBrowser(ctx, url)
+	c.wrapConnections(func(conn net.Conn) net.Conn { return slowConn{conn, throttle(ctx, conn)} })
+	return c
+}
+
+// newBrowser returns a client with one HTTP/2 connection, and with the large windows of a browser.
 func newBrowser(ctx context.Context, url string) client {
 	c := newClient(ctx, near, url)
 	c.Protocols, c.MaxConnsPerHost = new(http.Protocols), 1
 	c.Protocols.SetHTTP2(true)
 	c.HTTP2 = &http.HTTP2Config{MaxReceiveBufferPerStream: 4*mib - 1, MaxReadFrameSize: 16 << 10}
-	c.wrapConnections(func(conn net.Conn) net.Conn { return slowConn{conn, throttle(ctx, conn)} })
 	return c
 }
 

@@ -65,7 +65,7 @@ func TestEachPeerIsPromisedAThirdOfWhatOthersLeave(t *testing.T) {
 
 func TestShareHasItsPartOfTheLimitAndAQuarterOfThatIsGuaranteed(t *testing.T) {
 	withLimit(t, 16*mib, func(t *testing.T, h *host) {
-		for s, size := range map[*Share]int64{&h.Bodies: 4 * mib, &h.Parsed: 8 * mib, &h.Subrequests: 4 * mib, &h.Copies: 2 * mib} {
+		for s, size := range map[*Share]int64{&h.Bodies: 4 * mib, &h.Parsed: 8 * mib, &h.Subrequests.share: 4 * mib, &h.Copies: 2 * mib} {
 			if !s.Reserve(size) || s.Reserve(1) || s.Taken() != size || h.used() != size {
 				t.Fatalf("a share of %d bytes has taken %d", size, s.Taken())
 			}

@@ -4,10 +4,11 @@ import "sync/atomic"
 
 // Shares are the parts of the memory limit for what requests keep besides their buffers.
 type Shares struct {
-	Bodies      Share // Bodies are read for a router, buffered, or kept to be sent again.
-	Parsed      Share // Parsed holds the bodies that routers have parsed.
-	Subrequests Share // Subrequests count with the requests that wait for them.
-	Copies      Share // Copies are requests to a mirror.
+	Bodies Share // Bodies are read for a router, buffered, or kept to be sent again.
+	Parsed Share // Parsed holds the bodies that routers have parsed.
+	Copies Share // Copies are requests to a mirror.
+
+	Subrequests SubrequestShare // Subrequests count with the requests that wait for them.
 
 	Responses       QueuedShare // Responses holds the large responses to subrequests, with a queue for each cluster.
 	ParsedResponses QueuedShare // ParsedResponses is held only while a script runs, so one queue is enough.
@@ -16,7 +17,7 @@ type Shares struct {
 func (s *Shares) init(b *Budget) {
 	s.Bodies = Share{budget: b, divisor: bodiesDivisor}
 	s.Parsed = Share{budget: b, divisor: parsedDivisor}
-	s.Subrequests = Share{budget: b, divisor: subrequestsDivisor}
+	s.Subrequests = SubrequestShare{share: Share{budget: b, divisor: subrequestsDivisor}, clusters: map[string]progress{}}
 	s.Copies = Share{budget: b, divisor: CopiesDivisor}
 	s.Responses = QueuedShare{budget: b, divisor: responsesDivisor, guaranteed: minMembers, queues: map[string][]*Claim{}}
 	s.ParsedResponses = QueuedShare{budget: b, divisor: responsesDivisor, guaranteed: 1, computes: true, queues: map[string][]*Claim{}}

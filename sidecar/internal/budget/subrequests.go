@@ -1,0 +1,137 @@
+package budget
+
+import (
+	"slices"
+	"sync"
+	"time"
+)
+
+// subrequestWait limits the wait for room. A cluster that answers no subrequest for as long counts as hung.
+const subrequestWait = time.Second
+
+// SubrequestShare is a share in which subrequests wait briefly for room, in the order of their arrival: one page
+// can cause more of them at once than fit. Unlike a QueuedShare, it is never exceeded. Any goroutine may use it.
+type SubrequestShare struct {
+	share Share
+
+	mu       sync.Mutex
+	queue    []*waitingSubrequest
+	clusters map[string]progress // Only clusters with outstanding subrequests have an entry.
+}
+
+type waitingSubrequest struct {
+	cluster string
+	bytes   int64
+	granted chan struct{}
+}
+
+// progress describes the subrequests to one cluster.
+type progress struct {
+	outstanding int
+	silentSince int64 // The last one was answered then, or the first one began.
+}
+
+// Size returns the bytes that the share has in total; 0 if there is no limit.
+func (s *SubrequestShare) Size() int64 { return s.share.Size() }
+
+// Reserve takes bytes for a subrequest to a cluster, until Release. It blocks for up to subrequestWait, and
+// reports false if there is no room.
+func (s *SubrequestShare) Reserve(cluster string, bytes int64) bool {
+	w, reserved := s.reserveOrEnqueue(cluster, bytes)
+	if w == nil {
+		return reserved
+	}
+	select {
+	case <-w.granted:
+		return true
+	case <-time.After(subrequestWait):
+		return !s.leaveQueue(w)
+	}
+}
+
+// reserveOrEnqueue returns nil unless the subrequest has to wait.
+func (s *SubrequestShare) reserveOrEnqueue(cluster string, bytes int64) (w *waitingSubrequest, reserved bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.admit() // nothing announces that other requests have returned memory
+	if len(s.queue) == 0 && s.take(cluster, bytes) {
+		return nil, true
+	}
+	b := s.share.budget
+	if bytes > s.Size() || !b.usage().letsSubrequestWait(cluster, s.clusters, b.alarm.Now()) {
+		return nil, false
+	}
+	w = &waitingSubrequest{cluster: cluster, bytes: bytes, granted: make(chan struct{})}
+	s.queue = append(s.queue, w)
+	return w, false
+}
+
+// letsSubrequestWait reports whether a subrequest to a cluster waits for room. Its request keeps its memory
+// meanwhile, so there must be some left, and a response must be likely: neither may this cluster hang, nor all of
+// those that hold the room.
+func (u usage) letsSubrequestWait(cluster string, clusters map[string]progress, now int64) bool {
+	if u.used-u.idle >= u.limit || clusters[cluster].hangs(now) {
+		return false
+	}
+	for _, holder := range clusters {
+		if !holder.hangs(now) {
+			return true
+		}
+	}
+	return false
+}
+
+func (p progress) hangs(now int64) bool {
+	return p.outstanding > 0 && now-p.silentSince >= millis(subrequestWait)
+}
+
+// leaveQueue reports false if w has got its room meanwhile.
+func (s *SubrequestShare) leaveQueue(w *waitingSubrequest) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	i := slices.Index(s.queue, w)
+	if i < 0 {
+		return false
+	}
+	s.queue = slices.Delete(s.queue, i, i+1)
+	s.admit()
+	return true
+}
+
+// Release gives back what Reserve took. answered says whether a backend has responded.
+func (s *SubrequestShare) Release(cluster string, bytes int64, answered bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.share.Release(bytes)
+	p := s.clusters[cluster]
+	if answered {
+		p.silentSince = s.share.budget.alarm.Now()
+	}
+	if p.outstanding--; p.outstanding > 0 {
+		s.clusters[cluster] = p
+	} else {
+		delete(s.clusters, cluster)
+	}
+	s.admit()
+}
+
+// admit gives room to the subrequests whose turn has come. The caller holds mu.
+func (s *SubrequestShare) admit() {
+	for len(s.queue) > 0 && s.take(s.queue[0].cluster, s.queue[0].bytes) {
+		close(s.queue[0].granted)
+		s.queue = slices.Delete(s.queue, 0, 1)
+	}
+}
+
+// take reports whether the bytes fit, and then counts the subrequest as outstanding. The caller holds mu.
+func (s *SubrequestShare) take(cluster string, bytes int64) bool {
+	if !s.share.Reserve(bytes) {
+		return false
+	}
+	p := s.clusters[cluster]
+	if p.outstanding++; p.outstanding == 1 {
+		p.silentSince = s.share.budget.alarm.Now()
+	}
+	s.clusters[cluster] = p
+	return true
+}
