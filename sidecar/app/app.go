@@ -90,7 +90,7 @@ type Options struct {
 	// OnChange is called when the health of a backend changes. It may be nil.
 	OnChange func(health.Change)
 	// Listen opens the listener of this name ("status" and "admin" are names as well). If it is nil, the sidecar
-	// listens on TCP.
+	// listens on TCP, and Run waits up to a second for addresses that are in use.
 	Listen func(name, address string) (net.Listener, error)
 	// Dial connects to backends, for requests and health checks. If it is nil, the operating system does.
 	Dial stream.DialFunc
@@ -149,6 +149,7 @@ type App struct {
 	captures     captures
 	readiness    chan struct{} // readiness buffers one signal that wakes announceReadiness.
 	process      uint32        // process distinguishes processes of the same name.
+	addressWait  time.Duration // The start waits this long for addresses that are in use.
 	started      time.Time
 	ready        atomic.Bool
 	shuttingDown atomic.Bool
@@ -190,7 +191,9 @@ type active struct {
 
 // New creates a sidecar. It loads the routing script and opens no sockets.
 func New(c *config.Config, o Options) (*App, error) {
+	var addressWait time.Duration
 	if o.Listen == nil {
+		addressWait = maxAddressWait
 		o.Listen = func(_, address string) (net.Listener, error) { return net.Listen("tcp", address) }
 	}
 	if o.Stdout == nil {
@@ -202,7 +205,7 @@ func New(c *config.Config, o Options) (*App, error) {
 	if err := o.Sockets.check(c); err != nil {
 		return nil, err
 	}
-	a := &App{options: o, log: o.Log, process: newProcess(), history: telemetry.NewHistory(), readiness: make(chan struct{}, 1)}
+	a := &App{options: o, log: o.Log, addressWait: addressWait, process: newProcess(), history: telemetry.NewHistory(), readiness: make(chan struct{}, 1)}
 	a.interception.keepsWarnings = o.Strict
 	a.captures.changed = make(chan struct{}, 1)
 	a.acme = acme.New(acme.Options{Log: a.log, Folder: filepath.Join(c.StateDir, "acme"), RenewCheckInterval: o.RenewCheckInterval})
@@ -370,13 +373,16 @@ func (a *App) awaitTasks() {
 
 // open opens all listeners, or none.
 func (a *App) open() error {
-	e := a.listeners.Load()
+	e, c, deadline := a.listeners.Load(), a.active.Load().config, time.Now().Add(a.addressWait)
 	err := a.openAccessLog()
 	if err == nil {
-		_, err = a.openListeners(e, e, a.active.Load().config.Limits.Backlog)
+		_, err = a.openListeners(e, e, c.Limits.Backlog, deadline)
 	}
 	if err == nil { // after the listeners: a second sidecar must not replace the bundle of the first
-		err = a.openInterception(a.active.Load().config)
+		err = a.openInterception(c)
+	}
+	if err == nil && c.Gossip != nil && a.options.Transport == nil {
+		awaitGossipAddress(deadline, c.Gossip.Listen)
 	}
 	if err == nil {
 		err = a.peers.Open(a.clusters.Monitor)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/program"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
@@ -212,7 +213,7 @@ func TestPortInUseIsNamedAndLeavesNoListenerOpen(t *testing.T) {
 		"status.listen": "listen: '127.0.0.1:0'\nadmin: { listen: '' }\nstatus: { listen: %q }\n",
 		"admin.listen":  "listen: '127.0.0.1:0'\nstatus: { listen: '' }\nadmin: { listen: %q }\n",
 	} {
-		t.Run(key, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			c, err := config.Load(config.Source{
 				Env: []string{"OUTRIDER_CONFIG=" + fmt.Sprintf(text, taken.Addr()) + "clusters: { one: { backends: ['127.0.0.1:1'] } }\n"},
 			})

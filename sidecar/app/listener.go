@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"syscall"
+	"time"
 
 	"github.com/sirupsen/logrus"
 
@@ -116,14 +117,14 @@ func forwarded(f config.Forwarded) proxy.Forwarded {
 }
 
 // openListeners opens the sockets that are not open yet, or none of them, and returns those
-// that it opened. now holds the sockets in use.
-func (a *App) openListeners(e, now *listeners, backlog int) (opened *listeners, err error) {
+// that it opened. now holds the sockets in use. It waits until deadline for addresses that are taken.
+func (a *App) openListeners(e, now *listeners, backlog int, deadline time.Time) (opened *listeners, err error) {
 	opened = new(listeners)
 	for _, l := range e.requests {
 		if l.net != nil {
 			continue
 		}
-		if l.net, err = a.openListener(l, backlog); err != nil {
+		if l.net, err = whenFree(deadline, func() (net.Listener, error) { return a.openListener(l, backlog) }); err != nil {
 			opened.close()
 			return nil, now.explainInUse(err, l.Address)
 		}
@@ -133,7 +134,7 @@ func (a *App) openListeners(e, now *listeners, backlog int) (opened *listeners, 
 		if d.net != nil {
 			continue
 		}
-		if d.net, err = a.openAdminListener(d); err != nil {
+		if d.net, err = whenFree(deadline, func() (net.Listener, error) { return a.openAdminListener(d) }); err != nil {
 			opened.close()
 			return nil, now.explainInUse(err, d.address)
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"time"
 
 	"outrider/sidecar/app/internal/peering"
 	"outrider/sidecar/app/internal/routing"
@@ -123,7 +124,7 @@ func (r *reload) prepareListeners() error {
 	if err != nil {
 		return err
 	}
-	opened, err := a.openListeners(next, now, r.config.Limits.Backlog)
+	opened, err := a.openListeners(next, now, r.config.Limits.Backlog, time.Time{})
 	if err != nil {
 		return err
 	}

@@ -115,7 +115,8 @@ func removeStale(path string) error {
 	case old.Mode().Type() != fs.ModeSocket:
 		return errNoSocket
 	}
-	conn, err := net.Dial("unix", path)
+	// A listener rejects this type with EPROTOTYPE. A connection would count as a client, and delay a sidecar's stop.
+	conn, err := net.Dial("unixgram", path)
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return os.Remove(path)

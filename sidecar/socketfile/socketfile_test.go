@@ -140,3 +140,25 @@ func TestOnlyOneOfManyReplacesAStaleSocket(t *testing.T) {
 		_ = opened.Load().Close()
 	}
 }
+
+func TestProbeOfALiveSocketIsNoClient(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "s")
+	first := open(t, path)
+	if _, err := socketfile.Listen(path, 0o600); err == nil {
+		t.Fatal("the socket was replaced")
+	}
+	client, err := net.Dial("unix", path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, _ = client.Write([]byte("x"))
+	_ = client.Close()
+	accepted, err := first.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = accepted.Close() }()
+	if _, err := accepted.Read(make([]byte, 1)); err != nil {
+		t.Errorf("the first connection is not the client's: %v", err)
+	}
+}
