@@ -167,9 +167,7 @@ func TestStatusAndExplainDescribeAFolder(t *testing.T) {
 		t.Errorf("got %+v", site)
 	}
 	succeed(t, os.RemoveAll(dir))
-	if site := s.Status().Clusters[0]; !strings.Contains(site.Reason, "cannot read the folder") {
-		t.Errorf("without the directory: got %+v", site)
-	}
+	eventually(t, "the status misses the directory", func() bool { return strings.Contains(s.Status().Clusters[0].Reason, "cannot read the folder") })
 }
 
 func TestAProvisionalTagLeavesCacheControlToTheScript(t *testing.T) {

@@ -198,7 +198,7 @@ func (a *App) state() telemetry.State {
 		Accepted: counts.Accepted, Refused: counts.Refused, Evicted: counts.Evicted, Panics: counts.Panics,
 		TLSFailures: counts.TLSFailures, ProxyProtocolRefused: counts.ProxyProtocolRefused, Certificates: a.certificates(),
 		Retries: make(map[string]uint64), ReloadOK: now.fault() == nil,
-		Log: a.options.LogCounts, App: a.own.Metrics(),
+		Log: a.options.LogCounts, App: a.own.Metrics(), Problems: a.unservedCounts(),
 	}
 	a.clusters.AddMetrics(&s)
 	for _, r := range counts.Retries {

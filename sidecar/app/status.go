@@ -91,7 +91,7 @@ func (a *App) Status() admin.Status {
 	s.Tokens = a.routes.TokenStatus()
 	s.App = a.own.Status()
 	s.Clusters, s.Problems = a.clusters.Status(), a.clusters.SharedCalls()
-	s.Problems = slices.Concat(s.Problems, a.memoryProblems(), a.pairProblems(), certificateProblems(a.acme.Status()), now.route.Problems())
+	s.Problems = slices.Concat(s.Problems, a.unservedProblems(), a.memoryProblems(), a.pairProblems(), certificateProblems(a.acme.Status()), now.route.Problems())
 	s.Overrides = a.overrides.PublicStatus()
 	at := time.Now()
 	history.Recent{Seconds: a.history, Attempts: &a.attempts, Waiting: a.waits.All(at), Now: at}.AddTo(&s)

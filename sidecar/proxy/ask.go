@@ -10,6 +10,7 @@ import (
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
 	"outrider/sidecar/internal/budget"
+	"outrider/sidecar/internal/refusal"
 )
 
 // Question is a request that the router sends to a cluster in order to decide.
@@ -48,6 +49,8 @@ func (r *Request) ask(to *cluster.Cluster, q Question) ([]byte, error) {
 		cost += int64(len(h[0]) + len(h[1]))
 	}
 	if !s.budget.Subrequests.Reserve(to.Name(), cost) {
+		refusal.Of(s).Note(refusal.Subrequests, logrus.Fields{"cluster": to.Name(), "limit": limits.Memory},
+			"too many subrequests are waiting for responses, so the script gets 503 (limits.buffers)")
 		return s.faultResponse(&Fault{
 			Status: http.StatusServiceUnavailable, Type: "proxy_internal_response", RetryAfter: true,
 			Detail: fmt.Sprintf("too many subrequests are waiting for responses; this one was for cluster %s (limits.buffers)", to.Name()),

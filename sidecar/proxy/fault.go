@@ -370,7 +370,7 @@ func appendQuoted(dst []byte, s string) []byte {
 
 // warn logs a problem with a backend that health checks may not notice, at a limited rate.
 func (s *Server) warn(trouble string, b *cluster.Backend, err error) {
-	s.warnings.Warn(trouble+" "+b.String(), logrus.Fields{
+	s.warnOfError(err, b.String(), logrus.Fields{
 		"cluster": b.ClusterName(), "backend": b.String(), "reason": cause.Of(err, 0),
 	}, trouble)
 }

@@ -128,7 +128,7 @@ func (c *client) Close(why error) {
 	c.Gone()
 }
 
-// noteOutOfMemory tells the loop and the operator that a request or a connection was refused for lack of memory.
+// noteOutOfMemory tells the loop and the operator that a request was refused for lack of memory.
 func (s *Server) noteOutOfMemory() {
 	s.budget.NoteOutOfMemory()
 	s.warnings.Warn("limits.buffers", logrus.Fields{"limit": s.settings.Load().Limits.Memory, "waiting": s.budget.Waiting()}, tooMany)

@@ -34,8 +34,11 @@ func (x *forwarding) nextAttempt(f dispatch.Failure) dispatch.Attempt {
 func (x *forwarding) beginRetry(f dispatch.Failure, cause error, resent bool) {
 	b := x.up.backend
 	x.recordFailed(b, cause)
-	if !x.up.responded || x.resp.Status < http.StatusInternalServerError {
-		b.Counters().RetriedOther.Add(1)
+	if !isShortage(cause) {
+		if !x.up.responded || x.resp.Status < http.StatusInternalServerError {
+			b.Counters().RetriedOther.Add(1)
+		}
+		b.Counters().Retried.Add(1)
 	}
 	if x.up.responded {
 		x.discardResponse()
@@ -43,7 +46,6 @@ func (x *forwarding) beginRetry(f dispatch.Failure, cause error, resent bool) {
 		x.dropUpstream()
 	}
 	x.resp.Reset()
-	b.Counters().Retried.Add(1)
 	x.server.counts.retried(f, resent)
 }
 
@@ -86,7 +88,9 @@ func (x *forwarding) giveUp(f dispatch.Failure, err error, why dispatch.Refusal)
 		return err
 	}
 	x.recordFailed(b, err)
-	b.Counters().Failures.Add(1)
+	if !isShortage(err) {
+		b.Counters().Failures.Add(1)
+	}
 	if fault, ok := errors.AsType[*Fault](err); ok {
 		x.markAppFailure(fault, f)
 		if why == dispatch.OverBudget {

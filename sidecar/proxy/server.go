@@ -17,6 +17,7 @@ import (
 	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/internal/folder"
 	"outrider/sidecar/internal/procs"
+	"outrider/sidecar/internal/refusal"
 	"outrider/sidecar/internal/spool"
 	"outrider/sidecar/proxy/internal/backlog"
 	"outrider/sidecar/proxy/internal/compress"
@@ -58,7 +59,8 @@ type Options struct {
 
 // Server is the proxy: any number of listeners that share the upstream connection pools.
 type Server struct {
-	ownAppHolder //nolint:unused // ownapp.Of uses its method
+	ownAppHolder  //nolint:unused // ownapp.Of uses its method
+	refusalHolder //nolint:unused // refusal.Of uses its method
 
 	// Options are fixed, and Set replaces the settings as a whole. Control connections between
 	// sidecars use silent, a copy of the settings that does not report their requests.
@@ -157,6 +159,7 @@ func New(o Options, settings *Settings) *Server {
 	s.bodies.Account = &s.budget.Bodies
 	s.encoders, s.gzipCache = compress.NewPool(runtime.GOMAXPROCS(0)), compress.NewCache[folder.Version](s.budget)
 	s.disk = spool.NewStore(s.loop.Go)
+	refusal.Of(s).Warnings = s.warnings
 	s.Set(settings)
 	s.refreshDate()
 	return s
@@ -231,7 +234,7 @@ func (s *Server) Serve(ln net.Listener, l *Listener) error {
 		default: // of one connection or of the system; none is a reason to stop
 			pause = min(max(2*pause, 5*time.Millisecond), time.Second)
 			name := l.Settings().Name
-			s.warnings.Warn("accept "+name, logrus.Fields{"listener": name, logrus.ErrorKey: err}, "cannot accept connections")
+			s.warnOfError(err, name, logrus.Fields{"listener": name, logrus.ErrorKey: err}, "cannot accept connections")
 			time.Sleep(pause) // nothing signals that descriptors or memory are available again
 		}
 	}
@@ -283,7 +286,7 @@ func (s *Server) reject(conn *stream.Conn, l *Listener) {
 		Status: http.StatusServiceUnavailable, Type: "connection_limit_reached", RetryAfter: true,
 		Detail: "too many connections (limits.connections)",
 	}
-	s.warnings.Warn("limits.connections", logrus.Fields{"limit": s.settings.Load().Limits.Connections}, fault.Detail)
+	refusal.Of(s).Note(refusal.Connections, logrus.Fields{"limit": s.settings.Load().Limits.Connections}, fault.Detail)
 	switch {
 	case l.usesTLS():
 		s.rejectTLS(conn)

@@ -29,6 +29,8 @@ type State struct {
 	ProxyProtocolRefused uint64
 	// WaitingForMemory counts the requests that wait for limits.buffers, by cluster.
 	WaitingForMemory map[string]int
+	// Problems counts the present problems that turn visitors away without a failed request, by kind.
+	Problems map[string]int
 	// DiskUsed counts the bytes of bodies on disk, and DiskLimit is the room for them; 0 if none is kept there.
 	DiskUsed, DiskLimit int64
 	// SocketMemory is zero unless socket buffers count for a memory limit.
@@ -167,6 +169,7 @@ var (
 	diskLimit  = describe("disk_buffers_limit_bytes", "The value of limits.disk_buffers, or the room for bodies in the temporary directory.")
 	socketUsed = describe("socket_buffers_used_bytes", "Bytes in the container's sockets, which cgroup v2 charges to its memory limit.")
 	bounded    = describe("socket_buffers_bounded", "1 while long transfers get small socket buffers, to keep the memory limit.")
+	problems   = describe("problems", "Present problems that turn visitors away, by kind: refused at a limit, token without keys, or folder that is gone.", "kind")
 	clients    = describe("client_connections", "Open client connections.")
 	accepted   = describe("client_connections_accepted_total", "Accepted client connections.")
 	refused    = describe("client_connections_refused_total", "Client connections refused because of limits.connections.")
@@ -235,7 +238,7 @@ var (
 // Describe implements prometheus.Collector.
 func (*Metrics) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		requests, failedRequests, grpcCalls, durations, latency, received, sent, interrupted, active, held, starved, diskUsed, diskLimit, socketUsed, bounded, processors, clients, accepted, refused, evicted, panics, tlsFailures, proxyProtocolRefused,
+		requests, failedRequests, grpcCalls, durations, latency, received, sent, interrupted, active, held, starved, diskUsed, diskLimit, socketUsed, bounded, problems, processors, clients, accepted, refused, evicted, panics, tlsFailures, proxyProtocolRefused,
 		notAfter, certificateMissing, tries, failures, retried,
 		inFlight, retries, reactions, limited, mirrored, sessions, injected, overrides, exhausted, healthy, backends, cassettes, lateChecks, decisions, shadowed, rules, scriptInfo,
 		appState, appStarts, appStart,
@@ -342,6 +345,9 @@ func (c collection) cluster(scale *scale, name string, s *series) {
 func (c collection) process(s *State) {
 	c.gauge(active, float64(s.Active))
 	c.gauge(held, float64(s.Held))
+	for kind, n := range s.Problems {
+		c.gauge(problems, float64(n), kind)
+	}
 	for cluster, n := range s.WaitingForMemory {
 		c.gauge(starved, float64(n), cluster)
 	}

@@ -30,6 +30,14 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the requests fail on {{ $labels.instance }} before a cluster is selected"
           description: "The script fails or responds with an error, or the sidecar is at a limit. `outrider dashboard` shows the reasons."
 
+      - alert: OutriderVisitorsRefused
+        expr: outrider_problems{kind=~"refused|token|folder"} > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} turns visitors away ({{ $labels.kind }})"
+          description: "It is at a limit, has no keys of a token issuer, or has lost a folder. `outrider status` says what to do."
+
       - alert: OutriderHighLatency
         expr: |
           histogram_quantile(0.95, rate(outrider_request_latency_seconds_bucket{cluster!=""}[5m])) > 1

@@ -21,6 +21,10 @@ func TestAFolderIsDownOnlyWhileItIsMissing(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.awaitText(`.pill[data-state="ok"]`, "folder")
+	if err := os.Remove(s.folder + "/dist"); err != nil {
+		t.Fatal(err)
+	}
+	p.awaitText("#problems", "Restore it")
 	p.wantQuiet(s.admin)
 }
 

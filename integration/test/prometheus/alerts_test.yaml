@@ -371,3 +371,18 @@ tests:
             exp_annotations:
               summary: "A certificate of a:6190 expires in 10d 0h 0m 0s"
               description: "It is /certs/tls.crt of listener main. Replace the file; the sidecar reloads it automatically. With tls.acme, outrider status says why the renewal fails."
+
+  - name: refusals that last, and a folder that a deployment replaces
+    interval: 1m
+    input_series:
+      - { series: 'outrider_problems{instance="a:6190",kind="refused"}', values: "0 1x5" }
+      - { series: 'outrider_problems{instance="a:6190",kind="folder"}', values: "0 0 0 1 0 0" }
+    alert_rule_test:
+      - { eval_time: 2m, alertname: OutriderVisitorsRefused, exp_alerts: [] }
+      - eval_time: 3m
+        alertname: OutriderVisitorsRefused
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: "a:6190", kind: refused }
+            exp_annotations:
+              summary: "a:6190 turns visitors away (refused)"
+              description: "It is at a limit, has no keys of a token issuer, or has lost a folder. `outrider status` says what to do."

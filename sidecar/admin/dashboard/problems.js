@@ -39,6 +39,9 @@ function reported({ kind, state: how, over, cluster, since, text, details }, now
   if (kind === 'shared') return { ...common, title: `${cluster} is in several releases`, text: `Since ${clock(since)}, ${text}.`, details };
   if (kind === 'certificate') return { ...common, key: text, title: 'a certificate is needed', text: `Since ${clock(since)}, ${text}.`, details };
   if (kind === 'script') return { ...common, key: text, title: 'the script needs attention', text: `Since ${clock(since)}, ${text}.`, details, link: ['Script', '#script'] };
+  if (kind === 'refused') return { ...common, key: details[0], title: 'the sidecar is at a limit', text: `Since ${clock(since)}, ${text}.`, details };
+  if (kind === 'token') return { ...common, key: text, title: 'tokens are refused', text: `Since ${clock(since)}, ${text}.`, details };
+  if (kind === 'folder') return { ...common, key: `down ${cluster}`, title: `${cluster} is down`, text: `Since ${clock(since)}, ${text}.`, details };
   if (kind === 'suspect') return { ...common, title: `${cluster}: backend suspect`, text: `Since ${clock(since)}, ${text}.`, details, link: ['Health', '#health'] };
   if (kind === 'waiting') {
     return { ...common, title: `${cluster} is ${how === 'bad' ? 'not responding' : 'slow'}`, text: `Since ${clock(since)}, ${text}.`, details: [...details, ...examplesOf(cluster)] };
@@ -127,7 +130,9 @@ const rank = (one) => (one.over ? 2 : Number(one.state !== 'bad'));
 // find returns all problems of a snapshot, the worst first.
 function find({ status, health, at }) {
   const now = Date.parse(at);
-  return [...(status.problems ?? []).map((one) => reported(one, now)), ...status.clusters.map(backends), ...contested(health, now), ...others(status)]
+  const known = (status.problems ?? []).map((one) => reported(one, now));
+  const down = status.clusters.map(backends).filter((one) => !known.some(({ key }) => key === one?.key));
+  return [...known, ...down, ...contested(health, now), ...others(status)]
     .filter(Boolean).toSorted((a, b) => rank(a) - rank(b) || b.weight - a.weight);
 }
 

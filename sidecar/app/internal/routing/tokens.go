@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/sirupsen/logrus"
 
@@ -25,6 +26,7 @@ type Tokens map[string]*token
 type token struct {
 	*jwt.Verifier
 	config          config.Token
+	created         time.Time
 	stop            context.CancelFunc // nil before start
 	fetched, failed atomic.Uint64      // attempts to read the keys
 	dropped         []string           // as last logged; only keysFetched uses it
@@ -47,7 +49,7 @@ func (rs *Routes) NewTokens(c *config.Config) (Tokens, error) {
 			next[tc.Name] = old
 			continue
 		}
-		t := &token{config: tc}
+		t := &token{config: tc, created: time.Now()}
 		verifier, err := jwt.New(jwt.Options{Issuer: tc.Issuer, Audience: tc.Audience, Keys: tc.Keys, Roots: tc.Roots, OnFetch: func(err error) { rs.keysFetched(t, err) }})
 		if err != nil {
 			return nil, fmt.Errorf("tokens.%s: %w", tc.Name, err)
@@ -100,8 +102,11 @@ func (rs *Routes) keysFetched(t *token, err error) {
 		return
 	}
 	t.failed.Add(1)
-	rs.warnings.Warn("keys "+t.config.Name, logrus.Fields{"token": t.config.Name, "keys": t.Location(), logrus.ErrorKey: err},
-		"cannot fetch an issuer's keys; the known keys stay in use")
+	message := "cannot fetch an issuer's keys; the known keys stay in use"
+	if t.Keys().Count == 0 {
+		message = "cannot fetch an issuer's keys; none are known, so every token is refused"
+	}
+	rs.warnings.Warn("keys "+t.config.Name, logrus.Fields{"token": t.config.Name, "keys": t.Location(), logrus.ErrorKey: err}, message)
 }
 
 // A tokenVerifier implements scripting.TokenVerifier with the tokens of one configuration.
@@ -144,6 +149,20 @@ func (rs *Routes) TokenStatus() (all []admin.TokenStatus) {
 			s.Error = keys.Err.Error()
 		}
 		all = append(all, s)
+	}
+	return all
+}
+
+// TokenProblems describes the issuers that have no keys after a failed fetch.
+func (rs *Routes) TokenProblems() (all []admin.ProblemStatus) {
+	tokens := *rs.tokens.Load()
+	for _, name := range slices.Sorted(maps.Keys(tokens)) {
+		if keys := tokens[name].Keys(); keys.Count == 0 && keys.Err != nil {
+			all = append(all, admin.ProblemStatus{
+				Since: tokens[name].created, Text: fmt.Sprintf("tokens.%s has had no signing keys, so every such token is refused", name),
+				Details: []string{fmt.Sprintf("The last fetch failed: %v.", keys.Err), "Check the issuer's address, and that this host can reach it. `outrider doctor` tries the fetch."},
+			})
+		}
 	}
 	return all
 }

@@ -138,6 +138,7 @@ type Cluster struct {
 	serviceTLS  serviceTLS           // serviceTLS is empty unless the cluster is a called service.
 	mirror      *mirror
 	asked       *askedCounts
+	folder      *folderState
 	resolver    *cluster.Resolver
 	stop        context.CancelFunc // stop ends the resolver. It is nil before Start.
 	cassette    *cassette.Cassette // cassette is nil if the cluster has none.
@@ -158,7 +159,7 @@ func (r *Registry) Prepare(c *config.Config) (*Set, error) {
 		if before != nil && before.ByName[cc.Name] != nil {
 			u = new(*before.ByName[cc.Name])
 		} else {
-			u = &Cluster{dial: r.options.Dial}
+			u = &Cluster{dial: r.options.Dial, folder: new(folderState)}
 		}
 		if u.Cluster != nil && u.Config.Discovered != cc.Discovered { // no request may meet the backends of one with the TLS of the other
 			return nil, fmt.Errorf("cluster %s changes between configured backends and service.calls, which requires a restart", cc.Name)

@@ -66,10 +66,8 @@ func (r *Registry) Status() []admin.ClusterStatus {
 
 // whyEmpty returns why the cluster has no backend, or no files; "" if it has some or needs none.
 func (u *Cluster) whyEmpty() string {
-	if f := u.files(); f != nil {
-		if err := f.Probe(); err != nil {
-			return err.Error()
-		}
+	if err := u.probeFolder(); err != nil {
+		return err.Error()
 	}
 	if u.Total() == 0 && u.Config.Discovered {
 		return "gossip knows no replica of this service"
