@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"strings"
+	"syscall"
 	"time"
 
 	"outrider/sidecar/internal/srv"
@@ -56,8 +57,15 @@ func (r *Resolver) ask(ctx context.Context, s search) finding {
 	if len(names) == 1 && s.confirm && r.strict != nil && isMissing(f.err) {
 		f = s.run(ctx, r.strict, names)
 	}
-	f.byDocker = f.err != nil && r.resolvConf != "" && asksDocker(r.resolvConf)
+	f.byDocker = f.err != nil && !isPortClosed(f.err) && r.resolvConf != "" && asksDocker(r.resolvConf)
 	return f
+}
+
+// isPortClosed reports whether no name server was listening, as while Docker's daemon restarts and its
+// containers keep running. A net.DNSError keeps only the text of its cause.
+func isPortClosed(err error) bool {
+	failed, ok := errors.AsType[*net.DNSError](err)
+	return ok && strings.HasSuffix(failed.Err, syscall.ECONNREFUSED.Error())
 }
 
 // lookUp returns the values of a name. With srv.ErrInvalidTarget, it returns the valid ones.

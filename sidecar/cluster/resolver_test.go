@@ -385,9 +385,26 @@ func TestAFailedLookupDropsTheAddressesOfAContainerThatWereUnreachableSinceTheLa
 	})
 }
 
+// closedPortError returns the error of Go's resolver for a name server that does not listen.
+func closedPortError(t *testing.T) error {
+	t.Helper()
+	// A connected socket keeps its port from other tests, and refuses all other senders.
+	taken, err := net.Dial("udp", "127.0.0.1:1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer taken.Close()
+	r := net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+		return net.Dial("udp", taken.LocalAddr().String())
+	}}
+	_, err = r.LookupNetIP(t.Context(), "ip4", "shop.test.")
+	return err
+}
+
 func TestWhichFailuresRetireAnAddressThatDNSDoesNotConfirm(t *testing.T) {
 	const docker, other, member = "127.0.0.11", "10.0.0.53", "10.0.0.1:80"
 	missing, broken := &net.DNSError{Err: "missing", IsNotFound: true}, &net.DNSError{Err: "broken", IsTemporary: true}
+	closed := closedPortError(t)
 	// The steps are: a check gets 503 or is refused; the lookups fail, or succeed.
 	for _, c := range []struct {
 		server, origin string
@@ -406,10 +423,13 @@ func TestWhichFailuresRetireAnAddressThatDNSDoesNotConfirm(t *testing.T) {
 		{docker, "shop", broken, "fail 503", true},
 		{docker, "shop", broken, "503 succeed fail", false},
 		{docker, "shop", broken, "fail succeed 503", false},
+		{docker, "shop", closed, "503 fail 503", false},
+		{docker, "shop", closed, "refused fail", true},
+		{docker, "shop", closed, "fail refused", true},
 		{docker, "shop.test.", missing, "503 fail", false},
 		{docker, "shop.test.", broken, "refused fail refused", false},
 	} {
-		t.Run(fmt.Sprintf("%s, %s, %v, %s", c.server, c.origin, c.err, c.steps), func(t *testing.T) {
+		t.Run(fmt.Sprintf("%s, %s, %.16v, %s", c.server, c.origin, c.err, c.steps), func(t *testing.T) {
 			faketime.Test(t, func(t *testing.T) {
 				conf := filepath.Join(t.TempDir(), "resolv.conf")
 				if err := os.WriteFile(conf, []byte("nameserver "+c.server), 0o600); err != nil {
