@@ -51,11 +51,16 @@ func (x *routed) appendForwarded(dst []byte) []byte {
 		_, found := x.req.Lookup(x.head, id)
 		return found
 	}
+	var visitor netip.Addr
 	if !edited(edits, "X-Forwarded-For") {
-		dst = x.appendForwardedFor(dst, trusted)
+		if visitor = x.soleVisitor(); visitor.IsValid() {
+			dst = append(visitor.AppendTo(append(dst, "X-Forwarded-For: "...)), "\r\n"...)
+		} else {
+			dst = x.appendForwardedFor(dst, trusted)
+		}
 	}
 	if received(http1.Forwarded) && !x.nominated("Forwarded") && !edited(edits, "Forwarded") {
-		dst = x.appendForwardedNodes(dst)
+		dst = x.appendForwardedNodes(dst, visitor)
 	}
 	if !received(http1.XForwardedProto) && !edited(edits, "X-Forwarded-Proto") {
 		dst = append(append(dst, "X-Forwarded-Proto: "...), x.Scheme()...)
@@ -75,12 +80,6 @@ func (x *routed) appendForwardedFor(dst []byte, trusted bool) []byte {
 	start := len(dst)
 	dst = append(dst, "X-Forwarded-For: "...)
 	first := len(dst)
-	if trusted && x.policy.PHP != nil {
-		// PHP gets the visitor as REMOTE_ADDR. An app that trusts that address would take the last other one for the visitor.
-		if visitor := x.IP(); visitor != x.client.ip {
-			return append(append(dst, visitor...), "\r\n"...)
-		}
-	}
 	if trusted {
 		dst = x.appendValues(dst, http1.XForwardedFor, listSeparator)
 	}
@@ -96,8 +95,11 @@ func (x *routed) appendForwardedFor(dst []byte, trusted bool) []byte {
 }
 
 // appendForwardedNodes appends the Forwarded field of a trusted client, with a node for the client
-// unless it has no address.
-func (x *routed) appendForwardedNodes(dst []byte) []byte {
+// unless it has no address. With a valid visitor, it keeps only that visitor's element.
+func (x *routed) appendForwardedNodes(dst []byte, visitor netip.Addr) []byte {
+	if visitor.IsValid() {
+		return x.appendVisitorElement(dst, visitor)
+	}
 	start := len(dst)
 	dst = append(dst, "Forwarded: "...)
 	first := len(dst)

@@ -139,6 +139,37 @@ func TestPHPGetsOnlyTheVisitorAsForwardedFor(t *testing.T) {
 	})
 }
 
+func TestPHPGetsAForwardedThatAgreesWithForwardedFor(t *testing.T) {
+	const visitor, element = "198.51.100.7", "for=198.51.100.7;proto=https"
+	const chain = "for=198.51.100.7;host=forged, " + element + ", for=127.0.0.5"
+	appending := forwarding(proxy.Append)
+	setting := func(name string) option {
+		return deciding(proxy.Decision{RequestHeaders: []proxy.HeaderEdit{{Name: name, Values: []string{"own"}}}})
+	}
+	inMemory(t, func(t *testing.T) {
+		for _, c := range []struct {
+			with                     option
+			forwardedFor, sent, want string
+		}{
+			{appending, visitor + ", 127.0.0.5", chain, element},
+			{appending, visitor, strings.ReplaceAll(chain, ", ", "\r\nForwarded: "), element},
+			{appending, "192.0.2.1", chain, ""},
+			{appending, "unknown", chain, chain + ", for=127.0.0.1"},
+			{forwarding(proxy.Off), visitor, chain, chain},
+			{setting("Forwarded"), visitor, chain, "own"},
+			{setting("X-Forwarded-For"), visitor, chain, chain + ", for=127.0.0.1"},
+		} {
+			app, runs := recordingPHP(t, 0)
+			fields := "X-Forwarded-Host: shop\r\nX-Forwarded-For: " + c.forwardedFor + "\r\nForwarded: " + c.sent + "\r\n"
+			expectOK(t, newSidecar(t, to(app), withPHP(t), trusting, c.with).ask(t, get(fields)))
+			v := (<-runs).variables
+			if got, found := v["HTTP_FORWARDED"]; got != c.want || found != (c.want != "") || v["HTTP_X_FORWARDED_HOST"] != "shop" {
+				t.Errorf("for %q, PHP got %v, want Forwarded %q", fields, v, c.want)
+			}
+		}
+	})
+}
+
 func TestPHPSeesTheClientsTargetOnlyIfARewriteNamesTheProgram(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		for path, want := range map[string]string{"/cart": "/cart?a=b", "/index.php?title=Cats": "/wiki/Cats?a=b"} {
