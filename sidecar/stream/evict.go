@@ -60,10 +60,11 @@ func (l *Loop) EndIdle(which func(Handler) bool) {
 	}
 }
 
-// beginIdle records the start of the idle time, unless only a part of a request has
+// beginIdle records the start of the idle time, unless nothing or only a part of a request has
 // arrived since.
 func (c *Conn) beginIdle() {
-	if !c.wantsMore && c.idleSince.Load() != inUse {
+	if !c.wantsMore && !c.staysIdle && c.idleSince.Load() != inUse {
 		c.idleSince.Store(c.loop.alarm.Now())
 	}
+	c.staysIdle = false
 }

@@ -1,6 +1,8 @@
 package stream_test
 
 import (
+	"errors"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -77,6 +79,61 @@ func TestAPartialRequestDoesNotRestartTheIdleTime(t *testing.T) {
 		idle.expect("x")
 		leave(t, l, idle)
 	})
+}
+
+// ticking is a Multiplexer that waits on after each of its timeouts.
+type ticking struct {
+	*handler
+	conn  *stream.Conn
+	ticks atomic.Int32
+}
+
+func (h *ticking) Interrupted(err error) stream.Next {
+	if errors.Is(err, stream.ErrTimeout) {
+		h.ticks.Add(1)
+		return stream.Keep
+	}
+	h.conn.Close()
+	return stream.Done
+}
+
+// idleTime waits until the only connection of a loop is idle, and returns for how long it has been.
+func idleTime(t *testing.T, l *stream.Loop) (idle time.Duration) {
+	t.Helper()
+	poll.Until(t, "an idle connection", func() (found bool) {
+		l.EndIdleIf(func(_ stream.Handler, d time.Duration) bool {
+			idle, found = d, true
+			return false
+		})
+		return found
+	})
+	return idle
+}
+
+func TestInputAndExpireRestartTheIdleTimeButATimerDoesNot(t *testing.T) {
+	for name, event := range map[string]func(*stream.Conn, far){
+		"input":  func(_ *stream.Conn, f far) { f.send("x"); f.expect("x") },
+		"Expire": func(c *stream.Conn, _ far) { c.Expire() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			overBoth(t, func(t *testing.T, l *stream.Loop) {
+				c, f := pair(t, l)
+				h := &ticking{handler: echoing(c, 100), conn: c}
+				h.idle = 10 * time.Millisecond
+				c.Multiplex()
+				l.Start(c, h)
+				started := l.Now()
+				poll.Until(t, "some timeouts", func() bool { return h.ticks.Load() >= 3 })
+				before := l.Now()
+				if idleTime(t, l) < before-started {
+					t.Error("a timeout has restarted the idle time")
+				}
+				event(c, f)
+				poll.Until(t, "a new idle time", func() bool { return idleTime(t, l) <= l.Now()-before })
+				leave(t, l, f)
+			})
+		})
+	}
 }
 
 func TestBusyAndNewConnectionsAreNotEvicted(t *testing.T) {

@@ -39,6 +39,16 @@ func (c *Conn) Expire() {
 	c.transport.wakeRead()
 }
 
+// takeExpiry reports whether Expire was called since the last call. Unlike a timer, that restarts the
+// idle time: a client that has just been told to leave may still have a request on its way.
+func (c *Conn) takeExpiry() bool {
+	expired := c.expired.Swap(false)
+	if expired {
+		c.beginIdle()
+	}
+	return expired
+}
+
 // ContinueWith makes the task that serves c continue with next, which was not started, after it has
 // returned c to the poller. That saves a switch to another goroutine. Only a handler may call
 // it, before it returns Keep or More.

@@ -144,7 +144,7 @@ func (t *netConn) readInterrupted(by int64) error {
 	if t.owner.Load() == ownerClosing {
 		return ErrStopped
 	}
-	if t.expired.Swap(false) {
+	if t.takeExpiry() {
 		return ErrTimeout
 	}
 	return t.interrupted(by)
