@@ -17,6 +17,9 @@ type SubrequestShare struct {
 	mu       sync.Mutex
 	queue    []*waitingSubrequest
 	clusters map[string]progress // Only clusters with outstanding subrequests have an entry.
+	// overloaded is set from the moment at which the queue has proved too long, until half of the share is free. Under
+	// steady overload, a queue would delay every subrequest and serve no more of them.
+	overloaded bool
 }
 
 type waitingSubrequest struct {
@@ -58,7 +61,11 @@ func (s *SubrequestShare) reserveOrEnqueue(cluster string, bytes int64) (w *wait
 		return nil, true
 	}
 	b := s.share.budget
-	if bytes > s.Size() || !b.usage().letsSubrequestWait(cluster, s.clusters, b.alarm.Now()) {
+	u := b.usage()
+	if len(s.queue) > 0 && u.isUsedUp() {
+		s.overloaded = true
+	}
+	if s.overloaded || bytes > s.Size() || !u.letsSubrequestWait(cluster, s.clusters, b.alarm.Now()) {
 		return nil, false
 	}
 	w = &waitingSubrequest{cluster: cluster, bytes: bytes, granted: make(chan struct{})}
@@ -70,7 +77,7 @@ func (s *SubrequestShare) reserveOrEnqueue(cluster string, bytes int64) (w *wait
 // meanwhile, so there must be some left, and a response must be likely: neither may this cluster hang, nor all of
 // those that hold the room.
 func (u usage) letsSubrequestWait(cluster string, clusters map[string]progress, now int64) bool {
-	if u.used-u.idle >= u.limit || clusters[cluster].hangs(now) {
+	if u.isUsedUp() || clusters[cluster].hangs(now) {
 		return false
 	}
 	for _, holder := range clusters {
@@ -80,6 +87,9 @@ func (u usage) letsSubrequestWait(cluster string, clusters map[string]progress, 
 	}
 	return false
 }
+
+// isUsedUp reports whether requests take the whole limit, without counting their connections.
+func (u usage) isUsedUp() bool { return u.used-u.idle >= u.limit }
 
 func (p progress) hangs(now int64) bool {
 	return p.outstanding > 0 && now-p.silentSince >= millis(subrequestWait)
@@ -93,7 +103,7 @@ func (s *SubrequestShare) leaveQueue(w *waitingSubrequest) bool {
 	if i < 0 {
 		return false
 	}
-	s.queue = slices.Delete(s.queue, i, i+1)
+	s.queue, s.overloaded = slices.Delete(s.queue, i, i+1), true
 	s.admit()
 	return true
 }
@@ -113,6 +123,9 @@ func (s *SubrequestShare) Release(cluster string, bytes int64, answered bool) {
 		delete(s.clusters, cluster)
 	}
 	s.admit()
+	if s.share.Taken() <= s.Size()/2 {
+		s.overloaded = false
+	}
 }
 
 // admit gives room to the subrequests whose turn has come. The caller holds mu.

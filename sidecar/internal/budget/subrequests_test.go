@@ -96,3 +96,30 @@ func TestOnlyAResponseShowsThatAClusterNoLongerHangs(t *testing.T) {
 		})
 	}
 }
+
+func TestSubrequestsDoNotWaitUntilAnOverloadHasEnded(t *testing.T) {
+	for name, overload := range map[string]func(*host){
+		"a wait has timed out": func(h *host) { h.pass(time.Second) },
+		"the memory was used up": func(h *host) {
+			h.Charge(16 * mib)
+			h.ask(mib)
+			h.Release(16 * mib)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withLimit(t, 16*mib, func(t *testing.T, h *host) {
+				for range 5 {
+					h.ask(mib)
+				}
+				overload(h)
+				synctest.Wait()
+				h.Subrequests.Release("auth", mib, true)
+				expectSubrequest(t, h.ask(2*mib), "refused")
+				h.Subrequests.Release("auth", mib, true)
+				h.Subrequests.Release("auth", mib, true)
+				expectSubrequest(t, h.ask(4*mib), "waiting")
+				h.pass(time.Second)
+			})
+		})
+	}
+}
