@@ -59,7 +59,7 @@ $(filter-out race race-tls,$(SUITES)) fuzz soak simulate: export TEST_SWEEP = 1
 BASIC_TESTS = TestDefaultRuleChoosesTheClusterAndBackendsTakeTurns TestKilledBackendFailsNoRequestWithGossip \
 	TestEditOfTheMountedScriptTakesEffectUnderLoad TestIdleSidecarsLearnOfADeadBackendByGossip
 
-.PHONY: build help install dist apidiff vulnerabilities notices module demo setup program test test-unit test-integration test-all test-race test-containers test-others suites $(SUITES) cluster forward-auth race-cache base-image compose2 compose-tools faults picture fuzz lint soak scale balance capacity visitors stops bench simulate spread services-cost fmt
+.PHONY: build help install dist apidiff vulnerabilities notices module demo setup program test test-unit test-integration test-all test-race test-containers test-others suites $(SUITES) cluster host forward-auth race-cache base-image compose2 compose-tools faults picture fuzz lint soak scale balance capacity visitors stops bench simulate spread services-cost fmt
 
 ##@ Everyday targets
 
@@ -108,7 +108,7 @@ help: ## this list
 
 ##@ All tests
 
-setup: ## install the tools of test-all and bench from Debian's packages, as root; TOOLS=tests, bench or cluster
+setup: ## install the tools of test-all and bench from Debian's packages, as root; TOOLS=tests, bench, cluster or host
 	@integration/setup.sh $(TOOLS)
 
 test-all: ## all suites that make test does not include; as root
@@ -254,6 +254,16 @@ FLAGS   =
 cluster: ## the manifests on a real Kubernetes under load; as root, or with CONTEXT and LOAD; RUN, FLAGS
 	@integration/needs.sh $(if $(CONTEXT),kubectl,root cluster)
 	cd integration/test/cluster && $(TEST) -v -timeout 90m -run '$(RUN)' -context '$(CONTEXT)' -load '$(LOAD)' $(FLAGS)
+
+# Not in SUITES, because it builds and emulates a whole Debian system.
+HOST_IMAGE    = $(shell . integration/tools.sh && echo $$host_folder)
+HOST_PACKAGES = $(CURDIR)/.build/host
+host: ## the package and init's output with real systemd, Docker and Podman, in an emulated machine; as root; RUN, FLAGS
+	@integration/needs.sh root host
+	integration/test/host/image.sh '$(HOST_IMAGE)'
+	integration/test/host/packages.sh '$(HOST_PACKAGES)' $(LAST_RELEASE)
+	cd integration/test/host && $(SUITE) -v -timeout 90m -run '$(RUN)' -image '$(HOST_IMAGE)' \
+		-dist '$(HOST_PACKAGES)/new' -old-dist '$(HOST_PACKAGES)/$(LAST_RELEASE)' $(FLAGS)
 
 # Not in SUITES, because it builds oauth2-proxy.
 forward-auth: ## the example of forward authentication with oauth2-proxy; as root

@@ -12,7 +12,9 @@ fail() {
 
 tools=""
 setup="make setup"
-case " $* " in *" cluster "*) setup="make setup TOOLS=cluster" ;; esac
+for group in cluster host; do
+	case " $* " in *" $group "*) setup="make setup TOOLS=$group" ;; esac
+done
 for need in "$@"; do
 	case $need in
 	root) [ "$(id -u)" = 0 ] || fail "this target needs root, for network namespaces, mounts or packet filters" ;;
