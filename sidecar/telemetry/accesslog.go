@@ -59,7 +59,7 @@ func (l *AccessLog) Open() error {
 }
 
 func openOutput(o *AccessOptions) (*logsink.Output, error) {
-	if o.File == "-" {
+	if o.File == "-" || o.File == "/dev/stdout" { // it cannot be opened again if it is a socket, such as the journal's
 		return logsink.Stream(o.Stdout), nil
 	}
 	out, err := logsink.Open(o.File)

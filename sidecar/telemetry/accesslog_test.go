@@ -267,3 +267,12 @@ func TestAGRPCCallThatTheServerFailsIsAFailedRequest(t *testing.T) {
 		}
 	}
 }
+
+func TestStandardOutputIsNotOpenedAgain(t *testing.T) {
+	var out strings.Builder
+	l := run(t, AccessOptions{All: true, Sample: 1, File: "/dev/stdout", Stdout: &out})
+	l.Write(good())
+	if l.end(); !strings.Contains(out.String(), "10.0.0.9") {
+		t.Errorf("standard output has %q", out.String())
+	}
+}
