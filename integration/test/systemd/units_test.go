@@ -29,3 +29,12 @@ func TestTheUnitsAreWellFormed(t *testing.T) {
 		t.Errorf("%v\n%s", err, text)
 	}
 }
+
+// make host shows the effects of these settings.
+func TestTheUnitsHaveWhatARealHostNeeds(t *testing.T) {
+	for setting, unit := range map[string]string{"KillMode=mixed": "service", "PrivateTmp=yes": "service", "FreeBind=yes": "socket"} {
+		if text, err := os.ReadFile("../../deploy/systemd/outrider." + unit); !bytes.Contains(text, []byte("\n"+setting+"\n")) {
+			t.Errorf("outrider.%s lacks %s (%v)", unit, setting, err)
+		}
+	}
+}
