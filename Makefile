@@ -188,8 +188,8 @@ readme: ## the README's commands as they are printed, in a network namespace; as
 	@integration/needs.sh root curl ip unshare
 	$(SUITE) ./integration/test/readme
 
-systemd: ## the unit files, with systemd-analyze
-	@integration/needs.sh systemd-analyze
+systemd: ## the unit files, with systemd-analyze, and inherited sockets in a network namespace; as root
+	@integration/needs.sh root ip systemd-analyze
 	$(SUITE) ./integration/test/systemd
 
 tools: ## the programs behind the measurements and make dist

@@ -49,7 +49,7 @@ func (a *App) setCaptures(e *listeners) {
 		}
 		c.of, c.backlog = l, a.active.Load().config.Limits.Backlog
 		if c.net != nil {
-			c.proxy.Set(l.proxy.Settings())
+			c.proxy.Set(c.settings())
 			_ = setBacklog(c.net, c.backlog) // the listener's own socket reports a failure
 		}
 		a.captures.all = append(a.captures.all, c)
@@ -58,6 +58,13 @@ func (a *App) setCaptures(e *listeners) {
 		a.closeCapture(c, "closed a capture address")
 	}
 	a.captures.wake()
+}
+
+// settings returns those of the listener, without what concerns only its own socket.
+func (c *capture) settings() proxy.ListenerSettings {
+	s := c.of.proxy.Settings()
+	s.LoopbackOnly = false
+	return s
 }
 
 // wake has followApp look again. It does not block.
@@ -128,7 +135,7 @@ func (a *App) openCapture(c *capture) {
 		return
 	}
 	_ = setBacklog(ln, c.backlog) // the listener's own socket reports a failure
-	c.net, c.proxy, c.reported = ln, proxy.NewListener(c.of.proxy.Settings()), false
+	c.net, c.proxy, c.reported = ln, proxy.NewListener(c.settings()), false
 	served := &listener{Listener: c.of.Listener, net: c.net, proxy: c.proxy}
 	a.tasks.Go(func() { a.serve(served) })
 	c.log(a.log).Info("serving captured requests")

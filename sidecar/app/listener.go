@@ -71,7 +71,7 @@ func (e *listeners) listenerAt(address string, next *listeners) *listener {
 // listenerSettings returns the settings that the proxy applies to a listener's listener.
 func (a *App) listenerSettings(l *listener, r *routing.Route, cs *upstream.Set) proxy.ListenerSettings {
 	t := proxy.ListenerSettings{Name: l.Name, Forwarded: forwarded(l.Forwarded), Router: r.Router, ProxyProtocol: l.ProxyProtocol, TCP: l.TCP, Call: l.Call}
-	t.Compress, t.MaxBody = l.Compress, l.MaxBody
+	t.Compress, t.MaxBody, t.LoopbackOnly = l.Compress, l.MaxBody, l.closesOtherHosts()
 	if l.credentials != nil {
 		t.TLS = l.credentials.Current
 	}
@@ -149,12 +149,24 @@ func (a *App) openListener(l *listener, backlog int) (net.Listener, error) {
 		return nil, fmt.Errorf("listener %s cannot use %s: %w", l.Name, l.Address, err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("listener %s cannot use %s: %w; choose another address in %s, or stop the process that uses it", l.Name, l.Address, err, l.key())
+		return nil, fmt.Errorf("listener %s cannot use %s: %w; %s", l.Name, l.Address, err, l.remedy(err))
 	}
 	if err := setBacklog(ln, backlog); err != nil {
 		return nil, errors.Join(fmt.Errorf("listener %s: limits.backlog: %w", l.Name, err), ln.Close())
 	}
 	return ln, nil
+}
+
+// remedy says what to do about an error from opening the listener's port.
+func (l *listener) remedy(err error) string {
+	choose := "choose another address in " + l.key()
+	switch {
+	case errors.Is(err, syscall.EADDRINUSE):
+		return choose + ", or stop the process that uses it"
+	case errors.Is(err, syscall.EACCES):
+		return "a port below 1024 needs the capability NET_BIND_SERVICE, or a socket unit of systemd with FileDescriptorName=" + l.Name + "; otherwise " + choose
+	}
+	return choose
 }
 
 // key returns where the address of the listener is configured.
@@ -243,6 +255,7 @@ func (e *listeners) log(log logrus.FieldLogger) {
 	for _, d := range e.admin {
 		log.WithField("address", d.net.Addr().String()).Infof("serving %s", d.key)
 	}
+	e.warnOfWideSockets(log)
 }
 
 // logNew writes a line for each listener that before does not have.

@@ -33,6 +33,8 @@ type ListenerSettings struct {
 	// ProxyProtocol requires that each connection begins with a PROXY protocol header,
 	// before TLS, and comes from a trusted client. Others are closed.
 	ProxyProtocol bool
+	// LoopbackOnly closes each connection whose TCP peer has no loopback address, before anything is read.
+	LoopbackOnly bool
 	// Compress encodes text responses with gzip for the clients that accept it.
 	Compress bool
 	// MaxBody is the size of the largest request body, in bytes; 0 means no limit.

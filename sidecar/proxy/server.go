@@ -241,6 +241,12 @@ func (s *Server) Serve(ln net.Listener, l *Listener) error {
 }
 
 func (s *Server) accept(conn *stream.Conn, l *Listener) {
+	if t := l.settings.Load(); t.LoopbackOnly && !conn.Remote().Addr().IsLoopback() {
+		s.clientWarnings.Warn("not loopback "+t.Name, logrus.Fields{"listener": t.Name, "client": conn.Remote().Addr().String()},
+			"closed a connection from another host or container, because the listener has a loopback address; to serve it, remove the host from that address")
+		conn.Close()
+		return
+	}
 	if limit := s.settings.Load().Limits.Connections; limit > 0 && s.clients.Load() >= int64(limit) && !s.evictIdle("limits.connections") {
 		s.counts.refused.Add(1)
 		s.loop.Go(func() { s.reject(conn, l) })

@@ -49,8 +49,13 @@ type activator struct {
 
 func newActivator(t *testing.T, name string) *activator {
 	t.Helper()
+	return newActivatorAt(t, name, "127.0.0.1:0")
+}
+
+func newActivatorAt(t *testing.T, name, address string) *activator {
+	t.Helper()
 	a := &activator{t: t, folder: program.SocketFolder(t), name: name}
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	ln, err := net.Listen("tcp", address)
 	if err != nil {
 		t.Fatal(err)
 	}
