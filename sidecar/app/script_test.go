@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"path/filepath"
 	"regexp"
 	"runtime"
 	"runtime/debug"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -281,26 +281,26 @@ func TestScriptGoroutinesEndWhenRunReturns(t *testing.T) {
 	eventually(t, "the end of the script's goroutines", func() bool { return goroutinesIn("scripting.(*Script)") == 0 })
 }
 
+// If the others had to wait for the first request, that would reach its timeout, and fail.
 func TestARequestThatWaitsInTheScriptDoesNotDelayOthers(t *testing.T) {
-	s, _ := scripted(t, everyOutcome, "script: { timeout: 300ms }\n")
-	looping, err := net.Dial("tcp", s.addr)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = looping.Close() }()
-	if _, err := io.WriteString(looping, "GET /loop HTTP/1.1\r\nHost: test\r\n\r\n"); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "it is in the script", func() bool { return s.Status().Active == 1 })
+	s, _ := scripted(t, "function route(req) { if (req.path === '/wait') console.log('hold me'); return 'two'; }", "")
+	hook := holdingHook{make(chan struct{}), make(chan struct{})}
+	release := sync.OnceFunc(func() { close(hook.release) })
+	defer release()
+	s.log.logger.AddHook(hook)
+	waiting := s.send("GET /wait", "\r\n")
+	<-hook.reached
 	for range 20 {
 		if a := s.get("/"); a.body != "two-a" {
 			t.Fatalf("got %+v", a)
 		}
 	}
-	_ = looping.SetReadDeadline(time.Now().Add(patience))
+	eventually(t, "only the first request is left", func() bool { return s.Status().Active == 1 })
+	release()
+	_ = waiting.SetReadDeadline(time.Now().Add(patience))
 	head := make([]byte, 12)
-	if _, err := io.ReadFull(looping, head); err != nil || string(head) != "HTTP/1.1 500" {
-		t.Errorf("the endless call ends with %q, %v", head, err)
+	if _, err := io.ReadFull(waiting, head); err != nil || string(head) != "HTTP/1.1 200" {
+		t.Errorf("the first request ends with %q, %v", head, err)
 	}
 }
 

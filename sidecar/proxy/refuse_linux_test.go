@@ -46,6 +46,12 @@ func TestARefusingSocketCompletesTheHandshakesInProgress(t *testing.T) {
 	if _, err := net.Dial("tcp", ln.Addr().String()); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("a later client got %v", err)
 	}
+	expectServed(t, ln, early)
+}
+
+// expectServed accepts a client that has connected earlier, and exchanges a byte with it.
+func expectServed(t *testing.T, ln *net.TCPListener, early net.Conn) {
+	t.Helper()
 	deadline := time.Now().Add(poll.Timeout)
 	_, _ = ln.SetDeadline(deadline), early.SetDeadline(deadline)
 	_, _ = io.WriteString(early, "?")
@@ -57,6 +63,30 @@ func TestARefusingSocketCompletesTheHandshakesInProgress(t *testing.T) {
 	_, _ = io.WriteString(accepted, "!")
 	if _, err := early.Read(make([]byte, 1)); err != nil {
 		t.Errorf("the earlier client got %v", err)
+	}
+}
+
+// The sidecar listens with Go's default, which is Multipath TCP wherever the kernel has it.
+func TestTheDefaultKindOfSocketRefusesNewClientsAndKeepsItsQueue(t *testing.T) {
+	t.Parallel()
+	for _, host := range []string{"", "127.0.0.1"} {
+		address := program.FreeAddress(t)
+		_, port, _ := net.SplitHostPort(address)
+		ln, err := net.Listen("tcp", host+":"+port)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = ln.Close() })
+		early, err := net.Dial("tcp", address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = early.Close() })
+		refuses := refuseNew(ln)
+		if _, err := net.Dial("tcp", address); !refuses || !errors.Is(err, syscall.ECONNREFUSED) {
+			t.Errorf("on %s, refuseNew reports %t, and a later client got %v", ln.Addr(), refuses, err)
+		}
+		expectServed(t, ln.(*net.TCPListener), early)
 	}
 }
 
