@@ -11,8 +11,9 @@ import (
 // deciding routes all requests to the test's cluster, with this decision.
 func deciding(d proxy.Decision) option {
 	return func(s *setup) {
-		d.Cluster = newCluster("app", s.policy, s.backends...)
-		s.router = decided{d}
+		own := d // parallel subtests share the option
+		own.Cluster = newCluster("app", s.policy, s.backends...)
+		s.router = decided{own}
 	}
 }
 

@@ -76,6 +76,7 @@ func TestATCPConnectionCarriesBytesBothWaysAndIsReportedOnce(t *testing.T) {
 	if got := lines.await(t, 1)[0]; got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
+	sc.rest(t)
 	if n := sc.cluster.Backends()[0].Counters(); n.InFlight.Load() != 0 || n.Waiting.Load() != 0 || int64(n.TCPSent.Load()) != size {
 		t.Errorf("the backend has %d connections, %d waiting, and got %d bytes", n.InFlight.Load(), n.Waiting.Load(), n.TCPSent.Load())
 	}

@@ -73,9 +73,7 @@ func TestCompleteUploadIsDeliveredWithoutItsClient(t *testing.T) {
 						c := dialRaw(t, sc.addr).send(post(beyondWindow))
 						leave(c)
 						up.conn(0).expectGone()
-						if n := sc.cluster.Backends()[0].Counters().Waiting.Load(); n != 0 {
-							t.Errorf("%d requests count as waiting", n)
-						}
+						until(t, "no request to count as waiting", func() bool { return sc.cluster.Backends()[0].Counters().Waiting.Load() == 0 })
 						if got := up.requests(); len(got) != 1 || got[0].body != beyondWindow || losses(log) != 0 {
 							t.Errorf("the backend got %d bytes, and %d losses are logged", len(up.got()), losses(log))
 						}

@@ -68,9 +68,7 @@ func TestRequestsBeyondTheMemoryLimitWaitAndAreServedLater(t *testing.T) {
 	const n = 5 * minActive
 	l, m, _ := startBlocked(t, n, time.Hour)
 	poll.Until(t, "all to have begun or to wait", func() bool { return int(m.running.Load())+budget.Of(l).Waiting() == n })
-	if most := m.most.Load(); most != minActive {
-		t.Errorf("%d calls went on at once, want %d", most, minActive)
-	}
+	poll.Until(t, "as many calls at once as are guaranteed", func() bool { return m.most.Load() == minActive })
 	close(m.letGo)
 	poll.Until(t, "all to be served", func() bool { return m.served.Load() == n && l.Busy() == 0 })
 	if most := m.most.Load(); most > minActive || budget.Of(l).Waiting() != 0 || m.late.Load() != 0 {
@@ -82,9 +80,7 @@ func TestARequestThatWaitsTooLongForMemoryIsMarked(t *testing.T) {
 	const n = 3 * minActive
 	l, m, _ := startBlocked(t, n, brief)
 	poll.Until(t, "those that wait to be turned away", func() bool { return m.late.Load() == n-minActive })
-	if budget.Of(l).Waiting() != 0 || m.running.Load() != minActive {
-		t.Errorf("%d wait and %d go on", budget.Of(l).Waiting(), m.running.Load())
-	}
+	poll.Until(t, "only the first ones to go on", func() bool { return budget.Of(l).Waiting() == 0 && m.running.Load() == minActive })
 	close(m.letGo)
 	poll.Until(t, "the others to be served", func() bool { return m.served.Load() == minActive && l.Busy() == 0 })
 }

@@ -186,9 +186,7 @@ func TestStopIdleClosesIdleConnectionsAndLetsBusyOnesFinish(t *testing.T) {
 		usedFar.expectEnd()
 		freshHandler.expectGone(t)
 		usedHandler.expectGone(t)
-		if n := l.Busy(); n != 1 {
-			t.Errorf("%d tasks, want the busy one", n)
-		}
+		poll.Until(t, "only the busy task to be left", func() bool { return l.Busy() == 1 })
 		close(finish)
 		busyFar.expect("slow")
 		busyFar.expectEnd()
