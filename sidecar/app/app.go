@@ -419,7 +419,27 @@ func (a *App) logNotes(c *config.Config) {
 	}
 }
 
-// drain lets requests in progress finish, for shutdown.grace at most.
+// drain stops the sidecar in these steps. Steps 1 to 3 take shutdown.drain at most, and 5 to 8 shutdown.grace.
+//
+//  1. Readiness fails (status.go), and the peers hear of the drain (internal/peering/drain.go), so that load
+//     balancers and callers choose other replicas.
+//  2. Each response closes its connection, and HTTP/2 clients get GOAWAY (Drain in proxy/server.go), so that
+//     clients move between two requests.
+//  3. awaitIdle keeps serving the clients that have not noticed yet.
+//  4. The script's state is written (rollout/state_file.go) before a successor can have the ports. Orders of
+//     certificates end (acme.go), or certmagic could take one of them.
+//  5. stopAccepting refuses new visitors, and waits for the handshakes and requests that are on their way
+//     (proxy/arrivals.go), so that each client is either refused or served. A late HTTP/2 client may get its GOAWAY
+//     only when it is idle (proxy/deferred_goaway.go), because some would fail their open requests.
+//  6. An app that the sidecar runs finishes its requests (internal/supervisor/supervisor.go). Steps 5 and 6 get half
+//     of the grace, because the app needs the rest.
+//  7. That app is stopped, while its own calls still work.
+//  8. The remaining requests finish, or are cut off (Shutdown in proxy/server.go). The listeners for the app's calls
+//     close last (proxy/closes_last.go), since those requests may need them.
+//  9. The drain gets the time to spread (internal/peering/drain.go): peers ignore one from a sidecar that has left.
+//
+// If the app has ended, the listeners close before step 2, and 3 and 9 are left out. Afterwards Run leaves the
+// peers, and withdraws the admin token before a successor can have that port.
 func (a *App) drain(reason error) {
 	shutdown := a.active.Load().config.Shutdown
 	a.shuttingDown.Store(true)
