@@ -14,6 +14,8 @@ type Options struct {
 	Rewind func(clusters ...string) (RewindStatus, error)
 	// Verify judges the script by the requests so far. It is called concurrently, and may read files. Optional.
 	Verify func() Verification
+	// ResetVerify begins the counts of Verify again. It is called concurrently. Optional.
+	ResetVerify func()
 
 	Token string   // for write requests; empty rejects all of them
 	Hosts []string // names, or name:port, that are accepted as Host in addition to localhost
@@ -71,6 +73,9 @@ func Handler(o Options) http.Handler {
 	}
 	if o.Verify != nil {
 		a.routes = append(a.routes, verifyRoute(o.Verify))
+	}
+	if o.ResetVerify != nil {
+		a.routes = append(a.routes, resetVerifyRoute(o.ResetVerify))
 	}
 	if o.Pprof {
 		a.routes = append(a.routes, pprofRoutes()...)

@@ -14,6 +14,7 @@
 //	GET  /config           a [ConfigText], without possible secrets
 //	GET  /traffic          a [TrafficStatus]
 //	GET  /verify           a [Verification]
+//	POST /verify/reset     begins its counts again
 //	GET  /events           a [Snapshot] every second, the same one for all clients
 //	GET  /tap              *  [TapStatus] events with finished requests
 //	GET  /requests         *  a [RequestsStatus] of the recorded requests that the parameters select:

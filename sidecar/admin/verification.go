@@ -3,19 +3,25 @@ package admin
 import (
 	"context"
 	"net/http"
+	"time"
 )
 
-const verifyPath = "/verify"
+const (
+	verifyPath      = "/verify"
+	resetVerifyPath = "/verify/reset"
+)
 
 // Verification is the response to GET /verify.
 type Verification struct {
 	OK       bool     `json:"ok"`       // the files are active, and their script has decided a request and failed on none
 	File     string   `json:"file"`     // file of the active script; empty if there is none
 	Version  string   `json:"version"`  // its version
-	Requests uint64   `json:"requests"` // requests since its activation, without health checks
+	Requests uint64   `json:"requests"` // requests that were counted, without health checks
 	Failed   uint64   `json:"failed"`   // of these, requests on which it has failed
 	Reasons  []string `json:"reasons"`  // why `ok` is false
 	Warnings []string `json:"warnings"` // problems that do not affect `ok`
+
+	Since time.Time `json:"since,omitzero"` // when the counts began
 }
 
 // verifyRoute returns the endpoint for [Options].Verify.
@@ -32,4 +38,17 @@ func (c Client) Verify(ctx context.Context) (Verification, error) {
 	var v Verification
 	err := c.do(ctx, call{method: http.MethodGet, path: verifyPath, timeout: writeTimeout}, &v)
 	return v, err
+}
+
+// resetVerifyRoute returns the endpoint for [Options].ResetVerify.
+func resetVerifyRoute(reset func()) route {
+	return route{method: http.MethodPost, path: resetVerifyPath, handle: func(w http.ResponseWriter, _ *http.Request) {
+		reset()
+		writeJSON(w, http.StatusOK, struct{}{})
+	}}
+}
+
+// ResetVerify makes Verify count only the requests that follow.
+func (c Client) ResetVerify(ctx context.Context) error {
+	return c.do(ctx, call{method: http.MethodPost, path: resetVerifyPath, timeout: writeTimeout}, new(struct{}))
 }

@@ -21,21 +21,27 @@ func (a *App) verify() (v admin.Verification) {
 	}
 	if script.Version != "" && script.Version != rollout.NoScript {
 		v.File, v.Version, v.Requests, v.Failed = script.File, script.Version, script.Requests.Calls, script.Requests.Failed
-		v.Warnings = scriptWarnings(&script)
+		v.Since, v.Warnings = script.Requests.Since, scriptWarnings(&script)
 	}
 	switch {
 	case v.Failed > 0:
-		v.Reasons = append(v.Reasons, describeFailures(v.Version, script.Requests, "requests")+
-			"\nthe count begins again when you change the script or restart the sidecar")
+		v.Reasons = append(v.Reasons, describeFailures(v.Version, script.Requests, "requests"))
 	case v.Reasons != nil:
 	case v.Version == "":
 		v.Reasons = append(v.Reasons, "the sidecar has no script; set script.file")
 	case v.Requests == 0:
-		v.Reasons = append(v.Reasons, fmt.Sprintf("script %s has decided no request since it became active; "+
+		v.Reasons = append(v.Reasons, fmt.Sprintf("script %s has decided no request; "+
 			"run the tests first, and check that their requests pass this sidecar (health checks do not count)", v.Version))
 	}
 	v.OK = v.Reasons == nil
 	return v
+}
+
+// resetVerify makes verify count only the requests that follow.
+func (a *App) resetVerify() {
+	if versions := a.active.Load().route.Versions(); versions != nil {
+		versions.ResetActivity()
+	}
 }
 
 // whyFilesAreInactive returns "" if configuration, script and data are active as they are in the files. The caller

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -14,7 +15,7 @@ import (
 
 func verifyCommand() *cobra.Command {
 	var from source
-	var asJSON bool
+	var asJSON, reset bool
 	cmd := &cobra.Command{
 		Use:   "verify",
 		Short: "Check after your tests that the script has decided their requests",
@@ -23,9 +24,13 @@ an earlier version or script.on_error may have served the requests. Run this aft
 
 The exit code is 0 only if the script, data and configuration in the files are active, and
 that version has decided at least one request and failed on none. The count begins when the
-version becomes active, and leaves out health checks. The command changes nothing.`,
+version becomes active, and leaves out health checks. To judge only one run of your tests,
+run 'outrider verify --reset' before it.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if reset {
+				return resetVerification(cmd, &from)
+			}
 			var v admin.Verification
 			err := from.ask(cmd.Context(), func(ctx context.Context, running *admin.Client) (err error) {
 				v, err = running.Verify(ctx)
@@ -39,7 +44,17 @@ version becomes active, and leaves out health checks. The command changes nothin
 	}
 	from.registerWithAdmin(cmd)
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	cmd.Flags().BoolVar(&reset, "reset", false, "only begin the count again, before a run of your tests")
 	return cmd
+}
+
+func resetVerification(cmd *cobra.Command, from *source) error {
+	warnIgnored(cmd, "with --reset", "json")
+	err := from.ask(cmd.Context(), func(ctx context.Context, running *admin.Client) error { return running.ResetVerify(ctx) })
+	if err == nil {
+		fmt.Fprintln(cmd.OutOrStdout(), "the count begins now; run your tests, and then `outrider verify`")
+	}
+	return err
 }
 
 // reportVerification prints the result, and returns the reasons of a failure as an error.
@@ -48,15 +63,25 @@ func reportVerification(cmd *cobra.Command, v admin.Verification, asJSON bool) (
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", printableLines(warning))
 	}
 	if !v.OK {
-		err = errors.New(printableLines(strings.Join(v.Reasons, "\n")))
+		err = errors.New(printableLines(strings.Join(v.Reasons, "\n")) + describeStartOfCount(v.Since))
 	}
 	if asJSON {
 		return errors.Join(err, printJSON(cmd.OutOrStdout(), v))
 	}
 	if v.OK {
-		fmt.Fprintf(cmd.OutOrStdout(), "script %s (%s) has decided %s, and failed on none\n", v.Version, terminal.Printable(v.File), count(int(v.Requests), "request"))
+		fmt.Fprintf(cmd.OutOrStdout(), "script %s (%s) has decided %s, and failed on none%s\n", v.Version, terminal.Printable(v.File), count(int(v.Requests), "request"), describeStartOfCount(v.Since))
 	}
 	return err
+}
+
+// describeStartOfCount returns a further line, or "" if the sidecar has no script or is too old to tell. The line
+// has the age too, since a container's time zone is rarely the user's.
+func describeStartOfCount(since time.Time) string {
+	if since.IsZero() {
+		return ""
+	}
+	return fmt.Sprintf("\ncounted since %s (%v ago); `outrider verify --reset` begins the count again",
+		since.Local().Format(time.DateTime), max(time.Since(since), 0).Round(time.Second))
 }
 
 // printableLines escapes control characters, which a client may have put into the error of a script.

@@ -14,7 +14,7 @@ func (v *Versions) install(next *version) {
 		known.snapshot.Generation = next.snapshot.Generation
 		next.retained = known
 	}
-	next.activation.Store(new(activation))
+	next.activation.Store(&activation{since: to.since})
 	to.uncovered = newUncovered(next, to.since)
 	first := len(v.history) == 0
 	next.guard = next.isGuard()

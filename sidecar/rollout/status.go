@@ -159,7 +159,7 @@ func (v *Versions) Status() Status {
 		FailedTests: v.failedTests.Load(), Unsaved: v.unsaved.Load(),
 	}
 	calls := now.active.activation.Load()
-	s.Requests, s.HealthChecks = calls.requests.activity(), calls.healthChecks.activity()
+	s.Requests, s.HealthChecks = calls.requests.activity(calls.since), calls.healthChecks.activity(calls.since)
 	if s.Unsaved != nil && reported.afterRollback {
 		s.RollbackWarning = errors.Join(s.RollbackWarning, fmt.Errorf("a restart may undo this rollback until it is stored, which the sidecar keeps trying: %w", s.Unsaved.Err))
 	}
