@@ -62,12 +62,20 @@ func topLevelMaps(body []ast.Statement) map[string]bool {
 // respondsWith429 reports whether the number is a value or an argument, as in refuse(429). A key of `on` and a
 // comparison are about a backend's status, and under `limit` the sidecar counts.
 func respondsWith429(body []ast.Statement) (found bool) {
-	srcfile.Walk(body, func(node any) bool {
+	forLimits := declarationsForLimits(body)
+	var visit func(node any) bool
+	visit = func(node any) bool {
+		if isLimit(node) || forLimits[declaredName(node)] != nil {
+			return false
+		}
+		if declarations := forLimits[usedName(node)]; declarations != nil { // they have another use too
+			delete(forLimits, usedName(node))
+			for _, declaration := range declarations {
+				srcfile.Walk(declaration, visit)
+			}
+		}
 		switch node := node.(type) {
 		case *ast.PropertyKeyed:
-			if key, ok := node.Key.(*ast.StringLiteral); ok && key.Value == "limit" {
-				return false
-			}
 			found = found || mayBe429(node.Value)
 		case *ast.Binding:
 			found = found || mayBe429(node.Initializer)
@@ -75,8 +83,59 @@ func respondsWith429(body []ast.Statement) (found bool) {
 			found = found || slices.ContainsFunc(node.ArgumentList, mayBe429)
 		}
 		return !found
-	})
+	}
+	srcfile.Walk(body, visit)
 	return found
+}
+
+// declarationsForLimits returns the variables and functions that the values of `limit` are made of, by name.
+func declarationsForLimits(body []ast.Statement) map[string][]any {
+	all, used := make(map[string][]any), make(map[string][]any)
+	var parts []any
+	srcfile.Walk(body, func(node any) bool {
+		if name := declaredName(node); name != "" && name != "route" { // the sidecar uses that one
+			all[name] = append(all[name], node)
+		} else if isLimit(node) {
+			parts = append(parts, node)
+		}
+		return true
+	})
+	for i := 0; i < len(parts); i++ { // the list grows
+		srcfile.Walk(parts[i], func(node any) bool {
+			if name := usedName(node); used[name] == nil {
+				used[name], parts = all[name], append(parts, all[name]...)
+			}
+			return true
+		})
+	}
+	return used
+}
+
+func isLimit(node any) bool {
+	property, ok := node.(ast.Property)
+	return ok && srcfile.KeyOf(property) == "limit"
+}
+
+// declaredName returns the name of the variable or function that a node declares, or "".
+func declaredName(node any) string {
+	switch node := node.(type) {
+	case *ast.Binding:
+		return usedName(node.Target)
+	case *ast.FunctionDeclaration:
+		return usedName(node.Function.Name)
+	}
+	return ""
+}
+
+// usedName returns the name of the variable that a node stands for, or "".
+func usedName(node any) string {
+	switch node := node.(type) {
+	case *ast.Identifier:
+		return node.Name.String()
+	case *ast.PropertyShort:
+		return node.Name.Name.String()
+	}
+	return ""
 }
 
 func mayBe429(e ast.Expression) bool {

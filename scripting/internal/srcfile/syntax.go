@@ -72,3 +72,16 @@ func FunctionOf(e ast.Expression) Function {
 	}
 	return Function{}
 }
+
+// KeyOf returns the key of a property in an object literal or a pattern; "" if it is computed or a spread.
+func KeyOf(p ast.Property) string {
+	switch p := p.(type) {
+	case *ast.PropertyShort:
+		return p.Name.Name.String()
+	case *ast.PropertyKeyed:
+		if key, ok := p.Key.(*ast.StringLiteral); ok {
+			return key.Value.String()
+		}
+	}
+	return ""
+}
