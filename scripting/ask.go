@@ -45,7 +45,9 @@ func (rt *runtime) readQuestion(to, options goja.Value) (q Question, err error) 
 	if !ok || object.ClassName() != "Object" {
 		return q, fmt.Errorf("the second argument is %s; expected { method, path, headers, body }", jsvalue.Describe(options))
 	}
-	rt.WarnOfMap("the second argument of ctx.ask", jsvalue.FromEngine(object))
+	if jsvalue.FromEngine(object).Class() == "Map" {
+		rt.warnAtCaller(describeMap("the second argument of ctx.ask"), "")
+	}
 	for _, key := range object.Keys() {
 		if !slices.Contains(input.QuestionKeys, key) {
 			return q, errors.New(input.UnknownQuestionKey(key))

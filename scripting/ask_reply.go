@@ -10,7 +10,6 @@ import (
 	"outrider/scripting/internal/decision"
 	"outrider/scripting/internal/input"
 	"outrider/scripting/internal/jsvalue"
-	"outrider/scripting/internal/mistake"
 )
 
 // newReply creates the result of ctx.ask.
@@ -29,7 +28,7 @@ func (rt *runtime) newReply(answer *input.Answer) goja.Value {
 			if made.headers == nil {
 				value, _ := record.Get(key)
 				if fields, ok := value.Ref.(*jsvalue.Object); ok {
-					made.headers = rt.DataHeaders(fields, replyHeaders{rt, fields}.property)
+					made.headers = rt.newReplyHeaders(fields)
 				}
 			}
 			return made.headers
@@ -41,9 +40,14 @@ func (rt *runtime) newReply(answer *input.Answer) goja.Value {
 			if made.text == nil {
 				made.text = rt.Text(answer.Text())
 			}
+			if !answer.StatusRead && answer.TextReadAt == "" {
+				answer.TextReadAt = rt.caller()
+			}
 			return made.text
 		default:
-			rt.warnOfReplyProperty(key)
+			if !isReadByEngine(key) {
+				rt.warnOfProperty("reply", key, describeReplyProperty)
+			}
 		}
 		return nil
 	})
@@ -57,20 +61,16 @@ var replyHints = map[string]string{
 	"body": "write text or json", "data": "write json or text",
 }
 
-// warnOfReplyProperty warns once about each property that the result of ctx.ask does not have.
-func (rt *runtime) warnOfReplyProperty(key string) {
-	if s := rt.script; !isReadByEngine(key) && s.throttle.First("reply."+key) {
-		mistake.Warnf(s.log, "%s: the script reads %s of the response to ctx.ask, which does not exist: %s", s.where(rt.JS.CaptureCallStack(0, nil)),
-			chars.ShortName(chars.OneLine(key)), cmp.Or(replyHints[key], "it has status, headers, json and text"))
-	}
+func describeReplyProperty(key string) string {
+	return "the script reads " + key + " of the response to ctx.ask, which does not exist: " + cmp.Or(replyHints[key], "it has status, headers, json and text")
 }
 
-// warnOfUncheckedText warns once for each cluster whose text a call has read without the status.
+// warnOfUncheckedText warns once for each position at which a call has read a text without the status.
 func (rt *runtime) warnOfUncheckedText() {
-	for _, cluster := range rt.state.Awaited.UncheckedTexts() {
-		if s := rt.script; s.throttle.First("text of " + cluster) {
-			mistake.Warnf(s.log, "%s: the script reads the text of ctx.ask(%q), but not its status; check that first, since the text is an error page while the cluster is down",
-				s.source.Name, cluster)
+	for _, text := range rt.state.Awaited.UncheckedTexts() {
+		if s := rt.script; s.throttle.First("text at " + text.ReadAt) {
+			s.warnf("%s: the script reads the text of ctx.ask(%q), but not its status; check that first, since the text is an error page while the cluster is down",
+				text.ReadAt, text.Cluster)
 		}
 	}
 }
@@ -99,10 +99,30 @@ func (rt *runtime) parse(answer *input.Answer) {
 type replyHeaders struct {
 	rt     *runtime
 	fields *jsvalue.Object
+	object *goja.Object
+}
+
+func (rt *runtime) newReplyHeaders(fields *jsvalue.Object) goja.Value {
+	h := &replyHeaders{rt: rt, fields: fields}
+	h.object = rt.DataHeaders(fields, h.property).(*goja.Object)
+	prototype := rt.JS.NewObject() // a dynamic object cannot have symbols of its own
+	rt.defineIterator(prototype, h.all)
+	jsvalue.Must(h.object.SetPrototype(prototype))
+	return h.object
+}
+
+// all returns the names and values that a spread copies.
+func (h *replyHeaders) all() (pairs []chars.Pair) {
+	for _, name := range h.fields.ListKeys() {
+		if value := h.joined(name); value != nil {
+			pairs = append(pairs, chars.Pair{Name: name, Value: value.String()})
+		}
+	}
+	return pairs
 }
 
 // property returns a method, or the value of a header; nil if there is neither.
-func (h replyHeaders) property(key string) goja.Value {
+func (h *replyHeaders) property(key string) goja.Value {
 	switch key {
 	case "get":
 		return h.rt.Function(key, func(call goja.FunctionCall) goja.Value {
@@ -115,6 +135,8 @@ func (h replyHeaders) property(key string) goja.Value {
 		return h.rt.Function(key, func(call goja.FunctionCall) goja.Value {
 			return h.rt.JS.ToValue(h.values(call.Argument(0).String()) != nil)
 		})
+	case "forEach":
+		return h.rt.Function(key, func(call goja.FunctionCall) goja.Value { return h.rt.forEachPair(call, h.all(), h.object) })
 	case "getSetCookie":
 		return h.rt.Function(key, func(goja.FunctionCall) goja.Value {
 			var cookies []any
@@ -131,7 +153,7 @@ func (h replyHeaders) property(key string) goja.Value {
 }
 
 // joined returns the values of a header as one string, or nil if it is absent.
-func (h replyHeaders) joined(name string) goja.Value {
+func (h *replyHeaders) joined(name string) goja.Value {
 	values := h.values(name)
 	if values == nil {
 		return nil
@@ -141,7 +163,7 @@ func (h replyHeaders) joined(name string) goja.Value {
 	return h.rt.Text(text)
 }
 
-func (h replyHeaders) values(name string) (values []string) {
+func (h *replyHeaders) values(name string) (values []string) {
 	value, found := h.fields.Get(strings.ToLower(name))
 	if list, ok := value.Ref.(*jsvalue.List); ok {
 		for _, item := range list.Items {

@@ -38,7 +38,10 @@ func TestHeadersOfAResponseAreFoundAndRecordedAlikeInAnyLetterCase(t *testing.T)
 func TestHeadersOfAResponseCanBePassedOnToTheClient(t *testing.T) {
 	const cookies = "[set-cookie a=1; Expires=Mon, 4 Jan] [set-cookie b=2]"
 	for headers, want := range map[string]string{
-		"{ ...r.headers }":                              cookies + " [x-blocked yes]",
+		"{ ...r.headers }":                                      cookies + " [x-blocked yes]",
+		"Object.fromEntries(r.headers)":                         cookies + " [x-blocked yes]",
+		"new Map(r.headers)":                                    cookies + " [x-blocked yes]",
+		"(o => (r.headers.forEach((v, k) => o[k] = v), o))({})": cookies + " [x-blocked yes]",
 		"r.headers":                                     cookies + " [x-blocked yes]",
 		"new Map(Object.entries(r.headers))":            cookies + " [x-blocked yes]",
 		"{ ...r.headers, 'X-Blocked': 'no' }":           cookies + " [X-Blocked no]",
@@ -99,5 +102,14 @@ func TestStandardMethodOfASubrequestIsSentInUpperCase(t *testing.T) {
 	load(t, "function route(req, ctx) { ctx.ask('two', { method: 'post' }); ctx.ask('two', { method: 'purge' }); return 'one' }", withAnswers(&asked)).Route(get("/"))
 	if len(asked) != 2 || asked[0].Method != "POST" || asked[1].Method != "purge" {
 		t.Errorf("%+v", asked)
+	}
+}
+
+func TestHeadersOfAResponseAreLoggedAndClonedAsAPlainObject(t *testing.T) {
+	s := loadWithRefusal(t, "console.log(r.headers); console.log(structuredClone(r.headers)); return 'one'")
+	plain := loadWithRefusal(t, "console.log({ ...r.headers }); console.log({ ...r.headers }); return 'one'")
+	plain.Route(get("/"))
+	if d := s.Route(get("/")); d.Err != nil || s.messages() != plain.messages() {
+		t.Errorf("got %s, %v; want %s", s.messages(), d.Err, plain.messages())
 	}
 }

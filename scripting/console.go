@@ -262,11 +262,3 @@ func newConsoleLimit(unlimited bool) *consoleLimit {
 	}
 	return &consoleLimit{rate: rate.NewLimiter(consoleRate, consoleBurst)}
 }
-
-// warnAtCaller logs a warning once for each position in the script.
-func (rt *runtime) warnAtCaller(message string) {
-	at := rt.script.where(rt.JS.CaptureCallStack(0, nil))
-	if rt.script.throttle.First("warning at " + at) {
-		rt.script.log.Warn(at + ": " + message)
-	}
-}

@@ -9,7 +9,7 @@ func TestMapThatLimitsClientsGetsTheWarningAboutCounters(t *testing.T) {
 	const top = "const m = new Map(), refuse = (status) => ({ respond: { status } }); function hit(ip) { m.set(ip, 1) } hit('');"
 	for code, warns := range map[string]bool{
 		"m.set(req.ip, 1); const no = { status: 429 }; return { cluster: 'one', limit: { rate: '1/s', respond: no } }":                             false,
-		"m.set(req.ip, 1); const status = 429, limit = { rate: '1/s', respond: { status } }; return { cluster: 'one', limit }":                     false,
+		"m.set(req.ip, 1); const many = 429, limit = { rate: '1/s', respond: { status: many } }; return { cluster: 'one', limit }":                 false,
 		"m.set(req.ip, 1); function no() { return { status: 429 } } return { cluster: 'one', limit: { rate: '1/s', respond: no() } }":              false,
 		"m.set(req.ip, 1); const respond = { status: 429 }; return m.size > 5 ? { respond } : { cluster: 'one', limit: { rate: '1/s', respond } }": true,
 

@@ -69,8 +69,8 @@ func (e *environment) Get(name string) goja.Value {
 		return nil
 	}
 	e.missing = chars.ShortName(chars.OneLine(name))
-	if s := e.rt.script; s.isNewUnlisted(name) {
-		s.log.Warnf("%s: %s", s.where(e.rt.JS.CaptureCallStack(0, nil)), s.describeMissing(e.missing))
+	if s := e.rt.script; !s.isListed(name) {
+		e.rt.warnOfProperty("ctx.env", name, s.describeMissing)
 	}
 	return nil
 }
@@ -91,7 +91,7 @@ func (s *Script) warnOfUnlisted(reads []flow.VariableRead) {
 	slices.SortFunc(reads, func(a, b flow.VariableRead) int { return cmp.Compare(a.At.Idx0(), b.At.Idx0()) })
 	for _, read := range reads {
 		if s.isNewUnlisted(read.Name) {
-			s.log.Warnf("%s: %s", s.source.Place(s.source.At(read.At.Idx0())), s.describeMissing(read.Name))
+			s.warnf("%s: %s", s.source.Place(s.source.At(read.At.Idx0())), s.describeMissing(read.Name))
 		}
 	}
 }
@@ -102,7 +102,7 @@ func (s *Script) warnOfEmpty() {
 	for _, use := range s.uses {
 		for _, name := range use.Variables {
 			if value, isSet := s.options.Env[name]; isSet && value == "" && s.throttle.First("ctx.env."+name) {
-				s.log.Warnf("%s: ctx.env.%s is empty, and any client can send an empty key: list it in script.secrets, or write `|| ''` if it is no secret", s.source.Place(s.source.At(use.At.Idx0())), name)
+				s.warnf("%s: ctx.env.%s is empty, and any client can send an empty key: list it in script.secrets, or write `|| ''` if it is no secret", s.source.Place(s.source.At(use.At.Idx0())), name)
 			}
 		}
 	}
@@ -111,12 +111,12 @@ func (s *Script) warnOfEmpty() {
 // warnOfUnset warns of the variables of script.env that are not set, and without which a guard fails requests.
 // A script without secrets may still have its keys there, and those are rightly unset in a CI job.
 func (s *Script) warnOfUnset(graph *flow.Graph) {
-	if len(s.options.Secrets) == 0 {
+	if len(s.options.Secrets) == 0 || s.options.ExpectUnset {
 		return
 	}
 	for _, read := range access.Required(graph, s.uses) {
 		if _, isSet := s.options.Env[read.Name]; !isSet && s.isListed(read.Name) && s.throttle.First("ctx.env."+read.Name) {
-			s.log.Warnf("%s: ctx.env.%s is not set, so the guard fails requests here: set it, or give it a default with ?? if it is optional", s.source.Place(s.source.At(read.At.Idx0())), read.Name)
+			s.warnf("%s: ctx.env.%s is not set, so the guard fails requests here: set it, or give it a default with ?? if it is optional", s.source.Place(s.source.At(read.At.Idx0())), read.Name)
 		}
 	}
 }

@@ -22,7 +22,7 @@ func TestMapWhoseEntriesAreIgnoredIsLoggedOnce(t *testing.T) {
 				t.Errorf("%s: %v", code, d.Err)
 			}
 		}
-		if got := s.messages(); place == "" && got != "" || place != "" && strings.Count(got, "route.js: the script gives a Map as "+place+",") != 1 {
+		if got := s.messages(); place == "" && got != "" || place != "" && strings.Count(got, ": the script gives a Map as "+place+",") != 1 {
 			t.Errorf("%s\n  got %s\n  want a warning about %q", code, got, place)
 		}
 	}

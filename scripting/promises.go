@@ -45,6 +45,9 @@ func (rt *runtime) checkFinished(d *Decision) error {
 		o.Unfinished = rt.unfinishedError()
 	}
 	if d.Respond != nil {
+		if rt.script.throttle.First("unfinished") {
+			rt.script.Warn(rt.unfinishedError().Error())
+		}
 		return nil
 	}
 	rt.broken = true // the script may have cached the credential as valid

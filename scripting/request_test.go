@@ -143,9 +143,9 @@ func TestAnUnknownPropertyIsUndefinedAndLoggedOnce(t *testing.T) {
 			t.Fatalf("%s", got)
 		}
 	}
-	want := `warning: route.js: the script reads req.pathh, which does not exist; did you mean "path"?
-warning: route.js: the script reads req.methods, which does not exist; did you mean "method"?
-warning: route.js: the script reads req.somethingElse, which does not exist
+	want := `warning: route.js:1:99: the script reads req.pathh, which does not exist; did you mean "path"?
+warning: route.js:1:117: the script reads req.methods, which does not exist; did you mean "method"?
+warning: route.js:1:137: the script reads req.somethingElse, which does not exist
 `
 	if got := s.messages(); got != want {
 		t.Errorf("got\n%s", got)

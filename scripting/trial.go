@@ -86,6 +86,9 @@ func (t *Trial) Observe(r Request, m CallOptions) Observation {
 	return o
 }
 
+// Warnings is like [Script.Warnings], with the mistakes that the calls of the trial have revealed.
+func (t *Trial) Warnings() []string { return t.script.Warnings() }
+
 // Version returns the version of the script.
 func (t *Trial) Version() string { return t.script.Version() }
 

@@ -185,6 +185,8 @@ declare module 'outrider:globals' { global {
       has(name: string): boolean;
       /** Each Set-Cookie header by itself, for responseHeaders or respond.headers. */
       getSetCookie(): string[];
+      forEach(callback: (value: string, name: string, all: ReplyHeaders) => void): void;
+      [Symbol.iterator](): IterableIterator<[string, string]>;
     }
 
     interface Reply {

@@ -307,10 +307,13 @@ function replyOf(given, headOnly) {
   }
   const fields = new Map(Object.entries(reply.headers || {}).map(([name, values]) => [name.toLowerCase(), [].concat(values).map(String)]));
   const get = (name) => fields.get(String(name).toLowerCase())?.join(', ') ?? null;
-  const headers = Object.defineProperties(Object.fromEntries([...fields.keys()].map((name) => [name, get(name)])), {
+  const entries = () => [...fields.keys()].map((name) => [name, get(name)]);
+  const headers = Object.defineProperties(Object.fromEntries(entries()), {
     get: { value: get },
     has: { value: (name) => get(name) !== null },
     getSetCookie: { value: () => [...(fields.get('set-cookie') || [])] },
+    forEach: { value: (callback, self) => entries().forEach(([name, value]) => callback.call(self, value, name, result.headers)) },
+    [Symbol.iterator]: { value: () => entries()[Symbol.iterator]() },
   });
   const spelled = (key) => (typeof key === 'string' && !(key in headers) ? key.toLowerCase() : key);
   const anyCase = { get: (_, key) => headers[spelled(key)], has: (_, key) => spelled(key) in headers };

@@ -9,7 +9,6 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"outrider/scripting"
-	"outrider/scripting/internal/mistake"
 )
 
 // A Subject is a script under test with its production settings.
@@ -28,6 +27,8 @@ type Subject struct {
 type Harness struct {
 	script  *scripting.Script
 	console logLines
+	// warningsAtLoad is the number of warnings that the script had before its first call.
+	warningsAtLoad int
 }
 
 // NewHarness loads a script. An error in the script is a [*scripting.LoadError]. The
@@ -43,7 +44,7 @@ func NewHarness(s Subject) (*Harness, error) {
 	if err != nil {
 		return nil, err
 	}
-	b.script = script
+	b.script, b.warningsAtLoad = script, len(script.Warnings())
 	return b, nil
 }
 
@@ -73,15 +74,24 @@ func (b *Harness) ask(route func() scripting.Decision) (d scripting.Decision, co
 	return d, b.console.take()
 }
 
+// reportWarnings adds the mistakes that calls have revealed. It leaves out those of the load, which may be due to
+// the data or the variables of one case.
+func (b *Harness) reportWarnings(r *Report) {
+	for _, warning := range b.script.Warnings()[b.warningsAtLoad:] {
+		if !slices.Contains(r.ScriptWarnings, warning) {
+			r.ScriptWarnings = append(r.ScriptWarnings, warning)
+		}
+	}
+}
+
 // maxTries limits how often a call is repeated that finds no idle runtime, because the
 // runtime of the previous call may still be being replaced.
 const maxTries = 1000
 
-// logLines collects log messages. It implements logrus.Hook.
+// logLines collects the console output of a case. It implements logrus.Hook.
 type logLines struct {
-	mu       sync.Mutex
-	kept     []string
-	mistakes []string
+	mu   sync.Mutex
+	kept []string
 }
 
 // Levels implements logrus.Hook.
@@ -92,9 +102,6 @@ func (l *logLines) Fire(e *logrus.Entry) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.kept = append(l.kept, e.Level.String()+": "+strings.TrimPrefix(e.Message, "script says: "))
-	if mistake.Is(e) {
-		l.mistakes = append(l.mistakes, e.Message)
-	}
 	return nil
 }
 
@@ -105,15 +112,4 @@ func (l *logLines) take() []string {
 	kept := l.kept
 	l.kept = nil
 	return kept
-}
-
-// reportMistakes adds the warnings about wrong code that a report does not have yet.
-func (l *logLines) reportMistakes(r *Report) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, message := range l.mistakes {
-		if !slices.Contains(r.mistakes, message) {
-			r.mistakes = append(r.mistakes, message)
-		}
-	}
 }

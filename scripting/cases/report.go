@@ -19,11 +19,13 @@ type Report struct {
 	Never   []string `json:"never"`   // clusters that no case selected
 	Files   []string `json:"-"`       // all files that were read
 
-	Warnings []string `json:"warnings,omitempty"` // why tests may not show what production does
+	Warnings []string `json:"warnings,omitempty"` // likely mistakes in the script, and why tests may not show what production does
 
 	Skipped []ForeignTest `json:"-"` // set by the caller that chose the files
 
-	mistakes []string // the warnings in Console that the text shows even if their case passes
+	// ScriptWarnings are the mistakes in the script that the cases have revealed. The text and the JSON show them
+	// together with Warnings.
+	ScriptWarnings []string `json:"-"`
 }
 
 // A Result is the result of one case.
@@ -77,7 +79,7 @@ func count(n int, noun string) string {
 // WriteText writes the failures and a summary.
 func (r *Report) WriteText(w io.Writer) error {
 	var b strings.Builder
-	for _, warning := range slices.Concat(r.Warnings, r.mistakes) {
+	for _, warning := range slices.Concat(r.Warnings, r.ScriptWarnings) {
 		fmt.Fprintf(&b, "warning: %s\n", warning)
 	}
 	for _, f := range r.Skipped {
@@ -126,6 +128,7 @@ func (r *Report) WriteJSON(w io.Writer) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetIndent("", "  ")
 	whole := *r
+	whole.Warnings = slices.Concat(r.Warnings, r.ScriptWarnings)
 	whole.Cases, whole.Reached, whole.Never = notNull(r.Cases), notNull(r.Reached), notNull(r.Never)
 	return encoder.Encode(whole)
 }

@@ -198,7 +198,7 @@ func (r *runner) row(row *Row) error {
 	r.configure(row.request)
 	started := time.Now()
 	fresh, console := p.decideFresh(row, at)
-	p.fresh.console.reportMistakes(r.report)
+	p.fresh.reportWarnings(r.report)
 	r.reached = append(r.reached, fresh.Cluster)
 	result := Result{Position: row.At, Name: row.Title(), Console: console, Took: time.Since(started)}
 	used := p.decideUsed(row, at, fresh.Outcome)

@@ -33,7 +33,7 @@ func (r *runner) script(ctx context.Context, file string) error {
 		r.report.Cases = append(r.report.Cases, result)
 		r.reached = append(r.reached, t.Reached...)
 	})
-	b.console.reportMistakes(r.report)
+	b.reportWarnings(r.report)
 	switch {
 	case err != nil:
 		return err

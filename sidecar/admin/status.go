@@ -132,6 +132,8 @@ type ScriptStatus struct {
 	Waiting     string    `json:"waiting,omitempty"`   // when the script in the files will be activated; empty: it does not wait for its turn
 	Doubt       string    `json:"doubt,omitempty"`     // which peers have rolled back the script that this sidecar has started with; empty: none
 
+	Warnings []string `json:"warnings,omitempty"` // likely mistakes in this version
+
 	RollbackWarning string `json:"rollback_warning,omitempty"` // says that the last rollback has restored older data, has removed or weakened a guard, or is not stored yet
 	ReloadWarning   string `json:"reload_warning,omitempty"`   // says that req.pathIn in this version refuses many requests that the previous one served
 

@@ -15,6 +15,10 @@ import (
 // that exist.
 func CheckScript(c *config.Config, log logrus.FieldLogger) error { return routing.CheckScript(c, log) }
 
+// ScriptWarnings returns the likely mistakes in the script of a configuration, as far as they are known without its
+// tests. An unset variable is none.
+func ScriptWarnings(c *config.Config) []string { return routing.ScriptWarnings(c) }
+
 // Subject returns the script of a configuration for tests, with the clusters, the timeout and
 // the error policy of production.
 func Subject(c *config.Config) (cases.Subject, error) {

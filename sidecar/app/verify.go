@@ -14,14 +14,14 @@ func (a *App) verify() (v admin.Verification) {
 	defer a.reloading.Unlock()
 	var script rollout.Status
 	if versions := a.active.Load().route.Versions(); versions != nil {
-		script = versions.Status()
+		script, v.Warnings = versions.Status(), versions.Warnings()
 	}
 	if why := a.whyFilesAreInactive(&script); why != "" {
 		v.Reasons = append(v.Reasons, why)
 	}
 	if script.Version != "" && script.Version != rollout.NoScript {
 		v.File, v.Version, v.Requests, v.Failed = script.File, script.Version, script.Requests.Calls, script.Requests.Failed
-		v.Since, v.Warnings = script.Requests.Since, scriptWarnings(&script)
+		v.Since, v.Warnings = script.Requests.Since, append(v.Warnings, uncountedFailures(&script)...)
 	}
 	switch {
 	case v.Failed > 0:
@@ -60,7 +60,7 @@ func (a *App) whyFilesAreInactive(script *rollout.Status) string {
 	return ""
 }
 
-func scriptWarnings(script *rollout.Status) (all []string) {
+func uncountedFailures(script *rollout.Status) (all []string) {
 	if script.HealthChecks.Failed > 0 {
 		all = append(all, describeFailures(script.Version, script.HealthChecks, "health checks"))
 	}

@@ -22,7 +22,7 @@ func reloadBySignal(cmd *cobra.Command, from *source, pid int) error {
 		return fmt.Errorf("send SIGHUP to process %d: %w", pid, err)
 	}
 	now, err := awaitRefresh(cmd.Context(), from)
-	printReloadWarning(cmd.OutOrStdout(), now.Script)
+	printWarnings(cmd.OutOrStdout(), "", now.Script)
 	if err == nil && now.Config.LastReloadError != "" {
 		return errors.New("the script was not changed: " + now.Config.LastReloadError)
 	}

@@ -97,7 +97,7 @@ func reloadCommand() *cobra.Command {
 				}
 				fmt.Fprintln(cmd.OutOrStdout(), "reloaded")
 				now, err := running.Status(ctx)
-				printReloadWarning(cmd.OutOrStdout(), now.Script)
+				printWarnings(cmd.OutOrStdout(), "", now.Script)
 				if err == nil && now.Config.LastReloadError != "" {
 					return errors.New("the script was not changed: " + now.Config.LastReloadError)
 				}
@@ -112,10 +112,18 @@ func reloadCommand() *cobra.Command {
 	return cmd
 }
 
-// printReloadWarning prints the warning with which the script became active, if there is one. s may be nil.
-func printReloadWarning(out io.Writer, s *admin.ScriptStatus) {
-	if s != nil && s.ReloadWarning != "" {
-		fmt.Fprintln(out, "warning:", terminal.Printable(s.ReloadWarning))
+// printWarnings prints the warnings about the active script. s may be nil.
+func printWarnings(out io.Writer, indent string, s *admin.ScriptStatus) {
+	if s == nil {
+		return
+	}
+	for _, warning := range s.Warnings {
+		if !strings.HasPrefix(s.ReloadWarning, warning) { // that is the same with an example
+			fmt.Fprintln(out, indent+"warning:", terminal.Printable(warning))
+		}
+	}
+	if s.ReloadWarning != "" {
+		fmt.Fprintln(out, indent+"warning:", terminal.Printable(s.ReloadWarning))
 	}
 }
 
@@ -263,6 +271,7 @@ func printStatus(out io.Writer, s admin.Status, colours palette) error {
 		printLastError(out, s.Script)
 		printRollout(out, s.Script)
 		printOnError(out, s.Script)
+		printWarnings(out, "  ", s.Script)
 		printShadow(out, s.Script.Shadow)
 		printMirrors(out, s.Script.Mirrors)
 	}

@@ -11,14 +11,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sirupsen/logrus"
 	"github.com/spf13/cobra"
 
-	"outrider/scripting"
 	"outrider/scripting/cases"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
-	"outrider/sidecar/internal/straytest"
 	"outrider/sidecar/watch"
 )
 
@@ -31,7 +28,7 @@ type testRun struct {
 	read   []string // files that the last complete run has read
 	record string   // id of a recorded request
 
-	warnings io.Writer // apart from the report, which may be JSON
+	warnings io.Writer // gets them if there is no report
 }
 
 func testCommand() *cobra.Command {
@@ -165,40 +162,34 @@ func (t *testRun) run(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if warning := straytest.Warning(c.Script.File, c.Script.Tests); warning != "" && isGuard(c) {
-		fmt.Fprintf(t.warnings, "warning: %s\n", warning)
-	}
-	files, skipped, err := t.filesFor(c)
+	warnings := app.ScriptWarnings(c)
+	report, err := t.report(ctx, c)
 	if err != nil {
+		for _, warning := range warnings {
+			fmt.Fprintf(t.warnings, "warning: %s\n", warning)
+		}
 		return err
 	}
-	s, err := app.Subject(c)
-	if err != nil {
-		return err
-	}
-	report, err := cases.Run(ctx, files, s)
-	if err != nil {
-		return err
-	}
-	t.read, report.Skipped = report.Files, skipped
+	revealed := slices.DeleteFunc(report.ScriptWarnings, func(warning string) bool { return slices.Contains(warnings, warning) })
+	t.read, report.ScriptWarnings = report.Files, slices.Concat(warnings, revealed)
 	return t.print(out, report)
 }
 
-// isGuard reports whether the configuration has a script that loads, and is a guard.
-func isGuard(c *config.Config) bool {
+func (t *testRun) report(ctx context.Context, c *config.Config) (*cases.Report, error) {
+	files, skipped, err := t.filesFor(c)
+	if err != nil {
+		return nil, err
+	}
 	s, err := app.Subject(c)
 	if err != nil {
-		return false
+		return nil, err
 	}
-	silent := logrus.New()
-	silent.SetOutput(io.Discard)
-	s.Options.Log, s.Options.Clusters, s.Options.Workers, s.Options.Patient = silent, cases.NewSimulatedClusters(s.Clusters), 1, true
-	script, err := scripting.Load(s.Source, s.Options)
+	report, err := cases.Run(ctx, files, s)
 	if err != nil {
-		return false
+		return nil, err
 	}
-	defer script.Close()
-	return script.Access().Guard != ""
+	report.Skipped = skipped
+	return report, nil
 }
 
 func (t *testRun) filesFor(c *config.Config) (files []string, skipped []cases.ForeignTest, err error) {

@@ -7,7 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"sync/atomic"
+	"sync"
 
 	"github.com/sirupsen/logrus"
 	"github.com/spf13/cobra"
@@ -46,7 +46,7 @@ func validateCommand() *cobra.Command {
 		},
 	}
 	from.register(cmd)
-	cmd.Flags().BoolVar(&strict, "strict", false, "fail if there is a warning")
+	cmd.Flags().BoolVar(&strict, "strict", false, "fail if there is a warning, unless only a call of the script reveals it")
 	cmd.Flags().BoolVar(&scriptVersion, "script-version", false, "print the version of the script, for 'peers --wait'; the report goes to standard error")
 	return cmd
 }
@@ -75,8 +75,10 @@ func validate(ctx context.Context, out io.Writer, c *config.Config, strict bool)
 	if err := app.CheckScript(c, log); err != nil {
 		return fmt.Errorf("the script is not usable:\n%w", err)
 	}
+	warned.advise(out, app.ScriptWarnings(c))
 	tested, err := app.TestScript(ctx, c)
 	if err == nil {
+		warned.advise(out, tested.ScriptWarnings)
 		err = tested.Err()
 	}
 	if err != nil {
@@ -99,12 +101,13 @@ func validate(ctx context.Context, out io.Writer, c *config.Config, strict bool)
 	for _, skipped := range tested.Skipped {
 		fmt.Fprintf(out, "note: %s\n", skipped)
 	}
+	logged, all := warned.counts()
+	if strict && logged > 0 {
+		return fmt.Errorf("%s, and --strict allows none", count(logged, "warning"))
+	}
 	verdict := "is fine"
-	if n := int(warned.Load()); n > 0 {
-		if strict {
-			return fmt.Errorf("%s, and --strict allows none", count(n, "warning"))
-		}
-		verdict = "loads, but with " + count(n, "warning")
+	if all > 0 {
+		verdict = "loads, but with " + count(all, "warning")
 	}
 	file := c.File
 	if file == "" {
@@ -129,7 +132,31 @@ func count(n int, noun string) string {
 }
 
 // A warningCounter is a logrus.Hook that counts warnings and errors.
-type warningCounter struct{ atomic.Int64 }
+type warningCounter struct {
+	mu     sync.Mutex
+	logged int
+	shown  []string
+}
+
+// advise prints the warnings that were not shown yet. They do not fail --strict: only calls of the script reveal
+// them, and a pipeline that passes has to keep passing.
+func (w *warningCounter) advise(out io.Writer, warnings []string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, warning := range warnings {
+		if !slices.Contains(w.shown, warning) {
+			w.shown = append(w.shown, warning)
+			fmt.Fprintf(out, "warning: %s\n", warning)
+		}
+	}
+}
+
+// counts returns the number of warnings without and with those of advise.
+func (w *warningCounter) counts() (logged, all int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.logged, len(w.shown)
+}
 
 // Levels implements logrus.Hook.
 func (*warningCounter) Levels() []logrus.Level {
@@ -137,8 +164,11 @@ func (*warningCounter) Levels() []logrus.Level {
 }
 
 // Fire implements logrus.Hook.
-func (w *warningCounter) Fire(*logrus.Entry) error {
-	w.Add(1)
+func (w *warningCounter) Fire(e *logrus.Entry) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.logged++
+	w.shown = append(w.shown, e.Message)
 	return nil
 }
 

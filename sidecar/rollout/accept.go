@@ -49,13 +49,10 @@ func (v *Versions) check(p proposal) (c checked, err error) {
 	if c.version, err = newVersion(p.config, r, options); err != nil {
 		return c, err
 	}
-	if !v.options.Check { // a CI job has no secrets
-		c.version.warnOfUnsetSecrets(options.Log)
-	}
 	if active != nil {
 		c.compared = v.compare(c.version)
-		if c.version.warning = c.compared.manyAmbiguous(c.version.name()); c.version.warning != nil {
-			options.Log.WithField("script", c.version.name()).Warn(c.version.warning.Error())
+		if c.version.ambiguous = c.compared.manyAmbiguous(c.version.name()); c.version.ambiguous.summary != "" {
+			options.Log.WithField("script", c.version.name()).Warn(c.version.ambiguous.String())
 		}
 		if p.configRefused { // that configuration may list the variable, or declare the script a guard
 			c.compared.missing = cmp.Or(c.compared.missing, c.version.newlyUnlisted(active))

@@ -13,11 +13,11 @@ import (
 // watchTests keeps Status.FailedTests up to date, until ctx is done. A version can be active although it fails its
 // tests: after a start, a forced reload, a rollback, or an edit of the tests.
 func (v *Versions) watchTests(ctx context.Context) {
-	var last guardTests
+	hasTests := false
 	for {
 		select {
 		case <-v.testNow:
-			last = v.warnOfMissingTests(last)
+			hasTests = v.warnOfVanishedTests(hasTests)
 			v.testActive(ctx)
 		case <-ctx.Done():
 			return
@@ -25,28 +25,18 @@ func (v *Versions) watchTests(ctx context.Context) {
 	}
 }
 
-// guardTests describes the tests of one version, if that is a guard.
-type guardTests struct {
-	version  string
-	hasTests bool
-	warning  string // warning names test files that do not run. It is empty if there are none.
-}
-
-// warnOfMissingTests warns of test files that seem to be meant for an active guard without tests, unless that was
-// the last warning. It also warns when the tests of a guard have vanished.
-func (v *Versions) warnOfMissingTests(last guardTests) guardTests {
+// warnOfVanishedTests reports whether the active version is a guard with tests, and warns if a guard has lost them.
+func (v *Versions) warnOfVanishedTests(hadTests bool) bool {
 	active := v.reported.Load().routing.active
-	now := guardTests{version: active.hash}
-	if s := active.config.Settings; active.isGuard() {
-		now.warning, now.hasTests = straytest.Warning(s.File, s.Tests), s.Tests != nil || len(s.allTests()) > 0
+	if !active.isGuard() {
+		return false
 	}
-	switch log := v.log.WithField("script", active.name()); {
-	case now.warning != "" && now != last:
-		log.Warn(now.warning)
-	case last.hasTests && !now.hasTests && active.isGuard():
-		log.Warn("the tests of the guard have vanished, so its changes become active untested")
+	s := active.config.Settings
+	hasTests := s.Tests != nil || len(s.allTests()) > 0
+	if hadTests && !hasTests && straytest.Warning(s.File, s.Tests) == "" { // the review names a renamed file
+		v.log.WithField("script", active.name()).Warn("the tests of the guard have vanished, so its changes become active untested")
 	}
-	return now
+	return hasTests
 }
 
 // testActive runs the tests in the files with the active version, unless it has passed them.
@@ -64,11 +54,12 @@ func (v *Versions) testActive(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
+		active.noteRevealed(report)
 		if err != nil {
 			v.noteFailedTests(active, files[0], err)
 			return
 		}
-		active.notePassed(tests, report, v.log)
+		active.notePassed(tests, s.ListenerNames, report, v.log)
 	}
 	v.failedTests.Store(nil)
 }

@@ -202,6 +202,7 @@ func (c *Candidate) Activate() {
 	c.logRefusal(cmp.Or(c.version, active))
 	switch {
 	case c.version == nil:
+		v.reviewActive()
 		v.report(c.refused)
 		return
 	case c.version.hash == active.hash:

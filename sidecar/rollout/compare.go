@@ -159,12 +159,31 @@ func (c *comparison) mostFail(name string) error {
 
 // manyAmbiguous returns a warning if req.pathIn would refuse many requests that are served now, else nil. It blocks
 // nothing, because the change may be meant to stop just those requests.
-func (c *comparison) manyAmbiguous(name string) error {
+func (c *comparison) manyAmbiguous(name string) ambiguousPaths {
 	if c.ambiguous < minFailing || float64(c.ambiguous) < minAmbiguous*float64(c.Compared) {
+		return ambiguousPaths{}
+	}
+	return ambiguousPaths{example: c.ambiguousExample, summary: fmt.Sprintf(
+		"%s: req.pathIn would answer %d of the last %d requests with 400; if your clients need such a path, pass it to the same call of req.pathIn (docs/troubleshooting.md)",
+		name, c.ambiguous, c.Compared)}
+}
+
+// ambiguousPaths is a warning with its example set apart, since that is a client's text. It is zero if there is none.
+type ambiguousPaths struct{ summary, example string }
+
+// String returns the whole warning, which begins with the summary; "" if there is none.
+func (a ambiguousPaths) String() string {
+	if a.summary == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s; one of them is %q", a.summary, a.example)
+}
+
+func (a ambiguousPaths) err() error {
+	if a.summary == "" {
 		return nil
 	}
-	return fmt.Errorf("%s: req.pathIn would answer %d of the last %d requests with 400, for example %q; if your clients need such a path, pass it to the same call of req.pathIn (docs/troubleshooting.md)",
-		name, c.ambiguous, c.Compared, c.ambiguousExample)
+	return errors.New(a.String())
 }
 
 // failsForCertain reports whether a request fails although the record may lack some of its parts. A guard

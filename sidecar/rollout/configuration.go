@@ -20,6 +20,10 @@ type Configuration struct {
 	// name or address.
 	Listeners []string
 
+	// Review returns the warnings about a script and its files that need the rest of the configuration. It is called
+	// from any goroutine, and may be nil.
+	Review func(script *scripting.Script, files []string) []string
+
 	// These are as in scripting.Options. Only Clusters is required.
 	Clusters      scripting.Clusters
 	TokenVerifier scripting.TokenVerifier

@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"sync"
 	"syscall"
 
 	"github.com/sirupsen/logrus"
@@ -51,18 +50,20 @@ type Verdict struct {
 
 // Try checks a text in the same way as Prepare checks the files. It changes nothing.
 func (v *Versions) Try(text []byte) Verdict {
-	verdict, heard := Verdict{Active: v.routing.Load().active.hash}, new(logCapture)
+	verdict := Verdict{Active: v.routing.Load().active.hash}
 	v.changing.Lock()
 	p := v.propose(snapshot{}, v.config, Automatic)
 	v.changing.Unlock()
-	if p.from, _, verdict.Fault = read(p.config.Settings, text); verdict.Fault != nil {
+	var files []string
+	if p.from, files, verdict.Fault = read(p.config.Settings, text); verdict.Fault != nil {
 		return verdict
 	}
-	p.trial = heard.logger()
+	p.trial = silentLog()
 	c, err := v.check(p)
 	if verdict.Fault = withoutRemedy(err); c.version != nil {
 		c.version.script.Close()
-		verdict.Version, verdict.Warnings, verdict.Tests = c.version.hash, heard.all(), c.tests
+		verdict.Version, verdict.Tests = c.version.hash, c.tests
+		verdict.Warnings = c.version.warnings(c.version.review(p.config, files), c.version.ambiguous.String())
 		verdict.Moves, verdict.Failures = c.compared.Moves, c.compared.failures
 	}
 	return verdict
@@ -111,34 +112,8 @@ func overwrite(path string, text []byte) error {
 	return err
 }
 
-// logCapture records warnings and errors. It implements logrus.Hook.
-type logCapture struct {
-	mu   sync.Mutex // guards kept
-	kept []string
-}
-
-func (r *logCapture) logger() *logrus.Logger {
+func silentLog() *logrus.Logger {
 	log := logrus.New()
 	log.SetOutput(io.Discard)
-	log.AddHook(r)
 	return log
-}
-
-// Levels implements logrus.Hook.
-func (*logCapture) Levels() []logrus.Level {
-	return []logrus.Level{logrus.ErrorLevel, logrus.WarnLevel}
-}
-
-// Fire implements logrus.Hook.
-func (r *logCapture) Fire(e *logrus.Entry) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.kept = append(r.kept, e.Message)
-	return nil
-}
-
-func (r *logCapture) all() []string {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.kept
 }

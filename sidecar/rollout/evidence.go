@@ -38,7 +38,7 @@ func (v *Versions) isMended(b *ban, p *proposal) bool {
 
 // failuresOf returns the requests on which a version fails; all of them if it does not load.
 func (v *Versions) failuresOf(r *retained, c *Configuration, requests []requestCopy) []requestCopy {
-	s, err := newVersion(c, r, v.trialOptions(c, r, new(logCapture).logger()))
+	s, err := newVersion(c, r, v.trialOptions(c, r, silentLog()))
 	if err != nil {
 		return requests
 	}

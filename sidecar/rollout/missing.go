@@ -7,8 +7,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/sirupsen/logrus"
-
 	"outrider/scripting"
 	"outrider/scripting/record"
 	"outrider/scripting/spelling"
@@ -96,14 +94,15 @@ func namesOf(missing []scripting.Missing) []string {
 	return names
 }
 
-// warnOfUnsetSecrets warns if a guard lacks a variable that looks like a secret. Its code may then use a
+// unsetSecrets returns a warning for each unset variable that looks like a secret. A guard may then use a
 // default, or skip the check.
-func (s *version) warnOfUnsetSecrets(log logrus.FieldLogger) {
+func (s *version) unsetSecrets() (warnings []string) {
 	for _, name := range s.config.Settings.ListedEnv {
-		if !s.config.Settings.isSet(name) && s.isGuard() && record.NamesSecret(name) {
-			log.WithField("script", s.name()).Warnf("the guard runs without the variable %s; unless that is optional, list it in script.secrets, so that no sidecar starts without it", name)
+		if !s.config.Settings.isSet(name) && record.NamesSecret(name) {
+			warnings = append(warnings, fmt.Sprintf("the guard runs without the variable %s; unless that is optional, list it in script.secrets, so that no sidecar starts without it", name))
 		}
 	}
+	return warnings
 }
 
 // HoldBack returns an error if the first version names something that its configuration lacks, unless the

@@ -186,7 +186,10 @@ func (v *Versions) updateShadow() {
 	}
 	if s.settings = wanted; wanted.File == "" {
 		s.files = Files{}
-		v.retire(s.replace(nil, ShadowStatus{}))
+		if old := s.replace(nil, ShadowStatus{}); old != nil {
+			v.retire(old)
+			v.reviewActive()
+		}
 		return
 	}
 	v.options.beforeLongWork()
@@ -203,6 +206,7 @@ func (v *Versions) updateShadow() {
 		s.log.Infof("shadow script %s, version %s, runs on %g%% of the requests", from.Name, state.Version, 100*wanted.Shadow.Sample)
 	}
 	v.retire(s.replace(c.version, state))
+	v.reviewActive() // a folder may serve the files of the shadow script
 }
 
 func failures(n int) string {

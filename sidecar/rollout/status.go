@@ -110,6 +110,9 @@ type reportedVersion struct {
 // report updates Status. fault is why the version in the files is not active, or nil.
 func (v *Versions) report(fault error) {
 	v.fault = fault
+	if last := v.reviewed.Load(); last == nil || last.of != v.routing.Load().active {
+		v.reviewActive()
+	}
 	r := &reported{fault: fault, routing: v.routing.Load(), inFiles: v.inFiles.version, rolledBack: v.lastRollback()}
 	r.afterRollback, r.listeners = v.wasRolledBack, v.config.Settings.ListenerNames
 	r.stale = v.staleData(r.routing.active)
@@ -155,7 +158,7 @@ func (v *Versions) Status() Status {
 		Fault: reported.describeFault(), StaleData: reported.stale, Waiting: reported.waiting,
 		Access: now.active.script.Access(), OnError: cmp.Or(now.active.script.OnError(), "fail"),
 		Outcomes: now.active.calls.byOutcome(), Shadow: v.shadow.status(),
-		RollbackWarning: reported.rollbackWarning, ReloadWarning: now.active.warning,
+		RollbackWarning: reported.rollbackWarning, ReloadWarning: now.active.ambiguous.err(),
 		FailedTests: v.failedTests.Load(), Unsaved: v.unsaved.Load(),
 	}
 	calls := now.active.activation.Load()

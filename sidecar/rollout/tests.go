@@ -26,10 +26,11 @@ func (v *Versions) test(next *version, log logrus.FieldLogger) (int, error) {
 	}
 	tests, files := digestTests(s), v.testFiles(s)
 	report, err := runTests(context.Background(), files, s, &next.snapshot)
+	next.noteRevealed(report)
 	passed := len(report.Cases) - report.Failed()
 	switch {
 	case err == nil:
-		next.notePassed(tests, report, log)
+		next.notePassed(tests, s.ListenerNames, report, log)
 	case active == nil || next.code != active.code || !slices.EqualFunc(next.snapshot.Tests, active.snapshot.Tests, bytes.Equal):
 		return passed, err
 	case breaksTest(report, files, active.config.Settings, &active.snapshot):
@@ -38,9 +39,17 @@ func (v *Versions) test(next *version, log logrus.FieldLogger) (int, error) {
 	return passed, nil
 }
 
+// noteRevealed adds the mistakes that tests have revealed to the script's warnings.
+func (s *version) noteRevealed(report *cases.Report) {
+	for _, warning := range report.ScriptWarnings {
+		s.script.Warn(warning)
+	}
+}
+
 // notePassed records that the version has passed its tests, and logs their warnings.
-func (s *version) notePassed(tests watch.Digest, report *cases.Report, log logrus.FieldLogger) {
+func (s *version) notePassed(tests watch.Digest, listeners []string, report *cases.Report, log logrus.FieldLogger) {
 	s.passedTests = tests
+	s.tested.Store(&testWarnings{listeners, report.Warnings})
 	for _, warning := range report.Warnings {
 		log.WithField("script", s.name()).Warn(warning)
 	}

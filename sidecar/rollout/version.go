@@ -23,8 +23,10 @@ type version struct {
 	// soughtMissing notes the unknown clusters that calls have looked for.
 	soughtMissing *missingClusters
 
-	// warning says which recorded requests this version no longer serves, or is nil.
-	warning error
+	// ambiguous says which recorded requests this version no longer serves.
+	ambiguous ambiguousPaths
+	// tested is nil until the version has passed its tests.
+	tested atomic.Pointer[testWarnings]
 	// passedTests is the hash of the test files that the version has last passed. Once the version is active, only
 	// testActive uses it.
 	passedTests watch.Digest

@@ -22,12 +22,13 @@ import (
 	"outrider/sidecar/watch"
 )
 
-// Options are fixed while the sidecar runs, except Clusters, Listeners, TokenVerifier and Ask: these are part of the
+// Options are fixed while the sidecar runs, except Clusters, Listeners, Review, TokenVerifier and Ask: these are part of the
 // first [Configuration].
 type Options struct {
 	Log       logrus.FieldLogger
 	Clusters  scripting.Clusters
 	Listeners []string
+	Review    func(script *scripting.Script, files []string) []string
 	// StateDir is the folder in which the versions are stored. If it is empty, they are not stored.
 	StateDir string
 
@@ -122,6 +123,7 @@ type Versions struct {
 	log      logrus.FieldLogger
 	routing  atomic.Pointer[routing]
 	reported atomic.Pointer[reported]
+	reviewed atomic.Pointer[review]
 	// judgeNow asks Supervise to judge the active version.
 	judgeNow chan struct{}
 	// testNow asks Supervise to run the tests with the active version.
@@ -179,7 +181,7 @@ func New(o Options, s Settings) (*Versions, error) {
 		return nil, err
 	}
 	v := &Versions{options: o, log: o.Log, judgeNow: make(chan struct{}, 1), testNow: make(chan struct{}, 1)}
-	v.config = &Configuration{Settings: s, Listeners: o.Listeners, Clusters: o.Clusters, TokenVerifier: o.TokenVerifier, Ask: o.Ask}
+	v.config = &Configuration{Settings: s, Listeners: o.Listeners, Review: o.Review, Clusters: o.Clusters, TokenVerifier: o.TokenVerifier, Ask: o.Ask}
 	v.routing.Store(new(routing))
 	v.shadow = newShadow(o.Log)
 	v.keepDecisions(s.Record)

@@ -152,10 +152,21 @@ func runInProcess(t testing.TB, arguments ...string) {
 	stdout, stderr := os.Stdout, os.Stderr
 	defer func() { os.Stdout, os.Stderr = stdout, stderr }()
 	os.Stdout, os.Stderr = output, output
-	if code := cli.Run(arguments); code != 0 {
-		text, _ := os.ReadFile(output.Name())
+	code := cli.Run(arguments)
+	if text, _ := os.ReadFile(output.Name()); code != 0 || warnsOfScript(string(text)) {
 		t.Errorf("outrider %s: exit code %d\n%s", strings.Join(arguments, " "), code, text)
 	}
+}
+
+// warnsOfScript reports whether an output has a warning with a position in a script. An unlisted variable does not
+// count, since a page may say in its prose where to list it.
+func warnsOfScript(output string) bool {
+	for _, warning := range regexp.MustCompile(`(?m)^warning: .*\.[jt]s:\d.*`).FindAllString(output, -1) {
+		if !strings.Contains(warning, "is undefined: list it") {
+			return true
+		}
+	}
+	return false
 }
 
 // run runs a command that must succeed, with additional variables, and returns its output.

@@ -41,7 +41,9 @@ const subrequests = [undefined, null, {}, '/x', [], { json: {} }, { method: 'hea
   ...['é', 7, null, undefined, new URL('https://a.example'), true, NaN, ['a'], {}, 'a\nb'].map((value) => ({ headers: { 'X-A': value } })),
   ...[{ 'X A': 'b' }, new Map([['X-A', 'b']]), new Map([['X-A', {}]]), [['X-A', 'b']], 'X-A: b'].map((headers) => ({ headers }))];
 const answer = ({ status, json, text, headers }) => [status, json, text, headers['X-User'], 'X-USER' in headers, headers.has('x-user'),
-  headers.get('set-cookie'), headers.getSetCookie(), Object.keys(headers).filter((name) => /user|cookie/i.test(name)).sort()];
+  headers.get('set-cookie'), headers.getSetCookie(), Object.keys(headers).filter((name) => /user|cookie/i.test(name)).sort(),
+  [...headers, ...visited(headers)].filter(([name]) => /user|cookie/i.test(name)).sort()];
+const visited = (headers, all = []) => (headers.forEach((value, name, self) => all.push([name, value, self === headers])), all);
 const sorted = (object) => object && Object.entries(object).sort();
 export default (req, ctx) => {
   const seed = Number(req.headers.get('x-seed'));

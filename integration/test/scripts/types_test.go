@@ -53,7 +53,12 @@ func TestTheTypesFitEveryScriptOfOurs(t *testing.T) {
 		}
 	}
 	combined := filepath.Join(t.TempDir(), "combined.ts")
-	const code = "export default defineRoute(() => ({ respond: {}, responseHeaders: { A: 1 }, limit: [{ rate: '1/s' }, { rate: '100/15min', respond: { body: '' } }] }));"
+	const code = "export default defineRoute(() => ({ respond: {}, responseHeaders: { A: 1 }, limit: [{ rate: '1/s' }, { rate: '100/15min', respond: { body: '' } }] }));" + `
+export const copies = defineRoute((req, ctx) => {
+  const { headers } = ctx.ask('one');
+  headers.forEach((value, name) => value.length + name.length);
+  return { respond: { headers: { ...headers } }, responseHeaders: Object.fromEntries(headers) };
+});`
 	if err := os.WriteFile(combined, []byte(code), 0o600); err != nil {
 		t.Fatal(err)
 	}

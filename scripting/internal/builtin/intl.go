@@ -138,7 +138,7 @@ func (r *Realm) languageTags(value goja.Value) []string {
 }
 
 // localeOf returns the conventions for the argument `locales`. Other languages than English get
-// those of the United States, and a warning in the log.
+// those of the United States, and a warning.
 func (r *Realm) localeOf(value goja.Value) (locale intl.Locale, tag string) {
 	tags := r.languageTags(value)
 	if len(tags) == 0 {
@@ -146,7 +146,7 @@ func (r *Realm) localeOf(value goja.Value) (locale intl.Locale, tag string) {
 	}
 	locale, supported, _ := intl.FindLocale(tags[0])
 	if !supported {
-		r.host.Warn("this text is formatted for en-US, because scripts support only English: " + chars.ShortName(tags[0]))
+		r.host.Warn("this text is formatted for en-US, because scripts support only English", tags[0])
 		return locale, "en-US"
 	}
 	return locale, tags[0]

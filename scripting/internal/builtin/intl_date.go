@@ -60,7 +60,7 @@ func (r *Realm) newDateFormat(locales, value goja.Value, wanted dateFields) date
 	}
 	for _, name := range []string{"era", "dayPeriod", "calendar", "numberingSystem"} {
 		if !goja.IsUndefined(o.get(name)) {
-			r.host.Warn("the option " + name + " has no effect in a routing script")
+			r.host.Warn("the option "+name+" has no effect in a routing script", "")
 		}
 	}
 	f.complete(r, wanted)

@@ -44,7 +44,7 @@ func (r *Realm) newNumberFormat(locales, value goja.Value) intl.Number {
 		least = intl.CurrencyDigits(n.Currency)
 		most = least
 	case "unit":
-		r.host.Warn("numbers are formatted without their unit in a routing script")
+		r.host.Warn("numbers are formatted without their unit in a routing script", "")
 	}
 	n.MinFraction = o.number("minimumFractionDigits", 0, 100, -1)
 	n.MaxFraction = o.number("maximumFractionDigits", 0, 100, -1)

@@ -65,7 +65,7 @@ func newMeter(memory uint64) *meter {
 	id := func() string { return "id" }
 	m.Init(Host{
 		Cache: NewCache(), Clock: time.Now, Random: func() float64 { return 0 }, UUID: id, Seed: id,
-		Secret: func([]byte) {}, Warn: func(string) {}, Memory: memory, Check: check, Poll: check, Long: func() {},
+		Secret: func([]byte) {}, Warn: func(string, string) {}, Memory: memory, Check: check, Poll: check, Long: func() {},
 	})
 	return m
 }

@@ -43,3 +43,25 @@ func isReplaced(table *jsvalue.Members, name string) bool {
 		return other != name && strings.EqualFold(other, name) && (name != "set-cookie" || table.Get(other).Kind == jsvalue.KindNull)
 	})
 }
+
+// warnOfCopiedType warns if a copy of a subrequest's headers relabels the backend's body. A copy has its names in
+// lower case, so another spelling is the script's own choice.
+func (d *Decision) warnOfCopiedType(call Call) {
+	copies := call.AnswerHeaders()
+	if copies == nil {
+		return
+	}
+	isCopiedType := func(name string, values []string) bool {
+		if name != "content-type" {
+			return false
+		}
+		_, isCopy := copies[AnswerHeader{name, strings.Join(values, ", ")}]
+		return isCopy
+	}
+	if slices.ContainsFunc(d.ResponseHeaders, func(h HeaderEdit) bool { return isCopiedType(h.Name, h.Values) }) {
+		call.WarnOfCopiedType("responseHeaders")
+	}
+	if slices.ContainsFunc(d.ResponseEdits, func(e ResponseEdit) bool { return e.Action != SetDefault && isCopiedType(e.Name, e.Values) }) {
+		call.WarnOfCopiedType("responseEdits")
+	}
+}

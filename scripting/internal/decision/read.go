@@ -40,6 +40,8 @@ type Call interface {
 	Texts() *jsvalue.TextCache
 	// WarnOfMap reports a Map in place of an object whose keys are all optional, where it counts as empty.
 	WarnOfMap(place string, v jsvalue.Value)
+	// WarnOfCopiedType reports that a key gives a backend's response the Content-Type of a subrequest's.
+	WarnOfCopiedType(key string)
 }
 
 // Read fills an empty decision from the value that route has returned. After an error, only its
@@ -63,6 +65,7 @@ func (anyCall) Header(string) (string, bool)    { return "", false }
 func (anyCall) AnswerHeaders() AnswerHeaders    { return nil }
 func (anyCall) Texts() *jsvalue.TextCache       { return nil }
 func (anyCall) WarnOfMap(string, jsvalue.Value) {}
+func (anyCall) WarnOfCopiedType(string)         {}
 
 // read reads a decision that may be nested in others under `on`; level counts from 1.
 func (d *Decision) read(v jsvalue.Value, call Call, level int) error {
@@ -115,6 +118,7 @@ func (d *Decision) readObject(object *jsvalue.Members, call Call, level int) err
 	if err := d.readForward(object, call); err != nil {
 		return err
 	}
+	d.warnOfCopiedType(call)
 	if err := d.choose(cluster, call); err != nil {
 		return err
 	}

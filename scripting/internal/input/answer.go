@@ -18,6 +18,8 @@ type Answer struct {
 	Value jsvalue.Value
 	// StatusRead is set when the script reads the status.
 	StatusRead bool
+	// TextReadAt is the position at which the script has read the text before the status.
+	TextReadAt string
 
 	question Question
 	body     string

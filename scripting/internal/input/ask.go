@@ -76,17 +76,20 @@ func (a *Awaited) answerTo(q *Question) *Answer {
 	return nil
 }
 
-// UncheckedTexts returns the clusters of the answers whose text was read, but not their status. a may be nil.
-func (a *Awaited) UncheckedTexts() (clusters []string) {
+// An UncheckedText is an answer whose text was read, but not its status.
+type UncheckedText struct{ Cluster, ReadAt string }
+
+// UncheckedTexts returns those of a call. a may be nil.
+func (a *Awaited) UncheckedTexts() (all []UncheckedText) {
 	if a == nil {
 		return nil
 	}
 	for _, known := range a.answers {
 		if known.text != nil && !known.StatusRead {
-			clusters = append(clusters, known.question.Cluster)
+			all = append(all, UncheckedText{known.question.Cluster, known.TextReadAt})
 		}
 	}
-	return clusters
+	return all
 }
 
 // add adds an answer. Without one, the status is 0.

@@ -1,6 +1,7 @@
 package lint
 
 import (
+	"fmt"
 	"github.com/dop251/goja"
 	"github.com/dop251/goja/ast"
 
@@ -75,7 +76,13 @@ func (c *nameCheck) language(callee *ast.DotExpression, arguments []ast.Expressi
 	}
 	if _, supported, err := intl.FindLocale(tag.Value.String()); err != nil {
 		c.add(tag.Idx, err.Error(), false)
-	} else if !supported {
+	} else if !supported && c.env.Throttle.First(ArgumentKey(c.source.At(tag.Idx), tag.Value.String())) {
 		c.add(tag.Idx, "this text is formatted for en-US, because scripts support only English", false)
 	}
+}
+
+// ArgumentKey returns the key in [Environment.Throttle] for a warning about a literal argument, so that the check of
+// the code and a call do not both warn. They see different columns.
+func ArgumentKey(at srcfile.Position, argument string) string {
+	return fmt.Sprintf("argument %s at %s:%d", argument, at.File, at.Line)
 }

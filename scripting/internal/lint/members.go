@@ -161,7 +161,7 @@ func (c *nameCheck) unknownProperty(of hostType, id *ast.Identifier, certain boo
 		hint = ": use ctx.env." + name + ", and list the variable in script.env"
 	}
 	if of == requestType {
-		c.env.Throttle.First("req." + name) // the warning at run time has no line
+		c.env.Throttle.First("req." + name) // calls need not warn again
 	}
 	c.add(id.Idx, typeNames[of]+" has no property "+name+hint, certain)
 }

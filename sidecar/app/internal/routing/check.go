@@ -46,16 +46,17 @@ func CheckScript(c *config.Config, log logrus.FieldLogger) error {
 		describeUnguarded(log, c)
 		describeMissingTests(log, &c.Script)
 	}
-	warnOfServedFiles(log, c)
-	warnOfBypasses(log, c, status.Access.ReadsPeer)
+	for _, warning := range newReviewer(c).warnings(status.Access, status.OnError, scriptFiles(c)) {
+		log.Warn(warning)
+	}
 	if status.Access.Guard == "" {
 		return nil
 	}
-	return describeStranger(log, c)
+	_, err = describeStranger(log, c)
+	return err
 }
 
-// describeFailures logs what happens to a request on which the script fails, and warns if it may
-// pass an access check by that.
+// describeFailures logs what happens to a request on which the script fails.
 func describeFailures(log logrus.FieldLogger, s *rollout.Status, c *config.Script) {
 	access, result := s.Access, "goes to "+s.OnError
 	if s.OnError == config.OnErrorFail {
@@ -64,29 +65,23 @@ func describeFailures(log logrus.FieldLogger, s *rollout.Status, c *config.Scrip
 	switch {
 	case access.Guard != "" && c.Guard != nil:
 		log.Infof("the script is a guard (%s); a request on which it fails gets 500, and no earlier version decides for it", access.Guard)
-	case access.Guard != "" && s.OnError != config.OnErrorFail:
-		log.Warnf("the script is a guard (%s), but a request on which it fails goes to %s unchecked, and clients can make a script fail; set script.on_error to fail", access.Guard, s.OnError)
+	case access.Guard != "" && s.OnError != config.OnErrorFail: // openFailures says it
 	case access.Guard != "":
 		log.Infof("the script is a guard (%s); a request on which it fails gets 500, but for %v after a change the previous guard decides it; script.guard: true rules that out", access.Guard, c.Rollback.Window)
 	default:
 		log.Infof("the script is not a guard; a request on which it fails %s, but while a new version is on probation, an earlier version decides it", result)
 		suggestGuard(log, access)
-		if access.AsksForLogin != "" && len(c.Secrets) == 0 { // with secrets, guard: false is a deliberate choice
-			log.Warnf("%s, but script.guard is false, so a client may get in by making the script fail; write script.guard: true", access.AsksForLogin)
-		}
 	}
 }
 
 // suggestGuard asks for a declaration if a script that counts as no guard may check access.
 func suggestGuard(log logrus.FieldLogger, access scripting.Access) {
-	const advice = "if that keeps clients out, write script.guard: true, so that they cannot get in by making the script fail; otherwise write script.guard: false"
 	switch {
-	case access.ReadsCredential != "" && access.MayRefuse != "":
-		log.Warnf("%s, and %s: %s", access.ReadsCredential, access.MayRefuse, advice)
+	case access.ReadsCredential != "" && access.MayRefuse != "": // openFailures warns of it
 	case access.ReadsCredential != "":
-		log.Infof("%s, and the script answers some requests itself: %s", access.ReadsCredential, advice)
+		log.Infof("%s, and the script answers some requests itself: %s", access.ReadsCredential, declareGuard)
 	case access.MayRefuse != "":
-		log.Infof("%s: %s", access.MayRefuse, advice)
+		log.Infof("%s: %s", access.MayRefuse, declareGuard)
 	}
 }
 
@@ -115,27 +110,5 @@ func describeMissingTests(log logrus.FieldLogger, c *config.Script) {
 	}
 	if warning := straytest.Warning(c.File, c.Tests); warning != "" {
 		log.Warn(warning)
-	}
-}
-
-// warnOfBypasses warns of the listeners through which a client reaches the app although the script
-// checks req.peer. reads is where it does; "" if it does not.
-func warnOfBypasses(log logrus.FieldLogger, c *config.Config, reads string) {
-	if reads == "" {
-		return
-	}
-	if c.Service == nil {
-		log.Warnf("%s, which is always null without the section service", reads)
-		return
-	}
-	for _, l := range c.Listen {
-		if l.Cluster != upstream.AppCluster {
-			continue
-		}
-		remedy := "remove its cluster, so that the script sees its requests with req.peer null"
-		if l.TCP {
-			remedy = "make it an HTTP listener without a cluster, or keep other services away from it"
-		}
-		log.Warnf("%s, but listener %s (%s) leads to the app without the script; %s", reads, l.Name, l.Address, remedy)
 	}
 }

@@ -53,7 +53,7 @@ func (rs *Routes) newScript(c Configuration) (*scriptRouter, error) {
 	first := rs.forScript(c)
 	versions, err := rollout.New(rollout.Options{
 		Log: rs.options.Log, StateDir: c.Config.StateDir, Check: rs.options.checking, BeforeLongWork: rs.options.BeforeLongWork,
-		Clusters: first.Clusters, Listeners: first.Listeners, TokenVerifier: first.TokenVerifier, Ask: first.Ask,
+		Clusters: first.Clusters, Listeners: first.Listeners, Review: first.Review, TokenVerifier: first.TokenVerifier, Ask: first.Ask,
 		Peers: rs.options.Peers, ID: rs.options.ID, OnChange: rs.options.OnScriptChange,
 	}, first.Settings)
 	if err != nil {
@@ -68,8 +68,8 @@ func (rs *Routes) forScript(c Configuration) rollout.Configuration {
 	settings := ScriptSettings(c.Config)
 	settings.MemoryLimit = rs.memoryLimit
 	return rollout.Configuration{
-		Listeners: scriptedListeners(c.Config),
-		Settings:  settings, Clusters: clusters, Ask: clusters.ask, TokenVerifier: tokenVerifier{own: c.Tokens, current: &rs.tokens},
+		Listeners: scriptedListeners(c.Config), Review: newReviewer(c.Config).review,
+		Settings: settings, Clusters: clusters, Ask: clusters.ask, TokenVerifier: tokenVerifier{own: c.Tokens, current: &rs.tokens},
 	}
 }
 

@@ -19,6 +19,7 @@ func ScriptStatus(script *rollout.Versions) *admin.ScriptStatus {
 	status := &admin.ScriptStatus{
 		File: s.File, Version: s.Version, Since: s.Since, Previous: s.Previous, OnProbation: s.OnProbation, Fallback: s.Fallback, Decisions: s.Outcomes,
 		Fallbacks: s.Fallbacks, Guard: s.Access.Guard, OnError: s.OnError, Doubt: script.Doubt().String(), Failing: s.Failing,
+		Warnings: script.Warnings(),
 	}
 	if s.RollbackWarning != nil {
 		status.RollbackWarning = s.RollbackWarning.Error()

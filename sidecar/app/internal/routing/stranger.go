@@ -27,22 +27,23 @@ const (
 
 // describeStranger logs what a guard decides for a client without credentials: at /, at an unknown path, at each
 // prefix that it passes to req.pathIn in any of these calls, and at each text that its code compares with the path.
-// No result is a warning, since the page may be public.
-func describeStranger(log logrus.FieldLogger, c *config.Config) error {
+// No result is a warning, since the page may be public. It returns the script's warnings after these calls.
+func describeStranger(log logrus.FieldLogger, c *config.Config) (warnings []string, err error) {
 	subject, err := rollout.Subject(ScriptSettings(c))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	subject.Options.Clusters = cases.NewSimulatedClusters(subject.Clusters)
 	secrets := record.NewSecrets(c.Script.EnvValues, c.Script.Secrets)
-	subject.Options.Mask = secrets.Mask()
+	subject.Options.Mask, subject.Options.ExpectUnset = secrets.Mask(), true
 	trial, err := scripting.LoadTrial(subject.Source, subject.Options)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer trial.Close()
 	s := stranger{log: log, config: c, trial: trial, mask: secrets.MaskText()}
-	return s.visitAll()
+	err = s.visitAll()
+	return trial.Warnings(), err
 }
 
 // A stranger sends requests without credentials to a guard.

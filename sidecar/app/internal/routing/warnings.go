@@ -1,0 +1,107 @@
+package routing
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/sirupsen/logrus"
+
+	"outrider/scripting"
+	"outrider/scripting/cases"
+	"outrider/sidecar/app/internal/upstream"
+	"outrider/sidecar/config"
+	"outrider/sidecar/internal/straytest"
+	"outrider/sidecar/rollout"
+)
+
+// ScriptWarnings returns the warnings about a script that are known without a sidecar and without its tests, except
+// those about unset variables. It returns nil if there is no script, or it does not load.
+func ScriptWarnings(c *config.Config) []string {
+	if c.Script.File == "" {
+		return nil
+	}
+	subject, err := rollout.Subject(ScriptSettings(c))
+	if err != nil {
+		return nil
+	}
+	silent, o := logrus.New(), subject.Options
+	silent.SetOutput(io.Discard)
+	o.Log, o.Clusters, o.Workers, o.Patient, o.ExpectUnset = silent, cases.NewSimulatedClusters(subject.Clusters), 1, true, true
+	script, err := scripting.Load(subject.Source, o)
+	if err != nil {
+		return nil
+	}
+	defer script.Close()
+	all := newReviewer(c).review(script, scriptFiles(c))
+	if script.Access().Guard != "" {
+		if stray := straytest.Warning(c.Script.File, c.Script.Tests); stray != "" {
+			all = append(all, stray)
+		}
+		if afterVisit, err := describeStranger(silent, c); err == nil {
+			return append(all, afterVisit...)
+		}
+	}
+	return append(all, script.Warnings()...)
+}
+
+// A reviewer finds the mistakes that a script has only together with one configuration.
+type reviewer struct {
+	config *config.Config
+	served servedFiles
+}
+
+func newReviewer(c *config.Config) *reviewer {
+	return &reviewer{config: c, served: servedFiles{clusters: c.Clusters}}
+}
+
+// review is rollout.Configuration.Review.
+func (r *reviewer) review(script *scripting.Script, files []string) []string {
+	return r.warnings(script.Access(), cmp.Or(script.OnError(), config.OnErrorFail), files)
+}
+
+func (r *reviewer) warnings(access scripting.Access, onError string, files []string) []string {
+	return slices.Concat(openFailures(access, onError, &r.config.Script), r.served.warnings(files), bypasses(r.config, access.ReadsPeer))
+}
+
+const declareGuard = "if that keeps clients out, write script.guard: true, so that they cannot get in by making the script fail; otherwise write script.guard: false"
+
+// openFailures returns warnings if a request may pass an access check by making the script fail.
+func openFailures(access scripting.Access, onError string, c *config.Script) (warnings []string) {
+	if access.Guard != "" {
+		if c.Guard != nil || onError == config.OnErrorFail {
+			return nil
+		}
+		return []string{fmt.Sprintf("the script is a guard (%s), but a request on which it fails goes to %s unchecked, and clients can make a script fail; set script.on_error to fail", access.Guard, onError)}
+	}
+	if access.ReadsCredential != "" && access.MayRefuse != "" {
+		warnings = append(warnings, fmt.Sprintf("%s, and %s: %s", access.ReadsCredential, access.MayRefuse, declareGuard))
+	}
+	if access.AsksForLogin != "" && len(c.Secrets) == 0 { // with secrets, guard: false is a deliberate choice
+		warnings = append(warnings, access.AsksForLogin+", but script.guard is false, so a client may get in by making the script fail; write script.guard: true")
+	}
+	return warnings
+}
+
+// bypasses returns a warning for each listener through which a client reaches the app although the script
+// checks req.peer. reads is where it does; "" if it does not.
+func bypasses(c *config.Config, reads string) (warnings []string) {
+	if reads == "" {
+		return nil
+	}
+	if c.Service == nil {
+		return []string{reads + ", which is always null without the section service"}
+	}
+	for _, l := range c.Listen {
+		if l.Cluster != upstream.AppCluster {
+			continue
+		}
+		remedy := "remove its cluster, so that the script sees its requests with req.peer null"
+		if l.TCP {
+			remedy = "make it an HTTP listener without a cluster, or keep other services away from it"
+		}
+		warnings = append(warnings, fmt.Sprintf("%s, but listener %s (%s) leads to the app without the script; %s", reads, l.Name, l.Address, remedy))
+	}
+	return warnings
+}
