@@ -350,7 +350,7 @@ func TestScriptEditorSavesWithAdminEdit(t *testing.T) {
 	// shows a notice.
 	p.replace(next + "// mine\n")
 	s.write(lines("// theirs", "function route() { return 'one'; }"))
-	p.awaitText(".notice", "Another version has become active")
+	p.awaitText(".notice", "The file has changed")
 	p.await(`document.querySelector('.editor textarea').value.endsWith('// mine\n')`)
 	p.click("Validate")
 	p.click("Save and activate")

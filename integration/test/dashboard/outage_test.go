@@ -185,6 +185,7 @@ func TestScriptEditorPredictsFailuresAndOffersACommandAndRollback(t *testing.T) 
 	p.await(`document.querySelector('.editor textarea').value.includes("return 'two'")`) // it is active, and opened again
 	p.await(`document.querySelector('[data-fact=previous]').textContent !== 'none'`)
 	before := eval[string](p, `document.querySelector('[data-fact=previous]').textContent`)
+	p.awaitText(".rollback", "only this sidecar")
 	p.awaitText(".rollback button", "Roll back to "+before)
 	p.do(chromedp.Click(".rollback button"))
 	p.awaitText(".rollback button", "Yes, roll back to "+before)

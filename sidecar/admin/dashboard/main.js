@@ -2,7 +2,7 @@
 
 import { enterByLink, refusal } from './api.js';
 import { el, mark, say } from './dom.js';
-import { span } from './format.js';
+import { plural, span } from './format.js';
 import { health } from './health.js';
 import { refreshFailures } from './lately.js';
 import { letIn } from './letin.js';
@@ -59,6 +59,10 @@ function tell(snapshot) {
   say($('ready'), 'not ready');
   mark($('ready'), 'data-state', 'warn');
   say($('about'), `${status.name}, version ${status.version || 'unknown'}, up for ${span(status.uptime_seconds)}`);
+  const warnings = status.script?.warnings?.length ?? 0;
+  $('warned').hidden = warnings === 0;
+  say($('warned'), warnings);
+  mark($('warned'), 'title', plural(warnings, 'warning', 'warnings'));
   alarm = showProblems(snapshot);
   setTitle();
   showOverrides(snapshot);

@@ -136,6 +136,9 @@ function find({ status, health, at }) {
     .filter(Boolean).toSorted((a, b) => rank(a) - rank(b) || b.weight - a.weight);
 }
 
+// detail keeps the lines of an error, so that its caret stays below the code that it points to.
+const detail = (text) => el('p', { class: text.includes('\n') ? 'mono lines' : null }, text);
+
 // problemList lists the problems in node, which is hidden while there are none. It returns a function
 // that updates the list and returns a prefix for the title of the page.
 export function problemList(node) {
@@ -156,7 +159,7 @@ export function problemList(node) {
       update(now) {
         mark(item, 'data-state', now.state);
         say(text, now.text);
-        keyed(details, now.details.filter(Boolean), (one) => one, (one) => ({ node: el('p', null, one) }));
+        keyed(details, now.details.filter(Boolean), (one) => one, (one) => ({ node: detail(one) }));
       },
     };
   }

@@ -2,8 +2,9 @@
 // the next one.
 
 import { get, isLetIn, post } from './api.js';
-import { el, mark, say } from './dom.js';
+import { el, keyed, mark, say } from './dom.js';
 import { editor } from './editor.js';
+import { plural } from './format.js';
 import { letIn } from './letin.js';
 import { mirrorList, shadowTable } from './mirrors.js';
 import { commandFor, report } from './verdict.js';
@@ -11,6 +12,7 @@ import { activeVersion } from './versions.js';
 
 export function script() {
   const active = activeVersion();
+  const warnings = warningList();
   const shadow = shadowTable();
   const mirrors = mirrorList();
   const builtin = el('p', { class: 'notice', hidden: true }, 'The built-in rule is active: paths below /one/ go to cluster one, all others to two. Set script.file to use a script.');
@@ -18,7 +20,7 @@ export function script() {
   const bench = workbench();
   const closed = letIn('The script may contain internal details, so you need to sign in.', bench.open);
   const layout = el('div', { class: 'halves' }, el('div', null, closed, bench.node), side);
-  const node = el('section', { 'aria-label': 'Script' }, builtin, layout);
+  const node = el('section', { 'aria-label': 'Script' }, builtin, warnings.node, layout);
   bench.onopen = () => { closed.hidden = isLetIn(); };
 
   return {
@@ -29,7 +31,8 @@ export function script() {
       builtin.hidden = now !== null;
       layout.hidden = now === null;
       if (!now) return;
-      bench.follow(now.version, edit);
+      bench.follow(now, edit);
+      warnings.update(now);
       active.update(now, Date.parse(at));
       shadow.update(now.shadow);
       mirrors.update(now.mirrors);
@@ -37,10 +40,24 @@ export function script() {
   };
 }
 
+function warningList() {
+  const title = el('b');
+  const rows = el('ul', { class: 'plain' });
+  const node = el('div', { class: 'notice', id: 'warnings', hidden: true }, title, rows);
+  return {
+    node,
+    update({ version, warnings = [] }) {
+      node.hidden = warnings.length === 0;
+      say(title, `The active version ${version} has ${plural(warnings.length, 'warning', 'warnings')}.`);
+      keyed(rows, warnings, (one) => one, (one) => ({ node: el('li', null, one) }));
+    },
+  };
+}
+
 function workbench() {
   const title = el('h2', { class: 'mono' }, 'route.js');
   const changed = el('span', { class: 'pill', 'data-state': 'warn', hidden: true }, 'edited');
-  const newer = el('p', { class: 'notice', hidden: true }, 'Another version has become active since you started editing. ');
+  const newer = el('p', { class: 'notice', hidden: true }, 'The file has changed since you started editing. ');
   newer.append(el('button', { type: 'button', onclick: () => open(true) }, 'Open the current file'));
   const edit = editor({ label: 'the routing script', onchange: edited, onsubmit: tryIt });
   const tried = el('button', { type: 'button', class: 'primary', onclick: tryIt, title: 'Ctrl+Enter' }, 'Validate');
@@ -54,26 +71,45 @@ function workbench() {
 
   const bench = { node, open, follow, onopen() {} };
   let was = null; // response to GET /script
-  let version = null;
+  let version = null; // of the file when it was last compared; null if it was not the active one
+  let comparing = false;
   let mayEdit = false;
   let busy = false;
 
-  function follow(now, editable) {
+  // A file that is not active can change without a change of the status, so follow keeps comparing it.
+  async function follow(now, editable) {
     mayEdit = editable;
     save.hidden = !editable;
-    if (was && now !== version) {
-      version = now;
-      if (edit.text === was.text) open(true);
-      else compare();
-    }
+    const inFile = now.refused || now.waiting ? null : now.version;
+    if (!was || busy || comparing || !isLetIn() || (inFile && inFile === version)) return;
+    const before = was;
+    comparing = true;
+    const file = await read().catch(() => null);
+    comparing = false;
+    if (!file || busy || was !== before) return; // the next snapshot tries again
+    version = inFile;
+    compare(file);
   }
 
-  // compare looks whether the new active version is the text in the editor.
-  async function compare() {
-    const text = edit.text;
-    const now = await get('/script').catch(() => null);
-    if (now?.text === text && edit.text === text) open(true);
+  // compare shows a file that has changed, unless that would overwrite a draft.
+  function compare(file) {
+    if (file.base === was.base && file.name === was.name) newer.hidden = true;
+    else if (edit.text === was.text || edit.text === file.text) show(file);
     else newer.hidden = false;
+  }
+
+  // read returns the file with the line ends of a text area, so that others do not count as an edit.
+  async function read() {
+    const file = await get('/script');
+    return { ...file, text: file.text.replace(/\r\n?/g, '\n') };
+  }
+
+  function show(file) {
+    was = file;
+    say(title, file.name || 'route.js');
+    edit.text = file.text;
+    newer.hidden = true;
+    edited();
   }
 
   async function open(again) {
@@ -81,13 +117,7 @@ function workbench() {
     node.hidden = !isLetIn();
     if (!isLetIn() || (was && again !== true)) return;
     try {
-      const text = await get('/script');
-      was = text;
-      version = text.script?.version;
-      say(title, text.name || 'route.js');
-      edit.text = text.text;
-      newer.hidden = true;
-      edited();
+      show(await read());
     } catch (refused) {
       say(told, refused.message);
       bench.onopen();
@@ -161,8 +191,11 @@ function workbench() {
 
   function saveIt() {
     return during('saving …', async () => {
-      await post('/script', { text: edit.text, base: was.base });
-      await open(true);
+      const text = edit.text;
+      await post('/script', { text, base: was.base });
+      const file = await read();
+      if (edit.text === text) show(file);
+      else if (file.text === text) was = file; // the user has typed on
       say(told, 'saved and activated');
     });
   }

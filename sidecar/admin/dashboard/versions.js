@@ -26,7 +26,7 @@ export function activeVersion() {
   const outcomes = el('div', { class: 'bars' });
   const unasked = el('p', { class: 'muted' }, 'No decisions yet.');
   const back = rollback();
-  const node = el('article', { class: 'card' }, el('header', null, el('h2', null, 'Active version')), facts, probation, back.node, el('h3', null, 'Decisions since then'), unasked, outcomes);
+  const node = el('article', { class: 'card' }, el('header', null, el('h2', null, 'Active version')), facts, probation, back.node, el('h3', null, 'Decisions of this version'), unasked, outcomes);
   return {
     node,
     update(now, at) {
@@ -57,7 +57,7 @@ function rollback() {
   let asked = null;
   const told = el('span', { class: 'bad', role: 'alert' });
   const button = el('button', { type: 'button', onclick: click });
-  const node = el('div', { class: 'tools rollback' }, button, told);
+  const node = el('div', { class: 'tools rollback' }, button, el('span', { class: 'muted' }, 'This affects only this sidecar.'), told);
 
   function show() {
     say(button, asked ? `Yes, roll back to ${version}` : `Roll back to ${version}`);
