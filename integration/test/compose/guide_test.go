@@ -52,6 +52,35 @@ func TestTheCommandsOfTheGuideFailForAScriptThatThrows(t *testing.T) {
 	}
 }
 
+func TestTheCommandsOfTheGuideForOneContainerJudgeOnlyTheirRun(t *testing.T) {
+	parallel(t)
+	page, err := os.ReadFile(filepath.Join(bench.top, "docs/guides/compose.md"))
+	block := regexp.MustCompile("(?s)## One container.*?```sh\n(.*?)```").FindStringSubmatch(string(page))
+	if block == nil {
+		t.Fatalf("the guide has no commands for one container: %v", err)
+	}
+	e := newProject(t, bench.compose, `services:
+  shop: { image: "${SHELL_IMAGE}", command: [/app, -serve, ":3000"] }
+  tests:
+    image: "${SHELL_IMAGE}"
+    dns: [127.0.0.1]
+    depends_on: [shop]
+    command: [/app, -await, "http://shop:3000/cart"]`)
+	shell := e.shell()
+	if text, err := shell(`outrider init --compose shop:3000 -- sh -c 'exec /app -serve :$PORT'
+outrider image | docker build -t outrider -
+docker compose run --rm tests`); err != nil {
+		t.Fatalf("%v\n%s", err, text)
+	}
+	e.files = append(e.files, "compose.override.yaml")
+	if text, err := shell(block[1]); err != nil || strings.Contains(text, "warning: ") {
+		t.Errorf("%v\n%s", err, text)
+	}
+	if text, err := shell(strings.Replace(block[1], "--rm tests", "--rm tests sh -c :", 1)); err == nil || !strings.Contains(text, "has decided no request") {
+		t.Errorf("after tests without a request: %v\n%s", err, text)
+	}
+}
+
 // commandsOfTheGuide returns the first two blocks of commands in the guide on Compose.
 func commandsOfTheGuide(t *testing.T) (attach, test string) {
 	t.Helper()
