@@ -94,6 +94,8 @@ linters:
   exclusions:
     generated: lax
     rules:
+      - linters: [gochecknoglobals] # as it allows regexp.MustCompile
+        source: '= lazy\.Regexp\('
       - path: ^sidecar/(main|outrider/main|cli/[a-z_]+)\.go$
         linters: [forbidigo]
         text: "only the command line touches"

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
 	"outrider/sidecar/cassette/internal/redact"
+	"outrider/sidecar/internal/lazy"
 )
 
 // caller describes who has sent a request. A file has no credentials, so a caller is known in a later run
@@ -25,10 +25,10 @@ type caller struct {
 const signature = "signature"
 
 var (
-	signatureName   = regexp.MustCompile(`(?i)(?:signature|\bsig|assertion|verifier|otp|[cx]srf.?token|dpop)\W*$`)
-	signatureScheme = regexp.MustCompile(`(?i)^(?:\S*(?:hmac|aws|goog|signature|sharedkey)\S*|oauth|hawk|digest|negotiate|ntlm) `)
-	signerID        = regexp.MustCompile(`(?i)\b(?:oauth_token|oauth_consumer_key|credential|keyid|id|username)="?([^"/,\s]+)|^\S+ ([\w.-]+):`)
-	keyCharacters   = regexp.MustCompile(`^[\w-]+$`)
+	signatureName   = lazy.Regexp(`(?i)(?:signature|\bsig|assertion|verifier|otp|[cx]srf.?token|dpop)\W*$`)
+	signatureScheme = lazy.Regexp(`(?i)^(?:\S*(?:hmac|aws|goog|signature|sharedkey)\S*|oauth|hawk|digest|negotiate|ntlm) `)
+	signerID        = lazy.Regexp(`(?i)\b(?:oauth_token|oauth_consumer_key|credential|keyid|id|username)="?([^"/,\s]+)|^\S+ ([\w.-]+):`)
+	keyCharacters   = lazy.Regexp(`^[\w-]+$`)
 )
 
 // callerOf returns the caller of a request, without its variables. named are the credentials in its query
@@ -36,7 +36,7 @@ var (
 func (r *rules) callerOf(request *Request, named []redact.Named) caller {
 	c := caller{authorized: valueOf(request.Header, "Authorization") != "" && !r.names.Ignores("Authorization")}
 	add := func(name, value string) {
-		if signatureName.MatchString(name) {
+		if signatureName().MatchString(name) {
 			value = signature
 		}
 		c.keys = append(c.keys, redact.Named{Name: strings.Clone(name), Value: strings.Clone(value)})
@@ -50,9 +50,9 @@ func (r *rules) callerOf(request *Request, named []redact.Named) caller {
 			continue
 		}
 		name := http.CanonicalHeaderKey(f.Name)
-		if signatureScheme.MatchString(f.Value) {
+		if signatureScheme().MatchString(f.Value) {
 			found.Values = []string{signature}
-			for _, id := range signerID.FindAllStringSubmatch(f.Value, -1) {
+			for _, id := range signerID().FindAllStringSubmatch(f.Value, -1) {
 				c.signers = append(c.signers, redact.Named{Name: name, Value: strings.Clone(id[1] + id[2])})
 			}
 		}
@@ -100,7 +100,7 @@ func (r *rules) variablesIn(request *Request, credentials []string) []string {
 // withoutLongerKeys removes the credentials from a text that continue a key with letters, digits or dashes.
 func withoutLongerKeys(text, key string, credentials []string) string {
 	for _, credential := range credentials {
-		if before, after, found := strings.Cut(credential, key); found && keyCharacters.MatchString(before+after) {
+		if before, after, found := strings.Cut(credential, key); found && keyCharacters().MatchString(before+after) {
 			text = strings.ReplaceAll(text, credential, "")
 		}
 	}

@@ -2,15 +2,16 @@ package cassette
 
 import (
 	"net/http"
-	"regexp"
 	"strings"
 	"time"
+
+	"outrider/sidecar/internal/lazy"
 )
 
 var (
-	expiresAttribute = regexp.MustCompile(`(?i)^(.*;\s*expires\s*=\s*)([^;]*)(.*)$`)
-	dateToken        = regexp.MustCompile(`\d[\d:]*|[A-Za-z]+`)
-	monthName        = regexp.MustCompile(`(?i)^(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)`)
+	expiresAttribute = lazy.Regexp(`(?i)^(.*;\s*expires\s*=\s*)([^;]*)(.*)$`)
+	dateToken        = lazy.Regexp(`\d[\d:]*|[A-Za-z]+`)
+	monthName        = lazy.Regexp(`(?i)^(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)`)
 )
 
 // renewCookies lets the cookies of a played response live as long from now as they did from the recording.
@@ -20,7 +21,7 @@ func (s *stored) renewCookies(header []Field, now time.Time) {
 		if !strings.EqualFold(f.Name, "Set-Cookie") {
 			continue
 		}
-		parts := expiresAttribute.FindStringSubmatch(f.Value)
+		parts := expiresAttribute().FindStringSubmatch(f.Value)
 		if parts == nil {
 			continue
 		}
@@ -48,7 +49,7 @@ func (s *stored) recordedAt(header []Field) time.Time {
 // zone. It returns the zero time for a text that is no date.
 func parseCookieDate(text string) time.Time {
 	var clock, day, month, year string
-	for _, token := range dateToken.FindAllString(text, -1) {
+	for _, token := range dateToken().FindAllString(text, -1) {
 		switch {
 		case clock == "" && strings.Contains(token, ":"):
 			clock = token
@@ -57,7 +58,7 @@ func parseCookieDate(text string) time.Time {
 		case year == "" && token[0] <= '9':
 			year = token
 		case month == "":
-			month = monthName.FindString(token)
+			month = monthName().FindString(token)
 		}
 	}
 	for _, layout := range []string{"2 Jan 2006 15:4:5", "2 Jan 06 15:4:5"} {

@@ -1,17 +1,18 @@
 package cassette
 
 import (
-	"regexp"
 	"strings"
 	"time"
+
+	"outrider/sidecar/internal/lazy"
 )
 
-var eventEnd = regexp.MustCompile(`\r\n\r\n|\n\n|\r\r`)
+var eventEnd = lazy.Regexp(`\r\n\r\n|\n\n|\r\r`)
 
 // eventsOf returns the sizes of the events of a stream. The last one may be incomplete.
 func eventsOf(stream string) (sizes []int) {
 	from := 0
-	for _, end := range eventEnd.FindAllStringIndex(stream, -1) {
+	for _, end := range eventEnd().FindAllStringIndex(stream, -1) {
 		sizes = append(sizes, end[1]-from)
 		from = end[1]
 	}

@@ -7,12 +7,12 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
 	"outrider/sidecar/cassette/internal/redact"
 	"outrider/sidecar/http1"
+	"outrider/sidecar/internal/lazy"
 )
 
 // Field is a header field.
@@ -45,11 +45,11 @@ func without(fields []Field, names ...string) []Field {
 	})
 }
 
-var checksumName = regexp.MustCompile(`(?i)(?:^|-)(?:digest|checksum|md5|crc(?:32|64)\w*|sha(?:1|256|512)|goog-hash)$`)
+var checksumName = lazy.Regexp(`(?i)(?:^|-)(?:digest|checksum|md5|crc(?:32|64)\w*|sha(?:1|256|512)|goog-hash)$`)
 
 // withoutChecksums removes the checksums of a body that has changed, in place.
 func withoutChecksums(fields []Field) []Field {
-	return slices.DeleteFunc(fields, func(f Field) bool { return checksumName.MatchString(f.Name) })
+	return slices.DeleteFunc(fields, func(f Field) bool { return checksumName().MatchString(f.Name) })
 }
 
 // hasChecksumETag reports whether the ETag is the MD5 of the body, which clients of S3 verify.

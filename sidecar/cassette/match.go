@@ -10,7 +10,6 @@ import (
 	"mime"
 	"net/url"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +17,7 @@ import (
 
 	"outrider/sidecar/cassette/internal/redact"
 	"outrider/sidecar/internal/charset"
+	"outrider/sidecar/internal/lazy"
 )
 
 // rules say how the entries of a cassette are read, and which requests are equal. They do not change.
@@ -187,12 +187,12 @@ func (r *rules) comparedBody(names redact.Names, contentType, body string) (text
 	return body, nil
 }
 
-var nestedMultipart = regexp.MustCompile(`\n(?i:content-type:([ \t]*multipart/.*(?:\n[ \t].*)*))`)
+var nestedMultipart = lazy.Regexp(`\n(?i:content-type:([ \t]*multipart/.*(?:\n[ \t].*)*))`)
 
 // withoutBoundaries replaces the boundaries of a body and of its parts, which are random.
 func withoutBoundaries(boundary, body string) string {
 	replacements := []string{"--" + boundary, "--boundary"}
-	for _, m := range nestedMultipart.FindAllStringSubmatch(body, -1) {
+	for _, m := range nestedMultipart().FindAllStringSubmatch(body, -1) {
 		if inner := redact.Boundary(m[1]); inner != "" {
 			replacements = append(replacements, "--"+inner, "--inner", m[0], strings.ReplaceAll(m[0], inner, "inner"))
 		}

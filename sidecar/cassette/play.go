@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"regexp"
 	"strings"
 	"time"
 
 	"outrider/sidecar/cassette/internal/redact"
+	"outrider/sidecar/internal/lazy"
 )
 
 // play returns the response of an entry for a request.
@@ -82,7 +82,7 @@ func (s *stored) applyCoding(r *Response, to *Request) (asSent bool) {
 	return false
 }
 
-var urlParameter = regexp.MustCompile(`[?&#][^?&#=]+=[^&#]*`)
+var urlParameter = lazy.Regexp(`[?&#][^?&#=]+=[^&#]*`)
 
 // returnIgnored handles a redirect that has returned an ignored parameter of the recorded request,
 // such as the state of OAuth: it returns that of the present request.
@@ -92,7 +92,7 @@ func (r *rules) returnIgnored(response *Response, recorded, present string) {
 			continue
 		}
 		then, now := queryOf(recorded), queryOf(present)
-		response.Header[i].Value = urlParameter.ReplaceAllStringFunc(f.Value, func(parameter string) string {
+		response.Header[i].Value = urlParameter().ReplaceAllStringFunc(f.Value, func(parameter string) string {
 			start, value, _ := strings.Cut(parameter, "=")
 			if name := redact.Unescape(start[1:]); r.names.Ignores(name) && now.Has(name) && then.Get(name) == redact.Unescape(value) {
 				return start + "=" + url.QueryEscape(now.Get(name))

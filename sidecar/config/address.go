@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"outrider/sidecar/internal/lazy"
 	"outrider/sidecar/netaddr"
 )
 
@@ -100,8 +100,8 @@ func addressFault(s string) error {
 }
 
 var (
-	hostForm   = regexp.MustCompile(`^[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?(\.[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)*\.?$`)
-	numberLast = regexp.MustCompile(`(^|\.)[0-9]+\.?$`)
+	hostForm   = lazy.Regexp(`^[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?(\.[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)*\.?$`)
+	numberLast = lazy.Regexp(`(^|\.)[0-9]+\.?$`)
 )
 
 // parseHost returns a host name in lower case, or an IP address in its canonical form.
@@ -113,9 +113,9 @@ func parseHost(host string) (string, error) {
 	switch {
 	case host == "":
 		return "", errors.New("the host is missing; write host:port")
-	case numberLast.MatchString(host):
+	case numberLast().MatchString(host):
 		return "", fmt.Errorf("%q is neither an IP address nor a host name", host)
-	case len(host) > longest || !hostForm.MatchString(host):
+	case len(host) > longest || !hostForm().MatchString(host):
 		return "", fmt.Errorf("%q is not a host name", host)
 	}
 	return strings.ToLower(host), nil

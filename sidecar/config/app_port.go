@@ -3,10 +3,11 @@ package config
 import (
 	"fmt"
 	"net"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"outrider/sidecar/internal/lazy"
 )
 
 // firstAppPort is the port of an app without a configured address, if it is free.
@@ -64,13 +65,13 @@ const portMark = "\x00PORT"
 
 // portArgument matches $PORT, --port=$PORT and host:${PORT}. A script for `sh -c` does not match: its
 // shell finds the port in the environment.
-var portArgument = regexp.MustCompile(`^(\S*[=:]|-\w)?\$(?:PORT|\{PORT\})$`)
+var portArgument = lazy.Regexp(`^(\S*[=:]|-\w)?\$(?:PORT|\{PORT\})$`)
 
 // insertPort writes the app's port into its command.
 func (u *validator) insertPort() {
 	command := u.c.Process.Command
 	for i, word := range command {
-		word = portArgument.ReplaceAllString(word, "${1}"+portMark)
+		word = portArgument().ReplaceAllString(word, "${1}"+portMark)
 		if isSocket(u.c.App) && strings.Contains(word, portMark) {
 			u.r.fault("app.command", "PORT expands to the app's port, but the app's address is a Unix socket; write the number instead")
 		}

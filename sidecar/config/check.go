@@ -2,7 +2,6 @@ package config
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,11 +9,12 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"outrider/scripting/spelling"
+	"outrider/sidecar/internal/lazy"
 )
 
 const statusPattern = `^[1-9][0-9][0-9](-[1-9][0-9][0-9])?( *, *[1-9][0-9][0-9](-[1-9][0-9][0-9])?)*$`
 
-var statusForm = regexp.MustCompile(statusPattern)
+var statusForm = lazy.Regexp(statusPattern)
 
 // statusRanges reads 200, "200-399" and "200,204,300-399".
 func statusRanges(into *[]StatusRange) value {
@@ -24,7 +24,7 @@ func statusRanges(into *[]StatusRange) value {
 }
 
 func parseStatusRanges(s string) ([]StatusRange, error) {
-	if !statusForm.MatchString(s) {
+	if !statusForm().MatchString(s) {
 		return nil, fmt.Errorf("%q is not a list of status codes; write codes and ranges such as 200-399 or 200,204,300-399", s)
 	}
 	var ranges []StatusRange
@@ -60,7 +60,7 @@ func statusesAmong[T ~string](words []T) (all []StatusRange) {
 // headers reads a mapping of header field names to values.
 type headers struct{ into *[]Header }
 
-var valueForm = regexp.MustCompile(`^[\t\x20-\x7e\x{80}-\x{10ffff}]*$`)
+var valueForm = lazy.Regexp(`^[\t\x20-\x7e\x{80}-\x{10ffff}]*$`)
 
 func (h headers) read(r *reader, path string, n *node) {
 	*h.into = nil
@@ -86,7 +86,7 @@ func (h headers) read(r *reader, path string, n *node) {
 
 func (h headers) item(header *Header) value {
 	return text(&header.Value, "text", "text", "", func(s string) error {
-		if !valueForm.MatchString(s) || s != strings.TrimSpace(s) {
+		if !valueForm().MatchString(s) || s != strings.TrimSpace(s) {
 			return fmt.Errorf("%q is not a valid header field value; remove line breaks, control characters and surrounding spaces", s)
 		}
 		return nil

@@ -1,8 +1,9 @@
 package config
 
 import (
-	"regexp"
 	"strings"
+
+	"outrider/sidecar/internal/lazy"
 )
 
 // command reads a program and its arguments.
@@ -25,12 +26,12 @@ func (c commandList) read(r *reader, path string, n *node) {
 
 // shellSyntax matches a command line that needs a shell: it has a special character, or begins with an
 // assignment or with exec.
-var shellSyntax = regexp.MustCompile("[\n\"'`\\\\$&|;<>(){}\\[*?~#!]|^\\w+=|^exec\\s")
+var shellSyntax = lazy.Regexp("[\n\"'`\\\\$&|;<>(){}\\[*?~#!]|^\\w+=|^exec\\s")
 
 // commandFor returns the program and the arguments that do what a command line does in a shell.
 func commandFor(line string) []string {
 	line = strings.TrimSpace(line)
-	if shellSyntax.MatchString(line) {
+	if shellSyntax().MatchString(line) {
 		return []string{"sh", "-c", line}
 	}
 	return strings.Fields(line)

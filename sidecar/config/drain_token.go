@@ -3,7 +3,8 @@ package config
 import (
 	"errors"
 	"fmt"
-	"regexp"
+
+	"outrider/sidecar/internal/lazy"
 )
 
 // DrainToken allows its holder to start a drain on the status listener, and nothing else. Formatting
@@ -26,7 +27,7 @@ func (t DrainToken) hidden() string {
 const drainTokenVariable = "OUTRIDER_STATUS__DRAIN_TOKEN"
 
 // drainTokenForm matches the bearer tokens of RFC 6750 section 2.1 that are too long to guess.
-var drainTokenForm = regexp.MustCompile(`^[A-Za-z0-9._~+/-]{16,}=*$`)
+var drainTokenForm = lazy.Regexp(`^[A-Za-z0-9._~+/-]{16,}=*$`)
 
 // drainToken reads a value that only the environment can set.
 func drainToken(into *DrainToken) value {
@@ -36,7 +37,7 @@ func drainToken(into *DrainToken) value {
 }
 
 func parseDrainToken(text string) (DrainToken, error) {
-	if !drainTokenForm.MatchString(text) {
+	if !drainTokenForm().MatchString(text) {
 		return "", errors.New("the token must be one line of at least 16 letters, digits and -._~+/; " + keygenHint)
 	}
 	return DrainToken(text), nil

@@ -5,12 +5,12 @@ import (
 	"maps"
 	"net/netip"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"outrider/scripting/spelling"
+	"outrider/sidecar/internal/lazy"
 )
 
 const (
@@ -46,10 +46,10 @@ func (e *environment) ours() []string {
 
 // serviceVariable matches the variables that Kubernetes sets for a service called outrider or
 // outrider-x.
-var serviceVariable = regexp.MustCompile(`^OUTRIDER(_[A-Z0-9_]+)?_(SERVICE_HOST|SERVICE_PORT(_[A-Z0-9_]+)?|PORT_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)$`)
+var serviceVariable = lazy.Regexp(`^OUTRIDER(_[A-Z0-9_]+)?_(SERVICE_HOST|SERVICE_PORT(_[A-Z0-9_]+)?|PORT_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)$`)
 
 func isServiceVariable(name, value string) bool {
-	if serviceVariable.MatchString(name) {
+	if serviceVariable().MatchString(name) {
 		return true
 	}
 	scheme, _, isURL := strings.Cut(value, "://")

@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"net"
 	"path"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"golang.org/x/net/http/httpguts"
+
+	"outrider/sidecar/internal/lazy"
 )
 
 const (
@@ -19,13 +20,13 @@ const (
 )
 
 var (
-	variableForm = regexp.MustCompile(variablePattern)
-	nameForm     = regexp.MustCompile(namePattern)
-	clusterForm  = regexp.MustCompile(clusterPattern)
+	variableForm = lazy.Regexp(variablePattern)
+	nameForm     = lazy.Regexp(namePattern)
+	clusterForm  = lazy.Regexp(clusterPattern)
 )
 
 func checkName(s string) error {
-	if !nameForm.MatchString(s) {
+	if !nameForm().MatchString(s) {
 		return fmt.Errorf("%q is not a valid name; use up to 63 letters, digits, '-', '_' and '.'", s)
 	}
 	return nil
@@ -36,7 +37,7 @@ func clusterName(into *string) value {
 }
 
 func checkClusterName(s string) error {
-	if !clusterForm.MatchString(s) {
+	if !clusterForm().MatchString(s) {
 		return fmt.Errorf("%q is not a valid cluster name; use up to 63 lower-case letters, digits, '-' and '_', starting with a letter or digit", s)
 	}
 	return nil
@@ -128,7 +129,7 @@ func checkService(s string) error {
 }
 
 func checkVariable(s string) error {
-	if !variableForm.MatchString(s) {
+	if !variableForm().MatchString(s) {
 		return fmt.Errorf("%q is not a valid environment variable name; write one such as STAGE", s)
 	}
 	return nil

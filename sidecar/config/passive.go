@@ -89,7 +89,7 @@ func passiveWord(into *string) value {
 			if slices.Contains(words, s) {
 				return s, nil
 			}
-			if statusForm.MatchString(s) {
+			if statusForm().MatchString(s) {
 				_, err := parseStatusRanges(s)
 				return s, err
 			}

@@ -29,7 +29,7 @@ func retryWord(into *RetryOn) value {
 			if RetryOn(s) == RetryUnavailable {
 				return RetryUnavailable, nil
 			}
-			if !statusForm.MatchString(s) {
+			if !statusForm().MatchString(s) {
 				return "", fmt.Errorf("%q is not one of %s%s", s, want, spelling.DidYouMean(s, []string{string(RetryUnavailable)}))
 			}
 			ranges, err := parseStatusRanges(s)

@@ -8,9 +8,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+
+	"outrider/sidecar/internal/lazy"
 )
 
 // Secret contains gossip keys of 16, 24 or 32 bytes: the first encrypts, all decrypt. Formatting
@@ -127,16 +128,16 @@ func (r *reader) rejectSecret(root *node) {
 
 // Patterns for the text after the keys secret and drain_token, and for the value of secret_file.
 var (
-	shownSecret = regexp.MustCompile(`\b(?:secret|drain_token)["']?[\t\p{Zs}]*:[\t\p{Zs}]*(.*)`)
-	shownFile   = regexp.MustCompile(`\bsecret_file["']?[\t\p{Zs}]*:[\t\p{Zs}]*["']?([^"',\t\p{Zs}}]*)`)
+	shownSecret = lazy.Regexp(`\b(?:secret|drain_token)["']?[\t\p{Zs}]*:[\t\p{Zs}]*(.*)`)
+	shownFile   = lazy.Regexp(`\bsecret_file["']?[\t\p{Zs}]*:[\t\p{Zs}]*["']?([^"',\t\p{Zs}}]*)`)
 )
 
 // masked replaces a secret in a line with asterisks, without changing the length of the line.
 func masked(line string) string {
-	if m := shownFile.FindStringSubmatchIndex(line); m != nil && isKey(line[m[2]:m[3]]) {
+	if m := shownFile().FindStringSubmatchIndex(line); m != nil && isKey(line[m[2]:m[3]]) {
 		line = line[:m[2]] + strings.Repeat("*", m[3]-m[2]) + line[m[3]:]
 	}
-	if m := shownSecret.FindStringSubmatchIndex(line); m != nil {
+	if m := shownSecret().FindStringSubmatchIndex(line); m != nil {
 		line = line[:m[2]] + strings.Repeat("*", len([]rune(line[m[2]:])))
 	}
 	return line

@@ -73,7 +73,7 @@ func serviceName(into *string) value {
 
 func checkServiceName(s string) error {
 	switch {
-	case !clusterForm.MatchString(s):
+	case !clusterForm().MatchString(s):
 		return fmt.Errorf("%q is not a valid service name; use up to 63 lower-case letters, digits, '-' and '_', starting with a letter or digit", s)
 	case s == "app" || s == OnErrorFail:
 		return fmt.Errorf("a service cannot be called %q, because its callers get a cluster of that name, which is reserved; choose another, such as %q", s, "my-"+s)

@@ -2,11 +2,12 @@ package config
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
+
+	"outrider/sidecar/internal/lazy"
 )
 
-var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+var variableName = lazy.Regexp(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
 // substitute replaces ${VAR}, ${VAR:-default} (used if VAR is unset or empty) and $$ in s, and
 // returns the number of variables. Any other dollar sign is left unchanged.
@@ -45,7 +46,7 @@ func substitute(s string, lookup func(string) (string, bool)) (string, int, erro
 // expand returns the value for the text between the braces.
 func expand(inner string, lookup func(string) (string, bool)) (string, error) {
 	name, fallback, hasFallback := strings.Cut(inner, ":-")
-	if !variableName.MatchString(name) {
+	if !variableName().MatchString(name) {
 		return "", fmt.Errorf("${%s} is not a variable; write ${NAME} or ${NAME:-default}, or $$ for a literal $", inner)
 	}
 	if strings.Contains(fallback, "${") {

@@ -4,10 +4,10 @@ import (
 	"crypto/x509"
 	"fmt"
 	"net/url"
-	"regexp"
 	"strings"
 
 	"outrider/scripting/spelling"
+	"outrider/sidecar/internal/lazy"
 )
 
 // Token says which bearer tokens are valid for req.token(Name).
@@ -58,7 +58,7 @@ func checkKeys(keys string) error {
 
 const tokenPattern = "^[A-Za-z][A-Za-z0-9_-]{0,63}$"
 
-var tokenName = regexp.MustCompile(tokenPattern)
+var tokenName = lazy.Regexp(tokenPattern)
 
 // tokens reads a mapping of names to tokens.
 type tokens struct{ into *[]Token }
@@ -73,7 +73,7 @@ func (t tokens) read(r *reader, path string, n *node) {
 	for _, e := range n.entries {
 		at := join(path, e.key)
 		r.written[at] = e.at
-		if !tokenName.MatchString(e.key) {
+		if !tokenName().MatchString(e.key) {
 			r.faults.add(e.at, at, "%q is not a valid token name; write one such as user, with letters, digits, - and _", e.key)
 		}
 		one := Token{Name: e.key}

@@ -2,13 +2,13 @@ package config
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"outrider/scripting/spelling"
+	"outrider/sidecar/internal/lazy"
 )
 
 // value defines how a key is read from a node, and how the documentation and the JSON Schema
@@ -196,7 +196,7 @@ func number(into *int, low, high int) value {
 
 const durationPattern = `^([0-9]+(\.[0-9]+)?(ns|us|µs|ms|s|m|h))+$`
 
-var durationForm = regexp.MustCompile(durationPattern)
+var durationForm = lazy.Regexp(durationPattern)
 
 func duration(into *time.Duration, low, high time.Duration) value {
 	limits := fmt.Sprintf("%s to %s", formatDuration(low), formatDuration(high))
@@ -235,7 +235,7 @@ func parseDuration(s string, low, high time.Duration) (time.Duration, error) {
 		return 0, fmt.Errorf("%q has no unit; write %ss or %sms", s, s, s)
 	}
 	d, err := time.ParseDuration(s)
-	if err != nil || !durationForm.MatchString(s) {
+	if err != nil || !durationForm().MatchString(s) {
 		return 0, fmt.Errorf("%q is not a duration; write one such as 500ms, 2s or 1m30s", s)
 	}
 	if d < low || d > high {
@@ -292,11 +292,11 @@ func sizeOr(word string, into *int64, low, high int64) value {
 	return inner
 }
 
-var sizeForm = regexp.MustCompile(`^([0-9]{1,9})([A-Za-z]+)$`)
+var sizeForm = lazy.Regexp(`^([0-9]{1,9})([A-Za-z]+)$`)
 
 func parseSize(s string) (int64, error) {
 	units := map[string]int64{"B": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30}
-	parts := sizeForm.FindStringSubmatch(s)
+	parts := sizeForm().FindStringSubmatch(s)
 	if parts == nil {
 		return 0, fmt.Errorf("%q is not a size; write one such as 512B, 64KiB or 1MiB", s)
 	}
@@ -327,14 +327,14 @@ func formatSize(n int64) string {
 
 const percentPattern = `^[0-9]+(\.[0-9]+)?%$`
 
-var percentForm = regexp.MustCompile(percentPattern)
+var percentForm = lazy.Regexp(percentPattern)
 
 // percent reads a percentage as a fraction: 10% is 0.1. high is in percent.
 func percent(into *float64, high float64) value {
 	return scalar[float64]{into: into, kind: fmt.Sprintf("percentage, 0%% to %g%%", high), want: "a percentage such as 10%",
 		accepts: []scalarType{textual}, form: schema{"type": "string", "pattern": percentPattern},
 		parse: func(s string) (float64, error) {
-			if !percentForm.MatchString(s) {
+			if !percentForm().MatchString(s) {
 				return 0, fmt.Errorf("%q is not a percentage; write one such as 10%%", s)
 			}
 			n, err := strconv.ParseFloat(strings.TrimSuffix(s, "%"), 64)

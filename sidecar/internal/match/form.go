@@ -7,8 +7,9 @@ import (
 	"mime"
 	"mime/multipart"
 	"net/url"
-	"regexp"
 	"strings"
+
+	"outrider/sidecar/internal/lazy"
 )
 
 const (
@@ -17,7 +18,7 @@ const (
 )
 
 // formStart matches the beginning of an encoded form.
-var formStart = regexp.MustCompile(`^[\pL\w.%+\[\]~*&$:@/-]{0,200}(?:=|$)`)
+var formStart = lazy.Regexp(`^[\pL\w.%+\[\]~*&$:@/-]{0,200}(?:=|$)`)
 
 func (r *Content) contentType() string {
 	field, _ := r.Header("content-type")
@@ -35,7 +36,7 @@ func (s *search) inForm(r *Content) error {
 		if err := s.inParts(multipart.NewReader(bytes.NewReader(r.Body), boundary)); err != io.EOF { //nolint:errorlint // a wrapped one means a truncated body
 			return fmt.Errorf("its body is not valid %s", multipartForm) // the cause may quote the body
 		}
-	case kind == urlEncoded, formStart.Match(r.Body):
+	case kind == urlEncoded, formStart().Match(r.Body):
 		s.inPairs(r.contentType(), string(r.Body))
 	}
 	return nil

@@ -164,7 +164,7 @@ func (r *Content) isCompressed() bool {
 // recognised by their first bytes, because clients send them with all kinds of Content-Type.
 func (r *Content) MayHaveFields() bool {
 	kind, _ := r.mediaType()
-	return kind == urlEncoded || kind == multipartForm || !strings.HasPrefix(kind, "application/grpc") && (mayBeJSON(r.Body) || formStart.Match(r.Body))
+	return kind == urlEncoded || kind == multipartForm || !strings.HasPrefix(kind, "application/grpc") && (mayBeJSON(r.Body) || formStart().Match(r.Body))
 }
 
 // toUTF8 converts a text, unless it is in UTF-8 whatever its type declares.

@@ -4,9 +4,10 @@ import (
 	"bytes"
 	"encoding/base64"
 	"iter"
-	"regexp"
 	"slices"
 	"strings"
+
+	"outrider/sidecar/internal/lazy"
 )
 
 // Inside base64, a secret is overwritten in place with encodedMark and as many x as it takes. That keeps line
@@ -14,7 +15,7 @@ import (
 // shortest secret, and its digits are the same in both alphabets at every offset.
 const encodedMark = "R3DACT"
 
-var encodedPlaceholder = regexp.MustCompile(encodedMark + `x*`)
+var encodedPlaceholder = lazy.Regexp(encodedMark + `x*`)
 
 // overwriteInBase64 overwrites the secrets that a text has in base64. The result has the same length.
 func overwriteInBase64(text string, secrets []string) string {
@@ -51,7 +52,7 @@ func withoutEncodedLengths(text string) (compared string, found bool) {
 		if d.start < edited.done || !bytes.Contains(d.plain, []byte(encodedMark)) {
 			continue
 		}
-		plain := encodedPlaceholder.ReplaceAllLiteral(bytes.TrimRight(d.plain, "\x00"), []byte(encodedMark))
+		plain := encodedPlaceholder().ReplaceAllLiteral(bytes.TrimRight(d.plain, "\x00"), []byte(encodedMark))
 		end := len(text) - len(strings.TrimLeft(text[d.end:], "=\r\n"))
 		edited.replace(d.start, len(strings.TrimRight(text[:end], "\r\n")), base64.RawURLEncoding.EncodeToString(plain))
 	}
@@ -124,10 +125,10 @@ func anyBreak(int, string) bool { return true }
 // isWrapped continues a run where encoders wrap their lines, unless a key follows, as in YAML. Text that is
 // taken for a part of the run would decode differently after secrets of different lengths.
 func isWrapped(width int, rest string) bool {
-	return (width == 60 || width == 64 || width == 76) && !leadingKey.MatchString(rest[:min(width, len(rest))])
+	return (width == 60 || width == 64 || width == 76) && !leadingKey().MatchString(rest[:min(width, len(rest))])
 }
 
-var leadingKey = regexp.MustCompile(`^(?:- |[\w/-]+:\s)`)
+var leadingKey = lazy.Regexp(`^(?:- |[\w/-]+:\s)`)
 
 // writeChanges writes the digits in which d.plain differs from the text into a copy of that text.
 func (d decoding) writeChanges(to []byte, text string) {
@@ -153,7 +154,7 @@ func standardDigit(c byte) byte {
 }
 
 // lineBreaks matches line breaks, which may be escaped, and the indentation after them.
-var lineBreaks = regexp.MustCompile(`^(?:(?:[\r\n]|\\[rn]|&#(?:1[03]|x[AaDd]);)[ \t]*)+`)
+var lineBreaks = lazy.Regexp(`^(?:(?:[\r\n]|\\[rn]|&#(?:1[03]|x[AaDd]);)[ \t]*)+`)
 
 // afterLineBreaks returns the position after the line breaks that begin at a position, if any do.
 func afterLineBreaks(text string, at int) int {
@@ -161,5 +162,5 @@ func afterLineBreaks(text string, at int) int {
 	if at == len(text) || strings.IndexByte("\r\n\\&", text[at]) < 0 {
 		return at
 	}
-	return at + len(lineBreaks.FindString(text[at:min(at+longest, len(text))]))
+	return at + len(lineBreaks().FindString(text[at:min(at+longest, len(text))]))
 }

@@ -2,11 +2,11 @@ package redact
 
 import (
 	"encoding/base64"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
 	"outrider/sidecar/internal/charset"
+	"outrider/sidecar/internal/lazy"
 )
 
 // maxDepth limits how many formats inside each other are parsed. Deeper ones are searched as text.
@@ -71,11 +71,11 @@ func (f Filter) lines(body string) string {
 }
 
 // Libraries write boundaries with characters that need quotes, and without the quotes.
-var boundaryParameter = regexp.MustCompile(`(?is)^\s*multipart/.*?;\s*boundary=(?:"([^"]+)"|([^;\s]+))`)
+var boundaryParameter = lazy.Regexp(`(?is)^\s*multipart/.*?;\s*boundary=(?:"([^"]+)"|([^;\s]+))`)
 
 // Boundary returns the boundary of a multipart type, or "" for another type.
 func Boundary(contentType string) string {
-	if m := boundaryParameter.FindStringSubmatch(contentType); m != nil {
+	if m := boundaryParameter().FindStringSubmatch(contentType); m != nil {
 		return m[1] + m[2]
 	}
 	return ""
@@ -91,21 +91,21 @@ func (f Filter) multipart(boundary, body string) string {
 }
 
 var (
-	emptyLine  = regexp.MustCompile(`\n\r?\n`)
-	headerLine = regexp.MustCompile(`(?m)^([\w-]+):[ \t]*([^\r\n]*)`)
-	partName   = regexp.MustCompile(`(?i)[; ]name="?([^";]*)`)
+	emptyLine  = lazy.Regexp(`\n\r?\n`)
+	headerLine = lazy.Regexp(`(?m)^([\w-]+):[ \t]*([^\r\n]*)`)
+	partName   = lazy.Regexp(`(?i)[; ]name="?([^";]*)`)
 )
 
 // part filters header fields and the content after them: a part of a body, or a message in a batch.
 func (f Filter) part(part string) string {
 	f.depth++
 	head, content := part, ""
-	if end := emptyLine.FindStringIndex(part); end != nil {
+	if end := emptyLine().FindStringIndex(part); end != nil {
 		head, content = part[:end[1]], part[end[1]:]
 	}
 	fields := map[string]string{}
 	edited := splice{text: head}
-	for _, m := range headerLine.FindAllStringSubmatchIndex(head, -1) {
+	for _, m := range headerLine().FindAllStringSubmatchIndex(head, -1) {
 		name, value := head[m[2]:m[3]], head[m[4]:m[5]]
 		fields[strings.ToLower(name)] = value
 		edited.replace(m[4], m[5], f.Field(name, value))
@@ -119,7 +119,7 @@ func (f Filter) part(part string) string {
 }
 
 func (f Filter) partContent(fields map[string]string, content string) string {
-	if name := partName.FindStringSubmatch(fields["content-disposition"]); name != nil && f.names.role(name[1]) != data {
+	if name := partName().FindStringSubmatch(fields["content-disposition"]); name != nil && f.names.role(name[1]) != data {
 		return f.under(name[1]).value(f.names.role(name[1]), content)
 	}
 	if strings.EqualFold(fields["content-transfer-encoding"], "base64") {

@@ -46,9 +46,9 @@ func (f Filter) value(of role, value string) string {
 		return mask
 	case value == "":
 		return ""
-	case of == credential && !f.names.version1 && testCard.MatchString(value):
+	case of == credential && !f.names.version1 && testCard().MatchString(value):
 		return f.by.search(value, f.sized)
-	case of == credential && f.found != nil && idempotencyToken.MatchString(f.name):
+	case of == credential && f.found != nil && idempotencyToken().MatchString(f.name):
 		return f.idempotencyToken(value)
 	case of != data && f.names.comparing:
 		if f.name != "" {

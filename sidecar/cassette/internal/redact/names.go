@@ -1,10 +1,10 @@
 package redact
 
 import (
-	"regexp"
 	"strings"
 
 	"outrider/scripting/secret"
+	"outrider/sidecar/internal/lazy"
 )
 
 // role classifies a value by its name. A higher one takes precedence.
@@ -46,18 +46,18 @@ func (n Names) Ignores(name string) bool { return n.ignore.has(name) }
 
 // These match folded names.
 var (
-	pageToken = regexp.MustCompile(`(?:paging|prev|previous|forward|backward|continue|skip|delta|scroll|resume|resumption|starting|sequence|marker|offset)token$`)
+	pageToken = lazy.Regexp(`(?:paging|prev|previous|forward|backward|continue|skip|delta|scroll|resume|resumption|starting|sequence|marker|offset)token$`)
 	// description matches the members that accompany a credential in its object, such as Credentials.Expiration.
-	description = regexp.MustCompile(`^(?:expir|created|updated|issued)|type$|^(?:kind|object|(?:user|display)?name|user(?:id)?|email|description|scopes?|roles?|status|` +
+	description = lazy.Regexp(`^(?:expir|created|updated|issued)|type$|^(?:kind|object|(?:user|display)?name|user(?:id)?|email|description|scopes?|roles?|status|` +
 		`method|mode|scheme|alg(?:orithm)?|provider|issuer|audience|host|port|ttl|region|arn|version|amount|currency)$`)
 )
 
 var (
 	// idempotencyToken matches the names of values that a client chooses, often the id of its order. The
 	// spelling counts: the client_token of Vault is a credential.
-	idempotencyToken = regexp.MustCompile(`^(?:ClientToken|CreationToken|[cC]lientRequestToken|(?i:idempotency_?token))$`)
+	idempotencyToken = lazy.Regexp(`^(?:ClientToken|CreationToken|[cC]lientRequestToken|(?i:idempotency_?token))$`)
 	// testCard matches the published test tokens of Stripe, which select the result of a payment.
-	testCard = regexp.MustCompile(`^(?:tok|pm_card)_(?:[a-z]{2}|(?:visa|mastercard|amex|discover|diners|jcb|unionpay|charge|radar|riskLevel|cvc|avs|` +
+	testCard = lazy.Regexp(`^(?:tok|pm_card)_(?:[a-z]{2}|(?:visa|mastercard|amex|discover|diners|jcb|unionpay|charge|radar|riskLevel|cvc|avs|` +
 		`create|threeDSecure2?|authentication|bypassPending|refund|pendingRefund)[A-Za-z_]*)$`)
 )
 
@@ -80,7 +80,7 @@ func (n Names) roleIf(isSecret bool, name string) role {
 		return listed
 	case n.version1:
 		return credential
-	case n.secret.Exempt(lastPart(name)), pageToken.MatchString(secret.Fold(name)):
+	case n.secret.Exempt(lastPart(name)), pageToken().MatchString(secret.Fold(name)):
 		return data
 	}
 	return credential
@@ -89,7 +89,7 @@ func (n Names) roleIf(isSecret bool, name string) role {
 // memberRole returns the role of a member of a JSON object. All that a credential contains is
 // secret, except for what describes it.
 func (n Names) memberRole(name string, object role) role {
-	if object != ignored && !n.version1 && (n.secret.Exempt(name) || object == credential && description.MatchString(secret.Fold(name))) {
+	if object != ignored && !n.version1 && (n.secret.Exempt(name) || object == credential && description().MatchString(secret.Fold(name))) {
 		return n.role(name)
 	}
 	return max(object, n.role(name))

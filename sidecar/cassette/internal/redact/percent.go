@@ -2,10 +2,11 @@ package redact
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"outrider/sidecar/internal/lazy"
 )
 
 // percentDecoded is a text whose valid escapes are decoded.
@@ -51,16 +52,16 @@ func (d percentDecoded) encode(text string) string {
 }
 
 var (
-	encodedSyntax = regexp.MustCompile(`%(?:3[DdEe]|40|2[025])`) // a space, or one of =>@"%
-	encodedWord   = regexp.MustCompile(`[\w.~+/!*()-]*%[\w.~+/!*()%-]+`)
+	encodedSyntax = lazy.Regexp(`%(?:3[DdEe]|40|2[025])`) // a space, or one of =>@"%
+	encodedWord   = lazy.Regexp(`[\w.~+/!*()-]*%[\w.~+/!*()%-]+`)
 )
 
 // encoded filters the percent-encoded parts of a text, such as a URL in a URL.
 func (f Filter) encoded(s string) string {
-	if f.depth++; f.depth > maxDepth || f.sized || !encodedSyntax.MatchString(s) {
+	if f.depth++; f.depth > maxDepth || f.sized || !encodedSyntax().MatchString(s) {
 		return s
 	}
-	return encodedWord.ReplaceAllStringFunc(s, func(word string) string {
+	return encodedWord().ReplaceAllStringFunc(s, func(word string) string {
 		decoded := decodePercent(word)
 		if clean := f.value(data, decoded.text); clean != decoded.text {
 			return decoded.encode(clean)

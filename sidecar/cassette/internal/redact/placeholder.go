@@ -2,10 +2,11 @@ package redact
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"outrider/sidecar/internal/lazy"
 )
 
 // A placeholder is a mark, a number of eight digits, and padding.
@@ -22,12 +23,12 @@ const (
 )
 
 var (
-	anyPlaceholder   = regexp.MustCompile(placeholderForm)
-	wholePlaceholder = regexp.MustCompile(`^(?:` + prefixForm + `|eyJ[\w-]+\.[\w-]+\.)?` + placeholderForm + `$`)
-	wholeJWT         = regexp.MustCompile(`^` + jwtForm + `$`)
-	wholeUUID        = regexp.MustCompile(`^[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$`)
-	wholeHex         = regexp.MustCompile(`^[[:xdigit:]]{16,}$`)
-	keyPrefix        = regexp.MustCompile(`^` + prefixForm)
+	anyPlaceholder   = lazy.Regexp(placeholderForm)
+	wholePlaceholder = lazy.Regexp(`^(?:` + prefixForm + `|eyJ[\w-]+\.[\w-]+\.)?` + placeholderForm + `$`)
+	wholeJWT         = lazy.Regexp(`^` + jwtForm + `$`)
+	wholeUUID        = lazy.Regexp(`^[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$`)
+	wholeHex         = lazy.Regexp(`^[[:xdigit:]]{16,}$`)
+	keyPrefix        = lazy.Regexp(`^` + prefixForm)
 )
 
 // placeholder returns the placeholder with a number, in the form of a value.
@@ -36,12 +37,12 @@ func placeholder(number int, value string) string {
 	case isDigits(value):
 		digits := fmt.Sprintf("%0*d", len(value), number)
 		return "1" + digits[len(digits)-len(value)+1:]
-	case wholeUUID.MatchString(value):
+	case wholeUUID().MatchString(value):
 		return numbered(uuidMark, number)
-	case wholeHex.MatchString(value):
+	case wholeHex().MatchString(value):
 		return pad(numbered(hexMark, number), "f", len(value))
-	case keyPrefix.MatchString(value): // with its full length, secret scanners would take it for a key
-		return keyPrefix.FindString(value) + numbered(textMark, number)
+	case keyPrefix().MatchString(value): // with its full length, secret scanners would take it for a key
+		return keyPrefix().FindString(value) + numbered(textMark, number)
 	}
 	mark := numbered(textMark, number)
 	unpadded := strings.TrimSuffix(strings.TrimSuffix(value, "="), "=") // base64 decodes to as many bytes
@@ -72,7 +73,7 @@ func Placeholders(text string) (all []int) {
 	if !hasMark(text) {
 		return nil
 	}
-	for _, m := range anyPlaceholder.FindAllStringSubmatch(text, -1) {
+	for _, m := range anyPlaceholder().FindAllStringSubmatch(text, -1) {
 		number, _ := strconv.Atoi(m[1] + m[2] + m[3]) // eight digits
 		all = append(all, number)
 	}
@@ -84,12 +85,12 @@ func WithoutNumbers(text string) string {
 	if !hasMark(text) {
 		return text
 	}
-	return anyPlaceholder.ReplaceAllLiteralString(text, Wildcard)
+	return anyPlaceholder().ReplaceAllLiteralString(text, Wildcard)
 }
 
 // Sizes returns the lengths of the placeholders in a text.
 func Sizes(text string) (all []int) {
-	for _, found := range anyPlaceholder.FindAllString(text, -1) {
+	for _, found := range anyPlaceholder().FindAllString(text, -1) {
 		all = append(all, len(found))
 	}
 	return all
@@ -110,7 +111,7 @@ type Label struct {
 func Labels(text string) (all []Label) {
 	inValue := func(r rune) bool { return isAlphanumeric(r) || strings.ContainsRune("_.-", r) }
 	seen := map[int]bool{}
-	for _, at := range anyPlaceholder.FindAllStringIndex(text, -1) {
+	for _, at := range anyPlaceholder().FindAllStringIndex(text, -1) {
 		before := strings.TrimRightFunc(strings.TrimRightFunc(text[:at[0]], inValue), func(r rune) bool { return !inValue(r) })
 		if number := Placeholders(text[at[0]:at[1]])[0]; !seen[number] {
 			seen[number] = true

@@ -37,11 +37,11 @@ func (n numberer) number(value string) int { return n.vault.number(value, n.purp
 
 func (n numberer) named(value string, sized bool) string {
 	switch {
-	case wholePlaceholder.MatchString(value):
+	case wholePlaceholder().MatchString(value):
 		return value
 	case sized:
 		return sizedPlaceholder(n.number(value), len(value))
-	case wholeJWT.MatchString(value):
+	case wholeJWT().MatchString(value):
 		return n.jwt(value)
 	}
 	return placeholder(n.number(value), value)

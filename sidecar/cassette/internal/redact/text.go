@@ -6,44 +6,45 @@ import (
 	"strings"
 
 	"outrider/scripting/secret"
+	"outrider/sidecar/internal/lazy"
 )
 
 // In these patterns, the first group is a name and the second one its value.
 var (
-	element = regexp.MustCompile(`<(?:[\w-]+:)?([\w.-]+)(?:\s[^<>]*)?>([^<>]*[^<>\s][^<>]*)</`)
-	cdata   = regexp.MustCompile(`(?s)<(?:[\w-]+:)?([\w.-]+)(?:\s[^<>]*)?>\s*<!\[CDATA\[(.*?)\]\]>`)
+	element = lazy.Regexp(`<(?:[\w-]+:)?([\w.-]+)(?:\s[^<>]*)?>([^<>]*[^<>\s][^<>]*)</`)
+	cdata   = lazy.Regexp(`(?s)<(?:[\w-]+:)?([\w.-]+)(?:\s[^<>]*)?>\s*<!\[CDATA\[(.*?)\]\]>`)
 	// member finds JSON that does not parse: it is incomplete, or part of a page or a script.
-	member = regexp.MustCompile(`"([\w.\-\[\]]+)"\s*:\s*"((?:[^"\\]|\\.)+)`)
+	member = lazy.Regexp(`"([\w.\-\[\]]+)"\s*:\s*"((?:[^"\\]|\\.)+)`)
 )
 
 // privateKey matches a key in PEM format, whose line breaks may be escaped. The group is its content.
-var privateKey = regexp.MustCompile(`-----BEGIN [A-Z0-9 ]*PRIVATE KEY(?: BLOCK)?-----(?:` + lineBreak + `|[\w-]+: [^\n\\]*)*` +
+var privateKey = lazy.Regexp(`-----BEGIN [A-Z0-9 ]*PRIVATE KEY(?: BLOCK)?-----(?:` + lineBreak + `|[\w-]+: [^\n\\]*)*` +
 	`([A-Za-z0-9+/=]{16,}(?:` + lineBreak + `+[A-Za-z0-9+/=]+)*)`)
 
 const lineBreak = `(?:\s|\\[rn/]|&#\w+;)`
 
 var (
-	userinfo = regexp.MustCompile(`://([^\s:/?#"'<>\\]*):([^\s/?#"'<>\\]*)@`)
+	userinfo = lazy.Regexp(`://([^\s:/?#"'<>\\]*):([^\s/?#"'<>\\]*)@`)
 	// assigned is the value after "name=" in a URL or an attribute.
-	assigned = regexp.MustCompile(`^(?:"([^"<>\r\n]+)"|'([^'<>\r\n]+)'|([^=&#;,\s"'<>\\\x00-\x1f][^&#;,\s"'<>\\\x00-\x1f]*))`)
+	assigned = lazy.Regexp(`^(?:"([^"<>\r\n]+)"|'([^'<>\r\n]+)'|([^=&#;,\s"'<>\\\x00-\x1f][^&#;,\s"'<>\\\x00-\x1f]*))`)
 )
 
 // text filters a text of unknown structure.
 func (f Filter) text(s string) string {
 	s = f.encoded(f.parameters(f.by.search(f.privateKeys(s), f.sized)))
 	if strings.Contains(s, "</") {
-		s = f.matches(s, element, escaping{html.UnescapeString, html.EscapeString}, f.names.containers(s))
+		s = f.matches(s, element(), escaping{html.UnescapeString, html.EscapeString}, f.names.containers(s))
 	}
 	if strings.Contains(s, "<![CDATA[") {
-		s = f.matches(s, cdata, verbatim, f.names.containers(s))
+		s = f.matches(s, cdata(), verbatim, f.names.containers(s))
 	}
-	s = f.under("").passwords(f.matches(s, member, escaping{unescapeJSON, escapeJSON}, nil))
+	s = f.under("").passwords(f.matches(s, member(), escaping{unescapeJSON, escapeJSON}, nil))
 	return secret.ReplaceTokens(s, func(token string) string { return f.by.token(token, f.sized) })
 }
 
 func (f Filter) privateKeys(s string) string {
 	edited := splice{text: s}
-	for _, m := range privateKey.FindAllStringSubmatchIndex(s, -1) {
+	for _, m := range privateKey().FindAllStringSubmatchIndex(s, -1) {
 		edited.replace(m[2], m[3], f.by.named(s[m[2]:m[3]], f.sized))
 	}
 	return edited.String()
@@ -63,7 +64,7 @@ func (f Filter) parameters(s string) string {
 		if of == data {
 			continue
 		}
-		if m := assigned.FindStringSubmatchIndex(after); m != nil && (m[6] < 0 || !f.isCode(after[m[6]:m[7]])) {
+		if m := assigned().FindStringSubmatchIndex(after); m != nil && (m[6] < 0 || !f.isCode(after[m[6]:m[7]])) {
 			from, to := max(m[2], m[4], m[6]), max(m[3], m[5], m[7]) // of the group that has matched
 			edited.replace(at+from, at+to, f.escaped(of, after[from:to], percent))
 			at += to
@@ -102,7 +103,7 @@ func (f Filter) passwords(s string) string {
 		return s
 	}
 	edited := splice{text: s}
-	for _, m := range userinfo.FindAllStringSubmatchIndex(s, -1) {
+	for _, m := range userinfo().FindAllStringSubmatchIndex(s, -1) {
 		user, password := s[m[2]:m[3]], s[m[4]:m[5]]
 		if password == "" {
 			edited.replace(m[2], m[3], f.escaped(credential, user, percent))

@@ -1,8 +1,8 @@
 package redact
 
-import "regexp"
+import "outrider/sidecar/internal/lazy"
 
-var tag = regexp.MustCompile(`<(/?)(?:[\w-]+:)?([\w.-]+)(?:\s[^<>]*[^<>/]|\s)?>`)
+var tag = lazy.Regexp(`<(/?)(?:[\w-]+:)?([\w.-]+)(?:\s[^<>]*[^<>/]|\s)?>`)
 
 // container is the content of an XML element whose role extends to the elements in it.
 type container struct {
@@ -18,7 +18,7 @@ func (n Names) containers(text string) (all []container) {
 	}
 	open := map[string]int{}
 	for at := 0; ; {
-		m := tag.FindStringSubmatchIndex(text[at:])
+		m := tag().FindStringSubmatchIndex(text[at:])
 		if m == nil {
 			return all
 		}
