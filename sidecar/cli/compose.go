@@ -26,6 +26,8 @@ type composeOptions struct {
 	capture  *bool    // capture redirects the ports of the apps. If it is nil, each keeps what it has.
 	gossip   *bool    // gossip lets separate sidecars share health. If it is nil, the project keeps what it has.
 
+	startInterval *bool // startInterval slows health checks down after a start. If it is nil, init chooses.
+
 	captured map[string]int // captured is the result of capturePorts.
 }
 
@@ -94,13 +96,14 @@ func (a composeOptions) parseTargets() ([]compose.Target, error) {
 
 // tool returns the compose that the file is written for.
 func (a composeOptions) tool(ctx context.Context) composeTool {
+	e := findEngine()
 	switch {
 	case a.legacy:
-		return composeTool{"docker-compose", "1"}
+		return composeTool{engine: e, command: "docker-compose", version: "1"}
 	case a.current:
-		return composeTool{"docker compose", "2.24.4"}
+		return composeTool{engine: e, command: e.compose(), version: "2.24.4"}
 	}
-	return findCompose(ctx)
+	return findCompose(ctx, e)
 }
 
 // sidecarForm is a way to attach sidecars, and the folder of its files in [starter].
@@ -134,8 +137,8 @@ func (a composeOptions) override(ctx context.Context, project composeProject, ta
 	o := compose.Options{
 		Legacy: !project.tool.removesKeys(), Underscores: project.tool.isBefore(2, 8, 0), Command: project.detached(), Folder: "./outrider",
 		Files: project.files[1:], Variables: project.variables, App: a.command, Admin: adminPorts(file, targets),
-		ShareHost: true, Capture: a.captured, Earlier: earlierFiles(project),
-		Inspect: func(name string) (compose.Image, error) { return inspectImage(ctx, name) },
+		ShareHost: true, Capture: a.captured, Earlier: earlierFiles(project), StartInterval: a.wantsStartInterval(ctx, project),
+		Inspect: func(name string) (compose.Image, error) { return project.tool.engine.inspectImage(ctx, name) },
 	}
 	if o.Outbound, err = a.outboundListeners(file, targets); err != nil {
 		return nil, err
@@ -155,6 +158,11 @@ func (a composeOptions) override(ctx context.Context, project composeProject, ta
 	if err != nil {
 		return nil, err
 	}
+	if err := a.checkStartInterval(project, override); err != nil {
+		return nil, err
+	}
+	o.StartInterval = o.StartInterval && hasHolder(override)
+	override.Notes = append(override.Notes, a.startIntervalNotes(project, o.StartInterval)...)
 	override.Text = a.inEffect(o).withCommands(override.Text, project)
 	return override, nil
 }

@@ -30,6 +30,7 @@ func (a composeOptions) commandLine() string {
 	addIf(a.services, "--services")
 	addSwitch("--capture", a.capture)
 	addSwitch("--gossip", a.gossip)
+	addSwitch("--start-interval", a.startInterval)
 	addIf(a.outbound, "--outbound")
 	for _, file := range a.files {
 		words = append(words, "-f", file)
@@ -46,12 +47,15 @@ func (a composeOptions) commandLine() string {
 // from an earlier one, or from the installed compose. A setting of only some services is in their outrider.yaml.
 func (a composeOptions) inEffect(o compose.Options) composeOptions {
 	a.force, a.legacy, a.current = true, o.Legacy, !o.Legacy
-	a.capture, a.gossip, a.outbound = nil, nil, len(o.Outbound) == len(a.targets)
+	a.capture, a.gossip, a.startInterval, a.outbound = nil, nil, nil, len(o.Outbound) == len(a.targets)
 	if len(o.Capture) == len(a.targets) {
 		a.capture = new(true)
 	}
 	if o.Gossip {
 		a.gossip = new(true)
+	}
+	if o.StartInterval {
+		a.startInterval = new(true)
 	}
 	return a
 }
@@ -59,7 +63,7 @@ func (a composeOptions) inEffect(o compose.Options) composeOptions {
 // withCommands adds the commands that a teammate needs below the first line of an override file.
 func (a composeOptions) withCommands(text []byte, project composeProject) []byte {
 	first, rest, _ := bytes.Cut(text, []byte("\n"))
-	image, purpose := imageStep(project.variables["OUTRIDER_IMAGE"])
+	image, purpose := project.imageStep()
 	return fmt.Appendf(nil, "%s\n# To write it again: %s\n# Before the first start: %s  # %s\n%s", first, a.commandLine(), image, purpose, rest)
 }
 

@@ -22,7 +22,7 @@ func orEarlier(flag *bool, earlier bool) bool {
 }
 
 // earlierService is a service in the override file that init replaces.
-type earlierService struct{ Command, Environment, Volumes any }
+type earlierService struct{ Command, Environment, Volumes, Healthcheck any }
 
 // earlierServices returns none if there is no such file, or if it is not valid.
 func (p composeProject) earlierServices() map[string]earlierService {
@@ -42,6 +42,16 @@ func (p composeProject) wasCaptured(t compose.Target) bool {
 func (p composeProject) hadGossip() bool {
 	for _, s := range p.earlierServices() {
 		if variables, _ := s.Environment.(map[string]any); variables["OUTRIDER_GOSSIP__SECRET_FILE"] == "/outrider-key/gossip.key" {
+			return true
+		}
+	}
+	return false
+}
+
+// hadStartInterval reports whether a separate sidecar in the earlier override file has that key.
+func (p composeProject) hadStartInterval() bool {
+	for name, s := range p.earlierServices() {
+		if check, _ := s.Healthcheck.(map[string]any); check["start_interval"] != nil && strings.HasSuffix(name, compose.Target{}.Sidecar()) {
 			return true
 		}
 	}

@@ -27,7 +27,7 @@ func suggestAttached(cmd *cobra.Command, err error) error {
 	for _, file := range files {
 		line := shellLine(slices.Concat(strings.Fields(cmd.CommandPath()), []string{"-c", file}, givenArguments(cmd)))
 		if readAttached(file).Service != nil {
-			inContainer := []string{"docker", "compose", "exec", filepath.Base(filepath.Dir(file)), "/outrider/outrider", cmd.Name()}
+			inContainer := []string{string(findEngine()), "compose", "exec", filepath.Base(filepath.Dir(file)), "/outrider/outrider", cmd.Name()}
 			line += "      needs the gossip key; if only the container has it: " + shellLine(append(inContainer, givenArguments(cmd)...))
 		}
 		lines = append(lines, line)

@@ -169,6 +169,9 @@ func (p composeProject) notes() []string {
 	if p.attached() != p.tool.command && p.detached() == p.tool.command {
 		notes = append(notes, fmt.Sprintf("compose does not find %s by itself, and a plain `up` would detach the sidecars; to need no -f, write into .env: COMPOSE_FILE=%s", p.output, strings.Join(all, p.separator())))
 	}
+	if p.tool.isPodmanCompose && !p.tool.removesKeys() {
+		notes = append(notes, fmt.Sprintf("podman-compose %s may fail on this file; install 1.6 or Docker Compose, and run init again with --force", p.tool.version))
+	}
 	if p.tool.version == "" {
 		notes = append(notes, "compose was not found here, so the file is for Docker Compose 2.24.4 or newer; --compose-v1 writes one for docker-compose 1.x")
 	}

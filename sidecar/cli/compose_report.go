@@ -61,7 +61,7 @@ func printList(out io.Writer, heading string, lines []string) {
 
 // steps returns the commands that attach the sidecars.
 func (r composeReport) steps() []string {
-	command, purpose := imageStep(r.project.variables["OUTRIDER_IMAGE"])
+	command, purpose := r.project.imageStep()
 	steps := append(r.permissionSteps(), command+"      "+purpose)
 	var moved []string
 	for _, t := range r.named {
@@ -69,7 +69,10 @@ func (r composeReport) steps() []string {
 			moved = append(moved, t.Service)
 		}
 	}
-	if len(moved) > 0 {
+	switch {
+	case r.project.tool.engine == podman && r.sharedNetwork():
+		steps = append(steps, r.project.attached()+" down --remove-orphans      Podman cannot replace a container whose network others have joined")
+	case len(moved) > 0:
 		steps = append(steps, fmt.Sprintf("%s stop %s      its ports and names move to another container", r.project.attached(), strings.Join(moved, " ")))
 	}
 	up := r.project.attached() + " up -d"
@@ -77,6 +80,11 @@ func (r composeReport) steps() []string {
 		up += " --remove-orphans"
 	}
 	return append(steps, up)
+}
+
+// sharedNetwork reports whether a container of the earlier override file has joined the network of another.
+func (r composeReport) sharedNetwork() bool {
+	return strings.Contains(string(r.replaced), `network_mode: "service:`)
 }
 
 // permissionSteps returns what lets a sidecar read its files as another user, if a strict umask prevents that.
@@ -149,16 +157,16 @@ func (r composeReport) checks() (lines []string) {
 	return lines
 }
 
-// imageStep returns the command that provides the sidecar's image, with its purpose. The name may be empty.
-func imageStep(name string) (command, purpose string) {
-	name = shellArgument(cmp.Or(name, "outrider"))
+// imageStep returns the command that provides the sidecar's image, with its purpose.
+func (p composeProject) imageStep() (command, purpose string) {
+	e, name := p.tool.engine, shellArgument(cmp.Or(p.variables["OUTRIDER_IMAGE"], "outrider"))
 	switch _, err := image.Program(); {
 	case strings.Contains(name, "/"):
-		return "docker pull " + name, "gets the sidecar's image, unless you have it"
+		return string(e) + " pull " + name, "gets the sidecar's image, unless you have it"
 	case err == nil:
-		return "outrider image | docker build -t " + name + " -", "builds the sidecar's image, unless you have it in this version"
+		return "outrider image | " + e.build() + " -t " + name + " -", "builds the sidecar's image, unless you have it in this version"
 	}
-	return "docker build -t " + name + " CLONE", "builds the sidecar's image; CLONE is the folder or URL of Outrider's repository"
+	return e.build() + " -t " + name + " CLONE", "builds the sidecar's image; CLONE is the folder or URL of Outrider's repository"
 }
 
 // testedServices returns the services that a test run has to name. An app that owns its network does not start

@@ -62,7 +62,7 @@ app also gets the variables that send all its HTTP and HTTPS calls through the s
 			if len(args) > 1 {
 				return fmt.Errorf("%q: only one folder can be given", args[1])
 			}
-			a.capture, a.gossip = givenSwitch(cmd, "capture"), givenSwitch(cmd, "gossip")
+			a.capture, a.gossip, a.startInterval = givenSwitch(cmd, "capture"), givenSwitch(cmd, "gossip"), givenSwitch(cmd, "start-interval")
 			if len(a.targets) > 0 {
 				if len(args) > 0 {
 					return fmt.Errorf("%q: with --compose everything is written next to the compose file, which -f names", args[0])
@@ -73,8 +73,8 @@ app also gets the variables that send all its HTTP and HTTPS calls through the s
 			if len(a.command) > 0 {
 				return errors.New("a command requires its service: --compose SERVICE:PORT -- COMMAND")
 			}
-			if len(a.files) > 0 || a.services || a.output != "" || a.legacy || a.current || a.outbound || a.capture != nil || a.gossip != nil {
-				return errors.New("-f, --services, --output, --outbound, --capture, --gossip, --compose-v1 and --compose-v2 require --compose SERVICE:PORT")
+			if len(a.files) > 0 || a.services || a.output != "" || a.legacy || a.current || a.outbound || a.capture != nil || a.gossip != nil || a.startInterval != nil {
+				return errors.New("-f, --services, --output, --outbound, --capture, --gossip, --start-interval, --compose-v1 and --compose-v2 require --compose SERVICE:PORT")
 			}
 			folder := "."
 			if len(args) > 0 {
@@ -91,6 +91,7 @@ app also gets the variables that send all its HTTP and HTTPS calls through the s
 	cmd.Flags().BoolVar(&a.outbound, "outbound", false, "with --compose: send the app's HTTP and HTTPS calls through the sidecar")
 	cmd.Flags().Bool("capture", false, "with --compose: other containers' connections to PORT pass the sidecar; stays on until --capture=false")
 	cmd.Flags().Bool("gossip", false, "with --compose: the sidecars share the health of their backends; stays on until --gossip=false")
+	cmd.Flags().Bool("start-interval", false, "with --compose: frequent health checks only during a start; stays on until --start-interval=false (default: on for a new file, with Docker 25 or newer)")
 	cmd.Flags().BoolVar(&a.legacy, "compose-v1", false, "for docker-compose 1.x (default: for the compose that is installed)")
 	cmd.Flags().BoolVar(&a.current, "compose-v2", false, "for Docker Compose 2.24.4 or newer")
 	cmd.MarkFlagsMutuallyExclusive("compose-v1", "compose-v2")

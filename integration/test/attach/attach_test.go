@@ -2,6 +2,7 @@ package attach_test
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -192,4 +193,19 @@ func load(t *testing.T, dir string) *types.Project {
 		t.Fatal(err)
 	}
 	return p
+}
+
+func TestComposeReadsTheStartInterval(t *testing.T) {
+	for _, capture := range []string{"--capture", "--capture=false"} {
+		p := load(t, attached(t, "compose.yaml", projects()["anchors"], "--compose-v2", "--start-interval", capture))
+		for _, name := range []string{"shop-network", "shop-outrider"} {
+			c := p.Services[name].HealthCheck
+			if c == nil || fmt.Sprint(c.Interval, c.StartPeriod, c.StartInterval) != "30s 1m0s 1s" {
+				t.Errorf("with %s, %s has the health check %+v", capture, name, c)
+			}
+		}
+		if c := p.Services["shop"].HealthCheck; c != nil {
+			t.Errorf("with %s, the app has got the health check %+v", capture, c)
+		}
+	}
 }

@@ -91,7 +91,7 @@ func writeFile(t *testing.T, path, text string) {
 func initIn(t *testing.T, dir string, arguments ...string) (string, error) {
 	t.Helper()
 	bin := t.TempDir()
-	writeFile(t, filepath.Join(bin, "docker"), "#!/bin/sh\n"+`[ $1 = image ] && echo '{"Entrypoint": ["entry"], "Cmd": ["serve", "$HOME"]}'`)
+	writeFile(t, filepath.Join(bin, "docker"), "#!/bin/sh\n"+`[ $1 = image ] && echo '{"Config": {"Entrypoint": ["entry"], "Cmd": ["serve", "$HOME"]}}'`)
 	command := exec.Command(binary, append([]string{"init"}, arguments...)...)
 	command.Dir, command.Env = dir, append(os.Environ(), "PATH="+bin)
 	text, err := command.CombinedOutput()

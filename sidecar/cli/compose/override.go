@@ -86,6 +86,8 @@ type Options struct {
 	Capture map[string]int
 	// Gossip lets the sidecars of [Make] share health.
 	Gossip bool
+	// StartInterval makes the health checks of a [Holder] and its sidecar frequent only during a start. It needs Docker 25.
+	StartInterval bool
 	// Admin has the admin port of each service whose sidecar is configured already.
 	Admin map[string]int
 	// ShareHost lets several projects run on one host: the published ports of sidecars depend on the

@@ -29,8 +29,14 @@ func write(plans []plan, comments []string, o Options) ([]byte, error) {
 			volumes = volumes.with(p.Sidecar(), nil).with(p.Authority(), nil)
 		}
 	}
+	var intervals string
+	if o.StartInterval { // each check starts a process, which costs far more than an idle sidecar
+		intervals = "interval: 30s, start_period: 1m, start_interval: 1s"
+	}
 	var text bytes.Buffer
-	err = page.Execute(&text, map[string]any{"Plans": plans, "Folder": o.Folder, "Header": header(names, comments, o), "Legacy": o.Legacy, "KeyProvider": keyService})
+	err = page.Execute(&text, map[string]any{
+		"Plans": plans, "Folder": o.Folder, "Header": header(names, comments, o), "Legacy": o.Legacy, "KeyProvider": keyService, "Intervals": intervals,
+	})
 	if len(volumes) > 0 {
 		text.WriteString("\nvolumes:" + block(volumes, "  ") + "\n")
 	}
@@ -180,10 +186,12 @@ services:
     cap_drop: [ALL]
     cap_add: [NET_ADMIN]
     security_opt: ["no-new-privileges:true"]
-    healthcheck: { test: [CMD, /outrider, hold, --check], interval: 2s, timeout: 30s } # the app waits for it
+{{- template "remedy" $ }}
+    healthcheck: { test: [CMD, /outrider, hold, --check], {{ or $.Intervals "interval: 2s" }}, timeout: 30s } # the app waits for it
 {{- else }}
     command: [hold]{{ .Moved }}
-    healthcheck: { test: [CMD, /outrider, version], interval: 5s, timeout: 30s } # "up --wait" fails on a disabled one
+{{- template "remedy" $ }}
+    healthcheck: { test: [CMD, /outrider, version], {{ or $.Intervals "interval: 5s" }}, timeout: 30s } # "up --wait" fails on a disabled one
 {{- end }}
     restart: unless-stopped{{ .Profiles }}
 
@@ -212,6 +220,9 @@ services:
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
+{{- if and .Held $.Intervals }}{{ template "remedy" $ }}
+    healthcheck: { {{ $.Intervals }} }
+{{- end }}
     stop_grace_period: 12s # shutdown.drain plus shutdown.grace, with a margin
     restart: unless-stopped{{ .Profiles }}
 {{- if .SharesFiles }}
@@ -232,4 +243,7 @@ services:
     cap_drop: [ALL]{{ .Profiles }}
 {{- end }}
 {{ end -}}
-{{ .KeyProvider }}`
+{{ .KeyProvider }}
+{{- define "remedy" }}{{ if .Intervals }}
+    # start_interval needs Docker 25. For an older one or Podman: outrider init ... --force --start-interval=false
+{{- end }}{{ end }}`
