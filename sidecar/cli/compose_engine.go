@@ -39,6 +39,12 @@ func (e engine) build() string {
 	return "docker build"
 }
 
+// needsDown reports whether the containers of an override file can be replaced or removed only by `down`.
+// Podman keeps a container as long as others have joined its network.
+func (e engine) needsDown(override []byte) bool {
+	return e == podman && strings.Contains(string(override), `network_mode: "service:`)
+}
+
 // hasStartInterval reports whether the daemon is Docker 25 or newer; false if it does not answer.
 func (e engine) hasStartInterval(ctx context.Context) bool {
 	if e != docker {

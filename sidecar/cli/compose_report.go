@@ -48,6 +48,9 @@ func (r composeReport) print(out io.Writer) {
 	for _, note := range r.override.Notes {
 		fmt.Fprintf(out, "note: %s\n", note)
 	}
+	if r.project.tool.engine.needsDown(r.override.Text) {
+		printList(out, "before you detach, or use a new image of the sidecar, run:", []string{r.project.attached() + " down"})
+	}
 	printList(out, fmt.Sprintf("%s lists the commands that work differently now; to detach, delete it and run:", r.project.output),
 		[]string{r.project.detached() + " up -d --remove-orphans"})
 }
@@ -70,7 +73,7 @@ func (r composeReport) steps() []string {
 		}
 	}
 	switch {
-	case r.project.tool.engine == podman && r.sharedNetwork():
+	case r.project.tool.engine.needsDown(r.replaced):
 		steps = append(steps, r.project.attached()+" down --remove-orphans      Podman cannot replace a container whose network others have joined")
 	case len(moved) > 0:
 		steps = append(steps, fmt.Sprintf("%s stop %s      its ports and names move to another container", r.project.attached(), strings.Join(moved, " ")))
@@ -80,11 +83,6 @@ func (r composeReport) steps() []string {
 		up += " --remove-orphans"
 	}
 	return append(steps, up)
-}
-
-// sharedNetwork reports whether a container of the earlier override file has joined the network of another.
-func (r composeReport) sharedNetwork() bool {
-	return strings.Contains(string(r.replaced), `network_mode: "service:`)
 }
 
 // permissionSteps returns what lets a sidecar read its files as another user, if a strict umask prevents that.
