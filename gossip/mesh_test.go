@@ -139,7 +139,7 @@ func TestMissedJoinIsRepairedByDigest(t *testing.T) {
 	o := options("c")
 	o.Join = []string{nodes[0].Address().String()}
 	c := run(t, o, patient)
-	poll.Until(t, "c knows both", func() bool { return len(c.Peers()) == 2 })
+	poll.Until(t, "c has joined a", func() bool { return len(nodes[0].Peers()) == 2 }) // c learns of b only if a does not suspect it yet
 	before := loopback.keptBack()
 	poll.Until(t, "all that is told of c is lost on b", func() bool { return loopback.keptBack() > before+100 })
 	loopback.isolate(0, nodes[1])
