@@ -34,6 +34,11 @@ func TestEditorShowsARefusedFileAndKeepsADraft(t *testing.T) {
 	}
 	awaitEditor("return 'one'")
 
+	s.write("// the same version\nexport default () => 'one';")
+	awaitEditor("the same version")
+	s.write("// another comment\nexport default () => 'one';")
+	awaitEditor("another comment")
+
 	broken := lines("function route(req) {", "  return req.path === ? 'one' : 'two';", "}")
 	s.write(broken)
 	awaitEditor("=== ?")

@@ -31,7 +31,7 @@ export function script() {
       builtin.hidden = now !== null;
       layout.hidden = now === null;
       if (!now) return;
-      bench.follow(now, edit);
+      bench.follow(edit);
       warnings.update(now);
       active.update(now, Date.parse(at));
       shadow.update(now.shadow);
@@ -71,23 +71,20 @@ function workbench() {
 
   const bench = { node, open, follow, onopen() {} };
   let was = null; // response to GET /script
-  let version = null; // of the file when it was last compared; null if it was not the active one
   let comparing = false;
   let mayEdit = false;
   let busy = false;
 
-  // A file that is not active can change without a change of the status, so follow keeps comparing it.
-  async function follow(now, editable) {
+  // Neither a second mistake nor a new comment changes the status, so follow keeps comparing the file.
+  async function follow(editable) {
     mayEdit = editable;
     save.hidden = !editable;
-    const inFile = now.refused || now.waiting ? null : now.version;
-    if (!was || busy || comparing || !isLetIn() || (inFile && inFile === version)) return;
+    if (!was || busy || comparing || !isLetIn()) return;
     const before = was;
     comparing = true;
     const file = await read().catch(() => null);
     comparing = false;
     if (!file || busy || was !== before) return; // the next snapshot tries again
-    version = inFile;
     compare(file);
   }
 

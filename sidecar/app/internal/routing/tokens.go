@@ -160,7 +160,7 @@ func (rs *Routes) TokenProblems() (all []admin.ProblemStatus) {
 		if keys := tokens[name].Keys(); keys.Count == 0 && keys.Err != nil {
 			all = append(all, admin.ProblemStatus{
 				Since: tokens[name].created, Text: fmt.Sprintf("tokens.%s has had no signing keys, so every such token is refused", name),
-				Details: []string{fmt.Sprintf("The last fetch failed: %v.", keys.Err), "Check the issuer's address, and that this host can reach it. `outrider doctor` tries the fetch."},
+				Details: []string{fmt.Sprintf("The last fetch failed: %v.", keys.Err), "Check the issuer's address, and that this host can reach it. The command outrider doctor tries the fetch."},
 			})
 		}
 	}
