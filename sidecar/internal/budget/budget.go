@@ -7,6 +7,8 @@
 //  2. The common queue holds it while there is not even the memory to read and route it.
 //  3. Its [Bulkhead] holds it while the limit is reached and that bulkhead holds much.
 //
+// A running request may also wait for room for a subrequest ([SubrequestShare]), or for its large response ([Claim]).
+//
 // usage.go has the rules as pure functions, and divisors.go has the parts of the limit that they use.
 package budget
 
