@@ -83,7 +83,7 @@ export function changeList() {
       };
       keyed(rows, changes.slice(0, 20).map((one) => ({ ...one, key: keyOf(one) })), (one) => one.key, (one) => ({
         node: el('li', { 'data-state': one.state }, el('time', { class: 'muted', datetime: one.at }, clock(one.at)), el('i', { class: 'dot', 'data-state': { ok: 'up', warn: 'suspect', bad: 'down' }[one.state] }),
-          el('span', null, one.cluster && el('b', null, `${one.cluster} `), spellOut(one.text))),
+          el('span', { class: one.text.includes('\n') ? 'mono lines' : null }, one.cluster && el('b', null, `${one.cluster} `), spellOut(one.text))),
       }));
     },
   };
