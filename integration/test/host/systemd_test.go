@@ -53,6 +53,16 @@ func TestSystemdOnANewHost(t *testing.T) {
 			t.Errorf("reload says: %s", said)
 		}
 	})
+	t.Run("a unit without private folders logs no error", func(t *testing.T) {
+		configure(t, withBackend)
+		write(t, "/etc/systemd/system/outrider.service.d/override.conf", "[Service]\nUser=dev\nDynamicUser=no\n")
+		sh(t, "systemctl daemon-reload; "+restartService)
+		awaitJournal(t, "serving requests")
+		if text := journal(t); strings.Contains(text, "No such file") {
+			t.Error(text)
+		}
+		sh(t, "systemctl revert outrider")
+	})
 	run("an address may arrive late", withBackend, func(t *testing.T) {
 		editSocket(t, "ListenStream=192.0.2.3:6188")
 		sh(t, "ip address add 192.0.2.3/24 dev eth0")
