@@ -3,6 +3,7 @@
 package stream
 
 import (
+	"math"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -11,11 +12,23 @@ import (
 func TestAPooledConnectionIsCheckedWhileThePollerIsBehind(t *testing.T) {
 	client, _ := handDriven(t)
 	pooled, far := handDriven(t)
+	pooled.StillIdle(&client.Conn) // a client's first request always asks the kernel
 	pooled.Park(func(*Conn) { t.Error("an event was delivered") })
 	_ = unix.Shutdown(far, unix.SHUT_WR)
 	pooled.loop.polledAt.Store(-tickMillis)
 	if !pooled.Unpark() || !pooled.HungUp() || pooled.StillIdle(&client.Conn) {
 		t.Error("the end of the connection was not noticed without its event")
+	}
+}
+
+func TestAPooledConnectionIsCheckedForAClientsFirstRequest(t *testing.T) {
+	client, _ := handDriven(t)
+	pooled, far := handDriven(t)
+	pooled.Park(func(*Conn) { t.Error("an event was delivered") })
+	_, _ = unix.Write(far, []byte("unsolicited"))
+	pooled.loop.polledAt.Store(math.MaxInt32) // the poller never seems behind
+	if !pooled.Unpark() || pooled.StillIdle(&client.Conn) {
+		t.Error("the input was not noticed without its event")
 	}
 }
 
