@@ -2,6 +2,7 @@ package lint
 
 import (
 	"fmt"
+
 	"github.com/dop251/goja"
 	"github.com/dop251/goja/ast"
 
