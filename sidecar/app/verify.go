@@ -48,9 +48,9 @@ func (a *App) resetVerify() {
 // holds reloading.
 func (a *App) whyFilesAreInactive(script *rollout.Status) string {
 	configuration, _ := a.lookAtConfiguration(new(watch.Contents))
-	code, _ := a.lookAtScript()
+	versions := a.active.Load().route.Versions()
 	switch fault := a.active.Load().fault(); {
-	case configuration.Changed || code.Changed:
+	case configuration.Changed || versions != nil && versions.Edited():
 		return "the files have changed since the sidecar read them; run `outrider reload`, and then the tests again"
 	case fault != nil:
 		return fmt.Sprintf("the files are not active: %v", fault)

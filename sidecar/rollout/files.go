@@ -17,11 +17,18 @@ import (
 // Files are the files of a script as they were last read: the script itself, its imports, data and
 // tests. The zero value has none. They are for one goroutine at a time.
 type Files struct {
-	script   string
+	settings Settings
 	names    []string
 	tests    []string // the test files that existed when the files were last complete
 	contents watch.Contents
-	seen     watch.Digest // from before the read, so that a change during it is noticed
+	seen     digests // from before the read, so that a change during it is noticed
+}
+
+// digests are the hashes of some files, alone and together with the names in their directories.
+type digests struct{ files, withDirs watch.Digest }
+
+func (f *Files) digests(names []string) digests {
+	return digests{files: f.contents.Digest(names), withDirs: f.contents.DigestDirs(names)}
 }
 
 // FilesOf reads the files of a script, in order to notice when they change.
@@ -33,12 +40,23 @@ func FilesOf(s Settings) (f Files) {
 // Look is a [watch.Source]. A test that has vanished counts as missing, like the script: a deployment that copies
 // the files anew may bring it last.
 func (f *Files) Look() (watch.Snapshot, []string) {
-	if f.script == "" {
+	if f.settings.File == "" {
 		return watch.Snapshot{}, nil
 	}
 	now := f.contents.DigestDirs(f.names)
-	missing := isAbsent(f.script) || slices.ContainsFunc(f.tests, isAbsent)
-	return watch.Snapshot{Digest: now, Changed: now != f.seen, Missing: missing}, f.names
+	missing := isAbsent(f.settings.File) || slices.ContainsFunc(f.tests, isAbsent)
+	return watch.Snapshot{Digest: now, Changed: now != f.seen.withDirs, Missing: missing}, f.names
+}
+
+// edited reports whether the script now has other files, or files with other contents. Look also reports every new
+// entry beside them, because only a build shows whether it takes the place of an import.
+func (f *Files) edited(o *Options) bool {
+	if now, _ := f.Look(); !now.Changed {
+		return false
+	}
+	o.beforeLongWork()
+	_, names, _ := read(f.settings, nil) // the files are known after an error too
+	return f.contents.Digest(names) != f.seen.files
 }
 
 func isAbsent(file string) bool {
@@ -51,16 +69,16 @@ func isAbsent(file string) bool {
 func (f *Files) read(s Settings) (from snapshot, err error) {
 	for range 3 {
 		before := f.names
-		f.seen = f.contents.DigestDirs(before)
+		f.seen = f.digests(before)
 		from, f.names, err = read(s, nil)
-		if slices.Equal(f.names, before) && f.contents.DigestDirs(before) == f.seen {
+		if slices.Equal(f.names, before) && f.digests(before) == f.seen {
 			break
 		}
 	}
-	if err == nil || f.script != s.File { // after an error, the rest of a deployment may still arrive
+	if err == nil || f.settings.File != s.File { // after an error, the rest of a deployment may still arrive
 		f.tests = slices.DeleteFunc(s.allTests(), isAbsent)
 	}
-	f.script = s.File
+	f.settings = s
 	return from, err
 }
 

@@ -8,7 +8,6 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"outrider/scripting"
-	"outrider/sidecar/watch"
 )
 
 // maxStuck is the number of calls of a version that may be stuck in built-in functions at the same time. Each
@@ -206,7 +205,7 @@ func (v *Versions) undoRollback(earlier *version) {
 	v.install(next)
 	v.wasRolledBack = true
 	if v.inFiles.code == next.snapshot.codeHash() {
-		v.files.seen = watch.Digest{} // the files may have newer data for this code
+		v.files.seen = digests{} // the files may have newer data for this code
 	}
 	v.reportRollback(warning)
 	v.saveState()

@@ -45,6 +45,14 @@ func (v *Versions) Look() (watch.Snapshot, []string) {
 	return now, files
 }
 
+// Edited reports whether the files of the script or the shadow script have changed since they were read. Unlike
+// Look, it ignores other files in their directories, and may have to bundle the scripts for that.
+func (v *Versions) Edited() bool {
+	v.changing.Lock()
+	defer v.changing.Unlock()
+	return v.files.edited(&v.options) || v.shadow.files.edited(&v.options)
+}
+
 // Run is Supervise for a program whose configuration never changes: it also activates changed files.
 func (v *Versions) Run(ctx context.Context) {
 	w, err := watch.New()
