@@ -67,11 +67,12 @@ func New(out *Output, o Options) *Writer {
 func (w *Writer) SetOutput(to *Output) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.out != nil && !w.out.inUse {
+	if w.out != nil && w.out.inUse {
+		signal(w.wake) // also if Run is awake, since that may be its last write for a long time
+	} else {
 		w.out.Close()
 	}
 	w.out = to
-	w.wakeRun()
 }
 
 // Close closes the output. Run must have ended.
@@ -127,20 +128,21 @@ func (w *Writer) Commit(line Line) {
 	w.ring.publish(line.slot, line.at)
 	w.wakeRun()
 	if line.at%fillMark == fillMark-1 {
-		select {
-		case w.filled <- struct{}{}:
-		default:
-		}
+		signal(w.filled)
 	}
 }
 
 // wakeRun wakes Run if it is waiting for a line.
 func (w *Writer) wakeRun() {
 	if w.asleep.Load() && w.asleep.CompareAndSwap(true, false) {
-		select {
-		case w.wake <- struct{}{}:
-		default: // Run has not yet noticed the previous call
-		}
+		signal(w.wake)
+	}
+}
+
+func signal(to chan<- struct{}) {
+	select {
+	case to <- struct{}{}:
+	default: // Run has not yet noticed the previous one
 	}
 }
 

@@ -3,8 +3,11 @@ package logsink
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"path/filepath"
 	"strings"
 	"sync"
 	"syscall"
@@ -68,6 +71,8 @@ func TestBlockedOutputDelaysNoWriterAndIsReportedAfterwards(t *testing.T) {
 		w, end := start(t, Stream(&g), Options{SelfReporting: true, Lost: func(l Loss) { fmt.Fprintf(w, "%d lost\n", l.Dropped) }})
 		r, blocked := io.Pipe() // blocks forever, as a stalled collector
 		w.SetOutput(Stream(blocked))
+		fmt.Fprintln(w, "x")
+		synctest.Wait() // or the first batch could take lines as fast as they come
 		began := time.Now()
 		for range 2 * ringLines {
 			fmt.Fprintln(w, "x")
@@ -105,6 +110,24 @@ func TestABlockedOutputCanBeReplaced(t *testing.T) {
 		end()
 		if c := w.Counts(); c.Written.Load() != 1 || c.Failed.Load() != 1 {
 			t.Errorf("%d lines written, %d failed", c.Written.Load(), c.Failed.Load())
+		}
+	})
+}
+
+func TestAnOutputThatIsReplacedDuringItsLastWriteIsClosed(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		rotated, err := Open(filepath.Join(t.TempDir(), "access.log"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		rotated.to = slow{}
+		w, _ := start(t, rotated, Options{})
+		fmt.Fprintln(w, "the last line for a long time")
+		synctest.Wait()
+		w.SetOutput(Stream(io.Discard))
+		time.Sleep(FlushTime)
+		if _, err := rotated.file.Stat(); !errors.Is(err, fs.ErrClosed) {
+			t.Errorf("the replaced file is still open (%v)", err)
 		}
 	})
 }
