@@ -337,6 +337,8 @@ func TestAStopDoesNotWaitForAStartCheckThatHangs(t *testing.T) {
 
 func TestTwoSidecarsNeverShareAPort(t *testing.T) {
 	var one, other process.Ports
+	defer one.ReleaseAll()
+	defer other.ReleaseAll()
 	first, _ := one.Choose(nil)
 	second, _ := other.Choose(nil)
 	again, _ := one.Choose(nil)
