@@ -26,7 +26,7 @@ func NewClient(conn *stream.Conn, o Options) *Session {
 	s := newSession(conn, host, true)
 	host.session = s
 	s.scheme, s.greeting = hpack.SchemeHTTP, make(chan struct{})
-	s.alive.every = o.Ping
+	s.alive.every, s.alive.retireAfter = o.Ping, silentAfter
 	if o.Secure {
 		s.scheme = hpack.SchemeHTTPS
 	}

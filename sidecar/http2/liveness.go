@@ -9,7 +9,8 @@ import (
 // with Options.Ping, because gRPC servers close connections for that: others are judged by their
 // requests. Times are on the loop's clock.
 type liveness struct {
-	every time.Duration // Options.Ping
+	every       time.Duration // Options.Ping
+	retireAfter time.Duration // silentAfter, except in tests
 
 	heardAt  time.Duration // when the last bytes arrived
 	askedAt  time.Duration // when the first PING or request since then was sent

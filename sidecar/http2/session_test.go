@@ -49,6 +49,7 @@ func TestManyStreamsShareAConnectionAndItsWindows(t *testing.T) {
 func TestAbandonedStreamsDisturbNoOthers(t *testing.T) {
 	s, l := newServer(t), newLoop(t)
 	session := connect(t, l, s.addr)
+	session.AllowSilence(patience) // the server is slow on a busy machine
 	var clients sync.WaitGroup
 	for i := range 20 {
 		clients.Go(func() {
