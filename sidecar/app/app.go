@@ -150,6 +150,7 @@ type App struct {
 	readiness    chan struct{} // readiness buffers one signal that wakes announceReadiness.
 	process      uint32        // process distinguishes processes of the same name.
 	addressWait  time.Duration // The start waits this long for addresses that are in use.
+	hopTimeout   time.Duration // It replaces the time that a peer has for a hop report, in tests.
 	started      time.Time
 	ready        atomic.Bool
 	shuttingDown atomic.Bool

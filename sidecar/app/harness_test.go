@@ -114,6 +114,7 @@ func create(t testing.TB, configuration string, options ...option) *sidecar {
 	if s.App, err = app.New(c, o); err != nil {
 		t.Fatal(err)
 	}
+	s.SetHopTimeout(patience)
 	return s
 }
 

@@ -20,7 +20,7 @@ func (a *App) Hops(ctx context.Context, id string) admin.Trail {
 		return hops.Sidecar{Service: p.Service.Name, Name: p.Name, Address: p.Service.Address}
 	}
 	peers := a.Peers()
-	search := hops.Search{Self: member(peers.Self), Record: a.hopRecord(), TLS: a.identity.Control}
+	search := hops.Search{Self: member(peers.Self), Record: a.hopRecord(), TLS: a.identity.Control, PeerTimeout: a.hopTimeout}
 	// Gossip may still list a sidecar whose address a newer one has taken.
 	slices.SortStableFunc(peers.Peers, func(a, b admin.PeerStatus) int { return b.Since.Compare(a.Since) })
 	for _, p := range peers.Peers {

@@ -1,6 +1,7 @@
 package hops
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -17,11 +18,11 @@ import (
 )
 
 const (
-	peerTimeout   = 2 * time.Second // for one report
-	searchTimeout = 6 * time.Second // for all; the command line waits for ten
-	maxAsked      = 32              // peers at a time
-	maxRounds     = 4
-	maxReportSize = 256 << 10 // bytes
+	defaultPeerTimeout = 2 * time.Second
+	furtherTime        = 4 * time.Second // for the whole search, beyond one timeout; the command line waits for ten
+	maxAsked           = 32              // peers at a time
+	maxRounds          = 4
+	maxReportSize      = 256 << 10 // bytes
 )
 
 // A Sidecar is a member of a service.
@@ -37,8 +38,8 @@ type Search struct {
 	Peers  []Sidecar // of several at one address, the first is asked
 	// TLS returns the configuration of a control connection to a service. It is called concurrently.
 	TLS func(service string) *tls.Config
-
-	peerTimeout time.Duration // 0: the constant
+	// PeerTimeout limits the time for one report. Zero means the default.
+	PeerTimeout time.Duration
 }
 
 // A witness is a sidecar with what it has reported so far.
@@ -51,7 +52,8 @@ type witness struct {
 // Run returns the hops of a request id, a trace id or a traceparent. One app may pass on only the
 // request id, and the next only the trace, so it asks again for the ids that the reports reveal.
 func (s Search) Run(ctx context.Context, id string) admin.Trail {
-	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
+	s.PeerTimeout = cmp.Or(s.PeerTimeout, defaultPeerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, s.PeerTimeout+furtherTime)
 	defer cancel()
 	all := []*witness{{Sidecar: s.Self}}
 	taken := map[string]bool{s.Self.Address: true}
@@ -121,11 +123,7 @@ var (
 
 // ask gets the report of a peer, on a connection of its own.
 func (s Search) ask(ctx context.Context, peer Sidecar, q Query) (Report, error) {
-	limit := s.peerTimeout
-	if limit == 0 {
-		limit = peerTimeout
-	}
-	limited, cancel := context.WithTimeout(ctx, limit)
+	limited, cancel := context.WithTimeout(ctx, s.PeerTimeout)
 	defer cancel()
 	text, err := s.get(limited, peer, q)
 	switch {
@@ -134,7 +132,7 @@ func (s Search) ask(ctx context.Context, peer Sidecar, q Query) (Report, error) 
 	case ctx.Err() != nil:
 		return Report{}, errNotAsked
 	case limited.Err() != nil:
-		return Report{}, fmt.Errorf("it took longer than %v", limit)
+		return Report{}, fmt.Errorf("it took longer than %v", s.PeerTimeout)
 	}
 	return Report{}, err
 }

@@ -18,7 +18,7 @@ import (
 // searchAmong returns a search among peers with this handler.
 func searchAmong(t *testing.T, peers int, handle http.HandlerFunc) Search {
 	t.Helper()
-	s := Search{peerTimeout: time.Minute}
+	s := Search{PeerTimeout: time.Minute}
 	for i := range peers {
 		server := httptest.NewTLSServer(handle)
 		t.Cleanup(server.Close)
@@ -47,7 +47,7 @@ func TestAPeerWithoutAUsableReportIsNamed(t *testing.T) {
 	} {
 		s := searchAmong(t, 1, c.handle)
 		if c.want == "took longer than" {
-			s.peerTimeout = 50 * ms
+			s.PeerTimeout = 50 * ms
 		}
 		trail := s.Run(t.Context(), "x")
 		if len(trail.Hops) != 0 || len(trail.Unanswered) != 1 || trail.Unanswered[0].Replica != "b-0" || !strings.Contains(trail.Unanswered[0].Reason, c.want) {
@@ -69,7 +69,7 @@ func TestConcurrentPeerQueriesAreLimited(t *testing.T) {
 	})
 	var search sync.WaitGroup
 	search.Go(func() { s.Run(t.Context(), "x") })
-	full := poll.Within(searchTimeout, func() bool { return active.Load() >= maxAsked })
+	full := poll.Within(poll.Timeout, func() bool { return active.Load() >= maxAsked })
 	close(release)
 	search.Wait()
 	if !full || excess.Load() > 0 {
