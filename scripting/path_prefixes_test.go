@@ -74,8 +74,7 @@ func TestAnInvalidPrefixFailsEvenAfterAMatch(t *testing.T) {
 func TestPathInAllocatesNoMoreThanStartsWith(t *testing.T) {
 	for _, path := range []string{"/admin/users", "/Some/caf%C3%A9/page.html"} {
 		allocations := func(method string) float64 {
-			s, r := load(t, route("return req."+method+"('/admin') ? 'one' : 'two'"), oneWorker), get(path)
-			return testing.AllocsPerRun(1000, func() { s.Route(r) })
+			return allocationsPerCall(t, route("return req."+method+"('/admin') ? 'one' : 'two'"), path)
 		}
 		if got, most := allocations("pathIn"), allocations("path.startsWith"); got > most {
 			t.Errorf("%s: %v allocations, want at most %v", path, got, most)
