@@ -16,6 +16,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"outrider/integration/tools/poll"
 	"outrider/integration/tools/seed"
 	"outrider/integration/tools/sweep"
 	"outrider/sidecar/app"
@@ -362,7 +363,7 @@ func TestRandomConfigurationReloadsFailNoRequestAndLeakNothing(t *testing.T) {
 		s.client.CloseIdleConnections()
 		eventually(t, "no client", func() bool { return s.Status().Clients == 0 })
 		eventually(t, "nothing runs for scripts", func() bool { return goroutinesIn("outrider/scripting.") == 0 })
-		return openFiles(t), runtime.NumGoroutine(), liveHeap()
+		return openFiles(t), runtime.NumGoroutine() - parkedWorkers(), liveHeap()
 	}
 	warm := load(t, s, "/one/", &sent)
 	eventually(t, "some requests", func() bool { return sent.Load() > 100 })
@@ -391,13 +392,21 @@ func TestRandomConfigurationReloadsFailNoRequestAndLeakNothing(t *testing.T) {
 	t.Logf("%d reloads and %d refusals under %d requests", good, refused, sent.Load())
 	var filesNow, goroutinesNow int
 	var heapNow int64
-	eventually(t, "as many descriptors and goroutines as before", func() bool {
-		filesNow, goroutinesNow, heapNow = settle()
-		return filesNow <= files+2 && goroutinesNow <= goroutines+4
+	poll.UntilNil(t, func() error {
+		if filesNow, goroutinesNow, heapNow = settle(); filesNow > files+2 || goroutinesNow > goroutines {
+			return fmt.Errorf("%d descriptors and %d goroutines, but %d and %d before", filesNow, goroutinesNow, files, goroutines)
+		}
+		return nil
 	})
 	if heapNow > heap+heap/2+8<<20 {
 		t.Errorf("%d KiB are in use, %d KiB before", heapNow>>10, heap>>10)
 	}
+}
+
+// parkedWorkers returns the number of goroutines that the proxy keeps for reuse, which depends on how many requests
+// have happened to overlap. A worker that hangs in a task has other functions on top of this one.
+func parkedWorkers() int {
+	return goroutinesIn("]:\n" + "outrider/sidecar/stream.(*worker).work(")
 }
 
 // openFiles returns the number of open descriptors of this process.
