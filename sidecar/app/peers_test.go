@@ -50,6 +50,9 @@ func acquainted(t *testing.T, all ...*sidecar) {
 		s.awaitReady()
 		eventually(t, "all know each other", func() bool { return len(s.Peers().Peers) == len(all)-1 })
 	}
+	// Each sender rounds the age of a claim up to a millisecond, and a check refutes the claims that seem older.
+	checked, rounding := time.Now(), time.Duration(len(all))*time.Millisecond
+	eventually(t, "a new claim is newer than the first checks", func() bool { return time.Since(checked) > rounding })
 }
 
 func same(configuration string) func(string) string {
