@@ -75,8 +75,9 @@ func (s *Script) watch() {
 // schedule calls f after a time, by a timer that it creates at the first use.
 func schedule(timer **time.Timer, after time.Duration, f func()) {
 	if *timer == nil {
-		*timer = time.AfterFunc(math.MaxInt64, f)
+		*timer = time.AfterFunc(math.MaxInt64, f) // f may use the variable, so it must not run yet
 	}
+	(*timer).Stop() // Go 1.26 can miss a Reset that moves a running timer to an earlier time
 	(*timer).Reset(after)
 }
 
