@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"bufio"
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,6 +16,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/goccy/go-yaml"
 	"github.com/google/jsonschema-go/jsonschema"
@@ -101,35 +104,48 @@ func backend(ts *testscript.TestScript, _ bool, args []string) {
 // pattern it repeats the request until both match. With ! the port must refuse
 // connections. NAME:VALUE are request headers.
 func get(ts *testscript.TestScript, neg bool, args []string) {
-	client := &http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}
-	ask := func() (string, error) {
-		request, err := http.NewRequest(http.MethodGet, args[0], http.NoBody)
-		if err != nil {
-			return "", err
-		}
-		for _, field := range args[min(2, len(args)):] {
-			name, value, _ := strings.Cut(field, ":")
-			request.Header.Set(name, value)
-		}
-		response, err := client.Do(request)
-		if err != nil {
-			return "", err
-		}
-		defer func() { _ = response.Body.Close() }()
-		body, err := io.ReadAll(response.Body)
-		return fmt.Sprintf("%d %s", response.StatusCode, body), err
+	request, err := http.NewRequest(http.MethodGet, args[0], http.NoBody)
+	ts.Check(err)
+	for _, field := range args[min(2, len(args)):] {
+		name, value, _ := strings.Cut(field, ":")
+		request.Header.Set(name, value)
 	}
 	pattern := regexp.MustCompile(".")
 	if len(args) > 1 {
 		pattern = regexp.MustCompile(args[1])
 	}
 	var answer string
-	var err error
 	eventually(ts, strings.Join(args, " "), func() bool {
-		answer, err = ask()
+		answer, err = sendAndAwaitClose(request)
 		return neg && errors.Is(err, syscall.ECONNREFUSED) || !neg && err == nil && pattern.MatchString(answer)
 	})
 	_, _ = io.WriteString(ts.Stdout(), answer)
+}
+
+// sendAndAwaitClose returns status and body of the response once the server has closed the connection.
+// A sidecar records a request after it has sent the response, but before it closes.
+func sendAndAwaitClose(request *http.Request) (string, error) {
+	conn, err := net.DialTimeout("tcp", request.URL.Host, patience)
+	if err != nil {
+		return "", err
+	}
+	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(patience))
+	request.Close = true
+	if err := request.Write(conn); err != nil {
+		return "", err
+	}
+	received, err := io.ReadAll(conn)
+	if err != nil {
+		return "", err
+	}
+	response, err := http.ReadResponse(bufio.NewReader(bytes.NewReader(received)), request)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	return fmt.Sprintf("%d %s", response.StatusCode, body), err
 }
 
 // signal NAME: sends TERM, INT, HUP or USR1 to the programs in the background.
