@@ -40,6 +40,7 @@ func (p *Process) runOnce() outcome {
 	err = p.awaitReady(i)
 	slept := false
 	if err == nil {
+		drain(p.sleep) // before the report, after which Sleep must work
 		p.report(Change{State: Running, PID: i.pid, After: time.Since(i.began)})
 		slept = p.awaitEnd(i)
 	}
@@ -122,8 +123,7 @@ func (p *Process) probe(i *instance) error {
 // awaitEnd waits until the command has ended or is to be stopped. It reports whether it is to
 // sleep.
 func (p *Process) awaitEnd(i *instance) (slept bool) {
-	drain(p.sleep) // from before it was ready
-	drain(p.wake)
+	drain(p.wake) // from before it was ready
 	select {
 	case <-i.ended:
 		return false

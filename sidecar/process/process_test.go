@@ -215,6 +215,22 @@ func TestManyRequestsStartASleepingCommandOnce(t *testing.T) {
 	}
 }
 
+func TestSleepWorksAsSoonAsTheCommandIsReportedAsRunning(t *testing.T) {
+	t.Parallel()
+	var r *running
+	r = start(t, serve, func(o *process.Options) {
+		o.OnDemand = true
+		o.OnChange = func(c process.Change) {
+			r.changed(c)
+			if c.State == process.Running {
+				r.Sleep()
+			}
+		}
+	})
+	r.Wake()
+	r.await("starting running stopping asleep")
+}
+
 func TestARequestThatArrivesWhileTheCommandStopsStartsItAgain(t *testing.T) {
 	t.Parallel()
 	r := start(t, `trap 'while ! test -e "$1/go"; do sleep 0.01; done; exit 0' TERM; `+serve, func(o *process.Options) { o.OnDemand = true })
