@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"outrider/sidecar/proxy"
@@ -13,18 +14,20 @@ import (
 // Every client got its response and goes on sending; the sidecar lingers for a limited
 // number of them.
 func TestLingeringConnectionsAreLimited(t *testing.T) {
-	t.Parallel()
-	const crowd, mayLoiter, onTheirWay = 400, 256, 50
-	sc := newSidecar(t, routed(asked{route: func(*proxy.Request) proxy.Decision { return says("here") }}))
-	for range crowd {
-		c := dialRaw(t, sc.addr).send("POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000\r\n\r\n")
-		if a := c.response(); a.body != "here" {
-			t.Fatalf("got %q", a.body)
+	inMemory(t, func(t *testing.T) {
+		const crowd, limit = 400, 256
+		sc := newSidecar(t, routed(asked{route: func(*proxy.Request) proxy.Decision { return says("here") }}))
+		for range crowd {
+			c := dialRaw(t, sc.addr).send("POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000\r\n\r\n")
+			if a := c.response(); a.body != "here" {
+				t.Fatalf("got %q", a.body)
+			}
 		}
-	}
-	if n := sc.Clients(); n > mayLoiter+onTheirWay {
-		t.Errorf("%d clients are still listened to", n)
-	}
+		synctest.Wait()
+		if n := sc.Clients(); n != limit {
+			t.Errorf("%d clients are still connected, want %d", n, limit)
+		}
+	})
 }
 
 // Some clients send an empty line after the body. Closing with unread bytes causes a
