@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/netaddr"
 	"outrider/sidecar/proxy/internal/dispatch"
@@ -140,20 +141,22 @@ func TestHandlingOfEachKindOfFailure(t *testing.T) {
 		t.Fatalf("%d reasons have %d names", dispatch.Reasons, len(reasonNames))
 	}
 	rows := tableRows(t)
-	for f, words := range possibleFailures {
-		row := firstMatch(rows, words)
-		if row == nil {
-			t.Errorf("no row for %v", words)
-			continue
+	faketime.Test(t, func(t *testing.T) { // real time refills the retry budget
+		for f, words := range possibleFailures {
+			row := firstMatch(rows, words)
+			if row == nil {
+				t.Errorf("no row for %v", words)
+				continue
+			}
+			action, counts := dispatched(f, words[6]), countsAs(f)
+			if action == "resend" {
+				counts = NoFailure
+			}
+			if got := []string{action, fmt.Sprint(statusFor(f.Reason)), kindNames[counts]}; !matches(row.then, got) {
+				t.Errorf("%v: got %v, want %v (row %v)", words, got, row.then, row.when)
+			}
 		}
-		action, counts := dispatched(f, words[6]), countsAs(f)
-		if action == "resend" {
-			counts = NoFailure
-		}
-		if got := []string{action, fmt.Sprint(statusFor(f.Reason)), kindNames[counts]}; !matches(row.then, got) {
-			t.Errorf("%v: got %v, want %v (row %v)", words, got, row.then, row.when)
-		}
-	}
+	})
 	for _, row := range rows {
 		if !row.used {
 			t.Errorf("the row %v decides nothing", row.when)

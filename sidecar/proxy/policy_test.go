@@ -44,13 +44,14 @@ func TestRouterResponseIsMarkedInProxyStatus(t *testing.T) {
 }
 
 func TestWhenTheRetryBudgetIsUsedUpTheFailureGoesToTheClient(t *testing.T) {
-	t.Parallel()
-	sc := newSidecar(t, at(refusing(t), refusing(t)), retries(1))
-	for range 100 {
-		if a := sc.ask(t, getRoot); strings.Contains(a.Header.Get("Proxy-Status"), "retry budget of cluster") {
-			expectFault(t, a, http.StatusBadGateway, "connection_refused")
-			return
+	inMemory(t, func(t *testing.T) {
+		sc := newSidecar(t, at(refusing(t), refusing(t)), retries(1))
+		for range 100 {
+			if a := sc.ask(t, getRoot); strings.Contains(a.Header.Get("Proxy-Status"), "retry budget of cluster") {
+				expectFault(t, a, http.StatusBadGateway, "connection_refused")
+				return
+			}
 		}
-	}
-	t.Error("100 requests were all tried twice")
+		t.Error("100 requests were all tried twice")
+	})
 }

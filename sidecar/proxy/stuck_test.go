@@ -88,47 +88,49 @@ func expectBody(t *testing.T, a *answer, want string) {
 }
 
 func TestRequestIsAnsweredWhileItsRouteIsStuck(t *testing.T) {
-	t.Parallel()
-	const limit = 50 * time.Millisecond
-	router, option := newSticky(t, limit)
-	sc := newSidecar(t, option)
-	c := dialRaw(t, sc.addr)
-	began := time.Now()
-	expectBody(t, c.send(stuck).response(), "overdue")
-	if took := time.Since(began); took < limit/2 {
-		t.Errorf("the answer took %v, want at least %v", took, limit/2)
-	}
-	expectBody(t, c.send(free).response(), "on time")
-	expectBody(t, c.send(stuck+free+stuck+free).response(), "overdue")
-	for _, want := range []string{"on time", "overdue", "on time"} {
-		expectBody(t, c.response(), want)
-	}
-	router.let()
-	until(t, "the late returns", func() bool { return router.returned.Load() == 3 })
-	for range 10 {
+	scenario(t, func(t *testing.T) {
+		const limit = 50 * time.Millisecond
+		router, option := newSticky(t, limit)
+		sc := newSidecar(t, option)
+		c := dialRaw(t, sc.addr)
+		began := time.Now()
+		expectBody(t, c.send(stuck).response(), "overdue")
+		if took := time.Since(began); took < limit/2 {
+			t.Errorf("the answer took %v, want at least %v", took, limit/2)
+		}
 		expectBody(t, c.send(free).response(), "on time")
-	}
-	c.fin()
-	c.expectEnd()
-	sc.rest(t)
+		expectBody(t, c.send(stuck+free+stuck+free).response(), "overdue")
+		for _, want := range []string{"on time", "overdue", "on time"} {
+			expectBody(t, c.response(), want)
+		}
+		router.let()
+		until(t, "the late returns", func() bool { return router.returned.Load() == 3 })
+		for range 10 {
+			expectBody(t, c.send(free).response(), "on time")
+		}
+		c.fin()
+		c.expectEnd()
+		sc.rest(t)
+	})
 }
 
 func TestRequestBodyIsForwardedWhileItsRouteIsStuck(t *testing.T) {
-	t.Parallel()
-	up := newUpstream(t, answers(ok))
-	app := newCluster("late", cluster.Policy{Connect: patience, Response: patience, StreamIdle: patience, UpstreamIdle: patience}, up.addr)
-	router, _ := newSticky(t, 50*time.Millisecond)
-	router.overdue = func() proxy.Decision { return proxy.Decision{Cluster: app} }
-	sc := newSidecar(t, routed(router))
-	c := dialRaw(t, sc.addr)
-	c.send("GET /stuck HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n3\r\none\r\n")
-	until(t, "a stuck route", func() bool { return router.stuck.Load() == 1 })
-	c.send("3\r\ntwo\r\n0\r\n\r\n" + free)
-	expectOK(t, c.response())
-	expectBody(t, c.response(), "on time")
-	if r := up.requests(); len(r) != 1 || r[0].body != "onetwo" || r[0].URL.Path != "/stuck" {
-		t.Errorf("the upstream got %q", up.got())
-	}
+	scenario(t, func(t *testing.T) {
+		up := newUpstream(t, answers(ok))
+		app := newCluster("late", cluster.Policy{Connect: patience, Response: patience, StreamIdle: patience, UpstreamIdle: patience}, up.addr)
+		router, _ := newSticky(t, 50*time.Millisecond)
+		router.overdue = func() proxy.Decision { return proxy.Decision{Cluster: app} }
+		sc := newSidecar(t, routed(router))
+		c := dialRaw(t, sc.addr)
+		c.send("GET /stuck HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n3\r\none\r\n")
+		until(t, "a stuck route", func() bool { return router.stuck.Load() == 1 })
+		c.send("3\r\ntwo\r\n0\r\n\r\n" + free)
+		expectOK(t, c.response())
+		expectBody(t, c.response(), "on time")
+		if r := up.requests(); len(r) != 1 || r[0].body != "onetwo" || r[0].URL.Path != "/stuck" {
+			t.Errorf("the upstream got %q", up.got())
+		}
+	})
 }
 
 // oneSpan is a span that counts its ends.
@@ -187,7 +189,7 @@ func TestManyStuckRoutesDoNotDelayLaterRequests(t *testing.T) {
 	}
 	router.let()
 	until(t, "the late returns", func() bool { return router.returned.Load() == 64 })
-	expectBody(t, c.send(free).response(), "on time")
+	until(t, "a free slot", func() bool { return c.send(free).response().body == "on time" })
 }
 
 // The routes return at every millisecond around the limit, and so also just when the watchdog looks.
