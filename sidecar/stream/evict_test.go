@@ -55,24 +55,25 @@ func TestAPartialRequestDoesNotRestartTheIdleTime(t *testing.T) {
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
 		c, half := pair(t, l)
 		h := &handler{idle: patience}
-		come := 0
+		var received atomic.Int64
 		h.serve = func() stream.Next {
-			if len(c.Bytes()) == come { // no more will come
+			if c.InputEnded() {
 				c.Close()
 				return stream.Done
 			}
-			come = len(c.Bytes())
+			received.Store(int64(len(c.Bytes())))
 			return stream.More
 		}
 		l.Start(c, h)
 		half.send("GET /")
-		poll.Until(t, "the beginning", func() bool { return h.calls.Load() == 1 })
+		poll.Until(t, "the beginning", func() bool { return received.Load() == 5 })
 		pass(t, l)
 		other, idle := pair(t, l)
 		l.Start(other, echoing(other, 100))
+		poll.Until(t, "both are idle", func() bool { return c.IsIdle() && other.IsIdle() })
 		pass(t, l)
 		half.send("abc")
-		poll.Until(t, "more of it", func() bool { return h.calls.Load() == 2 && l.Busy() < 3 })
+		poll.Until(t, "more of it", func() bool { return received.Load() == 8 && c.IsIdle() })
 		poll.Until(t, "an eviction", func() bool { return l.Evict(0) })
 		half.expectEnd()
 		idle.send("x")
