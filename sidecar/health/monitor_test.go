@@ -394,9 +394,11 @@ func TestASuccessfulCheckRefutesAFailedRequest(t *testing.T) {
 		}
 		m.want(t)
 
+		b.slow(time.Millisecond) // or a check could pass between the two failures
 		m.Observe(key(1), Evidence{Source: FromTraffic, Reason: "reset"})
 		m.Observe(key(1), Evidence{Source: FromTraffic, Reason: "reset"})
-		m.want(t, "app-1:8080 out: failed 2 times: reset", "app-1:8080 back after 0s")
+		time.Sleep(time.Millisecond)
+		m.want(t, "app-1:8080 out: failed 2 times: reset", "app-1:8080 back after 1ms")
 		m.Observe(key(7), Evidence{Reason: "of a target that nobody watches"})
 	})
 }
