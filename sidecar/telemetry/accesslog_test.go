@@ -161,22 +161,24 @@ func drain(l *AccessLog) {
 const queued = 4000
 
 func TestWritingALineAllocatesNothing(t *testing.T) {
-	for _, text := range []bool{false, true} {
-		l, e := NewAccessLog(AccessOptions{All: true, Text: text, File: "-", Stdout: io.Discard}), full()
-		if err := l.Open(); err != nil {
-			t.Fatal(err)
-		}
-		for range 2 { // the buffer of each slot is allocated when it is used for the first time
-			for range queued {
-				l.Write(e)
+	faketime.Test(t, func(t *testing.T) {
+		for _, text := range []bool{false, true} {
+			l, e := NewAccessLog(AccessOptions{All: true, Text: text, File: "-", Stdout: io.Discard}), full()
+			if err := l.Open(); err != nil {
+				t.Fatal(err)
 			}
-			drain(l)
+			for range 2 { // the buffer of each slot is allocated when it is used for the first time
+				for range queued {
+					l.Write(e)
+				}
+				drain(l)
+			}
+			before := l.Counts().Dropped.Load()
+			if n := testing.AllocsPerRun(1000, func() { l.Write(e) }); n != 0 || l.Counts().Dropped.Load() != before {
+				t.Errorf("text %v: %v allocations, %d lines dropped", text, n, l.Counts().Dropped.Load()-before)
+			}
 		}
-		before := l.Counts().Dropped.Load()
-		if n := testing.AllocsPerRun(1000, func() { l.Write(e) }); n != 0 || l.Counts().Dropped.Load() != before {
-			t.Errorf("text %v: %v allocations, %d lines dropped", text, n, l.Counts().Dropped.Load()-before)
-		}
-	}
+	})
 }
 
 func TestInAnOutageFurtherFailuresAreCountedPerCluster(t *testing.T) {

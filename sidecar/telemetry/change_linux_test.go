@@ -38,6 +38,7 @@ func TestRotationLosesNoLineAndLetsTheOldFileGo(t *testing.T) {
 		poll.Until(t, "a new file", func() bool { _, err := os.Stat(file); return err == nil })
 	}
 	writers.Wait()
+	poll.Until(t, "the lines to be written", func() bool { return l.Counts().Written.Load() >= 4*each })
 	poll.Until(t, "the old file to be let go", func() bool { return !isOpen(rotations) })
 	l.end()
 	all, err := filepath.Glob(filepath.Join(folder, "*"))
