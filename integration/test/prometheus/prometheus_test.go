@@ -137,7 +137,10 @@ log: { access: { mode: all, file: access.log } }
 	for _, path := range []string{"/", "/x"} {
 		get(t, "http://"+requests+path)
 	}
-	return get(t, "http://"+status+"/metrics")
+	scrape := func() string { return get(t, "http://"+status+"/metrics") }
+	counters := regexp.MustCompile(`(?m)^outrider_requests_total\{`)
+	poll.Until(t, "both requests are counted", func() bool { return len(counters.FindAllString(scrape(), -1)) >= 2 })
+	return scrape()
 }
 
 // certify writes a self-signed certificate and its key.
