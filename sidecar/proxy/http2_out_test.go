@@ -176,27 +176,26 @@ func TestBackendStreamResetTruncatesTheResponse(t *testing.T) {
 }
 
 func TestAClientThatLeavesResetsItsStreamToTheBackend(t *testing.T) {
-	scenario(t, func(t *testing.T) {
-		began, gone := make(chan struct{}), make(chan struct{})
-		app, connections := newHTTP2Server(t, func(w http.ResponseWriter, r *http.Request) {
-			if r.URL.Path != "/wait" {
-				_, _ = io.WriteString(w, "ok")
-				return
-			}
-			close(began)
-			<-r.Context().Done()
-			close(gone)
-		})
-		sc := newSidecar(t, at(app), speaking(cluster.HTTP2))
-		c := dialRaw(t, sc.addr).send("GET /wait HTTP/1.1\r\nHost: a\r\n\r\n")
-		<-began
-		c.reset()
-		<-gone
-		expectOK(t, sc.ask(t, getRoot))
-		if n := connections.Load(); n != 1 {
-			t.Errorf("there were %d connections", n)
+	t.Parallel()
+	began, gone := make(chan struct{}), make(chan struct{})
+	app, connections := newHTTP2Server(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/wait" {
+			_, _ = io.WriteString(w, "ok")
+			return
 		}
+		close(began)
+		<-r.Context().Done()
+		close(gone)
 	})
+	sc := newSidecar(t, at(app), speaking(cluster.HTTP2), halfClose(time.Millisecond)) // a second of silence would retire the session
+	c := dialRaw(t, sc.addr).send("GET /wait HTTP/1.1\r\nHost: a\r\n\r\n")
+	<-began
+	c.reset()
+	<-gone
+	expectOK(t, sc.ask(t, getRoot))
+	if n := connections.Load(); n != 1 {
+		t.Errorf("there were %d connections", n)
+	}
 }
 
 func TestAStreamThatWasRefusedIsSentAgain(t *testing.T) {

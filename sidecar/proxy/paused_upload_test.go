@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/net/http2"
 
+	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/proxy"
 )
 
@@ -108,8 +109,8 @@ func TestTheOldestPausedUploadGivesWayToAnotherRequest(t *testing.T) {
 }
 
 // pauseUploads returns a sidecar with so many paused uploads. Some twenty fill its memory.
-func pauseUploads(t *testing.T, n int) *sidecar {
-	sc := newPatientSidecar(t, limited(func(l *proxy.Limits) { l.Memory, l.Disk = 1<<20, 1<<30 }))
+func pauseUploads(t *testing.T, n int, options ...option) *sidecar {
+	sc := newPatientSidecar(t, append(options, limited(func(l *proxy.Limits) { l.Memory, l.Disk = 1<<20, 1<<30 }))...)
 	for range n {
 		pauseUpload(t, sc)
 	}
@@ -117,10 +118,20 @@ func pauseUploads(t *testing.T, n int) *sidecar {
 }
 
 func TestPausedUploadsGiveWayAsFarAsMemoryIsShort(t *testing.T) {
-	for name, row := range map[string]struct{ paused, left int }{"plentiful": {5, 5}, "short": {15, 14}, "used up": {24, 0}} {
+	for name, row := range map[string]struct {
+		paused, left int
+		otherBytes   int64
+	}{
+		"plentiful": {paused: 5, left: 5},
+		"short":     {paused: 15, left: 14},
+		"used up":   {paused: 24, otherBytes: 64 << 10}, // more than the first eviction frees
+	} {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T) {
-				sc := pauseUploads(t, row.paused)
+				var memory *budget.Budget
+				sc := pauseUploads(t, row.paused, func(s *setup) { memory = budget.Of(s.options.Loop) })
+				memory.Charge(row.otherBytes)
+				defer memory.Release(row.otherBytes)
 				<-time.After(11 * time.Second)
 				if sc.Active() != row.paused {
 					t.Fatalf("%d uploads are left, although no request has come", sc.Active())
