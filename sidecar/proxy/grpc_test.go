@@ -473,7 +473,7 @@ func TestGRPCCallsUseHTTP2WhereOtherRequestsUseHTTP1(t *testing.T) {
 	}
 	transport.Protocols.SetUnencryptedHTTP2(true)
 	defer transport.CloseIdleConnections()
-	call, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+sc.addr, http.NoBody) // a GET may use every idle connection
+	call, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+sc.addr, http.NoBody)
 	if err != nil {
 		t.Fatal(err)
 	}

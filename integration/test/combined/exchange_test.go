@@ -2,6 +2,7 @@ package combined
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"errors"
 	"fmt"
@@ -66,7 +67,7 @@ func newEvent() event {
 func (x *exchange) requestHeader() http.Header {
 	h := x.header.Clone()
 	h.Set(exchangeHeader, x.id)
-	h.Set("Content-Type", x.format.contentType)
+	h.Set("Content-Type", cmp.Or(h.Get("Content-Type"), x.format.contentType))
 	h[viaHeader] = x.via
 	return h
 }

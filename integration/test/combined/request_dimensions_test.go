@@ -47,6 +47,10 @@ var requestDimensions = []dimension[request]{
 		{"has the file", 1, (*request).askForFile},
 		{"lacks the file", 4, func(r *request) { r.lacksFile = true }},
 	}},
+	{"disguise", []choice[request]{
+		{"none", 3, nil},
+		{"as a probe and a gRPC call", 1, (*request).disguise},
+	}},
 	{"expect", []choice[request]{
 		{"none", 7, nil},
 		{"100-continue", 1, func(r *request) { r.header.Set("Expect", "100-continue") }},

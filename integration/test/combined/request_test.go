@@ -81,6 +81,14 @@ func (r *request) allow(status int) {
 
 func (r *request) leave(when departure) { r.leaves, r.disturbed = when, true }
 
+// disguise adds headers that must not change the result.
+func (r *request) disguise() {
+	r.header.Set("User-Agent", "kube-probe/1.33")
+	if r.method != http.MethodPost && r.format == fileFormat {
+		r.header.Set("Content-Type", "application/grpc")
+	}
+}
+
 // authorize sends credentials that a guard refuses with this status; none if they are empty.
 func (r *request) authorize(credentials string, status int) {
 	if slices.ContainsFunc(r.setup.versions, func(v version) bool { return v.obsolete }) {
