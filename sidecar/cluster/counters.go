@@ -26,6 +26,8 @@ type Counters struct {
 	RetriedOther atomic.Uint64 // of Retried, those that ServerErrors does not count
 	Unanswered   atomic.Uint64 // requests that the client or their own deadline ended before the response
 
+	Checks atomic.Uint64 // of Requests, the health checks of an app that may sleep; each is counted here first
+
 	TCPSent, TCPReceived atomic.Uint64 // bytes to and from the backend, on connections of TCP listeners
 
 	_ [cacheLine]byte

@@ -44,7 +44,7 @@ func (d *deposit) splitForUpload() deposit {
 // wait for memory. Another task continues the exchange then.
 func (x *exchange) joinCluster() bool {
 	d := &x.decision
-	if d.Cluster == nil || d.Fault != nil || d.Respond != nil {
+	if d.Cluster == nil || d.Fault != nil || d.Respond != nil || d.Kept != nil {
 		return true
 	}
 	x.server.noteUseOf(d.Cluster)

@@ -131,10 +131,15 @@ func (x *routed) appendHost(dst []byte) []byte {
 	case len(authority) > 0:
 		return append(dst, authority...)
 	}
-	if x.client.listener.isUnix {
+	return x.appendLocalHost(dst)
+}
+
+// appendLocalHost appends the Host for a request of HTTP/1.0 that has none: the address that the client connected to.
+func (r *Request) appendLocalHost(dst []byte) []byte {
+	if r.client.listener.isUnix {
 		return append(dst, "localhost"...)
 	}
-	return x.conn.Local().AppendTo(dst) // HTTP/1.0 without Host: the address that the client connected to
+	return r.conn.Local().AppendTo(dst)
 }
 
 // replacesHost reports whether the backend gets another Host than the client has sent.

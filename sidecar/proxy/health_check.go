@@ -29,6 +29,9 @@ func (r *Request) DeclaresHealthCheck() bool {
 	return string(r.path()) == GRPCHealthPath
 }
 
+// IsGRPCHealthCheck reports whether the request is a gRPC call of GRPCHealthPath.
+func (r *Request) IsGRPCHealthCheck() bool { return string(r.path()) == GRPCHealthPath && r.isGRPC() }
+
 // IsHealthCheck reports whether the request is probably a health check: it declares itself as one,
 // or reads one of Settings.CheckPaths. A call of the app is none.
 func (r *Request) IsHealthCheck() bool {

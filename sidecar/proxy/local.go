@@ -7,7 +7,7 @@ import (
 	"outrider/sidecar/summary"
 )
 
-// localConn is a connection in memory that carries the response of a cassette or a folder, in place of
+// localConn is a connection in memory that carries a kept response, or that of a cassette or a folder, in place of
 // one to a backend. The type that embeds it adds the rest of stream.Carrier.
 type localConn struct{ stream.Virtual }
 

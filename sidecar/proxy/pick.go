@@ -97,6 +97,14 @@ func (x *routed) isKeyed() bool { return x.decision.HashKey != "" || x.policy.Ba
 // MayWait implements dispatch.Request. A copy must not pile up, and a cassette can answer at once.
 func (x *forwarding) MayWait() bool { return !x.isCopy() && !x.tape.hasFallback() }
 
+// Wake implements dispatch.Request.
+func (x *forwarding) Wake(p *cluster.Pause) {
+	if onWake := x.server.options.OnWake; onWake != nil {
+		onWake(&x.Request)
+	}
+	p.Wake()
+}
+
 // Search implements dispatch.Request.
 func (x *forwarding) Search(tried *cluster.Tried) []<-chan struct{} {
 	if find := x.server.options.OnNoBackend; find != nil {

@@ -52,7 +52,7 @@ func (x *forwarding) appendRespond(dst []byte, r *Respond, persistent bool) ([]b
 	if !hasField(r.Header, "Date") {
 		dst = x.server.appendDate(dst)
 	}
-	dst = append(dst, "Proxy-Status: "+x.settings.publicName()+"; details=\"answered here, without a backend\"\r\n"...)
+	dst = x.appendAnsweredHere(dst)
 	dst = x.appendDebugHeaders(dst)
 	bodyAllowed := http1.BodyAllowed(r.Status, false)
 	if bodyAllowed && r.Trailer != nil && x.req.Minor > 0 {
@@ -71,6 +71,11 @@ func (x *forwarding) appendRespond(dst []byte, r *Respond, persistent bool) ([]b
 		dst = append(dst, r.Body...)
 	}
 	return dst, nil
+}
+
+// appendAnsweredHere appends the Proxy-Status of a response for which no backend was asked.
+func (r *Request) appendAnsweredHere(dst []byte) []byte {
+	return append(dst, "Proxy-Status: "+r.settings.publicName()+"; details=\"answered here, without a backend\"\r\n"...)
 }
 
 // appendWithTrailer appends the body and the trailer section of a response.

@@ -55,6 +55,8 @@ type Options struct {
 	// searches for one, and returns a channel for each, which is closed when c has its result. It may be nil, and
 	// must not block.
 	OnNoBackend func(c *cluster.Cluster, tried *cluster.Tried) []<-chan struct{}
+	// OnWake is called before each call of a Pause's Wake, with the request that waits. It may be nil, and must not block.
+	OnWake func(*Request)
 }
 
 // Server is the proxy: any number of listeners that share the upstream connection pools.

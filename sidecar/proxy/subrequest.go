@@ -23,6 +23,7 @@ type subrequest struct {
 
 	response []byte // response holds the response as HTTP/1.1, unless discards is set.
 	discards bool
+	whole    bool          // A backend has sent the response, up to its end.
 	taken    int64         // taken counts the bytes of the response so far.
 	most     int64         // The client takes at most this many bytes.
 	until    time.Duration // The client gives up at this time, on the server's clock.
@@ -36,14 +37,23 @@ var errTakesNoMore = errors.New("the response is too long, or takes too long")
 
 // newSubrequest returns a request for the client of another one.
 func (r *Request) newSubrequest(head, body []byte) *subrequest {
-	c := r.client
-	sub := &subrequest{id: r.id, unsent: [2][]byte{head, body}}
-	sub.client = client{
-		server: r.server, listener: c.listener, conn: &sub.Conn, addr: c.addr, ip: c.ip, proxyInfo: c.proxyInfo, tls: c.tls, peer: c.peer,
+	return r.client.newSubrequest(r.id, head, body)
+}
+
+func (c *client) newSubrequest(id [requestIDSize]byte, head, body []byte) *subrequest {
+	sub := &subrequest{id: id, unsent: [2][]byte{head, body}, client: c.detached()}
+	sub.client.conn = &sub.Conn
+	sub.Init(sub, &sub.client)
+	sub.OpenInMemory(c.server.loop)
+	return sub
+}
+
+// detached returns a client in memory that has the address and the identity of c, but no connection.
+func (c *client) detached() client {
+	return client{
+		server: c.server, listener: c.listener, addr: c.addr, ip: c.ip, local: c.local, proxyInfo: c.proxyInfo, tls: c.tls, peer: c.peer,
 		settings: c.settings, trusted: c.trusted, inMemory: true,
 	}
-	sub.Init(sub, &sub.client)
-	return sub
 }
 
 // send sends the request to the cluster of a decision. It returns the status of the response, or why
@@ -51,7 +61,6 @@ func (r *Request) newSubrequest(head, body []byte) *subrequest {
 // that have got the request already, if this is a copy.
 func (sub *subrequest) send(d *Decision, copyOf []*cluster.Backend) (status int, err error) {
 	s := sub.client.server
-	sub.OpenInMemory(s.loop)
 	x := s.begin(&sub.client)
 	defer func() {
 		s.active.Add(-1)
@@ -64,6 +73,7 @@ func (sub *subrequest) send(d *Decision, copyOf []*cluster.Backend) (status int,
 		x.dropUpstream()
 		return 0, err // the exchange is in an unknown state, and is not reused
 	}
+	sub.whole = x.up.responded && x.summary.Err == nil
 	if status, err = x.resp.Status, x.summary.Err; x.up.responded && !errors.Is(err, stream.ErrStopped) {
 		err = nil
 	}
@@ -77,6 +87,7 @@ func (x *exchange) runSubrequest(id [requestIDSize]byte, d *Decision, copyOf []*
 	if err == nil {
 		x.id, x.decision, x.copyOf = id, *d, copyOf
 		x.req.ExpectContinue = false // the whole body is there
+		x.req.Upgrade = false        // no client could use a tunnel
 		if file := x.replay.File(); file != nil {
 			x.req.SetLength(file.Size())
 			x.body.Start(http1.Framing{})

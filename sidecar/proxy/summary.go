@@ -23,7 +23,7 @@ func (x *exchange) summarise() {
 	s.Start, s.Total = x.elapsed()
 	x.summariseHead()
 	s.Rule, s.Version, s.Outcome, s.Override = x.decision.Rule, x.decision.Version, x.decision.Outcome, x.decision.Override
-	if c := x.decision.Cluster; c != nil {
+	if c := x.decision.Cluster; c != nil && x.decision.Kept == nil {
 		s.Cluster = c.Name()
 	}
 	if b := x.up.backend; b != nil {

@@ -20,6 +20,8 @@ type Request interface {
 	TimeLeft() time.Duration
 	// Search starts lookups and checks that may find a backend. Each channel is closed when one has ended.
 	Search(*cluster.Tried) []<-chan struct{}
+	// Wake calls the Wake of a pause, whose end the request is going to wait for.
+	Wake(*cluster.Pause)
 	// Await waits until a or b, which may be nil, is closed, or the limit has passed. An error means that
 	// the request must not wait any longer.
 	Await(a, b <-chan struct{}, limit time.Duration) error

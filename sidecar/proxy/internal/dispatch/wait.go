@@ -100,7 +100,7 @@ func (d *Dispatcher) hold() (b *cluster.Backend) {
 			return nil
 		}
 		if p := c.Pause(); p != nil && p.Wake != nil {
-			p.Wake()
+			d.request.Wake(p)
 			d.history.sawRestart = d.cutOff
 		}
 		changed := c.Changed() // first, so that longestPause sees a change that this misses

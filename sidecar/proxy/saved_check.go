@@ -1,0 +1,76 @@
+package proxy
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"outrider/sidecar/cluster"
+	"outrider/sidecar/http1"
+)
+
+// SavedCheck is a client's health check with its decision, which can be forwarded again after the client has left.
+// It never changes, so any goroutine may use it.
+type SavedCheck struct {
+	client   client
+	id       [requestIDSize]byte
+	head     []byte
+	decision Decision
+}
+
+// SaveCheck returns a copy of a request that d forwards; nil if it has a body or needs another protocol.
+func (r *Request) SaveCheck(d Decision) *SavedCheck {
+	if body := r.req.Body(); body.Kind == http1.Chunked || body.Length > 0 || r.needsUpgrade() {
+		return nil
+	}
+	c := &SavedCheck{client: r.client.detached(), id: r.id, head: r.copiedHead(r.appendLocalHost), decision: d.forCopy(nil)}
+	c.client.proxyInfo, c.client.local = new(r.client.endpoints()), new(r.client.localAddr())
+	return c
+}
+
+// needsUpgrade reports whether the client asks for another protocol. Clients in Java offer h2c or TLS with any request.
+func (r *Request) needsUpgrade() bool {
+	return r.req.Upgrade && !offers(r.offeredUpgrades(), "h2c") && !offers(r.offeredUpgrades(), "tls/")
+}
+
+// Size returns the bytes of the request and of the decision's edits.
+func (c *SavedCheck) Size() int {
+	return len(c.head) + len(c.decision.Path) + len(c.decision.HashKey) + len(appendEdits(nil, c.decision.RequestHeaders))
+}
+
+var errNoWholeResponse = errors.New("no backend has sent a whole response")
+
+// Repeat forwards the check to a cluster, and returns a backend's response. It does not wait for a cluster
+// that is paused or down. The error is ErrTooLargeToKeep if the body has more than maxBody bytes.
+func (c *SavedCheck) Repeat(ctx context.Context, to *cluster.Cluster, maxBody int) (KeptResponse, error) {
+	sub := c.client.newSubrequest(c.id, c.head, nil)
+	sub.most, sub.until = 2*int64(maxBody), math.MaxInt64 // with room for the head and the framing
+	defer context.AfterFunc(ctx, func() { sub.SignalCancelled(); sub.SignalLost() })()
+	d := c.decision
+	d.Cluster, d.Check = to, true
+	switch _, err := sub.send(&d, []*cluster.Backend{}); {
+	case sub.taken > sub.most:
+		return KeptResponse{}, ErrTooLargeToKeep
+	case !sub.whole:
+		return KeptResponse{}, cmp.Or(err, errNoWholeResponse)
+	}
+	method, _, _ := strings.Cut(string(c.head), " ")
+	return keepResponse(sub.response, method, maxBody)
+}
+
+// Fingerprint returns a hash of the request's head, and of the address and identity of its client. The order
+// of fields with different names does not count, because Go's HTTP/2 client shuffles them.
+func (r *Request) Fingerprint() [sha256.Size]byte {
+	fields := make([][2]string, len(r.req.Fields))
+	for i, f := range r.req.Fields {
+		fields[i] = [2]string{strings.ToLower(string(f.Name.Of(r.head))), string(f.Value.Of(r.head))}
+	}
+	slices.SortStableFunc(fields, func(a, b [2]string) int { return cmp.Compare(a[0], b[0]) })
+	line := []string{r.Method(), string(r.req.Authority.Of(r.head)), r.clientTarget(), r.protocol()}
+	return sha256.Sum256(fmt.Appendf(nil, "%q %q %q %t %q %#v", line, fields, r.client.ip, r.trusted, r.Peer(), r.TLS()))
+}
