@@ -249,7 +249,7 @@ func New(c *config.Config, o Options) (*App, error) {
 	a.proxy = proxy.New(proxy.Options{
 		Log: o.Log, Loop: loop, Processors: o.Processors, Inject: a.overrides.Inject,
 		OnFailure: a.clusters.BackendFailed, OnSuccess: a.clusters.BackendAnswered, OnStopping: a.clusters.BackendStopping,
-		OnNoBackend: a.clusters.FindBackend, OnUnrecorded: a.gaps.addUnrecorded,
+		OnNoBackend: a.clusters.FindBackend, OnUnrecorded: a.gaps.addUnrecorded, OnWake: a.own.NoteWaker,
 	}, settings)
 	if a.own != nil {
 		a.own.Hold()

@@ -43,6 +43,8 @@ func beApp() {
 		w.WriteHeader(http.StatusAccepted)
 		fmt.Fprint(w, "fine")
 	})
+	handleCheckedPages(mux)
+	mux.HandleFunc("/login/", serveLogin)
 	mux.HandleFunc("/exit", func(_ http.ResponseWriter, r *http.Request) {
 		code, _ := strconv.Atoi(r.FormValue("code"))
 		os.Exit(code)

@@ -14,13 +14,7 @@ import (
 
 // serviceReady reports whether this replica takes requests of other services. A sleeping app is ready.
 func (a *App) serviceReady() bool {
-	switch {
-	case a.clusters.Current().ByName[upstream.AppCluster] == nil || a.readyForCalls() != nil:
-		return false
-	case !a.own.Running():
-		return a.own.Sleeps()
-	}
-	return a.appIsUsable()
+	return a.appIsUsable() && a.readyForCalls() == nil && (a.own.Running() || a.own.Sleeps())
 }
 
 // appIsUsable reports whether there is an app, and its health lets it take requests.

@@ -163,7 +163,7 @@ func (to *observers) callback() observer {
 
 func (to *observers) observe(r *proxy.Request, s *summary.Request) {
 	if to.idle != nil {
-		to.idle.Observe(r)
+		to.idle.Observe(r, s.Status)
 	}
 	if to.arrivals != nil {
 		to.arrivals.Observe(s)

@@ -32,6 +32,18 @@ func TestRunStartsPHPLetsItSleepAndWakesIt(t *testing.T) {
 	}
 }
 
+func TestChecksOfSleepingPHPGetItsOwnAnswer(t *testing.T) {
+	t.Parallel()
+	s, address := newPages(t), program.FreeAddress(t)
+	s.startSidecar(fmt.Sprintf("app: { address: %q, idle: 1s, checks: [/, /style.css] }\n%s", address, oneEntryFile), append([]string{"--"}, s.fpm("127.0.0.1:${PORT}", 1)...)...)
+	poll.Until(t, "the sidecar answers for PHP", func() bool {
+		s.get("/style.css").expect(http.StatusOK, "margin")
+		sleeps := !accepts("tcp", address)
+		s.get("/").expect(http.StatusOK, "hello")
+		return sleeps && !accepts("tcp", address)
+	})
+}
+
 func TestPHPOnAUnixSocketIsCheckedByItsPingPath(t *testing.T) {
 	t.Parallel()
 	s := newPages(t)

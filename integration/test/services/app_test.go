@@ -63,6 +63,9 @@ func app(name string, journal io.Writer) http.Handler {
 		if _, err := io.Copy(sum, r.Body); err != nil {
 			panic(http.ErrAbortHandler)
 		}
+		if _, err := os.Stat(r.URL.Query().Get("unless")); err == nil {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
 		if r.URL.Path == "/hang" {
 			<-r.Context().Done()
 		}

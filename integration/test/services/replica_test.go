@@ -4,6 +4,7 @@ package services
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -135,6 +136,32 @@ func TestASleepingAppIsReadyAndAServiceCallsItself(t *testing.T) {
 			t.Errorf("a call of %s: peer %q, %v", from.service, header.Get("Peer"), err)
 		}
 	}
+}
+
+func TestAnIdleAppThatIsDownStaysDownForCallersWhileItRestarts(t *testing.T) {
+	g := newGroup(t)
+	outage := filepath.Join(g.folder, "outage")
+	orders := g.plan("orders", "app: { address: $APP, command: [$PROGRAM], idle: 200ms, start: 1h }\n"+
+		"clusters: { app: { check: { type: http, path: '/?unless="+outage+"', interval: 50ms, timeout: 1m } } }\n").start()
+	orders.awaitStates("up")
+	call, err := net.Dial("tcp", orders.call)
+	if err != nil {
+		t.Fatal(err)
+	}
+	fmt.Fprint(call, "POST /?id=awake HTTP/1.1\r\nHost: orders\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n")
+	_, err = bufio.NewReader(call).ReadString('\n') // the app stays awake until it has the body
+	if err := errors.Join(err, os.WriteFile(outage, nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	orders.awaitStates("down")
+	_ = call.Close()
+	poll.Until(t, "the app restarts", func() bool { return orders.status().App.State == "starting" })
+	shop := g.caller("")
+	shop.awaitStates("down")
+	if err := os.Remove(outage); err != nil {
+		t.Fatal(err)
+	}
+	shop.awaitStates("up")
 }
 
 func TestMoreThanHalfOfTheReplicasMayDrain(t *testing.T) {

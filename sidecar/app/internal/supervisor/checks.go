@@ -1,94 +1,69 @@
 package supervisor
 
 import (
-	"context"
-	"io"
-	"maps"
-	"net"
+	"crypto/sha256"
+	"fmt"
 	"net/http"
 	"slices"
-	"strings"
-	"sync"
-	"time"
 
-	"outrider/sidecar/cause"
 	"outrider/sidecar/proxy"
 )
 
-// ownChecks answers health checks while the app is asleep, as the app did last.
-type ownChecks struct {
-	paths []string // see app.checks
+// Router returns next, except that health checks do not wake the app.
+func (s *Supervisor) Router(next proxy.Router) proxy.Router { return checkRouter{next, s.idle} }
 
-	mu    sync.Mutex                  // guards the fields below
-	known map[ownCheck]*proxy.Respond // nil until the app was asked before it was stopped
-	asked time.Time
-	pause time.Duration // from then until a failed check wakes the app
+// checkRouter answers health checks in place of an app that is asleep.
+type checkRouter struct {
+	proxy.Router
+	idle *idleApp
 }
 
-// ownCheck identifies a health check. It has no credentials: the answer may go to anyone.
-type ownCheck struct{ method, host, target, agent string }
-
-// maxOwnChecks limits the number of different health checks that are remembered.
-const maxOwnChecks = 16
-
-const sidecarAgent = "outrider-check"
-
-// recognises reports whether a request is a health check.
-func (c *ownChecks) recognises(r *proxy.Request) bool {
-	return r.DeclaresHealthCheck() || slices.Contains(c.paths, r.Path())
-}
-
-func identifyCheck(r *proxy.Request) ownCheck {
-	target := r.Path()
-	if query := r.RawQuery(); query != "" {
-		target += "?" + query
+// Route implements proxy.Router.
+func (r checkRouter) Route(request *proxy.Request) proxy.Decision {
+	d := r.Router.Route(request)
+	if !request.InTime() {
+		return d
 	}
-	agent, _ := r.Header("user-agent")
-	host, _ := r.Header("host")
-	return ownCheck{r.Method(), host, target, agent}
+	return r.idle.admit(request, d)
 }
 
-func isFromSidecar(r *proxy.Request) bool {
-	agent, _ := r.Header("user-agent")
-	return strings.HasPrefix(agent, sidecarAgent)
+// Overdue implements proxy.Router.
+func (r checkRouter) Overdue(request *proxy.Request) proxy.Decision {
+	return r.idle.admit(request, r.Router.Overdue(request))
 }
 
-// remember notes a health check, so that the app can be asked for its answer before it is stopped.
-// It returns the last answer, if there is one, and false if the check cannot be remembered.
-func (c *ownChecks) remember(r *proxy.Request) (last *proxy.Respond, remembered bool) {
-	check := identifyCheck(r)
-	if check.method != http.MethodGet && check.method != http.MethodHead {
-		return nil, false
+// admit returns the decision for a request that may be a health check of the app.
+func (i *idleApp) admit(r *proxy.Request, d proxy.Decision) proxy.Decision {
+	if d.Respond != nil || d.Fault != nil || d.Cluster == nil || d.Cluster != i.own.options.Cluster() {
+		return d
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if last, known := c.known[check]; known || len(c.known) >= maxOwnChecks {
-		return last, known
+	if r.IsGRPCHealthCheck() {
+		return i.admitCall(r, d)
 	}
-	if c.known == nil {
-		c.known = make(map[ownCheck]*proxy.Respond)
+	key, isCheck := identifyCheck(r, d.Path, i.own.config.Checks)
+	if !isCheck {
+		return d
 	}
-	c.known[check] = nil
-	return nil, true
+	if saved := r.SaveCheck(d); saved != nil {
+		return i.admitCheck(r, d, check{key: key, path: r.ShownPath(), saved: saved, size: saved.Size()})
+	}
+	return d
 }
 
-func isFailure(answer *proxy.Respond) bool { return answer.Status >= http.StatusBadRequest }
+// outcomeAsleep marks a check that the sidecar has answered for the app.
+const outcomeAsleep = "asleep"
 
-// The time for which an app sleeps although it has failed a check. It doubles while checks fail.
-const firstRecheck, maxRecheck = time.Second, time.Minute
-
-func (c *ownChecks) isRecheckDue() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return time.Since(c.asked) >= c.pause
-}
-
-// defaultAnswer returns a response which says that all is well.
-func defaultAnswer(r *proxy.Request) *proxy.Respond {
-	if r.Path() == proxy.GRPCHealthPath {
-		return grpcServing()
+// admitCall forwards a gRPC health check to a running app, and answers it for a healthy one that sleeps.
+func (i *idleApp) admitCall(r *proxy.Request, d proxy.Decision) proxy.Decision {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	switch {
+	case i.answers == nil && i.own.Running():
+		d.Check, i.checking[r] = true, checkKey{}
+	case i.own.isHealthy():
+		d.Cluster, d.Respond, d.Outcome = nil, grpcServing(), outcomeAsleep
 	}
-	return &proxy.Respond{Status: http.StatusOK}
+	return d
 }
 
 // grpcServing is the response to a health check by gRPC: a message of two bytes that says SERVING
@@ -100,74 +75,70 @@ func grpcServing() *proxy.Respond {
 	}
 }
 
-// Limits for asking the app.
-const (
-	checkAnswerTime = 10 * time.Second
-	maxCheckAnswer  = 64 << 10
-)
-
-// ask sends the remembered health checks to the app and keeps its answers.
-func (c *ownChecks) ask(ctx context.Context, s *Supervisor) {
-	c.mu.Lock()
-	var checks []ownCheck
-	for check := range c.known {
-		checks = append(checks, check)
-	}
-	c.mu.Unlock()
-	client := &http.Client{Timeout: checkAnswerTime, Transport: s.transport(),
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	defer client.CloseIdleConnections()
-	answers, failed := make(map[ownCheck]*proxy.Respond), false
-	for _, check := range checks {
-		last, err := check.send(ctx, client)
-		if err != nil && !cause.Timeout(err) && s.check(ctx) == nil {
-			last = &proxy.Respond{Status: http.StatusOK} // it does not speak plain HTTP/1.1
-		} else if err != nil {
-			last = &proxy.Respond{Status: http.StatusServiceUnavailable, Body: "the app did not answer this check before it was put to sleep\n"}
+// admitCheck gives a check its kept answer, or forwards a known one to the running app. Any other is an
+// ordinary request, which wakes the app and counts as activity.
+func (i *idleApp) admitCheck(r *proxy.Request, d proxy.Decision, c check) proxy.Decision {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	c = i.checks.remember(c)
+	switch kept := i.answers.of(c.key); {
+	case kept != nil && i.own.isHealthy():
+		d.Kept, d.Mirror, d.Outcome = kept, nil, outcomeAsleep
+		if c.failsWith(kept.Status()) && i.answers.isRecheckDue() { // a balancer sends nothing but checks until one succeeds
+			i.own.NoteWaker(r)
+			i.own.wake()
 		}
-		answers[check], failed = last, failed || isFailure(last)
+	case c.recurs && !c.tooLarge && i.own.Running():
+		d.Check, i.checking[r] = true, c.key
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	maps.Copy(c.known, answers)
-	c.asked, c.pause = time.Now(), min(max(2*c.pause, firstRecheck), maxRecheck)
-	if !failed {
-		c.pause = 0
+	return d
+}
+
+// Observe notes that a request has finished.
+func (s *Supervisor) Observe(r *proxy.Request, status int) {
+	i := s.idle
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if key, isCheck := i.checking[r]; isCheck {
+		i.checks.noteStatus(key, status)
+		delete(i.checking, r)
 	}
 }
 
-// transport returns a transport that connects to the app, whatever the URL.
-func (s *Supervisor) transport() *http.Transport {
-	t := &http.Transport{DisableCompression: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return s.dial(ctx) }}
-	t.TLSClientConfig = s.options.Cluster().Policy().TLS
-	return t
+// checkKey is equal for the requests that may get the same answer.
+type checkKey [sha256.Size]byte
+
+// identifyCheck returns the key of a health check; false if the request is none. forwardedPath is the
+// decision's path, and listed are those of app.checks.
+func identifyCheck(r *proxy.Request, forwardedPath string, listed []string) (checkKey, bool) {
+	isListed := slices.Contains(listed, r.Path())
+	if !isListed && (!r.DeclaresHealthCheck() || hasHeader(r, "authorization")) || !mayBeCheck(r) {
+		return checkKey{}, false
+	}
+	text := fmt.Appendf(nil, "%q", []string{r.Listener(), r.Scheme(), r.Method(), r.Host(), r.Path(), r.RawQuery(), forwardedPath})
+	if !isListed { // any client can send a probe's User-Agent, and the app may decide by anything
+		return sha256.Sum256(fmt.Appendf(text, "%x", r.Fingerprint())), true
+	}
+	for _, name := range [...]string{
+		"host", "user-agent", "authorization",
+		"accept", "accept-encoding", "range", "if-none-match", "if-modified-since", // or the client could not use the answer
+	} {
+		value, _ := r.Header(name)
+		text = fmt.Appendf(text, "%q", value)
+	}
+	return sha256.Sum256(text), true
 }
 
-func (k ownCheck) send(ctx context.Context, client *http.Client) (*proxy.Respond, error) {
-	scheme := "http://"
-	if client.Transport.(*http.Transport).TLSClientConfig != nil {
-		scheme = "https://"
+// mayBeCheck reports whether a request only reads, and shows no sign of a session or a browser.
+func mayBeCheck(r *proxy.Request) bool {
+	switch r.Method() {
+	case http.MethodGet, http.MethodHead, http.MethodOptions:
+		return !hasHeader(r, "cookie") && !hasHeader(r, "upgrade-insecure-requests")
 	}
-	request, err := http.NewRequestWithContext(ctx, k.method, scheme+"app"+k.target, http.NoBody)
-	if err != nil {
-		return nil, err
-	}
-	request.Host = k.host
-	request.Header.Set("User-Agent", k.agent)
-	response, err := client.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = response.Body.Close() }()
-	body, err := io.ReadAll(io.LimitReader(response.Body, maxCheckAnswer))
-	if err != nil {
-		return nil, err
-	}
-	last := &proxy.Respond{Status: response.StatusCode, Body: string(body)}
-	for _, name := range []string{"Content-Type", "Content-Encoding"} {
-		if value := response.Header.Get(name); value != "" {
-			last.Header = append(last.Header, [2]string{name, value})
-		}
-	}
-	return last, nil
+	return false
+}
+
+func hasHeader(r *proxy.Request, name string) bool {
+	_, found := r.Header(name)
+	return found
 }

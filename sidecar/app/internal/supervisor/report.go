@@ -8,6 +8,7 @@ import (
 
 	"outrider/sidecar/admin"
 	"outrider/sidecar/process"
+	"outrider/sidecar/proxy"
 	"outrider/sidecar/telemetry"
 )
 
@@ -58,6 +59,20 @@ func (s *Supervisor) log(c process.Change) {
 	}
 }
 
+// NoteWaker notes the first request that waits for a sleeping app, so that the log can name it at the start.
+func (s *Supervisor) NoteWaker(r *proxy.Request) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.waker != nil || s.last.State == process.Running {
+		return
+	}
+	s.waker = logrus.Fields{"listener": r.Listener()}
+	if r.Method() != "" { // a connection to a TCP listener has none
+		agent, _ := r.Header("user-agent")
+		s.waker["method"], s.waker["path"], s.waker["user_agent"] = r.Method(), r.ShownPath(), agent
+	}
+}
+
 func (s *Supervisor) logStarting(log *logrus.Entry, c process.Change) {
 	switch {
 	case errors.Is(c.Err, errReadyCommand):
@@ -70,6 +85,9 @@ func (s *Supervisor) logStarting(log *logrus.Entry, c process.Change) {
 	case s.isWorker():
 		log.Info("the app is starting")
 	default:
+		s.mu.Lock()
+		log = log.WithFields(s.waker)
+		s.mu.Unlock()
 		log.Info("the app is starting; to get requests, it must listen on this address")
 	}
 }

@@ -58,6 +58,9 @@ type Supervisor struct {
 	other   otherListeners
 	closed  bool // the app will not be started again
 
+	restarting bool          // the app was stopped because it was down, and has not been ready since
+	waker      logrus.Fields // the request that wakes the app; nil if there is none
+
 	readyFailure error // the last one of app.ready in this state; only for the log, because it has the command's output
 }
 
@@ -144,12 +147,34 @@ func (s *Supervisor) state() process.State {
 	return s.last.State
 }
 
+// isDown reports whether the app's health keeps requests from it. That does not change while it is not running.
+func (s *Supervisor) isDown() bool {
+	backends := s.options.Cluster().Backends()
+	return len(backends) > 0 && !slices.ContainsFunc(backends, func(b *cluster.Backend) bool { return b.State() != cluster.Down })
+}
+
+// isHealthy reports whether the app can start and is not down. Only then does the sidecar answer checks for it.
+func (s *Supervisor) isHealthy() bool { return s.Ready() == nil && !s.isDown() }
+
+// restart stops an app that is down, which starts it again.
+func (s *Supervisor) restart() {
+	s.options.Log.Warn("the app is down and has served no request for app.idle, so it is restarted")
+	s.mu.Lock()
+	s.restarting = true
+	s.mu.Unlock()
+	s.command.Sleep()
+}
+
 // changed applies a change of the app's state: to the cluster first, so that no request reaches an
 // app that stops.
 func (s *Supervisor) changed(c process.Change) {
+	if c.State == process.Asleep && s.isDown() { // no request would come to wake it
+		s.command.Wake()
+		return
+	}
 	s.record(c)
-	if c.State == process.Starting && s.idle != nil {
-		s.idle.doze(false)
+	if c.State == process.Running && s.idle != nil {
+		s.idle.setAnswers(nil)
 	}
 	if c.State == process.Running && !s.isWorker() {
 		for _, b := range s.options.Cluster().Backends() {
@@ -159,6 +184,9 @@ func (s *Supervisor) changed(c process.Change) {
 	s.Hold()
 	s.options.OnChange()
 	s.log(c)
+	if c.State == process.Stopping && s.idle != nil {
+		s.idle.awaitLateRequests()
+	}
 }
 
 func (s *Supervisor) record(c process.Change) {
@@ -176,9 +204,12 @@ func (s *Supervisor) record(c process.Change) {
 	}
 	switch {
 	case c.State == process.Running, c.State == process.Asleep:
-		s.unready = nil
+		s.unready, s.restarting = nil, false
 	case c.Err != nil, c.Pause > shortPause:
 		s.unready = errors.New(failureOf(c))
+	}
+	if c.State != process.Asleep && s.last.State != process.Asleep {
+		s.waker = nil
 	}
 	if c.Exit != nil || c.State == process.Starting {
 		s.exit = c.Exit
@@ -197,7 +228,10 @@ func (s *Supervisor) Hold() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c := s.last
-	p := &cluster.Pause{Hold: s.config.Start, Wake: s.command.Wake}
+	p := &cluster.Pause{Hold: s.config.Start, Wake: s.wake}
+	if policy := s.options.Cluster().Policy(); s.restarting && !policy.TryWhenAllDown {
+		p.Hold = policy.Hold // as before the restart
+	}
 	switch c.State {
 	case process.Running:
 		p = nil
@@ -225,6 +259,15 @@ func (s *Supervisor) Hold() {
 		p.Hold = 0
 	}
 	s.options.Cluster().SetPause(p)
+}
+
+// wake starts a sleeping app. A call that comes just after a start must not end the next sleep.
+func (s *Supervisor) wake() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.last.State != process.Running {
+		s.command.Wake()
+	}
 }
 
 // Over returns a channel that is closed when the app has ended for good; nil without a command.
@@ -265,12 +308,16 @@ func (s *Supervisor) Result(requested bool) error {
 // AwaitRequests waits until the app, if there is one, has no ordinary request in progress, or until ctx is done.
 // Streams do not count, because they end only when the app ends them.
 func (s *Supervisor) AwaitRequests(ctx context.Context) {
-	if s == nil {
-		return
+	if s != nil {
+		waitWhile(ctx, s.options.Ordinary)
 	}
+}
+
+// waitWhile returns when busy reports false, or ctx is done.
+func waitWhile(ctx context.Context, busy func() bool) {
 	look := time.NewTicker(5 * time.Millisecond)
 	defer look.Stop()
-	for s.options.Ordinary() && ctx.Err() == nil {
+	for busy() && ctx.Err() == nil {
 		select {
 		case <-look.C:
 		case <-ctx.Done():
