@@ -96,7 +96,7 @@ func (a app) section() section {
 			doc: "What SIGHUP does: `reload` reloads the sidecar's files, and `forward` passes the signal to the app instead."},
 		{name: "checks", value: list[string]{into: &p.Checks, kind: "list of paths", item: func(s *string) value {
 			return text(s, "path", "a path such as /healthz", `^/`, checkPath)
-		}}, doc: "Paths of health checks. Like [those that the sidecar recognizes](app.md#health-checks-of-a-sleeping-app), they do not keep the app running."},
+		}}, doc: "Paths of health checks. Like [those that the sidecar recognizes](app.md#health-checks-of-a-sleeping-app), they do not keep the app running. While it sleeps, their answers are [public](../guides/run-app.md#health-checks-of-a-sleeping-app)."},
 	}}
 }
 
