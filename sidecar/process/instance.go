@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"syscall"
 	"time"
+
+	"outrider/sidecar/cause"
 )
 
 // instance is one run of the command.
@@ -67,10 +69,19 @@ func (p *Process) launch() (*instance, error) {
 	return i, nil
 }
 
-// pollPause returns the time until the next look at a state that has lasted since the given time. A
+// pollPause returns the time until the next look at a state that has lasted for the given time. A
 // tenth of it delays the result little, and spares a slow command most of the looks.
-func pollPause(since time.Time) time.Duration {
-	return min(max(time.Since(since)/10, 10*time.Millisecond), time.Second)
+func pollPause(lasted time.Duration) time.Duration {
+	return min(max(lasted/10, 10*time.Millisecond), time.Second)
+}
+
+// probePause returns the time until the next probe of a starting command. A refused connection costs the
+// command nothing, so the next one follows after only a hundredth of the time so far.
+func probePause(began time.Time, notReady error) time.Duration {
+	if cause.Refused(notReady) {
+		return pollPause(time.Since(began) / 10)
+	}
+	return pollPause(time.Since(began))
 }
 
 var errStopped = errors.New("stopped while it was starting")
@@ -88,7 +99,7 @@ func (p *Process) awaitReady(i *instance) error {
 			return nil
 		}
 		select {
-		case <-time.After(pollPause(i.began)):
+		case <-time.After(probePause(i.began, notReady)):
 		case <-i.ended:
 		case <-p.stop:
 		case <-late:
@@ -180,7 +191,7 @@ func (p *Process) awaitTree(i *instance, afterCommand func()) bool {
 			if !i.tree.alive() {
 				return true
 			}
-			look = time.After(pollPause(began))
+			look = time.After(pollPause(time.Since(began)))
 		case <-limit:
 			if !isClosed(p.stop) { // else the caller of Stop decides
 				return isClosed(i.ended) && !i.tree.alive()

@@ -42,7 +42,7 @@ type Options struct {
 	MoreEnv func() []string
 
 	// Ready returns nil if the command is ready. Run calls it again and again while the command
-	// starts, with growing pauses.
+	// starts, with growing pauses, which are shorter after a refused connection.
 	Ready func(context.Context) error
 	// Occupied returns an error if the command could not start now, such as one about a port that
 	// another process uses. Optional.

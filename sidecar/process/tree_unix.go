@@ -125,7 +125,7 @@ const killLimit = time.Second
 
 // kill ends all members, including those that start meanwhile.
 func (t *tree) kill() {
-	for began := time.Now(); ; time.Sleep(pollPause(began)) {
+	for began := time.Now(); ; time.Sleep(pollPause(time.Since(began))) {
 		t.signal(syscall.SIGKILL)
 		if !t.alive() || time.Since(began) > killLimit {
 			return
