@@ -2,6 +2,7 @@ package config
 
 import (
 	"net/netip"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -42,6 +43,54 @@ func TestTheCommandLineAddsTheCommandToTheApp(t *testing.T) {
 		if c.App != address || c.Process == nil || !slices.Equal(c.Process.Command, []string{"./server", "-v"}) {
 			t.Errorf("%q: address %s, process %+v", text, c.App, c.Process)
 		}
+	}
+}
+
+func TestTheCommandLineIsComparedWithTheConfiguredCommand(t *testing.T) {
+	const variable = "OUTRIDER_APP__COMMAND="
+	for _, row := range []struct {
+		file, env, given string
+		other, replaces  bool
+	}{
+		{"app: { command: [serve] }", "", "", false, false},
+		{"", variable + "serve", "", false, false},
+		{"", "", "migrate", true, false},
+		{"app: ':9'", "", "migrate", true, false},
+		{"app: { command: [serve] }", "", "migrate", true, false},
+		{"app: { command: ['${APP}'] }", "APP=serve", "migrate", true, false},
+		{"app: { command: [serve, 80, '--port=${PORT}'] }", "", "serve 80 --port=$PORT", false, false},
+		{"", "OUTRIDER_APP={ command: [serve] }", "migrate", true, false},
+		{"", variable, "migrate", true, false},
+		{"", variable + "[]", "migrate", true, false},
+		{"", variable + "node, app.js", "node app.js", false, false},
+		{"", variable + `["serve", "a,b", "$$", "${PORT}"]`, "serve a,b $$ $PORT", false, false},
+		{"", variable + "node,app.js", "node migrate.js", true, true},
+		{"", variable + "[shop]", "shop migrate", true, true},
+		{"app: { command: [migrate] }", variable + "serve", "migrate", true, true},
+	} {
+		d := disk{}
+		c, err := Load(Source{Env: []string{"OUTRIDER_CONFIG=" + row.file + "\ndev: true\n", row.env}, Files: d.access(), Command: strings.Fields(row.given)})
+		if err != nil {
+			t.Fatalf("%+v: %v", row, err)
+		}
+		if c.HasOtherCommand() != row.other || c.ReplacesCommandVariable() != row.replaces {
+			t.Errorf("%+v: other %t, replaces %t", row, c.HasOtherCommand(), c.ReplacesCommandVariable())
+		}
+	}
+}
+
+// A reload refuses any change of Process.
+func TestACommandThatTheCommandLineReplacesDoesNotAffectTheProcess(t *testing.T) {
+	load := func(command string) *Process {
+		d := disk{}
+		c, err := Load(Source{Env: []string{"OUTRIDER_CONFIG=app: { command: [" + command + "] }"}, Files: d.access(), Command: []string{"serve"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return c.Process
+	}
+	if before, after := load("serve"), load("other"); !reflect.DeepEqual(before, after) {
+		t.Errorf("%+v became %+v", before, after)
 	}
 }
 

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strings"
 
 	"outrider/sidecar/internal/lazy"
@@ -35,4 +36,31 @@ func commandFor(line string) []string {
 		return []string{"sh", "-c", line}
 	}
 	return strings.Fields(line)
+}
+
+// HasOtherCommand reports whether Source.Command is given and differs from app.command, which may be unset.
+func (c *Config) HasOtherCommand() bool { return c.replacement.differs }
+
+// ReplacesCommandVariable reports whether Source.Command replaces a different one in OUTRIDER_APP__COMMAND.
+func (c *Config) ReplacesCommandVariable() bool {
+	return c.replacement.differs && c.replacement.ofVariable
+}
+
+// replacement describes how Source.Command relates to app.command.
+type replacement struct{ differs, ofVariable bool }
+
+// replacementOf compares a command with app.command, which may be nil. All spellings of PORT are equal.
+func replacementOf(configured *node, given []string) replacement {
+	if configured == nil {
+		return replacement{differs: true}
+	}
+	words := configured.items
+	if configured.kind == kindScalar {
+		words = splitItems(configured)
+	}
+	port := strings.NewReplacer(portMark, "$PORT", "${PORT}", "$PORT")
+	return replacement{
+		differs:    !slices.EqualFunc(words, given, func(a *node, b string) bool { return port.Replace(a.text) == port.Replace(b) }),
+		ofVariable: len(words) > 0 && strings.EqualFold(configured.at.source, "OUTRIDER_APP__COMMAND"),
+	}
 }

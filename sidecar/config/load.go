@@ -57,7 +57,7 @@ func LoadPlaces(src Source) (*Config, Places, error) {
 
 // config reads and validates all keys. The result is complete only if there are no faults.
 func (w *input) config(src Source) *Config {
-	c := &Config{File: w.found.path, Name: src.Hostname}
+	c := &Config{File: w.found.path, Name: src.Hostname, replacement: w.replacement}
 	root(c).read(w.r, "", w.root)
 	rules := validator{r: w.r, c: c, found: w.found, lookup: w.env.lookup, choosePort: src.FreePort, hostAddress: src.HostAddress, allowInvalidDates: src.AllowInvalidDates}
 	rules.validate()
@@ -129,6 +129,8 @@ type input struct {
 	found *configFile
 	root  *node
 	notes []string
+
+	replacement replacement
 }
 
 // err returns all faults as an [*Error], or nil.
@@ -172,6 +174,7 @@ func (w *input) merge(src Source) {
 	w.notes = o.environment(w.env)
 	o.flags(src.Flags)
 	if len(src.Command) > 0 {
+		w.replacement = replacementOf(w.root.get("app").get("command"), src.Command)
 		w.root.useCommand(src.Command)
 	}
 }

@@ -25,6 +25,8 @@ type outcome struct {
 	err    error         // why it has not become ready; nil if it has
 	lasted time.Duration // from the start to the end
 	slept  bool          // it was stopped by Sleep
+
+	succeeded bool // it has exited by itself, with 0
 }
 
 // runOnce starts the command and returns when it has ended, for whatever reason.
@@ -42,10 +44,12 @@ func (p *Process) runOnce() outcome {
 	err = p.awaitReady(i)
 	slept := false
 	if err == nil {
+		p.wasReady = true
 		drain(p.sleep) // before the report, after which Sleep must work
 		p.report(Change{State: Running, PID: i.pid, After: time.Since(i.began)})
 		slept = p.awaitEnd(i)
 	}
+	succeeded := isClosed(i.ended) && i.exit.Code() == 0 // before the stop signal, which many answer with 0
 	p.end(i)
 	p.mu.Lock()
 	p.current = nil
@@ -53,7 +57,7 @@ func (p *Process) runOnce() outcome {
 	if errors.Is(err, errStopped) {
 		err = nil
 	}
-	return outcome{exit: i.exit, err: err, lasted: time.Since(i.began), slept: slept}
+	return outcome{exit: i.exit, err: err, lasted: time.Since(i.began), slept: slept, succeeded: succeeded}
 }
 
 func (p *Process) launch() (*instance, error) {
@@ -104,7 +108,7 @@ func (p *Process) awaitReady(i *instance) error {
 		case <-p.stop:
 		case <-late:
 			err := fmt.Errorf("not ready after %v: %w", p.options.Start, notReady)
-			if p.options.Restart || p.options.OnDemand {
+			if p.startsAgain() {
 				return err
 			}
 			p.report(Change{State: Starting, PID: i.pid, After: time.Since(i.began), Err: err})

@@ -60,6 +60,10 @@ type Options struct {
 	Restart  bool // start the command again after it has ended by itself
 	OnDemand bool // start the command only after Wake, also after it has ended by itself; failed starts are retried
 
+	// Until it has been ready once, a command may be a job, which must not be repeated.
+	MayFinish bool // until then, a command that exits with 0 is not started again, except with Restart
+	OneOff    bool // until then, a command is neither started again nor stopped after Start
+
 	// OnChange receives every change of state before it takes effect, one call at a time: requests
 	// are held back before the command stops, and released when it is ready.
 	OnChange func(Change)
@@ -86,6 +90,7 @@ type Process struct {
 	done    chan struct{} // closed when Run returns
 
 	stopOnce sync.Once
+	wasReady bool // an instance has been ready; only Run uses it
 
 	mu      sync.Mutex // guards current
 	current *instance  // nil if nothing runs
@@ -220,7 +225,7 @@ func (p *Process) Run() *Exit {
 			p.report(Change{State: Asleep, Exit: outcome.exit, After: outcome.lasted})
 			asleep, pause = true, 0
 			continue
-		case !p.options.Restart && !p.options.OnDemand:
+		case !p.startsAgain(), p.hasFinished(outcome):
 			p.report(Change{State: Ended, Exit: outcome.exit, Err: outcome.err, After: outcome.lasted})
 			return last
 		case outcome.err == nil && outcome.exit.Code() == 0 && p.options.OnDemand && !p.options.Restart:
@@ -243,6 +248,16 @@ func (p *Process) Run() *Exit {
 			p.report(Change{State: Asleep})
 		}
 	}
+}
+
+// startsAgain reports whether another instance may follow the current one.
+func (p *Process) startsAgain() bool {
+	return (p.options.Restart || p.options.OnDemand) && (p.wasReady || !p.options.OneOff)
+}
+
+// hasFinished reports whether an instance was a job that has succeeded.
+func (p *Process) hasFinished(o outcome) bool {
+	return p.options.MayFinish && !p.options.Restart && !p.wasReady && o.succeeded
 }
 
 // drain removes a signal that is out of date.

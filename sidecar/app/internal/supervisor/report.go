@@ -7,6 +7,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"outrider/sidecar/admin"
+	"outrider/sidecar/config"
 	"outrider/sidecar/process"
 	"outrider/sidecar/proxy"
 	"outrider/sidecar/telemetry"
@@ -48,12 +49,7 @@ func (s *Supervisor) log(c process.Change) {
 			log.Info("the app is asleep; the next request starts it")
 		}
 	case process.Failed:
-		log = log.WithField("next_start_in", c.Pause.String())
-		if c.Err != nil {
-			log.WithError(c.Err).Error("the app could not be started")
-			return
-		}
-		log.Warn("the app exited and will be restarted")
+		s.logFailure(log, c)
 	case process.Ended:
 		s.logEnd(log, c)
 	}
@@ -92,7 +88,22 @@ func (s *Supervisor) logStarting(log *logrus.Entry, c process.Change) {
 	}
 }
 
+func (s *Supervisor) logFailure(log *logrus.Entry, c process.Change) {
+	log = log.WithField("next_start_in", c.Pause.String())
+	starts := s.Status().Starts
+	mayBeJob := starts == 0 || starts == 1 && s.isWorker() // a job in a worker's place counts as ready
+	if mayBeJob && c.Exit != nil {
+		log = withHint(log, "if this is a one-off command, run it with OUTRIDER_APP__IDLE=0 and OUTRIDER_APP__RESTART=never")
+	}
+	if c.Err != nil {
+		log.WithError(c.Err).Error("the app could not be started")
+		return
+	}
+	log.Warn("the app exited and will be restarted")
+}
+
 func (s *Supervisor) logEnd(log *logrus.Entry, c process.Change) {
+	log = s.ExplainEnd(log)
 	switch {
 	case c.Exit == nil && c.Err != nil:
 		log.WithError(c.Err).Error("the app could not be started")
@@ -101,6 +112,30 @@ func (s *Supervisor) logEnd(log *logrus.Entry, c process.Change) {
 	default:
 		log.Info("the app exited")
 	}
+}
+
+// ExplainEnd adds a hint to a log entry if the app has ended for good in spite of app.idle or app.restart.
+func (s *Supervisor) ExplainEnd(log *logrus.Entry) *logrus.Entry {
+	if s == nil || s.config.Idle == 0 && s.config.Restart != config.RestartAlways {
+		return log
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case s.last.State != process.Ended, s.last.Err == nil: // it was stopped
+		return log
+	case s.oneOff:
+		return withHint(log, "the command differs from OUTRIDER_APP__COMMAND and was never ready, so it runs only once; if it is the app, write it in that variable")
+	}
+	return withHint(log, "the command exited with 0 before it was ever ready, so it runs only once; if it is the app, write it as app.command")
+}
+
+// withHint adds a hint to a log entry, after any that the entry has.
+func withHint(log *logrus.Entry, hint string) *logrus.Entry {
+	if earlier, ok := log.Data["hint"].(string); ok {
+		hint = earlier + "; " + hint
+	}
+	return log.WithField("hint", hint)
 }
 
 // failureOf returns a sentence about an app that does not run.

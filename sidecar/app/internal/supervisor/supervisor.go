@@ -45,6 +45,7 @@ type Supervisor struct {
 	onAll   bool   // see config.Config.AppOnAllAddresses
 	env     []string
 	advice  string // see config.Config.PortAdvice
+	oneOff  bool   // see process.Options.OneOff
 	command *process.Process
 	idle    *idleApp      // nil if the app always runs
 	ended   chan struct{} // closed when the app has ended for good
@@ -80,11 +81,14 @@ func New(c *config.Config, options Options) (*Supervisor, error) {
 	if c.Process.Idle > 0 {
 		s.idle = newIdleApp(s)
 	}
+	readyAtOnce := s.isWorker() && len(c.Process.Ready) == 0 // even if it exits before the first probe
+	s.oneOff = c.ReplacesCommandVariable() && !readyAtOnce
 	command, err := process.New(process.Options{
 		Command: c.Process.Command, Env: s.env, MoreEnv: options.Variables,
 		Ready: s.hasStarted, Occupied: s.occupied, Start: c.Process.Start, Stop: c.Shutdown.Grace,
 		StopSignal: c.Process.StopSignal, StopFirst: c.Process.StopScope == config.StopFirst, Terminal: options.Terminal,
 		Restart: c.Process.Restart == config.RestartAlways, OnDemand: c.Process.Idle > 0, OnChange: s.changed,
+		MayFinish: c.HasOtherCommand(), OneOff: s.oneOff,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("app.command: %w", err)
