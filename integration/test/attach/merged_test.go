@@ -2,6 +2,7 @@ package attach_test
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -142,6 +143,7 @@ func compare(t *testing.T, dir string, before *types.Project, said string, targe
 			expectSame(t, name+": what stays of it", networkOf(types.ServiceConfig{}), networkOf(is))
 		case slices.Contains(is.Entrypoint, "/outrider/outrider"):
 			expectSame(t, name+": the command line", commandLine(was), slices.Concat(is.Entrypoint[5:], is.Command))
+			expectDeclaredCommand(t, is)
 			expectSame(t, name+": health check and networks", []any{was.HealthCheck, networkOf(was)[0]}, []any{is.HealthCheck, networkOf(is)[0]})
 		}
 	}
@@ -157,6 +159,20 @@ func compare(t *testing.T, dir string, before *types.Project, said string, targe
 		}
 	}
 	expectNoSecret(t, dir)
+}
+
+// expectDeclaredCommand checks that the sidecar does not take the app for a one-off command.
+func expectDeclaredCommand(t *testing.T, s types.ServiceConfig) {
+	t.Helper()
+	list := s.Environment["OUTRIDER_APP__COMMAND"]
+	if list == nil {
+		return
+	}
+	var declared types.ShellCommand
+	if err := json.Unmarshal([]byte(*list), &declared); err != nil {
+		t.Fatal(err)
+	}
+	expectSame(t, s.Name+": OUTRIDER_APP__COMMAND", slices.Concat(s.Entrypoint[5:], s.Command), declared)
 }
 
 func expectSame(t *testing.T, what string, was, is any) {

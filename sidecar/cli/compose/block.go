@@ -62,3 +62,12 @@ func quote(text string) string {
 	_ = encoder.Encode(text) // of a string: never fails
 	return strings.TrimSuffix(quoted.String(), "\n")
 }
+
+// quoteList returns a list on one line, as a variable of the sidecar takes it.
+func quoteList(words []string) string {
+	var quoted []string
+	for _, word := range words {
+		quoted = append(quoted, quote(word))
+	}
+	return "[" + strings.Join(quoted, ", ") + "]"
+}

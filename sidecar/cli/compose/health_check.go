@@ -21,11 +21,8 @@ func (m *member) useHealthCheck() {
 			"to wait longer, write the check without the kill as app.ready in its outrider.yaml", m.Service)
 		return
 	}
-	var quoted, read []string
-	for _, word := range scalars(command) {
-		quoted = append(quoted, quote(word))
-	}
-	list := "[" + strings.Join(quoted, ", ") + "]"
+	var read []string
+	list := quoteList(scalars(command))
 	if json.Unmarshal([]byte(m.service.resolve(list)), &read) != nil || !slices.Equal(read, m.service.resolveAll(command)) {
 		m.note("the sidecar of %s does not wait for its health check, because a variable in that has a quote or a backslash; "+
 			"let the check's shell read the variable, as in $$NAME, and run init again", m.Service)

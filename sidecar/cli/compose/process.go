@@ -127,7 +127,34 @@ func (r *process) start(app []string) error {
 	if len(items(written)) > 0 {
 		r.keys = r.keys.with("command", written)
 	}
+	r.declareCommand()
 	return nil
+}
+
+// commandVariable holds the app's command, so that the sidecar runs that of `compose run` only once.
+const commandVariable = "OUTRIDER_APP__COMMAND"
+
+// declareCommand sets commandVariable, unless the project does. It would not help a worker, in whose
+// place every command counts as ready.
+func (r *process) declareCommand() {
+	if _, isSet := r.variables.lookup(commandVariable); isSet || r.Port == 0 || !r.holdsCommand() {
+		return
+	}
+	r.setVariable(commandVariable, escape(quoteList(r.words)))
+	r.comment("%s repeats the entrypoint after -- and the command of %s, so change them together; "+
+		"any other command that never listens runs only once", commandVariable, r.Service)
+}
+
+// holdsCommand reports whether the override file alone determines the app's command line.
+func (r *process) holdsCommand() bool {
+	if !r.keys.has("command") && strings.Join(scalars(r.service.get("command")), "") != "" {
+		return false
+	}
+	entrypoint := r.keys.get("entrypoint")
+	if line, ok := entrypoint.(string); ok && strings.ContainsAny(line, `\;&|<>`) { // shellwords and Python's shlex split these differently
+		return false
+	}
+	return !slices.ContainsFunc(scalars(entrypoint), hasVariable) // a command in the override has none
 }
 
 // checkProgram returns an error if the first program of the app cannot run below a sidecar.

@@ -67,7 +67,7 @@ func TestTheAppStopsAsItDidWithoutASidecar(t *testing.T) {
 	} {
 		result, err := Services("compose.yaml", []byte(shop("    "+c.keys)), []Target{{"shop", 3000}}, Options{Inspect: images(Image{Cmd: []string{"a"}, StopSignal: c.image})})
 		s := servicesOf(t, result, err).section("shop")
-		if got := joined(s.get("environment")) + "|" + joined(s.get("stop_signal")) + "|" + joined(s.get("stop_grace_period")); got != c.want {
+		if got := joined(s.section("environment").without(commandVariable)) + "|" + joined(s.get("stop_signal")) + "|" + joined(s.get("stop_grace_period")); got != c.want {
 			t.Errorf("%q, %q: %s, want %s", c.image, c.keys, got, c.want)
 		}
 	}

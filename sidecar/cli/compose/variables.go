@@ -75,3 +75,6 @@ func verbatim(words []string) []any {
 }
 
 func escape(text string) string { return strings.ReplaceAll(text, "$", "$$") }
+
+// hasVariable reports whether a text has a dollar sign that is not escaped.
+func hasVariable(text string) bool { return strings.Contains(strings.ReplaceAll(text, "$$", ""), "$") }
