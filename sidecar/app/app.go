@@ -326,7 +326,7 @@ func (a *App) Run(ctx context.Context) error {
 	a.setStage(Stopping)
 	a.drain(reason)
 	incomplete := a.reportGaps()
-	a.log.WithFields(logrus.Fields{"reason": reason.Error(), "after": time.Since(a.started).Round(time.Millisecond).String()}).Info("stopped")
+	a.own.ExplainEnd(a.log.WithFields(logrus.Fields{"reason": reason.Error(), "after": time.Since(a.started).Round(time.Millisecond).String()})).Info("stopped")
 	a.peers.Close()
 	a.listeners.Load().withdrawTokens() // before a successor can have the port
 	stop()
