@@ -8,7 +8,7 @@ import (
 	"outrider/sidecar/proxy"
 )
 
-// answers are what the app has said to its health checks just before one sleep.
+// answers holds the app's responses to its health checks, for one sleep.
 type answers struct {
 	byCheck   map[checkKey]*proxy.KeptResponse
 	size      int       // in bytes; checks with equal answers share one
