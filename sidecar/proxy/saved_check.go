@@ -64,11 +64,15 @@ func (c *SavedCheck) Repeat(ctx context.Context, to *cluster.Cluster, maxBody in
 }
 
 // Fingerprint returns a hash of the request's head, and of the address and identity of its client. The order
-// of fields with different names does not count, because Go's HTTP/2 client shuffles them.
+// of fields with different names does not count, because Go's HTTP/2 client shuffles them. Nor do the values
+// of the request id and the trace context, which a sidecar in front makes anew for each request.
 func (r *Request) Fingerprint() [sha256.Size]byte {
 	fields := make([][2]string, len(r.req.Fields))
 	for i, f := range r.req.Fields {
-		fields[i] = [2]string{strings.ToLower(string(f.Name.Of(r.head))), string(f.Value.Of(r.head))}
+		fields[i][0] = strings.ToLower(string(f.Name.Of(r.head)))
+		if f.ID != http1.XRequestID && !equalFold(f.Name.Of(r.head), traceParent) {
+			fields[i][1] = string(f.Value.Of(r.head))
+		}
 	}
 	slices.SortStableFunc(fields, func(a, b [2]string) int { return cmp.Compare(a[0], b[0]) })
 	line := []string{r.Method(), string(r.req.Authority.Of(r.head)), r.clientTarget(), r.protocol()}

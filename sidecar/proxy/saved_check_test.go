@@ -106,11 +106,14 @@ func TestARepeatedCheckHasItsClientsAddressInTheProxyProtocol(t *testing.T) {
 	})
 }
 
-func TestAFingerprintIgnoresOnlyTheOrderAndCaseOfNames(t *testing.T) {
+func TestAFingerprintIgnoresOnlyIDsAndTheOrderAndCaseOfNames(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		sc := newSidecar(t, to(newUpstream(t, answers(ok))))
 		of := func(fields string) [sha256.Size]byte {
 			return inspect(t, sc, "GET / HTTP/1.1\r\nHost: a\r\n"+strings.ReplaceAll(fields, "|", "\r\n")+"\r\n\r\n", (*proxy.Request).Fingerprint)
+		}
+		if of("X-Request-Id: 1|Traceparent: 1") != of("X-Request-Id: 2|Traceparent: 2") {
+			t.Error("a probe that has passed another sidecar is never the same")
 		}
 		for fields, same := range map[string]bool{"b: 3|A: 1|a: 2": true, "A: 2|A: 1|B: 3": false, "A: 1, 2|B: 3": false, "A: 1|A: 2|B: 3|C:": false} {
 			if (of(fields) == of("A: 1|A: 2|B: 3")) != same {
