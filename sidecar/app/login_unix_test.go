@@ -64,9 +64,9 @@ func TestALoginAppDecidesAlikeBehindASidecar(t *testing.T) {
 			t.Parallel()
 			random := seed.Rand(t)
 			s := start(t, withApp(t, "idle: 50ms")+"trusted_proxies: [127.0.0.1]\nlisten: [{ address: '127.0.0.1:0', proxy_protocol: true, compress: true }]\n")
-			for round := range seed.Cases(sweep.Size(len(loginCredentials), len(interpretedFields))) {
-				credential, field := loginCredentials[round%len(loginCredentials)], interpretedFields[round%len(interpretedFields)]
-				member := drawLoginAttempt(random).with(":version", version).with(field[0], field[1]).with(credential.name, credential.good)
+			for round := range seed.Cases(len(loginCredentials) + sweep.Size(2, len(interpretedFields))) {
+				credential := loginCredentials[round%len(loginCredentials)]
+				member := drawLoginAttempt(random, round).with(":version", version).with(credential.name, credential.good)
 				stranger := member.with(credential.name, credential.bad)
 				write := member.with(":method", anyOf(random, "POST", "PUT", "PATCH", "DELETE")).with(":body", fmt.Sprint("round ", round)).with("Content-Type", "text/plain")
 				s.compareLogins(member)
@@ -79,14 +79,19 @@ func TestALoginAppDecidesAlikeBehindASidecar(t *testing.T) {
 	}
 }
 
-func drawLoginAttempt(random *rand.Rand) loginAttempt {
+// drawLoginAttempt returns a plain probe in each credential's first round, since some fields make a request ordinary.
+func drawLoginAttempt(random *rand.Rand, round int) loginAttempt {
 	a := loginAttempt{
 		":method": anyOf(random, "GET", "GET", "HEAD"), ":host": "shop.example", ":path": "/login/", ":address": "192.0.2.3",
 		"User-Agent": anyOf(random, "kube-probe/1.33", "ELB-HealthChecker/2.0", "GoogleHC/1.0", "outrider-check", "Envoy/HC"),
 	}
-	for range random.IntN(4) {
-		field := anyOf(random, interpretedFields...)
+	if round < len(loginCredentials) {
+		return a
+	}
+	field := interpretedFields[round%len(interpretedFields)]
+	for range 1 + random.IntN(4) {
 		a[field[0]] = field[1]
+		field = anyOf(random, interpretedFields...)
 	}
 	return a
 }

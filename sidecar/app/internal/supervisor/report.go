@@ -62,11 +62,8 @@ func (s *Supervisor) NoteWaker(r *proxy.Request) {
 	if s.waker != nil || s.last.State == process.Running {
 		return
 	}
-	s.waker = logrus.Fields{"listener": r.Listener()}
-	if r.Method() != "" { // a connection to a TCP listener has none
-		agent, _ := r.Header("user-agent")
-		s.waker["method"], s.waker["path"], s.waker["user_agent"] = r.Method(), r.ShownPath(), agent
-	}
+	agent, _ := r.Header("user-agent")
+	s.waker = logrus.Fields{"method": r.Method(), "path": r.ShownPath(), "user_agent": agent}
 }
 
 func (s *Supervisor) logStarting(log *logrus.Entry, c process.Change) {
