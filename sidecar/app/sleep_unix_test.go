@@ -234,3 +234,37 @@ func TestAnIdleAppThatIsDownIsRestartedAndStaysDownUntilItPasses(t *testing.T) {
 		t.Errorf("after the outage: %+v", a)
 	}
 }
+
+// withWrappedApp is withApp for a shell script that runs the app as "$@".
+func withWrappedApp(t *testing.T, script, more string) string {
+	t.Helper()
+	return strings.Replace(withApp(t, more), "command: [", fmt.Sprintf("command: [sh, -c, %q, sh, ", script), 1)
+}
+
+func TestAnAppThatClosesItsPortLongBeforeItQuitsSleeps(t *testing.T) {
+	t.Parallel()
+	done := t.TempDir() + "/done"
+	s := start(t, withWrappedApp(t, `"$@"; until test -e `+done+`; do sleep 0.01; done`, "idle: 1h"))
+	health := func() string { return s.Status().Clusters[0].Backends[0].State }
+	s.probe("POST", "/exit?code=0", "")
+	eventually(t, "the app is down", func() bool { return health() == "down" })
+	writeFile(t, done, "")
+	s.awaitApp("asleep")
+	eventually(t, "the app is up", func() bool { return health() == "up" })
+}
+
+func TestAnAppThatDoesNotWakeUpIsDownUntilItStarts(t *testing.T) {
+	t.Parallel()
+	outage := t.TempDir() + "/outage"
+	s := startScript(t, `function route() { return ['app', 'spare']; }`,
+		withWrappedApp(t, `test ! -e `+outage+` && exec "$@"`, shortIdle)+"clusters: { spare: { backends: "+list(newBackend(t, "spare"))+" } }\n")
+	s.awaitApp("asleep")
+	writeFile(t, outage, "")
+	s.send("GET /", "\r\n")
+	s.log.await(t, "could not be started")
+	if a := s.get("/"); a.body != "spare" {
+		t.Errorf("after a failed start: %+v", a)
+	}
+	succeed(t, os.Remove(outage))
+	eventually(t, "the app serves", func() bool { a := s.get("/"); return a.status == http.StatusOK && a.body != "spare" })
+}

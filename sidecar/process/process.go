@@ -64,6 +64,10 @@ type Options struct {
 	MayFinish bool // until then, a command that exits with 0 is not started again, except with Restart
 	OneOff    bool // until then, a command is neither started again nor stopped after Start
 
+	// Recovering reports whether the command is waiting out an outage. The pause after a start that has
+	// exceeded Start then does not grow, so that the end of the outage is noticed soon. Optional.
+	Recovering func() bool
+
 	// OnChange receives every change of state before it takes effect, one call at a time: requests
 	// are held back before the command stops, and released when it is ready.
 	OnChange func(Change)
@@ -237,6 +241,8 @@ func (p *Process) Run() *Exit {
 			if outcome.lasted < shortRun {
 				pause = firstPause
 			}
+		case outcome.lasted >= p.options.Start && p.options.Recovering != nil && p.options.Recovering():
+			pause = firstPause
 		default:
 			pause = min(max(2*pause, firstPause), maxPause)
 		}

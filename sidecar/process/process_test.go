@@ -366,3 +366,18 @@ func TestTwoSidecarsNeverShareAPort(t *testing.T) {
 		t.Errorf("port %d of localhost is not reserved for the first alone", first)
 	}
 }
+
+func TestPausesDoNotGrowWhileACommandWaitsOutAnOutage(t *testing.T) {
+	t.Parallel()
+	for _, recovering := range []bool{true, false} {
+		r := start(t, "exec sleep 100", func(o *process.Options) {
+			o.Restart, o.Start, o.Recovering = true, time.Millisecond, func() bool { return recovering }
+		})
+		r.await("starting stopping failed starting stopping failed")
+		r.mu.Lock()
+		if first, second := r.changes[2].Pause, r.changes[5].Pause; (first == second) != recovering {
+			t.Errorf("recovering: %t, with pauses of %v and %v", recovering, first, second)
+		}
+		r.mu.Unlock()
+	}
+}

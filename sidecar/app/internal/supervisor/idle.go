@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"outrider/sidecar/process"
 	"outrider/sidecar/proxy"
 )
 
@@ -43,6 +44,8 @@ func (i *idleApp) run(ctx context.Context) {
 			return
 		}
 		switch {
+		case i.own.state() == process.Asleep && i.own.isDown(): // its last check has failed just as it quit
+			i.own.wake()
 		case !i.isIdleSince(seen):
 			seen = i.requests()
 		case time.Since(last) < idle:

@@ -88,7 +88,7 @@ func New(c *config.Config, options Options) (*Supervisor, error) {
 		Ready: s.hasStarted, Occupied: s.occupied, Start: c.Process.Start, Stop: c.Shutdown.Grace,
 		StopSignal: c.Process.StopSignal, StopFirst: c.Process.StopScope == config.StopFirst, Terminal: options.Terminal,
 		Restart: c.Process.Restart == config.RestartAlways, OnDemand: c.Process.Idle > 0, OnChange: s.changed,
-		MayFinish: c.HasOtherCommand(), OneOff: s.oneOff,
+		MayFinish: c.HasOtherCommand(), OneOff: s.oneOff, Recovering: s.isRestarting,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("app.command: %w", err)
@@ -151,28 +151,12 @@ func (s *Supervisor) state() process.State {
 	return s.last.State
 }
 
-// isDown reports whether the app's health keeps requests from it. That does not change while it is not running.
-func (s *Supervisor) isDown() bool {
-	backends := s.options.Cluster().Backends()
-	return len(backends) > 0 && !slices.ContainsFunc(backends, func(b *cluster.Backend) bool { return b.State() != cluster.Down })
-}
-
-// isHealthy reports whether the app can start and is not down. Only then does the sidecar answer checks for it.
-func (s *Supervisor) isHealthy() bool { return s.Ready() == nil && !s.isDown() }
-
-// restart stops an app that is down, which starts it again.
-func (s *Supervisor) restart() {
-	s.options.Log.Warn("the app is down and has served no request for app.idle, so it is restarted")
-	s.mu.Lock()
-	s.restarting = true
-	s.mu.Unlock()
-	s.command.Sleep()
-}
-
 // changed applies a change of the app's state: to the cluster first, so that no request reaches an
 // app that stops.
 func (s *Supervisor) changed(c process.Change) {
-	if c.State == process.Asleep && s.isDown() { // no request would come to wake it
+	// An app that quits with 0 is healthy, although a check may have found its port closed.
+	quit := c.State == process.Asleep && s.Running()
+	if c.State == process.Asleep && !quit && s.isDown() { // no request would come to wake it
 		s.command.Wake()
 		return
 	}
@@ -180,10 +164,11 @@ func (s *Supervisor) changed(c process.Change) {
 	if c.State == process.Running && s.idle != nil {
 		s.idle.setAnswers(nil)
 	}
-	if c.State == process.Running && !s.isWorker() {
-		for _, b := range s.options.Cluster().Backends() {
-			s.options.Cluster().SetState(b.Addr(), cluster.Up)
-		}
+	switch {
+	case c.State == process.Running, quit:
+		s.setHealth(cluster.Up)
+	case c.State == process.Failed && c.Err != nil && s.Sleeps() && s.Status().Starts > 0: // it does not wake up
+		s.setHealth(cluster.Down)
 	}
 	s.Hold()
 	s.options.OnChange()
