@@ -23,7 +23,8 @@ func startWitness(group int) witness {
 	}
 	defer from.Close()
 	// The command may already be reading the terminal. If that suspended the witness between fork and
-	// exec, start would never return.
+	// exec, start would never return. SIGSTOP cannot be blocked: if the whole group gets it at that
+	// moment, this process waits until the group gets SIGCONT.
 	defer blockJobControl()()
 	c, err := children.start(&exec.Cmd{
 		Path: shell, Args: []string{"sh", "-c", "trap '' " + witnessIgnores + "; read line", "wait-for-ctrl-c"},

@@ -106,7 +106,9 @@ func TestInAPipelineAWorkerGetsTheTerminalAlthoughItsParentHandlesSIGTTIN(t *tes
 
 func TestAnAppThatSuspendsItselfSuspendsTheJob(t *testing.T) {
 	h := newHost(t, "")
-	h.inTerminal(`outrider run -- sh -c 'kill -STOP 0; exit 7'; fg` + printCode)
+	keys := h.inTerminal(`outrider run -- sh -c 'read key; kill -STOP 0; exit 7'; fg` + printCode)
+	h.awaitLog("the app is starting") // the witness of Ctrl-C has started, which SIGSTOP would prevent
+	keys.WriteString("\n")
 	h.awaitLog("code 7.")
 }
 
