@@ -79,6 +79,8 @@ func (b *backend) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, "[", strings.Repeat(`{"role":"reader","document":"reports/2026/summary-of-the-quarter.pdf","id":12345},`, 9750), "{}]")
 	case "/session":
 		wait(r.Context(), 20*time.Millisecond)
+	case "/hung":
+		<-r.Context().Done()
 	case "/events":
 		w.Header().Set("Content-Type", "text/event-stream")
 		fmt.Fprint(w, "data: hello\n\n")

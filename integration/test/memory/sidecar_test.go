@@ -37,8 +37,9 @@ type setup struct {
 	limit    int // MiB
 	url      string
 	cluster  string
-	withApp  bool   // the sidecar runs the backend, in its own container
-	settings string // further lines of the configuration
+	others   []string // the names of further clusters, with plainBackend
+	withApp  bool     // the sidecar runs the backend, in its own container
+	settings string   // further lines of the configuration
 }
 
 func (s setup) config() string {
@@ -47,7 +48,11 @@ func (s setup) config() string {
 		tlsURL:   `address: "127.0.0.1:8443", tls: { certificates: [{ cert: /site.pem, key: /site.pem }] }`,
 		tcpURL:   `address: "127.0.0.1:8081", protocol: tcp, cluster: site`,
 	}[s.url]
-	target := "clusters: { site: { " + cmp.Or(s.cluster, plainBackend) + " } }"
+	target := "clusters: { site: { " + cmp.Or(s.cluster, plainBackend) + " }"
+	for _, name := range s.others {
+		target += ", " + name + ": { " + plainBackend + " }"
+	}
+	target += " }"
 	if s.withApp {
 		target = "app: { command: [/init] }"
 	}

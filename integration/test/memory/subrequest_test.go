@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"sync/atomic"
 	"testing"
+	"time"
 )
 
 func TestLargeResponsesToSubrequestsKeepTheLimit(t *testing.T) {
@@ -74,4 +75,36 @@ func openGalleries(t *testing.T, s *sidecar, visitors int) int64 {
 	}
 	u.await("requests have ended", &ended, 100*visitors)
 	return arrived.Load()
+}
+
+func TestLoginWorksBesideAHungServiceAndKeepsTheLimit(t *testing.T) {
+	write("/guard.js", `
+function route(req, ctx) {
+  if (req.path !== '/') return 'site';
+  const { status } = req.query.hung ? ctx.ask(req.query.hung, { path: '/hung' }) : ctx.ask('site', { path: '/session' });
+  return status === 200 ? 'site' : { respond: { status: 403 } };
+}`)
+	hung := []string{"offers", "news", "prices", "stock", "reviews"}
+	s := startSidecar(t, setup{url: tlsURL, others: hung, settings: "script: { file: /guard.js, timeout: 1s }"})
+	u := newUsers(t)
+	askUntilRefused(u, s, hung[0], 100)
+	getRepeatedly(t, s, "/", 6, 60)
+	for _, name := range hung[1:] { // they use up what exceeds the share
+		askUntilRefused(u, s, name, 20)
+	}
+	awaitPage(t, s.url)
+}
+
+// askUntilRefused starts visitors whose requests ask a hung cluster. It returns once that has no more room, and
+// the visitors keep trying.
+func askUntilRefused(u *users, s *sidecar, cluster string, visitors int) {
+	var refused atomic.Int64
+	for range visitors {
+		go func() {
+			for visitor := newClient(u.ctx, near, s.url); wait(u.ctx, time.Second); refused.Add(1) {
+				visitor.get("/?hung="+cluster, nil, discard)
+			}
+		}()
+	}
+	u.await("subrequests are refused", &refused, visitors)
 }

@@ -14,6 +14,10 @@ const (
 	ResendDivisor = 2
 	// Subrequests wait for a service that may hang.
 	subrequestsDivisor = 4
+	// A cluster is quiet while it holds less than this part of that share. One alone cannot use up the excess.
+	quietDivisor = 6
+	// All quiet clusters together may exceed that share by this part.
+	quietExcessDivisor = 4
 	// SmallResponsesDivisor gives the part of that share which the waiting responses of a cluster leave to others.
 	SmallResponsesDivisor = 4
 	// Large responses to subrequests get this part for their text, and as much again for their parsed form.

@@ -10,7 +10,8 @@ import (
 const subrequestWait = time.Second
 
 // SubrequestShare is a share in which subrequests wait briefly for room, in the order of their arrival: one page
-// can cause more of them at once than fit. Unlike a QueuedShare, it is never exceeded. Any goroutine may use it.
+// can cause more of them at once than fit. Those to a quiet cluster pass the queue and may exceed the share, so
+// that a slow service does not hold up a healthy one. Any goroutine may use it.
 type SubrequestShare struct {
 	share Share
 
@@ -30,7 +31,7 @@ type waitingSubrequest struct {
 
 // progress describes the subrequests to one cluster.
 type progress struct {
-	outstanding int
+	held        int64 // The outstanding ones have reserved these bytes.
 	silentSince int64 // The last one was answered then, or the first one began.
 }
 
@@ -57,7 +58,7 @@ func (s *SubrequestShare) reserveOrEnqueue(cluster string, bytes int64) (w *wait
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.admit() // nothing announces that other requests have returned memory
-	if len(s.queue) == 0 && s.take(cluster, bytes) {
+	if (len(s.queue) == 0 || s.isQuiet(cluster)) && s.take(cluster, bytes) {
 		return nil, true
 	}
 	b := s.share.budget
@@ -92,7 +93,7 @@ func (u usage) letsSubrequestWait(cluster string, clusters map[string]progress, 
 func (u usage) isUsedUp() bool { return u.used-u.idle >= u.limit }
 
 func (p progress) hangs(now int64) bool {
-	return p.outstanding > 0 && now-p.silentSince >= millis(subrequestWait)
+	return p.held > 0 && now-p.silentSince >= millis(subrequestWait)
 }
 
 // leaveQueue reports false if w has got its room meanwhile.
@@ -117,7 +118,7 @@ func (s *SubrequestShare) Release(cluster string, bytes int64, answered bool) {
 	if answered {
 		p.silentSince = s.share.budget.alarm.Now()
 	}
-	if p.outstanding--; p.outstanding > 0 {
+	if p.held -= bytes; p.held > 0 {
 		s.clusters[cluster] = p
 	} else {
 		delete(s.clusters, cluster)
@@ -128,23 +129,43 @@ func (s *SubrequestShare) Release(cluster string, bytes int64, answered bool) {
 	}
 }
 
-// admit gives room to the subrequests whose turn has come. The caller holds mu.
+// admit gives room to the subrequests whose turn has come, and to those of quiet clusters. The caller holds mu.
 func (s *SubrequestShare) admit() {
 	for len(s.queue) > 0 && s.take(s.queue[0].cluster, s.queue[0].bytes) {
 		close(s.queue[0].granted)
 		s.queue = slices.Delete(s.queue, 0, 1)
 	}
+	var blocked string // saves lookups, since most of a long queue is for one cluster
+	s.queue = slices.DeleteFunc(s.queue, func(w *waitingSubrequest) bool {
+		if w.cluster == blocked || !s.isQuiet(w.cluster) || !s.take(w.cluster, w.bytes) {
+			blocked = w.cluster
+			return false
+		}
+		close(w.granted)
+		return true
+	})
+}
+
+// isQuiet reports whether a cluster holds little of the share, and does not hang. The caller holds mu.
+func (s *SubrequestShare) isQuiet(cluster string) bool {
+	p := s.clusters[cluster]
+	return p.held < s.Size()/quietDivisor && !p.hangs(s.share.budget.alarm.Now())
 }
 
 // take reports whether the bytes fit, and then counts the subrequest as outstanding. The caller holds mu.
 func (s *SubrequestShare) take(cluster string, bytes int64) bool {
-	if !s.share.Reserve(bytes) {
+	size := s.Size()
+	if s.isQuiet(cluster) && bytes <= size {
+		size += size / quietExcessDivisor
+	}
+	if !s.share.ReserveWithin(bytes, size) {
 		return false
 	}
 	p := s.clusters[cluster]
-	if p.outstanding++; p.outstanding == 1 {
+	if p.held == 0 {
 		p.silentSince = s.share.budget.alarm.Now()
 	}
+	p.held += bytes
 	s.clusters[cluster] = p
 	return true
 }

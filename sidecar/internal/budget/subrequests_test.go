@@ -1,6 +1,7 @@
 package budget
 
 import (
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -31,10 +32,12 @@ func TestSubrequestWaitsOnlyIfMemoryIsLeftAndAResponseIsLikely(t *testing.T) {
 }
 
 // ask reserves room in another goroutine. The result receives "granted" or "refused".
-func (h *host) ask(bytes int64) <-chan string {
+func (h *host) ask(bytes int64) <-chan string { return h.askCluster("auth", bytes) }
+
+func (h *host) askCluster(cluster string, bytes int64) <-chan string {
 	result := make(chan string, 1)
 	go func() {
-		result <- map[bool]string{true: "granted", false: "refused"}[h.Subrequests.Reserve("auth", bytes)]
+		result <- map[bool]string{true: "granted", false: "refused"}[h.Subrequests.Reserve(cluster, bytes)]
 	}()
 	synctest.Wait()
 	return result
@@ -122,4 +125,43 @@ func TestSubrequestsDoNotWaitUntilAnOverloadHasEnded(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestQuietClusterPassesTheQueueOfASlowOne(t *testing.T) {
+	withLimit(t, 16*mib, func(t *testing.T, h *host) {
+		h.askCluster("slow", 4*mib)
+		slow := h.askCluster("slow", mib/4)
+		for range 3 {
+			expectSubrequest(t, h.ask(mib/4), "granted")
+		}
+		fourth := h.ask(mib / 4)
+		expectSubrequest(t, fourth, "waiting")
+		h.Subrequests.Release("auth", mib/4, true)
+		expectSubrequest(t, fourth, "granted")
+		expectSubrequest(t, slow, "waiting")
+		h.pass(time.Second)
+	})
+}
+
+func TestHungClustersLeaveTheExcessToAHealthyOne(t *testing.T) {
+	withLimit(t, 16*mib, func(t *testing.T, h *host) {
+		h.askCluster("hung", 4*mib)
+		h.askCluster("hung", mib)
+		h.askCluster("also hung", mib/2)
+		h.pass(time.Second)
+		expectSubrequest(t, h.askCluster("also hung", mib/2), "refused")
+		expectSubrequest(t, h.ask(mib/2), "granted")
+	})
+}
+
+func TestQuietClustersExceedTheShareByAQuarterInAll(t *testing.T) {
+	withLimit(t, 16*mib, func(t *testing.T, h *host) {
+		for i := range 100 {
+			h.askCluster(strconv.Itoa(i), mib/8)
+		}
+		if h.used() != 5*mib {
+			t.Errorf("they take %d bytes, want 5 MiB", h.used())
+		}
+		h.pass(time.Second)
+	})
 }
