@@ -70,7 +70,7 @@ func (e *environment) Get(name string) goja.Value {
 	}
 	e.missing = chars.ShortName(chars.OneLine(name))
 	if s := e.rt.script; !s.isListed(name) {
-		e.rt.warnOfProperty("ctx.env", name, s.describeMissing)
+		e.rt.warnOfProperty(envObject, name, s.describeMissing)
 	}
 	return nil
 }

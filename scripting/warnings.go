@@ -70,8 +70,11 @@ func (rt *runtime) warnAtCaller(message, argument string) {
 // computedName stands for the name of a property that may be a client's text or a secret.
 const computedName = "<a computed name>"
 
+// envObject is the one object in which a correct script may look up names that are absent.
+const envObject = "ctx.env"
+
 // warnOfProperty warns once that the script reads a property which an object does not have. Only the log gets a
-// name that the script has computed, and such names take one entry of the list for each position.
+// name that the script has computed, and such names take at most one entry of the list for each position.
 func (rt *runtime) warnOfProperty(object, name string, describe func(name string) string) {
 	s, key := rt.script, object+"."+name
 	spelled, once := s.keys.read[name], s.computed
@@ -87,6 +90,8 @@ func (rt *runtime) warnOfProperty(object, name string, describe func(name string
 		s.Warn(message)
 		return
 	}
-	s.warnings.add(at + ": " + describe(computedName))
+	if object != envObject {
+		s.warnings.add(at + ": " + describe(computedName))
+	}
 	s.log.Warn(message)
 }

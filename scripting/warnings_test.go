@@ -65,7 +65,7 @@ func TestClientsNeitherWriteWarningsNorCrowdThemOut(t *testing.T) {
 		s.Route(get(fmt.Sprintf("/?name=de-mine%d", i)))
 	}
 	s.Route(get("/"))
-	if got := s.Warnings(); len(got) != 5 || strings.Contains(fmt.Sprint(got), "mine") || !strings.Contains(got[4], "statusCode") {
+	if got := s.Warnings(); len(got) != 4 || strings.Contains(fmt.Sprint(got), "mine") || !strings.Contains(got[3], "statusCode") {
 		t.Errorf("got %q", got)
 	}
 }
@@ -77,6 +77,14 @@ func TestOnlyTheLogHasTheWarningsBeyondTheLimit(t *testing.T) {
 	}
 	s := loadAsking(t, code.String())
 	if got := s.Warnings(); len(got) != maxWarnings+1 || !strings.Contains(got[maxWarnings], "more than") || strings.Count(s.messages(), "is undefined") != 2*maxWarnings {
+		t.Errorf("got %q; logged %s", got, s.messages())
+	}
+}
+
+func TestOnlyTheLogHasAFailedLookupInTheEnvironment(t *testing.T) {
+	s := loadAsking(t, "ctx.env['KEY_' + req.query.tenant]")
+	s.Route(get("/?tenant=OTHER"))
+	if got := s.Warnings(); len(got) != 0 || !strings.Contains(s.messages(), "KEY_OTHER is undefined") {
 		t.Errorf("got %q; logged %s", got, s.messages())
 	}
 }

@@ -102,6 +102,19 @@ func TestGuardThatLacksAVariableNamedLikeASecretWarns(t *testing.T) {
 	}
 }
 
+func TestOnlyTheLogNamesAnUnsetSettingOfACredential(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]bool{
+		"SESSION_COOKIE_NAME": false, "token_ttl": false, "API_KEY_HEADER": false, "COOKIE_PATH": false,
+		"ADMIN_KEY": true, "SESSION_SECRET": true, "DOMAIN_TOKEN": true, "AUTH_HEADER": true, "SECRET_PATH": true,
+	} {
+		s := open(t, guard("/none/"), func(with *setup) { with.settings.ListedEnv = []string{name} })
+		if got := strings.Join(s.Warnings(), "\n"); strings.Contains(got, name) != want || s.log.count(name) != 1 {
+			t.Errorf("%s: the warnings are %q, and the log has:\n%s", name, got, s.log)
+		}
+	}
+}
+
 func TestGuardThatNeedsAnUnsetVariableIsBlockedWhateverTheRecordsLack(t *testing.T) {
 	t.Parallel()
 	for check, held := range map[string]bool{

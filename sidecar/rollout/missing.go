@@ -3,6 +3,7 @@ package rollout
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -94,15 +95,26 @@ func namesOf(missing []scripting.Missing) []string {
 	return names
 }
 
+// settingName matches the variables that describe a credential and hold none, such as TOKEN_TTL. It leaves out
+// those that may be either, such as AUTH_HEADER and SECRET_PATH.
+var settingName = regexp.MustCompile(`(?i)(_(NAME|DOMAIN|REALM|ISSUER|AUDIENCE|TTL|TIMEOUT|AGE|LIFETIME|MS|SECONDS|MINUTES|HOURS|DAYS)|` +
+	`(AUTH|COOKIE|SESSION)_(PATH|URL|CLUSTER)|(KEY|TOKEN|SIGNATURE|CSRF|SESSION)_HEADER)$`)
+
 // unsetSecrets returns a warning for each unset variable that looks like a secret. A guard may then use a
-// default, or skip the check.
-func (s *version) unsetSecrets() (warnings []string) {
+// default, or skip the check. Those about a mere setting are only for the log.
+func (s *version) unsetSecrets() (warnings, onlyLogged []string) {
 	for _, name := range s.config.Settings.ListedEnv {
-		if !s.config.Settings.isSet(name) && record.NamesSecret(name) {
-			warnings = append(warnings, fmt.Sprintf("the guard runs without the variable %s; unless that is optional, list it in script.secrets, so that no sidecar starts without it", name))
+		if s.config.Settings.isSet(name) || !record.NamesSecret(name) {
+			continue
+		}
+		message := fmt.Sprintf("the guard runs without the variable %s; unless that is optional, list it in script.secrets, so that no sidecar starts without it", name)
+		if settingName.MatchString(name) {
+			onlyLogged = append(onlyLogged, message)
+		} else {
+			warnings = append(warnings, message)
 		}
 	}
-	return warnings
+	return warnings, onlyLogged
 }
 
 // HoldBack returns an error if the first version names something that its configuration lacks, unless the

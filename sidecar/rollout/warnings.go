@@ -30,10 +30,13 @@ func (s *version) warnings(r *review, ambiguous string) []string {
 
 // A review holds the warnings about a version together with a configuration and the files around it.
 type review struct {
-	of        *version
-	listeners []string
-	warnings  []string
+	of         *version
+	listeners  []string
+	warnings   []string
+	onlyLogged []string // A correct script can cause these.
 }
+
+func (r *review) logged() []string { return slices.Concat(r.warnings, r.onlyLogged) }
 
 // testWarnings are the warnings about the tests of a version, which apply as long as the listeners stay the same.
 type testWarnings struct{ listeners, warnings []string }
@@ -47,7 +50,8 @@ func (s *version) review(c *Configuration, files []string) *review {
 		r.warnings = c.Review(s.script, files)
 	}
 	if s.isGuard() {
-		r.warnings = append(r.warnings, s.unsetSecrets()...)
+		secrets, settings := s.unsetSecrets()
+		r.warnings, r.onlyLogged = append(r.warnings, secrets...), settings
 		if stray := straytest.Warning(c.Settings.File, c.Settings.Tests); stray != "" {
 			r.warnings = append(r.warnings, stray)
 		}
@@ -63,8 +67,8 @@ func (v *Versions) reviewActive() {
 		now = active.review(v.config, slices.Concat(v.files.names, v.shadow.files.names))
 	}
 	before := v.reviewed.Swap(now)
-	for _, warning := range now.warnings {
-		if before == nil || before.of.hash != active.hash || !slices.Contains(before.warnings, warning) {
+	for _, warning := range now.logged() {
+		if before == nil || before.of.hash != active.hash || !slices.Contains(before.logged(), warning) {
 			v.log.WithField("script", active.name()).Warn(warning)
 		}
 	}
