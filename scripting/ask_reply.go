@@ -40,8 +40,8 @@ func (rt *runtime) newReply(answer *input.Answer) goja.Value {
 			if made.text == nil {
 				made.text = rt.Text(answer.Text())
 			}
-			if !answer.StatusRead && answer.TextReadAt == "" {
-				answer.TextReadAt = rt.caller()
+			if !answer.StatusRead && answer.TextReadAt == nil {
+				answer.TextReadAt = rt.JS.CaptureCallStack(0, nil)
 			}
 			return made.text
 		default:
@@ -68,9 +68,10 @@ func describeReplyProperty(key string) string {
 // warnOfUncheckedText warns once for each position at which a call has read a text without the status.
 func (rt *runtime) warnOfUncheckedText() {
 	for _, text := range rt.state.Awaited.UncheckedTexts() {
-		if s := rt.script; s.throttle.First("text at " + text.ReadAt) {
+		s := rt.script
+		if at := s.where(text.ReadAt); s.throttle.First("text at " + at) {
 			s.warnf("%s: the script reads the text of ctx.ask(%q), but not its status; check that first, since the text is an error page while the cluster is down",
-				text.ReadAt, text.Cluster)
+				at, text.Cluster)
 		}
 	}
 }

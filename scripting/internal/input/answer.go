@@ -8,6 +8,8 @@ import (
 	"unicode/utf8"
 	"unsafe"
 
+	"github.com/dop251/goja"
+
 	"outrider/scripting/internal/chars"
 	"outrider/scripting/internal/jsvalue"
 )
@@ -18,8 +20,8 @@ type Answer struct {
 	Value jsvalue.Value
 	// StatusRead is set when the script reads the status.
 	StatusRead bool
-	// TextReadAt is the position at which the script has read the text before the status.
-	TextReadAt string
+	// TextReadAt is the call stack with which the script has read the text before the status.
+	TextReadAt []goja.StackFrame
 
 	question Question
 	body     string

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dop251/goja"
+
 	"outrider/scripting/internal/chars"
 	"outrider/scripting/internal/decision"
 	"outrider/scripting/spelling"
@@ -77,7 +79,10 @@ func (a *Awaited) answerTo(q *Question) *Answer {
 }
 
 // An UncheckedText is an answer whose text was read, but not its status.
-type UncheckedText struct{ Cluster, ReadAt string }
+type UncheckedText struct {
+	Cluster string
+	ReadAt  []goja.StackFrame
+}
 
 // UncheckedTexts returns those of a call. a may be nil.
 func (a *Awaited) UncheckedTexts() (all []UncheckedText) {

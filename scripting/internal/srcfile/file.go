@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/dop251/goja"
 	"github.com/dop251/goja/ast"
@@ -35,6 +36,8 @@ type File struct {
 	lines      lines
 	file       *file.File // finds the line of an offset
 	sourceMap  *sourceMap // nil if text is the author's own
+
+	frames sync.Map // the Position of each goja.StackFrame so far; the size of the code bounds it
 }
 
 // New checks a text before the parser reads it: the parser's recursion is

@@ -59,11 +59,22 @@ func (f *File) Innermost(stack []goja.StackFrame) Position {
 		if stack[i].SrcName() != f.Name {
 			continue
 		}
-		if at := f.mapped(stack[i].Position()); at.Line > 0 {
+		if at := f.framePosition(stack[i]); at.Line > 0 {
 			return at
 		}
 	}
 	return Position{}
+}
+
+// framePosition resolves each frame only once. In a bundle that takes longer than a request does, and every
+// request may repeat the same mistake or exception.
+func (f *File) framePosition(frame goja.StackFrame) Position {
+	if at, known := f.frames.Load(frame); known {
+		return at.(Position)
+	}
+	at := f.mapped(frame.Position())
+	f.frames.Store(frame, at)
+	return at
 }
 
 // lines are the lines of a text, which is divided when the first one is needed.
