@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"errors"
+	"net"
 	"syscall"
 
 	"github.com/sirupsen/logrus"
@@ -17,7 +18,26 @@ func shortageOf(err error) (refusal.Limit, bool) {
 	if noDescriptors(err) {
 		return refusal.Files, true
 	}
-	return refusal.Ports, errors.Is(err, syscall.EADDRNOTAVAIL)
+	return refusal.Ports, errors.Is(err, syscall.EADDRNOTAVAIL) && !lacksSourceAddress(err)
+}
+
+// lacksSourceAddress reports whether a dial has failed because this host has no address to connect from, as one
+// without IPv6. The kernel gives the same error as for a lack of TCP ports. Connecting a UDP socket tells them
+// apart, and sends nothing.
+func lacksSourceAddress(err error) bool {
+	dial, ok := errors.AsType[*net.OpError](err)
+	if !ok {
+		return false
+	}
+	to, ok := dial.Addr.(*net.TCPAddr)
+	if !ok {
+		return false
+	}
+	conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(to.AddrPort()))
+	if err == nil {
+		_ = conn.Close()
+	}
+	return errors.Is(err, syscall.EADDRNOTAVAIL)
 }
 
 // isShortage reports whether err is a lack of files or ports, for which no backend is to blame.
