@@ -62,7 +62,7 @@ type ResolverOptions struct {
 // any failure. Failed connections since the last answer count too. Other failed lookups change nothing,
 // however long they last.
 //
-// The methods may be called from any goroutine.
+// The methods other than KeepsAddresses may be called from any goroutine.
 type Resolver struct {
 	lookup, strict Lookup
 	searchList     func(context.Context, string) []string
@@ -460,6 +460,14 @@ func (r *Resolver) reportErrors(name string) {
 		r.onError(name, err)
 	}
 	r.failing[name] = err
+}
+
+// KeepsAddresses reports whether an earlier answer for a name is still in use. Only OnError may call it.
+func (r *Resolver) KeepsAddresses(name string) bool {
+	return slices.ContainsFunc([]recordType{typeSRV, typeA, typeAAAA}, func(kind recordType) bool {
+		rec := r.records[question{name, kind}]
+		return rec != nil && len(rec.inUse) > 0
+	})
 }
 
 // Errors returns why names could not be resolved by their last lookup, sorted by name.

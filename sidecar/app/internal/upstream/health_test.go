@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -40,11 +41,17 @@ func (d *failingDNS) LookupNetIP(_ context.Context, network, _ string) ([]netip.
 // duringDNSOutage returns a registry whose only backend is a container that DNS has stopped naming.
 func duringDNSOutage(t *testing.T) (*Registry, *cluster.Backend) {
 	t.Helper()
+	r, _ := resolveForAMinute(t, new(failingDNS))
+	return r, r.Current().Backends()[0]
+}
+
+func resolveForAMinute(t *testing.T, dns *failingDNS) (*Registry, *test.Hook) {
+	t.Helper()
 	var tasks sync.WaitGroup
 	t.Cleanup(tasks.Wait)
-	log, _ := test.NewNullLogger()
+	log, logged := test.NewNullLogger()
 	r, err := New(withCluster(t, "shop", "shop"), Options{
-		Log: log, Go: tasks.Go, Lookup: new(failingDNS), Forget: func(*cluster.Backend) {},
+		Log: log, Go: tasks.Go, Lookup: dns, Forget: func(*cluster.Backend) {},
 		Endpoint: func(config.Cluster, netip.AddrPort) health.Endpoint { return health.Endpoint{} },
 	})
 	if err != nil {
@@ -52,7 +59,7 @@ func duringDNSOutage(t *testing.T) (*Registry, *cluster.Backend) {
 	}
 	r.Start(t.Context())
 	time.Sleep(time.Minute)
-	return r, r.Current().Backends()[0]
+	return r, logged
 }
 
 func TestDuringADNSOutageOnlyARequestThatCannotConnectRetiresAContainer(t *testing.T) {
@@ -120,4 +127,18 @@ func TestLateFailuresOfARemovedClusterLeaveItsSuccessorAlone(t *testing.T) {
 			t.Error("the new cluster has lost its backend")
 		}
 	})
+}
+
+func TestLogPromisesLastAddressesOnlyIfThereAreAny(t *testing.T) {
+	for _, neverResolved := range []bool{false, true} {
+		faketime.Test(t, func(t *testing.T) {
+			dns := new(failingDNS)
+			dns.answered.Store(neverResolved)
+			_, log := resolveForAMinute(t, dns)
+			got := log.LastEntry().Message
+			if !strings.Contains(got, "cannot be resolved") || strings.Contains(got, "last addresses") == neverResolved {
+				t.Errorf("never resolved: %t; the log says %q", neverResolved, got)
+			}
+		})
+	}
 }

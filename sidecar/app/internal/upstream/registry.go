@@ -198,7 +198,7 @@ func (r *Registry) startCluster(u *Cluster) {
 		Lookups:   r.Lookups,
 		Usable:    func() bool { return u.Usable() > 0 },
 		OnMembers: func(members []cluster.Member) { r.resolved(u, members) },
-		OnError:   func(host string, err error) { r.logResolution(c.Name, host, err) },
+		OnError:   func(host string, err error) { r.logResolution(u, host, err) },
 	}
 	if o.Lookup == nil {
 		o.Lookup, o.SearchList = net.DefaultResolver, cluster.SystemSearchList
@@ -291,11 +291,13 @@ func (r *Registry) checkMembers(name string) {
 	r.Monitor.SetCluster(name, targets)
 }
 
-func (r *Registry) logResolution(name, host string, err error) {
-	entry := r.options.Log.WithFields(logrus.Fields{"cluster": name, "host": host})
+func (r *Registry) logResolution(u *Cluster, host string, err error) {
+	entry := r.options.Log.WithFields(logrus.Fields{"cluster": u.Name(), "host": host})
 	switch {
 	case errors.Is(err, srv.ErrInvalidTarget):
 		entry.WithError(err).Warn("some SRV records of a backend are invalid; only the others are used")
+	case err != nil && !u.resolver.KeepsAddresses(host):
+		entry.WithError(err).Warn("a backend's name cannot be resolved")
 	case err != nil:
 		entry.WithError(err).Warn("a backend's name cannot be resolved; its last addresses stay in use while they work")
 	default:
