@@ -3,6 +3,7 @@ package gossip
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -17,6 +18,13 @@ import (
 //
 //nolint:gochecknoglobals // immutable
 var defaultRoute = netip.MustParseAddr("192.0.2.1")
+
+// offlineAddress is announced until the host has a network address.
+//
+//nolint:gochecknoglobals // immutable
+var offlineAddress = netip.MustParseAddr("127.0.0.1")
+
+var errOffline = errors.New("no interface has an address that peers could reach")
 
 // advertised returns the address to announce to peers. Its port is 0 if Bind's is.
 // memberlist itself would announce :: as it is, and fail on 0.0.0.0 if the host has no
@@ -35,7 +43,23 @@ func (m *Mesh) advertised(ctx context.Context) (netip.AddrPort, error) {
 	}
 	m.resolveSeeds(ctx)
 	own, err := m.localAddress(netip.Addr{})
+	if errors.Is(err, errOffline) && !m.hasService() {
+		m.log.Warn("gossip: this host has no network address; the sidecar joins its peers once there is one")
+		own, err = offlineAddress, nil
+	}
 	return netip.AddrPortFrom(own, a.Port()), err
+}
+
+// hasService reports whether this sidecar belongs to a service, which cannot work without peers.
+func (m *Mesh) hasService() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.info.Service.Name != ""
+}
+
+// awaitsAddress reports whether the announced address only stands in for a network address.
+func (m *Mesh) awaitsAddress(announced netip.AddrPort) bool {
+	return m.options.choosesAddress() && announced.Addr() == offlineAddress
 }
 
 // choosesAddress reports whether the options leave it to the Mesh which address it announces.
@@ -60,7 +84,7 @@ func (m *Mesh) localAddress(current netip.Addr) (netip.Addr, error) {
 			return own, nil
 		}
 	}
-	if current.IsValid() && isLocal(current) {
+	if current.IsValid() && current != offlineAddress && isLocal(current) {
 		return current, nil
 	}
 	return m.guessAddress()
@@ -96,10 +120,14 @@ func (m *Mesh) guessAddress() (netip.Addr, error) {
 	if !ok {
 		own, ok = reachable(bridged, o.Bind.Addr().Is4())
 	}
-	if !ok {
-		return netip.Addr{}, fmt.Errorf("gossip: %w: bound to %s, and no interface has an address that peers could reach", ErrAdvertise, o.Bind)
+	if ok {
+		return own, nil
 	}
-	return own, nil
+	reason := errOffline
+	if _, hasIPv6 := reachable(addrs, false); hasIPv6 {
+		reason = fmt.Errorf(`%s (this host has only IPv6, which needs gossip.listen: "[::]:%d")`, errOffline.Error(), o.Bind.Port())
+	}
+	return netip.Addr{}, fmt.Errorf("gossip: %w: bound to %s, and %w", ErrAdvertise, o.Bind, reason)
 }
 
 // isLocal reports whether an interface has an address; true if they cannot be listed.

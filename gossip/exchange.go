@@ -83,11 +83,41 @@ func (m *Mesh) exchange(a netip.AddrPort) {
 		c.exchanging, c.anonymous = false, err == nil && c.owner == "" && !member && m.peers.count() > 0
 	}
 	m.mu.Unlock()
+	m.checkJoinable(a, err)
 	if err != nil {
 		m.log.WithError(err).WithField("address", a).Debug("gossip: join")
 	} else if after := m.count(); after > before {
 		m.log.WithFields(logrus.Fields{"address": a, "peers": after}).Info("gossip: joined")
 	}
+}
+
+// minFailedJoins excuses a sidecar that has stopped right after its answer.
+const minFailedJoins = 2
+
+// checkJoinable notes the result of an exchange, and warns if this sidecar stays alone although another one
+// answers its greetings.
+func (m *Mesh) checkJoinable(a netip.AddrPort, err error) {
+	if m.countFailure(a, err) < minFailedJoins || !m.alone() {
+		return
+	}
+	m.unjoined.Do(func() {
+		m.log.WithError(err).WithField("address", a).Warn(
+			"gossip: a sidecar answers over UDP, but cannot be joined over TCP; open the port for TCP in the firewall, and check the MTU between the hosts")
+	})
+}
+
+// countFailure updates the failures of a contact, and returns them.
+func (m *Mesh) countFailure(a netip.AddrPort, err error) int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	c := m.contacts[a]
+	if c == nil {
+		return 0
+	}
+	if c.failures++; err == nil || c.owner == "" || c.owner == m.id {
+		c.failures = 0
+	}
+	return c.failures
 }
 
 // joinSilent tries to join the addresses that have not answered a greeting. Most are dead, but an earlier release

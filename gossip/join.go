@@ -29,6 +29,7 @@ type contact struct {
 	anonymous  bool   // since the last departure of a peer, an exchange has succeeded here
 	due        bool   // the owner is no member, and no exchange has begun since its answer
 	exchanging bool
+	failures   int // exchanges in a row that have failed although another sidecar had answered
 }
 
 // join looks for peers until ctx is done: it resolves the seeds periodically, and joins the sidecars at their
@@ -68,6 +69,9 @@ func (m *Mesh) renewContacts() []netip.AddrPort {
 	all := m.seedAddresses()
 	if m.noteSeedPeers(all); len(m.seedPeers) == 0 {
 		all = append(all, m.lost.some(m.rng, time.Now())...)
+	}
+	if m.awaitsAddress(m.address) { // other hosts would take it for their own
+		all = slices.DeleteFunc(all, func(a netip.AddrPort) bool { return !a.Addr().IsLoopback() })
 	}
 	before := m.contacts
 	m.contacts = make(map[netip.AddrPort]*contact, len(all))

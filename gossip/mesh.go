@@ -73,8 +73,9 @@ type Mesh struct {
 	// backlog is set if memberlist's own broadcasts have filled most of its latest packet.
 	backlog atomic.Bool
 
-	// These limit the warnings that no packet has arrived, and that two sidecars have one address.
+	// These limit the warnings that no packet has arrived, that joins fail, and that two sidecars have one address.
 	unreached rate.Sometimes
+	unjoined  rate.Sometimes
 	conflicts rate.Sometimes
 
 	// mu guards all fields below. It is never held during a call into memberlist, which calls back
@@ -158,6 +159,7 @@ func New(o Options) (*Mesh, error) {
 		seedsLost: time.Now(),
 		departed:  map[string]time.Time{},
 		unreached: rate.Sometimes{Interval: 10 * time.Minute},
+		unjoined:  rate.Sometimes{Interval: 10 * time.Minute},
 		conflicts: rate.Sometimes{Interval: time.Minute},
 		contested: make(chan struct{}, 1),
 		exchanges: make(chan struct{}, 1),

@@ -47,7 +47,7 @@ func (m *Mesh) followAddress(ctx context.Context) error {
 			return nil
 		case <-ticks:
 		}
-		if m.arrivedWithin(m.silenceLimit) {
+		if m.arrivedWithin(m.silenceLimit) && !m.awaitsAddress(m.Address()) {
 			continue
 		}
 		if err := m.correctAddress(); err != nil {
@@ -76,7 +76,11 @@ func (m *Mesh) correctAddress() error {
 // move leaves the group, and joins it again with another address. That takes a new ID, because memberlist
 // ignores a known name at a new address.
 func (m *Mesh) move(from, to netip.AddrPort) error {
-	m.log.WithFields(logrus.Fields{"address": to, "before": from}).Warn("gossip: no packets arrive at the announced address; joining again with another one")
+	if log := m.log.WithFields(logrus.Fields{"address": to, "before": from}); m.awaitsAddress(from) {
+		log.Info("gossip: this host has a network address now; joining")
+	} else {
+		log.Warn("gossip: no packets arrive at the announced address; joining again with another one")
+	}
 	m.leaveMembers()
 	m.events.ended.Store(true)
 	m.shutDown()

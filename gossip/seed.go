@@ -63,6 +63,13 @@ func splitJoin(entry string, otherwise uint16) (host string, port uint16, err er
 	return host, uint16(n), nil
 }
 
+// HasSeeds reports whether Options.Join, or the last SetJoin, has an entry.
+func (m *Mesh) HasSeeds() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return len(m.seeds) > 0
+}
+
 // seedAddresses returns the distinct addresses of the seeds, in their order. The caller holds mu.
 func (m *Mesh) seedAddresses() []netip.AddrPort {
 	var all []netip.AddrPort

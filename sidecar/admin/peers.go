@@ -15,6 +15,7 @@ type PeersStatus struct {
 	Rejected map[string]uint64 `json:"rejected"` // rejected messages and claims from the network, by reason
 
 	Unreached bool `json:"unreached,omitempty"` // no packet of a peer has arrived at the announced address
+	Searching bool `json:"searching,omitempty"` // gossip.join is set, and there are no peers
 }
 
 // PeerStatus describes one sidecar.

@@ -110,6 +110,9 @@ func marked(p admin.PeerStatus, part, value string) string {
 // printNetworkProblems prints what is wrong with the network between the peers.
 func printNetworkProblems(out io.Writer, s admin.PeersStatus) error {
 	var problems []string
+	if s.Searching {
+		problems = append(problems, "no peers: unless this sidecar is the first, run `outrider doctor`, which tries the addresses in gossip.join")
+	}
 	switch {
 	case s.Unreached:
 		problems = append(problems, "no packets from peers arrive at the address that this sidecar announces: correct gossip.advertise, or open the port for UDP")

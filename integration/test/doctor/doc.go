@@ -1,4 +1,4 @@
 // Package doctor tests the doctor in real network namespaces and mounts: a sidecar that
 // has lost its network, and a script that is mounted as a single file. It also tests how the sidecar
-// reaches an app through the address of such a namespace.
+// reaches an app through the address of such a namespace, and what it does where addresses are missing.
 package doctor

@@ -25,6 +25,7 @@ func (p *Peers) Status(name string, started time.Time) admin.PeersStatus {
 	for _, peer := range mesh.Peers() {
 		s.Peers = append(s.Peers, peerStatus(peer, own))
 	}
+	s.Searching = len(s.Peers) == 0 && mesh.HasSeeds()
 	for reason, n := range mesh.Rejected() {
 		s.Rejected[string(reason)] = n
 	}
