@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,7 +17,8 @@ import (
 
 // echoes is a backend that accepts an upgrade and returns everything it receives.
 func echoes(w http.ResponseWriter, r *http.Request) {
-	if r.Header.Get("Upgrade") != "websocket" || len(r.Header.Get("Sec-WebSocket-Key")) != 24 || r.URL.Path != "/chat" {
+	key := strings.Join(r.Header.Values("Sec-WebSocket-Key"), ", ")
+	if r.Header.Get("Upgrade") != "websocket" || len(key) != 24 || r.URL.Path != "/chat" {
 		http.Error(w, "not a WebSocket", http.StatusUpgradeRequired)
 		return
 	}
@@ -26,7 +28,7 @@ func echoes(w http.ResponseWriter, r *http.Request) {
 	}
 	defer nc.Close()
 	_, _ = io.WriteString(nc, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"+
-		"Sec-WebSocket-Accept: x\r\nSec-WebSocket-Protocol: "+r.Header.Get("Sec-WebSocket-Protocol")+"\r\n\r\nhello ")
+		"Sec-WebSocket-Accept: for "+key+"\r\nSec-WebSocket-Protocol: "+r.Header.Get("Sec-WebSocket-Protocol")+"\r\n\r\nhello ")
 	_, _ = io.Copy(nc, buffered)
 }
 
@@ -75,13 +77,16 @@ func (c *client) next(wanted func(http2.Frame) bool) http2.Frame {
 	}
 }
 
-func (c *client) open(stream uint32, path, protocol string) *http2.MetaHeadersFrame {
+func (c *client) open(stream uint32, path, protocol string, more ...hpack.HeaderField) *http2.MetaHeadersFrame {
 	c.t.Helper()
 	var block bytes.Buffer
 	encoder := hpack.NewEncoder(&block)
 	for _, f := range [][2]string{{":method", "CONNECT"}, {":protocol", protocol}, {":scheme", "http"}, {":authority", "shop"}, {":path", path},
 		{"sec-websocket-version", "13"}, {"sec-websocket-protocol", "chat"}} {
 		_ = encoder.WriteField(hpack.HeaderField{Name: f[0], Value: f[1]})
+	}
+	for _, f := range more {
+		_ = encoder.WriteField(f)
 	}
 	_ = c.WriteHeaders(http2.HeadersFrameParam{StreamID: stream, BlockFragment: block.Bytes(), EndHeaders: true})
 	return c.next(func(f http2.Frame) bool { _, is := f.(*http2.MetaHeadersFrame); return is }).(*http2.MetaHeadersFrame)
@@ -135,5 +140,21 @@ func TestAWebSocketOpensOverHTTP2(t *testing.T) {
 	}
 	if unknown := c.open(5, "/chat", "connect-udp"); unknown.PseudoValue("status") != "405" {
 		t.Errorf("another protocol is answered %v", unknown.Fields)
+	}
+}
+
+func TestAWebSocketKeepsTheKeyOfItsClient(t *testing.T) {
+	app := httptest.NewServer(http.HandlerFunc(echoes))
+	t.Cleanup(app.Close)
+	plain := freeAddress(t)
+	start(t, app.Listener.Addr().String(), plain, freeAddress(t))
+	c := dial(t, plain.String())
+	const key = "dGhlIHNhbXBsZSBub25jZQ=="
+	opened := c.open(1, "/chat", "websocket", hpack.HeaderField{Name: "sec-websocket-key", Value: key})
+	if opened.PseudoValue("status") != "200" || !slices.Contains(opened.Fields, hpack.HeaderField{Name: "sec-websocket-accept", Value: "for " + key}) {
+		t.Fatalf("got %v", opened.Fields)
+	}
+	if got := c.hear("hello "); got != "hello " {
+		t.Errorf("heard %q", got)
 	}
 }
