@@ -30,7 +30,7 @@ func hostNames() []string {
 		"scripts.node.example", "children.node.example", "reported.node.example", "emptied.node.example", "raw.node.example", "opaque.node.example", "other.node.example", "session.node.example", "dot.example",
 		"api.java.example", "open.java.example", "closed.java.example", "private.java.example", "own.example", "api.compose.example",
 		"plain.same.example", "closed.same.example", "open.same.example", "orders.node.example", "store.node.example", "flag.node.example",
-		"proxy.node.example", "internals.node.example",
+		"proxy.node.example", "internals.node.example", "unmanaged.node.example", "searching.node.example", "prepending.node.example",
 	}
 }
 

@@ -86,10 +86,17 @@ function reportIgnoredFile() {
 function environmentOf(child, given) {
   const env = withVariables(given);
   env.NODE_OPTIONS = nodeOptions(String(env.NODE_OPTIONS || ''), child);
-  if (isNode(child)) return env;
-  inheritedProxies(env).forEach(noteProxyVariable); // only Node reports its connections itself
-  if (env.PATH) env.PATH = withShim(String(env.PATH), child);
+  if (!isNode(child)) inheritedProxies(env).forEach(noteProxyVariable); // only Node reports its connections itself
+  if (env.PATH && needsShim(child)) env.PATH = withShim(String(env.PATH), child);
   return env;
+}
+
+/**
+ * Reports whether a child may start programs without having loaded the module, as `node --run` does.
+ * @param {Child} child
+ */
+function needsShim(child) {
+  return !isNode(child) || child.args.some((arg) => /^--run(?:=|$)/.test(arg));
 }
 
 /** @param {Child} child */

@@ -3,6 +3,27 @@
 # adds the sidecar's module to NODE_OPTIONS if a script has replaced that variable.
 # Its own variables have a prefix, because assigning to one of the app's would change it.
 
+# Runs Node without the app's options, input and messages from its parent.
+outrider_ask() (
+	unset NODE_CHANNEL_FD NODE_UNIQUE_ID
+	NODE_OPTIONS='' "$outrider_node" "$@" </dev/null
+)
+
+# Reports whether Node's own options have --run with the name of a script. Any other option may have a value.
+outrider_has_run() {
+	while :; do
+		case ${1-} in
+		--run=*) return 0 ;;
+		--run) case ${2--} in -*) return 1 ;; *) return 0 ;; esac ;;
+		- | --) return 1 ;;
+		-*=*) ;;
+		-*) case ${2--} in -*) ;; *) shift ;; esac ;;
+		*) return 1 ;;
+		esac
+		shift
+	done
+}
+
 outrider_module=$0
 [ ! -L "$0" ] || outrider_module=$(readlink -f "$0")
 outrider_module=${outrider_module%.bin/node}
@@ -28,12 +49,16 @@ outrider_complete=
 case ${NODE_OPTIONS-} in *"$outrider_module"*) outrider_complete=true ;; esac
 case " $*" in *" --env-file"*) outrider_complete= ;; esac
 if [ -z "$outrider_complete" ]; then
-	NODE_OPTIONS=$(
-		set -- "${NODE_OPTIONS-}" "$@"
-		unset NODE_CHANNEL_FD NODE_UNIQUE_ID # the parent's messages are for the app
-		NODE_OPTIONS='' "$outrider_node" "$outrider_module" -- "$@" </dev/null
-	) || exit
+	NODE_OPTIONS=$(outrider_ask "$outrider_module" -- "${NODE_OPTIONS-}" "$@") || exit
 	export NODE_OPTIONS
+fi
+
+# With --run, Node starts a script without loading the module, so the shim has to stay first on the PATH.
+# A version manager would hide it or come back here, so it only gets to choose the Node and the PATH.
+if outrider_has_run "$@"; then
+	outrider_chosen=$(outrider_ask -p 'process.execPath + ":" + process.env.PATH') || exit
+	outrider_node=${outrider_chosen%%:*}
+	PATH=$outrider_module.bin:${outrider_chosen#*:}
 fi
 
 # dash drops variables with names such as log.level, so they are quoted from the original environment.
