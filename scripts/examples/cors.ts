@@ -4,7 +4,7 @@
 const ORIGINS = ['https://shop.example'];
 
 export default defineRoute((req) => {
-  const origin = ORIGINS.includes(req.headers.get('origin')) ? req.headers.get('origin') : null; // null sets no header
+  const origin = ORIGINS.find((allowed) => allowed === req.headers.get('origin')) ?? null; // null sets no header
 
   if (req.method === 'OPTIONS' && req.headers.has('access-control-request-method')) {
     const headers = {

@@ -3,6 +3,7 @@
 //
 //     { "name": "checkout-2", "share": 0.5, "paths": ["/checkout/"] }
 export default defineRoute((req, ctx) => {
+  /** @type {{ name: string, share: number, paths: string[] }} */
   const { name, share, paths } = ctx.data;
   if (!paths.some((path) => req.path.startsWith(path))) return 'one';
 

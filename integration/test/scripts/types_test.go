@@ -15,12 +15,12 @@ import (
 // folder contains the scripts that come with Outrider, and their types.
 const folder = "../../../scripts"
 
-// check runs the TypeScript compiler on files, as an editor would with the
-// jsconfig.json of `outrider init`, and returns its errors.
+// check runs the TypeScript compiler on files, as an editor would with the jsconfig.json
+// of `outrider init`, and returns its errors. TypeScript 6 is strict by default.
 func check(t *testing.T, files ...string) string {
 	t.Helper()
 	command := exec.Command("tsc", append([]string{
-		"--noEmit", "--allowJs", "--checkJs", "--strict", "--noImplicitAny", "false", "--strictNullChecks", "false",
+		"--noEmit", "--allowJs", "--checkJs", "--strict", "--noImplicitAny", "false",
 		"--target", "es2020", "--module", "es2020", "--moduleResolution", "node", "--resolveJsonModule", "--lib", "es2020",
 	}, files...)...)
 	command.Dir = folder
@@ -62,7 +62,7 @@ export const copies = defineRoute((req, ctx) => {
 	if err := os.WriteFile(combined, []byte(code), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if faults := check(t, append(modules, combined)...); faults != "" {
+	if faults := check(t, append(modules, combined, "--noImplicitAny", "true")...); faults != "" {
 		t.Errorf("%s", faults)
 	}
 	for _, file := range plain {
