@@ -362,9 +362,67 @@ declare module 'outrider:globals' { global {
       httpOnly?: boolean;
     },
   ): string;
+} }
+
+// The DOM and Node have the following globals too. An app's tsconfig.json may include this file, and
+// TypeScript merges all declarations of a name, so each one here repeats the type that the project has.
+declare module 'outrider:globals' {
+  global {
+    interface Console extends ByProject<{}, {}, ScriptConsole> {}
+    var console: Console;
+
+    function atob(data: string): string;
+    function btoa(data: string): string;
+    function structuredClone<T = any>(value: T, ...rest: ByProject<[options?: DOMCloneOptions], [options?: NodeCloneOptions], []>): T;
+
+    interface Crypto extends ByProject<{}, NodeCrypto, ScriptCrypto> {}
+    var crypto: ByProject<Crypto, NodeCrypto, Crypto>;
+
+    interface URLSearchParams extends ByProject<{}, {}, ScriptURLSearchParams> {}
+    var URLSearchParams: typeof globalThis extends { onmessage: any; URLSearchParams: infer T } ? T : WithoutDOM<typeof NodeURLSearchParams, {
+      prototype: URLSearchParams;
+      new (init?: string | URLSearchParams | Iterable<readonly [string, string]> | { readonly [name: string]: string }): URLSearchParams;
+    }>;
+
+    interface URL extends ByProject<{}, {}, ScriptURL> {}
+    var URL: typeof globalThis extends { onmessage: any; URL: infer T } ? T : WithoutDOM<typeof NodeURL, {
+      prototype: URL;
+      new (url: string | URL, base?: string | URL): URL;
+      canParse(url: string | URL, base?: string | URL): boolean;
+      parse(url: string | URL, base?: string | URL): URL | null;
+    }>;
+
+    interface TextEncoder extends ByProject<{}, NodeTextEncoder, ScriptTextEncoder> {}
+    var TextEncoder: typeof globalThis extends { onmessage: any; TextEncoder: infer T } ? T : WithoutDOM<typeof NodeTextEncoder, {
+      prototype: TextEncoder;
+      new (): TextEncoder;
+    }>;
+
+    interface TextDecoder extends ByProject<{}, NodeTextDecoder, ScriptTextDecoder> {}
+    var TextDecoder: typeof globalThis extends { onmessage: any; TextDecoder: infer T } ? T : WithoutDOM<typeof NodeTextDecoder, {
+      prototype: TextDecoder;
+      new (label?: string, options?: { fatal?: boolean; ignoreBOM?: boolean }): TextDecoder;
+    }>;
+  }
+
+  /** Chooses by the types that the project has: the DOM's, or else Node's, or neither. */
+  type ByProject<WithDOM, WithNode, Alone> = typeof globalThis extends { onmessage: any } ? WithDOM : WithoutDOM<WithNode, Alone>;
+  type WithoutDOM<WithNode, Alone> = typeof globalThis extends { process: any; Buffer: any } ? WithNode : Alone;
+
+  // @ts-ignore: exists only with the DOM's types
+  type DOMCloneOptions = StructuredSerializeOptions;
+
+  // @ts-ignore: exists only with Node's types
+  import { URL as NodeURL, URLSearchParams as NodeURLSearchParams } from 'node:url';
+  // @ts-ignore: exists only with Node's types
+  import { TextDecoder as NodeTextDecoder, TextEncoder as NodeTextEncoder } from 'node:util';
+  // @ts-ignore: exists only with Node's types
+  type NodeCrypto = import('node:crypto').webcrypto.Crypto;
+  // @ts-ignore: exists only with Node's types
+  type NodeCloneOptions = { transfer?: import('node:worker_threads').TransferListItem[] };
 
   /** Writes to the sidecar's log, formatted as in Node; about ten lines per second at most. */
-  interface Console {
+  interface ScriptConsole {
     log(...values: any[]): void;
     info(...values: any[]): void;
     debug(...values: any[]): void;
@@ -385,23 +443,15 @@ declare module 'outrider:globals' { global {
     timeEnd(label?: string): void;
     clear(): void;
   }
-  var console: Console;
 
-  // If a project includes the DOM types, those apply to the following names.
-
-  function atob(data: string): string;
-  function btoa(data: string): string;
-  function structuredClone<T = any>(value: T): T;
-
-  interface Crypto {
+  interface ScriptCrypto {
     /** A random UUID, which is recorded with the decision. */
     randomUUID(): `${string}-${string}-${string}-${string}-${string}`;
     /** Fills a typed array of integers with random numbers, which are recorded as well. */
     getRandomValues<T extends ArrayBufferView>(array: T): T;
   }
-  var crypto: typeof globalThis extends { onmessage: any; crypto: infer T } ? T : Crypto;
 
-  interface URLSearchParams {
+  interface ScriptURLSearchParams {
     readonly size: number;
     append(name: string, value: string): void;
     delete(name: string, value?: string): void;
@@ -417,12 +467,8 @@ declare module 'outrider:globals' { global {
     values(): IterableIterator<string>;
     [Symbol.iterator](): IterableIterator<[string, string]>;
   }
-  var URLSearchParams: typeof globalThis extends { onmessage: any; URLSearchParams: infer T } ? T : {
-    prototype: URLSearchParams;
-    new (init?: string | URLSearchParams | Iterable<readonly [string, string]> | { readonly [name: string]: string }): URLSearchParams;
-  };
 
-  interface URL {
+  interface ScriptURL {
     href: string;
     readonly origin: string;
     protocol: string;
@@ -438,25 +484,17 @@ declare module 'outrider:globals' { global {
     toString(): string;
     toJSON(): string;
   }
-  var URL: typeof globalThis extends { onmessage: any; URL: infer T } ? T : {
-    prototype: URL;
-    new (url: string | URL, base?: string | URL): URL;
-    canParse(url: string | URL, base?: string | URL): boolean;
-    parse(url: string | URL, base?: string | URL): URL | null;
-  };
 
-  interface TextEncoder {
+  interface ScriptTextEncoder {
     readonly encoding: string;
     encode(text?: string): Uint8Array;
     encodeInto(text: string, destination: Uint8Array): { read: number; written: number };
   }
-  var TextEncoder: typeof globalThis extends { onmessage: any; TextEncoder: infer T } ? T : { prototype: TextEncoder; new (): TextEncoder };
 
-  interface TextDecoder {
+  interface ScriptTextDecoder {
     readonly encoding: string;
     readonly fatal: boolean;
     readonly ignoreBOM: boolean;
     decode(bytes?: ArrayBuffer | ArrayBufferView, options?: { stream?: boolean }): string;
   }
-  var TextDecoder: typeof globalThis extends { onmessage: any; TextDecoder: infer T } ? T : { prototype: TextDecoder; new (label?: string, options?: { fatal?: boolean; ignoreBOM?: boolean }): TextDecoder };
-} }
+}
