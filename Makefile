@@ -4,7 +4,7 @@ GOLANGCI_LINT = go run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2
 ACTIONLINT    = go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GOVULNCHECK   = go run golang.org/x/vuln/cmd/govulncheck@v1.10.0
 LAST_RELEASE  = 12872279
-COMPOSE2      = github.com/docker/compose/v2
+COMPOSE_GO    = github.com/docker/compose/v5
 PACKAGES      = ./...
 FUZZTIME     ?= 60s
 TOOLS         = tests bench
@@ -59,7 +59,7 @@ $(filter-out race race-tls,$(SUITES)) fuzz soak simulate: export TEST_SWEEP = 1
 BASIC_TESTS = TestDefaultRuleChoosesTheClusterAndBackendsTakeTurns TestKilledBackendFailsNoRequestWithGossip \
 	TestEditOfTheMountedScriptTakesEffectUnderLoad TestIdleSidecarsLearnOfADeadBackendByGossip
 
-.PHONY: build help install dist apidiff vulnerabilities notices module demo setup program test test-unit test-integration test-all test-race test-containers test-others suites $(SUITES) cluster host forward-auth race-cache base-image compose2 compose-tools faults picture fuzz lint soak scale balance capacity visitors stops bench simulate spread services-cost fmt
+.PHONY: build help install dist apidiff vulnerabilities notices module demo setup program test test-unit test-integration test-all test-race test-containers test-others suites $(SUITES) cluster host forward-auth race-cache base-image pinned-compose compose-tools faults picture fuzz lint soak scale balance capacity visitors stops bench simulate spread services-cost fmt
 
 ##@ Everyday targets
 
@@ -93,7 +93,7 @@ lint: ## go vet for each platform, the linters, and checks of the workflows and 
 	GOOS=darwin go build -ldflags=-w -o /dev/null ./sidecar
 	GOARCH=arm64 go vet $(PACKAGES)
 	GOARCH=arm64 go build -ldflags=-w -o /dev/null ./sidecar
-	@set -e; for module in test/kubernetes test/cluster test/attach test/dashboard test/examples test/http2 test/acme tools/compose2 measure/chart/plot; do (cd integration/$$module && $(GOLANGCI_LINT) run ./...); done
+	@set -e; for module in test/kubernetes test/cluster test/attach test/dashboard test/examples test/http2 test/acme measure/chart/plot; do (cd integration/$$module && $(GOLANGCI_LINT) run ./...); done
 
 fmt: ## format the Go files
 	gofmt -w $$(git ls-files '*.go')
@@ -152,7 +152,7 @@ alloc: ## allocations of requests and built-in functions, and growth of the work
 	$(TEST) -run Allocat ./scripting/internal/builtin
 	$(SUITE) ./integration/measure/scale
 
-compose: compose-tools base-image compose2 ## docker-compose.yml, with injected faults in real containers
+compose: compose-tools base-image pinned-compose ## docker-compose.yml, with injected faults in real containers
 	$(SUITE) -v -parallel 3 -timeout 30m ./integration/test/compose
 
 # One attack runs at a time. Beside it, the sidecars of earlier ones return their memory.
@@ -294,7 +294,7 @@ bench: ## against nginx, HAProxy, Caddy, a net/http proxy and a bare relay
 	@integration/needs.sh bench
 	go run ./integration/measure/bench
 
-faults: compose-tools base-image compose2 ## the same on a quiet machine: check reaction times, and write them into docs/measurements.md
+faults: compose-tools base-image pinned-compose ## the same on a quiet machine: check reaction times, and write them into docs/measurements.md
 	FAULTS_REPORT=1 $(SUITE) -v -timeout 25m ./integration/test/compose
 
 scale: ## CPU time and memory at 1, 10 and 100 times the usual size
@@ -360,9 +360,9 @@ base-image: ## the image with Go from which make compose and make test-integrati
 	@echo "Preparing the images. The first time, that takes several minutes."
 	@test -n "$$GO_IMAGE" || integration/image.sh >/dev/null 2>&1 || true
 
-compose2: ## Docker Compose 2 as .build/compose2, for make compose; a separate module
-	cd integration/tools/compose2 && CGO_ENABLED=0 go build -buildvcs=false -o "$(CURDIR)/.build/compose2" \
-		-ldflags="-s -w -X $(COMPOSE2)/internal.Version=$$(go list -m -f '{{.Version}}' $(COMPOSE2))" $(COMPOSE2)/cmd
+pinned-compose: ## a recent Docker Compose as .build/pinned-compose, for make compose; a separate module
+	cd integration/tools/pinnedcompose && CGO_ENABLED=0 go build -buildvcs=false -o "$(CURDIR)/.build/pinned-compose" \
+		-ldflags="-s -w -X $(COMPOSE_GO)/internal.Version=$$(go list -m -f '{{.Version}}' $(COMPOSE_GO))" $(COMPOSE_GO)/cmd
 
 compose-tools:
 	@integration/needs.sh curl ip iptables nginx node php-fpm pytest python3 redis-server requests

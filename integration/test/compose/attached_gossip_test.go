@@ -12,7 +12,7 @@ import (
 // With docker-compose 1.x, shop owns its network because of the link to it, and admin does not.
 func TestAttachedSidecarsKeepLinksAndShareHealthWithTheFlagGossip(t *testing.T) {
 	parallel(t)
-	for version, tool := range map[string][]string{"v1": bench.compose, "v2": bench.compose2(t)} {
+	for version, tool := range map[string][]string{"v1": bench.compose, "v2": bench.pinnedCompose(t)} {
 		t.Run(version, func(t *testing.T) {
 			parallel(t)
 			e := newProject(t, tool, `services:

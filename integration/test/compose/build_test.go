@@ -64,7 +64,7 @@ func TestCommandsInTheHeadOfTheComposeFileWorkFromNoImages(t *testing.T) {
 	if len(commands) == 0 || !strings.Contains(readSource(t, "README.md"), strings.TrimSpace(commands[0][1])) {
 		t.Fatalf("the first of these commands is not the README's: %q", commands)
 	}
-	for name, tool := range map[string][]string{"installed": bench.compose, "Compose 2": bench.compose2(t)} {
+	for name, tool := range map[string][]string{"installed": bench.compose, "pinned": bench.pinnedCompose(t)} {
 		t.Run(name, func(t *testing.T) {
 			parallel(t)
 			s := newShop(t)

@@ -30,8 +30,8 @@ func TestCapturedCallersPassTheScriptAndNoRestartLetsThemBypassIt(t *testing.T) 
 		tool  []string
 		flags []string
 	}{
-		"the installed compose":  {bench.compose, []string{"--compose-v1"}},
-		"Compose 2 and outbound": {bench.compose2(t), []string{"--compose-v2", "--outbound"}},
+		"installed":           {bench.compose, []string{"--compose-v1"}},
+		"pinned and outbound": {bench.pinnedCompose(t), []string{"--compose-v2", "--outbound"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			parallel(t)
@@ -121,7 +121,7 @@ func (e *example) restartEverything() {
 
 func TestTheRedirectCutsOffAConnectionThatIsOlder(t *testing.T) {
 	parallel(t)
-	e := newProbeProject(t, bench.compose2(t), `services: { shop: { image: "${PROBE_IMAGE}", command: [serve, ":3000"] } }`)
+	e := newProbeProject(t, bench.pinnedCompose(t), `services: { shop: { image: "${PROBE_IMAGE}", command: [serve, ":3000"] } }`)
 	e.compose(nil, "up", "--detach")
 	client := e.probe("keep", "shop:3000")
 	awaitResult(t, client, "bypass")

@@ -15,7 +15,7 @@ import (
 
 func TestEverydayCommandsWorkWithASeparateSidecar(t *testing.T) {
 	parallel(t)
-	e := newProject(t, bench.compose2(t), `services:
+	e := newProject(t, bench.pinnedCompose(t), `services:
   shop: { image: "${SHELL_IMAGE}", dns: [127.0.0.1], ports: ["127.0.0.1:0:8080", "127.0.0.1:0:9000"] }`)
 	e.init("--compose-v2", "--compose", "shop:8080")
 	e.compose(nil, "up", "--detach", "shop")
@@ -39,7 +39,7 @@ func TestEverydayCommandsWorkWithASeparateSidecar(t *testing.T) {
 
 func TestEverydayCommandsWorkInOneContainer(t *testing.T) {
 	parallel(t)
-	e := newProject(t, bench.compose2(t), `services:
+	e := newProject(t, bench.pinnedCompose(t), `services:
   shop: { image: "${SHELL_IMAGE}", dns: [127.0.0.1], ports: ["127.0.0.1:0:8080"] }`)
 	e.init("--compose-v2", "--compose", "shop:8080", "--", "sh", "-c", "exec /app -serve :$PORT")
 	e.compose(nil, "up", "outrider-program")
@@ -49,7 +49,7 @@ func TestEverydayCommandsWorkInOneContainer(t *testing.T) {
 	e.compose(nil, "up", "--detach", "--no-deps", "--scale", "shop=2", "shop")
 }
 
-// The tutorial's test has the same form with Compose 2.
+// The tutorial's test has the same form with the pinned Compose.
 func TestServicesWorkWithMountsOnVarRunAndWithoutAnOptionalOne(t *testing.T) {
 	parallel(t)
 	e := newProject(t, bench.compose, `services:

@@ -17,7 +17,7 @@ import (
 func TestTheCommandsOfTheGuideFailForAScriptThatThrows(t *testing.T) {
 	parallel(t)
 	attach, test := commandsOfTheGuide(t)
-	for name, tool := range map[string][]string{"the installed compose": bench.compose, "Compose 2": bench.compose2(t)} {
+	for name, tool := range map[string][]string{"installed": bench.compose, "pinned": bench.pinnedCompose(t)} {
 		t.Run(name, func(t *testing.T) {
 			parallel(t)
 			e := newProject(t, tool, `services:

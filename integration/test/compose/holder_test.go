@@ -11,7 +11,7 @@ import (
 // replaced.
 func TestAppAndSidecarOfAPairRestartIndependently(t *testing.T) {
 	parallel(t)
-	s := openShopWithCompose2(t)
+	s := openShopWithPinnedCompose(t)
 	others := s.startLoad(100, s.at("a", "/one/"), s.at("b", "/one/"), s.at("c", "/"))
 	others.awaitMore(s, 100)
 	s.docker("restart", "app-a")

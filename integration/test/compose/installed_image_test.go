@@ -13,7 +13,7 @@ import (
 
 func TestTheFirstStepOfInitBuildsAWorkingImageWithoutTheSource(t *testing.T) {
 	parallel(t)
-	e := newProject(t, bench.compose2(t), `services:
+	e := newProject(t, bench.pinnedCompose(t), `services:
   shop: { image: "${SHELL_IMAGE}", dns: [127.0.0.1], ports: ["127.0.0.1:0:8080"] }`)
 	e.env = append(e.env, "OUTRIDER_IMAGE="+e.project+":installed")
 	printed := e.init("--compose-v2", "--compose", "shop:8080", "--outbound")

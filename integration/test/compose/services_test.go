@@ -67,7 +67,7 @@ type mesh struct {
 func newMesh(t *testing.T) *mesh {
 	t.Helper()
 	m := &mesh{example: copyExample(t, "services"), logs: map[string]*program.Log{}}
-	m.tool = bench.compose2(t)
+	m.tool = bench.pinnedCompose(t)
 	m.env = []string{"FRONT_PORT=0", "COMPOSE_PROJECT_NAME=" + m.project}
 	for _, name := range []string{"compose.override.yaml", "outrider"} { // from following the tutorial
 		if err := os.RemoveAll(filepath.Join(m.folder, name)); err != nil {

@@ -84,11 +84,11 @@ func (s *shop) open() {
 	s.awaitAllUp()
 }
 
-// openShopWithCompose2 is like openShop, and also waits as `up --wait` does.
-func openShopWithCompose2(t *testing.T) *shop {
+// openShopWithPinnedCompose is like openShop, and also waits as `up --wait` does.
+func openShopWithPinnedCompose(t *testing.T) *shop {
 	t.Helper()
 	s := newShop(t)
-	s.tool, s.env = bench.compose2(t), []string{"CHECK_INTERVAL=5s"}
+	s.tool, s.env = bench.pinnedCompose(t), []string{"CHECK_INTERVAL=5s"}
 	s.compose("up", "--wait", "--no-build")
 	s.awaitPeers()
 	s.awaitAllUp()

@@ -32,7 +32,7 @@ func TestATestRunEndsWithTheExitCodeOfTheTestsInEveryForm(t *testing.T) {
 	} {
 		t.Run(form.name, func(t *testing.T) {
 			parallel(t)
-			e := newProject(t, bench.compose2(t), fmt.Sprintf(projectWithTests, form.url))
+			e := newProject(t, bench.pinnedCompose(t), fmt.Sprintf(projectWithTests, form.url))
 			e.init(append([]string{"--compose-v2", "--compose", "shop:8080"}, form.flags...)...)
 			e.runTests(0, "up --exit-code-from tests")
 			e.runTests(3, "up --exit-code-from tests")

@@ -65,12 +65,12 @@ func newWorkbench() (*workbench, error) {
 	return b, nil
 }
 
-// compose2 returns the command that make compose2 builds.
-func (b *workbench) compose2(t *testing.T) []string {
+// pinnedCompose returns the command that make pinned-compose builds.
+func (b *workbench) pinnedCompose(t *testing.T) []string {
 	t.Helper()
-	file := filepath.Join(b.top, ".build/compose2")
+	file := filepath.Join(b.top, ".build/pinned-compose")
 	if _, err := os.Stat(file); err != nil {
-		t.Fatalf("%v; build it with: make compose2", err)
+		t.Fatalf("%v; build it with: make pinned-compose", err)
 	}
 	return []string{file}
 }
