@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sirupsen/logrus"
+
 	"outrider/sidecar/cli/compose"
 )
 
@@ -34,6 +36,8 @@ type composeOptions struct {
 // writeOverride writes the override file, and the files that the sidecars need into a
 // folder outrider next to the compose file. It writes nothing if it finds a problem.
 func writeOverride(ctx context.Context, out io.Writer, a composeOptions) error {
+	// Compose's parser logs the name of an unset variable, which may be the end of a password with a dollar sign.
+	logrus.SetOutput(io.Discard) //nolint:forbidigo // that parser accepts no logger
 	targets, err := a.parseTargets()
 	if err != nil {
 		return err

@@ -1,16 +1,9 @@
 package compose
 
 import (
-	"errors"
-	"fmt"
-	"io/fs"
-	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/compose-spec/compose-go/v2/dotenv"
 )
 
 // environment holds the variables of a container, each once.
@@ -79,38 +72,4 @@ func (e environment) values() []string {
 		values = append(values, v.value)
 	}
 	return values
-}
-
-// readEnvFiles reads the files of env_file. One that cannot be read is no error: it may exist only where
-// the project runs.
-func (s *service) readEnvFiles() {
-	for _, item := range items(s.get("env_file")) {
-		settings, _ := item.(mapping)
-		file := textOf(settings.get("path"))
-		values, err := s.readEnvFile(file)
-		if err != nil && (!errors.Is(err, fs.ErrNotExist) || s.resolve(settings.get("required")) != "false") {
-			s.unreadFiles = append(s.unreadFiles, fmt.Sprintf("the variables of %s in %s were not taken into account: %v", s.name, file, err))
-		}
-		for _, name := range slices.Sorted(maps.Keys(values)) {
-			s.envFiles = s.envFiles.with(variable{name: name, value: values[name], file: file})
-		}
-	}
-}
-
-func (s *service) readEnvFile(file string) (map[string]string, error) {
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
-	values, err := dotenv.UnmarshalBytesWithLookup(text, func(name string) (string, bool) {
-		if v, found := s.envFiles.lookup(name); found {
-			return v.value, true
-		}
-		value, found := s.Variables[name]
-		return value, found
-	})
-	if err != nil { // its text would quote the file
-		return nil, errors.New("it has a line that is not NAME=value")
-	}
-	return values, nil
 }

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/compose-spec/compose-go/v2/dotenv"
 	"github.com/compose-spec/compose-go/v2/template"
 )
 
@@ -35,22 +34,25 @@ func (v Variables) withFolder(folder string) (Variables, error) {
 
 // withFiles returns a copy with the variables of the files that are not set yet.
 func (v Variables) withFiles(files []string) (Variables, error) {
-	all, err := dotenv.GetEnvFromFile(v, files)
-	if err != nil {
-		return nil, fmt.Errorf("the variables of the project: %w", err)
+	all := Variables{}
+	for _, file := range files {
+		if err := all.readFile(file, "", v.lookup); err != nil {
+			return nil, fmt.Errorf("the variables of the project in %s: %w", file, err)
+		}
 	}
 	maps.Copy(all, v)
 	return all, nil
 }
 
+func (v Variables) lookup(name string) (string, bool) {
+	text, found := v[name]
+	return text, found
+}
+
 // resolve returns a scalar with the values of its variables. It returns one with a required variable
 // that is not set as written: the variable may be set only where the project runs.
 func (v Variables) resolve(value any) string {
-	lookup := func(name string) (string, bool) {
-		text, found := v[name]
-		return text, found
-	}
-	resolved, err := template.SubstituteWithOptions(textOf(value), lookup, template.WithoutLogging)
+	resolved, err := template.SubstituteWithOptions(textOf(value), v.lookup, template.WithoutLogging)
 	if err != nil {
 		return textOf(value)
 	}
