@@ -53,6 +53,7 @@ func (p *project) process(t Target, s *service, o Options) (*process, error) {
 	r.notes = append(r.notes, s.unreadFiles...)
 	r.noteMemory()
 	r.noteKept()
+	r.noteHooks()
 	return r, p.checkCopy(s, r.keys)
 }
 
@@ -82,6 +83,17 @@ func (r *process) noteKept() {
 	}
 	if r.kept.get("log", "access") == nil {
 		r.note("the sidecar of %s logs failed requests to standard output; to leave that to the app, write log.access.file: /dev/stderr in its outrider.yaml", r.Service)
+	}
+}
+
+// noteHooks warns of hooks that inherit the entrypoint of the override file, even in place of that of their own image.
+func (r *process) noteHooks() {
+	for _, item := range items(r.service.get("pre_start")) {
+		if hook, _ := item.(mapping); hook.get("entrypoint") == nil {
+			r.note("a pre_start hook of %s now inherits the entrypoint that starts the sidecar and the app; "+
+				"if it has its own image, or fails, give it its own entrypoint, or [] for none", r.Service)
+			return
+		}
 	}
 }
 

@@ -56,3 +56,18 @@ func TestTheSidecarRecognizesTheDeclaredCommand(t *testing.T) {
 		}
 	}
 }
+
+func TestAHookThatInheritsTheSidecarsEntrypointIsNamed(t *testing.T) {
+	t.Parallel()
+	for hooks, want := range map[string]int{
+		"":                                0,
+		"{ image: tool, entrypoint: [] }": 0,
+		"{ command: [migrate] }":          1,
+		"{ entrypoint: [a] }, { image: b }, { image: c }": 1,
+	} {
+		_, result := attachServices(t, shopWith("pre_start: ["+hooks+"]"), Options{}, Target{"shop", 80})
+		if got := strings.Count(sprint(result.Notes), "pre_start"); got != want {
+			t.Errorf("%s: %q", hooks, result.Notes)
+		}
+	}
+}
