@@ -178,7 +178,8 @@ func (a composeOptions) gossips(project composeProject) (bool, error) {
 	case a.services && !orEarlier(a.gossip, true):
 		return false, errors.New("--gossip=false does not work with --services, whose sidecars find each other by gossip; leave out one of the two")
 	case on && len(a.command) > 0:
-		return false, errors.New("a command after -- gives only one service a sidecar, which has no peer to share health with; leave out the command, or write --gossip=false")
+		return false, errors.New("--gossip is for separate sidecars, and a command after -- puts the sidecar into the app's container; " +
+			"leave out the command, and add --services if the app has replicas, or write --gossip=false")
 	}
 	return on, nil
 }
