@@ -52,8 +52,10 @@ x-sidecar: &sidecar
   restart: unless-stopped
   stop_grace_period: 15s              # more than shutdown.drain and shutdown.grace together
   volumes:
-    - ${OUTRIDER_FOLDER:-./integration/deploy/compose/config}:/etc/outrider:ro
-    - ${OUTRIDER_SCRIPTS:-./scripts}:/scripts:ro
+    # Under SELinux, z relabels these folders for containers, also those that the two variables
+    # name. So name a folder that holds only the sidecar's files, never your home or a system folder.
+    - ${OUTRIDER_FOLDER:-./integration/deploy/compose/config}:/etc/outrider:ro,z
+    - ${OUTRIDER_SCRIPTS:-./scripts}:/scripts:ro,z
     - secrets:/var/lib/outrider:ro
   depends_on:
     admin-token: { condition: service_completed_successfully }

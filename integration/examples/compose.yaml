@@ -13,14 +13,14 @@
 
 x-outrider: &outrider
   image: ${OUTRIDER_IMAGE:-outrider}
-  user: &user ${SIDECAR_USER:-1000:1000}  # `id -u`:`id -g`, to write into the mounted folders
+  user: &user ${SIDECAR_USER:-1000:1000}  # `id -u`:`id -g` (0:0 if rootless), to write into the mounted folders
   read_only: true
   cap_drop: [ALL]
 
 x-payments: &payments
   image: ${PAYMENTS_IMAGE:-outrider-example-payments}
   user: *user
-  volumes: ["./secrets:/secrets"]
+  volumes: ["./secrets:/secrets:z"]
 
 services:
   token:                                # creates the token with which the tests call the sidecar
@@ -31,7 +31,7 @@ services:
     command: ["keygen", "--if-absent", "/secrets/token"]
     healthcheck: { disable: true }
     network_mode: none
-    volumes: ["./secrets:/secrets"]
+    volumes: ["./secrets:/secrets:z"]
 
   ca:                                   # writes the certificates that the shop trusts, before it starts
     <<: *outrider
@@ -41,7 +41,7 @@ services:
     command: ["env", "--prepare"]
     healthcheck: { disable: true }
     network_mode: none
-    volumes: ["./outrider:/etc/outrider:ro", "./secrets:/secrets", "./ca:/ca"]
+    volumes: ["./outrider:/etc/outrider:ro,z", "./secrets:/secrets:z", "./ca:/ca:z"]
 
   sidecar:
     <<: *outrider
@@ -54,9 +54,9 @@ services:
     environment:
       CI: "${CI:-}"                     # in CI, requests that are not in a cassette are refused
     volumes:
-      - ./outrider:/etc/outrider        # writable: new cassettes are written here
-      - ./secrets:/secrets:ro
-      - ./ca:/ca
+      - ./outrider:/etc/outrider:z      # writable: new cassettes are written here
+      - ./secrets:/secrets:ro,z
+      - ./ca:/ca:z
     ports:
       - 127.0.0.1:${SHOP_PORT:-8080}:8080
       - 127.0.0.1:${ADMIN_PORT:-6189}:6189
@@ -68,7 +68,7 @@ services:
       dockerfile: apps/Dockerfile
       args: { NAME: shop, GO_IMAGE: "${GO_IMAGE:-golang:1.26.8-alpine}" }
     network_mode: "service:sidecar"     # the sidecar is at 127.0.0.1 for the shop
-    volumes: ["./ca:/ca:ro"]
+    volumes: ["./ca:/ca:ro,z"]
     environment:
       https_proxy: http://127.0.0.1:6186  # Go needs these two; `outrider env` prints those for all languages
       SSL_CERT_FILE: /ca/bundle.pem

@@ -287,7 +287,8 @@ func TestAFolderThatCannotBeWrittenIsReportedWithWhatToDo(t *testing.T) {
 		t.Fatal(err)
 	}
 	c = open(t, Options{File: filepath.Join(readOnly, "api.har")})
-	if err := c.CheckWritable(); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("let uid %d write to the directory %s", os.Geteuid(), readOnly)) {
+	if err := c.CheckWritable(); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("let uid %d write to the directory %s", os.Geteuid(), readOnly)) ||
+		!strings.Contains(err.Error(), "with :z") {
 		t.Errorf("a read-only folder: %v", err)
 	}
 }

@@ -196,7 +196,7 @@ func remedy(err error, folder string) string {
 	case errors.Is(err, syscall.EROFS):
 		return fmt.Sprintf("; mount the directory %s without :ro, or use mode: play", folder)
 	case errors.Is(err, fs.ErrPermission):
-		return fmt.Sprintf("; let uid %d write to the directory %s, or use mode: play", os.Geteuid(), folder)
+		return fmt.Sprintf("; let uid %d write to the directory %s, or use mode: play; in a container under SELinux, mount the directory with :z", os.Geteuid(), folder)
 	case errors.Is(err, syscall.ENOSPC):
 		return "; free up disk space for the directory " + folder
 	case errors.Is(err, syscall.EBUSY):

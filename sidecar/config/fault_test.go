@@ -275,6 +275,15 @@ func TestAnUnreadableTokenNamesModeOwnerAndUser(t *testing.T) {
 	}
 }
 
+func TestPermissionDeniedNamesTheRemediesForAUmaskAndALabel(t *testing.T) {
+	for closed, files := range map[string]fstest.MapFS{"file": {"outrider.yaml": {}}, "folder": {}} {
+		_, err := Load(Source{Files: disk{denied: "outrider.yaml", files: files}.access()})
+		if err == nil || !strings.Contains(err.Error(), "umask") || !strings.Contains(err.Error(), "SELinux, mount the folder with :z") {
+			t.Errorf("a closed %s: %v", closed, err)
+		}
+	}
+}
+
 func TestAnUnreadableConfigurationIsNotSkipped(t *testing.T) {
 	d := disk{denied: "outrider.yaml", files: fstest.MapFS{"outrider.yaml": {}, "/etc/outrider/outrider.yaml": {Data: []byte(clusterOne(""))}}}
 	_, err := Load(Source{Files: d.access()})

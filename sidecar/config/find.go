@@ -143,17 +143,18 @@ func (f Files) stat(path string) (fs.FileInfo, error) {
 	return os.Stat(path)
 }
 
-// permissionHint describes the mode and owner of a file and the user of this process.
+// permissionHint describes the mode and owner of a file and the user of this process, and names the remedies.
 func (f Files) permissionHint(path string) string {
+	const label = "; in a container under SELinux, mount the folder with :z"
 	info, err := f.stat(path)
 	if err != nil {
-		return fmt.Sprintf("; this process runs as uid %d", os.Geteuid())
+		return fmt.Sprintf("; this process runs as uid %d: if a strict umask has closed the folder, open it with chmod a+rX%s", os.Geteuid(), label)
 	}
 	by := ""
 	if uid, gid, ok := owner(info); ok {
 		by = fmt.Sprintf(", owner %d:%d", uid, gid)
 	}
-	return fmt.Sprintf("; mode %04o%s, and this process runs as uid %d: change the mode or the owner", info.Mode().Perm(), by, os.Geteuid())
+	return fmt.Sprintf("; mode %04o%s, and this process runs as uid %d: change the mode or the owner, as after a strict umask%s", info.Mode().Perm(), by, os.Geteuid(), label)
 }
 
 // noCluster returns the message for a configuration without a cluster.

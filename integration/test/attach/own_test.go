@@ -35,6 +35,22 @@ func TestBothVersionsReadTheRepositorysComposeFile(t *testing.T) {
 		t.Fatalf("compose: %v", err)
 	}
 	if listed := strings.Fields(string(text)); len(listed) != len(own.Services) {
-		t.Errorf("the installed compose reads %v, Docker Compose 2 %d services", listed, len(own.Services))
+		t.Errorf("the installed compose reads %v, Docker Compose %d services", listed, len(own.Services))
+	}
+}
+
+func TestTheRepositorysProjectsLabelTheirFoldersForSELinux(t *testing.T) {
+	for _, folder := range []string{"../../..", "../../examples", "../../examples/php", "../../examples/services"} {
+		folder, err := filepath.Abs(folder)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for name, service := range load(t, folder).AllServices() {
+			for _, volume := range service.Volumes {
+				if volume.Type == "bind" && (volume.Bind == nil || volume.Bind.SELinux != "z") {
+					t.Errorf("%s mounts %s without z", name, volume.Source)
+				}
+			}
+		}
 	}
 }

@@ -219,5 +219,5 @@ func (r *process) attach(o Options, needs ...provider) mapping {
 		volumes = append(volumes, need.mount())
 		first = append(first, need.done())
 	}
-	return r.keys.with("volumes", append(volumes, o.Folder+"/"+r.Service+":/etc/outrider:ro")).with("depends_on", first)
+	return r.keys.with("volumes", append(volumes, folderMount(o.Folder, r.Service))).with("depends_on", first)
 }

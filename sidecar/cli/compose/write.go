@@ -146,6 +146,14 @@ func (m plan) AppSettings() string {
 	return block(keys, "    ")
 }
 
+// folderMount returns the mount of a sidecar's folder. Under SELinux, z labels it so that containers can read it.
+func folderMount(folder, service string) string {
+	return folder + "/" + service + ":/etc/outrider:ro,z"
+}
+
+// FolderMount returns [folderMount], for the template.
+func (m plan) FolderMount(folder string) string { return folderMount(folder, m.Service) }
+
 // SidecarNeeds returns the key depends_on of the sidecar; "" if it needs none.
 func (m plan) SidecarNeeds() string {
 	var first mapping
@@ -214,7 +222,7 @@ services:
   {{ .Sidecar }}:
     image: ${OUTRIDER_IMAGE:-outrider}
     network_mode: "service:{{ .Owner }}"{{ .SidecarNeeds }}
-    volumes: ["{{ $.Folder }}/{{ .Service }}:/etc/outrider:ro"{{ .SidecarVolumes }}{{ .KeyVolume }}]
+    volumes: ["{{ .FolderMount $.Folder }}"{{ .SidecarVolumes }}{{ .KeyVolume }}]
     environment:
       CI: "${CI:-}" # in CI, cassettes record nothing{{ .SidecarVariables }}{{ .GossipVariables }}
     read_only: true
@@ -236,7 +244,7 @@ services:
     attach: false # its exit must not end "up --exit-code-from"
 {{- end }}
     network_mode: none
-    volumes: ["{{ $.Folder }}/{{ .Service }}:/etc/outrider:ro"{{ .SidecarVolumes }}]
+    volumes: ["{{ .FolderMount $.Folder }}"{{ .SidecarVolumes }}]
     environment:{{ .SidecarVariables }}
     healthcheck: { disable: true }
     read_only: true

@@ -76,7 +76,7 @@ func explain(err error) error {
 	case errors.Is(err, unix.EPERM):
 		return errors.New("that needs the user root with the capability NET_ADMIN")
 	}
-	return fmt.Errorf("that needs a kernel with NF_TABLES_INET, NFT_NAT and NFT_REDIR: %w", err)
+	return fmt.Errorf("that needs a kernel with NF_TABLES_INET, NFT_NAT and NFT_REDIR (under SELinux, run `modprobe nft_redir` on the host): %w", err)
 }
 
 // DropCapabilities removes the capabilities of all threads. It fails in a program that was built with cgo.
