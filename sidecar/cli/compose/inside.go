@@ -41,6 +41,7 @@ func Inside(file string, text []byte, t Target, o Options) (*Override, error) {
 		r.note("the variable PORT of %s is not %d; the sidecar replaces it with the port on which the app has to listen", t.Service, t.Port)
 	}
 	r.notes = append(r.notes, localClients(t))
+	r.notes = append(r.notes, p.buildContextNotes([]Target{t}, o)...)
 	keys, sidecar := r.attach(o, programProvider()), Sidecar{Admin: AdminPort(0)}
 	if !s.has("healthcheck") && r.image.Healthcheck == nil {
 		// Without start_period, `up --wait` would give up on an app that starts slowly.

@@ -106,7 +106,7 @@ func (l loader) addDocument(p *project, file string, document mapping) error {
 		if err != nil {
 			return err
 		}
-		p.add(e, keys, l.variables)
+		p.add(e, keys, l.variables, l.folder)
 	}
 	p.top = merge(p.top, document.without("services"))
 	return nil
@@ -152,7 +152,7 @@ func (l loader) extend(file string, services mapping, e entry) (mapping, error) 
 	if !ok && e.value != nil && e.tag != "!reset" {
 		return nil, fmt.Errorf("%s: %s: expected the keys of a service", e.at, e.key)
 	}
-	keys = l.locateEnvFiles(normalize(keys))
+	keys = l.locateBuild(l.locateEnvFiles(normalize(keys)))
 	if keys.get("extends") == nil {
 		return keys, nil
 	}
@@ -190,6 +190,21 @@ func (l loader) locateEnvFiles(keys mapping) mapping {
 		}
 	}
 	located.value = files
+	return keys.put(located)
+}
+
+// locateBuild gives build its long form, with the path of the context, which is relative to the file that names it.
+func (l loader) locateBuild(keys mapping) mapping {
+	settings, isLong := keys.get("build").(mapping)
+	if !isLong {
+		settings = mapping{}.with("context", keys.get("build"))
+	}
+	paths := l.paths(settings.get("context"))
+	if len(paths) == 0 {
+		return keys
+	}
+	located := keys[keys.index("build")]
+	located.value = settings.with("context", paths[0])
 	return keys.put(located)
 }
 

@@ -190,6 +190,7 @@ func Make(file string, text []byte, targets []Target, o Options) (*Override, err
 		return nil, err
 	}
 	result.Notes, result.comments, result.Bypass = notes.lines(), comments.lines(), bypass.lines()
+	result.Notes = append(result.Notes, p.buildContextNotes(targets, o)...)
 	if g != nil {
 		result.Notes = append(result.Notes, "sidecars that list the same backend under clusters now share its health; --gossip stays on until you run init with --force --gossip=false")
 		result.comments = append(result.comments, p.profileNotes(targets, keyProvider(keyFolder))...)

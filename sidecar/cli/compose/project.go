@@ -23,15 +23,16 @@ type service struct {
 	mapping
 	Variables // those of its own project, if it is included
 
-	name string
-	at   string // file:line
+	name   string
+	at     string // file:line
+	folder string // that of its own project
 
 	envFiles    environment // the variables of env_file
 	unreadFiles []string    // the reasons why files of env_file could not be read
 }
 
 // add merges a definition of a service into the project.
-func (p *project) add(e entry, keys mapping, variables Variables) {
+func (p *project) add(e entry, keys mapping, variables Variables, folder string) {
 	if e.tag == "!reset" || e.tag == "!override" {
 		p.services = slices.DeleteFunc(p.services, func(s *service) bool { return s.name == e.key })
 	}
@@ -40,7 +41,7 @@ func (p *project) add(e entry, keys mapping, variables Variables) {
 	}
 	s := p.service(e.key)
 	if s == nil {
-		s = &service{name: e.key, at: e.at, Variables: variables}
+		s = &service{name: e.key, at: e.at, folder: folder, Variables: variables}
 		p.services = append(p.services, s)
 	}
 	s.mapping = merge(s.mapping, keys)

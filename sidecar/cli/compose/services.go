@@ -69,7 +69,7 @@ func Services(file string, text []byte, targets []Target, o Options) (*Override,
 		notes.add(m.Service, m.notes...)
 		comments.add(m.Service, m.comments...)
 	}
-	result.Notes, result.comments = notes.lines(), comments.lines()
+	result.Notes, result.comments = append(notes.lines(), p.buildContextNotes(targets, o)...), comments.lines()
 	if len(members) > 1 {
 		result.Notes = append(result.Notes, "among these services, a name now leads only to the port that you named for it, and only cleartext HTTP and gRPC get through",
 			"a script that waits for such a port no longer waits, a call to a service that is not running waits up to 60s, and a caller's own sticky sessions have no effect",
