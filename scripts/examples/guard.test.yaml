@@ -2,9 +2,9 @@
 - { request: GET /public/../admin, expect: { respond: 400 } }
 - { request: GET //admin, expect: { respond: 400 } }
 - { request: GET /%61dmin/users, expect: { respond: 400 } }
-- { request: GET /admin/users, ip: 10.0.0.5, expect: one }
+- { request: GET /admin/users, ip: 203.0.113.5, expect: one }
 - { request: GET /admin/users, ip: "2001:db8:1::7", expect: one }
-- { request: GET /admin/users, ip: 10.0.0.16, expect: { respond: 403 } }
+- { request: GET /admin/users, ip: 203.0.113.16, expect: { respond: 403 } }
 - { request: GET /administration, expect: one }
 - { name: an encoded slash, request: GET /login/..%2fadmin/x, expect: { respond: 400 } }
 - { request: GET /public/..;/admin/x, expect: { respond: 400 } }

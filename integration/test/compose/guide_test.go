@@ -4,9 +4,11 @@ package compose_test
 
 import (
 	"context"
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -79,6 +81,52 @@ docker compose run --rm tests`); err != nil {
 	if text, err := shell(strings.Replace(block[1], "--rm tests", "--rm tests sh -c :", 1)); err == nil || !strings.Contains(text, "has decided no request") {
 		t.Errorf("after tests without a request: %v\n%s", err, text)
 	}
+}
+
+func TestTheGuidesTwoClustersShareCallsAndSkipADeadBackend(t *testing.T) {
+	parallel(t)
+	shown := regexp.MustCompile("(?s)## Route between two clusters.*?```yaml\n(.*?)```.*?`(if .*?)`.*?`(docker .*?)`").FindStringSubmatch(readSource(t, "docs/guides/compose.md"))
+	if shown == nil {
+		t.Fatal("the guide has no clusters, rule and command")
+	}
+	clusters, rule, up := shown[1], shown[2], shown[3]
+	e := newProject(t, bench.pinnedCompose(t), `services:
+  shop: { image: "${SHELL_IMAGE}", dns: [127.0.0.1], command: [/app, -serve, ":3000"], ports: ["127.0.0.1::3000"] }
+  a: { image: "${SHELL_IMAGE}", command: [/app, -name, a] }
+  b: { image: "${SHELL_IMAGE}", command: [/app, -name, b] }
+  c: { image: "${SHELL_IMAGE}", command: [/app, -name, c] }
+  d: { image: "${SHELL_IMAGE}", command: [/app, -name, d] }`)
+	shell := e.shell()
+	attach, _ := commandsOfTheGuide(t)
+	if text, err := shell(attach); err != nil {
+		t.Fatalf("%v\n%s", err, text)
+	}
+	e.files = append(e.files, "compose.override.yaml")
+	const config, script = "outrider/shop/outrider.yaml", "outrider/shop/scripts/route.js"
+	e.write(config, e.read(config)+clusters)
+	e.write(script, strings.Replace(e.read(script), "=> {", "=> {"+rule, 1))
+	if text, err := shell(up); err != nil {
+		t.Fatalf("%v\n%s", err, text)
+	}
+
+	call := e.published("shop-network", "6187") + "/call?url=http://127.0.0.1:6188"
+	eventually(t, "a and b take turns", func() bool { return calledApps(call+"/one/") == "aabb" })
+	eventually(t, "c and d take turns", func() bool { return calledApps(call+"/other") == "ccdd" })
+	e.compose(nil, "kill", "b")
+	eventually(t, "b is skipped", func() bool { return calledApps(call+"/one/") == "aaaa" })
+}
+
+// calledApps lets the sample app make four calls, and returns the sorted names of the apps that have answered.
+func calledApps(url string) string {
+	var names []string
+	for range 4 {
+		var c called
+		if json.Unmarshal([]byte(ask(url).body), &c) == nil {
+			names = append(names, c.App)
+		}
+	}
+	slices.Sort(names)
+	return strings.Join(names, "")
 }
 
 // commandsOfTheGuide returns the first two blocks of commands in the guide on Compose.
