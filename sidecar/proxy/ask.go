@@ -48,7 +48,8 @@ func (r *Request) ask(to *cluster.Cluster, q Question) ([]byte, error) {
 	for _, h := range q.Header {
 		cost += int64(len(h[0]) + len(h[1]))
 	}
-	if !s.budget.Subrequests.Reserve(to.Name(), cost) {
+	room, reserved := s.budget.Subrequests.Reserve(to.Name(), cost)
+	if !reserved {
 		refusal.Of(s).Note(refusal.Subrequests, logrus.Fields{"cluster": to.Name(), "limit": limits.Memory},
 			"too many subrequests are waiting for responses, so the script gets 503 (limits.buffers)")
 		return s.faultResponse(&Fault{
@@ -57,7 +58,7 @@ func (r *Request) ask(to *cluster.Cluster, q Question) ([]byte, error) {
 		}), nil
 	}
 	answered := false
-	defer func() { s.budget.Subrequests.Release(to.Name(), cost, answered) }()
+	defer func() { s.budget.Subrequests.Release(room, answered) }()
 	var edits []HeaderEdit
 	q.Header, edits = r.splitQuestionFields(q.Header)
 	sub := r.newSubrequest(r.appendQuestion(nil, &q), []byte(q.Body))

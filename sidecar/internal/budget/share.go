@@ -17,7 +17,7 @@ type Shares struct {
 func (s *Shares) init(b *Budget) {
 	s.Bodies = Share{budget: b, divisor: bodiesDivisor}
 	s.Parsed = Share{budget: b, divisor: parsedDivisor}
-	s.Subrequests = SubrequestShare{share: Share{budget: b, divisor: subrequestsDivisor}, clusters: map[string]progress{}}
+	s.Subrequests = SubrequestShare{share: Share{budget: b, divisor: subrequestsDivisor}, clusters: map[string]progress{}, overloaded: map[string]bool{}}
 	s.Copies = Share{budget: b, divisor: CopiesDivisor}
 	s.Responses = QueuedShare{budget: b, divisor: responsesDivisor, guaranteed: minMembers, queues: map[string][]*Claim{}}
 	s.ParsedResponses = QueuedShare{budget: b, divisor: responsesDivisor, guaranteed: 1, computes: true, queues: map[string][]*Claim{}}

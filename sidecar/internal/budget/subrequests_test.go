@@ -37,7 +37,8 @@ func (h *host) ask(bytes int64) <-chan string { return h.askCluster("auth", byte
 func (h *host) askCluster(cluster string, bytes int64) <-chan string {
 	result := make(chan string, 1)
 	go func() {
-		result <- map[bool]string{true: "granted", false: "refused"}[h.Subrequests.Reserve(cluster, bytes)]
+		_, reserved := h.Subrequests.Reserve(cluster, bytes)
+		result <- map[bool]string{true: "granted", false: "refused"}[reserved]
 	}()
 	synctest.Wait()
 	return result
@@ -61,12 +62,12 @@ func TestSubrequestsGetRoomInTheOrderOfTheirArrival(t *testing.T) {
 		expectSubrequest(t, h.ask(5*mib), "refused") // it can never fit
 		large, small := h.ask(4*mib), h.ask(mib)
 		expectSubrequest(t, small, "waiting")
-		h.Subrequests.Release("auth", 3*mib, true)
+		h.Subrequests.Release(Reservation{cluster: "auth", bytes: 3 * mib}, true)
 		expectSubrequest(t, large, "granted")
 		expectSubrequest(t, small, "waiting")
-		h.Subrequests.Release("auth", 4*mib, true)
+		h.Subrequests.Release(Reservation{cluster: "auth", bytes: 4 * mib}, true)
 		expectSubrequest(t, small, "granted")
-		h.Subrequests.Release("auth", mib, true)
+		h.Subrequests.Release(Reservation{cluster: "auth", bytes: mib}, true)
 		if h.used() != 0 || len(h.Subrequests.clusters) != 0 {
 			t.Errorf("%d bytes and the clusters %v are left", h.used(), h.Subrequests.clusters)
 		}
@@ -92,7 +93,7 @@ func TestOnlyAResponseShowsThatAClusterNoLongerHangs(t *testing.T) {
 			h.ask(2 * mib)
 			h.ask(2 * mib)
 			h.pass(time.Second)
-			h.Subrequests.Release("auth", 2*mib, answered)
+			h.Subrequests.Release(Reservation{cluster: "auth", bytes: 2 * mib}, answered)
 			expectSubrequest(t, h.ask(2*mib), "granted")
 			expectSubrequest(t, h.ask(mib), want)
 			h.pass(time.Second)
@@ -116,10 +117,10 @@ func TestSubrequestsDoNotWaitUntilAnOverloadHasEnded(t *testing.T) {
 				}
 				overload(h)
 				synctest.Wait()
-				h.Subrequests.Release("auth", mib, true)
+				h.Subrequests.Release(Reservation{cluster: "auth", bytes: mib}, true)
 				expectSubrequest(t, h.ask(2*mib), "refused")
-				h.Subrequests.Release("auth", mib, true)
-				h.Subrequests.Release("auth", mib, true)
+				h.Subrequests.Release(Reservation{cluster: "auth", bytes: mib}, true)
+				h.Subrequests.Release(Reservation{cluster: "auth", bytes: mib}, true)
 				expectSubrequest(t, h.ask(4*mib), "waiting")
 				h.pass(time.Second)
 			})
@@ -136,7 +137,7 @@ func TestQuietClusterPassesTheQueueOfASlowOne(t *testing.T) {
 		}
 		fourth := h.ask(mib / 4)
 		expectSubrequest(t, fourth, "waiting")
-		h.Subrequests.Release("auth", mib/4, true)
+		h.Subrequests.Release(Reservation{cluster: "auth", bytes: mib / 4, inExcess: true}, true)
 		expectSubrequest(t, fourth, "granted")
 		expectSubrequest(t, slow, "waiting")
 		h.pass(time.Second)
@@ -163,5 +164,32 @@ func TestQuietClustersExceedTheShareByAQuarterInAll(t *testing.T) {
 			t.Errorf("they take %d bytes, want 5 MiB", h.used())
 		}
 		h.pass(time.Second)
+	})
+}
+
+func TestQuietClustersTakeNoRoomFromTheQueue(t *testing.T) {
+	withLimit(t, 16*mib, func(t *testing.T, h *host) {
+		h.ask(3 * mib)
+		h.ask(mib)
+		busy := h.ask(mib)
+		for i := range 10 {
+			h.askCluster(strconv.Itoa(i), mib/4)
+		}
+		h.Subrequests.Release(Reservation{cluster: "auth", bytes: mib}, true)
+		expectSubrequest(t, busy, "granted")
+		h.pass(time.Second)
+	})
+}
+
+func TestBurstWaitsAlthoughAnotherClusterIsOverloaded(t *testing.T) {
+	withLimit(t, 16*mib, func(t *testing.T, h *host) {
+		h.askCluster("hung", 4*mib)
+		h.askCluster("hung", mib)
+		h.pass(time.Second)
+		first, _ := h.Subrequests.Reserve("auth", mib)
+		second := h.ask(mib)
+		expectSubrequest(t, second, "waiting")
+		h.Subrequests.Release(first, true)
+		expectSubrequest(t, second, "granted")
 	})
 }
