@@ -3,6 +3,7 @@ package scripting
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"outrider/scripting/internal/chars"
@@ -90,7 +91,8 @@ func (rt *runtime) warnOfProperty(object, name string, describe func(name string
 		s.Warn(message)
 		return
 	}
-	if object != envObject {
+	// A helper may get the whole name of a variable as a literal. A mere prefix results from an empty input.
+	if object != envObject || s.literals[name] && !strings.HasSuffix(name, "_") {
 		s.warnings.add(at + ": " + describe(computedName))
 	}
 	s.log.Warn(message)

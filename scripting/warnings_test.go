@@ -84,7 +84,16 @@ func TestOnlyTheLogHasTheWarningsBeyondTheLimit(t *testing.T) {
 func TestOnlyTheLogHasAFailedLookupInTheEnvironment(t *testing.T) {
 	s := loadAsking(t, "ctx.env['KEY_' + req.query.tenant]")
 	s.Route(get("/?tenant=OTHER"))
+	s.Route(get("/?tenant="))
 	if got := s.Warnings(); len(got) != 0 || !strings.Contains(s.messages(), "KEY_OTHER is undefined") {
 		t.Errorf("got %q; logged %s", got, s.messages())
+	}
+}
+
+func TestUnlistedVariableThatAHelperReadsIsAWarning(t *testing.T) {
+	s := loadAsking(t, "const env = (name, otherwise) => ctx.env[name] ?? otherwise; env('ADMIN_KEY', 'dev')")
+	s.Route(get("/"))
+	if got := s.Warnings(); len(got) != 1 || !strings.Contains(got[0], "list it in script.env") {
+		t.Errorf("got %q", got)
 	}
 }

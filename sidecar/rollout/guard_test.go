@@ -105,7 +105,7 @@ func TestGuardThatLacksAVariableNamedLikeASecretWarns(t *testing.T) {
 func TestOnlyTheLogNamesAnUnsetSettingOfACredential(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]bool{
-		"SESSION_COOKIE_NAME": false, "token_ttl": false, "API_KEY_HEADER": false, "COOKIE_PATH": false,
+		"SESSION_COOKIE_NAME": false, "token_ttl": false, "API_KEY_HEADER": false, "COOKIE_PATH": false, "JWT_EXPIRES_IN": false,
 		"ADMIN_KEY": true, "SESSION_SECRET": true, "DOMAIN_TOKEN": true, "AUTH_HEADER": true, "SECRET_PATH": true,
 	} {
 		s := open(t, guard("/none/"), func(with *setup) { with.settings.ListedEnv = []string{name} })

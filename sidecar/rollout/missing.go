@@ -97,8 +97,9 @@ func namesOf(missing []scripting.Missing) []string {
 
 // settingName matches the variables that describe a credential and hold none, such as TOKEN_TTL. It leaves out
 // those that may be either, such as AUTH_HEADER and SECRET_PATH.
-var settingName = regexp.MustCompile(`(?i)(_(NAME|DOMAIN|REALM|ISSUER|AUDIENCE|TTL|TIMEOUT|AGE|LIFETIME|MS|SECONDS|MINUTES|HOURS|DAYS)|` +
-	`(AUTH|COOKIE|SESSION)_(PATH|URL|CLUSTER)|(KEY|TOKEN|SIGNATURE|CSRF|SESSION)_HEADER)$`)
+var settingName = regexp.MustCompile(`(?i)(_(NAME|DOMAIN|REALM|ISSUER|AUDIENCE|ALGORITHM|PREFIX|SECURE|SAME_?SITE|` +
+	`EXPIRY|EXPIRES_IN|TTL|TIMEOUT|AGE|LIFETIME|MS|SECONDS|MINUTES|HOURS|DAYS)|` +
+	`(AUTH|COOKIE|SESSION|SERVICE|TOKEN)_(PATH|URL|CLUSTER)|(KEY|TOKEN|SIGNATURE|CSRF|SESSION)_HEADER)$`)
 
 // unsetSecrets returns a warning for each unset variable that looks like a secret. A guard may then use a
 // default, or skip the check. Those about a mere setting are only for the log.
