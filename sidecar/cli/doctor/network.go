@@ -10,7 +10,8 @@ import (
 // errNoNetwork names the symptom and its usual cause.
 var errNoNetwork = errors.New("no network interface except lo: a container that joins another container's network loses it when that container restarts")
 
-const noNetworkRemedy = "in a container, restart it now; then let a container that never restarts own the network (command: [hold]), and join app and sidecar to it (network_mode: \"service:...\"); " +
+const noNetworkRemedy = "if this host is offline, connect it; " +
+	"in a container, restart it now; then let a container that never restarts own the network (command: [hold]), and join app and sidecar to it (network_mode: \"service:...\"); " +
 	"if the missing network is intended, set listen to an address on 127.0.0.1"
 
 // CheckNetwork returns an error if there is no network but loopback although the
