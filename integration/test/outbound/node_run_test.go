@@ -59,6 +59,18 @@ func TestAScriptOfNodeRunKeepsThePathOfAVersionManager(t *testing.T) {
 	}
 }
 
+func TestAScriptOfNodeRunGetsTheVariablesOfAWrapperAsText(t *testing.T) {
+	const text = "it's $(exit 1) `false` \\ \"é\"\n#outrider"
+	p := newProject(t)
+	p.configure(onlyClusters)
+	p.write("text", text)
+	p.withNodeRun(`echo "it's Node"; MANAGED=$(cat text) NODE_OPTIONS="$NODE_OPTIONS --title=shop" "$HOME/current/node" "$@"; echo "that's all"`)
+	p.write("package.json", `{ "scripts": { "test": "printenv MANAGED; /usr/bin/node -p process.title" } }`)
+	if got := p.run("node", "--run", "test"); got != text+"\nshop\n" {
+		t.Error(got)
+	}
+}
+
 func TestAProgramWithARunFlagOfItsOwnPassesTheVersionManager(t *testing.T) {
 	p := newProject(t)
 	p.configure(onlyClusters)

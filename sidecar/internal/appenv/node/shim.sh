@@ -54,11 +54,19 @@ if [ -z "$outrider_complete" ]; then
 fi
 
 # With --run, Node starts a script without loading the module, so the shim has to stay first on the PATH.
-# A version manager would hide it or come back here, so it only gets to choose the Node and the PATH.
+# A version manager would hide it or come back here, so it only gets to choose the Node and the variables.
+# What it prints itself lies outside the markers.
 if outrider_has_run "$@"; then
-	outrider_chosen=$(outrider_ask -p 'process.execPath + ":" + process.env.PATH') || exit
-	outrider_node=${outrider_chosen%%:*}
-	PATH=$outrider_module.bin:${outrider_chosen#*:}
+	outrider_chosen=$(outrider_ask -p '
+		const quote = (text) => "\x27" + text.replaceAll("\x27", "\x27\\\x27\x27") + "\x27";
+		const { NODE_OPTIONS = "", ...variables } = process.env;
+		["#outrider", "outrider_node=" + quote(process.execPath), "outrider_added=" + quote(NODE_OPTIONS), ...Object.keys(variables)
+			.filter((name) => /^[a-z_]\w*$/i.test(name))
+			.map((name) => "command export " + name + "=" + quote(variables[name]))].join("\n") + "\n#outrider"') || exit
+	outrider_chosen=${outrider_chosen#*'#outrider'}
+	eval "${outrider_chosen%'#outrider'*}" 2>/dev/null # bash has read-only variables
+	NODE_OPTIONS=$NODE_OPTIONS${outrider_added:+ $outrider_added}
+	PATH=$outrider_module.bin:$PATH
 fi
 
 # dash drops variables with names such as log.level, so they are quoted from the original environment.
