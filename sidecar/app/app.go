@@ -29,7 +29,6 @@ import (
 	"outrider/sidecar/internal/alarm"
 	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/internal/identity"
-	"outrider/sidecar/internal/ownapp"
 	"outrider/sidecar/internal/procs"
 	"outrider/sidecar/internal/sockmem"
 	"outrider/sidecar/logsink"
@@ -242,12 +241,12 @@ func New(c *config.Config, o Options) (*App, error) {
 		a.socketMemory = sockmem.New(o.TotalMemory, o.SocketMemory, o.Log)
 		loop.LimitSocketMemory(a.socketMemory)
 	}
-	a.budget = budget.Of(loop)
+	a.budget = loop.Budget()
 	a.allowForReadAhead(c)
 	settings := a.proxySettings(c, to)
 	a.noteDiskLimit(settings)
 	a.proxy = proxy.New(proxy.Options{
-		Log: o.Log, Loop: loop, Processors: o.Processors, Inject: a.overrides.Inject,
+		Log: o.Log, Loop: loop, Processors: o.Processors, Inject: a.overrides.Inject, AppStopsFirst: a.own != nil,
 		OnFailure: a.clusters.BackendFailed, OnSuccess: a.clusters.BackendAnswered, OnStopping: a.clusters.BackendStopping,
 		OnNoBackend: a.clusters.FindBackend, OnUnrecorded: a.gaps.addUnrecorded, OnWake: a.own.NoteWaker,
 	}, settings)
@@ -474,7 +473,6 @@ func (a *App) drain(reason error) {
 // stopAccepting closes the listeners of visitors, all at the same time, and waits for that until ctx is done. Those
 // of the app stay open: it may have requests of its own to send.
 func (a *App) stopAccepting(ctx context.Context) {
-	ownapp.Of(a.proxy).Store(a.own != nil)
 	var closing sync.WaitGroup
 	stop := func(of *listener, l *proxy.Listener) {
 		if l != nil && !of.FromApp && !l.Settings().ClosesLast {

@@ -38,7 +38,7 @@ func (a *App) unservedCounts() map[string]int {
 }
 
 func (a *App) refusalProblems() (all []admin.ProblemStatus) {
-	for _, s := range refusal.Of(a.proxy).Lasting() {
+	for _, s := range a.proxy.LastingRefusals() {
 		text, advice := a.explainRefusals(s.Limit)
 		all = append(all, admin.ProblemStatus{Since: s.Since, Requests: s.Count, Text: fmt.Sprintf("%s (%d times)", text, s.Count), Details: []string{advice}})
 	}

@@ -5,14 +5,13 @@ import (
 	"time"
 
 	"outrider/integration/tools/faketime"
-	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/stream"
 )
 
 // unconnected returns the session of a client. No budget refills while the clock of synctest stands still.
 func unconnected() *Session {
 	l := stream.NewNetLoop()
-	s := &Session{loop: l, budget: budget.Of(l), lastID: 1}
+	s := &Session{loop: l, budget: l.Budget(), lastID: 1}
 	s.out.buffers, s.writing.buffers = s.loop.Buffers(), s.loop.Buffers()
 	return s
 }

@@ -21,7 +21,7 @@ func transfer(w *receiveWindow, memory *budget.Budget, rate int, roundTrip time.
 }
 
 func TestAWindowFollowsTheBandwidthDelayProduct(t *testing.T) {
-	w, memory, granted := &receiveWindow{first: streamWindow}, budget.Of(stream.NewNetLoop()), streamWindow
+	w, memory, granted := &receiveWindow{first: streamWindow}, stream.NewNetLoop().Budget(), streamWindow
 	for _, step := range []struct {
 		name                 string
 		rate                 int
@@ -42,7 +42,7 @@ func TestAWindowFollowsTheBandwidthDelayProduct(t *testing.T) {
 
 func TestAllWindowsTogetherGrowWithinTheMemoryLimit(t *testing.T) {
 	const limit = 64 << 20
-	memory := budget.Of(stream.NewNetLoop())
+	memory := stream.NewNetLoop().Budget()
 	memory.SetLimit(limit, time.Second)
 	for range 2 { // the second round gets what the first has given back
 		windows, total := make([]receiveWindow, 20), 0

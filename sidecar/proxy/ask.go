@@ -50,7 +50,7 @@ func (r *Request) ask(to *cluster.Cluster, q Question) ([]byte, error) {
 	}
 	room, reserved := s.budget.Subrequests.Reserve(to.Name(), cost)
 	if !reserved {
-		refusal.Of(s).Note(refusal.Subrequests, logrus.Fields{"cluster": to.Name(), "limit": limits.Memory},
+		s.refusals.Note(refusal.Subrequests, logrus.Fields{"cluster": to.Name(), "limit": limits.Memory},
 			"too many subrequests are waiting for responses, so the script gets 503 (limits.buffers)")
 		return s.faultResponse(&Fault{
 			Status: http.StatusServiceUnavailable, Type: "proxy_internal_response", RetryAfter: true,
@@ -67,7 +67,7 @@ func (r *Request) ask(to *cluster.Cluster, q Question) ([]byte, error) {
 	}
 	policy := to.Policy()
 	sub.most, sub.until = limits.Body+int64(limits.responseHead().Head), s.clock()+policy.Hold+policy.Connect+policy.Response
-	sub.client.asked, sub.claim = sub, &budget.ClaimsOf(r).Received
+	sub.client.asked, sub.claim = sub, &r.claims.Received
 	_, err := sub.send(&Decision{Cluster: to, RequestHeaders: edits}, nil)
 	answered = err == nil
 	if sub.taken > sub.most {

@@ -9,9 +9,6 @@ import (
 	"outrider/sidecar/internal/budget"
 )
 
-// claimHolder is embedded under this name so that it is no part of the public API.
-type claimHolder = budget.ClaimHolder //nolint:unused // budget.ClaimsOf uses its method
-
 const (
 	// smallResponse is the size, in bytes, up to which the body of a subrequest's response needs no claim.
 	smallResponse = 64 << 10
@@ -90,3 +87,6 @@ func (f *claimFilter) mayWait() bool {
 	share := f.x.server.budget.Subrequests.Size()
 	return int64(f.sub.claim.WaitingBefore())*askCost < share-share/budget.SmallResponsesDivisor
 }
+
+// MemoryClaims returns the memory that the request holds for large responses to its subrequests.
+func (r *Request) MemoryClaims() *budget.Claims { return &r.claims }

@@ -49,7 +49,7 @@ func withoutRoom(t *testing.T, test func(*testing.T, crowdedSidecar)) {
 func newCrowdedSidecar(t *testing.T, up *upstream) crowdedSidecar {
 	var memory *budget.Budget
 	sc := newSidecar(t, to(up), func(s *setup) {
-		memory, s.settings.Limits.Memory, s.settings.Limits.Body = budget.Of(s.options.Loop), 1536<<10, 1<<20
+		memory, s.settings.Limits.Memory, s.settings.Limits.Body = s.options.Loop.Budget(), 1536<<10, 1<<20
 		s.settings.Limits.HeadTimeout, s.settings.Limits.HalfClose = waitForRoom, time.Second
 		s.policy.MaxInFlight, s.policy.Hold, s.policy.Connect, s.policy.Response = 1, 0, time.Second/2, time.Second/2
 	})

@@ -168,7 +168,7 @@ func TestReadsOfAStalledClusterMakeRoomOnceOtherWorkWasRefused(t *testing.T) {
 				recovers := make(chan struct{})
 				defer close(recovers)
 				var memory *budget.Budget
-				sc := besideHealthy(t, recovers, func(s *setup) { memory = budget.Of(s.options.Loop) })
+				sc := besideHealthy(t, recovers, func(s *setup) { memory = s.options.Loop.Budget() })
 				reads := sendEvery(t, time.Millisecond, sc, 40, getRoot)
 				if !memory.ReserveIdle(1 << 20) { // all that connections may take
 					t.Fatal("connections have taken memory")

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"outrider/sidecar/internal/ownapp"
 	"outrider/sidecar/stream"
 )
 
@@ -13,7 +12,7 @@ import (
 // httpx and Java 17 fail their open requests on it. It does nothing if the sidecar runs the app, which may have
 // stopped when that stream arrives.
 func (s *Server) deferGoAway(l *Listener) {
-	if ownapp.Of(s).Load() {
+	if s.options.AppStopsFirst {
 		return
 	}
 	for _, c := range s.http2Clients() {
@@ -23,9 +22,6 @@ func (s *Server) deferGoAway(l *Listener) {
 	}
 	s.goAwayIfIdle()
 }
-
-// ownAppHolder is embedded under this name so that Server gets no exported field.
-type ownAppHolder = ownapp.Holder //nolint:unused // ownapp.Of uses its method
 
 // goAwayIfIdle sends the deferred GOAWAY to the clients that have had the time to read their last response.
 func (s *Server) goAwayIfIdle() {

@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"golang.org/x/net/http2"
-
-	"outrider/sidecar/internal/ownapp"
 )
 
 func TestAStopDefersGoAwayForABusyClientThatConnectedDuringTheDrain(t *testing.T) {
@@ -28,8 +26,7 @@ func TestAStopDefersGoAwayForABusyClientThatConnectedDuringTheDrain(t *testing.T
 				sc := newSidecar(t, at(serving(t, func(w http.ResponseWriter, _ *http.Request) {
 					<-time.After(2 * time.Second)
 					_, _ = io.WriteString(w, "ok")
-				})))
-				ownapp.Of(sc.Server).Store(row.runsApp)
+				})), func(s *setup) { s.options.AppStopsFirst = row.runsApp })
 				sc.Drain()
 				f := openFrames(t, sc.addr)
 				request := []string{":method", "GET", ":scheme", "http", ":authority", "a", ":path", "/"}

@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/stream"
 )
 
@@ -47,11 +46,11 @@ func (d *direction) isInjected() bool {
 // forwardInjected is forward under an injection. It returns when it holds no bytes. ended is why
 // the source has ended; nil if it has not.
 func (d *direction) forwardInjected(ended error) error {
-	if budget.Of(d.loop).Overcommitted() {
+	if d.loop.Budget().Overcommitted() {
 		return d.shed()
 	}
 	line := delayLine{direction: d, ended: ended}
-	defer func() { budget.Of(d.loop).Release(line.size) }()
+	defer func() { d.loop.Budget().Release(line.size) }()
 	for {
 		line.take()
 		i := d.injection()
@@ -88,7 +87,7 @@ func (l *delayLine) take() {
 		return
 	}
 	piece := heldPiece{arrived: l.x.server.clock(), jitter: rand.Float64(), reserved: int64(len(input) + heldPieceCost)}
-	if l.size >= maxHeld || !budget.Of(l.loop).Reserve(piece.reserved) {
+	if l.size >= maxHeld || !l.loop.Budget().Reserve(piece.reserved) {
 		if piece.reserved = 0; len(l.pieces) > 0 {
 			return
 		}
@@ -113,7 +112,7 @@ func (l *delayLine) release(i *injected) (wait time.Duration, err error) {
 			break
 		}
 		if len(piece.data) == 0 {
-			budget.Of(l.loop).Release(piece.reserved)
+			l.loop.Budget().Release(piece.reserved)
 			l.size -= piece.reserved
 			*piece, l.pieces = heldPiece{}, l.pieces[1:]
 		}

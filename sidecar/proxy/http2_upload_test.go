@@ -85,7 +85,7 @@ func TestAStreamThatIsResetForLackOfMemoryDoesNotBlameItsClient(t *testing.T) {
 				var memory *budget.Budget
 				logged := make(chan string, 1)
 				sc := newSidecar(t, at(serving(t, reportLength)), func(s *setup) {
-					memory, s.policy.Buffer, s.settings.Limits.Memory = budget.Of(s.options.Loop), buffers, 16<<20
+					memory, s.policy.Buffer, s.settings.Limits.Memory = s.options.Loop.Budget(), buffers, 16<<20
 					s.settings.OnDone = func(_ *proxy.Request, done *summary.Request) { logged <- fmt.Sprint(done.Err) }
 				})
 				f := dialFrames(t, sc.addr)

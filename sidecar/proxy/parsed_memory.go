@@ -5,8 +5,6 @@ import (
 	"net/http"
 	"sync"
 	"time"
-
-	"outrider/sidecar/internal/budget"
 )
 
 // parsedQueue lets requests wait for the share of parsed bodies.
@@ -64,7 +62,7 @@ func (r *Request) takeParsed(bytes int64) (released <-chan struct{}, err error) 
 
 // ReleaseParsed gives back what ReserveParsed has taken, and the memory of parsed responses, before Route returns.
 func (r *Request) ReleaseParsed() {
-	budget.ClaimsOf(r).Parsed.Release()
+	r.claims.Parsed.Release()
 	if r.parsed == 0 {
 		return
 	}

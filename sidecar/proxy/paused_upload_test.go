@@ -129,7 +129,7 @@ func TestPausedUploadsGiveWayAsFarAsMemoryIsShort(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T) {
 				var memory *budget.Budget
-				sc := pauseUploads(t, row.paused, func(s *setup) { memory = budget.Of(s.options.Loop) })
+				sc := pauseUploads(t, row.paused, func(s *setup) { memory = s.options.Loop.Budget() })
 				memory.Charge(row.otherBytes)
 				defer memory.Release(row.otherBytes)
 				<-time.After(11 * time.Second)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"outrider/sidecar/http1"
-	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/stream"
 )
 
@@ -31,7 +30,7 @@ func (r *Request) ReadBody(more func(part []byte) bool) (body []byte, complete b
 		return r.early.content, r.body.Done(), nil
 	}
 	err = r.Wait(func() error {
-		responses := &budget.ClaimsOf(r).Received
+		responses := &r.claims.Received
 		responses.SetPaused(true)
 		defer responses.SetPaused(false)
 		r.early.err = r.readEarly(more)

@@ -37,6 +37,9 @@ type Options struct {
 	// Processors learns of the work, and of long computations before they begin. It may be nil.
 	Processors *procs.Governor
 
+	// AppStopsFirst says that the sidecar runs the app, and stops it before the Server.
+	AppStopsFirst bool
+
 	// OnFailure is called for each attempt that failed because of the backend, even if a retry hid the failure from
 	// the client. It runs on the exchange's task and must not block. It may be nil.
 	OnFailure func(b *cluster.Backend, f Failure)
@@ -61,9 +64,6 @@ type Options struct {
 
 // Server is the proxy: any number of listeners that share the upstream connection pools.
 type Server struct {
-	ownAppHolder  //nolint:unused // ownapp.Of uses its method
-	refusalHolder //nolint:unused // refusal.Of uses its method
-
 	// Options are fixed, and Set replaces the settings as a whole. Control connections between
 	// sidecars use silent, a copy of the settings that does not report their requests.
 	options  Options
@@ -73,6 +73,7 @@ type Server struct {
 	// All listeners share these parts.
 	loop       *stream.Loop // loop carries the connections to clients and backends.
 	budget     *budget.Budget
+	refusals   refusal.Log
 	pools      pools      // pools keep connections to backends for reuse.
 	injectable injectable // injectable holds the tunnels that Options.Inject can affect.
 	watchdog   *watchdog  // watchdog takes over a request whose Route call is stuck.
@@ -154,14 +155,14 @@ func New(o Options, settings *Settings) *Server {
 	}
 	o.Loop.Govern(o.Processors)
 	s := &Server{
-		options: o, loop: o.Loop, budget: budget.Of(o.Loop), watchdog: newWatchdog(),
+		options: o, loop: o.Loop, budget: o.Loop.Budget(), watchdog: newWatchdog(),
 		warnings: warning.New(o.Log), clientWarnings: warning.New(o.Log), started: time.Now(), sessions: make(map[*client]bool),
 	}
 	s.pools.loop, s.pools.onStopping = s.loop, o.OnStopping
 	s.bodies.Account = &s.budget.Bodies
 	s.encoders, s.gzipCache = compress.NewPool(runtime.GOMAXPROCS(0)), compress.NewCache[folder.Version](s.budget)
 	s.disk = spool.NewStore(s.loop.Go)
-	refusal.Of(s).Warnings = s.warnings
+	s.refusals.Warnings = s.warnings
 	s.Set(settings)
 	s.refreshDate()
 	return s
@@ -294,7 +295,7 @@ func (s *Server) reject(conn *stream.Conn, l *Listener) {
 		Status: http.StatusServiceUnavailable, Type: "connection_limit_reached", RetryAfter: true,
 		Detail: "too many connections (limits.connections)",
 	}
-	refusal.Of(s).Note(refusal.Connections, logrus.Fields{"limit": s.settings.Load().Limits.Connections}, fault.Detail)
+	s.refusals.Note(refusal.Connections, logrus.Fields{"limit": s.settings.Load().Limits.Connections}, fault.Detail)
 	switch {
 	case l.usesTLS():
 		s.rejectTLS(conn)

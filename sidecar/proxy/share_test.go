@@ -15,7 +15,7 @@ import (
 func withoutReserve(t *testing.T, options ...option) *sidecar {
 	t.Helper()
 	var memory *budget.Budget
-	sc := newSidecar(t, append(options, func(s *setup) { memory, s.settings.Limits.Memory = budget.Of(s.options.Loop), 4<<20 })...)
+	sc := newSidecar(t, append(options, func(s *setup) { memory, s.settings.Limits.Memory = s.options.Loop.Budget(), 4<<20 })...)
 	const grown = 4<<20 + 700<<10
 	memory.Charge(grown)
 	t.Cleanup(func() { memory.Release(grown) })

@@ -10,9 +10,6 @@ import (
 	"outrider/sidecar/internal/refusal"
 )
 
-// refusalHolder is embedded under this name so that Server gets no exported field.
-type refusalHolder = refusal.Holder //nolint:unused // refusal.Of uses its method
-
 // shortageOf reports whether err says that this host has run out of something, and of what.
 func shortageOf(err error) (refusal.Limit, bool) {
 	if noDescriptors(err) {
@@ -49,8 +46,11 @@ func isShortage(err error) bool {
 // warnOfError logs an error of a listener or a backend. A shortage also counts as a refusal.
 func (s *Server) warnOfError(err error, subject string, fields logrus.Fields, message string) {
 	if limit, is := shortageOf(err); is {
-		refusal.Of(s).Note(limit, fields, message)
+		s.refusals.Note(limit, fields, message)
 	} else {
 		s.warnings.Warn(message+" "+subject, fields, message)
 	}
 }
+
+// LastingRefusals returns the limits at which the server keeps refusing work.
+func (s *Server) LastingRefusals() []refusal.Streak { return s.refusals.Lasting() }

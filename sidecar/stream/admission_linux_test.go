@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"outrider/integration/tools/poll"
-	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/stream"
 )
 
@@ -51,7 +50,7 @@ func (m *blockedHandlers) handler(c *stream.Conn) *handler {
 func startBlocked(t *testing.T, n int, waitFor time.Duration) (*stream.Loop, *blockedHandlers, []*stream.Conn) {
 	t.Helper()
 	l := stream.NewLoop()
-	budget.Of(l).SetLimit(1, waitFor)
+	l.Budget().SetLimit(1, waitFor)
 	running(t, l)
 	m := &blockedHandlers{letGo: make(chan struct{})}
 	var all []*stream.Conn
@@ -67,12 +66,12 @@ func startBlocked(t *testing.T, n int, waitFor time.Duration) (*stream.Loop, *bl
 func TestRequestsBeyondTheMemoryLimitWaitAndAreServedLater(t *testing.T) {
 	const n = 5 * minActive
 	l, m, _ := startBlocked(t, n, time.Hour)
-	poll.Until(t, "all to have begun or to wait", func() bool { return int(m.running.Load())+budget.Of(l).Waiting() == n })
+	poll.Until(t, "all to have begun or to wait", func() bool { return int(m.running.Load())+l.Budget().Waiting() == n })
 	poll.Until(t, "as many calls at once as are guaranteed", func() bool { return m.most.Load() == minActive })
 	close(m.letGo)
 	poll.Until(t, "all to be served", func() bool { return m.served.Load() == n && l.Busy() == 0 })
-	if most := m.most.Load(); most > minActive || budget.Of(l).Waiting() != 0 || m.late.Load() != 0 {
-		t.Errorf("%d at once, %d still wait, %d late", most, budget.Of(l).Waiting(), m.late.Load())
+	if most := m.most.Load(); most > minActive || l.Budget().Waiting() != 0 || m.late.Load() != 0 {
+		t.Errorf("%d at once, %d still wait, %d late", most, l.Budget().Waiting(), m.late.Load())
 	}
 }
 
@@ -80,7 +79,7 @@ func TestARequestThatWaitsTooLongForMemoryIsMarked(t *testing.T) {
 	const n = 3 * minActive
 	l, m, _ := startBlocked(t, n, brief)
 	poll.Until(t, "those that wait to be turned away", func() bool { return m.late.Load() == n-minActive })
-	poll.Until(t, "only the first ones to go on", func() bool { return budget.Of(l).Waiting() == 0 && m.running.Load() == minActive })
+	poll.Until(t, "only the first ones to go on", func() bool { return l.Budget().Waiting() == 0 && m.running.Load() == minActive })
 	close(m.letGo)
 	poll.Until(t, "the others to be served", func() bool { return m.served.Load() == minActive && l.Busy() == 0 })
 }
@@ -102,9 +101,9 @@ func TestWithoutAMemoryLimitNoRequestWaits(t *testing.T) {
 func TestStopAllAdmitsAllWaitingRequests(t *testing.T) {
 	const n = 3 * minActive
 	l, m, _ := startBlocked(t, n, time.Hour)
-	poll.Until(t, "all to have begun or to wait", func() bool { return int(m.running.Load())+budget.Of(l).Waiting() == n })
+	poll.Until(t, "all to have begun or to wait", func() bool { return int(m.running.Load())+l.Budget().Waiting() == n })
 	l.StopAll()
-	poll.Until(t, "all to have begun", func() bool { return budget.Of(l).Waiting() == 0 && m.running.Load() == n })
+	poll.Until(t, "all to have begun", func() bool { return l.Budget().Waiting() == 0 && m.running.Load() == n })
 	close(m.letGo)
 	poll.Until(t, "the end of all tasks", func() bool { return l.Busy() == 0 })
 }

@@ -51,7 +51,7 @@ const (
 // last connection: that one is checked twice rather than never.
 func (l *Loop) sweep(now int64) int64 {
 	l.sweptAt.Store(now)
-	next := l.budget().Sweep(now)
+	next := l.budget.Sweep(now)
 	open := l.Open()
 	for end := open; end > 0; {
 		l.mu.Lock()

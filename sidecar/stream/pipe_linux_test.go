@@ -13,7 +13,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"outrider/sidecar/internal/budget"
 	"outrider/sidecar/stream"
 )
 
@@ -153,7 +152,7 @@ func TestThePipeCapacityCountsAsLentUntilRelease(t *testing.T) {
 func TestNoMorePipesAreLentThanTheMemoryLimitAllows(t *testing.T) {
 	const pipes = 5
 	l := stream.NewLoop()
-	budget.Of(l).SetLimit(pipes*64<<10, patience)
+	l.Budget().SetLimit(pipes*64<<10, patience)
 	running(t, l)
 	from, to, _, _ := bothEnds(t, l)
 	var lent []*stream.Pipe

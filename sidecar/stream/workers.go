@@ -45,7 +45,7 @@ func (ws *workers) start(t task) {
 func (w *worker) work(ws *workers) {
 	for t := range w.next {
 		if t.conn != nil {
-			b := t.conn.loop.budget() // a Virtual may be used again before serveAll returns
+			b := t.conn.loop.Budget() // a Virtual may be used again before serveAll returns
 			t.conn.serveAll()
 			b.Done()
 		} else {

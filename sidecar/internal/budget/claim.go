@@ -150,11 +150,3 @@ func (c *Claims) ReserveParsed(bytes int64) error {
 		return ErrNoRoom
 	}
 }
-
-// ClaimHolder is like Holder, for Claims.
-type ClaimHolder struct{ claims Claims }
-
-func (h *ClaimHolder) held() *Claims { return &h.claims }
-
-// ClaimsOf returns the claims of a value that embeds a ClaimHolder, such as a proxy.Request.
-func ClaimsOf(owner interface{ held() *Claims }) *Claims { return owner.held() }

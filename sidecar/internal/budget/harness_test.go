@@ -19,7 +19,6 @@ const (
 
 // host is a Host in fake time. Its tasks run one after the other, when the test calls settle.
 type host struct {
-	Holder
 	*Budget
 	clock   *alarm.Alarm
 	buffers atomic.Int64
@@ -63,7 +62,7 @@ func (h *host) CompactInput(c Conn) int64 {
 
 func newHost(limit int64) *host {
 	h := &host{clock: alarm.New()}
-	h.Budget = Of(h)
+	h.Budget = new(Budget)
 	h.Init(h, h.clock, &h.buffers)
 	h.SetLimit(limit, maxWait)
 	return h

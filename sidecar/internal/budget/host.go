@@ -41,12 +41,3 @@ type Ticket struct {
 	downloading bool
 	period      int32
 }
-
-// Holder gives a Budget to the type that embeds it. It has no exported names, so the packages of this
-// module can reach the budget of a public type without making it a part of the public API.
-type Holder struct{ budget Budget }
-
-func (h *Holder) held() *Budget { return &h.budget }
-
-// Of returns the budget of a value that embeds a Holder, such as a stream.Loop.
-func Of(owner interface{ held() *Budget }) *Budget { return owner.held() }

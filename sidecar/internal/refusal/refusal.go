@@ -83,11 +83,3 @@ func (l *Log) Lasting() (all []Streak) {
 	}
 	return all
 }
-
-// Holder gives a Log to the type that embeds it, without making it a part of the public API.
-type Holder struct{ refusals Log }
-
-func (h *Holder) held() *Log { return &h.refusals }
-
-// Of returns the log of a proxy.Server.
-func Of(owner interface{ held() *Log }) *Log { return owner.held() }

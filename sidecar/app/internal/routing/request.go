@@ -42,7 +42,7 @@ func (s scriptRequest) ReserveParsed(bytes int64) *scripting.Respond {
 
 // ReserveAnswers sets the memory that the script may take to parse the large responses to its subrequests.
 func (s scriptRequest) ReserveAnswers(bytes int64) *scripting.Respond {
-	claims := budget.ClaimsOf(s.Request)
+	claims := s.MemoryClaims()
 	if claims.Parsed.Release(); bytes == 0 {
 		return nil
 	}
