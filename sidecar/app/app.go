@@ -349,7 +349,6 @@ func (a *App) start(ctx context.Context) {
 		a.runAccessLog(a.accessLog)
 	}
 	a.clusters.Start(ctx)
-	a.tasks.Go(func() { a.clusters.WatchFolders(ctx) })
 	a.startListeners(a.listeners.Load(), a.active.Load().route, a.clusters.Current())
 	a.tasks.Go(func() { a.followApp(ctx) })
 	if a.own != nil {

@@ -20,8 +20,30 @@ type folderState struct {
 	since    time.Time
 }
 
-// WatchFolders probes the folders of all clusters, until ctx is done.
-func (r *Registry) WatchFolders(ctx context.Context) {
+// updateFolderWatch has the folders watched while the configuration has any.
+func (r *Registry) updateFolderWatch(ctx context.Context) {
+	switch needed := r.Current().hasFolders(); {
+	case needed && r.stopFolderWatch == nil:
+		ctx, stop := context.WithCancel(ctx)
+		r.stopFolderWatch = stop
+		r.options.Go(func() { r.watchFolders(ctx) })
+	case !needed && r.stopFolderWatch != nil:
+		r.stopFolderWatch()
+		r.stopFolderWatch = nil
+	}
+}
+
+func (cs *Set) hasFolders() bool {
+	for _, u := range cs.ByName {
+		if p := u.Policy(); p.Folder != nil || p.PHP != nil && p.PHP.Files != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// watchFolders probes the folders of all clusters, until ctx is done.
+func (r *Registry) watchFolders(ctx context.Context) {
 	probeAll := func() {
 		for _, u := range r.Current().ByName {
 			_ = u.probeFolder() // FolderProblems reports it

@@ -68,6 +68,8 @@ type Registry struct {
 	diagnosis appDiagnosis
 	copies    recentCopies
 	cassettes cassettes
+
+	stopFolderWatch context.CancelFunc // Only Start uses it. It is nil while no cluster has a folder.
 }
 
 // New creates the clusters of a configuration.
@@ -207,8 +209,8 @@ func (r *Registry) startCluster(u *Cluster) {
 	u.resolver = cluster.NewResolver(o)
 }
 
-// Start applies the configuration to the resolvers, and starts those that do not run yet. It
-// returns when the names are resolved, or the time to wait for them is over.
+// Start applies the configuration to the resolvers and the watch of folders, and starts those that do not run yet.
+// It returns when the names are resolved, or the time to wait for them is over.
 func (r *Registry) Start(ctx context.Context) {
 	cs := r.Current()
 	for _, name := range cs.Names {
@@ -225,6 +227,7 @@ func (r *Registry) Start(ctx context.Context) {
 	}
 	r.useAllReplicas()
 	cs.awaitMembers()
+	r.updateFolderWatch(ctx)
 }
 
 // These limit how long a start or reload waits for DNS. A cluster that a reload adds gets more time: it

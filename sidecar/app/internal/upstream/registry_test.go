@@ -87,7 +87,7 @@ func newRegistry(t *testing.T, c *config.Config) *Registry {
 	log := logrus.New()
 	log.SetOutput(t.Output())
 	r, err := New(c, Options{
-		Log: log, Go: tasks.Go, Lookup: slowDNS{},
+		Log: log, Go: tasks.Go, Lookup: slowDNS{}, Forget: func(*cluster.Backend) {},
 		Endpoint: func(config.Cluster, netip.AddrPort) health.Endpoint { return health.Endpoint{} },
 	})
 	if err != nil {
