@@ -51,7 +51,8 @@
 //     plaintext if the secret were missing later. A secret file that other users can read is
 //     only a note: for a mounted file, the sidecar often cannot choose mode and owner.
 //
-// All keys are defined in one table (keys.go), which is used to read the file, to suggest
-// corrections for misspelt keys, and to generate the JSON Schema and the reference. Many
+// The table of keys begins in keys.go, and continues in the files of larger sections, such
+// as app.go and tls.go. It is used to read the file, to suggest corrections for misspelt
+// keys, and to generate the JSON Schema and the reference. Many keys
 // have the names that HAProxy or Envoy use: look there before you name a new one.
 package config

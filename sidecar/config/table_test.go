@@ -264,7 +264,7 @@ func referenceSection(b *strings.Builder, s section, path string) {
 
 const referenceHead = `# Configuration
 
-<!-- Generated from sidecar/config/keys.go by: go test ./sidecar/config -run Reference -update -->
+<!-- Generated from sidecar/config by: go test ./sidecar/config -run Reference -update -->
 
 All keys of ` + "`outrider.yaml`. `outrider init`" + ` writes a complete example, and ` + "`outrider schema`" + ` prints the JSON Schema for editors.
 Most changes apply when the file is saved; [a few need a restart](reload.md#keys-that-need-a-restart).

@@ -69,6 +69,17 @@ func TestLinksLeadToFilesAndHeadings(t *testing.T) {
 	)
 }
 
+func TestLinkedMethodsAreInTheirFiles(t *testing.T) {
+	const from = "sidecar/README.md"
+	control.Run(t, func(t testing.TB) {
+		for _, m := range regexp.MustCompile("`(\\w+)\\.(\\w+)`"+linkTarget.String()).FindAllStringSubmatch(read(t, from), -1) {
+			if receiver, method, file := m[1], m[2], resolve(from, m[3]).path; !strings.Contains(read(t, file), receiver+") "+method+"(") {
+				t.Errorf("%s has no method %s.%s", file, receiver, method)
+			}
+		}
+	}, control.Fault{In: from, New: "[`TCP.Planted`](health/tcp.go)\n", Report: "no method TCP.Planted"})
+}
+
 func TestNamedSourcePathsExist(t *testing.T) {
 	control.Run(t, func(t testing.TB) {
 		sourcePath := regexp.MustCompile("`((?:docs|sidecar|scripting|gossip|integration)/[\\w./-]+|\\w+/[\\w/]+\\.go)`")
