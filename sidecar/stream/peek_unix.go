@@ -3,7 +3,9 @@
 package stream
 
 import (
+	"errors"
 	"net"
+	"runtime"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -77,12 +79,19 @@ func hasFailed(nc net.Conn) (failed bool) {
 	if err != nil {
 		return false
 	}
-	err = raw.Control(func(fd uintptr) {
-		fds := []unix.PollFd{{Fd: int32(fd)}}
-		n, err := unix.Poll(fds, 0)
-		failed = n > 0 && err == nil && fds[0].Revents&(unix.POLLERR|unix.POLLHUP) != 0
-	})
+	err = raw.Control(func(fd uintptr) { failed = isShutDown(fd) })
 	return failed || err != nil
+}
+
+// isShutDown reports whether both directions of a socket have ended.
+func isShutDown(fd uintptr) bool {
+	if runtime.GOOS == "darwin" { // its poll reports only the requested events, and POLLHUP already for a FIN
+		_, err := unix.Getpeername(int(fd))
+		return errors.Is(err, unix.EINVAL)
+	}
+	fds := []unix.PollFd{{Fd: int32(fd)}}
+	n, err := unix.Poll(fds, 0)
+	return n > 0 && err == nil && fds[0].Revents&(unix.POLLERR|unix.POLLHUP) != 0
 }
 
 // unreadOf returns the number of bytes that the kernel holds for a connection.
