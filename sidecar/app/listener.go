@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"runtime"
 	"slices"
 	"syscall"
 	"time"
@@ -149,7 +150,7 @@ func (a *App) openListener(l *listener, backlog int) (net.Listener, error) {
 		return nil, fmt.Errorf("listener %s cannot use %s: %w", l.Name, l.Address, err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("listener %s cannot use %s: %w; %s", l.Name, l.Address, err, l.remedy(err))
+		return nil, fmt.Errorf("listener %s cannot use %s: %w; %s", l.Name, l.Address, err, l.remedy(err, runtime.GOOS))
 	}
 	if err := setBacklog(ln, backlog); err != nil {
 		return nil, errors.Join(fmt.Errorf("listener %s: limits.backlog: %w", l.Name, err), ln.Close())
@@ -158,11 +159,13 @@ func (a *App) openListener(l *listener, backlog int) (net.Listener, error) {
 }
 
 // remedy says what to do about an error from opening the listener's port.
-func (l *listener) remedy(err error) string {
+func (l *listener) remedy(err error, system string) string {
 	choose := "choose another address in " + l.key()
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return choose + ", or stop the process that uses it"
+	case errors.Is(err, syscall.EACCES) && system == "darwin":
+		return `a port below 1024 needs root, or an address such as ":80", which lets other hosts connect; otherwise ` + choose
 	case errors.Is(err, syscall.EACCES):
 		return "a port below 1024 needs the capability NET_BIND_SERVICE, or a socket unit of systemd with FileDescriptorName=" + l.Name + "; otherwise " + choose
 	}

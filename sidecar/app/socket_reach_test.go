@@ -34,8 +34,14 @@ func TestReachOfAnInheritedSocket(t *testing.T) {
 
 func TestOnlyAnAddressInUseIsBlamedOnAnotherProcess(t *testing.T) {
 	for errno, want := range map[syscall.Errno]string{syscall.EADDRINUSE: "stop the process", syscall.EACCES: "NET_BIND_SERVICE", syscall.EADDRNOTAVAIL: "another address"} {
-		if got := new(listener).remedy(errno); !strings.Contains(got, want) || strings.Contains(got, "stop") != (errno == syscall.EADDRINUSE) {
+		if got := new(listener).remedy(errno, "linux"); !strings.Contains(got, want) || strings.Contains(got, "stop") != (errno == syscall.EADDRINUSE) {
 			t.Errorf("%v: %s", errno, got)
 		}
+	}
+}
+
+func TestAdviceOnALowPortFitsMacOS(t *testing.T) {
+	if got := new(listener).remedy(syscall.EACCES, "darwin"); !strings.Contains(got, `":80"`) || strings.Contains(got, "systemd") {
+		t.Error(got)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+
+	"outrider/sidecar/internal/freeport"
 )
 
 // Ports reserves addresses for an app among the sidecars of a host. A port that is free may belong
@@ -34,7 +36,7 @@ func (p *Ports) Choose(avoid []uint16) (uint16, error) {
 		if slices.Contains(avoid, port) || !p.hold(name) { // first: the probe would block another app
 			continue
 		}
-		if probe, err := net.Listen("tcp", ":"+name); err == nil {
+		if probe, err := freeport.Listen(":" + name); err == nil {
 			p.chosen = port
 			return port, probe.Close()
 		}

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"outrider/sidecar/cli/live"
+	"outrider/sidecar/internal/freeport"
 )
 
 // environment holds the parts of the demo: ports, sidecars, sample backends, and the
@@ -35,7 +36,7 @@ func (p *port) number() int { return p.net.Addr().(*net.TCPAddr).Port }
 
 // reserve listens on the port, or on any free one if it is in use.
 func reserve(host string, number int) (*port, error) {
-	ln, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(number)))
+	ln, err := freeport.Listen(net.JoinHostPort(host, strconv.Itoa(number)))
 	if err == nil {
 		return &port{net: ln}, nil
 	}

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -275,12 +276,27 @@ func TestListenAddressInUseIsAnError(t *testing.T) {
 	p = checkup(t, fmt.Sprintf("listen: \"127.0.0.1:0\"\nstatus: { listen: \"\" }\nadmin: { listen: \"\" }\ngossip: { listen: %q }\n%s",
 		packets.LocalAddr(), clusterOne("127.0.0.1:9")))
 	found = slices.DeleteFunc(p.ports(t.Context()), func(f Finding) bool { return strings.HasPrefix(f.What, "tcp ") }) // another program may have taken the port
-	expect(t, found, Wrong, "gossip.listen", "udp "+packets.LocalAddr().String()+": address already in use", "ss -lunp")
+	expect(t, found, Wrong, "gossip.listen", "udp "+packets.LocalAddr().String()+": address already in use", "to find it")
+}
+
+func TestAdviceOnAPortFitsTheSystem(t *testing.T) {
+	for _, c := range []struct {
+		system string
+		err    error
+		want   string
+	}{
+		{"linux", syscall.EADDRINUSE, "ss -lunp 'sport = :80'"}, {"darwin", syscall.EADDRINUSE, "lsof -nP -i :80"},
+		{"linux", syscall.EACCES, "NET_BIND_SERVICE"}, {"darwin", syscall.EACCES, `use ":80"`},
+	} {
+		if got := (socket{network: "udp", address: "127.0.0.1:80"}).remedy(c.err, c.system); !strings.Contains(got, c.want) {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
 }
 
 func TestNonLocalListenAddressIsAnError(t *testing.T) {
 	p := checkup(t, "listen: \"192.0.2.1:7000\"\nstatus: { listen: \"\" }\nadmin: { listen: \"\" }\n"+clusterOne("127.0.0.1:9"))
-	expect(t, p.ports(t.Context()), Wrong, "tcp 192.0.2.1:7000: cannot assign requested address", `use ":7000"`)
+	expect(t, p.ports(t.Context()), Wrong, "tcp 192.0.2.1:7000: "+syscall.EADDRNOTAVAIL.Error(), `use ":7000"`)
 }
 
 func peerConfig(join string) string {

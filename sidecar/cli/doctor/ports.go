@@ -7,9 +7,11 @@ import (
 	"io"
 	"io/fs"
 	"net"
+	"runtime"
 	"strings"
 	"syscall"
 
+	"outrider/sidecar/internal/freeport"
 	"outrider/sidecar/socketfile"
 )
 
@@ -22,7 +24,7 @@ func (p Checkup) ports(ctx context.Context) []Finding {
 	var found []Finding
 	for _, s := range p.sockets() {
 		if err := s.open(ctx); err != nil {
-			found = append(found, p.wrong(s.key, fmt.Sprintf("%s %s: %s", s.network, s.address, reason(err)), s.remedy(err)))
+			found = append(found, p.wrong(s.key, fmt.Sprintf("%s %s: %s", s.network, s.address, reason(err)), s.remedy(err, runtime.GOOS)))
 		}
 	}
 	return found
@@ -75,7 +77,7 @@ func (s socket) open(ctx context.Context) error {
 	case "udp":
 		opened, err = new(net.ListenConfig).ListenPacket(ctx, s.network, s.address)
 	default:
-		opened, err = new(net.ListenConfig).Listen(ctx, s.network, s.address)
+		opened, err = freeport.Listen(s.address)
 	}
 	if err != nil {
 		return err
@@ -83,15 +85,20 @@ func (s socket) open(ctx context.Context) error {
 	return opened.Close()
 }
 
-func (s socket) remedy(err error) string {
+func (s socket) remedy(err error, system string) string {
 	if failed, ok := errors.AsType[*socketfile.Error](err); ok {
 		return failed.Remedy
 	}
 	_, port, _ := net.SplitHostPort(s.address)
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
-		flag := map[string]string{"tcp": "t", "udp": "u"}[s.network]
-		return fmt.Sprintf("choose another port, or stop the program that uses it (to find it: ss -l%snp 'sport = :%s')", flag, port)
+		find := fmt.Sprintf("ss -l%snp 'sport = :%s'", map[string]string{"tcp": "t", "udp": "u"}[s.network], port)
+		if system == "darwin" {
+			find = "lsof -nP -i :" + port
+		}
+		return "choose another port, or stop the program that uses it (to find it: " + find + ")"
+	case errors.Is(err, fs.ErrPermission) && system == "darwin":
+		return fmt.Sprintf("choose a port above 1023, or use \":%s\", which needs no privilege, but lets other hosts connect", port)
 	case errors.Is(err, fs.ErrPermission):
 		return "choose a port above 1023, or allow this one (sysctl net.ipv4.ip_unprivileged_port_start, or the capability NET_BIND_SERVICE)"
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
