@@ -139,14 +139,18 @@ func TestAReloadThatFailsChangesNothing(t *testing.T) {
 	s := start(t, good+twoClusters(one, two, seldom))
 	s.awaitReady()
 	_, port, _ := net.SplitHostPort(at[0])
-	for name, c := range map[string]struct{ lines, want string }{
+	faults := map[string]struct{ lines, want string }{
 		"a port that is taken":        {fmt.Sprintf("listen: [{ name: main, address: %q }, { name: new, address: %q }, { name: bad, address: %q }]\n", at[0], at[2], taken.Addr()), "listener bad cannot use " + taken.Addr().String()},
 		"a status port that is taken": {fmt.Sprintf("listen: [{ address: %q }, { name: new, address: %q }]\nstatus: { listen: %q }\n", at[0], at[2], taken.Addr()), "status.listen cannot use"},
 		"a port of our own":           {"listen: ':" + port + "'\n", "this sidecar itself listens on " + at[0]},
 		"a log that cannot be opened": {fmt.Sprintf("listen: [{ address: %q }, { name: new, address: %q }]\nlog: { access: { mode: all, file: %q } }\n", at[0], at[2], folder), "log.access.file cannot be opened for writing"},
 		"a token that cannot be read": {fmt.Sprintf("listen: [{ address: %q }, { name: new, address: %q }]\nadmin: { listen: %q, token_file: /nowhere }\n", at[0], at[2], at[1]), "admin.token_file"},
 		"a script that does not load": {fmt.Sprintf("listen: [{ address: %q }, { name: new, address: %q }]\nscript: { file: %q }\nlog: { access: { mode: all, file: %q } }\n", at[0], at[2], wrongScript(t), folder+"/access.log"), "wrong.js"},
-	} {
+	}
+	if runtime.GOOS == "darwin" { // it lets both addresses have the port
+		delete(faults, "a port of our own")
+	}
+	for name, c := range faults {
 		t.Run(name, func(t *testing.T) {
 			s.write(c.lines + "ambiguous_paths: refuse\ntrusted_proxies: [private]\n" + twoClusters(two, one, seldom)) // these change as well
 			if err := s.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), c.want) {

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"runtime"
 	"slices"
 	"sync"
 	"syscall"
@@ -75,10 +76,10 @@ func (f *failures) distinct() int {
 }
 
 // refusing returns an address that refuses connections. It stays bound until the test
-// ends, so no other process can listen on it.
+// ends, so no other process can listen on it. macOS does not answer at all on a bound port.
 func refusing(t testing.TB) netip.AddrPort {
 	t.Helper()
-	if memnet.Of(t) != nil {
+	if memnet.Of(t) != nil || runtime.GOOS == "darwin" {
 		return reserve(t)
 	}
 	_, addr := bound(t)

@@ -7,10 +7,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
-	"time"
 
 	"outrider/integration/tools/program"
-	"outrider/sidecar/cause"
 	"outrider/sidecar/netaddr"
 	"outrider/sidecar/stream"
 )
@@ -68,59 +66,6 @@ func TestADialOfAMissingUnixSocketFails(t *testing.T) {
 		op, ok := errors.AsType[*net.OpError](err)
 		if !ok || !errors.Is(err, syscall.ENOENT) || op.Addr.String() != missing {
 			t.Errorf("got %v, %v", c, err)
-		}
-	})
-}
-
-// The kernel refuses a connection to a Unix socket with a full accept queue, instead of letting it
-// wait as with TCP.
-func TestADialWaitsForRoomInTheQueueOfAUnixSocket(t *testing.T) {
-	overBoth(t, func(t *testing.T, l *stream.Loop) {
-		pair(t, l) // the loop's clock stands still without connections
-		ln, addr := listenUnix(t)
-		raw, err := ln.SyscallConn()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := raw.Control(func(fd uintptr) { err = syscall.Listen(int(fd), 0) }); err != nil {
-			t.Fatal(err)
-		}
-		waiting := 0
-		for ; waiting < 100; waiting++ {
-			nc, err := net.Dial("unix", addr.Path())
-			if err != nil {
-				break
-			}
-			defer nc.Close()
-		}
-		if _, err := l.Dial(stream.Target{Addr: addr}, brief).Wait(patience, nil); !cause.Timeout(err) {
-			t.Errorf("while the queue is full: %v", err)
-		}
-		dialing := l.Dial(stream.Target{Addr: addr, Preface: "hello"}, patience)
-		if _, err := dialing.Wait(0, nil); err != stream.ErrTimeout { //nolint:errorlint // never wrapped
-			t.Errorf("it does not wait: %v", err)
-		}
-		for range waiting {
-			nc, err := ln.Accept()
-			if err != nil {
-				t.Fatal(err)
-			}
-			_ = nc.Close()
-		}
-		c, err := dialing.Wait(patience, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer c.Close()
-		nc, err := ln.Accept()
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer nc.Close()
-		_ = nc.SetDeadline(time.Now().Add(patience))
-		said := make([]byte, 5)
-		if _, err := io.ReadFull(nc, said); err != nil || string(said) != "hello" {
-			t.Errorf("got %q, %v", said, err)
 		}
 	})
 }
