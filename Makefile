@@ -111,8 +111,9 @@ help: ## this list
 setup: ## install the tools of test-all and bench from Debian's packages, as root; TOOLS=tests, bench, cluster or host
 	@integration/setup.sh $(TOOLS)
 
+# Each suite checks its own tools, so that a missing one does not stop the others.
 test-all: ## all suites that make test does not include; as root
-	@integration/needs.sh root tests dockerd
+	@integration/needs.sh root dockerd
 	$(MAKE) -j1 --keep-going $(SUITES)
 
 test-race: $(RACE_SUITES) ## the part of test-all that repeats tests with all inputs, the race detector and other transports
@@ -222,16 +223,16 @@ doctor: ## the program in network namespaces and behind mounts; as root
 	$(SUITE) ./integration/test/doctor
 
 outbound: ## real clients under run --, recorded and played in a network namespace; as root
-	@integration/needs.sh root axios boto3 curl git got ip javac nock node npm request requests tsc undici unshare
+	@integration/needs.sh root axios boto3 curl git got ip javac nock node npm requests tsc undici unshare
 	$(SUITE) ./integration/test/outbound
 
 php: ## WordPress and WebDAV on PHP-FPM, and slow downloads from gunicorn, in a network namespace; as root
-	@integration/needs.sh root gunicorn ip mariadbd php-fpm sabre-dav unshare wordpress
+	@integration/needs.sh root gunicorn ip mariadbd php-fpm unshare wordpress
 	$(SUITE) -parallel 4 ./integration/test/php
 
-release: ## every way to install: packages on a copy of this Debian system, go install; as root
+release: ## every way to install: packages on a copy of this Debian system, go install, make setup; as root
 	@integration/needs.sh root curl git ip rpm unshare
-	$(SUITE) -timeout 20m ./integration/release ./integration/tools/module
+	$(SUITE) -timeout 20m ./integration/release ./integration/tools/module ./integration/tools/needs
 
 prometheus: ## metrics, alert rules and the Grafana dashboard, with a real Prometheus; as root
 	@integration/needs.sh root ip prometheus promtool unshare

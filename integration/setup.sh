@@ -1,12 +1,28 @@
 #!/bin/sh
 # Installs the missing tools from Debian's packages, as root. Arguments: tools and groups of
 # tools.sh. No service is started, and the servers that tests run themselves are disabled at boot.
+# A tool that this release of Debian lacks is reported and left out.
 set -eu
 . "$(dirname "$0")/tools.sh"
 
 guard=/usr/sbin/policy-rc.d
 
 say() { echo "setup: $*" >&2; }
+
+# installable prints those of the named tools whose packages apt has, each after a space, and reports the others.
+installable() {
+	# shellcheck disable=SC2046 # a list of words
+	offered=$(available $(packages_of "$@"))
+	for tool in "$@"; do
+		for package in $(packages_of "$tool"); do
+			if ! echo "$offered " | grep -qF " $package "; then
+				say "this system has no package $package, so the tests that need it will fail"
+				continue 2
+			fi
+		done
+		printf ' %s' "$tool"
+	done
+}
 
 # invoke-rc.d and deb-systemd-invoke ask policy-rc.d before they start a service; 101 forbids it.
 # An existing guard is used when it forbids starting, and moved aside when not.
@@ -59,14 +75,13 @@ unpack_kernel() (
 )
 
 tools=$(missing "$@")
-# shellcheck disable=SC2086 # a list of words
-packages=$(packages_of $tools)
 if [ -z "$tools" ]; then
 	say "all tools are installed"
 	exit 0
 fi
 if ! command -v apt-get >/dev/null; then
-	say "this system has no apt-get; install its equivalents of these Debian packages:$packages"
+	# shellcheck disable=SC2086 # a list of words
+	say "this system has no apt-get; install its equivalents of these Debian packages:$(packages_of $tools)"
 	exit 1
 fi
 if [ "$(id -u)" -ne 0 ]; then
@@ -74,9 +89,23 @@ if [ "$(id -u)" -ne 0 ]; then
 	exit 1
 fi
 
+apt-get update -qq
+# apt-get update succeeds without a network.
+if [ -z "$(available dpkg)" ]; then
+	say "apt has no list of Debian's packages; check its sources and the network"
+	exit 1
+fi
+# shellcheck disable=SC2086 # a list of words
+tools=$(installable $tools)
+if [ -z "$tools" ]; then
+	say "all other tools are installed"
+	exit 0
+fi
+
 say "installing$tools"
 forbid_starting
-apt-get update -qq
+# shellcheck disable=SC2086
+packages=$(packages_of $tools)
 # shellcheck disable=SC2086 # a list of words
 DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $packages >/dev/null
 # shellcheck disable=SC2086

@@ -46,6 +46,11 @@ missing() {
 	done
 }
 
+# available prints those of the named packages that apt can download, each after a space.
+available() {
+	apt-cache madison "$@" 2>/dev/null | awk '/Packages$/ && !seen[$1]++ { printf " %s", $1 }'
+}
+
 # packages_of prints the Debian packages of the named tools, each after a space.
 packages_of() {
 	for tool in "$@"; do
@@ -55,7 +60,8 @@ packages_of() {
 		cc) package="gcc libc6-dev" ;;
 		cni) package=containernetworking-plugins ;;
 		compose) package=docker-compose ;;
-		docker) package="docker.io apparmor ca-certificates" ;;
+		# Debian 12 has no docker-cli, because its docker.io contains the command.
+		docker) package="docker.io$(available docker-cli) apparmor ca-certificates" ;;
 		etcd) package=etcd-server ;;
 		h2load) package=nghttp2-client ;;
 		ip) package=iproute2 ;;

@@ -4,8 +4,11 @@ package outbound
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+
+	"outrider/integration/tools/needs"
 )
 
 const debianModules = "NODE_PATH=/usr/share/nodejs"
@@ -17,7 +20,7 @@ func TestNodeGivesTheSameResultsWithAndWithoutTheSidecar(t *testing.T) {
 	p.mock("open.same.example", new(payments))
 	p.cluster("open", "open.same.example", "intercept: true")
 	const charged, trusted, untrusted = "charged tea", "NODE_EXTRA_CA_CERTS=mocks.pem", "NODE_EXTRA_CA_CERTS="
-	environment := p.env
+	environment := slices.Concat(p.env, []string{"WITH_REQUEST=" + strconv.FormatBool(needs.Check("request") == nil)})
 	for _, row := range []struct{ setting, variable, want string }{
 		{"all clients", trusted, charged},
 		{"all clients", "NODE_TLS_REJECT_UNAUTHORIZED=0", charged},
@@ -60,6 +63,14 @@ func TestNodeGivesTheSameResultsWithAndWithoutTheSidecar(t *testing.T) {
 		if got := p.run(app...); others.charges.Load() > 0 {
 			t.Errorf("%s: calls have bypassed the sidecar\n%s", row.setting, got)
 		}
+	}
+}
+
+// Debian 13 has no package of request. The test above then compares the other clients, and this one reports the gap.
+func TestRequestIsAmongTheComparedClients(t *testing.T) {
+	t.Parallel()
+	if err := needs.Check("request"); err != nil {
+		t.Fatal(err)
 	}
 }
 

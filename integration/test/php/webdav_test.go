@@ -12,12 +12,16 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/needs"
 	"outrider/integration/tools/poll"
 )
 
 // startWebDAV serves the folder files with sabre/dav. With its one worker, PHP answers requests in their order.
 func startWebDAV(t *testing.T) *site {
 	t.Helper()
+	if err := needs.Check("sabre-dav"); err != nil {
+		t.Fatal(err)
+	}
 	s := newSite(t)
 	s.write("public/dav.php", read(t, "testdata/dav.php"))
 	s.write("files/notes.txt", "the old notes")

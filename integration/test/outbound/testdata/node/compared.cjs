@@ -24,8 +24,10 @@ const withAgents = {
   http: async (url, agent) => text((await once(moduleFor(url).request(url, { method: 'POST', agent }).end('tea'), 'response'))[0]),
   axios: async (url, agent) => (await require('axios').post(url, 'tea', { httpAgent: agent, httpsAgent: agent })).data,
   got: (url, agent) => require('got').post(url, { body: 'tea', agent: agent && { http: agent, https: agent } }).text(),
-  request: async (url, agent) => (await promisify(require('request').post)({ url, body: 'tea', agent })).body,
 };
+if (process.env.WITH_REQUEST === 'true') {
+  withAgents.request = async (url, agent) => (await promisify(require('request').post)({ url, body: 'tea', agent })).body;
+}
 /** @type {Record<string, Client>} */
 const withDispatchers = {
   fetch: async (url) => (await fetch(url, { method: 'POST', body: 'tea' })).text(),
