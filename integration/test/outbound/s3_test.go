@@ -3,6 +3,7 @@
 package outbound
 
 import (
+	"bytes"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
@@ -10,6 +11,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"net/http/httputil"
 	"regexp"
 	"slices"
 	"strconv"
@@ -26,7 +28,7 @@ type bucket struct {
 }
 
 func (b *bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	body, _ := io.ReadAll(r.Body)
+	body := readPayload(r)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch key := r.URL.Path[1:]; {
@@ -45,13 +47,22 @@ func (b *bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// readPayload returns the body without the chunks in which boto3 1.36 and newer send an object and its checksum.
+func readPayload(r *http.Request) []byte {
+	body, _ := io.ReadAll(r.Body)
+	if r.Header.Get("Content-Encoding") == "aws-chunked" {
+		body, _ = io.ReadAll(httputil.NewChunkedReader(bytes.NewReader(body)))
+	}
+	return body
+}
+
 var authorization = regexp.MustCompile(`^AWS4-HMAC-SHA256 Credential=` + accessKey + `/(\S+), SignedHeaders=(\S+), Signature=(\w+)$`)
 
 // isSigned verifies AWS Signature Version 4 against the request as it has arrived.
 func isSigned(r *http.Request, body []byte) bool {
 	parts := authorization.FindStringSubmatch(r.Header.Get("Authorization"))
 	payload := r.Header.Get("X-Amz-Content-Sha256")
-	if parts == nil || payload != "UNSIGNED-PAYLOAD" && payload != digest(body) {
+	if parts == nil || !slices.Contains([]string{digest(body), "UNSIGNED-PAYLOAD", "STREAMING-UNSIGNED-PAYLOAD-TRAILER"}, payload) {
 		return false
 	}
 	scope, signed, signature := parts[1], parts[2], parts[3]

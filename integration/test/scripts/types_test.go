@@ -21,7 +21,7 @@ func check(t *testing.T, files ...string) string {
 	t.Helper()
 	command := exec.Command("tsc", append([]string{
 		"--noEmit", "--allowJs", "--checkJs", "--strict", "--noImplicitAny", "false",
-		"--target", "es2020", "--module", "es2020", "--moduleResolution", "node", "--resolveJsonModule", "--lib", "es2020",
+		"--target", "es2020", "--module", "commonjs", "--resolveJsonModule", "--lib", "es2020",
 	}, files...)...)
 	command.Dir = folder
 	out, err := command.CombinedOutput()

@@ -111,7 +111,7 @@ function separatePools() {
 function noteCall(address) {
   called.delete(address);
   called.add(address);
-  if (called.size > maxCalled) called.delete(called.values().next().value);
+  if (called.size > maxCalled) called.delete(called.values().next().value || '');
 }
 
 /**
