@@ -17,10 +17,16 @@ GOBIN=$work go install golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094e
 # The promise does not cover integration/. Without it in the release, its packages count as additions.
 mkdir "$work/release"
 git archive "$release" go.mod go.sum gossip scripting scripts sidecar | tar -x -C "$work/release"
-(cd "$work/release" && "$work/apidiff" -m -w "$work/api" "$(go list -m)")
+module=$(go list -m)
+(
+	cd "$work/release"
+	# After make module, the release needs the new path too, or all types from its other packages would differ.
+	find . -name '*.go' -exec sed -E -i.old "s#\"$(go list -m)/(gossip|scripting|scripts|sidecar)#\"$module/\\1#" {} +
+	go mod edit -module "$module"
+	"$work/apidiff" -m -w "$work/api" "$module"
+)
 
 # apidiff exits with 0 whatever it finds, and logs each internal package that it leaves out.
-module=$(go list -m)
 "$work/apidiff" -m "$work/api" "$module" >"$work/report" 2>"$work/log" || { cat "$work/log" >&2; exit 1; }
 
 status=0

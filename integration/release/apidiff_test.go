@@ -21,6 +21,7 @@ func TestTheGoAPIGrowsOnlyByListedNames(t *testing.T) {
 	for _, folder := range []string{"gossip", "scripting", "scripts", "sidecar"} {
 		writePackage(t, folder, released)
 	}
+	writePackage(t, "sidecar/app", "import \"example.org/outrider/gossip\"\nfunc Run(gossip.Config) {}\n")
 	run(t, "sh", "-ec", `printf 'module example.org/outrider\ngo 1.26\n' >go.mod; touch go.sum
 		mkdir -p integration/release; cp "$0" integration/release
 		git init --quiet --initial-branch=main; git add .
@@ -40,6 +41,10 @@ func TestTheGoAPIGrowsOnlyByListedNames(t *testing.T) {
 	const complete = "# a comment\n\nsidecar.Config.New: a key\nsidecar.(*Config).Check: needed\npackage sidecar/extra: needed: by app\n"
 	if text, err := check(complete); err != nil {
 		t.Fatalf("a complete list is refused: %v\n%s", err, text)
+	}
+	run(t, "sed", "-i", "s,example.org/outrider,example.org/team/proxy,", "go.mod", "sidecar/app/code.go")
+	if text, err := check(complete); err != nil {
+		t.Fatalf("a new module path is refused: %v\n%s", err, text)
 	}
 	expectRefusal := func(list, want string) {
 		t.Helper()
