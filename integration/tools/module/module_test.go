@@ -50,6 +50,7 @@ func copyOfSources(t *testing.T) string {
 func TestAPublishedCopyCanBeInstalledFromItsRepository(t *testing.T) {
 	const path = "github.com/example/outrider" // which Go looks up without HTTPS
 	source := copyOfSources(t)
+	shell(t, source, nil, "go", "mod", "download") // also the modules of tests, because later steps have no network
 	shell(t, source, nil, "make", "module", "MODULE="+path, "SECURITY_CONTACT=security@example.org")
 	for file, want := range map[string]string{"SECURITY.md": "<security@example.org>", "docs/install.md": "go install " + path + "/sidecar/outrider@latest"} {
 		if !strings.Contains(shell(t, source, nil, "cat", file), want) {
