@@ -1,4 +1,4 @@
-# The make targets of .ci/run, in parallel jobs, and make test on macOS.
+# The make targets of .ci/run, in parallel jobs, and make test with the newest Go and on macOS.
 name: CI
 
 on:
@@ -32,6 +32,18 @@ jobs:
           cache-dependency-path: "**/go.sum"
       - run: make ${{ matrix.target }}
 
+  newest:
+    name: make test with the newest Go
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          cache-dependency-path: "**/go.sum"
+      - run: make test
+
   macos:
     name: make test on macOS
     runs-on: macos-15
@@ -54,7 +66,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     container:
-      image: golang:1.26
+      image: golang:1.26-bookworm # the plain tag is Debian 13, which lacks packages that some tests need
       options: --privileged --init --sysctl net.ipv6.conf.all.disable_ipv6=0
       volumes:
         - /var/lib/docker
