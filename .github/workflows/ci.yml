@@ -74,6 +74,14 @@ jobs:
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: make setup TOOLS=tests
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 20 # Debian 12 has Node 18, which lacks --env-file
+      - name: Put that Node into /usr/bin, where the tests look for it
+        run: |
+          folder=$(dirname "$(command -v node)")
+          install "$folder/node" /usr/bin/node
+          ln -sf "$folder/npm" "$folder/npx" /usr/bin
       - name: Start Docker
         if: matrix.target == 'test-containers'
         env:
