@@ -82,7 +82,7 @@ func (v Value) Members() (Members, bool) {
 		return Members{Keys: r.Keys, Open: r.Open, values: r.Values}, true
 	}
 	if object, ok := v.Ref.(*goja.Object); ok && object.ClassName() == "Object" {
-		return Members{Keys: keysOf(object), object: object}, true
+		return Members{Keys: object.Keys(), object: object}, true
 	}
 	return Members{}, false
 }
