@@ -86,6 +86,13 @@ func TestPOSTMovesToAnotherReplicaIfTheAppRefusesTheConnection(t *testing.T) {
 	shop.awaitStates("up up")
 	shop.awaitAnswers(dead, alive)
 	die()
+	poll.Until(t, "the port refuses connections", func() bool { // a process that another test starts holds it until its exec
+		conn, err := net.Dial("tcp", dead.app)
+		if err == nil {
+			_ = conn.Close()
+		}
+		return errors.Is(err, syscall.ECONNREFUSED)
+	})
 	for _, size := range []int{0, 0, 1 << 20, 1 << 20, 1<<20 - 1, 1<<20 - 1} { // each goes to both replicas in turn
 		if _, err := shop.send(http.MethodPost, "/", make([]byte, size)); err != nil {
 			t.Error(err)
