@@ -81,6 +81,7 @@ func TestSystemdUpgradeFailsNoRequestAndRepairsTheFolders(t *testing.T) {
 	sh(t, `cd /var/lib/outrider
 install -d -o nobody /srv/outside; install -o nobody /dev/null /srv/outside/file; ln -s /srv/outside link; chown -h nobody link
 install -o nobody /dev/null state; install -o dev /dev/null backup`)
+	sh(t, "chown nobody: /var/lib/outrider/ /var/log/outrider/") // as a unit without the repair leaves them
 
 	underLoad(t, "dpkg --install --force-confold "+newPackage)
 
