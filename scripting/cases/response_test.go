@@ -18,3 +18,19 @@ func TestATableComparesTheHeadersThatTheClientGets(t *testing.T) {
 	report = run(t, s, "- { request: GET /, expect: { clientHeaders: { A: script } } }\n")
 	mustContain(t, text(t, report), "clientHeaders.A", `expected "script"`, "absent")
 }
+
+func TestAppendAloneStartsNoListOfCachingRulesInA304(t *testing.T) {
+	for edits, want := range map[string]string{
+		"{ append: { vary: 'A', 'cache-control': 'private', Link: 'b' } }":    "Vary: null, Cache-Control: null, Link: b",
+		"{ ifStatus: '3xx', append: { Vary: 'A' } }":                          "Vary: null",
+		"{ ifStatus: [200, 304], append: { Vary: 'A' } }":                     "Vary: A",
+		"{ append: { Vary: 'A' } }, { ifStatus: 304, append: { Vary: 'B' } }": "Vary: 'A, B'",
+		"{ set: { Vary: 'A' }, append: { Vary: 'B' } }":                       "Vary: 'A, B'",
+		"{ append: { Vary: 'A' } }, { default: { Vary: 'B' } }":               "Vary: A",
+	} {
+		s := subject("function route() { return { cluster: 'one', responseEdits: [" + edits + "] }; }")
+		if err := run(t, s, "- { request: GET /, answer: 304, expect: { clientHeaders: { "+want+" } } }\n").Err(); err != nil {
+			t.Errorf("%s: %v", edits, err)
+		}
+	}
+}

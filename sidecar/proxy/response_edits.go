@@ -1,18 +1,23 @@
 package proxy
 
 import (
+	"net/http"
 	"slices"
 	"strings"
 
 	"outrider/sidecar/http1"
 )
 
-// editFields applies Decision.EditResponse to the fields at the end of a response head, from start on.
-func (x *routed) editFields(head []byte, start, status int) []byte {
-	if x.decision.EditResponse == nil {
+// editFields applies the decision's edits to the fields at the end of a response head, from start on.
+func (x *forwarding) editFields(head []byte, start, status int) []byte {
+	edit := x.decision.EditResponse
+	if status == http.StatusNotModified && x.up.file == nil && x.decision.EditNotModified != nil {
+		edit = x.decision.EditNotModified
+	}
+	if edit == nil {
 		return head
 	}
-	return appendPairs(head[:start], x.editedFields(status, splitFields(head[start:])))
+	return appendPairs(head[:start], x.editedFields(edit, status, splitFields(head[start:])))
 }
 
 // editFaultFields is editFields for a response of the proxy itself, whose content the router cannot
@@ -23,14 +28,17 @@ func (x *routed) editFaultFields(head []byte, start, status int) []byte {
 	}
 	ofContent := func(f [2]string) bool { return describesContent(HeaderEdit{Name: f[0], Values: f[1:]}) }
 	own := splitFields(head[start:])
-	edited := slices.DeleteFunc(x.editedFields(status, own), ofContent)
+	edited := slices.DeleteFunc(x.editedFields(x.decision.EditResponse, status, own), ofContent)
 	own = slices.DeleteFunc(own, func(f [2]string) bool { return !ofContent(f) })
 	return appendPairs(head[:start], append(own, edited...))
 }
 
+// A responseEditor is a Decision.EditResponse.
+type responseEditor = func(status int, header [][2]string, host string) [][2]string
+
 // editedFields returns the router's fields, except new ones that could break the framing of the message.
-func (x *routed) editedFields(status int, fields [][2]string) [][2]string {
-	edited := x.decision.EditResponse(status, fields, string(x.req.Authority.Of(x.head)))
+func (x *routed) editedFields(edit responseEditor, status int, fields [][2]string) [][2]string {
+	edited := edit(status, fields, string(x.req.Authority.Of(x.head)))
 	return slices.DeleteFunc(slices.Clone(edited), func(f [2]string) bool {
 		return !http1.IsToken(f[0]) || !http1.IsValue(f[1]) || http1.HopByHop(f[0]) && !slices.Contains(fields, f)
 	})

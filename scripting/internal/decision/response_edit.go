@@ -2,6 +2,7 @@ package decision
 
 import (
 	"cmp"
+	"net/http"
 	"slices"
 	"strings"
 )
@@ -90,6 +91,22 @@ func (all ResponseEdits) Apply(status int, header [][2]string, host string) [][2
 	return edited
 }
 
+// ApplyToNotModified is Apply for a backend's 304, whose headers replace those that a cache has stored (RFC 9111,
+// 3.2). Many backends leave Vary and Cache-Control out of it. Such a list stays absent if it would consist only
+// of appended values, unless their edit names that status.
+func (all ResponseEdits) ApplyToNotModified(status int, header [][2]string, host string) [][2]string {
+	deliberate := slices.DeleteFunc(slices.Clone(all), func(e ResponseEdit) bool {
+		return e.Action == Append && !slices.Contains(e.Statuses, ResponseClass(status))
+	})
+	edited, unappended := fields(all.Apply(status, header, host)), fields(deliberate.Apply(status, header, host))
+	for _, name := range [...]string{"Vary", "Cache-Control"} {
+		if fields(header).last(name) < 0 && unappended.last(name) < 0 {
+			edited = edited.without(name)
+		}
+	}
+	return edited
+}
+
 // tableLength returns the number of edits at the start that form one table of replacements, of which
 // only one applies to a value. Any other edit stands alone.
 func (all ResponseEdits) tableLength() int {
@@ -141,6 +158,9 @@ func (d *Decision) EditResponse(status int, header [][2]string, host string) [][
 	edited := fields(slices.Clone(header))
 	for _, e := range d.ResponseHeaders {
 		edited = edited.set(e.Name, e.Values)
+	}
+	if status == http.StatusNotModified && d.Respond == nil {
+		return d.ResponseEdits.ApplyToNotModified(status, edited, host)
 	}
 	return d.ResponseEdits.Apply(status, edited, host)
 }

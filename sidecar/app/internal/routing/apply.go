@@ -20,6 +20,7 @@ func Apply(d *proxy.Decision, change *scripting.Decision) {
 	d.ResponseHeaders = mergeEdits(d.ResponseHeaders, change.ResponseHeaders)
 	if change.ResponseEdits != nil {
 		d.EditResponse = chainEdits(d.EditResponse, change.ResponseEdits.Apply)
+		d.EditNotModified = chainEdits(d.EditNotModified, change.ResponseEdits.ApplyToNotModified)
 	}
 }
 

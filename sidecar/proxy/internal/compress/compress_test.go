@@ -109,13 +109,14 @@ func TestHeadsDescribeWhatTheClientGets(t *testing.T) {
 	t.Parallel()
 	const encoded = "|Content-Encoding: gzip|Transfer-Encoding: chunked"
 	for want, got := range map[string]Head{
-		"A: b|Vary: Accept-Encoding":                    head("A: b").Varied(),
-		"vary: Origin, Accept-Encoding|A: b":            head("vary: Origin|A: b").Varied(),
-		"Vary: Origin|Vary: accept-encoding":            head("Vary: Origin|Vary: accept-encoding").Varied(),
-		"Vary: *":                                       head("Vary: *").Varied(),
-		`etag: W/"1-outrider-gzip" ` + encoded:          head(`Accept-Ranges: bytes|etag: W/"1" |Content-Length: 5`).Encoded(),
-		"ETag: 1-outrider-gzip" + encoded:               head("ETag: 1|Transfer-Encoding: chunked").Encoded(),
-		`ETag: "1-outrider-gzip"|Vary: Accept-Encoding`: head(`ETag: "1"`).NotModified(`"0", W/"1-outrider-gzip"`, Whole{}),
+		"A: b|Vary: Accept-Encoding":                            head("A: b").Varied(),
+		"vary: Origin, Accept-Encoding|A: b":                    head("vary: Origin|A: b").Varied(),
+		"Vary: Origin|Vary: accept-encoding":                    head("Vary: Origin|Vary: accept-encoding").Varied(),
+		"Vary: *":                                               head("Vary: *").Varied(),
+		`etag: W/"1-outrider-gzip" ` + encoded:                  head(`Accept-Ranges: bytes|etag: W/"1" |Content-Length: 5`).Encoded(),
+		"ETag: 1-outrider-gzip" + encoded:                       head("ETag: 1|Transfer-Encoding: chunked").Encoded(),
+		`ETag: "1-outrider-gzip"|Vary: Cookie, Accept-Encoding`: head(`ETag: "1"|Vary: Cookie`).NotModified(`"1-outrider-gzip"`, Whole{}),
+		`ETag: "1-outrider-gzip"`:                               head(`ETag: "1"`).NotModified(`"0", W/"1-outrider-gzip"`, Whole{}),
 	} {
 		if !bytes.Equal(got, head(want)) {
 			t.Errorf("got %q, want %s", got, want)
@@ -152,8 +153,9 @@ func TestA304HasTheVaryOfTheWholeResponseAsFarAsThatIsKnown(t *testing.T) {
 		{`ETag: "1"`, "", Whole{"text/css", MinSize - 1}, false},
 		{"Vary: Accept", "", Whole{"image/png", MinSize}, false},
 		{"Content-Type: image/png", "", Whole{"text/css", MinSize}, false},
-		{"Cache-Control: no-transform", "", Whole{}, false},
-		{`ETag: "1"`, "", Whole{}, true},
+		{"Vary: Cookie|Cache-Control: no-transform", "", Whole{}, false},
+		{`ETag: "1"`, "", Whole{}, false},
+		{"Content-Type: text/css", "", Whole{}, false},
 		{`ETag: "1"`, `"1", "21-outrider-gzip"`, Whole{}, false},
 		{`ETag: "1"|Vary: Cookie`, `"1"`, Whole{}, true},
 	} {
