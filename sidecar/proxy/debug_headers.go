@@ -4,8 +4,24 @@ import (
 	"strconv"
 	"time"
 
+	"outrider/sidecar/http1"
 	"outrider/sidecar/summary"
 )
+
+// appendDebugHeaders appends Server-Timing if the settings ask for it, and
+// X-Outrider-Explain if the client is allowed to see it. The response's fields begin at start.
+func (x *forwarding) appendDebugHeaders(dst []byte, start, status int) []byte {
+	if x.settings.ServerTiming {
+		dst = x.appendTiming(dst)
+	}
+	if x.settings.MayExplain == nil {
+		return dst
+	}
+	if value, asked := x.req.Lookup(x.head, http1.XOutriderExplain); asked && x.settings.MayExplain(value) {
+		dst = x.appendExplanation(markPrivate(dst, start, status))
+	}
+	return dst
+}
 
 // appendExplanation appends the routing decision and the attempts so far as a
 // dictionary of structured fields (RFC 9651, 3.2). The id finds the request in logs and

@@ -307,7 +307,7 @@ func (s *Server) appendFaultFor(dst []byte, f *Fault, x *forwarding, persistent 
 	dst = append(dst, "\r\n"...)
 	dst = appendFaultFields(dst, x.withID(f.fields()), x.decision.ResponseHeaders)
 	dst = x.editFaultFields(dst, start, f.Status)
-	dst = x.appendDebugHeaders(dst)
+	dst = x.appendDebugHeaders(dst, start, f.Status)
 	dst = http1.AppendFraming(dst, http1.Framing{Kind: http1.Length, Length: int64(len(body))})
 	dst = append(x.appendConnection(dst, persistent), "\r\n"...)
 	if x.req.IsHead {

@@ -83,7 +83,7 @@ func (s *Server) appendGRPCFault(dst []byte, f *Fault, x *forwarding, stays bool
 	dst = append(appendQuoted(dst, f.Detail), "\r\n"...)
 	dst = appendFaultFields(dst, x.withID(nil), x.decision.ResponseHeaders)
 	dst = x.editFaultFields(dst, start, http.StatusOK)
-	dst = x.appendDebugHeaders(dst)
+	dst = x.appendDebugHeaders(dst, start, http.StatusOK)
 	dst = http1.AppendFraming(dst, http1.Framing{Kind: http1.None, Declared: true})
 	return append(x.appendConnection(dst, stays), "\r\n"...)
 }

@@ -248,7 +248,7 @@ func (x *forwarding) appendResponseHead(dst []byte, f http1.Framing) []byte {
 	dst = appendEdits(dst, edits)
 	if final {
 		dst = x.editFields(dst, start, x.resp.Status)
-		dst = x.appendDebugHeaders(x.markProvisional(dst, start))
+		dst = x.appendDebugHeaders(x.markProvisional(dst, start), start, x.resp.Status)
 	}
 	if f.Kind == http1.Chunked {
 		dst = appendTrailerField(dst, &x.resp.Head, buf)
@@ -355,21 +355,6 @@ func appendEdits(dst []byte, edits []HeaderEdit) []byte {
 			dst = append(dst, value...)
 			dst = append(dst, "\r\n"...)
 		}
-	}
-	return dst
-}
-
-// appendDebugHeaders appends Server-Timing if the settings ask for it, and
-// X-Outrider-Explain if the client is allowed to see it.
-func (x *forwarding) appendDebugHeaders(dst []byte) []byte {
-	if x.settings.ServerTiming {
-		dst = x.appendTiming(dst)
-	}
-	if x.settings.MayExplain == nil {
-		return dst
-	}
-	if value, asked := x.req.Lookup(x.head, http1.XOutriderExplain); asked && x.settings.MayExplain(value) {
-		dst = x.appendExplanation(dst)
 	}
 	return dst
 }

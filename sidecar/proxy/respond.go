@@ -40,6 +40,7 @@ func (x *forwarding) appendRespond(dst []byte, r *Respond, persistent bool) ([]b
 		return dst, fmt.Errorf("status %d is not a final status (200-599)", r.Status)
 	}
 	dst = x.appendStatusLine(dst, r.Status, reasonPhrase(r.Status))
+	start := len(dst)
 	for _, f := range r.Header {
 		if http1.HopByHop(f[0]) {
 			return dst, fmt.Errorf("field %s is connection-specific and cannot be set on a response", f[0])
@@ -53,7 +54,7 @@ func (x *forwarding) appendRespond(dst []byte, r *Respond, persistent bool) ([]b
 		dst = x.server.appendDate(dst)
 	}
 	dst = x.appendAnsweredHere(dst)
-	dst = x.appendDebugHeaders(dst)
+	dst = x.appendDebugHeaders(dst, start, r.Status)
 	bodyAllowed := http1.BodyAllowed(r.Status, false)
 	if bodyAllowed && r.Trailer != nil && x.req.Minor > 0 {
 		dst = http1.AppendFraming(dst, http1.Framing{Kind: http1.Chunked})

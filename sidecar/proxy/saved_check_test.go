@@ -35,7 +35,7 @@ func repeatCheck(t *testing.T, sc *sidecar, request string) (proxy.KeptResponse,
 }
 
 func TestAKeptResponseIsWholeAndHasNoCookie(t *testing.T) {
-	const fields = "Content-Type: text/fine\r\nContent-Encoding: br\r\nLocation: /new\r\n"
+	const fields = "Content-Type: text/fine\r\nContent-Encoding: br\r\nLocation: /new\r\nCache-Control: no-store\r\nVary: Accept\r\n"
 	const head = "HTTP/1.1 302 Found\r\nSet-Cookie: id=secret\r\nX-Token: secret\r\n" + fields
 	for name, c := range map[string]struct{ request, response, body string }{
 		"with a length": {getRoot, head + lengthOf("fine"), "fine"},
