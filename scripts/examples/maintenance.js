@@ -9,6 +9,8 @@ const page = {
 };
 
 export default defineRoute((req) => {
-  if (!req.pathIn('/shop') || req.ipIn(OPEN_FOR)) return 'one';
+  if (!req.pathIn('/shop')) return 'one';
+  // A shared cache would show the unfinished shop to everybody.
+  if (req.ipIn(OPEN_FOR)) return { cluster: 'one', responseEdits: { append: { 'Cache-Control': 'private' } } };
   return { rule: 'maintenance', respond: page };
 });

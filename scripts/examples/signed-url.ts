@@ -19,6 +19,6 @@ export default defineRoute((req, ctx) => {
   if (sent.length !== expected.length || !timingSafeEqual(sent, expected)) return { rule: 'bad signature', respond: { status: 403 } };
   if (Number(expires) * 1000 < ctx.now) return { rule: 'expired', respond: { status: 410, body: 'This link has expired.\n' } };
 
-  // A shared cache would serve the file after the link has expired.
-  return { cluster: 'two', path: link, responseHeaders: { 'Cache-Control': 'private' } };
+  // A cache would serve the file after the link has expired.
+  return { cluster: 'two', path: link, responseHeaders: { 'Cache-Control': 'private, no-store' } };
 });
