@@ -49,7 +49,7 @@ raced = $(filter-out $(if $(everything),$(OUTSIDE) $(SEQUENTIAL)),$(tested))
 # The suites of make test-all, in groups that can run on separate machines.
 RACE_SUITES      = sweep race race-tls portable network alloc
 CONTAINER_SUITES = compose wire
-OTHER_SUITES     = services backends clients dashboard examples readme outbound php doctor scripts systemd http2 acme prometheus attach kubernetes tools chart release memory
+OTHER_SUITES     = services backends caches clients dashboard examples readme outbound php doctor scripts systemd http2 acme prometheus attach kubernetes tools chart release memory
 SUITES           = $(OTHER_SUITES) $(RACE_SUITES) $(CONTAINER_SUITES)
 
 # make test and the race detector get a sample of each sweep, and these try all inputs.
@@ -176,6 +176,10 @@ services: ## calls between real sidecars while their replicas start, stop and di
 backends: ## real servers as backends
 	@integration/needs.sh apache2 express flask nginx node postgresql python3 redis-server
 	$(SUITE) ./integration/test/backends
+
+caches: ## the guards of the access guide, and revalidation, behind Varnish
+	@integration/needs.sh varnishd
+	$(SUITE) -run Varnish ./integration/test/manual
 
 clients: ## real HTTP/2 clients, in a network namespace; as root
 	@integration/needs.sh root chromium curl h2 httpx ip javac node unshare

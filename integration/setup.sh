@@ -49,6 +49,7 @@ allow_starting() {
 
 keep_from_boot() {
 	command -v update-rc.d >/dev/null || return 0
+	case " $* " in *" varnish "*) set -- "$@" varnishncsa ;; esac # its second service
 	for package in "$@"; do
 		service=${package%-server}
 		[ "$package" != php-fpm ] || service=$(basename /etc/init.d/php*-fpm)

@@ -13,7 +13,7 @@ host_folder=/var/cache/outrider-tests/host
 expand() {
 	for name in "$@"; do
 		case $name in
-		tests) echo apache2 axios boto3 cc chromium compose cpio curl docker express flask fusepy git got gunicorn h2 httpx ip iptables javac kernel mariadbd mke2fs nginx nock node npm php-fpm postgresql prometheus promtool pyflakes pytest python3 qemu-system-x86_64 redis-server request requests rpm sabre-dav slowhttptest systemd-analyze taskset tsc undici unshare wordpress ;;
+		tests) echo apache2 axios boto3 cc chromium compose cpio curl docker express flask fusepy git got gunicorn h2 httpx ip iptables javac kernel mariadbd mke2fs nginx nock node npm php-fpm postgresql prometheus promtool pyflakes pytest python3 qemu-system-x86_64 redis-server request requests rpm sabre-dav slowhttptest systemd-analyze taskset tsc undici unshare varnishd wordpress ;;
 		bench) echo caddy cc h2load haproxy ip nginx njs php-fpm taskset unshare wrk ;;
 		cluster) echo cni containerd curl etcd flock ip iptables nsenter openssl unshare ;;
 		host) echo git mke2fs mmdebstrap qemu-system-x86_64 ;;
@@ -78,6 +78,7 @@ packages_of() {
 		systemd-analyze) package=systemd ;;
 		flock | nsenter | taskset | unshare) package=util-linux ;;
 		tsc) package=node-typescript ;;
+		varnishd) package=varnish ;;
 		# Unless php and php-fpm are named, apt adds PHP to Apache, and changes its process model.
 		wordpress) package="php-fpm php wordpress wordpress-theme-twentytwentythree" ;;
 		*) package=$tool ;;

@@ -9,4 +9,8 @@
 // the previous one.
 //
 // The recipes also run: real sidecars start with their files, on free ports, and get requests.
+//
+// Every routing script of a page, an example or a starter has to meet the rules in safety_test.go.
+// A guard needs a row in safety_table_test.go, which also has the exceptions. With the build tag
+// integration, the guards of the access guide run behind Varnish.
 package manual

@@ -114,6 +114,19 @@ type client struct {
 // want checks the status and some headers of the response to a GET. An empty value means that the header is absent.
 func (c client) want(url string, sent headers, status int, want headers) {
 	c.t.Helper()
+	code, header := c.get(url, sent)
+	if code != status {
+		c.t.Errorf("%s with %v: status %d, want %d", url, sent, code, status)
+	}
+	for name, value := range want {
+		if got := header.Get(name); got != value {
+			c.t.Errorf("%s with %v: %s is %q, want %q", url, sent, name, got, value)
+		}
+	}
+}
+
+func (c client) get(url string, sent headers) (status int, header http.Header) {
+	c.t.Helper()
 	request, err := http.NewRequestWithContext(c.t.Context(), http.MethodGet, url, http.NoBody)
 	if err != nil {
 		c.t.Fatal(err)
@@ -127,14 +140,7 @@ func (c client) want(url string, sent headers, status int, want headers) {
 		c.t.Fatal(err)
 	}
 	defer response.Body.Close()
-	if response.StatusCode != status {
-		c.t.Errorf("%s with %v: status %d, want %d", url, sent, response.StatusCode, status)
-	}
-	for name, value := range want {
-		if got := response.Header.Get(name); got != value {
-			c.t.Errorf("%s with %v: %s is %q, want %q", url, sent, name, got, value)
-		}
-	}
+	return response.StatusCode, response.Header
 }
 
 func basic(credentials string) headers {

@@ -1,0 +1,126 @@
+package manual_test
+
+import (
+	"cmp"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/sirupsen/logrus/hooks/test"
+
+	"outrider/scripting"
+	"outrider/scripting/bundle"
+)
+
+// printedScript is a routing script that users may copy.
+type printedScript struct {
+	name   string // its file, or "page: heading"
+	file   string // an absolute path; imports are relative to it
+	code   string
+	config string // the last outrider.yaml that its page has shown
+}
+
+var (
+	definesRoute  = regexp.MustCompile(`(?m)^\s*(export default defineRoute\(|(export (default )?)?function route\(|(export )?const route =)`)
+	indentedFence = regexp.MustCompile("(?m)^ +```")
+	declaresGuard = regexp.MustCompile(`guard: true|secrets: \[`)
+	quotedPath    = regexp.MustCompile(`['"](/[\w./-]*)['"]`)
+	variableName  = regexp.MustCompile(`\b[A-Z][A-Z_]+\b`)
+)
+
+// printedScripts returns the scripts of all pages, examples and starters. Users edit scripts/default.js, so its
+// original stands for it.
+func printedScripts(t testing.TB) (all []printedScript) {
+	t.Helper()
+	for _, p := range pages(t) {
+		all = append(all, scriptsIn(t, p.path)...)
+	}
+	for _, folder := range []string{"scripts/examples", "scripts/original", "sidecar/cli", "integration/deploy", "integration/examples"} {
+		err := fs.WalkDir(os.DirFS(root), folder, func(path string, _ fs.DirEntry, err error) error {
+			if name := filepath.Base(path); name == "testdata" || name == "node_modules" {
+				return fs.SkipDir
+			}
+			if slices.Contains([]string{".js", ".mjs", ".ts"}, filepath.Ext(path)) {
+				all = append(all, scriptsIn(t, path)...)
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return all
+}
+
+// scriptsIn returns the scripts of a page, or the script that a file of code is.
+func scriptsIn(t testing.TB, path string) (all []printedScript) {
+	t.Helper()
+	text, config := read(t, path), ""
+	if filepath.Ext(path) != ".md" && definesRoute.MatchString(text) {
+		return []printedScript{{name: path, file: filepath.Join(root, path), code: text}}
+	}
+	for _, s := range parse(indentedFence.ReplaceAllString(text, "```")) {
+		for _, b := range s.blocks {
+			switch name := b.file(); {
+			case name == "outrider.yaml":
+				config = b.text
+			case name == "route.js" || name == "route.ts" || definesRoute.MatchString(b.text):
+				file := filepath.Join(t.TempDir(), cmp.Or(name, "route.js"))
+				write(t, file, []byte(b.text))
+				all = append(all, printedScript{path + ": " + s.heading, file, b.text, config})
+			}
+		}
+	}
+	return all
+}
+
+// secret is the value of every variable that a script reads.
+const secret = "sesame"
+
+// load loads the script with ctx.data, which may be empty, until the test ends.
+func (p printedScript) load(t testing.TB, data string) *scripting.Script {
+	t.Helper()
+	built, err := bundle.Build(p.file, bundle.Options{Text: []byte(p.code)})
+	if err != nil {
+		t.Fatalf("%s: %v", p.name, err)
+	}
+	log, _ := test.NewNullLogger()
+	options := scripting.Options{
+		Log: log, Clusters: anyCluster{}, Tokens: []string{"user"}, Data: []byte(cmp.Or(data, "{}")),
+		Env: map[string]string{}, Workers: 1, Timeout: 10 * time.Second,
+	}
+	for _, name := range variableName.FindAllString(p.code, -1) {
+		options.Env[name] = secret
+	}
+	if text := p.config + p.code; declaresGuard.MatchString(text) && !strings.Contains(text, "guard: false") {
+		options.Guard = new(true)
+	}
+	script, err := scripting.Load(built.Source, options)
+	if err != nil {
+		t.Fatalf("%s: %v", p.name, err)
+	}
+	t.Cleanup(script.Close)
+	return script
+}
+
+// paths returns the paths that the script names, a path below each, and some that many sites have.
+func (p printedScript) paths() []string {
+	all := []string{"/", "/cart", "/admin"}
+	for _, match := range quotedPath.FindAllStringSubmatch(p.code, -1) {
+		all = append(all, match[1], strings.TrimSuffix(match[1], "/")+"/7")
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// anyCluster has a healthy cluster of every name.
+type anyCluster struct{}
+
+func (anyCluster) Names() []string { return nil }
+
+func (anyCluster) Health(string) (healthy, total int, ok bool) { return 2, 2, true }
