@@ -172,6 +172,9 @@ func (to *observers) observe(r *proxy.Request, s *summary.Request) {
 		to.metrics.Count(s)
 	}
 	if to.access != nil && to.access.ShouldLog(s) {
+		if s.UID != 0 { // an invalid head names no client
+			s.IP = r.IP()
+		}
 		to.access.Write(s)
 	}
 	if to.recent != nil {

@@ -312,3 +312,16 @@ func TestRequestsContinueWhenTheAccessLogIsNotRead(t *testing.T) {
 	clients.Wait()
 	s.log.await(t, "the access log is dropping lines")
 }
+
+func TestTheAccessLogNamesTheVisitorOnlyBehindATrustedProxy(t *testing.T) {
+	t.Parallel()
+	for trusted, want := range map[string]string{"127.0.0.1": "203.0.113.7", "10.0.0.0/8": "127.0.0.1"} {
+		file := filepath.Join(t.TempDir(), "access.log")
+		s := start(t, fmt.Sprintf("app: %s\ntrusted_proxies: [%s]\nlog: { access: { mode: all, file: %q } }\n", newBackend(t, "app").addr, trusted, file))
+		s.call(t, http.DefaultClient, "GET", "/", "", "X-Forwarded-For", "192.0.2.1, 203.0.113.7", "Connection", "close")
+		s.end()
+		if line, err := os.ReadFile(file); !strings.Contains(string(line), fmt.Sprintf(`"client":"127.0.0.1","ip":%q`, want)) {
+			t.Errorf("trusting %s: got %s, %v", trusted, line, err)
+		}
+	}
+}

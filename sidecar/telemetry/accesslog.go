@@ -21,7 +21,7 @@ type AccessOptions struct {
 	// failed requests are logged, and lines beyond [FailuresPerSecond] are summarized.
 	All    bool
 	Sample float64
-	Text   bool // Apache's format instead of JSON
+	Text   bool // lines of text instead of JSON
 
 	// File is the path of a file to append to; "-" stands for Stdout.
 	File   string

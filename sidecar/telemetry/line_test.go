@@ -32,7 +32,7 @@ func TestALineContainsAllFields(t *testing.T) {
 		line []byte
 		want string
 	}{
-		{"JSON", appendJSON(nil, full(), moment()), `{"time":"2026-01-02T03:04:05.006Z","client":"10.0.0.9","method":"GET","host":"shop:80","path":"/a?b=c","proto":"HTTP/1.1",` +
+		{"JSON", appendJSON(nil, full(), moment()), `{"time":"2026-01-02T03:04:05.006Z","client":"10.0.0.9","ip":"10.0.0.9","method":"GET","host":"shop:80","path":"/a?b=c","proto":"HTTP/1.1",` +
 			`"status":502,"bytes_in":20,"bytes_out":300,"ms":12.345,"route_ms":0.020,"connect_ms":1.000,"first_byte_ms":11.000,"cluster":"one","backend":"10.0.0.7:8080",` +
 			`"attempts":2,"rule":"route.js:7","script":"ab12","outcome":"default","end":"backend/wait","error":"http_response_incomplete","detail":"it ended \"early\"",` +
 			`"id":"00ff","trace":"0123456789abcdef0123456789abcdef"}`},
@@ -40,9 +40,9 @@ func TestALineContainsAllFields(t *testing.T) {
 			` cluster=one backend=10.0.0.7:8080 attempts=2 rule=route.js:7 script=ab12 outcome=default end=backend/wait error=http_response_incomplete detail="it ended \"early\""` +
 			` id=00ff trace=0123456789abcdef0123456789abcdef`},
 		{"JSON of a head that was not understood", appendJSON(nil, &summary.Request{Head: summary.Head{Client: "::1"}, Status: 400, By: summary.ByClient, Phase: summary.Reading}, moment()),
-			`{"time":"2026-01-02T03:04:05.006Z","client":"::1","status":400,"bytes_in":0,"bytes_out":0,"ms":0.000,"attempts":0,"end":"client/request"}`},
+			`{"time":"2026-01-02T03:04:05.006Z","client":"::1","ip":"::1","status":400,"bytes_in":0,"bytes_out":0,"ms":0.000,"attempts":0,"end":"client/request"}`},
 		{"JSON of a gRPC call", appendJSON(nil, &summary.Request{Head: summary.Head{Client: "::1"}, Status: 200, GRPC: "14"}, moment()),
-			`{"time":"2026-01-02T03:04:05.006Z","client":"::1","status":200,"grpc_status":14,"bytes_in":0,"bytes_out":0,"ms":0.000,"attempts":0,"end":"done"}`},
+			`{"time":"2026-01-02T03:04:05.006Z","client":"::1","ip":"::1","status":200,"grpc_status":14,"bytes_in":0,"bytes_out":0,"ms":0.000,"attempts":0,"end":"done"}`},
 		{"text of a gRPC call", appendText(nil, &summary.Request{Head: summary.Head{Client: "::1"}, Status: 200, GRPC: "14"}, moment()),
 			`::1 - - [02/Jan/2026:03:04:05.006 +0000] "" 200 0 host="" in=0 grpc_status=14 ms=0.000 attempts=0 end=done`},
 		{"text of a head that was not understood", appendText(nil, &summary.Request{Head: summary.Head{Client: "::1"}, Status: 400, By: summary.ByClient, Phase: summary.Reading}, moment()),
@@ -120,5 +120,15 @@ func expectOneLine(t *testing.T, line []byte) {
 	}
 	if i := strings.IndexFunc(body, unicode.IsControl); i >= 0 {
 		t.Errorf("%q has a control character at %d", line, i)
+	}
+}
+
+func TestATextLineNamesTheVisitorOnlyIfThatIsNotTheClient(t *testing.T) {
+	for ip, end := range map[string]string{"10.0.0.9": "abcdef\n", "203.0.113.7": " ip=203.0.113.7\n"} {
+		r := full()
+		r.IP = ip
+		if line := string(appendText(nil, r, moment())); !strings.HasPrefix(line, "10.0.0.9 ") || !strings.HasSuffix(line, end) {
+			t.Errorf("got %s", line)
+		}
 	}
 }
