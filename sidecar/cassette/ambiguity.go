@@ -110,7 +110,12 @@ func (c *Cassette) checkKeys(e *entry, a, b []redact.Named) {
 
 // warnOnce reports a problem of the request of an entry. The caller holds mu.
 func (c *Cassette) warnOnce(e *entry, problem string) {
-	if err := fmt.Errorf("%s: %s %s", c.options.File, e.summary.line(), problem); !c.warned[err.Error()] {
+	c.reportOnce(fmt.Errorf("%s: %s %s", c.options.File, c.rules.line(&e.summary), problem))
+}
+
+// reportOnce reports a problem unless it has done so before. The caller holds mu.
+func (c *Cassette) reportOnce(err error) {
+	if !c.warned[err.Error()] {
 		c.warned[err.Error()] = true
 		c.options.Warn(err)
 	}

@@ -104,7 +104,7 @@ func (c *Cassette) Len() int {
 func (c *Cassette) Unplayable() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return unplayable(c.options.File, c.saved.entries)
+	return c.rules.unplayable(c.options.File, c.saved.entries)
 }
 
 // Unsaved returns the number of recorded requests that could not be written, and the reason. They

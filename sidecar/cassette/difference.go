@@ -11,7 +11,8 @@ import (
 )
 
 // line returns method, path and query for messages.
-func (q *question) line() string {
+func (r *rules) line(q *question) string {
+	q = r.shownQuestion(q)
 	line := q.method + " " + q.path
 	if len(q.query) > 0 {
 		line += "?" + join(q.query)
@@ -100,7 +101,8 @@ func similarPath(a, b string) float64 {
 }
 
 // difference describes how a request differs from a recorded one.
-func (q *question) difference(from *question) string {
+func (r *rules) difference(q, from *question) string {
+	q, from = r.shownQuestion(q), r.shownQuestion(from)
 	var all []string
 	for _, part := range q.parts {
 		switch {

@@ -152,7 +152,7 @@ func flatten(target string, header []Field, body []byte) string {
 }
 
 // unplayable returns the error that names the entries that cannot be played; nil if there are none.
-func unplayable(file string, entries []*entry) error {
+func (r *rules) unplayable(file string, entries []*entry) error {
 	const most = 20
 	var all []string
 	for i, e := range entries {
@@ -161,7 +161,7 @@ func unplayable(file string, entries []*entry) error {
 		case e.key == "":
 			all = append(all, fmt.Sprintf("entry %d: %v", i+1, e.problem))
 		default:
-			all = append(all, fmt.Sprintf("entry %d (%s): %v", i+1, printable(e.summary.method+" "+e.summary.path), e.problem))
+			all = append(all, fmt.Sprintf("entry %d (%s): %v", i+1, printable(e.summary.method+" "+r.shown(e.summary.path)), e.problem))
 		}
 	}
 	count := len(all)

@@ -151,7 +151,7 @@ func (c *Cassette) checkForwardable(l *lookup) error {
 		return nil
 	}
 	return &UnknownError{fmt.Sprintf("%s was neither forwarded nor recorded in %s: it carries a placeholder from a played response, such as a login, in place of a credential; "+
-		"to record it, restart the app and run the test once with mode: record, also for the cassette of that response", l.asRecorded().line(), c.options.File)}
+		"to record it, restart the app and run the test once with mode: record, also for the cassette of that response", c.rules.line(l.asRecorded()), c.options.File)}
 }
 
 // carriesPlaceholder reports whether the service would get a placeholder. The caller holds mu.
@@ -190,14 +190,14 @@ func (r *Recording) Fallback() *Response {
 // unknown returns the error that names the closest recorded request. The caller holds mu.
 func (c *Cassette) unknown(l *lookup) error {
 	asked := l.asRecorded()
-	text := fmt.Sprintf("%s is not in the cassette %s", asked.line(), c.options.File)
+	text := fmt.Sprintf("%s is not in the cassette %s", c.rules.line(asked), c.options.File)
 	switch variants, closest := c.variantsFor(l), c.rules.closest(c.known(), asked); {
 	case len(variants) > 0:
 		text += "; " + c.rules.otherVariant(variants[0], l.request)
 	case closest != nil && closest.text == asked.text:
 		text += "; only a 304 for another If-None-Match or If-Modified-Since is recorded"
 	case closest != nil:
-		text += fmt.Sprintf("; the closest recorded request is %s: %s", closest.line(), asked.difference(closest))
+		text += fmt.Sprintf("; the closest recorded request is %s: %s", c.rules.line(closest), c.rules.difference(asked, closest))
 	case c.file == version{}:
 		text += ", which does not exist"
 	default:

@@ -31,6 +31,7 @@ type rules struct {
 	folder string     // of the file
 
 	variables map[string]string // see Options.Variables
+	secrets   *Secrets          // see Options.Secrets
 }
 
 // Parts returns the parts of a request that are compared by default.
@@ -40,7 +41,8 @@ func Parts() []string { return []string{"method", "path", "query", "body"} }
 const HeaderPart = "header:"
 
 func newRules(o Options) rules {
-	r := rules{vault: &cmp.Or(o.Secrets, new(Secrets)).vault, parts: o.Match, pauses: o.Pauses, origin: o.Origin, folder: filepath.Dir(o.File), variables: o.Variables}
+	secrets := cmp.Or(o.Secrets, new(Secrets))
+	r := rules{secrets: secrets, vault: &secrets.vault, parts: o.Match, pauses: o.Pauses, origin: o.Origin, folder: filepath.Dir(o.File), variables: o.Variables}
 	var ignored []string
 	for _, item := range o.Ignore {
 		if strings.HasPrefix(item, "/") {

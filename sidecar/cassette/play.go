@@ -18,7 +18,7 @@ func (c *Cassette) play(e *entry, to *Request) (*Response, error) {
 	r, err := c.rules.response(e, to)
 	if err != nil {
 		return nil, fmt.Errorf("the cassette %s has a response that cannot be sent for %s: %w; repair the entry, or remove it and record it again",
-			c.options.File, e.summary.line(), err)
+			c.options.File, c.rules.line(&e.summary), err)
 	}
 	return r, nil
 }

@@ -92,6 +92,7 @@ func (r *Recording) End(trailer []Field) error {
 		r.warn(e, fmt.Sprintf("was answered with %d after its client had left, as after a timeout; the cassette will answer it at once, "+
 			"so use `outrider override CLUSTER --hang` to test a timeout", r.response.Status))
 	}
+	c.warnOfDeclared(e)
 	r.kept = true
 	return c.add(e, r.lookup())
 }

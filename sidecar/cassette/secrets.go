@@ -13,9 +13,10 @@ import (
 type Secrets struct {
 	vault redact.Vault
 
-	mu     sync.Mutex // guards the fields below
-	listed []string   // the names that any of the cassettes redacts
-	names  redact.Names
+	mu       sync.Mutex // guards the fields below
+	listed   []string   // the names that any of the cassettes redacts
+	names    redact.Names
+	declared []declared // replaced whole
 }
 
 // Add adds a value. One of fewer than six bytes has no effect.

@@ -52,7 +52,7 @@ func (r *rules) otherVariant(e *entry, request *Request) string {
 	for _, f := range r.differing(e, request) {
 		if isDecisive(f) {
 			return fmt.Sprintf("the response varies by %s, which is %q, recorded %q; if that does not matter, add it to ignore",
-				printable(f.Name), shorten(r.comparedValue(request, f.Name)), shorten(f.Value))
+				printable(f.Name), shorten(r.shown(r.comparedValue(request, f.Name))), shorten(r.shown(f.Value)))
 		}
 	}
 	return ""

@@ -47,7 +47,7 @@ func (c *Cassette) refresh() {
 	}
 	if err := c.read(); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		c.warn(fmt.Errorf("%w; the previous contents stay in use", err))
-	} else if err := unplayable(c.options.File, c.saved.entries); err != nil {
+	} else if err := c.rules.unplayable(c.options.File, c.saved.entries); err != nil {
 		c.warn(err)
 	}
 }

@@ -24,6 +24,13 @@ type cassettes struct {
 // Secrets returns what the cassettes keep out of their files.
 func (r *Registry) Secrets() *cassette.Secrets { return &r.cassettes.secrets }
 
+// declareSecrets keeps the values of script.secrets out of the messages of cassettes.
+func declareSecrets(to *cassette.Secrets, c *config.Config) {
+	for _, name := range c.Script.Secrets {
+		to.Declare(name, c.Script.EnvValues[name])
+	}
+}
+
 // openCassette opens the cassette of a cluster whose configuration has changed; before is the
 // earlier one.
 func (r *Registry) openCassette(u *Cluster, before config.Cluster) error {
@@ -159,7 +166,10 @@ func InspectCassettes(c *config.Config) (warnings []string, err error) {
 		if of.Cassette.File == "" {
 			continue
 		}
-		opened, err := cassette.Open(cassetteOptions(of))
+		o := cassetteOptions(of)
+		o.Secrets = new(cassette.Secrets)
+		declareSecrets(o.Secrets, c)
+		opened, err := cassette.Open(o)
 		if err != nil {
 			return nil, fmt.Errorf("cluster %s: %w", of.Name, err)
 		}

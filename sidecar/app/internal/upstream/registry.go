@@ -154,6 +154,7 @@ type Cluster struct {
 
 // Prepare creates the clusters of c. It reuses the current ones that have the same name.
 func (r *Registry) Prepare(c *config.Config) (*Set, error) {
+	declareSecrets(&r.cassettes.secrets, c)
 	before := r.Current()
 	next := &Set{ByName: make(map[string]*Cluster), Names: c.ClusterNames()}
 	for _, cc := range c.Clusters {

@@ -15,14 +15,17 @@ func (f Filter) Member(name, value string) string {
 	return f.value(of, value)
 }
 
+// Substitute replaces each spelling of the vault's values in a text.
+func (v *Vault) Substitute(text, with string) string {
+	return v.replaceAll(text, v.listedSpellings(), func(_, _ string) string { return with })
+}
+
 type hider struct{ vault *Vault }
 
 func (hider) named(string, bool) string { return mask }
 
 func (hider) token(string, bool) string { return mask }
 
-func (h hider) search(text string, _ bool) string {
-	return h.vault.replaceAll(text, h.vault.listedSpellings(), func(_, _ string) string { return mask })
-}
+func (h hider) search(text string, _ bool) string { return h.vault.Substitute(text, mask) }
 
 func (h hider) spanning(text, _ string) string { return h.search(text, false) }
