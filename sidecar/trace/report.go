@@ -1,7 +1,9 @@
 package trace
 
 import (
+	"errors"
 	"fmt"
+	"net/url"
 	"strings"
 
 	"github.com/go-logr/logr"
@@ -31,6 +33,9 @@ func (s sink) Info(_ int, message string, values ...any) {
 func (s sink) Error(err error, message string, values ...any) {
 	if strings.Contains(message, "header") {
 		values = nil // credentials
+	}
+	if invalid, ok := errors.AsType[*url.Error](err); ok {
+		err, values = fmt.Errorf("%q is not a valid URL", withoutCredentials(invalid.URL)), nil
 	}
 	s(fmt.Errorf("%s: %w%s", message, err, describe(values)))
 }

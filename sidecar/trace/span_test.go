@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"go.opentelemetry.io/otel/codes"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
@@ -139,6 +141,58 @@ func TestAddressesAreSplitIntoHostAndPort(t *testing.T) {
 		got := attributesOf(&tracetest.SpanStub{Attributes: address("server", row.hostPort, row.scheme)})
 		if !maps.Equal(got, row.want) {
 			t.Errorf("%q: %v, want %v", row.hostPort, got, row.want)
+		}
+	}
+}
+
+func FuzzEveryValueCanBeExported(f *testing.F) {
+	for _, text := range []string{"caf\xe9", strings.Repeat("€", maxValue), strings.Repeat("a\xff", maxValue/2)} {
+		f.Add(text)
+	}
+	state := "a=1"
+	for i := range 31 {
+		state += fmt.Sprintf(",k%d=%s", i, strings.Repeat("v", 250))
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		for _, s := range record(t, func(tracer *Tracer) {
+			s, b := tracer.Begin(text, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01", state), []byte(text)
+			s.BeginAttempt(summary.Attempt{Backend: summary.Backend{Name: text}, Target: text})
+			s.End(&summary.Request{Head: summary.Head{Host: b, Path: b, Query: b, ID: b}, Rule: text, Err: errors.New(text)}, text, text)
+		}) {
+			values := attributesOf(&s)
+			values["name"], values["status"], values["state"] = s.Name, s.Status.Description, s.SpanContext.TraceState().String()
+			for key, value := range values {
+				if !utf8.ValidString(value) || len(value) > maxValue || key == "state" && !strings.HasPrefix(value, "a=1,") {
+					t.Errorf("%s has %d bytes: %.40q", key, len(value), value)
+				}
+			}
+		}
+	})
+}
+
+func TestKeysAndTokensInAQueryAreHiddenBeforeItIsCut(t *testing.T) {
+	filler := "a=" + strings.Repeat("-", maxValue-30)
+	for query, shown := range map[string]string{
+		"key=theme&appid=" + strings.Repeat("5e", 16):                 "key=theme&appid=REDACTED",
+		filler + "&hint=eyJhbGciOiJub25lIn0.eyJzdWIiOiJ4In0.c2lnbmVk": filler + "&hint=REDACTED",
+	} {
+		spans := record(t, func(tracer *Tracer) {
+			tracer.Begin("GET", "", "").End(&summary.Request{Head: summary.Head{Query: []byte(query)}}, "", "")
+		})
+		want(t, &spans[0], map[string]string{"url.query": shown})
+	}
+}
+
+func TestOnlyAServerErrorOfGRPCMarksItsSpans(t *testing.T) {
+	for status, kind := range map[string]string{"0": "", "5": "", "14": "UNAVAILABLE"} {
+		for _, s := range record(t, func(tracer *Tracer) {
+			s := tracer.Begin("POST", "", "")
+			s.BeginAttempt(summary.Attempt{})
+			s.End(&summary.Request{Status: 200, GRPC: status}, "", "")
+		}) {
+			if want(t, &s, map[string]string{"error.type": kind}); (s.Status.Code == codes.Error) != (kind != "") {
+				t.Errorf("status %s gives %v", status, s.Status)
+			}
 		}
 	}
 }

@@ -1,0 +1,63 @@
+package trace
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+const defaultSampler = "parentbased_always_on"
+
+// samplerFrom describes the sampler that the SDK takes from the variables. If that does not know the one that they
+// name, it takes the default, and the error says so.
+func samplerFrom(env func(string) string) (string, error) {
+	name := cmp.Or(strings.ToLower(strings.TrimSpace(env("OTEL_TRACES_SAMPLER"))), defaultSampler)
+	switch strings.TrimPrefix(name, "parentbased_") {
+	case "always_on", "always_off":
+		return name, nil
+	case "traceidratio":
+		ratio, err := strconv.ParseFloat(strings.TrimSpace(env("OTEL_TRACES_SAMPLER_ARG")), 64)
+		if err != nil || ratio < 0 || ratio > 1 {
+			ratio = 1
+		}
+		return fmt.Sprint(name, " ", ratio), nil
+	}
+	return defaultSampler, fmt.Errorf("OTEL_TRACES_SAMPLER is %q, which the sidecar does not support", name)
+}
+
+// checkPropagators returns an error if the variables name a format of trace headers that the sidecar does not read.
+// Baggage passes like any other header.
+func checkPropagators(env func(string) string) error {
+	list := env("OTEL_PROPAGATORS")
+	if slices.ContainsFunc(namesIn(list), func(name string) bool { return name != "tracecontext" && name != "baggage" }) {
+		return fmt.Errorf("OTEL_PROPAGATORS is %q, but the sidecar uses only tracecontext: its spans join only traces that have a traceparent", list)
+	}
+	return nil
+}
+
+// namesIn returns the items of a list, in lower case.
+func namesIn(list string) []string {
+	return strings.FieldsFunc(strings.ToLower(list), func(r rune) bool { return r == ',' || r == ' ' })
+}
+
+// collectorsFrom returns the hosts to which an app with these variables exports, as plainHost writes them.
+func collectorsFrom(env func(string) string) (hosts []string) {
+	for _, signal := range []string{"", "TRACES_", "METRICS_", "LOGS_"} {
+		endpoint := env("OTEL_EXPORTER_OTLP_" + signal + "ENDPOINT")
+		if u, err := url.Parse(endpoint); err == nil && u.Host != "" {
+			endpoint = u.Host
+		}
+		if endpoint != "" {
+			hosts = append(hosts, plainHost(endpoint))
+		}
+	}
+	return hosts
+}
+
+// plainHost returns a host in lower case, with its port unless that is a default one.
+func plainHost(host string) string {
+	return strings.ToLower(strings.TrimSuffix(strings.TrimSuffix(host, ":80"), ":443"))
+}

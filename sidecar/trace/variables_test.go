@@ -1,0 +1,88 @@
+package trace
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"strings"
+	"testing"
+
+	sdk "go.opentelemetry.io/otel/sdk/trace"
+
+	"outrider/sidecar/summary"
+)
+
+// openWith opens a tracer with variables whose names lack OTEL_. It also returns all that a log would show.
+func openWith(t *testing.T, shared bool, variables string) (tracer *Tracer, log string) {
+	t.Helper()
+	for pair := range strings.FieldsSeq("EXPORTER_OTLP_ENDPOINT=http://127.0.0.1:1 " + variables) {
+		name, value, _ := strings.Cut(pair, "=")
+		t.Setenv("OTEL_"+name, value)
+	}
+	var lines strings.Builder
+	tracer, err := Open(t.Context(), Options{Version: "1.2.3", Env: os.Getenv, Shared: shared, Report: func(err error) { fmt.Fprintln(&lines, err) }})
+	if err != nil {
+		return nil, err.Error()
+	}
+	t.Cleanup(tracer.Close)
+	return tracer, lines.String() + fmt.Sprintln(tracer.Describe())
+}
+
+func TestTheLogSaysWhatBecomesOfTheVariables(t *testing.T) {
+	for _, row := range []struct {
+		variables      string
+		shared, traces bool
+		log            string
+	}{
+		{"TRACES_EXPORTER=OTLP EXPORTER_OTLP_PROTOCOL=GRPC", true, true, "http://127.0.0.1:1 parentbased_always_on"},
+		{"TRACES_SAMPLER=TraceIdRatio TRACES_SAMPLER_ARG=0.01", true, true, "traceidratio 0.01"},
+		{"TRACES_SAMPLER=traceidratio TRACES_SAMPLER_ARG=5%", true, true, "traceidratio 1\n"},
+		{"TRACES_SAMPLER=xray", true, false, "left to the app"},
+		{"TRACES_SAMPLER=xray", false, true, "parentbased_always_on"},
+		{"PROPAGATORS=b3", true, true, "only tracecontext"},
+		{"BSP_MAX_QUEUE_SIZE=-1", false, true, "2048 is used"},
+		{"BSP_MAX_EXPORT_BATCH_SIZE=-1", false, true, "512 is used"},
+		{"BSP_SCHEDULE_DELAY=0", false, true, "OTEL_BSP_SCHEDULE_DELAY"},
+		{"EXPORTER_OTLP_ENDPOINT=http://ann:sesame/@127.0.0.1:1", false, false, "http://REDACTED@127.0.0.1:1"},
+		{"EXPORTER_OTLP_ENDPOINT=http://ann:sesame@127.0.0.1:1?key=sesame", false, true, "http://REDACTED@127.0.0.1:1"},
+		{"EXPORTER_OTLP_ENDPOINT=http://ann:sesame/@a EXPORTER_OTLP_TRACES_ENDPOINT=http://127.0.0.1:1", false, true, "not a valid URL"},
+	} {
+		t.Run(row.variables, func(t *testing.T) {
+			tracer, log := openWith(t, row.shared, row.variables)
+			if (tracer != nil) != row.traces || !strings.Contains(log, row.log) || strings.Contains(log, "sesame") {
+				t.Errorf("traces: %v; log: %s", tracer != nil, log)
+			}
+		})
+	}
+}
+
+func TestTheSidecarsVersionDoesNotPassForTheApps(t *testing.T) {
+	for shared, want := range map[bool]string{false: "1.2.3", true: ""} {
+		tracer, _ := openWith(t, shared, "SERVICE_NAME=shop")
+		got, _ := tracer.Begin("GET", "", "").span.(sdk.ReadOnlySpan).Resource().Set().Value("service.version")
+		if got.AsString() != want {
+			t.Errorf("shared: %v; the version is %q", shared, got.AsString())
+		}
+	}
+}
+
+func TestInsecureFalseMeansTLSForAnAddress(t *testing.T) {
+	const handshake = 22
+	for _, protocol := range []string{"grpc", "http/protobuf"} {
+		ln, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		tracer, _ := openWith(t, false, fmt.Sprint("BSP_SCHEDULE_DELAY=1 EXPORTER_OTLP_INSECURE=False EXPORTER_OTLP_PROTOCOL=", protocol, " EXPORTER_OTLP_ENDPOINT=", ln.Addr()))
+		tracer.Begin("GET", "", "").End(new(summary.Request), "", "")
+		conn, err := ln.Accept()
+		if err != nil {
+			t.Fatal(err)
+		}
+		var first [1]byte
+		if _, err := conn.Read(first[:]); err != nil || first[0] != handshake {
+			t.Errorf("%s begins with %q, %v", protocol, first, err)
+		}
+		_, _ = conn.Close(), ln.Close()
+	}
+}
