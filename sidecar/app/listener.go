@@ -72,7 +72,7 @@ func (e *listeners) listenerAt(address string, next *listeners) *listener {
 // listenerSettings returns the settings that the proxy applies to a listener's listener.
 func (a *App) listenerSettings(l *listener, r *routing.Route, cs *upstream.Set) proxy.ListenerSettings {
 	t := proxy.ListenerSettings{Name: l.Name, Forwarded: forwarded(l.Forwarded), Router: r.Router, ProxyProtocol: l.ProxyProtocol, TCP: l.TCP, Call: l.Call}
-	t.Compress, t.MaxBody, t.LoopbackOnly = l.Compress, l.MaxBody, l.closesOtherHosts()
+	t.Compress, t.MaxBody, t.LoopbackOnly, t.FromApp = l.Compress, l.MaxBody, l.closesOtherHosts(), l.FromApp
 	if l.credentials != nil {
 		t.TLS = l.credentials.Current
 	}

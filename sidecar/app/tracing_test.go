@@ -280,3 +280,35 @@ func TestTheAccessLogAndTheExplanationHaveTheTraceID(t *testing.T) {
 		t.Errorf("the access log has %s, %v, and no %s", lines, err, of[:32])
 	}
 }
+
+func TestTheAppsCallsAreNoServerSpansAndItsExportsHaveNone(t *testing.T) {
+	to := newReceiver(t)
+	s, flush := traced(t, to.URL, fmt.Sprintf("listen: [{ address: '127.0.0.1:0', from_app: true }]\nclusters: { one: { backends: %s } }\n", list(newBackend(t, "far"))), nil)
+	for _, host := range []string{"stock", to.Listener.Addr().String()} {
+		w := dial(t, s)
+		fmt.Fprintf(w.conn, "GET / HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n", host)
+		if a := w.read("GET"); a.body != "far" {
+			t.Fatalf("got %+v", a)
+		}
+	}
+	s.end()
+	flush()
+	calls := slices.DeleteFunc(to.of(otlp.Span_SPAN_KIND_INTERNAL), func(s *otlp.Span) bool { return s.Name != "GET" })
+	if len(calls) != 1 || text(calls[0], "server.address") != "stock" || to.of(otlp.Span_SPAN_KIND_SERVER) != nil {
+		t.Errorf("got the calls %v, and the requests %v", calls, to.of(otlp.Span_SPAN_KIND_SERVER))
+	}
+}
+
+func TestASubrequestHasTheTracestateOfItsTrace(t *testing.T) {
+	t.Parallel()
+	far := newBackend(t, "far")
+	far.does(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, r.Header["Tracestate"]) })
+	s := startScript(t, `function route(req, ctx) {
+  return { respond: { status: 200, body: ctx.ask('one', { headers: req.path === '/own' ? { traceparent: 'own' } : {} }).text } };
+}`, fmt.Sprintf("clusters: { one: { backends: %s } }\n", list(far)))
+	for _, row := range [][3]string{{"/", parent, "[vendor=1]"}, {"/", "invalid", "[]"}, {"/own", parent, "[]"}} {
+		if _, got := s.call(t, http.DefaultClient, "GET", row[0], "", "traceparent", row[1], "tracestate", "vendor=1"); got != row[2] {
+			t.Errorf("%q: got %s", row, got)
+		}
+	}
+}

@@ -48,6 +48,9 @@ type ListenerSettings struct {
 	Service *Service
 	// Call marks a listener on which the app calls another service; see maxSidecars.
 	Call bool
+	// FromApp says that the requests are calls of the sidecar's own app; see Settings.TraceCall.
+	FromApp bool
+
 	// ClosesLast keeps the listener and its connections open during a shutdown until the other
 	// listeners have no clients: the app needs it to finish their requests.
 	ClosesLast bool
