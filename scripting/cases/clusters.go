@@ -17,6 +17,7 @@ type Cluster struct {
 	Backends []string // host:port, as written in the configuration
 
 	TriesWhenDown bool // on_all_down is try, so a backend that fails its checks may still answer
+	IsFolder      bool // it serves only files, so its 304 lacks no header
 }
 
 // SimulatedClusters are clusters with simulated health: every backend is usable until

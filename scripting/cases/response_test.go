@@ -34,3 +34,11 @@ func TestAppendAloneStartsNoListOfCachingRulesInA304(t *testing.T) {
 		}
 	}
 }
+
+func TestAFolders304GetsWhatIsAppended(t *testing.T) {
+	s := subject("function route() { return { cluster: 'one', responseEdits: { append: { Vary: 'A' } } }; }")
+	s.Clusters[0].IsFolder = true
+	if err := run(t, s, "- { request: GET /, answer: 304, expect: { clientHeaders: { Vary: A } } }\n").Err(); err != nil {
+		t.Error(err)
+	}
+}

@@ -206,7 +206,7 @@ func (r *runner) row(row *Row) error {
 	used, _ = row.reacted(used)
 	failures := checks(row.Expect.check(fresh))
 	if len(failures) == 0 {
-		failures.headers("clientHeaders", row.Expect.ClientHeaders, row.clientHeaders(&fresh, status))
+		failures.headers("clientHeaders", row.Expect.ClientHeaders, row.clientHeaders(&fresh, status, r.subject.Clusters))
 	}
 	if result.Failures = failures; len(failures) == 0 {
 		result.Failures = compare(fresh, used)
@@ -229,13 +229,18 @@ func (row *Row) reacted(d scripting.Decision) (last scripting.Decision, status i
 }
 
 // clientHeaders returns the headers of the response that the client gets.
-func (row *Row) clientHeaders(d *scripting.Decision, status int) [][2]string {
+func (row *Row) clientHeaders(d *scripting.Decision, status int, clusters []Cluster) [][2]string {
 	if d.Respond != nil {
 		return d.EditResponse(d.Respond.Status, d.Respond.Header, row.request.authority)
 	}
 	var header [][2]string
 	for _, f := range row.BackendHeaders {
 		header = append(header, [2]string{f.Name, f.Value})
+	}
+	isItsFolder := func(c Cluster) bool { return c.Name == d.Cluster && c.IsFolder }
+	if status == http.StatusNotModified && !slices.ContainsFunc(clusters, isItsFolder) {
+		fixed := scripting.Decision{ResponseHeaders: d.ResponseHeaders}
+		return d.ResponseEdits.ApplyToNotModified(status, fixed.EditResponse(status, header, ""), row.request.authority)
 	}
 	return d.EditResponse(status, header, row.request.authority)
 }

@@ -2,7 +2,6 @@ package decision
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"strings"
 )
@@ -158,9 +157,6 @@ func (d *Decision) EditResponse(status int, header [][2]string, host string) [][
 	edited := fields(slices.Clone(header))
 	for _, e := range d.ResponseHeaders {
 		edited = edited.set(e.Name, e.Values)
-	}
-	if status == http.StatusNotModified && d.Respond == nil {
-		return d.ResponseEdits.ApplyToNotModified(status, edited, host)
 	}
 	return d.ResponseEdits.Apply(status, edited, host)
 }

@@ -54,7 +54,7 @@ func (v *clusterView) Load(name string) scripting.ClusterLoad {
 func ClustersOf(c *config.Config) []cases.Cluster {
 	var all []cases.Cluster
 	for _, cl := range c.Clusters {
-		made := cases.Cluster{Name: cl.Name, TriesWhenDown: cl.OnAllDown == config.OnAllDownTry}
+		made := cases.Cluster{Name: cl.Name, TriesWhenDown: cl.OnAllDown == config.OnAllDownTry, IsFolder: cl.Folder != "" && cl.PHP == nil}
 		for _, b := range cl.Backends {
 			made.Backends = append(made.Backends, b.Address())
 		}
