@@ -248,7 +248,7 @@ func (x *forwarding) appendResponseHead(dst []byte, f http1.Framing) []byte {
 	dst = appendEdits(dst, edits)
 	if final {
 		dst = x.editFields(dst, start, x.resp.Status)
-		dst = x.appendDebugHeaders(x.markProvisional(dst, start), start, x.resp.Status)
+		dst = x.appendDebugHeaders(x.limitCaching(dst, start), start, x.resp.Status)
 	}
 	if f.Kind == http1.Chunked {
 		dst = appendTrailerField(dst, &x.resp.Head, buf)

@@ -35,8 +35,8 @@ func repeatCheck(t *testing.T, sc *sidecar, request string) (proxy.KeptResponse,
 }
 
 func TestAKeptResponseIsWholeAndHasNoCookie(t *testing.T) {
-	const fields = "Content-Type: text/fine\r\nContent-Encoding: br\r\nLocation: /new\r\nCache-Control: no-store\r\nVary: Accept\r\n"
-	const head = "HTTP/1.1 302 Found\r\nSet-Cookie: id=secret\r\nX-Token: secret\r\n" + fields
+	const fields = "Content-Type: text/fine\r\nContent-Encoding: br\r\nLocation: /new\r\nVary: Accept\r\n"
+	const head = "HTTP/1.1 302 Found\r\nSet-Cookie: id=secret\r\nX-Token: secret\r\nCache-Control: no-store\r\n" + fields
 	for name, c := range map[string]struct{ request, response, body string }{
 		"with a length": {getRoot, head + lengthOf("fine"), "fine"},
 		"in chunks":     {getRoot, head + "Transfer-Encoding: chunked\r\n\r\n4\r\nfine\r\n0\r\n\r\n", "fine"},
@@ -58,6 +58,9 @@ func TestAKeptResponseIsWholeAndHasNoCookie(t *testing.T) {
 				got := client.head()
 				if !strings.Contains(got, " 302 ") || !strings.Contains(got, fields) || !strings.Contains(got, "Content-Length: 4") || strings.Contains(got, "secret") {
 					t.Errorf("got %q", got)
+				}
+				if !strings.Contains(got, "Cache-Control: no-store, private\r\n") {
+					t.Errorf("a cache may store %q", got)
 				}
 				if client.expect(c.body); len(app.requests()) != 1 {
 					t.Errorf("the app got %q", app.got())
