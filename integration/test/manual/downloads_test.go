@@ -17,6 +17,7 @@ func TestTheRecipeForDownloadsServesOnlyWhatTheAppNames(t *testing.T) {
 		w.Header()["Set-Cookie"] = []string{"method=" + r.Method, "b=2"}
 		w.Header().Set("Content-Security-Policy", "sandbox")
 		if r.Header.Get("Cookie") != "user=ann" {
+			w.Header().Set("Cache-Control", "max-age=300")
 			http.Redirect(w, r, "/login", http.StatusFound)
 		} else if file := r.FormValue("file"); file != "" {
 			w.Header().Set("X-Accel-Redirect", file)
@@ -48,7 +49,7 @@ func TestTheRecipeForDownloadsServesOnlyWhatTheAppNames(t *testing.T) {
 		})
 	}
 	want(link(file), headers{"Cookie": "user=ann", "Range": "bytes=3-"}, 206, headers{"Content-Length": "2"})
-	want(link(file), headers{"X-Accel-Redirect": file}, 302, headers{"Location": "/login", "Set-Cookie": "method=GET"})
+	want(link(file), headers{"X-Accel-Redirect": file}, 302, headers{"Location": "/login", "Set-Cookie": "method=GET", "Cache-Control": "max-age=300, private"})
 	want(origin+file, ann, 200, headers{"Content-Length": "0"})
 	run(t, s.folder, nil, "mkdir", "protected/~ann", "protected/bob")
 	s.put("protected/~ann/%2e", "1234")
