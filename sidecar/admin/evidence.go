@@ -24,6 +24,8 @@ type Evidence struct {
 	// LostChecks has an entry for each kind of successful health check, if some are missing. They have
 	// no id and no content, and began before At.
 	LostChecks []SeenRequest
+	// LastSent says when a client of a TCP listener has last sent bytes to each cluster.
+	LastSent map[string]time.Time
 
 	Clusters []string       // of the configuration; nil if they are not known
 	Unlisted map[string]int // requests in progress that InProgress lacks, by cluster; "": it is not known

@@ -32,7 +32,7 @@ type Recorder interface {
 
 // RequestsStatus is the response to GET /requests.
 type RequestsStatus struct {
-	Requests []TappedRequest `json:"requests"`         // finished requests that match, oldest first
+	Requests []TappedRequest `json:"requests"`         // finished requests that match, oldest first; then the open connections of an assertion on the method TCP
 	Error    string          `json:"error,omitempty"`  // their number is not the expected one
 	Others   []TappedRequest `json:"others,omitempty"` // with an error: the last ones that do not match
 
@@ -40,6 +40,8 @@ type RequestsStatus struct {
 	InProgress []PendingRequest `json:"in_progress,omitempty"` // that match so far; only where overrides are allowed
 	Incomplete string           `json:"incomplete,omitempty"`  // why more requests may match than are listed
 	Warning    string           `json:"warning,omitempty"`     // the app's calls to the cluster may bypass the sidecar
+
+	Now time.Time `json:"now,omitzero"` // the sidecar's time, which a later call can give as since
 }
 
 // ClosestRequest is a request that almost matches an assertion.

@@ -10,6 +10,7 @@ import (
 // called on any goroutine, and must not block.
 type Capture interface {
 	// Body receives the next piece of the request body, which is valid during the call. See MaxCaptured.
+	// A connection of a TCP listener has an empty body. After that, each empty piece says that its client has sent bytes.
 	Body(piece []byte, last bool)
 	// Routed receives the cluster of each decision; "" if it has none.
 	Routed(cluster string)
@@ -36,6 +37,13 @@ func (x *routed) trackDecision() {
 		name = c.Name()
 	}
 	x.tracker.Routed(name)
+}
+
+// trackInput reports that bytes have arrived, if they are those of a TCP listener's client.
+func (d *direction) trackInput() {
+	if d.tracker != nil {
+		d.tracker.Body(nil, false)
+	}
 }
 
 // nextBody returns the next piece of the body that has arrived, and its size with framing.

@@ -95,6 +95,7 @@ func (l *delayLine) take() {
 	if i := l.injected.Load(); i != nil && i.longestDelay() > 0 {
 		l.x.server.counts.injections.delay.Add(1)
 	}
+	l.trackInput()
 	piece.data = bytes.Clone(input)
 	l.pieces, l.size = append(l.pieces, piece), l.size+piece.reserved
 	l.from.Advance(len(input))

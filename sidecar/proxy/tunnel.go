@@ -42,6 +42,7 @@ type direction struct {
 	from, to *stream.Conn
 	passed   *int64         // bytes, in the summary
 	counter  *atomic.Uint64 // of the backend, if the tunnel is that of a TCP listener; else nil
+	tracker  Capture        // of such a tunnel, in the direction from its client; else nil
 }
 
 const (
@@ -93,6 +94,7 @@ func (x *exchange) startTunnel() {
 	if x.summary.TCP {
 		counters := x.up.backend.Counters()
 		t.upward.counter, t.downward.counter = &counters.TCPSent, &counters.TCPReceived
+		t.upward.tracker = x.tracker
 	}
 	if x.summary.Status != http.StatusSwitchingProtocols {
 		client.KeepAlive()
@@ -126,6 +128,7 @@ func (d *direction) Target() *stream.Conn {
 // Relayed implements stream.Relay.
 func (d *direction) Relayed(n int, err error) {
 	d.touch()
+	d.trackInput()
 	_ = d.wrote(n, err) // the task meets the error again
 }
 
@@ -194,6 +197,9 @@ func (d *direction) forward() error {
 // flush writes the buffer of the source.
 func (d *direction) flush() error {
 	b := d.from.Bytes()
+	if len(b) > 0 {
+		d.trackInput()
+	}
 	if err := d.write(b); err != nil {
 		return err
 	}
@@ -258,6 +264,7 @@ func (d *direction) forwardPiece(pipe *stream.Pipe) (n int, err error) {
 		return n, d.flush()
 	}
 	d.touch()
+	d.trackInput()
 	return n, d.wrote(n, d.to.WritePipe(pipe))
 }
 

@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -21,7 +22,7 @@ type boundary struct {
 // request is in exactly one of the lists.
 func (t *Requests) Evidence(after uint64) admin.Evidence {
 	v, inProgress := t.viewWithTrackers()
-	e := admin.Evidence{Last: v.last, Cleared: v.start.cleared, Lost: v.start.lost, InProgress: inProgress}
+	e := admin.Evidence{Last: v.last, Cleared: v.start.cleared, Lost: v.start.lost, InProgress: inProgress, LastSent: t.trackers.sendTimes()}
 	lost, checksLost := v.visit(after, func(f *requestRecord) { e.Finished = append(e.Finished, t.seen(f)) })
 	if !lost.IsZero() {
 		e.Lost = lost
@@ -46,6 +47,12 @@ func (t *Requests) viewWithTrackers() (v snapshot, inProgress []admin.SeenReques
 		inProgress = append(inProgress, c.seen())
 	}
 	return t.snapshot, inProgress
+}
+
+func (cs *trackers) sendTimes() map[string]time.Time {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	return maps.Clone(cs.lastSent)
 }
 
 // seen returns a recorded request. The caller holds its lock.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"outrider/sidecar/admin"
 	"outrider/sidecar/internal/match"
@@ -28,6 +29,8 @@ type trackers struct {
 	open map[*tracker]struct{}
 	kept list.List // of the trackers that have their content, oldest first
 	size int       // of that content
+
+	lastSent map[string]time.Time // see admin.Evidence.LastSent
 }
 
 // A tracker holds what assertions know of a request besides its summary. It implements proxy.Capture.
@@ -35,6 +38,7 @@ type tracker struct {
 	all      *trackers
 	head     admin.TappedRequest
 	sentPath string
+	isTCP    bool
 	clusters []string
 	content  match.Content // its body is only appended to, so a copy stays valid
 	size     int
@@ -53,7 +57,7 @@ func (t *Requests) Capture(r *proxy.Request) proxy.Capture {
 	if to := r.Destination(); to.Form != 0 {
 		head.Host = to.String()
 	}
-	return t.trackers.begin(&tracker{head: head, sentPath: path, content: match.Content{Query: query, Cut: errBodyUnread, Header: func(name string) (string, bool) {
+	return t.trackers.begin(&tracker{head: head, sentPath: path, isTCP: r.IsTCP(), content: match.Content{Query: query, Cut: errBodyUnread, Header: func(name string) (string, bool) {
 		value, present := header[strings.ToLower(name)]
 		return value, present
 	}}}, size)
@@ -64,7 +68,7 @@ func (cs *trackers) begin(c *tracker, size int) *tracker {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	if cs.open == nil {
-		cs.open = make(map[*tracker]struct{})
+		cs.open, cs.lastSent = make(map[*tracker]struct{}), make(map[string]time.Time)
 	}
 	cs.open[c] = struct{}{}
 	c.all, c.place = cs, cs.kept.PushBack(c)
@@ -76,6 +80,9 @@ func (cs *trackers) begin(c *tracker, size int) *tracker {
 func (c *tracker) Body(piece []byte, last bool) {
 	c.all.mu.Lock()
 	defer c.all.mu.Unlock()
+	if c.isTCP && !last {
+		c.all.lastSent[c.head.Cluster] = time.Now()
+	}
 	if !errors.Is(c.content.Cut, errBodyUnread) {
 		return
 	}
