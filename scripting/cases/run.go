@@ -87,7 +87,7 @@ func (r *runner) close() {
 
 func (r *runner) file(ctx context.Context, file string) error {
 	r.report.Files = append(r.report.Files, file)
-	switch filepath.Ext(file) {
+	switch strings.ToLower(filepath.Ext(file)) {
 	case ".yaml", ".yml":
 		return r.table(ctx, file)
 	case ".js", ".mjs", ".ts", ".mts":

@@ -117,6 +117,7 @@ func checkKept(file string, s compose.Sidecar) error {
 	if err != nil {
 		return err
 	}
+	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")) // as yamltext.Parse does
 	var kept struct{ Service map[string]any }
 	_ = yaml.Unmarshal(text, &kept) // validate reports the faults of the file
 	const orMove = "or move the file away to get a new one"

@@ -98,7 +98,7 @@ func (t *testRun) table(c *config.Config) (string, error) {
 		return "", errors.New("there is no script to test: set script.file in the configuration, or pass --script")
 	}
 	for _, file := range slices.Concat(t.files, c.Script.Tests, cases.TestNames(c.Script.File)) {
-		if ext := filepath.Ext(file); ext == ".yaml" || ext == ".yml" {
+		if ext := strings.ToLower(filepath.Ext(file)); ext == ".yaml" || ext == ".yml" {
 			return file, nil
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
+	"outrider/sidecar/internal/charset"
 )
 
 // adminToken provides the tokens of the running sidecar's admin listener.
@@ -157,7 +158,7 @@ func configuredToken(path string) (string, error) {
 	if err != nil { // rare: loading the configuration has read the file before, and reports mode and owner
 		return "", fmt.Errorf("admin.token_file: %w", err)
 	}
-	token := strings.TrimSpace(string(text))
+	token := strings.TrimSpace(string(charset.FileToUTF8(text)))
 	if !tokenForm.MatchString(token) {
 		return "", fmt.Errorf("admin.token_file: %s does not contain a token; it must be one line of letters, digits and -._~+/", path)
 	}

@@ -6,6 +6,8 @@ import (
 	"encoding/pem"
 	"fmt"
 	"strings"
+
+	"outrider/sidecar/internal/charset"
 )
 
 // ReadCertPool reads trusted CA certificates from a PEM file.
@@ -20,6 +22,7 @@ func ReadCertPool(path string) (*x509.CertPool, error) {
 // ParseCertPool is like ReadCertPool for data that was already read from path. As in other
 // programs, one usable certificate is enough: bundles often contain some that are not.
 func ParseCertPool(path string, data []byte) (*x509.CertPool, error) {
+	data = charset.FileToUTF8(data)
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(data) {
 		return nil, fmt.Errorf("%s %s", path, whyNoCertificate(data))

@@ -8,6 +8,8 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"outrider/sidecar/internal/charset"
 )
 
 // Pair contains the paths of two PEM files: a certificate, followed by any intermediate
@@ -30,7 +32,7 @@ func (p Pair) Load(now time.Time) (tls.Certificate, error) {
 
 // Parse is like Load for data that was already read.
 func (p Pair) Parse(cert, key []byte, now time.Time) (tls.Certificate, error) {
-	pair, err := tls.X509KeyPair(cert, key)
+	pair, err := tls.X509KeyPair(charset.FileToUTF8(cert), charset.FileToUTF8(key))
 	if err != nil {
 		return tls.Certificate{}, p.explain(err)
 	}

@@ -13,6 +13,8 @@ import (
 	"strings"
 
 	"github.com/go-jose/go-jose/v4/json"
+
+	"outrider/sidecar/internal/charset"
 )
 
 // load reads the keys from their file or URL.
@@ -27,7 +29,7 @@ func (k *keySource) load(ctx context.Context) (set *keySet, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if set, err = parseKeys(text); err != nil {
+	if set, err = parseKeys(charset.FileToUTF8(text)); err != nil {
 		return nil, fmt.Errorf("%s: %w", redacted(location), err)
 	}
 	return set, nil

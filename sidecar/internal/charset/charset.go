@@ -1,4 +1,4 @@
-// Package charset owns the conversion of HTTP bodies from and to UTF-8.
+// Package charset owns the conversion of HTTP bodies and of files from and to UTF-8.
 package charset
 
 import (
@@ -8,6 +8,7 @@ import (
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/htmlindex"
 	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // ByteOrderMark may precede a text.
@@ -17,6 +18,16 @@ const ByteOrderMark = "\ufeff"
 func ToUTF8(contentType, body string) string {
 	text, _ := Decode(contentType, body)
 	return strings.TrimPrefix(text, ByteOrderMark)
+}
+
+// FileToUTF8 returns the text of a file without its byte order mark, and converts the UTF-16 that PowerShell 5
+// writes. A file without such a mark stays as it is.
+func FileToUTF8(content []byte) []byte {
+	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), content)
+	if err != nil {
+		return content
+	}
+	return text
 }
 
 // FromUTF8 returns a text in the declared charset, or as it is if that cannot express it.

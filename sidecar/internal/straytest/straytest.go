@@ -91,7 +91,9 @@ var (
 	routeCall  = regexp.MustCompile(`(^|[^.\w])route\(`) // not page.route of a browser's test
 )
 
-func isTable(file string) bool { return filepath.Ext(file) == ".yaml" || filepath.Ext(file) == ".yml" }
+func isTable(file string) bool {
+	return slices.Contains([]string{".yaml", ".yml"}, strings.ToLower(filepath.Ext(file)))
+}
 
 func stemOf(file string) string { return strings.TrimSuffix(file, filepath.Ext(file)) }
 
