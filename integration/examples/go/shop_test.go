@@ -3,6 +3,7 @@ package shop
 import (
 	"cmp"
 	"crypto/rand"
+	"encoding/json"
 	"fmt"
 	"io"
 	"log"
@@ -33,19 +34,38 @@ func TestADeclinedCardIsReported(t *testing.T) {
 }
 
 func TestAFailedPaymentIsNotRepeated(t *testing.T) {
-	id := rand.Text() // the shop passes it on, so the fault hits this test alone
-	outrider(t, "POST", "/overrides", fmt.Sprintf(`{"match": {"cluster": "payments", "headers": {"x-test": %q}}, "respond": {"status": 500}}`, id))
+	id, expect := rand.Text(), watch(t) // the shop passes the id on, so the fault hits this test alone
+	override(t, fmt.Sprintf(`{"match": {"cluster": "payments", "headers": {"x-test": %q}}, "respond": {"status": 500}}`, id))
 	checkout(t, id, "4242", 503)
-	outrider(t, "GET", "/requests?cluster=payments&count=1&header.x-test="+id, "")
+	expect("cluster=payments&count=1&header.x-test=" + id)
 }
 
 func TestWithoutRedisNothingIsCharged(t *testing.T) {
-	id := rand.Text()
-	outrider(t, "POST", "/overrides", `{"match": {"cluster": "redis"}, "fault": {"reset": true}}`)
+	id, expect := rand.Text(), watch(t)
+	remove := override(t, `{"match": {"cluster": "redis"}, "fault": {"reset": true}}`)
 	checkout(t, id, "4242", 503)
-	outrider(t, "DELETE", "/overrides", "")
+	remove()
 	checkout(t, id, "4242", 200)
-	outrider(t, "GET", "/requests?cluster=payments&count=1&header.x-test="+id, "")
+	expect("cluster=payments&count=1&header.x-test=" + id)
+}
+
+// watch returns a function that asserts on the requests from now on, by the sidecar's clock.
+func watch(t *testing.T) (expect func(query string)) {
+	t.Helper()
+	since := outrider(t, "GET", "/requests?since=0s", "").Now
+	return func(query string) {
+		t.Helper()
+		outrider(t, "GET", "/requests?since="+since+"&"+query, "")
+	}
+}
+
+// override adds an override until the test ends, even if it fails, or until remove is called.
+func override(t *testing.T, body string) (remove func()) {
+	t.Helper()
+	id := outrider(t, "POST", "/overrides", body).ID
+	remove = func() { outrider(t, "DELETE", fmt.Sprint("/overrides/", id), "") }
+	t.Cleanup(remove)
+	return remove
 }
 
 func compose(arguments ...string) string {
@@ -66,16 +86,24 @@ func checkout(t *testing.T, id, card string, want int) {
 	}
 }
 
+type reply struct {
+	ID  int
+	Now string
+}
+
 // outrider calls the admin API. It fails the test if the sidecar refuses, or if a count is wrong.
-func outrider(t *testing.T, method, path, body string) {
+func outrider(t *testing.T, method, path, body string) (r reply) {
 	t.Helper()
 	token, err := os.ReadFile("../secrets/token")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if status, text := call(t, method, sidecar+path, body, "Authorization", "Bearer "+strings.TrimSpace(string(token))); status >= 300 {
+	status, text := call(t, method, sidecar+path, body, "Authorization", "Bearer "+strings.TrimSpace(string(token)))
+	alreadyGone := method == "DELETE" && status == 404
+	if status >= 300 && !alreadyGone || json.Unmarshal([]byte(text), &r) != nil {
 		t.Fatal(text)
 	}
+	return r
 }
 
 func call(t *testing.T, method, url, body, header, value string) (int, string) {

@@ -17,7 +17,24 @@ async function outrider(method, path, body) {
   const token = readFileSync(new URL('secrets/token', project), 'utf8').trim();
   const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
   const response = await fetch(sidecar + path, { method, body: JSON.stringify(body), headers });
-  assert.ok(response.ok, await response.text());
+  const text = await response.text();
+  const alreadyGone = method === 'DELETE' && response.status === 404;
+  assert.ok(response.ok || alreadyGone, text);
+  return JSON.parse(text);
+}
+
+// Returns a function that asserts on the requests from now on, by the sidecar's clock.
+async function watch() {
+  const { now } = await outrider('GET', '/requests?since=0s');
+  return (query) => outrider('GET', `/requests?since=${now}&${query}`);
+}
+
+// Adds an override until the test ends, even if it fails. It returns a function that removes it earlier.
+async function override(t, body) {
+  const { id } = await outrider('POST', '/overrides', body);
+  const remove = () => outrider('DELETE', `/overrides/${id}`);
+  t.after(remove);
+  return remove;
 }
 
 describe('the shop', () => {
@@ -33,19 +50,21 @@ describe('the shop', () => {
     assert.equal(await checkout(randomUUID(), '4000'), 402);
   });
 
-  test('does not repeat a failed payment', async () => {
+  test('does not repeat a failed payment', async (t) => {
     const id = randomUUID(); // the shop passes it on, so the fault hits this test alone
-    await outrider('POST', '/overrides', { match: { cluster: 'payments', headers: { 'x-test': id } }, respond: { status: 500 } });
+    const expect = await watch();
+    await override(t, { match: { cluster: 'payments', headers: { 'x-test': id } }, respond: { status: 500 } });
     assert.equal(await checkout(id, '4242'), 503);
-    await outrider('GET', `/requests?cluster=payments&count=1&header.x-test=${id}`);
+    await expect(`cluster=payments&count=1&header.x-test=${id}`);
   });
 
-  test('charges nothing without Redis', async () => {
+  test('charges nothing without Redis', async (t) => {
     const id = randomUUID();
-    await outrider('POST', '/overrides', { match: { cluster: 'redis' }, fault: { reset: true } });
+    const expect = await watch();
+    const remove = await override(t, { match: { cluster: 'redis' }, fault: { reset: true } });
     assert.equal(await checkout(id, '4242'), 503);
-    await outrider('DELETE', '/overrides');
+    await remove();
     assert.equal(await checkout(id, '4242'), 200);
-    await outrider('GET', `/requests?cluster=payments&count=1&header.x-test=${id}`);
+    await expect(`cluster=payments&count=1&header.x-test=${id}`);
   });
 });

@@ -11,6 +11,8 @@ outbound:                               # its HTTPS calls
 state_dir: /secrets/state               # their key
 
 clusters:
+  app:
+    retries: 0                          # a retry would hide a crash of the shop from its tests
   payments:
     backends: ["https://api.payments.example"]
     tls: { ca: /secrets/payments.crt }  # a real service, such as https://api.stripe.com, needs no such line

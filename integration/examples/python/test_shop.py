@@ -4,6 +4,8 @@ import pathlib
 import subprocess
 import time
 import uuid
+from collections.abc import Callable, Iterator
+from typing import Any
 
 import pytest
 import requests
@@ -30,11 +32,27 @@ class Shop:
         order = {"item": "tea", "card": card}
         return requests.post(self.url + "/checkout", json=order, headers={"x-test": test}).status_code
 
-    def outrider(self, method: str, path: str, body: object = None) -> None:
+    def outrider(self, method: str, path: str, body: object = None) -> Any:
         """Call the admin API. Fail the test if the sidecar refuses, or if a count is wrong."""
         token = (PROJECT / "secrets/token").read_text().strip()
         response = requests.request(method, self.sidecar + path, json=body, headers={"authorization": "Bearer " + token})
-        assert response.ok, response.text
+        already_gone = method == "DELETE" and response.status_code == 404
+        assert response.ok or already_gone, response.text
+        return response.json()
+
+    def watch(self) -> Callable[[str], Any]:
+        """Return a function that asserts on the requests from now on, by the sidecar's clock."""
+        since = self.outrider("GET", "/requests?since=0s")["now"]
+        return lambda query: self.outrider("GET", f"/requests?since={since}&{query}")
+
+    @contextlib.contextmanager
+    def override(self, body: object) -> Iterator[None]:
+        """Add an override for a block, and remove it even if that fails."""
+        added = self.outrider("POST", "/overrides", body)
+        try:
+            yield
+        finally:
+            self.outrider("DELETE", f"/overrides/{added['id']}")
 
 
 @pytest.fixture(scope="session")
@@ -51,15 +69,16 @@ def test_a_declined_card_is_reported(shop: Shop) -> None:
 def test_a_failed_payment_is_not_repeated(shop: Shop) -> None:
     test = uuid.uuid4().hex  # the shop passes it on, so the fault hits this test alone
     match = {"cluster": "payments", "headers": {"x-test": test}}
-    shop.outrider("POST", "/overrides", {"match": match, "respond": {"status": 500}})
-    assert shop.checkout(test, "4242") == 503
-    shop.outrider("GET", f"/requests?cluster=payments&count=1&header.x-test={test}")
+    expect = shop.watch()
+    with shop.override({"match": match, "respond": {"status": 500}}):
+        assert shop.checkout(test, "4242") == 503
+    expect(f"cluster=payments&count=1&header.x-test={test}")
 
 
 def test_without_redis_nothing_is_charged(shop: Shop) -> None:
     test = uuid.uuid4().hex
-    shop.outrider("POST", "/overrides", {"match": {"cluster": "redis"}, "fault": {"reset": True}})
-    assert shop.checkout(test, "4242") == 503
-    shop.outrider("DELETE", "/overrides")
+    expect = shop.watch()
+    with shop.override({"match": {"cluster": "redis"}, "fault": {"reset": True}}):
+        assert shop.checkout(test, "4242") == 503
     assert shop.checkout(test, "4242") == 200
-    shop.outrider("GET", f"/requests?cluster=payments&count=1&header.x-test={test}")
+    expect(f"cluster=payments&count=1&header.x-test={test}")

@@ -158,6 +158,33 @@ func (e *example) test(env []string, words ...string) {
 	}
 }
 
+// startWithFullHistory starts the project, and sends the shop as many requests as a large suite does.
+func (e *example) startWithFullHistory(env []string) {
+	e.t.Helper()
+	e.compose(env, "up", "--detach")
+	shop := e.published("sidecar", "8080")
+	for range 10_000 {
+		eventually(e.t, "the shop answers", func() bool {
+			response, err := http.Head(shop)
+			return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusNotFound
+		})
+	}
+}
+
+// runTestOfTheGuide runs the test that the guide prints against the running project.
+func (e *example) runTestOfTheGuide() {
+	e.t.Helper()
+	guide, err := os.ReadFile(filepath.Join(bench.top, "docs/guides/app-tests.md"))
+	printed := regexp.MustCompile("(?s)```js\n(.*?)```").FindSubmatch(guide)
+	if printed == nil {
+		e.t.Fatalf("the guide has no test: %v", err)
+	}
+	e.write("guide.test.mjs", fmt.Sprintf(`import assert from 'node:assert'; import crypto from 'node:crypto'; import test from 'node:test';
+const token = %q.trim(), checkout = (order, id) => fetch('%s/checkout', { method: 'POST', body: JSON.stringify(order), headers: { 'x-test': id } });
+%s`, e.read("secrets/token"), e.published("sidecar", "8080"), strings.ReplaceAll(string(printed[1]), "http://127.0.0.1:6189", e.published("sidecar", "6189"))))
+	e.test(nil, "node", "--test", "guide.test.mjs")
+}
+
 // The project of integration/examples, as a team would use it.
 func TestExampleProjectPassesItsTestsWithACassette(t *testing.T) {
 	e := newExample(t)
@@ -166,6 +193,7 @@ func TestExampleProjectPassesItsTestsWithACassette(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.write("test.yaml", "services: { sidecar: { dns: [127.0.0.1], depends_on: { payments: { condition: service_started } } } }")
+	e.startWithFullHistory(nil)
 	e.test(nil, "go", "test", "-count=1", "./go")
 	recorded := e.read("outrider/cassettes/payments.har")
 	if strings.Contains(recorded, "example0key1of2the3shop") || !strings.Contains(recorded, "card_declined") {
@@ -173,7 +201,10 @@ func TestExampleProjectPassesItsTestsWithACassette(t *testing.T) {
 	}
 
 	e.write("test.yaml", "services: { sidecar: { dns: [127.0.0.1] }, payments: { profiles: [stopped] } }")
+	e.startWithFullHistory(nil)
+	e.runTestOfTheGuide()
 	e.test(nil, "node", "--test", "node/shop.test.mjs")
+	e.startWithFullHistory([]string{"CI=true"})
 	e.test([]string{"CI=true"}, "/usr/bin/python3", "-m", "pytest", "python")
 	if text, err := e.try([]string{"CI=true"}, "config"); err != nil || !regexp.MustCompile(`CI: ["']true`).MatchString(text) {
 		t.Errorf("the variable CI does not reach the sidecar: %v\n%s", err, text)
