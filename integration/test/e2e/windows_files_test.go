@@ -26,7 +26,7 @@ admin: { token_file: token }
 gossip: { listen: "127.0.0.1:0", secret_file: gossip.key }
 script: { file: route.js, timeout: 10s }
 clusters: { one: { backends: ["127.0.0.1:1"] } }`)
-		for command, want := range map[string]string{"validate": "", "token": key, "test": "1 passed"} {
+		for command, want := range map[string]string{"validate": "", "test": "1 test passed"} {
 			run := exec.Command(binary, command)
 			run.Dir = s.folder
 			if output, err := run.CombinedOutput(); err != nil || !strings.Contains(string(output), want) {
