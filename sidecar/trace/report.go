@@ -35,6 +35,9 @@ func (s sink) Error(err error, message string, values ...any) {
 		values = nil // credentials
 	}
 	if invalid, ok := errors.AsType[*url.Error](err); ok {
+		if !strings.Contains(invalid.URL, "/") {
+			return // newExporter handles host:port
+		}
 		err, values = fmt.Errorf("%q is not a valid URL", withoutCredentials(invalid.URL)), nil
 	}
 	s(fmt.Errorf("%s: %w%s", message, err, describe(values)))

@@ -86,3 +86,9 @@ func TestInsecureFalseMeansTLSForAnAddress(t *testing.T) {
 		_, _ = conn.Close(), ln.Close()
 	}
 }
+
+func TestUsualVariablesCauseNoWarning(t *testing.T) {
+	if _, log := openWith(t, true, "EXPORTER_OTLP_ENDPOINT=127.0.0.1:1 PROPAGATORS=tracecontext,baggage"); log != "127.0.0.1:1 parentbased_always_on\n" {
+		t.Errorf("got %s", log)
+	}
+}
