@@ -11,17 +11,20 @@ import (
 
 // declared is a variable of script.secrets.
 type declared struct {
-	name, value string
-	spellings   *redact.Vault
+	name, value   string
+	whole, hidden *redact.Vault // the value; that and its parts
 }
 
-// Declare adds a variable whose value no message may show. It is recorded and compared like any other value, since
-// replacing it unasked could give one account the responses of another.
-func (s *Secrets) Declare(name, value string) {
-	d := declared{name, strings.TrimSpace(value), new(redact.Vault)}
-	d.spellings.AddListed(d.value)
-	if decoded, err := url.QueryUnescape(d.value); err == nil { // messages show a query in that form
-		d.spellings.AddListed(decoded)
+// Declare adds a variable whose value no message may show, nor these parts of it. It is recorded and compared like any
+// other value, since replacing it unasked could give one account the responses of another.
+func (s *Secrets) Declare(name, value string, parts ...string) {
+	d := declared{name, strings.TrimSpace(value), new(redact.Vault), new(redact.Vault)}
+	d.whole.AddListed(d.value)
+	for _, text := range append([]string{d.value}, parts...) {
+		d.hidden.AddListed(text)
+		if decoded, err := url.QueryUnescape(text); err == nil { // messages show a query in that form
+			d.hidden.AddListed(decoded)
+		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -39,7 +42,7 @@ func (s *Secrets) allDeclared() []declared {
 // so it has to come before a text is shortened.
 func (r *rules) shown(text string) string {
 	for _, d := range r.secrets.allDeclared() {
-		text = d.spellings.Substitute(text, "$"+d.name)
+		text = d.hidden.Substitute(text, "$"+d.name)
 	}
 	return text
 }
@@ -66,7 +69,7 @@ const shortestReported = 16
 // warnOfDeclared warns once of each declared variable whose value is in a new entry.
 func (c *Cassette) warnOfDeclared(e *entry) {
 	for _, d := range c.rules.secrets.allDeclared() {
-		if text := string(e.text); len(d.value) >= shortestReported && d.spellings.Substitute(text, "") != text {
+		if text := string(e.text); len(d.value) >= shortestReported && d.whole.Substitute(text, "") != text {
 			c.mu.Lock()
 			c.reportOnce(fmt.Errorf("%s: a recording has the value of %s, which is in script.secrets; "+
 				"add that variable to the cassette's redact_env, delete the file, and record again", c.options.File, d.name))

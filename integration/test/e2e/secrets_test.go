@@ -24,7 +24,7 @@ const planted = "quartz"
 // plantingScript takes /CLUSTER/USE/VARIABLE, and gives that variable to that cluster.
 const plantingScript = `function route(req, ctx) {
   const [, cluster, use, name] = req.path.split('/');
-  const value = ctx.env[name];
+  const value = ctx.env[name].split(',')[0];
   const path = '/v3/bot' + value + '/' + use + '?licence=' + value, headers = { 'X-Shop': value };
   if (use === 'ask') return { respond: { status: ctx.ask(cluster, { path, headers }).status } };
   if (use === 'mirror') return { cluster: 'app', path, requestHeaders: headers, mirror: cluster };
@@ -45,7 +45,7 @@ shutdown: { drain: 0s }
 log: { level: debug, access: { mode: all } }
 service: { name: shop, listen: "127.0.0.1:0" }
 gossip: { listen: "127.0.0.1:0", secret_file: gossip.key }
-script: { file: route.js, timeout: 10s, secrets: [SHORT, ESCAPED, LONG] }
+script: { file: route.js, timeout: 10s, secrets: [SHORT, ESCAPED, LONG, LIST] }
 clusters:
   dead: { backends: [%q], check: { type: "off" }, retries: 0 }
   broken: { backends: [%q], check: { type: "off" } }
@@ -57,6 +57,7 @@ clusters:
 func TestNoOutputShowsADeclaredSecret(t *testing.T) {
 	t.Parallel()
 	secrets := map[string]string{"SHORT": planted + "-elm", "ESCAPED": planted + "+meadow/lantern==", "LONG": planted + strings.Repeat("-harbour", 300)}
+	secrets["LIST"] = planted + "-first," + planted + "-second"
 	var received, spans program.Log
 	s, admin := newSidecar(t), program.FreeAddress(t)
 	s.write("route.js", plantingScript)

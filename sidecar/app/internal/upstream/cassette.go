@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"outrider/scripting/record"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/cassette"
 	"outrider/sidecar/config"
@@ -27,7 +28,8 @@ func (r *Registry) Secrets() *cassette.Secrets { return &r.cassettes.secrets }
 // declareSecrets keeps the values of script.secrets out of the messages of cassettes.
 func declareSecrets(to *cassette.Secrets, c *config.Config) {
 	for _, name := range c.Script.Secrets {
-		to.Declare(name, c.Script.EnvValues[name])
+		value := c.Script.EnvValues[name]
+		to.Declare(name, value, record.NewSecrets(map[string]string{name: value}, c.Script.Secrets)...)
 	}
 }
 
