@@ -40,8 +40,8 @@ func (u *validator) tcpListener(i int, l Listener) {
 }
 
 // tcpClusters marks the clusters that only TCP listeners use. Such a cluster is checked by default
-// only if there is a backend to choose, or peers to tell: servers log connections that send nothing,
-// and MySQL blocks their host.
+// only if there is a backend to choose, or peers to tell: a server that sees the checks, as
+// through a relay, logs them, and MySQL blocks their host.
 func (u *validator) tcpClusters() {
 	for i := range u.c.Clusters {
 		c := &u.c.Clusters[i]

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"outrider/sidecar/netaddr"
 )
 
@@ -21,16 +23,20 @@ type socket struct {
 	file    *os.File // owns fd once the attempt had to wait
 	to      syscall.Sockaddr
 	addr    netaddr.Addr
-	attempt int // index in the race
+	attempt int  // index in the race
+	quiet   bool // holds back the last ACK of the handshake
 }
 
 // open starts to connect. It reports whether that has succeeded already.
-func open(addr netaddr.Addr) (s *socket, connected bool, err error) {
+func open(addr netaddr.Addr, quiet bool) (s *socket, connected bool, err error) {
 	s = &socket{addr: addr}
 	family, protocol := s.target()
 	s.fd, err = syscall.Socket(family, syscall.SOCK_STREAM|syscall.SOCK_NONBLOCK|syscall.SOCK_CLOEXEC, protocol)
 	if err != nil {
 		return nil, false, s.failure("socket", err)
+	}
+	if quiet && family != syscall.AF_UNIX {
+		s.quiet = syscall.SetsockoptInt(s.fd, syscall.IPPROTO_TCP, syscall.TCP_QUICKACK, 0) == nil
 	}
 	// The first call only starts to connect. Within a host, the connection exists right after it.
 	if err = s.connect(); errors.Is(err, syscall.EINPROGRESS) {
@@ -170,10 +176,22 @@ func (s *socket) conn() (net.Conn, error) {
 	return net.FileConn(s.file)
 }
 
+// close resets an unfinished handshake, which the server's kernel then forgets. A finished one ends with a FIN,
+// because a reset can crash a server that has accepted the connection.
 func (s *socket) close() {
+	if s.quiet && s.sentOnlySYN() {
+		_ = syscall.SetsockoptLinger(s.fd, syscall.SOL_SOCKET, syscall.SO_LINGER, &syscall.Linger{Onoff: 1})
+	}
 	if s.file != nil {
 		_ = s.file.Close()
 		return
 	}
 	_ = syscall.Close(s.fd)
+}
+
+// sentOnlySYN reports whether the kernel shows that the last ACK of the handshake is unsent. It holds that
+// back for 200 ms at most.
+func (s *socket) sentOnlySYN() bool {
+	info, err := unix.GetsockoptTCPInfo(s.fd, unix.IPPROTO_TCP, unix.TCP_INFO)
+	return err == nil && info.Segs_out == 1+info.Total_retrans
 }

@@ -17,7 +17,7 @@ type socket struct {
 }
 
 // open starts to connect. It reports whether that has succeeded already.
-func open(addr netaddr.Addr) (s *socket, connected bool, err error) {
+func open(addr netaddr.Addr, _ bool) (s *socket, connected bool, err error) {
 	return &socket{addr: addr}, false, nil
 }
 

@@ -68,6 +68,7 @@ type race struct {
 	failed   [maxAttempts]error // by attempt
 	attempts int
 	next     int
+	quiet    bool // see TCP.Quiet
 	step     time.Duration
 	reached  func(netaddr.Addr) // may be nil
 }
@@ -79,7 +80,7 @@ func (r *race) begin() (s *socket, ended bool, err error) {
 		if r.hasFailed(r.addrs[r.next]) {
 			continue
 		}
-		s, connected, err := open(r.addrs[r.next])
+		s, connected, err := open(r.addrs[r.next], r.quiet)
 		if err != nil {
 			r.failed[r.next] = err
 			continue

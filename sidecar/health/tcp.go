@@ -27,6 +27,9 @@ type TCP struct {
 	Preface      string // sent first, as on all connections to the backend
 	Dialer       Dialer
 	TLS          *tls.Config // for Send and Expect; nil means cleartext
+	// Quiet leaves the handshake of a check that only connects unfinished, so that the server has nothing to
+	// accept. It needs Linux, and has no effect on a Unix socket or with Dialer.Dial.
+	Quiet bool
 
 	patient bool // never closes its sending side, see patience
 }
@@ -36,10 +39,11 @@ type wrongResponse struct{ failure }
 
 // begin implements beginner for checks that need no more than a connection.
 func (c TCP) begin(addr netaddr.Addr, allowed time.Duration) (rest Checker, err error) {
-	if c.Send != "" || c.Expect != "" || c.Preface != "" || c.Dialer.Dial != nil {
+	if c.needsConn() {
 		return c, nil
 	}
 	r := c.Dialer.race(addr, allowed)
+	r.quiet = c.Quiet
 	s, ended, err := r.begin()
 	if !ended {
 		return connecting{&r, s, allowed}, nil
@@ -48,6 +52,11 @@ func (c TCP) begin(addr netaddr.Addr, allowed time.Duration) (rest Checker, err 
 		s.close()
 	}
 	return nil, withReason(err, allowed)
+}
+
+// needsConn reports whether the check cannot do with a bare socket.
+func (c TCP) needsConn() bool {
+	return c.Send != "" || c.Expect != "" || c.Preface != "" || c.Dialer.Dial != nil
 }
 
 // connecting is the rest of a check that began without waiting.
@@ -68,6 +77,13 @@ func (c connecting) Check(ctx context.Context, _ netaddr.Addr) error {
 
 // Check makes one connection.
 func (c TCP) Check(ctx context.Context, addr netaddr.Addr) error {
+	if c.Quiet && !c.needsConn() {
+		rest, err := c.begin(addr, timeLeft(ctx))
+		if rest == nil {
+			return err
+		}
+		return rest.Check(ctx, addr)
+	}
 	return withConnection(ctx, c.Dialer, addr, c.Preface, func(conn net.Conn) error {
 		if c.TLS == nil || c.Send == "" && c.Expect == "" {
 			return c.exchange(conn)
