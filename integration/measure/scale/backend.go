@@ -9,16 +9,14 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
-	"sync/atomic"
 )
 
-// backends are backends on loopback addresses, which count their connections.
+// backends are backends on loopback addresses.
 type backends []*backend
 
 type backend struct {
 	net.Listener
-	connections atomic.Int64
-	server      *http.Server
+	server *http.Server
 }
 
 // newBackends starts n backends that answer 200 after they have read the request.
@@ -35,13 +33,6 @@ func newBackends(n int) (backends, error) {
 		all = append(all, b)
 	}
 	return all, nil
-}
-
-// Accept implements net.Listener.
-func (b *backend) Accept() (net.Conn, error) {
-	conn, err := b.Listener.Accept()
-	b.connections.Add(1)
-	return conn, err
 }
 
 // addresses returns the addresses as elements of a YAML list.

@@ -8,10 +8,11 @@ import (
 	"fmt"
 	"net"
 	"strings"
-	"sync/atomic"
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"outrider/integration/tools/syncount"
 )
 
 // failBackends runs a sidecar until it has checked its backends, stops them all at once, and waits
@@ -22,10 +23,13 @@ func failBackends(ctx context.Context, j *job, size int) error {
 		return err
 	}
 	defer ln.Close()
-	var checks atomic.Int64
+	checks, err := syncount.Start()
+	if err != nil {
+		return err
+	}
+	defer checks.Close()
 	go func() {
 		for conn, err := ln.Accept(); err == nil; conn, err = ln.Accept() {
-			checks.Add(1)
 			_ = conn.Close()
 		}
 	}()
@@ -42,7 +46,7 @@ func failBackends(ctx context.Context, j *job, size int) error {
 		return err
 	}
 	err = errors.Join(
-		until(ctx, "the backends are checked", func() bool { return checks.Load() >= int64(size) }),
+		until(ctx, "the backends are checked", func() bool { return checks.To(ln) >= int64(size) }),
 		ln.Close(),
 		until(ctx, "all backends are down", func() bool {
 			usable, err := s.get("http://" + s.address + "/")

@@ -20,6 +20,7 @@ import (
 
 	"outrider/gossip"
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/syncount"
 )
 
 // row is one quantity that can grow, with a job that depends on it.
@@ -166,6 +167,11 @@ func connect(ctx context.Context, j *job, size int) error {
 
 // startClusters starts a sidecar with clusters of one backend each.
 func startClusters(ctx context.Context, j *job, size int) error {
+	checks, err := syncount.Start()
+	if err != nil {
+		return err
+	}
+	defer checks.Close()
 	far, err := newBackends(1)
 	if err != nil {
 		return err
@@ -181,7 +187,7 @@ func startClusters(ctx context.Context, j *job, size int) error {
 		return err
 	}
 	// Three checks of each take more than a second, so the periodic jobs have run at every size.
-	checked := func() bool { return far[0].connections.Load() >= int64(3*size) }
+	checked := func() bool { return checks.To(far[0]) >= int64(3*size) }
 	if err := errors.Join(s.request(1, "/%d"), until(ctx, "the clusters are checked", checked)); err != nil {
 		return s.abort(err)
 	}
@@ -206,10 +212,15 @@ const rounds = 5
 // checkBackends runs a sidecar until it has checked each backend several times.
 func checkBackends(ctx context.Context, j *job, size int) error {
 	const configuration = "clusters: { one: { backends: [%s], check: { interval: 500ms, timeout: 1m } } }\n"
+	checks, err := syncount.Start()
+	if err != nil {
+		return err
+	}
+	defer checks.Close()
 	return j.withBackends(ctx, size, configuration, func(_ *sidecar, far backends) error {
 		return until(ctx, "all backends are checked", func() bool {
 			for _, b := range far {
-				if b.connections.Load() < rounds {
+				if checks.To(b) < rounds {
 					return false
 				}
 			}

@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/syncount"
 )
 
 // counting is a build of the program that counts how often each of its statements runs.
@@ -152,11 +153,16 @@ func TestUnchangedFilesOfAScriptAreNotReadAgain(t *testing.T) {
 	// The health checks tell that some seconds have passed, in which the files were watched. Files
 	// that have just changed are read again for two seconds.
 	const configuration = "script: { file: route.js }\nclusters: { one: { backends: [%s], check: { interval: 100ms, timeout: 1m } } }\n"
-	err := j.withBackends(t.Context(), 1, configuration, func(s *sidecar, far backends) error {
+	checks, err := syncount.Start()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer checks.Close()
+	err = j.withBackends(t.Context(), 1, configuration, func(s *sidecar, far backends) error {
 		var calls [2]int64
 		for i := range calls {
-			end := far[0].connections.Load() + 50
-			err := until(t.Context(), "the backend is checked", func() bool { return far[0].connections.Load() >= end })
+			end := checks.To(far[0]) + 50
+			err := until(t.Context(), "the backend is checked", func() bool { return checks.To(far[0]) >= end })
 			if err != nil {
 				return err
 			}

@@ -16,9 +16,8 @@ import (
 
 // backend is an HTTP server that can fail in several ways, and recover.
 type backend struct {
-	address     string
-	connections atomic.Int64
-	frozen      atomic.Bool // it accepts connections, and responds to no request
+	address string
+	frozen  atomic.Bool // it accepts connections, and responds to no request
 
 	listener *net.TCPListener
 	server   *http.Server
@@ -45,11 +44,6 @@ func (b *backend) start() error {
 				<-r.Context().Done()
 			}
 		}),
-		ConnState: func(_ net.Conn, state http.ConnState) {
-			if state == http.StateNew {
-				b.connections.Add(1)
-			}
-		},
 	}
 	b.listener, b.server = ln.(*net.TCPListener), server
 	go func() { _ = server.Serve(ln) }() // until kill

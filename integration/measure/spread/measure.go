@@ -4,12 +4,14 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"outrider/integration/tools/syncount"
 	"outrider/sidecar/cluster"
 )
 
@@ -29,6 +31,11 @@ type result struct {
 func measure(ctx context.Context, f *fleet, o options) (r result, err error) {
 	defer f.stop()
 	r.plan = f.plan
+	attempts, err := syncount.Start()
+	if err != nil {
+		return r, err
+	}
+	defer attempts.Close()
 	if err := f.start(ctx); err != nil {
 		return r, err
 	}
@@ -42,9 +49,11 @@ func measure(ctx context.Context, f *fleet, o options) (r result, err error) {
 	if f.gossip {
 		counting.Go(func() { r.hungApp = f.lostTo(ctx, f.apps[0], o.span, func(s *sidecar) string { return s.calls }) })
 	}
-	before, began := f.steady.connections.Load(), time.Now()
+	before, began := attempts.To(f.steady.listener), time.Now()
 	counting.Wait()
-	r.checks = float64(f.steady.connections.Load()-before) / time.Since(began).Seconds()
+	if r.checks, err = checkRate(attempts.To(f.steady.listener)-before, f.size, time.Since(began)); err != nil {
+		return r, err
+	}
 
 	if r.killed, err = f.avoidedAfter(ctx, f.victim.kill, o.rounds); err != nil {
 		return r, err
@@ -106,4 +115,14 @@ func (f *fleet) avoidedAfter(ctx context.Context, fail func() error, rounds int)
 		}
 	}
 	return all, nil
+}
+
+// checkRate returns the checks per second. It fails if there are more than the default interval allows.
+func checkRate(checks int64, sidecars int, span time.Duration) (float64, error) {
+	const shortestInterval = 900 * time.Millisecond // with jitter
+	const extra = 3                                 // at both ends of the span, and a second check that comes early to spread the phases
+	if most := int64(sidecars) * int64(span/shortestInterval+extra); checks > most {
+		return 0, fmt.Errorf("a healthy backend got %d checks in %v; %d sidecars may send %d", checks, span, sidecars, most)
+	}
+	return float64(checks) / span.Seconds(), nil
 }

@@ -40,3 +40,12 @@ func TestStrangeOptionsAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestTooManyChecksFailTheMeasurement(t *testing.T) {
+	t.Parallel()
+	for checks, fails := range map[int64]bool{1300: false, 2600: true} {
+		if _, err := checkRate(checks, 100, 13*time.Second); (err != nil) != fails {
+			t.Errorf("%d checks: %v", checks, err)
+		}
+	}
+}
