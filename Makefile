@@ -145,7 +145,7 @@ portable: ## the proxy with the network code that macOS gets, in cleartext and o
 
 network: ## backends on ::1 and on further loopback addresses, connections that lose all packets, and a hung volume; as root
 	@integration/needs.sh root cc fusepy
-	$(RACE) -tags integration -run 'OverIPv6|OnOtherAddresses|DeadConnection|HungVolume' ./gossip ./integration/test/e2e ./sidecar/app ./sidecar/cli/doctor ./sidecar/health ./sidecar/proxy
+	$(RACE) -tags integration -run 'OverIPv6|OnOtherAddresses|DeadConnection|HungVolume' ./gossip ./integration/test/e2e ./sidecar/app ./sidecar/cli/doctor ./sidecar/health ./sidecar/proxy ./sidecar/stream
 
 alloc: ## allocations of requests and built-in functions, and growth of the work with its size, without the race detector, which adds some
 	$(SUITE) -run Allocate ./sidecar/app
@@ -302,10 +302,10 @@ bench: ## against nginx, HAProxy, Caddy, a net/http proxy and a bare relay
 faults: compose-tools base-image pinned-compose ## the same on a quiet machine: check reaction times, and write them into docs/measurements.md
 	FAULTS_REPORT=1 $(SUITE) -v -timeout 25m ./integration/test/compose
 
-scale: ## CPU time and memory at 1, 10 and 100 times the usual size
+scale: ## CPU time and memory at 1, 10 and 100 times the usual size; as root
 	go run ./integration/measure/scale
 
-spread: ## what 100 sidecars gain by gossip
+spread: ## what 100 sidecars gain by gossip; as root
 	go run ./integration/measure/spread -into docs/measurements.md
 
 services-cost: ## 50 sidecars with services: their cost at rest, and how soon they use a new replica

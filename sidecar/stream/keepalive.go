@@ -13,7 +13,8 @@ const (
 	keepAliveProbes   = 4
 )
 
-// KeepAlive turns on TCP keepalive. It does nothing for a connection that is not TCP.
+// KeepAlive turns on TCP keepalive. On Linux, a peer that vanishes with bytes in flight is noticed about as
+// soon. It does nothing for a connection that is not TCP.
 func (c *Conn) KeepAlive() {
 	t, isNet := c.transport.(*netConn)
 	if !isNet {
@@ -23,5 +24,6 @@ func (c *Conn) KeepAlive() {
 	if tcp, ok := t.raw.(*net.TCPConn); ok {
 		// It fails only for a connection that is broken, which the next read reports.
 		_ = tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: keepAliveIdle, Interval: keepAliveInterval, Count: keepAliveProbes})
+		c.watchPeer()
 	}
 }

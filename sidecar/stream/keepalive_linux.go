@@ -26,4 +26,5 @@ func (c *Conn) keepAlivePolled() {
 		_, _, _ = unix.RawSyscall6(unix.SYS_SETSOCKOPT, uintptr(t.fd), option.level, option.name,
 			uintptr(unsafe.Pointer(&option.value)), unsafe.Sizeof(option.value), 0)
 	}
+	c.watchPeer()
 }
