@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/memnet"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
 )
@@ -33,13 +34,27 @@ type session struct {
 
 func openSession(t *testing.T, addr string) *session {
 	t.Helper()
-	conn, err := net.Dial("tcp", addr)
+	conn, err := memnet.Of(t).Dial(t.Context(), "tcp", addr)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
 	_ = conn.SetDeadline(time.Now().Add(patience))
 	return &session{conn, t, bufio.NewReader(conn)}
+}
+
+// queryOnce returns the name of the backend that answers on a new connection; "" if none does.
+func queryOnce(t *testing.T, addr string) string {
+	t.Helper()
+	conn, err := memnet.Of(t).Dial(t.Context(), "tcp", addr)
+	if err != nil {
+		return ""
+	}
+	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(patience))
+	s := &session{conn, t, bufio.NewReader(conn)}
+	s.send()
+	return s.answer()
 }
 
 const sessionQuery = "GET / HTTP/1.1\r\nHost: db\r\n\r\n"
@@ -81,14 +96,13 @@ func TestAClusterOfTCPListenersIsCheckedOnlyIfItHasSeveralBackendsOrAsksForIt(t 
 		"two backends": {2, "", true},
 		"asks for it":  {1, "check: { type: tcp }", true},
 	} {
-		t.Run(name, func(t *testing.T) {
+		runInMemory(t, name, func(t *testing.T) { // where a backend accepts every check
 			backends := newBackends(t, "a", "b")[:row.backends]
 			start(t, tcpTo(row.also, backends...)).awaitReady()
-			if row.checked {
-				eventually(t, "a check arrives", func() bool { return backends[0].connections() > 0 })
-				return
+			time.Sleep(10 * time.Second)
+			if n := backends[0].connections(); (n > 0) != row.checked || n > 13 {
+				t.Errorf("%d checks in 10 s", n)
 			}
-			holdsFor(t, 200*time.Millisecond, "no check arrives", func() bool { return backends[0].connections() == 0 })
 		})
 	}
 }
@@ -190,8 +204,8 @@ func TestATCPListenerOnLoopbackServesTheAppUntilItsLastRequestEnds(t *testing.T)
 	eventually(t, "the listener for requests is closed", refuses(s.addr))
 	openSession(t, db).expect("a").Close()
 	close(finish)
+	pooled.expect("a").Close()
 	eventually(t, "the TCP listener is closed", refuses(db))
-	pooled.expect("a")
 }
 
 func TestAnHTTPListenerDoesNotUseADatabaseByDefault(t *testing.T) {

@@ -37,11 +37,11 @@ func (m *Monitor) CheckStarting(key Key) <-chan struct{} {
 	return done
 }
 
-// isStarting reports whether the target is out since it refused connections, and the next successful
-// check ends that.
+// isStarting reports whether the target is out since it refused connections, or has AnyFailure, and the
+// next successful check ends that.
 func (w *watch) isStarting() bool {
 	if w.streak.Down {
-		return w.failures.refused && (w.target.Checker == nil || w.target.Rise <= 1)
+		return (w.failures.refused || w.target.AnyFailure) && (w.target.Checker == nil || w.target.Rise <= 1)
 	}
 	return w.failures.refused && w.needsConnection()
 }

@@ -21,6 +21,8 @@ type Target struct {
 
 	// Checker checks the backend. If it is nil, requests decide; see [Monitor.Observe].
 	Checker Checker
+	// AnyFailure lets CheckStarting check the target whatever has turned it down, and not only after refusals.
+	AnyFailure bool
 	// Connect finds out when a target without a Checker is back; nil means a TCP connection.
 	Connect Checker
 	// Interval is the time between the starts of two checks.

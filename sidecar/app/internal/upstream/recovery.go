@@ -21,11 +21,9 @@ func (r *Registry) FindBackend(c *cluster.Cluster, tried *cluster.Tried) (search
 	if done := u.resolver.LookUpForOutage(stranded); done != nil {
 		searches = append(searches, done)
 	}
-	if !u.startedByOthers {
-		return searches
-	}
 	for _, b := range c.Backends() {
-		if tried.Has(b) {
+		mayBeBack := u.startedByOthers || u.hasTCPListener && b.State() == cluster.Down
+		if !mayBeBack || tried.Has(b) {
 			continue
 		}
 		if done := r.Monitor.CheckStarting(keyOf(b)); done != nil {

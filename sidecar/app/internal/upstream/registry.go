@@ -149,6 +149,7 @@ type Cluster struct {
 	added           bool // The last reload has added the cluster.
 	startedByOthers bool // The cluster is the app next to this sidecar, which does not run it.
 	hasOwnLocalPort bool // The cluster is such an app on this host, and no listener has its port.
+	hasTCPListener  bool // A TCP listener names the cluster.
 	nonlocal        bool // The backend runs on this host, and must not take its clients for local ones.
 }
 
@@ -177,6 +178,7 @@ func (r *Registry) Prepare(c *config.Config) (*Set, error) {
 		before := u.Config
 		u.Config, u.startedByOthers = cc, cc.Name == AppCluster && c.App != "" && c.Process == nil
 		u.hasOwnLocalPort = cc.Name == AppCluster && c.AppHasOwnLocalPort()
+		u.hasTCPListener = slices.ContainsFunc(c.Listen, func(l config.Listener) bool { return l.TCP && l.Cluster == cc.Name })
 		u.nonlocal = cc.Name == AppCluster && c.AppOnAllAddresses() && cc.PHP == nil // PHP is told the client's address
 		r.secure(u)
 		if !r.options.Checking {

@@ -1,0 +1,19 @@
+package upstream
+
+import (
+	"testing"
+
+	"outrider/sidecar/health"
+	"outrider/sidecar/internal/nonlocal"
+)
+
+func TestACheckOfAnAppOnAllAddressesIsEitherQuietOrNonlocal(t *testing.T) {
+	t.Parallel()
+	for i, c := range []health.TCP{{}, {Send: "PING"}, {Expect: "220"}, {Preface: "PROXY"}} {
+		c.Dialer.Dial = nonlocal.Dial
+		onlyConnects := i == 0
+		if got := new(Cluster).quiet(c); got.Quiet != onlyConnects || (got.Dialer.Dial == nil) != onlyConnects {
+			t.Errorf("got %+v", got)
+		}
+	}
+}
