@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -424,7 +425,7 @@ func (a *App) logNotes(c *config.Config) {
 //     balancers and callers choose other replicas.
 //  2. Each response closes its connection, and HTTP/2 clients get GOAWAY (Drain in proxy/server.go), so that
 //     clients move between two requests.
-//  3. awaitIdle keeps serving the clients that have not noticed yet.
+//  3. awaitDrain keeps serving the clients that have not noticed yet, and an app that is stopping too.
 //  4. The script's state is written (rollout/state_file.go) before a successor can have the ports. Orders of
 //     certificates end (acme.go), or certmagic could take one of them.
 //  5. stopAccepting refuses new visitors, and waits for the handshakes and requests that are on their way
@@ -440,7 +441,8 @@ func (a *App) logNotes(c *config.Config) {
 // If the app has ended, the listeners close before step 2, and 3 and 9 are left out. Afterwards Run leaves the
 // peers, and withdraws the admin token before a successor can have that port.
 func (a *App) drain(reason error) {
-	shutdown := a.active.Load().config.Shutdown
+	c := a.active.Load().config
+	shutdown := c.Shutdown
 	a.shuttingDown.Store(true)
 	a.peers.Announce()
 	a.peers.Drain()
@@ -452,7 +454,7 @@ func (a *App) drain(reason error) {
 	a.proxy.Drain()
 	if !appEnded {
 		defer a.peers.AwaitDrain(shutdown.Drain) // last, so that it does not delay the app's stop
-		a.awaitIdle(shutdown.Drain)
+		a.awaitDrain(c)
 	}
 	if script := a.active.Load().route.Versions(); script != nil {
 		script.FlushState()
@@ -488,6 +490,17 @@ func (a *App) stopAccepting(ctx context.Context) {
 		closed()
 	})
 	<-ctx.Done()
+}
+
+// awaitDrain waits for shutdown.drain at most. Nothing tells whether a separate app will still connect to its
+// database, so it gets all of a time that the operator has chosen.
+func (a *App) awaitDrain(c *config.Config) {
+	isChosen := func(s config.Setting) bool { return s.Key == "shutdown.drain" && s.Value != "auto" }
+	if a.proxy.AppMayConnect() && slices.ContainsFunc(c.Settings(), isChosen) {
+		time.Sleep(c.Shutdown.Drain)
+		return
+	}
+	a.awaitIdle(c.Shutdown.Drain)
 }
 
 // idleFor is the time without any client after which the sidecar may stop. Without it,

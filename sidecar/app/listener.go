@@ -87,7 +87,7 @@ func (a *App) listenerSettings(l *listener, r *routing.Route, cs *upstream.Set) 
 	if l.Service {
 		t.TLS, t.Service, t.Router = a.identity.Server, a.servicePort(), r.ServiceRouter(a.active.Load().config, cs)
 	}
-	t.ClosesLast = l.rules != nil || l.Call || l.TCP && isLocal(l.net)
+	t.ClosesLast = l.rules != nil || l.Call || l.TCP && (l.FromApp || isLocal(l.net))
 	if l.Cluster != "" {
 		t.Router = proxy.Fixed{Cluster: cs.ByName[l.Cluster].Cluster}
 	}

@@ -8,6 +8,21 @@ import (
 // closesLast reports whether the listener has ListenerSettings.ClosesLast.
 func (l *Listener) closesLast() bool { return l.settings.Load().ClosesLast }
 
+// isFromApp reports whether the listener is for the connections that the app opens.
+func (l *Listener) isFromApp() bool {
+	t := l.settings.Load()
+	return t.Caller != nil || t.ClosesLast && !t.OnlyApp
+}
+
+// AppMayConnect reports whether an app that stops at the same time as the server has a TCP listener, which it
+// may need to save its work.
+func (s *Server) AppMayConnect() bool {
+	s.listenersMu.Lock()
+	defer s.listenersMu.Unlock()
+	return !s.options.AppStopsFirst &&
+		slices.ContainsFunc(s.boundListeners, func(b boundListener) bool { return b.listener.isTCP() && b.listener.isFromApp() })
+}
+
 // Visitors returns the number of open connections of the listeners that do not close last, and the
 // number that they have accepted.
 func (s *Server) Visitors() (open int, accepted uint64) {

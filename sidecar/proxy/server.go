@@ -250,7 +250,7 @@ func (s *Server) accept(conn *stream.Conn, l *Listener) {
 		conn.Close()
 		return
 	}
-	if limit := s.settings.Load().Limits.Connections; limit > 0 && s.clients.Load() >= int64(limit) && !s.evictIdle("limits.connections") {
+	if limit := s.connectionLimit(l); limit > 0 && s.clients.Load() >= int64(limit) && !s.evictIdle("limits.connections") {
 		s.counts.refused.Add(1)
 		s.loop.Go(func() { s.reject(conn, l) })
 		return
@@ -269,6 +269,18 @@ func (s *Server) accept(conn *stream.Conn, l *Listener) {
 	if l.closed.Load() { // Close may have looked for idle connections just before this one was
 		s.endIdle(l)
 	}
+}
+
+// connectionLimit returns the number of clients at which a listener admits no more; 0 if there is no limit.
+// Admitted requests need the app's own connections, so those have a reserve. It only makes up for what
+// visitors have taken.
+func (s *Server) connectionLimit(l *Listener) int {
+	limit := s.settings.Load().Limits.Connections
+	if !l.isFromApp() {
+		return limit
+	}
+	visitors, _ := s.Visitors()
+	return limit + min((limit+7)/8, max(visitors, 0))
 }
 
 // evictAfter is the time that every client has to send a whole request head before its
@@ -345,6 +357,9 @@ func (s *Server) Shutdown(ctx context.Context) {
 	s.Drain()
 	s.awaitDeferredGoAways(ctx)
 	s.closeFirst(ctx)
+	if s.AppMayConnect() {
+		until(ctx, func() bool { return s.active.Load() == 0 }) // waitIdle would wait for those anyway
+	}
 	s.closing.Store(true)
 	s.goAway(func(c *client) bool { return c.closesLast })
 	s.StopAccepting()
