@@ -272,15 +272,13 @@ func (s *Server) accept(conn *stream.Conn, l *Listener) {
 }
 
 // connectionLimit returns the number of clients at which a listener admits no more; 0 if there is no limit.
-// Admitted requests need the app's own connections, so those have a reserve. It only makes up for what
-// visitors have taken.
+// Admitted requests need the app's own connections, so those have a reserve.
 func (s *Server) connectionLimit(l *Listener) int {
 	limit := s.settings.Load().Limits.Connections
-	if !l.isFromApp() {
-		return limit
+	if l.isFromApp() {
+		return limit + limit/8
 	}
-	visitors, _ := s.Visitors()
-	return limit + min((limit+7)/8, max(visitors, 0))
+	return limit
 }
 
 // evictAfter is the time that every client has to send a whole request head before its
