@@ -17,7 +17,7 @@ import (
 
 func TestAServerThatIsBackGetsTheNextTCPConnection(t *testing.T) {
 	t.Parallel()
-	for _, failure := range []error{syscall.ECONNREFUSED, syscall.EHOSTUNREACH} {
+	for _, failure := range []error{syscall.ECONNREFUSED, syscall.ETIMEDOUT} {
 		for _, check := range []string{"", seldom} {
 			runInMemory(t, failure.Error()+" "+check, func(t *testing.T) {
 				b := newBackend(t, "a")

@@ -31,7 +31,8 @@ func Start() (*Counter, error) {
 	}
 	c := &Counter{socket: os.NewFile(uintptr(fd), "SYN packets")}
 	if err := errors.Join(unix.BindToDevice(fd, "lo"), keepOnlySYN(fd)); err != nil {
-		return nil, fmt.Errorf("count health checks: %w", errors.Join(err, c.Close()))
+		c.Close()
+		return nil, fmt.Errorf("count health checks: %w", err)
 	}
 	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, 32<<20) // only bursts of hundreds need it
 	c.reading.Go(c.read)
@@ -69,7 +70,7 @@ func (c *Counter) read() {
 func (c *Counter) To(ln net.Listener) int64 { return c.byPort[ln.Addr().(*net.TCPAddr).Port].Load() }
 
 // Close ends the counting.
-func (c *Counter) Close() error {
-	defer c.reading.Wait()
-	return c.socket.Close()
+func (c *Counter) Close() {
+	_ = c.socket.Close() // it was only read
+	c.reading.Wait()
 }
