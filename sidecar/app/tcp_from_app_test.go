@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -30,8 +31,8 @@ func TestTheAppHasAReserveOfAnEighthOfTheConnections(t *testing.T) {
 			openSession(t, db).expect("db")
 		}
 		eventually(t, "the app has all requests", func() bool { return own.served.Load() == 16 })
-		if got := s.get("/"); got.status != http.StatusServiceUnavailable {
-			t.Errorf("a further visitor got %+v", got)
+		if got := queryOnce(t, s.addr); !strings.Contains(got, "too many connections") {
+			t.Errorf("a further visitor got %q", got)
 		}
 		for range 4 {
 			openSession(t, db).expect("db")
