@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"iter"
 	"time"
 
 	"outrider/sidecar/internal/match"
@@ -24,8 +25,11 @@ type Evidence struct {
 	// LostChecks has an entry for each kind of successful health check, if some are missing. They have
 	// no id and no content, and began before At.
 	LostChecks []SeenRequest
-	// LastSent says when a client of a TCP listener has last sent bytes to each cluster.
-	LastSent map[string]time.Time
+
+	// These describe the connections of TCP listeners, and may be nil.
+	Connections iter.Seq[SeenRequest] // the open ones, of which there may be too many to copy for each look
+	Connecting  map[string]bool       // the clusters for which one waits for a backend
+	LastSent    map[string]time.Time  // when a client has last sent bytes to each cluster
 
 	Clusters []string       // of the configuration; nil if they are not known
 	Unlisted map[string]int // requests in progress that InProgress lacks, by cluster; "": it is not known

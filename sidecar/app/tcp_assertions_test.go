@@ -2,6 +2,7 @@ package app_test
 
 import (
 	"net/url"
+	"slices"
 	"testing"
 	"time"
 
@@ -15,7 +16,10 @@ func TestAnAssertionNoticesAQueryOnAPooledConnection(t *testing.T) {
 	s.api = admin.Client{Address: listeners.addresses[1], Token: "open-sesame"}
 	const silent, used = "count=0&cluster=db", "a login or a ping"
 	pool := openSession(t, s.addr)
-	eventually(t, "the connection is open", func() bool { return s.Status().Clusters[0].Backends[0].InFlight == 1 })
+	eventually(t, "the connection is open", func() bool {
+		e, _ := s.Evidence(0)
+		return len(slices.Collect(e.Connections)) == 1 && !e.Connecting["db"] && e.InProgress == nil
+	})
 	s.expect(map[string]string{silent: passes, "count=1&method=tcp": passes, silent + "&method=TCP": "1, expected: 0"})
 
 	s.ClearRequests()
@@ -43,4 +47,10 @@ func TestAnAssertionNoticesAQueryOnAPooledConnection(t *testing.T) {
 	succeed(t, openSession(t, s.addr).expect("db").Close())
 	s.awaitEnd()
 	s.expect(map[string]string{silent: "1, expected: 0", "count=0&header.a=b": passes, "count=0&json.a=b": passes})
+
+	s.ClearRequests()
+	s.override(`{"match": {"cluster": "db"}, "fault": {"hang": true}}`)
+	openSession(t, s.addr).send()
+	eventually(t, "the connection waits", func() bool { e, _ := s.Evidence(0); return e.Connecting["db"] })
+	s.expect(map[string]string{silent: "waits for a backend"})
 }

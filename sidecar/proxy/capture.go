@@ -10,7 +10,8 @@ import (
 // called on any goroutine, and must not block.
 type Capture interface {
 	// Body receives the next piece of the request body, which is valid during the call. See MaxCaptured.
-	// A connection of a TCP listener has an empty body. After that, each empty piece says that its client has sent bytes.
+	// A connection of a TCP listener has an empty body, which ends when it gets a backend. After that, each
+	// empty piece says that its client has sent bytes.
 	Body(piece []byte, last bool)
 	// Routed receives the cluster of each decision; "" if it has none.
 	Routed(cluster string)

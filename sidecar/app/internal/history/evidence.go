@@ -2,7 +2,6 @@ package history
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 
@@ -21,8 +20,8 @@ type boundary struct {
 // Evidence returns the requests after a serial number, or all for 0, and those in progress. A tracked
 // request is in exactly one of the lists.
 func (t *Requests) Evidence(after uint64) admin.Evidence {
-	v, inProgress := t.viewWithTrackers()
-	e := admin.Evidence{Last: v.last, Cleared: v.start.cleared, Lost: v.start.lost, InProgress: inProgress, LastSent: t.trackers.sendTimes()}
+	v, e := t.viewWithTrackers()
+	e.Last, e.Cleared, e.Lost = v.last, v.start.cleared, v.start.lost
 	lost, checksLost := v.visit(after, func(f *requestRecord) { e.Finished = append(e.Finished, t.seen(f)) })
 	if !lost.IsZero() {
 		e.Lost = lost
@@ -37,22 +36,17 @@ func (t *Requests) Evidence(after uint64) admin.Evidence {
 	return e
 }
 
-// viewWithTrackers returns the snapshot, and the requests that are in progress at the same moment.
-func (t *Requests) viewWithTrackers() (v snapshot, inProgress []admin.SeenRequest) {
+// viewWithTrackers returns the snapshot, and the requests and connections that are in progress at the same moment.
+func (t *Requests) viewWithTrackers() (v snapshot, open admin.Evidence) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.trackers.mu.Lock()
 	defer t.trackers.mu.Unlock()
 	for c := range t.trackers.open {
-		inProgress = append(inProgress, c.seen())
+		open.InProgress = append(open.InProgress, c.seen())
 	}
-	return t.snapshot, inProgress
-}
-
-func (cs *trackers) sendTimes() map[string]time.Time {
-	cs.mu.Lock()
-	defer cs.mu.Unlock()
-	return maps.Clone(cs.lastSent)
+	t.trackers.addConnections(&open)
+	return t.snapshot, open
 }
 
 // seen returns a recorded request. The caller holds its lock.

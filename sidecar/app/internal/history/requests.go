@@ -76,19 +76,22 @@ func (t *Requests) Add(s *summary.Request, tracked proxy.Capture) {
 		t.failures.add(s, now)
 	}
 	c, _ := tracked.(*tracker)
-	f := t.claim(s, c)
+	f := t.claim(s, tracked)
 	defer f.mu.Unlock()
 	f.tracker.Abandon()
 	f.tracker, f.recorded = c, now
 	f.keep(s)
 }
 
-// claim numbers a request and returns its slot, locked. In the same step c, which may be nil, is no
+// claim numbers a request and returns its slot, locked. In the same step tracked, which may be nil, is no
 // longer in progress.
-func (t *Requests) claim(s *summary.Request, c *tracker) *requestRecord {
+func (t *Requests) claim(s *summary.Request, tracked proxy.Capture) *requestRecord {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if c != nil {
+	switch c := tracked.(type) {
+	case *connection:
+		c.Abandon()
+	case *tracker:
 		t.trackers.mu.Lock()
 		delete(t.trackers.open, c)
 		t.trackers.mu.Unlock()

@@ -30,7 +30,8 @@ type trackers struct {
 	kept list.List // of the trackers that have their content, oldest first
 	size int       // of that content
 
-	lastSent map[string]time.Time // see admin.Evidence.LastSent
+	connections map[*connection]bool // true once it has a backend
+	lastSent    map[string]time.Time // see admin.Evidence.LastSent
 }
 
 // A tracker holds what assertions know of a request besides its summary. It implements proxy.Capture.
@@ -38,7 +39,6 @@ type tracker struct {
 	all      *trackers
 	head     admin.TappedRequest
 	sentPath string
-	isTCP    bool
 	clusters []string
 	content  match.Content // its body is only appended to, so a copy stays valid
 	size     int
@@ -47,6 +47,9 @@ type tracker struct {
 
 // Capture notes a request in progress, and keeps its content. See proxy.Settings.Capture.
 func (t *Requests) Capture(r *proxy.Request) proxy.Capture {
+	if r.IsTCP() {
+		return t.trackers.newConnection(r)
+	}
 	path, query, header := cutPath(r.Path()), r.RawQuery(), make(map[string]string)
 	size := len(query)
 	for _, name := range r.HeaderNames() {
@@ -57,7 +60,7 @@ func (t *Requests) Capture(r *proxy.Request) proxy.Capture {
 	if to := r.Destination(); to.Form != 0 {
 		head.Host = to.String()
 	}
-	return t.trackers.begin(&tracker{head: head, sentPath: path, isTCP: r.IsTCP(), content: match.Content{Query: query, Cut: errBodyUnread, Header: func(name string) (string, bool) {
+	return t.trackers.begin(&tracker{head: head, sentPath: path, content: match.Content{Query: query, Cut: errBodyUnread, Header: func(name string) (string, bool) {
 		value, present := header[strings.ToLower(name)]
 		return value, present
 	}}}, size)
@@ -68,7 +71,7 @@ func (cs *trackers) begin(c *tracker, size int) *tracker {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	if cs.open == nil {
-		cs.open, cs.lastSent = make(map[*tracker]struct{}), make(map[string]time.Time)
+		cs.open = make(map[*tracker]struct{})
 	}
 	cs.open[c] = struct{}{}
 	c.all, c.place = cs, cs.kept.PushBack(c)
@@ -80,9 +83,6 @@ func (cs *trackers) begin(c *tracker, size int) *tracker {
 func (c *tracker) Body(piece []byte, last bool) {
 	c.all.mu.Lock()
 	defer c.all.mu.Unlock()
-	if c.isTCP && !last {
-		c.all.lastSent[c.head.Cluster] = time.Now()
-	}
 	if !errors.Is(c.content.Cut, errBodyUnread) {
 		return
 	}
