@@ -16,6 +16,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"outrider/gossip"
+	"outrider/sidecar/app/internal/appsetup"
 	"outrider/sidecar/app/internal/history"
 	"outrider/sidecar/app/internal/outbound"
 	"outrider/sidecar/app/internal/override"
@@ -143,7 +144,7 @@ type App struct {
 	peers        *peering.Peers         // peers is nil without gossip.
 	own          *supervisor.Supervisor // own supervises the app. It is nil unless the sidecar runs the app.
 	identity     *identity.Identity     // identity is nil without a service.
-	interception interception
+	setup        *appsetup.Setup
 	arrivals     outbound.Arrivals
 	gaps         gaps
 	captures     captures
@@ -207,7 +208,7 @@ func New(c *config.Config, o Options) (*App, error) {
 		return nil, err
 	}
 	a := &App{options: o, log: o.Log, addressWait: addressWait, process: newProcess(), history: telemetry.NewHistory(), readiness: make(chan struct{}, 1)}
-	a.interception.keepsWarnings = o.Strict
+	a.setup = appsetup.New(o.Environment, o.Strict)
 	a.captures.changed = make(chan struct{}, 1)
 	a.acme = acme.New(acme.Options{Log: a.log, Folder: filepath.Join(c.StateDir, "acme"), RenewCheckInterval: o.RenewCheckInterval})
 	var err error
@@ -305,7 +306,7 @@ func (a *App) newClusters(c *config.Config) (*upstream.Registry, error) {
 // by Options.Strict, and an [*ExitError] if the app has failed.
 func (a *App) Run(ctx context.Context) error {
 	a.started = time.Now()
-	defer a.interception.close()
+	defer a.setup.Close()
 	if err := a.open(); err != nil {
 		a.active.Load().route.Close()
 		return err
@@ -380,7 +381,7 @@ func (a *App) open() error {
 		_, err = a.openListeners(e, e, c.Limits.Backlog, deadline)
 	}
 	if err == nil { // after the listeners: a second sidecar must not replace the bundle of the first
-		err = a.openInterception(c)
+		err = a.openSetup(c)
 	}
 	if err == nil && c.Gossip != nil && a.options.Transport == nil {
 		awaitGossipAddress(deadline, c.Gossip.Listen)

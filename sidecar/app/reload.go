@@ -21,7 +21,7 @@ import (
 // If c is valid, but has to wait for its script, only its gossip settings apply.
 func (a *App) activate(c *config.Config, mode rollout.Mode) (refused, err error) {
 	running := a.active.Load().config
-	if err := errors.Join(needsRestart(running, c), a.outboundNeedsRestart(running, c)); err != nil {
+	if err := errors.Join(needsRestart(running, c), a.setup.NeedsRestart(running, c)); err != nil {
 		return nil, err
 	}
 	before := a.clusters.Current()

@@ -1,4 +1,4 @@
-package app
+package appsetup
 
 import (
 	"context"
@@ -18,7 +18,7 @@ import (
 
 // openRuntimes writes the module for Node and the trust store for Java. Other apps need neither, so a
 // failure is only a warning.
-func (i *interception) openRuntimes(c *config.Config, environment []string) (warnings []string) {
+func (s *Setup) openRuntimes(c *config.Config) (warnings []string) {
 	if c.Outbound == nil || !c.Outbound.Runtimes || c.Process == nil && caFile(c) == "" {
 		return nil
 	}
@@ -26,15 +26,15 @@ func (i *interception) openRuntimes(c *config.Config, environment []string) (war
 	if c.Process == nil {
 		module, store = appenv.RuntimeFiles(caFile(c))
 	}
-	if err := i.publishModule(module, c); err != nil {
+	if err := s.publishModule(module, c); err != nil {
 		warnings = append(warnings, fmt.Sprintf("the calls of a Node app will bypass the sidecar, because the module for it cannot be written: %v%s", err, withoutRuntimes))
 	}
 	if c.Process != nil && !c.Intercepts() {
 		return warnings
 	}
-	roots, err := i.javaRoots(c, environment)
+	roots, err := s.javaRoots(c)
 	if err == nil {
-		i.trustStore, err = i.publish(store, "outrider-ca.p12", i.authority.TrustStore(roots))
+		s.trustStore, err = s.publish(store, "outrider-ca.p12", s.authority.TrustStore(roots))
 	}
 	if err != nil {
 		warnings = append(warnings, fmt.Sprintf("a Java app gets no trust store for intercepted clusters: %v%s", err, withoutRuntimes))
@@ -43,32 +43,32 @@ func (i *interception) openRuntimes(c *config.Config, environment []string) (war
 }
 
 // publishModule writes the module for Node with its shim, into a temporary folder if path is empty.
-func (i *interception) publishModule(path string, c *config.Config) (err error) {
-	if i.module, err = i.publish(path, "proxy.cjs", appenv.NodeModule(c)); err != nil {
+func (s *Setup) publishModule(path string, c *config.Config) (err error) {
+	if s.module, err = s.publish(path, "proxy.cjs", appenv.NodeModule(c)); err != nil {
 		return err
 	}
-	if path == "" && i.keepsWarnings {
-		i.warningFiles = append(i.warningFiles, appenv.WarningFile(i.module))
-		_ = os.WriteFile(appenv.WarningFile(i.module), nil, 0o600) // moduleWarnings reports a missing file
+	if path == "" && s.keepsWarnings {
+		s.warningFiles = append(s.warningFiles, appenv.WarningFile(s.module))
+		_ = os.WriteFile(appenv.WarningFile(s.module), nil, 0o600) // ModuleWarnings reports a missing file
 	}
-	_ = authority.PublishProgram(appenv.ShimFile(i.module), []byte(appenv.NodeShim)) // the module warns when it misses the shim
+	_ = authority.PublishProgram(appenv.ShimFile(s.module), []byte(appenv.NodeShim)) // the module warns when it misses the shim
 	return nil
 }
 
 // currentModule returns the path of the module for an app that starts now; "" if there is none. Node does
 // not start without it, so it is written again if a cleaner has removed it from the temporary folder.
-func (i *interception) currentModule(c *config.Config) string {
-	if missing := i.module; missing != "" {
-		if _, err := os.Stat(missing); err != nil && i.publishModule("", c) != nil {
-			i.module = missing // the app fails, and does not bypass the sidecar
+func (s *Setup) currentModule(c *config.Config) string {
+	if missing := s.module; missing != "" {
+		if _, err := os.Stat(missing); err != nil && s.publishModule("", c) != nil {
+			s.module = missing // the app fails, and does not bypass the sidecar
 		}
 	}
-	return i.module
+	return s.module
 }
 
-// moduleWarnings returns each warning that the module has written to its file, once.
-func (i *interception) moduleWarnings() (all []string) {
-	for _, file := range i.warningFiles {
+// ModuleWarnings returns each warning that the module has written to its file, once.
+func (s *Setup) ModuleWarnings() (all []string) {
+	for _, file := range s.warningFiles {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			all = append(all, fmt.Sprintf("cannot tell whether the calls of a Node app have bypassed the sidecar: %v%s", err, withoutRuntimes))
@@ -85,20 +85,20 @@ const withoutRuntimes = "; if the app does not need it, write outbound: { runtim
 
 // javaRoots returns the certificates that Java has to trust besides the sidecar's. An app with a trust
 // store of its own gets only those in it.
-func (i *interception) javaRoots(c *config.Config, environment []string) ([][]byte, error) {
+func (s *Setup) javaRoots(c *config.Config) ([][]byte, error) {
 	var command []string
 	if c.Process != nil {
 		command = c.Process.Command
 	}
-	homes := appenv.JavaHomes(environment, command)
-	if own := appenv.OwnJavaStore(environment, command); c.Process != nil && !own.IsDefault() {
+	homes := appenv.JavaHomes(s.environment, command)
+	if own := appenv.OwnJavaStore(s.environment, command); c.Process != nil && !own.IsDefault() {
 		roots, err := readJavaStore(own, homes)
 		if err != nil {
 			return nil, fmt.Errorf("its own cannot be read, and stays in use: %w", err)
 		}
 		return roots, nil
 	}
-	bundle, err := os.ReadFile(i.bundle)
+	bundle, err := os.ReadFile(s.bundle)
 	roots := authority.Bundle(bundle).Certificates()
 	for _, path := range appenv.DefaultJavaStores(homes) {
 		store, _ := os.ReadFile(path) // Java could not have read it either
