@@ -184,14 +184,6 @@ func (m *Mesh) noteGone(id string) {
 	}
 }
 
-func (m *Mesh) count() int {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.peers.count()
-}
-
-func (m *Mesh) alone() bool { return m.count() == 0 }
-
 // jittered shortens an interval at random, so that sidecars that started together
 // spread out.
 func (m *Mesh) jittered(d time.Duration) time.Duration {

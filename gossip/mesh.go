@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"net/netip"
 	"slices"
 	"sync"
@@ -27,11 +26,11 @@ const (
 // Mesh is this sidecar's membership in the gossip network. All methods may be called
 // from any goroutine, before, during and after Run.
 type Mesh struct {
+	*group
+
 	// New sets these. keys is nil if packets are not encrypted.
 	options Options
-	log     logrus.FieldLogger
 	keys    *memberlist.Keyring
-	journal *journal
 
 	// Tests replace these, to control timing and addresses.
 	tune         func(*memberlist.Config)            // If set, it edits memberlist's configuration.
@@ -43,7 +42,6 @@ type Mesh struct {
 	// sockets. Only Run uses events and sockets; sockets is nil with a custom Transport.
 	sockets *sockets
 	events  *events
-	current atomic.Pointer[memberlist.Memberlist]
 
 	// These track the start and the end of Run.
 	lookups sync.WaitGroup // Run waits for these name lookups before it returns.
@@ -78,22 +76,14 @@ type Mesh struct {
 	unjoined  rate.Sometimes
 	conflicts rate.Sometimes
 
-	// mu guards all fields below. It is never held during a call into memberlist, which calls back
-	// with locks of its own.
-	mu sync.Mutex
+	// The group's mu guards all fields below.
 
 	// These hold the replicated state, and the work that is left to replicate it.
 	store  *store            // store holds the claims of all sidecars.
 	queue  *queue            // queue holds the claims that are still being passed on.
-	peers  *peers            // peers holds the other members.
-	info   Info              // This sidecar announces it about itself.
 	toPush map[register]bool // These claims are new here, and have not been pushed yet.
 	toAsk  map[string]bool   // The peers with these IDs have claims that differ from the store.
 	asked  map[string]uint64 // The peers with these IDs and digests have requested the claims.
-
-	// Peers know this sidecar by its ID and its address, which change together.
-	id      string
-	address netip.AddrPort
 
 	// These serve to find peers, at the start and after a partition.
 	seeds     []*seed                     // seeds come from Options.Join or SetJoin.
@@ -116,9 +106,6 @@ type Mesh struct {
 	mismatches mismatches
 	syncAt     netip.AddrPort
 	exchanged  bool
-
-	// rng chooses peers and varies intervals.
-	rng *rand.Rand
 }
 
 // New returns a Mesh. It opens no sockets before Run.
@@ -130,13 +117,10 @@ func New(o Options) (*Mesh, error) {
 	if err != nil {
 		return nil, fmt.Errorf("gossip: secrets: %w", err)
 	}
-	id := idOf(o.Name, uint32(randomObserver()))
 	m := &Mesh{
+		group:    newGroup(&o),
 		options:  o,
-		log:      o.Log,
-		id:       id,
 		keys:     keys,
-		journal:  newJournal(o.Log),
 		tick:     tickInterval,
 		started:  make(chan struct{}),
 		leave:    make(chan struct{}),
@@ -148,13 +132,10 @@ func New(o Options) (*Mesh, error) {
 		repairs:  make(chan struct{}, 1),
 		store:    newStore(randomObserver()),
 		queue:    newQueue(),
-		peers:    newPeers(Peer{ID: id, Started: time.Now()}),
-		info:     o.Info,
 		seeds:    seedsOf(o.Join, o.Bind.Port(), nil),
 		toPush:   map[register]bool{},
 		toAsk:    map[string]bool{},
 		asked:    map[string]uint64{},
-		rng:      o.Rand,
 
 		seedsLost: time.Now(),
 		departed:  map[string]time.Time{},
@@ -257,8 +238,6 @@ func (m *Mesh) open(advertise netip.AddrPort) (err error) {
 	return nil
 }
 
-func (m *Mesh) list() *memberlist.Memberlist { return m.current.Load() }
-
 func (m *Mesh) shutDown() {
 	if err := m.list().Shutdown(); err != nil {
 		m.log.WithError(err).Warn("gossip: shutdown failed")
@@ -302,11 +281,7 @@ func (m *Mesh) Address() netip.AddrPort {
 }
 
 // ID returns the name with its random suffix, which changes with the Address.
-func (m *Mesh) ID() string {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.id
-}
+func (m *Mesh) ID() string { return m.ownID() }
 
 func (m *Mesh) running() bool {
 	select {
@@ -446,8 +421,7 @@ func (m *Mesh) HealthScore() int {
 	if !m.running() {
 		return 0
 	}
-	late, _ := m.journal.lateness.get()
-	return max(m.list().GetHealthScore(), late)
+	return m.healthScore()
 }
 
 // propagate pushes a register to some peers immediately and queues it for all.

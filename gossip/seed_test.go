@@ -14,7 +14,7 @@ import (
 func TestALookupOutlastsASilentFirstNameServer(t *testing.T) {
 	faketime.Test(t, func(t *testing.T) {
 		const names, delay = 7, 5 * time.Second // six search domains, and the name itself
-		m := &Mesh{log: logrus.NewEntry(logrus.New())}
+		m := &Mesh{group: &group{log: logrus.NewEntry(logrus.New())}}
 		m.options.Resolve = func(ctx context.Context, _ string) ([]netip.Addr, error) {
 			time.Sleep(names * delay)
 			return []netip.Addr{netip.IPv6Loopback()}, ctx.Err()

@@ -102,14 +102,6 @@ func (m *Mesh) toPushNow() ([][]byte, []memberlist.Node) {
 	return packets, m.peers.some(fanout, m.rng)
 }
 
-// send sends one packet. Errors are only logged: the network may lose packets anyway,
-// and repair makes up for it.
-func (m *Mesh) send(to *memberlist.Node, packet []byte) {
-	if err := m.list().SendBestEffort(to, packet); err != nil {
-		m.log.WithError(err).WithField("peer", to.Name).Debug("gossip: cannot send a packet")
-	}
-}
-
 // upkeep repeats our own claims before they expire, and drops expired ones.
 func (m *Mesh) upkeep() {
 	m.mu.Lock()
