@@ -41,7 +41,7 @@ func (m *Mesh) advertised(ctx context.Context) (netip.AddrPort, error) {
 	if !o.choosesAddress() {
 		return a, nil
 	}
-	m.resolveSeeds(ctx)
+	m.discovery.resolveSeeds(ctx)
 	own, err := m.localAddress(netip.Addr{})
 	if errors.Is(err, errOffline) && !m.hasService() {
 		m.log.Warn("gossip: this host has no network address; the sidecar joins its peers once there is one")
@@ -57,14 +57,14 @@ func (m *Mesh) hasService() bool {
 	return m.info.Service.Name != ""
 }
 
-// awaitsAddress reports whether the announced address only stands in for a network address.
-func (m *Mesh) awaitsAddress(announced netip.AddrPort) bool {
-	return m.options.choosesAddress() && announced.Addr() == offlineAddress
-}
-
 // choosesAddress reports whether the options leave it to the Mesh which address it announces.
 func (o *Options) choosesAddress() bool {
 	return cmp.Or(o.Advertise.Addr(), o.Bind.Addr()).IsUnspecified()
+}
+
+// awaitsAddress reports whether the announced address only stands in for a network address.
+func (o *Options) awaitsAddress(announced netip.AddrPort) bool {
+	return o.choosesAddress() && announced.Addr() == offlineAddress
 }
 
 // localAddress returns the address from which this host reaches the seeds that have led to a peer, or else any
@@ -72,8 +72,8 @@ func (o *Options) choosesAddress() bool {
 // addresses that are no better.
 func (m *Mesh) localAddress(current netip.Addr) (netip.Addr, error) {
 	m.mu.Lock()
-	seeds := m.seedAddresses()
-	live := slices.DeleteFunc(slices.Clone(seeds), func(a netip.AddrPort) bool { return !m.leadsToPeer(a) })
+	seeds := m.discovery.seedAddresses()
+	live := slices.DeleteFunc(slices.Clone(seeds), func(a netip.AddrPort) bool { return !m.discovery.leadsToPeer(a) })
 	var peers []netip.AddrPort
 	for _, p := range m.peers.all() {
 		peers = append(peers, p.Address)

@@ -45,7 +45,7 @@ func (d *delegate) NotifyMsg(b []byte) {
 		m.noteFarewell(id)
 	}
 	for _, g := range message.greetings {
-		m.noteGreeting(g)
+		m.discovery.noteGreeting(g)
 	}
 	if message.ask != nil {
 		m.noteAsk(*message.ask)
@@ -99,10 +99,7 @@ func (d *delegate) NotifyPingComplete(node *memberlist.Node, _ time.Duration, pa
 		m.toAsk[node.Name] = true
 		signal(m.repairs)
 	}
-	if m.mismatches.note(members != m.peers.digest(m.id)) {
-		m.syncAt = addressOfNode(node)
-		signal(m.exchanges)
-	}
+	m.discovery.compareMembers(node, members)
 }
 
 // NotifyJoin adds a peer.
@@ -115,7 +112,7 @@ func (d *delegate) NotifyUpdate(node *memberlist.Node) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if _, left := m.departed[node.Name]; !left && node.Name != m.id {
-		delete(m.lost, addressOfNode(node))
+		delete(m.discovery.lost, addressOfNode(node))
 		if len(m.peers.nodes) == 0 {
 			signal(m.announce)
 		}
@@ -137,14 +134,14 @@ func (d *delegate) NotifyLeave(node *memberlist.Node) {
 // losePeer removes a peer that may still be running.
 func (m *Mesh) losePeer(id string) {
 	if p := m.peers.nodes[id]; p != nil {
-		m.lost.add(p.Peer, time.Now())
+		m.discovery.lost.add(p.Peer, time.Now())
 	}
 	m.removePeer(id)
 }
 
 func (m *Mesh) removePeer(id string) {
 	m.replaceObserver(m.peers.remove(id))
-	m.noteGone(id)
+	m.discovery.noteGone(id)
 	delete(m.toAsk, id)
 	delete(m.asked, id)
 }

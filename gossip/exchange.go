@@ -27,19 +27,19 @@ const (
 	maxMismatches = 48 // between two exchanges
 )
 
-// exchangeFor waits for d, and makes the exchanges that are due meanwhile. It reports whether wake, which may be
+// exchangeFor waits for a time, and makes the exchanges that are due meanwhile. It reports whether wake, which may be
 // nil, has ended the wait.
-func (m *Mesh) exchangeFor(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
-	end := time.NewTimer(d)
+func (d *discovery) exchangeFor(ctx context.Context, wait time.Duration, wake <-chan struct{}) bool {
+	end := time.NewTimer(wait)
 	defer end.Stop()
 	for {
-		for a, ok := m.nextExchange(); ok && ctx.Err() == nil; a, ok = m.nextExchange() {
+		for a, ok := d.nextExchange(); ok && ctx.Err() == nil; a, ok = d.nextExchange() {
 			began := time.Now()
-			m.exchange(a)
+			d.exchange(a)
 			sleep(ctx, pauseAfter(time.Since(began)))
 		}
 		select {
-		case <-m.exchanges:
+		case <-d.exchanges:
 		case <-wake:
 			return true
 		case <-end.C:
@@ -56,38 +56,38 @@ func pauseAfter(took time.Duration) time.Duration {
 }
 
 // nextExchange returns the address of a sidecar that is no member yet, or else of a peer that knows other members.
-func (m *Mesh) nextExchange() (a netip.AddrPort, ok bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for a, c := range m.contacts {
+func (d *discovery) nextExchange() (a netip.AddrPort, ok bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for a, c := range d.contacts {
 		if !c.due {
 			continue
 		}
-		if c.due = false; !c.exchanging && !m.recognizes(a) {
+		if c.due = false; !c.exchanging && !d.recognizes(a) {
 			c.exchanging = true
 			return a, true
 		}
 	}
-	a, m.syncAt = m.syncAt, netip.AddrPort{}
+	a, d.syncAt = d.syncAt, netip.AddrPort{}
 	return a, a.IsValid()
 }
 
 // exchange exchanges all members and claims with the sidecar at an address.
-func (m *Mesh) exchange(a netip.AddrPort) {
-	before := m.count()
-	_, err := m.list().Join([]string{a.String()})
-	m.mu.Lock()
-	m.exchanged = m.exchanged || err == nil && m.peers.count() > 0
-	if c := m.contacts[a]; c != nil {
-		_, member := m.peers.at(a)
-		c.exchanging, c.anonymous = false, err == nil && c.owner == "" && !member && m.peers.count() > 0
+func (d *discovery) exchange(a netip.AddrPort) {
+	before := d.count()
+	_, err := d.list().Join([]string{a.String()})
+	d.mu.Lock()
+	d.exchanged = d.exchanged || err == nil && d.peers.count() > 0
+	if c := d.contacts[a]; c != nil {
+		_, member := d.peers.at(a)
+		c.exchanging, c.anonymous = false, err == nil && c.owner == "" && !member && d.peers.count() > 0
 	}
-	m.mu.Unlock()
-	m.checkJoinable(a, err)
+	d.mu.Unlock()
+	d.checkJoinable(a, err)
 	if err != nil {
-		m.log.WithError(err).WithField("address", a).Debug("gossip: join")
-	} else if after := m.count(); after > before {
-		m.log.WithFields(logrus.Fields{"address": a, "peers": after}).Info("gossip: joined")
+		d.log.WithError(err).WithField("address", a).Debug("gossip: join")
+	} else if after := d.count(); after > before {
+		d.log.WithFields(logrus.Fields{"address": a, "peers": after}).Info("gossip: joined")
 	}
 }
 
@@ -96,25 +96,25 @@ const minFailedJoins = 2
 
 // checkJoinable notes the result of an exchange, and warns if this sidecar stays alone although another one
 // answers its greetings.
-func (m *Mesh) checkJoinable(a netip.AddrPort, err error) {
-	if m.countFailure(a, err) < minFailedJoins || !m.alone() {
+func (d *discovery) checkJoinable(a netip.AddrPort, err error) {
+	if d.countFailure(a, err) < minFailedJoins || !d.alone() {
 		return
 	}
-	m.unjoined.Do(func() {
-		m.log.WithError(err).WithField("address", a).Warn(
+	d.unjoined.Do(func() {
+		d.log.WithError(err).WithField("address", a).Warn(
 			"gossip: a sidecar answers over UDP, but cannot be joined over TCP; open the port for TCP in the firewall, and check the MTU between the hosts")
 	})
 }
 
 // countFailure updates the failures of a contact, and returns them.
-func (m *Mesh) countFailure(a netip.AddrPort, err error) int {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	c := m.contacts[a]
+func (d *discovery) countFailure(a netip.AddrPort, err error) int {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	c := d.contacts[a]
 	if c == nil {
 		return 0
 	}
-	if c.failures++; err == nil || c.owner == "" || c.owner == m.id {
+	if c.failures++; err == nil || c.owner == "" || c.owner == d.id {
 		c.failures = 0
 	}
 	return c.failures
@@ -122,7 +122,7 @@ func (m *Mesh) countFailure(a netip.AddrPort, err error) int {
 
 // joinSilent tries to join the addresses that have not answered a greeting. Most are dead, but an earlier release
 // does not answer either, and UDP may be blocked.
-func (m *Mesh) joinSilent(ctx context.Context) {
+func (d *discovery) joinSilent(ctx context.Context) {
 	var joins sync.WaitGroup
 	defer joins.Wait()
 	places := make(chan struct{}, silentAtOnce)
@@ -131,7 +131,7 @@ func (m *Mesh) joinSilent(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case addresses = <-m.silent:
+		case addresses = <-d.silent:
 		}
 		for _, a := range addresses {
 			select {
@@ -139,12 +139,12 @@ func (m *Mesh) joinSilent(ctx context.Context) {
 				return
 			case places <- struct{}{}:
 			}
-			if !m.claimSilent(a) {
+			if !d.claimSilent(a) {
 				<-places
 				continue
 			}
 			joins.Go(func() {
-				m.exchange(a)
+				d.exchange(a)
 				<-places
 			})
 			sleep(ctx, silentInterval)
@@ -154,11 +154,11 @@ func (m *Mesh) joinSilent(ctx context.Context) {
 
 // claimSilent reports whether an address is still an unknown contact without an answer or an exchange, and then
 // marks it as having an exchange.
-func (m *Mesh) claimSilent(a netip.AddrPort) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	c := m.contacts[a]
-	if c == nil || c.owner != "" || c.exchanging || m.recognizes(a) {
+func (d *discovery) claimSilent(a netip.AddrPort) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	c := d.contacts[a]
+	if c == nil || c.owner != "" || c.exchanging || d.recognizes(a) {
 		return false
 	}
 	c.exchanging = true

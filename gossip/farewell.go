@@ -40,7 +40,7 @@ func (m *Mesh) noteFarewell(id string) {
 		m.removePeer(id)
 		m.departed[id] = time.Now()
 	}
-	m.lost.left(id)
+	m.discovery.lost.left(id)
 	if m.peers.changes.left(id) {
 		m.farewells = append(m.farewells, encodeFarewell(id))
 		signal(m.fresh)

@@ -49,50 +49,50 @@ func decodeGreeting(c Claim) (g greeting, ok bool) {
 const maxAddressText = 100
 
 // greet asks who is at a contact's address, and reports false if that is known.
-func (m *Mesh) greet(a netip.AddrPort) bool {
-	m.mu.Lock()
-	known, own := m.recognizes(a), m.address
+func (d *discovery) greet(a netip.AddrPort) bool {
+	d.mu.Lock()
+	known, own := d.recognizes(a), d.address
 	if !known {
-		m.contacts[a].owner = ""
+		d.contacts[a].owner = ""
 	}
-	m.mu.Unlock()
+	d.mu.Unlock()
 	if !known {
-		m.sendGreeting(a, greeting{to: a, replyTo: own})
+		d.sendGreeting(a, greeting{to: a, replyTo: own})
 	}
 	return !known
 }
 
-func (m *Mesh) sendGreeting(to netip.AddrPort, g greeting) {
-	if err := m.list().SendToAddress(memberlist.Address{Addr: to.String()}, encodeGreeting(g)); err != nil {
-		m.log.WithError(err).WithField("address", to).Debug("gossip: cannot send a greeting")
+func (d *discovery) sendGreeting(to netip.AddrPort, g greeting) {
+	if err := d.list().SendToAddress(memberlist.Address{Addr: to.String()}, encodeGreeting(g)); err != nil {
+		d.log.WithError(err).WithField("address", to).Debug("gossip: cannot send a greeting")
 	}
 }
 
 // noteGreeting has a question answered, or notes the answer to one of this sidecar.
-func (m *Mesh) noteGreeting(g greeting) {
+func (d *discovery) noteGreeting(g greeting) {
 	if g.owner == "" {
 		select {
-		case m.questions <- g:
+		case d.questions <- g:
 		default: // its sender joins by TCP
 		}
 		return
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if c := m.contacts[g.to]; c != nil {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if c := d.contacts[g.to]; c != nil {
 		c.owner, c.anonymous, c.due = g.owner, false, true
-		signal(m.exchanges)
+		signal(d.exchanges)
 	}
 }
 
 // answerGreetings answers questions until ctx is done.
-func (m *Mesh) answerGreetings(ctx context.Context) {
+func (d *discovery) answerGreetings(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case g := <-m.questions:
-			m.sendGreeting(g.replyTo, greeting{to: g.to, owner: m.ID()})
+		case g := <-d.questions:
+			d.sendGreeting(g.replyTo, greeting{to: g.to, owner: d.ownID()})
 		}
 	}
 }

@@ -34,28 +34,28 @@ type contact struct {
 
 // join looks for peers until ctx is done: it resolves the seeds periodically, and joins the sidecars at their
 // addresses that are not members. Addresses that a name no longer resolves to are not tried again.
-func (m *Mesh) join(ctx context.Context) {
-	interval := m.options.Rejoin
+func (d *discovery) join(ctx context.Context) {
+	interval := d.interval
 	if interval <= 0 {
 		interval = rejoinInterval
 	}
 	wait, rechecked := min(firstRejoin, interval), time.Now()
 	for ctx.Err() == nil {
-		m.resolveSeeds(ctx)
-		m.search(ctx, m.renewContacts())
+		d.resolveSeeds(ctx)
+		d.search(ctx, d.renewContacts())
 		if time.Since(rechecked) >= pushPullInterval {
 			rechecked = time.Now()
-			m.recheckAlias()
+			d.recheckAlias()
 		}
 		switch {
-		case m.seeksSeeds():
+		case d.seeksSeeds():
 			wait = min(seekInterval, interval)
-		case m.alone():
+		case d.alone():
 			wait = min(2*wait, interval)
 		default:
 			wait = interval
 		}
-		if m.exchangeFor(ctx, m.jittered(wait), m.rejoin) {
+		if d.exchangeFor(ctx, d.jittered(wait), d.rejoin) {
 			wait = min(firstRejoin, interval)
 		}
 	}
@@ -63,25 +63,25 @@ func (m *Mesh) join(ctx context.Context) {
 
 // renewContacts replaces the contacts, and returns their addresses in random order. They are those of the
 // seeds, and of some lost peers if no peer is left at a seed's address.
-func (m *Mesh) renewContacts() []netip.AddrPort {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	all := m.seedAddresses()
-	if m.noteSeedPeers(all); len(m.seedPeers) == 0 {
-		all = append(all, m.lost.some(m.rng, time.Now())...)
+func (d *discovery) renewContacts() []netip.AddrPort {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	all := d.seedAddresses()
+	if d.noteSeedPeers(all); len(d.seedPeers) == 0 {
+		all = append(all, d.lost.some(d.rng, time.Now())...)
 	}
-	if m.awaitsAddress(m.address) { // other hosts would take it for their own
+	if d.awaitsAddress(d.address) { // other hosts would take it for their own
 		all = slices.DeleteFunc(all, func(a netip.AddrPort) bool { return !a.Addr().IsLoopback() })
 	}
-	before := m.contacts
-	m.contacts = make(map[netip.AddrPort]*contact, len(all))
+	before := d.contacts
+	d.contacts = make(map[netip.AddrPort]*contact, len(all))
 	for _, a := range all {
-		if m.contacts[a] = before[a]; before[a] == nil {
-			m.contacts[a] = &contact{}
+		if d.contacts[a] = before[a]; before[a] == nil {
+			d.contacts[a] = &contact{}
 		}
 	}
-	all = slices.SortedFunc(maps.Keys(m.contacts), netip.AddrPort.Compare)
-	m.rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	all = slices.SortedFunc(maps.Keys(d.contacts), netip.AddrPort.Compare)
+	d.rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	return all
 }
 
@@ -90,13 +90,13 @@ func (m *Mesh) renewContacts() []netip.AddrPort {
 //
 // While the pings of its group are late or unanswered, a sidecar tries only one address: its host may be short of
 // CPU time, and gossip will bring most of the other sidecars anyway.
-func (m *Mesh) search(ctx context.Context, addresses []netip.AddrPort) {
+func (d *discovery) search(ctx context.Context, addresses []netip.AddrPort) {
 	var greeted []netip.AddrPort
 	for _, a := range addresses {
-		if ctx.Err() == nil && m.greet(a) {
+		if ctx.Err() == nil && d.greet(a) {
 			greeted = append(greeted, a)
-			m.exchangeFor(ctx, greetInterval, nil)
-			if m.HealthScore() >= strainedScore && !m.alone() {
+			d.exchangeFor(ctx, greetInterval, nil)
+			if d.healthScore() >= strainedScore && !d.alone() {
 				break
 			}
 		}
@@ -104,9 +104,9 @@ func (m *Mesh) search(ctx context.Context, addresses []netip.AddrPort) {
 	if len(greeted) == 0 {
 		return
 	}
-	m.exchangeFor(ctx, answerWait, nil)
+	d.exchangeFor(ctx, answerWait, nil)
 	select {
-	case m.silent <- greeted:
+	case d.silent <- greeted:
 	default: // those of an earlier search are still waiting
 	}
 }
@@ -114,34 +114,34 @@ func (m *Mesh) search(ctx context.Context, addresses []netip.AddrPort) {
 // recognizes reports whether an address leads to this sidecar or to a member. A sidecar without peers trusts
 // no alias: a load balancer may have sent its greeting back to it. Before its first exchange it trusts no member
 // either: gossip for a former process at its address may have told it of a part of the group. The caller holds mu.
-func (m *Mesh) recognizes(a netip.AddrPort) bool {
-	if _, member := m.peers.at(a); member && m.exchanged || a == m.address {
+func (d *discovery) recognizes(a netip.AddrPort) bool {
+	if _, member := d.peers.at(a); member && d.exchanged || a == d.address {
 		return true
 	}
-	return m.isAlias(a) && m.exchanged && m.peers.count() > 0
+	return d.isAlias(a) && d.exchanged && d.peers.count() > 0
 }
 
 // isAlias reports whether a contact has led to this sidecar or to a member. The caller holds mu.
-func (m *Mesh) isAlias(a netip.AddrPort) bool {
-	c := m.contacts[a]
-	return c != nil && (c.owner == m.id || m.peers.nodes[c.owner] != nil || c.anonymous)
+func (d *discovery) isAlias(a netip.AddrPort) bool {
+	c := d.contacts[a]
+	return c != nil && (c.owner == d.id || d.peers.nodes[c.owner] != nil || c.anonymous)
 }
 
 // leadsToPeer reports whether an address is that of a peer, or an alias of one. The caller holds mu.
-func (m *Mesh) leadsToPeer(a netip.AddrPort) bool {
-	_, member := m.peers.at(a)
-	return member || m.isAlias(a) && m.contacts[a].owner != m.id
+func (d *discovery) leadsToPeer(a netip.AddrPort) bool {
+	_, member := d.peers.at(a)
+	return member || d.isAlias(a) && d.contacts[a].owner != d.id
 }
 
 // recheckAlias has the members exchanged with one random alias. It may be the address of a load balancer, which
 // also leads to sidecars that a partition has cut off.
-func (m *Mesh) recheckAlias() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for a := range m.contacts {
-		if _, member := m.peers.at(a); !member && a != m.address && m.isAlias(a) {
-			m.syncAt = a
-			signal(m.exchanges)
+func (d *discovery) recheckAlias() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for a := range d.contacts {
+		if _, member := d.peers.at(a); !member && a != d.address && d.isAlias(a) {
+			d.syncAt = a
+			signal(d.exchanges)
 			return
 		}
 	}
@@ -150,44 +150,44 @@ func (m *Mesh) recheckAlias() {
 // seeksSeeds reports whether this sidecar belongs to a service, and has had no peer at an address of
 // its seeds for less than seekFor. Sidecars that replace all seeds find only each other, so the rest has
 // to look for them while calls wait.
-func (m *Mesh) seeksSeeds() bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.noteSeedPeers(m.seedAddresses())
-	return len(m.seeds) > 0 && len(m.seedPeers) == 0 && m.info.Service.Name != "" && time.Since(m.seedsLost) < seekFor
+func (d *discovery) seeksSeeds() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.noteSeedPeers(d.seedAddresses())
+	return len(d.seeds) > 0 && len(d.seedPeers) == 0 && d.info.Service.Name != "" && time.Since(d.seedsLost) < seekFor
 }
 
 // noteSeedPeers notes the peers that the addresses of the seeds lead to. The caller holds mu.
-func (m *Mesh) noteSeedPeers(addresses []netip.AddrPort) {
-	clear(m.seedPeers)
+func (d *discovery) noteSeedPeers(addresses []netip.AddrPort) {
+	clear(d.seedPeers)
 	for _, a := range addresses {
-		if p, member := m.peers.at(a); member {
-			m.seedPeers[p.ID] = true
-		} else if c := m.contacts[a]; c != nil && m.peers.nodes[c.owner] != nil {
-			m.seedPeers[c.owner] = true
+		if p, member := d.peers.at(a); member {
+			d.seedPeers[p.ID] = true
+		} else if c := d.contacts[a]; c != nil && d.peers.nodes[c.owner] != nil {
+			d.seedPeers[c.owner] = true
 		}
 	}
 }
 
 // noteGone updates the contacts after the removal of a peer, and begins to look for the seeds if it was the
 // last of them. The caller holds mu.
-func (m *Mesh) noteGone(id string) {
-	for _, c := range m.contacts {
+func (d *discovery) noteGone(id string) {
+	for _, c := range d.contacts {
 		c.anonymous = false
 	}
-	if !m.seedPeers[id] {
+	if !d.seedPeers[id] {
 		return
 	}
-	if delete(m.seedPeers, id); len(m.seedPeers) == 0 && m.info.Service.Name != "" {
-		m.seedsLost = time.Now()
-		signal(m.rejoin)
+	if delete(d.seedPeers, id); len(d.seedPeers) == 0 && d.info.Service.Name != "" {
+		d.seedsLost = time.Now()
+		signal(d.rejoin)
 	}
 }
 
 // jittered shortens an interval at random, so that sidecars that started together
 // spread out.
-func (m *Mesh) jittered(d time.Duration) time.Duration {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return d - time.Duration(m.rng.Int64N(int64(d)/5+1))
+func (d *discovery) jittered(interval time.Duration) time.Duration {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return interval - time.Duration(d.rng.Int64N(int64(interval)/5+1))
 }

@@ -27,6 +27,7 @@ const (
 // from any goroutine, before, during and after Run.
 type Mesh struct {
 	*group
+	discovery *discovery
 
 	// New sets these. keys is nil if packets are not encrypted.
 	options Options
@@ -44,25 +45,17 @@ type Mesh struct {
 	events  *events
 
 	// These track the start and the end of Run.
-	lookups sync.WaitGroup // Run waits for these name lookups before it returns.
-	started chan struct{}  // started is closed once address and current are set.
-	leave   chan struct{}  // Leave closes it.
-	over    chan struct{}  // over is closed when Run returns.
-	leaving sync.Once      // leaving lets Leave be called more than once.
+	started chan struct{} // started is closed once address and current are set.
+	leave   chan struct{} // Leave closes it.
+	over    chan struct{} // over is closed when Run returns.
+	leaving sync.Once     // leaving lets Leave be called more than once.
 
 	// Each of these wakes one task of Run. It buffers one signal, so that the sender never blocks.
-	rejoin    chan struct{} // rejoin wakes join when the seeds have changed.
 	announce  chan struct{} // announce wakes announceChanges to publish info.
 	fresh     chan struct{} // fresh wakes spread to send new claims.
 	changed   chan struct{} // changed wakes deliver to call the Receiver.
 	repairs   chan struct{} // repairs wakes repair to make up for lost packets.
-	exchanges chan struct{} // exchanges wakes exchangeFor to exchange members with a peer.
 	contested chan struct{} // contested wakes resolveConflicts when two peers have one address.
-
-	// questions passes the greetings of peers to answerGreetings. silent passes the addresses that
-	// have not answered a greeting to joinSilent.
-	questions chan greeting
-	silent    chan []netip.AddrPort
 
 	// arrival is the time of the last ping or acknowledgement that has reached the announced
 	// address, or nil before the first.
@@ -71,9 +64,8 @@ type Mesh struct {
 	// backlog is set if memberlist's own broadcasts have filled most of its latest packet.
 	backlog atomic.Bool
 
-	// These limit the warnings that no packet has arrived, that joins fail, and that two sidecars have one address.
+	// These limit the warnings that no packet has arrived, and that two sidecars have one address.
 	unreached rate.Sometimes
-	unjoined  rate.Sometimes
 	conflicts rate.Sometimes
 
 	// The group's mu guards all fields below.
@@ -85,13 +77,6 @@ type Mesh struct {
 	toAsk  map[string]bool   // The peers with these IDs have claims that differ from the store.
 	asked  map[string]uint64 // The peers with these IDs and digests have requested the claims.
 
-	// These serve to find peers, at the start and after a partition.
-	seeds     []*seed                     // seeds come from Options.Join or SetJoin.
-	lost      lostPeers                   // These peers have disappeared without a farewell.
-	contacts  map[netip.AddrPort]*contact // Peers are looked for at these addresses.
-	seedPeers map[string]bool             // The peers with these IDs were seeds at the last lookup.
-	seedsLost time.Time                   // The last such peer was removed then, or New was called.
-
 	// revision counts the changes of info.Service. noticed is the last one that peers were sent directly.
 	revision uint64
 	noticed  uint64
@@ -100,12 +85,6 @@ type Mesh struct {
 	// it alive. farewells holds the packets that pass this news on.
 	departed  map[string]time.Time
 	farewells [][]byte
-
-	// If pings keep showing that peers know other members, a full exchange with the peer at syncAt
-	// becomes due. exchanged is set once any full exchange has succeeded.
-	mismatches mismatches
-	syncAt     netip.AddrPort
-	exchanged  bool
 }
 
 // New returns a Mesh. It opens no sockets before Run.
@@ -125,33 +104,25 @@ func New(o Options) (*Mesh, error) {
 		started:  make(chan struct{}),
 		leave:    make(chan struct{}),
 		over:     make(chan struct{}),
-		rejoin:   make(chan struct{}, 1),
 		announce: make(chan struct{}, 1),
 		fresh:    make(chan struct{}, 1),
 		changed:  make(chan struct{}, 1),
 		repairs:  make(chan struct{}, 1),
 		store:    newStore(randomObserver()),
 		queue:    newQueue(),
-		seeds:    seedsOf(o.Join, o.Bind.Port(), nil),
 		toPush:   map[register]bool{},
 		toAsk:    map[string]bool{},
 		asked:    map[string]uint64{},
 
-		seedsLost: time.Now(),
 		departed:  map[string]time.Time{},
 		unreached: rate.Sometimes{Interval: 10 * time.Minute},
-		unjoined:  rate.Sometimes{Interval: 10 * time.Minute},
 		conflicts: rate.Sometimes{Interval: time.Minute},
 		contested: make(chan struct{}, 1),
-		exchanges: make(chan struct{}, 1),
-		questions: make(chan greeting, maxQuestions),
-		silent:    make(chan []netip.AddrPort, 1),
-		lost:      lostPeers{},
-		seedPeers: map[string]bool{},
 
 		source:       sourceFor,
 		silenceLimit: silenceLimit,
 	}
+	m.discovery = newDiscovery(m.group, o)
 	return m, nil
 }
 
@@ -168,7 +139,7 @@ func randomObserver() Observer {
 // error only if the Mesh could not start, or start again at a new address. It must be called once.
 func (m *Mesh) Run(ctx context.Context) error {
 	defer close(m.over)
-	defer m.lookups.Wait()
+	defer m.discovery.lookups.Wait()
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
 	defer m.closeSockets() // before the wait: that ends the exchanges under way
@@ -179,7 +150,7 @@ func (m *Mesh) Run(ctx context.Context) error {
 		return err
 	}
 	for _, task := range []func(context.Context){
-		m.spread, m.deliver, m.repair, m.announceChanges, m.join, m.joinSilent, m.answerGreetings, m.resolveConflicts,
+		m.spread, m.deliver, m.repair, m.announceChanges, m.discovery.join, m.discovery.joinSilent, m.discovery.answerGreetings, m.resolveConflicts,
 	} {
 		tasks.Go(func() { task(ctx) })
 	}
@@ -339,16 +310,14 @@ func (m *Mesh) SetKeys(keys [][]byte) error {
 
 // SetJoin replaces Options.Join while running. Current peers stay.
 func (m *Mesh) SetJoin(entries []string) error {
-	for _, entry := range entries {
-		if _, _, err := splitJoin(entry, m.options.Bind.Port()); err != nil {
-			return err
-		}
-	}
+	return m.discovery.setSeeds(entries)
+}
+
+// HasSeeds reports whether Options.Join, or the last SetJoin, has an entry.
+func (m *Mesh) HasSeeds() bool {
 	m.mu.Lock()
-	m.seeds = seedsOf(entries, m.options.Bind.Port(), m.seeds)
-	m.mu.Unlock()
-	signal(m.rejoin)
-	return nil
+	defer m.mu.Unlock()
+	return len(m.discovery.seeds) > 0
 }
 
 // Knows reports whether a peer has this IP address.

@@ -47,7 +47,7 @@ func (m *Mesh) followAddress(ctx context.Context) error {
 			return nil
 		case <-ticks:
 		}
-		if m.arrivedWithin(m.silenceLimit) && !m.awaitsAddress(m.Address()) {
+		if m.arrivedWithin(m.silenceLimit) && !m.options.awaitsAddress(m.Address()) {
 			continue
 		}
 		if err := m.correctAddress(); err != nil {
@@ -76,7 +76,7 @@ func (m *Mesh) correctAddress() error {
 // move leaves the group, and joins it again with another address. That takes a new ID, because memberlist
 // ignores a known name at a new address.
 func (m *Mesh) move(from, to netip.AddrPort) error {
-	if log := m.log.WithFields(logrus.Fields{"address": to, "before": from}); m.awaitsAddress(from) {
+	if log := m.log.WithFields(logrus.Fields{"address": to, "before": from}); m.options.awaitsAddress(from) {
 		log.Info("gossip: this host has a network address now; joining")
 	} else {
 		log.Warn("gossip: no packets arrive at the announced address; joining again with another one")
@@ -89,7 +89,7 @@ func (m *Mesh) move(from, to netip.AddrPort) error {
 		return err
 	}
 	signal(m.announce)
-	signal(m.rejoin)
+	signal(m.discovery.rejoin)
 	return nil
 }
 

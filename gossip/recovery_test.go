@@ -16,7 +16,7 @@ func meshOf(conf *memberlist.Config) *Mesh { return (*Mesh)(conf.Delegate.(*dele
 func withoutPushPull(conf *memberlist.Config) { conf.PushPullInterval = 0 }
 
 // likeAnEarlierRelease makes a sidecar ignore greetings.
-func likeAnEarlierRelease(conf *memberlist.Config) { meshOf(conf).questions = nil }
+func likeAnEarlierRelease(conf *memberlist.Config) { meshOf(conf).discovery.questions = nil }
 
 func TestDeadAddressesAndSlowNamesDoNotDelayAJoin(t *testing.T) {
 	for name, tune := range map[string]func(*memberlist.Config){"this release": nil, "earlier release": likeAnEarlierRelease} {

@@ -24,7 +24,7 @@ type seed struct {
 	port  uint16 // 0: that of this sidecar
 	fault string // why the last lookup failed; logged when it changes; only the running lookup uses it
 
-	// These are guarded by the Mesh's mu.
+	// These are guarded by the group's mu.
 	addrs     []netip.Addr // the latest answer
 	resolving bool
 }
@@ -63,20 +63,13 @@ func splitJoin(entry string, otherwise uint16) (host string, port uint16, err er
 	return host, uint16(n), nil
 }
 
-// HasSeeds reports whether Options.Join, or the last SetJoin, has an entry.
-func (m *Mesh) HasSeeds() bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return len(m.seeds) > 0
-}
-
 // seedAddresses returns the distinct addresses of the seeds, in their order. The caller holds mu.
-func (m *Mesh) seedAddresses() []netip.AddrPort {
+func (d *discovery) seedAddresses() []netip.AddrPort {
 	var all []netip.AddrPort
 	seen := map[netip.AddrPort]bool{}
-	for _, s := range m.seeds {
+	for _, s := range d.seeds {
 		for _, ip := range s.addrs {
-			if a := netip.AddrPortFrom(ip.Unmap(), cmp.Or(s.port, m.address.Port())); !seen[a] {
+			if a := netip.AddrPortFrom(ip.Unmap(), cmp.Or(s.port, d.address.Port())); !seen[a] {
 				all, seen[a] = append(all, a), true
 			}
 		}
@@ -86,15 +79,15 @@ func (m *Mesh) seedAddresses() []netip.AddrPort {
 
 // resolveSeeds looks up all names, and waits for at most lookupWait. A lookup that takes longer wakes the
 // task join if it finds other addresses.
-func (m *Mesh) resolveSeeds(ctx context.Context) {
+func (d *discovery) resolveSeeds(ctx context.Context) {
 	waiting, stop := context.WithTimeout(ctx, lookupWait)
 	defer stop()
-	names := m.claimLookups()
+	names := d.claimLookups()
 	ended := make(chan struct{}, len(names))
 	for _, s := range names {
-		m.lookups.Go(func() {
-			if m.resolve(ctx, s) && waiting.Err() != nil {
-				signal(m.rejoin)
+		d.lookups.Go(func() {
+			if d.resolve(ctx, s) && waiting.Err() != nil {
+				signal(d.rejoin)
 			}
 			ended <- struct{}{}
 		})
@@ -108,10 +101,10 @@ func (m *Mesh) resolveSeeds(ctx context.Context) {
 }
 
 // claimLookups returns the seeds that are names and have no running lookup, and marks them as having one.
-func (m *Mesh) claimLookups() (names []*seed) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, s := range m.seeds {
+func (d *discovery) claimLookups() (names []*seed) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, s := range d.seeds {
 		if _, err := netip.ParseAddr(s.host); err != nil && !s.resolving {
 			names, s.resolving = append(names, s), true
 		}
@@ -121,18 +114,18 @@ func (m *Mesh) claimLookups() (names []*seed) {
 
 // resolve looks up a seed's addresses, and reports whether one is new. While no DNS server answers, the
 // previous ones stay.
-func (m *Mesh) resolve(ctx context.Context, s *seed) (found bool) {
+func (d *discovery) resolve(ctx context.Context, s *seed) (found bool) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	addrs, err := m.lookup(ctx, s.host)
+	addrs, err := d.lookup(ctx, s.host)
 	fault := ""
 	if err != nil {
 		addrs, fault = nil, err.Error()
 	}
-	m.logFault(ctx, s, fault)
+	d.logFault(ctx, s, fault)
 
-	m.mu.Lock()
-	defer m.mu.Unlock()
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	found = slices.ContainsFunc(addrs, func(a netip.Addr) bool { return !slices.Contains(s.addrs, a) })
 	if dns, ok := errors.AsType[*net.DNSError](err); err == nil || ok && dns.IsNotFound {
 		s.addrs = addrs
@@ -143,19 +136,19 @@ func (m *Mesh) resolve(ctx context.Context, s *seed) (found bool) {
 
 // lookup resolves a host. memberlist would ask the first DNS server for a name with a dot
 // before it looks into the hosts file.
-func (m *Mesh) lookup(ctx context.Context, host string) ([]netip.Addr, error) {
-	if m.options.Resolve != nil {
-		return m.options.Resolve(ctx, host)
+func (d *discovery) lookup(ctx context.Context, host string) ([]netip.Addr, error) {
+	if d.resolver != nil {
+		return d.resolver(ctx, host)
 	}
 	return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 }
 
-func (m *Mesh) logFault(ctx context.Context, s *seed, fault string) {
+func (d *discovery) logFault(ctx context.Context, s *seed, fault string) {
 	if fault == s.fault || errors.Is(ctx.Err(), context.Canceled) {
 		return
 	}
 	s.fault = fault
-	if log := m.log.WithField("host", s.host); fault != "" {
+	if log := d.log.WithField("host", s.host); fault != "" {
 		log.WithField("error", fault).Warn("gossip: a name in gossip.join cannot be resolved; retrying")
 	} else {
 		log.Info("gossip: a name in gossip.join resolves again")

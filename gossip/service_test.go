@@ -148,7 +148,7 @@ func TestAServiceLooksForItsSeedsAtOnceWhenTheLastHasLeft(t *testing.T) {
 	poll.Until(t, "the seed is noted", func() bool {
 		caller.Mesh.mu.Lock()
 		defer caller.Mesh.mu.Unlock()
-		return len(caller.seedPeers) == 1
+		return len(caller.discovery.seedPeers) == 1
 	})
 
 	before := lookups.Load()
