@@ -45,9 +45,8 @@ func (m *Mesh) restore(node memberlist.Node) {
 	if later, ok := m.peers.at(peerOf(node, time.Time{}).Address); ok && replaced {
 		m.noteConflict(node.Name, later)
 		delete(m.peers.changes.missing, node.Name) // it has not died
-		m.replaceObserver(m.peers.put(node, time.Now()))
-		m.toAsk[node.Name] = true
-		signal(m.repairs)
+		m.replication.replaceObserver(m.peers.put(node, time.Now()))
+		m.replication.request(node.Name)
 	}
 }
 

@@ -25,7 +25,7 @@ func (d *delegate) NodeMeta(int) []byte {
 	m := (*Mesh)(d)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return encodeMeta(metadata{m.store.self, m.peers.self.Started, m.info, m.revision})
+	return encodeMeta(metadata{m.replication.store.self, m.peers.self.Started, m.info, m.revision})
 }
 
 // NotifyMsg handles a message from a peer. memberlist delivers the latest message first, and
@@ -37,7 +37,7 @@ func (d *delegate) NotifyMsg(b []byte) {
 		m.journal.reject(reasonOfError(err), err.Error())
 		return
 	}
-	m.merge(message.claims)
+	m.replication.merge(message.claims)
 	for _, n := range message.notices {
 		m.noteService(n)
 	}
@@ -48,14 +48,14 @@ func (d *delegate) NotifyMsg(b []byte) {
 		m.discovery.noteGreeting(g)
 	}
 	if message.ask != nil {
-		m.noteAsk(*message.ask)
+		m.replication.noteAsk(*message.ask)
 	}
 }
 
 // GetBroadcasts fills the remaining space of a packet with queued claims.
 func (d *delegate) GetBroadcasts(overhead, limit int) [][]byte {
 	d.backlog.Store(limit < packetSize/2)
-	claims := (*Mesh)(d).takeWaiting(limit - overhead - headerSize)
+	claims := (*Mesh)(d).replication.takeWaiting(limit - overhead - headerSize)
 	if len(claims) == 0 {
 		return nil
 	}
@@ -77,7 +77,7 @@ func (d *delegate) AckPayload() []byte {
 	m.noteArrival()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	b := binary.BigEndian.AppendUint64(nil, m.store.digest(time.Now()))
+	b := binary.BigEndian.AppendUint64(nil, m.replication.store.digest(time.Now()))
 	return binary.BigEndian.AppendUint64(b, m.peers.digest(m.id))
 }
 
@@ -95,10 +95,7 @@ func (d *delegate) NotifyPingComplete(node *memberlist.Node, _ time.Duration, pa
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.refuteFarewell(node, time.Now())
-	if claims != 0 && claims != m.store.digest(time.Now()) {
-		m.toAsk[node.Name] = true
-		signal(m.repairs)
-	}
+	m.replication.compareClaims(node.Name, claims)
 	m.discovery.compareMembers(node, members)
 }
 
@@ -116,7 +113,7 @@ func (d *delegate) NotifyUpdate(node *memberlist.Node) {
 		if len(m.peers.nodes) == 0 {
 			signal(m.announce)
 		}
-		m.replaceObserver(m.peers.put(*node, time.Now()))
+		m.replication.replaceObserver(m.peers.put(*node, time.Now()))
 		signal(m.contested)
 	}
 }
@@ -140,64 +137,9 @@ func (m *Mesh) losePeer(id string) {
 }
 
 func (m *Mesh) removePeer(id string) {
-	m.replaceObserver(m.peers.remove(id))
+	m.replication.replaceObserver(m.peers.remove(id))
 	m.discovery.noteGone(id)
-	delete(m.toAsk, id)
-	delete(m.asked, id)
-}
-
-// replaceObserver replaces one observer of a peer by another; 0 means none.
-func (m *Mesh) replaceObserver(before, after Observer) {
-	if before != 0 && before != after && !m.peers.observes(before) {
-		m.store.forget(before)
-		signal(m.changed)
-	}
-	if after != 0 {
-		m.store.admit(after)
-	}
-}
-
-// merge merges claims from the network and propagates the new ones.
-func (m *Mesh) merge(claims []Claim) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	now := time.Now()
-	for _, c := range claims {
-		result, reason := m.store.merge(c, now)
-		switch result {
-		case rejected:
-			m.journal.reject(reason, fmt.Sprintf("%q %s by %s", c.Key, c.State, c.Observer))
-		case changed:
-			m.propagate(c.register())
-		case repeated:
-			m.queue.push(c.register())
-			signal(m.fresh)
-		case forged:
-			m.journal.reject(Forged, fmt.Sprintf("%q %s", c.Key, c.State))
-			m.rename(now)
-		}
-	}
-	if len(m.store.undelivered) > 0 {
-		signal(m.changed)
-	}
-}
-
-// rename continues under a new observer ID, because another process makes claims under
-// the current one.
-func (m *Mesh) rename(now time.Time) {
-	for _, c := range m.store.rename(randomObserver(), now) {
-		m.propagate(c.register())
-	}
-	signal(m.announce)
-}
-
-func (m *Mesh) noteAsk(a ask) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if _, member := m.peers.nodes[a.name]; member {
-		m.asked[a.name] = a.digest
-		signal(m.repairs)
-	}
+	m.replication.cancelRepairs(id)
 }
 
 func reasonOfError(err error) Reason {

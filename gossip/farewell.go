@@ -42,8 +42,7 @@ func (m *Mesh) noteFarewell(id string) {
 	}
 	m.discovery.lost.left(id)
 	if m.peers.changes.left(id) {
-		m.farewells = append(m.farewells, encodeFarewell(id))
-		signal(m.fresh)
+		m.replication.relay(encodeFarewell(id))
 	}
 }
 
@@ -52,6 +51,6 @@ func (m *Mesh) noteFarewell(id string) {
 func (m *Mesh) refuteFarewell(node *memberlist.Node, now time.Time) {
 	if at, ok := m.departed[node.Name]; ok && now.Sub(at) > farewellLinger {
 		delete(m.departed, node.Name)
-		m.replaceObserver(m.peers.put(*node, now))
+		m.replication.replaceObserver(m.peers.put(*node, now))
 	}
 }

@@ -54,7 +54,7 @@ func TestAFarewellIsPassedOnOnceAndHoldsUntilThePeerProvesAlive(t *testing.T) {
 		d.NotifyMsg(encodeFarewell(id))
 	}
 	d.NotifyUpdate(&peer)
-	if packets, _ := m.toPushNow(); len(packets) != 1 || m.Size() != 0 {
+	if packets, _ := m.replication.toPushNow(); len(packets) != 1 || m.Size() != 0 {
 		t.Errorf("%d packets, %d peers", len(packets), m.Size())
 	}
 	m.departed[peer.Name] = time.Now().Add(-2 * farewellLinger)

@@ -27,7 +27,8 @@ const (
 // from any goroutine, before, during and after Run.
 type Mesh struct {
 	*group
-	discovery *discovery
+	discovery   *discovery
+	replication *replication
 
 	// New sets these. keys is nil if packets are not encrypted.
 	options Options
@@ -35,7 +36,6 @@ type Mesh struct {
 
 	// Tests replace these, to control timing and addresses.
 	tune         func(*memberlist.Config)            // If set, it edits memberlist's configuration.
-	tick         time.Duration                       // The default is tickInterval.
 	source       func(netip.Addr) (netip.Addr, bool) // The default is sourceFor.
 	silenceLimit time.Duration                       // The default is the constant of that name.
 
@@ -52,9 +52,6 @@ type Mesh struct {
 
 	// Each of these wakes one task of Run. It buffers one signal, so that the sender never blocks.
 	announce  chan struct{} // announce wakes announceChanges to publish info.
-	fresh     chan struct{} // fresh wakes spread to send new claims.
-	changed   chan struct{} // changed wakes deliver to call the Receiver.
-	repairs   chan struct{} // repairs wakes repair to make up for lost packets.
 	contested chan struct{} // contested wakes resolveConflicts when two peers have one address.
 
 	// arrival is the time of the last ping or acknowledgement that has reached the announced
@@ -70,21 +67,13 @@ type Mesh struct {
 
 	// The group's mu guards all fields below.
 
-	// These hold the replicated state, and the work that is left to replicate it.
-	store  *store            // store holds the claims of all sidecars.
-	queue  *queue            // queue holds the claims that are still being passed on.
-	toPush map[register]bool // These claims are new here, and have not been pushed yet.
-	toAsk  map[string]bool   // The peers with these IDs have claims that differ from the store.
-	asked  map[string]uint64 // The peers with these IDs and digests have requested the claims.
-
 	// revision counts the changes of info.Service. noticed is the last one that peers were sent directly.
 	revision uint64
 	noticed  uint64
 
 	// departed maps the ID of a peer to the time of its farewell, while memberlist still considers
-	// it alive. farewells holds the packets that pass this news on.
-	departed  map[string]time.Time
-	farewells [][]byte
+	// it alive.
+	departed map[string]time.Time
 }
 
 // New returns a Mesh. It opens no sockets before Run.
@@ -100,19 +89,10 @@ func New(o Options) (*Mesh, error) {
 		group:    newGroup(&o),
 		options:  o,
 		keys:     keys,
-		tick:     tickInterval,
 		started:  make(chan struct{}),
 		leave:    make(chan struct{}),
 		over:     make(chan struct{}),
 		announce: make(chan struct{}, 1),
-		fresh:    make(chan struct{}, 1),
-		changed:  make(chan struct{}, 1),
-		repairs:  make(chan struct{}, 1),
-		store:    newStore(randomObserver()),
-		queue:    newQueue(),
-		toPush:   map[register]bool{},
-		toAsk:    map[string]bool{},
-		asked:    map[string]uint64{},
 
 		departed:  map[string]time.Time{},
 		unreached: rate.Sometimes{Interval: 10 * time.Minute},
@@ -122,7 +102,7 @@ func New(o Options) (*Mesh, error) {
 		source:       sourceFor,
 		silenceLimit: silenceLimit,
 	}
-	m.discovery = newDiscovery(m.group, o)
+	m.discovery, m.replication = newDiscovery(m.group, o), newReplication(m.group, m.announce)
 	return m, nil
 }
 
@@ -150,7 +130,9 @@ func (m *Mesh) Run(ctx context.Context) error {
 		return err
 	}
 	for _, task := range []func(context.Context){
-		m.spread, m.deliver, m.repair, m.announceChanges, m.discovery.join, m.discovery.joinSilent, m.discovery.answerGreetings, m.resolveConflicts,
+		func(ctx context.Context) { m.replication.spread(ctx, m.logState) }, m.replication.repair,
+		m.discovery.join, m.discovery.joinSilent, m.discovery.answerGreetings,
+		m.deliver, m.announceChanges, m.resolveConflicts,
 	} {
 		tasks.Go(func() { task(ctx) })
 	}
@@ -161,6 +143,11 @@ func (m *Mesh) Run(ctx context.Context) error {
 	m.leaveMembers()
 	m.shutDown()
 	return nil
+}
+
+func (m *Mesh) logState() {
+	m.logMembership()
+	m.checkAdvertised()
 }
 
 func (m *Mesh) start(ctx context.Context) error {
@@ -204,7 +191,7 @@ func (m *Mesh) open(advertise netip.AddrPort) (err error) {
 	defer m.mu.Unlock()
 	m.address = address
 	for _, former := range m.peers.locate(address) {
-		m.replaceObserver(former, 0)
+		m.replication.replaceObserver(former, 0)
 	}
 	return nil
 }
@@ -271,11 +258,7 @@ func (m *Mesh) Publish(key string, state State) error {
 	if err := validateClaim(key, state); err != nil {
 		return err
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if c, ok := m.store.write(key, state, time.Now()); ok {
-		m.propagate(c.register())
-	}
+	m.replication.publish(key, state)
 	return nil
 }
 
@@ -370,7 +353,7 @@ func (m *Mesh) Peers() []Peer {
 func (m *Mesh) Claims() []Claim {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.store.claims(time.Now())
+	return m.replication.store.claims(time.Now())
 }
 
 // Observer returns the ID under which this sidecar makes claims. It changes when
@@ -378,7 +361,7 @@ func (m *Mesh) Claims() []Claim {
 func (m *Mesh) Observer() Observer {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.store.self
+	return m.replication.store.self
 }
 
 // Rejected returns the number of rejected messages and claims by reason.
@@ -393,24 +376,12 @@ func (m *Mesh) HealthScore() int {
 	return m.healthScore()
 }
 
-// propagate pushes a register to some peers immediately and queues it for all.
-func (m *Mesh) propagate(at register) {
-	m.toPush[at] = true
-	m.queue.push(at)
-	signal(m.fresh)
-}
-
 // signal wakes the receiver of a channel, or makes its next receive return at once.
 func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:
 	}
-}
-
-// look returns the function by which the queue reads the store.
-func (m *Mesh) look(now time.Time) func(register) (Claim, bool) {
-	return func(at register) (Claim, bool) { return m.store.get(at, now) }
 }
 
 // takeMap returns the content of a map and empties it.

@@ -88,7 +88,7 @@ func TestNewClaimIsPushedAtOnceAndRelayed(t *testing.T) {
 	nodes := tunedMesh(t, func(conf *memberlist.Config) {
 		loopback.attach(t)(conf)
 		conf.GossipInterval, conf.ProbeInterval = time.Hour, time.Hour
-		(*Mesh)(conf.Delegate.(*delegate)).tick = time.Hour // only pushes are left
+		(*Mesh)(conf.Delegate.(*delegate)).replication.tick = time.Hour // only pushes are left
 	}, "a", "b", "c")
 	loopback.cut(nodes[0], nodes[2])
 	publish(t, nodes[0], "k", Down)
@@ -117,7 +117,7 @@ func catchUp(t *testing.T, claims int) {
 		poll.Until(t, "nobody passes it on any more", func() bool {
 			n.Mesh.mu.Lock()
 			defer n.Mesh.mu.Unlock()
-			return len(n.queue.waiting) == 0 && len(n.toPush) == 0
+			return len(n.replication.queue.waiting) == 0 && len(n.replication.toPush) == 0
 		})
 	}
 	if nodes[2].heard() != 0 {
@@ -150,12 +150,12 @@ func TestMissedJoinIsRepairedByDigest(t *testing.T) {
 func age(n *node, by time.Duration) {
 	n.Mesh.mu.Lock()
 	defer n.Mesh.mu.Unlock()
-	for _, from := range n.store.observers {
+	for _, from := range n.replication.store.observers {
 		for _, h := range from.claims {
 			h.born = h.born.Add(-by)
 		}
 	}
-	n.store.oldest = n.store.oldest.Add(-by)
+	n.replication.store.oldest = n.replication.store.oldest.Add(-by)
 }
 
 func TestActiveClaimIsRepeatedBeforeItExpires(t *testing.T) {

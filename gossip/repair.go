@@ -11,18 +11,18 @@ import (
 // Every sidecar pings one peer a second, and the acknowledgement carries the digests.
 // Lost packets are therefore noticed within about a second, at no additional traffic
 // while nothing is lost.
-func (m *Mesh) repair(ctx context.Context) {
+func (r *replication) repair(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-m.repairs:
+		case <-r.repairs:
 		}
-		for _, node := range m.takeAsks() {
-			m.send(&node.node, encodeAsk(ask{digest: node.digest, name: m.ID()}))
+		for _, node := range r.takeAsks() {
+			r.send(&node.node, encodeAsk(ask{digest: node.digest, name: r.ownID()}))
 		}
-		for _, node := range m.takeAsked() {
-			m.answer(&node.node, node.digest)
+		for _, node := range r.takeAsked() {
+			r.answer(&node.node, node.digest)
 		}
 	}
 }
@@ -33,25 +33,25 @@ type asker struct {
 }
 
 // takeAsks returns the peers to query, each with the digest of our claims.
-func (m *Mesh) takeAsks() []asker {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.known(sorted(takeMap(m.toAsk)), func(string) uint64 { return m.store.digest(time.Now()) })
+func (r *replication) takeAsks() []asker {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.known(sorted(takeMap(r.toAsk)), func(string) uint64 { return r.store.digest(time.Now()) })
 }
 
 // takeAsked returns the peers that queried this sidecar, each with the digest that it
 // sent.
-func (m *Mesh) takeAsked() []asker {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	asked := takeMap(m.asked)
-	return m.known(sorted(asked), func(id string) uint64 { return asked[id] })
+func (r *replication) takeAsked() []asker {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	asked := takeMap(r.asked)
+	return r.known(sorted(asked), func(id string) uint64 { return asked[id] })
 }
 
-func (m *Mesh) known(ids []string, digest func(string) uint64) []asker {
+func (r *replication) known(ids []string, digest func(string) uint64) []asker {
 	var all []asker
 	for _, id := range ids {
-		if p := m.peers.nodes[id]; p != nil {
+		if p := r.peers.nodes[id]; p != nil {
 			all = append(all, asker{p.node, digest(id)})
 		}
 	}
@@ -59,22 +59,50 @@ func (m *Mesh) known(ids []string, digest func(string) uint64) []asker {
 }
 
 // answer sends all claims: up to two packets over UDP, more as a stream.
-func (m *Mesh) answer(to *memberlist.Node, theirs uint64) {
-	m.mu.Lock()
+func (r *replication) answer(to *memberlist.Node, theirs uint64) {
+	r.mu.Lock()
 	now := time.Now()
-	claims, ours := m.store.claims(now), m.store.digest(now)
-	m.mu.Unlock()
+	claims, ours := r.store.claims(now), r.store.digest(now)
+	r.mu.Unlock()
 	if ours == theirs || len(claims) == 0 {
 		return
 	}
 	packets := encodePackets(claims, packetSize)
 	if len(packets) <= 2 {
 		for _, packet := range packets {
-			m.send(to, packet)
+			r.send(to, packet)
 		}
 		return
 	}
-	if err := m.list().SendReliable(to, encodeClaims(claims)); err != nil {
-		m.log.WithError(err).WithField("peer", to.Name).Debug("gossip: cannot send all claims")
+	if err := r.list().SendReliable(to, encodeClaims(claims)); err != nil {
+		r.log.WithError(err).WithField("peer", to.Name).Debug("gossip: cannot send all claims")
 	}
+}
+
+// compareClaims notes the digest of the claims that a peer has. The caller holds mu.
+func (r *replication) compareClaims(id string, digest uint64) {
+	if digest != 0 && digest != r.store.digest(time.Now()) {
+		r.request(id)
+	}
+}
+
+// request has a peer asked for its claims. The caller holds mu.
+func (r *replication) request(id string) {
+	r.toAsk[id] = true
+	signal(r.repairs)
+}
+
+func (r *replication) noteAsk(a ask) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if _, member := r.peers.nodes[a.name]; member {
+		r.asked[a.name] = a.digest
+		signal(r.repairs)
+	}
+}
+
+// cancelRepairs forgets the requests to and from a peer. The caller holds mu.
+func (r *replication) cancelRepairs(id string) {
+	delete(r.toAsk, id)
+	delete(r.asked, id)
 }

@@ -2,7 +2,6 @@ package gossip
 
 import (
 	"fmt"
-	"time"
 )
 
 // Report claims a state for a key at this moment, and propagates it immediately. Unlike with Publish,
@@ -11,9 +10,7 @@ func (m *Mesh) Report(key string, state State) error {
 	if err := validateClaim(key, state); err != nil {
 		return err
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.propagate(m.store.writeOnce(key, state, time.Now()).register())
+	m.replication.publishOnce(key, state)
 	return nil
 }
 
