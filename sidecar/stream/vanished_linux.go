@@ -20,7 +20,9 @@ func resetIfVanished(fd int, limit time.Duration) time.Duration {
 	if silence := time.Duration(min(info.Last_ack_recv, info.Last_data_recv)) * time.Millisecond; silence < limit {
 		return limit - silence
 	}
-	if info.Retransmits > 1 || info.Probes > maxWindowProbes {
+	// The silence includes idle time. The timeout doubles with each retransmission, so it tells the age of the bytes.
+	overdue := info.Retransmits > 1 && time.Duration(info.Rto)*time.Microsecond >= limit/2
+	if overdue || info.Probes > maxWindowProbes {
 		disconnect(fd)
 	}
 	return min(limit, keepAliveInterval)
