@@ -68,3 +68,27 @@ func TestACrowdOfTCPConnectionsSharesChecksAndAvoidsAReplica(t *testing.T) {
 		openSession(t, s.addr).expect("primary")
 	})
 }
+
+func TestMostTCPConnectionsFailAtOnceWhileTheServerHangs(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		b := newBackend(t, "frozen")
+		s := start(t, tcpTo("check: { interval: 1s }", b), func(o *app.Options) {
+			o.Dial = func(ctx context.Context, _, _ string) (net.Conn, error) {
+				<-ctx.Done()
+				return nil, ctx.Err()
+			}
+		})
+		s.awaitState(b, "down")
+		delayed := 0
+		for range 100 {
+			began := time.Now()
+			if queryOnce(t, s.addr); time.Since(began) > 0 {
+				delayed++
+			}
+			time.Sleep(30 * time.Millisecond)
+		}
+		if delayed > 10 {
+			t.Errorf("%d of 100 connections have waited", delayed)
+		}
+	})
+}

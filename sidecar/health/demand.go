@@ -24,7 +24,7 @@ func (m *Monitor) CheckStarting(key Key) <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	w := m.watches[key]
-	if w == nil || w.current.state == cluster.Down && !w.isStarting() {
+	if w == nil || w.current.state == cluster.Down && (!w.isStarting() || w.isSilent()) {
 		return nil
 	}
 	if w.demand.next == nil {
@@ -44,6 +44,12 @@ func (w *watch) isStarting() bool {
 		return (w.failures.refused || w.target.AnyFailure) && (w.target.Checker == nil || w.target.Rise <= 1)
 	}
 	return w.failures.refused && w.needsConnection()
+}
+
+// isSilent reports whether a check of a target with AnyFailure hangs. Waiting for the one after it would only delay
+// each client's error, for the whole outage.
+func (w *watch) isSilent() bool {
+	return w.target.AnyFailure && w.check.running && time.Since(w.check.started) > recheck
 }
 
 // serveDemand plans the check that requests wait for, or answers them if they need none.
