@@ -28,7 +28,7 @@ func (c *connection) Routed(cluster string) {
 	if c.all.connections == nil {
 		c.all.connections, c.all.lastSent = make(map[*connection]bool), make(map[string]time.Time)
 	}
-	c.cluster, c.all.connections[c] = cluster, false
+	c.cluster, c.all.connections[c], c.all.listed = cluster, false, nil
 }
 
 // Body implements proxy.Capture.
@@ -47,6 +47,7 @@ func (c *connection) Abandon() {
 	c.all.mu.Lock()
 	defer c.all.mu.Unlock()
 	delete(c.all.connections, c)
+	c.all.listed = nil
 }
 
 func (c *connection) seen() admin.SeenRequest {
@@ -56,7 +57,10 @@ func (c *connection) seen() admin.SeenRequest {
 
 // addConnections adds what is known of the open connections now. The caller holds the lock.
 func (cs *trackers) addConnections(e *admin.Evidence) {
-	open := slices.AppendSeq(make([]*connection, 0, len(cs.connections)), maps.Keys(cs.connections))
+	if cs.listed == nil {
+		cs.listed = slices.AppendSeq(make([]*connection, 0, len(cs.connections)), maps.Keys(cs.connections))
+	}
+	open := cs.listed
 	e.LastSent, e.Connecting = maps.Clone(cs.lastSent), make(map[string]bool)
 	for c, hasBackend := range cs.connections {
 		if !hasBackend {

@@ -31,6 +31,7 @@ type trackers struct {
 	size int       // of that content
 
 	connections map[*connection]bool // true once it has a backend
+	listed      []*connection        // its keys, which the looks of assertions share; nil after a change
 	lastSent    map[string]time.Time // see admin.Evidence.LastSent
 }
 
