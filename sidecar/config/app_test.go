@@ -64,6 +64,10 @@ func TestTheCommandLineIsComparedWithTheConfiguredCommand(t *testing.T) {
 		{"", variable + "[]", "migrate", true, false},
 		{"", variable + "node, app.js", "node app.js", false, false},
 		{"", variable + `["serve", "a,b", "$$", "${PORT}"]`, "serve a,b $$ $PORT", false, false},
+		{"", variable + "sh serve.sh", "sh serve.sh", false, false},
+		{"", variable + `serve  --hosts a,b "--port=${PORT}" 'x&y'`, "serve --hosts a,b --port=$PORT x&y", false, false},
+		{"", variable + "sh serve.sh", "sh migrate.sh", true, true},
+		{"", variable + "sh 'serve.sh", "sh", true, true},
 		{"", variable + "node,app.js", "node migrate.js", true, true},
 		{"", variable + "[shop]", "shop migrate", true, true},
 		{"app: { command: [migrate] }", variable + "serve", "migrate", true, true},
@@ -76,6 +80,14 @@ func TestTheCommandLineIsComparedWithTheConfiguredCommand(t *testing.T) {
 		if c.HasOtherCommand() != row.other || c.ReplacesCommandVariable() != row.replaces {
 			t.Errorf("%+v: other %t, replaces %t", row, c.HasOtherCommand(), c.ReplacesCommandVariable())
 		}
+	}
+}
+
+func TestSpacesInTheCommandVariableSeparateNoWords(t *testing.T) {
+	d := disk{}
+	c, err := Load(Source{Env: []string{"OUTRIDER_CONFIG=dev: true", "OUTRIDER_APP__COMMAND=/my apps/serve,a b"}, Files: d.access()})
+	if err != nil || strings.Join(c.Process.Command, "|") != "/my apps/serve|a b" {
+		t.Errorf("%+v, %v", c, err)
 	}
 }
 

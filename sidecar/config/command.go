@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/mattn/go-shellwords"
+
 	"outrider/sidecar/internal/lazy"
 )
 
@@ -49,18 +51,30 @@ func (c *Config) ReplacesCommandVariable() bool {
 // replacement describes how Source.Command relates to app.command.
 type replacement struct{ differs, ofVariable bool }
 
-// replacementOf compares a command with app.command, which may be nil. All spellings of PORT are equal.
+// replacementOf compares a command with app.command, which may be nil.
 func replacementOf(configured *node, given []string) replacement {
 	if configured == nil {
 		return replacement{differs: true}
 	}
-	words := configured.items
+	items := configured.items
 	if configured.kind == kindScalar {
-		words = splitItems(configured)
+		if words, _ := shellwords.Parse(configured.text); sameCommand(words, given) { // as Compose's command is written
+			return replacement{}
+		}
+		items = splitItems(configured)
 	}
-	port := strings.NewReplacer(portMark, "$PORT", "${PORT}", "$PORT")
+	var words []string
+	for _, item := range items {
+		words = append(words, item.text)
+	}
 	return replacement{
-		differs:    !slices.EqualFunc(words, given, func(a *node, b string) bool { return port.Replace(a.text) == port.Replace(b) }),
+		differs:    !sameCommand(words, given),
 		ofVariable: len(words) > 0 && strings.EqualFold(configured.at.source, "OUTRIDER_APP__COMMAND"),
 	}
+}
+
+// sameCommand reports whether two commands have the same words. All spellings of PORT are equal.
+func sameCommand(a, b []string) bool {
+	port := strings.NewReplacer(portMark, "$PORT", "${PORT}", "$PORT")
+	return slices.EqualFunc(a, b, func(x, y string) bool { return port.Replace(x) == port.Replace(y) })
 }
