@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/mattn/go-shellwords"
+
+	"outrider/sidecar/internal/lazy"
 )
 
 // process describes how a sidecar in the container of a service runs its app.
@@ -149,7 +151,7 @@ const commandVariable = "OUTRIDER_APP__COMMAND"
 // declareCommand sets commandVariable, unless the project does. It would not help a worker, in whose
 // place every command counts as ready.
 func (r *process) declareCommand() {
-	if _, isSet := r.variables.lookup(commandVariable); isSet || r.Port == 0 || !r.holdsCommand() {
+	if _, isSet := r.variables.lookup(commandVariable); isSet || r.Port == 0 || !r.hasLiteralCommand() {
 		return
 	}
 	r.setVariable(commandVariable, escape(quoteList(r.words)))
@@ -157,16 +159,21 @@ func (r *process) declareCommand() {
 		"any other command that never listens runs only once", commandVariable, r.Service)
 }
 
-// holdsCommand reports whether the override file alone determines the app's command line.
-func (r *process) holdsCommand() bool {
-	if !r.keys.has("command") && strings.Join(scalars(r.service.get("command")), "") != "" {
+// hasLiteralCommand reports whether the app's command line is the same wherever the project runs.
+func (r *process) hasLiteralCommand() bool {
+	return isLiteral(r.keys.get("entrypoint")) && (r.keys.has("command") || isLiteral(r.service.get("command")))
+}
+
+// quotedText matches text in quotes that has no backslash.
+var quotedText = lazy.Regexp(`"[^"\\]*"|'[^'\\]*'`)
+
+// isLiteral reports whether an entrypoint or a command has no variables, and every Compose splits it alike.
+func isLiteral(value any) bool {
+	const ambiguous = "\\;&|<>`()" // outside quotes, shellwords and Python's shlex treat these differently
+	if line, ok := value.(string); ok && strings.ContainsAny(quotedText().ReplaceAllString(line, ""), ambiguous) {
 		return false
 	}
-	entrypoint := r.keys.get("entrypoint")
-	if line, ok := entrypoint.(string); ok && strings.ContainsAny(line, `\;&|<>`) { // shellwords and Python's shlex split these differently
-		return false
-	}
-	return !slices.ContainsFunc(scalars(entrypoint), hasVariable) // a command in the override has none
+	return !slices.ContainsFunc(scalars(value), hasVariable)
 }
 
 // checkProgram returns an error if the first program of the app cannot run below a sidecar.

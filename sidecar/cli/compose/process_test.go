@@ -7,7 +7,7 @@ import (
 	"outrider/sidecar/config"
 )
 
-func TestTheCommandIsDeclaredOnlyIfTheOverrideHoldsAllOfIt(t *testing.T) {
+func TestTheCommandIsDeclaredOnlyIfItIsLiteral(t *testing.T) {
 	t.Parallel()
 	wrapped, bare := Image{Entrypoint: []string{"entry.sh"}, Cmd: []string{"serve"}}, Image{Entrypoint: []string{"shop"}}
 	for _, c := range []struct {
@@ -19,8 +19,14 @@ func TestTheCommandIsDeclaredOnlyIfTheOverrideHoldsAllOfIt(t *testing.T) {
 		{wrapped, "entrypoint: own 'a $$b'", "", `["own", "a $$b"]`},
 		{bare, "", "", `["shop"]`},
 		{bare, "command: ${FLAGS:-}", "", ""},
-		{wrapped, "command: [serve]", "", ""},
-		{wrapped, "command: serve", "", ""},
+		{wrapped, "command: [own, a b]", "", `["entry.sh", "own", "a b"]`},
+		{wrapped, "command: own $$PORT", "", `["entry.sh", "own", "$$PORT"]`},
+		{wrapped, `command: sh -c "a && b 'c'"`, "", `["entry.sh", "sh", "-c", "a && b 'c'"]`},
+		{wrapped, "command: own ${TOKEN}", "", ""},
+		{wrapped, "command: [own, $TOKEN]", "", ""},
+		{wrapped, "command: a && b", "", ""},
+		{wrapped, "command: gunicorn app:create()", "", ""},
+		{wrapped, `command: own "a\b"`, "", ""},
 		{wrapped, "entrypoint: [own, '${TOKEN}']", "", ""},
 		{wrapped, "entrypoint: own $$$TOKEN", "", ""},
 		{wrapped, "entrypoint: own a;b", "", ""},
