@@ -180,7 +180,7 @@ func TestKeptAnswersLastWhileTheAppStartsAndTheLogNamesWhatWokeIt(t *testing.T) 
 	eventually(t, "a line with the request", func() bool {
 		starts := s.log.all("the app is starting")
 		f := starts[len(starts)-1].fields
-		return f["method"] == "DELETE" && f["path"] == "/cart" && f["user_agent"] == "shopper"
+		return f["method"] == "DELETE" && f["path"] == "/cart" && f["user_agent"] == "shopper" && f["hint"] == nil
 	})
 	if a := s.probe("GET", "/healthz", ""); a.body != "fine" || !a.isKept() {
 		t.Errorf("during the start: %+v", a)
@@ -267,4 +267,29 @@ func TestAnAppThatDoesNotWakeUpIsDownUntilItStarts(t *testing.T) {
 	}
 	succeed(t, os.Remove(outage))
 	eventually(t, "the app serves", func() bool { a := s.get("/"); return a.status == http.StatusOK && a.body != "spare" })
+}
+
+func TestTheLogNamesAMonitorWhoseChecksDifferEachTime(t *testing.T) {
+	t.Parallel()
+	const warning = "a monitor's health checks differ each time"
+	s, n := start(t, withApp(t, shortIdle+"checks: [/echo]")), 0
+	monitor := func() {
+		n++
+		s.probe("GET", "/echo?time="+strconv.Itoa(n), "", "User-Agent", "monitor")
+	}
+	s.awaitKept("/echo")
+	monitor()
+	eventually(t, "a start that names app.checks", func() bool {
+		starts := s.log.all("the app is starting")
+		f := starts[len(starts)-1].fields
+		return f["user_agent"] == "monitor" && strings.Contains(fmt.Sprint(f["hint"]), "app.checks")
+	})
+	eventually(t, "the warning", func() bool {
+		monitor()
+		return len(s.log.all(warning)) > 0
+	})
+	monitor()
+	if all := s.log.all(warning); len(all) != 1 || all[0].fields["path"] != "/echo" || all[0].fields["user_agent"] != "monitor" {
+		t.Errorf("the warnings: %+v", all)
+	}
 }

@@ -11,9 +11,10 @@ import (
 
 // checkTable remembers the health checks that the app gets, so that they can be repeated before it sleeps.
 type checkTable struct {
-	lifetime time.Duration // for which a check is remembered after it was last seen
-	known    map[checkKey]*check
-	size     int // of all known checks
+	idle       time.Duration // app.idle, within which a probe should come again
+	known      map[checkKey]*check
+	size       int  // of all known checks
+	overflowed bool // the latest check has displaced another
 }
 
 // Limits of the table.
@@ -28,6 +29,7 @@ const (
 type check struct {
 	key   checkKey
 	path  string            // for the log
+	agent string            // its User-Agent
 	saved *proxy.SavedCheck // its latest request
 	size  int               // of that request, in bytes
 
@@ -44,7 +46,7 @@ func (c *check) failsWith(status int) bool {
 }
 
 func newCheckTable(idle time.Duration) checkTable {
-	return checkTable{lifetime: idle + checkLifetime, known: make(map[checkKey]*check)}
+	return checkTable{idle: idle, known: make(map[checkKey]*check)}
 }
 
 // remember adds a check that has arrived, and returns it with what is known of it.
@@ -59,10 +61,24 @@ func (t *checkTable) remember(c check) check {
 	if t.isOverfull() {
 		t.forgetExpired()
 	}
+	t.overflowed = t.isOverfull()
 	for t.isOverfull() {
 		t.forget(slices.MaxFunc(slices.Collect(maps.Values(t.known)), byImportance))
 	}
 	return c
+}
+
+// differsEachTime reports whether several checks with the path and the User-Agent of c have not come again:
+// neither within the idle time, nor before the table was full.
+func (t *checkTable) differsEachTime(c check) bool {
+	const several = 5
+	n := 0
+	for _, other := range t.known {
+		if other.path == c.path && other.agent == c.agent && !other.recurs && (t.overflowed || c.seen.Sub(other.seen) > t.idle) {
+			n++
+		}
+	}
+	return n >= several
 }
 
 func (t *checkTable) isOverfull() bool { return len(t.known) > maxChecks || t.size > maxCheckBytes }
@@ -73,7 +89,7 @@ func (t *checkTable) forget(c *check) {
 }
 
 func (t *checkTable) forgetExpired() {
-	oldest := time.Now().Add(-t.lifetime)
+	oldest := time.Now().Add(-t.idle - checkLifetime)
 	for _, c := range t.known {
 		if c.seen.Before(oldest) {
 			t.forget(c)

@@ -53,3 +53,36 @@ func TestARedirectFailsOnlyACheckThatHasPassedWithoutOne(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyChecksThatDoNotComeAgainDifferEachTime(t *testing.T) {
+	const requests = 600
+	for name, row := range map[string]struct {
+		kinds, size int
+		gap         time.Duration
+		want        bool
+	}{
+		"one probe":                         {1, 100, time.Second, false},
+		"a fleet that starts at once":       {200, 100, time.Millisecond, false},
+		"hosts that take turns":             {50, 100, time.Second, false},
+		"a few probes with a long period":   {4, 100, 5 * time.Minute, false},
+		"a changing query":                  {requests, 100, 30 * time.Second, true},
+		"one that soon fills the table":     {requests, 100, time.Millisecond, true},
+		"one that soon fills all its bytes": {requests, 4000, time.Millisecond, true},
+	} {
+		faketime.Test(t, func(t *testing.T) {
+			table, got := newCheckTable(time.Minute), false
+			for n := range requests {
+				<-time.After(row.gap)
+				got = table.differsEachTime(table.remember(numberedCheck(n%row.kinds, row.size))) || got
+			}
+			if got != row.want {
+				t.Errorf("%s: %t", name, got)
+			}
+			for _, other := range []check{{key: checkKey{2: 1}, path: "/other"}, {key: checkKey{2: 2}, agent: "other"}} {
+				if table.differsEachTime(table.remember(other)) {
+					t.Errorf("%s: the blame falls on %+v", name, other)
+				}
+			}
+		})
+	}
+}

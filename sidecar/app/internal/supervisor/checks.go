@@ -45,7 +45,8 @@ func (i *idleApp) admit(r *proxy.Request, d proxy.Decision) proxy.Decision {
 		return d
 	}
 	if saved := r.SaveCheck(d); saved != nil {
-		return i.admitCheck(r, d, check{key: key, path: r.ShownPath(), saved: saved, size: saved.Size()})
+		agent, _ := r.Header("user-agent")
+		return i.admitCheck(r, d, check{key: key, path: r.ShownPath(), agent: agent, saved: saved, size: saved.Size()})
 	}
 	return d
 }
@@ -88,10 +89,24 @@ func (i *idleApp) admitCheck(r *proxy.Request, d proxy.Decision, c check) proxy.
 			i.own.NoteWaker(r)
 			i.own.wake()
 		}
-	case c.recurs && !c.tooLarge && i.own.Running():
+	case !c.recurs:
+		i.explainNewCheck(r, c)
+	case !c.tooLarge && i.own.Running():
 		d.Check, i.checking[r] = true, c.key
 	}
 	return d
+}
+
+// explainNewCheck tells the operator if a new check wakes the app, or is one of many that keep it awake.
+// The caller holds i.mu.
+func (i *idleApp) explainNewCheck(r *proxy.Request, c check) {
+	const advice = "remove any changing query, and list the path in app.checks"
+	i.own.noteWaker(r, "a new health check wakes the app; if that keeps happening, "+advice)
+	if !i.warned && i.checks.differsEachTime(c) {
+		i.warned = true
+		i.own.options.Log.WithField("path", c.path).WithField("user_agent", c.agent).
+			Warn("a monitor's health checks differ each time, so each wakes the app or keeps it awake; " + advice)
+	}
 }
 
 // Observe notes that a request has finished.

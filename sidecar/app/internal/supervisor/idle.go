@@ -16,6 +16,7 @@ type idleApp struct {
 
 	mu       sync.Mutex // guards the fields below, and is taken before that of the Supervisor
 	checks   checkTable
+	warned   bool                        // of checks that differ each time
 	checking map[*proxy.Request]checkKey // the checks that the app is answering
 	answers  *answers                    // nil unless the app is about to be stopped, sleeps, or starts after that
 }

@@ -56,7 +56,9 @@ func (s *Supervisor) log(c process.Change) {
 }
 
 // NoteWaker notes the first request that waits for a sleeping app, so that the log can name it at the start.
-func (s *Supervisor) NoteWaker(r *proxy.Request) {
+func (s *Supervisor) NoteWaker(r *proxy.Request) { s.noteWaker(r, "") }
+
+func (s *Supervisor) noteWaker(r *proxy.Request, hint string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.waker != nil || s.last.State == process.Running {
@@ -64,6 +66,9 @@ func (s *Supervisor) NoteWaker(r *proxy.Request) {
 	}
 	agent, _ := r.Header("user-agent")
 	s.waker = logrus.Fields{"method": r.Method(), "path": r.ShownPath(), "user_agent": agent}
+	if hint != "" {
+		s.waker["hint"] = hint
+	}
 }
 
 func (s *Supervisor) logStarting(log *logrus.Entry, c process.Change) {
@@ -122,7 +127,7 @@ func (s *Supervisor) ExplainEnd(log *logrus.Entry) *logrus.Entry {
 	case s.last.State != process.Ended, s.last.Err == nil: // it was stopped
 		return log
 	case s.oneOff:
-		return withHint(log, "the command differs from OUTRIDER_APP__COMMAND and was never ready, so it runs only once; if it is the app, write it in that variable")
+		return withHint(log, "the command differs from OUTRIDER_APP__COMMAND and was never ready, so it runs only once; if it is the app, write it in that variable, or run init --compose again with --force")
 	}
 	return withHint(log, "the command exited with 0 before it was ever ready, so it runs only once; if it is the app, write it as app.command")
 }
