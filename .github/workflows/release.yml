@@ -1,4 +1,4 @@
-# Builds the files for a tag, and attaches them to a draft release. See docs/releases.md.
+# Builds the files for a tag, and attaches them to a draft release. See integration/release/README.md.
 name: Release
 
 on:
