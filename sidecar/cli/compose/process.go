@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"github.com/mattn/go-shellwords"
-
-	"outrider/sidecar/internal/lazy"
 )
 
 // process describes how a sidecar in the container of a service runs its app.
@@ -151,7 +149,11 @@ const commandVariable = "OUTRIDER_APP__COMMAND"
 // declareCommand sets commandVariable, unless the project does. It would not help a worker, in whose
 // place every command counts as ready.
 func (r *process) declareCommand() {
-	if _, isSet := r.variables.lookup(commandVariable); isSet || r.Port == 0 || !r.hasLiteralCommand() {
+	if _, isSet := r.variables.lookup(commandVariable); isSet || r.Port == 0 {
+		return
+	}
+	if !r.holdsCommand() {
+		r.noteUndeclaredCommand()
 		return
 	}
 	r.setVariable(commandVariable, escape(quoteList(r.words)))
@@ -159,21 +161,28 @@ func (r *process) declareCommand() {
 		"any other command that never listens runs only once", commandVariable, r.Service)
 }
 
-// hasLiteralCommand reports whether the app's command line is the same wherever the project runs.
-func (r *process) hasLiteralCommand() bool {
-	return isLiteral(r.keys.get("entrypoint")) && (r.keys.has("command") || isLiteral(r.service.get("command")))
+// noteUndeclaredCommand says how to keep a migration from being repeated. Only the override file says so,
+// unless the configuration starts the app again.
+func (r *process) noteUndeclaredCommand() {
+	const advice = "app.idle and app.restart can repeat a migration in `run %s`; to prevent that, set %s in each file " +
+		"that sets its command: the override's entrypoint after --, and then that command"
+	r.comment(advice, r.Service, commandVariable)
+	if r.kept.get("app", "idle") != nil || textOf(r.kept.get("app", "restart")) == "always" {
+		r.note(advice, r.Service, commandVariable)
+	}
 }
 
-// quotedText matches text in quotes that has no backslash.
-var quotedText = lazy.Regexp(`"[^"\\]*"|'[^'\\]*'`)
-
-// isLiteral reports whether an entrypoint or a command has no variables, and every Compose splits it alike.
-func isLiteral(value any) bool {
-	const ambiguous = "\\;&|<>`()" // outside quotes, shellwords and Python's shlex treat these differently
-	if line, ok := value.(string); ok && strings.ContainsAny(quotedText().ReplaceAllString(line, ""), ambiguous) {
+// holdsCommand reports whether the override file alone determines the app's command line. A copy of the
+// project's command would be wrong after an edit, or with a further file, and the app would count as a one-off command.
+func (r *process) holdsCommand() bool {
+	if !r.keys.has("command") && strings.Join(scalars(r.service.get("command")), "") != "" {
 		return false
 	}
-	return !slices.ContainsFunc(scalars(value), hasVariable)
+	entrypoint := r.keys.get("entrypoint")
+	if line, ok := entrypoint.(string); ok && strings.ContainsAny(line, `\;&|<>`) { // shellwords and Python's shlex split these differently
+		return false
+	}
+	return !slices.ContainsFunc(scalars(entrypoint), hasVariable) // a command in the override has none
 }
 
 // checkProgram returns an error if the first program of the app cannot run below a sidecar.

@@ -7,7 +7,7 @@ import (
 	"outrider/sidecar/config"
 )
 
-func TestTheCommandIsDeclaredOnlyIfItIsLiteral(t *testing.T) {
+func TestTheCommandIsDeclaredOnlyIfTheOverrideHoldsAllOfIt(t *testing.T) {
 	t.Parallel()
 	wrapped, bare := Image{Entrypoint: []string{"entry.sh"}, Cmd: []string{"serve"}}, Image{Entrypoint: []string{"shop"}}
 	for _, c := range []struct {
@@ -19,14 +19,8 @@ func TestTheCommandIsDeclaredOnlyIfItIsLiteral(t *testing.T) {
 		{wrapped, "entrypoint: own 'a $$b'", "", `["own", "a $$b"]`},
 		{bare, "", "", `["shop"]`},
 		{bare, "command: ${FLAGS:-}", "", ""},
-		{wrapped, "command: [own, a b]", "", `["entry.sh", "own", "a b"]`},
-		{wrapped, "command: own $$PORT", "", `["entry.sh", "own", "$$PORT"]`},
-		{wrapped, `command: sh -c "a && b 'c'"`, "", `["entry.sh", "sh", "-c", "a && b 'c'"]`},
-		{wrapped, "command: own ${TOKEN}", "", ""},
-		{wrapped, "command: [own, $TOKEN]", "", ""},
-		{wrapped, "command: a && b", "", ""},
-		{wrapped, "command: gunicorn app:create()", "", ""},
-		{wrapped, `command: own "a\b"`, "", ""},
+		{wrapped, "command: [serve]", "", ""},
+		{wrapped, "command: serve", "", ""},
 		{wrapped, "entrypoint: [own, '${TOKEN}']", "", ""},
 		{wrapped, "entrypoint: own $$$TOKEN", "", ""},
 		{wrapped, "entrypoint: own a;b", "", ""},
@@ -74,6 +68,30 @@ func TestAHookThatInheritsTheSidecarsEntrypointIsNamed(t *testing.T) {
 		_, result := attachServices(t, shopWith("pre_start: ["+hooks+"]"), Options{}, Target{"shop", 80})
 		if got := strings.Count(sprint(result.Notes), "pre_start"); got != want {
 			t.Errorf("%s: %q", hooks, result.Notes)
+		}
+	}
+}
+
+func TestInitSaysHowToDeclareACommandOfTheProject(t *testing.T) {
+	t.Parallel()
+	const advice = "can repeat a migration"
+	for _, c := range []struct {
+		keys, app        string
+		written, printed bool
+	}{
+		{"command: own", "restart: never", true, false},
+		{"command: own", "restart: always", true, true},
+		{"command: own ${FLAGS}", "idle: 5m", true, true},
+		{"", "idle: 5m", false, false},
+		{"command: own\n    environment: [OUTRIDER_APP__COMMAND=own]", "idle: 5m", false, false},
+	} {
+		earlier := Earlier{Configs: map[string]EarlierConfig{"shop": {Text: []byte("app: { " + c.app + " }"), Stays: true}}}
+		result, err := Inside("compose.yaml", []byte(shop("    "+c.keys)), Target{"shop", 3000}, Options{Inspect: images(Image{Cmd: []string{"serve"}}), Earlier: earlier})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(commentsOf(result), advice) != c.written || strings.Contains(sprint(result.Notes), advice) != c.printed {
+			t.Errorf("%+v: %q\n%s", c, result.Notes, result.Text)
 		}
 	}
 }

@@ -127,7 +127,7 @@ func (s *Supervisor) ExplainEnd(log *logrus.Entry) *logrus.Entry {
 	case s.last.State != process.Ended, s.last.Err == nil: // it was stopped
 		return log
 	case s.oneOff:
-		return withHint(log, "the command differs from OUTRIDER_APP__COMMAND and was never ready, so it runs only once; if it is the app, write it in that variable, or run init --compose again with --force")
+		return withHint(log, "the command differs from OUTRIDER_APP__COMMAND and was never ready, so it runs only once; if it is the app, write it in that variable")
 	}
 	return withHint(log, "the command exited with 0 before it was ever ready, so it runs only once; if it is the app, write it as app.command")
 }
