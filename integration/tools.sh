@@ -14,7 +14,7 @@ expand() {
 	for name in "$@"; do
 		case $name in
 		tests) echo apache2 axios boto3 cc chromium compose cpio curl docker express flask fusepy git got gunicorn h2 httpx ip iptables javac kernel mariadbd mke2fs nginx nock node npm php-fpm postgresql prometheus promtool pyflakes pytest python3 qemu-system-x86_64 redis-server request requests rpm sabre-dav slowhttptest systemd-analyze taskset tsc undici unshare varnishd wordpress ;;
-		bench) echo caddy cc h2load haproxy ip nginx njs php-fpm taskset unshare wrk ;;
+		bench) echo caddy cc h2load haproxy ip nginx nginx-stream njs php-fpm taskset unshare wrk ;;
 		cluster) echo cni containerd curl etcd flock ip iptables nsenter openssl unshare ;;
 		host) echo git mke2fs mmdebstrap qemu-system-x86_64 ;;
 		*) echo "$name" ;;
@@ -31,6 +31,7 @@ is_installed() {
 	iptables) [ -n "${IPTABLES_IMAGE:-}" ] || command -v iptables ;;
 	kernel) ls "$kernel_folder"/boot/vmlinuz-* ;;
 	postgresql) ls /usr/lib/postgresql/*/bin/postgres ;;
+	nginx-stream) [ -e /usr/lib/nginx/modules/ngx_stream_module.so ] ;;
 	njs) [ -e /usr/lib/nginx/modules/ngx_http_js_module.so ] ;;
 	php-fpm) ls /usr/sbin/php-fpm* ;;
 	sabre-dav) [ -e /usr/share/php/Sabre/DAV ] ;;
@@ -70,6 +71,7 @@ packages_of() {
 		kubectl) package=kubernetes-client ;;
 		mariadbd) package=mariadb-server-core ;;
 		mke2fs) package=e2fsprogs ;;
+		nginx-stream) package=libnginx-mod-stream ;;
 		njs) package=libnginx-mod-http-js ;;
 		node) package=nodejs ;;
 		prometheus | promtool) package=prometheus ;;

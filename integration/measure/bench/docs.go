@@ -63,6 +63,7 @@ func docTables() []docTable {
 			name: "protocols", contenders: []contender{outrider(), nginx(), haproxy()}, format: byLoad(cpu),
 			loads: []docLoad{
 				{"tls", "TLS 1.3"}, {"h2tls10", "HTTP/2 with TLS"}, {"grpc", "unary gRPC with TLS"}, {"websocket", "a WebSocket echo"},
+				{"tcp", "a TCP listener"},
 			},
 		},
 		{
@@ -76,6 +77,10 @@ func docTables() []docTable {
 		{
 			name: "calls", contenders: []contender{outrider(), nginx()}, format: byLoad(cpu, added),
 			loads: []docLoad{{"r300call", "300 calls a second"}, {"call", "full load"}},
+		},
+		{ // the last, because of the scenario "fresh"
+			name: "connections", contenders: []contender{outrider(), nginx(), haproxy()}, format: byLoad(cpu),
+			loads: []docLoad{{"handshake", "a new connection with TLS 1.3"}, {"fresh", "a new connection without TLS"}},
 		},
 	}
 }

@@ -30,14 +30,15 @@ func TestEveryTableHasItsFiguresAndItsPlaceInTheManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	rows := map[string]string{
-		"scripts":   "| Outrider, short script | 130 | 1.08 (1.08 to 1.08) | 130 | 1.08 (1.08 to 1.08) | 0.0 |",
-		"everyday":  "| idle, one connection open | 30.0 / 33.0 / 36.0 |  |  | 0.83 (0.83 to 0.83) |",
-		"busy":      "| 8,000 a second | 100 / 110 / 120 |  |  | 0.83 (0.83 to 0.83) |",
-		"proxies":   "| HAProxy | 120 | 0 | 0.0 | 0.0 | 1 |",
-		"protocols": "| a WebSocket echo | 100 / 110 / 120 | 0.83 (0.83 to 0.83) |",
-		"files":     "| a file of 4 KiB | 100 / 110 / 120 |  | 0.83 (0.83 to 0.83) |",
-		"php":       "| a PHP page of 2 kB | 100 / 110 / 120 |  | 0.83 (0.83 to 0.83) |",
-		"calls":     "| full load | 100 / 110 |  | 0.91 (0.91 to 0.91) |",
+		"scripts":     "| Outrider, short script | 130 | 1.08 (1.08 to 1.08) | 130 | 1.08 (1.08 to 1.08) | 0.0 |",
+		"everyday":    "| idle, one connection open | 30.0 / 33.0 / 36.0 |  |  | 0.83 (0.83 to 0.83) |",
+		"busy":        "| 8,000 a second | 100 / 110 / 120 |  |  | 0.83 (0.83 to 0.83) |",
+		"proxies":     "| HAProxy | 120 | 0 | 0.0 | 0.0 | 1 |",
+		"protocols":   "| a WebSocket echo | 100 / 110 / 120 | 0.83 (0.83 to 0.83) |\n| a TCP listener | 100 / 110 / 120 | 0.83 (0.83 to 0.83) |",
+		"connections": "| a new connection without TLS | 100 / 110 / 120 | 0.83 (0.83 to 0.83) |",
+		"files":       "| a file of 4 KiB | 100 / 110 / 120 |  | 0.83 (0.83 to 0.83) |",
+		"php":         "| a PHP page of 2 kB | 100 / 110 / 120 |  | 0.83 (0.83 to 0.83) |",
+		"calls":       "| full load | 100 / 110 |  | 0.91 (0.91 to 0.91) |",
 	}
 	control.Run(t, func(t testing.TB) {
 		for _, table := range docTables() {

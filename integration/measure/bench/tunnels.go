@@ -21,7 +21,8 @@ func tunnels() []scenario {
 		{name: "tcp1m", title: "TCP and CONNECT: answers of 1 MB (1 us/request is 1 ms per GB)", bodyBytes: megabyte, contenders: tunnelling(), view: loadView()},
 		{
 			name: "tcpidle", title: "TCP and CONNECT: idle connections", contenders: tunnelling(),
-			clients: idleTunnels + spareDescriptors, measure: (*bench).crowdTunnels, view: idleView(),
+			clients: 2*idleTunnels + spareDescriptors, // nginx counts both sides of a tunnel
+			measure: (*bench).crowdTunnels, view: idleView(),
 		},
 		{name: "intercept", title: "An intercepted request, and one through a TLS listener", encrypted: true, contenders: intercepting(), view: loadView()},
 	}
@@ -36,16 +37,22 @@ func tunnels() []scenario {
 }
 
 func tunnelling() []contender {
-	plain, theirs := outrider(), haproxy()
-	plain.title, plain.config, plain.floor = "Outrider, TCP listener", "outrider-tunnel.yaml", true
-	theirs.title, theirs.config, theirs.floor = "HAProxy, TCP mode", "haproxy-tcp.cfg", true
-	return []contender{plain, connecting(plain, "Outrider, CONNECT"), theirs}
+	plain := relaying(outrider(), "Outrider, TCP listener", "outrider-tunnel.yaml")
+	return []contender{
+		plain, connecting(plain, "Outrider, CONNECT"),
+		relaying(nginx(), "nginx, stream", "nginx-tcp.conf"), relaying(haproxy(), "HAProxy, TCP mode", "haproxy-tcp.cfg"),
+	}
 }
 
 func intercepting() []contender {
-	plain := outrider()
-	plain.title, plain.config, plain.floor = "TLS listener", "outrider-tunnel.yaml", true
+	plain := relaying(outrider(), "TLS listener", "outrider-tunnel.yaml")
 	return []contender{plain, connecting(plain, "intercepted")}
+}
+
+// relaying returns the contender with a configuration that sends everything to backend one.
+func relaying(c contender, title, config string) contender {
+	c.title, c.config, c.floor = title, config, true
+	return c
 }
 
 // connecting returns the contender with its load sent through CONNECT. The check and the warm-up use
