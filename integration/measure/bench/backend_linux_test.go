@@ -11,6 +11,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"outrider/integration/tools/proc"
 )
 
 const bodyBytes = 128
@@ -110,7 +112,7 @@ func runBackendWith(t *testing.T, how behavior) *backend {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cores, err := allowedCores()
+	cores, err := proc.AllowedCores()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"outrider/integration/tools/proc"
 )
 
 const (
@@ -326,7 +328,7 @@ func (b *bench) meter(ctx context.Context, p *proxy, shoot func() (load, error))
 	if err != nil {
 		return measurement{}, err
 	}
-	cpuBefore, err := usageOf(processes)
+	cpuBefore, err := proc.UsageOf(processes...)
 	if err != nil {
 		return measurement{}, err
 	}
@@ -334,11 +336,11 @@ func (b *bench) meter(ctx context.Context, p *proxy, shoot func() (load, error))
 	if err != nil {
 		return measurement{}, err
 	}
-	cpuAfter, err := usageOf(processes)
+	cpuAfter, err := proc.UsageOf(processes...)
 	if err != nil {
 		return measurement{}, err
 	}
-	resident, err := memoryOf(processes)
+	resident, err := proc.ResidentMemory(processes...)
 	if err != nil {
 		return measurement{}, err
 	}
@@ -353,7 +355,7 @@ func (b *bench) meter(ctx context.Context, p *proxy, shoot func() (load, error))
 	if err := agree(l, counted, b.scenario.connections); err != nil {
 		return measurement{}, err
 	}
-	cpu := cpuAfter.since(cpuBefore)
+	cpu := cpuAfter.Since(cpuBefore)
 	return measurement{
 		cpu:  float64(cpu) / float64(time.Microsecond) / float64(l.requests),
 		rate: l.rate, p50: l.p50, p99: l.p99, p999: l.p999,

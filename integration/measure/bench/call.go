@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/prometheus/procfs"
+	"outrider/integration/tools/proc"
 )
 
 // calling returns the scenarios of a call between two services: it passes the caller's proxy, mutual
@@ -82,8 +82,8 @@ func (b *bench) startPair(e entry) (*proxy, error) {
 }
 
 // processes returns all processes of the proxy, and those of its callee.
-func (p *proxy) processes() (procfs.Procs, error) {
-	own, err := treeOf(p.pid())
+func (p *proxy) processes() ([]int, error) {
+	own, err := proc.Tree(p.pid())
 	if err != nil || p.callee == nil {
 		return own, err
 	}

@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"slices"
 	"time"
+
+	"outrider/integration/tools/proc"
 )
 
 const (
@@ -163,7 +165,7 @@ func (r runner) observe(ctx context.Context, rate int, d time.Duration) (measure
 	if err != nil {
 		return measurement{}, err
 	}
-	before, err := usageOf(processes)
+	before, err := proc.UsageOf(processes...)
 	if err != nil {
 		return measurement{}, err
 	}
@@ -173,15 +175,15 @@ func (r runner) observe(ctx context.Context, rate int, d time.Duration) (measure
 		return measurement{}, err
 	}
 	seconds := time.Since(began).Seconds()
-	after, err := usageOf(processes)
+	after, err := proc.UsageOf(processes...)
 	if err != nil {
 		return measurement{}, err
 	}
-	private, err := privateMemoryOf(processes)
-	cpu := after.since(before).Seconds()
+	private, err := proc.PrivateMemory(processes...)
+	cpu := after.Since(before).Seconds()
 	return measurement{
 		millicores: 1e3 * cpu / seconds, cpu: 1e6 * cpu / float64(max(1, len(took))),
-		wakeups: float64(after.wakeupsSince(before)) / seconds,
+		wakeups: float64(after.WakeupsSince(before)) / seconds,
 		p50:     took.at(0.5), p99: took.at(0.99), private: private,
 	}, err
 }

@@ -9,6 +9,8 @@ import (
 	"net"
 	"net/http"
 	"syscall"
+
+	"outrider/integration/tools/proc"
 )
 
 const (
@@ -27,11 +29,11 @@ func (b *bench) crowd(ctx context.Context, p *proxy) (measurement, error) {
 
 // crowdOf is crowd with so many connections, which visit opens.
 func (*bench) crowdOf(ctx context.Context, p *proxy, count int, visit func(source net.IP) (net.Conn, error)) (measurement, error) {
-	processes, err := treeOf(p.pid())
+	processes, err := proc.Tree(p.pid())
 	if err != nil {
 		return measurement{}, err
 	}
-	before, err := memoryOf(processes)
+	before, err := proc.ResidentMemory(processes...)
 	if err != nil {
 		return measurement{}, err
 	}
@@ -51,7 +53,7 @@ func (*bench) crowdOf(ctx context.Context, p *proxy, count int, visit func(sourc
 		}
 		open = append(open, c)
 	}
-	after, err := memoryOf(processes)
+	after, err := proc.ResidentMemory(processes...)
 	if err != nil {
 		return measurement{}, err
 	}

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"runtime"
 	"strings"
+
+	"outrider/integration/tools/proc"
 )
 
 // machine describes the machine for the report.
@@ -16,7 +18,7 @@ type machine struct {
 }
 
 func thisMachine() (machine, error) {
-	cores, err := allowedCores()
+	cores, err := proc.AllowedCores()
 	if err != nil {
 		return machine{}, err
 	}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"outrider/integration/tools/proc"
 )
 
 func TestStoppedProcessIsGone(t *testing.T) {
@@ -33,7 +35,7 @@ func TestProcessThatEndedByItselfIsAnErrorWithItsLastWords(t *testing.T) {
 }
 
 func TestProcessRunsOnItsCoresOnly(t *testing.T) {
-	cores, err := allowedCores()
+	cores, err := proc.AllowedCores()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +49,7 @@ func TestProcessRunsOnItsCoresOnly(t *testing.T) {
 
 func startShell(t *testing.T, script string) *process {
 	t.Helper()
-	cores, err := allowedCores()
+	cores, err := proc.AllowedCores()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,4 +66,10 @@ func startOn(t *testing.T, cores []int, script string) *process {
 		t.Fatal(err)
 	}
 	return p
+}
+
+func TestThisMachineIsDescribed(t *testing.T) {
+	if m, err := thisMachine(); err != nil || len(m.cores) == 0 || m.cpu == "" || m.kernel == "" {
+		t.Errorf("machine %+v, %v", m, err)
+	}
 }

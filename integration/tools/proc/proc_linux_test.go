@@ -1,22 +1,21 @@
 //go:build integration
 
-package main
+package proc
 
 import (
 	"bufio"
 	"fmt"
+	"os"
 	"os/exec"
 	"slices"
 	"syscall"
 	"testing"
 	"time"
-
-	"github.com/prometheus/procfs"
 )
 
 func TestUsageOfThisProcessIsWhatTheKernelChargesIt(t *testing.T) {
 	least := charged(t)
-	got, err := usageOf(self(t))
+	got, err := UsageOf(os.Getpid())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +35,7 @@ func TestUsageOfThisProcessIsWhatTheKernelChargesIt(t *testing.T) {
 
 func TestTreeHasTheProcessAndItsDescendants(t *testing.T) {
 	shell := exec.Command("sh", "-c", "sleep 60 & echo $!; wait")
-	shell.SysProcAttr = own()
+	shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	out, err := shell.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -45,31 +44,30 @@ func TestTreeHasTheProcessAndItsDescendants(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() {
-		_ = signalGroup(shell.Process.Pid, syscall.SIGKILL)
+		_ = syscall.Kill(-shell.Process.Pid, syscall.SIGKILL)
 		_ = shell.Wait()
 	}()
 	var child int
 	if _, err := fmt.Fscanln(bufio.NewReader(out), &child); err != nil {
 		t.Fatal(err)
 	}
-	got, err := treeOf(shell.Process.Pid)
+	got, err := Tree(shell.Process.Pid)
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := []int{shell.Process.Pid, child}
-	if !slices.EqualFunc(got, want, func(p procfs.Proc, pid int) bool { return p.PID == pid }) {
+	if !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
 
 func TestMemoryAndCoresOfThisProcessAreKnown(t *testing.T) {
-	held, err := memoryOf(self(t))
+	held, err := ResidentMemory(os.Getpid())
 	if err != nil || held < 1<<20 {
 		t.Errorf("resident memory %d, %v", held, err)
 	}
-	m, err := thisMachine()
-	if err != nil || len(m.cores) == 0 || m.cpu == "" || m.kernel == "" {
-		t.Errorf("machine %+v, %v", m, err)
+	if cores, err := AllowedCores(); err != nil || len(cores) == 0 {
+		t.Errorf("cores %v, %v", cores, err)
 	}
 }
 
@@ -81,13 +79,4 @@ func charged(t *testing.T) time.Duration {
 		t.Fatal(err)
 	}
 	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
-}
-
-func self(t *testing.T) procfs.Procs {
-	t.Helper()
-	p, err := procfs.Self()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return procfs.Procs{p}
 }
