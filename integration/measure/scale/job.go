@@ -10,12 +10,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"outrider/integration/tools/proc"
 )
 
 // job runs the program at one size, and adds up the cost of its processes.
@@ -79,7 +79,7 @@ func (j *job) start(ctx context.Context, arguments ...string) (*process, error) 
 // wait waits for the exit of the process, and adds its cost to that of the job.
 func (p *process) wait() error {
 	peak := <-p.peak
-	calls, read, err := p.transfers()
+	calls, read, err := proc.Transfers(p.command.Process.Pid)
 	if waited := p.command.Wait(); waited != nil {
 		return fmt.Errorf("outrider %s: %w\n%s", p.command.Args[1], waited, p.output.Bytes())
 	}
@@ -107,8 +107,8 @@ func (p *process) watch() (peak int64) {
 	look := time.NewTicker(10 * time.Millisecond)
 	defer look.Stop()
 	for {
-		if kib, err := p.field("status", "VmHWM"); err == nil {
-			peak = kib << 10
+		if latest, err := proc.PeakMemory(p.command.Process.Pid); err == nil {
+			peak = latest
 		}
 		select {
 		case <-look.C:
@@ -116,33 +116,4 @@ func (p *process) watch() (peak int64) {
 			return peak
 		}
 	}
-}
-
-// transfers returns how often the process has read or written, and how many bytes it has read.
-func (p *process) transfers() (calls, read int64, err error) {
-	reads, err := p.field("io", "syscr")
-	if err != nil {
-		return 0, 0, err
-	}
-	writes, err := p.field("io", "syscw")
-	if err != nil {
-		return 0, 0, err
-	}
-	read, err = p.field("io", "rchar")
-	return reads + writes, read, err
-}
-
-// field returns a number from a file of the process in /proc (proc(5)).
-func (p *process) field(file, name string) (int64, error) {
-	path := fmt.Sprintf("/proc/%d/%s", p.command.Process.Pid, file)
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return 0, err
-	}
-	for line := range strings.Lines(string(text)) {
-		if value, found := strings.CutPrefix(line, name+":"); found {
-			return strconv.ParseInt(strings.Fields(value)[0], 10, 64)
-		}
-	}
-	return 0, fmt.Errorf("%s has no %s", path, name)
 }

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"testing"
 
+	"outrider/integration/tools/proc"
 	"outrider/integration/tools/program"
 	"outrider/integration/tools/syncount"
 )
@@ -166,7 +167,7 @@ func TestUnchangedFilesOfAScriptAreNotReadAgain(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			if calls[i], _, err = s.transfers(); err != nil {
+			if calls[i], _, err = proc.Transfers(s.command.Process.Pid); err != nil {
 				return err
 			}
 		}

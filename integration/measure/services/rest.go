@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/prometheus/procfs"
+
+	"outrider/integration/tools/proc"
 )
 
 // cost holds the average use of one sidecar of a mesh at rest.
@@ -30,34 +32,32 @@ func (m *mesh) rest(ctx context.Context, d time.Duration) (cost, error) {
 	after, err := m.totals()
 	n := float64(len(m.sidecars))
 	each := n * time.Since(began).Seconds()
-	return cost{len(m.sidecars), (after.cpu - before.cpu) / each, after.memory / n, (after.traffic - before.traffic) / each}, err
+	return cost{len(m.sidecars), after.cpu.Since(before.cpu).Seconds() * 1000 / each, float64(after.memory) / n, float64(after.traffic-before.traffic) / each}, err
 }
 
-// totals returns the sums of all sidecars so far.
-func (m *mesh) totals() (sum cost, err error) {
+// totals holds the sums of all sidecars so far.
+type totals struct {
+	cpu     proc.Usage
+	memory  int64
+	traffic uint64
+}
+
+func (m *mesh) totals() (sum totals, err error) {
+	var pids []int
 	for _, s := range m.sidecars {
-		threads, err := procfs.AllThreads(s.command.Process.Pid)
-		if err != nil {
-			return sum, err
-		}
-		for _, thread := range threads {
-			used, err := thread.Schedstat()
-			if err != nil {
-				return sum, err
-			}
-			sum.cpu += float64(used.RunningNanoseconds) / 1e6
-		}
-		status, err := threads[0].NewStatus()
-		if err != nil {
-			return sum, err
-		}
-		sum.memory += float64(status.RssAnon)
+		pids = append(pids, s.command.Process.Pid)
+	}
+	if sum.cpu, err = proc.UsageOf(pids...); err != nil {
+		return sum, err
+	}
+	if sum.memory, err = proc.PrivateMemory(pids...); err != nil {
+		return sum, err
 	}
 	self, err := procfs.Self()
 	if err != nil {
 		return sum, err
 	}
 	interfaces, err := self.NetDev()
-	sum.traffic = float64(interfaces["lo"].TxBytes)
+	sum.traffic = interfaces["lo"].TxBytes
 	return sum, err
 }

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"outrider/integration/tools/proc"
 )
 
 const (
@@ -60,18 +62,20 @@ func (s *site) measureCrowd(ctx context.Context, v *server, cr crowd) string {
 		})
 	}
 	var took []float64
-	var failed, peak int
+	failed, peak := 0, int64(0)
 	for ; took == nil || time.Now().Before(slowUntil) && ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
 		began := time.Now()
 		if s.getPage(ctx, address) != nil {
 			failed++
 		}
-		took, peak = append(took, time.Since(began).Seconds()*1000), max(peak, v.privateMemory())
+		took = append(took, time.Since(began).Seconds()*1000)
+		held, _ := proc.PrivateMemory(v.pid) // 0 if the server was killed
+		peak = max(peak, held)
 	}
 	visitors.Wait()
 	memory := "killed"
-	if last := v.privateMemory(); last > 0 {
-		memory = fmt.Sprint(max(peak, last)>>10, " MiB")
+	if last, err := proc.PrivateMemory(v.pid); err == nil {
+		memory = fmt.Sprint(max(peak, last)>>20, " MiB")
 	}
 	return fmt.Sprintf("%.0f ms | %.0f ms | %d of %d | %d of %d | %s", median(took), slices.Max(took), failed, len(took), arrived.Load(), cr.visitors*photosPerVisitor, memory)
 }

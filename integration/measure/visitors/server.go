@@ -20,7 +20,7 @@ type contender struct{ name, binary string }
 // A server is a running contender, with one address for each source.
 type server struct {
 	addresses map[source]string
-	pid       string
+	pid       int
 	stop      func()
 }
 
@@ -89,7 +89,7 @@ func (v *server) runNginx(ctx context.Context, s *site) error {
 	if err := nginx.Start(); err != nil {
 		return err
 	}
-	v.pid, v.stop = strconv.Itoa(nginx.Process.Pid), func() { _, _ = nginx.Process.Kill(), nginx.Wait() }
+	v.pid, v.stop = nginx.Process.Pid, func() { _, _ = nginx.Process.Kill(), nginx.Wait() }
 	return nil
 }
 
@@ -106,7 +106,10 @@ func (v *server) runContainer(ctx context.Context, s *site, binary string) error
 		return err
 	}
 	v.stop = func() { _, _ = output(context.WithoutCancel(ctx), "docker", "rm", "--force", id) }
-	v.pid, err = output(ctx, "docker", "inspect", "--format", "{{.State.Pid}}", id)
+	pid, err := output(ctx, "docker", "inspect", "--format", "{{.State.Pid}}", id)
+	if err == nil {
+		v.pid, err = strconv.Atoi(pid)
+	}
 	return err
 }
 
@@ -116,24 +119,4 @@ func (s *site) await(ctx context.Context, address string) error {
 			return err
 		}
 	}
-}
-
-// privateMemory returns RssAnon in KiB; 0 if the process has ended.
-func (v *server) privateMemory() (kib int) {
-	status, _ := os.ReadFile("/proc/" + v.pid + "/status")
-	_, value, _ := strings.Cut(string(status), "RssAnon:")
-	_, _ = fmt.Sscan(value, &kib)
-	return kib
-}
-
-// cpuTime returns the time for which the server's threads have run.
-func (v *server) cpuTime() (total time.Duration) {
-	threads, _ := filepath.Glob("/proc/" + v.pid + "/task/*/schedstat")
-	for _, file := range threads {
-		var ran time.Duration
-		text, _ := os.ReadFile(file)
-		_, _ = fmt.Sscan(string(text), &ran)
-		total += ran
-	}
-	return total
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"outrider/integration/tools/proc"
 )
 
 // A load is a number of requests that h2load sends as fast as it can.
@@ -69,7 +71,11 @@ func (s *site) compareSpeed(ctx context.Context, contenders []contender, rounds 
 func (r *series) measure(ctx context.Context, v *server, l load) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	began, used := time.Now(), v.cpuTime()
+	before, err := proc.UsageOf(v.pid)
+	if err != nil {
+		return err
+	}
+	began := time.Now()
 	report, err := output(ctx, "h2load", append(strings.Fields(l.flags), fmt.Sprint("-n", l.requests), "https://"+v.addresses[l.source]+l.target)...)
 	if err != nil {
 		return err
@@ -78,8 +84,9 @@ func (r *series) measure(ctx context.Context, v *server, l load) error {
 		return fmt.Errorf("requests have failed:\n%s", report)
 	}
 	r.perSecond = append(r.perSecond, float64(l.requests)/time.Since(began).Seconds())
-	r.microseconds = append(r.microseconds, float64((v.cpuTime()-used).Microseconds())/float64(l.requests))
-	return nil
+	after, err := proc.UsageOf(v.pid)
+	r.microseconds = append(r.microseconds, float64(after.Since(before).Microseconds())/float64(l.requests))
+	return err
 }
 
 // ratio returns the median, the lowest and the highest ratio of two series, taken within each round.

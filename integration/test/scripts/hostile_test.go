@@ -14,7 +14,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -22,6 +21,7 @@ import (
 	"time"
 
 	"outrider/integration/tools/poll"
+	"outrider/integration/tools/proc"
 	"outrider/integration/tools/program"
 )
 
@@ -310,19 +310,9 @@ func (p *process) get(path string) (status int, body string) {
 // peak returns the highest memory use of the process so far, in KiB.
 func (p *process) peak() int {
 	p.t.Helper()
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.pid))
+	peak, err := proc.PeakMemory(p.pid)
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	for line := range strings.Lines(string(status)) {
-		if fields := strings.Fields(line); len(fields) > 1 && fields[0] == "VmHWM:" {
-			n, err := strconv.Atoi(fields[1])
-			if err != nil {
-				p.t.Fatal(err)
-			}
-			return n
-		}
-	}
-	p.t.Fatal("the process has no VmHWM")
-	return 0
+	return int(peak >> 10)
 }

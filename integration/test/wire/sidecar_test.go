@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"outrider/integration/tools/poll"
+	"outrider/integration/tools/proc"
 	"outrider/integration/tools/program"
 )
 
@@ -115,18 +116,11 @@ func fetch(url string) (*http.Response, error) {
 // rss returns the private resident memory of the process in MiB. The pages of the executable do
 // not count: their number depends on its size and on the kernel's page cache, not on the load.
 func (sc *sidecar) rss() int {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", sc.pid))
+	held, err := proc.PrivateMemory(sc.pid)
 	if err != nil {
 		sc.t.Fatal(err)
 	}
-	for line := range strings.Lines(string(text)) {
-		if rest, found := strings.CutPrefix(line, "RssAnon:"); found {
-			n, _ := strconv.Atoi(strings.Fields(rest)[0])
-			return n >> 10
-		}
-	}
-	sc.t.Fatal("no RssAnon")
-	return 0
+	return int(held >> 20)
 }
 
 // metric returns the value of a metric.
@@ -151,11 +145,11 @@ func (sc *sidecar) metric(name string) float64 {
 
 // files returns the number of open descriptors.
 func (sc *sidecar) files() int {
-	entries, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", sc.pid))
+	n, err := proc.Descriptors(sc.pid)
 	if err != nil {
 		sc.t.Fatal(err)
 	}
-	return len(entries)
+	return n
 }
 
 // others is a well-behaved client beside an attack: it sends requests continuously, and

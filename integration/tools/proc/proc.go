@@ -112,6 +112,11 @@ func PrivateMemory(pids ...int) (int64, error) {
 	return sumOf(pids, func(s procfs.ProcStatus) uint64 { return s.RssAnon })
 }
 
+// PeakMemory returns the highest ResidentMemory of a process so far.
+func PeakMemory(pid int) (int64, error) {
+	return sumOf([]int{pid}, func(s procfs.ProcStatus) uint64 { return s.VmHWM })
+}
+
 func sumOf(pids []int, bytes func(procfs.ProcStatus) uint64) (int64, error) {
 	var sum int64
 	for _, pid := range pids {
@@ -125,6 +130,15 @@ func sumOf(pids []int, bytes func(procfs.ProcStatus) uint64) (int64, error) {
 		sum += int64(bytes(status))
 	}
 	return sum, nil
+}
+
+// Descriptors returns the number of open descriptors of a process.
+func Descriptors(pid int) (int, error) { return read(pid, procfs.Proc.FileDescriptorsLen) }
+
+// Transfers returns how often a process has read or written, and how many bytes it has read.
+func Transfers(pid int) (calls, bytesRead int64, err error) {
+	counts, err := read(pid, procfs.Proc.IO)
+	return int64(counts.SyscR + counts.SyscW), int64(counts.RChar), err
 }
 
 // AllowedCores returns the ids of the cores that this program may run on.

@@ -4,6 +4,7 @@ package proc
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -62,12 +63,26 @@ func TestTreeHasTheProcessAndItsDescendants(t *testing.T) {
 }
 
 func TestMemoryAndCoresOfThisProcessAreKnown(t *testing.T) {
-	held, err := ResidentMemory(os.Getpid())
-	if err != nil || held < 1<<20 {
-		t.Errorf("resident memory %d, %v", held, err)
+	resident, err1 := ResidentMemory(os.Getpid())
+	private, err2 := PrivateMemory(os.Getpid())
+	peak, err3 := PeakMemory(os.Getpid())
+	if err := errors.Join(err1, err2, err3); err != nil || resident < 1<<20 || private == 0 || private >= min(resident, peak) {
+		t.Errorf("%d bytes resident, %d private, %d at the peak: %v", resident, private, peak, err)
 	}
 	if cores, err := AllowedCores(); err != nil || len(cores) == 0 {
 		t.Errorf("cores %v, %v", cores, err)
+	}
+}
+
+func TestDescriptorsAndTransfersAreCounted(t *testing.T) {
+	file, err1 := os.Open("/dev/zero")
+	n, err2 := file.Read(make([]byte, 8<<20))
+	before, err3 := Descriptors(os.Getpid())
+	file.Close()
+	after, err4 := Descriptors(os.Getpid())
+	calls, bytesRead, err5 := Transfers(os.Getpid())
+	if err := errors.Join(err1, err2, err3, err4, err5); err != nil || after != before-1 || calls == 0 || bytesRead < int64(n) {
+		t.Errorf("%d descriptors, then %d; %d calls have read %d bytes: %v", before, after, calls, bytesRead, err)
 	}
 }
 
