@@ -37,6 +37,16 @@ func Address() (string, error) {
 	return address.String(), err
 }
 
+// Addresses sets each of the variables to an Address.
+func Addresses(variables ...*string) (err error) {
+	for _, address := range variables {
+		if *address, err = Address(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // FreeAddress returns an address that is reserved until the test ends.
 func FreeAddress(t testing.TB) string {
 	t.Helper()

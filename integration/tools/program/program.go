@@ -1,5 +1,5 @@
-// Package program builds, starts and watches the real program, for tests that examine it from
-// outside.
+// Package program builds, starts and watches the real program, for tests and measurements that
+// examine it from outside.
 package program
 
 import (
@@ -102,4 +102,10 @@ func (l *Log) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.buf.String()
+}
+
+// Tail returns the end of the log, for an error message.
+func (l *Log) Tail() string {
+	text := l.String()
+	return text[max(0, len(text)-2000):]
 }
