@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"outrider/integration/tools/program"
 	"outrider/integration/tools/syncount"
 )
 
@@ -49,7 +50,7 @@ func failBackends(ctx context.Context, j *job, size int) error {
 		until(ctx, "the backends are checked", func() bool { return checks.To(ln) >= int64(size) }),
 		ln.Close(),
 		until(ctx, "all backends are down", func() bool {
-			usable, err := s.get("http://" + s.address + "/")
+			usable, err := program.Get("http://" + s.address + "/")
 			return err == nil && usable == "0"
 		}),
 	)

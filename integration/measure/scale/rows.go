@@ -86,7 +86,7 @@ func request(ctx context.Context, j *job, size int) error {
 // request sends requests over one connection. The path contains the number of the request.
 func (s *sidecar) request(times int, path string) error {
 	for i := range times {
-		if _, err := s.get("http://" + s.address + fmt.Sprintf(path, i)); err != nil {
+		if _, err := program.Get("http://" + s.address + fmt.Sprintf(path, i)); err != nil {
 			return err
 		}
 	}
@@ -358,9 +358,9 @@ func newPeer(i int, join string) (*gossip.Mesh, error) {
 
 // members returns the number of peers that the sidecar knows; -1 if it does not tell.
 func (s *sidecar) members() int64 {
-	n, err := s.metric(`outrider_gossip_members{state="serving"}`)
+	n, err := program.Metric(s.status, `outrider_gossip_members{state="serving"}`)
 	if err != nil {
 		return -1
 	}
-	return n
+	return int64(n)
 }
