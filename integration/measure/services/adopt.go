@@ -10,7 +10,6 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"sync"
-	"syscall"
 	"time"
 )
 
@@ -34,7 +33,7 @@ func (m *mesh) adopt(ctx context.Context, rounds int) (all []adoption, err error
 		if err != nil {
 			return nil, fmt.Errorf("round %d: %w", round+1, err)
 		}
-		replica.end(syscall.SIGTERM)
+		_ = replica.Stop() // only its start is measured
 		all = append(all, times)
 	}
 	return all, nil

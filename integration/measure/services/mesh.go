@@ -9,7 +9,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"os/exec"
 	"strings"
 	"syscall"
@@ -38,8 +37,7 @@ type mesh struct {
 }
 
 type sidecar struct {
-	command *exec.Cmd
-	log     program.Log
+	*program.Process
 
 	gossip, admin string
 	target        string // its listener for calls to target
@@ -78,13 +76,10 @@ func (m *mesh) app(name string) string {
 }
 
 // add starts a sidecar, which joins the first one.
-func (m *mesh) add(service, app, calls string) (*sidecar, error) {
-	s := new(sidecar)
-	for _, address := range []*string{&s.gossip, &s.admin, &s.target} {
-		var err error
-		if *address, err = program.Address(); err != nil {
-			return nil, err
-		}
+func (m *mesh) add(service, app, calls string) (s *sidecar, err error) {
+	s = new(sidecar)
+	if err := program.Addresses(&s.gossip, &s.admin, &s.target); err != nil {
+		return nil, err
 	}
 	join := ""
 	if len(m.sidecars) > 0 {
@@ -98,19 +93,20 @@ admin: { listen: %q }
 status: { listen: "127.0.0.1:0" }
 shutdown: { drain: 0s }
 `, service, len(m.sidecars)+len(m.others), calls, app, s.gossip, join, s.admin)
-	s.command = exec.Command(m.binary, "run")
-	s.command.Dir, s.command.Stdout, s.command.Stderr = m.runtimeDir, &s.log, &s.log
+	run := exec.Command(m.binary, "run")
+	run.Dir = m.runtimeDir
 	key := base64.StdEncoding.EncodeToString([]byte("a key for the benchmark, 32 long"))
-	s.command.Env = []string{"OUTRIDER_GOSSIP__SECRET=" + key, "OUTRIDER_CONFIG=" + configuration, "TARGET=" + s.target, "XDG_RUNTIME_DIR=" + m.runtimeDir}
-	s.command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	return s, s.command.Start()
+	run.Env = []string{"OUTRIDER_GOSSIP__SECRET=" + key, "OUTRIDER_CONFIG=" + configuration, "TARGET=" + s.target, "XDG_RUNTIME_DIR=" + m.runtimeDir}
+	run.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	s.Process, err = program.Launch(run)
+	return s, err
 }
 
 // awaitUsable waits until the sidecar responds, and has at least that many usable replicas of other services.
 func (s *sidecar) awaitUsable(ctx context.Context, want int) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	for {
+	return s.WaitFor(ctx, patience, func() error {
+		ctx, cancel := context.WithTimeout(ctx, patience)
+		defer cancel()
 		status, err := admin.Client{Address: s.admin}.Status(ctx)
 		usable := 0
 		for _, c := range status.Clusters {
@@ -118,25 +114,16 @@ func (s *sidecar) awaitUsable(ctx context.Context, want int) error {
 				usable += c.Usable
 			}
 		}
-		if err == nil && usable >= want {
-			return nil
+		if err == nil && usable < want {
+			return fmt.Errorf("%d of %d replicas are usable (is the machine busy?)", usable, want)
 		}
-		if err := pause(ctx, 20*time.Millisecond); err != nil {
-			log := s.log.String()
-			return fmt.Errorf("a sidecar does not get %d usable replicas (is the machine busy?): %w; its log ends:\n%s", want, err, log[max(0, len(log)-2000):])
-		}
-	}
-}
-
-// end sends a signal, and waits for the end of the process.
-func (s *sidecar) end(signal os.Signal) {
-	_ = s.command.Process.Signal(signal) // it may have ended
-	_ = s.command.Wait()
+		return err
+	})
 }
 
 func (m *mesh) stop() {
 	for _, s := range append(m.sidecars, m.others...) {
-		s.end(syscall.SIGKILL)
+		s.Kill()
 	}
 	for _, app := range m.apps {
 		app.Close()

@@ -45,7 +45,7 @@ type totals struct {
 func (m *mesh) totals() (sum totals, err error) {
 	var pids []int
 	for _, s := range m.sidecars {
-		pids = append(pids, s.command.Process.Pid)
+		pids = append(pids, s.Command.Process.Pid)
 	}
 	if sum.cpu, err = proc.UsageOf(pids...); err != nil {
 		return sum, err

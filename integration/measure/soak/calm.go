@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"time"
+
+	"outrider/integration/tools/program"
 )
 
 const (
@@ -56,7 +58,7 @@ const (
 func (s *sidecar) watchProcessors(ctx context.Context) {
 	var started, processors float64
 	for ; ctx.Err() == nil; time.Sleep(500 * time.Millisecond) {
-		metrics, err := s.metrics()
+		metrics, err := program.Metrics(s.status)
 		if err != nil {
 			continue // it is restarting
 		}

@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"net/http"
+
+	"outrider/integration/tools/program"
 )
 
 const (
@@ -29,7 +31,7 @@ func (s *sidecar) usage() (usage, error) {
 			return usage{}, err
 		}
 	}
-	metrics, err := s.metrics()
+	metrics, err := program.Metrics(s.status)
 	u := usage{int(metrics["go_memstats_heap_alloc_bytes"]), int(metrics["go_goroutines"]), int(metrics["process_open_fds"])}
 	if err == nil && min(u.heap, u.goroutines, u.descriptors) == 0 {
 		err = fmt.Errorf("a metric of %s is missing: it reports %v", s.name, u)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -13,7 +14,6 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-	"time"
 
 	"outrider/integration/tools/program"
 )
@@ -24,16 +24,13 @@ type sidecar struct {
 	name                                       string
 	plain, secure, side, status, admin, gossip string // These are the addresses of its ports.
 	log                                        *os.File
-	process                                    *exec.Cmd
+	process                                    *program.Process // nil before the first start
 }
 
-func (s *stage) newSidecar(i int) (*sidecar, error) {
-	one := &sidecar{stage: s, name: fmt.Sprint("sidecar-", i)}
-	var err error
-	for _, address := range []*string{&one.plain, &one.secure, &one.side, &one.status, &one.admin, &one.gossip} {
-		if *address, err = program.Address(); err != nil {
-			return nil, err
-		}
+func (s *stage) newSidecar(i int) (one *sidecar, err error) {
+	one = &sidecar{stage: s, name: fmt.Sprint("sidecar-", i)}
+	if err := program.Addresses(&one.plain, &one.secure, &one.side, &one.status, &one.admin, &one.gossip); err != nil {
+		return nil, err
 	}
 	one.log, err = os.Create(one.file("log"))
 	return one, err
@@ -44,52 +41,43 @@ func (s *sidecar) file(ending string) string {
 }
 
 func (s *sidecar) start() error {
-	s.process = exec.Command(s.stage.binary, "run", "-c", s.file("yaml"))
+	run := exec.Command(s.stage.binary, "run", "-c", s.file("yaml"))
 	env := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GOMAXPROCS=") }) // it would fix the number of processors
 
-	s.process.Env = append(env, "XDG_RUNTIME_DIR="+filepath.Join(s.stage.folder, "run")) // beside the program, which has the name of what goes there
-	s.process.Stdout, s.process.Stderr = s.log, s.log
-	return s.process.Start()
+	run.Env = append(env, "XDG_RUNTIME_DIR="+filepath.Join(s.stage.folder, "run")) // beside the program, which has the name of what goes there
+	run.Stderr = s.log
+	process, err := program.Launch(run)
+	if err == nil {
+		s.process = process
+	}
+	return err
 }
 
-func (s *sidecar) signal(sig syscall.Signal) { _ = s.process.Process.Signal(sig) }
+func (s *sidecar) signal(sig syscall.Signal) { _ = s.process.Command.Process.Signal(sig) }
 
 // stop ends the process gracefully.
 func (s *sidecar) stop() {
-	s.signal(syscall.SIGTERM)
-	if err := s.process.Wait(); err != nil {
+	if err := s.process.Stop(); err != nil {
 		s.stage.tally.accuse("%s has ended: %v", s.name, err)
 	}
 }
 
 // kill ends the process at once, if it runs.
 func (s *sidecar) kill() {
-	if s.process != nil && s.process.Process != nil && s.process.ProcessState == nil {
-		_ = s.process.Process.Kill()
-		_ = s.process.Wait()
+	if s.process != nil {
+		s.process.Kill()
 	}
 }
 
 // awaitReady waits until the sidecar is ready.
 func (s *sidecar) awaitReady() error {
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
-		if answer, err := http.Get("http://" + s.status + "/readyz"); err == nil {
-			_ = answer.Body.Close()
-			if answer.StatusCode == http.StatusOK {
-				return nil
-			}
-		}
-	}
-	return fmt.Errorf("%s is not ready after %v", s.name, patience)
+	return s.process.WaitFor(context.Background(), patience, program.Ready(s.status))
 }
 
 // look requests the pages that operators use.
 func (s *sidecar) look() {
 	for _, at := range []string{s.status + "/metrics", s.admin + "/status", s.admin + "/health", s.admin + "/peers", s.admin + "/traffic"} {
-		if answer, err := http.Get("http://" + at); err == nil {
-			_, _ = io.Copy(io.Discard, answer.Body)
-			_ = answer.Body.Close()
-		}
+		_, _ = program.Get("http://" + at)
 	}
 }
 
@@ -114,28 +102,9 @@ func (s *sidecar) callAdmin(method, path string) error {
 	return err
 }
 
-// metrics returns the values of all metrics, by their names with labels.
-func (s *sidecar) metrics() (map[string]float64, error) {
-	client := http.Client{Timeout: patience}
-	answer, err := client.Get("http://" + s.status + "/metrics")
-	if err != nil {
-		return nil, err
-	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
-	values := make(map[string]float64)
-	for line := range strings.Lines(string(text)) {
-		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if number, err := strconv.ParseFloat(value, 64); err == nil {
-			values[name] = number
-		}
-	}
-	return values, err
-}
-
 // holds returns the number of goroutines and file descriptors.
 func (s *sidecar) holds() (goroutines, descriptors int, err error) {
-	metrics, err := s.metrics()
+	metrics, err := program.Metrics(s.status)
 	goroutines, descriptors = int(metrics["go_goroutines"]), int(metrics["process_open_fds"])
 	if goroutines == 0 || descriptors == 0 {
 		err = errors.Join(err, fmt.Errorf("%s does not tell what it holds", s.name))

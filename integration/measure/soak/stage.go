@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -212,13 +211,8 @@ const leftOver = 60
 func (s *stage) awaitCalm(one *sidecar) {
 	serves := func() error {
 		for _, path := range []string{"/one/", "/two/", "/h2/"} {
-			answer, err := http.Get("http://" + one.plain + path)
-			if err != nil {
-				return err
-			}
-			_ = answer.Body.Close()
-			if answer.StatusCode != http.StatusOK {
-				return fmt.Errorf("%s answers %s to %s", one.name, answer.Status, path)
+			if _, err := program.Get("http://" + one.plain + path); err != nil {
+				return fmt.Errorf("%s: %w", one.name, err)
 			}
 		}
 		goroutines, descriptors, err := one.holds()

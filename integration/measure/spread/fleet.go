@@ -54,7 +54,7 @@ type fleet struct {
 
 // sidecar is a process. It follows the state of the victim in the log.
 type sidecar struct {
-	command                      *exec.Cmd
+	*program.Process
 	listen, calls, gossip, admin string
 	victim                       string
 
@@ -102,25 +102,22 @@ func (f *fleet) start(ctx context.Context) error {
 }
 
 // add starts a sidecar, which joins the first one, and waits until it responds.
-func (f *fleet) add(ctx context.Context, configuration string) (*sidecar, error) {
-	s := &sidecar{victim: f.victim.address}
-	for _, address := range []*string{&s.listen, &s.calls, &s.gossip, &s.admin} {
-		var err error
-		if *address, err = program.Address(); err != nil {
-			return nil, err
-		}
+func (f *fleet) add(ctx context.Context, configuration string) (s *sidecar, err error) {
+	s = &sidecar{victim: f.victim.address}
+	if err := program.Addresses(&s.listen, &s.calls, &s.gossip, &s.admin); err != nil {
+		return nil, err
 	}
 	configuration += fmt.Sprintf("name: s%d\nadmin: { listen: %q }\nstatus: { listen: '' }\nlog: { access: { mode: off } }\n", len(f.all), s.admin)
-	s.command = exec.Command(f.program, "run")
-	s.command.Env = []string{"LISTEN=" + s.listen, "CALLS=" + s.calls, "XDG_RUNTIME_DIR=" + f.dir}
+	run := exec.Command(f.program, "run")
+	run.Env = []string{"LISTEN=" + s.listen, "CALLS=" + s.calls, "XDG_RUNTIME_DIR=" + f.dir}
 	if f.gossip {
 		configuration += fmt.Sprintf("gossip: { listen: %q, join: [%q], share_loopback: true }\n", s.gossip, append(f.all, s)[0].gossip)
-		s.command.Env = append(s.command.Env, "OUTRIDER_GOSSIP__SECRET="+base64.StdEncoding.EncodeToString([]byte("a key for the benchmark, 32 long")))
+		run.Env = append(run.Env, "OUTRIDER_GOSSIP__SECRET="+base64.StdEncoding.EncodeToString([]byte("a key for the benchmark, 32 long")))
 	}
-	s.command.Env = append(s.command.Env, "OUTRIDER_CONFIG="+configuration)
-	s.command.Dir, s.command.Stdout, s.command.Stderr = f.dir, s, s
-	s.command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := s.command.Start(); err != nil {
+	run.Env = append(run.Env, "OUTRIDER_CONFIG="+configuration)
+	run.Dir, run.Stderr = f.dir, s
+	run.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	if s.Process, err = program.Launch(run); err != nil {
 		return nil, err
 	}
 	f.all = append(f.all, s)
@@ -129,10 +126,7 @@ func (f *fleet) add(ctx context.Context, configuration string) (*sidecar, error)
 
 func (f *fleet) stop() {
 	for _, s := range f.all {
-		_ = s.command.Process.Kill() // it may have ended
-	}
-	for _, s := range f.all {
-		_ = s.command.Wait()
+		s.Kill()
 	}
 	for _, b := range slices.Concat([]*backend{f.victim, f.steady}, f.busy, f.apps) {
 		if b != nil {

@@ -4,9 +4,7 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -52,8 +50,8 @@ func (s *site) measure(ctx context.Context, posts *load) error {
 		if other.Store(0); !poll.Within(patience, func() bool { return other.Load() >= inRotation }) {
 			return fmt.Errorf("a replica gets no requests after %d stops", n)
 		}
-		if err := s.stopReplica(running[i]); err != nil {
-			return err
+		if err := running[i].StopWith(s.replica.stop, patience); err != nil {
+			return fmt.Errorf("stop a replica: %w\n%s", err, running[i].Log)
 		}
 		if running[i], err = s.startReplica(i); err != nil {
 			return err
@@ -63,7 +61,7 @@ func (s *site) measure(ctx context.Context, posts *load) error {
 }
 
 // open starts all programs, and returns the proxies of the replicas.
-func (s *site) open() (running [replicas]*exec.Cmd, err error) {
+func (s *site) open() (running [replicas]*program.Process, err error) {
 	var backends []string
 	for i := range replicas {
 		if s.replica.running == nil {
@@ -85,7 +83,7 @@ func (s *site) app(i int) []string {
 	return []string{filepath.Join(s.folder, "app"), "-name", replicaName(i), "-serve", local(s.appPort(i)), "-control", local(0)}
 }
 
-func (s *site) startReplica(i int) (*exec.Cmd, error) {
+func (s *site) startReplica(i int) (*program.Process, error) {
 	port, app := s.replicaPort(i), local(s.appPort(i))
 	if s.replica.running == nil {
 		return s.startProxy(s.replica, port, s.replica.forwarding(port, app))
@@ -93,15 +91,7 @@ func (s *site) startReplica(i int) (*exec.Cmd, error) {
 	return s.startProxy(s.replica, port, s.replica.running(port, app, s.app(i)))
 }
 
-func (s *site) stopReplica(c *exec.Cmd) error {
-	defer time.AfterFunc(patience, func() { _ = c.Process.Kill() }).Stop()
-	if err := errors.Join(c.Process.Signal(s.replica.stop), c.Wait()); err != nil {
-		return fmt.Errorf("stop a replica: %w\n%s", err, c.Stderr)
-	}
-	return nil
-}
-
-func (s *site) startProxy(p proxy, port int, configuration string) (*exec.Cmd, error) {
+func (s *site) startProxy(p proxy, port int, configuration string) (*program.Process, error) {
 	file := filepath.Join(s.folder, fmt.Sprint(port, ".conf"))
 	if err := os.WriteFile(file, []byte(configuration), 0o600); err != nil {
 		return nil, err
@@ -110,18 +100,12 @@ func (s *site) startProxy(p proxy, port int, configuration string) (*exec.Cmd, e
 }
 
 // start returns when the command listens on the port.
-func (s *site) start(port int, command []string) (*exec.Cmd, error) {
+func (s *site) start(port int, command []string) (*program.Process, error) {
 	c := exec.Command(command[0], command[1:]...)
-	c.Dir, c.Stderr = s.folder, new(program.Log)
-	if err := c.Start(); err != nil {
+	c.Dir = s.folder
+	p, err := program.Launch(c)
+	if err != nil {
 		return nil, err
 	}
-	listens := poll.Within(patience, func() bool {
-		conn, err := net.Dial("tcp", local(port))
-		return err == nil && conn.Close() == nil
-	})
-	if !listens {
-		return nil, fmt.Errorf("%s does not listen:\n%s", c, c.Stderr)
-	}
-	return c, nil
+	return p, p.WaitFor(context.Background(), patience, program.Accepts("tcp", local(port)))
 }
