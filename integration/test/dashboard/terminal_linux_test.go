@@ -5,7 +5,6 @@ import (
 	"os/exec"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -28,13 +27,7 @@ func TestSignInLinkIsPrintedOnlyOnATerminal(t *testing.T) {
 	command.Dir = s.folder
 	command.Env = append(second.command().Env, "OUTRIDER_LISTEN=127.0.0.1:0", "OUTRIDER_ADMIN__LISTEN="+second.admin)
 	command.Stdout = back
-	if err := command.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = command.Process.Signal(syscall.SIGTERM)
-		_ = command.Wait()
-	})
+	program.Start(t, command)
 	links := make(chan string, 1)
 	go func() {
 		link := regexp.MustCompile(`http://` + regexp.QuoteMeta(second.admin) + `/#in=\S+`)

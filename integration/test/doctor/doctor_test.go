@@ -3,7 +3,6 @@
 package doctor_test
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"os/exec"
@@ -141,16 +140,5 @@ func folder(t *testing.T, files map[string]string) string {
 // start starts a program until the end of the test, and logs its output if the test fails.
 func start(t *testing.T, command *exec.Cmd) {
 	t.Helper()
-	var log bytes.Buffer
-	command.Stdout, command.Stderr = &log, &log
-	if err := command.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = command.Process.Kill()
-		_ = command.Wait()
-		if t.Failed() {
-			t.Logf("the sidecar:\n%s", log.String())
-		}
-	})
+	t.Cleanup(program.Start(t, command).Kill)
 }

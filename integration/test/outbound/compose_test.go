@@ -3,15 +3,12 @@
 package outbound
 
 import (
-	"net"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/goccy/go-yaml"
 
-	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
 )
 
@@ -45,16 +42,9 @@ func TestNodeAndJavaWorkWithTheVariablesOfAComposeOverride(t *testing.T) {
 	in := p.overrideServices()
 	const configuration = "outrider/shop/outrider.yaml"
 	p.output(append(in["shop-outrider-ca"], built("outrider"), "env", "--prepare", configuration)...)
-	sidecar := p.command(append(in["shop-outrider"], built("outrider"), "run", configuration)...)
-	if err := sidecar.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer sidecar.Wait()
-	defer sidecar.Process.Signal(syscall.SIGTERM)
-	poll.Until(t, "the sidecar listens", func() bool {
-		c, err := net.Dial("tcp", proxy)
-		return err == nil && c.Close() == nil
-	})
+	sidecar := program.Start(t, p.command(append(in["shop-outrider"], built("outrider"), "run", configuration)...))
+	defer sidecar.Stop()
+	sidecar.Await(t, program.Accepts("tcp", proxy))
 	const url = "https://api.compose.example/"
 	p.write("shop.js", "fetch('"+url+"', { method: 'POST', body: 'tea' }).then((r) => r.text()).then(console.log)")
 	p.write("package.json", `{ "scripts": { "start": "NODE_OPTIONS=--no-warnings node shop.js" } }`)

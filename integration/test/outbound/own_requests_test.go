@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"testing"
 
 	"outrider/integration/tools/poll"
@@ -29,11 +28,7 @@ func TestTheSidecarsOwnRequestsDoNotPassItsOutboundListener(t *testing.T) {
 	p.configure("outbound: { allow: [], listen: " + proxy + " }\ntokens: { user: { issuer: id.example, audience: shop, keys: 'http://own.example/keys' } }")
 	p.env = append(p.env, "OTEL_EXPORTER_OTLP_ENDPOINT=http://own.example", "OTEL_BSP_SCHEDULE_DELAY=10", "OTEL_TRACES_SAMPLER=always_on")
 	sidecar := p.command("sh", "-c", p.output(built("outrider"), "env")+`exec "$0" run`, built("outrider"))
-	if err := sidecar.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer sidecar.Wait()
-	defer sidecar.Process.Signal(syscall.SIGTERM)
+	defer program.Start(t, sidecar).Stop()
 	poll.Until(t, "the keys are fetched", keys.Load)
 	p.output("curl", "-s", "-x", proxy, "http://traced.example/")
 	poll.Until(t, "a trace arrives", traces.Load)

@@ -4,15 +4,12 @@ package outbound
 
 import (
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 
-	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
 )
 
@@ -74,18 +71,11 @@ func TestAnAppBesideTheSidecarTrustsItAcrossRestarts(t *testing.T) {
 	variables := p.output(built("outrider"), "env", "--prepare")
 	p.output("cp", "ca/bundle.pem", "read-at-the-start.pem")
 	for range 2 {
-		sidecar := p.command("sh", "-c", variables+`exec "$0" run`, built("outrider")) // it must not become its own proxy
-		if err := sidecar.Start(); err != nil {
-			t.Fatal(err)
-		}
-		poll.Until(t, "the sidecar listens", func() bool {
-			c, err := net.Dial("tcp", proxy)
-			return err == nil && c.Close() == nil
-		})
+		sidecar := program.Start(t, p.command("sh", "-c", variables+`exec "$0" run`, built("outrider"))) // it must not become its own proxy
+		sidecar.Await(t, program.Accepts("tcp", proxy))
 		got := p.output("sh", "-c", variables+"curl -fsS https://api.beside.example/ && curl -fsS --cacert read-at-the-start.pem https://api.beside.example/"+
 			` && node -e "fetch('https://api.beside.example/').then((r) => r.text()).then((t) => process.stdout.write(t))"`)
-		_ = sidecar.Process.Signal(syscall.SIGTERM)
-		if err := sidecar.Wait(); err != nil || got != strings.Repeat("api.beside.example\n", 3) {
+		if err := sidecar.Stop(); err != nil || got != strings.Repeat("api.beside.example\n", 3) {
 			t.Fatal(got, err)
 		}
 	}

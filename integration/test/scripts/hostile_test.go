@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -120,7 +119,7 @@ func TestNoScriptHarmsMoreThanItsOwnRequest(t *testing.T) {
 			if rss := sc.peak(); rss > mostRSS {
 				t.Errorf("the process had %d KiB at most", rss)
 			}
-			poll.Until(t, "the log says "+h.why, func() bool { return strings.Contains(sc.log.String(), h.why) })
+			poll.Until(t, "the log says "+h.why, func() bool { return strings.Contains(sc.Log.String(), h.why) })
 		})
 	}
 }
@@ -164,7 +163,7 @@ func (p *process) getMany(path string, times int) {
 		text, err := io.ReadAll(response.Body)
 		_ = response.Body.Close()
 		if err != nil || response.StatusCode != http.StatusOK {
-			p.t.Errorf("a client got %d %s %v\n%.4000s", response.StatusCode, text, err, p.log)
+			p.t.Errorf("a client got %d %s %v", response.StatusCode, text, err)
 			return
 		}
 	}
@@ -182,7 +181,7 @@ func TestCallsThatDoNotEndQuarantineTheScript(t *testing.T) {
 		if status, body := sc.get("/hostile"); status != 500 {
 			t.Errorf("a client of /hostile got %d %s", status, body)
 		}
-		return strings.Contains(sc.log.String(), "is disabled")
+		return strings.Contains(sc.Log.String(), "is disabled")
 	})
 	if status, body := sc.get("/next"); status != 500 {
 		t.Errorf("the next client got %d %s: on_error is fail", status, body)
@@ -235,10 +234,9 @@ func limited(ctx context.Context, binary string, args ...string) *exec.Cmd {
 }
 
 type process struct {
+	*program.Process
 	t    *testing.T
 	addr string
-	pid  int
-	log  *program.Log
 }
 
 func writeConfig(t *testing.T, dir, script, addr, backend string, timeout time.Duration) {
@@ -262,33 +260,19 @@ clusters:
 
 func startHostile(t *testing.T, binary, script, backend string, timeout time.Duration) *process {
 	t.Helper()
-	p := &process{t: t, addr: program.FreeAddress(t), log: new(program.Log)}
+	p := &process{t: t, addr: program.FreeAddress(t)}
 	dir := t.TempDir()
 	writeConfig(t, dir, script, p.addr, backend, timeout)
-	command := limited(context.Background(), binary, "run", "-c", filepath.Join(dir, "outrider.yaml"))
-	command.Stdout, command.Stderr = p.log, p.log
-	if err := command.Start(); err != nil {
-		t.Fatal(err)
-	}
-	p.pid = command.Process.Pid
+	p.Process = program.Start(t, limited(context.Background(), binary, "run", "-c", filepath.Join(dir, "outrider.yaml")))
 	t.Cleanup(func() {
-		_ = command.Process.Signal(syscall.SIGTERM)
-		end := time.AfterFunc(20*time.Second, func() { _ = command.Process.Kill() })
-		defer end.Stop()
-		if err := command.Wait(); err != nil {
-			t.Errorf("the sidecar ended with %v:\n%.4000s", err, p.log)
+		if err := p.StopWith(syscall.SIGTERM, 20*time.Second); err != nil {
+			t.Errorf("the sidecar ended with %v", err)
 		}
-		if strings.Contains(p.log.String(), "panic") {
-			t.Errorf("the sidecar panicked:\n%.4000s", p.log)
+		if strings.Contains(p.Log.String(), "panic") {
+			t.Error("the sidecar panicked")
 		}
 	})
-	poll.UntilNil(t, func() error {
-		conn, err := net.Dial("tcp", p.addr)
-		if err != nil {
-			return fmt.Errorf("the sidecar does not serve: %w\n%s", err, p.log)
-		}
-		return conn.Close()
-	})
+	p.Await(t, program.Accepts("tcp", p.addr))
 	return p
 }
 
@@ -297,7 +281,7 @@ func (p *process) get(path string) (status int, body string) {
 	client := &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
 	response, err := client.Get("http://" + p.addr + path)
 	if err != nil {
-		p.t.Fatalf("%s: %v\n%.4000s", path, err, p.log)
+		p.t.Fatalf("%s: %v", path, err)
 	}
 	defer func() { _ = response.Body.Close() }()
 	text, err := io.ReadAll(response.Body)
@@ -310,7 +294,7 @@ func (p *process) get(path string) (status int, body string) {
 // peak returns the highest memory use of the process so far, in KiB.
 func (p *process) peak() int {
 	p.t.Helper()
-	peak, err := proc.PeakMemory(p.pid)
+	peak, err := proc.PeakMemory(p.Command.Process.Pid)
 	if err != nil {
 		p.t.Fatal(err)
 	}
