@@ -87,7 +87,7 @@ func TestAWrongFirstNameFailsOnlyItsOwnHandshakes(t *testing.T) {
 	if _, err := s.handshake(refused); err == nil {
 		t.Error("a name without a certificate is served")
 	}
-	poll.Until(t, "the log gives the cause", func() bool { return strings.Contains(p.Log.String(), refused+" has no certificate yet") })
+	p.AwaitLog(t, refused+" has no certificate yet")
 	if _, err := s.handshake("unlisted.example"); err == nil || !strings.Contains(err.Error(), "valid for shop.example") {
 		t.Errorf("an unlisted name does not get the only certificate: %v", err)
 	}
@@ -98,7 +98,7 @@ func TestARestartLoopOrdersARefusedNameThreeTimes(t *testing.T) {
 	s.edit(shop, refused)
 	for range 3 {
 		p := s.start()
-		poll.Until(t, "the order fails", func() bool { return strings.Contains(p.Log.String(), "cannot obtain a certificate") })
+		p.AwaitLog(t, "cannot obtain a certificate")
 		p.Kill()
 	}
 	s.edit(refused, refused+", "+shop)

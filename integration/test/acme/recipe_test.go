@@ -11,7 +11,6 @@ import (
 	"syscall"
 	"testing"
 
-	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
 	"outrider/integration/tools/testcert"
 )
@@ -56,7 +55,7 @@ func TestTheRecipeGetsACertificateWithItsSocketsAndWithoutPrivileges(t *testing.
 	run.Dir, run.ExtraFiles, run.SysProcAttr = s.folder, files, &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65532, Gid: 65532}}
 	run.Env = []string{"XDG_RUNTIME_DIR=" + s.folder, "LISTEN_FDS=2", "LISTEN_FDNAMES=" + strings.Join(names, ":")}
 	p := program.Start(t, run)
-	poll.Until(t, "the sidecar serves", func() bool { return strings.Contains(p.Log.String(), "serving requests") })
+	p.AwaitLog(t, "serving requests")
 	s.await(shop, nil)
 	if status, _ := get(s.plain, "/cart"); status != http.StatusPermanentRedirect {
 		t.Errorf("a cleartext request gets %d", status)

@@ -97,13 +97,7 @@ func (s *site) run(arguments ...string) string {
 func (s *site) start() *program.Process {
 	s.t.Helper()
 	p := program.Start(s.t, s.command("run"))
-	poll.Until(s.t, "the sidecar is ready", func() bool {
-		status, _ := get(s.status, "/readyz")
-		return status == http.StatusOK || p.Ended()
-	})
-	if p.Ended() {
-		s.t.Fatal("the sidecar has ended")
-	}
+	p.Await(s.t, program.Ready(s.status))
 	return p
 }
 

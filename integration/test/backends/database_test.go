@@ -33,8 +33,7 @@ func startRedis(t *testing.T) database {
 	t.Helper()
 	address := program.FreeAddress(t)
 	host, port, _ := net.SplitHostPort(address)
-	start(t, "redis-server", "--bind", host, "--port", port, "--save", "")
-	accepts(t, "tcp", address)
+	start(t, "redis-server", "--bind", host, "--port", port, "--save", "").Await(t, program.Accepts("tcp", address))
 	return database{
 		address: address,
 		client:  func(host, port string) []string { return []string{"redis-cli", "-h", host, "-p", port} },
@@ -65,8 +64,7 @@ func startPostgreSQL(t *testing.T) database {
 	giveTo(t, owner, key)
 	server := exec.Command(programs[0], "-D", data, "-h", host, "-p", port, "-k", "", "-F", "-l", "--ssl_cert_file="+key, "--ssl_key_file="+key)
 	server.Dir, server.SysProcAttr = dir, initdb.SysProcAttr
-	log := program.Start(t, server).Log
-	poll.Until(t, "PostgreSQL is ready", func() bool { return strings.Contains(log.String(), "ready to accept connections") })
+	program.Start(t, server).AwaitLog(t, "ready to accept connections")
 	return database{
 		address: address,
 		client: func(host, port string) []string {

@@ -51,8 +51,7 @@ func TestExamplesProtectEverySpellingOfTheirPath(t *testing.T) {
 	t.Setenv("NODE_PATH", "/usr/share/nodejs")
 	for framework, command := range map[string][]string{"Express": {"node", "-e", expressApp}, "Flask": {"/usr/bin/python3", "-c", flaskApp}} {
 		app := program.FreeAddress(t)
-		start(t, command[0], append(command[1:], app)...)
-		accepts(t, "tcp", app)
+		start(t, command[0], append(command[1:], app)...).Await(t, program.Accepts("tcp", app))
 		for _, example := range protectingExamples {
 			t.Run(framework+"/"+example.file, func(t *testing.T) {
 				paths := spellings(example.name)

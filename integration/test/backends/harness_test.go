@@ -5,7 +5,6 @@ package backends_test
 import (
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -13,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
 	"outrider/integration/tools/testcert"
 )
@@ -26,21 +24,20 @@ func TestMain(m *testing.M) { os.Exit(program.Main(m, &binary)) }
 const patience = 40 * time.Second
 
 // start runs a program until the end of the test.
-func start(t *testing.T, name string, arguments ...string) *program.Log {
+func start(t *testing.T, name string, arguments ...string) *program.Process {
 	t.Helper()
 	if _, err := exec.LookPath(name); err != nil {
 		t.Fatalf("%v: install it (Debian), or run the rest with make test", err)
 	}
 	command := exec.Command(name, arguments...)
 	command.Dir = t.TempDir()
-	return program.Start(t, command).Log
+	return program.Start(t, command)
 }
 
 // sidecar is the program with one cluster.
 type sidecar struct {
 	t    *testing.T
 	addr string
-	log  *program.Log
 }
 
 // newSidecar starts the program with the cluster, written as YAML in braces.
@@ -52,16 +49,8 @@ func newSidecar(t *testing.T, cluster string) *sidecar {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s := &sidecar{t, addr, start(t, binary, "run", "-c", file)}
-	poll.Until(t, "the sidecar is ready", func() bool {
-		resp, err := http.Get("http://" + status + "/readyz")
-		if err != nil {
-			return false
-		}
-		defer resp.Body.Close()
-		return resp.StatusCode == http.StatusOK
-	})
-	return s
+	start(t, binary, "run", "-c", file).Await(t, program.Ready(status))
+	return &sidecar{t, addr}
 }
 
 // get returns status and body of the response.
@@ -78,18 +67,6 @@ func (s *sidecar) get(path string) (status int, body string) {
 		s.t.Fatal(err)
 	}
 	return resp.StatusCode, string(text)
-}
-
-// accepts waits until a server accepts connections.
-func accepts(t *testing.T, network, address string) {
-	t.Helper()
-	poll.Until(t, address+" accepts connections", func() bool {
-		conn, err := net.Dial(network, address)
-		if err != nil {
-			return false
-		}
-		return conn.Close() == nil
-	})
 }
 
 // certificate writes a self-signed certificate and its key into one file.

@@ -18,6 +18,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
 	_ "outrider/integration/tools/seed"
 )
@@ -73,7 +74,7 @@ func TestBackendsReadThePathThatWasChecked(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			address := program.FreeAddress(t)
 			backend.start(t, address)
-			accepts(t, "tcp", address)
+			poll.UntilNil(t, program.Accepts("tcp", address))
 			s := newSidecar(t, fmt.Sprintf("{ backends: [%q] }\nscript: { file: %q, timeout: 10s }", address, writeFile(t, "route.js", pathGuard)))
 			const paths = 1000
 			forwarded, direct := 0, 0

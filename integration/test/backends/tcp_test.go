@@ -18,7 +18,6 @@ import (
 type tcpSidecar struct {
 	t             *testing.T
 	address, file string
-	log           *program.Log
 }
 
 func newTCPSidecar(t *testing.T, backends ...string) *tcpSidecar {
@@ -34,8 +33,7 @@ shutdown: { grace: 1s }
 clusters:
   db: { backends: ["%s"] }
 `, s.address, admin, strings.Join(backends, `", "`)))
-	s.log = start(t, binary, "run", "-c", s.file)
-	poll.Until(t, "the sidecar serves", func() bool { return strings.Contains(s.log.String(), "serving admin") })
+	start(t, binary, "run", "-c", s.file).AwaitLog(t, "serving admin")
 	return s
 }
 

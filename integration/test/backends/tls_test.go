@@ -41,8 +41,7 @@ func TestABackendCanAskForTheClientCertificateByRenegotiation(t *testing.T) {
 	write(t, filepath.Join(dir, "pages", "public"), "anyone")
 	write(t, filepath.Join(dir, "pages", "private"), "the client")
 	write(t, filepath.Join(dir, "apache.conf"), fmt.Sprintf(apache, dir, address, server, client))
-	start(t, "apache2", "-f", filepath.Join(dir, "apache.conf"), "-D", "FOREGROUND")
-	accepts(t, "tcp", address)
+	start(t, "apache2", "-f", filepath.Join(dir, "apache.conf"), "-D", "FOREGROUND").Await(t, program.Accepts("tcp", address))
 
 	const cluster = "{ backends: [%q], tls: { server_name: device.test, ca: %s, client_cert: %s, client_key: %s%s } }"
 	s := newSidecar(t, fmt.Sprintf(cluster, address, server, client, client, ", legacy: true"))

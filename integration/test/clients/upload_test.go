@@ -113,7 +113,7 @@ clusters: { api: { backends: [%q] } }`, plain, tls, buffers, app)}
 			t.Error("not all requests have used HTTP/2")
 		}
 	})
-	poll.Until(t, "the sidecar serves", func() bool { return strings.Contains(sidecar.Log.String(), "serving requests") })
+	sidecar.AwaitLog(t, "serving requests")
 	return plain, tls
 }
 

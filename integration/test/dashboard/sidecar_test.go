@@ -146,10 +146,7 @@ func (s *sidecar) run() {
 			s.t.Errorf("the sidecar: %v", err)
 		}
 	})
-	poll.Until(s.t, "the sidecar serves or ends", func() bool { return process.Ended() || strings.Contains(s.told.String(), "serving admin") })
-	if process.Ended() {
-		s.t.Fatal("the sidecar has ended")
-	}
+	process.AwaitLog(s.t, "serving admin")
 }
 
 // command returns a command of the program that runs in the folder of the sidecar.

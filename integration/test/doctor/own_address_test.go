@@ -129,9 +129,9 @@ func TestAnAppOnItsContainersAddressIsDiagnosed(t *testing.T) {
 	n := newNamespace(t)
 	dir := folder(t, map[string]string{"outrider.yaml": "app: 127.0.0.1:8000"})
 	sidecar := program.Serve(t, n.command(dir, "run"))
-	poll.Until(t, "the app is down", func() bool { return strings.Contains(sidecar.Log.String(), "refused") })
+	sidecar.AwaitLog(t, "refused")
 	n.serve("198.18.77.2:8000")
-	poll.Until(t, "the log has the remedy", func() bool { return strings.Contains(sidecar.Log.String(), "*:8000") })
+	sidecar.AwaitLog(t, "*:8000")
 	for _, command := range []string{"status", "doctor"} {
 		if output, _ := n.outrider(dir, command); !strings.Contains(output, cause) || !strings.Contains(output, remedy) {
 			t.Errorf("%s does not explain it:\n%s", command, output)

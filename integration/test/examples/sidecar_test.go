@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
 )
 
@@ -42,11 +41,9 @@ func start(t *testing.T, example, configuration string) string {
 // run runs a program until the test ends, and waits until a URL responds with 200.
 func run(t *testing.T, command *exec.Cmd, ready string) {
 	t.Helper()
-	t.Cleanup(program.Start(t, command).Kill)
-	poll.Until(t, command.Path+" is ready", func() bool {
-		response, err := http.Get(ready)
-		return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
-	})
+	p := program.Start(t, command)
+	t.Cleanup(p.Kill)
+	p.Await(t, program.Responds(ready))
 }
 
 // serve runs a backend until the test ends, and returns its address.

@@ -20,7 +20,6 @@ import (
 	"github.com/summerwind/h2spec/http2"
 	"github.com/summerwind/h2spec/spec"
 
-	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
 	"outrider/integration/tools/testcert"
 )
@@ -101,16 +100,9 @@ admin: { listen: "" }
 `, plain, secure, backend))
 	sidecar := exec.Command(binary, "run")
 	sidecar.Dir, sidecar.Env = dir, []string{"XDG_RUNTIME_DIR=" + dir}
-	program.Serve(t, sidecar)
-	for _, address := range []*net.TCPAddr{plain, secure} {
-		poll.UntilNil(t, func() error {
-			nc, err := net.DialTCP("tcp", nil, address)
-			if err != nil {
-				return err
-			}
-			return nc.Close()
-		})
-	}
+	p := program.Serve(t, sidecar)
+	p.Await(t, program.Accepts("tcp", plain.String()))
+	p.Await(t, program.Accepts("tcp", secure.String()))
 }
 
 func freeAddress(t *testing.T) *net.TCPAddr {

@@ -66,11 +66,7 @@ func (s *site) command(name string, arguments ...string) *exec.Cmd {
 func (s *site) start(variables ...string) {
 	s.t.Helper()
 	s.variables = append(s.variables, variables...)
-	process := program.Serve(s.t, s.command(binary, "run"))
-	poll.Until(s.t, "the sidecar serves or ends", func() bool { return process.Ended() || strings.Contains(process.Log.String(), "serving admin") })
-	if process.Ended() {
-		s.t.Fatal("the sidecar has ended")
-	}
+	program.Serve(s.t, s.command(binary, "run")).AwaitLog(s.t, "serving admin")
 }
 
 // startOnFreePort is start for a recipe without a listener. It returns the sidecar's URL.

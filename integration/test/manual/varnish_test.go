@@ -7,7 +7,6 @@ import (
 	"crypto/ed25519"
 	"encoding/json"
 	"fmt"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os/exec"
@@ -128,11 +127,8 @@ func (s *site) startBehindVarnish(configuration string) string {
 	sidecar, varnish := program.FreeAddress(s.t), program.FreeAddress(s.t)
 	s.put("outrider.yaml", fmt.Sprintf("listen: [{ address: %q, compress: true }]\ntrusted_proxies: [127.0.0.1]\n%s\n", sidecar, configuration))
 	s.start()
-	program.Start(s.t, exec.Command("varnishd", "-F", "-j", "none", "-n", program.SocketFolder(s.t), "-T", "none", "-a", varnish, "-b", sidecar,
+	cache := program.Start(s.t, exec.Command("varnishd", "-F", "-j", "none", "-n", program.SocketFolder(s.t), "-T", "none", "-a", varnish, "-b", sidecar,
 		"-p", "vsl_space=1M", "-p", "default_grace=0", "-p", "default_keep=3600"))
-	poll.Until(s.t, "Varnish listens", func() bool {
-		conn, err := net.Dial("tcp", varnish)
-		return err == nil && conn.Close() == nil
-	})
+	cache.Await(s.t, program.Accepts("tcp", varnish))
 	return "http://" + varnish
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"net"
 	"net/http"
 	"net/http/cookiejar"
 	"os"
@@ -125,24 +124,11 @@ func (s *site) startPHP(workers int) string {
 func (s *site) start(network, address string, words ...string) *program.Process {
 	s.t.Helper()
 	server := program.Start(s.t, s.command(words...))
-	s.awaitListener(server, network, address)
+	server.Await(s.t, program.Accepts(network, address))
 	return server
 }
 
-func (s *site) awaitListener(server *program.Process, network, address string) {
-	s.t.Helper()
-	poll.Until(s.t, address+" accepts connections", func() bool {
-		if server.Ended() {
-			s.t.Fatalf("%s has ended: %v", server.Command, server.Wait())
-		}
-		return accepts(network, address)
-	})
-}
-
-func accepts(network, address string) bool {
-	conn, err := net.Dial(network, address)
-	return err == nil && conn.Close() == nil
-}
+func accepts(network, address string) bool { return program.Accepts(network, address)() == nil }
 
 // startSidecar runs the program with a configuration that lacks only the listeners.
 func (s *site) startSidecar(config string, arguments ...string) {
@@ -150,7 +136,7 @@ func (s *site) startSidecar(config string, arguments ...string) {
 	s.write("outrider.yaml", fmt.Sprintf("listen: %q\nadmin: { listen: %q }\nstatus: { listen: %q }\nshutdown: { drain: 0s }\n%s\n",
 		s.address, program.FreeAddress(s.t), program.FreeAddress(s.t), config))
 	s.sidecar = program.Serve(s.t, s.command(append([]string{binary, "run"}, arguments...)...))
-	s.awaitListener(s.sidecar, "tcp", s.address)
+	s.sidecar.Await(s.t, program.Accepts("tcp", s.address))
 	poll.Until(s.t, "the sidecar is healthy", func() bool { return s.command(binary, "healthcheck").Run() == nil })
 }
 

@@ -119,7 +119,7 @@ func TestNoScriptHarmsMoreThanItsOwnRequest(t *testing.T) {
 			if rss := sc.peak(); rss > mostRSS {
 				t.Errorf("the process had %d KiB at most", rss)
 			}
-			poll.Until(t, "the log says "+h.why, func() bool { return strings.Contains(sc.Log.String(), h.why) })
+			sc.AwaitLog(t, h.why)
 		})
 	}
 }

@@ -98,7 +98,7 @@ func TestPOSTMovesToAnotherReplicaIfTheAppRefusesTheConnection(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	poll.Until(t, "the sidecar of the dead app logs that a request has reached it", func() bool { return strings.Contains(dead.process.Log.String(), "refused") })
+	dead.process.AwaitLog(t, "refused") // a request has reached it
 }
 
 func TestCallerDoesNotRetryAFailureInTheApp(t *testing.T) {

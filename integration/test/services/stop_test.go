@@ -60,9 +60,9 @@ func TestACallForARequestInProgressWaitsWhileItsSidecarStops(t *testing.T) {
 	poll.Until(t, "the calls wait", func() bool { return shop.status().Active == 2 && idle.status().Active == 1 })
 
 	shop.signal(syscall.SIGTERM)
-	poll.Until(t, "shop stops", func() bool { return strings.Contains(shop.process.Log.String(), "stopping") })
+	shop.process.AwaitLog(t, "stopping")
 	idle.signal(syscall.SIGTERM)
-	poll.Until(t, "a sidecar without clients has given up its call", func() bool { return strings.Contains(idle.process.Log.String(), "stopped") })
+	idle.process.AwaitLog(t, "stopped") // a sidecar without clients gives up its call
 	g.plan("orders", ownApp).start()
 	if err := <-result; err != nil {
 		t.Error(err)

@@ -3,7 +3,6 @@
 package wire_test
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"net"
@@ -11,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -123,26 +121,6 @@ func (sc *sidecar) rss() int {
 	return int(held >> 20)
 }
 
-// metric returns the value of a metric.
-func (sc *sidecar) metric(name string) float64 {
-	resp, err := http.Get("http://" + sc.status + "/metrics")
-	if err != nil {
-		sc.t.Fatal(err)
-	}
-	defer resp.Body.Close()
-	for lines := bufio.NewScanner(resp.Body); lines.Scan(); {
-		if rest, found := strings.CutPrefix(lines.Text(), name+" "); found {
-			value, err := strconv.ParseFloat(rest, 64)
-			if err != nil {
-				sc.t.Fatal(err)
-			}
-			return value
-		}
-	}
-	sc.t.Fatalf("no metric %s", name)
-	return 0
-}
-
 // files returns the number of open descriptors.
 func (sc *sidecar) files() int {
 	n, err := proc.Descriptors(sc.pid)
@@ -224,7 +202,13 @@ func (o *others) sawGrowthOfAtMost(limit int) {
 // holding contains the system resources of a sidecar.
 type holding struct{ files, goroutines, rss int }
 
-func (sc *sidecar) goroutines() int { return int(sc.metric("go_goroutines")) }
+func (sc *sidecar) goroutines() int {
+	n, err := program.Metric(sc.status, "go_goroutines")
+	if err != nil {
+		sc.t.Fatal(err)
+	}
+	return int(n)
+}
 
 func (sc *sidecar) holds() holding {
 	return holding{sc.files(), sc.goroutines(), sc.rss()}
