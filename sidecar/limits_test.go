@@ -1,6 +1,8 @@
 package main
 
 import (
+	"go/scanner"
+	"go/token"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -17,8 +19,8 @@ const limitsPage = "docs/reference/limits.md"
 var quoted = regexp.MustCompile("`([^`]+)`")
 
 func TestTheProgramPrintsTheMessagesThatThePageOfLimitsQuotes(t *testing.T) {
-	program := sources(t, "sidecar", "scripting", "gossip")
 	control.Run(t, func(t testing.TB) {
+		program := sources(t, "sidecar", "scripting", "gossip")
 		for _, row := range rows(t, limitsPage) {
 			for _, message := range quoted.FindAllStringSubmatch(row[len(row)-1], -1) {
 				constant := strings.Split(strings.Trim(strings.TrimPrefix(message[1], "outrider_"), "… "), "…")
@@ -30,7 +32,9 @@ func TestTheProgramPrintsTheMessagesThatThePageOfLimitsQuotes(t *testing.T) {
 				}
 			}
 		}
-	}, control.Fault{In: limitsPage, New: "| a limit | 1 | `a planted message of … bytes` |\n", Report: "a planted message"})
+	}, control.Fault{In: limitsPage, New: "| a limit | 1 | `a planted message of … bytes` |\n", Report: "a planted message"},
+		control.Fault{In: ".go", Old: "the request line is too long", New: `" /* "the request line is too long" */ + "`, Report: "the request line"},
+		control.Fault{In: ".go", Old: "the request line is too long", New: "\" + // the request line is too long\n\"", Report: "the request line"})
 }
 
 func TestThePageOfLimitsHasTheDefaultsOfTheReference(t *testing.T) {
@@ -70,8 +74,8 @@ func rows(t testing.TB, page string) (all [][]string) {
 	return all
 }
 
-// sources returns the text of the Go files below these folders, without their tests.
-func sources(t *testing.T, dirs ...string) string {
+// sources returns the text of the Go files below these folders, without their tests and comments.
+func sources(t testing.TB, dirs ...string) string {
 	t.Helper()
 	var all strings.Builder
 	for _, dir := range dirs {
@@ -80,7 +84,7 @@ func sources(t *testing.T, dirs ...string) string {
 				return err
 			}
 			text, err := os.ReadFile(path)
-			all.Write(text)
+			all.WriteString(withoutComments(control.Input(t, path, string(text))))
 			return err
 		})
 		if err != nil {
@@ -88,4 +92,22 @@ func sources(t *testing.T, dirs ...string) string {
 		}
 	}
 	return all.String()
+}
+
+// withoutComments returns Go source with a line end in place of each comment.
+func withoutComments(source string) string {
+	source = strings.ReplaceAll(source, "\r", "") // the scanner drops these from comments
+	file := token.NewFileSet().AddFile("", -1, len(source))
+	var tokens scanner.Scanner
+	tokens.Init(file, []byte(source), nil, scanner.ScanComments)
+	var code strings.Builder
+	for from := 0; ; {
+		switch at, kind, text := tokens.Scan(); kind {
+		case token.COMMENT:
+			code.WriteString(source[from:file.Offset(at)] + "\n")
+			from = file.Offset(at) + len(text)
+		case token.EOF:
+			return code.String() + source[from:]
+		}
+	}
 }
