@@ -199,7 +199,7 @@ systemd: ## the unit files, with systemd-analyze, and inherited sockets in a net
 
 tools: ## the programs behind the measurements and make dist
 	@integration/needs.sh cc git taskset
-	$(SUITE) $$(go list -tags integration ./integration/measure/... | grep -v /scale$$) ./integration/release/build
+	$(SUITE) $$(go list -tags integration ./integration/measure/... | grep -v /scale$$) ./integration/release/build ./integration/tools/proc
 
 kubernetes: ## the manifests and the Helm chart against the API's types and the program; a separate module
 	cd integration/test/kubernetes && $(TEST) ./...
