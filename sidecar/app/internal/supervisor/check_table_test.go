@@ -86,3 +86,15 @@ func TestOnlyChecksThatDoNotComeAgainDifferEachTime(t *testing.T) {
 		})
 	}
 }
+
+func TestProbesOfHostsThatGetReplacedDoNotDifferEachTime(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		table := newCheckTable(time.Minute)
+		for n := range 100 {
+			<-time.After(30 * time.Second)
+			if host := n / 2; table.differsEachTime(table.remember(numberedCheck(host, 100))) {
+				t.Fatalf("the blame falls on host %d", host)
+			}
+		}
+	})
+}
