@@ -186,7 +186,8 @@ func TestTrailersOnlyGRPCResponseGetsNoHTTP1Headers(t *testing.T) {
 
 func TestGRPCDeadlineAndCancellationReachTheBackend(t *testing.T) {
 	t.Parallel()
-	began, over := make(chan struct{}, 2), make(chan error, 2)
+	const attempts = 5
+	began, over := make(chan struct{}, attempts+1), make(chan error, attempts+1)
 	app := newGRPCServer(t, func(stream grpc.ServerStream) error {
 		began <- struct{}{}
 		<-stream.Context().Done()
@@ -196,14 +197,21 @@ func TestGRPCDeadlineAndCancellationReachTheBackend(t *testing.T) {
 	sc := newSidecar(t, at(app), speaking(cluster.HTTP2))
 	conn := dialGRPC(t, sc.addr)
 
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-	defer cancel()
-	if _, err := askGRPC(ctx, t, conn, "x"); status.Code(err) != codes.DeadlineExceeded {
-		t.Errorf("the client got %v", err)
+	for n := 0; len(began) == 0; n++ { // on a busy machine, a deadline can pass before the call arrives
+		if n == attempts {
+			t.Fatal("no call has reached the backend")
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second<<n)
+		if _, err := askGRPC(ctx, t, conn, "x"); status.Code(err) != codes.DeadlineExceeded {
+			t.Errorf("the client got %v", err)
+		}
+		cancel()
 	}
-	<-began
-	<-over
-	ctx, cancel = context.WithCancel(t.Context())
+	for len(began) > 0 {
+		<-began
+		<-over
+	}
+	ctx, cancel := context.WithCancel(t.Context())
 	stream := call(ctx, t, conn)
 	_ = stream.SendMsg(&word{Value: "x"})
 	<-began
