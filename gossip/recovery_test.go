@@ -116,14 +116,18 @@ func TestSidecarsThatStartTogetherOnASlowHostFormOneGroupAndCalmDown(t *testing.
 		h.slowdown.Store(60) // the pings of a calm group take 40 % of the processor
 		nodes := h.start(n, nil, addressesOf(1, n)...)
 		acquaintedWithin(t, 40*time.Second, nodes...)
-		for range 50 {
-			time.Sleep(time.Second)
-			acquaintedWithin(t, 0, nodes...)
+		packetsIn := func(seconds int) int64 {
+			h.packets.Store(0)
+			for range seconds {
+				time.Sleep(time.Second)
+				acquaintedWithin(t, 0, nodes...)
+			}
+			return h.packets.Load()
 		}
-		h.packets.Store(0)
-		time.Sleep(10 * time.Second)
-		if got, calm := h.packets.Load(), int64(10*2*n); got > calm*3/2 {
-			t.Errorf("%d packets in 10 s; a calm group sends %d", got, calm)
+		packetsIn(50)
+		// A few late pings can cause a burst that ends by itself, so the count covers a whole minute.
+		if got, calm := packetsIn(60), int64(60*2*n); got > calm*5/4 {
+			t.Errorf("%d packets in a minute; a calm group sends %d", got, calm)
 		}
 	})
 }
