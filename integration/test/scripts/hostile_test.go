@@ -178,7 +178,8 @@ func TestCallsThatDoNotEndQuarantineTheScript(t *testing.T) {
 	const compile = `RegExp('[b-\uffff]'.repeat(5000) + req.id, 'i')` // takes seconds
 	sc := startHostile(t, binary, "function route(req) {\n  if (req.path === '/hostile') "+compile+";\n  return 'two';\n}\n", backend.Listener.Addr().String(), deadline)
 	poll.Until(t, "the quarantine", func() bool {
-		if status, body := sc.get("/hostile"); status != 500 {
+		// The earlier calls occupy the cores, so a new runtime may not be ready in time. That gives 503.
+		if status, body := sc.get("/hostile"); status != 500 && status != 503 {
 			t.Errorf("a client of /hostile got %d %s", status, body)
 		}
 		return strings.Contains(sc.Log.String(), "is disabled")
