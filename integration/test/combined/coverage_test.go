@@ -52,6 +52,12 @@ var exchangeEvents = map[string]func(*exchange) bool{
 	"a response was compressed": func(x *exchange) bool {
 		return x.response.header.Get("Content-Encoding") != "" && x.response.err == nil
 	},
+	"a 304 passed a listener that compresses": func(x *exchange) bool {
+		return x.response.status == http.StatusNotModified && x.setup.compresses && x.usesPublicListener()
+	},
+	"a request with a secret was traced": func(x *exchange) bool {
+		return x.setup.hasSecret && x.setup.samplingRate == "1" && x.backendPath != x.path() && x.response.cluster() != ""
+	},
 	"the app served a repeated pass": func(x *exchange) bool { return x.isRepeatedPass() && x.response.cluster() == "app" },
 	"a loop was ended":               func(x *exchange) bool { return x.response.status == http.StatusLoopDetected },
 	"a rate limit was reached":       func(x *exchange) bool { return x.response.status == http.StatusTooManyRequests },

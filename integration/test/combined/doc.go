@@ -15,6 +15,8 @@
 //   - An undisturbed request, such as a bystander's, ends as the script has decided.
 //   - No edit of script and configuration fails a request, and files that agree become active.
 //   - Assertions see exactly the client's bytes, or know that they lack some.
+//   - A backend's 304 gains neither Vary nor Cache-Control.
+//   - No span is lost, and none shows a declared secret.
 //   - Afterwards no request, buffer, socket or goroutine is left.
 //
 // On Linux, a second test checks these invariants through an outage of the network to the backends, for each

@@ -18,7 +18,7 @@ func (p *scriptPlan) triesFolder() bool { return p.lacksFile && p.effects == nil
 
 // writeFolder writes the responses that the folder has.
 func (s *sidecar) writeFolder() {
-	must(s.t, os.MkdirAll(filepath.Join(s.dir, folderCluster, "rewritten"), 0o700))
+	must(s.t, os.MkdirAll(filepath.Join(s.dir, folderCluster, rewrittenFolder), 0o700))
 	for _, r := range s.scenario.requests {
 		if r.isFile {
 			s.write(folderCluster+r.backendPath, string(r.download.body))

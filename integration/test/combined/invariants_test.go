@@ -23,6 +23,7 @@ var invariants = []struct {
 	{"a refused request never arrives", refusedNeverArrives},
 	{"a request is forwarded as the working script decides", decisionIsFollowed},
 	{"a response is edited by the decision that it answers", responseIsEdited},
+	{"Vary and Cache-Control are added, but not to a bare 304", cacheHeadersAreKept},
 	{"max_body and buffer hold for every backend", bodyLimitsHold},
 	{"a repeated pass leads only to the app, and is counted", repeatedPassIsCounted},
 	{"a request ends as expected", endsAsExpected},

@@ -47,6 +47,10 @@ var requestDimensions = []dimension[request]{
 		{"has the file", 1, (*request).askForFile},
 		{"lacks the file", 4, func(r *request) { r.lacksFile = true }},
 	}},
+	{"user agent", []choice[request]{
+		{"default", 3, nil},
+		{"in Latin-1", 1, func(r *request) { r.header.Set("User-Agent", "caf\xe9") }},
+	}},
 	{"disguise", []choice[request]{
 		{"none", 3, nil},
 		{"as a probe and a gRPC call", 1, (*request).disguise},
@@ -118,7 +122,10 @@ var requestDimensions = []dimension[request]{
 	}},
 	{"effect", []choice[request]{
 		{"none", 16, nil},
-		{"path", 3, func(r *request) { r.backendPath = "/rewritten/" + r.name; r.effect("path: %q", r.backendPath) }},
+		{"path", 3, func(r *request) {
+			r.backendPath = "/" + rewrittenFolder + r.path()
+			r.effect("path: %q", r.backendPath)
+		}},
 		{"hashKey", 2, func(r *request) { r.effect("hashKey: req.path") }},
 		{"limit", 2, func(r *request) { r.limitTo("{ rate: '1/day' }") }},
 		{"limits with a refusal", 1, func(r *request) {
@@ -133,7 +140,7 @@ var requestDimensions = []dimension[request]{
 	}},
 	{"response edits", []choice[request]{
 		{"none", 3, nil},
-		{"by status", 1, func(r *request) { r.editsResponse = true; r.effect(editResponse) }},
+		{"by status", 1, (*request).editResponse},
 	}},
 	{"mirror", []choice[request]{
 		{"none", 3, nil},
@@ -175,5 +182,9 @@ var requestDimensions = []dimension[request]{
 		{"503", 4, (*request).overloadBackend},
 		{"no response", 2, func(r *request) { r.backend.aborts, r.disturbed = true, true }},
 		{"truncated response", 2, func(r *request) { r.download.truncate(r.random); r.disturbed = true }},
+	}},
+	{"revalidation", []choice[request]{
+		{"none", 1, nil},
+		{"bare 304", 1, (*request).revalidate},
 	}},
 }

@@ -145,6 +145,8 @@ func (r *request) effect(format string, args ...any) {
 	r.effects = append(r.effects, fmt.Sprintf(format, args...))
 }
 
+func (r *request) editResponse() { r.editsResponse = true; r.effect(editResponse) }
+
 // limitTo sets a limit, which also applies to a response of the script.
 func (r *request) limitTo(limit string) {
 	r.effect("limit: %s", limit)

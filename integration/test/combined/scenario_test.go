@@ -40,6 +40,8 @@ type setup struct {
 	hop               *tcpHop  // hop is nil if clients connect directly.
 	called            bool     // Cleartext clients go through a caller; see startCaller.
 	drains            bool     // The usual cluster is app, and a drain begins during each request.
+	samplingRate      string   // samplingRate is empty without tracing.
+	hasSecret         bool     // script.secrets names secretVariable.
 	settings          []string // These are further keys of the configuration, such as "limits.buffers: 2MiB".
 
 	disturbed bool // All requests are disturbed; see expectation.

@@ -56,8 +56,9 @@ const (
 	inputHeader  = "X-Input"
 	noInput      = "nothing"
 	editedHeader = "X-Edited"
-	editResponse = "responseEdits: [{ ifStatus: 200, set: { '" + editedHeader + "': '200' } }, { default: { '" + editedHeader + "': '503' } }]"
-	reportInput  = "requestHeaders: { ...req.headers, '" + inputHeader + "': input }, responseHeaders: { '" + inputHeader + "': input }"
+	editResponse = "responseEdits: [{ ifStatus: 200, set: { '" + editedHeader + "': '200' } }, { ifStatus: 304, set: { '" + editedHeader + "': '304' } }, " +
+		"{ default: { '" + editedHeader + "': '503' } }, { append: { Vary: 'Cookie', 'Cache-Control': 'private' } }]"
+	reportInput = "requestHeaders: { ...req.headers, '" + inputHeader + "': input }, responseHeaders: { '" + inputHeader + "': input }"
 )
 
 // opening misroutes a request if an earlier run has left a lastIndex behind, or if a search cannot resume from one.

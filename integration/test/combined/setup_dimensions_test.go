@@ -128,6 +128,11 @@ var setupDimensions = []dimension[setup]{
 		{"off", 1, func(s *setup) { s.set("log.access.mode: off") }},
 		{"all", 1, func(s *setup) { s.set("log.access.mode: all") }},
 	}},
+	{"tracing", []choice[setup]{
+		{"off", 2, nil},
+		{"a sample", 1, func(s *setup) { s.samplingRate = "0.1" }},
+		{"all, with a secret in rewritten paths", 2, func(s *setup) { s.samplingRate = "1"; s.declareSecret() }},
+	}},
 	{"socket buffers", []choice[setup]{
 		{"not counted", 2, nil},
 		{"bounded", 1, func(s *setup) { s.socketUsage = socketUsage{30} }},

@@ -124,6 +124,7 @@ func (s *sidecar) run(hook logrus.Hook) {
 	options := app.Options{Log: log, Load: s.load, Listen: s.listen, OnOpen: func() error { close(opened); return nil }}
 	if s.scenario != nil { // a caller has none
 		s.scenario.socketUsage.apply(&options)
+		options.Tracer = s.scenario.startTracer(s.t)
 	}
 	s.App, err = app.New(c, options)
 	must(s.t, err)
@@ -147,7 +148,8 @@ func (s *sidecar) run(hook logrus.Hook) {
 func (s *sidecar) load() (*config.Config, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return config.Load(config.Source{File: filepath.Join(s.dir, "outrider.yaml"), Hostname: "combined", Env: environment(s.settings)})
+	env := append(environment(s.settings), secretVariable+"="+rewrittenFolder)
+	return config.Load(config.Source{File: filepath.Join(s.dir, "outrider.yaml"), Hostname: "combined", Env: env})
 }
 
 // addOverride selects the request by its cluster as well, so that the script still decides first, and
