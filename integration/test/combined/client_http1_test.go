@@ -48,7 +48,8 @@ func (c *http1Client) send(x *exchange) bool {
 	if x.protocol.http10 && x.disturbed && x.response.err == nil && errors.Is(err, syscall.ECONNRESET) {
 		x.response.err = err
 	}
-	return keepAlive
+	// Chunks may exceed max_body after the whole response. The sidecar can then only close the connection.
+	return keepAlive && (!x.upload.chunked || !x.exceedsMaxBody())
 }
 
 // sendPipelined sends two requests at once. It returns false if the first response ends the
