@@ -33,7 +33,7 @@ func (s *setup) hasDisk() bool { return slices.Contains(s.settings, diskBuffers)
 // exceedsBuffer reports whether the request may reach a cluster that cannot buffer its body.
 func (r *request) exceedsBuffer() bool {
 	return r.upload.chunked && r.exceedsBodyLimit() && !r.setup.hasDisk() && slices.ContainsFunc(r.setup.buffered, func(cluster string) bool {
-		return cluster == r.cluster || slices.Contains(r.alsoTo, cluster)
+		return cluster == r.cluster || cluster == r.divertedTo || slices.Contains(r.alsoTo, cluster)
 	})
 }
 
