@@ -34,6 +34,9 @@ func (r *request) expectPasses() {
 	fromFolder := r.isFile && r.divertedTo == ""
 	if !fromFolder && cmp.Or(r.divertedTo, r.cluster) != "app" {
 		r.stopWith(http.StatusLoopDetected)
+		if r.exceedsMaxBody() { // either reason may come first
+			r.allowed = append(r.allowed, http.StatusLoopDetected)
+		}
 	}
 	if r.reacts && (r.disturbed || r.backend.status != http.StatusOK) {
 		r.allow(http.StatusLoopDetected)
