@@ -37,7 +37,7 @@ var setupDimensions = []dimension[setup]{
 	{"declaration", []choice[setup]{
 		{"none", 1, nil},
 		{"script.guard, unless a bug needs a fallback", 2, func(s *setup) {
-			if s.versions[len(s.versions)-1].bug == "" {
+			if s.lastBug() == "" {
 				s.set("script.guard: true")
 			}
 		}},
@@ -87,8 +87,8 @@ var setupDimensions = []dimension[setup]{
 		{"with the authority down", 1, func(s *setup) { s.answersChallenges = true }},
 	}},
 	{"limits.buffers", []choice[setup]{
-		{"ample", 9, func(s *setup) { s.set("limits.buffers: 1GiB") }},
-		{"scarce", 1, func(s *setup) { s.set("limits.buffers: 2MiB"); s.disturbed = true }},
+		{"ample", 9, func(s *setup) { s.set(ampleBuffers) }},
+		{"scarce", 1, (*setup).makeBuffersScarce},
 	}},
 	{"backend protocol", []choice[setup]{
 		{"HTTP/1.1", 4, nil},
@@ -140,7 +140,10 @@ var setupDimensions = []dimension[setup]{
 	}},
 }
 
-const noRollback = "script.rollback.error_rate: 100%"
+const (
+	noRollback   = "script.rollback.error_rate: 100%"
+	ampleBuffers = "limits.buffers: 1GiB"
+)
 
 // saveSlowVersion saves a bug together with a short timeout. The fallback keeps its long one, which a
 // busy machine does not reach.
@@ -148,3 +151,17 @@ func (s *setup) saveSlowVersion(bug string) {
 	s.versions = []version{{}, {bug: bug, timeout: 50 * time.Millisecond}}
 	s.set(noRollback)
 }
+
+// makeBuffersScarce avoids a deadlock with logHook. A stalled call keeps the memory of its parsed responses, and
+// the hook ends the stall only after the fallback has parsed them too.
+func (s *setup) makeBuffersScarce() {
+	if s.guard == listingGuard && s.lastBug() == stalls {
+		s.set(ampleBuffers)
+		return
+	}
+	s.set("limits.buffers: 2MiB")
+	s.disturbed = true
+}
+
+// lastBug returns the bug of the version that is saved last; empty if it works.
+func (s *setup) lastBug() string { return s.versions[len(s.versions)-1].bug }

@@ -21,7 +21,7 @@ const (
 
 // declareSecret does nothing if a bug needs a fallback, because a script with secrets counts as a guard.
 func (s *setup) declareSecret() {
-	if s.hasSecret = s.versions[len(s.versions)-1].bug == ""; s.hasSecret {
+	if s.hasSecret = s.lastBug() == ""; s.hasSecret {
 		s.set("script.secrets: " + secretVariable)
 	}
 }
