@@ -2,6 +2,7 @@
 package charset
 
 import (
+	"bytes"
 	"mime"
 	"strings"
 
@@ -20,14 +21,14 @@ func ToUTF8(contentType, body string) string {
 	return strings.TrimPrefix(text, ByteOrderMark)
 }
 
-// FileToUTF8 returns the text of a file without its byte order mark, and converts the UTF-16 that PowerShell 5
-// writes. A file without such a mark stays as it is.
+// FileToUTF8 returns the text of a file without byte order marks, and converts the UTF-16 that PowerShell 5
+// writes. A file that was joined from several, such as a certificate chain, can have a mark before each part.
 func FileToUTF8(content []byte) []byte {
 	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), content)
 	if err != nil {
 		return content
 	}
-	return text
+	return bytes.ReplaceAll(text, []byte("\n"+ByteOrderMark), []byte("\n"))
 }
 
 // FromUTF8 returns a text in the declared charset, or as it is if that cannot express it.
