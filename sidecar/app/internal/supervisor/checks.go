@@ -100,7 +100,7 @@ func (i *idleApp) admitCheck(r *proxy.Request, d proxy.Decision, c check) proxy.
 // explainNewCheck tells the operator if a new check wakes the app, or is one of many that keep it awake.
 // The caller holds i.mu.
 func (i *idleApp) explainNewCheck(r *proxy.Request, c check) {
-	const advice = "remove any changing query, and list the path in app.checks"
+	const advice = "remove any changing query or Authorization header, and list the path in app.checks"
 	i.own.noteWaker(r, "a new health check wakes the app; if that keeps happening, "+advice)
 	if !i.warned && i.checks.differsEachTime(c) {
 		i.warned = true
