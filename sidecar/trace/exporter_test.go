@@ -32,7 +32,7 @@ func exportTo(t *testing.T, scheme string) {
 		t.Fatal(err)
 	}
 	go func() { _ = collector.Serve(ln) }()
-	defer collector.Stop()
+	defer collector.GracefulStop() // without its response, the exporter would report a loss after the test
 
 	variables := map[string]string{"OTEL_EXPORTER_OTLP_ENDPOINT": scheme + ln.Addr().String(), "OTEL_EXPORTER_OTLP_PROTOCOL": "grpc"}
 	for name, value := range variables {
