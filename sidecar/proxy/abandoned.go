@@ -19,7 +19,7 @@ func (x *forwarding) reportAbandoned(b *cluster.Backend, reason dispatch.Reason,
 	}
 }
 
-// clientGaveUp reports whether forward has ended without a client, after the backend had the whole request
+// clientGaveUp reports whether fetch has ended without a client, after the backend had the whole request
 // for Limits.HalfClose. Most clients leave a backend that hangs before timeouts.response has passed.
 func (x *forwarding) clientGaveUp(err error) bool {
 	fault, isFault := errors.AsType[*Fault](err)

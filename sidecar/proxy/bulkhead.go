@@ -41,7 +41,7 @@ func (d *deposit) splitForUpload() deposit {
 }
 
 // joinCluster counts the request for its cluster, until leaveCluster. It reports false if the request has to
-// wait for memory. Another task continues the exchange then.
+// wait for memory.
 func (x *exchange) joinCluster() bool {
 	d := &x.decision
 	if d.Cluster == nil || d.Fault != nil || d.Respond != nil || d.Kept != nil {
@@ -54,11 +54,7 @@ func (x *exchange) joinCluster() bool {
 	if x.isUpload() {
 		x.admission = admission{bulkhead: uploads, deposit: 2 * stream.BodyBuffer}
 	}
-	if x.admission.bulkhead.Join(x.server.budget, int64(x.admission.deposit)) {
-		return true
-	}
-	x.waitForMemory()
-	return false
+	return x.admission.bulkhead.Join(x.server.budget, int64(x.admission.deposit))
 }
 
 func bulkheadsOf(c *cluster.Cluster) (requests, uploads *budget.Bulkhead) {
@@ -106,7 +102,7 @@ func (x *exchange) waitForMemory() {
 		Refusable:     grows || x.onlyReads(),
 		Grows:         grows,
 		HasBystanders: x.server.usesSeveralClusters(),
-		Resume:        func() bool { return x.client.carryOut(x, (*exchange).resumeAfterWait) != stream.Done },
+		Resume:        func() bool { return x.resumeAfterWait() != stream.Done },
 	})
 }
 
@@ -120,14 +116,15 @@ func (x *exchange) sizeWhileWaiting() int64 {
 }
 
 // resumeAfterWait proxies a request that has waited for memory, or rejects it if it has got none.
-func (x *exchange) resumeAfterWait() bool {
+func (x *exchange) resumeAfterWait() stream.Next {
+	defer x.client.contain(x)
 	if x.conn.AdmissionTimedOut() {
 		x.returnDeposit()
 		x.warnOfRefusal()
 		x.decision.Fault, x.decision.Inject = outOfBuffers(), nil
 		x.req.Close = true // its connection takes memory too
 	}
-	return x.handleAdmitted()
+	return x.run(stepForward)
 }
 
 func (x *forwarding) warnOfRefusal() {

@@ -1,5 +1,5 @@
-// Package proxy carries requests from clients to backends: accept, read the head,
-// route, forward, respond, record. Start reading at exchange.run. The state of an exchange has
+// Package proxy carries requests from clients to backends: read, route, admit,
+// forward, answer, report. Start reading at exchange.run. The state of an exchange has
 // layers in the same order: Request, routed, forwarding, exchange.
 //
 // One task carries out an exchange from the first byte to the last, in straight-line

@@ -89,7 +89,7 @@ func (x *exchange) forwards() bool {
 	return d.Fault == nil && d.Respond == nil && !d.Inject.Hang && !d.Inject.Reset
 }
 
-// holdResponse delays the result of forward: a response, or err. It returns err, or why the client
+// holdResponse delays the result of fetch: a response, or err. It returns err, or why the client
 // waits no longer.
 func (x *exchange) holdResponse(err error) error {
 	if _, ofBackend := x.result(err); err != nil && !ofBackend {

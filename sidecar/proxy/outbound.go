@@ -56,8 +56,8 @@ func (r *Request) acceptsConnect() bool {
 	return r.listener.Outbound != nil && c.inside == nil && c.stream == nil && !c.inMemory
 }
 
-// admitOutbound checks a request to a forward proxy, and finds its destination.
-func (r *Request) admitOutbound(o *Outbound) error {
+// checkOutbound checks a request to a forward proxy, and finds its destination.
+func (r *Request) checkOutbound(o *Outbound) error {
 	r.trusted = false // forwarding fields describe the app's visitor, not this call
 	if r.client.inMemory {
 		return nil
@@ -69,7 +69,7 @@ func (r *Request) admitOutbound(o *Outbound) error {
 		}
 	}
 	if inside := r.client.inside; inside != nil {
-		return r.admitInside(inside)
+		return r.checkInside(inside)
 	}
 	if err := r.dropProxyCredentials(); err != nil {
 		return err
@@ -87,7 +87,7 @@ func (r *Request) admitOutbound(o *Outbound) error {
 	case err != nil:
 		return invalidHost(err)
 	case r.req.Form == http1.Origin, r.req.Form == http1.Asterisk, form == CallHTTP && r.isOwnAddress(host):
-		return r.admitByPath(host)
+		return r.rewriteByPath(host)
 	}
 	r.destination = Destination{Host: host, Form: form, Rooted: hostlist.IsRooted(authority)}
 	return nil
@@ -97,9 +97,9 @@ func invalidHost(err error) *Fault {
 	return &Fault{Status: http.StatusBadRequest, Type: "http_request_error", Detail: "invalid host: " + err.Error()}
 }
 
-// admitInside checks that a request inside a tunnel is for the tunnel's host. Otherwise credentials
+// checkInside checks that a request inside a tunnel is for the tunnel's host. Otherwise credentials
 // that the router adds for one host could reach another one on the same servers.
-func (r *Request) admitInside(inside *openTunnel) error {
+func (r *Request) checkInside(inside *openTunnel) error {
 	tunnel := inside.host
 	switch host, err := hostlist.ParseHost(string(r.req.Authority.Of(r.head)), tunnel.Port); {
 	case err == nil && host == tunnel:
@@ -148,8 +148,8 @@ func (r *Request) isOwnAddress(host hostlist.Host) bool {
 	return host.Port == local.Port() && (host.Name == "localhost" || host.Name == local.Addr().String())
 }
 
-// admitByPath turns a request for /orders/x into one for http://orders/x.
-func (r *Request) admitByPath(called hostlist.Host) error {
+// rewriteByPath turns a request for /orders/x into one for http://orders/x.
+func (r *Request) rewriteByPath(called hostlist.Host) error {
 	if r.mayComeFromWebPage(called) {
 		return &Fault{
 			Status: http.StatusForbidden, Type: "http_request_denied",

@@ -13,7 +13,7 @@ import (
 	"outrider/sidecar/summary"
 )
 
-// react replaces the decision if the router has another one for the result of forward: a response,
+// react replaces the decision if the router has another one for the result of fetch: a response,
 // or err. It reports false if the client gets that result.
 func (x *exchange) react(err error) bool {
 	status, ok := x.result(err)
@@ -56,7 +56,7 @@ func (x *exchange) react(err error) bool {
 	return true
 }
 
-// result returns the status of the response that forward has received, or 0 if no backend has
+// result returns the status of the response that fetch has received, or 0 if no backend has
 // responded. It returns false if the client or the sidecar caused the end.
 func (x *exchange) result(err error) (status int, ok bool) {
 	if err == nil {

@@ -40,7 +40,7 @@ func (r *Request) readHead() error {
 			if err := r.repairHead(); err != nil {
 				return r.rejectHead(err)
 			}
-			return r.admit()
+			return r.checkHead()
 		}
 		left := deadline - r.server.loop.Now()
 		if left <= 0 { // although bytes keep arriving
@@ -124,8 +124,8 @@ func (r *Request) rejectHead(err error) error {
 	return err
 }
 
-// admit checks a well-formed head before it is routed.
-func (r *Request) admit() error {
+// checkHead checks a well-formed head before it is routed.
+func (r *Request) checkHead() error {
 	r.body.Start(r.req.Body())
 	if !r.client.inMemory {
 		r.body.SetLimit(r.listener.MaxBody)
@@ -152,7 +152,7 @@ func (r *Request) admit() error {
 // a request to its own calls, so that proves no loop on a forward proxy.
 func (r *Request) checkRoute() error {
 	if o := r.listener.Outbound; o != nil {
-		return r.admitOutbound(o)
+		return r.checkOutbound(o)
 	}
 	if r.listener.Call || r.listener.Service != nil {
 		return r.countSidecars()

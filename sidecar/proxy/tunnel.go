@@ -332,13 +332,15 @@ func (d *direction) next(err error) stream.Next {
 		d.to.Expire() // its time to wait changes
 	}
 	if d.open.Add(-1) == 0 {
-		d.x.client.carryOut(d.x, d.finish)
+		d.finish()
 	}
 	return stream.Done
 }
 
 // finish is the last step of the exchange.
-func (t *tunnel) finish(x *exchange) bool {
+func (t *tunnel) finish() {
+	x := t.x
+	defer x.client.contain(x)
 	x.server.streams.Add(-1)
 	x.ending = closeNow
 	switch fault := t.endInjections(); {
@@ -357,5 +359,5 @@ func (t *tunnel) finish(x *exchange) bool {
 	x.up.completed = true
 	x.dropUpstream()
 	x.report()
-	return true
+	x.server.finish(x)
 }
