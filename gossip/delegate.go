@@ -25,7 +25,7 @@ func (d *delegate) NodeMeta(int) []byte {
 	m := (*Mesh)(d)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return encodeMeta(metadata{m.replication.store.self, m.peers.self.Started, m.info, m.revision})
+	return encodeMeta(metadata{m.replication.observer(), m.peers.self.Started, m.info, m.revision})
 }
 
 // NotifyMsg handles a message from a peer. memberlist delivers the latest message first, and
@@ -77,7 +77,7 @@ func (d *delegate) AckPayload() []byte {
 	m.noteArrival()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	b := binary.BigEndian.AppendUint64(nil, m.replication.store.digest(time.Now()))
+	b := binary.BigEndian.AppendUint64(nil, m.replication.digest())
 	return binary.BigEndian.AppendUint64(b, m.peers.digest(m.id))
 }
 
@@ -109,7 +109,7 @@ func (d *delegate) NotifyUpdate(node *memberlist.Node) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if _, left := m.departed[node.Name]; !left && node.Name != m.id {
-		delete(m.discovery.lost, addressOfNode(node))
+		m.discovery.noteFound(addressOfNode(node))
 		if len(m.peers.nodes) == 0 {
 			signal(m.announce)
 		}
@@ -131,7 +131,7 @@ func (d *delegate) NotifyLeave(node *memberlist.Node) {
 // losePeer removes a peer that may still be running.
 func (m *Mesh) losePeer(id string) {
 	if p := m.peers.nodes[id]; p != nil {
-		m.discovery.lost.add(p.Peer, time.Now())
+		m.discovery.noteLost(p.Peer)
 	}
 	m.removePeer(id)
 }

@@ -13,7 +13,7 @@ func (m *Mesh) deliver(ctx context.Context) {
 		case <-m.peers.changed:
 			m.reportServices()
 			continue
-		case <-m.replication.changed:
+		case <-m.replication.reportsReady():
 		}
 		for _, r := range m.replication.takeReports() {
 			if m.options.Receiver == nil {

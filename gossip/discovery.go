@@ -22,7 +22,7 @@ type discovery struct {
 	awaitsAddress func(announced netip.AddrPort) bool
 
 	lookups   sync.WaitGroup // Run waits for these name lookups before it returns.
-	rejoin    chan struct{}  // rejoin wakes join when the seeds have changed.
+	rejoin    chan struct{}  // rejoin wakes join; see searchNow.
 	exchanges chan struct{}  // exchanges wakes exchangeFor to exchange members with a peer.
 	unjoined  rate.Sometimes // unjoined limits the warning that joins fail.
 
@@ -71,9 +71,28 @@ func (d *discovery) setSeeds(entries []string) error {
 	d.mu.Lock()
 	d.seeds = seedsOf(entries, d.port, d.seeds)
 	d.mu.Unlock()
-	signal(d.rejoin)
+	d.searchNow()
 	return nil
 }
+
+func (d *discovery) hasSeeds() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return len(d.seeds) > 0
+}
+
+// searchNow makes join look for peers before its interval is over. It does not block.
+func (d *discovery) searchNow() { signal(d.rejoin) }
+
+// noteLost remembers a peer that has disappeared without a farewell, so that searches can try its address.
+// The caller holds mu.
+func (d *discovery) noteLost(p Peer) { d.lost.add(p, time.Now()) }
+
+// noteFound forgets the lost peer at an address that a member has now. The caller holds mu.
+func (d *discovery) noteFound(a netip.AddrPort) { delete(d.lost, a) }
+
+// noteFarewell forgets a lost peer that turns out to have left. The caller holds mu.
+func (d *discovery) noteFarewell(id string) { d.lost.left(id) }
 
 // compareMembers notes the digest of the members that a peer knows. The caller holds mu.
 func (d *discovery) compareMembers(node *memberlist.Node, members uint64) {

@@ -40,7 +40,7 @@ func (m *Mesh) noteFarewell(id string) {
 		m.removePeer(id)
 		m.departed[id] = time.Now()
 	}
-	m.discovery.lost.left(id)
+	m.discovery.noteFarewell(id)
 	if m.peers.changes.left(id) {
 		m.replication.relay(encodeFarewell(id))
 	}

@@ -180,7 +180,7 @@ func (d *discovery) noteGone(id string) {
 	}
 	if delete(d.seedPeers, id); len(d.seedPeers) == 0 && d.info.Service.Name != "" {
 		d.seedsLost = time.Now()
-		signal(d.rejoin)
+		d.searchNow()
 	}
 }
 

@@ -89,7 +89,7 @@ func (m *Mesh) move(from, to netip.AddrPort) error {
 		return err
 	}
 	signal(m.announce)
-	signal(m.discovery.rejoin)
+	m.discovery.searchNow()
 	return nil
 }
 

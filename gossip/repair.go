@@ -36,7 +36,7 @@ type asker struct {
 func (r *replication) takeAsks() []asker {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.known(sorted(takeMap(r.toAsk)), func(string) uint64 { return r.store.digest(time.Now()) })
+	return r.known(sorted(takeMap(r.toAsk)), func(string) uint64 { return r.digest() })
 }
 
 // takeAsked returns the peers that queried this sidecar, each with the digest that it
@@ -81,7 +81,7 @@ func (r *replication) answer(to *memberlist.Node, theirs uint64) {
 
 // compareClaims notes the digest of the claims that a peer has. The caller holds mu.
 func (r *replication) compareClaims(id string, digest uint64) {
-	if digest != 0 && digest != r.store.digest(time.Now()) {
+	if digest != 0 && digest != r.digest() {
 		r.request(id)
 	}
 }

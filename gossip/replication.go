@@ -40,6 +40,19 @@ func newReplication(g *group, renamed chan struct{}) *replication {
 	}
 }
 
+// observer returns the ID under which this sidecar makes claims. The caller holds mu.
+func (r *replication) observer() Observer { return r.store.self }
+
+// claims returns all live claims, sorted by observer and Seq.
+func (r *replication) claims() []Claim {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.store.claims(time.Now())
+}
+
+// digest returns the digest of the claims, which peers compare with theirs. The caller holds mu.
+func (r *replication) digest() uint64 { return r.store.digest(time.Now()) }
+
 // publish makes a claim that is repeated, unless it says nothing new.
 func (r *replication) publish(key string, state State) {
 	r.mu.Lock()

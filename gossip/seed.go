@@ -87,7 +87,7 @@ func (d *discovery) resolveSeeds(ctx context.Context) {
 	for _, s := range names {
 		d.lookups.Go(func() {
 			if d.resolve(ctx, s) && waiting.Err() != nil {
-				signal(d.rejoin)
+				d.searchNow()
 			}
 			ended <- struct{}{}
 		})
@@ -99,6 +99,9 @@ func (d *discovery) resolveSeeds(ctx context.Context) {
 		}
 	}
 }
+
+// awaitLookups returns when all lookups have ended, including those that resolveSeeds has not waited for.
+func (d *discovery) awaitLookups() { d.lookups.Wait() }
 
 // claimLookups returns the seeds that are names and have no running lookup, and marks them as having one.
 func (d *discovery) claimLookups() (names []*seed) {

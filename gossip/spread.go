@@ -123,6 +123,9 @@ type report struct {
 	from Peer
 }
 
+// reportsReady returns a channel that receives a signal when takeReports has news.
+func (r *replication) reportsReady() <-chan struct{} { return r.changed }
+
 func (r *replication) takeReports() []report {
 	r.mu.Lock()
 	defer r.mu.Unlock()
