@@ -18,7 +18,7 @@ func (v *Versions) Supervise(ctx context.Context) {
 	v.updateShadow()
 	v.changing.Unlock()
 	beside.Go(func() { v.shadow.run(ctx) })
-	beside.Go(func() { v.watchTests(ctx) })
+	beside.Go(func() { v.testWatcher.run(ctx) })
 	tick := time.NewTimer(alarm.Next(time.Second))
 	defer tick.Stop()
 	var doubt Doubt

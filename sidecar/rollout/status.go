@@ -131,7 +131,7 @@ func (v *Versions) report(fault error) {
 		})
 	}
 	v.reported.Store(r)
-	wake(v.testNow)
+	v.testWatcher.request()
 	if v.options.OnChange != nil {
 		v.options.OnChange()
 	}
@@ -159,7 +159,7 @@ func (v *Versions) Status() Status {
 		Access: now.active.script.Access(), OnError: cmp.Or(now.active.script.OnError(), "fail"),
 		Outcomes: now.active.calls.byOutcome(), Shadow: v.shadow.status(),
 		RollbackWarning: reported.rollbackWarning, ReloadWarning: now.active.ambiguous.err(),
-		FailedTests: v.failedTests.Load(), Unsaved: v.unsaved.Load(),
+		FailedTests: v.testWatcher.failure(), Unsaved: v.unsaved.Load(),
 	}
 	calls := now.active.activation.Load()
 	s.Requests, s.HealthChecks = calls.requests.activity(calls.since), calls.healthChecks.activity(calls.since)

@@ -24,7 +24,7 @@ func (v *Versions) test(next *version, log logrus.FieldLogger) (int, error) {
 	if active == nil && s.Tests == nil {
 		return 0, nil
 	}
-	tests, files := digestTests(s), v.testFiles(s)
+	tests, files := digestTests(s), testFiles(s, v.log)
 	report, err := runTests(context.Background(), files, s, &next.snapshot)
 	next.noteRevealed(report)
 	passed := len(report.Cases) - report.Failed()
@@ -59,7 +59,7 @@ func (s *version) notePassed(tests watch.Digest, listeners []string, report *cas
 // caller holds changing.
 func (v *Versions) testChange(from, old *snapshot) error {
 	s := v.config.Settings
-	files := v.testFiles(s)
+	files := testFiles(s, v.log)
 	if report, err := runTests(context.Background(), files, s, from); err != nil && breaksTest(report, files, s, old) {
 		return err
 	}
@@ -67,11 +67,11 @@ func (v *Versions) testChange(from, old *snapshot) error {
 }
 
 // testFiles returns the files of script.tests, or else those next to the script.
-func (v *Versions) testFiles(s Settings) []string {
+func testFiles(s Settings, log logrus.FieldLogger) []string {
 	if s.Tests != nil {
 		return s.Tests
 	}
-	return v.findTests(s.File)
+	return findTests(s.File, log)
 }
 
 // breaksTest reports whether a test that passes with the old settings and files does not pass now.
@@ -86,13 +86,13 @@ func breaksTest(now *cases.Report, files []string, oldSettings Settings, old *sn
 }
 
 // findTests returns the test files next to a script, and logs those that are for another runner.
-func (v *Versions) findTests(script string) []string {
+func findTests(script string, log logrus.FieldLogger) []string {
 	own, foreign := cases.FindOwnTests(script)
 	for _, f := range foreign {
 		if f.NeedsRunner {
-			v.log.Info(f.String())
+			log.Info(f.String())
 		} else {
-			v.log.Warn(f.String()) // its author may expect it to guard changes
+			log.Warn(f.String()) // its author may expect it to guard changes
 		}
 	}
 	return own

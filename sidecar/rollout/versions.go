@@ -126,18 +126,18 @@ type Versions struct {
 	reviewed atomic.Pointer[review]
 	// judgeNow asks Supervise to judge the active version.
 	judgeNow chan struct{}
-	// testNow asks Supervise to run the tests with the active version.
-	testNow chan struct{}
 	// tasks counts the versions that are being closed.
 	tasks sync.WaitGroup
 	// records is nil if no decisions are kept.
 	records atomic.Pointer[record.Ring]
-	shadow  *shadow
 	// rollbacks counts the versions that were rolled back.
 	rollbacks atomic.Uint64
+	// unsaved says why state_dir cannot be written.
+	unsaved atomic.Pointer[Problem]
 
-	// failedTests says why the active version fails its tests, and unsaved why state_dir cannot be written.
-	failedTests, unsaved atomic.Pointer[Problem]
+	// Supervise runs these.
+	shadow      *shadow
+	testWatcher *testWatcher
 
 	// firstCode is the hash of the code that was active at the start; see Doubt.
 	firstCode string
@@ -180,10 +180,11 @@ func New(o Options, s Settings) (*Versions, error) {
 	if err := s.checkSecrets(); err != nil && !o.Check {
 		return nil, err
 	}
-	v := &Versions{options: o, log: o.Log, judgeNow: make(chan struct{}, 1), testNow: make(chan struct{}, 1)}
+	v := &Versions{options: o, log: o.Log, judgeNow: make(chan struct{}, 1)}
 	v.config = &Configuration{Settings: s, Listeners: o.Listeners, Review: o.Review, Clusters: o.Clusters, TokenVerifier: o.TokenVerifier, Ask: o.Ask}
 	v.routing.Store(new(routing))
 	v.shadow = newShadow(o.Log)
+	v.testWatcher = newTestWatcher(o.Log, v.reported.Load)
 	v.keepDecisions(s.Record)
 	removeUnfinishedCopies(o.StateDir)
 	saved, err := readState(o.StateDir)
