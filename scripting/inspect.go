@@ -12,6 +12,7 @@ import (
 
 	"outrider/scripting/internal/chars"
 	"outrider/scripting/internal/jsvalue"
+	"outrider/scripting/spelling"
 )
 
 // Limits on formatted values. The depth and the number of elements are those of Node.
@@ -338,19 +339,12 @@ func (in *inspector) list(o *goja.Object, prefix string) {
 		}
 	}
 	if more := length - inspectElements; more > 0 {
-		in.b.WriteString(separator + "... " + count(more, "more item"))
+		in.b.WriteString(separator + "... " + spelling.Count(more, "more item"))
 	}
 	if len(named) > 0 {
 		in.properties(o, named, separator == "")
 	}
 	in.b.WriteString(" ]")
-}
-
-func count(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return strconv.Itoa(n) + " " + noun + "s"
 }
 
 // collection writes a Map or a Set.
@@ -378,7 +372,7 @@ func (in *inspector) collection(o *goja.Object, name string) {
 		return goja.Undefined()
 	}))
 	if more := written - inspectElements; more > 0 {
-		in.b.WriteString(", ... " + count(more, "more item"))
+		in.b.WriteString(", ... " + spelling.Count(more, "more item"))
 	}
 	in.b.WriteString(" }")
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"outrider/scripting/spelling"
 )
 
 // A Report contains the results of all cases of a script.
@@ -59,7 +61,7 @@ func (r *Report) Err() error {
 	if failed == 0 {
 		return nil
 	}
-	lines := []string{fmt.Sprintf("%d of %s failed", failed, count(len(r.Cases), "test"))}
+	lines := []string{fmt.Sprintf("%d of %s failed", failed, spelling.Count(len(r.Cases), "test"))}
 	for _, c := range r.Cases {
 		if c.Failures != nil && len(lines) <= maxShownFailures {
 			f := c.Failures[0]
@@ -67,13 +69,6 @@ func (r *Report) Err() error {
 		}
 	}
 	return errors.New(strings.Join(append(lines, r.Warnings...), "\n  "))
-}
-
-func count(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 // WriteText writes the failures and a summary.
@@ -91,9 +86,9 @@ func (r *Report) WriteText(w io.Writer) error {
 		}
 	}
 	if failed := r.Failed(); failed > 0 {
-		fmt.Fprintf(&b, "%d of %s failed", failed, count(len(r.Cases), "test"))
+		fmt.Fprintf(&b, "%d of %s failed", failed, spelling.Count(len(r.Cases), "test"))
 	} else {
-		fmt.Fprintf(&b, "%s passed", count(len(r.Cases), "test"))
+		fmt.Fprintf(&b, "%s passed", spelling.Count(len(r.Cases), "test"))
 	}
 	fmt.Fprintf(&b, ", script %s, version %s\n", r.Script, r.Version)
 	fmt.Fprintf(&b, "clusters reached: %s", orNone(r.Reached))

@@ -1,4 +1,4 @@
-// Package spelling suggests known words for misspelt ones.
+// Package spelling helps to word messages: it suggests known words for misspelt ones, and forms plurals.
 package spelling
 
 import (

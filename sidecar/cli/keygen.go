@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"outrider/scripting/spelling"
 	"outrider/sidecar/config"
 	"outrider/sidecar/internal/atomicfile"
 )
@@ -93,7 +94,7 @@ func checkKeys(out io.Writer, path string) error {
 	if err != nil {
 		return fmt.Errorf("%s already exists but is not usable; remove or fix it: %w", path, err)
 	}
-	_, err = fmt.Fprintf(out, "%s already exists, with %s; left unchanged\n", path, count(len(keys), "key"))
+	_, err = fmt.Fprintf(out, "%s already exists, with %s; left unchanged\n", path, spelling.Count(len(keys), "key"))
 	return err
 }
 

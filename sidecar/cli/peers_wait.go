@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"outrider/scripting/spelling"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/cli/terminal"
 )
@@ -198,7 +199,7 @@ func (d *deployment) result(out io.Writer) (over bool, err error) {
 	if len(d.seen) < d.count || d.unfinished() != "" {
 		return false, nil
 	}
-	fmt.Fprintf(out, "version %s is active on %s\n", d.version, count(len(d.seen), "sidecar"))
+	fmt.Fprintf(out, "version %s is active on %s\n", d.version, spelling.Count(len(d.seen), "sidecar"))
 	return true, nil
 }
 
@@ -206,7 +207,7 @@ func (d *deployment) timedOut() error {
 	if unfinished := d.unfinished(); unfinished != "" {
 		return fmt.Errorf("the deployment of version %s is not finished after %s (--match leaves out sidecars that have another script):%s", d.version, d.timeout, unfinished)
 	}
-	return fmt.Errorf("after %s, version %s is active on %s; --count asks for %d", d.timeout, d.version, count(len(d.seen), "sidecar"), d.count)
+	return fmt.Errorf("after %s, version %s is active on %s; --count asks for %d", d.timeout, d.version, spelling.Count(len(d.seen), "sidecar"), d.count)
 }
 
 func (d *deployment) unfinished() string {

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"outrider/scripting/record"
+	"outrider/scripting/spelling"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
 	"outrider/sidecar/cli/terminal"
@@ -70,7 +71,7 @@ func (r *replay) run(cmd *cobra.Command) error {
 		if err := os.WriteFile(r.save, lines, 0o600); err != nil {
 			return err
 		}
-		fmt.Fprintf(out, "%s written to %s\n", count(len(entries), "decision"), r.save)
+		fmt.Fprintf(out, "%s written to %s\n", spelling.Count(len(entries), "decision"), r.save)
 		return nil
 	}
 	c, err := r.config(ctx)
@@ -91,7 +92,7 @@ func (r *replay) run(cmd *cobra.Command) error {
 		r.from.reportProblems(cmd.Context(), cmd.ErrOrStderr())
 	}
 	if n := again.Moves.Moved; n > 0 && r.strict {
-		return fmt.Errorf("%s would go to another cluster", count(n, "request"))
+		return fmt.Errorf("%s would go to another cluster", spelling.Count(n, "request"))
 	}
 	return nil
 }
@@ -143,7 +144,7 @@ func recorded(ctx context.Context, from *source, id string) (*record.Entry, erro
 		return nil, fmt.Errorf("the sidecar's response: %w", err)
 	}
 	if len(entries) != 1 {
-		return nil, fmt.Errorf("the sidecar returned %s for one request", count(len(entries), "decision"))
+		return nil, fmt.Errorf("the sidecar returned %s for one request", spelling.Count(len(entries), "decision"))
 	}
 	return &entries[0], nil
 }
@@ -153,7 +154,7 @@ func (r *replay) print(out io.Writer, again *app.Replay) error {
 		return printJSON(out, replayReport(again))
 	}
 	m := &again.Moves
-	fmt.Fprintf(out, "%s replayed with %s, version %s: %d routed differently\n", count(m.Compared, "decision"), again.Script, again.Version, m.Moved)
+	fmt.Fprintf(out, "%s replayed with %s, version %s: %d routed differently\n", spelling.Count(m.Compared, "decision"), again.Script, again.Version, m.Moved)
 	if m.Moved > 0 {
 		t := new(table)
 		t.row("FROM", "TO", "REQUESTS", "EXAMPLES")
@@ -165,7 +166,7 @@ func (r *replay) print(out io.Writer, again *app.Replay) error {
 		}
 	}
 	if m.Random > 0 {
-		fmt.Fprintf(out, "%s routed at random; expected: %s\n", count(m.Random, "request"), terminal.Printable(m.Chances()))
+		fmt.Fprintf(out, "%s routed at random; expected: %s\n", spelling.Count(m.Random, "request"), terminal.Printable(m.Chances()))
 	}
 	if m.Unknown > 0 {
 		fmt.Fprintf(out, "the decision is unknown for %d requests, because the record lacks\n", m.Unknown)

@@ -5,8 +5,8 @@ import (
 	"io"
 	"time"
 
+	"outrider/scripting/spelling"
 	"outrider/sidecar/admin"
-	"outrider/sidecar/cli/live"
 	"outrider/sidecar/cli/terminal"
 )
 
@@ -16,7 +16,7 @@ func printTokens(out io.Writer, all []admin.TokenStatus, colours palette) {
 		if t.Keys == 0 {
 			fmt.Fprintf(out, "token %s  %s, so every token is refused\n", t.Name, colours.state("no keys", "down"))
 		} else {
-			fmt.Fprintf(out, "token %s  %s, fetched at %s\n", t.Name, live.Count(t.Keys, "key", "keys"), t.FetchedAt.Local().Format(time.DateTime))
+			fmt.Fprintf(out, "token %s  %s, fetched at %s\n", t.Name, spelling.Count(t.Keys, "key"), t.FetchedAt.Local().Format(time.DateTime))
 		}
 		if t.Error != "" {
 			fmt.Fprintf(out, "  the last fetch failed: %s\n", terminal.Printable(t.Error))

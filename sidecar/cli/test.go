@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"outrider/scripting/cases"
+	"outrider/scripting/spelling"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
 	"outrider/sidecar/watch"
@@ -234,7 +235,7 @@ func (t *testRun) print(out io.Writer, report *cases.Report) error {
 		return err
 	}
 	if failed := report.Failed(); failed > 0 {
-		return fmt.Errorf("%d of %s failed", failed, count(len(report.Cases), "test"))
+		return fmt.Errorf("%d of %s failed", failed, spelling.Count(len(report.Cases), "test"))
 	}
 	return nil
 }

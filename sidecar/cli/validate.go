@@ -12,6 +12,7 @@ import (
 	"github.com/sirupsen/logrus"
 	"github.com/spf13/cobra"
 
+	"outrider/scripting/spelling"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
 )
@@ -103,11 +104,11 @@ func validate(ctx context.Context, out io.Writer, c *config.Config, strict bool)
 	}
 	logged, all := warned.counts()
 	if strict && logged > 0 {
-		return fmt.Errorf("%s, and --strict allows none", count(logged, "warning"))
+		return fmt.Errorf("%s, and --strict allows none", spelling.Count(logged, "warning"))
 	}
 	verdict := "is fine"
 	if all > 0 {
-		verdict = "loads, but with " + count(all, "warning")
+		verdict = "loads, but with " + spelling.Count(all, "warning")
 	}
 	file := c.File
 	if file == "" {
@@ -118,17 +119,10 @@ func validate(ctx context.Context, out io.Writer, c *config.Config, strict bool)
 		script = "script " + c.Script.File
 	}
 	if n := len(tested.Cases); n > 0 {
-		script += ", " + count(n, "test")
+		script += ", " + spelling.Count(n, "test")
 	}
-	fmt.Fprintf(out, "%s %s: %s, %s, %s\n", file, verdict, count(len(c.Listeners()), "listener"), count(len(c.Clusters), "cluster"), script)
+	fmt.Fprintf(out, "%s %s: %s, %s, %s\n", file, verdict, spelling.Count(len(c.Listeners()), "listener"), spelling.Count(len(c.Clusters), "cluster"), script)
 	return nil
-}
-
-func count(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 // A warningCounter is a logrus.Hook that counts warnings and errors.

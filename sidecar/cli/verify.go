@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"outrider/scripting/spelling"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/cli/terminal"
 )
@@ -69,7 +70,7 @@ func reportVerification(cmd *cobra.Command, v admin.Verification, asJSON bool) (
 		return errors.Join(err, printJSON(cmd.OutOrStdout(), v))
 	}
 	if v.OK {
-		fmt.Fprintf(cmd.OutOrStdout(), "script %s (%s) has decided %s, and failed on none%s\n", v.Version, terminal.Printable(v.File), count(int(v.Requests), "request"), describeStartOfCount(v.Since))
+		fmt.Fprintf(cmd.OutOrStdout(), "script %s (%s) has decided %s, and failed on none%s\n", v.Version, terminal.Printable(v.File), spelling.Count(v.Requests, "request"), describeStartOfCount(v.Since))
 	}
 	return err
 }

@@ -3,11 +3,12 @@ package rollout
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
 	"github.com/sirupsen/logrus"
+
+	"outrider/scripting/spelling"
 )
 
 // A Mode says who wants a change, and thus what may prevent it.
@@ -249,10 +250,8 @@ func (c *Candidate) makeAgain() {
 // details returns the rest of the log line, in parentheses.
 func (c *Candidate) details() string {
 	var all []string
-	if n := c.tests; n == 1 {
-		all = append(all, "1 test")
-	} else if n > 1 {
-		all = append(all, fmt.Sprintf("%d tests", n))
+	if c.tests > 0 {
+		all = append(all, spelling.Count(c.tests, "test"))
 	}
 	if c.compared.Compared > 0 {
 		all = append(all, c.compared.String())

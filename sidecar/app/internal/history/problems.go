@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"outrider/scripting/spelling"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/telemetry"
 )
@@ -89,7 +90,7 @@ func isOver(failed uint64, lasted, calm int) bool {
 // mentionFaults says if some of the requests were disturbed on purpose.
 func (p *problem) mentionFaults(sum telemetry.Second) {
 	if n := sum.Effects.Injected; n > 0 {
-		p.Details = append(p.Details, fmt.Sprintf("A fault was injected into %s, by an override or the script.", count(uint64(n), "request")))
+		p.Details = append(p.Details, fmt.Sprintf("A fault was injected into %s, by an override or the script.", spelling.Count(uint64(n), "request")))
 	}
 }
 
@@ -146,7 +147,7 @@ func (r *report) nameCulprits(p *problem, seconds int) {
 	}
 	for _, s := range culprits {
 		p.Backends = append(p.Backends, s.name)
-		p.Details = append(p.Details, fmt.Sprintf("Backend %s failed %d of its %s.", s.name, s.failed, count(s.tried, "request")))
+		p.Details = append(p.Details, fmt.Sprintf("Backend %s failed %d of its %s.", s.name, s.failed, spelling.Count(s.tried, "request")))
 	}
 	switch rest := total(others); len(others) {
 	case 0:
@@ -207,10 +208,10 @@ func (r *report) nameAwaited(p *problem) {
 	names := slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(cmp.Compare(counts[b], counts[a]), strings.Compare(a, b)) })
 	for _, name := range names[:min(len(names), maxNamed)] {
 		p.Backends = append(p.Backends, name)
-		p.Details = append(p.Details, fmt.Sprintf("Backend %s has not responded to %s.", name, count(counts[name], "request")))
+		p.Details = append(p.Details, fmt.Sprintf("Backend %s has not responded to %s.", name, spelling.Count(counts[name], "request")))
 	}
 	if more := len(names) - maxNamed; more > 0 {
-		p.Details = append(p.Details, fmt.Sprintf("Requests are also overdue at %s.", count(uint64(more), "other backend")))
+		p.Details = append(p.Details, fmt.Sprintf("Requests are also overdue at %s.", spelling.Count(more, "other backend")))
 	}
 	for i := range r.overdue {
 		if r.overdue[i].Backend.Name == "" {
@@ -218,7 +219,7 @@ func (r *report) nameAwaited(p *problem) {
 		}
 	}
 	if held > 0 {
-		p.Details = append(p.Details, fmt.Sprintf("No backend is usable for %s.", count(held, "request")))
+		p.Details = append(p.Details, fmt.Sprintf("No backend is usable for %s.", spelling.Count(held, "request")))
 	}
 }
 
@@ -240,13 +241,6 @@ func (r *report) label(b *admin.BackendStatus) string {
 		return b.Name + " (" + b.Address + ")"
 	}
 	return b.Name
-}
-
-func count(n uint64, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 func percent(part, all uint64) string {
