@@ -160,18 +160,17 @@ func (c *Candidate) check(from snapshot) (checked, error) {
 // remember records what later changes need to know of an outcome, even if the candidate is dropped.
 func (c *Candidate) remember(o outcome, s *situation) {
 	v := c.versions
-	if v.turn != nil {
-		v.turn.awaited = nil
-	}
+	v.stagger.stopWaiting()
 	switch {
 	case o.take == allFiles && c.mode != Automatic && v.inFiles.code == v.firstCode:
 		v.vouchedFor.Store(true)
 	case o.script == nil:
 	case IsWaiting(o.script):
-		v.turn, c.turn.awaited = c.turn, c.config
+		v.stagger.await(c.turn, c.config)
 		v.log.WithFields(logrus.Fields{"script": c.based.active.name(), "version": v.inFiles.version}).Info(o.script.Error())
-	case errors.Is(o.script, s.failedAtPeer): // the ban outlasts that peer
-		v.bans, v.turn = v.bans.with(banIn(o.script)), nil
+	case errors.Is(o.script, s.failedAtPeer):
+		v.stagger.end()
+		v.bans = v.bans.with(banIn(o.script)) // the ban outlasts that peer
 		v.saveState()
 	default:
 		v.noteRefusal(c.config.Settings, o.script)
@@ -196,7 +195,7 @@ func (c *Candidate) Activate() {
 	}
 	v.config = c.config
 	if !IsWaiting(c.refused) {
-		v.turn = nil
+		v.stagger.end()
 	}
 	defer v.updateShadow()
 	v.keepDecisions(c.config.Settings.Record)

@@ -37,7 +37,7 @@ func (v *Versions) RewriteBannedCode(old, text string) {
 func (v *Versions) Wait(d time.Duration) {
 	v.changing.Lock()
 	defer v.changing.Unlock()
-	if v.turn != nil {
-		v.turn.began = v.turn.began.Add(-d)
+	if t := v.stagger.turn; t != nil {
+		t.began = t.began.Add(-d)
 	}
 }

@@ -59,6 +59,8 @@ func newRetained(from snapshot) *retained {
 	return &retained{snapshot: from, hash: from.hash(), code: from.codeHash(), calls: new(callCounts), standing: unproven}
 }
 
+func (r *retained) identity() identity { return identity{r.hash, r.code} }
+
 // count counts a call. err is the reason if it failed.
 func (r *retained) count(o scripting.Outcome, err error, healthCheck bool) {
 	if a := r.activation.Load(); a != nil {

@@ -41,7 +41,7 @@ func (v *Versions) Look() (watch.Snapshot, []string) {
 	v.changing.Lock()
 	defer v.changing.Unlock()
 	now, files := watch.Join(v.files.Look, v.shadow.look)
-	now.Changed = now.Changed || v.waitIsOver()
+	now.Changed = now.Changed || v.stagger.waitIsOver(v.inFiles, v.routing.Load().active.identity())
 	return now, files
 }
 

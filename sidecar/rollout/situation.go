@@ -10,7 +10,7 @@ func (c *Candidate) situation() situation {
 	v, settings, active := c.versions, c.config.Settings, c.based.active
 	s := situation{
 		mode:    c.mode,
-		active:  identity{active.hash, active.code},
+		active:  active.identity(),
 		inFiles: v.inFiles,
 		data:    v.newData(active),
 		tied:    v.save.isTied(active.retained),
@@ -27,9 +27,10 @@ func (c *Candidate) situation() situation {
 		found: make(map[choice]error),
 	}
 	if settings.Stagger > 0 {
-		c.turn = v.turnOfFiles()
-		s.wasGood, s.beforeTurn = v.history.isGood(v.inFiles.version), v.checkTurn(c.turn, c.config)
-		if b := v.banOfPeer(c.config); b != nil {
+		c.turn = v.stagger.turnFor(s.inFiles, s.active, v.history)
+		s.wasGood = v.history.isGood(s.inFiles.version)
+		s.beforeTurn = c.turn.check(s.inFiles.version, c.config, v.staleData(active))
+		if b := v.stagger.banOfPeer(s.inFiles, s.active, c.config); b != nil {
 			s.failedAtPeer = b
 		}
 	}

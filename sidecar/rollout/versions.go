@@ -149,6 +149,7 @@ type Versions struct {
 	config   *Configuration
 	history  history
 	bans     bans
+	stagger  stagger
 	// refusal is nil if no save was refused since the last one that became active.
 	refusal *refusal
 	// wasRolledBack is set from a rollback until a version from the files becomes active.
@@ -165,8 +166,6 @@ type Versions struct {
 	filesDiffer bool
 	// wasFailing is set if the active version was failing at the last judgement.
 	wasFailing bool
-	// turn is nil unless a staggered change is under way.
-	turn *turn
 
 	// refusedSettings is nil unless the configuration in the files was refused; see ConfigurationRefused.
 	refusedSettings *Settings
@@ -185,6 +184,7 @@ func New(o Options, s Settings) (*Versions, error) {
 	v.routing.Store(new(routing))
 	v.shadow = newShadow(o.Log)
 	v.testWatcher = newTestWatcher(o.Log, v.reported.Load)
+	v.stagger = stagger{id: o.ID, peers: o.Peers}
 	v.keepDecisions(s.Record)
 	removeUnfinishedCopies(o.StateDir)
 	saved, err := readState(o.StateDir)
