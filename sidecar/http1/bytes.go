@@ -128,13 +128,13 @@ func valueEnd(b []byte, i int) int {
 	return i
 }
 
-// EqualFold compares b with lower, which must be in lower case ASCII.
-func EqualFold(b []byte, lower string) bool {
-	if len(b) != len(lower) {
+// EqualFold reports whether b and s differ only in the case of ASCII letters.
+func EqualFold(b []byte, s string) bool {
+	if len(b) != len(s) {
 		return false
 	}
 	for i, c := range b {
-		if toLower(c) != lower[i] {
+		if c != s[i] && toLower(c) != toLower(s[i]) {
 			return false
 		}
 	}

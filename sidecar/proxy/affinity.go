@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"outrider/sidecar/cluster"
+	"outrider/sidecar/http1"
 )
 
 // Some backends create sessions that only they know, and name them in a response field or a
@@ -63,7 +64,7 @@ func findSessions(head []byte, s cluster.Session, cookies string) (ends []int) {
 			return ends
 		}
 		line := head[at : at+size]
-		if colon := bytes.IndexByte(line, ':'); colon > 0 && equalFold(line[:colon], name) {
+		if colon := bytes.IndexByte(line, ':'); colon > 0 && http1.EqualFold(line[:colon], name) {
 			for _, end := range sessionEnds(line, colon+1, s.Cookie, cookies != setCookie) {
 				ends = append(ends, at+end)
 			}

@@ -3,6 +3,7 @@ package proxy
 import (
 	"slices"
 
+	"outrider/sidecar/http1"
 	"outrider/sidecar/proxy/internal/dispatch"
 )
 
@@ -37,7 +38,7 @@ func (x *forwarding) takeAppFailure() (dispatch.Reason, error) {
 	}
 	head := x.responseHead()
 	for _, f := range x.resp.Fields {
-		if !equalFold(f.Name.Of(head), appFailureField) {
+		if !http1.EqualFold(f.Name.Of(head), appFailureField) {
 			continue
 		}
 		x.decision.ResponseHeaders = append(slices.Clip(x.decision.ResponseHeaders), HeaderEdit{Name: appFailureField})

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"outrider/sidecar/cluster"
+	"outrider/sidecar/http1"
 )
 
 // balanceKey returns the key that selects the backend: the router's, otherwise the one
@@ -27,7 +28,7 @@ func keyOf(value []byte) (uint64, bool) { return cluster.KeyOf(value), len(value
 // field returns the first non-empty value of a request field.
 func (r *Request) field(name string) []byte {
 	for _, f := range r.req.Fields {
-		if v := f.Value.Of(r.head); len(v) > 0 && equalFold(f.Name.Of(r.head), name) {
+		if v := f.Value.Of(r.head); len(v) > 0 && http1.EqualFold(f.Name.Of(r.head), name) {
 			return v
 		}
 	}
@@ -38,7 +39,7 @@ func (r *Request) field(name string) []byte {
 // see it.
 func (r *Request) cookie(name string) []byte {
 	for _, f := range r.req.Fields {
-		if !equalFold(f.Name.Of(r.head), "cookie") {
+		if !http1.EqualFold(f.Name.Of(r.head), "cookie") {
 			continue
 		}
 		for pair := range bytes.SplitSeq(f.Value.Of(r.head), []byte{';'}) {

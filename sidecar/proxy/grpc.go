@@ -140,7 +140,7 @@ func (x *exchange) noteGRPCStatus(fields []http1.Field, buf []byte) {
 		return
 	}
 	for _, f := range fields {
-		if equalFold(f.Name.Of(buf), "grpc-status") {
+		if http1.EqualFold(f.Name.Of(buf), "grpc-status") {
 			x.summary.GRPC = grpcCode(string(f.Value.Of(buf)))
 		}
 	}

@@ -75,7 +75,7 @@ func editedValue(edits []HeaderEdit, name string) string {
 func replaced(edits []HeaderEdit, name []byte) bool {
 	for i := range edits {
 		if sameField(name, edits[i].Name) {
-			return edits[i].Values == nil || !equalFold(name, setCookie)
+			return edits[i].Values == nil || !http1.EqualFold(name, setCookie)
 		}
 	}
 	return false
@@ -91,7 +91,7 @@ func sameField(received []byte, name string) bool {
 	}
 	isSeparator := func(c byte) bool { return c == '-' || c == '_' }
 	for i, c := range received {
-		if lower(c) != lower(name[i]) && (!isSeparator(c) || !isSeparator(name[i])) {
+		if !http1.EqualFold(received[i:i+1], name[i:i+1]) && (!isSeparator(c) || !isSeparator(name[i])) {
 			return false
 		}
 	}

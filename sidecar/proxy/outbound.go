@@ -127,12 +127,12 @@ func (r *Request) checkInside(inside *openTunnel) error {
 // dropProxyCredentials removes Proxy-Authorization, which is for this hop only (RFC 9110, 11.7.2).
 func (r *Request) dropProxyCredentials() error {
 	const name = "proxy-authorization"
-	if !slices.ContainsFunc(r.req.Fields, func(f http1.Field) bool { return equalFold(f.Name.Of(r.head), name) }) {
+	if !slices.ContainsFunc(r.req.Fields, func(f http1.Field) bool { return http1.EqualFold(f.Name.Of(r.head), name) }) {
 		return nil
 	}
 	head := bytes.Clone(r.head[:r.req.Fields[0].Name.Start])
 	for i, f := range r.req.Fields {
-		if !equalFold(f.Name.Of(r.head), name) {
+		if !http1.EqualFold(f.Name.Of(r.head), name) {
 			head = append(head, r.req.Line(r.head, i)...)
 		}
 	}

@@ -70,7 +70,7 @@ func (r *Request) Fingerprint() [sha256.Size]byte {
 	fields := make([][2]string, len(r.req.Fields))
 	for i, f := range r.req.Fields {
 		fields[i][0] = strings.ToLower(string(f.Name.Of(r.head)))
-		if f.ID != http1.XRequestID && !equalFold(f.Name.Of(r.head), traceParent) {
+		if f.ID != http1.XRequestID && !http1.EqualFold(f.Name.Of(r.head), traceParent) {
 			fields[i][1] = string(f.Value.Of(r.head))
 		}
 	}

@@ -72,7 +72,7 @@ func appendLastChunk(dst []byte, trailer []http1.Field, passes func(name []byte)
 // listContains reports whether a comma-separated list contains the name, in any case.
 func listContains(list, name []byte) bool {
 	for token := range http1.Tokens(list) {
-		if equalFold(token, string(name)) {
+		if http1.EqualFold(token, string(name)) {
 			return true
 		}
 	}
