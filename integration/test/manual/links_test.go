@@ -1,6 +1,7 @@
 package manual_test
 
 import (
+	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -115,6 +116,33 @@ func TestTheIndexOfExampleScriptsListsThemAll(t *testing.T) {
 			}
 		}
 	}, control.Fault{In: index, Old: "(weighted.js)", Report: "does not link to scripts/examples/weighted.js"})
+}
+
+func TestTheFileTableOfTheProxyIsComplete(t *testing.T) {
+	const folder, index = "sidecar/proxy", "sidecar/proxy/README.md"
+	control.Run(t, func(t testing.TB) {
+		_, table, _ := strings.Cut(read(t, index), "\n## Files\n")
+		for _, pattern := range []string{"*.go", "internal/*"} {
+			names, err := fs.Glob(os.DirFS(filepath.Join(root, folder)), pattern)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, name := range names {
+				if !strings.HasSuffix(name, "_test.go") && !strings.Contains(table, "`"+name+"`") {
+					t.Errorf("the file table of %s lacks %s", index, name)
+				}
+			}
+		}
+		for _, m := range regexp.MustCompile("`(\\w+\\.go|[\\w./]*internal/\\w+)`").FindAllStringSubmatch(table, -1) {
+			if !exists(path.Join(folder, m[1])) && !exists(m[1]) {
+				t.Errorf("the file table of %s names %s, which does not exist", index, m[1])
+			}
+		}
+	},
+		control.Fault{In: index, Old: "`linger.go`", Report: "lacks linger.go"},
+		control.Fault{In: index, Old: "`internal/replay`", Report: "lacks internal/replay"},
+		control.Fault{In: index, Old: "`linger.go`", New: "`linger.go`, `planted.go`", Report: "names planted.go"},
+	)
 }
 
 func TestLinksOfTheManualWorkWhereItIsInstalled(t *testing.T) {
