@@ -5,6 +5,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -17,10 +18,21 @@ import (
 // captures are the capture addresses of the listeners. They stand in for the app's own port, so they accept
 // connections only while the app is up.
 type captures struct {
+	captureOptions
 	changed chan struct{} // changed buffers one signal that wakes followApp.
 
 	mu  sync.Mutex // mu guards all, and its elements.
 	all []*capture
+}
+
+// captureOptions are the dependencies of captures.
+type captureOptions struct {
+	log          logrus.FieldLogger
+	clusters     *upstream.Registry
+	shuttingDown *atomic.Bool // Once it is set, no address is opened.
+	listen       func(name, address string) (net.Listener, error)
+	serve        func(*listener)       // serve starts a task that accepts connections.
+	stopServing  func(*proxy.Listener) // stopServing lets the requests in progress finish.
 }
 
 // capture is the capture address of one listener.
@@ -32,13 +44,17 @@ type capture struct {
 	reported bool            // The log already says that the address cannot be opened.
 }
 
-// setCaptures applies the listeners of a configuration, which must have their settings.
-func (a *App) setCaptures(e *listeners) {
-	a.captures.mu.Lock()
-	defer a.captures.mu.Unlock()
-	left := a.captures.all
-	a.captures.all = nil
-	for _, l := range e.requests {
+func newCaptures(o captureOptions) *captures {
+	return &captures{captureOptions: o, changed: make(chan struct{}, 1)}
+}
+
+// set applies the listeners of a configuration, which must have their settings.
+func (cs *captures) set(all []*listener, backlog int) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	left := cs.all
+	cs.all = nil
+	for _, l := range all {
 		if l.Capture == "" {
 			continue
 		}
@@ -47,17 +63,17 @@ func (a *App) setCaptures(e *listeners) {
 			c = left[i]
 			left = slices.Delete(left, i, i+1)
 		}
-		c.of, c.backlog = l, a.active.Load().config.Limits.Backlog
+		c.of, c.backlog = l, backlog
 		if c.net != nil {
 			c.proxy.Set(c.settings())
 			_ = setBacklog(c.net, c.backlog) // the listener's own socket reports a failure
 		}
-		a.captures.all = append(a.captures.all, c)
+		cs.all = append(cs.all, c)
 	}
 	for _, c := range left {
-		a.closeCapture(c, "closed a capture address")
+		cs.close(c, "closed a capture address")
 	}
-	a.captures.wake()
+	cs.wake()
 }
 
 // settings returns those of the listener, without what concerns only its own socket.
@@ -76,30 +92,30 @@ func (cs *captures) wake() {
 }
 
 // followApp opens and closes the capture addresses as the app comes and goes, until ctx is done.
-func (a *App) followApp(ctx context.Context) {
+func (cs *captures) followApp(ctx context.Context) {
 	for {
-		if !a.appIsUsable() {
-			a.captures.each(func(c *capture) { a.closeCapture(c, "refusing captured connections while the app is down") })
-		} else if a.captures.anyClosed() && a.appPassesCheck(ctx) {
-			a.captures.each(a.openCapture)
+		if !appIsUsable(cs.clusters) {
+			cs.each(func(c *capture) { cs.close(c, "refusing captured connections while the app is down") })
+		} else if cs.anyClosed() && cs.appPassesCheck(ctx) {
+			cs.each(cs.open)
 		}
 		var again <-chan time.Time
-		if a.captures.anyClosed() {
-			a.clusters.CheckStartingApp()
+		if cs.anyClosed() {
+			cs.clusters.CheckStartingApp()
 			again = time.After(unreadyInterval)
 		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-a.captures.changed:
+		case <-cs.changed:
 		case <-again:
 		}
 	}
 }
 
 // appPassesCheck checks the app now. Its state is not enough, because a backend is up before its first check.
-func (a *App) appPassesCheck(ctx context.Context) bool {
-	app := a.clusters.Current().ByName[upstream.AppCluster]
+func (cs *captures) appPassesCheck(ctx context.Context) bool {
+	app := cs.clusters.Current().ByName[upstream.AppCluster]
 	if app == nil {
 		return false
 	}
@@ -121,35 +137,34 @@ func (cs *captures) anyClosed() (closed bool) {
 	return closed
 }
 
-// openCapture opens a capture address, unless it is open. The caller holds captures.mu.
-func (a *App) openCapture(c *capture) {
-	if c.net != nil || a.shuttingDown.Load() {
+// open opens a capture address, unless it is open. The caller holds mu.
+func (cs *captures) open(c *capture) {
+	if c.net != nil || cs.shuttingDown.Load() {
 		return
 	}
-	ln, err := a.options.Listen(c.of.Name+".capture", c.of.Capture)
+	ln, err := cs.listen(c.of.Name+".capture", c.of.Capture)
 	if err != nil {
 		if !c.reported {
-			c.log(a.log).WithError(err).Error("the capture address cannot be opened; stop the process that uses it, or choose another and run `outrider init` again")
+			c.log(cs.log).WithError(err).Error("the capture address cannot be opened; stop the process that uses it, or choose another and run `outrider init` again")
 		}
 		c.reported = true
 		return
 	}
 	_ = setBacklog(ln, c.backlog) // the listener's own socket reports a failure
 	c.net, c.proxy, c.reported = ln, proxy.NewListener(c.settings()), false
-	served := &listener{Listener: c.of.Listener, net: c.net, proxy: c.proxy}
-	a.tasks.Go(func() { a.serve(served) })
-	c.log(a.log).Info("serving captured requests")
+	cs.serve(&listener{Listener: c.of.Listener, net: c.net, proxy: c.proxy})
+	c.log(cs.log).Info("serving captured requests")
 }
 
-// closeCapture closes a capture address, and lets its requests finish. The caller holds captures.mu.
-func (a *App) closeCapture(c *capture, message string) {
+// close closes a capture address, and lets its requests finish. The caller holds mu.
+func (cs *captures) close(c *capture, message string) {
 	if c.net == nil {
 		return
 	}
-	a.proxy.Close(c.proxy)
+	cs.stopServing(c.proxy)
 	_ = c.net.Close() // Close has no effect before the listener is served
 	c.net, c.proxy = nil, nil
-	c.log(a.log).Info(message)
+	c.log(cs.log).Info(message)
 }
 
 func (c *capture) log(log logrus.FieldLogger) logrus.FieldLogger {

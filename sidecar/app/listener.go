@@ -287,18 +287,21 @@ func (a *App) startListeners(e *listeners, r *routing.Route, cs *upstream.Set) {
 			continue
 		}
 		l.proxy = proxy.NewListener(a.listenerSettings(l, r, cs))
-		a.tasks.Go(func() { a.serve(l) })
+		a.serve(l)
 	}
-	a.setCaptures(e)
+	a.captures.set(e.requests, a.active.Load().config.Limits.Backlog)
 	for _, d := range e.admin {
 		a.startAdminListener(d)
 	}
 }
 
+// serve starts a task that accepts the connections of a listener.
 func (a *App) serve(l *listener) {
-	if err := a.proxy.Serve(l.net, l.proxy); err != nil {
-		a.log.WithFields(logrus.Fields{"listener": l.Name, logrus.ErrorKey: err}).Error("a listener has stopped")
-	}
+	a.tasks.Go(func() {
+		if err := a.proxy.Serve(l.net, l.proxy); err != nil {
+			a.log.WithFields(logrus.Fields{"listener": l.Name, logrus.ErrorKey: err}).Error("a listener has stopped")
+		}
+	})
 }
 
 // closeListeners closes the listeners of now that next does not reuse.

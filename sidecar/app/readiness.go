@@ -14,12 +14,12 @@ import (
 
 // serviceReady reports whether this replica takes requests of other services. A sleeping app is ready.
 func (a *App) serviceReady() bool {
-	return a.appIsUsable() && a.readyForCalls() == nil && (a.own.Running() || a.own.Sleeps())
+	return appIsUsable(a.clusters) && a.readyForCalls() == nil && (a.own.Running() || a.own.Sleeps())
 }
 
 // appIsUsable reports whether there is an app, and its health lets it take requests.
-func (a *App) appIsUsable() bool {
-	app := a.clusters.Current().ByName[upstream.AppCluster]
+func appIsUsable(clusters *upstream.Registry) bool {
+	app := clusters.Current().ByName[upstream.AppCluster]
 	return app != nil && slices.ContainsFunc(app.Backends(), func(b *cluster.Backend) bool { return b.State() != cluster.Down && b.State() != cluster.Pending })
 }
 
