@@ -82,34 +82,9 @@ func (r *reload) prepare() error {
 	return nil
 }
 
-// prepareAccessLog opens the access log if its file has changed.
-func (r *reload) prepareAccessLog() error {
-	a := r.app
-	if a.accessLog != nil {
-		if r.config.Log.Access.Mode == config.AccessOff {
-			return nil
-		}
-		apply, undo, err := a.accessLog.Prepare(a.accessOptions(r.config))
-		if err != nil {
-			return err
-		}
-		r.access = a.accessLog
-		r.prepared.add(apply, undo)
-		return nil
-	}
-	first := a.newAccessLog(r.config)
-	if first == nil {
-		return nil
-	}
-	if err := first.Open(); err != nil {
-		return err
-	}
-	r.access = first
-	r.prepared.add(func() {
-		a.accessLog = first
-		a.runAccessLog(first)
-	}, first.Close)
-	return nil
+func (r *reload) prepareAccessLog() (err error) {
+	r.access, err = r.app.accessLogs.prepare(r.app.ctx, r.config.Log, &r.prepared)
+	return err
 }
 
 // prepareListeners opens new listeners.

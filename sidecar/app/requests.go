@@ -56,63 +56,6 @@ func (a *App) newObservers(c *config.Config, access *telemetry.AccessLog, before
 	return to
 }
 
-// newAccessLog returns nil if the access log is off.
-func (a *App) newAccessLog(c *config.Config) *telemetry.AccessLog {
-	if c.Log.Access.Mode == config.AccessOff {
-		return nil
-	}
-	return telemetry.NewAccessLog(a.accessOptions(c))
-}
-
-func (a *App) accessOptions(c *config.Config) telemetry.AccessOptions {
-	access := c.Log.Access
-	return telemetry.AccessOptions{
-		All: access.Mode == config.AccessAll, Sample: access.Sample, File: access.File,
-		Stdout: a.options.Stdout, Text: a.accessAsText(c.Log), Log: a.log,
-	}
-}
-
-func (a *App) accessAsText(l config.Log) bool {
-	toTerminal := l.Access.File == config.AccessStdout && a.options.StdoutIsTerminal
-	return l.Format == config.LogText || l.Format == config.LogAuto && toTerminal
-}
-
-func (a *App) openAccessLog() error {
-	if a.accessLog == nil {
-		return nil
-	}
-	return a.accessLog.Open()
-}
-
-func (a *App) runAccessLog(l *telemetry.AccessLog) {
-	ctx := a.ctx
-	a.tasks.Go(func() { l.Run(ctx) })
-}
-
-func (a *App) closeAccessLog() {
-	if a.accessLog != nil {
-		a.accessLog.Close()
-	}
-}
-
-// ReopenLogs reopens the file of the access log after logrotate has renamed it. On an error
-// the old file stays in use.
-func (a *App) ReopenLogs() error {
-	a.reloading.Lock()
-	defer a.reloading.Unlock()
-	file := a.active.Load().config.Log.Access.File
-	if a.ctx == nil || a.accessLog == nil || file == config.AccessStdout {
-		return nil
-	}
-	err := a.accessLog.Reopen()
-	if err != nil {
-		a.log.WithError(err).Error("the access log could not be reopened; the old file stays in use")
-		return err
-	}
-	a.log.WithField("file", file).Info("the access log was reopened")
-	return nil
-}
-
 // setClusters sets the clusters that have metrics.
 func (to *observers) setClusters(clusters []string) {
 	if to.metrics != nil {

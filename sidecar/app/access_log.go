@@ -1,0 +1,107 @@
+package app
+
+import (
+	"context"
+	"io"
+
+	"github.com/sirupsen/logrus"
+
+	"outrider/sidecar/config"
+	"outrider/sidecar/telemetry"
+)
+
+// accessLogs owns the access log. The first configuration that turns the log on creates it, and it then stays until
+// the sidecar stops. While the sidecar runs, the caller of each method holds App.reloading.
+type accessLogs struct {
+	log              logrus.FieldLogger
+	stdout           io.Writer
+	stdoutIsTerminal bool
+	startTask        func(task func())
+
+	current *telemetry.AccessLog // current is nil if the access log was never on.
+}
+
+// create returns the access log of the first configuration, or nil if it is off. It opens no file.
+func (ls *accessLogs) create(c config.Log) *telemetry.AccessLog {
+	if c.Access.Mode != config.AccessOff {
+		ls.current = telemetry.NewAccessLog(ls.options(c))
+	}
+	return ls.current
+}
+
+func (ls *accessLogs) options(c config.Log) telemetry.AccessOptions {
+	toTerminal := c.Access.File == config.AccessStdout && ls.stdoutIsTerminal
+	return telemetry.AccessOptions{
+		All: c.Access.Mode == config.AccessAll, Sample: c.Access.Sample, File: c.Access.File,
+		Stdout: ls.stdout, Text: c.Format == config.LogText || c.Format == config.LogAuto && toTerminal, Log: ls.log,
+	}
+}
+
+func (ls *accessLogs) open() error {
+	if ls.current == nil {
+		return nil
+	}
+	return ls.current.Open()
+}
+
+// start writes the lines in a task, until ctx is done.
+func (ls *accessLogs) start(ctx context.Context) {
+	if l := ls.current; l != nil {
+		ls.startTask(func() { l.Run(ctx) })
+	}
+}
+
+// prepare returns the access log of a new configuration, or nil if it is off. It opens the file if that has changed,
+// and adds to prepared the step that puts it to use.
+func (ls *accessLogs) prepare(ctx context.Context, c config.Log, prepared *changes) (*telemetry.AccessLog, error) {
+	if c.Access.Mode == config.AccessOff {
+		return nil, nil
+	}
+	if ls.current != nil {
+		apply, undo, err := ls.current.Prepare(ls.options(c))
+		if err != nil {
+			return nil, err
+		}
+		prepared.add(apply, undo)
+		return ls.current, nil
+	}
+	first := telemetry.NewAccessLog(ls.options(c))
+	if err := first.Open(); err != nil {
+		return nil, err
+	}
+	prepared.add(func() {
+		ls.current = first
+		ls.start(ctx)
+	}, first.Close)
+	return first, nil
+}
+
+// reopen opens the file of the active configuration again, and logs the result.
+func (ls *accessLogs) reopen(c config.Log) error {
+	if ls.current == nil || c.Access.File == config.AccessStdout {
+		return nil
+	}
+	if err := ls.current.Reopen(); err != nil {
+		ls.log.WithError(err).Error("the access log could not be reopened; the old file stays in use")
+		return err
+	}
+	ls.log.WithField("file", c.Access.File).Info("the access log was reopened")
+	return nil
+}
+
+func (ls *accessLogs) close() {
+	if ls.current != nil {
+		ls.current.Close()
+	}
+}
+
+// ReopenLogs reopens the file of the access log after logrotate has renamed it. On an error
+// the old file stays in use.
+func (a *App) ReopenLogs() error {
+	a.reloading.Lock()
+	defer a.reloading.Unlock()
+	if a.ctx == nil {
+		return nil
+	}
+	return a.accessLogs.reopen(a.active.Load().config.Log)
+}
