@@ -3,7 +3,8 @@ package app
 import (
 	"context"
 
-	"outrider/sidecar/rollout"
+	"github.com/sirupsen/logrus"
+
 	"outrider/sidecar/watch"
 )
 
@@ -17,37 +18,44 @@ func (a *App) startFollowing(ctx context.Context) (stop func()) {
 // follow applies changes of the configuration's and the script's files, until ctx is done. It is their
 // only watcher, so files that are saved together are activated together.
 func (a *App) follow(ctx context.Context) {
-	w := a.newWatch()
+	w := newWatch(a.options.PollFiles, a.log)
 	defer w.Close()
 	var contents watch.Contents
-	configuration := func() (watch.Snapshot, []string) { return a.lookAtConfiguration(&contents) }
+	configuration := func() (watch.Snapshot, []string) { return a.reloader.lookAtConfiguration(&contents) }
+	refusedScript := func() (watch.Snapshot, []string) {
+		a.reloading.Lock()
+		defer a.reloading.Unlock()
+		return a.reloader.lookAtRefusedScript()
+	}
 	apply := func() {
 		now, _ := configuration()
-		_ = a.change(rollout.Automatic, now.Changed) // it logs its errors
+		_ = a.whileRunning(func(ctx context.Context) error { return a.reloader.changeAfterSave(ctx, now.Changed) }) // it logs its errors
 	}
-	w.Run(ctx, apply, configuration, a.lookAtScript, a.lookAtRefusedScript)
+	w.Run(ctx, apply, configuration, a.reloader.lookAtScript, refusedScript)
 }
 
-func (a *App) newWatch() *watch.Watch {
-	if a.options.PollFiles {
+func newWatch(poll bool, log logrus.FieldLogger) *watch.Watch {
+	if poll {
 		return watch.Polling()
 	}
 	w, err := watch.New()
 	if err != nil {
-		a.log.WithError(err).Warn("file system notifications are unavailable; changed files take a little longer to be noticed")
+		log.WithError(err).Warn("file system notifications are unavailable; changed files take a little longer to be noticed")
 	}
 	return w
 }
 
-func (a *App) lookAtConfiguration(contents *watch.Contents) (watch.Snapshot, []string) {
-	if a.options.Read == nil {
+// lookAtConfiguration looks at the files of the configuration. It needs no lock.
+func (r *reloader) lookAtConfiguration(contents *watch.Contents) (watch.Snapshot, []string) {
+	if r.read == nil {
 		return watch.Snapshot{}, nil
 	}
-	return a.options.Read().Look(contents)
+	return r.read().Look(contents)
 }
 
-func (a *App) lookAtScript() (watch.Snapshot, []string) {
-	if script := a.active.Load().route.Versions(); script != nil {
+// lookAtScript looks at the files of the active script. It needs no lock.
+func (r *reloader) lookAtScript() (watch.Snapshot, []string) {
+	if script := r.script(); script != nil {
 		return script.Look()
 	}
 	return watch.Snapshot{}, nil
@@ -55,12 +63,10 @@ func (a *App) lookAtScript() (watch.Snapshot, []string) {
 
 // lookAtRefusedScript looks at what a refused or waiting configuration depends on: its script, and the active one,
 // which a rollback may have replaced.
-func (a *App) lookAtRefusedScript() (watch.Snapshot, []string) {
-	a.reloading.Lock()
-	defer a.reloading.Unlock()
-	now, files := a.refusedFiles.Look()
-	now.Changed = now.Changed || a.configIsPending() && a.scriptVersion() != a.refusedWith
-	if first := a.active.Load().route.Pending(); first != nil && a.configWaits {
+func (r *reloader) lookAtRefusedScript() (watch.Snapshot, []string) {
+	now, files := r.refusedFiles.Look()
+	now.Changed = now.Changed || r.configIsPending() && r.scriptVersion() != r.refusedWith
+	if first := r.active.Load().route.Pending(); first != nil && r.configWaits {
 		turn, _ := first.Look()
 		now.Changed = now.Changed || turn.Changed
 	}

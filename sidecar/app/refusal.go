@@ -17,8 +17,8 @@ const refusedTestsLimit = 30 * time.Second
 
 // withFailedTests adds to the refusal of a configuration that its script fails its tests. That refusal may have come
 // before the tests, and may advise a restart, at which those beside the script only warn.
-func (a *App) withFailedTests(refusal error, c *config.Config) error {
-	ctx, cancel := context.WithTimeout(a.ctx, refusedTestsLimit)
+func withFailedTests(ctx context.Context, refusal error, c *config.Config) error {
+	ctx, cancel := context.WithTimeout(ctx, refusedTestsLimit)
 	defer cancel()
 	report, err := TestScript(ctx, c)
 	if err == nil {

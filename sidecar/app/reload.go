@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sirupsen/logrus"
+
 	"outrider/sidecar/app/internal/peering"
 	"outrider/sidecar/app/internal/routing"
 	"outrider/sidecar/app/internal/upstream"
@@ -34,7 +36,10 @@ func (a *App) activate(c *config.Config, mode rollout.Mode) (refused, err error)
 		r.prepared.undo()
 		return nil, err
 	}
-	return r.apply(), nil
+	refused = r.apply()
+	a.log.WithFields(logrus.Fields{"clusters": len(c.Clusters), "file": c.File}).Info("reloaded")
+	a.logNotes(c)
+	return refused, nil
 }
 
 // needsRestart returns an error that names the settings that cannot change at runtime, or nil.

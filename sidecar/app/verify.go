@@ -16,7 +16,7 @@ func (a *App) verify() (v admin.Verification) {
 	if versions := a.active.Load().route.Versions(); versions != nil {
 		script, v.Warnings = versions.Status(), versions.Warnings()
 	}
-	if why := a.whyFilesAreInactive(&script); why != "" {
+	if why := a.reloader.whyFilesAreInactive(&script); why != "" {
 		v.Reasons = append(v.Reasons, why)
 	}
 	if script.Version != "" && script.Version != rollout.NoScript {
@@ -44,17 +44,16 @@ func (a *App) resetVerify() {
 	}
 }
 
-// whyFilesAreInactive returns "" if configuration, script and data are active as they are in the files. The caller
-// holds reloading.
-func (a *App) whyFilesAreInactive(script *rollout.Status) string {
-	configuration, _ := a.lookAtConfiguration(new(watch.Contents))
-	versions := a.active.Load().route.Versions()
-	switch fault := a.active.Load().fault(); {
+// whyFilesAreInactive returns "" if configuration, script and data are active as they are in the files.
+func (r *reloader) whyFilesAreInactive(script *rollout.Status) string {
+	configuration, _ := r.lookAtConfiguration(new(watch.Contents))
+	versions := r.script()
+	switch fault := r.active.Load().fault(); {
 	case configuration.Changed || versions != nil && versions.Edited():
 		return "the files have changed since the sidecar read them; run `outrider reload`, and then the tests again"
 	case fault != nil:
 		return fmt.Sprintf("the files are not active: %v", fault)
-	case a.configWaits || script.Waiting != nil:
+	case r.configWaits || script.Waiting != nil:
 		return "the files wait for this sidecar's turn (script.stagger); run `outrider reload`, and then the tests again"
 	}
 	return ""
