@@ -14,6 +14,9 @@ import (
 	"outrider/scripting/cases"
 )
 
+// patience is the deadline of a script, which must also hold on a busy machine.
+const patience = 10 * time.Second
+
 // clusters returns the clusters for which the examples and their tests are written.
 func clusters() []cases.Cluster {
 	return []cases.Cluster{
@@ -47,7 +50,7 @@ func TestEveryExamplePassesItsTests(t *testing.T) {
 			if len(tests) == 0 {
 				t.Fatalf("it has no tests: write %s.test.yaml", strings.TrimSuffix(script, filepath.Ext(script)))
 			}
-			report, err := cases.Run(t.Context(), tests, cases.Subject{Source: b.Source, Clusters: clusters(), Listeners: []string{"main", "outbound"}, Options: scripting.Options{Tokens: []string{"user"}}})
+			report, err := cases.Run(t.Context(), tests, cases.Subject{Source: b.Source, Clusters: clusters(), Listeners: []string{"main", "outbound"}, Options: scripting.Options{Tokens: []string{"user"}, Timeout: patience}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -68,7 +71,7 @@ func expectNoWarning(t *testing.T, source scripting.Source) {
 	t.Helper()
 	log, logged := test.NewNullLogger()
 	script, err := scripting.Load(source, scripting.Options{
-		Log: log, Clusters: cases.NewSimulatedClusters(clusters()), Tokens: []string{"user"}, Timeout: 10 * time.Second,
+		Log: log, Clusters: cases.NewSimulatedClusters(clusters()), Tokens: []string{"user"}, Timeout: patience,
 		ListedEnv: []string{"ONE_KEY", "TWO_KEY", "LINK_SECRET", "GITHUB_WEBHOOK_SECRET", "STRIPE_WEBHOOK_SECRET"},
 	})
 	if err != nil {
