@@ -26,6 +26,7 @@ func tasks() []task {
 	return []task{
 		{fanOut, 150, (*site).fanOut},
 		{fanOut, 300, (*site).fanOut},
+		{fanOut, 600, (*site).fanOut},
 		{browse, 150, (*site).browse},
 		{browse, 300, (*site).browse},
 		{browse, 335, (*site).browse},
