@@ -7,20 +7,26 @@ import (
 	"net"
 	"net/http"
 	"testing"
+
+	"outrider/integration/tools/program"
 )
 
 func TestLocalhostIsReachedOverIPv6(t *testing.T) {
 	t.Parallel()
-	ln, err := net.Listen("tcp6", "[::1]:0")
+	four, release, err := program.Reserve() // or another test's server could answer at that port of 127.0.0.1
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer release()
+	ln, err := net.Listen("tcp6", fmt.Sprintf("[::1]:%d", four.Port()))
 	if err != nil {
 		t.Fatal(err)
 	}
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("six")) })}
 	go func() { _ = server.Serve(ln) }()
 	t.Cleanup(func() { _ = server.Close() })
-	_, port, _ := net.SplitHostPort(ln.Addr().String())
 	for _, check := range []string{"tcp", "off"} {
-		s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: [\"localhost:%s\"]\n    check: { type: %s }\n", port, check))
+		s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: [\"localhost:%d\"]\n    check: { type: %s }\n", four.Port(), check))
 		s.awaitReady()
 		if a := s.get("/"); a.body != "six" {
 			t.Errorf("with check %s: %+v", check, a)
