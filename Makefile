@@ -3,7 +3,7 @@
 GOLANGCI_LINT = go run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 ACTIONLINT    = go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GOVULNCHECK   = go run golang.org/x/vuln/cmd/govulncheck@v1.10.0
-LAST_RELEASE  = b1b5b6d5
+LAST_RELEASE  = 782866ce
 COMPOSE_GO    = github.com/docker/compose/v5
 PACKAGES      = ./...
 FUZZTIME     ?= 60s
