@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"errors"
+	"syscall"
 	"time"
 
 	"outrider/sidecar/http2"
@@ -51,6 +52,12 @@ func (r *Request) onlyReads() bool { return r.req.IsGet || r.req.IsHead }
 // no response is expected. A stream leaves this to its session.
 func (u *upstream) givenUp() bool {
 	return u.stream == nil && !u.completed && (!u.responded || u.conn.Delivery() != stream.Delivered)
+}
+
+// wasRead reports whether the backend had read what was sent before the attempt ended with err. A server that closes
+// a connection with unread input resets it, and one that has closed it before acknowledges nothing.
+func (u *upstream) wasRead(err error) bool {
+	return !refusedStream(err) && !errors.Is(err, syscall.ECONNRESET) && !errors.Is(err, syscall.EPIPE) && u.conn.Unacknowledged() == 0
 }
 
 // checkDelivery asks the kernel whether the request has arrived. If it seems to be lost, the
