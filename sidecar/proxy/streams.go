@@ -9,7 +9,7 @@ import (
 func (s *Server) Ordinary() int { return int(s.active.Load() - s.streams.Load()) }
 
 // isEventStream reports whether the response is an event stream, which may never end.
-func (x *exchange) isEventStream() bool {
+func (x *forwarding) isEventStream() bool {
 	contentType, _ := x.responseField("content-type")
 	return bytes.HasPrefix(bytes.ToLower(contentType), []byte("text/event-stream"))
 }

@@ -86,7 +86,7 @@ func (c *http1Client) writeHead(x *exchange) {
 	}
 	if x.upload.chunked {
 		header.Set("Transfer-Encoding", "chunked")
-	} else if x.method != http.MethodGet {
+	} else if x.method != http.MethodGet && x.method != http.MethodHead {
 		header.Set("Content-Length", fmt.Sprint(len(x.upload.body)))
 	}
 	fmt.Fprintf(c.writer, "%s %s HTTP/%s\r\nHost: %s\r\n", x.method, x.path()+x.query(), version, x.spell(c.tls.ServerName))
@@ -96,9 +96,10 @@ func (c *http1Client) writeHead(x *exchange) {
 
 // read receives the final response, and reports whether it leaves the connection open.
 func (c *http1Client) read(x *exchange) bool {
-	r, err := http.ReadResponse(c.reader, nil)
+	sent := &http.Request{Method: x.method}
+	r, err := http.ReadResponse(c.reader, sent)
 	for err == nil && r.StatusCode == http.StatusContinue {
-		r, err = http.ReadResponse(c.reader, nil)
+		r, err = http.ReadResponse(c.reader, sent)
 	}
 	x.receiveResponse(r, err)
 	return x.response.err == nil && !r.Close

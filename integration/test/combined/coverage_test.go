@@ -58,6 +58,7 @@ var exchangeEvents = map[string]func(*exchange) bool{
 	"a request with a secret was traced": func(x *exchange) bool {
 		return x.setup.hasSecret && x.setup.samplingRate == "1" && x.backendPath != x.path() && x.response.cluster() != ""
 	},
+	"a backend answered a HEAD":      func(x *exchange) bool { return x.method == http.MethodHead && x.response.cluster() != "" },
 	"the app served a repeated pass": func(x *exchange) bool { return x.isRepeatedPass() && x.response.cluster() == "app" },
 	"a loop was ended":               func(x *exchange) bool { return x.response.status == http.StatusLoopDetected },
 	"a rate limit was reached":       func(x *exchange) bool { return x.response.status == http.StatusTooManyRequests },

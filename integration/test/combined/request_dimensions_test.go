@@ -194,4 +194,8 @@ var requestDimensions = []dimension[request]{
 		{"none", 1, nil},
 		{"bare 304", 1, (*request).revalidate},
 	}},
+	{"HEAD", []choice[request]{
+		{"none", 1, nil},
+		{"in place of GET", 1, (*request).askForHead},
+	}},
 }
