@@ -159,6 +159,9 @@ func TestCompressionKeepsConditionsAndRangesRight(t *testing.T) {
 		}
 		f.want(f.open("PUT", "/", "If-Match", tag), 200, "")
 		f.want(f.open("PUT", "/", "If-Match", strings.Replace(tag, "1", "0", 1)), 412, "")
+		stripped := strings.Replace(tag, "-gzip", "", 1) // as by the sync client of Nextcloud
+		f.want(f.open("PUT", "/", "If-Match", stripped), 200, "")
+		f.want(f.open("PUT", "/", "If-Match", strings.Replace(stripped, "1", "0", 1)), 412, "")
 	})
 }
 
