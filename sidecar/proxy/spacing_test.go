@@ -60,6 +60,19 @@ func TestARequestThatCrashesTheAppIsSpacedOutUntilTheWaitEnds(t *testing.T) {
 	})
 }
 
+func TestAPageThatKillsItsPHPWorkerIsSpacedOut(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		fpm := newUpstream(t, func(c *far) {
+			readPHP(c)
+			c.reset()
+		})
+		a := newSidecar(t, to(fpm), withPHP(t), holds(10*time.Second)).ask(t, getRoot)
+		if n := fpm.accepted(); a.StatusCode != http.StatusBadGateway || n != 5 {
+			t.Errorf("got %s after %d attempts", a.Status, n)
+		}
+	})
+}
+
 func TestRetriesToOtherBackendsAreNotSpacedOut(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		a, b, c := newCrashing(t, (*far).close), newCrashing(t, (*far).close), newCrashing(t, (*far).close)
