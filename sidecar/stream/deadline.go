@@ -70,7 +70,7 @@ func (l *Loop) sweep(now int64) int64 {
 // sweep wakes the waits of one connection whose deadline has passed, and returns its earliest
 // deadline. That includes one that has passed, since a wait that is only beginning misses the wake-up.
 func (c *Conn) sweep(now int64) int64 {
-	next := min(c.watch.sweep(c, now), c.sweepPeer(now))
+	next := min(c.watch.sweep(c, now), c.sweepKeepAlive(now), c.sweepPeer(now))
 	if by := c.readBy.Load(); by != 0 {
 		if next = min(next, by); now >= by {
 			c.transport.wakeRead()

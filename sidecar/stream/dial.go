@@ -42,7 +42,8 @@ type Dialing struct {
 }
 
 // Dial begins to connect to a target. Within limit there is a result, including the TLS
-// handshake if there is one.
+// handshake if there is one. A connection to another host gets KeepAlive once it has been open for
+// two to four seconds without being parked.
 func (l *Loop) Dial(to Target, limit time.Duration) *Dialing {
 	d := &Dialing{loop: l, to: to}
 	if l.poller == nil || to.TLS != nil || to.Connect != nil {
@@ -108,7 +109,7 @@ func (d *Dialing) connectNet(ctx context.Context) (net.Conn, error) {
 	if d.to.Connect != nil {
 		return d.to.Connect(ctx)
 	}
-	dialer := net.Dialer{KeepAlive: -1} // no keep-alive probes: idle upstream connections are closed after seconds
+	dialer := net.Dialer{KeepAlive: -1} // see keepAliveIfRemote
 	to := d.to.Addr.Net()
 	if d.loop.dial != nil {
 		return d.loop.dial(ctx, to.Network(), to.String())
@@ -131,9 +132,18 @@ func (d *Dialing) connectNet(ctx context.Context) (net.Conn, error) {
 // patience, and ErrHalfClosed or ErrLost when client, which may be nil, has ended. It may read ahead
 // from client.
 func (d *Dialing) Wait(patience time.Duration, client *Conn) (*Conn, error) {
+	wait := d.waitPolled
 	if d.done != nil {
-		return d.waitNet(patience, client)
+		wait = d.waitNet
 	}
+	c, err := wait(patience, client)
+	if err == nil {
+		c.keepAliveIfRemote()
+	}
+	return c, err
+}
+
+func (d *Dialing) waitPolled(patience time.Duration, client *Conn) (*Conn, error) {
 	if d.err != nil {
 		return nil, d.err
 	}

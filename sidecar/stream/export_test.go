@@ -10,3 +10,9 @@ func (c *Conn) InputEnded() bool { return c.readErr != nil }
 
 // SetVanishedAfter sets the silence after which a peer counts as vanished. Call it before Run.
 func (l *Loop) SetVanishedAfter(d time.Duration) { l.vanishedAfter = d }
+
+// PlanKeepAlive treats the connection like one that was dialed to another host.
+func (c *Conn) PlanKeepAlive() { c.planKeepAlive() }
+
+// WithSocket calls f with the connection's descriptor, on Linux.
+func (c *Conn) WithSocket(f func(fd int)) { c.askKernel(f) }
