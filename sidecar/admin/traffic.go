@@ -102,6 +102,7 @@ type TappedRequest struct {
 	Reason    string      `json:"reason,omitempty"`        // explains the status
 
 	FailedDespiteStatus bool `json:"failed_despite_status,omitempty"` // by a gRPC server error, or a response that the backend truncated
+	Excused             bool `json:"excused,omitempty"`               // a gRPC call that was refused or cancelled, and does not count as failed
 	TCP                 bool `json:"tcp,omitempty"`                   // a connection of a TCP listener, whose name is the path; it has no status
 }
 
@@ -132,6 +133,9 @@ func (f *Filter) Matches(t *TappedRequest) bool {
 func (t *TappedRequest) hasStatus(want string) bool {
 	if t.TCP {
 		return want == "failed" && t.End != "done"
+	}
+	if want == "failed" && t.Excused {
+		return false
 	}
 	return isStatus(want, t.Status) || want == "failed" && t.FailedDespiteStatus
 }

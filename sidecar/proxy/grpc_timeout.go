@@ -5,6 +5,11 @@ import (
 	"time"
 )
 
+// announcedTimeout returns the time that a gRPC client gives its call; false if the call has no deadline.
+func (r *Request) announcedTimeout() (time.Duration, bool) {
+	return parseGRPCTimeout(string(r.otherField("grpc-timeout")))
+}
+
 // parseGRPCTimeout parses the value of a grpc-timeout field: up to 8 digits and a unit
 // (https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md).
 func parseGRPCTimeout(s string) (time.Duration, bool) {

@@ -115,7 +115,7 @@ func (l *AccessLog) ShouldLog(r *summary.Request) bool {
 // gRPC status that means the same, or was not completed, which includes responses that the sidecar
 // sent in place of a backend.
 func failed(r *summary.Request) bool {
-	return r.Status >= 500 || r.By != summary.Completed || summary.IsGRPCServerError(r.GRPC)
+	return r.Status >= 500 || r.By != summary.Completed || r.FailedDespiteStatus()
 }
 
 // Write logs a finished request. It does not block.

@@ -27,7 +27,7 @@ type errorList struct {
 func (e *Errors) Add(s *summary.Request) {
 	list := &e.failed
 	if !failed(s) {
-		if s.Status < http.StatusBadRequest {
+		if s.Status < http.StatusBadRequest && !s.Excused {
 			return
 		}
 		list = &e.refused

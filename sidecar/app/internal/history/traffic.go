@@ -28,6 +28,6 @@ func (f *requestRecord) tapped() admin.TappedRequest {
 		Cluster: f.Cluster, Backend: f.Backend.Name, Status: f.Status, GRPC: json.Number(f.GRPC), End: f.End(),
 		Rule: f.Rule, Outcome: f.Outcome, Version: f.Version, Took: Millis(f.Total), Attempts: f.Attempts,
 		Override: f.Override, Route: Millis(f.Route), Connect: Millis(f.Connect), FirstByte: Millis(f.FirstByte),
-		Reason: reasonFor(&f.Request), FailedDespiteStatus: f.FailedDespiteStatus(), TCP: f.TCP,
+		Reason: reasonFor(&f.Request), FailedDespiteStatus: f.FailedDespiteStatus(), Excused: f.Excused, TCP: f.TCP,
 	}
 }

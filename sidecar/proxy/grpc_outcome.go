@@ -1,0 +1,88 @@
+package proxy
+
+import (
+	"net/http"
+	"strconv"
+	"time"
+
+	"outrider/sidecar/http1"
+	"outrider/sidecar/summary"
+)
+
+// A cancellation says what it means that a client has ended its gRPC call.
+type cancellation uint8
+
+const (
+	// withdrawn is no failure: a client cancels to end a subscription, or the slower one of two hedged calls.
+	withdrawn cancellation = iota
+	// expired is the end of a call near its deadline, which the client reaches just before the sidecar does.
+	expired
+	// unserved is the end of a call after Limits.HalfClose, in which its backend has responded to no other.
+	unserved
+)
+
+// judgeCancellation returns what it means that the client has just ended its call before the response.
+// Health, the backend's counters and the summary all go by it.
+func (x *forwarding) judgeCancellation() cancellation {
+	switch {
+	case x.nearsClientsDeadline():
+		return expired
+	case x.callAge() >= x.settings.Limits.HalfClose && !x.backendServesOthers():
+		return unserved
+	}
+	return withdrawn
+}
+
+// nearsClientsDeadline reports whether a call is in the last quarter of the time that its client has announced.
+// Clients round that time up, and it starts later here than for them.
+func (x *routed) nearsClientsDeadline() bool {
+	announced, ok := x.announcedTimeout()
+	return ok && announced == x.timeout && x.server.clock() >= x.deadline()-announced/4
+}
+
+// callAge returns the time since a call has arrived.
+func (r *Request) callAge() time.Duration { return r.server.clock() - r.started }
+
+// noteCancellation adds the status of a gRPC call to the summary, if f says that its client has ended it.
+func (x *exchange) noteCancellation(f *Fault) {
+	s := &x.summary
+	if !x.isGRPC() || f.endedBy() != summary.ByClient {
+		return
+	}
+	how := withdrawn
+	if !x.responseStarted {
+		how = x.judgeCancellation()
+	}
+	switch {
+	case s.GRPC != "": // the client has left while its status was sent
+	case how == expired:
+		s.GRPC = strconv.Itoa(grpcDeadlineExceeded)
+	default:
+		s.GRPC = strconv.Itoa(grpcCancelled)
+	}
+	s.Excused = s.Excused || how == withdrawn && s.Status < http.StatusInternalServerError && !summary.IsGRPCServerError(s.GRPC)
+}
+
+// noteOwnStatus adds a gRPC status of the sidecar's own to the summary. It stands for httpStatus, and so is no failure
+// if that would be none.
+func (x *exchange) noteOwnStatus(status string, httpStatus int) {
+	x.summary.GRPC = status
+	x.summary.Excused = httpStatus != http.StatusOK && httpStatus < http.StatusInternalServerError
+}
+
+// noteGRPCStatus adds the backend's status of a gRPC call to the summary. fields are those of the response's
+// trailer section, or of its head if nothing follows it, and buf has their text. A server error
+// counts for the backend as a response with status 500 does.
+func (x *exchange) noteGRPCStatus(fields []http1.Field, buf []byte) {
+	if len(fields) == 0 || !x.isGRPC() {
+		return
+	}
+	for _, f := range fields {
+		if http1.EqualFold(f.Name.Of(buf), "grpc-status") {
+			x.summary.GRPC = grpcCode(string(f.Value.Of(buf)))
+		}
+	}
+	if b := x.up.backend; b != nil && x.resp.Status < http.StatusInternalServerError && summary.IsGRPCServerError(x.summary.GRPC) {
+		b.Counters().ServerErrors.Add(1)
+	}
+}
