@@ -35,6 +35,12 @@ func zoneOf(a []byte) (from, to int) {
 	return from, to
 }
 
+// withoutSlashes returns a copy of an authority with a hyphen for each encoded slash.
+func withoutSlashes(a []byte) []byte {
+	hyphen := []byte("-")
+	return bytes.ReplaceAll(bytes.ReplaceAll(a, []byte("%2F"), hyphen), []byte("%2f"), hyphen)
+}
+
 // validPort accepts an empty string, or a colon with an optional number.
 func validPort(p []byte) bool {
 	if len(p) == 0 {
