@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"errors"
 	"net/http"
 	"strconv"
 	"time"
@@ -74,7 +75,7 @@ func (x *exchange) noteOwnStatus(status string, httpStatus int) {
 // trailer section, or of its head if nothing follows it, and buf has their text. A server error
 // counts for the backend as a response with status 500 does.
 func (x *exchange) noteGRPCStatus(fields []http1.Field, buf []byte) {
-	if len(fields) == 0 || !x.isGRPC() {
+	if len(fields) == 0 || !x.isCall() {
 		return
 	}
 	for _, f := range fields {
@@ -86,3 +87,25 @@ func (x *exchange) noteGRPCStatus(fields []http1.Field, buf []byte) {
 		b.Counters().ServerErrors.Add(1)
 	}
 }
+
+// callEnd is the end of a gRPC call whose response has begun.
+type callEnd struct {
+	status     string // status is empty if the backend has sent none.
+	unfinished bool   // The client has left before the backend sent a status.
+}
+
+// callEnd returns the end of a call whose response err, which may be nil, has ended.
+func (x *exchange) callEnd(err error) callEnd {
+	fault, isFault := errors.AsType[*Fault](err)
+	switch {
+	case x.summary.GRPC != "" || !isFault:
+		return callEnd{status: x.summary.GRPC}
+	case fault.Status == 0:
+		return cancelledCall()
+	}
+	return callEnd{status: strconv.Itoa(fault.grpcStatus())}
+}
+
+func cancelledCall() callEnd { return callEnd{status: strconv.Itoa(grpcCancelled), unfinished: true} }
+
+func (e callEnd) name() string { return (&summary.Request{GRPC: e.status}).GRPCName() }

@@ -52,6 +52,8 @@ export function mirrorList() {
   };
 }
 
+const statusesOf = (difference) => [difference.grpc ?? difference.status, difference.mirrored_grpc ?? (difference.mirrored || 'none')];
+
 function mirror({ cluster }) {
   const told = el('p');
   const rows = el('tbody');
@@ -62,7 +64,7 @@ function mirror({ cluster }) {
       const parts = [[now.same, 'the same status'], [now.different, 'another status'], [now.failed, 'no response'], [now.dropped, 'not sent because the mirror is slow or memory is low'], [now.skipped, 'not sent because the body was too large or no other backend was available']];
       say(told, `Since the start: ${parts.filter(([n]) => n > 0).map(([n, what]) => `${count(n)} with ${what}`.replace('with not', 'not')).join(', ')}.`);
       table.hidden = now.differences.length === 0;
-      keyed(rows, now.differences, (one) => `${one.status} ${one.mirrored}`, (one) => row([one.status, one.mirrored || 'none']));
+      keyed(rows, now.differences, (one) => statusesOf(one).join(' '), (one) => row(statusesOf(one)));
     },
   };
 }
