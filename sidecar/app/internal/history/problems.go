@@ -114,6 +114,7 @@ func sumOf(seconds []telemetry.Second) (sum telemetry.Second) {
 	for i := range seconds {
 		s := &seconds[i]
 		sum.Requests, sum.Failed, sum.Unanswered = sum.Requests+s.Requests, sum.Failed+s.Failed, sum.Unanswered+s.Unanswered
+		sum.GRPC += s.GRPC
 		sum.Effects.Injected += s.Effects.Injected
 	}
 	return sum
