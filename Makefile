@@ -212,7 +212,7 @@ dashboard: ## the dashboard in a real browser, with screenshots; a separate modu
 	@integration/needs.sh chromium
 	cd integration/test/dashboard && $(TEST) ./...
 
-http2: ## the program against h2spec; a separate module
+http2: ## the program against h2spec and grpc-go's interoperability cases; a separate module
 	cd integration/test/http2 && $(TEST) ./...
 
 acme: ## automatic certificates against pebble, in a network namespace; as root; a separate module

@@ -26,7 +26,10 @@ import (
 
 var binary string // the real program
 
-func TestMain(m *testing.M) { os.Exit(program.Main(m, &binary)) }
+func TestMain(m *testing.M) {
+	catchFailuresOfCases()
+	os.Exit(program.Main(m, &binary))
+}
 
 // argued returns the cases that are expected to fail, each with the reason.
 func argued(secure bool) map[string]string {
