@@ -6,7 +6,9 @@ import (
 	"strconv"
 	"time"
 
+	"outrider/sidecar/cluster"
 	"outrider/sidecar/http1"
+	"outrider/sidecar/proxy/internal/dispatch"
 	"outrider/sidecar/summary"
 )
 
@@ -43,6 +45,26 @@ func (x *routed) nearsClientsDeadline() bool {
 
 // callAge returns the time since a call has arrived.
 func (r *Request) callAge() time.Duration { return r.server.clock() - r.started }
+
+// takeExpiry reports whether the response only says that the call's deadline has passed, and reports the call as
+// abandoned then. The sidecar of a frozen app may send that just before the client cancels, and it is no sign of life.
+func (x *forwarding) takeExpiry(b *cluster.Backend) bool {
+	if x.timeout == 0 || !x.isOnlyStatus(grpcDeadlineExceeded) || !x.nearsClientsDeadline() {
+		return false
+	}
+	x.up.hidesFailure = true
+	x.reportAbandoned(b, dispatch.RequestTimeout, nil)
+	return true
+}
+
+// isOnlyStatus reports whether the response consists of this gRPC status alone.
+func (x *forwarding) isOnlyStatus(code int) bool {
+	if x.resp.Body().Kind != http1.None || !x.isGRPC() {
+		return false
+	}
+	status, _ := x.responseField("grpc-status")
+	return string(status) == strconv.Itoa(code)
+}
 
 // noteCancellation adds the status of a gRPC call to the summary, if f says that its client has ended it.
 func (x *exchange) noteCancellation(f *Fault) {

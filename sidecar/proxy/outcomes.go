@@ -33,7 +33,7 @@ func (o *outcomes) add(failed bool) (failing bool) {
 // budget, and if it keeps its share as a suspect.
 func (x *forwarding) recordOutcome(f dispatch.Failure) {
 	if f.Reason != dispatch.ClientFailed {
-		failed := f.Reason != dispatch.NoFailure || x.resp.Status >= http.StatusInternalServerError || x.up.appFailed
+		failed := f.Reason != dispatch.NoFailure || x.resp.Status >= http.StatusInternalServerError || x.up.hidesFailure
 		x.up.backend.SetFailing(x.up.pool.outcomes.add(failed))
 		x.decision.Cluster.RecordAttempt(x.up.backend, failed)
 	}
