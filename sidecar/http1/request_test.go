@@ -440,6 +440,28 @@ func TestTheZoneOfAnAddressIsRemovedFromHost(t *testing.T) {
 	}
 }
 
+func TestEncodedSlashesInHostBecomeHyphensIfTheyAreAccepted(t *testing.T) {
+	for host, want := range map[string]string{
+		"services%2Forders": "services-orders", "%2ftmp%2Fa.sock:80": "-tmp-a.sock:80", "a%2F%2": "", "a%252F": "", "a:8%2F0": "", "a%2F@b": "", "a/b": "",
+	} {
+		buf := []byte("POST / HTTP/1.1\r\nHost: " + host + "\r\nA: %2F\r\n\r\n")
+		if _, err := new(http1.Request).Parse(buf, limits()); err == nil {
+			t.Errorf("%q is accepted by default", host)
+		}
+		r := http1.Request{AcceptEncodedSlash: true}
+		_, err := r.Parse(buf, limits())
+		if err != nil != (want == "") {
+			t.Errorf("%q: %v", host, err)
+		}
+		if err != nil {
+			continue
+		}
+		if got := string(r.AppendRepaired(nil, buf)); !r.EncodedSlash || !r.NeedsRepair || got != strings.Replace(string(buf), host, want, 1) {
+			t.Errorf("%q becomes %q, want %q", host, got, want)
+		}
+	}
+}
+
 func TestAProxyIsRecognisedInViaAndInOurOwnField(t *testing.T) {
 	for fields, want := range map[string]bool{
 		"Via: 1.1 me\r\n": true, "Via: 1.0 x, HTTP/2 \t me (b)\r\n": true, "Via: me\r\n": false, "Via: 1.1 me-2\r\n": false,

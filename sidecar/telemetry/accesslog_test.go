@@ -268,6 +268,9 @@ func TestAGRPCCallThatTheServerFailsIsAFailedRequest(t *testing.T) {
 			t.Errorf("grpc-status %q: logged is %v", status, got)
 		}
 	}
+	if l.ShouldLog(&summary.Request{Status: 200, GRPC: "12", Excused: true}) {
+		t.Error("a call that the script has answered with 404 is logged")
+	}
 }
 
 func TestStandardOutputIsNotOpenedAgain(t *testing.T) {

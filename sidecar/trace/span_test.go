@@ -183,9 +183,9 @@ func TestKeysAndTokensInAQueryAreHiddenBeforeItIsCut(t *testing.T) {
 	}
 }
 
-func TestACallThatALimitRefusesMarksNoSpan(t *testing.T) {
+func TestAnExcusedCallMarksNoSpan(t *testing.T) {
 	spans := record(t, func(tracer *Tracer) {
-		tracer.Begin("POST", "", "").End(&summary.Request{Status: 200, GRPC: "14", Effects: summary.Limited, Err: errors.New("rate limit")}, "", "")
+		tracer.Begin("POST", "", "").End(&summary.Request{Status: 200, GRPC: "14", Excused: true, Err: errors.New("rate limit")}, "", "")
 	})
 	if len(spans) != 1 || spans[0].Status.Code == codes.Error {
 		t.Errorf("got %+v", spans)
