@@ -106,7 +106,7 @@ func TestACancelledCallHasFailedOnlyIfItsServerSeemsToHang(t *testing.T) {
 func TestAScriptsStatusFailsACallOnlyIfItWouldFailARequest(t *testing.T) {
 	t.Parallel()
 	for code, want := range map[int]codes.Code{
-		400: codes.Internal, 404: codes.Unimplemented, 408: codes.Unavailable, 418: codes.Unknown, 429: codes.Unavailable, 500: codes.Internal, 503: codes.Unavailable,
+		400: codes.Internal, 404: codes.Unimplemented, 408: codes.DeadlineExceeded, 418: codes.Unknown, 429: codes.Unavailable, 500: codes.Internal, 503: codes.Unavailable,
 	} {
 		runInMemory(t, fmt.Sprint(code), func(t *testing.T) {
 			s := startScript(t, fmt.Sprintf("function route() { return { respond: { status: %d } } }", code), "clusters: { one: { backends: "+list(newBackend(t, "a"))+" } }\n"+withAdmin)
