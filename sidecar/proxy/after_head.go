@@ -10,7 +10,7 @@ import (
 
 // The response to a HEAD ends with its head, but many servers run the handler of a GET for it. The next request on
 // that connection, which may be another visitor's, waits until the handler ends, or gets the body that it writes.
-// Closing the connection after every HEAD would let a link checker use up the sidecar's ports.
+// Other HEADs keep their connection, so that a link checker does not open one for each.
 
 // mayKeepHandlerRunning reports whether the response is one to a HEAD whose handler may never end.
 func (x *forwarding) mayKeepHandlerRunning() bool {

@@ -1,7 +1,9 @@
 package proxy_test
 
 import (
+	"errors"
 	"net/http"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -47,6 +49,21 @@ func TestAHEADKeepsItsConnectionUnlessItsHandlerMayNeverEnd(t *testing.T) {
 				t.Errorf("the backend got %d connections, want %d", n, row.connections)
 			}
 		})
+	}
+}
+
+// After a close, the sidecar's port would stay in TIME_WAIT.
+func TestTheConnectionOfAHEADEndsWithAReset(t *testing.T) {
+	t.Parallel()
+	ended := make(chan error, 1)
+	sc := newSidecar(t, to(newUpstream(t, func(c *far) {
+		c.request()
+		c.write(otherStreamHead)
+		ended <- c.awaitClose()
+	})))
+	dialRaw(t, sc.addr).send(headRoot).head()
+	if err := <-ended; !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("the backend's connection has ended with %v", err)
 	}
 }
 
