@@ -49,6 +49,18 @@ func TestOnlyOnePOSTMeetsTheKeepAliveTimeoutAndItsErrorNamesTheKey(t *testing.T)
 	})
 }
 
+func TestAKeepAliveTimeoutThatThePoolSeesAsJustUnderASecondIsLearned(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		sc := newSidecar(t, to(newUpstream(t, once(func(*far) {}))))
+		for i := range 4 {
+			if a := sc.ask(t, postHello); i != 1 {
+				expectOK(t, a)
+			}
+			time.Sleep(950 * time.Millisecond)
+		}
+	})
+}
+
 func TestACrashIsNotTakenForTheKeepAliveTimeout(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		for _, row := range []struct{ idle, works time.Duration }{{200 * time.Millisecond, 0}, {2 * time.Second, 2 * time.Second}} {
