@@ -9,6 +9,7 @@ import (
 
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/netaddr"
+	"outrider/sidecar/proxy"
 )
 
 // crashing is a backend that ends the connection of each request without a response, until it is mended.
@@ -57,6 +58,16 @@ func TestARequestThatCrashesTheAppIsSpacedOutUntilTheWaitEnds(t *testing.T) {
 		sc := newSidecar(t, to(app.upstream), holds(20*time.Second))
 		expectFault(t, sc.ask(t, getRoot), http.StatusBadGateway, "http_response_incomplete")
 		app.expectAttempts(0, 0, 2, 6, 14, 20)
+	})
+}
+
+func TestASpacedRequestGetsALastAttemptBeforeItsOwnTimeout(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		app := newCrashing(t, (*far).close)
+		sc := newSidecar(t, to(app.upstream), holds(20*time.Second))
+		sc.reroute(decided{Decision: proxy.Decision{Cluster: sc.cluster, Timeout: 5 * time.Second}})
+		expectFault(t, sc.ask(t, getRoot), http.StatusBadGateway, "http_response_incomplete")
+		app.expectAttempts(0, 0, 2, 4)
 	})
 }
 

@@ -9,6 +9,7 @@ type spacing struct {
 	drops   int           // So many attempts have ended with Failure.Dropped.
 	pause   time.Duration // pause is the time from the last of them to due.
 	due     time.Time     // From this time on, the backends that were tried may be tried again.
+	lastTry time.Time     // No pause skips this time, which is shortly before the request's own deadline.
 	returns int           // So many waits have ended before due, because a backend was back.
 }
 
@@ -19,15 +20,22 @@ const (
 	maxReturns = 2
 )
 
-// noteDrop records a dropped attempt. The pause doubles if the attempt has waited for all of the last one.
-func (s *spacing) noteDrop() {
+// noteDrop records a dropped attempt. The pause doubles if the attempt has waited for all of the last one. timeLeft
+// is the rest of the request's own timeout.
+func (s *spacing) noteDrop(timeLeft time.Duration) {
 	if s.drops++; s.drops < 2 {
 		return
 	}
 	if s.left() == 0 {
 		s.pause = max(2*s.pause, firstDropPause)
 	}
-	s.due = time.Now().Add(s.pause)
+	now := time.Now()
+	if s.lastTry.IsZero() {
+		s.lastTry = now.Add(timeLeft - timeLeft/10)
+	}
+	if s.due = now.Add(s.pause); s.lastTry.After(now) && s.lastTry.Before(s.due) {
+		s.due = s.lastTry
+	}
 }
 
 // left returns the rest of the pause; 0 if there is none.
