@@ -17,13 +17,15 @@ func TestTheSweepTurnsKeepAliveOnInTheKernel(t *testing.T) {
 		t.Parallel()
 		c, _ := pair(t, l)
 		c.PlanKeepAlive()
-		poll.Until(t, "the first probe is due after a minute of silence", func() bool {
-			var on, idle int
+		poll.Until(t, "probes begin after a minute of silence, and span two minutes", func() bool {
+			var on, idle, interval, probes int
 			c.WithSocket(func(fd int) {
 				on, _ = unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_KEEPALIVE)
 				idle, _ = unix.GetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_KEEPIDLE)
+				interval, _ = unix.GetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_KEEPINTVL)
+				probes, _ = unix.GetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_KEEPCNT)
 			})
-			return on == 1 && idle == 60
+			return on == 1 && idle == 60 && (probes-1)*interval == 120
 		})
 	})
 }
