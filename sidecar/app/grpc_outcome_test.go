@@ -146,6 +146,27 @@ func TestQuietStreamsEndWithUnavailable(t *testing.T) {
 	}
 }
 
+func TestAMirrorOfStreamsWithDeadlinesIsEqualAndStaysUp(t *testing.T) {
+	t.Parallel()
+	for name, call := range map[string]grpcCall{"expired": {deadline: time.Second}, "cancelled": {deadline: time.Second, cancel: 300 * time.Millisecond}} {
+		runInMemory(t, name, func(t *testing.T) {
+			one, two := newGRPCServer(t, "one"), newGRPCServer(t, "two")
+			one.does(subscription(1))
+			two.does(subscription(1))
+			s := startScript(t, "function route() { return { cluster: 'one', mirror: 'two' } }", twoClusters([]*backend{one.backend}, []*backend{two.backend}, seldom)+withAdmin)
+			const calls = 20
+			conn := dialGRPC(t, s.addr)
+			for range calls {
+				call.on(conn)
+			}
+			time.Sleep(2 * time.Second)
+			if m := s.mirrorOf(); m.Same != calls || s.Status().Clusters[1].Backends[0].Failures != 0 {
+				t.Errorf("got %+v, and the mirror is %+v", m, s.Status().Clusters[1].Backends[0])
+			}
+		})
+	}
+}
+
 func TestAMirrorComparesGRPCStatuses(t *testing.T) {
 	t.Parallel()
 	ok, quiet := failsWith(codes.OK, 1), subscription(1)

@@ -40,7 +40,16 @@ func (x *forwarding) judgeCancellation() cancellation {
 // Clients round that time up, and it starts later here than for them.
 func (x *routed) nearsClientsDeadline() bool {
 	announced, ok := x.announcedTimeout()
-	return ok && announced == x.timeout && x.server.clock() >= x.deadline()-announced/4
+	return ok && x.callAge() >= announced-announced/4
+}
+
+// mayHaveExpired reports whether the deadline of a call may have passed. Only its backend knows that of a copy.
+func (x *forwarding) mayHaveExpired() bool {
+	if x.isCopy() {
+		_, hasDeadline := x.announcedTimeout()
+		return hasDeadline
+	}
+	return x.timedOut() && x.isGRPC()
 }
 
 // callAge returns the time since a call has arrived.

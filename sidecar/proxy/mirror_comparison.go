@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"errors"
+	"strconv"
 	"sync/atomic"
 
 	"outrider/sidecar/stream"
@@ -41,8 +42,17 @@ func (c *comparison) sideEnded() {
 
 // agrees reports whether two calls have ended alike. Of an unfinished one it is only known that it had not failed.
 func (e callEnd) agrees(other callEnd) bool {
-	if e.unfinished || other.unfinished {
+	switch {
+	case e.isCutShort() && other.isCutShort():
+		return true
+	case e.unfinished || other.unfinished:
 		return !summary.IsGRPCServerError(e.status) && !summary.IsGRPCServerError(other.status)
 	}
 	return e.status == other.status
+}
+
+// isCutShort reports whether a cancellation or the deadline has ended the call. At the deadline the two race, and a
+// copy runs on to its deadline after the call itself is cancelled.
+func (e callEnd) isCutShort() bool {
+	return e.status == strconv.Itoa(grpcCancelled) || e.status == strconv.Itoa(grpcDeadlineExceeded)
 }
