@@ -103,6 +103,42 @@ func TestACancelledCallHasFailedOnlyIfItsServerSeemsToHang(t *testing.T) {
 	}
 }
 
+func TestQuickCancellationsFailOnceTheServerHasLongAnsweredNothing(t *testing.T) {
+	t.Parallel()
+	for name, failed := range map[string]int{"frozen": 3, "answers others": 0} {
+		runInMemory(t, name, func(t *testing.T) {
+			server := newGRPCServer(t, "a")
+			server.does(func(stream grpc.ServerStream) error {
+				if method, _ := grpc.MethodFromServerStream(stream); strings.HasSuffix(method, "Other") {
+					return server.answer(stream)
+				}
+				return subscription(0)(stream)
+			})
+			s := start(t, "clusters: { one: { backends: "+list(server.backend)+" } }\n"+withAdmin)
+			conn := dialGRPC(t, s.addr)
+			for i := range 10 { // the eighth ends 5.6 s after the first
+				if failed == 0 && i%4 == 3 {
+					grpcCall{method: "Other"}.on(conn)
+				}
+				grpcCall{cancel: 800 * time.Millisecond}.on(conn)
+			}
+			s.expectFailed(failed)
+		})
+	}
+}
+
+func TestACallThatAnInjectedFaultHoldsUntilItsDeadlineHasFailed(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		s := startScript(t, "function route() { return { cluster: 'one', fault: { hang: true } } }",
+			"clusters: { one: { backends: "+list(newGRPCServer(t, "a").backend)+" } }\n"+withAdmin)
+		grpcCall{deadline: 500 * time.Millisecond}.on(dialGRPC(t, s.addr))
+		s.awaitIdle()
+		if l := s.Tap(0, &admin.Filter{Status: "failed"}).Requests; len(l) != 1 || l[0].GRPC != "4" {
+			t.Errorf("the failed requests are %+v", l)
+		}
+	})
+}
+
 func TestAScriptsStatusFailsACallOnlyIfItWouldFailARequest(t *testing.T) {
 	t.Parallel()
 	for code, want := range map[int]codes.Code{

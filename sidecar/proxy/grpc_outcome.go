@@ -20,7 +20,8 @@ const (
 	withdrawn cancellation = iota
 	// expired is the end of a call near its deadline, which the client reaches just before the sidecar does.
 	expired
-	// unserved is the end of a call after Limits.HalfClose, in which its backend has responded to no other.
+	// unserved is the end of a call after Limits.HalfClose, in which its backend has responded to no other. So is an
+	// earlier end at a backend that has long responded to none; see silence.
 	unserved
 )
 
@@ -31,6 +32,8 @@ func (x *forwarding) judgeCancellation() cancellation {
 	case x.nearsClientsDeadline():
 		return expired
 	case x.callAge() >= x.settings.Limits.HalfClose && !x.backendServesOthers():
+		return unserved
+	case x.up.pool != nil && x.up.pool.silence.isLong(x.up.backend, x.server.clock()):
 		return unserved
 	}
 	return withdrawn
@@ -84,6 +87,9 @@ func (x *exchange) noteCancellation(f *Fault) {
 	how := withdrawn
 	if !x.responseStarted {
 		how = x.judgeCancellation()
+		if x.up.pool != nil && !x.backendServesOthers() {
+			x.up.pool.silence.noteCancelled(x.up.backend, x.server.clock())
+		}
 	}
 	switch {
 	case s.GRPC != "": // the client has left while its status was sent
