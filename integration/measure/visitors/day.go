@@ -29,7 +29,7 @@ func tasks() []task {
 		{fanOut, 600, (*site).fanOut},
 		{browse, 150, (*site).browse},
 		{browse, 300, (*site).browse},
-		{browse, 335, (*site).browse},
+		{browse, 480, (*site).browse},
 		{"100 photos from an HTTP/2 backend: heads that arrive", 0, (*site).synchronize},
 	}
 }
