@@ -46,7 +46,7 @@ func (v *Versions) check(p proposal) (c checked, err error) {
 		options = v.trialOptions(p.config, r, p.trial)
 	}
 	options.RejectFailing = v.options.Check || active != nil
-	if c.version, err = newVersion(p.config, r, options); err != nil {
+	if c.version, err = v.load(p.config, r, options); err != nil {
 		return c, err
 	}
 	if active != nil {

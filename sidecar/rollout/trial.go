@@ -33,13 +33,17 @@ func (v *Versions) closeTrials(all ...*trial) {
 	}
 }
 
-// repeat decides on a copy of a request again, with only the inputs in the copy. It returns even if the call is stuck.
+// repeat decides on a copy of a request again, with only the inputs in the copy.
 func (t *trial) repeat(c requestCopy) scripting.Decision {
+	return t.decide(c, func(r scripting.Request) scripting.Decision { return t.script.Decide(r, scripting.CallOptions{}) })
+}
+
+// decide makes one call of the trial's script. It returns even if the call is stuck.
+func (t *trial) decide(c requestCopy, call func(scripting.Request) scripting.Decision) scripting.Decision {
 	if err := t.script.Prepare(); err != nil { // the limit does not cover the top-level code
 		return scripting.Decision{Outcome: scripting.Exception, Err: err}
 	}
-	decide := func(r scripting.Request) scripting.Decision { return t.script.Decide(r, scripting.CallOptions{}) }
-	if d, returned := decideAside(decide, t.limit, c, nil); returned {
+	if d, returned := decideAside(call, t.limit, c, nil); returned {
 		return d
 	}
 	return scripting.Decision{Outcome: scripting.Timeout, Err: errNoReturn}
