@@ -6,6 +6,7 @@ package doctor
 import (
 	"context"
 	"net"
+	"os"
 	"sync"
 	"time"
 
@@ -64,6 +65,7 @@ func (p Checkup) Run(ctx context.Context) []Finding {
 		// Without a network the other checks would only repeat this.
 		return append(p.mounts(), Finding{What: err.Error(), Remedy: noNetworkRemedy})
 	}
+	inPod := os.Getenv("KUBERNETES_SERVICE_HOST") != ""
 	checks := []func(context.Context) []Finding{
 		func(context.Context) []Finding { return p.mounts() },
 		func(context.Context) []Finding { return p.disk() },
@@ -72,7 +74,7 @@ func (p Checkup) Run(ctx context.Context) []Finding {
 		func(context.Context) []Finding { return p.calls() },
 		func(context.Context) []Finding { return p.takenPort() },
 		p.returningCalls,
-		func(ctx context.Context) []Finding { return p.openApp(ctx, hostaddr.All()) },
+		func(ctx context.Context) []Finding { return p.openApp(ctx, hostaddr.All(), inPod) },
 		func(ctx context.Context) []Finding { return p.backends(ctx, net.DefaultResolver) },
 		func(ctx context.Context) []Finding { return p.peers(ctx, net.DefaultResolver) },
 	}
