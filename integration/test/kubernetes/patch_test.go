@@ -73,7 +73,7 @@ func TestPatchAddsOnlyTheSidecarWithItsVolumesAndLabel(t *testing.T) {
 	}
 }
 
-// wantOnlySidecarAdded compares a Deployment with own, apart from the sidecar, its volumes and its label.
+// wantOnlySidecarAdded compares a Deployment with own, apart from the sidecar, its volumes, its label and its annotation.
 func wantOnlySidecarAdded(t *testing.T, got *appsv1.Deployment, own string) {
 	t.Helper()
 	got = got.DeepCopy()
@@ -84,6 +84,7 @@ func wantOnlySidecarAdded(t *testing.T, got *appsv1.Deployment, own string) {
 	pod.InitContainers = pod.InitContainers[1:]
 	pod.Volumes = slices.DeleteFunc(pod.Volumes, func(v corev1.Volume) bool { return strings.HasPrefix(v.Name, "outrider-") })
 	delete(got.Spec.Template.Labels, "outrider-mesh")
+	delete(got.Spec.Template.Annotations, safeToEvict)
 	wantYAML(t, got, own)
 }
 
