@@ -60,22 +60,57 @@ func TestBrokenScriptStopsOnlyNewPods(t *testing.T) {
 			n.awaitLog(pod, position)
 		}
 
-		n.kubectl("rollout", "restart", "deployment", "shop")
-		var added []string
-		n.await(func() error {
-			added = slices.DeleteFunc(n.pods(app("shop")), func(pod string) bool { return slices.Contains(running, pod) })
-			if len(added) == 0 {
-				return fmt.Errorf("no pod was added to %v", running)
-			}
-			return nil
-		})
-		n.awaitLog(added[0], position)
-		n.kubectl("wait", "pod", added[0], "--for=jsonpath={.status.initContainerStatuses[0].lastState.terminated.reason}=Error", "--timeout="+patience.String())
+		added := n.beginRollout("shop")
+		n.awaitLog(added, position)
+		n.kubectl("wait", "pod", added, "--for=jsonpath={.status.initContainerStatuses[0].lastState.terminated.reason}=Error", "--timeout="+patience.String())
 		n.awaitEachClient()
 
 		n.write("route.js", good)
 		n.applyNow()
 		n.awaitRollout("shop")
+	})
+}
+
+// beginRollout restarts a Deployment, and returns its first new pod.
+func (n *namespace) beginRollout(deployment string) string {
+	n.t.Helper()
+	running := n.pods(app(deployment))
+	n.kubectl("rollout", "restart", "deployment", deployment)
+	var added []string
+	n.await(func() error {
+		added = slices.DeleteFunc(n.pods(app(deployment)), func(pod string) bool { return slices.Contains(running, pod) })
+		if len(added) == 0 {
+			return fmt.Errorf("no pod was added to %v", running)
+		}
+		return nil
+	})
+	return added[0]
+}
+
+// The script of stock has no tests, and loads despite its typing error.
+func TestBrokenScriptThatLoadsStopsARollout(t *testing.T) {
+	n := deployServices(t)
+	n.awaitServices()
+	n.underLoad(func() {
+		good, running := n.read("stock/route.js"), n.pods(app("stock"))
+		n.write("stock/route.js", "function route(req) { return req.path.startWith('/admin') ? { respond: { status: 403 } } : 'app'; }\n")
+		n.applyNow()
+		for _, pod := range running {
+			n.awaitLog(pod, "every request fails")
+		}
+
+		added := n.beginRollout("stock")
+		// The kubelet ends a container that has failed its startup probe, and the next one must not be ready either.
+		n.kubectl("wait", "pod", added, "--for=jsonpath={.status.initContainerStatuses[0].restartCount}=1", "--timeout="+patience.String())
+		n.awaitLog(added, "not ready until the script is corrected")
+		n.awaitEachClient()
+		if pods := n.pods(app("stock")); len(pods) != len(running)+1 {
+			t.Errorf("the pods are %v, want %v and %s", pods, running, added)
+		}
+
+		n.write("stock/route.js", good)
+		n.applyNow()
+		n.awaitRollout("stock")
 	})
 }
 

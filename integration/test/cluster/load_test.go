@@ -15,10 +15,7 @@ type counts struct {
 // one of them fails.
 func (n *namespace) underLoad(change func()) {
 	n.t.Helper()
-	n.awaitUsable("orders", len(n.pods(app("orders"))))
-	n.create("load.yaml")
-	n.kubectl("wait", "pod/load", "--for=condition=Ready", "--timeout="+patience.String())
-	n.awaitEachClient()
+	n.startLoad()
 	change()
 	c := n.awaitEachClient()
 
@@ -30,6 +27,15 @@ func (n *namespace) underLoad(change func()) {
 	if c.Failed > 0 {
 		n.t.Errorf("the last failures:\n%s", n.kubectl("logs", "load", "--tail=60"))
 	}
+}
+
+// startLoad starts the clients, and waits until each has sent a request.
+func (n *namespace) startLoad() {
+	n.t.Helper()
+	n.awaitUsable("orders", len(n.pods(app("orders"))))
+	n.create("load.yaml")
+	n.kubectl("wait", "pod/load", "--for=condition=Ready", "--timeout="+patience.String())
+	n.awaitEachClient()
 }
 
 func (n *namespace) counts() (c counts) {

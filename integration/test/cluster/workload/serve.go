@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"os"
@@ -15,6 +16,9 @@ import (
 // work is the time that an order takes, so that some are in progress at any moment.
 const work = 20 * time.Millisecond
 
+// crashMark makes the app end at each start. The pod's shared memory outlasts its containers.
+const crashMark = "/dev/shm/crash"
+
 // service is all apps: a purchase goes to shop, which places an order with orders. That reserves
 // the item with stock, if there is one. Each response names the pod that took the order. The
 // messages are those of gRPC's interoperability tests.
@@ -27,6 +31,9 @@ type service struct {
 }
 
 func serve(ctx context.Context, ordersURL, stockURL string) error {
+	if _, err := os.Stat(crashMark); err == nil {
+		return errors.New("crashing again")
+	}
 	pod, err := os.Hostname()
 	if err != nil {
 		return err
@@ -41,11 +48,21 @@ func serve(ctx context.Context, ordersURL, stockURL string) error {
 
 	routes := http.NewServeMux()
 	routes.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {})
+	routes.HandleFunc("GET /crash", crash)
 	routes.HandleFunc("POST /purchase", s.purchase)
 	routes.HandleFunc("POST /order", s.order)
 	routes.HandleFunc("POST /reserve", func(w http.ResponseWriter, r *http.Request) { readBody(w, r) })
 	routes.Handle("POST /grpc.testing.TestService/", calls)
 	return listen(ctx, routes)
+}
+
+// crash ends the app at once, and for the rest of the pod's life.
+func crash(w http.ResponseWriter, _ *http.Request) {
+	if err := os.WriteFile(crashMark, nil, 0o600); err != nil {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
+	os.Exit(1)
 }
 
 func (s *service) purchase(w http.ResponseWriter, r *http.Request) {
