@@ -52,7 +52,7 @@ func (m *Mesh) restore(node memberlist.Node) {
 
 // noteConflict notes that a peer announces the address of another. The caller holds mu.
 func (m *Mesh) noteConflict(owner string, wrong Peer) {
-	m.peers.misplaced[wrong.ID] = true
+	m.peers.setMisplaced(wrong.ID, true)
 	m.conflicts.Do(func() {
 		m.log.WithFields(logrus.Fields{"address": wrong.Address, "owner": owner, "peer": wrong.ID}).Warn(
 			"gossip: a peer announces the address of another sidecar; correct its gossip.advertise")

@@ -95,6 +95,7 @@ func (d *delegate) NotifyPingComplete(node *memberlist.Node, _ time.Duration, pa
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.refuteFarewell(node, time.Now())
+	m.peers.setMisplaced(node.Name, false) // the address may have moved to it
 	m.replication.compareClaims(node.Name, claims)
 	m.discovery.compareMembers(node, members)
 }
@@ -140,6 +141,7 @@ func (m *Mesh) removePeer(id string) {
 	m.replication.replaceObserver(m.peers.remove(id))
 	m.discovery.noteGone(id)
 	m.replication.cancelRepairs(id)
+	signal(m.contested) // a member that it had replaced may have returned
 }
 
 func reasonOfError(err error) Reason {

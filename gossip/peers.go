@@ -25,7 +25,7 @@ type peers struct {
 	changes  *membershipLog
 
 	toPing    map[string]memberlist.Node // by ID: replaced, but perhaps alive
-	misplaced map[string]bool            // IDs of members at whose address another process answers
+	misplaced map[string]bool            // by ID: another process answers at the address of this member
 
 	unreported map[string]ServiceChange // by ID
 	changed    chan struct{}            // capacity 1: unreported has entries
@@ -155,6 +155,14 @@ func (p *peers) drop(id string) Observer {
 	return old.Observer
 }
 
+// setMisplaced notes whether another process answers at the address of a member.
+func (p *peers) setMisplaced(id string, misplaced bool) {
+	if m := p.nodes[id]; m != nil && p.misplaced[id] != misplaced {
+		p.misplaced[id] = misplaced
+		p.noteChange(ServiceChange{Peer: m.Peer})
+	}
+}
+
 func (p *peers) count() int { return len(p.nodes) }
 
 // digest returns a sum over the IDs of all members, including this sidecar.
@@ -189,13 +197,14 @@ func (p *peers) observer(o Observer) (Peer, bool) {
 	return Peer{}, false
 }
 
-func (p *peers) at(address netip.AddrPort) (Peer, bool) {
+// at returns a member with this address; a misplaced one only if there is no other.
+func (p *peers) at(address netip.AddrPort) (peer Peer, ok bool) {
 	for _, m := range p.nodes {
-		if m.Address == address {
-			return m.Peer, true
+		if m.Address == address && (!ok || p.misplaced[peer.ID]) {
+			peer, ok = m.Peer, true
 		}
 	}
-	return Peer{}, false
+	return peer, ok
 }
 
 // some returns at most n random members.

@@ -2,7 +2,6 @@ package peering
 
 import (
 	"net/netip"
-	"time"
 
 	"outrider/gossip"
 	"outrider/sidecar/app/internal/upstream"
@@ -21,7 +20,7 @@ func (p *Peers) reportSelf(info gossip.Info) {
 	if !address.IsValid() || address == before.Address && info.Service == before.Info.Service {
 		return
 	}
-	p.self = gossip.Peer{ID: p.mesh.ID(), Name: p.name, Address: address, Info: info, Started: time.Now()}
+	p.self = gossip.Peer{ID: p.mesh.ID(), Name: p.name, Address: address, Info: info}
 	if before.Address.IsValid() && before.Address != address {
 		before.Info.Service.Leaving = true
 		p.reportReplicas([]gossip.ServiceChange{{Peer: before, Gone: true}})
@@ -35,7 +34,7 @@ func (p *Peers) reportReplicas(changes []gossip.ServiceChange) {
 	for _, c := range changes {
 		s := c.Peer.Info.Service
 		news = append(news, upstream.Replica{
-			ID: c.Peer.ID, Name: c.Peer.Name, Service: s.Name, Addr: netip.AddrPortFrom(c.Peer.Address.Addr(), s.Port), Started: c.Peer.Started,
+			ID: c.Peer.ID, Name: c.Peer.Name, Service: s.Name, Addr: netip.AddrPortFrom(c.Peer.Address.Addr(), s.Port),
 			Release: c.Peer.Info.Release, Ready: s.Ready, Leaving: s.Leaving || !s.Serves, Lost: c.Gone, // a reload may have removed its app
 		})
 	}
