@@ -37,6 +37,22 @@ func (c Client) Status(ctx context.Context) (Status, error) {
 	return status, err
 }
 
+// RefusesToken reports whether the sidecar says that Token is not its admin token; false if it does not respond.
+func (c Client) RefusesToken(ctx context.Context) bool {
+	address, err := dialAddress(c.Address)
+	if err != nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	response, err := c.send(ctx, call{method: http.MethodGet, path: "/script"}, address) // it always needs the token, and changes nothing
+	if err != nil {
+		return false
+	}
+	defer response.Body.Close()
+	return response.StatusCode == http.StatusUnauthorized || response.StatusCode == http.StatusTooManyRequests
+}
+
 // Reload makes the sidecar load the configuration and the script again. The error contains the
 // reason if the sidecar refuses; the active configuration then stays in use.
 func (c Client) Reload(ctx context.Context) error {

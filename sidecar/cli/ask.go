@@ -27,7 +27,7 @@ func (s *source) registerWithAdmin(cmd *cobra.Command, used ...string) {
 // ask calls query with a client of the running sidecar, which it finds by --admin or by this
 // configuration. It works with an invalid configuration and without any.
 func (s *source) ask(ctx context.Context, query func(context.Context, *admin.Client) error) error {
-	to, err := s.target()
+	to, err := s.target(ctx)
 	if err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ func (t target) ask(ctx context.Context, query func(context.Context, *admin.Clie
 var errAdminOff = errors.New("cannot contact the sidecar: admin.listen is off")
 
 // target finds the running sidecar.
-func (s *source) target() (target, error) {
+func (s *source) target(ctx context.Context) (target, error) {
 	access := config.FindAdmin(s.given())
 	if s.admin != "" {
 		address, err := parseAdminAddress(s.admin)
@@ -81,11 +81,31 @@ func (s *source) target() (target, error) {
 		return target{}, errAdminOff
 	}
 	if access.TokenFile != "" {
-		token, err := configuredToken(access.TokenFile)
+		token, err := s.chooseToken(ctx, access)
 		return target{address: access.Listen, token: token}, err
 	}
 	token, err := publishedToken(access.Listen)
 	return target{address: access.Listen, token: token, noToken: err}, nil
+}
+
+// chooseToken returns the token in admin.token_file. If that file is not usable, or the sidecar refuses its token, it
+// returns the one that a sidecar on this machine has published for the same address, and tells the user.
+func (s *source) chooseToken(ctx context.Context, access config.AdminAccess) (string, error) {
+	configured, err := configuredToken(access.TokenFile)
+	if !isOnlyLocalListener(access.Listen) || err == nil && !(admin.Client{Address: access.Listen, Token: configured}).RefusesToken(ctx) {
+		return configured, err
+	}
+	published, unpublished := publishedToken(access.Listen)
+	if unpublished != nil {
+		return configured, err
+	}
+	if err == nil {
+		err = fmt.Errorf("admin.token_file: %s refuses the token in %s", access.Listen, access.TokenFile)
+	}
+	s.tokenNote.Do(func() {
+		fmt.Fprintf(s.cmd.ErrOrStderr(), "note: %v; trying the token that the sidecar has generated\n", err)
+	})
+	return published, nil
 }
 
 // parseAdminAddress accepts HOST:PORT, a port, or the URL that a browser uses.

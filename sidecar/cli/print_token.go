@@ -19,7 +19,8 @@ func tokenCommand() *cobra.Command {
 
   curl -H "Authorization: Bearer $(outrider token)" 127.0.0.1:6189/requests
 
-It is the content of admin.token_file, or the token that the sidecar has generated.`,
+It is the content of admin.token_file. If that is not set or does not work, it is the
+token that the sidecar has generated.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return from.ask(cmd.Context(), func(ctx context.Context, running *admin.Client) error {

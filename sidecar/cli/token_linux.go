@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"net"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -42,6 +43,13 @@ func processTokenFiles(port string) []string {
 		files = append(files, file)
 	}
 	return files
+}
+
+// isOnlyLocalListener reports whether an address is on this machine, and no other listener has its port. A token is
+// published for a port, so it could otherwise be that of another address.
+func isOnlyLocalListener(address string) bool {
+	_, port, err := net.SplitHostPort(address)
+	return err == nil && isLocal(address) && len(listeningSockets(port)) == 1
 }
 
 // listeningSockets returns the links of the sockets that listen on a port (proc_net(5)).
