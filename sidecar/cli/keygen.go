@@ -31,7 +31,8 @@ With --if-absent the key is written to FILE, with mode 0600. If FILE exists, it 
 checked and left as it is. Several processes that start at once end up with one key.
 To rotate the key without losing a peer, give every sidecar a file with the old key
 first and the new one below it, then with the new one first, then with the new one
-alone. If all sidecars read the same FILE, --rotate takes these three steps.`,
+alone. If all sidecars read the same FILE, --rotate takes these three steps.
+It writes into the existing file, so that a container that mounts FILE sees them.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch given := cmd.Flags().Changed; {

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"outrider/sidecar/config"
@@ -48,5 +49,25 @@ func TestSidecarsOneStepOfARotationApartAcceptEachOther(t *testing.T) {
 	}
 	if err := rotateKey(t.Context(), io.Discard, w.path+".missing", 0); err == nil {
 		t.Error("a file that does not exist was rotated")
+	}
+}
+
+func TestARotationCoversTheOldTextOfTheSameFile(t *testing.T) {
+	path, old := filepath.Join(t.TempDir(), "gossip.key"), newKey()
+	before := "# " + strings.Repeat("a long comment ", 10) + "\n" + old + "\n"
+	if err := os.WriteFile(path, []byte(before), keyMode); err != nil {
+		t.Fatal(err)
+	}
+	mounted := path + ".link" // like a mount, it stays with the file, not with its name
+	if err := os.Link(path, mounted); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	if err := rotateKey(t.Context(), &out, path, 0); err != nil || strings.Contains(out.String(), "note:") {
+		t.Fatalf("%v; printed %q", err, out.String())
+	}
+	after, err := os.ReadFile(mounted)
+	if keys := strings.Fields(string(after)); err != nil || len(after) != len(before) || len(keys) != 1 || keys[0] == old {
+		t.Errorf("the file holds %q: %v", after, err)
 	}
 }
