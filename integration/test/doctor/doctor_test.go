@@ -121,6 +121,19 @@ func TestAScriptThatIsMountedAloneIsFound(t *testing.T) {
 	}
 }
 
+func TestAKeyThatIsMountedAloneIsFound(t *testing.T) {
+	dir := folder(t, map[string]string{
+		"outrider.yaml": "gossip: { listen: \"127.0.0.1:6191\", secret_file: gossip.key }\nclusters: { one: { backends: [\"127.0.0.1:8000\"] } }\n",
+		"gossip.key":    strings.Repeat("A", 43) + "=\n",
+	})
+	command := exec.Command("unshare", "--mount", "sh", "-c", `mount --bind gossip.key gossip.key && exec "$0" doctor`, binary)
+	command.Dir = dir
+	text, _ := command.CombinedOutput()
+	if want := "gossip.secret_file: gossip.key is mounted as a single file"; !strings.Contains(string(text), want) {
+		t.Errorf("want %q in:\n%s", want, text)
+	}
+}
+
 // folder creates a temporary folder with these files.
 func folder(t *testing.T, files map[string]string) string {
 	t.Helper()
