@@ -46,14 +46,24 @@ func CheckScript(c *config.Config, log logrus.FieldLogger) error {
 		describeUnguarded(log, c)
 		describeMissingTests(log, &c.Script)
 	}
-	for _, warning := range newReviewer(c).warnings(status.Access, status.OnError, scriptFiles(c)) {
-		log.Warn(warning)
-	}
-	if status.Access.Guard == "" {
-		return nil
+	if err := logReview(log, c); err != nil || status.Access.Guard == "" {
+		return err
 	}
 	_, err = describeStranger(log, c)
 	return err
+}
+
+// logReview logs the mistakes that the script has only together with this configuration.
+func logReview(log logrus.FieldLogger, c *config.Config) error {
+	script, err := loadForReview(c)
+	if err != nil {
+		return err
+	}
+	defer script.Close()
+	for _, warning := range newReviewer(c).review(script, scriptFiles(c)) {
+		log.Warn(warning)
+	}
+	return nil
 }
 
 // describeFailures logs what happens to a request on which the script fails.

@@ -22,14 +22,7 @@ func ScriptWarnings(c *config.Config) []string {
 	if c.Script.File == "" {
 		return nil
 	}
-	subject, err := rollout.Subject(ScriptSettings(c))
-	if err != nil {
-		return nil
-	}
-	silent, o := logrus.New(), subject.Options
-	silent.SetOutput(io.Discard)
-	o.Log, o.Clusters, o.Workers, o.Patient, o.ExpectUnset = silent, cases.NewSimulatedClusters(subject.Clusters), 1, true, true
-	script, err := scripting.Load(subject.Source, o)
+	script, err := loadForReview(c)
 	if err != nil {
 		return nil
 	}
@@ -39,11 +32,28 @@ func ScriptWarnings(c *config.Config) []string {
 		if stray := straytest.Warning(c.Script.File, c.Script.Tests); stray != "" {
 			all = append(all, stray)
 		}
-		if afterVisit, err := describeStranger(silent, c); err == nil {
+		if afterVisit, err := describeStranger(silentLog(), c); err == nil {
 			return append(all, afterVisit...)
 		}
 	}
 	return append(all, script.Warnings()...)
+}
+
+// loadForReview loads the script of a configuration without a sidecar, and logs nothing. The caller closes it.
+func loadForReview(c *config.Config) (*scripting.Script, error) {
+	subject, err := rollout.Subject(ScriptSettings(c))
+	if err != nil {
+		return nil, err
+	}
+	o := subject.Options
+	o.Log, o.Clusters, o.Workers, o.Patient, o.ExpectUnset = silentLog(), cases.NewSimulatedClusters(subject.Clusters), 1, true, true
+	return scripting.Load(subject.Source, o)
+}
+
+func silentLog() *logrus.Logger {
+	log := logrus.New()
+	log.SetOutput(io.Discard)
+	return log
 }
 
 // A reviewer finds the mistakes that a script has only together with one configuration.
@@ -58,11 +68,11 @@ func newReviewer(c *config.Config) *reviewer {
 
 // review is rollout.Configuration.Review.
 func (r *reviewer) review(script *scripting.Script, files []string) []string {
-	return r.warnings(script.Access(), cmp.Or(script.OnError(), config.OnErrorFail), files)
-}
-
-func (r *reviewer) warnings(access scripting.Access, onError string, files []string) []string {
-	return slices.Concat(openFailures(access, onError, &r.config.Script), r.served.warnings(files), bypasses(r.config, access.ReadsPeer))
+	access, onError := script.Access(), cmp.Or(script.OnError(), config.OnErrorFail)
+	return slices.Concat(
+		openFailures(access, onError, &r.config.Script), r.served.warnings(files), bypasses(r.config, access.ReadsPeer),
+		script.MisspeltListeners(ListenerNames(r.config)),
+	)
 }
 
 const declareGuard = "if that keeps clients out, write script.guard: true, so that they cannot get in by making the script fail; otherwise write script.guard: false"
