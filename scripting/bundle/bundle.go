@@ -15,6 +15,7 @@ import (
 	"github.com/evanw/esbuild/pkg/api"
 
 	"outrider/scripting"
+	"outrider/scripting/spelling"
 )
 
 // Options configure a build.
@@ -52,7 +53,7 @@ func Build(entry string, o Options) (Bundle, error) {
 	code := o.Text
 	if code == nil {
 		if code, err = readFile(path); err != nil {
-			return b.bundle(), err
+			return b.bundle(), fmt.Errorf("%w%s", err, spelling.SuggestScript(path, exists))
 		}
 	}
 	text, err := scripting.CheckText(b.name, code)
@@ -108,6 +109,11 @@ func readFile(path string) ([]byte, error) {
 		return nil, fmt.Errorf("%s is %d bytes; the limit is %d", path, info.Size(), scripting.MaxSource)
 	}
 	return os.ReadFile(path)
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
 }
 
 // A build is the state of one call of Build.

@@ -2,7 +2,6 @@ package bundle
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -36,8 +35,7 @@ func (b *build) provideNodeModules(p api.PluginBuild) {
 func isProvided(name, from string) bool {
 	module, explicit := strings.CutPrefix(name, "node:")
 	return scripting.NodeExports(module) != nil && (explicit || !slices.ContainsFunc(withAncestors(from), func(dir string) bool {
-		_, err := os.Stat(filepath.Join(dir, "node_modules", module))
-		return err == nil
+		return exists(filepath.Join(dir, "node_modules", module))
 	}))
 }
 
