@@ -21,7 +21,7 @@ func check(t *testing.T, files ...string) string {
 	t.Helper()
 	command := exec.Command("tsc", append([]string{
 		"--noEmit", "--allowJs", "--checkJs", "--strict", "--noImplicitAny", "false",
-		"--target", "es2020", "--module", "commonjs", "--resolveJsonModule", "--lib", "es2020",
+		"--target", "esnext", "--module", "commonjs", "--resolveJsonModule", "--lib", "esnext",
 	}, files...)...)
 	command.Dir = folder
 	out, err := command.CombinedOutput()
