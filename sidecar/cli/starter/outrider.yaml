@@ -9,6 +9,9 @@ app: auto
 
 script: { file: scripts/route.js }
 
+# If the app restarts on each save, clusters: { app: { on_all_down: 10s } } makes requests wait for it.
+# Leave that out for replicas behind a balancer, which can use another replica after a quick 503.
+
 # Other services that the script can send requests to.
 #clusters:
 #  api:

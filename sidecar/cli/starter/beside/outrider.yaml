@@ -23,6 +23,9 @@ script: { file: scripts/route.js, tests: scripts/route.test.yaml{{ if not .Skips
 # The dashboard. Compose publishes this port on 127.0.0.1 of the host only.
 admin: { listen: ":{{ .Sidecar.Admin }}" }
 
+# If {{ .Service }} restarts on each save, clusters: { app: { on_all_down: 10s } } makes requests wait for it.
+# Leave that out for replicas behind a balancer, which can use another replica after a quick 503.
+
 # The services that {{ .Service }} calls: the ports of the apps, never those of their sidecars.
 #clusters:
 #  orders:

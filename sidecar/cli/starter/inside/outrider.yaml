@@ -31,6 +31,9 @@ script: { file: scripts/route.js, tests: scripts/route.test.yaml{{ if not .Skips
 admin: { listen: ":{{ .Sidecar.Admin }}" }
 {{- end }}
 
+# If {{ .Service }} restarts on each save, clusters: { app: { on_all_down: 10s } } makes requests wait for it.
+# Leave that out for replicas behind a balancer, which can use another replica after a quick 503.
+
 # The services that {{ .Service }} calls: the ports of the apps, never those of their sidecars.
 #clusters:
 #  orders:
