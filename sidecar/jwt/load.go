@@ -15,6 +15,7 @@ import (
 	"github.com/go-jose/go-jose/v4/json"
 
 	"outrider/sidecar/internal/charset"
+	"outrider/sidecar/internal/keyset"
 )
 
 // load reads the keys from their file or URL.
@@ -30,7 +31,7 @@ func (k *keySource) load(ctx context.Context) (set *keySet, err error) {
 		return nil, err
 	}
 	if set, err = parseKeys(charset.FileToUTF8(text)); err != nil {
-		return nil, fmt.Errorf("%s: %w", redacted(location), err)
+		return nil, fmt.Errorf("%s: %w", keyset.Redacted(location), err)
 	}
 	return set, nil
 }
@@ -49,11 +50,7 @@ func (o *Options) location() string {
 // discovers reports whether the location has the issuer's metadata instead of its keys.
 func (o *Options) discovers() bool {
 	address, _, _ := strings.Cut(o.location(), "?")
-	return isURL(address) && strings.HasSuffix(address, discoveryPath)
-}
-
-func isURL(location string) bool {
-	return strings.HasPrefix(location, "https://") || strings.HasPrefix(location, "http://")
+	return keyset.IsURL(address) && strings.HasSuffix(address, discoveryPath)
 }
 
 // discover returns the URL of the keys. The metadata must name exactly the expected issuer (section 4.3).
@@ -68,22 +65,22 @@ func (k *keySource) discover(ctx context.Context, location string) (string, erro
 	}
 	var problem string
 	switch err := json.Unmarshal(text, &metadata); {
-	case err != nil || !isURL(metadata.Keys):
+	case err != nil || !keyset.IsURL(metadata.Keys):
 		problem = "is not JSON with a URL in jwks_uri; set keys"
 	case strings.Contains(metadata.Issuer, "{tenantid}"):
 		problem = "is for many tenants; write the issuer with the id of one tenant"
 	case metadata.Issuer != k.options.Issuer:
 		problem = fmt.Sprintf("names the issuer %.200q, not %q; write issuer exactly as in the tokens", metadata.Issuer, k.options.Issuer)
 	case strings.HasPrefix(location, "https:") && !strings.HasPrefix(metadata.Keys, "https:"):
-		problem = fmt.Sprintf("names keys without https, %.200q; set keys", redacted(metadata.Keys))
+		problem = fmt.Sprintf("names keys without https, %.200q; set keys", keyset.Redacted(metadata.Keys))
 	default:
 		return metadata.Keys, nil
 	}
-	return "", fmt.Errorf("OpenID discovery: %s %s", redacted(location), problem)
+	return "", fmt.Errorf("OpenID discovery: %s %s", keyset.Redacted(location), problem)
 }
 
 func (k *keySource) read(ctx context.Context, location string) ([]byte, error) {
-	if !isURL(location) {
+	if !keyset.IsURL(location) {
 		file, err := os.Open(location)
 		if err != nil {
 			return nil, err
@@ -97,7 +94,7 @@ func (k *keySource) read(ctx context.Context, location string) ([]byte, error) {
 	}
 	response, err := k.client.Do(request)
 	if failed, ok := errors.AsType[*url.Error](err); ok {
-		failed.URL = redacted(failed.URL)
+		failed.URL = keyset.Redacted(failed.URL)
 	}
 	if _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); untrusted {
 		return nil, fmt.Errorf("%w; set ca to the file with the authority's certificate", err)
@@ -106,7 +103,7 @@ func (k *keySource) read(ctx context.Context, location string) ([]byte, error) {
 	}
 	defer func() { _ = response.Body.Close() }()
 	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s responded with %s", redacted(location), response.Status)
+		return nil, fmt.Errorf("%s responded with %s", keyset.Redacted(location), response.Status)
 	}
 	return readLimited(response.Body)
 }
@@ -117,18 +114,6 @@ func readLimited(from io.Reader) ([]byte, error) {
 		err = fmt.Errorf("the key set is larger than %d bytes", maxKeySet)
 	}
 	return text, err
-}
-
-// redacted returns a location without the password and the query of a URL, which may have an API key.
-func redacted(location string) string {
-	parsed, err := url.Parse(location)
-	if err != nil || !isURL(location) {
-		return location
-	}
-	if parsed.RawQuery != "" {
-		parsed.RawQuery = "xxxxx" // as for the password
-	}
-	return parsed.Redacted()
 }
 
 func newClient(roots *x509.CertPool) *http.Client {
