@@ -25,38 +25,33 @@ async function answerOf(response) {
   throw new Refused(response.status, body?.error ?? `${response.status} ${response.statusText}`);
 }
 
-export const get = async (path) => answerOf(await fetch(path, { cache: 'no-store' }));
+// The page's own address can have the password for a proxy in it, which fetch refuses. Its origin has none.
+const request = (path, options) => fetch(location.origin + path, { cache: 'no-store', ...options });
+
+export const get = async (path) => answerOf(await request(path));
 
 async function send(method, path, body, headers = {}) {
   const key = localStorage.getItem(slot);
   if (key) headers['Outrider-Key'] = key;
   headers['Content-Type'] = 'application/json';
-  return answerOf(await fetch(path, { method, headers, body: JSON.stringify(body) }));
+  return answerOf(await request(path, { method, headers, body: JSON.stringify(body) }));
 }
 
 export const post = (path, body, headers) => send('POST', path, body, headers);
 
 export const remove = (path) => send('DELETE', path);
 
-// refusal returns why the sidecar refuses an event stream, which EventSource does not tell; null if
-// it does not.
-export async function refusal(path) {
-  const end = new AbortController();
-  try {
-    const response = await fetch(path, { cache: 'no-store', signal: end.signal });
-    if (!response.ok) await answerOf(response);
-    return null;
-  } catch (refused) {
-    return refused;
-  } finally {
-    end.abort();
-  }
+// openStream returns the body of a response while it arrives.
+export async function openStream(path, signal) {
+  const response = await request(path, { signal });
+  if (!response.ok) await answerOf(response);
+  return response.body;
 }
 
 // lookAgain checks whether the browser is still signed in.
 export async function lookAgain() {
   try {
-    const { status } = await fetch('/tap', { method: 'HEAD' });
+    const { status } = await request('/tap', { method: 'HEAD' });
     if (status === 401) localStorage.removeItem(slot);
   } catch {
     // no connection: try again later

@@ -5,12 +5,15 @@ import { el, say } from './dom.js';
 
 const waiting = new Set();
 
+// afterSignIn has then called after each sign-in by a form.
+export const afterSignIn = (then) => waiting.add(then);
+
 // letIn creates a form for the token. After a successful sign-in, then is called for every form.
 export function letIn(why, then) {
   const token = el('input', { type: 'password', autocomplete: 'off', 'aria-label': 'admin token', placeholder: 'Or paste the admin token' });
   const refused = el('p', { class: 'bad', role: 'alert' });
   const form = el('form', null, token, el('button', null, 'Sign in'));
-  waiting.add(then);
+  afterSignIn(then);
   form.addEventListener('submit', async (event) => {
     event.preventDefault();
     try {

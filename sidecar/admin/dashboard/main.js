@@ -1,11 +1,12 @@
 // The dashboard: several views of the same stream of snapshots.
 
-import { enterByLink, refusal } from './api.js';
+import { enterByLink } from './api.js';
 import { el, mark, say } from './dom.js';
 import { plural, span } from './format.js';
 import { health } from './health.js';
 import { refreshFailures } from './lately.js';
-import { letIn } from './letin.js';
+import { afterSignIn, letIn } from './letin.js';
+import { liveData } from './live.js';
 import { overrideList } from './overrides.js';
 import { peers } from './peers.js';
 import { problemList } from './problems.js';
@@ -69,55 +70,20 @@ function tell(snapshot) {
   views[current]?.update(snapshot);
 }
 
-function live(how, words) {
-  mark($('live'), 'data-state', how);
-  say($('live').lastChild, words);
-}
-
-let stream = null;
-
-// listen receives snapshots while the page is visible. A hidden page holds no connection, because
-// browsers allow only six to one address.
-function listen() {
-  stream?.close();
-  stream = null;
-  if (document.hidden) return live('paused', 'paused');
-  const events = new EventSource('/events');
-  stream = events;
-  let fresh = true;
-  events.onopen = () => { fresh = true; };
-  events.onmessage = ({ data }) => {
-    take(JSON.parse(data), fresh);
-    fresh = false;
-    live('live', 'live');
-    $('refused').hidden = true;
-    tell(state.snapshot);
-    if (lacksFailures()) refreshFailures().then(() => tell(state.snapshot));
-    else if (state.snapshot.traffic.last % 2 === 0 || !state.failures) refreshFailures();
-  };
-  events.onerror = async () => {
-    live('lost', 'reconnecting');
-    if (events.readyState !== EventSource.CLOSED) return;
-    const refused = await refusal('/events');
-    if (refused?.status === 401) return lockedOut();
-    if (refused) live('lost', 'no data');
-    $('refused').hidden = !refused;
-    say($('refused'), refused && `This page is not receiving data: ${refused.message}. It retries every few seconds.`);
-    setTimeout(() => stream === events && listen(), 2000);
-  };
+function receive(snapshot, first) {
+  take(snapshot, first);
+  tell(state.snapshot);
+  if (lacksFailures()) refreshFailures().then(() => tell(state.snapshot));
+  else if (state.snapshot.traffic.last % 2 === 0 || !state.failures) refreshFailures();
 }
 
 // lockedOut asks for the token if even read requests need it.
 function lockedOut() {
-  stream = null;
-  live('lost', 'signed out');
   const form = letIn('This listener can be reached from other hosts, so you need to sign in.', () => location.reload());
   $('main').replaceChildren(form);
 }
 
-document.addEventListener('visibilitychange', listen);
-
-addEventListener('keydown', (event) => {
+function onKey(event) {
   if (event.ctrlKey || event.metaKey || event.altKey) return;
   if (event.key === 'Escape') return hideTip();
   if (event.target.matches('input, textarea, select') || document.querySelector('dialog[open]')) return;
@@ -130,15 +96,33 @@ addEventListener('keydown', (event) => {
       field.focus();
     }
   }
-});
+}
 
-const refused = await enterByLink();
-show();
-if (refused) $('main').before(el('p', { class: 'notice', role: 'alert' }, refused[0].toUpperCase() + refused.slice(1)));
-listen();
+async function start() {
+  const listen = liveData({ badge: $('live'), notice: $('refused'), onSnapshot: receive, onSignedOut: lockedOut });
+  const refused = await enterByLink();
+  show();
+  if (refused) $('main').before(el('p', { class: 'notice', role: 'alert' }, refused[0].toUpperCase() + refused.slice(1)));
+  listen();
+  document.addEventListener('visibilitychange', listen);
+  afterSignIn(listen); // the snapshots then have the lines that errors quote
+  addEventListener('keydown', onKey);
+  addEventListener('hashchange', () => {
+    // A view that opened before the sign-in has ended would keep asking for one.
+    if (location.hash.startsWith('#in=')) enterByLink().then(() => location.reload());
+    else show();
+  });
+}
 
-// A view that opened before the sign-in has ended would keep asking for one.
-addEventListener('hashchange', () => {
-  if (location.hash.startsWith('#in=')) enterByLink().then(() => location.reload());
-  else show();
-});
+// refusePrefix is for a page that a proxy serves below a path. Its requests, with the token, would go to the site at /.
+function refusePrefix() {
+  history.replaceState(null, '', location.pathname); // without the code of a link
+  $('views').remove();
+  $('live').remove();
+  $('main').replaceChildren(el('p', { class: 'notice bad', role: 'alert' },
+    `The dashboard cannot be served below the path prefix ${location.pathname}, because other pages of ${location.host} could then act as you. `,
+    'Give it a host name of its own in your reverse proxy.'));
+}
+
+if (location.pathname === '/') start();
+else refusePrefix();

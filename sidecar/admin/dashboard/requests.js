@@ -1,10 +1,11 @@
 // Requests: a live list of finished requests.
 
-import { isLetIn, lookAgain } from './api.js';
+import { isLetIn } from './api.js';
 import { el, keyed, mark, say } from './dom.js';
 import { explanation } from './explain.js';
 import { clock, count, endOf, millis, plural, statusOf } from './format.js';
 import { letIn } from './letin.js';
+import { follow } from './stream.js';
 
 const SHOWN = 200;
 
@@ -23,7 +24,7 @@ export function requests() {
   const detail = explanation();
   const node = el('section', { 'aria-label': 'Requests' }, closed, tools, list, detail.node);
 
-  let stream = null;
+  let close = () => {}; // ends the stream
   let kept = [];
   let missed = 0;
   let on = false;
@@ -34,11 +35,6 @@ export function requests() {
     say(told, [kept.length ? `${plural(kept.length, 'request', 'requests')}` : '', missed ? `${count(missed)} more not shown` : ''].filter(Boolean).join(', '));
   }
 
-  function close() {
-    stream?.close();
-    stream = null;
-  }
-
   function open() {
     close();
     closed.hidden = isLetIn();
@@ -47,11 +43,9 @@ export function requests() {
     kept = [];
     missed = 0;
     show();
-    stream = new EventSource(`/tap?${new URLSearchParams({ words: words.value, cluster: cluster.value, status: status.value })}`);
-    let fresh = true;
-    stream.onopen = () => { fresh = true; };
-    stream.onmessage = ({ data }) => {
-      const news = JSON.parse(data);
+    let fresh = true; // the list has nothing yet from this connection
+    const receive = (news, first) => {
+      fresh ||= first;
       say(none, news.off ? 'Nothing is recorded: script.record is 0.' : 'No recorded request matches. New ones appear here when they finish.');
       if (pause.getAttribute('aria-pressed') === 'true') return;
       kept = [...news.requests, ...(fresh ? [] : kept)].toSorted((a, b) => finished(b) - finished(a) || b.serial - a.serial).slice(0, SHOWN);
@@ -59,14 +53,8 @@ export function requests() {
       fresh = false;
       show();
     };
-    stream.onerror = () => {
-      if (stream?.readyState !== EventSource.CLOSED) return;
-      close();
-      setTimeout(async () => {
-        await lookAgain();
-        if (on && !stream) open();
-      }, 1000);
-    };
+    const filter = new URLSearchParams({ words: words.value, cluster: cluster.value, status: status.value });
+    close = follow(`/tap?${filter}`, receive, () => isLetIn() || open());
   }
 
   // choose selects a cluster, also before the first snapshot has named them.

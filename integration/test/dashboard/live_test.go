@@ -1,0 +1,155 @@
+package dashboard_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"sync/atomic"
+	"testing"
+
+	cdpage "github.com/chromedp/cdproto/page"
+	"github.com/chromedp/chromedp"
+
+	"outrider/integration/tools/poll"
+)
+
+// fakeTime stops the page's repeating timers. pass(n) then lets n seconds go by, sleep(n) does so as for a page
+// that the browser has suspended, and hide(yes) moves the page to the background or back. parts counts the
+// parts of streams that the page has read.
+const fakeTime = `{
+	const timers = new Map();
+	const now = Date.now();
+	let [id, passed] = [0, 0];
+	Date.now = () => now + passed * 1000;
+	window.setInterval = (f) => (timers.set(++id, f), id);
+	window.clearInterval = (id) => timers.delete(id);
+	window.sleep = (seconds) => { passed += seconds; };
+	window.pass = (seconds) => { for (let i = 0; i < seconds; i++) { passed++; for (const f of [...timers.values()]) f(); } };
+	window.hide = (yes) => {
+		Object.defineProperty(document, 'hidden', { value: yes, configurable: true });
+		document.dispatchEvent(new Event('visibilitychange'));
+	};
+	window.parts = 0;
+	const read = ReadableStreamDefaultReader.prototype.read;
+	ReadableStreamDefaultReader.prototype.read = function () { return read.call(this).finally(() => parts++); };
+}`
+
+// A tunnel leads to the admin listener. Of each stream of snapshots, it passes on only what the test lets through.
+type tunnel struct {
+	address string
+	allowed chan int // numbers of bytes; a negative one stands for the rest of an event
+	streams atomic.Int64
+}
+
+func newTunnel(t *testing.T, to string) *tunnel {
+	n := &tunnel{allowed: make(chan int)}
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: to})
+	proxy.ModifyResponse = func(r *http.Response) error {
+		if r.Request.URL.Path == "/events" {
+			n.streams.Add(1)
+			r.Body = &throttled{r.Body, r.Request.Context(), n.allowed}
+		}
+		return nil
+	}
+	server := httptest.NewServer(proxy)
+	t.Cleanup(server.Close)
+	n.address = server.Listener.Addr().String()
+	return n
+}
+
+type throttled struct {
+	io.ReadCloser
+	ctx     context.Context
+	allowed chan int
+}
+
+func (b *throttled) Read(p []byte) (n int, err error) {
+	select {
+	case n = <-b.allowed:
+	case <-b.ctx.Done():
+		return 0, b.ctx.Err()
+	}
+	if n > 0 {
+		return io.ReadFull(b.ReadCloser, p[:n])
+	}
+	for n = 0; err == nil && (n < 2 || string(p[n-2:n]) != "\n\n"); n++ { // an event of this sidecar fits into p
+		_, err = io.ReadFull(b.ReadCloser, p[n:n+1])
+	}
+	return n, err
+}
+
+const restOfEvent = -1
+
+// openThroughTunnel returns a page in fake time that has received one snapshot.
+func openThroughTunnel(t *testing.T) (*page, *tunnel) {
+	t.Helper()
+	_, one := newBackends(t, 1)
+	s := start(t, "shop", clusters(one, one), "")
+	n := newTunnel(t, s.admin)
+	p := open(t, "about:blank")
+	p.do(chromedp.ActionFunc(func(ctx context.Context) error {
+		_, err := cdpage.AddScriptToEvaluateOnNewDocument(fakeTime).Do(ctx)
+		return err
+	}), chromedp.Navigate("http://"+n.address))
+	n.allowed <- restOfEvent
+	p.awaitText("#live", "live")
+	return p, n
+}
+
+// wantAfter runs code, and compares what the page then says of its data.
+func (p *page) wantAfter(code, want string) {
+	p.t.Helper()
+	const state = `document.querySelector('#live').innerText + '; ' + (document.querySelector('#refused:not([hidden])')?.innerText ?? '')`
+	if got := eval[string](p, code+"; "+state); got != want {
+		p.t.Errorf("after %s, the page says %q, want %q", code, got, want)
+	}
+}
+
+func noDataFor(age string) string {
+	return "no data; This page is not receiving data. It keeps trying. Its figures are " + age + " old."
+}
+
+func TestAStalledStreamIsNotLiveAndIsReplaced(t *testing.T) {
+	t.Parallel()
+	p, n := openThroughTunnel(t)
+	p.wantAfter("pass(3)", "live; ")
+	p.wantAfter("pass(2)", noDataFor("5.0 s"))
+	p.shoot("stalled")
+	p.wantAfter("pass(7)", noDataFor("12 s"))
+
+	poll.Until(t, "the page opens another stream", func() bool { return n.streams.Load() == 2 })
+	poll.Until(t, "the page is live again", func() bool {
+		n.allowed <- restOfEvent // the first stream may not have ended yet
+		return eval[string](p, `document.querySelector('#live').innerText`) == "live"
+	})
+	p.wantAfter("pass(1)", "live; ")
+}
+
+func TestASlowStreamIsKept(t *testing.T) {
+	t.Parallel()
+	p, n := openThroughTunnel(t)
+	for i := range 5 {
+		before := eval[int](p, "parts")
+		n.allowed <- 10
+		p.await(fmt.Sprint("parts > ", before))
+		p.wantAfter("pass(8)", noDataFor([]string{"8.0 s", "16 s", "24 s", "32 s", "40 s"}[i]))
+	}
+	n.allowed <- restOfEvent
+	p.awaitText("#live", "live")
+	if streams := n.streams.Load(); streams != 1 {
+		t.Errorf("the page has opened %d streams", streams)
+	}
+}
+
+func TestAPageThatWasNotRunningRaisesNoAlarm(t *testing.T) {
+	t.Parallel()
+	p, _ := openThroughTunnel(t)
+	p.wantAfter("sleep(60); pass(1)", "live; ")
+	p.wantAfter("hide(true); pass(600)", "paused; ")
+	p.wantAfter("hide(false); pass(3)", "connecting; ")
+	p.wantAfter("pass(1)", noDataFor("11 min"))
+}
