@@ -208,8 +208,8 @@ attach: ## the output of init --compose, read by compose; a separate module
 	@integration/needs.sh compose
 	cd integration/test/attach && $(TEST) ./...
 
-dashboard: ## the dashboard in a real browser, with screenshots; a separate module
-	@integration/needs.sh chromium
+dashboard: ## the dashboard in a real browser, also behind nginx, with screenshots; a separate module
+	@integration/needs.sh chromium nginx
 	cd integration/test/dashboard && $(TEST) ./...
 
 http2: ## the program against h2spec and grpc-go's interoperability cases; a separate module

@@ -106,6 +106,9 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refused.write(w)
 		return
 	}
+	if a.isOpenRead(found) && !a.isSignedIn(r, found) && !a.tokens.accepts(r) {
+		w = anonymousWriter{w}
+	}
 	found.handle(w, r)
 }
 
@@ -115,23 +118,33 @@ func (a *api) authorize(r *http.Request) (route, *errorResponse) {
 	if refused := a.hosts.check(r); refused != nil {
 		return route{}, refused
 	}
-	if refused := checkOrigin(r); refused != nil {
+	found, unknown := a.routes.find(r)
+	// Behind a proxy that changes Host, the page has to load its scripts in order to say so.
+	if refused := checkOrigin(r); refused != nil && !found.static {
 		return route{}, refused
 	}
 	if r.ContentLength > maxBody {
 		return route{}, tooLarge()
 	}
-	found, refused := a.routes.find(r)
-	if refused != nil {
-		return route{}, refused
+	if unknown != nil {
+		return route{}, unknown
 	}
-	if found.public || a.openReads && !isWrite(found) && !found.needsToken {
-		return found, nil
-	}
-	if !found.tokenOnly && r.Header.Get("Authorization") == "" && a.sessions.allows(r, isWrite(found)) {
+	if found.public || a.isOpenRead(found) || a.isSignedIn(r, found) {
 		return found, nil
 	}
 	return found, a.tokens.check(r)
+}
+
+// isOpenRead reports whether a route shows the sidecar's state without asking for the token.
+func (a *api) isOpenRead(r route) bool {
+	return a.openReads && !isWrite(r) && !r.needsToken && !r.public
+}
+
+// isSignedIn reports whether r comes from a browser whose session allows the route. If r has a token, that decides
+// instead. Other credentials, such as the password for a reverse proxy, do not count.
+func (a *api) isSignedIn(r *http.Request, to route) bool {
+	_, hasToken := bearer(r)
+	return !to.tokenOnly && !hasToken && a.sessions.allows(r, isWrite(to))
 }
 
 func isWrite(r route) bool { return r.method != http.MethodGet }

@@ -168,6 +168,18 @@ func TestRequestBodyIsReadOnlyUpToTheLimit(t *testing.T) {
 	}
 }
 
+func TestOnlyTheDashboardsFilesAreServedToAnotherOrigin(t *testing.T) {
+	address, origin := serveAPI(t, &far{}), [][2]string{{"Origin", "http://ops.example"}}
+	if response, _ := (ask{path: "/dashboard/main.js", header: origin}).to(t, address); response.StatusCode != http.StatusOK {
+		t.Errorf("a script gets %s", response.Status)
+	}
+	for _, other := range []ask{{path: "/status"}, {path: "/dashboard/../status"}, {method: http.MethodPost, path: "/session"}, {method: http.MethodPost, path: "/"}} {
+		other.header = origin
+		response, body := other.to(t, address)
+		wantRefusal(t, response, body, http.StatusForbidden, "pass the Host header on")
+	}
+}
+
 func TestARequestWithoutAHostIsRefused(t *testing.T) {
 	address := serveAPI(t, &far{})
 	conn, err := net.Dial("tcp", address)

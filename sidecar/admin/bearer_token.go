@@ -85,6 +85,12 @@ func (t *tokens) check(r *http.Request) *errorResponse {
 	return unauthorized("this is not the admin token of this sidecar")
 }
 
+// accepts reports whether r has a valid token. Unlike check, it neither counts nor logs a wrong one.
+func (t *tokens) accepts(r *http.Request) bool {
+	token, ok := bearer(r)
+	return ok && t.matches([]byte(token))
+}
+
 func tooManyFailures() *errorResponse {
 	return newError(http.StatusTooManyRequests, "too many wrong tokens: wait a second").withHeader("Retry-After", "1")
 }

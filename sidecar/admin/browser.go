@@ -51,7 +51,8 @@ func checkOrigin(r *http.Request) *errorResponse {
 	for _, origin := range r.Header.Values("Origin") {
 		if !isOrigin(origin, r.Host) {
 			return newError(http.StatusForbidden,
-				"the Origin header %q does not match the host %q: requests from other origins are not allowed", origin, r.Host)
+				"the Origin header %q does not match the host %q: requests from other origins are not allowed, "+
+					"and a reverse proxy has to pass the Host header on, with its port", origin, r.Host)
 		}
 	}
 	return nil

@@ -22,10 +22,10 @@ const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 
 // dashboardRoutes returns the files of the dashboard. They contain no data about the sidecar and
 // therefore need no token; the dashboard reads its data from the API.
 func dashboardRoutes() routes {
-	all := routes{{method: http.MethodGet, path: "/", handle: page(dashboardDir + "/index.html"), public: true}}
+	all := routes{{method: http.MethodGet, path: "/", handle: page(dashboardDir + "/index.html"), public: true, static: true}}
 	_ = fs.WalkDir(dashboardFiles, dashboardDir, func(name string, entry fs.DirEntry, err error) error { // cannot fail: the files are part of the program
 		if err == nil && !entry.IsDir() && path.Base(name) != "index.html" {
-			all = append(all, route{method: http.MethodGet, path: "/" + name, handle: page(name), public: true})
+			all = append(all, route{method: http.MethodGet, path: "/" + name, handle: page(name), public: true, static: true})
 		}
 		return err
 	})

@@ -75,7 +75,8 @@
 //
 //	Authorization: Bearer TOKEN
 //
-// and read requests need it too, unless the listener is bound to a loopback address.
+// and read requests need it too, unless the listener is bound to a loopback address. A response
+// to a read request without a valid token or session lacks the lines that errors quote from files.
 //
 // A browser cannot send that header for a link. It signs in with a one-time code that is valid
 // for an hour ([Sessions]). It then gets a cookie (HttpOnly, SameSite=Strict) that replaces the
@@ -86,7 +87,8 @@
 // The API must also resist requests that other web pages cause in a browser on the same machine.
 // The Host check prevents DNS rebinding, because such a request still contains the attacker's
 // host name; an IP address cannot be rebound and is accepted. The Origin check rejects requests
-// from pages of other origins. No write request is a "simple" request of the Fetch standard
+// from pages of other origins, except those for the dashboard's static files. No write request is a
+// "simple" request of the Fetch standard
 // (https://fetch.spec.whatwg.org/#cors-safelisted-request-header), which browsers send without a
 // preflight request: Authorization is not a safelisted header, and application/json is not a
 // safelisted type. The preflight request, OPTIONS, is never approved.

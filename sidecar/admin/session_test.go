@@ -139,6 +139,25 @@ func TestSessionNeedsItsCookieToReadAndAlsoItsKeyToWrite(t *testing.T) {
 	}
 }
 
+func TestASignedInBrowserSeesTheLineOfAnErrorAlsoBehindAPassword(t *testing.T) {
+	address, sessions := serveSessions(t, &far{status: Status{Config: ConfigStatus{Refused: "a.js:1:1: wrong\n  the line\n  ^"}}})
+	cookie, _ := enterBy(t, address, sessions.Invite())
+	session, password := [2]string{"Cookie", cookie}, [2]string{"Authorization", "Basic b3BzOnN0YXBsZQ=="}
+	for _, c := range []struct {
+		header [][2]string
+		want   bool
+	}{
+		{[][2]string{session}, true},
+		{[][2]string{session, password}, true},
+		{[][2]string{password}, false},
+		{[][2]string{session, {"Sec-Fetch-Site", "same-site"}}, false},
+	} {
+		if _, body := (ask{header: c.header}).to(t, address); strings.Contains(body, "the line") != c.want || !strings.Contains(body, "a.js:1:1: wrong") {
+			t.Errorf("with %q, the status is %s", c.header, body)
+		}
+	}
+}
+
 func TestAKeyIsWorthlessWithoutItsCookie(t *testing.T) {
 	address, sessions := serveSessions(t, &far{})
 	_, key := enterBy(t, address, sessions.Invite())

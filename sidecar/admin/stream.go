@@ -51,6 +51,7 @@ func (a *api) stream(w http.ResponseWriter, r *http.Request, next func() event) 
 		return
 	}
 	w.Header().Set("Content-Type", "text/event-stream")
+	w.Header().Set("X-Accel-Buffering", "no") // or nginx holds events back until its buffer is full
 	if r.Method == http.MethodHead {
 		return
 	}

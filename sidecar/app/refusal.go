@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"outrider/scripting/excerpt"
 	"outrider/scripting/record"
 	"outrider/sidecar/config"
 	"outrider/sidecar/rollout"
@@ -44,11 +45,11 @@ func withScriptRefusal(refusal, script error) error {
 	return refusal
 }
 
-// newLines returns those lines of an error that another one lacks; "" for nil.
+// newLines returns those lines of an error that another one lacks, with their excerpts; "" for nil.
 func newLines(err, known error) string {
 	if err == nil {
 		return ""
 	}
 	text := known.Error()
-	return strings.Join(slices.DeleteFunc(strings.Split(err.Error(), "\n"), func(line string) bool { return strings.Contains(text, line) }), "\n")
+	return strings.Join(slices.DeleteFunc(excerpt.Split(err.Error()), func(line string) bool { return strings.Contains(text, line) }), "\n")
 }

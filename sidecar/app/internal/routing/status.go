@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"outrider/scripting"
+	"outrider/scripting/excerpt"
 	"outrider/scripting/record"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/rollout"
@@ -61,8 +62,8 @@ func (r *Route) Problems() (all []admin.ProblemStatus) {
 
 func scriptProblem(p *rollout.Problem, text, advice string) admin.ProblemStatus {
 	var details []string
-	for line := range strings.Lines(p.Err.Error()) {
-		details = append(details, strings.TrimSpace(line))
+	for _, message := range excerpt.Split(strings.TrimSpace(p.Err.Error())) {
+		details = append(details, strings.TrimSpace(message))
 	}
 	return admin.ProblemStatus{Kind: admin.ProblemScript, State: "warn", Since: p.Since, Backends: []string{}, Text: text, Details: append(details, advice)}
 }
