@@ -194,6 +194,8 @@ func (c Client) do(ctx context.Context, q call, answer any) error {
 		return unreachable(address, err)
 	case int64(len(text)) > limit:
 		return fmt.Errorf("the response of %s is larger than %d MiB", address, limit>>20)
+	case response.StatusCode == http.StatusUnauthorized:
+		return unauthorizedError{responseError(address, response, text)}
 	case response.StatusCode != http.StatusOK && response.StatusCode != q.alsoOK:
 		return responseError(address, response, text)
 	case ok:
@@ -254,6 +256,14 @@ func unreachable(address string, err error) error {
 
 // ErrRefused is returned when the sidecar has understood a request, and refuses to carry it out.
 var ErrRefused = errors.New("refused")
+
+// ErrUnauthorized matches the error for a response with status 401.
+var ErrUnauthorized = errors.New("unauthorized")
+
+// unauthorizedError makes an error match ErrUnauthorized, and leaves its text as it is.
+type unauthorizedError struct{ error }
+
+func (unauthorizedError) Is(target error) bool { return target == ErrUnauthorized }
 
 func responseError(address string, response *http.Response, text []byte) error {
 	var refused errorResponse

@@ -54,13 +54,27 @@ type target struct {
 	noToken error // noToken says why there is no token. Many requests are allowed without one.
 }
 
+// ask returns the error of query. If that is for lack of a token, it adds why there is none.
 func (t target) ask(ctx context.Context, query func(context.Context, *admin.Client) error) error {
 	err := query(ctx, &admin.Client{Address: t.address, Token: t.token})
-	if err != nil && ctx.Err() == nil && t.noToken != nil && !errors.Is(err, admin.ErrNotRunning) {
-		return t.noToken
+	switch {
+	case err == nil || t.noToken == nil || ctx.Err() != nil:
+		return err
+	case errors.Is(err, admin.ErrUnauthorized), errors.Is(err, errNoToken):
+		return errors.Join(t.noToken, err)
 	}
-	return err
+	return tokenlessError{err, t.noToken}
 }
+
+// errNoToken is returned by a query that needs the token itself.
+var errNoToken = errors.New("cannot find this sidecar's token; set admin.token_file")
+
+// tokenlessError is an error that a token would not have prevented. Its text leaves noToken out, but a
+// command that can do without the sidecar may test for it.
+type tokenlessError struct{ met, noToken error }
+
+func (e tokenlessError) Error() string   { return e.met.Error() }
+func (e tokenlessError) Unwrap() []error { return []error{e.met, e.noToken} }
 
 var errAdminOff = errors.New("cannot contact the sidecar: admin.listen is off")
 

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -28,7 +27,7 @@ token that the sidecar has generated.`,
 					return err
 				}
 				if running.Token == "" {
-					return errors.New("cannot find this sidecar's token; set admin.token_file")
+					return errNoToken
 				}
 				_, err := fmt.Fprintln(cmd.OutOrStdout(), running.Token)
 				return err
