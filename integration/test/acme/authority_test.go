@@ -34,11 +34,12 @@ type authority struct {
 	*httptest.Server
 	roots *x509.CertPool // of the certificates that it issues
 
-	requests, orders, accounts, hanging atomic.Int32
+	requests, orders, accounts, hanging, withheld atomic.Int32
 
-	down    atomic.Bool
-	urges   atomic.Bool  // it advises to renew every certificate at once
-	hangsAt atomic.Value // a prefix of paths
+	down      atomic.Bool
+	urges     atomic.Bool  // it advises to renew every certificate at once
+	withholds atomic.Bool  // it fails all requests for advice on renewal
+	hangsAt   atomic.Value // a prefix of paths
 }
 
 // newAuthority starts an authority that sends its challenges to the port of an address.
@@ -60,6 +61,10 @@ func newAuthority(t *testing.T, address string, lifetime time.Duration) *authori
 		case hangs && strings.HasPrefix(r.URL.Path, prefix):
 			a.hanging.Add(1)
 			<-t.Context().Done()
+			return
+		case a.withholds.Load() && strings.Contains(r.URL.Path, "/renewalInfo/"):
+			a.withheld.Add(1)
+			w.WriteHeader(http.StatusServiceUnavailable)
 			return
 		case a.urges.Load() && strings.Contains(r.URL.Path, "/renewalInfo/"):
 			w.Header().Set("Content-Type", "application/json")

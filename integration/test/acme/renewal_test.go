@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"regexp"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -156,4 +157,34 @@ func TestAHungRequestForRenewalAdviceDoesNotDelayShutdown(t *testing.T) {
 	poll.Until(t, "the request hangs", func() bool { return s.authority.hanging.Load() > 0 })
 	s.wantServed(first)
 	stop()
+}
+
+func TestAdviceThatWasMissingAtIssuanceIsAskedForAgain(t *testing.T) {
+	const name = "advice.example"
+	s := newSite(t, long)
+	s.edit(shop, name)
+	s.authority.withholds.Store(true)
+	s.startInProcess()
+	first := s.await(name, nil)
+	asked := s.authority.withheld.Load()
+	poll.Slowly(t, "a check asks again", func() bool { return s.authority.withheld.Load() > asked })
+	s.wantOrders(1)
+	s.authority.urges.Store(true)
+	s.authority.withholds.Store(false)
+	s.await(name, first)
+}
+
+func TestMissingAdviceIsFetchedAndStoredAfterARestart(t *testing.T) {
+	s := newSite(t, long)
+	s.authority.withholds.Store(true)
+	first := s.obtain()
+	hasAdvice := func() bool { return strings.Contains(read(t, s.stored(shop+"/*.json")), "_retryAfter") }
+	if hasAdvice() {
+		t.Fatal("the authority has not withheld its advice")
+	}
+	s.authority.withholds.Store(false)
+	s.start()
+	poll.Slowly(t, "the advice is stored", hasAdvice)
+	s.wantServed(first)
+	s.wantOrders(1)
 }

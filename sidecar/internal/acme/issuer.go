@@ -63,12 +63,6 @@ func (i *issuer) Issue(ctx context.Context, csr *x509.CertificateRequest) (*cert
 	return i.ACMEIssuer.Issue(httptrace.WithClientTrace(ctx, trace), csr)
 }
 
-// GetRenewalInfo implements certmagic.RenewalInfoGetter. It ignores the context of the cache, which
-// ends only after this call has returned.
-func (i *issuer) GetRenewalInfo(_ context.Context, c certmagic.Certificate) (protocol.RenewalInfo, error) {
-	return i.ACMEIssuer.GetRenewalInfo(i.lifetime, c)
-}
-
 // reason returns the authority's own words for a failure, if it has answered.
 func reason(err error) string {
 	if p, ok := errors.AsType[protocol.Problem](err); ok && p.Detail != "" {
