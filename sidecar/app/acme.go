@@ -78,6 +78,12 @@ func (a *App) acmeCertificate(t *config.ListenerTLS) func(*tls.ClientHelloInfo) 
 	}
 }
 
+// hasEarlierAuthority reports whether the requested name still has the certificate from before a change of
+// tls.acme.directory.
+func (a *App) hasEarlierAuthority(hello *tls.ClientHelloInfo) bool {
+	return a.acme.IsFromEarlierAuthority(strings.ToLower(hello.ServerName))
+}
+
 // challengeRouter answers pending challenges, and leaves all other requests to its Router.
 type challengeRouter struct{ proxy.Router }
 
@@ -106,7 +112,7 @@ func challengeResponse(r *proxy.Request) *proxy.Respond {
 	return &proxy.Respond{Status: http.StatusOK, Header: [][2]string{{"Content-Type", "text/plain"}}, Body: body}
 }
 
-// certificateProblems describes the names that have no valid certificate, or cannot renew it.
+// certificateProblems describes the names that have no valid certificate from their authority, or cannot renew it.
 func certificateProblems(all map[string]acme.Status) (problems []admin.ProblemStatus) {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if s := all[name]; s.Reason != "" || !time.Now().Before(s.NotAfter) {
@@ -118,20 +124,26 @@ func certificateProblems(all map[string]acme.Status) (problems []admin.ProblemSt
 
 func certificateProblem(name string, s acme.Status) admin.ProblemStatus {
 	p := admin.ProblemStatus{Kind: admin.ProblemCertificate, State: "warn", Since: s.Since, Backends: []string{}, Details: []string{}}
-	if s.Reason == "" && s.NotAfter.IsZero() {
-		p.Text = name + " has been waiting for its first certificate"
-		return p
+	if s.Reason != "" {
+		p.Details = append(p.Details, fmt.Sprintf("Reason: %s.", s.Reason))
 	}
-	if s.Reason == "" { // no renewal has failed, but the host may have been asleep
+	switch now := time.Now(); {
+	case now.Before(s.EarlierNotAfter):
+		p.Text = name + " has been waiting for a certificate from its new authority"
+		if s.Reason != "" {
+			p.State, p.Text = "bad", name+" has been unable to get a certificate from its new authority"
+		}
+		p.Details = append(p.Details, fmt.Sprintf("Unless tls.certificates has a valid file for the name, clients get the earlier authority's certificate, "+
+			"which they may not trust. It expires on %s.", s.EarlierNotAfter.UTC().Format(time.RFC3339)))
+	case s.Reason == "" && s.NotAfter.IsZero():
+		p.Text = name + " has been waiting for its first certificate"
+	case s.Reason == "": // no renewal has failed, but the host may have been asleep
 		p.State, p.Since, p.Text = "bad", s.NotAfter, name+" has been waiting for the renewal of its expired certificate"
 		p.Details = append(p.Details, "The next check renews it, and a restart does so at once.")
-		return p
-	}
-	p.Text = name + " has been unable to get a new certificate"
-	p.Details = append(p.Details, fmt.Sprintf("Reason: %s.", s.Reason))
-	if time.Now().Before(s.NotAfter) {
+	case now.Before(s.NotAfter):
+		p.Text = name + " has been unable to get a new certificate"
 		p.Details = append(p.Details, fmt.Sprintf("The current one is valid until %s.", s.NotAfter.UTC().Format(time.RFC3339)))
-	} else {
+	default:
 		p.State, p.Text = "bad", name+" has been unable to get a certificate, and has no valid one"
 	}
 	if !s.Paused.IsZero() {

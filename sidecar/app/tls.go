@@ -31,7 +31,7 @@ func (a *App) serverCredentials(l *config.Listener, now *listeners) (*credential
 	next, err := credential.Follow(credential.Server{
 		Pairs: t.Certificates, MinVersion: t.MinVersion.Number(),
 		ClientCA: t.ClientCA, Optional: t.ClientAuth == config.ClientAuthOptional,
-		Protocols: protocols, GetCertificate: a.acmeCertificate(t),
+		Protocols: protocols, GetCertificate: a.acmeCertificate(t), PreferPairs: a.hasEarlierAuthority,
 	}, earlier...)
 	if err != nil {
 		return nil, err

@@ -120,6 +120,9 @@ func (a *App) certificates() (all []telemetry.Certificate) {
 		for _, name := range o.automatic {
 			s := obtained[name]
 			all = append(all, telemetry.Certificate{Kind: o.kind, Name: o.name, Domain: name, File: s.File, NotAfter: s.NotAfter})
+			if s.EarlierFile != "" {
+				all = append(all, telemetry.Certificate{Kind: o.kind, Name: o.name, File: s.EarlierFile, NotAfter: s.EarlierNotAfter})
+			}
 		}
 	}
 	return all

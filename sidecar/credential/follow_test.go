@@ -103,3 +103,25 @@ func TestAnExpiredAutomaticCertificateGivesWayToAValidFileForItsName(t *testing.
 		}
 	})
 }
+
+func TestPreferPairsChoosesOnlyAValidFileForTheName(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		automatic := &testcert.New(testcert.Options{Name: "shop.test"}).TLS
+		k := follow(t, credential.Server{
+			Pairs:          []credential.Pair{newPlace(t).publishFor("blog.test", 0, 9*time.Hour).pair, newPlace(t).publishFor("shop.test", 0, time.Hour).pair},
+			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return automatic, nil },
+			PreferPairs:    func(hello *tls.ClientHelloInfo) bool { return hello.ServerName != "blog.test" },
+		})
+		expect := func(name string, want *tls.Certificate) {
+			t.Helper()
+			if got, err := k.Current().GetCertificate(&tls.ClientHelloInfo{ServerName: name, SupportedVersions: []uint16{tls.VersionTLS13}}); got != want {
+				t.Errorf("the wrong certificate is chosen for %s; error: %v", name, err)
+			}
+		}
+		expect("shop.test", &k.Current().Certificates[1])
+		expect("blog.test", automatic)
+		expect("other.test", automatic)
+		<-time.After(2 * time.Hour)
+		expect("shop.test", automatic)
+	})
+}

@@ -157,7 +157,7 @@ func (k *Reloader) publish(changed bool, now time.Time) {
 	case len(all) == 0:
 		k.current.Store(k.base)
 	case changed:
-		k.current.Store(withCertificates(k.base, all))
+		k.current.Store(k.withCertificates(all))
 	case !slices.EqualFunc(all, k.Current().Certificates, sameChain):
 		reordered := k.Current().Clone()
 		reordered.Certificates = all
@@ -166,10 +166,11 @@ func (k *Reloader) publish(changed bool, now time.Time) {
 	k.status.Store(&status)
 }
 
-// withCertificates returns a copy of an unused configuration that shares no sessions with other copies.
-func withCertificates(base *tls.Config, all []tls.Certificate) *tls.Config {
-	c := base.Clone()
-	c.Certificates, c.GetCertificate = all, preferValid(base.GetCertificate, all)
+// withCertificates returns a copy of base that shares no sessions with other copies.
+func (k *Reloader) withCertificates(all []tls.Certificate) *tls.Config {
+	c := k.base.Clone()
+	server, _ := k.rest.(Server) // other sources have no PreferPairs
+	c.Certificates, c.GetCertificate = all, preferValid(k.base.GetCertificate, server.PreferPairs, all)
 	if c.ClientSessionCache != nil { // a resumed session would keep the old client certificate
 		c.ClientSessionCache = tls.NewLRUClientSessionCache(sessionCacheSize)
 	}

@@ -14,6 +14,9 @@ type Server struct {
 	Protocols  []string
 	// GetCertificate is asked first if it is set. Pairs apply if it returns nil.
 	GetCertificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
+	// PreferPairs is optional, and reports whether the result of GetCertificate gives way to a valid pair
+	// that suits the client. A result that is not valid always does. Handshakes call it concurrently.
+	PreferPairs func(*tls.ClientHelloInfo) bool
 }
 
 // Files returns the files that Load reads.
@@ -56,16 +59,17 @@ func (s Server) Load() (*tls.Config, error) {
 
 type getCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error)
 
-// preferValid wraps get, which may be nil, so that a certificate that is not valid now gives way to a
-// valid one from the files that suits the client.
-func preferValid(get getCertificate, files []tls.Certificate) getCertificate {
+// preferValid wraps get so that a certificate gives way to a valid one from the files that suits the
+// client, if it is not valid now or preferFiles says so. Both functions may be nil.
+func preferValid(get getCertificate, preferFiles func(*tls.ClientHelloInfo) bool, files []tls.Certificate) getCertificate {
 	if get == nil {
 		return nil
 	}
 	return func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+		yields := preferFiles != nil && preferFiles(hello) // first, or the answer could be for a newer certificate
 		c, err := get(hello)
 		now := time.Now()
-		if c == nil || c.Leaf == nil || ValidAt(c, now) {
+		if c == nil || c.Leaf == nil || ValidAt(c, now) && !yields {
 			return c, err
 		}
 		for i := range files {

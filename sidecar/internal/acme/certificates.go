@@ -113,10 +113,17 @@ func (c *Certificates) awaitRetired(name string) {
 func (c *Certificates) Certificate(names ...string) (best *tls.Certificate) {
 	for _, name := range names {
 		if d := (*c.domains.Load())[name]; d != nil {
-			best = prefer(best, d.certificate())
+			best = prefer(best, d.served().certificate)
 		}
 	}
 	return best
+}
+
+// IsFromEarlierAuthority reports whether the certificate of a name comes from another authority than the
+// one in its settings. Clients may not trust it, as after a trial with a staging service.
+func (c *Certificates) IsFromEarlierAuthority(name string) bool {
+	d := (*c.domains.Load())[name]
+	return d != nil && d.served().file != d.file
 }
 
 // prefer returns first, unless it is nil or only second is valid.
@@ -130,10 +137,14 @@ func prefer(first, second *tls.Certificate) *tls.Certificate {
 // Status describes the certificate of a name.
 type Status struct {
 	File     string    // The certificate's file may not exist yet.
-	NotAfter time.Time // NotAfter is zero without a certificate.
+	NotAfter time.Time // NotAfter is zero without a certificate from the name's authority.
 	Reason   string    // Reason says why ordering or storing fails, and is empty if neither does.
 	Since    time.Time // Since says when the failures began or, without any, when the name was added.
 	Paused   time.Time // The pause after failed orders ends at this time; it is zero without one.
+
+	// These describe the certificate of an earlier authority, and are zero unless Certificate returns it.
+	EarlierFile     string
+	EarlierNotAfter time.Time
 }
 
 // Status returns the status of each name.

@@ -222,18 +222,6 @@ func TestChangedSettingsDoNotLiftTheLimitOnOrders(t *testing.T) {
 	}
 }
 
-func TestACertificateStaysUntilAnotherAuthorityHasIssuedOne(t *testing.T) {
-	s, other := newSite(t), newAuthority(t)
-	s.start()
-	first := s.await(nil)
-	other.refuses.Store(true)
-	s.settings = other.settings()
-	s.reload()
-	if got := s.awaitFailure("not allowed (rejectedIdentifier)"); !got.NotAfter.Equal(first.NotAfter) {
-		t.Errorf("status: %+v", got)
-	}
-}
-
 func TestTheThirdRefusedOrderCausesAPause(t *testing.T) {
 	s := newSite(t)
 	s.authority.refuses.Store(true)

@@ -2,7 +2,6 @@ package acme
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"io/fs"
 	"os"
@@ -24,7 +23,8 @@ type domain struct {
 	settings Settings
 	log      logrus.FieldLogger
 	started  time.Time
-	previous *tls.Certificate // previous comes from earlier settings, and is served until there is a new certificate.
+	file     string // The certificate from the authority in settings is stored here.
+	previous issued // previous comes from earlier settings, and is served until there is a new certificate.
 
 	cache   *certmagic.Cache
 	config  *certmagic.Config
@@ -35,7 +35,7 @@ type domain struct {
 
 func (c *Certificates) startDomain(name string, s Settings) *domain {
 	ctx, cancel := context.WithCancel(context.Background())
-	d := &domain{name: name, settings: s, log: c.options.Log.WithField("domain", name), started: time.Now(), previous: c.Certificate(name)}
+	d := &domain{name: name, settings: s, log: c.options.Log.WithField("domain", name), started: time.Now()}
 	logger := zap.New(logCore{d.log})
 	d.storage = newStorage(ctx, c.options.Folder, &c.locks, d.log)
 	d.cache = certmagic.NewCache(certmagic.CacheOptions{
@@ -45,9 +45,11 @@ func (c *Certificates) startDomain(name string, s Settings) *domain {
 	d.config = certmagic.New(d.cache, certmagic.Config{Logger: logger, Storage: adviceStorage{d.storage}, OCSP: certmagic.OCSPConfig{DisableStapling: true}, OnEvent: d.onEvent})
 	d.issuer = newIssuer(ctx, d.config, name, s)
 	d.config.Issuers = []certmagic.Issuer{d.issuer}
+	d.file = d.storage.path(certmagic.StorageKeys.SiteCert(d.issuer.IssuerKey(), name))
 
 	var running sync.WaitGroup
 	err := d.load(ctx)
+	d.previous = d.findPrevious(ctx, (*c.domains.Load())[name])
 	running.Go(func() { d.obtain(ctx, err) })
 	d.stop = sync.OnceFunc(func() {
 		cancel()
@@ -147,16 +149,12 @@ func (d *domain) onEvent(ctx context.Context, event string, data map[string]any)
 	return nil
 }
 
-func (d *domain) certificate() *tls.Certificate {
-	if all := d.cache.AllMatchingCertificates(d.name); len(all) > 0 {
-		return prefer(&all[len(all)-1].Certificate, d.previous)
-	}
-	return d.previous
-}
-
 func (d *domain) status() Status {
-	s := Status{File: d.storage.path(certmagic.StorageKeys.SiteCert(d.issuer.IssuerKey(), d.name)), Since: d.started}
-	if c := d.certificate(); c != nil {
+	s := Status{File: d.file, Since: d.started}
+	if served := d.served(); served.file != d.file {
+		s.EarlierFile, s.EarlierNotAfter = served.file, served.certificate.Leaf.NotAfter
+	}
+	if c := d.own().certificate; c != nil {
 		s.NotAfter = c.Leaf.NotAfter
 	}
 	r := d.issuer.attempts.current()
