@@ -43,6 +43,9 @@ func (s *sidecar) wantUnreadyByScript() {
 	if err == nil || !strings.Contains(err.Error(), "fails every request") || strings.Contains(err.Error(), "With") {
 		s.t.Fatalf("Ready returns %v, want the cause without a quote of the script", err)
 	}
+	if !status.Script.Failing {
+		s.t.Error("the script does not count as failing, so neither an alert nor peers --wait would notice it")
+	}
 	if status.Ready || !slices.ContainsFunc(status.Problems, func(p admin.ProblemStatus) bool { return p.Text == err.Error() }) {
 		s.t.Errorf("the status has ready %v and the problems %+v", status.Ready, status.Problems)
 	}
@@ -68,6 +71,9 @@ func TestASidecarIsUnreadyUntilItsBrokenScriptIsCorrected(t *testing.T) {
 			s.awaitReady()
 			if a := s.get("/"); a.status != http.StatusOK {
 				t.Errorf("the corrected script gives %+v", a)
+			}
+			if err := s.Rollback(""); err == nil || !strings.Contains(err.Error(), "fails every request") {
+				t.Errorf("a rollback to the broken script returns %v", err)
 			}
 		})
 	}

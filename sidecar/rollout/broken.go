@@ -11,10 +11,11 @@ import (
 // Broken reports whether every request that the script decides gets an error: the active version fails them all,
 // and neither an earlier version nor a cluster of on_error takes them. A reload refuses such a version, but a start
 // does not. Broken does not block.
-func (v *Versions) Broken() bool {
-	now := v.routing.Load()
+func (v *Versions) Broken() bool { return v.routing.Load().broken() }
+
+func (r *routing) broken() bool {
 	serves := func(f fallback) bool { return !f.broken }
-	return now.active.broken && !slices.ContainsFunc(now.usableFallbacks(), serves)
+	return r.active.broken && !slices.ContainsFunc(r.usableFallbacks(), serves)
 }
 
 // isBroken reports whether the code of a version fails every request, and a trial call confirms that, since the

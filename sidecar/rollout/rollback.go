@@ -153,6 +153,9 @@ func (v *Versions) checkRollback(earlier *version, named bool) error {
 	if named {
 		return nil
 	}
+	if earlier.broken {
+		return fmt.Errorf("version %s fails every request (insist with `outrider rollback %[1]s`)", earlier.hash)
+	}
 	if unfit := new(v.compare(earlier)).againstRollback(); unfit != nil {
 		return fmt.Errorf("version %s does not work with the current configuration: %w (restore the earlier configuration first, or insist with `outrider rollback %[1]s`)", earlier.hash, unfit)
 	}
