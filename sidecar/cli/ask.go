@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -103,14 +104,15 @@ func (s *source) target(ctx context.Context) (target, error) {
 }
 
 // chooseToken returns the token in admin.token_file. If that file is not usable, or the sidecar refuses its token, it
-// returns the one that a sidecar on this machine has published for the same address, and tells the user.
+// returns the one that a sidecar on this machine has published for the same address, and tells the user. That must
+// not be the sidecar of another project, which the configured token keeps apart.
 func (s *source) chooseToken(ctx context.Context, access config.AdminAccess) (string, error) {
 	configured, err := configuredToken(access.TokenFile)
 	if !isOnlyLocalListener(access.Listen) || err == nil && !(admin.Client{Address: access.Listen, Token: configured}).RefusesToken(ctx) {
 		return configured, err
 	}
 	published, unpublished := publishedToken(access.Listen)
-	if unpublished != nil {
+	if unpublished != nil || !runsWithFile(ctx, admin.Client{Address: access.Listen, Token: published}, access.File) {
 		return configured, err
 	}
 	if err == nil {
@@ -120,6 +122,24 @@ func (s *source) chooseToken(ctx context.Context, access config.AdminAccess) (st
 		fmt.Fprintf(s.cmd.ErrOrStderr(), "note: %v; trying the token that the sidecar has generated\n", err)
 	})
 	return published, nil
+}
+
+// runsWithFile reports whether a sidecar runs with a configuration file; true if file is empty.
+func runsWithFile(ctx context.Context, sidecar admin.Client, file string) bool {
+	if file == "" {
+		return true
+	}
+	status, err := sidecar.Status(ctx)
+	if err != nil {
+		return false
+	}
+	running := status.Config.File
+	if !filepath.IsAbs(running) {
+		running = filepath.Join(status.Config.Directory, running)
+	}
+	theirs, theirError := os.Stat(running)
+	ours, ourError := os.Stat(file)
+	return theirError == nil && ourError == nil && os.SameFile(theirs, ours)
 }
 
 // parseAdminAddress accepts HOST:PORT, a port, or the URL that a browser uses.
