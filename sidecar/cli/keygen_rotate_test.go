@@ -67,7 +67,7 @@ func TestARotationCoversTheOldTextOfTheSameFile(t *testing.T) {
 		t.Fatalf("%v; printed %q", err, out.String())
 	}
 	after, err := os.ReadFile(mounted)
-	if keys := strings.Fields(string(after)); err != nil || len(after) != len(before) || len(keys) != 1 || keys[0] == old {
+	if keys := strings.Fields(string(after)); err != nil || len(keys) != 1 || string(after) != keys[0]+"\n" || keys[0] == old {
 		t.Errorf("the file holds %q: %v", after, err)
 	}
 }
