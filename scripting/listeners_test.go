@@ -34,13 +34,15 @@ func TestOnlyLikelyMistakesForAListenerCauseWarnings(t *testing.T) {
 		{"main2", "main", ""},
 		{"eu2-web", "eu1-web", ""},
 		{"zone-b", "zone-a", ""},
+		{"shop-be", "shop-de", ""},
+		{"tls", "mtls", ""},
 		{"external", "internal", ""},
 		{"", "main", ""},
 	} {
 		s := load(t, route("return req.listener === '"+row.name+"' ? 'one' : 'two'"), oneWorker)
 		got := strings.Join(s.MisspeltListeners(strings.Fields(row.listeners)), "\n")
 		want := fmt.Sprintf("req.listener is never %q, because no listener has that name; did you mean %q?", row.name, row.meant)
-		if row.meant == "" && got != "" || row.meant != "" && !strings.HasSuffix(got, want) {
+		if row.meant == "" && got != "" || row.meant != "" && !strings.Contains(got, want) {
 			t.Errorf("%q with the listeners %s: %q", row.name, row.listeners, got)
 		}
 	}
