@@ -6,7 +6,6 @@ package doctor
 import (
 	"context"
 	"net"
-	"os"
 	"sync"
 	"time"
 
@@ -40,6 +39,8 @@ type Checkup struct {
 	Places config.Places
 	// Running means that a sidecar runs with this configuration, so its ports are in use.
 	Running bool
+	// InPod means that the sidecar is in a Kubernetes pod.
+	InPod bool
 	// OnlyTCP counts the pings to peers that were answered over TCP and not over UDP, as
 	// the running sidecar reports.
 	OnlyTCP uint64
@@ -65,7 +66,6 @@ func (p Checkup) Run(ctx context.Context) []Finding {
 		// Without a network the other checks would only repeat this.
 		return append(p.mounts(), Finding{What: err.Error(), Remedy: noNetworkRemedy})
 	}
-	inPod := os.Getenv("KUBERNETES_SERVICE_HOST") != ""
 	checks := []func(context.Context) []Finding{
 		func(context.Context) []Finding { return p.mounts() },
 		func(context.Context) []Finding { return p.disk() },
@@ -74,7 +74,7 @@ func (p Checkup) Run(ctx context.Context) []Finding {
 		func(context.Context) []Finding { return p.calls() },
 		func(context.Context) []Finding { return p.takenPort() },
 		p.returningCalls,
-		func(ctx context.Context) []Finding { return p.openApp(ctx, hostaddr.All(), inPod) },
+		func(ctx context.Context) []Finding { return p.openApp(ctx, hostaddr.All()) },
 		func(ctx context.Context) []Finding { return p.backends(ctx, net.DefaultResolver) },
 		func(ctx context.Context) []Finding { return p.peers(ctx, net.DefaultResolver) },
 	}

@@ -57,11 +57,12 @@ func TestAnAppThatIsReachableWithoutItsSidecarIsNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	p, own := serviceCheckup(t, fmt.Sprintf("service: { name: shop }\napp: %s", app.Addr())), []netip.Addr{netip.MustParseAddr("127.0.0.1")}
-	expect(t, p.openApp(t.Context(), own, false), Note, app.Addr().String(), "X-Outrider-Peer", "listen on 127.0.0.1")
-	expect(t, p.openApp(t.Context(), own, true), Note, app.Addr().String(), "NetworkPolicy", "probes")
-	expectNothing(t, checkup(t, "app: "+app.Addr().String()).openApp(t.Context(), own, false))
+	expect(t, p.openApp(t.Context(), own), Note, app.Addr().String(), "X-Outrider-Peer", "listen on 127.0.0.1")
+	p.InPod = true
+	expect(t, p.openApp(t.Context(), own), Note, app.Addr().String(), "NetworkPolicy", "probes")
+	expectNothing(t, checkup(t, "app: "+app.Addr().String()).openApp(t.Context(), own))
 	_ = app.Close()
-	expectNothing(t, p.openApp(t.Context(), []netip.Addr{netip.MustParseAddr("127.61.9.9")}, false))
+	expectNothing(t, p.openApp(t.Context(), []netip.Addr{netip.MustParseAddr("127.61.9.9")}))
 }
 
 func TestACalledServiceThatCannotBeUsedIsNamed(t *testing.T) {
