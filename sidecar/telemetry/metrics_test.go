@@ -51,6 +51,15 @@ func TestTheMetricsPassTheLinterOfPrometheus(t *testing.T) {
 	}
 }
 
+func TestACertificateThatIsListedTwiceIsOneSeries(t *testing.T) {
+	file := Certificate{Kind: "listener", Name: "main", File: "shop.crt", NotAfter: time.Unix(1e9, 0)}
+	registry := prometheus.NewPedanticRegistry()
+	registry.MustRegister(NewMetrics(func() State { return State{Certificates: []Certificate{file, file}} }))
+	if n, err := testutil.GatherAndCount(registry, "outrider_tls_not_after_seconds"); err != nil || n != 1 {
+		t.Errorf("%d series: %v", n, err)
+	}
+}
+
 func TestExchangesAreCountedByClusterAndCode(t *testing.T) {
 	m := newTestMetrics()
 	for status, n := range map[int]int{200: 3, 404: 2, 503: 1, 0: 1, 99: 1, 1000: 1, 100: 1, 999: 1} {
