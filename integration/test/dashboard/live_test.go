@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -41,17 +42,18 @@ const fakeTime = `{
 // A tunnel leads to the admin listener. Of each stream of snapshots, it passes on only what the test lets through.
 type tunnel struct {
 	address string
-	allowed chan int // numbers of bytes; a negative one stands for the rest of an event
-	streams atomic.Int64
+	t       *testing.T
+	streams sync.Map // of *throttled, by number from 1
 }
 
 func newTunnel(t *testing.T, to string) *tunnel {
-	n := &tunnel{allowed: make(chan int)}
+	n := &tunnel{t: t}
+	var opened atomic.Int64
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: to})
 	proxy.ModifyResponse = func(r *http.Response) error {
 		if r.Request.URL.Path == "/events" {
-			n.streams.Add(1)
-			r.Body = &throttled{r.Body, r.Request.Context(), n.allowed}
+			r.Body = &throttled{r.Body, r.Request.Context(), make(chan int)}
+			n.streams.Store(int(opened.Add(1)), r.Body)
 		}
 		return nil
 	}
@@ -59,6 +61,23 @@ func newTunnel(t *testing.T, to string) *tunnel {
 	t.Cleanup(server.Close)
 	n.address = server.Listener.Addr().String()
 	return n
+}
+
+const restOfEvent = -1
+
+// letThrough waits for a stream, and passes on some bytes of it. It fails if the page has dropped that stream.
+func (n *tunnel) letThrough(stream, bytes int) {
+	n.t.Helper()
+	var body any
+	poll.Until(n.t, fmt.Sprint("the page opens stream ", stream), func() (found bool) {
+		body, found = n.streams.Load(stream)
+		return found
+	})
+	select {
+	case body.(*throttled).allowed <- bytes:
+	case <-body.(*throttled).ctx.Done():
+		n.t.Fatalf("the page has dropped stream %d", stream)
+	}
 }
 
 type throttled struct {
@@ -82,8 +101,6 @@ func (b *throttled) Read(p []byte) (n int, err error) {
 	return n, err
 }
 
-const restOfEvent = -1
-
 // openThroughTunnel returns a page in fake time that has received one snapshot.
 func openThroughTunnel(t *testing.T) (*page, *tunnel) {
 	t.Helper()
@@ -95,7 +112,7 @@ func openThroughTunnel(t *testing.T) (*page, *tunnel) {
 		_, err := cdpage.AddScriptToEvaluateOnNewDocument(fakeTime).Do(ctx)
 		return err
 	}), chromedp.Navigate("http://"+n.address))
-	n.allowed <- restOfEvent
+	n.letThrough(1, restOfEvent)
 	p.awaitText("#live", "live")
 	return p, n
 }
@@ -121,28 +138,27 @@ func TestAStalledStreamIsNotLiveAndIsReplaced(t *testing.T) {
 	p.shoot("stalled")
 	p.wantAfter("pass(7)", noDataFor("12 s"))
 
-	poll.Until(t, "the page opens another stream", func() bool { return n.streams.Load() == 2 })
-	poll.Until(t, "the page is live again", func() bool {
-		n.allowed <- restOfEvent // the first stream may not have ended yet
-		return eval[string](p, `document.querySelector('#live').innerText`) == "live"
-	})
-	p.wantAfter("pass(1)", "live; ")
+	n.letThrough(2, restOfEvent)
+	p.awaitText("#live", "live")
+
+	// A proxy that buffers may need more time than the first stream had.
+	p.wantAfter("pass(19)", noDataFor("19 s"))
+	n.letThrough(2, restOfEvent)
+	p.await(`document.querySelector('#live').innerText !== 'no data'`)
 }
 
-func TestASlowStreamIsKept(t *testing.T) {
+func TestASlowStreamIsKeptButIsNotLive(t *testing.T) {
 	t.Parallel()
 	p, n := openThroughTunnel(t)
 	for i := range 5 {
 		before := eval[int](p, "parts")
-		n.allowed <- 10
+		n.letThrough(1, 10)
 		p.await(fmt.Sprint("parts > ", before))
 		p.wantAfter("pass(8)", noDataFor([]string{"8.0 s", "16 s", "24 s", "32 s", "40 s"}[i]))
 	}
-	n.allowed <- restOfEvent
-	p.awaitText("#live", "live")
-	if streams := n.streams.Load(); streams != 1 {
-		t.Errorf("the page has opened %d streams", streams)
-	}
+	n.letThrough(1, restOfEvent)
+	p.awaitText("#live", "delayed") // the sidecar took this snapshot long ago
+	p.awaitText("#refused", "This page is receiving data too slowly. Its figures are")
 }
 
 func TestAPageThatWasNotRunningRaisesNoAlarm(t *testing.T) {

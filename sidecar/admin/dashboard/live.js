@@ -5,7 +5,7 @@ import { el, mark, say } from './dom.js';
 import { span } from './format.js';
 import { follow } from './stream.js';
 
-const STALE = 4; // seconds without a snapshot, after which the page says so
+const STALE = 4; // the age of the figures, in seconds, from which the page no longer calls them live
 
 // liveData returns a function that starts to receive snapshots, or stops while the page is hidden: browsers allow
 // only six connections to one address. badge and notice are the elements that show the state.
@@ -17,24 +17,29 @@ export function liveData({ badge, notice, onSnapshot, onSignedOut }) {
   let close = null;
   let watch = null;
   let silent = 0; // ticks since the last snapshot
-  let received = null; // time of the last snapshot, by the browser's clock
+  let taken = null; // when the sidecar took that snapshot, by the browser's clock
+  let offset = 0; // of that clock from the sidecar's, as the quickest snapshot of this connection has shown it
   let refusal = '';
 
-  function show(how, words) {
+  function show(how, words, why = '') {
     mark(badge, 'data-state', how);
     say(badge.lastChild, words);
-    notice.hidden = words !== 'no data';
+    say(cause, why);
+    say(age, why && taken ? ` Its figures are ${span(secondsOld())} old.` : '');
+    notice.hidden = !why;
   }
 
-  function showNoData() {
-    say(cause, `This page is not receiving data${refusal && `: ${refusal}`}. It keeps trying.`);
-    say(age, received ? ` Its figures are ${span((Date.now() - received) / 1000)} old.` : '');
-    show('lost', 'no data');
-  }
+  const secondsOld = () => (Date.now() - taken) / 1000;
 
+  const showNoData = () => show('lost', 'no data', `This page is not receiving data${refusal && `: ${refusal}`}. It keeps trying.`);
+
+  // On a connection that is too slow for them, snapshots keep arriving, but each is older than the one before.
   function receive(snapshot, first) {
-    [silent, received, refusal] = [0, Date.now(), ''];
-    show('live', 'live');
+    const at = Date.parse(snapshot.at);
+    offset = Math.min(Date.now() - at, first ? Infinity : offset);
+    [silent, taken, refusal] = [0, at + offset, ''];
+    if (secondsOld() < STALE) show('live', 'live');
+    else show('lost', 'delayed', 'This page is receiving data too slowly.');
     onSnapshot(snapshot, first);
   }
 

@@ -3,7 +3,10 @@
 
 import { openStream } from './api.js';
 
-const STALLED = 10; // seconds without a byte, after which a stream is opened again; the sidecar writes every second
+// The sidecar writes every second, so a stream is opened again after this many seconds without a byte. Each stall
+// doubles that time, up to a limit, because a proxy that buffers may need longer.
+const STALLED = 10;
+const MAX_STALLED = 60;
 const RETRY = 1000; // milliseconds
 
 // follow reads a stream, and opens it again whenever it ends or stalls, until the returned function is called.
@@ -15,7 +18,12 @@ export function follow(path, onEvent, onFailure) {
   let closed = false;
   // Silence is counted in ticks, not by the clock, which also runs while the browser suspends the page.
   let silent = 0;
-  const watch = setInterval(() => ++silent >= STALLED && connection.abort(), 1000);
+  let patience = STALLED;
+  const watch = setInterval(() => {
+    if (++silent !== patience) return;
+    [silent, patience] = [0, Math.min(2 * patience, MAX_STALLED)];
+    connection.abort();
+  }, 1000);
 
   async function read() {
     const reader = (await openStream(path, connection.signal)).pipeThrough(new TextDecoderStream()).getReader();
