@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -58,7 +59,17 @@ func TestACommandWithoutATokenReportsTheErrorThatItMet(t *testing.T) {
 // configWithAdmin returns a configuration file whose admin listener is handler, and has published no token.
 func configWithAdmin(t *testing.T, handler http.HandlerFunc) string {
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
-	server := httptest.NewServer(handler)
+	address, release, err := reserveWithoutToken()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(release)
+	ln, err := net.Listen("tcp", address.String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &httptest.Server{Listener: ln, Config: &http.Server{Handler: handler}}
+	server.Start()
 	t.Cleanup(server.Close)
 	file := filepath.Join(t.TempDir(), "outrider.yaml")
 	if err := os.WriteFile(file, []byte("app: 127.0.0.1:1\nadmin:\n  listen: "+server.Listener.Addr().String()+"\n"), 0o600); err != nil {

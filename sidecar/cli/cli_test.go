@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -66,11 +67,26 @@ func eventually(ts *testscript.TestScript, what string, holds func() bool) {
 // ports NAME...: sets each variable to a free port.
 func ports(ts *testscript.TestScript, _ bool, names []string) {
 	for _, name := range names {
-		address, release, err := program.Reserve()
+		address, release, err := reserveWithoutToken()
 		ts.Check(err)
 		ts.Defer(release)
 		ts.Setenv(name, strconv.Itoa(int(address.Port())))
 	}
+}
+
+// reserveWithoutToken is program.Reserve for a port that has no published token. A sidecar that was killed leaves
+// its token on this machine, and commands search folders that a test cannot redirect.
+func reserveWithoutToken() (address netip.AddrPort, release func(), err error) {
+	for range 100 {
+		if address, release, err = program.Reserve(); err != nil {
+			return address, nil, err
+		}
+		if _, err = publishedToken(address.String()); err != nil {
+			return address, release, nil
+		}
+		release()
+	}
+	return address, nil, errors.New("each reserved port has a token file")
 }
 
 // tokenfile: sets admin.token_file. Without it, each command searches all processes of the machine for the
