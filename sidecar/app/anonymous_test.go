@@ -86,7 +86,7 @@ func TestOnlyHoldersOfTheTokenSeeTheLineOfARefusedFile(t *testing.T) {
 			}
 			r.wantKeyOnlyWithToken(c.position, "/config", "/status", "/verify", "/events")
 
-			eventually(t, "the refusal is among the changes", func() bool { return strings.Contains(fmt.Sprint(r.Changes()), apiKey) })
+			eventually(t, "the refusal is among the changes", func() bool { return strings.Contains(fmt.Sprint(r.Changes()), c.position) })
 			writeFile(t, r.script, routeTo("one"))
 			r.write(good)
 			if err := r.Reload(t.Context()); err != nil {
@@ -109,6 +109,8 @@ func TestConfigMasksTheQueryOfAKeySet(t *testing.T) {
 	keys := "http://" + newBackend(t, "issuer").addr + "/jwks"
 	r := startForReaders(t, fmt.Sprintf("tokens: { users: { issuer: https://id.example, audience: shop, keys: '%s?key=%s' } }\n", keys, apiKey))
 	for _, path := range []string{"/config", "/status"} {
+		// The status names the URL only once a fetch has failed.
+		eventually(t, path+" names the URL", func() bool { return strings.Contains(r.read(path, "open-sesame"), keys) })
 		if text := r.read(path, "open-sesame"); strings.Contains(text, apiKey) || !strings.Contains(text, keys+"?xxxxx") {
 			t.Errorf("%s is %s", path, text)
 		}
