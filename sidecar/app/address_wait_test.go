@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"outrider/integration/tools/faketime"
+	"outrider/integration/tools/program"
 	"outrider/sidecar/app"
 )
 
@@ -20,7 +21,7 @@ func heldFor(t *testing.T, d time.Duration, network, address string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	release := func() { _ = ln.Close() }
+	release := func() { program.StopListening(ln) }
 	time.AfterFunc(d, release)
 	t.Cleanup(release)
 	return address

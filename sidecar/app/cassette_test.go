@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"outrider/integration/tools/program"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
 )
@@ -97,6 +98,7 @@ func TestWithoutTheServiceKnownRequestsAreAnsweredAndOthersRefused(t *testing.T)
 	recording := start(t, cassetteOf(service, file, ""))
 	_, recorded := recording.call(t, recording.client, http.MethodPost, "/charges", "{}")
 	recording.end()
+	program.StopListening(service.Listener)
 	service.Close()
 	s := start(t, cassetteOf(service, file, ", mode: play")+"\nadmin: { listen: \"127.0.0.1:0\" }")
 	cleartext := new(http.Protocols)

@@ -66,7 +66,7 @@ func (s *grpcServer) listen(serve func(net.Listener), stop func()) {
 	})
 	var serving sync.WaitGroup
 	serving.Go(func() { serve(ln) })
-	s.die = sync.OnceFunc(func() { _ = ln.Close(); stop(); serving.Wait() })
+	s.die = sync.OnceFunc(func() { program.StopListening(ln); stop(); serving.Wait() })
 	s.t.Cleanup(s.die)
 }
 

@@ -279,8 +279,9 @@ type backend struct {
 	handler atomic.Pointer[http.HandlerFunc]
 	served  atomic.Int64 // It counts requests.
 
-	server *http.Server
-	tasks  sync.WaitGroup
+	server   *http.Server
+	listener net.Listener
+	tasks    sync.WaitGroup
 
 	mu    sync.Mutex // It guards conns.
 	conns int        // It counts all accepted connections.
@@ -332,7 +333,7 @@ func (b *backend) serve(ln net.Listener) {
 			return ctx
 		},
 	}
-	b.server = server
+	b.server, b.listener = server, ln
 	b.tasks.Go(func() { _ = server.Serve(ln) })
 }
 
@@ -341,6 +342,7 @@ func (b *backend) die() {
 	if b.server == nil {
 		return
 	}
+	program.StopListening(b.listener)
 	_ = b.server.Close()
 	b.tasks.Wait()
 	b.server = nil

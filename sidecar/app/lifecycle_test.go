@@ -233,7 +233,7 @@ func TestPortInUseIsNamedAndLeavesNoListenerOpen(t *testing.T) {
 			}
 			for _, address := range a.Addresses() {
 				if ln, err := net.Listen("tcp", address); err == nil {
-					_ = ln.Close()
+					program.StopListening(ln)
 				} else {
 					t.Errorf("%s is still open", address)
 				}

@@ -17,6 +17,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
 	"outrider/integration/tools/seed"
 	"outrider/integration/tools/sweep"
 	"outrider/sidecar/app"
@@ -165,7 +166,7 @@ func TestAReloadThatFailsChangesNothing(t *testing.T) {
 			if ln, err := net.Listen("tcp", at[2]); err != nil {
 				t.Errorf("a listener of the refused configuration is open: %v", err)
 			} else {
-				_ = ln.Close()
+				program.StopListening(ln)
 			}
 		})
 	}

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/program"
 	"outrider/integration/tools/testcert"
 	"outrider/sidecar/cause"
 	"outrider/sidecar/netaddr"
@@ -54,7 +55,7 @@ func serve(t *testing.T, exchange func(net.Conn)) *server {
 
 func (s *server) close() {
 	s.once.Do(func() {
-		_ = s.listener.Close()
+		program.StopListening(s.listener)
 		s.busy.Wait()
 	})
 }

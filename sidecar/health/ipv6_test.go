@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"testing"
 
+	"outrider/integration/tools/program"
 	"outrider/sidecar/netaddr"
 )
 
@@ -23,7 +24,7 @@ func TestACheckReachesABackendOverIPv6IfIPv4IsRefused(t *testing.T) {
 	if err := check.Check(t.Context(), refusing); err != nil || reached != other {
 		t.Errorf("got %v, reached %v, want %v", err, reached, other)
 	}
-	_ = six.Close()
+	program.StopListening(six)
 	if err := check.Check(t.Context(), refusing); err == nil || err.Error() != "refused" {
 		t.Errorf("got %v although nothing listens", err)
 	}

@@ -23,6 +23,7 @@ import (
 
 	"outrider/integration/tools/memnet"
 	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/netaddr"
 	"outrider/sidecar/proxy"
@@ -270,7 +271,7 @@ func (u *upstream) remember(c *far) bool {
 
 // close stops the backend and waits for its scripts.
 func (u *upstream) close() {
-	_ = u.ln.Close()
+	program.StopListening(u.ln)
 	u.mu.Lock()
 	u.over = true
 	for _, c := range u.conns {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/program"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/netaddr"
 )
@@ -98,14 +99,14 @@ func TestRequestsSurviveTheRestartsOfASingleBackend(t *testing.T) {
 		})
 	}
 	for range 10 {
+		program.StopListening(ln)
 		_ = server.Close()
-		var again net.Listener
 		until(t, "the port to be free", func() (free bool) { // a client may have it for a moment
 			var err error
-			again, err = net.Listen("tcp", addr)
+			ln, err = net.Listen("tcp", addr)
 			return err == nil
 		})
-		server = serve(again)
+		server = serve(ln)
 		until(t, "a request to be served", func() bool { return sc.Held() == 0 })
 	}
 	close(done)

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
+
+	"outrider/integration/tools/program"
 )
 
 // startExample runs a sidecar with an example in which pairs of texts are replaced, as its user would.
@@ -46,7 +48,7 @@ func TestTheCORSExampleLetsOnlyItsOriginReadInABrowser(t *testing.T) {
 		fmt.Fprint(w, r.Method, " ", r.Header.Get("Cookie"))
 	})
 	shop, other, dead := serveSite(t, emptyPage), serveSite(t, emptyPage), serveSite(t, emptyPage)
-	dead.Close()
+	program.StopListening(dead.Listener)
 	s := startExample(t, "cors.ts", api, dead, "https://shop.example", shop.URL)
 	p := open(t, shop.URL)
 	want := func(path, options, want string) {

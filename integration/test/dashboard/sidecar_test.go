@@ -48,10 +48,11 @@ func chromium(t *testing.T) string {
 
 // backend is an app that can be stopped and restarted.
 type backend struct {
-	t       *testing.T
-	address string
-	server  *http.Server
-	broken  atomic.Bool // every response has status 500
+	t        *testing.T
+	address  string
+	server   *http.Server
+	listener net.Listener
+	broken   atomic.Bool // every response has status 500
 }
 
 func newBackend(t *testing.T) *backend {
@@ -68,7 +69,7 @@ func (b *backend) begin() {
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	b.address = ln.Addr().String()
+	b.listener, b.address = ln, ln.Addr().String()
 	b.server = &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case strings.HasSuffix(r.URL.Path, "/bad"), b.broken.Load():
@@ -82,7 +83,10 @@ func (b *backend) begin() {
 	go b.server.Serve(ln)
 }
 
-func (b *backend) end() { b.server.Close() }
+func (b *backend) end() {
+	program.StopListening(b.listener)
+	b.server.Close()
+}
 
 func newBackends(t *testing.T, n int) (all []*backend, list string) {
 	t.Helper()

@@ -15,7 +15,7 @@ func TestRequestsReachTheirClusterAndSurviveTheLossOfABackend(t *testing.T) {
 	s.await("/one/", "200 a /one/")
 	s.await("/one/", "200 b /one/")
 
-	a.Close()
+	a.die()
 	for range 20 {
 		s.expect("/one/", "200 b /one/")
 	}
@@ -51,7 +51,7 @@ clusters: { one: { backends: [%q, %q], check: { type: tcp, interval: %s } } }
 		s.awaitMetric(`outrider_cluster_backends{cluster="one",state="up"} 2`)
 	}
 
-	a.Close()
+	a.die()
 	for i, state := range []string{"down", "suspect", "suspect"} {
 		all[i].awaitMetric(`outrider_cluster_backends{cluster="one",state="` + state + `"} 1`)
 		all[i].expect("/one/", "200 b /one/")

@@ -54,6 +54,12 @@ func newBackend(t *testing.T, name string) backend {
 	return backend{server, ln.Addr().String()}
 }
 
+// die refuses connections from now on.
+func (b backend) die() {
+	program.StopListening(b.Listener)
+	b.Close()
+}
+
 // sidecar is a process of the program.
 type sidecar struct {
 	t               *testing.T

@@ -122,6 +122,7 @@ func (p *project) recordAndPlay(want string, app ...string) {
 		p.t.Fatalf("while recording:\n%s\nwant:\n%s", got, want)
 	}
 	for _, s := range p.mocks {
+		program.StopListening(s.Listener)
 		s.Close()
 	}
 	p.env = append(p.env, "CI=true")

@@ -42,6 +42,7 @@ func TestOnlyRealTroubleFiresWithinTwoMinutes(t *testing.T) {
 			s.visit(t)
 			before := s.metrics(t)
 			if row.appDies {
+				program.StopListening(app.Listener)
 				app.Close()
 				s.process.Await(t, func() error {
 					if s.metrics(t)[`outrider_cluster_backends{cluster="app",state="down"}`] == 0 {

@@ -45,11 +45,11 @@ func TestTheFirstConfigurationBalancesChecksAndGossips(t *testing.T) {
 	r := newReader(t)
 	r.write("default.js", r.find("(?s)```js default.js\n(.*?)```"))
 	r.write("outrider.yaml", r.find("(?s)\n# outrider.yaml\n(.*?)```"))
-	var backends []*http.Server
+	var kill []func()
 	for i := range 4 {
 		host := fmt.Sprint("10.0.0.", i+1)
 		r.awaitLine("ip address replace "+host+"/32 dev lo", "") // in the network namespace of this test
-		backends = append(backends, serve(t, host+":8080", host))
+		kill = append(kill, serve(t, host+":8080", host))
 	}
 	r.awaitLine("outrider keygen --if-absent gossip.key && outrider validate --strict", "is fine")
 	program.Serve(t, r.shell("exec outrider run"))
@@ -59,7 +59,7 @@ func TestTheFirstConfigurationBalancesChecksAndGossips(t *testing.T) {
 	r.await("curl localhost:6188/one/hello", "10.0.0.1", "10.0.0.2")
 	r.await("curl localhost:6188/hello", "10.0.0.3", "10.0.0.4")
 	r.awaitLine("outrider peers", "second")
-	backends[1].Close()
+	kill[1]()
 	r.awaitLine("outrider status | grep 10.0.0.2", "down") // without a request
 }
 
@@ -183,8 +183,8 @@ func startApp(t *testing.T) {
 	serve(t, "127.0.0.1:3000", "the app")
 }
 
-// serve answers every request with a text, until the test ends.
-func serve(t *testing.T, address, text string) *http.Server {
+// serve answers every request with a text, until kill is called or the test ends.
+func serve(t *testing.T, address, text string) (kill func()) {
 	t.Helper()
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
@@ -192,6 +192,7 @@ func serve(t *testing.T, address, text string) *http.Server {
 	}
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, text) })}
 	go server.Serve(listener)
-	t.Cleanup(func() { server.Close() })
-	return server
+	kill = func() { program.StopListening(listener); server.Close() }
+	t.Cleanup(kill)
+	return kill
 }

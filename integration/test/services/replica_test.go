@@ -30,7 +30,7 @@ func (s *sidecar) serveApp(handler http.Handler) (stop func()) {
 	server := &http.Server{Handler: handler}
 	server.SetKeepAlivesEnabled(false)
 	go server.Serve(ln)
-	stop = func() { _ = server.Close() }
+	stop = func() { program.StopListening(ln); _ = server.Close() }
 	s.group.t.Cleanup(stop)
 	return stop
 }

@@ -3,6 +3,7 @@ package program
 import (
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"net/netip"
 	"syscall"
 	"testing"
@@ -56,6 +57,18 @@ func FreeAddress(t testing.TB) string {
 	}
 	t.Cleanup(release)
 	return address.String()
+}
+
+// StopListening closes a listener, so that its address refuses connections at once and is free for another one.
+// Close alone does neither for certain: a child process of a parallel test holds a copy of the socket between its
+// fork and its exec. To kill a server, call this before the server's own Close.
+func StopListening(ln net.Listener) {
+	if socket, ok := ln.(syscall.Conn); ok {
+		if raw, err := socket.SyscallConn(); err == nil {
+			_ = raw.Control(func(fd uintptr) { _ = syscall.Shutdown(int(fd), syscall.SHUT_RDWR) }) // only Linux supports this
+		}
+	}
+	_ = ln.Close()
 }
 
 // bind returns a socket that is bound to a loopback port. A TCP socket does not listen and allows

@@ -13,6 +13,7 @@ import (
 	"net/netip"
 	"testing"
 
+	"outrider/integration/tools/program"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/config"
 	"outrider/sidecar/internal/identity"
@@ -61,7 +62,7 @@ func TestAnAppThatIsReachableWithoutItsSidecarIsNamed(t *testing.T) {
 	p.InPod = true
 	expect(t, p.openApp(t.Context(), own), Note, app.Addr().String(), "NetworkPolicy", "probes")
 	expectNothing(t, checkup(t, "app: "+app.Addr().String()).openApp(t.Context(), own))
-	_ = app.Close()
+	program.StopListening(app)
 	expectNothing(t, p.openApp(t.Context(), []netip.Addr{netip.MustParseAddr("127.61.9.9")}))
 }
 

@@ -25,6 +25,6 @@ func TestProbeFindsAServerOnAnOverlappingAddress(t *testing.T) {
 		if err := probeOverlapping(wanted); !errors.Is(err, syscall.EADDRINUSE) {
 			t.Errorf("%+v: got %v, want EADDRINUSE", c, err)
 		}
-		_ = server.Close()
+		program.StopListening(server)
 	}
 }
