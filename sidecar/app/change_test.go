@@ -5,7 +5,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -173,10 +172,7 @@ func TestScriptThatKeepsChangingDoesNotHoldUpTheConfiguration(t *testing.T) {
 		p := startProject(t, routeTo("api0"))
 		p.write(p.configuration("api0", p.next))
 		for i := range 200 {
-			writeFile(t, p.script+".new", fmt.Sprint(routeTo("api0"), "//", i))
-			if err := os.Rename(p.script+".new", p.script); err != nil {
-				t.Fatal(err)
-			}
+			writeFile(t, p.script, fmt.Sprint(routeTo("api0"), "//", i))
 			pass(40 * time.Millisecond)
 		}
 		if a := p.get("/"); a.body != "next" {

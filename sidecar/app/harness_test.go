@@ -155,7 +155,7 @@ func (s *sidecar) write(configuration string) {
 
 func writeFile(t testing.TB, path, text string) {
 	t.Helper()
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+	if err := program.Save(path, []byte(text)); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -254,8 +254,5 @@ func copyFile(t testing.TB, from, to string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	writeFile(t, to+"~", string(data))
-	if err := os.Rename(to+"~", to); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, to, string(data))
 }

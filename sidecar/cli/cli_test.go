@@ -50,7 +50,7 @@ func TestCommands(t *testing.T) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"cli": workers.cli, "ports": ports, "backend": backend, "get": get, "signal": signalSidecar,
-			"await": await, "expand": expand, "conforms": conforms, "json": isJSON, "replace": replace, "tokenfile": useTokenFile,
+			"await": await, "expand": expand, "conforms": conforms, "json": isJSON, "replace": replace, "save": save, "tokenfile": useTokenFile,
 		},
 	})
 }
@@ -188,13 +188,18 @@ func expand(ts *testscript.TestScript, _ bool, files []string) {
 	}
 }
 
+// save SOURCE FILE: is cp for a file that a running sidecar watches; see program.Save.
+func save(ts *testscript.TestScript, _ bool, args []string) {
+	ts.Check(program.Save(ts.MkAbs(args[1]), []byte(ts.ReadFile(args[0]))))
+}
+
 // replace FILE PATTERN TEXT: replaces all matches of the pattern in the file, and fails if there is none.
 func replace(ts *testscript.TestScript, _ bool, args []string) {
 	text, pattern := ts.ReadFile(args[0]), regexp.MustCompile("(?m)"+args[1])
 	if !pattern.MatchString(text) {
 		ts.Fatalf("%s has no match for %s", args[0], args[1])
 	}
-	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(pattern.ReplaceAllString(text, args[2])), 0o600))
+	ts.Check(program.Save(ts.MkAbs(args[0]), []byte(pattern.ReplaceAllString(text, args[2]))))
 }
 
 // json FILE: fails unless the file is JSON.

@@ -14,6 +14,7 @@ import (
 	logtest "github.com/sirupsen/logrus/hooks/test"
 
 	"outrider/integration/tools/faketime"
+	"outrider/integration/tools/program"
 	"outrider/scripting/cases"
 )
 
@@ -141,7 +142,7 @@ func watchScript(t *testing.T, code string) *watchedScript {
 // writeTestFor writes a test that expects this cluster.
 func (w *watchedScript) writeTestFor(name string) {
 	w.t.Helper()
-	if err := os.WriteFile(w.testFile, []byte("- { request: GET /, expect: "+name+" }\n"), 0o600); err != nil {
+	if err := program.Save(w.testFile, []byte("- { request: GET /, expect: "+name+" }\n")); err != nil {
 		w.t.Fatal(err)
 	}
 }

@@ -1,6 +1,10 @@
 package rollout_test
 
-import "testing"
+import (
+	"testing"
+
+	"outrider/integration/tools/program"
+)
 
 func TestStatusSaysWhetherTheActiveVersionFailsItsTests(t *testing.T) {
 	t.Parallel()
@@ -14,9 +18,9 @@ func TestStatusSaysWhetherTheActiveVersionFailsItsTests(t *testing.T) {
 	s.await("the corrected script passes", passes)
 	must(t, s.Rollback(""))
 	s.await("they fail after a rollback", fails)
-	must(t, replaceFile(tests, []byte("- { request: GET /, expect: one }\n")))
+	must(t, program.Save(tests, []byte("- { request: GET /, expect: one }\n")))
 	s.await("the corrected test passes", passes)
-	must(t, replaceFile(tests, []byte("- { request: GET /x, expect: two }\n")))
+	must(t, program.Save(tests, []byte("- { request: GET /x, expect: two }\n")))
 	s.await("a new test fails", fails)
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/program"
 	"outrider/scripting/cases"
 	"outrider/sidecar/rollout"
 )
@@ -70,14 +71,14 @@ func refuseIf(condition string, then ...string) step {
 
 func testCase(fields string) step {
 	return func(d *deployment) {
-		must(d.t, replaceFile(filepath.Join(d.dir, "route.test.yaml"), []byte("- { "+fields+" }\n")))
+		must(d.t, program.Save(filepath.Join(d.dir, "route.test.yaml"), []byte("- { "+fields+" }\n")))
 	}
 }
 
 func keyList(keys string) step {
 	return func(d *deployment) {
 		d.with.Data = filepath.Join(d.dir, "keys.json")
-		must(d.t, replaceFile(d.with.Data, []byte(`{ "keys": [`+keys+`] }`)))
+		must(d.t, program.Save(d.with.Data, []byte(`{ "keys": [`+keys+`] }`)))
 	}
 }
 
@@ -160,7 +161,7 @@ func asRelease11(d *deployment) {
 	file := filepath.Join(d.dir, "state", "script.json")
 	text, err := os.ReadFile(file)
 	must(d.t, err)
-	must(d.t, replaceFile(file, regexp.MustCompile(`,"(never_set|set)":\[.*?]|,"version":"\w+"`).ReplaceAll(text, nil)))
+	must(d.t, program.Save(file, regexp.MustCompile(`,"(never_set|set)":\[.*?]|,"version":"\w+"`).ReplaceAll(text, nil)))
 }
 
 const (

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"outrider/integration/tools/program"
 	"outrider/scripting"
 	"outrider/sidecar/rollout"
 )
@@ -116,7 +117,7 @@ func TestASavedDraftGoesWhereALinkLeads(t *testing.T) {
 
 func writeBeside(t *testing.T, s *site, name, text string) {
 	t.Helper()
-	if err := replaceFile(filepath.Join(filepath.Dir(s.file), name), []byte(text)); err != nil {
+	if err := program.Save(filepath.Join(filepath.Dir(s.file), name), []byte(text)); err != nil {
 		t.Fatal(err)
 	}
 }

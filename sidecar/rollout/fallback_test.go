@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/program"
 	"outrider/sidecar/rollout"
 )
 
@@ -284,7 +285,7 @@ func TestLongerWindowDoesNotReviveAGuard(t *testing.T) {
 // withData returns a script's data file, and a setup that uses it.
 func withData(t *testing.T) (write func(text string), option func(*setup)) {
 	data := filepath.Join(t.TempDir(), "data.json")
-	write = func(text string) { must(t, replaceFile(data, []byte(text))) }
+	write = func(text string) { must(t, program.Save(data, []byte(text))) }
 	write("0")
 	return write, func(with *setup) { with.settings.Data, with.settings.Record = data, 0 }
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/program"
 	"outrider/sidecar/rollout"
 )
 
@@ -46,7 +47,7 @@ func (f *fleet) start(script string, change ...func(*setup)) *member {
 	joins := func(s *setup) {
 		s.options.ID, s.options.Peers = m.id, func() []rollout.Peer { return f.peersOf(m) }
 		s.settings.Stagger, s.settings.Data = f.stagger, filepath.Join(filepath.Dir(s.settings.File), "data.json")
-		if err := replaceFile(s.settings.Data, []byte("0")); err != nil {
+		if err := program.Save(s.settings.Data, []byte("0")); err != nil {
 			f.t.Fatal(err)
 		}
 	}
@@ -75,7 +76,7 @@ func (f *fleet) save(script string) {
 
 func (f *fleet) saveData(data int) {
 	for _, m := range f.members {
-		if err := replaceFile(m.with.settings.Data, fmt.Append(nil, data)); err != nil {
+		if err := program.Save(m.with.settings.Data, fmt.Append(nil, data)); err != nil {
 			f.t.Fatal(err)
 		}
 	}

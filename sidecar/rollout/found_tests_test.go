@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"outrider/integration/tools/faketime"
+	"outrider/integration/tools/program"
 	"outrider/scripting/cases"
 	"outrider/sidecar/rollout"
 	"outrider/sidecar/watch"
@@ -21,7 +22,7 @@ import (
 func besides(t *testing.T) (tests string, option func(*setup)) {
 	dir := t.TempDir()
 	tests = filepath.Join(dir, "route.test.yaml")
-	must(t, replaceFile(tests, []byte("- { request: GET /, expect: two }\n")))
+	must(t, program.Save(tests, []byte("- { request: GET /, expect: two }\n")))
 	return tests, func(with *setup) {
 		with.settings.File = filepath.Join(dir, "route.js")
 		with.settings.Clusters = []cases.Cluster{{Name: "one", Backends: []string{"a:1"}}, {Name: "two", Backends: []string{"b:1"}}}
@@ -37,7 +38,7 @@ func TestTestsNextToTheScriptRefuseAChange(t *testing.T) {
 	if got := s.decides("/"); got != "two" {
 		t.Errorf("it decides %s", got)
 	}
-	must(t, replaceFile(tests, []byte("- { request: GET /, expect: one }\n")))
+	must(t, program.Save(tests, []byte("- { request: GET /, expect: one }\n")))
 	s.awaitDecision("one")
 }
 
@@ -59,7 +60,7 @@ func TestTestsThatAppearLaterGuardTheNextChange(t *testing.T) {
 	tests, option := besides(t)
 	must(t, os.Remove(tests))
 	s := open(t, always("two"), option).watched()
-	must(t, replaceFile(strings.TrimSuffix(tests, ".yaml")+".js", []byte("test('goes to two', () => assert.equal(route(request('GET /')), 'two'));")))
+	must(t, program.Save(strings.TrimSuffix(tests, ".yaml")+".js", []byte("test('goes to two', () => assert.equal(route(request('GET /')), 'two'));")))
 	s.write(always("one"))
 	s.await("it is refused", func() bool { return s.log.count("script refused") == 1 })
 	if got := s.decides("/"); got != "two" {
@@ -78,11 +79,11 @@ func TestAnEmptyListTurnsTheTestsNextToTheScriptOff(t *testing.T) {
 func TestTestsForAnotherRunnerDoNotRefuseAChange(t *testing.T) {
 	t.Parallel()
 	table, option := besides(t)
-	must(t, replaceFile(strings.TrimSuffix(table, ".yaml")+".js", []byte("import test from 'node:test';\ntest('x', () => {});\n")))
+	must(t, program.Save(strings.TrimSuffix(table, ".yaml")+".js", []byte("import test from 'node:test';\ntest('x', () => {});\n")))
 	s := open(t, always("two"), option).watched()
 	s.write(always("one"))
 	s.await("the table still refuses it", func() bool { return s.log.count("keeping "+s.Status().Version+": 1 of 1 test failed") == 1 })
-	must(t, replaceFile(table, []byte("- { request: GET /, expect: one }\n")))
+	must(t, program.Save(table, []byte("- { request: GET /, expect: one }\n")))
 	s.awaitDecision("one")
 	s.await("the log names the file", func() bool { return s.log.count(`route.test.js imports "node:test"`) > 0 })
 }
@@ -90,7 +91,7 @@ func TestTestsForAnotherRunnerDoNotRefuseAChange(t *testing.T) {
 func TestConfigurationIsBlockedOnlyByATestThatPassesWithoutIt(t *testing.T) {
 	t.Parallel()
 	tests, option := besides(t)
-	must(t, replaceFile(tests, []byte("- { request: GET /, expect: two }\n- { request: GET /outdated, expect: one }\n")))
+	must(t, program.Save(tests, []byte("- { request: GET /, expect: two }\n- { request: GET /outdated, expect: one }\n")))
 	var with setup
 	s := open(t, "function route() { return null; }", option, func(set *setup) {
 		set.settings.DefaultCluster = "two"
@@ -133,7 +134,7 @@ func TestATestThatHasVanishedIsAwaitedForTwoSeconds(t *testing.T) {
 				expectAfter(emptyFor, "two")
 				s.write(always("one"))
 				expectAfter(1900*time.Millisecond, "two")
-				must(t, replaceFile(tests, []byte("- { request: GET /, expect: two }\n")))
+				must(t, program.Save(tests, []byte("- { request: GET /, expect: two }\n")))
 				expectAfter(time.Minute, "two")
 
 				must(t, os.Remove(tests)) // for good; polling takes up to a second to notice that

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/program"
 	"outrider/scripting"
 	"outrider/sidecar/rollout"
 )
@@ -226,7 +227,7 @@ func TestTheStatusCountsCallsAndFailuresOfEachVersion(t *testing.T) {
 func TestOnlyNewCodeOrAnOperatorLiftsABan(t *testing.T) {
 	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data.json")
-	write := func(text string) { must(t, replaceFile(data, []byte(text))) }
+	write := func(text string) { must(t, program.Save(data, []byte(text))) }
 	write(`{ "to": "two" }`)
 	keeps := keepsIn(t)
 	var with setup
@@ -266,7 +267,7 @@ func TestOnlyNewCodeOrAnOperatorLiftsABan(t *testing.T) {
 func TestRollbackOfDataDoesNotBanTheCode(t *testing.T) {
 	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data.json")
-	write := func(text string) { must(t, replaceFile(data, []byte(text))) }
+	write := func(text string) { must(t, program.Save(data, []byte(text))) }
 	write(`{ "to": ["one"] }`)
 	s := open(t, "function route(req, ctx) { return ctx.data.to[0]; }", func(set *setup) { set.settings.Data = data }).watched()
 	good := s.Status().Version

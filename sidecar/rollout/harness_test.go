@@ -3,7 +3,6 @@ package rollout_test
 import (
 	"bytes"
 	"context"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -14,6 +13,7 @@ import (
 	"go.uber.org/goleak"
 
 	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
 	"outrider/integration/tools/scripttest"
 	"outrider/scripting"
 	"outrider/sidecar/rollout"
@@ -146,18 +146,9 @@ func (s *site) watched() *site {
 
 func (s *site) write(script string) {
 	s.t.Helper()
-	if err := replaceFile(s.file, []byte(script)); err != nil {
+	if err := program.Save(s.file, []byte(script)); err != nil {
 		s.t.Fatal(err)
 	}
-}
-
-// replaceFile writes a file atomically. On a busy machine, a watcher can see a file that is written in place
-// empty for long enough to refuse it.
-func replaceFile(path string, content []byte) error {
-	if err := os.WriteFile(path+"~", content, 0o600); err != nil {
-		return err
-	}
-	return os.Rename(path+"~", path)
 }
 
 // decides returns the cluster for a path, or the outcome of a failure.

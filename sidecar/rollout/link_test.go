@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"outrider/integration/tools/program"
 )
 
 func TestSwappedLinkToAReleaseIsNoticedAndChecked(t *testing.T) {
@@ -11,8 +13,8 @@ func TestSwappedLinkToAReleaseIsNoticedAndChecked(t *testing.T) {
 	current := filepath.Join(t.TempDir(), "current")
 	release := func(names string) {
 		dir := t.TempDir()
-		must(t, replaceFile(filepath.Join(dir, "route.js"), []byte("import * as names from './names.js';\nexport default () => names.to ?? 'one';")))
-		must(t, replaceFile(filepath.Join(dir, "names.js"), []byte(names)))
+		must(t, program.Save(filepath.Join(dir, "route.js"), []byte("import * as names from './names.js';\nexport default () => names.to ?? 'one';")))
+		must(t, program.Save(filepath.Join(dir, "names.js"), []byte(names)))
 		must(t, os.Symlink(dir, current+".next"))
 		must(t, os.Rename(current+".next", current))
 	}

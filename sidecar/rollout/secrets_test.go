@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"outrider/integration/tools/program"
 	"outrider/scripting/cases"
 )
 
@@ -41,7 +42,7 @@ func TestTheSamplesOfAShadowHaveNoSecrets(t *testing.T) {
 func TestAVersionThatFailsItsTestsShowsNoSecrets(t *testing.T) {
 	t.Parallel()
 	table := filepath.Join(t.TempDir(), "route.test.yaml")
-	must(t, replaceFile(table, []byte("- { request: GET /, expect: { cluster: one, path: /a } }")))
+	must(t, program.Save(table, []byte("- { request: GET /, expect: { cluster: one, path: /a } }")))
 	_, err := try(t, "function route(req, ctx) { return { cluster: 'one', path: '/' + ctx.env.API_KEY } }", withSecret, func(with *setup) {
 		with.settings.Tests, with.settings.Clusters = []string{table}, []cases.Cluster{{Name: "one", Backends: []string{"a:1"}}}
 	})

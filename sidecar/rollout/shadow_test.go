@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"outrider/integration/tools/program"
 	"outrider/scripting"
 	"outrider/scripting/record"
 	"outrider/sidecar/rollout"
@@ -15,7 +16,7 @@ import (
 func withShadow(t *testing.T, script string) (file string, option func(*setup)) {
 	t.Helper()
 	file = filepath.Join(t.TempDir(), "next.js")
-	must(t, replaceFile(file, []byte(script)))
+	must(t, program.Save(file, []byte(script)))
 	return file, func(with *setup) { with.settings.Shadow = rollout.Shadowing{File: file, Sample: 1} }
 }
 
@@ -54,19 +55,19 @@ func TestAShadowRunsAndDecidesNothing(t *testing.T) {
 	}
 
 	// Results start from zero with another script; a broken one is reported.
-	must(t, replaceFile(file, []byte(always("two"))))
+	must(t, program.Save(file, []byte(always("two"))))
 	second := s.awaitShadow(first)
 	if state := s.Status().Shadow; state.Moves.Compared != 0 {
 		t.Errorf("it begins with %+v", state)
 	}
-	must(t, replaceFile(file, []byte("function route( {")))
+	must(t, program.Save(file, []byte("function route( {")))
 	s.await("it is told", func() bool {
 		return s.log.count("shadow script refused, shadowing is off: next.js:1:18: SyntaxError") == 1
 	})
 	if got := s.decides("/"); got != "one" {
 		t.Errorf("it decides %s", got)
 	}
-	must(t, replaceFile(file, []byte(always("two"))))
+	must(t, program.Save(file, []byte(always("two"))))
 	if again := s.awaitShadow(""); again != second {
 		t.Errorf("%s became %s", second, again)
 	}

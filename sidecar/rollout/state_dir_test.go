@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/program"
 	"outrider/sidecar/rollout"
 )
 
@@ -17,7 +18,7 @@ func TestTheStateOfTheFirstReleaseIsRead(t *testing.T) {
 	must(t, err)
 	in := func(with *setup) {
 		with.options.StateDir = t.TempDir()
-		must(t, replaceFile(filepath.Join(with.options.StateDir, "script.json"), saved))
+		must(t, program.Save(filepath.Join(with.options.StateDir, "script.json"), saved))
 	}
 	for script, about := range map[string]string{
 		"function route() { return 'two'; }": "the version that was rolled back",
@@ -33,7 +34,7 @@ func TestTheStateOfTheFirstReleaseIsRead(t *testing.T) {
 	}
 	data := filepath.Join(t.TempDir(), "data.json")
 	banned := open(t, "function route() { return 'two'; }", in).watched()
-	must(t, replaceFile(data, []byte("{}")))
+	must(t, program.Save(data, []byte("{}")))
 	banned.reload(func(with *rollout.Settings) { with.Data = data })
 	if got := banned.decides("/"); got != "one" {
 		t.Errorf("new data activates the code that was rolled back: %s", got)
@@ -49,7 +50,7 @@ func TestADamagedStateDoesNotPreventTheStart(t *testing.T) {
 	for _, text := range []string{"", "{", "null", "[]", `{"good":null,"versions":[{"version":"x"}],"bans":[null,{}]}`, `{"versions":[{"version":"x","state":"good","snapshot":{}}],"active":"x"}`} {
 		s := open(t, always("two"), func(with *setup) {
 			with.options.StateDir = t.TempDir()
-			must(t, replaceFile(filepath.Join(with.options.StateDir, "script.json"), []byte(text)))
+			must(t, program.Save(filepath.Join(with.options.StateDir, "script.json"), []byte(text)))
 		})
 		if got := s.decides("/"); got != "two" {
 			t.Errorf("with the state %s it decides %s", text, got)
@@ -66,7 +67,7 @@ func TestOldStateDoesNotRenewTheWindowOfAGuard(t *testing.T) {
 	for window, fallbacks := range map[time.Duration][]string{time.Minute: nil, 100 * 365 * 24 * time.Hour: {"00746da"}} {
 		open(t, "function route( {", func(with *setup) {
 			with.options.StateDir, with.settings.Probation.Window = t.TempDir(), window
-			must(t, replaceFile(filepath.Join(with.options.StateDir, "script.json"), saved))
+			must(t, program.Save(filepath.Join(with.options.StateDir, "script.json"), saved))
 		}).expectVersions("c7af9f6", fallbacks...)
 	}
 }
@@ -81,7 +82,7 @@ func TestOldStateTiesDataThatChangedWithTheCode(t *testing.T) {
 	write(noKeys)
 	s := keyedSite{site: open(t, keyed("'two'"), option, func(with *setup) {
 		with.options.StateDir = t.TempDir()
-		must(t, replaceFile(filepath.Join(with.options.StateDir, "script.json"), saved))
+		must(t, program.Save(filepath.Join(with.options.StateDir, "script.json"), saved))
 	})}
 	versions := s.Status().Versions
 	must(t, s.Rollback(versions[len(versions)-1].Version))

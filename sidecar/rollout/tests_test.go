@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"outrider/integration/tools/program"
 	"outrider/scripting/cases"
 	"outrider/sidecar/rollout"
 )
@@ -13,7 +14,7 @@ import (
 // to the cluster two.
 func tested(t *testing.T) func(*setup) {
 	file := filepath.Join(t.TempDir(), "route.test.yaml")
-	must(t, replaceFile(file, []byte("- { request: GET /, expect: two }\n- { request: GET /b, expect: two }\n")))
+	must(t, program.Save(file, []byte("- { request: GET /, expect: two }\n- { request: GET /b, expect: two }\n")))
 	return func(with *setup) {
 		with.settings.Tests = []string{file}
 		with.settings.Clusters = []cases.Cluster{{Name: "one", Backends: []string{"a:1"}}, {Name: "two", Backends: []string{"b:1"}}}
@@ -41,9 +42,9 @@ func TestChangedTestsCreateANewVersion(t *testing.T) {
 	before := s.Status().Version
 	var at setup
 	with(&at)
-	must(t, replaceFile(at.settings.Tests[0], []byte("- { request: GET /, expect: two }\n")))
+	must(t, program.Save(at.settings.Tests[0], []byte("- { request: GET /, expect: two }\n")))
 	s.await("another version", func() bool { return s.Status().Version != before })
-	must(t, replaceFile(at.settings.Tests[0], []byte("- { request: GET /, expct: two }\n")))
+	must(t, program.Save(at.settings.Tests[0], []byte("- { request: GET /, expct: two }\n")))
 	s.await("tests that are none are refused by their line", func() bool {
 		return s.log.count("script refused") == 1 && s.log.count("route.test.yaml:1:21: ") > 0
 	})

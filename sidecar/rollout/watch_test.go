@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"outrider/integration/tools/program"
 )
 
 func TestAChangeIsSeenHoweverTheFileIsReplaced(t *testing.T) {
@@ -54,7 +56,7 @@ func TestAReplacedLinkIsAChange(t *testing.T) {
 	dir := t.TempDir()
 	publish := func(version, script string) {
 		must(t, os.Mkdir(filepath.Join(dir, version), 0o700))
-		must(t, replaceFile(filepath.Join(dir, version, "route.js"), []byte(script)))
+		must(t, program.Save(filepath.Join(dir, version, "route.js"), []byte(script)))
 		must(t, os.Symlink(version, filepath.Join(dir, "..data_tmp")))
 		must(t, os.Rename(filepath.Join(dir, "..data_tmp"), filepath.Join(dir, "..data")))
 	}
@@ -104,18 +106,18 @@ func must(t *testing.T, err error) {
 func TestChangedDataMakesAVersionAndBrokenDataDoesNot(t *testing.T) {
 	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data.json")
-	must(t, replaceFile(data, []byte(`{"to": "one"}`)))
+	must(t, program.Save(data, []byte(`{"to": "one"}`)))
 	s := open(t, "function route(req, ctx) { return ctx.data.to; }", func(with *setup) { with.settings.Data = data }).watched()
 	s.awaitDecision("one")
 	before := s.Status().Version
-	must(t, replaceFile(data, []byte("{\n  \"to\": two\n}")))
+	must(t, program.Save(data, []byte("{\n  \"to\": two\n}")))
 	s.await("the fault has its place", func() bool { return s.log.count("keeping "+s.Status().Version+": data.json:2:") == 1 })
 	if got := s.decides("/"); got != "one" || s.Status().Version != before {
 		t.Errorf("it decides %s, by version %s, before %s", got, s.Status().Version, before)
 	}
 	must(t, os.Truncate(data, 1<<40)) // more than this machine's memory
 	s.await("the size is refused", func() bool { return s.log.count("data.json is 1099511627776 bytes; the limit is 4194304") == 1 })
-	must(t, replaceFile(data, []byte(`{"to": "two"}`)))
+	must(t, program.Save(data, []byte(`{"to": "two"}`)))
 	s.awaitDecision("two")
 	if s.Status().Version == before {
 		t.Error("it is the same version")
@@ -126,17 +128,17 @@ func TestAnImportedFileIsWatchedToo(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	lib := filepath.Join(dir, "lib.ts")
-	must(t, replaceFile(filepath.Join(dir, "route.ts"), []byte("import { cluster } from './lib';\nexport default (): string => cluster;")))
-	must(t, replaceFile(lib, []byte("export const cluster: string = 'one';")))
+	must(t, program.Save(filepath.Join(dir, "route.ts"), []byte("import { cluster } from './lib';\nexport default (): string => cluster;")))
+	must(t, program.Save(lib, []byte("export const cluster: string = 'one';")))
 	s := open(t, "", func(with *setup) { with.settings.File = filepath.Join(dir, "route.ts") }).watched()
 	s.awaitDecision("one")
-	must(t, replaceFile(lib, []byte("export const cluster: = 'two';")))
+	must(t, program.Save(lib, []byte("export const cluster: = 'two';")))
 	s.await("the fault names the imported file", func() bool { return s.log.count("keeping "+s.Status().Version+": lib.ts:1:23: SyntaxError") == 1 })
 	must(t, os.Remove(lib))
 	s.await("a missing file is told", func() bool {
 		return s.log.count("keeping "+s.Status().Version+`: route.ts:1:25: cannot find "./lib" to import`) == 1
 	})
-	must(t, replaceFile(lib, []byte("export const cluster: string = 'two';")))
+	must(t, program.Save(lib, []byte("export const cluster: string = 'two';")))
 	s.awaitDecision("two")
 }
 
@@ -145,12 +147,12 @@ func TestAChangeWithoutAnEventIsNoticed(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "scripts")
 	must(t, os.Mkdir(dir, 0o700))
-	must(t, replaceFile(filepath.Join(dir, "route.js"), []byte(always("one"))))
+	must(t, program.Save(filepath.Join(dir, "route.js"), []byte(always("one"))))
 	s := open(t, "", func(with *setup) { with.settings.File = filepath.Join(dir, "route.js") }).watched()
 	s.awaitDecision("one")
 	next := dir + ".next"
 	must(t, os.Mkdir(next, 0o700))
-	must(t, replaceFile(filepath.Join(next, "route.js"), []byte(always("two"))))
+	must(t, program.Save(filepath.Join(next, "route.js"), []byte(always("two"))))
 	must(t, os.Rename(dir, dir+".old"))
 	must(t, os.Rename(next, dir))
 	s.awaitDecision("two")

@@ -16,6 +16,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
@@ -91,8 +92,7 @@ func (s *sidecar) writeFiles() {
 // write replaces a file atomically and returns its path.
 func (s *sidecar) write(name, text string) string {
 	path := filepath.Join(s.dir, name)
-	must(s.t, os.WriteFile(path+".new", []byte(text), 0o600))
-	must(s.t, os.Rename(path+".new", path))
+	must(s.t, program.Save(path, []byte(text)))
 	return path
 }
 

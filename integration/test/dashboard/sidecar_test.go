@@ -167,7 +167,7 @@ func (s *sidecar) write(script string) { s.put("route.js", script) }
 
 func (s *sidecar) put(name, text string) {
 	s.t.Helper()
-	if err := os.WriteFile(filepath.Join(s.folder, name), []byte(text), 0o600); err != nil {
+	if err := program.Save(filepath.Join(s.folder, name), []byte(text)); err != nil {
 		s.t.Fatal(err)
 	}
 }

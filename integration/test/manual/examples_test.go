@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"outrider/integration/tools/control"
+	"outrider/integration/tools/program"
 	"outrider/integration/tools/testcert"
 	"outrider/sidecar/cli"
 )
@@ -135,7 +136,7 @@ func folderWithKeys(t testing.TB) string {
 
 func write(t testing.TB, path string, content []byte) {
 	t.Helper()
-	if err := os.WriteFile(path, content, 0o600); err != nil {
+	if err := program.Save(path, content); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -137,7 +137,7 @@ func (r *reader) find(pattern string) string {
 func (r *reader) write(name, text string) {
 	r.t.Helper()
 	file := filepath.Join(r.folder, name)
-	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600)); err != nil {
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), program.Save(file, []byte(text))); err != nil {
 		r.t.Fatal(err)
 	}
 }

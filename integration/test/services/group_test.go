@@ -41,10 +41,7 @@ func newGroup(t *testing.T) *group {
 
 func (g *group) write(name, text string) string {
 	path := filepath.Join(g.folder, name)
-	if err := os.WriteFile(path+".new", []byte(text), 0o600); err != nil {
-		g.t.Fatal(err)
-	}
-	if err := os.Rename(path+".new", path); err != nil {
+	if err := program.Save(path, []byte(text)); err != nil {
 		g.t.Fatal(err)
 	}
 	return path

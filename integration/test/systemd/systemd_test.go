@@ -81,7 +81,7 @@ func newActivatorAt(t *testing.T, name, address string) *activator {
 func (a *activator) configure(backend string) {
 	a.t.Helper()
 	text := fmt.Sprintf("status: { listen: '' }\nadmin: { listen: '' }\nclusters:\n  one:\n    backends: [%q]\n    check: { type: off }\nshutdown: { grace: 20s }\n", backend)
-	if err := os.WriteFile(filepath.Join(a.folder, "outrider.yaml"), []byte(text), 0o600); err != nil {
+	if err := program.Save(filepath.Join(a.folder, "outrider.yaml"), []byte(text)); err != nil {
 		a.t.Fatal(err)
 	}
 }
@@ -231,7 +231,7 @@ func (a *activator) run(line string) (string, error) {
 
 func (a *activator) write(name, text string) {
 	a.t.Helper()
-	if err := os.WriteFile(filepath.Join(a.folder, name), []byte(text), 0o600); err != nil {
+	if err := program.Save(filepath.Join(a.folder, name), []byte(text)); err != nil {
 		a.t.Fatal(err)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"outrider/integration/tools/poll"
+	"outrider/integration/tools/program"
 	"outrider/scripts"
 	"outrider/sidecar/app"
 	"outrider/sidecar/cli/demo"
@@ -354,7 +355,7 @@ func TestHostileBytesDoNotReachTheTerminal(t *testing.T) {
 
 func write(t *testing.T, path, text string) {
 	t.Helper()
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+	if err := program.Save(path, []byte(text)); err != nil {
 		t.Fatal(err)
 	}
 }
