@@ -8,10 +8,10 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/sirupsen/logrus"
 
+	"outrider/integration/tools/scripttest"
 	"outrider/scripting"
 	"outrider/scripting/bundle"
 )
@@ -79,7 +79,7 @@ func loadSample(t testing.TB, file string) *sample {
 	log := logrus.New()
 	log.SetOutput(io.Discard)
 	record := func(*scripting.Inputs, scripting.Decision) {}
-	if s.script, err = scripting.Load(built.Source, scripting.Options{Log: log, Clusters: s, Timeout: 5 * time.Second, Workers: 1, OnCall: record}); err != nil {
+	if s.script, err = scripting.Load(built.Source, scripting.Options{Log: log, Clusters: s, Timeout: scripttest.Timeout, Workers: 1, OnCall: record}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.script.Close)

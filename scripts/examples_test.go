@@ -5,17 +5,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/sirupsen/logrus/hooks/test"
 
+	"outrider/integration/tools/scripttest"
 	"outrider/scripting"
 	"outrider/scripting/bundle"
 	"outrider/scripting/cases"
 )
-
-// patience is the deadline of a script, which must also hold on a busy machine.
-const patience = 10 * time.Second
 
 // clusters returns the clusters for which the examples and their tests are written.
 func clusters() []cases.Cluster {
@@ -50,7 +47,7 @@ func TestEveryExamplePassesItsTests(t *testing.T) {
 			if len(tests) == 0 {
 				t.Fatalf("it has no tests: write %s.test.yaml", strings.TrimSuffix(script, filepath.Ext(script)))
 			}
-			report, err := cases.Run(t.Context(), tests, cases.Subject{Source: b.Source, Clusters: clusters(), Listeners: []string{"main", "outbound"}, Options: scripting.Options{Tokens: []string{"user"}, Timeout: patience}})
+			report, err := cases.Run(t.Context(), tests, cases.Subject{Source: b.Source, Clusters: clusters(), Listeners: []string{"main", "outbound"}, Options: scripting.Options{Tokens: []string{"user"}, Timeout: scripttest.Timeout}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -71,7 +68,7 @@ func expectNoWarning(t *testing.T, source scripting.Source) {
 	t.Helper()
 	log, logged := test.NewNullLogger()
 	script, err := scripting.Load(source, scripting.Options{
-		Log: log, Clusters: cases.NewSimulatedClusters(clusters()), Tokens: []string{"user"}, Timeout: patience,
+		Log: log, Clusters: cases.NewSimulatedClusters(clusters()), Tokens: []string{"user"}, Timeout: scripttest.Timeout,
 		ListedEnv: []string{"ONE_KEY", "TWO_KEY", "LINK_SECRET", "GITHUB_WEBHOOK_SECRET", "STRIPE_WEBHOOK_SECRET"},
 	})
 	if err != nil {

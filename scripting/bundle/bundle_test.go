@@ -12,6 +12,7 @@ import (
 	"github.com/sirupsen/logrus"
 	"github.com/sirupsen/logrus/hooks/test"
 
+	"outrider/integration/tools/scripttest"
 	"outrider/scripting"
 	"outrider/scripting/bundle"
 )
@@ -40,7 +41,7 @@ func load(t *testing.T, entry string, allowed ...string) (*scripting.Script, *te
 		return nil, nil, err
 	}
 	log, hook := test.NewNullLogger()
-	s, err := scripting.Load(b.Source, scripting.Options{Log: log, Clusters: oneAndTwo{}, Workers: 1})
+	s, err := scripting.Load(b.Source, scripting.Options{Log: log, Clusters: oneAndTwo{}, Workers: 1, Timeout: scripttest.Timeout})
 	if err != nil {
 		return nil, hook, err
 	}

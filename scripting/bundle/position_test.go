@@ -9,6 +9,7 @@ import (
 
 	"github.com/sirupsen/logrus/hooks/test"
 
+	"outrider/integration/tools/scripttest"
 	"outrider/scripting"
 	"outrider/scripting/bundle"
 )
@@ -43,7 +44,7 @@ func allocations(t *testing.T, code string, imports int) float64 {
 	}
 	log, _ := test.NewNullLogger()
 	s, err := scripting.Load(built.Source, scripting.Options{
-		Log: log, Clusters: oneAndTwo{},
+		Log: log, Clusters: oneAndTwo{}, Timeout: scripttest.Timeout,
 		Ask: func(scripting.Request, scripting.Question) (string, *scripting.Respond) {
 			return scripting.NewAnswerWithBody(200, nil, []byte("on")), nil
 		},

@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
 
@@ -13,10 +12,6 @@ import (
 	"outrider/scripting"
 	"outrider/scripting/cases"
 )
-
-// deadline is the timeout of scripts in tests that do not test the timeout, because busy
-// machines pause processes for longer than the default.
-const deadline = 2 * time.Second
 
 func TestMain(m *testing.M) {
 	scripttest.CollectLessOften()
@@ -27,7 +22,7 @@ func TestMain(m *testing.M) {
 func subject(code string) cases.Subject {
 	return cases.Subject{
 		Source:  scripting.Source{Name: "route.js", Code: []byte(code)},
-		Options: scripting.Options{Timeout: deadline},
+		Options: scripting.Options{Timeout: scripttest.Timeout},
 		Clusters: []cases.Cluster{
 			{Name: "one", Backends: []string{"10.0.0.1:80", "10.0.0.2:80"}},
 			{Name: "two", Backends: []string{"10.0.0.3:80"}},

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/sirupsen/logrus/hooks/test"
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
 
+	"outrider/integration/tools/scripttest"
 	_ "outrider/integration/tools/seed"
 	"outrider/scripting"
 	"outrider/scripting/record"
@@ -75,7 +75,7 @@ func allHealthy() health { return health{"one": 2, "two": 2, "three": 2} }
 func load(t testing.TB, code string, ring *record.Ring, clusters scripting.Clusters) *scripting.Script {
 	log, _ := test.NewNullLogger()
 	s, err := scripting.Load(scripting.Source{Name: "route.js", Code: []byte(code)}, scripting.Options{
-		Log: log, Clusters: clusters, Timeout: 5 * time.Second, Workers: 1,
+		Log: log, Clusters: clusters, Timeout: scripttest.Timeout, Workers: 1,
 		OnCall: func(n *scripting.Inputs, d scripting.Decision) { ring.Add("v1", n, d) },
 	})
 	if err != nil {

@@ -23,7 +23,7 @@ func startForReaders(t *testing.T, also string) reader {
 	script, listeners := filepath.Join(t.TempDir(), "route.js"), new(status)
 	writeFile(t, script, routeTo("one"))
 	backends := newBackends(t, "one-a")
-	s := start(t, twoClusters(backends, backends, seldom)+fmt.Sprintf("admin: { listen: '127.0.0.1:0' }\nscript: { file: %q, timeout: 10s }\n", script)+also, listeners.option)
+	s := start(t, twoClusters(backends, backends, seldom)+fmt.Sprintf("admin: { listen: '127.0.0.1:0' }\nscript: { file: %q }\n", script)+also, listeners.option)
 	return reader{s, listeners.addresses[1], script}
 }
 

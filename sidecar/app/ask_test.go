@@ -94,7 +94,7 @@ func TestReplayAndShadowSendNoSubrequests(t *testing.T) {
 	two.does(authorizing)
 	next := filepath.Join(t.TempDir(), "next.js")
 	writeFile(t, next, strings.Replace(asking, "cluster: 'one'", "cluster: 'two'", 1))
-	s := startScript(t, asking, twoClusters(newBackends(t, "one"), []*backend{two}, seldom)+fmt.Sprintf("script: { timeout: 10s, shadow: { file: %q, sample: 100%% } }\n", next))
+	s := startScript(t, asking, twoClusters(newBackends(t, "one"), []*backend{two}, seldom)+fmt.Sprintf("script: { shadow: { file: %q, sample: 100%% } }\n", next))
 	eventually(t, "the shadow runs", func() bool { shadow := s.Status().Script.Shadow; return shadow != nil && shadow.Version != "" })
 	s.askWith(s.client, "/x", "good")
 	eventually(t, "the shadow has decided", func() bool {
@@ -187,7 +187,7 @@ func TestPolicyExampleAdmitsOnlyIfBothServersAgree(t *testing.T) {
 	script = filepath.Join(t.TempDir(), "route.ts")
 	writeFile(t, script, strings.ReplaceAll(string(source), "TWO_KEY", "BACKEND_TOKEN"))
 	two := newBackend(t, "two")
-	s := start(t, twoClusters(newBackends(t, "one"), []*backend{two}, seldom)+fmt.Sprintf("script: { file: %q, timeout: 10s, secrets: [BACKEND_TOKEN] }\n", script))
+	s := start(t, twoClusters(newBackends(t, "one"), []*backend{two}, seldom)+fmt.Sprintf("script: { file: %q, secrets: [BACKEND_TOKEN] }\n", script))
 	s.awaitReady()
 	const active, allowed, down = `{"active":true,"aud":["mail","shop"],"sub":"ann"}`, `{"result":true}`, "down"
 	for _, c := range []struct {

@@ -38,7 +38,7 @@ func startTested(t *testing.T, overrides bool) tested {
 	script := filepath.Join(t.TempDir(), "route.js")
 	writeFile(t, script, laboratory)
 	s := start(t, twoClusters([]*backend{one}, newBackends(t, "two-a"), seldom)+fmt.Sprintf(
-		"admin: { listen: '127.0.0.1:0', overrides: %t }\nscript: { file: %q, timeout: 10s, record: 20, body: 100KiB }\n", overrides, script), listeners.option)
+		"admin: { listen: '127.0.0.1:0', overrides: %t }\nscript: { file: %q, record: 20, body: 100KiB }\n", overrides, script), listeners.option)
 	s.awaitReady()
 	return tested{s, admin.Client{Address: listeners.addresses[1], Token: "open-sesame"}}
 }

@@ -32,7 +32,7 @@ func (f scriptFolder) start(script, keys, also string) *sidecar {
 	f.t.Helper()
 	writeFile(f.t, f.file, script)
 	backends := []*backend{f.backend}
-	s := start(f.t, fmt.Sprintf("script: { file: %q, timeout: 10s, %s }\n", f.file, keys)+twoClusters(backends, backends, "")+also)
+	s := start(f.t, fmt.Sprintf("script: { file: %q, %s }\n", f.file, keys)+twoClusters(backends, backends, "")+also)
 	s.awaitState(f.backend, "up")
 	return s
 }

@@ -40,7 +40,7 @@ func startProject(t *testing.T, script string) *project {
 			defer read.Store(files)
 			source := config.Source{File: *file.Load(), Hostname: "test"}
 			source.Files.ReadFile, source.Files.Check = files.ReadFile, files.Check
-			return config.Load(source)
+			return loadConfig(source)
 		}
 	})
 	file.Store(&p.file)
@@ -52,7 +52,7 @@ func startProject(t *testing.T, script string) *project {
 }
 
 func (p *project) configuration(cluster string, to *backend) string {
-	return fmt.Sprintf("script: { file: %q, timeout: 10s }\nclusters:\n  %s: { backends: %s }\n", p.script, cluster, list(to))
+	return fmt.Sprintf("script: { file: %q }\nclusters:\n  %s: { backends: %s }\n", p.script, cluster, list(to))
 }
 
 func routeTo(cluster string) string { return "function route(req) { return '" + cluster + "'; }" }
@@ -267,7 +267,7 @@ func TestDataWaitsForAScriptThatOnlyTheRefusedConfigurationNames(t *testing.T) {
 		deploy := func(script, text string) {
 			writeFile(t, p.script, script)
 			writeFile(t, data, `{ "text": "`+text+`" }`)
-			p.write(strings.Replace(p.configuration("api0", p.first), "timeout:", "data: "+data+", timeout:", 1))
+			p.write(p.with("data: " + data))
 		}
 		deploy(script, "first")
 		p.expect("the first", "", "")

@@ -54,7 +54,7 @@ func manyForms(t *testing.T, more string) *sidecar {
 	configuration := twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), quick)
 	configuration += "  three: { backends: " + list(newBackends(t, "three-a", "three-b", "three-c")...) + ", " + quick + " }\n"
 	configuration += "  gone: { backends: [\"127.0.0.1:1\"], " + quick + " }\n"
-	s := start(t, configuration+fmt.Sprintf("script: { file: %q, data: %q, timeout: 10s%s }\n", file, data, more))
+	s := start(t, configuration+fmt.Sprintf("script: { file: %q, data: %q%s }\n", file, data, more))
 	s.awaitReady()
 	eventually(t, "the cluster without backends is known to have none", func() bool {
 		for _, c := range s.Status().Clusters {
@@ -136,7 +136,7 @@ func TestAScriptEditsHeadersAndPath(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "route.js")
 	writeFile(t, file, everyForm)
-	s := start(t, fmt.Sprintf("script: { file: %q, timeout: 10s }\nclusters:\n  one: { backends: [%q] }\n  two: { backends: [%q] }\n", file, echo(t), echo(t)))
+	s := start(t, fmt.Sprintf("script: { file: %q }\nclusters:\n  one: { backends: [%q] }\n  two: { backends: [%q] }\n", file, echo(t), echo(t)))
 	s.awaitReady()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+s.addr+"/headers", http.NoBody)
 	if err != nil {
@@ -168,7 +168,7 @@ func TestScriptTimeoutShortensTheClusterTimeout(t *testing.T) {
 	over := make(chan struct{})
 	defer close(over)
 	slow := serveHTTP(t, func(http.ResponseWriter, *http.Request) { <-over })
-	s := start(t, fmt.Sprintf("script: { file: %q, timeout: 10s }\nclusters:\n  one: { backends: [%q] }\n  two: { backends: [%q] }\n", file, slow, slow))
+	s := start(t, fmt.Sprintf("script: { file: %q }\nclusters:\n  one: { backends: [%q] }\n  two: { backends: [%q] }\n", file, slow, slow))
 	s.awaitReady()
 	if a := s.get("/timeout"); a.status != 504 || !strings.Contains(a.body, "50ms") {
 		t.Errorf("got %+v", a)
@@ -182,7 +182,7 @@ func TestARuleIsAMetricAndAFieldOfTheAccessLog(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "route.js")
 	writeFile(t, file, everyForm)
 	s := start(t, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), quick)+withStatus+
-		fmt.Sprintf("script: { file: %q, timeout: 10s }\nlog: { access: { mode: all, file: %q } }\n", file, log), page.option)
+		fmt.Sprintf("script: { file: %q }\nlog: { access: { mode: all, file: %q } }\n", file, log), page.option)
 	s.awaitReady()
 	s.get("/weights-in-object")
 	eventually(t, "the access log has it", func() bool {

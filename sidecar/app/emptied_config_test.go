@@ -17,7 +17,7 @@ func TestEmptiedConfigurationIsRefusedUnlessItSaysSo(t *testing.T) {
 		var file string
 		s := start(t, "clusters: { old: { backends: "+list(newBackend(t, "old"))+" } }\ndefault_cluster: old", func(o *app.Options) {
 			o.Load = func() (*config.Config, error) {
-				return config.Load(config.Source{File: file, Env: variables, Hostname: "test"})
+				return loadConfig(config.Source{File: file, Env: variables, Hostname: "test"})
 			}
 		})
 		file = s.file

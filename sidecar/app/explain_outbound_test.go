@@ -19,7 +19,7 @@ func TestACallOnTheOutboundListenerIsExplained(t *testing.T) {
 		if (req.listener === 'outbound' && req.path === '/refunds') return { rule: 'no-refunds', respond: { status: 418 } };
 	}`)
 	s := startOutbound(t, "script: true, allow: [other.test]", fmt.Sprintf(
-		"dev: true\nscript: { file: %q, timeout: 10s, on_error: app }\napp: %s\nclusters:\n  read: { backends: [%[2]q], intercept: true }\n%s",
+		"dev: true\nscript: { file: %q, on_error: app }\napp: %s\nclusters:\n  read: { backends: [%[2]q], intercept: true }\n%s",
 		file, newBackend(t, "app").addr, unchecked("orders", newBackend(t, "orders"))))
 	c, err := s.load()
 	if err != nil {

@@ -26,7 +26,7 @@ func (s *sidecar) put(path, body string) answer {
 	return a
 }
 
-const neverRollBack = "script: { timeout: 10s, record: 0, body: 16KiB, rollback: { error_rate: 100%, window: 1h } }\n"
+const neverRollBack = "script: { record: 0, body: 16KiB, rollback: { error_rate: 100%, window: 1h } }\n"
 
 func TestAFallbackReadsTheBodyAsIfItRanAlone(t *testing.T) {
 	t.Parallel()

@@ -24,7 +24,7 @@ func newSharedScript(t *testing.T, stagger string) *sharedScript {
 }
 
 func (s *sharedScript) configuration(string) string {
-	return fmt.Sprintf("script: { file: %q, timeout: 10s, stagger: %s }\nclusters:\n  api: { backends: %s }\n", s.file, s.stagger, list(s.backend))
+	return fmt.Sprintf("script: { file: %q, stagger: %s }\nclusters:\n  api: { backends: %s }\n", s.file, s.stagger, list(s.backend))
 }
 
 // awaitFiles waits until a sidecar sees these states in its group, in any order.

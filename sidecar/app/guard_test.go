@@ -15,7 +15,7 @@ const refusesAll = "function route() { return { respond: { status: 401 } }; }"
 
 // with returns the configuration of startProject with further keys in the section script.
 func (p *project) with(keys string) string {
-	return strings.Replace(p.configuration("api0", p.first), "timeout: 10s", "timeout: 10s, "+keys, 1)
+	return strings.Replace(p.configuration("api0", p.first), " }", ", "+keys+" }", 1)
 }
 
 func (p *project) withoutScript() string {

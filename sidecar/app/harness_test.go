@@ -23,6 +23,7 @@ import (
 	"outrider/integration/tools/memnet"
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 	"outrider/scripting/record"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
@@ -171,7 +172,17 @@ func (s *sidecar) text() string {
 }
 
 func (s *sidecar) load() (*config.Config, error) {
-	return config.Load(config.Source{File: s.file, Hostname: "test", AllowInvalidDates: true, Env: []string{"STAGE=beta", "BACKEND_TOKEN=env-secret"}})
+	return loadConfig(config.Source{File: s.file, Hostname: "test", AllowInvalidDates: true, Env: []string{"STAGE=beta", "BACKEND_TOKEN=env-secret"}})
+}
+
+// loadConfig is config.Load with scripttest.Timeout as the default of script.timeout. Only tests of the deadline
+// set that key, and they are not parallel.
+func loadConfig(source config.Source) (*config.Config, error) {
+	c, err := config.Load(source)
+	if err == nil && !c.IsSet("script.timeout") {
+		c.Script.Timeout = scripttest.Timeout
+	}
+	return c, err
 }
 
 // awaitReady waits for the first round of checks.
@@ -433,12 +444,17 @@ func startScript(t testing.TB, script, configuration string, options ...option) 
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "route.js")
 	writeFile(t, file, script)
-	if !strings.Contains(configuration, "script:") {
-		configuration += "script: { timeout: 10s }\n"
-	}
-	s := start(t, strings.Replace(configuration, "script: {", fmt.Sprintf("script: { file: %q,", file), 1), options...)
+	s := start(t, withScript(configuration, file), options...)
 	s.awaitReady()
 	return s
+}
+
+// withScript adds script.file to a configuration.
+func withScript(configuration, file string) string {
+	if !strings.Contains(configuration, "script:") {
+		return configuration + fmt.Sprintf("script: { file: %q }\n", file)
+	}
+	return strings.Replace(configuration, "script: {", fmt.Sprintf("script: { file: %q,", file), 1)
 }
 
 // overHTTP2 returns a client that speaks HTTP/2 in cleartext.

@@ -214,7 +214,7 @@ func TestPortInUseIsNamedAndLeavesNoListenerOpen(t *testing.T) {
 		"admin.listen":  "listen: '127.0.0.1:0'\nstatus: { listen: '' }\nadmin: { listen: %q }\n",
 	} {
 		faketime.Test(t, func(t *testing.T) {
-			c, err := config.Load(config.Source{
+			c, err := loadConfig(config.Source{
 				Env: []string{"OUTRIDER_CONFIG=" + fmt.Sprintf(text, taken.Addr()) + "clusters: { one: { backends: ['127.0.0.1:1'] } }\n"},
 			})
 			if err != nil {
@@ -243,7 +243,7 @@ func TestPortInUseIsNamedAndLeavesNoListenerOpen(t *testing.T) {
 }
 
 func TestRunEndsWhenOnOpenFails(t *testing.T) {
-	c, err := config.Load(config.Source{Env: []string{"OUTRIDER_CONFIG=listen: '127.0.0.1:0'\nstatus: { listen: '' }\nadmin: { listen: '' }\nclusters: { one: { backends: ['127.0.0.1:1'] } }\n"}})
+	c, err := loadConfig(config.Source{Env: []string{"OUTRIDER_CONFIG=listen: '127.0.0.1:0'\nstatus: { listen: '' }\nadmin: { listen: '' }\nclusters: { one: { backends: ['127.0.0.1:1'] } }\n"}})
 	if err != nil {
 		t.Fatal(err)
 	}

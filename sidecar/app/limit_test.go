@@ -107,7 +107,7 @@ func TestSidecarsShareTheLimitOfAFleet(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "route.js")
 	writeFile(t, file, strings.Replace(limitedScript, "3/h", "6/h", 1))
-	all := startPeers(t, same(twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), seldom)+fmt.Sprintf("script: { file: %q, timeout: 10s }\n", file)), "web-1", "web-2")
+	all := startPeers(t, same(twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), seldom)+fmt.Sprintf("script: { file: %q }\n", file)), "web-1", "web-2")
 	for _, s := range all {
 		statuses, last := s.askAs(s.client, "/fleet", "red", 5)
 		if countOf(statuses, 200) != 3 {

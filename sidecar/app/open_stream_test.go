@@ -25,7 +25,7 @@ func TestOpenStreamsDoNotKeepOldVersionsOfTheDataInMemory(t *testing.T) {
 	writeData(0)
 	s := startScript(t, `function route(req, ctx) {
 		return { cluster: ctx.data.cluster, requestHeaders: { key: ctx.data.key }, responseHeaders: { version: ctx.data.version }, on: { 503: "one" } };
-	}`, fmt.Sprintf("script: { data: %q, timeout: 10s }\nclusters: { one: { backends: %s } }\n", data, list(b)))
+	}`, fmt.Sprintf("script: { data: %q }\nclusters: { one: { backends: %s } }\n", data, list(b)))
 
 	var before int64
 	for n := 1; n <= warmUp+updates; n++ {

@@ -196,7 +196,7 @@ func TestTheScriptDecidesCallsOnlyIfItIsAskedTo(t *testing.T) {
 		if (req.listener === 'outbound' && req.host === 'moved.invalid') return { cluster: 'orders', requestHeaders: { key: req.scheme + req.path } };
 	}`)
 	rest := func(keys string) string {
-		return fmt.Sprintf("script: { file: %q, timeout: 10s, %s }\napp: %s\nclusters:\n%s", file, keys, own.addr, unchecked("orders", orders))
+		return fmt.Sprintf("script: { file: %q, %s }\napp: %s\nclusters:\n%s", file, keys, own.addr, unchecked("orders", orders))
 	}
 	s := startOutbound(t, "allow: []", rest(""))
 	c := s.dial()

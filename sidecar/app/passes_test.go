@@ -19,7 +19,7 @@ func TestAnAppMayCallItselfWithItsVisitorsHeaders(t *testing.T) {
 }`
 	for _, via := range []bool{false, true} {
 		own, other := newBackend(t, "app"), newBackend(t, "other")
-		s := startScript(t, script, fmt.Sprintf("app: %s\nvia: %t\nscript: { timeout: 10s }\nclusters:\n  other: { backends: %s }\n  files: { folder: %q }\n",
+		s := startScript(t, script, fmt.Sprintf("app: %s\nvia: %t\nclusters:\n  other: { backends: %s }\n  files: { folder: %q }\n",
 			own.addr, via, list(other), t.TempDir()))
 		own.does(func(w http.ResponseWriter, r *http.Request) {
 			rest, calls := strings.CutPrefix(r.URL.Path, "/page")

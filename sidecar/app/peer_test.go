@@ -17,8 +17,8 @@ func peerConfig(t *testing.T, more string, files map[string]string) *config.Conf
 	for name, text := range files {
 		writeFile(t, filepath.Join(dir, name), text)
 	}
-	c, err := config.Load(config.Source{Env: []string{
-		fmt.Sprintf("OUTRIDER_CONFIG=app: 127.0.0.1:1\nscript: { file: %q, timeout: 10s }\n%s", filepath.Join(dir, "route.js"), more),
+	c, err := loadConfig(config.Source{Env: []string{
+		fmt.Sprintf("OUTRIDER_CONFIG=app: 127.0.0.1:1\nscript: { file: %q }\n%s", filepath.Join(dir, "route.js"), more),
 		"OUTRIDER_GOSSIP__SECRET=" + base64.StdEncoding.EncodeToString(portKey(1)),
 	}})
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"outrider/integration/tools/program"
 	"outrider/sidecar/admin"
+	"outrider/sidecar/app"
 )
 
 // phpApp is Go's server for FastCGI in place of PHP-FPM. It responds with the file that it is to run.
@@ -81,8 +82,7 @@ func TestAnHTTPCheckReachesPHPOverFastCGI(t *testing.T) {
 
 func TestASidecarStartsAndWarnsIfPHPCannotUseTheTemporaryDirectory(t *testing.T) {
 	p := newPHPApp(t)
-	t.Setenv("TMPDIR", "/dev/null/tmp")
-	s := start(t, p.cluster(""))
+	s := start(t, p.cluster(""), func(*app.Options) { t.Setenv("TMPDIR", "/dev/null/tmp") }) // after the harness has used it
 	s.log.await(t, "large uploads to PHP will get 503, and responses are not buffered; set TMPDIR to a writable directory, or set state_dir and limits.disk_buffers")
 	if got := s.put("/", "a short body"); got.status != http.StatusOK {
 		t.Errorf("got %+v", got)

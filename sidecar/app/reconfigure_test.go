@@ -283,7 +283,7 @@ func TestAReloadChangesTheLogs(t *testing.T) {
 
 func TestReloadResizesTheDecisionRecord(t *testing.T) {
 	t.Parallel()
-	s, _ := scripted(t, `function route(req) { return 'one'; }`, "script: { timeout: 10s, record: 3 }\n")
+	s, _ := scripted(t, `function route(req) { return 'one'; }`, "script: { record: 3 }\n")
 	text := s.text()
 	kept := func() (n int) {
 		var lines strings.Builder
@@ -330,7 +330,7 @@ func (d *draft) text(r *rand.Rand) (configuration string, broken bool) {
 		some("status: { listen: '' }", "status: { listen: '127.0.0.1:0' }") + "\n" +
 		some("admin: { listen: '' }", "admin: { listen: '127.0.0.1:0' }", "admin: { listen: '127.0.0.1:0', hosts: [a.example] }") + "\n" +
 		some("log: { access: { mode: off } }", "log: { level: warn }", fmt.Sprintf("log: { format: text, access: { mode: all, sample: 50%%, file: %q } }", d.folder+some("/a", "/b"))) + "\n" +
-		some("", fmt.Sprintf("script: { file: %q, timeout: 10s, record: %d, env: [STAGE] }", d.folder+"/route.js", r.IntN(3)*50)) + "\n" +
+		some("", fmt.Sprintf("script: { file: %q, record: %d, env: [STAGE] }", d.folder+"/route.js", r.IntN(3)*50)) + "\n" +
 		some("shutdown: { grace: 1s }", "shutdown: { grace: 2s }") + "\ndefault_cluster: two\nclusters:\n" +
 		fmt.Sprintf("  one: { backends: %s, retries: %d, %s }\n", list(d.one[:1+r.IntN(len(d.one))]...), r.IntN(3), some(quick, seldom, "slow_start: 1s")) +
 		fmt.Sprintf("  two: { backends: %s, timeouts: { response: %ds } }\n", list(d.two...), 20+r.IntN(20)) +

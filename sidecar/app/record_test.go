@@ -94,7 +94,7 @@ func TestHealthChecksDisplaceNeitherARequestNorItsDecision(t *testing.T) {
 	t.Parallel()
 	one := newBackends(t, "one-a")
 	one[0].does(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok") })
-	s := startScript(t, byFirstSegment, twoClusters(one, newBackends(t, "two-a"), seldom)+withAdmin+"script: { record: 3, timeout: 10s }\n")
+	s := startScript(t, byFirstSegment, twoClusters(one, newBackends(t, "two-a"), seldom)+withAdmin+"script: { record: 3 }\n")
 	s.ask("/one/buy", [2]string{"X-Request-Id", "real"})
 	for range 4 {
 		s.ask("/one/ready", [2]string{"User-Agent", "kube-probe/1.31"})

@@ -33,10 +33,10 @@ func TestReloadGivesEveryReasonForARefusal(t *testing.T) {
 			stem := filepath.Join(folder, c.file)
 			writeFile(t, filepath.Join(folder, "route.js"), closed)
 			writeFile(t, stem+".test.yaml", "- { request: GET /admin, expect: { respond: 401 } }")
-			s := start(t, clusters+fmt.Sprintf("script: { file: %q, timeout: 10s }", filepath.Join(folder, "route.js")))
+			s := start(t, clusters+fmt.Sprintf("script: { file: %q }", filepath.Join(folder, "route.js")))
 
 			writeFile(t, stem+".js", c.script)
-			s.write(clusters + fmt.Sprintf("script: { file: %q, timeout: 10s, %s }\n%s", stem+".js", c.settings, c.more))
+			s.write(clusters + fmt.Sprintf("script: { file: %q, %s }\n%s", stem+".js", c.settings, c.more))
 			said := fmt.Sprint(s.Reload(t.Context()))
 			for _, want := range c.want {
 				if strings.Count(said, want) != 1 {

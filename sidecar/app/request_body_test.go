@@ -33,7 +33,7 @@ func withFront(t *testing.T, decision string, handler http.HandlerFunc, test fun
 		dir := t.TempDir()
 		s := startScript(t, "function route(req, ctx) { return "+decision+"; }", fmt.Sprintf(`
 listen: [{ address: "127.0.0.1:0", compress: true, max_body: 200000B }]
-script: { timeout: 10s, body: 100000B }
+script: { body: 100000B }
 clusters:
   site: { folder: %q }
   api: { backends: [%q], protocol: %s }
@@ -106,7 +106,7 @@ func TestTheKeysForBufferingReachTheProxy(t *testing.T) {
 	s := startScript(t, "function route() { return { cluster: 'site', on: { 404: 'api' } }; }", fmt.Sprintf(`
 state_dir: %q
 limits: { disk_buffers: 1MiB }
-script: { timeout: 10s, body: 1KiB }
+script: { body: 1KiB }
 clusters: { site: { folder: %q }, api: { buffer: true, backends: %s } }
 `, t.TempDir(), t.TempDir(), list(api)))
 	f := front{sidecar: s, t: t, client: s.client}

@@ -15,7 +15,7 @@ func TestScriptReloadsUnderLoadFailNoRequestAndLeakNothing(t *testing.T) {
 	if !inOwnProcess(t) {
 		return
 	}
-	s, file := scripted(t, `function route() { return 'one'; }`, "limits: { client_idle: 1h }\nscript: { timeout: 10s, record: 20 }\n") // each reload replays the record
+	s, file := scripted(t, `function route() { return 'one'; }`, "limits: { client_idle: 1h }\nscript: { record: 20 }\n") // each reload replays the record
 
 	// The test keeps every line of the log in memory, which would look like a leak.
 	s.log.logger.SetLevel(logrus.WarnLevel)

@@ -76,7 +76,7 @@ func newOperator(t *testing.T, random *rand.Rand) *operator {
 func (o *operator) pick(among ...string) string { return among[o.random.IntN(len(among))] }
 
 func (o *operator) configuration() string {
-	return fmt.Sprintf("state_dir: %[1]s/state\nscript: { file: %[1]s/route.js, data: %[1]s/data.json, %s: [%s], stagger: %s, timeout: 10s, record: %d }\nclusters: { web: { backends: %s } }\n%s",
+	return fmt.Sprintf("state_dir: %[1]s/state\nscript: { file: %[1]s/route.js, data: %[1]s/data.json, %s: [%s], stagger: %s, record: %d }\nclusters: { web: { backends: %s } }\n%s",
 		o.dir, o.listKey, o.contents.listed, o.stagger, 1000+o.contents.settings, list(o.backend), o.contents.typo)
 }
 

@@ -28,11 +28,7 @@ func scripted(t *testing.T, script, more string) (s *sidecar, file string) {
 	t.Helper()
 	file = filepath.Join(t.TempDir(), "route.js")
 	writeFile(t, file, script)
-	if !strings.Contains(more, "script:") {
-		more += "script: { timeout: 10s }\n"
-	}
-	more = strings.Replace(more, "script: {", fmt.Sprintf("script: { file: %q,", file), 1)
-	s = start(t, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), quick)+more)
+	s = start(t, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), quick)+withScript(more, file))
 	s.awaitReady()
 	return s, file
 }
@@ -268,7 +264,7 @@ func TestAnEditRightAfterTheStartIsNotMissed(t *testing.T) {
 		writeFile(t, file, `function route() { return 'two'; }`)
 		return nil
 	}
-	configuration := twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), quick) + fmt.Sprintf("script: { file: %q, timeout: 10s }\n", file)
+	configuration := twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), quick) + fmt.Sprintf("script: { file: %q }\n", file)
 	s := start(t, configuration, andOnOpen(edit))
 	eventually(t, "the edited script decides", func() bool { return s.get("/").body == "two-a" })
 }

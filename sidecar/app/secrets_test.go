@@ -114,7 +114,7 @@ func TestSecretsStayWatchedWhileTheConfigurationIsBroken(t *testing.T) {
 		o.Load = func() (*config.Config, error) {
 			next := new(watch.Reads)
 			defer read.Store(next)
-			return config.Load(config.Source{File: *file.Load(), Hostname: "test", Files: config.Files{ReadFile: next.ReadFile}})
+			return loadConfig(config.Source{File: *file.Load(), Hostname: "test", Files: config.Files{ReadFile: next.ReadFile}})
 		}
 	})
 	file.Store(&p.file)

@@ -25,6 +25,7 @@ import (
 
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 )
 
 func TestMain(m *testing.M) {
@@ -46,6 +47,9 @@ func TestCommands(t *testing.T) {
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("XDG_RUNTIME_DIR", filepath.Join(env.WorkDir, "run"))
 			env.Setenv("GORACE", "atexit_sleep_ms=0") // otherwise each program takes a second longer to exit
+			if filepath.Base(env.WorkDir) != "script-deadline" {
+				env.Vars = append(env.Vars, scripttest.TimeoutVariable)
+			}
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){

@@ -16,6 +16,7 @@ import (
 
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 )
 
 // stalledReader returns a full pipe that nothing reads, such as that of a stalled log collector.
@@ -52,7 +53,7 @@ func TestStalledLogsDelayNeitherRequestsNorReloadsNorTheEnd(t *testing.T) {
 
 	sidecar := exec.Command(os.Args[0])
 	sidecar.Args = []string{"outrider", "run"} // testscript runs the test binary as the command of this name
-	sidecar.Dir, sidecar.Env = folder, append(os.Environ(), "GORACE=atexit_sleep_ms=0")
+	sidecar.Dir, sidecar.Env = folder, append(os.Environ(), "GORACE=atexit_sleep_ms=0", scripttest.TimeoutVariable)
 	stalled := stalledReader(t)
 	sidecar.Stdout, sidecar.Stderr = stalled, stalled
 	if err := sidecar.Start(); err != nil {

@@ -3,12 +3,15 @@ package cli
 import (
 	"bufio"
 	"context"
+	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 )
 
 // Every change of script, tests or configuration starts a run, whether the new content is
@@ -16,18 +19,13 @@ import (
 func TestWatchRunsTheTestsAtEveryChange(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
-	draft := filepath.Join(t.TempDir(), "draft") // in the watched folder, it would be a change of its own
 	save := func(name, content string) {
 		t.Helper()
-		path := filepath.Join(folder, name)
-		if err := os.WriteFile(draft, []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.Rename(draft, path); err != nil { // as editors do
+		if err := program.Save(filepath.Join(folder, name), []byte(content)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	const config = "clusters: { one: { backends: [\"a:1\"] }, two: { backends: [\"b:1\"] } }\nscript: { file: route.js }\n"
+	config := fmt.Sprintf("clusters: { one: { backends: [\"a:1\"] }, two: { backends: [\"b:1\"] } }\nscript: { file: route.js, timeout: %v }\n", scripttest.Timeout)
 	save("outrider.yaml", config)
 	save("route.js", "function route() { return 'one'; }")
 	save("route.test.yaml", "- { request: GET /, expect: one }\n")

@@ -28,13 +28,10 @@ const slowWhenBusy = `function route(req, ctx) {
 }`
 
 // onProbation activates slowWhenBusy and lets three calls time out. Tests with such short timeouts are not
-// parallel, because a timeout counts the CPU time of the whole process.
+// parallel, because a timeout counts the CPU time of the whole process. The fallback keeps its long one.
 func onProbation(t *testing.T, busy *atomic.Bool, window time.Duration) (s *site, good string) {
 	t.Helper()
-	s = open(t, always("one"), func(with *setup) {
-		with.options.Clusters = slowClusters{busy: busy}
-		with.settings.Timeout = 30 * time.Millisecond
-	})
+	s = open(t, always("one"), func(with *setup) { with.options.Clusters = slowClusters{busy: busy} })
 	good = s.Status().Version
 	s.write(slowWhenBusy)
 	s.reload(func(with *rollout.Settings) { with.Timeout, with.Probation.Window = 30*time.Millisecond, window })

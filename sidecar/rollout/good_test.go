@@ -291,11 +291,9 @@ type stuckInTime struct {
 func (r stuckInTime) InTime() bool { return r.valid }
 
 func TestFallbackCoversAStuckCallOnProbation(t *testing.T) {
-	s := open(t, always("one")).watched()
-	good := s.Status().Version
+	s := open(t, always("one"))
 	s.write("function route(req) { while (req.path === '/loop'); return 'two'; }")
-	s.awaitNew(good)
-	s.reload(func(with *rollout.Settings) { with.Timeout = 20 * time.Millisecond })
+	s.reload(func(with *rollout.Settings) { with.Timeout = 20 * time.Millisecond }) // the fallback keeps its long one
 	if d := s.Route(stuckInTime{get{path: "/loop"}, true}); name(d) != "one" || d.Covered == nil {
 		t.Errorf("a call that was interrupted goes to %s", name(d))
 	}

@@ -180,7 +180,7 @@ func always(cluster string) string { return "function route() { return '" + clus
 
 func (s *site) settings() rollout.Settings {
 	return rollout.Settings{
-		File: s.file, Timeout: 5 * time.Second, OnError: "fail", MaxMoved: 1, Record: 100,
+		File: s.file, Timeout: scripttest.Timeout, OnError: "fail", MaxMoved: 1, Record: 100,
 		Probation: rollout.ProbationRules{ErrorRate: 0.01, MinErrors: 5, Window: time.Minute},
 	}
 }

@@ -88,7 +88,7 @@ func TestOneClientAloneDoesNotCauseARollback(t *testing.T) {
 
 func TestManualRollbackLastsUntilTheFilesChange(t *testing.T) {
 	t.Parallel()
-	s := open(t, always("one"), func(with *setup) { with.settings.Timeout = time.Second }).watched()
+	s := open(t, always("one")).watched()
 	if err := s.Rollback(""); err == nil {
 		t.Error("there is nothing to go back to, and yet it does")
 	}
@@ -128,7 +128,7 @@ func TestSettingsChangeCreatesNoRollbackTarget(t *testing.T) {
 	s.write(always("two"))
 	s.awaitDecision("two")
 	for i := range 3 {
-		s.reload(func(with *rollout.Settings) { with.Timeout = time.Duration(i+2) * time.Second })
+		s.reload(func(with *rollout.Settings) { with.Timeout *= time.Duration(i + 2) })
 	}
 	if got := s.Status().Previous; got != before || !s.Status().OnProbation {
 		t.Fatalf("the version before is %q, not %s: %+v", got, before, s.Status())

@@ -3,7 +3,6 @@ package rollout_test
 import (
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"outrider/sidecar/rollout"
 )

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 	"outrider/integration/tools/testcert"
 )
 
@@ -46,14 +47,14 @@ func TestTheRecipeGetsACertificateWithItsSocketsAndWithoutPrivileges(t *testing.
 	files[1], names[1], s.secure = socket(t, "outrider-https.socket")
 	s.authority = newAuthority(t, s.plain, long)
 	s.write("route.js", examples(t, "// route.js")[0])
-	s.configure(strings.NewReplacer("status:", "#", "/var/lib/outrider", "state", "route.js", "route.js, timeout: 5s").Replace(examples(t, "# outrider.yaml")[0]))
+	s.configure(strings.NewReplacer("status:", "#", "/var/lib/outrider", "state").Replace(examples(t, "# outrider.yaml")[0]))
 
 	output(t, exec.Command("install", binary, s.path("outrider")))
 	check(t, os.Chmod(filepath.Dir(s.folder), 0o755))
 	check(t, os.Chown(s.folder, 65532, 65532))
 	run := exec.Command("sh", "-c", "LISTEN_PID=$$ exec ./outrider run")
 	run.Dir, run.ExtraFiles, run.SysProcAttr = s.folder, files, &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65532, Gid: 65532}}
-	run.Env = []string{"XDG_RUNTIME_DIR=" + s.folder, "LISTEN_FDS=2", "LISTEN_FDNAMES=" + strings.Join(names, ":")}
+	run.Env = []string{"XDG_RUNTIME_DIR=" + s.folder, scripttest.TimeoutVariable, "LISTEN_FDS=2", "LISTEN_FDNAMES=" + strings.Join(names, ":")}
 	p := program.Start(t, run)
 	p.AwaitLog(t, "serving requests")
 	s.await(shop, nil)

@@ -16,6 +16,7 @@ import (
 
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 )
 
 var binary string // path of the real program
@@ -46,7 +47,7 @@ func newSite(t *testing.T, lifetime time.Duration) *site {
 	s.write("route.js", "export default defineRoute(() => ({ respond: { status: 403 } }));")
 	s.configure(fmt.Sprintf(`app: %s
 state_dir: state
-script: { file: route.js, timeout: 5s }
+script: { file: route.js }
 listen:
   - { name: http, address: %q }
   - { name: https, address: %q, tls: { acme: { names: [shop.example], accept_terms: true } } }
@@ -84,7 +85,7 @@ func (s *site) stored(pattern string) string {
 
 func (s *site) command(arguments ...string) *exec.Cmd {
 	command := exec.Command(binary, arguments...)
-	command.Dir, command.Env = s.folder, []string{"XDG_RUNTIME_DIR=" + s.folder}
+	command.Dir, command.Env = s.folder, []string{"XDG_RUNTIME_DIR=" + s.folder, scripttest.TimeoutVariable}
 	return command
 }
 

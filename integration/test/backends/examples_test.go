@@ -132,5 +132,5 @@ func inFrontOf(t *testing.T, app, script string) *sidecar {
 	adapt := strings.NewReplacer("req.token('user')", "({ sub: 'ann' })", "/min'", "/day'") // no limit refills during the test
 	file := writeFile(t, "route.js", adapt.Replace(script))
 	data := writeFile(t, "data.json", `{ "blocked": [] }`)
-	return newSidecar(t, fmt.Sprintf("%s%s\ndefault_cluster: app\nscript: { file: %q, data: %q, timeout: 10s }", cluster, rest, file, data))
+	return newSidecar(t, fmt.Sprintf("%s%s\ndefault_cluster: app\nscript: { file: %q, data: %q }", cluster, rest, file, data))
 }

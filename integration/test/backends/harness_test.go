@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 	"outrider/integration/tools/testcert"
 )
 
@@ -49,7 +50,7 @@ func newSidecar(t *testing.T, cluster string) *sidecar {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	start(t, binary, "run", "-c", file).Await(t, program.Ready(status))
+	start(t, "env", scripttest.TimeoutVariable, binary, "run", "-c", file).Await(t, program.Ready(status))
 	return &sidecar{t, addr}
 }
 

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"outrider/integration/tools/scripttest"
 )
 
 // configuration returns the configuration file. No time limit is within reach of a busy machine,
@@ -97,4 +99,4 @@ func environment(settings []string) (variables []string) {
 	return variables
 }
 
-func (v version) scriptTimeout() time.Duration { return cmp.Or(v.timeout, 10*time.Second) }
+func (v version) scriptTimeout() time.Duration { return cmp.Or(v.timeout, scripttest.Timeout) }

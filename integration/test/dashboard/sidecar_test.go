@@ -16,6 +16,7 @@ import (
 
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 )
 
 var binary string // path of the real program
@@ -157,8 +158,8 @@ func (s *sidecar) run() {
 func (s *sidecar) command(args ...string) *exec.Cmd {
 	command := exec.Command(binary, args...)
 	command.Dir = s.folder
-	// In CI, cassettes record nothing. A script may have to wait for the processor.
-	command.Env = append(os.Environ(), "XDG_RUNTIME_DIR="+s.folder, "CI=", "OUTRIDER_SCRIPT__TIMEOUT=5s")
+	// In CI, cassettes record nothing.
+	command.Env = append(os.Environ(), "XDG_RUNTIME_DIR="+s.folder, "CI=", scripttest.TimeoutVariable)
 	command.Env = append(command.Env, s.env...)
 	return command
 }

@@ -17,6 +17,7 @@ import (
 
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 )
 
 var binary string // the real program
@@ -79,15 +80,20 @@ func start(t *testing.T, script, configuration string) *sidecar {
 	s := newSidecar(t)
 	if script != "" {
 		s.write("route.js", script)
-		configuration += "\nscript: { file: route.js, timeout: 10s }"
+		configuration += "\nscript: { file: route.js }"
 	}
 	s.write("outrider.yaml", fmt.Sprintf("listen: %q\nstatus: { listen: %q }\nadmin: { listen: '' }\n%s\n", s.address, s.status, configuration))
 	command := exec.Command(binary, "run")
-	command.Dir, command.Env = s.folder, []string{"XDG_RUNTIME_DIR=" + s.folder}
+	command.Dir, command.Env = s.folder, s.environment()
 	command.Stderr = &s.log
 	program.Serve(t, command)
 	s.awaitReady()
 	return s
+}
+
+// environment returns the variables that every process of the program gets.
+func (s *sidecar) environment() []string {
+	return []string{"XDG_RUNTIME_DIR=" + s.folder, scripttest.TimeoutVariable}
 }
 
 func (s *sidecar) awaitReady() {

@@ -15,6 +15,7 @@ import (
 
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 )
 
 // host is a folder in which a sidecar runs an app.
@@ -31,6 +32,7 @@ func newHost(t *testing.T, app string, files ...string) *host {
 	t.Parallel()
 	h := &host{sidecar: newSidecar(t), ended: make(chan struct{})}
 	h.env = []string{
+		scripttest.TimeoutVariable,
 		"PATH=" + filepath.Dir(binary) + ":" + os.Getenv("PATH"), "APP=" + os.Args[0], "XDG_RUNTIME_DIR=" + h.folder, "GORACE=atexit_sleep_ms=0",
 		"OUTRIDER_LISTEN=" + h.address, "OUTRIDER_STATUS__LISTEN=" + h.status, "OUTRIDER_ADMIN__LISTEN=" + program.FreeAddress(t),
 	}
@@ -308,7 +310,6 @@ func TestAfterInitTheAppIsServedAndCommandsAcceptItsFiles(t *testing.T) {
 			t.Errorf("%s: %v\n%s", arguments, err, out)
 		}
 	}
-	h.env = append(h.env, "OUTRIDER_SCRIPT__TIMEOUT=10s")
 	succeed("init", "--force")
 	h.run("exec " + app + " server")
 	h.awaitReady()

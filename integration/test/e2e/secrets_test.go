@@ -45,7 +45,7 @@ shutdown: { drain: 0s }
 log: { level: debug, access: { mode: all } }
 service: { name: shop, listen: "127.0.0.1:0" }
 gossip: { listen: "127.0.0.1:0", secret_file: gossip.key }
-script: { file: route.js, timeout: 10s, secrets: [SHORT, ESCAPED, LONG, LIST] }
+script: { file: route.js, secrets: [SHORT, ESCAPED, LONG, LIST] }
 clusters:
   dead: { backends: [%q], check: { type: "off" }, retries: 0 }
   broken: { backends: [%q], check: { type: "off" } }
@@ -68,7 +68,7 @@ func TestNoOutputShowsADeclaredSecret(t *testing.T) {
 	must(t, os.Symlink("/", filepath.Join(s.folder, "files", "v3"))) // causes a warning
 	command := exec.Command(binary, "run")
 	command.Dir, command.Stderr = s.folder, &s.log
-	command.Env = []string{"XDG_RUNTIME_DIR=" + s.folder, "OTEL_BSP_SCHEDULE_DELAY=50", "OTEL_EXPORTER_OTLP_ENDPOINT=http://" + dumpingServer(t, &spans)}
+	command.Env = append(s.environment(), "OTEL_BSP_SCHEDULE_DELAY=50", "OTEL_EXPORTER_OTLP_ENDPOINT=http://"+dumpingServer(t, &spans))
 	for name, value := range secrets {
 		command.Env = append(command.Env, name+"="+value)
 	}

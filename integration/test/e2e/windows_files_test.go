@@ -24,11 +24,11 @@ func TestFilesAreReadAsWindowsWritesThem(t *testing.T) {
 listen: [{ address: "127.0.0.1:0", tls: { certificates: [{ cert: tls.crt, key: tls.key }], client_ca: tls.crt } }]
 admin: { token_file: token }
 gossip: { listen: "127.0.0.1:0", secret_file: gossip.key }
-script: { file: route.js, timeout: 10s }
+script: { file: route.js }
 clusters: { one: { backends: ["127.0.0.1:1"] } }`)
 		for command, want := range map[string]string{"validate": "", "test": "1 test passed"} {
 			run := exec.Command(binary, command)
-			run.Dir = s.folder
+			run.Dir, run.Env = s.folder, s.environment()
 			if output, err := run.CombinedOutput(); err != nil || !strings.Contains(string(output), want) {
 				t.Errorf("%s, %s: %v\n%s", name, command, err, output)
 			}

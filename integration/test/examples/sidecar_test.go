@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 )
 
 var binary string // path of the real program
@@ -27,12 +28,12 @@ func start(t *testing.T, example, configuration string) string {
 	}
 	folder, address, status := t.TempDir(), program.FreeAddress(t), program.FreeAddress(t)
 	configuration += fmt.Sprintf("\nlisten: %s\nstatus: { listen: %q }\nadmin: { listen: %q }\n", address, status, program.FreeAddress(t))
-	configuration += fmt.Sprintf("script: { file: %q, timeout: 5s, env: [ONE_KEY, TWO_KEY, GITHUB_WEBHOOK_SECRET, STRIPE_WEBHOOK_SECRET, LINK_SECRET] }\n", script)
+	configuration += fmt.Sprintf("script: { file: %q, env: [ONE_KEY, TWO_KEY, GITHUB_WEBHOOK_SECRET, STRIPE_WEBHOOK_SECRET, LINK_SECRET] }\n", script)
 	if err := os.WriteFile(filepath.Join(folder, "outrider.yaml"), []byte(configuration), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	sidecar := exec.Command(binary, "run")
-	sidecar.Dir, sidecar.Env = folder, append(os.Environ(), "ONE_KEY=key-of-one", "TWO_KEY=key-of-two",
+	sidecar.Dir, sidecar.Env = folder, append(os.Environ(), scripttest.TimeoutVariable, "ONE_KEY=key-of-one", "TWO_KEY=key-of-two",
 		"GITHUB_WEBHOOK_SECRET="+githubSecret, "STRIPE_WEBHOOK_SECRET="+stripeSecret, "LINK_SECRET="+linkSecret)
 	run(t, sidecar, "http://"+status+"/readyz")
 	return "http://" + address

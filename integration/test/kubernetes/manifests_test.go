@@ -21,17 +21,18 @@ import (
 	"sigs.k8s.io/kustomize/kyaml/filesys"
 
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 )
 
 var binary string // the real program
 
 func TestMain(m *testing.M) { os.Exit(program.Main(m, &binary)) }
 
-// outrider runs the program until it exits, with only the given environment.
+// outrider runs the program until it exits, with only the given environment and the timeout of scripts.
 func outrider(t *testing.T, dir string, env []string, args ...string) string {
 	t.Helper()
 	command := exec.Command(binary, args...)
-	command.Dir, command.Env = dir, append([]string{}, env...)
+	command.Dir, command.Env = dir, append([]string{scripttest.TimeoutVariable}, env...)
 	text, err := command.CombinedOutput()
 	if err != nil {
 		t.Fatalf("outrider %q: %v\n%s", args, err, text)

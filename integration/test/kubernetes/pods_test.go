@@ -16,6 +16,7 @@ import (
 
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 )
 
 // A namespace runs the sidecars of rendered pods on loopback.
@@ -47,7 +48,7 @@ func (n *namespace) start(name string, release *objects, deployment string, vari
 	p.env = slices.Concat(release.environment(deployment), variables, []string{
 		"OUTRIDER_NAME=" + name, "OUTRIDER_APP=" + app.Listener.Addr().String(), `OUTRIDER_SERVICE__CALLS={orders: "` + p.call + `"}`,
 		"OUTRIDER_GOSSIP__LISTEN=" + gossip, "OUTRIDER_GOSSIP__ADVERTISE=" + gossip, "OUTRIDER_GOSSIP__JOIN=" + n.seed,
-		"OUTRIDER_GOSSIP__SECRET_FILE=gossip", "OUTRIDER_STATE_DIR=" + t.TempDir(), "XDG_RUNTIME_DIR=" + p.dir,
+		"OUTRIDER_GOSSIP__SECRET_FILE=gossip", "OUTRIDER_STATE_DIR=" + t.TempDir(), "XDG_RUNTIME_DIR=" + p.dir, scripttest.TimeoutVariable,
 	})
 	for _, listener := range []string{"SERVICE", "ADMIN", "STATUS"} {
 		p.env = append(p.env, "OUTRIDER_"+listener+"__LISTEN="+program.FreeAddress(t))

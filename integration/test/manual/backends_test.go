@@ -35,7 +35,7 @@ func TestTheGuidesTwoClustersUseTLSAndEjectDeadBackends(t *testing.T) {
 		"one-a.example.com:443", secure("one"), "one-b.example.com:443", program.FreeAddress(t),
 		"two-a.example.com:443", secure("two"), "two-b.example.com:443", program.FreeAddress(t))
 	s.put("ca.pem", string(certificate.CertPEM))
-	url := s.startOnFreePort("OUTRIDER_SCRIPT__TIMEOUT=10s")
+	url := s.startOnFreePort()
 	poll.Until(t, "the checks eject two backends", func() bool {
 		status, _ := s.command(binary, "status", "--json").Output()
 		return strings.Count(strings.ReplaceAll(string(status), " ", ""), `"state":"down"`) == 2

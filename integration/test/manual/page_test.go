@@ -20,6 +20,8 @@ var binary string
 
 func TestMain(m *testing.M) {
 	scripttest.CollectLessOften()
+	name, value, _ := strings.Cut(scripttest.TimeoutVariable, "=")
+	os.Setenv(name, value) // for commands in this process and in others
 	os.Exit(program.Main(m, &binary))
 }
 

@@ -55,7 +55,7 @@ func strangerAfterMember(t *testing.T, guard printedScript) int {
 		member[h.Name] = h.Value
 	}
 	origin := s.startBehindVarnish(fmt.Sprintf(`
-script: { file: route.js, data: data.json, secrets: [ADMIN_KEY], timeout: 5s }
+script: { file: route.js, data: data.json, secrets: [ADMIN_KEY] }
 tokens: { user: { issuer: test, audience: shop, keys: keys.json, header: X-Token } }
 clusters: { shop: { backends: [%q] }, auth: { backends: [%q] } }`, backend(t, "shop"), backend(t, "auth")))
 	url := origin + strings.TrimPrefix(known.admitted.Line, "GET ")
@@ -90,7 +90,7 @@ func TestVarnishKeepsItsStoredHeadersAfterABare304(t *testing.T) {
 			t.Cleanup(app.Close)
 			s, c := newSite(t, page{}), client{t: t}
 			s.put("route.js", "function route() { return { cluster: 'app', responseEdits: "+edits+" }; }")
-			url := s.startBehindVarnish(fmt.Sprintf("app: %q\nscript: { file: route.js, timeout: 5s }", app.Listener.Addr()))
+			url := s.startBehindVarnish(fmt.Sprintf("app: %q\nscript: { file: route.js }", app.Listener.Addr()))
 			poll.Until(t, "Varnish revalidates the page", func() bool {
 				c.want(url, headers{"Accept-Language": "de"}, http.StatusOK, want)
 				return revalidated.Load()

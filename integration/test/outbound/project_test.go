@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 	"outrider/integration/tools/testcert"
 )
 
@@ -38,7 +39,7 @@ func newProject(t *testing.T) *project {
 	t.Helper()
 	t.Parallel()
 	p := &project{t: t, folder: t.TempDir(), issuer: testcert.New(testcert.Options{Name: "mocks"})}
-	p.env = []string{"PATH=/usr/bin:/bin", "HOME=" + p.folder, "TMPDIR=" + t.TempDir()}
+	p.env = []string{"PATH=/usr/bin:/bin", "HOME=" + p.folder, "TMPDIR=" + t.TempDir(), scripttest.TimeoutVariable}
 	p.write("mocks.pem", string(p.issuer.CertPEM))
 	return p
 }

@@ -18,6 +18,7 @@ import (
 
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 )
 
 var binary string
@@ -77,7 +78,7 @@ func read(t *testing.T, file string) string {
 func (s *site) command(words ...string) *exec.Cmd {
 	command := exec.Command(words[0], words[1:]...)
 	command.Dir = s.dir
-	command.Env = []string{"PATH=" + os.Getenv("PATH"), "XDG_RUNTIME_DIR=" + s.dir}
+	command.Env = []string{"PATH=" + os.Getenv("PATH"), "XDG_RUNTIME_DIR=" + s.dir, scripttest.TimeoutVariable}
 	return command
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 )
 
 var binary string // path of the real program
@@ -17,6 +18,6 @@ func TestMain(m *testing.M) { os.Exit(program.MainWithoutNetwork(m, &binary)) }
 // outrider returns a command of the built program that runs in a folder.
 func outrider(folder string, args ...string) *exec.Cmd {
 	command := exec.Command(binary, args...)
-	command.Dir, command.Env = folder, []string{"XDG_RUNTIME_DIR=" + folder}
+	command.Dir, command.Env = folder, []string{"XDG_RUNTIME_DIR=" + folder, scripttest.TimeoutVariable}
 	return command
 }

@@ -17,6 +17,7 @@ import (
 	"outrider/integration/tools/control"
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 	"outrider/scripts"
 )
 
@@ -153,7 +154,7 @@ func (r *reader) command(text string) *exec.Cmd {
 // shell returns any command line, to be run in the reader's folder.
 func (r *reader) shell(line string) *exec.Cmd {
 	command := exec.Command("sh", "-c", line)
-	command.Dir, command.Env = r.folder, os.Environ()
+	command.Dir, command.Env = r.folder, append(os.Environ(), scripttest.TimeoutVariable)
 	return command
 }
 

@@ -19,6 +19,7 @@ import (
 
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 	"outrider/sidecar/admin"
 )
 
@@ -119,7 +120,7 @@ admin: { listen: %q }
 	text += strings.NewReplacer("$APP", s.app, "$PROGRAM", self).Replace(s.settings)
 	command := exec.Command(binary, "run", "--config", g.write(s.name+".yaml", text))
 	command.Dir = g.folder
-	command.Env = []string{"HOME=" + g.folder, "TMPDIR=" + g.folder, "APP_NAME=" + s.name, "APP_JOURNAL=" + filepath.Join(g.folder, "journal")}
+	command.Env = []string{"HOME=" + g.folder, "TMPDIR=" + g.folder, "APP_NAME=" + s.name, "APP_JOURNAL=" + filepath.Join(g.folder, "journal"), scripttest.TimeoutVariable}
 	s.process = program.Start(t, command)
 	t.Cleanup(s.process.Kill) // sooner than a stop; its app ends with it
 	poll.Until(t, s.name+" has started", func() bool { return s.status().Name != "" })

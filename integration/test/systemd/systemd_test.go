@@ -15,6 +15,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -25,6 +26,7 @@ import (
 
 	"outrider/integration/tools/poll"
 	"outrider/integration/tools/program"
+	"outrider/integration/tools/scripttest"
 )
 
 var binary string
@@ -92,7 +94,7 @@ func (a *activator) start() {
 	command := exec.Command("/bin/sh", "-c", `LISTEN_PID=$$ exec "$0" run`, binary)
 	command.Dir, command.ExtraFiles, command.Stderr = a.folder, []*os.File{a.socket}, &a.log
 	command.Env = []string{"LISTEN_FDS=1", "LISTEN_FDNAMES=" + a.name, "NOTIFY_SOCKET=" + filepath.Join(a.folder, "notify"), "XDG_RUNTIME_DIR=" + a.folder}
-	command.Env = append(command.Env, a.env...)
+	command.Env = slices.Concat(command.Env, []string{scripttest.TimeoutVariable}, a.env)
 	a.main = program.Start(a.t, command)
 	a.t.Cleanup(a.main.Kill)
 }
@@ -224,7 +226,7 @@ func (a *activator) execReload() (string, error) {
 func (a *activator) run(line string) (string, error) {
 	command := exec.Command(binary, strings.Fields(line)...)
 	command.Dir = a.folder
-	command.Env = append([]string{"XDG_RUNTIME_DIR=" + a.folder}, a.env...)
+	command.Env = append([]string{"XDG_RUNTIME_DIR=" + a.folder, scripttest.TimeoutVariable}, a.env...)
 	text, err := command.CombinedOutput()
 	return string(text), err
 }

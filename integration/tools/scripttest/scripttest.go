@@ -1,7 +1,18 @@
-// Package scripttest prepares a test process that loads many scripts.
+// Package scripttest has the settings of tests that run scripts.
 package scripttest
 
-import "runtime/debug"
+import (
+	"runtime/debug"
+	"time"
+)
+
+// Timeout is the deadline of a script's calls, its top level and its tests, in every test that is not about that
+// deadline. A call is charged with the CPU time of the whole process, and so with that of parallel tests. This is
+// the most that script.timeout allows.
+const Timeout = 10 * time.Second
+
+// TimeoutVariable sets Timeout in the environment of the program.
+const TimeoutVariable = "OUTRIDER_SCRIPT__TIMEOUT=10s"
 
 // CollectLessOften saves a test process an eighth of its CPU time. Its heap is small, so a few
 // scripts are enough to start the garbage collector.

@@ -60,7 +60,7 @@ func (s *screen) String() string {
 }
 
 // begin runs a demo in a folder, on any free ports unless some are given, and waits until
-// it is ready.
+// it is ready. The demo's script has the default deadline, so the test must not be parallel.
 func begin(t *testing.T, folder string, ports demo.Ports) *show {
 	t.Helper()
 	s := &show{t: t, folder: folder}
@@ -221,7 +221,6 @@ func TestEditingTheScriptChangesTheRouting(t *testing.T) {
 }
 
 func TestTheHintsOfTheScriptWorkWhenUncommented(t *testing.T) {
-	t.Parallel()
 	s := begin(t, t.TempDir(), demo.Ports{})
 	file := filepath.Join(s.folder, "route.js")
 	code, err := os.ReadFile(file)
@@ -242,7 +241,6 @@ func TestTheHintsOfTheScriptWorkWhenUncommented(t *testing.T) {
 }
 
 func TestEditingTheConfigurationChangesTheClusters(t *testing.T) {
-	t.Parallel()
 	folder := t.TempDir()
 	s := begin(t, folder, demo.Ports{})
 	file := filepath.Join(folder, "outrider.yaml")
@@ -259,7 +257,6 @@ func TestEditingTheConfigurationChangesTheClusters(t *testing.T) {
 }
 
 func TestAnotherConfigurationIsNeitherUsedNorChanged(t *testing.T) {
-	t.Parallel()
 	for _, name := range []string{"outrider.yaml", "outrider.yml"} {
 		folder := t.TempDir()
 		write(t, filepath.Join(folder, name), "app: auto\n")

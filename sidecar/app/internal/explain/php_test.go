@@ -6,6 +6,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"outrider/integration/tools/scripttest"
 	"outrider/scripting/cases"
 	"outrider/sidecar/config"
 )
@@ -14,7 +15,7 @@ func TestExplanationSaysWhichFileOfAPHPAppAnswers(t *testing.T) {
 	t.Chdir(t.TempDir())
 	err := os.CopyFS(".", fstest.MapFS{
 		"outrider.yaml": {Data: []byte(`
-script: { file: route.js, timeout: 1s }
+script: { file: route.js }
 clusters:
   shop: { backends: ['127.0.0.1:1'], folder: public, fallback: index.php, php: true }
   files: { folder: public }`)},
@@ -28,7 +29,7 @@ clusters:
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := config.Load(config.Source{File: "outrider.yaml", Hostname: "test"})
+	c, err := config.Load(config.Source{File: "outrider.yaml", Hostname: "test", Env: []string{scripttest.TimeoutVariable}})
 	if err != nil {
 		t.Fatal(err)
 	}

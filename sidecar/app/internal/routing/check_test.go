@@ -9,6 +9,7 @@ import (
 
 	"github.com/sirupsen/logrus/hooks/test"
 
+	"outrider/integration/tools/scripttest"
 	"outrider/sidecar/config"
 )
 
@@ -35,7 +36,7 @@ func checkGuard(t *testing.T, keys, code string, files map[string]string) (logge
 	for name, text := range files {
 		write(name, text)
 	}
-	c, err := config.Load(config.Source{File: "outrider.yaml", Hostname: "test"})
+	c, err := config.Load(config.Source{File: "outrider.yaml", Hostname: "test", Env: []string{scripttest.TimeoutVariable}})
 	if err != nil {
 		t.Fatal(err)
 	}
