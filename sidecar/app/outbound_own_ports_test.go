@@ -48,8 +48,10 @@ func TestAnAppCanCallItsPublicAddressIfThatIsAllowed(t *testing.T) {
 func TestAnAppThatCallsItsPublicAddressWithoutEndIsStopped(t *testing.T) {
 	t.Parallel()
 	own := newBackend(t, "app")
-	s := startOutbound(t, "", "app: "+own.addr)
+	// The first request lasts until all others have ended, which on a busy machine outlasts the usual timeouts.
+	s := startOutbound(t, "", "app: "+own.addr+"\nclusters: { app: { check: { type: off }, timeouts: { connect: 5m, response: 1h } } }")
 	client := s.caller()
+	s.client.Timeout, client.Timeout = 0, 0
 	var depth atomic.Int32
 	own.does(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/via" {

@@ -46,7 +46,7 @@ func onProbation(t *testing.T, busy *atomic.Bool, window time.Duration) (s *site
 
 func TestTimeoutsThatDoNotRecurCauseNoRollback(t *testing.T) {
 	var busy atomic.Bool
-	s, good := onProbation(t, &busy, time.Minute)
+	s, good := onProbation(t, &busy, longWindow)
 	busy.Store(false)
 	s.watched()
 	s.write("function route( {") // reported after the version was judged
@@ -58,7 +58,7 @@ func TestTimeoutsThatDoNotRecurCauseNoRollback(t *testing.T) {
 
 func TestTimeoutsThatRecurCauseARollback(t *testing.T) {
 	var busy atomic.Bool
-	s, good := onProbation(t, &busy, time.Minute)
+	s, good := onProbation(t, &busy, longWindow)
 	s.watched()
 	s.await("the good version is back", func() bool {
 		s.Route(from(1, "/")) // the timeouts may not be confirmed at once on a busy machine

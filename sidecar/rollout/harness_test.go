@@ -27,6 +27,9 @@ func TestMain(m *testing.M) {
 // patience is the deadline of all polling.
 const patience = time.Minute
 
+// longWindow is so long that it ends in no test by chance. Backdate lets it pass.
+const longWindow = 30 * time.Minute
+
 // oneAndTwo are two healthy clusters.
 type oneAndTwo struct{}
 
@@ -181,6 +184,6 @@ func always(cluster string) string { return "function route() { return '" + clus
 func (s *site) settings() rollout.Settings {
 	return rollout.Settings{
 		File: s.file, Timeout: scripttest.Timeout, OnError: "fail", MaxMoved: 1, Record: 100,
-		Probation: rollout.ProbationRules{ErrorRate: 0.01, MinErrors: 5, Window: time.Minute},
+		Probation: rollout.ProbationRules{ErrorRate: 0.01, MinErrors: 5, Window: longWindow},
 	}
 }

@@ -54,7 +54,7 @@ func TestReplaysLeaveNoTraceInVersionsThatServe(t *testing.T) {
 
 func TestConfirmingATimeoutRecordsNoDecision(t *testing.T) {
 	var busy atomic.Bool
-	s, _ := onProbation(t, &busy, time.Minute)
+	s, _ := onProbation(t, &busy, longWindow)
 	before := len(s.Decisions())
 	s.Judge()
 	if after := len(s.Decisions()); after != before {
