@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/memnet"
 )
 
@@ -40,7 +41,7 @@ type host struct {
 
 // onHost runs a test in fake time.
 func onHost(t *testing.T, test func(*testing.T, *host)) {
-	t.Parallel()
+	faketime.Parallel(t)
 	memnet.Test(t, func(t *testing.T) {
 		h := &host{t: t, sockets: map[string]*socket{}, processor: make(chan struct{}, 1), over: make(chan struct{})}
 		t.Cleanup(func() {

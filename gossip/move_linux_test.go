@@ -90,7 +90,7 @@ func TestTheRouteToADeadSeedDoesNotKeepAWrongAddress(t *testing.T) {
 }
 
 func TestASidecarHearsItsPeersOnlyWhilePacketsArrive(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	faketime.Test(t, func(t *testing.T) {
 		m, err := New(options("a"))
 		if err != nil {

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 const pageTime = 100 * time.Millisecond
@@ -56,7 +58,7 @@ func TestAPoolOfWorkersLeavesAFrozenBackend(t *testing.T) {
 }
 
 func TestASurvivorWithOneWorkerKeepsServingItsOwnShare(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for _, patience := range []time.Duration{time.Second, 2 * time.Second, 3 * time.Second, 10 * time.Second} {
 		runInMemory(t, patience.String(), func(t *testing.T) {
 			worker := make(chan struct{}, 1)

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc/codes"
+
+	"outrider/integration/tools/faketime"
 )
 
 // grpcFailoverTable is failoverTable for clients and servers of grpc-go, with the same rates.
@@ -38,7 +40,7 @@ replicas  unavailable  deadline  40    2    status
 const grpcCheck = "check: { type: grpc }"
 
 func TestOutageLosesFewGRPCCalls(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for line := range strings.Lines(grpcFailoverTable) {
 		words := append(strings.Fields(line), "")
 		if len(words) < 6 || words[0] == "setup" {

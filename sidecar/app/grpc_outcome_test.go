@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/program"
 	"outrider/sidecar/admin"
 )
@@ -36,7 +37,7 @@ func (s *sidecar) expectFailed(n int) {
 }
 
 func TestACancelledCallHasFailedOnlyIfItsServerSeemsToHang(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	const soon, late = 300 * time.Millisecond, 3 * time.Second
 	for name, row := range map[string]struct {
 		server string // quiet, busy (with other calls), talks (once), frozen (after a call), or stillborn (frozen before one)
@@ -104,7 +105,7 @@ func TestACancelledCallHasFailedOnlyIfItsServerSeemsToHang(t *testing.T) {
 }
 
 func TestQuickCancellationsFailOnceTheServerHasLongAnsweredNothing(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for name, failed := range map[string]int{"frozen": 3, "answers others": 0} {
 		runInMemory(t, name, func(t *testing.T) {
 			server := newGRPCServer(t, "a")
@@ -140,7 +141,7 @@ func TestACallThatAnInjectedFaultHoldsUntilItsDeadlineHasFailed(t *testing.T) {
 }
 
 func TestAScriptsStatusFailsACallOnlyIfItWouldFailARequest(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for code, want := range map[int]codes.Code{
 		400: codes.Internal, 404: codes.Unimplemented, 408: codes.DeadlineExceeded, 418: codes.Unknown, 429: codes.Unavailable, 500: codes.Internal, 503: codes.Unavailable,
 	} {
@@ -162,7 +163,7 @@ func TestAScriptsStatusFailsACallOnlyIfItWouldFailARequest(t *testing.T) {
 }
 
 func TestQuietStreamsEndWithUnavailable(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for _, twoWay := range []bool{false, true} {
 		for messages, want := range []string{"Unavailable", "event Unavailable"} {
 			runInMemory(t, fmt.Sprint("two-way ", twoWay, " ", want), func(t *testing.T) {
@@ -183,7 +184,7 @@ func TestQuietStreamsEndWithUnavailable(t *testing.T) {
 }
 
 func TestAMirrorOfStreamsWithDeadlinesIsEqualAndStaysUp(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for name, call := range map[string]grpcCall{"expired": {deadline: time.Second}, "cancelled": {deadline: time.Second, cancel: 300 * time.Millisecond}} {
 		runInMemory(t, name, func(t *testing.T) {
 			one, two := newGRPCServer(t, "one"), newGRPCServer(t, "two")
@@ -204,7 +205,7 @@ func TestAMirrorOfStreamsWithDeadlinesIsEqualAndStaysUp(t *testing.T) {
 }
 
 func TestAMirrorComparesGRPCStatuses(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	ok, quiet := failsWith(codes.OK, 1), subscription(1)
 	slow := func(stream grpc.ServerStream) error {
 		_ = ok(stream)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/memnet"
 )
 
@@ -14,7 +15,7 @@ import (
 // need real time.
 func inMemory(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
-	t.Parallel()
+	faketime.Parallel(t)
 	memnet.Test(t, test)
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/memberlist" //nolint:depguard // only for its network in memory
 
 	"outrider/gossip"
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/memnet"
 	"outrider/integration/tools/poll"
 	"outrider/sidecar/app"
@@ -17,7 +18,7 @@ import (
 // The peer calls the app directly, so no client delays the stop. A claim that arrives after the departure of its
 // observer does not count.
 func TestDrainOfAStopSurvivesPacketLossAndLastsUntilASuccessorStarts(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	memnet.Test(t, func(t *testing.T) {
 		var network memberlist.MockNetwork
 		ownerLink, peerLink, successorLink := newGossipLink(t, &network), newGossipLink(t, &network), newGossipLink(t, &network)

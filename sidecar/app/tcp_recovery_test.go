@@ -11,12 +11,13 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/memnet"
 	"outrider/sidecar/app"
 )
 
 func TestAServerThatIsBackGetsTheNextTCPConnection(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for _, failure := range []error{syscall.ECONNREFUSED, syscall.ETIMEDOUT} {
 		for _, check := range []string{"", seldom} {
 			runInMemory(t, failure.Error()+" "+check, func(t *testing.T) {

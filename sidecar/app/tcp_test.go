@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/memnet"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
@@ -86,7 +87,7 @@ func (s *session) expect(backend string) *session {
 }
 
 func TestAClusterOfTCPListenersIsCheckedOnlyIfItHasSeveralBackendsOrAsksForIt(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for name, row := range map[string]struct {
 		backends int
 		also     string

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/memnet"
 	"outrider/integration/tools/testcert"
 )
@@ -112,7 +113,7 @@ func TestAnExpiredPairStopsNeitherTheStartNorReloadsNorOtherRenewals(t *testing.
 }
 
 func TestASidecarThatStartsWithoutAValidPairIsUnreadyUntilItHasOne(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	forBothOwners(t, func(t *testing.T, with func(...pairFile) string) {
 		p := newPairFile(t, "shop.test")
 		p.write(10*time.Second, 20*time.Second)
@@ -141,7 +142,7 @@ func TestAReplicaWithoutAValidPairStillTakesCallsOfOtherServices(t *testing.T) {
 }
 
 func TestAReloadNeverReplacesAValidPairWithAnInvalidOne(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	forBothOwners(t, func(t *testing.T, with func(...pairFile) string) {
 		p, other := newPairFile(t, "shop.test"), newPairFile(t, "other.test")
 		p.write(0, time.Hour)

@@ -114,7 +114,7 @@ func TestAnETagDoesNotLetACredentialBeGuessed(t *testing.T) {
 }
 
 func TestAPlayedCookieLivesAsLongAsTheRecordedOne(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for _, date := range []string{"Sat, 01 Jan 2000 00:00:00 GMT", "unreadable"} {
 		faketime.Test(t, func(t *testing.T) { // begins at that time
 			c := open(t, Options{})

@@ -12,7 +12,7 @@ import (
 )
 
 func TestPeersWaitEndsWithTheDeployment(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	const version, old = "9c1f20b", "0000000"
 	files := func(version string, state rollout.State, settled bool) *admin.PeerStatus {
 		return &admin.PeerStatus{Script: old, Config: "c", Files: admin.FilesStatus{Version: version, State: string(state), Settled: settled}}

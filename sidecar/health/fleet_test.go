@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/sweep"
 	"outrider/sidecar/cluster"
 )
@@ -237,7 +238,7 @@ func TestAFleetSharesTheChecksOfAHealthyBackend(t *testing.T) {
 }
 
 func TestFlakyChecksDoNotEndTheSharingOfALargeFleet(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	sc := scenario{sidecars: 600, backends: 1, http: true, length: 10 * time.Second, story: func(s *simulation) { s.servers[0].flaky = 0.03 }}
 	if got := float64(simulate(t, sc, true, 1).servers[0].checks) / sc.length.Seconds(); got > 45 {
 		t.Errorf("%.0f checks a second, and 20 without failures", got)
@@ -442,7 +443,7 @@ func TestASidecarChecksAloneWhenItCannotRelyOnItsPeers(t *testing.T) {
 }
 
 func TestASimulationDependsOnlyOnItsSeed(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	seed := seeds(t, 1)[0]
 	sc := scenario{sidecars: 12, backends: 3, rate: 30, loss: 0.25, length: 20 * time.Second, story: freezeFor(6 * time.Second)}
 	a, b := simulate(t, sc, true, seed), simulate(t, sc, true, seed)

@@ -16,7 +16,7 @@ func (l *peered) hangs(i int) {
 }
 
 func TestTimeoutsKeepNoBackendOutOfAnOverloadedCluster(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for name, story := range map[string]func(*testing.T){
 		"an ejected backend returns, and none is ejected until the grace period ends": func(t *testing.T) {
 			l, successes := reporting(t, standard(), 2)

@@ -37,7 +37,7 @@ func pausingTarget(pause time.Duration, role *atomic.Value) Target {
 }
 
 func TestAServerThatPausesInItsResponseAndClosesAtFINPassesItsChecks(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	faketime.Test(t, func(t *testing.T) {
 		var role atomic.Value
 		role.Store("primary")
@@ -55,7 +55,7 @@ func TestAServerThatPausesInItsResponseAndClosesAtFINPassesItsChecks(t *testing.
 }
 
 func TestAWrongResponseEjectsABackendWithoutWaitingForTheTimeout(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	faketime.Test(t, func(t *testing.T) {
 		var role atomic.Value
 		role.Store("replica")

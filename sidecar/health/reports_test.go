@@ -41,7 +41,7 @@ func (l *peered) wantState(t *testing.T, i int, want cluster.State, when string)
 }
 
 func TestReportsOfFailedRequests(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for name, story := range map[string]func(*testing.T){
 		"two timeouts make a suspect, no check refutes them, and ejecting it takes as many failures as alone": func(t *testing.T) {
 			l, _ := reporting(t, standard(), 2)

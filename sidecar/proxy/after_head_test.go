@@ -6,6 +6,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 const (
@@ -88,7 +90,7 @@ func TestThePoolNoticesABodyThatArrivesOnAnIdleConnectionAfterAHEAD(t *testing.T
 }
 
 func TestABodyAfterAHEADFailsNoFurtherRequestOnceItWasSeen(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	const gap = 400 * time.Millisecond
 	for name, row := range map[string]struct {
 		firstGap, firstVisitor time.Duration

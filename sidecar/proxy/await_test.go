@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/netaddr"
 )
@@ -65,7 +66,7 @@ func TestEveryWaitEndsSoonAfterItsClientStopsSending(t *testing.T) {
 }
 
 func testWaits(t *testing.T, leave func(*client)) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for name, start := range waits {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T) {

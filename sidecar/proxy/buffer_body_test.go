@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/proxy"
 )
@@ -213,7 +214,7 @@ func statusOfUpload(t *testing.T, c *http.Client, sc *sidecar, body io.Reader) i
 }
 
 func TestAStreamWaitsForItsTurnWhileItsConnectionCarriesData(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for name, c := range map[string]struct {
 		otherPieces int
 		want        time.Duration

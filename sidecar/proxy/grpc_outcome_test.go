@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/proxy"
 )
@@ -62,7 +63,7 @@ func TestABackendIsBlamedForCallsWhileItIsKnownToSpeakHTTP2(t *testing.T) {
 
 // The sidecar has no OnDone here, so nothing else measures the age of a request.
 func TestACancelledCallIsAbandonedNearItsDeadlineOrAfterHalfClose(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for name, row := range map[string]struct {
 		fields    []string
 		after     time.Duration
@@ -96,7 +97,7 @@ func TestACancelledCallIsAbandonedNearItsDeadlineOrAfterHalfClose(t *testing.T) 
 }
 
 func TestInjectedBreaksAreUnavailableForACall(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	const message = "\x00\x00\x00\x00\x03\x0a\x01x"
 	for name, row := range map[string]struct {
 		inject   proxy.Injection
@@ -134,7 +135,7 @@ func TestInjectedBreaksAreUnavailableForACall(t *testing.T) {
 }
 
 func TestDeadlineExceededFromABackendIsNoSuccessNearTheDeadline(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for _, row := range []struct {
 		status    string
 		after     time.Duration

@@ -23,6 +23,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/proxy"
 	"outrider/sidecar/summary"
@@ -508,7 +509,7 @@ func TestGRPCCallsUseHTTP2WhereOtherRequestsUseHTTP1(t *testing.T) {
 
 // Otherwise a client could take backends out of rotation by calls that they do not understand.
 func TestABackendWithoutHTTP2IsNotBlamedForGRPCCalls(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	const refusal = "HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n"
 	for name, row := range map[string]struct {
 		play    script

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/memnet"
 	"outrider/integration/tools/program"
 	"outrider/sidecar/cluster"
@@ -17,7 +18,7 @@ import (
 // A client still gives up after patience.
 func inMemory(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
-	t.Parallel()
+	faketime.Parallel(t)
 	memnet.Test(t, test)
 }
 

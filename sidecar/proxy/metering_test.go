@@ -4,10 +4,12 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"outrider/integration/tools/faketime"
 )
 
 func TestAClientThatGivesUpOnASilentBackendCountsAsAnErrorOfTheCluster(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	const post = "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\n\r\nab"
 	for name, row := range map[string]struct {
 		parts   []string

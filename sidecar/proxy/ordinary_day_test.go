@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/memnet"
 	"outrider/integration/tools/sweep"
 	"outrider/sidecar/cluster"
@@ -19,7 +20,7 @@ import (
 func TestEveryRequestStartsAsWithoutALimitWhileRequestsTakeHalfOfTheMemory(t *testing.T) {
 	for seed := range sweep.Size[uint64](2, 24) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			t.Parallel()
+			faketime.Parallel(t)
 			d := drawDay(rand.New(rand.NewPCG(seed, 0)))
 			unlimited, limited := d.play(t, 0), d.play(t, d.memory)
 			if len(unlimited) != d.requests {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/proxy"
 )
@@ -39,7 +40,7 @@ func playing(play script) func(*testing.T) netip.AddrPort {
 // Responses that need several clients (limits.connections, limits.buffers,
 // max_in_flight) have tests of their own.
 func TestEveryProxyResponseHasAProxyStatus(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	const (
 		invalid  = "error=http_request_error"
 		anything = "GET / HTTP/1.1\r\nHost: a\r\n"

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cause"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/proxy"
@@ -90,7 +91,7 @@ func TestTrustDependsOnTheAddressInTheProxyProtocolHeader(t *testing.T) {
 }
 
 func TestConnectionsWithoutAProxyProtocolHeaderAreRefusedAndLoggedOnce(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	short := func(s *setup) { s.settings.Limits.HeadTimeout = 100 * time.Millisecond }
 	for name, row := range map[string]struct {
 		says    string

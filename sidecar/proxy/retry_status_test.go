@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/netaddr"
 	"outrider/sidecar/proxy"
@@ -109,7 +110,7 @@ func TestRetriesOnTheOnlyBackendBackOffWithJitter(t *testing.T) {
 }
 
 func TestShortRetryAfterIsAwaitedAndALongOneIsForwarded(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	const noRetry = -1
 	date := func(in time.Duration) func() string {
 		return func() string { return retryAfter(time.Now().Add(in).UTC().Format(http.TimeFormat))() }

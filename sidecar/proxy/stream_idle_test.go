@@ -6,13 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/memnet"
 	"outrider/sidecar/proxy"
 	"outrider/sidecar/summary"
 )
 
 func TestStreamIdleNamesItselfInTheSummary(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	large := strings.Repeat("x", 4*memnet.Window)
 	for name, row := range map[string]struct{ request, response, want string }{
 		"a silent tunnel":           {upgrading, upgraded, "no data has passed"},

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cassette"
 )
 
@@ -18,7 +19,7 @@ func halfClosePause(d time.Duration) option {
 }
 
 func TestTheAppSoonLearnsThatAClientHasClosedItsEventStream(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for name, row := range map[string]struct {
 		head                string
 		headAfter, finAfter time.Duration

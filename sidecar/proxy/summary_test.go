@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/proxy"
 	"outrider/sidecar/summary"
@@ -154,7 +155,7 @@ func answers1(raw string) script {
 }
 
 func TestASummaryNamesTheSideThatLeft(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	rows := []struct {
 		name   string
 		sends  string

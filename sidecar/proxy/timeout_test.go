@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/proxy"
 )
@@ -25,7 +26,7 @@ func TestEachPieceOfAnUploadRestartsTheTimeout(t *testing.T) {
 }
 
 func TestAnUnbufferedUploadWaitsForItsTurn(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	timeout, idle := deciding(proxy.Decision{Timeout: 10 * time.Second}), streamIdle(10*time.Second)
 	for name, c := range map[string]struct {
 		limit               option

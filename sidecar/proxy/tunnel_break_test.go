@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/memnet"
 )
 
@@ -80,7 +81,7 @@ func TestHungBackendHasTheIdleTimeoutAfterItsClientsCrash(t *testing.T) {
 }
 
 func TestCleanCloseStartsNoLimitForASlowClient(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for name, halfCloses := range map[string]bool{"of the backend": false, "of both sides": true} {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	logtest "github.com/sirupsen/logrus/hooks/test"
 	"golang.org/x/net/http2"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/memnet"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/netaddr"
@@ -54,7 +55,7 @@ func losses(log *logtest.Hook) (n int) {
 var beyondWindow = strings.Repeat("x", memnet.Window*3/2)
 
 func TestCompleteUploadIsDeliveredWithoutItsClient(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	early := map[string]string{"silent": "", "after an early head": "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"}
 	for departure, leave := range departures {
 		for framing, post := range framings {
@@ -85,7 +86,7 @@ func TestCompleteUploadIsDeliveredWithoutItsClient(t *testing.T) {
 }
 
 func TestUploadThatTheBackendNeverTakesEndsAtItsTimeoutAndIsLogged(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for name, tunnel := range map[string]bool{"request": false, "tunnel": true} {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T) {
@@ -122,7 +123,7 @@ func TestDeliveryWithoutAClientLeavesItsSlotToOthers(t *testing.T) {
 }
 
 func TestRequestOfAClientThatDisconnectsWaitsBrieflyForItsBackend(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for name, leave := range departures {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T) {
@@ -141,7 +142,7 @@ func TestRequestOfAClientThatDisconnectsWaitsBrieflyForItsBackend(t *testing.T) 
 }
 
 func TestDataOfAClientThatDisconnectsOutlastsLostSYNs(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for name, silence := range map[string]time.Duration{"request": 1100 * time.Millisecond, "tunnel": 3100 * time.Millisecond} {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T) {
@@ -179,7 +180,7 @@ func TestRequestIsNotRetriedLongAfterItsClientHasLeft(t *testing.T) {
 
 // The called sidecar has the whole request when the caller ends the stream.
 func TestCallIsDeliveredWithoutItsClientUnlessItIsCancelled(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for name, cancels := range map[string]bool{"disconnected": false, "timed out": true} {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T) {
@@ -214,7 +215,7 @@ func TestCallIsDeliveredWithoutItsClientUnlessItIsCancelled(t *testing.T) {
 }
 
 func TestDataThatFindsNoBackendBeforeItsClientIsGoneIsLogged(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for name, row := range map[string]struct {
 		tunnel bool
 		data   string
@@ -248,7 +249,7 @@ func TestDataThatFindsNoBackendBeforeItsClientIsGoneIsLogged(t *testing.T) {
 }
 
 func TestPipelinedWriteThatIsDroppedWithItsClientIsLogged(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for next, want := range map[string]int{postHello: 1, getRoot + postHello: 1, getRoot + getRoot: 0, "\r\n": 0} {
 		t.Run(fmt.Sprintf("%.40q", next), func(t *testing.T) {
 			inMemory(t, func(t *testing.T) {
@@ -266,7 +267,7 @@ func TestPipelinedWriteThatIsDroppedWithItsClientIsLogged(t *testing.T) {
 }
 
 func TestUploadThatIsCutAfterASuccessIsLogged(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	post := framings["length"](beyondWindow)
 	for name, row := range map[string]struct {
 		response, request string

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"outrider/integration/tools/faketime"
 	"outrider/integration/tools/memnet"
 	"outrider/sidecar/proxy"
 	"outrider/sidecar/stream"
@@ -28,7 +29,7 @@ func (c vanishing) Read(p []byte) (int, error) {
 }
 
 func TestAVanishedBackendIsNotTakenForATimeoutOfTheCluster(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for name, sent := range map[string]string{"before its response": "", "during a stream": eventStreamHead} {
 		runRow(t, name, true, func(t *testing.T) {
 			up := newUpstream(t, func(c *far) {

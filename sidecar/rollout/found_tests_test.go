@@ -112,7 +112,7 @@ func TestConfigurationIsBlockedOnlyByATestThatPassesWithoutIt(t *testing.T) {
 }
 
 func TestATestThatHasVanishedIsAwaitedForTwoSeconds(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for name, emptyFor := range map[string]time.Duration{"a deployment copies at once": 0, "it builds first": time.Minute} {
 		t.Run(name, func(t *testing.T) {
 			faketime.Test(t, func(t *testing.T) {
@@ -148,7 +148,7 @@ func TestATestThatHasVanishedIsAwaitedForTwoSeconds(t *testing.T) {
 }
 
 func TestLogNamesTestsThatAGuardDoesNotRun(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	const warning = "the guard has no tests"
 	guard := func(cluster string) string {
 		return "function route(req) { return req.path === '/admin' ? { respond: { status: 401 } } : '" + cluster + "'; }"
@@ -173,7 +173,7 @@ func TestLogNamesTestsThatAGuardDoesNotRun(t *testing.T) {
 }
 
 func TestLogSaysOnceThatTheTestsOfAGuardHaveVanished(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	faketime.Test(t, func(t *testing.T) {
 		tests, option := besides(t)
 		s := open(t, "function route(req) { return req.path === '/admin' ? { respond: { status: 401 } } : 'two'; }", option)

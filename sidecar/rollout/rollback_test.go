@@ -213,7 +213,7 @@ func (s *site) startStuckCalls() (release func()) {
 }
 
 func TestVersionWithStuckCallsIsRolledBack(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	faketime.Test(t, func(t *testing.T) {
 		s := open(t, always("one"), func(with *setup) { with.settings.Timeout = 20 * time.Millisecond })
 		before := s.Status().Version
@@ -227,7 +227,7 @@ func TestVersionWithStuckCallsIsRolledBack(t *testing.T) {
 }
 
 func TestOnlyVersionIsDisabledIfItsCallsAreStuck(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	faketime.Test(t, func(t *testing.T) {
 		s := open(t, readsAHeader, func(with *setup) {
 			with.settings.Timeout = 20 * time.Millisecond
@@ -247,7 +247,7 @@ func TestOnlyVersionIsDisabledIfItsCallsAreStuck(t *testing.T) {
 }
 
 func TestDisabledVersionIsEnabledOnceItsCallsHaveReturned(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	faketime.Test(t, func(t *testing.T) {
 		s := open(t, readsAHeader, func(with *setup) { with.settings.Timeout = 20 * time.Millisecond })
 		release := s.startStuckCalls()

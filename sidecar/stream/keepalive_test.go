@@ -52,7 +52,7 @@ func dialProbed(t *testing.T, peer string) (*stream.Conn, *probed) {
 }
 
 func TestADialedConnectionGetsKeepAliveAfterSomeSecondsInUse(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	const (
 		otherHost   = "192.0.2.1:80"
 		short, long = 1900 * time.Millisecond, 4100 * time.Millisecond

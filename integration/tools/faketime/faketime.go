@@ -3,7 +3,8 @@
 // The Go runtime gives all timers of a bubble the same race context, which is corrupted if two
 // goroutines receive from expired timers at the same time. So under the race detector, the process
 // has one processor while a bubble exists. The detector still finds data races, because it looks
-// for missing synchronization, not for simultaneous access.
+// for missing synchronization, not for simultaneous access. A test in real time could miss its
+// timeouts on that processor, so under the race detector a test in fake time runs alone.
 package faketime
 
 import (
@@ -15,9 +16,20 @@ import (
 	"pgregory.net/rapid"
 )
 
+// Parallel is t.Parallel for a test that uses fake time, or has a subtest that does. Under the race detector
+// it does nothing.
+func Parallel(t *testing.T) {
+	if !raceDetector {
+		t.Parallel()
+	}
+}
+
 // Test runs test in a bubble, like synctest.Test.
 func Test(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
+	if raceDetector && isParallel(t) {
+		t.Fatal("this test would slow down those in real time; call faketime.Parallel instead of t.Parallel, also in its parents")
+	}
 	defer oneProcessor.acquire()()
 	synctest.Test(t, test)
 }
@@ -27,6 +39,14 @@ func Property(t *rapid.T, test func(t *rapid.T)) {
 	t.Helper()
 	defer oneProcessor.acquire()()
 	rapid.SyncTest(t, test)
+}
+
+// isParallel reports whether the test or a parent has called t.Parallel. Package testing tells that only by
+// the panic of t.Setenv.
+func isParallel(t *testing.T) (parallel bool) {
+	defer func() { parallel = recover() != nil }()
+	t.Setenv("TEST_IN_FAKE_TIME", "1")
+	return false
 }
 
 var oneProcessor processorLimit //nolint:gochecknoglobals // GOMAXPROCS belongs to the process

@@ -57,3 +57,12 @@ func TestRaceDetectorHasOneProcessorUntilTheLastBubbleEnds(t *testing.T) {
 	releaseSecond()
 	expect("after both", all)
 }
+
+func TestOnlyTheRaceDetectorKeepsATestInFakeTimeFromBeingParallel(t *testing.T) {
+	Parallel(t)
+	t.Run("its subtest", func(t *testing.T) {
+		if got := isParallel(t); got == raceDetector {
+			t.Errorf("parallel: %t; race detector: %t", got, raceDetector)
+		}
+	})
+}

@@ -11,7 +11,7 @@ import (
 )
 
 func TestProbesOfAHungDiskWaitOnceAndNoticeItsRecovery(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	faketime.Test(t, func(t *testing.T) {
 		var p prober
 		recovers, began := make(chan struct{}), time.Now()

@@ -28,7 +28,7 @@ type slowDisk struct {
 const flushTime = 20 * time.Millisecond
 
 func onSlowDisk(t *testing.T, test func(*testing.T, *slowDisk)) {
-	t.Parallel()
+	faketime.Parallel(t)
 	faketime.Test(t, func(t *testing.T) {
 		var tasks sync.WaitGroup
 		t.Cleanup(tasks.Wait)

@@ -95,7 +95,7 @@ func expectAll(t *testing.T, q *Queue, to *receiver, size int) {
 }
 
 func TestASlowReceiverHoldsUpTheWriterOnlyForThePatience(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	to := pausing(time.Minute)
 	withQueue(t, Space{t.TempDir(), 1 << 20}, to, func(t *testing.T, q *Queue) {
 		for round := 1; round <= 2; round++ { // the patience begins again when the receiver has caught up
@@ -113,7 +113,7 @@ func TestASlowReceiverHoldsUpTheWriterOnlyForThePatience(t *testing.T) {
 }
 
 func TestAFastReceiverGetsEachWriteAtOnceAndNeedsNoDisk(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	to := pausing(0)
 	withQueue(t, Space{os.DevNull, 1 << 20}, to, func(t *testing.T, q *Queue) {
 		longest := writeAll(t, q, 100)
@@ -125,7 +125,7 @@ func TestAFastReceiverGetsEachWriteAtOnceAndNeedsNoDisk(t *testing.T) {
 }
 
 func TestTheLastWriteIsLeftToClose(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	to := pausing(time.Second)
 	withQueue(t, Space{os.DevNull, 1 << 20}, to, func(t *testing.T, q *Queue) {
 		q.ExpectEnd()
@@ -137,7 +137,7 @@ func TestTheLastWriteIsLeftToClose(t *testing.T) {
 }
 
 func TestWithoutRoomTheWriterFollowsTheReceiverPieceByPiece(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	for name, c := range map[string]struct {
 		in     Space
 		used   int64
@@ -160,7 +160,7 @@ func TestWithoutRoomTheWriterFollowsTheReceiverPieceByPiece(t *testing.T) {
 }
 
 func TestAFailedSendEndsTheWriterAndFreesEverything(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	to := pausing(time.Second)
 	to.err = io.ErrClosedPipe
 	withQueue(t, Space{t.TempDir(), 200_000}, to, func(t *testing.T, q *Queue) {
@@ -172,7 +172,7 @@ func TestAFailedSendEndsTheWriterAndFreesEverything(t *testing.T) {
 }
 
 func TestNothingIsKeptForAReceiverThatHasGone(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	to := pausing(0)
 	to.gone = io.ErrClosedPipe
 	withQueue(t, Space{os.DevNull, 200_000}, to, func(t *testing.T, q *Queue) {
@@ -183,7 +183,7 @@ func TestNothingIsKeptForAReceiverThatHasGone(t *testing.T) {
 }
 
 func TestAFileThatHasLostDataIsNotSent(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	to := pausing(time.Second)
 	withQueue(t, Space{t.TempDir(), 200_000}, to, func(t *testing.T, q *Queue) {
 		writeAll(t, q, 5)
@@ -195,7 +195,7 @@ func TestAFileThatHasLostDataIsNotSent(t *testing.T) {
 }
 
 func TestAQueueKeepsTheBytesAndSplitsNoWrite(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	dir := t.TempDir()
 	rapid.Check(t, func(r *rapid.T) {
 		sizes := rapid.SliceOfN(rapid.OneOf(rapid.IntRange(0, 100), rapid.IntRange(0, 70_000)), 10, 60).Draw(r, "sizes")

@@ -136,7 +136,7 @@ func TestSpaceIsLeftForState(t *testing.T) {
 }
 
 func TestAHungDiskRefusesFurtherWritesAndDelaysNoRelease(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	faketime.Test(t, func(t *testing.T) {
 		s := NewStore(func(f func()) { go f() })
 		f := s.NewFile(Options{Dir: t.TempDir(), Budget: 5, Wait: time.Minute})
