@@ -64,7 +64,7 @@ func (v *Versions) compare(next *version) comparison {
 		prepareTrials(nextTrial, activeTrial, referenceTrial)
 	}
 	began := time.Now()
-	for i := len(entries) - 1; i >= 0 && time.Since(began) < compareLimit; i-- {
+	for i := len(entries) - 1; i >= 0 && time.Since(began) < v.compareLimit; i-- {
 		e := &entries[i]
 		var texts []string // on which the active version's decision depends
 		if e.Version != active.hash {

@@ -107,6 +107,9 @@ func starts(says string) step {
 		d.stop()
 		var err error
 		d.Versions, err = rollout.New(rollout.Options{Log: d.log.logger(), Clusters: oneAndTwo{}, StateDir: filepath.Join(d.dir, "state")}, d.with)
+		if err == nil {
+			d.CompareAll()
+		}
 		if d.expectResult(err, says); d.first == "" {
 			d.first = d.Status().Version
 		}

@@ -14,6 +14,9 @@ func (v *Versions) AwaitChange() {
 	defer v.changing.Unlock()
 }
 
+// CompareAll lets a comparison repeat all recorded decisions, however long a busy machine takes for that.
+func (v *Versions) CompareAll() { v.compareLimit = time.Hour }
+
 // Backdate moves the replacement of all earlier versions into the past.
 func (v *Versions) Backdate(by time.Duration) {
 	v.changing.Lock()

@@ -127,6 +127,7 @@ func try(t *testing.T, script string, change ...func(*setup)) (*site, error) {
 	if err != nil {
 		return nil, err
 	}
+	versions.CompareAll()
 	s.Versions = versions
 	t.Cleanup(versions.Close)
 	return s, nil

@@ -124,6 +124,8 @@ type Versions struct {
 	routing  atomic.Pointer[routing]
 	reported atomic.Pointer[reported]
 	reviewed atomic.Pointer[review]
+	// compareLimit is the constant of that name, unless a test replaces it.
+	compareLimit time.Duration
 	// judgeNow asks Supervise to judge the active version.
 	judgeNow chan struct{}
 	// tasks counts the versions that are being closed.
@@ -179,7 +181,7 @@ func New(o Options, s Settings) (*Versions, error) {
 	if err := s.checkSecrets(); err != nil && !o.Check {
 		return nil, err
 	}
-	v := &Versions{options: o, log: o.Log, judgeNow: make(chan struct{}, 1)}
+	v := &Versions{options: o, log: o.Log, compareLimit: compareLimit, judgeNow: make(chan struct{}, 1)}
 	v.config = &Configuration{Settings: s, Listeners: o.Listeners, Review: o.Review, Clusters: o.Clusters, TokenVerifier: o.TokenVerifier, Ask: o.Ask}
 	v.routing.Store(new(routing))
 	v.shadow = newShadow(o.Log)
