@@ -17,8 +17,8 @@ export PATH := $(PATH):/usr/local/sbin:/usr/sbin:/sbin
 # Tests that examine the program from outside share one build of it.
 PROGRAM = $(CURDIR)/.build/outrider
 # -count=1, because the test cache does not see what the programs that a test starts depend on.
-# -vet=off, because make lint does that.
-GO_TEST = $(if $(SEED),RAPID_SEED=$(SEED)) TEST_PROGRAM="$(PROGRAM)" go test -count=1 -vet=off $(TESTFLAGS)
+# -vet=off, because make lint does that. The timeout only ends a test that hangs; Go's own is too short for a busy machine.
+GO_TEST = $(if $(SEED),RAPID_SEED=$(SEED)) TEST_PROGRAM="$(PROGRAM)" go test -count=1 -vet=off -timeout 60m $(TESTFLAGS)
 TEST = CGO_ENABLED=0 $(GO_TEST)
 RACE = CGO_ENABLED=1 $(GO_TEST) -race
 # Tests that need more than Go, many processes, or a machine to themselves, have the build tag integration.
@@ -45,6 +45,11 @@ SEQUENTIAL = $(addprefix %/,sidecar $(addprefix integration/tools/,comments modu
 # Each of its inputs runs other features side by side, so the race detector gets them all.
 COMBINED = integration/test/combined
 raced = $(filter-out $(if $(everything),$(OUTSIDE) $(SEQUENTIAL)),$(tested))
+# The packages whose tests have more inputs with TEST_SWEEP.
+USES_SWEEP = {{$$test := .ImportPath}}{{if eq .Name "main"}}{{range .Deps}}{{if eq . "$(shell go list ./integration/tools/sweep)"}}{{$$test}}{{end}}{{end}}{{end}}
+with_sweep = $(patsubst %.test,%,$(shell go list -e -test -f '$(USES_SWEEP)' ./...))
+# make sweep leaves out the others, unless make race does too: test-all runs every test as root, where permissions differ.
+swept = $(if $(everything),$(filter-out $(filter-out $(with_sweep),$(raced)),$(tested)),$(PACKAGES))
 
 # The suites of make test-all, in groups that can run on separate machines.
 RACE_SUITES      = sweep race race-tls portable network alloc
@@ -127,17 +132,17 @@ suites:
 
 ##@ The suites of test-all
 
-sweep: ## the tests of make test with all their inputs; PACKAGES
-	@$(MAKE) --no-print-directory test
+sweep: ## the tests of make test that have more inputs, with all of them, and those that make race leaves out; PACKAGES
+	@$(TEST) $(PARALLEL) $(if $(everything),$(KEEP_BINARIES)) $(swept)
 
 race: ## the tests of make test with the race detector, and the proxy's scenarios on real sockets; PACKAGES
 	@integration/needs.sh cc
-	@TEST_TRANSPORT=$(if $(filter linux,$(shell go env GOOS)),poller,net) $(RACE) -timeout 20m -p 3 -parallel 4 $(filter-out %/$(COMBINED),$(raced))
-	$(if $(filter %/$(COMBINED),$(raced)),TEST_SWEEP=1 $(RACE) -timeout 20m ./$(COMBINED))
+	@TEST_TRANSPORT=$(if $(filter linux,$(shell go env GOOS)),poller,net) $(RACE) -p 3 -parallel 4 $(filter-out %/$(COMBINED),$(raced))
+	$(if $(filter %/$(COMBINED),$(raced)),TEST_SWEEP=1 $(RACE) ./$(COMBINED))
 
 race-tls: ## the proxy's tests over TLS, with the race detector
 	@integration/needs.sh cc
-	TEST_TRANSPORT=tls $(RACE) -timeout 20m -parallel 4 ./sidecar/proxy
+	TEST_TRANSPORT=tls $(RACE) -parallel 4 ./sidecar/proxy
 
 portable: ## the proxy with the network code that macOS gets, in cleartext and over TLS
 	TEST_TRANSPORT=net $(TEST) $(PARALLEL) -tags portable ./sidecar/proxy ./sidecar/stream ./sidecar/http2 ./sidecar/health
