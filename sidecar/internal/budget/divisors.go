@@ -1,7 +1,7 @@
 package budget
 
-// These constants divide the memory limit, unless their comment names another whole. They have the order of
-// docs/reference/limits.md, which states most of them to users.
+// These constants divide the memory limit, unless their comment names another whole. docs/reference/limits.md
+// states the shares to users, and sidecar/proxy/README.md explains how requests wait for memory.
 
 // The shares.
 const (
