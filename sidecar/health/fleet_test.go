@@ -30,7 +30,7 @@ func eachFleet(t *testing.T, property func(t *testing.T, size int, seed uint64))
 
 func eachFleetWith(t *testing.T, seeds []uint64, property func(t *testing.T, size int, seed uint64)) {
 	t.Helper()
-	t.Parallel()
+	faketime.Parallel(t)
 	sizes := sweep.Size([]int{3, 12}, []int{3, 12, 30})
 	if *largeFleets {
 		sizes = append(sizes, 100, 1000)

@@ -26,7 +26,7 @@ func retryOn(status int) option {
 
 // See attemptsTable for the columns.
 func TestRetriesForEachListedStatus(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	runAttempts(t, `
 503,ok           GET         on=503                  | ab   200  status          -  -
 503,ok           DELETE      on=503                  | ab   200  status          -  -

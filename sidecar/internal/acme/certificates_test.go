@@ -33,7 +33,7 @@ type site struct {
 }
 
 func newSite(t *testing.T) *site {
-	t.Parallel()
+	faketime.Parallel(t) // one of these tests ends in fake time
 	a := newAuthority(t)
 	return &site{t: t, authority: a, settings: a.settings(), name: strings.ToLower(rand.Text()) + ".example", folder: filepath.Join(t.TempDir(), "acme")}
 }
