@@ -1,31 +1,44 @@
-//go:build !portable
-
 package stream_test
 
 import (
+	"runtime"
+	"sync"
+	"sync/atomic"
 	"testing"
 
-	"outrider/integration/tools/poll"
+	"golang.org/x/sys/unix"
+
 	"outrider/sidecar/stream"
 )
 
-func TestAParkedConnectionThatEndsOrReceivesDataLeavesThePoolAtOnce(t *testing.T) {
-	for name, hurt := range hurts {
-		t.Run(name, func(t *testing.T) {
-			l := running(t, stream.NewLoop())
-			c, f := upstream(t, l)
-			var g gone
-			if !c.Park(g.tell) {
-				t.Fatal("an idle connection was not parked")
-			}
-			hurt(f)
-			poll.Until(t, "the end", func() bool { return l.Open() == 0 })
-			if c.Unpark() {
-				t.Error("it came back")
-			}
-			if n := g.n.Load(); n != 1 {
-				t.Errorf("Gone was called %d times", n)
+// The Go runtime preempts a goroutine with SIGURG, which interrupts even a poll(2) that does not wait.
+func TestASignalDoesNotCostAParkedConnection(t *testing.T) {
+	overBoth(t, func(t *testing.T, l *stream.Loop) {
+		c, _ := upstream(t, l)
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		process, thread := unix.Getpid(), unix.Gettid()
+
+		var (
+			sender sync.WaitGroup
+			done   atomic.Bool
+			g      gone
+		)
+		defer sender.Wait()
+		defer done.Store(true)
+		sender.Go(func() {
+			defer done.Store(true)
+			for sent := 0; sent < 20_000 && !done.Load(); sent++ {
+				if err := unix.Tgkill(process, thread, unix.SIGURG); err != nil {
+					t.Error(err)
+					return
+				}
 			}
 		})
-	}
+		for !done.Load() {
+			if !c.Park(g.tell) || !c.Unpark() {
+				t.Fatal("an idle connection was given up")
+			}
+		}
+	})
 }

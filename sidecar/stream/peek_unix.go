@@ -46,8 +46,17 @@ func (p *peek) prepareFor(nc net.Conn, events int16) {
 	}
 	p.raw, p.poll = raw, func(fd uintptr) {
 		p.fds[0] = unix.PollFd{Fd: int32(fd), Events: events}
-		n, err := unix.Poll(p.fds[:], 0)
+		n, err := pollNow(p.fds[:])
 		p.idle = n == 0 && err == nil
+	}
+}
+
+// pollNow is poll(2) without waiting. A signal, such as the one by which Go preempts a goroutine, can interrupt even that.
+func pollNow(fds []unix.PollFd) (int, error) {
+	for {
+		if n, err := unix.Poll(fds, 0); !errors.Is(err, unix.EINTR) {
+			return n, err
+		}
 	}
 }
 
@@ -90,7 +99,7 @@ func isShutDown(fd uintptr) bool {
 		return errors.Is(err, unix.EINVAL)
 	}
 	fds := []unix.PollFd{{Fd: int32(fd)}}
-	n, err := unix.Poll(fds, 0)
+	n, err := pollNow(fds)
 	return n > 0 && err == nil && fds[0].Revents&(unix.POLLERR|unix.POLLHUP) != 0
 }
 
