@@ -85,6 +85,16 @@ func (f *family) deliver(pid int, status syscall.WaitStatus) {
 	}
 }
 
+// unlessStopped calls resume unless c.stopped holds a signal. ReapOrphans collects no status meanwhile,
+// and SIGCONT discards one that is not collected, so no outdated signal follows.
+func (f *family) unlessStopped(c *child, resume func()) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if len(c.stopped) == 0 {
+		resume()
+	}
+}
+
 // hasAdopted reports whether a child of this process was started by another one.
 func (f *family) hasAdopted(pid int) bool {
 	f.mu.Lock()

@@ -156,7 +156,7 @@ func (t *Terminal) wait(c *child, grace time.Duration) *Exit {
 		select {
 		case <-look.C:
 			if t.witness.sawTerminalAccess() {
-				t.descendantWaits()
+				t.descendantWaits(c)
 			}
 		case s := <-c.stopped:
 			t.commandStopped(s)
@@ -201,12 +201,15 @@ func (t *Terminal) commandStopped(s syscall.Signal) {
 
 // descendantWaits gives the terminal to a command that was not suspended when one of its processes
 // tried to use it: su and timeout(1) keep running, and gunicorn adds a worker for every SIGTTIN.
-func (t *Terminal) descendantWaits() {
+// A command that was suspended is left to commandStopped, because a second SIGCONT could undo a Ctrl-Z.
+func (t *Terminal) descendantWaits(c *child) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.canLend() {
-		t.suspended = true
-		t.lendAndResume()
+		children.unlessStopped(c, func() {
+			t.suspended = true
+			t.lendAndResume()
+		})
 	}
 }
 
