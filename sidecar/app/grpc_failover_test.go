@@ -157,12 +157,9 @@ func TestStatusAdvisesAGRPCCheckForADeadGRPCServer(t *testing.T) {
 
 func TestCallersCountTheFailuresOfAReplicasGRPCApp(t *testing.T) {
 	t.Parallel()
-	good := startServicePort(t, "", "")
-	joined := fmt.Sprintf("gossip: { listen: '127.0.0.1:0', secret_file: %q, join: [%q] }\n", good.keyFile, good.Peers().Self.Address)
 	bad := newGRPCServer(t, "bad")
 	bad.does(subscription(0))
-	start(t, fmt.Sprintf("name: bad\napp: %s\nservice: { name: orders, listen: '127.0.0.1:0' }\n%sclusters: { app: { timeouts: { response: 50ms } } }\n", bad.addr, joined))
-	shop := start(t, "service: { name: shop, listen: '127.0.0.1:0', calls: { orders: '127.0.0.1:0' } }\nclusters: { orders: { passive: { failures: 2, for: 1h } } }\n"+joined)
+	shop := startCallerOfABadReplica(t, bad.addr, "clusters: { app: { timeouts: { response: 50ms } } }")
 	conn := dialGRPC(t, shop.Addresses()[2])
 	eventually(t, "the caller has judged the bad replica", func() bool {
 		grpcCall{}.on(conn)

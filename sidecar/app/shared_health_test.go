@@ -29,6 +29,16 @@ func TestAPeerAvoidsABackendWhoseRequestsTimeOutElsewhere(t *testing.T) {
 	}
 }
 
+// startCallerOfABadReplica returns a sidecar that calls two replicas of orders, of which "bad" has the given app.
+// Both are ready first, because the caller keeps the reason of a check that came too early.
+func startCallerOfABadReplica(t *testing.T, app, settings string) *sidecar {
+	t.Helper()
+	good := startServicePort(t, "", "")
+	joined := fmt.Sprintf("gossip: { listen: '127.0.0.1:0', secret_file: %q, join: [%q] }\n", good.keyFile, good.Peers().Self.Address)
+	start(t, fmt.Sprintf("name: bad\napp: %s\nservice: { name: orders, listen: '127.0.0.1:0' }\n%s%s\n", app, joined, settings)).awaitReady()
+	return start(t, "service: { name: shop, listen: '127.0.0.1:0', calls: { orders: '127.0.0.1:0' } }\nclusters: { orders: { passive: { failures: 2, for: 1h } } }\n"+joined)
+}
+
 func TestCallersCountTheFailuresOfAReplicasApp(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -46,17 +56,14 @@ func TestCallersCountTheFailuresOfAReplicasApp(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			good := startServicePort(t, "", "")
-			joined := fmt.Sprintf("gossip: { listen: '127.0.0.1:0', secret_file: %q, join: [%q] }\n", good.keyFile, good.Peers().Self.Address)
 			bad := newBackend(t, "bad")
 			bad.does(c.app)
-			start(t, fmt.Sprintf("name: bad\napp: %s\nservice: { name: orders, listen: '127.0.0.1:0' }\n%s%s\n", bad.addr, joined, c.settings))
-			shop := start(t, "service: { name: shop, listen: '127.0.0.1:0', calls: { orders: '127.0.0.1:0' } }\nclusters: { orders: { passive: { failures: 2, for: 1h } } }\n"+joined)
+			shop := startCallerOfABadReplica(t, bad.addr, c.settings)
 
 			failed, reason := 0, ""
 			// A failure before the replica's first check may count towards check.fall instead.
 			eventually(t, "the caller has judged the bad replica", func() bool {
-				response, err := good.client.Post("http://"+shop.Addresses()[2], "text/plain", http.NoBody)
+				response, err := shop.client.Post("http://"+shop.Addresses()[2], "text/plain", http.NoBody)
 				if err != nil {
 					t.Fatal(err)
 				}
