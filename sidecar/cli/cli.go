@@ -33,7 +33,7 @@ func Run(args []string) int {
 	context.AfterFunc(ctx, stop) // a second signal ends the program at once
 	err := execute(ctx, args)
 	if _, logged := errors.AsType[*app.ExitError](err); err != nil && !logged {
-		printError(err)
+		printError(os.Stderr, commandName(args), err)
 	}
 	return exitCode(err)
 }

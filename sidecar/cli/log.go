@@ -91,10 +91,13 @@ func (w lockedWriter) Write(text []byte) (int, error) {
 	return w.Writer.Write(text)
 }
 
-// printError prints why a command failed. It gives up after logsink.FlushTime, because a process
-// must end even if nothing reads its standard error.
-func printError(err error) {
-	out, end := writeInBackground(os.Stderr, logsink.Options{})
-	fmt.Fprintf(out, "outrider: %v\n", err)
-	end()
+// printError prints why a command failed. One that runs sidecars gives up after logsink.FlushTime, because
+// it must end even if nothing reads its log. The others wait for their reader, as with the rest of their output.
+func printError(to io.Writer, command string, err error) {
+	if command == "run" || command == "demo" {
+		lines, end := writeInBackground(to, logsink.Options{})
+		defer end()
+		to = lines
+	}
+	fmt.Fprintf(to, "outrider: %v\n", err)
 }
