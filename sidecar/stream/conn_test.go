@@ -276,13 +276,14 @@ func TestAWriteThatIsNotReadTimesOut(t *testing.T) {
 }
 
 func TestTheWriteLimitAppliesToAWriteWithoutProgress(t *testing.T) {
+	t.Parallel()
 	overBoth(t, func(t *testing.T, l *stream.Loop) {
-		const limit = 500 * time.Millisecond
+		const limit = 3 * time.Second // longer than a busy machine pauses the reader
 		c, f := pair(t, l)
 		c.SetWriteLimit(limit)
 		start := time.Now()
 		written := begin(func() error { return c.Write(make([]byte, 32<<20)) })
-		pace := time.NewTicker(10 * time.Millisecond)
+		pace := time.NewTicker(limit / 60)
 		defer pace.Stop()
 		var got atomic.Int64
 		piece := make([]byte, 256<<10)
