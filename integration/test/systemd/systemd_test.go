@@ -4,6 +4,7 @@ package systemd_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httptrace"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -167,12 +169,16 @@ func TestARestartBehindASocketThatStaysOpenFailsNoRequest(t *testing.T) {
 	a.stop()
 }
 
-// press sends requests without a pause. Every other one must not be retried, and every
-// fourth has its own connection.
+// idleGrace is the time after which a stopping sidecar closes a silent connection, as reference/protocols.md says.
+const idleGrace = 250 * time.Millisecond
+
+// press sends requests without a pause. Every other one must not be retried, and every fourth has its own
+// connection. A request may fail only if a busy machine has delayed it for idleGrace.
 func press(ctx context.Context, t *testing.T, address string) {
 	transport := new(http.Transport)
 	defer transport.CloseIdleConnections()
 	client := &http.Client{Timeout: patience, Transport: transport}
+	began := time.Now()
 	for n := 0; ctx.Err() == nil && !t.Failed(); n++ {
 		request, err := http.NewRequest([]string{http.MethodGet, http.MethodPost}[n%2], "http://"+address+"/", bytes.NewReader([]byte("body")[:n%2*4]))
 		if err != nil {
@@ -180,23 +186,29 @@ func press(ctx context.Context, t *testing.T, address string) {
 			return
 		}
 		request.Close = n%4 == 3
-		if err := send(client, request); err != nil {
+		previous := began // the connection has not been silent for longer
+		began = time.Now()
+		if written, err := send(client, request); err != nil && written.Sub(previous) < idleGrace {
 			t.Errorf("request %d: %v", n, err)
 		}
 	}
 }
 
-func send(client *http.Client, request *http.Request) error {
-	response, err := client.Do(request)
+// send returns why a request has failed. If there is no response, it also returns when the request was
+// written, or else when it was given up.
+func send(client *http.Client, request *http.Request) (written time.Time, err error) {
+	var wrote atomic.Pointer[time.Time]
+	trace := &httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) { wrote.Store(new(time.Now())) }}
+	response, err := client.Do(request.WithContext(httptrace.WithClientTrace(request.Context(), trace)))
 	if err != nil {
-		return err
+		return *cmp.Or(wrote.Load(), new(time.Now())), err
 	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
 	if err == nil && response.StatusCode != http.StatusOK {
 		err = errors.New(response.Status + ": " + string(text))
 	}
-	return err
+	return time.Time{}, err
 }
 
 func TestAReloadIsNotified(t *testing.T) {
