@@ -156,12 +156,13 @@ func TestConnectionIsNotReusedIfTheLastWriteIsIncomplete(t *testing.T) {
 // that size, if it responds before it reads the body and a GET follows.
 func answeredEarly(t *testing.T, size int) string {
 	t.Helper()
-	answer := make(chan struct{})
+	answer, read := make(chan struct{}), make(chan struct{})
 	up := newUpstream(t, func(c *far) {
 		if c.readUntil("\r\n\r\n"); strings.HasPrefix(c.got(), "PUT") {
 			c.await(answer)
 		}
 		c.write(ok)
+		c.await(read) // or the whole body could pass before the client has left
 		if _, err := c.in.ReadString('G'); err == nil {
 			c.write(ok)
 			_ = c.awaitClose()
@@ -182,6 +183,7 @@ func answeredEarly(t *testing.T, size int) string {
 	c.reset()
 	<-sent
 	sc.rest(t)
+	close(read)
 	if size < capacityProbe {
 		expectOK(t, sc.ask(t, getRoot))
 	}
