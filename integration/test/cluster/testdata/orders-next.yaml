@@ -14,6 +14,7 @@ spec:
       containers:
         - name: orders-next
           image: shop
+          args: [linger]
           readinessProbe: { httpGet: { path: /healthz, port: 8080 }, periodSeconds: 2 }
           lifecycle: { preStop: { sleep: { seconds: 2 } } }
 ---

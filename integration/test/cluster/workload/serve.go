@@ -30,7 +30,7 @@ type service struct {
 	ordersGRPC pb.TestServiceClient
 }
 
-func serve(ctx context.Context, ordersURL, stockURL string) error {
+func serve(ctx context.Context, ordersURL, stockURL string, listen func(context.Context, http.Handler) error) error {
 	if _, err := os.Stat(crashMark); err == nil {
 		return errors.New("crashing again")
 	}
