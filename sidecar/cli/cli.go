@@ -33,6 +33,7 @@ func Run(args []string) int {
 	context.AfterFunc(ctx, stop) // a second signal ends the program at once
 	err := execute(ctx, args)
 	if _, logged := errors.AsType[*app.ExitError](err); err != nil && !logged {
+		stop() // so does the first one while the error waits for its reader
 		printError(os.Stderr, commandName(args), err)
 	}
 	return exitCode(err)

@@ -104,3 +104,30 @@ func TestStalledLogsDelayNeitherRequestsNorReloadsNorTheEnd(t *testing.T) {
 		t.Fatal("it does not end")
 	}
 }
+
+func TestOneSignalEndsACommandWhoseErrorIsNotRead(t *testing.T) {
+	t.Parallel()
+	command := exec.Command(os.Args[0])
+	command.Args = []string{"outrider", strings.Repeat("x", 100<<10)} // the error quotes it, and does not fit into a pipe
+	message, err := command.StderrPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := command.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = command.Process.Kill() }()
+	if _, err := message.Read(make([]byte, 1)); err != nil {
+		t.Fatal(err)
+	}
+	if err := command.Process.Signal(syscall.SIGTERM); err != nil {
+		t.Fatal(err)
+	}
+	ended := make(chan error, 1)
+	go func() { ended <- command.Wait() }()
+	select {
+	case <-ended:
+	case <-time.After(patience):
+		t.Fatal("it does not end")
+	}
+}
