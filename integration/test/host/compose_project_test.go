@@ -35,7 +35,13 @@ func newShopProject(t *testing.T, user, build string) shopProject {
 	write(t, p.folder+"/app/index.html", "the shop")
 	sh(t, fmt.Sprintf("cp /usr/bin/busybox %s/app; chown -R %s: %[1]s", p.folder, user))
 	p.sh(t, build+" -t shop app")
-	t.Cleanup(func() { p.compose(t, "down --volumes --remove-orphans --timeout 0") })
+	t.Cleanup(func() {
+		if t.Failed() {
+			report, _ := try(p.asUser(fmt.Sprintf("%[1]s ps --all; %[1]s compose logs --timestamps", p.engine)))
+			t.Log(report)
+		}
+		p.compose(t, "down --volumes --remove-orphans --timeout 0")
+	})
 	return p
 }
 

@@ -3,6 +3,7 @@
 package host
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,14 +16,17 @@ func sh(t *testing.T, commands string) string {
 	t.Helper()
 	output, err := try(commands)
 	if err != nil {
-		t.Fatalf("%s: %v\n%s", commands, err, output)
+		t.Fatal(err)
 	}
 	return output
 }
 
-// try runs shell commands until one fails, and returns their output.
+// try runs shell commands until one fails, and returns their output. An error repeats it.
 func try(commands string) (string, error) {
 	output, err := exec.Command("sh", "-ec", commands).CombinedOutput()
+	if err != nil {
+		err = fmt.Errorf("%s: %w\n%s", commands, err, output)
+	}
 	return strings.TrimSpace(string(output)), err
 }
 
