@@ -11,7 +11,7 @@ import (
 func loadWithRefusal(t *testing.T, code string, change ...func(*Options)) *loadedScript {
 	t.Helper()
 	return load(t, "function route(req, ctx) { const r = ctx.ask('two'); "+code+" }", append(change, func(o *Options) {
-		o.Ask = func(Request, Question) (string, *Respond) {
+		o.Ask = func(LiveRequest, Question) (string, *Respond) {
 			return NewAnswerWithBody(401, http.Header{
 				"Content-Length": {"6"}, "Proxy-Status": {"a"}, "Set-Cookie": {"a=1; Expires=Mon, 4 Jan", "b=2"}, "X-Blocked": {"yes"},
 			}, []byte("log in")), nil

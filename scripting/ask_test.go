@@ -10,7 +10,7 @@ import (
 // withAnswers answers each question with itself.
 func withAnswers(asked *[]Question) func(*Options) {
 	return func(o *Options) {
-		o.Ask = func(_ Request, q Question) (string, *Respond) {
+		o.Ask = func(_ LiveRequest, q Question) (string, *Respond) {
 			*asked = append(*asked, q)
 			return NewAnswer(201, http.Header{"X-To": {q.Cluster}}, []byte(`{"path":"`+q.Path+`","list":[1,2]}`)), nil
 		}
@@ -73,7 +73,7 @@ func TestInvalidSubrequestsAreReportedAtLoad(t *testing.T) {
 
 func TestSubrequestResponseHeadersHaveMethods(t *testing.T) {
 	answering := func(o *Options) {
-		o.Ask = func(Request, Question) (string, *Respond) {
+		o.Ask = func(LiveRequest, Question) (string, *Respond) {
 			return NewAnswer(200, http.Header{"X-User": {"ann"}, "Set-Cookie": {"a=1; Expires=Thu, 01 Jan 2032", "b=2"}}, nil), nil
 		}
 	}

@@ -75,7 +75,9 @@ type recordedJSON struct {
 	body string
 }
 
-func (r recordedJSON) RecordedBody(bool) (text string, known bool) { return r.body, true }
+func (r recordedJSON) RecordedBody() *RecordedBody {
+	return &RecordedBody{JSON: &r.body, Form: &r.body}
+}
 
 // wholeOf is a decision without pointers.
 func wholeOf(d Decision) string {

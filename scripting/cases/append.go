@@ -22,20 +22,7 @@ import (
 	"outrider/scripting/record"
 )
 
-// Append adds a case to the end of a table without changing the existing content,
-// including comments. A missing file is created. Append writes nothing if the result
-// could not be read back correctly: for a table in brackets, or one that has errors.
-func Append(file string, row Row) error {
-	text, after, err := addition(file, row)
-	if err != nil {
-		return err
-	}
-	if !after.rows[len(after.rows)-1].same(&row) {
-		return fmt.Errorf("%s: the case cannot be added: it would not read back as written", file)
-	}
-	return appendText(file, text)
-}
-
+// appendText adds text to a file, which it creates if it is missing.
 func appendText(file, text string) error {
 	f, err := os.OpenFile(file, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
 	if err != nil {
@@ -45,7 +32,8 @@ func appendText(file, text string) error {
 	return errors.Join(err, f.Close())
 }
 
-// addition returns the text to append to a table, and the table with it.
+// addition returns the text to append to a table, and the table with it. It refuses a table in brackets, or one
+// that has errors.
 func addition(file string, row Row) (string, *table, error) {
 	before, err := os.ReadFile(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -88,16 +76,6 @@ func (t *table) indent(content []byte) (int, error) {
 		return 0, fmt.Errorf("%s: the table is in brackets; write it with a dash for each case, so that more can be added", t.name)
 	}
 	return list.Start.Position.Column - 1, nil
-}
-
-// same reports whether two rows have the same content.
-func (row *Row) same(other *Row) bool {
-	a, b := *row, *other
-	for _, r := range []*Row{&a, &b} {
-		r.At, r.request, r.downAt = Position{}, nil, nil
-		r.Now = r.Now.UTC()
-	}
-	return a.Now.Equal(b.Now) && reflect.DeepEqual(a, b)
 }
 
 // write formats the row as a YAML block, without default values.

@@ -48,7 +48,7 @@ func (r *runner) script(ctx context.Context, file string) error {
 type testHost struct{ runner *runner }
 
 // Request implements [scripting.TestHost].
-func (t testHost) Request(r scripting.TestRequest) (scripting.Request, error) {
+func (t testHost) Request(r scripting.TestRequest) (scripting.LiveRequest, error) {
 	s := RequestSpec{Line: r.Line, Host: r.Host, IP: r.IP, ID: r.ID, Listener: r.Listener, Peer: r.Peer, Subject: r.Subject, AltNames: r.AltNames, Body: r.Body, Tokens: r.Tokens}
 	for _, h := range r.Headers {
 		s.Headers = append(s.Headers, Header{h[0], h[1]})

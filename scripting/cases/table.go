@@ -90,13 +90,7 @@ type table struct {
 	rows []Row
 }
 
-// ReadTable parses a table of cases. The error is a [TableErrors] with all errors of
-// the file. It does not check whether the clusters exist.
-func ReadTable(name string, content []byte) ([]Row, error) {
-	t := readTable(name, content)
-	return t.rows, t.err()
-}
-
+// readTable parses a table of cases, and collects all its errors. It does not check whether the clusters exist.
 func readTable(name string, content []byte) *table {
 	t := &table{text: newText(name, content)}
 	body := t.parse(content)

@@ -15,7 +15,7 @@ import (
 // medians of 7: 0.54 and 0.35 us).
 func BenchmarkRecorded(b *testing.B) {
 	ring := record.NewRing(1000)
-	benchmark(b, func(n *scripting.Inputs, d scripting.Decision) { ring.Add("v1", n, d) })
+	benchmark(b, func(n *scripting.Inputs, d scripting.Decision) { ring.Add("v1", nil, n, d) })
 }
 
 func BenchmarkUnrecorded(b *testing.B) { benchmark(b, nil) }
@@ -52,6 +52,6 @@ func BenchmarkCredential(b *testing.B) {
 	d := scripting.Decision{Cluster: "one", Limit: &scripting.Limit{Key: credential, Rate: "1/s"}}
 	b.ReportAllocs()
 	for b.Loop() {
-		ring.Add("v1", n, d)
+		ring.Add("v1", nil, n, d)
 	}
 }

@@ -24,7 +24,7 @@ type Entry struct {
 	Read     Read      `json:"read"`
 	Clusters []Health  `json:"clusters,omitempty"` // clusters whose health was read
 	Decision Decision  `json:"decision"`
-	Effects  []Effect  `json:"effects,omitempty"` // missing in dumps of older versions
+	Effects  []Effect  `json:"effects,omitempty"` // absent if there are none, or a dump does not know them
 
 	ClusterNames []string `json:"cluster_names,omitzero"` // of all clusters, if the script listed them
 

@@ -18,11 +18,8 @@ var (
 	longWord   = regexp.MustCompile(`[A-Za-z0-9]{16,}`)
 )
 
-// SecretsOf returns the secrets in ctx.env: variables whose names suggest one, each of their items,
-// and the parts of any variable that look like a credential.
-func SecretsOf(env map[string]string) Secrets { return NewSecrets(env, nil) }
-
-// NewSecrets is SecretsOf with the names of variables that are secrets for certain.
+// NewSecrets returns the secrets in ctx.env: the variables that are declared as secrets or whose names suggest one,
+// each of their items, and the parts of any variable that look like a credential.
 func NewSecrets(env map[string]string, declared []string) Secrets {
 	var all Secrets
 	for name, value := range env {

@@ -6,11 +6,6 @@ import (
 	"outrider/scripting"
 )
 
-// Mask returns a function for [scripting.Options.Mask], for a script with this ctx.env.
-func Mask(env map[string]string) func(*scripting.Inputs, scripting.Decision) scripting.Decision {
-	return SecretsOf(env).Mask()
-}
-
 // Mask returns a function for [scripting.Options.Mask], for a script with these secrets.
 func (s Secrets) Mask() func(*scripting.Inputs, scripting.Decision) scripting.Decision {
 	key, secrets := newHashKey(), slices.Clip(s)
@@ -25,9 +20,6 @@ func (s Secrets) Mask() func(*scripting.Inputs, scripting.Decision) scripting.De
 }
 
 // MaskText returns a function like [Masker.Text] that remembers nothing, and is safe for concurrent use.
-func MaskText(env map[string]string) func(string) string { return SecretsOf(env).MaskText() }
-
-// MaskText is the function of the same name for these secrets.
 func (s Secrets) MaskText() func(string) string {
 	key := newHashKey()
 	return func(text string) string { return key.masker(s).Text(text) }

@@ -51,7 +51,7 @@ func TestACredentialIsHiddenWhereverACallRepeatsIt(t *testing.T) {
 			n.Has, n.Path, n.Form = ^scripting.Properties(0), "/"+text, asJSON(map[string]string{"a": text})
 			n.Headers = append(field("X-A", text), n.Headers...)
 			n.Asked = []scripting.AskedQuestion{{Path: "/" + text, Answer: n.Form}}
-			ring.AddWith("v1", record.SecretsOf(c.env), &n, d)
+			ring.Add("v1", record.NewSecrets(c.env, nil), &n, d)
 			if got := asJSON(ring.Entries()); strings.Contains(got, "0123456789") || !strings.Contains(got, "kept") {
 				t.Errorf("%s as %q: %s", source, text, got)
 			}
@@ -64,7 +64,7 @@ func TestACredentialIsHiddenWhereverACallRepeatsIt(t *testing.T) {
 
 func TestCredentialsAreFoundByTheirForm(t *testing.T) {
 	for _, text := range []string{"https://shop/?a=1&token=madeup", `{"access_token":"madeup"}`, `{"pin":7.25}`, "use sk_test_madeup123"} {
-		d := record.NewMasker(nil).Decision(scripting.Decision{Respond: &scripting.Respond{Body: text}})
+		d := record.NewSecrets(nil, nil).Masker().Decision(scripting.Decision{Respond: &scripting.Respond{Body: text}})
 		if body := d.Respond.Body; !record.Hidden(body) || strings.Contains(body, "madeup") || strings.Contains(body, "7.25") {
 			t.Errorf("%s became %s", text, body)
 		}
@@ -74,17 +74,9 @@ func TestCredentialsAreFoundByTheirForm(t *testing.T) {
 func TestReplayThatDependsOnAHashedBodyValueIsUnknown(t *testing.T) {
 	script := load(t, `function route(req) { return req.json?.code === 'madeup' ? 'one' : 'two'; }`, record.NewRing(1), allHealthy())
 	n := &scripting.Inputs{Has: scripting.ReadJSON, JSON: `{"code":"madeup"}`}
-	e := record.NewMasker(map[string]string{"SECRET": "madeup"}).Entry("v1", n, scripting.Decision{Cluster: "one"})
-	if replayed := e.Replay(script, allHealthy()); fmt.Sprint(replayed.Unknown) != "[req.json]" {
+	e := record.NewSecrets(map[string]string{"SECRET": "madeup"}, nil).Masker().Entry("v1", n, scripting.Decision{Cluster: "one"})
+	if replayed := e.Replay(trialOf(t, script), allHealthy()); fmt.Sprint(replayed.Unknown) != "[req.json]" {
 		t.Errorf("%+v", replayed)
-	}
-}
-
-func TestRedactUsesTheHashesOfTheRing(t *testing.T) {
-	ring := record.NewRing(1)
-	ring.Add("v1", &scripting.Inputs{Cookies: []scripting.NamedValue{{Name: "sid", Value: "madeup", Present: true}}}, scripting.Decision{})
-	if got, want := ring.Redact(repeating("madeup"), nil).HashKey, ring.Entries()[0].Read.Cookies[0].Value; got != want {
-		t.Errorf("%q, want %q", got, want)
 	}
 }
 
@@ -92,7 +84,7 @@ func TestRecordingADecisionWithoutCredentialsAllocatesNothing(t *testing.T) {
 	ring, d := record.NewRing(1), repeating("text")
 	d.Err = nil
 	n := &scripting.Inputs{Has: scripting.ReadQuery, RawQuery: "a=1&b=2", Headers: []scripting.NamedValue{{Name: "X-A", Value: "beta"}}}
-	if allocations := testing.AllocsPerRun(1000, func() { ring.Add("v1", n, d) }); allocations != 0 {
+	if allocations := testing.AllocsPerRun(1000, func() { ring.Add("v1", nil, n, d) }); allocations != 0 {
 		t.Errorf("%v allocations", allocations)
 	}
 }
@@ -103,7 +95,7 @@ func FuzzMasker(f *testing.F) {
 	f.Add("hash:", "123456")
 	f.Fuzz(func(t *testing.T, before, after string) {
 		const value = "MADEUPWORD"
-		d := record.NewMasker(map[string]string{"TOKEN": value}).Decision(repeating(before + value + after))
+		d := record.NewSecrets(map[string]string{"TOKEN": value}, nil).Masker().Decision(repeating(before + value + after))
 		if got := fmt.Sprint(record.DecisionOf(d), record.Effects(d)); strings.Contains(got, value) {
 			t.Error(got)
 		}
@@ -119,7 +111,7 @@ func TestEachSecretInAVariableIsHidden(t *testing.T) {
 		"OPENAI_KEY_2": word, "OPENAI_KEY2": word, "OPENAI_KEYS": word, "GITHUB_PAT": word, "ANY": random,
 	} {
 		part := regexp.MustCompile(`[\w!%]*madeup\w*`).FindString(value)
-		m := record.NewMasker(map[string]string{name: value, "REGION": "keptname-europe-west1"})
+		m := record.NewSecrets(map[string]string{name: value, "REGION": "keptname-europe-west1"}, nil).Masker()
 		if got := m.Text("/bot" + part + "/keptname-europe-west1 " + value); strings.Contains(got, "madeup") || !strings.Contains(got, "/keptname-europe-west1") {
 			t.Errorf("%s: %s", name, got)
 		}
@@ -145,7 +137,7 @@ func TestACredentialInsideAnotherValueIsHidden(t *testing.T) {
 	} {
 		ring := record.NewRing(1)
 		n.Has = scripting.ReadQuery | scripting.ReadJSON
-		ring.AddWith("v1", many, &n, scripting.Decision{Path: "/madeupword"})
+		ring.Add("v1", many, &n, scripting.Decision{Path: "/madeupword"})
 		if got := asJSON(ring.Entries()); strings.Contains(got, "madeup") {
 			t.Error(got)
 		}
@@ -153,7 +145,7 @@ func TestACredentialInsideAnotherValueIsHidden(t *testing.T) {
 }
 
 func TestARuleIsMaskedAlsoAfterAResponse(t *testing.T) {
-	mask, n := record.Mask(map[string]string{"TOKEN": "madeup"}), &scripting.Inputs{Headers: []scripting.NamedValue{{Name: "X-A", Value: "beta"}}}
+	mask, n := record.NewSecrets(map[string]string{"TOKEN": "madeup"}, nil).Mask(), &scripting.Inputs{Headers: []scripting.NamedValue{{Name: "X-A", Value: "beta"}}}
 	d := repeating("a madeup")
 	d.On = append(d.On, scripting.Reaction{Response: 503})
 	d = mask(n, d)

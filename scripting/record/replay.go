@@ -26,25 +26,12 @@ type Replay struct {
 	Err error
 }
 
-// ReplayIn runs a script for a recorded request with the recorded time, random numbers
+// Replay runs a script for a recorded request with the recorded time, random numbers
 // and cluster health. For clusters without recorded health it uses the current one.
-func (e *Entry) ReplayIn(t *scripting.Trial, now scripting.Clusters) Replay {
-	return e.replayWith(t.Decide, now)
-}
-
-// Replay is like ReplayIn, but uses the script's own runtimes and its log.
-//
-// Deprecated: Use [Entry.ReplayIn], which cannot change the variables of a script that serves.
-func (e *Entry) Replay(s *scripting.Script, now scripting.Clusters) Replay {
-	return e.replayWith(s.RouteWith, now)
-}
-
-type decider func(scripting.Request, scripting.CallOptions) scripting.Decision
-
-func (e *Entry) replayWith(decide decider, now scripting.Clusters) Replay {
-	replayed, hashed := e.replay(decide, now, e.Seed)
+func (e *Entry) Replay(t *scripting.Trial, now scripting.Clusters) Replay {
+	replayed, hashed := e.replay(t, now, e.Seed)
 	if len(replayed.Unknown) == 1 && replayed.Unknown[0] == randomNumber {
-		replayed.Unknown, replayed.Shares = nil, e.shares(decide, now)
+		replayed.Unknown, replayed.Shares = nil, e.shares(t, now)
 	} else if d := replayed.Decision; replayed.Unknown == nil && d.Error == "" && d.Target() != e.Decision.Target() {
 		replayed.Unknown = hashed // the hashes may be the cause
 	}
@@ -58,21 +45,21 @@ const randomNumber = "Math.random"
 const draws = 16
 
 // shares returns how often each target is chosen.
-func (e *Entry) shares(decide decider, now scripting.Clusters) map[string]float64 {
+func (e *Entry) shares(t *scripting.Trial, now scripting.Clusters) map[string]float64 {
 	shares := make(map[string]float64)
 	seeds := fnv.New64a()
 	_, _ = seeds.Write([]byte(e.ID))
 	for range draws {
 		_, _ = seeds.Write([]byte{1})
-		replayed, _ := e.replay(decide, now, seeds.Sum64()|1) // 0 stands for none
+		replayed, _ := e.replay(t, now, seeds.Sum64()|1) // 0 stands for none
 		shares[replayed.Decision.Target()] += 1.0 / draws
 	}
 	return shares
 }
 
 // replay also returns the inputs with hashes that the script has read.
-func (e *Entry) replay(decide decider, now scripting.Clusters, seed uint64) (replayed Replay, hashed []string) {
-	d := decide(request{e}, scripting.CallOptions{
+func (e *Entry) replay(t *scripting.Trial, now scripting.Clusters, seed uint64) (replayed Replay, hashed []string) {
+	d := t.Decide(e.Request(), scripting.CallOptions{
 		Now: e.At, Seed: seed, UUIDs: e.UUIDs, Clusters: recordedClusters{e, now}, Answer: e.answers(),
 		OnCall: func(n *scripting.Inputs, _ scripting.Decision) {
 			replayed.Unknown, replayed.Place, replayed.Trace = e.unknown(n), n.Place, n.Trace
@@ -199,7 +186,7 @@ func (t recordedClusters) Health(name string) (healthy, total int, ok bool) {
 	return t.now.Health(name)
 }
 
-// Load implements [scripting.LoadReader].
+// Load implements [scripting.LiveClusters].
 func (t recordedClusters) Load(name string) scripting.ClusterLoad {
 	for _, h := range t.entry.Clusters {
 		if h.Name == name && h.Load != nil {

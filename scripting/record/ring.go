@@ -60,14 +60,9 @@ func NewRing(size int) *Ring {
 	return &Ring{key: key, slots: make([]slot, size), checks: &Ring{key: key, slots: make([]slot, min(size, maxChecks))}}
 }
 
-// Add stores a decision of a script version.
-func (r *Ring) Add(version string, n *scripting.Inputs, d scripting.Decision) {
-	r.AddWith(version, nil, n, d)
-}
-
-// AddWith stores a decision of a script version that knows secrets. What d refers to must not
+// Add stores a decision of a script version that knows secrets. What d refers to must not
 // change afterwards.
-func (r *Ring) AddWith(version string, secrets Secrets, n *scripting.Inputs, d scripting.Decision) {
+func (r *Ring) Add(version string, secrets Secrets, n *scripting.Inputs, d scripting.Decision) {
 	if n.Origin.HealthCheck {
 		r = r.checks
 	}

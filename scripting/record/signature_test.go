@@ -48,7 +48,7 @@ func TestKeysSignaturesAndRawBodiesStayOutOfRecords(t *testing.T) {
 		t.Fatal(entries, err)
 	}
 	for i, want := range []string{"one [req.query req.rawBody]", "exception [req.rawBody]", "two []"} {
-		if got := fmt.Sprint(entries[i].Decision.Outcome, " ", entries[i].Decision.Cluster, " ", entries[i].Replay(script, allHealthy()).Unknown); !strings.Contains(strings.Join(strings.Fields(got), " "), want) {
+		if got := fmt.Sprint(entries[i].Decision.Outcome, " ", entries[i].Decision.Cluster, " ", entries[i].Replay(trialOf(t, script), allHealthy()).Unknown); !strings.Contains(strings.Join(strings.Fields(got), " "), want) {
 			t.Errorf("request %d: %s, want %s", i, got, want)
 		}
 	}
@@ -67,7 +67,7 @@ func TestARecordCannotReproduceRandomBytesThatBecameACredential(t *testing.T) {
 		sent := script.RouteWith(request, scripting.CallOptions{}).ResponseHeaders[0].Values[0]
 		entry := slices.Collect(ring.All())[0]
 		again := script.RouteWith(request, scripting.CallOptions{UUIDs: entry.UUIDs}).ResponseHeaders[0].Values[0]
-		if unknown := entry.Replay(script, allHealthy()).Unknown; (again == sent) != reproduced || (unknown == nil) != reproduced {
+		if unknown := entry.Replay(trialOf(t, script), allHealthy()).Unknown; (again == sent) != reproduced || (unknown == nil) != reproduced {
 			t.Errorf("%s: sent %s; the record gives %s, and lacks %v", header, sent, again, unknown)
 		}
 	}

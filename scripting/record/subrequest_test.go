@@ -52,7 +52,7 @@ func TestReplayThatReadsTheTextOfAResponseIsUnknown(t *testing.T) {
 	_, next, _ := recordSubrequest(t, readsText, "")
 	for _, recorded := range []string{readsText, "return r.json.a ? 'one' : 'two'", "JSON.stringify(r); return 'one'"} {
 		e, _, _ := recordSubrequest(t, recorded, `{"a":1}`)
-		if again := e.Replay(next, allHealthy()); !slices.Contains(again.Unknown, "ctx.ask('three').text") {
+		if again := e.Replay(trialOf(t, next), allHealthy()); !slices.Contains(again.Unknown, "ctx.ask('three').text") {
 			t.Errorf("after %s: %+v", recorded, again)
 		}
 	}
@@ -63,7 +63,7 @@ func TestSubrequestWithABodyIsReplayedFromItsJSON(t *testing.T) {
 	if want := `"asked":[{"cluster":"three","method":"POST","path":"/","answer":"{\"json\":{\"a\":1,\"...\":[]},\"...\":[]}"}]`; !strings.Contains(dump, want) {
 		t.Errorf("got %s, want %s", dump, want)
 	}
-	if again := e.Replay(s, allHealthy()); again.Decision.Cluster != "two" || again.Unknown != nil {
+	if again := e.Replay(trialOf(t, s), allHealthy()); again.Decision.Cluster != "two" || again.Unknown != nil {
 		t.Errorf("replayed as %+v", again)
 	}
 }

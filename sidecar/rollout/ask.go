@@ -78,7 +78,7 @@ func (a *Answer) route(bench *cases.Harness, r scripting.Request, m scripting.Ca
 func (v *Versions) Ask(r scripting.Request, replies map[string]string) (*Answer, error) {
 	active := v.routing.Load().active
 	subject := active.snapshot.subject(active.config.Settings)
-	subject.Options.TokenVerifier, subject.Options.VerifyToken = active.config.TokenVerifier, v.options.VerifyToken
+	subject.Options.TokenVerifier = active.config.TokenVerifier
 	return Ask(subject, r, scripting.CallOptions{Clusters: active.config.Clusters, Answer: active.config.simulatedClusters().Answers(replies)})
 }
 
@@ -93,12 +93,8 @@ func (c *Configuration) simulatedClusters() *cases.SimulatedClusters {
 	return simulated
 }
 
-// Place returns where the script returned a recorded decision, as file:line:column. It is
-// empty if the version is no longer retained or now decides otherwise.
-func (v *Versions) Place(e *record.Entry) string { return v.Retrace(e).Place }
-
-// Retrace repeats a recorded decision with [scripting.Options.TraceReturns]. The result is empty
-// in the same cases as that of Place.
+// Retrace repeats a recorded decision with [scripting.Options.TraceReturns]. The result is empty if the version is
+// no longer retained, or now decides otherwise.
 func (v *Versions) Retrace(e *record.Entry) record.Replay {
 	v.changing.Lock()
 	from := v.history.last(func(r *retained) bool { return r.hash == e.Version })
@@ -114,7 +110,7 @@ func (v *Versions) Retrace(e *record.Entry) record.Replay {
 		return record.Replay{}
 	}
 	defer script.Close()
-	again := e.ReplayIn(script, config.Clusters)
+	again := e.Replay(script, config.Clusters)
 	if record.Hidden(e.Decision.Rule + e.Decision.Error) { // their hashes cannot be repeated
 		again.Decision.Rule, again.Decision.Error = e.Decision.Rule, e.Decision.Error
 	}

@@ -103,12 +103,12 @@ func TestARecordedDecisionIsRetracedInItsOwnVersion(t *testing.T) {
 	e := s.recorded(get{path: "/b"})
 	s.write("\n\n" + twoReturns)
 	must(t, s.Update(rollout.Manual))
-	if got := s.Place(e); !strings.HasSuffix(got, "route.js:3:3") {
+	if got := s.Retrace(e).Place; !strings.HasSuffix(got, "route.js:3:3") {
 		t.Errorf("the place is %q", got)
 	}
 	otherResult, otherVersion := *e, *e
 	otherResult.Decision.Cluster, otherVersion.Version = "one", "unknown"
-	if a, b := s.Place(&otherResult), s.Place(&otherVersion); a != "" || b != "" {
+	if a, b := s.Retrace(&otherResult).Place, s.Retrace(&otherVersion).Place; a != "" || b != "" {
 		t.Errorf("another result has the place %q, and another version %q", a, b)
 	}
 }

@@ -31,7 +31,7 @@ const slowWhenBusy = `function route(req, ctx) {
 // parallel, because a timeout counts the CPU time of the whole process. The fallback keeps its long one.
 func onProbation(t *testing.T, busy *atomic.Bool, window time.Duration) (s *site, good string) {
 	t.Helper()
-	s = open(t, always("one"), func(with *setup) { with.options.Clusters = slowClusters{busy: busy} })
+	s = open(t, always("one"), func(with *setup) { with.config.Clusters = slowClusters{busy: busy} })
 	good = s.Status().Version
 	s.write(slowWhenBusy)
 	s.reload(func(with *rollout.Settings) { with.Timeout, with.Probation.Window = 30*time.Millisecond, window })

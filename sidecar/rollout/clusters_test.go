@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"outrider/scripting"
 	"outrider/scripting/cases"
 	"outrider/sidecar/rollout"
 )
@@ -17,7 +18,7 @@ func TestAReloadChecksTheScriptAgainstTheNewClusters(t *testing.T) {
 	s := open(t, "function route(req, ctx) { return ctx.ask('two', {}).status === 200 ? 'one' : null; }")
 	settings := s.settings()
 	settings.Clusters = []cases.Cluster{{Name: "one"}}
-	candidate, err := s.Prepare(settings)
+	candidate, err := s.prepareSettings(settings, rollout.Automatic)
 	if err == nil {
 		candidate.Drop()
 		t.Fatal("accepted without the cluster that every request asks")
@@ -27,7 +28,7 @@ func TestAReloadChecksTheScriptAgainstTheNewClusters(t *testing.T) {
 	}
 
 	s.write(always("one"))
-	if candidate, err = s.Prepare(settings); err != nil {
+	if candidate, err = s.prepareSettings(settings, rollout.Automatic); err != nil {
 		t.Fatal(err)
 	}
 	candidate.Drop()
@@ -37,6 +38,8 @@ func TestAReloadChecksTheScriptAgainstTheNewClusters(t *testing.T) {
 type named []string
 
 func (n named) Names() []string { return n }
+
+func (named) Load(string) scripting.ClusterLoad { return scripting.ClusterLoad{} }
 
 func (n named) Health(name string) (healthy, total int, ok bool) {
 	return 1, 1, slices.Contains(n, name)
@@ -48,7 +51,7 @@ func (s *site) configure(mode rollout.Mode, clusters ...string) error {
 	for _, name := range clusters {
 		settings.Clusters = append(settings.Clusters, cases.Cluster{Name: name})
 	}
-	candidate, err := s.PrepareWith(rollout.Configuration{Settings: settings, Clusters: named(clusters)}, mode)
+	candidate, err := s.Prepare(rollout.Configuration{Settings: settings, Clusters: named(clusters)}, mode)
 	if err != nil {
 		return err
 	}

@@ -39,7 +39,7 @@ func TestVersionThatReadsTheTextOfAResponseNeitherFailsNorMovesRecordedRequests(
 	}
 	s := open(t, asking("r.status === 200"), func(with *setup) {
 		with.settings.MaxMoved = 0
-		with.options.Ask = func(scripting.Request, scripting.Question) (string, *scripting.Respond) {
+		with.config.Ask = func(scripting.LiveRequest, scripting.Question) (string, *scripting.Respond) {
 			return scripting.NewAnswerWithBody(200, nil, []byte("yes")), nil
 		}
 	})

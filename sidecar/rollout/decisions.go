@@ -24,7 +24,7 @@ func (v *Versions) keepDecisions(n int) {
 // note records a decision.
 func (v *Versions) note(hash string, secrets record.Secrets, n *scripting.Inputs, d scripting.Decision) {
 	if ring := v.records.Load(); ring != nil {
-		ring.AddWith(hash, secrets, n, d)
+		ring.Add(hash, secrets, n, d)
 	}
 }
 

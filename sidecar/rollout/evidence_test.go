@@ -21,7 +21,7 @@ func (c *recovering) Health(string) (healthy, total int, ok bool) {
 func TestOnlyANewInputEndsABanWhoseFailuresCannotBeRepeated(t *testing.T) {
 	t.Parallel()
 	clusters := new(recovering)
-	s := open(t, always("one"), func(with *setup) { with.options.Clusters = clusters })
+	s := open(t, always("one"), func(with *setup) { with.config.Clusters = clusters })
 	s.save("function route(req, ctx) { return ctx.clusters.two.healthy ? 'two' : req.nothing.here; }")
 	s.failOften()
 	clusters.healthy.Store(1)
@@ -31,7 +31,7 @@ func TestOnlyANewInputEndsABanWhoseFailuresCannotBeRepeated(t *testing.T) {
 	}{{nil, "one"}, {map[string]string{"NEW": "1"}, "two"}} {
 		settings := s.settings()
 		settings.Env, settings.DefaultCluster = step.env, "one"
-		candidate, err := s.PrepareWith(rollout.Configuration{Settings: settings, Clusters: clusters}, rollout.Automatic)
+		candidate, err := s.Prepare(rollout.Configuration{Settings: settings, Clusters: clusters}, rollout.Automatic)
 		must(t, err)
 		candidate.Activate()
 		if got := s.decides("/"); got != step.want {

@@ -3,7 +3,19 @@ package rollout
 import (
 	"strings"
 	"time"
+
+	"outrider/scripting"
 )
+
+// Bodiless has the methods that a Request adds to scripting.LiveRequest, for one without a body that is never taken away.
+type Bodiless struct{}
+
+func (Bodiless) InTime() bool                   { return true }
+func (Bodiless) Pin(any)                        {}
+func (Bodiless) Pinned() any                    { return nil }
+func (Bodiless) EarlyBody() []byte              { return []byte{} }
+func (Bodiless) Answered() []scripting.Answered { return nil }
+func (Bodiless) ReleaseParsed()                 {}
 
 // Judge does what Supervise does at each turn, for tests that expect nothing to happen.
 func (v *Versions) Judge() { v.judge() }

@@ -10,6 +10,7 @@ import (
 
 type dottedRequest struct {
 	*cases.Request
+	Bodiless
 	dropped bool
 }
 
@@ -22,7 +23,7 @@ func TestACopyDropsTheFinalDotOnlyOfARequestThatItDecides(t *testing.T) {
 		t.Fatal(err)
 	}
 	readHost := func(r scripting.Request) scripting.Decision {
-		r.(interface{ DropFinalDot() }).DropFinalDot()
+		r.(scripting.LiveRequest).DropFinalDot()
 		return scripting.Decision{}
 	}
 	r := &dottedRequest{Request: request}

@@ -87,7 +87,7 @@ func TestUnsetSecretRefusesStartAndReloadByName(t *testing.T) {
 		s := open(t, always("one"))
 		with := setup{settings: s.settings()}
 		lacks(&with)
-		_, err = s.PrepareWith(rollout.Configuration{Settings: with.settings, Clusters: oneAndTwo{}}, rollout.Forced)
+		_, err = s.Prepare(rollout.Configuration{Settings: with.settings, Clusters: oneAndTwo{}}, rollout.Forced)
 		expectError(t, err, "no value for KEY;")
 	}
 }
@@ -202,7 +202,7 @@ func TestFirstScriptThatNeedsAnUnsetVariableIsBlocked(t *testing.T) {
 	s := open(t, "", func(set *setup) { with, set.settings.File = *set, "" })
 	s.file, with.settings.ListedEnv = with.settings.File, []string{"KEY"}
 	s.write("function route(req, ctx) { return req.headers.key === ctx.env.KEY ? 'one' : { respond: { status: 401 } }; }")
-	_, err := s.Prepare(with.settings)
+	_, err := s.prepareSettings(with.settings, rollout.Automatic)
 	expectError(t, err, "ctx.env.KEY is undefined")
 }
 

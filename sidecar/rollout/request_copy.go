@@ -18,21 +18,8 @@ type requestCopy struct {
 	incomplete bool      // the script needed an input that the copy cannot get, so its decision is void
 }
 
-// Informed is a request that knows the answers which a version has got by ctx.ask.
-type Informed interface{ Answered() []scripting.Answered }
-
-func copyRequest(r scripting.Request) requestCopy {
-	c := requestCopy{RequestCopy: scripting.CopyRequest(r)}
-	if from, ok := r.(interface{ EarlyBody() []byte }); ok {
-		c.body = from.EarlyBody()
-	}
-	if from, ok := r.(scripting.BodyReader); ok {
-		c.most = from.MaxBody()
-	}
-	if from, ok := r.(Informed); ok {
-		c.answered = from.Answered()
-	}
-	return c
+func copyRequest(r Request) requestCopy {
+	return requestCopy{RequestCopy: scripting.CopyRequest(r), body: r.EarlyBody(), most: r.MaxBody(), answered: r.Answered()}
 }
 
 // size returns the bytes of the body, and of the responses to subrequests.
@@ -44,83 +31,55 @@ func (c *requestCopy) size() int64 {
 	return int64(size)
 }
 
-// MaxBody implements scripting.BodyReader.
+// MaxBody implements scripting.LiveRequest.
 func (c *requestCopy) MaxBody() int64 { return c.most }
 
-// ReadBody implements scripting.BodyReader.
+// ReadBody implements scripting.LiveRequest.
 func (c *requestCopy) ReadBody(more func(part []byte) bool) (body []byte, complete bool, refused *scripting.Respond) {
 	if c.body != nil {
 		return c.body, true, nil
 	}
-	refused = c.fetch(func(r scripting.Request) (refused *scripting.Respond) {
-		if reader, ok := r.(scripting.BodyReader); ok {
-			body, complete, refused = reader.ReadBody(more)
-		}
+	refused = c.fetch(func(r scripting.LiveRequest) (refused *scripting.Respond) {
+		body, complete, refused = r.ReadBody(more)
 		return refused
 	})
 	return body, complete, refused
 }
 
-// Wait implements scripting.Waiter.
+// Wait implements scripting.LiveRequest.
 func (c *requestCopy) Wait(f func()) *scripting.Respond {
-	if c.original == nil {
-		f()
-		return nil
-	}
-	return c.fetch(func(r scripting.Request) *scripting.Respond {
-		if waiter, ok := r.(scripting.Waiter); ok {
-			return waiter.Wait(f)
-		}
-		f()
-		return nil
-	})
+	return c.passOn(func(r scripting.LiveRequest) *scripting.Respond { return r.Wait(f) })
 }
 
-// ReserveParsed implements scripting.MemoryLimiter. Copies without an original are not counted:
-// they are decided one at a time.
+// ReserveParsed implements scripting.LiveRequest.
 func (c *requestCopy) ReserveParsed(bytes int64) *scripting.Respond {
-	if c.original == nil {
-		return nil
-	}
-	return c.fetch(func(r scripting.Request) *scripting.Respond {
-		if limiter, ok := r.(scripting.MemoryLimiter); ok {
-			return limiter.ReserveParsed(bytes)
-		}
-		return nil
-	})
+	return c.passOn(func(r scripting.LiveRequest) *scripting.Respond { return r.ReserveParsed(bytes) })
 }
 
-// ReserveAnswers is like ReserveParsed, for the large responses to subrequests.
+// ReserveAnswers implements scripting.LiveRequest.
 func (c *requestCopy) ReserveAnswers(bytes int64) *scripting.Respond {
-	if c.original == nil {
-		return nil
-	}
-	return c.fetch(func(r scripting.Request) *scripting.Respond {
-		if limiter, ok := r.(interface {
-			ReserveAnswers(int64) *scripting.Respond
-		}); ok {
-			return limiter.ReserveAnswers(bytes)
-		}
-		return nil
-	})
+	return c.passOn(func(r scripting.LiveRequest) *scripting.Respond { return r.ReserveAnswers(bytes) })
 }
 
-// DropFinalDot passes on that the script has read the host without its final dot, if the request waits for
-// this decision.
+// DropFinalDot implements scripting.LiveRequest.
 func (c *requestCopy) DropFinalDot() {
-	if c.original == nil {
-		return
+	if c.original != nil {
+		c.original.do(scripting.LiveRequest.DropFinalDot)
 	}
-	c.original.do(func(r scripting.Request) {
-		if forwarded, ok := r.(interface{ DropFinalDot() }); ok {
-			forwarded.DropFinalDot()
-		}
-	})
+}
+
+// passOn makes a call on the original request. A copy without one needs neither time nor memory of a client's
+// request, since such copies are decided one at a time.
+func (c *requestCopy) passOn(call func(scripting.LiveRequest) *scripting.Respond) *scripting.Respond {
+	if c.original == nil {
+		return call(&c.RequestCopy)
+	}
+	return c.fetch(call)
 }
 
 // ask implements scripting.Options.Ask. A question that another version has sent for the request,
 // with the same headers and body, is not sent again.
-func (c *Configuration) ask(r scripting.Request, q scripting.Question) (answer string, refused *scripting.Respond) {
+func (c *Configuration) ask(r scripting.LiveRequest, q scripting.Question) (answer string, refused *scripting.Respond) {
 	if c.Ask == nil {
 		return "", nil
 	}
@@ -133,7 +92,7 @@ func (c *Configuration) ask(r scripting.Request, q scripting.Question) (answer s
 			return known.Answer, nil
 		}
 	}
-	refused = copied.fetch(func(r scripting.Request) (refused *scripting.Respond) {
+	refused = copied.fetch(func(r scripting.LiveRequest) (refused *scripting.Respond) {
 		answer, refused = c.Ask(r, q)
 		return refused
 	})
@@ -142,8 +101,8 @@ func (c *Configuration) ask(r scripting.Request, q scripting.Question) (answer s
 
 // fetch gets an input from the original request. If that is gone, it returns a refusal, which ends
 // the call and reaches no client.
-func (c *requestCopy) fetch(input func(scripting.Request) *scripting.Respond) (refused *scripting.Respond) {
-	if c.original != nil && c.original.do(func(r scripting.Request) { refused = input(r) }) {
+func (c *requestCopy) fetch(input func(scripting.LiveRequest) *scripting.Respond) (refused *scripting.Respond) {
+	if c.original != nil && c.original.do(func(r scripting.LiveRequest) { refused = input(r) }) {
 		return refused
 	}
 	c.incomplete = true

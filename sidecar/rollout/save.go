@@ -51,17 +51,6 @@ func (last save) isTied(active *retained) bool {
 	return last.Generation != active.snapshot.Generation && last.Code != active.code
 }
 
-// inferGenerations is for the history of a release that did not record saves. It takes each version for one save.
-func (h history) inferGenerations() {
-	for i := 1; i < len(h); i++ {
-		before, now := &h[i-1].snapshot, &h[i].snapshot
-		now.Generation = before.Generation
-		if saveOf(now).differsInBoth(saveOf(before)) {
-			now.Generation++
-		}
-	}
-}
-
 func (h history) lastGeneration() (n int) {
 	for _, r := range h {
 		n = max(n, r.snapshot.Generation)

@@ -52,10 +52,10 @@ func (t *trial) decide(c requestCopy, call func(scripting.Request) scripting.Dec
 // replay repeats a recorded decision with the clusters of the version's configuration. It also returns the
 // cluster for lack of which the request fails; "" if there is none.
 func (t *trial) replay(e *record.Entry) (replayed record.Replay, missing string) {
-	clusters, entry := &missingClusters{Clusters: t.config.Clusters}, *e
+	clusters, entry := &missingClusters{LiveClusters: t.config.Clusters}, *e
 	isRemoved := func(h record.Health) bool { return !hasCluster(t.config.Clusters, h.Name) }
 	entry.Clusters, entry.ClusterNames = slices.DeleteFunc(slices.Clone(e.Clusters), isRemoved), nil
-	replayed = entry.ReplayIn(t.script, clusters)
+	replayed = entry.Replay(t.script, clusters)
 	sought, decided := clusters.all(), e.Decision.Cluster
 	switch {
 	case len(replayed.Unknown) == 0 && failsClient(replayed.Decision) && len(sought) > 0:

@@ -2,8 +2,10 @@ package input
 
 import "strings"
 
-// A Copy is a [Request] with the head of another one, which it may outlive.
+// A Copy is a [LiveRequest] with the head of another one, which it may outlive.
 type Copy struct {
+	Offline
+
 	texts         [PropertyCount]string
 	tls           *TLS
 	origin        Origin
@@ -11,8 +13,8 @@ type Copy struct {
 }
 
 // CopyOf returns a copy of everything that a script can read of a request without waiting.
-func CopyOf(r Request) Copy {
-	c := Copy{tls: r.TLS(), origin: OriginOf(r), names: r.HeaderNames()}
+func CopyOf(r LiveRequest) Copy {
+	c := Copy{tls: r.TLS(), origin: r.Origin(), names: r.HeaderNames()}
 	for p := range PropertyCount {
 		if texts[p].of != nil {
 			c.texts[p] = p.Read(r, nil)
@@ -24,12 +26,6 @@ func CopyOf(r Request) Copy {
 	}
 	return c
 }
-
-// copied is a Copy, or a request that embeds one. Scripts read it by the table, so it needs no method for an
-// optional property.
-type copied interface{ text(Property) string }
-
-func (c *Copy) text(p Property) string { return c.texts[p] }
 
 // Method implements [Request].
 func (c *Copy) Method() string { return c.texts[PropMethod] }
@@ -58,7 +54,13 @@ func (c *Copy) Listener() string { return c.texts[PropListener] }
 // TLS implements [Request].
 func (c *Copy) TLS() *TLS { return c.tls }
 
-// Origin returns that of the original; see [OriginOf].
+// Peer implements [LiveRequest].
+func (c *Copy) Peer() string { return c.texts[PropPeer] }
+
+// AppendID implements [LiveRequest].
+func (c *Copy) AppendID(to []byte) []byte { return append(to, c.ID()...) }
+
+// Origin implements [LiveRequest].
 func (c *Copy) Origin() Origin { return c.origin }
 
 // Header implements [Request].

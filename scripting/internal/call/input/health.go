@@ -69,8 +69,8 @@ func (h *HealthSnapshot) Load(name string, from Clusters) *ClusterLoad {
 	c := &h.clusters[slices.IndexFunc(h.clusters, func(c ClusterHealth) bool { return c.Name == name })]
 	if c.Load == nil {
 		c.Load = new(ClusterLoad)
-		if reader, ok := from.(LoadReader); ok {
-			*c.Load = reader.Load(name)
+		if live, ok := from.(LiveClusters); ok {
+			*c.Load = live.Load(name)
 		}
 	}
 	return c.Load

@@ -4,15 +4,13 @@ import "strings"
 
 // ReadHostName returns req.host. Records and copies keep the host as received, which req.origin needs.
 //
-// Some backends ignore a final dot, and others take it for another site. So a request that has the method
-// DropFinalDot is told that the script has seen the name without it.
-func ReadHostName(r Request, n *Inputs) string {
+// Some backends ignore a final dot, and others take it for another site. So the request is told that the script
+// has seen the name without it.
+func ReadHostName(r LiveRequest, n *Inputs) string {
 	host := PropHost.Read(r, n)
 	name := WithoutFinalDot(host)
 	if len(name) < len(host) {
-		if forwarded, ok := r.(interface{ DropFinalDot() }); ok {
-			forwarded.DropFinalDot()
-		}
+		r.DropFinalDot()
 	}
 	return name
 }

@@ -60,14 +60,6 @@ type Origin struct {
 	HealthCheck bool
 }
 
-// OriginOf returns the origin of a request that has the method Origin, else the zero value.
-func OriginOf(r Request) Origin {
-	if known, ok := r.(interface{ Origin() Origin }); ok {
-		return known.Origin()
-	}
-	return Origin{}
-}
-
 // A Trace holds the details of a call that are too costly to record for each request.
 type Trace struct {
 	Env      []string    // names of the variables that were read of ctx.env
@@ -159,7 +151,7 @@ func PropertyOf(name string) Property {
 // A text is a property that is a string of the request.
 type text struct {
 	bit      Properties
-	of       func(Request) string
+	of       func(LiveRequest) string
 	recorded func(*Inputs) *string // nil if only the read is recorded
 }
 
@@ -167,26 +159,22 @@ type text struct {
 //
 //nolint:gochecknoglobals // immutable table
 var texts = [PropertyCount]text{
-	PropMethod:   {ReadMethod, Request.Method, func(n *Inputs) *string { return &n.Method }},
-	PropPath:     {ReadPath, Request.Path, func(n *Inputs) *string { return &n.Path }},
-	PropQuery:    {ReadQuery, Request.RawQuery, func(n *Inputs) *string { return &n.RawQuery }},
-	PropHost:     {ReadHost, Request.Host, func(n *Inputs) *string { return &n.Host }},
-	PropScheme:   {ReadScheme, Request.Scheme, func(n *Inputs) *string { return &n.Scheme }},
-	PropIP:       {ReadIP, Request.IP, func(n *Inputs) *string { return &n.IP }},
-	PropID:       {ReadID, Request.ID, nil},
-	PropListener: {ReadListener, Request.Listener, func(n *Inputs) *string { return &n.Listener }},
-	PropPeer:     {ReadPeer, PeerOf, func(n *Inputs) *string { return &n.Peer }},
+	PropMethod:   {ReadMethod, LiveRequest.Method, func(n *Inputs) *string { return &n.Method }},
+	PropPath:     {ReadPath, LiveRequest.Path, func(n *Inputs) *string { return &n.Path }},
+	PropQuery:    {ReadQuery, LiveRequest.RawQuery, func(n *Inputs) *string { return &n.RawQuery }},
+	PropHost:     {ReadHost, LiveRequest.Host, func(n *Inputs) *string { return &n.Host }},
+	PropScheme:   {ReadScheme, LiveRequest.Scheme, func(n *Inputs) *string { return &n.Scheme }},
+	PropIP:       {ReadIP, LiveRequest.IP, func(n *Inputs) *string { return &n.IP }},
+	PropID:       {ReadID, LiveRequest.ID, nil},
+	PropListener: {ReadListener, LiveRequest.Listener, func(n *Inputs) *string { return &n.Listener }},
+	PropPeer:     {ReadPeer, LiveRequest.Peer, func(n *Inputs) *string { return &n.Peer }},
 }
 
 // Read returns a property that is a string of the request, and records it in n unless that is nil. For
 // req.query it returns the raw query.
-func (p Property) Read(r Request, n *Inputs) (value string) {
+func (p Property) Read(r LiveRequest, n *Inputs) (value string) {
 	t := &texts[p]
-	if c, ok := r.(copied); ok {
-		value = c.text(p)
-	} else {
-		value = t.of(r)
-	}
+	value = t.of(r)
 	if n == nil || n.Has&t.bit != 0 {
 		return value
 	}

@@ -26,17 +26,6 @@ type Request interface {
 	HeaderNames() []string             // lower case, without duplicates
 }
 
-// PeerOf returns the calling service of a request that has the method Peer; "" if there is none.
-func PeerOf(r Request) string {
-	if called, ok := r.(interface{ Peer() string }); ok {
-		return called.Peer()
-	}
-	return ""
-}
-
-// Preparer is implemented by requests that have to know when their call may take long.
-type Preparer interface{ BeforeLongCall() }
-
 // TLS describes the client's TLS connection.
 type TLS struct {
 	Version    string   `json:"version"`           // "1.3"
@@ -48,7 +37,7 @@ type TLS struct {
 }
 
 // ReadURL returns req.url, given the path that the caller has read.
-func ReadURL(r Request, n *Inputs, path string) string {
+func ReadURL(r LiveRequest, n *Inputs, path string) string {
 	separator, rawQuery := "", PropQuery.Read(r, n)
 	if rawQuery != "" {
 		separator = "?"
@@ -60,7 +49,7 @@ func ReadURL(r Request, n *Inputs, path string) string {
 // header unless it is the scheme's default. It derives from other inputs, so that records and copies of a
 // request need no field for it. The header is ignored if an absolute request target names another host.
 // The host keeps a final dot, which makes it another origin for browsers.
-func ReadOrigin(r Request, n *Inputs, hostHeader string) string {
+func ReadOrigin(r LiveRequest, n *Inputs, hostHeader string) string {
 	scheme, host := PropScheme.Read(r, n), hostInURL(PropHost.Read(r, n))
 	rest, sameHost := strings.CutPrefix(strings.ToLower(hostHeader), host)
 	digits, hasPort := strings.CutPrefix(strings.TrimLeft(rest, "."), ":") // the host of an outbound call lacks the dot

@@ -57,7 +57,7 @@ func ReplayDecisions(c *config.Config, file string, entries []record.Entry) (*Re
 	defer script.Close()
 	r := &Replay{Script: s.Source.Name, Version: script.Version()}
 	for i := range entries {
-		r.Moves.AddReplay(&entries[i], entries[i].ReplayIn(script, fleet))
+		r.Moves.AddReplay(&entries[i], entries[i].Replay(script, fleet))
 	}
 	return r, nil
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // ask implements scripting.Options.Ask. The request remembers the answer for other versions of the script.
-func (v *clusterView) ask(r scripting.Request, q scripting.Question) (answer string, refused *scripting.Respond) {
+func (v *clusterView) ask(r scripting.LiveRequest, q scripting.Question) (answer string, refused *scripting.Respond) {
 	request, ok := r.(scriptRequest)
 	to := v.find(q.Cluster)
 	if !ok || to == nil {

@@ -40,7 +40,7 @@ func (v *clusterView) Health(name string) (healthy, total int, ok bool) {
 	return u.Usable(), u.Total(), true
 }
 
-// Load implements scripting.LoadReader.
+// Load implements scripting.LiveClusters.
 func (v *clusterView) Load(name string) scripting.ClusterLoad {
 	u := v.find(name)
 	if u == nil {
