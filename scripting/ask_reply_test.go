@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"outrider/scripting/internal/call/decision"
 )
 
 // loadWithRefusal loads a script in which r is the response of a service that asks for a login.
@@ -67,7 +69,7 @@ func TestHeadersOfAResponseCanBePassedOnToTheClient(t *testing.T) {
 
 func TestScriptsOwnFramingHeaderIsAnErrorBesideACopy(t *testing.T) {
 	d := loadWithRefusal(t, "return { respond: { headers: { ...r.headers, 'content-length': '7' } } }").Route(get("/"))
-	if d.Outcome != BadReturn {
+	if d.Outcome != decision.BadReturn {
 		t.Errorf("%+v", d)
 	}
 }

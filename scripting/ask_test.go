@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"outrider/scripting/internal/call/input"
 )
 
 // withAnswers answers each question with itself.
@@ -38,7 +40,7 @@ func TestScriptSendsSubrequestsToOtherClusters(t *testing.T) {
 		if got := s.eval(t, get("/")); got != want {
 			t.Errorf("%s: got %s, want %s", code, got, want)
 		}
-		if len(asked) > MaxQuestions {
+		if len(asked) > input.MaxQuestions {
 			t.Errorf("%s: %d questions were sent", code, len(asked))
 		}
 	}
@@ -46,14 +48,14 @@ func TestScriptSendsSubrequestsToOtherClusters(t *testing.T) {
 
 func TestOnlyReadFieldsOfASubrequestResponseAreRecorded(t *testing.T) {
 	var asked []Question
-	var read []AskedQuestion
+	var read []input.AskedQuestion
 	s := load(t, "function route(req, ctx) { return ctx.ask('two', { path: '/may', headers: { Authorization: 'secret' } }).status === 201 ? 'one' : 'two' }", withAnswers(&asked), func(o *Options) {
-		o.OnCall = func(n *Inputs, _ Decision) { read = append([]AskedQuestion{}, n.Asked...) }
+		o.OnCall = func(n *Inputs, _ Decision) { read = append([]input.AskedQuestion{}, n.Asked...) }
 	})
 	if d := s.Route(get("/")); d.Cluster != "one" || len(asked) != 1 || len(asked[0].Headers) != 1 {
 		t.Errorf("%+v, asked %+v", d, asked)
 	}
-	if want := (AskedQuestion{Cluster: "two", Method: "GET", Path: "/may", Answer: `{"status":201,"...":[]}`}); len(read) != 1 || read[0] != want {
+	if want := (input.AskedQuestion{Cluster: "two", Method: "GET", Path: "/may", Answer: `{"status":201,"...":[]}`}); len(read) != 1 || read[0] != want {
 		t.Errorf("recorded %+v, want %+v", read, want)
 	}
 }

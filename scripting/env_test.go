@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"outrider/scripting/internal/call/decision"
 )
 
 func withEnv(o *Options) {
@@ -149,7 +151,7 @@ func TestComparisonWithAMissingVariableFailsOnlyIfTheRequestLacksItsValueToo(t *
 		"ok = (req.host === ctx.env.UNSET ? 0 : sent) === (req.ip === ctx.env.UNSET ? 1 : ctx.env.UNSET)",
 	} {
 		s := load(t, route("const sent = req.query.key; let ok; "+test+"; if (!ok) "+deny+" return 'one'"), oneWorker, withEnv)
-		if d := s.Route(get("/?key=undefined")); d.Outcome != Responded {
+		if d := s.Route(get("/?key=undefined")); d.Outcome != decision.Responded {
 			t.Errorf("%s\n  with a key: %+v", test, d)
 		}
 		if d := s.Route(get("/")); !errors.Is(d.Err, ErrMissingVariable) {
@@ -161,7 +163,7 @@ func TestComparisonWithAMissingVariableFailsOnlyIfTheRequestLacksItsValueToo(t *
 func TestMissingVariableNeverMatchesNullStrictly(t *testing.T) {
 	for _, test := range []string{"sent === ctx.env.UNSET", "[ctx.env.UNSET].includes(sent)", "new Set([sent]).has(ctx.env.UNSET)"} {
 		s := load(t, route("const sent = req.headers.get('key'); if (!("+test+")) "+deny+" return 'one'"), oneWorker, withEnv)
-		if d := s.Route(get("/")); d.Outcome != Responded {
+		if d := s.Route(get("/")); d.Outcome != decision.Responded {
 			t.Errorf("%s: %+v", test, d)
 		}
 	}
@@ -179,7 +181,7 @@ func TestSearchInATextFailsWithAMissingVariable(t *testing.T) {
 func TestUnsetSecretIsAPlaceholderThatAdmitsNoClient(t *testing.T) {
 	s := load(t, route("if (req.query.key !== ctx.env.KEY) "+deny+" return 'one'"), func(o *Options) { o.Secrets = []string{"KEY"} })
 	for _, target := range []string{"/", "/?key=", "/?key=undefined"} {
-		if d := s.Route(get(target)); d.Outcome != Responded || s.messages() != "" {
+		if d := s.Route(get(target)); d.Outcome != decision.Responded || s.messages() != "" {
 			t.Errorf("%s: %+v %s", target, d, s.messages())
 		}
 	}

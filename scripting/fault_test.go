@@ -3,6 +3,8 @@ package scripting
 import (
 	"strings"
 	"testing"
+
+	"outrider/scripting/internal/call/decision"
 )
 
 func TestFaultsAreReadAndDescribed(t *testing.T) {
@@ -36,7 +38,7 @@ func TestFaultsAreReadAndDescribed(t *testing.T) {
 func TestAnObjectOrSymbolAsAByteCountIsABadReturn(t *testing.T) {
 	for _, count := range []string{"ctx.env", "Symbol()"} {
 		d := load(t, "function route(req, ctx) { return { cluster: 'one', fault: { cut: "+count+" } } }").Route(get("/"))
-		if d.Outcome != BadReturn || !strings.Contains(d.Err.Error(), "expected a number of bytes") {
+		if d.Outcome != decision.BadReturn || !strings.Contains(d.Err.Error(), "expected a number of bytes") {
 			t.Errorf("%s: %+v", count, d)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"outrider/scripting/internal/call/decision"
+
 	"pgregory.net/rapid"
 )
 
@@ -37,7 +39,7 @@ func TestInvalidLimitsFail(t *testing.T) {
 		"{ rate: '10/s', keys: 'a' }":                                    `limit has the unknown key "keys"; did you mean "key"?`,
 	} {
 		s := load(t, "function route() { return { cluster: 'one', limit: "+limit+" }; }")
-		if d := s.Route(get("/")); d.Outcome != BadReturn || !strings.Contains(d.Err.Error(), want) {
+		if d := s.Route(get("/")); d.Outcome != decision.BadReturn || !strings.Contains(d.Err.Error(), want) {
 			t.Errorf("%s: %v %v, want %s", limit, d.Outcome, d.Err, want)
 		}
 	}

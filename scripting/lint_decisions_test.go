@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"outrider/scripting/internal/call/decision"
+
 	"pgregory.net/rapid"
 )
 
@@ -92,19 +94,19 @@ func hideSome(decision string, hides func() bool) string {
 }
 
 func TestTheCheckAtLoadAgreesWithTheRunTime(t *testing.T) {
-	check := func(decision string) (warns, fails bool) {
-		s := load(t, "const same = (x) => x; function route() { return "+decision+" }", oneWorker)
+	check := func(returned string) (warns, fails bool) {
+		s := load(t, "const same = (x) => x; function route() { return "+returned+" }", oneWorker)
 		defer s.Close()
-		return strings.Contains(s.messages(), invalidDecision), s.Route(get("/")).Outcome == BadReturn
+		return strings.Contains(s.messages(), invalidDecision), s.Route(get("/")).Outcome == decision.BadReturn
 	}
 	for _, part := range decisionParts {
-		decision := "{ cluster: 'one', " + part + " }"
+		returned := "{ cluster: 'one', " + part + " }"
 		if strings.HasPrefix(part, "respond:") {
-			decision = "{ " + part + " }"
+			returned = "{ " + part + " }"
 		}
 		for hidden := range strings.Count(part, "<") {
 			n := -1
-			written := hideSome(decision, func() bool { n++; return n == hidden })
+			written := hideSome(returned, func() bool { n++; return n == hidden })
 			if warns, fails := check(written); warns && !fails {
 				t.Errorf("%s is valid, but causes a warning", written)
 			}

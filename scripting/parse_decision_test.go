@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"outrider/scripting/internal/call/decision"
 )
 
 func TestADecisionIsReadFromJSON(t *testing.T) {
@@ -17,7 +19,7 @@ func TestADecisionIsReadFromJSON(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 	d, err = ParseDecision([]byte(`{"respond": {"status": 503, "headers": {"Retry-After": 1}, "body": "later"}}`))
-	if err != nil || d.Respond.Status != 503 || d.Respond.Header[0] != [2]string{"Retry-After", "1"} || d.Respond.Body != "later" || d.Outcome != Responded {
+	if err != nil || d.Respond.Status != 503 || d.Respond.Header[0] != [2]string{"Retry-After", "1"} || d.Respond.Body != "later" || d.Outcome != decision.Responded {
 		t.Errorf("got %+v, %v", d, err)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"outrider/scripting/internal/call/decision"
 )
 
 func TestPathInTakesPrefixesAndListsOfThem(t *testing.T) {
@@ -31,7 +33,7 @@ func TestAnAmbiguousPathGets400WhateverTheScriptDoes(t *testing.T) {
 		"return { get cluster() { req.pathIn('/admin'); return 'one' } }",
 	} {
 		s := load(t, route(body+"; return 'one'"), oneWorker, func(o *Options) { o.OnError = "three" })
-		if d := s.Route(get("/ADMIN")); d.Outcome != Responded || d.Cluster != "" || d.Err != nil || d.Respond.Status != 400 || !strings.HasSuffix(d.Respond.Body, " /admin\n") {
+		if d := s.Route(get("/ADMIN")); d.Outcome != decision.Responded || d.Cluster != "" || d.Err != nil || d.Respond.Status != 400 || !strings.HasSuffix(d.Respond.Body, " /admin\n") {
 			t.Errorf("%s: %s", body, wholeOf(d))
 		}
 		if d := s.Route(get("/")); d.Cluster != "one" {

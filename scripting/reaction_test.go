@@ -3,6 +3,8 @@ package scripting
 import (
 	"strings"
 	"testing"
+
+	"outrider/scripting/internal/call/decision"
 )
 
 func TestDecisionReactsToTheResponseStatus(t *testing.T) {
@@ -47,7 +49,7 @@ func TestInvalidReactionsFail(t *testing.T) {
 		}
 	}
 	s := load(t, "function route() { return { respond: { status: 200 }, on: { 429: 'two' } }; }")
-	if d := s.Route(get("/")); d.Outcome != BadReturn {
+	if d := s.Route(get("/")); d.Outcome != decision.BadReturn {
 		t.Errorf("%+v", d)
 	}
 }

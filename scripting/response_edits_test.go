@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"outrider/scripting/internal/call/decision"
+
 	"pgregory.net/rapid"
 )
 
@@ -95,7 +97,7 @@ func TestInvalidResponseEditsAreExplained(t *testing.T) {
 		"Array(51).fill({ set: { A: 1, B: 1 } })":         "more than 100",
 		"Array(2).fill({ set: { A: 'x'.repeat(9000) } })": "the limit is 16384",
 	} {
-		if d := editedBy(t, edits); d.Outcome != BadReturn || !strings.Contains(d.Err.Error(), want) {
+		if d := editedBy(t, edits); d.Outcome != decision.BadReturn || !strings.Contains(d.Err.Error(), want) {
 			t.Errorf("%s: %v, %v; want %s", edits, d.Outcome, d.Err, want)
 		}
 	}

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/evanw/esbuild/pkg/api"
+	"outrider/scripting/internal/engine/srcfile"
 
-	"outrider/scripting"
+	"github.com/evanw/esbuild/pkg/api"
 )
 
 // An Import is a module that a file imports or requires.
@@ -33,7 +33,7 @@ func ListImports(entry string) []Import {
 	if err != nil || b.allowDirs(nil) != nil {
 		return nil
 	}
-	text, err := scripting.CheckText(b.name, code)
+	text, err := srcfile.CheckText(b.name, code)
 	if err != nil {
 		return nil
 	}

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/evanw/esbuild/pkg/api"
+	"outrider/scripting/internal/engine/builtin"
 
-	"outrider/scripting"
+	"github.com/evanw/esbuild/pkg/api"
 )
 
 // nodeNamespace is esbuild's namespace for the modules of Node that scripts can import.
@@ -26,7 +26,7 @@ func (b *build) provideNodeModules(p api.PluginBuild) {
 		return api.OnResolveResult{Path: strings.TrimPrefix(a.Path, "node:"), Namespace: nodeNamespace}, nil
 	})
 	p.OnLoad(api.OnLoadOptions{Filter: `.*`, Namespace: nodeNamespace}, func(a api.OnLoadArgs) (api.OnLoadResult, error) {
-		return api.OnLoadResult{Contents: new(scripting.NodeModule(a.Path))}, nil
+		return api.OnLoadResult{Contents: new(builtin.NodeModule(a.Path))}, nil
 	})
 }
 
@@ -34,7 +34,7 @@ func (b *build) provideNodeModules(p api.PluginBuild) {
 // an installed package takes precedence.
 func isProvided(name, from string) bool {
 	module, explicit := strings.CutPrefix(name, "node:")
-	return scripting.NodeExports(module) != nil && (explicit || !slices.ContainsFunc(withAncestors(from), func(dir string) bool {
+	return builtin.NodeExports(module) != nil && (explicit || !slices.ContainsFunc(withAncestors(from), func(dir string) bool {
 		return exists(filepath.Join(dir, "node_modules", module))
 	}))
 }
@@ -47,5 +47,5 @@ func explainNodeExport(text string) (string, bool) {
 	if m == nil {
 		return "", false
 	}
-	return fmt.Sprintf("%s is not available in a routing script: node:%s has only %s", m[2], m[1], strings.Join(scripting.NodeExports(m[1]), ", ")), true
+	return fmt.Sprintf("%s is not available in a routing script: node:%s has only %s", m[2], m[1], strings.Join(builtin.NodeExports(m[1]), ", ")), true
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/sirupsen/logrus/hooks/test"
 
 	"outrider/scripting"
+	"outrider/scripting/internal/call/input"
 	"outrider/scripting/record"
 	"outrider/scripts"
 )
@@ -48,7 +49,7 @@ func (n *named) AppendID(to []byte) []byte { return append(to, n.id...) }
 func BenchmarkCredential(b *testing.B) {
 	const credential = "Bearer made-up-0123456789"
 	ring := record.NewRing(1000)
-	n := &scripting.Inputs{Has: scripting.ReadPath, Path: "/some/page", Headers: []scripting.NamedValue{{Name: "authorization", Value: credential, Present: true}}}
+	n := &scripting.Inputs{Has: input.ReadPath, Path: "/some/page", Headers: []input.NamedValue{{Name: "authorization", Value: credential, Present: true}}}
 	d := scripting.Decision{Cluster: "one", Limit: &scripting.Limit{Key: credential, Rate: "1/s"}}
 	b.ReportAllocs()
 	for b.Loop() {

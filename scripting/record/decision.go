@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"outrider/scripting"
+	"outrider/scripting/internal/call/decision"
 )
 
 // Decision summarizes a [scripting.Decision], for comparing. [Effects] has the details.
@@ -169,7 +170,7 @@ func replaceTexts(d *scripting.Decision, replace func(name, text string) string)
 	d.Limit = replaceInLimits(d.Limit, func(text string) string { set("", &text); return text }, edit)
 	replaceEach(&d.RequestHeaders, edit)
 	replaceEach(&d.ResponseHeaders, edit)
-	replaceEach((*[]scripting.ResponseEdit)(&d.ResponseEdits), func(e scripting.ResponseEdit) (scripting.ResponseEdit, bool) {
+	replaceEach((*[]decision.ResponseEdit)(&d.ResponseEdits), func(e decision.ResponseEdit) (decision.ResponseEdit, bool) {
 		header, inValues := edit(scripting.HeaderEdit{Name: e.Name, Values: e.Values})
 		inTypes := replaceEach(&e.ContentTypes, func(prefix string) (string, bool) { ok := set("", &prefix); return prefix, ok })
 		inFrom := set("", &e.From)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"outrider/scripting"
+	"outrider/scripting/internal/call/input"
 )
 
 // An Entry is one decision with all its inputs.
@@ -39,7 +40,7 @@ func (m *Masker) Entry(version string, n *scripting.Inputs, d scripting.Decision
 	d = m.Decision(d)
 	e := Entry{
 		ID: string(n.ID), UID: n.Origin.UID, At: n.Now, Version: version, Seed: n.Seed, Read: readOf(&own),
-		ClusterNames: listed(n, scripting.ReadClusterNames, n.ClusterNames), Decision: DecisionOf(d), Effects: Effects(d),
+		ClusterNames: listed(n, input.ReadClusterNames, n.ClusterNames), Decision: DecisionOf(d), Effects: Effects(d),
 	}
 	// A UUID may have become a session cookie. So may the bytes that derive from one, in any encoding.
 	seedsCredential := n.RandomBytes && slices.ContainsFunc(e.Effects, func(effect Effect) bool { return Hidden(effect.Text) })

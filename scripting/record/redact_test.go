@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"outrider/scripting"
+	"outrider/scripting/internal/call/decision"
+	"outrider/scripting/internal/call/input"
 	"outrider/scripting/record"
 )
 
@@ -20,7 +22,7 @@ func repeating(text string) scripting.Decision {
 		Rule: text, Err: errors.New(text), Path: "/" + text, HashKey: text, Limit: &scripting.Limit{Key: text},
 		RequestHeaders: edits, ResponseHeaders: edits, Respond: &scripting.Respond{Body: text, Header: [][2]string{{"X-A", text}}},
 	}
-	d.On = []scripting.Reaction{{Response: 429, Decision: d}}
+	d.On = []decision.Reaction{{Response: 429, Decision: d}}
 	return d
 }
 
@@ -31,8 +33,8 @@ func asJSON(v any) string {
 
 func TestACredentialIsHiddenWhereverACallRepeatsIt(t *testing.T) {
 	const value = "madeup+0123456789/abcdefgh"
-	field := func(name, value string) []scripting.NamedValue {
-		return []scripting.NamedValue{{Name: name, Value: value, Present: true}}
+	field := func(name, value string) []input.NamedValue {
+		return []input.NamedValue{{Name: name, Value: value, Present: true}}
 	}
 	for source, c := range map[string]struct {
 		read scripting.Inputs
@@ -48,9 +50,9 @@ func TestACredentialIsHiddenWhereverACallRepeatsIt(t *testing.T) {
 	} {
 		for _, text := range []string{value, "a " + value + " b", "cut " + value[:20] + "...", url.QueryEscape(value)} {
 			n, d, ring := c.read, repeating(text), record.NewRing(1)
-			n.Has, n.Path, n.Form = ^scripting.Properties(0), "/"+text, asJSON(map[string]string{"a": text})
+			n.Has, n.Path, n.Form = ^input.Properties(0), "/"+text, asJSON(map[string]string{"a": text})
 			n.Headers = append(field("X-A", text), n.Headers...)
-			n.Asked = []scripting.AskedQuestion{{Path: "/" + text, Answer: n.Form}}
+			n.Asked = []input.AskedQuestion{{Path: "/" + text, Answer: n.Form}}
 			ring.Add("v1", record.NewSecrets(c.env, nil), &n, d)
 			if got := asJSON(ring.Entries()); strings.Contains(got, "0123456789") || !strings.Contains(got, "kept") {
 				t.Errorf("%s as %q: %s", source, text, got)
@@ -73,7 +75,7 @@ func TestCredentialsAreFoundByTheirForm(t *testing.T) {
 
 func TestReplayThatDependsOnAHashedBodyValueIsUnknown(t *testing.T) {
 	script := load(t, `function route(req) { return req.json?.code === 'madeup' ? 'one' : 'two'; }`, record.NewRing(1), allHealthy())
-	n := &scripting.Inputs{Has: scripting.ReadJSON, JSON: `{"code":"madeup"}`}
+	n := &scripting.Inputs{Has: input.ReadJSON, JSON: `{"code":"madeup"}`}
 	e := record.NewSecrets(map[string]string{"SECRET": "madeup"}, nil).Masker().Entry("v1", n, scripting.Decision{Cluster: "one"})
 	if replayed := e.Replay(trialOf(t, script), allHealthy()); fmt.Sprint(replayed.Unknown) != "[req.json]" {
 		t.Errorf("%+v", replayed)
@@ -83,7 +85,7 @@ func TestReplayThatDependsOnAHashedBodyValueIsUnknown(t *testing.T) {
 func TestRecordingADecisionWithoutCredentialsAllocatesNothing(t *testing.T) {
 	ring, d := record.NewRing(1), repeating("text")
 	d.Err = nil
-	n := &scripting.Inputs{Has: scripting.ReadQuery, RawQuery: "a=1&b=2", Headers: []scripting.NamedValue{{Name: "X-A", Value: "beta"}}}
+	n := &scripting.Inputs{Has: input.ReadQuery, RawQuery: "a=1&b=2", Headers: []input.NamedValue{{Name: "X-A", Value: "beta"}}}
 	if allocations := testing.AllocsPerRun(1000, func() { ring.Add("v1", nil, n, d) }); allocations != 0 {
 		t.Errorf("%v allocations", allocations)
 	}
@@ -119,8 +121,8 @@ func TestEachSecretInAVariableIsHidden(t *testing.T) {
 }
 
 func TestACredentialInsideAnotherValueIsHidden(t *testing.T) {
-	header := func(name, value string) []scripting.NamedValue {
-		return []scripting.NamedValue{{Name: name, Value: value, Present: true}}
+	header := func(name, value string) []input.NamedValue {
+		return []input.NamedValue{{Name: name, Value: value, Present: true}}
 	}
 	var many record.Secrets
 	for i := range 300 {
@@ -129,14 +131,14 @@ func TestACredentialInsideAnotherValueIsHidden(t *testing.T) {
 	for _, n := range []scripting.Inputs{
 		{Headers: header("X-Target", "http://ann:madeupword@shop/")},
 		{Headers: header("Sec-WebSocket-Protocol", "access_token, madeupword")},
-		{Headers: header("X-Api-Key", "madeupword"), Clusters: []scripting.ClusterHealth{{Name: "madeupword"}}},
+		{Headers: header("X-Api-Key", "madeupword"), Clusters: []input.ClusterHealth{{Name: "madeupword"}}},
 		{RawQuery: "next=%2Fcb%3Faccess_token%3Dmadeupword"},
 		{RawQuery: "a=1&next=/cb?access_token=madeupword"},
 		{RawQuery: "state=" + url.QueryEscape(`{"password":"madeupword"}`)},
 		{JSON: `{"arguments":"{\"password\": \"madeupword\"}"}`},
 	} {
 		ring := record.NewRing(1)
-		n.Has = scripting.ReadQuery | scripting.ReadJSON
+		n.Has = input.ReadQuery | input.ReadJSON
 		ring.Add("v1", many, &n, scripting.Decision{Path: "/madeupword"})
 		if got := asJSON(ring.Entries()); strings.Contains(got, "madeup") {
 			t.Error(got)
@@ -145,9 +147,9 @@ func TestACredentialInsideAnotherValueIsHidden(t *testing.T) {
 }
 
 func TestARuleIsMaskedAlsoAfterAResponse(t *testing.T) {
-	mask, n := record.NewSecrets(map[string]string{"TOKEN": "madeup"}, nil).Mask(), &scripting.Inputs{Headers: []scripting.NamedValue{{Name: "X-A", Value: "beta"}}}
+	mask, n := record.NewSecrets(map[string]string{"TOKEN": "madeup"}, nil).Mask(), &scripting.Inputs{Headers: []input.NamedValue{{Name: "X-A", Value: "beta"}}}
 	d := repeating("a madeup")
-	d.On = append(d.On, scripting.Reaction{Response: 503})
+	d.On = append(d.On, decision.Reaction{Response: 503})
 	d = mask(n, d)
 	for _, status := range []int{429, 503} {
 		if next, _ := d.React(status); !record.Hidden(next.MaskedRule) || next.Rule != "a madeup" {

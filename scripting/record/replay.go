@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"outrider/scripting"
+	"outrider/scripting/internal/call/input"
 )
 
 // A Replay is the result of repeating a recorded decision.
@@ -93,20 +94,20 @@ func (e *Entry) answers() func(scripting.Question) string {
 func (e *Entry) unknown(n *scripting.Inputs) []string {
 	var all []string
 	for _, p := range properties {
-		value, isBody := *p.recorded(&e.Read), p.bit&(scripting.ReadJSON|scripting.ReadForm) != 0
-		if n.Has&p.bit != 0 && (value == nil || !isBody && Hidden(*value) || isBody && n.BodyMissing || p.bit == scripting.ReadQuery && e.Read.QueryHidden) {
+		value, isBody := *p.recorded(&e.Read), p.bit&(input.ReadJSON|input.ReadForm) != 0
+		if n.Has&p.bit != 0 && (value == nil || !isBody && Hidden(*value) || isBody && n.BodyMissing || p.bit == input.ReadQuery && e.Read.QueryHidden) {
 			all = append(all, p.name)
 		}
 	}
 	for _, p := range []struct {
-		bit   scripting.Properties
+		bit   input.Properties
 		name  string
 		known bool
 	}{
-		{scripting.ReadTLS, "req.tls", e.Read.TLS != nil || e.Read.Cleartext},
-		{scripting.ReadRawBody, "req.rawBody", e.Read.RawBodySize != nil && *e.Read.RawBodySize == 0},
-		{scripting.ReadHeaderNames, "the names of req.headers", e.Read.HeaderNames != nil},
-		{scripting.ReadCookieNames, "the names of req.cookies", e.Read.CookieNames != nil},
+		{input.ReadTLS, "req.tls", e.Read.TLS != nil || e.Read.Cleartext},
+		{input.ReadRawBody, "req.rawBody", e.Read.RawBodySize != nil && *e.Read.RawBodySize == 0},
+		{input.ReadHeaderNames, "the names of req.headers", e.Read.HeaderNames != nil},
+		{input.ReadCookieNames, "the names of req.cookies", e.Read.CookieNames != nil},
 	} {
 		if n.Has&p.bit != 0 && !p.known {
 			all = append(all, p.name)
@@ -143,7 +144,7 @@ func (e *Entry) unknown(n *scripting.Inputs) []string {
 
 // notRecorded returns those of the fields that a call read whose values are not recorded. A
 // field that is missing in a recorded list of all names is known to be absent.
-func notRecorded(kind string, read []scripting.NamedValue, fields []Field, names []string) []string {
+func notRecorded(kind string, read []input.NamedValue, fields []Field, names []string) []string {
 	var all []string
 	for _, v := range read {
 		f, ok := find(fields, v.Name)

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 
 	"outrider/scripting"
+	"outrider/scripting/internal/call/input"
 )
 
 // A Ring is a ring buffer of recent decisions. Its methods are safe for concurrent use.
@@ -152,7 +153,7 @@ func (s *slot) resize() int64 {
 			size += len(*p.read(n))
 		}
 	}
-	for _, fields := range [][]scripting.NamedValue{n.Headers, n.Cookies} {
+	for _, fields := range [][]input.NamedValue{n.Headers, n.Cookies} {
 		for i := range fields {
 			size += len(fields[i].Name) + len(fields[i].Value)
 		}
