@@ -16,7 +16,8 @@ import (
 //
 //	state(1) observer(8) seq(uvarint) age in ms(uvarint) length of key(1) key
 //
-// with big-endian integers. The body of the type ask is
+// with big-endian integers. Farewells, service notices and greetings are claims with states of their
+// own. The body of the type ask is
 //
 //	digest(8) length of name(1) name
 //

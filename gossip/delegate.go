@@ -107,6 +107,9 @@ func (d *delegate) NotifyJoin(node *memberlist.Node) { d.NotifyUpdate(node) }
 // changed during the join.
 func (d *delegate) NotifyUpdate(node *memberlist.Node) {
 	m := (*Mesh)(d)
+	if _, ok := decodeMeta(node.Meta); !ok {
+		m.journal.reject(Malformed, fmt.Sprintf("the metadata of %s cannot be read, so its claims and its service are ignored; it needs release 1.9 or later", node.Name))
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if _, left := m.departed[node.Name]; !left && node.Name != m.id {

@@ -120,8 +120,8 @@ func (d *discovery) countFailure(a netip.AddrPort, err error) int {
 	return c.failures
 }
 
-// joinSilent tries to join the addresses that have not answered a greeting. Most are dead, but an earlier release
-// does not answer either, and UDP may be blocked.
+// joinSilent tries to join the addresses that have not answered a greeting. Most are dead, but UDP may be
+// blocked, or the answer lost.
 func (d *discovery) joinSilent(ctx context.Context) {
 	var joins sync.WaitGroup
 	defer joins.Wait()

@@ -7,8 +7,7 @@ import (
 )
 
 // farewell is the state of a claim by which a sidecar announces its departure; the key is its ID.
-// Versions that do not know the state skip the claim, whereas a new type of message would be
-// logged as rejected.
+// States from 128 on are not about a backend: they are the wire format of messages between sidecars.
 const farewell State = 128
 
 // farewellLinger is the time after its farewell in which a sidecar may still answer pings.

@@ -16,7 +16,7 @@ type greeting struct {
 	owner   string         // of an answer: the sidecar's ID
 }
 
-// These are the states of the claims that carry greetings, for the same reason as [farewell]. The key is
+// These are the states of the claims that carry greetings; see [farewell]. The key is
 // the address that was asked, a space, and replyTo or owner.
 const (
 	greetingQuestion State = 140

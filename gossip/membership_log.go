@@ -20,7 +20,6 @@ type event int
 
 const (
 	peerDied event = iota
-	peerGone       // left or died: its version sends no farewell
 	peerLeft
 	peerJoined
 	eventKinds
@@ -36,7 +35,7 @@ type membershipLog struct {
 }
 
 type missingPeer struct {
-	*member
+	Peer
 	since time.Time
 }
 
@@ -50,11 +49,8 @@ func (l *membershipLog) added(p Peer) {
 	l.pending.add(peerJoined, p)
 }
 
-func (l *membershipLog) removed(m *member, now time.Time) {
-	l.missing[m.ID] = missingPeer{m, now}
-	if !saysFarewell(m.node.Meta) {
-		l.settle(m.ID, peerGone)
-	}
+func (l *membershipLog) removed(p Peer, now time.Time) {
+	l.missing[p.ID] = missingPeer{p, now}
 }
 
 // left notes the farewell of a removed peer, and reports whether it is the first one.
@@ -106,7 +102,6 @@ func (m *Mesh) logMembership() {
 		text  string
 	}{
 		peerDied:   {logrus.WarnLevel, "gossip: peers died or cannot be reached"},
-		peerGone:   {logrus.InfoLevel, "gossip: peers of an older version left or died"},
 		peerLeft:   {logrus.InfoLevel, "gossip: peers left"},
 		peerJoined: {logrus.InfoLevel, "gossip: peers joined"},
 	} {

@@ -19,13 +19,13 @@ type Info struct {
 	Service  Service
 
 	// Rollout says what has become of the script in its files, in at most MaxRollout bytes that gossip
-	// does not interpret. Earlier releases send none.
+	// does not interpret.
 	Rollout string
 	// Clusters identifies its clusters. Peers receive the first ones, as many as fit into the
-	// metadata: at least MinFingerprints. Earlier releases send none.
+	// metadata: at least MinFingerprints.
 	Clusters Fingerprints
-	// Release names the Helm release that has installed it, and does not change; empty: none, or an
-	// older program. It has to fit into the room that the other strings leave in the metadata.
+	// Release names the Helm release that has installed it, and does not change; empty: none. It has to
+	// fit into the room that the other strings leave in the metadata.
 	Release string
 }
 
@@ -63,7 +63,7 @@ type Peer struct {
 	Observer Observer       // its ID in claims; 0 if its metadata cannot be read
 	Info     Info
 	Since    time.Time // when this sidecar first saw it alive
-	Started  time.Time // of its process, by its own clock; zero if it does not say
+	Started  time.Time // of its process, by its own clock; zero if its metadata cannot be read
 }
 
 // Metadata has the format
@@ -72,15 +72,13 @@ type Peer struct {
 //	start of the process in Unix milliseconds(8), revision of the service(8), service,
 //	length(1) rollout, count(1) fingerprints(4 each), length(1) release
 //
-// Bytes after that belong to later versions and are ignored. Early versions send no start. The metadata
-// may end after the start, the service or the fingerprints, if the rest is empty. A service without a name is none.
+// Bytes after that belong to later versions and are ignored. The metadata may end after the start, the
+// service or the fingerprints, if the rest is empty. A service without a name is none.
 const (
 	flagsAt      = 9
 	flagDraining = 1
-	flagFarewell = 2 // its departure will be announced by a [farewell]
+	flagFarewell = 2 // always set: without it, release 1.9 does not wait for the sidecar's [farewell]
 )
-
-func saysFarewell(meta []byte) bool { return len(meta) > flagsAt && meta[flagsAt]&flagFarewell != 0 }
 
 // metadata describes a member; memberlist replicates it.
 type metadata struct {
@@ -127,9 +125,10 @@ func decodeMeta(b []byte) (m metadata, ok bool) {
 			return metadata{}, false
 		}
 	}
-	if len(b) >= 8 {
-		m.started, b = time.UnixMilli(int64(binary.BigEndian.Uint64(b))), b[8:]
+	if len(b) < 8 {
+		return metadata{}, false
 	}
+	m.started, b = time.UnixMilli(int64(binary.BigEndian.Uint64(b))), b[8:]
 	if len(b) >= 8 {
 		if service, _, ok := cutService(b[8:]); ok {
 			i.Service, m.revision = service, binary.BigEndian.Uint64(b)

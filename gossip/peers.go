@@ -150,7 +150,7 @@ func (p *peers) drop(id string) Observer {
 	i, _ := slices.BinarySearch(p.ids, id)
 	p.ids = slices.Delete(p.ids, i, i+1)
 	p.sum -= fingerprintOf(id)
-	p.changes.removed(old, time.Now())
+	p.changes.removed(old.Peer, time.Now())
 	p.noteChange(ServiceChange{Peer: old.Peer, Gone: true})
 	return old.Observer
 }

@@ -15,11 +15,11 @@ func meshOf(conf *memberlist.Config) *Mesh { return (*Mesh)(conf.Delegate.(*dele
 
 func withoutPushPull(conf *memberlist.Config) { conf.PushPullInterval = 0 }
 
-// likeAnEarlierRelease makes a sidecar ignore greetings.
-func likeAnEarlierRelease(conf *memberlist.Config) { meshOf(conf).discovery.questions = nil }
+// withoutGreetings makes a sidecar ignore greetings, as if they were lost.
+func withoutGreetings(conf *memberlist.Config) { meshOf(conf).discovery.questions = nil }
 
 func TestDeadAddressesAndSlowNamesDoNotDelayAJoin(t *testing.T) {
-	for name, tune := range map[string]func(*memberlist.Config){"this release": nil, "earlier release": likeAnEarlierRelease} {
+	for name, tune := range map[string]func(*memberlist.Config){"greetings are answered": nil, "greetings are lost": withoutGreetings} {
 		t.Run(name, func(t *testing.T) {
 			onHost(t, func(t *testing.T, h *host) {
 				seed := h.start(1, tune)[0]
@@ -47,13 +47,13 @@ func TestANameThatResolvesLateIsJoinedAtOnce(t *testing.T) {
 }
 
 func TestSecondAddressesCauseOnlyOneExchangeAMinute(t *testing.T) {
-	for name, greets := range map[string]bool{"this release": true, "earlier release": false} {
+	for name, greets := range map[string]bool{"greetings are answered": true, "greetings are lost": false} {
 		t.Run(name, func(t *testing.T) {
 			onHost(t, func(t *testing.T, h *host) {
 				const n, minutes = 5, 2
 				nodes := h.start(n, func(conf *memberlist.Config) {
 					if withoutPushPull(conf); !greets {
-						likeAnEarlierRelease(conf)
+						withoutGreetings(conf)
 					}
 				}, append(addressesOf(1, n), addressesOf(2, n)...)...)
 				acquaintedWithin(t, 5*time.Second, nodes...)
