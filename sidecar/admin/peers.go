@@ -33,7 +33,7 @@ type PeerStatus struct {
 
 	Service Membership `json:"service,omitzero"` // absent: it belongs to none
 
-	Files FilesStatus `json:"files,omitzero"` // absent: it has no script, or is of a release that does not report this
+	Files FilesStatus `json:"files,omitzero"` // absent: it has no script
 }
 
 // FilesStatus says what has become of the script in a sidecar's files.

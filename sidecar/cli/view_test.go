@@ -133,7 +133,6 @@ func TestStatusTellsFailedAttemptsFromClientErrors(t *testing.T) {
 		"a retry has succeeded": {with(served, admin.BackendStatus{Recent: failed}), "FAILED ATTEMPTS FAILED REQUESTS P50 P99 cluster one 1 1 0 "},
 		"the row of a backend":  {with(failed, admin.BackendStatus{Name: "a:80", Recent: failed}), "a:80 1 1 - "},
 		"the totals":            {with(nil, admin.BackendStatus{Requests: 9, FailedAttempts: 3, Retried: 2}), "FAILED ATTEMPTS RETRIED REASON one 9 3 2"},
-		"an older sidecar":      {with(nil, admin.BackendStatus{Requests: 9, Failures: 1, Retried: 2}), "one 9 3 2"},
 	} {
 		var out strings.Builder
 		if err := printStatus(&out, row.status, palette{}); err != nil {

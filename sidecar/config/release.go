@@ -7,8 +7,8 @@ type Release struct {
 	Defines  []string // the called services that it had when the sidecar's container started; none unless Isolated
 }
 
-// The chart sets these variables. They are not OUTRIDER_* variables, because the values may name an
-// older image, which would refuse to start with an unknown one.
+// The chart sets these variables. They are not OUTRIDER_* variables, because those set keys of the
+// configuration. The chart and the image can be of different releases, so the names must not change.
 const (
 	releaseVariable  = "HELM_OUTRIDER_RELEASE"
 	isolatedVariable = "HELM_OUTRIDER_ISOLATED"

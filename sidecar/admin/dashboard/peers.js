@@ -76,7 +76,7 @@ function weightOf({ state, config_refused: configRefused }) {
   return state === 'on probation' || state === 'waiting' ? 'warn' : 'bad';
 }
 
-// showFiles says what has become of the script in a sidecar's files. Earlier releases do not report that.
+// showFiles says what has become of the script in a sidecar's files. A sidecar without a script reports none.
 function showFiles(cell, files) {
   mark(cell, 'class', files ? 'pill' : null);
   mark(cell, 'data-state', files ? weightOf(files) : null);
