@@ -61,7 +61,7 @@ func (p progress) repeats(series []*entry) int {
 // seriesFor returns the entries that equal a request and suit it best. The caller holds mu.
 func (c *Cassette) seriesFor(l *lookup) []*entry {
 	isVariant := func(e *entry) bool { return c.rules.otherVariant(e, l.request) == "" }
-	series := only(c.variantsFor(l), func(e *entry) bool { return !e.varies || isVariant(e) })
+	series := only(c.variantsFor(l), func(e *entry) bool { return e.answersAnyVariant() || isVariant(e) })
 	return prefer(prefer(series, isVariant), func(e *entry) bool { return len(c.rules.differing(e, l.request)) == 0 })
 }
 

@@ -59,8 +59,8 @@ func (m masker) named(value string, _ bool) string {
 
 func (m masker) token(value string, _ bool) string {
 	m.found.Values = append(m.found.Values, value)
-	if replaced := "ghs_" + Wildcard; strings.HasPrefix(value, replaced) { // earlier releases have kept the rest of its JWT
-		return replaced
+	if strings.HasPrefix(value, partlyReplacedToken) {
+		return partlyReplacedToken
 	}
 	return m.forToken
 }

@@ -21,11 +21,6 @@ func (v *Vault) Replace(n Names, p Purpose) Filter {
 	return Filter{names: n, by: numberer{v, n, p, v.listedSpellings()}}
 }
 
-// ReplaceOutsideBase64 is Replace for a lookup among the entries of releases that did not decode base64.
-func (v *Vault) ReplaceOutsideBase64(n Names) Filter {
-	return Filter{names: n, by: numberer{v, n, ForLookup, nil}}
-}
-
 type numberer struct {
 	vault   *Vault
 	names   Names

@@ -2,6 +2,8 @@ package redact
 
 import "strings"
 
+// This file knows how earlier releases have replaced credentials, so that their cassettes still play.
+
 // Version 1 of the format has replaced each character of a credential by x, or by 1 in a number.
 // From this length on, a run of x stands for a credential wherever it occurs.
 const version1Mask = "xxxxxxxx"
@@ -29,3 +31,11 @@ func SplitVersion1(text string) (around []string, lengths []int) {
 		lengths = append(lengths, len(version1Mask)+len(after)-len(text))
 	}
 }
+
+// ReplaceOutsideBase64 is Replace for a lookup among the entries of releases that did not decode base64.
+func (v *Vault) ReplaceOutsideBase64(n Names) Filter {
+	return Filter{names: n, by: numberer{v, n, ForLookup, nil}}
+}
+
+// partlyReplacedToken begins a token of a GitHub app in which an earlier release has kept the rest of the JWT.
+const partlyReplacedToken = "ghs_" + Wildcard
