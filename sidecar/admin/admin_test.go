@@ -29,6 +29,7 @@ type far struct {
 	status  Status
 	reload  func(context.Context) error // nil: succeeds
 	reloads atomic.Int64
+	mode    atomic.Value // of the last reload
 
 	rollback func() error // nil: succeeds
 
@@ -47,7 +48,8 @@ type far struct {
 
 func (f *far) Ready() error   { return f.ready }
 func (f *far) Status() Status { return f.status }
-func (f *far) Reload(ctx context.Context) error {
+func (f *far) Reload(ctx context.Context, mode ReloadMode) error {
+	f.mode.Store(mode)
 	f.reloads.Add(1)
 	if f.reload == nil {
 		return nil
@@ -76,6 +78,10 @@ func (f *far) Tap(after uint64, filter *Filter) TapStatus {
 func (*far) Failures() ([]FailureStatus, error) {
 	return []FailureStatus{{Cluster: "one", Status: 504, Requests: 3}}, nil
 }
+
+func (*far) Overdue() []WaitingRequest { return nil }
+
+func (*far) Hops(context.Context, string) Trail { return Trail{} }
 
 func (*far) Changes() []ChangeStatus { return nil }
 

@@ -154,29 +154,20 @@ func (a *api) status(w http.ResponseWriter, _ *http.Request) {
 }
 
 func (a *api) reload(w http.ResponseWriter, r *http.Request) {
-	reload := a.sidecar.Reload
-	if force := r.URL.Query().Get("force"); force != "" && force != "false" {
-		forcer, ok := a.sidecar.(ForceReloader)
-		if !ok || force != "true" {
-			newError(http.StatusBadRequest, "force=%q is not supported; write force=true, or leave it out", force).write(w)
-			return
-		}
-		reload = forcer.ForceReload
+	switch force := r.URL.Query().Get("force"); force {
+	case "", "false":
+		a.reloadAs(w, r, Manual)
+	case "true":
+		a.reloadAs(w, r, Forced)
+	default:
+		newError(http.StatusBadRequest, "force=%q is not supported; write force=true, or leave it out", force).write(w)
 	}
-	a.reportReload(w, reload(r.Context()))
 }
 
-func (a *api) refresh(w http.ResponseWriter, r *http.Request) {
-	refresher, ok := a.sidecar.(Refresher)
-	if !ok {
-		newError(http.StatusNotFound, "this sidecar cannot refresh; use /reload").write(w)
-		return
-	}
-	a.reportReload(w, refresher.RefreshFiles(r.Context()))
-}
+func (a *api) refresh(w http.ResponseWriter, r *http.Request) { a.reloadAs(w, r, Automatic) }
 
-func (a *api) reportReload(w http.ResponseWriter, err error) {
-	if err != nil {
+func (a *api) reloadAs(w http.ResponseWriter, r *http.Request, mode ReloadMode) {
+	if err := a.sidecar.Reload(r.Context(), mode); err != nil {
 		newError(http.StatusUnprocessableEntity, "%v", err).write(w)
 		return
 	}

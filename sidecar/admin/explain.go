@@ -172,11 +172,7 @@ func (a *api) explainRecorded(w http.ResponseWriter, r *http.Request) {
 // explainEverywhere adds the hops at all sidecars to the record of this one. It fails if none has the id.
 func (a *api) explainEverywhere(ctx context.Context, id string) (*Explanation, error) {
 	e, err := a.sidecar.ExplainRecorded(id)
-	finder, ok := a.sidecar.(HopFinder)
-	if !ok {
-		return e, err
-	}
-	trail := finder.Hops(ctx, id)
+	trail := a.sidecar.Hops(ctx, id)
 	switch {
 	case err != nil && len(trail.Hops) == 0:
 		return nil, fmt.Errorf("%w%s", err, namesOfUnanswered(trail.Unanswered))

@@ -13,6 +13,9 @@ type Historian interface {
 
 	// Changes returns the last changes of backends, script, configuration and app, the latest first.
 	Changes() []ChangeStatus
+
+	// Overdue returns a few requests of each cluster that have waited far longer than usual, the oldest first.
+	Overdue() []WaitingRequest
 }
 
 // FailuresStatus is the response to GET /failures. New keys may be added; lists are never null.
@@ -70,11 +73,7 @@ func (a *api) failures(w http.ResponseWriter, _ *http.Request) {
 	for i := range all {
 		all[i].Backends, all[i].Samples, all[i].Common = orEmpty(all[i].Backends), orEmpty(all[i].Samples), orEmpty(all[i].Common)
 	}
-	var overdue []WaitingRequest
-	if waits, ok := a.sidecar.(WaitLister); ok {
-		overdue = waits.Overdue()
-	}
-	writeJSON(w, http.StatusOK, FailuresStatus{Failures: orEmpty(all), Window: FailureWindow, Overdue: orEmpty(overdue)})
+	writeJSON(w, http.StatusOK, FailuresStatus{Failures: orEmpty(all), Window: FailureWindow, Overdue: orEmpty(a.sidecar.Overdue())})
 }
 
 // FailureWindow is the time for which failures are kept. It is that of the traffic history, so that

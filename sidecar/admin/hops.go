@@ -1,14 +1,5 @@
 package admin
 
-import "context"
-
-// HopFinder is a [Sidecar] that can follow a request through the sidecars of other services.
-type HopFinder interface {
-	// Hops returns the hops of a request id, trace id or traceparent. It asks peers, which takes at
-	// most a few seconds. It returns the zero value for a sidecar that belongs to no service.
-	Hops(ctx context.Context, id string) Trail
-}
-
 // A Trail is the way of a request through the sidecars of all services.
 type Trail struct {
 	Hops        []Hop            `json:"hops,omitempty"`         // with service: the request at each sidecar; each is followed by those that it caused

@@ -61,12 +61,6 @@ type WaitingRequest struct {
 	Cluster string    `json:"cluster"`
 }
 
-// WaitLister is a [Historian] that also knows the requests that are overdue.
-type WaitLister interface {
-	// Overdue returns a few of them for each cluster, the oldest first.
-	Overdue() []WaitingRequest
-}
-
 // FormatMillis formats a response time as the dashboard does: "0.25 ms", "39 ms", "3.55 s"; "-" for 0.
 func FormatMillis(ms float64) string {
 	switch {

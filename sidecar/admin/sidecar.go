@@ -54,16 +54,20 @@ type Sidecar interface {
 	// is no record of any.
 	ExplainRecorded(id string) (*Explanation, error)
 
+	// Hops returns the hops of a request id, trace id or traceparent. It asks peers, which takes at
+	// most a few seconds. It returns the zero value for a sidecar that belongs to no service.
+	Hops(ctx context.Context, id string) Trail
+
 	// Drain moves clients and peers away from this sidecar's app; Undrain ends that.
 	Drain() error
 	Undrain() error
 
-	// Reload activates the current files, including a script that was rolled back. An error says what was refused.
-	// It returns soon after ctx is done; concurrent calls run one after another.
-	Reload(ctx context.Context) error
+	// Reload activates the current files. An error says what was refused; files that wait for their turn
+	// are no error. It returns soon after ctx is done; concurrent calls run one after another.
+	Reload(ctx context.Context, mode ReloadMode) error
 
 	// Rollback activates an earlier version of the script, and blocks the code of the current one
-	// until it changes or Reload is called. Without a version it selects the previous one.
+	// until it changes or an operator reloads it. Without a version it selects the previous one.
 	Rollback(version string) error
 
 	// WriteDecisions writes the recorded decisions of the script as JSON lines, oldest first: all
@@ -71,13 +75,16 @@ type Sidecar interface {
 	WriteDecisions(to io.Writer, id string) error
 }
 
-// A ForceReloader is a [Sidecar] that can reload although script and configuration do not agree.
-type ForceReloader interface {
-	ForceReload(ctx context.Context) error
-}
+// ReloadMode says which objections a reload overrules.
+type ReloadMode uint8
 
-// A Refresher is a [Sidecar] that can reload as it does when its files change: a script that was rolled
-// back stays inactive, and a staggered one waits for its turn. Waiting is not an error.
-type Refresher interface {
-	RefreshFiles(ctx context.Context) error
-}
+const (
+	// Manual is for an operator who asks for the reload. It also activates a script that was rolled back, and
+	// does not wait for the sidecar's turn.
+	Manual ReloadMode = iota
+	// Forced is Manual even if script and configuration do not agree.
+	Forced
+	// Automatic reloads as after a change of the files: a script that was rolled back stays inactive, and a
+	// staggered one waits for its turn.
+	Automatic
+)

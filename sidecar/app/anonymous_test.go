@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"outrider/sidecar/admin"
 )
 
 const apiKey = "k7Qw2Zr9Lm4Xv8Tb"
@@ -81,7 +83,7 @@ func TestOnlyHoldersOfTheTokenSeeTheLineOfARefusedFile(t *testing.T) {
 			good := r.text()
 			writeFile(t, r.script, c.script)
 			r.write(good + c.setting)
-			if r.Reload(t.Context()) == nil {
+			if r.Reload(t.Context(), admin.Manual) == nil {
 				t.Fatal("the files are accepted")
 			}
 			r.wantKeyOnlyWithToken(c.position, "/config", "/status", "/verify", "/events")
@@ -89,7 +91,7 @@ func TestOnlyHoldersOfTheTokenSeeTheLineOfARefusedFile(t *testing.T) {
 			eventually(t, "the refusal is among the changes", func() bool { return strings.Contains(fmt.Sprint(r.Changes()), c.position) })
 			writeFile(t, r.script, routeTo("one"))
 			r.write(good)
-			if err := r.Reload(t.Context()); err != nil {
+			if err := r.Reload(t.Context(), admin.Manual); err != nil {
 				t.Fatal(err)
 			}
 			r.wantKeyOnlyWithToken(c.position, "/events")

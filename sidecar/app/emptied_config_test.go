@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
 )
@@ -23,7 +24,7 @@ func TestEmptiedConfigurationIsRefusedUnlessItSaysSo(t *testing.T) {
 		file = s.file
 		for _, text := range []string{"", "# generated\n"} {
 			writeFile(t, file, text)
-			if err := s.ForceReload(t.Context()); err == nil || !strings.Contains(err.Error(), "no longer has any setting") {
+			if err := s.Reload(t.Context(), admin.Forced); err == nil || !strings.Contains(err.Error(), "no longer has any setting") {
 				t.Errorf("a reload of %q returns %v", text, err)
 			}
 			if a := s.get("/"); a.body != "old" {
@@ -31,7 +32,7 @@ func TestEmptiedConfigurationIsRefusedUnlessItSaysSo(t *testing.T) {
 			}
 		}
 		writeFile(t, file, "{}\n")
-		if err := s.Reload(t.Context()); err != nil || clusterNames(s) != "web" {
+		if err := s.Reload(t.Context(), admin.Manual); err != nil || clusterNames(s) != "web" {
 			t.Errorf("after a reload of {}, the clusters are %s: %v", clusterNames(s), err)
 		}
 	})

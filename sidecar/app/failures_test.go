@@ -89,12 +89,12 @@ func TestChangeHistoryListsBackendsScriptsAndReloads(t *testing.T) {
 		await("script", "ok", "of the script is active")
 		one[0].die()
 		await("backend", "bad", one[0].addr+" out: ")
-		if err := s.Reload(t.Context()); err != nil {
+		if err := s.Reload(t.Context(), admin.Manual); err != nil {
 			t.Fatal(err)
 		}
 		await("config", "ok", "was reloaded")
 		s.write(configuration + "nonsense: 1\n")
-		if err := s.Reload(t.Context()); err == nil {
+		if err := s.Reload(t.Context(), admin.Manual); err == nil {
 			t.Fatal("nonsense is accepted")
 		}
 		await("config", "bad", "a reload was rejected: ")

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"outrider/sidecar/admin"
 )
 
 const failsOnCart = "function route(req) { return req.path.startsWith('/cart') ? req.user.region : 'api'; }"
@@ -75,7 +77,7 @@ func TestANewSidecarIsUnreadyWithAScriptThatItsPeersHaveRolledBack(t *testing.T)
 	if err, s := added.Ready(), added.Status(); err == nil || s.Ready || !strings.Contains(s.Script.Doubt, "web-1, web-2") {
 		t.Errorf("Ready returns %v, and the status is %+v", err, s.Script)
 	}
-	if err := added.Reload(t.Context()); err != nil {
+	if err := added.Reload(t.Context(), admin.Manual); err != nil {
 		t.Fatal(err)
 	}
 	added.awaitReady()
@@ -109,13 +111,13 @@ func TestAConfigurationWaitsForTheTurnOfTheScriptThatWasSavedWithIt(t *testing.T
 	last := all[slices.IndexFunc(all, func(s *sidecar) bool { return s.Status().Script.Waiting != "" })]
 
 	last.write(strings.Replace(last.text(), script.backend.addr, next.addr, 1))
-	_ = last.Refresh(t.Context())
+	_ = last.Reload(t.Context(), admin.Automatic)
 	if a, s := last.get("/"), last.Status(); a.body != "first" || s.Config.LastReloadError != "" || s.Script.Waiting == "" {
 		t.Fatalf("before its turn: %s, %+v, %+v", a.body, s.Config, s.Script)
 	}
 
 	last.write(strings.Replace(last.text(), "24h", "3s", 1))
-	_ = last.Refresh(t.Context())
+	_ = last.Reload(t.Context(), admin.Automatic)
 	eventually(t, "the configuration is active", func() bool { return last.get("/").body == "next" })
 	last.awaitFiles("on probation", "on probation")
 }
@@ -137,7 +139,7 @@ func TestANewGossipKeyDoesNotWaitForTheTurnOfTheScript(t *testing.T) {
 
 	writeFile(t, secret, key('b'))
 	for _, s := range all {
-		if err := s.RefreshFiles(t.Context()); err != nil {
+		if err := s.Reload(t.Context(), admin.Automatic); err != nil {
 			t.Fatal(err)
 		}
 	}

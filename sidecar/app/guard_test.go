@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"outrider/sidecar/rollout"
+	"outrider/sidecar/admin"
 )
 
 const refusesAll = "function route() { return { respond: { status: 401 } }; }"
@@ -58,8 +58,8 @@ func TestFirstScriptWaitsForItsTurn(t *testing.T) {
 		p := startWithoutScript(t)
 		writeFile(t, p.script, refusesAll)
 		p.write(p.with("stagger: 1m"))
-		if err := p.Refresh(t.Context()); !rollout.IsWaiting(err) {
-			t.Fatalf("the change does not wait: %v", err)
+		if err := p.Reload(t.Context(), admin.Automatic); err != nil {
+			t.Fatalf("waiting is reported as an error: %v", err)
 		}
 		if s := p.Status(); !strings.Contains(s.Config.Waiting, "waits for this sidecar's turn") {
 			t.Errorf("the status is %+v", s.Config)
@@ -99,7 +99,7 @@ func TestGuardDoesNotDisappearUnlessThatIsStated(t *testing.T) {
 		p.expectStatus(http.StatusUnauthorized, "")
 		p.write(p.configuration("api0", p.first))
 		p.expectStatus(http.StatusUnauthorized, "no longer declared a guard")
-		if err := p.ForceReload(t.Context()); err != nil {
+		if err := p.Reload(t.Context(), admin.Forced); err != nil {
 			t.Error(err)
 		}
 		p.write("script: { guard: false }\n" + p.withoutScript())
@@ -131,7 +131,7 @@ func TestListenersOfTheStartAreNotNew(t *testing.T) {
 		p.sidecar = start(t, p.configuration("api0", p.first))
 		writeFile(t, p.script, refusesAll+"{")
 		p.write(p.configuration("api0", p.next))
-		if err := p.Reload(t.Context()); err == nil {
+		if err := p.Reload(t.Context(), admin.Manual); err == nil {
 			t.Error("the script is accepted")
 		}
 		p.expect("next", "", "SyntaxError")

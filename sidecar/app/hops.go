@@ -11,7 +11,7 @@ import (
 	"outrider/sidecar/proxy"
 )
 
-// Hops implements admin.HopFinder.
+// Hops implements admin.Sidecar.
 func (a *App) Hops(ctx context.Context, id string) admin.Trail {
 	if a.identity == nil {
 		return admin.Trail{}

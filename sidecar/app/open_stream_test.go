@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"outrider/sidecar/admin"
 )
 
 func TestOpenStreamsDoNotKeepOldVersionsOfTheDataInMemory(t *testing.T) {
@@ -30,7 +32,7 @@ func TestOpenStreamsDoNotKeepOldVersionsOfTheDataInMemory(t *testing.T) {
 	var before int64
 	for n := 1; n <= warmUp+updates; n++ {
 		writeData(n)
-		if err := s.Reload(t.Context()); err != nil {
+		if err := s.Reload(t.Context(), admin.Manual); err != nil {
 			t.Fatal(err)
 		}
 		stream, err := (&http.Client{Transport: s.client.Transport}).Get("http://" + s.addr)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
 )
 
@@ -92,7 +93,7 @@ func TestAReloadCannotTurnTheSidecarsProxyIntoItsListener(t *testing.T) {
 	own := "app: " + newBackend(t, "app").addr
 	s := start(t, own, func(o *app.Options) { o.Environment = []string{"HTTPS_PROXY=http://127.0.0.1:1"} })
 	s.write(own + "\noutbound: { listen: '127.0.0.1:1' }")
-	if err := s.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), "own requests") {
+	if err := s.Reload(t.Context(), admin.Manual); err == nil || !strings.Contains(err.Error(), "own requests") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -319,7 +319,7 @@ func TestAReloadThatForbidsOverridesEndsThem(t *testing.T) {
 	s := startLab(t, "")
 	s.override(`{"respond": {"status": 503}}`)
 	s.write(strings.Replace(s.text(), "dev: true", "dev: false", 1))
-	if err := s.Reload(t.Context()); err != nil {
+	if err := s.Reload(t.Context(), admin.Manual); err != nil {
 		t.Fatal(err)
 	}
 	if s.MayOverride() || s.Overrides() != nil || s.get("/").status != 200 {

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"testing"
 	"time"
+
+	"outrider/sidecar/admin"
 )
 
 // resets makes a backend close connections instead of responding.
@@ -87,7 +89,7 @@ func TestANewBackendGetsNoRequestsBeforeItsFirstCheckSucceeds(t *testing.T) {
 		s := start(t, fmt.Sprintf(configuration, list(one[0])))
 		s.awaitReady()
 		s.write(fmt.Sprintf(configuration, list(one...)))
-		if err := s.Reload(t.Context()); err != nil {
+		if err := s.Reload(t.Context(), admin.Manual); err != nil {
 			t.Fatal(err)
 		}
 		s.awaitState(one[1], "pending")

@@ -264,7 +264,7 @@ func TestTheSecretIsRotatedByEditingItsFile(t *testing.T) {
 		}
 		writeFile(t, secret, keys)
 		for _, s := range all {
-			if err := s.Reload(t.Context()); err != nil {
+			if err := s.Reload(t.Context(), admin.Manual); err != nil {
 				t.Fatal(err)
 			}
 			if n := len(s.Peers().Peers); n != 1 {
@@ -275,7 +275,7 @@ func TestTheSecretIsRotatedByEditingItsFile(t *testing.T) {
 	late := start(t, with("web-3", first.Peers().Self.Address))
 	acquainted(t, append(all, late)...)
 	writeFile(t, secret, "c2hvcnQ=")
-	if err := first.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), "16, 24 or 32") {
+	if err := first.Reload(t.Context(), admin.Manual); err == nil || !strings.Contains(err.Error(), "16, 24 or 32") {
 		t.Errorf("a short secret: %v", err)
 	}
 	if n := len(first.Peers().Peers); n != 2 {
@@ -311,12 +311,12 @@ func TestOtherPeersAreJoinedByAReload(t *testing.T) {
 	clusters := fmt.Sprintf("clusters:\n  one: { backends: %s }\n", list(one...))
 	a, b := start(t, "name: a\n"+clusters+gossiping()), start(t, "name: b\n"+clusters+gossiping())
 	a.write("name: a\n" + clusters + gossiping(b.Peers().Self.Address))
-	if err := a.Reload(t.Context()); err != nil {
+	if err := a.Reload(t.Context(), admin.Manual); err != nil {
 		t.Fatal(err)
 	}
 	acquainted(t, a, b)
 	a.write("name: a\n" + clusters + strings.Replace(gossiping(), "}", ", label: other }", 1))
-	if err := a.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), "gossip") {
+	if err := a.Reload(t.Context(), admin.Manual); err == nil || !strings.Contains(err.Error(), "gossip") {
 		t.Errorf("another label while running: %v", err)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"outrider/sidecar/admin"
 )
 
 func TestReloadGivesEveryReasonForARefusal(t *testing.T) {
@@ -37,7 +39,7 @@ func TestReloadGivesEveryReasonForARefusal(t *testing.T) {
 
 			writeFile(t, stem+".js", c.script)
 			s.write(clusters + fmt.Sprintf("script: { file: %q, %s }\n%s", stem+".js", c.settings, c.more))
-			said := fmt.Sprint(s.Reload(t.Context()))
+			said := fmt.Sprint(s.Reload(t.Context(), admin.Manual))
 			for _, want := range c.want {
 				if strings.Count(said, want) != 1 {
 					t.Errorf("the reload does not say %q once: %s", want, said)

@@ -26,7 +26,7 @@ func TestReloadKeepsTheStateOfUnchangedBackends(t *testing.T) {
 	three := newBackend(t, "three-a")
 	s.write(twoClusters(one, two, seldom+"\n    timeouts: { response: 7s }") +
 		fmt.Sprintf("  three: { backends: %s }\ndefault_cluster: three\n", list(three)))
-	if err := s.Reload(t.Context()); err != nil {
+	if err := s.Reload(t.Context(), admin.Manual); err != nil {
 		t.Fatal(err)
 	}
 	if after := statusOf(s, one[0]); after.Requests != before.Requests || !after.Since.Equal(before.Since) {
@@ -70,7 +70,7 @@ func TestAReloadChangesTheBalanceAndNothingElse(t *testing.T) {
 	for _, balance := range []string{"least_requests", "random_two", "hash\n    hash_key: header:X-User", "round_robin"} {
 		before := statusOf(s, apps[0]).Requests + statusOf(s, apps[1]).Requests
 		s.write(balanced("balance: " + balance))
-		if err := s.Reload(t.Context()); err != nil {
+		if err := s.Reload(t.Context(), admin.Manual); err != nil {
 			t.Fatal(err)
 		}
 		homes := make(map[string]bool)
@@ -141,7 +141,7 @@ func TestAReloadAddsAndRemovesClustersAndBackends(t *testing.T) {
 	eventually(t, "requests before", func() bool { return sent.Load() > 50 })
 
 	s.write(twoClusters(one[1:], two, quick))
-	if err := s.Reload(t.Context()); err != nil {
+	if err := s.Reload(t.Context(), admin.Manual); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "one-a has left", func() bool { return len(s.Status().Clusters[0].Backends) == 1 })
@@ -154,7 +154,7 @@ func TestAReloadAddsAndRemovesClustersAndBackends(t *testing.T) {
 	stop()
 
 	s.write(fmt.Sprintf("clusters:\n  two: { backends: %s, %s }\n", list(two...), quick))
-	if err := s.Reload(t.Context()); err != nil {
+	if err := s.Reload(t.Context(), admin.Manual); err != nil {
 		t.Fatal(err)
 	}
 	if names := clusterNames(s); names != "two" {
@@ -166,7 +166,7 @@ func TestAReloadAddsAndRemovesClustersAndBackends(t *testing.T) {
 	eventually(t, "nobody checks one-b any more", func() bool { return len(s.log.all(one[1].addr)) == 0 })
 
 	s.write(twoClusters(one[:1], two, quick))
-	if err := s.Reload(t.Context()); err != nil {
+	if err := s.Reload(t.Context(), admin.Manual); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "cluster one is back", func() bool { return s.get("/one/").body == "one-a" })
@@ -179,14 +179,14 @@ func TestAReloadReplacesTheScriptToo(t *testing.T) {
 		t.Fatalf("got %+v", a)
 	}
 	writeFile(t, file, `function route() { return 'two'; }`)
-	if err := s.Reload(t.Context()); err != nil {
+	if err := s.Reload(t.Context(), admin.Manual); err != nil {
 		t.Fatal(err)
 	}
 	if a := s.get("/"); a.body != "two-a" {
 		t.Errorf("right after the reload: %+v", a)
 	}
 	s.write(strings.ReplaceAll(s.text(), "script:", "#script:"))
-	if err := s.Reload(t.Context()); err != nil {
+	if err := s.Reload(t.Context(), admin.Manual); err != nil {
 		t.Fatal(err)
 	}
 	if a := s.get("/one/"); a.body != "one-a" || s.Status().Script != nil {
@@ -212,7 +212,7 @@ func TestABrokenFileChangesNothing(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			writeFile(t, s.file, c.text)
-			err := s.Reload(t.Context())
+			err := s.Reload(t.Context(), admin.Manual)
 			if err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Fatalf("the reload says %v, want %q", err, c.want)
 			}
@@ -231,7 +231,7 @@ func TestABrokenFileChangesNothing(t *testing.T) {
 		})
 	}
 	writeFile(t, s.file, good)
-	if err := s.Reload(t.Context()); err != nil {
+	if err := s.Reload(t.Context(), admin.Manual); err != nil {
 		t.Fatal(err)
 	}
 	if fault := s.Status().Config.LastReloadError; fault != "" {
@@ -251,7 +251,7 @@ func TestAConfigurationThatVanishesChangesNothing(t *testing.T) {
 	if err := os.Remove(s.file); err != nil {
 		t.Fatal(err)
 	}
-	err := s.Reload(t.Context())
+	err := s.Reload(t.Context(), admin.Manual)
 	if err == nil || !strings.Contains(err.Error(), s.file) || !strings.Contains(err.Error(), "no such file") {
 		t.Errorf("the reload says %v", err)
 	}
@@ -262,7 +262,7 @@ func TestAConfigurationThatVanishesChangesNothing(t *testing.T) {
 		t.Errorf("got %+v, by %d connections, where there were %d", a, one[0].connections(), connections)
 	}
 	writeFile(t, s.file, good)
-	if err := s.Reload(t.Context()); err != nil {
+	if err := s.Reload(t.Context(), admin.Manual); err != nil {
 		t.Error(err)
 	}
 	if fault := s.Status().Config.LastReloadError; fault != "" {
@@ -290,7 +290,7 @@ func TestReloadNamesAndRefusesKeysThatNeedARestart(t *testing.T) {
 	} {
 		t.Run(key, func(t *testing.T) {
 			s.write(lines + twoClusters(two, one, seldom)) // these change as well
-			err := s.Reload(t.Context())
+			err := s.Reload(t.Context(), admin.Manual)
 			if err == nil || !strings.Contains(err.Error(), "`"+key+"` has changed") || !strings.Contains(err.Error(), "restart") {
 				t.Fatalf("the reload says %v", err)
 			}
@@ -300,7 +300,7 @@ func TestReloadNamesAndRefusesKeysThatNeedARestart(t *testing.T) {
 		})
 	}
 	writeFile(t, s.file, good)
-	if err := s.Reload(t.Context()); err != nil {
+	if err := s.Reload(t.Context(), admin.Manual); err != nil {
 		t.Errorf("the same configuration as at the start: %v", err)
 	}
 }
@@ -309,7 +309,7 @@ func TestAReloadOutsideOfRunIsRefused(t *testing.T) {
 	t.Parallel()
 	s := start(t, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), quick))
 	s.end()
-	if err := s.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), "starting or stopping") {
+	if err := s.Reload(t.Context(), admin.Manual); err == nil || !strings.Contains(err.Error(), "starting or stopping") {
 		t.Errorf("a reload of a stopped sidecar says %v", err)
 	}
 }

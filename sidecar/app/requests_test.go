@@ -13,6 +13,7 @@ import (
 	"sync"
 	"testing"
 
+	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
 )
 
@@ -142,13 +143,13 @@ func TestMetricsFollowRetriesScriptsAndReloads(t *testing.T) {
 	}
 	good := s.text()
 	s.write("clusters: nonsense")
-	if s.Reload(t.Context()) == nil {
+	if s.Reload(t.Context(), admin.Manual) == nil {
 		t.Fatal("nonsense is loaded")
 	}
 	page.awaitLines(t, "outrider_config_last_reload_successful 0")
 	s.write(good + "  two: { backends: ['127.0.0.1:1'], check: { type: off } }\n")
 	s.write(strings.Replace(good, "clusters:\n", "clusters:\n  two: { backends: ['127.0.0.1:1'], check: { type: off } }\n", 1))
-	if err := s.Reload(t.Context()); err != nil {
+	if err := s.Reload(t.Context(), admin.Manual); err != nil {
 		t.Fatal(err)
 	}
 	page.awaitLines(t, "outrider_config_last_reload_successful 1", `outrider_cluster_backends{cluster="two",state="up"} 1`,

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"outrider/sidecar/admin"
 )
 
 // remember lets a backend create sessions, and refuse those of others.
@@ -54,7 +56,7 @@ func TestNoSessionIsLostWhenAReplicaJoinsOrAnotherSidecarServesIt(t *testing.T) 
 		_, ids[i] = call(s, "")
 	}
 	s.write(configuration(replicas...) + withStatus)
-	if err := s.Reload(t.Context()); err != nil {
+	if err := s.Reload(t.Context(), admin.Manual); err != nil {
 		t.Fatal(err)
 	}
 	s.awaitState(replicas[2], "up")

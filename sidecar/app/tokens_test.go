@@ -199,7 +199,7 @@ func TestAReloadChangesTokens(t *testing.T) {
 		t.Errorf("before the reload: got %d", a.status)
 	}
 	s.write(strings.Replace(s.text(), i.server.URL, other.server.URL, 1))
-	if err := s.Reload(t.Context()); err != nil {
+	if err := s.Reload(t.Context(), admin.Manual); err != nil {
 		t.Fatal(err)
 	}
 	if a := s.as(s.client, "/", other.token("ann", "")); a.status != 200 {
@@ -293,7 +293,7 @@ func TestAReloadKeepsKnownKeys(t *testing.T) {
 	eventually(t, "the keys are fetched", func() bool { return s.Status().Tokens[0].Keys == 1 })
 	i.down.Store(true)
 	s.write(strings.Replace(s.text(), "audience: shop", "audience: [shop, api]", 1))
-	if err := s.Reload(t.Context()); err != nil {
+	if err := s.Reload(t.Context(), admin.Manual); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the next fetch fails", func() bool { return s.Status().Tokens[0].Error != "" })

@@ -113,7 +113,7 @@ func TestTheDashboardsLinkLetsABrowserInAcrossAReload(t *testing.T) {
 	s.awaitReady()
 	link := s.Dashboard()
 	s.write(configuration + "admin: { listen: '127.0.0.1:0', edit: true }\n") // which replaces the handler
-	if err := s.Reload(t.Context()); err != nil {
+	if err := s.Reload(t.Context(), admin.Manual); err != nil {
 		t.Fatal(err)
 	}
 	address, word, ok := strings.Cut(strings.TrimPrefix(link, "http://"), "/#in=")

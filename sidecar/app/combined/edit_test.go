@@ -1,6 +1,10 @@
 package combined
 
-import "fmt"
+import (
+	"fmt"
+
+	"outrider/sidecar/admin"
+)
 
 // An edit saves some files. The sidecar reads them afterwards.
 type edit []func(*sidecar)
@@ -34,7 +38,7 @@ func (s *sidecar) rename(afterEdit func()) {
 			for _, save := range e {
 				save(s)
 			}
-			err = s.Refresh(s.t.Context())
+			err = s.Reload(s.t.Context(), admin.Automatic)
 			afterEdit()
 		}
 		if refused := s.Status().Config.LastReloadError; err != nil || refused != "" {
