@@ -71,17 +71,6 @@ func (s *Session) inUse() bool {
 	return len(s.open)+s.pending > 0 || !s.client && !s.leaving && s.alive.sent-s.alive.confirmed > longDownload
 }
 
-// pauseKeeper is a Host that lets its client pause for longer than a PING may take.
-type pauseKeeper interface {
-	// KeepsPause reports whether it waits for such a client now. It must not call the session.
-	KeepsPause() bool
-}
-
-func (s *Session) mayBeSilent() bool {
-	keeper, ok := s.host.(pauseKeeper)
-	return ok && keeper.KeepsPause()
-}
-
 // backendPings is the number of Options.Ping that a backend has to answer a PING.
 const backendPings = 2
 
@@ -97,7 +86,7 @@ func (s *Session) isDead() bool {
 	case s.client:
 		s.out.frame(pingFrame, 0, 0, s.alive.ping(now)...)
 	case s.alive.awaiting:
-		return s.alive.pingOverdue(now) && !s.mayBeSilent()
+		return s.alive.pingOverdue(now) && !s.host.KeepsPause()
 	case len(s.open) == 0 || now-s.alive.heardAt >= pingAfter:
 		s.out.frame(pingFrame, 0, 0, s.alive.ping(now)...)
 	}

@@ -3,13 +3,6 @@ package http2
 // InitialWindow is the number of bytes that a backend may send on a new stream before any of them is read.
 const InitialWindow = streamWindow
 
-// Admitter is a handler of a stream that may postpone a request without a body.
-type Admitter interface {
-	// Admit reports whether the stream starts now. Otherwise the handler has taken it over. The task
-	// that reads the connection calls it.
-	Admit() bool
-}
-
 // Backlogged returns the number of streams that wait for the socket. Any goroutine may call it.
 //
 // A stream that waits for a window does not count, because a client may want all response heads before it
