@@ -160,7 +160,7 @@ func serve(t *testing.T, h http.Handler) string {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- Serve(ctx, ln, h, silent()) }()
+	go func() { ended <- Serve(ctx, ln, h, silent(), maxConnections) }()
 	t.Cleanup(func() {
 		cancel()
 		if err := <-ended; err != nil {

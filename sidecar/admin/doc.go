@@ -15,7 +15,7 @@
 //	GET  /traffic          a [TrafficStatus]
 //	GET  /verify           a [Verification]
 //	POST /verify/reset     begins its counts again
-//	GET  /events           a [Snapshot] every second, the same one for all clients
+//	GET  /events           a [SharedState] every second, the same one for all clients
 //	GET  /tap              *  [TapStatus] events with finished requests
 //	GET  /requests         *  a [RequestsStatus] of the recorded requests that the parameters select:
 //	                       cluster, method, path (* stands for any text), status (503, 5xx or failed), id,

@@ -25,13 +25,10 @@ const (
 // Serve handles connections to ln with h until ctx is done, and closes ln. Active requests then
 // have two seconds to finish before their contexts are cancelled. All goroutines have ended when
 // it returns. The error is nil if ctx was the reason.
-func Serve(ctx context.Context, ln net.Listener, h http.Handler, log logrus.FieldLogger) error {
-	return ServeAtMost(ctx, ln, h, log, maxConnections)
-}
-
-// ServeAtMost is like Serve with a lower limit on connections, if limit is between 1 and the usual 512.
-// At the limit, a new connection closes the one that has been idle for the longest time.
-func ServeAtMost(ctx context.Context, ln net.Listener, h http.Handler, log logrus.FieldLogger, limit int) error {
+//
+// It keeps at most 512 connections, or limit if that is lower and positive. At the limit, a new
+// connection closes the one that has been idle for the longest time.
+func Serve(ctx context.Context, ln net.Listener, h http.Handler, log logrus.FieldLogger, limit int) error {
 	conns := &connections{limit: maxConnections}
 	if limit > 0 {
 		conns.limit = min(limit, maxConnections)

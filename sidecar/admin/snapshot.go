@@ -6,15 +6,9 @@ import (
 	"time"
 )
 
-// Snapshot is the data of each event of GET /events: the current state for the dashboard. Traffic
-// contains the whole history in the first event, and only new seconds in later ones.
-type Snapshot struct {
-	SharedState
-
-	Traffic TrafficStatus `json:"traffic"`
-}
-
-// SharedState is the part of a [Snapshot] that is the same for all clients.
+// SharedState is the current state for the dashboard: the part of each event of GET /events that is the same
+// for all clients. The event also has the key traffic, a [TrafficStatus] with the whole history in the first
+// event, and only new seconds in later ones.
 type SharedState struct {
 	At     time.Time    `json:"at"`
 	Status Status       `json:"status"`

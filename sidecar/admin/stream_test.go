@@ -56,7 +56,7 @@ func TestEventsContainTheStateAndNewTraffic(t *testing.T) {
 	wantField(t, l.response, "Content-Type", "text/event-stream")
 	wantField(t, l.response, "Cache-Control", "no-store")
 	for want := range uint64(2) {
-		var s Snapshot
+		var s snapshotEvent
 		if !l.next(&s) {
 			t.Fatal("the events end")
 		}
@@ -93,15 +93,15 @@ func TestStreamsEndWithTheServerAndDoNotDelayIt(t *testing.T) {
 	defer cancel()
 	ended := make(chan error, 1)
 	handler := Handler(Options{Sidecar: &far{}, Token: token, Loopback: true, Log: silent()})
-	go func() { ended <- Serve(ctx, ln, handler, silent()) }()
+	go func() { ended <- Serve(ctx, ln, handler, silent(), maxConnections) }()
 	l := listen(t, ln.Addr().String(), "/events")
-	l.next(new(Snapshot))
+	l.next(new(snapshotEvent))
 
 	cancel()
 	if err := <-ended; err != nil {
 		t.Errorf("Serve: %v", err)
 	}
-	for l.next(new(Snapshot)) {
+	for l.next(new(snapshotEvent)) {
 	}
 	if err := l.lines.Err(); err != nil {
 		t.Errorf("the stream was cut off instead of ending by itself: %v", err)

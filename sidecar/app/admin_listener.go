@@ -118,7 +118,7 @@ func (a *App) startAdminListener(d *adminListener) {
 	d.server.handler.Store(&d.handler)
 	a.tasks.Go(func() {
 		defer stop()
-		if err := admin.ServeAtMost(ctx, d.net, d.server, a.log, maxOpenFiles()/adminShare); err != nil {
+		if err := admin.Serve(ctx, d.net, d.server, a.log, maxOpenFiles()/adminShare); err != nil {
 			a.log.WithFields(logrus.Fields{"listener": d.key, logrus.ErrorKey: err}).Error("a listener has stopped")
 		}
 	})

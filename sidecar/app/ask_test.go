@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"outrider/scripting/cases"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
 )
@@ -105,7 +106,7 @@ func TestReplayAndShadowSendNoSubrequests(t *testing.T) {
 	if r, err := app.ReplayDecisions(c, c.Script.File, entries); err != nil || r.Moves.Moved+r.Moves.Unknown != 0 {
 		t.Errorf("replay: %+v, %v", r, err)
 	}
-	if row, left := app.RowOf(&entries[0]); row.Replies["two"] == "" {
+	if row, left := cases.RowOf(&entries[0], nil); row.Replies["two"] == "" {
 		t.Errorf("the row is %+v, without %v", row, left)
 	}
 	if two.served.Load() != 1 {

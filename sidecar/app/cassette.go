@@ -22,14 +22,8 @@ func (a *App) hidesSecrets(c *config.Config) func(target string) string {
 	return a.clusters.Secrets().HideTarget
 }
 
-// CheckCassettes reports whether the cassettes of a configuration can be read. A file that does not
-// exist yet is no error.
-func CheckCassettes(c *config.Config) error {
-	_, err := InspectCassettes(c)
-	return err
-}
-
-// InspectCassettes does the same, and returns warnings about entries that cannot be played.
-func InspectCassettes(c *config.Config) (warnings []string, err error) {
-	return upstream.InspectCassettes(c)
+// CheckCassettes reads the cassettes of a configuration, and returns warnings about entries that cannot be
+// played. A file that does not exist yet is no error.
+func CheckCassettes(c *config.Config) (warnings []string, err error) {
+	return upstream.CheckCassettes(c)
 }

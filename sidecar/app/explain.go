@@ -3,7 +3,6 @@ package app
 import (
 	"io"
 
-	"outrider/scripting/cases"
 	"outrider/scripting/record"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app/internal/explain"
@@ -24,9 +23,6 @@ func Explain(c *config.Config, q Question) (*admin.Explanation, error) { return 
 func ReplayDecisions(c *config.Config, file string, entries []record.Entry) (*Replay, error) {
 	return explain.ReplayDecisions(c, file, entries)
 }
-
-// RowOf converts a recorded decision to a row of a test table, and returns the inputs that it has only as hashes.
-func RowOf(e *record.Entry) (row cases.Row, left []string) { return cases.RowOf(e, nil) }
 
 // Explain implements admin.Sidecar.
 func (a *App) Explain(q admin.ExplainRequest) (*admin.Explanation, error) {

@@ -45,9 +45,6 @@ func (a *App) healthChanged(c health.Change) {
 		a.readinessChanged()
 		a.captures.wake()
 	}
-	if a.options.OnChange != nil {
-		a.options.OnChange(c)
-	}
 }
 
 // readinessChanged has announceReadiness look again. It does not block.

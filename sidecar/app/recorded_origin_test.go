@@ -5,13 +5,12 @@ import (
 
 	"outrider/scripting/cases"
 	"outrider/scripting/record"
-	"outrider/sidecar/app"
 )
 
 func TestARecordedCaseKeepsThePortOfItsHost(t *testing.T) {
 	t.Parallel()
 	for _, scheme := range []string{"http", "https"} {
-		row, _ := app.RowOf(&record.Entry{Read: record.Read{Scheme: &scheme, Host: new("shop"), Headers: []record.Field{{Name: "host", Value: "Shop:8443"}}}})
+		row, _ := cases.RowOf(&record.Entry{Read: record.Read{Scheme: &scheme, Host: new("shop"), Headers: []record.Field{{Name: "host", Value: "Shop:8443"}}}}, nil)
 		r, err := cases.NewRequest(row.Spec)
 		if err != nil {
 			t.Fatal(err)

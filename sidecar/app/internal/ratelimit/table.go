@@ -61,22 +61,15 @@ func NewTable() *Table {
 	return t
 }
 
-// Take takes a token from the bucket of a key. If there is none, it returns the time until there
-// will be one.
-func (t *Table) Take(key string, l Limit, now time.Time) (wait time.Duration) {
-	_, wait = t.TakeAll([]Bucket{{key, l}}, now)
-	return wait
-}
-
 // A Bucket names the bucket of a key, with its limit.
 type Bucket struct {
 	Key string
 	Limit
 }
 
-// TakeAll takes a token from each bucket, or from none if one is empty. It then returns the position of
+// Take takes a token from each bucket, or from none if one is empty. It then returns the position of
 // the bucket with the longest wait, and that wait. A refusal creates no bucket, so it evicts none.
-func (t *Table) TakeAll(all []Bucket, now time.Time) (empty int, wait time.Duration) {
+func (t *Table) Take(all []Bucket, now time.Time) (empty int, wait time.Duration) {
 	ids := make([]bucketID, 0, 8)
 	var used [shards]bool
 	for _, b := range all {
@@ -115,18 +108,6 @@ func (t *Table) each(used *[shards]bool, change func(*sync.Mutex)) {
 func (l Limit) capacity() time.Duration {
 	const century = 100 * 365 * 24 * time.Hour
 	return min(time.Duration(l.Burst), max(century/max(l.Interval, 1), 1)) * l.Interval
-}
-
-// Len returns the number of buckets.
-func (t *Table) Len() int {
-	n := 0
-	for i := range t.shards {
-		s := &t.shards[i]
-		s.mu.Lock()
-		n += len(s.byID)
-		s.mu.Unlock()
-	}
-	return n
 }
 
 // fullAt returns when a bucket will be full again, and makes it the newest; 0 if there is no such bucket.

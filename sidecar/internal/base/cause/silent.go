@@ -17,8 +17,3 @@ func (s *Silent) Cause() string {
 	}
 	return Of(s.Err, 0) + "; it may not speak HTTP: PHP-FPM (FastCGI) needs php: true in its cluster, and uWSGI needs --http-socket instead of --socket"
 }
-
-// NotHTTP tells how to reach the usual application servers that do not speak HTTP.
-//
-// Deprecated: PHP-FPM needs no web server. [Silent.Cause] has the advice.
-const NotHTTP = "PHP-FPM (FastCGI) needs a web server in front of it, and uWSGI needs --http-socket instead of --socket"

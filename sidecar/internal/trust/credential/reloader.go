@@ -30,23 +30,10 @@ type Reloader struct {
 	base      *tls.Config // base holds what rest has loaded last.
 }
 
-// NewReloader loads the source. Changes take effect when Refresh is called.
-func NewReloader(s Source) (*Reloader, error) {
-	k, err := Follow(s)
-	if err != nil {
-		return nil, err
-	}
-	for _, p := range k.Pairs() {
-		if p.Invalid != nil {
-			return nil, p.Invalid
-		}
-	}
-	return k, nil
-}
-
-// Follow is like NewReloader, but accepts pairs that have expired or are not valid yet. Such a pair does
-// not replace what an earlier Reloader has loaded from the same paths. Those that are nil are skipped.
-func Follow(s Source, earlier ...*Reloader) (*Reloader, error) {
+// NewReloader loads the source. Changes take effect when Refresh is called. It accepts pairs that have expired
+// or are not valid yet, but such a pair does not replace what an earlier Reloader has loaded from the same
+// paths. Earlier ones that are nil are skipped.
+func NewReloader(s Source, earlier ...*Reloader) (*Reloader, error) {
 	pairs, rest := split(s)
 	k, now := &Reloader{rest: rest, restFiles: watchFiles(rest.Files()...)}, time.Now()
 	for _, p := range pairs {

@@ -92,12 +92,6 @@ type Verdict struct {
 	Undecided bool
 }
 
-// Verify is Check without the reason.
-func (v *Verifier) Verify(authorization string) (claims string, result Result) {
-	verdict := v.Check(authorization)
-	return verdict.Claims, verdict.Result
-}
-
 // Check verifies the token in the value of an Authorization field. It may wait for the issuer's keys, which
 // is bounded.
 func (v *Verifier) Check(authorization string) Verdict {

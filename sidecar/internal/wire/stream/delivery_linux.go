@@ -13,9 +13,6 @@ import (
 // KnowsDelivery tells whether this system reports what a peer has acknowledged.
 const KnowsDelivery = true
 
-// DeliveryOf asks the kernel about what was written to a connection.
-func DeliveryOf(nc net.Conn) Delivery { return min(socketDelivery(nc), Undeliverable) }
-
 func socketDelivery(nc net.Conn) (d Delivery) {
 	withSocket(nc, func(fd int) { d = deliveryOf(fd) })
 	return d

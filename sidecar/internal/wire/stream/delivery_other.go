@@ -10,9 +10,6 @@ import (
 // KnowsDelivery tells whether this system reports what a peer has acknowledged.
 const KnowsDelivery = false
 
-// DeliveryOf returns Delivered: only Linux knows more.
-func DeliveryOf(net.Conn) Delivery { return Delivered }
-
 func socketDelivery(net.Conn) Delivery { return Delivered }
 
 // SinceAcknowledgment returns 0: only Linux knows more.
