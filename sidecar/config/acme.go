@@ -48,8 +48,6 @@ func (acme) section() section { return acmeKeys(new(ACME)) }
 
 func (a acme) schema() schema { return require(a.section().schema(), "names", "accept_terms") }
 
-func (acme) describe() string { return "section" }
-
 func acmeKeys(a *ACME) section {
 	return section{example: "; write acme: { names: [shop.example], accept_terms: true }", keys: []key{
 		{name: "names", value: list[string]{into: &a.Names, kind: "list of domain names", item: func(s *string) value {

@@ -52,8 +52,6 @@ func (b backend) schema() schema {
 	return schema{"anyOf": []schema{b.address().schema(), require(b.section().schema(), "address")}}
 }
 
-func (b backend) describe() string { return "backend" }
-
 func parseBackend(s string) (Backend, error) {
 	if name, ok := netaddr.CutPrefix(s, SRVPrefix); ok {
 		return parseSRV(name, s)

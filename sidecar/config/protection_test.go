@@ -72,7 +72,7 @@ func TestEveryKeyReportsAnEmptyVariableOrHasAReason(t *testing.T) {
 	}
 	walk(root(new(Config)), "", func(path string, k key) {
 		try(path, "${X}", whole)
-		if kind := k.value.describe(); strings.Contains(kind, "address") || strings.Contains(kind, "port") {
+		if kind := describe(k.value); strings.Contains(kind, "address") || strings.Contains(kind, "port") {
 			try(path, "${X}:8080", host)
 		}
 	})

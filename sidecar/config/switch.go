@@ -1,8 +1,5 @@
 package config
 
-// switchKind describes a section that can also be written as on, for its defaults, or off.
-const switchKind = "on, off or section"
-
 // switchedOn returns the section that n stands for, which is empty for on. It returns nil for off,
 // and after a fault, whose message shows the example.
 func switchedOn(r *reader, path string, n *node, example string) *node {

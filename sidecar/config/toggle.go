@@ -30,8 +30,6 @@ func (e toggle[T]) schema() schema {
 	return schema{"anyOf": []schema{{"type": "boolean"}, e.section().schema(), variable()}}
 }
 
-func (e toggle[T]) describe() string { return "true, false or section" }
-
 func (e toggle[T]) child(segment string, written *node) (key, bool) {
 	return e.section().child(segment, written)
 }
