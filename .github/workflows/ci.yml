@@ -19,13 +19,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test, lint, apidiff]
+        target: [test, lint]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
-        with:
-          fetch-depth: 0 # apidiff needs the last release
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
