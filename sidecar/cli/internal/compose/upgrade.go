@@ -9,7 +9,7 @@ import (
 
 // This file keeps the configurations that init wrote in earlier releases working.
 
-// formerKeyFolder is where those configurations look for the gossip key.
+// formerKeyFolder is the folder of the gossip key in those configurations.
 const formerKeyFolder = "/run/outrider"
 
 // placeKey returns the folder on which the member mounts the key. The key stays where it was if it can,
