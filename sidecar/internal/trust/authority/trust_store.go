@@ -3,71 +3,33 @@ package authority
 import (
 	"bytes"
 	"crypto/sha256"
+	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"encoding/binary"
 	"encoding/pem"
 	"fmt"
 	"slices"
+
+	"software.sslmate.com/src/go-pkcs12"
 )
 
 // TrustStore returns a trust store for Java with the authority's certificate and the others, which are
 // in DER. It is a PKCS #12 file (RFC 7292) without encryption and without a checksum, so Java opens it
 // whatever password the app's options name.
-func (a *Authority) TrustStore(others [][]byte) []byte {
-	var bags [][]byte
+func (a *Authority) TrustStore(others [][]byte) ([]byte, error) {
+	var entries []pkcs12.TrustStoreEntry
 	seen := map[string]bool{}
 	for _, der := range slices.Concat([][]byte{a.certificate.Raw}, others) {
 		if !seen[string(der)] {
 			seen[string(der)] = true
-			bags = append(bags, trustedBag(der))
+			entries = append(entries, pkcs12.TrustStoreEntry{
+				Cert:         &x509.Certificate{Raw: der},             // not parsed: see isCertificate
+				FriendlyName: fmt.Sprintf("%.8x", sha256.Sum256(der)), // Java keeps one entry per name, and subjects repeat
+			})
 		}
 	}
-	const version = 3
-	return sequence(element(asn1.TagInteger, []byte{version}), dataContent(sequence(dataContent(sequence(bags...)))))
-}
-
-// trustedBag returns a SafeBag with the attribute by which Java recognizes a trusted certificate.
-func trustedBag(der []byte) []byte {
-	var (
-		certBag, x509Certificate = oid(1, 2, 840, 113549, 1, 12, 10, 1, 3), oid(1, 2, 840, 113549, 1, 9, 22, 1)
-		friendlyName             = oid(1, 2, 840, 113549, 1, 9, 20)
-		trustedUsage, anyUsage   = oid(2, 16, 840, 1, 113894, 746875, 1, 1), oid(2, 5, 29, 37, 0)
-	)
-	var alias []byte
-	for _, digit := range fmt.Appendf(nil, "%.8x", sha256.Sum256(der)) {
-		alias = append(alias, 0, digit) // UTF-16
-	}
-	return sequence(certBag, explicit(sequence(x509Certificate, explicit(element(asn1.TagOctetString, der)))),
-		set(sequence(trustedUsage, set(anyUsage)), sequence(friendlyName, set(element(asn1.TagBMPString, alias)))))
-}
-
-func dataContent(data []byte) []byte {
-	return sequence(oid(1, 2, 840, 113549, 1, 7, 1), explicit(element(asn1.TagOctetString, data)))
-}
-
-func oid(arcs ...int) []byte { return marshal(asn1.ObjectIdentifier(arcs)) }
-
-func element(tag int, content []byte) []byte { return marshal(asn1.RawValue{Tag: tag, Bytes: content}) }
-
-func sequence(parts ...[]byte) []byte {
-	return marshal(asn1.RawValue{Tag: asn1.TagSequence, IsCompound: true, Bytes: slices.Concat(parts...)})
-}
-
-func set(parts ...[]byte) []byte {
-	return marshal(asn1.RawValue{Tag: asn1.TagSet, IsCompound: true, Bytes: slices.Concat(parts...)})
-}
-
-func explicit(content []byte) []byte {
-	return marshal(asn1.RawValue{Class: asn1.ClassContextSpecific, IsCompound: true, Bytes: content})
-}
-
-func marshal(value any) []byte {
-	der, err := asn1.Marshal(value)
-	if err != nil {
-		panic(err) // only for an invalid object identifier
-	}
-	return der
+	return pkcs12.Passwordless.EncodeTrustStoreEntries(entries, "")
 }
 
 // CertificatesIn returns the certificates of a trust store that is not encrypted, in DER. Java's own is
