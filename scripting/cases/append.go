@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/goccy/go-yaml/ast"
 
@@ -43,6 +44,9 @@ func addition(file string, row Row) (string, *table, error) {
 	if err := t.err(); err != nil {
 		return "", nil, fmt.Errorf("a case can only be added to a table without errors:\n%w", err)
 	}
+	if !utf8.Valid(before) {
+		return "", nil, fmt.Errorf("%s: a case cannot be added to a table in UTF-16; save the file as UTF-8", file)
+	}
 	indent, err := t.indent(before)
 	if err != nil {
 		return "", nil, err
@@ -68,7 +72,8 @@ func addition(file string, row Row) (string, *table, error) {
 
 // indent returns the indentation of the dashes in a table.
 func (t *table) indent(content []byte) (int, error) {
-	list, ok := newText(t.name, content).parse(content).(*ast.SequenceNode)
+	_, body := parseText(t.name, content)
+	list, ok := body.(*ast.SequenceNode)
 	switch {
 	case !ok:
 		return 0, nil

@@ -92,8 +92,8 @@ type table struct {
 
 // readTable parses a table of cases, and collects all its errors. It does not check whether the clusters exist.
 func readTable(name string, content []byte) *table {
-	t := &table{text: newText(name, content)}
-	body := t.parse(content)
+	text, body := parseText(name, content)
+	t := &table{text: text}
 	if isNull(body) {
 		return t
 	}

@@ -53,6 +53,7 @@ func TestErrorsInATableHaveAPositionAndASolution(t *testing.T) {
 		{"- { request: GET /, expect: one", "check that every { and [ is closed"},
 		{"- { request: GET /, expect: one }\n---\n- {}", "a second document begins here"},
 		{"\xff", "this is not UTF-8 text"},
+		{"\xff\xfe#\x00\x00\xd8", "line 1 has an invalid character"},
 		{strings.Repeat("[", 100), "nested too deeply: the limit is 64 levels"},
 		{strings.Repeat("- ", 1000), "nested too deeply"},
 		{strings.Repeat("? ", 1000), "nested too deeply"},

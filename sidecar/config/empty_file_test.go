@@ -9,7 +9,7 @@ const appByVariable = "OUTRIDER_APP=127.0.0.1:3000"
 
 func TestEmptyFileWarnsAtTheStart(t *testing.T) {
 	empty := report{warning: "outrider.yaml is empty or has only comments, so only variables, flags and defaults apply; write {} into it if that is intended"}
-	for text, want := range map[string]report{"": empty, "\n  \n": empty, byteOrderMark: empty, "{}\n": {}, "# generated\n": empty} {
+	for text, want := range map[string]report{"": empty, "\n  \n": empty, "\ufeff": empty, "{}\n": {}, "# generated\n": empty} {
 		c, err := loadText(text, appByVariable)
 		want.check(t, c, err)
 	}

@@ -97,7 +97,7 @@ func TestInvalidYAMLIsReportedWithItsPosition(t *testing.T) {
 		{"tag", "name: !!str x\n" + clusterOne(""), "outrider.yaml:1:7: tags and complex keys are not supported; write a plain value"},
 		{"alias", "name: *x\n" + clusterOne(""), "outrider.yaml:1:7: *x: there is no anchor &x before this alias; put quotes around text that begins with *"},
 		{"list", "- a\n", "outrider.yaml:1:1: a configuration consists of `key: value` lines, but this is a list; `outrider init` writes an example"},
-		{"UTF-16", "\xff\xfen\x00a\x00", "outrider.yaml:1:1: this is not UTF-8 text; save the file as UTF-8"},
+		{"invalid UTF-16", "\xff\xfen\x00\n\x00\x00\xd8", "outrider.yaml:1:1: the file begins like UTF-16, but line 2 has an invalid character; save the file as UTF-8"},
 		{"latin 1", "name: caf\xe9\n", "outrider.yaml:1:10: this is not UTF-8 text; save the file as UTF-8"},
 		{"NUL", "name: a\x00b\n", "outrider.yaml:1:8: control character 0x00; remove it, or write it as an escape in double quotes"},
 		{"variable in braces", "script: { timeout: ${T} }\n", "outrider.yaml:1:21: not YAML: ',' or '}' must be specified; inside { } and [ ] write \"${...}\" with quotes"},

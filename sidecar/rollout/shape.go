@@ -1,11 +1,12 @@
 package rollout
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"reflect"
 	"slices"
+
+	"outrider/scripting/support/textfile"
 )
 
 // checkShape returns an error if new data may be meant for other code than the old data. names are those in the
@@ -73,8 +74,11 @@ func keysOnlyIn[V any](a, b map[string]V) (keys []string) {
 	return keys
 }
 
-func parseJSON(text []byte) (value any, valid bool) {
-	err := json.Unmarshal(bytes.TrimPrefix(text, []byte("\uFEFF")), &value)
+func parseJSON(content []byte) (value any, valid bool) {
+	text, err := textfile.Decode(content)
+	if err == nil {
+		err = json.Unmarshal(text, &value)
+	}
 	return value, err == nil
 }
 

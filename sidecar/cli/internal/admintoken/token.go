@@ -12,10 +12,10 @@ import (
 	"slices"
 	"strings"
 
+	"outrider/scripting/support/textfile"
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
-	"outrider/sidecar/internal/base/charset"
 )
 
 // Source provides the tokens of the running sidecar's admin listener.
@@ -160,7 +160,7 @@ func Configured(path string) (string, error) {
 	if err != nil { // rare: loading the configuration has read the file before, and reports mode and owner
 		return "", fmt.Errorf("admin.token_file: %w", err)
 	}
-	token := strings.TrimSpace(string(charset.FileToUTF8(text)))
+	token := strings.TrimSpace(string(textfile.DecodeKeys(text)))
 	if !tokenForm.MatchString(token) {
 		return "", fmt.Errorf("admin.token_file: %s does not contain a token; it must be one line of letters, digits and -._~+/", path)
 	}

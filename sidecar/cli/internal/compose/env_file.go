@@ -13,6 +13,8 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/dotenv"
 	"github.com/compose-spec/compose-go/v2/template"
+
+	"outrider/scripting/support/textfile"
 )
 
 // readEnvFiles reads the files of env_file. One that cannot be read is no error: it may exist only where
@@ -79,8 +81,11 @@ func (v Variables) parseDotEnv(text []byte, lookup dotenv.LookupFn) error {
 // parseRaw reads the format of `docker run --env-file`: a value is the rest of its line, with all quotes,
 // dollar signs and spaces, and a name alone passes that variable on.
 func (v Variables) parseRaw(text []byte, lookup dotenv.LookupFn) error {
-	const byteOrderMark = "\ufeff"
-	for i, line := range strings.Split(strings.TrimPrefix(string(text), byteOrderMark), "\n") {
+	text, err := textfile.Decode(text)
+	if err != nil {
+		return err
+	}
+	for i, line := range strings.Split(string(text), "\n") {
 		line = strings.TrimLeftFunc(strings.TrimSuffix(line, "\r"), unicode.IsSpace)
 		if line == "" || line[0] == '#' {
 			continue

@@ -1,15 +1,13 @@
-// Package charset owns the conversion of HTTP bodies and of files from and to UTF-8.
+// Package charset owns the conversion of HTTP bodies from and to UTF-8.
 package charset
 
 import (
-	"bytes"
 	"mime"
 	"strings"
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/htmlindex"
 	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 )
 
 // ByteOrderMark may precede a text.
@@ -19,16 +17,6 @@ const ByteOrderMark = "\ufeff"
 func ToUTF8(contentType, body string) string {
 	text, _ := Decode(contentType, body)
 	return strings.TrimPrefix(text, ByteOrderMark)
-}
-
-// FileToUTF8 returns the text of a file without byte order marks, and converts the UTF-16 that PowerShell 5
-// writes. A file that was joined from several, such as a certificate chain, can have a mark before each part.
-func FileToUTF8(content []byte) []byte {
-	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), content)
-	if err != nil {
-		return content
-	}
-	return bytes.ReplaceAll(text, []byte("\n"+ByteOrderMark), []byte("\n"))
 }
 
 // FromUTF8 returns a text in the declared charset, or as it is if that cannot express it.

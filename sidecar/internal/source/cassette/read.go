@@ -9,8 +9,7 @@ import (
 	"io"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"outrider/scripting/support/textfile"
 )
 
 // document is the content of a HAR file.
@@ -40,7 +39,7 @@ func (e *FormatError) Error() string {
 // parse reads a HAR file, one entry at a time. Unchanged entries share their memory with those in
 // before.
 func (r *rules) parse(file string, from io.ReadSeeker, before []*entry) (document, error) {
-	p := parser{in: json.NewDecoder(asUTF8(from)), before: make(map[digest]*entry, len(before))}
+	p := parser{in: json.NewDecoder(textfile.NewReader(from)), before: make(map[digest]*entry, len(before))}
 	for _, e := range before {
 		p.before[e.digest] = e
 	}
@@ -54,11 +53,6 @@ func (r *rules) parse(file string, from io.ReadSeeker, before []*entry) (documen
 		}
 	}
 	return p.document, nil
-}
-
-// asUTF8 removes a byte order mark, and converts the UTF-16 that PowerShell writes.
-func asUTF8(from io.Reader) io.Reader {
-	return transform.NewReader(from, unicode.BOMOverride(transform.Nop))
 }
 
 // parser splits a file into the members of its log. New entries get only their text.
@@ -152,7 +146,7 @@ func (p *parser) entry() error {
 // not know the position of a syntax error.
 func locate(file string, from io.ReadSeeker, offset int, cause error) error {
 	_, seekErr := from.Seek(0, io.SeekStart)
-	data, err := io.ReadAll(asUTF8(from))
+	data, err := io.ReadAll(textfile.NewReader(from))
 	if err = errors.Join(seekErr, err); err != nil {
 		return cannotRead(err)
 	}
