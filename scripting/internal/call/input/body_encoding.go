@@ -5,11 +5,13 @@ import (
 	"compress/flate"
 	"compress/gzip"
 	"compress/zlib"
+	"encoding/binary"
 	"fmt"
 	"io"
 	"net/http"
-	"strings"
 	"unicode/utf16"
+
+	"outrider/scripting/support/widetext"
 )
 
 // An encodedBody decodes a body with a Content-Encoding.
@@ -107,69 +109,42 @@ func (b *encodedBody) sniffJSON(part []byte, complete bool) bodyStart {
 
 const byteOrderMark = "\uFEFF"
 
-// jsonStart tells whether a text begins like a JSON object or list.
+// jsonStart tells whether a text begins like a JSON object or list. Python reads JSON in UTF-32, so that
+// must not pass unseen: it matches, and is then refused as invalid.
 func jsonStart(text []byte) bodyStart {
-	for _, mark := range []string{byteOrderMark, "\xFF\xFE", "\xFE\xFF", "\x00{"} {
-		if len(text) < len(mark) && string(text) == mark[:len(text)] {
-			return startUnknown
-		}
-	}
-	switch rest := bytes.TrimLeft(toUTF8(text), " \t\r\n"); {
+	rest := bytes.TrimLeft(toUTF8(text), " \t\r\n")
+	switch {
 	case len(rest) == 0:
 		return startUnknown
 	case rest[0] == '{' || rest[0] == '[':
 		return startMatches
 	}
-	return utf32Start(text)
-}
-
-// utf32Start tells whether the first two characters of a text are those of JSON in UTF-32. Python
-// reads that, so it must not pass unseen: it is refused as invalid.
-func utf32Start(text []byte) bodyStart {
-	const first, second = " \t\r\n{[", " \t\r\n{[]}\"-0123456789tfnNI"
-	for _, pattern := range []string{"\x00\x00\x001\x00\x00\x002", "1\x00\x00\x002\x00\x00\x00", "\x00\x00\xFE\xFF\x00\x00\x001", "\xFF\xFE\x00\x001\x00\x00\x00"} {
-		n := 0
-		for ; n < min(len(text), len(pattern)); n++ {
-			allowed := pattern[n : n+1]
-			switch allowed {
-			case "1":
-				allowed = first
-			case "2":
-				allowed = second
-			}
-			if strings.IndexByte(allowed, text[n]) < 0 {
-				break
-			}
-		}
-		switch n {
-		case len(pattern):
-			return startMatches
-		case len(text):
-			return startUnknown
-		}
+	switch guess := widetext.Detect(text); {
+	case guess.UTF32JSON:
+		return startMatches
+	case guess.Incomplete:
+		return startUnknown
 	}
 	return startDiffers
 }
 
 // toUTF8 returns a text in UTF-8, without a byte order mark.
-func toUTF8(text []byte) []byte { return bytes.TrimPrefix(fromUTF16(text), []byte(byteOrderMark)) }
+func toUTF8(text []byte) []byte {
+	switch widetext.Detect(text).UTF16 {
+	case widetext.LittleEndian:
+		text = fromUTF16(text, binary.LittleEndian)
+	case widetext.BigEndian:
+		text = fromUTF16(text, binary.BigEndian)
+	case widetext.None:
+	}
+	return bytes.TrimPrefix(text, []byte(byteOrderMark))
+}
 
-// fromUTF16 converts a text in UTF-16, which some backends accept, to UTF-8.
-func fromUTF16(text []byte) []byte {
-	order := -1 // of the low byte in each pair
-	switch {
-	case len(text) < 2:
-	case text[0] == 0xFF && text[1] == 0xFE, text[1] == 0 && text[0] != 0:
-		order = 0
-	case text[0] == 0xFE && text[1] == 0xFF, text[0] == 0 && text[1] != 0:
-		order = 1
-	}
-	if order < 0 {
-		return text
-	}
+// fromUTF16 converts a text to UTF-8. It ignores half a unit at the end, whose rest may not have arrived.
+func fromUTF16(text []byte, order binary.ByteOrder) []byte {
 	units := make([]uint16, len(text)/2)
 	for i := range units {
-		units[i] = uint16(text[2*i+order]) | uint16(text[2*i+1-order])<<8
+		units[i] = order.Uint16(text[2*i:])
 	}
 	return []byte(string(utf16.Decode(units)))
 }

@@ -8,6 +8,8 @@ import (
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/htmlindex"
 	"golang.org/x/text/encoding/unicode"
+
+	"outrider/scripting/support/widetext"
 )
 
 // ByteOrderMark may precede a text.
@@ -45,18 +47,18 @@ func Encode(charset encoding.Encoding, text string) string {
 	return text
 }
 
-// charsetOf returns the charset of a body; nil for UTF-8 and for an unknown one. UTF-16 shows in
-// the first characters: a byte order mark, or the start of JSON or XML.
+// charsetOf returns the charset of a body; nil for UTF-8 and for an unknown one. The content
+// counts more than the declared type.
 func charsetOf(contentType, body string) encoding.Encoding {
-	const sample, openings = 4, "{[<"
-	switch {
+	const shortest = 4 // bytes that can contradict a declaration of UTF-16
+	switch guess := widetext.Detect([]byte(body)); {
 	case strings.HasPrefix(body, ByteOrderMark):
 		return nil
-	case len(body) < sample:
-	case body[:2] == "\xff\xfe", body[1] == 0 && body[2] != 0 && body[3] == 0 && strings.Contains(openings, body[:1]):
+	case guess.Confirmed && guess.UTF16 == widetext.LittleEndian:
 		return unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
-	case body[:2] == "\xfe\xff", body[0] == 0 && body[2] == 0 && body[3] != 0 && strings.Contains(openings, body[1:2]):
+	case guess.Confirmed:
 		return unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
+	case len(body) < shortest:
 	case strings.Contains(strings.ToLower(contentType), "utf-16") && !strings.Contains(body, "\x00"):
 		return nil // declared wrongly
 	}
