@@ -89,14 +89,7 @@ func IsToken[T ~string | ~[]byte](b T) bool {
 
 // IsValue reports whether b may be a field value: no control character except HTAB
 // (RFC 9110, 5.5).
-func IsValue[T ~string | ~[]byte](b T) bool {
-	for i := range len(b) {
-		if classes[b[i]]&isControl != 0 {
-			return false
-		}
-	}
-	return true
-}
+func IsValue[T ~string | ~[]byte](b T) bool { return valueEnd([]byte(b), 0) == len(b) }
 
 const (
 	ones  = 0x0101010101010101
