@@ -6,7 +6,9 @@ cd "$(dirname "$0")/.."
 export LC_ALL=C
 
 list=integration/deadcode.txt
-found=$("$@" -f '{{range .Funcs}}{{$.Path}}.{{.Name}}{{"\n"}}{{end}}' ./sidecar ./sidecar/outrider | sed 's|^outrider/||; /^$/d' | sort)
+functions=$("$@" -f '{{range .Funcs}}{{$.Path}}.{{.Name}}{{"\n"}}{{end}}' ./sidecar ./sidecar/outrider)
+methods=$(go run -exec 'env GOOS=linux' ./integration/tools/uncalled ./sidecar/... ./scripting/... ./gossip)
+found=$(printf '%s\n' "$functions" "$methods" | sed "s|^$(go list -m)/||; /^$/d" | sort -u)
 listed=$(sed -n '/^#/!s/: ..*//p' $list | sort)
 
 status=0
