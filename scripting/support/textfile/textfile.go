@@ -14,16 +14,18 @@ import (
 )
 
 // NewReader returns the text of a file, without its byte order mark. Invalid UTF-16 becomes U+FFFD.
-func NewReader(file io.Reader) io.Reader {
-	return transform.NewReader(file, unicode.BOMOverride(transform.Nop))
-}
+func NewReader(file io.Reader) io.Reader { return transform.NewReader(file, newDecoder()) }
+
+func newDecoder() transform.Transformer { return unicode.BOMOverride(transform.Nop) }
 
 // Decode is NewReader for a whole file. It also returns an error, which does not quote the file, if a text
 // that was converted has U+FFFD, the trace of invalid UTF-16, or NUL, that of UTF-32.
 func Decode(content []byte) ([]byte, error) {
-	text, _ := io.ReadAll(NewReader(bytes.NewReader(content))) // neither the source nor a decoder can fail
-	converted := !utf8.Valid(content) && utf8.Valid(text)
-	if at := bytes.IndexAny(text, "\uFFFD\x00"); converted && at >= 0 {
+	text, _, _ := transform.Bytes(newDecoder(), content) // none of its decoders can fail
+	if converted := !utf8.Valid(content) && utf8.Valid(text); !converted {
+		return text, nil
+	}
+	if at := bytes.IndexAny(text, "\uFFFD\x00"); at >= 0 {
 		line := bytes.Count(text[:at], []byte("\n")) + 1
 		return text, fmt.Errorf("the file begins like UTF-16, but line %d has an invalid character; save the file as UTF-8", line)
 	}
