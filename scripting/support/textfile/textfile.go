@@ -19,13 +19,14 @@ func NewReader(file io.Reader) io.Reader { return transform.NewReader(file, newD
 func newDecoder() transform.Transformer { return unicode.BOMOverride(transform.Nop) }
 
 // Decode is NewReader for a whole file. It also returns an error, which does not quote the file, if a text
-// that was converted has U+FFFD, the trace of invalid UTF-16, or NUL, that of UTF-32.
+// that was converted has U+FFFD, the trace of invalid UTF-16, or NUL, that of UTF-32. The text may share
+// the memory of content.
 func Decode(content []byte) ([]byte, error) {
-	text, _, _ := transform.Bytes(newDecoder(), content) // none of its decoders can fail
-	if converted := !utf8.Valid(content) && utf8.Valid(text); !converted {
-		return text, nil
+	if utf8.Valid(content) { // a reload decodes large data several times, so copies would cost megabytes
+		return bytes.TrimPrefix(content, []byte("\uFEFF")), nil
 	}
-	if at := bytes.IndexAny(text, "\uFFFD\x00"); at >= 0 {
+	text, _, _ := transform.Bytes(newDecoder(), content) // none of its decoders can fail
+	if at := bytes.IndexAny(text, "\uFFFD\x00"); at >= 0 && utf8.Valid(text) {
 		line := bytes.Count(text[:at], []byte("\n")) + 1
 		return text, fmt.Errorf("the file begins like UTF-16, but line %d has an invalid character; save the file as UTF-8", line)
 	}

@@ -52,3 +52,11 @@ func TestJoinedKeysLoseEachMark(t *testing.T) {
 		}
 	}
 }
+
+func TestUTF8IsNotCopied(t *testing.T) {
+	for _, content := range [][]byte{[]byte("{}"), []byte("\uFEFF{}")} {
+		if text, _ := textfile.Decode(content); &text[1] != &content[len(content)-1] {
+			t.Errorf("%q was copied", content)
+		}
+	}
+}
