@@ -408,3 +408,14 @@ func TestClearedRequestsAreForgotten(t *testing.T) {
 }
 
 var _ admin.Sidecar = (*app.App)(nil)
+
+func TestHealthCheckUsesUpOnlyAnOverrideThatNamesItsPath(t *testing.T) {
+	t.Parallel()
+	for match, want := range map[string][2]int{`{}`: {200, 503}, `{"cluster": "one", "path": "/*"}`: {200, 503}, `{"path": "/health*"}`: {503, 200}} {
+		s := startLab(t, "")
+		s.override(`{"match": ` + match + `, "respond": {"status": 503}, "times": 1}`)
+		if got := [2]int{s.get("/healthz").status, s.get("/cart").status}; got != want {
+			t.Errorf("with %s, the health check and the test get %v", match, got)
+		}
+	}
+}
