@@ -110,8 +110,10 @@ func equalsAny(name []byte, words []string) bool {
 	return slices.ContainsFunc(words, func(word string) bool { return string(name) == word })
 }
 
+// endsWithAny reports whether a name, which is not empty, ends with one of the words.
 func endsWithAny(name []byte, words []string) bool {
-	return slices.ContainsFunc(words, func(word string) bool { return bytes.HasSuffix(name, []byte(word)) })
+	last := name[len(name)-1] // it rules out most words without a call
+	return slices.ContainsFunc(words, func(word string) bool { return word[len(word)-1] == last && bytes.HasSuffix(name, []byte(word)) })
 }
 
 func containsAny(name []byte, words []string) bool {

@@ -2,6 +2,7 @@ package secret
 
 import (
 	"regexp"
+	"regexp/syntax"
 	"slices"
 	"strings"
 )
@@ -75,8 +76,26 @@ func ReplaceTokens(text string, replace func(token string) string) string {
 	})
 }
 
+// containsPrefix reports whether a word of the text begins like a token.
 func containsPrefix(text string) bool {
-	return slices.ContainsFunc(forms, func(f form) bool {
-		return slices.ContainsFunc(f.prefixes, func(prefix string) bool { return strings.Contains(text, prefix) })
-	})
+	for i := range len(text) {
+		prefixes := prefixesByInitial[text[i]]
+		if len(prefixes) == 0 || i > 0 && syntax.IsWordChar(rune(text[i-1])) {
+			continue
+		}
+		if slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(text[i:], prefix) }) {
+			return true
+		}
+	}
+	return false
 }
+
+//nolint:gochecknoglobals // immutable table
+var prefixesByInitial = func() (all [256][]string) {
+	for _, f := range forms {
+		for _, prefix := range f.prefixes {
+			all[prefix[0]] = append(all[prefix[0]], prefix)
+		}
+	}
+	return all
+}()
