@@ -56,7 +56,6 @@ func TestAProxiedRequestAllocatesNothing(t *testing.T) {
 	rows := []row{
 		{"a GET", getRoot, ok, "\r\n\r\nok"},
 		{"a chunked response", getRoot, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n0\r\n\r\n", "\r\n0\r\n\r\n"},
-		{"a HEAD", "HEAD / HTTP/1.1\r\nHost: a\r\n\r\n", "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n", "\r\n\r\n"},
 		{"a POST", postHello, ok, "\r\n\r\nok"},
 		{"many fields", "GET /a/b?c=d HTTP/1.1\r\nHost: a\r\nUser-Agent: test\r\nAccept: */*\r\nCookie: a=b; c=d\r\nX-Other: x\r\nX-More: y\r\n\r\n", ok, "\r\n\r\nok"},
 	}

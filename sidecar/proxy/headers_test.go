@@ -345,7 +345,7 @@ func TestARequestHasOneID(t *testing.T) {
 	}
 }
 
-func TestRequestTrailersGoUpstreamWhenAnnouncedAndAllowed(t *testing.T) {
+func TestRequestTrailersGoUpstreamWhenAllowed(t *testing.T) {
 	t.Parallel()
 	for name, row := range map[string]struct {
 		fields, trailer string
@@ -355,8 +355,8 @@ func TestRequestTrailersGoUpstreamWhenAnnouncedAndAllowed(t *testing.T) {
 		"in another case":         {"Trailer: x-a\r\n", "X-A:b \r\n", "X-A", "X-A: b\r\n"},
 		"announced in a list":     {"Trailer: X-A,, X-B\r\n", "X-B: c\r\nX-A: b\r\n", "X-A,X-B", "X-B: c\r\nX-A: b\r\n"},
 		"announced in two fields": {"Trailer: X-A\r\nTrailer: X-B\r\n", "X-A: b\r\nX-B: c\r\n", "X-A,X-B", "X-A: b\r\nX-B: c\r\n"},
-		"some unannounced":        {"Trailer: X-A\r\n", "X-B: c\r\nX-A: b\r\nX-AA: d\r\n", "X-A", "X-A: b\r\n"},
-		"unannounced":             {"", "X-A: b\r\n", "", ""},
+		"some unannounced":        {"Trailer: X-A\r\n", "X-B: c\r\nX-A: b\r\n", "X-A", "X-B: c\r\nX-A: b\r\n"},
+		"unannounced":             {"", "X-A: b\r\nAuthorization: c\r\n", "", "X-A: b\r\n"},
 		"announced, missing":      {"Trailer: X-A\r\n", "", "X-A", ""},
 		"nominated":               {"Trailer: X-A, X-B\r\nConnection: X-A\r\n", "X-A: b\r\nX-B: c\r\n", "X-B", "X-B: c\r\n"},
 		"forbidden": {
@@ -396,12 +396,12 @@ func TestRequestTrailersGoUpstreamWhenAnnouncedAndAllowed(t *testing.T) {
 	}
 }
 
-func TestResponseTrailersGoToTheClientWhenAnnouncedAndAllowed(t *testing.T) {
+func TestResponseTrailersGoToTheClientWhenAllowed(t *testing.T) {
 	t.Parallel()
 	for name, row := range map[string]struct{ fields, trailer, want string }{
 		"announced":               {"Trailer: X-A\r\n", "X-A: b\r\n", "X-A: b\r\n"},
 		"announced in two fields": {"Trailer: X-A\r\nTrailer: x-b\r\n", "X-A: b\r\nX-B: c\r\n", "X-A: b\r\nX-B: c\r\n"},
-		"unannounced":             {"", "X-A: b\r\n", ""},
+		"unannounced":             {"", "X-A: b\r\nSet-Cookie: c\r\n", "X-A: b\r\n"},
 		"nominated":               {"Trailer: X-A, X-B\r\nConnection: X-A\r\n", "X-A: b\r\nX-B: c\r\n", "X-B: c\r\n"},
 		"forbidden": {
 			"Trailer: Content-Length, Transfer-Encoding, Set-Cookie, Location, Content-Type, Date, X-A\r\n",

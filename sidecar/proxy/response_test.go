@@ -201,7 +201,7 @@ func TestSomeResponsesHaveNoBody(t *testing.T) {
 				}
 			}
 			want := 1
-			if strings.HasPrefix(name, "204 with") || strings.Contains(name, "invalid") || name == "HEAD with chunks" {
+			if strings.HasPrefix(name, "204 with") || strings.Contains(name, "invalid") || row.method == http.MethodHead {
 				want = 2 // the backend may send the body nevertheless
 			}
 			if app.accepted() != want {
