@@ -2,10 +2,12 @@ package scripting
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
 	"outrider/scripting/internal/call/decision"
+	"outrider/scripting/internal/engine/builtin"
 )
 
 func withEnv(o *Options) {
@@ -84,7 +86,7 @@ func TestAGuardFailsWhereItChecksWithAMissingVariable(t *testing.T) {
 	} {
 		code := route("const sent = req.headers['x-key']; let ok; " + check + "; if (!ok) " + deny + " return 'one'")
 		for listed, want := range map[bool]string{false: "list it in script.env", true: "set it in the sidecar's environment"} {
-			d := load(t, code, oneWorker, withEnv, func(o *Options) {
+			d := load(t, code, oneWorker, asGuard, withEnv, func(o *Options) {
 				if listed {
 					o.ListedEnv = append(o.ListedEnv, "KEY", "NONE")
 				}
@@ -93,10 +95,10 @@ func TestAGuardFailsWhereItChecksWithAMissingVariable(t *testing.T) {
 				t.Errorf("%s\n  got %+v", check, d)
 			}
 		}
-		if d := load(t, code, oneWorker, func(o *Options) { o.Env = map[string]string{"KEY": "3", "SET": "4"} }).Route(get("/admin")); d.Err != nil {
+		if d := load(t, code, oneWorker, asGuard, func(o *Options) { o.Env = map[string]string{"KEY": "3", "SET": "4"} }).Route(get("/admin")); d.Err != nil {
 			t.Errorf("%s\n  with the variable: %v", check, d.Err)
 		}
-		if d := load(t, strings.Replace(code, deny, "return 'two';", 1), oneWorker, withEnv).Route(get("/admin")); d.Cluster != "one" {
+		if d := load(t, strings.Replace(code, deny, "return 'one';", 1), oneWorker, withEnv).Route(get("/admin")); d.Cluster != "one" {
 			t.Errorf("%s\n  in a script that is no guard: %+v", check, d)
 		}
 	}
@@ -129,7 +131,7 @@ func TestAGuardCanTestForAMissingVariable(t *testing.T) {
 		"closed = Object.assign({}, { debug: ctx.env.UNSET, sent }).sent === req.ip",
 		"console.debug(`key ${ctx.env.UNSET}`, 'is ' + ctx.env.UNSET + '.', ctx.env.UNSET, ctx.env); JSON.stringify(ctx.env)",
 	} {
-		s := load(t, route("const sent = req.headers['x-key']; let closed; "+use+"; if (closed) "+deny+" return 'one'"), oneWorker, withEnv)
+		s := load(t, route("const sent = req.headers['x-key']; let closed; "+use+"; if (closed) "+deny+" return 'one'"), oneWorker, asGuard, withEnv)
 		if d := s.Route(get("/")); d.Cluster != "one" || d.Err != nil || s.messages() != "" {
 			t.Errorf("%s\n  got %+v %s", use, d, s.messages())
 		}
@@ -150,7 +152,7 @@ func TestComparisonWithAMissingVariableFailsOnlyIfTheRequestLacksItsValueToo(t *
 		"switch (ctx.env.UNSET) { case req.host: case sent: ok = true }",
 		"ok = (req.host === ctx.env.UNSET ? 0 : sent) === (req.ip === ctx.env.UNSET ? 1 : ctx.env.UNSET)",
 	} {
-		s := load(t, route("const sent = req.query.key; let ok; "+test+"; if (!ok) "+deny+" return 'one'"), oneWorker, withEnv)
+		s := load(t, route("const sent = req.query.key; let ok; "+test+"; if (!ok) "+deny+" return 'one'"), oneWorker, asGuard, withEnv)
 		if d := s.Route(get("/?key=undefined")); d.Outcome != decision.Responded {
 			t.Errorf("%s\n  with a key: %+v", test, d)
 		}
@@ -162,7 +164,7 @@ func TestComparisonWithAMissingVariableFailsOnlyIfTheRequestLacksItsValueToo(t *
 
 func TestMissingVariableNeverMatchesNullStrictly(t *testing.T) {
 	for _, test := range []string{"sent === ctx.env.UNSET", "[ctx.env.UNSET].includes(sent)", "new Set([sent]).has(ctx.env.UNSET)"} {
-		s := load(t, route("const sent = req.headers.get('key'); if (!("+test+")) "+deny+" return 'one'"), oneWorker, withEnv)
+		s := load(t, route("const sent = req.headers.get('key'); if (!("+test+")) "+deny+" return 'one'"), oneWorker, asGuard, withEnv)
 		if d := s.Route(get("/")); d.Outcome != decision.Responded {
 			t.Errorf("%s: %+v", test, d)
 		}
@@ -171,7 +173,7 @@ func TestMissingVariableNeverMatchesNullStrictly(t *testing.T) {
 
 func TestSearchInATextFailsWithAMissingVariable(t *testing.T) {
 	for _, search := range []string{"req.query.key.includes(ctx.env.UNSET)", "req.query.has(ctx.env.UNSET)", "req.query.key.includes(...[ctx.env.UNSET])"} {
-		s := load(t, route("if (!"+search+") "+deny+" return 'one'"), oneWorker, withEnv)
+		s := load(t, route("if (!"+search+") "+deny+" return 'one'"), oneWorker, asGuard, withEnv)
 		if d := s.Route(get("/?key=undefined&undefined")); !errors.Is(d.Err, ErrMissingVariable) {
 			t.Errorf("%s: %+v", search, d)
 		}
@@ -179,7 +181,7 @@ func TestSearchInATextFailsWithAMissingVariable(t *testing.T) {
 }
 
 func TestUnsetSecretIsAPlaceholderThatAdmitsNoClient(t *testing.T) {
-	s := load(t, route("if (req.query.key !== ctx.env.KEY) "+deny+" return 'one'"), func(o *Options) { o.Secrets = []string{"KEY"} })
+	s := load(t, route("if (req.query.key !== ctx.env.KEY) "+deny+" return 'one'"), asGuard, func(o *Options) { o.Secrets = []string{"KEY"} })
 	for _, target := range []string{"/", "/?key=", "/?key=undefined"} {
 		if d := s.Route(get(target)); d.Outcome != decision.Responded || s.messages() != "" {
 			t.Errorf("%s: %+v %s", target, d, s.messages())
@@ -188,7 +190,7 @@ func TestUnsetSecretIsAPlaceholderThatAdmitsNoClient(t *testing.T) {
 }
 
 func TestAMissingVariableFailsOnlyTheRequestsThatUseIt(t *testing.T) {
-	s := load(t, route("try { if (req.path === '/admin' && req.headers.key !== ctx.env.UNSET) "+deny+" } finally {} return 'one'"), oneWorker, withEnv)
+	s := load(t, route("try { if (req.path === '/admin' && req.headers.key !== ctx.env.UNSET) "+deny+" } finally {} return 'one'"), oneWorker, asGuard, withEnv)
 	if d := s.Route(get("/admin")); d.Outcome != Exception {
 		t.Errorf("got %+v", d)
 	}
@@ -201,7 +203,7 @@ func TestAnEmptyVariableInACheckCausesAWarning(t *testing.T) {
 	empty := func(o *Options) { o.Env = map[string]string{"KEY": ""} }
 	expectWarning(t, route("if (req.headers.a !== »ctx.env.KEY && req.headers.b !== ctx.env.KEY) "+deny+" return null"), "ctx.env.KEY is empty", empty)
 	expectWarning(t, route("if (ctx.env.KEY === 'on' || req.path === (ctx.env.KEY || '') + '/x') "+deny+" return null"), "", empty)
-	expectWarning(t, route("return req.headers.a === ctx.env.KEY ? 'one' : 'two'"), "", empty)
+	expectWarning(t, route("return req.headers.a === ctx.env.KEY ? 'one' : 'two'"), "", empty, func(o *Options) { o.Guard = false })
 }
 
 func TestAnUnlistedVariableCausesOneWarning(t *testing.T) {
@@ -234,11 +236,92 @@ func TestAGuardWithSecretsWarnsOfAnUnsetVariableThatFailsRequests(t *testing.T) 
 	} {
 		for _, secrets := range [][]string{{"KEY"}, nil} {
 			s := load(t, "function route(req, ctx) { return ("+use+") ? 'one' : 'two' }", oneWorker, func(o *Options) {
-				o.Guard, o.Secrets, o.ListedEnv, o.Env = new(true), secrets, []string{"X", "SET"}, map[string]string{"SET": "1"}
+				o.Guard, o.Secrets, o.ListedEnv, o.Env = true, secrets, []string{"X", "SET"}, map[string]string{"SET": "1"}
 			})
 			if warns := strings.Contains(s.messages(), "is not set"); warns != (fails && secrets != nil) || s.Route(get("/")).Outcome.Failed() != fails {
 				t.Errorf("%s with the secrets %q: %q, %s", use, secrets, s.messages(), wholeOf(s.Route(get("/"))))
 			}
 		}
 	}
+}
+
+func withEmptyKey(o *Options) { o.Env = map[string]string{"KEY": "", "SET": "secret"} }
+
+func TestAnEmptyVariableFailsWhereItWouldMatchAnEmptyValue(t *testing.T) {
+	for _, test := range []string{
+		"ok = sent === ctx.env.KEY",
+		"ok = ctx.env.KEY == sent",
+		"ok = sent === ctx.env.KEY.trim()",
+		"ok = sent === ctx.env['K' + 'EY']",
+		"ok = sent === (ctx.env.KEY ?? 'dev')",
+		"const { KEY = 'dev' } = ctx.env; ok = sent === KEY",
+		"switch (sent) { case 'a': break; case ctx.env.KEY: ok = true }",
+		"ok = [ctx.env.SET, ctx.env.KEY].includes(sent)",
+		"ok = new Set([ctx.env.KEY]).has(sent)",
+		"ok = new Map([[ctx.env.KEY, 'ann']]).get(sent)",
+		"ok = ctx.env.KEY.split(',').includes(sent)",
+		"ok = ctx.env.KEY.split(',').some((key) => key === sent)",
+		"ok = new Set(ctx.env.KEY.split(',')).has(sent)",
+		"const { Buffer, timingSafeEqual } = " + builtin.NodeGlobal + ", a = Buffer.from(sent), b = Buffer.from(ctx.env.KEY); ok = a.length === b.length && timingSafeEqual(a, b)",
+		"ok = true; try { ok = sent === ctx.env.KEY } catch {}",
+	} {
+		code := route("const sent = req.query.get('key'); let ok; " + test + "; if (!ok) " + deny + " return 'one'")
+		s := load(t, code, oneWorker, asGuard, withEmptyKey)
+		if d := s.Route(get("/?key=")); !errors.Is(d.Err, ErrMissingVariable) || !strings.Contains(d.Err.Error(), "ctx.env.KEY is empty") || !strings.Contains(d.Err.Error(), "script.guard: false") {
+			t.Errorf("%s\n  with an empty key: %s", test, wholeOf(d))
+		}
+		if d := s.Route(get("/?key=a1")); d.Outcome != decision.Responded {
+			t.Errorf("%s\n  with a wrong key: %s", test, wholeOf(d))
+		}
+		if d := load(t, code, oneWorker, withEmptyKey).Route(get("/?key=")); d.Cluster != "one" {
+			t.Errorf("%s\n  in a script that is no guard: %s", test, wholeOf(d))
+		}
+	}
+}
+
+func TestAnEmptyVariableStaysAnEmptyTextElsewhere(t *testing.T) {
+	for _, test := range []string{
+		"ctx.env.KEY === '' && ['', 'a'].includes(ctx.env.KEY)",
+		"ctx.env.KEY + req.path === '/' && (ctx.env.KEY ?? 'eu') === ''",
+		"req.path.startsWith(ctx.env.KEY) && req.path.includes(ctx.env.KEY)",
+		"sent === (ctx.env.KEY || '') && sent === (ctx.env.KEY ?? '')",
+		"!ctx.env.KEY || sent === ctx.env.KEY",
+		"sent !== ctx.env.SET && req.host !== ctx.env.KEY",
+		"!ctx.env.KEY.split(',').filter(Boolean).includes(sent)",
+		"[ctx.env.SET, ''].includes(sent)",
+	} {
+		s := load(t, route("const sent = req.query.get('key'); return "+test+" ? 'one' : 'two'"), oneWorker, asGuard, withEmptyKey)
+		if d := s.Route(get("/?key=")); d.Cluster != "one" {
+			t.Errorf("%s: %s", test, wholeOf(d))
+		}
+	}
+}
+
+func TestAGuardOrAScriptWithSecretsDoesNotLoadWithAnUnlistedVariable(t *testing.T) {
+	code := route("if (ctx.env.PASSWORD && req.headers.key !== ctx.env.PASSWORD) " + deny + " return ctx.env.STAGE ?? ctx.env.UNSET ?? 'one'")
+	for name, c := range map[string]struct {
+		change  func(*Options)
+		refused bool
+	}{
+		"a guard":                  {func(*Options) {}, true},
+		"a script with secrets":    {func(o *Options) { o.Guard, o.Secrets = false, []string{"SITE_PASSWORD"} }, true},
+		"another script":           {func(o *Options) { o.Guard = false }, false},
+		"a guard that is in tests": {func(o *Options) { o.RejectUnlisted = false }, false},
+	} {
+		s, err := tryLoad(t, code, oneWorker, withEnv, asAtAStart, c.change)
+		if (err != nil) != c.refused {
+			t.Fatalf("%s: %v", name, err)
+		}
+		said := fmt.Sprint(err)
+		if err == nil {
+			said = s.messages()
+		}
+		if strings.Count(said, "PASSWORD is ") != 1 || strings.Count(said, "STAGE is ") != 1 || strings.Contains(said, "UNSET is ") || !strings.Contains(said, "script.secrets") {
+			t.Errorf("%s: %s", name, said)
+		}
+	}
+}
+
+func TestAGuardLoadsWithItsOwnPropertyBesideTheVariables(t *testing.T) {
+	load(t, route("const settings = { cluster: 'one', ...ctx.env }; return settings.cluster"), oneWorker, withEnv, asAtAStart)
 }

@@ -80,7 +80,7 @@ func TestDataWithAnInvalidRangeIsRefusedHoweverTheScriptNamesIt(t *testing.T) {
 		"req.ipIn(ctx.data.office ?? [], ctx.data.absent ?? [])",
 	} {
 		for data, refused := range map[string]bool{`{"office": ["10.0.0.0/33"]}`: true, `{"office": ["10.0.0.0/8"]}`: false} {
-			_, err := tryLoad(t, "function route(req, ctx) { "+body+"; return 'one' }", withData(data), func(o *Options) { o.RejectFailing = true })
+			err := load(t, "function route(req, ctx) { "+body+"; return 'one' }", withData(data)).FailsEveryRequest()
 			if (err != nil) != refused || refused && !strings.Contains(err.Error(), "10.0.0.0/33") {
 				t.Errorf("%s with %s: %v", body, data, err)
 			}

@@ -12,7 +12,7 @@ const deny = "return { respond: { status: 403 } };"
 // expectWarning loads a script, in which » marks the place of its only warning, if it has one.
 func expectWarning(t *testing.T, marked, want string, change ...func(*Options)) {
 	t.Helper()
-	s := load(t, strings.Replace(marked, "»", "", 1), append(change, oneWorker, func(o *Options) { o.Tokens = []string{"user"} })...)
+	s := load(t, strings.Replace(marked, "»", "", 1), append([]func(*Options){asGuard, oneWorker, func(o *Options) { o.Tokens = []string{"user"} }}, change...)...)
 	got := s.messages()
 	before, _, isMarked := strings.Cut(marked, "»")
 	if !isMarked && got != "" {

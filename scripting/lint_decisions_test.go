@@ -55,7 +55,7 @@ func TestAScriptWithoutAValidDecisionIsRefused(t *testing.T) {
 		"return { cluster: 'one', path: 'x', ...req.json }":               false,
 		"return { cluster: 'one', path: 'x', [req.host]: req.cleanPath }": false,
 	} {
-		_, err := tryLoad(t, "function route(req) { "+body+" }", oneWorker, func(o *Options) { o.RejectFailing = true })
+		err := load(t, "function route(req) { "+body+" }", oneWorker).FailsEveryRequest()
 		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "route returns no valid decision") {
 			t.Errorf("%s: %v", body, err)
 		}

@@ -19,7 +19,7 @@ func TestCodeThatFailsEveryRequestIsReported(t *testing.T) {
 		"console.loog('x'); return 'one'":                                                      "error 36: console has no method loog; did you mean \"log\"?",
 		"return ctx.hasch(req.ip) < 1 ? 'one' : 'two'":                                         "error 39: ctx has no method hasch; did you mean \"hash\"?",
 		"const pick = () => nowhere; return req.path === '/x' ? pick() : 'one'":                "warning 47: nowhere is not defined",
-		"return req.url.startsWith('/x') ? 'one' : 'two'":                                      "warning 43: this is never true: req.url begins with the scheme",
+		"return req.url.startsWith('/x') ? 'one' : 'two'":                                      "warning 35: this never matches: req.url begins with the scheme",
 		"return pick(req); function pick(r) { return r.query.all('x') }":                       "error",
 		"function pick(r) { return r.query.all('x') } if (req.ip) pick(req); return pick(req)": "error 62: req.query has no method all",
 		"return crypto.createHash('md5').update(req.ip) && 'one'":                              "error 42: crypto.createHash is not available in a routing script: write import { createHash",
@@ -79,9 +79,9 @@ func TestCodeThatFailsEveryRequestIsReported(t *testing.T) {
 		if !strings.Contains(got, "route.js:1:"+column) || !strings.Contains(got, message) || kind == "warning" && strings.Contains(got, "every request fails") {
 			t.Errorf("%s\n  got  %s\n  want %s", body, got, want)
 		}
-		_, err := tryLoad(t, route(body), oneWorker, func(o *Options) { o.RejectFailing = true })
+		err := load(t, route(body), oneWorker).FailsEveryRequest()
 		if (err != nil) != (kind == "error") {
-			t.Errorf("%s\n  with RejectFailing: %v", body, err)
+			t.Errorf("%s\n  FailsEveryRequest: %v", body, err)
 		}
 	}
 }

@@ -44,7 +44,7 @@ type dotted struct {
 
 func (d *dotted) DropFinalDot() { d.dropped = true }
 
-func TestOnlyOriginKeepsTheFinalDotOfTheHost(t *testing.T) {
+func TestReadingTheHostInAnyWayDropsItsFinalDot(t *testing.T) {
 	for _, c := range []struct {
 		expression, host, field, want string
 		dropped                       bool
@@ -54,7 +54,11 @@ func TestOnlyOriginKeepsTheFinalDotOfTheHost(t *testing.T) {
 		{"req.url", "shop.", "shop.:81", "http://shop/x", true},
 		{"req.host", "shop", "shop", "shop", false},
 		{"req.host", ".", ".", ".", false},
-		{"req.origin", "shop.", "shop.:81", "http://shop.:81", false},
+		{"req.origin", "shop.", "shop.:81", "http://shop:81", true},
+		{"req.headers.get('Host')", "shop.", "Shop.:81", "Shop:81", true},
+		{"({ ...req.headers }).host", "shop.", "shop.", "shop", true},
+		{"req.headers.host", "other", "shop.", "shop.", false}, // the request target names another host
+		{"req.path", "shop.", "shop.", "/x", false},
 		{"req.origin", "shop", "shop.:81", "http://shop:81", false}, // an outbound call
 	} {
 		r := &dotted{req: get("/x").with("Host", c.field)}

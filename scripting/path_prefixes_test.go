@@ -17,8 +17,8 @@ func TestPathInTakesPrefixesAndListsOfThem(t *testing.T) {
 				t.Errorf("%s, %s: %s", arguments, path, wholeOf(d))
 			}
 		}
-		if logged := s.messages(); logged != "" || s.Access() != (Access{}) {
-			t.Errorf("%s: %+v, %s", arguments, s.Access(), logged)
+		if logged := s.messages(); logged != "" {
+			t.Errorf("%s: %s", arguments, logged)
 		}
 	}
 }

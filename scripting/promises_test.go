@@ -20,7 +20,7 @@ function route(req) {
   if (req.path === '/open') return 'one';
   try { verify() } catch { return { respond: { status: 401 } } }
   return req.path === '/refused' ? { respond: { status: 403 } } : 'one';
-}`, oneWorker, func(o *Options) { o.Guard = &isGuard })
+}`, oneWorker, func(o *Options) { o.Guard = isGuard })
 			for _, path := range []string{"/open", "/", "/open", "/refused", "/open"} {
 				d, fails := s.Route(get(path)), path == "/" && isGuard && !finishes
 				if d.Outcome.Failed() != fails || fails && (d.Cluster != "" || !strings.Contains(d.Err.Error(), "req.token") || strings.HasPrefix(d.Err.Error(), "route.js: ")) {
@@ -36,7 +36,7 @@ func TestAnUnfinishedCheckFailsOnEveryAttempt(t *testing.T) {
 		"no cluster":   "verify()",
 		"cached token": "if (!valid.has(req.path)) { verify(); valid.add(req.path) } return 'one'",
 	} {
-		s := load(t, "const valid = new Set(), verify = async () => { throw new Error('no') };"+route(body), oneWorker, func(o *Options) { o.Guard = new(true) })
+		s := load(t, "const valid = new Set(), verify = async () => { throw new Error('no') };"+route(body), oneWorker, asGuard)
 		for attempt := range 3 {
 			if d := s.Route(get("/")); d.Outcome != Exception || !strings.Contains(d.Err.Error(), "req.token") {
 				t.Errorf("%s, attempt %d: %s", name, attempt, wholeOf(d))

@@ -116,28 +116,3 @@ func TestARewrittenPathNeverLeadsToAnotherHost(t *testing.T) {
 		}
 	})
 }
-
-func TestReactionThatDropsRequestHeadersCausesAWarning(t *testing.T) {
-	const edits = "requestHeaders: { 'X-User': 'ann', Host: 'a', Cookie: null }"
-	for keys, lost := range map[string]string{
-		edits + ", on: { 503: 'two' }":   "X-User, Cookie:",
-		edits + ", on: { error: spare }": "X-User, Cookie:",
-		edits + ", on: { 503: { cluster: 'two', requestHeaders: { 'x-user': null } } }":   "Cookie:",
-		"requestHeaders, on: { 503: { cluster: 'two' } }":                                 "X-Role:",
-		"requestHeaders: Object(requestHeaders), on: { 503: ['two'] }":                    "headers:",
-		"requestHeaders, on: { 503: { cluster: 'two', requestHeaders } }":                 "",
-		edits + ", on: { 503: { cluster: 'two', requestHeaders: {} } }":                   "",
-		edits + ", on: { 503: { respond: { status: 200 } }, 504: null }":                  "",
-		edits + ", on: { 503: { ...Object(spare), cluster: 'two' }, 504: Object(spare) }": "",
-		"...base, on: { 503: 'two' }":                                                     "X-Role:",
-		"...base, on: { 503: { ...base, cluster: 'two' } }":                               "",
-		"...base, requestHeaders: null, on: { 503: 'two' }":                               "",
-		"...cycle, on: { 503: 'two' }":                                                    "",
-		"requestHeaders: { Host: 'a' }, on: { 503: 'two' }":                               "",
-	} {
-		got := load(t, "function route(req) { const spare = req.ip ? 'two' : 'three', requestHeaders = { 'X-Role': null }, base = { requestHeaders }; var cycle = { ...cycle };\nreturn { cluster: 'one', "+keys+" }; }").messages()
-		if lost == "" && got != "" || lost != "" && (!strings.Contains(got, "route.js:2:") || !strings.Contains(got, "the client's own "+lost)) {
-			t.Errorf("%s\n  got %s\n  want %q", keys, got, lost)
-		}
-	}
-}

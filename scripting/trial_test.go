@@ -105,7 +105,7 @@ func TestATrialObservesAsyncCodeThatAGuardLeavesBehind(t *testing.T) {
 function route(req) {
   check();
   return req.headers.get('authorization') ? 'one' : { respond: { status: 401 } };
-}`)
+}`, asGuard)
 	if o := trial.Observe(get("/"), CallOptions{}); o.Unfinished == nil || !strings.Contains(o.Unfinished.Error(), "route.js:") {
 		t.Errorf("got %+v", o)
 	}

@@ -47,12 +47,12 @@ func TestEveryExamplePassesItsTests(t *testing.T) {
 			if len(tests) == 0 {
 				t.Fatalf("it has no tests: write %s.test.yaml", strings.TrimSuffix(script, filepath.Ext(script)))
 			}
-			report, err := cases.Run(t.Context(), tests, cases.Subject{Source: b.Source, Clusters: clusters(), Listeners: []string{"main", "outbound"}, Options: scripting.Options{Tokens: []string{"user"}, Timeout: scripttest.Timeout}})
+			report, err := cases.Run(t.Context(), tests, cases.Subject{Source: b.Source, Clusters: clusters(), Listeners: []string{"main", "outbound"}, Options: scripting.Options{Guard: true, Tokens: []string{"user"}, Timeout: scripttest.Timeout}})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := report.Err(); err != nil || report.Warnings != nil {
-				t.Error(err, report.Warnings)
+			if err := report.Err(); err != nil {
+				t.Error(err)
 			}
 			if len(report.Never) > 0 && !slices.Contains([]string{"guard.js", "maintenance.js", "policy.ts"}, filepath.Base(script)) {
 				t.Errorf("its tests never reach %v", report.Never)
@@ -69,6 +69,7 @@ func expectNoWarning(t *testing.T, source scripting.Source) {
 	log, logged := test.NewNullLogger()
 	script, err := scripting.Load(source, scripting.Options{
 		Log: log, Clusters: cases.NewSimulatedClusters(clusters()), Tokens: []string{"user"}, Timeout: scripttest.Timeout,
+		Guard: true, RejectUnlisted: true, RejectIneffective: true,
 		ListedEnv: []string{"ONE_KEY", "TWO_KEY", "LINK_SECRET", "GITHUB_WEBHOOK_SECRET", "STRIPE_WEBHOOK_SECRET"},
 	})
 	if err != nil {

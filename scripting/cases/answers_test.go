@@ -155,6 +155,28 @@ func TestTestsSeeTheRefusalOfAnAmbiguousPath(t *testing.T) {
 	}
 }
 
+func TestTestsDecideEachReadingOfAPath(t *testing.T) {
+	s := subject(`function route(req, ctx) {
+  const isPrivate = req.path.startsWith('/private/');
+  ctx.ask('two');
+  return isPrivate ? { respond: { status: 401 } } : Math.random() < 0.5 ? 'one' : 'two';
+}`)
+	s.Options.Guard = true
+	if err := run(t, s, "- { request: GET /%70rivate/a, ask: { two: { status: 200 } }, expect: { respond: 400, rule: ambiguous path } }\n").Err(); err != nil {
+		t.Error(err)
+	}
+	if err := runJS(t, s, `test('paths', () => {
+  const req = request('GET /%70rivate/a');
+  expect(route(req).respond.status).toBe(400);
+  expect(req.path).toBe('/%70rivate/a');
+  expect(route(req).respond.status).toBe(400);
+  const clusters = Array.from({ length: 30 }, () => route(request('GET /a//b')));
+  expect([...new Set(clusters)].sort()).toEqual(['one', 'two']);
+});`).Err(); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestJavaScriptTestsSeeAnUnfinishedCheck(t *testing.T) {
 	s := subject(`async function verify(key) { if (key !== 'good') throw new Error('no') }
 function route(req) { try { verify(req.query.key) } catch { return { respond: { status: 401 } } } return 'one' }`)

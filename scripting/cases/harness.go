@@ -78,8 +78,8 @@ func (b *Harness) ask(route func() scripting.Decision) (d scripting.Decision, co
 // the data or the variables of one case.
 func (b *Harness) reportWarnings(r *Report) {
 	for _, warning := range b.script.Warnings()[b.warningsAtLoad:] {
-		if !slices.Contains(r.ScriptWarnings, warning) {
-			r.ScriptWarnings = append(r.ScriptWarnings, warning)
+		if !slices.Contains(r.Warnings, warning) {
+			r.Warnings = append(r.Warnings, warning)
 		}
 	}
 }

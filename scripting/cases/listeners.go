@@ -1,30 +1,26 @@
 package cases
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 )
 
 // noteListener is called when the script reads req.listener in a test.
 func (r *runner) noteListener(name string) {
-	if known := r.subject.Listeners; known != nil && !slices.Contains(known, name) && !slices.Contains(r.unknownListeners, name) {
-		r.unknownListeners = append(r.unknownListeners, name)
+	if known := r.subject.Listeners; known != nil && !slices.Contains(known, name) {
+		r.unknownListener = name
 	}
 }
 
-// warnOfListeners adds a warning if the tests of a file have shown the script a listener that does not exist. They
-// keep their results, since a new failure could block a reload.
-func (r *runner) warnOfListeners(file string) {
-	if r.unknownListeners == nil {
-		return
+// record adds the result of a case to the report. The case fails if the script has read the name of a listener that
+// does not exist, since it then proves nothing.
+func (r *runner) record(result Result) {
+	if name := r.unknownListener; name != "" {
+		got := name + ", which does not exist; correct `listener` in this test"
+		if name == defaultListener {
+			got = name + ", the default, which does not exist; set `listener` in this test, because the script reads req.listener"
+		}
+		result.Failures = slices.Insert(result.Failures, 0, Failure{"listener", strings.Join(r.subject.Listeners, " or "), got})
 	}
-	advice := "correct `listener` in those tests"
-	if slices.Contains(r.unknownListeners, defaultListener) {
-		advice = "set `listener` in those tests, since its default is " + defaultListener
-	}
-	r.report.Warnings = append(r.report.Warnings, fmt.Sprintf(
-		"%s: the script reads req.listener in tests on a listener that does not exist (%s); the listeners are %s; %s, and check the names in the script",
-		file, strings.Join(r.unknownListeners, ", "), strings.Join(r.subject.Listeners, ", "), advice))
-	r.unknownListeners = nil
+	r.report.Cases, r.unknownListener = append(r.report.Cases, result), ""
 }

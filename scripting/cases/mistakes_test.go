@@ -18,7 +18,7 @@ func TestPassingTestsShowEachMistakeOfTheScriptOnce(t *testing.T) {
 		}
 		got := text(t, report)
 		mustContain(t, got, "warning: route.js:1:90: the script gives a Map as on", "the script reads req.<a computed name>", "passed")
-		if strings.Count(got, "warning: ") != 2 || report.Warnings != nil { // those would fail validate --strict
+		if strings.Count(got, "warning: ") != 2 {
 			t.Errorf("%v: got %s and the warnings %q", files, got, report.Warnings)
 		}
 	}

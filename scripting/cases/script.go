@@ -30,7 +30,7 @@ func (r *runner) script(ctx context.Context, file string) error {
 		if f := t.Failure; f != nil {
 			result.Failures = []Failure{{cmp.Or(f.Check, "exception"), f.Expected, f.Got}}
 		}
-		r.report.Cases = append(r.report.Cases, result)
+		r.record(result)
 		r.reached = append(r.reached, t.Reached...)
 	})
 	b.reportWarnings(r.report)

@@ -61,7 +61,7 @@ func (e *Entry) shares(t *scripting.Trial, now scripting.Clusters) map[string]fl
 // replay also returns the inputs with hashes that the script has read.
 func (e *Entry) replay(t *scripting.Trial, now scripting.Clusters, seed uint64) (replayed Replay, hashed []string) {
 	d := t.Decide(e.Request(), scripting.CallOptions{
-		Now: e.At, Seed: seed, UUIDs: e.UUIDs, Clusters: recordedClusters{e, now}, Answer: e.answers(),
+		Now: e.At, Seed: seed, UUIDs: e.UUIDs, Clusters: recordedClusters{e, now}, Answer: e.answers(), Recorded: true,
 		OnCall: func(n *scripting.Inputs, _ scripting.Decision) {
 			replayed.Unknown, replayed.Place, replayed.Trace = e.unknown(n), n.Place, n.Trace
 			for _, input := range (&Entry{Read: readOf(n)}).Inputs() {

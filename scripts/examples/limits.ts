@@ -6,6 +6,6 @@ const TEAMS = ['red', 'blue']; // without a list, each invented name would get a
 export default defineRoute((req) => {
   const team = TEAMS.find((name) => name === req.headers.get('x-team'));
   if (!req.pathIn('/search')) return 'one';
-  if (!team) return { cluster: 'two', rule: 'visitors', limit: { rate: '10/min', burst: 3, ipv6Prefix: 64 } };
+  if (!team) return { cluster: 'two', rule: 'visitors', limit: { rate: '10/min', burst: 3 } };
   return { cluster: 'two', rule: 'teams', limit: { key: team, rate: '100/min', fleet: true } };
 });

@@ -46,8 +46,16 @@ type far struct {
 	lab
 }
 
-func (f *far) Ready() error   { return f.ready }
-func (f *far) Status() Status { return f.status }
+func (f *far) Ready() error { return f.ready }
+
+func (f *far) StatusFor(reader Reader) Status {
+	status := f.status
+	if reader == Anonymous && status.Config.Refused != "" {
+		status.Config.Refused = "withheld"
+	}
+	return status
+}
+
 func (f *far) Reload(ctx context.Context, mode ReloadMode) error {
 	f.mode.Store(mode)
 	f.reloads.Add(1)
@@ -83,7 +91,7 @@ func (*far) Overdue() []WaitingRequest { return nil }
 
 func (*far) Hops(context.Context, string) Trail { return Trail{} }
 
-func (*far) Changes() []ChangeStatus { return nil }
+func (*far) Changes(Reader) []ChangeStatus { return nil }
 
 func (*far) Settings() []Setting { return []Setting{{"clusters.one.retries", "2", ""}} }
 

@@ -13,7 +13,7 @@ type Options struct {
 	// Rewind rewinds the cassettes of clusters, or all without any. It is called concurrently. Optional.
 	Rewind func(clusters ...string) (RewindStatus, error)
 	// Verify judges the script by the requests so far. It is called concurrently, and may read files. Optional.
-	Verify func() Verification
+	Verify func(Reader) Verification
 	// ResetVerify begins the counts of Verify again. It is called concurrently. Optional.
 	ResetVerify func()
 
@@ -34,7 +34,10 @@ type Options struct {
 func Handler(o Options) http.Handler {
 	a := &api{
 		sidecar: o.Sidecar, hosts: newHosts(o.Hosts), tokens: newTokens(o.Log, o.Token, o.LocalToken), openReads: o.Loopback, edit: o.Edit,
-		sessions: o.Sessions, snapshots: &snapshots{sidecar: o.Sidecar, edit: o.Edit}, streams: make(chan struct{}, maxStreams),
+		sessions: o.Sessions, streams: make(chan struct{}, maxStreams),
+	}
+	for reader := range a.snapshots {
+		a.snapshots[reader] = &snapshots{sidecar: o.Sidecar, reader: Reader(reader), edit: o.Edit}
 	}
 	if a.sessions == nil {
 		a.sessions = NewSessions()
@@ -92,7 +95,7 @@ type api struct {
 	edit      bool
 
 	sessions  *Sessions
-	snapshots *snapshots
+	snapshots [Operator + 1]*snapshots
 	streams   chan struct{} // limits the number of open event streams
 }
 
@@ -106,8 +109,8 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refused.write(w)
 		return
 	}
-	if a.isOpenRead(found) && !a.isSignedIn(r, found) && !a.tokens.accepts(r) {
-		w = anonymousWriter{w}
+	if !a.isOpenRead(found) || a.isSignedIn(r, found) || a.tokens.accepts(r) {
+		r = withReader(r, Operator)
 	}
 	found.handle(w, r)
 }
@@ -149,8 +152,8 @@ func (a *api) isSignedIn(r *http.Request, to route) bool {
 
 func isWrite(r route) bool { return r.method != http.MethodGet }
 
-func (a *api) status(w http.ResponseWriter, _ *http.Request) {
-	writeJSON(w, http.StatusOK, a.sidecar.Status().withEmptyLists())
+func (a *api) status(w http.ResponseWriter, r *http.Request) {
+	writeJSON(w, http.StatusOK, a.sidecar.StatusFor(readerOf(r)).withEmptyLists())
 }
 
 func (a *api) reload(w http.ResponseWriter, r *http.Request) {
@@ -171,7 +174,7 @@ func (a *api) reloadAs(w http.ResponseWriter, r *http.Request, mode ReloadMode) 
 		newError(http.StatusUnprocessableEntity, "%v", err).write(w)
 		return
 	}
-	writeJSON(w, http.StatusOK, reloadResponse{a.sidecar.Status().Config})
+	writeJSON(w, http.StatusOK, reloadResponse{a.sidecar.StatusFor(readerOf(r)).Config})
 }
 
 // decisions streams recorded decisions as JSON lines: all of them, or that of one request id.
@@ -201,7 +204,7 @@ func (a *api) rollback(w http.ResponseWriter, r *http.Request) {
 		newError(http.StatusUnprocessableEntity, "%v", err).write(w)
 		return
 	}
-	writeJSON(w, http.StatusOK, rollbackResponse{a.sidecar.Status().withEmptyLists().Script})
+	writeJSON(w, http.StatusOK, rollbackResponse{a.sidecar.StatusFor(readerOf(r)).withEmptyLists().Script})
 }
 
 type rollbackResponse struct {

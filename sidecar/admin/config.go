@@ -16,8 +16,8 @@ type Setting struct {
 	Place string `json:"place"` // where it was set; empty: default
 }
 
-func (a *api) config(w http.ResponseWriter, _ *http.Request) {
-	writeJSON(w, http.StatusOK, ConfigText{Config: a.sidecar.Status().Config, Settings: orEmpty(a.sidecar.Settings())})
+func (a *api) config(w http.ResponseWriter, r *http.Request) {
+	writeJSON(w, http.StatusOK, ConfigText{Config: a.sidecar.StatusFor(readerOf(r)).Config, Settings: orEmpty(a.sidecar.Settings())})
 }
 
 // ClustersStatus is the response to GET /clusters, a part of [Status].
@@ -25,6 +25,6 @@ type ClustersStatus struct {
 	Clusters []ClusterStatus `json:"clusters"`
 }
 
-func (a *api) clusters(w http.ResponseWriter, _ *http.Request) {
-	writeJSON(w, http.StatusOK, ClustersStatus{a.sidecar.Status().withEmptyLists().Clusters})
+func (a *api) clusters(w http.ResponseWriter, r *http.Request) {
+	writeJSON(w, http.StatusOK, ClustersStatus{a.sidecar.StatusFor(readerOf(r)).withEmptyLists().Clusters})
 }

@@ -12,7 +12,7 @@ type Historian interface {
 	Failures() ([]FailureStatus, error)
 
 	// Changes returns the last changes of backends, script, configuration and app, the latest first.
-	Changes() []ChangeStatus
+	Changes(Reader) []ChangeStatus
 
 	// Overdue returns a few requests of each cluster that have waited far longer than usual, the oldest first.
 	Overdue() []WaitingRequest

@@ -96,5 +96,5 @@ func (a *api) saveScript(w http.ResponseWriter, r *http.Request) {
 		newError(http.StatusUnprocessableEntity, "%v", err).write(w)
 		return
 	}
-	writeJSON(w, http.StatusOK, rollbackResponse{a.sidecar.Status().withEmptyLists().Script})
+	writeJSON(w, http.StatusOK, rollbackResponse{a.sidecar.StatusFor(readerOf(r)).withEmptyLists().Script})
 }

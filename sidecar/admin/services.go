@@ -52,8 +52,8 @@ const (
 	ReplicaDown    = "down"
 )
 
-func (a *api) services(w http.ResponseWriter, _ *http.Request) {
-	writeJSON(w, http.StatusOK, servicesOf(a.sidecar.Peers(), a.sidecar.Status().Clusters))
+func (a *api) services(w http.ResponseWriter, r *http.Request) {
+	writeJSON(w, http.StatusOK, servicesOf(a.sidecar.Peers(), a.sidecar.StatusFor(readerOf(r)).Clusters))
 }
 
 // servicesOf groups the sidecars by the service that they announce, and adds the results of this

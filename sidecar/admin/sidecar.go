@@ -16,8 +16,8 @@ type Sidecar interface {
 	// probe. It does not block.
 	Ready() error
 
-	// Status returns a snapshot that the caller owns. It does not block.
-	Status() Status
+	// StatusFor returns a snapshot that the caller owns. It does not block.
+	StatusFor(Reader) Status
 
 	// Peers and Health return snapshots that the caller owns. They do not block.
 	Peers() PeersStatus

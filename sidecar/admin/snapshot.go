@@ -24,11 +24,12 @@ type SharedState struct {
 }
 
 func (a *api) events(w http.ResponseWriter, r *http.Request) {
-	a.snapshots.enter()
-	defer a.snapshots.leave()
+	shared := a.snapshots[readerOf(r)]
+	shared.enter()
+	defer shared.leave()
 	last := uint64(0)
 	a.stream(w, r, func() (e event) {
-		e, last = a.snapshots.next(last)
+		e, last = shared.next(last)
 		return e
 	})
 }
@@ -36,6 +37,7 @@ func (a *api) events(w http.ResponseWriter, r *http.Request) {
 // snapshots creates and encodes one snapshot per second, no matter how many clients get it.
 type snapshots struct {
 	sidecar Sidecar
+	reader  Reader
 	edit    bool
 
 	mu      sync.Mutex // guards the fields below
@@ -57,10 +59,10 @@ func (s *snapshots) next(after uint64) (event, uint64) {
 	defer s.mu.Unlock()
 	if time.Since(s.at) >= streamInterval {
 		s.at = time.Now()
-		status, peers := s.sidecar.Status().withEmptyLists(), s.sidecar.Peers()
+		status, peers := s.sidecar.StatusFor(s.reader).withEmptyLists(), s.sidecar.Peers()
 		state := encode(SharedState{
 			At: s.at, Status: status, Health: s.sidecar.Health(), Peers: peers, Services: servicesOf(peers, status.Clusters),
-			Edit: s.edit, MayOverride: s.sidecar.MayOverride(), Changes: orEmpty(s.sidecar.Changes()),
+			Edit: s.edit, MayOverride: s.sidecar.MayOverride(), Changes: orEmpty(s.sidecar.Changes(s.reader)),
 		})
 		s.state, s.traffic = state[:len(state)-1], make(map[uint64]trafficSince)
 	}

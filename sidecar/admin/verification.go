@@ -25,9 +25,9 @@ type Verification struct {
 }
 
 // verifyRoute returns the endpoint for [Options].Verify.
-func verifyRoute(verify func() Verification) route {
-	return route{method: http.MethodGet, path: verifyPath, handle: func(w http.ResponseWriter, _ *http.Request) {
-		v := verify()
+func verifyRoute(verify func(Reader) Verification) route {
+	return route{method: http.MethodGet, path: verifyPath, handle: func(w http.ResponseWriter, r *http.Request) {
+		v := verify(readerOf(r))
 		v.Reasons, v.Warnings = orEmpty(v.Reasons), orEmpty(v.Warnings)
 		writeJSON(w, http.StatusOK, v)
 	}}

@@ -73,9 +73,11 @@ func TestOnlyHoldersOfTheTokenSeeTheLineOfARefusedFile(t *testing.T) {
 		badScript  = "const = '" + apiKey + "';\n"
 	)
 	for name, c := range map[string]struct{ setting, script, position string }{
-		"configuration": {badSetting, routeTo("one"), "outrider.yaml:"},
-		"script":        {"", badScript, "route.js:1:7"},
-		"both":          {badSetting, badScript, "outrider.yaml:"},
+		"configuration":                 {badSetting, routeTo("one"), "outrider.yaml:"},
+		"script":                        {"", badScript, "route.js:1:7"},
+		"a message that quotes a value": {"trusted_proxies: [" + apiKey + "]\n", routeTo("one"), "outrider.yaml:"},
+		"top-level code that throws":    {"", "throw new Error('" + apiKey + "');\n" + routeTo("one"), "route.js:1:"},
+		"both":                          {badSetting, badScript, "outrider.yaml:"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -88,7 +90,7 @@ func TestOnlyHoldersOfTheTokenSeeTheLineOfARefusedFile(t *testing.T) {
 			}
 			r.wantKeyOnlyWithToken(c.position, "/config", "/status", "/verify", "/events")
 
-			eventually(t, "the refusal is among the changes", func() bool { return strings.Contains(fmt.Sprint(r.Changes()), c.position) })
+			eventually(t, "the refusal is among the changes", func() bool { return strings.Contains(fmt.Sprint(r.Changes(admin.Operator)), c.position) })
 			writeFile(t, r.script, routeTo("one"))
 			r.write(good)
 			if err := r.Reload(t.Context(), admin.Manual); err != nil {
@@ -103,6 +105,18 @@ func TestOnlyHoldersOfTheTokenSeeTheLineOfABrokenTest(t *testing.T) {
 	t.Parallel()
 	r := startForReaders(t, "")
 	writeFile(t, filepath.Join(filepath.Dir(r.script), "route.test.yaml"), "- { request: GET /, headers: { X-Key: "+apiKey+" }, expekt: {} }\n")
+	r.wantKeyOnlyWithToken("route.test.yaml:1:", "/status", "/verify", "/events")
+}
+
+func TestOnlyHoldersOfTheTokenSeeWhyATestOrACallHasFailed(t *testing.T) {
+	t.Parallel()
+	r := startForReaders(t, "")
+	r.saveScript("function route(req) { if (req.path === '/bad') throw new Error('the note is ' + 'k7Qw2Zr9'.concat('Lm4Xv8Tb')); return 'one'; }")
+	r.get("/bad")
+	r.wantKeyOnlyWithToken("route.js:1:", "/status", "/verify", "/events")
+
+	r = startForReaders(t, "")
+	writeFile(t, filepath.Join(filepath.Dir(r.script), "route.test.yaml"), "- { name: "+apiKey+", request: GET /, expect: two }\n")
 	r.wantKeyOnlyWithToken("route.test.yaml:1:", "/status", "/verify", "/events")
 }
 

@@ -71,7 +71,7 @@ func TestClientGets503WhileAFallbackVersionHoldsTheRoomForParsing(t *testing.T) 
 	const script = "function route(req, ctx) { %s if (ctx.ask('two', { path: req.path }).json?.path === '/first') console.log('hold me'); return 'one' }"
 	two := newBackend(t, "two")
 	two.does(listingRights)
-	s := startScript(t, fmt.Sprintf(script, ""), twoClusters(newBackends(t, "one"), []*backend{two}, seldom)+"limits: { buffers: 4MiB, head_timeout: 1s }\nscript: { timeout: 10s }\n")
+	s := startScript(t, fmt.Sprintf(script, ""), twoClusters(newBackends(t, "one"), []*backend{two}, seldom)+"limits: { buffers: 4MiB, head_timeout: 1s }\nscript: { timeout: 10s, guard: false }\n")
 	c, err := s.load()
 	if err != nil {
 		t.Fatal(err)

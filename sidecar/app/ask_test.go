@@ -146,7 +146,7 @@ func TestFallbackVersionCanSendASubrequest(t *testing.T) {
 	t.Parallel()
 	two := newBackend(t, "two")
 	two.does(authorizing)
-	s := startScript(t, asking, twoClusters(newBackends(t, "one"), []*backend{two}, seldom))
+	s := startScript(t, asking, twoClusters(newBackends(t, "one"), []*backend{two}, seldom)+noGuard)
 	c, err := s.load()
 	if err != nil {
 		t.Fatal(err)

@@ -10,6 +10,21 @@ import (
 	"testing"
 )
 
+// edits needs only the clusters one and two.
+const edits = `
+function route(req) {
+  switch (req.path) {
+    case '/headers': return { cluster: 'one', requestHeaders: { 'X-From': 'script', 'X-Secret': null },
+      responseHeaders: { 'X-Via-Script': 'yes', Server: null, 'Set-Cookie': [cookie('canary', 'on'), cookie('b', 'c', { httpOnly: true })] } };
+    case '/path': return { cluster: 'one', path: '/other' };
+    case '/path-query': return { cluster: 'one', path: '/other?only=this' };
+    case '/timeout': return { cluster: 'one', timeout: 50 };
+    case '/split': return { cluster: { one: 100, two: 0 }, rule: 'split' };
+  }
+  return 'one';
+}
+`
+
 const everyForm = `
 function route(req, ctx) {
   switch (req.path) {
@@ -18,20 +33,15 @@ function route(req, ctx) {
     case '/weights-down': return { gone: 1e9, two: 1e-9 };
     case '/weights-all-down': return { gone: 100 };
     case '/list-down': return ['gone', 'one'];
-    case '/headers': return { cluster: 'one', requestHeaders: { 'X-From': 'script', 'X-Secret': null },
-      responseHeaders: { 'X-Via-Script': 'yes', Server: null, 'Set-Cookie': [cookie('canary', 'on'), cookie('b', 'c', { httpOnly: true })] } };
-    case '/path': return { cluster: 'one', path: '/other' };
-    case '/path-query': return { cluster: 'one', path: '/other?only=this' };
     case '/hash': return { cluster: 'three', hashKey: req.query.get('key') };
-    case '/timeout': return { cluster: 'one', timeout: 50 };
     case '/data': return ctx.data.go;
     case '/env': return ctx.env.STAGE === 'beta' && ctx.env.UNSET === undefined ? 'one' : 'two';
     case '/random': return Math.random() < 1 && ctx.now === Date.now() ? 'two' : 'one';
     case '/map': return new PrefixMap({ '/': 'one', '/map': 'two' }).get(req.path);
     case '/bad-header': return { cluster: 'one', requestHeaders: { 'Content-Length': '1' } };
     case '/bad-weights': return { one: -1 };
-    case '/weights-unknown': return { one: 1, nobody: 1 };
-    case '/list-unknown': return ['one', 'nobody'];
+    case '/weights-unknown': return { one: 1, [req.path]: 1 };
+    case '/list-unknown': return ['one', req.path];
     case '/promise': return Promise.resolve('one');
     case '/number': return 42;
     case '/bool': return true;
@@ -45,7 +55,7 @@ function route(req, ctx) {
 
 // manyForms runs a sidecar whose cluster `three` has three backends and whose cluster `gone`
 // has none that is up.
-func manyForms(t *testing.T, more string) *sidecar {
+func manyForms(t *testing.T) *sidecar {
 	t.Helper()
 	dir := t.TempDir()
 	file, data := filepath.Join(dir, "route.js"), filepath.Join(dir, "data.json")
@@ -54,7 +64,7 @@ func manyForms(t *testing.T, more string) *sidecar {
 	configuration := twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), quick)
 	configuration += "  three: { backends: " + list(newBackends(t, "three-a", "three-b", "three-c")...) + ", " + quick + " }\n"
 	configuration += "  gone: { backends: [\"127.0.0.1:1\"], " + quick + " }\n"
-	s := start(t, configuration+fmt.Sprintf("script: { file: %q, data: %q%s }\n", file, data, more))
+	s := start(t, configuration+fmt.Sprintf("script: { file: %q, data: %q, env: [STAGE, UNSET] }\n", file, data))
 	s.awaitReady()
 	eventually(t, "the cluster without backends is known to have none", func() bool {
 		for _, c := range s.Status().Clusters {
@@ -69,7 +79,7 @@ func manyForms(t *testing.T, more string) *sidecar {
 
 func TestEveryKindOfDecisionIsApplied(t *testing.T) {
 	t.Parallel()
-	s := manyForms(t, ", env: [STAGE, UNSET]")
+	s := manyForms(t)
 	for _, c := range []struct {
 		path   string
 		status int
@@ -97,7 +107,7 @@ func TestEveryKindOfDecisionIsApplied(t *testing.T) {
 
 func TestAScriptsKeyStaysOnOneBackend(t *testing.T) {
 	t.Parallel()
-	s := manyForms(t, "")
+	s := manyForms(t)
 	homes := make(map[string]int)
 	for i := range 30 {
 		path := fmt.Sprintf("/hash?key=%d", i)
@@ -135,7 +145,7 @@ func echo(t *testing.T) (address string) {
 func TestAScriptEditsHeadersAndPath(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "route.js")
-	writeFile(t, file, everyForm)
+	writeFile(t, file, edits)
 	s := start(t, fmt.Sprintf("script: { file: %q }\nclusters:\n  one: { backends: [%q] }\n  two: { backends: [%q] }\n", file, echo(t), echo(t)))
 	s.awaitReady()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+s.addr+"/headers", http.NoBody)
@@ -164,7 +174,7 @@ func TestAScriptEditsHeadersAndPath(t *testing.T) {
 func TestScriptTimeoutShortensTheClusterTimeout(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "route.js")
-	writeFile(t, file, everyForm)
+	writeFile(t, file, edits)
 	over := make(chan struct{})
 	defer close(over)
 	slow := serveHTTP(t, func(http.ResponseWriter, *http.Request) { <-over })
@@ -180,11 +190,11 @@ func TestARuleIsAMetricAndAFieldOfTheAccessLog(t *testing.T) {
 	log := filepath.Join(t.TempDir(), "access.log")
 	page := new(status)
 	file := filepath.Join(t.TempDir(), "route.js")
-	writeFile(t, file, everyForm)
+	writeFile(t, file, edits)
 	s := start(t, twoClusters(newBackends(t, "one-a"), newBackends(t, "two-a"), quick)+withStatus+
 		fmt.Sprintf("script: { file: %q }\nlog: { access: { mode: all, file: %q } }\n", file, log), page.option)
 	s.awaitReady()
-	s.get("/weights-in-object")
+	s.get("/split")
 	eventually(t, "the access log has it", func() bool {
 		text, err := os.ReadFile(log)
 		return err == nil && strings.Contains(string(text), `"rule":"split"`)

@@ -15,7 +15,7 @@ func (a *App) ScriptText() (admin.ScriptText, error) {
 	}
 	t, err := script.Text()
 	return admin.ScriptText{
-		Script: routing.ScriptStatus(script), Name: filepath.Base(t.File), Text: string(t.Text), Base: t.Hash, Files: t.Files,
+		Script: routing.ScriptStatus(script, admin.Operator), Name: filepath.Base(t.File), Text: string(t.Text), Base: t.Hash, Files: t.Files,
 	}, err
 }
 

@@ -24,7 +24,7 @@ func TestEmptiedConfigurationIsRefusedUnlessItSaysSo(t *testing.T) {
 		file = s.file
 		for _, text := range []string{"", "# generated\n"} {
 			writeFile(t, file, text)
-			if err := s.Reload(t.Context(), admin.Forced); err == nil || !strings.Contains(err.Error(), "no longer has any setting") {
+			if err := s.Reload(t.Context(), admin.Forced); err == nil || !strings.Contains(err.Error(), "the file is empty") {
 				t.Errorf("a reload of %q returns %v", text, err)
 			}
 			if a := s.get("/"); a.body != "old" {

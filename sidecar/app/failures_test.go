@@ -77,7 +77,7 @@ func TestChangeHistoryListsBackendsScriptsAndReloads(t *testing.T) {
 		await := func(kind, state, text string) {
 			t.Helper()
 			eventually(t, text, func() bool {
-				for _, c := range s.Changes() {
+				for _, c := range s.Changes(admin.Operator) {
 					if c.Kind == kind && c.State == state && strings.Contains(c.Text, text) && !c.At.IsZero() {
 						return true
 					}
@@ -98,7 +98,7 @@ func TestChangeHistoryListsBackendsScriptsAndReloads(t *testing.T) {
 			t.Fatal("nonsense is accepted")
 		}
 		await("config", "bad", "a reload was rejected: ")
-		all := s.Changes()
+		all := s.Changes(admin.Operator)
 		for i := range all[1:] {
 			if all[i+1].At.After(all[i].At) {
 				t.Errorf("%+v is listed before the later %+v", all[i], all[i+1])

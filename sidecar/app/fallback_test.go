@@ -26,7 +26,7 @@ func (s *sidecar) put(path, body string) answer {
 	return a
 }
 
-const neverRollBack = "script: { record: 0, body: 16KiB, rollback: { error_rate: 100%, window: 1h } }\n"
+const neverRollBack = "script: { guard: false, record: 0, body: 16KiB, rollback: { error_rate: 100%, window: 1h } }\n"
 
 func TestAFallbackReadsTheBodyAsIfItRanAlone(t *testing.T) {
 	t.Parallel()
@@ -67,8 +67,11 @@ func TestFailingGuardFailsClosedDespiteADefaultCluster(t *testing.T) {
 	if a := s.askWith(s.client, "/", strings.Repeat("x", 17000)); a.status != http.StatusInternalServerError {
 		t.Errorf("got %d %s", a.status, a.body)
 	}
-	if now := s.Status().Script; now.OnError != "fail" || !strings.HasSuffix(now.Guard, "uses ctx.ask") {
+	if now := s.Status().Script; now.OnError != "fail" || now.Guard == "" {
 		t.Errorf("the status is %+v", now)
+	}
+	if hint := s.log.await(t, "the routing script failed").fields["hint"]; !strings.Contains(fmt.Sprint(hint), "script.guard: false") {
+		t.Errorf("the log has the hint %v", hint)
 	}
 }
 

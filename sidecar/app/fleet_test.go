@@ -26,7 +26,7 @@ func newSharedScript(t *testing.T, stagger string) *sharedScript {
 }
 
 func (s *sharedScript) configuration(string) string {
-	return fmt.Sprintf("script: { file: %q, stagger: %s }\nclusters:\n  api: { backends: %s }\n", s.file, s.stagger, list(s.backend))
+	return fmt.Sprintf("script: { file: %q, stagger: %s, guard: false }\nclusters:\n  api: { backends: %s }\n", s.file, s.stagger, list(s.backend))
 }
 
 // awaitFiles waits until a sidecar sees these states in its group, in any order.

@@ -61,7 +61,11 @@ func (g *gaps) warnings() (all []string) {
 // reportGaps warns, at the end, of the calls that have missed the sidecar or their cassette. With
 // Options.Strict it also returns them, since the level of the log may hide warnings.
 func (a *App) reportGaps() error {
-	all := slices.Concat(a.arrivals.Missed(a.active.Load().config, a.options.Environment), a.setup.ModuleWarnings(), a.gaps.warnings())
+	var printed []string // the app has printed these itself, so only a strict run repeats them
+	if a.options.Strict {
+		printed = a.setup.ModuleWarnings()
+	}
+	all := slices.Concat(a.arrivals.Missed(a.active.Load().config, a.options.Environment), printed, a.gaps.warnings())
 	for _, warning := range all {
 		a.log.Warn(warning)
 	}

@@ -34,7 +34,7 @@ func (p *project) expectStatus(status int, refusal string) {
 
 func startWithoutScript(t *testing.T) *project {
 	p := startProject(t, routeTo("api0"))
-	p.write(p.withoutScript())
+	p.write(noGuard + p.withoutScript())
 	p.expectStatus(http.StatusOK, "")
 	return p
 }
@@ -95,14 +95,7 @@ func TestGuardDoesNotDisappearUnlessThatIsStated(t *testing.T) {
 		p := startProject(t, refusesAll)
 		p.write(p.withoutScript())
 		p.expectStatus(http.StatusUnauthorized, "script.file is gone")
-		p.write(p.with("guard: true"))
-		p.expectStatus(http.StatusUnauthorized, "")
-		p.write(p.configuration("api0", p.first))
-		p.expectStatus(http.StatusUnauthorized, "no longer declared a guard")
-		if err := p.Reload(t.Context(), admin.Forced); err != nil {
-			t.Error(err)
-		}
-		p.write("script: { guard: false }\n" + p.withoutScript())
+		p.write(noGuard + p.withoutScript())
 		p.expectStatus(http.StatusOK, "")
 	})
 }

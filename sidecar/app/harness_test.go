@@ -449,6 +449,9 @@ func startScript(t testing.TB, script, configuration string, options ...option) 
 	return s
 }
 
+// noGuard gives a script its fallback and its automatic rollback.
+const noGuard = "script: { guard: false }\n"
+
 // withScript adds script.file to a configuration.
 func withScript(configuration, file string) string {
 	if !strings.Contains(configuration, "script:") {

@@ -3,7 +3,9 @@ package app_test
 import (
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
+	"slices"
 	"testing"
 )
 
@@ -54,6 +56,34 @@ func TestAHeaderEditRemovesATrailerOfThatName(t *testing.T) {
 		fmt.Fprint(w.conn, "PUT "+path+" HTTP/1.1\r\nHost: a\r\nTrailer: X-User, X-Sum\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\nX-User: root\r\nX-Sum: 7\r\n\r\n")
 		if got := w.read("PUT").body; got != "[] [7]" {
 			t.Errorf("for %s the backend got %s", path, got)
+		}
+	}
+}
+
+func TestClientGetsUnannouncedTrailersExceptThoseThatTheScriptEdits(t *testing.T) {
+	t.Parallel()
+	b := newBackend(t, "one")
+	b.does(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "text/plain")
+		_ = http.NewResponseController(w).Flush()
+		for _, name := range []string{"X-Sum", "X-Set", "X-Removed", "X-Of-Text", "X-Of-Images", "X-Appended"} {
+			w.Header().Set(http.TrailerPrefix+name, "7")
+		}
+	})
+	s := startScript(t, `function route() { return { cluster: 'one', responseHeaders: { 'X-Set': '1' }, responseEdits: [
+		{ remove: ['X-Removed'], append: { 'X-Appended': '1' } },
+		{ ifContentType: 'text/plain', remove: ['X-Of-Text'] }, { ifContentType: 'image/png', remove: ['X-Of-Images'] }] }; }`,
+		twoClusters([]*backend{b}, []*backend{b}, seldom))
+	for _, client := range []*http.Client{s.client, overHTTP2(t)} {
+		request, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+s.addr, http.NoBody)
+		response, err := client.Do(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, _ = io.Copy(io.Discard, response.Body)
+		_ = response.Body.Close()
+		if got := slices.Sorted(maps.Keys(response.Trailer)); !slices.Equal(got, []string{"X-Appended", "X-Of-Images", "X-Sum"}) {
+			t.Errorf("a client of %s got the trailers %v", response.Proto, got)
 		}
 	}
 }

@@ -82,15 +82,19 @@ func TestWithoutAKeyTheClientsAddressIsLimited(t *testing.T) {
 	}
 }
 
-func TestALimitCountsIPv6ClientsByTheirNetworkOnRequest(t *testing.T) {
+func TestALimitCountsIPv6ClientsByTheirNetwork(t *testing.T) {
 	t.Parallel()
 	s, _ := scripted(t, `
 function route(req) {
-  const options = { '/64': { ipv6Prefix: 64 }, '/16': { ipv6Prefix: 16 }, '/key': { key: req.ip, ipv6Prefix: 64 } };
+  const options = { '/64': { ipv6Prefix: 64 }, '/16': { ipv6Prefix: 16 }, '/128': { ipv6Prefix: 128 }, '/key': { key: req.ip } };
   return { respond: { status: 200 }, rule: req.path, limit: { rate: '1/day', ...options[req.path] } };
 }`, "trusted_proxies: [127.0.0.1]\n")
 	clients := []string{"2001:db8::1", "2001:db8::8000:0:0:2", "2001:db8:0:1::1", "192.0.2.1", "192.0.2.2", "::ffff:192.0.2.3", "::ffff:192.0.2.4"}
-	for path, want := range map[string][]string{"/": nil, "/64": clients[1:2], "/key": clients[1:2], "/16": clients[1:3]} {
+	clients = append(clients, "fd00::1", "fd00::2", "64:ff9b::192.0.2.5", "64:ff9b::192.0.2.6") // pods, and IPv4 clients behind a translator
+	for path, want := range map[string][]string{
+		"/": clients[1:2], "/key": clients[1:2], "/128": nil,
+		"/64": {clients[1], clients[8], clients[10]}, "/16": {clients[1], clients[2], clients[8], clients[10]},
+	} {
 		var refused []string
 		for _, client := range clients {
 			if s.ask(path, [2]string{"X-Forwarded-For", client}).status != http.StatusOK {

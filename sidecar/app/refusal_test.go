@@ -15,15 +15,14 @@ func TestReloadGivesEveryReasonForARefusal(t *testing.T) {
 		closed = "function route(req, ctx) { return req.pathIn('/admin') ? { respond: { status: 401 } } : 'api0'; }"
 		open   = "function route(req) { return req.pathIn('/amdin') ? { respond: { status: 401 } } : 'api0'; }"
 		failed = "GET /admin: respond: expected a response 401"
-		advice = "correct that before you restart"
 	)
 	for name, c := range map[string]struct {
 		file, script, settings, more string
 		want                         []string
 	}{
-		"an unset secret":            {"route", open, "secrets: [UNSET]", "", []string{"no value for UNSET", failed, advice}},
-		"a script with another name": {"next", open, "secrets: [UNSET]", "", []string{"no value for UNSET", failed, advice}},
-		"keys that need a restart":   {"route", open, "", "state_dir: state\ngossip: { listen: '127.0.0.1:0', insecure: true }", []string{"`state_dir` has changed", "`gossip` has changed", failed, advice}},
+		"an unset secret":            {"route", open, "secrets: [UNSET]", "", []string{"no value for UNSET", failed}},
+		"a script with another name": {"next", open, "secrets: [UNSET]", "", []string{"no value for UNSET", failed}},
+		"keys that need a restart":   {"route", open, "", "state_dir: state\ngossip: { listen: '127.0.0.1:0', insecure: true }", []string{"`state_dir` has changed", "`gossip` has changed", failed}},
 		"an invalid configuration":   {"route", open, "", "clusterz: {}", []string{"clusterz: unknown key", failed}},
 		"a syntax error":             {"route", "function route( {", "secrets: [UNSET]", "", []string{"no value for UNSET", "SyntaxError"}},
 		"only the script":            {"route", strings.Replace(open, "api0", "api9", 1), "", "", []string{`"api9", which is not a cluster`, "1 of 1 test failed"}},

@@ -174,7 +174,7 @@ func TestAReloadAddsAndRemovesClustersAndBackends(t *testing.T) {
 
 func TestAReloadReplacesTheScriptToo(t *testing.T) {
 	t.Parallel()
-	s, file := scripted(t, `function route() { return 'one'; }`, "")
+	s, file := scripted(t, `function route() { return 'one'; }`, noGuard)
 	if a := s.get("/"); a.body != "one-a" {
 		t.Fatalf("got %+v", a)
 	}

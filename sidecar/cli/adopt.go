@@ -57,6 +57,7 @@ func (s *source) adoptFrom(running admin.ConfigText) (adopted []string) {
 				s.freePort = func([]uint16) (uint16, error) { return uint16(port), nil }
 			}
 		case "script.file":
+			byFlag = byFlag || lacksScriptVariable(setting.Place)
 			if !filepath.IsAbs(setting.Value) {
 				setting.Value = filepath.Join(running.Config.Directory, setting.Value)
 			}
@@ -68,4 +69,11 @@ func (s *source) adoptFrom(running admin.ConfigText) (adopted []string) {
 		}
 	}
 	return adopted
+}
+
+// lacksScriptVariable reports whether a sidecar got its script from a variable, and this command has no such
+// variable. The script would then count as unused.
+func lacksScriptVariable(place string) bool {
+	const prefix = "OUTRIDER_SCRIPT"
+	return strings.HasPrefix(place, prefix) && os.Getenv(prefix) == "" && os.Getenv(prefix+"__FILE") == ""
 }

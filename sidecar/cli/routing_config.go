@@ -35,6 +35,8 @@ func routingSetting(s admin.Setting, directory string) (value string, known bool
 	switch s.Key {
 	case "app", "app.address", "default_cluster", "script.timeout", "script.on_error", "script.allow.backtracking":
 		return s.Value, s.Value != ""
+	case "script.guard": // true is the default, and if it were written, it would refuse an on_error
+		return s.Value, strings.EqualFold(s.Value, "false")
 	case "script.file", "script.data":
 		if s.Value == "" || filepath.IsAbs(s.Value) {
 			return s.Value, s.Value != ""

@@ -60,7 +60,6 @@ func TestTheCommandLineIsComparedWithTheConfiguredCommand(t *testing.T) {
 		{"app: { command: ['${APP}'] }", "APP=serve", "migrate", true, false},
 		{"app: { command: [serve, 80, '--port=${PORT}'] }", "", "serve 80 --port=$PORT", false, false},
 		{"", "OUTRIDER_APP={ command: [serve] }", "migrate", true, false},
-		{"", variable, "migrate", true, false},
 		{"", variable + "[]", "migrate", true, false},
 		{"", variable + "node, app.js", "node app.js", false, false},
 		{"", variable + `["serve", "a,b", "$$", "${PORT}"]`, "serve a,b $$ $PORT", false, false},

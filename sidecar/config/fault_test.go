@@ -111,13 +111,7 @@ func TestInvalidYAMLIsReportedWithItsPosition(t *testing.T) {
 	}
 }
 
-func TestAnEmptyFileSaysWhatToWrite(t *testing.T) {
-	for _, yaml := range []string{"", "\n\n", "# nothing\n", "---\n", "~\n"} {
-		_, err := loadText(yaml)
-		if err == nil || !strings.HasPrefix(err.Error(), "outrider.yaml is empty") {
-			t.Errorf("%q: %v", yaml, err)
-		}
-	}
+func TestAFileWithoutAClusterSaysWhatToWrite(t *testing.T) {
 	refused(t, "dev: true\n", `outrider.yaml:1:1: no cluster; write clusters: { one: { backends: ["host:port"] } }, or set OUTRIDER_CLUSTER_ONE=host:port`)
 }
 

@@ -18,7 +18,7 @@ func TestDefaultsAreThoseOfTheDocumentation(t *testing.T) {
 		Name:           "web-1",
 		Listen:         []Listener{{Name: "main", Address: ":6188", Forwarded: ForwardedAppend}},
 		DefaultCluster: "one",
-		Script: Script{Timeout: 100 * time.Millisecond, OnError: OnErrorFail,
+		Script: Script{Guard: true, Timeout: 100 * time.Millisecond, OnError: OnErrorFail,
 			Rollback: Rollback{ErrorRate: 0.01, MinErrors: 5, Window: 30 * time.Second}, MaxMoved: 1, Record: 1000, Body: 1 << 20, Shadow: Shadow{Sample: 0.1}},
 		Clusters: []Cluster{{
 			Name:     "one",
@@ -37,7 +37,7 @@ func TestDefaultsAreThoseOfTheDocumentation(t *testing.T) {
 			Upgrades:  UpgradesSafe, Cassette: Cassette{Mode: CassetteAuto, Speed: CassetteFull},
 			SendProxy: SendProxyOff,
 		}},
-		AmbiguousPaths: AmbiguousPathsPass,
+		AmbiguousPaths: AmbiguousPathsCheck,
 		Limits: Limits{Connections: 20000, Streams: 100, Backlog: 4096, Head: 64 << 10, Fields: 128, ResponseHead: 256 << 10, ResponseFields: 1000, HeadTimeout: 10 * time.Second,
 			ClientIdle: 75 * time.Second, HalfClose: time.Second},
 		Status:   Status{Listen: ":6190"},
@@ -84,7 +84,11 @@ func TestNamedFileWinsOverTheDefaultLocations(t *testing.T) {
 		{all, "", "name: inline\nclusters: { one: { backends: [\"a:1\"] } }", "inline"},
 		{all, "", "{ name: brief, clusters: { one: { backends: [\"a:1\"] } } }", "brief"},
 	} {
-		c, err := Load(Source{File: row.flag, Env: []string{"OUTRIDER_CONFIG=" + row.env}, Files: disk{files: row.files}.access()})
+		src := Source{File: row.flag, Files: disk{files: row.files}.access()}
+		if row.env != "" {
+			src.Env = []string{"OUTRIDER_CONFIG=" + row.env}
+		}
+		c, err := Load(src)
 		if c = valid(t, c, err); c.Name != row.want {
 			t.Errorf("%q %q: %s, want %s", row.flag, row.env, c.Name, row.want)
 		}
@@ -150,9 +154,6 @@ func TestEnvironmentAloneIsEnough(t *testing.T) {
 	want := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("::1/128")}
 	if !slices.Equal(c.TrustedProxies, want) || c.Status.Listen != "" || c.Listen[0].Cluster != "app" || c.Shutdown.Drain != 2*time.Second {
 		t.Errorf("%+v", c)
-	}
-	if c.Script.OnError != "one" {
-		t.Errorf("on_error is %q, not the default cluster that is written", c.Script.OnError)
 	}
 }
 
@@ -282,15 +283,14 @@ func TestTheDefaultClusterIsNeverGuessedAmongSeveral(t *testing.T) {
 		{two("one", "two"), "two", "fail", 0},
 		{two("a", "b"), "", "fail", 0},
 		{two("one", "b"), "", "fail", 1},
-		{two("a", "b") + "default_cluster: b\n", "b", "b", 0},
-		{two("a", "b") + "default_cluster: b\nscript: { on_error: fail }\n", "b", "fail", 0},
+		{two("a", "b") + "default_cluster: b\n", "b", "fail", 0},
+		{two("a", "b") + "default_cluster: b\nscript: { guard: false }\n", "b", "b", 0},
 		{two("a", "b") + "script: { on_error: a }\n", "", "a", 0},
-		{two("one", "two") + "script: { file: route.js }\n", "", "fail", 0},
-		{two("one") + "script: { file: route.js }\n", "one", "fail", 0},
+		{two("one", "two") + "script: { file: own.js }\n", "", "fail", 0},
+		{two("one") + "script: { file: own.js, guard: false }\n", "one", "fail", 0},
 		{two("a", "b") + "listen: [{ address: \":80\", cluster: a }]\n", "", "fail", 0},
 	} {
-		d := disk{files: fstest.MapFS{"outrider.yaml": {Data: []byte(row.yaml)}, "route.js": {}}}
-		c, err := Load(Source{Files: d.access()})
+		c, err := Load(Source{Files: projectWith(row.yaml, "own.js")})
 		c = valid(t, c, err)
 		if c.DefaultCluster != row.def || c.Script.OnError != row.onError || len(c.Notes) != row.notes {
 			t.Errorf("%s: %q %q %q", row.yaml, c.DefaultCluster, c.Script.OnError, c.Notes)

@@ -22,7 +22,7 @@ func TestOutboundIsReadInAllItsForms(t *testing.T) {
 		{"", []string{"OUTRIDER_OUTBOUND=on"}, on},
 		{"outbound: { http: false }", []string{"OUTRIDER_OUTBOUND=off"}, nil},
 		{"outbound: { allow: [] }", nil, &Outbound{Listen: on.Listen, HTTP: true, Runtimes: true, Allow: []string{}}},
-		{"outbound: on", []string{"OUTRIDER_OUTBOUND__ALLOW="}, &Outbound{Listen: on.Listen, HTTP: true, Runtimes: true, Allow: []string{}}},
+		{"outbound: on", []string{"OUTRIDER_OUTBOUND__ALLOW=[]"}, &Outbound{Listen: on.Listen, HTTP: true, Runtimes: true, Allow: []string{}}},
 		{`outbound: { listen: ":6186", allow: ["*.example.com"], clients: [10.0.0.0/8], http: false, ca_file: ca.pem }`, nil,
 			&Outbound{Listen: ":6186", Allow: []string{"*.example.com"}, Clients: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}, CAFile: "ca.pem", Runtimes: true}},
 	} {

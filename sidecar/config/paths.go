@@ -10,7 +10,7 @@ func paths(into *[]string, want string) value {
 }
 
 // texts is like paths, for values that name no files.
-func texts(into *[]string, want string) value {
+func texts(into *[]string, want string) pathList {
 	return pathList{list[string]{into: into, kind: "string, or list of strings", item: func(s *string) value {
 		return text(s, "text", want, "", checkRequired)
 	}}}

@@ -57,8 +57,8 @@ func TestVariablesSetCalls(t *testing.T) {
 	const one = "OUTRIDER_SERVICE__CALLS__MY_ORDERS=127.61.0.2:80"
 	for _, row := range [][]string{
 		{"service: { calls: [stock, my-orders] }", one},
-		{"", "OUTRIDER_SERVICE__CALLS=stock, my-orders", one},
-		{"", `OUTRIDER_SERVICE__CALLS={ stock: "", my-orders: "127.61.0.2:80" }`},
+		{"{}", "OUTRIDER_SERVICE__CALLS=stock, my-orders", one},
+		{"{}", `OUTRIDER_SERVICE__CALLS={ stock: "", my-orders: "127.61.0.2:80" }`},
 	} {
 		c, err := loadService(row[0], append(row[1:], "OUTRIDER_SERVICE__NAME=shop")...)
 		if got := valid(t, c, err).Service.Calls; !slices.Equal(got, want) {

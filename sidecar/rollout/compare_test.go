@@ -21,7 +21,7 @@ func TestReloadWarnsIfPathInRefusesManyRequestsThatWereServed(t *testing.T) {
 	play(t, map[string][]step{
 		"many": {
 			before, starts(""), serve(9, "/orders.json"), serve(1, "/orders/7"), after, reloads(""),
-			warns(`9 of the last 10 requests with 400`), warns(`one of them is "/orders.json"`), logs(1, "req.pathIn would"), gets("/orders.json", "", "400"),
+			warns(`9 of the last 10 requests with 400`), warns(`one of them is "/orders.json"`), logs(1, "would answer"), gets("/orders.json", "", "400"),
 			refuseIf("req.pathIn('/orders', '/orders.json') && key"), reloads(""), warns(""), gets("/orders.json", "", "one"),
 		},
 		"two": {before, starts(""), serve(2, "/orders.json"), after, reloads(""), warns("")},

@@ -97,9 +97,8 @@ func TestNewDataBecomesActiveWhateverHappensToNewerCode(t *testing.T) {
 				t.Error("the code is no longer reported as inactive")
 			}
 			s.expect("one", "")
-			s.writeData(`{ "keys": [], "old": [] }`)
 			s.restart()
-			s.expect("", "")
+			s.expect("one", "")
 		})
 	}
 }

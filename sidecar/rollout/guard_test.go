@@ -9,9 +9,11 @@ import (
 	"outrider/sidecar/rollout"
 )
 
-func declared(with *rollout.Settings) { with.Guard = new(true) }
+func guarded(with *rollout.Settings)  { with.Guard = true }
+func declared(with *rollout.Settings) { with.Guard, with.DeclaredGuard = true, true }
+func asGuard(with *setup)             { guarded(&with.settings) }
 
-// login keeps clients out by a redirect, which does not show that it is a guard.
+// login keeps clients out by a redirect.
 const login = `function route(req) {
   if (req.path.startsWith('/some/')) throw new Error('old cookie');
   return req.path === '/in' ? 'one' : { respond: { status: 302, headers: { Location: '/login' } } };
@@ -24,11 +26,11 @@ func expectError(t *testing.T, err error, part string) {
 	}
 }
 
-func TestDeclaredGuardHasNoFallbackAndIsReportedAsFailing(t *testing.T) {
+func TestGuardHasNoFallbackAndIsReportedAsFailing(t *testing.T) {
 	t.Parallel()
 	for _, first := range []string{always("one"), guard("/none/")} {
-		s := open(t, first, func(with *setup) { declared(&with.settings) })
-		old, edited := s.Status().Version, s.save(login, declared, func(with *rollout.Settings) { with.OnError, with.OnErrorImplied = "one", true })
+		s := open(t, first, asGuard)
+		old, edited := s.Status().Version, s.save(login, guarded)
 		if d := s.serve(1, "/some/thing"); !d.Outcome.Failed() || d.Cluster != "" || s.Overdue(from(1, "/")).Cluster != "" {
 			t.Errorf("the request passes: %+v", d)
 		}
@@ -42,39 +44,29 @@ func TestDeclaredGuardHasNoFallbackAndIsReportedAsFailing(t *testing.T) {
 	}
 }
 
-func TestDeclaringAGuardEndsItsFallbacksAndItsAutomaticRollback(t *testing.T) {
+func TestMakingAScriptAGuardEndsItsFallbackAndItsAutomaticRollback(t *testing.T) {
 	t.Parallel()
 	s := open(t, always("one"))
 	unguarded, edited := s.Status().Version, s.save(login)
 	s.expectVersions(edited, unguarded)
-	s.save(login, declared)
+	s.save(login, guarded)
 	s.expectVersions(edited)
 
 	s = open(t, always("one"))
 	s.save(login)
 	s.failOften()
 	s.expectVersions(unguarded)
-	s.save(login, declared)
+	s.save(login, guarded)
 	s.expectVersions(edited)
 }
 
-func TestScriptThatIsDeclaredNoGuardKeepsItsRollbacks(t *testing.T) {
+func TestScriptThatIsNoGuardIsRolledBackWhateverItResponds(t *testing.T) {
 	t.Parallel()
 	s := open(t, always("one"))
 	old := s.Status().Version
-	s.save(guard("/some/"), func(with *rollout.Settings) { with.Guard = new(false) })
+	s.save(guard("/some/"))
 	s.failOften()
 	s.expectVersions(old)
-}
-
-func TestStartDoesNotRestoreAnOpenVersionInPlaceOfADeclaredGuard(t *testing.T) {
-	t.Parallel()
-	keeps, declares := keepsIn(t), func(with *setup) { declared(&with.settings) }
-	open(t, always("one"), keeps)
-	_, err := try(t, login+"{", keeps, declares)
-	expectError(t, err, "SyntaxError")
-	guarded := open(t, login, keeps, declares).Status().Version
-	open(t, login+"{", keeps, declares).expectVersions(guarded)
 }
 
 func TestUnsetSecretRefusesStartAndReloadByName(t *testing.T) {
@@ -94,8 +86,10 @@ func TestUnsetSecretRefusesStartAndReloadByName(t *testing.T) {
 
 func TestGuardThatLacksAVariableNamedLikeASecretWarns(t *testing.T) {
 	t.Parallel()
-	for script, want := range map[string]int{guard("/none/"): 1, always("one"): 0} {
-		s := open(t, script, func(with *setup) { with.settings.ListedEnv = []string{"ADMIN_KEY", "REGION"} })
+	for isGuard, want := range map[bool]int{true: 1, false: 0} {
+		s := open(t, guard("/none/"), func(with *setup) {
+			with.settings.Guard, with.settings.ListedEnv = isGuard, []string{"ADMIN_KEY", "REGION"}
+		})
 		if s.log.count("runs without the variable") != want || s.log.count("ADMIN_KEY") != want {
 			t.Errorf("the log has:\n%s", s.log)
 		}
@@ -108,7 +102,7 @@ func TestOnlyTheLogNamesAnUnsetSettingOfACredential(t *testing.T) {
 		"SESSION_COOKIE_NAME": false, "token_ttl": false, "API_KEY_HEADER": false, "COOKIE_PATH": false, "JWT_EXPIRES_IN": false,
 		"ADMIN_KEY": true, "SESSION_SECRET": true, "DOMAIN_TOKEN": true, "AUTH_HEADER": true, "SECRET_PATH": true,
 	} {
-		s := open(t, guard("/none/"), func(with *setup) { with.settings.ListedEnv = []string{name} })
+		s := open(t, guard("/none/"), asGuard, func(with *setup) { with.settings.ListedEnv = []string{name} })
 		if got := strings.Join(s.Warnings(), "\n"); strings.Contains(got, name) != want || s.log.count(name) != 1 {
 			t.Errorf("%s: the warnings are %q, and the log has:\n%s", name, got, s.log)
 		}
@@ -123,7 +117,7 @@ func TestGuardThatNeedsAnUnsetVariableIsBlockedWhateverTheRecordsLack(t *testing
 		"req.host === ctx.env.KEY":                                 false,
 		"req.headers.key.trim() !== 'sesame'":                      false, // real requests may have the header
 	} {
-		s := open(t, always("one"), func(with *setup) { with.settings.ListedEnv = []string{"KEY"} })
+		s := open(t, always("one"), asGuard, func(with *setup) { with.settings.ListedEnv = []string{"KEY"} })
 		for i := range 5 {
 			s.serve(i, "/")
 		}
@@ -188,18 +182,10 @@ func TestProvenVersionIsFailingOnlyIfMostCallsFail(t *testing.T) {
 	}
 }
 
-func TestRollbackFromAGuardToAVersionWithoutACheckWarns(t *testing.T) {
-	t.Parallel()
-	s := open(t, always("one"))
-	s.save(login, declared)
-	must(t, s.Rollback(""))
-	expectError(t, s.Status().RollbackWarning, "has not run as a guard")
-}
-
 func TestFirstScriptThatNeedsAnUnsetVariableIsBlocked(t *testing.T) {
 	t.Parallel()
 	var with setup
-	s := open(t, "", func(set *setup) { with, set.settings.File = *set, "" })
+	s := open(t, "", asGuard, func(set *setup) { with, set.settings.File = *set, "" })
 	s.file, with.settings.ListedEnv = with.settings.File, []string{"KEY"}
 	s.write("function route(req, ctx) { return req.headers.key === ctx.env.KEY ? 'one' : { respond: { status: 401 } }; }")
 	_, err := s.prepareSettings(with.settings, rollout.Automatic)
@@ -214,13 +200,4 @@ func TestVersionIsFailingIfItsFallbackFailsTheSameRequests(t *testing.T) {
 	if a := s.Announcement(); a.State != rollout.Failing || a.Failure != (rollout.Failure{}) {
 		t.Errorf("%+v", a)
 	}
-}
-
-func TestGuardWhoseVariableWasRenamedIsNoFallbackAfterARestart(t *testing.T) {
-	t.Parallel()
-	const script = "function route(req, ctx) { return ctx.env.OLD ? { respond: { status: 401 } } : 'one'; }"
-	keeps := keepsIn(t)
-	open(t, script, keeps, func(with *setup) { with.settings.Env = map[string]string{"OLD": "x"} })
-	s := open(t, strings.Replace(script, "OLD", "NEW", 1), keeps, func(with *setup) { with.settings.Env = map[string]string{"NEW": "x"} })
-	s.expectVersions(s.Status().Version)
 }

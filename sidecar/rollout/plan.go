@@ -163,14 +163,19 @@ func (b *block) Error() string {
 
 func (b *block) Unwrap() error { return b.why }
 
+func isBlock(err error) bool {
+	_, is := errors.AsType[*block](err)
+	return is
+}
+
 // firstOf returns the first error that is not nil, with the texts of the later ones, so that the operator sees
 // every reason. Unlike with errors.Join, the first one alone decides whether the change can be forced.
 func firstOf(reasons ...error) (first error) {
 	for _, next := range reasons {
-		switch b, isBlock := errors.AsType[*block](first); {
+		switch b, isBlocked := errors.AsType[*block](first); {
 		case first == nil || next == nil:
 			first = cmp.Or(first, next)
-		case isBlock:
+		case isBlocked:
 			first = &block{withTextOf(b.why, next), b.until}
 		default:
 			first = withTextOf(first, next)
@@ -183,7 +188,7 @@ func withTextOf(err, next error) error { return fmt.Errorf("%w\n%s", err, withou
 
 // overrule returns nil for a block of a forced change, and otherwise err.
 func (m Mode) overrule(err error) error {
-	if _, isBlock := errors.AsType[*block](err); isBlock && m == Forced {
+	if isBlock(err) && m == Forced {
 		return nil
 	}
 	return err

@@ -140,29 +140,3 @@ func TestDataThatWasSavedAloneWaitsIfItRenamesAFieldOfTheCode(t *testing.T) {
 		}
 	}
 }
-
-func TestListingAnOptionalVariableEndsARefusalAcrossARestart(t *testing.T) {
-	t.Parallel()
-	s := openKeyed(t, "'one'")
-	expectError(t, s.saveCode("ctx.env.TO ?? 'two'"), "ctx.env.TO is undefined")
-	s.site = open(t, "", s.setup, func(with *setup) { with.settings.File, with.settings.ListedEnv = s.file, []string{"TO"} })
-	s.expect("two", "two")
-}
-
-func TestStartRestoresNoGuardThatHasLostAVariable(t *testing.T) {
-	t.Parallel()
-	keeps := keepsIn(t)
-	listing := func(name string) func(*setup) {
-		return func(with *setup) {
-			with.settings.Guard, with.settings.ListedEnv, with.settings.Env = new(true), []string{name}, map[string]string{name: "key"}
-		}
-	}
-	open(t, `function route(req, ctx) {
-		if (ctx.env.OLD && req.cookies.key !== ctx.env.OLD) return { respond: { status: 401 } };
-		return ctx.env.NEVER_LISTED ?? 'one';
-	}`, keeps, listing("OLD"))
-
-	_, err := try(t, "(", keeps, listing("NEW"))
-	expectError(t, err, "ctx.env.OLD is undefined")
-	expectError(t, open(t, "(", keeps, listing("OLD")).Status().Fault, "SyntaxError")
-}

@@ -51,7 +51,7 @@ func TestAVersionThatFailsItsTestsShowsNoSecrets(t *testing.T) {
 
 func TestDeclaredSecretIsMaskedWhateverItsName(t *testing.T) {
 	t.Parallel()
-	s := open(t, "function route(req, ctx) { console.log(ctx.env, encodeURIComponent(ctx.env.WORD)); throw new Error(ctx.env.WORD) }", func(with *setup) {
+	s := open(t, "function route(req, ctx) { console.log(ctx.env, encodeURIComponent(ctx.env.WORD)); if (req.path) throw new Error(ctx.env.WORD) }", func(with *setup) {
 		with.settings.Env, with.settings.Secrets = map[string]string{"WORD": "madeup/"}, []string{"WORD"}
 	})
 	mustBeHashed(t, s.Route(get{path: "/"}).Err, s.log, s.Decisions(), s.Mask("/madeup/"))

@@ -4,9 +4,9 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"outrider/integration/testkit/program"
+	"outrider/scripting/cases"
 	"outrider/sidecar/rollout"
 )
 
@@ -58,18 +58,16 @@ func TestADamagedStateDoesNotPreventTheStart(t *testing.T) {
 	}
 }
 
-// testdata/guards.json has the format from before versions noted when they were replaced: a good guard,
+// testdata/guards.json has the format from before versions noted when they were replaced: a good version,
 // which responds with 401, and an unproven one that was saved long ago.
-func TestOldStateDoesNotRenewTheWindowOfAGuard(t *testing.T) {
+func TestOldStateKeepsItsVersionAndItsFallback(t *testing.T) {
 	t.Parallel()
 	saved, err := os.ReadFile(filepath.Join("testdata", "guards.json"))
 	must(t, err)
-	for window, fallbacks := range map[time.Duration][]string{time.Minute: nil, 100 * 365 * 24 * time.Hour: {"00746da"}} {
-		open(t, "function route( {", func(with *setup) {
-			with.options.StateDir, with.settings.Probation.Window = t.TempDir(), window
-			must(t, program.Save(filepath.Join(with.options.StateDir, "script.json"), saved))
-		}).expectVersions("c7af9f6", fallbacks...)
-	}
+	open(t, "function route( {", func(with *setup) {
+		with.options.StateDir, with.settings.Clusters = t.TempDir(), []cases.Cluster{{Name: "web"}}
+		must(t, program.Save(filepath.Join(with.options.StateDir, "script.json"), saved))
+	}).expectVersions("c7af9f6", "00746da")
 }
 
 // testdata/no-saves.json was written by release 1.0. A key was removed from bothKeys, and then one save changed

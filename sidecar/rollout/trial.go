@@ -1,10 +1,14 @@
 package rollout
 
 import (
+	"errors"
+	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
 	"outrider/scripting"
+	"outrider/scripting/cases"
 	"outrider/scripting/record"
 )
 
@@ -64,6 +68,44 @@ func (t *trial) replay(e *record.Entry) (replayed record.Replay, missing string)
 		missing = decided // it cannot be repeated, but the same code has chosen this cluster
 	}
 	return replayed, missing
+}
+
+// failsRegardless returns an error if the version fails on a record without any part of a request: before it has read
+// anything that varies, or for lack of a variable. That needs no recorded decisions, so a start and a reload agree on it.
+func (t *trial) failsRegardless() error {
+	var healthy []cases.Cluster
+	for _, name := range t.config.Clusters.Names() {
+		healthy = append(healthy, cases.Cluster{Name: name, Backends: []string{name}})
+	}
+	var replayed record.Replay
+	d := t.decide(requestCopy{}, func(scripting.Request) scripting.Decision {
+		replayed = new(record.Entry).Replay(t.script, cases.NewSimulatedClusters(healthy))
+		return scripting.Decision{}
+	})
+	if d.Err != nil { // the call is stuck, or the machine is too busy to tell
+		return nil
+	}
+	isCertain := replayed.Unknown == nil && replayed.Shares == nil
+	switch {
+	case errors.Is(replayed.Err, scripting.ErrMissingVariable):
+		return replayed.Err
+	case isCertain && replayed.Decision.Outcome == scripting.Exception.String():
+		return fmt.Errorf("every request fails: %w", t.config.Settings.secrets().Masker().Err(replayed.Err))
+	}
+	return nil
+}
+
+// failsHomePage reports whether the version fails on GET /. The faulty line may come after a subrequest, which gets 401.
+func (t *trial) failsHomePage() bool {
+	request, err := cases.NewRequest(cases.RequestSpec{Line: "GET /"})
+	if err != nil {
+		panic(err) // the line is valid
+	}
+	refuse := func(scripting.Question) string { return scripting.NewAnswer(http.StatusUnauthorized, nil, nil) }
+	d := t.decide(requestCopy{}, func(scripting.Request) scripting.Decision {
+		return t.script.Decide(request, scripting.CallOptions{Answer: refuse})
+	})
+	return isVersionsFault(d.Outcome)
 }
 
 // serves reports whether the version serves a recorded request that another one fails for lack of a cluster.

@@ -1,10 +1,9 @@
 package rollout
 
 import (
-	"cmp"
+	"maps"
 	"regexp"
 	"slices"
-	"time"
 )
 
 // This file converts what earlier releases have stored in state_dir. Keys that they lack and that nothing can
@@ -14,12 +13,11 @@ import (
 type earlierState struct {
 	// Refused is the latest ban.
 	Refused *ban `json:"refused,omitempty"`
-}
-
-// earlierVersion has the keys of a savedVersion that only earlier releases write.
-type earlierVersion struct {
-	// Saved is the time at which the version replaced the one before it.
-	Saved time.Time `json:"saved,omitzero"`
+	// Refusal is the last save that did not become active, with the names of the variables that had a value then.
+	Refusal struct {
+		Version, Why string
+		Set          []string
+	} `json:"refused_save,omitzero"`
 }
 
 // upgrade converts a state that has just been read. It changes nothing in one of this release.
@@ -27,20 +25,11 @@ func (s *state) upgrade() {
 	if s.Bans == nil && s.Refused != nil {
 		s.Bans = bans{s.Refused}
 	}
-	s.inferReplaced()
 	s.addGoodVersion()
 	if s.Save == (save{}) {
 		inferGenerations(s.snapshots())
 	}
 	s.Bans.removeUpdateFolders(s.snapshots())
-}
-
-// inferReplaced takes a version to have been replaced when the next one was saved.
-func (s *state) inferReplaced() {
-	for i := 1; i < len(s.Versions); i++ {
-		before, next := &s.Versions[i-1], s.Versions[i]
-		before.Replaced = cmp.Or(before.Replaced, next.Saved, next.Since)
-	}
 }
 
 // addGoodVersion completes a file that has the last good version, but not in its history.
@@ -85,8 +74,37 @@ func (bs bans) removeUpdateFolders(all []*snapshot) {
 	}
 }
 
-// addCode completes a ban that lacks the hash of its code, if the files still contain the banned version. So
-// unlike upgrade, it has to wait until they are read.
+// completeState adds what upgrade cannot, because it depends on the files and the settings of this start.
+func (v *Versions) completeState(saved *state) {
+	v.bans.addCode(v.inFiles, saved.Good)
+	for _, b := range v.bans {
+		b.NoGuard = b.NoGuard || b.isAutomatic() && !v.config.Settings.Guard
+	}
+	if stored := v.history.active(); stored != nil && saved.Verdict.Inputs == "" {
+		saved.Verdict = v.inferVerdict(saved, stored)
+	}
+}
+
+// inferVerdict takes the settings to be unchanged, except for the names of variables at a refusal: a restart is the
+// only way to bring one that the refused code has waited for.
+func (v *Versions) inferVerdict(saved *state, stored *retained) verdict {
+	settings, refusal := v.config.Settings, saved.Refusal
+	isRefused := refusal.Version != "" && refusal.Version == v.inFiles.version
+	inferred, now := verdict{Listeners: settings.ListenerNames}, v.fingerprint(settings)
+	if isRefused && !slices.Equal(refusal.Set, slices.Sorted(maps.Keys(settings.Env))) {
+		return inferred
+	}
+	inferred.Inputs = inputsOf(settings)
+	if isRefused {
+		inferred.Blocked, inferred.Why = now, refusal.Why
+	}
+	if v.inFiles.version == stored.hash || v.content.hasContentOf(saved.Save) && v.inFiles.code == stored.code {
+		inferred.Served = now
+	}
+	return inferred
+}
+
+// addCode completes a ban that lacks the hash of its code, if the files still contain the banned version.
 func (bs bans) addCode(inFiles identity, good *snapshot) {
 	for _, b := range bs {
 		if b.Code == "" && b.applies(inFiles) && (good == nil || good.codeHash() != inFiles.code) {

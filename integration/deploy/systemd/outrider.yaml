@@ -5,5 +5,5 @@ clusters:
   app:
     backends: ["127.0.0.1:8080"]
 default_cluster: app
-# Keeps the last working script, for a restart at which the files are broken.
+# Keeps the versions of the script, so that a restart does not undo a rollback.
 state_dir: /var/lib/outrider

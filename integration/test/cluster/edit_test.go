@@ -60,9 +60,7 @@ func TestBrokenScriptStopsOnlyNewPods(t *testing.T) {
 			n.awaitLog(pod, position)
 		}
 
-		added := n.beginRollout("shop")
-		n.awaitLog(added, position)
-		n.kubectl("wait", "pod", added, "--for=jsonpath={.status.initContainerStatuses[0].lastState.terminated.reason}=Error", "--timeout="+patience.String())
+		n.awaitFailedStart(n.beginRollout("shop"), position)
 		n.awaitEachClient()
 
 		n.write("route.js", good)
@@ -87,8 +85,15 @@ func (n *namespace) beginRollout(deployment string) string {
 	return added[0]
 }
 
-// The script of stock has no tests, and loads despite its typing error.
-func TestBrokenScriptThatLoadsStopsARollout(t *testing.T) {
+// awaitFailedStart waits until the sidecar of a pod has logged a reason and exited with an error.
+func (n *namespace) awaitFailedStart(pod, reason string) {
+	n.t.Helper()
+	n.awaitLog(pod, reason)
+	n.kubectl("wait", "pod", pod, "--for=jsonpath={.status.initContainerStatuses[0].lastState.terminated.reason}=Error", "--timeout="+patience.String())
+}
+
+// The script of stock has no tests, and compiles despite its typing error.
+func TestBrokenScriptThatCompilesStopsARollout(t *testing.T) {
 	n := deployServices(t)
 	n.awaitServices()
 	n.underLoad(func() {
@@ -100,9 +105,7 @@ func TestBrokenScriptThatLoadsStopsARollout(t *testing.T) {
 		}
 
 		added := n.beginRollout("stock")
-		// The kubelet ends a container that has failed its startup probe, and the next one must not be ready either.
-		n.kubectl("wait", "pod", added, "--for=jsonpath={.status.initContainerStatuses[0].restartCount}=1", "--timeout="+patience.String())
-		n.awaitLog(added, "not ready until the script is corrected")
+		n.awaitFailedStart(added, "every request fails")
 		n.awaitEachClient()
 		if pods := n.pods(app("stock")); len(pods) != len(running)+1 {
 			t.Errorf("the pods are %v, want %v and %s", pods, running, added)

@@ -119,7 +119,7 @@ type sidecar struct {
 func start(t *testing.T, name, configuration, script string, prepare ...func(*sidecar)) *sidecar {
 	t.Helper()
 	if script != "" && !strings.Contains(configuration, "\nscript:") {
-		configuration += "script: { file: route.js }\n"
+		configuration += "script: { file: route.js, guard: false }\n"
 	}
 	if !strings.Contains(configuration, "\nadmin:") {
 		configuration += "\nadmin: { listen: ADMIN }\n"
@@ -129,7 +129,9 @@ func start(t *testing.T, name, configuration, script string, prepare ...func(*si
 	for _, do := range prepare {
 		do(s)
 	}
-	s.write(script)
+	if script != "" {
+		s.write(script)
+	}
 	addresses := strings.NewReplacer("ADMIN", fmt.Sprintf("%q", s.listen), "GOSSIP", fmt.Sprintf("%q", s.gossip))
 	listen := fmt.Sprintf("%q", s.address)
 	if s.tcpTo != "" {

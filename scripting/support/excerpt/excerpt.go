@@ -1,4 +1,4 @@
-// Package excerpt prints the place of an error in a line of a user's file, and removes such lines from errors.
+// Package excerpt prints the place of an error in a line of a user's file, and finds such lines in errors.
 package excerpt
 
 import (

@@ -9,7 +9,7 @@
 //   - A client gets exactly the backend's bytes, or a visibly broken response.
 //   - A POST arrives at most once, unless the script asks for more.
 //   - A request that the guard refuses never arrives. It gets 503 if the keys of its token's issuer are missing.
-//   - A host loses its final dot exactly if the script has checked it.
+//   - A host loses its final dot if the script has checked it.
 //   - A request that comes back to the sidecar is forwarded only to the app, and each pass is counted.
 //   - No backend gets more than max_body, and one of a buffering cluster always gets a length.
 //   - PHP gets a whole body, or no request.

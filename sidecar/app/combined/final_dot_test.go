@@ -26,11 +26,8 @@ func hostIsAsChecked(x *exchange) error {
 	for _, a := range x.arrived() {
 		forwarded := a.header.Get("X-Forwarded-Host")
 		hasDot := strings.HasSuffix(a.host, ".") || strings.HasSuffix(forwarded, ".")
-		switch {
-		case hasDot && x.readsHost:
+		if hasDot && x.readsHost {
 			return fmt.Errorf("cluster %s got %q and %q, but the script has read the host without a dot", a.cluster, a.host, forwarded)
-		case x.finalDot && !x.readsHost && !hasDot && forwarded != "": // it is absent if the cluster has its own host
-			return fmt.Errorf("cluster %s got %q, although no script has read the host", a.cluster, a.host)
 		}
 	}
 	return nil

@@ -35,12 +35,8 @@ var setupDimensions = []dimension[setup]{
 		{"stalls", 2, func(s *setup) { s.saveSlowVersion(stalls) }},
 	}},
 	{"declaration", []choice[setup]{
-		{"none", 1, nil},
-		{"script.guard, unless a bug needs a fallback", 2, func(s *setup) {
-			if s.lastBug() == "" {
-				s.set("script.guard: true")
-			}
-		}},
+		{"none, unless a bug needs a fallback", 1, func(s *setup) { s.declareGuard() }},
+		{"script.guard, unless a bug needs a fallback", 2, func(s *setup) { s.declareGuard("script.guard: true") }},
 	}},
 	{"edits of both files", []choice[setup]{
 		{"none", 4, nil},
@@ -165,3 +161,11 @@ func (s *setup) makeBuffersScarce() {
 
 // lastBug returns the bug of the version that is saved last; empty if it works.
 func (s *setup) lastBug() string { return s.versions[len(s.versions)-1].bug }
+
+// declareGuard applies settings for a guard, unless a bug needs a fallback.
+func (s *setup) declareGuard(settings ...string) {
+	if s.lastBug() != "" {
+		settings = []string{"script.guard: false", "script.on_error: fail"}
+	}
+	s.set(settings...)
+}

@@ -19,11 +19,9 @@ const (
 	secretVariable  = "REWRITTEN_FOLDER"
 )
 
-// declareSecret does nothing if a bug needs a fallback, because a script with secrets counts as a guard.
 func (s *setup) declareSecret() {
-	if s.hasSecret = s.lastBug() == ""; s.hasSecret {
-		s.set("script.secrets: " + secretVariable)
-	}
+	s.hasSecret = true
+	s.set("script.secrets: " + secretVariable)
 }
 
 // startTracer returns nil if the setup has no sampling rate. The test fails if spans are lost or show the secret.

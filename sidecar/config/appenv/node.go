@@ -27,6 +27,12 @@ func ShimFile(module string) string { return filepath.Join(module+".bin", "node"
 // WarningFile returns the path of the file to which a module appends its warnings, if that file exists.
 func WarningFile(module string) string { return module + ".warnings" }
 
+// ReportsDirectCall reports whether a warning of the module says that calls to a cluster bypass the sidecar.
+// report in node/bypass.cjs writes that text.
+func ReportsDirectCall(warning, cluster string) bool {
+	return strings.Contains(warning, " (cluster "+cluster+") bypass the sidecar")
+}
+
 // NodeModule returns the source of the CommonJS module that sends Node's calls through the sidecar.
 func NodeModule(c *config.Config) []byte {
 	restricted := c.Outbound != nil && c.Outbound.Allow != nil
@@ -46,12 +52,13 @@ const moduleFormat = `'use strict';
 const sidecar = %s;
 const isProgram = require.main === module;
 const print = console.error; // before a test can mute it
-const { appendFileSync, constants } = require('fs');
+const { appendFileSync, constants, readFileSync } = require('fs');
 function warn(text) {
   print(text);
   try {
-    appendFileSync(__filename + '.warnings', text + '\n', { flag: constants.O_WRONLY | constants.O_APPEND });
-  } catch (_) {} // the file exists only with --strict
+    const file = __filename + '.warnings', line = text + '\n';
+    if (!readFileSync(file, 'utf8').includes(line)) appendFileSync(file, line, { flag: constants.O_WRONLY | constants.O_APPEND });
+  } catch (_) {} // an app that runs elsewhere may not be allowed to write
 }
 const parts = {
 %s};

@@ -168,6 +168,9 @@ func (g *Graph) callBuiltin(e *ast.CallExpression, arguments []*cell, result *ce
 			}
 		})
 	}
+	if (method == "from" || method == "encode") && len(arguments) > 0 { // of Buffer and TextEncoder
+		g.watch(arguments[0], func(v Value) { g.add(result, definedOf(v)) })
+	}
 	g.watch(g.cellOf(receiver), func(v Value) {
 		switch kind := hostResult(v.Kind, method); {
 		case kind != Unknown:
@@ -182,9 +185,9 @@ func (g *Graph) callBuiltin(e *ast.CallExpression, arguments []*cell, result *ce
 			g.passUnordered(v, 0, arguments[1:])
 			g.passToArguments(v, arguments[1:])
 			g.add(result, Value{Kind: Unknown})
-		case v.Kind == Unknown, v.Kind == Host, v.Kind == IP, v.Kind == Listener, v.Kind == LowerPath:
+		case v.Kind == Unknown, v.Kind == URL, v.Kind == Host, v.Kind == IP, v.Kind == Listener, v.Kind == LowerPath:
 			g.flow(g.mix(given), result)
-		case v.Kind == Variable: // as in ctx.env.NAME?.trim()
+		case v.Kind == Variable, v.Kind == Defined: // as in ctx.env.NAME?.trim()
 			g.add(result, v)
 			fallthrough
 		default:

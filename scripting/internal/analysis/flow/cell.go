@@ -107,14 +107,40 @@ func (g *Graph) flowOnly(from, to *cell, kinds ...Kind) {
 	})
 }
 
-// flowDefined is flow for a value that has a default, so that a Variable cannot be undefined.
-func (g *Graph) flowDefined(from, to *cell) {
-	g.watch(from, func(v Value) {
-		if v.Kind == Variable {
-			v = summaryOf(v)
+// definedOf is summaryOf for a value that is empty if v is.
+func definedOf(v Value) Value {
+	if v.Kind == Variable || v.Kind == Defined {
+		return Value{Kind: Defined, Name: v.Name}
+	}
+	return summaryOf(v)
+}
+
+// withDefault returns the cell of a value that has a default, so that a Variable cannot be undefined. It can still
+// be empty unless coversEmpty is set.
+func (g *Graph) withDefault(given, otherwise *cell, coversEmpty bool) *cell {
+	result := new(cell)
+	g.watch(given, func(v Value) {
+		switch {
+		case v.Kind != Variable && v.Kind != Defined:
+			g.add(result, v)
+		case coversEmpty:
+			g.add(result, summaryOf(v))
+		default:
+			g.add(result, definedOf(v))
 		}
-		g.add(to, v)
 	})
+	g.flow(otherwise, result)
+	return result
+}
+
+// isEmptyText reports whether a cell is that of an empty string in the code. As a default, that says that an
+// empty value is intended.
+func (c *cell) isEmptyText() bool {
+	if len(c.values) != 1 {
+		return false
+	}
+	text, ok := c.values[0].Node.(*ast.StringLiteral)
+	return ok && text.Value == ""
 }
 
 // derive notes that the value of a cell is computed from those of others.

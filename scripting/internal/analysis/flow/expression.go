@@ -34,7 +34,12 @@ func (g *Graph) evaluate(e ast.Expression) *cell {
 		return g.identifier(e)
 	case *ast.StringLiteral, *ast.RegExpLiteral:
 		return &cell{values: []Value{{Kind: Literal, Node: e}}}
-	case *ast.NumberLiteral, *ast.BooleanLiteral, *ast.NullLiteral:
+	case *ast.NumberLiteral:
+		if v := (Value{Kind: Literal, Node: e}); v.Status() != 0 {
+			return &cell{values: []Value{v}}
+		}
+		return g.constant(Fixed)
+	case *ast.BooleanLiteral, *ast.NullLiteral:
 		return g.constant(Fixed)
 	case *ast.TemplateLiteral:
 		result := g.constant(Fixed)
@@ -93,6 +98,7 @@ func (g *Graph) evaluate(e ast.Expression) *cell {
 
 func (g *Graph) identifier(id *ast.Identifier) *cell {
 	if variable := g.names.variable(id); variable != nil {
+		g.usageOf(id).mentions++
 		return variable
 	}
 	if slices.Contains([]string{"undefined", "NaN", "Infinity", "Math", "Date", "Number", "parseInt", "parseFloat"}, id.Name.String()) {
@@ -127,8 +133,7 @@ func (g *Graph) binary(operator token.Token, left, right *cell) *cell {
 	result := new(cell)
 	switch operator {
 	case token.LOGICAL_OR, token.COALESCE:
-		g.flowDefined(left, result)
-		g.flow(right, result)
+		return g.withDefault(left, right, operator == token.LOGICAL_OR || right.isEmptyText())
 	case token.LOGICAL_AND:
 		g.flow(left, result)
 		g.flow(right, result)

@@ -20,6 +20,12 @@ func (g *Graph) connect(node any) {
 		if n.Initializer != nil {
 			g.assign(n.Target, g.cellOf(n.Initializer))
 		}
+	case *ast.LexicalDeclaration:
+		for _, binding := range n.List {
+			if id, ok := binding.Target.(*ast.Identifier); ok {
+				g.usageOf(id).initializer = binding.Initializer
+			}
+		}
 	case *ast.FunctionDeclaration:
 		g.assign(n.Function.Name, g.cellOf(n.Function))
 	case *ast.ClassDeclaration:
@@ -64,6 +70,7 @@ func (g *Graph) assign(target ast.Expression, from *cell) {
 	case *ast.Identifier:
 		if variable := g.names.variable(t); variable != nil {
 			g.flow(from, variable)
+			g.usageOf(t).writes++
 		}
 	case *ast.DotExpression:
 		g.store(g.cellOf(t.Left), t.Identifier.Name.String(), from)
@@ -94,10 +101,7 @@ func (g *Graph) assign(target ast.Expression, from *cell) {
 // assignWithDefault is assign for a target that may have a default.
 func (g *Graph) assignWithDefault(target ast.Expression, from *cell, otherwise ast.Expression) {
 	if otherwise != nil {
-		given := from
-		from = new(cell)
-		g.flowDefined(given, from)
-		g.flow(g.cellOf(otherwise), from)
+		from = g.withDefault(from, g.cellOf(otherwise), g.cellOf(otherwise).isEmptyText())
 	}
 	g.assign(target, from)
 }

@@ -78,7 +78,6 @@ func (c *nameCheck) method(callee *ast.DotExpression, arguments []ast.Expression
 		c.question(callee, arguments, certain)
 	}
 	c.absent(callee, in, certain)
-	c.urlPrefix(callee, name, arguments, in)
 }
 
 // tokenName checks the argument of req.token.
@@ -163,8 +162,10 @@ func (c *nameCheck) unknownProperty(of hostType, id *ast.Identifier, certain boo
 	if of == requestType {
 		c.env.Throttle.First("req." + name) // calls need not warn again
 	}
-	c.add(id.Idx, typeNames[of]+" has no property "+name+hint, certain)
+	c.add(id.Idx, noProperty(of, name)+hint, certain)
 }
+
+func noProperty(of hostType, name string) string { return typeNames[of] + " has no property " + name }
 
 // absent warns of req.headers.get('x').split(','), which fails for requests without the header. It
 // only does so for code that runs for every request, because other code may have tested for it.
@@ -206,15 +207,4 @@ func (c *nameCheck) write(target ast.Expression, in scope, certain bool) bool {
 		return false
 	}
 	return true
-}
-
-// urlPrefix warns of req.url.startsWith('/x'), which is never true: in Node, req.url is a path.
-func (c *nameCheck) urlPrefix(callee *ast.DotExpression, method string, arguments []ast.Expression, in scope) {
-	left, ok := callee.Left.(*ast.DotExpression)
-	if !ok || left.Identifier.Name != "url" || c.typeOf(left.Left, in) != requestType || method != "startsWith" || len(arguments) == 0 {
-		return
-	}
-	if text, ok := arguments[0].(*ast.StringLiteral); ok && strings.HasPrefix(text.Value.String(), "/") {
-		c.add(callee.Identifier.Idx, "this is never true: req.url begins with the scheme, as in http://host/path; use req.path", false)
-	}
 }

@@ -2,7 +2,7 @@
 //
 // Backends disagree on what a path means: Express serves /ADMIN as /admin, and Flask does not. For such a
 // path, false would let a client past a rule that protects the prefix, and true past one that exempts it.
-// So there is a third result, [Ambiguous].
+// So there is a third result, [Ambiguous]. For scripts that compare the path themselves, there is [OtherReadings].
 package pathprefix
 
 import (
@@ -41,7 +41,7 @@ func (p *Path) Reset(sent string) {
 			p.readings[i] = appendLenient(p.readings[i], variant)
 		}
 	}
-	p.traversal = bytes.Contains(p.readings[0], []byte("/../"))
+	p.traversal = hasTraversal(p.readings[0])
 }
 
 // Match compares the path with a prefix that [Each] has accepted.

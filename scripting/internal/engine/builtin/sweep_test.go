@@ -66,6 +66,7 @@ func newMeter(memory uint64) *meter {
 	m.Init(Host{
 		Cache: NewCache(), Clock: time.Now, Random: func() float64 { return 0 }, UUID: id, Seed: id,
 		Secret: func([]byte) {}, Warn: func(string, string) {}, Memory: memory, Check: check, Poll: check, Long: func() {},
+		Hashed: func(data []byte) []byte { return data }, Emptied: func(string) string { return "" },
 	})
 	return m
 }

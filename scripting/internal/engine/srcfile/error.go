@@ -37,6 +37,14 @@ func (e *LoadError) Error() string {
 	return fmt.Sprintf("%s\n  %s\n  %s^", head, string(text), indent)
 }
 
+// Places returns the position of the error, or its file.
+func (e *LoadError) Places() []string {
+	if e.Line == 0 {
+		return []string{e.File}
+	}
+	return []string{Position{e.File, e.Line, e.Column}.String()}
+}
+
 // window cuts a very long line, such as minified code, around the column.
 func window(line []rune, column int) ([]rune, int) {
 	const width = 160

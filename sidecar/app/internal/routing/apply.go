@@ -14,6 +14,9 @@ import (
 // the caller, because scripts and overrides have different rules for them.
 func Apply(d *proxy.Decision, change *scripting.Decision, request *proxy.Request) {
 	d.Path = cmp.Or(change.Path, d.Path)
+	if change.DropsQuery {
+		d.Path += "?"
+	}
 	d.HashKey = cmp.Or(change.HashKey, d.HashKey)
 	d.Timeout = cmp.Or(change.Timeout, d.Timeout)
 	d.RequestHeaders = mergeEdits(d.RequestHeaders, change.RequestHeaders)
