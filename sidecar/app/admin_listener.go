@@ -95,8 +95,8 @@ func (e *listeners) adminListenerAt(key, address string) *adminListener {
 	return &adminListener{key: key, address: address}
 }
 
-func (a *App) openAdminListener(d *adminListener) (net.Listener, error) {
-	ln, err := a.listen(d.key, d.address)
+func (a *App) openAdminListener(d *adminListener, leaving []net.Listener) (net.Listener, error) {
+	ln, err := a.listen(d.key, d.address, leaving)
 	if err != nil {
 		return nil, fmt.Errorf("%s.listen cannot use %s: %w; set it or OUTRIDER_%s__LISTEN to another address, or to \"\" for none", d.key, d.address, err, strings.ToUpper(d.key))
 	}

@@ -1,9 +1,7 @@
 package app
 
 import (
-	"errors"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/sirupsen/logrus"
@@ -12,65 +10,16 @@ import (
 	"outrider/sidecar/app/internal/upstream"
 )
 
-// openSockets opens the sockets of new listeners. A socket that the reload gives up stays open until the reload has
-// succeeded, unless its port is needed, as for a change from 127.0.0.1:6188 to :6188. Such ports come last, so that
-// a fault elsewhere interrupts nothing.
+// openSockets opens the sockets of new listeners. Those that the reload gives up stay open until it has succeeded.
 func (r *reload) openSockets() error {
-	leaving := r.app.listeners.Load().without(r.listeners)
-	if err := r.open(r.listeners.offPortsOf(leaving), 0); err != nil {
-		return err
-	}
-	err := r.open(r.listeners, 0)
-	if !errors.Is(err, syscall.EADDRINUSE) {
-		return err
-	}
-	r.closeEarly(leaving.onPortsOf(r.listeners.notOpen()))
-	return r.open(r.listeners, maxAddressWait)
-}
-
-// open opens the missing sockets of e, and waits for addresses that are in use.
-func (r *reload) open(e *listeners, wait time.Duration) error {
-	opened, err := r.app.openListeners(e, r.config.Limits.Backlog, time.Now().Add(wait))
+	leaving := r.app.listeners.Load().without(r.listeners).sockets()
+	opened, err := r.app.openListeners(r.listeners, leaving, r.config.Limits.Backlog, time.Time{})
 	if err != nil {
 		return err
 	}
 	r.prepared.add(func() {}, opened.close)
 	opened.publishTokens(r.app.log)
 	return nil
-}
-
-// closeEarly closes listeners before the reload has succeeded.
-func (r *reload) closeEarly(e *listeners) {
-	a := r.app
-	before := a.listeners.Load()
-	a.listeners.Store(before.without(e))
-	a.closeListeners(e)
-	r.prepared.add(func() {}, func() { a.reopen(before, e) })
-}
-
-// reopen serves all listeners of before again, after a reload has closed some of them and failed.
-func (a *App) reopen(before, closed *listeners) {
-	again := &listeners{requests: slices.Clone(before.requests), admin: slices.Clone(before.admin)}
-	for i, l := range again.requests {
-		if slices.Contains(closed.requests, l) {
-			again.requests[i] = new(*l)
-			again.requests[i].net, again.requests[i].proxy = nil, nil
-		}
-	}
-	for i, d := range again.admin {
-		if slices.Contains(closed.admin, d) {
-			again.admin[i] = new(*d)
-			again.admin[i].net, again.admin[i].server = nil, nil
-		}
-	}
-	active := a.active.Load()
-	opened, err := a.openListeners(again, active.config.Limits.Backlog, time.Now().Add(maxAddressWait))
-	if err != nil {
-		a.log.WithError(err).Error("a listener stays closed after a failed reload; reload again")
-		return
-	}
-	opened.publishTokens(a.log)
-	a.useListeners(again, active.route, a.clusters.Current())
 }
 
 // useListeners serves next, whose sockets are open, and closes the listeners that it does not reuse.
@@ -90,5 +39,14 @@ func (a *App) closeListeners(e *listeners) {
 	}
 	for _, d := range e.admin {
 		d.stop()
+	}
+}
+
+// without returns the listeners whose sockets others do not have.
+func (e *listeners) without(others *listeners) *listeners {
+	theirs := others.sockets()
+	return &listeners{
+		requests: slices.DeleteFunc(slices.Clone(e.requests), func(l *listener) bool { return slices.Contains(theirs, l.net) }),
+		admin:    slices.DeleteFunc(slices.Clone(e.admin), func(d *adminListener) bool { return slices.Contains(theirs, d.net) }),
 	}
 }
