@@ -8,7 +8,7 @@
 #
 # The build steps need no shell, so the base image can be any that holds Go and
 # certificates.
-ARG GO_IMAGE=golang:1.26.8-alpine
+ARG GO_IMAGE=golang:1.27.5-alpine
 
 # The compiler runs on the machine's own platform, for whichever one the image is.
 FROM --platform=${BUILDPLATFORM:-linux} ${GO_IMAGE} AS build

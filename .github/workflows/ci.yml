@@ -64,7 +64,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     container:
-      image: golang:1.26-bookworm # the plain tag is Debian 13, which lacks packages that some tests need
+      image: golang:1.27-bookworm # the plain tag is Debian 13, which lacks packages that some tests need
       options: --privileged --init --sysctl net.ipv6.conf.all.disable_ipv6=0
       volumes:
         - /var/lib/docker

@@ -18,7 +18,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26" # with the latest security fixes, unlike the version in go.mod
+          go-version: "1.27" # with the latest security fixes, unlike the version in go.mod
           check-latest: true
           cache: false
       - name: Build the files

@@ -17,6 +17,6 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26" # as in release.yml, because the scan includes Go's standard library
+          go-version: "1.27" # as in release.yml, because the scan includes Go's standard library
           check-latest: true
       - run: make vulnerabilities

@@ -27,7 +27,7 @@ services:
     <<: *outrider
     build:
       context: ../..
-      args: { GO_IMAGE: "${GO_IMAGE:-golang:1.26.8-alpine}" }
+      args: { GO_IMAGE: "${GO_IMAGE:-golang:1.27.5-alpine}" }
     command: ["keygen", "--if-absent", "/secrets/token"]
     healthcheck: { disable: true }
     network_mode: none
@@ -66,7 +66,7 @@ services:
     build:
       context: .
       dockerfile: apps/Dockerfile
-      args: { NAME: shop, GO_IMAGE: "${GO_IMAGE:-golang:1.26.8-alpine}" }
+      args: { NAME: shop, GO_IMAGE: "${GO_IMAGE:-golang:1.27.5-alpine}" }
     network_mode: "service:sidecar"     # the sidecar is at 127.0.0.1 for the shop
     volumes: ["./ca:/ca:ro,z"]
     environment:
@@ -93,6 +93,6 @@ services:
     build:
       context: .
       dockerfile: apps/Dockerfile
-      args: { NAME: payments, GO_IMAGE: "${GO_IMAGE:-golang:1.26.8-alpine}" }
+      args: { NAME: payments, GO_IMAGE: "${GO_IMAGE:-golang:1.27.5-alpine}" }
     command: ["certificate"]
     network_mode: none

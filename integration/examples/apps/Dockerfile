@@ -1,5 +1,5 @@
 # The shop and the payments service of the example; NAME is one of them.
-ARG GO_IMAGE=golang:1.26.8-alpine
+ARG GO_IMAGE=golang:1.27.5-alpine
 
 FROM ${GO_IMAGE} AS build
 LABEL outrider.stage=build

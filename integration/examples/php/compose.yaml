@@ -8,7 +8,7 @@ services:
     image: ${OUTRIDER_IMAGE:-outrider}
     build:                              # in a copy of this folder, remove this key, and name your image
       context: ../../..
-      args: { GO_IMAGE: "${GO_IMAGE:-golang:1.26.8-alpine}" }
+      args: { GO_IMAGE: "${GO_IMAGE:-golang:1.27.5-alpine}" }
     depends_on: [php]
     mem_limit: 64m
     cap_drop: [ALL]

@@ -26,7 +26,7 @@ services:
   stock:
     build:
       context: stock
-      args: { GO_IMAGE: "${GO_IMAGE:-golang:1.26.8-alpine}" }
+      args: { GO_IMAGE: "${GO_IMAGE:-golang:1.27.5-alpine}" }
     read_only: true
     healthcheck: { test: [CMD, /stock, check], interval: 5s }
     deploy: { replicas: 3 }

@@ -1,28 +1,25 @@
 module outrider/integration/test/http2
 
-go 1.26.0
+go 1.27.0
 
 require (
-	github.com/summerwind/h2spec v2.2.1+incompatible
-	golang.org/x/net v0.62.0
-)
-
-require (
-	cloud.google.com/go/compute/metadata v0.9.0 // indirect
+	cloud.google.com/go/compute/metadata v0.10.0 // indirect
 	github.com/envoyproxy/protoc-gen-validate v1.3.3 // indirect
 	github.com/fatih/color v1.19.0 // indirect
 	github.com/mattn/go-colorable v0.1.14 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect
-	golang.org/x/oauth2 v0.36.0 // indirect
-	golang.org/x/sys v0.49.0 // indirect
-	golang.org/x/text v0.43.0 // indirect
-	google.golang.org/genproto/googleapis/rpc v0.0.0-20260928230214-8a89bd6388cc // indirect
+	golang.org/x/oauth2 v0.37.0 // indirect
+	golang.org/x/sys v0.51.0 // indirect
+	golang.org/x/text v0.45.0 // indirect
+	google.golang.org/genproto/googleapis/rpc v0.0.0-20261221170044-6871568f69e5 // indirect
 	google.golang.org/protobuf v1.36.12 // indirect
 )
 
 require (
 	github.com/cncf/xds/go v0.0.0-20260202195803-dba9d589def2
-	google.golang.org/grpc v1.85.0
+	github.com/summerwind/h2spec v2.2.1+incompatible
+	golang.org/x/net v0.65.0
+	google.golang.org/grpc v1.86.0
 	outrider v0.0.0
 )
 
