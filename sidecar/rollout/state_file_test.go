@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"outrider/sidecar/rollout"
 )
 
 // blockStateDir makes every save fail, even for root.
@@ -65,4 +67,18 @@ func TestStartRemovesOnlyUnfinishedCopiesOfTheState(t *testing.T) {
 			t.Errorf("%s: %v", f.name, err)
 		}
 	}
+}
+
+func TestRollbackWithoutStateDirSaysThatARestartUndoesIt(t *testing.T) {
+	t.Parallel()
+	const first = "function route() { return 'one'; }"
+	s := open(t, first)
+	version := s.Status().Version
+	s.write("function route() { return 'two'; }")
+	must(t, s.Update(rollout.Automatic))
+	must(t, s.Rollback(version))
+	expectError(t, s.Status().RollbackWarning, "a restart undoes this rollback")
+	s.write(first)
+	must(t, s.Update(rollout.Automatic))
+	must(t, s.Status().RollbackWarning)
 }
