@@ -14,7 +14,7 @@ import (
 // A Mismatch explains why an app that is running refuses the sidecar's connections.
 type Mismatch struct{ Cause, Remedy string }
 
-// FindMismatch reports whether the expected port is open only on other network addresses of this host. It reads
+// FindMismatch reports whether the expected port is open only on other addresses of this host. It reads
 // the socket tables of Linux, so it connects to nothing, and finds nothing on other systems.
 func FindMismatch(expected netip.AddrPort) (Mismatch, bool) {
 	var open []netip.Addr
@@ -63,16 +63,28 @@ func parseSocket(text string) netip.AddrPort {
 // explain compares the expected address with those on which its port is open. The function first returns the
 // address that "*:port" stands for.
 func explain(expected netip.AddrPort, open []netip.Addr, first func() netip.Addr) (Mismatch, bool) {
-	if len(open) == 0 || slices.ContainsFunc(open, func(a netip.Addr) bool { return a == expected.Addr() || !a.IsGlobalUnicast() }) {
+	if len(open) == 0 || slices.ContainsFunc(open, func(a netip.Addr) bool { return accepts(a, expected.Addr()) }) {
 		return Mismatch{}, false
 	}
 	actual := netip.AddrPortFrom(open[0], expected.Port())
-	setting := actual.String()
-	if slices.Contains(open, first()) {
+	setting, price := actual.String(), ""
+	switch {
+	case slices.Contains(open, first()):
 		setting = fmt.Sprintf("*:%d", expected.Port())
+	case actual.Addr().IsLoopback():
+		price = " (every client then looks local to the app)"
 	}
 	return Mismatch{
 		Cause:  fmt.Sprintf("the app listens on %s, but not on %s", actual, expected),
-		Remedy: fmt.Sprintf("write app: %q, or let the app listen on 0.0.0.0", setting),
+		Remedy: fmt.Sprintf("write app: %q%s, or let the app listen on 0.0.0.0", setting, price),
 	}, true
+}
+
+// accepts reports whether a socket on an address may take the connections to the expected one. Among loopback
+// addresses, localhost stands for more than one.
+func accepts(open, expected netip.Addr) bool {
+	if open.IsLoopback() {
+		return expected.IsLoopback()
+	}
+	return open == expected || !open.IsGlobalUnicast()
 }

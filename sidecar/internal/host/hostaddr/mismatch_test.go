@@ -18,7 +18,7 @@ func row(at netip.AddrPort, state string) string {
 	return fmt.Sprintf("   0: %s:%04X 00000000:0000 %s 00000000:00000000\n", words, at.Port(), state)
 }
 
-func TestOnlyAnAppOnAnotherNetworkAddressIsAMismatch(t *testing.T) {
+func TestOnlyAnAppOnAnotherAddressIsAMismatch(t *testing.T) {
 	t.Parallel()
 	first := func() netip.Addr { return netip.MustParseAddr("192.0.2.7") }
 	for _, c := range []struct{ expected, open, setting string }{
@@ -26,6 +26,9 @@ func TestOnlyAnAppOnAnotherNetworkAddressIsAMismatch(t *testing.T) {
 		{"127.0.0.1:3000", "[::ffff:192.0.2.7]:3000", `"*:3000"`},
 		{"127.0.0.1:3000", "[2001:db8::1]:3000", `"[2001:db8::1]:3000"`},
 		{"192.0.2.7:3000", "198.51.100.2:3000", `"198.51.100.2:3000"`},
+		{"192.0.2.7:3000", "127.0.0.1:3000", `"127.0.0.1:3000" (every client then looks local`},
+		{"192.0.2.7:3000", "[::1]:3000", `"[::1]:3000"`},
+		{"192.0.2.7:3000", "127.0.0.1:3000 [::]:3000", ""},
 		{"192.0.2.7:3000", "192.0.2.7:3000", ""},
 		{"127.0.0.1:3000", "192.0.2.7:3001", ""},
 		{"127.0.0.1:3000", "192.0.2.7:3000 127.0.0.1:3000", ""},
