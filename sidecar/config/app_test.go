@@ -257,3 +257,13 @@ func TestAWorkerHasNoCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAppOnAllAddressesCanGetAChosenPort(t *testing.T) {
+	c, err := loadWith("app: { address: '*:auto', command: [serve] }\nlisten: ':3000'", "PORT=3000")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c.App != "192.0.2.7:3001" || !c.AppOnAllAddresses() || c.AppKeepsPORT() {
+		t.Errorf("app %s, on all addresses %t, keeps PORT %t", c.App, c.AppOnAllAddresses(), c.AppKeepsPORT())
+	}
+}
