@@ -40,6 +40,11 @@ func mergedProjects() map[string]map[string]string {
 			"compose.yaml":    "x-a: &a { command: [one], profiles: [web] }\nservices:\n  shop: { <<: *a, command: [two], extends: { file: lib/common.yaml, service: web }, ports: ['81:3000'] }" + orders,
 			"lib/common.yaml": "services:\n  base: { image: shop, entrypoint: [tini, --], expose: [3000] }\n  web: { extends: base, ports: ['80:3000'], healthcheck: { test: [CMD, ok] } }",
 		},
+		"networks with the names of keys, and from variables": {
+			"compose.yaml": "services:\n  base: { image: shop, networks: { test: { aliases: [a] }, command: { aliases: [b] } } }\n" +
+				"  shop: { extends: base, networks: [test, command, '${NET}', default] }" + orders + "networks: { test: , command: , front: }",
+			".env": "NET=front",
+		},
 		"include": {
 			"compose.yaml":      "include: [shop/compose.yaml]\nservices:" + orders,
 			"shop/compose.yaml": "services:\n  shop: { image: '${IMAGE}', ports: [{ target: 3000, published: '80' }], volumes: ['./data:/data'] }",
@@ -140,6 +145,7 @@ func compare(t *testing.T, dir string, before *types.Project, said string, targe
 			expectSame(t, name, was, is)
 		case held:
 			expectSame(t, name+": the network", networkOf(was), networkOf(holder))
+			expectAliases(t, was, holder)
 			expectSame(t, name+": what stays of it", networkOf(types.ServiceConfig{}), networkOf(is))
 		case slices.Contains(is.Entrypoint, "/outrider/outrider"):
 			expectSame(t, name+": the command line", commandLine(was), slices.Concat(is.Entrypoint[5:], is.Command))
@@ -159,6 +165,20 @@ func compare(t *testing.T, dir string, before *types.Project, said string, targe
 		}
 	}
 	expectNoSecret(t, dir)
+}
+
+func expectAliases(t *testing.T, was, holder types.ServiceConfig) {
+	t.Helper()
+	for name, network := range was.Networks {
+		if network == nil || holder.Networks[name] == nil {
+			continue
+		}
+		for _, alias := range network.Aliases {
+			if !slices.Contains(holder.Networks[name].Aliases, alias) {
+				t.Errorf("%s has lost the alias %s in %s", was.Name, alias, name)
+			}
+		}
+	}
 }
 
 // expectDeclaredCommand checks that the sidecar does not take the app for a one-off command.

@@ -42,7 +42,7 @@ func TestEverydayCommandsWorkInOneContainer(t *testing.T) {
 	e := newProject(t, bench.pinnedCompose(t), `services:
   shop: { image: "${SHELL_IMAGE}", dns: [127.0.0.1], ports: ["127.0.0.1:0:8080"] }`)
 	e.init("--compose-v2", "--compose", "shop:8080", "--", "sh", "-c", "exec /app -serve :$PORT")
-	e.compose(nil, "up", "outrider-program")
+	e.compose(nil, "up", "outrider-program", "outrider-state")
 	e.runsAJob("shop")
 	e.compose(nil, "up", "--wait")
 	e.awaitApp("shop", "8080")

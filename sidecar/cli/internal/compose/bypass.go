@@ -46,7 +46,7 @@ func (p *project) inboundBypass(m plan, s *service) string {
 
 // newPortBypass describes the calls that reach an app whose former port the sidecar has taken.
 func newPortBypass(t Target) string {
-	return fmt.Sprintf("calls of other containers to the new port of %s, which it gets as PORT; to prevent them, let the app listen on 127.0.0.1", t.Service)
+	return fmt.Sprintf("calls of other containers to the new port of %s, which it gets as PORT; to prevent them, let the app listen on 127.0.0.1, and write auto as app.address", t.Service)
 }
 
 func outboundBypass(t Target) string {

@@ -24,7 +24,7 @@ func (m *plan) checkCapture(s *service) error {
 // captureNotes says what changes for an app whose callers are captured.
 func captureNotes(t Target) []string {
 	return []string{
-		fmt.Sprintf("other containers now reach %s from 127.0.0.1 too, and meet its script's logins and limits; on the captured port they have to speak cleartext HTTP or gRPC", t.Service),
+		fmt.Sprintf("other containers now reach %s through the sidecar too, and meet its script's logins and limits; on the captured port they have to speak cleartext HTTP or gRPC", t.Service),
 		fmt.Sprintf("their calls fail if %s takes over 60s to respond, or a stream is silent for 5m; to allow more, set clusters.app.timeouts", t.Service),
 		fmt.Sprintf("%s runs as root with NET_ADMIN; --capture stays on until you run init with --force --capture=false", t.Holder()),
 	}

@@ -29,7 +29,7 @@ func TestWithCaptureTheAppAndItsSidecarWaitForTheRule(t *testing.T) {
 				t.Errorf("legacy %t: %s depends on %s", legacy, name, got)
 			}
 		}
-		if got := sprint(services["shop-network"]["command"]); !strings.Contains(got, "3000:6185") || strings.Contains(string(result.Text), "\nvolumes:") {
+		if got := sprint(services["shop-network"]["command"]); !strings.Contains(got, "3000:6185") || strings.Contains(string(result.Text), keyFolder) {
 			t.Errorf("legacy %t: got\n%s", legacy, result.Text)
 		}
 	}

@@ -53,6 +53,7 @@ func (m plan) commandNotes() []string {
 		fmt.Sprintf("`up --scale %s=2` exits with 0, but the second app finds its port taken; for replicas, run init with --services --capture=false"+servicesCost, m.Service),
 		fmt.Sprintf("with --no-deps, `run` and `up` of %s work only while %s runs, which owns its network; first run `up -d --no-recreate %s`", m.Service, m.Holder(), m.Sidecar()),
 		fmt.Sprintf("an `up` that recreates %s but not the app, as after a new image, cuts the app off; run `up -d --force-recreate`", m.Holder()),
+		fmt.Sprintf("to update the sidecar while %s keeps running, run `up -d --no-deps %s`", m.Service, m.Sidecar()),
 	}
 	if slices.Contains(m.reset, "ports") {
 		notes = append(notes, fmt.Sprintf("`port %s` finds no port, because %s has them all; for that of the app, use `port %[2]s %d`", m.Service, m.Holder(), In))
@@ -81,7 +82,7 @@ func (p *project) providerNotes(targets []Target, providers ...provider) []strin
 	for _, v := range providers {
 		names = append(names, v.name)
 	}
-	notes := []string{fmt.Sprintf("with --no-deps, `run` and `up` fail in a project that has never been up, because the sidecar's program comes from a volume; first run `up %s`", strings.Join(names, " "))}
+	notes := []string{fmt.Sprintf("with --no-deps, `run` and `up` fail in a project that has never been up, because the sidecar's program comes from a volume; first run `up %s`", strings.Join(append(names, stateService), " "))}
 	return append(notes, p.profileNotes(targets, providers[0])...)
 }
 

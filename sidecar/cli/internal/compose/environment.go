@@ -38,7 +38,8 @@ func (p *project) environment(s *service, image Image) environment {
 		if e.value == nil { // passed on from compose's own environment
 			e.value = "${" + e.key + ":-}"
 		}
-		all = all.with(variable{name: e.key, value: s.resolve(e.value), written: textOf(e.value), canCopy: true})
+		_, isInserted := e.value.(inserted)
+		all = all.with(variable{name: e.key, value: s.resolve(e.value), written: textOf(e.value), canCopy: !isInserted, file: e.writtenKey})
 	}
 	return all
 }

@@ -47,7 +47,7 @@ func sendsSignal(line string) bool {
 // healthCommand returns the command of the health check in the project or the image, as written; nil if
 // there is none.
 func (r *process) healthCommand() []any {
-	if r.service.text("healthcheck", "disable") == "true" {
+	if isTrue(r.service.text("healthcheck", "disable")) {
 		return nil
 	}
 	test := items(r.service.get("healthcheck", "test"))

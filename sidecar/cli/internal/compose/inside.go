@@ -24,7 +24,7 @@ func Inside(file string, text []byte, t Target, o Options) (*Override, error) {
 	if mode == "none" {
 		return nil, s.errorAt("network_mode", "it has no network: there is nothing to proxy")
 	}
-	if err := p.checkProviders(programProvider()); err != nil {
+	if err := p.checkProviders(programProvider(), stateProvider()); err != nil {
 		return nil, err
 	}
 	r, err := p.process(t, s, o)
@@ -40,7 +40,7 @@ func Inside(file string, text []byte, t Target, o Options) (*Override, error) {
 	if port := r.variables.value("PORT"); port != "" && port != strconv.Itoa(t.Port) {
 		r.note("the variable PORT of %s is not %d; the sidecar replaces it with the port on which the app has to listen", t.Service, t.Port)
 	}
-	r.notes = append(r.notes, localClients(t))
+	r.notes = append(r.notes, clientNotes(t, r.kept, `app: { address: "*:auto" }`)...)
 	r.notes = append(r.notes, p.buildContextNotes([]Target{t}, o)...)
 	keys, sidecar := r.attach(o, programProvider()), Sidecar{Admin: AdminPort(0)}
 	if !s.has("healthcheck") && r.image.Healthcheck == nil {

@@ -9,5 +9,5 @@ const (
 )
 
 func keyProvider(folder string) provider {
-	return provider{"outrider-key", folder, []string{"keygen", "--group-readable", "--if-absent", stateFolder + keyFile}, "Creates the gossip key of all sidecars, once."}
+	return fileProvider("outrider-key", folder, []string{"keygen", "--group-readable", "--if-absent", stateFolder + keyFile}, "Creates the gossip key of all sidecars, once.")
 }

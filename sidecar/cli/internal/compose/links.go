@@ -54,9 +54,14 @@ func (s *service) linkDependencies() mapping {
 func (s *service) linkAliases(linked string) []string {
 	var aliases []string
 	for _, link := range scalars(s.get("links")) {
-		if name, alias, renamed := strings.Cut(link, ":"); renamed && name == linked && alias != linked {
-			aliases = append(aliases, alias)
+		name, alias, renamed := strings.Cut(s.resolve(link), ":")
+		if !renamed || name != linked || alias == linked {
+			continue
 		}
+		if _, written, found := cutOutsideVariables(link, ':'); found {
+			alias = written
+		}
+		aliases = append(aliases, alias)
 	}
 	return aliases
 }

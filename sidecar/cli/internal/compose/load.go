@@ -12,11 +12,11 @@ import (
 
 // load reads a project as compose does: its first file, which has this text, then o.Files.
 //
-// The loader of compose-go is not used: it adds 2 MB to the program and to the memory of every start,
-// and it returns neither lines nor, reliably, values as written. integration/test/attach compares both.
+// The loader of compose-go is not used: if it leaves variables unexpanded, it cannot follow an extends or include
+// whose path has one, and it returns no lines. integration/test/attach compares both.
 func load(file string, text []byte, o Options) (*project, error) {
 	folder := filepath.Dir(file)
-	variables, err := o.Variables.withFolder(folder)
+	variables, err := o.Variables.withProject(folder)
 	if err != nil {
 		return nil, err
 	}
@@ -152,7 +152,7 @@ func (l loader) extend(file string, services mapping, e entry) (mapping, error) 
 	if !ok && e.value != nil && e.tag != "!reset" {
 		return nil, fmt.Errorf("%s: %s: expected the keys of a service", e.at, e.key)
 	}
-	keys = l.locateBuild(l.locateEnvFiles(normalize(keys)))
+	keys = l.locateBuild(l.locateEnvFiles(l.variables.normalize(keys)))
 	if keys.get("extends") == nil {
 		return keys, nil
 	}

@@ -126,3 +126,37 @@ func FuzzEveryOverrideIsYAML(f *testing.F) {
 		}
 	})
 }
+
+func TestNamesAreReadAsComposeReadsThem(t *testing.T) {
+	inFolder(t, map[string]string{".env": "NET=front\nPAIR=https_proxy=http://me:secret@corp\nLINK=orders:o"})
+	const project = "networks: { front: , test: }\nservices:\n  orders: {}\n" +
+		"  base: { networks: { test: { aliases: [kept] } }, environment: { A: base } }\n  shop: { extends: base, "
+	for _, c := range []struct{ keys, has, lacks string }{
+		{"networks: [test]", "- kept", "${NET}"},
+		{`networks: ["${NET}"]`, "\n      front:\n", "${NET}"},
+		{"networks: { test: { use_service_name_alias: no } }", "- kept", "- shop\n"},
+		{`environment: ["${PAIR}"]`, "https_proxy", "secret"},
+		{`links: ["${LINK}"]`, "has links with aliases", "shop-network"},
+	} {
+		_, result := override(t, project+c.keys+" }", withOutbound(false), Target{"shop", 3000})
+		if text := string(result.Text); !strings.Contains(text, c.has) || strings.Contains(text, c.lacks) {
+			t.Errorf("%+v:\n%s", c, text)
+		}
+	}
+	if got := refusal(`networks: ["${UNSET}"]`, Options{}); !strings.Contains(got, "${UNSET} names no network") {
+		t.Errorf("a network from a variable that is not set: %q", got)
+	}
+	p, err := load("compose.yaml", []byte(project+"environment: [A] }"), Options{})
+	if err != nil || p.service("shop").get("environment", "A") != nil {
+		t.Errorf("a variable without a value does not replace the earlier one: %v", err)
+	}
+}
+
+func TestComposeVariablesChooseTheFilesWithVariables(t *testing.T) {
+	inFolder(t, map[string]string{".env": "A=default", "other.env": "A=other"})
+	for setting, want := range map[string]string{"B=": "default", "COMPOSE_ENV_FILES=other.env": "other", "COMPOSE_DISABLE_ENV_FILE=1": ""} {
+		if v, err := ReadVariables([]string{setting}, "."); err != nil || v["A"] != want {
+			t.Errorf("%s: %q, %v", setting, v["A"], err)
+		}
+	}
+}

@@ -33,7 +33,7 @@ func (m *member) shortenWaits(members []*member) map[string]string {
 
 // isOptionalFor reports whether some choice of profiles starts the caller without the service.
 func (s *service) isOptionalFor(caller *service) bool {
-	isRequired := caller.section("depends_on").has(s.name) && caller.text("depends_on", s.name, "required") != "false"
+	isRequired := caller.section("depends_on").has(s.name) && !isFalse(caller.text("depends_on", s.name, "required"))
 	if isRequired || s.startsByDefault() {
 		return false
 	}

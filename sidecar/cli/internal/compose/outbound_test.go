@@ -21,7 +21,7 @@ func TestTheProxyOfTheAppBecomesThatOfItsSidecar(t *testing.T) {
 				t.Errorf("%s is not in %s", want, app)
 			}
 		}
-		if got := sprint(services["shop-outrider"]["environment"]); got != "map[CI:${CI:-} https_proxy:http://corp:3128 no_proxy:${no_proxy:-}]" {
+		if got := sprint(services["shop-outrider"]["environment"]); got != "map[CI:${CI:-} OUTRIDER_STATE_DIR:/var/lib/outrider https_proxy:http://corp:3128 no_proxy:${no_proxy:-}]" {
 			t.Errorf("the sidecar's environment: %s", got)
 		}
 		if strings.Contains(string(result.Text), bundleFolder) {

@@ -5,9 +5,12 @@ package compose
 
 import (
 	"fmt"
+	"net"
 	"slices"
 	"strconv"
 	"strings"
+
+	"outrider/sidecar/config"
 )
 
 // Ports of the sidecar. Requests to In go to the app. The script routes the requests that
@@ -161,7 +164,7 @@ func Make(file string, text []byte, targets []Target, o Options) (*Override, err
 			return err
 		}
 		result.Sidecars = append(result.Sidecars, Sidecar{Admin: m.publish(admins), Dashboard: true})
-		m.notes = append(m.notes, localClients(t))
+		m.notes = append(m.notes, clientNotes(t, o.Earlier.kept(t.Service), fmt.Sprintf(`app: "*:%d"`, t.Port))...)
 		if m.form == Joined {
 			m.notes = append(m.notes, m.startNote())
 		}
@@ -200,8 +203,19 @@ func Make(file string, text []byte, targets []Target, o Options) (*Override, err
 	return result, err
 }
 
-// localClients returns the note for an app whose clients now come through a sidecar on loopback.
-func localClients(t Target) string {
-	return fmt.Sprintf("requests through the sidecar reach %s from 127.0.0.1, so a page that it shows only to local clients opens to all; "+
-		"if a proxy stands in front, list it in trusted_proxies, or its forwarding headers are lost", t.Service)
+// clientNotes returns the notes for an app whose clients now come through a sidecar. remedy is the setting that a
+// configuration which stays may lack.
+func clientNotes(t Target, kept configuration, remedy string) []string {
+	notes := []string{fmt.Sprintf("if a proxy stands in front of %s, list it in trusted_proxies, or its forwarding headers are lost", t.Service)}
+	if kept.mapping != nil && isLoopbackApp(kept.appAddress()) {
+		notes = append(notes, fmt.Sprintf("requests through the sidecar reach %s from 127.0.0.1, so a page that it shows only to local clients opens to all; "+
+			"unless it listens only on loopback, write %s in its outrider.yaml", t.Service, remedy))
+	}
+	return notes
+}
+
+// isLoopbackApp reports whether the sidecar reaches an app with this app.address on loopback.
+func isLoopbackApp(address string) bool {
+	host, _, err := net.SplitHostPort(address)
+	return address == "" || address == "auto" || err == nil && (host == "" || config.IsLocal(host))
 }

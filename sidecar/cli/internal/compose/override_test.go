@@ -69,7 +69,7 @@ func TestTheHolderGetsAllKeysOfTheNetwork(t *testing.T) {
 	if got := sprint(services["shop-outrider"]["profiles"]); got != "[web]" {
 		t.Errorf("the sidecar's profiles: %s", got)
 	}
-	if len(result.Notes) != 1 || !strings.Contains(result.Notes[0], "reach shop from 127.0.0.1") {
+	if len(result.Notes) != 1 || !strings.Contains(result.Notes[0], "trusted_proxies") {
 		t.Errorf("notes: %q", result.Notes)
 	}
 }
@@ -246,6 +246,16 @@ func TestEachSidecarHasAnAdminPortOfItsOwnOnLoopback(t *testing.T) {
 			if got := sprint(services[owner]["ports"]); !strings.Contains(got, want) {
 				t.Errorf("%s publishes %s, not %s", owner, got, want)
 			}
+		}
+	}
+}
+
+func TestAnEditedConfigurationThatMakesVisitorsLookLocalGetsTheLineToWrite(t *testing.T) {
+	t.Parallel()
+	for kept, want := range map[string]bool{"": false, "app: 127.0.0.1:3000": true, "app: { address: ':3000' }": true, "app: '*:3000'": false, "app: shop:3000": false} {
+		_, result := override(t, shop(""), keeping(kept), Target{"shop", 3000})
+		if strings.Contains(sprint(result.Notes), `write app: "*:3000"`) != want {
+			t.Errorf("%q: %q", kept, result.Notes)
 		}
 	}
 }

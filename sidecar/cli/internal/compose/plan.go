@@ -27,6 +27,7 @@ type plan struct {
 	gossip                         *gossip   // nil without gossip
 	outbound                       *Outbound // nil if the sidecar has no such listener
 	appVariables, sidecarVariables []string  // NAME=value
+	stopPeriod                     string    // the stop_grace_period of the sidecar
 }
 
 // movable returns the keys that belong to the owner of the network namespace. The engine
@@ -42,7 +43,12 @@ func (p *project) plan(t Target, s *service, g *gossip, o Options) (plan, error)
 	if err := p.checkAttachable(t, s); err != nil {
 		return plan{}, err
 	}
-	made := plan{Target: t, profiles: s.get("profiles"), legacy: o.Legacy, capture: o.Capture[t.Service], gossip: g, notes: p.doubtAboutPHP(t, s, o)}
+	made := plan{Target: t, profiles: s.get("profiles"), legacy: o.Legacy, capture: o.Capture[t.Service], gossip: g}
+	made.notes = append(p.doubtAboutPHP(t, s, o), s.networkNotes()...)
+	made.keepState(o.Earlier.kept(t.Service))
+	if err := made.keepStopTime(s, o.Earlier.kept(t.Service)); err != nil {
+		return plan{}, err
+	}
 	if made.why = p.whyJoined(s); made.why != "" {
 		return made.joined(s), nil
 	}
@@ -130,10 +136,12 @@ const gossipAlias = "outrider"
 // networksWithNames returns the networks of the service, with its names in them as aliases.
 // Those of its container are always among them, because a file that init has not read may link to it.
 func networksWithNames(s *service, g *gossip, legacy bool) mapping {
-	names := append([]any{s.name}, s.containerNames(legacy)...)
 	var networks mapping
 	for _, name := range s.networks() {
-		settings := s.section("networks").section(name)
+		settings, names := s.section("networks").section(name), s.containerNames(legacy)
+		if !isFalse(s.resolve(settings.get("use_service_name_alias"))) {
+			names = append([]any{s.name}, names...)
+		}
 		networks = networks.with(name, settings.with("aliases", mergeValues(settings.get("aliases"), slices.Concat(names, g.aliases(name)))))
 	}
 	return networks

@@ -25,7 +25,7 @@ func (s *service) bindings(written any) []binding {
 		if err != nil {
 			return nil
 		}
-		return []binding{{s.resolve(long.get("host_ip")), s.resolve(long.get("published")), target, s.resolve(long.get("protocol")) == "udp"}}
+		return []binding{{s.resolve(long.get("host_ip")), s.resolve(long.get("published")), target, strings.EqualFold(s.resolve(long.get("protocol")), "udp")}}
 	}
 	parsed, err := nat.ParsePortSpec(s.resolve(written))
 	if _, target := cutTarget(textOf(written)); err != nil {
@@ -40,18 +40,10 @@ func (s *service) bindings(written any) []binding {
 
 // cutTarget splits a short entry of ports after its last colon that is not part of a variable.
 func cutTarget(written string) (before, target string) {
-	depth, start := 0, 0
-	for i, c := range written {
-		switch {
-		case c == '{':
-			depth++
-		case c == '}':
-			depth--
-		case c == ':' && depth == 0:
-			start = i + 1
-		}
+	for rest, found := written, true; found; {
+		target, rest, found = cutOutsideVariables(rest, ':')
 	}
-	return written[:start], written[start:]
+	return strings.TrimSuffix(written, target), target
 }
 
 // ports returns the entries of ports. Of those with the same meaning, compose uses one.

@@ -51,6 +51,7 @@ func (p *project) process(t Target, s *service, o Options) (*process, error) {
 		return nil, err
 	}
 	r.notes = append(r.notes, s.unreadFiles...)
+	r.keepState()
 	r.noteMemory()
 	r.noteKept()
 	r.noteHooks()
@@ -77,9 +78,6 @@ func (r *process) noteKept() {
 	}
 	if r.kept.get("app", "sighup") == nil {
 		r.note("`kill -s HUP` reloads the sidecar of %s; to send it to the app, write app.sighup: forward in its outrider.yaml", r.Service)
-	}
-	if r.kept.get("app", "stop_scope") == nil {
-		r.note("all processes of %s get the stop signal; to send it only to the first, as Docker does, write app.stop_scope: first in its outrider.yaml", r.Service)
 	}
 	if r.kept.get("log", "access") == nil {
 		r.note("the sidecar of %s logs failed requests to standard output; to leave that to the app, write log.access.file: /dev/stderr in its outrider.yaml", r.Service)
@@ -227,7 +225,7 @@ func startsApp(entrypoint []string, hasCommand bool, app []string) bool {
 }
 
 // attach returns the keys of the service in the override file. It starts after the given one-time services,
-// and mounts the volumes of the same names.
+// and mounts the volumes of the same names, and that for its state.
 func (r *process) attach(o Options, needs ...provider) mapping {
 	var volumes []any
 	var first mapping
@@ -235,5 +233,6 @@ func (r *process) attach(o Options, needs ...provider) mapping {
 		volumes = append(volumes, need.mount())
 		first = append(first, need.done())
 	}
-	return r.keys.with("volumes", append(volumes, folderMount(o.Folder, r.Service))).with("depends_on", first)
+	volumes = append(volumes, stateVolume(r.Service)+":"+appStateFolder, folderMount(o.Folder, r.Service))
+	return r.keys.with("volumes", volumes).with("depends_on", append(first, stateProvider().done()))
 }

@@ -75,6 +75,11 @@ func (p *project) find(t Target) (*service, error) {
 	if _, ok := s.get("networks").(mapping); !ok && s.get("networks") != nil {
 		return nil, s.errorAt("networks", "expected a list or a mapping of networks")
 	}
+	for _, network := range s.section("networks") {
+		if network.writtenKey != "" && network.key != "default" && !p.top.section("networks").has(network.key) {
+			return nil, s.errorAt("networks", "%s names no network of the project; the override file needs the name, so set the variable, as in .env", network.writtenKey)
+		}
+	}
 	return s, nil
 }
 
@@ -158,6 +163,16 @@ func (s *service) networks() []string {
 		return []string{"default"}
 	}
 	return s.section("networks").keys()
+}
+
+// networkNotes names the networks that a variable chooses. The override file has them as keys, which take no variables.
+func (s *service) networkNotes() (notes []string) {
+	for _, network := range s.section("networks") {
+		if network.writtenKey != "" {
+			notes = append(notes, fmt.Sprintf("the network %s of %s is copied as %s; run init again after you change the variable", network.writtenKey, s.name, network.key))
+		}
+	}
+	return notes
 }
 
 func (s *service) sharesNetwork(other *service) bool {

@@ -5,23 +5,37 @@ import (
 	"strings"
 )
 
-// provider is a service that runs once, and puts a file into the volume of the same name.
+// provider is a service that runs once, and prepares volumes.
 type provider struct {
 	name    string
-	folder  string // Apps mount the volume on this folder.
+	fills   mapping // its volumes, with their mount points in its container
+	folder  string  // Apps mount the volume of the provider's name on this folder.
 	command []string
+	isRoot  bool
 	comment string
 }
 
+// fileProvider returns a provider that puts a file into the volume of the same name.
+func fileProvider(name, folder string, command []string, comment string) provider {
+	return provider{name: name, fills: mapping{}.with(name, stateFolder), folder: folder, command: command, comment: comment}
+}
+
 func programProvider() provider {
-	return provider{"outrider-program", "/outrider", []string{"copy", stateFolder}, "Copies the sidecar's program into a volume, so that no image has to change."}
+	return fileProvider("outrider-program", "/outrider", []string{"copy", stateFolder}, "Copies the sidecar's program into a volume, so that no image has to change.")
 }
 
 // definition returns the provider as an entry of services, with its comment.
 func (v provider) definition(o Options) string {
+	var volumes []any
+	for _, volume := range v.fills {
+		volumes = append(volumes, volume.key+":"+textOf(volume.value))
+	}
 	keys := mapping{}.with("image", "${OUTRIDER_IMAGE:-outrider}").with("command", verbatim(v.command)).
-		with("volumes", []any{v.name + ":" + stateFolder}).with("network_mode", "none").
+		with("volumes", volumes).with("network_mode", "none").
 		with("healthcheck", mapping{}.with("disable", literal("true")))
+	if v.isRoot {
+		keys = keys.with("user", "0").with("read_only", literal("true")).with("cap_drop", []any{"ALL"})
+	}
 	if !o.Legacy { // `up --exit-code-from` stops the project when an attached container exits
 		keys = keys.with("attach", literal("false"))
 	}
@@ -48,13 +62,15 @@ func (p *project) checkProviders(providers ...provider) error {
 func writeShared(o Options, providers []provider, services mapping, comments []string) []byte {
 	var text strings.Builder
 	text.WriteString(header(services.keys(), comments, o) + `#
-# Entrypoints, and commands of images, are copied here. After you change one, run outrider init again with --force.
+# Entrypoints, and commands of images, are copied here. To find a stale copy, run: outrider init --check
 
 services:`)
 	var volumes mapping
-	for _, v := range providers {
+	for _, v := range append(slices.Clip(providers), stateProvider(services.keys()...)) {
 		text.WriteString(v.definition(o))
-		volumes = volumes.with(v.name, nil)
+		for _, name := range v.fills.keys() {
+			volumes = volumes.with(name, nil)
+		}
 	}
 	for _, s := range services {
 		text.WriteString(block(mapping{s}, "  ") + "\n")

@@ -17,7 +17,7 @@ func Services(file string, text []byte, targets []Target, o Options) (*Override,
 		return nil, err
 	}
 	providers := []provider{programProvider(), keyProvider(keyFolder)}
-	if err := p.checkProviders(providers...); err != nil {
+	if err := p.checkProviders(append(providers, stateProvider())...); err != nil {
 		return nil, err
 	}
 	members, err := p.members(targets, o)
@@ -55,6 +55,7 @@ func Services(file string, text []byte, targets []Target, o Options) (*Override,
 			sidecar.Admin, published = admins.choose(m.Service)
 			keys, sidecar.Dashboard = keys.with("ports", []any{published}), true
 		}
+		m.notes = append(m.notes, m.service.networkNotes()...)
 		m.noteLimits(len(members) > 1)
 		m.noteJoiners(p.joiners(m.service))
 		m.noteLostCalls(o)
@@ -162,7 +163,8 @@ func (p *project) meetingPoint(services []*service) (network, join string, err e
 	}
 	// Other projects can join a network that is external or has a fixed name.
 	own := slices.IndexFunc(common, func(n string) bool {
-		return p.top.get("networks", n, "external") == nil && p.top.get("networks", n, "name") == nil
+		external := p.top.get("networks", n, "external")
+		return (external == nil || isFalse(p.variables.resolve(external))) && p.top.get("networks", n, "name") == nil
 	})
 	if own < 0 || p.service(gossipAlias) != nil {
 		return common[max(own, 0)], gossipAlias + "-" + strings.ReplaceAll(p.name, "_", "-"), nil

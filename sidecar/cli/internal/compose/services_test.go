@@ -59,15 +59,17 @@ func TestTheAppStartsAsItDidWithoutASidecar(t *testing.T) {
 
 func TestTheAppStopsAsItDidWithoutASidecar(t *testing.T) {
 	for _, c := range []struct{ image, keys, want string }{
-		{"", "", "20s||23s"},
-		{"SIGQUIT", "stop_grace_period: 3s", "SIGQUIT|6s|SIGTERM|9s"},
-		{"3", "stop_signal: int", "SIGINT|20s|SIGTERM|23s"},
-		{"", "stop_signal: ${SIGNAL:-SIGINT}", "${SIGNAL:-SIGINT}|20s|SIGTERM|23s"},
-		{"", "stop_grace_period: 1m", "2m0s||123s"},
+		{"", "", "||17s"},
+		{"SIGQUIT", "stop_grace_period: 3s", "SIGQUIT|SIGTERM|10s"},
+		{"3", "stop_signal: int", "SIGINT|SIGTERM|17s"},
+		{"", "stop_signal: ${SIGNAL:-SIGINT}", "${SIGNAL:-SIGINT}|SIGTERM|17s"},
+		{"", "stop_grace_period: 1m", "||67s"},
+		{"", "stop_grace_period: 1d", "||86407s"},
+		{"", "stop_grace_period: ${UNSET:?}", "||17s"},
 	} {
 		result, err := Services("compose.yaml", []byte(shop("    "+c.keys)), []Target{{"shop", 3000}}, Options{Inspect: images(Image{Cmd: []string{"a"}, StopSignal: c.image})})
 		s := servicesOf(t, result, err).section("shop")
-		if got := joined(s.section("environment").without(commandVariable)) + "|" + joined(s.get("stop_signal")) + "|" + joined(s.get("stop_grace_period")); got != c.want {
+		if got := joined(s.section("environment").without(commandVariable).without(stateVariable)) + "|" + joined(s.get("stop_signal")) + "|" + joined(s.get("stop_grace_period")); got != c.want {
 			t.Errorf("%q, %q: %s, want %s", c.image, c.keys, got, c.want)
 		}
 	}
@@ -79,7 +81,7 @@ func TestAnAppThatChangesItsUserCanBeStopped(t *testing.T) {
 		"cap_drop: [ALL]": "",
 		"cap_drop: [all]\n    cap_add: [CAP_SETUID]":   "KILL",
 		"cap_drop: [ALL]\n    cap_add: [SETUID, KILL]": "",
-		"cap_drop: [KILL]":                             "KILL",
+		"cap_drop: [KILL]": "KILL",
 	} {
 		result, err := Services("compose.yaml", []byte(shop("    "+keys)), []Target{{"shop", 3000}}, Options{Inspect: images(Image{Cmd: []string{"a"}})})
 		if got := joined(servicesOf(t, result, err).get("shop", "cap_add")); got != want {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/xhit/go-str2duration/v2"
 )
 
 // stop passes the stop signal and the time to stop on to the app.
@@ -22,7 +24,9 @@ func (r *process) stop() error {
 		r.keys = r.keys.with("stop_signal", "SIGTERM")
 		r.setVariable("OUTRIDER_APP__STOP_SIGNAL", signal)
 	}
-	r.keepStopTime()
+	if err := r.keepStopTime(); err != nil {
+		return err
+	}
 	if s.hasCapability("SETUID") && !s.hasCapability("KILL") {
 		r.keys = r.keys.with("cap_add", []any{"KILL"})
 		r.note("%s gets the capability KILL; without it, the sidecar could not stop an app that has changed its user", r.Service)
@@ -31,36 +35,72 @@ func (r *process) stop() error {
 }
 
 const (
-	dockerGrace  = 10 * time.Second // the default of stop_grace_period
-	defaultDrain = 2 * time.Second  // of shutdown.drain
-	maxGrace     = time.Hour        // of shutdown.grace
-	exitTime     = time.Second      // for the sidecar, after the app has ended
+	dockerGrace  = 10 * time.Second        // the default of stop_grace_period
+	defaultDrain = 2 * time.Second         // of shutdown.drain
+	defaultGrace = 8 * time.Second         // of shutdown.grace, for a separate sidecar
+	maxGrace     = time.Hour               // of shutdown.grace
+	requestTime  = 3500 * time.Millisecond // by which requests can delay the app's stop signal, unless shutdown.grace is written
+	exitTime     = time.Second             // for the sidecar, after the app or the last request has ended
 )
 
-// keepStopTime leaves the app the time to stop that it had. Requests in progress may delay its stop signal
-// by half of shutdown.grace, so that is twice the time.
-func (r *process) keepStopTime() {
-	had, err := time.ParseDuration(r.service.text("stop_grace_period"))
-	if err != nil {
-		had = dockerGrace
-	}
-	if written := textOf(r.service.get("stop_grace_period")); strings.Contains(written, "$") {
-		r.note("the time to stop of %s is computed from %v; run init again after you change %s", r.Service, had, written)
-	}
+// keepStopTime leaves the app the time to stop that it had. The sidecar waits for its app, so Docker has to add
+// only the time that passes before the app gets its signal.
+func (r *process) keepStopTime() error {
+	had, notes, err := r.service.stopTime()
+	r.notes = append(r.notes, notes...)
 	grace, configured := r.kept.duration("shutdown", "grace")
-	if !configured {
-		grace = min(2*max(had, time.Second), maxGrace)
-		r.setVariable("OUTRIDER_SHUTDOWN__GRACE", grace.String())
-	}
-	if grace/2 < had {
+	switch {
+	case !configured:
+		grace = requestTime + had
+	case grace/2 < had:
 		r.note("%s had %v to stop; with a shutdown.grace of %v, slow requests can leave it only half of that grace", r.Service, had, grace)
 	}
-	drain, configured := r.kept.duration("shutdown", "drain")
-	if !configured {
-		drain = defaultDrain
+	r.keys = r.keys.with("stop_grace_period", r.kept.stopPeriod(grace))
+	return err
+}
+
+// keepStopTime lets a separate sidecar finish the requests that its app may finish.
+func (m *plan) keepStopTime(s *service, kept configuration) error {
+	had, notes, err := s.stopTime()
+	m.notes = append(m.notes, notes...)
+	grace, configured := kept.duration("shutdown", "grace")
+	switch {
+	case !configured && had > dockerGrace:
+		grace = min(had, maxGrace)
+		m.sidecarVariables = append(m.sidecarVariables, "OUTRIDER_SHUTDOWN__GRACE="+grace.String())
+	case !configured:
+		grace = defaultGrace
+	case kept.drain()+grace < had:
+		m.notes = append(m.notes, fmt.Sprintf("%s has %v to stop, but with a shutdown.grace of %v, its sidecar ends requests sooner", m.Service, had, grace))
 	}
-	seconds := (drain + grace + exitTime + time.Second - 1) / time.Second
-	r.keys = r.keys.with("stop_grace_period", fmt.Sprintf("%ds", int64(seconds)))
+	m.stopPeriod = kept.stopPeriod(grace)
+	return err
+}
+
+// stopTime returns the service's stop_grace_period, and a note if a variable decides it.
+func (s *service) stopTime() (had time.Duration, notes []string, err error) {
+	written, text := textOf(s.get("stop_grace_period")), s.text("stop_grace_period")
+	if text == "" || hasVariable(text) { // the variable may be set only where the project runs
+		had = dockerGrace
+	} else if had, err = str2duration.ParseDuration(text); err != nil || had < 0 { // compose's parser, which also knows days and weeks
+		return 0, nil, s.errorAt("stop_grace_period", "%s is not a time to stop; write one with a unit, such as 30s or 1m30s", written)
+	}
+	if hasVariable(written) {
+		notes = []string{fmt.Sprintf("the time to stop of %s is computed from %v; run init again after you change %s", s.name, had, written)}
+	}
+	return had, notes, nil
+}
+
+// stopPeriod returns the stop_grace_period of a sidecar that needs this time after its drain.
+func (c configuration) stopPeriod(grace time.Duration) string {
+	return fmt.Sprintf("%ds", int64((c.drain()+grace+exitTime+time.Second-1)/time.Second))
+}
+
+func (c configuration) drain() time.Duration {
+	if drain, configured := c.duration("shutdown", "drain"); configured {
+		return drain
+	}
+	return defaultDrain
 }
 
 // hasCapability reports whether the service keeps one of the capabilities that Docker gives by default.

@@ -3,9 +3,10 @@ package compose
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
-// A value of a compose file is a mapping, a []any, a string, a literal or nil. Strings are kept as
+// A value of a compose file is a mapping, a []any, a string, a literal, an inserted or nil. Strings are kept as
 // written, with their references to variables.
 
 // mapping is a YAML mapping in the order of its file.
@@ -16,7 +17,12 @@ type entry struct {
 	value any
 	tag   string // !reset or !override
 	at    string // file:line
+
+	writtenKey string // the item of a list from which the key comes, if that has a variable
 }
+
+// inserted is a text that contains the value of a variable. It may be a secret, and is never written.
+type inserted string
 
 // literal is a number or a boolean, as written.
 type literal string
@@ -103,4 +109,13 @@ func scalars(value any) []string {
 		all = []string{textOf(value)}
 	}
 	return all
+}
+
+// isTrue and isFalse report whether a text is one of compose's words for that boolean.
+func isTrue(text string) bool {
+	return slices.Contains([]string{"true", "yes", "y", "on"}, strings.ToLower(text))
+}
+
+func isFalse(text string) bool {
+	return slices.Contains([]string{"false", "no", "n", "off"}, strings.ToLower(text))
 }

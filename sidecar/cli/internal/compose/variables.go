@@ -21,6 +21,17 @@ func ReadVariables(environment []string, folder string) (Variables, error) {
 		name, value, _ := strings.Cut(variable, "=")
 		v[name] = value
 	}
+	return v.withProject(folder)
+}
+
+// withProject adds the files from which compose takes the variables of the main project.
+func (v Variables) withProject(folder string) (Variables, error) {
+	switch {
+	case v["COMPOSE_ENV_FILES"] != "":
+		return v.withFiles(strings.Split(v["COMPOSE_ENV_FILES"], ","))
+	case v["COMPOSE_DISABLE_ENV_FILE"] == "1" || isTrue(v["COMPOSE_DISABLE_ENV_FILE"]):
+		return v.withFiles(nil)
+	}
 	return v.withFolder(folder)
 }
 
@@ -80,3 +91,19 @@ func escape(text string) string { return strings.ReplaceAll(text, "$", "$$") }
 
 // hasVariable reports whether a text has a dollar sign that is not escaped.
 func hasVariable(text string) bool { return strings.Contains(strings.ReplaceAll(text, "$$", ""), "$") }
+
+// cutOutsideVariables is like [strings.Cut], but skips the separators in ${...}.
+func cutOutsideVariables(text string, separator rune) (before, after string, found bool) {
+	depth := 0
+	for i, c := range text {
+		switch {
+		case c == '{':
+			depth++
+		case c == '}':
+			depth--
+		case c == separator && depth == 0:
+			return text[:i], text[i+1:], true
+		}
+	}
+	return text, "", false
+}

@@ -25,8 +25,9 @@ func write(plans []plan, comments []string, o Options) ([]byte, error) {
 		keyService, volumes = v.definition(o), volumes.with(v.name, nil)
 	}
 	for _, p := range plans {
+		volumes = volumes.with(p.Sidecar(), nil)
 		if p.SharesFiles() {
-			volumes = volumes.with(p.Sidecar(), nil).with(p.Authority(), nil)
+			volumes = volumes.with(p.Authority(), nil)
 		}
 	}
 	var intervals string
@@ -37,9 +38,7 @@ func write(plans []plan, comments []string, o Options) ([]byte, error) {
 	err = page.Execute(&text, map[string]any{
 		"Plans": plans, "Folder": o.Folder, "Header": header(names, comments, o), "Legacy": o.Legacy, "KeyProvider": keyService, "Intervals": intervals,
 	})
-	if len(volumes) > 0 {
-		text.WriteString("\nvolumes:" + block(volumes, "  ") + "\n")
-	}
+	text.WriteString("\nvolumes:" + block(volumes, "  ") + "\n")
 	return text.Bytes(), err
 }
 
@@ -101,13 +100,14 @@ func (o *Override) Orphans(replaced []byte) bool {
 
 // The template calls the methods below, because it cannot read unexported fields.
 
-func (m plan) Held() bool        { return m.form == Holder }
-func (m plan) Key() string       { return scalar(m.Service) }
-func (m plan) Why() string       { return strings.Join(strings.Fields(m.why), " ") } // in a comment
-func (m plan) Moved() string     { return block(m.moved, "    ") }
-func (m plan) Reset() []string   { return m.reset }
-func (m plan) Published() string { return m.published }
-func (m plan) Admin() string     { return m.admin }
+func (m plan) Held() bool         { return m.form == Holder }
+func (m plan) Key() string        { return scalar(m.Service) }
+func (m plan) Why() string        { return strings.Join(strings.Fields(m.why), " ") } // in a comment
+func (m plan) Moved() string      { return block(m.moved, "    ") }
+func (m plan) Reset() []string    { return m.reset }
+func (m plan) Published() string  { return m.published }
+func (m plan) StopPeriod() string { return m.stopPeriod }
+func (m plan) Admin() string      { return m.admin }
 
 // Profiles returns the profiles of the service. Without them, its sidecar would start on
 // its own.
@@ -231,7 +231,7 @@ services:
 {{- if and .Held $.Intervals }}{{ template "remedy" $ }}
     healthcheck: { {{ $.Intervals }} }
 {{- end }}
-    stop_grace_period: 12s # shutdown.drain plus shutdown.grace, with a margin
+    stop_grace_period: {{ .StopPeriod }} # shutdown.drain plus shutdown.grace, with a margin
     restart: unless-stopped{{ .Profiles }}
 {{- if .SharesFiles }}
 

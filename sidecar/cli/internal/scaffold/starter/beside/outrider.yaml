@@ -2,7 +2,7 @@
 # The sidecar of {{ .Service }}. Its container mounts this folder at /etc/outrider. The reference
 # documents all keys.
 name: "{{ .Service }}"
-app: 127.0.0.1:{{ .Port }}
+app: "*:{{ .Port }}"   # if {{ .Service }} listens only on loopback: "127.0.0.1:{{ .Port }}"
 
 {{ if .SkipsScript -}}
 # Incoming requests skip the script, because their listener has a cluster. Before you remove that,

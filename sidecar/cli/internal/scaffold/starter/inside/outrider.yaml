@@ -3,6 +3,7 @@
 # The reference documents all keys.
 name: "{{ .Service }}"
 app:               # its command is in the override file
+  address: "*:auto"   # if {{ .Service }} listens only on loopback: auto
   idle: 0          # 5m: stop {{ .Service }} after that time without requests; the next one starts it
   restart: never   # always: start it again when it ends
   sighup: forward  # to the app; the sidecar notices changed files by itself

@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=outrider.schema.json
 # The sidecar in each container of {{ .Service }}, which mounts this folder at /etc/outrider.
 # The reference documents all keys.
-# The override file sets shutdown.grace and app.ready, from stop_grace_period and healthcheck. If you
-# write one of them here, run `outrider init --compose ... --force` again.
+# The override file sets state_dir, and app.ready from healthcheck. If you write one of them
+# here, or a key of shutdown, run `outrider init --compose ... --force` again.
 app:
 {{- if .Port }}
   address: "*:{{ .Port }}"   # if {{ .Service }} listens only on loopback: "127.0.0.1:{{ .Port }}"
