@@ -26,6 +26,9 @@ func selectPart(q *Request, f *file) selection {
 	s := selection{status: head.status, contentRange: head.header.Get("Content-Range")}
 	s.offset, _ = content.Seek(0, io.SeekCurrent)
 	s.length, _ = strconv.ParseInt(head.header.Get("Content-Length"), 10, 64)
+	if s.status == http.StatusPartialContent && s.length == 0 { // bytes=-0 is unsatisfiable (RFC 9110, 14.1.2)
+		return selection{status: http.StatusRequestedRangeNotSatisfiable, contentRange: "bytes */" + strconv.FormatInt(f.size, 10)}
+	}
 	return s
 }
 
@@ -34,7 +37,7 @@ func conditions(q *Request, f *file) (header http.Header) {
 	for _, name := range [...]string{"Range", "If-Range", "If-Match", "If-None-Match", "If-Modified-Since", "If-Unmodified-Since"} {
 		switch value := q.Header(name); {
 		case value == "":
-		case name == "Range" && (strings.Contains(value, ",") || !strings.HasPrefix(value, "bytes=")): // may be ignored (RFC 9110, 14.2)
+		case name == "Range" && (f.size == 0 || strings.Contains(value, ",") || !strings.HasPrefix(value, "bytes=")): // may be ignored (RFC 9110, 14.2)
 		case name == "If-Modified-Since" && value != f.lastModified.Format(http.TimeFormat): // a rollback brings older files
 		case header == nil:
 			header = http.Header{name: {value}}
