@@ -15,6 +15,7 @@ const maxResponseHead = 1 << 20
 type receiving struct {
 	records   recordReader
 	responded bool
+	replaced  bool   // replaced is set if the client gets none of the output.
 	head      []byte // head collects the output until the head is complete.
 	out       []byte
 	pending   []byte // pending is the part of out that was not returned yet.
@@ -29,10 +30,13 @@ func (t *Translator) Decode(p []byte, from io.Reader) (int, error) {
 	r := &t.receiving
 	if len(r.pending) == 0 {
 		output, err := t.readOutput(p, from)
+		if r.replaced {
+			return 0, err
+		}
 		if err != nil || r.responded {
 			return len(output), err
 		}
-		if err := r.takeHead(output, t.call.IsHead); err != nil {
+		if err := r.takeHead(output, &t.call); err != nil {
 			r.records.end = err
 			return 0, err
 		}
@@ -58,8 +62,8 @@ func (t *Translator) readOutput(p []byte, from io.Reader) ([]byte, error) {
 		return nil, err
 	}
 	output, report := records.unwrap(p[:n])
-	if report = bytes.TrimSpace(report); len(report) > 0 && t.call.Log != nil {
-		t.call.Log(withRemedy(string(report)))
+	if report = bytes.TrimSpace(report); len(report) > 0 {
+		t.call.log(withRemedy(string(report)))
 	}
 	return output, nil
 }
@@ -72,13 +76,17 @@ func withRemedy(report string) string {
 }
 
 // takeHead collects the head of RFC 3875, 6. Once that is complete, it leaves the translation in r.pending.
-func (r *receiving) takeHead(output []byte, toHead bool) error {
+func (r *receiving) takeHead(output []byte, c *Call) error {
 	if len(r.head) > 0 {
 		r.head = append(r.head, output...)
 		output = r.head
 	}
 	head, body, whole := cutHead(output)
 	ended := errors.Is(r.records.end, io.EOF)
+	suspect := whole && c.PathInfo != "" && hasStatusPageHead(head)
+	if suspect && r.records.content > 0 && len(body) < statusPageStart {
+		whole = false // the page begins in the record of its head
+	}
 	switch {
 	case !whole && ended:
 		return errNoHead
@@ -90,8 +98,12 @@ func (r *receiving) takeHead(output []byte, toHead bool) error {
 	if !whole {
 		return r.records.end
 	}
+	if suspect && beginsStatusPage(body) {
+		c.log(statusPageReport)
+		head, body, ended, r.replaced = []byte("Status: 404 Not Found\r\n"), nil, true, true
+	}
 	length := -1
-	if ended && !toHead {
+	if ended && !c.IsHead {
 		length = len(body)
 	}
 	out, err := appendHead(r.out[:0], head, length)
@@ -125,8 +137,8 @@ func appendHead(dst, head []byte, length int) ([]byte, error) {
 	dst = append(append(dst, reason...), "\r\nConnection: close\r\n"...)
 	needsLength := length >= 0 && code != http.StatusNoContent && code != http.StatusNotModified
 	for line := range bytes.Lines(head) {
-		switch name, _ := cutField(line); {
-		case is(name, "status"), is(name, "connection"), is(name, "transfer-encoding"):
+		switch name, value := cutField(line); {
+		case is(name, "status"), is(name, "connection"), is(name, "transfer-encoding"), is(name, "content-length") && len(value) == 0:
 			continue
 		case is(name, "content-length"):
 			needsLength = false

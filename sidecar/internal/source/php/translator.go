@@ -33,6 +33,12 @@ type Call struct {
 	Log func(text string)
 }
 
+func (c *Call) log(text string) {
+	if c.Log != nil {
+		c.Log(text)
+	}
+}
+
 // Translator takes one HTTP/1.1 request that has a length, and gives the response as HTTP/1.1. One goroutine
 // may call Encode while another calls Decode.
 type Translator struct {
