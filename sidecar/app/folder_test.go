@@ -142,6 +142,18 @@ func TestALinkOutOfAFolderIsLoggedWithAdvice(t *testing.T) {
 	}
 }
 
+func TestAFolderWithholdsPHPAndLogsWhy(t *testing.T) {
+	t.Parallel()
+	s, dir := startSite(t, "'site'")
+	writeFile(t, dir+"/settings.php", "<?php")
+	if got := s.get("/settings.php"); got.status != 404 {
+		t.Errorf("got %+v", got)
+	}
+	if got := fmt.Sprint(s.log.await(t, "a folder cannot serve a file")); !strings.Contains(got, "add php: true") {
+		t.Errorf("the log says %s", got)
+	}
+}
+
 func TestStatusAndExplainDescribeAFolder(t *testing.T) {
 	t.Parallel()
 	s, dir := startSite(t, "['site', 'api']")

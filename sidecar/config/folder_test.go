@@ -18,13 +18,14 @@ func TestMistakesAroundAFolderAreRefused(t *testing.T) {
 	t.Parallel()
 	const site = "clusters: { site: { folder: dist } }\n"
 	for text, want := range map[string]string{
-		`clusters: { site: { folder: dist, backends: ["a:1"] } }`:          "site.backends: a folder has no backends",
+		`clusters: { site: { folder: dist, backends: ["a:1"] } }`:          "site.backends: a folder has no backends, so this key would have no effect; add php: true",
+		`clusters: { site: { folder: dist, fallback: /Index.PHP } }`:       "site.fallback: a folder sends no PHP source; add php: true",
 		`clusters: { site: { folder: dist, timeouts: { response: 1s } } }`: "timeouts.response: a folder has no backends",
 		`clusters: { site: { folder: dist, fallback: ../index.html } }`:    "a file inside the folder",
 		`clusters: { site: { folder: dist, autoindex: on } }`:              "never lists one",
 		`clusters: { site: { backends: ["a:1"], fallback: spare } }`:       "fallback names a file of a folder",
 		`clusters: { site: { folder: . } }`:                                "outrider.yaml, which any client could then download",
-		"app: ':3000'\nclusters: { app: { folder: dist } }":                "give the folder another name",
+		"app: ':3000'\nclusters: { app: { folder: dist } }":                "needs backends; add php: true",
 		site + "state_dir: dist/state":                                     "dist/state, which any client",
 		site + "admin: { token_file: dist/token }":                         "dist/token, which any client",
 		site + `listen: [{ address: ":1", protocol: tcp, cluster: site }]`: "answers only HTTP",

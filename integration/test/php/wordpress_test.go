@@ -154,6 +154,7 @@ func (w *wordPress) expectNoSource() {
 	for _, target := range append(copies, "/wp-includes/version.php", "/wp-content/plugins/akismet/akismet.php", "/.htaccess") {
 		w.get(target).expect(http.StatusNotFound)
 	}
+	w.get("/wp-content/plugins/akismet/_inc/akismet.css").expect(http.StatusOK) // its .htaccess denies all but a few files
 	for _, target := range []string{"/wp-config.php", "/wp-config%2ephp", "/wp-config.php/", "//wp-config.php"} {
 		if r := w.get(target); strings.Contains(r.body, "secret-of-the-database") {
 			w.t.Errorf("%s is sent as source", target)

@@ -13,9 +13,22 @@ import (
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
+	"outrider/sidecar/internal/source/folder"
 )
 
 const tokenAddress = "127.0.0.1:2"
+
+func TestNoFolderSendsAPublishedToken(t *testing.T) {
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())
+	defer publishFor(t, new(Source), tokenAddress).Withdraw()
+	r, err := (&folder.Folder{Dir: ownTokenDir()}).Respond(&folder.Request{Method: "GET", Target: "/" + tokenFile("2"), Header: func(string) string { return "" }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r.Close(); !r.NeedsAttention() {
+		t.Errorf("the reason for a refusal is %v", r.Reason)
+	}
+}
 
 func TestATokenFileExistsOnlyWhileItsListenerIsOpen(t *testing.T) {
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir())

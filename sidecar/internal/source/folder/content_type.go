@@ -11,9 +11,9 @@ const (
 	plainText = "text/plain" + inUTF8
 )
 
-// contentType returns the media type for a file's extension. It does not ask package mime, whose
+// ContentType returns the media type for a file's extension. It does not ask package mime, whose
 // answers depend on files that a container image may lack.
-func contentType(name string) string {
+func ContentType(name string) string {
 	switch strings.ToLower(path.Ext(name)) {
 	case ".html", ".htm":
 		return html

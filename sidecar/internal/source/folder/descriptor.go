@@ -18,6 +18,8 @@ type descriptor struct {
 	owner *os.File // owner is nil unless os.Root has opened the file.
 	// resolved is the file's name without links, below the folder or one of its Links; "" if that is not known.
 	resolved string
+	// target is the Target of a [Candidate]; "" if that is not known.
+	target string
 }
 
 // openInRoot is openInside for any system. It takes two system calls for each directory on the way, and

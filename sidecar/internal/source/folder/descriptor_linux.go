@@ -2,6 +2,9 @@ package folder
 
 import (
 	"errors"
+	"os"
+	"strconv"
+	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -9,13 +12,16 @@ import (
 // enterFlags open a directory without the permission to list it.
 const enterFlags = unix.O_PATH | unix.O_DIRECTORY | unix.O_CLOEXEC
 
+// inside confines a lookup to the directory in which it starts.
+const inside = unix.RESOLVE_BENEATH | unix.RESOLVE_NO_MAGICLINKS
+
 // openInside opens a name without ".." segments, and never leaves the folder. Only a link could lead out,
 // so a path without any takes one system call, or two if it is missing. The directory is looked up each time, so that a deployment
 // can replace it, or a link to it.
 func (f *Folder) openInside(name string) (*descriptor, error) {
 	fd, err := unix.Openat2(unix.AT_FDCWD, f.Dir+"/"+name, &unix.OpenHow{Flags: openFlags, Resolve: unix.RESOLVE_NO_SYMLINKS})
 	if err == nil {
-		return &descriptor{fd: fd, resolved: name}, nil
+		return &descriptor{fd: fd, resolved: name, target: name}, nil
 	}
 	if errors.Is(err, unix.ENOENT) && unix.Access(f.Dir, unix.F_OK) == nil {
 		return nil, errMissingDirectly
@@ -29,8 +35,7 @@ func (f *Folder) openInside(name string) (*descriptor, error) {
 	}
 	defer dir.close()
 
-	const inside = unix.RESOLVE_BENEATH | unix.RESOLVE_NO_MAGICLINKS
-	opened, err := openAt(dir.fd, name, openFlags, inside)
+	opened, err := openBelow(dir, name)
 	if errors.Is(err, unix.EACCES) {
 		if unlistable, err := openAt(dir.fd, name, enterFlags, inside); err == nil {
 			return unlistable, nil
@@ -43,6 +48,30 @@ func (f *Folder) openInside(name string) (*descriptor, error) {
 		return nil, openError(err)
 	}
 	return opened, nil
+}
+
+// openBelow opens a name inside a directory, and notes where its links have led.
+func openBelow(dir *descriptor, name string) (*descriptor, error) {
+	opened, err := openAt(dir.fd, name, openFlags, inside|unix.RESOLVE_NO_SYMLINKS)
+	if err == nil {
+		opened.resolved, opened.target = name, name
+	}
+	if !errors.Is(err, unix.ELOOP) {
+		return opened, err
+	}
+	if opened, err = openAt(dir.fd, name, openFlags, inside); err != nil {
+		return nil, err
+	}
+	if target, ok := strings.CutPrefix(opened.path(), dir.path()+"/"); ok {
+		opened.target = target
+	}
+	return opened, nil
+}
+
+// path returns the path of an open file without links; "" if /proc is not mounted.
+func (d *descriptor) path() string {
+	path, _ := os.Readlink("/proc/self/fd/" + strconv.Itoa(d.fd))
+	return path
 }
 
 // hasNoLinks reports whether the path of a directory is known to have no links.

@@ -98,7 +98,7 @@ func (f *Folder) open(name string) (file, error) {
 	switch err = opened.stat(&stat); {
 	case err != nil:
 	case stat.Mode&unix.S_IFMT == unix.S_IFREG:
-		found := file{descriptor: opened, Version: versionOf(&stat), name: name, contentType: contentType(name)}
+		found := file{descriptor: opened, Version: versionOf(&stat), name: name, contentType: ContentType(name)}
 		found.chooseValidators(f.Dir, time.Unix(stat.Mtim.Unix()), time.Now())
 		return found, nil
 	case stat.Mode&unix.S_IFMT == unix.S_IFDIR:

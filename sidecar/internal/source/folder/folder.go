@@ -9,7 +9,6 @@ package folder
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net/http"
 	"path"
@@ -28,7 +27,7 @@ type Folder struct {
 	// OtherIndex is the index of a directory that has no index.html. It may be empty.
 	OtherIndex string
 	// Withhold returns an error for a file that must not be sent. It may be nil, and any goroutine may call it.
-	Withhold func(name, contentType string, content io.ReaderAt) error
+	Withhold func(Candidate) error
 
 	lookups atomic.Int64 // lookups counts the calls that wait for the disk.
 	prober  prober
@@ -66,8 +65,8 @@ func (f *Folder) Respond(q *Request) (*Response, error) {
 			found, err = f.openFallback()
 		}
 	}
-	if err == nil && f.Withhold != nil && !found.redirects(q) {
-		if err = f.Withhold(found.name, found.contentType, found.descriptor); err != nil {
+	if err == nil && !found.redirects(q) {
+		if err = f.withhold(&found); err != nil {
 			found.close()
 		}
 	}

@@ -13,14 +13,17 @@ func (f *Folder) openLinked(name string) (*descriptor, error) {
 		return nil, openError(err)
 	}
 	target = resolve(target)
-	for _, dir := range append(slices.Clip(f.Links), f.Dir) {
+	for i, dir := range append(slices.Clip(f.Links), f.Dir) {
 		dir = resolve(dir)
 		if inner, ok := nameBelow(dir, target); ok {
 			opened, err := (&Folder{Dir: dir}).openInside(inner)
-			if err == nil {
-				opened.resolved = inner
+			if err != nil {
+				return nil, err
 			}
-			return opened, err
+			if opened.resolved, opened.target = inner, inner; i < len(f.Links) {
+				opened.target = target
+			}
+			return opened, nil
 		}
 	}
 	return nil, errOutside

@@ -2,7 +2,6 @@ package folder
 
 import (
 	"errors"
-	"io"
 	"os"
 	"path/filepath"
 	"testing"
@@ -70,8 +69,8 @@ func TestResolvedFollowsALinkToTheFolder(t *testing.T) {
 func TestAnotherIndexComesAfterTheUsualOneAndCanBeWithheld(t *testing.T) {
 	t.Parallel()
 	f := newFolder(t, "a/index.html", "a/other", "b/other", "c/other")
-	f.OtherIndex, f.Withhold = "other", func(name, _ string, _ io.ReaderAt) error {
-		if name == "c/other" {
+	f.OtherIndex, f.Withhold = "other", func(c Candidate) error {
+		if c.Name == "c/other" {
 			return errors.New("withheld")
 		}
 		return nil

@@ -2,6 +2,7 @@ package folder
 
 import (
 	"net/url"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -66,11 +67,26 @@ func exposes(dir, path string) bool {
 	dir = resolve(dir)
 	link := filepath.Join(resolve(filepath.Dir(path)), filepath.Base(path)) // in a ConfigMap, its target is hidden
 	for _, place := range []string{link, resolve(path)} {
-		if _, ok := nameBelow(dir, place); ok {
+		if _, ok := nameBelow(aliasAbove(place, dir), place); ok {
 			return true
 		}
 	}
 	return false
+}
+
+// aliasAbove returns the directory above path that is the same as dir, through another mount or in another letter
+// case. It returns dir if there is none.
+func aliasAbove(path, dir string) string {
+	wanted, err := os.Stat(dir)
+	if err != nil {
+		return dir
+	}
+	for ; path != filepath.Dir(path); path = filepath.Dir(path) {
+		if info, err := os.Stat(path); err == nil && os.SameFile(info, wanted) {
+			return path
+		}
+	}
+	return dir
 }
 
 // nameBelow returns the name of path in dir; false if it lies outside, or is hidden. Both have to be absolute.

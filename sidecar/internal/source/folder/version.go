@@ -25,16 +25,29 @@ func versionOf(stat *unix.Stat_t) Version {
 	return Version{device: device, inode: stat.Ino, size: stat.Size, changed: stat.Ctim.Nano(), modified: modified}
 }
 
+// VersionAt returns the version of the file at a path, wherever its links lead.
+func VersionAt(path string) (Version, error) {
+	var stat unix.Stat_t
+	for {
+		if err := unix.Stat(path, &stat); !errors.Is(err, unix.EINTR) {
+			return versionOf(&stat), err
+		}
+	}
+}
+
 // Size returns the length of the content in bytes.
 func (v Version) Size() int64 { return v.size }
 
 // settleTime is the longest tick of a file system's clock. Two writes within one tick leave the same Version.
 const settleTime = time.Second
 
+// IsSettled reports whether the file is old enough that any further change gives it another version.
+func (v Version) IsSettled(now time.Time) bool { return now.Sub(time.Unix(0, v.changed)) >= settleTime }
+
 // Version returns the version of the file that is the body of the response. It returns false if the body
 // is not a whole file, or if the file is so new that it could change and keep its version.
 func (r *Response) Version(now time.Time) (Version, bool) {
-	return r.whole, r.whole.size > 0 && now.Sub(time.Unix(0, r.whole.changed)) >= settleTime
+	return r.whole, r.whole.size > 0 && r.whole.IsSettled(now)
 }
 
 // Reopen returns a reader of the content that Version identifies, which stays valid after Close. If the

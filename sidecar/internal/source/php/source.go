@@ -7,29 +7,53 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"outrider/sidecar/internal/source/folder"
 )
 
 var (
 	errUnlisted = errors.New("this PHP file may not run; add it to php.run if it is part of the app")
 	errSource   = errors.New("it looks like PHP source, which is never sent")
+	errNoPHP    = errors.New("a folder sends no PHP source; add php: true and a backend to run it, or end its name with .txt if it is a download")
 )
 
-// withhold returns an error for a file that may be source code. Its name or its first bytes tell.
-func withhold(name, contentType string, content io.ReaderAt) error {
+// WithholdPrograms is the Withhold of a folder without PHP. Such a folder may offer any download, so only names count.
+func WithholdPrograms(c folder.Candidate) error {
+	if IsNamedAsProgram(c.Name) || c.Target != c.Name && IsNamedAsProgram(c.Target) {
+		return errNoPHP
+	}
+	return nil
+}
+
+// IsNamedAsProgram reports whether a name is that of a PHP file or of a copy, such as a.PHP, a.php~ or a.php.gz. A name
+// that ends with a known type, such as example.php.txt or mode.php.js.gz, is not.
+func IsNamedAsProgram(name string) bool {
+	if !hasExtension(name, "php", "phtml") {
+		return false
+	}
+	if last := path.Ext(name); slices.Contains([]string{".gz", ".br", ".zst"}, strings.ToLower(last)) {
+		name = strings.TrimSuffix(name, last)
+	}
+	return folder.ContentType(name) == unknownType
+}
+
+// withholdSource returns an error for a file of a PHP site that may be source code. Its names or its first bytes tell.
+func withholdSource(c folder.Candidate) error {
 	switch {
-	case IsProgram(name):
+	case IsProgram(c.Name):
 		return errUnlisted
-	case !isAsset(contentType) && hasSourceExtension(name): // an asset may be called mode.php.js
+	case isNamedAsSource(c.Name), c.Target != c.Name && isNamedAsSource(c.Target):
 		return errSource
 	}
-	start, err := readStart(content, searchedBytes)
+	start, err := readStart(c.Content, searchedBytes)
 	if err == nil && len(start) == searchedBytes && len(skipSpace(start)) < len(longTag) {
-		start, err = readStart(content, mostLeadingSpace)
+		start, err = readStart(c.Content, mostLeadingSpace)
 	}
 	if err != nil {
 		return err
 	}
-	isPlain := contentType == "application/octet-stream" || strings.HasPrefix(contentType, "text/plain")
+	contentType := folder.ContentType(c.Name)
+	isPlain := contentType == unknownType || strings.HasPrefix(contentType, "text/plain")
 	if beginsWithTag(skipSpace(start)) || isPlain && bytes.Contains(bytes.ToLower(start[:min(len(start), searchedBytes)]), []byte(longTag)) {
 		return errSource
 	}
@@ -40,6 +64,7 @@ const (
 	searchedBytes    = 128 // room for the line that names an interpreter
 	mostLeadingSpace = 4 << 10
 	longTag          = "<?php"
+	unknownType      = "application/octet-stream"
 	whiteSpace       = " \t\r\n"
 )
 
@@ -63,20 +88,24 @@ func beginsWithTag(text []byte) bool {
 	return is(text[:min(len(text), len(longTag))], longTag)
 }
 
+// isNamedAsSource exempts assets, which may be called mode.php.js.
+func isNamedAsSource(name string) bool {
+	return hasExtension(name, "php", "phps", "phpt", "pht", "phtm", "phtml", "phar", "inc") && !isAsset(folder.ContentType(name))
+}
+
 func isAsset(contentType string) bool {
 	return slices.ContainsFunc([]string{"image/", "audio/", "video/", "application/pdf", "text/css", "text/javascript"}, func(prefix string) bool {
 		return strings.HasPrefix(contentType, prefix)
 	})
 }
 
-// hasSourceExtension also finds the copies that editors and people leave, such as settings.php~ and db.inc.old.
+// hasExtension also finds the copies that editors and people leave, such as settings.php~ and db.inc.old.
 // Further letters make another word, as in city.pharmacy.zip.
-func hasSourceExtension(name string) bool {
+func hasExtension(name string, wanted ...string) bool {
 	_, extensions, _ := strings.Cut(strings.ToLower(path.Base(name)), ".")
 	for part := range strings.SplitSeq(extensions, ".") {
-		rest := strings.TrimLeft(part, "abcdefghijklmnopqrstuvwxyz")
-		switch strings.TrimSuffix(part, rest) {
-		case "php", "phps", "phpt", "pht", "phtm", "phtml", "phar", "inc":
+		rest := strings.TrimLeftFunc(part, func(c rune) bool { return 'a' <= c && c <= 'z' })
+		if slices.Contains(wanted, strings.TrimSuffix(part, rest)) {
 			return true
 		}
 	}
