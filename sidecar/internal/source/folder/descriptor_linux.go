@@ -35,7 +35,7 @@ func (f *Folder) openInside(name string) (*descriptor, error) {
 	}
 	defer dir.close()
 
-	opened, err := openBelow(dir, name)
+	opened, err := f.openBelow(dir, name)
 	if errors.Is(err, unix.EACCES) {
 		if unlistable, err := openAt(dir.fd, name, enterFlags, inside); err == nil {
 			return unlistable, nil
@@ -50,8 +50,8 @@ func (f *Folder) openInside(name string) (*descriptor, error) {
 	return opened, nil
 }
 
-// openBelow opens a name inside a directory, and notes where its links have led.
-func openBelow(dir *descriptor, name string) (*descriptor, error) {
+// openBelow opens a name inside the folder's open directory, and notes where its links have led.
+func (f *Folder) openBelow(dir *descriptor, name string) (*descriptor, error) {
 	opened, err := openAt(dir.fd, name, openFlags, inside|unix.RESOLVE_NO_SYMLINKS)
 	if err == nil {
 		opened.resolved, opened.target = name, name
@@ -62,7 +62,10 @@ func openBelow(dir *descriptor, name string) (*descriptor, error) {
 	if opened, err = openAt(dir.fd, name, openFlags, inside); err != nil {
 		return nil, err
 	}
-	if target, ok := strings.CutPrefix(opened.path(), dir.path()+"/"); ok {
+	path := opened.path()
+	if target, ok := strings.CutPrefix(path, f.Dir+"/"); ok { // saves a system call
+		opened.target = target
+	} else if target, ok := strings.CutPrefix(path, dir.path()+"/"); ok {
 		opened.target = target
 	}
 	return opened, nil

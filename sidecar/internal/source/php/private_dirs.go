@@ -14,10 +14,11 @@ import (
 	"outrider/sidecar/internal/source/folder"
 )
 
-// privateDirs finds the directories of a site that their .htaccess denies. It looks those files up for each request,
-// so a change shows at once, but parses each version only once.
+// privateDirs finds the directories of a site that their .htaccess denies. It parses each version of such a file
+// only once.
 type privateDirs struct {
-	top string
+	top  string
+	busy busyDirs
 
 	mu     sync.RWMutex
 	parsed map[folder.Version]access
@@ -30,6 +31,19 @@ const (
 
 // check returns an error if a file below the top is in a private directory, or if it cannot tell.
 func (p *privateDirs) check(name string) error {
+	dir, _ := path.Split(name)
+	if p.busy.isPublic(dir) {
+		return nil
+	}
+	err := p.lookUp(name)
+	if err == nil {
+		p.busy.notePublic(dir)
+	}
+	return err
+}
+
+// lookUp takes a system call for each directory above a file, until one has a rule.
+func (p *privateDirs) lookUp(name string) error {
 	for dir := name; dir != ""; {
 		dir, _ = path.Split(strings.TrimSuffix(dir, "/"))
 		switch rule, err := p.accessAt(p.top + "/" + dir + accessFile); {

@@ -66,3 +66,20 @@ func TestAChangedAccessFileAppliesAtOnce(t *testing.T) {
 		expect(t, s, map[string]string{"GET /data/a.txt": "200"})
 	})
 }
+
+func TestABusyDirectoryIsLookedUpAgainAfterAMoment(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		dir := newDir(t, "data/a.txt=x", "data/sub/a.txt=x")
+		s := NewSite(Options{Dir: dir})
+		for range busyLookups {
+			expect(t, s, map[string]string{"GET /data/a.txt": "200"})
+		}
+		must(t, os.WriteFile(dir+"/data/.htaccess", []byte(denyAll), 0o600))
+		expect(t, s, map[string]string{"GET /data/a.txt": "200", "GET /data/sub/a.txt": private})
+		time.Sleep(busyPeriod)
+		for range 2 * busyLookups {
+			expect(t, s, map[string]string{"GET /data/a.txt": private})
+		}
+	})
+}
