@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// access is what an .htaccess file says about the clients of its directory.
+// access is the rule of an .htaccess file for the clients of its directory.
 type access int
 
 const (
