@@ -4,8 +4,9 @@ import (
 	"os"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"outrider/integration/testkit/faketime"
 )
 
 const private = "404 .htaccess denies access"
@@ -51,7 +52,7 @@ func TestLinksDoNotOpenAPrivateDirectory(t *testing.T) {
 
 func TestAChangedAccessFileAppliesAtOnce(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		time.Sleep(100 * 365 * 24 * time.Hour) // fake time begins in 2000, and only the rules of older files are kept
 		dir := newDir(t, "data/a.txt=x")
 		s := NewSite(Options{Dir: dir})
@@ -69,7 +70,7 @@ func TestAChangedAccessFileAppliesAtOnce(t *testing.T) {
 
 func TestABusyDirectoryIsLookedUpAgainAfterAMoment(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
 		dir := newDir(t, "data/a.txt=x", "data/sub/a.txt=x")
 		s := NewSite(Options{Dir: dir})
 		for range busyLookups {
