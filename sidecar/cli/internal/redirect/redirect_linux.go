@@ -21,12 +21,23 @@ const loopbackIndex = 1
 // Set replaces the rule of this network namespace, in one transaction:
 //
 //	table inet outrider {
-//		chain capture { type nat hook prerouting priority dstnat; iif != lo tcp dport FROM redirect to :TO }
+//		chain capture { type nat hook prerouting priority dstnat; iif != lo tcp dport FROM fib daddr type local redirect to :TO }
 //		chain guard { type filter hook input priority filter; iif != lo tcp dport FROM drop }
 //	}
 //
 // A redirect applies only to new connections, so the second chain cuts off those that are older than the rule.
-func (r Rule) Set() error {
+// onlyOwn is false if the kernel has no `fib`. Connections that this host routes to others are then redirected too.
+func (r Rule) Set() (onlyOwn bool, err error) {
+	err = r.set(&expr.Fib{Register: 1, FlagDADDR: true, ResultADDRTYPE: true},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: binaryutil.NativeEndian.PutUint32(unix.RTN_LOCAL)})
+	if errors.Is(err, unix.ENOENT) {
+		return false, r.set()
+	}
+	return true, err
+}
+
+// set sets the rule for the destinations that match.
+func (r Rule) set(destination ...expr.Any) error {
 	c, err := nftables.New()
 	if err != nil {
 		return explain(err)
@@ -38,7 +49,7 @@ func (r Rule) Set() error {
 		c.AddRule(&nftables.Rule{Table: table, Chain: c.AddChain(chain), Exprs: slices.Concat(arrivesAt(r.From), action)})
 	}
 	add(&nftables.Chain{Name: "capture", Type: nftables.ChainTypeNAT, Hooknum: nftables.ChainHookPrerouting, Priority: nftables.ChainPriorityNATDest},
-		&expr.Immediate{Register: 1, Data: binaryutil.BigEndian.PutUint16(r.To)}, &expr.Redir{RegisterProtoMin: 1})
+		append(destination, &expr.Immediate{Register: 1, Data: binaryutil.BigEndian.PutUint16(r.To)}, &expr.Redir{RegisterProtoMin: 1})...)
 	add(&nftables.Chain{Name: "guard", Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookInput, Priority: nftables.ChainPriorityFilter},
 		&expr.Verdict{Kind: expr.VerdictDrop})
 	return explain(c.Flush())

@@ -7,7 +7,7 @@ import "errors"
 var errNotLinux = errors.New("only Linux can do that")
 
 // Set returns an error, because the rule needs Linux.
-func (Rule) Set() error { return errNotLinux }
+func (Rule) Set() (onlyOwn bool, err error) { return false, errNotLinux }
 
 // Check returns an error, because the rule needs Linux.
 func Check() error { return errNotLinux }
