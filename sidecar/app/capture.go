@@ -12,11 +12,13 @@ import (
 
 	"outrider/sidecar/app/internal/upstream"
 	"outrider/sidecar/cluster"
+	"outrider/sidecar/config"
 	"outrider/sidecar/proxy"
 )
 
-// captures are the capture addresses of the listeners. They stand in for the app's own port, so they accept
-// connections only while the app is up.
+// captures are the capture addresses of the listeners. They stand in for the app's own port, so they open
+// once the app is up. They close while it is down if every request would fail: callers try another replica after a
+// refused connection, but not after 503.
 type captures struct {
 	captureOptions
 	changed chan struct{} // changed buffers one signal that wakes followApp.
@@ -33,12 +35,18 @@ type captureOptions struct {
 	listen       func(name, address string) (net.Listener, error)
 	serve        func(*listener)       // serve starts a task that accepts connections.
 	stopServing  func(*proxy.Listener) // stopServing lets the requests in progress finish.
+	firstStart   time.Duration         // See appStartWait.
 }
+
+// appStartWait is the time after which an address that serves without the app opens, although the app has never
+// been up. Until then, a script that waits for the port waits for the app. An app that takes longer may be gone for good.
+const appStartWait = time.Minute
 
 // capture is the capture address of one listener.
 type capture struct {
 	of       *listener
 	backlog  int
+	needsApp bool            // Every request fails while the app is down.
 	net      net.Listener    // net is nil while the address is closed, and so is proxy.
 	proxy    *proxy.Listener // It cannot be served again, so each opening has its own.
 	reported bool            // The log already says that the address cannot be opened.
@@ -49,7 +57,7 @@ func newCaptures(o captureOptions) *captures {
 }
 
 // set applies the listeners of a configuration, which must have their settings.
-func (cs *captures) set(all []*listener, backlog int) {
+func (cs *captures) set(all []*listener, configured *config.Config) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	left := cs.all
@@ -63,7 +71,7 @@ func (cs *captures) set(all []*listener, backlog int) {
 			c = left[i]
 			left = slices.Delete(left, i, i+1)
 		}
-		c.of, c.backlog = l, backlog
+		c.of, c.backlog, c.needsApp = l, configured.Limits.Backlog, !configured.ServesWithoutApp(l.Listener)
 		if c.net != nil {
 			c.proxy.Set(c.settings())
 			_ = setBacklog(c.net, c.backlog) // the listener's own socket reports a failure
@@ -93,12 +101,18 @@ func (cs *captures) wake() {
 
 // followApp opens and closes the capture addresses as the app comes and goes, until ctx is done.
 func (cs *captures) followApp(ctx context.Context) {
-	for {
-		if !appIsUsable(cs.clusters) {
-			cs.each(func(c *capture) { cs.close(c, "refusing captured connections while the app is down") })
-		} else if cs.anyClosed() && cs.appPassesCheck(ctx) {
-			cs.each(cs.open)
-		}
+	for began, wasUp := time.Now(), false; ; {
+		isDown := !appIsUsable(cs.clusters)
+		isUp := !isDown && cs.anyClosed() && cs.appPassesCheck(ctx)
+		wasUp = wasUp || isUp
+		cs.each(func(c *capture) {
+			switch {
+			case isDown && c.needsApp:
+				cs.close(c, "refusing captured connections while the app is down")
+			case isUp, !c.needsApp && (wasUp || time.Since(began) >= cs.firstStart):
+				cs.open(c)
+			}
+		})
 		var again <-chan time.Time
 		if cs.anyClosed() {
 			cs.clusters.CheckStartingApp()

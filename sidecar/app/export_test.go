@@ -15,3 +15,9 @@ func (a *App) ReadyPeers() (n int) {
 	}
 	return n
 }
+
+// SetAppStartWait sets the time for which capture addresses wait for the app's first start. It must be called before Run.
+func (a *App) SetAppStartWait(limit time.Duration) { a.captures.firstStart = limit }
+
+// SetGrace replaces the default of shutdown.grace. It must be called before Run.
+func (a *App) SetGrace(grace time.Duration) { a.active.Load().config.Shutdown.Grace = grace }

@@ -235,6 +235,18 @@ func TestAnIdleAppThatIsDownIsRestartedAndStaysDownUntilItPasses(t *testing.T) {
 	}
 }
 
+func TestAnIdleAppThatIsDownAndIgnoresItsStopSignalIsRestarted(t *testing.T) {
+	t.Parallel()
+	file := t.TempDir() + "/status"
+	s := start(t, withWrappedApp(t, `trap "" TERM; "$@"; exec sleep 1000`, shortIdle+"start: 1h")+
+		fmt.Sprintf("shutdown: { grace: 1ms }\nclusters: { app: { check: { type: http, path: '/status?in=%s', interval: 50ms, timeout: 1m } } }\n", file))
+	stream := openStreamOfRunningApp(t, s)
+	writeFile(t, file, "503")
+	eventually(t, "the app is down", func() bool { return s.Status().Clusters[0].Backends[0].State == "down" })
+	_ = stream.Close()
+	s.awaitApp("starting")
+}
+
 // withWrappedApp is withApp for a shell script that runs the app as "$@".
 func withWrappedApp(t *testing.T, script, more string) string {
 	t.Helper()

@@ -247,7 +247,7 @@ func TestNoCallHasTheAddressOfAnAppOnAllAddresses(t *testing.T) {
 }
 
 func TestAWorkerHasNoCluster(t *testing.T) {
-	c, err := loadWith("outbound: on\napp: { address: none, command: [work] }", "PORT=3000")
+	c, err := loadWith("app: { address: none, command: [work] }", "PORT=3000")
 	if err != nil || c.App != "" || c.Process == nil || c.Cluster("app") != nil || !c.AppKeepsPORT() {
 		t.Fatalf("%+v, %v", c, err)
 	}
@@ -265,5 +265,49 @@ func TestAnAppOnAllAddressesCanGetAChosenPort(t *testing.T) {
 	}
 	if c.App != "192.0.2.7:3001" || !c.AppOnAllAddresses() || c.AppKeepsPORT() {
 		t.Errorf("app %s, on all addresses %t, keeps PORT %t", c.App, c.AppOnAllAddresses(), c.AppKeepsPORT())
+	}
+}
+
+func TestAnAddressLeadsToTheAppInAnySpellingOfLocalhost(t *testing.T) {
+	for app, addresses := range map[string]map[string]bool{
+		":3000":          {"localhost:3000": true, "127.0.0.1:3000": true, "[::1]:3000": true, "127.0.0.1:3001": false, "127.0.0.2:3000": false, "shop:3000": false},
+		"*:3000":         {"127.0.0.1:3000": true},
+		"10.0.0.7:3000":  {"10.0.0.7:3000": true, "127.0.0.1:3000": false},
+		"unix:/app.sock": {"unix:/app.sock": true, "unix:/other.sock": false},
+	} {
+		c, err := loadText("app: '" + app + "'")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for address, want := range addresses {
+			if c.IsAppAddress(address) != want {
+				t.Errorf("app %s, backend %s: want %t", app, address, want)
+			}
+		}
+	}
+}
+
+func TestAListenerServesWithoutTheAppIfARequestCanGoElsewhereOrWait(t *testing.T) {
+	const script, other = "script: { file: route.js }\n", "clusters: { other: { backends: ['other:80'] } }\n"
+	for text, want := range map[string]bool{
+		script:         false,
+		script + other: true,
+		script + "clusters: { app: { on_all_down: 5s } }":                                              true,
+		script + "clusters: { slow: { backends: ['127.0.0.1:3000'] } }":                                false,
+		script + other + "listen: [{ address: ':6188', cluster: app }, { name: b, address: ':6187' }]": false,
+		other + "default_cluster: app":                                                                 false,
+		other + "default_cluster: other":                                                               true,
+	} {
+		d := disk{files: fstest.MapFS{"outrider.yaml": {Data: []byte("app: ':3000'\n" + text)}}}
+		if strings.Contains(text, script) {
+			d.files["route.js"] = new(fstest.MapFile)
+		}
+		c, err := Load(Source{Files: d.access()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if c.ServesWithoutApp(c.Listen[0]) != want {
+			t.Errorf("%s\nwant %t", text, want)
+		}
 	}
 }

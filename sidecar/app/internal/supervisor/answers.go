@@ -54,7 +54,7 @@ func (i *idleApp) collectAnswers(ctx context.Context, isIdle func() bool) *answe
 func (i *idleApp) collectAnswer(ctx context.Context, c *check, all *answers) {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	answer, err := c.saved.Repeat(ctx, i.own.options.Cluster(), maxAnswerBody)
+	answer, err := c.saved.Repeat(ctx, c.cluster, maxAnswerBody)
 	if err == nil {
 		err = all.add(c, answer)
 	}

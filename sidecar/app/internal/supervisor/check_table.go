@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"outrider/sidecar/cluster"
 	"outrider/sidecar/proxy"
 )
 
@@ -27,11 +28,12 @@ const (
 
 // check is one health check of one kind of client.
 type check struct {
-	key   checkKey
-	path  string            // for the log
-	agent string            // its User-Agent
-	saved *proxy.SavedCheck // its latest request
-	size  int               // of that request, in bytes
+	key     checkKey
+	path    string            // for the log
+	agent   string            // its User-Agent
+	cluster *cluster.Cluster  // the one that it has reached the app through
+	saved   *proxy.SavedCheck // its latest request
+	size    int               // of that request, in bytes
 
 	seen     time.Time
 	recurs   bool // it was seen more than once

@@ -34,21 +34,39 @@ func (r checkRouter) Overdue(request *proxy.Request) proxy.Decision {
 
 // admit returns the decision for a request that may be a health check of the app.
 func (i *idleApp) admit(r *proxy.Request, d proxy.Decision) proxy.Decision {
-	if d.Respond != nil || d.Fault != nil || d.Cluster == nil || d.Cluster != i.own.options.Cluster() {
+	if d.Respond != nil || d.Fault != nil || d.Cluster == nil {
+		return d
+	}
+	isListed := slices.Contains(i.own.config.Checks, r.Path())
+	if !r.IsGRPCHealthCheck() && !isCheck(r, isListed) {
+		return d
+	}
+	if d.React != nil {
+		d.React = i.admitReactions(r, d.React)
+	}
+	if u := i.own.options.Clusters().Find(d.Cluster.Name()); u == nil || !u.HasApp() {
 		return d
 	}
 	if r.IsGRPCHealthCheck() {
 		return i.admitCall(r, d)
 	}
-	key, isCheck := identifyCheck(r, d.Path, i.own.config.Checks)
-	if !isCheck {
-		return d
-	}
 	if saved := r.SaveCheck(d); saved != nil {
 		agent, _ := r.Header("user-agent")
-		return i.admitCheck(r, d, check{key: key, path: r.ShownPath(), agent: agent, saved: saved, size: saved.Size()})
+		return i.admitCheck(r, d, check{key: keyOf(r, d, isListed), path: r.ShownPath(), agent: agent, cluster: d.Cluster, saved: saved, size: saved.Size()})
 	}
 	return d
+}
+
+// admitReactions returns react for a health check, which may reach the app only after another cluster has answered.
+func (i *idleApp) admitReactions(r *proxy.Request, react func(int) *proxy.Decision) func(int) *proxy.Decision {
+	return func(status int) *proxy.Decision {
+		next := react(status)
+		if next == nil {
+			return nil
+		}
+		i.own.Observe(r, status) // if the app has given that answer, it is done with the check
+		return new(i.admit(r, *next))
+	}
 }
 
 // outcomeAsleep marks a check that the sidecar has answered for the app.
@@ -123,16 +141,16 @@ func (s *Supervisor) Observe(r *proxy.Request, status int) {
 // checkKey is equal for the requests that may get the same answer.
 type checkKey [sha256.Size]byte
 
-// identifyCheck returns the key of a health check; false if the request is none. forwardedPath is the
-// decision's path, and listed are those of app.checks.
-func identifyCheck(r *proxy.Request, forwardedPath string, listed []string) (checkKey, bool) {
-	isListed := slices.Contains(listed, r.Path())
-	if !isListed && (!r.DeclaresHealthCheck() || hasHeader(r, "authorization")) || !mayBeCheck(r) {
-		return checkKey{}, false
-	}
-	text := fmt.Appendf(nil, "%q", []string{r.Listener(), r.Scheme(), r.Method(), r.Host(), r.Path(), r.RawQuery(), forwardedPath})
+// isCheck reports whether a request is a health check by HTTP. isListed says whether its path is in app.checks.
+func isCheck(r *proxy.Request, isListed bool) bool {
+	return (isListed || r.DeclaresHealthCheck() && !hasHeader(r, "authorization")) && mayBeCheck(r)
+}
+
+// keyOf returns the key of a health check with its decision.
+func keyOf(r *proxy.Request, d proxy.Decision, isListed bool) checkKey {
+	text := fmt.Appendf(nil, "%q", []string{r.Listener(), r.Scheme(), r.Method(), r.Host(), r.Path(), r.RawQuery(), d.Cluster.Name(), d.Path})
 	if !isListed { // any client can send a probe's User-Agent, and the app may decide by anything
-		return sha256.Sum256(fmt.Appendf(text, "%x", r.Fingerprint())), true
+		return sha256.Sum256(fmt.Appendf(text, "%x", r.Fingerprint()))
 	}
 	for _, name := range [...]string{
 		"host", "user-agent", "authorization",
@@ -141,7 +159,7 @@ func identifyCheck(r *proxy.Request, forwardedPath string, listed []string) (che
 		value, _ := r.Header(name)
 		text = fmt.Appendf(text, "%q", value)
 	}
-	return sha256.Sum256(text), true
+	return sha256.Sum256(text)
 }
 
 // mayBeCheck reports whether a request only reads, and shows no sign of a session or a browser.

@@ -8,17 +8,14 @@ import (
 
 // setHealth sets the state of the app's backends, which get no health checks while it does not run.
 func (s *Supervisor) setHealth(state cluster.State) {
-	if s.isWorker() {
-		return
-	}
-	for _, b := range s.options.Cluster().Backends() {
-		s.options.Cluster().SetState(b.Addr(), state)
+	for u, b := range s.backends() {
+		u.SetState(b.Addr(), state)
 	}
 }
 
 // isDown reports whether the app's health keeps requests from it.
 func (s *Supervisor) isDown() bool {
-	backends := s.options.Cluster().Backends()
+	backends := s.cluster().Backends()
 	return len(backends) > 0 && !slices.ContainsFunc(backends, func(b *cluster.Backend) bool { return b.State() != cluster.Down })
 }
 

@@ -33,6 +33,18 @@ func (s State) String() string {
 	return [...]string{"asleep", "starting", "running", "stopping", "failed", "ended"}[s]
 }
 
+// Scope says which processes get the stop signal at once. The others get it if they outlive the command.
+type Scope uint8
+
+// The scopes of the stop signal.
+const (
+	// Auto is the first process below any wrappers that would only pass the signal on. If that is a
+	// shell, which passes nothing on, it is All.
+	Auto  Scope = iota
+	All         // the command and its descendants
+	First       // the command
+)
+
 // Options configures a Process. All fields but the functions and the conditions are required.
 type Options struct {
 	Command []string // program and arguments
@@ -50,12 +62,15 @@ type Options struct {
 	// Start limits the time until the command is ready. Without Restart and OnDemand, a command that
 	// takes longer goes on: it may be a job that never accepts connections.
 	Start time.Duration
-	Stop  time.Duration // from the stop signal to SIGKILL when the command is put to sleep or replaced
+	// Stop is the time from the stop signal to SIGKILL for a command that has failed. One that is put to
+	// sleep may take longer, until Wake is called. After Process.Stop, only its context sets a limit.
+	Stop time.Duration
+	// OnSlowStop receives the names of the processes that are still waited for after Stop.
+	OnSlowStop func(names []string)
 
 	StopSignal syscall.Signal // 0: SIGTERM
-	Terminal   *Terminal      // nil: the command is never in the foreground of one
-
-	StopFirst bool // the command's descendants get the stop signal only after the command has ended
+	StopScope  Scope
+	Terminal   *Terminal // nil: the command is never in the foreground of one
 
 	Restart  bool // start the command again after it has ended by itself
 	OnDemand bool // start the command only after Wake, also after it has ended by itself; failed starts are retried
@@ -159,8 +174,8 @@ func notify(c chan struct{}) {
 	}
 }
 
-// Stop sends the stop signal once to the command and everything that it has started, and SIGKILL
-// when ctx is done. It returns when they have ended.
+// Stop asks the command and everything that it has started to stop, and kills them when ctx is done.
+// It returns when they have ended.
 func (p *Process) Stop(ctx context.Context) {
 	p.stopOnce.Do(func() { close(p.stop) })
 	defer context.AfterFunc(ctx, func() { notify(p.kill) })()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -44,6 +45,15 @@ func allProcesses() []processInfo {
 		}
 	}
 	return all
+}
+
+// isShell reports whether a process is a shell. The name of one that runs a script is that of the script, and the
+// link to its program is hidden from other users, so this reads its first argument.
+func isShell(pid int) bool {
+	arguments, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
+	program, _, _ := strings.Cut(string(arguments), "\x00")
+	shells := []string{"sh", "ash", "dash", "bash", "ksh", "mksh", "zsh", "fish", "csh", "tcsh", "busybox"}
+	return slices.Contains(shells, strings.TrimPrefix(filepath.Base(program), "-")) // a login shell has the hyphen
 }
 
 // Signal sets of a process, by their names in proc_pid_status(5).

@@ -3,6 +3,7 @@
 package process
 
 import (
+	"cmp"
 	"maps"
 	"os"
 	"slices"
@@ -100,10 +101,33 @@ func (t *tree) signalUninterrupted(s syscall.Signal) {
 	}
 }
 
-// signalFirst sends a signal to the command alone.
-func (t *tree) signalFirst(s syscall.Signal) {
-	t.members() // remembers those that the command's end would leave without a parent
-	signalAndResume(t.root, s)
+// firstToStop returns the process that gets the stop signal before the others; false if all get it at once.
+// That is also the result of Auto without /proc.
+func (t *tree) firstToStop(scope Scope) (pid int, isAlone bool) {
+	found, _ := t.members() // remembers those that the command's end would leave without a parent
+	if scope != Auto {
+		return t.root, scope == First
+	}
+	// An init process also adopts orphans, which are younger than the child that it has started.
+	slices.SortFunc(found, func(a, b processInfo) int { return cmp.Or(cmp.Compare(a.start, b.start), a.pid-b.pid) })
+	for at := slices.IndexFunc(found, func(p processInfo) bool { return p.pid == t.root }); at >= 0; {
+		first := found[at]
+		if !isRelay(first, found) {
+			return first.pid, !isShell(first.pid)
+		}
+		at = slices.IndexFunc(found, func(p processInfo) bool { return p.parent == first.pid })
+	}
+	return 0, false
+}
+
+// names returns the names of the members, each once.
+func (t *tree) names() (names []string) {
+	found, _ := t.members()
+	for _, p := range found {
+		names = append(names, p.name)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 func (t *tree) signalGroup(s syscall.Signal) { signalAndResume(-t.root, s) }

@@ -102,6 +102,15 @@ func (l *Listener) ownsFile() bool {
 	return err == nil && l.created != nil && os.SameFile(now, l.created)
 }
 
+// RemoveStale removes the file of a socket on which no process listens any more, if there is one.
+func RemoveStale(path string) error {
+	if strings.HasPrefix(path, "@") {
+		return nil
+	}
+	defer lock(filepath.Dir(path))()
+	return removeStale(path)
+}
+
 var errNoSocket = errors.New("the path exists and is not a socket")
 
 // removeStale removes a socket on which no process listens any more.
